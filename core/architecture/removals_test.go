@@ -38,11 +38,8 @@ var removers = map[string]string{
 	"Directory.removeFile": "trash.go writeback.go quarantine.go compaction_write.go compaction_file_names.go " +
 		"compaction_reserve.go",
 	"Directory.unlink": "quarantine.go quarantine_copy.go quarantine_leftover.go",
-	"Disk.Remove": "trash.go quarantine.go file_io.go compaction_file_names.go directory_identity.go metadata_snapshots.go " +
-		"kafka_export_log.go kafka_import.go kafka_import_scan.go kafka_ownership.go kafka_takeover.go repair_blocks.go " +
-		"journal/open.go journal/recovery_rewrite.go journal/segment_grow.go journal/segment_recycle.go",
-	"File.Truncate": "trash.go quarantine_copy.go file_io.go writeback_sync.go writeback_deferred.go recovery_boot_id.go " +
-		"kafka_import_scan.go repair_blocks.go journal/segment_grow.go",
+	"Disk.Remove":      "internal/removal/removal.go",
+	"File.Truncate":    "internal/removal/removal.go",
 }
 
 // unguarded are the methods that take records out of a log's state, and those that replay such a

@@ -36,6 +36,9 @@ var inner = map[string]string{
 
 	"storage/internal/epochs":    "a log's leader epochs depend on nothing else in the log",
 	"storage/internal/tailcache": "the policy of the tail cache needs only offsets and sizes",
+	"storage/internal/offsets":   "only its transitions may change a log's offsets",
+	"storage/internal/removal":   "nothing else may remove or truncate a file",
+	"storage/internal/corrupt":   "a log's corrupt ranges depend on nothing else in the log",
 	"storage/internal/producers": "a log's producer and transaction state depends on nothing else in the log",
 }
 
@@ -49,6 +52,7 @@ var sameLayer = map[[2]string]string{
 	{"assert", "mutant"}:   "assertions with values are off while a mutant is enabled",
 
 	{"storage/journal", "storage/internal/tailcache"}: "the arena offers its chunks to the tail cache",
+	{"storage/journal", "storage/internal/removal"}:   "the journal removes its unused files",
 	{"storage/internal/producers", "storage/segment"}: "producer state uses the entries of Kafka's snapshots and transaction indexes",
 }
 

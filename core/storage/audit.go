@@ -56,23 +56,21 @@ func (l *Log) audit(a *assert.Audit) {
 	if bytes != l.bytes {
 		a.Failf("%s: segment bytes: actual %d, counter %d", l.Name, bytes, l.bytes)
 	}
-	if len(l.segments) > 0 && at != l.end {
-		a.Failf("%s ends at offset %d, but its last segment ends at %d", l.Name, l.end, at)
+	if len(l.segments) > 0 && at != l.End() {
+		a.Failf("%s ends at offset %d, but its last segment ends at %d", l.Name, l.End(), at)
 	}
 	if n := len(l.tail); n > 0 && len(l.segments) > 0 {
 		last, s := &l.tail[n-1], l.segments[len(l.segments)-1]
-		if last.end != l.end || last.base >= s.base && last.position+last.bytes != s.size {
+		if last.end != l.End() || last.base >= s.base && last.position+last.bytes != s.size {
 			a.Failf("%s ends at offset %d with %d bytes in its last segment, but its last batch ends at offset %d, position %d", l.Name,
-				l.end, s.size, last.end, last.position+last.bytes)
+				l.End(), s.size, last.end, last.position+last.bytes)
 		}
 	}
-	if l.writeback.syncedEnd > l.writeback.fileEnd || l.writeback.fileEnd > l.end ||
-		l.durableEnd > l.end || l.start > l.end {
-		a.Failf("%s: offsets out of order: start %d, end %d, durable end %d, file end %d, synced end %d", l.Name, l.start, l.end,
-			l.durableEnd, l.writeback.fileEnd, l.writeback.syncedEnd)
+	if err := l.offsets.Validate(); err != nil {
+		a.Failf("%v", err)
 	}
-	if l.logStart > l.start || l.HasRemote() && l.start != l.end && l.segments[0].base != l.start {
-		a.Failf("%s has log start offset %d, and local start offset %d is below it or inside a segment", l.Name, l.logStart, l.start)
+	if l.Start() > l.LocalStart() || l.HasRemote() && l.LocalStart() != l.End() && l.segments[0].base != l.LocalStart() {
+		a.Failf("%s has log start offset %d, and local start offset %d is below it or inside a segment", l.Name, l.Start(), l.LocalStart())
 	}
 	if l.compaction.pauses < 0 || a.Quiet && l.compaction.pauses > 0 {
 		a.Failf("%s: compaction is still paused by %d readers", l.Name, l.compaction.pauses)
@@ -80,18 +78,9 @@ func (l *Log) audit(a *assert.Audit) {
 	if a.Quiet && len(l.reads.inflight) > 0 {
 		a.Failf("%s still has %d reads in flight", l.Name, len(l.reads.inflight))
 	}
-	l.epochs.Audit(a, l.Name, l.end)
+	l.epochs.Audit(a, l.Name, l.End())
 	l.producers.Audit(a, l.Name)
 	l.changes.audit(a)
-}
-
-// assertOffsets checks the order of the log's offsets after records were removed. Replay does not
-// call it, because the contents of a journal must not fail an assertion.
-func (l *Log) assertOffsets() {
-	assert.AtMost(l.logStart, l.start, l.Name, "the log start offset does not exceed the local start offset")
-	assert.AtMost(l.start, l.end, l.Name, "the local start offset does not exceed the log end offset")
-	assert.AtMost(l.durableEnd, l.end, l.Name, "the durable end offset does not exceed the log end offset")
-	assert.AtMost(l.writeback.fileEnd, l.end, l.Name, "the file end does not exceed the log end offset")
 }
 
 func (tr *trash) audit(a *assert.Audit) {

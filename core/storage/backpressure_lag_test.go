@@ -67,7 +67,7 @@ func TestManyLogsThatGetLittleAreFilledInTime(t *testing.T) {
 		}
 	}
 	for _, l := range logs {
-		i := l.tail.search(l.writeback.fileEnd)
+		i := l.tail.search(l.offsets.FileEnd())
 		if i == len(l.tail) {
 			continue
 		}

@@ -119,7 +119,7 @@ func TestAFailureIsToldWhoeverAsksLater(t *testing.T) {
 // batches may then be out of offset order in the journal, and all their segments must be retained.
 func TestTheJournalIsKeptForTheOldestBatchThatNoFileHas(t *testing.T) {
 	l := newLog(nil, 1, topic, 0, "orders-0")
-	l.writeback.syncedEnd = 1
+	l.offsets.MarkSynced(1)
 	for i, segment := range []uint32{2, 9, 7, 5, 8} {
 		l.tail = append(l.tail, batchInfo{
 			base: record.Offset(i), end: record.Offset(i) + 1, location: journal.Location{Segment: segment}, lost: segment == 5,

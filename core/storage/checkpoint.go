@@ -155,7 +155,7 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 		// is still in the arena by then.
 		old := missing && 2*d.journalDistance(l.tail[i].location, d.journal.Position()) >= d.options.CheckpointBytes
 		if missing && (everything || old) || l.lastBlock.blocksWriteback ||
-			l.writeback.syncedEnd < l.writeback.fileEnd || l.syncer.needsSeal {
+			l.offsets.SyncedEnd() < l.offsets.FileEnd() || l.syncer.needsSeal {
 			chosen = append(chosen, l)
 		}
 	})

@@ -5,7 +5,9 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/storage/internal/epochs"
+	"barnabas/core/storage/internal/offsets"
 	"barnabas/core/storage/journal"
 )
 
@@ -126,22 +128,21 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments, packed bool) (*Log, er
 	if l.dir.durable, l.compaction.mayHaveKafkaNames = f&logDirDurable != 0, f&logEitherName != 0; l.dir.durable {
 		l.dir.checkpoints = checkpointFiles // recovery rewrites the checkpoint that it found, then writes a second one
 	}
-	l.logStart = readOffset(r)
-	if l.start = l.logStart; f&logHasRemote != 0 {
-		l.start = readOffset(r)
+	start := readOffset(r)
+	stored := offsets.Stored{LogStart: start, LocalStart: start}
+	if f&logHasRemote != 0 {
+		stored.LocalStart = readOffset(r)
 	}
-	l.end, l.writeback.syncedEnd = readOffset(r), readOffset(r)
+	stored.End, stored.SyncedEnd = readOffset(r), readOffset(r)
 	if d.compactor.formatInUse {
 		l.compaction.cleanEnd, l.compaction.offsetMapEnd = readOffset(r), readOffset(r)
 		l.compaction.generation = uint32(r.Int32())
 	}
-	end := l.end
-	l.writeback.fileEnd = l.writeback.syncedEnd
 	l.lastBlock.synced = append([]byte(nil), r.Bytes(int(uint16(r.Int16())))...)
 	l.lastBlock.written = l.lastBlock.synced
-	l.epochs = decodeEpochs(r, l.logStart, &l.progress)
+	l.epochs = decodeEpochs(r, start, &l.progress)
 	for range r.Count(16) {
-		l.corrupt = append(l.corrupt, corruptRange{base: readOffset(r), end: readOffset(r)})
+		l.corrupt = append(l.corrupt, corrupt.Range{Base: readOffset(r), End: readOffset(r)})
 	}
 	if !packed {
 		l.producers.Decode(r, d.txnFormat.inUse)
@@ -164,11 +165,15 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments, packed bool) (*Log, er
 	for range r.Count(batchInfoBytes) {
 		l.tail = append(l.tail, decodeBatchInfo(r))
 	}
-	l.highWatermark, l.anchor = l.start, min(l.writeback.syncedEnd, l.tailStart())
+	stored.HighWatermark, stored.Anchor = stored.LocalStart, stored.SyncedEnd
+	if len(l.tail) > 0 {
+		stored.Anchor = min(stored.Anchor, l.tail[0].base)
+	}
+	l.offsets.Load(stored)
 	if err := r.in.Err(); err != nil {
 		return nil, err
 	}
-	return l, l.validateDecoded(end)
+	return l, l.validateDecoded(stored.End)
 }
 
 func decodeEpochs(r *stateReader, logStart record.Offset, progress *logProgress) (c epochs.Cache) {
@@ -186,7 +191,7 @@ func decodeEpochs(r *stateReader, logStart record.Offset, progress *logProgress)
 
 // validateDecoded checks that the offsets of a decoded log are consistent.
 func (l *Log) validateDecoded(end record.Offset) error {
-	at := l.writeback.syncedEnd
+	at := l.offsets.SyncedEnd()
 	if len(l.tail) > 0 {
 		at = min(at, l.tail[0].base)
 	}
@@ -197,7 +202,7 @@ func (l *Log) validateDecoded(end record.Offset) error {
 		}
 		at = l.tail[i].end
 	}
-	if at != end || l.logStart > l.start || l.start > end || l.writeback.syncedEnd > end {
+	if at != end || l.Start() > l.LocalStart() || l.LocalStart() > end || l.offsets.SyncedEnd() > end {
 		return fmt.Errorf("inconsistent checkpoint: log %d (%s) has batches up to offset %d but ends at %d",
 			l.Number, l.Name, at, end)
 	}

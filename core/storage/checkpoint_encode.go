@@ -153,11 +153,11 @@ func (en logEncoder) encodeOffsets(p []byte, now journal.Moment) []byte {
 	p = append(p, flagIf(l.dir.durable, logDirDurable)|flagIf(l.segments.mayHaveGaps(), logHasGaps)|
 		flagIf(l.compaction.mayHaveKafkaNames, logEitherName)|flagIf(l.HasRemote(), logHasRemote))
 	if l.HasRemote() {
-		p = be.AppendUint64(p, uint64(l.logStart))
+		p = be.AppendUint64(p, uint64(l.Start()))
 	}
-	p = be.AppendUint64(p, uint64(l.start))
-	p = be.AppendUint64(p, uint64(l.end))
-	p = be.AppendUint64(p, uint64(l.writeback.syncedEnd))
+	p = be.AppendUint64(p, uint64(l.LocalStart()))
+	p = be.AppendUint64(p, uint64(l.End()))
+	p = be.AppendUint64(p, uint64(l.offsets.SyncedEnd()))
 	if l.directory.compactor.formatInUse {
 		p = be.AppendUint64(p, uint64(l.compaction.cleanEnd))
 		p = be.AppendUint64(p, uint64(l.compaction.offsetMapEnd))
@@ -184,10 +184,10 @@ func appendEpochs(p []byte, history *Epochs, logStart record.Offset, progress ..
 // encodeRanges appends the log's leader epochs and corrupt ranges.
 func (en logEncoder) encodeRanges(p []byte) []byte {
 	l, be := en.log, binary.BigEndian
-	p = be.AppendUint32(appendEpochs(p, l.Epochs(), l.logStart, l.progress.entries()...), uint32(len(l.corrupt)))
+	p = be.AppendUint32(appendEpochs(p, l.Epochs(), l.Start(), l.progress.entries()...), uint32(len(l.corrupt)))
 	for _, x := range l.corrupt {
-		p = be.AppendUint64(p, uint64(x.base))
-		p = be.AppendUint64(p, uint64(x.end))
+		p = be.AppendUint64(p, uint64(x.Base))
+		p = be.AppendUint64(p, uint64(x.End))
 	}
 	return p
 }
@@ -197,7 +197,7 @@ func (en logEncoder) encodeSegments(p []byte, batches int) []byte {
 	l, be := en.log, binary.BigEndian
 	p = be.AppendUint32(p, uint32(len(l.segments)))
 	for _, s := range l.segments {
-		p = s.encode(p, s.fileExists && s.base < l.writeback.syncedEnd)
+		p = s.encode(p, s.fileExists && s.base < l.offsets.SyncedEnd())
 		if l.directory.compactor.formatInUse {
 			p = be.AppendUint64(be.AppendUint32(p, s.generation), uint64(s.replacedTimestamp))
 		}

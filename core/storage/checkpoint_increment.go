@@ -62,7 +62,7 @@ func (l *Log) markChanged() {
 // isSettled reports whether writeback has nothing left to do for the log.
 func (wb *logWriteback) isSettled() bool {
 	l := wb.log
-	return l.syncer.firstUnsynced() == len(l.tail) && wb.syncedEnd >= wb.fileEnd &&
+	return l.syncer.firstUnsynced() == len(l.tail) && wb.log.offsets.SyncedEnd() >= wb.log.offsets.FileEnd() &&
 		!l.syncer.needsSeal && !l.lastBlock.blocksWriteback
 }
 
@@ -172,7 +172,7 @@ func (d *Directory) trimChangedLogs(t *task.Task) {
 	d.changes.logs = nil
 	for l := w.next(); l != nil; l = w.next() {
 		l.trimTail()
-		awaitsRecycling := len(l.tail) > 0 && l.tail[0].end <= l.anchor
+		awaitsRecycling := len(l.tail) > 0 && l.tail[0].end <= l.offsets.Anchor()
 		if l.changes.listed = l.changes.staleFiles > 0 || awaitsRecycling; l.changes.listed {
 			d.changes.logs = append(d.changes.logs, l.Number)
 		}

@@ -130,7 +130,7 @@ func (s *stateSnapshot) encodeAll(t *task.Task) {
 // addLog encodes the current state of a log. It may yield while it encodes the tail, because
 // existing tail entries never change.
 func (s *stateSnapshot) addLog(l *Log) {
-	for !l.advanceAnchor(min(l.writeback.syncedEnd, l.highWatermark), s.d.knobs.batchesPerStep) {
+	for !l.advanceAnchor(min(l.offsets.SyncedEnd(), l.offsets.HighWatermark()), s.d.knobs.batchesPerStep) {
 		s.yield()
 		if l.isDropped() {
 			s.droppedLogs = append(s.droppedLogs, l.Number)

@@ -47,8 +47,8 @@ type logCompaction struct {
 	inPass               bool          // compactionPass.run is in progress
 	orphansRemoved       bool          // files of passes that an earlier process abandoned are gone
 	lastPassEnd          record.Offset // where the last pass of this process ended, including what it skipped
-	pauses               int           // callers that have paused compaction
-	swaps                int           // segment replacements in this process
+	pauses               int32         // callers that have paused compaction
+	swaps                int32         // segment replacements in this process
 	lastError            string        // the error of the last pass that failed, so that it is logged once
 	retainTombstonesFrom func() record.Offset
 }
@@ -147,7 +147,7 @@ func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 			d.compactor.closedBytes += l.bytes - int64(l.segments[n-1].size)
 		}
 		if l.config.Compact && l.config.Delete {
-			l.ApplyRetention(d.env.Clock.Wall(), l.highWatermark) // do not compact segments that retention would delete
+			l.ApplyRetention(d.env.Clock.Wall(), l.offsets.HighWatermark()) // do not compact segments that retention would delete
 		}
 		if share, due := l.compaction.dirtyRatio(wall, true); due && share > limit {
 			dirtiest, limit = l, share
@@ -197,13 +197,13 @@ func (lc *logCompaction) dirtyRatio(wall int64, durable bool) (share int64, due 
 func (lc *logCompaction) cleanableEnd(wall int64, durable bool) record.Offset {
 	l := lc.log
 	limits, now := l.AgreedCleanup(env.Timestamp(wall))
-	end, stableEnd := l.start, min(l.LastStableOffset(l.highWatermark), l.durableEnd)
+	end, stableEnd := l.LocalStart(), min(l.LastStableOffset(l.offsets.HighWatermark()), l.DurableEnd())
 	if mutant.On(mutant.CompactionAboveWatermark) {
-		stableEnd = l.LastStableOffset(l.durableEnd)
+		stableEnd = l.LastStableOffset(l.DurableEnd())
 	}
 	for i, s := range l.segments {
 		young := limits.CompactionLagMs > 0 && now-l.retentionTimestamp(s) <= limits.CompactionLagMs
-		unsynced := durable && (!s.sealed || s.end > l.writeback.syncedEnd)
+		unsynced := durable && (!s.sealed || s.end > l.offsets.SyncedEnd())
 		if i == len(l.segments)-1 || unsynced || s.end > stableEnd || young {
 			break
 		}
@@ -222,7 +222,7 @@ func (d *Directory) compactLog(t *task.Task, l *Log) error {
 		guard: l.guard(), end: l.compaction.cleanableEnd(int64(d.env.Clock.Wall()), true),
 		started: d.env.Loop.Now(), rate: d.options.Compaction.BytesPerSecond,
 	}
-	if p.end <= max(l.compaction.cleanEnd, l.start) { // the agreement ended after the log was chosen
+	if p.end <= max(l.compaction.cleanEnd, l.LocalStart()) { // the agreement ended after the log was chosen
 		return errStale
 	}
 	err := p.run(t)

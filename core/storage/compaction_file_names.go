@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -84,7 +85,7 @@ func (lc *logCompaction) resolveFileName(t *task.Task, s *logSegment, names []st
 		if !slices.Contains(names, plain) {
 			continue
 		}
-		if _, err := lc.log.directory.env.Disk.Remove(lc.log.dir.path() + "/" + plain).Wait(t); err != nil &&
+		if _, err := lc.log.directory.remover().Remove(removal.SecondName, lc.log.dir.path()+"/"+plain).Wait(t); err != nil &&
 			!errors.Is(err, env.ErrNotExist) {
 			return err
 		}
@@ -119,7 +120,7 @@ func (lc *logCompaction) renameForKafka(t *task.Task) error {
 	}
 	for _, s := range renamed {
 		// removeFile would truncate the file that both names refer to
-		_, err := l.directory.env.Disk.Remove(l.dir.filePath(s, segment.Log)).Wait(t)
+		_, err := l.directory.remover().Remove(removal.SecondName, l.dir.filePath(s, segment.Log)).Wait(t)
 		if err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
@@ -145,7 +146,7 @@ func (lc *logCompaction) addKafkaNames(t *task.Task, s *logSegment) error {
 		}
 		_, err := d.env.Disk.Link(from, to).Wait(t)
 		if errors.Is(err, env.ErrExist) { // a replaced segment's file, or the link of an earlier attempt
-			if _, err = d.env.Disk.Remove(to).Wait(t); err == nil {
+			if _, err = d.remover().Remove(removal.Unreferenced, to).Wait(t); err == nil {
 				_, err = d.env.Disk.Link(from, to).Wait(t)
 			}
 		}
@@ -170,7 +171,7 @@ func (lc *logCompaction) removeOrphanedFiles(t *task.Task) error {
 			continue
 		}
 		d.files.invalidate(l.dir.path() + "/" + name)
-		if err := d.removeFile(t, l.dir.path()+"/"+name, d.mustYieldToClose); err != nil {
+		if err := d.removeFile(t, removal.Unreferenced, l.dir.path()+"/"+name, d.mustYieldToClose); err != nil {
 			return err
 		}
 	}

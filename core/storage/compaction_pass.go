@@ -85,13 +85,13 @@ func (p *compactionPass) checkStale() error {
 // buildOffsetMap fills the offset map from the records that were written since the last pass.
 func (p *compactionPass) buildOffsetMap(t *task.Task) error {
 	l, o := p.log, &p.log.directory.options.Compaction
-	from := max(l.compaction.cleanEnd, l.start)
+	from := max(l.compaction.cleanEnd, l.LocalStart())
 	id := l.directory.env.Random.UUID(env.StreamKeySecret, uint64(l.Number), uint64(p.started))
 	p.offsets = newOffsetMap(sipKeyOf(id), int(min(p.end-from, math.MaxInt32)),
 		min(o.KeyBytes, l.directory.env.Limits.Of(env.LimitKeyTable)))
 	p.offsets.end, p.txns = from, l.compaction.txnOutcomesBelow(p.end)
 	for _, s := range l.segments {
-		if s.end <= from || s.end > p.end || l.corrupt.overlaps(s) {
+		if s.end <= from || s.end > p.end || l.corrupt.Overlaps(s.base, s.end) {
 			continue
 		}
 		room, err := true, error(nil)
@@ -146,7 +146,7 @@ func (p *compactionPass) readSegment(
 		if err == nil {
 			err = p.checkStale()
 		}
-		if err == nil && (l.corrupt.overlaps(s) || sc.gaveUp) {
+		if err == nil && (l.corrupt.Overlaps(s.base, s.end) || sc.gaveUp) {
 			err = errCorruptSegment
 		}
 		for i := 0; err == nil && more && i < len(x.headers); {
@@ -205,7 +205,7 @@ func (p *compactionPass) groupSegments() (groups [][]*logSegment) {
 		if s.end > p.end || s.base >= p.offsets.end {
 			break
 		}
-		if l.corrupt.overlaps(s) { // skip it, but compact its neighbors
+		if l.corrupt.Overlaps(s.base, s.end) { // skip it, but compact its neighbors
 			p.cleanEnd = min(p.cleanEnd, s.base)
 			if len(group) > 0 {
 				groups, group = append(groups, group), nil
@@ -271,7 +271,7 @@ func (p *compactionPass) replace(w *segmentWriter) error {
 		removedAborts: w.removedAborts,
 	}
 	for _, s := range w.group {
-		if l.corrupt.overlaps(s) {
+		if l.corrupt.Overlaps(s.base, s.end) {
 			return errCorruptSegment
 		}
 		r.replaced = append(r.replaced, segmentKey{s.base, s.generation})
@@ -279,7 +279,7 @@ func (p *compactionPass) replace(w *segmentWriter) error {
 	if _, ok := l.segments.find(r.replaced); !ok {
 		return errStale
 	}
-	assert.AtMost(r.segment.end, min(l.writeback.syncedEnd, l.durableEnd), l.Name, "compaction replaces synced segments")
+	assert.AtMost(r.segment.end, min(l.offsets.SyncedEnd(), l.DurableEnd()), l.Name, "compaction replaces synced segments")
 	l.appendEntry(r.entry())
 	err := l.compaction.replace(r)
 	l.directory.assignTrashSequence(l)

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/mutant"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
 
@@ -78,7 +79,7 @@ func (d *Directory) compactWithReserve(t *task.Task) {
 	*r = compactionReserve{isInUse: true}
 	defer func() { r.isInUse = false }()
 	defer d.journal.WithholdSpace()()
-	if err := d.removeFile(t, path, neverAbort); err != nil {
+	if err := d.removeFile(t, removal.Derived, path, neverAbort); err != nil {
 		return
 	}
 	// A checkpoint seals the closed segments. It has ended when the next begins, even if it fails.

@@ -134,7 +134,7 @@ func (lc *logCompaction) replace(r *replacement) error {
 		l.bytes += int64(r.segment.size)
 		lc.generation = max(lc.generation, r.segment.generation)
 		lc.swaps++
-		l.corrupt = l.corrupt.without(r.segment.base, r.segment.end)
+		l.corrupt = l.corrupt.Without(r.segment.base, r.segment.end)
 		if s := r.segment; at == len(l.segments)-1 { // a repair has replaced the active segment
 			s.sealed, s.indexSums, s.mustRoll = false, indexSums{}, true
 			l.lastBlock = lastBlock{isReleased: true, blocksLargeAppends: true}
@@ -152,15 +152,16 @@ func (lc *logCompaction) replace(r *replacement) error {
 // replacement proves that they are, although an older checkpoint may not record it.
 func (sy *logSyncer) markSyncedBelow(end record.Offset) {
 	l := sy.log
-	if l.writeback.syncedEnd <= end { // the stored last block belongs to a replaced file
+	if l.offsets.FileEnd() <= end {
+		l.offsets.MarkWritten(end)
+		l.lastBlock.written = nil
+	}
+	if l.offsets.SyncedEnd() <= end { // the stored last block belongs to a replaced file
 		sy.advanceSyncedEnd(end, nil)
 		l.lastBlock.synced, l.lastBlock.blocksWriteback = nil, false
 		for _, s := range l.segments {
 			s.fileExists = s.fileExists || s.end <= end
 		}
-	}
-	if l.writeback.fileEnd <= end {
-		l.writeback.fileEnd, l.lastBlock.written = end, nil
 	}
 	l.advanceAnchor(end, len(l.tail))
 	n := 0

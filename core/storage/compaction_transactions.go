@@ -36,7 +36,7 @@ func (lc *logCompaction) txnOutcomesBelow(end record.Offset) *txnOutcomes {
 		aborted: map[int64][]segment.Aborted{}, lastMarkers: map[int64]markerStamp{},
 		ongoing: map[int64]bool{},
 	}
-	for _, a := range l.AbortedIn(l.start, end) {
+	for _, a := range l.AbortedIn(l.LocalStart(), end) {
 		o.aborted[a.Producer] = append(o.aborted[a.Producer], a)
 	}
 	for id, known := range l.producers.All {

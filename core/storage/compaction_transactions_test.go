@@ -158,7 +158,7 @@ func (m *compactionModel) endTransaction(t *rapid.T) {
 // readCommitted reads like a read_committed consumer. It skips a producer's records from the start
 // of an aborted transaction to its marker.
 func readCommitted(t *task.Task, l *Log) (all []record.Offset, err error) {
-	end := l.LastStableOffset(l.highWatermark)
+	end := l.LastStableOffset(l.offsets.HighWatermark())
 	aborted, gone := l.AbortedIn(l.Start(), end), map[int64]bool{}
 	for p := readAllBatches(t, l); len(p) > 0; {
 		h, err := record.Check(p)
@@ -252,7 +252,7 @@ func (m *compactionModel) checkReadCommitted(when string, t *task.Task) {
 		}
 	}
 	last := map[string]record.Offset{}
-	for at := record.Offset(0); at < m.log().LastStableOffset(m.log().highWatermark); at++ {
+	for at := record.Offset(0); at < m.log().LastStableOffset(m.log().offsets.HighWatermark()); at++ {
 		if fates[at] == outcomeCommitted {
 			last[m.written[at].key] = at
 		}

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -60,7 +61,7 @@ func (w *segmentWriter) write(t *task.Task) error {
 	l, d := w.pass.log, w.pass.log.directory
 	path := l.dir.segmentPath(w.segment)
 	for _, s := range w.group {
-		if l.corrupt.overlaps(s) {
+		if l.corrupt.Overlaps(s.base, s.end) {
 			return errCorruptSegment
 		}
 	}
@@ -216,7 +217,7 @@ func (w *segmentWriter) removeFiles(t *task.Task) {
 	for _, kind := range segmentKinds {
 		path := l.dir.filePath(w.segment, kind)
 		d.files.invalidate(path)
-		if err := d.removeFile(t, path, d.mustYieldToClose); err != nil {
+		if err := d.removeFile(t, removal.Unreferenced, path, d.mustYieldToClose); err != nil {
 			l.compaction.orphansRemoved = false
 		}
 	}

@@ -27,10 +27,10 @@ func (d *Directory) checkFileSizes(t *task.Task) error {
 func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
 	sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, nextOffset: s.base}
 	if d.isDone() || l.isDropped() || l.segments.containing(s.base) != s ||
-		s.base >= l.writeback.syncedEnd || l.corrupt.overlaps(s) {
+		s.base >= l.offsets.SyncedEnd() || l.corrupt.Overlaps(s.base, s.end) {
 		return nil
 	}
-	_, want := l.positionOf(min(s.end, l.writeback.syncedEnd))
+	_, want := l.positionOf(min(s.end, l.offsets.SyncedEnd()))
 	size, err := fileSize(t, d.env.Disk, l.dir.segmentPath(s))
 	isMissing := errors.Is(err, env.ErrNotExist) && d.checkDirExists(t, err) == nil
 	if !isMissing && (err != nil || size >= int64(want)) || sc.checkStale() != nil {
@@ -46,12 +46,12 @@ func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
 		return err
 	}
 	// The scan takes the last block from memory, so no repair would restore the batches in it.
-	if last, _ := l.positionOf(l.writeback.fileEnd); last != s || !l.writeback.canWrite() {
+	if last, _ := l.positionOf(l.offsets.FileEnd()); last != s || !l.writeback.canWrite() {
 		return nil
 	}
 	r := &repair{guard: sc.guard}
 	return l.dir.recreateIfMissing(t, r.withFiles(t, func(t *task.Task) error {
-		l.lastBlock.maybeTorn = l.lastBlock.maybeTorn || l.writeback.fileEnd == l.writeback.syncedEnd
+		l.lastBlock.maybeTorn = l.lastBlock.maybeTorn || l.offsets.FileEnd() == l.offsets.SyncedEnd()
 		if err := l.writeback.repairTornBlock(t); err != nil {
 			return err
 		}

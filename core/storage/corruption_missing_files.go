@@ -56,7 +56,8 @@ func (pd *partitionDir) markMissingFiles(names []string) (lost []*logSegment) {
 			lost = append(lost, s)
 		}
 	}
-	l.writeback.fileEnd, l.lastBlock.written = l.writeback.syncedEnd, l.lastBlock.synced
+	l.offsets.RestartFiles(l.offsets.SyncedEnd())
+	l.lastBlock.written = l.lastBlock.synced
 	l.writeback.recountBacklog()
 	l.invalidate()
 	return lost
@@ -70,7 +71,7 @@ func (pd *partitionDir) scanMissing(t *task.Task, segments []*logSegment) {
 	for _, s := range segments {
 		for err := errStale; errors.Is(err, errStale); {
 			sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, nextOffset: s.base}
-			if d.isDone() || sc.checkStale() != nil || l.corrupt.overlaps(s) {
+			if d.isDone() || sc.checkStale() != nil || l.corrupt.Overlaps(s.base, s.end) {
 				break
 			}
 			err = sc.scan(t, func(*record.Header, []byte) bool { return false }, nil)

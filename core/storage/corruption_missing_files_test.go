@@ -56,8 +56,8 @@ func TestALogOutlivesItsFiles(t *testing.T) {
 			r.checkpoint()
 			for range 2 {
 				l := r.directory.Find(topic, 0)
-				if err := r.directory.Failure(); err != nil || l.End() != 10 || l.writeback.syncedEnd != 10 {
-					t.Fatalf("%s, stopped %v: log end %d, synced end %d, directory failure %v", name, stopped, l.End(), l.writeback.syncedEnd, err)
+				if err := r.directory.Failure(); err != nil || l.End() != 10 || l.offsets.SyncedEnd() != 10 {
+					t.Fatalf("%s, stopped %v: log end %d, synced end %d, directory failure %v", name, stopped, l.End(), l.offsets.SyncedEnd(), err)
 				}
 				// Data written to a file that was deleted while open is lost.
 				if served := r.readableOffsets(l); !strings.HasSuffix(served, "6789") {
@@ -131,8 +131,8 @@ func TestABusyLogOutlivesItsFiles(t *testing.T) {
 		}
 		r.checkpoint()
 		r.checkpoint()
-		if d.Failure() != nil || l.writeback.syncedEnd != l.End() {
-			t.Fatalf("seed %d: log end %d, synced end %d, directory failure %v", seed, l.End(), l.writeback.syncedEnd, d.Failure())
+		if d.Failure() != nil || l.offsets.SyncedEnd() != l.End() {
+			t.Fatalf("seed %d: log end %d, synced end %d, directory failure %v", seed, l.End(), l.offsets.SyncedEnd(), d.Failure())
 		}
 	}
 }
@@ -161,7 +161,7 @@ func TestReplacementsOfRemovedSegmentsStayEmpty(t *testing.T) {
 	})
 	r.checkpoint()
 	r.checkpoint()
-	if p, exists := r.readFile("orders-0/00000000000000000000.log"); !exists || len(p) > 0 || !l.corrupt.covers(0, 3) {
+	if p, exists := r.readFile("orders-0/00000000000000000000.log"); !exists || len(p) > 0 || !l.corrupt.Covers(0, 3) {
 		t.Errorf("exists: %t, with %d bytes and corrupt ranges %v; want an empty file and offsets 0 to 2",
 			exists, len(p), l.CorruptRanges())
 	}
@@ -241,8 +241,8 @@ func TestAMissingFileWithoutDescriptorsIsWaitedFor(t *testing.T) {
 	r.step(func() { _ = appendBytes(l, 1) })
 	r.checkpoint()
 	r.checkpoint()
-	if d.Failure() != nil || l.writeback.syncedEnd != 2 {
-		t.Errorf("synced end %d, directory failure %v", l.writeback.syncedEnd, d.Failure())
+	if d.Failure() != nil || l.offsets.SyncedEnd() != 2 {
+		t.Errorf("synced end %d, directory failure %v", l.offsets.SyncedEnd(), d.Failure())
 	}
 }
 
@@ -266,7 +266,7 @@ func TestADroppedLogNeedsNoFiles(t *testing.T) {
 			d.checkpointer.forced = true
 			d.checkpointer.wake.Raise()
 		})
-		for i := 0; l.writeback.fileEnd < l.end && i < 10000; i++ {
+		for i := 0; l.offsets.FileEnd() < l.End() && i < 10000; i++ {
 			r.advance(10 * time.Microsecond)
 		}
 		r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpOpen), Files: "*.log", Effect: simdisk.FailBefore, Error: env.ErrNotExist})

@@ -7,6 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
 
@@ -25,7 +26,7 @@ func (wb *logWriteback) quarantineLost(t *task.Task, g guard) error {
 	if len(l.corrupt) == 0 {
 		return nil
 	}
-	for i := l.tail.search(wb.fileEnd); i < len(l.tail); i++ {
+	for i := l.tail.search(wb.log.offsets.FileEnd()); i < len(l.tail); i++ {
 		b := l.tail[i]
 		if !b.lost || b.quarantined {
 			continue
@@ -62,7 +63,7 @@ func (wb *logWriteback) quarantine(t *task.Task, b *batchInfo) error {
 	item.Name, item.Bytes = item.fileName(record.Checksum(p)), int64(len(p))
 	path := d.options.Dir + "/" + item.Name
 	d.quarantine.names.lock(t)
-	err := d.writeWholeFile(t, path, p)
+	err := d.overwriteFile(t, removal.Recopied, path, p)
 	d.files.invalidate(path)
 	if err == nil {
 		d.addQuarantined(item, l.isDropped())

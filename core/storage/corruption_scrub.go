@@ -52,7 +52,7 @@ func (d *Directory) nextSegmentToScrub(t *task.Task, at LogNumber, base record.O
 	w.current = max(at, 1) - 1
 	for l := w.next(); l != nil; l = w.next() {
 		for _, s := range l.segments {
-			if (l.Number > at || s.base >= base) && s.base < l.writeback.syncedEnd {
+			if (l.Number > at || s.base >= base) && s.base < l.offsets.SyncedEnd() {
 				return l, s
 			}
 		}

@@ -69,7 +69,7 @@ func (wb *logWriteback) canAwait(b *batchInfo) bool {
 	}
 	l, d := wb.log, wb.log.directory
 	hasRoom := d.stopping || 2*d.journal.BytesUsed() <= d.options.Journal.BytesMax
-	return hasRoom && b.end > max(wb.fileEnd, l.start) && !l.large.verifying && !l.dir.isStray
+	return hasRoom && b.end > max(wb.log.offsets.FileEnd(), l.LocalStart()) && !l.large.verifying && !l.dir.isStray
 }
 
 // readablePrefix returns the batches before the first one that writeback waits for.
@@ -88,9 +88,9 @@ func (wb *logWriteback) readablePrefix(batches []batchInfo) []batchInfo {
 // have, and those that directly follow it there.
 func (wb *logWriteback) nextOfflineRun(from record.Offset) []batchInfo {
 	l := wb.log
-	tail := l.tail[l.tail.search(max(from, wb.fileEnd)):]
-	isElsewhere := func(b batchInfo) bool { return b.lost || b.bypassesJournal() || b.end > l.durableEnd }
-	first := slices.IndexFunc(tail, func(b batchInfo) bool { return !isElsewhere(b) && l.corrupt.at(b.base) != nil })
+	tail := l.tail[l.tail.search(max(from, wb.log.offsets.FileEnd())):]
+	isElsewhere := func(b batchInfo) bool { return b.lost || b.bypassesJournal() || b.end > l.DurableEnd() }
+	first := slices.IndexFunc(tail, func(b batchInfo) bool { return !isElsewhere(b) && l.corrupt.At(b.base) != nil })
 	if first < 0 {
 		return nil
 	}
@@ -106,31 +106,31 @@ func (wb *logWriteback) nextOfflineRun(from record.Offset) []batchInfo {
 // errors; that of a donor that may have such a batch.
 func (r *repair) rereadJournal(t *task.Task) (awaited record.Offset, unknown error) {
 	l := r.log
-	awaited = l.end
-	for from := l.start; ; {
+	awaited = l.End()
+	for from := l.LocalStart(); ; {
 		run := slices.Clone(l.writeback.nextOfflineRun(from))
 		if len(run) == 0 {
 			return awaited, unknown
 		}
 		unreadable, end, err := r.rereadRun(t, run)
 		if err != nil {
-			return l.start, err
+			return l.LocalStart(), err
 		}
 		from = end
 		var m donation // the donors' response for the offsets below m.next
 		for _, b := range unreadable {
 			if b.base >= m.next {
-				if m, err = r.fetchWithStore(t, repairRequest{from: max(b.base, l.start), end: end}); err != nil {
-					return l.start, err
+				if m, err = r.fetchWithStore(t, repairRequest{from: max(b.base, l.LocalStart()), end: end}); err != nil {
+					return l.LocalStart(), err
 				}
 				if n := len(m.headers); n > 0 {
 					m.next = m.headers[n-1].EndOffset()
 				}
 			}
-			isAccepted := m.unknown == nil && l.repairer().accepted.covers(max(b.base, l.start), b.end)
+			isAccepted := m.unknown == nil && l.repairer().accepted.Covers(max(b.base, l.LocalStart()), b.end)
 			if len(m.headers) == 0 && !isAccepted {
 				awaited, unknown = min(awaited, b.base), cmp.Or(unknown, m.unknown)
-			} else if b.end > l.writeback.fileEnd {
+			} else if b.end > l.offsets.FileEnd() {
 				l.writeback.markBatchLost(&b, env.ErrIO)
 			}
 		}
@@ -144,7 +144,7 @@ func (r *repair) rereadRun(t *task.Task, run []batchInfo) (unreadable []batchInf
 	var reason error
 	for _, b := range run {
 		invalid, err := l.directory.verifyJournaled(t, &b)
-		if stale := r.checkStale(); stale != nil || b.end <= l.writeback.fileEnd {
+		if stale := r.checkStale(); stale != nil || b.end <= l.offsets.FileEnd() {
 			return nil, 0, errStale
 		}
 		end = b.end
@@ -155,11 +155,11 @@ func (r *repair) rereadRun(t *task.Task, run []batchInfo) (unreadable []batchInf
 		if err != nil {
 			return nil, 0, err
 		}
-		isLast := len(unreadable) > 0 || l.corrupt.at(b.base) == nil
+		isLast := len(unreadable) > 0 || l.corrupt.At(b.base) == nil
 		if current := l.tail.withBase(b.base); invalid != nil {
 			l.writeback.markBatchLost(&b, invalid)
 		} else if current != nil && !current.lost {
-			l.corrupt, current.unreadable = l.corrupt.without(b.base, b.end), false
+			l.corrupt, current.unreadable = l.corrupt.Without(b.base, b.end), false
 		}
 		if isLast {
 			break

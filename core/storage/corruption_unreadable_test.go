@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -151,7 +152,7 @@ func TestAFileWhoseEndCannotBeReadIsReplacedAndRemoved(t *testing.T) {
 		mustWait(s, d.env.Disk.SyncDir("data"))
 		file.Close()
 		spoil("data/large", env.LimitRemoveStep.Default()/env.BlockBytes+1)
-		if err := d.removeFile(s, "data/large", neverAbort); err != nil {
+		if err := d.removeFile(s, removal.Derived, "data/large", neverAbort); err != nil {
 			t.Errorf("removal failed: %v", err)
 		}
 	})
@@ -249,11 +250,11 @@ func TestWritebackPassesUnreadableBatches(t *testing.T) {
 			r.checkpoint()
 			r.advance(5 * time.Second)
 			l := r.replica(0)
-			if !l.IsCorrupt() || l.writeback.fileEnd != 0 {
-				t.Fatalf("got offline %v and file end %d, want writeback to wait", l.CorruptRanges(), l.writeback.fileEnd)
+			if !l.IsCorrupt() || l.offsets.FileEnd() != 0 {
+				t.Fatalf("got offline %v and file end %d, want writeback to wait", l.CorruptRanges(), l.offsets.FileEnd())
 			}
-			if err := resolve(r); err != nil || l.writeback.syncedEnd != l.end {
-				t.Errorf("got %v and synced end %d, want no error and %d", err, l.writeback.syncedEnd, l.end)
+			if err := resolve(r); err != nil || l.offsets.SyncedEnd() != l.End() {
+				t.Errorf("got %v and synced end %d, want no error and %d", err, l.offsets.SyncedEnd(), l.End())
 			}
 		})
 	}

@@ -194,7 +194,7 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	})
 	d.journal.OnFailure(func(err error) {
 		d.wakeCapacityWaiters()
-		d.node.clearBootFile()
+		d.clearBootFile()
 		if d.onFailure != nil {
 			d.onFailure(err)
 		}
@@ -204,7 +204,10 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.recovery.droppedLogs = ordered.Map[LogNumber, bool]{}
 	for _, l := range d.logs.All {
 		l.markChanged()
-		l.durableEnd, l.durableStart, l.progress.durableEpoch = l.end, l.logStart, l.progress.epoch
+		if err := l.offsets.Open(&l.Name); err != nil {
+			return nil, fmt.Errorf("%w: %w", errInconsistentJournal, err)
+		}
+		l.progress.durableEpoch = l.progress.epoch
 		l.lastBlock.blocksLargeAppends, l.lastBlock.maybeTorn = !l.writeback.hasSyncedBlock(), len(l.lastBlock.synced) > 0
 		l.lastBlock.isReleased = !l.writeback.hasSyncedBlock()
 	}
@@ -311,6 +314,7 @@ func (d *Directory) Create(topicID [16]byte, partition int32, name string) *Log 
 	d.lastLogNumber++
 	l := newLog(d, d.lastLogNumber, topicID, partition, name)
 	l.dir.isNew = true
+	_ = l.offsets.Open(&l.Name) // an empty log is in order
 	d.addLog(l)
 	body := make([]byte, 0, 20+len(name))
 	body = append(body, topicID[:]...)
@@ -331,7 +335,7 @@ func (d *Directory) Drop(l *Log) { d.drop(l, byDeletion, false) }
 
 func (d *Directory) drop(l *Log, a authority, keepsDir bool) {
 	assert.That(!l.isDropped(), "a log is dropped only once")
-	l.guardRemoval(a, l.start, l.end)
+	l.guardRemoval(a, l.LocalStart(), l.End())
 	l.appendEntry(journal.Entry{Kind: journal.Drop, Base: int64(flagIf(keepsDir, dropKeepsDir))})
 	d.removeLog(l, pendingSequence, keepsDir)
 	d.assignTrashSequence(l)
@@ -356,7 +360,7 @@ func (d *Directory) unregisterLog(l *Log) {
 // removeLog unregisters the log and moves its partition directory to the trash.
 func (d *Directory) removeLog(l *Log, sequence uint64, keepsDir bool) {
 	d.unregisterLog(l)
-	l.readers.Start = math.MaxInt64
+	l.readers.SetStart(math.MaxInt64)
 	d.checkpointer.snapshot.logDropped(l)
 	d.changes.dropped = append(d.changes.dropped, l.Number)
 	l.invalidate()

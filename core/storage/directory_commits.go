@@ -56,7 +56,7 @@ func (d *Directory) currentCommit() *inflightCommit {
 func (d *Directory) trackAdvance(l *Log) {
 	end := l.large.journaledEnd()
 	if mutant.On(mutant.StableBeforeEntered) {
-		end = l.end
+		end = l.End()
 	}
 	d.trackAdvanceTo(l, end)
 }
@@ -65,7 +65,7 @@ func (d *Directory) trackAdvance(l *Log) {
 func (d *Directory) trackAdvanceTo(l *Log, end record.Offset) {
 	l.markChanged()
 	f := d.currentCommit()
-	advance := logAdvance{l, l.logStart, end, l.progress.epoch}
+	advance := logAdvance{l, l.Start(), end, l.progress.epoch}
 	if i := l.commitIndex; i < len(f.advances) && f.advances[i].log == l {
 		f.advances[i] = advance
 		return
@@ -90,7 +90,7 @@ func (c *commitTracker) capAtEnd(l *Log) {
 	for i := range c.inFlight {
 		for k := range c.inFlight[i].advances {
 			if t := &c.inFlight[i].advances[k]; t.log == l {
-				t.end, t.caughtUp = min(t.end, l.end), min(t.caughtUp, l.progress.epoch)
+				t.end, t.caughtUp = min(t.end, l.End()), min(t.caughtUp, l.progress.epoch)
 			}
 		}
 	}
@@ -114,14 +114,13 @@ func (d *Directory) onJournalProgress(m journal.Marks) {
 				left = append(left, t)
 				continue
 			}
-			if !durable && t.start > t.log.durableStart { // a deletion is durable only when synced (rule S1)
+			if !durable && t.start > t.log.DurableStart() { // a deletion is durable only when synced (rule S1)
 				left = append(left, t)
-				t.start = t.log.durableStart
+				t.start = t.log.DurableStart()
 			}
-			if t.end > t.log.durableEnd || t.start > t.log.durableStart || t.caughtUp > t.log.progress.durableEpoch {
+			if t.end > t.log.DurableEnd() || t.start > t.log.DurableStart() || t.caughtUp > t.log.progress.durableEpoch {
 				t.log.progress.durableEpoch = max(t.log.progress.durableEpoch, t.caughtUp)
-				t.log.durableEnd = max(t.log.durableEnd, t.end)
-				t.log.durableStart = max(t.log.durableStart, t.start)
+				t.log.offsets.MarkDurable(t.start, t.end)
 				advanced = append(advanced, t.log)
 			}
 		}
@@ -139,9 +138,8 @@ func (d *Directory) onJournalProgress(m journal.Marks) {
 	d.commits.inFlight = kept
 	d.wakeWorkers()
 	for _, l := range advanced {
-		assert.AtMost(l.durableEnd, l.end, l.Name, "only appended records become durable")
 		assert.AtMost(l.progress.durableEpoch, l.progress.epoch, l.Name, "only a caught-up epoch becomes durable")
-		assert.That(l.durableEnd <= l.end, "the durable end offset does not exceed the log end offset")
+		assert.That(l.DurableEnd() <= l.End(), "the durable end offset does not exceed the log end offset")
 		if l.onDurable != nil {
 			l.onDurable()
 		}

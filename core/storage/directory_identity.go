@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -99,7 +100,7 @@ func newIdentity(t *task.Task, e env.Env, o Options) (Identity, error) {
 		}
 	}
 	for _, name := range journals {
-		if _, err := e.Disk.Remove(o.Dir + "/" + name).Wait(t); err != nil {
+		if _, err := removal.In(&e, o.Dir).Remove(removal.UnusedJournal, o.Dir+"/"+name).Wait(t); err != nil {
 			return Identity{}, err
 		}
 	}
@@ -196,7 +197,7 @@ func replaceIdentity(t *task.Task, e env.Env, dir string, text []byte) error {
 	name := dir + "/" + identityFile
 	// A power loss during an earlier rename may have left both names, in which case the temporary
 	// name is a link to meta.properties itself.
-	if _, err := e.Disk.Remove(name + ".tmp").Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+	if _, err := removal.In(&e, dir).Remove(removal.Derived, name+".tmp").Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
 	file, err := e.Disk.Open(name+".tmp", env.OpenCreate).Wait(t)

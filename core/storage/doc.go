@@ -91,8 +91,14 @@
 //	kafka_*             importing and exporting Apache Kafka's log directories
 //	inspect*            decoding files for tools
 //
-// Leader epochs and producer state are in internal/epochs and internal/producers, and Kafka's file
-// formats are in package segment.
+// Kafka's file formats are in package segment. The packages in internal own state that this package
+// changes through their methods. None of them imports it:
+//
+//	offsets             a log's offsets, and their order
+//	removal             removing and truncating files, for a stated authority
+//	epochs, producers   leader epochs and producer state
+//	corrupt             the arithmetic of corrupt ranges
+//	tailcache           which chunks stay in memory after they leave the arena
 //
 // The package does not move logs between directories.
 //
@@ -191,6 +197,7 @@
 // Rule S26. Records leave a log only under an authority that covers their offsets: a new log start
 // offset, a metadata snapshot, an upload, a replacement segment, or a recorded deletion or
 // reassignment (core/storage/removal_guard.go). The architecture test lists who may claim each.
+// Files are removed and truncated only by internal/removal, under an authority for that kind of file.
 // That another node lacks records is no authority:
 //
 //   - A follower diverges: it syncs a copy to a quarantine-* file, and then truncates at the batch

@@ -6,6 +6,7 @@ import (
 	"math"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
@@ -38,6 +39,11 @@ func (d *Directory) readWholeFile(t *task.Task, path string, limit int) ([]byte,
 
 // writeWholeFile replaces the contents of a file and syncs it. It does not sync the directory.
 func (d *Directory) writeWholeFile(t *task.Task, path string, p []byte) error {
+	return d.overwriteFile(t, removal.Derived, path, p)
+}
+
+// overwriteFile is writeWholeFile under another authority.
+func (d *Directory) overwriteFile(t *task.Task, a removal.Authority, path string, p []byte) error {
 	if len(p) > maxWholeFileBytes {
 		return fmt.Errorf("%s: %w: %d bytes", path, errTooLarge, len(p))
 	}
@@ -47,7 +53,7 @@ func (d *Directory) writeWholeFile(t *task.Task, path string, p []byte) error {
 	}
 	defer d.files.release(file)
 	// truncating to len(p) could require reading a block, which may be unreadable
-	if _, err := file.Truncate(0).Wait(t); err != nil {
+	if _, err := d.remover().Truncate(a, path, file, 0).Wait(t); err != nil {
 		return err
 	}
 	if len(p) > 0 {
@@ -66,7 +72,7 @@ func (d *Directory) recreateFile(t *task.Task, path string, p []byte) error {
 		return d.createUnsynced(t, path, p)
 	}
 	d.files.invalidate(path)
-	if _, err := d.env.Disk.Remove(path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+	if _, err := d.remover().Remove(removal.Derived, path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
 	return d.writeWholeFile(t, path, p)
@@ -82,7 +88,7 @@ func (d *Directory) createUnsynced(t *task.Task, path string, p []byte) error {
 	return d.files.retryWithEviction(t, func(t *task.Task) error {
 		file, err := d.env.Disk.Open(path, env.OpenNew).Wait(t)
 		if errors.Is(err, env.ErrExist) {
-			if _, err = d.env.Disk.Remove(path).Take(t); err == nil {
+			if _, err = d.remover().Remove(removal.Derived, path).Take(t); err == nil {
 				file, err = d.env.Disk.Open(path, env.OpenNew).Wait(t)
 			}
 		}

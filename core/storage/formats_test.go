@@ -147,7 +147,7 @@ func TestDirectoriesKilledWithLargeBatchesOpen(t *testing.T) {
 				if l == nil || l.End() != records || len(l.CorruptRanges()) > 0 {
 					t.Fatalf("%s: the log is missing, truncated or corrupt", when)
 				}
-				if unsynced := l.End() - l.writeback.syncedEnd; i == 0 && unsynced < 2000 {
+				if unsynced := l.End() - l.offsets.SyncedEnd(); i == 0 && unsynced < 2000 {
 					t.Fatalf("the sample has only %d unsynced records", unsynced)
 				}
 				var all []keyedRecord

@@ -234,11 +234,11 @@ func (p *modelHarness) batches(t *task.Task, l *Log) (all []modelBatch, err erro
 			}
 		}
 		if errors.Is(err, protocol.ErrKafkaStorageError) {
-			d := l.corrupt.at(at)
+			d := l.corrupt.At(at)
 			if d == nil {
 				return all, fmt.Errorf("%s at %d: %w", l.Name, at, err)
 			}
-			at = d.end
+			at = d.End
 			continue
 		}
 		if err != nil {

@@ -229,7 +229,7 @@ func (p *modelHarness) verifyTimestamps(t *task.Task) error {
 		for _, b := range s.batches {
 			found, err := l.FindTimestamp(int64(b.number), 0, l.End()).Wait(t)
 			// the timestamps in a corrupt range are unknown, so the first match may be there
-			if l.corrupt.at(b.base) != nil || l.corrupt.at(b.base-1) != nil && b.base > l.start {
+			if l.corrupt.At(b.base) != nil || l.corrupt.At(b.base-1) != nil && b.base > l.LocalStart() {
 				if err == nil {
 					return fmt.Errorf("%w: %s finds %+v at or after %d, past a corrupt range", errViolation, l.Name, found, b.number)
 				}

@@ -36,8 +36,8 @@ func unsyncedStates(d *Directory) (all []unsyncedState) {
 	}
 	for _, l := range d.Logs().All {
 		starts := l.epochs.All()
-		opens := len(starts) > 0 && starts[len(starts)-1].Start == l.end
-		all = append(all, unsyncedState{guard: l.guard(), end: l.end, from: firstUnsyncedLargeAppend(l), epochAtEnd: opens})
+		opens := len(starts) > 0 && starts[len(starts)-1].Start == l.End()
+		all = append(all, unsyncedState{guard: l.guard(), end: l.End(), from: firstUnsyncedLargeAppend(l), epochAtEnd: opens})
 	}
 	return all
 }

@@ -13,12 +13,12 @@ func (d *Directory) hashLogs(add func(uint64)) {
 	add(d.journal.LastSequence())
 	for _, l := range d.logs.All {
 		add(uint64(l.Number))
-		add(uint64(l.start))
+		add(uint64(l.LocalStart()))
 		if l.HasRemote() {
-			add(uint64(l.logStart))
+			add(uint64(l.Start()))
 		}
-		add(uint64(l.end))
-		add(uint64(l.durableEnd))
+		add(uint64(l.End()))
+		add(uint64(l.DurableEnd()))
 		add(uint64(l.epochs.Before() + 1))
 		for _, e := range l.epochs.All() {
 			add(uint64(e.Epoch)<<40 ^ uint64(e.Start))
@@ -30,7 +30,7 @@ func (d *Directory) hashLogs(add func(uint64)) {
 // hashPositions feeds the physical layout: segments and journal locations.
 func (d *Directory) hashPositions(add func(uint64)) {
 	for _, l := range d.logs.All {
-		add(uint64(l.writeback.syncedEnd))
+		add(uint64(l.offsets.SyncedEnd()))
 		for _, x := range l.segments {
 			add(uint64(x.base)<<32 ^ uint64(x.size))
 		}

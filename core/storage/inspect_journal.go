@@ -281,11 +281,11 @@ func (in *inspector) state(d *Directory) error {
 // logState reports one log of a checkpoint and its nested items.
 func (in *inspector) logState(l *Log) error {
 	fields := append([]Field(nil), Field{"number", uint64(l.Number)}, Field{"name", l.Name},
-		Field{"topic", uuidEncoding.EncodeToString(l.TopicID[:])}, Field{"start", l.logStart}, Field{"end", l.end},
-		Field{"saved", l.writeback.syncedEnd}, Field{"folder durable", l.dir.durable},
+		Field{"topic", uuidEncoding.EncodeToString(l.TopicID[:])}, Field{"start", l.Start()}, Field{"end", l.End()},
+		Field{"saved", l.offsets.SyncedEnd()}, Field{"folder durable", l.dir.durable},
 		Field{"gaps", l.segments.mayHaveGaps()}, Field{"safe bytes", len(l.lastBlock.synced)})
 	if l.HasRemote() {
-		fields = append(fields, Field{"local start", l.start})
+		fields = append(fields, Field{"local start", l.LocalStart()})
 	}
 	err := in.report("log", "", fields...)
 	for _, e := range l.epochs.All() {
@@ -295,7 +295,7 @@ func (in *inspector) logState(l *Log) error {
 	}
 	for _, x := range l.corrupt {
 		if err == nil {
-			err = in.reportNested("doubt", "", Field{"base", x.base}, Field{"last", x.end - 1})
+			err = in.reportNested("doubt", "", Field{"base", x.Base}, Field{"last", x.End - 1})
 		}
 	}
 	for id, known := range l.producers.AllAtAnchor {

@@ -67,11 +67,11 @@ func (d *Directory) Report() Report {
 
 func (l *Log) report() LogReport {
 	r := LogReport{
-		Number: uint64(l.Number), Name: l.Name, Start: l.logStart, LocalStart: l.start, End: l.end,
+		Number: uint64(l.Number), Name: l.Name, Start: l.Start(), LocalStart: l.LocalStart(), End: l.End(),
 		Bytes: l.bytes, Folder: l.dir.durable,
 	}
 	for _, x := range l.corrupt {
-		r.Doubts = append(r.Doubts, CorruptRangeReport{x.base, x.end - 1, x.reason})
+		r.Doubts = append(r.Doubts, CorruptRangeReport{x.Base, x.End - 1, x.Reason})
 	}
 	for _, s := range l.segments {
 		fileEnd := l.writeback.fileBytes(s)

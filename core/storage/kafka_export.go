@@ -88,14 +88,14 @@ func (ex logExporter) checkExportable() error {
 	case l.dir.hasPredecessor():
 		return fmt.Errorf("%w: a stray log still has the name %s", errNotExportable, l.Name)
 	case len(l.corrupt) > 0:
-		return fmt.Errorf("%w: offsets %d to %d of %s are corrupt", errNotExportable, l.corrupt[0].base,
-			l.corrupt[0].end-1, l.Name)
+		return fmt.Errorf("%w: offsets %d to %d of %s are corrupt", errNotExportable, l.corrupt[0].Base,
+			l.corrupt[0].End-1, l.Name)
 	case l.HasRemote():
 		return fmt.Errorf("%w: offsets %d to %d of %s are only in the object store, and Kafka cannot read its objects",
-			errNotExportable, l.logStart, l.start-1, l.Name)
-	case l.writeback.syncedEnd < l.end || l.durableEnd < l.end || l.lastBlock.blocksWriteback:
+			errNotExportable, l.Start(), l.LocalStart()-1, l.Name)
+	case l.offsets.SyncedEnd() < l.End() || l.DurableEnd() < l.End() || l.lastBlock.blocksWriteback:
 		return fmt.Errorf("%w: %s has %d of %d offsets in its files", errNotExportable, l.Name,
-			l.writeback.syncedEnd, l.end)
+			l.offsets.SyncedEnd(), l.End())
 	}
 	return nil
 }
@@ -112,14 +112,14 @@ func (d *Directory) exportOffsets(t *task.Task, logs []*Log) error {
 		if l.alwaysSync {
 			continue
 		}
-		at := segment.PartitionOffset{Topic: f.Topic, Partition: f.Partition, Offset: l.end}
+		at := segment.PartitionOffset{Topic: f.Topic, Partition: f.Partition, Offset: l.End()}
 		ends = append(ends, at)
-		at.Offset = min(max(l.highWatermark, l.start), l.end)
+		at.Offset = min(max(l.offsets.HighWatermark(), l.LocalStart()), l.End())
 		marks = append(marks, at)
-		if at.Offset = l.start; len(l.segments) > 0 && l.start > l.segments[0].base {
+		if at.Offset = l.LocalStart(); len(l.segments) > 0 && l.LocalStart() > l.segments[0].base {
 			starts = append(starts, at)
 		}
-		if at.Offset = min(l.compaction.cleanEnd, l.end); l.config.Compact && at.Offset > l.start {
+		if at.Offset = min(l.compaction.cleanEnd, l.End()); l.config.Compact && at.Offset > l.LocalStart() {
 			clean = append(clean, at)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -44,8 +45,8 @@ func (ex logExporter) export(t *task.Task) error {
 	if err != nil {
 		return err
 	}
-	if l.end > 0 {
-		name := segment.FileName{Offset: l.end, Kind: segment.ProducerSnapshot}.String()
+	if l.End() > 0 {
+		name := segment.FileName{Offset: l.End(), Kind: segment.ProducerSnapshot}.String()
 		if err := d.recreateFile(t, l.dir.path()+"/"+name, segment.EncodeProducers(l.producers.Snapshot())); err != nil {
 			return err
 		}
@@ -93,7 +94,7 @@ func (ex logExporter) exportQuorumState(t *task.Task) error {
 func (ex logExporter) exportSegments(t *task.Task, names []string) (wanted []string, err error) {
 	l, segments := ex.log, ex.log.segments
 	if len(segments) == 0 {
-		segments = []*logSegment{newSegment(l.end, &l.config)}
+		segments = []*logSegment{newSegment(l.End(), &l.config)}
 	}
 	for _, s := range segments {
 		var files []string
@@ -189,7 +190,7 @@ func (ex logExporter) removeStaleFiles(t *task.Task, names, wanted []string) err
 		}
 		path := ex.log.dir.path() + "/" + name
 		d.files.invalidate(path)
-		if _, err := d.env.Disk.Remove(path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+		if _, err := d.remover().Remove(removal.Unreferenced, path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
 	}

@@ -152,7 +152,7 @@ func checkNames(t *testing.T, r *harness, l *Log) {
 				t.Errorf("leftover directory %s", name)
 			}
 		}
-		bases := []record.Offset{l.end}
+		bases := []record.Offset{l.End()}
 		for _, s := range l.segments {
 			bases = append(bases, s.base)
 		}

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -114,7 +115,7 @@ func (d *Directory) removeOldJournal(t *task.Task) error {
 		return err
 	}
 	for _, name := range journals {
-		if _, err := d.env.Disk.Remove(d.options.Dir + "/" + name).Wait(t); err != nil {
+		if _, err := d.remover().Remove(removal.UnusedJournal, d.options.Dir+"/"+name).Wait(t); err != nil {
 			return err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/offsets"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -58,17 +59,18 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	if err := im.recoverLog(t, l, snapshots, point); err != nil {
 		return err
 	}
-	if start, ok := im.logStarts[f]; ok {
-		l.start = max(l.start, start)
-		if len(l.segments) == 0 {
-			l.end = l.start
-		}
+	start := max(im.logStarts[f], 0)
+	end := start
+	if n := len(l.segments); n > 0 {
+		start, end = max(start, bases[0]), l.segments[n-1].end
 	}
-	if l.start > l.end {
-		return fmt.Errorf("its log start offset %d is beyond its end offset %d", l.start, l.end)
+	if start > end {
+		return fmt.Errorf("its log start offset %d is beyond its end offset %d", start, end)
 	}
-	l.logStart, l.writeback.fileEnd, l.writeback.syncedEnd, l.anchor = l.start, l.end, l.end, l.end
-	l.highWatermark = min(max(im.highWatermarks[f], l.start), l.end)
+	l.offsets.Load(offsets.Stored{
+		LogStart: start, LocalStart: start, End: end, SyncedEnd: end, Anchor: end,
+		HighWatermark: min(max(im.highWatermarks[f], start), end),
+	})
 	l.producers.Rewind()
 	l.countProducers()
 	if l.producers.HasTransactionState() {
@@ -77,7 +79,7 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	if im.cleanShutdown {
 		l.exporter().markExported()
 	}
-	im.records += int64(l.end - l.start)
+	im.records += int64(l.End() - l.LocalStart())
 	d.addLog(l)
 	return nil
 }
@@ -157,7 +159,7 @@ func (im *importer) importSegments(t *task.Task, l *Log, bases []record.Offset) 
 		l.bytes += size
 	}
 	if len(bases) > 0 {
-		l.start = bases[0]
+		l.offsets.Load(offsets.Stored{LocalStart: bases[0]})
 	}
 	return nil
 }

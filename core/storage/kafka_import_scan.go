@@ -10,6 +10,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/producers"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -55,7 +56,7 @@ func (im *importer) recoverLog(t *task.Task, l *Log, snapshots []record.Offset, 
 		s.syncedMaxTimestamp, s.syncedMaxTimestampOffset = s.maxTimestamp, s.maxTimestampOffset
 	}
 	if n := len(l.segments); n > 0 {
-		l.end = l.segments[n-1].end
+		l.offsets.Append(l.segments[n-1].end)
 		return l.importer().importLastBlock(t, l.segments[n-1])
 	}
 	return nil
@@ -274,7 +275,7 @@ func (im *importer) truncateFiles(t *task.Task, l *Log, s *logSegment, removed [
 	}
 	for _, later := range removed {
 		for _, kind := range []segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex} {
-			if _, err := im.d.env.Disk.Remove(l.dir.filePath(later, kind)).Wait(t); err != nil &&
+			if _, err := im.d.remover().Remove(removal.SetAside, l.dir.filePath(later, kind)).Wait(t); err != nil &&
 				!errors.Is(err, env.ErrNotExist) {
 				return err
 			}
@@ -290,7 +291,7 @@ func (im *importer) truncateFiles(t *task.Task, l *Log, s *logSegment, removed [
 		return err
 	}
 	defer file.Close()
-	if _, err := file.Truncate(int64(s.size)).Wait(t); err != nil {
+	if _, err := im.d.remover().Truncate(removal.SetAside, l.dir.segmentPath(s), file, int64(s.size)).Wait(t); err != nil {
 		return err
 	}
 	return im.syncSegment(t, l, s)

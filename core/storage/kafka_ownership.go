@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -100,7 +101,7 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 	if err := writeIdentity(t, d.env, d.options.Dir, d.Identity, exclusiveVersion); err != nil {
 		return err
 	}
-	_, err := d.env.Disk.Remove(d.options.Dir + "/" + segment.CleanShutdownFile).Wait(t)
+	_, err := d.remover().Remove(removal.Derived, d.options.Dir+"/"+segment.CleanShutdownFile).Wait(t)
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
 
@@ -47,7 +48,7 @@ func (d *Directory) beginTakeover(t *task.Task) error {
 
 // endTakeover removes the marker file. The caller syncs the directory.
 func (d *Directory) endTakeover(t *task.Task) error {
-	_, err := d.env.Disk.Remove(d.options.Dir + "/" + firstTakeoverFile).Wait(t)
+	_, err := d.remover().Remove(removal.Derived, d.options.Dir+"/"+firstTakeoverFile).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
 	}

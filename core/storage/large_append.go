@@ -58,8 +58,9 @@ type largeAppender struct {
 	syncQueued bool           // the log is in largeAppendWriter.syncQueue
 	verifying  bool           // recovery is verifying batches that exist only in the segment files
 
-	heat          logHeat
 	usedPageCache bool // a segment file was written through the page cache since the last direct write
+
+	heat *logHeat // nil until the log has been hot
 }
 
 // appendGroup is a sequence of pending batches that go to the segment file in one write.
@@ -78,7 +79,7 @@ type appendGroup struct {
 func (l *Log) appendBatch(p []byte, h *record.Header, arrivingBytes int) []byte {
 	if !l.canFollow(h.BaseOffset, h.EndOffset()) {
 		assert.Failf("%s: a batch continues the log: got [%d, %d), want base offset %d",
-			l.Name, h.BaseOffset, h.EndOffset(), l.end)
+			l.Name, h.BaseOffset, h.EndOffset(), l.End())
 	}
 	l.directory.recordLoad(len(p), 0)
 	if l.large.shouldBypassJournal(h, arrivingBytes) {
@@ -96,7 +97,7 @@ func (l *Log) appendBatch(p []byte, h *record.Header, arrivingBytes int) []byte 
 func (la *largeAppender) shouldBypassJournal(h *record.Header, arrivingBytes int) bool {
 	l, d := la.log, la.log.directory
 	switch {
-	case d.backpressure.shortage != nil || h.BaseOffset != l.end:
+	case d.backpressure.shortage != nil || h.BaseOffset != l.End():
 		return false
 	case len(la.pending) > 0: // the batch must not overtake the pending batches
 		return true
@@ -166,7 +167,7 @@ func (la *largeAppender) buffer(p []byte, h *record.Header, arrivingBytes int) [
 	}
 	l.addBatch(b)
 	l.reads.recordForTailCache(at, h)
-	g.end, g.batches, g.bytes = l.end, g.batches+1, g.bytes+len(p)
+	g.end, g.batches, g.bytes = l.End(), g.batches+1, g.bytes+len(p)
 	d.large.pendingBytes += len(p)
 	d.journal.Reserve(len(p))
 	if !la.queued {
@@ -208,7 +209,7 @@ func (la *largeAppender) journaledEnd() record.Offset {
 	if len(la.pending) > 0 {
 		return la.pending[0].base
 	}
-	return la.log.end
+	return la.log.End()
 }
 
 // journalPending journals all pending batches as normal appends. If a group is being written, that

@@ -64,7 +64,7 @@ func (rp logReplayer) replayFiled(e *journal.Entry, payload []byte) error {
 	if record.Checksum(payload) != f.payloadCRC {
 		payload = nil
 	}
-	rp.log.syncer.trustFilesUpTo(rp.log.end, payload)
+	rp.log.syncer.trustFilesUpTo(rp.log.End(), payload)
 	return nil
 }
 
@@ -81,15 +81,15 @@ func (rp logReplayer) replayBatches(e *journal.Entry) (*largeAppendEntry, error)
 	}
 	s := l.segments[len(l.segments)-1]
 	for _, b := range f.batches {
-		if b.base != l.end || s.base != f.segmentBase || b.position != s.size {
+		if b.base != l.End() || s.base != f.segmentBase || b.position != s.size {
 			return nil, fmt.Errorf("%w: log %d (%s) ends at offset %d, position %d of segment %d, but its files end at offset %d, position %d of segment %d",
-				errInconsistentJournal, l.Number, l.Name, l.end, s.size, s.base, b.base, b.position, f.segmentBase)
+				errInconsistentJournal, l.Number, l.Name, l.End(), s.size, s.base, b.base, b.position, f.segmentBase)
 		}
 		l.addJournaled(b)
 	}
-	if l.end != record.Offset(e.End) {
+	if l.End() != record.Offset(e.End) {
 		return nil, fmt.Errorf("%w: log %d (%s) ends at %d after an entry up to %d", errInconsistentJournal,
-			l.Number, l.Name, l.end, e.End)
+			l.Number, l.Name, l.End(), e.End)
 	}
 	l.dir.durable, l.syncer.needsSeal = true, l.syncer.needsSeal || e.Flags&journal.FlagStartsSegment != 0
 	for _, s := range l.segments {
@@ -103,7 +103,8 @@ func (rp logReplayer) replayBatches(e *journal.Entry) (*largeAppendEntry, error)
 func (sy *logSyncer) trustFilesUpTo(end record.Offset, block []byte) {
 	l := sy.log
 	sy.advanceSyncedEnd(end, bytes.Clone(block))
-	l.writeback.fileEnd, l.lastBlock.written = l.writeback.syncedEnd, l.lastBlock.synced
+	l.offsets.RestartFiles(l.offsets.SyncedEnd())
+	l.lastBlock.written = l.lastBlock.synced
 	l.writeback.recountBacklog()
 	_, at := l.positionOf(end)
 	l.lastBlock.blocksWriteback = int(at%env.BlockBytes) != len(block)

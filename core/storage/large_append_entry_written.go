@@ -44,7 +44,7 @@ func (b *batchInfo) isOnlyInFile() bool { return b.bypassesJournal() && !b.lost 
 func (rp logReplayer) replayWritten(e *journal.Entry) error {
 	_, err := rp.replayBatches(e)
 	if mutant.On(mutant.WrittenTrusted) && err == nil {
-		rp.log.syncer.trustFilesUpTo(rp.log.end, nil)
+		rp.log.syncer.trustFilesUpTo(rp.log.End(), nil)
 	}
 	return err
 }
@@ -57,7 +57,7 @@ const syncedEntryBytes = 8
 // journalSynced appends a Synced entry with the log's synced end.
 func (la *largeAppender) journalSynced() {
 	l, d := la.log, la.log.directory
-	s, at := l.positionOf(l.writeback.syncedEnd)
+	s, at := l.positionOf(l.offsets.SyncedEnd())
 	// recovery had no space for its checkpoint; the next checkpoint records the synced position
 	if s == nil || !d.journal.Allows(journal.Synced) {
 		return
@@ -66,7 +66,7 @@ func (la *largeAppender) journalSynced() {
 	body := binary.BigEndian.AppendUint32(make([]byte, 0, syncedEntryBytes), at)
 	d.journal.Append(journal.Entry{
 		Kind: journal.Synced, Flags: journal.FlagRequired, Log: uint64(l.Number), Base: int64(s.base),
-		End:  int64(l.writeback.syncedEnd),
+		End:  int64(l.offsets.SyncedEnd()),
 		Body: binary.BigEndian.AppendUint32(body, record.Checksum(l.lastBlock.synced)),
 	}, l.lastBlock.synced, false)
 }
@@ -74,11 +74,11 @@ func (la *largeAppender) journalSynced() {
 // replaySynced replays a Synced entry.
 func (rp logReplayer) replaySynced(e *journal.Entry, payload []byte) error {
 	l := rp.log
-	if len(e.Body) != syncedEntryBytes || record.Offset(e.End) > l.end {
+	if len(e.Body) != syncedEntryBytes || record.Offset(e.End) > l.End() {
 		return fmt.Errorf("%w: log %d (%s) ends at %d, but its files are durable up to %d", errInconsistentJournal,
-			l.Number, l.Name, l.end, e.End)
+			l.Number, l.Name, l.End(), e.End)
 	}
-	if record.Offset(e.End) <= l.writeback.syncedEnd {
+	if record.Offset(e.End) <= l.offsets.SyncedEnd() {
 		return nil
 	}
 	if record.Checksum(payload) != binary.BigEndian.Uint32(e.Body[4:]) {

@@ -27,7 +27,9 @@ type logHeat struct {
 	coolUntil  task.Instant
 }
 
-func (h *logHeat) isHot() bool { return h.groupBytes > 0 }
+func (h *logHeat) isHot() bool { return h != nil && h.groupBytes > 0 }
+
+func (h *logHeat) isCooling(now task.Instant) bool { return h != nil && now < h.coolUntil }
 
 // groupCapacity returns the memory for a new group of a hot log, which fills a buffer of the disk.
 func (h *logHeat) groupCapacity() int { return 1<<bits.Len(uint(h.groupBytes*3/2)) - env.BlockBytes }
@@ -47,15 +49,15 @@ func (h *logHeat) recordGroup(now task.Instant, bytes, largeBytes int) {
 // durability=fsync the disk must be busy too, because an idle one commits to the journal faster.
 func (la *largeAppender) warmUp() {
 	l, want := la.log, hotGroupFactor*la.log.directory.options.LargeAppendBytes
-	if l.writeback.backlogBytes < want || la.heat.isHot() || l.directory.env.Loop.Now() < la.heat.coolUntil {
+	if l.writeback.backlogBytes < want || la.heat.isHot() || la.heat.isCooling(l.directory.env.Loop.Now()) {
 		return
 	}
 	if !l.directory.acksFromPageCache() && !l.directory.isDiskBusy() {
 		return
 	}
-	waiting := l.tail[l.tail.search(l.highWatermark):]
+	waiting := l.tail[l.tail.search(l.offsets.HighWatermark()):]
 	if len(waiting) > maxInFlightBatches && int(waiting[len(waiting)-1].position)-int(waiting[0].position) >= want {
-		la.heat.groupBytes = want
+		la.heat = &logHeat{groupBytes: want}
 	}
 }
 
@@ -68,7 +70,7 @@ func (la *largeAppender) linger(t *task.Task) {
 	l, d, g := la.log, la.log.directory, la.pending[0]
 	isSmall := len(la.pending) == 1 && g.bytes < hotGroupFactor*d.options.LargeAppendBytes
 	until := g.startedAt.Add(hotLinger)
-	if isSmall && l.readers.ExpectsConsumers && d.env.Loop.Now() < until {
+	if isSmall && l.isLeading && d.env.Loop.Now() < until {
 		t.Sleep(until)
 	}
 }

@@ -38,7 +38,7 @@ func (d *Directory) verifyLargeAppends(t *task.Task) error {
 // be synced, or nil.
 func (la *largeAppender) lastUnsynced() *batchInfo {
 	l := la.log
-	for i := len(l.tail) - 1; i >= 0 && l.tail[i].end > l.writeback.syncedEnd; i-- {
+	for i := len(l.tail) - 1; i >= 0 && l.tail[i].end > l.offsets.SyncedEnd(); i-- {
 		if b := &l.tail[i]; b.isOnlyInFile() {
 			return b
 		}
@@ -70,7 +70,7 @@ func (la *largeAppender) rewriteUpTo(t *task.Task, end record.Offset) error {
 	l.writeback.lockFiles(t)
 	defer l.writeback.unlockAndRequeue()
 	for _, s := range l.segments {
-		if s.end > l.writeback.syncedEnd && s.base < end {
+		if s.end > l.offsets.SyncedEnd() && s.base < end {
 			s.fileExists, s.dirtyInPageCache = true, true // an entry is journaled only after the file's name is durable
 		}
 	}
@@ -79,7 +79,7 @@ func (la *largeAppender) rewriteUpTo(t *task.Task, end record.Offset) error {
 		l.syncer.trustFilesUpTo(end, nil)
 		return nil
 	}
-	for l.writeback.fileEnd < min(end, l.end) {
+	for l.offsets.FileEnd() < min(end, l.End()) {
 		more, err := l.writeback.writeOnce(t)
 		if errors.Is(err, env.ErrNoSpace) {
 			next := la.nextUnverified()
@@ -87,7 +87,7 @@ func (la *largeAppender) rewriteUpTo(t *task.Task, end record.Offset) error {
 				return nil // the journal has the rest, and writeback resumes when there is space
 			}
 			// the power loss took earlier batches from the file
-			if !l.directory.node.sameBoot && next.base > l.writeback.fileEnd {
+			if !l.directory.node.sameBoot && next.base > l.offsets.FileEnd() {
 				la.truncateLost(next, err)
 				continue
 			}
@@ -104,7 +104,7 @@ func (la *largeAppender) rewriteUpTo(t *task.Task, end record.Offset) error {
 // rewritten yet, or nil.
 func (la *largeAppender) nextUnverified() *batchInfo {
 	l := la.log
-	for i := l.tail.search(l.writeback.fileEnd); i < len(l.tail); i++ {
+	for i := l.tail.search(l.offsets.FileEnd()); i < len(l.tail); i++ {
 		if b := &l.tail[i]; b.isOnlyInFile() {
 			return b
 		}
@@ -115,7 +115,7 @@ func (la *largeAppender) nextUnverified() *batchInfo {
 // truncateLost truncates the log at a batch that was lost with the page cache.
 func (la *largeAppender) truncateLost(b *batchInfo, reason error) {
 	l := la.log
-	d, end := l.directory, l.end
+	d, end := l.directory, l.End()
 	left := l.Truncate(b.base)
 	d.node.sameBoot = false // the page cache did not survive, whatever the boot ID says
 	d.env.Probe.Sometimes(env.ProbeLargeAppendsTruncated)
@@ -153,7 +153,7 @@ func (la *largeAppender) readBatch(t *task.Task, b *batchInfo, g guard) ([]byte,
 	}
 	reason := fmt.Errorf("%s does not contain the batch that was written at position %d", l.dir.segmentPath(s), b.position)
 	// Anything that compaction has read was durable, and writeback zeroes batches in corrupt ranges.
-	mayBeTorn := b.base >= l.compaction.offsetMapEnd && !l.corrupt.covers(b.base, b.end)
+	mayBeTorn := b.base >= l.compaction.offsetMapEnd && !l.corrupt.Covers(b.base, b.end)
 	if la.verifying && (!d.node.sameBoot || isUnwritten) && mayBeTorn {
 		if err := g.wait(t, func(t *task.Task) error { return la.salvageFrom(t, b.end) }); err != nil {
 			return nil, nil, err

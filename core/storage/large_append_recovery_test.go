@@ -50,9 +50,9 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 				})
 			}
 		}
-		end, saved := l.End(), l.writeback.syncedEnd
-		if l.DurableEnd() != end || saved != 5 || l.writeback.fileEnd != end {
-			t.Fatalf("seed %d: durable end %d, file end %d, synced end %d, log end %d", seed, l.DurableEnd(), l.writeback.fileEnd, saved, end)
+		end, saved := l.End(), l.offsets.SyncedEnd()
+		if l.DurableEnd() != end || saved != 5 || l.offsets.FileEnd() != end {
+			t.Fatalf("seed %d: durable end %d, file end %d, synced end %d, log end %d", seed, l.DurableEnd(), l.offsets.FileEnd(), saved, end)
 		}
 		r.runTask(func(t *task.Task) { mustWait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
 		for _, kind := range []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss, simdisk.PowerLoss} {
@@ -92,16 +92,16 @@ func TestLargeAppendsInTheSystemsMemoryAreSyncedSoon(t *testing.T) {
 	l := r.openPageCacheLog()
 	r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 5000)), 0) })
 	r.advance(10 * time.Millisecond)
-	if l.DurableEnd() != 2 || l.writeback.syncedEnd == 2 || !r.directory.journal.Allows(journal.Written) {
-		t.Fatalf("durable end %d, synced end %d", l.DurableEnd(), l.writeback.syncedEnd)
+	if l.DurableEnd() != 2 || l.offsets.SyncedEnd() == 2 || !r.directory.journal.Allows(journal.Written) {
+		t.Fatalf("durable end %d, synced end %d", l.DurableEnd(), l.offsets.SyncedEnd())
 	}
 	r.advance(3 * time.Second)
-	if l.writeback.syncedEnd != 2 {
-		t.Fatalf("synced end after three seconds: %d", l.writeback.syncedEnd)
+	if l.offsets.SyncedEnd() != 2 {
+		t.Fatalf("synced end after three seconds: %d", l.offsets.SyncedEnd())
 	}
 	r.crash(simdisk.PowerLoss)
-	if l := r.mustOpen().Find(topic, 0); l.End() != 2 || l.writeback.syncedEnd != 2 {
-		t.Errorf("after a power loss: log end %d, synced end %d", l.End(), l.writeback.syncedEnd)
+	if l := r.mustOpen().Find(topic, 0); l.End() != 2 || l.offsets.SyncedEnd() != 2 {
+		t.Errorf("after a power loss: log end %d, synced end %d", l.End(), l.offsets.SyncedEnd())
 	}
 }
 
@@ -173,8 +173,8 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 				missed++
 			}
 			r.advance(3 * time.Second) // the files are synced
-			if l.writeback.syncedEnd != end {
-				t.Fatalf("seed %d, %s: durable up to %d of %d", seed, when, l.writeback.syncedEnd, end)
+			if l.offsets.SyncedEnd() != end {
+				t.Fatalf("seed %d, %s: durable up to %d of %d", seed, when, l.offsets.SyncedEnd(), end)
 			}
 			r.runTask(func(t *task.Task) { mustWait(t, d.journal.AwaitDurable(d.journal.LastSequence())) })
 			r.crash(simdisk.PowerLoss)
@@ -231,12 +231,12 @@ func TestFilesThatWereSyncedAfterACheckpointAreKept(t *testing.T) {
 	r.step(func() { mustAppendAsLeader(l, slices.Clone(p), 0) })
 	r.advance(10 * time.Millisecond)
 	r.crash(simdisk.ProcessDeath)
-	if l = r.mustOpen().Find(topic, 0); l.writeback.syncedEnd != 0 { // recovery has written a checkpoint
-		t.Fatalf("synced end right after recovery: %d", l.writeback.syncedEnd)
+	if l = r.mustOpen().Find(topic, 0); l.offsets.SyncedEnd() != 0 { // recovery has written a checkpoint
+		t.Fatalf("synced end right after recovery: %d", l.offsets.SyncedEnd())
 	}
 	r.advance(3 * time.Second)
-	if l.writeback.syncedEnd != 2 {
-		t.Fatalf("synced end after three seconds: %d", l.writeback.syncedEnd)
+	if l.offsets.SyncedEnd() != 2 {
+		t.Fatalf("synced end after three seconds: %d", l.offsets.SyncedEnd())
 	}
 	r.runTask(func(t *task.Task) { mustWait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
 	r.crash(simdisk.ProcessDeath)
@@ -265,7 +265,7 @@ func TestCleanShutdownOnAFullDiskSyncsLargeAppends(t *testing.T) {
 			r.advance(10 * time.Millisecond)
 		}
 		end := l.DurableEnd()
-		if unsynced := end - l.writeback.syncedEnd; unsynced <= 2*maxConcurrentSegmentSyncs {
+		if unsynced := end - l.offsets.SyncedEnd(); unsynced <= 2*maxConcurrentSegmentSyncs {
 			t.Fatalf("seed %d: only %d segments are unsynced", seed, unsynced)
 		}
 		r.machine.Fill(r.kernel.Now().Add(time.Minute), 0)

@@ -64,14 +64,14 @@ func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 // sync syncs the log's files and journals a Synced entry.
 func (la *largeAppender) sync(t *task.Task) error {
 	l := la.log
-	d, syncedEnd := l.directory, l.writeback.syncedEnd
+	d, syncedEnd := l.directory, l.offsets.SyncedEnd()
 	if mutant.On(mutant.SyncedBeforeSync) && !l.isDropped() {
 		claimSynced(l)
 	}
 	if err := l.syncer.syncOrRecreate(t); err != nil || l.isDropped() || d.journal.Failure() != nil {
 		return err
 	}
-	if l.writeback.syncedEnd > syncedEnd {
+	if l.offsets.SyncedEnd() > syncedEnd {
 		la.journalSynced()
 		d.env.Probe.Sometimes(env.ProbeLargeAppendsSynced)
 	}

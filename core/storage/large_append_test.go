@@ -45,8 +45,8 @@ func TestALargeAppendIsWrittenAfterOneThatEnteredTheJournal(t *testing.T) {
 		}
 	})
 	r.advance(time.Second)
-	if l.durableEnd != l.end {
-		t.Errorf("durable end %d, log end %d", l.durableEnd, l.end)
+	if l.DurableEnd() != l.End() {
+		t.Errorf("durable end %d, log end %d", l.DurableEnd(), l.End())
 	}
 }
 

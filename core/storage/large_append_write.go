@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/internal/coverage"
 	"barnabas/core/mutant"
@@ -91,7 +90,7 @@ func (w *largeAppendWriter) nextLog() (next *Log) {
 // canWritePending reports whether the pending batches can be written. The log's journaled batches
 // must be durable first, because they are written back before the group.
 func (la *largeAppender) canWritePending() bool {
-	return len(la.pending) > 0 && !la.writing && la.log.durableEnd >= la.journaledEnd()
+	return len(la.pending) > 0 && !la.writing && la.log.DurableEnd() >= la.journaledEnd()
 }
 
 // wakeLargeAppendWriters wakes one writer per log that has work, or all writers on shutdown.
@@ -125,11 +124,11 @@ func (la *largeAppender) writePending(t *task.Task) error {
 	if la.heat.isHot() {
 		coverage.Hit(l.directory.env.Probe, coverage.HotGroup)
 		if mutant.On(mutant.HotGroupAcknowledged) {
-			l.durableEnd = l.end
+			l.offsets.MarkDurable(0, l.End())
 			l.onDurable()
 		}
 		la.linger(t)
-		if len(la.pending) == 0 || l.durableEnd < la.journaledEnd() { // the group was journaled meanwhile
+		if len(la.pending) == 0 || l.DurableEnd() < la.journaledEnd() { // the group was journaled meanwhile
 			return nil
 		}
 	}
@@ -159,7 +158,7 @@ func (la *largeAppender) writePending(t *task.Task) error {
 	if mutant.On(mutant.OlderNotSynced) {
 		prepared = true
 	}
-	if !prepared || l.writeback.fileEnd < la.journaledEnd() || !la.canBypassJournal() {
+	if !prepared || l.offsets.FileEnd() < la.journaledEnd() || !la.canBypassJournal() {
 		la.journalPending()
 		return nil
 	}
@@ -172,9 +171,9 @@ func (la *largeAppender) writePending(t *task.Task) error {
 func (la *largeAppender) preparedEnd() record.Offset {
 	l := la.log
 	if l.directory.acksFromPageCache() {
-		return l.writeback.fileEnd
+		return l.offsets.FileEnd()
 	}
-	return l.writeback.syncedEnd
+	return l.offsets.SyncedEnd()
 }
 
 // prepare writes back the log's backlog, and syncs it if the large append's journal
@@ -212,8 +211,8 @@ func (la *largeAppender) writeFirstGroup(t *task.Task) error {
 		la.journalPending() // unless it was journaled already; whatever the write left in the file is past the file end
 		return err
 	}
-	assert.AtMost(g.end, l.end, l.Name, "a large append stays within the log")
-	l.writeback.fileEnd, l.lastBlock.maybeTorn = g.end, false
+	l.offsets.MarkWritten(g.end)
+	l.lastBlock.maybeTorn = false
 	l.writeback.setWrittenBlock(partialBlock)
 	if len(la.pending) == 0 || la.pending[0] != g { // the group was journaled during the write
 		l.writeback.setBacklog(l.writeback.backlogBytes - g.bytes)

@@ -8,7 +8,9 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/storage/internal/epochs"
+	"barnabas/core/storage/internal/offsets"
 	"barnabas/core/storage/internal/producers"
 	"barnabas/core/storage/internal/tailcache"
 	"barnabas/core/storage/journal"
@@ -26,43 +28,36 @@ type EpochStart = epochs.Entry
 
 // Log is one replica of a partition.
 //
-// Invariants: logStart ≤ start ≤ end and durableEnd ≤ end, as Audit checks. All methods run on the event
-// loop. A task that waits must afterward check a guard, because anything may have happened meanwhile.
+// All methods run on the event loop. A task that waits must afterward check a guard, because
+// anything may have happened meanwhile.
 type Log struct {
 	Number    LogNumber
 	TopicID   [16]byte
-	Partition int32
 	Name      string // the name of the partition directory in Kafka's layout
+	Partition int32
 
-	directory     *Directory
-	config        LogConfig
 	alwaysSync    bool // appends are synced before they are acknowledged, whatever the durability config (rule S9)
 	isCoordinator bool // the log of a group, transaction or share coordinator
+	isLeading     bool // the last append was a leader's
 
-	logStart      record.Offset // the log start offset
-	start         record.Offset // the local start offset, see log_tiered.go
-	end           record.Offset // the log end offset
-	durableStart  record.Offset // the log start offset that a crash would leave
-	durableEnd    record.Offset // batches below it may be acknowledged (rule S1)
-	highWatermark record.Offset // no truncation below it is expected
-	progress      logProgress
-	onDurable     func()
+	directory *Directory
+	config    LogConfig
+
+	offsets   offsets.Offsets
+	progress  logProgress
+	onDurable func()
 
 	version uint64 // see guard
 
 	segments  segmentList
 	tail      logTail
-	readers   tailcache.Readers
-	bytes     int64 // total size of all segments
-	corrupt   corruptRanges
+	readers   *tailcache.Readers // nil until a batch may enter the tail cache
+	bytes     int64              // total size of all segments
+	corrupt   corrupt.Ranges
 	lastBlock lastBlock
 	locks     logLocks
 
-	epochs epochs.Cache
-	// anchor is the oldest offset to which the log can be truncated exactly. Every batch from it on
-	// is in the tail, so applying those batches to the producer state at the anchor yields the state
-	// at any later offset.
-	anchor           record.Offset
+	epochs           epochs.Cache
 	producers        producers.State
 	countedProducers int // the log's part of Directory.producerEntries
 
@@ -106,17 +101,17 @@ func newLog(d *Directory, number LogNumber, topicID [16]byte, partition int32, n
 }
 
 // Start returns the log start offset.
-func (l *Log) Start() record.Offset { return l.logStart }
+func (l *Log) Start() record.Offset { return l.offsets.LogStart() }
 
 // DurableStart returns the log start offset that would survive a crash.
-func (l *Log) DurableStart() record.Offset { return l.durableStart }
+func (l *Log) DurableStart() record.Offset { return l.offsets.DurableStart() }
 
 // End returns the log end offset.
-func (l *Log) End() record.Offset { return l.end }
+func (l *Log) End() record.Offset { return l.offsets.End() }
 
 // DurableEnd returns the durable end offset. This replica may acknowledge only records below it
 // (rule S1).
-func (l *Log) DurableEnd() record.Offset { return l.durableEnd }
+func (l *Log) DurableEnd() record.Offset { return l.offsets.DurableEnd() }
 
 // Epochs returns the log's leader epochs.
 func (l *Log) Epochs() *Epochs { return &l.epochs.History }
@@ -131,19 +126,19 @@ func (l *Log) OnDurable(f func()) { l.onDurable = f }
 // AdvanceHighWatermark records the high watermark, below which no truncation is expected. Batches
 // above it stay in the tail.
 func (l *Log) AdvanceHighWatermark(offset record.Offset) {
-	if offset > l.highWatermark && len(l.tail) > 0 {
+	if offset > l.offsets.HighWatermark() && len(l.tail) > 0 {
 		l.markChanged() // the next checkpoint may advance the anchor
 	}
-	l.highWatermark = max(l.highWatermark, offset)
+	l.offsets.AdvanceHighWatermark(offset)
 	l.progress.advanceFloor()
-	l.producers.Txns.AdvanceHighWatermark(l.highWatermark)
-	l.producers.AnchorTxns.AdvanceHighWatermark(l.highWatermark)
+	l.producers.Txns.AdvanceHighWatermark(l.offsets.HighWatermark())
+	l.producers.AnchorTxns.AdvanceHighWatermark(l.offsets.HighWatermark())
 }
 
 // KnownHighWatermark returns a lower bound of the high watermark. After a crash it may be about a
 // second old (rule J21).
 func (l *Log) KnownHighWatermark() record.Offset {
-	return max(l.highWatermark, l.anchor, l.progress.floor)
+	return max(l.offsets.HighWatermark(), l.offsets.Anchor(), l.progress.floor)
 }
 
 // AppendAsLeader assigns the next offsets and the leader epoch to the batch, appends a copy of p,
@@ -157,11 +152,11 @@ func (l *Log) AppendAsLeader(p []byte, h record.Header, epoch record.LeaderEpoch
 		return -1, ErrBusy
 	}
 	assert.That(h.Length == len(p), "a leader appends one batch at a time")
-	h.BaseOffset, h.LeaderEpoch = l.end, epoch
+	h.BaseOffset, h.LeaderEpoch = l.End(), epoch
 	if epoch > l.epochs.Latest() {
 		l.BeginEpoch(epoch)
 	}
-	l.readers.ExpectsConsumers = !l.alwaysSync && !l.isCoordinator
+	l.isLeading = true
 	record.Patch(l.appendBatch(p, &h, len(p)), h.BaseOffset, epoch)
 	return h.BaseOffset, nil
 }
@@ -174,53 +169,53 @@ var ErrOffsetMismatch = errors.New("the batch does not follow the log end offset
 // beyond it (see fillGap). Errors: ErrBusy, journal.ErrFull, journal.ErrOffline, or
 // ErrOffsetMismatch.
 func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
-	l.readers.ExpectsConsumers = false
+	l.isLeading = false
 	for len(p) > 0 {
 		h, err := record.ParseHeader(p)
 		if err != nil {
-			return l.end, err
+			return l.End(), err
 		}
 		switch {
-		case h.BaseOffset > l.end: // the leader's log was compacted by another program and has offset gaps
+		case h.BaseOffset > l.End(): // the leader's log was compacted by another program and has offset gaps
 			epoch := l.epochs.Latest()
 			if epoch < 0 {
 				epoch = h.LeaderEpoch
 			}
 			if err := l.fillGap(h.BaseOffset, epoch); err != nil {
-				return l.end, err
+				return l.End(), err
 			}
-		case h.Count == 0 && h.ProducerID == record.NoProducer && h.BaseOffset < l.end && l.end < h.EndOffset():
+		case h.Count == 0 && h.ProducerID == record.NoProducer && h.BaseOffset < l.End() && l.End() < h.EndOffset():
 			// Compaction on the leader replaced several batches with one empty batch, and this log
 			// ends inside its range.
 			if err := l.fillGap(h.EndOffset(), h.LeaderEpoch); err != nil {
-				return l.end, err
+				return l.End(), err
 			}
 			p = p[h.Length:]
 			continue
 		}
 		if !l.canFollow(h.BaseOffset, h.EndOffset()) {
-			return l.end, fmt.Errorf("%w: got base offset %d, want %d", ErrOffsetMismatch, h.BaseOffset, l.end)
+			return l.End(), fmt.Errorf("%w: got base offset %d, want %d", ErrOffsetMismatch, h.BaseOffset, l.End())
 		}
 		// a truncation left an empty segment whose base offset is past the batch's
-		if h.BaseOffset < l.end && len(l.segments) > 0 {
-			l.restart(byLogStart, l.logStart)
+		if h.BaseOffset < l.End() && len(l.segments) > 0 {
+			l.restart(byLogStart, l.Start())
 		}
 		if err := l.checkCapacity(h.Length, h.Attributes.IsControl()); err != nil {
-			return l.end, err
+			return l.End(), err
 		}
 		if !l.txnSync.admitsBatch(h.Attributes) {
-			return l.end, ErrBusy
+			return l.End(), ErrBusy
 		}
 		l.appendBatch(p[:h.Length], &h, len(p))
 		p = p[h.Length:]
 	}
-	return l.end, nil
+	return l.End(), nil
 }
 
 // fillGap appends empty batches up to the given offset, so that this log has no offset gaps. It
 // returns the same errors as AppendAsFollower.
 func (l *Log) fillGap(to record.Offset, epoch record.LeaderEpoch) error {
-	for p := record.AppendEmpty(nil, l.end, to, epoch); len(p) > 0; {
+	for p := record.AppendEmpty(nil, l.End(), to, epoch); len(p) > 0; {
 		h, err := record.ParseHeader(p)
 		if err == nil {
 			err = l.checkCapacity(h.Length, false)
@@ -277,7 +272,7 @@ func (l *Log) journalBatch(
 // empty log, contain the log start offset, because DeleteRecords can move the start into the middle
 // of a batch (KIP-107).
 func (l *Log) canFollow(base, end record.Offset) bool {
-	return base == l.end || l.logStart == l.end && base < l.end && l.end < end
+	return base == l.End() || l.Start() == l.End() && base < l.End() && l.End() < end
 }
 
 // addJournaled adds a batch that is in the journal but not yet in a segment file.
@@ -290,7 +285,7 @@ func (l *Log) addJournaled(b batchInfo) {
 // segment.
 func (l *Log) addBatch(b batchInfo) {
 	if b.epoch > l.epochs.Latest() {
-		l.epochs.Begin(b.epoch, max(b.base, l.start))
+		l.epochs.Begin(b.epoch, max(b.base, l.LocalStart()))
 	}
 	// recovery is replaying entries written after a checkpoint that enabled transactions
 	if b.attributes.IsTransactional() && !l.directory.txnFormat.inUse {
@@ -314,15 +309,15 @@ func (l *Log) addToSegment(b *batchInfo) {
 	l.indexer().queuePrefix(s, b)
 	l.tail = append(l.tail, *b)
 	l.bytes += int64(b.bytes)
-	l.end = b.end
+	l.offsets.Append(b.end)
 }
 
 // BeginEpoch records that the leader epoch starts at the log end offset, even if no batch is ever
 // written in it (KAFKA-7415).
 func (l *Log) BeginEpoch(epoch record.LeaderEpoch) {
-	l.epochs.Begin(epoch, l.end)
+	l.epochs.Begin(epoch, l.End())
 	assert.Equal(l.epochs.Latest(), epoch, l.Name, "a leader epoch that begins is the latest")
-	l.appendEntry(journal.Entry{Kind: journal.EpochStart, End: int64(l.end), Epoch: int32(epoch)})
+	l.appendEntry(journal.Entry{Kind: journal.EpochStart, End: int64(l.End()), Epoch: int32(epoch)})
 }
 
 // Reset empties the log and restarts it at the offset. A follower calls it when the leader's log
@@ -331,7 +326,7 @@ func (l *Log) Reset(start record.Offset) {
 	switch {
 	case isMetadataTopic(l.TopicID):
 		l.restart(bySnapshot, start)
-	case start >= l.end:
+	case start >= l.End():
 		l.restart(byLogStart, start)
 	default:
 		l.restart(byAcceptedLoss, start)
@@ -339,7 +334,7 @@ func (l *Log) Reset(start record.Offset) {
 }
 
 func (l *Log) restart(a authority, start record.Offset) {
-	l.guardRemoval(a, l.start, l.end)
+	l.guardRemoval(a, l.LocalStart(), l.End())
 	l.reset(start)
 	l.appendEntry(journal.Entry{Kind: journal.Reset, End: int64(start)})
 	l.directory.commits.capAtEnd(l)
@@ -353,22 +348,19 @@ func (l *Log) Clear() { l.restart(byAcceptedLoss, l.clearedStart()) }
 // offset would give up the remote records, and forget their leader epochs and producers.
 func (l *Log) clearedStart() record.Offset {
 	if mutant.On(mutant.ResetAtLocalStart) {
-		return l.start
+		return l.LocalStart()
 	}
-	return l.logStart
+	return l.Start()
 }
 
 func (l *Log) reset(start record.Offset) {
-	l.large.truncatePending(l.start)
+	l.large.truncatePending(l.LocalStart())
 	l.writeback.setBacklog(0)
 	for _, s := range l.segments {
 		l.discardSegment(s)
 	}
 	l.segments, l.tail, l.bytes = nil, nil, 0
-	l.logStart, l.start, l.end, l.durableEnd = start, start, start, start
-	l.durableStart = min(l.durableStart, start)
-	l.writeback.fileEnd, l.writeback.syncedEnd, l.anchor = start, start, start
-	l.highWatermark = min(l.highWatermark, start)
+	l.offsets.Reset(start)
 	l.progress.truncate(start)
 	l.progress.revokeEpoch()
 	l.compaction.cleanEnd, l.compaction.offsetMapEnd, l.compaction.lastPassEnd = start, start, start
@@ -383,14 +375,13 @@ func (l *Log) reset(start record.Offset) {
 // AdvanceStart moves the log start offset forward and deletes the segments entirely below it. start
 // must not exceed the durable end.
 func (l *Log) AdvanceStart(start record.Offset) {
-	if start <= l.logStart {
+	if start <= l.Start() {
 		return
 	}
-	assert.AtMost(start, l.durableEnd, l.Name, "only durable records are deleted")
-	assert.That(start <= l.durableEnd, "the log start offset does not exceed the durable end offset")
-	l.guardRemoval(byLogStart, l.logStart, start)
+	assert.AtMost(start, l.DurableEnd(), l.Name, "only durable records are deleted")
+	assert.That(start <= l.DurableEnd(), "the log start offset does not exceed the durable end offset")
+	l.guardRemoval(byLogStart, l.Start(), start)
 	l.advanceStart(start)
-	l.assertOffsets()
 	l.journalStart(start)
 	l.directory.assignTrashSequence(l)
 	l.directory.env.Probe.Sometimes(env.ProbeLogStartMoved)
@@ -406,18 +397,19 @@ func (l *Log) journalStart(start record.Offset) {
 
 func (l *Log) advanceStart(start record.Offset) {
 	if l.HasRemote() {
-		l.corrupt = l.corrupt.without(l.logStart, min(start, l.start))
+		l.corrupt = l.corrupt.Without(l.Start(), min(start, l.LocalStart()))
 	}
-	l.logStart = start
+	deletesLocal := start > l.LocalStart()
+	l.offsets.AdvanceStart(start)
 	l.epochs.TruncateStart(start)
-	if start > l.start {
+	if deletesLocal {
 		l.advanceLocalStart(start)
 	}
 }
 
 // advanceLocalStart deletes the segments and the aborted transactions entirely below the offset.
 func (l *Log) advanceLocalStart(start record.Offset) {
-	l.start = start
+	l.offsets.Evict(start)
 	l.producers.Txns.AdvanceStart(start)
 	l.producers.AnchorTxns.AdvanceStart(start)
 	if mutant.On(mutant.RedoAfterRetention) && l.directory.recovery.active {
@@ -431,9 +423,9 @@ func (l *Log) advanceLocalStart(start record.Offset) {
 	if kept > 0 {
 		l.segments = append([]*logSegment(nil), l.segments[kept:]...)
 		l.dropTailBelow(start)
-		l.corrupt.dropBelow(l.logStart)
+		l.corrupt = l.corrupt.EndingAfter(l.Start())
 		if !l.HasRemote() && len(l.segments) > 0 {
-			l.corrupt = l.corrupt.without(0, l.segments[0].base)
+			l.corrupt = l.corrupt.Without(0, l.segments[0].base)
 		}
 	}
 }
@@ -449,13 +441,16 @@ func (l *Log) dropTailBelow(start record.Offset) {
 	for n < len(l.tail) && l.tail[n].end <= from {
 		n++
 	}
-	l.tail, l.readers.Start = l.tail[n:], from
-	if l.writeback.fileEnd < from {
-		l.writeback.fileEnd, l.lastBlock.written = from, nil
+	l.tail = l.tail[n:]
+	l.readers.SetStart(from)
+	if l.offsets.FileEnd() < from {
+		l.offsets.MarkWritten(from)
+		l.lastBlock.written = nil
 		l.writeback.recountBacklog()
 	}
-	if l.writeback.syncedEnd < from {
-		l.writeback.syncedEnd, l.lastBlock.synced, l.lastBlock.blocksWriteback = from, nil, false
+	if l.offsets.SyncedEnd() < from {
+		l.offsets.MarkSynced(from)
+		l.lastBlock.synced, l.lastBlock.blocksWriteback = nil, false
 	}
 	l.invalidate()
 }

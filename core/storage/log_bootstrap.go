@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/storage/journal"
 )
 
@@ -49,16 +50,14 @@ func (l *Log) Bootstrap(start record.Offset, s *Snapshot) error {
 }
 
 func (l *Log) journalBootstrap(start record.Offset, s *Snapshot, payload []byte) {
-	d, durableEnd := l.directory, min(max(l.durableEnd, start), s.end)
+	d := l.directory
 	e := journal.Entry{
 		Kind: journal.Bootstrapped, Flags: journal.FlagRequired, Log: uint64(l.Number),
 		Base: int64(start), End: int64(s.end), Epoch: int32(s.epochs.Latest()),
 		Body: binary.BigEndian.AppendUint32(nil, record.Checksum(payload)),
 	}
-	l.guardRemoval(byUpload, l.start, l.end)
+	l.guardRemoval(byUpload, l.LocalStart(), l.End())
 	l.bootstrap(start, s)
-	l.durableEnd = durableEnd // a follower must not report the new end before it is durable (rule S2)
-	l.assertOffsets()
 	d.journal.Append(e, payload, true)
 	d.trackAdvance(l)
 	d.commits.capAtEnd(l)
@@ -67,8 +66,10 @@ func (l *Log) journalBootstrap(start record.Offset, s *Snapshot, payload []byte)
 
 func (l *Log) bootstrap(start record.Offset, s *Snapshot) {
 	s.advanceStart(start)
+	// A follower must not report the new end before it is durable (rule S2).
+	durableEnd := min(max(l.DurableEnd(), start), s.end)
 	l.reset(s.end)
-	l.logStart, l.durableStart, l.highWatermark = start, min(l.durableStart, start), s.end
+	l.offsets.AttachRemote(start, durableEnd)
 	l.epochs, l.producers = s.epochs, s.producers
 	l.rebuildProducers()
 	*s = Snapshot{}
@@ -87,7 +88,7 @@ func (rp logReplayer) replayBootstrap(e *journal.Entry, payload []byte) error {
 		l.bootstrap(start, &Snapshot{start: start, end: end})
 		if start < end {
 			l.epochs.Begin(record.LeaderEpoch(e.Epoch), end-1)
-			l.addCorruptRange(corruptRange{start, end, "the journal's copy of their leader epochs and producers is corrupt"})
+			l.addCorruptRange(corrupt.Range{Base: start, End: end, Reason: "the journal's copy of their leader epochs and producers is corrupt"})
 		}
 		return nil
 	}

@@ -95,7 +95,7 @@ func TestBootstrappedLogEqualsItsLeader(t *testing.T) {
 		})
 		describe := func(l *Log) string {
 			text := fmt.Sprint(describeMetadata(l), l.producers.Snapshot(), l.LastStableOffset(l.End()))
-			for _, a := range l.AbortedIn(follower.start, l.End()) {
+			for _, a := range l.AbortedIn(follower.LocalStart(), l.End()) {
 				text += fmt.Sprint(" aborted ", a.Producer, a.First, a.Marker)
 			}
 			return text
@@ -103,8 +103,8 @@ func TestBootstrappedLogEqualsItsLeader(t *testing.T) {
 		want := describe(leader)
 		r.advance(50 * time.Millisecond)
 		r.step(func() {
-			leader.Evict(follower.start)
-			leader.advanceAnchor(record.Offset(rapid.Int64Range(0, int64(leader.end)).Draw(rt, "anchor")), count)
+			leader.Evict(follower.LocalStart())
+			leader.advanceAnchor(record.Offset(rapid.Int64Range(0, int64(leader.End())).Draw(rt, "anchor")), count)
 			s, err := DecodeSnapshot(leader.ApproximateSnapshot().AppendTo(nil))
 			if err == nil {
 				err = other.Bootstrap(0, s)

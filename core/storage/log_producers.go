@@ -59,7 +59,7 @@ func (l *Log) ActiveProducers(yield func(ActiveProducer) bool) {
 // LastStableOffset returns the last stable offset (LSO) for the given high watermark.
 // read_committed consumers read up to it.
 func (l *Log) LastStableOffset(highWatermark record.Offset) record.Offset {
-	return max(l.producers.Txns.LastStableOffset(highWatermark), min(l.logStart, highWatermark))
+	return max(l.producers.Txns.LastStableOffset(highWatermark), min(l.Start(), highWatermark))
 }
 
 // AbortedIn returns the aborted transactions that have records in [from, end). read_committed

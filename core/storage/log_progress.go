@@ -36,7 +36,7 @@ func (l *Log) SetCaughtUpEpoch(epoch record.LeaderEpoch) {
 		return
 	}
 	l.large.journalPending()
-	l.progress.epoch, l.progress.caughtUpAt = epoch, l.end
+	l.progress.epoch, l.progress.caughtUpAt = epoch, l.End()
 	if all := l.epochs.All(); l.epochs.Latest() == epoch { // the epoch's own records are not required
 		l.progress.caughtUpAt = all[len(all)-1].Start
 	}
@@ -60,11 +60,13 @@ func (p *logProgress) keepCaughtUpEpoch(end record.Offset) {
 // CaughtUpEpoch returns the newest leader epoch whose start offset the log has reached, or -1. It is
 // at least the last record's epoch, and falls back to that when the log is emptied or truncated
 // below the offset at which it caught up.
-func (l *Log) CaughtUpEpoch() record.LeaderEpoch { return max(l.progress.epoch, l.epochBefore(l.end)) }
+func (l *Log) CaughtUpEpoch() record.LeaderEpoch {
+	return max(l.progress.epoch, l.epochBefore(l.End()))
+}
 
 // DurableCaughtUpEpoch returns the caught-up epoch that would survive a crash.
 func (l *Log) DurableCaughtUpEpoch() record.LeaderEpoch {
-	return max(l.progress.durableEpoch, l.epochBefore(l.durableEnd))
+	return max(l.progress.durableEpoch, l.epochBefore(l.DurableEnd()))
 }
 
 // epochBefore returns the leader epoch of the record before the offset, or -1.
@@ -84,7 +86,7 @@ func (p *logProgress) revokeEpoch() { p.epoch, p.durableEpoch, p.caughtUpAt = -1
 // advanceFloor raises the floor to the high watermark, and schedules its journal entry.
 func (p *logProgress) advanceFloor() {
 	l := p.log
-	d, floor := l.directory, min(l.highWatermark, l.large.journaledEnd())
+	d, floor := l.directory, min(l.offsets.HighWatermark(), l.large.journaledEnd())
 	if floor <= p.floor {
 		return
 	}
@@ -143,7 +145,7 @@ func (d *Directory) replayProgress(e *journal.Entry, at journal.Moment) {
 	p := &l.progress
 	p.floor = max(p.floor, record.Offset(e.End))
 	p.epoch, p.caughtUpAt = record.LeaderEpoch(e.Epoch), record.Offset(e.Base)
-	p.truncate(l.end)
+	p.truncate(l.End())
 }
 
 // A checkpoint stores the progress at the head of the log's leader epochs, in entries whose start is

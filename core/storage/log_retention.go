@@ -18,7 +18,7 @@ func (l *Log) ApplyRetention(wall env.Timestamp, limit record.Offset) int {
 		return 0
 	}
 	c, now := l.AgreedCleanup(wall)
-	start, gone, bytes := l.start, 0, l.bytes
+	start, gone, bytes := l.LocalStart(), 0, l.bytes
 	for _, s := range l.segments {
 		byTime := c.RetentionMs != KeepForever && now-l.retentionTimestamp(s) > c.RetentionMs
 		excess := bytes - c.RetentionBytes
@@ -26,7 +26,7 @@ func (l *Log) ApplyRetention(wall env.Timestamp, limit record.Offset) int {
 		if mutant.On(mutant.RetentionTooEager) {
 			bySize = excess >= 0
 		}
-		if s.size == 0 || s.end > min(limit, l.durableEnd) || !byTime && !bySize {
+		if s.size == 0 || s.end > min(limit, l.DurableEnd()) || !byTime && !bySize {
 			break
 		}
 		start, bytes = s.end, bytes-int64(s.size)

@@ -38,7 +38,7 @@ func NewSnapshot(start record.Offset) *Snapshot { return &Snapshot{start: start,
 // leader epochs are exact. The producers become so as the local batches are applied; see
 // producers.State.CopyBelow.
 func (l *Log) ApproximateSnapshot() *Snapshot {
-	s := &Snapshot{start: l.logStart, end: l.start, producers: l.producers.CopyBelow(l.start)}
+	s := &Snapshot{start: l.Start(), end: l.LocalStart(), producers: l.producers.CopyBelow(l.LocalStart())}
 	s.epochs.History = l.epochs.Clone()
 	s.epochs.TruncateEnd(s.end)
 	return s

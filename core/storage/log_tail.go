@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/producers"
+	"barnabas/core/storage/internal/tailcache"
 	"barnabas/core/storage/journal"
 )
 
@@ -40,36 +41,36 @@ func (tail logTail) withBase(base record.Offset) *batchInfo {
 // empty.
 func (l *Log) tailStart() record.Offset {
 	if len(l.tail) == 0 {
-		return l.end
+		return l.End()
 	}
 	return l.tail[0].base
 }
 
 // tailFromAnchor returns the batches that a checkpoint stores.
-func (l *Log) tailFromAnchor() logTail { return l.tail[l.tail.search(l.anchor):] }
+func (l *Log) tailFromAnchor() logTail { return l.tail[l.tail.search(l.offsets.Anchor()):] }
 
 // advanceAnchor moves the anchor toward the lowest offset that may still be truncated, over a
 // limited number of batches. It reports whether the anchor got there.
 func (l *Log) advanceAnchor(to record.Offset, limit int) (done bool) {
-	for i := l.tail.search(l.anchor); i < len(l.tail) && l.tail[i].end <= to; i++ {
+	for i := l.tail.search(l.offsets.Anchor()); i < len(l.tail) && l.tail[i].end <= to; i++ {
 		if limit--; limit < 0 {
 			return false
 		}
-		if b := &l.tail[i]; b.base >= l.anchor {
+		if b := &l.tail[i]; b.base >= l.offsets.Anchor() {
 			l.producers.AdvanceAnchor(b.producerBatch())
 		}
-		l.anchor = l.tail[i].end
+		l.offsets.AdvanceAnchor(l.tail[i].end)
 		l.markChanged()
 	}
-	l.anchor = max(l.anchor, min(to, l.tailStart()))
+	l.offsets.AdvanceAnchor(min(to, l.tailStart()))
 	return true
 }
 
 // firstUnsynced returns the index of the first tail batch at or above the synced end.
 func (sy *logSyncer) firstUnsynced() int {
 	l := sy.log
-	i := l.tail.search(l.writeback.syncedEnd)
-	if i < len(l.tail) && l.tail[i].base < l.writeback.syncedEnd {
+	i := l.tail.search(l.offsets.SyncedEnd())
+	if i < len(l.tail) && l.tail[i].base < l.offsets.SyncedEnd() {
 		i++
 	}
 	return i
@@ -168,7 +169,7 @@ func (l *Log) trimTail() {
 	for ; n < len(l.tail); n++ {
 		b := &l.tail[n]
 		mayBeCached := l.directory.tailCache != nil && len(l.tail)-n <= maxCachedBatches
-		if b.end > l.anchor || !j.IsGone(b.location) || mayBeCached && j.IsInMemory(b.location, b.bytes) {
+		if b.end > l.offsets.Anchor() || !j.IsGone(b.location) || mayBeCached && j.IsInMemory(b.location, b.bytes) {
 			break
 		}
 	}
@@ -176,15 +177,20 @@ func (l *Log) trimTail() {
 	if n > 2*len(l.tail) { // most of the backing array is unused
 		l.tail = append([]batchInfo(nil), l.tail...)
 	}
-	l.readers.Start = l.tailStart()
+	l.readers.SetStart(l.tailStart())
 }
 
 // recordForTailCache notes which chunk has a batch that was just appended.
 func (rd *logReader) recordForTailCache(at journal.Location, h *record.Header) {
 	l := rd.log
-	if d := l.directory; d.tailCache != nil {
-		d.journal.Contents(at).Add(&l.readers, h.EndOffset(), h.Length)
+	if l.directory.tailCache == nil {
+		return
 	}
+	if l.readers == nil {
+		l.readers = new(tailcache.Readers)
+	}
+	l.readers.ExpectsConsumers = l.isLeading && !l.alwaysSync && !l.isCoordinator
+	l.directory.journal.Contents(at).Add(l.readers, h.EndOffset(), h.Length)
 }
 
 // recordReader tells the tail cache how far a read has come.
@@ -192,6 +198,7 @@ func (rd *logReader) recordReader(s *Slice, from record.Offset) {
 	l := rd.log
 	now, to := l.directory.env.Loop.Now(), max(from, s.End)
 	switch {
+	case l.readers == nil:
 	case !s.ToSend: // for a share group or an upload, neither of which the cache should grow for
 		l.readers.Consumer.Pass(to)
 	case s.MergesEmpty:

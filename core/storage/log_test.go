@@ -370,8 +370,8 @@ func TestGreatestTimestampAfterACut(t *testing.T) {
 	}
 	r.step(func() { mustAppendAsFollower(l, slices.Concat(at(0, 10), at(1, 30), at(2, 20), at(3, 50))) })
 	r.checkpoint()
-	if l.writeback.syncedEnd != 4 {
-		t.Fatalf("unexpected synced end %d", l.writeback.syncedEnd)
+	if l.offsets.SyncedEnd() != 4 {
+		t.Fatalf("unexpected synced end %d", l.offsets.SyncedEnd())
 	}
 	r.step(func() { l.Truncate(3) })
 	r.step(func() { mustAppendAsFollower(l, at(3, 5)) })

@@ -1,8 +1,6 @@
 package storage
 
 import (
-	"slices"
-
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
@@ -22,10 +20,10 @@ type AbortedTransaction = segment.Aborted
 
 // LocalStart returns the first offset that Read can serve. The offsets in [Start, LocalStart) are
 // only in the object store.
-func (l *Log) LocalStart() record.Offset { return l.start }
+func (l *Log) LocalStart() record.Offset { return l.offsets.LocalStart() }
 
 // HasRemote reports whether some records of the log are only in the object store.
-func (l *Log) HasRemote() bool { return l.logStart < l.start }
+func (l *Log) HasRemote() bool { return l.Start() < l.LocalStart() }
 
 // CleanEnd returns an offset from which compaction has changed no local batch.
 func (l *Log) CleanEnd() record.Offset { return l.compaction.offsetMapEnd }
@@ -35,7 +33,7 @@ func (l *Log) ClosedEnd() record.Offset {
 	if n := len(l.segments); n > 0 && !l.segments[n-1].mustRoll {
 		return l.segments[n-1].base
 	}
-	return l.end
+	return l.End()
 }
 
 // RollIfDue closes a non-empty active segment that is older than segment.ms or local.retention.ms,
@@ -67,7 +65,7 @@ func ageBasis(timestamp, written int64) int64 {
 
 // BytesFrom returns the size of the local segments that end above the offset.
 func (l *Log) BytesFrom(offset record.Offset) (bytes int64) {
-	if offset <= l.start {
+	if offset <= l.LocalStart() {
 		return l.bytes
 	}
 	for i := len(l.segments) - 1; i >= 0 && l.segments[i].end > offset; i-- {
@@ -80,7 +78,7 @@ func (l *Log) BytesFrom(offset record.Offset) (bytes int64) {
 // that end at or below limit, or LocalStart if there are none. The active segment is among them
 // only if RollIfDue would close it. EvictableEnd changes nothing.
 func (l *Log) EvictableEnd(wall env.Timestamp, limit record.Offset) record.Offset {
-	c, end, bytes := &l.config, l.start, l.bytes
+	c, end, bytes := &l.config, l.LocalStart(), l.bytes
 	if !c.Tiered {
 		return end
 	}
@@ -89,7 +87,7 @@ func (l *Log) EvictableEnd(wall env.Timestamp, limit record.Offset) record.Offse
 		byTime := c.LocalRetentionAge >= 0 && isOlderThan(int64(wall), newest, c.LocalRetentionAge)
 		bySize := c.LocalRetentionBytes >= 0 && bytes-c.LocalRetentionBytes >= int64(s.size)
 		isActive := i == len(l.segments)-1 && !l.isDueToRoll(s, int64(wall))
-		if isActive || s.end > min(limit, l.durableEnd) || !byTime && !bySize {
+		if isActive || s.end > min(limit, l.DurableEnd()) || !byTime && !bySize {
 			break
 		}
 		end, bytes = max(end, s.end), bytes-int64(s.size)
@@ -103,11 +101,11 @@ func (l *Log) EvictableEnd(wall env.Timestamp, limit record.Offset) record.Offse
 // the required format yet.
 func (l *Log) Evict(to record.Offset) bool {
 	d := l.directory
-	to = min(to, l.durableEnd)
+	to = min(to, l.DurableEnd())
 	if s := l.segments.containing(to); s != nil {
 		to = s.base
 	}
-	if to <= l.start {
+	if to <= l.LocalStart() {
 		return true
 	}
 	if d.isDone() || !d.admitsTieredEntries() {
@@ -116,9 +114,8 @@ func (l *Log) Evict(to record.Offset) bool {
 	if mutant.On(mutant.EvictionMovesStart) {
 		l.AdvanceStart(to)
 	}
-	l.guardRemoval(byUpload, l.start, to)
+	l.guardRemoval(byUpload, l.LocalStart(), to)
 	l.evict(to)
-	l.assertOffsets()
 	l.appendEntry(journal.Entry{Kind: journal.Evicted, End: int64(to)})
 	d.assignTrashSequence(l)
 	d.env.Probe.Sometimes(env.ProbeSegmentEvicted)
@@ -126,17 +123,8 @@ func (l *Log) Evict(to record.Offset) bool {
 }
 
 func (l *Log) evict(to record.Offset) {
-	l.corrupt = l.corrupt.without(l.start, to) // the object store has an intact copy
+	l.corrupt = l.corrupt.Without(l.LocalStart(), to) // the object store has an intact copy
 	l.advanceLocalStart(to)
-}
-
-// without returns the parts of the ranges that lie outside [base, end).
-func (c corruptRanges) without(base, end record.Offset) (kept corruptRanges) {
-	for _, r := range c {
-		kept = append(kept,
-			corruptRange{r.base, min(r.end, base), r.reason}, corruptRange{max(r.base, end), r.end, r.reason})
-	}
-	return slices.DeleteFunc(kept, func(r corruptRange) bool { return r.base >= r.end })
 }
 
 // admitsTieredEntries reports whether a durable checkpoint has the journal format of tiered logs. If

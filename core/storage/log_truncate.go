@@ -1,9 +1,9 @@
 package storage
 
 import (
+	"math"
 	"sort"
 
-	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
@@ -33,7 +33,7 @@ func (l *Log) TryTruncate(end record.Offset) *task.Pending[task.Done] {
 	if copying := l.SetAside(end); copying != nil {
 		return copying
 	}
-	if end < l.logStart {
+	if end < l.Start() {
 		l.restart(bySetAside, end)
 		return nil
 	}
@@ -52,7 +52,7 @@ func (l *Log) TryTruncate(end record.Offset) *task.Pending[task.Done] {
 // offset. It keeps no copy and reads no file, so below the tail it truncates to the start of a segment.
 func (l *Log) Truncate(end record.Offset) record.Offset {
 	l.applyTruncation(byAcceptedLoss, l.planner().planTruncation(end))
-	return l.end
+	return l.End()
 }
 
 func (l *Log) applyTruncation(a authority, x truncation) {
@@ -60,10 +60,8 @@ func (l *Log) applyTruncation(a authority, x truncation) {
 		l.restart(a, l.clearedStart())
 		return
 	}
-	assert.AtMost(x.cutoff, l.end, l.Name, "a truncation does not extend the log")
-	l.guardRemoval(a, x.cutoff, l.end)
+	l.guardRemoval(a, x.cutoff, l.End())
 	l.truncate(x.cutoff, x.position)
-	l.assertOffsets()
 	// Replay has a shorter tail than the running log, so the entry records the file position of the
 	// new end.
 	l.appendEntry(journal.Entry{Kind: journal.Truncate, Base: int64(x.position), End: int64(x.cutoff)})
@@ -78,16 +76,16 @@ func (l *Log) planner() truncationPlanner { return truncationPlanner{l} }
 
 // planTruncation returns the truncation to end that needs no read.
 func (tp truncationPlanner) planTruncation(end record.Offset) truncation {
-	cutoff, position := tp.truncationPoint(min(end, tp.log.end))
+	cutoff, position := tp.truncationPoint(min(end, tp.log.End()))
 	return tp.truncationAt(end, cutoff, position)
 }
 
 // truncationAt returns the truncation to end, given the batch boundary at or before it.
 func (tp truncationPlanner) truncationAt(end, cutoff record.Offset, position uint32) truncation {
 	l := tp.log
-	reopensTransactions := cutoff < l.anchor && cutoff < l.producers.AnchorTxns.LastCommitEnd()
-	if l.compaction.truncatesCompacted(end) || l.HasRemote() && end < l.start || reopensTransactions {
-		return truncation{cutoff: l.start, clears: true}
+	reopensTransactions := cutoff < l.offsets.Anchor() && cutoff < l.producers.AnchorTxns.LastCommitEnd()
+	if l.compaction.truncatesCompacted(end) || l.HasRemote() && end < l.LocalStart() || reopensTransactions {
+		return truncation{cutoff: l.LocalStart(), clears: true}
 	}
 	return truncation{cutoff: cutoff, position: position}
 }
@@ -96,7 +94,7 @@ func (tp truncationPlanner) truncationAt(end, cutoff record.Offset, position uin
 // corrupt range, that is the end of the last intact batch. Errors: errStale, I/O errors.
 func (tp truncationPlanner) planExactTruncation(t *task.Task, end record.Offset) (truncation, error) {
 	l, s := tp.log, tp.log.segments.containing(end)
-	if s == nil || end <= l.start || end >= l.tailStart() {
+	if s == nil || end <= l.LocalStart() || end >= l.tailStart() {
 		return tp.planTruncation(end), nil
 	}
 	cutoff, position := s.base, uint32(0)
@@ -104,68 +102,68 @@ func (tp truncationPlanner) planExactTruncation(t *task.Task, end record.Offset)
 	err := sc.scan(t, func(h *record.Header, _ []byte) bool {
 		if h.EndOffset() <= end {
 			cutoff, position = h.EndOffset(), sc.position+uint32(h.Length)
-		} else if h.BaseOffset <= end && l.corrupt.at(cutoff) != nil {
+		} else if h.BaseOffset <= end && l.corrupt.At(cutoff) != nil {
 			cutoff, position = h.BaseOffset, sc.position
 		}
 		return h.EndOffset() < end
 	}, nil)
-	return tp.truncationAt(end, max(cutoff, l.start), position), err
+	return tp.truncationAt(end, max(cutoff, l.LocalStart()), position), err
 }
 
 // truncationPoint returns the greatest known batch boundary ≤ end and its position in its segment
 // file.
 func (tp truncationPlanner) truncationPoint(end record.Offset) (record.Offset, uint32) {
 	l := tp.log
-	if end >= l.end {
+	if end >= l.End() {
 		if n := len(l.segments); n > 0 {
-			return l.end, l.segments[n-1].size
+			return l.End(), l.segments[n-1].size
 		}
-		return l.end, 0
+		return l.End(), 0
 	}
 	if i := l.tail.search(end); i < len(l.tail) && l.tail[i].base <= end {
-		return max(l.tail[i].base, l.start), l.tail[i].position
+		return max(l.tail[i].base, l.LocalStart()), l.tail[i].position
 	}
 	if s := l.segments.containing(end); s != nil {
-		return max(s.base, l.start), 0
+		return max(s.base, l.LocalStart()), 0
 	}
-	return l.start, 0
+	return l.LocalStart(), 0
 }
 
 // truncate ends the log at a batch boundary, given as an offset and a position in its segment file.
 func (l *Log) truncate(cutoff record.Offset, position uint32) {
-	if s := l.segments.containing(cutoff); cutoff == l.start && cutoff < l.end && s != nil && s.base < cutoff {
+	if s := l.segments.containing(cutoff); cutoff == l.LocalStart() && cutoff < l.End() && s != nil && s.base < cutoff {
 		l.reset(cutoff) // the batch that contains the log start offset is removed, so the log is empty
 		return
 	}
-	block := l.writeback.truncatedBlock(l.lastBlock.written, l.writeback.fileEnd, cutoff, position)
-	syncedBlock := l.writeback.truncatedBlock(l.lastBlock.synced, l.writeback.syncedEnd, cutoff, position)
+	block := l.writeback.truncatedBlock(l.lastBlock.written, l.offsets.FileEnd(), cutoff, position)
+	syncedBlock := l.writeback.truncatedBlock(l.lastBlock.synced, l.offsets.SyncedEnd(), cutoff, position)
 	n := sort.Search(len(l.tail), func(i int) bool { return l.tail[i].end > cutoff })
 	l.large.truncatePending(cutoff)
 	l.tail = l.tail[:n:n] // force a copy on append: a checkpoint in progress may still use the removed batches
 	l.truncateSegments(cutoff, position)
-	l.end = cutoff
-	l.durableEnd, l.highWatermark = min(l.durableEnd, cutoff), min(l.highWatermark, cutoff)
+	before := l.offsets
+	l.offsets.Truncate(cutoff)
 	if mutant.On(mutant.TruncatedOffsetDurable) {
-		l.durableEnd = cutoff + 1
+		l.offsets.MarkDurable(0, cutoff+1)
 	}
 	l.progress.truncate(cutoff)
 	l.epochs.TruncateEnd(cutoff)
-	l.corrupt.truncate(cutoff)
-	if cutoff < l.writeback.fileEnd {
+	l.corrupt = l.corrupt.Without(cutoff, math.MaxInt64)
+	if cutoff < before.FileEnd() {
 		l.directory.env.Probe.Sometimes(env.ProbeTruncatedBelowFileEnd)
-		l.writeback.fileEnd, l.lastBlock.written = cutoff, block
+		l.lastBlock.written = block
 	}
-	truncatesSynced := cutoff < l.writeback.syncedEnd
+	truncatesSynced := cutoff < before.SyncedEnd()
 	if mutant.On(mutant.TruncateKeepsSynced) {
 		truncatesSynced = false
+		l.offsets.MarkSynced(before.SyncedEnd())
 	}
 	if truncatesSynced {
-		l.writeback.syncedEnd, l.lastBlock.synced = cutoff, syncedBlock
+		l.lastBlock.synced = syncedBlock
 		l.lastBlock.blocksWriteback = int(position%env.BlockBytes) != len(syncedBlock)
 		l.lastBlock.blocksLargeAppends = l.lastBlock.blocksLargeAppends || l.lastBlock.blocksWriteback
 	}
-	if cutoff < l.anchor {
-		l.anchor = cutoff
+	if cutoff < before.Anchor() {
 		l.producers.TruncateAnchor(cutoff)
 	}
 	l.rebuildProducers()
@@ -176,8 +174,8 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 // rebuildProducers recomputes the producer state at the log end offset.
 func (l *Log) rebuildProducers() {
 	l.producers.Rewind()
-	for i := l.tail.search(l.anchor); i < len(l.tail); i++ {
-		if b := &l.tail[i]; b.base >= l.anchor {
+	for i := l.tail.search(l.offsets.Anchor()); i < len(l.tail); i++ {
+		if b := &l.tail[i]; b.base >= l.offsets.Anchor() {
 			l.producers.Apply(b.producerBatch())
 		}
 	}

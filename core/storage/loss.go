@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
 )
 
 // Loss is a range of offsets that blocks a log, and that only an operator may give up (rule S32).
@@ -16,15 +17,15 @@ type Loss struct {
 
 // PendingLosses returns the ranges of the log that AcceptLoss would accept.
 func (d *Directory) PendingLosses(l *Log) (all []Loss) {
-	if s := l.setAside; s != nil && s.isBlocked && s.end == l.end && l.start < l.end {
-		all = append(all, Loss{max(s.requested, l.start), s.end, true})
+	if s := l.setAside; s != nil && s.isBlocked && s.end == l.End() && l.LocalStart() < l.End() {
+		all = append(all, Loss{max(s.requested, l.LocalStart()), s.end, true})
 	}
 	if l.repair == nil {
 		return all
 	}
 	for _, c := range l.repair.withoutCopy {
-		if l.corrupt.covers(c.base, c.end) {
-			all = append(all, Loss{Base: c.base, End: c.end})
+		if l.corrupt.Covers(c.Base, c.End) {
+			all = append(all, Loss{Base: c.Base, End: c.End})
 		}
 	}
 	return all
@@ -40,7 +41,7 @@ func (d *Directory) AcceptLoss(l *Log, loss Loss) bool {
 		l.setAside.isWaived, l.setAside.retryAt = true, 0
 	default:
 		lr := l.repairer()
-		lr.accepted = append(lr.accepted.without(loss.Base, loss.End), corruptRange{base: loss.Base, end: loss.End})
+		lr.accepted = append(lr.accepted.Without(loss.Base, loss.End), corrupt.Range{Base: loss.Base, End: loss.End})
 		lr.located, lr.blocked = nil, nil
 	}
 	return true

@@ -11,6 +11,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -84,7 +85,7 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 		// A node that cannot store its leader's snapshot learns no more metadata, so the controller
 		// must hear that its disk is full, and give it no leadership (rule S20).
 		d.handleShortage(err)
-		_, _ = d.env.Disk.Remove(path + partialSuffix).Wait(t) // if this fails, the next snapshot removes the file
+		_, _ = d.remover().Remove(removal.Derived, path+partialSuffix).Wait(t) // if this fails, the next snapshot removes the file
 	}
 	return err
 }
@@ -92,7 +93,7 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 // writeThrottled writes a new file in chunks, so that journal commits are not delayed for long
 // (rule A2). It returns ErrStopping, errSync or an I/O error.
 func (d *Directory) writeThrottled(t *task.Task, path string, p []byte) error {
-	if _, err := d.env.Disk.Remove(path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+	if _, err := d.remover().Remove(removal.Derived, path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
 	file, err := d.env.Disk.Open(path, env.OpenNew).Wait(t)
@@ -166,7 +167,7 @@ func (l *Log) DeleteSnapshots(t *task.Task, before record.Offset) error {
 		if s, ok := segment.ParseMetadataSnapshot(whole); !ok || whole == name && s.End >= before {
 			continue
 		}
-		if _, err := d.env.Disk.Remove(l.dir.path() + "/" + name).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+		if _, err := d.remover().Remove(removal.Superseded, l.dir.path()+"/"+name).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
 	}

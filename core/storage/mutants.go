@@ -18,8 +18,8 @@ func bootstrapInTwoEntries(l *Log, start record.Offset, s *Snapshot) {
 	l.journalBootstrap(start, offsets, offsets.AppendTo(nil))
 	g, commit := l.guard(), l.directory.currentCommit()
 	commit.callbacks = append(commit.callbacks, func() {
-		if !g.isChanged() && l.end == s.end && !l.directory.isDone() {
-			l.journalBootstrap(l.logStart, s, s.AppendTo(nil))
+		if !g.isChanged() && l.End() == s.end && !l.directory.isDone() {
+			l.journalBootstrap(l.Start(), s, s.AppendTo(nil))
 		}
 	})
 }
@@ -39,7 +39,7 @@ func (d *Directory) reuseLogByName(l *Log) *Log {
 
 // claimSynced journals that the files are synced, before they are.
 func claimSynced(l *Log) {
-	l.syncer.advanceSyncedEnd(l.writeback.fileEnd, append([]byte(nil), l.lastBlock.written...))
+	l.syncer.advanceSyncedEnd(l.offsets.FileEnd(), append([]byte(nil), l.lastBlock.written...))
 	l.large.journalSynced()
 }
 

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/storage/internal/epochs"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -20,9 +21,9 @@ type partitionDir struct {
 	log *Log
 
 	syncAll       uint64    // if not 0, the directory exists, and this sync of the file system makes it durable
-	checkpoints   int       // how many checkpoints record that it is durable; counted for the metadata log only
+	checkpoints   int32     // how many checkpoints record that it is durable; counted for the metadata log only
+	syncsInFlight int32     // directory syncs for new files
 	syncMutex     taskMutex // held to sync the directory
-	syncsInFlight int       // directory syncs for new files
 	lastPath      cachedPath
 
 	durable     bool // the directory exists and its name is durable
@@ -69,7 +70,7 @@ func (pd *partitionDir) createOnce(t *task.Task, deferred bool) error {
 func (pd *partitionDir) isKept() bool {
 	l := pd.log
 	isCompacted := func(s *logSegment) bool { return s.generation > 0 && s.fileExists }
-	return pd.durable || l.alwaysSync && l.start > 0 || slices.ContainsFunc(l.segments, isCompacted)
+	return pd.durable || l.alwaysSync && l.LocalStart() > 0 || slices.ContainsFunc(l.segments, isCompacted)
 }
 
 // recreate replaces whatever has the partition directory's name with an empty directory.
@@ -131,7 +132,7 @@ func (pd *partitionDir) clearName(t *task.Task) error {
 			return err
 		}
 	}
-	return pd.log.directory.removeDir(t, pd.path(), neverAbort)
+	return pd.log.directory.removeDir(t, removal.SetAside, pd.path(), neverAbort)
 }
 
 // renameStray renames a directory that has this log's name but holds other records, for example

@@ -69,8 +69,8 @@ func TestWhatIsSavedIsInFilesWhoseNamesAreDurable(t *testing.T) {
 		}
 		for _, l := range p.directory.Logs().All {
 			for _, s := range l.segments {
-				if s.base < l.writeback.syncedEnd && !slices.Contains(p.machine.Files(), l.dir.segmentPath(s)) {
-					t.Errorf("seed %d: %s is missing, but offsets up to %d were synced", seed, l.dir.segmentPath(s), l.writeback.syncedEnd)
+				if s.base < l.offsets.SyncedEnd() && !slices.Contains(p.machine.Files(), l.dir.segmentPath(s)) {
+					t.Errorf("seed %d: %s is missing, but offsets up to %d were synced", seed, l.dir.segmentPath(s), l.offsets.SyncedEnd())
 				}
 			}
 		}

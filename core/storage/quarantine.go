@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -97,7 +98,7 @@ func (d *Directory) loadQuarantine(t *task.Task) error {
 	names, err := d.env.Disk.List(d.options.Dir).Wait(t)
 	for _, name := range names {
 		if strings.HasPrefix(name, QuarantinePartialPrefix) {
-			_ = d.unlink(t, d.options.Dir+"/"+name) // the log has its records, and the next start tries again
+			_ = d.unlink(t, removal.Derived, d.options.Dir+"/"+name) // the log has its records, and the next start tries again
 		}
 		d.loadQuarantined(t, name)
 	}
@@ -155,7 +156,7 @@ func (d *Directory) markObsolete() {
 	newerBytes := 0
 	for _, q := range slices.Backward(d.quarantine.items) {
 		l := d.Find(q.TopicID, q.Partition)
-		if l != nil && q.Kind != QuarantineStray && !isMetadataTopic(q.TopicID) && q.End <= l.logStart {
+		if l != nil && q.Kind != QuarantineStray && !isMetadataTopic(q.TopicID) && q.End <= l.Start() {
 			q.isObsolete = true
 		}
 		if q.Kind == QuarantineTail && !q.isObsolete {
@@ -172,7 +173,7 @@ func (d *Directory) deleteQuarantined(t *task.Task, q *quarantined) {
 		s.names.lock(t)
 		defer s.names.unlock()
 	}
-	if slices.Contains(s.items, q) && remove(t, d.options.Dir+"/"+q.Name, d.mustYieldToClose) == nil {
+	if slices.Contains(s.items, q) && remove(t, removal.Expired, d.options.Dir+"/"+q.Name, d.mustYieldToClose) == nil {
 		s.forget(q)
 	}
 }
@@ -194,9 +195,9 @@ func (s *quarantineState) forget(q *quarantined) {
 
 // unlink removes a name, if it exists. Unlike removeFile it leaves the contents, which a crash during
 // a rename may have left under a second name.
-func (d *Directory) unlink(t *task.Task, path string) error {
+func (d *Directory) unlink(t *task.Task, a removal.Authority, path string) error {
 	d.files.invalidate(path)
-	if _, err := d.env.Disk.Remove(path).Wait(t); !errors.Is(err, env.ErrNotExist) {
+	if _, err := d.remover().Remove(a, path).Wait(t); !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
 	return nil

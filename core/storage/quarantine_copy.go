@@ -10,6 +10,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
 
@@ -35,7 +36,7 @@ const setAsideBackoffFactor = 20
 
 func (l *Log) hasCurrentCopy() bool {
 	s := l.setAside
-	return s != nil && s.copied != nil && !s.guard.isStale() && s.end == l.end && s.copied.cutoff >= l.start
+	return s != nil && s.copied != nil && !s.guard.isStale() && s.end == l.End() && s.copied.cutoff >= l.LocalStart()
 }
 
 // SetAside copies the records that a truncation to end would remove to a quarantine file. It returns
@@ -44,7 +45,7 @@ func (l *Log) hasCurrentCopy() bool {
 // does at Options.QuarantineBytes, until Directory.AcceptLoss waives the copy.
 func (l *Log) SetAside(end record.Offset) *task.Pending[task.Done] {
 	d := l.directory
-	if max(end, l.start) >= l.end || l.hasCurrentCopy() && l.setAside.requested == end {
+	if max(end, l.LocalStart()) >= l.End() || l.hasCurrentCopy() && l.setAside.requested == end {
 		return nil
 	}
 	if l.setAside == nil {
@@ -60,9 +61,9 @@ func (l *Log) SetAside(end record.Offset) *task.Pending[task.Done] {
 		return task.Completed(d.env.Loop, task.Done{}, ErrFull)
 	}
 	done := task.NewPending[task.Done](d.env.Loop)
-	isRetry := s.isBlocked && s.requested == end && s.end == l.end
+	isRetry := s.isBlocked && s.requested == end && s.end == l.End()
 	*s = setAsideCopy{
-		running: done, requested: end, end: l.end, guard: l.guard(), isBlocked: isRetry, isWaived: isRetry && s.isWaived,
+		running: done, requested: end, end: l.End(), guard: l.guard(), isBlocked: isRetry, isWaived: isRetry && s.isWaived,
 	}
 	d.startTask("set records aside", func(t *task.Task) {
 		err := s.run(t)
@@ -75,7 +76,7 @@ func (l *Log) SetAside(end record.Offset) *task.Pending[task.Done] {
 
 // isObsolete reports whether the copy in progress has become useless.
 func (sa *setAsideCopy) isObsolete() bool {
-	return sa.guard.isStale() || sa.log.end != sa.end || sa.log.directory.isDone()
+	return sa.guard.isStale() || sa.log.End() != sa.end || sa.log.directory.isDone()
 }
 
 // run makes the copy that SetAside has requested.
@@ -83,7 +84,7 @@ func (sa *setAsideCopy) run(t *task.Task) error {
 	l, d := sa.log, sa.log.directory
 	// Committed records may take minutes, so they share one slot, which no failover waits for.
 	kind, slot := QuarantineTail, &d.quarantine.slots[1+int(l.Number)%(len(d.quarantine.slots)-1)]
-	if max(sa.requested, l.start) < l.KnownHighWatermark() {
+	if max(sa.requested, l.LocalStart()) < l.KnownHighWatermark() {
 		kind, slot = QuarantineCommitted, &d.quarantine.slots[0]
 	}
 	slot.lock(t)
@@ -121,7 +122,7 @@ func (sa *setAsideCopy) run(t *task.Task) error {
 		event.StorageTailNotSetAside.Logf(d.env.Talk, "uncommitted offsets %d to %d of %s are truncated without a copy: %v",
 			item.Base, item.End-1, l.Name, err)
 	case isFull && sa.isWaived:
-		logAcceptedLoss(l, max(sa.requested, l.start), item.End)
+		logAcceptedLoss(l, max(sa.requested, l.LocalStart()), item.End)
 	case isFull:
 		event.StorageSetAsideBlocked.Logf(d.env.Talk,
 			"committed offsets %d to %d of %s cannot be set aside, so the replica waits for disk space: %v",
@@ -153,7 +154,7 @@ func writeQuarantineFile(
 	if err != nil {
 		return err
 	}
-	if _, err = file.Truncate(0).Wait(t); err == nil {
+	if _, err = d.remover().Truncate(removal.Derived, path, file, 0).Wait(t); err == nil {
 		err = fill(t, file, item)
 	}
 	if err == nil {
@@ -165,7 +166,7 @@ func writeQuarantineFile(
 		err = l.publishQuarantined(t, path, *item)
 	}
 	if err != nil {
-		_ = d.unlink(t, path) // otherwise the next copy or start does it
+		_ = d.unlink(t, removal.Derived, path) // otherwise the next copy or start does it
 	}
 	return err
 }
@@ -175,7 +176,7 @@ func writeQuarantineFile(
 func (sa *setAsideCopy) copyBatches(t *task.Task, file env.File, item *QuarantineItem) error {
 	l, crc := sa.log, uint32(0)
 	for at := item.Base; !sa.isObsolete(); {
-		if at = l.SkipCorruption(l.reads.gaps.skip(max(at, l.start))); at >= item.End {
+		if at = l.SkipCorruption(l.reads.gaps.skip(max(at, l.LocalStart()))); at >= item.End {
 			item.Name = item.fileName(crc)
 			return nil
 		}
@@ -186,7 +187,7 @@ func (sa *setAsideCopy) copyBatches(t *task.Task, file env.File, item *Quarantin
 		if errors.Is(err, ErrNotInMemory) {
 			_, err = l.Load(at).Wait(t)
 		}
-		if err != nil && l.corrupt.at(at) == nil {
+		if err != nil && l.corrupt.At(at) == nil {
 			return fmt.Errorf("%w: %s", protocol.ErrKafkaStorageError, err.Error())
 		}
 		if len(p) == 0 {

@@ -4,6 +4,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
 
@@ -32,7 +33,7 @@ func (pd *partitionDir) clearLeftover(t *task.Task, path string) error {
 	if err != nil {
 		return err
 	}
-	return d.unlink(t, path)
+	return d.unlink(t, removal.SetAside, path)
 }
 
 // findUnknownBatches sets the item's size, and its name and range if the file has intact batches
@@ -43,7 +44,7 @@ func (pd *partitionDir) findUnknownBatches(t *task.Task, file env.File, item *Qu
 	}
 	crc := uint32(0)
 	return eachIntactBatchIn(t, file, 0, item.Bytes, func(h *record.Header, p []byte, _ int64) {
-		if h.BaseOffset >= 0 && h.EndOffset() > pd.log.start && !pd.hasInTail(h) {
+		if h.BaseOffset >= 0 && h.EndOffset() > pd.log.LocalStart() && !pd.hasInTail(h) {
 			if item.Base < 0 {
 				item.Base = h.BaseOffset
 			}

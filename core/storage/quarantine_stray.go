@@ -23,14 +23,14 @@ const dropKeepsDir = 1
 func (d *Directory) MarkStray(l *Log) {
 	switch {
 	case l.dir.isStray:
-	case l.start == l.end:
+	case l.LocalStart() == l.End():
 		d.drop(l, byStrayRename, false)
 	default:
 		l.dir.isStray, l.onDurable = true, nil
 		l.config.Compact, l.config.Delete = false, false
 		event.StorageStrayLog.Logf(d.env.Talk,
 			"STRAY: the metadata does not assign %s to this broker, which has seen no deletion; "+
-				"offsets %d to %d are set aside in %s and are not served", l.Name, l.start, l.end-1, l.dir.strayName())
+				"offsets %d to %d are set aside in %s and are not served", l.Name, l.LocalStart(), l.End()-1, l.dir.strayName())
 		d.startTask("set a stray log aside", func(t *task.Task) {
 			l.dir.dropWhenWritten(t)
 			d.tasks.done()
@@ -46,7 +46,7 @@ func (pd *partitionDir) dropWhenWritten(t *task.Task) {
 	isPending := func() bool { return pd.isStray && !l.isDropped() && !d.isDone() }
 	for ; isPending(); t.Sleep(d.env.Loop.Now().Add(retryDelay)) {
 		// Without the checkpoints, replay could apply older trash entries to the directory.
-		if l.writeback.syncedEnd < l.end || l.changes.staleFiles > 0 || !l.writeback.canWrite() {
+		if l.offsets.SyncedEnd() < l.End() || l.changes.staleFiles > 0 || !l.writeback.canWrite() {
 			if d.backpressure.shortage == nil { // otherwise the checkpointer retries on its own
 				d.checkpointer.forced = true
 				d.checkpointer.wake.Raise()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -178,7 +179,7 @@ func TestALeftoverDirectoryWithoutATopicIDIsSetAside(t *testing.T) {
 	leftover := slices.Concat([]byte("damage"), all)
 	r.runTask(func(s *task.Task) {
 		mustWait(s, r.directory.env.Disk.MakeFolder("data/orders-1"))
-		if err := r.directory.writeWholeFile(s, "data/orders-1/00000000000000000000.log", leftover); err != nil {
+		if err := r.directory.overwriteFile(s, removal.Unreferenced, "data/orders-1/00000000000000000000.log", leftover); err != nil {
 			t.Error(err)
 		}
 		mustAppendAsLeader(r.directory.Create(topic, 1, "orders-1"), newBatch(0, 1, 0, "new"), 0)

@@ -132,24 +132,24 @@ func (l *Log) Read(s *Slice, from, limit record.Offset, bytesMax int, whole bool
 
 func (rd *logReader) read(s *Slice, from, limit record.Offset, bytesMax int, whole bool) error {
 	l := rd.log
-	if from < l.start || from > l.end {
-		return fmt.Errorf("%w: %d is outside [%d, %d]", protocol.ErrOffsetOutOfRange, from, l.start, l.end)
+	if from < l.LocalStart() || from > l.End() {
+		return fmt.Errorf("%w: %d is outside [%d, %d]", protocol.ErrOffsetOutOfRange, from, l.LocalStart(), l.End())
 	}
 	s.End = from
 	var cursor batchCursor
 	for at := from; ; {
-		if at = rd.gaps.skip(at); at >= min(limit, l.end) {
+		if at = rd.gaps.skip(at); at >= min(limit, l.End()) {
 			return nil
 		}
 		s.End = at
-		if d := l.corrupt.at(at); d != nil {
+		if d := l.corrupt.At(at); d != nil {
 			if s.isEmpty() {
 				return l.corruptionError(d)
 			}
 			s.More = true
 			return nil
 		}
-		if end := cursor.extend(s, at, l.corrupt.firstIn(at, limit), bytesMax); end > at {
+		if end := cursor.extend(s, at, l.corrupt.FirstIn(at, limit), bytesMax); end > at {
 			at = end
 			continue
 		}
@@ -240,9 +240,9 @@ func (rd *logReader) viewBatch(at record.Offset, toSend bool, cursor *batchCurso
 		pinned.Release() // the two fields that the batch CRC does not cover
 		err = b.mismatchError()
 	}
-	if err != nil && b.end > l.writeback.fileEnd {
+	if err != nil && b.end > l.offsets.FileEnd() {
 		l.markCorrupt(b.base, b.end, err.Error())
-		return batchView{}, false, l.corruptionError(l.corrupt.at(at))
+		return batchView{}, false, l.corruptionError(l.corrupt.At(at))
 	}
 	if err != nil || !ok {
 		v, ok := l.directory.readCache.find(l, at, toSend, cursor)

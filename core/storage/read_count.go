@@ -12,7 +12,7 @@ type ByteCount struct {
 // returns false if the total would exceed bytesMax, if a batch is corrupt, or if the sizes are known
 // only to the segment files.
 func (l *Log) CountBytes(c *ByteCount, limit record.Offset, bytesMax int) bool {
-	if l.corrupt.firstIn(c.From, limit) < limit {
+	if l.corrupt.FirstIn(c.From, limit) < limit {
 		return false
 	}
 	if c.End >= limit {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -53,7 +54,7 @@ func TestReadsAndCountsStopAtTheirLimits(t *testing.T) {
 		for range 10 {
 			mustAppendAsLeader(l, newBatch(l.End(), 2, 1, "x"), 1)
 		}
-		l.corrupt = corruptRanges{{base: 12, end: 14}}
+		l.corrupt = corrupt.Ranges{{Base: 12, End: 14}}
 		for _, c := range []struct {
 			from, limit, wantEnd record.Offset
 			bytesMax             int

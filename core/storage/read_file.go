@@ -59,7 +59,7 @@ func (rd *logReader) load(q rangeLoad) *task.Pending[task.Done] {
 	l, loop := rd.log, rd.log.directory.env.Loop
 	q.offset = rd.gaps.skip(q.offset)
 	offset := q.offset
-	if i := l.tail.search(offset); i < len(l.tail) && l.tail[i].base <= offset && l.tail[i].end > l.writeback.fileEnd {
+	if i := l.tail.search(offset); i < len(l.tail) && l.tail[i].base <= offset && l.tail[i].end > l.offsets.FileEnd() {
 		if l.tail[i].bypassesJournal() { // writeback will hit the same corruption and mark the range corrupt
 			return task.Completed(loop, task.Done{}, fmt.Errorf("%w: offset %d of %s was in a file that was removed",
 				protocol.ErrKafkaStorageError, offset, l.Name))
@@ -69,7 +69,7 @@ func (rd *logReader) load(q rangeLoad) *task.Pending[task.Done] {
 		return rd.loadJournaled(l.tail[i], q.priority)
 	}
 	// A time-sliced fetch may request a range that has arrived since it read the partition.
-	if offset >= l.end || q.priority != LoadRequired && l.directory.readCache.contains(l.Number, offset) {
+	if offset >= l.End() || q.priority != LoadRequired && l.directory.readCache.contains(l.Number, offset) {
 		return task.Completed(loop, task.Done{}, nil)
 	}
 	return rd.loadRange(q)
@@ -159,7 +159,7 @@ func (u *inflightLoad) unregister() {
 
 // isObsolete reports whether the offset may have left the log's files since the load was admitted.
 func (u *inflightLoad) isObsolete() bool {
-	return u.isStale() || u.offset < u.log.start || u.log.directory.isDone()
+	return u.isStale() || u.offset < u.log.LocalStart() || u.log.directory.isDone()
 }
 
 // minReadDivisor is the ratio of the first read size to the smallest, which a full cache allows.
@@ -195,7 +195,7 @@ func (rd *logReader) readAhead(r *cachedRange) {
 	l := rd.log
 	last, unread := l.directory.readCache.unread(r)
 	next := last.end()
-	if r.sequential && unread < readAheadRanges && next < l.writeback.fileEnd && !rd.isInArena(next) &&
+	if r.sequential && unread < readAheadRanges && next < l.offsets.FileEnd() && !rd.isInArena(next) &&
 		rd.loadRange(rangeLoad{offset: next, toSend: r.toSend, priority: loadReadAhead}) != nil {
 		l.directory.env.Probe.Sometimes(env.ProbeReadAhead)
 	}
@@ -214,7 +214,7 @@ func (rd *logReader) loadFile(t *task.Task, offset record.Offset, readSize int, 
 	l, d := rd.log, rd.log.directory
 	d.env.Probe.Sometimes(env.ProbeFileRead)
 	s := l.segments.containing(offset)
-	if s == nil && (offset < l.start || offset >= l.end) { // deleted or truncated since the load was requested
+	if s == nil && (offset < l.LocalStart() || offset >= l.End()) { // deleted or truncated since the load was requested
 		return nil, errStale
 	}
 	if s == nil {
@@ -226,7 +226,7 @@ func (rd *logReader) loadFile(t *task.Task, offset record.Offset, readSize int, 
 	}
 	sc := &scanner{guard: l.guard(), segment: s, readSize: readSize, position: previous.to, nextOffset: offset}
 	isPositioned := isSequential || offset == s.base
-	r := &cachedRange{log: l.Number, reader: rd, sequential: isSequential || offset == l.start, toSend: toSend}
+	r := &cachedRange{log: l.Number, reader: rd, sequential: isSequential || offset == l.LocalStart(), toSend: toSend}
 	if toSend {
 		sc.gate = &d.readCache.gate
 		if ok, err := sc.mapRange(t, r, offset, isPositioned, previous); err != nil {
@@ -275,10 +275,10 @@ func (sc *scanner) readRange(t *task.Task, r *cachedRange, offset record.Offset)
 		return true
 	}, func() bool { return r.memory != nil })
 	switch {
-	case r.memory == nil && err == nil && l.corrupt.at(offset) == nil && s.mayHaveGaps && l.writeback.fileEndOffset(s) > offset:
+	case r.memory == nil && err == nil && l.corrupt.At(offset) == nil && s.mayHaveGaps && l.writeback.fileEndOffset(s) > offset:
 		l.reads.addGap(offset, l.writeback.fileEndOffset(s))
 		return false, nil
-	case r.memory == nil && err == nil && l.corrupt.at(offset) == nil:
+	case r.memory == nil && err == nil && l.corrupt.At(offset) == nil:
 		return false, l.reads.loadFromJournal(t, s, offset)
 	case r.memory == nil:
 		return false, err
@@ -286,7 +286,7 @@ func (sc *scanner) readRange(t *task.Task, r *cachedRange, offset record.Offset)
 		d.env.Disk.FreeBuffer(r.memory)
 		return false, err
 	}
-	if first := r.batches[0].base; first > offset && l.corrupt.at(offset) == nil {
+	if first := r.batches[0].base; first > offset && l.corrupt.At(offset) == nil {
 		if !s.mayHaveGaps { // otherwise the caller would miss the cache and reload forever
 			d.env.Disk.FreeBuffer(r.memory)
 			return false, l.reads.loadFromJournal(t, s, offset)
@@ -300,7 +300,7 @@ func (sc *scanner) readRange(t *task.Task, r *cachedRange, offset record.Offset)
 // not. It returns the same errors as loadFile.
 func (rd *logReader) loadFromJournal(t *task.Task, s *logSegment, offset record.Offset) error {
 	l, i := rd.log, rd.log.tail.search(offset)
-	if offset < l.writeback.syncedEnd || i == len(l.tail) || l.tail[i].lost || l.tail[i].bypassesJournal() {
+	if offset < l.offsets.SyncedEnd() || i == len(l.tail) || l.tail[i].lost || l.tail[i].bypassesJournal() {
 		return fmt.Errorf("%s has no batch for offset %d", l.dir.segmentPath(s), offset)
 	}
 	b, j, g := l.tail[i], l.directory.journal, l.guard()

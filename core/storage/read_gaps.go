@@ -29,7 +29,7 @@ func (gaps offsetGaps) skip(at record.Offset) record.Offset {
 
 // GapEnd returns the end of the known offset gap that contains the offset, or the offset itself if
 // no read has found a gap there.
-func (l *Log) GapEnd(from record.Offset) record.Offset { return min(l.reads.gaps.skip(from), l.end) }
+func (l *Log) GapEnd(from record.Offset) record.Offset { return min(l.reads.gaps.skip(from), l.End()) }
 
 // addGap records an offset gap. Adjacent gaps are merged, so that a reader needs only one entry
 // however many empty segments it crosses.

@@ -47,7 +47,7 @@ func (rd *logReader) recheckJournaled(t *task.Task, b *batchInfo, g guard) {
 	defer func() { rd.isRechecking = false }()
 	l.writeback.lockFiles(t)
 	defer l.writeback.unlockAndRequeue()
-	if g.isChanged() || b.end <= l.writeback.fileEnd || l.directory.isDone() {
+	if g.isChanged() || b.end <= l.offsets.FileEnd() || l.directory.isDone() {
 		return
 	}
 	if pinned, _ := l.writeback.readFromJournal(t, b, g); pinned != nil {

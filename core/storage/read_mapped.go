@@ -16,7 +16,7 @@ func (sc *scanner) mapRange(
 	t *task.Task, r *cachedRange, offset record.Offset, isPositioned bool, previous loadedRange,
 ) (ok bool, err error) {
 	l, s, d := sc.log, sc.segment, sc.log.directory
-	if !s.sealed || s.mayHaveGaps || s.end >= l.end || s.end > l.writeback.syncedEnd {
+	if !s.sealed || s.mayHaveGaps || s.end >= l.End() || s.end > l.offsets.SyncedEnd() {
 		return false, nil
 	}
 	original := *sc
@@ -36,7 +36,7 @@ func (sc *scanner) mapRange(
 	if err != nil {
 		return false, nil //nolint:nilerr // the scanner reads the file next and reports the error
 	}
-	if l.corrupt.overlaps(s) { // a repair may write to the file
+	if l.corrupt.Overlaps(s.base, s.end) { // a repair may write to the file
 		d.files.release(file)
 		return false, nil
 	}

@@ -76,7 +76,7 @@ func (sc *scanner) scan(t *task.Task, visit func(h *record.Header, p []byte) boo
 			if hasEnough != nil && hasEnough() {
 				return nil // the next scan from here will find the corruption
 			}
-			if sc.nextOffset >= sc.log.writeback.syncedEnd && sc.log.corrupt.at(sc.nextOffset) == nil {
+			if sc.nextOffset >= sc.log.offsets.SyncedEnd() && sc.log.corrupt.At(sc.nextOffset) == nil {
 				sc.gaveUp = true
 				return nil
 			}
@@ -226,7 +226,7 @@ func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 // while it was rewritten, and recovery restored its contents in memory.
 func (sc *scanner) overlayLastBlock() {
 	l := sc.log
-	if len(l.lastBlock.written) == 0 || sc.segment.base > l.writeback.fileEnd || sc.segment.end < l.writeback.fileEnd {
+	if len(l.lastBlock.written) == 0 || sc.segment.base > l.offsets.FileEnd() || sc.segment.end < l.offsets.FileEnd() {
 		return
 	}
 	from := int64(sc.limit()) - int64(len(l.lastBlock.written)) - int64(sc.memoryStart)
@@ -257,7 +257,7 @@ func (sc *scanner) validatePlacement(base, end record.Offset, epoch record.Leade
 	if !sc.agreesWithTail(base) {
 		return fmt.Errorf("the batch at offset %d is at the wrong position", base)
 	}
-	if e := sc.log.epochs.At(max(base, sc.log.start)); e >= 0 && e != epoch && base >= sc.log.start {
+	if e := sc.log.epochs.At(max(base, sc.log.LocalStart())); e >= 0 && e != epoch && base >= sc.log.LocalStart() {
 		return fmt.Errorf("the batch at offset %d has leader epoch %d, want %d", base, epoch, e)
 	}
 	return nil
@@ -389,4 +389,6 @@ func (sc *scanner) agreesWithSuccessor(t *task.Task, h *record.Header) (bool, er
 }
 
 // fileEndOffset returns the end offset of the data in the segment file.
-func (wb *logWriteback) fileEndOffset(s *logSegment) record.Offset { return min(s.end, wb.fileEnd) }
+func (wb *logWriteback) fileEndOffset(s *logSegment) record.Offset {
+	return min(s.end, wb.log.offsets.FileEnd())
+}

@@ -31,7 +31,7 @@ func (l *Log) timestamps() timestampSearch { return timestampSearch{l} }
 // the log is dropped meanwhile, or if the match may be in a corrupt range.
 func (l *Log) FindTimestamp(timestamp int64, from, limit record.Offset) *task.Pending[TimestampMatch] {
 	loop := l.directory.env.Loop
-	from = max(from, l.start)
+	from = max(from, l.LocalStart())
 	for _, s := range l.segments {
 		if s.end <= from || s.maxTimestamp < timestamp {
 			continue
@@ -56,7 +56,7 @@ func (ts timestampSearch) checkCorruptionBefore(found TimestampMatch, from, limi
 	if found.Found {
 		limit = found.Base
 	}
-	if d := ts.log.corrupt.at(limit - 1); d != nil && limit > from {
+	if d := ts.log.corrupt.At(limit - 1); d != nil && limit > from {
 		return ts.log.corruptionError(d)
 	}
 	return nil
@@ -134,14 +134,14 @@ func (ts timestampSearch) findInFile(
 // same errors as FindTimestamp.
 func (l *Log) FindMaxTimestamp(from, limit record.Offset) *task.Pending[TimestampMatch] {
 	loop := l.directory.env.Loop
-	from = max(from, l.start)
+	from = max(from, l.LocalStart())
 	if l.timestamps().knowsMax(from, limit) {
 		return task.Completed(loop, l.timestamps().cachedMax(from, limit), nil)
 	}
 	done := task.NewPending[TimestampMatch](loop)
 	loop.Go("find the greatest timestamp", func(t *task.Task) {
 		done.Complete(retryIfStale(t, l, func(t *task.Task) (TimestampMatch, error) {
-			return l.timestamps().scanMax(t, max(from, l.start), limit)
+			return l.timestamps().scanMax(t, max(from, l.LocalStart()), limit)
 		}))
 	})
 	return done
@@ -265,9 +265,9 @@ func (ts timestampSearch) findInFilesWithRetry(
 ) (TimestampMatch, error) {
 	l := ts.log
 	return retryIfStale(t, l, func(t *task.Task) (TimestampMatch, error) {
-		found, err := ts.findInFiles(t, timestamp, max(from, l.start), limit)
+		found, err := ts.findInFiles(t, timestamp, max(from, l.LocalStart()), limit)
 		if err == nil {
-			err = ts.checkCorruptionBefore(found, max(from, l.start), limit)
+			err = ts.checkCorruptionBefore(found, max(from, l.LocalStart()), limit)
 		}
 		return found, err
 	})

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/storage/journal"
 )
 
@@ -147,7 +148,7 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 	case journal.EpochStart:
 		l.epochs.Begin(record.LeaderEpoch(e.Epoch), record.Offset(e.End))
 	case journal.CorruptRange:
-		l.addCorruptRange(corruptRange{base: record.Offset(e.Base), end: record.Offset(e.End)})
+		l.addCorruptRange(corrupt.Range{Base: record.Offset(e.Base), End: record.Offset(e.End)})
 	case journal.Replaced:
 		return l.replayer().replayReplaced(&e)
 	case journal.Drop:
@@ -197,7 +198,7 @@ func (r replayer) CorruptEntry(e journal.Entry, after journal.Moment, at journal
 	}
 	lost.decodeProducer(e.Body)
 	l.addJournaled(lost)
-	l.addCorruptRange(corruptRange{record.Offset(e.Base), record.Offset(e.End), reason})
+	l.addCorruptRange(corrupt.Range{Base: record.Offset(e.Base), End: record.Offset(e.End), Reason: reason})
 	return nil
 }
 
@@ -211,11 +212,11 @@ func (l *Log) replayer() logReplayer { return logReplayer{l} }
 func (rp logReplayer) markCorruptInTail(e journal.Entry, at journal.Location, reason string) {
 	l, i := rp.log, rp.log.tail.search(record.Offset(e.Base))
 	if i == len(l.tail) || l.tail[i].base != record.Offset(e.Base) || l.tail[i].location != at ||
-		l.tail[i].end <= l.writeback.syncedEnd {
+		l.tail[i].end <= l.offsets.SyncedEnd() {
 		return
 	}
 	l.tail[i].lost = true
-	l.addCorruptRange(corruptRange{l.tail[i].base, l.tail[i].end, reason})
+	l.addCorruptRange(corrupt.Range{Base: l.tail[i].base, End: l.tail[i].end, Reason: reason})
 }
 
 // createEntryBytes is the size of the topic ID and the partition, which precede the name in the body
@@ -246,7 +247,7 @@ func (rp logReplayer) replayAppend(e journal.Entry, at journal.Location, payload
 	l := rp.log
 	if !l.canFollow(record.Offset(e.Base), record.Offset(e.End)) {
 		return fmt.Errorf("%w: log %d (%s) ends at %d, but an append starts at %d", errInconsistentJournal,
-			l.Number, l.Name, l.end, e.Base)
+			l.Number, l.Name, l.End(), e.Base)
 	}
 	if e.Flags&journal.FlagStartsSegment != 0 || len(l.segments) == 0 {
 		l.roll(record.Offset(e.Base))
@@ -254,19 +255,19 @@ func (rp logReplayer) replayAppend(e journal.Entry, at journal.Location, payload
 	for len(payload) > 0 {
 		h, err := record.ParseHeader(payload)
 		if err != nil {
-			return fmt.Errorf("%w: log %d (%s) at offset %d: %w", errInconsistentJournal, l.Number, l.Name, l.end, err)
+			return fmt.Errorf("%w: log %d (%s) at offset %d: %w", errInconsistentJournal, l.Number, l.Name, l.End(), err)
 		}
 		if !l.canFollow(h.BaseOffset, h.EndOffset()) {
 			return fmt.Errorf("%w: log %d (%s) ends at %d, but a batch starts at %d", errInconsistentJournal, l.Number,
-				l.Name, l.end, h.BaseOffset)
+				l.Name, l.End(), h.BaseOffset)
 		}
 		l.addJournaled(newBatchInfo(payload, &h, at))
 		at.Position += uint32(h.Length)
 		payload = payload[h.Length:]
 	}
-	if l.end != record.Offset(e.End) {
+	if l.End() != record.Offset(e.End) {
 		return fmt.Errorf("%w: log %d (%s) ends at %d after an append to %d", errInconsistentJournal,
-			l.Number, l.Name, l.end, e.End)
+			l.Number, l.Name, l.End(), e.End)
 	}
 	return nil
 }

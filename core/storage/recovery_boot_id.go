@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
 
@@ -46,9 +47,9 @@ func (d *Directory) writeBootFile(t *task.Task) {
 
 // clearBootFile is called after a disk failure, when the kernel may have dropped dirty pages from
 // the page cache.
-func (n *nodeState) clearBootFile() {
-	if n.bootFile != nil {
-		n.bootFile.Truncate(0)
+func (d *Directory) clearBootFile() {
+	if d.node.bootFile != nil {
+		d.remover().Truncate(removal.Derived, d.options.Dir+"/"+bootFile, d.node.bootFile, 0)
 	}
 }
 

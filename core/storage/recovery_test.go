@@ -31,8 +31,8 @@ func (r *harness) appendUnsynced(t *testing.T, sizes ...int) (batches [][]byte) 
 		r.advance(20 * time.Millisecond)
 		batches = append(batches, p)
 	}
-	if l.DurableEnd() != l.End() || l.writeback.syncedEnd != 0 || l.large.lastUnsynced() == nil {
-		t.Fatalf("durable end offset %d, synced up to %d, end %d", l.DurableEnd(), l.writeback.syncedEnd, l.End())
+	if l.DurableEnd() != l.End() || l.offsets.SyncedEnd() != 0 || l.large.lastUnsynced() == nil {
+		t.Fatalf("durable end offset %d, synced up to %d, end %d", l.DurableEnd(), l.offsets.SyncedEnd(), l.End())
 	}
 	return batches
 }

@@ -3,6 +3,7 @@ package storage
 import (
 	"barnabas/core/assert"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/removal"
 )
 
 // authority is the reason why records may leave a log (rule S26). That another node lacks them is
@@ -25,9 +26,9 @@ const (
 // the callers that may claim each authority.
 func (l *Log) guardRemoval(a authority, from, to record.Offset) {
 	const text = "records are removed only with an authority that covers them"
-	if max(from, l.start) < min(to, l.end) && !l.isCovered(a, from, to) {
+	if max(from, l.LocalStart()) < min(to, l.End()) && !l.isCovered(a, from, to) {
 		assert.Failf("%s: %s: got authority %d for [%d, %d) of [%d, %d), durable end %d, synced end %d",
-			l.Name, text, a, from, to, l.start, l.end, l.durableEnd, l.writeback.syncedEnd)
+			l.Name, text, a, from, to, l.LocalStart(), l.End(), l.DurableEnd(), l.offsets.SyncedEnd())
 		assert.That(false, text) // Failf returns while a mutant is enabled
 	}
 	if a == byLogStart && len(l.directory.quarantine.items) > 0 {
@@ -38,17 +39,20 @@ func (l *Log) guardRemoval(a authority, from, to record.Offset) {
 func (l *Log) isCovered(a authority, from, to record.Offset) bool {
 	switch a {
 	case byLogStart, byUpload:
-		return from <= l.start && (to <= l.durableEnd || to >= l.end)
+		return from <= l.LocalStart() && (to <= l.DurableEnd() || to >= l.End())
 	case bySnapshot:
 		return isMetadataTopic(l.TopicID)
 	case byReplacement:
-		return l.segments.withBase(from) != nil && to <= l.end
+		return l.segments.withBase(from) != nil && to <= l.End()
 	case byDeletion:
-		return from <= l.start && to >= l.end
+		return from <= l.LocalStart() && to >= l.End()
 	case bySetAside:
-		return l.hasCurrentCopy() && l.setAside.copied.cutoff <= max(from, l.start)
+		return l.hasCurrentCopy() && l.setAside.copied.cutoff <= max(from, l.LocalStart())
 	case byStrayRename:
-		return to <= l.writeback.syncedEnd
+		return to <= l.offsets.SyncedEnd()
 	}
 	return a == byAcceptedLoss
 }
+
+// remover returns what removes and truncates the directory's files.
+func (d *Directory) remover() removal.Remover { return removal.In(&d.env, d.options.Dir) }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/task"
 )
 
@@ -39,8 +40,8 @@ type logRepairer struct {
 	blocked   error
 	blockedBy []donorState
 
-	withoutCopy corruptRanges // what the last attempt found no usable copy of, although all donors responded
-	accepted    corruptRanges // what an operator has given up, in any order
+	withoutCopy corrupt.Ranges // what the last attempt found no usable copy of, although all donors responded
+	accepted    corrupt.Ranges // what an operator has given up, in any order
 }
 
 func (l *Log) repairer() *logRepairer {
@@ -119,10 +120,10 @@ func (r *repair) run(t *task.Task) error {
 	}
 	var unwritten, lacking, unusable []*logSegment
 	for _, s := range slices.Clone(l.segments) {
-		if !l.corrupt.overlaps(s) || l.segments.withBase(s.base) != s {
+		if !l.corrupt.Overlaps(s.base, s.end) || l.segments.withBase(s.base) != s {
 			continue
 		}
-		if _, end := l.corrupt.within(s); end > awaited {
+		if _, end := l.corrupt.Within(s.base, s.end); end > awaited {
 			if failed == nil {
 				unwritten = append(unwritten, s)
 			}
@@ -132,7 +133,7 @@ func (r *repair) run(t *task.Task) error {
 		switch {
 		case errors.Is(err, errStale) || errors.Is(err, errSync):
 			return err
-		case !l.corrupt.overlaps(s):
+		case !l.corrupt.Overlaps(s.base, s.end):
 		case err == nil:
 			lacking = append(lacking, s)
 		case errors.Is(err, errNoSource) || errors.Is(err, errPartialCopy):
@@ -183,14 +184,14 @@ func (r *repair) prepare(t *task.Task, s *logSegment) error {
 	if err != nil {
 		return err
 	}
-	_, end := l.corrupt.within(s)
+	_, end := l.corrupt.Within(s.base, s.end)
 	hasLost := slices.ContainsFunc(l.tail, func(b batchInfo) bool { return b.lost && b.base >= s.base && b.base < s.end })
-	if _, isLocated := l.repairer().cachedHoles(s); isCreated || end > l.writeback.syncedEnd || hasLost && !isLocated {
+	if _, isLocated := l.repairer().cachedHoles(s); isCreated || end > l.offsets.SyncedEnd() || hasLost && !isLocated {
 		if err := r.checkpoint(t); err != nil {
 			return err
 		}
 	}
-	if _, end := l.corrupt.within(s); end > l.writeback.syncedEnd {
+	if _, end := l.corrupt.Within(s.base, s.end); end > l.offsets.SyncedEnd() {
 		return errors.New("the corrupt range is not written back yet")
 	}
 	return nil
@@ -231,5 +232,5 @@ func (r *repair) checkStale() error {
 // mayBeCompacted reports whether replicas may differ in which records of the segment they have.
 func (r *repair) mayBeCompacted(s *logSegment) bool {
 	l := r.log
-	return l.config.Compact || l.compaction.offsetMapEnd > max(s.base, l.start)
+	return l.config.Compact || l.compaction.offsetMapEnd > max(s.base, l.LocalStart())
 }

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
 
@@ -63,12 +64,12 @@ func (d *Directory) writeWithSavedEdges(t *task.Task, file *openFile, name strin
 		err = d.writeBlocks(t, file, validBytes, w)
 	}
 	if !errors.Is(err, errSync) {
-		_, failed := saved.Truncate(0).Wait(t)
+		_, failed := d.remover().Truncate(removal.Derived, path, saved, 0).Wait(t)
 		if failed == nil {
 			_, failed = saved.Sync().Wait(t)
 		}
 		if failed == nil {
-			_, _ = d.env.Disk.Remove(path).Wait(t) // an empty file is harmless
+			_, _ = d.remover().Remove(removal.Derived, path).Wait(t) // an empty file is harmless
 			return err
 		}
 		err = fmt.Errorf("%w: %w", errSync, failed)
@@ -86,7 +87,7 @@ func (d *Directory) writeBlocks(t *task.Task, file *openFile, validBytes int64, 
 	}
 	_, err = file.WriteCached(w.blocks, w.position).Wait(t)
 	if size = max(size, validBytes); err == nil && w.end() > size {
-		_, err = file.Truncate(size).Wait(t)
+		_, err = d.remover().Truncate(removal.Padding, file.path, file, size).Wait(t)
 	}
 	if err != nil && !errors.Is(err, env.ErrNoSpace) {
 		return fmt.Errorf("%w: %w", errSync, err)
@@ -120,7 +121,7 @@ func (d *Directory) restoreSavedBlocks(t *task.Task) error {
 			return err
 		}
 	}
-	if _, err := d.env.Disk.Remove(path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+	if _, err := d.remover().Remove(removal.Derived, path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
 	return d.syncDir(t, d.options.Dir)

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/task"
 )
 
@@ -22,7 +23,7 @@ func (r *repair) discardAccepted(t *task.Task, segments []*logSegment) error {
 	}
 	l := r.log
 	w := &segmentRewrite{repair: r, sources: []*rewriteSource{{donor: r.localDonor()}}}
-	isUnaccepted := func(c corruptRange) bool { return !l.repairer().accepted.covers(c.base, c.end) }
+	isUnaccepted := func(c corrupt.Range) bool { return !l.repairer().accepted.Covers(c.Base, c.End) }
 	for _, s := range segments {
 		if ranges := r.corruptIn(s); len(ranges) > 0 && !slices.ContainsFunc(ranges, isUnaccepted) {
 			w.segments, w.lost = append(w.segments, s), append(w.lost, ranges...)
@@ -44,7 +45,7 @@ func (r *repair) discardAccepted(t *task.Task, segments []*logSegment) error {
 		return err
 	}
 	for _, c := range w.lost {
-		logAcceptedLoss(l, c.base, c.end)
+		logAcceptedLoss(l, c.Base, c.End)
 	}
 	return nil
 }
@@ -55,10 +56,10 @@ func logAcceptedLoss(l *Log, base, end record.Offset) {
 }
 
 // corruptIn returns the corrupt ranges of a segment, from the log start offset on.
-func (r *repair) corruptIn(s *logSegment) (ranges corruptRanges) {
+func (r *repair) corruptIn(s *logSegment) (ranges corrupt.Ranges) {
 	for _, c := range r.log.corrupt {
-		c.base, c.end = max(c.base, s.base, r.log.start), min(c.end, s.end)
-		if c.base < c.end {
+		c.Base, c.End = max(c.Base, s.base, r.log.LocalStart()), min(c.End, s.end)
+		if c.Base < c.End {
 			ranges = append(ranges, c)
 		}
 	}
@@ -87,7 +88,7 @@ type markerPlanner struct {
 	outcomes *txnOutcomes
 	reserved map[record.Offset]bool            // the offsets of abort markers and planned ones
 	unended  ordered.Map[int64, record.Header] // by producer ID: its last batch, if no marker follows yet
-	free     corruptRanges                     // the offsets that no source has
+	free     corrupt.Ranges                    // the offsets that no source has
 	open     map[int64]record.Offset           // by producer ID: the first offset of its open transaction
 }
 
@@ -98,20 +99,20 @@ func (w *segmentRewrite) planMarkers(t *task.Task) error {
 		return nil
 	}
 	p := &markerPlanner{
-		segmentRewrite: w, outcomes: l.compaction.txnOutcomesBelow(l.end),
+		segmentRewrite: w, outcomes: l.compaction.txnOutcomesBelow(l.End()),
 		reserved: map[record.Offset]bool{}, open: map[int64]record.Offset{},
 	}
 	for _, a := range l.producers.Txns.Aborted() {
 		p.reserved[a.Marker] = true
-		if a.First < l.start { // its batches may be remote
+		if a.First < l.LocalStart() { // its batches may be remote
 			w.lostMarkers.Set(a.Marker, record.AppendMarker(nil, record.Marker{}, a.Producer, 0, l.directory.stampTime()))
 		}
 	}
 	for id, first := range l.producers.Txns.Open {
 		p.open[id] = first
 	}
-	end := l.end
-	if err := w.await(t, "the log to be durable", func() bool { return l.durableEnd >= end }); err != nil {
+	end := l.End()
+	if err := w.await(t, "the log to be durable", func() bool { return l.DurableEnd() >= end }); err != nil {
 		return err
 	}
 	if err := p.scan(t, end); err != nil {
@@ -129,14 +130,14 @@ func (p *markerPlanner) scan(t *task.Task, end record.Offset) error {
 	for _, source := range p.sources {
 		donors = append(donors, source.donor)
 	}
-	for at := p.log.start; at < end; {
+	for at := p.log.LocalStart(); at < end; {
 		m, err := p.fetch(t, donors, repairRequest{from: at, end: end})
 		if err = errors.Join(err, m.unknown); err != nil {
 			return err
 		}
 		if len(m.headers) == 0 {
-			if p.lost.at(at) != nil {
-				p.free = append(p.free, corruptRange{base: at, end: m.next})
+			if p.lost.At(at) != nil {
+				p.free = append(p.free, corrupt.Range{Base: at, End: m.next})
 			}
 			at = m.next
 		}
@@ -205,7 +206,7 @@ func (p *markerPlanner) addMarker(last *record.Header, before record.Offset) {
 		return
 	}
 	for _, c := range p.free {
-		for at := max(c.base, last.EndOffset()); at < min(c.end, before); at++ {
+		for at := max(c.Base, last.EndOffset()); at < min(c.End, before); at++ {
 			if !p.reserved[at] {
 				p.reserved[at] = true
 				p.lostMarkers.Set(at, batch)

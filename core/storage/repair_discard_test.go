@@ -9,19 +9,20 @@ import (
 	"pgregory.net/rapid"
 
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
 
 // acceptLosses accepts all pending losses of replica 0, until it is whole.
-func (r *harness) acceptLosses(donors []Donor) (lost corruptRanges, err error) {
+func (r *harness) acceptLosses(donors []Donor) (lost corrupt.Ranges, err error) {
 	for range 3 {
 		if err = r.scrubAndRepair(0, donors); err == nil {
 			break
 		}
 		for _, loss := range r.directory.PendingLosses(r.replica(0)) {
 			r.directory.AcceptLoss(r.replica(0), loss)
-			lost = append(lost, corruptRange{base: loss.Base, end: loss.End})
+			lost = append(lost, corrupt.Range{Base: loss.Base, End: loss.End})
 		}
 	}
 	return lost, err
@@ -81,7 +82,7 @@ func TestAcceptedLossKeepsTheOutcomesOfTransactions(t *testing.T) {
 		r.checkpoint()
 		r.reopen()
 		visible, outcomes := read()
-		isLost := func(at record.Offset) bool { return lost.at(at) != nil }
+		isLost := func(at record.Offset) bool { return lost.At(at) != nil }
 		if want := slices.DeleteFunc(wantVisible, isLost); !slices.Equal(visible, want) {
 			t.Fatalf("committed offsets: got %d, want %d", visible, want)
 		}

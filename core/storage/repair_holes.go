@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/task"
 )
 
@@ -35,7 +36,7 @@ func (n *newestRecord) add(h *record.Header) {
 type locatedHoles struct {
 	segment *logSegment
 	guard   guard
-	corrupt corruptRanges
+	corrupt corrupt.Ranges
 	expires task.Instant
 	holes   []hole
 }
@@ -68,8 +69,8 @@ func (lr *logRepairer) locateHoles(t *task.Task, s *logSegment) ([]hole, error) 
 	if err := l.indexer().ensure(t, s); err != nil {
 		return nil, err
 	}
-	corrupt := slices.Clone(l.corrupt)
-	first, last := corrupt.within(s)
+	before := slices.Clone(l.corrupt)
+	first, last := before.Within(s.base, s.end)
 	sc.seek(first - 1)
 	next := hole{base: s.base} // begins after the last valid batch
 	isPlaced := sc.position == 0
@@ -81,7 +82,7 @@ func (lr *logRepairer) locateHoles(t *task.Task, s *logSegment) ([]hole, error) 
 	err := sc.scan(t, func(h *record.Header, _ []byte) bool {
 		endAt(h.BaseOffset, sc.position)
 		next, isPlaced = hole{base: h.EndOffset(), from: sc.position + uint32(h.Length)}, true
-		if corrupt.at(h.BaseOffset) != nil {
+		if before.At(h.BaseOffset) != nil {
 			holes = appendIntact(holes, h)
 		}
 		return h.EndOffset() < last
@@ -89,14 +90,14 @@ func (lr *logRepairer) locateHoles(t *task.Task, s *logSegment) ([]hole, error) 
 	if err != nil {
 		return nil, err
 	}
-	if sc.checkStale() != nil || !slices.Equal(corrupt, l.corrupt) {
+	if sc.checkStale() != nil || !slices.Equal(before, l.corrupt) {
 		return nil, errStale
 	}
 	if next.base < last {
 		endAt(sc.nextOffset, sc.position)
 	}
 	expires := t.Loop().Now().Add(holeRescanInterval)
-	lr.located = append(lr.located, locatedHoles{s, sc.guard, corrupt, expires, holes})
+	lr.located = append(lr.located, locatedHoles{s, sc.guard, before, expires, holes})
 	return holes, nil
 }
 

@@ -54,13 +54,13 @@ func (r *repair) patchHole(t *task.Task, s *logSegment, h hole) (unknown error) 
 	if len(r.donors) == 0 {
 		return nil
 	}
-	if h.end <= l.start {
+	if h.end <= l.LocalStart() {
 		return errOtherLayout
 	}
 	p := &holePatcher{repair: r, segment: s, hole: h, isCompacted: r.mayBeCompacted(s)}
 	p.pending = patch{base: h.base, end: h.base, position: h.from}
 	for p.pending.end < h.end {
-		m, err := r.fetchWithStore(t, repairRequest{from: max(p.pending.end, l.start), end: h.end})
+		m, err := r.fetchWithStore(t, repairRequest{from: max(p.pending.end, l.LocalStart()), end: h.end})
 		switch {
 		case err != nil:
 		case len(m.headers) > 0:
@@ -116,7 +116,7 @@ func (p *holePatcher) skip(t *task.Task, m *donation) error {
 	if err := p.flush(t); err != nil {
 		return err
 	}
-	p.isUnplaced = p.isUnplaced || p.isCompacted || next.end < p.log.start ||
+	p.isUnplaced = p.isUnplaced || p.isCompacted || next.end < p.log.LocalStart() ||
 		m.holeBytes == 0 || m.holeBytes >= p.hole.to-next.position
 	*next = patch{base: m.next, end: m.next, position: next.position + m.holeBytes}
 	return nil
@@ -154,7 +154,7 @@ func (p *holePatcher) flush(t *task.Task) error {
 // records that: if a crash comes first, the next repair finds them intact. Requires: withFiles.
 func (r *repair) markRepaired(s *logSegment, base, end record.Offset, newest newestRecord) {
 	l := r.log
-	l.corrupt = l.corrupt.without(base, end)
+	l.corrupt = l.corrupt.Without(base, end)
 	for i := l.tail.search(base); i < len(l.tail) && l.tail[i].end <= end; i++ {
 		l.tail[i].lost, l.tail[i].quarantined, l.tail[i].unreadable = false, false, false
 	}

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/ordered"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -32,7 +33,7 @@ type segmentRewrite struct {
 	// openTxns has, by producer ID, the source of copied records whose marker is still to come.
 	openTxns map[int64]*rewriteSource
 
-	lost        corruptRanges                      // the ranges that need no source (repair_discard.go)
+	lost        corrupt.Ranges                     // the ranges that need no source (repair_discard.go)
 	lostMarkers ordered.Map[record.Offset, []byte] // the markers to write into them
 }
 
@@ -110,12 +111,12 @@ func (w *segmentRewrite) closeSegments(t *task.Task) error {
 	isReady := func() bool {
 		// Followers cannot pass a lost range, so the high watermark may be waiting for this rewrite.
 		isCommitted := l.KnownHighWatermark() >= w.end() || len(w.lost) > 0
-		return isCommitted && l.durableEnd >= w.end() && !l.compaction.inPass
+		return isCommitted && l.DurableEnd() >= w.end() && !l.compaction.inPass
 	}
 	if err := w.await(t, "the high watermark", isReady); err != nil {
 		return err
 	}
-	for try := 0; !d.compactor.formatInUse || !d.journal.Allows(journal.Replaced) || l.writeback.syncedEnd < w.end(); try++ {
+	for try := 0; !d.compactor.formatInUse || !d.journal.Allows(journal.Replaced) || l.offsets.SyncedEnd() < w.end(); try++ {
 		if try == checkpointFiles {
 			return errors.New("the segments are not written back yet")
 		}
@@ -129,11 +130,11 @@ func (w *segmentRewrite) closeSegments(t *task.Task) error {
 
 // copyNext appends batches from the first source that can supply the next offset.
 func (w *segmentRewrite) copyNext(t *task.Task, out *segmentWriter, markers map[record.Offset]bool) (unknown error) {
-	q := repairRequest{from: max(out.nextOffset, w.log.start), end: out.segment.end, isWhole: w.isWhole}
+	q := repairRequest{from: max(out.nextOffset, w.log.LocalStart()), end: out.segment.end, isWhole: w.isWhole}
 	if w.isWhole {
 		q.end = w.end() // the source must know the outcomes of the transactions up to there
-	} else if c := w.log.corrupt.at(q.from); c != nil {
-		q.end = min(q.end, c.end)
+	} else if c := w.log.corrupt.At(q.from); c != nil {
+		q.end = min(q.end, c.End)
 	}
 	next := q.end // the lowest offset that a source may have
 	for _, source := range w.sources {
@@ -154,8 +155,8 @@ func (w *segmentRewrite) copyNext(t *task.Task, out *segmentWriter, markers map[
 			next = min(next, m.next)
 		}
 	}
-	if c := w.lost.at(q.from); c != nil && unknown == nil {
-		w.fillLost(out, min(next, c.end), markers)
+	if c := w.lost.At(q.from); c != nil && unknown == nil {
+		w.fillLost(out, min(next, c.End), markers)
 		return nil
 	}
 	return cmp.Or(unknown, fmt.Errorf("%w of offset %d", errNoSource, q.from))
@@ -171,7 +172,7 @@ func (w *segmentRewrite) copySegment(t *task.Task, out *segmentWriter) error {
 	}
 	defer d.files.release(file)
 	markers := map[record.Offset]bool{}
-	for max(out.nextOffset, l.start) < s.end {
+	for max(out.nextOffset, l.LocalStart()) < s.end {
 		err := w.copyNext(t, out, markers)
 		if err == nil {
 			err = out.writeOutput(t, file)
@@ -203,7 +204,7 @@ func (w *segmentRewrite) copyBatches(
 ) error {
 	end := out.segment.end
 	for h, p := range m.each {
-		if !w.isWhole && len(w.lost) == 0 && (!hasAllRecords(h) || h.BaseOffset > max(out.nextOffset, w.log.start)) {
+		if !w.isWhole && len(w.lost) == 0 && (!hasAllRecords(h) || h.BaseOffset > max(out.nextOffset, w.log.LocalStart())) {
 			return errOtherLayout
 		}
 		recordsLimit, batchesLimit := w.removalLimits(source)
@@ -211,7 +212,7 @@ func (w *segmentRewrite) copyBatches(
 		if h.Count == 0 && h.EndOffset() > batchesLimit {
 			gapEnd = h.EndOffset()
 		}
-		out.fillGap(min(gapEnd, end, max(batchesLimit, w.log.start)), h.LeaderEpoch)
+		out.fillGap(min(gapEnd, end, max(batchesLimit, w.log.LocalStart())), h.LeaderEpoch)
 		if out.nextOffset == end || out.nextOffset < gapEnd || !hasAllRecords(h) && h.EndOffset() > recordsLimit {
 			break
 		}
@@ -247,10 +248,10 @@ func (w *segmentRewrite) isForgottenAbort(local *txnOutcomes, aborted []segment.
 // the entries, the log is still corrupt, and is rewritten again.
 func (w *segmentRewrite) swap(writers []*segmentWriter) error {
 	l, d := w.log, w.log.directory
-	assert.AtMost(w.end(), min(l.writeback.syncedEnd, l.durableEnd), l.Name, "a repair replaces synced segments")
+	assert.AtMost(w.end(), min(l.offsets.SyncedEnd(), l.DurableEnd()), l.Name, "a repair replaces synced segments")
 	progress := replacement{cleanEnd: l.compaction.cleanEnd, offsetMapEnd: l.compaction.offsetMapEnd}
 	if w.isWhole { // the donor may have compacted less, or more
-		progress.cleanEnd, progress.offsetMapEnd, l.compaction.lastPassEnd = l.start, w.end(), l.start
+		progress.cleanEnd, progress.offsetMapEnd, l.compaction.lastPassEnd = l.LocalStart(), w.end(), l.LocalStart()
 	}
 	var intact, corrupt []replacement
 	for _, out := range writers {
@@ -260,7 +261,7 @@ func (w *segmentRewrite) swap(writers []*segmentWriter) error {
 			intact = append(intact, r)
 		}
 		r.segment, r.replaced, r.removedAborts = out.segment, []segmentKey{{old.base, old.generation}}, out.removedAborts
-		if l.corrupt.overlaps(old) {
+		if l.corrupt.Overlaps(old.base, old.end) {
 			corrupt = append(corrupt, r)
 		} else {
 			intact = append(intact, r)

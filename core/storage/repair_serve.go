@@ -45,15 +45,15 @@ func (d *Directory) readForRepair(t *task.Task, q repairRequest) (m repairRespon
 		switch {
 		case d.isDone():
 			return m, ErrStopping
-		case l == nil || q.from >= min(l.end, q.end):
+		case l == nil || q.from >= min(l.End(), q.end):
 			return repairResponse{next: q.end}, nil
-		case q.isWhole && l.durableEnd < q.end:
+		case q.isWhole && l.DurableEnd() < q.end:
 			return m, errors.New("its log is incomplete")
-		case q.from < l.logStart:
-			return repairResponse{next: l.logStart}, nil
-		case q.from < l.start:
+		case q.from < l.Start():
+			return repairResponse{next: l.Start()}, nil
+		case q.from < l.LocalStart():
 			return m, errEvicted
-		case l.corrupt.at(q.from) != nil:
+		case l.corrupt.At(q.from) != nil:
 			return l.repairer().describeHole(t, q.from)
 		}
 		if q.isWhole {
@@ -64,7 +64,7 @@ func (d *Directory) readForRepair(t *task.Task, q repairRequest) (m repairRespon
 		}
 		loaded := task.NewPending[task.Done](d.env.Loop) // other readers may wait for the same load
 		l.Load(q.from).Then(loaded.Complete)
-		if _, err := loaded.Wait(t); err != nil && l.corrupt.at(q.from) == nil {
+		if _, err := loaded.Wait(t); err != nil && l.corrupt.At(q.from) == nil {
 			return m, err
 		}
 	}
@@ -76,7 +76,7 @@ func (d *Directory) readForRepair(t *task.Task, q repairRequest) (m repairRespon
 func (lr *logRepairer) readDonated(q repairRequest) (m repairResponse, err error) {
 	l, s, end := lr.log, &Slice{}, q.from
 	defer s.Release()
-	if err := l.Read(s, q.from, l.durableEnd, l.directory.knobs.sequentialReadBytes, true); err != nil {
+	if err := l.Read(s, q.from, l.DurableEnd(), l.directory.knobs.sequentialReadBytes, true); err != nil {
 		return m, err
 	}
 	for p := range s.Batches {
@@ -103,7 +103,7 @@ func (lr *logRepairer) describeHole(t *task.Task, from record.Offset) (repairRes
 	if s == nil {
 		return m, nil
 	}
-	if _, end := l.corrupt.within(s); end > l.writeback.syncedEnd {
+	if _, end := l.corrupt.Within(s.base, s.end); end > l.offsets.SyncedEnd() {
 		return m, nil
 	}
 	holes, err := lr.locateHoles(t, s)

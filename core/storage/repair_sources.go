@@ -28,7 +28,7 @@ type rewriteSource struct {
 // out, or errStale.
 func (r *repair) rankSources(t *task.Task, donors []*donor) (sources []*rewriteSource, states []donorState, unknown error) {
 	l := r.log
-	q := repairRequest{partitionKey: partitionKey{l.TopicID, l.Partition}, from: l.start, end: l.start}
+	q := repairRequest{partitionKey: partitionKey{l.TopicID, l.Partition}, from: l.LocalStart(), end: l.LocalStart()}
 	for _, d := range donors {
 		m, err := r.ask(t, d, q)
 		if stale := r.checkStale(); stale != nil {

@@ -32,7 +32,7 @@ func (r *repair) withFiles(t *task.Task, do func(*task.Task) error) error {
 func (r *repair) ensureFile(t *task.Task, s *logSegment) (isCreated bool, err error) {
 	l, d := r.log, r.log.directory
 	err = r.withFiles(t, func(t *task.Task) error {
-		if s.base >= l.writeback.syncedEnd {
+		if s.base >= l.offsets.SyncedEnd() {
 			return nil // writeback creates it
 		}
 		_, err := fileSize(t, d.env.Disk, l.dir.segmentPath(s))
@@ -93,8 +93,8 @@ func (r *repair) write(t *task.Task, s *logSegment, h hole, p *patch) error {
 		}
 		return block
 	}
-	l.lastBlock.written = patchCopy(l.lastBlock.written, l.writeback.fileEnd)
-	l.lastBlock.synced = patchCopy(l.lastBlock.synced, l.writeback.syncedEnd)
+	l.lastBlock.written = patchCopy(l.lastBlock.written, l.offsets.FileEnd())
+	l.lastBlock.synced = patchCopy(l.lastBlock.synced, l.offsets.SyncedEnd())
 	return nil
 }
 
@@ -107,7 +107,7 @@ func (r *repair) readEdge(t *task.Task, file env.File, s *logSegment, h hole, ed
 	if stale := r.checkStale(); stale != nil {
 		return stale
 	}
-	last, at := l.positionOf(l.writeback.fileEnd)
+	last, at := l.positionOf(l.offsets.FileEnd())
 	hasCopy := last == s && len(l.lastBlock.written) > 0 && int64(at)-int64(len(l.lastBlock.written)) == edge.position
 	isInHole := edge.position >= int64(h.from) && min(edge.end(), int64(l.writeback.fileBytes(s))) <= int64(h.to)
 	switch {

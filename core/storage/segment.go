@@ -173,8 +173,8 @@ func (l *Log) roll(base record.Offset) {
 	if len(l.segments) > 0 {
 		l.directory.env.Probe.Sometimes(env.ProbeSegmentRolled)
 	}
-	if base < l.end {
-		l.writeback.fileEnd, l.writeback.syncedEnd = base, base
+	if base < l.End() {
+		l.offsets.RestartFiles(base)
 	}
 	l.segments = append(l.segments, newSegment(base, &l.config))
 }
@@ -195,13 +195,13 @@ func (l *Log) FirstSegment() (base, end record.Offset, bytes int, ok bool) {
 // fileBytes returns how many of the segment's bytes have been written to its file.
 func (wb *logWriteback) fileBytes(s *logSegment) uint32 {
 	l := wb.log
-	if s.end <= wb.fileEnd {
+	if s.end <= wb.log.offsets.FileEnd() {
 		return s.size
 	}
-	if s.base >= wb.fileEnd {
+	if s.base >= wb.log.offsets.FileEnd() {
 		return 0
 	}
-	if i := l.tail.search(wb.fileEnd); i < len(l.tail) {
+	if i := l.tail.search(wb.log.offsets.FileEnd()); i < len(l.tail) {
 		return l.tail[i].position
 	}
 	return s.size

@@ -63,7 +63,7 @@ func (ix logIndexer) extendPrefix(t *task.Task, s *logSegment) error {
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
 	prefix, old := *s.index, s.indexSums
-	prefix.Truncate(max(min(l.highWatermark, l.writeback.syncedEnd), s.base))
+	prefix.Truncate(max(min(l.offsets.HighWatermark(), l.offsets.SyncedEnd()), s.base))
 	sums := indexSumsOf(&prefix)
 	if sums.offsetEntries <= old.offsetEntries || sums.timeEntries < old.timeEntries {
 		return nil

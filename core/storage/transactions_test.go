@@ -179,7 +179,7 @@ func TestAnchorForgetsReplicatedTransactions(t *testing.T) {
 	r, l := newTieredLog(t) // a transaction spans the offsets 1 to 3
 	r.checkpoint()
 	r.step(func() { l.AdvanceHighWatermark(l.End()) })
-	if got := l.producers.AnchorTxns.LastStableOffset(3); l.anchor != l.End() || got != 3 {
-		t.Errorf("at anchor %d of %d, the transaction from offset %d is still listed", l.anchor, l.End(), got)
+	if got := l.producers.AnchorTxns.LastStableOffset(3); l.offsets.Anchor() != l.End() || got != 3 {
+		t.Errorf("at anchor %d of %d, the transaction from offset %d is still listed", l.offsets.Anchor(), l.End(), got)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/ordered"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -333,7 +334,7 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 	_, err := d.env.Disk.Rename(root+w.from, root+w.to).Wait(t)
 	if err == nil && !w.isDir {
 		// A crash during a rename can leave both names linked to one file. Remove the old name.
-		_, err = d.env.Disk.Remove(root + w.from).Wait(t)
+		_, err = d.remover().Remove(removal.SecondName, root+w.from).Wait(t)
 	}
 	if errors.Is(err, env.ErrNotExist) || w.isDir && errors.Is(err, env.ErrExist) {
 		return nil // an earlier process renamed it, so a directory with the old name is its successor's
@@ -377,17 +378,17 @@ func (d *Directory) deleteTrashItem(t *task.Task, w *trashItem) error {
 	path := d.options.Dir + "/" + w.to
 	if !w.isDir {
 		d.env.Probe.Sometimes(env.ProbeSegmentDeleted)
-		return d.removeFile(t, path, d.mustYieldToClose)
+		return d.removeFile(t, removal.Trashed, path, d.mustYieldToClose)
 	}
 	d.env.Probe.Sometimes(env.ProbeLogDropped)
-	return d.removeDir(t, path, d.mustYieldToClose)
+	return d.removeDir(t, removal.Trashed, path, d.mustYieldToClose)
 }
 
 // neverAbort is an abort callback that always returns false.
 func neverAbort() bool { return false }
 
 // removeDir deletes a directory and its files. It stops early if the abort callback returns true.
-func (d *Directory) removeDir(t *task.Task, path string, shouldAbort func() bool) error {
+func (d *Directory) removeDir(t *task.Task, a removal.Authority, path string, shouldAbort func() bool) error {
 	for range 3 { // a write in progress during the rename may have created another file
 		names, err := d.env.Disk.List(path).Wait(t)
 		if errors.Is(err, env.ErrNotExist) {
@@ -397,11 +398,11 @@ func (d *Directory) removeDir(t *task.Task, path string, shouldAbort func() bool
 			return err
 		}
 		for _, name := range names {
-			if err := d.removeFile(t, path+"/"+name, shouldAbort); err != nil {
+			if err := d.removeFile(t, a, path+"/"+name, shouldAbort); err != nil {
 				return err
 			}
 		}
-		if _, err = d.env.Disk.Remove(path).Wait(t); err == nil || errors.Is(err, env.ErrNotExist) {
+		if _, err = d.remover().Remove(a, path).Wait(t); err == nil || errors.Is(err, env.ErrNotExist) {
 			return nil
 		}
 		if !errors.Is(err, env.ErrExist) {
@@ -413,7 +414,7 @@ func (d *Directory) removeDir(t *task.Task, path string, shouldAbort func() bool
 
 // removeFile truncates the file in small steps and then removes it. Freeing a large file at once
 // can stall every commit on the same file system for hundreds of milliseconds.
-func (d *Directory) removeFile(t *task.Task, path string, shouldAbort func() bool) error {
+func (d *Directory) removeFile(t *task.Task, a removal.Authority, path string, shouldAbort func() bool) error {
 	d.files.invalidate(path) // otherwise a new file of that name would be written through the old handle
 	file, err := d.env.Disk.Open(path, env.OpenExisting).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
@@ -427,7 +428,7 @@ func (d *Directory) removeFile(t *task.Task, path string, shouldAbort func() boo
 	for err == nil && size > step && !shouldAbort() {
 		// truncate at block boundaries: a partial block must be read, which may fail permanently
 		size = (size - 1) / step * step
-		if _, err = file.Truncate(size).Wait(t); err == nil {
+		if _, err = d.remover().Truncate(a, path, file, size).Wait(t); err == nil {
 			t.Sleep(d.env.Loop.Now().Add(removePause))
 		}
 	}
@@ -435,7 +436,7 @@ func (d *Directory) removeFile(t *task.Task, path string, shouldAbort func() boo
 	if err != nil || shouldAbort() {
 		return err
 	}
-	_, err = d.env.Disk.Remove(path).Wait(t)
+	_, err = d.remover().Remove(a, path).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
 	}

@@ -50,8 +50,8 @@ func checkSuccessorFiles(t *testing.T, successor string) {
 			mustAppendAsLeader(l, large, 0)
 		})
 		r.advance(time.Second)
-		if l.DurableEnd() != 1 || l.writeback.syncedEnd != 1 {
-			t.Fatalf("with files %t: durable end %d, synced end %d", files, l.DurableEnd(), l.writeback.syncedEnd)
+		if l.DurableEnd() != 1 || l.offsets.SyncedEnd() != 1 {
+			t.Fatalf("with files %t: durable end %d, synced end %d", files, l.DurableEnd(), l.offsets.SyncedEnd())
 		}
 		r.crash(simdisk.ProcessDeath)
 		d = r.mustOpen()

@@ -8,19 +8,18 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
 
 // logWriteback copies a log's batches from the journal to its segment files.
 //
-// Invariant: syncedEnd ≤ fileEnd ≤ the log end offset. A checkpoint relies on the files only below
-// syncedEnd. Later batches stay in the journal, unless they are large appends.
+// A checkpoint relies on the files only below the synced end. Later batches stay in the journal,
+// unless they are large appends.
 type logWriteback struct {
 	log *Log
 
-	fileEnd      record.Offset // the files hold every batch below it
-	syncedEnd    record.Offset // the files hold every batch below it durably
-	backlogBytes int           // journaled and not yet written back
+	backlogBytes int // journaled and not yet written back
 
 	// barrier is the commit of the last truncation. The files are not written before it is durable,
 	// because until then recovery needs what they hold (rule J10).
@@ -37,7 +36,7 @@ func (wb *logWriteback) setBacklog(bytes int) { wb.backlogBytes = max(0, bytes) 
 // recountBacklog recomputes the log's backlog.
 func (wb *logWriteback) recountBacklog() {
 	l, bytes := wb.log, 0
-	for i := l.tail.search(wb.fileEnd); i < len(l.tail) && l.tail[i].base < l.large.journaledEnd(); i++ {
+	for i := l.tail.search(wb.log.offsets.FileEnd()); i < len(l.tail) && l.tail[i].base < l.large.journaledEnd(); i++ {
 		bytes += int(l.tail[i].bytes)
 	}
 	wb.setBacklog(bytes)
@@ -104,9 +103,7 @@ func (wb *logWriteback) writeOnce(t *task.Task) (more bool, err error) {
 		l.dir.hasNewFiles, s.unsynced = l.dir.hasNewFiles || !s.fileExists, true
 	}
 	s.fileExists, l.lastBlock.maybeTorn = true, false
-	assert.AtLeast(last.end, wb.fileEnd, l.Name, "writeback advances the file end")
-	assert.AtMost(last.end, l.end, l.Name, "writeback stays within the log")
-	wb.fileEnd = last.end
+	l.offsets.MarkWritten(last.end)
 	wb.setBacklog(wb.backlogBytes - bytes)
 	wb.setWrittenBlock(w.lastBlock())
 	d.env.Probe.Sometimes(env.ProbeLogWrittenBack)
@@ -159,7 +156,7 @@ func (wb *logWriteback) loadLastBlock(t *task.Task, s *logSegment, position uint
 		return errStale
 	}
 	wb.setWrittenBlock(p[:need])
-	if wb.syncedEnd == wb.fileEnd {
+	if wb.log.offsets.SyncedEnd() == wb.log.offsets.FileEnd() {
 		l.lastBlock.synced = l.lastBlock.written
 		wb.restoreIdleBlock()
 	}
@@ -296,7 +293,7 @@ func (pd *partitionDir) openOrCreate(t *task.Task, s *logSegment) (*openFile, er
 	if !errors.Is(err, env.ErrExist) {
 		return file, err
 	}
-	if err := d.removeFile(t, pd.segmentPath(s), neverAbort); err != nil {
+	if err := d.removeFile(t, removal.Unreferenced, pd.segmentPath(s), neverAbort); err != nil {
 		return nil, err
 	}
 	return d.files.acquire(t, pd.segmentPath(s), env.OpenNew)
@@ -309,8 +306,8 @@ func (wb *logWriteback) writeAll(t *task.Task, limit func() record.Offset) error
 	wb.lockFiles(t)
 	defer wb.unlockAndRequeue()
 	end := limit()
-	isPartial := end < l.durableEnd
-	for wb.fileEnd < end {
+	isPartial := end < l.DurableEnd()
+	for wb.log.offsets.FileEnd() < end {
 		more, err := wb.writeOnce(t)
 		if _, err = l.dir.handleMissingFiles(t, err); err != nil || !more || d.journal.Failure() != nil {
 			return err
@@ -331,9 +328,9 @@ const maxCheckpointSegments = 64
 // checkpointEnd returns the offset up to which a checkpoint writes back the log.
 func (wb *logWriteback) checkpointEnd() record.Offset {
 	l, d := wb.log, wb.log.directory
-	next := maxCheckpointSegments + sort.Search(len(l.segments), func(i int) bool { return l.segments[i].end > wb.syncedEnd })
-	if next >= len(l.segments) || l.segments[next].base >= l.durableEnd || d.closing || !d.isJournalCrowded() {
-		return l.durableEnd
+	next := maxCheckpointSegments + sort.Search(len(l.segments), func(i int) bool { return l.segments[i].end > wb.log.offsets.SyncedEnd() })
+	if next >= len(l.segments) || l.segments[next].base >= l.DurableEnd() || d.closing || !d.isJournalCrowded() {
+		return l.DurableEnd()
 	}
 	return l.segments[next].base
 }

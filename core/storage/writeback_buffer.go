@@ -79,7 +79,7 @@ func (w *writeBuffer) lastBlock() []byte { return w.buffer[w.used&^(env.BlockByt
 // space. The result is a copy, because the tail may change during the write.
 func (wb *logWriteback) nextBatches(batches []batchInfo) []batchInfo {
 	l, bytes := wb.log, 0
-	for i := l.tail.search(wb.fileEnd); i < len(l.tail) && l.tail[i].end <= l.durableEnd; i++ {
+	for i := l.tail.search(wb.log.offsets.FileEnd()); i < len(l.tail) && l.tail[i].end <= l.DurableEnd(); i++ {
 		b := &l.tail[i]
 		full := bytes+int(b.bytes) > l.directory.writeback.writeBytes
 		if len(batches) > 0 && (full || b.position == 0 || b.isOnlyInFile() != batches[0].isOnlyInFile()) {

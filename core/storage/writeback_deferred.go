@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/mutant"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
 
@@ -94,7 +95,7 @@ func (wb *logWriteback) writeDeferred(t *task.Task, s *logSegment, w *writeBuffe
 	l.directory.env.Probe.Sometimes(env.ProbeWriteDeferred)
 	last := &w.batches[len(w.batches)-1]
 	size := last.position + last.bytes
-	mayRelease := func() bool { return !g.isStale() && last.end == l.end && l.directory.releasesIdleBlocks() }
+	mayRelease := func() bool { return !g.isStale() && last.end == l.End() && l.directory.releasesIdleBlocks() }
 	if size-w.batches[0].position >= minDeferredDirectBytes && !mayRelease() {
 		return wb.writeUnsynced(t, s, file, w.parts, position)
 	}
@@ -104,7 +105,7 @@ func (wb *logWriteback) writeDeferred(t *task.Task, s *logSegment, w *writeBuffe
 	}
 	err = writeCached(t, file, w.parts, position)
 	if err == nil && !isExact && mayRelease() {
-		_, err = file.Truncate(int64(size)).Take(t)
+		_, err = l.directory.remover().Truncate(removal.Padding, l.dir.segmentPath(s), file, int64(size)).Take(t)
 		isExact = true
 	}
 	if err == nil && isExact && !g.isStale() {

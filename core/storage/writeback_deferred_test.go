@@ -204,8 +204,8 @@ func TestAReleasedBlockIsCheckpointedBeforeItIsRewritten(t *testing.T) {
 		}
 		r.step(func() { _ = appendBytes(l, 100) })
 		for want := record.Offset(1); want <= 2; want++ {
-			if checkpoint(); l.writeback.fileEnd != want {
-				t.Errorf("restart %t: file end after checkpoint %d: got %d, want %d", restart, want, l.writeback.fileEnd, want)
+			if checkpoint(); l.offsets.FileEnd() != want {
+				t.Errorf("restart %t: file end after checkpoint %d: got %d, want %d", restart, want, l.offsets.FileEnd(), want)
 			}
 		}
 	}
@@ -262,7 +262,7 @@ func TestLargeWritesAreNotDeferred(t *testing.T) {
 			d.checkpointer.wake.Raise()
 		})
 		r.advance(time.Second)
-		if d.Find(topic, 0).writeback.syncedEnd != 1 || counts[want] != counts[simdisk.OpSync]+counts[simdisk.OpSyncAll] {
+		if d.Find(topic, 0).offsets.SyncedEnd() != 1 || counts[want] != counts[simdisk.OpSync]+counts[simdisk.OpSyncAll] {
 			t.Errorf("%d bytes: got operations %v, want no sync but %v", bytes, counts, want)
 		}
 	}

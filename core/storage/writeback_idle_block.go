@@ -20,8 +20,8 @@ func (d *Directory) releasesIdleBlocks() bool {
 // Requires: no checkpoint is being encoded or written.
 func (wb *logWriteback) releaseIdleBlock() {
 	l, b := wb.log, &wb.log.lastBlock
-	if !l.directory.releasesIdleBlocks() || len(b.synced) == 0 || wb.syncedEnd != l.end ||
-		b.trimmedEnd != l.end {
+	if !l.directory.releasesIdleBlocks() || len(b.synced) == 0 || wb.log.offsets.SyncedEnd() != l.End() ||
+		b.trimmedEnd != l.End() {
 		return
 	}
 	*b = lastBlock{isReleased: true, blocksLargeAppends: true}

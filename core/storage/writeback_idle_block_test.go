@@ -109,8 +109,8 @@ func TestCompactionDropsTheLastBlockOfAReplacedSegment(t *testing.T) {
 		})
 	}
 	r.advance(time.Second)
-	if s := l.segments[0]; s.generation == 0 || l.writeback.syncedEnd != s.end {
-		t.Fatalf("got generation %d and synced end %d, want a compacted segment up to there", s.generation, l.writeback.syncedEnd)
+	if s := l.segments[0]; s.generation == 0 || l.offsets.SyncedEnd() != s.end {
+		t.Fatalf("got generation %d and synced end %d, want a compacted segment up to there", s.generation, l.offsets.SyncedEnd())
 	}
 	r.crash(simdisk.ProcessDeath)
 	l = r.mustOpen().Find(topic, 0)

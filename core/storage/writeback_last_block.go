@@ -59,7 +59,7 @@ func (l *Log) positionOf(end record.Offset) (*logSegment, uint32) {
 
 // hasSyncedBlock reports whether the log has a copy of the partial block at the synced end.
 func (wb *logWriteback) hasSyncedBlock() bool {
-	_, at := wb.log.positionOf(wb.syncedEnd)
+	_, at := wb.log.positionOf(wb.log.offsets.SyncedEnd())
 	return int(at%env.BlockBytes) == len(wb.log.lastBlock.synced)
 }
 
@@ -89,7 +89,7 @@ func (wb *logWriteback) repairTornBlock(t *task.Task) error {
 	if !l.lastBlock.maybeTorn {
 		return nil
 	}
-	s, at := l.positionOf(wb.fileEnd)
+	s, at := l.positionOf(wb.log.offsets.FileEnd())
 	if s == nil || s.sealed || len(l.lastBlock.written) == 0 { // sealing has taken care of it
 		l.lastBlock.maybeTorn = false
 		return nil

@@ -7,6 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
 
@@ -31,7 +32,7 @@ type syncPoint struct {
 func (sy *logSyncer) point() *syncPoint {
 	l := sy.log
 	l.lastBlock.isShared = true
-	return &syncPoint{l.guard(), l.writeback.fileEnd, l.lastBlock.written, sy.syncAll}
+	return &syncPoint{l.guard(), l.offsets.FileEnd(), l.lastBlock.written, sy.syncAll}
 }
 
 // syncLogs syncs the logs concurrently, for a checkpoint. Logs with deferred writes are synced as
@@ -104,7 +105,7 @@ func (sy *logSyncer) sync(t *task.Task, p *syncPoint) error {
 		return err
 	}
 	if !g.isStale() {
-		assert.AtMost(fileEnd, l.end, l.Name, "a sync stays within the log")
+		assert.AtMost(fileEnd, l.End(), l.Name, "a sync stays within the log")
 		sy.advanceSyncedEnd(fileEnd, p.block)
 		sy.needsSeal = false
 	}
@@ -262,7 +263,7 @@ func (sy *logSyncer) trimFile(t *task.Task, file env.File, s *logSegment) error 
 	if err != nil || now <= size {
 		return err
 	}
-	_, err = file.Truncate(size).Take(t)
+	_, err = sy.log.directory.remover().Truncate(removal.Padding, sy.log.dir.segmentPath(s), file, size).Take(t)
 	blockOffset := size % env.BlockBytes
 	if blockOffset == 0 || !errors.Is(err, env.ErrIO) {
 		return err
@@ -271,7 +272,7 @@ func (sy *logSyncer) trimFile(t *task.Task, file env.File, s *logSegment) error 
 	block := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(block)
 	_, err = d.readWithRetry(t, file, block, size-blockOffset)
-	if errors.Is(err, env.ErrIO) && sy.log.writeback.syncedEnd >= s.end {
+	if errors.Is(err, env.ErrIO) && sy.log.offsets.SyncedEnd() >= s.end {
 		if err = sy.rebuildFromJournal(t, s, block, uint32(size-blockOffset)); err == nil {
 			_, err = file.WriteAt(block, size-blockOffset).Take(t)
 		}
@@ -279,7 +280,7 @@ func (sy *logSyncer) trimFile(t *task.Task, file env.File, s *logSegment) error 
 	if err != nil {
 		return err
 	}
-	_, err = file.Truncate(size).Take(t)
+	_, err = sy.log.directory.remover().Truncate(removal.Padding, sy.log.dir.segmentPath(s), file, size).Take(t)
 	return err
 }
 
@@ -314,18 +315,19 @@ func (sy *logSyncer) rebuildFromJournal(t *task.Task, s *logSegment, p []byte, f
 // the bytes of the partial block before the new synced end.
 func (sy *logSyncer) advanceSyncedEnd(end record.Offset, block []byte) {
 	l := sy.log
-	if end < l.writeback.syncedEnd || end == l.writeback.syncedEnd && len(block) == 0 && l.writeback.hasSyncedBlock() {
+	if end < l.offsets.SyncedEnd() || end == l.offsets.SyncedEnd() && len(block) == 0 && l.writeback.hasSyncedBlock() {
 		return
 	}
-	for i := l.tail.search(l.writeback.syncedEnd); i < len(l.tail) && l.tail[i].end <= end; i++ {
+	for i := l.tail.search(l.offsets.SyncedEnd()); i < len(l.tail) && l.tail[i].end <= end; i++ {
 		b := &l.tail[i]
-		if b.base < l.writeback.syncedEnd {
+		if b.base < l.offsets.SyncedEnd() {
 			continue
 		}
 		if s := l.segments.containing(b.base); s != nil {
 			s.markSynced(b)
 		}
 	}
-	l.writeback.syncedEnd, l.lastBlock.synced = end, block
+	l.offsets.MarkSynced(end)
+	l.lastBlock.synced = block
 	l.markChanged()
 }

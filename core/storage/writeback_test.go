@@ -22,11 +22,11 @@ func TestCrowdedJournalIsCheckpointedInParts(t *testing.T) {
 		})
 		r.advance(time.Millisecond)
 	}
-	for l.writeback.syncedEnd == 0 {
+	for l.offsets.SyncedEnd() == 0 {
 		r.advance(100 * time.Microsecond)
 	}
-	first := l.writeback.syncedEnd
-	if r.advance(time.Minute); first != maxCheckpointSegments || l.writeback.syncedEnd != l.End() {
-		t.Errorf("synced segments: got %d and then %d, want %d and then %d", first, l.writeback.syncedEnd, maxCheckpointSegments, l.End())
+	first := l.offsets.SyncedEnd()
+	if r.advance(time.Minute); first != maxCheckpointSegments || l.offsets.SyncedEnd() != l.End() {
+		t.Errorf("synced segments: got %d and then %d, want %d and then %d", first, l.offsets.SyncedEnd(), maxCheckpointSegments, l.End())
 	}
 }

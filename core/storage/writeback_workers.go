@@ -128,7 +128,7 @@ func (wb *logWriteback) isLate() bool {
 // firstUnwritten returns the first journaled batch that awaits writeback, or nil.
 func (wb *logWriteback) firstUnwritten() *batchInfo {
 	l := wb.log
-	if i := l.tail.search(wb.fileEnd); i < len(l.tail) && l.tail[i].base < l.large.journaledEnd() {
+	if i := l.tail.search(wb.log.offsets.FileEnd()); i < len(l.tail) && l.tail[i].base < l.large.journaledEnd() {
 		return &l.tail[i]
 	}
 	return nil

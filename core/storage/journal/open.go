@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/mutant"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
 
@@ -150,7 +151,7 @@ func (j *Journal) resyncNewestCheckpoint(t *task.Task, found loadedCheckpoints) 
 func (j *Journal) writeStartupCheckpoint(t *task.Task, found loadedCheckpoints, redo Replayer) error {
 	last := found.newest
 	if found.unreadable != "" { // a partial block write may need to read the block
-		if _, err := j.env.Disk.Remove(j.options.Dir + "/" + found.unreadable).Wait(t); err != nil {
+		if _, err := j.remover().Remove(removal.UnusedJournal, j.options.Dir+"/"+found.unreadable).Wait(t); err != nil {
 			return err
 		}
 	}

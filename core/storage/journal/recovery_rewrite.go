@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
 
@@ -247,7 +248,7 @@ func (j *Journal) removeUnusedSegments(t *task.Task) error {
 	}
 	slices.Sort(names)
 	for i := len(names) - 1; i >= 0; i-- {
-		if _, err := j.env.Disk.Remove(j.options.Dir + "/" + names[i]).Wait(t); err != nil {
+		if _, err := j.remover().Remove(removal.UnusedJournal, j.options.Dir+"/"+names[i]).Wait(t); err != nil {
 			return err
 		}
 		// A crash must not restore a later segment without the earlier ones. Nor may it restore one

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
 
@@ -145,7 +146,7 @@ func (j *Journal) enlarge(t *task.Task, s *segment, bytes int) error {
 	clear(piece)
 	for at := int(s.bytes); at < bytes; at += len(piece) {
 		if _, err := s.file.WriteSync(piece[:min(len(piece), bytes-at)], int64(at)).Take(t); err != nil {
-			if _, failed := s.file.Truncate(int64(s.bytes)).Take(t); failed != nil && !retryable(failed) {
+			if _, failed := j.remover().Truncate(removal.UnusedJournal, s.path, s.file, int64(s.bytes)).Take(t); failed != nil && !retryable(failed) {
 				return failed
 			}
 			return err
@@ -162,7 +163,7 @@ func (j *Journal) removeSpares(t *task.Task) error {
 		s := j.files.spares[0]
 		j.files.spares = j.files.spares[1:]
 		s.file.Close()
-		if _, err := j.env.Disk.Remove(s.path).Take(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+		if _, err := j.remover().Remove(removal.UnusedJournal, s.path).Take(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
 
@@ -136,7 +137,7 @@ func (j *Journal) retire(s *segment) {
 	}
 	s.file.Close()
 	j.env.Loop.Go("journal: remove a segment", func(t *task.Task) {
-		_, _ = j.env.Disk.Remove(s.path).Wait(t) // recovery removes any leftover
+		_, _ = j.remover().Remove(removal.UnusedJournal, s.path).Wait(t) // recovery removes any leftover
 	})
 }
 
@@ -170,3 +171,5 @@ func (j *Journal) renumber(t *task.Task, s *segment, number uint32) error {
 	s.number, s.path = number, path
 	return SyncDir(t, j.env.Disk, j.options.Dir)
 }
+
+func (j *Journal) remover() removal.Remover { return removal.In(&j.env, j.options.Dir) }

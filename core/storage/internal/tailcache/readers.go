@@ -14,12 +14,18 @@ const readerTimeout = 30 * time.Second
 type Readers struct {
 	// ExpectsConsumers makes records that no consumer has read count as needed, as on a leader.
 	ExpectsConsumers bool
-	// Start is the offset below which the log cannot serve batches from memory.
-	Start record.Offset
 
 	Consumer, Follower Slowest
 
-	span int // the index of the log's span in the Contents of its last batch
+	start record.Offset
+	span  int // the index of the log's span in the Contents of its last batch
+}
+
+// SetStart sets the offset below which the log cannot serve batches from memory. r may be nil.
+func (r *Readers) SetStart(start record.Offset) {
+	if r != nil {
+		r.start = start
+	}
 }
 
 // Slowest is the position of the slowest of some readers, which need no identity.
@@ -42,7 +48,7 @@ func (s *Slowest) Pass(to record.Offset) { s.next = max(s.next, to) }
 func (r *Readers) needs(now task.Instant, end record.Offset) bool {
 	forConsumer := end > r.Consumer.next && (r.ExpectsConsumers || now < r.Consumer.expiry)
 	forFollower := end > r.Follower.next && now < r.Follower.expiry
-	return end > r.Start && (forConsumer || forFollower)
+	return end > r.start && (forConsumer || forFollower)
 }
 
 // Contents lists what a chunk holds of each log.
