@@ -277,7 +277,7 @@ perf-transactions DIR='transaction-data' SECONDS='10':
 perf-share-groups DIR='share-data' BYTES='500000000':
     cmd/barnabas/perf/share-groups {{DIR}} {{BYTES}}
 
-# Measure the event loop's share of a broker's CPU under five loads (DIR; needs perf and openssl).
+# Measure the event loop's share of a broker's CPU under six loads (DIR; needs perf and openssl).
 perf-event-loop DIR='loop-data' SECONDS='5':
     go build -o barnabas ./cmd/barnabas
     cmd/barnabas/perf/event-loop ./barnabas {{quote(DIR)}} {{quote(SECONDS)}}

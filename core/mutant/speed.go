@@ -12,7 +12,7 @@ func speedMutants() []Entry {
 		{
 			ID: EvictedTailServed, Name: "evicted-tail-served",
 			Origin: "reads still find a chunk whose memory the tail cache has returned (rule A10)",
-			Claim:  "C5", Invariant: "FalseCorruption", Package: "core/storage/journal",
+			Claim:  "C5", Invariant: "CorruptBatch", Package: "core/storage/journal",
 		},
 		{
 			ID: HotGroupAcknowledged, Name: "hot-group-acknowledged",
@@ -22,7 +22,7 @@ func speedMutants() []Entry {
 		{
 			ID: MetadataCacheStale, Name: "metadata-cache-stale",
 			Origin: "cached metadata survives a change of leader",
-			Claim:  "C6", Invariant: "Liveness", Package: "core/api",
+			Claim:  "C15", Invariant: "UnlikeModel", Package: "core/api",
 		},
 	}
 }

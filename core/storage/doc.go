@@ -123,9 +123,10 @@
 // # Large appends, reads and compaction
 //
 // Under durability=fsync, large appends bypass the journal only while the disk is busy, because the
-// journal completes a lone request sooner.
+// journal completes a lone request sooner. Small batches that queue up for one log are grouped, and
+// then count as large (core/storage/large_append_heat.go).
 //
-// Records that are no longer in the journal's memory are read or mapped into a separate cache of 32
+// Records that are neither in the arena nor in the tail cache (A10) are read or mapped into a cache of 32
 // MiB, and large reads are checksummed outside the loop. A load starts only if that cache has room
 // for it, except for one per fetch, so prefetching does not evict unsent data
 // (core/storage/read_admission.go). The same holds for reads of the journal file. About 256 loads
@@ -356,7 +357,7 @@
 // take a quarter of the time and syncs keep up with them, the broker changes to direct I/O. It
 // changes back when the rate falls by a quarter. If the device was the cause, the next attempt
 // waits for up to a minute. Gap: meanwhile, acknowledgements of large appends wait for the device,
-// and consumers that lag by more than arena.max.bytes read from it. Why: allocating and filling
+// and consumers that lag beyond the tail cache (A10) read from it. Why: allocating and filling
 // pages limits throughput long before a fast device does.
 //
 // Rule A8. Decompressed records are streamed, and only a bounded number of operations hold a stored
@@ -371,6 +372,13 @@
 // writes the file again. Writeback and the journal get no space meanwhile. Gap: nothing is freed if
 // more than the reserve would remain of every segment. Why: a disk that is full of superseded records
 // would stay full.
+//
+// Rule A10. A chunk that leaves the arena stays in the tail cache (tail.cache.bytes) if consumers or
+// followers still need a third of it. Chunks that they have passed are replaced first, and expire after
+// a minute; unread ones expire after two. The cache shrinks when the machine or the memory budget runs
+// short. Nothing depends on it for durability. Gap: a log serves at most 131,072 journaled batches
+// from it, and only Linux reports memory pressure. Why: direct writes leave nothing in the page
+// cache, so a consumer that lags by seconds would read from the device.
 //
 // Rule K1. meta.properties has version=2 while in use or after a crash, and version=1 after a clean
 // stop has exported all state to Kafka's files, which is impossible while some records are only

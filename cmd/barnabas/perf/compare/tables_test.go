@@ -43,7 +43,7 @@ func TestTables(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const columns = " | replicated | Kafka | ratio | fsync | Kafka, flush.messages=1 | ratio | device; cached writes; TCP |\n|---|---|---|---|---|---|---|---|"
+	const columns = " | replicated | Kafka | ratio | fsync | Kafka, flush.messages=1 | ratio | device; cached writes; TCP | defaults: fsync ÷ Kafka | device bytes per byte, written/read |\n|---|---|---|---|---|---|---|---|---|---|"
 	const rest = ", 1 of 2 failed | timed out | – | 600 MB/s per replica; 1.60 s/GB; bbr |"
 	want := `**The machine was not idle in 1 of 11 measurements.** Others used up to 0.50 cores and 0.00 MB/s of the disks, and the host took up to 0.00% of the CPU.
 
