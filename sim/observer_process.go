@@ -58,7 +58,6 @@ func (p *process) Chance(site env.BuggifyPoint) bool {
 func (p *process) Sometimes(probe env.CoverageProbe) {
 	s := p.sim
 	s.result.Seen[probe] = true
-	s.options.States.OnProbe(s.State, p.ID, probe)
 	if feature := s.pairCoverage.featureOfProbe[probe]; feature >= 0 {
 		s.pairCoverage.markFeatureActive(p.Broker.Broker, int(feature))
 	}
@@ -91,7 +90,6 @@ func (s *simulation) checkAfterStep(b *machine.Broker) {
 			s.nemesis.OnBecameLeader(b)
 		}
 		s.checkOwnInvariantsOfReplica(b.Broker, view.KeyOfLog(p.Log))
-		s.options.States.OnReplica(s.State, b.Broker, p, s.pairCoverage.activityOf(b.Broker).faults[:])
 		if s.commitLatency.last != nil {
 			s.recordCommitLatency(view.KeyOfLog(p.Log), p, was)
 		}

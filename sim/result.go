@@ -7,7 +7,6 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/linearizability"
-	"barnabas/sim/internal/search/state"
 	"barnabas/sim/kernel"
 	"barnabas/sim/page"
 	"barnabas/sim/plan"
@@ -63,8 +62,6 @@ type Options struct {
 	// Measure fills Result.Measurements. A violation then stops the run no earlier than Virtual,
 	// unless UntilViolation is set.
 	Measure bool
-	// States, if set, collects the abstract states of the run.
-	States *state.Recorder
 
 	sentVersions map[[2]int16]bool // if set, collects the API key and version of each request
 	// skipsReplicationModel omits the steps of replicas from the history, to save memory.
