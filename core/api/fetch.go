@@ -129,6 +129,8 @@ func (f *fetchOp) tryComplete() {
 	case f.pendingLoads > 0 && !f.loadsAreOverdue || f.request.Responded():
 	case f.isReading:
 		f.missedWakeup = true
+	case f.awaitsBacklog:
+		f.tryCompleteIn(nil) // only notices a closed connection
 	case f.staysParked():
 		f.awaitWakeup()
 	case f.isSliced || f.context.incremental && f.context.session.dirtyCount() > f.handlers.slicer.budget:
