@@ -63,7 +63,7 @@ func (all *fetchSessionCache) audit(a *assert.Audit) {
 // audit finds partitions that are neither dirty nor watched, which no fetch of the session would
 // ever read again.
 func (s *fetchSession) audit(a *assert.Audit) {
-	if s.isUpdating || s.epoch == 1 || s.inFlight != nil && s.inFlight.isReading {
+	if s.isUpdating || s.epoch == 1 || s.inFlight != nil && s.inFlight.state.isReading() {
 		return // a time-sliced request is, or may be, working through the partitions
 	}
 	forgotten := 0

@@ -26,5 +26,5 @@ func (f *fetchOp) maxWait() time.Duration {
 
 // skipsWait reports whether the fetch must complete now although its deadline has not passed.
 func (f *fetchOp) skipsWait(minBytes int) bool {
-	return (minBytes <= 0 || f.message.MaxWaitMs <= 0) && (f.bytes > 0 || !f.awaitsStore)
+	return (minBytes <= 0 || f.message.MaxWaitMs <= 0) && (f.found.bytes > 0 || !f.found.awaitsStore)
 }

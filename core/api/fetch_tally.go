@@ -1,6 +1,8 @@
 package api
 
 import (
+	"math"
+
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
@@ -27,7 +29,6 @@ type fetchTally struct {
 	watchers    replica.WatcherGroup     // for a full fetch; a session has its own
 	metadataEnd record.Offset            // the end offset of the metadata image when the read began
 	isUsable    bool                     // the read is complete, and only appends can add to it
-	isCounting  bool                     // readPartition counts the records instead of reading them
 }
 
 // talliedPartition is one partition of a fetchTally.
@@ -86,7 +87,7 @@ func (y *fetchTally) recordRead(slice *storage.Slice, bytesMax int) {
 	if slice.Bytes > 0 {
 		one.count.End, one.count.Bytes = slice.End, slice.Bytes
 	} else {
-		one.isFull = slice.More && bytesMax < f.quotaBytes-f.bytes // unlike the other limits, a quota grows
+		one.isFull = slice.More && bytesMax < f.quotaBytes-f.found.bytes // unlike the other limits, a quota grows
 	}
 }
 
@@ -133,18 +134,18 @@ func (f *fetchOp) staysParked() bool {
 	if f.request.Closed() || h.env.Loop.Now() >= f.deadline || h.image().End != y.metadataEnd || f.updateQuota() > 0 {
 		return false
 	}
-	f.isReading, y.isCounting = true, true
-	for n := 0; n < len(y.changed) && !f.mustRespond; n++ {
+	f.state = fetchCounting
+	for n := 0; n < len(y.changed) && !f.found.mustRespond; n++ {
 		y.current = y.changed[n]
 		one := &y.partitions[y.current]
 		one.isChanged, f.sessionPartition = false, one.cached
 		var row protocol.FetchPartitionData
 		if err := f.readPartition(one.topic, one.requested, &row, 0); err != nil {
-			f.mustRespond = true
+			f.found.mustRespond = true
 		}
 	}
-	f.isReading, f.missedWakeup, y.isCounting, y.changed = false, false, false, y.changed[:0]
-	y.isUsable = !f.mustRespond && f.bytes < f.minBytes()
+	f.state, y.changed = fetchParked, y.changed[:0]
+	y.isUsable = !f.found.mustRespond && f.found.bytes < f.minBytes()
 	return y.isUsable
 }
 
@@ -155,13 +156,16 @@ func (f *fetchOp) countRecords(p *replica.Partition, limit record.Offset) {
 	if one.isFull || one.count.From >= limit {
 		return
 	}
-	allowance := f.replicationAllowance(p)
+	allowance := math.MaxInt
+	if f.isFollower() {
+		allowance = f.replicationAllowance(p)
+	}
 	if allowance == 0 {
 		return
 	}
-	f.bytes -= one.count.Bytes
-	if !p.Log.CountBytes(&one.count, limit, min(f.maxBytes()-f.bytes, int(one.requested.PartitionMaxBytes), allowance)) {
-		f.mustRespond = true
+	f.found.bytes -= one.count.Bytes
+	if !p.Log.CountBytes(&one.count, limit, min(f.maxBytes()-f.found.bytes, int(one.requested.PartitionMaxBytes), allowance)) {
+		f.found.mustRespond = true
 	}
-	f.bytes += one.count.Bytes
+	f.found.bytes += one.count.Bytes
 }

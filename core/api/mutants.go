@@ -43,8 +43,7 @@ func corruptFetched(records *protocol.Records) {
 
 // parkForStore implements the mutant FetchWaitsForStore.
 func (f *fetchOp) parkForStore() {
-	f.context.finishUnsent(&f.response)
-	f.releaseReads()
+	f.discardRead()
 	f.park()
 }
 

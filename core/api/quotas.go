@@ -91,7 +91,6 @@ func (f *fetchOp) throttle(wait time.Duration) {
 	if f.context.incremental {
 		f.response.SessionId = f.context.session.id
 	}
-	f.isReading = false
 	f.complete(nil)
 }
 

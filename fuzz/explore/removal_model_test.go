@@ -226,7 +226,7 @@ const (
 	restartsLog
 )
 
-// respond decides a fetch as core/api/fetch.go and core/replica/fetcher_response.go do.
+// respond decides a fetch as core/api/fetch_follower.go and core/replica/fetcher_response.go do.
 func (w *removal) respond(leader, r *removalReplica) (outcome fetchOutcome, offset int8) {
 	if r.end < leader.start {
 		return restartsLog, leader.start

@@ -1,0 +1,102 @@
+package api
+
+import (
+	"barnabas/core/mutant"
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/replica"
+	"barnabas/core/storage"
+)
+
+// serveFollower takes a follower's fetch offset as an acknowledgement, if its log matches this
+// leader's, and returns the records up to the log end (rules S2 and S5).
+func (f *fetchOp) serveFollower(p partitionRead, row *protocol.FetchPartitionData) error {
+	id, requested, limit := f.replicaID, p.requested, p.Log.End()
+	if err := p.CheckFollower(id, f.message.ReplicaState.ReplicaEpoch); err != nil {
+		return err
+	}
+	row.Cleanup = p.ExchangeCleanupLimits(id, requested.Cleanup)
+	if mutant.On(mutant.DivergedFollowerCounted) {
+		p.FollowerFetched(id, p.offset, record.Offset(requested.LogStartOffset))
+	}
+
+	position := p.checkPosition(row, requested.LogStartOffset < int64(p.Log.Start()))
+	if position == positionDiverged {
+		if mutant.On(mutant.WatermarkBeforeTruncation) {
+			row.HighWatermark = int64(p.HighWatermark())
+		}
+		f.found.mustRespond = true
+		return nil
+	}
+	if requested.NeedsEpochStart {
+		row.EpochStartOffset, row.LastDeletedEpoch = int64(p.EpochStart()), int32(p.Log.Epochs().Before())
+		f.found.mustRespond = f.found.mustRespond || p.offset >= p.EpochStart() // commits wait for the follower (rule S27)
+	}
+	if position == positionOutOfRange || p.MustRestartLog(id, requested) {
+		f.setOffsets(p.Partition, row)
+		return protocol.ErrOffsetOutOfRange
+	}
+
+	f.recordProgress(p)
+	f.setOffsets(p.Partition, row)
+	if p.offset < p.Log.LocalStart() { // its progress still applies to the ISR and DeleteRecords
+		return protocol.ErrOffsetMovedToTieredStorage
+	}
+	if f.sessionPartition != nil {
+		// An out-of-sync follower's partition stays dirty, because its return to the ISR depends on
+		// more than this log.
+		f.sessionPartition.isCaughtUp = p.offset >= limit && p.IsInSync(id)
+	}
+	return f.readForFollower(p, row, limit)
+}
+
+// recordProgress tells the partition the follower's offsets, and completes the fetch if the follower
+// must learn the leader's.
+func (f *fetchOp) recordProgress(p partitionRead) {
+	requested := p.requested
+	p.SetNeedsEpochStart(f.replicaID, requested.NeedsEpochStart)
+	p.FollowerFetched(f.replicaID, p.offset, record.Offset(requested.LogStartOffset))
+	if f.sessionPartition != nil {
+		p.AddToSession(f.context.session.follower)
+	}
+	// A new log start offset completes the fetch, so that the follower deletes the records too and
+	// confirms that. A new high watermark does only if the follower can use it, because its own
+	// cannot pass its log end.
+	logStartAdvanced := requested.LogStartOffset >= 0 && requested.LogStartOffset < int64(p.Log.Start())
+	watermarkAdvanced := requested.HighWatermark >= 0 && int64(min(p.HighWatermark(), p.offset)) > requested.HighWatermark
+	if mutant.On(mutant.WatermarkWithRecords) {
+		watermarkAdvanced = false
+	}
+	if logStartAdvanced || watermarkAdvanced {
+		f.found.mustRespond = true
+		if f.sessionPartition != nil {
+			// Resend the high watermark: the follower may have received it before it could use it.
+			f.sessionPartition.highWatermark = -1
+		}
+	}
+}
+
+// readForFollower reads local batches as they are stored, within the replication quota.
+func (f *fetchOp) readForFollower(p partitionRead, row *protocol.FetchPartitionData, limit record.Offset) error {
+	if f.skipsRecords(p, limit) {
+		return nil
+	}
+	allowance := f.replicationAllowance(p.Partition)
+	if allowance == 0 {
+		return nil
+	}
+	p.bytesMax = min(p.bytesMax, allowance)
+	slice := &storage.Slice{ToSend: true}
+	err := p.Log.Read(slice, p.offset, limit, p.bytesMax, f.found.bytes == 0)
+	return f.addRecords(p, row, slice, err)
+}
+
+// replicationAllowance returns how many bytes of the partition the replication quota allows now. If
+// it allows none, the fetch expires when replication may resume.
+func (f *fetchOp) replicationAllowance(p *replica.Partition) int {
+	allowance := p.ReplicationAllowance(f.replicaID)
+	if allowance == 0 {
+		f.expireBy(p.ReplicationResumesAt())
+	}
+	return allowance
+}
