@@ -3,6 +3,7 @@ package api
 import (
 	"errors"
 
+	"barnabas/core/assert"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -31,6 +32,11 @@ func (f *fetchOp) serveConsumer(p partitionRead, row *protocol.FetchPartitionDat
 		return nil
 	}
 	limit := f.consumerLimit(p.Partition)
+	if f.isReadCommitted() {
+		assert.AtMost(int64(limit), row.LastStableOffset, p.Log.Name, "read_committed ends at the last stable offset")
+	} else {
+		assert.AtMost(int64(limit), row.HighWatermark, p.Log.Name, "a consumer reads only below the high watermark")
+	}
 	if f.sessionPartition != nil {
 		f.sessionPartition.isCaughtUp = p.offset >= limit
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"barnabas/core/internal/strict"
 	"barnabas/core/mutant"
 )
 
@@ -12,7 +13,7 @@ import (
 // assertion allocates nothing. The text states what must be true.
 //
 // They are off while a mutant is enabled, because a mutant must be detected by an independent
-// checker, not by the code that it changes.
+// checker, not by the code that it changes. Package strict runs mutants with them too.
 
 // Equal panics unless got == want.
 func Equal[T comparable](got, want T, subject, text string) {
@@ -47,7 +48,7 @@ func fail(subject, text string, got any, relation string, want any) {
 //
 // It returns if a mutant is enabled.
 func Failf(format string, args ...any) {
-	if !mutant.AnyOn() {
+	if !mutant.AnyOn() || strict.IsOn() {
 		panic(Failure{Text: fmt.Sprintf(format, args...)})
 	}
 }

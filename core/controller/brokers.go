@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -44,6 +45,13 @@ func (c *Controller) Register(r Registration, end record.Offset) (records []prot
 		}
 		if r.Unverified {
 			t.markUnverified(r.ID)
+		}
+		switch {
+		case !t.isInISROrELR(r.ID):
+		case newDisk:
+			assert.Failf("%s: broker %d must not stay electable with a new disk", partitionName(t.current), r.ID)
+		case r.Unverified && len(t.replicas) > 1 && !t.isUnverified(r.ID):
+			assert.Failf("%s: broker %d must be unverified after a crash", partitionName(t.current), r.ID)
 		}
 	})
 	if mutant.On(mutant.EpochNotRaised) {

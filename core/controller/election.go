@@ -3,6 +3,7 @@ package controller
 import (
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 )
@@ -40,6 +41,10 @@ func (t *partitionChange) electStandard() int32 {
 
 // electClean ensures that the elected replica is in the ISR.
 func (t *partitionChange) electClean(id int32) int32 {
+	if !t.isInISROrELR(id) || t.isUnverified(id) {
+		assert.Failf("%s: a clean election needs a verified member of the ISR %d or the ELR %d: got %d",
+			partitionName(t.current), t.isr, t.elr, id)
+	}
 	if !t.hasVerifiedISR() { // an eligible replica replaces the unverified ones, which become eligible
 		t.isr, t.elr = []int32{id}, slices.Concat(t.elr, t.isr)
 	}

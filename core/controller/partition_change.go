@@ -52,13 +52,12 @@ func (c *Controller) isActive(broker int32) bool {
 
 // build returns the change record, or none if nothing changes, and the resulting partition.
 func (t *partitionChange) build() ([]protocol.Record, metadata.Partition) {
+	proposedISR := t.isr
 	t.maybeCompleteReassignment()
 	t.populateELR()
 	leader := t.electLeader()
 	t.pruneELR(leader)
-	if leader != metadata.NoLeader && !slices.Contains(t.isr, leader) {
-		assert.Failf("%s: leader %d must be in the ISR %d", partitionName(t.current), leader, t.isr)
-	}
+	t.assertElection(leader, proposedISR)
 	change, after := protocol.NewPartitionChangeRecord(), *t.current
 	change.PartitionId, change.TopicId = t.current.ID, t.current.TopicID
 	changed, version := !slices.Equal(t.directories, t.current.Directories), int16(partitionChangeVersion)
@@ -98,6 +97,26 @@ func (t *partitionChange) build() ([]protocol.Record, metadata.Partition) {
 	}
 	after.PartitionEpoch++
 	return []protocol.Record{versioned(version, change)}, after
+}
+
+// assertElection checks what build has made of the proposed ISR. It assumes nothing about the
+// current state, which Kafka or an older release may have written.
+func (t *partitionChange) assertElection(leader int32, proposedISR []int32) {
+	p := t.current
+	for _, id := range t.isr {
+		if id != leader && !slices.Contains(proposedISR, id) {
+			assert.Failf("%s: replica %d must not join the ISR %d without catching up", partitionName(p), id, proposedISR)
+		}
+	}
+	if leader == metadata.NoLeader {
+		return
+	}
+	if !slices.Contains(t.isr, leader) {
+		assert.Failf("%s: leader %d must be in the ISR %d", partitionName(p), leader, t.isr)
+	}
+	if len(t.elr) > 0 && len(t.isr) >= t.controller.guaranteedMinISR(p.Topic) {
+		assert.Failf("%s: the ELR must be empty while the ISR %d can commit: got %d", partitionName(p), t.isr, t.elr)
+	}
 }
 
 // nonNil returns an empty list for nil, because in a change record null means unchanged.

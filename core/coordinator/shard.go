@@ -196,9 +196,6 @@ func (s *Shard[M]) flush() {
 		}
 	}
 	end := s.partition.Log.End()
-	if mutant.On(mutant.OffsetsAnsweredEarly) {
-		end = 0
-	}
 	if mutant.On(mutant.UncommittedOffsetsTold) && batch == nil {
 		end = 0
 	}
@@ -255,14 +252,25 @@ func (s *Shard[M]) respondWhenCommitted(logEnd record.Offset, responses []func(e
 	c.wait = replica.NewWait(func(err error) {
 		if err != nil {
 			err = protocol.ErrNotCoordinator
+		} else {
+			s.assertCommitted(logEnd)
 		}
 		complete(err)
 	})
-	s.partition.Await(replica.Appended{End: logEnd}, replica.AcksAll, c.wait)
+	awaited := replica.Appended{End: logEnd}
+	if mutant.On(mutant.OffsetsAnsweredEarly) {
+		awaited.End = 0
+	}
+	s.partition.Await(awaited, replica.AcksAll, c.wait)
 	if _, waits := s.pendingCommits.Get(number); waits {
 		loop := s.coordinator.env.Loop
 		loop.Arm(&c.timer, loop.Now().Add(s.coordinator.options.CommitTimeout), func() { complete(protocol.ErrRequestTimedOut) })
 	}
+}
+
+// assertCommitted precedes each effect of a decision that ends at the offset.
+func (s *Shard[M]) assertCommitted(end record.Offset) {
+	assert.AtMost(end, s.partition.HighWatermark(), s.partition.Log.Name, "a decision must commit before it is revealed")
 }
 
 // resign stops the state machine, and fails all pending decisions and responses with err.

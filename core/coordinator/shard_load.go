@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/mutant"
@@ -26,7 +27,8 @@ func (s *Shard[M]) load(t *task.Task) {
 	release := log.PauseCompaction()
 	defer release()
 	logged, retriedAt, rewrites := false, record.Offset(-1), log.Rewrites()
-	for at, end := log.Start(), log.End(); at < end && !s.resigned; t.Yield() {
+	at, end := log.Start(), log.End()
+	for ; at < end && !s.resigned; t.Yield() {
 		next, err := s.replayChunk(t, at, end)
 		if s.resigned {
 			return
@@ -59,6 +61,7 @@ func (s *Shard[M]) load(t *task.Task) {
 			}
 		}
 		if next <= at { // a gap extends to the end
+			at = end
 			break
 		}
 		at = next
@@ -67,6 +70,7 @@ func (s *Shard[M]) load(t *task.Task) {
 		}
 	}
 	if !s.resigned {
+		assert.AtLeast(at, end, log.Name, "a coordinator must replay its whole log")
 		s.loaded = true
 		event.CoordinatorLoaded.With(log.Name).Logf(s.Events(), "loaded in leader epoch %d", s.Epoch())
 		s.machine.Loaded()

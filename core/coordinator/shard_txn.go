@@ -40,18 +40,20 @@ func (s *Shard[M]) AppendMarker(producer int64, epoch int16, m record.Marker) {
 func (s *Shard[M]) OnCommit(f func()) { s.onCommit = append(s.onCommit, f) }
 
 func (s *Shard[M]) runWhenCommitted(end record.Offset, callbacks []func()) {
+	awaited := replica.Appended{End: end}
 	if mutant.On(mutant.MarkersBeforeDecision) {
-		end = 0
+		awaited.End = 0
 	}
 	wait := replica.NewWait(func(err error) {
 		if err != nil || s.resigned {
 			return
 		}
+		s.assertCommitted(end)
 		for _, f := range callbacks {
 			f()
 		}
 	})
-	s.partition.Await(replica.Appended{End: end}, replica.AcksAll, wait)
+	s.partition.Await(awaited, replica.AcksAll, wait)
 	if mutant.On(mutant.MarkersGivenUp) {
 		s.coordinator.env.Loop.At(s.Now().Add(s.coordinator.options.CommitTimeout), wait.Cancel)
 	}

@@ -3,6 +3,7 @@ package group
 import (
 	"time"
 
+	"barnabas/core/assert"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -76,10 +77,12 @@ func (c *classicGroup) completeJoin() {
 		c.joinTimer.set(c.groups.host, c.rebalanceTimeout(), c.completeJoin)
 		return
 	}
+	previous := c.generation
 	c.generation++
 	if mutant.On(mutant.GenerationNotRaised) && c.members.At(c.leader) != nil {
 		c.generation--
 	}
+	assert.Equal(c.generation, previous+1, c.group.id, "each rebalance must have its own generation")
 	if c.members.Len() == 0 {
 		c.protocol, c.leader = protocol.NullString{}, ""
 		c.subscribedTopics = c.computeSubscribedTopics()

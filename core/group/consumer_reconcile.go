@@ -1,6 +1,9 @@
 package group
 
-import "barnabas/core/mutant"
+import (
+	"barnabas/core/assert"
+	"barnabas/core/mutant"
+)
 
 // ownedPartitions holds the partitions that a member reports as owned. Heartbeats omit them when
 // they are unchanged.
@@ -37,6 +40,11 @@ func (c *consumerGroup) reconcile(m *consumerMember, r ownedPartitions) {
 	default:
 		_, toAssign := c.effectiveTarget(m).split(kept)
 		free := c.unownedPartitions(m, toAssign)
+		for _, p := range free {
+			if owner, isOwned := c.owners[p.key()]; isOwned {
+				assert.Equal(owner, m.id, c.group.id, "a partition is assigned only after its owner has released it")
+			}
+		}
 		next.assigned, next.revoking, next.state = kept.union(free.withEpoch(c.assignmentEpoch)), nil, memberStable
 		if len(free) < len(toAssign) {
 			next.state = memberUnreleased

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/mutant"
@@ -39,6 +40,7 @@ func (q *Quorum) runFetchLoop(t *task.Task) {
 			q.stateChanged.Wait(t, task.Never)
 			continue
 		}
+		assert.AtMost(f.Offset, q.log.DurableEnd(), LogName, "a fetch acknowledges only durable records")
 		reply, err := q.fetchFrom(t, leader, f)
 		if err == nil {
 			if err = q.verifyHistory(t, leader, f, reply.Message.(*protocol.FetchResponse)); err != nil {
@@ -150,6 +152,9 @@ func (q *Quorum) handleFetchResponse(f raft.Fetch, m *protocol.FetchResponse) (s
 		if a.Error == protocol.ErrNone {
 			err = nil
 		}
+	}
+	if accepted == raft.Truncate && len(q.voterHistory) > 1 {
+		assert.AtMost(q.voterHistory.current().end, end, LogName, "a truncated record must not define the voters")
 	}
 	q.processNodeOutput()
 	if accepted == raft.Append && a.HighWatermark >= 0 && q.applied >= a.HighWatermark && !q.caughtUp {

@@ -128,6 +128,12 @@ func (n *Node) HandleVote(v Vote) Response {
 	if n.state.LeaderID != NoVoter {
 		return n.response(false)
 	}
+	assert.Equal(n.state.VotedID, NoVoter, "raft", "a voter has one vote in each epoch")
+	if last := n.log.LastEpoch(); v.LastEpoch == last {
+		assert.AtLeast(v.End, n.log.End(), "raft", "a vote needs an up-to-date log end offset")
+	} else if !n.state.IsNewVoter {
+		assert.AtLeast(v.LastEpoch, last, "raft", "a vote needs an up-to-date last epoch")
+	}
 	n.state.VotedID, n.state.VotedDirectory = v.Candidate, v.Directory
 	n.transitionTo(Unattached)
 	return n.response(true)

@@ -363,6 +363,7 @@ func (n *Node) OnDurable() {
 // this epoch.
 func (n *Node) advanceCommitted() {
 	assert.Equal(n.role, Leader, "raft", "only the leader counts replicas to commit")
+	before := n.committed
 	var ends []record.Offset
 	if n.IsVoter() {
 		ends = append(ends, n.log.DurableEnd())
@@ -387,4 +388,23 @@ func (n *Node) advanceCommitted() {
 	if mutant.On(mutant.OldEpochCommitted) && end == n.epochStart {
 		n.committed = max(n.committed, end)
 	}
+	if n.committed > before {
+		n.assertCommitted()
+	}
+}
+
+// assertCommitted checks a leader's new high watermark against what the voters have reported.
+func (n *Node) assertCommitted() {
+	copies := 0
+	if n.IsVoter() {
+		copies++
+	}
+	for _, r := range n.replicas {
+		if r.endOffset >= n.committed {
+			copies++
+		}
+	}
+	assert.AtMost(n.committed, n.log.DurableEnd(), "raft", "a leader commits only its durable records")
+	assert.AtLeast(copies, n.majority(), "raft", "a majority of the voters must have the records that commit")
+	assert.AtLeast(n.committed, n.epochStart+1, "raft", "a commit must include a record of the leader's epoch")
 }

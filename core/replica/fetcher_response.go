@@ -132,12 +132,14 @@ func (p *Partition) followLeaderOffsets(highWatermark, logStart int64) {
 // updateFollowerHighWatermark advances the high watermark to the leader's, capped at the durable
 // end offset. It runs again after each sync, because the leader sends each value only once.
 func (p *Partition) updateFollowerHighWatermark() {
+	limit := max(p.highWatermark, p.Log.DurableEnd())
 	if mutant.On(mutant.FollowerWatermarkUncapped) {
 		p.highWatermark = max(p.highWatermark, p.fetchState.leaderHighWatermark)
 	}
 	if hw := min(p.fetchState.leaderHighWatermark, p.Log.DurableEnd()); hw > p.highWatermark {
 		p.setHighWatermark(hw)
 	}
+	assert.AtMost(p.highWatermark, limit, p.Log.Name, "a follower's high watermark advances only over durable records")
 }
 
 // dropFutureEpochs drops the batches whose leader epoch is above that of the fetch (rule S8).

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -241,6 +242,7 @@ func (f *fetcher) newRequest() *protocol.FetchRequest {
 func (f *fetcher) addPartition(request *protocol.FetchRequest, p *Partition) (elements int) {
 	row := protocol.NewFetchPartition()
 	row.Partition, row.CurrentLeaderEpoch, row.FetchOffset = p.ID, int32(p.epoch), int64(p.fetchOffset())
+	assert.AtMost(row.FetchOffset, int64(p.Log.DurableEnd()), p.Log.Name, "a fetch acknowledges only durable records")
 	row.LastFetchedEpoch, row.LogStartOffset = int32(p.Log.Epochs().Latest()), int64(p.Log.DurableStart())
 	row.PartitionMaxBytes, row.HighWatermark = p.maxFetchBytes(), int64(p.highWatermark)
 	row.NeedsEpochStart = !p.hasStoredEpoch()

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/assert"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -68,6 +69,9 @@ func (p *Partition) CheckFollower(id int32, brokerEpoch int64) error {
 		// the follower has restarted and may have lost records; its end is unknown until a fetch of
 		// it is accepted
 		f.durableEnd = -1
+	}
+	if known != nil {
+		assert.AtLeast(brokerEpoch, f.brokerEpoch, p.Log.Name, "a follower's broker epoch must not decrease")
 	}
 	f.brokerEpoch = brokerEpoch
 	p.manager.recordContact(id)
@@ -227,6 +231,9 @@ func (p *Partition) buildISRChange() protocol.AlterPartitionRequestPartitionData
 		return row
 	}
 	for _, id := range p.desiredISR() {
+		if id != m.self && !p.isVerifiedInSync(id) {
+			p.assertComplete(p.followers.At(id))
+		}
 		row.NewIsrWithEpochs = append(row.NewIsrWithEpochs, protocol.BrokerState{BrokerId: id, BrokerEpoch: m.options.BrokerEpochOf(id)})
 		if !slices.Contains(p.isr, id) && !slices.Contains(p.isrState.joining, id) {
 			p.isrState.joining = append(p.isrState.joining, id)

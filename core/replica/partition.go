@@ -219,6 +219,7 @@ func (p *Partition) Await(a Appended, acks Acks, w *Wait) {
 		reached = a.End
 	}
 	if reached >= a.End {
+		assert.AtMost(a.End, max(p.Log.DurableEnd(), p.highWatermark), p.Log.Name, "only durable records are acknowledged")
 		w.done(nil)
 		return
 	}
@@ -270,6 +271,9 @@ func (p *Partition) advanceHighWatermark() {
 		return
 	}
 	to := p.committableEnd()
+	if to > p.highWatermark {
+		p.assertCommittable(to)
+	}
 	if commit := p.manager.options.Variant.Commit; commit != nil {
 		to = commit(p, max(to, p.highWatermark))
 	}
@@ -328,7 +332,7 @@ func (p *Partition) FollowerFetched(id int32, durableEnd, durableStart record.Of
 		return
 	}
 	p.manager.env.Probe.Sometimes(env.ProbeFollowerFetched)
-	advanced := durableEnd > f.durableEnd
+	advanced, committed := durableEnd > f.durableEnd, p.highWatermark
 	f.durableEnd, f.durableStart = durableEnd, durableStart
 	f.recordFetch(p.manager.env.Loop.Now(), durableEnd, p.Log.End())
 	if advanced {
@@ -338,6 +342,7 @@ func (p *Partition) FollowerFetched(id int32, durableEnd, durableStart record.Of
 	if mutant.On(mutant.WatermarkFollowsLaggard) {
 		p.highWatermark = min(p.highWatermark, durableEnd)
 	}
+	assert.AtLeast(p.highWatermark, committed, p.Log.Name, "a fetch must not lower the high watermark")
 	p.completeDeleteWaits()
 	if !slices.Contains(p.isr, id) || p.lacksCommitted(durableEnd) {
 		p.maybeAlterISR()
@@ -399,6 +404,7 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	p.stopFollowing()
 	p.epoch, p.leader, p.diskFull = epoch, m.Leader, false
 	p.manager.env.Probe.Sometimes(env.ProbeLeaderChanged)
+	logEnd := p.Log.End()
 	switch {
 	case m.Leader == p.manager.self:
 		p.becomeLeader()
@@ -414,6 +420,8 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 		}
 		p.startFollowing(p.manager.fetcherOf(m.Leader))
 	}
+	assert.Equal(p.epoch, epoch, p.Log.Name, "a replica must be in the leader epoch of the metadata")
+	assert.AtLeast(p.Log.End(), logEnd, p.Log.Name, "a change of role must not truncate the log")
 	if was == roleLeader && p.role != roleLeader {
 		if p.durableWaits.hasWaits() || p.commitWaits.hasWaits() {
 			p.manager.env.Probe.Sometimes(env.ProbeProduceLostLeader)
@@ -450,6 +458,7 @@ func (p *Partition) becomeLeader() {
 	if isNewEpoch {
 		p.Log.BeginEpoch(p.epoch)
 	}
+	assert.AtLeast(p.Log.Epochs().Latest(), p.epoch, p.Log.Name, "a leader must have recorded its epoch")
 	p.maybeStoreEpoch()
 	p.followers = ordered.Map[int32, *follower]{}
 	p.addMissingFollowers()

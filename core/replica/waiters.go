@@ -3,6 +3,7 @@ package replica
 import (
 	"slices"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
@@ -64,6 +65,9 @@ func (q *waitQueue) completeUpTo(offset record.Offset) (ended bool) {
 
 // failAll completes all waits with the error.
 func (q *waitQueue) failAll(err error) {
+	if err == nil && q.hasWaits() {
+		assert.Failf("the wait for offset %d must not succeed before the offset is reached", q.waits[q.head].offset)
+	}
 	rows := q.waits[q.head:]
 	*q = waitQueue{}
 	for _, w := range rows {

@@ -99,13 +99,21 @@ func (s *Coordinator) Write(key Key, update *State, reply func(error)) {
 		s.replace(k, update, reply)
 		return
 	}
+	if update.Epoch >= 0 {
+		assert.AtLeast(update.Epoch, k.Epoch, key.Group, "an update from before a reset must not change the state")
+	}
 	s.writeUpdate(k, update)
 	s.host.Respond(reply)
 }
 
 // writeUpdate applies an update and writes it, or writes a snapshot after enough updates.
 func (s *Coordinator) writeUpdate(k *stateEntry, update *State) {
+	if update.LeaderEpoch >= 0 {
+		assert.AtLeast(update.LeaderEpoch, k.LeaderEpoch, k.key.Group, "a fenced leader must not change the state")
+	}
+	start := k.Start
 	k.mergeUpdate(update)
+	assert.AtLeast(k.Start, start, k.key.Group, "an update must not lower the start offset")
 	if k.updatesSinceSnapshot+1 > s.options.UpdatesPerSnapshot {
 		s.writeSnapshot(k)
 		return

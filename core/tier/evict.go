@@ -39,7 +39,8 @@ func (m *Manager) evict(s *replicaState) (needsMaintenance bool) {
 		due = m.evictableEnd(s, s.summary.tieredEnd)
 	}
 	if evictable > l.LocalStart() {
-		assert.AtMost(evictable, stored, l.Name, "only records that were read back from the object store may be evicted")
+		assert.AtMost(evictable, min(stored, c.intactEnd), l.Name,
+			"only records that were read back from the object store may be evicted")
 		m.useCatalog(s)
 		s.Evict(evictable) // if it declines, the next visit tries again
 	}

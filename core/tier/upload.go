@@ -207,7 +207,7 @@ func (m *Manager) resumePipeline(t *task.Task, s *replicaState, c *catalog, isDe
 func (m *Manager) buildObject(
 	t *task.Task, s *replicaState, pipeline *uploadPipeline, limit record.Offset, size int, isDeposed func() bool,
 ) (*objectBuilder, error) {
-	l, from := s.Log, pipeline.end
+	l, from, epoch := s.Log, pipeline.end, leaderEpochOf(s.Partition)
 	// The log forgets the aborted transactions below its local start offset.
 	isObsolete := func() bool { return isDeposed() || l.LocalStart() > from }
 	if isObsolete() {
@@ -217,6 +217,9 @@ func (m *Manager) buildObject(
 	if err != nil {
 		return nil, err
 	}
+	_, epochEnd := historyOf(s.Partition).epochAt(from)
+	assert.AtMost(b.limit, epochEnd, l.Name, "an object holds records of one leader epoch")
+	assert.AtMost(b.limit, s.LastStableOffset(), l.Name, "an object holds only records below the last stable offset")
 	for !b.isDone() {
 		slice, err := m.readBatches(t, l, b.object.End, m.env.Limits.Of(env.LimitRead), isObsolete)
 		if b.err = err; err != nil {
@@ -236,6 +239,7 @@ func (m *Manager) buildObject(
 	case len(b.data) == 0:
 		return nil, b.err
 	}
+	assert.Equal(leaderEpochOf(s.Partition), epoch, l.Name, "an object must be built within one leader epoch")
 	assert.AtMost(b.object.End, b.limit, l.Name, "an object must end within its leader epoch and the committed records")
 	b.trailer.Aborted = l.AbortedIn(b.object.Base, b.object.End)
 	start, wall, expiration := l.Start(), m.env.Clock.Wall(), m.options.ProducerExpiration()

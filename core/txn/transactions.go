@@ -205,6 +205,7 @@ func (s *Transactions) startTimeout(t *transaction, delay time.Duration) {
 func (s *Transactions) fenceAndAbort(t *transaction) {
 	assert.Equal(t.state, ongoing, t.id, "only an ongoing transaction is aborted by its coordinator")
 	t.lastEpoch, t.clientVersion = noEpoch, 0
+	fenced := min(t.epoch, maxProducerEpoch) // no producer gets a higher epoch
 	canBump := t.epoch <= maxProducerEpoch
 	if mutant.On(mutant.EpochKeptAtTimeout) {
 		canBump = false
@@ -215,6 +216,7 @@ func (s *Transactions) fenceAndAbort(t *transaction) {
 		}
 		t.epoch++
 	}
+	assert.AtLeast(t.epoch, fenced+1, t.id, "an abort by the coordinator must fence the producer")
 	s.transitionTo(t, prepareAbort)
 	s.sendMarkers(t)
 }
