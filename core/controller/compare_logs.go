@@ -156,18 +156,25 @@ func (c *Controller) decideComparison(p *metadata.Partition, reports []*logRepor
 	if len(members) == 0 {
 		return nil
 	}
+	best := bestReport(reports)
+	// A corrupt member that yields to a lesser log confirms nothing, because it may have committed more.
+	confirming := slices.DeleteFunc(slices.Clone(members), func(r *logReport) bool {
+		return r.Corrupt && compareLogs(&r.Candidate, &best.Candidate) > 0
+	})
+	// Any absent replica may have the copy that such a member needs.
+	needsAbsentReplica := hasAbsentMember(p, reports) || len(confirming) < len(members)
 	switch member := bestReport(members); {
 	case len(reports) < len(c.activeBrokers(p.Replicas)) && member.receivedAt > deadline:
 		return nil // a live replica is about to report
-	case len(members) > 1, len(reports) == len(p.Replicas):
+	case len(confirming) > 1, len(reports) == len(p.Replicas):
 	case c.reporters.At(member.broker).firstHeartbeat > deadline:
 		return nil // the other brokers may be starting too
-	case hasAbsentMember(p, reports) && !c.allowsUncleanElection(p.Topic):
+	case needsAbsentReplica && !c.allowsUncleanElection(p.Topic):
 		// The log of a replica that is no member confirms nothing: records may have been committed
 		// since it left, and the one member that reported may have lost exactly those.
 		return nil
 	}
-	return bestReport(reports)
+	return best
 }
 
 // hasAbsentMember reports whether a member of the ISR or the ELR has not reported. If both are

@@ -82,8 +82,11 @@ func TestLogComparison(t *testing.T) {
 		{"a non-member can beat two members", "2", logs{1: full, 2: old, 3: old}, "1[1]", ""},
 		{"corruption breaks a tie", "3", logs{1: corrupt(5, full), 2: full}, "2[2]", ""},
 		{"a corrupt log keeps its rank", "3", logs{1: old, 2: corrupt(10, full)}, "2[2]", ""},
-		{"unless no other log reaches the damage", "3", logs{1: old, 2: corrupt(11, full)}, "1[1]", ""},
-		{"or the other log diverges before it", "3", logs{1: full, 2: corrupt(11, stale)}, "1[1]", ""},
+		{"unless no other log reaches the damage", "3", logs{1: old, 2: corrupt(11, full), 3: old}, "1[1 3]", ""},
+		{"an absent member may reach it", "3", logs{1: old, 2: corrupt(11, full)}, "-1[]", "-1[]"},
+		{"so may an absent former member", "2", logs{2: old, 3: corrupt(11, full)}, "-1[]", "-1[]"},
+		{"the last report has the copy", "3", logs{1: old, 2: corrupt(11, full), 3: logOf(50, 0, 0)}, "2[2]", ""},
+		{"a log that diverges before it has no copy", "3", logs{1: full, 2: corrupt(11, stale), 3: old}, "1[1]", ""},
 		{"it yields only to an intact member", "2", logs{1: old, 2: corrupt(5, old), 3: corrupt(50, full)}, "3[3]", ""},
 		{"deleted records stay deleted", "3", logs{1: full, 2: from(50, full)}, "2[2]", ""},
 		{"an emptied log is not a short one", "3", logs{1: old, 2: from(100, logOf(100))}, "2[2]", ""},
@@ -109,7 +112,7 @@ func TestLogComparison(t *testing.T) {
 		{"older release: a divergent non-member loses", "1", logs{1: caughtUp(1, old), 2: stale, 3: older(full)}, "3[3]", ""},
 		{"older release: an extension wins", "1", logs{1: old, 2: full, 3: older(old)}, "2[2]", ""},
 		{"older release: last records rank members", "2", logs{2: caughtUp(1, old), 3: older(full)}, "3[3]", ""},
-		{"older release: a corrupt member loses", "2", logs{2: old, 3: older(corrupt(0, full))}, "2[2]", ""},
+		{"older release: a corrupt member loses", "2", logs{1: old, 2: old, 3: older(corrupt(0, full))}, "2[2]", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := newHarness(t, 3)
@@ -141,6 +144,35 @@ func TestLogComparison(t *testing.T) {
 				t.Errorf("awaits a comparison: %t, and the controller logs %q", p.AwaitsLogComparison(), lines)
 			}
 		})
+	}
+}
+
+// crashedCluster fences the three members of t-0, and restarts the given ones after a crash.
+func crashedCluster(t *testing.T, returned ...int32) *harness {
+	r := newHarness(t, 3)
+	r.alterMinISR(4, "", "3")
+	r.create(assigned("t", []int32{1, 2, 3}))
+	for id := int32(1); id <= 3; id++ {
+		r.append(r.c.Fence(id))
+	}
+	for _, id := range returned {
+		r.crashAndRestart(id)
+	}
+	return r
+}
+
+// The only intact copy is on a broker that returns long after a restored and a corrupt member.
+func TestCorruptMemberWaitsForCopy(t *testing.T) {
+	r, corrupt := crashedCluster(t, 1, 2), logOf(100, 0, 0)
+	corrupt.Corrupt, corrupt.CorruptEnd = true, 50
+	logs := map[int32]metadata.LogSummary{1: logOf(10, 0, 0), 2: corrupt}
+	r.reportLogs(logs, 0)
+	r.reportLogs(logs, time.Hour)
+	r.crashAndRestart(3)
+	logs[3] = logOf(100, 0, 0)
+	r.reportLogs(logs, time.Hour)
+	if got := r.leaderAndISR(); got != "3[3]" {
+		t.Errorf("leader and ISR: got %s, want 3[3]", got)
 	}
 }
 

@@ -33,14 +33,15 @@
 // on how many members of the ISR or ELR have reported:
 //
 //   - Two or more: the election takes place at once. At most one member is assumed to have lost
-//     records.
+//     records. A corrupt member that yields to a lesser log (S27) does not count, and the election
+//     then waits for another member or for all replicas.
 //   - The only one: the election takes place when all replicas have reported, or the absent ones
 //     have had one session timeout to appear.
 //   - One of several: the election takes place when a second member reports. No other replica can
 //     confirm the log, because neither its caught-up epoch nor its floor (J21) bounds what was
 //     committed after it left.
 //
-// unclean.leader.election.enable ends the last wait after the session timeout; a manual unclean
+// unclean.leader.election.enable ends these waits after the session timeout; a manual unclean
 // election ends any wait at once. The metadata marks an unverified replica with a reserved
 // directory id. Registrations and heartbeats carry the shutdown state and the log summaries in
 // tagged fields. A broker before release 0.4 sends neither and is trusted after a crash, so this
