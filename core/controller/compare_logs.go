@@ -190,12 +190,14 @@ func hasAbsentMember(p *metadata.Partition, reports []*logReport) bool {
 }
 
 // bestReport applies BestLog to one or more reports.
-func bestReport(reports []*logReport) *logReport {
+func bestReport(reports []*logReport) *logReport { return reports[BestLog(candidatesOf(reports))] }
+
+func candidatesOf(reports []*logReport) []Candidate {
 	candidates := make([]Candidate, len(reports))
 	for i, r := range reports {
 		candidates[i] = r.Candidate
 	}
-	return reports[BestLog(candidates)]
+	return candidates
 }
 
 // ComparisonObserver is a hook for checkers. It gets a partition as it will be if the result of a log
@@ -207,12 +209,16 @@ type ComparisonObserver func(after *metadata.Partition, members []int32)
 func (c *Controller) electLog(p *metadata.Partition, best *logReport, reports []*logReport) []protocol.Record {
 	t := c.newPartitionChange(p)
 	t.isr, t.recovering = nil, p.Recovering || len(p.ISR)+len(p.ELR) == 0
+	lacksCopy := best.Corrupt && !isRepairable(&best.Candidate, candidatesOf(reports))
 	var members []int32
 	for _, r := range reports {
 		isIdentical := compareLogs(&r.Candidate, &best.Candidate) == 0 && compareLastRecords(&r.Candidate, &best.Candidate) == 0
 		if r == best || p.IsInISROrELR(r.broker) && isIdentical {
 			t.isr = append(t.isr, r.broker)
 			t.markVerified(r.broker)
+		}
+		if lacksCopy && r.lacksCommitted(&best.Candidate) {
+			t.withdrawn = append(t.withdrawn, r.broker) // or else the leader would yield to it again and again
 		}
 		if r.IsMember {
 			members = append(members, r.broker)

@@ -176,6 +176,20 @@ func TestCorruptMemberWaitsForCopy(t *testing.T) {
 	}
 }
 
+// A corrupt log without a copy leads, and stays the leader, if only it has some committed records.
+func TestCorruptLogKeepsCommittedRecords(t *testing.T) {
+	for highWatermark, want := range map[record.Offset]string{10: "1[1 3]", 11: "2[2]", 100: "2[2]"} {
+		r, corrupt := crashedCluster(t, 1, 2, 3), logOf(100, 0, 0)
+		corrupt.Corrupt, corrupt.CorruptEnd, corrupt.HighWatermark = true, 50, highWatermark
+		r.reportLogs(map[int32]metadata.LogSummary{1: logOf(10, 0, 0), 2: corrupt, 3: logOf(10, 0, 0)}, 0)
+		records, _ := r.c.ReportCorruption(2, []metadata.CorruptReplica{{TopicID: r.partition("t", 0).TopicID}})
+		r.append(records)
+		if got := r.leaderAndISR(); got != want {
+			t.Errorf("high watermark %d: got %s, want %s", highWatermark, got, want)
+		}
+	}
+}
+
 // Of the members 2 and 3, broker 2 returns with an older log, together with the former member 1.
 // The wait for broker 3 ends with its report, or with an unclean election.
 func TestWaitForAbsentMemberEnds(t *testing.T) {

@@ -105,7 +105,8 @@
 // the higher log start offset. There are two exceptions:
 //
 //   - If a member without corruption has reported, a log cannot win whose last corrupt record no
-//     other reported log has.
+//     other reported log has. It does win if the best other log lacks records below its high
+//     watermark, and the members that lack them leave the ELR.
 //   - If a member runs a release before 0.5, members are ranked by the epoch of their last record,
 //     and another log wins only if it extends the best of theirs. A leader counts such a follower
 //     at once.

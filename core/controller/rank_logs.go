@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"barnabas/core/metadata"
+	"barnabas/core/record"
 )
 
 // Candidate is a replica in a log comparison.
@@ -31,6 +32,7 @@ func BestLog(candidates []Candidate) int {
 
 // bestOf returns the index of the greatest candidate that may win, or -1. A log that cannot be
 // repaired yields to a member without corruption, because no follower could fetch past the damage.
+// It does not yield if the winner would lack records that it knows to be committed.
 func bestOf(candidates []Candidate, compare func(a, b *Candidate) int, mayWin func(*Candidate) bool) int {
 	hasIntactMember := slices.ContainsFunc(candidates, func(c Candidate) bool { return c.IsMember && !c.Corrupt })
 	best := -1
@@ -43,16 +45,31 @@ func bestOf(candidates []Candidate, compare func(a, b *Candidate) int, mayWin fu
 			best = i
 		}
 	}
+	for i := range candidates {
+		c := &candidates[i]
+		if best >= 0 && mayWin(c) && compare(c, &candidates[best]) > 0 && candidates[best].lacksCommitted(c) {
+			best = i
+		}
+	}
 	return best
+}
+
+// lacksCommitted reports whether the log lacks records below the other log's high watermark.
+func (c *Candidate) lacksCommitted(other *Candidate) bool {
+	return other.HighWatermark > 0 && !c.mayShare(other, other.HighWatermark)
+}
+
+// mayShare reports whether the log may have the other log's records below end.
+func (c *Candidate) mayShare(other *Candidate, end record.Offset) bool {
+	ours, theirs := c.EpochAt(end-1), other.EpochAt(end-1)
+	return c.End >= end && (ours == theirs || ours < 0 || theirs < 0)
 }
 
 // isRepairable reports whether another log may share a corrupt log's records up to the last corrupt
 // one. Older releases do not repair ranges.
 func isRepairable(c *Candidate, candidates []Candidate) bool {
-	last := c.CorruptEnd - 1
 	return c.HasRank && slices.ContainsFunc(candidates, func(other Candidate) bool {
-		ours, theirs := c.EpochAt(last), other.EpochAt(last)
-		return other.End > last && other.CorruptEnd != c.CorruptEnd && (ours == theirs || ours < 0 || theirs < 0)
+		return other.CorruptEnd != c.CorruptEnd && other.mayShare(c, c.CorruptEnd)
 	})
 }
 

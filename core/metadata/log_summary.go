@@ -23,6 +23,8 @@ type LogSummary struct {
 	// CaughtUpEpoch is the newest leader epoch whose start offset the log has reached, or -1.
 	CaughtUpEpoch record.LeaderEpoch
 	CorruptEnd    record.Offset // the end of the last corrupt range, or 0
+	// HighWatermark is a lower bound of the committed end offset. Release 0.5 reports 0.
+	HighWatermark record.Offset
 
 	// AppliesDeletions is the heartbeat's field of that name.
 	AppliesDeletions bool
@@ -120,6 +122,9 @@ func EncodeLogRanks(summaries []LogSummary) []byte {
 		w.Int32(int32(s.CaughtUpEpoch))
 		w.Int64(int64(s.CorruptEnd))
 	}
+	for _, s := range summaries { // release 0.5 ignores these
+		w.Int64(int64(s.HighWatermark))
+	}
 	return w.Buffer()
 }
 
@@ -133,6 +138,11 @@ func DecodeLogRanks(p []byte, summaries []LogSummary) error {
 	for i := range summaries {
 		s := &summaries[i]
 		s.HasRank, s.CaughtUpEpoch, s.CorruptEnd = true, record.LeaderEpoch(r.Int32(field)), record.Offset(r.Int64(field))
+	}
+	if r.Remaining() > 0 {
+		for i := range summaries {
+			summaries[i].HighWatermark = record.Offset(r.Int64(field))
+		}
 	}
 	return r.Err()
 }

@@ -145,6 +145,7 @@ func (p *Partition) summary() metadata.LogSummary {
 		TopicID: p.Log.TopicID, Partition: p.ID, LeaderEpoch: int32(p.epoch),
 		Start: p.Log.Start(), End: p.Log.End(), Corrupt: len(p.Log.CorruptRanges()) > 0,
 		HasRank: true, CaughtUpEpoch: p.Log.CaughtUpEpoch(),
+		HighWatermark: max(p.highWatermark, p.Log.HighWatermarkFloor()),
 	}
 	for _, corrupt := range p.Log.CorruptRanges() {
 		s.CorruptEnd = max(s.CorruptEnd, corrupt[1])

@@ -35,7 +35,7 @@
 //   - Last copy: no broker removes the last intact copy of a committed record that was not deleted.
 //
 // The large bounds have up to three records and two elections, and give under three million states.
-// TestRemovalNeedsItsRules removes twelve rules in turn. TestRemovalLimits has the counterexamples
+// TestRemovalNeedsItsRules removes 13 rules in turn. TestRemovalLimits has the counterexamples
 // that need no broken rule, and that the other tests exclude. The model has no compaction, no
 // min.insync.replicas, and no leader epoch without records in a log. Like the broker, it calls
 // BestLog and RequiredStart of package controller, and the epoch functions of package metadata.

@@ -2,9 +2,11 @@ package explore_test
 
 import (
 	"fmt"
+	"slices"
 
 	"barnabas/core/controller"
 	"barnabas/core/metadata"
+	"barnabas/core/record"
 	"barnabas/fuzz/explore"
 )
 
@@ -55,8 +57,9 @@ const (
 	electsWithoutDeletion
 	trustsRebuiltISR
 	ignoresDeletedEpoch
+	yieldsWithoutWaiting
 
-	restoredBesideCorrupt // one member is corrupt while another has lost records
+	lacksHighWatermark // a corrupt log that has the only copy of a record does not know that it committed
 )
 
 // removalSteps are the steps of a replica. One that is not possible changes nothing. Some steps
@@ -129,15 +132,15 @@ func (w *removal) electMember(r *removalReplica, _ int8) {
 	}
 }
 
-// electByComparison elects a non-member that BestLog prefers to a member. Unless that member is
-// corrupt, the replica passes for a member too, as one that was restored from a backup would.
+// electByComparison elects a non-member that BestLog prefers to a member. The replica passes for a
+// member too, as one that was restored from a backup would.
 func (w *removal) electByComparison(r *removalReplica, n int8) {
 	if w.left.elections == 0 || r.isMember || !w.replicas[n].isMember {
 		return
 	}
 	member := w.replicas[n].candidate(true)
-	own := r.candidate(!member.Corrupt || w.flaw == restoredBesideCorrupt)
-	if controller.BestLog([]controller.Candidate{own, member}) != 0 {
+	own := r.candidate(true)
+	if controller.BestLog(w.reports(r, &w.replicas[n])) != 0 {
 		return
 	}
 	w.left.elections--
@@ -148,6 +151,32 @@ func (w *removal) electByComparison(r *removalReplica, n int8) {
 	if w.flaw != electsWithoutDeletion {
 		r.advanceStart(int8(own.RequiredStart(&member)))
 	}
+}
+
+// reports returns the logs that the controller compares, beginning with the restored one. If the
+// member would yield because it is corrupt, the controller waits for the third replica.
+func (w *removal) reports(restored, member *removalReplica) []controller.Candidate {
+	logs := []controller.Candidate{restored.candidate(true), member.candidate(true)}
+	repaired := slices.Clone(logs)
+	repaired[1].Corrupt = false
+	if controller.BestLog(logs) == controller.BestLog(repaired) {
+		return logs
+	}
+	for i := range w.replicas {
+		third := &w.replicas[i]
+		if third == restored || third == member {
+			continue
+		}
+		log := third.candidate(third.isMember)
+		if w.flaw != yieldsWithoutWaiting {
+			logs = append(logs, log)
+		}
+		// The high watermark is reported only where it is needed.
+		if hasCopy := log.IsMember && !log.Corrupt; !hasCopy && w.flaw != lacksHighWatermark {
+			logs[1].HighWatermark = record.Offset(w.committed.end)
+		}
+	}
+	return logs
 }
 
 func (w *removal) electUnclean(r *removalReplica, _ int8) {

@@ -128,6 +128,7 @@ func TestRemovalNeedsItsRules(t *testing.T) {
 		{"trust-deleted-offsets", trustsDeletedOffsets, b{records: 2, elections: 1, deletions: 1}, "producer state"},
 		{"trust-empty-log", trustsEmptyLog, b{records: 2, deletions: 1, unclean: 1}, "candidate completeness"},
 		{"comparison-undoes-deletion", electsWithoutDeletion, b{records: 2, elections: 1, deletions: 1}, "final deletion"},
+		{"restored-beside-corrupt", yieldsWithoutWaiting, b{records: 1, elections: 1, corruptions: 1}, "candidate completeness"},
 		{"rebuilt-isr-hides-deletion", trustsRebuiltISR, b{records: 2, elections: 1, deletions: 1, rebuilds: 1}, "candidate completeness"},
 		{"unclean-keeps-producers", ignoresDeletedEpoch, b{records: 2, elections: 1, deletions: 2, unclean: 1}, "producer state"},
 		{"rebuild-without-gap", rebuildsWithoutGap, b{records: 2, elections: 2, rebuilds: 1}, "log matching"},
@@ -150,7 +151,7 @@ func TestRemovalNeedsItsRules(t *testing.T) {
 func TestRemovalLimits(t *testing.T) {
 	type b = removalBounds
 	for _, c := range []counterexample{
-		{"restored-beside-corrupt", restoredBesideCorrupt, b{records: 1, elections: 1, corruptions: 1}, "candidate completeness"},
+		{"corrupt-above-watermark", lacksHighWatermark, b{records: 1, elections: 1, corruptions: 1}, "candidate completeness"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			c.find(t)
