@@ -18,6 +18,7 @@ var removers = map[string]string{
 	"Log.MoveStart": "",
 	"Log.Reset": "quorum/format.go quorum/quorum.go quorum/recovery.go quorum/snapshot_fetch.go " +
 		"replica/fetcher_response.go restore/write.go",
+	"Log.ResetAfter": "replica/fetcher_response.go",
 	"Log.Bootstrap":  "replica/bootstrap.go restore/write.go",
 	"Log.Evict":      "replica/tiered.go",
 	"Log.Truncate":   "large_append_recovery.go",
@@ -30,6 +31,7 @@ var removers = map[string]string{
 	// These call the guard.
 	"Log.applyTruncation":   "log_truncate.go",
 	"Log.restart":           "log.go log_truncate.go",
+	"Log.restartAfter":      "log.go",
 	"logCompaction.replace": "compaction_pass.go compaction_swap.go repair_rewrite.go",
 	"Directory.drop":        "directory.go quarantine_stray.go",
 

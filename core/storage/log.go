@@ -333,10 +333,20 @@ func (l *Log) Reset(start record.Offset) {
 	}
 }
 
-func (l *Log) restart(a authority, start record.Offset) {
+// ResetAfter is Reset to a leader's log start offset, which must be above this log's start and at
+// least its end. The log remembers the epoch of the leader's last deleted record; -1 means unknown.
+func (l *Log) ResetAfter(start record.Offset, lastDeleted record.LeaderEpoch) {
+	l.restartAfter(byLogStart, start, lastDeleted)
+}
+
+func (l *Log) restart(a authority, start record.Offset) { l.restartAfter(a, start, -1) }
+
+func (l *Log) restartAfter(a authority, start record.Offset, lastDeleted record.LeaderEpoch) {
 	l.guardRemoval(a, l.LocalStart(), l.End())
 	l.reset(start)
-	l.appendEntry(journal.Entry{Kind: journal.Reset, End: int64(start)})
+	l.epochs.RestoreBefore(lastDeleted)
+	// Earlier releases write an Epoch of 0, and ignore it.
+	l.appendEntry(journal.Entry{Kind: journal.Reset, End: int64(start), Epoch: int32(lastDeleted + 1)})
 	l.directory.commits.capAtEnd(l)
 	l.writeback.setBarrier()
 }

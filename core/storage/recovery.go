@@ -139,6 +139,7 @@ func (r replayer) Entry(e journal.Entry, after journal.Moment, at journal.Locati
 		l.truncate(record.Offset(e.End), uint32(e.Base))
 	case journal.Reset:
 		l.reset(record.Offset(e.End))
+		l.epochs.RestoreBefore(record.LeaderEpoch(e.Epoch) - 1)
 	case journal.StartMoved:
 		l.advanceStart(record.Offset(e.End))
 	case journal.Evicted:
