@@ -29,10 +29,11 @@ func (f *fetchOp) serveFollower(p partitionRead, row *protocol.FetchPartitionDat
 		return nil
 	}
 	if requested.NeedsEpochStart {
-		row.EpochStartOffset, row.LastDeletedEpoch = int64(p.EpochStart()), int32(p.Log.Epochs().Before())
+		row.EpochStartOffset, row.LastDeletedEpoch = int64(p.EpochStart()), p.lastDeletedEpoch()
 		f.found.mustRespond = f.found.mustRespond || p.offset >= p.EpochStart() // commits wait for the follower (rule S27)
 	}
 	if position == positionOutOfRange || p.MustRestartLog(id, requested) {
+		row.LastDeletedEpoch = p.lastDeletedEpoch()
 		f.setOffsets(p.Partition, row)
 		return protocol.ErrOffsetOutOfRange
 	}
@@ -48,6 +49,13 @@ func (f *fetchOp) serveFollower(p partitionRead, row *protocol.FetchPartitionDat
 		f.sessionPartition.isCaughtUp = p.offset >= limit && p.IsInSync(id)
 	}
 	return f.readForFollower(p, row, limit)
+}
+
+// lastDeletedEpoch returns this log's epoch of the last record that it or the follower has deleted,
+// or -1.
+func (p partitionRead) lastDeletedEpoch() int32 {
+	epochs := p.Log.Epochs()
+	return int32(max(epochs.Before(), epochs.At(record.Offset(p.requested.LogStartOffset)-1)))
 }
 
 // recordProgress tells the partition the follower's offsets, and completes the fetch if the follower

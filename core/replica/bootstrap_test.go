@@ -105,7 +105,7 @@ func TestObsoleteBootstrapChangesNothing(t *testing.T) {
 		"new leader epoch": func(p *Partition) { f := p.fetchState.fetcher; p.stopFollowing(); p.startFollowing(f) },
 		"dropped":          func(p *Partition) { p.manager.drop(p, p.manager.directory.Drop) },
 		"stopped":          func(p *Partition) { p.manager.Stop() },
-		"overtaken":        func(p *Partition) { p.restartAt(40) },
+		"overtaken":        func(p *Partition) { p.restartLog(startingAt(40)) },
 	} {
 		machine, p, attempts := newBootstrappingFollower(t)
 		machine.Do(func() { change(p) })

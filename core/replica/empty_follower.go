@@ -45,11 +45,21 @@ func (p *Partition) mayDivergeInDeletedRecords(row *protocol.FetchPartitionData)
 		return !sharesHistory && p.Log.End() == leaderStart
 	case start == leaderStart:
 		isComparable := row.LastDeletedEpoch >= -1 && epochs.Before() >= 0
-		return !sharesHistory && isComparable && int32(epochs.Before()) != row.LastDeletedEpoch
+		differs := isComparable && int32(epochs.Before()) != row.LastDeletedEpoch
+		return differs && (!sharesHistory || p.deletedOtherRecords(row))
 	case epochs.Latest() < 0 && 0 <= leaderStart && leaderStart < start:
 		// This is MustRestartLog for a member. No earlier leader has deleted this leader's own records.
 		skipsLeadersRecords := 0 <= row.EpochStartOffset && row.EpochStartOffset < int64(start)
-		return predatesRebuild || skipsLeadersRecords
+		return predatesRebuild || skipsLeadersRecords || p.deletedOtherRecords(row)
 	}
 	return false
+}
+
+// deletedOtherRecords reports whether the last record that this empty log has deleted may differ from
+// the leader's record at that offset. Having caught up since a rebuild does not rule that out, because
+// a stale ISR can elect logs of different histories in turn.
+func (p *Partition) deletedOtherRecords(row *protocol.FetchPartitionData) bool {
+	own, leaders := int32(p.Log.Epochs().Before()), row.LastDeletedEpoch
+	wasEverRebuilt := metadata.WasRebuiltBetween(0, int32(p.epoch))
+	return wasEverRebuilt && leaders >= 0 && own != leaders
 }

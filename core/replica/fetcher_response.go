@@ -78,7 +78,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 		return false
 	case !hasMatched && p.mayDivergeInDeletedRecords(row):
 		p.fetchState.leaderHighWatermark = 0
-		p.restartAt(record.Offset(row.LogStartOffset))
+		p.restartLog(row)
 		return false
 	}
 	if len(row.Records.Bytes) > 0 {
@@ -91,7 +91,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 		if errors.Is(err, storage.ErrOffsetMismatch) && p.endsAt(record.Offset(row.LogStartOffset)) {
 			// This log ends inside the leader's first batch, so it diverged below the leader's log
 			// start, where the leader has no epochs to compare.
-			p.restartAt(p.Log.End())
+			p.restartLog(row)
 			return false
 		}
 		lacked := p.diskFull
@@ -159,7 +159,7 @@ func (p *Partition) dropFutureEpochs(batches []byte) []byte {
 func (p *Partition) handleOutOfRange(row *protocol.FetchPartitionData) (backOff bool) {
 	leaderStart := record.Offset(row.LogStartOffset)
 	if leaderStart > p.Log.End() {
-		p.restartAt(leaderStart)
+		p.restartLog(row)
 		return false
 	}
 	// Without an epoch, the leader cannot report a divergence. It is not an earlier leader than the
@@ -171,7 +171,7 @@ func (p *Partition) handleOutOfRange(row *protocol.FetchPartitionData) (backOff 
 			p.reportDataLoss(leaderStart, p.Log.Start())
 		}
 		p.fetchState.leaderHighWatermark = 0
-		p.restartAt(leaderStart)
+		p.restartLog(row)
 		return false
 	}
 	return true
@@ -182,9 +182,15 @@ func (p *Partition) endsAt(offset record.Offset) bool {
 	return p.Log.Start() < offset && p.Log.End() == offset
 }
 
-// restartAt empties the log and continues at the leader's log start offset.
-func (p *Partition) restartAt(leaderStart record.Offset) {
+// restartLog empties the log and continues at the leader's log start offset.
+func (p *Partition) restartLog(row *protocol.FetchPartitionData) {
 	assert.Equal(p.role, roleFollower, p.Log.Name, "only a follower empties its log")
-	p.Log.Reset(leaderStart)
+	leaderStart, lastDeleted := record.Offset(row.LogStartOffset), record.LeaderEpoch(row.LastDeletedEpoch)
+	// The next fetch waits only for a higher start offset to be durable, and the epoch must be too.
+	if leaderStart > p.Log.Start() && 0 <= lastDeleted && lastDeleted <= p.epoch {
+		p.Log.ResetAfter(leaderStart, lastDeleted)
+	} else {
+		p.Log.Reset(leaderStart)
+	}
 	p.highWatermark = leaderStart
 }

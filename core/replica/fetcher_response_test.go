@@ -165,7 +165,7 @@ func TestEmptyFollowerAboveLeadersEndRestarts(t *testing.T) {
 	machine, p := newFollower(t)
 	row := protocol.NewFetchPartitionData()
 	row.ErrorCode, row.LogStartOffset, row.HighWatermark = protocol.ErrOffsetOutOfRange, 6, 9
-	machine.Do(func() { p.restartAt(15) })
+	machine.Do(func() { p.restartLog(startingAt(15)) })
 	machine.Kernel.Run(machine.Kernel.Now().Add(time.Second))
 	machine.Do(func() { respond(p, row, 1) })
 	if start, end, hw := p.Log.Start(), p.Log.End(), p.HighWatermark(); start != 6 || end != 6 || hw != 6 {
@@ -195,11 +195,18 @@ func TestEmptyMemberRestartsBelowLeadersOwnRecords(t *testing.T) {
 		row := protocol.NewFetchPartitionData()
 		row.LogStartOffset, row.HighWatermark, row.EpochStartOffset = 6, 6, epochStart
 		p.isr = []int32{1, 2}
-		machine.Do(func() { p.restartAt(15) })
+		machine.Do(func() { p.restartLog(startingAt(15)) })
 		machine.Kernel.Run(machine.Kernel.Now().Add(time.Second))
 		machine.Do(func() { respond(p, row, 1) })
 		if got := p.Log.End(); got != want {
 			t.Errorf("epoch start %d: log end: got %d, want %d", epochStart, got, want)
 		}
 	}
+}
+
+// startingAt returns the response of a leader with that log start offset.
+func startingAt(start record.Offset) *protocol.FetchPartitionData {
+	row := protocol.NewFetchPartitionData()
+	row.LogStartOffset = int64(start)
+	return &row
 }

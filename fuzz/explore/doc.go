@@ -39,6 +39,7 @@
 // that need no broken rule, and that the other tests exclude. The model has no compaction, no
 // min.insync.replicas, and no leader epoch without records in a log. Like the broker, it calls
 // BestLog and RequiredStart of package controller, and the epoch functions of package metadata.
+// TestStaleISRElectsHistoriesInTurn covers three elections after a rebuild, from one prepared state.
 //
 // # Limits
 //

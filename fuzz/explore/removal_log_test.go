@@ -24,9 +24,10 @@ type entry struct {
 // replicaLog is a log with a start offset and corrupt ranges. The entries below the start are
 // deleted. They stand for what a log remembers of them: producer state, and the last leader epoch.
 type replicaLog struct {
-	entries    [maxRecords]entry
-	start, end int8
-	caughtUp   int32
+	entries        [maxRecords]entry
+	start, end     int8
+	caughtUp       int32
+	restartedAfter int32 // the epoch before the offset of the last restart, plus one; 0 if unknown
 }
 
 func (l *replicaLog) append(e entry) { l.entries[l.end], l.end = e, l.end+1 }
@@ -39,7 +40,7 @@ func (l *replicaLog) truncate(end int8) {
 	case end < l.start:
 		l.restart(end)
 	case end == l.start:
-		*l = replicaLog{start: end, end: end, caughtUp: l.caughtUp}
+		*l = replicaLog{start: end, end: end, caughtUp: l.caughtUp, restartedAfter: l.epochBefore(end) + 1}
 	default:
 		clear(l.entries[end:])
 		l.end = end
@@ -55,6 +56,14 @@ func (l *replicaLog) advanceStart(to int8) {
 // knowsEpochBefore reports whether the log has the leader epoch of the record before the offset.
 func (l *replicaLog) knowsEpochBefore(offset int8) bool {
 	return offset > 0 && l.entries[offset-1].id != 0
+}
+
+// epochBefore returns the leader epoch of the record before an offset of the log, or -1.
+func (l *replicaLog) epochBefore(offset int8) int32 {
+	if l.knowsEpochBefore(offset) {
+		return l.entries[offset-1].epoch
+	}
+	return l.restartedAfter - 1
 }
 
 // endOf returns the highest epoch up to the given one, and its end offset, as in KIP-279. It
@@ -81,6 +90,9 @@ func (l *replicaLog) candidate(isMember bool) controller.Candidate {
 	s := metadata.LogSummary{
 		Start: record.Offset(l.start), End: record.Offset(l.end), HasRank: true, CaughtUpEpoch: record.LeaderEpoch(l.caughtUp),
 	}
+	if l.restartedAfter > 0 && !l.knowsEpochBefore(l.start) {
+		s.Epochs = []metadata.EpochStart{{Epoch: record.LeaderEpoch(l.restartedAfter - 1), Start: s.Start - 1}}
+	}
 	for offset := max(l.start-1, 0); offset < l.end; offset++ {
 		e := l.entries[offset]
 		if epoch := record.LeaderEpoch(e.epoch); e.id != 0 && epoch > s.LatestEpoch() {
@@ -94,7 +106,7 @@ func (l *replicaLog) candidate(isMember bool) controller.Candidate {
 }
 
 func (l *replicaLog) key() uint64 {
-	key := mix(1, int64(l.caughtUp)<<16|int64(l.start)<<8|int64(l.end))
+	key := mix(1, int64(l.caughtUp)<<16|int64(l.start)<<8|int64(l.end), int64(l.restartedAfter))
 	for _, e := range l.entries[:l.end] {
 		key = mix(key, int64(e.epoch)<<16|int64(e.id)<<8|toInt(e.isCorrupt))
 	}

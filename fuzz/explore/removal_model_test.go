@@ -58,6 +58,7 @@ const (
 	trustsRebuiltISR
 	ignoresDeletedEpoch
 	yieldsWithoutWaiting
+	trustsCaughtUpEpoch
 
 	lacksHighWatermark // a corrupt log that has the only copy of a record does not know that it committed
 )
@@ -264,7 +265,8 @@ func (w *removal) respond(leader, r *removalReplica) (outcome fetchOutcome, offs
 	sharesHistory := r.isMember && !predatesRebuild
 	if !r.knowsEpochBefore(r.end) {
 		skipsLeadersRecords := r.start > leader.epochStart && w.flaw != trustsRebuiltISR
-		mustRestart := r.start > leader.start && (!sharesHistory || skipsLeadersRecords) && w.flaw != trustsEmptyLog
+		mayDiverge := !sharesHistory || skipsLeadersRecords || w.deletedOtherRecords(leader, r)
+		mustRestart := r.start > leader.start && mayDiverge && w.flaw != trustsEmptyLog
 		if mustRestart || r.end > leader.end {
 			return restartsLog, leader.start
 		}
@@ -280,10 +282,19 @@ func (w *removal) respond(leader, r *removalReplica) (outcome fetchOutcome, offs
 		return truncatesLog, min(end, ownEnd)
 	}
 	isComparable := r.start < r.end || w.flaw != ignoresDeletedEpoch
-	if checksDeleted && isComparable && r.end == from && !sharesHistory {
-		return restartsLog, from // the leader has no epoch to compare
+	differs := leader.restartedAfter > 0 && leader.restartedAfter-1 != last
+	if checksDeleted && isComparable && r.end == from && (!sharesHistory || differs) {
+		return restartsLog, from // the leader has another epoch there, or none to compare
 	}
 	return copiesRecords, r.end
+}
+
+// deletedOtherRecords compares an empty log's last deleted record with the leader's record there.
+func (w *removal) deletedOtherRecords(leader, r *removalReplica) bool {
+	if w.flaw == trustsCaughtUpEpoch || w.flaw == trustsRebuiltISR {
+		return false
+	}
+	return metadata.WasRebuiltBetween(0, r.epoch) && r.epochBefore(r.start) != leader.epochBefore(r.start)
 }
 
 func (w *removal) fetch(r *removalReplica, _ int8) {
@@ -293,7 +304,11 @@ func (w *removal) fetch(r *removalReplica, _ int8) {
 	}
 	switch outcome, offset := w.respond(leader, r); outcome {
 	case restartsLog:
+		advances := offset > r.start
 		r.restart(offset)
+		if lastDeleted := leader.epochBefore(offset); advances && lastDeleted >= 0 {
+			r.restartedAfter, r.caughtUp = lastDeleted+1, lastDeleted
+		}
 	case truncatesLog:
 		before := r.readable()
 		r.truncate(offset)

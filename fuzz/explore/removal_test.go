@@ -147,6 +147,29 @@ func TestRemovalNeedsItsRules(t *testing.T) {
 	}
 }
 
+// Three elections after a rebuild are too many for a walk from the first state. This one begins with a
+// log that deleted a record, one that restarted after it, and one that never had it.
+func TestStaleISRElectsHistoriesInTurn(t *testing.T) {
+	if os.Getenv("TEST_FULL") != "1" {
+		t.Skip("runs only with TEST_FULL=1")
+	}
+	for _, flaw := range []removalFlaw{trustsCaughtUpEpoch, 0} {
+		w := &removal{left: removalBounds{records: 2, elections: 3, deletions: 1, rebuilds: 1}, flaw: flaw}
+		leader := &w.replicas[0]
+		*leader = removalReplica{leads: true, isElected: true, isMember: true}
+		w.produce(leader, 0)
+		w.commit(leader, 0)
+		w.deleteRecord(leader, 0)
+		w.fetch(&w.replicas[1], 0)
+		w.rebuildQuorum(leader, 0)
+		r := explore.Walk(w, maxStates)
+		t.Log(r)
+		if flaw == 0 && !r.Complete || flaw != 0 && r.Err == nil {
+			t.Errorf("flaw %d: got %v, want a violation only with a flaw", flaw, r.Err)
+		}
+	}
+}
+
 // These counterexamples need no broken rule. They are the limits that docs/DESIGN.md states.
 func TestRemovalLimits(t *testing.T) {
 	type b = removalBounds
