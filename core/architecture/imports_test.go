@@ -199,7 +199,9 @@ func isInner(mine string) bool {
 
 // parentOf returns the package that an inner package belongs to, skipping a directory named
 // internal.
-func parentOf(inner string) string { return strings.TrimSuffix(path.Dir(inner), "/internal") }
+func parentOf(inner string) string {
+	return path.Clean(strings.TrimSuffix("./"+path.Dir(inner), "/internal"))
+}
 
 // under reports whether p is root or below it.
 func under(p, root string) bool {
