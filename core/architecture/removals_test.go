@@ -31,7 +31,6 @@ var removers = map[string]string{
 	// These call the guard.
 	"Log.applyTruncation":   "log_truncate.go",
 	"Log.restart":           "log.go log_truncate.go",
-	"Log.restartAfter":      "log.go",
 	"logCompaction.replace": "compaction_pass.go compaction_swap.go repair_rewrite.go",
 	"Directory.drop":        "directory.go quarantine_stray.go",
 

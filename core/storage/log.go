@@ -198,7 +198,7 @@ func (l *Log) AppendAsFollower(p []byte) (record.Offset, error) {
 		}
 		// a truncation left an empty segment whose base offset is past the batch's
 		if h.BaseOffset < l.End() && len(l.segments) > 0 {
-			l.restart(byLogStart, l.Start())
+			l.restart(byLogStart, l.Start(), -1)
 		}
 		if err := l.checkCapacity(h.Length, h.Attributes.IsControl()); err != nil {
 			return l.End(), err
@@ -325,23 +325,21 @@ func (l *Log) BeginEpoch(epoch record.LeaderEpoch) {
 func (l *Log) Reset(start record.Offset) {
 	switch {
 	case isMetadataTopic(l.TopicID):
-		l.restart(bySnapshot, start)
+		l.restart(bySnapshot, start, -1)
 	case start >= l.End():
-		l.restart(byLogStart, start)
+		l.restart(byLogStart, start, -1)
 	default:
-		l.restart(byAcceptedLoss, start)
+		l.restart(byAcceptedLoss, start, -1)
 	}
 }
 
 // ResetAfter is Reset to a leader's log start offset, which must be above this log's start and at
 // least its end. The log remembers the epoch of the leader's last deleted record; -1 means unknown.
 func (l *Log) ResetAfter(start record.Offset, lastDeleted record.LeaderEpoch) {
-	l.restartAfter(byLogStart, start, lastDeleted)
+	l.restart(byLogStart, start, lastDeleted)
 }
 
-func (l *Log) restart(a authority, start record.Offset) { l.restartAfter(a, start, -1) }
-
-func (l *Log) restartAfter(a authority, start record.Offset, lastDeleted record.LeaderEpoch) {
+func (l *Log) restart(a authority, start record.Offset, lastDeleted record.LeaderEpoch) {
 	l.guardRemoval(a, l.LocalStart(), l.End())
 	l.reset(start)
 	l.epochs.RestoreBefore(lastDeleted)
@@ -352,16 +350,7 @@ func (l *Log) restartAfter(a authority, start record.Offset, lastDeleted record.
 }
 
 // Clear empties the log at its log start offset, and keeps no copy.
-func (l *Log) Clear() { l.restart(byAcceptedLoss, l.clearedStart()) }
-
-// clearedStart returns where a log restarts to be replicated again. Restarting at the local start
-// offset would give up the remote records, and forget their leader epochs and producers.
-func (l *Log) clearedStart() record.Offset {
-	if mutant.On(mutant.ResetAtLocalStart) {
-		return l.LocalStart()
-	}
-	return l.Start()
-}
+func (l *Log) Clear() { l.restart(byAcceptedLoss, l.planner().clearedStart(), -1) }
 
 func (l *Log) reset(start record.Offset) {
 	l.large.truncatePending(l.LocalStart())

@@ -34,7 +34,7 @@ func (l *Log) TryTruncate(end record.Offset) *task.Pending[task.Done] {
 		return copying
 	}
 	if end < l.Start() {
-		l.restart(bySetAside, end)
+		l.restart(bySetAside, end, -1)
 		return nil
 	}
 	plan := l.planner().planTruncation(end) // removes no record, unless there is a copy
@@ -57,7 +57,7 @@ func (l *Log) Truncate(end record.Offset) record.Offset {
 
 func (l *Log) applyTruncation(a authority, x truncation) {
 	if x.clears {
-		l.restart(a, l.clearedStart())
+		l.restart(a, l.planner().clearedStart(), -1)
 		return
 	}
 	l.guardRemoval(a, x.cutoff, l.End())
@@ -73,6 +73,15 @@ func (l *Log) applyTruncation(a authority, x truncation) {
 type truncationPlanner struct{ log *Log }
 
 func (l *Log) planner() truncationPlanner { return truncationPlanner{l} }
+
+// clearedStart returns where a log restarts to be replicated again. Restarting at the local start
+// offset would give up the remote records, and forget their leader epochs and producers.
+func (tp truncationPlanner) clearedStart() record.Offset {
+	if mutant.On(mutant.ResetAtLocalStart) {
+		return tp.log.start
+	}
+	return tp.log.logStart
+}
 
 // planTruncation returns the truncation to end that needs no read.
 func (tp truncationPlanner) planTruncation(end record.Offset) truncation {
