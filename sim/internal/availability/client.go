@@ -70,7 +70,7 @@ func (m *Model) Request(broker int32, sentAt task.Instant) Blocker {
 	if blocker := m.Connection(broker, sentAt); blocker.Blocks() {
 		return blocker
 	}
-	blocker := m.Cluster(sentAt, broker)
+	blocker := cmp.Or(m.faultAt(excuse.ReadRetry, sentAt, broker), m.Cluster(sentAt, broker))
 	if !blocker.Blocks() && m.anyIsDegraded.heldSince(sentAt) { // a write waits for its commit timeout
 		blocker.Cause = excuse.Recovery
 	}

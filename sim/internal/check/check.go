@@ -82,9 +82,6 @@ func (e *Env) examine(check excuse.Check, since task.Instant, brokers ...int32) 
 
 // ask puts the question of a check to the availability model, if the model decides that check.
 func (e *Env) ask(check excuse.Check, since task.Instant, brokers []int32) (_ availability.Blocker, isModeled bool) {
-	if isTimeout := check == excuse.RequestTimeout || check == excuse.LocalTimeout; isTimeout && e.HasCorruption() {
-		return availability.Blocker{Cause: excuse.Corruption}, true
-	}
 	switch check {
 	case excuse.ControllerError:
 		return e.Model.Controller(brokers[0], since), true

@@ -37,6 +37,7 @@ const (
 	Paused
 	SlowDisk
 	DiskBacklog // operations that a slow disk has delayed are still in flight
+	ReadRetry   // a read has failed, and the broker may be backing off before it reads again
 	DiskError
 	DiskFull
 	Corruption // the disk has corrupt blocks, or has lost synced data
@@ -60,7 +61,7 @@ const MaxJitter = 200 * time.Millisecond
 
 const causeNames = `late-message jitter lost-message hanging-dial dead-peer slow-link long-response
 	partition down stopping unregistered zombie half-open paused slow-disk disk-backlog
-	disk-error disk-full corruption injected-error injected-delay
+	read-retry disk-error disk-full corruption injected-error injected-delay
 	request-fault format-change journal-full slow-store store-error
 	late-write remote-read-queue other-fault outage recovery voter-change`
 

@@ -1,12 +1,22 @@
 package machine
 
 import (
+	"errors"
+	"time"
+
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/simdisk"
 )
 
+// maxReadBackoff bounds the pause between two reads of an unreadable block (rule S12).
+const maxReadBackoff = 2 * time.Second
+
 func (b *Broker) onDiskProgress(p simdisk.Progress) {
+	if p.Kind == simdisk.OpReadAt && errors.Is(p.Err, env.ErrIO) {
+		b.RecordCause(excuse.ReadRetry, b.cluster.Now().Add(maxReadBackoff))
+	}
 	b.trackJournalLatency(p)
 	b.cluster.DiskProgressed(b, p)
 }
