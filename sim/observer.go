@@ -50,8 +50,11 @@ func (s observer) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) 
 	if c := s.scenario; c != nil && c.peerErrors != nil {
 		e.Network = peerErrorNetwork{e.Network, e.Loop, c.peerErrors, b}
 	}
+	if s.IsCluster() {
+		o.ReplicaObserver = s.checks.ObserverOf(b.Broker)
+	}
 	if r := s.checks.Replication; r != nil {
-		o.ReplicaObserver, o.OnLogComparison = r.ObserverOf(b.Broker), r.RecordComparison
+		o.OnLogComparison = r.RecordComparison
 	}
 	s.applyVariant(b.Broker, o)
 }

@@ -53,6 +53,7 @@ type producerBatch struct {
 	done          bool
 	responded     *task.Signal // raised when a request for the batch ends
 	inFlight      int          // requests in flight
+	sentTo        string       // the broker that has all of those requests, or ""
 	lastResult    produceResult
 	maxRetries    int
 	sent          witness.Sent
@@ -103,6 +104,14 @@ func (p *Producer) Oldest() (number uint64, waits bool) {
 		return 0, false
 	}
 	return p.queue[0].index, true
+}
+
+// SendingTo returns the address of the only broker that the oldest unfinished batch waits for, or "".
+func (p *Producer) SendingTo() string {
+	if len(p.queue) == 0 || p.queue[0].inFlight == 0 {
+		return ""
+	}
+	return p.queue[0].sentTo
 }
 
 // Abandon drops the unfinished batches and stops the producer because its topic is about to be
@@ -250,6 +259,11 @@ func (p *Producer) produceRequest(b *producerBatch, topicID protocol.UUID) *prot
 func (p *Producer) send(b *producerBatch, address string, topicID protocol.UUID, second bool) {
 	c := p.client
 	request := p.produceRequest(b, topicID)
+	if b.inFlight == 0 {
+		b.sentTo = address
+	} else if b.sentTo != address {
+		b.sentTo = ""
+	}
 	b.inFlight++
 	c.Hooks().Ledger.Sent(p.plan.Partition, b.values, len(b.bytes))
 	sentAt, was := c.Now(), c.Leadership(p.plan.Partition, address)

@@ -39,6 +39,9 @@ func (t Timeouts) RecoveryTime() time.Duration {
 	return max(t.Lag+t.Session, t.QuorumFetch+3*t.Election) + FailureDetectionSlack
 }
 
+// ResumeTime is how long a follower may take to fetch again after a fault.
+func (t Timeouts) ResumeTime() time.Duration { return t.FetchBackoff + t.FetchWait + decisionTime }
+
 // Model is the availability of one cluster.
 type Model struct {
 	Timeouts

@@ -90,7 +90,7 @@ func corrupt(index int32) event {
 func (c *cluster) blocked() string {
 	var names []string
 	for name, blocker := range map[string]Blocker{
-		"reads": c.Reads(c.p), "writes": c.Writes(c.p), "leader": c.Leadership(c.p), "isr": c.Membership(c.p, 2),
+		"reads": c.Reads(c.p), "writes": c.Writes(c.p), "leader": c.Leadership(c.p), "isr": c.Replication(c.p, 2),
 		"controller": c.Controller(1, c.time), "coordinator": c.Coordinator(c.time, c.p.Replicas...),
 		"route": c.Route(ownClient, c.p, 1), "request": c.Request(1, c.time),
 	} {
@@ -109,6 +109,7 @@ func TestFaultBlocksOnlyWhatDependsOnIt(t *testing.T) {
 		replication  = "coordinator isr request writes"
 	)
 	down := func(id int32) event { return at(excuse.Down, id) }
+	caughtUp := func(c *cluster) { c.p.CaughtUp = []int32{2} }
 	stale := func(c *cluster) { c.p.Stale = []int32{1} }
 	for _, test := range []struct {
 		name   string
@@ -119,8 +120,8 @@ func TestFaultBlocksOnlyWhatDependsOnIt(t *testing.T) {
 		{"paused leader", []event{lasting(at(excuse.Paused, 1))}, all},
 		{"short pause", []event{at(excuse.Paused, 1)}, "controller coordinator isr reads request route writes"},
 		{"no heartbeats", []event{lasting(between(excuse.Partition, 5, 1))}, "controller coordinator leader request"},
-		{"fencing awaits a controller", []event{down(1), lasting(loseContact(5)), lasting(), lasting()}, "leader"},
-		{"removal awaits the controller", []event{at(excuse.SlowDisk, 2), lasting(at(excuse.SlowDisk, 5)), lasting(at(excuse.SlowDisk, 5))}, "controller coordinator isr request"},
+		{"fencing awaits a controller", []event{at(excuse.Stopping, 1), lasting(loseContact(5)), lasting(), lasting()}, "leader"},
+		{"slow controller extends no excuse", []event{at(excuse.SlowDisk, 2), lasting(at(excuse.SlowDisk, 5)), lasting(at(excuse.SlowDisk, 5))}, controlPlane},
 		{"controller fails later", []event{at(excuse.SlowDisk, 2), wait(5), down(5)}, controlPlane},
 		{"pause is over", []event{at(excuse.Paused, 1), wait(5)}, ""},
 		{"slow leader", []event{at(excuse.SlowDisk, 1)}, "controller coordinator isr reads request writes"},
@@ -154,6 +155,11 @@ func TestFaultBlocksOnlyWhatDependsOnIt(t *testing.T) {
 		{"one silent follower", []event{shrink(1), down(2)}, replication},
 		{"one of two is fenced", []event{shrink(1), fence(3), wait(5), down(2), down(3)}, replication},
 		{"catching up", []event{shrink(1)}, "request writes"},
+		{"caught up, and the third replica is down", []event{shrink(1), caughtUp, down(3)}, "coordinator request"},
+		{"caught up, and no controller", []event{shrink(1), caughtUp, down(5)}, controlPlane + " writes"},
+		{"restarted leader", []event{down(1), wait(1)}, "coordinator isr request"},
+		{"restarted follower", []event{down(2), wait(2)}, "isr"},
+		{"restarted follower has rejoined", []event{down(2), shrink(1, 3), wait(2), shrink(1, 2, 3)}, ""},
 		{"object store", []event{at(excuse.StoreError, 1)}, ""},
 	} {
 		if got := newCluster(test.events...).blocked(); got != test.want {
@@ -166,6 +172,15 @@ func TestSlowDiskBlocksOnlyRequestsThatNeedIt(t *testing.T) {
 	c := newCluster(at(excuse.SlowDisk, 1))
 	if without, with := c.Connection(1, c.time), c.Broker(1, c.time); without.Blocks() || !with.Blocks() {
 		t.Errorf("without and with the disk: got %q and %q, want only the second blocked", without, with)
+	}
+}
+
+func TestControllerRemovesOnlyFaultyReplicas(t *testing.T) {
+	c := newCluster(at(excuse.Down, 1), at(excuse.Down, 3), between(excuse.Partition, 2, 1))
+	for id, want := range map[int32]bool{1: true, 2: false, 3: true} {
+		if got := c.Membership(c.p, id).Blocks(); got != want {
+			t.Errorf("broker %d may be removed: got %t, want %t", id, got, want)
+		}
 	}
 }
 

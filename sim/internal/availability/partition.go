@@ -21,13 +21,14 @@ const NoLeader = -1
 
 // Partition is the committed metadata of a partition.
 type Partition struct {
-	Key                Key
-	Epoch              int32 // the partition epoch
-	Leader             int32
-	Replicas, ISR, ELR []int32
-	MinISR             int     // min.insync.replicas, but at most the replication factor
-	Unverified         []int32 // members of the ISR or the ELR that have crashed, and not caught up since
-	Stale              []int32 // the running brokers that have not applied this metadata
+	Key                 Key
+	Epoch               int32 // the partition epoch
+	Leader, LeaderEpoch int32
+	Replicas, ISR, ELR  []int32
+	MinISR              int     // min.insync.replicas, but at most the replication factor
+	Unverified          []int32 // members of the ISR or the ELR that have crashed, and not caught up since
+	CaughtUp            []int32 // the followers that have the whole log of the leader, intact
+	Stale               []int32 // the running brokers that have not applied this metadata
 }
 
 // partition is the history of a partition.
@@ -35,6 +36,9 @@ type partition struct {
 	leaderless, underMinISR, needsFenced state
 	epoch                                int32
 	changedAt, previousChangeAt          task.Instant
+	leaderEpoch                          int32
+	isr                                  []int32
+	joinedAt                             map[int32]task.Instant // the followers that joined the ISR in that epoch
 }
 
 // replica identifies a partition's log on one broker.
@@ -47,12 +51,13 @@ type replica struct {
 func (m *Model) SetPartition(p Partition) {
 	h, now := m.partitions[p.Key], m.now()
 	if h == nil {
-		h = &partition{leaderless: state(now), changedAt: now}
+		h = &partition{leaderless: state(now), changedAt: now, leaderEpoch: -1, joinedAt: make(map[int32]task.Instant)}
 		m.partitions[p.Key] = h
 	}
 	if p.Epoch != h.epoch {
 		h.epoch, h.changedAt, h.previousChangeAt = p.Epoch, now, h.changedAt
 	}
+	h.trackJoins(p, now)
 	h.leaderless.set(p.Leader == NoLeader, now)
 	h.underMinISR.set(len(p.ISR) < p.MinISR, now)
 	h.needsFenced.set(p.NeedsAbsentMember(func(id int32) bool { return m.node(id).fenced.holds() }), now)
@@ -62,6 +67,18 @@ func (m *Model) SetPartition(p Partition) {
 		delete(m.degraded, p.Key)
 	}
 	m.anyIsDegraded.set(len(m.degraded) > 0, now)
+}
+
+func (h *partition) trackJoins(p Partition, now task.Instant) {
+	for _, id := range p.ISR {
+		if !slices.Contains(h.isr, id) {
+			h.joinedAt[id] = now
+		}
+	}
+	if p.LeaderEpoch != h.leaderEpoch {
+		clear(h.joinedAt)
+	}
+	h.leaderEpoch, h.isr = p.LeaderEpoch, append(h.isr[:0], p.ISR...)
 }
 
 // DropDeleted forgets that partitions which no longer exist are degraded.
@@ -137,12 +154,12 @@ func (m *Model) handover(p Partition) (blocker Blocker) {
 	if len(p.ISR) >= p.MinISR {
 		return Blocker{}
 	}
-	since, silent := m.DecidedSince(p), 0
+	since, silent := m.handoverSince(p), 0
 	for _, id := range p.Replicas {
 		if slices.Contains(p.ISR, id) || !m.node(id).unfenced.heldSince(since) {
 			continue
 		}
-		if b := m.Membership(p, id); b.Blocks() {
+		if b := m.replicationSince(p, id, since); b.Blocks() {
 			blocker, silent = b, silent+1
 		}
 	}
@@ -152,20 +169,21 @@ func (m *Model) handover(p Partition) (blocker Blocker) {
 	return blocker
 }
 
-// DecidedSince returns how old a fault of a follower can be, if a change that the leader has requested
-// because of it commits now. The follower backs off, and the request may wait for the controller.
-func (m *Model) DecidedSince(p Partition) task.Instant {
+// handoverSince returns how old a fault of a follower can be, if a handover that the leader has
+// requested because of it commits now. The request may have waited for the controller.
+func (m *Model) handoverSince(p Partition) task.Instant {
 	requestedAt := m.now()
 	if s := m.node(p.Leader).withoutController; s.until >= m.ago(decisionTime) {
 		requestedAt = max(s.from, m.changedAt(p)) // an older request has a stale partition epoch
 	}
-	return max(requestedAt, m.ago(controllerRetryTime)).Add(-m.FetchBackoff - m.FetchWait - decisionTime)
+	return max(requestedAt, m.ago(controllerRetryTime)).Add(-m.ResumeTime())
 }
 
 // controllerRetryTime is how long a broker retries a request to the controller.
 const controllerRetryTime = 10*time.Second + heartbeatTimeout
 
-// Membership says whether a replica that keeps up with its leader must stay in the ISR.
+// Membership says whether the controller must keep a replica in the ISR, unless the leader requests
+// its removal. No fault of the leader or of another follower changes that.
 func (m *Model) Membership(p Partition, id int32) Blocker {
 	if id == p.Leader {
 		return m.Leadership(p)
@@ -173,15 +191,31 @@ func (m *Model) Membership(p Partition, id int32) Blocker {
 	if slices.Contains(p.Unverified, id) { // the next leader may remove it, however old the crash is (rule S10)
 		return Blocker{excuse.Down, excuse.Place{Broker: id}}
 	}
-	since, causes := m.DecidedSince(p), machine|messages
+	return m.session(id)
+}
+
+// Replication says whether a follower must be fetching from its leader, so that the leader has no
+// reason to request its removal now.
+func (m *Model) Replication(p Partition, id int32) Blocker {
+	return m.replicationSince(p, id, m.ago(m.ResumeTime()))
+}
+
+func (m *Model) replicationSince(p Partition, id int32, since task.Instant) Blocker {
+	const restart = excuse.Down | excuse.Stopping
+	causes := machine&^restart | messages
 	if m.Lag-m.FetchWait < 4*excuse.MaxJitter { // a lag is measured over two round trips
 		causes |= excuse.Jitter
 	}
-	blocker := cmp.Or(m.faultAt(causes, since, id, p.Leader), m.session(id))
+	// A follower joins by fetching, so both brokers had recovered from any earlier restart by then.
+	restarted := m.faultAt(restart, max(since, m.history(p.Key).joinedAt[id]), id, p.Leader)
+	blocker := cmp.Or(restarted, m.faultAt(causes, since, id, p.Leader), m.Membership(p, id))
 	// A fetcher whose dial hangs is removed soon after the network partition, or the leader change.
 	dialed, isOutside := since.Add(-2*m.Lag), !slices.Contains(p.ISR, id)
 	if isOutside || m.changedAt(p) >= dialed || m.faultAt(excuse.Partition, dialed, id, p.Leader).Blocks() {
 		blocker = cmp.Or(blocker, m.faultAt(excuse.HangingDial, since, id, p.Leader))
+	}
+	if !isOutside && m.history(p.Key).joinedAt[id] > 0 { // both know the leader epoch
+		return blocker
 	}
 	for _, broker := range []int32{id, p.Leader} {
 		mayHaveMissedChange := m.changedAt(p) >= min(since, m.node(broker).lostContactAt).Add(-decisionTime)
@@ -232,6 +266,29 @@ func (m *Model) staleMetadata(p Partition, id int32) Blocker {
 // recovery returns what keeps a partition from getting a leader and enough in-sync replicas. Without
 // a fault, that is the time to catch up, which the deadlines of the later phases bound.
 func (m *Model) recovery(p Partition) Blocker {
+	if m.canRecover(p) {
+		return Blocker{}
+	}
 	now := m.now()
 	return cmp.Or(m.faultAt(machine|network, now, p.Replicas...), m.lostContact(now, p.Replicas...), Blocker{Cause: excuse.Recovery})
+}
+
+// canRecover reports whether a partition under min ISR lacks only an ISR expansion that nothing
+// blocks. The faults of replicas that it does not need are no excuse then.
+func (m *Model) canRecover(p Partition) bool {
+	now, ready := m.now(), 0
+	if p.Leader == NoLeader || m.Controller(p.Leader, now).Blocks() {
+		return false
+	}
+	for _, id := range p.Replicas {
+		fault := cmp.Or(m.faultAt(machine|network, now, id, p.Leader), m.lostContact(now, id))
+		isHealthy := !fault.Blocks() && m.node(id).unfenced.holds()
+		switch {
+		case isHealthy && (id == p.Leader || slices.Contains(p.CaughtUp, id)):
+			ready++
+		case slices.Contains(p.ISR, id):
+			return false
+		}
+	}
+	return ready >= p.MinISR
 }

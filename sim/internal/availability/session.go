@@ -44,10 +44,14 @@ func (m *Model) Advance() {
 			m.nodes[id].withoutController.extend(now, decisionTime)
 		}
 		s := &m.nodes[id].session
-		threat := cmp.Or(m.faultAt(process&^excuse.Paused, now, id),
+		threat := cmp.Or(m.faultAt(process&^(excuse.Paused|excuse.Down), now, id),
 			m.faultAt(failingDisk, m.ago(m.Session+FailureDetectionSlack), id)) // rule S20
 		if hasController { // a new controller restarts all sessions
 			threat = cmp.Or(threat, m.trackSilence(id, s))
+		}
+		if m.faultAt(excuse.Down, now, id).Blocks() { // its next registration starts a new session
+			s.threatUntil = 0
+			continue
 		}
 		if threat.Blocks() {
 			s.threat = threat
@@ -75,10 +79,11 @@ func (m *Model) trackSilence(id int32, s *session) Blocker {
 	return fault
 }
 
-// session says whether the broker must stay unfenced and eligible.
+// session says whether the broker must stay unfenced and eligible. A broker is down until its next
+// process has registered, and nothing that happened to an earlier process counts after that.
 func (m *Model) session(broker int32) Blocker {
 	if s := m.node(broker).session; s.threatUntil >= m.now() {
 		return s.threat
 	}
-	return Blocker{}
+	return m.faultAt(excuse.Down, m.now(), broker)
 }

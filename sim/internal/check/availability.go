@@ -104,7 +104,7 @@ func (c *Availability) Track(changed []*metadata.Partition) {
 func (e *Env) modelOf(p *metadata.Partition) availability.Partition {
 	m := availability.Partition{
 		Key: view.KeyOf(p), Epoch: p.PartitionEpoch, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR,
-		MinISR: min(e.MinISR(p.Topic), len(p.Replicas)-len(p.Adding)),
+		LeaderEpoch: p.LeaderEpoch, MinISR: min(e.MinISR(p.Topic), len(p.Replicas)-len(p.Adding)),
 	}
 	unverified := protocol.UUID{15: 99} // the reserved directory ID of rule S10
 	for i, id := range p.Replicas {

@@ -54,16 +54,22 @@ func (c *checkedConn) OnClose(err error) {
 
 // isExcused reports whether the broker need not accept or keep the connection. The start of the
 // process that accepted the connection is no excuse.
-func (c *checkedConn) isExcused(code protocol.Error, since task.Instant) bool {
-	if c.broker.Starts == c.incarnation && c.broker.Up && code == protocol.ErrNone {
+func (c *checkedConn) isExcused() bool {
+	since := c.dialedAt
+	if c.broker.Starts == c.incarnation && c.broker.Up {
 		since = max(since, c.broker.UpSince+1)
 	}
-	return c.IsExcused(excuse.ConnectionClosed, code, since, c.broker.ID)
+	return c.IsExcused(excuse.ConnectionClosed, protocol.ErrNone, since, c.broker.ID)
+}
+
+// mayHaveLookedIdle reports whether a fault has delayed the connection within the idle timeout.
+func (c *checkedConn) mayHaveLookedIdle(timeout time.Duration) bool {
+	return c.isBlocked(excuse.ConnectionClosed, c.Model.Broker(c.broker.ID, max(c.dialedAt, c.Now().Add(-timeout))))
 }
 
 // checkDialError reports a refused connection to a broker that should be listening.
 func (c *checkedConn) checkDialError(err error) {
-	if errors.Is(err, env.ErrRefused) && c.wasUp && !c.isExcused(protocol.ErrNone, c.dialedAt) {
+	if errors.Is(err, env.ErrRefused) && c.wasUp && !c.isExcused() {
 		c.reportf("ClosedWithoutReason", "broker %d refuses connections although it is not shutting down", c.broker.ID)
 	}
 }
@@ -76,12 +82,12 @@ const idleTimeoutSlack = 4 * time.Second
 // network fault breaks are reset instead, and are exempt.
 func (c *checkedConn) checkClose(err error) {
 	_, mayBeRejected := c.ConnHandler.(interface{ MayBeRefused() })
-	if err == nil || errors.Is(err, simnet.ErrReset) || mayBeRejected || c.isExcused(protocol.ErrNone, c.dialedAt) {
+	if err == nil || errors.Is(err, simnet.ErrReset) || mayBeRejected || c.isExcused() {
 		return
 	}
 	quiet := c.Now().Sub(c.lastResponseAt)
 	longest := c.broker.Config.Duration("connections.max.idle.ms")
-	if longest >= 0 && (quiet >= longest-idleTimeoutSlack || c.isExcused(protocol.ErrRequestTimedOut, max(c.dialedAt, c.Now().Add(-longest)))) {
+	if longest >= 0 && (quiet >= longest-idleTimeoutSlack || c.mayHaveLookedIdle(longest)) {
 		return
 	}
 	if noticed := c.noticedDisconnects.of(c.broker); *noticed < c.broker.InjectedDisconnects {

@@ -9,7 +9,6 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/task"
-	"barnabas/sim/internal/availability"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/view"
 )
@@ -24,6 +23,7 @@ type ISRChanges struct {
 	followerLags     map[followerKey]followerLag
 	pendingWrites    map[followerKey]pendingWrite
 	fetcherStalledAt map[fetcherKey]task.Instant
+	removals         map[followerKey]requestedRemoval
 	countedAt        task.Instant
 
 	LastLeaderChange task.Instant // of any partition
@@ -35,6 +35,7 @@ type Assignment struct {
 	ISR, Replicas []int32
 	Target        []int32 // the target of the current reassignment, or nil
 	unverified    []int32
+	epoch         int32 // the partition epoch
 }
 
 // followerKey identifies a partition's replica on one broker.
@@ -62,6 +63,7 @@ func newISRChanges(e *Env, replicas *Replicas) *ISRChanges {
 	return &ISRChanges{
 		Env: e, replicas: replicas, assignments: make(map[view.LogKey]Assignment), followerLags: make(map[followerKey]followerLag),
 		pendingWrites: make(map[followerKey]pendingWrite), fetcherStalledAt: make(map[fetcherKey]task.Instant),
+		removals: make(map[followerKey]requestedRemoval),
 	}
 }
 
@@ -72,7 +74,7 @@ func (c *ISRChanges) Check(p *metadata.Partition) (was *Assignment, hasChanged b
 	if p.IsMoving() {
 		now.Target = slices.Clone(p.Target())
 	}
-	now.unverified = c.modelOf(p).Unverified
+	now.epoch, now.unverified = p.PartitionEpoch, c.modelOf(p).Unverified
 	last, known := c.assignments[view.KeyOf(p)]
 	c.assignments[view.KeyOf(p)] = now
 	if known && last.Leader == now.Leader && slices.Equal(last.ISR, now.ISR) && slices.Equal(last.Replicas, now.Replicas) && slices.Equal(last.Target, now.Target) {
@@ -99,13 +101,13 @@ func (c *ISRChanges) checkRemovalsJustified(p *metadata.Partition, was Assignmen
 	}
 	before := c.modelOf(p)
 	before.Leader, before.ISR, before.Replicas = was.Leader, was.ISR, was.Replicas
-	before.Epoch, before.Unverified = before.Epoch-1, was.unverified
+	before.Epoch, before.Unverified = was.epoch, was.unverified
 	for _, id := range was.ISR {
-		if p.IsInISR(id) || !slices.Contains(p.Replicas, id) || !c.hasKeptUp(p, before, id) {
+		if p.IsInISR(id) || !slices.Contains(p.Replicas, id) {
 			continue
 		}
 		c.poll()
-		if !c.isBlocked(excuse.ISRShrink, c.Model.Membership(before, id)) {
+		if !c.isBlocked(excuse.ISRShrink, c.excuseForRemoval(before, id)) {
 			c.reportInternalf("LostWithoutReason", "%s-%d: broker %d was removed from the ISR of leader %d, although no fault disrupted either%s",
 				p.Topic, p.ID, id, was.Leader, c.DescribePartition(p.Topic, p.ID))
 		}
@@ -123,10 +125,10 @@ func (c *ISRChanges) checkRemovalsJustified(p *metadata.Partition, was Assignmen
 // hasKeptUp reports whether the replica has everything that its leader has, and has not lagged
 // recently. A replica that lags may simply be slower than the producers, and one whose
 // fetcher waited for the disk could not fetch any partition of that leader (rule S2).
-func (c *ISRChanges) hasKeptUp(p *metadata.Partition, m availability.Partition, id int32) bool {
-	leader, since := m.Leader, c.Model.DecidedSince(m)
-	lagged := max(c.followerLags[followerKey{view.KeyOf(p), id}].exceededAt, c.fetcherStalledAt[fetcherKey{id, leader}])
-	return c.followersCanKeepUp() && !c.isBehind(p, id, leader) && (lagged == 0 || lagged < since)
+func (c *ISRChanges) hasKeptUp(p *metadata.Partition, id int32) bool {
+	lagged := max(c.followerLags[followerKey{view.KeyOf(p), id}].exceededAt, c.fetcherStalledAt[fetcherKey{id, p.Leader}])
+	hasLagged := lagged > 0 && c.Now().Sub(lagged) <= c.Model.ResumeTime()
+	return c.followersCanKeepUp() && !c.isBehind(p, id, p.Leader) && !hasLagged
 }
 
 func (c *ISRChanges) isBehind(p *metadata.Partition, id, leader int32) bool {
@@ -179,8 +181,7 @@ func (c *ISRChanges) sampleFollowers() {
 			case id != p.Leader:
 				c.trackLag(p, id, maxLag)
 				if counts && c.followersCanKeepUp() {
-					m := c.modelOf(p)
-					c.Causes.Count(excuse.ISRShrink.String(), c.hasKeptUp(p, m, id) && !c.Model.Membership(m, id).Blocks())
+					c.Causes.Count(excuse.ISRShrink.String(), c.mustStay(p, id))
 				}
 			case counts:
 				c.Causes.Count(excuse.LeaderChange.String(), !c.Model.Leadership(c.modelOf(p)).Blocks())

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/availability"
@@ -65,7 +66,7 @@ func (c *Progress) checkProducer(of *client.Client, producer *client.Producer) {
 		return
 	}
 	p, _ := c.partitionOf(producer.Partition())
-	blocker := cmp.Or(c.Model.Writes(p), c.route(of, p, ""))
+	blocker := cmp.Or(c.Model.Writes(p), c.route(of, p, producer.SendingTo()))
 	if c.hasStalled(producer, int64(oldest), blocker) {
 		c.reportStall(producer.Partition(), producer.Pending())
 	}
@@ -99,10 +100,10 @@ func (c *Progress) partitionOf(name ledger.Partition) (_ availability.Partition,
 	if p == nil {
 		return availability.Partition{Leader: availability.NoLeader}, 0
 	}
-	if leader := c.LeaderReplica(p); leader != nil {
+	m, leader := c.modelOf(p), c.LeaderReplica(p)
+	if leader != nil {
 		highWatermark = int64(leader.HighWatermark())
 	}
-	m := c.modelOf(p)
 	for _, b := range c.Brokers {
 		if !b.Up {
 			continue
@@ -110,8 +111,20 @@ func (c *Progress) partitionOf(name ledger.Partition) (_ availability.Partition,
 		if known := b.Process.Image().Partition(p.TopicID, p.ID); known == nil || known.PartitionEpoch != p.PartitionEpoch {
 			m.Stale = append(m.Stale, b.ID)
 		}
+		if leader != nil && len(p.ISR) < m.MinISR && hasWholeLog(b.Log(m.Key), leader.Log) {
+			m.CaughtUp = append(m.CaughtUp, b.ID)
+		}
 	}
 	return m, highWatermark
+}
+
+// hasWholeLog reports whether a follower's log, which may be nil, needs nothing from its leader's.
+func hasWholeLog(follower, leader *storage.Log) bool {
+	if follower == nil || follower.IsCorrupt() || leader.IsCorrupt() {
+		return false
+	}
+	end := leader.End()
+	return follower.DurableEnd() == end && follower.Epochs().At(end-1) == leader.Epochs().At(end-1)
 }
 
 // route returns what blocks a client that waits for the broker at the address, or for any if it is "".

@@ -137,9 +137,6 @@ type replicaObserver struct {
 	b *view.Broker
 }
 
-// ObserverOf returns the observer of the broker's replicas.
-func (r *Replication) ObserverOf(b *view.Broker) replica.Observer { return replicaObserver{r, b} }
-
 // Observe records the replica's state, if that has changed.
 func (o replicaObserver) Observe(p *replica.Partition) { o.observe(p) }
 

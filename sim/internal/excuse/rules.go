@@ -133,11 +133,9 @@ var definitions = [NumChecks]definition{
 	ShareSessionReplaced: {"RefusedWithoutReason/share-session", []rule{
 		{causes: delay | RequestFault},
 	}},
-	// A broker refuses or closes a connection. The code is set for a close that a delay can explain:
-	// the connection may have looked idle, or its responses were not read.
+	// A broker refuses or closes a connection.
 	ConnectionClosed: {"ClosedWithoutReason", []rule{
 		{causes: notServing},
-		{causes: delay, only: protocol.ErrRequestTimedOut},
 	}},
 	// A request that a coordinator must write for gets no response (rule J14).
 	CoordinatorTimeout: {"Standstill/request", []rule{
