@@ -9,6 +9,7 @@ import (
 	"barnabas/core/controller"
 	"barnabas/core/event"
 	"barnabas/core/metadata"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
 	"barnabas/core/task"
@@ -42,6 +43,9 @@ func (b *Broker) joinCluster(t *task.Task) error {
 			return slices.ContainsFunc(b.quorum.Controllers(), func(v quorum.Voter) bool { return v.ID == node })
 		},
 	})
+	if mutant.On(mutant.DefaultReplicasIgnored) {
+		b.controller.SetReplicationFactor(1)
+	}
 	if err := b.checkControllerListener(); err != nil {
 		return err
 	}
@@ -93,6 +97,9 @@ func (b *Broker) registrationRequest() *protocol.BrokerRegistrationRequest {
 	m.LogDirs, m.Rack = []protocol.UUID{b.directory.Identity.Directory}, protocol.NullString{}
 	if rack := b.options.Settings.String("broker.rack"); rack != "" { // clients would treat an empty string as a rack
 		m.Rack = protocol.String(rack)
+	}
+	if mutant.On(mutant.RackNotRegistered) {
+		m.Rack = protocol.NullString{}
 	}
 	m.Features = supportedFeatures()
 	if b.directory.NoLossDetected() {

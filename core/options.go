@@ -14,6 +14,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/metadata"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
 	"barnabas/core/quota"
@@ -75,6 +76,9 @@ type Options struct {
 }
 
 func durability(s *config.Settings) storage.Durability {
+	if mutant.On(mutant.DurabilityIgnored) {
+		return storage.Replicated
+	}
 	if s.String("durability") == "replicated" {
 		return storage.Replicated
 	}
@@ -157,6 +161,21 @@ func logConfig(topic string, t config.TopicSettings) storage.LogConfig {
 	if c.FlushDelay = t.Duration("flush.ms"); c.FlushDelay == 0 {
 		c.FlushRecords = 1
 	}
+	if mutant.On(mutant.FlushMessagesIgnored) {
+		c.FlushRecords = 0
+	}
+	if mutant.On(mutant.FlushDelayIgnored) {
+		c.FlushDelay = 0
+	}
+	if mutant.On(mutant.CompactedTopicExpires) {
+		c.Delete = true
+	}
+	if mutant.On(mutant.RetentionCapped) {
+		c.RetentionAge = min(c.RetentionAge, 24*time.Hour)
+	}
+	if mutant.On(mutant.CompactionLagIgnored) {
+		c.CompactionLag = 0
+	}
 	setTieredConfig(&c, topic, t)
 	return c
 }
@@ -223,6 +242,12 @@ func batchRules(t config.TopicSettings) replica.ProduceConfig {
 		KeyRequired:    slices.Contains(t.List("cleanup.policy"), "compact"),
 		LogAppendTime:  t.String("message.timestamp.type") == "LogAppendTime",
 		BeforeMax:      t.Milliseconds("message.timestamp.before.max.ms"), AfterMax: t.Milliseconds("message.timestamp.after.max.ms"),
+	}
+	if mutant.On(mutant.OldTimestampAccepted) {
+		r.BeforeMax = math.MaxInt64
+	}
+	if mutant.On(mutant.AppendTimeIgnored) {
+		r.LogAppendTime = false
 	}
 	codec, ok := compress.ByName(t.String("compression.type"))
 	if !ok {

@@ -4,6 +4,7 @@ import (
 	"barnabas/core/api"
 	"barnabas/core/config"
 	"barnabas/core/coordinator"
+	"barnabas/core/mutant"
 	"barnabas/core/replica"
 	"barnabas/core/share"
 )
@@ -49,7 +50,7 @@ func (b *Broker) sharePartitionConfig(group string) api.ShareSettings {
 			AutoCreate:     b.config.Bool("errors.deadletterqueue.auto.create.topics.enable"),
 		}
 	}
-	return api.ShareSettings{
+	settings := api.ShareSettings{
 		Config: share.Config{
 			LockDuration: own.Duration("share.record.lock.duration.ms"), DeliveryLimit: int16(own.Int("share.delivery.count.limit")),
 			MaxRecordLocks: min(own.Int("share.partition.max.record.locks"), b.maxCoordinatorBatchBytes()/coordinatorBatchDivisor/shareBatchBytes),
@@ -60,4 +61,11 @@ func (b *Broker) sharePartitionConfig(group string) api.ShareSettings {
 		ReadCommitted: own.String("share.isolation.level") == "read_committed", Earliest: reset.Earliest, ResetDuration: reset.ByDuration,
 		DeadLetterTopic: named,
 	}
+	if mutant.On(mutant.DeliveryLimitTooLow) {
+		settings.DeliveryLimit--
+	}
+	if mutant.On(mutant.DeadLettersDropped) {
+		settings.DeadLetters = false
+	}
+	return settings
 }

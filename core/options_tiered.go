@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/storage"
 	"barnabas/core/tier"
@@ -26,7 +27,7 @@ func setTieredConfig(c *storage.LogConfig, topic string, t config.TopicSettings)
 
 func (b *Broker) tierOptions() tier.Options {
 	s := b.options.Settings
-	return tier.Options{
+	o := tier.Options{
 		Self: b.self, ClusterID: b.directory.Identity.ClusterID, Image: b.Image,
 		Interval: s.Duration("remote.log.manager.task.interval.ms"), DeleteDelay: s.Duration("remote.log.delete.delay.ms"),
 		Incarnation: func() protocol.UUID { return b.incarnation },
@@ -38,4 +39,8 @@ func (b *Broker) tierOptions() tier.Options {
 		FetchRate:          func() int64 { return b.config.Long("remote.log.manager.fetch.max.bytes.per.second") },
 		ProducerExpiration: func() time.Duration { return b.config.Duration("producer.id.expiration.ms") },
 	}
+	if mutant.On(mutant.DeleteDelayIgnored) {
+		o.DeleteDelay = 0
+	}
+	return o
 }

@@ -3,6 +3,7 @@ package core
 import (
 	"barnabas/core/api"
 	"barnabas/core/coordinator"
+	"barnabas/core/mutant"
 	"barnabas/core/txn"
 )
 
@@ -27,5 +28,8 @@ func (b *Broker) transactionOptions() api.TransactionOptions {
 		},
 	}
 	o.Topic.ReplicationFactor = int16(s.Int("transaction.state.log.replication.factor"))
+	if mutant.On(mutant.TransactionalIDExpiresEarly) {
+		o.Transactions.Expiration /= 10
+	}
 	return o
 }

@@ -56,7 +56,11 @@ func authorizeDeletion(g *Guard, r *wire.Request, t *protocol.DeleteTopicState) 
 
 // decideDeleteTopics responds once the deletion is committed.
 func decideDeleteTopics(s ActiveController, m *protocol.DeleteTopicsRequest, done func(*protocol.DeleteTopicsResponse)) {
-	if !s.Settings().Bool("delete.topic.enable") {
+	isEnabled := s.Settings().Bool("delete.topic.enable")
+	if mutant.On(mutant.TopicDeletionAlwaysOn) {
+		isEnabled = true
+	}
+	if !isEnabled {
 		response := &protocol.DeleteTopicsResponse{}
 		for i := range m.Topics {
 			response.Responses = append(response.Responses, protocol.DeletableTopicResult{

@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"barnabas/core/event"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 )
 
@@ -55,6 +56,12 @@ func (t *internalTopic) ensure(done func()) {
 	topic := protocol.CreatableTopic{
 		Name: t.name, NumPartitions: t.options.Partitions, ReplicationFactor: int16(replicas),
 		Configs: append(policy, topicConfig("compression.type", "producer"), topicConfig("segment.bytes", strconv.Itoa(t.options.SegmentBytes))),
+	}
+	if mutant.On(mutant.InternalReplicasIgnored) {
+		topic.ReplicationFactor = 1
+	}
+	if mutant.On(mutant.InternalMinISRIgnored) {
+		t.options.MinISR = 0
 	}
 	if t.options.MinISR > 0 {
 		topic.Configs = append(topic.Configs, topicConfig("min.insync.replicas", strconv.Itoa(min(t.options.MinISR, replicas))))

@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"slices"
+
+	"barnabas/core/mutant"
 )
 
 const (
@@ -50,6 +52,9 @@ func (t TopicSettings) IsTiered() bool { return t.Bool(tieredTopicConfig) }
 // wasTiered is IsTiered before the change. A topic that is already tiered needs no object store on
 // this node, so that its other configs can still be changed.
 func (t TopicSettings) CheckTiered(wasTiered bool) error {
+	if mutant.On(mutant.DisablingNeedsNoConsent) && !t.IsTiered() {
+		return nil
+	}
 	switch {
 	case !t.IsTiered() && wasTiered && !t.Bool("remote.log.delete.on.disable"):
 		return fmt.Errorf("%s=false deletes the remote records, so it needs remote.log.delete.on.disable=true; "+

@@ -1,6 +1,9 @@
 package controller
 
-import "barnabas/core/protocol"
+import (
+	"barnabas/core/mutant"
+	"barnabas/core/protocol"
+)
 
 // With unclean.leader.election.enable, a partition prefers data loss to having no leader. Kafka
 // elects another replica as soon as the last ISR member is gone. Barnabas decides slightly later,
@@ -38,6 +41,9 @@ func (c *Controller) ElectUnclean(limit int) (records []protocol.Record) {
 
 // allowsUncleanElection reports whether unclean elections are enabled for a topic.
 func (c *Controller) allowsUncleanElection(topic string) bool {
+	if mutant.On(mutant.UncleanElectionAlwaysOn) {
+		return true
+	}
 	return c.options.Config.OfTopic(func(name string) (string, bool) {
 		if text, ok := c.image.Setting(topic, name); ok {
 			return text, true

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -17,6 +18,9 @@ const scrubInterval = time.Second
 func (d *Directory) scrub(t *task.Task) {
 	defer d.tasks.done()
 	if d.options.ScrubBytes == 0 {
+		return
+	}
+	if mutant.On(mutant.ScrubberIdle) {
 		return
 	}
 	at, base := d.readScrubPosition(t)

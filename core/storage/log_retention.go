@@ -42,6 +42,9 @@ func (l *Log) ApplyRetention(wall env.Timestamp, limit record.Offset) int {
 // ExpireProducers removes the producers whose newest batch is older than age
 // (producer.id.expiration.ms) and returns their number.
 func (l *Log) ExpireProducers(wall env.Timestamp, age time.Duration) int {
+	if mutant.On(mutant.ProducersExpireEarly) {
+		age /= 2
+	}
 	n, anchorChanged := l.producers.Expire(int64(wall), age.Milliseconds())
 	if anchorChanged {
 		l.markChanged()

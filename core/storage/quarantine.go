@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -58,6 +59,9 @@ func (d *Directory) DiscardQuarantined(topicID [16]byte) {
 
 // expireTails frees the space of all uncommitted tails, because the disk is full.
 func (d *Directory) expireTails() {
+	if mutant.On(mutant.FullDiskEmptiesQuarantine) {
+		d.obsoleteQuarantined(func(*quarantined) bool { return true })
+	}
 	d.obsoleteQuarantined(func(q *quarantined) bool { return q.Kind == QuarantineTail })
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/removal"
@@ -87,6 +88,9 @@ func (sa *setAsideCopy) run(t *task.Task) error {
 	if max(sa.requested, l.LocalStart()) < l.KnownHighWatermark() {
 		kind, slot = QuarantineCommitted, &d.quarantine.slots[0]
 	}
+	if mutant.On(mutant.CommittedSetAsideAsTail) {
+		kind = QuarantineTail
+	}
 	slot.lock(t)
 	defer slot.unlock()
 	if sa.isObsolete() {
@@ -94,6 +98,9 @@ func (sa *setAsideCopy) run(t *task.Task) error {
 	}
 	limit := d.options.QuarantineBytes
 	isAtLimit := kind == QuarantineCommitted && limit > 0 && d.committedBytesSetAside() >= limit
+	if mutant.On(mutant.QuarantineLimitDiscards) {
+		sa.isWaived = true
+	}
 	if isAtLimit && !sa.isWaived {
 		event.StorageQuarantineFull.Logf(d.env.Talk,
 			"committed records of %s cannot be set aside, so the replica waits: quarantine.max.bytes=%d "+
