@@ -52,7 +52,9 @@
 //     alone, it knows the exact responses, metrics and latency bounds. A few more transactions
 //     follow, if the run had any.
 //  7. In a cluster, a reassignment or restart must complete without clients.
-//  8. Scenarios follow, unless --brokers or --clients is given.
+//  8. If retention checks are frequent and keep records for a week, all wall clocks advance by
+//     almost a week. The disks must then still have every record.
+//  9. Scenarios follow, unless --brokers or --clients is given.
 //
 // The checkers in sim/internal/check run throughout. They read the cluster through
 // sim/internal/view, and cannot inject faults.

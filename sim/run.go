@@ -88,6 +88,7 @@ func (s *simulation) runPhases() Result {
 	if s.IsCluster() {
 		s.checkProgressWhileIdle()
 	}
+	s.letDaysPass()
 	s.finish()
 	s.machines.Release()
 	s.rehearseRestore()

@@ -73,6 +73,7 @@ type Replica struct {
 	resetPending     bool          // the log was reset, and the reset is not durable yet
 	lastStableOffset record.Offset // of a leader, or -1
 	cleanup          cleanupProgress
+	committed        record.Offset // the high watermark, or that of an earlier process
 }
 
 func newReplicas(e *Env, copies *Copies) *Replicas {
@@ -183,12 +184,16 @@ func (c *Replicas) advance(b *view.Broker, p *replica.Partition, was *Replica) {
 		}
 	}
 	if log.End() < was.End {
+		c.checkTruncation(b, log, was)
 		c.Obligations.Truncate(b, key, log.End())
 	}
 	if !isResetPending(log) {
 		c.Obligations.Promise(b, key, max(high, log.DurableEnd()))
 	}
-	*was = Replica{log, was.openedAt, epoch, high, log.End(), log.DurableEnd(), p.ISR(), isResetPending(log), stable, was.cleanup}
+	*was = Replica{
+		log, was.openedAt, epoch, high, log.End(), log.DurableEnd(), p.ISR(), isResetPending(log), stable, was.cleanup,
+		max(high, log.KnownHighWatermark()),
+	}
 }
 
 // checkLeader checks the leader replica of a partition in a cluster. began is set in the first step

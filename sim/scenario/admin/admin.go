@@ -20,6 +20,7 @@ func All() []scenario.Scenario {
 		{Name: "admin-features", Doc: "features are upgraded and downgraded, and brokers serve what the levels allow", Setup: randomCluster, Play: playFeatures},
 		{Name: "admin-interrupted", Doc: "the controller crashes after a broker has forwarded a change to it", Setup: interruptedSetup, Play: playInterrupted},
 		{Name: "admin-uncommitted", Doc: "no client observes the pending change of an isolated controller", Setup: interruptedSetup, Play: playUncommitted},
+		{Name: "admin-redundancy", Doc: "default and internal topics get their configured replicas, racks and min ISR", Setup: redundancySetup, Play: playRedundancy},
 		{Name: "admin-metrics", Doc: "each broker's metrics match what the client did", Setup: randomCluster, Play: playMetrics},
 		{Name: "admin-functions", Doc: "random input goes to the functions that parse configs, place replicas and " +
 			"replay metadata", Setup: oneBroker, Play: playFunctions},

@@ -22,6 +22,32 @@ func (t *table) fetchUntilOffline(offset int) {
 	})
 }
 
+// locate returns the broker's file with the suffix that has the value of an offset, and the position
+// of the value. That is -1 if there is no such file.
+func (t *table) locate(broker int32, offset int, suffix string) (path string, position int) {
+	disk := t.Disk(broker)
+	for _, path := range disk.Files() {
+		if !strings.HasSuffix(path, suffix) {
+			continue
+		}
+		content, _ := disk.Bytes(path)
+		if at := bytes.Index(content, []byte(tableValue(offset))); at >= 0 {
+			return path, at
+		}
+	}
+	return "", -1
+}
+
+// corrupt flips a bit in a record while the broker is stopped.
+func (t *table) corrupt(broker int32, offset int) {
+	t.Stop(broker)
+	t.Step("a bit flips in offset %d on broker %d", offset, broker)
+	path, at := t.locate(broker, offset, ".log")
+	t.Disk(broker).Flip(path, int64(at))
+	t.Start(broker)
+	t.Calm()
+}
+
 // withOwnDamage is for a scenario that damages a disk itself. The checker of corruption reports
 // knows only the faults of plans.
 func withOwnDamage(setup scenario.Setup) scenario.Setup {
@@ -74,17 +100,7 @@ func playLostBatch(r *scenario.Run) {
 	t := newTable(r, 1, "cleanup.policy", policy)
 	t.write(6)
 	lost := r.Below(5)
-	r.Stop(t.leader)
-	r.Step("a bit flips in offset %d on broker %d", lost, t.leader)
-	disk := r.Disk(t.leader)
-	for _, path := range disk.Files() {
-		content, _ := disk.Bytes(path)
-		if at := bytes.Index(content, []byte(tableValue(lost))); at >= 0 && strings.HasSuffix(path, ".log") {
-			disk.Flip(path, int64(at))
-		}
-	}
-	r.Start(t.leader)
-	r.Calm()
+	t.corrupt(t.leader, lost)
 	t.fetchUntilOffline(lost)
 	t.write(r.Between(2, 30))
 	r.BeginMove(tableTopic, 0, []int32{t.leader, t.other})

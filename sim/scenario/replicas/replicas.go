@@ -37,6 +37,8 @@ func All() []scenario.Scenario {
 		{Name: "replicas-absent-follower", Doc: "retention and compaction continue while the only follower is down", Setup: smallDiskSetup, Play: playAbsentFollower},
 		{Name: "replicas-full-compaction", Doc: "compaction frees a full disk, also while the follower is down", Setup: smallDiskSetup, Play: playFullCompaction},
 		{Name: "replicas-full-follower", Doc: "a trim frees a follower's full disk", Setup: smallDiskSetup, Play: playFullFollower},
+		{Name: "replicas-scrub", Doc: "a follower finds and repairs a corrupt batch that no client reads", Setup: scrubSetup, Play: playScrub},
+		{Name: "replicas-quarantine", Doc: "committed records that were set aside survive a full disk and quarantine.max.bytes", Setup: quarantineSetup, Play: playQuarantine},
 		{Name: "replicas-read-errors", Doc: "an only replica's records return when read errors pass", Setup: readErrorsSetup, Play: playReadErrors},
 		{Name: "replicas-lost-batch", Doc: "consumers and a new replica pass a corrupt batch once its loss is accepted", Setup: lostBatchSetup, Play: playLostBatch},
 	}

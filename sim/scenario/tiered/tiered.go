@@ -39,6 +39,10 @@ func All() []scenario.Scenario {
 			Doc: "the objects of deleted topics are deleted, and those of new or reassigned ones stay",
 		},
 		{
+			Name: "tiered-delete-delay", Setup: deleteDelaySetup, Play: playDeleteDelay,
+			Doc: "objects outlive their records and their topic by remote.log.delete.delay.ms",
+		},
+		{
 			Name: "tiered-bootstrap", Setup: separateControllerSetup, Play: playBootstrap,
 			Doc: "a new replica starts from the object store, and knows all producers and epochs as leader",
 		},
