@@ -1,13 +1,8 @@
 package check
 
 import (
-	"fmt"
-	"slices"
-	"strings"
-
 	"barnabas/core/record"
 	"barnabas/core/replica"
-	"barnabas/core/storage"
 	"barnabas/sim/internal/view"
 )
 
@@ -33,22 +28,5 @@ func (c *Replicas) checkCleanup(b *view.Broker, p *replica.Partition, was *Repli
 	case log.CleanEnd() > max(before.cleanEnd, committed, log.KnownHighWatermark()) && !b.MayHaveLostBytes():
 		c.reportInternalf("EndsInOrder", "broker %d compacted uncommitted records of %s: clean up to offset %d, high watermark %d",
 			b.ID, log.Name, log.CleanEnd(), committed)
-	}
-}
-
-// checkTruncation checks that a replica has not set aside records below its high watermark as an
-// uncommitted tail (rule S13). It would delete a tail a day later, which is after the end of any run.
-func (c *Replicas) checkTruncation(b *view.Broker, log *storage.Log, was *Replica) {
-	if log.End() >= was.committed {
-		return
-	}
-	files := b.PeekDisk().Files()
-	isSetAsideAs := func(kind string) bool {
-		prefix := fmt.Sprintf("quarantine-%s-%x-%d-%d-%d-", kind, log.TopicID[:], log.Partition, log.End(), was.End)
-		return slices.ContainsFunc(files, func(name string) bool { return strings.HasPrefix(name, prefix) })
-	}
-	if isSetAsideAs("tail") && !isSetAsideAs("committed") {
-		c.reportInternalf("LastCopyRemoved", "broker %d set committed records of %s aside as a tail, which expires: offsets %d to %d",
-			b.ID, log.Name, log.End(), was.committed-1)
 	}
 }

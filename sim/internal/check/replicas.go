@@ -184,7 +184,9 @@ func (c *Replicas) advance(b *view.Broker, p *replica.Partition, was *Replica) {
 		}
 	}
 	if log.End() < was.End {
-		c.checkTruncation(b, log, was)
+		if log.End() < was.committed && !c.IsBlackBox {
+			c.Ledger.CheckNoExpiry(b.PeekDisk(), key.Topic, key.Partition, int64(log.End()), int64(was.End))
+		}
 		c.Obligations.Truncate(b, key, log.End())
 	}
 	if !isResetPending(log) {
