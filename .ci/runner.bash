@@ -40,19 +40,25 @@ alone() {
 	flock "${TMPDIR:-/tmp}/barnabas-ci-packages" "$@"
 }
 
+# install_package PACKAGE installs a Debian package.
+install_package() {
+	local sudo=()
+	((EUID == 0)) || sudo=(sudo)
+	alone "${sudo[@]}" apt-get update -qq
+	alone "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$1"
+}
+
 # need COMMAND [PACKAGE] installs the Debian package that provides a command, if it is missing.
 need() {
-	local command=$1 package=${2:-$1} sudo=()
+	local command=$1 package=${2:-$1}
 	alone true # another part may be halfway through installing it
 	if command -v "$command" >/dev/null; then
 		return
 	fi
-	((EUID == 0)) || sudo=(sudo)
-	alone "${sudo[@]}" apt-get update -qq
-	alone "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$package"
+	install_package "$package"
 	command -v "$command" >/dev/null || { echo "package $package does not provide the command $command"; return 1; }
 }
-export -f alone need
+export -f alone install_package need
 
 has_passed() { grep -qs ' ok$' "$results/$1.row"; }
 

@@ -2,7 +2,7 @@
 #
 #   build_broker               builds the binary
 #   start_broker DATA [FLAG…]  starts a broker and waits until it is ready; sets broker_pid and
-#                              address. It listens on $listen (HOST:PORT), or on a free port.
+#                              address. It listens on $listen ([PROTOCOL://]HOST:PORT), or on a free port.
 #   kill_broker SIGNAL         signals the broker and waits; sets broker_code to its exit code
 #
 # It creates the temporary directory $work. On exit it kills the broker and removes the directory.
@@ -20,9 +20,10 @@ build_broker() {
 }
 
 start_broker() {
-	local data=$1 deadline=$((SECONDS + 120))
+	local data=$1 deadline=$((SECONDS + 120)) listener=(--listen "${listen:-localhost:0}")
 	shift
-	"$work/barnabas" start --listen "${listen:-localhost:0}" --data "$data" --ready-file "$work/ready" "$@" 2>>"$work/broker.log" &
+	[[ ${listen-} != *://* ]] || listener=(--set "listeners=$listen")
+	"$work/barnabas" start "${listener[@]}" --data "$data" --ready-file "$work/ready" "$@" 2>>"$work/broker.log" &
 	broker_pid=$!
 	# kill_broker removes the ready file. Check the process too, since it may have died after
 	# writing it.
