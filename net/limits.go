@@ -22,6 +22,12 @@ type Limits struct {
 	OverridesPerIP      map[string]int
 	// ConnectionsPerSecond bounds the accept rate. Further connections wait.
 	ConnectionsPerSecond int
+	// RatesPerIP bounds the new connections per second from an address. The key "" applies to each
+	// address without its own. Further connections are closed.
+	RatesPerIP map[string]int
+	// Those rates are averaged over RateWindows windows of RateWindow each, and at least a second.
+	RateWindows int
+	RateWindow  time.Duration
 	// PerListener holds additional limits by listener name.
 	PerListener map[string]ListenerLimits
 }
@@ -78,7 +84,7 @@ const nodeReserveMax = 512
 
 // Counts holds connection counters since startup.
 type Counts struct {
-	Rejected int64 // closed immediately because of a limit
+	Rejected int64 // closed because of a limit or a quota
 	Delayed  int64 // delayed by the rate limit
 }
 

@@ -176,6 +176,9 @@ func (l *listener) acceptLoop(socket *stdnet.TCPListener) {
 		taken, err := socket.AcceptTCP()
 		if err == nil {
 			pause = minAcceptBackoff
+			if !l.admitRate(taken) {
+				continue
+			}
 			if !l.sleep(l.network.acceptDelay(l.options.Listener, time.Now())) {
 				_ = taken.Close()
 				return

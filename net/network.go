@@ -116,6 +116,7 @@ type Network struct {
 	conns             map[*conn]struct{}
 	poolUsage         [numPools]usage
 	listenerUsage     map[string]*usage
+	ipRates           ipRates
 	rejectionLog      rateLimitedLog
 	delayLog          rateLimitedLog
 	acceptErrorLog    rateLimitedLog

@@ -5,11 +5,13 @@ var (
 	NetworkHostUnresolved = declare(Warn, "network.host_unresolved", "error",
 		"The host name of a listener does not resolve yet.")
 	NetworkOverrideUnresolved = declare(Warn, "network.override_unresolved", "error",
-		"A host name in `max.connections.per.ip.overrides` does not resolve.")
+		"A host name in `max.connections.per.ip.overrides` or in a connection quota does not resolve.")
 	NetworkAcceptError = declare(Warn, "network.accept_error", "address error",
 		"A listener cannot accept connections.")
 	NetworkAddressLimitReached = declare(Warn, "network.address_limit_reached", "limit address",
 		"A connection is rejected because of `max.connections.per.ip`.")
+	NetworkConnectionQuotaReached = declare(Warn, "network.connection_quota_reached", "limit address",
+		"A connection is rejected because of the quota `connection_creation_rate` of its address.")
 	NetworkConnectionRejected = declare(Warn, "network.connection_rejected", "reason",
 		"A connection is rejected because a connection limit is reached.")
 	NetworkConnectionEvicted = declare(Warn, "network.connection_evicted", "reason",
@@ -38,7 +40,7 @@ var (
 	SecurityPlaintextCredential = declare(Warn, "security.plaintext_credential", "address user",
 		"A SCRAM credential arrived over an unencrypted connection.")
 	SecurityListenerWarning = declare(Warn, "security.listener_warning", "listener _",
-		"The TLS or OAuth setup of a listener needs attention.")
+		"The TLS, OAuth or Kerberos setup of a listener needs attention.")
 	SecurityCertificateReloaded = declare(Info, "security.certificate_reloaded", "listener expires",
 		"A listener reloaded its key and trust stores.")
 	SecurityCertificateNotReloaded = declare(Warn, "security.certificate_not_reloaded", "listener error",
