@@ -63,6 +63,9 @@ func (l *authenticator) newExchange(mechanism string) wire.SASLExchange {
 	if mechanism == security.Bearer {
 		return &bearerExchange{auth: l}
 	}
+	if mechanism == security.GSSAPI {
+		return newGSSAPIExchange(l)
+	}
 	return &plainExchange{auth: l}
 }
 

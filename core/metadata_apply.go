@@ -53,6 +53,7 @@ func (b *Broker) applyCommitted(batch []byte) error {
 		return err
 	}
 	b.closeRevokedConnections()
+	b.applyConnectionQuotas()
 	b.updateDefaultReplication()
 	b.sessions.probeBrokers()
 	if b.isRegistered && !b.isReplaced() {
@@ -76,6 +77,7 @@ func (b *Broker) restoreSnapshot(s quorum.Snapshot) error {
 		return err
 	}
 	b.closeRevokedConnections()
+	b.applyConnectionQuotas()
 	b.updateDefaultReplication()
 	b.sessions.probeBrokers()
 	if b.isRegistered && !b.isReplaced() {
@@ -146,6 +148,14 @@ func (b *Broker) applyDynamicConfig() {
 	)
 	if b.options.OnSettings != nil {
 		b.options.OnSettings(b.config)
+	}
+}
+
+// applyConnectionQuotas passes changed IP quotas to the network.
+func (b *Broker) applyConnectionQuotas() {
+	rates, isChanged := b.image.Kept.TakeConnectionQuotas()
+	if isChanged && b.options.OnConnectionQuotas != nil {
+		b.options.OnConnectionQuotas(rates)
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"barnabas/core/quorum"
 	"barnabas/core/quota"
 	"barnabas/core/replica"
+	"barnabas/core/security"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -42,6 +43,9 @@ type Options struct {
 	// CheckToken validates an OAUTHBEARER token for a listener, and returns its user and remaining
 	// lifetime. Workers call it concurrently. If it is nil, all tokens are rejected.
 	CheckToken func(listener, token string) (user string, lasts time.Duration, err error)
+	// AcceptGSSAPI starts a Kerberos authentication on a listener. It is called on the event loop,
+	// and its result on workers. If it is nil, all tickets are rejected.
+	AcceptGSSAPI func(listener string) security.GSSAPIStep
 	// Faults, if not nil, injects faults into client requests.
 	Faults api.Faults
 	// Log, if not nil, receives the broker's events in place of Env.Talk. Clients can change its
@@ -51,6 +55,9 @@ type Options struct {
 	// dynamic configs change. It serves configs that apply outside core, such as those of
 	// listeners.
 	OnSettings func(*config.Settings)
+	// OnConnectionQuotas, if not nil, is the same for the result of
+	// metadata.Kept.TakeConnectionQuotas, which the network enforces.
+	OnConnectionQuotas func(rates map[string]int)
 	// VerifySettings, if not nil, reports why the config that AlterConfigs would produce cannot
 	// take effect outside core. It runs on a worker.
 	VerifySettings func(*config.Settings) error

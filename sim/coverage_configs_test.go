@@ -31,6 +31,8 @@ var configsNotGenerated = map[string]string{
 	"sasl.oauthbearer.jwks.endpoint.refresh.ms": "OAuth only", "config.providers": "real process only",
 	"java.security.auth.login.config": "real process only",
 
+	"sasl.kerberos.service.name": "real process only", "sasl.kerberos.principal.to.local.rules": "real process only",
+
 	"errors.deadletterqueue.topic.name.prefix": "core/api tests it", "errors.deadletterqueue.auto.create.topics.enable": "core/api tests it",
 	"group.streams.assignors": "has one valid value", "group.streams.rack.aware.assignment.tags": "only causes a warning",
 

@@ -261,3 +261,29 @@ func TestWrongQuotasAreRefused(t *testing.T) {
 		t.Errorf("stored quotas: %s", got)
 	}
 }
+
+// The CI part ip-quotas compares these rules with Kafka's.
+func TestConnectionQuotasAreValidated(t *testing.T) {
+	const key = "connection_creation_rate"
+	r := newHarness(t)
+	ip := func(name string) []entity { return []entity{{EntityType: "ip", EntityName: protocol.String(name)}} }
+	for _, name := range []string{"192.0.2.1", "::1", "[::1]", "app-1.example.com"} {
+		r.setQuotas(ip(name), rate(key, 1<<31-1))
+	}
+	invalid := []*protocol.AlterClientQuotasRequest{
+		alterQuotasRequest(ip("::1"), rate("producer_byte_rate", 1)),
+		alterQuotasRequest([]entity{user("ann")}, rate(key, 1)),
+		alterQuotasRequest(append(ip("::1"), user("ann")), rate(key, 1)),
+	}
+	for _, name := range []string{"", "*", "192.0.2.256", "192.0.2.0/24", "192.0.2.1:9", "a b"} {
+		invalid = append(invalid, alterQuotasRequest(ip(name), rate(key, 1)))
+	}
+	for _, value := range []float64{-1, 0, 1.5, 1 << 31} {
+		invalid = append(invalid, alterQuotasRequest(ip("::1"), rate(key, value)))
+	}
+	for _, m := range invalid {
+		if got := r.request(m, 1).(*protocol.AlterClientQuotasResponse).Entries[0].ErrorCode; got != protocol.ErrInvalidRequest {
+			t.Errorf("%+v: got %v, want INVALID_REQUEST", m.Entries[0], got)
+		}
+	}
+}

@@ -139,6 +139,8 @@ var loginModules = map[string]string{
 	oauthMechanism:  "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule",
 	"SCRAM-SHA-256": "org.apache.kafka.common.security.scram.ScramLoginModule",
 	"SCRAM-SHA-512": "org.apache.kafka.common.security.scram.ScramLoginModule",
+
+	kerberosMechanism: kerberosModule,
 }
 
 // restrictTo checks the module against the mechanism, and removes and returns the options that
@@ -148,13 +150,14 @@ func (m *loginModule) restrictTo(mechanism string) (ignored []string, err error)
 	if m.class != loginModules[mechanism] {
 		return nil, fmt.Errorf("names the class %s; %s supports only %s", printable(m.class), mechanism, loginModules[mechanism])
 	}
-	isToken := mechanism == oauthMechanism
-	hasCredentials := !isToken && m.option("username") != "" && m.option("password") != ""
+	isToken, isKerberos := mechanism == oauthMechanism, mechanism == kerberosMechanism
+	hasCredentials := !isToken && !isKerberos && m.option("username") != "" && m.option("password") != ""
 	var kept []jaasOption
 	for _, o := range m.options {
 		switch {
 		case hasCredentials && (o.name == "username" || o.name == "password"),
 			mechanism == "PLAIN" && hasAnyPrefix(o.name, []string{"user_"}),
+			isKerberos && slices.Contains(kerberosOptions, o.name),
 			isToken && strings.HasPrefix(o.name, "ssl."): // for the connection to the JWKS endpoint
 			kept = append(kept, o)
 		case isToken && strings.HasPrefix(o.name, "unsecured"):
@@ -172,11 +175,14 @@ func (m *loginModule) restrictTo(mechanism string) (ignored []string, err error)
 // ClientLogin returns the SASL credentials in a client's properties.
 func ClientLogin(settings map[string]string) (*Login, error) {
 	mechanism := settings["sasl.mechanism"]
+	if mechanism == kerberosMechanism || mechanism == "" && hasKerberosModule(settings) { // Java's default
+		return kerberosLogin(settings)
+	}
 	if mechanism == oauthMechanism {
 		return oauthLogin(settings["sasl.oauthbearer.token.endpoint.url"])
 	}
 	if loginModules[mechanism] == "" {
-		return nil, fmt.Errorf("sasl.mechanism=%s is not one of SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER", mechanism)
+		return nil, fmt.Errorf("sasl.mechanism=%s is not one of SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER, GSSAPI", mechanism)
 	}
 	m, source, err := clientModule(settings, mechanism)
 	if err == nil {

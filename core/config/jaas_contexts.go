@@ -19,9 +19,6 @@ const (
 
 	serverSection = "KafkaServer"
 	clientSection = "KafkaClient"
-
-	// kerberosModule serves only GSSAPI, which is rejected wherever it is enabled.
-	kerberosModule = "com.sun.security.auth.module.Krb5LoginModule"
 )
 
 // jaasFile holds the login modules of a JAAS file by section name.
@@ -64,7 +61,7 @@ func (f jaasFile) module(section, mechanism string) (merged loginModule, err err
 	for _, m := range f[section] {
 		isBuiltIn := slices.ContainsFunc(allMechanisms, func(name string) bool { return loginModules[name] == m.class })
 		switch {
-		case !isBuiltIn && m.class != kerberosModule:
+		case !isBuiltIn:
 			return merged, fmt.Errorf("names the class %s, which can't be loaded here; use %s",
 				printable(m.class), loginModules[mechanism])
 		case m.class != loginModules[mechanism]:
@@ -86,14 +83,16 @@ func hasPropertyReference(value string) bool {
 // mechanismsInUse returns the mechanisms that this node accepts or authenticates with on a
 // listener.
 func (s *Settings) mechanismsInUse(l Listener) (mechanisms []string) {
-	if l.Address != "" {
-		mechanisms = slices.Clone(s.Mechanisms(l.Name))
-	}
 	if l.Name == s.ControllerListener().Name {
 		mechanisms = append(mechanisms, s.String(ControllerMechanism))
 	}
 	if len(s.listeners) > 0 && l.Name == s.listeners[s.interBroker].Name {
 		mechanisms = append(mechanisms, s.String(InterBrokerMechanism))
+	}
+	// Nodes accept Kerberos, but never authenticate with it.
+	mechanisms = slices.DeleteFunc(mechanisms, func(m string) bool { return m == kerberosMechanism })
+	if l.Address != "" {
+		mechanisms = append(mechanisms, s.Mechanisms(l.Name)...)
 	}
 	return slices.DeleteFunc(slices.Clone(allMechanisms), func(m string) bool { return !slices.Contains(mechanisms, m) })
 }

@@ -19,7 +19,9 @@ var securityRelated = regexp.MustCompile(
 var unrestrictive = map[string]string{
 	"early.start.listeners":                 "no client is served before the ACLs are loaded",
 	"sasl.client.callback.handler.class":    "only for the broker's own authentication to others",
-	"sasl.kerberos.":                        "GSSAPI is rejected",
+	"sasl.kerberos.kinit.cmd":               "only for requesting tickets",
+	"sasl.kerberos.min.time.before.relogin": "only for requesting tickets",
+	"sasl.kerberos.ticket.renew.":           "only for requesting tickets",
 	"sasl.login.":                           "only for the broker's own authentication to others",
 	"sasl.oauthbearer.allow.unverified.":    "the audience and the issuer are always verified",
 	"sasl.oauthbearer.assertion.":           "only for requesting tokens",
@@ -38,7 +40,7 @@ var unrestrictive = map[string]string{
 // The scopes in which Kafka reads a config. It reads sasl.jaas.config only with a mechanism.
 var (
 	kafkaReadsPerListener = regexp.MustCompile(
-		`^(ssl|principal)\.|^sasl\.(enabled|server|oauthbearer)\.|^security\.providers|reauth|^max\.connections$|creation\.rate`)
+		`^(ssl|principal)\.|^sasl\.(enabled|server|oauthbearer|kerberos)\.|^security\.providers|reauth|^max\.connections$|creation\.rate`)
 	kafkaReadsPerMechanism = regexp.MustCompile(`^sasl\.(oauthbearer\.|jaas\.|server\.callback)|reauth`)
 )
 

@@ -139,8 +139,6 @@ var ignoredConfigs = []ignoredRow{
 	{"sasl.jaas.config", Password, perBroker, null},
 	{"sasl.kerberos.kinit.cmd", String, perBroker, "/usr/bin/kinit"},
 	{"sasl.kerberos.min.time.before.relogin", Long, perBroker, "60000"},
-	{"sasl.kerberos.principal.to.local.rules", List, perBroker, "DEFAULT"},
-	{"sasl.kerberos.service.name", String, perBroker, null},
 	{"sasl.kerberos.ticket.renew.jitter", Double, perBroker, "0.05"},
 	{"sasl.kerberos.ticket.renew.window.factor", Double, perBroker, "0.8"},
 	{"sasl.login.callback.handler.class", Class, readOnly, null},

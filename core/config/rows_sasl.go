@@ -1,7 +1,7 @@
 package config
 
 var (
-	allMechanisms = []string{"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", oauthMechanism}
+	allMechanisms = []string{"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", oauthMechanism, kerberosMechanism}
 	oauthOnly     = []string{oauthMechanism}
 )
 
@@ -9,7 +9,7 @@ var (
 var saslRows = []Row{
 	{
 		Name: "sasl.enabled.mechanisms", Rule: Rule{Type: List}, Default: "SCRAM-SHA-256,SCRAM-SHA-512", PerListener: true,
-		Meaning: "the mechanisms that SASL listeners accept: SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER",
+		Meaning: "the mechanisms that SASL listeners accept: SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER, GSSAPI",
 	},
 	{
 		Name: "sasl.mechanism.inter.broker.protocol", Rule: Rule{Type: String}, Default: "SCRAM-SHA-256",
@@ -70,5 +70,13 @@ var saslRows = []Row{
 	{
 		Name: "sasl.oauthbearer.clock.skew.seconds", Rule: between(Int, 0, 3600), Default: "30", PerListener: true, Mechanisms: oauthOnly,
 		Meaning: "allowed clock skew between this machine and the token issuer",
+	},
+	{
+		Name: serviceNameConfig, Rule: Rule{Type: String}, Default: "", PerListener: true, Mechanisms: []string{kerberosMechanism},
+		Meaning: "the first component of the broker's Kerberos principal; not set: taken from the JAAS config",
+	},
+	{
+		Name: "sasl.kerberos.principal.to.local.rules", Rule: Rule{Type: List, skipsEmpty: true}, Default: "DEFAULT", PerListener: true,
+		Meaning: "rules that map a Kerberos principal to a user name; the first match applies, and without one the client is rejected",
 	},
 }

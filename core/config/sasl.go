@@ -25,6 +25,8 @@ type Login struct {
 	Mechanism, User, Password string
 	// Token is the file: URL of an OAUTHBEARER token, used instead of a user and password.
 	Token string
+	// Kerberos holds the credentials of GSSAPI, and is nil for other mechanisms.
+	Kerberos *Kerberos
 }
 
 // HasSASL reports whether the protocol uses SASL authentication.
@@ -57,6 +59,16 @@ func (s *Settings) addJAASConfig(p Pair) {
 	listener, mechanism, _ := splitJAASName(p.Name)
 	s.jaas = slices.DeleteFunc(s.jaas, func(j jaasConfig) bool { return j.listener == listener && j.mechanism == mechanism })
 	s.jaas = append(s.jaas, jaasConfig{listener: listener, mechanism: mechanism, pair: p})
+}
+
+// loginModuleOf returns the login module of a listener's mechanism, which is empty if there is none.
+func (s *Settings) loginModuleOf(listener, mechanism string) loginModule {
+	for _, j := range s.jaas {
+		if j.listener == listener && j.mechanism == mechanism {
+			return j.module
+		}
+	}
+	return loginModule{}
 }
 
 // Mechanisms returns the SASL mechanisms enabled on a listener.
@@ -141,11 +153,15 @@ func (s *Settings) checkListenerSASL(l Listener) error {
 	var errs []error
 	for _, m := range mechanisms {
 		if loginModules[m] == "" {
-			errs = append(errs, fmt.Errorf("listener %s: %s is not supported; sasl.enabled.mechanisms accepts SCRAM-SHA-256, SCRAM-SHA-512, PLAIN and OAUTHBEARER",
+			errs = append(errs, fmt.Errorf("listener %s: %s is not supported; sasl.enabled.mechanisms accepts SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER and GSSAPI",
 				l.Name, printable(m)))
 		}
 		if m == oauthMechanism {
 			errs = append(errs, s.checkOAuth(l.Name))
+		}
+		if m == kerberosMechanism {
+			_, err := s.Kerberos(l)
+			errs = append(errs, err)
 		}
 	}
 	return errors.Join(errs...)
@@ -157,6 +173,8 @@ func (s *Settings) checkNodeCredentials(l Listener, mechanism string) error {
 	switch {
 	case login == nil:
 		return nil
+	case s.requiresKerberos(l, login):
+		return errors.New(noKerberosBetweenNodes(l, mechanism))
 	case login.Mechanism == oauthMechanism:
 		return fmt.Errorf("%s: nodes authenticate to each other with passwords, not tokens; use SCRAM-SHA-256, SCRAM-SHA-512 or PLAIN", s.describe(mechanism))
 	case loginModules[login.Mechanism] == "":

@@ -38,12 +38,7 @@ func (s *Settings) OAuth(l Listener) (t OAuth, ok bool) {
 		return t, false
 	}
 	of := func(name string) value { return s.mechanismValue(l.Name, oauthMechanism, name) }
-	var module loginModule
-	for _, j := range s.jaas {
-		if j.listener == l.Name && j.mechanism == oauthMechanism {
-			module = j.module
-		}
-	}
+	module := s.loginModuleOf(l.Name, oauthMechanism)
 	return OAuth{
 		JWKSURL: of(jwksURLConfig).text, Refresh: milliseconds(of(jwksRefreshConfig).number), TLS: module.option,
 		Audiences: of(audienceConfig).list, Issuer: of(issuerConfig).text, Subject: of("sasl.oauthbearer.sub.claim.name").text,

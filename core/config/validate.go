@@ -36,7 +36,7 @@ func (s *Settings) validate(jaasFile Pair) ([]Warning, error) {
 		if more, err = s.readLoginModules(jaasFile); err == nil {
 			err = s.checkSASL()
 		}
-		warnings = slices.Concat(warnings, more, s.warnPlainJWKS())
+		warnings = slices.Concat(warnings, more, s.warnPlainJWKS(), s.warnKerberosBetweenBrokers())
 	}
 	return slices.Concat(warnings, s.warnNoSuperUsers(), s.warnZooKeeperACLs(), s.warnDryRun(), s.warnTieredStorage()), errors.Join(append(errs, err)...)
 }

@@ -1,11 +1,13 @@
 package controller
 
 import (
+	"math"
 	"strings"
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/quota"
+	"barnabas/core/security"
 )
 
 // AlterClientQuotas sets and removes quotas, atomically per entity.
@@ -55,6 +57,11 @@ func (c *Controller) alterQuotas(request *protocol.AlterClientQuotasRequestEntry
 	if err := checkQuotaEntity(entity); err != nil {
 		return nil, err
 	}
+	// A name that Kafka has stored, such as 10.1, must remain removable.
+	name, isStored := entity[0].EntityName, c.image.Kept.Quota(entity, metadata.QuotaConnectionRate) != nil
+	if entity[0].EntityType == metadata.QuotaIP && name.Valid && !isStored && !isHost(name.Value) {
+		return nil, apiErrorf(protocol.ErrInvalidRequest, "%.300q is not an IP address or a host name", name.Value)
+	}
 	seen := make(map[string]bool)
 	for _, o := range request.Ops {
 		if seen[o.Key] {
@@ -69,7 +76,7 @@ func (c *Controller) alterQuotas(request *protocol.AlterClientQuotasRequestEntry
 			}
 			continue
 		}
-		if err := checkQuota(o.Key, o.Value); err != nil {
+		if err := checkQuota(entity[0], o.Key, o.Value); err != nil {
 			return nil, err
 		}
 		if record.Value = o.Value; existing == nil || !quota.IsSame(existing.Value, o.Value) {
@@ -82,15 +89,17 @@ func (c *Controller) alterQuotas(request *protocol.AlterClientQuotasRequestEntry
 // checkQuotaEntity validates an entity by the rules of Kafka's controller.
 func checkQuotaEntity(entity []protocol.QuotaEntity) *apiError {
 	if len(entity) == 0 {
-		return apiErrorf(protocol.ErrInvalidRequest, "a quota entity must have a user or a client ID")
+		return apiErrorf(protocol.ErrInvalidRequest, "a quota entity must have a user, a client ID or an IP address")
 	}
 	for i, e := range entity {
 		switch e.EntityType {
 		case metadata.QuotaUser, metadata.QuotaClientID:
 		case metadata.QuotaIP:
-			return apiErrorf(protocol.ErrInvalidRequest, "IP quotas are not supported; see max.connections.per.ip and max.connection.creation.rate")
+			if len(entity) > 1 {
+				return apiErrorf(protocol.ErrInvalidRequest, "the ip entity type cannot be combined with other entity types")
+			}
 		default:
-			return apiErrorf(protocol.ErrInvalidRequest, "unknown quota entity type %q; use user or client-id", e.EntityType)
+			return apiErrorf(protocol.ErrInvalidRequest, "unknown quota entity type %q; use user, client-id or ip", e.EntityType)
 		}
 		if e.EntityName.Valid && e.EntityName.Value == "" {
 			return apiErrorf(protocol.ErrInvalidRequest, "the %s name must not be empty; use null for the default", e.EntityType)
@@ -105,7 +114,10 @@ func checkQuotaEntity(entity []protocol.QuotaEntity) *apiError {
 }
 
 // checkQuota validates a quota's key and value by the rules of Kafka's controller.
-func checkQuota(key string, value float64) *apiError {
+func checkQuota(entity protocol.QuotaEntity, key string, value float64) *apiError {
+	if entity.EntityType == metadata.QuotaIP {
+		return checkConnectionQuota(key, value)
+	}
 	kind, known := quota.KindOf(key)
 	switch {
 	case !known:
@@ -116,4 +128,28 @@ func checkQuota(key string, value float64) *apiError {
 		return apiErrorf(protocol.ErrInvalidRequest, "quota %s must be a 64-bit integer", key)
 	}
 	return nil
+}
+
+// checkConnectionQuota validates the quota of an IP entity.
+func checkConnectionQuota(key string, value float64) *apiError {
+	switch {
+	case key != metadata.QuotaConnectionRate:
+		return apiErrorf(protocol.ErrInvalidRequest, "unknown quota key %.300q for an IP address; use %s", key, metadata.QuotaConnectionRate)
+	case !quota.IsAboveZero(value) || !quota.IsWhole(value) || quota.RateOf(value) > quota.Rate(quota.Of(math.MaxInt32)):
+		return apiErrorf(protocol.ErrInvalidRequest, "quota %s must be an integer from 1 to %d", key, math.MaxInt32)
+	}
+	return nil
+}
+
+// isHost reports whether name is an IP address or has the form of a host name. Kafka's controller
+// also resolves the name. Here only the brokers do, so that no decision waits for DNS.
+func isHost(name string) bool {
+	const digits, letters = "0123456789", "abcdefghijklmnopqrstuvwxyz"
+	if strings.Trim(strings.ToLower(name), letters+digits+"-_.") == "" && strings.Trim(name, digits+".") != "" {
+		return true
+	}
+	if strings.HasPrefix(name, "[") && strings.HasSuffix(name, "]") && strings.Contains(name, ":") {
+		name = name[1 : len(name)-1]
+	}
+	return security.IsAddressRange(name + "/0")
 }

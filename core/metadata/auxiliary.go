@@ -13,7 +13,7 @@ import (
 // Kept holds the metadata other than brokers, topics, configs and features: ACLs, SCRAM
 // credentials, quotas, delegation tokens and the ZooKeeper migration state.
 //
-// Some of it has no effect in Barnabas: IP quotas, and, as in Kafka, ACLs without an authorizer and
+// Some of it has no effect: invalid quotas, and, as in Kafka, ACLs without an authorizer and
 // delegation tokens without a key. It is preserved all the same, so that a data directory that goes
 // back to Kafka has the same records, and because rejecting it would make the directory of every
 // secured cluster unreadable. The broker logs it at every start, because an operator may rely on
@@ -31,11 +31,12 @@ type Kept struct {
 	Rules  security.Rules
 	Limits quota.Limits // the client quotas, indexed for throttling
 	// RulesVersion changes whenever Rules does.
-	RulesVersion  int64
-	rulesChanged  bool
-	usersChanged  bool
-	quotasChanged bool
-	tokenIndex    tokenIndex
+	RulesVersion    int64
+	rulesChanged    bool
+	usersChanged    bool
+	quotasChanged   bool
+	ipQuotasChanged bool
+	tokenIndex      tokenIndex
 
 	// the generation of each user, which a password change keeps; see Life
 	userGenerations    ordered.Map[string, int64]
@@ -126,7 +127,7 @@ func (k *Kept) Idle(hasAuthorizer, hasTokenKey bool) string {
 		name  string
 	}{
 		{acls, "ACLs"},
-		{k.unenforcedQuotas(), "IP quotas"},
+		{k.unenforcedQuotas(), "invalid quotas"},
 		{tokens, "delegation tokens"},
 	} {
 		if row.count > 0 {

@@ -17,6 +17,29 @@ const (
 	QuotaIP       = "ip"
 )
 
+// QuotaConnectionRate is the only quota key of an IP entity: new connections per second.
+const QuotaConnectionRate = "connection_creation_rate"
+
+// TakeConnectionQuotas returns all connection rates if one may have changed since the last call. A
+// key is an IP address, a host name, or "" for the default.
+func (k *Kept) TakeConnectionQuotas() (rates map[string]int, isChanged bool) {
+	if !k.ipQuotasChanged {
+		return nil, false
+	}
+	k.ipQuotasChanged, rates = false, make(map[string]int)
+	for _, m := range k.Quotas.All {
+		if isConnectionQuota(m) {
+			rates[m.Entity[0].EntityName.Value] = quota.Amount(quota.RateOf(m.Value)).Whole()
+		}
+	}
+	return rates, true
+}
+
+func isConnectionQuota(m *protocol.ClientQuotaRecord) bool {
+	isIP := len(m.Entity) == 1 && m.Entity[0].EntityType == QuotaIP
+	return isIP && m.Key == QuotaConnectionRate && quota.IsAboveZero(m.Value) && quota.IsWhole(m.Value)
+}
+
 // TakeQuotasChanged reports whether quotas have changed since the last call.
 func (k *Kept) TakeQuotasChanged() bool {
 	changed := k.quotasChanged
@@ -27,6 +50,7 @@ func (k *Kept) TakeQuotasChanged() bool {
 // setQuota applies a record that sets or removes one quota.
 func (k *Kept) setQuota(m *protocol.ClientQuotaRecord) {
 	k.quotasChanged = true
+	k.ipQuotasChanged = k.ipQuotasChanged || m.Key == QuotaConnectionRate
 	kind, isKnown := quota.KindOf(m.Key)
 	entity, isClient := ClientEntity(m.Entity)
 	if isKnown && isClient {
@@ -90,7 +114,7 @@ func (k *Kept) ClientQuotas() int { return k.Quotas.Len() - k.unenforcedQuotas()
 // unenforcedQuotas returns the number of stored quotas that have no effect.
 func (k *Kept) unenforcedQuotas() (n int) {
 	for _, m := range k.Quotas.All {
-		if _, isClient := ClientEntity(m.Entity); !isClient {
+		if _, isClient := ClientEntity(m.Entity); !isClient && !isConnectionQuota(m) {
 			n++
 		}
 	}

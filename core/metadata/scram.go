@@ -56,7 +56,7 @@ func (k *Kept) inheritFrom(before *Kept) {
 			k.newUserGeneration(key)
 		}
 	}
-	k.usersChanged, k.rulesChanged = true, true
+	k.usersChanged, k.rulesChanged, k.ipQuotasChanged = true, true, true
 	k.RulesVersion += before.RulesVersion + 1
 }
 

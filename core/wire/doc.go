@@ -28,7 +28,7 @@
 //   - max.connections and max.connection.creation.rate count all client listeners together, and the
 //     controller listeners apart. The inter-broker listener is exempt.
 //   - With a listener prefix, those configs apply to any listener.
-//   - max.connections.per.ip counts each of the three kinds apart.
+//   - max.connections.per.ip and the connection quotas count each of the three kinds apart.
 //   - An eighth of the open files, at most 512, is reserved for the inter-broker listener, and as
 //     many for the controller listeners.
 //

@@ -178,7 +178,9 @@ func (l *saslSession) handleRawToken(f *env.Frame) {
 	c := l.connection
 	l.evaluate(f.Bytes, func(response []byte) {
 		l.isRaw = l.identity == nil
-		c.conn.Send([][]byte{binary.BigEndian.AppendUint32(nil, uint32(len(response))), response}, nil)
+		if l.isRaw || l.mechanism != security.GSSAPI { // the last token of GSSAPI has no response
+			c.conn.Send([][]byte{binary.BigEndian.AppendUint32(nil, uint32(len(response))), response}, nil)
+		}
 		f.Release()
 	}, func(err error) {
 		l.reject(err.Error())

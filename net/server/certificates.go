@@ -180,7 +180,7 @@ func (k *listenerCertificates) reloadAndCheckExpiry(now time.Time, log event.Sin
 // checkAdvertisedHosts warns of advertised hosts that the certificate does not cover, to which
 // clients would refuse to connect. addresses are those of the open listeners.
 func (c *certificates) checkAdvertisedHosts(addresses []string) {
-	for i, l := range c.server.options.Settings.Listeners() {
+	for i, l := range c.server.listeners() {
 		at := slices.IndexFunc(c.listeners, func(k *listenerCertificates) bool { return k.listener.Name == l.Name })
 		if at < 0 || i >= len(addresses) {
 			continue

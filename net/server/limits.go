@@ -91,6 +91,8 @@ func (c *hostCache) limits(s *config.Settings) (l net.Limits, isComplete bool) {
 		ConnectionsMax: number(s.Int("max.connections")), ConnectionsPerIPMax: number(s.Int("max.connections.per.ip")),
 		ConnectionsPerSecond: s.Int("max.connection.creation.rate"),
 		OverridesPerIP:       make(map[string]int), PerListener: make(map[string]net.ListenerLimits),
+
+		RateWindows: s.Int("quota.window.num"), RateWindow: time.Duration(s.Int("quota.window.size.seconds")) * time.Second,
 	}
 	for _, listener := range s.AllListeners() {
 		var own net.ListenerLimits

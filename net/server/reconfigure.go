@@ -49,6 +49,7 @@ func (s *Server) applySettings(ctx context.Context, now *config.Settings) {
 
 func (s *Server) applyLimits() (isComplete bool) {
 	limits, isComplete := s.hosts.limits(s.settings.Load())
+	limits.RatesPerIP = s.quotas.byAddress()
 	s.network.SetLimits(limits)
 	return isComplete
 }

@@ -97,6 +97,7 @@ type Server struct {
 	// Owned by the loop:
 	startupBlocker string // what is awaited after the broker itself is ready; "" if nothing
 	isStopping     bool
+	quotas         connectionQuotas
 }
 
 // New returns a server. It touches neither disk nor network until Run.
@@ -130,6 +131,10 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	if s.tokens, err = s.newTokenValidators(ctx); err != nil {
+		return err
+	}
+	acceptGSSAPI, err := s.newKerberosAcceptors()
+	if err != nil {
 		return err
 	}
 	if err := s.hosts.resolve(ctx, settings); err != nil {
@@ -167,13 +172,15 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		isReady = process.Ready
 	}
 	s.broker = core.Open(world, core.Options{
-		Log: s.log, Faults: faults, CheckToken: s.tokens.check,
+		Log: s.log, Faults: faults, CheckToken: s.tokens.check, AcceptGSSAPI: acceptGSSAPI,
 		Settings: settings, Listeners: s.listeners(), Host: hostName(),
 		Dir: absolutePath(settings.DataDir()), OpenFilesMax: share.files, ClusterID: s.options.ClusterID, SkipControlledShutdown: s.options.Brokers > 1,
 		DiskSpace:      func() (total, usable int64) { return disk.Space(settings.DataDir()) },
 		SpareMemory:    func() int { return spareMemory(settings.Long(budgetConfig)) },
 		OnSettings:     func(now *config.Settings) { s.applySettings(ctx, now) },
 		VerifySettings: func(candidate *config.Settings) error { return s.verifySettings(ctx, candidate) },
+
+		OnConnectionQuotas: func(rates map[string]int) { s.applyConnectionQuotas(ctx, rates) },
 	})
 	if s.options.AuditInterval > 0 {
 		s.auditPeriodically()
@@ -276,7 +283,8 @@ func (s *Server) enableFaultInjection(world *env.Env, stop <-chan struct{}) (*fa
 	return process, stopping
 }
 
-// listeners returns the configured listeners, with the ports of the previous run.
+// listeners returns the configured listeners, with the ports of the previous run and the hosts that
+// Kerberos needs.
 func (s *Server) listeners() []config.Listener {
 	all := s.options.Settings.Listeners()
 	for i := range min(len(all), len(s.options.Addresses)) {
@@ -284,6 +292,7 @@ func (s *Server) listeners() []config.Listener {
 			all[i].Address = s.options.Addresses[i]
 		}
 	}
+	advertiseKerberosHosts(s.options.Settings, all)
 	return all
 }
 

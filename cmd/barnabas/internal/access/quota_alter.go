@@ -2,6 +2,7 @@ package access
 
 import (
 	"errors"
+	"net"
 	"slices"
 	"strings"
 
@@ -10,18 +11,21 @@ import (
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/core/metadata"
 )
 
-const quotaEntityHelp = `A quota applies to a user, a client ID, or a combination of both. '*' sets the default for each
-user or client ID that has no quota of its own.
+const quotaEntityHelp = `A quota applies to a user, a client ID, a combination of both, or an IP address. '*' sets the default
+for each user, client ID or address that has no quota of its own.
 `
 
 const quotaSetHelp = quotaEntityHelp + `
   barnabas quota set --user billing --produce 10MB/s --consume 50MB/s
   barnabas quota set --client-id '*' --consume 20MB/s
   barnabas quota set --user billing --client-id reports --consume 500kB/s
+  barnabas quota set --ip 10.0.0.7 --connections 20
 
 Each broker enforces a quota separately. A client that exceeds it is throttled and loses no data.
+New connections beyond the quota of their address are closed.
 The command returns once all brokers have the quota.
 
 Exit codes: 0 success, 1 failure, 2 usage error.
@@ -34,12 +38,13 @@ const quotaRemoveHelp = quotaEntityHelp + `
 Exit codes: 0 success, 1 failure, 2 usage error.
 `
 
-// quotaEntityFlags select the user and client ID that a quota applies to.
-type quotaEntityFlags struct{ user, clientID string }
+// quotaEntityFlags select the clients that a quota applies to.
+type quotaEntityFlags struct{ user, clientID, ip string }
 
 func (f *quotaEntityFlags) register(flags *pflag.FlagSet) {
 	flags.StringVarP(&f.user, "user", "u", "", "user `name`, or '*' for the default")
 	flags.StringVar(&f.clientID, "client-id", "", "client `id`, or '*' for the default")
+	flags.StringVar(&f.ip, "ip", "", "IP `address`, or '*' for the default")
 }
 
 // defaultEntity selects the default quota, which applies to entities without one of their own.
@@ -47,7 +52,7 @@ const defaultEntity = "*"
 
 // entity converts the flags to a quota entity.
 func (f *quotaEntityFlags) entity() (entity []kmsg.AlterClientQuotasRequestEntryEntity, err error) {
-	for _, part := range []struct{ kind, name string }{{"user", f.user}, {"client-id", f.clientID}} {
+	for _, part := range []struct{ kind, name string }{{"user", f.user}, {"client-id", f.clientID}, {"ip", f.ip}} {
 		if part.name == "" {
 			continue
 		}
@@ -57,8 +62,8 @@ func (f *quotaEntityFlags) entity() (entity []kmsg.AlterClientQuotasRequestEntry
 		}
 		entity = append(entity, e)
 	}
-	if len(entity) == 0 {
-		err = cli.Usagef("specify --user, --client-id or both")
+	if len(entity) == 0 || len(entity) > 1 && f.ip != "" {
+		err = cli.Usagef("specify --user, --client-id or both, or else --ip")
 	}
 	return entity, err
 }
@@ -75,12 +80,18 @@ func prepareQuotaSet(p *cli.Program, flags *pflag.FlagSet) func() int {
 	}
 	return func() int {
 		entity, err := entityFlags.entity()
+		if ip := entityFlags.ip; ip != "" && ip != defaultEntity && net.ParseIP(ip) == nil {
+			err = errors.Join(err, cli.Usagef("--ip: %q is not an IP address", ip))
+		}
 		var all []kmsg.AlterClientQuotasRequestEntryOp
 		for i, kind := range quotaTypes {
 			if !flags.Changed(kind.flag) {
 				continue
 			}
 			value, invalid := kind.parse(given[i])
+			if isOfAddress := kind.key == metadata.QuotaConnectionRate; isOfAddress != (entityFlags.ip != "") {
+				invalid = errors.New("--ip and --connections can only be used with each other")
+			}
 			if invalid != nil {
 				err = errors.Join(err, cli.Usagef("--%s: %v", kind.flag, invalid))
 			}

@@ -2,6 +2,7 @@ package access
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -14,6 +15,7 @@ import (
 
 const quotaListHelp = `If several quotas match a client, the most specific applies, in this order: user and client ID,
 user and default client ID, user, the same three for the default user, and finally client ID.
+The column CONNECTIONS appears if an IP address has a quota.
 
 Exit codes: 0 success, 1 failure, 2 usage error.
 `
@@ -42,8 +44,12 @@ type quotaView struct {
 func formatQuotas(all []kmsg.DescribeClientQuotasResponseEntry, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	columns := len(quotaTypes)
+	if !slices.ContainsFunc(all, isIPEntity) {
+		columns-- // CONNECTIONS
+	}
 	if !asJSON {
-		fmt.Fprintln(table, "FOR\t"+strings.ToUpper(strings.Join(quotaFlagNames(), "\t")))
+		fmt.Fprintln(table, "FOR\t"+strings.ToUpper(strings.Join(quotaFlagNames()[:columns], "\t")))
 	}
 	for _, entry := range all {
 		view := quotaView{make(map[string]*string), make(map[string]float64)}
@@ -58,7 +64,7 @@ func formatQuotas(all []kmsg.DescribeClientQuotasResponseEntry, asJSON bool) str
 			continue
 		}
 		fmt.Fprint(table, view.formatEntity())
-		for _, kind := range quotaTypes {
+		for _, kind := range quotaTypes[:columns] {
 			text := "-"
 			if value, has := view.Quotas[kind.key]; has {
 				text = kind.format(value)
@@ -69,6 +75,10 @@ func formatQuotas(all []kmsg.DescribeClientQuotasResponseEntry, asJSON bool) str
 	}
 	_ = table.Flush()
 	return b.String()
+}
+
+func isIPEntity(entry kmsg.DescribeClientQuotasResponseEntry) bool {
+	return len(entry.Entity) == 1 && entry.Entity[0].Type == "ip"
 }
 
 // formatEntity describes the entity for the table.

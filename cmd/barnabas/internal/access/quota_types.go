@@ -6,6 +6,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"barnabas/core/metadata"
 )
 
 // quotaType describes one of Kafka's client quotas.
@@ -21,7 +23,8 @@ var quotaTypes = []quotaType{
 	{"producer_byte_rate", "produce", "produce byte `rate`, such as 10MB/s", parseByteRate, formatByteRate},
 	{"consumer_byte_rate", "consume", "fetch byte `rate`, such as 10MB/s", parseByteRate, formatByteRate},
 	{"request_percentage", "requests", "request handling time in `percent` of one CPU, such as 25%", parsePercent, formatPercent},
-	{"controller_mutation_rate", "changes", "`rate` of partition creations and deletions per second, such as 2.5", parseMutationRate, formatMutationRate},
+	{"controller_mutation_rate", "changes", "`rate` of partition creations and deletions per second, such as 2.5", parseMutationRate, formatPerSecond},
+	{metadata.QuotaConnectionRate, "connections", "`rate` of new connections per second, with --ip", parseConnectionRate, formatPerSecond},
 }
 
 func quotaFlagNames() []string {
@@ -92,4 +95,12 @@ func parseMutationRate(text string) (float64, error) {
 	return parsePositive(strings.TrimSuffix(text, "/s"), "want partitions per second, such as 2.5")
 }
 
-func formatMutationRate(value float64) string { return strconv.FormatFloat(value, 'f', -1, 64) + "/s" }
+func parseConnectionRate(text string) (float64, error) {
+	value, err := strconv.ParseInt(strings.TrimSuffix(text, "/s"), 10, 32)
+	if err != nil || value < 1 {
+		return 0, errors.New("want a whole number of connections per second, such as 20")
+	}
+	return float64(value), nil
+}
+
+func formatPerSecond(value float64) string { return strconv.FormatFloat(value, 'f', -1, 64) + "/s" }

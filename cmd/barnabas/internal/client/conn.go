@@ -74,7 +74,7 @@ func (f *ClusterFlags) ConnectTo(address string) (*Conn, error) {
 		a.MaxVersions[key.ApiKey] = key.MaxVersion
 	}
 	if login := f.Security.credentials; login != nil {
-		if err := a.authenticate(login); err != nil {
+		if err := a.authenticate(login, f.Security.mechanism); err != nil {
 			a.Close()
 			return nil, fmt.Errorf("cannot reach %s: %s", address, DescribeNetError(err))
 		}

@@ -14,20 +14,18 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/protocol"
 	"barnabas/core/security"
+	"barnabas/net/kerberos"
 	"barnabas/net/tokens"
 )
 
 // Mechanism returns the SASL mechanism with the client's credentials, or nil without SASL.
-func (s *Security) Mechanism() sasl.Mechanism {
-	if s.credentials == nil {
-		return nil
-	}
-	return saslMechanism(s.credentials)
-}
+func (s *Security) Mechanism() sasl.Mechanism { return s.mechanism }
 
 // saslMechanism returns the SASL mechanism for the credentials.
-func saslMechanism(l *config.Login) sasl.Mechanism {
+func saslMechanism(l *config.Login, environ []string) sasl.Mechanism {
 	switch l.Mechanism {
+	case security.GSSAPI:
+		return kerberos.NewMechanism(kerberos.Login(*l.Kerberos), environ)
 	case "SCRAM-SHA-256":
 		return scram.Auth{User: l.User, Pass: l.Password}.AsSha256Mechanism()
 	case "SCRAM-SHA-512":
@@ -50,7 +48,7 @@ func saslMechanism(l *config.Login) sasl.Mechanism {
 var errAuthentication = errors.New("authentication failed")
 
 // authenticate performs the SASL handshake and exchange.
-func (a *Conn) authenticate(l *config.Login) error {
+func (a *Conn) authenticate(l *config.Login, mechanism sasl.Mechanism) error {
 	handshake := protocol.NewSaslHandshakeRequest()
 	handshake.Mechanism = l.Mechanism
 	response, err := a.roundTrip(handshake, 1)
@@ -64,8 +62,8 @@ func (a *Conn) authenticate(l *config.Login) error {
 	default:
 		return fmt.Errorf("%w: the broker supports %q, not sasl.mechanism=%s", errAuthentication, handshakeResponse.Mechanisms, l.Mechanism)
 	}
-	session, message, err := saslMechanism(l).Authenticate(context.Background(), a.address)
-	for done := false; err == nil && !done; {
+	session, message, err := mechanism.Authenticate(context.Background(), a.address)
+	for done := false; err == nil && (!done || len(message) > 0); {
 		request := protocol.NewSaslAuthenticateRequest()
 		request.AuthBytes = message
 		if response, err = a.roundTrip(request, 1); err != nil {
@@ -76,8 +74,13 @@ func (a *Conn) authenticate(l *config.Login) error {
 			as := fmt.Sprintf("for user %q", l.User)
 			if l.Token != "" {
 				as = "with the token in " + l.Token
+			} else if l.Kerberos != nil {
+				as = "with Kerberos"
 			}
 			return fmt.Errorf("%w %s: %s", errAuthentication, as, authResponse.ErrorMessage.Value)
+		}
+		if done { // GSSAPI ends with a message from the client
+			break
 		}
 		done, message, err = session.Challenge(authResponse.AuthBytes)
 	}

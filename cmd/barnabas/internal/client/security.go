@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/sasl"
+
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/jaas"
 	"barnabas/cmd/barnabas/internal/providers"
@@ -32,6 +34,7 @@ type Security struct {
 	Properties  map[string]string // all properties of the file, by Kafka's names
 	TLS         *secure.Reloader  // nil without TLS
 	credentials *config.Login     // nil without SASL
+	mechanism   sasl.Mechanism    // shared by all connections, because it caches Kerberos tickets
 }
 
 // HasIdentity reports whether the client authenticates, with SASL or with a certificate.
@@ -87,6 +90,9 @@ func LoadSecurity(file string, environ []string) (s Security, err error) {
 	if err != nil {
 		return s, fmt.Errorf("--command-config %s: %w", file, err)
 	}
+	if s.credentials != nil {
+		s.mechanism = saslMechanism(s.credentials, environ)
+	}
 	return s, nil
 }
 
@@ -106,6 +112,7 @@ var librdkafkaNames = []struct {
 	{"ssl.key.location", []string{"ssl.keystore.location", "ssl.keystore.key"}},
 	{"ssl.key.pem", []string{"ssl.keystore.key", "ssl.keystore.location"}},
 	{"sasl.mechanisms", []string{"sasl.mechanism"}},
+	{"sasl.kerberos.keytab", []string{"sasl.jaas.config", config.JAASFileContent}},
 	{"sasl.username", []string{"sasl.jaas.config", config.JAASFileContent}},
 }
 

@@ -191,8 +191,8 @@ func (f *ClusterFlags) NewClient(options ...kgo.Opt) (*kgo.Client, error) {
 		d.observe(address, err)
 		return connection, err
 	}
-	if login := f.Security.credentials; login != nil {
-		options = append(options, kgo.SASL(saslMechanism(login)))
+	if f.Security.mechanism != nil {
+		options = append(options, kgo.SASL(f.Security.mechanism))
 	}
 	return kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(f.Addresses()...), kgo.Dialer(dialer), kgo.ClientID("barnabas"), kgo.RetryTimeout(RetryTimeout),

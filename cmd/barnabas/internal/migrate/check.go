@@ -188,7 +188,7 @@ func (c *checker) checkQuota(entry kmsg.DescribeClientQuotasResponseEntry) {
 		isClient = isClient && (e.Type == metadata.QuotaUser || e.Type == metadata.QuotaClientID)
 	}
 	for _, v := range entry.Values {
-		if _, isKnown := quota.KindOf(v.Key); isKnown && isClient {
+		if _, isKnown := quota.KindOf(v.Key); isKnown && isClient || v.Key == metadata.QuotaConnectionRate && v.Value >= 1 {
 			c.warnf("quota", strings.Join(parts, ","), "MirrorMaker does not copy quotas: set them with barnabas quota set")
 		} else {
 			c.errorf("quota", strings.Join(parts, ","), "%s is not enforced here", v.Key)

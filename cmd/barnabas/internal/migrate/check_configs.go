@@ -25,7 +25,7 @@ func (c *checker) checkBrokers() error {
 
 const mechanismsConfig = "sasl.enabled.mechanisms"
 
-var supportedMechanisms = []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"}
+var supportedMechanisms = []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER", "GSSAPI"}
 
 // builtInClasses has the values of the configs that name a Java class and are implemented here.
 var builtInClasses = map[string][]string{
@@ -73,9 +73,19 @@ func (c *checker) checkMechanisms(id string, values map[string]string) {
 		listener, protocol, _ := strings.Cut(pair, ":")
 		protocols[listener] = protocol
 	}
+	hasSASL := func(listener string) bool { return strings.HasPrefix(cmp.Or(protocols[listener], listener), "SASL_") }
+	controller, _, _ := strings.Cut(values["controller.listener.names"], ",")
+	for name, listener := range map[string]string{
+		config.InterBrokerMechanism: cmp.Or(values["inter.broker.listener.name"], values["security.inter.broker.protocol"]),
+		config.ControllerMechanism:  controller,
+	} {
+		if values[name] == "GSSAPI" && hasSASL(strings.ToUpper(listener)) {
+			c.warnf("broker", id, "%s=GSSAPI: clients can keep Kerberos, but nodes need SCRAM, PLAIN or TLS certificates", name)
+		}
+	}
 	for _, address := range splitList(strings.ToUpper(values["listeners"])) {
 		listener, _, _ := strings.Cut(address, ":")
-		if !strings.HasPrefix(cmp.Or(protocols[listener], listener), "SASL_") {
+		if !hasSASL(listener) {
 			continue
 		}
 		own := values["listener.name."+strings.ToLower(listener)+"."+mechanismsConfig]

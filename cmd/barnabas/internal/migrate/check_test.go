@@ -49,13 +49,15 @@ func TestCheckFindsWhatIsUnsupported(t *testing.T) {
 	}
 	const saslListener = "listeners=IN://:1,OUT://:2 listener.security.protocol.map=IN:PLAINTEXT,OUT:SASL_SSL "
 	for want, run := range map[string]func(*checker){
-		"": broker(saslListener + "listener.name.out.sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512 log.retention.hours=1"),
-		"error: listener OUT uses the SASL mechanism GSSAPI": broker(saslListener),
-		"error: create.topic.policy.class.name=x.Policy":     broker("create.topic.policy.class.name=x.Policy"),
-		"error: authorizer.class.name=x.Ranger":              broker("authorizer.class.name=x.Ranger"),
-		"error: replica.selector.class=x.Selector":           broker("replica.selector.class=x.Selector"),
-		"warning: log.dirs has several":                      broker("log.dirs=/a,/b"),
-		"warning: vendor.secret is unknown":                  broker("vendor.secret=hunter2"),
+		"": broker(saslListener + "listener.name.out.sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512,GSSAPI log.retention.hours=1"),
+		"error: listener OUT uses the SASL mechanism NTLM": broker(saslListener + "sasl.enabled.mechanisms=NTLM"),
+		"warning: sasl.mechanism.inter.broker.protocol=GSSAPI": broker(saslListener +
+			"inter.broker.listener.name=out sasl.mechanism.inter.broker.protocol=GSSAPI sasl.mechanism.controller.protocol=GSSAPI"),
+		"error: create.topic.policy.class.name=x.Policy": broker("create.topic.policy.class.name=x.Policy"),
+		"error: authorizer.class.name=x.Ranger":          broker("authorizer.class.name=x.Ranger"),
+		"error: replica.selector.class=x.Selector":       broker("replica.selector.class=x.Selector"),
+		"warning: log.dirs has several":                  broker("log.dirs=/a,/b"),
+		"warning: vendor.secret is unknown":              broker("vendor.secret=hunter2"),
 		"error: future.bytes is unknown": func(c *checker) {
 			c.checkTopic("t", entries(kmsg.ConfigSourceDynamicTopicConfig, "future.bytes=1 retention.ms=1"))
 		},
@@ -67,10 +69,10 @@ func TestCheckFindsWhatIsUnsupported(t *testing.T) {
 		},
 		"warning: MirrorMaker does not copy all ACLs": func(c *checker) { c.checkACL(acl{host: "10.0.0.0/8"}) },
 		"not a valid address range":                   func(c *checker) { c.checkACL(acl{host: "10.0.0.0/33"}) },
-		"error: connection_creation_rate is not enforced": func(c *checker) {
+		"warning: MirrorMaker does not copy quotas": func(c *checker) {
 			c.checkQuota(kmsg.DescribeClientQuotasResponseEntry{
 				Entity: []kmsg.DescribeClientQuotasResponseEntryEntity{{Type: "ip"}},
-				Values: []kmsg.DescribeClientQuotasResponseEntryValue{{Key: "connection_creation_rate"}},
+				Values: []kmsg.DescribeClientQuotasResponseEntryValue{{Key: "connection_creation_rate", Value: 5}},
 			})
 		},
 	} {

@@ -26,7 +26,7 @@ var (
 	metricConnections         = newFamily("connections", gauge, "open client connections")
 	metricConnectionsAccepted = newFamily("connections_accepted_total", counter, "accepted connections")
 	metricConnectionsLimited  = newFamily("connections_limited_total", counter,
-		"connections refused (max.connections and the per-address limits) or delayed (max.connection.creation.rate)", "how")
+		"connections refused (max.connections and the per-address limits and quotas) or delayed (max.connection.creation.rate)", "how")
 	metricConnectionsClosed = newFamily("connections_closed_total", counter,
 		"connections closed by the broker: idle (connections.max.idle.ms), refused (because of what the client sent) or unread "+
 			"(the client did not read its responses; queued.max.response.bytes)", "reason")
