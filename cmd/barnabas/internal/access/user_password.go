@@ -58,8 +58,9 @@ func prepareUserCreate(p *cli.Program, flags *pflag.FlagSet) func() int {
 }
 
 func prepareUserPassword(p *cli.Program, flags *pflag.FlagSet) func() int {
+	create := flags.Bool("create", false, "create the user if it does not exist")
 	return prepareSetPassword(p, "barnabas user password", flags, func(name string, credentials []kadm.CredInfo) error {
-		if len(credentials) == 0 {
+		if len(credentials) == 0 && !*create {
 			return fmt.Errorf("user %s does not exist; create it with barnabas user create", cli.SafeName(name))
 		}
 		return nil
