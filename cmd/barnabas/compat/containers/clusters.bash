@@ -64,6 +64,22 @@ for name in kafka{1,2,3} "${brokers[@]}"; do await "$name" healthy "$name"; done
 for name in "${pods[@]}"; do await "$name" probe "$name" readinessProbe; done
 round_trip kafka2 kafka2:9092
 
+# At least two of the three controllers of the compose file are followers.
+quorum=(inside kafka2 /opt/kafka/bin/kafka-metadata-quorum.sh)
+for option in --bootstrap-server=kafka2:9092 --bootstrap-controller={kafka1,broker{1,2,3}}:9093; do
+	status=$("${quorum[@]}" "$option" describe --status)
+	[[ $status =~ LeaderId:\ +[123].*CurrentVoters:\ +'[{"id": 1' ]] || fail "kafka-metadata-quorum $option: $status"
+done
+! "${quorum[@]}" --bootstrap-server kafka2:9092 describe --replication 2>/dev/null || fail "--replication is accepted"
+stop kafka1
+"${quorum[@]}" --bootstrap-server kafka2:9092 describe --status >"$work/status" &
+waiting=$!
+! inside kafka2 barnabas cluster quorum -b kafka2:9092 2>/dev/null || fail "the quorum has a leader while its only voter is down"
+start kafka1
+wait $waiting || fail "kafka-metadata-quorum did not wait for a leader"
+grep -qx 'ClusterId: *4L6g3nShT-eMCtK--X86sw' "$work/status" || fail "kafka-metadata-quorum: $(<"$work/status")"
+echo "ok: kafka-metadata-quorum"
+
 replicas=$(kcat -L -J -b localhost:29092 | jq -c '[.topics[] | select(.topic == "orders").partitions[].replicas | length]')
 [[ $replicas == '[3,3,3]' ]] || fail "replicas of the declared topic: got $replicas, want [3,3,3]"
 round_trip compose localhost:19092 &

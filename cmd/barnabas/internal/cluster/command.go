@@ -16,6 +16,13 @@ func Command() *cli.Command {
 				Prepare: prepareStatus,
 			},
 			{
+				Name:    "quorum",
+				Short:   "describe the controller quorum as kafka-metadata-quorum does",
+				Usage:   "[flags]",
+				Long:    quorumHelp,
+				Prepare: prepareQuorum,
+			},
+			{
 				Name:        "reassign",
 				Short:       "reassign partitions to other brokers",
 				Usage:       "[TOPIC...] [flags]",

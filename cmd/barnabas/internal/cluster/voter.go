@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -104,31 +103,13 @@ type quorumAdmin struct {
 	program *cli.Program
 	flags   *client.ClusterFlags
 	conn    *client.Conn
-	state   protocol.DescribeQuorumResponsePartitionData
+	state   quorumState
 }
 
 // refresh reloads the voters and observers.
-func (v *quorumAdmin) refresh() error {
-	request := protocol.NewDescribeQuorumRequest()
-	request.Topics = []protocol.DescribeQuorumRequestTopicData{{
-		TopicName: "__cluster_metadata", Partitions: []protocol.DescribeQuorumRequestPartitionData{{}},
-	}}
-	message, err := v.conn.Request(request)
-	if err != nil {
-		return err
-	}
-	response := message.(*protocol.DescribeQuorumResponse)
-	switch {
-	case response.ErrorCode != protocol.ErrNone:
-		return client.BrokerError(response.ErrorCode, response.ErrorMessage.Value)
-	case len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1:
-		return errors.New("the DescribeQuorum response has no metadata partition")
-	}
-	v.state = response.Topics[0].Partitions[0]
-	if v.state.ErrorCode != protocol.ErrNone {
-		return client.BrokerError(v.state.ErrorCode, v.state.ErrorMessage.Value)
-	}
-	return nil
+func (v *quorumAdmin) refresh() (err error) {
+	v.state, err = fetchQuorum(v.conn)
+	return err
 }
 
 func (v *quorumAdmin) voterIDs() (ids []int32) {
