@@ -5,6 +5,7 @@
 #                               e2e to the command that runs them, which takes -test.run and so on
 #   cached NAME COMMAND…        runs COMMAND DIR to fill a directory, unless an earlier call has;
 #                               sets cached_dir. The shell's set -e does not apply to COMMAND.
+#   conda_package NAME VERSION  installs at least that version from conda-forge, and adds it to PATH
 #   python_env                  installs confluent-kafka; sets python to an interpreter that has it
 #   python_linters              installs ruff, mypy and what mypy must import; sets linters to their
 #                               directory
@@ -50,6 +51,14 @@ cached() {
 		fi
 	} 9>"$cached_dir.lock"
 }
+
+conda_package() {
+	command -v micromamba >/dev/null || { echo "micromamba is missing; it is needed to install $1 from conda-forge"; return 1; }
+	cached "$1-$2" install_conda_package "$1>=$2"
+	PATH=$cached_dir/env/bin:$PATH
+}
+
+install_conda_package() { micromamba create --quiet --yes --prefix "$2/env" --channel conda-forge "$1"; }
 
 python_env() {
 	local package=confluent-kafka==2.16.1
