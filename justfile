@@ -110,7 +110,7 @@ soak DURATION='3m' *FLAGS='':
 differential N='500' *FLAGS='':
     cmd/barnabas/compat/kafka/differential run --sequences {{quote(N)}} {{FLAGS}}
 
-# Run the Flink, Debezium and Spring jobs against a broker (needs Java, kcat and PostgreSQL).
+# Run the Flink, Debezium and Spring jobs and the example pipeline (needs Java, kcat and PostgreSQL).
 ecosystem:
     for job in cmd/barnabas/compat/ecosystem/*/run; do "$job" || exit; done
 
