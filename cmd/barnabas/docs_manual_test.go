@@ -46,6 +46,13 @@ var procedureTests = map[string]map[string]string{
 		"Steps":     "TestUpgrade TestTieredReleasedSampleOpens TestReleasedDirectoryKeepsSchemasAndSetAsideRecords",
 		"Roll back": "TestUpgrade TestRollBackOneBroker",
 	},
+	"docs/KUBERNETES.md": {
+		"Values": "", "How this is tested": "",
+
+		"Install":               ".ci/parts/49-chart",
+		"Users":                 ".ci/parts/49-chart",
+		"Upgrades and restarts": ".ci/parts/49-chart",
+	},
 	"docs/MIGRATION.md": {
 		"A running cluster":       "cmd/barnabas/compat/migration/run",
 		"A single node, in place": "cmd/barnabas/compat/kafka/round-trip",

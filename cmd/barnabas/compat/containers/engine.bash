@@ -82,15 +82,19 @@ create() {
 	ln "$work/hosts" "$root/etc/hosts"
 	[[ ! ${read_only-} ]] || touch "$root.read-only"
 	echo "$(directive "$image" VOLUME) ${volumes-}" >"$root.volumes"
-	{
-		directive "$image" ENV | xargs printf '%s\0'
-		(($# == 0)) || printf '%s\0' "$@"
-	} >"$root.environment"
+	set_environment "$name" "$@"
 	ip netns add "$name"
 	ip link add "veth$number" master containers up type veth peer name eth0 netns "$name"
 	ip -n "$name" -batch - <<<"address add ${addresses[$name]}/24 dev eth0
 		link set eth0 up
 		link set lo up"
+}
+
+set_environment() { # NAME [VARIABLE=…]…
+	{
+		directive "${images[$1]}" ENV | xargs printf '%s\0'
+		(($# == 1)) || printf '%s\0' "${@:2}"
+	} >"$work/$1.environment"
 }
 
 resolve() { echo "${addresses[$1]} $*" >>"$work/hosts"; }
