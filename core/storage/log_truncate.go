@@ -78,9 +78,9 @@ func (l *Log) planner() truncationPlanner { return truncationPlanner{l} }
 // offset would give up the remote records, and forget their leader epochs and producers.
 func (tp truncationPlanner) clearedStart() record.Offset {
 	if mutant.On(mutant.ResetAtLocalStart) {
-		return tp.log.start
+		return tp.log.LocalStart()
 	}
-	return tp.log.logStart
+	return tp.log.Start()
 }
 
 // planTruncation returns the truncation to end that needs no read.
