@@ -36,7 +36,7 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 	request := protocoltest.ConsumerGroupHeartbeat(m.plan.Group, m.id, m.generation)
 	request.InstanceId = m.instanceID(0, 0)
 	held := m.OwnedPartitions()
-	if full := m.heartbeatStreak == 0; full || m.needsAssignmentAck && m.isReconciled(held) || !slices.Equal(held, m.reported) {
+	if full := m.heartbeatStreak == 0; full || m.needsAssignmentAck && m.hasRevoked(held) || !slices.Equal(held, m.reported) {
 		request.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{}
 		if claimed := m.claimedPartitions(held); len(claimed) > 0 {
 			row := protocol.ConsumerGroupHeartbeatRequestTopicPartitions{TopicId: m.topicID(t, claimed[0])}
@@ -93,7 +93,7 @@ func (m *Member) consumerHeartbeat(t *task.Task) bool {
 		}
 	}
 	// otherwise the rebalance timeout is running
-	if !slices.ContainsFunc(held, func(p ledger.Partition) bool { return !slices.Contains(m.target, p) }) {
+	if m.hasRevoked(held) {
 		m.confirmMembership(calledAt, term)
 	}
 	return true
@@ -112,9 +112,10 @@ func (m *Member) claimedPartitions(held []ledger.Partition) []ledger.Partition {
 	return claimed
 }
 
-// isReconciled reports whether held equals the member's target assignment.
-func (m *Member) isReconciled(held []ledger.Partition) bool {
-	return len(held) == len(m.target) && !slices.ContainsFunc(held, func(p ledger.Partition) bool { return !slices.Contains(m.target, p) })
+// hasRevoked reports whether the member holds only partitions of its target assignment. It then
+// acknowledges that assignment, even if it cannot consume all of them yet, as Kafka's consumer does.
+func (m *Member) hasRevoked(held []ledger.Partition) bool {
+	return !slices.ContainsFunc(held, func(p ledger.Partition) bool { return !slices.Contains(m.target, p) })
 }
 
 // incarnationName returns a name for the member's current process. A restarted process owns none of
