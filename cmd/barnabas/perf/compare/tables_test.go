@@ -14,6 +14,7 @@ func ratesOf(id, column string, rates ...float64) (rows []row) {
 	l, _ := findLoad(id)
 	for _, rate := range rates {
 		v := values{window: 10, megabytes: rate, cpuPerGB: 1000 / rate, peakMemory: rate, jitPercent: rate / 250}
+		v[writtenPerByte], v[readPerByte] = 2, 0.5
 		rows = append(rows, row{Load: l.title(), Column: column, Values: v})
 	}
 	return rows
@@ -45,16 +46,17 @@ func TestTables(t *testing.T) {
 	}
 	const columns = " | replicated | Kafka | ratio | fsync | Kafka, flush.messages=1 | ratio | device; cached writes; TCP | defaults: fsync ÷ Kafka | device bytes per byte, written/read |\n|---|---|---|---|---|---|---|---|---|---|"
 	const rest = ", 1 of 2 failed | timed out | – | 600 MB/s per replica; 1.60 s/GB; bbr |"
+	const traffic = " | 2.00/0.50; 2.00/0.50; 2.00/0.50; – |"
 	want := `**The machine was not idle in 1 of 11 measurements.** Others used up to 0.50 cores and 0.00 MB/s of the disks, and the host took up to 0.00% of the CPU.
 
 | Throughput, MB/s` + columns + `
-| 3 brokers, 1 MB batches | 1,500 (1,000–2,000) | 625 (250–1,000) | 2.40 (1.00–8.00), inconclusive | 100` + rest + `
+| 3 brokers, 1 MB batches | 1,500 (1,000–2,000) | 625 (250–1,000) | 2.40 (1.00–8.00), inconclusive | 100` + rest + " 0.16 (0.10–0.40)" + traffic + `
 
 | Broker CPU, s/GB` + columns + `
-| 3 brokers, 1 MB batches | 0.75 (0.50–1.00) | 2.50 (1.00–4.00) | 0.30 (0.12–1.00), inconclusive | 10` + rest + `
+| 3 brokers, 1 MB batches | 0.75 (0.50–1.00) | 2.50 (1.00–4.00) | 0.30 (0.12–1.00), inconclusive | 10` + rest + " 4.00 (2.50–10)" + traffic + `
 
 | Other` + columns + `
-| 3 brokers, 1 MB batches: peak memory, MB | 1,500 (1,000–2,000) | 625 (250–1,000) | 2.40 (1.00–8.00), inconclusive | 100` + rest + `
+| 3 brokers, 1 MB batches: peak memory, MB | 1,500 (1,000–2,000) | 625 (250–1,000) | 2.40 (1.00–8.00), inconclusive | 100` + rest + " 0.16 (0.10–0.40)" + traffic + `
 
 The device (fio) writes 1,800 MB/s, reads 2,500 MB/s, and completes 400 synced 4 KiB writes per second.
 Cached writes cost 1.60 CPU s/GB after a pause, and 0.40 into memory that was just freed.
