@@ -34,7 +34,7 @@ func TestSelectLoads(t *testing.T) {
 		{"16k", "", true, "16k [replicated replicated before fsync fsync before] "},
 		{"franz-go", "Kafka", false, "franz-go [Kafka Kafka, flush.messages=1] "},
 		{"1000", "fsync", false, "cluster-16k [fsync] 16k-1000 [fsync] producer-tool-1000 [fsync] "},
-		{"targets", "fsync", false, "sustained [fsync] 16k [fsync] staggered [fsync] lone [fsync] "},
+		{"targets", "fsync", false, "sustained [fsync] 16k [fsync] consume [fsync] staggered [fsync] lone [fsync] "},
 		{"device", "", false, ""},
 		{"16K", "", false, `unknown row or suite "16K"`},
 		{"lone", "Kafka", false, "these rows run on none of these systems"},
@@ -93,7 +93,7 @@ func TestDefaultRun(t *testing.T) {
 			t.Errorf("%v: got %d and %d rounds of %v", target, ours, theirs, l.shown)
 		}
 	}
-	if got := o.estimate(); got < 15*time.Minute || got > 30*time.Minute {
-		t.Errorf("expected duration: got %v, want 15m to 30m", got)
+	if got := o.estimate(); got < 15*time.Minute || got > 40*time.Minute {
+		t.Errorf("expected duration: got %v, want 15m to 40m", got)
 	}
 }
