@@ -51,7 +51,7 @@ func (s *Settings) IsExplicit(name string) bool { return s.values[rowIndex(name)
 // stays. The caller must preserve the constraints between configs.
 func (s *Settings) WithDefault(name string, n int64) *Settings {
 	i := rowIndex(name)
-	if s.values[i].isExplicit || s.values[i].number == n {
+	if s.values[i].isExplicit || s.values[i].number == n && !s.values[i].unset {
 		return s
 	}
 	now := *s

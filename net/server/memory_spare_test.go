@@ -24,3 +24,10 @@ func TestNoMemoryIsSpareAboveTheBudget(t *testing.T) {
 		t.Errorf("spare bytes: got %d, want less than 0", spare)
 	}
 }
+
+func TestAContainerLimitsTheTailCacheWithoutABudget(t *testing.T) {
+	s := WithMemoryBudget(parseConfigs(t, "memory.max.bytes=-1"), 256*mib)
+	if got := WithMemoryBudget(s, 0).Long(tailCacheConfig); got != 0 {
+		t.Errorf("%s: got %d, want 0", tailCacheConfig, got)
+	}
+}
