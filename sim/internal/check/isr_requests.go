@@ -66,29 +66,33 @@ func (c *ISRChanges) mustStay(p *metadata.Partition, id int32) bool {
 	return !c.excuseForRemoval(c.modelOf(p), id).Blocks()
 }
 
-// requestObserver passes a broker's AlterPartition requests to ISRChanges, and all steps of its
-// replicas to the next observer.
-type requestObserver struct {
-	replica.Observer
-	changes *ISRChanges
+// requestObserver passes a broker's AlterPartition requests to ISRChanges.
+type requestObserver struct{ changes *ISRChanges }
+
+func (requestObserver) Observe(*replica.Partition) {}
+
+func (requestObserver) Responded(*replica.Partition, protocol.Error) {}
+
+func (o requestObserver) Requested(p *replica.Partition, request *protocol.AlterPartitionRequestPartitionData) {
+	o.changes.onRequest(view.KeyOfLog(p.Log), request)
+}
+
+// modelObserver also passes all steps of the broker's replicas to the replication model.
+type modelObserver struct {
+	replicaObserver
+	requests requestObserver
+}
+
+func (o modelObserver) Requested(p *replica.Partition, request *protocol.AlterPartitionRequestPartitionData) {
+	o.requests.Requested(p, request)
+	o.replicaObserver.Requested(p, request)
 }
 
 // ObserverOf returns the observer of the broker's replicas.
 func (c *Checkers) ObserverOf(b *view.Broker) replica.Observer {
+	requests := requestObserver{c.ISRChanges}
 	if c.Replication == nil {
-		return requestObserver{noObserver{}, c.ISRChanges}
+		return requests
 	}
-	return requestObserver{replicaObserver{c.Replication, b}, c.ISRChanges}
+	return modelObserver{replicaObserver{c.Replication, b}, requests}
 }
-
-// Requested implements replica.Observer.
-func (o requestObserver) Requested(p *replica.Partition, request *protocol.AlterPartitionRequestPartitionData) {
-	o.changes.onRequest(view.KeyOfLog(p.Log), request)
-	o.Observer.Requested(p, request)
-}
-
-type noObserver struct{}
-
-func (noObserver) Observe(*replica.Partition)                                                 {}
-func (noObserver) Requested(*replica.Partition, *protocol.AlterPartitionRequestPartitionData) {}
-func (noObserver) Responded(*replica.Partition, protocol.Error)                               {}
