@@ -96,7 +96,7 @@ func TestLargeBuffersAreAlignedAndReturned(t *testing.T) {
 		p[len(p)-1] = 1
 		held = append(held, p)
 	}
-	m.prefaults.Wait()
+	m.background.Wait()
 	for _, p := range held {
 		m.release(p)
 	}
@@ -162,7 +162,7 @@ func TestOnlyAGrowingClassGetsASpareSlab(t *testing.T) {
 	defer m.unmap()
 	for n := 1; n <= minGrowingSlabs+2; n++ {
 		m.allocate(hugePageBytes)
-		m.prefaults.Wait()
+		m.background.Wait()
 		if want := min(n/minGrowingSlabs, 1) * hugePageBytes; m.freeBytes != want {
 			t.Errorf("free bytes after %d allocations: got %d, want %d", n, m.freeBytes, want)
 		}

@@ -37,7 +37,7 @@ type bufferAllocator struct {
 	freeBytes int
 	idleLimit int // Options.IdleBufferBytes if that applies, and otherwise 0
 
-	prefaults sync.WaitGroup
+	background sync.WaitGroup
 }
 
 type bufferClass struct {
@@ -98,16 +98,26 @@ func (m *bufferAllocator) allocateClass(c int) []byte {
 	m.freeBytes -= len(b.memory)
 	m.used[&b.memory[0]] = b.slab
 	b.slab.used++
-	isGrowing := last == 0 && class.slabs >= minGrowingSlabs
-	if isGrowing && !class.isPrefaulting && m.usesHugePages(len(b.memory)) && len(b.memory) <= maxFreeBytes/8 {
-		class.isPrefaulting = true
-		m.prefaults.Go(func() { m.prefaultSlab(c) })
-	}
+	m.startPrefault(c)
 	return b.memory
 }
 
 // minGrowingSlabs is more than the slabs that an idle broker has in a size class.
 const minGrowingSlabs = 3
+
+// startPrefault starts to add a slab if less than a sixteenth of a growing class is free, up to a
+// quarter of maxFreeBytes. Requires: the mutex is held.
+func (m *bufferAllocator) startPrefault(c int) {
+	class, size := &m.classes[c], env.BlockBytes<<c
+	if class.isPrefaulting || class.slabs < minGrowingSlabs || !m.usesHugePages(size) || size > maxFreeBytes/8 {
+		return
+	}
+	wanted := min(class.slabs*(max(size, hugePageBytes)/16), maxFreeBytes/4)
+	if len(class.free)*size < wanted && m.freeBytes < maxFreeBytes-size {
+		class.isPrefaulting = true
+		m.background.Go(func() { m.prefaultSlab(c) })
+	}
+}
 
 // prefaultSlab adds a slab whose pages are present. The first touch of a huge page can take
 // milliseconds in a virtual machine, and on the event loop that would delay every request.
@@ -120,6 +130,7 @@ func (m *bufferAllocator) prefaultSlab(c int) {
 	defer m.mutex.Unlock()
 	m.addSlab(s)
 	m.classes[c].isPrefaulting = false
+	m.startPrefault(c)
 }
 
 func (m *bufferAllocator) usesHugePages(size int) bool {
@@ -158,7 +169,11 @@ func (m *bufferAllocator) removeSlab(s *slab) {
 	class.slabs--
 	delete(m.slabs, s)
 	m.freeBytes -= len(s.memory)
-	munmap(s.mapping)
+	if m.idleLimit > 0 { // under a budget, the memory must be gone before more is mapped
+		munmap(s.mapping)
+		return
+	}
+	m.background.Go(func() { munmap(s.mapping) })
 }
 
 // mmapHugePages returns memory that is aligned to a huge page, and the mapping that contains it.
@@ -189,7 +204,7 @@ func (m *bufferAllocator) release(p []byte) {
 
 // unmap unmaps all slabs, except for those of a single buffer that is still in use.
 func (m *bufferAllocator) unmap() {
-	m.prefaults.Wait()
+	m.background.Wait()
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	for s := range m.slabs {

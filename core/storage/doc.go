@@ -376,7 +376,8 @@
 // Rule A10. A chunk that leaves the arena stays in the tail cache (tail.cache.bytes) if consumers or
 // followers still need a third of it. Chunks that they have passed are replaced first, and expire after
 // a minute; unread ones expire after two. The cache shrinks when the machine or the memory budget runs
-// short. Nothing depends on it for durability. Gap: a log serves at most 131,072 journaled batches
+// short, and grows only while processors are idle. Nothing depends on it for durability.
+// Gap: a log serves at most 131,072 journaled batches
 // from it, and only Linux reports memory pressure. Why: direct writes leave nothing in the page
 // cache, so a consumer that lags by seconds would read from the device.
 //

@@ -63,7 +63,7 @@ func WithMemoryBudget(s *config.Settings, containerLimit int64) *config.Settings
 	}
 	budget := s.Long(budgetConfig)
 	if !s.Has(tailCacheConfig) {
-		machine := readMemoryFile("/proc/meminfo").bytes("MemTotal")
+		machine := readProcFile("/proc/meminfo").bytes("MemTotal")
 		if containerLimit > 0 { // even if the operator has turned the budget off
 			machine = min(machine, containerLimit)
 		}

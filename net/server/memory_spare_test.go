@@ -1,9 +1,11 @@
 package server
 
 import (
+	"fmt"
 	"math"
 	"runtime"
 	"testing"
+	"time"
 )
 
 func TestAutomaticSizeOfTheTailCache(t *testing.T) {
@@ -29,5 +31,15 @@ func TestAContainerLimitsTheTailCacheWithoutABudget(t *testing.T) {
 	s := WithMemoryBudget(parseConfigs(t, "memory.max.bytes=-1"), 256*mib)
 	if got := WithMemoryBudget(s, 0).Long(tailCacheConfig); got != 0 {
 		t.Errorf("%s: got %d, want 0", tailCacheConfig, got)
+	}
+}
+
+func TestCachesGrowOnlyWhileProcessorsAreIdle(t *testing.T) {
+	var gate growthGate
+	for second, c := range []struct{ idleTicks, spare, want int }{{0, 7, 7}, {40, 7, 0}, {100, 7, 7}, {100, -7, -7}} {
+		stat := procFile(fmt.Sprintf("cpu  1 2 3 %d 5 6\ncpu0 1", c.idleTicks))
+		if got := gate.limit(c.spare, time.Unix(int64(second), 0), stat); got != c.want {
+			t.Errorf("%+v: got %d", c, got)
+		}
 	}
 }
