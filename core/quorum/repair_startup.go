@@ -43,8 +43,10 @@ func (q *Quorum) loadAndRepair(t *task.Task) error {
 // awaitRepair returns the result of load once the unreadable metadata has been replaced or has become
 // readable, or why that cannot happen.
 func (q *Quorum) awaitRepair(t *task.Task, unreadable *unreadableError) error {
-	hopeless := fmt.Errorf("%w; there is no other voter to repair the metadata from: restore the data directory "+
-		"from a backup, or %s", unreadable.error, recoveryAdvice)
+	// The unreadable metadata may be the only place that names the other voters.
+	hopeless := fmt.Errorf("%w; this node knows no other voter to repair the metadata from. If the cluster has "+
+		"others, list them in controller.quorum.voters. Otherwise restore the data directory from a backup, or %s",
+		unreadable.error, recoveryAdvice)
 	if len(q.donorAddresses()) == 0 {
 		if !q.log.IsCorrupt() {
 			return hopeless

@@ -17,6 +17,7 @@ type environment struct {
 	hasOtherPath  bool   // see data_path.go
 	foundsCluster bool   // the node has another cluster ID, as when all voters have empty directories
 	refusal       string // if set, the node must refuse to start, with this advice
+	repairRefusal string // likewise, but only a node with damaged metadata may refuse
 	appliesAlone  bool   // it is also used for a single broker
 	// needs has budget.NeedsPeers if the guarantees hold only for partitions with several replicas. It
 	// has budget.NeedsDirectories if a node would bind an empty directory to a wrong ID or wrong voters.
@@ -44,7 +45,8 @@ var environments = map[string]*environment{
 	},
 	plan.WrongVoters: {
 		configs: []plan.Setting{{Name: "controller.quorum.voters", Value: "$SELF"}}, needs: budget.NeedsDirectories,
-		appliesTo: func(c *machine.Cluster, b *machine.Broker) bool { return c.IsVoter(b.ID) && c.VotersHaveDirectoryIDs() },
+		repairRefusal: "others, list them in controller.quorum.voters",
+		appliesTo:     func(c *machine.Cluster, b *machine.Broker) bool { return c.IsVoter(b.ID) && c.VotersHaveDirectoryIDs() },
 	},
 	plan.WrongRetention: {needs: budget.NeedsPeers, appliesTo: hasDiskSpace, configs: []plan.Setting{
 		{Name: "log.retention.ms", Value: "168"},

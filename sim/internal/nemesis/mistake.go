@@ -11,6 +11,8 @@ import (
 	"barnabas/sim/internal/budget"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/obligation"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/plan"
 )
 
@@ -142,7 +144,15 @@ func (f *Mistake) restart(n *Nemesis, node *mistakenNode) {
 // followRefusal corrects a node that refuses to start with the advice that its mistake calls for,
 // and reports whether it has.
 func (n *Nemesis) followRefusal(b *machine.Broker, reason error) bool {
-	if e := n.states[b].environment; e == nil || e.refusal == "" || !strings.Contains(reason.Error(), e.refusal) {
+	e := n.states[b].environment
+	if e == nil {
+		return false
+	}
+	advice := e.refusal
+	if n.obligations.HasDamage(func(d *obligation.Damage) bool { return d.Broker == b.Broker && d.Key == view.MetadataKey }) {
+		advice = cmp.Or(advice, e.repairRefusal)
+	}
+	if advice == "" || !strings.Contains(reason.Error(), advice) {
 		return false
 	}
 	for _, node := range n.operator.action.(*Mistake).nodes {
