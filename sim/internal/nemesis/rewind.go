@@ -1,11 +1,13 @@
 package nemesis
 
 import (
+	"slices"
 	"time"
 
 	"barnabas/sim/internal/budget"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/simdisk"
 )
 
@@ -117,6 +119,9 @@ func (n *Nemesis) LoseCache(b *machine.Broker) {
 
 // EndRewindIfVerified subjects the rewound broker to all checks again, if the cluster has verified it.
 func (n *Nemesis) EndRewindIfVerified() {
+	if n.Rewound != nil && n.Rewound.Damage != nil && hasUnreadableJournal(n.Broker(n.Rewound.Broker.ID)) {
+		return
+	}
 	r := n.obligations.EndRewind()
 	switch {
 	case r == nil || r.Damage == nil:
@@ -127,4 +132,12 @@ func (n *Nemesis) EndRewindIfVerified() {
 		n.Probe("damaged-directory-recovered")
 	}
 	n.Tracef("broker %d is whole again", r.Broker.ID)
+}
+
+// hasUnreadableJournal reports whether a journal segment has an unreadable block. The segment may be
+// unused now, but it will be recycled, and recovery must then search all of it for commits (rule J3).
+func hasUnreadableJournal(b *machine.Broker) bool {
+	return slices.ContainsFunc(b.Disk.Corruptions(), func(c simdisk.Corruption) bool {
+		return c.Fault == "D8" && view.KindOfFile(c.Path) == "journal"
+	})
 }
