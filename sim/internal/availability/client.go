@@ -9,11 +9,12 @@ import (
 )
 
 // Route says whether a client must get prompt and current responses from the brokers that it waits
-// for. client is as in excuse.Place. A broker that is down blocks no route, because it refuses
-// connections. One with stale metadata may keep the client away from the leader.
+// for. client is as in excuse.Place. A broker without a process blocks no route, because it refuses
+// connections. One that is starting accepts them, but responds only once it is ready. One with stale
+// metadata may keep the client away from the leader.
 func (m *Model) Route(client uint64, p Partition, brokers ...int32) Blocker {
 	now := m.now()
-	blocker := m.fault(unresponsive|network|excuse.LongResponse, now, func(at excuse.Place) bool {
+	blocker := m.fault(unresponsive|excuse.Starting|network|excuse.LongResponse, now, func(at excuse.Place) bool {
 		isOwnLink := at.Peer == excuse.Clients && (at.Client == 0 || at.Client == client)
 		return (at.Peer == 0 || isOwnLink) && slices.Contains(brokers, at.Broker)
 	})

@@ -117,6 +117,7 @@ func TestFaultBlocksOnlyWhatDependsOnIt(t *testing.T) {
 		want   string
 	}{
 		{"no fault", nil, ""},
+		{"starting leader", []event{at(excuse.Starting, 1)}, "route"},
 		{"paused leader", []event{lasting(at(excuse.Paused, 1))}, all},
 		{"short pause", []event{at(excuse.Paused, 1)}, "controller coordinator isr reads request route writes"},
 		{"no heartbeats", []event{lasting(between(excuse.Partition, 5, 1))}, "controller coordinator leader request"},

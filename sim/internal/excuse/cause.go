@@ -30,6 +30,7 @@ const (
 	LongResponse // a slow link has been carrying a response to a client for over a second
 	Partition
 	Down
+	Starting // the broker is down, but its process is running and has bound its listeners
 	Stopping
 	Unregistered // by the operator
 	Zombie       // a replaced process with the broker's ID is still running
@@ -60,7 +61,7 @@ const (
 const MaxJitter = 200 * time.Millisecond
 
 const causeNames = `late-message jitter lost-message hanging-dial dead-peer slow-link long-response
-	partition down stopping unregistered zombie half-open paused slow-disk disk-backlog
+	partition down starting stopping unregistered zombie half-open paused slow-disk disk-backlog
 	read-retry disk-error disk-full corruption injected-error injected-delay
 	request-fault format-change journal-full slow-store store-error
 	late-write remote-read-queue other-fault outage recovery voter-change`

@@ -88,6 +88,7 @@ func (c *Cluster) PollCauses() {
 	for _, b := range c.Brokers {
 		hasZombie := c.ZombieOf(b.ID) != nil
 		b.RecordCause(excuse.Down, nowIf(!b.Up, b.UpSince))
+		b.RecordCause(excuse.Starting, nowIf(!b.Up && b.Alive(), 0))
 		b.RecordCause(excuse.Stopping, nowIf(b.Stopping, b.StoppedAt))
 		b.RecordCause(excuse.Unregistered, nowIf(c.Unregistered[b.ID] && c.RegisteredEpoch(b.ID) == 0, 0))
 		b.RecordCause(excuse.Zombie, nowIf(hasZombie, 0))
