@@ -58,8 +58,6 @@ func (f *DiskLoss) Effect() Effect {
 	return Effect{Harm: budget.RisksDisk | budget.DestroysDisk, Disrupts: excuse.OtherFault, Needs: SeveralBrokers}
 }
 
-func (f *DiskLoss) describe() (lane, text string) { return f.ofDisk("is replaced by an empty disk") }
-
 func (f *DiskLoss) inject(n *Nemesis, b *machine.Broker) {
 	n.takeOut(b, nameOf(f), budget.Effect{Harm: budget.DestroysDisk, MayBeInSync: f.MayBeInSync}, f.Down, func() { n.Wipe(b) })
 }
@@ -83,7 +81,7 @@ func (n *Nemesis) ReplaceDisk(b *machine.Broker) {
 	b.Disk.Restore(simdisk.Snapshot{})
 	b.FailedStarts = 0
 	n.Probe("disk-replaced")
-	n.TraceFault(fmt.Sprintf("disk %d", b.ID), "is empty now")
+	n.TraceFault(fmt.Sprintf("disk %d", b.ID), "is replaced by an empty disk")
 	n.Tracef("broker %d has an empty disk", b.ID)
 }
 
@@ -102,10 +100,9 @@ func (f *FalseSyncs) Effect() Effect {
 	}
 }
 
-func (f *FalseSyncs) describe() (lane, text string) { return f.ofDisk("fakes its syncs for %v", f.For) }
-
 func (f *FalseSyncs) inject(n *Nemesis, b *machine.Broker) {
 	if !n.vetoes(nameOf(f), n.ask(budget.RisksSynced, b)) {
+		n.TraceFault(f.ofDisk("fakes its syncs for %v", f.For))
 		b.FalseSyncs = append(b.FalseSyncs, b.Disk.FakeSyncs(journalSegments, n.Now().Add(f.For), f.OneIn))
 	}
 }
@@ -143,10 +140,6 @@ func (f *Rollback) Effect() Effect {
 	return Effect{Harm: budget.RisksSynced | budget.DestroysTail, Disrupts: excuse.OtherFault, Needs: SeveralBrokers}
 }
 
-func (f *Rollback) describe() (lane, text string) {
-	return f.ofDisk("is rolled back to an earlier snapshot")
-}
-
 func (f *Rollback) inject(n *Nemesis, b *machine.Broker) {
 	if len(n.states[b].snapshots) == 0 || !b.Alive() || n.vetoes(nameOf(f), n.ask(budget.RisksSynced, b)) {
 		return
@@ -159,6 +152,7 @@ func (f *Rollback) inject(n *Nemesis, b *machine.Broker) {
 			}
 			n.obligations.DamageDirectory(b.Broker, d.File, d.MayRefuse)
 		}
+		n.TraceFault(f.ofDisk("is rolled back to an earlier snapshot"))
 		b.Disk.Restore(snapshot.Snapshot)
 		n.obligations.RollBack(b.Broker, snapshot.lostSyncedData)
 	})

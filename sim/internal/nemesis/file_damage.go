@@ -44,8 +44,6 @@ func (f *FileDamage) Effect() Effect {
 	return Effect{Harm: budget.DamagesBatches | budget.DamagesDirectory | budget.EndsProcess, Needs: SeveralBrokers}
 }
 
-func (f *FileDamage) describe() (lane, text string) { return f.ofDisk("damages a file: %s", f.Damage) }
-
 func (f *FileDamage) hitsRunningProcess() bool { return f.Down == 0 && !f.Kills }
 
 func (f *FileDamage) inject(n *Nemesis, b *machine.Broker) {
@@ -112,6 +110,8 @@ func (f *FileDamage) damageRandomFile(n *Nemesis, b *machine.Broker, choose func
 	if damage != nil {
 		n.TraceFault(f.ofDisk("has damage (%s) in offsets %d to %d of %s", f.Damage, damage.From, damage.To-1, damage.Name))
 		n.checks.Repair.Track(damage)
+	} else {
+		n.TraceFault(f.ofDisk("has damage (%s) in %s", f.Damage, target.file))
 	}
 	if risksDirectory {
 		kind := view.KindOfFile(target.file)
