@@ -68,7 +68,7 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	replica-damage-unreadable replica-damage-astray running-damage-unreadable running-damage-astray
 	when-event when-probe requests-released
 	tail-cache-read hot-group metadata-cached
-	days-passed
+	days-passed loss-awaits-consent
 `), requestProbes(lastMarkedAPI+1, math.MaxInt16))
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

@@ -154,6 +154,7 @@ func (s *simulation) runUntil(end task.Instant) {
 		if s.IsCluster() {
 			s.nemesis.EndRewindIfVerified()
 			s.checks.Repair.DropRepaired()
+			s.nemesis.GiveUpIfConsentIsAwaited()
 		}
 		s.checkEventBudget()
 		s.aborted = s.aborted || s.options.StopAt > 0 && time.Duration(s.kernel.Now()) >= s.options.StopAt

@@ -59,16 +59,14 @@ func (u *Budget) lacksKeeper(e Effect) bool {
 }
 
 // commitsOnlyWithCopy reports whether the damaged batches can be committed only once another replica
-// has them intact. Another ISR or ELR member must remain to prove them uncommitted (rule S10).
-// Otherwise they may be the last copy, which only an operator gives up (rule S32).
+// has them intact.
 func (u *Budget) commitsOnlyWithCopy(d *obligation.Damage) bool {
 	p := u.Partition(d.Key)
 	mayLose := func(b *view.Broker) bool {
 		return !b.HasAllData() || len(b.FalseSyncs) > 0 || u.mayBeRemovedUntil[namedReplica{d.Name, b.ID}] > u.Now()
 	}
 	isStable := !p.IsMoving() && !u.anyOf(p.Replicas, mayLose) && d.GrowsInStart == 0
-	hasWitness := len(metadata.Except(slices.Concat(p.ISR, p.ELR), []int32{d.Broker.ID})) > 0
-	return isStable && hasWitness && u.minISR(p) > 1 && !u.HasDamage(d.Overlaps)
+	return isStable && u.minISR(p) > 1 && !u.HasDamage(d.Overlaps)
 }
 
 // findKeeper returns an ISR member other than except that can be the keeper, or nil.

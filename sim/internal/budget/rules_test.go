@@ -110,15 +110,3 @@ func TestEachReason(t *testing.T) {
 		}
 	}
 }
-
-func TestUncommittedDamageNeedsAnotherEligibleReplica(t *testing.T) {
-	s, p := viewtest.New(t, "min.insync.replicas", "2")
-	u := &Budget{Model: obligation.New(s)}
-	e := Effect{Harm: DamagesBatches, Damage: &obligation.Damage{Broker: s.Broker(4), Key: view.KeyOf(p), To: 1}}
-	for _, elr := range [][]int32{{4}, {4, 5}} {
-		p.ISR, p.ELR = nil, elr
-		if got, want := u.lacksKeeper(e), len(elr) == 1; got != want {
-			t.Errorf("vetoed with the ELR %v: got %v, want %v", elr, got, want)
-		}
-	}
-}

@@ -23,7 +23,8 @@ type Nemesis struct {
 	CrashesWhenIdle, KeepsPower bool
 	// KeptDown is not restarted until all faults are healed. It may be nil.
 	KeptDown *machine.Broker
-	// HasGivenUp means that the only broker no longer starts on its corrupt disk, which ends the run.
+	// HasGivenUp means that the run ends, because the only copy of some data is destroyed, and a broker
+	// rightly refuses to continue without it.
 	HasGivenUp bool
 	// LastTargetedCrash is when a CrashAtOperation last fired.
 	LastTargetedCrash task.Instant

@@ -57,3 +57,14 @@ func (n *Nemesis) haveAllReported(p *metadata.Partition) bool {
 		return n.Causes.Until(excuse.Disruption, b.Place()) > since || slices.Contains(p.Replicas, b.ID) && n.checks.Availability.WasFenced(b.ID, since)
 	})
 }
+
+// GiveUpIfConsentIsAwaited ends the run if, after all faults, a partition commits nothing until the
+// operator accepts a loss. Clients could then be acknowledged for the lost batches, and no checker
+// excuses that. The scenarios of package replicas test the command itself.
+func (n *Nemesis) GiveUpIfConsentIsAwaited() {
+	if n.Healed && n.obligations.HasDamage(n.obligations.AwaitsConsent) {
+		n.Probe("loss-awaits-consent")
+		n.traceOperator("would have to accept the loss of uncommitted records, so the run ends")
+		n.HasGivenUp = true
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"barnabas/core/record"
+	"barnabas/core/storage"
 	"barnabas/sim/internal/view"
 )
 
@@ -99,4 +100,22 @@ func (m *Model) dropUncommittedDamage(b *view.Broker, key view.LogKey, end recor
 			d.forgetOffsets(d.To, math.MaxInt64)
 		}
 	}
+}
+
+// AwaitsConsent reports whether only an operator can resolve the damage, and its broker says so (rule
+// S32). That is the case if a batch was destroyed before any other replica fetched it, and no other
+// member of the ISR or ELR remains to prove that it was never committed (rule S10).
+func (m *Model) AwaitsConsent(d *Damage) bool {
+	p, r := m.Partition(d.Key), d.Broker.Replica(d.Key)
+	if !d.HasUncommitted() || p == nil || r == nil || !slices.Equal(slices.Concat(p.ISR, p.ELR), []int32{d.Broker.ID}) {
+		return false
+	}
+	return slices.ContainsFunc(r.PendingLosses(), func(loss storage.Loss) bool {
+		mayHaveCopy := func(id int32) bool {
+			log := m.Broker(id).Log(d.Key)
+			return id != d.Broker.ID && (log == nil || log.End() > loss.Base)
+		}
+		isUncommitted := max(d.CommittedTo, m.Committed(d.Key)) <= loss.Base && loss.Base < d.To
+		return !loss.IsDiverged && isUncommitted && !slices.ContainsFunc(p.Replicas, mayHaveCopy)
+	})
 }
