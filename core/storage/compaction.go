@@ -103,7 +103,9 @@ func (d *Directory) runCompactor(t *task.Task) {
 			d.awaitCheckpoint(t)
 			l, _ = d.dirtiestLog(t)
 		}
-		if !d.IsFull() && !d.isDone() {
+		if d.IsFull() {
+			d.expediteCompactedTrash()
+		} else if !d.isDone() {
 			d.growReserve(t, reserveBytesFor(d.compactor.closedBytes))
 		}
 		needsSpace := unsynced // sealing a segment writes its index files

@@ -114,17 +114,21 @@ func (d *Directory) compactInRounds(t *task.Task, l *Log) (hasReplaced bool) {
 	return hasReplaced
 }
 
-// deleteReplacedNow waits a limited time for the deletion of the log's trash, which it exempts from
-// file.delete.delay.ms.
+// deleteReplacedNow waits a limited time for the deletion of the log's trash.
 func (d *Directory) deleteReplacedNow(t *task.Task, l *Log) {
+	d.expediteCompactedTrash()
 	isOfLog := func(w *trashItem) bool { return w.log == l.Number }
+	d.awaitBriefly(t, func() bool { return !slices.ContainsFunc(d.trash.items, isOfLog) })
+}
+
+// expediteCompactedTrash exempts the trash of compacted logs from file.delete.delay.ms.
+func (d *Directory) expediteCompactedTrash() {
 	for _, w := range d.trash.items {
-		if isOfLog(w) {
+		if l := d.logs.At(w.log); l != nil && l.config.Compact {
 			w.delay, w.due = 0, 0
+			d.trash.wake.Raise()
 		}
 	}
-	d.trash.wake.Raise()
-	d.awaitBriefly(t, func() bool { return !slices.ContainsFunc(d.trash.items, isOfLog) })
 }
 
 // awaitBriefly polls a condition for a limited time, because writeback waits meanwhile.

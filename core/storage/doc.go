@@ -368,8 +368,9 @@
 //
 // Rule A9. The file compaction-reserve holds up to a quarter of the size of the compacted logs'
 // closed segments, and at most 64 MiB. If a pass fails on a full disk, compaction removes the file,
-// skips the segments whose output still does not fit, deletes the replaced ones without a delay, and
-// writes the file again. Writeback and the journal get no space meanwhile. Gap: nothing is freed if
+// skips the segments whose output still does not fit, and writes the file again. Writeback and the
+// journal get no space meanwhile. On a full disk, replaced segments are deleted without a delay,
+// whichever pass has replaced them. Gap: nothing is freed if
 // more than the reserve would remain of every segment. Why: a disk that is full of superseded records
 // would stay full.
 //
