@@ -2,6 +2,7 @@ package core
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"barnabas/core/api"
@@ -218,12 +219,14 @@ func (b *Broker) retireControllerPeers(address string) {
 
 // closeStaleControllerPeers fails the requests to all controllers except the new leader. A former
 // leader may be stalled or partitioned, and waiting for it would delay the next heartbeat for too
-// long.
+// long. If it leads again, it gets new peers, because a dial of the old ones may still be hanging.
 func (b *Broker) closeStaleControllerPeers(leader int32) {
 	led, _ := b.quorum.AddressOf(leader)
 	for i := range b.controllerPeers {
-		for address, p := range b.controllerPeers[i].All {
-			if address != led {
+		peers := &b.controllerPeers[i]
+		for _, address := range slices.Clone(peers.Keys()) {
+			if p := peers.At(address); address != led {
+				peers.Delete(address)
 				p.Close()
 			}
 		}
