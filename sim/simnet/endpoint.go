@@ -149,8 +149,9 @@ func (p *endpoint) Dial(address string, options env.ConnOptions, handler env.Con
 		return d.pending
 	}
 	n := p.host.network
-	p.host.dials++
-	d.number = p.host.node.Key<<20 | p.host.dials
+	key := p.host.node.Key
+	n.dials[key]++
+	d.number = key<<20 | n.dials[key]
 	var err error
 	if d.host, d.port, err = splitAddress(address); err != nil {
 		d.fail(n.now().Add(localDelay), err)

@@ -102,6 +102,7 @@ type Network struct {
 	faults         Faults
 	hosts          []*host // indexed by node ID
 	names          map[string]*host
+	dials          map[uint64]uint64 // by node key, which several hosts may share, so that connection numbers are unique
 	frames         framePool
 	chunks         chunkPool
 	freeSentEvents []*sentEvent
@@ -119,7 +120,6 @@ type host struct {
 	conns     []*connEnd // connections of the current process
 	listeners []*listener
 	lastPort  int
-	dials     uint64
 	links     []link // outgoing links, indexed by node ID
 }
 
@@ -134,7 +134,7 @@ type link struct {
 
 // New returns an empty network. Nodes join it through Endpoint.
 func New(k *kernel.Kernel) *Network {
-	return &Network{kernel: k, DialTimeout: dialTimeout, names: make(map[string]*host)}
+	return &Network{kernel: k, DialTimeout: dialTimeout, names: make(map[string]*host), dials: make(map[uint64]uint64)}
 }
 
 // Faults returns the current fault rates.
