@@ -83,11 +83,17 @@ func (c *Repair) verifyRepair(d *obligation.Damage) bool {
 	if d.Broker.IsZombie || d.Broker.HasNewDisk {
 		return true
 	}
-	if !d.Broker.Up || c.HasDamagedDirectory(d.Broker) {
+	if !d.Broker.Up {
 		return false
 	}
+	return c.verifyFiles(d) && !c.HasDamagedDirectory(d.Broker)
+}
+
+// verifyFiles is verifyRepair for a broker that is up, whatever the state of its journal.
+func (c *Repair) verifyFiles(d *obligation.Damage) bool {
 	log := c.currentLog(d)
 	if log == nil {
+		d.AwaitingRepair = nil
 		return true
 	}
 	if log.DurableStart() < log.Start() { // a crash would undo the deletion of damaged batches
