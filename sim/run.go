@@ -75,6 +75,9 @@ func (s *simulation) runPhases() Result {
 	}
 	s.nemesis.KeptDown, s.InOutage = nil, false
 	s.healExcept(nil)
+	if s.nemesis.PendingOperator()+s.nemesis.PendingGrowth() != "" { // both wait out a voter change of unknown outcome
+		end = max(end, s.VoterChangeDeadline)
+	}
 	s.awaitSettled(end.Add(settleTimeout), s.pendingWork)
 	s.finishOwnWorkloads()
 	s.startFinalRead()

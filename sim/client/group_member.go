@@ -308,7 +308,8 @@ func (m *Member) consume(t *task.Task) {
 		return
 	}
 	m.commits++
-	if m.client.Now() < m.nextCommitAt {
+	mustCatchUp := behind && m.client.Hooks().FaultsEnded() // the deadline to settle allows for no pause
+	if m.client.Now() < m.nextCommitAt && !mustCatchUp {
 		if m.client.Random(4, streamVerifyCommit, m.plan.ID, m.commits) == 0 {
 			m.verifyCommitted(t)
 		}
