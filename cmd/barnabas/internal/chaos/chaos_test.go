@@ -95,7 +95,7 @@ func TestALostRecordIsNamedInEveryReport(t *testing.T) {
 	pageFile, junitFile := filepath.Join(dir, "page.html"), filepath.Join(dir, "junit.xml")
 	code := runChaos(h, "--first-seed 7 --max-delay 1s --faults instances --report "+pageFile+" --junit "+junitFile, "lossy", t.TempDir())
 	assertResult(t, h, code, cli.ExitViolation, "seed 7: at-least-once is violated: 50 inputs, ", "1 lost", `input "record-20" at offset`,
-		"not the timing", "barnabas chaos --duration 1s", "--input orders --output invoices", "--seed 7 -- ", " service lossy ")
+		"faults can differ", "barnabas chaos --duration 1s", "--input orders --output invoices", "--seed 7 -- ", " service lossy ")
 	if page, err := os.ReadFile(pageFile); err != nil || !strings.Contains(string(page), "record-20") ||
 		!strings.Contains(string(page), `title="lost: 19 to 19" style="left:38.00%;width:2.00%"`) {
 		t.Errorf("the page lacks the record or its range: %v", err)

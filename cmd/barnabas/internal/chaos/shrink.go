@@ -120,7 +120,7 @@ func (r *seedRun) describeReproduction() string {
 		return fmt.Sprintf("With %s, %d of %s failed. This command tries up to %d times",
 			cli.Pluralize(len(found.faults), "fault"), found.failures, cli.Pluralize(found.reruns, "rerun"), defaultSeeds)
 	case found.faults != nil:
-		return "No rerun failed. This command repeats the schedule of faults, but not the timing"
+		return "No rerun failed. This command repeats the seed, but the timing and some faults can differ"
 	}
-	return "This command repeats the schedule of faults, but not the timing"
+	return "This command repeats the seed, but the timing and some faults can differ"
 }
