@@ -154,7 +154,9 @@ func (b *backlog) resumeWaiting() {
 	if mutant.On(mutant.CrowdedForgotten) {
 		return
 	}
-	for p := prioritySmall; p >= priorityBulk; p-- {
+	// The requests of prioritySmall include fetches that have not started, and must not overtake those
+	// that have.
+	for _, p := range [...]priority{priorityPrompt, prioritySmall, priorityBulk} {
 		for b.waiting[p].Len() > 0 && b.hasRoom(p) {
 			b.nextWaiter(p)()
 		}

@@ -280,3 +280,18 @@ func TestFreedRoomResumesOnlyTheFetchesThatFit(t *testing.T) {
 		t.Errorf("resumed fetches after none has responded: got %s, want each once", resumed)
 	}
 }
+
+func TestNewFetchDoesNotOvertakeAWaitingOne(t *testing.T) {
+	w := newHarness(t)
+	w.maxUnsentBytes = 32 << 10
+	w.serve(-1, true)
+	waiting, slow, overtaken := w.dial().fetch(), w.stalledClient(largest), -1
+	w.started = nil
+	w.on(w.serverNode, func() { waiting.AwaitRoom(60<<10, func() { overtaken = len(w.started) }) })
+	w.dial().sendRequests("F")
+	slow.resume()
+	w.advance(time.Second)
+	if overtaken != 0 || w.keys() != "F" {
+		t.Fatalf("%d of the requests %q started before the waiting fetch was resumed", overtaken, w.keys())
+	}
+}
