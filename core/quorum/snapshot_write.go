@@ -33,10 +33,10 @@ type snapshotState struct {
 }
 
 // snapshotRetryInterval returns the backoff after a failed snapshot write. It is short if the
-// snapshot must replace records that are corrupt or trimmed, because neither the next start nor a
-// lagging node can do without it.
+// snapshot was requested, or must replace records that are corrupt or trimmed, because neither the
+// next start nor a lagging or damaged node can do without it.
 func (q *Quorum) snapshotRetryInterval() time.Duration {
-	if q.log.IsCorrupt() || len(q.snapshots.retained) == 0 && q.log.Start() > 0 {
+	if q.snapshots.isRequested || q.log.IsCorrupt() || len(q.snapshots.retained) == 0 && q.log.Start() > 0 {
 		return time.Second
 	}
 	return time.Minute
