@@ -73,6 +73,16 @@ func (p *Partition) needsRepair() bool {
 	return p.Log.IsCorrupt() && p.isWritable()
 }
 
+// corruptEnd returns the end of the last corrupt range, or 0 if only deleted records are corrupt. Those
+// must not prevent an election: their repair waits for the high watermark, which may wait for it.
+func (p *Partition) corruptEnd() record.Offset {
+	ranges := p.Log.CorruptRanges()
+	if len(ranges) == 0 || ranges[len(ranges)-1][1] <= p.Log.Start() {
+		return 0
+	}
+	return ranges[len(ranges)-1][1]
+}
+
 // AwaitsRepair reports whether another replica may have some of this replica's corrupt records.
 func (p *Partition) AwaitsRepair() bool {
 	r := p.manager.repairs.all.At(p.Log.Number)
@@ -92,7 +102,8 @@ func (p *Partition) RepairDelay() string {
 // CorruptReplicas returns the corrupt replicas for a heartbeat, as many as fit (rule T7).
 func (m *Manager) CorruptReplicas() (all []metadata.CorruptReplica) {
 	for _, r := range m.repairs.all.All {
-		if p := r.partition; p.needsRepair() && len(all)*metadata.CorruptReplicaBytes < m.options.FrameBytesMax/4 {
+		p := r.partition
+		if p.needsRepair() && p.corruptEnd() > 0 && len(all)*metadata.CorruptReplicaBytes < m.options.FrameBytesMax/4 {
 			all = append(all, metadata.CorruptReplica{TopicID: p.Log.TopicID, Partition: p.ID, AwaitsRepair: p.AwaitsRepair()})
 		}
 	}

@@ -143,12 +143,9 @@ func (m *Manager) TakeSummaries() (summaries []metadata.LogSummary) {
 func (p *Partition) summary() metadata.LogSummary {
 	s := metadata.LogSummary{
 		TopicID: p.Log.TopicID, Partition: p.ID, LeaderEpoch: int32(p.epoch),
-		Start: p.Log.Start(), End: p.Log.End(), Corrupt: len(p.Log.CorruptRanges()) > 0,
+		Start: p.Log.Start(), End: p.Log.End(), Corrupt: p.corruptEnd() > 0, CorruptEnd: p.corruptEnd(),
 		HasRank: true, CaughtUpEpoch: p.Log.CaughtUpEpoch(),
 		HighWatermark: max(p.highWatermark, p.Log.HighWatermarkFloor()),
-	}
-	for _, corrupt := range p.Log.CorruptRanges() {
-		s.CorruptEnd = max(s.CorruptEnd, corrupt[1])
 	}
 	epochs := p.Log.Epochs().All()
 	if before := p.Log.Epochs().Before(); before >= 0 && len(epochs) <= summaryEpochs {
