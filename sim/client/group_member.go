@@ -59,6 +59,7 @@ type Member struct {
 	lastConfirmed    membership
 	leaving          bool           // the member has sent a leave request
 	lastCoordinator  coordinatorRef // the target of the last request
+	lastSentAt       task.Instant   // when that request was sent, after any lookups of topics and the coordinator
 	topicIncarnation int            // incarnation of a recreated topic when the generation began
 
 	// State of the consumer protocol (KIP-848).
@@ -386,10 +387,10 @@ func (m *Member) sendToCoordinator(t *task.Task, request protocol.Message, versi
 	if m.incarnation != process {
 		return nil
 	}
-	at := m.client.coordinatorRef(GroupCoordinator, m.plan.Group, address)
+	at, sentAt := m.client.coordinatorRef(GroupCoordinator, m.plan.Group, address), m.client.Now()
 	reply, err := m.coordinatorConn(address).Send(request, version, timeout).Wait(t)
 	m.client.Hooks().CountOperation()
-	m.lastCoordinator = at
+	m.lastCoordinator, m.lastSentAt = at, sentAt
 	switch {
 	case m.incarnation != process:
 		if err == nil {
@@ -410,7 +411,7 @@ func (m *Member) sendToCoordinator(t *task.Task, request protocol.Message, versi
 func (m *Member) handleError(request string, code protocol.Error, sentAt task.Instant) (certainly bool) {
 	m.client.Hooks().CountResponse(request, code)
 	if code == protocol.ErrUnknownMemberId {
-		m.checkUnknownMember(request, sentAt)
+		m.checkUnknownMember(request, max(sentAt, m.lastSentAt))
 	}
 	m.client.checkCoordinatorError(request, m.lastCoordinator, code, sentAt)
 	switch code {
