@@ -16,14 +16,14 @@ import (
 type History struct {
 	*Env
 	replication  *Replication // may be nil
-	racingAdmins []linearizability.TopicRequest
+	racingAdmins []*linearizability.TopicRequest
 
 	Transactions *linearizability.TransactionHistory // of the transactional workload, or nil
 }
 
 // AddRacingAdminRequest records a request of one of two admin clients that create, alter and delete
 // the same topic concurrently. Only their combined history determines which responses are valid.
-func (c *History) AddRacingAdminRequest(r linearizability.TopicRequest) {
+func (c *History) AddRacingAdminRequest(r *linearizability.TopicRequest) {
 	c.racingAdmins = append(c.racingAdmins, r)
 }
 
@@ -31,12 +31,16 @@ func (c *History) AddRacingAdminRequest(r linearizability.TopicRequest) {
 // inconclusive checks.
 func (c *History) Check() (h *linearizability.History, report *linearizability.Report, unknown uint64) {
 	if len(c.racingAdmins) > 0 && c.enforces(linearizability.NotLinearizable.String()+"/topic", !c.HasUnconfinedCorruption()) {
-		slices.SortStableFunc(c.racingAdmins, func(a, b linearizability.TopicRequest) int { return cmp.Compare(a.Return, b.Return) })
-		switch linearizability.JudgeTopic(c.racingAdmins, linearizability.StepBudget) {
+		var requests []linearizability.TopicRequest
+		for _, r := range c.racingAdmins {
+			requests = append(requests, *r)
+		}
+		slices.SortStableFunc(requests, func(a, b linearizability.TopicRequest) int { return cmp.Compare(a.Return, b.Return) })
+		switch linearizability.JudgeTopic(requests, linearizability.StepBudget) {
 		case linearizability.Linearizable:
 		case linearizability.Illegal:
 			c.Report(linearizability.NotLinearizable.String(), "concurrent admin requests on one topic are not linearizable; no order explains the last of these responses:"+
-				linearizability.DescribeTopicHistory(c.racingAdmins, linearizability.StepBudget))
+				linearizability.DescribeTopicHistory(requests, linearizability.StepBudget))
 		case linearizability.Undecided:
 			unknown++
 		}

@@ -17,8 +17,9 @@ import (
 type RacingAdminPlan struct {
 	plan.Rival
 	StopAt task.Instant
-	// Record is called with each completed read, and with each change whatever its outcome.
-	Record func(linearizability.TopicRequest)
+	// Record is called with each completed read, and before each change, because the client may be killed
+	// while it waits. The outcome of a change is filled in later.
+	Record func(*linearizability.TopicRequest)
 }
 
 // maxIndeterminate is the number of requests with an unknown outcome after which an administrator
@@ -108,9 +109,12 @@ func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, v
 	if isRead && !r.client.IsStandalone() {
 		request.Call = min(request.Call, int64(hooks.MetadataCurrentAt(r.address)))
 	}
+	request.Outcome = linearizability.Unknown
+	if !isRead {
+		r.plan.Record(&request)
+	}
 	reply, err := r.client.SharedConn(r.address, true).Send(m, version, client.RequestTimeout).Wait(r.task)
 	hooks.CountOperation()
-	request.Outcome = linearizability.Unknown
 	if err == nil {
 		code := read(reply.Message, &request.Told)
 		reply.Release()
@@ -121,12 +125,12 @@ func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, v
 	switch {
 	case request.Outcome != linearizability.Unknown:
 		request.Return = int64(r.client.Now())
-	case isRead:
-		return // a failed read adds nothing to the client history
-	default:
+		if isRead { // a failed read adds nothing to the client history
+			r.plan.Record(&request)
+		}
+	case !isRead:
 		r.indeterminate++
 	}
-	r.plan.Record(request)
 }
 
 // outcome maps an error code to an outcome in the client history.
