@@ -63,7 +63,13 @@ func (p partitionRead) lastDeletedEpoch() int32 {
 func (f *fetchOp) recordProgress(p partitionRead) {
 	requested := p.requested
 	p.SetNeedsEpochStart(f.replicaID, requested.NeedsEpochStart)
-	p.FollowerFetched(f.replicaID, p.offset, record.Offset(requested.LogStartOffset))
+	acknowledged := p.offset
+	if asksToLeaveISR := int64(p.offset) == requested.HighWatermark-1; asksToLeaveISR {
+		// A new leader's high watermark can be lower than the follower's. It must not advance to this
+		// offset, which may be inside a batch.
+		acknowledged = min(acknowledged, max(p.HighWatermark()-1, 0))
+	}
+	p.FollowerFetched(f.replicaID, acknowledged, record.Offset(requested.LogStartOffset))
 	if f.sessionPartition != nil {
 		p.AddToSession(f.context.session.follower)
 	}
