@@ -85,7 +85,13 @@ func (u *Budget) HasOtherISRMembers(b *view.Broker) bool {
 	})
 }
 
+// mayBeLeftAlone reports whether the broker can become the only copy of records before it notices
+// the harm.
 func (u *Budget) mayBeLeftAlone(e Effect) bool {
+	mayGetTopic := e.Broker.Alive() && slices.Contains(u.DataBrokerIDs(), e.Broker.ID)
+	if mayGetTopic && u.Plan.Value("default.replication.factor") == "1" {
+		return true
+	}
 	return u.AnyPartition(func(p *metadata.Partition) bool {
 		return slices.Equal(metadata.Except(p.ISR, p.Adding), []int32{e.Broker.ID})
 	})

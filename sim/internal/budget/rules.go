@@ -100,7 +100,7 @@ var rulesOfClusters = []rule{
 	{"a partition has no other verified ISR member", losesInSync, func(u *Budget, e Effect) bool {
 		return !u.HasOtherISRMembers(e.Broker)
 	}},
-	{"a canceled reassignment would leave the broker alone in an ISR", FailsSync | DamagesDirectory, (*Budget).mayBeLeftAlone},
+	{"a new topic or a canceled reassignment would leave the broker alone in an ISR", FailsSync | DamagesDirectory, (*Budget).mayBeLeftAlone},
 	{"the cluster has not moved on without the node", destroysFenced, (*Budget).stillNeedsNode},
 	{"the records that the election loses are unknown", DropsCommitted, (*Budget).hasUnknownLoss},
 
