@@ -109,12 +109,12 @@ func TestStartClusterGoesOnWithoutOne(t *testing.T) {
 func TestNodesAuthenticateAsAdminUnderAnyAuthorizer(t *testing.T) {
 	t.Chdir(t.TempDir()) // --tls writes a client config
 	protocols := make(chan string, 3)
-	runFakeCluster(t, func(_ int, s BrokerSpec, _ <-chan struct{}) error {
-		protocols <- s.Settings.String("listener.security.protocol.map")
+	p, _, _ := runFakeCluster(t, func(_ int, s BrokerSpec, _ <-chan struct{}) error {
+		protocols <- fmt.Sprint(s.Settings.List("listener.security.protocol.map"))
 		return nil
 	}, "--tls", "--set", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer")
 	if len(protocols) == 0 {
-		t.Fatal("no broker was started")
+		t.Fatalf("no broker was started: %s", p.Stderr)
 	}
 	if got := <-protocols; !strings.Contains(got, "CONTROLLER:SASL_SSL") {
 		t.Errorf("security protocols: got %s, want SASL_SSL for the controller listener", got)
