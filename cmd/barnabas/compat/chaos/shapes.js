@@ -9,6 +9,12 @@ const isBuggy = variant === 'buggy'
 const kafka = new Kafka({ brokers: process.env.KAFKA_BOOTSTRAP_SERVERS.split(','), logLevel: logLevel.ERROR })
 const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner })
 
+// Sends one record. When kafkajs retries a send of several, it skips the brokers that have responded,
+// so it drops the records of a partition whose leadership has moved to one of them.
+function send(key, value) {
+  return producer.send({ topic: 'invoices', messages: [{ key, value }] })
+}
+
 // Copies the orders. The bug is a missing await, so the batch is committed while it is being sent.
 async function unawaitedSend() {
   const consumer = kafka.consumer({ groupId: 'shop', maxWaitTimeInMs: 200 })
@@ -16,7 +22,7 @@ async function unawaitedSend() {
   await consumer.subscribe({ topics: ['orders'], fromBeginning: true })
   await consumer.run({
     eachBatch: async ({ batch }) => {
-      const sent = producer.send({ topic: 'invoices', messages: batch.messages.map(({ key, value }) => ({ key, value })) })
+      const sent = Promise.all(batch.messages.map(({ key, value }) => send(key, value)))
       if (!isBuggy) await sent
     },
   })
@@ -30,9 +36,7 @@ async function outbox() {
   for (;;) {
     if (!isBuggy) await db.query('begin')
     const { rows } = await db.query('delete from outbox where id in (select id from outbox for update skip locked) returning id')
-    if (rows.length > 0) {
-      await producer.send({ topic: 'invoices', messages: rows.map(({ id }) => ({ key: id, value: '{}' })) })
-    }
+    await Promise.all(rows.map(({ id }) => send(id, '{}')))
     if (!isBuggy) await db.query('commit')
     await sleep(100)
   }
