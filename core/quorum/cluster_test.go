@@ -29,6 +29,8 @@ type cluster struct {
 }
 
 type voter struct {
+	deniesVotes bool
+
 	cluster          *cluster
 	id               int32
 	machine          *simworld.Machine
@@ -134,7 +136,9 @@ func (v *voter) start() {
 		}
 		v.dir = d
 		server := wire.NewServer(e, wire.Limits{IdleMax: -1}, func(r *wire.Request) {
-			if !v.quorum.Handle(r) {
+			if _, isVote := r.Message.(*protocol.VoteRequest); isVote && v.deniesVotes {
+				r.Respond(&protocol.VoteResponse{ErrorCode: protocol.ErrClusterAuthorizationFailed}, nil)
+			} else if !v.quorum.Handle(r) {
 				r.CloseConnection(errors.New("no request of a voter"))
 			}
 		})
@@ -311,4 +315,18 @@ func TestAVoterSaysWhatKeepsItFromALeader(t *testing.T) {
 	}
 	w.voters[2].start()
 	w.awaitLeader()
+}
+
+func TestDeniedVoterAdvisesSuperUsers(t *testing.T) {
+	w := newCluster(t, 7, 3)
+	for _, v := range w.voters {
+		v.deniesVotes = true
+	}
+	w.advance(15 * time.Second)
+	logged := strings.Join(w.voters[0].logLines, "\n")
+	for _, part := range []string{"node 2 at n1:9093: CLUSTER_AUTHORIZATION_FAILED", "super.users"} {
+		if !strings.Contains(logged, part) {
+			t.Errorf("%q lacks %q", logged, part)
+		}
+	}
 }

@@ -120,6 +120,7 @@ func (q *Quorum) send(r raft.Request) {
 			p.lastErr = errOtherCluster
 			return
 		case err != nil:
+			p.lastErr = err
 			return
 		case r.Vote != nil:
 			q.node.HandleVoteResponse(r.Vote, r.To, a)
@@ -196,6 +197,10 @@ func decodeResponse(m protocol.Message) (a raft.Response, err error) {
 const clusterIDAdvice = "if all other nodes are healthy and have the cluster's records, cluster.id in this node's " +
 	"meta.properties may be corrupt: correct it, or give this node an empty directory"
 
+// superUserAdvice is for a node whose requests its peers deny.
+const superUserAdvice = "add this node's principal to super.users on all nodes; on a listener without " +
+	"authentication it is User:ANONYMOUS, which every client of such a listener shares"
+
 // errOtherCluster is recorded for a peer whose data directory has another cluster ID.
 var errOtherCluster = errors.New("it belongs to another cluster")
 
@@ -208,7 +213,7 @@ const (
 // DescribeNoLeader explains why this node has not found a leader.
 func (q *Quorum) DescribeNoLeader() string {
 	text := "no leader of the metadata quorum found yet"
-	isRejected := false
+	isRejected, isDenied := false, false
 	for _, p := range q.peers {
 		if p.voter.ID == raft.NoVoter && q.node.IsVoter() {
 			continue
@@ -223,6 +228,10 @@ func (q *Quorum) DescribeNoLeader() string {
 			text += "reached"
 		}
 		isRejected = isRejected || errors.Is(p.lastErr, errOtherCluster)
+		isDenied = isDenied || errors.Is(p.lastErr, protocol.ErrClusterAuthorizationFailed)
+	}
+	if isDenied {
+		return text + "; " + superUserAdvice
 	}
 	if isRejected {
 		text += "; " + clusterIDAdvice
