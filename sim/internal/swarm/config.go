@@ -101,7 +101,13 @@ func (g *generator) genClusterConfigs() {
 	}
 	ms("broker.session.timeout.ms", time.Second, 4*time.Second)
 	ms("broker.heartbeat.interval.ms", 100*time.Millisecond, 500*time.Millisecond)
-	ms("replica.lag.time.max.ms", 500*time.Millisecond, 4*time.Second)
+	maxLag := rnd.between(500*time.Millisecond, 4*time.Second).Milliseconds()
+	g.Set("replica.lag.time.max.ms", strconv.FormatInt(maxLag, 10))
+	// By default, a healthy follower may pause for 1.5 s between fetches. A lower limit makes the ISR
+	// flap, and then no removal is a violation. Half of those seeds avoid that with a shorter backoff.
+	if 1000 <= maxLag && maxLag < 1500 {
+		g.Set("replica.fetch.backoff.ms", "250")
+	}
 	g.Set("leader.imbalance.check.interval.seconds", strconv.Itoa(1+int(rnd.below(20))))
 	g.Set("min.insync.replicas", strconv.Itoa(1+int(rnd.below(2))))
 	if g.profile.strictMinISR {
