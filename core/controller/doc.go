@@ -41,6 +41,10 @@
 //     confirm the log, because neither its caught-up epoch nor its floor (J21) bounds what was
 //     committed after it left.
 //
+// Before the replica with the best log is elected, it applies the record deletions that the other
+// members have reported. A corrupt member yields only to a log that has the records below the corrupt
+// member's high watermark.
+//
 // unclean.leader.election.enable ends these waits after the session timeout; a manual unclean
 // election ends any wait at once. The metadata marks an unverified replica with a reserved
 // directory id. Registrations and heartbeats carry the shutdown state and the log summaries in

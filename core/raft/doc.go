@@ -70,6 +70,9 @@
 // backup is itself of a quorum that was rebuilt in the last weeks, the difference is modulo a million.
 // Why: replicas compare their logs only by offset and epoch.
 //
+// From then on, an empty replica keeps a start offset above its leader's only if both have the same
+// leader epoch before that offset.
+//
 // Metadata offsets are not skipped, because a longer log is how a node that was left out notices the
 // loss (S29). The quorum epoch tells the records at a reused offset apart. A broker epoch is such an
 // offset, and is compared only for one node ID. So it repeats only if that ID registers again while a

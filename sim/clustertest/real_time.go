@@ -21,7 +21,7 @@ import (
 //
 // The brokers' machines are still simulated, so all faults are available. Random faults are shorter
 // and more frequent, and a process that ends or is replaced is evicted from its groups without
-// waiting for its session timeout. A seed repeats the schedule of faults but not their timing, so a
+// waiting for its session timeout. A seed repeats the planned faults but not their timing, so a
 // failure gets a timeline and is not shrunk.
 func ExploreRealTime(t *testing.T, seeds, brokers int, test func(t *testing.T, c *Cluster), settings ...string) {
 	t.Helper()
@@ -37,7 +37,7 @@ func (e *exploration) runInRealTime(t *testing.T, run *seedRun) {
 		if c.close(); t.Failed() {
 			r := e.beginReport(t, run)
 			message := cmp.Or(c.violation, "The test failed; see its log for the message.")
-			r.printf("The seed repeats the schedule of faults, but not the timing.\n")
+			r.printf("The seed repeats the planned faults, but not their timing.\n")
 			r.printf("Timeline: %s\n", r.writePage(c.buildPage(), &failure{logEntry: logEntry{message: message}}, ""))
 		}
 	})
