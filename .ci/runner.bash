@@ -64,8 +64,7 @@ has_passed() { grep -qs ' ok$' "$results/$1.row"; }
 
 # run_part NAME runs a part, and saves its log and its row of the table.
 run_part() {
-	local name=$1 log=$results/$1.log result=ok TIMEFORMAT='%0R %0U %0S' commit wall user system
-	commit=$(git describe --always --dirty=+ --exclude='*')
+	local name=$1 log=$results/$1.log result=ok TIMEFORMAT='%0R %0U %0S' wall user system
 	{ time "${file_of[$name]}" >"$log" 2>&1 </dev/null || result="FAILED ($?)"; } 2>"$work/$name.time"
 	read -r wall user system < <(tail -n 1 "$work/$name.time")
 	printf '%-20s %7d %7d  %-10s %s\n' "$name" "$wall" "$((user + system))" "$commit" "$result" >"$results/$name.row"
@@ -110,7 +109,8 @@ summarize() {
 
 # run_parts DIR NAME… runs the parts that have not passed according to the results in DIR.
 run_parts() {
-	local results=$1 name pending=()
+	local results=$1 name commit pending=()
+	commit=$(git describe --always --dirty=+ --exclude='*') # once, because the parts share their builds
 	shift
 	for name; do
 		[[ $name && ${file_of[$name]-} ]] ||
