@@ -187,7 +187,8 @@ func (g *generator) genRestoresAndClones() {
 			})
 		}
 		if !g.Votes(i+1) && planinfo.IsReliable(&g.Network) && !g.profile.fast {
-			repeatFault(g, interval, int32(i+1), func(rnd *sequence, f *nemesis.Clone) {
+			// Few runs qualify, and any other fault vetoes or ends a clone, so these runs plan many.
+			repeatFault(g, interval/8, int32(i+1), func(rnd *sequence, f *nemesis.Clone) {
 				f.For = rnd.between(time.Second, 5*time.Second)
 				g.addFault(f)
 			})
