@@ -86,7 +86,7 @@ func TestOnPurposeFailsInRealTime(t *testing.T) {
 func TestAFailureInRealTimeGetsACommandAndATimeline(t *testing.T) {
 	out := runFailingTest(t, "TestOnPurposeFailsInRealTime")
 	assertContains(t, out, `input topic "in" has no committed records`, "-run '^TestOnPurposeFailsInRealTime$/^seed=1$'",
-		"but not the timing", "Timeline: ", ".html")
+		"but not their timing", "Timeline: ", ".html")
 	if strings.Contains(out, "seed=2") {
 		t.Errorf("a second seed ran after the failure:\n%s", out)
 	}
