@@ -3,9 +3,11 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import org.apache.avro.AvroRuntimeException;
 import org.apache.avro.NameValidator;
 import org.apache.avro.Schema;
 import org.apache.avro.SchemaCompatibility;
+import org.apache.avro.util.internal.Accessor;
 
 /**
  * Reads lines of a reader schema, a tab and a writer schema. For each it prints Apache Avro's verdict
@@ -38,7 +40,34 @@ public final class Oracle {
 
   /** Validates as Confluent's registry does for a new schema. */
   private static Schema parse(String text) {
-    return new Schema.Parser(NameValidator.STRICT_VALIDATOR).setValidateDefaults(true).parse(text);
+    try {
+      return new Schema.Parser(NameValidator.STRICT_VALIDATOR).setValidateDefaults(true).parse(text);
+    } catch (AvroRuntimeException e) {
+      if (!"Schema fields not set yet".equals(e.getMessage())) {
+        throw e;
+      }
+      return parseThenValidate(text);
+    }
+  }
+
+  /**
+   * Validates the defaults once all types are complete. The parser cannot compare a default with a
+   * record that encloses it, although the specification allows such a default.
+   */
+  private static Schema parseThenValidate(String text) {
+    var parser = new Schema.Parser(NameValidator.STRICT_VALIDATOR).setValidateDefaults(false);
+    Schema schema = parser.parse(text);
+    for (Schema type : parser.getTypes().values()) {
+      if (type.getType() != Schema.Type.RECORD) {
+        continue;
+      }
+      for (Schema.Field field : type.getFields()) {
+        if (field.hasDefaultValue() && !field.schema().isValidDefault(Accessor.defaultValue(field))) {
+          throw new AvroRuntimeException("invalid default of field " + field.name());
+        }
+      }
+    }
+    return schema;
   }
 
   private static boolean isCompatible(Schema reader, Schema writer) {
