@@ -45,7 +45,8 @@ func (c *Controller) ReportCorruption(
 			continue
 		}
 		t := c.newPartitionChange(p)
-		if !r.AwaitsRepair && len(p.ISR) == 1 {
+		lacksCopy := !r.AwaitsRepair || r.BlocksFollowers
+		if lacksCopy && len(p.ISR) == 1 {
 			t.yieldToIntactELR(broker)
 		}
 		change, _ := t.build()

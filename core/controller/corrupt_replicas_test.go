@@ -58,3 +58,20 @@ func TestReassignmentKeepsTheDonorOfACorruptReplica(t *testing.T) {
 		r.c.ReportCorruption(2, nil)
 	}
 }
+
+func TestLeaderThatBlocksItsFollowersYieldsDuringItsRepair(t *testing.T) {
+	r := newHarness(t, 2)
+	r.create(assigned("t", []int32{1, 2}))
+	r.alterMinISR(metadata.ResourceBroker, "", "2")
+	r.alterISR(1)
+	for i, want := range []string{"1[1][2][]", "2[2][1][]"} {
+		encoded := metadata.EncodeCorruptReplicas([]metadata.CorruptReplica{
+			{TopicID: r.partition("t", 0).TopicID, AwaitsRepair: true, BlocksFollowers: i == 1},
+		})
+		records, _ := r.c.ReportCorruption(1, metadata.DecodeCorruptReplicas(encoded))
+		r.append(records)
+		if got := r.describeLists(); got != want {
+			t.Errorf("report %d: got %s, want %s", i, got, want)
+		}
+	}
+}

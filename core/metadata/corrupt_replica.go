@@ -7,6 +7,26 @@ type CorruptReplica struct {
 	TopicID      protocol.UUID
 	Partition    int32
 	AwaitsRepair bool // another replica may have some of the records
+	// BlocksFollowers means that the replica leads, and that each follower's log ends before the last
+	// corrupt offset. It is reported only together with AwaitsRepair.
+	BlocksFollowers bool
+}
+
+// The encoded states of a repair. Release 0.5 reads the byte as the boolean AwaitsRepair.
+const (
+	repairHasNoCopy int8 = iota
+	repairIsAwaited
+	repairBlocksFollowers
+)
+
+func (c *CorruptReplica) repairState() int8 {
+	switch {
+	case !c.AwaitsRepair:
+		return repairHasNoCopy
+	case c.BlocksFollowers:
+		return repairBlocksFollowers
+	}
+	return repairIsAwaited
 }
 
 // CorruptReplicaBytes is the size of an encoded CorruptReplica.
@@ -18,7 +38,7 @@ func EncodeCorruptReplicas(replicas []CorruptReplica) []byte {
 	for _, c := range replicas {
 		w.UUID(c.TopicID)
 		w.Int32(c.Partition)
-		w.Bool(c.AwaitsRepair)
+		w.Int8(c.repairState())
 	}
 	return w.Buffer()
 }
@@ -27,7 +47,8 @@ func EncodeCorruptReplicas(replicas []CorruptReplica) []byte {
 func DecodeCorruptReplicas(p []byte) (replicas []CorruptReplica) {
 	const field = "BrokerHeartbeatRequest.CorruptReplicas"
 	for r := protocol.NewReader(p, 0); r.Remaining() >= CorruptReplicaBytes && r.Err() == nil; {
-		replicas = append(replicas, CorruptReplica{r.UUID(field), r.Int32(field), r.Bool(field)})
+		topic, partition, state := r.UUID(field), r.Int32(field), r.Int8(field)
+		replicas = append(replicas, CorruptReplica{topic, partition, state != repairHasNoCopy, state == repairBlocksFollowers})
 	}
 	return replicas
 }

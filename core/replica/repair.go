@@ -104,10 +104,24 @@ func (m *Manager) CorruptReplicas() (all []metadata.CorruptReplica) {
 	for _, r := range m.repairs.all.All {
 		p := r.partition
 		if p.needsRepair() && p.corruptEnd() > 0 && len(all)*metadata.CorruptReplicaBytes < m.options.FrameBytesMax/4 {
-			all = append(all, metadata.CorruptReplica{TopicID: p.Log.TopicID, Partition: p.ID, AwaitsRepair: p.AwaitsRepair()})
+			all = append(all, metadata.CorruptReplica{
+				TopicID: p.Log.TopicID, Partition: p.ID, AwaitsRepair: p.AwaitsRepair(), BlocksFollowers: r.blocksFollowers(),
+			})
 		}
 	}
 	return all
+}
+
+// blocksFollowers reports whether the replica leads, has failed to read its corrupt ranges again, and
+// has a corrupt offset that no follower has reached. The repair cannot complete then, even if the
+// followers have the rest: a compacted range is not repaired in part.
+func (r *replicaRepair) blocksFollowers() bool {
+	p := r.partition
+	mayHaveCopy := func(id int32) bool {
+		_, end := p.FollowerOffsets(id)
+		return id != p.manager.self && (end < 0 || end >= p.corruptEnd())
+	}
+	return p.IsLeader() && r.lastError != nil && !slices.ContainsFunc(p.replicas, mayHaveCopy)
 }
 
 func (r *replicaRepair) enqueue() {
