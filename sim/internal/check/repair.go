@@ -80,7 +80,7 @@ func (c *Repair) DropRepaired() {
 // verifyRepair updates AwaitingRepair, and reports whether all batches were repaired durably or
 // deleted.
 func (c *Repair) verifyRepair(d *obligation.Damage) bool {
-	if d.Broker.IsZombie || d.Broker.HasNewDisk {
+	if d.Broker.IsZombie || d.IsOnLostDisk {
 		return true
 	}
 	if !d.Broker.Up {

@@ -30,6 +30,7 @@ type Damage struct {
 	GrowsInStart uint64
 	// Snapshot is the node's newest metadata snapshot before any was damaged, or nil.
 	Snapshot       *view.Snapshot
+	IsOnLostDisk   bool               // the broker's disk was replaced after the damage
 	IsDetected     bool               // the broker has taken some of the offsets offline
 	AwaitingRepair [][2]record.Offset // those ranges, until the files have them again
 }

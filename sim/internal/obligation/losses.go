@@ -69,6 +69,9 @@ func (m *Model) EndCorruption(b *view.Broker) {
 func (m *Model) LoseDisk(b *view.Broker) {
 	b.LostDirectory, b.LostMetadataEnd = b.DirectoryID, m.DurableEnd(b, view.MetadataKey)
 	b.Formatted, b.HasNewDisk = false, true
+	for _, d := range m.Damages {
+		d.IsOnLostDisk = d.IsOnLostDisk || d.Broker == b
+	}
 	m.EndCorruption(b)
 	m.ReleasePromises(b)
 }
