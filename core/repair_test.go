@@ -10,6 +10,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/core/record"
 	"barnabas/sim/simdisk"
 )
 
@@ -161,5 +162,41 @@ func TestSoleVoterStartsAfterTransientReadErrors(t *testing.T) {
 	c.awaitAllReady()
 	if !c.logged("REPAIRED") || !c.produce("t", "last") {
 		t.Errorf("the metadata has not returned: %q", n.logs)
+	}
+}
+
+// The leader loses a compacted segment, of which the ELR member has all but the uncommitted end.
+func TestLeaderYieldsIfACompactedRangeHasOnlyAPartialCopy(t *testing.T) {
+	c := newCluster(t, 1, 3, config.Pair{Name: "min.insync.replicas", Value: "2"},
+		config.Pair{Name: "log.cleanup.policy", Value: "compact"})
+	c.awaitAllReady()
+	c.request(c.nodes[0], protocoltest.CreateTopic("t", 1, 2))
+	produce := func(acks int16, value string) {
+		t.Helper()
+		leader, b := c.leader("t"), record.NewBuilder(nil, 0, -1)
+		b.Append(0, []byte(value), []byte(value))
+		m := protocoltest.Produce(leader.partition("t").TopicID, 0, b.Finish(0), 5*time.Second)
+		m.Acks = acks
+		response := c.request(leader, m).(*protocol.ProduceResponse)
+		if code := response.Responses[0].PartitionResponses[0].ErrorCode; code != protocol.ErrNone {
+			t.Fatalf("producing %.20q: %v", value, code)
+		}
+	}
+	produce(-1, "committed")
+	leader := c.leader("t")
+	follower := c.nodes[leader.partition("t").Replicas[1]-1]
+	c.stop(follower)
+	produce(1, strings.Repeat("x", 4000)) // checkpoints have a copy of only the last block
+	c.stop(leader)
+	if !leader.machine.Disk.Remove("data/t-0/00000000000000000000.log") {
+		t.Fatal("the leader has no segment file")
+	}
+	for _, n := range []*node{leader, follower} {
+		n.start()
+		c.advance(20 * time.Second)
+	}
+	produce(-1, "later")
+	if got, want := c.consume("t"), []string{"committed", "later"}; !slices.Equal(got, want) {
+		t.Errorf("records: got %.20q, want %q", got, want)
 	}
 }
