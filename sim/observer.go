@@ -56,6 +56,9 @@ func (s observer) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) 
 	if r := s.checks.Replication; r != nil {
 		o.OnLogComparison = r.RecordComparison
 	}
+	if s.inspector != nil {
+		o.OnAppend = s.inspector.ObserveAppends(b.ID, o.OnAppend)
+	}
 	s.applyVariant(b.Broker, o)
 }
 
@@ -71,6 +74,7 @@ func (s observer) BrokerStarted(b *machine.Broker, err error) {
 func (s observer) DiskProgressed(b *machine.Broker, p simdisk.Progress) {
 	s.checks.Copies.OnDiskProgress(b.Broker, p)
 	s.checks.Recovery.OnDiskProgress(b.Broker, p)
+	s.inspector.OnDiskProgress(b, p)
 }
 
 func (s observer) StoreOpened() {

@@ -165,11 +165,12 @@ func (l *eventLog) writeLine(node, state, what string) {
 
 // trace writes a message to the trace, the event log and the failure page, where enabled.
 func (s *simulation) trace(line func() string) {
-	if s.options.Trace == nil && s.eventLog == nil && s.recorder == nil {
+	if s.options.Trace == nil && s.eventLog == nil && s.recorder == nil && s.inspector == nil {
 		return
 	}
 	text := line()
 	s.recorder.Record("", page.Other, text)
+	s.inspector.Trace(text)
 	if s.options.Trace != nil {
 		s.options.Trace(fmt.Sprintf("%12.6f %s", float64(s.kernel.Now())/1e9, text))
 	}
@@ -185,6 +186,7 @@ var unfilteredTrace = regexp.MustCompile(`^(VIOLATED |panic: |scenario \S+ start
 // a lane of the page, or "".
 func (s *simulation) traceFault(who, text string) {
 	s.recorder.Record(who, page.Fault, text)
+	s.inspector.TraceFault(who, text)
 	if l := s.eventLog; l != nil && l.filter.includesTime(s.elapsed()) {
 		l.writeLine("*", "", "fault: "+strings.TrimSpace(who+" "+text))
 	}

@@ -63,6 +63,7 @@ type Options struct {
 	// unless UntilViolation is set.
 	Measure bool
 
+	inspection   *inspection       // set by Record
 	sentVersions map[[2]int16]bool // if set, collects the API key and version of each request
 	// skipsReplicationModel omits the steps of replicas from the history, to save memory.
 	skipsReplicationModel bool

@@ -152,7 +152,11 @@ func (s *simulation) shouldStop() bool {
 func (s *simulation) runUntil(end task.Instant) {
 	for s.kernel.Now() < end && !s.shouldStop() {
 		s.budget.renew(s.kernel)
-		s.kernel.Run(min(s.kernel.Now().Add(check.Interval), end))
+		if until := min(s.kernel.Now().Add(check.Interval), end); s.inspector != nil {
+			s.inspector.Run(until)
+		} else {
+			s.kernel.Run(until)
+		}
 		s.machines.PollCauses()
 		s.checks.Periodic(s.shouldStop())
 		if s.IsCluster() {

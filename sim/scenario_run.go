@@ -45,6 +45,9 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 	}
 	s.scenario, s.IsScenario, s.weakness.ignoredInvariants = c, true, strings.Join(setup.Unjudged, " ")
 	s.build()
+	if s.inspector != nil {
+		s.inspector.Scenario = chosen.Name
+	}
 	s.trace(func() string {
 		return fmt.Sprintf("scenario %s starts with its own cluster: %s", chosen.Name, chosen.Doc)
 	})

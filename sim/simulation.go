@@ -11,6 +11,7 @@ import (
 	"barnabas/sim/client"
 	"barnabas/sim/internal/check"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/inspect"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
@@ -54,12 +55,13 @@ type simulation struct {
 	scenario        *scenarioCluster               // nil unless this simulation runs a scenario
 	faultCounts     map[string]uint64
 	result          Result
-	eventLog        *eventLog       // may be nil
-	recorder        *story.Recorder // may be nil
-	recovered       bool            // the cluster has settled after the last fault
-	measuring       bool            // the run continues after a violation, for Options.Measure
-	aborted         bool            // the run cannot continue
-	checkerFailed   bool            // a checker outside the brokers reported a violation
+	eventLog        *eventLog         // may be nil
+	recorder        *story.Recorder   // may be nil
+	inspector       *inspect.Recorder // may be nil
+	recovered       bool              // the cluster has settled after the last fault
+	measuring       bool              // the run continues after a violation, for Options.Measure
+	aborted         bool              // the run cannot continue
+	checkerFailed   bool              // a checker outside the brokers reported a violation
 	budget          eventBudget
 	pairCoverage    pairCoverage
 	commitLatency   commitLatency
@@ -73,7 +75,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 		options: o, weakness: weak, retention: defaultRetention(p), result: Result{Seed: p.Seed},
 		faultCounts: make(map[string]uint64), buggifyCounts: make(map[*machine.Broker]*buggifyCounts),
 	}
-	s.machines = machine.New(p, observer{s})
+	s.machines, s.inspector = machine.New(p, observer{s}), o.inspection.nextRecorder()
 	s.State, s.kernel, s.causes = s.machines.State, s.machines.Kernel, s.machines.Causes
 	s.pairCoverage = newPairCoverage(s.Now)
 	s.ledger = ledger.New(s.reportInternalViolation, s.maxWallMillis)
@@ -136,6 +138,9 @@ func (s *simulation) build() {
 	s.attachEventLog()
 	s.recordBatches()
 	s.startRecorder()
+	if s.inspector != nil {
+		s.inspector.Attach(s.machines)
+	}
 	for i := range s.Plan.Clients {
 		s.Clients = append(s.Clients, s.machines.StartClient(s.plannedClientOptions(&s.Plan.Clients[i])))
 		s.startWorkloads(s.Clients[i], &s.Plan.Clients[i])

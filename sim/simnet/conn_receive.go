@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/task"
 	"barnabas/sim/kernel"
 )
 
@@ -22,6 +23,9 @@ func (c *chunk) What() string {
 func (c *chunk) Stream() (from *kernel.Node, end uint64, bytes []byte) {
 	return c.from.host.node, c.from.number, c.bytes[:min(int64(len(c.bytes)), max(c.to.receiveLimit-c.streamOffset, 0))]
 }
+
+// SentAt returns when the chunk left its sender.
+func (c *chunk) SentAt() task.Instant { return c.sentAt }
 
 // Happen delivers the chunk to the receiving process.
 func (c *chunk) Happen() {

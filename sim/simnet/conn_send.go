@@ -17,6 +17,7 @@ type chunk struct {
 	bytes        []byte
 	consumed     int // bytes already consumed by the splitter
 	streamOffset int64
+	sentAt       task.Instant
 	arrival      task.Instant
 	fin          bool // end of stream
 }
@@ -264,7 +265,7 @@ func (e *connEnd) scheduleArrival(c *chunk, when task.Instant) {
 		e.host.network.reportDelay(e.host, e.peer.host, Slow, when.Sub(e.host.network.now()))
 	}
 	when = max(when, e.lastArrival+1)
-	e.lastArrival, c.arrival = when, when
+	e.lastArrival, c.arrival, c.sentAt = when, when, e.host.network.now()
 	e.trackLongTransfer()
 	e.tail = c
 	kind, payload := kernel.KindBytes, e.number<<32|uint64(crc32.Checksum(c.bytes, castagnoli))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -24,6 +25,10 @@ have their default value are omitted. --log requests omits the steps.
 Filters imply --log table, and a line must match all of them. Only --from and --to hide injected
 faults and violations. Each scenario starts again at time 0.
 
+--at prints the cluster's state at a virtual time before the result: nodes, the quorum, active faults,
+replicas, group members, open transactions, and where nodes disagree. A broker that is down shows
+what is on its disk. If a scenario fails, the state is that of its cluster.
+
 Exit codes: 0 no violation, 6 a violation or an inconclusive check (the last line of stderr is then
 the replay command), 2 usage error, 1 other failure.
 `
@@ -34,6 +39,8 @@ type replayFlags struct {
 	withoutMutant  bool   // ignore the plan's mutant
 	variant        string // replaces the plan's
 	untilViolation bool
+	at             time.Duration
+	printsState    bool // --at is given
 	output         string
 	log            logFlags
 	twice          bool
@@ -50,6 +57,7 @@ func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
 	flags.StringVar(&f.page, "report", "", pageFlagUsage)
 	cli.KeepFormerName(flags, "report", "picture")
 	f.log.register(flags)
+	cli.DurationVar(flags, &f.at, "at", 0, "print the cluster's state at this virtual time, such as 3.2s")
 	flags.BoolVar(&f.untilViolation, "until-violation", false, "stop at the first violation")
 	flags.BoolVar(&f.withoutMutant, "without-mutant", false, "disable the plan's mutant")
 	p.registerVariant(flags, &f.variant, "replace the plan's protocol variant with the one of this `name`")
@@ -61,8 +69,9 @@ func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
 		if f.variant == "help" {
 			return p.listVariants()
 		}
+		f.printsState = flags.Changed("at")
 		for _, err := range []error{
-			cli.OneOf("output", f.output, "table", "json"), f.log.validate(), p.validateVariant(f.variant),
+			cli.OneOf("output", f.output, "table", "json"), f.log.validate(), f.validateAt(), p.validateVariant(f.variant),
 			cli.OneOf("nondeterminism", f.nondeterminism, append([]string{""}, sim.Plants()...)...),
 		} {
 			if err != nil {
@@ -78,15 +87,38 @@ func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
 	}
 }
 
+func (f *replayFlags) validateAt() error {
+	switch {
+	case f.at < 0:
+		return cli.Usagef("--at must not be negative")
+	case f.printsState && f.twice:
+		return cli.Usagef("--at cannot be used with --twice")
+	}
+	return nil
+}
+
 func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
 	o := sim.Options{Twice: f.twice, Plant: f.nondeterminism, LedgerOff: f.blackBox.enabled(), UntilViolation: f.untilViolation, KeepHistory: f.history != ""}
 	o.Extensions = p.extensions
 	flushLog := f.log.attach(&o, p.Stdout)
-	out := p.runPlanGuarded(loaded, o)
+	var out *seedOutcome
+	var state string
+	var stateErr error
+	if f.printsState {
+		out, state, stateErr = runAndDescribe(loaded, o, f.at, f.output == "json")
+	} else {
+		out = p.runPlanGuarded(loaded, o)
+	}
 	logErr := flushLog()
 	if out.crash != "" {
 		p.Logf("%s: the simulator failed: %s", p.path("replay"), out.crash)
 		p.Logf("%s", f.command(p.simInvocation()))
+		return cli.ExitFailure
+	}
+	if stateErr != nil {
+		return p.Fail(p.path("replay"), fmt.Errorf("--at: %w", stateErr))
+	}
+	if state != "" && p.Print(state) != cli.ExitOK {
 		return cli.ExitFailure
 	}
 	printer := newReporter(p.Stdout, f.output == "json", false)
