@@ -145,7 +145,7 @@ func (m *Model) Log(key Key, broker int32, since task.Instant) Blocker {
 
 // Leadership says whether the leader must keep the partition, except to the preferred replica.
 func (m *Model) Leadership(p Partition) Blocker {
-	return cmp.Or(m.session(p.Leader), m.Log(p.Key, p.Leader, m.ago(m.RecoveryTime())), m.handover(p)) // rule S11
+	return cmp.Or(m.session(p.Leader), m.held(p.Leader), m.Log(p.Key, p.Leader, m.ago(m.RecoveryTime())), m.handover(p)) // rule S11
 }
 
 // handover returns a fault that keeps followers from fetching, if the ISR is too small and at least

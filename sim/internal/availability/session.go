@@ -15,13 +15,19 @@ const (
 	decisionTime = time.Second
 	// heartbeatTimeout is how long a broker waits for a heartbeat's dial or response before it retries.
 	heartbeatTimeout = 2 * time.Second
+	// maxHoldSessions is for how many session timeouts a broker is held back after repeated hangs.
+	maxHoldSessions = 8
 )
 
 // session is what the model knows about a broker's heartbeats.
 type session struct {
-	silence     streak       // of faults that may have stopped every heartbeat
-	threat      Blocker      // the latest reason to take the broker's leaderships away
-	threatUntil task.Instant // until when that decision may commit
+	silence     streak        // of faults that may have stopped every heartbeat
+	absence     streak        // likewise, but also while there is no controller
+	stall       streak        // of faults that may have stopped its disk or its metadata
+	hungAt      task.Instant  // when its disk last hung
+	hold        time.Duration // for how long after that other replicas are preferred as leaders
+	threat      Blocker       // the latest reason to take the broker's leaderships away
+	threatUntil task.Instant  // until when that decision may commit
 }
 
 // streak is a period in which a condition has held with only short gaps.
@@ -45,7 +51,7 @@ func (m *Model) Advance() {
 		}
 		s := &m.nodes[id].session
 		threat := cmp.Or(m.faultAt(process&^(excuse.Paused|excuse.Down), now, id),
-			m.faultAt(failingDisk, m.ago(m.Session+FailureDetectionSlack), id)) // rule S20
+			m.faultAt(failingDisk, m.ago(m.Session+FailureDetectionSlack), id), m.trackImpairment(id, s)) // rule S20
 		if hasController { // a new controller restarts all sessions
 			threat = cmp.Or(threat, m.trackSilence(id, s))
 		}
@@ -62,12 +68,58 @@ func (m *Model) Advance() {
 	}
 }
 
+// trackImpairment records that the broker may send its clients away, once faults may have stopped its
+// disk, its metadata or its heartbeats for a session timeout (rule S36). It returns a fault that may
+// have stopped one of the first two for that long.
+func (m *Model) trackImpairment(id int32, s *session) (threat Blocker) {
+	now, gap := m.now(), m.Heartbeat+2*excuse.MaxJitter
+	lasts := func(s *streak, fault Blocker) bool {
+		if fault.Blocks() {
+			s.extend(now, gap)
+		}
+		return fault.Blocks() && now.Sub(s.from)+gap+m.Heartbeat >= m.Session
+	}
+	if m.faultAt(excuse.Down, now, id).Blocks() || len(m.nodes) <= 2 { // a single broker has no other to give way to
+		s.hold = 0
+		return Blocker{}
+	}
+	stall := cmp.Or(m.faultAt(excuse.SlowDisk|excuse.DiskBacklog|excuse.DiskFull, now, id), m.lostContact(now, id))
+	threat = m.faultAt(excuse.HungWrite, m.ago(m.Session/2), id)
+	if threat.Blocks() {
+		if now.Sub(s.hungAt) > gap {
+			s.hold = min(max(2*s.hold, m.Session), maxHoldSessions*m.Session)
+		}
+		s.hungAt = now
+	}
+	if lasts(&s.stall, stall) {
+		threat = stall
+	}
+	isAbsent := lasts(&s.absence, m.heartbeatFault(id))
+	if isAbsent || threat.Blocks() {
+		m.causes.Record(excuse.Impaired, excuse.Place{Broker: id}, now.Add(gap))
+	}
+	return threat
+}
+
+// held returns the recent hang because of which a broker leads only if no other replica can (rule S20).
+func (m *Model) held(broker int32) Blocker {
+	if s := m.node(broker).session; s.hold > 0 && s.hungAt >= m.ago(s.hold+decisionTime) {
+		return Blocker{excuse.HungWrite, excuse.Place{Broker: broker}}
+	}
+	return Blocker{}
+}
+
+// heartbeatFault returns a fault that may stop the broker's heartbeats now.
+func (m *Model) heartbeatFault(id int32) Blocker {
+	now := m.now()
+	return cmp.Or(m.pathToController(process|messages, now, id), m.lostContact(now, id),
+		m.pathToController(excuse.Partition, m.ago(heartbeatTimeout), id))
+}
+
 // trackSilence returns a fault that may stop the broker's heartbeats, once faults have done so for
 // long enough to end its session. A slow disk delays no heartbeat.
 func (m *Model) trackSilence(id int32, s *session) Blocker {
-	now := m.now()
-	fault := cmp.Or(m.pathToController(process|messages, now, id), m.lostContact(now, id),
-		m.pathToController(excuse.Partition, m.ago(heartbeatTimeout), id))
+	now, fault := m.now(), m.heartbeatFault(id)
 	if !fault.Blocks() {
 		return Blocker{}
 	}

@@ -69,7 +69,7 @@ type definition struct {
 const (
 	network = LateMessage | Jitter | LostMessage | HangingDial | DeadPeer | SlowLink | Partition
 	// notServing is why a broker may reject any request or close any connection.
-	notServing = Down | Stopping | Zombie
+	notServing = Down | Stopping | Zombie | Impaired
 	// delay is why a broker or a message may be arbitrarily late.
 	delay = Disruption | DiskBacklog | network | Outage
 	// diskRetry is how long a broker may take to retry after its disk has recovered.
@@ -108,7 +108,7 @@ var definitions = [NumChecks]definition{
 	}},
 	// A broker that was the leader throughout a request says that it is not.
 	LeaderError: {"RefusedWithoutReason/leader", []rule{
-		{causes: Stopping | Zombie | InjectedError},
+		{causes: Stopping | Zombie | Impaired | InjectedError},
 	}},
 	// KAFKA_STORAGE_ERROR, before the timeout of a request that waits for journal space.
 	StorageError: {"UnexpectedError/storage", []rule{

@@ -31,11 +31,15 @@ func (b *Broker) trackJournalLatency(p simdisk.Progress) {
 	b.journalWrites = slices.DeleteFunc(b.journalWrites, func(write journalWrite) bool { return write.number == p.Number })
 }
 
-// markIfDiskHung marks a voter as disrupted while one of its journal writes is overdue.
+// markIfDiskHung marks a node as disrupted while one of its journal writes is overdue.
 func (b *Broker) markIfDiskHung() {
 	c := b.cluster
 	if len(b.journalWrites) == 0 {
 		return
+	}
+	// A commit may wait for the previous write and then for its own (rule S20).
+	if c.Now().Sub(b.journalWrites[0].startedAt) > b.Config.Duration("broker.session.timeout.ms")/2 {
+		b.RecordCause(excuse.HungWrite, c.Now())
 	}
 	overdue := c.Now().Sub(b.journalWrites[0].startedAt) > b.Config.Duration("controller.quorum.fetch.timeout.ms")
 	if overdue && c.IsVoter(b.ID) {
