@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"barnabas/core/internal/health"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
@@ -19,6 +20,10 @@ const (
 	blockedStartup blockedState = iota
 	blockedNoQuorum
 	blockedDiskFull
+	blockedDiskHung
+	blockedNoSession
+	blockedMetadataStale
+	blockedRecovering
 	blockedProducerLimit
 	blockedNoLeader
 	blockedUnderMinISR
@@ -35,8 +40,12 @@ const (
 func (s blockedState) describe() (name, remedy string) {
 	row := [numBlockedStates][2]string{
 		blockedStartup: {"startup", "start the voters"},
-		blockedNoQuorum: {"no-quorum", "start a majority of the voters; if they are lost, stop all nodes and run " +
-			"barnabas recover-quorum"},
+		blockedNoQuorum: {"no-quorum", "start a majority of the voters, and check their disks and the network; " +
+			"only if they are lost for good, stop all nodes and run barnabas recover-quorum"},
+		blockedDiskHung:      {"disk-hung", "repair the volume, and the broker returns by itself"},
+		blockedNoSession:     {"no-session", "start the voters, or repair the network between this broker and the active controller"},
+		blockedMetadataStale: {"metadata-stale", "free space, or repair the network between this broker and the active controller"},
+		blockedRecovering:    {"recovering", "wait for up to eight session timeouts; if this state lasts longer, the disk is still slow"},
 		blockedDiskFull: {"disk-full", "free space: barnabas topic size, and then topic trim, topic delete, " +
 			"a lower retention or quarantine discard"},
 		blockedProducerLimit: {"producer-limit", "raise producer.state.max.entries, or lower producer.id.expiration.ms"},
@@ -54,6 +63,8 @@ func (s blockedState) describe() (name, remedy string) {
 	}[s]
 	return row[0], row[1]
 }
+
+const diskFullCause = "the disk is full, so only records that fit into the journal are accepted"
 
 // blockage is one occurrence of a blocked state.
 type blockage struct {
@@ -75,8 +86,11 @@ func (b *Broker) visitBlockages(t *task.Task, visit func(blockage)) {
 	if b.quorum.Leader() < 0 {
 		visit(blockage{state: blockedNoQuorum, cause: "the metadata quorum has no leader, so nothing fails over"})
 	}
-	if b.directory.IsFull() {
-		visit(blockage{state: blockedDiskFull, cause: "the disk is full, so only records that fit into the journal are accepted"})
+	if b.directory.IsFull() { // listed beside any other cause, and only until space is freed
+		visit(blockage{state: blockedDiskFull, cause: diskFullCause})
+	}
+	if cause := b.health.state.Cause; cause != health.None && cause != health.DiskFull {
+		visit(b.health.blockage())
 	}
 	if int64(b.directory.ProducerEntries()) >= b.config.Long("producer.state.max.entries") {
 		visit(blockage{state: blockedProducerLimit, cause: "producer.state.max.entries is reached, so new producers are rejected"})

@@ -102,6 +102,21 @@ func blockSetAside(c *cluster, step string) protocol.DescribeLogDirsBlocked {
 // waysOut each enter the state in their name, and take one step that the broker advises. Topic t is
 // on the brokers a and b, and node 1 is the only voter.
 var waysOut = map[string]func(c *cluster, a, b *node){
+	"disk-hung/repair the volume": func(c *cluster, a, _ *node) {
+		a.hangDisk(30 * time.Second)
+		c.produce("t", "x")
+		a.awaitBlocked("disk-hung", "repair the volume")
+	},
+	"recovering/wait": func(c *cluster, a, _ *node) {
+		a.hangDisk(30 * time.Second)
+		c.produce("t", "x")
+		a.awaitBlocked("recovering", "wait")
+	},
+	"no-session/repair the network": func(c *cluster, a, _ *node) {
+		c.Network.Block(a.machine.Node, c.nodes[0].machine.Node)
+		a.awaitBlocked("no-session", "repair the network")
+		c.Network.Unblock(a.machine.Node, c.nodes[0].machine.Node)
+	},
 	"startup/start the voters": func(c *cluster, a, _ *node) {
 		c.stop(a)
 		c.stop(c.nodes[0])
@@ -219,7 +234,8 @@ var waysOut = map[string]func(c *cluster, a, b *node){
 }
 
 // statesInScenarios need an object store or share groups: see tiered-outages and queues-outages.
-var statesInScenarios = []string{"tiering", "dead-letter"}
+// The last needs three voters: see TestBrokerWithStaleMetadataGivesWay.
+var statesInScenarios = []string{"tiering", "dead-letter", "metadata-stale"}
 
 func TestEveryBlockedStateHasAWayOut(t *testing.T) {
 	for name, play := range waysOut {

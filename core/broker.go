@@ -72,10 +72,8 @@ type Broker struct {
 	// connections to other nodes' controllers, by address
 	controllerPeers [channelCount]ordered.Map[string, *wire.Peer]
 	heartbeatNow    *task.Signal
-	sessionEnd      task.Instant  // the earliest time at which the session can expire
-	isFenced        bool          // according to the last heartbeat response
+	health          brokerHealth
 	startupBlocker  func() string // describes what startup is waiting for; nil if nothing
-	fullUntil       task.Instant  // the disk is reported as full until then
 	startedAt       task.Instant
 	imageWaiters    []*imageWaiter // callbacks that wait for a condition on the metadata image; see whenImage
 	isRegistered    bool           // leadership is applied only after registration (rule S6)
@@ -115,6 +113,7 @@ func Open(e env.Env, o Options) *Broker {
 	}
 	b.env, b.controllerEnv = wire.WithClusterID(b.env, b.clusterID), wire.WithClusterID(b.controllerEnv, b.clusterID)
 	b.sessions.broker, b.auditLog = b, &auditLog{env: e}
+	b.health.broker, b.health.monitor.Timeout = b, b.sessions.timeout()
 	b.guard, b.controllerGuard = b.newGuard(b.Image), b.newGuard(b.latestImage)
 	e.Loop.Go("start", func(t *task.Task) {
 		started, err := b.start(t)
@@ -187,7 +186,7 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 		return Started{}, err
 	}
 	b.directory.OnFailure(b.fail)
-	b.directory.OnFull(b.onDiskFull)
+	b.directory.OnFull(b.health.onDiskFull)
 	b.replicas = replica.NewManager(b.env, b.directory, b.replicaOptions())
 	b.tier = tier.NewManager(b.env, b.replicas, b.tierOptions())
 	if err := b.joinCluster(t); err != nil {

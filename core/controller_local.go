@@ -65,10 +65,13 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 	for i := range summaries {
 		summaries[i].AppliesDeletions = m.AppliesDeletions
 	}
+	mustFence := l.b.sessions.assess(m)
+	m.WantFence = m.WantFence || mustFence
 	records, response := l.b.controller.BrokerHeartbeat(m, func() bool { return l.b.sessions.isHandoverComplete(m.BrokerId) })
 	if missed := l.b.controller.MissedDeletions(m.BrokerId, summaries); len(missed) > 0 {
 		response.MissedDeletions = &protocol.BrokerHeartbeatDeletions{LogSummaries: metadata.EncodeLogSummaries(missed)}
 	}
+	response.Health = l.b.sessions.healthVerdict(m)
 	isAccepted := response.ErrorCode == protocol.ErrNone
 	if len(records) > 0 {
 		l.b.controller.LogDataLoss(l.b.env.Talk, records)
@@ -94,7 +97,7 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 		done(response)
 	}
 	if response.ErrorCode == protocol.ErrNone {
-		l.b.sessions.onDiskStatus(m.BrokerId, len(m.OfflineLogDirs) > 0)
+		l.b.sessions.moveLeaders(m)
 		moves, mayUnblock := l.b.controller.ReportCorruption(m.BrokerId, metadata.DecodeCorruptReplicas(m.CorruptReplicas))
 		if len(moves) > 0 {
 			event.ControllerCorruptReplicas.Logf(l.b.env.Talk,

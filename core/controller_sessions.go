@@ -22,6 +22,8 @@ type brokerSessions struct {
 	shutdownOffsets ordered.Map[int32, int64] // what the others must apply before a stopping broker may exit
 	waiters         []brokerWaiter            // AwaitBrokers calls that wait for brokers to apply the metadata
 
+	health ordered.Map[int32, reportedHealth]
+
 	isChecking bool         // the timer's callback is running, and will rearm it
 	nextCheck  task.Instant // when the timer is due
 
@@ -77,7 +79,7 @@ func (s *brokerSessions) activate() {
 	s.lastHeartbeat, s.lastRebalance, s.lastPartitionCheck = ordered.Map[int32, task.Instant]{}, now, now
 	s.metadataOffsets, s.shutdownOffsets = ordered.Map[int32, int64]{}, ordered.Map[int32, int64]{}
 	s.heartbeatConns, s.fencing = ordered.Map[int32, *wire.Connection]{}, ordered.Map[int32, bool]{}
-	s.fenceQueue = nil
+	s.fenceQueue, s.health = nil, ordered.Map[int32, reportedHealth]{}
 	s.term++
 	s.broker.controller.AwaitAllHeartbeats()
 	for id := range s.broker.controller.Image().Brokers.All {

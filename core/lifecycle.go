@@ -174,9 +174,7 @@ func (b *Broker) sendHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*pr
 	send := controllerSender[*protocol.BrokerHeartbeatRequest, *protocol.BrokerHeartbeatResponse](b)
 	send(m, func(response *protocol.BrokerHeartbeatResponse) {
 		if response.ErrorCode == protocol.ErrNone {
-			if b.isFenced = response.IsFenced; !b.isFenced {
-				b.sessionEnd = max(b.sessionEnd, sentAt.Add(b.sessions.timeout()))
-			}
+			b.health.onHeartbeat(sentAt, response)
 			if missed := response.MissedDeletions; missed != nil {
 				b.replicas.ApplyMissedDeletions(missed.LogSummaries)
 			}
@@ -185,17 +183,12 @@ func (b *Broker) sendHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*pr
 	})
 }
 
-func (b *Broker) mayBeFenced() bool {
-	return b.env.Loop.Now() >= b.sessionEnd && b.image.Brokers.Len() > 1
-}
-
 func (b *Broker) heartbeatRequest() *protocol.BrokerHeartbeatRequest {
 	m := protocol.NewBrokerHeartbeatRequest()
-	m.BrokerId, m.BrokerEpoch, m.CurrentMetadataOffset, m.OfflineLogDirs = b.self, b.epoch, int64(b.image.End)-1, b.offlineLogDirs()
+	m.BrokerId, m.BrokerEpoch, m.CurrentMetadataOffset = b.self, b.epoch, int64(b.image.End)-1
 	m.CordonedLogDirs = b.cordonedLogDirs()
 	m.CorruptReplicas = metadata.EncodeCorruptReplicas(b.replicas.CorruptReplicas())
-	// A broker that cannot apply metadata would not learn of its leaderships, and so block them.
-	m.WantFence = b.isMetadataStalled()
+	b.health.report(m)
 	summaries := b.replicas.TakeSummaries()
 	m.LogSummaries, m.LogRanks = metadata.EncodeLogSummaries(summaries), metadata.EncodeLogRanks(summaries)
 	m.AppliesDeletions = len(summaries) > 0
@@ -231,7 +224,7 @@ func (b *Broker) unfence(t *task.Task) error {
 	}
 }
 
-// heartbeatLoop sends periodic heartbeats, which also report a full disk. A broker that is the only
+// heartbeatLoop sends periodic heartbeats, which also report its health. A broker that is the only
 // voter sends them too, because other brokers may take over its partitions.
 //
 // Only the metadata proves that this broker was unregistered. A controller of an older release

@@ -21,7 +21,7 @@ type Metrics struct {
 	// broker to delete data.
 	Ready   bool
 	Failure error
-	Waits   string // what startup is waiting for and why, or ""
+	Waits   string // what startup or an impaired broker is waiting for and why, or ""
 	// Blocked counts the occurrences of each state in which the broker waits to protect data.
 	Blocked map[string]int
 
@@ -114,6 +114,9 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 	m := Metrics{Blocked: blocked, Ready: b.isServing && b.stopped == nil && b.failure == nil, Failure: b.failure}
 	if !m.Ready && b.startupBlocker != nil {
 		m.Waits = b.startupBlocker()
+	}
+	if m.Ready && !b.health.state.IsReady() {
+		m.Ready, m.Waits = false, b.health.blockage().cause
 	}
 	if b.server != nil {
 		m.Connections, m.Traffic, m.Unsent = b.server.Connections(), *b.server.Traffic(), b.server.Unsent()

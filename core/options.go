@@ -317,7 +317,7 @@ func (b *Broker) replicaOptions() replica.Options {
 func apiOptions(b *Broker) api.Options {
 	s := b.options.Settings
 	return api.Options{
-		Log: b.options.Log, KRaftVersion: b.kraftVersion, MayBeFenced: b.mayBeFenced, IsDeposed: b.isDeposed,
+		Log: b.options.Log, KRaftVersion: b.kraftVersion, MayBeFenced: b.health.mayBeFenced, Health: &b.health.state,
 		Self: b.self, Guard: b.guard, HasACLs: b.options.Settings.HasAuthorizer(), Faults: b.options.Faults, Epoch: func() int64 { return b.epoch }, ClusterID: b.directory.Identity.ClusterID, AutoCreateTopics: s.Bool("auto.create.topics.enable"),
 		NumPartitions:    int32(s.Int("num.partitions")),
 		FetchSessionsMax: s.Int("max.incremental.fetch.session.cache.slots"),

@@ -167,10 +167,15 @@ func TestSoleVoterStartsAfterTransientReadErrors(t *testing.T) {
 
 // The leader loses a compacted segment, of which the ELR member has all but the uncommitted end.
 func TestLeaderYieldsIfACompactedRangeHasOnlyAPartialCopy(t *testing.T) {
-	c := newCluster(t, 1, 3, config.Pair{Name: "min.insync.replicas", Value: "2"},
+	t.Run("two replicas", func(t *testing.T) { yieldToPartialCopy(t, 2) })
+	t.Run("a third replica stays down", func(t *testing.T) { yieldToPartialCopy(t, 3) })
+}
+
+func yieldToPartialCopy(t *testing.T, replicas int16) {
+	c := newCluster(t, 1, 5, config.Pair{Name: "min.insync.replicas", Value: "2"},
 		config.Pair{Name: "log.cleanup.policy", Value: "compact"})
 	c.awaitAllReady()
-	c.request(c.nodes[0], protocoltest.CreateTopic("t", 1, 2))
+	c.request(c.nodes[0], protocoltest.CreateTopic("t", 1, replicas))
 	produce := func(acks int16, value string) {
 		t.Helper()
 		leader, b := c.leader("t"), record.NewBuilder(nil, 0, -1)
@@ -185,6 +190,9 @@ func TestLeaderYieldsIfACompactedRangeHasOnlyAPartialCopy(t *testing.T) {
 	produce(-1, "committed")
 	leader := c.leader("t")
 	follower := c.nodes[leader.partition("t").Replicas[1]-1]
+	for _, id := range leader.partition("t").Replicas[2:] {
+		c.stop(c.nodes[id-1])
+	}
 	c.stop(follower)
 	produce(1, strings.Repeat("x", 4000)) // checkpoints have a copy of only the last block
 	c.stop(leader)

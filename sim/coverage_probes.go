@@ -70,7 +70,7 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	tail-cache-read hot-group metadata-cached
 	days-passed loss-awaits-consent
 	log-copied-again batches-compared
-	fault-StaleName
+	fault-StaleName fault-HungDisk
 `), requestProbes(lastMarkedAPI+1, math.MaxInt16))
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

@@ -66,7 +66,7 @@
 // reads, bootstraps and tiering itself. An independent parser checks every uploaded object.
 //
 // Brokers also restart at other inter-broker addresses, their names lead to other nodes for a while
-// (stale-name), and clients disconnect in the middle of responses.
+// (stale-name), their disks hang (hung-disk), and clients disconnect in the middle of responses.
 // Any fault can wait for a state (plan.ISRChangePending lists them), a coverage probe of
 // core or a log event, and the fault release makes clients' requests wait for one. This plan line
 // isolates the first broker that reaches one: "fault 1 at 5s when voter-change-uncommitted split

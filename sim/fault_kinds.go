@@ -36,6 +36,7 @@ func FaultKinds() []FaultKind {
 		{"DeleteRecords", "a client deleted the oldest records of a partition"},
 		{"Command", "a fault was injected into a client request"},
 		{"Readdress", "a broker got another inter-broker address"},
+		{"HungDisk", "a disk completed no operation for a while"},
 		{"StaleName", "a broker's name led the other nodes to another one"},
 		{"Disconnect", "a client disconnected without reading its responses"},
 		{"StoreSlow", "a request to the object store was delayed"},

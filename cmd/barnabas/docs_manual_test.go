@@ -18,11 +18,12 @@ var procedureTests = map[string]map[string]string{
 		"Install": "", "Platforms": "", "Run as a service": "", "Production checklist": "", "Monitor": "", "Logging": "",
 		"Groups and transactions": "", "Failures": "", "Too many producers": "", "A long outage with compacted topics": "",
 
-		"Run a cluster":      "TestRealCluster TestGrowAndDecommission",
-		"Change the cluster": "TestGrowAndDecommission TestRealReassign",
-		"Blocked states":     "TestAcceptTheLossOfACorruptBatch",
-		"A full disk":        "TestFreeAFullDisk",
-		"A lost disk":        "TestReplaceEveryDisk TestElectUncleanlyAndRecoverTheRecords TestReturnFromAWrongDataPath",
+		"Run a cluster":                "TestRealCluster TestGrowAndDecommission",
+		"Change the cluster":           "TestGrowAndDecommission TestRealReassign",
+		"Blocked states":               "TestAcceptTheLossOfACorruptBatch",
+		"A hung disk or a failed link": "", // compat/impaired
+		"A full disk":                  "TestFreeAFullDisk",
+		"A lost disk":                  "TestReplaceEveryDisk TestElectUncleanlyAndRecoverTheRecords TestReturnFromAWrongDataPath",
 		"A lost quorum or a stale controller": "TestRecoverQuorumAfterLosingTheMajority " +
 			"TestRecoverQuorumAfterRestoringTheController TestRecoverQuorumFromBrokersAlone",
 		"Corruption":                  "TestClusterRepairsAllReplicas TestRecoverQuorumOfACorruptSoleVoter TestBackUpAndRestore",

@@ -104,8 +104,9 @@ before recovery until the process exits:
 
 - ` + "`/metrics`" + ` serves the metrics below in Prometheus text format, and the standard Go and process metrics (` + "`go_…`, `process_…`" + `).
 - ` + "`/livez`" + ` returns 200 while the broker is running or recovering, and 503 if it hangs.
-- ` + "`/readyz`" + ` returns 200 while clients are served, and otherwise 503 with the reason. With a full disk it still returns
-  200, since clients must reach the broker to read and to delete. Watch ` + "`barnabas_produce_errors_total`" + ` for that.
+- ` + "`/readyz`" + ` returns 200 while clients are served, and otherwise 503 with the reason, such as a hung disk.
+  The loss of the quorum alone does not fail it. Neither does a full disk,
+  since clients must reach the broker to read and to delete. Watch ` + "`barnabas_produce_errors_total`" + ` for that.
 - ` + "`/queues`" + ` returns one line of JSON for each share partition on this broker, with the records that keep being redelivered.
   ` + "`barnabas group stuck GROUP`" + ` shows them.
 

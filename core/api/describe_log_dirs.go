@@ -1,6 +1,7 @@
 package api
 
 import (
+	"barnabas/core/internal/health"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
 	"barnabas/core/task"
@@ -53,7 +54,8 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 		}
 	}
 	response.Results = []protocol.DescribeLogDirsResult{row}
-	if h.options.DiskSpace == nil || row.ErrorCode != protocol.ErrNone || r.Header.RequestApiVersion < diskSpaceSince {
+	canQueryDisk := h.options.DiskSpace != nil && h.health().Cause != health.DiskHung
+	if !canQueryDisk || row.ErrorCode != protocol.ErrNone || r.Header.RequestApiVersion < diskSpaceSince {
 		r.Respond(response, nil)
 		return
 	}

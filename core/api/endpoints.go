@@ -36,7 +36,7 @@ func appendUnique[N comparable](nodes []N, node N) []N {
 // listenerView is the cluster as seen from one listener. Brokers without that listener are
 // unreachable for the client, so they are reported as offline and never as leaders.
 type listenerView struct {
-	unreachable            []int32        // brokers without the listener
+	unreachable            []int32        // brokers without the listener, and this one if it is withdrawn
 	unreachableLeaderError protocol.Error // reported for the partitions that they lead
 }
 
@@ -44,6 +44,10 @@ func (h *Handlers) listenerView(r *wire.Request) listenerView {
 	n := listenerView{unreachableLeaderError: protocol.ErrListenerNotFound}
 	if r.Header.RequestApiKey == protocol.KeyMetadata && r.Header.RequestApiVersion < 6 {
 		n.unreachableLeaderError = protocol.ErrLeaderNotAvailable
+	}
+	if self := h.options.Self; h.isWithdrawn(self) {
+		n.unreachable, n.unreachableLeaderError = []int32{self}, protocol.ErrLeaderNotAvailable
+		h.redirect(r)
 	}
 	for id, b := range h.image().Brokers.All {
 		if _, has := h.endpoint(r, b); !has {

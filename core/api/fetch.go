@@ -271,6 +271,9 @@ func (f *fetchOp) respond(t *task.Task) {
 	f.recordMetrics(t)
 	if !f.isFollower() {
 		f.handlers.quotas.recordFetch(f.request, f.found.bytes)
+		if f.found.bytes == 0 { // newer records may be on another broker
+			f.handlers.redirect(f.request)
+		}
 	}
 	release := func() { releaseAll(slices) }
 	if len(slices) > 2*f.handlers.slicer.budget {

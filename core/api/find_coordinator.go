@@ -61,6 +61,7 @@ func (h *Handlers) findCoordinator(r *wire.Request, m *protocol.FindCoordinatorR
 // coordinatorResult builds the result for one key.
 func (h *Handlers) coordinatorResult(r *wire.Request, kind int8, key string) protocol.Coordinator {
 	row := protocol.Coordinator{Key: key, NodeId: -1, Port: -1}
+	h.redirect(r)
 	leader, err := h.authorizedCoordinator(r, kind, key)
 	if err != nil {
 		row.ErrorCode, row.ErrorMessage = errorCode(err)
@@ -121,7 +122,7 @@ func (h *Handlers) lookupCoordinator(kind int8, id string) (*metadata.Broker, er
 	}
 	partition := topic.Partitions.At(PartitionOf(id, topic.Partitions.Len()))
 	leader, known := image.Brokers.Get(partition.Leader)
-	isAvailable := known && !leader.Fenced
+	isAvailable := known && !leader.Fenced && !h.isWithdrawn(leader.ID)
 	if mutant.On(mutant.ShrunkIsNotFound) && len(partition.ISR) < len(partition.Replicas) {
 		isAvailable = false
 	}

@@ -87,7 +87,7 @@ func (g *groupCoordinator) shardOf(r *wire.Request, o Operation, id string) (*co
 		return nil, err
 	}
 	topic := g.handlers.image().Topics.At(offsetsTopic)
-	if topic == nil {
+	if !g.handlers.coordinates(r, topic, id) {
 		return nil, protocol.ErrNotCoordinator
 	}
 	return g.Find(PartitionOf(id, topic.Partitions.Len()))

@@ -7,6 +7,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/health"
 	"barnabas/core/metadata"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -24,6 +25,8 @@ type Options struct {
 	// MayBeFenced reports whether other brokers may have taken over this broker's partitions, because
 	// its session was not renewed. It may be nil.
 	MayBeFenced func() bool
+	// Health, if not nil, is the broker's current state.
+	Health *health.State
 	// IsDeposed reports whether this broker is fenced although its image still shows its leaderships.
 	// It may be nil.
 	IsDeposed        func() bool
@@ -258,7 +261,10 @@ func (h *Handlers) lookupPartition(r *wire.Request, o Operation, name string, id
 	if !ok {
 		return nil, protocol.ErrUnknownTopicOrPartition
 	}
-	if isDeposed := h.options.IsDeposed; isDeposed != nil && isDeposed() {
+	isDeposed := h.health().IsDeposed || h.options.IsDeposed != nil && h.options.IsDeposed()
+	isWrite := r == nil && o == OperationClusterAction || o == OperationWrite || o == OperationDelete
+	if isDeposed || isWrite && h.yieldsWrites(r, p) {
+		h.redirect(r)
 		return nil, protocol.ErrNotLeaderOrFollower // and no leader hint, which could name this broker
 	}
 	return p, nil

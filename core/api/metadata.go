@@ -22,6 +22,8 @@ import (
 //   - Each topic is a consistent snapshot, but a large response may reflect several points in time.
 //   - Brokers are listed with their endpoints on the client's listener. Brokers without that
 //     listener are omitted, and the partitions that they lead get LISTENER_NOT_FOUND.
+//   - A broker that was replaced and cannot apply metadata omits itself, and its partitions get
+//     LEADER_NOT_AVAILABLE (rule S36).
 func (h *Handlers) metadata(t *task.Task, r *wire.Request, m *protocol.MetadataRequest) {
 	missing := h.topicsToAutoCreate(r, m)
 	if len(missing) == 0 {
@@ -106,7 +108,7 @@ func (h *Handlers) brokersAndTopics(t *task.Task, r *wire.Request, m *protocol.M
 	response.ClusterId = protocol.String(h.options.ClusterID)
 	response.ControllerId = h.options.Self
 	for id, b := range image.Brokers.All {
-		if b.Fenced {
+		if b.Fenced || h.isWithdrawn(id) {
 			continue
 		}
 		at, has := h.endpoint(r, b)
@@ -114,6 +116,9 @@ func (h *Handlers) brokersAndTopics(t *task.Task, r *wire.Request, m *protocol.M
 			continue
 		}
 		response.Brokers = append(response.Brokers, protocol.MetadataResponseBroker{NodeId: id, Host: at.Host, Port: int32(at.Port), Rack: b.Rack})
+	}
+	if h.isWithdrawn(h.options.Self) && len(response.Brokers) > 0 {
+		response.ControllerId = response.Brokers[0].NodeId
 	}
 	if isForAllTopics(r, m) {
 		for _, name := range slices.Clone(image.Topics.Keys()) {

@@ -194,7 +194,7 @@ func (s *shareCoordinator) execute(form stateAPI, c *stateCall, reply func(state
 	reject := func(err error) { reply(stateReply{err: coordinatorError(err)}) }
 	image := s.handlers.image()
 	topic := image.Topics.At(shareStateTopic)
-	if topic == nil {
+	if !s.handlers.coordinates(nil, topic, c.key.String()) {
 		reject(protocol.ErrNotCoordinator)
 		return
 	}

@@ -43,7 +43,7 @@ func (q *sharePartitionManager) findLeader(r *wire.Request, id sharePartitionID)
 	switch {
 	case err != nil:
 		return nil, err
-	case q.stopped:
+	case q.stopped, q.handlers.yieldsWrites(r, q.handlers.image().Partition(id.topic, id.partition)):
 		return nil, protocol.ErrNotLeaderOrFollower
 	}
 	return p, p.CheckLeader(-1)

@@ -84,7 +84,7 @@ func (t *txnCoordinator) shardOf(r *wire.Request, o Operation, id string) (*coor
 		return nil, err
 	}
 	topic := t.handlers.image().Topics.At(transactionsTopic)
-	if topic == nil {
+	if !t.handlers.coordinates(r, topic, id) {
 		return nil, protocol.ErrNotCoordinator
 	}
 	return t.Find(PartitionOf(id, topic.Partitions.Len()))

@@ -67,7 +67,7 @@ type Controller struct {
 	image           metadata.Image
 	random          env.Random
 	options         Options
-	fullBrokers     ordered.Map[int32, bool] // brokers whose disks are full
+	impairedBrokers ordered.Map[int32, bool] // see impaired.go
 	corruptReplicas ordered.Map[int32, map[partitionKey]replicaHealth]
 	awaitedBrokers  ordered.Map[int32, bool] // brokers that have sent no heartbeat since a reassignment was requested
 	handoverHolds   ordered.Map[int32, handoverHold]
@@ -106,7 +106,7 @@ func (c *Controller) Restore(batches [][]byte, end record.Offset) error {
 
 // ResetTo discards uncommitted state, and continues from the given committed image.
 func (c *Controller) ResetTo(image *metadata.Image) {
-	c.image, c.fullBrokers, c.awaitedBrokers = *image.Copy(), ordered.Map[int32, bool]{}, ordered.Map[int32, bool]{}
+	c.image, c.impairedBrokers, c.awaitedBrokers = *image.Copy(), ordered.Map[int32, bool]{}, ordered.Map[int32, bool]{}
 	c.handoverHolds = ordered.Map[int32, handoverHold]{}
 	c.corruptReplicas = ordered.Map[int32, map[partitionKey]replicaHealth]{}
 	c.reporters, c.unretired = ordered.Map[int32, *brokerLogReports]{}, ordered.Map[int32, []*metadata.Partition]{}

@@ -61,7 +61,7 @@ func (c *Controller) ReportCorruption(
 func (t *partitionChange) yieldToIntactELR(leader int32) {
 	c, p := t.controller, t.current
 	intact := slices.DeleteFunc(slices.Clone(p.ELR), func(id int32) bool {
-		return !c.isActive(id) || c.IsDiskFull(id) || c.healthOf(p, id) != healthIntact
+		return !c.isActive(id) || c.isImpaired(id) || c.healthOf(p, id) != healthIntact
 	})
 	if len(metadata.Except(intact, p.Unverified())) > 0 {
 		t.isr = nil
@@ -75,13 +75,13 @@ func (c *Controller) healthOf(p *metadata.Partition, broker int32) replicaHealth
 }
 
 // healthiestFirst returns the brokers in the same order, but with corrupt replicas of the partition
-// after intact ones, and full disks last.
+// after intact ones, and impaired brokers last.
 func (c *Controller) healthiestFirst(p *metadata.Partition, brokers []int32) []int32 {
 	if c.corruptReplicas.Len() > 0 {
 		brokers = slices.Clone(brokers)
 		slices.SortStableFunc(brokers, func(a, b int32) int { return cmp.Compare(c.healthOf(p, a), c.healthOf(p, b)) })
 	}
-	return c.fullDisksLast(brokers)
+	return c.impairedLast(brokers)
 }
 
 // allAwaitRepair reports whether each of these replicas may need records from another.

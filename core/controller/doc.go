@@ -96,7 +96,9 @@
 // broker.session.timeout.ms. If the disk keeps it from applying metadata for that long, it is
 // fenced, because it would not learn of its leaderships, and it then responds NOT_LEADER_OR_FOLLOWER
 // for every partition. Why: its partitions and its consumers would stall needlessly, and leadership
-// would bounce with every deleted segment.
+// would bounce with every deleted segment. A broker with a hung disk or stale metadata is treated like
+// a full one, once another broker has stored a newer metadata record. It is fenced only if all its
+// partitions can commit without it, so that the last replica keeps serving reads.
 //
 // Rule S27. A replica stores its caught-up epoch: the newest leader epoch whose start offset its
 // log has reached while matching that leader's log. A leader commits nothing until it and its

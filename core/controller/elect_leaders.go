@@ -75,7 +75,7 @@ func (c *Controller) electLeader(topic string, partition int32, election int8, a
 	if p.Leader == p.Replicas[0] || election == electionUnclean && p.Leader != metadata.NoLeader {
 		return nil, 0, apiErrorf(protocol.ErrElectionNotNeeded, "%s-%d is already led by broker %d", topic, partition, p.Leader)
 	}
-	alive := c.fullDisksLast(c.activeBrokers(p.Replicas))
+	alive := c.impairedLast(c.activeBrokers(p.Replicas))
 	for _, id := range alive {
 		if p.IsEligible(id) && (id == p.Replicas[0] && c.healthiestFirst(p, []int32{id, p.Leader})[0] == id || p.Leader == metadata.NoLeader) {
 			return p, id, nil
@@ -91,7 +91,7 @@ func (c *Controller) electLeader(topic string, partition int32, election int8, a
 	if id, ok := c.bestReportedReplica(p); ok {
 		return p, id, nil
 	}
-	if members := c.fullDisksLast(c.activeMembers(p)); len(members) > 0 {
+	if members := c.impairedLast(c.activeMembers(p)); len(members) > 0 {
 		return p, members[0], nil
 	}
 	change := c.newPartitionChange(p)

@@ -9,8 +9,8 @@ import (
 )
 
 // electLeader returns the partition's leader, or NoLeader, and updates the change accordingly. The
-// current leader stays if it is eligible. A corrupt replica, or one on a full disk, leads only if
-// no other can.
+// current leader stays if it is eligible. A corrupt replica, or one on an impaired broker, leads
+// only if no other can.
 func (t *partitionChange) electLeader() int32 {
 	if t.forcedLeader != metadata.NoLeader && slices.Contains(t.replicas, t.forcedLeader) {
 		if t.isEligible(t.forcedLeader) {

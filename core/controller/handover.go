@@ -31,7 +31,7 @@ func isHandoverRequest(request *protocol.AlterPartitionRequestPartitionData) boo
 func (c *Controller) planHandover(p *metadata.Partition) (*partitionChange, protocol.Error) {
 	at := slices.Index(p.Replicas, p.Leader)
 	for _, successor := range slices.Concat(p.Replicas[at+1:], p.Replicas[:max(at, 0)]) {
-		if !c.isActive(successor) || c.IsDiskFull(successor) || c.healthOf(p, successor) > c.healthOf(p, p.Leader) {
+		if !c.isActive(successor) || c.isImpaired(successor) || c.healthOf(p, successor) > c.healthOf(p, p.Leader) {
 			continue
 		}
 		t := c.newPartitionChange(p)

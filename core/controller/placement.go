@@ -123,13 +123,13 @@ func (p *Placement) distance(from, to int) int {
 // placementBrokers returns the brokers that may get new replicas, with their load.
 func (c *Controller) placementBrokers() []BrokerLoad {
 	brokers := make([]BrokerLoad, 0, c.image.Brokers.Len())
-	hasRoom := func(id int32) bool { return c.isActive(id) && !c.IsDiskFull(id) && !c.image.IsCordoned(id) }
+	hasRoom := func(id int32) bool { return c.isActive(id) && !c.isImpaired(id) && !c.image.IsCordoned(id) }
 	isAnyWithRoom := slices.ContainsFunc(c.image.Brokers.Keys(), hasRoom)
 	for id, b := range c.image.Brokers.All {
 		if c.image.IsCordoned(id) {
 			continue
 		}
-		load := BrokerLoad{Broker: id, Rack: b.Rack.Value, Away: !c.isActive(id) || isAnyWithRoom && c.IsDiskFull(id)}
+		load := BrokerLoad{Broker: id, Rack: b.Rack.Value, Away: !c.isActive(id) || isAnyWithRoom && c.isImpaired(id)}
 		if hosted := c.index.byBroker.At(id); hosted != nil {
 			load.Replicas, load.Leads = hosted.len(), hosted.preferred
 		}

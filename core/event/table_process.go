@@ -65,6 +65,10 @@ var (
 		"A new node waits for the other voters to learn the cluster ID.")
 	BrokerAwaitingController = declare(Info, "broker.awaiting_controller", "",
 		"A starting node looks for the active controller.")
+	BrokerImpaired = declare(Warn, "broker.impaired", "state cause remedy",
+		"The disk is hung or full, the metadata is stale, or no controller responds.")
+	BrokerHealthy = declare(Info, "broker.healthy", "",
+		"The broker is no longer impaired.")
 	BrokerAwaitingVoters = declare(Info, "broker.awaiting_voters", "",
 		"A starting voter looks for a majority.")
 	BrokerDuplicateID = declare(Warn, "broker.duplicate_id", "broker",

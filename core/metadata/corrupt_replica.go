@@ -7,7 +7,7 @@ type CorruptReplica struct {
 	TopicID      protocol.UUID
 	Partition    int32
 	AwaitsRepair bool // another replica may have some of the records
-	// BlocksFollowers means that the replica leads, and that each follower's log ends before the last
+	// BlocksFollowers means that the replica leads, and that each live follower's log ends before the last
 	// corrupt offset. It is reported only together with AwaitsRepair.
 	BlocksFollowers bool
 }

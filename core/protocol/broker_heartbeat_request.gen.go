@@ -12,6 +12,7 @@ type BrokerHeartbeatRequest struct {
 	OfflineLogDirs        []UUID // 1+, tag 0
 	CordonedLogDirs       []UUID // 2+, nullable, tag 1
 	CorruptReplicas       []byte // tag 50
+	Health                int8   // tag 51
 	StoreClaim            int64  // tag 55
 	StoredWriter          string // tag 56
 	ReplacedWriter        string // tag 57
@@ -76,6 +77,9 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 		if len(m.CorruptReplicas) > 0 {
 			sent |= 1 << 50
 		}
+		if m.Health != 0 {
+			sent |= 1 << 51
+		}
 		if m.StoreClaim != 0 {
 			sent |= 1 << 55
 		}
@@ -115,6 +119,8 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 				}
 			case t.tag == 50:
 				c.bytes(&m.CorruptReplicas, false, "BrokerHeartbeatRequest.CorruptReplicas")
+			case t.tag == 51:
+				c.int8(&m.Health, "BrokerHeartbeatRequest.Health")
 			case t.tag == 55:
 				c.int64(&m.StoreClaim, "BrokerHeartbeatRequest.StoreClaim")
 			case t.tag == 56:

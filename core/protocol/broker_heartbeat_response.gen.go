@@ -9,6 +9,7 @@ type BrokerHeartbeatResponse struct {
 	IsCaughtUp      bool
 	IsFenced        bool
 	ShouldShutDown  bool
+	Health          *BrokerHeartbeatHealth    // nullable, tag 51
 	MissedDeletions *BrokerHeartbeatDeletions // nullable, tag 63
 }
 
@@ -55,11 +56,21 @@ func (m *BrokerHeartbeatResponse) code(c *coder, version int16) {
 	c.bool(&m.ShouldShutDown, "BrokerHeartbeatResponse.ShouldShutDown")
 	if c.flexible {
 		sent := uint64(0)
+		if m.Health != nil {
+			sent |= 1 << 51
+		}
 		if m.MissedDeletions != nil {
 			sent |= 1 << 63
 		}
 		for t := c.tags(sent, "BrokerHeartbeatResponse"); t.next(c); {
 			switch {
+			case t.tag == 51:
+				if c.presentTagged(m.Health != nil, 40, "BrokerHeartbeatResponse.Health") {
+					if m.Health == nil {
+						m.Health = new(BrokerHeartbeatHealth)
+					}
+					m.Health.code(c, version)
+				}
 			case t.tag == 63:
 				if c.presentTagged(m.MissedDeletions != nil, 24, "BrokerHeartbeatResponse.MissedDeletions") {
 					if m.MissedDeletions == nil {
@@ -72,6 +83,28 @@ func (m *BrokerHeartbeatResponse) code(c *coder, version int16) {
 			}
 		}
 	}
+}
+
+// BrokerHeartbeatHealth is nested in [BrokerHeartbeatResponse].
+type BrokerHeartbeatHealth struct {
+	HasGivenWay     bool
+	CommittedEnd    int64
+	ImpairedBrokers []int32
+}
+
+// NewBrokerHeartbeatHealth returns a value with Kafka's defaults, which are all zero.
+func NewBrokerHeartbeatHealth() (m BrokerHeartbeatHealth) { return m }
+
+func (m *BrokerHeartbeatHealth) code(c *coder, _ int16) {
+	c.bool(&m.HasGivenWay, "BrokerHeartbeatHealth.HasGivenWay")
+	c.int64(&m.CommittedEnd, "BrokerHeartbeatHealth.CommittedEnd")
+	if n := c.array(len(m.ImpairedBrokers), 4, 4, "BrokerHeartbeatHealth.ImpairedBrokers"); n > 0 {
+		m.ImpairedBrokers = make([]int32, n)
+	}
+	for i := range m.ImpairedBrokers {
+		c.int32(&m.ImpairedBrokers[i], "BrokerHeartbeatHealth.ImpairedBrokers")
+	}
+	c.noTags("BrokerHeartbeatHealth")
 }
 
 // BrokerHeartbeatDeletions is nested in [BrokerHeartbeatResponse].

@@ -296,6 +296,8 @@ var extensions = map[string]bool{
 
 	"BrokerHeartbeatRequest.AppliesDeletions": true,
 	"BrokerHeartbeatResponse.MissedDeletions": true,
+	"BrokerHeartbeatRequest.Health":           true,
+	"BrokerHeartbeatResponse.Health":          true,
 	"FetchPartitionData.LastDeletedEpoch":     true,
 
 	"FetchPartition.NeedsCompleteLog": true,

@@ -38,10 +38,9 @@ func (p *Partition) isUnreachable() bool {
 	m := p.manager
 	connected, silent := 1, 0
 	for id := range p.followers.All {
-		last, hasFetched := m.lastContact[id]
 		switch {
 		case !m.options.IsAlive(id):
-		case hasFetched && m.env.Loop.Now().Sub(last) <= m.options.LagMax:
+		case m.HasFetchedWithin(id, m.options.LagMax):
 			connected++
 		default:
 			silent++

@@ -89,6 +89,7 @@ type Manager struct {
 	changeLog      changeLog
 	isrChanges     isrChanges
 	lastContact    map[int32]task.Instant // when each follower last sent a fetch
+	impaired       []int32                // see SetImpairedBrokers
 
 	backpressure backpressure
 	repairs      repairs

@@ -113,13 +113,13 @@ func (m *Manager) CorruptReplicas() (all []metadata.CorruptReplica) {
 }
 
 // blocksFollowers reports whether the replica leads, has failed to read its corrupt ranges again, and
-// has a corrupt offset that no follower has reached. The repair cannot complete then, even if the
-// followers have the rest: a compacted range is not repaired in part.
+// has a corrupt offset that no live follower has reached. The repair cannot complete then, even if the
+// followers have the rest. Committed records must not wait for a replica that may never return.
 func (r *replicaRepair) blocksFollowers() bool {
 	p := r.partition
 	mayHaveCopy := func(id int32) bool {
 		_, end := p.FollowerOffsets(id)
-		return id != p.manager.self && (end < 0 || end >= p.corruptEnd())
+		return id != p.manager.self && p.manager.options.IsAlive(id) && (end < 0 || end >= p.corruptEnd())
 	}
 	return p.IsLeader() && r.lastError != nil && !slices.ContainsFunc(p.replicas, mayHaveCopy)
 }

@@ -48,6 +48,8 @@ type Connection struct {
 
 	handshake    task.Instant // see Handshake
 	hasHandshake bool
+
+	isDisconnectDue bool // see DisconnectAfter
 }
 
 // softwareNameSince is the first ApiVersions version in which a client names its software (KIP-511).
@@ -281,9 +283,7 @@ func (c *Connection) close(counted *int64, reason string) {
 	*counted++
 	event.NetworkConnectionClosed.With(c.conn.RemoteAddress()).Logf(c.server.rateLimitedLog(),
 		"closing a connection: %s", reason)
-	c.send()
-	c.conn.Close()
-	c.cleanUp()
+	c.disconnect()
 }
 
 // OnClose is called by the network when the connection has closed.

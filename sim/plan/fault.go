@@ -118,6 +118,7 @@ const (
 	Rack                      // the broker and the next nodes lose power at once, and restart within Down (P2)
 	Release                   // clients hold back requests that change state, and send them at When or after For
 	StaleName                 // the broker is killed, and its name leads the other nodes to another one for a while
+	HungDisk                  // the disk completes no operation for a while
 	numKinds
 )
 
@@ -180,6 +181,7 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		Rack:          {name: "rack", hasBroker: true, hasDown: true, numberName: "nodes", minNumber: 2, maxNumber: maxBrokers},
 		Release:       {name: "release", hasBroker: true, hasFor: true},
 		StaleName:     {name: "stale-name", hasBroker: true, hasDown: true, hasFor: true},
+		HungDisk:      {name: "hung-disk", hasBroker: true, hasFor: true},
 	}
 }
 

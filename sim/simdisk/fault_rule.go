@@ -125,15 +125,15 @@ func (r *Rule) faultID() string {
 	return "D6"
 }
 
-// EndFaults removes all rules, ends any Fill or SlowDown, and stops recording sites. Existing
-// corruption remains.
+// EndFaults removes all rules, ends any Fill, SlowDown or Hang, and stops recording sites.
+// Existing corruption remains.
 func (m *Machine) EndFaults() {
 	m.siteCounts = nil
 	for _, i := range m.rules {
 		i.End()
 	}
 	m.rules = nil
-	m.fullUntil, m.slowUntil = 0, 0
+	m.fullUntil, m.slowUntil, m.hungUntil = 0, 0, 0
 }
 
 // matchRule returns the rule that selects o, or nil.

@@ -57,6 +57,7 @@ type Machine struct {
 	maxCompleted uint64 // highest number of any applied operation
 
 	slowUntil   task.Instant
+	hungUntil   task.Instant
 	slowFactor  int64
 	slowCounted bool
 
@@ -133,6 +134,9 @@ func (m *Machine) Used() int64 {
 func (m *Machine) SlowDown(until task.Instant, factor int64) {
 	m.slowUntil, m.slowFactor, m.slowCounted = until, max(factor, 1), false
 }
+
+// Hang delays the operations that are submitted before until, so that none completes earlier.
+func (m *Machine) Hang(until task.Instant) { m.hungUntil = until }
 
 // countSlowdown counts a slowdown once, when it first delays an operation.
 func (m *Machine) countSlowdown() {

@@ -105,7 +105,7 @@ func (m *Machine) latency(o *operation) time.Duration {
 		d *= time.Duration(m.slowFactor)
 		m.countSlowdown()
 	}
-	return min(d, maxLatency)
+	return min(d, maxLatency) + max(m.hungUntil.Sub(m.kernel.Now()), 0)
 }
 
 // maxLatency caps the latency of an operation, including slowdowns. A real disk would fail a slower

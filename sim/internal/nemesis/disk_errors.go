@@ -46,6 +46,23 @@ func (f *SlowDisk) inject(n *Nemesis, b *machine.Broker) {
 	b.Disk.SlowDown(n.Now().Add(f.For), f.Factor)
 }
 
+// HungDisk delays every operation of the disk until the fault ends.
+type HungDisk struct {
+	Header
+	For time.Duration
+}
+
+// Effect implements Fault.
+func (f *HungDisk) Effect() Effect { return Effect{Disrupts: excuse.SlowDisk, For: f.For} }
+
+func (f *HungDisk) describe() (lane, text string) { return f.ofDisk("hangs for %v", f.For) }
+
+func (f *HungDisk) inject(n *Nemesis, b *machine.Broker) {
+	n.CountFault("HungDisk")
+	n.Disrupted(b, machine.SlowDisk, n.Now().Add(f.For))
+	b.Disk.Hang(n.Now().Add(f.For))
+}
+
 // FullDisk takes away the free space of the disk.
 type FullDisk struct {
 	Header

@@ -56,8 +56,10 @@ func dropNewFields(m protocol.Message) {
 	switch m := m.(type) {
 	case *protocol.BrokerHeartbeatRequest:
 		m.CorruptReplicas, m.LogRanks, m.ReleasedTopics = nil, nil, nil
-		m.AppliesDeletions = false
+		m.AppliesDeletions, m.Health = false, 0
 		m.StoreClaim, m.StoredWriter, m.ReplacedWriter = 0, "", ""
+	case *protocol.BrokerHeartbeatResponse:
+		m.Health = nil
 	case *protocol.EnvelopeRequest:
 		m.ClusterId = ""
 	case *protocol.FetchRequest:

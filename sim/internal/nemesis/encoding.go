@@ -54,6 +54,7 @@ var kinds = [...]Fault{
 	plan.Rack:          new(RackPowerLoss),
 	plan.Release:       new(HeldRequests),
 	plan.StaleName:     new(StaleName),
+	plan.HungDisk:      new(HungDisk),
 }
 
 func kindOf(f Fault) plan.Kind {

@@ -91,6 +91,7 @@ const (
 	StreamReplicaDamage          = env.StreamSimulator + 573
 	StreamFileDamage             = env.StreamSimulator + 574
 	StreamStaleNames             = env.StreamSimulator + 578
+	StreamHungDisks              = env.StreamSimulator + 579
 	StreamCompound               = env.StreamSimulator + 577
 	StreamTiering                = env.StreamSimulator + 601
 	StreamOperator               = env.StreamSimulator + 620

@@ -63,6 +63,7 @@ func (g *generator) genClusterFaults() {
 	g.genClusterDiskFaults(disk)
 	g.genReaddressing()
 	g.genStaleNames()
+	g.genHungDisks()
 	g.genDisconnects()
 	g.genFaultsAtStates()
 	g.sortAndNumberFaults()
@@ -208,4 +209,17 @@ func (g *generator) genLongOutage(noFaults bool) {
 	g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool { return f.At > at && f.At < at+away.Down && !nemesis.Is[*nemesis.ClockJump](f) })
 	g.addFault(away)
 	g.sortAndNumberFaults()
+}
+
+// genHungDisks makes disks hang for longer than a session, in some multi-broker runs. Each hang ends
+// within the fault phase, because healing cannot recall the operations that it has delayed.
+func (g *generator) genHungDisks() {
+	rnd := g.sequence(rng.StreamHungDisks)
+	if !rnd.oneIn(5) {
+		return
+	}
+	for at := rnd.upTo(g.Virtual / 2); at < g.Virtual; at += rnd.between(5*time.Second, time.Minute) {
+		duration := min(rnd.between(2*time.Second, 15*time.Second), g.Virtual-at)
+		g.addFault(&nemesis.HungDisk{Header: on(g.anyNode(rnd), at), For: duration})
+	}
 }

@@ -239,7 +239,7 @@ func (m *controllerModel) stepControlledShutdown() {
 func (m *controllerModel) requestShutdown(b *brokerModel, may bool) {
 	heartbeat := b.currentHeartbeat()
 	heartbeat.WantShutDown = true
-	response := b.send(heartbeat).(*protocol.BrokerHeartbeatResponse)
+	response := m.sendAndCheckHealth(b, heartbeat)
 	scenario.Same(m.r, "response to a controlled shutdown request",
 		*response, protocol.BrokerHeartbeatResponse{IsCaughtUp: true, IsFenced: may, ShouldShutDown: may})
 	m.applyHeartbeat(b, heartbeat)

@@ -137,9 +137,26 @@ func (m *controllerModel) applyHeartbeat(b *brokerModel, heartbeat *protocol.Bro
 	}
 }
 
+// sendAndCheckHealth sends a heartbeat, and returns the response without the part that it has checked.
+func (m *controllerModel) sendAndCheckHealth(b *brokerModel, heartbeat *protocol.BrokerHeartbeatRequest) *protocol.BrokerHeartbeatResponse {
+	response := b.send(heartbeat).(*protocol.BrokerHeartbeatResponse)
+	health := cmp.Or(response.Health, &protocol.BrokerHeartbeatHealth{})
+	for _, id := range m.ids {
+		// The response precedes the heartbeat's own effects, which the caller may have applied to the model.
+		if want := m.isFull(id) && !m.brokers[id].fenced; id != b.id && slices.Contains(health.ImpairedBrokers, id) != want {
+			m.r.Wrong("impaired brokers: got %d, want broker %d among them: %t", health.ImpairedBrokers, id, want)
+		}
+	}
+	if health.HasGivenWay || health.CommittedEnd > int64(m.r.Image().End) {
+		m.r.Wrong("health of broker %d, which reports no stall: %+v", b.id, *health)
+	}
+	response.Health = nil
+	return response
+}
+
 // checkHeartbeat sends a heartbeat that does not request shutdown and checks the response.
 func (m *controllerModel) checkHeartbeat(b *brokerModel, heartbeat *protocol.BrokerHeartbeatRequest) {
-	response, caughtUp := b.send(heartbeat).(*protocol.BrokerHeartbeatResponse), heartbeat.CurrentMetadataOffset >= b.epoch
+	response, caughtUp := m.sendAndCheckHealth(b, heartbeat), heartbeat.CurrentMetadataOffset >= b.epoch
 	if heartbeat.WantFence {
 		m.fence(b)
 	} else if b.fenced && caughtUp {

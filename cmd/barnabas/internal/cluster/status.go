@@ -32,14 +32,15 @@ replica are listed; they do not affect the exit code.
 
 Each broker's corrupt ranges are listed, and so are the records that it has set aside (see barnabas
 quarantine). A line that begins with "blocked" says why a broker waits or rejects requests to protect
-data, and the next names the way out. Of these, only corrupt ranges affect the exit code.
+data, and the next names the way out. A fenced broker that still runs is asked too. Of these, only
+corrupt ranges and a hung disk affect the exit code.
 
 --output json prints one object per line: the cluster, the brokers, the unhealthy partitions, and
 the voters.
 
 ` + cli.WatchHelp + `
 Exit codes: 0 healthy, 1 failure, 2 usage error, 6 an unreachable broker, an unresponsive voter, no
-active controller, a corrupt range, or an unhealthy partition.
+active controller, a corrupt range, a hung disk, or an unhealthy partition.
 `
 
 // clusterStatus is the output of "barnabas cluster status".
@@ -137,6 +138,12 @@ func fetchStatus(ctx context.Context, s *client.Session, f *client.ClusterFlags)
 		return nil, err
 	}
 	status := newClusterStatus(metadata)
+	if slices.ContainsFunc(status.brokers, brokerStatus.isFenced) {
+		// A broker with stale metadata omits itself. The client now knows the listed brokers, and asks one of them.
+		if metadata, err = uncachedMetadata(ctx, s); err == nil {
+			status = newClusterStatus(metadata)
+		}
+	}
 	var reachable *client.Conn
 	for i := range status.brokers {
 		broker := &status.brokers[i]
@@ -166,6 +173,7 @@ func fetchStatus(ctx context.Context, s *client.Session, f *client.ClusterFlags)
 	defer reachable.Close()
 	status.describeQuorum(reachable)
 	status.markStale()
+	status.askFencedBrokers(reachable, *f)
 	return status, nil
 }
 

@@ -1,14 +1,19 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/protocol"
 )
 
@@ -30,6 +35,52 @@ func addFencedBrokers(members []brokerStatus, topics kadm.TopicDetails) []broker
 		}
 	}
 	return members
+}
+
+func (m brokerStatus) isFenced() bool { return m.Error == stateFenced }
+
+// fencedTimeout is how long a fenced broker may take to respond. Most are down.
+const fencedTimeout = time.Second
+
+// askFencedBrokers adds the blocked states of the fenced brokers that still run, which say why they
+// are fenced. Errors are ignored, because those brokers are already shown as gone.
+func (v *clusterStatus) askFencedBrokers(conn *client.Conn, f client.ClusterFlags) {
+	const fencedBrokersSince = 2
+	if conn.MaxVersions[protocol.KeyDescribeCluster] < fencedBrokersSince || !slices.ContainsFunc(v.brokers, brokerStatus.isFenced) {
+		return
+	}
+	request := protocol.NewDescribeClusterRequest()
+	request.IncludeFencedBrokers, f.ConnTimeout = true, fencedTimeout
+	response, err := conn.Request(request)
+	if err != nil {
+		return
+	}
+	cluster, _ := response.(*protocol.DescribeClusterResponse)
+	for _, b := range cluster.Brokers {
+		i := slices.IndexFunc(v.brokers, func(m brokerStatus) bool { return m.Broker == b.BrokerId && m.isFenced() })
+		if i < 0 {
+			continue
+		}
+		fenced, err := f.ConnectTo(net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port))))
+		if err != nil {
+			continue
+		}
+		var reported brokerStatus
+		_ = reported.describeStorage(fenced)
+		fenced.Close()
+		// What it says about partitions is based on old metadata.
+		v.brokers[i].Blocked = slices.DeleteFunc(reported.Blocked, func(x blockage) bool { return x.Topic != "" })
+	}
+}
+
+// uncachedMetadata replaces the client's cached metadata, and returns it.
+func uncachedMetadata(ctx context.Context, s *client.Session) (kadm.Metadata, error) {
+	ctx, cancel := context.WithTimeout(ctx, client.BriefTimeout)
+	defer cancel()
+	if _, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, s.Client); err != nil {
+		return kadm.Metadata{}, err
+	}
+	return s.Admin.Metadata(ctx)
 }
 
 // recordFencedBrokers records when each fenced broker last fetched metadata. A controller that was

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"barnabas/cmd/barnabas/internal/cli"
@@ -57,7 +58,10 @@ func (m *brokerStatus) describeStorage(conn *client.Conn) error {
 	return nil
 }
 
-func (m brokerStatus) isUnhealthy() bool { return m.Error != "" || len(m.Corrupt) > 0 }
+func (m brokerStatus) isUnhealthy() bool {
+	isHung := slices.ContainsFunc(m.Blocked, func(b blockage) bool { return b.State == "disk-hung" })
+	return m.Error != "" || len(m.Corrupt) > 0 || isHung
+}
 
 // writeStorage names the corrupt ranges and what is set aside. Tails are routine, and only counted.
 func (m brokerStatus) writeStorage(b *strings.Builder) {
