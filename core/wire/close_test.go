@@ -227,3 +227,20 @@ func TestRefusedRequestsHoldNothingWhenTheirConnectionHasEnded(t *testing.T) {
 		t.Errorf("of %d rejected requests, %d hold memory, and %d are in progress", len(w.started), held, s.Abandoned())
 	}
 }
+
+func TestDisconnectIsReportedToARequestThatOutlivesItsConnection(t *testing.T) {
+	w := newHarness(t)
+	w.serve(-1, true)
+	c := w.dial()
+	c.sendRequests("F")
+	w.on(w.clientNode, c.conn.Close)
+	w.advance(time.Second)
+	if !w.started[0].Closed() {
+		t.Fatal("the connection is still open")
+	}
+	calls := 0
+	w.on(w.serverNode, func() { w.started[0].Connection().OnDisconnect(func() { calls++ }) })
+	if calls != 1 {
+		t.Errorf("calls: got %d, want 1", calls)
+	}
+}

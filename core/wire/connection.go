@@ -59,7 +59,15 @@ const softwareNameSince = 3
 func (c *Connection) Handshake() (at task.Instant, ok bool) { return c.handshake, c.hasHandshake }
 
 // OnDisconnect sets the function to call when the connection closes, replacing any earlier one.
-func (c *Connection) OnDisconnect(f func()) { c.onClose = f }
+// A request that yields can outlive its connection. If that has already closed, f is called after the
+// caller has returned to the event loop.
+func (c *Connection) OnDisconnect(f func()) {
+	if c.closed {
+		c.server.loop.Later(f)
+		return
+	}
+	c.onClose = f
+}
 
 // Closed reports whether the connection has ended.
 func (c *Connection) Closed() bool { return c.closed }
