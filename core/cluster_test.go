@@ -44,6 +44,7 @@ type node struct {
 	id         int32
 	machine    *simworld.Machine
 	broker     *core.Broker
+	loop       *task.Loop
 	ready      bool
 	logs       []string
 	failures   []string
@@ -101,6 +102,10 @@ func (n *node) start() {
 	}
 	e := n.machine.Start()
 	e.Talk, e.Clock = n, shiftedClock{e.Clock, n}
+	n.loop = e.Loop
+	if s.HasTieredStorage() {
+		e.Store = c.Store.Client(n.machine.Node, n.id)
+	}
 	if n.network != nil {
 		e.Network = n.network(e.Network)
 	}

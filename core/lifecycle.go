@@ -122,15 +122,22 @@ const registerBackoff = 200 * time.Millisecond
 func (b *Broker) register(t *task.Task) error {
 	m := b.registrationRequest()
 	began, announced := b.env.Loop.Now(), false
+	isInImage := func() bool {
+		me, ok := b.image.Brokers.Get(b.self)
+		return ok && me.Incarnation == b.incarnation
+	}
 	for {
 		response := callController(t, controllerSender[*protocol.BrokerRegistrationRequest, *protocol.BrokerRegistrationResponse](b), m)
 		switch code := response.ErrorCode; code {
 		case protocol.ErrNone:
 			b.epoch = response.BrokerEpoch
-			return b.awaitImage(t, func() bool {
-				me, ok := b.image.Brokers.Get(b.self)
-				return ok && me.Incarnation == b.incarnation
-			})
+			// The epoch is the offset of the registration. A later record may have removed or replaced
+			// the registration before this task resumes, and the broker then registers again.
+			err := b.awaitImage(t, func() bool { return isInImage() || int64(b.image.End) > b.epoch })
+			if err != nil || isInImage() {
+				return err
+			}
+			began = b.env.Loop.Now()
 		case protocol.ErrUnsupportedVersion:
 			return errors.New("the cluster has feature levels that this release does not support: see barnabas " +
 				"cluster feature list")
