@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -206,5 +207,59 @@ func yieldToPartialCopy(t *testing.T, replicas int16) {
 	produce(-1, "later")
 	if got, want := c.consume("t"), []string{"committed", "later"}; !slices.Equal(got, want) {
 		t.Errorf("records: got %.20q, want %q", got, want)
+	}
+}
+
+// corruptSecondBatch restarts the node with a flipped bit at offset 1 of a topic from fillForRepair.
+func (n *node) corruptSecondBatch() {
+	n.cluster.stop(n)
+	n.flipAt("batch-1-")
+	n.setConfig("scrub.bytes.per.second", "1000000")
+	n.start()
+	n.cluster.awaitAllReady()
+}
+
+func (c *cluster) fillForRepair(topic string) {
+	for i := range 20 {
+		c.produce(topic, fmt.Sprintf("batch-%d-%8000s", i, ""))
+	}
+}
+
+// The controller elects no replica that reports corruption, but the repair may need a leader.
+func TestCorruptionOfDeletedRecordsIsNotReported(t *testing.T) {
+	c := newClusterOfOneVoter(t, 1)
+	n := c.nodes[0]
+	c.createAssigned("t", 1)
+	c.fillForRepair("t")
+	n.corruptSecondBatch()
+	c.wait("the corruption is reported", func() bool { return len(n.broker.Replicas().CorruptReplicas()) > 0 })
+	c.request(n, protocoltest.DeleteRecords("t", 0, 2, time.Second))
+	if !n.log("t").IsCorrupt() {
+		t.Fatal("the corrupt range is gone, so the test is vacuous")
+	}
+	if got := n.broker.Replicas().CorruptReplicas(); len(got) > 0 {
+		t.Errorf("corrupt replicas: got %+v, want none", got)
+	}
+}
+
+func TestBatchThatTheOtherReplicaHasEvictedIsRepairedFromTheStore(t *testing.T) {
+	c := newNodes(t, 1, 3,
+		config.Pair{Name: "remote.log.storage.system.enable", Value: "true"},
+		config.Pair{Name: "remote.log.storage.url", Value: "file:///store"},
+		config.Pair{Name: "remote.log.manager.task.interval.ms", Value: "1000"})
+	leader, follower := c.nodes[0], c.nodes[1]
+	leader.setConfig("internal.log.segment.bytes", "32768") // the follower has only an active segment
+	for _, n := range c.nodes {
+		n.start()
+	}
+	c.awaitAllReady()
+	c.request(leader, protocoltest.CreateAssignedTopic("t", [][]int32{{1, 2}},
+		"remote.storage.enable", "true", "local.retention.bytes", "1"))
+	c.fillForRepair("t")
+	c.wait("the leader evicts the batch", func() bool { return leader.log("t").LocalStart() > 1 })
+	follower.corruptSecondBatch()
+	c.wait("the repair from the store", func() bool { return c.logged("REPAIRED") })
+	if l := follower.log("t"); l.IsCorrupt() || l.LocalStart() != 0 {
+		t.Errorf("got corrupt ranges %v and local start %d, want none and 0", l.CorruptRanges(), l.LocalStart())
 	}
 }

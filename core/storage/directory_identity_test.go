@@ -2,6 +2,8 @@ package storage
 
 import (
 	"errors"
+	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -173,4 +175,24 @@ func TestAFirstStartOnAFullDiskSaysSo(t *testing.T) {
 	}
 	r.crash(simdisk.ProcessDeath)
 	r.mustOpen()
+}
+
+func TestMissingIdentityIsRebuiltFromTheAdvice(t *testing.T) {
+	r, _ := recoverThreeJournaledBatches()
+	cluster := r.directory.Identity.ClusterID
+	r.crash(simdisk.PowerLoss)
+	r.machine.Remove("data/meta.properties")
+	err := r.open()
+	lines := regexp.MustCompile(`(directory\.id=[\w-]+), (version=\d)`).FindStringSubmatch(fmt.Sprint(err))
+	if lines == nil {
+		t.Fatalf("the error does not say how to rebuild the file: %v", err)
+	}
+	r.crash(simdisk.PowerLoss)
+	content := fmt.Appendf(nil, "%s\n%s\nnode.id=%d\ncluster.id=%s\n", lines[1], lines[2], r.options.NodeID, cluster)
+	if err := r.machine.Create("data/meta.properties", content); err != nil {
+		t.Fatal(err)
+	}
+	if got := r.readableOffsets(r.mustOpen().Find(topic, 0)); got != "012" {
+		t.Errorf("readable offsets: got %q, want 012", got)
+	}
 }

@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -56,5 +57,26 @@ func TestRemovedSegmentWithinTheLastBlockIsRecreated(t *testing.T) {
 	r.advance(time.Second)
 	if got, _ := r.machine.DurableBytes(firstFile); err != nil || !bytes.HasPrefix(got, slices.Concat(batches...)) {
 		t.Errorf("got a file of %d bytes and error %v, want the batches", len(got), err)
+	}
+}
+
+// A failing sync can drop pages before its error is reported.
+func TestUnsyncedBatchThatItsFileLacksIsReadFromTheJournal(t *testing.T) {
+	r, l := recoverThreeJournaledBatches()
+	r.step(func() { mustAppendAsLeader(l, newBatch(3, 1, 0, strings.Repeat("v", 5000)), 0) }) // the last block stays in memory
+	r.advance(50 * time.Millisecond)
+	r.runTask(func(s *task.Task) {
+		if err := l.writeback.writeAll(s, l.End); err != nil {
+			t.Error(err)
+		}
+	})
+	isZeroed := r.machine.Rewrite(firstFile, func(p []byte) []byte { return make([]byte, len(p)) })
+	if !isZeroed || l.offsets.FileEnd() != 4 || l.offsets.SyncedEnd() != 0 {
+		t.Fatalf("want four unsynced batches in a zeroed file, got %+v", l.offsets)
+	}
+	var err error
+	r.runTask(func(s *task.Task) { _, err = l.Load(1).Wait(s) })
+	if got := r.readableOffsets(l); err != nil || !strings.HasPrefix(got, "012") || l.IsCorrupt() {
+		t.Errorf("got error %v, readable offsets %q and corrupt ranges %v", err, got, l.CorruptRanges())
 	}
 }

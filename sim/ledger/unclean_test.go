@@ -84,3 +84,15 @@ func TestCorruptionReleasesOnlyTheRecordsThatItHit(t *testing.T) {
 		}
 	}
 }
+
+func TestUncleanLeaderThatMissedADeletionOwesOnlyItsLocalRecords(t *testing.T) {
+	violationsOf(func(l *Ledger) {
+		ackTwo(l)
+		p, elected := l.stateOf(testPartition), diskWithValues(testValue(0), testValue(1))
+		p.start, elected.Logs[1].LocalStart = 2, 1
+		l.AdoptLog(testPartition, elected)
+		if p.start != 1 {
+			t.Errorf("first required offset: got %d, want 1", p.start)
+		}
+	})
+}

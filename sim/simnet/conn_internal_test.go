@@ -40,3 +40,25 @@ func TestEndedConnectionsAreForgotten(t *testing.T) {
 		t.Errorf("%d connections closed and %d ends remain, want 20 and 0", ended, left)
 	}
 }
+
+func TestHostsWithTheSameKeyGetDifferentConnectionIDs(t *testing.T) {
+	k := kernel.New(env.NewRandom(1, 2))
+	n, ids := New(k), map[uint64]bool{}
+	options := env.ConnOptions{FrameBytesMax: 100, FramesHeldMax: 1}
+	for range 2 {
+		node := k.Add()
+		node.Key, node.EndOfStep = 7, func() { n.Flush(node) }
+		node.Start()
+		network := n.Endpoint(node)
+		network.Listen("any:9", options, func(c env.Conn) env.ConnHandler {
+			ids[c.ID()] = true
+			return discardHandler{}
+		})
+		k.Run(k.Now().Add(time.Second))
+		network.Dial("n0:9", options, discardHandler{})
+		k.Run(k.Now().Add(time.Second))
+	}
+	if len(ids) != 2 {
+		t.Errorf("connection IDs: got %v, want two", ids)
+	}
+}

@@ -120,3 +120,18 @@ poll 4 0 60 60 ok from=0 0.0@0 final
 		t.Error(err)
 	}
 }
+
+func TestLogThatRestartsInsideABatchForgetsAllOfIt(t *testing.T) {
+	s, part := newFixture(), ledger.Partition{Topic: "t"}
+	s.AddProducer(ledger.ProducerClass{Partition: part})
+	reader, batch := s.AddReader(part), []ledger.Value{{Number: 0}, {Number: 1}}
+	s.Acked(s.Send(batch), 0)
+	s.Poll(reader)
+	s.polled(reader, 0, batch...)
+	s.ForgetFrom(part, 1)
+	for _, o := range s.history.Operations {
+		if len(o.Runs) > 0 {
+			t.Errorf("the history still has the records %v", o.Runs)
+		}
+	}
+}

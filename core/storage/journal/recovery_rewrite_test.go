@@ -311,3 +311,26 @@ func TestAnOlderCopyOfTheNewestSegmentIsRefused(t *testing.T) {
 		}
 	}
 }
+
+// The newer checkpoint may be only in the page cache, and the older one needs more segments.
+func TestRecoverySyncsTheNewerCheckpointBeforeItWritesASegment(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin, smallOptions)
+	r.mustOpen()
+	r.crash(simdisk.ProcessDeath)
+	r.mustOpen() // so that there are two checkpoints
+	r.step(func() { r.append(new(history), 700) })
+	r.advance(time.Millisecond)
+	r.crash(simdisk.ProcessDeath) // before anything declares the commit durable
+	isSynced := false
+	r.injectFaults(func(operation, path string) error {
+		isSynced = isSynced || strings.Contains(operation, "sync") && strings.HasSuffix(path, ".checkpoint")
+		if strings.HasPrefix(operation, "write") && strings.HasSuffix(path, ".segment") && !isSynced {
+			t.Errorf("%s is written before a checkpoint is synced", path)
+		}
+		return nil
+	})
+	r.mustOpen()
+	if !r.replayed.items[0].relocated {
+		t.Fatal("no commit was rewritten, so the test is vacuous")
+	}
+}

@@ -78,6 +78,7 @@ func TestEachReason(t *testing.T) {
 		{"synced copies are unknown", DropsAllUnsynced, 0, func(c *testCase) { c.fakeSync(5) }},
 		{"no other verified", RewindsLogs, follower, func(c *testCase) { c.p.ISR = []int32{follower} }},
 		{"canceled reassignment", DamagesDirectory, follower, func(c *testCase) { c.p.Adding = []int32{5, 6} }},
+		{"a new topic", DamagesDirectory, follower, func(c *testCase) { c.Plan.Set("default.replication.factor", "1") }},
 		{"not moved on", DestroysTail, voter, func(c *testCase) { c.effect.MetadataEnd = c.Image.End }},
 		{"not moved on", DestroysDisk, voter, func(c *testCase) { c.effect.Broker = c.Broker(follower) }},
 		{"election loses", DropsCommitted, 0, func(c *testCase) { c.p.ELR = []int32{6} }},

@@ -38,6 +38,8 @@ func TestExcuseIsBoundToPlaceTimeAndCode(t *testing.T) {
 		{"another broker's store", StoreError, Place{Broker: 2}, RemoteReadError, protocol.ErrKafkaStorageError, 19, false},
 		{"the store and a local read", StoreError, Place{Broker: 1}, StorageError, protocol.ErrKafkaStorageError, 19, false},
 		{"another corrupt log", Corruption, Place{Broker: 1}, PartitionStorageError, protocol.ErrKafkaStorageError, 19, false},
+		{"a directory's first transaction", FormatChange, Place{Broker: 1}, SlowTransaction, 0, 19, true},
+		{"a remote cache that is held", RemoteReadQueue, Place{Broker: 1}, RemoteReadQueued, 0, 19, true},
 		{"an own link", Partition, Place{Broker: 2, Peer: 1}, ShareSessionReplaced, 0, 19, true},
 		{"another link", Partition, Place{Broker: 2, Peer: Clients}, ShareSessionReplaced, 0, 19, false},
 	} {

@@ -111,3 +111,17 @@ func TestTruncationReleasesOnlyUncommittedDamage(t *testing.T) {
 		t.Errorf("after the truncation: got %v, want offsets 2 to 5 with one keeper", d)
 	}
 }
+
+func TestDamageIsForgottenOnlyWithItsDisk(t *testing.T) {
+	s, _ := viewtest.New(t)
+	m, b := New(s), s.Broker(4)
+	before, elsewhere, after := &Damage{Broker: b}, &Damage{Broker: s.Broker(5)}, &Damage{Broker: b}
+	m.AddDamage(before)
+	m.AddDamage(elsewhere)
+	m.LoseDisk(b)
+	m.AddDamage(after)
+	if !before.IsOnLostDisk || elsewhere.IsOnLostDisk || after.IsOnLostDisk {
+		t.Errorf("on the old, another and the new disk: got %t, %t and %t, want only the first forgotten",
+			before.IsOnLostDisk, elsewhere.IsOnLostDisk, after.IsOnLostDisk)
+	}
+}
