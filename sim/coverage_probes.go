@@ -67,9 +67,7 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	uncommitted-batch-damaged
 	replica-damage-unreadable replica-damage-astray running-damage-unreadable running-damage-astray
 	when-event when-probe requests-released
-	tail-cache-read hot-group metadata-cached
 	days-passed loss-awaits-consent
-	log-copied-again batches-compared
 	fault-StaleName fault-HungDisk
 `), requestProbes(lastMarkedAPI+1, math.MaxInt16))
 
@@ -82,18 +80,17 @@ func Marks() []string {
 	return all[:min(len(all), MarksMax)]
 }
 
-// Probes returns the names of all coverage probes. Those of core come first.
+// Probes returns the names of all coverage probes. The numbered ones of core come first.
 func Probes() []string {
-	var names []string
-	for probe := range env.NumCoverageProbes {
-		names = append(names, env.CoverageProbe(probe).String())
-	}
-	return append(names, simulatorProbes...)
+	return slices.Concat(env.CoverageProbeNames()[:env.NumCoverageProbes], namedProbes)
 }
 
-// probe records that one of simulatorProbes was hit. It ignores other names.
+// namedProbes are the probes that are not values of env.CoverageProbe.
+var namedProbes = slices.Concat(simulatorProbes, env.CoverageProbeNames()[env.NumCoverageProbes:])
+
+// probe records that one of namedProbes was hit. It ignores other names.
 func (s *simulation) probe(name string) {
-	if at := slices.Index(simulatorProbes, name); at >= 0 {
+	if at := slices.Index(namedProbes, name); at >= 0 {
 		s.result.SetHit(env.NumCoverageProbes + at)
 	}
 }

@@ -16,3 +16,8 @@ func TestAFaultAtAStateTruncatesAVoterChange(t *testing.T) {
 	}
 	requireClean(t, p, "when-voter-change-uncommitted", "voter-change-truncated")
 }
+
+func TestNamedProbeTriggersAFault(t *testing.T) {
+	p := parseCase(t, "hot-log", "fault 99 at 100ms when hot-group pause broker 1 for 10ms\n")
+	requireClean(t, p, "hot-group", "when-probe")
+}

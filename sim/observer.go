@@ -43,10 +43,11 @@ func (s observer) ClientStarting(name string, node *kernel.Node, e *env.Env) {
 
 func (s observer) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) {
 	if s.buggifyCounts[b] == nil {
-		s.buggifyCounts[b] = new(buggifyCounts)
+		s.buggifyCounts[b] = make(buggifyCounts, len(buggifyPoints))
 	}
 	p := &process{s.simulation, b, s.buggifyCounts[b]}
 	e.Probe, e.Talk, o.OnCommitted, o.OnAppend = p, p, p.onMetadataCommitted, s.checks.Copies.OnAppend
+	p.connectHost(o)
 	if c := s.scenario; c != nil && c.peerErrors != nil {
 		e.Network = peerErrorNetwork{e.Network, e.Loop, c.peerErrors, b}
 	}

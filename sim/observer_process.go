@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 
 	"barnabas/core/env"
 	"barnabas/core/event"
@@ -16,11 +17,13 @@ import (
 type process struct {
 	sim *simulation
 	*machine.Broker
-	buggifyCounts *buggifyCounts
+	buggifyCounts buggifyCounts
 }
 
 // buggifyCounts counts how often the processes of a machine have passed each buggify point.
-type buggifyCounts [env.NumBuggifyPoints]uint64
+type buggifyCounts []uint64
+
+var buggifyPoints = env.BuggifyPointNames()
 
 func (p *process) Enabled(e *event.Event) bool { return e.Level >= event.Info }
 
@@ -55,6 +58,11 @@ func (p *process) Chance(site env.BuggifyPoint) bool {
 	return p.sim.kernel.Random.OneIn(8, rng.StreamBuggify, uint64(p.ID), uint64(site), p.buggifyCounts[site])
 }
 
+// ChanceNamed is Chance for a buggify point that has no constant.
+func (p *process) ChanceNamed(name string) bool {
+	return p.Chance(env.BuggifyPoint(slices.Index(buggifyPoints, name)))
+}
+
 func (p *process) Sometimes(probe env.CoverageProbe) {
 	s := p.sim
 	s.result.Seen[probe] = true
@@ -65,7 +73,10 @@ func (p *process) Sometimes(probe env.CoverageProbe) {
 }
 
 // HitNamed records a probe of core that has no number.
-func (p *process) HitNamed(name string) { p.sim.probe(name) }
+func (p *process) HitNamed(name string) {
+	p.sim.probe(name)
+	p.sim.nemesis.OnNamedProbe(p.Broker, name)
+}
 
 func (p *process) onMetadataCommitted(batch []byte) {
 	s, b := p.sim, p.Broker.Broker

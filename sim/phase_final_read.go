@@ -49,6 +49,7 @@ func (s *simulation) checkFinalState() {
 	}
 	s.ledger.CheckFinalRead(func(p ledger.Partition) (from, to int64) { return rows[p].from, rows[p].to })
 	s.checks.Quorum.CheckConverged()
+	s.checkHosts()
 	for _, b := range s.machines.Brokers {
 		s.checks.Recovery.CheckDisk(b.Broker, b.SurvivesPowerLoss())
 	}

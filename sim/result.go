@@ -139,6 +139,7 @@ type Result struct {
 	Checks        []CheckCount // the checks that a fault or a config can disable, by name; without scenarios
 	Vetoes        []FaultCount // planned faults that were withheld or weakened; by kind, ascending
 	OnlyScenarios bool         // the plan has no workload of its own, so Acked is 0
+	EndedEarly    bool         // the logs were not compared with the acknowledged records
 
 	// Met lists the feature-fault pairs that overlapped, in the order of Features and
 	// MeetingFaults.
@@ -168,6 +169,7 @@ func (r *Result) merge(of *Result) {
 	r.Events, r.Operations = r.Events+of.Events, r.Operations+of.Operations
 	r.Violations, r.Page = append(r.Violations, of.Violations...), of.Page
 	r.Unknown += of.Unknown
+	r.EndedEarly = r.EndedEarly || of.EndedEarly
 	for _, invariant := range of.Ignored {
 		r.addIgnored(invariant)
 	}

@@ -109,8 +109,9 @@ func (s *simulation) healExcept(b *machine.Broker) {
 
 // finish runs the final checks and completes the result.
 func (s *simulation) finish() {
-	s.causes.Count("LostWrite", !s.shouldStop())
-	if !s.shouldStop() {
+	s.result.EndedEarly = s.shouldStop()
+	s.causes.Count("LostWrite", !s.result.EndedEarly)
+	if !s.result.EndedEarly {
 		s.checkFinalState()
 	}
 	s.finalizeResult()

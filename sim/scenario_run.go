@@ -65,8 +65,10 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 		}
 	}
 	if done && len(s.result.Violations) == 0 {
+		s.checkHosts()
 		c.checkFinalState()
 	}
+	s.result.EndedEarly = !done
 	s.finalizeResult()
 	s.machines.Release()
 	if p := s.result.Page; p != nil {

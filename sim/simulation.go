@@ -38,8 +38,9 @@ type simulation struct {
 	batches         *traffic.BatchRecorder
 	options         Options
 	weakness        Weakness // zero if there is none
-	buggifyEnabled  [env.NumBuggifyPoints]bool
-	buggifyCounts   map[*machine.Broker]*buggifyCounts
+	buggifyEnabled  []bool   // indexed like buggifyPoints
+	buggifyCounts   map[*machine.Broker]buggifyCounts
+	hosts           map[*machine.Broker]*hostState
 	retention       ledger.Retention      // the retention of the plan's topics
 	kernel          *kernel.Kernel        // machines.Kernel
 	storeCopy       *storeCopy            // for the rehearsal of a restore; may be nil
@@ -73,7 +74,8 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	p = weak.weaken(p)
 	s := &simulation{
 		options: o, weakness: weak, retention: defaultRetention(p), result: Result{Seed: p.Seed},
-		faultCounts: make(map[string]uint64), buggifyCounts: make(map[*machine.Broker]*buggifyCounts),
+		faultCounts: make(map[string]uint64), buggifyCounts: make(map[*machine.Broker]buggifyCounts),
+		hosts: make(map[*machine.Broker]*hostState),
 	}
 	s.machines, s.inspector = machine.New(p, observer{s}), o.inspection.nextRecorder()
 	s.State, s.kernel, s.causes = s.machines.State, s.machines.Kernel, s.machines.Causes
@@ -106,8 +108,8 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 // build creates the nodes, starts their processes and schedules the faults.
 func (s *simulation) build() {
 	o := s.options
-	for site := range env.NumBuggifyPoints {
-		s.buggifyEnabled[site] = slices.Contains(s.Plan.Chances, env.BuggifyPoint(site).String())
+	for _, name := range buggifyPoints {
+		s.buggifyEnabled = append(s.buggifyEnabled, slices.Contains(s.Plan.Chances, name))
 	}
 	s.machines.Build(s.brokerConfigs())
 	s.nemesis.StartBrokers()

@@ -28,6 +28,8 @@ const (
 	VerdictUnknown  Verdict = "unknown" // no violation, but a check was inconclusive
 	VerdictVacuous  Verdict = "vacuous" // no violation, but no record was acknowledged either
 	VerdictHarness  Verdict = "harness" // the simulator failed
+	// VerdictIncomplete means no violation, but the run ended before its final read.
+	VerdictIncomplete Verdict = "incomplete"
 )
 
 // Verdict returns the outcome of the run. The first violation decides, because later ones may be
@@ -42,6 +44,8 @@ func (r *Result) Verdict() Verdict {
 		return VerdictUnknown
 	case r.Acked == 0 && !r.OnlyScenarios:
 		return VerdictVacuous
+	case r.EndedEarly:
+		return VerdictIncomplete
 	}
 	return VerdictOK
 }

@@ -25,7 +25,9 @@ var layers = map[string]int{
 	"env": 1, "config": 1, "security": 1, "quota": 1, "internal/recordstream": 1, "internal/logmatch": 1, "internal/health": 1,
 
 	"assert": 0, "ordered": 0, "task": 0, "record": 0, "protocol": 0, "compress": 0, "metric": 0, "mutant": 0,
-	"event": 0, "internal/coverage": 0, "internal/strict": 0,
+	"event": 0, "internal/coverage": 0, "internal/strict": 0, "internal/planted": 0,
+
+	"internal/catalog": -1,
 }
 
 // inner lists the packages nested in a package of core. They may import only layers below their
@@ -51,7 +53,8 @@ var sameLayer = map[[2]string]string{
 	{"compress", "assert"}: "every package may assert",
 	{"assert", "mutant"}:   "assertions with values are off while a mutant is enabled",
 
-	{"assert", "internal/strict"}: "the test of the assertions turns them on for mutants",
+	{"assert", "internal/strict"}:  "the test of the assertions turns them on for mutants",
+	{"internal/planted", "mutant"}: "it declares mutants outside the frozen API",
 
 	{"storage/journal", "storage/internal/tailcache"}: "the arena offers its chunks to the tail cache",
 	{"storage/journal", "storage/internal/removal"}:   "the journal removes its unused files",

@@ -7,10 +7,15 @@
 //
 // Without the build tag `mutants`, On is constant false and the compiler removes every mutant. With
 // the tag, the simulator can enable one mutant for the whole process before any broker runs. All
-// returns the catalog, and docs/CLAIMS.md shows what each mutant breaks and how it is detected.
+// returns the catalog, and docs/CLAIMS.md shows what each mutant breaks and how it is detected. New
+// mutants are declared in core/internal/planted.
 package mutant
 
-import "slices"
+import (
+	"slices"
+
+	"barnabas/core/internal/catalog"
+)
 
 // ID identifies a mutant. Each file's constants start at a different multiple of 50.
 type ID uint16
@@ -69,7 +74,7 @@ func All() []Entry {
 			ID: FollowerReportsWrittenEnd, Name: "follower-reports-written-end", Origin: "a follower fetches at its log end offset instead of its durable end offset",
 			Claim: "C4", Invariant: "InSyncHasCommitted", Package: "core/replica", Loss: true,
 		},
-	}, storageMutants(), recoveryMutants(), speedMutants(), restoreMutants(), staleStateMutants(), guaranteeMutants(), servingMutants(), groupMutants(), compactionMutants(), clusterMutants(), requestMutants(), stallMutants(), budgetMutants(), transactionMutants(), membershipMutants(), maskedMutants(), shareGroupMutants(), aclMutants(), authenticationMutants(), rejectionMutants(), latencyMutants(), quotaMutants(), administrationMutants(), scenarioMutants(), replicationMutants(), authorizationMutants(), edgeCaseMutants(), invariantMutants(), tieredMutants(), ticketMutants(), pendingMutants(), configMutants(), logMatchingMutants(), peerMutants(), lateRequestMutants())
+	}, storageMutants(), recoveryMutants(), speedMutants(), restoreMutants(), staleStateMutants(), guaranteeMutants(), servingMutants(), groupMutants(), compactionMutants(), clusterMutants(), requestMutants(), stallMutants(), budgetMutants(), transactionMutants(), membershipMutants(), maskedMutants(), shareGroupMutants(), aclMutants(), authenticationMutants(), rejectionMutants(), latencyMutants(), quotaMutants(), administrationMutants(), scenarioMutants(), replicationMutants(), authorizationMutants(), edgeCaseMutants(), invariantMutants(), tieredMutants(), ticketMutants(), pendingMutants(), configMutants(), logMatchingMutants(), peerMutants(), catalog.All[Entry]())
 }
 
 // Find returns the mutant with the given name.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"barnabas/core/internal/coverage"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -104,6 +105,8 @@ func (p *holePatcher) add(t *task.Task, m *donation) error {
 	case next.end >= p.hole.end || next.endPosition() >= int64(p.hole.to):
 		return errOtherLayout
 	case !p.isCompacted && len(next.bytes) >= patchWritesFactor*p.log.directory.writeback.writeBytes:
+		return p.flush(t)
+	case !p.isCompacted && coverage.Chance(p.log.directory.env.Probe, coverage.PatchEarly):
 		return p.flush(t)
 	}
 	return nil

@@ -67,9 +67,9 @@ func (r *Report) facts() []fact {
 	return []fact{
 		{"build", r.Spec.Build.String()},
 		{"options", options},
-		{"seeds", fmt.Sprintf("%d: %d ok, %d vacuous, %d violated, %d harness failures; %d rechecked in a second process",
-			r.Seeds, r.Verdicts[sim.VerdictOK], r.Verdicts[sim.VerdictVacuous], r.Verdicts[sim.VerdictViolated],
-			r.Verdicts[sim.VerdictHarness], r.Rechecked)},
+		{"seeds", fmt.Sprintf("%d: %d ok, %d vacuous, %d incomplete, %d violated, %d harness failures; %d rechecked in a second process",
+			r.Seeds, r.Verdicts[sim.VerdictOK], r.Verdicts[sim.VerdictVacuous], r.Verdicts[sim.VerdictIncomplete],
+			r.Verdicts[sim.VerdictViolated], r.Verdicts[sim.VerdictHarness], r.Rechecked)},
 		{"failures", r.describeFailures()},
 		{"time", fmt.Sprintf("%s CPU, %s virtual", formatDuration(r.CPU), formatDuration(r.Virtual))},
 		{"coverage", fmt.Sprintf("%d of %d probes, %d of %d feature-fault pairs",

@@ -34,10 +34,7 @@ func States() []string {
 
 // trigger parses one of States, a coverage probe of core, or an event that brokers log by default.
 func (l *lineScanner) trigger() string {
-	word, all := l.word(), States()
-	for probe := range env.NumCoverageProbes {
-		all = append(all, env.CoverageProbe(probe).String())
-	}
+	word, all := l.word(), append(States(), env.CoverageProbeNames()...)
 	for _, e := range event.All() {
 		if e.Level >= event.Info {
 			all = append(all, e.Name)

@@ -104,7 +104,7 @@ func (r *parser) parseLine(l *lineScanner) {
 	case "network":
 		l.network(p)
 	case "chance":
-		p.Chances = append(p.Chances, l.oneOf("site", buggifyPointNames()))
+		p.Chances = append(p.Chances, l.oneOf("site", env.BuggifyPointNames()))
 	case "limit":
 		p.Limits = append(p.Limits, l.limit(p.Limits))
 	case "voters":
@@ -263,13 +263,6 @@ func (l *lineScanner) legacyReplicas(p *Plan) {
 	if l.accept("voters") {
 		l.voters(p)
 	}
-}
-
-func buggifyPointNames() (names []string) {
-	for site := range env.NumBuggifyPoints {
-		names = append(names, env.BuggifyPoint(site).String())
-	}
-	return names
 }
 
 func (l *lineScanner) setting(known []Setting) Setting {

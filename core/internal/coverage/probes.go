@@ -1,20 +1,28 @@
-// Package coverage has the coverage probes of core that are identified by name. The numbered ones in
-// package env cannot grow, because programs size arrays by env.NumCoverageProbes.
+// Package coverage declares the coverage probes and buggify points of core by name. One line here makes
+// a name known to plans and to the simulator's generator. The numbered ones in package env cannot
+// grow, because programs size arrays by their count.
 package coverage
 
-// The named probes. Package sim lists them too.
-const (
-	TailCacheRead  = "tail-cache-read" // a batch was read from the tail cache
-	HotGroup       = "hot-group"       // a group of a hot log is about to be written
-	MetadataCached = "metadata-cached" // a topic was described from the metadata cache
+import "barnabas/core/internal/catalog"
 
-	LogCopiedAgain  = "log-copied-again" // a follower that missed a purge has emptied its log
-	BatchesCompared = "batches-compared" // a follower reads batches to compare its log with the leader's
+// Probe marks a state that a simulation campaign should reach.
+type Probe string
+
+func probe(name Probe) Probe { return catalog.Add(name) }
+
+// The named probes.
+var (
+	TailCacheRead  = probe("tail-cache-read") // a batch was read from the tail cache
+	HotGroup       = probe("hot-group")       // a group of a hot log is about to be written
+	MetadataCached = probe("metadata-cached") // a topic was described from the metadata cache
+
+	LogCopiedAgain  = probe("log-copied-again") // a follower that missed a purge has emptied its log
+	BatchesCompared = probe("batches-compared") // a follower reads batches to compare its log with the leader's
 )
 
 // Hit reports a named probe, if the env.Probe has a method for that.
-func Hit(to any, name string) {
+func Hit(to any, name Probe) {
 	if p, ok := to.(interface{ HitNamed(string) }); ok {
-		p.HitNamed(name)
+		p.HitNamed(string(name))
 	}
 }

@@ -87,6 +87,13 @@ func (n *Nemesis) OnEvent(b *machine.Broker, name string) {
 	n.states[b].reached = append(n.states[b].reached, name)
 }
 
+// OnNamedProbe is OnProbe for a probe that has no number.
+func (n *Nemesis) OnNamedProbe(b *machine.Broker, name string) {
+	if len(n.waiting) > 0 {
+		n.OnEvent(b, name)
+	}
+}
+
 // OnProbe must be called for each coverage probe that a broker hits. It fires the faults that wait
 // for one.
 func (n *Nemesis) OnProbe(b *machine.Broker, probe env.CoverageProbe) {

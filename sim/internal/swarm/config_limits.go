@@ -44,9 +44,9 @@ func (g *generator) shrinkLimit(limit env.Limit, value int) {
 
 // genBuggifyPoints enables each buggify point with probability 1/2.
 func (g *generator) genBuggifyPoints() {
-	for site := range env.NumBuggifyPoints {
+	for site, name := range env.BuggifyPointNames() {
 		if g.random.OneIn(2, rng.StreamBuggifyPoints, uint64(site)) {
-			g.Chances = append(g.Chances, env.BuggifyPoint(site).String())
+			g.Chances = append(g.Chances, name)
 		}
 	}
 }

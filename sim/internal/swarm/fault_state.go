@@ -63,7 +63,7 @@ func (g *generator) genFaultsAtProbes() {
 		id++
 		h := nemesis.Header{ID: id, At: at, When: pick(rnd, backgroundWork...)}
 		if rnd.oneIn(3) {
-			h.When = env.CoverageProbe(rnd.below(uint64(env.NumCoverageProbes))).String()
+			h.When = pick(rnd, env.CoverageProbeNames()...)
 		}
 		if rnd.oneIn(2) {
 			g.addFault(&nemesis.HeldRequests{Header: h, Timeout: time.Second})

@@ -13,12 +13,17 @@ const (
 	jaasUser, jaasPassword = "ops", "from an old file"
 )
 
+const kerberosJAAS = `com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab="keytab" ` +
+	`principal="kafka/host@REALM";`
+
 func identitiesSetup(d *scenario.Draws) scenario.Setup {
 	const mechanism = "SCRAM-SHA-256"
 	jaas := func(user, password string) string {
 		return (&config.Login{Mechanism: mechanism, User: user, Password: password}).JAAS()
 	}
 	return withSASL(d, scenario.Setup{Brokers: 3}, allMechanisms+",OAUTHBEARER").With(
+		"listener.name.users.sasl.enabled.mechanisms", allMechanisms+",OAUTHBEARER,GSSAPI",
+		"listener.name.users.gssapi.sasl.jaas.config", kerberosJAAS,
 		"super.users", "User:ANONYMOUS;User:"+nodeUser, config.ControllerMechanism, mechanism,
 		"listener.name.controller.scram-sha-256.sasl.jaas.config", jaas(nodeUser, nodePassword),
 		"listener.name.users.scram-sha-256.sasl.jaas.config", jaas(jaasUser, jaasPassword),
@@ -30,6 +35,24 @@ func playIdentities(r *scenario.Run) {
 	grantIdentifyingACLs(&aclModel{r: r})
 	for _, part := range scenario.Shuffled(r, []func(*scenario.Run){emptySubject, reservedTokens, clientJAAS, nodeJAAS, replacedPassword}) {
 		part(r)
+	}
+	reservedTickets(r)
+}
+
+// reservedTickets checks that a Kerberos ticket needs its confirmation, and cannot name a built-in user.
+func reservedTickets(r *scenario.Run) {
+	for _, tokens := range [][2]string{{adminUser, adminUser}, {"ANONYMOUS", "ANONYMOUS"}, {"ann", "bob"}, {"ann", "ann"}} {
+		r.Step("a client presents a ticket for %s, and confirms it as %s", tokens[0], tokens[1])
+		l := dialSASL(r, scenario.Pick(r, r.Serving()...))
+		l.mustHandshake("GSSAPI")
+		l.sendToken(tokens[0])
+		_, isAccepted := l.sendToken(tokens[1])
+		if isAccepted != (tokens[1] == "ann") {
+			r.Misidentified("the ticket of %s is accepted: %t", tokens[0], isAccepted)
+		}
+		if isAccepted {
+			l.checkPrincipal(tokens[0])
+		}
 	}
 }
 

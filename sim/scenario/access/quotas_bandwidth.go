@@ -50,6 +50,11 @@ func playQuotas(r *scenario.Run) {
 	if r.OneIn(3) {
 		w.manyClients()
 	}
+	r.Step("set an IP quota, which each broker must pass to its host")
+	r.Expect(scenario.Change[protocol.Message](r, &protocol.AlterClientQuotasRequest{Entries: []quotaChange{{
+		Entity: []protocol.AlterClientQuotasRequestEntityData{{EntityType: "ip"}},
+		Ops:    []protocol.OpData{{Key: "connection_creation_rate", Value: 1000}},
+	}}}, scenario.Latest))
 }
 
 func (w *bandwidthRun) createTopics() {

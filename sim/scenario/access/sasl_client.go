@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/pbkdf2"
 	"crypto/sha256"
@@ -108,7 +109,8 @@ func (l *saslClient) handshake(mechanism string) protocol.Error {
 	}
 	response := l.roundTrip(&protocol.SaslHandshakeRequest{Mechanism: mechanism}, version).(*protocol.SaslHandshakeResponse)
 	if response.ErrorCode != protocol.ErrIllegalSaslState {
-		sameSet(l.r, "mechanisms", response.Mechanisms, strings.Split(l.r.Setting("sasl.enabled.mechanisms"), ","))
+		enabled := cmp.Or(l.r.Setting("listener.name.users.sasl.enabled.mechanisms"), l.r.Setting("sasl.enabled.mechanisms"))
+		sameSet(l.r, "mechanisms", response.Mechanisms, strings.Split(enabled, ","))
 	}
 	return response.ErrorCode
 }

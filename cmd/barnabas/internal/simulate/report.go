@@ -60,6 +60,7 @@ type jsonSummary struct {
 	SometimesMissed []string                `json:"sometimes_missed"`
 	Pairs           []jsonPair              `json:"pairs,omitempty"` // with --pairs
 	Vacuous         uint64                  `json:"vacuous"`
+	Incomplete      uint64                  `json:"incomplete,omitempty"`
 	Classes         map[sim.Class]uint64    `json:"classes"`            // violations by class
 	Failures        map[sim.Class]uint64    `json:"failures,omitempty"` // seeds by the class of their first violation
 	Checked         linearizability.Checked `json:"checked,omitzero"`
@@ -87,7 +88,8 @@ func (j jsonReporter) legend() error { return nil }
 func (j jsonReporter) summary(t *totals) error {
 	s := jsonSummary{
 		Seeds: t.seeds, Violations: t.violations, VirtualMs: milliseconds(t.virtual), WallMs: wallMs(t.wall), Events: t.events,
-		Unknown: t.unknown, SometimesMissed: t.missedProbes(), Vacuous: t.vacuous, Classes: t.classes, Failures: t.failures,
+		Unknown: t.unknown, SometimesMissed: t.missedProbes(), Vacuous: t.vacuous, Incomplete: t.incomplete,
+		Classes: t.classes, Failures: t.failures,
 		Checked: t.checked, checkTotals: t.checks,
 	}
 	if t.pairs != nil {
@@ -136,7 +138,7 @@ func (t *tableReporter) seed(r *sim.Result) error {
 			"SEED", "DIGEST", "VIRTUAL", "WALL", "EVENTS", "OPERATIONS", "ACKED", "VERDICT", "FAULTS")
 	}
 	status := string(r.Verdict())
-	if verdict := r.Verdict(); verdict != sim.VerdictOK && verdict != sim.VerdictVacuous {
+	if len(r.Violations) > 0 || r.Unknown > 0 {
 		status = strings.ToUpper(status)
 	}
 	var faults []string
@@ -196,6 +198,9 @@ func (t *tableReporter) summary(sum *totals) error {
 	}
 	if sum.vacuous > 0 {
 		fmt.Fprintf(&b, "  vacuous %d", sum.vacuous)
+	}
+	if sum.incomplete > 0 {
+		fmt.Fprintf(&b, "  incomplete %d", sum.incomplete)
 	}
 	b.WriteString("\n")
 	if len(sum.failures) > 0 && sum.seeds > 1 {

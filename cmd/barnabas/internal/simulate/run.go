@@ -33,7 +33,7 @@ type totals struct {
 	seeds, violations, events, unknown uint64
 	operations, acked                  uint64
 	checked                            linearizability.Checked
-	vacuous                            uint64
+	vacuous, incomplete                uint64
 	classes                            map[sim.Class]uint64 // violations by class
 	failures                           map[sim.Class]uint64 // seeds by the class of their first violation
 	virtual, wall                      time.Duration
@@ -56,8 +56,11 @@ func (t *totals) add(r *sim.Result) {
 	if len(r.Violations) > 0 {
 		t.failures[r.Violations[0].Class]++
 	}
-	if r.Verdict() == sim.VerdictVacuous {
+	switch r.Verdict() {
+	case sim.VerdictVacuous:
 		t.vacuous++
+	case sim.VerdictIncomplete:
+		t.incomplete++
 	}
 	t.events += r.Events
 	t.operations += r.Operations

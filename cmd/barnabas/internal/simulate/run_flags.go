@@ -47,7 +47,8 @@ Columns:
   OPERATIONS  client requests that completed, successfully or not
   ACKED       record batches that brokers acknowledged
   VERDICT     ok, VIOLATED (the invariants are listed below it), UNKNOWN (inconclusive), vacuous
-              (no record was acknowledged), or HARNESS (the simulator failed, not the broker)
+              (no record was acknowledged), incomplete (a fault ended the run before its final
+              read), or HARNESS (the simulator failed, not the broker)
   FAULTS      injected faults and their counts: P1×8 means fault P1, eight times
 
 Faults:
