@@ -165,6 +165,10 @@ perf-shrink BUDGET='5m':
 mutants:
     .ci/nightly plans mutants mutant-search generator
 
+# Measure the simulator and the unit tests with mechanical mutants (ARGS: packages, -changed COMMIT, or -help; Linux).
+mutate *ARGS='':
+    go run ./cmd/barnabas/ci/mutate {{ARGS}}
+
 # Plant one bug, and print the violations that its plans report (docs/DESIGN.md has examples).
 mutant NAME:
     go run -tags mutants ./cmd/barnabas/ci/mutants -show {{quote(NAME)}}

@@ -1,0 +1,36 @@
+// Command driver runs one simulation for mutate, and prints its digest or its first violation. It is
+// also compiled in older checkouts, so it may use only the API of release 0.6.
+package main
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"time"
+
+	"barnabas/sim"
+)
+
+func main() {
+	o := sim.Options{Virtual: 15 * time.Second, UntilViolation: true}
+	flag.Uint64Var(&o.Seed, "seed", 1, "the seed")
+	flag.StringVar(&o.Scenario, "scenario", "", "run this scenario instead of random faults")
+	lists := flag.Bool("list", false, "print the names of the scenarios")
+	flag.Parse()
+	if *lists {
+		for _, s := range sim.Scenarios() {
+			fmt.Println(s.Name)
+		}
+		return
+	}
+	p := sim.Draw(o)
+	if o.Scenario == "" {
+		p.Scenarios = nil
+	}
+	r := sim.RunPlan(p, o)
+	if len(r.Violations) > 0 {
+		fmt.Printf("%s: %s\n", r.Violations[0].Invariant, r.Violations[0].Detail)
+		os.Exit(1)
+	}
+	fmt.Printf("%016x\n", r.Digest)
+}
