@@ -18,6 +18,8 @@
 // are rejected with a conversion command. SHA-1 signatures and negative serial numbers are
 // rejected.
 //
+// A key store may also be a directory with the PEM files tls.key and tls.crt.
+//
 // # Changes at run time
 //
 // A broker loads another store before it accepts the config, and rejects the change with

@@ -131,7 +131,7 @@ func (k *Reloader) load() (now *tlsMaterial, err error) {
 			return nil
 		default:
 			source = kind + ".location=" + location
-			st.bytes, err = readFile(location)
+			st.bytes, err = readStore(kind, location)
 			sum.Write(st.bytes)
 		}
 		var warnings []string

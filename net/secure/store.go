@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -209,6 +210,23 @@ func (s store) trusted() (pool *x509.CertPool, warnings []string, err error) {
 }
 
 const storeBytesMax = 16 << 20
+
+// readStore reads the file at a store's location. A key store may also be a directory with the
+// two files of a Kubernetes TLS Secret.
+func readStore(kind, location string) ([]byte, error) {
+	if info, err := os.Stat(location); err != nil || !info.IsDir() || kind != "ssl.keystore" {
+		return readFile(location)
+	}
+	var both []byte
+	for _, name := range []string{"tls.key", "tls.crt"} {
+		content, err := readFile(filepath.Join(location, name))
+		if err != nil {
+			return nil, fmt.Errorf("it is not a regular file, nor a directory with a usable %s: %w", name, err)
+		}
+		both = append(append(both, content...), '\n')
+	}
+	return both, nil
+}
 
 // readFile reads a store. It must be a regular file, because it is read repeatedly and must not
 // block.

@@ -81,6 +81,44 @@ func TestPEMWithinSettings(t *testing.T) {
 	}
 }
 
+func TestKeyStoreDirectoryIsReloaded(t *testing.T) {
+	dir := t.TempDir()
+	issue := func(host string) (key, chain string) {
+		trial := SelfSignedIn(t.TempDir())
+		if _, err := trial.Ensure([]string{host}, time.Now()); err != nil {
+			t.Fatal(err)
+		}
+		both := read(t, trial.KeyStoreFile)
+		at := strings.Index(both, "-----BEGIN CERTIFICATE")
+		return both[:at], both[at:]
+	}
+	replace := func(name, text string) {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	settings := settingsFrom("ssl.keystore.location=" + dir)
+	key, chain := issue("old.example")
+	replace("tls.key", key)
+	if _, err := New(settings, true); err == nil || !strings.Contains(err.Error(), "tls.crt") {
+		t.Errorf("without tls.crt: got %v, want an error that names it", err)
+	}
+	replace("tls.crt", chain)
+	k, err := New(settings, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	key, chain = issue("new.example")
+	replace("tls.key", key)
+	if _, err := k.Reload(); err == nil || k.Covers("old.example") != nil {
+		t.Errorf("after half a renewal: got %v, want an error and the old certificate", err)
+	}
+	replace("tls.crt", chain)
+	if _, err := k.Reload(); err != nil || k.Covers("new.example") != nil {
+		t.Errorf("after the renewal: got %v, want the new certificate", err)
+	}
+}
+
 // OpenSSL encrypted the keys in testdata/locked.pem with "changeit" and various schemes. Each is
 // followed by its certificate.
 func TestKeysWithAPassword(t *testing.T) {

@@ -207,7 +207,8 @@ func (k *listenerCertificates) reloadAndCheckExpiry(now time.Time, log event.Sin
 		return
 	}
 	event.SecurityCertificateExpiring.Logf(log,
-		"the certificate of listener %s expires in %d days: replace the file, and the broker reloads it automatically", k.listener.Name, int(left/day))
+		"the certificate of listener %s expires in %d days: replace the file of ssl.keystore.location, which the broker reloads; "+
+			"an inline certificate needs a config change or a restart", k.listener.Name, int(left/day))
 }
 
 // checkAdvertisedHosts warns of advertised hosts that the certificate does not cover, to which
