@@ -98,7 +98,7 @@ func metricsReference() string {
 	var b strings.Builder
 	b.WriteString(generatedHeader + `# Metrics
 
-` + "`barnabas start --metrics-listen localhost:9644`" + ` serves four endpoints over HTTP, without authentication
+` + "`barnabas start --metrics-listen localhost:9644`" + ` serves these endpoints over HTTP, without authentication
 (see [SECURITY](SECURITY.md#metrics) for other machines). They are available from
 before recovery until the process exits:
 
@@ -109,6 +109,8 @@ before recovery until the process exits:
   since clients must reach the broker to read and to delete. Watch ` + "`barnabas_produce_errors_total`" + ` for that.
 - ` + "`/queues`" + ` returns one line of JSON for each share partition on this broker, with the records that keep being redelivered.
   ` + "`barnabas group stuck GROUP`" + ` shows them.
+- ` + "`/readyz/caught-up`" + ` is ` + "`/readyz`" + ` for rolling restarts. After the broker was unready, it also waits until the broker's
+  replicas are in sync, except those that have no leader or that a reassignment is adding.
 
 The number of series is bounded: no label identifies a client, and topics beyond the first 200 share one series, ` + "`topic=\"*\"`" + `.
 

@@ -48,6 +48,7 @@ func TestDoor(t *testing.T) {
 		{"/", "", http.StatusUnauthorized},
 		{"/metrics", "Bearer secret", http.StatusOK},
 		{"/readyz", "", http.StatusOK},
+		{"/readyz/caught-up", "", http.StatusOK},
 		{"/livez", "", http.StatusOK},
 	} {
 		request, err := http.NewRequest(http.MethodGet, url+c.path, nil)

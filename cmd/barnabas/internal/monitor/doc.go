@@ -8,6 +8,8 @@
 // Only a stalled loop fails /livez, so that a supervisor does not kill a recovering broker. A full
 // disk does not fail /readyz, because clients must still reach the broker to read and delete data.
 //
+// /readyz/caught-up also waits for the broker's replicas to rejoin their ISRs.
+//
 // The number of series is bounded. No label identifies a client, and topics beyond maxTopics share
 // the label "*", which is not a valid topic name.
 //

@@ -38,4 +38,6 @@ func isLocalName(host string) bool {
 		strings.HasSuffix(host, ".localhost") || strings.HasSuffix(host, ".internal")
 }
 
-func isHealthCheck(r *http.Request) bool { return r.URL.Path == "/livez" || r.URL.Path == "/readyz" }
+func isHealthCheck(r *http.Request) bool {
+	return r.URL.Path == "/livez" || r.URL.Path == "/readyz" || r.URL.Path == "/readyz/caught-up"
+}

@@ -27,6 +27,8 @@ type Broker interface {
 	Metrics(ctx context.Context) (core.Metrics, error)
 	// Turns waits for the broker's loop to run one step. It fails if ctx ends first.
 	Turns(ctx context.Context) error
+	// LaggingReplicas counts the replicas that have yet to rejoin their ISR.
+	LaggingReplicas(ctx context.Context) (int, error)
 	// LoopBusyTime returns the total time that the broker's loop has spent working.
 	LoopBusyTime() time.Duration
 	// DroppedLogLines counts the lines that the process could not write to its log.
@@ -117,6 +119,7 @@ func handler(version string, b Broker) http.Handler {
 	}))
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, r *http.Request) { respondHealth(w, "live", checkLive(r.Context(), b)) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { respondHealth(w, "ready", CheckReady(r.Context(), b)) })
+	mux.Handle("GET /readyz/caught-up", &caughtUpCheck{broker: b})
 	mux.HandleFunc("GET /queues", func(w http.ResponseWriter, r *http.Request) { serveSharePartitions(w, r, b) })
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = fmt.Fprintln(w, "Barnabas: /metrics /livez /readyz /queues")

@@ -33,6 +33,7 @@ import (
 type fakeBroker struct {
 	metrics core.Metrics
 	stuck   bool
+	lagging int
 }
 
 func (s *fakeBroker) Metrics(ctx context.Context) (core.Metrics, error) {
