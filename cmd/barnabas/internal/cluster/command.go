@@ -31,6 +31,13 @@ func Command() *cli.Command {
 				Prepare:     prepareVerify,
 			},
 			{
+				Name:    "check-rollout",
+				Short:   "check that a rolling restart or a scale-down is safe",
+				Usage:   "--brokers N --voters N [flags]",
+				Long:    checkRolloutHelp,
+				Prepare: prepareCheckRollout,
+			},
+			{
 				Name:        "reassign",
 				Short:       "reassign partitions to other brokers",
 				Usage:       "[TOPIC[:PARTITION]...] [flags]",
