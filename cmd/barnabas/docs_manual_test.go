@@ -54,6 +54,10 @@ var procedureTests = map[string]map[string]string{
 		"Install":               ".ci/parts/49-chart",
 		"Users":                 ".ci/parts/49-chart",
 		"Upgrades and restarts": ".ci/parts/49-chart",
+
+		"Repair a broker":           ".ci/parts/49-chart",
+		"Replace the pods yourself": ".ci/parts/49-chart",
+		"Grow the volumes":          ".ci/parts/49-chart",
 	},
 	"docs/MIGRATION.md": {
 		"A running cluster":       "cmd/barnabas/compat/migration/run",

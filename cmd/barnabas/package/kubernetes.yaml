@@ -32,7 +32,7 @@ spec:
   serviceName: barnabas
   replicas: 3
   podManagementPolicy: Parallel # the first start needs all voters
-  minReadySeconds: 30 # lets a restarted broker's replicas catch up before the next one stops
+  # No minReadySeconds: Kubernetes 1.37 replaces all pods that are within that period at once.
   selector:
     matchLabels: {app: barnabas}
   template:
@@ -89,10 +89,11 @@ spec:
             httpGet: {path: /livez, port: metrics}
             timeoutSeconds: 6
             failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /readyz, port: metrics}
+          readinessProbe: # a rolling update or a node drain waits for this broker's replicas
+            httpGet: {path: /readyz/caught-up, port: metrics}
             periodSeconds: 5
             timeoutSeconds: 6
+            successThreshold: 2 # gives clients time to find a restarted broker
           resources:
             requests: {cpu: 500m, memory: 1Gi}
           securityContext:

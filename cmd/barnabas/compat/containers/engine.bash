@@ -12,7 +12,7 @@
 #   stop NAME [SIGNAL]                 signals it; after SIGTERM, the exit code must be 0
 #
 # user=ID:GROUP, read_only=yes and volumes="[SOURCE:]PATH…" change how create sets a container up. A
-# source is a directory of the container too.
+# source is a directory of the container too. host_number=N chooses the last byte of its address.
 # shellcheck shell=bash disable=SC2154 # work is the caller's
 
 declare -A dockerfiles=() images=() users=() addresses=() pids=()
@@ -68,7 +68,7 @@ build() {
 }
 
 create() {
-	local name=$1 image=$2 root=$work/$1 number=$((${#images[@]} + 2))
+	local name=$1 image=$2 root=$work/$1 number=${host_number:-$((${#images[@]} + 2))}
 	shift 2
 	images[$name]=$image addresses[$name]=10.0.0.$number users[$name]=${user:-$(directive "$image" USER)}
 	cp -al "$work/$image.image" "$root"
@@ -149,4 +149,16 @@ stop() {
 	wait "${pids[$1]}" 2>/dev/null || code=$?
 	unset "pids[$1]"
 	[[ ${2:-TERM} != TERM ]] || ((code == 0)) || fail "$1: exit code $code after SIGTERM: $(<"$work/$1.log")"
+}
+
+# logs_of NAME prints the log of a container, or the end of all logs if NAME is a cluster.
+logs_of() { cat "$work/$1.log" 2>/dev/null || tail -n 20 "$work"/*.log; }
+
+# round_trip NAME ADDRESS [KCAT-OPTION…] produces the name, and consumes it in a group.
+round_trip() {
+	local name=$1 kcat=(timeout 60 kcat -b "${@:2}") got
+	echo "$name" | "${kcat[@]}" -P -t greetings || fail "$name: could not produce: $(logs_of "$name")"
+	got=$("${kcat[@]}" -q -c 1 -X auto.offset.reset=earliest -d cgrp,fetch -G readers greetings 2>"$work/$name.kcat") || true
+	[[ $got == "$name" ]] || fail "$name: consumed '$got': $(tail -n 40 "$work/$name.kcat") $(logs_of "$name")"
+	echo "ok: $name"
 }

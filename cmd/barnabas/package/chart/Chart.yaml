@@ -1,5 +1,5 @@
 apiVersion: v2
 name: barnabas
 description: A cluster of Kafka-compatible brokers, with an optional schema registry and web console
-version: 0.1.0
+version: 0.2.0
 kubeVersion: ">=1.25.0-0"

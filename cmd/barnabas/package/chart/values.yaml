@@ -12,7 +12,7 @@ replicas: 3
 # How many of the first brokers are also controllers. Fixed.
 voters: 3
 
-# Each broker's volume. Fixed.
+# Each broker's volume. The class is fixed, and the manual has the steps for a new size.
 storage:
   size: 20Gi
   className: "" # the default class
@@ -36,7 +36,7 @@ tls:
   # The Secret with tls.crt, tls.key and ca.crt. Default: NAME-tls.
   secret: ""
   # An entry of that Secret with both the private key and the chain, such as cert-manager's
-  # tls-combined.pem. With it, a renewed certificate needs no restart.
+  # tls-combined.pem, to use instead of tls.crt and tls.key.
   combinedKey: ""
 
 auth:
@@ -98,8 +98,11 @@ metrics:
 # Lets only the brokers reach the controller and inter-broker listeners.
 networkPolicy: true
 
-# Makes helm upgrade fail, before it changes anything, unless the cluster is healthy.
+# Makes helm upgrade fail, before it changes anything, if it would harm the cluster.
 checkBeforeUpgrade: true
+
+# With OnDelete, an upgrade restarts no broker, and a pod changes only when it is deleted.
+updateStrategy: RollingUpdate
 
 # Further broker configs, such as num.partitions: 6.
 config: {}
@@ -108,14 +111,17 @@ config: {}
 podAnnotations: {}
 serviceAccountName: ""
 priorityClassName: ""
-nodeSelector: {}
-tolerations: []
 affinity: {}
 extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
+# For the pods of the registry, the console and the Jobs.
+otherPodAnnotations: {}
+
 # For all pods.
+nodeSelector: {}
+tolerations: []
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65534

@@ -3,10 +3,21 @@
 {{- define "barnabas.domain" }}{{ .Release.Name }}.{{ .Release.Namespace }}.svc{{ end }}
 {{- define "barnabas.secret" }}{{ .Values.secret | default .Release.Name | quote }}{{ end }}
 {{- define "barnabas.tlsSecret" }}{{ .Values.tls.secret | default (print .Release.Name "-tls") | quote }}{{ end }}
+{{/* With --reuse-values, a value that the previous chart lacked has no default. */}}
+{{- define "barnabas.updateStrategy" }}{{ .Values.updateStrategy | default "RollingUpdate" }}{{ end }}
 
 {{/* Takes (list $ COMPONENT). */}}
 {{- define "barnabas.labels" -}}
 {app.kubernetes.io/name: barnabas, app.kubernetes.io/instance: {{ (first .).Release.Name }}, app.kubernetes.io/component: {{ last . }}}
+{{- end }}
+
+{{/* Takes a map, and makes its values strings. Without toJson, a large number would get an exponent. */}}
+{{- define "barnabas.annotations" }}
+{{- $strings := dict }}
+{{- range $name, $value := . }}
+{{- $_ := set $strings $name (ternary $value (toJson $value) (kindIs "string" $value)) }}
+{{- end }}
+{{- toJson $strings }}
 {{- end }}
 
 {{- define "barnabas.pod" -}}
@@ -14,6 +25,11 @@ automountServiceAccountToken: false
 enableServiceLinks: false
 imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
 securityContext: {{ toJson .Values.podSecurityContext }}
+{{- range $name, $value := pick .Values "nodeSelector" "tolerations" }}
+{{- if $value }}
+{{ $name }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{/* Ends with the list of mounts, which the caller may continue. */}}
@@ -46,7 +62,8 @@ resources:
 
 {{/*
 The volume at /etc/barnabas, with only the secrets that a pod needs. Takes a dict with root, user,
-and isServer for the private key. Ends with the list of sources, which the caller may continue.
+isServer for the private key, and optionally configMap. Ends with the list of sources, which the
+caller may continue.
 */}}
 {{- define "barnabas.configVolume" -}}
 {{- $tls := .root.Values.tls -}}
@@ -54,7 +71,7 @@ and isServer for the private key. Ends with the list of sources, which the calle
   projected:
     defaultMode: 288 # 0440
     sources:
-      - configMap: {name: {{ .root.Release.Name }}}
+      - configMap: {name: {{ .configMap | default (print .root.Release.Name "-clients") }}}
       {{- if .root.Values.auth.enabled }}
       - secret:
           name: {{ include "barnabas.secret" .root }}

@@ -15,8 +15,7 @@ ssl.truststore.location=/etc/barnabas/ca.crt
 {{- if and .Values.tls.enabled .Values.tls.combinedKey }}
 ssl.keystore.location=/etc/barnabas/keystore.pem
 {{- else if .Values.tls.enabled }}
-ssl.keystore.key=${dir:/etc/barnabas:tls.key}
-ssl.keystore.certificate.chain=${dir:/etc/barnabas:tls.crt}
+ssl.keystore.location=/etc/barnabas
 {{- end }}
 {{- end }}
 

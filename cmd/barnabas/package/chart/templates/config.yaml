@@ -1,12 +1,28 @@
+{{- $name := include "barnabas.brokerConfigMap" . -}}
+# Each broker config has its own name, so that it never reaches the pods of another revision.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ $name }}
 data:
-  {{- range until (int .Values.replicas) }}
-  {{ $.Release.Name }}-{{ . }}.properties: |
-    {{- include "barnabas.brokerProperties" (list $ .) | nindent 4 }}
-  {{- end }}
+  {{- include "barnabas.brokerFiles" . | nindent 2 }}
+{{- range without (include "barnabas.live" . | fromJson).configMaps $name }}
+{{- with lookup "v1" "ConfigMap" $.Release.Namespace . }}
+---
+# A broker still mounts this config, which Helm would otherwise delete.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .metadata.name }}
+data: {{ toJson .data }}
+{{- end }}
+{{- end }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ .Release.Name }}-clients
+data:
   admin.properties: |
     {{- include "barnabas.clientProperties" (list . "admin") | nindent 4 }}
   registry.properties: |

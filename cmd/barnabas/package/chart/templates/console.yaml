@@ -19,6 +19,7 @@ spec:
   template:
     metadata:
       labels: {{ $labels }}
+      annotations: {{ include "barnabas.annotations" .Values.otherPodAnnotations }}
     spec:
       {{- include "barnabas.pod" . | nindent 6 }}
       containers:

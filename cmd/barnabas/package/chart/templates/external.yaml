@@ -11,7 +11,7 @@ metadata:
   annotations: {{ toJson $external.annotations | replace "{host}" (first $address) }}
 spec:
   type: {{ $external.type }}
-  publishNotReadyAddresses: true # see the brokers' readiness probe
+  publishNotReadyAddresses: true # a broker can lead partitions while others catch up
   {{- with $external.sourceRanges }}
   loadBalancerSourceRanges: {{ toJson . }}
   {{- end }}

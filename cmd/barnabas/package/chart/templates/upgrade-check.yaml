@@ -1,24 +1,70 @@
-{{- /* A StatefulSet with parallel pod management stops its first pod even if another is down. */}}
-{{- if .Values.checkBeforeUpgrade -}}
+{{- if .Values.checkBeforeUpgrade }}
+{{- $live := include "barnabas.live" . | fromJson }}
+{{- $kubernetes := .Capabilities.KubeVersion.Version }}
+{{- $isRolling := eq (include "barnabas.updateStrategy" .) "RollingUpdate" }}
+{{- $replacesUnreadyPods := semverCompare ">=1.37.0-0" $kubernetes }}
+{{- if and $isRolling $replacesUnreadyPods $live.legacyPods (gt (int $live.replicas) 1) }}
+  {{- fail (print "Kubernetes would stop these pods of release 0.6 together with other brokers: " (join ", " $live.legacyPods)
+    ". Upgrade with --set updateStrategy=OnDelete, and delete them one at a time; see docs/KUBERNETES.md") }}
+{{- end }}
+
+{{- /* The state of the cluster must not prevent a reversal, or the repair of a cluster that is down. */}}
+{{- $isReversal := eq $live.checksum (include "barnabas.brokerChecksum" .) }}
+{{- $keepsBrokers := and $live.replicas (ge (int .Values.replicas) (int $live.replicas)) }}
+{{- $restart := ternary "down-first" "highest-first" $replacesUnreadyPods }}
+{{- if or $isReversal (not $isRolling) }}
+  {{- $restart = "none" }}
+{{- end }}
+{{- /* The Service's name could lead to a broker that accepts connections but does not respond. */}}
+{{- $servers := list }}
+{{- range until (int .Values.voters) }}
+  {{- $servers = append $servers (printf "%s-%d.%s:9092" $.Release.Name . (include "barnabas.domain" $)) }}
+{{- end }}
+{{- $name := print .Release.Name "-check" -}}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  annotations:
+    helm.sh/hook: pre-upgrade
+    helm.sh/hook-weight: "-1"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+data:
+  {{- include "barnabas.brokerFiles" . | nindent 2 }}
+---
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ .Release.Name }}-check
+  name: {{ $name }}
   annotations:
     helm.sh/hook: pre-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec:
-  backoffLimit: 3
+  backoffLimit: 1
   template:
     metadata:
       labels: {{ include "barnabas.labels" (list . "check") }}
+      annotations: {{ include "barnabas.annotations" .Values.otherPodAnnotations }}
     spec:
       {{- include "barnabas.pod" . | nindent 6 }}
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       restartPolicy: Never
       containers:
+        - name: config
+          args: [config, show, --overrides, --config, /etc/barnabas/{{ .Release.Name }}-0.properties]
+          {{- include "barnabas.brokerContainer" . | nindent 10 }}
+          resources: {{ (include "barnabas.jobContainer" . | fromYaml).resources | toJson }}
         - name: check
-          args: [cluster, status]
+          {{- if and $keepsBrokers (or $isReversal $live.isDown) }}
+          args: [help, cluster, check-rollout] # fails only if the image is older than the chart
+          {{- else }}
+          args: [cluster, check-rollout, --brokers={{ .Values.replicas }}, --voters={{ .Values.voters }}, --restart={{ $restart }},
+            "--bootstrap-server={{ join "," $servers }}"]
+          {{- end }}
           {{- include "barnabas.jobContainer" . | nindent 10 }}
       volumes:
-        {{- include "barnabas.configVolume" (dict "root" . "user" "admin") | nindent 8 }}
+        {{- include "barnabas.brokerVolumes" (list . $name) | nindent 8 }}
+        - {name: data, emptyDir: {}}
 {{- end }}

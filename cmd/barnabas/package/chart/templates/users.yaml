@@ -23,6 +23,7 @@ spec:
   template:
     metadata:
       labels: {{ include "barnabas.labels" (list . "users") }}
+      annotations: {{ include "barnabas.annotations" .Values.otherPodAnnotations }}
     spec:
       {{- include "barnabas.pod" . | nindent 6 }}
       restartPolicy: Never

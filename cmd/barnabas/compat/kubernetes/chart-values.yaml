@@ -21,5 +21,6 @@ config:
   group.initial.rebalance.delay.ms: 0
   remote.log.manager.task.interval.ms: 200
 podAnnotations: {restart: 1}
+otherPodAnnotations: {mesh: false}
 tolerations: [{key: brokers, operator: Exists}]
 extraEnv: [{name: BARNABAS_TOPICS, value: greetings}]
