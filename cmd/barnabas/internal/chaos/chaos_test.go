@@ -15,6 +15,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/cli/clitest"
+	"barnabas/cmd/barnabas/internal/junit"
 )
 
 // TestMain makes the test binary the service under test if it is started with "service MODE".
@@ -110,7 +111,7 @@ func TestALostRecordIsNamedInEveryReport(t *testing.T) {
 		t.Errorf("the page lacks the record or its range: %v", err)
 	}
 	var report struct {
-		Suite junitSuite `xml:"testsuite"`
+		Suite junit.Suite `xml:"testsuite"`
 	}
 	encoded, _ := os.ReadFile(junitFile)
 	err := xml.Unmarshal(encoded, &report)

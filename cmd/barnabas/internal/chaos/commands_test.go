@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/shell"
 )
 
 func TestShapesWithCommands(t *testing.T) {
@@ -96,7 +97,7 @@ func TestAnOutputCommandIsLimited(t *testing.T) {
 
 func TestAQuotedArgumentSurvivesTheShell(t *testing.T) {
 	for _, word := range []string{"", "~", "~/a", "a~", "a b", "it's", "$HOME", "*", "#", "a\nb", "é"} {
-		got, err := shellCommand(t.Context(), "printf '<%s>' a "+cli.ShellQuoteIfNeeded(word)).Output()
+		got, err := shell.Command(t.Context(), "printf '<%s>' a "+cli.ShellQuoteIfNeeded(word)).Output()
 		if want := "<a><" + word + ">"; string(got) != want {
 			t.Errorf("got %q and error %v, want %q", got, err, want)
 		}

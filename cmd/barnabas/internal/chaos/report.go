@@ -2,13 +2,13 @@ package chaos
 
 import (
 	"bytes"
-	"encoding/xml"
 	"errors"
 	"fmt"
 	"os"
 	"strings"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/junit"
 	"barnabas/sim/page"
 )
 
@@ -89,35 +89,14 @@ func (r *seedRun) writeTimeline() error {
 	return os.WriteFile(r.pageFile, html.Bytes(), 0o666)
 }
 
-type junitSuite struct {
-	Name     string      `xml:"name,attr"`
-	Tests    int         `xml:"tests,attr"`
-	Failures int         `xml:"failures,attr"`
-	Errors   int         `xml:"errors,attr"`
-	Cases    []junitCase `xml:"testcase"`
-}
-
-type junitCase struct {
-	Class   string        `xml:"classname,attr"`
-	Name    string        `xml:"name,attr"`
-	Seconds string        `xml:"time,attr"`
-	Failure *junitMessage `xml:"failure"`
-	Error   *junitMessage `xml:"error"`
-}
-
-type junitMessage struct {
-	Message string `xml:"message,attr"`
-	Text    string `xml:",chardata"`
-}
-
 // writeJUnit writes one test for each seed that has run.
 func (e *experiment) writeJUnit(runs []*seedRun) error {
-	suite := junitSuite{Name: chaosPath, Tests: len(runs)}
+	suite := junit.Suite{Name: chaosPath, Tests: len(runs)}
 	for _, r := range runs {
-		test := junitCase{Class: "chaos." + e.guarantees(), Name: r.name(), Seconds: fmt.Sprintf("%.3f", r.took.Seconds())}
+		test := junit.Case{Class: "chaos." + e.guarantees(), Name: r.name(), Seconds: fmt.Sprintf("%.3f", r.took.Seconds())}
 		if r.err != nil {
 			first, _, _ := strings.Cut(r.err.Error(), "\n")
-			message := &junitMessage{first, fmt.Sprintf("%v\n%s", r.err, r.repeatCommand())}
+			message := &junit.Message{Message: first, Text: fmt.Sprintf("%v\n%s", r.err, r.repeatCommand())}
 			if r.isViolated() {
 				if r.result.Cause != "" {
 					message.Message = r.result.Cause
@@ -130,12 +109,5 @@ func (e *experiment) writeJUnit(runs []*seedRun) error {
 		}
 		suite.Cases = append(suite.Cases, test)
 	}
-	encoded, err := xml.MarshalIndent(struct {
-		XMLName xml.Name   `xml:"testsuites"`
-		Suite   junitSuite `xml:"testsuite"`
-	}{Suite: suite}, "", "  ")
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(e.junitFile, fmt.Appendf(nil, "%s%s\n", xml.Header, encoded), 0o666)
+	return suite.WriteFile(e.junitFile)
 }

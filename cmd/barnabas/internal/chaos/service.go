@@ -15,6 +15,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"barnabas/cmd/barnabas/internal/shell"
 	"barnabas/sim/clustertest"
 )
 
@@ -163,7 +164,7 @@ func (o *processOutput) Write(text []byte) (int, error) {
 }
 
 func (o *processOutput) endLine() {
-	line := printableLine(string(o.line))
+	line := shell.PrintableLine(string(o.line))
 	if o.line = o.line[:0]; line == "" {
 		return
 	}

@@ -8,10 +8,9 @@ import (
 	"io"
 	"os/exec"
 	"slices"
-	"strings"
 	"time"
 
-	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/shell"
 )
 
 // shellCall is one call of a command of the user's.
@@ -40,8 +39,8 @@ func (e *exitError) Error() string {
 func (r *seedRun) runShell(call shellCall) error {
 	ctx, cancel := context.WithTimeout(r.ctx, r.timeout)
 	defer cancel()
-	var messages tailBuffer
-	cmd := shellCommand(ctx, call.command)
+	var messages shell.Tail
+	cmd := shell.Command(ctx, call.command)
 	cmd.Env = slices.Concat(r.environment(r.addresses), call.environ)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(call.stdin), &messages, &messages
 	cmd.WaitDelay = time.Second // a background process may hold the output open
@@ -59,29 +58,4 @@ func (r *seedRun) runShell(call shellCall) error {
 		return &exitError{call.flag, exit, messages.String()}
 	}
 	return fmt.Errorf("--%s: %w", call.flag, err)
-}
-
-// maxMessageBytes is how much of a command's messages is kept.
-const maxMessageBytes = 4 << 10
-
-// tailBuffer keeps the end of what is written to it.
-type tailBuffer struct{ text []byte }
-
-func (b *tailBuffer) Write(text []byte) (int, error) {
-	b.text = append(b.text, text...)
-	b.text = b.text[max(0, len(b.text)-maxMessageBytes):]
-	return len(text), nil
-}
-
-// String returns lines that are safe to print.
-func (b *tailBuffer) String() string {
-	var lines []string
-	for line := range strings.Lines(strings.TrimSpace(string(b.text))) {
-		lines = append(lines, printableLine(line))
-	}
-	return strings.Join(lines, "\n")
-}
-
-func printableLine(line string) string {
-	return cli.EscapeControls(strings.ReplaceAll(strings.TrimRight(line, "\r\n"), "\t", "    "))
 }

@@ -1,4 +1,4 @@
-package chaos
+package shell
 
 import (
 	"context"
@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// shellCommand sets the whole command line, because cmd.exe does not understand Go's quoting.
-func shellCommand(ctx context.Context, command string) *exec.Cmd {
+// Command sets the whole command line, because cmd.exe does not understand Go's quoting.
+func Command(ctx context.Context, command string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "cmd.exe")
 	cmd.SysProcAttr = &syscall.SysProcAttr{CmdLine: `cmd.exe /S /C "` + command + `"`}
 	return cmd
