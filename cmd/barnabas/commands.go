@@ -20,6 +20,7 @@ import (
 	"barnabas/cmd/barnabas/internal/schemaregistry"
 	"barnabas/cmd/barnabas/internal/simulate"
 	"barnabas/cmd/barnabas/internal/start"
+	"barnabas/cmd/barnabas/internal/stress"
 	"barnabas/cmd/barnabas/internal/topic"
 	"barnabas/cmd/barnabas/internal/transaction"
 )
@@ -46,6 +47,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			faults.Command(),
 			chaos.Command(),
 			chaos.VerifyCommand(),
+			stress.Command(),
 			configs.Command(start.ShowConfigCommand()),
 			bench.Command(),
 			codes.Command(),

@@ -1,0 +1,98 @@
+package stress
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/linearizability"
+)
+
+// report prints the result, writes the page and the JUnit XML, and returns the exit code.
+func (v *invocation) report(r *result) int {
+	var out strings.Builder
+	if v.asJSON || v.cluster.JSON() {
+		cli.WriteJSON(&out, r)
+	} else {
+		fmt.Fprintf(&out, "%s\n%s", r.Headline(), r.Details())
+	}
+	code := v.p.Print(out.String())
+	v.logf("to check the history again: %s", v.checkCommand())
+	if err := errors.Join(v.writePage(r), v.writeJUnit(r)); err != nil {
+		code = v.p.Fail(commandPath, err)
+	}
+	return max(code, exitCodes[r.Verdict])
+}
+
+func (v *invocation) checkCommand() string {
+	return fmt.Sprintf("%s check --porcupine all %s", v.p.Invocation, cli.ShellQuoteIfNeeded(v.historyFile))
+}
+
+// Headline states the verdict, and what the cluster went through.
+func (r *result) Headline() string {
+	statements := map[string]string{holds: "the guarantees hold", violated: "the guarantees are violated", inconclusive: "the run is inconclusive"}
+	faults := 0
+	for _, n := range r.Faults {
+		faults += n
+	}
+	return fmt.Sprintf("%s: %s, %s and %s in %.0fs", statements[r.Verdict], cli.Pluralize(faults, "fault"),
+		cli.Pluralize(r.LeaderChanges, "leader change"), cli.Pluralize(r.ISRShrinks, "ISR shrink"), r.Seconds)
+}
+
+// Details returns indented lines with the first violation of each kind, the notes and the counts.
+func (r *result) Details() string {
+	var b strings.Builder
+	add := func(format string, arguments ...any) {
+		lines := strings.Split(fmt.Sprintf(format, arguments...), "\n")
+		for i := range lines {
+			lines[i] = cli.EscapeControls(lines[i])
+		}
+		fmt.Fprintf(&b, "  %s\n", strings.Join(lines, "\n    "))
+	}
+	if r.Cause != "" {
+		add("likely cause: %s", r.Cause)
+	}
+	shown := map[string]bool{}
+	for _, v := range r.Violations {
+		// Porcupine only confirms what the other checkers have found, with a longer proof.
+		isConfirmation := v.Kind == linearizability.NotLinearizable.String() && len(shown) > 0
+		if !shown[v.Kind] && !isConfirmation {
+			shown[v.Kind] = true
+			add("%s", strings.Join(append([]string{v.Message}, v.Operations...), "\n"))
+		}
+	}
+	if len(r.Anomalies) > 0 {
+		add("anomalies: %s", formatCounts(r.Anomalies))
+	}
+	for _, note := range r.Notes {
+		add("note: %s", note)
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Omitted)) {
+		add("left out %s: %s", name, r.Omitted[name])
+	}
+	if len(r.Faults) > 0 {
+		add("faults: %s", formatCounts(r.Faults))
+	}
+	add("records: %d acknowledged, %d compacted, %s", r.Acknowledged, r.Compacted, cli.Pluralize(r.ProducerErrors, "producer error"))
+	add("transactions: %d committed, %d aborted, %d fenced", r.Commits, r.Aborts, r.Takeovers)
+	add("groups: %d assignments, %d offset commits, %d share deliveries", r.Assignments, r.OffsetCommits, r.ShareDeliveries)
+	if len(r.Outages) > 0 {
+		var longest float64
+		for _, o := range r.Outages {
+			longest = max(longest, o.To-o.From)
+		}
+		add("unavailable for writes: %s, for up to %.1fs", cli.Pluralize(len(r.Outages), "time"), longest)
+	}
+	return b.String()
+}
+
+func formatCounts(counts map[string]int) string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		parts = append(parts, fmt.Sprint(name, " ", counts[name]))
+	}
+	return strings.Join(parts, ", ")
+}

@@ -1,0 +1,109 @@
+package stress
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/stress/workload"
+	"barnabas/linearizability"
+)
+
+// The verdicts are those of barnabas chaos.
+const (
+	holds        = "holds"
+	violated     = "violated"
+	inconclusive = "inconclusive"
+)
+
+var exitCodes = map[string]int{holds: cli.ExitOK, violated: cli.ExitViolation, inconclusive: cli.ExitFailure}
+
+// result is the outcome of a run. Scripts depend on its keys; the first six are as in barnabas chaos.
+type result struct {
+	Verdict    string         `json:"verdict"`
+	Violations []violation    `json:"violations"` // the first few of each kind
+	Notes      []string       `json:"notes"`      // what could not be checked
+	Cause      string         `json:"cause,omitempty"`
+	Faults     map[string]int `json:"faults"`
+	Seconds    float64        `json:"seconds"`
+
+	Began     time.Time         `json:"began"`
+	Prefix    string            `json:"prefix"`
+	Workloads []string          `json:"workloads"`
+	Omitted   map[string]string `json:"omitted_workloads"`
+	workload.Counts
+	Anomalies map[string]int          `json:"anomalies"`
+	Checked   linearizability.Checked `json:"checked"`
+	Timeline  []fault                 `json:"timeline"`
+	Outages   []outage                `json:"outages"`
+	Leftovers []string                `json:"leftovers"`
+
+	setup         setup
+	latencies     []latencyBucket
+	leaderChanges []time.Duration
+}
+
+type violation struct {
+	Kind       string   `json:"kind"`
+	ID         string   `json:"id"` // a partition, a key or a transactional ID
+	Message    string   `json:"message"`
+	Operations []string `json:"operations"` // the lines of the history that prove it
+}
+
+func newResult(prefix string) *result {
+	return &result{
+		Verdict: holds, Prefix: prefix, Violations: []violation{}, Notes: []string{}, Faults: map[string]int{},
+		Anomalies: map[string]int{}, Timeline: []fault{}, Outages: []outage{}, Leftovers: []string{},
+	}
+}
+
+// addDoubt rules out a pass.
+func (r *result) addDoubt(format string, arguments ...any) {
+	r.Notes = append(r.Notes, fmt.Sprintf(format, arguments...))
+	if r.Verdict == holds {
+		r.Verdict = inconclusive
+	}
+}
+
+// check reads the history back from its file, so that it checks what barnabas check would, and can
+// name lines.
+func (r *result) check(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	h, err := linearizability.Read(file)
+	if err != nil {
+		return err
+	}
+	r.latencies, r.Outages = latenciesOf(h, r.Seconds), cli.NonNil(outagesOf(h, r.Seconds))
+	report, err := linearizability.Examine(h, linearizability.Windows{})
+	if err == nil {
+		r.addFindings(h, report)
+	}
+	return err
+}
+
+func (r *result) addFindings(h *linearizability.History, report *linearizability.Report) {
+	r.Checked = report.Checked
+	var causes []string
+	for i := range report.Findings {
+		f := &report.Findings[i]
+		if f.Anomaly == linearizability.LinearizabilityUnknown {
+			r.addDoubt("%s: %s", f.Where, f.Detail)
+			continue
+		}
+		lines := strings.Split(h.Describe(f), "\n    ")
+		r.Verdict = violated
+		r.Violations = append(r.Violations, violation{f.Anomaly.String(), f.Where, lines[0], lines[1:]})
+		r.Anomalies[f.Anomaly.String()] = report.Count(f.Anomaly)
+		if cause := r.explain(f); cause != "" && !slices.Contains(causes, cause) {
+			causes = append(causes, cause)
+		}
+	}
+	r.Cause = strings.Join(causes, ". ")
+}

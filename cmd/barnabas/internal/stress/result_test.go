@@ -1,0 +1,72 @@
+package stress
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/cli/clitest"
+	"barnabas/linearizability"
+)
+
+func TestViolationIsReportedWithProofAndCause(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const history = `barnabas-history 1
+partition 0 producers-0
+client 0 retrying
+send 0 0 1 2 ok 0.0@0
+send 0 0 3 2000000000 ok 0.1@0
+`
+	if err := os.WriteFile("history", []byte(history), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	h, r := clitest.New(), newResult("test")
+	r.Seconds, r.setup.LeaderAcks, r.setup.Partitions = 3, true, 1
+	r.addDoubt("<b>\x1b")
+	if err := r.check("history"); err != nil {
+		t.Fatal(err)
+	}
+	v := &invocation{p: &h.Program, pageFile: "page", junitFile: "junit"}
+	if code := v.report(r); code != cli.ExitViolation {
+		t.Errorf("exit code: got %d, want %d", code, cli.ExitViolation)
+	}
+	for _, want := range []string{"are violated", "likely cause: acks=1", "line 4: send 0 0 1 2", `<b>\x1b`} {
+		if !strings.Contains(h.Out.String(), want) {
+			t.Errorf("the output lacks %q:\n%s", want, h.Out.String())
+		}
+	}
+	assertFileHas(t, "junit", `<failure message="acks=1`)
+	assertFileHas(t, "page", "&lt;b&gt;")
+	assertFileHas(t, "page", "producers-0 unavailable, from 0.0s to 2.0s")
+}
+
+func TestVerdictOfAFindingWithoutCause(t *testing.T) {
+	for anomaly, want := range map[linearizability.Anomaly]string{
+		linearizability.LinearizabilityUnknown: inconclusive, linearizability.LostWrite: violated,
+	} {
+		r := newResult("test")
+		r.setup.LeaderAcks = true // which transactions do not use
+		report := &linearizability.Report{Findings: []linearizability.Finding{{Anomaly: anomaly, Where: "transactions-0"}}}
+		r.addFindings(&linearizability.History{}, report)
+		if r.Verdict != want || r.Cause != "" {
+			t.Errorf("%v: got %s with the cause %q, want %s", anomaly, r.Verdict, r.Cause, want)
+		}
+	}
+}
+
+func TestStalls(t *testing.T) {
+	const end = 100
+	for name, c := range map[string]struct{ sends, want []span }{
+		"idle":             {[]span{{0, 0.1}, {9, 9.1}}, nil},
+		"slow":             {[]span{{1, 5}, {2, 5.1}}, []span{{1, 5}}},
+		"another succeeds": {[]span{{1, 9}, {1.2, 1.5}}, []span{{1.5, 9}}},
+		"failed":           {[]span{{1, end}, {4, 4.5}, {50, 50.1}}, []span{{1, 4.5}}},
+		"no recovery":      {[]span{{0, 0.1}, {7, end}, {8, end}}, []span{{7, end}}},
+	} {
+		if got := stalls(c.sends, end); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,10 @@
+// Package workload runs clients against any Kafka-compatible cluster, and records what they observe
+// as a history for package linearizability. It checks nothing itself.
+//
+// The history must claim only what Kafka guarantees. So a request that fails has an unknown
+// outcome, and a response that a deposed leader or coordinator may have sent is recorded only where
+// the checkers allow it to be stale.
+//
+// A Recorder goes through Prepare, Start, Finish and Cleanup. Every topic, group and transactional
+// ID that it uses begins with Options.Prefix.
+package workload

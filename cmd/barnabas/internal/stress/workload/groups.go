@@ -1,0 +1,186 @@
+package workload
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/url"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
+
+	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/linearizability"
+)
+
+const (
+	groupMembers      = 2
+	minMemberLifetime = 10 * time.Second
+)
+
+// member consumes the producers' topic in a group. Each committed offset is a register in the
+// history, whose values the commit's metadata makes unique.
+type member struct {
+	*Recorder
+	workload  string
+	delivered map[int32]int64 // the offset after the highest that any member of the group has received
+	id        uint32
+	commits   int
+	// A commit that the client library retried could take effect twice, so the committer sends each
+	// request once.
+	consumer, committer *kgo.Client
+}
+
+func (r *Recorder) startGroup(ctx context.Context, workload string) {
+	r.createdGroups = append(r.createdGroups, r.name(workload))
+	options := []kgo.Opt{
+		kgo.ConsumerGroup(r.name(workload)), kgo.ConsumeTopics(r.name(Producers)), kgo.DisableAutoCommit(),
+		kgo.FetchMaxWait(time.Second), kgo.SessionTimeout(10 * time.Second), kgo.RebalanceTimeout(10 * time.Second),
+		kgo.OnPartitionsAssigned(func(context.Context, *kgo.Client, map[string][]int32) {
+			r.update(func(*linearizability.History, int64) { r.recording.Counts.Assignments++ })
+		}),
+	}
+	if workload == ConsumerGroups {
+		options = append(options, kgo.ServerSideBalancer())
+	}
+	versions := kversion.Stable() // the last versions with topic names and a single group
+	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)
+	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 7)
+	delivered := map[int32]int64{}
+	for range groupMembers {
+		r.supervise(workload, func() error {
+			m := &member{Recorder: r, workload: workload, delivered: delivered, id: r.addClient(linearizability.Consumer)}
+			return r.withClient(ctx, func(committer *kgo.Client) error {
+				return r.withClient(ctx, func(consumer *kgo.Client) error {
+					m.consumer, m.committer = consumer, committer
+					m.run(ctx)
+					return nil
+				}, options...)
+			}, kgo.MaxVersions(versions))
+		})
+	}
+}
+
+// run consumes for a random time, so that the group keeps rebalancing. After an hour commits become
+// rarer, because Porcupine's memory is quadratic in the operations of a register.
+func (m *member) run(ctx context.Context) {
+	leaves := time.Now().Add(minMemberLifetime + rand.N(3*minMemberLifetime))
+	for time.Now().Before(leaves) && m.pause(max(time.Second, time.Since(m.Began)/3600)) {
+		if positions := m.poll(ctx); len(positions) > 0 {
+			m.noteError(m.workload, m.commit(ctx, positions))
+		}
+	}
+}
+
+// poll returns the position in each partition that had records. A group may repeat records, but
+// not skip any, so a poll in the history starts no later than the group's first undelivered offset.
+func (m *member) poll(ctx context.Context) map[int32]int64 {
+	limited, cancel := context.WithTimeout(ctx, pollInterval)
+	defer cancel()
+	fetches := m.consumer.PollFetches(limited)
+	if limited.Err() == nil {
+		m.noteError(m.workload, fetches.Err())
+	}
+	positions := map[int32]int64{}
+	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
+		if len(p.Records) == 0 || m.findPartition(p.Topic, p.Partition) == nil {
+			return
+		}
+		m.update(func(h *linearizability.History, _ int64) {
+			next := m.addPolls(h, m.id, min(p.Records[0].Offset, m.delivered[p.Partition]), p.Records)
+			positions[p.Partition], m.delivered[p.Partition] = next, max(next, m.delivered[p.Partition])
+		})
+	})
+	return positions
+}
+
+// commit reads the committed offsets, and then overwrites them. A deposed coordinator may return
+// stale offsets, so the reads are recorded only if the same broker accepts the commit.
+func (m *member) commit(ctx context.Context, positions map[int32]int64) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	node, err := m.findCoordinator(ctx, m.workload)
+	if err != nil {
+		return err
+	}
+	coordinator := m.committer.Broker(int(node.ID))
+	reads, err := m.fetchOffsets(ctx, coordinator, positions)
+	if err != nil {
+		return err
+	}
+	m.commits++
+	metadata, call := fmt.Sprintf("%d.%d", m.id, m.commits), m.now()
+	err = m.commitOffsets(ctx, coordinator, positions, metadata)
+	m.update(func(h *linearizability.History, now int64) {
+		if err == nil {
+			h.Operations = append(h.Operations, reads...)
+			m.recording.Counts.OffsetCommits++
+			m.progressed[m.workload] = true
+		}
+		for index, offset := range positions {
+			write := m.operation(linearizability.Set, index, offset, metadata, call, now)
+			if err != nil {
+				write.Outcome, write.Return = linearizability.Unknown, linearizability.Never
+			}
+			h.Add(write)
+		}
+	})
+	return err
+}
+
+func (m *member) operation(kind linearizability.Kind, index int32, offset int64, metadata string, call, ret int64) linearizability.Operation {
+	value := ""
+	if offset >= 0 {
+		value = fmt.Sprintf("%d/%s", offset, url.QueryEscape(metadata))
+	}
+	return registerOperation(kind, m.id, fmt.Sprintf("%s/%s-%d", m.workload, Producers, index), value, call, ret)
+}
+
+func (m *member) fetchOffsets(ctx context.Context, coordinator *kgo.Broker, positions map[int32]int64) ([]linearizability.Operation, error) {
+	topic := kmsg.OffsetFetchRequestTopic{Topic: m.name(Producers)}
+	for index := range positions {
+		topic.Partitions = append(topic.Partitions, index)
+	}
+	request := kmsg.NewPtrOffsetFetchRequest()
+	request.Group, request.RequireStable, request.Topics = m.name(m.workload), true, []kmsg.OffsetFetchRequestTopic{topic}
+	call := m.now()
+	response, err := request.RequestWith(ctx, coordinator)
+	if err != nil {
+		return nil, err
+	}
+	var reads []linearizability.Operation
+	code := response.ErrorCode
+	for _, t := range response.Topics {
+		for _, p := range t.Partitions {
+			code = cmp.Or(code, p.ErrorCode)
+			reads = append(reads, m.operation(linearizability.Get, p.Partition, p.Offset, client.StringOrEmpty(p.Metadata), call, m.now()))
+		}
+	}
+	return reads, kerr.ErrorForCode(code)
+}
+
+func (m *member) commitOffsets(ctx context.Context, coordinator *kgo.Broker, positions map[int32]int64, metadata string) error {
+	topic := kmsg.OffsetCommitRequestTopic{Topic: m.name(Producers)}
+	for index, offset := range positions {
+		p := kmsg.NewOffsetCommitRequestTopicPartition()
+		p.Partition, p.Offset, p.Metadata = index, offset, &metadata
+		topic.Partitions = append(topic.Partitions, p)
+	}
+	request := kmsg.NewPtrOffsetCommitRequest()
+	request.Group, request.Topics = m.name(m.workload), []kmsg.OffsetCommitRequestTopic{topic}
+	request.MemberID, request.Generation = m.consumer.GroupMetadata()
+	response, err := request.RequestWith(ctx, coordinator)
+	if err != nil {
+		return err
+	}
+	for _, t := range response.Topics {
+		for _, p := range t.Partitions {
+			err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
+		}
+	}
+	return err
+}

@@ -1,0 +1,193 @@
+package workload
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/linearizability"
+)
+
+const fetchBytes = 256 << 10
+
+// cursor is a position in a partition. Readers send their own Fetch requests, because a client
+// library would hide a truncation by resetting its position.
+type cursor struct {
+	*partition
+	offset        int64
+	isUncommitted bool
+}
+
+var decompressor = kgo.DefaultDecompressor()
+
+// fetch sends one request to the leader, and advances the cursor.
+func (r *Recorder) fetch(ctx context.Context, c *cursor) ([]*kgo.Record, error) {
+	state := r.stateOf(c.partition)
+	if state.Leader < 0 {
+		return nil, kerr.LeaderNotAvailable
+	}
+	wanted := kmsg.NewFetchRequestTopicPartition()
+	wanted.Partition, wanted.FetchOffset, wanted.PartitionMaxBytes = c.index, c.offset, fetchBytes
+	wanted.CurrentLeaderEpoch = state.LeaderEpoch
+	request := kmsg.NewPtrFetchRequest()
+	request.Topics = []kmsg.FetchRequestTopic{
+		{Topic: c.topic, TopicID: state.topicID, Partitions: []kmsg.FetchRequestTopicPartition{wanted}},
+	}
+	options := kgo.ProcessFetchPartitionOpts{Offset: c.offset, Topic: c.topic, Partition: c.index}
+	if !c.isUncommitted {
+		request.IsolationLevel, options.IsolationLevel = 1, kgo.ReadCommitted()
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	response, err := request.RequestWith(ctx, r.admin.Broker(int(state.Leader)))
+	if err != nil {
+		return nil, err
+	}
+	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+		return nil, cmp.Or(kerr.ErrorForCode(response.ErrorCode), errors.New("the Fetch response lacks the partition"))
+	}
+	received := &response.Topics[0].Partitions[0]
+	if err := kerr.ErrorForCode(received.ErrorCode); err != nil {
+		return nil, err
+	}
+	fetched, next := kgo.ProcessFetchPartition(options, received, decompressor, nil)
+	if fetched.Err != nil {
+		r.addDoubt("broker %d has served an invalid batch of %s: %v", state.Leader, c.name, fetched.Err)
+		return nil, fetched.Err
+	}
+	c.offset = next
+	return fetched.Records, nil
+}
+
+// readUntil passes the records before the end offset to visit. It fails if the cursor stalls.
+func (r *Recorder) readUntil(ctx context.Context, c cursor, end int64, visit func([]*kgo.Record)) error {
+	for c.offset < end {
+		from := c.offset
+		err := r.retry(ctx, func(ctx context.Context) error {
+			records, err := r.fetch(ctx, &c)
+			if errors.Is(err, kerr.OffsetOutOfRange) {
+				r.skipDeleted(ctx, &c)
+			}
+			if c.offset == from {
+				return cmp.Or(err, errors.New("the leader returns no records"))
+			}
+			visit(slices.DeleteFunc(records, func(record *kgo.Record) bool { return record.Offset >= end || idOf(record) == endID }))
+			return nil
+		})
+		if err != nil {
+			return fmt.Errorf("reading %s at offset %d of %d: %w", c.name, from, end, err)
+		}
+	}
+	return nil
+}
+
+// skipDeleted advances the cursor to the log start offset. No config of the run allows a deletion,
+// so the checkers report the records before it.
+func (r *Recorder) skipDeleted(ctx context.Context, c *cursor) {
+	starts, _ := kadm.NewClient(r.admin).ListStartOffsets(ctx, c.topic)
+	start, ok := starts.Lookup(c.topic, c.index)
+	if !ok || start.Err != nil || start.Offset <= c.offset {
+		return
+	}
+	c.offset = start.Offset
+	if c.workload == Producers {
+		client := r.addClient(linearizability.Consumer)
+		r.update(func(h *linearizability.History, now int64) {
+			query := newPoll(client, c.index, start.Offset, now)
+			query.Kind = linearizability.Earliest
+			h.Add(query)
+		})
+	}
+}
+
+// startReaders follows the end of each partition that is not compacted.
+func (r *Recorder) startReaders(ctx context.Context) {
+	for _, p := range slices.Concat(r.plain, r.transacted) {
+		c := cursor{partition: p}
+		reader := r.newReader(c, false)
+		r.load.Go(func() {
+			for r.pause(pollInterval) {
+				records, _ := r.fetch(ctx, &c) // the final read reports an error that lasts
+				reader.record(records)
+			}
+		})
+	}
+}
+
+// reader is a consumer of one partition in the history.
+type reader struct {
+	recorder *Recorder
+	cursor          // the offset follows the last record that was recorded
+	id       uint32 // of a client for the producers' topic, and otherwise of a CommittedReader
+	isFinal  bool
+}
+
+func (r *Recorder) newReader(c cursor, isFinal bool) *reader {
+	added := &reader{recorder: r, cursor: c, isFinal: isFinal}
+	if c.workload == Producers {
+		added.id = r.addClient(linearizability.Consumer)
+		return added
+	}
+	r.update(func(h *linearizability.History, _ int64) {
+		t := h.Transactions
+		added.id = uint32(len(t.Readers))
+		t.Readers = append(t.Readers, linearizability.CommittedReader{Partition: c.name, From: c.offset, Uncommitted: c.isUncommitted})
+	})
+	return added
+}
+
+func (r *reader) record(records []*kgo.Record) {
+	r.recorder.update(func(h *linearizability.History, now int64) {
+		if r.workload == Producers {
+			r.offset = r.recorder.addPolls(h, r.id, r.offset, records)
+			return
+		}
+		reads := &h.Transactions.Reads
+		switch {
+		case r.isFinal && r.isUncommitted:
+			reads = &h.Transactions.Written
+		case r.isFinal:
+			reads = &h.Transactions.Left
+		}
+		for _, record := range records {
+			if id := idOf(record); !isRegister(record) {
+				value := linearizability.TransactionalValue{Transaction: id.owner, Write: id.number}
+				*reads = append(*reads, linearizability.CommittedRead{Reader: r.id, Offset: record.Offset, Value: value, Return: now})
+			}
+		}
+	})
+}
+
+// maxPollRecords keeps the lines that prove a violation short.
+const maxPollRecords = 8
+
+// addPolls adds the records of one partition, and returns the offset after them. A poll may be
+// stale, so only its return time matters.
+func (r *Recorder) addPolls(h *linearizability.History, client uint32, from int64, records []*kgo.Record) int64 {
+	for chunk := range slices.Chunk(records, maxPollRecords) {
+		poll := newPoll(client, chunk[0].Partition, from, r.now())
+		for _, record := range chunk {
+			id := idOf(record)
+			poll.Runs = append(poll.Runs, linearizability.Run{
+				Offset: record.Offset, First: linearizability.MakeValue(id.owner, id.number), Count: 1, Epoch: linearizability.NoEpoch,
+			})
+			from = record.Offset + 1
+		}
+		h.Add(poll)
+	}
+	return from
+}
+
+func newPoll(client uint32, partition int32, from, now int64) linearizability.Operation {
+	return linearizability.Operation{
+		Kind: linearizability.Poll, Client: client, Partition: uint32(partition), Epoch: linearizability.NoEpoch,
+		Offset: from, Call: now, Return: now,
+	}
+}

@@ -1,0 +1,255 @@
+package workload
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/linearizability"
+)
+
+// The workloads. Producers always runs, because the groups consume its topic.
+const (
+	Producers      = "producers"
+	ClassicGroups  = "classic-groups"
+	ConsumerGroups = "consumer-groups"
+	Transactions   = "transactions"
+	Compaction     = "compaction"
+	ShareGroups    = "share-groups"
+)
+
+// Names lists all workloads.
+var Names = []string{Producers, ClassicGroups, ConsumerGroups, Transactions, Compaction, ShareGroups}
+
+// The writers' percentages of Options.Rate.
+const (
+	producersPercent             = 50
+	transactionsPercent          = 20
+	compactedTransactionsPercent = 20
+	keysPercent                  = 10
+)
+
+const (
+	requestTimeout = 5 * time.Second
+	retryBackoff   = 200 * time.Millisecond
+	pollInterval   = 250 * time.Millisecond
+)
+
+// Cluster creates authenticated clients, and the connections for them.
+type Cluster interface {
+	NewClient(options ...kgo.Opt) (*kgo.Client, error)
+	DialContext(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// Options configures a Recorder.
+type Options struct {
+	Prefix             string
+	Workloads          []string
+	Rate               int // records per second, of all workloads together
+	Partitions         int32
+	ReplicationFactor  int16 // 0 means 3, or the number of brokers if that is lower
+	TopicConfigs       map[string]string
+	LeaderAcks         bool // Producers uses acks=1, and so no idempotence
+	LegacyTransactions bool // without KIP-890
+	RequestFaults      []string
+	Timeout            time.Duration // of each step before and after the load
+}
+
+// Recording is the result of a run.
+type Recording struct {
+	History       *linearizability.History
+	Counts        Counts
+	LeaderChanges []time.Duration // when each was observed
+	RequestFaults map[string]int
+	Doubts        []string // what could not be checked; any entry rules out a pass
+}
+
+// Counts says what has happened during a run.
+type Counts struct {
+	Acknowledged    int `json:"acknowledged_records"`
+	ProducerErrors  int `json:"producer_errors"` // that retries could not resolve
+	Commits         int `json:"committed_transactions"`
+	Aborts          int `json:"aborted_transactions"`
+	Takeovers       int `json:"producer_takeovers"`
+	OffsetCommits   int `json:"offset_commits"`
+	Assignments     int `json:"group_assignments"`
+	Compacted       int `json:"compacted_records"`
+	ShareDeliveries int `json:"share_deliveries"`
+	LeaderChanges   int `json:"leader_changes"`
+	ISRShrinks      int `json:"isr_shrinks"`
+}
+
+// Recorder runs the workloads once.
+type Recorder struct {
+	Options
+	// Prepare sets these fields, and removes the omitted workloads from Options.Workloads.
+	Omitted map[string]string // the reason, by workload
+	Configs map[string]string // of the producers' topic, as far as the cluster tells
+	Began   time.Time         // the origin of the history's clock
+
+	cluster                      Cluster
+	admin                        *kgo.Client
+	maxVersions                  map[int16]int16
+	features                     map[string]int16
+	plain, transacted, compacted []*partition
+	createdTopics                map[string]bool
+	createdGroups                []string
+	network                      *faultyNetwork
+	stopping                     chan struct{} // closed when the load must end
+	cancel                       context.CancelFunc
+	load, background             sync.WaitGroup
+
+	mu         sync.Mutex // guards the following fields, and the states of partitions and groups
+	recording  Recording
+	share      shareGroup
+	progressed map[string]bool  // the workloads that have completed an operation
+	lastErrors map[string]error // by workload
+}
+
+// New returns a Recorder that has not contacted the cluster yet. The caller must call Close.
+func New(cluster Cluster, o Options) (r *Recorder, err error) {
+	r = &Recorder{
+		Options: o, Omitted: map[string]string{}, Began: time.Now(), cluster: cluster, createdTopics: map[string]bool{},
+		network:  &faultyNetwork{cluster: cluster, kinds: o.RequestFaults, injected: map[string]int{}},
+		stopping: make(chan struct{}), progressed: map[string]bool{}, lastErrors: map[string]error{},
+	}
+	r.recording.History = &linearizability.History{Transactions: &linearizability.TransactionHistory{}}
+	r.admin, err = cluster.NewClient(clientOptions()...)
+	return r, err
+}
+
+// Close closes the remaining connections.
+func (r *Recorder) Close() { r.admin.Close() }
+
+// clientOptions make a client retry promptly, so that its backoff adds little to an outage.
+func clientOptions() []kgo.Opt {
+	return []kgo.Opt{
+		kgo.ClientID("barnabas-stress"), kgo.DisableClientMetrics(),
+		kgo.AlwaysRetryEOF(), // a broker may be killed during the handshake
+		kgo.RetryBackoffFn(func(int) time.Duration { return retryBackoff }), kgo.MetadataMinAge(500 * time.Millisecond),
+		kgo.RequestTimeoutOverhead(requestTimeout / 2), kgo.ProduceRequestTimeout(requestTimeout / 2),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0), kgo.UnknownTopicRetries(-1),
+		kgo.StopProducerOnDataLossDetected(), // otherwise it would resend batches with a new epoch
+	}
+}
+
+// withClient calls use with a new client that is subject to the request faults.
+func (r *Recorder) withClient(ctx context.Context, use func(*kgo.Client) error, options ...kgo.Opt) error {
+	own := []kgo.Opt{kgo.WithContext(ctx), kgo.Dialer(r.network.dial)}
+	client, err := r.cluster.NewClient(slices.Concat(clientOptions(), own, options)...)
+	if err != nil {
+		return err
+	}
+	closeClient := sync.OnceFunc(client.Close)
+	defer closeClient()
+	defer context.AfterFunc(ctx, closeClient)() // a batch in flight ignores ctx
+	return use(client)
+}
+
+// Start starts the clients. They run until Finish.
+func (r *Recorder) Start(ctx context.Context) {
+	ctx, r.cancel = context.WithCancel(ctx)
+	r.Began = time.Now()
+	for _, p := range r.partitions() {
+		p.epochs, p.state.sampled = nil, 0 // the samples of Prepare precede the clock's origin
+	}
+	r.background.Go(func() { r.watch(ctx) })
+	r.startProducers(ctx)
+	r.startTransactions(ctx)
+	r.startCompaction(ctx)
+	r.startReaders(ctx)
+	for _, workload := range []string{ClassicGroups, ConsumerGroups} {
+		if r.runs(workload) {
+			r.startGroup(ctx, workload)
+		}
+	}
+	if r.runs(ShareGroups) {
+		r.startShareGroup(ctx)
+	}
+}
+
+func (r *Recorder) runs(workload string) bool { return slices.Contains(r.Workloads, workload) }
+
+// name returns the name of a workload's topic or group.
+func (r *Recorder) name(workload string) string { return r.Prefix + "-" + workload }
+
+// now returns the time on the history's clock.
+func (r *Recorder) now() int64 { return int64(time.Since(r.Began)) }
+
+// update calls change with the lock held, and passes it the time of the change.
+func (r *Recorder) update(change func(h *linearizability.History, now int64)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	change(r.recording.History, r.now())
+}
+
+func (r *Recorder) addClient(class linearizability.Class) uint32 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.recording.History.AddClient(linearizability.Client{Class: class})
+}
+
+// noteError keeps an error, if there is one, to explain why a workload has made no progress.
+func (r *Recorder) noteError(workload string, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.lastErrors[workload] = cmp.Or(err, r.lastErrors[workload])
+}
+
+// supervise runs a client of the load, and restarts it whenever it returns.
+func (r *Recorder) supervise(workload string, run func() error) {
+	r.load.Go(func() {
+		for r.pause(retryBackoff) {
+			r.noteError(workload, run())
+		}
+	})
+}
+
+// pause waits for d on average, and reports whether the load continues.
+func (r *Recorder) pause(d time.Duration) bool {
+	select {
+	case <-r.stopping:
+		return false
+	case <-time.After(d/2 + rand.N(d)):
+		return true
+	}
+}
+
+// interval returns the time between two records of one of the writers that share a percentage.
+func (r *Recorder) interval(percent, writers int) time.Duration {
+	return time.Duration(100*writers) * time.Second / time.Duration(percent*r.Rate)
+}
+
+// Sleep waits for d, and reports whether ctx is still active.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+	return ctx.Err() == nil
+}
+
+// retry calls attempt until it succeeds or is unsupported, for at most Options.Timeout.
+func (r *Recorder) retry(ctx context.Context, attempt func(context.Context) error) (last error) {
+	limited, cancel := context.WithTimeout(ctx, r.Timeout)
+	defer cancel()
+	for {
+		err := attempt(limited)
+		if err == nil || isUnsupported(err) {
+			return err
+		}
+		if last == nil || limited.Err() == nil { // the deadline's own error explains nothing
+			last = err
+		}
+		if !Sleep(limited, retryBackoff) {
+			return cmp.Or(context.Cause(ctx), fmt.Errorf("after %v: %w", r.Timeout, last))
+		}
+	}
+}
