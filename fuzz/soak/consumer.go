@@ -57,18 +57,17 @@ func consume(
 		return view{}, err
 	}
 	defer c.client.Close()
-	err = c.run(ctx, finished, func() {})
+	err = c.run(ctx, finished)
 	return c.view, err
 }
 
 // run reads every partition to its end record. Once finished is closed there are no more faults,
 // and it fails if a partition delivers nothing for longer than stallLimit.
-func (c *consumer) run(ctx context.Context, finished <-chan struct{}, afterPoll func()) error {
+func (c *consumer) run(ctx context.Context, finished <-chan struct{}) error {
 	for len(c.lastProgress) > 0 {
 		if err := c.poll(ctx); err != nil {
 			return err
 		}
-		afterPoll()
 		for p, last := range c.lastProgress {
 			if !harness.IsClosed(finished) {
 				c.lastProgress[p] = time.Now()

@@ -15,11 +15,9 @@
 //
 // With three brokers, faults also flip bits and remove partition directories (damage.go).
 //
-// Throughout all rounds, low-rate clients use one more topic (recorder.go): an idempotent producer,
-// a transactional one, consumers, and a read_committed share group. The producers stop after 50,000
-// batches or transactions. What these clients observe goes to a history file, along with every
-// state of every partition in the committed metadata log. The file has no replica states, and none
-// of the rounds' records. --histories DIR keeps it for "barnabas check".
+// Throughout all rounds, "barnabas stress" runs its workloads at a low rate (stress.go). Its history
+// file also gets every state of every partition in the committed metadata log. The file has no
+// replica states, and none of the rounds' records. --histories DIR keeps it for "barnabas check".
 //
 // With --wide-partitions, a single broker also has a topic with that many partitions, which is
 // written slowly throughout all rounds and verified after the last (wide.go). From 6,000 partitions
@@ -30,7 +28,7 @@
 //
 // A run fails if
 //
-//   - the history file has an anomaly (history_file.go);
+//   - barnabas stress does not pass, or the history file has an anomaly (history_file.go);
 //   - a record is lost, duplicated, reordered, moved or corrupt, or a transaction is not atomic or
 //     not isolated (verify.go);
 //   - a broker logs an error, a panic or corruption that no fault explains, or exits unexpectedly

@@ -7,26 +7,32 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"time"
 
 	"barnabas/linearizability"
 )
 
-// save writes the history to a file. The clients must have ended. If the brokers have shut down
-// cleanly, it includes the partition states from their metadata log.
-func (r *recorder) save(path string, cleanShutdown bool) (err error) {
-	setEpochs(r.history.Shares.Events, r.epochs)
-	if cleanShutdown {
-		var log []byte
-		if log, err = r.cluster.committedMetadata(); err == nil {
-			r.history.Replication, err = partitionStates(log, r.began.UnixMilli())
-		}
+// appendPartitionStates adds the states in the metadata log to a history file. The brokers must have
+// shut down cleanly.
+func (c *cluster) appendPartitionStates(path string, origin time.Time) error {
+	log, err := c.committedMetadata()
+	if err != nil {
+		return err
 	}
-	file, createErr := os.Create(path)
-	if createErr != nil {
-		return errors.Join(err, createErr)
+	events, err := partitionStates(log, origin.UnixMilli())
+	if err != nil {
+		return err
 	}
-	_, writeErr := r.history.WriteTo(file)
-	return errors.Join(err, writeErr, file.Close())
+	var lines []byte
+	for _, e := range events {
+		lines = append(e.AppendLine(lines), '\n')
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(lines)
+	return errors.Join(err, file.Close())
 }
 
 // checkHistoryFile checks a file like "barnabas check --porcupine all", and returns what it covers.

@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"barnabas/core/record"
-	"barnabas/linearizability"
 )
 
 func TestHistoryFileMustBeCleanAndComplete(t *testing.T) {
@@ -43,18 +42,5 @@ func TestMajorityPrefix(t *testing.T) {
 	logs := [][]byte{slices.Concat(a, diverged, c), slices.Concat(a, b, c), slices.Concat(a, b, c[:20])}
 	if got := majorityPrefix(logs); !bytes.Equal(got, slices.Concat(a, b)) {
 		t.Errorf("prefix: got %d bytes, want the first two batches of the second log", len(got))
-	}
-}
-
-func TestOnlyDeliveriesWithinOneEpochGetIt(t *testing.T) {
-	samples := []epochSample{{10, 11, map[string]int32{"p": 3}}, {20, 21, map[string]int32{"p": 3}}, {30, 31, map[string]int32{"p": 4}}}
-	for _, c := range []struct {
-		call, time int64
-		want       int32
-	}{{11, 20, 3}, {10, 20, -1}, {11, 21, -1}, {31, 40, -1}} {
-		events := []shareEvent{{Kind: linearizability.ShareAcquire, Partition: "p", Call: c.call, Time: c.time, Epoch: -1}}
-		if setEpochs(events, samples); events[0].Epoch != c.want {
-			t.Errorf("epoch of a fetch from %d to %d: got %d, want %d", c.call, c.time, events[0].Epoch, c.want)
-		}
 	}
 }

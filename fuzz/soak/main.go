@@ -39,6 +39,7 @@ var configurations = []configuration{{1, "fsync"}, {1, "replicated"}, {3, "fsync
 
 type options struct {
 	binary         string
+	stressBinary   string // "" means binary
 	dir            string
 	historyDir     string // "" if the history files of a run that passes are not kept
 	duration       time.Duration
@@ -75,6 +76,7 @@ func parseOptions(args []string, help io.Writer) (options, error) {
 	flags := pflag.NewFlagSet("soak", pflag.ContinueOnError)
 	flags.SetOutput(help)
 	flags.StringVar(&o.binary, "binary", "./barnabas", "the broker binary")
+	flags.StringVar(&o.stressBinary, "stress-binary", "", "the binary that runs barnabas stress, if the broker's is too old")
 	flags.StringVar(&o.dir, "dir", os.TempDir(), "where to create the directory for data and logs")
 	flags.StringVar(&o.historyDir, "histories", "", "keep the history file of each configuration in this directory")
 	flags.DurationVar(&o.duration, "duration", 3*time.Minute, "how long to inject faults, in all configurations together")

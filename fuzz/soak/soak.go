@@ -30,6 +30,9 @@ type runner struct {
 	fail      context.CancelCauseFunc // ends the run; the first error is reported
 	deadline  time.Time               // no optional fault starts after it
 
+	stress      *stress // nil until it has started
+	historyFile string
+
 	faults, rounds int
 	verified       totals
 	evicted        int64 // offsets that were only in the object store when they were verified
@@ -57,6 +60,7 @@ func soak(ctx context.Context, o options, c configuration, dir string, out io.Wr
 		fail:     fail,
 		deadline: time.Now().Add(o.duration / time.Duration(len(o.configurations))),
 	}
+	r.historyFile = filepath.Join(cmp.Or(o.historyDir, dir), c.String()+".history")
 	if r.cluster, err = newCluster(o.binary, dir, c, r.stalls, fail); err != nil {
 		return "", err
 	}
@@ -74,20 +78,19 @@ func soak(ctx context.Context, o options, c configuration, dir string, out io.Wr
 
 	var monitor sync.WaitGroup
 	monitor.Go(func() { r.monitor(ctx) })
-	recorder := newRecorder(r)
-	if err := r.run(ctx, recorder); err != nil {
+	if err := r.run(ctx); err != nil {
 		fail(err)
 	}
 	r.cluster.close() // also checks the brokers' last log lines
 	err = context.Cause(ctx)
 	fail(nil)
 	monitor.Wait()
-	recorder.wait()
-	historyFile := filepath.Join(cmp.Or(o.historyDir, dir), c.String()+".history")
-	err = errors.Join(err, recorder.save(historyFile, err == nil))
+	if r.stress != nil {
+		<-r.stress.exited
+	}
 	var checked linearizability.Checked
 	if err == nil {
-		checked, err = checkHistoryFile(historyFile)
+		checked, err = checkHistoryFile(r.historyFile)
 	}
 	if err != nil {
 		fmt.Fprintln(file, "FAILED:", err)
@@ -98,11 +101,11 @@ func soak(ctx context.Context, o options, c configuration, dir string, out io.Wr
 		mib(r.resources.peakDisk), mib(r.resources.peakMemory), checked), nil
 }
 
-func (r *runner) run(ctx context.Context, recorder *recorder) error {
+func (r *runner) run(ctx context.Context) error {
 	if err := r.cluster.startAll(ctx); err != nil {
 		return err
 	}
-	if err := recorder.start(ctx); err != nil {
+	if err := r.startStress(ctx); err != nil {
 		return err
 	}
 	finishWide, err := r.startWideTopic(ctx)
@@ -126,10 +129,14 @@ func (r *runner) run(ctx context.Context, recorder *recorder) error {
 	if err := finishWide(); err != nil {
 		return err
 	}
-	if err := recorder.finish(ctx); err != nil {
+	began, err := r.stress.finish(ctx)
+	if err != nil {
 		return err
 	}
-	return r.cluster.stop(ctx, syscall.SIGTERM, r.cluster.brokers...)
+	if err := r.cluster.stop(ctx, syscall.SIGTERM, r.cluster.brokers...); err != nil {
+		return err
+	}
+	return r.cluster.appendPartitionStates(r.historyFile, began)
 }
 
 func (r *runner) needsFault() bool { return r.faults < requiredFaults || time.Now().Before(r.deadline) }

@@ -25,7 +25,7 @@ func (c *cluster) enableTiering(dir string) error {
 		b.Set("remote.log.storage.system.enable=true", "remote.log.storage.url="+(&url.URL{Scheme: "file", Path: dir}).String(),
 			"remote.log.manager.task.interval.ms=500", "remote.log.delete.delay.ms=1000")
 	}
-	// The age limit also rolls and evicts the segments of the slow recorded topic.
+	// The age limit also rolls and evicts the segments of the slow topics of barnabas stress.
 	c.topicConfigs = map[string]*string{
 		"remote.storage.enable": new("true"), "segment.bytes": new("67108864"),
 		"local.retention.bytes": new("1"), "local.retention.ms": new("5000"),
