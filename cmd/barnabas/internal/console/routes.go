@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"slices"
 	"time"
+
+	"barnabas/cmd/barnabas/internal/webpage"
 )
 
 //go:embed web
@@ -59,9 +61,8 @@ func (w *warnings) add(all ...string) {
 }
 
 func (c *console) routes(g guard) http.Handler {
-	mux := http.NewServeMux()
 	files, _ := fs.Sub(web, "web") // fails only for an invalid name
-	mux.Handle("GET /", http.FileServerFS(files))
+	mux := webpage.NewMux(files)
 	handle := func(pattern string, needsToken bool, serve func(*http.Request) (view, error)) {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 			r.Body = http.MaxBytesReader(w, r.Body, maxBodyBytes)
@@ -111,7 +112,7 @@ func (c *console) routes(g guard) http.Handler {
 	handle("POST /api/topics", false, c.createTopic)
 	handle("POST /api/records", false, c.produce)
 	handle("POST /api/faults", c.options.Faults != nil, c.injectFault)
-	return withSecurityHeaders(mux)
+	return webpage.WithSecurityHeaders(mux)
 }
 
 func (c *console) respond(w http.ResponseWriter, v view, o *outage, err error) {

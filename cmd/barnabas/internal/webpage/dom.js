@@ -5,7 +5,7 @@
 /** @typedef {{[index: number]: Child, length: number}} Children */
 /** @typedef {Record<string, string | number | boolean | undefined | ((event: any) => unknown)>} Attributes */
 
-const svgTags = new Set(["svg", "path", "line", "rect", "circle", "title"]);
+const svgTags = new Set(["svg", "g", "text", "path", "line", "rect", "circle", "title"]);
 const handlers = /** @type {const} */ (["onclick", "oninput", "onchange", "onsubmit"]);
 
 /**
@@ -105,9 +105,8 @@ function patchNode(current, wanted) {
   }
   for (const name of current.getAttributeNames()) if (!wanted.hasAttribute(name)) current.removeAttribute(name);
   for (const { name, value } of wanted.attributes) if (current.getAttribute(name) !== value) current.setAttribute(name, value);
-  if (current instanceof HTMLElement && wanted instanceof HTMLElement) {
-    for (const name of handlers) if (current[name] !== wanted[name]) Object.assign(current, { [name]: wanted[name] });
-  }
+  const [kept, fresh] = /** @type {HTMLElement[]} */ ([current, wanted]); // SVG elements have these handlers too
+  for (const name of handlers) if (kept[name] !== fresh[name]) Object.assign(kept, { [name]: fresh[name] });
   if (current.firstChild || wanted.firstChild) patchChildren(current, wanted);
 }
 
