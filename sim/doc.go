@@ -33,6 +33,7 @@
 //	scenario*   running scenarios (package scenario)
 //	extension*  a program's own scenarios, workloads, invariants and variants
 //	coverage_*  which states, requests and feature-fault pairs a run reached
+//	recording   the state at any instant (package internal/inspect), for tests and package viewer
 //	report_*    violations, the event log, the failure page, costs and measurements
 //
 // Not simulated yet: replacing a broker by another machine that has a copy of its disk.

@@ -82,10 +82,12 @@ func (s observer) StoreOpened() {
 	store, c := s.machines.World.Store, s.checks
 	store.OnSend = c.Tiering.OnSend
 	store.OnPut = func(r *simstore.Request, content []byte) {
+		s.inspector.OnStoreChange(r.Name, true)
 		c.Tiering.OnPut(r, content)
 		s.sampleStore()
 	}
 	store.OnDelete = func(r *simstore.Request) {
+		s.inspector.OnStoreChange(r.Name, false)
 		c.Tiering.OnDelete(r)
 		c.Copies.OnDelete(r)
 		s.sampleStore()

@@ -80,6 +80,7 @@ func (p *process) HitNamed(name string) {
 
 func (p *process) onMetadataCommitted(batch []byte) {
 	s, b := p.sim, p.Broker.Broker
+	s.inspector.OnMetadataCommitted(batch)
 	if s.IsCluster() {
 		s.onMetadataCommitted(b, batch)
 	} else {

@@ -81,10 +81,6 @@ func (r *Recorder) addBatch(broker int32, p *replica.Partition, base int64, h *r
 	r.linkRequest(b, h)
 }
 
-func (b *Batch) String() string {
-	return fmt.Sprintf("%s of %s, epoch %d", formatOffsets(b.Base, b.End), b.Log.Name, b.Epoch)
-}
-
 func (b *Batch) addClientStage(s Stage) {
 	if !slices.ContainsFunc(b.clientStages, func(known Stage) bool { return known.Text == s.Text }) {
 		b.clientStages = append(b.clientStages, s)
@@ -103,6 +99,9 @@ func (b *Batch) Life(offset int64) []Stage {
 	if !isKept && len(stages) > 1 {
 		stages = append(stages, Stage{slices.MaxFunc(stages, byTime).At, "lost", "from the log of every replica"})
 	}
+	if slices.ContainsFunc(stages, func(s Stage) bool { return s.Name == "compacted" }) {
+		stages = append(stages, b.successor(offset)...)
+	}
 	stages = append(stages, b.clientStages...)
 	slices.SortStableFunc(stages, byTime)
 	isCommitted := false
@@ -111,6 +110,22 @@ func (b *Batch) Life(offset int64) []Stage {
 		isCommitted = isCommitted || s.Name == "committed"
 		return isRepeat
 	})
+}
+
+// successor returns the append of the epoch's next record with the same key, if one is known.
+func (b *Batch) successor(offset int64) []Stage {
+	own := int(offset - b.Base)
+	if own >= len(b.keys) || len(b.keys[own].text) >= maxKeyBytes {
+		return nil
+	}
+	for next := b; next != nil; next = b.Log.batchAt(b.Epoch, next.End) {
+		for i, key := range next.keys {
+			if newer := next.Base + int64(i); newer > offset && key.text == b.keys[own].text {
+				return []Stage{{next.appendedAt, "superseded", fmt.Sprintf("by offset %d, with the same key", newer)}}
+			}
+		}
+	}
+	return nil
 }
 
 // lifeOn returns the record's stages on one broker. isDropped means that the broker finally lacks the
@@ -127,12 +142,11 @@ func (b *Batch) lifeOn(broker int32, offset int64) (stages []Stage, isDropped bo
 		}
 		switch {
 		case when >= b.appendedAt && r.epochAt(offset) == b.Epoch:
-			_, isCompacted := slices.BinarySearch(r.compacted, offset)
 			add(isDropped && (broker != b.leader || len(stages) > 0), "copied", "by broker %d")
 			add(offset < r.DurableEnd, "synced", "on broker %d")
-			add(offset < r.HighWatermark && r.Role == roleLeader, "committed", "as the high watermark of broker %d passes it")
+			add(offset < r.HighWatermark && r.Role == roleLeader, "committed", "by the leader, broker %d")
 			add(offset < r.LocalStart, "evicted", "from the disk of broker %d")
-			add(isCompacted, "compacted", "away on broker %d")
+			add(r.isCompacted(offset), "compacted", "away on broker %d")
 			isDropped = false
 		case isDropped:
 		case offset < r.LogStart || b.Log.metadata.at(when) == nil:

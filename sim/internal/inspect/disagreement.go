@@ -27,7 +27,7 @@ func disagreements(s *State) []Disagreement {
 			switch {
 			case r.LeaderEpoch < 0:
 			case r.Leader != p.Leader || r.LeaderEpoch != p.LeaderEpoch:
-				add(p.Name, "broker %d believes that %s, but %s",
+				add(p.Name, "broker %d believes that %s; the controller has decided that %s",
 					r.Broker, formatLeader(r.Leader, r.LeaderEpoch), formatLeader(p.Leader, p.LeaderEpoch))
 			case r.Role == roleLeader && !slices.Equal(r.ISR, p.ISR):
 				add(p.Name, "the ISR is %s on the leader, but %s on the controller", formatIDs(r.ISR), formatIDs(p.ISR))

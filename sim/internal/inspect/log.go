@@ -20,6 +20,7 @@ const (
 // Log is the history of one partition. A recreated topic has new logs with the same names.
 type Log struct {
 	Name, Topic string
+	CreatedAt   time.Duration
 
 	key      view.LogKey
 	index    int32
@@ -40,6 +41,11 @@ type replicaState struct {
 	Replica
 	transactions []Transaction
 	compacted    []int64 // the offsets that compaction has removed from the disk, ascending
+}
+
+func (r *replicaState) isCompacted(offset int64) bool {
+	_, found := slices.BinarySearch(r.compacted, offset)
+	return found
 }
 
 func missingReplica(broker int32) replicaState {
@@ -98,8 +104,7 @@ type Cell struct {
 func (l *Log) Cells(broker int32, when time.Duration, first, end int64) []Cell {
 	r, cells := l.replicaAt(broker, when), []Cell{}
 	for offset := max(first, r.LogStart); offset < min(end, r.LogEnd); offset++ {
-		c := Cell{Offset: offset, Epoch: r.epochAt(offset)}
-		_, c.IsCompacted = slices.BinarySearch(r.compacted, offset)
+		c := Cell{Offset: offset, Epoch: r.epochAt(offset), IsCompacted: r.isCompacted(offset)}
 		if b := l.batchAt(c.Epoch, offset); b != nil {
 			c.Batch, c.Marker = b.ID, b.marker
 			if i := int(offset - b.Base); i < len(b.keys) {

@@ -17,6 +17,7 @@ import (
 
 // messageState is the part of a Recorder that follows requests.
 type messageState struct {
+	decoder  *traffic.Decoder
 	sentAt   time.Duration // of the bytes that are being delivered
 	produced map[*traffic.Call][]*sentBatch
 	waiting  map[sentKey][]*sentBatch // not appended yet, oldest first
@@ -25,6 +26,7 @@ type messageState struct {
 // sentBatch is a batch in a Produce request.
 type sentBatch struct {
 	key      sentKey
+	crc      uint32
 	stage    Stage
 	appended *Batch // nil if it was rejected, is a duplicate, or is still waiting
 }
@@ -45,20 +47,21 @@ var routineRequests = []string{
 
 func (r *Recorder) observeMessages() {
 	r.produced, r.waiting = make(map[*traffic.Call][]*sentBatch), make(map[sentKey][]*sentBatch)
-	decoder, next := traffic.NewDecoder(r.onCall), r.cluster.Kernel.Trace
-	decoder.TopicName = func(id protocol.UUID) string {
+	r.decoder = traffic.NewDecoder(r.onCall)
+	r.decoder.TopicName = func(id protocol.UUID) string {
 		if l := r.findLog("", id, 0); l != nil {
 			return l.Topic
 		}
 		return ""
 	}
+	next := r.cluster.Kernel.Trace
 	r.cluster.Kernel.Trace = func(e kernel.Event, in task.Input) {
 		next(e, in)
 		if chunk, ok := in.(interface{ SentAt() task.Instant }); ok {
 			r.sentAt = time.Duration(chunk.SentAt())
 		}
 		if !r.hasEnded() {
-			decoder.Observe(e, in)
+			r.decoder.Observe(e, in)
 		}
 	}
 }
@@ -119,19 +122,20 @@ func (r *Recorder) onProduce(c *traffic.Call, request *protocol.ProduceRequest, 
 				r.transactionalIDs[h.ProducerID] = strings.Clone(request.TransactionalId.Value)
 			}
 			key := sentKey{m.To, r.findLog(topic.Name, topic.TopicId, row.Index), h.ProducerID, h.BaseSequence, h.Count}
-			sent := &sentBatch{key: key, stage: Stage{m.SentAt, "sent", fmt.Sprintf("by %s with acks=%s", m.From, acks)}}
+			sent := &sentBatch{key: key, crc: h.CRC, stage: Stage{m.SentAt, "sent", fmt.Sprintf("by %s with acks=%s", m.From, acks)}}
 			r.produced[c], r.waiting[key] = append(r.produced[c], sent), append(r.waiting[key], sent)
 		}
 	}
 }
 
-// linkRequest tells a batch that was just appended who sent it. Batches without sequence numbers are
-// matched in the order of their arrival.
+// linkRequest tells a batch that was just appended which client sent it. If the broker has changed its
+// checksum, requests with the same key are matched in the order of their arrival.
 func (r *Recorder) linkRequest(b *Batch, h *record.Header) {
 	if queue := r.waiting[sentKey{NodeName(b.leader), b.Log, h.ProducerID, h.BaseSequence, h.Count}]; len(queue) > 0 {
-		queue[0].appended = b
-		b.addClientStage(queue[0].stage)
-		r.stopWaiting(queue[0])
+		sent := queue[max(0, slices.IndexFunc(queue, func(s *sentBatch) bool { return s.crc == h.CRC }))]
+		sent.appended = b
+		b.addClientStage(sent.stage)
+		r.stopWaiting(sent)
 	}
 }
 
@@ -184,16 +188,29 @@ func (r *Recorder) onFetched(c *traffic.Call, response *protocol.FetchResponse, 
 			first := batches[0]
 			e.Batch, e.Message.Label = first.ID, formatOffsets(first.Base, batches[len(batches)-1].End)
 			ranges, partitions = append(ranges, e.Message.Label+" of "+first.Log.Name), append(partitions, first.Log.Name)
-			for _, b := range batches {
-				if r.cluster.BrokerOfNode(c.Client) == nil {
-					b.addClientStage(Stage{r.now(), "read", "by " + e.Message.To + isolationOf(c)})
-				}
+			if r.cluster.BrokerOfNode(c.Client) == nil {
+				r.onRead(c, batches, e.Message.To)
 			}
 		}
 	}
 	if len(ranges) > 0 && !e.Message.IsError {
 		e.IsRoutine, e.Partitions = false, partitions
 		e.Text = fmt.Sprintf("%s fetches %s from %s%s", e.Message.To, strings.Join(ranges, " and "), e.Message.From, isolationOf(c))
+	}
+}
+
+// onRead records that a consumer has fetched the batches. A read_committed consumer also gets aborted
+// batches, and drops them itself.
+func (r *Recorder) onRead(c *traffic.Call, batches []*Batch, consumer string) {
+	isolation, server := isolationOf(c), r.cluster.BrokerOfNode(c.Server)
+	for _, b := range batches {
+		stage := Stage{r.now(), "read", "by " + consumer + isolation}
+		if isolation != "" && b.isTransactional && server != nil {
+			if served := b.Log.lastReplica(server.ID); b.Log.outcome(&served.Replica, b) == "abort" {
+				stage.Name = "skipped"
+			}
+		}
+		b.addClientStage(stage)
 	}
 }
 

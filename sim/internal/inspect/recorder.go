@@ -14,7 +14,7 @@ import (
 )
 
 // maxEntries bounds the events and state changes of a recording, which take about 500 bytes each.
-const maxEntries = 600_000
+var maxEntries = 600_000
 
 // Recorder builds the Timeline of one cluster.
 type Recorder struct {
@@ -28,22 +28,25 @@ type Recorder struct {
 	brokers     []brokerSample
 	image       *metadata.Image // the committed metadata, as last sampled
 	imageEnd    record.Offset
-	partitions  int  // network partitions, as last sampled
-	hasNewFault bool // a fault or a scenario may have changed a machine since the last sample
+	reportedEnd record.Offset // of the metadata batches that have events
+	partitions  int           // network partitions, as last sampled
+	hasNewFault bool          // a fault or a scenario may have changed a machine since the last sample
 	messageState
 }
 
 // NewRecorder returns a recorder for the virtual times from one instant to another, inclusive.
 func NewRecorder(from, to time.Duration) *Recorder {
 	return &Recorder{
-		Timeline: &Timeline{From: from, transactionalIDs: make(map[int64]string)}, to: to,
-		logs: make(map[view.LogKey]*Log), logsByName: make(map[string]*Log),
+		Timeline: &Timeline{From: from, transactionalIDs: make(map[int64]string), objects: make(map[string]*track[bool])},
+		to:       to,
+		logs:     make(map[view.LogKey]*Log), logsByName: make(map[string]*Log),
 	}
 }
 
 // Attach starts to record a cluster whose machines exist.
 func (r *Recorder) Attach(c *machine.Cluster) {
 	r.cluster, r.brokers, r.nodes = c, make([]brokerSample, len(c.Brokers)), make([]track[Node], len(c.Brokers))
+	r.Seed = c.Plan.Seed
 	r.observeMessages()
 }
 
@@ -83,6 +86,9 @@ func (r *Recorder) sample(checksFaults bool) {
 	}
 	if checksFaults || r.hasNewFault || r.partitions != r.cluster.NetworkPartitions {
 		r.sampleFaults()
+	}
+	if r.cluster.IsScenario && (checksFaults || r.hasNewFault) { // other runs change objects only by requests
+		r.sampleStore()
 	}
 	r.sampleMembers()
 	r.hasNewFault, r.partitions = false, r.cluster.NetworkPartitions

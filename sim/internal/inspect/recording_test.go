@@ -101,7 +101,7 @@ func TestADeposedLeaderDisagrees(t *testing.T) {
 	}
 	at := find(t, timeline, "the network heals").At - 1
 	s := timeline.At(at)
-	if len(s.Faults) != 3 || len(s.Disagreements) == 0 || !strings.Contains(s.Disagreements[0].Text, "leads in epoch 0, but") {
+	if len(s.Faults) != 3 || len(s.Disagreements) == 0 || !strings.Contains(s.Disagreements[0].Text, "leads in epoch 0; the controller") {
 		t.Errorf("got %+v and %+v, want three cut links and a stale leader", s.Faults, s.Disagreements)
 	}
 
@@ -111,5 +111,18 @@ func TestADeposedLeaderDisagrees(t *testing.T) {
 	}
 	if _, err := instant.At(at + 1); err == nil {
 		t.Error("got a state after the end of the recording")
+	}
+}
+
+func TestAFullRecordingEndsBeforeItsRun(t *testing.T) {
+	defer func(usual int) { *inspect.MaxEntries = usual }(*inspect.MaxEntries)
+	*inspect.MaxEntries = 500
+	p := parse(t, cluster+producer)
+	recording, result := sim.Record(p, sim.Options{}, 2*time.Second, math.MaxInt64)
+	if timeline := inspect.TimelineOf(recording); timeline.End <= 2*time.Second || len(timeline.Events) > 500 {
+		t.Errorf("got %d events until %v", len(timeline.Events), timeline.End)
+	}
+	if _, err := recording.At(result.Virtual); err == nil || result.Digest != sim.RunPlan(p, sim.Options{}).Digest {
+		t.Errorf("got the error %v and the digest %x, want an error and the usual digest", err, result.Digest)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/record"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/machine"
@@ -22,7 +23,7 @@ func (r *Recorder) log(id protocol.UUID, topic string, index int32) *Log {
 	key := view.LogKey{Topic: id, Partition: index}
 	if r.logs[key] == nil {
 		l := &Log{
-			Name: fmt.Sprintf("%s-%d", topic, index), Topic: topic, key: key, index: index,
+			Name: fmt.Sprintf("%s-%d", topic, index), Topic: topic, CreatedAt: r.now(), key: key, index: index,
 			replicas: make(map[int32]*track[replicaState]), batches: make(map[int32][]*Batch),
 		}
 		r.logs[key], r.logsByName[l.Name], r.Logs = l, l, append(r.Logs, l)
@@ -42,7 +43,7 @@ func (r *Recorder) sampleMetadata() {
 	for _, l := range r.Logs {
 		if l.metadata.last() != nil && image.Partition(l.key.Topic, l.index) == nil {
 			l.metadata.set(r, nil)
-			r.addOfLog(l, KindReplica, nil, "%s is deleted", l.Name)
+			r.addOfLog(l, KindReplica, "%s is deleted", l.Name)
 		}
 	}
 	for _, t := range image.Topics.All {
@@ -50,6 +51,29 @@ func (r *Recorder) sampleMetadata() {
 			r.sampleAssignment(r.log(p.TopicID, p.Topic, p.ID), p)
 		}
 	}
+}
+
+// OnMetadataCommitted records the first report of a committed batch. It does nothing on a nil Recorder.
+func (r *Recorder) OnMetadataCommitted(batch []byte) {
+	if r == nil || r.hasEnded() {
+		return
+	}
+	h, err := record.ParseHeader(batch)
+	if err != nil || h.Attributes.IsControl() || h.BaseOffset < r.reportedEnd {
+		return
+	}
+	r.reportedEnd = h.EndOffset()
+	_ = record.Walk(batch[record.HeaderBytes:h.Length], h.Count, func(one *record.Record) error { // checkers report errors
+		decoded, err := protocol.DecodeRecord(one.Value)
+		if err == nil {
+			name, offset := reflect.TypeOf(decoded.Message).Elem().Name(), h.BaseOffset+record.Offset(one.OffsetDelta)
+			r.add(Event{
+				Kind: KindMetadata, Text: fmt.Sprintf("metadata offset %d is committed: %s", offset, name),
+				Detail: r.decoder.Format(decoded.Message), IsRoutine: true,
+			})
+		}
+		return err
+	})
 }
 
 func (r *Recorder) sampleAssignment(l *Log, p *metadata.Partition) {
@@ -60,22 +84,27 @@ func (r *Recorder) sampleAssignment(l *Log, p *metadata.Partition) {
 	l.metadata.set(r, now)
 	switch {
 	case was == nil:
-		r.addOfLog(l, KindElection, nil, "%s is created with broker %d as its leader", l.Name, now.leader)
+		r.addOfLog(l, KindElection, "%s is created with broker %d as its leader", l.Name, now.leader)
 	case now.leader != was.leader && now.leader < 0:
-		r.addOfLog(l, KindElection, nil, "%s has no leader", l.Name)
+		r.addOfLog(l, KindElection, "%s has no leader", l.Name)
 	case now.leader != was.leader:
-		r.addOfLog(l, KindElection, nil, "broker %d is elected leader of %s in epoch %d", now.leader, l.Name, now.epoch)
+		r.addOfLog(l, KindElection, "broker %d is elected leader of %s in epoch %d", now.leader, l.Name, now.epoch)
 	}
 	if was != nil && !slices.Equal(was.isr, now.isr) {
-		r.addOfLog(l, KindISR, nil, "the ISR of %s changes from %s to %s", l.Name, formatIDs(was.isr), formatIDs(now.isr))
+		r.addOfLog(l, KindISR, "the ISR of %s changes from %s to %s", l.Name, formatIDs(was.isr), formatIDs(now.isr))
 	}
 }
 
-// addOfLog adds an event of one partition. b may be nil.
-func (r *Recorder) addOfLog(l *Log, kind Kind, b *Batch, format string, arguments ...any) {
-	e := Event{Kind: kind, Partitions: []string{l.Name}, Text: fmt.Sprintf(format, arguments...)}
+// addOfLog adds an event of one partition.
+func (r *Recorder) addOfLog(l *Log, kind Kind, format string, arguments ...any) {
+	r.addOfRecord(l, kind, nil, 0, fmt.Sprintf(format, arguments...))
+}
+
+// addOfRecord adds an event that begins with the batch's record at the offset. b may be nil.
+func (r *Recorder) addOfRecord(l *Log, kind Kind, b *Batch, offset int64, text string) {
+	e := Event{Kind: kind, Partitions: []string{l.Name}, Text: text}
 	if b != nil {
-		e.Batch = b.ID
+		e.Batch, e.Offset = b.ID, offset
 	}
 	r.add(e)
 }
@@ -238,6 +267,9 @@ func (r *Recorder) sampleMember(history *track[Member], c *client.Client, member
 	}
 }
 
+// Checker is the name of the clients that the simulator adds to verify a cluster.
+const Checker = "checker"
+
 // clientName names the clients of a plan by their ID, and the simulator's own by their job.
 func clientName(id uint64) string {
 	switch {
@@ -252,14 +284,15 @@ func clientName(id uint64) string {
 	case id >= machine.FirstWorkloadID:
 		return "workload"
 	}
-	return "checker"
+	return Checker
 }
 
 // nameOfNode returns the name of a kernel node.
 func (r *Recorder) nameOfNode(id int) string {
-	if b := r.cluster.BrokerOfNode(id); b != nil && b.IsZombie {
+	switch b := r.cluster.BrokerOfNode(id); {
+	case b != nil && b.IsZombie:
 		return fmt.Sprintf("zombie %d", b.ID)
-	} else if b != nil {
+	case b != nil:
 		return NodeName(b.ID)
 	}
 	hosts := r.cluster.ClientHosts

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"fmt"
 	"path"
 	"slices"
 	"sort"
@@ -129,6 +130,9 @@ func (r *Recorder) sampleReplica(b *machine.Broker, p *replica.Partition, v *rep
 	for producer, first := range p.Log.OpenTransactions {
 		s.transactions = append(s.transactions, Transaction{ProducerID: producer, Partition: l.Name, FirstOffset: int64(first)})
 	}
+	if n, _ := slices.BinarySearch(s.compacted, s.LogEnd); n < len(s.compacted) { // the log was truncated
+		s.compacted = s.compacted[:n]
+	}
 	if readsFiles && p.Log.CleanEnd() > v.localStart && !p.Log.IsCorrupt() {
 		s.compacted = compactedOffsets(b, p.Log)
 	}
@@ -213,7 +217,11 @@ func (r *Recorder) setReplica(l *Log, now replicaState) {
 		l.replicas[id], l.brokers = new(track[replicaState]), sorted(append(l.brokers, id))
 	}
 	l.replicas[id].set(r, now)
+	r.addReplicaEvents(l, was, now)
+}
 
+func (r *Recorder) addReplicaEvents(l *Log, was, now replicaState) {
+	id := now.Broker
 	addRange := func(kind Kind, of *replicaState, verb string, first, end int64) {
 		if first >= 0 && first < end {
 			b := l.batchAt(of.epochAt(first), first)
@@ -221,11 +229,11 @@ func (r *Recorder) setReplica(l *Log, now replicaState) {
 			if b != nil && b.marker != "" && b.End == end {
 				what = "the " + b.marker + " marker at " + what
 			}
-			r.addOfLog(l, kind, b, "broker %d %s %s of %s", id, verb, what, l.Name)
+			r.addOfRecord(l, kind, b, first, fmt.Sprintf("broker %d %s %s of %s", id, verb, what, l.Name))
 		}
 	}
 	if now.Leader >= 0 && (now.Leader != was.Leader || now.LeaderEpoch != was.LeaderEpoch) {
-		r.addOfLog(l, KindReplica, nil, "broker %d learns that broker %d leads %s in epoch %d", id, now.Leader, l.Name, now.LeaderEpoch)
+		r.addOfLog(l, KindReplica, "broker %d learns that broker %d leads %s in epoch %d", id, now.Leader, l.Name, now.LeaderEpoch)
 	}
 	isOpen := now.DurableEnd >= 0 && was.DurableEnd >= 0
 	switch {
@@ -249,13 +257,15 @@ func (r *Recorder) setReplica(l *Log, now replicaState) {
 	case now.Role == roleLeader && now.HighWatermark > was.HighWatermark:
 		addRange(KindReplica, &now, "commits", was.HighWatermark, now.HighWatermark)
 	default:
-		r.addOfLog(l, KindReplica, nil, "broker %d moves its high watermark of %s from %d to %d",
+		r.addOfLog(l, KindReplica, "broker %d moves its high watermark of %s from %d to %d",
 			id, l.Name, was.HighWatermark, now.HighWatermark)
 	}
 	if removed := len(now.compacted) - len(was.compacted); removed > 0 {
-		r.addOfLog(l, KindReplica, nil, "broker %d compacts %s, which removes %d of its records", id, l.Name, removed)
+		first := now.compacted[slices.IndexFunc(now.compacted, func(offset int64) bool { return !was.isCompacted(offset) })]
+		text := fmt.Sprintf("broker %d compacts %s, which removes %d of its records", id, l.Name, removed)
+		r.addOfRecord(l, KindReplica, l.batchAt(now.epochAt(first), first), first, text)
 	}
 	if now.Problem != was.Problem && now.Problem != "" {
-		r.addOfLog(l, KindReplica, nil, "%s on broker %d: %s", l.Name, id, now.Problem)
+		r.addOfLog(l, KindReplica, "%s on broker %d: %s", l.Name, id, now.Problem)
 	}
 }

@@ -35,6 +35,7 @@ type Timeline struct {
 	From, End   time.Duration
 	IsTruncated bool // the run continued after End
 	Scenario    string
+	Seed        uint64   // of the plan or the scenario
 	Events      []Event  // in order
 	Batches     []*Batch // by ID, from 1
 	Logs        []*Log   // in the order of their creation
@@ -42,7 +43,8 @@ type Timeline struct {
 	nodes            []track[Node]
 	faults           track[[]activeFault]
 	members          []*track[Member]
-	transactionalIDs map[int64]string // by producer ID
+	objects          map[string]*track[bool] // whether each exists
+	transactionalIDs map[int64]string        // by producer ID
 }
 
 // Event is a change of state, a message or a line of the trace.
@@ -53,7 +55,8 @@ type Event struct {
 	Detail     string        `json:"detail,omitempty"`
 	Partitions []string      `json:"-"`               // those that it concerns; none if it concerns all
 	Batch      int           `json:"batch,omitempty"` // the ID of the first batch that it concerns, or 0
-	// IsRoutine marks heartbeats, empty fetches and other messages that succeed without an effect.
+	Offset     int64         `json:"-"`               // of the first record that it concerns, if that is not the first of the batch
+	// IsRoutine marks heartbeats, empty fetches and other events that rarely matter.
 	IsRoutine bool     `json:"is_routine,omitempty"`
 	Message   *Message `json:"message,omitempty"`
 }
@@ -80,6 +83,7 @@ const (
 	KindReplica   Kind = "replica"
 	KindLoss      Kind = "loss" // a replica has lost the end of its log
 	KindGroup     Kind = "group"
+	KindMetadata  Kind = "metadata"
 	KindMessage   Kind = "message"
 	KindLog       Kind = "log"   // a broker's log line
 	KindTrace     Kind = "trace" // a note of the simulator, a fault or a scenario

@@ -26,6 +26,9 @@ type formatter struct {
 	isProduce bool // the message's batches have no offsets yet
 }
 
+// Format returns the fields of m that differ from their defaults.
+func (d *Decoder) Format(m protocol.Message) string { return d.format(m, new(page.Subject)) }
+
 // format returns the fields of m that differ from their defaults, and adds the names in m to the
 // subject.
 func (d *Decoder) format(m protocol.Message, subject *page.Subject) string {

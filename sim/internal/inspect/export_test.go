@@ -1,0 +1,4 @@
+package inspect
+
+// MaxEntries lets a test cross the limit of a recording.
+var MaxEntries = &maxEntries
