@@ -1,0 +1,107 @@
+package viewer
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"barnabas/sim/internal/inspect"
+	"barnabas/sim/page"
+)
+
+// filter selects the events that the page lists and steps through.
+type filter struct {
+	Show       string `json:"show"`        // a topic or a partition
+	Search     string `json:"search"`      // if set, replaces the other fields
+	ShowsNoise bool   `json:"shows_noise"` // include routine requests and other partitions
+}
+
+// eventIndex has what all frames with one filter share.
+type eventIndex struct {
+	filter
+	events []*inspect.Event
+	// stops are the instants that the page can jump to, ascending. "step" has those of events, and
+	// "beat" also the departures of messages, so that playback is slow enough to show them.
+	stops   map[string][]time.Duration
+	marks   []mark
+	clients []client
+}
+
+// mark is an event on the time slider.
+type mark struct {
+	At   time.Duration `json:"at"`
+	Kind inspect.Kind  `json:"kind"`
+	Text string        `json:"text"`
+}
+
+// client is a client of the shown partitions.
+type client struct {
+	Name       string `json:"name"`
+	IsProducer bool   `json:"is_producer"`
+	IsConsumer bool   `json:"is_consumer"`
+}
+
+// maxMarks limits the marks of each kind.
+const maxMarks = 100
+
+func isShown(partition, show string) bool {
+	return partition == show || page.TopicOf(partition) == show
+}
+
+func concerns(e *inspect.Event, show string) bool {
+	return len(e.Partitions) == 0 || slices.ContainsFunc(e.Partitions, func(name string) bool { return isShown(name, show) })
+}
+
+func (r *run) selects(f *filter, e *inspect.Event) bool {
+	if f.Search != "" {
+		return strings.Contains(strings.ToLower(e.Text+"\n"+e.Detail), strings.ToLower(f.Search))
+	}
+	isOfChecker := e.Message != nil && (e.Message.From == inspect.Checker || e.Message.To == inspect.Checker)
+	isForExperts := len(r.lesson.cues) > 0 && (e.Kind == inspect.KindLog || e.Kind == inspect.KindTrace || isOfChecker)
+	return f.ShowsNoise || concerns(e, f.Show) && !e.IsRoutine && !isForExperts
+}
+
+func (r *run) newIndex(f filter) *eventIndex {
+	x := &eventIndex{filter: f, stops: make(map[string][]time.Duration), marks: []mark{}, clients: []client{}}
+	addStop := func(kind string, at time.Duration) { x.stops[kind] = append(x.stops[kind], at) }
+	nextMark := make(map[inspect.Kind]time.Duration)
+	for i := range r.timeline.Events {
+		e := &r.timeline.Events[i]
+		if e.At > r.End {
+			break
+		}
+		if r.selects(&f, e) {
+			x.events = append(x.events, e)
+			addStop("step", e.At)
+			addStop("beat", e.At)
+			if e.Message != nil {
+				addStop("beat", max(e.Message.SentAt, r.From))
+			}
+		}
+		switch {
+		case !concerns(e, f.Show):
+		case e.Kind == inspect.KindElection || e.Kind == inspect.KindFault || e.Kind == inspect.KindViolation:
+			addStop(string(e.Kind), e.At)
+			if e.At >= nextMark[e.Kind] {
+				x.marks, nextMark[e.Kind] = append(x.marks, mark{e.At, e.Kind, e.Text}), e.At+(r.End-r.From)/maxMarks
+			}
+		case e.Message != nil && e.Batch != 0 && !strings.HasPrefix(e.Message.To, "broker "):
+			x.addClient(e.Message)
+		}
+	}
+	slices.Sort(x.stops["beat"])
+	return x
+}
+
+// addClient notes the receiver of records or of an acknowledgment.
+func (x *eventIndex) addClient(m *inspect.Message) {
+	i, isKnown := slices.BinarySearchFunc(x.clients, m.To, func(c client, name string) int { return strings.Compare(c.Name, name) })
+	if !isKnown {
+		x.clients = slices.Insert(x.clients, i, client{Name: m.To})
+	}
+	if strings.HasPrefix(m.Label, "ack ") {
+		x.clients[i].IsProducer = true
+	} else {
+		x.clients[i].IsConsumer = true
+	}
+}

@@ -1,0 +1,178 @@
+package viewer
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"barnabas/core/mutant"
+	"barnabas/sim"
+	"barnabas/sim/internal/inspect"
+	"barnabas/sim/page"
+	"barnabas/sim/plan"
+)
+
+// run is a recorded plan.
+type run struct {
+	summary
+	source   source
+	plan     *plan.Plan
+	lesson   *lesson
+	timeline *inspect.Timeline
+	baseline *inspect.Timeline // the run without the plan's mutant and variant, or nil
+	index    *eventIndex       // of the latest frame
+}
+
+// summary is what the page shows of a run at every instant.
+type summary struct {
+	Title    string `json:"title"`
+	Plan     string `json:"plan"`
+	Scenario string `json:"scenario"`
+	outcome
+	From       time.Duration  `json:"from"`
+	End        time.Duration  `json:"end"`
+	Start      start          `json:"start"`
+	Choices    []string       `json:"choices"` // the topics and partitions that a frame can show
+	Captions   []caption      `json:"captions"`
+	Faults     []faultOutcome `json:"faults"` // as in source.Faults
+	Comparison *comparison    `json:"comparison"`
+	Notes      []string       `json:"notes"`
+}
+
+// outcome is what the checkers found.
+type outcome struct {
+	Digest    string      `json:"digest"`
+	Verdict   sim.Verdict `json:"verdict"`
+	Violation *violation  `json:"violation"` // the first, or nil
+}
+
+type violation struct {
+	At        time.Duration `json:"at"`
+	Invariant string        `json:"invariant"`
+	Guarantee string        `json:"guarantee"`
+	Detail    string        `json:"detail"`
+}
+
+// comparison describes a run's baseline.
+type comparison struct {
+	outcome
+	Label         string      `json:"label"`
+	BaselineLabel string      `json:"baseline_label"`
+	Difference    *difference `json:"difference"` // nil if the runs are the same
+}
+
+// difference is the first event in which two runs differ.
+type difference struct {
+	At            time.Duration  `json:"at"`
+	Event         *inspect.Event `json:"event"`
+	BaselineEvent *inspect.Event `json:"baseline_event"`
+}
+
+// record runs the plan. The recording includes the instant at, or else the first violation.
+func record(p *plan.Plan, l *lesson, o sim.Options, at time.Duration) (*run, error) {
+	if err := o.Extensions.Check(p); err != nil {
+		return nil, err
+	}
+	t, found, err := simulate(p, o, 0)
+	if err != nil {
+		return nil, err
+	}
+	if at == 0 && found.Violation != nil {
+		at = found.Violation.At
+	}
+	for lead := t.End / 2; t.IsTruncated && t.End < at; lead /= 2 {
+		t, _, err = simulate(p, o, at-lead)
+		if err != nil {
+			return nil, err
+		}
+	}
+	if t.End < t.From {
+		return nil, fmt.Errorf("the run ends at %v, before %v", t.End, at)
+	}
+	r := &run{plan: p, lesson: l, timeline: t, summary: summary{
+		Title: l.title, Scenario: t.Scenario, Plan: p.String(), outcome: found, From: t.From, End: t.End,
+		Captions: l.captions(t), Faults: []faultOutcome{}, Notes: []string{},
+	}}
+	if len(l.cues) > 0 && found.Violation == nil && t.Scenario == "" { // the final checks are no part of a lesson
+		r.End = min(t.End, max(p.Virtual, t.From))
+		r.Captions = slices.DeleteFunc(r.Captions, func(c caption) bool { return c.At > r.End })
+	}
+	if t.IsTruncated || t.From > 0 {
+		r.notef("The run is too large to keep whole, so this is the part from %v to %v. --at chooses another.", t.From, t.End)
+	}
+	r.Choices = choicesOf(t, r.End)
+	r.Start = r.chooseStart(at)
+	if p.Mutant != "" || cmp.Or(p.Variant, sim.StandardVariant) != sim.StandardVariant {
+		err = r.compare(o)
+	}
+	return r, err
+}
+
+func (r *run) notef(format string, arguments ...any) {
+	r.Notes = append(r.Notes, fmt.Sprintf(format, arguments...))
+}
+
+// simulate runs the plan with its mutant, and records it from the given time.
+func simulate(p *plan.Plan, o sim.Options, from time.Duration) (*inspect.Timeline, outcome, error) {
+	if p.Mutant != "" {
+		bug, exists := mutant.Find(p.Mutant)
+		switch {
+		case !exists:
+			return nil, outcome{}, fmt.Errorf("mutant %q does not exist", p.Mutant)
+		case !mutant.Available:
+			return nil, outcome{}, fmt.Errorf("mutant %s is not in this binary; build it with: go build -tags mutants ./cmd/barnabas", p.Mutant)
+		}
+		mutant.Switch(bug.ID)
+		defer mutant.Switch(mutant.None)
+	}
+	recording, result := sim.Record(p, o, from, math.MaxInt64)
+	if recording == nil {
+		return nil, outcome{}, errors.New(result.Violations[0].Detail)
+	}
+	found := outcome{Digest: fmt.Sprintf("%016x", result.Digest), Verdict: result.Verdict()}
+	if len(result.Violations) > 0 {
+		v := result.Violations[0]
+		found.Violation = &violation{time.Duration(v.At), sim.PreferredName(v.Invariant), page.Guarantee(v.Invariant), inspect.Headline(v.Detail)}
+	}
+	return inspect.TimelineOf(recording), found, nil
+}
+
+// compare records the baseline.
+func (r *run) compare(o sim.Options) (err error) {
+	p, c := r.plan.Clone(), &comparison{Label: "With the bug " + r.plan.Mutant, BaselineLabel: "Without the bug"}
+	if p.Mutant != "" {
+		p.Mutant = ""
+	} else {
+		c.Label, c.BaselineLabel, p.Variant = "Variant "+p.Variant, "Standard protocol", sim.StandardVariant
+	}
+	// Only the recorded cluster runs again, because a run without a violation records its first.
+	if t := r.timeline; t.Scenario == "" {
+		p.Scenarios = nil
+	} else {
+		p.Clients, p.Faults, p.Workloads, p.Reach = nil, nil, nil, nil
+		i := slices.IndexFunc(p.Scenarios, func(s plan.Scenario) bool { return s.Name == t.Scenario && s.Seed == t.Seed })
+		if i < 0 {
+			r.notef("The scenario %s depends on the cluster before it, so it has no run to be compared with.", t.Scenario)
+			return nil
+		}
+		p.Scenarios = p.Scenarios[i : i+1]
+	}
+	r.baseline, c.outcome, err = simulate(p, o, r.From)
+	if err == nil {
+		c.Difference, r.Comparison = firstDifference(r.timeline, r.baseline), c
+	}
+	return err
+}
+
+// firstDifference returns nil if one timeline's events are a prefix of the other's.
+func firstDifference(t, baseline *inspect.Timeline) *difference {
+	for i := range min(len(t.Events), len(baseline.Events)) {
+		if a, b := &t.Events[i], &baseline.Events[i]; a.At != b.At || a.Text != b.Text || a.Detail != b.Detail {
+			return &difference{min(a.At, b.At), a, b}
+		}
+	}
+	return nil
+}

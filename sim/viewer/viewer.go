@@ -1,0 +1,138 @@
+// Package viewer is the back end of the page of "barnabas sim view" and of the playground. It records
+// a run once, and then describes any instant of it. A branch is a new run of the plan with more faults.
+//
+// The package is importable only because those programs lie outside the directory sim. Its JSON
+// messages belong to the page of the same build, and may change. Other programs should use sim.Record.
+package viewer
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+
+	"barnabas/sim"
+	"barnabas/sim/plan"
+)
+
+// Viewer responds to the requests of the page. It switches the process's mutant, so no other
+// simulation may run meanwhile. The zero value offers only the lessons and the page's own plans.
+type Viewer struct {
+	Plan    *plan.Plan    // opens first, and is exempt from the limits on the page's plans; may be nil
+	Title   string        // of Plan
+	At      time.Duration // where Plan opens; 0 means at its first violation or fault
+	Options sim.Options
+
+	mu   sync.Mutex
+	runs []*run // the most recently used last
+}
+
+// cachedRuns is enough for a run and its current branch.
+const cachedRuns = 2
+
+// request is a message of the page. It names its run completely, so the viewer has no sessions.
+type request struct {
+	Source *source     `json:"source"` // nil asks for the catalog
+	Frame  *frameQuery `json:"frame"`  // nil asks for the run's summary
+}
+
+// source identifies a run. Without a lesson or a plan, it is that of Viewer.Plan.
+type source struct {
+	Lesson string       `json:"lesson"`
+	Plan   string       `json:"plan"`
+	Faults []addedFault `json:"faults"`
+}
+
+// Respond returns the JSON response to a JSON request. It has either the field "data" or "error".
+func (v *Viewer) Respond(message []byte) []byte {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	data, err := v.respond(message)
+	response := map[string]any{"data": data}
+	if err != nil {
+		response = map[string]any{"error": err.Error()}
+	}
+	encoded, _ := json.Marshal(response) // all of its types can be encoded
+	return encoded
+}
+
+func (v *Viewer) respond(message []byte) (_ any, err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("the simulator failed: %v", cause)
+		}
+	}()
+	var q request
+	if err := json.Unmarshal(message, &q); err != nil {
+		return nil, fmt.Errorf("invalid request: %w", err)
+	}
+	if q.Source == nil {
+		return catalog{Lessons: listLessons(), HasPlan: v.Plan != nil}, nil
+	}
+	r, err := v.open(*q.Source)
+	switch {
+	case err != nil:
+		return nil, err
+	case q.Frame != nil:
+		return r.frame(q.Frame), nil
+	}
+	return &r.summary, nil
+}
+
+// open returns a run from the cache, or else records it.
+func (v *Viewer) open(s source) (r *run, err error) {
+	if len(s.Faults) == 0 {
+		s.Faults = nil
+	}
+	switch i := slices.IndexFunc(v.runs, func(r *run) bool { return reflect.DeepEqual(r.source, s) }); {
+	case i >= 0:
+		r = v.runs[i]
+		v.runs = slices.Delete(v.runs, i, i+1)
+	case s.Faults != nil:
+		r, err = v.recordBranch(s)
+	default:
+		r, err = v.recordOriginal(s)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r.source = s
+	v.runs = append(slices.Delete(v.runs, 0, max(0, len(v.runs)+1-cachedRuns)), r)
+	return r, nil
+}
+
+func (v *Viewer) recordOriginal(s source) (*run, error) {
+	text := s.Plan
+	switch {
+	case s.Lesson != "":
+		file, err := lessonFiles.ReadFile(lessonPath(s.Lesson))
+		if err != nil {
+			return nil, fmt.Errorf("lesson %.100q does not exist", s.Lesson)
+		}
+		text = string(file)
+	case text == "" && v.Plan == nil:
+		return nil, errors.New("the plan is empty")
+	case text == "":
+		return record(v.Plan, &lesson{title: v.Title}, v.Options, v.At)
+	}
+	p, err := parseUntrusted(text)
+	if err != nil {
+		return nil, err
+	}
+	l, err := parseLesson(text)
+	if err != nil {
+		return nil, err
+	}
+	r, err := record(p, l, v.Options, 0)
+	if err != nil {
+		return nil, err
+	}
+	r.Plan = text // with its captions and abbreviations
+	if placed := len(r.Captions); placed < len(l.cues) {
+		r.notef("Caption %d and those after it are missing, because no event matches %s.", placed+1, l.cues[placed].event)
+	}
+	return r, nil
+}
