@@ -330,6 +330,14 @@ perf-groups DIR='group-data' *FIGURES='':
 perf-console SECONDS='60' BROKERS='1':
     cmd/barnabas/perf/console/run {{SECONDS}} {{BROKERS}}
 
+# Measure steps, drags and branches in each lesson of barnabas sim view (idle machine; needs Node.js and Chromium).
+perf-viewer MOVES='40':
+    cmd/barnabas/perf/viewer/run {{quote(MOVES)}}
+
+# Build the page of barnabas sim view as static files in DIR, with the simulator as WebAssembly.
+playground DIR='_playground':
+    cmd/barnabas/internal/simview/playground/build {{quote(DIR)}}
+
 # Former names.
 alias transaction-figures := perf-transactions
 alias share-figures := perf-share-groups

@@ -105,6 +105,7 @@ func (r *Report) findingFacts(f *Finding) []fact {
 		{"signature", f.Signature},
 		{"seeds", fmt.Sprintf("%d of %d (%s)", f.Count, r.Seeds, percent(f.Count, r.Seeds))},
 		{"first seed", f.Command},
+		{"viewer", r.Spec.rerunCommand("view") + strings.TrimPrefix(f.Command, r.Spec.rerunCommand("run"))},
 	}
 	e := f.Example
 	if e == nil {

@@ -159,6 +159,7 @@ func renderPage(r *request, result *sim.Result) string {
 		return ""
 	}
 	failure.Command = r.PageCommand
+	failure.Facts = append(failure.Facts, page.Fact{Name: "Viewer", Value: r.Spec.rerunCommand("view ") + planFile})
 	if m, found := mutant.Find(r.Spec.Mutant); found {
 		failure.Facts = append(failure.Facts, page.Fact{Name: "Injected bug", Value: m.Name + ": " + m.Origin})
 	}

@@ -43,7 +43,7 @@ import (
 	"barnabas/sim"
 )
 
-// Main runs the command in os.Args, which is run, replay, shrink, campaign, report or help, and
+// Main runs the command in os.Args, which is run, replay, view, shrink, campaign, report or help, and
 // exits the process. Campaigns start the program again as a worker, so it must call Main with the
 // same extensions every time, and print nothing to stdout before.
 func Main(extensions sim.Extensions) {

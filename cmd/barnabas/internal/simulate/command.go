@@ -40,6 +40,14 @@ func Command(s *Simulator) *cli.Command {
 				Prepare:     s.bind(prepareReplay),
 			},
 			{
+				Name:        "view",
+				Short:       "step through a run or a lesson in a browser, and add faults",
+				Usage:       "[FILE] [flags]",
+				Long:        viewHelp,
+				AcceptsArgs: true,
+				Prepare:     s.bind(prepareView),
+			},
+			{
 				Name:        "shrink",
 				Short:       "minimize a failing plan",
 				Usage:       "FILE [flags]",

@@ -39,6 +39,7 @@ type failure struct {
 	options sim.Options
 	run     func(sim.Options) sim.Result // reruns it
 	command string                       // command line that reruns it
+	view    string                       // command line that opens it in the viewer
 	mutant  mutant.Entry
 }
 
@@ -58,7 +59,7 @@ func (f *failure) buildPage() (*page.Page, error) {
 	if failurePage == nil {
 		return nil, errors.New("no report was written: the failure did not reproduce")
 	}
-	failurePage.Command, failurePage.Facts = f.command, append(failurePage.Facts, commitFact())
+	failurePage.Command, failurePage.Facts = f.command, append(failurePage.Facts, page.Fact{Name: "Viewer", Value: f.view}, commitFact())
 	if f.mutant.ID != mutant.None {
 		failurePage.Facts = append(failurePage.Facts, page.Fact{Name: "Injected bug", Value: f.mutant.Name + ": " + f.mutant.Origin})
 	}
@@ -114,6 +115,7 @@ func (p *runner) reportFailureWithoutMutant(m *mutationCampaign, e mutant.Entry,
 	o, plain := m.optionsFor(e, seed), m.campaign
 	plain.profile, plain.mutant = o.Profile, mutant.Entry{}
 	failing := failure{result: &p.runSeedGuarded(o).result, options: o, run: p.RunSeed, command: plain.replayCommand(p.simInvocation(), seed)}
+	failing.view = plain.viewCommand(p.simInvocation(), seed)
 	failurePage, err := failing.buildPage()
 	if err == nil {
 		err = p.writeFailurePage("", p.defaultPagePath, failurePage)

@@ -146,6 +146,7 @@ func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
 	if err := p.writeReplayPage(loaded, f, o, &out.result); err != nil {
 		p.Logf("%s: %v", p.path("replay"), err)
 	}
+	p.Logf("viewer: %s", f.viewCommand(p.simInvocation()))
 	p.Logf("%s", f.command(p.simInvocation()))
 	return out.exitCode()
 }
@@ -158,7 +159,8 @@ func (p *runner) writeReplayPage(loaded *plan.Plan, f replayFlags, o sim.Options
 	}
 	o.Log = nil
 	bug, _ := mutant.Find(loaded.Mutant)
-	failing := failure{found, o, func(o sim.Options) sim.Result { return p.runPlan(loaded, o) }, f.command(p.simInvocation()), bug}
+	rerun := func(o sim.Options) sim.Result { return p.runPlan(loaded, o) }
+	failing := failure{found, o, rerun, f.command(p.simInvocation()), f.viewCommand(p.simInvocation()), bug}
 	failurePage, err := failing.buildPage()
 	if err != nil {
 		return err

@@ -47,7 +47,7 @@ func researchCommand(s *Simulator) *cli.Command {
 	root, help := Command(s), cli.HelpCommand(nil)
 	root.Name, help.Short = s.program, "show help for a command"
 	root.Subcommands = slices.DeleteFunc(root.Subcommands, func(c *cli.Command) bool {
-		return !slices.Contains([]string{"run", "replay", "shrink", "campaign", "report"}, c.Name)
+		return !slices.Contains([]string{"run", "replay", "view", "shrink", "campaign", "report"}, c.Name)
 	})
 	for _, c := range root.Subcommands {
 		c.Long = strings.ReplaceAll(c.Long, "barnabas sim ", s.program+" ")

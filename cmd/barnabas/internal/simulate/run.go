@@ -126,7 +126,10 @@ func (p *runner) runCampaign(c campaign) int {
 		if err := out.seed(&o.result); err != nil {
 			return p.Fail(p.path("run"), err)
 		}
-		failing := failure{&o.result, c.options(o.result.Seed), p.RunSeed, c.replayCommand(p.simInvocation(), o.result.Seed), c.mutant}
+		failing := failure{
+			&o.result, c.options(o.result.Seed), p.RunSeed,
+			c.replayCommand(p.simInvocation(), o.result.Seed), c.viewCommand(p.simInvocation(), o.result.Seed), c.mutant,
+		}
 		failurePage, err := p.pageForSeed(&c, &failing, firstFailing == nil)
 		if err != nil {
 			p.Logf("%s: %v", p.path("run"), err)
@@ -164,6 +167,7 @@ func (p *runner) runCampaign(c campaign) int {
 		if err := p.writeFailurePage(c.page, p.pagePath(c.page, c.json), firstPage); err != nil {
 			p.Logf("%s: %v", p.path("run"), err)
 		}
+		p.Logf("viewer: %s", c.viewCommand(p.simInvocation(), *firstFailing))
 		p.Logf("%s", c.replayCommand(p.simInvocation(), *firstFailing))
 	}
 	return code

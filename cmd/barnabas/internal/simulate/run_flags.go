@@ -108,15 +108,7 @@ func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
 	flags.Uint64Var(&f.seed, "seed", 1, "run only this seed")
 	flags.Uint64Var(&f.seeds, "seeds", 1, "number of seeds to run")
 	flags.Uint64Var(&f.firstSeed, "first-seed", 1, "first seed for --seeds")
-	flags.Float64Var(&f.minutes, "minutes", 1, "virtual minutes per seed; may be fractional")
-	flags.IntVar(&f.brokers, "brokers", 0, "number of brokers (default: chosen by the seed)")
-	flags.IntVar(&f.clients, "clients", 0, "number of clients (default: chosen by the seed)")
-	flags.StringVar(&f.profile, "profile", defaultProfile, "`name` of the profile that generates the runs; help lists them")
-	flags.StringVar(&f.scenario, "scenario", "", "run only the scenarios with this `name` or name prefix, one per seed; help lists them")
-	p.registerVariant(flags, &f.variant, variantFlagUsage)
-	flags.StringVar(&f.mutant, "mutant", "",
-		"enable the mutant with this `name` (see barnabas sim mutants); needs -tags mutants")
-	flags.StringArrayVar(&f.overrides, "set", nil, "override a broker config with `key=value` and omit scenarios; may be repeated")
+	f.registerGeneration(p, flags)
 	flags.IntVar(&f.jobs, "jobs", 1, "seeds to run in parallel")
 	flags.BoolVar(&f.keepGoing, "keep-going", false, "continue after a seed with a violation")
 	flags.StringVar(&f.save, "save", "",
@@ -135,14 +127,8 @@ func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
 	f.blackBox.register(flags)
 
 	return func() int {
-		if f.profile == "help" {
-			return p.listProfiles()
-		}
-		if f.scenario == "help" {
-			return p.listScenarios()
-		}
-		if f.variant == "help" {
-			return p.listVariants()
+		if code, isHelp := f.listChoices(p); isHelp {
+			return code
 		}
 		c, err := f.campaign(p)
 		if err != nil {
@@ -150,6 +136,32 @@ func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
 		}
 		return p.runCampaign(c)
 	}
+}
+
+// registerGeneration declares the flags that determine the plan of a seed.
+func (f *runFlags) registerGeneration(p *runner, flags *pflag.FlagSet) {
+	flags.Float64Var(&f.minutes, "minutes", 1, "virtual minutes per seed; may be fractional")
+	flags.IntVar(&f.brokers, "brokers", 0, "number of brokers (default: chosen by the seed)")
+	flags.IntVar(&f.clients, "clients", 0, "number of clients (default: chosen by the seed)")
+	flags.StringVar(&f.profile, "profile", defaultProfile, "`name` of the profile that generates the runs; help lists them")
+	flags.StringVar(&f.scenario, "scenario", "", "run only the scenarios with this `name` or name prefix, one per seed; help lists them")
+	p.registerVariant(flags, &f.variant, variantFlagUsage)
+	flags.StringVar(&f.mutant, "mutant", "",
+		"enable the mutant with this `name` (see barnabas sim mutants); needs -tags mutants")
+	flags.StringArrayVar(&f.overrides, "set", nil, "override a broker config with `key=value` and omit scenarios; may be repeated")
+}
+
+// listChoices lists the values of the first flag that is "help", if there is one.
+func (f *runFlags) listChoices(p *runner) (code int, isHelp bool) {
+	switch "help" {
+	case f.profile:
+		return p.listProfiles(), true
+	case f.scenario:
+		return p.listScenarios(), true
+	case f.variant:
+		return p.listVariants(), true
+	}
+	return 0, false
 }
 
 // campaign validates the flags and converts them.

@@ -1,0 +1,161 @@
+// Tests the simulation viewer in a browser: as the binary that BARNABAS names serves it, and as the
+// static files in the directory PLAYGROUND. If SCREENSHOTS names a directory, it saves two pictures of
+// each caption there. .ci/parts/59-viewer runs it in the repository's root.
+
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { readFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import { basename, extname } from "node:path";
+import { after, test } from "node:test";
+
+import { launchBrowser } from "../console/browser.mjs";
+import { lessons, load, settle, startViewer } from "./page.mjs";
+
+const { BARNABAS = "", PLAYGROUND, SCREENSHOTS } = process.env;
+const sizes = { narrow: { width: 390, height: 844 }, laptop: { width: 1366, height: 740 } };
+const markup = "</script><img src=x onerror=document.body.remove()>";
+const smallPlan = `barnabas plan 1\nseed 1\nvirtual 1s\ndisk ordered\ntopic orders
+client 1 fetch-version 13\n producer 0 topic orders acks 1 version 9\n  send 1 200ms 3x10\n`;
+
+/** @type {Record<string, string>} */
+const mediaTypes = { ".html": "text/html", ".js": "text/javascript", ".css": "text/css", ".svg": "image/svg+xml" };
+const site = createServer((request, response) => {
+  const name = basename(request.url ?? "");
+  readFile(`${PLAYGROUND}/${name}`).then(
+    (file) => response.setHeader("Content-Type", mediaTypes[extname(name)] ?? "application/octet-stream").end(file),
+    () => response.writeHead(404).end());
+}).listen(0, "127.0.0.1");
+await once(site, "listening");
+const { port } = /** @type {import("node:net").AddressInfo} */ (site.address());
+
+const server = await startViewer('"$BARNABAS" sim view');
+const browser = await launchBrowser();
+/** @type {import("./page.mjs").Page} */
+const page = await browser.newPage({ viewport: sizes.laptop });
+page.setDefaultTimeout(180_000);
+/** @type {string[]} */
+const errors = [];
+page.on("pageerror", (error) => errors.push(error.message));
+page.on("console", (message) => message.type() === "error" && errors.push(message.text()));
+
+after(async () => {
+  await browser.close();
+  server.stop();
+  site.close();
+});
+
+/** @param {string} selector */
+const text = (selector) => page.locator(selector).first().innerText();
+const now = async () => Number(await page.locator(".now").getAttribute("data-at"));
+/** @param {string} key */
+const press = (key) => page.keyboard.press(key).then(() => settle(page));
+/** @param {string} name */
+const click = (name) => page.getByRole("button", { name, exact: true }).first().click().then(() => settle(page));
+
+/** @param {string[]} args of "barnabas sim" */
+function simulate(...args) {
+  const { stdout, stderr } = spawnSync(BARNABAS, ["sim", ...args, "--output", "json"], { encoding: "utf8" });
+  return { digest: JSON.parse(stdout.split("\n")[0]).digest, stderr };
+}
+
+/** @param {string} name of the screenshots */
+async function checkLayout(name) {
+  for (const [sizeName, size] of Object.entries(sizes)) {
+    await page.setViewportSize(size);
+    await page.evaluate(() => new Promise(requestAnimationFrame));
+    await settle(page);
+    const tooWide = await page.locator("html, main, .stage, aside").evaluateAll((all) => all.some((e) => e.scrollWidth > e.clientWidth));
+    if (SCREENSHOTS) await page.screenshot({ path: `${SCREENSHOTS}/${name}-${sizeName}.png` });
+    assert(!tooWide, `${name} is wider than a ${sizeName} window`);
+  }
+}
+
+for (const [form, url] of Object.entries({ server: server.url, playground: `http://127.0.0.1:${port}/course/index.html#` })) {
+  test(`${form}: every lesson runs to its last caption, with the native digest`, async () => {
+    await load(page, url);
+    let count = 0;
+    for await (const name of lessons(page)) {
+      count++;
+      assert.equal(await text(".digest"), simulate("replay", `sim/viewer/lessons/${name}.plan`).digest, name);
+      const captions = Number((await text(".caption small")).split(" of ")[1]);
+      for (let i = 1; i <= captions; i++) {
+        assert.equal(await text(".caption small"), `${i} of ${captions}`);
+        if (form === "server") await checkLayout(`${name}-${i}`);
+        await press("n");
+      }
+      assert.equal(await page.locator(".runs > div").count(), name.startsWith("kafka-") ? 2 : 1);
+    }
+    assert.equal(count, 10);
+  });
+
+  test(`${form}: steps, jumps, playback and the slider move through time`, async () => {
+    await load(page, `${url}&lesson=acks`);
+    const [start, logs] = [await now(), await text(".runs")];
+    await press("ArrowRight");
+    assert(await now() > start);
+    await press("ArrowLeft");
+    assert.deepEqual([await now(), await text(".runs")], [start, logs]);
+    await press("e");
+    assert.match(await text(".runs"), /stale leader/);
+    await press("Shift+F");
+    assert.equal(await page.locator(".cut").count(), 3);
+    await press(" ");
+    await page.getByText("3 of 6").waitFor();
+    await page.getByRole("button", { name: "Play" }).waitFor();
+    assert.match(await text(".life"), /sent.*appended.*synced.*acknowledged.*lost/s);
+    await click("offset 0, epoch 0");
+    assert.match(await text(".life"), /copied.*committed.*read/s);
+    await page.getByRole("slider").fill("0");
+    await settle(page);
+    assert.match(await text(".runs"), /does not exist at this moment/);
+  });
+
+  test(`${form}: a branch downloads with its digest, and its link opens it again`, async () => {
+    await load(page, `${url}&lesson=replication`);
+    const original = await text(".digest");
+    await click("Cut power");
+    assert.match(await text(".runs"), /disk only/);
+    await click("Crash");
+    assert.match(await text(".added.warning"), /Not applied: broker \d is already down/);
+    const [digest, at] = [await text(".digest"), await now()];
+    assert.notEqual(digest, original);
+    const [download] = await Promise.all([page.waitForEvent("download"), click("Download plan")]);
+    assert.equal(simulate("replay", await download.path()).digest, digest);
+    await load(page, page.url());
+    assert.deepEqual([await text(".digest"), await now(), await text(".verdict")], [digest, at, "Guarantees held"]);
+    await click("Back to the original");
+    assert.equal(await text(".digest"), original);
+  });
+
+  test(`${form}: a linked plan stays text, and has limits`, async () => {
+    const plan = `# Lesson: ${markup}\n# When: appends\n#   ${markup}\n${smallPlan}`;
+    await load(page, `${url}&${new URLSearchParams({ plan, at: "0.9s", show: markup })}`);
+    assert.equal(await now(), 9e8);
+    for (const selector of ["h1", ".caption", ".runs"]) assert((await text(selector)).includes(markup), selector);
+    assert.equal(await page.locator("img").count(), 1);
+
+    await click("Edit plan");
+    await page.locator("textarea").fill(smallPlan.replace("virtual 1s", "virtual 1h"));
+    await click("Run");
+    assert.match(await text("#editor-error"), /too large/);
+    await page.locator("textarea").fill(smallPlan);
+    await click("Run");
+    assert.equal(new URLSearchParams(page.url().split("#")[1]).get("plan"), smallPlan);
+  });
+}
+
+test("server: the command that a failure prints opens its violation", async (t) => {
+  const { stderr } = simulate("run", "--profile", "single", "--seeds", "100", "--minutes", "0.1", "--mutant", "ack-before-sync");
+  const [, command, flags] = stderr.match(/^viewer: (.* view (.*))$/m) ?? assert.fail(stderr);
+  const viewer = await startViewer(command);
+  t.after(viewer.stop);
+  await load(page, viewer.url);
+  assert.equal(await text(".digest"), simulate("run", ...flags.split(" ")).digest);
+  assert.match((await page.locator(".events .current").allInnerTexts()).join(), /VIOLATED/);
+  assert.match(await text(".runs"), /With the bug ack-before-sync.*Without the bug/s);
+  await checkLayout("failure");
+});
+
+test("the browser has logged no error", () => assert.deepEqual(errors, []));

@@ -1,0 +1,115 @@
+// The panels beside the drawings: faults, the selected record, groups, transactions and events.
+
+import { h } from "./dom.js";
+import { branch, isLesson, look, seek, state, update } from "./store.js";
+import { nodeName, seconds, select, sentence } from "./widgets.js";
+
+/** @type {Record<string, string>} */
+const faultNames = { crash: "Crash", power: "Cut power", slow: "Slow disk", cut: "Cut link" };
+
+/**
+ * @param {Run} run
+ * @param {Frame} frame
+ */
+export function faultPanel(run, frame) {
+  if (run.scenario) return h("small", {}, "A scenario injects its own faults, so this run cannot be branched.");
+  const leader = frame.logs[0]?.leader ?? -1;
+  const target = { ...state.target, node: state.target.node || (leader > 0 ? leader : frame.nodes.length) };
+  /** @type {[number, string][]} */
+  const nodes = frame.nodes.map((node) => [node.id, nodeName(node)]);
+  /** @type {[number, string][]} */
+  const peers = [[0, "all other nodes"], ...nodes.filter(([id]) => id !== target.node), [-1, "all clients"]];
+  if (nodes.length === 1) {
+    peers.shift();
+    target.peer = -1;
+  }
+  const change = (/** @type {Partial<typeof target>} */ fields) => update({ target: { ...target, ...fields } });
+  const button = (/** @type {string} */ kind) => h("button.danger", {
+    disabled: state.progress !== "",
+    onclick: () => branch([...state.source.faults.filter((f) => f.at <= frame.at_ns), { kind, ...target, at: frame.at_ns }]),
+  }, faultNames[kind]);
+  return h("section.card.faults", { "data-key": "faults" },
+    h("div.row", {}, h("h2", {}, "Break"), select("Node", nodes, target.node, (node) => change({ node, peer: 0 })), "now, for",
+      select("Duration", [[5e8, "0.5 s"], [2e9, "2 s"], [5e9, "5 s"], [3e10, "30 s"]], target.for, (time) => change({ for: time }))),
+    h("div.row", {}, button("crash"), button("power"), button("slow")),
+    h("div.row", {}, button("cut"), "to", select("Other end of the link", peers, target.peer, (peer) => change({ peer }))),
+    state.source.faults.map((f, i) => h(`div.row.notice.added.${run.faults[i].reason ? "warning" : "neutral"}`, {},
+      h("span.grow", {}, `${faultNames[f.kind]}: ${nodes[f.node - 1][1]} at ${seconds(f.at)}`,
+        run.faults[i].reason && `. Not applied: ${run.faults[i].reason}.`),
+      h("button.quiet", { onclick: () => branch(state.source.faults.toSpliced(i, 1), frame.at_ns) }, "Undo"))));
+}
+
+/**
+ * Lessons have slow networks and disks, so their times need fewer digits.
+ * @param {number} at
+ */
+function timestamp(at) {
+  return h("time", {}, seconds(at, isLesson() ? 3 : 6));
+}
+
+/** @type {Record<string, string>} */
+const stageTones = { committed: "ok", acknowledged: "ok", dropped: "error", lost: "error" };
+
+/** @param {Frame} frame */
+export function lifePanel({ life, at_ns: now }) {
+  return life && h("section.card.life", { "data-key": "life" },
+    h("div.row", {}, h("h2", {}, `Life of offset ${life.offset}`), h("small.grow", {}, `${life.partition}, epoch ${life.epoch}`),
+      h("button.quiet", { "aria-label": "Deselect the record", "onclick": () => look({ record: null }) }, "✕")),
+    h("ol", {}, life.stages.map(({ at, name, text }) => h(`li.${stageTones[name] ?? "info"}${at > now ? ".future" : ""}`, {},
+      h("button.entry", { onclick: () => seek(at) }, timestamp(at), h("span", {}, h("b", {}, name), " ", text))))));
+}
+
+/**
+ * @param {string} title
+ * @param {string[]} columns
+ * @param {(string | number)[][]} rows
+ */
+function tablePanel(title, columns, rows) {
+  return rows.length > 0 && h("section.card", { "data-key": title }, h("h2", {}, title), h("table", {},
+    h("tr", {}, columns.map((name) => h("th", {}, name))),
+    rows.map((row) => h("tr", {}, row.map((value) => h("td", {}, value === -1 || value === "" ? "–" : value))))));
+}
+
+/** @param {Frame} frame */
+export function statePanels({ members, transactions, nodes, faults, objects }) {
+  return [
+    tablePanel("Consumer groups", ["Group", "Member", "Generation", "Owns"],
+      members.map((m) => [m.group, m.client, m.generation, m.partitions.join(", ")])),
+    tablePanel("Open transactions", ["Transactional ID", "Partition", "From offset"],
+      transactions.map((t) => [t.id || `producer ${t.producer_id}`, t.partition, t.first_offset])),
+    !isLesson() && tablePanel("Active faults", [], faults.map((f) => [sentence(f.text)])),
+    !isLesson() && tablePanel("Metadata quorum", ["Node", "Its controller", "Epoch", "Committed", "Log end"],
+      nodes.map((n) => [nodeName(n), n.quorum_leader, n.quorum_epoch, n.metadata_committed, n.metadata_end])),
+    objects.length > 0 && h("section.card", {}, h("h2", {}, "Object store"), h("pre", {}, objects.join("\n"))),
+  ];
+}
+
+/** @type {Record<string, string>} */
+const eventTones = { violation: "error", loss: "error", fault: "warning", election: "info", isr: "info", group: "info" };
+
+/** @param {Frame} frame */
+export function eventPanel(frame) {
+  const { search, shows_noise } = state.query;
+  /** @type {(name: string, id: string) => string} The simulator also calls a dedicated controller a broker. */
+  const rename = (name, id) => frame.nodes[Number(id) - 1]?.is_broker === false ? `controller ${id}` : name;
+  const entries = frame.events.toReversed().map(({ at, kind, text, detail }) => {
+    const key = at + text;
+    const isExpanded = state.expanded === key;
+    return h(`li.${eventTones[kind] ?? "plain"}${at === frame.at_ns ? ".current" : ""}`, { "data-key": key },
+      h("button.entry", { onclick: () => seek(at) }, timestamp(at), h("span", {}, text.replace(/\bbroker (\d+)\b/g, rename))),
+      detail && h("button.quiet", {
+        "aria-label": "Fields", "aria-expanded": String(isExpanded), "onclick": () => update({ expanded: isExpanded ? "" : key }),
+      }, isExpanded ? "−" : "+"),
+      isExpanded && h("pre", {}, detail));
+  });
+  return h("section.card.events", { "data-key": "events" },
+    h("div.row", {}, h("h2", {}, "Events"),
+      h("input.grow", {
+        "type": "search", "placeholder": "Search", "aria-label": "Search all events", "data-value": search,
+        "oninput": (event) => look({ search: event.target.value, record: null }),
+      }),
+      h("label", { title: "Include heartbeats, empty fetches, log lines, metadata records and other partitions" },
+        h("input", { type: "checkbox", checked: shows_noise, onchange: () => look({ shows_noise: !shows_noise }) }), " All")),
+    search && h("small", {}, `Matches in the whole run: ${frame.matches}. Steps now move between them.`),
+    h("ol", {}, entries));
+}

@@ -1,0 +1,193 @@
+// The page's state, and the actions that change it. Each change ends in a "change" event, and a "busy"
+// event marks the start and the end of the wait for a frame.
+
+import { send } from "./backend.js";
+import { formatLink } from "./link.js";
+
+export const changes = new EventTarget();
+
+export const state = {
+  catalog: /** @type {Catalog | null} */ (null),
+  source: /** @type {Source} */ ({ lesson: "", plan: "", faults: [] }),
+  run: /** @type {Run | null} */ (null),
+  frame: /** @type {Frame | null} */ (null),
+  /** The frame that the page wants. */
+  query: {
+    at: 0, show: "", search: "", shows_noise: false, columns: 20,
+    around: /** @type {number | null} */ (null),
+    record: /** @type {RecordID | null} */ (null),
+  },
+  /** The form that adds a fault. */
+  target: { node: 0, peer: 0, for: 2e9 },
+  /** The event whose detail is open. */
+  expanded: "",
+  isPlaying: false,
+  beatsPerSecond: 4,
+  progress: "",
+  error: "",
+};
+
+/** @param {Partial<typeof state>} fields */
+export function update(fields) {
+  Object.assign(state, fields);
+  changes.dispatchEvent(new Event("change"));
+}
+
+export function isLesson() {
+  return state.source.lesson !== "" || Boolean(state.run?.captions.length);
+}
+
+/** @param {object} request */
+export async function ask(request) {
+  const { data, error } = JSON.parse(await send(JSON.stringify(request)));
+  if (error) throw new Error(error);
+  return data;
+}
+
+/** @param {unknown} error */
+export function fail(error) {
+  update({ error: error instanceof Error ? error.message : String(error), progress: "", isPlaying: false });
+}
+
+/** @type {Promise<void> | null} */
+let loading = null;
+let linkTimer = 0;
+
+/** Loads frames until one matches the query, so that a drag skips those that are already stale. */
+async function loadFrames() {
+  for (let loaded; state.run && loaded !== state.query;) {
+    const { source, query } = state;
+    const frame = await ask({ source, frame: query });
+    loaded = query;
+    if (source === state.source) update({ frame });
+  }
+  clearTimeout(linkTimer); // browsers limit the rate of replaceState
+  linkTimer = setTimeout(() => state.run && !state.progress && history.replaceState(null, "", currentLink()), 200);
+}
+
+export function currentLink() {
+  return formatLink(state.source, state.query.at, state.query.show);
+}
+
+/** @param {Partial<typeof state.query>} fields */
+export function look(fields) {
+  state.query = { ...state.query, ...fields };
+  loading ??= loadFrames().catch(fail).finally(() => {
+    loading = null;
+    changes.dispatchEvent(new Event("busy"));
+  });
+  changes.dispatchEvent(new Event("busy"));
+  return loading;
+}
+
+export function isBusy() {
+  return loading !== null || state.progress !== "";
+}
+
+/**
+ * Moves to an instant. If it has a caption, that selects the record.
+ * @param {number} at
+ */
+function moveTo(at) {
+  const run = state.run;
+  if (!run) return Promise.resolve();
+  const caption = run.captions.find((c) => c.at === at);
+  const focus = caption && { record: caption.record, around: caption.record?.offset ?? null };
+  const follow = run.captions.length > 0 && state.query.around === state.query.record?.offset && { around: null };
+  return look({ at: Math.round(Math.min(Math.max(at, run.from), run.end)), ...(focus || follow) });
+}
+
+/** @param {number | undefined} at */
+export function seek(at) {
+  state.isPlaying = false;
+  return moveTo(at ?? state.query.at);
+}
+
+/**
+ * @param {"previous" | "next"} direction
+ * @param {string} kind "step", "caption", "election", "fault" or "violation"
+ */
+export async function jump(direction, kind) {
+  state.isPlaying = false;
+  while (loading) await loading; // the stops are those of the latest frame
+  return seek(stop(direction, kind));
+}
+
+/**
+ * Returns the instant that jump would move to.
+ * @param {"previous" | "next"} direction
+ * @param {string} kind
+ */
+export function stop(direction, kind) {
+  if (kind !== "caption") return state.frame?.[direction][kind];
+  const times = state.run?.captions.map((c) => c.at) ?? [];
+  return direction === "next" ? times.find((at) => at > state.query.at) : times.findLast((at) => at < state.query.at);
+}
+
+let playbacks = 0;
+
+/**
+ * Plays up to the next caption, or pauses. Events lie microseconds or seconds apart, so playback gives
+ * the same real time to each interval between two of them.
+ */
+export async function togglePlay() {
+  const playback = ++playbacks;
+  const isCurrent = () => state.isPlaying && playback === playbacks;
+  update({ isPlaying: !state.isPlaying });
+  await loading;
+  const end = stop("next", "caption") ?? state.run?.end ?? 0;
+  while (isCurrent() && state.query.at < end) {
+    const from = state.query.at;
+    const to = Math.min(stop("next", "beat") ?? end, end);
+    const began = performance.now();
+    for (let share = 0; share < 1;) {
+      await new Promise(requestAnimationFrame);
+      if (!isCurrent()) return;
+      share = Math.min(1, (performance.now() - began) * state.beatsPerSecond / 1000);
+      await moveTo(from + (to - from) * share);
+    }
+  }
+  if (isCurrent()) update({ isPlaying: false });
+}
+
+let openings = 0;
+
+/** Shows the list of lessons. */
+export function close() {
+  openings++;
+  update({ run: null, frame: null, isPlaying: false, progress: "", error: "" });
+}
+
+/**
+ * Opens a run, and reports whether it could. Otherwise the current one stays.
+ * @param {Source} source
+ * @param {{at?: number, show?: string}} [moment] by default, that of the last added fault or of the run
+ */
+export async function open(source, moment = {}) {
+  const opening = ++openings;
+  update({ progress: "Running the cluster and its checkers…", error: "", isPlaying: false });
+  /** @type {Run | void} */
+  const run = await ask({ source }).catch(fail);
+  if (!run || opening !== openings) return false;
+  if (source.lesson !== state.source.lesson || source.plan !== state.source.plan) {
+    state.frame = null;
+    state.target = { ...state.target, node: 0, peer: 0 };
+  }
+  const { record, show, at } = run.start;
+  state.query = { ...state.query, show: moment.show ?? show, search: "", record, around: record?.offset ?? null };
+  Object.assign(state, { source, run });
+  await moveTo(moment.at ?? run.faults.at(-1)?.at ?? at);
+  update({ progress: "" });
+  return true;
+}
+
+/**
+ * Opens the run with other added faults, as a new entry of the browser's history.
+ * @param {AddedFault[]} faults
+ * @param {number} [at]
+ */
+export async function branch(faults, at) {
+  history.replaceState(null, "", currentLink());
+  const isOpen = await open({ ...state.source, faults }, { at, show: state.query.show });
+  if (isOpen) history.pushState(null, "", currentLink());
+}

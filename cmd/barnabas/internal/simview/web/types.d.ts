@@ -1,0 +1,98 @@
+// The messages of package viewer, whose Go types describe the fields. Times are in nanoseconds.
+
+interface Catalog { lessons: { name: string; title: string; summary: string; is_available: boolean }[]; has_plan: boolean }
+interface Source { lesson: string; plan: string; faults: AddedFault[] }
+interface AddedFault { kind: string; node: number; peer: number; at: number; for: number }
+interface RecordID { batch: number; offset: number; in_baseline: boolean }
+
+interface Outcome {
+  digest: string;
+  verdict: string;
+  violation: { at: number; invariant: string; guarantee: string; detail: string } | null;
+}
+
+interface Run extends Outcome {
+  title: string;
+  plan: string;
+  scenario: string;
+  from: number;
+  end: number;
+  start: { at: number; show: string; record: RecordID | null };
+  choices: string[];
+  captions: { at: number; text: string; record: RecordID | null }[];
+  faults: { at: number; reason: string }[];
+  comparison: Comparison | null;
+  notes: string[];
+}
+
+interface Comparison extends Outcome {
+  label: string;
+  baseline_label: string;
+  difference: { at: number; event: RunEvent; baseline_event: RunEvent } | null;
+}
+
+interface RunEvent { at: number; kind: string; text: string; detail?: string; batch?: number; is_routine?: boolean }
+interface Flight extends RunEvent { message: { sent_at: number; from: string; to: string; label: string; is_error?: boolean } }
+
+interface ClusterNode {
+  id: number;
+  status: string;
+  is_broker: boolean;
+  is_fenced: boolean;
+  quorum_leader: number;
+  quorum_epoch: number;
+  metadata_end: number;
+  metadata_committed: number;
+}
+
+interface Replica {
+  broker: number;
+  role: string;
+  leader_epoch: number;
+  log_start: number;
+  local_start: number;
+  log_end: number;
+  durable_end: number;
+  high_watermark: number;
+  last_stable_offset: number;
+  tiered_end: number;
+  corrupt?: [number, number][];
+  problem?: string;
+}
+
+interface Cell {
+  offset: number;
+  epoch: number;
+  batch: number;
+  key?: string;
+  is_tombstone?: boolean;
+  is_compacted?: boolean;
+  marker?: string;
+  transaction?: string;
+}
+
+interface Log { name: string; leader: number; leader_epoch: number; isr: number[]; elr: number[]; replicas: Replica[]; first: number; rows: Cell[][] }
+
+interface Cluster {
+  at_ns: number;
+  nodes: ClusterNode[];
+  faults: { kind: string; node: number; peer?: number; text: string }[];
+  members: { group: string; client: string; generation: number; partitions: string[] }[];
+  transactions: { id: string; producer_id: number; partition: string; first_offset: number }[];
+  disagreements: { partition?: string; text: string }[];
+  logs: Log[];
+  omitted: number;
+}
+
+interface Frame extends Cluster {
+  baseline: Cluster | null;
+  clients: { name: string; is_producer: boolean; is_consumer: boolean }[];
+  messages: Flight[];
+  events: RunEvent[];
+  matches: number;
+  objects: string[];
+  marks: RunEvent[];
+  previous: Record<string, number | undefined>;
+  next: Record<string, number | undefined>;
+  life: { partition: string; offset: number; epoch: number; stages: { at: number; name: string; text: string }[] } | null;
+}
