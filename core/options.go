@@ -64,8 +64,7 @@ type Options struct {
 	// DiskSpace, if not nil, returns the size of the data directory's file system and its usable
 	// space, for DescribeLogDirs. It runs on a worker.
 	DiskSpace func() (total, usable int64)
-	// SpareMemory, if not nil, returns by how many bytes the broker's caches may grow. It is negative
-	// if they must shrink. It runs on the event loop, a few times per second.
+	// Deprecated: SpareMemory is never called.
 	SpareMemory func() int
 	// OnCommitted, if not nil, is called on the event loop with each committed metadata batch. It
 	// is a hook for external checkers.
@@ -114,17 +113,7 @@ func StorageOptions(o Options) storage.Options {
 		},
 		ScrubBytes: int(s.Long("scrub.bytes.per.second")), LargeAppendBytes: s.Int("large.append.bytes"),
 		Compaction: compactionOptions(s), QuarantineBytes: s.Long("quarantine.max.bytes"),
-		TailCacheBytes: tailCacheBytes(s), SpareMemory: o.SpareMemory,
 	}
-}
-
-// tailCacheBytes returns 0 if the config is not set. Only the caller of Open knows the machine, from
-// which the default derives.
-func tailCacheBytes(s *config.Settings) int {
-	if !s.Has("tail.cache.bytes") {
-		return 0
-	}
-	return int(min(s.Long("tail.cache.bytes"), math.MaxInt))
 }
 
 func compactionOptions(s *config.Settings) storage.CompactionOptions {

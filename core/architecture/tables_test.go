@@ -37,7 +37,7 @@ var inner = map[string]string{
 	"storage/segment": "Kafka's files have one user, the log directory, and are checked against Kafka's own programs",
 
 	"storage/internal/epochs":    "a log's leader epochs depend on nothing else in the log",
-	"storage/internal/tailcache": "the policy of the tail cache needs only offsets and sizes",
+	"storage/internal/tailcache": "it only declares two types",
 	"storage/internal/offsets":   "only its transitions may change a log's offsets",
 	"storage/internal/removal":   "nothing else may remove or truncate a file",
 	"storage/internal/corrupt":   "a log's corrupt ranges depend on nothing else in the log",
@@ -56,7 +56,7 @@ var sameLayer = map[[2]string]string{
 	{"assert", "internal/strict"}:  "the test of the assertions turns them on for mutants",
 	{"internal/planted", "mutant"}: "it declares mutants outside the frozen API",
 
-	{"storage/journal", "storage/internal/tailcache"}: "the arena offers its chunks to the tail cache",
+	{"storage/journal", "storage/internal/tailcache"}: "deprecated declarations name its types",
 	{"storage/journal", "storage/internal/removal"}:   "the journal removes its unused files",
 	{"storage/internal/producers", "storage/segment"}: "producer state uses the entries of Kafka's snapshots and transaction indexes",
 }

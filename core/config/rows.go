@@ -265,8 +265,7 @@ var journalRows = []Row{
 	},
 	{
 		Name: "tail.cache.bytes", Rule: atLeast(Long, 0),
-		Meaning:    "memory beyond arena.max.bytes for recent records that consumers or followers have yet to read; if not set, up to a quarter of memory.max.bytes or of the machine, and at most 2 GiB; 0: disabled",
-		Simulation: []string{"0", "262144", "8388608"},
+		Meaning: "has no effect; arena.max.bytes and the page cache hold recent records",
 	},
 	{
 		Name: "large.append.bytes", Rule: atLeast(Int, 0), Default: "65536",

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
@@ -12,7 +11,6 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/ordered"
-	"barnabas/core/storage/internal/tailcache"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
@@ -53,8 +51,10 @@ type Options struct {
 	LargeAppendBytes int // appends of at least this size may bypass the journal (see large_append.go); 0 disables that
 	// QuarantineBytes limits the committed records that are set aside (quarantine.max.bytes); 0 is no limit.
 	QuarantineBytes int64
-	TailCacheBytes  int // tail.cache.bytes; 0 or less disables that cache
-	// SpareMemory, if not nil, returns by how many bytes the tail cache may grow, or must shrink.
+
+	// Deprecated: TailCacheBytes has no effect.
+	TailCacheBytes int
+	// Deprecated: SpareMemory is never called.
 	SpareMemory func() int
 }
 
@@ -92,7 +92,6 @@ type Directory struct {
 	recovery     recoveryState
 	files        fileCache
 	readCache    readCache
-	tailCache    *tailcache.Cache // nil if it is disabled
 	repairBlocks taskMutex        // held while repairBlocksFile is in use
 	verifying    taskMutex        // held while logMatcher.Verify reads a log
 	trash        trash
@@ -154,11 +153,6 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	o.Journal.Dir, o.Journal.Synced = o.Dir, o.Durability == Fsync
 	d.files = fileCache{disk: e.Disk, maxOpen: max(o.OpenFilesMax, minOpenFiles)}
 	d.readCache = newReadCache(e)
-	d.tailCache = tailcache.New(e.Loop, tailcache.Options{
-		MaxBytes: o.TailCacheBytes, SpareBytes: o.SpareMemory,
-		OnEmpty: d.requestCheckpointForLogs, // a checkpoint trims the tails
-	})
-	o.Journal.Tail = d.tailCache
 	d.knobs = newKnobs(e.Limits)
 	d.checkpointer.wake, d.tasks.idle, d.trash.wake = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)
 	d.large.wakeSyncer = task.NewSignal(e.Loop)
@@ -361,7 +355,6 @@ func (d *Directory) unregisterLog(l *Log) {
 // removeLog unregisters the log and moves its partition directory to the trash.
 func (d *Directory) removeLog(l *Log, sequence uint64, keepsDir bool) {
 	d.unregisterLog(l)
-	l.readers.SetStart(math.MaxInt64)
 	d.checkpointer.snapshot.logDropped(l)
 	d.changes.dropped = append(d.changes.dropped, l.Number)
 	l.invalidate()

@@ -98,7 +98,6 @@
 //	removal             removing and truncating files, for a stated authority
 //	epochs, producers   leader epochs and producer state
 //	corrupt             the arithmetic of corrupt ranges
-//	tailcache           which chunks stay in memory after they leave the arena
 //
 // The package does not move logs between directories.
 //
@@ -126,8 +125,8 @@
 // journal completes a lone request sooner. Small batches that queue up for one log are grouped, and
 // then count as large (core/storage/large_append_heat.go).
 //
-// Records that are neither in the arena nor in the tail cache (A10) are read or mapped into a cache of 32
-// MiB, and large reads are checksummed outside the loop. A load starts only if that cache has room
+// Records that are not in the arena are read or mapped (A10) into a cache of 32 MiB, and large
+// reads are checksummed outside the loop. A load starts only if that cache has room
 // for it, except for one per fetch, so prefetching does not evict unsent data
 // (core/storage/read_admission.go). The same holds for reads of the journal file. About 256 loads
 // run at once, and further prefetches queue. Fetches keep about 4 MiB of reads in flight, because
@@ -333,9 +332,11 @@
 //
 // Rule A2. Writeback is oldest first, in pieces of at most 1 MiB with pauses, and continues during
 // checkpoints. Only large appends bypass it (J13). Files sync concurrently and are deleted
-// incrementally. Bytes stay in memory until they are written back, and producers are paused if
-// there are too many. Why: large writes and deletions delay commits by hundreds of milliseconds,
-// and writeback that rereads the journal never catches up.
+// incrementally. Bytes stay in memory until they are written back: the arena evicts everything else
+// first, and producers are paused if there are too many. Gap: a backlog that alone exceeds the
+// arena, as on a full disk or a slow follower, is read back from the journal. Why: large writes and
+// deletions delay commits by hundreds of milliseconds, and writeback that rereads the journal never
+// catches up.
 //
 // Rule A3. A response's memory is immutable until sent. If a response refers to a memory-mapped
 // file range, the range is copied before the file is written or truncated. Why: a slow client could
@@ -359,7 +360,7 @@
 // take a quarter of the time and syncs keep up with them, the broker changes to direct I/O. It
 // changes back when the rate falls by a quarter. If the device was the cause, the next attempt
 // waits for up to a minute. Gap: meanwhile, acknowledgements of large appends wait for the device,
-// and consumers that lag beyond the tail cache (A10) read from it. Why: allocating and filling
+// and consumers that lag beyond the arena read from it. Why: allocating and filling
 // pages limits throughput long before a fast device does.
 //
 // Rule A8. Decompressed records are streamed, and only a bounded number of operations hold a stored
@@ -376,13 +377,11 @@
 // more than the reserve would remain of every segment. Why: a disk that is full of superseded records
 // would stay full.
 //
-// Rule A10. A chunk that leaves the arena stays in the tail cache (tail.cache.bytes) if consumers or
-// followers still need a third of it. Chunks that they have passed are replaced first, and expire after
-// a minute; unread ones expire after two. The cache shrinks when the machine or the memory budget runs
-// short, and grows only while processors are idle. Nothing depends on it for durability.
-// Gap: a log serves at most 131,072 journaled batches
-// from it, and only Linux reports memory pressure. Why: direct writes leave nothing in the page
-// cache, so a consumer that lags by seconds would read from the device.
+// Rule A10. Beyond the arena, the page cache serves lagging readers. A synced range of any segment
+// is mapped if that cache has it or if it was read recently, and is otherwise read with direct I/O.
+// Readers share a range and its verification (A4) while it is in the read cache. Gap: direct writes
+// leave nothing in the page cache, so the first two readers of such records use the device. Why: a
+// cache in the broker costs every producer memory and page faults, whether or not a reader comes.
 //
 // Rule K1. meta.properties has version=2 while in use or after a crash, and version=1 after a clean
 // stop has exported all state to Kafka's files, which is impossible while some records are only

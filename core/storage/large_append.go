@@ -87,7 +87,6 @@ func (l *Log) appendBatch(p []byte, h *record.Header, arrivingBytes int) []byte 
 	}
 	at, memory := l.rollAndJournal(p, h)
 	l.addJournaled(newBatchInfo(p, h, at))
-	l.reads.recordForTailCache(at, h)
 	l.directory.trackAdvance(l)
 	return memory
 }
@@ -166,7 +165,6 @@ func (la *largeAppender) buffer(p []byte, h *record.Header, arrivingBytes int) [
 		b.crc = h.CRC
 	}
 	l.addBatch(b)
-	l.reads.recordForTailCache(at, h)
 	g.end, g.batches, g.bytes = l.End(), g.batches+1, g.bytes+len(p)
 	d.large.pendingBytes += len(p)
 	d.journal.Reserve(len(p))
@@ -242,7 +240,6 @@ func (la *largeAppender) journalPendingBatch(b *batchInfo, g *appendGroup, start
 		panic(err)
 	}
 	b.location, _ = l.journalBatch(p, &h, startsSegment, b.position)
-	l.reads.recordForTailCache(b.location, &h)
 	l.directory.trackAdvanceTo(l, b.end)
 	l.directory.addBacklog(l, int(b.bytes))
 }

@@ -2,7 +2,9 @@ package storage
 
 import (
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"barnabas/sim/simdisk"
 )
@@ -30,4 +32,15 @@ func TestOnlyAQueueOfSmallBatchesBypassesTheJournal(t *testing.T) {
 	if got := readLogBytes(r, r.mustOpen().Find(topic, 0)); !slices.Equal(got, want) {
 		t.Errorf("recovered bytes: got %d, want %d equal ones", len(got), len(want))
 	}
+}
+
+// commitBatches appends batches in one step, and waits for them.
+func (r *harness) commitBatches(l *Log, count, bytes int) {
+	r.step(func() {
+		for range count {
+			mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", bytes)), 0)
+		}
+	})
+	r.advance(100 * time.Millisecond)
+	r.step(func() { l.AdvanceHighWatermark(l.DurableEnd()) })
 }

@@ -12,7 +12,6 @@ import (
 	"barnabas/core/storage/internal/epochs"
 	"barnabas/core/storage/internal/offsets"
 	"barnabas/core/storage/internal/producers"
-	"barnabas/core/storage/internal/tailcache"
 	"barnabas/core/storage/journal"
 )
 
@@ -51,7 +50,6 @@ type Log struct {
 
 	segments  segmentList
 	tail      logTail
-	readers   *tailcache.Readers // nil until a batch may enter the tail cache
 	bytes     int64              // total size of all segments
 	corrupt   corrupt.Ranges
 	lastBlock lastBlock
@@ -443,7 +441,6 @@ func (l *Log) dropTailBelow(start record.Offset) {
 		n++
 	}
 	l.tail = l.tail[n:]
-	l.readers.SetStart(from)
 	if l.offsets.FileEnd() < from {
 		l.offsets.MarkWritten(from)
 		l.lastBlock.written = nil

@@ -6,7 +6,6 @@ import (
 
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/producers"
-	"barnabas/core/storage/internal/tailcache"
 	"barnabas/core/storage/journal"
 )
 
@@ -159,52 +158,14 @@ func (b *batchInfo) decodeProducer(p []byte) {
 	}
 }
 
-// maxCachedBatches limits the tail batches that a log keeps only for the tail cache, because growing
-// the tail copies it in one step (rule T2).
-const maxCachedBatches = 1 << 17
-
-// trimTail drops the tail batches that can no longer be truncated, and that are neither in the
-// journal nor in memory.
+// trimTail drops the tail batches that can no longer be truncated, and whose locations are gone.
 func (l *Log) trimTail() {
-	j, n := l.directory.journal, 0
-	for ; n < len(l.tail); n++ {
-		b := &l.tail[n]
-		mayBeCached := l.directory.tailCache != nil && len(l.tail)-n <= maxCachedBatches
-		if b.end > l.offsets.Anchor() || !j.IsGone(b.location) || mayBeCached && j.IsInMemory(b.location, b.bytes) {
-			break
-		}
+	n := 0
+	for n < len(l.tail) && l.tail[n].end <= l.offsets.Anchor() && l.directory.journal.IsGone(l.tail[n].location) {
+		n++
 	}
 	l.tail = l.tail[n:]
 	if n > 2*len(l.tail) { // most of the backing array is unused
 		l.tail = append([]batchInfo(nil), l.tail...)
-	}
-	l.readers.SetStart(l.tailStart())
-}
-
-// recordForTailCache notes which chunk has a batch that was just appended.
-func (rd *logReader) recordForTailCache(at journal.Location, h *record.Header) {
-	l := rd.log
-	if l.directory.tailCache == nil {
-		return
-	}
-	if l.readers == nil {
-		l.readers = new(tailcache.Readers)
-	}
-	l.readers.ExpectsConsumers = l.isLeading && !l.alwaysSync && !l.isCoordinator
-	l.directory.journal.Contents(at).Add(l.readers, h.EndOffset(), h.Length)
-}
-
-// recordReader tells the tail cache how far a read has come.
-func (rd *logReader) recordReader(s *Slice, from record.Offset) {
-	l := rd.log
-	now, to := l.directory.env.Loop.Now(), max(from, s.End)
-	switch {
-	case l.readers == nil:
-	case !s.ToSend: // for a share group or an upload, neither of which the cache should grow for
-		l.readers.Consumer.Pass(to)
-	case s.MergesEmpty:
-		l.readers.Consumer.Advance(now, from, to)
-	default: // only a follower gets the batches exactly as they are stored
-		l.readers.Follower.Advance(now, from, to)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"math"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/coverage"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 )
@@ -124,7 +125,6 @@ func (l *Log) Read(s *Slice, from, limit record.Offset, bytesMax int, whole bool
 	if len(l.reads.loaded) > 0 {
 		l.directory.readCache.touch(l.Number, from, max(from, s.End))
 	}
-	l.reads.recordReader(s, from)
 	s.poison = !s.ToSend && l.directory.env.Probe.Chance(env.BuggifyPoisonRead)
 	s.Flush()
 	return err
@@ -230,7 +230,7 @@ func (rd *logReader) viewBatch(at record.Offset, toSend bool, cursor *batchCurso
 		return batchView{}, false, nil
 	}
 	b := &l.tail[i]
-	if b.location.Segment < l.directory.journal.FirstSegment() && l.directory.tailCache == nil {
+	if b.location.Segment < l.directory.journal.FirstSegment() {
 		v, ok := l.directory.readCache.find(l, at, toSend, cursor)
 		return v, ok, nil
 	}
@@ -247,6 +247,9 @@ func (rd *logReader) viewBatch(at record.Offset, toSend bool, cursor *batchCurso
 	if err != nil || !ok {
 		v, ok := l.directory.readCache.find(l, at, toSend, cursor)
 		return v, ok, nil
+	}
+	if b.end <= l.offsets.SyncedEnd() {
+		coverage.Hit(l.directory.env.Probe, coverage.TailCacheRead)
 	}
 	cursor.log, cursor.chunk, cursor.tail = l, pinned, l.tail[i+1:]
 	return batchView{b.base, b.end, p, from, pinned}, true, nil

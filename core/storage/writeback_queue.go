@@ -48,6 +48,21 @@ func (d *Directory) peekOldest() (*Log, int) {
 	return nil, 0
 }
 
+// oldestUnwritten returns a journal location at or before the backlog of every log that is queued
+// or being written.
+func (d *Directory) oldestUnwritten() journal.Location {
+	oldest := d.journal.Position()
+	if d.writeback.ageQueue.Len() > 0 && d.writeback.ageQueue.First().at.Before(oldest) {
+		oldest = d.writeback.ageQueue.First().at
+	}
+	for _, l := range d.writeback.locked {
+		if b := l.writeback.firstUnwritten(); b != nil && b.location.Before(oldest) {
+			oldest = b.location
+		}
+	}
+	return oldest
+}
+
 // ageLimits returns how far behind the end of the journal a backlog is old, so that workers write
 // it, and late, so that producers wait. The longer a backlog may grow, the fewer and larger are the
 // writes, but it must be written before it leaves the arena: read-backs evict more, until

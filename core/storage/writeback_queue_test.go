@@ -28,7 +28,7 @@ func (c *writebackCounter) Sometimes(p env.CoverageProbe) {
 // the arena, they are written earlier, so that nothing is read back from the journal.
 func TestWritebackOfManyLogsUsesMostOfTheArena(t *testing.T) {
 	const logCount, rounds, batchBytes, arenaBytes = 64, 100, 1000, 1 << 20
-	for _, largeBytes := range []int{0, logCount * batchBytes} {
+	for _, largeBytes := range []int{0, logCount * batchBytes, 6 * logCount * batchBytes} {
 		r, counter := newHarness(46, simdisk.PosixMin), &writebackCounter{}
 		r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 64<<20
 		r.options.Journal.ArenaBytesMax, r.options.Journal.ChunkBytes = arenaBytes, arenaBytes/16

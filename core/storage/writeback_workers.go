@@ -91,10 +91,11 @@ func (d *Directory) nextWriteback(f *worker) *Log {
 }
 
 // updateLag updates the total backlog of high-traffic logs and wakes throttled producers once it is
-// small enough.
+// small enough. It also tells the arena what writeback still needs.
 func (d *Directory) updateLag() {
 	d.writeback.lagBytes = 0
 	_, d.writeback.late = d.backlogAge()
+	d.journal.RetainFrom(d.oldestUnwritten())
 	for _, logs := range [][]*Log{d.writeback.fullQueue, d.writeback.locked} {
 		for _, l := range logs {
 			if l.writeback.backlogBytes >= d.writeback.writeBytes {

@@ -62,13 +62,6 @@ func WithMemoryBudget(s *config.Settings, containerLimit int64) *config.Settings
 		s = s.WithDefault(budgetConfig, containerLimit-containerLimit/10)
 	}
 	budget := s.Long(budgetConfig)
-	if !s.Has(tailCacheConfig) {
-		machine := readProcFile("/proc/meminfo").bytes("MemTotal")
-		if containerLimit > 0 { // even if the operator has turned the budget off
-			machine = min(machine, containerLimit)
-		}
-		s = s.WithDefault(tailCacheConfig, tailCacheBytes(budget, machine))
-	}
 	if budget <= 0 {
 		return s
 	}

@@ -25,7 +25,7 @@ func parseConfigs(t *testing.T, configs ...string) *config.Settings {
 
 func TestNoBudgetChangesNothing(t *testing.T) {
 	for limit, configs := range map[int64][]string{0: nil, 256 * mib: {"memory.max.bytes=-1"}} {
-		before := parseConfigs(t, append(configs, "tail.cache.bytes=0")...) // its default needs no budget
+		before := parseConfigs(t, configs...)
 		s := WithMemoryBudget(before, limit)
 		if !slices.Equal(s.All(), before.All()) || HeapLimit(s, 1) != 0 || WarnMemoryBudget(s) != nil {
 			t.Errorf("container limit %d and configs %q: the budget applies", limit, configs)

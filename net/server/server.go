@@ -181,7 +181,6 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		Settings: settings, Listeners: s.listeners(), Host: hostName(),
 		Dir: absolutePath(settings.DataDir()), OpenFilesMax: share.files, ClusterID: s.options.ClusterID, SkipControlledShutdown: s.options.Brokers > 1,
 		DiskSpace:      func() (total, usable int64) { return disk.Space(settings.DataDir()) },
-		SpareMemory:    newSpareMemory(settings.Long(budgetConfig)),
 		OnSettings:     func(now *config.Settings) { s.applySettings(ctx, now) },
 		VerifySettings: func(candidate *config.Settings) error { return s.verifySettings(ctx, candidate) },
 

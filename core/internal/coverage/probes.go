@@ -12,7 +12,7 @@ func probe(name Probe) Probe { return catalog.Add(name) }
 
 // The named probes.
 var (
-	TailCacheRead  = probe("tail-cache-read") // a batch was read from the tail cache
+	TailCacheRead  = probe("tail-cache-read") // the arena served a batch that its partition log has too
 	HotGroup       = probe("hot-group")       // a group of a hot log is about to be written
 	MetadataCached = probe("metadata-cached") // a topic was described from the metadata cache
 

@@ -5,7 +5,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
-	"barnabas/core/storage/internal/tailcache"
+	"barnabas/core/mutant"
 )
 
 // chunk is memory that mirrors a contiguous range of one journal segment. Commits are built in it
@@ -21,8 +21,6 @@ type chunk struct {
 	pins     int  // held by unacknowledged commits, by readers, and by the writer while it fills the chunk
 	cold     bool // read from the file: verify checksums before use (rule A4)
 	detached bool // not part of the arena
-
-	contents *tailcache.Contents // nil if no batch in it may enter the tail cache
 }
 
 func (c *chunk) covers(at Location, length uint32) bool {
@@ -33,7 +31,6 @@ func (c *chunk) covers(at Location, length uint32) bool {
 // oldest first once they are neither pinned nor needed by a commit.
 type arena struct {
 	disk       env.Disk
-	tail       *tailcache.Cache
 	maxBytes   int
 	bytes      int
 	coldBytes  int      // bytes in cold chunks
@@ -43,14 +40,15 @@ type arena struct {
 	freeChunks []*chunk   // pool of evicted chunks
 	freeLists  [][]*chunk // pool of empty per-segment chunk lists
 
-	externalBytes int // bytes in the chunks of large appends
+	externalBytes int      // bytes in the chunks of large appends
+	retainedFrom  Location // no batch before it awaits writeback
 }
 
 // maxFreeChunks limits the pools of chunk structs (without their memory) and of chunk lists.
 const maxFreeChunks = 64
 
-func newArena(disk env.Disk, bytesMax int, tail *tailcache.Cache) *arena {
-	return &arena{disk: disk, tail: tail, maxBytes: bytesMax, segments: make(map[uint32][]*chunk)}
+func newArena(disk env.Disk, bytesMax int) *arena {
+	return &arena{disk: disk, maxBytes: bytesMax, segments: make(map[uint32][]*chunk)}
 }
 
 // add creates a chunk of at least size bytes that mirrors the segment from base. It is pinned once,
@@ -132,32 +130,47 @@ func (a *arena) unpin(c *chunk) {
 // that is needed next, which would then have to be read back too.
 const coldArenaDivisor = 8
 
-// shrink evicts unpinned chunks, oldest first, until the arena is within limit bytes or nothing can
-// be evicted. Cold chunks beyond their share are evicted first.
-func (a *arena) shrink(limit int) {
-	if a.coldBytes > a.maxBytes/coldArenaDivisor {
-		a.dropWhile(func(c *chunk) bool { return c.cold && a.coldBytes > a.maxBytes/coldArenaDivisor && a.bytes > limit })
+// RetainFrom gives the location of the oldest batch that awaits writeback. The arena evicts the
+// journal from there on only if nothing else can make room (rule A2).
+func (j *Journal) RetainFrom(at Location) { j.arena.retainedFrom = at }
+
+// awaitsWriteback reports whether writeback may still need the chunk. A large append is pinned
+// until it is written.
+func (c *chunk) awaitsWriteback() bool {
+	if mutant.On(mutant.BacklogEvicted) {
+		return false
 	}
-	for a.bytes > limit && len(a.chunks) > 0 && a.chunks[0].pins == 0 { // the usual case needs no scan
-		a.drop(a.chunks[0])
-		a.chunks[0], a.chunks = nil, a.chunks[1:]
-	}
-	if a.bytes > limit {
-		a.dropWhile(func(*chunk) bool { return a.bytes > limit })
-	}
+	end := Location{c.segment, c.base + c.used}
+	return !end.IsExternal() && c.arena.retainedFrom.Before(end)
 }
 
-func (a *arena) dropWhile(wanted func(*chunk) bool) {
-	kept := a.chunks[:0]
-	for _, c := range a.chunks {
-		if c.pins == 0 && wanted(c) {
-			a.drop(c)
-			continue
-		}
-		kept = append(kept, c)
+// shrink evicts unpinned chunks until the arena is within limit bytes or nothing can be evicted.
+// Cold chunks beyond their share go first. Those that await writeback go last, because every log
+// with a batch in them would read them back.
+func (a *arena) shrink(limit int) {
+	if maxCold := a.maxBytes / coldArenaDivisor; a.coldBytes > maxCold {
+		a.evict(limit, func(c *chunk) bool { return c.cold && a.coldBytes > maxCold })
 	}
-	clear(a.chunks[len(kept):])
-	a.chunks = kept
+	a.evict(limit, func(c *chunk) bool { return !c.awaitsWriteback() })
+	a.evict(limit, func(*chunk) bool { return true })
+}
+
+// evict drops eligible, unpinned chunks, oldest first, while the arena exceeds limit bytes.
+func (a *arena) evict(limit int, isEligible func(*chunk) bool) {
+	seen, kept := 0, 0
+	for ; seen < len(a.chunks) && a.bytes > limit; seen++ {
+		if c := a.chunks[seen]; c.pins == 0 && isEligible(c) {
+			a.drop(c)
+		} else {
+			a.chunks[kept] = c
+			kept++
+		}
+	}
+	// Close the gap from the front, so that the cost does not depend on the newer chunks.
+	dropped := seen - kept
+	copy(a.chunks[dropped:], a.chunks[:kept])
+	clear(a.chunks[:dropped])
+	a.chunks = a.chunks[dropped:]
 }
 
 func (a *arena) drop(c *chunk) {
@@ -171,8 +184,8 @@ func (a *arena) drop(c *chunk) {
 	if a.newest == c {
 		a.newest = nil
 	}
-	if a.tail.Admit((*cachedChunk)(c), c.contents) {
-		c.pins, c.detached = 1, true
+	if mutant.On(mutant.EvictedTailServed) {
+		clear(c.memory[c.used/2:]) // as the memory's next user would
 		return
 	}
 	a.unindex(c)

@@ -28,7 +28,7 @@ func TestReadsDoNotEndTheUseOfMemory(t *testing.T) {
 // The file may be corrupt where the appended bytes are intact.
 func TestAppendedBytesArePreferredToAReadAhead(t *testing.T) {
 	appended, read := &chunk{segment: 1, base: 4096, used: 4096}, &chunk{segment: 1, used: 8192, cold: true}
-	a := newArena(nil, 1<<20, nil)
+	a := newArena(nil, 1<<20)
 	a.adopt(appended)
 	a.adopt(read)
 	for position, want := range map[uint32]*chunk{100: read, 5000: appended} {

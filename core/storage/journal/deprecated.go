@@ -2,6 +2,7 @@ package journal
 
 import (
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/tailcache"
 	"barnabas/core/task"
 )
 
@@ -93,3 +94,6 @@ func SyncFolder(t *task.Task, disk env.Disk, dir string) error { return SyncDir(
 
 // Deprecated: Use Intact.
 const Whole = Intact
+
+// Deprecated: Contents returns nil, because there is no tail cache.
+func (j *Journal) Contents(Location) *tailcache.Contents { return nil }

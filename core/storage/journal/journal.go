@@ -19,7 +19,6 @@ type Options struct {
 	BatchBytesMax  int // the largest entry; 0 means half a segment
 	ArenaBytesMax  int
 	ChunkBytes     int
-	Tail           *tailcache.Cache // takes chunks that leave the arena; may be nil
 	// Synced acknowledges a commit once it is durable (durability=fsync). Otherwise a commit is
 	// acknowledged once its write returns (durability=replicated), unless it holds an entry that
 	// must always be synced (rule S9).
@@ -28,6 +27,9 @@ type Options struct {
 	Existing bool
 	// IsExported means that a clean stop has left all records in the partition logs.
 	IsExported bool
+
+	// Deprecated: Tail has no effect.
+	Tail *tailcache.Cache
 }
 
 // Journal timings.

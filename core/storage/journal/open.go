@@ -50,7 +50,7 @@ type Recovered struct {
 // commit whose entries cannot be determined, which is never skipped silently (rule J5).
 func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer) (*Journal, Recovered, error) {
 	j := &Journal{
-		env: e, options: o, arena: newArena(e.Disk, o.ArenaBytesMax, o.Tail),
+		env: e, options: o, arena: newArena(e.Disk, o.ArenaBytesMax),
 		checkpointFiles: newCheckpointFiles(e, o.Dir), files: segmentFiles{first: 1},
 	}
 	j.syncer.thresholdBytes, j.eagerCommitBytes = e.Limits.Of(env.LimitUnsyncedJournal), e.Limits.Of(env.LimitEagerCommit)

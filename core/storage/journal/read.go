@@ -6,7 +6,6 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
-	"barnabas/core/internal/coverage"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -35,9 +34,6 @@ func (j *Journal) Bytes(at Location, length uint32) (p []byte, from uint32, pin 
 	from = at.Position - c.base
 	if p, err = c.Batch(at, length); err != nil {
 		return nil, 0, nil, err
-	}
-	if c.detached {
-		coverage.Hit(j.env.Probe, coverage.TailCacheRead)
 	}
 	c.pins++
 	return p, from, c, nil

@@ -54,7 +54,7 @@ func (g *generator) genScenarios(o Options, isSwarm bool) []plan.Scenario {
 
 // transparentConfigs are the randomized configs that do not affect any response.
 const transparentConfigs = `journal.segment.bytes journal.max.bytes journal.checkpoint.bytes journal.commit.max.bytes arena.max.bytes arena.chunk.bytes
-	tail.cache.bytes large.append.bytes log.index.interval.bytes scrub.bytes.per.second open.files.max metadata.log.max.record.bytes.between.snapshots
+	large.append.bytes log.index.interval.bytes scrub.bytes.per.second open.files.max metadata.log.max.record.bytes.between.snapshots
 	share.coordinator.snapshot.update.records.per.snapshot share.coordinator.cold.partition.snapshot.interval.ms
 	share.coordinator.state.topic.prune.interval.ms`
 

@@ -14,7 +14,7 @@ import (
 // All returns the scenarios.
 func All() []scenario.Scenario {
 	return []scenario.Scenario{
-		{Name: "costs-writes", Doc: "writes need one disk round trip, share syncs, and are written at most twice", Setup: defaultSetup, Play: playWrites},
+		{Name: "costs-writes", Doc: "writes need one disk round trip, share syncs, are written at most twice, and are not read back", Setup: defaultSetup, Play: playWrites},
 		{Name: "costs-reads", Doc: "startup, timestamp lookups and fetches read little of a long log, and deletion frees its files", Setup: singleBrokerSetup, Play: playReads},
 		{Name: "costs-compaction", Doc: "compaction holds neither a decompressed batch nor a whole segment in memory", Setup: compactionSetup, Play: playCompaction},
 		{Name: "costs-idle", Doc: "idle partitions cause no messages and no writes", Setup: threeBrokerSetup, Play: playIdle},

@@ -77,7 +77,6 @@ func countResources(r *scenario.Run) map[string]int {
 func mayGrow(what string) bool {
 	return slices.Contains([]string{
 		"journal.segmentFiles.segments", "journal.arena.chunks", "journal.arena.segments", "journal.chunk.memory", "segment.Index.offsets", "segment.Index.times", "storage.Log.tail",
-		"tailcache.Contents.spans", // part of a chunk of the arena
 		"storage.writebackScheduler.ageQueue", "storage.checkpointerState.buffer",
 		"storage.changeTracker.logs", "storage.changeTracker.dropped", // numbers of deleted logs, until the next checkpoint
 	}, what)

@@ -53,6 +53,28 @@ func playWrites(r *scenario.Run) {
 	checkAtMost(r, "bytes written for large records", cost.bytesWritten, (2*large*bytes+2*journalSegmentBytes)*replicas)
 	checkAtMost(r, "bytes sent for large records", cost.bytesSent, large*bytes*replicas*5/4)
 	checkAtMost(r, "disk operations for large records", cost.diskOperations, 120*replicas)
+
+	writeBesideBulk(r)
+}
+
+// writeBesideBulk writes small batches to many partitions, while large ones for another topic pass
+// through the arena twice. No writeback may have to read the journal (rule A2).
+func writeBesideBulk(r *scenario.Run) {
+	const topic, bulk = "small", "bulk"
+	const partitions, rounds, bulkBatches, bulkBytes = 8, 10, 4, 200_000
+	r.MakeTopic(bulk, 1, "max.message.bytes", "262144")
+	r.MakeTopic(topic, partitions)
+	r.Step("small batches beside large ones")
+	cost := measure(r, func() {
+		for range rounds {
+			for p := range int32(partitions) {
+				r.Write(topic, p, batchOfSize(r, 20_000))
+			}
+			writePipelined(r, bulk, bulkBatches, bulkBytes)
+		}
+		r.Sleep(time.Second)
+	})
+	checkAtMost(r, "disk bytes read for small batches beside large ones", cost.bytesRead, 0)
 }
 
 // journalSegmentBytes is the size of a journal segment, which is written in full when it is

@@ -208,7 +208,6 @@ func offsetPort(address string, offset int) string {
 // each value among them.
 var memoryBudgets = []memoryBudget{
 	{"arena.max.bytes", func(s *config.Settings) int64 { return 2 * int64(s.Int("arena.chunk.bytes")) }},
-	{"tail.cache.bytes", oneMiB},
 	{"queued.max.request.bytes", oneMiB},
 	{"queued.max.response.bytes", oneMiB},
 	{"log.cleaner.dedupe.buffer.size", oneMiB},
