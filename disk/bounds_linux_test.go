@@ -156,15 +156,3 @@ func TestSharedSlabsAreReturned(t *testing.T) {
 		t.Errorf("mapped bytes: got %d, want at most %d", mapped, maxFreeBytes)
 	}
 }
-
-func TestOnlyAGrowingClassGetsASpareSlab(t *testing.T) {
-	var m bufferAllocator
-	defer m.unmap()
-	for n := 1; n <= minGrowingSlabs+2; n++ {
-		m.allocate(hugePageBytes)
-		m.background.Wait()
-		if want := min(n/minGrowingSlabs, 1) * hugePageBytes; m.freeBytes != want {
-			t.Errorf("free bytes after %d allocations: got %d, want %d", n, m.freeBytes, want)
-		}
-	}
-}

@@ -40,11 +40,7 @@ type bufferAllocator struct {
 	background sync.WaitGroup
 }
 
-type bufferClass struct {
-	free          []freeBuffer
-	slabs         int
-	isPrefaulting bool
-}
+type bufferClass struct{ free []freeBuffer }
 
 type freeBuffer struct {
 	memory []byte
@@ -98,39 +94,7 @@ func (m *bufferAllocator) allocateClass(c int) []byte {
 	m.freeBytes -= len(b.memory)
 	m.used[&b.memory[0]] = b.slab
 	b.slab.used++
-	m.startPrefault(c)
 	return b.memory
-}
-
-// minGrowingSlabs is more than the slabs that an idle broker has in a size class.
-const minGrowingSlabs = 3
-
-// startPrefault starts to add a slab if less than a sixteenth of a growing class is free, up to a
-// quarter of maxFreeBytes. Requires: the mutex is held.
-func (m *bufferAllocator) startPrefault(c int) {
-	class, size := &m.classes[c], env.BlockBytes<<c
-	if class.isPrefaulting || class.slabs < minGrowingSlabs || !m.usesHugePages(size) || size > maxFreeBytes/8 {
-		return
-	}
-	wanted := min(class.slabs*(max(size, hugePageBytes)/16), maxFreeBytes/4)
-	if len(class.free)*size < wanted && m.freeBytes < maxFreeBytes-size {
-		class.isPrefaulting = true
-		m.background.Go(func() { m.prefaultSlab(c) })
-	}
-}
-
-// prefaultSlab adds a slab whose pages are present. The first touch of a huge page can take
-// milliseconds in a virtual machine, and on the event loop that would delay every request.
-func (m *bufferAllocator) prefaultSlab(c int) {
-	s := m.mapSlab(c)
-	for page := range slices.Chunk(s.memory, hugePageBytes) {
-		prefault(page)
-	}
-	m.mutex.Lock()
-	defer m.mutex.Unlock()
-	m.addSlab(s)
-	m.classes[c].isPrefaulting = false
-	m.startPrefault(c)
 }
 
 func (m *bufferAllocator) usesHugePages(size int) bool {
@@ -158,7 +122,6 @@ func (m *bufferAllocator) addSlab(s *slab) {
 	for p := range slices.Chunk(s.memory, env.BlockBytes<<s.class) {
 		class.free = append(class.free, freeBuffer{p, s})
 	}
-	class.slabs++
 	m.slabs[s] = struct{}{}
 	m.freeBytes += len(s.memory)
 }
@@ -166,7 +129,6 @@ func (m *bufferAllocator) addSlab(s *slab) {
 func (m *bufferAllocator) removeSlab(s *slab) {
 	class := &m.classes[s.class]
 	class.free = slices.DeleteFunc(class.free, func(b freeBuffer) bool { return b.slab == s })
-	class.slabs--
 	delete(m.slabs, s)
 	m.freeBytes -= len(s.memory)
 	if m.idleLimit > 0 { // under a budget, the memory must be gone before more is mapped

@@ -15,5 +15,3 @@ func writeDirectly(int, [][]byte, int64, bool) (int, error) { return 0, errors.E
 func preferHugePages([]byte) {}
 
 func isCached(int, int64, int) bool { return false }
-
-func prefault([]byte) {}

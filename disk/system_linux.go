@@ -118,7 +118,3 @@ func fileSystem(dir string) string {
 // preferHugePages advises the kernel to use huge pages. Without them the memory works the same,
 // only slower.
 func preferHugePages(p []byte) { _ = unix.Madvise(p, unix.MADV_HUGEPAGE) }
-
-// prefault makes the pages present, from Linux 5.14 on. Unlike a page fault, a system call does not
-// block the garbage collector.
-func prefault(p []byte) { _ = unix.Madvise(p, unix.MADV_POPULATE_WRITE) }
