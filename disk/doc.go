@@ -20,7 +20,7 @@
 //	WriteSync              O_DIRECT with O_DSYNC; otherwise pwrite and fdatasync (F_FULLFSYNC on macOS)
 //	WriteAt, whole blocks  O_DIRECT: on completion at the device, possibly in its cache until Sync
 //	WriteAt, other         on completion in the page cache, until Sync
-//	WriteCached            always the page cache
+//	WriteCached            the page cache, unless a socket may hold those pages (lend_linux.go)
 //	ReadAt, whole blocks   O_DIRECT, unless the file has cached writes since the last Sync
 //	ReadCached, View       the same, unless the page cache has the whole range (Linux 6.5 and later),
 //	                       or the range was read recently (read_history.go)

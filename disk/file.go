@@ -20,6 +20,7 @@ type file struct {
 
 	descriptors *descriptors
 	gate        *writeGate
+	lending     lending
 }
 
 func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
@@ -49,6 +50,7 @@ func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
 		return nil, err
 	}
 	f.inode = status.inode
+	f.initLending(status.size)
 	return f, nil
 }
 
@@ -118,12 +120,19 @@ func (f *file) Truncate(size int64) *task.Pending[task.Done] {
 }
 
 func (f *file) truncate(size int64) error {
+	if err := f.reclaimForTruncation(size); err != nil {
+		return err
+	}
 	f.gate.enter(cached)
 	defer f.gate.leave(cached)
 	if size%env.BlockBytes != 0 {
 		f.gate.markDirty() // the kernel zeroes the rest of the last block in the page cache
 	}
-	return f.truncateUnmapped(size)
+	if err := f.truncateUnmapped(size); err != nil {
+		return err
+	}
+	f.lending.truncate(size)
+	return nil
 }
 
 func (f *file) setLength(size int64) error {

@@ -113,7 +113,7 @@ func (f *file) writeDirect(parts [][]byte, offset int64, durable bool) error {
 	err := f.withDescriptor(direct, func(descriptor int) error {
 		f.gate.enter(direct)
 		defer f.gate.leave(direct)
-		if err := f.disk.mappings.detachAll(f.inode); err != nil {
+		if err := f.disk.mappings.detachFrom(f.inode, offset); err != nil {
 			return err
 		}
 		// Flush dirty pages first, or their writeback would later overwrite this write.
@@ -134,12 +134,15 @@ func (f *file) writeDirect(parts [][]byte, offset int64, durable bool) error {
 	return err
 }
 
-// writeCached writes into the page cache.
+// writeCached writes into the page cache, unless that would modify pages that a socket may hold.
 func (f *file) writeCached(parts [][]byte, offset int64) error {
+	if isWritten, err := f.writeOverLent(parts, offset); isWritten || err != nil {
+		return err
+	}
 	return f.withDescriptor(cached, func(descriptor int) error {
 		f.gate.enter(cached)
 		defer f.gate.leave(cached)
-		if err := f.disk.mappings.detachAll(f.inode); err != nil {
+		if err := f.disk.mappings.detachFrom(f.inode, offset); err != nil {
 			return err
 		}
 		f.gate.markDirty()

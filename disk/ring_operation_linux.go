@@ -34,7 +34,7 @@ func newSubmission(operation uint8, descriptor int, p []byte, offset int64) subm
 // tryWrite queues a write, unless it would have to wait for its file.
 func (r *ring) tryWrite(o *request) bool {
 	f, p := o.file, o.parts[0]
-	if len(p) == 0 || f.disk.mappings.isMapped(f.inode) {
+	if len(p) == 0 || f.disk.mappings.isMappedFrom(f.inode, o.offset) {
 		return false
 	}
 	descriptor, ok := f.descriptors.tryAcquireDirect()

@@ -36,6 +36,7 @@ type region struct {
 	refs      atomic.Int32
 
 	mapped  bool
+	loan    loan
 	inCache atomic.Bool // the cache holds one of the references
 }
 
@@ -50,9 +51,9 @@ func (d *Disk) Views() ViewCounts {
 	return ViewCounts{d.viewCounts.cached.Load(), d.viewCounts.mapped.Load(), d.viewCounts.read.Load()}
 }
 
-// View returns a file range from the cache if possible. Otherwise the first request for a range
-// reads it into memory from Buffer, as ReadCached does. A repeated request memory-maps it, so that
-// it stays in the page cache and can be sent without a copy.
+// View returns a file range from the cache if possible. A range that is in the page cache, or that
+// was requested before, is memory-mapped, so that it can be sent without a copy. Any other is read
+// directly into memory from Buffer.
 func (f *file) View(offset int64, size int, inspect env.ViewInspector) *task.Pending[env.View] {
 	assert.That(!f.closed, "a closed file is not used")
 	f.refs.Add(1)
@@ -76,8 +77,8 @@ func (f *file) view(offset int64, size int, inspect env.ViewInspector) (*region,
 		d.viewCounts.cached.Add(1)
 		return r, nil
 	}
-	isRepeated := d.readHistory.record(f.path, offset, size)
-	if isRepeated {
+	useCache := f.shouldReadCached(offset, size)
+	if useCache {
 		if r := f.mapRange(p, inspect); r != nil {
 			d.viewCounts.mapped.Add(1)
 			return r, nil
@@ -86,10 +87,10 @@ func (f *file) view(offset int64, size int, inspect env.ViewInspector) (*region,
 	d.viewCounts.read.Add(1)
 	skip := int(offset % env.BlockBytes)
 	r := &region{disk: d, fileRange: p, pages: d.Buffer(skip + size)}
-	n, err := f.read(r.pages, offset-int64(skip), isRepeated || f.inPageCache(offset-int64(skip), len(r.pages)))
+	n, err := f.read(r.pages, offset-int64(skip), useCache)
 	if err == nil {
 		r.bytes = r.pages[min(skip, n):min(skip+size, n)]
-		r.inspected, err = inspect(r.bytes)
+		err = r.inspect(inspect)
 	}
 	if err != nil {
 		d.FreeBuffer(r.pages)
@@ -97,6 +98,30 @@ func (f *file) view(offset int64, size int, inspect env.ViewInspector) (*region,
 	}
 	r.refs.Store(1)
 	return r, nil
+}
+
+// inspect runs the inspector on the range.
+func (r *region) inspect(inspect env.ViewInspector) (err error) {
+	if len(r.bytes) <= hugePageBytes { // more would not stay in the processor's cache
+		prefetch(r.bytes)
+	}
+	r.inspected, err = inspect(r.bytes)
+	return err
+}
+
+// prefetch loads p into the processor's cache, as several sequential streams. Package crc32 reads in
+// short strides that the processor does not predict, so this saves a third of a checksum's time.
+//
+//go:noinline
+func prefetch(p []byte) (sum byte) {
+	const streams, cacheLine = 8, 64
+	stride := len(p) / streams
+	for first := 0; first < stride; first += cacheLine {
+		for i := first; i < len(p); i += stride {
+			sum += p[i]
+		}
+	}
+	return sum
 }
 
 // Bytes returns the requested range.
@@ -125,13 +150,15 @@ func (r *region) unref() {
 }
 
 // tryRef adds a reference, unless the last one has been dropped.
-func (r *region) tryRef() bool {
+func (r *region) tryRef() bool { return incrementUnlessZero(&r.refs) }
+
+func incrementUnlessZero(refs *atomic.Int32) bool {
 	for {
-		n := r.refs.Load()
+		n := refs.Load()
 		if n == 0 {
 			return false
 		}
-		if r.refs.CompareAndSwap(n, n+1) {
+		if refs.CompareAndSwap(n, n+1) {
 			return true
 		}
 	}

@@ -19,14 +19,14 @@ const maxMappings = 1000
 
 // mappings tracks the memory-mapped file ranges.
 //
-// A file is truncated only while none of it is mapped, because pages beyond the new end would
-// vanish while being sent. Data being sent must not change either. So before a file is truncated or
-// written, its mappings that are still referenced are replaced with copies at the same address.
+// Data that is being sent must neither vanish nor change. So before a file is truncated or written,
+// its affected mappings that are still referenced are replaced with copies at the same address.
 type mappings struct {
 	unsupported bool // this kernel cannot populate a mapping safely in one call
 
 	mutex       sync.Mutex
 	regions     map[inode]map[*region]bool
+	lendable    []*region // by address
 	count       int
 	regionCount atomic.Int32 // number of mapped regions
 	truncating  map[inode]int
@@ -54,16 +54,17 @@ func kernelAtLeast(major, minor int) bool {
 // there is an error that a read will report properly.
 func (f *file) mapRange(p fileRange, inspect env.ViewInspector) *region {
 	m := &f.disk.mappings
-	if m.unsupported || f.gate.isDirty() || p.offset+int64(p.size) > p.fileSize {
+	if m.unsupported || p.offset+int64(p.size) > p.fileSize {
 		return nil
 	}
 	r := &region{disk: f.disk, fileRange: p, mapped: true}
 	r.refs.Store(1)
+	f.offerLoan(r)
 	if f.withAnyDescriptor(func(descriptor int) error { return m.mapAndPopulate(r, descriptor) }) != nil {
 		return nil
 	}
 	var err error
-	if recoverFault(func() { r.inspected, err = inspect(r.bytes) }) != nil || err != nil {
+	if recoverFault(func() { err = r.inspect(inspect) }) != nil || err != nil {
 		r.unref()
 		return nil
 	}
@@ -78,6 +79,9 @@ func (m *mappings) mapAndPopulate(r *region, descriptor int) error {
 		return err
 	}
 	r.bytes = r.pages[skip:]
+	if r.disk.buffers.usesHugePages(r.size) { // missing pages are then read in large folios, which cost far less
+		preferHugePages(r.pages)
+	}
 	if err := retryOnEINTR(func() error { return unix.Madvise(r.pages, unix.MADV_POPULATE_READ) }); err != nil {
 		r.unref()
 		return err
@@ -101,26 +105,28 @@ func (m *mappings) mmap(r *region, descriptor int, offset int64, size int) error
 		m.regions[r.inode] = make(map[*region]bool)
 	}
 	m.regions[r.inode][r] = true
+	m.addLendable(r)
 	m.regionCount.Add(1)
 	m.count++
 	return nil
 }
 
-// unmap unmaps an unreferenced region.
+// unmap unmaps an unreferenced region. It is untracked first, because its address may be reused at
+// once.
 func (m *mappings) unmap(r *region) {
 	m.mutex.Lock()
-	defer m.mutex.Unlock()
-	_ = unix.MunmapPtr(unsafe.Pointer(&r.pages[0]), uintptr(len(r.pages)))
 	m.count--
 	m.untrackLocked(r)
+	m.mutex.Unlock()
+	_ = unix.MunmapPtr(unsafe.Pointer(&r.pages[0]), uintptr(len(r.pages)))
 }
 
-// truncate calls cut once no part of the file is mapped, and blocks new mappings meanwhile.
-func (m *mappings) truncate(of inode, truncate func() error) error {
+// truncate calls truncate once nothing is mapped from size on, and blocks new mappings meanwhile.
+func (m *mappings) truncate(of inode, size int64, truncate func() error) error {
 	m.mutex.Lock()
 	m.truncating[of]++
 	m.mutex.Unlock()
-	err := m.detachAll(of)
+	err := m.detachFrom(of, size)
 	if err == nil {
 		err = truncate()
 	}
@@ -132,31 +138,43 @@ func (m *mappings) truncate(of inode, truncate func() error) error {
 	return err
 }
 
-// isMapped reports whether any part of the file is mapped.
-func (m *mappings) isMapped(of inode) bool {
+// isAffectedFrom reports whether a change of the file from the offset on may alter or evict pages of
+// the region. A direct write evicts whole folios, which would be read again without verification.
+func (r *region) isAffectedFrom(offset int64) bool {
+	return r.offset+int64(r.size) > offset&^(hugePageBytes-1)
+}
+
+// isMappedFrom reports whether a write at the offset must call detachFrom.
+func (m *mappings) isMappedFrom(of inode, offset int64) bool {
 	if m.regionCount.Load() == 0 {
 		return false
 	}
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
-	return len(m.regions[of]) > 0
+	for r := range m.regions[of] {
+		if r.isAffectedFrom(offset) {
+			return true
+		}
+	}
+	return false
 }
 
-// detachAll replaces the file's referenced mappings with copies, because the file is about to
-// change.
-func (m *mappings) detachAll(of inode) (failed error) {
+// detachFrom replaces referenced mappings with copies, because the file is about to change from the
+// offset on.
+func (m *mappings) detachFrom(of inode, offset int64) (failed error) {
 	if m.regionCount.Load() == 0 {
 		return nil
 	}
 	m.mutex.Lock()
 	var held []*region
 	for r := range m.regions[of] {
-		if r.tryRef() {
+		if r.isAffectedFrom(offset) && r.tryRef() {
 			held = append(held, r)
 		}
 	}
 	m.mutex.Unlock()
 	for _, r := range held {
+		r.loan.revoke()
 		if err := r.replaceWithCopy(); err != nil {
 			failed = fmt.Errorf("cannot copy a mapped range that is still being sent: %w", err)
 		} else {
@@ -179,6 +197,7 @@ func (m *mappings) untrackLocked(r *region) {
 		return
 	}
 	m.regionCount.Add(-1)
+	m.removeLendable(r)
 	delete(m.regions[r.inode], r)
 	if len(m.regions[r.inode]) == 0 {
 		delete(m.regions, r.inode)
@@ -220,7 +239,7 @@ func recoverFault(touch func()) (err error) {
 	return nil
 }
 
-// truncateUnmapped sets the file's size once no part of it is mapped.
+// truncateUnmapped sets the file's size once the part that it removes is not mapped.
 func (f *file) truncateUnmapped(size int64) error {
-	return f.disk.mappings.truncate(f.inode, func() error { return f.setLength(size) })
+	return f.disk.mappings.truncate(f.inode, size, func() error { return f.setLength(size) })
 }

@@ -11,9 +11,7 @@ func (*mappings) init() {}
 
 func (*mappings) unmap(*region) {}
 
-func (*mappings) isMapped(inode) bool { return false }
-
-func (*mappings) detachAll(inode) error { return nil }
+func (*mappings) detachFrom(inode, int64) error { return nil }
 
 func (f *file) mapRange(fileRange, env.ViewInspector) *region { return nil }
 

@@ -79,6 +79,9 @@ type Options struct {
 	Congestion string
 	// Pollers, if not nil, read the connections. They must outlast the network.
 	Pollers *poll.Group
+	// Lend, if not nil, is the method of a disk.Disk. The pollers' plaintext connections then send
+	// mapped file ranges with sendfile.
+	Lend func(p []byte, send func(descriptor int, offset int64, size int)) bool
 	// Poison overwrites released frames, so that tests detect a use after release.
 	Poison bool
 }

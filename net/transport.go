@@ -82,7 +82,7 @@ type plainTransport struct {
 
 // newSocket moves the connection to one of Options.Pollers, or else leaves it with Go's poller.
 func (n *Network) newSocket(tcp *stdnet.TCPConn) (socket, error) {
-	if polled := adopt(n.options.Pollers, tcp); polled != nil {
+	if polled := adopt(&n.options, tcp); polled != nil {
 		return polled, nil
 	}
 	raw, err := tcp.SyscallConn()

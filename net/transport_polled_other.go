@@ -2,11 +2,7 @@
 
 package net
 
-import (
-	stdnet "net"
-
-	"barnabas/net/internal/poll"
-)
+import stdnet "net"
 
 // adopt returns nil, because only Linux has pollers.
-func adopt(*poll.Group, *stdnet.TCPConn) socket { return nil }
+func adopt(*Options, *stdnet.TCPConn) socket { return nil }

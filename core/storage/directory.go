@@ -92,8 +92,8 @@ type Directory struct {
 	recovery     recoveryState
 	files        fileCache
 	readCache    readCache
-	repairBlocks taskMutex        // held while repairBlocksFile is in use
-	verifying    taskMutex        // held while logMatcher.Verify reads a log
+	repairBlocks taskMutex // held while repairBlocksFile is in use
+	verifying    taskMutex // held while logMatcher.Verify reads a log
 	trash        trash
 	quarantine   quarantineState
 	tasks        taskGroup

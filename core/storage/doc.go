@@ -32,7 +32,7 @@
 // # Reads
 //
 // Reads are served from the journal's memory, or else from segment files through a cache, and
-// batches are verified as they are loaded. Closed segments can be memory-mapped for readers that
+// batches are verified as they are loaded. Synced ranges can be memory-mapped for readers that
 // only send the bytes. Corrupt batches without another copy form a corrupt range: those offsets are
 // offline, and the rest of the log is still served.
 //
@@ -339,8 +339,9 @@
 // catches up.
 //
 // Rule A3. A response's memory is immutable until sent. If a response refers to a memory-mapped
-// file range, the range is copied before the file is written or truncated. Why: a slow client could
-// receive a mix of old and new batches.
+// file range, the range is copied before the file is written or truncated. Pages that sendfile may
+// have left in a socket are replaced instead of modified (disk/lend_linux.go). Why: a slow client
+// could receive a mix of old and new batches.
 //
 // Rule A4. Records read from a file are checksummed before they are sent, also if they come
 // from the page cache. Gap: a page of a mapped range that the kernel evicts before it is sent is read

@@ -50,7 +50,7 @@ type Log struct {
 
 	segments  segmentList
 	tail      logTail
-	bytes     int64              // total size of all segments
+	bytes     int64 // total size of all segments
 	corrupt   corrupt.Ranges
 	lastBlock lastBlock
 	locks     logLocks

@@ -81,10 +81,7 @@ func (sc *scanner) verifyBuffered(t *task.Task) error {
 	verified := 0
 	_, _ = d.env.Work.Do(func(int) {
 		for verified < len(p) {
-			h, err := record.Check(p[verified:])
-			if mutant.On(mutant.WorkerSkipsChecksums) && h.Length > 0 && h.Length <= len(p)-verified {
-				err = nil
-			}
+			h, err := checkOffLoop(p[verified:])
 			if err != nil {
 				return
 			}
@@ -96,4 +93,12 @@ func (sc *scanner) verifyBuffered(t *task.Task) error {
 	}
 	sc.verifiedEnd = sc.position + uint32(verified)
 	return sc.checkStale()
+}
+
+// checkOffLoop verifies the batch at the start of p on a worker (rule A4).
+func checkOffLoop(p []byte) (record.Header, error) {
+	if mutant.On(mutant.WorkerSkipsChecksums) {
+		return record.ParseHeader(p)
+	}
+	return record.Check(p)
 }

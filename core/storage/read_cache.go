@@ -3,6 +3,7 @@ package storage
 import (
 	"slices"
 	"sort"
+	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/ordered"
@@ -124,11 +125,19 @@ func (c *readCache) lookup(log LogNumber, at record.Offset) (*cachedRange, int) 
 	return nil, 0
 }
 
+// mappingIdleTime is how long the verification of an unused mapping lasts. The kernel may evict idle
+// pages, and would read them again without a checksum (rule A4).
+const mappingIdleTime = 30 * time.Second
+
 // find returns the batch that contains the offset, pinned, and moves the cursor past it.
 // Memory-mapped ranges are returned only to callers that just send the bytes.
 func (c *readCache) find(l *Log, at record.Offset, toSend bool, cursor *batchCursor) (batchView, bool) {
 	r, i := c.lookup(l.Number, at)
 	if r == nil || r.mapping != nil && !toSend {
+		return batchView{}, false
+	}
+	if r.mapping != nil && c.loop.Now().Sub(r.usedAt) > mappingIdleTime {
+		c.drop(r)
 		return batchView{}, false
 	}
 	if !r.accessed {

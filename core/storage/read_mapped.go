@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"slices"
 
 	"barnabas/core/env"
 	"barnabas/core/record"
@@ -9,14 +10,14 @@ import (
 	"barnabas/core/task"
 )
 
-// mapRange memory-maps a range of a closed segment and verifies it in place. isPositioned means
+// mapRange memory-maps a synced range of a segment and verifies it in place. isPositioned means
 // that the scanner is at the offset's batch, and previous is the range before it, if any. ok is
 // false if the caller must fall back to the scanner, which handles corruption. Errors: errStale.
 func (sc *scanner) mapRange(
 	t *task.Task, r *cachedRange, offset record.Offset, isPositioned bool, previous loadedRange,
 ) (ok bool, err error) {
 	l, s, d := sc.log, sc.segment, sc.log.directory
-	if !s.sealed || s.mayHaveGaps || s.end >= l.End() || s.end > l.offsets.SyncedEnd() {
+	if s.mayHaveGaps || !sc.isSegmentFinal() && s.index == nil {
 		return false, nil
 	}
 	original := *sc
@@ -78,12 +79,32 @@ func (sc *scanner) mapRange(
 	return true, nil
 }
 
+// isSegmentFinal reports whether the segment is closed, and all of it is synced.
+func (sc *scanner) isSegmentFinal() bool {
+	l, s := sc.log, sc.segment
+	return s.sealed && s.end < l.End() && s.end <= l.offsets.SyncedEnd()
+}
+
+// settledBytes returns the size of the segment's synced prefix without its last block, which the
+// next append writes again.
+func (sc *scanner) settledBytes() uint32 {
+	l, s := sc.log, sc.segment
+	size := s.size
+	if synced := l.offsets.SyncedEnd(); synced < s.end {
+		size = 0
+		if b := l.tail.withBase(synced); b != nil && synced > s.base {
+			size = b.position
+		}
+	}
+	return size &^ (env.BlockBytes - 1)
+}
+
 // maxRangeBoundaries is the number of range ends that one index lookup collects.
 const maxRangeBoundaries = 64
 
 // seekRange positions the scanner at or before the offset, unless it is there already. It returns
 // the end positions of the next ranges, so that the index need not stay in memory, or nil if the
-// index cannot be used.
+// index cannot be used or no range can be mapped.
 func (sc *scanner) seekRange(t *task.Task, offset record.Offset, isPositioned bool) (ends []uint32) {
 	l, s := sc.log, sc.segment
 	// The spacing is slightly less than the read size, because a range starts before a boundary and
@@ -105,8 +126,12 @@ func (sc *scanner) seekRange(t *task.Task, offset record.Offset, isPositioned bo
 	} else if !l.indexer().withMapped(t, s, inspect) {
 		return nil
 	}
+	if !sc.isSegmentFinal() {
+		settled := sc.settledBytes()
+		ends = slices.DeleteFunc(ends, func(end uint32) bool { return end > settled })
+	}
 	sc.position, sc.nextOffset = position, nextOffset
-	if sc.checkStale() != nil || sc.skipToEntry(t, next, offset) != nil {
+	if len(ends) == 0 || sc.checkStale() != nil || sc.skipToEntry(t, next, offset) != nil {
 		return nil
 	}
 	return endsAfter(ends, sc.position)
@@ -176,7 +201,7 @@ var errCorruptIndex = errors.New("the index is corrupt")
 func verifyBatches(p []byte) (any, error) {
 	var found []cachedBatch
 	for at := 0; at < len(p); {
-		h, err := record.Check(p[at:])
+		h, err := checkOffLoop(p[at:])
 		if err != nil {
 			return nil, err
 		}

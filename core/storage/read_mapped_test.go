@@ -152,3 +152,41 @@ func TestACutIntoWhatIsShown(t *testing.T) {
 		t.Errorf("%d of %d bytes after the truncation", len(all), l.Bytes())
 	}
 }
+
+// The active segment is served from views, except for the block that the next append rewrites.
+func TestActiveSegmentIsMappedBelowItsLastBlock(t *testing.T) {
+	r := newHarness(52, simdisk.PosixMin)
+	r.options.Journal.ArenaBytesMax, r.options.Journal.ChunkBytes = 128<<10, 64<<10
+	d := r.mustOpen()
+	var l *Log
+	r.step(func() { l = d.Create(topic, 0, "orders-0") })
+	for range 2 {
+		for range 100 {
+			r.commitBatches(l, 1, 10_000)
+		}
+		r.checkpoint()
+		all, views, _ := r.fetchAll(l, 0)
+		if len(l.segments) != 1 || len(views) < 2 || int64(len(all)) != l.Bytes() {
+			t.Fatalf("got %d of %d bytes in %d views of %d segments", len(all), l.Bytes(), len(views), len(l.segments))
+		}
+		if last, _ := d.readCache.lookup(l.Number, l.End()-1); last != nil && last.mapping != nil {
+			t.Error("the last batch is mapped")
+		}
+	}
+}
+
+func TestIdleMappingIsVerifiedAgain(t *testing.T) {
+	r := newHarnessWithClosedSegments()
+	l := r.mustOpen().Find(topic, 0)
+	r.fetchAll(l, 0)
+	for _, want := range []error{nil, ErrNotInMemory} {
+		r.step(func() {
+			s := &Slice{ToSend: true}
+			defer s.Release()
+			if err := l.Read(s, 0, l.End(), 1, true); !errors.Is(err, want) {
+				t.Errorf("read: got %v, want %v", err, want)
+			}
+		})
+		r.advance(mappingIdleTime + time.Second)
+	}
+}

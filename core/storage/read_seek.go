@@ -17,7 +17,7 @@ type loadedRange struct {
 	base, end record.Offset
 	from, to  uint32   // file positions of base and end
 	readSize  int      // the read size that was requested
-	nextEnds  []uint32 // in a closed segment, the end positions of the next ranges of that read size
+	nextEnds  []uint32 // if the range was mapped, the end positions of the next ranges of that read size
 }
 
 // maxLoadedRanges is the number of loadedRanges that a log keeps, for all of its readers.

@@ -155,7 +155,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 	pollers := s.startPollers()
 	files := s.openDisk(pollers)
 	options := s.networkOptions(share)
-	options.Pollers = pollers
+	options.Pollers, options.Lend = pollers, s.files.Lend
 	options.TLS, options.HoldClients = certificates.byListener(), true
 	s.network = net.New(s.host, options)
 	go certificates.watch(ctx.Done())
