@@ -262,19 +262,23 @@ migration:
 kafka-messages:
     cmd/barnabas/compat/kafka/messages
 
-# Benchmark Barnabas against Apache Kafka on an idle disk (DIR). WHAT lists rows or suites (needs Java, fio and perf; FLAGS: --help).
-compare DIR='compare-data' ROUNDS='3' WHAT='targets' *FLAGS='':
-    cmd/barnabas/perf/compare/run {{DIR}} {{ROUNDS}} {{WHAT}} {{FLAGS}}
+# Benchmark Barnabas against Apache Kafka on an idle disk (DIR). WHAT lists loads (needs Java; FLAGS: --help).
+compare DIR='compare-data' ROUNDS='3' WHAT='published' *FLAGS='':
+    cmd/barnabas/perf/compare/run {{quote(DIR)}} {{quote(ROUNDS)}} {{quote(WHAT)}} {{FLAGS}}
 
-# Benchmark the working tree against an earlier binary (BEFORE), in the rows or suites WHAT (needs fio; FLAGS: --help).
-compare-change BEFORE WHAT='targets' ROUNDS='3' *FLAGS='':
-    cmd/barnabas/perf/compare/run compare-data {{quote(ROUNDS)}} {{quote(WHAT)}} --before {{quote(BEFORE)}} {{FLAGS}}
+# Measure the loads WHAT within 18 minutes, and write the tables and the chart of docs/PERFORMANCE.md (idle machine; needs Java).
+compare-publish WHAT='published' *FLAGS='':
+    cmd/barnabas/perf/compare/run compare-data 3 {{quote(WHAT)}} --limit 18m --rows docs/performance.jsonl --page docs/PERFORMANCE.md {{FLAGS}}
+
+# Benchmark the working tree against an earlier binary (BEFORE), in a short form of the loads WHAT (FLAGS: --help).
+compare-change BEFORE WHAT='published' ROUNDS='3' *FLAGS='':
+    cmd/barnabas/perf/compare/run compare-data {{quote(ROUNDS)}} {{quote(WHAT)}} --duration 2s --before {{quote(BEFORE)}} {{FLAGS}}
 
 # Measure the time from process start to the first record consumed in a group, also on Apache Kafka (idle machine; needs Java).
 perf-startup ROUNDS='5':
     cmd/barnabas/perf/startup {{ROUNDS}}
 
-# Compare transaction rate and commit latency with Apache Kafka on an idle disk (DIR; needs Java and fio).
+# Compare transaction rate and latency with Apache Kafka on an idle disk (DIR; needs Java).
 perf-transactions DIR='transaction-data' SECONDS='10':
     cmd/barnabas/perf/compare/run {{DIR}} 3 transactions --duration {{SECONDS}}s
 
@@ -320,7 +324,7 @@ perf-tiered DIR='tiered-data' MIB='10240':
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-memory
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-replica {{quote(MIB)}}
 
-# Measure the cost of consumer groups, parked fetches and compaction on an idle disk (DIR; needs fio).
+# Measure the cost of consumer groups, parked fetches and compaction on an idle disk (DIR).
 perf-groups DIR='group-data' *FIGURES='':
     go build -o barnabas ./cmd/barnabas
     go run ./cmd/barnabas/perf/groups ./barnabas {{DIR}} {{FIGURES}}

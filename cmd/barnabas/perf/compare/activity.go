@@ -22,7 +22,6 @@ const ticksPerSecond = 100
 type activity struct {
 	at                    time.Time
 	others, kernel, steal float64 // CPU seconds of other processes, of kernel threads, and of the host
-	all                   float64 // CPU seconds of the whole machine, including other containers
 	otherBytes            float64 // read from and written to block devices by other processes
 }
 
@@ -34,7 +33,7 @@ func readActivity(waiting *cluster) activity {
 	stat, _ := os.ReadFile("/proc/stat")
 	line, _, _ := bytes.Cut(stat, []byte("\n"))
 	if n := parseNumbers(line); len(n) > 8 { // cpu user nice system idle iowait irq softirq steal
-		a.all, a.steal = (n[1]+n[2]+n[3]+n[6]+n[7])/ticksPerSecond, n[8]/ticksPerSecond
+		a.steal = n[8] / ticksPerSecond
 	}
 	dirs, _ := filepath.Glob("/proc/[0-9]*")
 	for _, dir := range dirs {
@@ -98,7 +97,7 @@ func (a activity) since(before activity) values {
 
 // wasBusy reports whether the machine did enough beside a measurement to disturb it. Kernel threads
 // do not count, because they mostly write back the load's own data.
-func (r row) wasBusy() bool {
+func (r result) wasBusy() bool {
 	v := r.Values
-	return v[otherCores] > 0.1 || v[pauseCores] > 0.2 || v[stealPercent] > 10 || v[otherMegabytes] > 10
+	return v[otherCores] > 0.15 || v[stealPercent] > 10 || v[otherMegabytes] > 10
 }

@@ -12,11 +12,11 @@ import (
 )
 
 // boundable are the metrics that --at-most accepts. Times depend too much on the machine.
-var boundable = []metric{ioCalls, allocations, readPerByte, writtenPerByte, systemCalls, contextSwitches}
+var boundable = []metric{ioCalls, allocations, readPerByte, writtenPerByte}
 
-// bound is the most that a count of a load may be, in every round and on every system.
+// bound is the most that a count of a row may be, in every round and on every system.
 type bound struct {
-	load   load
+	row    string
 	metric metric
 	most   float64
 }
@@ -25,21 +25,21 @@ func parseBounds(texts []string) (bounds []bound, err error) {
 	for _, text := range texts {
 		id, rest, _ := strings.Cut(text, ":")
 		name, number, _ := strings.Cut(rest, "=")
-		l, exists := findLoad(id)
+		exists := slices.ContainsFunc(loads, func(l load) bool { return l.hasRow(id) })
 		most, err := strconv.ParseFloat(number, 64)
 		if !exists || err != nil || !slices.Contains(boundable, metric(name)) {
 			return nil, fmt.Errorf("--at-most %q: want ROW:COUNT=BOUND, with one of the counts %q", text, boundable)
 		}
-		bounds = append(bounds, bound{l, metric(name), most})
+		bounds = append(bounds, bound{id, metric(name), most})
 	}
 	return bounds, nil
 }
 
 // checkBounds prints each count beside its bound. A count that was not measured is an error.
-func checkBounds(w io.Writer, bounds []bound, rows []row) (err error) {
+func checkBounds(w io.Writer, bounds []bound, results []result) (err error) {
 	for _, b := range bounds {
-		s := spreadOf(slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.Load != b.load.title() }), b.metric)
-		text := fmt.Sprintf("%s: %s: got %v, want at most %v", b.load.id, b.metric, s, b.most)
+		s := spreadOf(filter(results, func(r result) bool { return r.Row == b.row }), b.metric)
+		text := fmt.Sprintf("%s: %s: got %v, want at most %v", b.row, b.metric, s, b.most)
 		if s.n == 0 || !(s.high <= b.most) {
 			err = errors.Join(err, errors.New(text))
 		} else {

@@ -20,8 +20,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -60,26 +58,20 @@ log.segment.delete.delay.ms=100
 log.initial.task.delay.ms=100
 `
 
-// kafkaConfig keeps brokers from being fenced while they create thousands of partitions on a
-// saturated machine.
+// kafkaConfig keeps brokers from being fenced while the JIT compilers saturate the machine.
 const kafkaConfig = `broker.session.timeout.ms=60000
 controller.quorum.fetch.timeout.ms=20000
 `
 
-// barnabasConfigs holds what distinguishes the systems of Barnabas.
-var barnabasConfigs = map[string]string{
-	replicated: "durability=replicated\n",
-	fsync:      "durability=fsync\n",
-	posix:      "durability=fsync\ndisk.backend=posix\n",
-	ioUring:    "durability=fsync\ndisk.backend=io_uring\n",
-}
+// setupTimeout bounds the start of a cluster.
+const setupTimeout = 3 * time.Minute
 
 // cluster is one or three broker processes of one system.
 type cluster struct {
 	*options
-	system, root             string
+	system                   system
+	root                     string
 	brokers                  int
-	round                    int             // of the current turn
 	ctx                      context.Context // ends when a broker exits or logs an alarming line
 	cancel                   context.CancelCauseFunc
 	processes                processes
@@ -87,22 +79,21 @@ type cluster struct {
 	metricsAddresses         []string // Barnabas only
 	tls                      *tls.Config
 	admin                    *kadm.Client
-	topics                   atomic.Int64 // number of topic names used
-	widePartitions           atomic.Int64 // partitions of the wide topic that are ready
+	topics                   int // number of topic names used
+	isPrimed                 bool
+	waiting                  *cluster // the idle Kafka beside this cluster, if any
 }
 
 // startCluster returns a cluster that must be killed, also with an error.
-func startCluster(ctx context.Context, o *options, system string, shape layout) (*cluster, error) {
-	brokers := shape.brokers
-	log.Printf("starting %s, %s", system, countBrokers(brokers))
-	c := &cluster{options: o, system: system, brokers: brokers, root: filepath.Join(o.dir, strings.ReplaceAll(system, " ", "-"))}
+func startCluster(ctx context.Context, o *options, s system, brokers int) (*cluster, error) {
+	c := &cluster{options: o, system: s, brokers: brokers, root: filepath.Join(o.dir, s.mode)}
 	c.ctx, c.cancel = context.WithCancelCause(ctx)
 	addresses, err := harness.Addresses(4 * brokers)
 	if err = errors.Join(err, os.Mkdir(c.root, 0o755), c.writeKeystore()); err != nil {
 		return c, err
 	}
 	c.plainAddress, c.tlsAddress = addresses[0], addresses[1]
-	if system != kafka {
+	if s.mode != kafka {
 		c.metricsAddresses = addresses[3*brokers:]
 	}
 	var voters []string
@@ -112,9 +103,6 @@ func startCluster(ctx context.Context, o *options, system string, shape layout) 
 	for i := range brokers {
 		own := addresses[3*i:]
 		config := fmt.Sprintf(commonConfig, i+1, c.root, own[0], own[1], own[2], strings.Join(voters, ","), brokers, min(brokers, 2))
-		if !shape.isWide { // checking thousands of partitions this often would be a load of its own
-			config += "log.retention.check.interval.ms=500\n"
-		}
 		if err := c.startBroker(i+1, config); err != nil {
 			return c, err
 		}
@@ -134,9 +122,6 @@ func startCluster(ctx context.Context, o *options, system string, shape layout) 
 	if err != nil {
 		return c, fmt.Errorf("start: %w", err)
 	}
-	if strings.Contains(c.processes[0].Log(), "broker.io_uring_unavailable") && strings.HasPrefix(system, ioUring) {
-		return c, errors.New("io_uring is not available here, and the broker fell back to posix")
-	}
 	return c, nil
 }
 
@@ -144,21 +129,16 @@ func (c *cluster) startBroker(id int, config string) error {
 	file := filepath.Join(c.root, fmt.Sprintf("%d.properties", id))
 	var extra string
 	var args []string
-	if c.system == kafka {
-		// The start script's heap is 1 GiB. In a cluster it may grow, for 10,000 partitions.
-		heap := fmt.Sprintf("-Xmx%dG", min(c.brokers, 2))
-		extra, args = kafkaConfig, slices.Concat([]string{"java", "-Xms1G", heap}, javaOptions, []string{"kafka.Kafka", file})
+	if c.system.mode == kafka {
+		extra, args = kafkaConfig, slices.Concat([]string{"java", "-Xms1G", "-Xmx1G"}, javaOptions, []string{"kafka.Kafka", file})
 	} else {
-		system, isBefore := strings.CutSuffix(c.system, beforeSuffix)
-		extra, args = barnabasConfigs[system], []string{c.binary, "start", "--config", file, "--metrics-listen", c.metricsAddresses[id-1]}
-		if isBefore {
-			args[0] = c.before
-		}
+		extra = "durability=" + c.system.mode + "\n"
+		args = []string{c.system.binary, "start", "--config", file, "--metrics-listen", c.metricsAddresses[id-1]}
 	}
 	if err := os.WriteFile(file, []byte(config+extra), 0o644); err != nil {
 		return err
 	}
-	if c.system == kafka {
+	if c.system.mode == kafka {
 		ctx, cancel := context.WithTimeout(c.ctx, setupTimeout)
 		defer cancel()
 		_, err := output(ctx, "java", "-XX:TieredStopAtLevel=1", "kafka.tools.StorageTool", "format", "--config", file, "--cluster-id", "Y29tcGFyZS1jbHVzdGVyMQ")
@@ -168,7 +148,7 @@ func (c *cluster) startBroker(id int, config string) error {
 	}
 	options := harness.Options{Name: fmt.Sprint("broker ", id), LogFile: file + ".log"}
 	options.Fail = func(err error) { c.cancel(fmt.Errorf("%w: %s", err, tail([]byte(options.LogTail())))) }
-	options.Expects = func(string) bool { return c.system == kafka } // the alarms are for Barnabas's log
+	options.Expects = func(string) bool { return c.system.mode == kafka } // the alarms are for Barnabas's log
 	process, err := harness.Start(exec.Command(args[0], args[1:]...), options)
 	if err == nil {
 		c.processes = append(c.processes, process)
@@ -178,6 +158,9 @@ func (c *cluster) startBroker(id int, config string) error {
 
 // kill ends the brokers with SIGKILL: a clean shutdown would only flush data that is then deleted.
 func (c *cluster) kill() {
+	if c == nil {
+		return
+	}
 	c.cancel(nil)
 	for _, p := range c.processes {
 		p.Kill()
@@ -185,16 +168,6 @@ func (c *cluster) kill() {
 	if c.admin != nil {
 		c.admin.Close()
 	}
-	// Deleting waits for the disk, and there may be 30,000 directories.
-	var removers sync.WaitGroup
-	for paths := range slices.Chunk(c.topicFiles(wideTopic+"-*"), 500) {
-		removers.Go(func() {
-			for _, path := range paths {
-				_ = os.RemoveAll(path) // reported below
-			}
-		})
-	}
-	removers.Wait()
 	if err := os.RemoveAll(c.root); err != nil {
 		log.Print(err)
 	}

@@ -3,65 +3,17 @@
 package main
 
 import (
-	"context"
-	"errors"
+	"bufio"
+	"bytes"
 	"io"
-	"math"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
-
-func TestIsSteady(t *testing.T) {
-	for _, c := range []struct {
-		totals []float64
-		want   bool
-	}{
-		{[]float64{0, 100, 200, 300, 400, 500}, false},
-		{[]float64{0, 10, 50, 150, 250, 352, 454}, true},
-		{[]float64{0, 10, 50, 150, 250, 360, 470}, false},
-		{[]float64{0, 100, 200, 300, 400, 400, 400}, false},
-	} {
-		if got := isSteady(c.totals); got != c.want {
-			t.Errorf("isSteady(%v): got %v, want %v", c.totals, got, c.want)
-		}
-	}
-}
-
-func TestParseConsumerProgress(t *testing.T) {
-	const out = `time, threadId, data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec
-2026-01-01 10:00:00:000, 0, 0.1, 0.1, 100, 100.0, 0, 1000, 0.1, 100.0
-2026-01-01 10:00:09:500, 0, 2.0, 0.2, 2000, 200.0, 0, 9500, 0.2, 200.0
-2026-01-01 10:00:12:000, 0, 4.4, 1.0, 4500, 1000.0, 0, 2500, 1.0, 1000.0
-`
-	if v, err := parseConsumerProgress(out, 5000); err != nil || v[megabytes] != 1.024 || v[window] != 2.5 {
-		t.Errorf("got %v, %v, want 1.024 MB/s in 2.5 s", v, err)
-	}
-	if _, err := parseConsumerProgress(out+"WARNING: Exiting before consuming the expected number of records", 5000); err == nil {
-		t.Error("missing records were not reported")
-	}
-	if _, err := parseConsumerProgress(out, 12_000); err == nil {
-		t.Error("a single line of progress gave a rate")
-	}
-}
-
-func TestParsePerf(t *testing.T) {
-	const report = "2900,,raw_syscalls:sys_enter,1342515,100.00,,\n0,,context-switches:u,1342515,100.00,,\n"
-	if n, err := parsePerfCount(report, systemCallEvent); err != nil || n != 2900 {
-		t.Errorf("system calls: got %v, %v, want 2900", n, err)
-	}
-	if _, err := parsePerfCount(report, contextSwitchEvent); err == nil {
-		t.Error("a count that excludes the kernel was accepted")
-	}
-	const others = "\n\t1 runtime.futex\n\n\t2 runtime.sysmon\n\n"
-	const loop = "\t3 write\n\t4 barnabas/net/host.(*Host).step\n\n\t5 barnabas/core/task.(*Task).run\n\n"
-	if percent, err := parseLoopPercent(others + loop); err != nil || percent != 50 {
-		t.Errorf("loop: got %v, %v, want 50", percent, err)
-	}
-	if _, err := parseLoopPercent(others); err == nil {
-		t.Error("a profile without the loop was accepted")
-	}
-}
 
 func TestParseIOCalls(t *testing.T) {
 	const trace = `71 read(9<socket:[5]>, ""..., 4096) = 170
@@ -87,14 +39,13 @@ func TestParseProcessStat(t *testing.T) {
 }
 
 func TestBounds(t *testing.T) {
-	l, _ := findLoad("lone-io")
-	rows := []row{{Load: l.title(), Values: values{ioCalls: 4}}, {Load: l.title(), Values: values{ioCalls: 4}}, {Load: l.title(), Values: values{ioCalls: 5}}}
+	rows := roundsOf("lone-io", fsync, ioCalls, 4, 4, 5)
 	for text, want := range map[string]string{
 		"lone-io:file and socket calls per record=5":   "",
 		"lone-io:file and socket calls per record=4.5": "got 4.00 (4.00–5.00), want at most 4.5",
-		"lone-io:allocations per record=9":             "got –",
+		"lone-io:allocations per operation=9":          "got –",
 		"lone-io:CPU s/GB=9":                           "want ROW:COUNT=BOUND",
-		"other:allocations per record=9":               "want ROW:COUNT=BOUND",
+		"other:allocations per operation=9":            "want ROW:COUNT=BOUND",
 	} {
 		bounds, err := parseBounds([]string{text})
 		if err == nil {
@@ -106,15 +57,55 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-// TestBounded checks that a load that hangs is abandoned at the limits of time and of disk use.
-func TestBounded(t *testing.T) {
-	hang := func(context.Context) (values, error) { <-t.Context().Done(); return nil, nil }
-	c := &cluster{options: &options{dir: t.TempDir(), maxDiskGB: 1}, ctx: t.Context()}
-	if _, err := c.bounded(time.Millisecond, hang); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("got %v, want a timeout", err)
+func TestSelection(t *testing.T) {
+	for _, c := range []struct {
+		flags       systemFlags
+		loads, want string
+	}{
+		{systemFlags{}, "backlog,keyed", "Kafka: keyed 1m\nfsync: keyed 1m\nreplicated: 1m\n"},
+		{systemFlags{before: "old", only: []string{replicated}}, "keyed", "replicated: keyed\nreplicated before: keyed\n"},
+		{systemFlags{also: []string{"0.6=old"}, only: []string{fsync}}, "first,tls", "fsync: first tls\nfsync 0.6: first\n"},
+		{systemFlags{also: []string{"old"}}, "all", `--also "old": want NAME=BINARY`},
+		{systemFlags{only: []string{"other"}}, "all", `unknown system "other"`},
+		{systemFlags{}, "keyed,", `unknown load ""`},
+	} {
+		o := options{duration: time.Second}
+		err := o.parse([]string{t.TempDir() + "/data", "1", c.loads}, c.flags, nil)
+		got := o.describe()
+		if err != nil {
+			got = err.Error()
+		}
+		if got != c.want {
+			t.Errorf("%+v: got %q", c, got)
+		}
 	}
-	c.freeAtStart = math.Inf(1)
-	if _, err := c.bounded(time.Minute, hang); err == nil || !strings.Contains(err.Error(), "--max-disk") {
-		t.Errorf("got %v, want the disk limit", err)
+}
+
+func TestRunContinuesAfterAFailure(t *testing.T) {
+	dir := t.TempDir()
+	o := &options{dir: dir, rowsFile: dir + "/rows", rounds: 2, systems: []system{{mode: fsync, binary: dir + "/missing"}}}
+	p := &phase{options: o, brokers: 1, selected: loads[:2], deadline: time.Now().Add(time.Hour)}
+	for range 2 { // the second run replaces the results of the first
+		errRun := p.measure(t.Context())
+		results, err := readResults([]string{o.rowsFile})
+		if errRun == nil || err != nil || len(filter(results, result.hasFailed)) != 4 {
+			t.Errorf("got %v and the errors %v and %v, want four failed results", results, errRun, err)
+		}
+	}
+}
+
+func TestRawConsumerChecksOffsets(t *testing.T) {
+	batch := smallBatches.newBatch()
+	response := kmsg.FetchResponse{Version: 11, Topics: []kmsg.FetchResponseTopic{{
+		Topic: "t", Partitions: []kmsg.FetchResponseTopicPartition{{HighWatermark: 30, RecordBatches: slices.Concat(batch, batch[:100])}},
+	}}}
+	for _, from := range []int64{0, 1} {
+		c := &rawConsumer{trial: &trial{topic: "t", bytes: new(atomic.Int64)}, offsets: []int64{from}}
+		c.reader = bufio.NewReader(bytes.NewReader(response.AppendTo(make([]byte, 8))))
+		_, isBehind := c.readResponse()
+		isAccepted := c.err == nil && isBehind && c.offsets[0] == 15 && c.bytes.Load() == int64(len(batch))
+		if isAccepted != (from == 0) {
+			t.Errorf("from offset %d: got offset %d, %d bytes and error %v", from, c.offsets[0], c.bytes.Load(), c.err)
+		}
 	}
 }

@@ -4,7 +4,7 @@ package main
 
 import (
 	"errors"
-	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 
@@ -13,10 +13,6 @@ import (
 
 // reservedGB is the space that a run leaves free.
 const reservedGB = 2
-
-// retainedBytes is how much a topic may hold, in all its replicas. It leaves room for the active
-// segments, the journals, and a second of writes between two retention checks.
-func (o *options) retainedBytes() float64 { return min(8e9, o.maxDiskGB*1e9/2.5) }
 
 // syncDisk writes back the file system of dir, so that a load does not pay for earlier writes.
 func syncDisk(dir string) {
@@ -35,7 +31,7 @@ func freeGB(dir string) float64 {
 
 // topicFiles returns the matching paths in the brokers' data directories.
 func (c *cluster) topicFiles(pattern string) []string {
-	paths, _ := filepath.Glob(filepath.Join(c.root, "data-*", pattern)) // evict reports an empty result
+	paths, _ := filepath.Glob(filepath.Join(c.root, "data-*", pattern)) // the pattern is valid
 	return paths
 }
 
@@ -43,9 +39,6 @@ func (c *cluster) topicFiles(pattern string) []string {
 func (c *cluster) evict(topic string) error {
 	syncDisk(c.dir)
 	segments := c.topicFiles(topic + "-*/*.log")
-	if len(segments) == 0 {
-		return fmt.Errorf("topic %s has no segment files", topic)
-	}
 	for _, path := range segments {
 		f, err := os.Open(path)
 		if err != nil {
@@ -56,4 +49,18 @@ func (c *cluster) evict(topic string) error {
 		}
 	}
 	return nil
+}
+
+// uncachedBytes returns how much of a topic's segments the page cache lacks.
+func (c *cluster) uncachedBytes(topic string) (sum int64) {
+	for _, path := range c.topicFiles(topic + "-*/*.log") {
+		if f, err := os.Open(path); err == nil {
+			var found unix.Cachestat_t
+			_ = unix.Cachestat(uint(f.Fd()), &unix.CachestatRange{}, &found, 0) // before Linux 6.5, nothing counts as cached
+			size, _ := f.Seek(0, io.SeekEnd)
+			sum += max(0, size-int64(found.Cache)*int64(os.Getpagesize()))
+			f.Close()
+		}
+	}
+	return sum
 }

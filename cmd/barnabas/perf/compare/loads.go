@@ -6,183 +6,198 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 )
 
-// load is a row of the tables.
+// defaultWindow is the measurement window for which the loads give their amounts of data.
+const defaultWindow = 4 * time.Second
+
+// row is a line of the tables.
+type row struct {
+	id     string
+	name   string // empty if the tables omit the row
+	metric metric // the main result
+}
+
+// load is what the clients do on a new topic. It yields its own row, and one for each pass.
 type load struct {
-	id         string // selects it on the command line
-	nodes      int
-	name       string
-	suites     []string
-	run        func(context.Context, *trial) (values, error)
-	shown      []metric // the raw rows have more
-	limit      metric   // the measurement of the device to print beside it
-	partitions int
-	encrypted  bool
-	isTrimmed  bool     // it writes at full speed, so retention must bound its topic
-	isCount    bool     // it counts events in a fixed amount of work, and needs no long window
-	runsOn     []string // its columns, if they are not pairedColumns
-	tool       string   // a program that it needs
-	cost       float64  // its expected duration in windows, if that is not the usual one
+	row
+	run            func(*trial, context.Context) error
+	isExtra        bool   // it is not published
+	alsoReplicated bool   // it also runs under durability=replicated
+	mainMode       string // the mode in which the binaries of --also run it, if any
+
+	isCluster   bool // three brokers and replicas instead of one; they share both cores with the clients
+	sharesCores bool // the same for one broker
+	newPages    bool // the brokers get no recycled pages, see supplyPages
+	unprimed    bool // Barnabas has not yet grown its journal and buffers
+	encrypted   bool
+	partitions  int
+
+	clients   int     // producers; for the raw generator, per broker
+	groups    int     // sets of consumers that follow the producers
+	rate      float64 // MB/s of the raw generator, or records/s; 0 is unlimited
+	megabytes float64 // the fixed work of the raw generator; 0 runs it for a window
+	linger    time.Duration
+	minBytes  int32 // fetch.min.bytes
+	shape     requestShape
+	beside    *load // runs on another topic meanwhile, and adds only its bytes to the results
+	passes    []pass
 }
 
-func (l load) title() string { return countBrokers(l.nodes) + ", " + l.name }
-
-func (l load) isWide() bool { return l.partitions > 100 }
-
-func (l load) possibleColumns() []string {
-	if l.runsOn != nil {
-		return l.runsOn
-	}
-	return pairedColumns
+// pass has consumer groups read the whole topic after the producers have finished.
+type pass struct {
+	row
+	groups  int
+	repeats int           // further reads by each group
+	stagger time.Duration // between the starts of two groups
+	evicts  bool          // the topic leaves the page cache first
 }
 
-func findLoad(id string) (l load, exists bool) {
-	i := slices.IndexFunc(loads, func(l load) bool { return l.id == id })
-	if i < 0 {
-		return l, false
-	}
-	return loads[i], true
-}
-
-func countBrokers(n int) string {
-	if n == 1 {
-		return "1 broker"
-	}
-	return fmt.Sprintf("%d brokers", n)
-}
+const recordBytes = 1024
 
 var (
-	rateOnly     = []metric{megabytes}
-	rateAndCPU   = []metric{megabytes, cpuPerGB}
-	withMemory   = []metric{megabytes, cpuPerGB, peakMemory}
-	durabilities = []string{replicated, fsync}
+	keyedRequests = requestShape{batches: 25, records: 1, valueBytes: recordBytes}
+	smallBatches  = requestShape{batches: 1, records: 15, valueBytes: recordBytes}
+	largeBatches  = requestShape{batches: 1, records: 960, valueBytes: recordBytes}
+
+	// primingLoad makes a new Barnabas grow its journal and buffers.
+	primingLoad = load{run: (*trial).raw, partitions: 6, clients: 4, groups: 1, shape: keyedRequests, megabytes: 100}
 )
 
-// loads run in this order. Those that show peak memory come first, and the wide topic only grows.
+// loads run in this order.
 var loads = []load{
 	{
-		id: "sustained", nodes: 1, name: "1 MB batches", suites: []string{"single", "tls"}, partitions: 6,
-		run: largeBatches, shown: withMemory, limit: megabytes, isTrimmed: true, cost: 2,
+		row: row{"latency", "10,000 records/s, 100 partitions", deliveryP99}, run: (*trial).keyed, mainMode: fsync,
+		partitions: 100, clients: 4, groups: 1, rate: 10_000, linger: time.Millisecond, unprimed: true,
 	},
 	{
-		id: "burst", nodes: 1, name: "1 MB batches in bursts", suites: []string{"single"}, partitions: 6,
-		run: bursts, shown: rateAndCPU, limit: megabytes, cost: 1.8,
+		row: row{"mixed", "8 MB/s of keyed records beside 80 MB/s", deliveryP99}, run: (*trial).raw,
+		alsoReplicated: true, mainMode: replicated, sharesCores: true,
+		partitions: 100, clients: 4, groups: 1, rate: 8, shape: keyedRequests,
+		beside: &load{
+			partitions: 6, clients: 4, groups: 1, rate: 80,
+			shape: requestShape{batches: 1, records: 480, valueBytes: recordBytes},
+		},
 	},
 	{
-		id: "16k", nodes: 1, name: "16 KiB batches", suites: []string{"single"}, partitions: 6,
-		run: smallBatches, shown: rateAndCPU, limit: megabytes, isTrimmed: true,
+		row: row{"keyed", "keyed records, 100 partitions", megabytes}, run: (*trial).raw, mainMode: fsync,
+		partitions: 100, clients: 16, groups: 1, shape: keyedRequests, megabytes: 300,
 	},
 	{
-		id: "idempotent", nodes: 1, name: "idempotent producers, 16 KiB", suites: []string{"single"}, partitions: 6,
-		run: idempotentProducers, shown: rateAndCPU, limit: megabytes, isTrimmed: true,
+		row: row{"16k", "16 KiB batches", megabytes}, run: (*trial).raw, alsoReplicated: true, mainMode: fsync,
+		partitions: 6, clients: 32, groups: 1, shape: smallBatches, megabytes: 600,
 	},
 	{
-		id: "franz-go", nodes: 1, name: "franz-go producer", suites: []string{"single"}, partitions: 6,
-		run: ordinaryProducer, shown: rateOnly, limit: megabytes, isTrimmed: true,
+		row: row{"transactions", "transactions, 16 producers", operations}, run: (*trial).transactions,
+		partitions: 24, clients: 16, groups: 1,
 	},
 	{
-		id: "consume", nodes: 1, name: "consume", suites: []string{"single", "tls"}, partitions: 6,
-		run: consume(freshBytes), shown: withMemory, limit: readMegabytes, cost: 4,
+		row: row{id: "tiny", metric: megabytes}, run: (*trial).raw,
+		partitions: 6, clients: 4, shape: requestShape{batches: 6, records: 1, valueBytes: 100}, megabytes: 9,
+		passes: []pass{{row: row{"one-record", "ten groups rereading one-record batches", megabytes}, groups: 10, repeats: 15}},
 	},
 	{
-		id: "backlog", nodes: 1, name: "consume more than the tail cache", suites: []string{"catch-up"}, partitions: 6,
-		run: consume(backlogBytes), shown: withMemory, limit: readMegabytes, cost: 4,
+		row: row{"first", "the first 2.3 GB of 1 MB batches", megabytes}, run: (*trial).raw, mainMode: fsync,
+		partitions: 6, clients: 4, shape: largeBatches, megabytes: 2300, sharesCores: true, newPages: true,
 	},
 	{
-		id: "one-record", nodes: 1, name: "consume one-record batches", suites: []string{"single"}, partitions: 6,
-		run: oneRecordBatches, shown: rateAndCPU, limit: readMegabytes,
+		row: row{"1m", "1 MB batches", megabytes}, run: (*trial).raw, alsoReplicated: true, mainMode: fsync,
+		partitions: 6, clients: 4, shape: largeBatches, megabytes: 1000,
+		passes: []pass{
+			{row: row{"lagging-1", "the first lagging group", megabytes}, groups: 1},
+			{row: row{"lagging-3", "the next three lagging groups", megabytes}, groups: 3, stagger: 100 * time.Millisecond},
+			{row: row{"cached", "three more lagging groups", megabytes}, groups: 3, stagger: 100 * time.Millisecond},
+			{row: row{"backlog", "a backlog from the device", megabytes}, groups: 1, evicts: true},
+		},
 	},
 	{
-		id: "staggered", nodes: 1, name: "third and fourth lagging group", suites: []string{"catch-up"}, partitions: 6,
-		run: staggeredGroups, shown: []metric{readPerByte}, limit: readMegabytes, isCount: true, cost: 0.3,
+		row: row{"cluster-transactions", "three brokers: transactions, 32 producers", operations}, run: (*trial).transactions,
+		alsoReplicated: true, mainMode: replicated, isCluster: true, partitions: 24, clients: 32, groups: 1,
 	},
 	{
-		id: "latency", nodes: 1, name: "5,000 records/s", suites: []string{"single"}, partitions: 6,
-		run: fixedRate, shown: []metric{p99}, limit: syncs,
+		row: row{"cluster-16k", "three brokers: 16 KiB batches", megabytes}, run: (*trial).raw,
+		alsoReplicated: true, isCluster: true, partitions: 6, clients: 12, groups: 1, shape: smallBatches, megabytes: 200,
 	},
 	{
-		id: "end-to-end", nodes: 1, name: "5,000 records/s to a consumer", suites: []string{"single"}, partitions: 6,
-		run: endToEnd, shown: []metric{deliveryP50, deliveryP99}, limit: syncs,
+		row: row{"cluster-latency", "three brokers: 5,000 records/s", deliveryP99}, run: (*trial).keyed, isExtra: true,
+		alsoReplicated: true, isCluster: true, partitions: 100, clients: 4, groups: 1, rate: 5000, linger: 5 * time.Millisecond,
 	},
 	{
-		id: "min-bytes", nodes: 1, name: "beside ten consumers with fetch.min.bytes", suites: []string{"single"}, partitions: 6,
-		run: parkedFetches, shown: []metric{p50Ratio, cpuRatio}, limit: syncs, cost: 2.1,
+		row: row{"tls", "16 KiB batches over TLS", megabytes}, run: (*trial).raw, isExtra: true,
+		partitions: 6, clients: 32, groups: 1, shape: smallBatches, megabytes: 600, encrypted: true,
 	},
 	{
-		id: "lagging", nodes: 1, name: "catch-up consumer", suites: []string{"catch-up"}, partitions: 6,
-		run: catchUp, shown: []metric{megabytes, p99}, limit: readMegabytes, cost: 3,
+		row: row{"zstd", "16 KiB batches with zstd", megabytes}, run: (*trial).raw, isExtra: true,
+		partitions: 6, clients: 32, megabytes: 150,
+		shape: requestShape{batches: 1, records: 15, valueBytes: recordBytes, isCompressed: true},
 	},
 	{
-		id: "tls-sustained", nodes: 1, name: "TLS, 1 MB batches", suites: []string{"tls"}, partitions: 6, encrypted: true,
-		run: largeBatches, shown: rateAndCPU, limit: megabytes, isTrimmed: true, cost: 2,
+		row: row{"keyed-1000", "keyed records, 1,000 partitions", megabytes}, run: (*trial).raw, isExtra: true,
+		partitions: 1000, clients: 16, groups: 1, shape: keyedRequests, megabytes: 300,
 	},
 	{
-		id: "tls-16k", nodes: 1, name: "TLS, 16 KiB batches", suites: []string{"tls"}, partitions: 6, encrypted: true,
-		run: smallBatches, shown: rateAndCPU, limit: megabytes, isTrimmed: true,
+		row: row{"commits", "offset commits for 25 partitions", operations}, run: (*trial).commits, isExtra: true,
+		partitions: 25, clients: 16,
 	},
 	{
-		id: "tls-consume", nodes: 1, name: "TLS, consume", suites: []string{"tls"}, partitions: 6, encrypted: true,
-		run: consume(freshBytes), shown: rateAndCPU, limit: readMegabytes, cost: 4,
+		row: row{"min-bytes", "2,000 records/s beside ten groups with fetch.min.bytes", ackP99}, run: (*trial).keyed, isExtra: true,
+		partitions: 6, clients: 50, groups: 10, rate: 2000, minBytes: 1_000_000,
 	},
 	{
-		id: "producer-tool", nodes: 1, name: "Kafka's producer tool", suites: []string{"tools"}, partitions: 6,
-		run: producerTool(256 << 10), shown: rateOnly, limit: megabytes, isTrimmed: true, tool: "java", cost: 2.2,
+		row: row{"lone-io", "a lone produce request (needs strace)", ioCalls}, run: (*trial).loneIO, isExtra: true,
+		partitions: 1, sharesCores: true,
 	},
-	{
-		id: "consumer-tool", nodes: 1, name: "Kafka's consumer tool", suites: []string{"tools"}, partitions: 6,
-		run: consumerTool, shown: rateOnly, limit: readMegabytes, tool: "java", cost: 3.5,
-	},
-	{
-		id: "transactions-1", nodes: 1, name: "1 partition", suites: []string{"transactions"}, partitions: 1,
-		run: transactions, shown: []metric{commits}, limit: syncs,
-	},
-	{
-		id: "transactions-10", nodes: 1, name: "10 partitions", suites: []string{"transactions"}, partitions: 10,
-		run: transactions, shown: []metric{commits, commitP99}, limit: syncs,
-	},
-	{
-		id: "lone", nodes: 1, name: "lone produce", partitions: 1, runsOn: durabilities,
-		run: loneSystemCalls, shown: []metric{systemCalls, contextSwitches}, limit: syncs, isCount: true, tool: "perf", cost: 0.3,
-	},
-	{
-		id: "lone-io", nodes: 1, name: "I/O of a lone produce", partitions: 1, runsOn: durabilities,
-		run: loneIO, shown: []metric{ioCalls, writtenPerByte}, limit: syncs, isCount: true, tool: "strace", cost: 0.6,
-	},
-	{
-		id: "io-uring", nodes: 1, name: "lone synced produce", partitions: 1, runsOn: []string{posix, ioUring},
-		run: loneCPU, shown: []metric{cpuPerRecord}, limit: syncs, cost: 1.1,
-	},
-	{
-		id: "event-loop", nodes: 1, name: "100-byte requests", partitions: 6, runsOn: durabilities,
-		run: eventLoopShare, shown: []metric{loopPercent, cpuPerRecord}, limit: syncs, tool: "perf", cost: 1.4,
-	},
-	{
-		id: "cluster-sustained", nodes: 3, name: "1 MB batches", suites: []string{"cluster"}, partitions: 6,
-		run: largeBatches, shown: withMemory, limit: megabytes, isTrimmed: true, cost: 2,
-	},
-	{
-		id: "cluster-tls", nodes: 3, name: "TLS, 1 MB batches", suites: []string{"cluster"}, partitions: 6, encrypted: true,
-		run: largeBatches, shown: rateAndCPU, limit: megabytes, isTrimmed: true, cost: 2,
-	},
-	{
-		id: "cluster-latency", nodes: 3, name: "5,000 records/s", suites: []string{"cluster"}, partitions: 6,
-		run: fixedRate, shown: []metric{p99}, limit: syncs,
-	},
-	{
-		id: "cluster-16k", nodes: 3, name: "16 KiB batches", suites: []string{"cluster", "1000", "10000"}, partitions: 6,
-		run: smallBatches, shown: rateAndCPU, limit: megabytes, isTrimmed: true,
-	},
-	{
-		id: "16k-1000", nodes: 3, name: "16 KiB, 1,000 partitions", suites: []string{"1000"}, partitions: 1000,
-		run: smallBatches, shown: rateAndCPU, limit: megabytes,
-	},
-	{
-		id: "producer-tool-1000", nodes: 3, name: "Kafka's producer tool, 1,000 partitions", suites: []string{"1000"}, partitions: 1000,
-		run: producerTool(16 << 10), shown: rateOnly, limit: megabytes, tool: "java", cost: 3,
-	},
-	{
-		id: "16k-10000", nodes: 3, name: "16 KiB, 10,000 partitions", suites: []string{"10000"}, partitions: 10_000,
-		run: smallBatches, shown: withMemory, limit: megabytes,
-	},
+}
+
+func (l load) isPinned() bool { return !l.isCluster && !l.sharesCores }
+
+func (l load) rows() []row {
+	rows := []row{l.row}
+	for _, p := range l.passes {
+		rows = append(rows, p.row)
+	}
+	return rows
+}
+
+func (l load) hasRow(id string) bool {
+	return slices.ContainsFunc(l.rows(), func(r row) bool { return r.id == id })
+}
+
+// namedRows yields the rows of the tables.
+func namedRows(yield func(load, row) bool) {
+	for _, l := range loads {
+		for _, r := range l.rows() {
+			if r.name != "" && !yield(l, r) {
+				return
+			}
+		}
+	}
+}
+
+func (l load) isSelectedBy(name string) bool {
+	return name == "all" || name == "published" && !l.isExtra || l.hasRow(name)
+}
+
+func selectLoads(names []string) ([]load, error) {
+	for _, name := range names {
+		if !slices.ContainsFunc(loads, func(l load) bool { return l.isSelectedBy(name) }) {
+			return nil, fmt.Errorf("unknown load %q", name)
+		}
+	}
+	return filter(loads, func(l load) bool { return slices.ContainsFunc(names, l.isSelectedBy) }), nil
+}
+
+func listLoads() (text string) {
+	for l, r := range namedRows {
+		if l.isExtra {
+			r.id += " *"
+		}
+		text += fmt.Sprintf("  %-22s%s\n", r.id, r.name)
+	}
+	return text
+}
+
+func filter[T any](all []T, isKept func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return !isKept(x) })
 }

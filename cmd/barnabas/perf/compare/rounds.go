@@ -7,129 +7,157 @@ import (
 	"errors"
 	"fmt"
 	"log"
-	"maps"
 	"os"
-	"os/exec"
 	"os/signal"
 	"runtime/debug"
+	"slices"
 	"syscall"
+	"time"
 )
 
-// measuresDevice is false in a run that only checks counts.
-func (o *options) measuresDevice() bool { return len(o.bounds) == 0 }
+const (
+	// singleBrokerPercent is the most of --limit that one broker's loads take if a cluster's follow.
+	singleBrokerPercent = 66
+	// trialWindows estimates the time of a load with its setup, in measurement windows.
+	trialWindows = 2
+)
 
-// checkTools reports a missing program before the run instead of in the middle of it.
-func (o *options) checkTools() (err error) {
-	needed := map[string]bool{"fio": o.measuresDevice(), o.before: o.before != ""}
-	for _, t := range o.schedule() {
-		if t.system == kafka {
-			needed["java"] = true
-		} else {
-			needed[o.binary] = true
-		}
-		for _, s := range t.selected {
-			needed[s.tool] = s.tool != ""
-		}
-	}
-	for program, isNeeded := range needed {
-		if _, errMissing := exec.LookPath(program); isNeeded {
-			err = errors.Join(err, errMissing)
-		}
-	}
-	return err
-}
-
-// runner is the state of a run.
-type runner struct {
-	*options
-	ctx      context.Context
-	kept     *cluster // waits for its next turn
-	failures error
-	// pauseCores is from the latest measurement of the device. Every row repeats it, because it is
-	// the only sign of load from outside this container.
-	pauseCores float64
-}
-
-// run measures all turns, and appends each row to the file as soon as it is known.
-func (o *options) run() error {
+// run measures the loads of one broker, and then those of a cluster.
+func (o *options) run() (err error) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	debug.SetGCPercent(400) // as in barnabas bench --prepared
-	if err := os.MkdirAll(o.dir, 0o755); err != nil {
+	debug.SetGCPercent(400)
+	start := time.Now()
+	if o.cores, err = chooseCores(); err != nil {
+		return err
+	}
+	setCores(os.Getpid(), o.cores) // the brokers inherit them
+	if err := os.Mkdir(o.dir, 0o755); err != nil {
 		return err
 	}
 	defer os.RemoveAll(o.dir)
-	o.freeAtStart = freeGB(o.dir)
-	if o.maxDiskGB = min(o.maxDiskGB, o.freeAtStart-reservedGB); o.maxDiskGB < 1 {
-		return fmt.Errorf("%s has only %.1f GB free", o.dir, o.freeAtStart)
+	machine, err := o.describeMachine(ctx)
+	if err == nil {
+		err = appendResult(o.rowsFile, result{Machine: machine})
 	}
-	r := &runner{options: o, ctx: ctx}
-	deviceRounds := 0
-	measureDeviceUpTo := func(rounds int) {
-		for ; o.measuresDevice() && deviceRounds < rounds && ctx.Err() == nil; deviceRounds++ {
-			r.record(deviceRounds, func() (row, error) { return measureDevice(ctx, o) })
-		}
+	if err != nil {
+		return err
 	}
-	for _, t := range o.schedule() {
-		if measureDeviceUpTo(t.round + 1); ctx.Err() == nil {
-			r.measureTurn(t)
-		}
+	single := &phase{options: o, brokers: 1, selected: filter(o.loads, func(l load) bool { return !l.isCluster })}
+	three := &phase{options: o, brokers: 3, selected: filter(o.loads, func(l load) bool { return l.isCluster })}
+	single.deadline, three.deadline = start.Add(o.limit), start.Add(o.limit)
+	if len(three.selected) > 0 {
+		single.deadline = start.Add(o.limit / 100 * singleBrokerPercent)
 	}
-	measureDeviceUpTo(o.rounds)
-	if r.kept != nil {
-		r.kept.kill()
-	}
-	log.Printf("the raw rows are in %s", o.rowsFile)
-	return errors.Join(r.failures, context.Cause(ctx))
+	return errors.Join(single.measure(ctx), three.measure(ctx))
 }
 
-// measureTurn records a row for each load and column of a turn, on a warm cluster.
-func (r *runner) measureTurn(t turn) {
-	var c *cluster
-	var errStart error
-	if r.kept != nil && r.kept.system == t.system {
-		c, r.kept = r.kept, nil
-	} else if c, errStart = startCluster(r.ctx, r.options, t.system, t.layout); errStart == nil && r.maxWarmup > 0 {
-		r.record(t.round, func() (row, error) { return c.warmUp(t.selected) })
-	}
-	c.round = t.round
-	for _, s := range t.selected {
-		for _, column := range s.columns {
-			r.record(t.round, func() (result row, err error) {
-				if err = errStart; err == nil {
-					result, err = c.measure(s.load, column == kafkaFlush)
-				}
-				result.Load, result.Column = s.title(), column
-				return result, err
-			})
+// phase is the part of a run with one number of brokers.
+type phase struct {
+	*options
+	brokers  int
+	selected []load
+	deadline time.Time
+	kafka    *cluster // keeps running between rounds, to stay warm
+	failures []error
+}
+
+// measure runs the rounds, each with the systems in another order. The binaries of --also get their
+// later rounds only from the time that is left.
+func (p *phase) measure(ctx context.Context) error {
+	ctx, cancel := context.WithDeadlineCause(ctx, p.deadline, errors.New("--limit is reached"))
+	defer cancel()
+	for round := 1; round <= p.rounds; round++ {
+		first := (round - 1) % len(p.systems)
+		for _, s := range slices.Concat(p.systems[first:], p.systems[:first]) {
+			if round == 1 || !s.onlyMain {
+				p.measureSystem(ctx, s, round)
+			}
 		}
 	}
-	if t.keepRunning && errStart == nil && c.ctx.Err() == nil {
-		r.kept = c
+	p.kafka.kill()
+	p.kafka = nil
+	for round := 2; round <= p.rounds; round++ {
+		for _, s := range p.systems {
+			if s.onlyMain && ctx.Err() == nil {
+				p.measureSystem(ctx, s, round)
+			}
+		}
+	}
+	return errors.Join(p.failures...)
+}
+
+// measureSystem runs one round of a system's loads. Brokers that have failed are replaced.
+func (p *phase) measureSystem(ctx context.Context, s system, round int) {
+	var c *cluster
+	if s.mode == kafka {
+		c, p.kafka = p.kafka, nil
+	}
+	for _, l := range filter(p.selected, s.runs) {
+		var results []result
+		err := context.Cause(ctx)
+		if err == nil && (c == nil || c.ctx.Err() != nil) {
+			c.kill()
+			c, err = p.start(ctx, s, round)
+		}
+		if err == nil {
+			results, err = p.measureLoad(c, l)
+		}
+		isOptional := s.onlyMain && round > 1
+		if err != nil && (ctx.Err() == nil || !isOptional) {
+			p.failures = append(p.failures, fmt.Errorf("round %d: %s, %s: %w", round, l.id, s.name(), err))
+		}
+		if err != nil && ctx.Err() == nil { // an interrupted load has not failed
+			for _, r := range l.rows()[len(results):] {
+				results = append(results, result{Row: r.id, System: s.name(), Error: err.Error()})
+			}
+		}
+		for _, r := range results {
+			r.Round = round
+			log.Printf("round %d: %v", round, r)
+			p.failures = append(p.failures, appendResult(p.rowsFile, r))
+		}
+	}
+	if s.mode == kafka {
+		p.kafka = c
 	} else {
 		c.kill()
 	}
 }
 
-// record runs a measurement, and appends its row with what else the machine did meanwhile.
-func (r *runner) record(round int, measure func() (row, error)) {
-	if r.ctx.Err() != nil {
-		return
+// start starts a system. Kafka's warm-up leaves time for the remaining rounds, but may always take a
+// fifth of the time, because its results are useless otherwise.
+func (p *phase) start(ctx context.Context, s system, round int) (*cluster, error) {
+	c, err := startCluster(ctx, p.options, s, p.brokers)
+	if err != nil {
+		c.kill()
+		return nil, err
 	}
-	before := readActivity(r.kept)
-	result, err := measure()
-	if r.ctx.Err() != nil {
-		return
-	}
-	if result.Round = round + 1; err != nil {
-		result.Values, result.Error, result.TimedOut = nil, err.Error(), errors.Is(err, context.DeadlineExceeded)
-		err = fmt.Errorf("%s, %s: %w", result.Load, result.Column, err)
-	} else {
-		maps.Copy(result.Values, readActivity(r.kept).since(before))
-		if result.Load == deviceLoad {
-			r.pauseCores = result.Values[pauseCores]
+	if s.mode == kafka {
+		trials, left, most := 0, time.Until(p.deadline), p.maxWarmup
+		for _, other := range p.systems {
+			trials += len(filter(p.selected, other.runs)) * (p.rounds - round + 1)
 		}
-		result.Values[pauseCores] = r.pauseCores
+		if p.brokers == 1 {
+			most = most * 2 / 5
+		}
+		c.warmUp(p.selected, min(most, max(left/5, left-time.Duration(trials*trialWindows)*p.duration)))
 	}
-	r.failures = errors.Join(r.failures, err, appendRow(r.rowsFile, result))
+	return c, nil
+}
+
+// measureLoad runs a load. If Kafka was compiling, that counts as warm-up, and the load runs once more.
+func (p *phase) measureLoad(c *cluster, l load) ([]result, error) {
+	if c.system.mode != kafka && !c.isPrimed && !l.unprimed && !l.isCluster {
+		c.isPrimed = true
+		if _, err := c.rehearse(primingLoad, p.duration); err != nil {
+			return nil, err
+		}
+	}
+	c.waiting = p.kafka
+	results, err := c.newTrial(l, p.duration).execute()
+	if err == nil && p.maxWarmup > 0 && slices.ContainsFunc(results, result.isCold) {
+		return c.newTrial(l, p.duration).execute()
+	}
+	return results, err
 }

@@ -5,15 +5,10 @@ package main
 import (
 	"fmt"
 	"slices"
-	"strings"
-	"time"
 )
 
-// A verdict needs minRounds, and is marked as unreliable with a window under minWindow.
-const (
-	minRounds = 3
-	minWindow = 10 * time.Second
-)
+// minRounds is the number of rounds that a verdict on a change needs.
+const minRounds = 3
 
 // spread is the median and the range of a value over n rounds.
 type spread struct {
@@ -21,11 +16,11 @@ type spread struct {
 	n                 int
 }
 
-// spreadOf summarizes a metric over the rounds that measured it.
-func spreadOf(rounds []row, m metric) spread {
+// spreadOf summarizes a metric over the rounds that measured it with a warm JVM.
+func spreadOf(rounds []result, m metric) spread {
 	var numbers []float64
 	for _, r := range rounds {
-		if value, ok := r.Values[m]; ok && r.Error == "" {
+		if value, ok := r.Values[m]; ok && !r.hasFailed() && !r.isCold() {
 			numbers = append(numbers, value)
 		}
 	}
@@ -72,45 +67,6 @@ func compareSpreads(after, before spread, m metric) string {
 		return "better"
 	}
 	return "worse"
-}
-
-// checkTarget returns the verdict on a target, which is met or missed only by the whole range.
-func checkTarget(s spread, target float64, m metric) string {
-	worst, best := s.low, s.high
-	if !m.isHigherBetter() {
-		worst, best, target = -s.high, -s.low, -target
-	}
-	switch {
-	case s.n < minRounds:
-		return "too few rounds"
-	case worst >= target:
-		return "met"
-	case best < target:
-		return "missed"
-	}
-	return "undecided"
-}
-
-// formatCaveats returns what makes a verdict on the rounds of a load unreliable, as its suffix.
-func formatCaveats(l load, rounds []row) string {
-	var found []string
-	for _, caveat := range []struct {
-		text    string
-		applies func(row) bool
-	}{
-		{"busy machine", row.wasBusy},
-		{"short windows", func(r row) bool { return !l.isCount && r.Error == "" && r.Values[window] < minWindow.Seconds() }},
-		{"cold JVM", func(r row) bool { return max(r.Values[jitPercent], r.Values[clientJITPercent]) >= warmJITPercent }},
-		{"page cache still filling", func(r row) bool { return r.Values[unwrittenPercent] > 10 }},
-	} {
-		if slices.ContainsFunc(rounds, caveat.applies) {
-			found = append(found, caveat.text)
-		}
-	}
-	if len(found) == 0 {
-		return ""
-	}
-	return " (unreliable: " + strings.Join(found, ", ") + ")"
 }
 
 func formatNumber(x float64) string {

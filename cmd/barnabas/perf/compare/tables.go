@@ -8,129 +8,136 @@ import (
 	"strings"
 )
 
-// formatTables returns the Markdown for the rows of any number of rounds.
-func formatTables(rows []row) string {
-	comparison := formatChanges(rows)
-	if comparison == "" {
-		comparison = formatSystems(rows, "Throughput, MB/s", megabytes) + formatSystems(rows, "Broker CPU, s/GB", cpuPerGB) +
-			formatSystems(rows, "Other", "")
+// formatComparison returns the description of the machine, and the tables against Kafka.
+func formatComparison(results []result) (text string) {
+	for _, r := range results {
+		text += r.Machine
 	}
-	return formatBusy(rows) + formatTargets(rows) + comparison +
-		formatDevice(rows) + formatWarmups(rows, 1) + formatWarmups(rows, 3) + formatJIT(rows)
-}
-
-// formatSystems returns a table that compares each durability with the Kafka of equal guarantees.
-// It has one metric, or if that is empty, all that have no table of their own.
-func formatSystems(rows []row, heading string, only metric) string {
-	var lines []string
-	for _, l := range loads {
-		for _, m := range l.shown {
-			if m != only && (only != "" || m == megabytes || m == cpuPerGB) {
-				continue
-			}
-			cells, all := []string{l.title()}, []row(nil)
-			if only == "" {
-				cells[0] += ": " + string(m)
-			}
-			for pair := range slices.Chunk(pairedColumns, 2) {
-				ours, theirs := find(rows, l.title(), pair[0]), find(rows, l.title(), pair[1])
-				cells = append(cells, formatCell(ours, m), formatCell(theirs, m), formatRatio(spreadOf(ours, m), spreadOf(theirs, m)))
-				all = slices.Concat(all, ours, theirs)
-			}
-			if cells[0] += formatCaveats(l, all); len(all) > 0 {
-				defaults := formatRatio(spreadOf(find(rows, l.title(), fsync), m), spreadOf(find(rows, l.title(), kafka), m))
-				cells = append(cells, formatLimit(rows, l), defaults, formatDeviceBytes(rows, l, pairedColumns...))
-				lines = append(lines, formatLine(cells...))
-			}
-		}
-	}
-	return formatTable(lines, heading, replicated, kafka, "ratio", fsync, kafkaFlush, "ratio", limitHeading,
-		"defaults: fsync ÷ Kafka", deviceBytesHeading)
-}
-
-// formatChanges returns the table that compares two binaries.
-func formatChanges(rows []row) string {
-	var lines []string
-	for _, l := range loads {
-		for _, system := range systems {
-			after, before := find(rows, l.title(), system), find(rows, l.title(), system+beforeSuffix)
-			for _, m := range l.shown {
-				if a, b := spreadOf(after, m), spreadOf(before, m); len(before) > 0 {
-					lines = append(lines, formatLine(l.title()+": "+string(m), system, formatCell(before, m), formatCell(after, m), a.over(b).String(),
-						compareSpreads(a, b, m)+formatCaveats(l, slices.Concat(after, before)), formatLimit(rows, l),
-						formatDeviceBytes(rows, l, system+beforeSuffix, system)))
-				}
-			}
-		}
-	}
-	return formatTable(lines, "Change", "system", "before", "after", "ratio", "result", limitHeading, deviceBytesHeading)
-}
-
-func formatTable(lines []string, headings ...string) string {
-	if len(lines) == 0 {
-		return ""
-	}
-	return formatLine(headings...) + strings.Repeat("|---", len(headings)) + "|\n" + strings.Join(lines, "") + "\n"
-}
-
-func formatLine(cells ...string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
-
-func formatRatio(ours, theirs spread) string {
-	if ours.overlaps(theirs) {
-		return ours.over(theirs).String() + ", inconclusive"
-	}
-	return ours.over(theirs).String()
-}
-
-func formatCell(rounds []row, m metric) string {
-	failed, failure := 0, "timed out"
-	for _, r := range rounds {
-		if r.Error != "" {
-			if failed++; !r.TimedOut {
-				failure = "failed"
-			}
-		}
-	}
-	switch failed {
-	case 0:
-		return spreadOf(rounds, m).String()
-	case len(rounds):
-		return failure
-	}
-	return fmt.Sprintf("%v, %d of %d %s", spreadOf(rounds, m), failed, len(rounds), failure)
-}
-
-const limitHeading = "device; cached writes; TCP"
-
-// formatLimit returns the medians of the machine's limits that concern a load. All replicas share
-// one device.
-func formatLimit(rows []row, l load) string {
-	device := find(rows, deviceLoad, "")
-	limit := spreadOf(device, l.limit)
-	if limit.n == 0 {
-		return "–"
-	}
-	text := formatNumber(limit.median) + " " + string(l.limit)
-	if l.limit == megabytes && l.nodes > 1 {
-		text = formatNumber(limit.median/float64(l.nodes)) + " MB/s per replica"
-	}
-	if cached := spreadOf(device, cachedWrites); cached.n > 0 { // older files lack it
-		text += fmt.Sprintf("; %s s/GB; %s", formatNumber(cached.median), device[0].Congestion)
+	text += formatTable("Both brokers with their defaults", results, fsync, kafka)
+	text += formatTable("With `durability=replicated`", results, replicated, kafka)
+	if strings.Contains(text, "†") {
+		text += "\n† Other processes or the host disturbed at least one round.\n"
 	}
 	return text
 }
 
-const deviceBytesHeading = "device bytes per byte, written/read"
-
-// formatDeviceBytes returns the median traffic of the device for each column of a load.
-func formatDeviceBytes(rows []row, l load, columns ...string) string {
-	cells := make([]string, len(columns))
-	for i, column := range columns {
-		rounds := find(rows, l.title(), column)
-		cells[i] = "–"
-		if written := spreadOf(rounds, writtenPerByte); written.n > 0 {
-			cells[i] = formatNumber(written.median) + "/" + formatNumber(spreadOf(rounds, readPerByte).median)
+// formatChanges returns a table for each earlier binary, and the differences beyond the noise.
+func formatChanges(results []result) (text string) {
+	var earlier []string
+	for _, r := range results {
+		if strings.Contains(r.System, " ") && !slices.Contains(earlier, r.System) {
+			earlier = append(earlier, r.System)
 		}
 	}
-	return strings.Join(cells, "; ")
+	for _, other := range earlier {
+		mode, _, _ := strings.Cut(other, " ")
+		measured := filter(results, func(r result) bool { return len(find(results, r.Row, other)) > 0 })
+		text += formatTable("Against "+other, measured, mode, other) + "\n"
+		for _, r := range namedRows {
+			for _, m := range slices.Compact([]metric{r.metric, deliveryP99, r.costMetric(), memory, readPerByte, writtenPerByte}) {
+				after, before := spreadOf(find(results, r.id, mode), m), spreadOf(find(results, r.id, other), m)
+				if verdict := compareSpreads(after, before, m); verdict == "better" || verdict == "worse" {
+					text += fmt.Sprintf("- %s: %s: %v %s, was %v\n", verdict, r.id, after, m, before)
+				}
+			}
+		}
+	}
+	return text
+}
+
+func (r row) costMetric() metric {
+	if r.metric == operations {
+		return cpuPerOperation
+	}
+	return cpuPerGB
+}
+
+// formatTable compares two systems in the rows that the first has.
+func formatTable(title string, results []result, own, other string) (text string) {
+	for l, r := range namedRows {
+		a, b := find(results, r.id, own), find(results, r.id, other)
+		if len(a) == 0 {
+			continue
+		}
+		both := func(m metric) string { return formatMedian(a, m) + "; " + formatMedian(b, m) }
+		cells := []string{
+			fmt.Sprintf("%s, %s", r.name, r.metric), formatCell(a, r.metric), formatCell(b, r.metric),
+			formatLead(lead(a, b, r.metric)), limitOf(l, a) + "; " + limitOf(l, b),
+			both(r.costMetric()), both(deliveryP99), both(memory),
+		}
+		text += strings.ReplaceAll("| "+strings.Join(cells, " | ")+" |\n", " –; – ", " ")
+	}
+	if text == "" {
+		return ""
+	}
+	return fmt.Sprintf("\n### %s\n\n| Load | Barnabas | %s | Lead | Limit | CPU | p99, ms | Memory, MB |\n", title, other) +
+		"|---|--:|--:|--:|---|--:|--:|--:|\n" + text
+}
+
+func formatCell(rounds []result, m metric) string {
+	s, failed := spreadOf(rounds, m), len(filter(rounds, result.hasFailed))
+	text := s.String()
+	switch {
+	case s.n == 0 && failed > 0:
+		return "failed"
+	case s.n == 0 && slices.ContainsFunc(rounds, result.isCold):
+		return "not warm"
+	case failed > 0:
+		text += fmt.Sprintf(", %d failed", failed)
+	case s.n > 0 && s.n < minRounds:
+		text += fmt.Sprintf(", n=%d", s.n)
+	}
+	if slices.ContainsFunc(rounds, result.wasBusy) {
+		text += " †"
+	}
+	return text
+}
+
+func formatMedian(rounds []result, m metric) string {
+	if s := spreadOf(rounds, m); s.n > 0 {
+		return formatNumber(s.median)
+	}
+	return "–"
+}
+
+// lead returns by which factor the first system is better.
+func lead(own, other []result, m metric) spread {
+	if m.isHigherBetter() {
+		return spreadOf(own, m).over(spreadOf(other, m))
+	}
+	return spreadOf(other, m).over(spreadOf(own, m))
+}
+
+// isConclusive reports whether a lead has several rounds, which all agree.
+func isConclusive(lead spread) bool { return lead.n > 1 && (lead.low > 1 || lead.high < 1) }
+
+func formatLead(s spread) string {
+	switch {
+	case s.n == 0:
+		return "–"
+	case !isConclusive(s):
+		return "≈ " + formatNumber(s.median)
+	case s.median < 1:
+		return "**" + formatNumber(s.median) + "**"
+	}
+	return formatNumber(s.median)
+}
+
+// limitOf names what kept a load from running faster.
+func limitOf(l load, rounds []result) string {
+	const saturated = 0.8 // of a core; kernel threads take a part of the rest
+	broker, client := spreadOf(rounds, brokerCores), spreadOf(rounds, clientCores)
+	switch {
+	case broker.n == 0:
+		return "–"
+	case l.rate > 0:
+		return "rate"
+	case !l.isPinned() && broker.median+client.median >= 2*saturated:
+		return "cores"
+	case !l.isPinned() || max(broker.median, client.median) < saturated:
+		return "waits"
+	case client.median > broker.median:
+		return "client"
+	}
+	return "broker"
 }
