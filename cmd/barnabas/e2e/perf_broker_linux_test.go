@@ -30,7 +30,7 @@ var (
 	figuresDir    = flag.String("figures.folder", "", "where to create the data directories (default: a temporary one)")
 )
 
-// BenchmarkRealFigures measures startup time and produce latency for docs/PERFORMANCE.md (just
+// BenchmarkRealFigures measures startup time and produce latency for docs/SIZING.md (just
 // perf-broker). Run it on an idle machine.
 func BenchmarkRealFigures(b *testing.B) {
 	b.Run("ready", benchmarkStartup)
