@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"reflect"
 	"strconv"
 
@@ -28,14 +27,7 @@ func (p *process) connectHost(o *core.Options) {
 	o.OnSettings = func(s *config.Settings) { host.config = s }
 	o.OnConnectionQuotas = func(rates map[string]int) { host.connectionRates = rates }
 	o.VerifySettings = func(*config.Settings) error { return nil } // no simulated config names a file
-	o.SpareMemory, o.DiskSpace, o.AcceptGSSAPI = p.spareMemory, p.diskSpace, acceptGSSAPI
-}
-
-func (p *process) spareMemory() int {
-	if p.ChanceNamed("memory-pressure") {
-		return -128 << 10
-	}
-	return math.MaxInt32
+	o.DiskSpace, o.AcceptGSSAPI = p.diskSpace, acceptGSSAPI
 }
 
 func (p *process) diskSpace() (total, usable int64) {

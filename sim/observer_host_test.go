@@ -14,6 +14,7 @@ import (
 var optionalHooks = map[string]string{
 	"Authorizer":      "it would replace the ACL authorizer, and no production broker sets it",
 	"Log":             "core creates the same filter",
+	"SpareMemory":     "core never calls it",
 	"Faults":          "the nemesis sets it for the brokers that have request faults",
 	"LeaderVariant":   "a plan with a variant sets it",
 	"ElectionVariant": "a plan with a variant sets it",
@@ -64,15 +65,15 @@ func TestNamedBuggifyPointFiresInTheSeedsThatEnableIt(t *testing.T) {
 		s.build()
 		b, hasFired := s.machines.Brokers[0], false
 		for range 200 {
-			hasFired = hasFired || (&process{s, b, s.buggifyCounts[b]}).spareMemory() < 0
+			hasFired = hasFired || (&process{s, b, s.buggifyCounts[b]}).ChanceNamed("patch-early")
 		}
-		if want := slices.Contains(generated.Chances, "memory-pressure"); hasFired != want {
-			t.Errorf("seed %d: memory pressure: got %t, want %t", seed, hasFired, want)
+		if want := slices.Contains(generated.Chances, "patch-early"); hasFired != want {
+			t.Errorf("seed %d: has fired: got %t, want %t", seed, hasFired, want)
 		}
 		seen[hasFired] = true
 		s.machines.Release()
 	}
 	if len(seen) != 2 {
-		t.Errorf("memory pressure: got only %v", seen)
+		t.Errorf("has fired: got only %v", seen)
 	}
 }
