@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"barnabas/core/internal/clientstate"
 	"barnabas/core/internal/health"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
@@ -25,6 +26,7 @@ const (
 	blockedMetadataStale
 	blockedRecovering
 	blockedProducerLimit
+	blockedClientState
 	blockedNoLeader
 	blockedUnderMinISR
 	blockedCleanup
@@ -49,6 +51,7 @@ func (s blockedState) describe() (name, remedy string) {
 		blockedDiskFull: {"disk-full", "free space: barnabas topic size, and then topic trim, topic delete, " +
 			"a lower retention or quarantine discard"},
 		blockedProducerLimit: {"producer-limit", "raise producer.state.max.entries, or lower producer.id.expiration.ms"},
+		blockedClientState:   {"client-state", clientstate.Remedy},
 		blockedNoLeader: {"no-leader", "start the other replicas on their own disks, or give up what the running ones lack: " +
 			"barnabas cluster elect --unclean TOPIC:PARTITION"},
 		blockedUnderMinISR: {"under-min-isr", "start or unblock the other replicas, or lower min.insync.replicas"},
@@ -94,6 +97,9 @@ func (b *Broker) visitBlockages(t *task.Task, visit func(blockage)) {
 	}
 	if int64(b.directory.ProducerEntries()) >= b.config.Long("producer.state.max.entries") {
 		visit(blockage{state: blockedProducerLimit, cause: "producer.state.max.entries is reached, so new producers are rejected"})
+	}
+	if u := b.clientState.Usage(); u.IsFull() {
+		visit(blockage{state: blockedClientState, cause: "new client state is rejected: " + u.String()})
 	}
 	if b.replicas == nil || b.handlers == nil {
 		return

@@ -152,6 +152,15 @@ var waysOut = map[string]func(c *cluster, a, b *node){
 		c.alterConfig(brokerResource, "", "producer.state.max.entries", "10")
 		c.wait("a new producer is accepted", func() bool { return produce(2) })
 	},
+	"client-state/raise it": func(c *cluster, a, _ *node) {
+		b := record.NewBuilder(nil, 0, -1)
+		b.SetProducer(1, 0, 0)
+		b.Append(1, nil, nil)
+		c.request(a, protocoltest.Produce(a.partition("t").TopicID, 0, b.Finish(0), time.Second))
+		c.alterConfig(brokerResource, "", "client.state.max.bytes", "1")
+		a.awaitBlocked("client-state", "raise client.state.max.bytes")
+		c.alterConfig(brokerResource, "", "client.state.max.bytes", "1000")
+	},
 	"no-leader/start the replicas": func(c *cluster, a, b *node) {
 		a.crash(true)
 		b.crash(true)

@@ -19,6 +19,7 @@ import (
 	"barnabas/core/controller"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/clientstate"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -71,6 +72,8 @@ type Broker struct {
 	earlyRequests []*wire.Request // wait for the quorum to open
 	// connections to other nodes' controllers, by address
 	controllerPeers [channelCount]ordered.Map[string, *wire.Peer]
+	controllerCalls [channelCount]int // in progress
+	clientState     *clientstate.Budget
 	heartbeatNow    *task.Signal
 	health          brokerHealth
 	startupBlocker  func() string // describes what startup is waiting for; nil if nothing
@@ -111,6 +114,7 @@ func Open(e env.Env, o Options) *Broker {
 		specs: api.NewSpecs(), incarnation: e.Random.UUID(env.StreamIncarnationID), epoch: -1, heartbeatNow: task.NewSignal(e.Loop),
 		startedAt: e.Loop.Now(),
 	}
+	b.clientState = b.newClientStateBudget()
 	b.env, b.controllerEnv = wire.WithClusterID(b.env, b.clusterID), wire.WithClusterID(b.controllerEnv, b.clusterID)
 	b.sessions.broker, b.auditLog = b, &auditLog{env: e}
 	b.health.broker, b.health.monitor.Timeout = b, b.sessions.timeout()

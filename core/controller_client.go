@@ -55,7 +55,11 @@ func (r controllerClient) Forward(from *wire.Request, m protocol.Message, done f
 		broker: b, spec: row, origin: from, message: m,
 		deadline: b.env.Loop.Now().Add(controllerDiscoveryTimeout), lastErr: protocol.ErrNotController,
 	}
+	channel := b.controllerChannel(row, from != nil)
+	q.channel = channel
+	b.controllerCalls[channel]++
 	q.done = func(response protocol.Message) {
+		b.controllerCalls[channel]--
 		b.whenImage(func() bool { return row.IsApplied(&b.image, m, response) }, func() { done(response) })
 	}
 	q.attempt()
@@ -67,6 +71,7 @@ type controllerCall struct {
 	spec     *api.Spec
 	origin   *wire.Request // the client's request, or nil for the broker's own
 	message  protocol.Message
+	channel  int
 	deadline task.Instant // no retries after it
 	leader   int32        // the active controller, as of the current attempt
 	lastErr  protocol.Error
@@ -123,7 +128,7 @@ func (q *controllerCall) timeout() time.Duration {
 // retried, done is not called.
 func (q *controllerCall) send(address string, m protocol.Message, done func(protocol.Message)) {
 	described, _ := protocol.APIByKey(m.APIKey())
-	peer := q.broker.controllerPeer(address, q.spec)
+	peer := q.broker.controllerPeer(address, q.channel)
 	peer.ExpectNode(q.leader)
 	peer.Send(m, described.Max, q.timeout()).Then(func(reply *wire.Reply, err error) {
 		if err != nil {
@@ -147,6 +152,9 @@ func (q *controllerCall) send(address string, m protocol.Message, done func(prot
 
 // onSendError retries or fails a request that got no response.
 func (q *controllerCall) onSendError(address string, err error) {
+	if errors.Is(err, wire.ErrPeerTimeout) {
+		q.broker.retireControllerPeers(address)
+	}
 	if !errors.Is(err, wire.ErrUnsent) {
 		q.lastErr = protocol.ErrRequestTimedOut
 		canRetry := q.spec.IsIdempotent()
@@ -157,9 +165,6 @@ func (q *controllerCall) onSendError(address string, err error) {
 			q.done(q.spec.Reject(q.message, q.lastErr))
 			return
 		}
-	}
-	if errors.Is(err, wire.ErrPeerTimeout) {
-		q.broker.retireControllerPeers(address)
 	}
 	q.retry()
 }
@@ -184,26 +189,39 @@ func controllerSender[Q, R protocol.Message](b *Broker) func(Q, func(R)) {
 // Each class of requests has its own connection to a controller, so that a slow response does not
 // block the other classes.
 const (
-	channelForwarding = iota
-	channelIdempotent // requests that can be retried
-	channelHeartbeat  // a slow response must not make the broker's session expire
-	channelCount
+	channelIdempotent = iota // requests that can be retried
+	channelHeartbeat         // a slow response must not make the broker's session expire
+	channelForwarding        // the first of maxForwardingChannels
+	channelCount      = channelForwarding + maxForwardingChannels
 )
 
-// controllerPeer returns the connection to a remote controller for the request's class.
-func (b *Broker) controllerPeer(address string, row *api.Spec) *wire.Peer {
-	peers := &b.controllerPeers[channelForwarding]
+// maxForwardingChannels bounds the connections for clients' requests. The controller handles one
+// request of a connection at a time (rule T4), so only requests on different ones share a commit.
+const maxForwardingChannels = 16
+
+// controllerChannel returns the channel for a request. The broker's own requests of a class keep their
+// order, and a client's connection has only one request in progress.
+func (b *Broker) controllerChannel(row *api.Spec, isForwarded bool) int {
 	switch {
 	case row.Key == protocol.KeyBrokerHeartbeat:
-		peers = &b.controllerPeers[channelHeartbeat]
+		return channelHeartbeat
 	case row.IsIdempotent():
-		peers = &b.controllerPeers[channelIdempotent]
+		return channelIdempotent
+	case isForwarded:
+		calls := b.controllerCalls[channelForwarding:]
+		return channelForwarding + slices.Index(calls, slices.Min(calls))
 	}
+	return channelForwarding
+}
+
+// controllerPeer returns a channel's connection to a remote controller.
+func (b *Broker) controllerPeer(address string, channel int) *wire.Peer {
+	peers := &b.controllerPeers[channel]
 	if p, ok := peers.Get(address); ok {
 		return p
 	}
 	p := wire.NewPeer(b.controllerEnv, address, wire.ClientBroker, b.options.Settings.Int("socket.request.max.bytes"))
-	if row.Key == protocol.KeyBrokerHeartbeat {
+	if channel == channelHeartbeat {
 		p.OnLost(b.heartbeatNow.Raise)
 	}
 	peers.Set(address, p)

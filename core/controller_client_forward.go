@@ -13,7 +13,13 @@ import (
 // announces the API. A controller that does not would close the connection.
 func (q *controllerCall) forward(address string) {
 	b := q.broker
-	peer := b.controllerPeer(address, q.spec)
+	peer := b.controllerPeer(address, q.channel)
+	if _, isConnected := peer.Serves(q.spec.Key); !isConnected && q.channel > channelForwarding {
+		// A dial may hang or be refused while the first connection works, so only later requests use it.
+		peer.LearnAPIs(q.timeout(), func(error) {})
+		q.channel = channelForwarding
+		peer = b.controllerPeer(address, q.channel)
+	}
 	servesRequest, _ := peer.Serves(q.spec.Key)
 	switch servesEnvelope, known := peer.Serves(protocol.KeyEnvelope); {
 	case !known:

@@ -43,6 +43,8 @@ type Metrics struct {
 
 	// ProducerEntries counts the producers that have state on this broker, once per partition.
 	ProducerEntries, ProducerEntriesMax int64
+	// ClientStateBytes estimates the memory that counts toward client.state.max.bytes.
+	ClientStateBytes, ClientStateBytesMax int64
 
 	JournalBytes, JournalBytesMax int
 	Journal                       storage.JournalCounts
@@ -124,6 +126,8 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 	if b.directory != nil {
 		m.JournalBytes, m.JournalBytesMax, m.Journal = b.directory.BytesUsed(), b.directory.BytesMax(), b.directory.JournalCounts()
 		m.ProducerEntries, m.ProducerEntriesMax = int64(b.directory.ProducerEntries()), b.config.Long("producer.state.max.entries")
+		usage := b.clientState.Usage()
+		m.ClientStateBytes, m.ClientStateBytesMax = usage.Bytes, max(usage.Limit, 0)
 	}
 	if b.handlers != nil {
 		for kind := range quota.NumKinds {

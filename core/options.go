@@ -294,6 +294,7 @@ func (b *Broker) replicaOptions() replica.Options {
 		RetentionInterval:   s.Duration("log.retention.check.interval.ms"), RetentionDelay: s.Duration("log.initial.task.delay.ms"),
 		ProducerExpiration: func() time.Duration { return b.config.Duration("producer.id.expiration.ms") },
 		ProducerEntriesMax: func() int64 { return b.config.Long("producer.state.max.entries") },
+		Budget:             b.clientState,
 		ProducerInterval:   s.Duration("producer.id.expiration.check.interval.ms"),
 		BrokerEpochOf:      b.brokerEpoch, LagMax: s.Duration("replica.lag.time.max.ms"),
 		Observer:       b.options.ReplicaObserver,
@@ -316,6 +317,7 @@ func apiOptions(b *Broker) api.Options {
 		Groups:           groupOptions(b), Transactions: transactionOptions(b), Shares: shareOptions(b),
 		AddressOf: b.interBrokerAddress, FrameBytesMax: s.Int("socket.request.max.bytes"),
 		Tier: b.tier, VerifySettings: b.options.VerifySettings, DiskSpace: b.options.DiskSpace, Blocked: b.describeBlocked,
+		Budget:   b.clientState,
 		Settings: func() *config.Settings { return b.config }, DurabilityGuarantee: durabilityGuarantee(durability(s), b.env.Disk.Describe()),
 	}
 }

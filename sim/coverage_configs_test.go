@@ -37,6 +37,7 @@ var configsNotGenerated = map[string]string{
 	"group.streams.assignors": "has one valid value", "group.streams.rack.aware.assignment.tags": "only causes a warning",
 
 	"producer.state.max.entries": "scenarios only",
+	"client.state.max.bytes":     "workloads expect no rejections; core tests it",
 
 	"memory.max.bytes": "real process only", "cordoned.log.dirs": "affects only placement; core tests it",
 

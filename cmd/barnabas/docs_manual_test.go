@@ -16,7 +16,7 @@ import (
 var procedureTests = map[string]map[string]string{
 	"docs/OPERATING.md": {
 		"Install": "", "Platforms": "", "Run as a service": "", "Production checklist": "", "Monitor": "", "Logging": "",
-		"Groups and transactions": "", "Failures": "", "Too many producers": "", "A long outage with compacted topics": "",
+		"Groups and transactions": "", "Failures": "", "Too many producers": "", "Too much client state": "", "A long outage with compacted topics": "",
 
 		"Run a cluster":                "TestRealCluster TestGrowAndDecommission",
 		"Change the cluster":           "TestGrowAndDecommission TestRealReassign",

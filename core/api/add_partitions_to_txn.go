@@ -44,18 +44,19 @@ func (h *Handlers) addPartitionsForBrokers(r *wire.Request, m *protocol.AddParti
 		return
 	}
 	response := &protocol.AddPartitionsToTxnResponse{ResultsByTransaction: make([]protocol.AddPartitionsToTxnResult, len(m.Transactions))}
-	left := len(m.Transactions)
-	if left == 0 {
+	partial := h.newPartialResponse(r, len(m.Transactions), func() {
+		for i := range response.ResultsByTransaction {
+			if row := &response.ResultsByTransaction[i]; row.TopicResults == nil {
+				row.TopicResults = addPartitionsResults(m.Transactions[i].Topics, errUnfinished)
+			}
+		}
 		r.Respond(response, nil)
-	}
+	})
 	for i := range m.Transactions {
 		row := &response.ResultsByTransaction[i]
 		row.TransactionalId = m.Transactions[i].TransactionalId
 		h.addPartitions(nil, &m.Transactions[i], r.Header.RequestApiVersion, func(rows []protocol.AddPartitionsToTxnTopicResult) {
-			row.TopicResults = rows
-			if left--; left == 0 {
-				r.Respond(response, nil)
-			}
+			partial.finish(func() { row.TopicResults = rows })
 		})
 	}
 }
@@ -145,13 +146,17 @@ func (h *Handlers) addPartitions(
 
 func rejectAddPartitionsToTxn(m *protocol.AddPartitionsToTxnRequest, err error) *protocol.AddPartitionsToTxnResponse {
 	code, _ := errorCode(err)
-	return &protocol.AddPartitionsToTxnResponse{ErrorCode: code, ResultsByTopicV3AndBelow: mapSlice(m.V3AndBelowTopics,
-		func(t *protocol.AddPartitionsToTxnTopic) protocol.AddPartitionsToTxnTopicResult {
-			return protocol.AddPartitionsToTxnTopicResult{Name: t.Name, ResultsByPartition: mapSlice(t.Partitions,
-				func(p *int32) protocol.AddPartitionsToTxnPartitionResult {
-					return protocol.AddPartitionsToTxnPartitionResult{PartitionIndex: *p, PartitionErrorCode: code}
-				})}
-		})}
+	return &protocol.AddPartitionsToTxnResponse{ErrorCode: code, ResultsByTopicV3AndBelow: addPartitionsResults(m.V3AndBelowTopics, code)}
+}
+
+// addPartitionsResults returns the same result for all partitions.
+func addPartitionsResults(topics []protocol.AddPartitionsToTxnTopic, code protocol.Error) []protocol.AddPartitionsToTxnTopicResult {
+	return mapSlice(topics, func(t *protocol.AddPartitionsToTxnTopic) protocol.AddPartitionsToTxnTopicResult {
+		return protocol.AddPartitionsToTxnTopicResult{Name: t.Name, ResultsByPartition: mapSlice(t.Partitions,
+			func(p *int32) protocol.AddPartitionsToTxnPartitionResult {
+				return protocol.AddPartitionsToTxnPartitionResult{PartitionIndex: *p, PartitionErrorCode: code}
+			})}
+	})
 }
 
 func addPartitionsToTxnResources(m *protocol.AddPartitionsToTxnRequest, name resourceVisitor) {

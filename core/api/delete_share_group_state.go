@@ -28,6 +28,11 @@ func (deleteStateAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	}}}, 0
 }
 
+func (deleteStateAPI) mergeRequest(to, from protocol.Message) {
+	m := to.(*protocol.DeleteShareGroupStateRequest)
+	m.Topics = append(m.Topics, from.(*protocol.DeleteShareGroupStateRequest).Topics...)
+}
+
 func (deleteStateAPI) execute(s *share.Coordinator, c *stateCall, reply func(stateReply)) {
 	s.Delete(c.key, func(err error) { reply(stateReply{err: err}) })
 }
@@ -45,11 +50,11 @@ func (deleteStateAPI) newResponse(m protocol.Message, replies stateReplies) prot
 	return &protocol.DeleteShareGroupStateResponse{Results: mapSlice(topics, topic)}
 }
 
-func (deleteStateAPI) parseResponse(response protocol.Message) stateReply {
+func (deleteStateAPI) parseResponse(response protocol.Message, i int) stateReply {
 	results := response.(*protocol.DeleteShareGroupStateResponse).Results
-	if len(results) != 1 || len(results[0].Partitions) != 1 {
+	if len(results) <= i || len(results[i].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}
-	row := &results[0].Partitions[0]
+	row := &results[i].Partitions[0]
 	return stateReply{err: errorFromCode(row.ErrorCode, row.ErrorMessage)}
 }

@@ -56,11 +56,11 @@ type cachedPartition struct {
 }
 
 // update applies the added, changed and forgotten partitions of an incremental request. It returns
-// false if they exceed maxPartitions.
+// false if they exceed partitionLimit.
 func (all *fetchSessionCache) update(t *task.Task, s *fetchSession, m *protocol.FetchRequest) bool {
 	for i := range m.Topics {
 		for _, requested := range m.Topics[i].Partitions {
-			if all.upsertPartition(s, &m.Topics[i], requested); s.replicaID < 0 && all.partitionCount > all.maxPartitions {
+			if all.upsertPartition(s, &m.Topics[i], requested); s.replicaID < 0 && all.partitionCount > all.partitionLimit() {
 				return false
 			}
 			all.slicer.charge(t, 1)

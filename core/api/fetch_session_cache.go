@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/clientstate"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
@@ -26,13 +27,12 @@ const (
 // fetchSessionCache holds a broker's fetch sessions, at most
 // max.incremental.fetch.session.cache.slots of them.
 type fetchSessionCache struct {
-	env         env.Env
-	slicer      *timeSlicer
-	replicas    *replica.Manager
-	maxSessions int
-	// maxPartitions bounds the partitions of all consumer sessions, which take about 400 bytes
-	// each. Beyond it no session is created, and a session that grows is closed.
-	maxPartitions int
+	env           env.Env
+	slicer        *timeSlicer
+	replicas      *replica.Manager
+	maxSessions   int
+	maxPartitions int // see partitionLimit
+	budget        *clientstate.Budget
 	// evictAfter protects a session from eviction. Once it has been unused for that long, any new
 	// session may evict it. Once it is that old, a session with more partitions may, but only a
 	// follower's session evicts a follower's on these grounds.
@@ -170,7 +170,7 @@ func (all *fetchSessionCache) create(t *task.Task, c *fetchContext) *fetchSessio
 			all.slicer.charge(t, 1)
 		}
 	}
-	if s.replicaID < 0 && all.partitionCount > all.maxPartitions { // other sessions grew in the meantime
+	if s.replicaID < 0 && all.partitionCount > all.partitionLimit() { // other sessions grew in the meantime
 		all.remove(s)
 		return nil
 	}
@@ -191,7 +191,7 @@ func (all *fetchSessionCache) newID() int32 {
 // tryEvict reports whether a new session with count partitions fits, evicting another session if
 // that is necessary and allowed.
 func (all *fetchSessionCache) tryEvict(count int, follower bool) bool {
-	if all.maxSessions == 0 || follower && count > all.replicas.Len() || !follower && all.partitionCount+count > all.maxPartitions {
+	if all.maxSessions == 0 || follower && count > all.replicas.Len() || !follower && !all.admitConsumer(count) {
 		return false
 	}
 	if len(all.byID) < all.maxSessions {
@@ -216,6 +216,31 @@ func (all *fetchSessionCache) tryEvict(count int, follower bool) bool {
 		return false
 	}
 	all.remove(victim)
+	return true
+}
+
+// cachedPartitionMemory estimates the bytes of one partition in a session.
+const cachedPartitionMemory = 400
+
+func (all *fetchSessionCache) memoryBytes() int64 {
+	return int64(all.partitionCount) * cachedPartitionMemory
+}
+
+// partitionLimit bounds the partitions of all consumer sessions. Beyond it no session is created, and
+// a session that grows is closed.
+func (all *fetchSessionCache) partitionLimit() int {
+	return int(min(int64(all.maxPartitions), all.budget.CacheBytes()/cachedPartitionMemory))
+}
+
+// admitConsumer reports whether a consumer's new session with count partitions fits into memory, and
+// evicts unused sessions to that end. Without a session, the consumer sends full fetch requests.
+func (all *fetchSessionCache) admitConsumer(count int) bool {
+	for all.partitionCount+count > all.partitionLimit() || all.budget.Admit(clientstate.Sessions) != nil {
+		if len(all.lru) == 0 || all.env.Loop.Now() <= all.lru[0].lastUsed.Add(all.evictAfter) {
+			return false
+		}
+		all.remove(all.lru[0])
+	}
 	return true
 }
 

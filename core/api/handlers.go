@@ -7,6 +7,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/clientstate"
 	"barnabas/core/internal/health"
 	"barnabas/core/metadata"
 	"barnabas/core/ordered"
@@ -77,6 +78,7 @@ type Options struct {
 	DiskSpace func() (total, usable int64)
 	// Blocked, if not nil, returns the states in which the broker waits to protect data.
 	Blocked func(*task.Task) []protocol.DescribeLogDirsBlocked
+	Budget  *clientstate.Budget // the broker's memory for client state; may be nil
 }
 
 // Handlers serves the client requests of one broker.
@@ -127,6 +129,9 @@ func NewHandlers(e env.Env, o Options, image func() *metadata.Image, replicas *r
 	h.fetchSessions = newFetchSessionCache(e, &h.slicer, replicas, o.FetchSessionsMax)
 	h.groups, h.transactions, h.shareCoordinator = newGroupCoordinator(h), newTxnCoordinator(h), newShareCoordinator(h)
 	h.sharePartitions.handlers, h.shareSessions.maxSessions = h, o.Shares.SessionsMax
+	h.fetchSessions.budget, h.shareSessions.budget = o.Budget, o.Budget
+	o.Budget.Register(clientstate.Sessions, h.fetchSessions.memoryBytes)
+	o.Budget.Register(clientstate.Sessions, h.shareSessions.memoryBytes)
 	leaderChanged := func(p *replica.Partition) {
 		h.groups.LeaderChanged(p)
 		h.transactions.LeaderChanged(p)

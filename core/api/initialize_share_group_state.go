@@ -32,6 +32,11 @@ func (initializeStateAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	}}}, 0
 }
 
+func (initializeStateAPI) mergeRequest(to, from protocol.Message) {
+	m := to.(*protocol.InitializeShareGroupStateRequest)
+	m.Topics = append(m.Topics, from.(*protocol.InitializeShareGroupStateRequest).Topics...)
+}
+
 func (initializeStateAPI) execute(s *share.Coordinator, c *stateCall, reply func(stateReply)) {
 	s.Initialize(c.key, c.Epoch, c.Start, func(err error) { reply(stateReply{err: err}) })
 }
@@ -49,11 +54,11 @@ func (initializeStateAPI) newResponse(m protocol.Message, replies stateReplies) 
 	return &protocol.InitializeShareGroupStateResponse{Results: mapSlice(topics, topic)}
 }
 
-func (initializeStateAPI) parseResponse(response protocol.Message) stateReply {
+func (initializeStateAPI) parseResponse(response protocol.Message, i int) stateReply {
 	results := response.(*protocol.InitializeShareGroupStateResponse).Results
-	if len(results) != 1 || len(results[0].Partitions) != 1 {
+	if len(results) <= i || len(results[i].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}
-	row := &results[0].Partitions[0]
+	row := &results[i].Partitions[0]
 	return stateReply{err: errorFromCode(row.ErrorCode, row.ErrorMessage)}
 }

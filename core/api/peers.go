@@ -5,7 +5,7 @@ import (
 	"barnabas/core/wire"
 )
 
-// peerPool holds one connection to each other broker, for one kind of traffic.
+// peerPool holds one connection to each other broker, for traffic that needs no peerBatcher.
 type peerPool struct {
 	handlers  *Handlers
 	clientID  string // sent in request headers
@@ -32,4 +32,10 @@ func (p *peerPool) get(broker int32) *wire.Peer {
 	}
 	peer.ExpectNode(broker)
 	return peer
+}
+
+// coordinatorPartition returns the partition of an internal topic that holds a key. Requires: the
+// topic exists.
+func (h *Handlers) coordinatorPartition(topic, key string) awaitedPartition {
+	return awaitedPartition{topic, PartitionOf(key, h.image().Topics.At(topic).Partitions.Len())}
 }

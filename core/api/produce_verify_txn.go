@@ -11,7 +11,6 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
-	"barnabas/core/wire"
 )
 
 // A partition accepts the first batch of a transaction only after the coordinator confirms that the
@@ -20,6 +19,8 @@ import (
 
 const (
 	verifyTxnVersion = 5
+	// idBytesPerElement makes a long transactional ID count as several elements of a request.
+	idBytesPerElement = 256
 	// While the previous transaction is still completing, the backoff between retries doubles from
 	// the first value to the second. Markers usually take about a millisecond.
 	firstConcurrentTxnBackoff = time.Millisecond
@@ -257,10 +258,11 @@ func (h *Handlers) sendAddPartitionsToTxn(m *protocol.AddPartitionsToTxnTransact
 		}
 		return codes
 	}
+	// The call may wait for journal space or a connection, and so outlive the request that needs it.
+	own := *m
+	own.TransactionalId = strings.Clone(m.TransactionalId)
 	if coordinator.ID == h.options.Self {
-		// The decision may wait for journal space, and so outlive the request that needs it.
-		own, isLate := *m, false
-		own.TransactionalId = strings.Clone(m.TransactionalId)
+		isLate := false
 		timeout := h.env.Loop.At(h.env.Loop.Now().Add(verifyTxnTimeout), func() {
 			isLate = true
 			done(same(protocol.ErrCoordinatorNotAvailable))
@@ -275,23 +277,41 @@ func (h *Handlers) sendAddPartitionsToTxn(m *protocol.AddPartitionsToTxnTransact
 		})
 		return
 	}
-	peer := h.transactions.peers.get(coordinator.ID)
-	if peer == nil {
-		h.env.Loop.Later(func() { done(same(protocol.ErrCoordinatorNotAvailable)) })
-		return
+	call := &peerCall{
+		class: callClass{codec: verificationCodec{m.VerifyOnly}}, work: &own,
+		elements: 1 + len(m.TransactionalId)/idBytesPerElement + len(m.Topics) + count,
+		awaits:   h.coordinatorPartition(transactionsTopic, m.TransactionalId),
+		done: func(result any) {
+			rows, _ := result.([]protocol.AddPartitionsToTxnTopicResult)
+			done(codesIn(rows))
+		},
 	}
-	request := &protocol.AddPartitionsToTxnRequest{Transactions: []protocol.AddPartitionsToTxnTransaction{*m}}
-	peer.Send(request, verifyTxnVersion, verifyTxnTimeout).Then(func(reply *wire.Reply, err error) {
-		if err != nil {
-			done(same(protocol.ErrCoordinatorNotAvailable))
-			return
+	h.transactions.verifications.send(coordinator.ID, call)
+}
+
+// verificationCodec is the batchCodec for AddPartitionsToTxn. A call is one transaction. Calls that
+// only verify have their own requests, because they rarely wait for a commit.
+type verificationCodec struct{ isVerifyOnly bool }
+
+func (verificationCodec) encode(calls []*peerCall) (protocol.Message, int16) {
+	m := &protocol.AddPartitionsToTxnRequest{Transactions: make([]protocol.AddPartitionsToTxnTransaction, len(calls))}
+	for i, c := range calls {
+		m.Transactions[i] = *c.work.(*protocol.AddPartitionsToTxnTransaction)
+	}
+	return m, verifyTxnVersion
+}
+
+func (verificationCodec) decode(calls []*peerCall, response protocol.Message) []callResult {
+	m, results := response.(*protocol.AddPartitionsToTxnResponse), make([]callResult, len(calls))
+	for i, c := range calls {
+		switch requested := c.work.(*protocol.AddPartitionsToTxnTransaction); {
+		case m.ErrorCode != protocol.ErrNone:
+			results[i].value = addPartitionsResults(requested.Topics, m.ErrorCode)
+		case i < len(m.ResultsByTransaction) && m.ResultsByTransaction[i].TransactionalId == requested.TransactionalId:
+			rows := m.ResultsByTransaction[i].TopicResults
+			hasCode := len(rows) > 0 && len(rows[0].ResultsByPartition) > 0
+			results[i] = callResult{rows, hasCode && rows[0].ResultsByPartition[0].PartitionErrorCode == errUnfinished}
 		}
-		response := reply.Message.(*protocol.AddPartitionsToTxnResponse)
-		codes := same(response.ErrorCode)
-		if response.ErrorCode == protocol.ErrNone && len(response.ResultsByTransaction) == 1 {
-			codes = codesIn(response.ResultsByTransaction[0].TopicResults)
-		}
-		reply.Release()
-		done(codes)
-	})
+	}
+	return results
 }

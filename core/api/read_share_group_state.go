@@ -29,6 +29,11 @@ func (readStateAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	}}}, 0
 }
 
+func (readStateAPI) mergeRequest(to, from protocol.Message) {
+	m := to.(*protocol.ReadShareGroupStateRequest)
+	m.Topics = append(m.Topics, from.(*protocol.ReadShareGroupStateRequest).Topics...)
+}
+
 func (readStateAPI) execute(s *share.Coordinator, c *stateCall, reply func(stateReply)) {
 	s.Read(c.key, c.LeaderEpoch, func(read share.State, err error) { reply(stateReply{err, read}) })
 }
@@ -50,12 +55,12 @@ func (readStateAPI) newResponse(m protocol.Message, replies stateReplies) protoc
 	return &protocol.ReadShareGroupStateResponse{Results: mapSlice(topics, topic)}
 }
 
-func (readStateAPI) parseResponse(response protocol.Message) stateReply {
+func (readStateAPI) parseResponse(response protocol.Message, i int) stateReply {
 	results := response.(*protocol.ReadShareGroupStateResponse).Results
-	if len(results) != 1 || len(results[0].Partitions) != 1 {
+	if len(results) <= i || len(results[i].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}
-	row := &results[0].Partitions[0]
+	row := &results[i].Partitions[0]
 	read := stateReply{err: errorFromCode(row.ErrorCode, row.ErrorMessage)}
 	read.Epoch, read.Start = row.StateEpoch, record.Offset(row.StartOffset)
 	read.Batches = decodeStateBatches(row.StateBatches)

@@ -29,6 +29,11 @@ func (readStateSummaryAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	}}}, 1
 }
 
+func (readStateSummaryAPI) mergeRequest(to, from protocol.Message) {
+	m := to.(*protocol.ReadShareGroupStateSummaryRequest)
+	m.Topics = append(m.Topics, from.(*protocol.ReadShareGroupStateSummaryRequest).Topics...)
+}
+
 func (readStateSummaryAPI) execute(s *share.Coordinator, c *stateCall, reply func(stateReply)) {
 	s.ReadSummary(c.key, c.LeaderEpoch, func(read share.State, err error) { reply(stateReply{err, read}) })
 }
@@ -50,12 +55,12 @@ func (readStateSummaryAPI) newResponse(m protocol.Message, replies stateReplies)
 	return &protocol.ReadShareGroupStateSummaryResponse{Results: mapSlice(topics, topic)}
 }
 
-func (readStateSummaryAPI) parseResponse(response protocol.Message) stateReply {
+func (readStateSummaryAPI) parseResponse(response protocol.Message, i int) stateReply {
 	results := response.(*protocol.ReadShareGroupStateSummaryResponse).Results
-	if len(results) != 1 || len(results[0].Partitions) != 1 {
+	if len(results) <= i || len(results[i].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}
-	row := &results[0].Partitions[0]
+	row := &results[i].Partitions[0]
 	read := stateReply{err: errorFromCode(row.ErrorCode, row.ErrorMessage)}
 	read.Epoch, read.LeaderEpoch = row.StateEpoch, row.LeaderEpoch
 	read.Start, read.CompleteCount = record.Offset(row.StartOffset), row.DeliveryCompleteCount

@@ -38,16 +38,22 @@ type shareCoordinator struct {
 	*coordinator.Coordinator[*share.Coordinator]
 	handlers *Handlers
 	topic    internalTopic
-	peers    peerPool
+	peers    peerPool // for dead letters and end offsets
+	batcher  *peerBatcher
+	// remoteCalls has the unfinished calls for each state, of which only the first has been sent.
+	remoteCalls map[remoteState][]remoteStateCall
 }
 
 func newShareCoordinator(h *Handlers) *shareCoordinator {
 	s := &shareCoordinator{handlers: h, peers: peerPool{handlers: h, clientID: wire.ClientShareGroups}}
+	s.batcher = h.newPeerBatcher(wire.ClientShareGroups, protocol.KeyWriteShareGroupState, shareStateTimeout)
+	s.remoteCalls = make(map[remoteState][]remoteStateCall)
 	s.topic = internalTopic{handlers: h, options: &h.options.Shares.Topic, name: shareStateTopic, usedBy: "share groups", retainsAll: true}
 	o := h.options.Shares.Coordinator
 	o.Topic = shareStateTopic
 	o.New = func(shard *coordinator.Shard[*share.Coordinator]) *share.Coordinator {
 		options := h.options.Shares.States
+		options.Budget = h.options.Budget
 		options.TopicExists = func(topic protocol.UUID) bool { return h.image().Topic(topic) != nil }
 		options.LeaderEpoch = func(k share.Key) int32 {
 			if p := h.image().Partition(k.Topic, k.Partition); p != nil {
@@ -123,12 +129,14 @@ type stateAPI interface {
 	listCalls(m protocol.Message) []stateCall
 	// newRequest builds the request for a single call.
 	newRequest(c *stateCall) (m protocol.Message, version int16)
+	// mergeRequest appends the calls of one request to another of the same group.
+	mergeRequest(to, from protocol.Message)
 	// execute runs one call on the coordinator's state machine.
 	execute(s *share.Coordinator, c *stateCall, reply func(stateReply))
 	// newResponse builds the response to m from the replies, which are in call order.
 	newResponse(m protocol.Message, replies stateReplies) protocol.Message
-	// parseResponse extracts the reply from the response to a single call.
-	parseResponse(response protocol.Message) stateReply
+	// parseResponse extracts the reply to the call at index i of a merged request.
+	parseResponse(response protocol.Message, i int) stateReply
 }
 
 func stateAPIOf(m protocol.Message) stateAPI {
@@ -155,7 +163,7 @@ func (h *Handlers) shareStateSpec(key int16) Spec {
 
 // serveShareState serves a share state request from the coordinators on this broker.
 func (h *Handlers) serveShareState(r *wire.Request, m protocol.Message) {
-	h.shareCoordinator.forEachCall(m, h.shareCoordinator.execute, func(response protocol.Message) { r.Respond(response, nil) })
+	h.shareCoordinator.forEachCall(r, m, h.shareCoordinator.execute, func(response protocol.Message) { r.Respond(response, nil) })
 }
 
 func rejectShareState(m protocol.Message, err error) protocol.Message {
@@ -169,23 +177,18 @@ func shareStateResources(m protocol.Message, name resourceVisitor) {
 	}
 }
 
-// forEachCall passes each call of m to send, and calls done with the combined response.
-func (s *shareCoordinator) forEachCall(m protocol.Message, send func(stateAPI, *stateCall, func(stateReply)), done func(protocol.Message)) {
+// forEachCall passes each call of m to send, and calls done with the combined response. r is nil
+// for this broker's own requests.
+func (s *shareCoordinator) forEachCall(
+	r *wire.Request, m protocol.Message, send func(stateAPI, *stateCall, func(stateReply)), done func(protocol.Message),
+) {
 	form := stateAPIOf(m)
 	calls := form.listCalls(m)
-	replies, left := make([]stateReply, len(calls)), len(calls)+1
-	finish := func() {
-		if left--; left == 0 {
-			done(form.newResponse(m, replies))
-		}
-	}
+	replies := slices.Repeat([]stateReply{{err: errUnfinished}}, len(calls))
+	partial := s.handlers.newPartialResponse(r, len(calls), func() { done(form.newResponse(m, replies)) })
 	for i := range calls {
-		send(form, &calls[i], func(reply stateReply) {
-			replies[i] = reply
-			finish()
-		})
+		send(form, &calls[i], func(reply stateReply) { partial.finish(func() { replies[i] = reply }) })
 	}
-	finish()
 }
 
 // execute runs one call on the local coordinator. Errors: NOT_COORDINATOR,
@@ -230,7 +233,7 @@ func (s *shareCoordinator) Send(m protocol.Message, done func(protocol.Message))
 			s.sendAcrossFailover(form, c, failoverRetries, reply)
 		}
 	}
-	s.topic.ensure(func() { s.forEachCall(m, send, done) })
+	s.topic.ensure(func() { s.forEachCall(nil, m, send, done) })
 }
 
 // A call for an admin client is retried this often while its share coordinator moves or loads.
@@ -270,24 +273,12 @@ func (s *shareCoordinator) send(form stateAPI, c *stateCall, reply func(stateRep
 		h.env.Loop.Later(func() { s.execute(form, c, reply) })
 		return
 	}
-	peer := s.peers.get(coordinatorNode.ID)
-	if peer == nil {
-		h.env.Loop.Later(func() { unknown(env.ErrNoResponse) })
-		return
-	}
 	// A write with too many state batches goes in parts, one after the other. Each part is a valid
 	// write, and after an error the caller repeats all of them.
 	part, rest := *c, *c
 	// two elements are the topic and the partition
 	part.State, rest.State = c.Split(h.maxRequestElements(protocol.KeyWriteShareGroupState) - 2)
-	m, version := form.newRequest(&part)
-	peer.Send(m, version, shareStateTimeout).Then(func(response *wire.Reply, err error) {
-		if err != nil {
-			unknown(err)
-			return
-		}
-		got := form.parseResponse(response.Message)
-		response.Release()
+	s.sendRemote(coordinatorNode.ID, form, &part, func(got stateReply) {
 		if got.err == nil && len(rest.Batches) > 0 {
 			s.send(form, &rest, reply)
 			return

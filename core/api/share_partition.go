@@ -206,7 +206,7 @@ func (q *sharePartition) callCoordinator(m protocol.Message, done func(stateRepl
 		if q.isClosed {
 			return
 		}
-		reply := stateAPIOf(m).parseResponse(response)
+		reply := stateAPIOf(m).parseResponse(response, 0)
 		if mutant.On(mutant.QueueWriteAssumed) && q.state != nil {
 			done(reply)
 			return

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"barnabas/core/internal/clientstate"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -19,6 +20,7 @@ import (
 // shareSessionCache holds this broker's share sessions.
 type shareSessionCache struct {
 	maxSessions    int
+	budget         *clientstate.Budget
 	byMember       ordered.Map[string, *shareSession]
 	connections    ordered.Map[uint64, bool] // IDs of the connections that created sessions
 	partitionCount int                       // total of all sessions
@@ -69,6 +71,14 @@ func shareSessionKey(r *wire.Request, group, member string) string {
 // partition takes memory.
 const maxShareSessionPartitions = 200_000
 
+// shareSessionMemory estimates the bytes of a session, and of each of its partitions with its delivery
+// state.
+const shareSessionMemory = 600
+
+func (s *shareSessionCache) memoryBytes() int64 {
+	return int64(s.byMember.Len()+s.partitionCount) * shareSessionMemory
+}
+
 // create creates a session. It replaces the member's previous session and inherits its locks.
 // Errors: SHARE_SESSION_LIMIT_REACHED.
 func (s *shareSessionCache) create(r *wire.Request, group, member string) (*shareSession, error) {
@@ -76,6 +86,11 @@ func (s *shareSessionCache) create(r *wire.Request, group, member string) (*shar
 	previous := s.byMember.At(key)
 	if previous == nil && s.byMember.Len() >= s.maxSessions {
 		return nil, fmt.Errorf("%w: the limit is %d sessions", protocol.ErrShareSessionLimitReached, s.maxSessions)
+	}
+	if previous == nil {
+		if err := s.budget.Admit(clientstate.Sessions); err != nil {
+			return nil, fmt.Errorf("%w: %v", protocol.ErrShareSessionLimitReached, err)
+		}
 	}
 	session := &shareSession{
 		key: key, connection: r.Connection().ID(), group: group, byID: map[sharePartitionID]*shareSessionPartition{},
@@ -174,6 +189,9 @@ func (s *shareSessionCache) addPartitions(session *shareSession, topics []protoc
 			}
 			if s.partitionCount == maxShareSessionPartitions {
 				return fmt.Errorf("%w: share sessions on this broker already hold %d partitions", protocol.ErrShareSessionLimitReached, s.partitionCount)
+			}
+			if err := s.budget.AdmitGrowth(clientstate.Sessions); err != nil {
+				return fmt.Errorf("%w: %v", protocol.ErrShareSessionLimitReached, err)
 			}
 			p := &shareSessionPartition{sharePartitionID: id}
 			session.byID[id], session.partitions = p, append(session.partitions, p)

@@ -31,17 +31,21 @@ type txnCoordinator struct {
 	topic             internalTopic
 	markers           markerSender
 	hanging           hangingTxnDetector
-	peers             peerPool
+	peers             peerPool // for the search for hanging transactions
+	verifications     *peerBatcher
 	loggedUnsupported bool // the reason why transactions are unavailable has been logged
 }
 
 func newTxnCoordinator(h *Handlers) *txnCoordinator {
 	t := &txnCoordinator{handlers: h, markers: markerSender{handlers: h}, peers: peerPool{handlers: h, clientID: wire.ClientTransactions}}
+	t.markers.batcher = h.newPeerBatcher(wire.ClientTransactions, protocol.KeyWriteTxnMarkers, markerTimeout)
+	t.verifications = h.newPeerBatcher(wire.ClientTransactions, protocol.KeyAddPartitionsToTxn, verifyTxnTimeout)
 	t.topic = internalTopic{handlers: h, options: &h.options.Transactions.Topic, name: transactionsTopic, usedBy: "transactions"}
 	o := h.options.Transactions.Coordinator
 	o.Topic = transactionsTopic
 	o.New = func(s *coordinator.Shard[*txn.Transactions]) *txn.Transactions {
 		options := h.options.Transactions.Transactions
+		options.Budget = h.options.Budget
 		options.Version = func() int16 { return h.image().Features.At(metadata.FeatureTransaction) }
 		options.WriteMarkers = func(end txn.Marker, done func()) { t.markers.write(s, end, done) }
 		return txn.New(s, options)

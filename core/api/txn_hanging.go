@@ -125,7 +125,7 @@ func (l *hangingTxnDetector) abort(p *replica.Partition, producer int64) {
 		if known.ID == producer {
 			l.handlers.writeMarker(&protocol.WritableTxnMarker{
 				ProducerId: producer, ProducerEpoch: known.Epoch, CoordinatorEpoch: max(known.Coordinator, 0),
-			}, p.Topic, p.ID, func(error) {})
+			}, p.Topic, p.ID, nil, func(error) {})
 			return
 		}
 	}

@@ -41,6 +41,11 @@ func (writeStateAPI) newRequest(c *stateCall) (protocol.Message, int16) {
 	}}}, 1
 }
 
+func (writeStateAPI) mergeRequest(to, from protocol.Message) {
+	m := to.(*protocol.WriteShareGroupStateRequest)
+	m.Topics = append(m.Topics, from.(*protocol.WriteShareGroupStateRequest).Topics...)
+}
+
 func (writeStateAPI) execute(s *share.Coordinator, c *stateCall, reply func(stateReply)) {
 	s.Write(c.key, &c.State, func(err error) { reply(stateReply{err: err}) })
 }
@@ -58,11 +63,11 @@ func (writeStateAPI) newResponse(m protocol.Message, replies stateReplies) proto
 	return &protocol.WriteShareGroupStateResponse{Results: mapSlice(topics, topic)}
 }
 
-func (writeStateAPI) parseResponse(response protocol.Message) stateReply {
+func (writeStateAPI) parseResponse(response protocol.Message, i int) stateReply {
 	results := response.(*protocol.WriteShareGroupStateResponse).Results
-	if len(results) != 1 || len(results[0].Partitions) != 1 {
+	if len(results) <= i || len(results[i].Partitions) != 1 {
 		return stateReply{err: protocol.ErrCoordinatorNotAvailable}
 	}
-	row := &results[0].Partitions[0]
+	row := &results[i].Partitions[0]
 	return stateReply{err: errorFromCode(row.ErrorCode, row.ErrorMessage)}
 }

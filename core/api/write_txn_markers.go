@@ -18,14 +18,31 @@ import (
 //
 // Key 27, versions 1–2 (flexible).
 //
-//   - The response is sent once the markers are committed.
+//   - The response is sent once the markers are committed. A broker may get it earlier (rule T10).
 //   - A marker with a stale producer epoch or coordinator epoch is rejected.
 func (h *Handlers) writeTxnMarkers(r *wire.Request, m *protocol.WriteTxnMarkersRequest) {
 	if !h.isClusterAuthorized(r, OperationAlter) && !h.AllowsCluster(r, OperationClusterAction) {
 		h.reject(r, protocol.ErrClusterAuthorizationFailed)
 		return
 	}
-	h.writeMarkers(m, func(response *protocol.WriteTxnMarkersResponse) { r.Respond(response, nil) })
+	response, count := rejectWriteTxnMarkers(m, errUnfinished), 0
+	for _, marker := range m.Markers {
+		for _, topic := range marker.Topics {
+			count += len(topic.PartitionIndexes)
+		}
+	}
+	partial := h.newPartialResponse(r, count, func() { r.Respond(response, nil) })
+	isAbandoned := func() bool { return partial.isSent || r.Closed() }
+	for i, marker := range response.Markers {
+		for _, topic := range marker.Topics {
+			for k := range topic.Partitions {
+				cell := &topic.Partitions[k]
+				h.writeMarker(&m.Markers[i], topic.Name, cell.PartitionIndex, isAbandoned, func(err error) {
+					partial.finish(func() { cell.ErrorCode, _ = errorCode(err) })
+				})
+			}
+		}
+	}
 }
 
 func rejectWriteTxnMarkers(m *protocol.WriteTxnMarkersRequest, err error) *protocol.WriteTxnMarkersResponse {
@@ -45,36 +62,10 @@ func rejectWriteTxnMarkers(m *protocol.WriteTxnMarkersRequest, err error) *proto
 	return response
 }
 
-func (h *Handlers) writeMarkers(m *protocol.WriteTxnMarkersRequest, done func(*protocol.WriteTxnMarkersResponse)) {
-	response := &protocol.WriteTxnMarkersResponse{Markers: make([]protocol.WritableTxnMarkerResult, len(m.Markers))}
-	left := 1
-	finish := func() {
-		if left--; left == 0 {
-			done(response)
-		}
-	}
-	for i := range m.Markers {
-		requested, row := &m.Markers[i], &response.Markers[i]
-		row.ProducerId, row.Topics = requested.ProducerId, make([]protocol.WritableTxnMarkerTopicResult, len(requested.Topics))
-		for k := range requested.Topics {
-			topic, result := &requested.Topics[k], &row.Topics[k]
-			result.Name, result.Partitions = topic.Name, make([]protocol.WritableTxnMarkerPartitionResult, len(topic.PartitionIndexes))
-			for n, index := range topic.PartitionIndexes {
-				cell := &result.Partitions[n]
-				cell.PartitionIndex = index
-				left++
-				h.writeMarker(requested, topic.Name, index, func(err error) {
-					cell.ErrorCode, _ = errorCode(err)
-					finish()
-				})
-			}
-		}
-	}
-	finish()
-}
-
-// writeMarker appends a marker to one partition, and calls done when it is committed.
-func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, index int32, done func(error)) {
+// writeMarker appends a marker to one partition, and calls done when it is committed. isAbandoned, if
+// not nil, reports that the sender no longer waits. A marker that has waited for journal space is then
+// dropped, because its repetition may have overtaken it and the next transaction may have begun.
+func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, index int32, isAbandoned func() bool, done func(error)) {
 	p, err := h.findReplica(nil, OperationClusterAction, topic, protocol.UUID{}, index)
 	if err == nil {
 		err = p.CheckLeader(-1)
@@ -101,7 +92,13 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 	at, err := p.Append(batch, header, replica.AcksAll)
 	switch {
 	case errors.Is(err, storage.ErrBusy):
-		p.AwaitJournalSpace(func() { h.writeMarker(m, topic, index, done) })
+		p.AwaitJournalSpace(func() {
+			if isAbandoned != nil && isAbandoned() {
+				done(errUnfinished)
+				return
+			}
+			h.writeMarker(m, topic, index, isAbandoned, done)
+		})
 	case err != nil:
 		done(err)
 	default:

@@ -107,6 +107,11 @@ var brokerRows = []Row{
 			"0 or -1: none; not set: 90% of the container's memory limit, if there is one",
 	},
 	{
+		Name: "client.state.max.bytes", Rule: atLeast(Long, -1), Default: "-1", Dynamic: true,
+		Meaning: "the memory for groups, offsets, transactional IDs, producer state and sessions, beyond which new ones are rejected; " +
+			"0 or -1: no limit; not set: two thirds of the heap that memory.max.bytes allows",
+	},
+	{
 		Name: "queued.max.request.bytes", Rule: atLeast(Long, -1), Default: "268435456",
 		Meaning: "memory for requests in progress; when it is used up, no more requests are read; 0 or -1: no limit",
 	},

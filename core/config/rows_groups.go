@@ -53,7 +53,7 @@ var groupRows = []Row{
 	},
 	{
 		Name: "group.consumer.assignment.interval.ms", Rule: atLeast(Duration, 0), Default: "1000", Dynamic: true,
-		Meaning:    "minimum interval between assignments of a consumer group with more than 1000 members and partitions combined",
+		Meaning:    "minimum interval between assignments of a consumer group with more than 1000 members and partitions combined, or with a burst of changes",
 		Simulation: []string{"0", "1000"},
 	},
 	{

@@ -19,7 +19,7 @@ var shareGroupRows = slices.Concat(
 	rowsWithBounds("share", "heartbeat.interval.ms", atLeast(Duration, 1), "5000", "5000", "15000",
 		"interval between heartbeats of share group members", false),
 	rowsWithBounds("share", "assignment.interval.ms", atLeast(Duration, 0), "1000", "0", "15000",
-		"minimum interval between assignments of a share group with more than 1000 members and partitions combined", true),
+		"minimum interval between assignments of a share group with more than 1000 members and partitions combined, or with a burst of changes", true),
 	rowsWithBounds("share", "record.lock.duration.ms", atLeast(Duration, 1000), "30000", "15000", "60000",
 		"how long a share consumer holds the lock on a record before it is redelivered", false),
 	rowsWithBounds("share", "delivery.count.limit", atLeast(Int, 2), "5", "2", "10",

@@ -11,7 +11,7 @@ var streamsGroupRows = slices.Concat(
 	rowsWithBounds("streams", "heartbeat.interval.ms", atLeast(Duration, 1), "5000", "5000", "15000",
 		"interval between heartbeats of streams group members", false),
 	rowsWithBounds("streams", "assignment.interval.ms", atLeast(Duration, 0), "1000", "0", "15000",
-		"minimum interval between assignments of a streams group with more than 1000 members and tasks combined", true),
+		"minimum interval between assignments of a streams group with more than 1000 members and tasks combined, or with a burst of changes", true),
 	[]Row{
 		{
 			Name: "group.streams.max.size", Rule: atLeast(Int, 1), Default: "2147483647",

@@ -68,6 +68,8 @@ var (
 		"A request arrived on a client listener.")
 	APIRequestRejected = declare(Warn, "api.request_rejected", "api address error",
 		"A request was rejected with an error code that does not reveal the remedy.")
+	APIClientStateLimit = declare(Warn, "api.client_state_limit", "error",
+		"New groups, transactional IDs, producers or sessions are rejected at client.state.max.bytes.")
 	APIInternalTopicUnavailable = declare(Warn, "api.internal_topic_unavailable", "_ topic code reason",
 		"An internal topic cannot be created, so groups or transactions are unavailable.")
 )

@@ -109,7 +109,7 @@ func (s *Groups) Delete(id string, reply func(*protocol.DeletableGroupResult, er
 		s.deleteOffset(g, key.Topic, key.Partition)
 	}
 	for _, topic := range append([]string(nil), g.offsets.Keys()...) {
-		for _, partition := range append([]int32(nil), g.offsets.At(topic).partitions.Keys()...) {
+		for partition := range g.offsets.At(topic).all {
 			s.deleteOffset(g, topic, partition)
 		}
 	}
@@ -125,6 +125,7 @@ func (s *Groups) deleteGroup(g *group) {
 		g.serverSide.writeTombstones()
 	}
 	s.groups.Delete(g.id)
+	s.markResized(g)
 }
 
 // OffsetsBytes returns an upper bound on the size of the tombstones for all offsets of a group.
@@ -137,7 +138,7 @@ func (s *Groups) OffsetsBytes(id string) (n int) {
 		return n
 	}
 	for topic, t := range g.offsets.All {
-		n += t.partitions.Len() * (memberOverheadBytes + len(id) + len(topic))
+		n += len(t.rows) * (memberOverheadBytes + len(id) + len(topic))
 	}
 	return n
 }
@@ -146,7 +147,7 @@ func (s *Groups) OffsetsBytes(id string) (n int) {
 func (s *Groups) Offsets(yield func(group, topic string, partition int32, offset int64) bool) {
 	for id, g := range s.groups.All {
 		for topic, t := range g.offsets.All {
-			for partition, c := range t.partitions.All {
+			for partition, c := range t.all {
 				if !yield(id, topic, partition, c.offset) {
 					return
 				}

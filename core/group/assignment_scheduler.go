@@ -31,6 +31,26 @@ type assignmentScheduler[T assignable[T]] struct {
 	isBusy       bool // a background computation is scheduled or running
 	lastAssigned task.Instant
 	timer        timer
+	// inlineWork sums the sizes of the assignments on the event loop since inlineSince.
+	inlineWork  int
+	inlineSince task.Instant
+}
+
+// inlineWorkFactor is how many assignments of the largest inline size a group may compute on the event
+// loop per assignment interval.
+const inlineWorkFactor = 16
+
+// reserveInline reports whether to compute an assignment of this size on the event loop, and counts it
+// if so. Without the limit per interval, members that join together would take quadratic time.
+func (p *assignmentScheduler[T]) reserveInline(s *Groups, g assignableGroup[T], size, maxSize int) bool {
+	if now := s.host.Now(); now.Sub(p.inlineSince) >= g.Timeouts().AssignmentInterval {
+		p.inlineWork, p.inlineSince = 0, now
+	}
+	if size > maxSize || p.inlineWork+size > inlineWorkFactor*maxSize {
+		return false
+	}
+	p.inlineWork += size
+	return true
 }
 
 // assignNow computes and stores a target within the current decision.

@@ -183,25 +183,35 @@ func (p *assignmentInput) assignShare() []partitionSet {
 			memberCount[at]++
 		}
 	}
-	choices := make([][]topicPartition, len(p.members))
+	counts := make([][]int, len(p.topics))   // the member count of each initialized partition
+	choices := make([][]int, len(p.members)) // the topics of each idle member
 	for i := range p.topics {
+		for _, at := range p.topics[i].initialized {
+			counts[i] = append(counts[i], memberCount[at])
+		}
 		for _, subscriber := range p.topics[i].subscribers {
 			if len(all[subscriber]) == 0 {
-				choices[subscriber] = append(choices[subscriber], p.topics[i].initialized...)
+				choices[subscriber] = append(choices[subscriber], i)
 			}
 		}
 	}
 	for i := range p.members {
 		var best topicPartition
-		for n, at := range choices[i] {
-			_, had := slices.BinarySearchFunc(p.members[i].previous, at, topicPartition.compare)
-			if n == 0 || memberCount[at] < memberCount[best] || had && memberCount[at] == memberCount[best] {
-				best = at
+		var fewest *int
+		had := func(at topicPartition) bool {
+			_, found := slices.BinarySearchFunc(p.members[i].previous, at, topicPartition.compare)
+			return found
+		}
+		for _, topic := range choices[i] {
+			for k, at := range p.topics[topic].initialized {
+				if count := &counts[topic][k]; fewest == nil || *count < *fewest || *count == *fewest && had(at) {
+					best, fewest = at, count
+				}
 			}
 		}
-		if len(choices[i]) > 0 {
+		if fewest != nil {
 			all[i] = append(all[i], best)
-			memberCount[best]++
+			*fewest++
 		}
 	}
 	targets := make([]partitionSet, len(all))

@@ -13,6 +13,7 @@ func (s *Groups) Audit(a *assert.Audit) {
 		if g.id != id {
 			a.Failf("group %s is indexed under ID %s", g.id, id)
 		}
+		g.auditMemory(a)
 		switch k := g.typed().(type) {
 		case *classicGroup:
 			k.audit(a)
@@ -31,6 +32,9 @@ func (s *Groups) Audit(a *assert.Audit) {
 
 func (c *classicGroup) audit(a *assert.Audit) {
 	id := c.group.id
+	if c.hasStaleTotals() {
+		a.Failf("group %s: the cached sums differ from those of its members", id)
+	}
 	for instanceID, at := range c.staticMembers.All {
 		if m := c.members.At(at); m == nil || m.instanceID.Value != instanceID {
 			a.Failf("group %s: instance ID %s maps to member %s, which does not exist or has another instance ID", id, instanceID, at)

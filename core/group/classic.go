@@ -47,6 +47,7 @@ type classicGroup struct {
 	syncTimer          timer                       // removes the members that have not synced
 	hasNewMember       bool                        // a member joined during the initial rebalance delay
 	subscribedTopics   map[string]bool             // for protocol type "consumer"; nil if unknown
+	cachedTotals       *memberTotals               // nil if unknown
 }
 
 // classicMember is a member of a classic group.
@@ -67,7 +68,10 @@ type classicMember struct {
 	heartbeats       heartbeatTracker
 }
 
-func newClassicGroup(s *Groups, g *group) *classicGroup { return &classicGroup{groups: s, group: g} }
+func newClassicGroup(s *Groups, g *group) *classicGroup {
+	s.markResized(g)
+	return &classicGroup{groups: s, group: g}
+}
 
 // isUnused reports whether the group has no state other than its offsets.
 func (c *classicGroup) isUnused() bool {
@@ -75,6 +79,8 @@ func (c *classicGroup) isUnused() bool {
 }
 
 func (c *classicGroup) transitionTo(to classicState) {
+	c.cachedTotals = nil
+	c.groups.markResized(c.group)
 	c.isInitialRebalance = to == statePreparingRebalance && c.state == stateEmpty
 	c.state, c.stateTimestamp = to, int64(c.groups.host.Wall())
 }
@@ -103,9 +109,7 @@ func (m *classicMember) estimateBytes() int {
 // Groups.MaxDecisionBytes.
 func (c *classicGroup) estimateBytes() int {
 	n := len(c.group.id) + len(c.protocolType.Value) + len(c.protocol.Value) + len(c.leader)
-	for _, m := range c.members.All {
-		n += m.estimateBytes()
-	}
+	n += c.totals().recordBytes
 	c.groups.reserveBytes(n)
 	return n
 }
@@ -125,12 +129,7 @@ func (c *classicGroup) supportsProtocols(protocolType string, protocols []protoc
 }
 
 func (c *classicGroup) isSupportedByAll(name string) bool {
-	for _, m := range c.members.All {
-		if _, ok := m.protocolMetadata(name); !ok {
-			return false
-		}
-	}
-	return true
+	return c.totals().supporters[name] == c.members.Len()
 }
 
 // selectProtocol returns the protocol with the most votes among those that all members support.
@@ -159,6 +158,7 @@ func (c *classicGroup) addMember(m *classicMember) {
 		c.leader = m.id
 	}
 	c.members.Set(m.id, m)
+	c.cachedTotals.add(m, 1)
 	m.heartbeats.startGeneration(c.groups.host.Now())
 	if m.instanceID.Valid {
 		c.staticMembers.Set(m.instanceID.Value, m.id)
@@ -168,6 +168,7 @@ func (c *classicGroup) addMember(m *classicMember) {
 
 // removePendingMember stops waiting for a member that was issued an ID.
 func (c *classicGroup) removePendingMember(id string) {
+	c.groups.markResized(c.group)
 	if a := c.pendingMembers.At(id); a != nil {
 		a.stop()
 		c.pendingMembers.Delete(id)
@@ -176,6 +177,8 @@ func (c *classicGroup) removePendingMember(id string) {
 
 // removeMember removes a member. The caller must respond to the member's pending requests.
 func (c *classicGroup) removeMember(m *classicMember) {
+	c.cachedTotals = nil
+	c.groups.markResized(c.group)
 	m.sessionTimer.stop()
 	c.members.Delete(m.id)
 	c.pendingSync.Delete(m.id)

@@ -39,6 +39,10 @@ func (s *Groups) JoinGroup(from Client, version int16, m *protocol.JoinGroupRequ
 		reject(protocol.ErrUnknownMemberId, m.MemberId)
 		return
 	}
+	if s.admitJoin(m) != nil {
+		reject(protocol.ErrPolicyViolation, m.MemberId)
+		return
+	}
 	if g := s.groups.At(m.GroupId); g != nil && g.serverSide != nil {
 		if c := g.asConsumer(); c != nil && c.numMembers() > 0 {
 			s.joinConsumerGroup(c, from, version, m, reply)
@@ -73,6 +77,9 @@ func (s *Groups) JoinGroup(from Client, version int16, m *protocol.JoinGroupRequ
 // hasCapacityFor reports whether the member fits within the group's size limit.
 func (c *classicGroup) hasCapacityFor(id string) bool {
 	limit := c.groups.options.Config.MaxSize
+	if c.members.Len() < limit {
+		return true
+	}
 	switch c.state {
 	case stateEmpty:
 		return true
@@ -88,7 +95,7 @@ func (c *classicGroup) hasCapacityFor(id string) bool {
 		}
 		return joined < limit
 	default:
-		return c.members.At(id) != nil || c.members.Len() < limit
+		return c.members.At(id) != nil
 	}
 }
 
@@ -229,7 +236,9 @@ func (j *joinRequest) joinExistingMember() {
 		if m.awaitingJoin != nil { // the client has abandoned its earlier request
 			respondOnCommit(c.groups, m.awaitingJoin, &protocol.JoinGroupResponse{ErrorCode: protocol.ErrRebalanceInProgress, GenerationId: -1, MemberId: m.id})
 		}
+		c.cachedTotals.add(m, -1)
 		j.updateMember(m)
+		c.cachedTotals.add(m, 1)
 		c.estimateBytes()
 		c.maybeRebalance()
 	}
@@ -250,6 +259,7 @@ func (j *joinRequest) replaceStaticMember(old *classicMember, id string) {
 	m := &classicMember{id: id, instanceID: old.instanceID, client: j.from, assignment: old.assignment}
 	j.updateMember(m)
 	c.members.Delete(old.id)
+	c.cachedTotals.add(old, -1)
 	c.pendingSync.Delete(old.id)
 	c.addMember(m)
 	if wasLeader {

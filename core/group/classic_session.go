@@ -103,6 +103,7 @@ func isProtocolMismatch(requested, chosen protocol.NullString) bool {
 
 // applyAssignment stores the leader's assignment and responds to the members that are waiting.
 func (c *classicGroup) applyAssignment(parts []protocol.SyncGroupRequestAssignment) {
+	c.cachedTotals = nil
 	for _, m := range c.members.All {
 		m.assignment = nil
 	}

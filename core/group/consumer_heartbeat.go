@@ -93,6 +93,10 @@ func (s *Groups) ConsumerHeartbeat(from Client, m *protocol.ConsumerGroupHeartbe
 
 func (s *Groups) consumerHeartbeat(from Client, m *protocol.ConsumerGroupHeartbeatRequest) (*protocol.ConsumerGroupHeartbeatResponse, error) {
 	c, member, err := s.resolveConsumerMember(from, m)
+	replacesMember := c != nil && c.staticMembers.At(m.InstanceId.Value) != ""
+	if err == nil && member == nil && !replacesMember {
+		err = s.admit(m.GroupId)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -120,6 +120,9 @@ func (c *consumerGroup) removeMemberIfUnused(m *consumerMember) {
 		m.sessionTimer.stop()
 		m.rebalanceTimer.stop()
 		c.members.Delete(m.id)
+		if len(c.owners) == 0 { // a map never shrinks, and an empty group may stay for days
+			c.owners = make(map[topicPartition]string)
+		}
 	}
 }
 

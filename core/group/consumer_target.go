@@ -18,7 +18,8 @@ func (c *consumerGroup) computeTarget() {
 		_, partitions := c.groups.options.Topics.Topic(name)
 		size += int(partitions)
 	})
-	if c.assignmentEpoch == 0 || size <= c.groups.consumerConfig().MaxInlineAssignment {
+	isInline := c.scheduler.reserveInline(c.groups, c, size, c.groups.consumerConfig().MaxInlineAssignment)
+	if c.assignmentEpoch == 0 || isInline {
 		c.scheduler.assignNow(c.groups, c, c.NewAssignmentJob())
 		return
 	}

@@ -39,6 +39,8 @@ type typedGroup interface {
 	validateOffsetFetch(m *protocol.OffsetFetchRequestGroup) protocol.Error
 	// validateOffsetDelete checks that offsets of unsubscribed topics may be deleted.
 	validateOffsetDelete() protocol.Error
+	// memoryBytes estimates the memory of the group without its offsets.
+	memoryBytes() int
 	// onLoaded starts the session timers after the log has been replayed.
 	onLoaded()
 	// writeTombstones deletes all records of the group except its offsets. The group must be empty.
@@ -139,6 +141,7 @@ func applyToGroup[K serverSideGroup](s *Groups, id string, creates bool, create 
 	case !is:
 		return
 	}
+	s.markResized(g)
 	f(k)
 	if !k.hasNoRecords() {
 		return

@@ -6,6 +6,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/clientstate"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -69,10 +70,11 @@ type Topics interface {
 type Options struct {
 	Config Config
 	Topics Topics
-	Work   env.Workers     // runs slow computations off the event loop
-	NewID  func() [16]byte // returns a unique ID for a member
-	Events event.Sink      // the broker's log
-	Log    func(string)    // receives the texts of the log lines if Events is nil
+	Work   env.Workers         // runs slow computations off the event loop
+	NewID  func() [16]byte     // returns a unique ID for a member
+	Events event.Sink          // the broker's log
+	Log    func(string)        // receives the texts of the log lines if Events is nil
+	Budget *clientstate.Budget // the broker's memory for client state; may be nil
 }
 
 // Groups holds the groups of one partition of __consumer_offsets.
@@ -80,10 +82,12 @@ type Groups struct {
 	host             Host
 	options          Options
 	groups           ordered.Map[string, *group]
-	openTxns         ordered.Map[int64, *openTxn] // offsets of open transactions, by producer ID
-	maxDecisionBytes int                          // upper bound on the size of any group's decision
+	openTxns         ordered.Map[int64, *openTxn]     // offsets of open transactions, by producer ID
+	pendingCounts    map[protocol.OffsetCommitKey]int // how many of them have each offset
+	maxDecisionBytes int                              // upper bound on the size of any group's decision
 	expiry           offsetExpiry
 	regexCache       regexCache
+	memory           memoryMeter
 
 	remoteRequests ordered.Map[uint64, func(error)] // requests waiting for other brokers; see trackRemoteRequest
 	lastRemoteID   uint64
@@ -98,6 +102,9 @@ type group struct {
 	// previous types that still have records in the log; see Groups.removeObsoleteTypes
 	obsolete []serverSideGroup
 	offsets  ordered.Map[string, *topicOffsets] // by topic
+
+	measuredBytes int  // its part of memoryMeter.bytes
+	isResized     bool // it is in memoryMeter.resized
 }
 
 // Client identifies the sender of a request.
@@ -110,7 +117,11 @@ type Client struct {
 }
 
 // New returns the state for an empty log.
-func New(host Host, o Options) *Groups { return &Groups{host: host, options: o} }
+func New(host Host, o Options) *Groups {
+	s := &Groups{host: host, options: o, pendingCounts: make(map[protocol.OffsetCommitKey]int)}
+	s.memory.release = o.Budget.Register(clientstate.Groups, s.memoryBytes)
+	return s
+}
 
 // RecordsSkipped implements coordinator.GapObserver. The target assignments may now be a mix of old
 // and new ones, so each group computes a new one at its next heartbeat.
@@ -131,6 +142,7 @@ func (s *Groups) RecordsSkipped() {
 
 // Loaded is called after the replay. It starts the session timers and offset expiration.
 func (s *Groups) Loaded() {
+	s.options.Budget.Loaded(clientstate.Groups)
 	for _, g := range s.groups.All {
 		g.typed().onLoaded()
 		if s.hasReplayGap && g.serverSide != nil {
@@ -148,6 +160,7 @@ func (s *Groups) Loaded() {
 // Resigned fails the pending requests, such as JoinGroup and SyncGroup, with err. The next
 // coordinator restores the members from the log.
 func (s *Groups) Resigned(err error) {
+	s.memory.release()
 	s.failRemoteRequests(err)
 	for _, g := range s.groups.All {
 		for _, m := range g.classic.members.All {
@@ -179,6 +192,7 @@ func (s *Groups) getOrCreate(id string) *group {
 		s.groups.Set(id, g)
 		s.reserveBytes(groupKeysBytes(id))
 	}
+	s.markResized(g)
 	return g
 }
 

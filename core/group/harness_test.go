@@ -128,6 +128,15 @@ func (w *harness) decide(requestBytes int, f func()) {
 		w.log = append(w.log, w.batch.Finish(record.Offset(1000*len(w.log))))
 		w.batch = nil
 	}
+	for _, g := range w.groups.groups.All {
+		if g.classic.hasStaleTotals() {
+			w.t.Fatalf("a decision left group %s with stale totals", g.id)
+		}
+		if n := g.memoryBytes(); !g.isResized && n != g.measuredBytes {
+			w.t.Fatalf("a decision resized group %s from %d to %d bytes without marking it", g.id, g.measuredBytes, n)
+		}
+	}
+	w.groups.memoryBytes()
 	responses := w.responses
 	w.responses = nil
 	for _, f := range responses {

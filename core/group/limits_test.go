@@ -1,6 +1,7 @@
 package group
 
 import (
+	"fmt"
 	"math"
 	"strings"
 	"testing"
@@ -122,5 +123,24 @@ func TestLongestInstanceID(t *testing.T) {
 	}
 	if d.reload().groups.At("billing").classic.members.At(j.response.MemberId) == nil {
 		t.Error("the member is missing after a replay")
+	}
+}
+
+func TestMembersThatJoinTogetherAreAssignedTogether(t *testing.T) {
+	w := newHarness(t)
+	w.setPartitions("orders", 500)
+	for i := range 100 {
+		m := protocoltest.JoinConsumerGroup(groupID, fmt.Sprint(i), time.Minute, "orders")
+		w.decide(1<<20, func() {
+			w.groups.ConsumerHeartbeat(Client{}, m, func(*protocol.ConsumerGroupHeartbeatResponse, error) {})
+		})
+	}
+	c := w.groups.groups.At(groupID).asConsumer()
+	inline := c.assignmentEpoch
+	for range 3 {
+		w.advance(time.Second)
+	}
+	if inline > 2*inlineWorkFactor || c.assignmentEpoch != c.epoch {
+		t.Errorf("assignment epoch: got %d at once and %d later, at group epoch %d", inline, c.assignmentEpoch, c.epoch)
 	}
 }

@@ -24,7 +24,7 @@ const (
 type Timeouts struct {
 	Session            time.Duration // session.timeout.ms
 	Heartbeat          time.Duration // heartbeat.interval.ms
-	AssignmentInterval time.Duration // assignment.interval.ms; applies only to groups above MaxInlineAssignment
+	AssignmentInterval time.Duration // assignment.interval.ms; applies only to large or fast-changing groups
 }
 
 // offsetCommitMemberEpochVersion is the first version of OffsetCommit that members of the consumer

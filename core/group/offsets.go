@@ -2,7 +2,6 @@ package group
 
 import (
 	"barnabas/core/mutant"
-	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 )
@@ -16,11 +15,6 @@ type offsetAndMetadata struct {
 	commitTimestamp int64         // wall-clock time of the commit
 	expireTimestamp int64         // wall-clock expiration time; -1 to use the broker's retention
 	topicID         protocol.UUID // the topic's ID at the time of the commit; zero if unknown
-}
-
-// topicOffsets holds a group's committed offsets for one topic.
-type topicOffsets struct {
-	partitions ordered.Map[int32, offsetAndMetadata]
 }
 
 // offsetValueVersion is the version of offset records. Offsets with their own retention use an
@@ -44,8 +38,8 @@ func (s *Groups) setOffset(id, topic string, partition int32, c offsetAndMetadat
 		t = &topicOffsets{}
 		g.offsets.Set(topic, t)
 	}
-	if before, known := t.partitions.Get(partition); !known || before.recordOffset <= c.recordOffset {
-		t.partitions.Set(partition, c)
+	if before, known := t.get(partition); !known || before.recordOffset <= c.recordOffset {
+		t.set(partition, c)
 	}
 }
 
@@ -60,9 +54,9 @@ func (s *Groups) removeOffset(id, topic string, partition int32, at record.Offse
 	if t == nil {
 		return
 	}
-	if c, known := t.partitions.Get(partition); known && c.recordOffset <= at {
-		t.partitions.Delete(partition)
-		if t.partitions.Len() == 0 {
+	if c, known := t.get(partition); known && c.recordOffset <= at {
+		t.remove(partition)
+		if len(t.rows) == 0 {
 			g.offsets.Delete(topic)
 		}
 		s.removeIfUnused(g)
@@ -76,7 +70,7 @@ func (g *group) committedOffset(topics Topics, topic string, partition int32) (o
 	if t == nil {
 		return offsetAndMetadata{}, false
 	}
-	c, known := t.partitions.Get(partition)
+	c, known := t.get(partition)
 	return c, known && isSameTopic(topics, topic, c.topicID)
 }
 
@@ -95,13 +89,21 @@ func isSameTopic(topics Topics, name string, id protocol.UUID) bool {
 // again, because the request may have waited for log space, and an offset of a topic deleted
 // meanwhile would apply to a new topic with the same name.
 func (s *Groups) CommitOffsets(version int16, m *protocol.OffsetCommitRequest, reply func(*protocol.OffsetCommitResponse, error)) {
-	g, member, err := s.validateOffsetCommit(version, m)
+	member, err := s.validateOffsetCommit(version, m)
+	isAdmitted := false
 	for _, topic := range m.Topics {
 		for _, p := range topic.Partitions {
 			if err == nil && topic.TopicId == s.options.Topics.ID(topic.Name) && !s.isMetadataTooLarge(p.CommittedMetadata) {
 				err = validatePartitionCommit(member, m.GenerationIdOrMemberEpoch, topic.TopicId, p.PartitionIndex)
 			}
+			if err == nil && !isAdmitted {
+				isAdmitted, err = s.admitOffset(m.GroupId, topic.Name, p.PartitionIndex, p.CommittedMetadata.Value)
+			}
 		}
+	}
+	var g *group
+	if err == nil {
+		g = s.getOrCreate(m.GroupId)
 	}
 	now := int64(s.host.Wall())
 	response := &protocol.OffsetCommitResponse{Topics: make([]protocol.OffsetCommitResponseTopic, len(m.Topics))}
@@ -196,20 +198,19 @@ const offsetCommitGroupNotFoundVersion = 9
 // validateOffsetCommit checks that the request may commit for the group. An empty group accepts
 // requests without a member, from admin tools and manually assigned consumers. If a validator is
 // returned, the caller must check each partition with it.
-func (s *Groups) validateOffsetCommit(version int16, m *protocol.OffsetCommitRequest) (*group, commitValidator, error) {
+func (s *Groups) validateOffsetCommit(version int16, m *protocol.OffsetCommitRequest) (commitValidator, error) {
 	g := s.groups.At(m.GroupId)
 	if g == nil {
 		switch {
 		case m.GenerationIdOrMemberEpoch < 0:
-			return s.getOrCreate(m.GroupId), nil, nil
+			return nil, nil
 		case version >= offsetCommitGroupNotFoundVersion:
-			return nil, nil, protocol.ErrGroupIdNotFound
+			return nil, protocol.ErrGroupIdNotFound
 		default:
-			return nil, nil, protocol.ErrIllegalGeneration
+			return nil, protocol.ErrIllegalGeneration
 		}
 	}
-	member, err := g.typed().validateOffsetCommit(version, m)
-	return g, member, err
+	return g.typed().validateOffsetCommit(version, m)
 }
 
 // FetchOffsets returns a group's committed offsets, for the requested partitions or for all. If
@@ -226,7 +227,7 @@ func (s *Groups) FetchOffsets(m *protocol.OffsetFetchRequestGroup, stable bool, 
 	if m.Topics == nil && g != nil {
 		for name, t := range g.offsets.All {
 			row := protocol.OffsetFetchResponseTopics{Name: name, TopicId: s.options.Topics.ID(name)}
-			for partition := range t.partitions.All {
+			for partition := range t.all {
 				if p := s.fetchOffset(m.GroupId, name, partition, stable); p.CommittedOffset >= 0 || p.ErrorCode != protocol.ErrNone {
 					row.Partitions = append(row.Partitions, p)
 				}
@@ -305,7 +306,7 @@ func (s *Groups) DeleteOffsets(m *protocol.OffsetDeleteRequest, reply func(*prot
 func (s *Groups) deleteOffset(g *group, topic string, partition int32) {
 	t, known := g.offsets.At(topic), false
 	if t != nil {
-		_, known = t.partitions.Get(partition)
+		_, known = t.get(partition)
 	}
 	if known || s.hasPendingOffset(g.id, topic, partition) {
 		s.removePendingOffset(g.id, topic, partition, s.host.NextOffset())
@@ -314,8 +315,9 @@ func (s *Groups) deleteOffset(g *group, topic string, partition int32) {
 	if !known {
 		return
 	}
-	t.partitions.Delete(partition)
-	if t.partitions.Len() == 0 {
+	s.markResized(g)
+	t.remove(partition)
+	if len(t.rows) == 0 {
 		g.offsets.Delete(topic)
 	}
 }

@@ -46,7 +46,7 @@ func (s *Groups) TopicsDeleted() {
 func (s *Groups) hasOffsetsOfDeletedTopic() bool {
 	for _, g := range s.groups.All {
 		for topic, t := range g.offsets.All {
-			for _, c := range t.partitions.All {
+			for _, c := range t.all {
 				if s.isTopicDeleted(topic, c.topicID) {
 					return true
 				}
@@ -87,9 +87,7 @@ func (s *Groups) expireGroups(next *timer, from string, now int64, retention tim
 // deleted topics.
 func (s *Groups) expireGroup(g *group, now int64, limit int, retention time.Duration) (bytes int) {
 	for _, topic := range append([]string(nil), g.offsets.Keys()...) {
-		t := g.offsets.At(topic)
-		for _, partition := range append([]int32(nil), t.partitions.Keys()...) {
-			c := t.partitions.At(partition)
+		for partition, c := range g.offsets.At(topic).all {
 			if (s.isTopicDeleted(topic, c.topicID) || g.isOffsetExpired(topic, &c, now, retention)) && !s.hasPendingOffset(g.id, topic, partition) {
 				if bytes >= limit {
 					return bytes

@@ -34,12 +34,15 @@ func (s *Groups) addPendingWrite(producer int64, at record.Offset, key, value []
 	if k, err := protocol.ConsumerOffsets.DecodeKey(w.key); err == nil {
 		w.offsetKey, _ = k.(*protocol.OffsetCommitKey)
 	}
+	s.memory.bytes += w.memoryBytes()
 	if w.offsetKey != nil {
 		if i, known := t.offsets[*w.offsetKey]; known {
+			s.memory.bytes -= t.writes[i].memoryBytes()
 			t.writes[i] = w
 			return
 		}
 		t.offsets[*w.offsetKey] = len(t.writes)
+		s.pendingCounts[*w.offsetKey]++
 	}
 	t.writes = append(t.writes, w)
 }
@@ -48,22 +51,29 @@ func (s *Groups) addPendingWrite(producer int64, at record.Offset, key, value []
 // tombstone in the log.
 func (s *Groups) removePendingOffset(id, topic string, partition int32, before record.Offset) {
 	key := protocol.OffsetCommitKey{Group: id, Topic: topic, Partition: partition}
+	if s.pendingCounts[key] == 0 {
+		return
+	}
 	for _, t := range s.openTxns.All {
 		if i, known := t.offsets[key]; known && t.writes[i].recordOffset < before {
+			s.memory.bytes -= t.writes[i].memoryBytes() - txnOffsetMemory // the empty write remains
 			t.writes[i] = pendingWrite{}
 			delete(t.offsets, key)
+			s.uncountPending(key)
 		}
 	}
 }
 
 // hasPendingOffset reports whether an open transaction has an offset for the partition.
 func (s *Groups) hasPendingOffset(id, topic string, partition int32) bool {
-	for _, t := range s.openTxns.All {
-		if _, known := t.offsets[protocol.OffsetCommitKey{Group: id, Topic: topic, Partition: partition}]; known {
-			return true
-		}
+	return s.pendingCounts[protocol.OffsetCommitKey{Group: id, Topic: topic, Partition: partition}] > 0
+}
+
+func (s *Groups) uncountPending(key protocol.OffsetCommitKey) {
+	s.pendingCounts[key]--
+	if s.pendingCounts[key] == 0 {
+		delete(s.pendingCounts, key)
 	}
-	return false
 }
 
 // pendingOffsets returns the keys of a group's offsets in open transactions. A key may repeat.
@@ -86,10 +96,14 @@ const txnCommitGroupErrorsVersion = 6
 // Requires: the request's partitions exist.
 func (s *Groups) CommitOffsetsInTxn(version int16, m *protocol.TxnOffsetCommitRequest, reply func(*protocol.TxnOffsetCommitResponse, error)) {
 	member, err := s.validateTxnOffsetCommit(m)
+	isAdmitted := false
 	for _, topic := range m.Topics {
 		for _, p := range topic.Partitions {
 			if err == nil && !s.isMetadataTooLarge(p.CommittedMetadata) {
 				err = validatePartitionCommit(member, m.GenerationId, s.options.Topics.ID(topic.Name), p.PartitionIndex)
+			}
+			if err == nil && !isAdmitted {
+				isAdmitted, err = s.admitOffset(m.GroupId, topic.Name, p.PartitionIndex, p.CommittedMetadata.Value)
 			}
 		}
 	}
@@ -149,6 +163,12 @@ func (s *Groups) EndTransaction(producer int64, isCommitted bool) error {
 		return nil
 	}
 	s.openTxns.Delete(producer)
+	for i := range t.writes {
+		if key := t.writes[i].offsetKey; key != nil {
+			s.uncountPending(*key)
+		}
+		s.memory.bytes -= t.writes[i].memoryBytes()
+	}
 	if mutant.On(mutant.AbortedOffsetsApplied) {
 		isCommitted = true
 	}

@@ -132,6 +132,7 @@ func (s *Groups) replayClassic(id string, v *protocol.GroupMetadataValue) {
 
 // removeIfUnused removes a group that has neither members nor offsets.
 func (s *Groups) removeIfUnused(g *group) {
+	s.markResized(g)
 	if g.offsets.Len() == 0 && g.serverSide == nil && len(g.obsolete) == 0 && g.classic.isUnused() {
 		s.groups.Delete(g.id)
 	}

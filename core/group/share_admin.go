@@ -44,6 +44,11 @@ func (s *Groups) InitializedSharePartitions(id string) (rows []protocol.TopicPar
 // needed. It reserves room to record the topics that are new to the group. Errors:
 // GROUP_ID_NOT_FOUND for a group of another type, NON_EMPTY_GROUP, GROUP_MAX_SIZE_REACHED.
 func (s *Groups) shareGroupToAlter(m *protocol.AlterShareGroupOffsetsRequest) (c *shareGroup, err error) {
+	if s.groups.At(m.GroupId) == nil {
+		if err := s.admit(m.GroupId); err != nil {
+			return nil, err
+		}
+	}
 	g, bytes := s.groups.At(m.GroupId), memberKeysBytes(m.GroupId, "")
 	if _, exists := groupAs[*shareGroup](g); exists {
 		c, err = s.findEmptyShareGroup(m.GroupId)

@@ -56,6 +56,9 @@ func (s *Groups) ShareHeartbeat(from Client, m *protocol.ShareGroupHeartbeatRequ
 
 func (s *Groups) shareHeartbeat(from Client, m *protocol.ShareGroupHeartbeatRequest) (*protocol.ShareGroupHeartbeatResponse, error) {
 	c, member, err := s.resolveShareMember(from, m)
+	if err == nil && member == nil {
+		err = s.admit(m.GroupId)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,8 @@ func (c *shareGroup) computeTarget() {
 	c.forEachSubscribedTopic(func(name string) {
 		size += len(filterByTopic(c.stateMetadata.initialized, c.groups.options.Topics.ID(name)))
 	})
-	if c.assignmentEpoch == 0 || size <= c.config().MaxInlineAssignment {
+	isInline := c.scheduler.reserveInline(c.groups, c, size, c.config().MaxInlineAssignment)
+	if c.assignmentEpoch == 0 || isInline {
 		c.scheduler.assignNow(c.groups, c, c.NewAssignmentJob())
 		return
 	}

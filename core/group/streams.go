@@ -193,6 +193,7 @@ func (c *streamsGroup) estimateBytes() {
 		}
 	}
 	c.estimatedBytes = n
+	c.groups.markResized(c.group)
 	c.groups.reserveBytes(c.estimatedBytes)
 }
 

@@ -84,6 +84,9 @@ func (s *Groups) StreamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeat
 
 func (s *Groups) streamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeatRequest) (*protocol.StreamsGroupHeartbeatResponse, []protocol.CreatableTopic, error) {
 	c, member, err := s.resolveStreamsMember(m)
+	if err == nil && member == nil {
+		err = s.admit(m.GroupId)
+	}
 	if m.MemberEpoch < 0 && m.ShutdownApplication && c != nil && c.numMembers() > 0 {
 		c.shutdownRequester = m.MemberId // also if the member was already removed
 	}

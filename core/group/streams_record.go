@@ -61,6 +61,9 @@ func (c *streamsGroup) applyToMember(id string, creates bool, f func(*streamsMem
 		m.sessionTimer.stop()
 		m.rebalanceTimer.stop()
 		c.members.Delete(id)
+		if len(c.owners) == 0 { // a map never shrinks, and an empty group may stay for days
+			c.owners = make(map[taskID][]taskOwner)
+		}
 	}
 }
 

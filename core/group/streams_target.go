@@ -3,7 +3,9 @@ package group
 // computeTarget computes the target assignment for the current group epoch, in the background if
 // the group is large. While topics are missing, the assignment is empty.
 func (c *streamsGroup) computeTarget() {
-	if d := c.newTaskInput(); c.assignmentEpoch == 0 || len(d.members)+len(d.tasks) <= c.config().MaxInlineAssignment {
+	d := c.newTaskInput()
+	isInline := c.scheduler.reserveInline(c.groups, c, len(d.members)+len(d.tasks), c.config().MaxInlineAssignment)
+	if c.assignmentEpoch == 0 || isInline {
 		c.scheduler.assignNow(c.groups, c, d.job())
 		return
 	}

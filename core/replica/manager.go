@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/clientstate"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -48,6 +49,7 @@ type Options struct {
 	ProducerExpiration  func() time.Duration // producer.id.expiration.ms
 	ProducerInterval    time.Duration        // producer.id.expiration.check.interval.ms
 	ProducerEntriesMax  func() int64         // producer.state.max.entries; nil means no limit
+	Budget              *clientstate.Budget  // the broker's memory for client state; may be nil
 	Observer            Observer             // may be nil
 	OnAppend            AppendObserver       // may be nil
 	Variant             Variant

@@ -3,14 +3,15 @@ package replica
 import (
 	"fmt"
 
+	"barnabas/core/internal/clientstate"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 )
 
 // checkProducerLimit rejects the batch of a producer that is new to the partition, if the broker
-// has producer.state.max.entries or more (rule A6). Only leaders check it, and they exempt markers
-// and internal topics, so that transactions and replication always complete.
+// has producer.state.max.entries or more (rule A6), or no memory for it (rule A11). Only leaders check
+// it, and they exempt markers and internal topics, so that transactions and replication always complete.
 //
 // The error is not retriable. The condition can last until entries expire, and clients would report
 // a timeout instead of the cause.
@@ -20,7 +21,8 @@ func (p *Partition) checkProducerLimit(h *record.Header) error {
 		return nil
 	}
 	entries, limit := int64(p.manager.directory.ProducerEntries()), limitOf()
-	if entries < limit || protocol.IsInternal(p.Topic) {
+	budget := p.manager.options.Budget
+	if entries < limit && !budget.IsLimited() || protocol.IsInternal(p.Topic) {
 		return nil
 	}
 	isKnown := p.Log.HasProducer(h.ProducerID)
@@ -29,6 +31,9 @@ func (p *Partition) checkProducerLimit(h *record.Header) error {
 	}
 	if isKnown {
 		return nil
+	}
+	if entries < limit {
+		return budget.Admit(clientstate.Producers)
 	}
 	return fmt.Errorf("%w: producer %d is new to %s-%d, and broker %d already tracks %d producer entries "+
 		"(producer.state.max.entries=%d): reuse producers, raise the limit or lower producer.id.expiration.ms",

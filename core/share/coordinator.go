@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/internal/clientstate"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -41,6 +42,7 @@ type Options struct {
 	TopicExists func(topic protocol.UUID) bool
 	// LeaderEpoch returns the current leader epoch of the key's partition.
 	LeaderEpoch func(Key) int32
+	Budget      *clientstate.Budget // the broker's memory for client state; may be nil
 }
 
 // State is the persistent state of a share partition, which is one group's progress in one
@@ -63,6 +65,7 @@ type stateEntry struct {
 	createTimestamp      int64         // wall-clock time in milliseconds
 	writeTimestamp       int64         // write time of the newest snapshot
 	snapshotOffset       record.Offset // the offset of its newest committed snapshot; -1 if there is none
+	measuredBytes        int
 }
 
 // Coordinator is the share coordinator for one partition of __share_group_state.
@@ -73,10 +76,17 @@ type Coordinator struct {
 	maxSnapshotBytes int    // the size of the largest snapshot so far
 	changes          uint64 // records in the log, excluding the snapshots that cleanUp causes
 	isLogCommitted   bool   // all replayed records are known to be committed
+	memoryBytes      int64  // the sum of the states' measuredBytes
+	releaseBudget    func()
 }
 
 // NewCoordinator returns the coordinator for an empty log.
-func NewCoordinator(host Host, o Options) *Coordinator { return &Coordinator{host: host, options: o} }
+func NewCoordinator(host Host, o Options) *Coordinator {
+	s := &Coordinator{host: host, options: o}
+	// The state only counts. The group coordinators admit the groups and members that create it.
+	s.releaseBudget = o.Budget.Register(clientstate.Groups, func() int64 { return s.memoryBytes })
+	return s
+}
 
 const (
 	// stateBatchBytes is the size of a state batch in a record. recordHeaderBytes is an upper bound
@@ -102,11 +112,12 @@ func RequestBytes(k Key, batches int) int {
 // Len returns the number of share partitions.
 func (s *Coordinator) Len() int { return s.byKey.Len() }
 
-// Resigned does nothing, because no request waits for a later decision.
-func (s *Coordinator) Resigned(error) {}
+// Resigned releases the memory budget. No request waits for a later decision.
+func (s *Coordinator) Resigned(error) { s.releaseBudget() }
 
 // Loaded is called after the replay. It starts the periodic cleanup of the log.
 func (s *Coordinator) Loaded() {
+	s.options.Budget.Loaded(clientstate.Groups)
 	s.host.OnCommit(func() { s.isLogCommitted = true })
 	s.DropDeleted()
 	s.scheduleCleanup(s.options.PruneInterval)
@@ -138,9 +149,23 @@ func (s *Coordinator) rewriteSnapshot(k *stateEntry) {
 	s.host.OnCommit(func() { k.snapshotOffset = at })
 }
 
-// trackSnapshotSize includes the state's snapshot in maxSnapshotBytes.
+// trackSnapshotSize includes the state's snapshot in maxSnapshotBytes, and updates its memory
+// estimate (rule A11).
 func (s *Coordinator) trackSnapshotSize(k *stateEntry) {
 	s.maxSnapshotBytes = max(s.maxSnapshotBytes, recordHeaderBytes+len(k.key.Group)+len(k.Batches)*stateBatchBytes)
+	n := stateMemory + 2*len(k.key.Group) + cap(k.Batches)*stateBatchBytes
+	s.memoryBytes += int64(n - k.measuredBytes)
+	k.measuredBytes = n
+}
+
+// stateMemory estimates the bytes of a state without its group ID and batches.
+const stateMemory = 250
+
+// uncount subtracts a state from the memory estimate, before it is deleted or replaced.
+func (s *Coordinator) uncount(key Key) {
+	if k := s.byKey.At(key.String()); k != nil {
+		s.memoryBytes -= int64(k.measuredBytes)
+	}
 }
 
 func (k *stateEntry) snapshotKey() protocol.Message {

@@ -53,6 +53,7 @@ func (s *Coordinator) apply(at record.Offset, key, value []byte) error {
 		k = Key{m.GroupId, m.TopicId, m.Partition}
 	}
 	if value == nil {
+		s.uncount(k)
 		s.byKey.Delete(k.String())
 		return nil
 	}
@@ -92,6 +93,7 @@ func (s *Coordinator) applySnapshot(at record.Offset, key Key, v *protocol.Share
 	if !areValidBatches(k.Batches) {
 		return fmt.Errorf("the snapshot of %.200q has invalid or unordered state batches", key)
 	}
+	s.uncount(key)
 	s.byKey.Set(key.String(), k)
 	s.trackSnapshotSize(k)
 	return nil

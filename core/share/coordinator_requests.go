@@ -155,6 +155,7 @@ func (s *Coordinator) Delete(key Key, reply func(error)) {
 func (s *Coordinator) remove(k *stateEntry) {
 	s.changes++
 	s.appendRecord(k.snapshotKey(), nil)
+	s.uncount(k.key)
 	s.byKey.Delete(k.key.String())
 }
 

@@ -58,6 +58,7 @@ func (s *Transactions) apply(key, value []byte) error {
 	}
 	id := k.(*protocol.TransactionLogKey).TransactionalId
 	if value == nil {
+		s.uncount(id)
 		s.byID.Delete(id)
 		return nil
 	}
@@ -80,7 +81,9 @@ func (s *Transactions) apply(key, value []byte) error {
 			t.addPartition(topic.Topic, p)
 		}
 	}
+	s.uncount(id)
 	s.byID.Set(id, t)
+	s.measure(t)
 	return nil
 }
 
@@ -131,6 +134,7 @@ func (s *Transactions) expire(wall int64) {
 	}
 	for _, id := range expired {
 		s.appendTombstone(id)
+		s.uncount(id)
 		s.byID.Delete(id)
 	}
 }

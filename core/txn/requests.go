@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"barnabas/core/internal/clientstate"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 )
@@ -19,7 +20,7 @@ var ErrNeedsID = errors.New("a fresh producer ID is required")
 //
 // Errors: INVALID_TRANSACTION_TIMEOUT; CONCURRENT_TRANSACTIONS while the previous transaction is
 // completing, including when this call aborts it; PRODUCER_FENCED for a producer that has been
-// replaced; those of RejectAhead.
+// replaced; POLICY_VIOLATION for a new ID at the memory limit; those of RejectAhead.
 func (s *Transactions) InitProducerID(m *protocol.InitProducerIdRequest, freshID int64, reply func(producer int64, epoch int16, err error)) {
 	reject := func(err error) { reply(noProducer, noEpoch, err) }
 	fail := func(err error) { s.respond(m.TransactionalId.Value, err, reject) }
@@ -35,6 +36,10 @@ func (s *Transactions) InitProducerID(m *protocol.InitProducerIdRequest, freshID
 	}
 	t := s.byID.At(m.TransactionalId.Value)
 	if t == nil {
+		if err := s.options.Budget.Admit(clientstate.TransactionalIDs); err != nil {
+			fail(err)
+			return
+		}
 		if freshID < 0 {
 			reply(noProducer, noEpoch, ErrNeedsID)
 			return
@@ -184,11 +189,18 @@ func (s *Transactions) respond(id string, err error, reply func(error)) {
 }
 
 // partitionsBytes estimates the size of the transaction's partitions in its record.
-func (t *transaction) partitionsBytes() int { return partitionsBytes(t.partitions()) }
+func (t *transaction) partitionsBytes() (n int) {
+	for name, partitions := range t.topics.All {
+		n += topicBytes(name, partitions)
+	}
+	return n
+}
+
+func topicBytes(name string, partitions []int32) int { return len(name) + 8 + 4*len(partitions) }
 
 func partitionsBytes(topics []protocol.AddPartitionsToTxnTopic) (n int) {
 	for _, topic := range topics {
-		n += len(topic.Name) + 8 + 4*len(topic.Partitions)
+		n += topicBytes(topic.Name, topic.Partitions)
 	}
 	return n
 }

@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/internal/clientstate"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -43,6 +44,7 @@ type Options struct {
 	// WriteMarkers writes the marker to all partitions of a transaction, and then calls the
 	// function.
 	WriteMarkers func(Marker, func())
+	Budget       *clientstate.Budget // the broker's memory for client state; may be nil
 }
 
 // Marker describes the markers that end a transaction.
@@ -116,6 +118,8 @@ type transaction struct {
 	transitions int // counts state transitions, to invalidate callbacks from earlier states
 	timer       *task.Timer
 	connections *currentConnections // nil unless ongoing, and while only brokers have added partitions
+
+	measuredBytes int
 }
 
 // Transactions is the transaction coordinator for one partition of __transaction_state.
@@ -124,10 +128,17 @@ type Transactions struct {
 	options Options
 	byID    ordered.Map[string, *transaction]
 	ages    env.RetentionClock
+
+	memoryBytes   int64 // the sum of the transactions' measuredBytes
+	releaseBudget func()
 }
 
 // New returns the state for an empty log.
-func New(host Host, o Options) *Transactions { return &Transactions{host: host, options: o} }
+func New(host Host, o Options) *Transactions {
+	s := &Transactions{host: host, options: o}
+	s.releaseBudget = o.Budget.Register(clientstate.TransactionalIDs, func() int64 { return s.memoryBytes })
+	return s
+}
 
 // recordOverheadBytes is an upper bound on the size of a record without its names.
 const recordOverheadBytes = 4 << 10
@@ -138,8 +149,8 @@ func (s *Transactions) MaxDecisionBytes() int {
 	return recordOverheadBytes + s.options.MaxPartitionsBytes
 }
 
-// Resigned does nothing, because no request waits for a later decision.
-func (s *Transactions) Resigned(error) {}
+// Resigned releases the memory budget. No request waits for a later decision.
+func (s *Transactions) Resigned(error) { s.releaseBudget() }
 
 // Loaded resumes the transactions of the log. An ongoing one gets the rest of its timeout, and the
 // markers of a prepared one are sent once its record is known to be committed.
@@ -169,6 +180,7 @@ func (s *Transactions) transitionTo(t *transaction, to state) {
 	staysOngoing := t.state == ongoing && to == ongoing
 	t.state, t.updateTimestamp = to, int64(s.host.Wall())
 	s.appendRecord(t)
+	s.measure(t)
 	if staysOngoing {
 		if mutant.On(mutant.TransactionWithoutEnd) {
 			t.transitions++
@@ -178,6 +190,7 @@ func (s *Transactions) transitionTo(t *transaction, to state) {
 	t.transitions++
 	t.connections = nil
 	t.timer.Stop()
+	t.timer = nil
 	if to == ongoing {
 		s.startTimeout(t, t.timeout)
 	}

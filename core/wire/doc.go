@@ -70,4 +70,11 @@
 // Many prompt clients that freeze at once can take the reserve until they are disconnected. The disk
 // and the workers that decompress serve all clients in arrival order. Why: a few clients on slow links
 // would otherwise hold all of the memory.
+//
+// Rule T10. Markers, verifications and share state go to another broker in batches, each on a
+// connection of its own (core/api/peer_batch.go). The receiver responds without the partitions that
+// commit much later than the others, and the sender repeats those apart from all other work. Gap: a
+// partition that stalls delays the work in its first batches by about 125 ms, or until the timeout if
+// the receiver runs release 0.6 or earlier. Why: under rule T4, one connection carries one commit at
+// a time.
 package wire

@@ -9,7 +9,7 @@ import (
 
 // memory.max.bytes is the budget for the resident size of the process. Each buffer and cache gets a
 // fixed fraction of it, but never more than its default. Go's heap gets what the buffers outside the
-// heap leave. Long-lived state, such as that of partitions and producers, is not bounded by it.
+// heap leave. The state that clients create gets a part of the heap. That of partitions is not bounded.
 
 const (
 	budgetConfig = "memory.max.bytes"
@@ -71,7 +71,9 @@ func WithMemoryBudget(s *config.Settings, containerLimit int64) *config.Settings
 	// The arena holds at least two chunks, and a slow reader pins a whole one.
 	const chunk, arena = "arena.chunk.bytes", "arena.max.bytes"
 	s = s.WithDefault(chunk, min(sizeOf(s, chunk), budgetShare(budget, 128)))
-	return s.WithDefault(arena, max(s.Long(arena), 2*sizeOf(s, chunk)))
+	s = s.WithDefault(arena, max(s.Long(arena), 2*sizeOf(s, chunk)))
+	// If one of three brokers fails, the state of each other one grows by half.
+	return s.WithDefault("client.state.max.bytes", HeapLimit(s, 1)/3*2&^(mib-1))
 }
 
 // brokerBudget returns this broker's part of the budget, or 0 if there is none.

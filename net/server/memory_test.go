@@ -70,3 +70,12 @@ func TestSizesDeriveFromTheBudget(t *testing.T) {
 		}
 	}
 }
+
+func TestClientStateFitsTheHeapAfterAFailover(t *testing.T) {
+	for _, limit := range []int64{64 * mib, 256 * mib, 1 << 40} {
+		s := WithMemoryBudget(parseConfigs(t), limit)
+		if state, heap := s.Long("client.state.max.bytes"), HeapLimit(s, 1); state < heap/2 || state*3/2 > heap {
+			t.Errorf("container limit %d: client state may take %d bytes of a heap of %d", limit, state, heap)
+		}
+	}
+}

@@ -187,7 +187,7 @@ var adviceByCode = map[protocol.Error]advice{
 		"use a topic in the current format",
 	},
 	protocol.ErrPolicyViolation: {
-		"a policy forbids the request, or a new producer exceeds the broker's producer.state.max.entries",
+		"a policy forbids the request, or the broker is at client.state.max.bytes or producer.state.max.entries",
 		"the message names the policy; contact the operators",
 	},
 	protocol.ErrOutOfOrderSequenceNumber: {

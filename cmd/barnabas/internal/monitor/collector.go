@@ -128,6 +128,8 @@ func (c *collector) collectPartitions(s emitter, m *core.Metrics) {
 	s.value(metricLogBytes, float64(m.LogBytes))
 	s.value(metricProducerEntries, float64(m.ProducerEntries))
 	s.value(metricProducerEntriesLimit, float64(m.ProducerEntriesMax))
+	s.value(metricClientState, float64(m.ClientStateBytes))
+	s.value(metricClientStateLimit, float64(m.ClientStateBytesMax))
 }
 
 func (c *collector) collectDisk(s emitter, m *core.Metrics) {

@@ -212,6 +212,7 @@ var memoryBudgets = []memoryBudget{
 	{"queued.max.response.bytes", oneMiB},
 	{"log.cleaner.dedupe.buffer.size", oneMiB},
 	{"remote.log.storage.cache.bytes", oneMiB},
+	{"client.state.max.bytes", oneMiB},
 }
 
 type memoryBudget struct {

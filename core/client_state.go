@@ -1,0 +1,30 @@
+package core
+
+import (
+	"time"
+
+	"barnabas/core/event"
+	"barnabas/core/internal/clientstate"
+	"barnabas/core/task"
+)
+
+const (
+	// producerEntryBytes estimates the memory of one producer in one partition.
+	producerEntryBytes = 64
+	// clientStateLogInterval is the minimum time between log lines about rejected client state.
+	clientStateLogInterval = time.Minute
+)
+
+// newClientStateBudget returns the budget of rule A11. It logs its rejections, because most
+// responses have no field for a message.
+func (b *Broker) newClientStateBudget() *clientstate.Budget {
+	var nextLog task.Instant
+	budget := clientstate.New(func() int64 { return b.config.Long(clientstate.Config) }, func(err error) {
+		if now := b.env.Loop.Now(); now >= nextLog {
+			nextLog = now.Add(clientStateLogInterval)
+			event.APIClientStateLimit.Logf(b.env.Talk, "rejecting new client state: %v", err)
+		}
+	})
+	budget.Register(clientstate.Producers, func() int64 { return int64(b.directory.ProducerEntries()) * producerEntryBytes })
+	return budget
+}
