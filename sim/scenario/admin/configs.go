@@ -264,6 +264,6 @@ func (w *configsWalk) checkShareStateTopicProtected() {
 	} {
 		r.Step("alter __share_group_state: %+v", one)
 		requested := []configChange{{resource{resourceTopic, "__share_group_state"}, []alteration{one}}}
-		expectedErrors{protocol.ErrInvalidConfig}.check(r, "altering the config", sendIncremental(r, requested, false)[0].ErrorCode)
+		expectedErrors{protocol.ErrInvalidConfig}.check(r, "altering the config", sendIncremental(r, r.Any(), requested, false)[0].ErrorCode)
 	}
 }

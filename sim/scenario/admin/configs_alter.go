@@ -55,10 +55,13 @@ func (w *configsWalk) send(requested []configChange, replaces, validateOnly bool
 	if replaces {
 		send = sendAlterConfigs
 	}
-	responses, taken := send(r, requested, validateOnly), map[resource]configValues{}
+	via := r.Any()
+	responses, taken := send(r, via, requested, validateOnly), map[resource]configValues{}
 	scenario.Same(r, "number of results", len(responses), len(requested))
-	for i, c := range requested {
+	forwarded, misdirected := w.splitMisdirected(requested, via.Broker)
+	for i, c := range slices.Concat(forwarded, misdirected) {
 		after, errs := w.predict(c, replaces)
+		errs.addIf(i >= len(forwarded), protocol.ErrInvalidConfig)
 		errs.addIf(count(named, func(of resource) bool { return of == c.resource }) > 1, protocol.ErrInvalidRequest)
 		scenario.Same(r, "resource of a result", resource{responses[i].ResourceType, responses[i].ResourceName}, c.resource)
 		if errs.check(r, "altering "+c.resource.String(), responses[i].ErrorCode) && !validateOnly {
@@ -68,6 +71,26 @@ func (w *configsWalk) send(requested []configChange, replaces, validateOnly bool
 	maps.Copy(w.dynamic, taken) // each item is validated against the configs from before the request
 	r.Settle()
 	return named
+}
+
+// splitMisdirected separates the changes that the broker via rejects itself, and lists last: a TLS config
+// must be sent to the running broker that it is for. Of repeated resources, the last one decides.
+func (w *configsWalk) splitMisdirected(requested []configChange, via int32) (forwarded, misdirected []configChange) {
+	setsTLS := func(a alteration) bool { return strings.HasPrefix(a.Name, "ssl.") && a.ConfigOperation != opDelete }
+	isMisdirected := map[resource]bool{}
+	for _, c := range requested {
+		isOther := func(id int32) bool { return id != via && brokerName(id) == strings.TrimLeft(c.resource.name, "0") }
+		isForOther := c.resource.kind == resourceBroker && slices.ContainsFunc(w.r.Serving(), isOther)
+		isMisdirected[c.resource] = isForOther && slices.ContainsFunc(c.alterations, setsTLS)
+	}
+	for _, c := range requested {
+		if isMisdirected[c.resource] {
+			misdirected = append(misdirected, c)
+		} else {
+			forwarded = append(forwarded, c)
+		}
+	}
+	return forwarded, misdirected
 }
 
 func (w *configsWalk) randomAlteration(kind int8, replaces bool) alteration {
@@ -146,19 +169,20 @@ func applyListOp(list string, a alteration) string {
 	return strings.Join(words, ",")
 }
 
-func sendIncremental(r *scenario.Run, requested []configChange, validateOnly bool) (all []alterResult) {
+func sendIncremental(r *scenario.Run, via *scenario.Conn, requested []configChange, validateOnly bool) (all []alterResult) {
 	request := &protocol.IncrementalAlterConfigsRequest{ValidateOnly: validateOnly}
 	for _, c := range requested {
 		request.Resources = append(request.Resources,
 			protocol.IncrementalAlterConfigsResource{ResourceType: c.resource.kind, ResourceName: c.resource.name, Configs: c.alterations})
 	}
-	for _, row := range scenario.Change[*protocol.IncrementalAlterConfigsResponse](r, request, r.Version(request, 0, scenario.Latest)).Responses {
+	for _, row := range scenario.Ask[*protocol.IncrementalAlterConfigsResponse](via, request, r.Version(request, 0, scenario.Latest)).Responses {
 		all = append(all, alterResult(row))
 	}
+	r.Agree()
 	return all
 }
 
-func sendAlterConfigs(r *scenario.Run, requested []configChange, validateOnly bool) []alterResult {
+func sendAlterConfigs(r *scenario.Run, via *scenario.Conn, requested []configChange, validateOnly bool) []alterResult {
 	request := &protocol.AlterConfigsRequest{ValidateOnly: validateOnly}
 	for _, c := range requested {
 		row := protocol.AlterConfigsResource{ResourceType: c.resource.kind, ResourceName: c.resource.name}
@@ -167,5 +191,7 @@ func sendAlterConfigs(r *scenario.Run, requested []configChange, validateOnly bo
 		}
 		request.Resources = append(request.Resources, row)
 	}
-	return scenario.Change[*protocol.AlterConfigsResponse](r, request, r.Version(request, 0, scenario.Latest)).Responses
+	response := scenario.Ask[*protocol.AlterConfigsResponse](via, request, r.Version(request, 0, scenario.Latest))
+	r.Agree()
+	return response.Responses
 }

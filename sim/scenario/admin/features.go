@@ -185,7 +185,7 @@ func (w *featuresWalk) probeMinISR() {
 	w.compare(id, []resource{of}, func(resource) expectedErrors { return nil })
 	r.Step("override min.insync.replicas on broker %d", id)
 	errs.addIf(w.levels[featureEligible] > 0, protocol.ErrInvalidConfig)
-	responses := sendIncremental(r, []configChange{{of, []alteration{{Name: "min.insync.replicas", Value: protocol.String("2")}}}}, false)
+	responses := sendIncremental(r, r.Any(), []configChange{{of, []alteration{{Name: "min.insync.replicas", Value: protocol.String("2")}}}}, false)
 	if errs.check(r, "altering the config", responses[0].ErrorCode) {
 		w.dynamic[of] = configValues{"min.insync.replicas": "2"}
 	}
