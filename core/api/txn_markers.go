@@ -31,8 +31,9 @@ type pendingMarkers struct {
 	shard     *coordinator.Shard[*txn.Transactions]
 	marker    protocol.WritableTxnMarker // without topics
 	done      func()
-	remaining int  // partitions without a marker yet
-	isFenced  bool // a newer coordinator has taken over
+	remaining int                // partitions without a marker yet
+	failed    []awaitedPartition // those that wait for the next retry
+	isFenced  bool               // a newer coordinator has taken over
 }
 
 // write calls done when every partition of the transaction has its marker. It retries indefinitely,
@@ -106,7 +107,19 @@ func (e *pendingMarkers) onResult(to awaitedPartition, code protocol.Error) {
 		}
 		e.countDown()
 	default:
-		h.env.Loop.At(h.env.Loop.Now().Add(markerBackoff), func() { e.send(to) })
+		e.failed = append(e.failed, to)
+		if len(e.failed) == 1 {
+			h.env.Loop.At(h.env.Loop.Now().Add(markerBackoff), e.retry)
+		}
+	}
+}
+
+// retry sends the failed markers together, so that they share requests again.
+func (e *pendingMarkers) retry() {
+	failed := e.failed
+	e.failed = nil
+	for _, to := range failed {
+		e.send(to)
 	}
 }
 

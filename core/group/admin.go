@@ -124,8 +124,7 @@ func (s *Groups) deleteGroup(g *group) {
 	if g.serverSide != nil {
 		g.serverSide.writeTombstones()
 	}
-	s.groups.Delete(g.id)
-	s.markResized(g)
+	s.removeGroup(g)
 }
 
 // OffsetsBytes returns an upper bound on the size of the tombstones for all offsets of a group.

@@ -60,6 +60,13 @@ func (s *Groups) memoryBytes() int64 {
 	return s.memory.bytes
 }
 
+// removeGroup removes a group, and measures at once so that the meter does not keep it in memory.
+func (s *Groups) removeGroup(g *group) {
+	s.markResized(g)
+	s.groups.Delete(g.id)
+	s.memoryBytes()
+}
+
 func (g *group) auditMemory(a *assert.Audit) {
 	if n := g.memoryBytes(); !g.isResized && n != g.measuredBytes {
 		a.Failf("group %s takes %d bytes, but is counted with %d", g.id, n, g.measuredBytes)

@@ -134,6 +134,6 @@ func (s *Groups) replayClassic(id string, v *protocol.GroupMetadataValue) {
 func (s *Groups) removeIfUnused(g *group) {
 	s.markResized(g)
 	if g.offsets.Len() == 0 && g.serverSide == nil && len(g.obsolete) == 0 && g.classic.isUnused() {
-		s.groups.Delete(g.id)
+		s.removeGroup(g)
 	}
 }
