@@ -43,7 +43,7 @@ var procedureTests = map[string]map[string]string{
 		"Backups and copies":     "TestTieredRestartFromBackup TestTieredCopyWithItsOwnStore TestTieredCopyUsedTheStoreFirst tiered-restore",
 	},
 	"docs/UPGRADING.md": {
-		"From 0.6": "", "From earlier releases": "", "While releases are mixed": "",
+		"What each release adds": "", "From 0.6": "", "From earlier releases": "", "While releases are mixed": "",
 
 		"Steps":     "TestUpgrade TestTieredReleasedSampleOpens TestReleasedDirectoryKeepsSchemasAndSetAsideRecords",
 		"Roll back": "TestUpgrade TestRollBackOneBroker",
@@ -110,6 +110,25 @@ func TestDocsRulesHaveOwners(t *testing.T) {
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("%s/doc.go explains the rules %v, but docs/RULES.md lists %v", dir, got, want)
+		}
+	}
+}
+
+func TestDocsIndexReachesEveryPage(t *testing.T) {
+	pages := readDocs(t)
+	for page := range pages {
+		if name := filepath.Base(page); name != "README.md" && !strings.Contains(pages["docs/README.md"], "]("+name) {
+			t.Errorf("docs/README.md does not link to %s", name)
+		}
+	}
+}
+
+func TestDocsHaveASectionForEachAlert(t *testing.T) {
+	sections := anchors(readDocs(t)["docs/TROUBLESHOOTING.md"])
+	runbook := regexp.MustCompile(`runbook_url: ".*/TROUBLESHOOTING.md#(.*)"`)
+	for _, alert := range strings.Split(readAll(t, "cmd/barnabas/package/alerts.yml"), "- alert: ")[1:] {
+		if m := runbook.FindStringSubmatch(alert); m == nil || !slices.Contains(sections, m[1]) {
+			t.Errorf("alert %s links to no section of docs/TROUBLESHOOTING.md", strings.Fields(alert)[0])
 		}
 	}
 }
