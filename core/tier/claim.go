@@ -24,6 +24,7 @@ type storeClaims struct {
 	turn      semaphore     // held while a claim is made, which all waiting jobs then share
 	requested record.Offset // the last claim that was begun
 	stored    Writer        // the last claim whose writer object exists
+	lost      Writer        // a stored claim that a later listing lacks; naming it would stop all brokers
 	granted   record.Offset // the last claim after which the store was this history's, or 0
 
 	attempts     int
@@ -178,7 +179,7 @@ func (m *Manager) reportClaims(heartbeat *protocol.BrokerHeartbeatRequest) {
 	}
 	last, hasLast := ParseWriter(image.LastWriter())
 	isInStore := image.LastWriter() == m.writers.confirmed || last.Incarnation == m.options.Incarnation()
-	if c.stored.Epoch > 0 && (!hasLast || isInStore && c.stored.Epoch > last.Epoch) {
+	if c.stored.Epoch > 0 && c.stored != c.lost && (!hasLast || isInStore && c.stored.Epoch > last.Epoch) {
 		heartbeat.StoredWriter, heartbeat.ReplacedWriter = c.stored.Name(), image.LastWriter()
 	}
 }

@@ -119,7 +119,7 @@ func (m *Manager) listWriters(t *task.Task) error {
 	w, prefix, began := &m.writers, WritersPrefix(m.options.ClusterID), m.env.Loop.Now()
 	last, hasLast := ParseWriter(m.options.Image().LastWriter())
 	var own []Writer
-	isFound := false
+	isFound, stored := false, m.claims.stored // a claim that is stored during the listing need not be in it
 	err := m.store.listAll(t, prefix, "", func(_ *task.Task, page []env.ListedObject) error {
 		for _, listed := range page {
 			writer, ok := ParseWriter(strings.TrimPrefix(listed.Name, prefix))
@@ -135,6 +135,9 @@ func (m *Manager) listWriters(t *task.Task) error {
 	})
 	if err != nil {
 		return err
+	}
+	if !slices.Contains(own, stored) {
+		m.claims.lost = stored
 	}
 	if mutant.On(mutant.AnyStoreWillDo) {
 		isFound = hasLast
@@ -186,6 +189,9 @@ func (m *Manager) watchWriters(t *task.Task) {
 func (m *Manager) deleteOldWriters(t *task.Task) {
 	own, stored := m.writers.own, m.claims.stored
 	m.writers.own = nil
+	if stored == m.claims.lost {
+		return
+	}
 	for _, old := range own {
 		if old.Epoch < stored.Epoch && (m.isForeignStore() || m.deleteName(t, WritersPrefix(m.options.ClusterID)+old.Name()) != nil) {
 			return // repeated after the next listing

@@ -359,3 +359,24 @@ func TestFewObjectsOvertakeAHungUpload(t *testing.T) {
 	b.advance(10 * testInterval)
 	b.wantStarts(0, 8*(MaxOvertaking+4))
 }
+
+// The operator recreates only the writer object that the metadata names.
+func TestClaimThatWasLostWithTheStoreIsNotNamed(t *testing.T) {
+	b := newClaimingBroker(t)
+	b.run(func(t *task.Task) { _ = b.tier.storeClaim(t) })
+	named, lost := b.image.LastWriter(), b.tier.claims.stored.Name()
+	if named == lost {
+		t.Fatal("the metadata already names the new claim")
+	}
+	b.Store.Remove(WritersPrefix("cluster") + lost)
+	b.Store.Write(WritersPrefix("cluster")+named, nil)
+	b.run(func(t *task.Task) { _ = b.tier.listWriters(t) })
+	b.Do(func() { b.heartbeat(nil, func() {}) })
+	b.advance(writersMaxAge + testInterval)
+	if b.image.LastWriter() == lost {
+		t.Errorf("the metadata names %s, which is not in the store", lost)
+	}
+	b.produce(8)
+	b.advance(10 * testInterval)
+	b.wantStarts(0, 16)
+}
