@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/event"
 	"barnabas/core/internal/health"
+	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -122,7 +123,7 @@ func (h *brokerHealth) sample() {
 	b, before := h.broker, h.monitor.Report()
 	writes, isReading := b.directory.Progress()
 	lacksMetadata := h.hasSession() && int64(b.image.End) < h.committedEnd && !h.isDiskFull()
-	if mutant.On(mutant.HungDiskUnnoticed) {
+	if mutant.On(planted.HungDiskUnnoticed) {
 		return
 	}
 	h.monitor.Observe(h.now(), writes, health.Progress{Position: uint64(b.image.End), IsWaiting: lacksMetadata})

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
@@ -38,7 +39,7 @@ const surveyVersion = 12
 // advance begins, repeats or ends the survey.
 func (s *peerSurvey) advance(h *brokerHealth) {
 	b := h.broker
-	if mutant.On(mutant.FencedLeaderKeepsClients) {
+	if mutant.On(planted.FencedLeaderKeepsClients) {
 		return
 	}
 	if h.hasSession() {

@@ -7,20 +7,12 @@ const (
 	MetadataCacheStale
 )
 
-// BacklogEvicted makes the arena evict by age alone.
-const BacklogEvicted ID = 4600
-
 func speedMutants() []Entry {
 	return []Entry{
 		{
 			ID: EvictedTailServed, Name: "evicted-tail-served",
 			Origin: "reads still find a chunk whose memory the arena has returned (rule A1)",
 			Claim:  "C5", Invariant: "CorruptBatch", Package: "core/storage/journal",
-		},
-		{
-			ID: BacklogEvicted, Name: "backlog-evicted",
-			Origin: "large appends push batches that await writeback out of the arena (rule A2)",
-			Claim:  "C11", Invariant: "CostsTooMuch", Package: "core/storage/journal",
 		},
 		{
 			ID: HotGroupAcknowledged, Name: "hot-group-acknowledged",

@@ -1,0 +1,22 @@
+package planted
+
+import "barnabas/core/mutant"
+
+// Mutants that stall or slow a broker.
+var (
+	HungDiskUnnoticed = declare(mutant.Entry{
+		Name:   "hung-disk-unnoticed",
+		Origin: "a broker whose disk hangs sends ordinary heartbeats, and keeps its leaderships",
+		Claim:  "C6", Invariant: "NotInTime", Package: "core", Profile: "scenarios",
+	})
+	FencedLeaderKeepsClients = declare(mutant.Entry{
+		Name:   "fenced-leader-keeps-clients",
+		Origin: "a broker that cannot reach the controller keeps the clients of its former partitions",
+		Claim:  "C6", Invariant: "NotInTime", Package: "core", Profile: "scenarios",
+	})
+	BacklogEvicted = declare(mutant.Entry{
+		Name:   "backlog-evicted",
+		Origin: "large appends push batches that await writeback out of the arena (rule A2)",
+		Claim:  "C11", Invariant: "CostsTooMuch", Package: "core/storage/journal", Profile: "scenarios",
+	})
+)
