@@ -16,6 +16,7 @@ import (
 var procedureTests = map[string]map[string]string{
 	"docs/OPERATING.md": {
 		"Install": "", "Platforms": "", "Run as a service": "", "Production checklist": "", "Monitor": "", "Logging": "",
+		"Size and tune": "", "Capacity": "", "Memory": "", "Lagging consumers": "", "Slow consumers": "", "Failover": "",
 		"Groups and transactions": "", "Failures": "", "Too many producers": "", "Too much client state": "", "A long outage with compacted topics": "",
 
 		"Run a cluster":                "TestRealCluster TestGrowAndDecommission",
@@ -110,6 +111,16 @@ func TestDocsRulesHaveOwners(t *testing.T) {
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("%s/doc.go explains the rules %v, but docs/RULES.md lists %v", dir, got, want)
+		}
+	}
+}
+
+func TestDocsLinkTheRulesThatTheyCite(t *testing.T) {
+	unlinked := regexp.MustCompile(`\b[Rr]ules?\s+[A-Z]\d+\b`)
+	for page, text := range readDocs(t) {
+		isGenerated := strings.Contains(strings.ToLower(strings.Join(strings.SplitN(text, "\n", 6)[:5], " ")), "generated")
+		if found := unlinked.FindString(prose(text)); found != "" && !isGenerated && page != "docs/RULES.md" {
+			t.Errorf("%s cites %q without a link such as [S1](RULES.md#s1)", page, found)
 		}
 	}
 }

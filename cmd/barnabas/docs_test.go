@@ -131,8 +131,13 @@ func TestDocsNameFilesThatExist(t *testing.T) {
 	}
 }
 
-// anchors returns the link anchors of a page's headings.
+var ruleAnchor = regexp.MustCompile(`<a id="(\w+)">`)
+
+// anchors returns the link anchors of a page's headings and rules.
 func anchors(page string) (all []string) {
+	for _, m := range ruleAnchor.FindAllStringSubmatch(page, -1) {
+		all = append(all, m[1])
+	}
 	for _, m := range heading.FindAllStringSubmatch(prose(page), -1) {
 		plain := regexp.MustCompile(`[^\w\- ]`).ReplaceAllString(strings.ToLower(m[1]), "")
 		all = append(all, strings.ReplaceAll(plain, " ", "-"))
