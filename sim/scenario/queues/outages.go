@@ -9,12 +9,17 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 	"barnabas/sim/scenario/internal/blocked"
 )
 
 func outagesSetup(*scenario.Draws) scenario.Setup {
-	return withLockBounds(scenario.Setup{Brokers: 4, Voters: 1, Apart: true}).With(deadLetterConfig, deadLetterPrefix, "min.insync.replicas", "1",
+	// A deposed leader must reach the share coordinator's fencing before it gives way (rule S36), so the
+	// brokers assume a longer session than the controller grants.
+	longSession := []plan.Setting{{Name: "broker.session.timeout.ms", Value: "30000"}}
+	own := map[int32][]plan.Setting{2: longSession, 3: longSession, 4: longSession}
+	return withLockBounds(scenario.Setup{Brokers: 4, Voters: 1, Apart: true, Own: own}).With(deadLetterConfig, deadLetterPrefix, "min.insync.replicas", "1",
 		"share.coordinator.state.topic.num.partitions", "1", "share.coordinator.state.topic.replication.factor", "1",
 		"share.coordinator.state.topic.min.isr", "1", "offsets.topic.num.partitions", "1")
 }
