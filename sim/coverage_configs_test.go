@@ -39,6 +39,8 @@ var configsNotGenerated = map[string]string{
 	"producer.state.max.entries": "scenarios only",
 	"client.state.max.bytes":     "workloads expect no rejections; core tests it",
 
+	"tail.cache.bytes": "accepted, but without effect",
+
 	"memory.max.bytes": "real process only", "cordoned.log.dirs": "affects only placement; core tests it",
 
 	"quarantine.max.bytes": "at the limit a replica waits for an operator, which no plan has; core/storage tests it",

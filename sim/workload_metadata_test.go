@@ -8,12 +8,15 @@ import (
 	"barnabas/sim/client"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/ledger"
+	"barnabas/sim/plan"
 )
 
 // A client that waited for the same unresponsive brokers at each lookup would stall although its
 // partition is healthy.
 func TestClientAvoidsUnresponsiveBrokers(t *testing.T) {
-	p := Draw(Options{Seed: 1, Virtual: time.Minute, Profile: "no-faults", Brokers: 3})
+	// The responsive broker must not give way, which would close the connection (rule S36).
+	longSession := []plan.Setting{{Name: "broker.session.timeout.ms", Value: "600000"}}
+	p := Draw(Options{Seed: 1, Virtual: time.Minute, Profile: "no-faults", Brokers: 3, Set: longSession})
 	p.Clients, p.Faults = nil, nil
 	s := newSimulation(p, Options{})
 	s.build()

@@ -125,12 +125,12 @@ func TestNullDefaultsAreKafkas(t *testing.T) {
 	}
 }
 
-// extensionTag is the tag of the fields that Kafka does not have.
-const extensionTag = 63
+// minExtensionTag is the lowest tag of the fields that Kafka does not have.
+const minExtensionTag = 50
 
 func nullsBelow(path string, s *structure, out map[string]bool) {
 	for _, f := range s.fields {
-		if f.tag == extensionTag {
+		if f.tag >= minExtensionTag {
 			continue
 		}
 		name := path + "." + f.name

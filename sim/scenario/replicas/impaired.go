@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/sim/plan"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/scenario"
 	"barnabas/sim/scenario/internal/blocked"
 )
@@ -56,7 +56,8 @@ func playImpaired(r *scenario.Run) {
 
 func (m *impairment) hang(broker int32) {
 	m.Step("the disk of broker %d hangs", broker)
-	m.Cluster.(scenario.Injector).Inject(plan.Fault{Kind: plan.HungDisk, Broker: broker, For: hangTime})
+	fault := &nemesis.HungDisk{Header: nemesis.Header{Broker: broker}, For: hangTime}
+	m.Cluster.(scenario.Injector).Inject(nemesis.Encode(fault))
 }
 
 // awaitClients waits until all clients have made progress under the fault that begins now.
