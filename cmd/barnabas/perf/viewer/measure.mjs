@@ -22,7 +22,8 @@ async function perform([kind, i]) {
   }
   do await new Promise(requestAnimationFrame); while (find("#app").ariaBusy === "true");
   await new Promise((resolve) => setTimeout(resolve)); // runs after the frame is painted
-  if (result() === before) throw new Error(`${kind} ${i} had no effect`);
+  const isDeclined = kind === "branch" && find(".added.warning") !== null; // the page has run the plan, and says why
+  if (result() === before && !isDeclined) throw new Error(`${kind} ${i} had no effect`);
   return performance.now() - began;
 }
 
@@ -41,6 +42,7 @@ try {
       const times = [];
       for (let i = 0; i < (kind === "branch" ? Math.min(moves, 4) : moves); i++) {
         times.push(await page.evaluate(perform, /** @type {[string, number]} */ ([kind, i])));
+        for (const reason of await page.locator(".added.warning .grow").allTextContents()) console.log(`${name}: ${reason}`);
         if (kind === "branch") await page.getByRole("button", { name: "Undo" }).click().then(() => settle(page));
       }
       const [median, most] = [times.sort((a, b) => a - b)[times.length >> 1], Math.max(...times)];
