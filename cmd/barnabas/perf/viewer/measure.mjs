@@ -12,7 +12,8 @@ const targets = { step: 100, drag: 100, branch: 1000 };
  */
 async function perform([kind, i]) {
   const find = (/** @type {string} */ selector) => /** @type {HTMLInputElement} */ (document.querySelector(selector));
-  const result = () => kind === "branch" ? find(".digest").textContent : find(".now").dataset.at;
+  // A fault is listed once its branch has run. The digest need not change, for example if the broker is down.
+  const result = () => kind === "branch" ? find(".added")?.textContent : find(".now").dataset.at;
   const [before, began, slider] = [result(), performance.now(), find("[type=range]")];
   if (kind === "step") find(`[aria-label="${i % 8 < 4 ? "Previous" : "Next"} step"]`).click();
   if (kind === "branch") /** @type {HTMLElement} */ (document.querySelectorAll(".danger")[i]).click();
@@ -22,8 +23,7 @@ async function perform([kind, i]) {
   }
   do await new Promise(requestAnimationFrame); while (find("#app").ariaBusy === "true");
   await new Promise((resolve) => setTimeout(resolve)); // runs after the frame is painted
-  const isDeclined = kind === "branch" && find(".added.warning") !== null; // the page has run the plan, and says why
-  if (result() === before && !isDeclined) throw new Error(`${kind} ${i} had no effect`);
+  if (result() === before) throw new Error(`${kind} ${i} had no effect`);
   return performance.now() - began;
 }
 
