@@ -235,6 +235,9 @@ func (all *fetchSessionCache) partitionLimit() int {
 // admitConsumer reports whether a consumer's new session with count partitions fits into memory, and
 // evicts unused sessions to that end. Without a session, the consumer sends full fetch requests.
 func (all *fetchSessionCache) admitConsumer(count int) bool {
+	if all.partitionCount+count > all.maxPartitions { // only the memory budget justifies an eviction
+		return false
+	}
 	for all.partitionCount+count > all.partitionLimit() || all.budget.Admit(clientstate.Sessions) != nil {
 		if len(all.lru) == 0 || all.env.Loop.Now() <= all.lru[0].lastUsed.Add(all.evictAfter) {
 			return false
