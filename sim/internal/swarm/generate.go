@@ -77,7 +77,7 @@ func Generate(o Options) *plan.Plan {
 	buggify := topology.oneIn(2)
 	noFaults := topology.oneIn(10) && !g.profile.reference && !g.profile.operator || g.profile.noFaults
 	several, brokers := topology.oneIn(2) || g.profile.multiBroker, 1
-	isSwarm := o.Profile == "" || o.Profile == "swarm"
+	isSwarm := o.Profile == "" || o.Profile == "swarm" || g.profile.experimental
 	if g.chooseCompound(isSwarm && !noFaults); g.profile.compound {
 		noFaults, several = false, several || topology.below(4) > 0
 	}
