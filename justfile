@@ -237,7 +237,7 @@ explore STATES='3000000':
     go test ./fuzz/explore -run '^Test.*(Invariants|Ranking)$' -count=1 -v -timeout 1h -explore.large
     TEST_FULL=1 go test ./fuzz/explore -run '^TestStaleISR' -count=1 -v
 
-# Print the shortest trace that violates an invariant of a model (docs/DESIGN.md has the names).
+# Print the shortest trace that violates an invariant of a model (docs/DESIGN.md has examples).
 counterexample NAME:
     TEST_FULL=1 go test ./fuzz/explore -v -skip '^TestReplicationNeedsItsRules$' -run '^Test(.*NeedsItsRules|RemovalLimits|ReplicationRankingNeedsItsConditions)$/^'{{quote(NAME)}}'$'
 
