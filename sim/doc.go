@@ -265,7 +265,7 @@
 // more than a quarter since the last release.
 //
 // "just sim-scale" takes 10 and 100 brokers with 2,000 replicas each through a rolling restart of
-// all brokers and the loss of a rack. docs/SIZING.md has its cost and results. It fails if
+// all brokers and the loss of a rack. It needs about 14 GB of memory. It fails if
 // metadata bytes or the controller's work grow faster than the affected replicas, or if failover
 // slows down. At that size the per-step replica checks run every 250 ms, audits run only at the
 // end, and the replication model is off. "go test" runs 6 and 15 brokers with all checks.

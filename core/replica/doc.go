@@ -20,6 +20,39 @@
 // An out-of-sync follower fetches four times replica.fetch.max.bytes at once. Backpressure slows
 // producers only if that is not enough to catch up.
 //
+// # Deleted records
+//
+// A follower could have diverged below its leader's log start offset, and keep producer state for
+// batches that never committed. These followers therefore restart their logs, empty, at the
+// leader's start (empty_follower.go). A member is a replica in the ISR or the ELR.
+//
+//   - A follower that is not a member, if its records end at the leader's start, so that none of
+//     them can be compared.
+//   - An empty follower that is not a member, if it starts above the leader and has no epochs, or
+//     if it starts at the same offset and its last deleted record has another epoch than the
+//     leader's.
+//   - Any empty follower without epochs that would otherwise skip records of the leader's own
+//     epoch.
+//
+// The ISR of a rebuilt quorum may be stale, so none of its replicas counts as a member until it has
+// caught up. Even that is no proof, because a stale ISR can elect logs of different histories in
+// turn. A log that restarts at a higher offset therefore takes over the epoch of its leader's last
+// deleted record (S31).
+//
+// Gap: an empty log lacks that epoch if it restarted under release 0.5 or earlier, or at an offset
+// that was not above its previous start. After a quorum is rebuilt, such a log restarts again under
+// a leader that has deleted less. If its replica is elected before it has copied that leader's
+// records, it reuses deleted offsets. A leader with such a log also cannot tell that a member
+// diverged below its start. This case lies beyond the bounds of the models in fuzz/explore.
+//
+// # Corrupt leaders
+//
+// A leader may find its corruption only after the election. If it is alone in the ISR and no
+// follower has one of the corrupt batches, it yields to an intact ELR member, through a log
+// comparison if that member is unverified. The leader does not wait for the repair of the other
+// batches, because a compacted range is repaired completely or not at all. It does wait while any
+// replica has not fetched from it, because that replica may have the batch.
+//
 // # Rules
 //
 // docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not

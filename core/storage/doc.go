@@ -145,6 +145,21 @@
 // directly follow a corrupt range. Restoring a single file from a backup does not bring its offsets
 // back online.
 //
+// # Merges
+//
+// A merge (repair_merge.go) takes each batch from the replica that has the most of its records, so
+// a gap replaces no batch. There is one exception. A replica may be corrupt where another has
+// dropped a tombstone or a marker, and may still have the older value, which the merge would bring
+// back. Unless it has compacted past that offset itself, it yields below it: the batches and gaps
+// of the others take precedence. If a merge cannot do without the records of a replica that yields,
+// then none yields, and the offsets of the possible tombstones are lost too.
+//
+// The loss and the merged records depend only on the logs, and not on which replica merges. A merge
+// pauses the compaction of its sources, and starts again if one has changed. Replicas that merge at
+// the same time thus get the same records. One that merges later finds a log that already has its
+// records, and a gap at the lost offsets, so it needs no consent. The decision is stored only as
+// that gap. In a compacted topic, a follower that ends before the loss copies the log again (S33).
+//
 // # Rules
 //
 // docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not

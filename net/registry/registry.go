@@ -1,16 +1,3 @@
-// Package registry is a schema registry with Confluent's REST API, for Avro, Protobuf and JSON Schema.
-// It is an ordinary Kafka client that keeps its state in a topic. Any number of registries may share
-// that topic, and each serves every request.
-//
-//	r, err := registry.Start(registry.Options{Brokers: []string{"localhost:9092"}})
-//	if err != nil {
-//		return err
-//	}
-//	defer r.Close()
-//	return http.ListenAndServe("localhost:8081", r)
-//
-// docs/REGISTRY.md is the manual. In the directory internal, state is the state machine, schemalog
-// orders its reads and writes, access applies ACLs, and rest serves the API.
 package registry
 
 import (

@@ -22,4 +22,12 @@
 // One seed in 100 is repeated in another process, and must have the same digest. Shrinking gets at
 // most a fifth of the time. Failures of a worker have no page. Timeouts, memory overruns and known
 // variants are not shrunk. A finding is new if any of its variants is.
+//
+// The report groups variants by their cause:
+//
+//   - the mutant, if every seed of the variant passes when it is run again without the mutant
+//   - a rule of the replication model, if every seed of the variant first broke that rule
+//   - the invariant and the check that reported it, for a specific safety invariant such as
+//     LostWrite
+//   - otherwise the signature, in any scenario
 package campaign

@@ -1,12 +1,3 @@
-// Command mutate measures the simulator and the unit tests with mutants that nobody chose. A mutant
-// drops one statement, or forgets one operand of a condition.
-//
-// All mutants are compiled into one binary through a build overlay, so the checkout is not changed,
-// and may be of another release. Each trial, which is a simulation or a test, first runs without a
-// mutant, to learn which mutants it reaches. Each sampled mutant then gets a CPU budget for the
-// simulations that reach it and, if it survives them, another for the tests.
-//
-// Survivors do not fail the command, but a trial that fails without a mutant does. It needs Linux.
 package main
 
 import (

@@ -7,4 +7,12 @@
 //
 // Requests go to single brokers, routed by the console's own metadata. A stalled broker therefore
 // leaves a gap and a warning in a view, where a client's retries would stall the whole view.
+//
+// Beside a broker, the console reads records within about a sixteenth of memory.max.bytes, plus one
+// fetched batch. With a budget of 256 MiB, it searches 2 MiB of each value, and decodes values of
+// up to 2 MiB of JSON or about 9,000 Protobuf messages, with schemas of up to about 300 KB. In a
+// process of its own, the limits are up to 16 times as high. A search reads at most 16 MiB of a
+// value, and pauses after 50 matches.
+//
+// A console that only --dev has enabled sends no requests before its first visit.
 package console
