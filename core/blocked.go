@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/internal/clientstate"
 	"barnabas/core/internal/health"
+	"barnabas/core/internal/knob"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
@@ -115,7 +116,7 @@ func (b *Broker) visitBlockages(t *task.Task, visit func(blockage)) {
 		if p := b.replicas.ByNumber(number); p != nil {
 			b.visitReplicaBlockages(p, visit)
 		}
-		if (i+1)%metricsChunk == 0 {
+		if (i+1)%knob.MetricsChunk.Of(b.env.Limits) == 0 {
 			t.Yield()
 		}
 	}
@@ -135,7 +136,7 @@ func (b *Broker) visitLeaderless(t *task.Task, visit func(blockage)) {
 			}
 		}
 		visited += topic.Partitions.Len()
-		if visited >= metricsChunk {
+		if visited >= knob.MetricsChunk.Of(b.env.Limits) {
 			visited = 0
 			t.Yield()
 		}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/api"
+	"barnabas/core/internal/knob"
 	"barnabas/core/protocol"
 	"barnabas/core/quota"
 	"barnabas/core/replica"
@@ -106,9 +107,6 @@ func (b *Broker) EncodeErrors() (n int64) {
 	return n
 }
 
-// metricsChunk is how many replicas are visited per step (rule T2).
-const metricsChunk = 1000
-
 // Metrics collects the broker's metrics. The per-replica values and group lags may span several
 // steps, while all others are from one instant.
 func (b *Broker) Metrics(t *task.Task) Metrics {
@@ -170,13 +168,13 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 		}
 		m.ByTopic = append(m.ByTopic, TopicMetrics{name, *traffic})
 	}
-	for piece := range slices.Chunk(b.replicas.Numbers(), metricsChunk) {
+	for piece := range slices.Chunk(b.replicas.Numbers(), knob.MetricsChunk.Of(b.env.Limits)) {
 		for _, number := range piece {
 			if p := b.replicas.ByNumber(number); p != nil {
 				m.addReplica(b, number, p)
 			}
 		}
-		if len(piece) == metricsChunk {
+		if len(piece) == knob.MetricsChunk.Of(b.env.Limits) {
 			t.Yield()
 		}
 	}

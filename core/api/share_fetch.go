@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/knob"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -132,7 +133,7 @@ type shareFetchOp struct {
 	scanCount     int         // completed scans
 	tally         *shareTally // nil until readsBeforeTally scans have completed
 
-	hasMoreToSkip bool // a partition reached maxSkippedReads in this step
+	hasMoreToSkip bool // a partition reached knob.SkippedReads in this step
 	isCutShort    bool // a size limit cut a read short in this step, so waiting could not enlarge it
 	nodes         []protocol.ShareFetchNodeEndpoint
 }
@@ -162,9 +163,6 @@ type shareBatch struct {
 	share.LogBatch
 	part, from, to int
 }
-
-// maxSkippedReads bounds the reads per partition and step that find no deliverable records.
-const maxSkippedReads = 16
 
 // tryComplete reads the available records and responds if they suffice. Otherwise it loads cold
 // batches, or waits until a partition changes.
@@ -293,7 +291,7 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax, wanted int, whole
 	}
 	q.followLogStart()
 	for passed := 0; q.isReady(); passed++ {
-		if passed == maxSkippedReads {
+		if passed == knob.SkippedReads.Of(h.env.Limits) {
 			f.hasMoreToSkip = true
 			break
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/event"
+	"barnabas/core/internal/knob"
 	"barnabas/core/metadata"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -25,9 +26,8 @@ import (
 // transaction of the producer.
 
 const (
-	hangingTxnCheckInterval = time.Minute
-	hangingTxnMargin        = time.Minute     // time allowed for the markers after a transaction times out
-	hangingTxnQueryTimeout  = 5 * time.Second // for a coordinator's response
+	hangingTxnMargin       = time.Minute     // time allowed for the markers after a transaction times out
+	hangingTxnQueryTimeout = 5 * time.Second // for a coordinator's response
 )
 
 // hangingTxnDetector tracks the open transactions in the partitions that this broker leads.
@@ -52,8 +52,8 @@ func (l *hangingTxnDetector) maxOpenTime() time.Duration {
 
 // run scans periodically until the broker stops.
 func (l *hangingTxnDetector) run(t *task.Task) {
-	loop := l.handlers.env.Loop
-	for t.Sleep(loop.Now().Add(hangingTxnCheckInterval)); !l.stopped; t.Sleep(loop.Now().Add(hangingTxnCheckInterval)) {
+	loop, interval := l.handlers.env.Loop, knob.HangingTxnInterval.Of(l.handlers.env.Limits)
+	for t.Sleep(loop.Now().Add(interval)); !l.stopped; t.Sleep(loop.Now().Add(interval)) {
 		for piece := range slices.Chunk(l.handlers.replicas.Numbers(), l.handlers.slicer.budget) {
 			for _, number := range piece {
 				l.scanPartition(number, l.handlers.replicas.ByNumber(number))

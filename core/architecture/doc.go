@@ -44,15 +44,16 @@
 // count constant in core and disk to be a knob or have a row in
 // core/architecture/testdata/limits.txt:
 //
-//   - knob (preferred): an env.Limit that code outside core/env reads, with a minimum at which
+//   - knob (preferred): a declaration in core/internal/knob that code reads, with a minimum at which
 //     brokers still make progress
 //   - test row: the named test uses the constant; a test in another package may repeat its exact
 //     value instead
 //   - scenario row: the scenario's package uses the exported constant
-//   - format, pool, message or factor row: an exemption, for which the row gives a reason
-//   - untested row: only for older constants; their number may not grow
+//   - format, pool, message, factor or timeout row: an exemption, for which the row gives a reason
+//   - untested row: only for older constants, with the reason why they are no knobs; their number
+//     may not grow
 //
-// The rule covers integer constants of 8 or more, literals such as "10 << 20", and numbers assigned
-// to limit fields. It skips durations, enumerations and versions. Whether a test really crosses the
-// value needs review.
+// The rule covers integer constants of 8 or more, durations above 10 seconds, literals such as
+// "10 << 20", and numbers assigned to limit fields. It skips enumerations and versions. Whether a test
+// really crosses the value needs review.
 package architecture

@@ -12,6 +12,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Code beyond a size or count limit runs only in production unless a test crosses the limit on
@@ -23,8 +24,13 @@ const limitsFile = "core/architecture/testdata/limits.txt"
 // minLimit is the smallest value that counts as a limit. Ordinary runs cross smaller ones.
 const minLimit = 8
 
+// maxShortTime is the longest time that ordinary runs and their outages outlast.
+const maxShortTime = 10 * time.Second
+
+const knobDir = "core/internal/knob"
+
 // exemptions are the kinds of rows that need a reason instead of a test.
-var exemptions = []string{"format", "pool", "message", "factor"}
+var exemptions = []string{"format", "pool", "message", "factor", "timeout", "untested"}
 
 // limitKey identifies a constant by its directory and name, or a literal as file.go(text).
 type limitKey struct{ dir, name string }
@@ -37,7 +43,7 @@ type size struct {
 // limitFacts is what the packages of all build variants declare and use.
 type limitFacts struct {
 	sizes     map[limitKey]size
-	knobs     map[string]position // the constants of type env.Limit
+	knobs     map[string]position // the constants of type env.Limit, and the variables of knobDir
 	usedKnobs map[string]bool     // the knobs that code outside core/env refers to
 }
 
@@ -54,7 +60,7 @@ func (r *report) collectLimits(u *unit) {
 		}
 		name := filepath.Base(u.fset.Position(file.Package).Filename)
 		// These tables give the values of configs and knobs, which the simulator already varies.
-		isTable := dir == "core/config" || dir == "core/env" && name == "limit.go"
+		isTable := dir == "core/config" || dir == knobDir || dir == "core/env" && name == "limit.go"
 		ast.Inspect(file, func(n ast.Node) bool {
 			if d, ok := n.(*ast.GenDecl); ok && d.Tok == token.CONST {
 				r.collectConstants(u, dir, d)
@@ -62,6 +68,9 @@ func (r *report) collectLimits(u *unit) {
 			}
 			if id, ok := n.(*ast.Ident); ok && dir != "core/env" && isKnob(u.info.Uses[id]) {
 				r.limits.usedKnobs[id.Name] = true
+			}
+			if id, ok := n.(*ast.Ident); ok && isKnob(u.info.Defs[id]) {
+				r.limits.knobs[id.Name] = r.position(u.fset.Position(id.Pos()))
 			}
 			if e := literalLimit(u, n); e != nil && !isTable {
 				text := strings.ReplaceAll(types.ExprString(e), " ", "")
@@ -85,7 +94,7 @@ func (r *report) collectConstants(u *unit, dir string, d *ast.GenDecl) {
 			case isKnob(c) && strings.HasPrefix(d.Doc.Text(), "Deprecated:"): // an old name of another knob
 			case isKnob(c):
 				r.limits.knobs[name.Name] = at
-			case i < len(spec.Values) && isSize(c, spec.Values[i]):
+			case i < len(spec.Values) && isSize(c, spec.Values[i]), isLongTime(c):
 				r.limits.sizes[limitKey{dir, name.Name}] = size{at, constant.ToInt(c.Val())}
 			}
 		}
@@ -93,6 +102,9 @@ func (r *report) collectConstants(u *unit, dir string, d *ast.GenDecl) {
 }
 
 func isKnob(o types.Object) bool {
+	if v, ok := o.(*types.Var); ok {
+		return v.Exported() && !v.IsField() && v.Pkg().Path() == module+"/"+knobDir
+	}
 	c, ok := o.(*types.Const)
 	return ok && c.Exported() && c.Type().String() == module+"/core/env.Limit"
 }
@@ -117,6 +129,11 @@ func isSize(c *types.Const, value ast.Expr) bool {
 		}
 	}
 	return hasNumber && !hasIota
+}
+
+func isLongTime(c *types.Const) bool {
+	return c.Type().String() == "time.Duration" &&
+		constant.Compare(c.Val(), token.GTR, constant.MakeInt64(int64(maxShortTime)))
 }
 
 func isLarge(v constant.Value) bool {
@@ -179,12 +196,13 @@ func (r *report) checkLimits(untested int) error {
 			if dir := strings.Join(rest, " "); !r.scenarioUses(dir, key) {
 				r.add(at, "no scenario in %q uses %s", dir, key.name)
 			}
-		case kind == "untested":
-			gotUntested++
 		case !slices.Contains(exemptions, kind):
 			r.add(at, "unknown kind %q: want test, scenario, %s", kind, strings.Join(exemptions, ", "))
 		case len(rest) == 0:
 			r.add(at, "%s needs a reason for its exemption", key.name)
+		}
+		if kind == "untested" {
+			gotUntested++
 		}
 		listed[key] = true
 	}
@@ -194,7 +212,7 @@ func (r *report) checkLimits(untested int) error {
 	}
 	for key, s := range r.limits.sizes {
 		if !listed[key] {
-			r.add(s.at, "nothing is known to cross %s: make it an env.Limit, or add a row to %s that names its test "+
+			r.add(s.at, "nothing is known to cross %s: make it a knob, or add a row to %s that names its test "+
 				"or exempts it", key.name, limitsFile)
 		}
 	}

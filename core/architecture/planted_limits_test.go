@@ -23,7 +23,7 @@ type limitViolation struct {
 }
 
 func notCrossed(at, name string) string {
-	return at + ": nothing is known to cross " + name + ": make it an env.Limit, or add a row to " + limitsFile +
+	return at + ": nothing is known to cross " + name + ": make it a knob, or add a row to " + limitsFile +
 		" that names its test or exempts it"
 }
 
@@ -38,10 +38,10 @@ var limitViolations = []limitViolation{
 		name: "clean",
 		code: `import "time"
 			const queueMax, headerBytes, oldMax = 4096, 61, 100
-			const alias, tries, fetchVersion, pause, letter = queueMax, 3, 18, 50 * time.Second, 'x'
+			const alias, tries, fetchVersion, pause, letter = queueMax, 3, 18, 10 * time.Second, 'x'
 			const (first = iota + 100; second)`,
 		test:     "func TestQueue(t *testing.T) { fill(queueMax + 1) }",
-		rows:     "# comment\n" + plantedClaim + "\ndisk headerBytes format a batch header\ndisk oldMax untested",
+		rows:     "# comment\n" + plantedClaim + "\ndisk headerBytes format a batch header\ndisk oldMax untested too large",
 		untested: 1,
 	},
 	{name: "new constant", code: plantedLimit, want: []string{notCrossed("disk/x.go:2", "queueMax")}},
@@ -91,16 +91,28 @@ var limitViolations = []limitViolation{
 		rows: "disk a pool\ndisk b harmless trust me\ndisk a pool buffers\ndisk gone pool buffers\ndisk",
 		want: []string{
 			limitsFile + ":1: a needs a reason for its exemption",
-			limitsFile + `:2: unknown kind "harmless": want test, scenario, format, pool, message, factor`,
+			limitsFile + `:2: unknown kind "harmless": want test, scenario, format, pool, message, factor, timeout, untested`,
 			limitsFile + ":3: a is listed twice",
 			limitsFile + ":4: disk has no size or count constant gone: remove the row",
 			limitsFile + ":5: want DIRECTORY NAME KIND, and then a test or a reason",
 		},
 	},
 	{
-		name: "new untested row", code: plantedLimit, rows: "disk queueMax untested",
+		name: "new untested row", code: plantedLimit, rows: "disk queueMax untested too large",
 		want: []string{limitsFile + ": untested rows: got 1, want 0: a new limit needs a knob or a test; " +
 			"after removing a row, lower untestedLimits"},
+	},
+	{
+		name: "untested row without a reason", code: plantedLimit, rows: "disk queueMax untested", untested: 1,
+		want: []string{limitsFile + ":1: queueMax needs a reason for its exemption"},
+	},
+	{
+		name: "retention time", code: "import \"time\"\nconst retention = time.Minute",
+		want: []string{notCrossed("disk/x.go:3", "retention")},
+	},
+	{
+		name: "unread internal knob", dir: knobDir, code: "var Queue = 1 << 20",
+		want: []string{knobDir + "/x.go:2: no code reads the knob Queue, so randomizing it tests nothing"},
 	},
 	{
 		name: "unread knob", dir: "core/env", code: "type Limit uint8\nconst LimitQueue Limit = 0\nvar all = LimitQueue",

@@ -26,7 +26,7 @@ var layers = map[string]int{
 	"internal/clientstate": 1,
 
 	"assert": 0, "ordered": 0, "task": 0, "record": 0, "protocol": 0, "compress": 0, "metric": 0, "mutant": 0,
-	"event": 0, "internal/coverage": 0, "internal/strict": 0, "internal/planted": 0,
+	"event": 0, "internal/coverage": 0, "internal/strict": 0, "internal/planted": 0, "internal/knob": 0,
 
 	"internal/catalog": -1,
 }
@@ -228,7 +228,7 @@ var platformSuffixes = []string{
 
 // untestedLimits is the number of limits in testdata/limits.txt that predate the rule and have
 // neither a knob nor a test. It may only decrease.
-const untestedLimits = 50
+const untestedLimits = 43
 
 // linesMax is the maximum length of a handwritten file.
 const linesMax = 800

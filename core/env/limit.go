@@ -1,10 +1,12 @@
 package env
 
+import "barnabas/core/internal/knob"
+
 // Limit is a randomized knob: a constant of core that small simulations would never reach, so the
 // simulator may choose a smaller value.
 type Limit uint8
 
-// The knobs of core.
+// The knobs of core that have exported names. AllLimits also has those of core/internal/knob.
 const (
 	LimitUnsent               Limit = iota // unread response bytes above which a connection starts no further request
 	LimitQueuedBehindPoll                  // bytes queued behind a long poll above which it completes early
@@ -111,22 +113,30 @@ func limitRows() [numLimits]limitRow {
 	}
 }
 
+func (l Limit) row() limitRow {
+	if l < numLimits {
+		return limitRows()[l]
+	}
+	row := knob.Rows()[l-numLimits]
+	return limitRow{row.Name, row.Production, row.Minimum}
+}
+
 // AllLimits returns all limits.
 func AllLimits() (all []Limit) {
-	for l := range numLimits {
+	for l := range numLimits + Limit(len(knob.Rows())) {
 		all = append(all, l)
 	}
 	return all
 }
 
 // String returns the limit's name as it appears in plans.
-func (l Limit) String() string { return limitRows()[l].name }
+func (l Limit) String() string { return l.row().name }
 
 // Default returns the limit's value in production.
-func (l Limit) Default() int { return limitRows()[l].production }
+func (l Limit) Default() int { return l.row().production }
 
 // Min returns the smallest value with which brokers still make timely progress.
-func (l Limit) Min() int { return limitRows()[l].minimum }
+func (l Limit) Min() int { return l.row().minimum }
 
 // Limits holds overrides, indexed by Limit. A zero or missing entry selects the default.
 type Limits []int

@@ -74,7 +74,7 @@ func All() []Entry {
 			ID: FollowerReportsWrittenEnd, Name: "follower-reports-written-end", Origin: "a follower fetches at its log end offset instead of its durable end offset",
 			Claim: "C4", Invariant: "InSyncHasCommitted", Package: "core/replica", Loss: true,
 		},
-	}, storageMutants(), recoveryMutants(), speedMutants(), restoreMutants(), staleStateMutants(), guaranteeMutants(), servingMutants(), groupMutants(), compactionMutants(), clusterMutants(), requestMutants(), stallMutants(), budgetMutants(), transactionMutants(), membershipMutants(), maskedMutants(), shareGroupMutants(), aclMutants(), authenticationMutants(), rejectionMutants(), latencyMutants(), quotaMutants(), administrationMutants(), scenarioMutants(), replicationMutants(), authorizationMutants(), edgeCaseMutants(), invariantMutants(), tieredMutants(), ticketMutants(), pendingMutants(), configMutants(), logMatchingMutants(), peerMutants(), catalog.All[Entry]())
+	}, storageMutants(), recoveryMutants(), speedMutants(), restoreMutants(), staleStateMutants(), guaranteeMutants(), servingMutants(), groupMutants(), compactionMutants(), clusterMutants(), requestMutants(), stallMutants(), budgetMutants(), transactionMutants(), membershipMutants(), maskedMutants(), shareGroupMutants(), aclMutants(), authenticationMutants(), rejectionMutants(), latencyMutants(), quotaMutants(), administrationMutants(), scenarioMutants(), replicationMutants(), authorizationMutants(), edgeCaseMutants(), invariantMutants(), tieredMutants(), ticketMutants(), pendingMutants(), configMutants(), catalog.All[Entry]())
 }
 
 // Find returns the mutant with the given name.

@@ -16,7 +16,6 @@ const (
 	CompactionNeedsSpace
 	FullFollowerIgnoresTrim
 	AcceptedLossStaysOffline
-	LossDecidedPerReplica
 )
 
 func scenarioMutants() []Entry {
@@ -34,6 +33,5 @@ func scenarioMutants() []Entry {
 		{ID: CompactionNeedsSpace, Name: "compaction-needs-space", Origin: "compaction cannot free a full disk, because it has no space for its output", Claim: "C6", Invariant: "NotInTime", Package: "core/storage", Profile: "scenarios"},
 		{ID: FullFollowerIgnoresTrim, Name: "full-follower-ignores-trim", Origin: "a follower that cannot append ignores the leader's log start offset", Claim: "C6", Invariant: "NotInTime", Package: "core/replica", Profile: "scenarios"},
 		{ID: AcceptedLossStaysOffline, Name: "accepted-loss-stays-offline", Origin: "a corrupt batch without a copy blocks consumers and new replicas forever", Claim: "C6", Invariant: "NotInTime", Package: "core/storage", Profile: "scenarios"},
-		{ID: LossDecidedPerReplica, Name: "loss-decided-per-replica", Origin: "a replica gives up its whole corrupt range, although another corrupt replica has most of it", Claim: "C10", Invariant: "UnlikeModel", Package: "core/storage", Profile: "scenarios"},
 	}
 }

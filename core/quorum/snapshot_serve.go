@@ -2,10 +2,10 @@ package quorum
 
 import (
 	"slices"
-	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/storage"
@@ -20,9 +20,6 @@ type cachedSnapshot struct {
 	bytes []byte
 	timer task.Timer
 }
-
-// snapshotCacheTimeout is how long a cached snapshot is kept after the last request.
-const snapshotCacheTimeout = 30 * time.Second
 
 // handleFetchSnapshot handles FetchSnapshot.
 //
@@ -80,7 +77,8 @@ func (q *Quorum) handleFetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotR
 func (q *Quorum) snapshotToSend(t *task.Task, name storage.MetadataSnapshot) ([]byte, protocol.Error) {
 	s := &q.snapshots
 	s.cached.timer.Stop()
-	q.env.Loop.Arm(&s.cached.timer, q.env.Loop.Now().Add(snapshotCacheTimeout), func() { s.cached.name, s.cached.bytes = storage.MetadataSnapshot{}, nil })
+	evictAt := q.env.Loop.Now().Add(knob.SnapshotCacheTime.Of(q.env.Limits))
+	q.env.Loop.Arm(&s.cached.timer, evictAt, func() { s.cached.name, s.cached.bytes = storage.MetadataSnapshot{}, nil })
 	if mutant.On(mutant.OtherSnapshotSent) && s.cached.bytes != nil {
 		return s.cached.bytes, protocol.ErrNone
 	}

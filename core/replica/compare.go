@@ -7,6 +7,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/internal/coverage"
 	"barnabas/core/internal/logmatch"
+	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -37,7 +38,7 @@ func (s *fetchState) isComparing() bool { return s.comparison != nil && !s.compa
 
 // needsComparison reports whether the follower has records that it has yet to compare.
 func (p *Partition) needsComparison() bool {
-	if mutant.On(mutant.EqualEpochsTrusted) {
+	if mutant.On(planted.EqualEpochsTrusted) {
 		return false
 	}
 	s := &p.fetchState

@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/event"
 	"barnabas/core/internal/coverage"
+	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -115,7 +116,7 @@ func (p *Partition) followPurges(purges protocol.FetchPurges) (mayAppend bool) {
 		c.needsCompleteLog = false
 		return true
 	case *c == current:
-		if mutant.On(mutant.PurgeNotInherited) {
+		if mutant.On(planted.PurgeNotInherited) {
 			return true
 		}
 		storage.MatcherOf(p.Log).InheritPurged(end)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/event"
+	"barnabas/core/internal/knob"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -23,7 +24,6 @@ import (
 // requests.
 
 const (
-	maxConcurrentRepairs = 4
 	// The pause after a failed attempt doubles up to maxRepairBackoff.
 	minRepairBackoff = 50 * time.Millisecond
 	maxRepairBackoff = 3 * time.Second
@@ -126,7 +126,7 @@ func (r *replicaRepair) blocksFollowers() bool {
 
 func (r *replicaRepair) enqueue() {
 	m := r.partition.manager
-	if m.repairs.due.Push(r); m.repairs.workers == maxConcurrentRepairs {
+	if m.repairs.due.Push(r); m.repairs.workers == knob.Repairs.Of(m.env.Limits) {
 		return
 	}
 	m.repairs.workers++

@@ -3,6 +3,7 @@ package replica
 import (
 	"slices"
 
+	"barnabas/core/internal/knob"
 	"barnabas/core/metadata"
 	"barnabas/core/record"
 )
@@ -12,9 +13,6 @@ import (
 // none, every replica reports its log to the controller.
 
 const (
-	// summariesPerHeartbeat bounds a heartbeat, and the elections that the controller decides for
-	// it.
-	summariesPerHeartbeat = 500
 	// summaryEpochs is how many of a log's newest leader epochs a summary lists.
 	summaryEpochs = 16
 )
@@ -129,7 +127,7 @@ func (m *Manager) TakeSummaries() (summaries []metadata.LogSummary) {
 			p.setSummaryDue(p.verification.awaitsComparison)
 		}
 	}
-	for len(summaries) < summariesPerHeartbeat && m.HasSummariesDue() {
+	for len(summaries) < knob.LogSummaries.Of(m.env.Limits) && m.HasSummariesDue() {
 		p := m.summariesDue.Pop()
 		p.verification.summaryDue = false
 		hasDurableOffsets := p.Log.DurableStart() == p.Log.Start() && p.Log.DurableEnd() == p.Log.End()

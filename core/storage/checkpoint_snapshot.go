@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
@@ -69,18 +70,15 @@ func (s *stateSnapshot) logDropped(l *Log) {
 	}
 }
 
-// snapshotChunkBytes is the approximate size of a chunk of the encoded state.
-const snapshotChunkBytes = 64 << 10
-
 // minSharedBytes is the size from which a packed snapshot refers to bytes instead of copying them.
 const minSharedBytes = 256
 
 // currentChunk returns the chunk to append to. The pointer is valid until the next call of
 // currentChunk or share.
 func (s *stateSnapshot) currentChunk() *[]byte {
-	last := s.chunks[len(s.chunks)-1]
-	if len(last) >= snapshotChunkBytes || len(s.chunks) > 1 && cap(last)-len(last) < snapshotChunkBytes/16 {
-		s.chunks = append(s.chunks, make([]byte, 0, snapshotChunkBytes+snapshotChunkBytes/8))
+	last, size := s.chunks[len(s.chunks)-1], knob.StateChunkBytes.Of(s.d.env.Limits)
+	if len(last) >= size || len(s.chunks) > 1 && cap(last)-len(last) < size/16 {
+		s.chunks = append(s.chunks, make([]byte, 0, size+size/8))
 	}
 	return &s.chunks[len(s.chunks)-1]
 }

@@ -137,7 +137,7 @@ func (p *compactionPass) readSegment(
 	l, d := p.log, p.log.directory
 	at, next := uint32(0), s.base
 	for more := true; more && at < s.size; {
-		sc := &scanner{guard: p.guard, segment: s, readSize: scanBytes, position: at, nextOffset: next}
+		sc := &scanner{guard: p.guard, segment: s, readSize: l.scanBytes(), position: at, nextOffset: next}
 		var x scannedBatches
 		err := sc.scan(t, func(h *record.Header, _ []byte) bool {
 			x.headers, x.positions = append(x.headers, *h), append(x.positions, sc.position-sc.memoryStart)

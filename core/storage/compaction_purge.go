@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 )
@@ -34,7 +35,7 @@ func (lc *logCompaction) storePurgedEnd(end record.Offset) {
 
 // recordPurge precedes a swap of segments that purges below end.
 func (lc *logCompaction) recordPurge(end record.Offset) {
-	if mutant.On(mutant.PurgeUnrecorded) {
+	if mutant.On(planted.PurgeUnrecorded) {
 		return
 	}
 	lc.purges++

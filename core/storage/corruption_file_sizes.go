@@ -25,7 +25,7 @@ func (d *Directory) checkFileSizes(t *task.Task) error {
 
 // checkFileSize marks the synced batches as corrupt that a segment's file is too short for.
 func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
-	sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, nextOffset: s.base}
+	sc := &scanner{guard: l.guard(), segment: s, readSize: l.scanBytes(), nextOffset: s.base}
 	if d.isDone() || l.isDropped() || l.segments.containing(s.base) != s ||
 		s.base >= l.offsets.SyncedEnd() || l.corrupt.Overlaps(s.base, s.end) {
 		return nil

@@ -70,7 +70,7 @@ func (pd *partitionDir) scanMissing(t *task.Task, segments []*logSegment) {
 	defer d.tasks.done()
 	for _, s := range segments {
 		for err := errStale; errors.Is(err, errStale); {
-			sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, nextOffset: s.base}
+			sc := &scanner{guard: l.guard(), segment: s, readSize: l.scanBytes(), nextOffset: s.base}
 			if d.isDone() || sc.checkStale() != nil || l.corrupt.Overlaps(s.base, s.end) {
 				break
 			}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -39,7 +40,7 @@ func (d *Directory) scrub(t *task.Task) {
 		if err != nil && !errors.Is(err, errStale) && !d.handleShortage(err) {
 			d.journal.Fail(err)
 		}
-		if !d.isDone() && at > 0 && d.env.Loop.Now().Sub(savedAt) >= scrubSaveInterval {
+		if !d.isDone() && at > 0 && d.env.Loop.Now().Sub(savedAt) >= knob.ScrubSaveInterval.Of(d.env.Limits) {
 			savedAt = d.env.Loop.Now()
 			d.writeScrubPosition(t, at, base)
 		}
@@ -67,15 +68,15 @@ func (d *Directory) nextSegmentToScrub(t *task.Task, at LogNumber, base record.O
 // scrubSegment verifies the batches in a segment's file.
 func (d *Directory) scrubSegment(t *task.Task, l *Log, s *logSegment) error {
 	d.env.Probe.Sometimes(env.ProbeScrubbed)
-	sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, bypassCache: true, nextOffset: s.base}
+	sc := &scanner{guard: l.guard(), segment: s, readSize: l.scanBytes(), bypassCache: true, nextOffset: s.base}
 	read, since := 0, d.env.Loop.Now()
 	var err error
 	for err == nil && sc.position < sc.limit() && !sc.gaveUp && !d.stopping {
 		err = sc.scan(t, func(_ *record.Header, p []byte) bool {
 			read += len(p)
 			return true
-		}, func() bool { return read >= scanBytes })
-		if read >= scanBytes {
+		}, func() bool { return read >= l.scanBytes() })
+		if read >= l.scanBytes() {
 			// Apply the rate limit.
 			since = since.Add(time.Duration(read) * time.Second / time.Duration(d.options.ScrubBytes))
 			d.tasks.wakeScrubber.Wait(t, since)

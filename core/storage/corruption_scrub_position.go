@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/record"
@@ -15,9 +14,6 @@ import (
 // Without it, a broker that restarts more often than a scrub takes would never verify its later
 // segments. It is only a hint, so it is not synced and errors are ignored.
 const scrubPositionFile = "scrub-position"
-
-// scrubSaveInterval is the least time between two writes of scrubPositionFile.
-const scrubSaveInterval = 30 * time.Second
 
 func (d *Directory) readScrubPosition(t *task.Task) (LogNumber, record.Offset) {
 	p, _ := readFile(t, d.env.Disk, d.options.Dir+"/"+scrubPositionFile, env.BlockBytes)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
@@ -23,7 +24,7 @@ func (wb *logWriteback) readFromJournal(t *task.Task, b *batchInfo, g guard) (pi
 	d := wb.log.directory
 	for try := 0; ; try++ {
 		err = g.wait(t, func(t *task.Task) (err error) {
-			if b.bytes >= minUncachedReadBytes {
+			if int(b.bytes) >= knob.UncachedReadBytes.Of(d.env.Limits) {
 				pinned, err = d.journal.LoadDetached(b.location, b.bytes).Wait(t)
 			} else {
 				_, err = d.journal.Load(b.location, b.bytes).Wait(t)
@@ -38,7 +39,7 @@ func (wb *logWriteback) readFromJournal(t *task.Task, b *batchInfo, g guard) (pi
 			return pinned, err
 		}
 		if try == maxReadRetries {
-			d.failingSegments.Set(b.location.Segment, d.env.Loop.Now().Add(holeRescanInterval))
+			d.failingSegments.Set(b.location.Segment, d.env.Loop.Now().Add(knob.HoleRescanInterval.Of(d.env.Limits)))
 			wb.markUnreadable(b, err)
 			return nil, errStale
 		}

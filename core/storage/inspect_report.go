@@ -96,7 +96,7 @@ func (d *Directory) VerifyBatches(t *task.Task) (batches, bytes int64, err error
 	d.stopping = true
 	for _, l := range d.logs.All {
 		for _, s := range l.segments {
-			sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, nextOffset: s.base}
+			sc := &scanner{guard: l.guard(), segment: s, readSize: l.scanBytes(), nextOffset: s.base}
 			err := sc.scan(t, func(_ *record.Header, p []byte) bool {
 				batches, bytes = batches+1, bytes+int64(len(p))
 				return true

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -31,7 +32,7 @@ func scanIntactBatches(
 	var p []byte // the file from position at on
 	for at, need := from, int64(record.HeaderBytes); size-at >= record.HeaderBytes; {
 		if int64(len(p)) < need {
-			p = make([]byte, min(max(need, scanBytes), size-at))
+			p = make([]byte, min(max(need, int64(knob.ScanBytes.Of(nil))), size-at))
 			if err := read(p, at); err != nil {
 				return err
 			}

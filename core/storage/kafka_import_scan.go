@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/producers"
 	"barnabas/core/storage/internal/removal"
@@ -179,7 +180,7 @@ func (im *importer) scanBatches(
 		return at, nil, err
 	}
 	defer file.Close()
-	p := disk.Buffer(scanBytes)
+	p := disk.Buffer(knob.ScanBytes.Of(nil))
 	defer func() { disk.FreeBuffer(p) }()
 	s.end = max(next, s.base)
 	for validBytes, base := 0, at; at < s.size; {

@@ -1,6 +1,9 @@
 package storage
 
-import "barnabas/core/env"
+import (
+	"barnabas/core/env"
+	"barnabas/core/internal/knob"
+)
 
 // knobs caches the limits that hot paths read. Each is documented at its env.Limit.
 type knobs struct {
@@ -22,3 +25,5 @@ func newKnobs(l env.Limits) knobs {
 		logsPerStep: l.Of(env.LimitWalkLogs), batchesPerStep: l.Of(env.LimitWalkRows),
 	}
 }
+
+func (l *Log) scanBytes() int { return knob.ScanBytes.Of(l.directory.env.Limits) }

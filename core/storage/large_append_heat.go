@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/knob"
 	"barnabas/core/task"
 )
 
@@ -56,13 +57,11 @@ func (la *largeAppender) warmUp() {
 		return
 	}
 	waiting := l.tail[l.tail.search(l.offsets.HighWatermark()):]
-	if len(waiting) > maxInFlightBatches && int(waiting[len(waiting)-1].position)-int(waiting[0].position) >= want {
+	hasManyProducers := len(waiting) > knob.HotBatches.Of(l.directory.env.Limits)
+	if hasManyProducers && int(waiting[len(waiting)-1].position)-int(waiting[0].position) >= want {
 		la.heat = &logHeat{groupBytes: want}
 	}
 }
-
-// maxInFlightBatches is the most batches that one idempotent producer has in flight.
-const maxInFlightBatches = 5
 
 // linger lets the only group of a hot log grow, if it is small. A follower does not linger, because
 // it fetches again only after the write.

@@ -3,6 +3,7 @@ package storage
 import (
 	"barnabas/core/env"
 	"barnabas/core/internal/coverage"
+	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
@@ -26,9 +27,6 @@ type largeAppendWriter struct {
 	formatRequested      bool   // the next checkpoint allows the journal entries for large appends
 	entryBody            []byte // reused for each entry
 }
-
-// maxLargeAppendWriters limits how many logs write large appends concurrently.
-const maxLargeAppendWriters = 8
 
 // largeAppendCheckpointDivisor scales large appends when a checkpoint is scheduled: this many bytes
 // of them count as one journaled byte. A checkpoint writes the pending batches twice, but it also
@@ -110,7 +108,7 @@ func (d *Directory) wakeLargeAppendWriters() {
 			n--
 		}
 	}
-	for ; n > 0 && len(d.large.writers) < maxLargeAppendWriters && !d.stopping; n-- {
+	for ; n > 0 && len(d.large.writers) < knob.LargeAppendWriters.Of(d.env.Limits) && !d.stopping; n-- {
 		f := &worker{wake: task.NewSignal(d.env.Loop)}
 		d.large.writers = append(d.large.writers, f)
 		d.startTask("write large appends to partition logs", func(t *task.Task) { d.runLargeAppendWriter(t, f) })

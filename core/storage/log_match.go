@@ -54,7 +54,7 @@ func (m logMatcher) verifySegments(t *task.Task) error {
 			return nil
 		}
 		s := l.segments[i]
-		sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, bypassCache: true, nextOffset: s.base}
+		sc := &scanner{guard: l.guard(), segment: s, readSize: l.scanBytes(), bypassCache: true, nextOffset: s.base}
 		err := sc.scan(t, func(h *record.Header, _ []byte) bool { return h.EndOffset() < end && !d.stopping }, nil)
 		switch {
 		case sc.guard.isStale(): // retention or a repair has changed the segments, so the offset is looked up again

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/segment"
@@ -14,8 +15,6 @@ import (
 )
 
 const (
-	// tailRetention is the uptime after which an uncommitted tail expires.
-	tailRetention = 24 * time.Hour
 	// quarantineCheckInterval is how soon the broker notices that an operator has discarded an item.
 	quarantineCheckInterval = 10 * time.Second
 )
@@ -164,7 +163,8 @@ func (d *Directory) markObsolete() {
 			q.isObsolete = true
 		}
 		if q.Kind == QuarantineTail && !q.isObsolete {
-			q.isObsolete = newerBytes >= d.options.Journal.BytesMax || d.env.Loop.Now().Sub(q.since) >= tailRetention
+			isExpired := d.env.Loop.Now().Sub(q.since) >= knob.TailRetention.Of(d.env.Limits)
+			q.isObsolete = newerBytes >= d.options.Journal.BytesMax || isExpired
 			newerBytes += roundUp(int(q.Bytes))
 		}
 	}

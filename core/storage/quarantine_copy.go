@@ -191,7 +191,7 @@ func (sa *setAsideCopy) copyBatches(t *task.Task, file env.File, item *Quarantin
 			return nil
 		}
 		var s Slice
-		err := l.Read(&s, at, item.End, scanBytes, true)
+		err := l.Read(&s, at, item.End, l.scanBytes(), true)
 		p := slices.Concat(s.Parts...)
 		s.Release()
 		if errors.Is(err, ErrNotInMemory) {

@@ -158,10 +158,10 @@ func (a *abandonedTail) setAside(t *task.Task, kind string) error {
 	return err
 }
 
-// nextChunk consumes batches until it has about scanBytes of intact ones, and returns those. It
+// nextChunk consumes batches until it has about knob.ScanBytes of intact ones, and returns those. It
 // extends the item's range to cover them.
 func (a *abandonedTail) nextChunk(t *task.Task, item *QuarantineItem) (chunk []byte, err error) {
-	for ; len(a.batches) > 0 && len(chunk) < scanBytes; a.batches = a.batches[1:] {
+	for ; len(a.batches) > 0 && len(chunk) < a.log.scanBytes(); a.batches = a.batches[1:] {
 		b := &a.batches[0]
 		p, err := a.read(t, b)
 		if err != nil {
@@ -213,7 +213,8 @@ func (a *abandonedTail) readSegment(t *task.Task, b *abandonedBatch) ([]byte, er
 		return nil, err
 	}
 	defer file.Close()
-	a.window, a.windowBase, a.windowPosition = make([]byte, max(scanBytes, b.bytes)), b.segment.base, b.position
+	a.window = make([]byte, max(a.log.scanBytes(), int(b.bytes)))
+	a.windowBase, a.windowPosition = b.segment.base, b.position
 	return a.window[:b.bytes], readOrZero(t, file, a.window, int64(b.position))
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
@@ -130,7 +131,7 @@ func TestQuarantinedRecordsAreReleased(t *testing.T) {
 		"operator":        {func(d *Directory, _ *Log) { d.env.Disk.Remove("data/" + d.Quarantined()[0].Name) }, 2},
 		"a day": {func(d *Directory, _ *Log) {
 			for _, q := range d.quarantine.items {
-				q.since = q.since.Add(-tailRetention)
+				q.since = q.since.Add(-knob.TailRetention.Of(nil))
 			}
 		}, 1},
 	} {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/knob"
 	"barnabas/core/ordered"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -76,6 +77,7 @@ func (r *cachedRange) Release() {
 // that is reused soon is still in the CPU caches, which saves a quarter of the CPU time per GB.
 type readCache struct {
 	softLimit, hardLimit int
+	mappingIdleTime      time.Duration
 
 	disk          env.Disk
 	loop          *task.Loop
@@ -105,6 +107,8 @@ func newReadCache(e env.Env) readCache {
 		coalesced: runCache{byLog: make(map[LogNumber][]*coalescedRun)},
 		buffers:   readGate{limit: e.Limits.Of(env.LimitColdCache)},
 		gate:      readGate{limit: e.Limits.Of(env.LimitColdCache) / readGateDivisor},
+
+		mappingIdleTime: knob.MappingIdleTime.Of(e.Limits),
 	}
 }
 
@@ -125,10 +129,6 @@ func (c *readCache) lookup(log LogNumber, at record.Offset) (*cachedRange, int) 
 	return nil, 0
 }
 
-// mappingIdleTime is how long the verification of an unused mapping lasts. The kernel may evict idle
-// pages, and would read them again without a checksum (rule A4).
-const mappingIdleTime = 30 * time.Second
-
 // find returns the batch that contains the offset, pinned, and moves the cursor past it.
 // Memory-mapped ranges are returned only to callers that just send the bytes.
 func (c *readCache) find(l *Log, at record.Offset, toSend bool, cursor *batchCursor) (batchView, bool) {
@@ -136,7 +136,7 @@ func (c *readCache) find(l *Log, at record.Offset, toSend bool, cursor *batchCur
 	if r == nil || r.mapping != nil && !toSend {
 		return batchView{}, false
 	}
-	if r.mapping != nil && c.loop.Now().Sub(r.usedAt) > mappingIdleTime {
+	if r.mapping != nil && c.loop.Now().Sub(r.usedAt) > c.mappingIdleTime {
 		c.drop(r)
 		return batchView{}, false
 	}

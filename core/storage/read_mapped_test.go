@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/internal/knob"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -187,6 +188,6 @@ func TestIdleMappingIsVerifiedAgain(t *testing.T) {
 				t.Errorf("read: got %v, want %v", err, want)
 			}
 		})
-		r.advance(mappingIdleTime + time.Second)
+		r.advance(knob.MappingIdleTime.Of(nil) + time.Second)
 	}
 }

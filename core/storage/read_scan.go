@@ -12,9 +12,6 @@ import (
 	"barnabas/core/task"
 )
 
-// scanBytes is the read size for scanning a whole segment.
-const scanBytes = 1 << 20
-
 // scanner iterates over the batches of one segment file and verifies the CRC, offsets and leader
 // epoch of each. At a corrupt batch it marks the offsets up to the next valid batch as corrupt and
 // continues there (rule S12).

@@ -2,8 +2,8 @@ package storage
 
 import (
 	"slices"
-	"time"
 
+	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/task"
@@ -41,9 +41,6 @@ type locatedHoles struct {
 	holes   []hole
 }
 
-// holeRescanInterval is how long located holes are trusted.
-const holeRescanInterval = 20 * time.Second
-
 // cachedHoles returns the segment's holes, if they were located recently and nothing has changed.
 func (lr *logRepairer) cachedHoles(s *logSegment) (holes []hole, ok bool) {
 	lr.located = slices.DeleteFunc(lr.located, func(c locatedHoles) bool {
@@ -65,7 +62,7 @@ func (lr *logRepairer) locateHoles(t *task.Task, s *logSegment) ([]hole, error) 
 	if ok {
 		return holes, nil
 	}
-	sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, bypassCache: true}
+	sc := &scanner{guard: l.guard(), segment: s, readSize: l.scanBytes(), bypassCache: true}
 	if err := l.indexer().ensure(t, s); err != nil {
 		return nil, err
 	}
@@ -96,7 +93,7 @@ func (lr *logRepairer) locateHoles(t *task.Task, s *logSegment) ([]hole, error) 
 	if next.base < last {
 		endAt(sc.nextOffset, sc.position)
 	}
-	expires := t.Loop().Now().Add(holeRescanInterval)
+	expires := t.Loop().Now().Add(knob.HoleRescanInterval.Of(l.directory.env.Limits))
 	lr.located = append(lr.located, locatedHoles{s, sc.guard, before, expires, holes})
 	return holes, nil
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"barnabas/core/internal/coverage"
+	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -17,10 +18,6 @@ var errPartialCopy = errors.New("only part of a range has a copy")
 
 // patchWritesFactor is the size of a patch relative to a write of writeback.
 const patchWritesFactor = 4
-
-// maxCompactedPatchBytes limits a hole in a compacted log that is patched. Only its total size shows
-// that the donors have kept the same records, so it is collected in memory first.
-const maxCompactedPatchBytes = 8 << 20
 
 // patch is consecutive batches, and their place in a segment file.
 type patch struct {
@@ -98,7 +95,7 @@ func (p *holePatcher) add(t *task.Task, m *donation) error {
 		next.end, next.bytes, next.headers = h.EndOffset(), append(next.bytes, batch...), append(next.headers, *h)
 	}
 	switch {
-	case p.isCompacted && (next.base != p.hole.base || p.hole.to-p.hole.from > maxCompactedPatchBytes):
+	case p.isCompacted && (next.base != p.hole.base || p.hole.to-p.hole.from > p.maxCompactedBytes()):
 		return errOtherLayout
 	case next.end == p.hole.end && next.endPosition() == int64(p.hole.to):
 		return p.flush(t)
@@ -176,4 +173,10 @@ func (r *repair) markRepaired(s *logSegment, base, end record.Offset, newest new
 	s.index, s.indexSums, s.sealed = nil, indexSums{}, false
 	l.invalidate()
 	r.guard, l.repairer().located = l.guard(), nil
+}
+
+// maxCompactedBytes limits a hole in a compacted log that is patched. Only its total size shows
+// that the donors have kept the same records, so it is collected in memory first.
+func (p *holePatcher) maxCompactedBytes() uint32 {
+	return uint32(knob.CompactedPatchBytes.Of(p.log.directory.env.Limits))
 }

@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -48,7 +49,7 @@ func (r *harness) scrubAndRepair(id int32, donors []Donor) (err error) {
 		l := r.replica(id)
 		for range 4 {
 			for _, s := range l.segments {
-				sc := &scanner{guard: l.guard(), segment: s, readSize: scanBytes, nextOffset: s.base}
+				sc := &scanner{guard: l.guard(), segment: s, readSize: knob.ScanBytes.Of(nil), nextOffset: s.base}
 				_ = sc.scan(t, func(*record.Header, []byte) bool { return true }, nil)
 			}
 			err = l.Repair(t, donors)
@@ -379,7 +380,7 @@ func TestLargeHoleOfCompactedLogIsRewritten(t *testing.T) {
 	r.useDefaultSizes()
 	r.mustOpen()
 	c.Compact = true
-	batches := numberedBatches(18, maxCompactedPatchBytes/16, 0)
+	batches := numberedBatches(18, knob.CompactedPatchBytes.Of(nil)/16, 0)
 	r.addReplica(0, c, batches)
 	r.addReplica(1, c, batches)
 	r.crash(simdisk.PowerLoss)

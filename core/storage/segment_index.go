@@ -123,7 +123,7 @@ func indexSumsOf(x *segment.Index) indexSums {
 func (ix logIndexer) complete(t *task.Task, s *logSegment, x *segment.Index, g guard) error {
 	l := ix.log
 	l.directory.env.Probe.Sometimes(env.ProbeIndexRebuilt)
-	sc := &scanner{guard: g, segment: s, readSize: scanBytes}
+	sc := &scanner{guard: g, segment: s, readSize: l.scanBytes()}
 	sc.nextOffset = s.base
 	if position, last, ok := x.Lookup(s.end); ok {
 		sc.position, sc.nextOffset = position, -1-last // see seek

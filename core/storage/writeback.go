@@ -163,10 +163,6 @@ func (wb *logWriteback) loadLastBlock(t *task.Task, s *logSegment, position uint
 	return nil
 }
 
-// minUncachedReadBytes is the size from which a batch is read back from the journal on its own.
-// Smaller batches are read together with their neighbors.
-const minUncachedReadBytes = 64 << 10
-
 // gatherBatches copies the batches from the journal into the write buffer. It returns an I/O error
 // or errStale, the latter also if a batch is corrupt.
 func (wb *logWriteback) gatherBatches(t *task.Task, w *writeBuffer, g guard) error {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/internal/knob"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -98,7 +99,7 @@ func TestRetentionStopsAtAMissingObject(t *testing.T) {
 	b.Store.Remove(testPrefix(0) + objects[1].Name())
 	b.restart()
 	b.run(func(*task.Task) { b.tier.LoadStatus(b.partition(0)) })
-	b.advance(2 * minCatalogAge)
+	b.advance(2 * knob.CatalogIdleTime.Of(nil))
 	b.reportFollowerLimits(0)
 	b.config.RetentionAge = time.Second
 	b.publish()
@@ -327,7 +328,7 @@ func TestObjectsAreDeletedDespiteLeaderChanges(t *testing.T) {
 			for range maxUnlistedIntervals {
 				b.advance(leads)
 				b.elect(2)
-				b.advance(2 * minCatalogAge)
+				b.advance(2 * knob.CatalogIdleTime.Of(nil))
 				b.elect(1)
 			}
 			b.wantObjects(16, 24)

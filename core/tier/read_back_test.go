@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/internal/knob"
 	"barnabas/sim/simstore"
 )
 
@@ -52,7 +53,7 @@ func TestFollowerUploadsADamagedObjectAgain(t *testing.T) {
 	eachDamage(t, func(t *testing.T, damage func(*simstore.Store, Object)) {
 		b, objects := newUploadedBroker(t)
 		b.elect(2)
-		b.advance(2 * minCatalogAge)
+		b.advance(2 * knob.CatalogIdleTime.Of(nil))
 		damage(b.Store, objects[1])
 		b.config.LocalRetentionBytes = 1
 		b.publish()

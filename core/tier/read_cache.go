@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/replica"
 	"barnabas/core/storage"
@@ -20,8 +21,6 @@ const (
 	readerGrace = 5 * time.Second
 	// maxHold bounds how long slow readers can keep an entry from the loads that are queued.
 	maxHold = 30 * time.Second
-	// cacheIdleTime is how long an unused entry is kept if no load needs its room.
-	cacheIdleTime = 30 * time.Second
 	// cacheSweepInterval is the period of sweep, which runs only while the cache has entries.
 	cacheSweepInterval = time.Second
 	// maxPoolEntries bounds the scans of a pool. Each entry takes at least that fraction of it.
@@ -328,7 +327,7 @@ func (m *Manager) sweepCache() {
 		case e.state == entryQueued && idle >= readerGrace, e.state == entryFailed && idle >= failureGrace:
 			m.dropEntry(e)
 			m.env.Loop.Later(e.partition.WakeWatchers) // the reader may be parked, if the process was paused
-		case e.state == entryCached && idle >= cacheIdleTime && !e.isHeld(now):
+		case e.state == entryCached && idle >= knob.RemoteCacheIdleTime.Of(m.env.Limits) && !e.isHeld(now):
 			m.dropEntry(e)
 		case e.state == entryLoading && e.pool != nil && e.isOverdue(now):
 			c.stall = e.failure()

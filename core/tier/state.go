@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/event"
+	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/replica"
@@ -24,9 +25,8 @@ const (
 	// lateWriteWindow is how long a PUT that failed, or that a former leader sent, is expected to
 	// take effect at most. An object that appears even later is found by the next listing.
 	lateWriteWindow = 2 * time.Minute
-	// A catalog is dropped after it was unused for idleIntervals and at least minCatalogAge.
+	// A catalog is dropped after it was unused for idleIntervals and at least knob.CatalogIdleTime.
 	idleIntervals = 7
-	minCatalogAge = 30 * time.Second
 	// maxRetryDoublings caps the delay of a replica's failing job at 2^n task intervals.
 	maxRetryDoublings = 3
 )
@@ -133,7 +133,7 @@ func (m *Manager) releaseMemory(s *replicaState) {
 		return
 	}
 	idle := m.env.Loop.Now().Sub(c.usedAt)
-	isIdle := idle >= minCatalogAge && idle/idleIntervals >= m.options.Interval
+	isIdle := idle >= knob.CatalogIdleTime.Of(m.env.Limits) && idle/idleIntervals >= m.options.Interval
 	switch {
 	case isIdle && c.conflict == nil && c.deleteAt == task.Never:
 		s.catalog, s.pipeline = nil, nil

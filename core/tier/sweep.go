@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -17,8 +18,6 @@ import (
 )
 
 const (
-	// sweepInterval is how often the topic objects are listed while no topic is created or deleted.
-	sweepInterval = time.Hour
 	// topicObjectAge is how long a deleted topic's topic object outlives its last other object. A
 	// broker that has not heard of the deletion may still be uploading.
 	topicObjectAge = 24 * time.Hour
@@ -103,7 +102,7 @@ func (w *sweeper) listTopics(t *task.Task) error {
 	if err != nil {
 		return err
 	}
-	if w.listAt = began.Add(sweepInterval); began < w.lateUntil {
+	if w.listAt = began.Add(knob.SweepInterval.Of(w.env.Limits)); began < w.lateUntil {
 		w.listAt = w.lateUntil
 	}
 	return nil

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
-	"time"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -24,9 +24,6 @@ const (
 	putAttempts = 3
 	// trailerDivisor is the ratio of an object's size to the room for the growth of its trailer.
 	trailerDivisor = 256
-	// topicMaxAge is how long a topic object is assumed to exist. A broker may not notice that the
-	// store was lost, and a restore needs that object for all later ones.
-	topicMaxAge = time.Minute
 )
 
 // MaxOvertaking is how many later objects of a partition are sent while one PUT is in flight. It
@@ -329,9 +326,10 @@ func (m *Manager) writeTopic(t *task.Task, id protocol.UUID) error {
 	undated := topic
 	undated.ImageEnd = 0
 	written := writtenTopic{id, undated.Encode(), m.env.Loop.Now()}
+	maxAge := knob.TopicObjectTrust.Of(m.env.Limits)
 	byID := func(a, b writtenTopic) int { return bytes.Compare(a.id[:], b.id[:]) }
 	if i, found := slices.BinarySearchFunc(u.topics, written, byID); found &&
-		bytes.Equal(u.topics[i].content, written.content) && written.at.Sub(u.topics[i].at) < topicMaxAge {
+		bytes.Equal(u.topics[i].content, written.content) && written.at.Sub(u.topics[i].at) < maxAge {
 		return nil
 	}
 	if err := m.store.put(t, TopicsPrefix(m.options.ClusterID)+id.String(), topic.Encode()); err != nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/internal/knob"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -149,7 +150,7 @@ func TestLostTopicObjectIsStoredAgain(t *testing.T) {
 	b := newClaimingBroker(t)
 	name := TopicsPrefix("cluster") + testTopicID.String()
 	b.Store.Remove(name)
-	b.advance(topicMaxAge)
+	b.advance(knob.TopicObjectTrust.Of(nil))
 	b.produce(8)
 	b.advance(10 * testInterval)
 	if _, found := b.Store.Read(name); !found {

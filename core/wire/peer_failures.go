@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"barnabas/core/event"
+	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
@@ -55,7 +56,7 @@ func (p *Peer) noteFailure(err error) (keepsFailing bool) {
 // noteResponse closes the connection to a node that keeps rejecting requests, so that the address is
 // resolved again. It may be the wrong node, of a release that does not check the recipient.
 func (p *Peer) noteResponse(m protocol.Message) {
-	if mutant.On(mutant.WrongNodeKept) {
+	if mutant.On(planted.WrongNodeKept) {
 		return
 	}
 	code := rejectionOf(m)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 )
@@ -28,7 +29,7 @@ func (p *Peer) ExpectNode(id int32) {
 
 // recipientFor returns the recipient for a request's header, or "" if it needs none.
 func (p *Peer) recipientFor(m protocol.Message, version int16) string {
-	if mutant.On(mutant.WrongNodeKept) {
+	if mutant.On(planted.WrongNodeKept) {
 		return ""
 	}
 	if p.node == anyNode || p.hasNamedNode || !hasTaggedHeader(m, version) {

@@ -9,8 +9,7 @@ func point(name BuggifyPoint) BuggifyPoint { return catalog.Add(name) }
 
 // The named buggify points. A new one goes last, because seeds choose points by their position.
 var (
-	PatchEarly     = point("patch-early")     // write the batches of a repair before enough have been fetched
-	MemoryPressure = point("memory-pressure") // the simulated host asks the caches to shrink
+	PatchEarly = point("patch-early") // write the batches of a repair before enough have been fetched
 )
 
 // Chance reports whether to take the rare path, if the env.Probe has a method for that.

@@ -3,6 +3,7 @@ package journal
 import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 )
 
@@ -31,7 +32,7 @@ func (j *Journal) append(e Entry, payload []byte, mustSync bool, c *commit) (Loc
 	memory := c.chunk.memory[at : at+len(payload)]
 	copy(memory, payload)
 	e.Position, e.Bytes = uint32(HeaderBytes+c.payload), uint32(len(payload))
-	if e.Kind == Append && len(payload) >= minChecksumReuseBytes {
+	if e.Kind == Append && len(payload) >= knob.ChecksumReuseBytes.Of(j.env.Limits) {
 		c.checksummed = append(c.checksummed, span{c.payload, c.payload + len(payload)})
 		j.env.Probe.Sometimes(env.ProbeBatchChecksumReused)
 	}

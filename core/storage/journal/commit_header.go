@@ -115,10 +115,6 @@ func roundUp(n int) int { return (n + env.BlockBytes - 1) &^ (env.BlockBytes - 1
 // span is a range of a commit's payload.
 type span struct{ from, to int }
 
-// minChecksumReuseBytes is the batch size from which reusing the batch's CRC is cheaper than
-// checksumming its bytes again.
-const minChecksumReuseBytes = 12 << 10
-
 // payloadSum returns the checksum of the payload. For a large batch it reuses the batch's own CRC,
 // which was verified on arrival. If the bytes have changed since, the commit fails verification
 // just as the batch does.

@@ -58,7 +58,7 @@ func (g *generator) genLimits() {
 	if g.profile.fast || !rnd.oneIn(2) {
 		return
 	}
-	for _, limit := range env.AllLimits() {
+	for _, limit := range exportedLimits() {
 		rnd := g.sequenceAt(rng.StreamLimits, uint64(limit+1)<<32)
 		if !rnd.oneIn(2) {
 			continue
@@ -74,3 +74,6 @@ func (g *generator) genLimits() {
 		g.Network.WindowBytes = 4096 << rnd.below(4)
 	}
 }
+
+// exportedLimits returns the knobs that are constants of package env.
+func exportedLimits() []env.Limit { return env.AllLimits()[:env.LimitListPage+1] }

@@ -109,7 +109,7 @@ func GenerateScenario(one plan.Scenario, setup scenario.Setup, timeout time.Dura
 func (g *generator) shrinkOtherLimits(reserved []env.Limit) {
 	// These decide which responses are correct, so every model would have to know them.
 	reserved = slices.Concat(reserved, []env.Limit{env.LimitDescribePage, env.LimitSessions, env.LimitSessionIdle})
-	for _, limit := range env.AllLimits() {
+	for _, limit := range exportedLimits() {
 		rnd := g.sequenceAt(rng.StreamScenarioKnobs, uint64(limit+1)<<32)
 		isSet := slices.ContainsFunc(g.Limits, func(l plan.Limit) bool { return l.Name == limit.String() })
 		if !isSet && !slices.Contains(reserved, limit) && rnd.oneIn(3) {
