@@ -56,7 +56,7 @@ func stampOf(r *kgo.Record) time.Duration { return time.Duration(be.Uint64(r.Key
 
 // keyed sends records at a fixed rate. Latency counts from the time at which each was due.
 func (t *trial) keyed(ctx context.Context) error {
-	defer t.supplyPages(int64(t.rate * recordBytes * (t.settleTime() + t.duration).Seconds()))()
+	defer t.supplyProducers(int64(t.rate * recordBytes * (t.settleTime() + t.duration).Seconds()))()
 	clients, err := make([]*kgo.Client, t.clients), t.startReaders(ctx, kgo.ReadUncommitted())
 	for i := 0; i < len(clients) && err == nil; i++ {
 		clients[i], err = t.newClient(ctx, kgo.ProducerLinger(t.linger))

@@ -3,10 +3,13 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"io"
+	"log"
 	"os"
 	"path/filepath"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -20,6 +23,33 @@ func syncDisk(dir string) {
 		_ = unix.Syncfs(int(f.Fd())) // a failing disk also fails the next load
 		f.Close()
 	}
+}
+
+// awaitQuietDevice waits until synced writes have not stalled for a while. Linux reports freed memory
+// to a virtual machine's host every two seconds, and some hosts serve no disk requests while they
+// take it back. One such stall would decide the p99 of the next load.
+func awaitQuietDevice(ctx context.Context, dir string) error {
+	const stall, quiet, limit = 20 * time.Millisecond, 2500 * time.Millisecond, 15 * time.Second
+	f, err := os.OpenFile(filepath.Join(dir, "probe"), os.O_CREATE|os.O_WRONLY|unix.O_DSYNC, 0o600)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	start := time.Now()
+	for lastStall := start; time.Since(lastStall) < quiet && ctx.Err() == nil; time.Sleep(stall / 4) {
+		began := time.Now()
+		if began.Sub(start) > limit {
+			log.Printf("the device still stalls after %v", limit)
+			break
+		}
+		if _, err := f.WriteAt([]byte{1}, 0); err != nil {
+			return err
+		}
+		if time.Since(began) > stall {
+			lastStall = time.Now()
+		}
+	}
+	return context.Cause(ctx)
 }
 
 // freeGB returns the free space on the file system of dir, or 0 if it is unknown.

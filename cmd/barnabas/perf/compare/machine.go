@@ -88,6 +88,15 @@ func (t *trial) supplyPages(size int64) (stop func()) {
 	return func() { isStopped.Store(true); running.Wait() }
 }
 
+// supplyProducers is supplyPages for produced bytes. Synced writes bypass the page cache, so they get
+// none: the host would take the unused pages back, and stall the device meanwhile.
+func (t *trial) supplyProducers(size int64) (stop func()) {
+	if t.system.mode == fsync {
+		size = 0
+	}
+	return t.supplyPages(size)
+}
+
 // mapMemory returns aligned memory whose pages are present.
 func mapMemory(size int) ([]byte, error) {
 	p, err := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON)

@@ -51,7 +51,7 @@ func (t *trial) raw(ctx context.Context) error {
 	if t.megabytes == 0 {
 		return r.atFixedRate(ctx)
 	}
-	stop := t.supplyPages(t.fixedBytes())
+	stop := t.supplyProducers(t.fixedBytes())
 	err = t.window(ctx, t.row, func() error {
 		if err := r.produceAll(ctx, t.fixedBytes()); err != nil {
 			return err
@@ -112,7 +112,7 @@ func (r *rawClients) atFixedRate(ctx context.Context) error {
 		}
 		all, rate = append(all, other), rate+t.rate
 	}
-	defer r.supplyPages(int64(rate * 1e6 * (r.settleTime() + r.duration).Seconds()))()
+	defer r.supplyProducers(int64(rate * 1e6 * (r.settleTime() + r.duration).Seconds()))()
 	for _, each := range all {
 		go func() { r.fail(each.produceAll(ctx, math.MaxInt64)) }()
 	}

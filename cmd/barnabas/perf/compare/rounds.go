@@ -154,6 +154,11 @@ func (p *phase) measureLoad(c *cluster, l load) ([]result, error) {
 			return nil, err
 		}
 	}
+	if l.rate > 0 {
+		if err := awaitQuietDevice(c.ctx, c.dir); err != nil {
+			return nil, err
+		}
+	}
 	c.waiting = p.kafka
 	results, err := c.newTrial(l, p.duration).execute()
 	if err == nil && p.maxWarmup > 0 && slices.ContainsFunc(results, result.isCold) {
