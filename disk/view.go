@@ -36,6 +36,7 @@ type region struct {
 	refs      atomic.Int32
 
 	mapped  bool
+	window  []byte // the whole mapping, which contains pages
 	loan    loan
 	inCache atomic.Bool // the cache holds one of the references
 }

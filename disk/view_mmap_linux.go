@@ -80,7 +80,7 @@ func (m *mappings) mapAndPopulate(r *region, descriptor int) error {
 	}
 	r.bytes = r.pages[skip:]
 	if r.disk.buffers.usesHugePages(r.size) { // missing pages are then read in large folios, which cost far less
-		preferHugePages(r.pages)
+		preferHugePages(r.window)
 	}
 	if err := retryOnEINTR(func() error { return unix.Madvise(r.pages, unix.MADV_POPULATE_READ) }); err != nil {
 		r.unref()
@@ -89,18 +89,24 @@ func (m *mappings) mapAndPopulate(r *region, descriptor int) error {
 	return nil
 }
 
-// mmap maps the range, unless its file is being truncated.
+// mmap maps the range, unless its file is being truncated. A large range is mapped with the whole
+// huge pages around it, because each then needs one page table entry instead of 512.
 func (m *mappings) mmap(r *region, descriptor int, offset int64, size int) error {
+	start, end := offset, offset+int64(size)
+	if r.disk.buffers.usesHugePages(r.size) {
+		start, end = start&^(hugePageBytes-1), (end+hugePageBytes-1)&^(hugePageBytes-1)
+	}
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	if m.count == maxMappings || m.truncating[r.inode] > 0 {
 		return unix.EBUSY
 	}
-	p, err := unix.MmapPtr(descriptor, offset, nil, uintptr(size), unix.PROT_READ, unix.MAP_SHARED)
+	p, err := unix.MmapPtr(descriptor, start, nil, uintptr(end-start), unix.PROT_READ, unix.MAP_SHARED)
 	if err != nil {
 		return err
 	}
-	r.pages = unsafe.Slice((*byte)(p), size)
+	r.window = unsafe.Slice((*byte)(p), end-start)
+	r.pages = r.window[offset-start:][:size:size]
 	if m.regions[r.inode] == nil {
 		m.regions[r.inode] = make(map[*region]bool)
 	}
@@ -118,7 +124,7 @@ func (m *mappings) unmap(r *region) {
 	m.count--
 	m.untrackLocked(r)
 	m.mutex.Unlock()
-	_ = unix.MunmapPtr(unsafe.Pointer(&r.pages[0]), uintptr(len(r.pages)))
+	_ = unix.MunmapPtr(unsafe.Pointer(&r.window[0]), uintptr(len(r.window)))
 }
 
 // truncate calls truncate once nothing is mapped from size on, and blocks new mappings meanwhile.
