@@ -99,6 +99,9 @@
 //   - A topic with one client, checked against an exact model (seeds: some; profile topic-configs).
 //   - An administrator who changes partitions, configs and assignments (seeds: most).
 //
+// The profile frozen is no bias, but has a generator of its own, whose plans never change. They have
+// the line lean, which leaves phases 1, 3 and 4 and the comparison of the replicas.
+//
 // Every one or two virtual seconds, an audit recomputes each broker's counters, indexes, caches and
 // timers from its primary state.
 //

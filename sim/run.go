@@ -69,7 +69,7 @@ func runCluster(p *plan.Plan, o Options) Result {
 func (s *simulation) runPhases() Result {
 	end := instant(s.Plan.Virtual)
 	s.runFaultPhase()
-	if s.IsCluster() {
+	if s.IsCluster() && !s.Plan.Lean {
 		s.checkAvailabilityDuringOutage()
 		end = s.kernel.Now()
 	}
@@ -83,6 +83,19 @@ func (s *simulation) runPhases() Result {
 	s.startFinalRead()
 	s.awaitSettled(s.kernel.Now().Add(finalReadTimeout), s.pendingFinalRead)
 	s.checks.Progress.HasEnded = true
+	if s.Plan.Lean {
+		s.checkAgreement()
+	} else {
+		s.runLaterPhases()
+	}
+	s.finish()
+	s.machines.Release()
+	s.rehearseRestore()
+	return s.result
+}
+
+// runLaterPhases runs the phases that follow the final read.
+func (s *simulation) runLaterPhases() {
 	s.runMembersWithoutExcuse()
 	s.checkLeaks()
 	s.checkTieringSettles()
@@ -93,10 +106,6 @@ func (s *simulation) runPhases() Result {
 	}
 	s.checkAgreement()
 	s.letDaysPass()
-	s.finish()
-	s.machines.Release()
-	s.rehearseRestore()
-	return s.result
 }
 
 // healExcept ends all faults, except those of the broker's process and disk. It may be nil.

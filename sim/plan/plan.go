@@ -51,6 +51,8 @@ type Plan struct {
 	// Compound allows the combinations of faults and workloads whose outcome the simulator accounts
 	// for. Without it, the fault budget vetoes them.
 	Compound bool
+	// Lean omits all phases after the faults, except the final read and the comparison of replicas.
+	Lean bool
 	// Reach names the coverage probes that the run must hit. A run that misses one is inconclusive.
 	Reach []string
 	// Scenarios run after the plan's own cluster.

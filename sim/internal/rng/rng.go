@@ -86,6 +86,7 @@ const (
 	StreamWriteBack              = env.StreamSimulator + 542
 	StreamFaultsAtStates         = env.StreamSimulator + 570
 	StreamReaddressing           = env.StreamSimulator + 571
+	StreamFrozen                 = env.StreamSimulator + 771
 	StreamOwnWorkloads           = env.StreamSimulator + 590
 	StreamDisconnects            = env.StreamSimulator + 572
 	StreamReplicaDamage          = env.StreamSimulator + 573

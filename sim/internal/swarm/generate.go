@@ -69,6 +69,9 @@ func Generate(o Options) *plan.Plan {
 		g.Disks, g.Topics, g.Scenarios = []simdisk.Profile{simdisk.Plain(simdisk.Ordered)}, []string{"unused"}, g.genScenarios(o, false)
 		return g.Plan
 	}
+	if g.profile.frozen {
+		return generateFrozen(o)
+	}
 	g.overrides = o.Overrides
 	for _, s := range o.Overrides {
 		g.Plan.Set(s.Name, s.Value)

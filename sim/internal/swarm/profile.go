@@ -31,6 +31,7 @@ type Profile struct {
 	compound              bool // every seed has a compound plan
 	operator              bool // every seed has an operator
 	experimental          bool // seeds also choose from the faults that have not joined the default
+	frozen                bool // generateFrozen generates the plans
 	scenariosOnly         bool // a seed runs only scenarios
 
 	scenarioArea string // the package of sim/scenario whose scenarios a seed also runs
@@ -110,6 +111,7 @@ func Profiles() []Profile {
 		},
 		{Name: "operator", Doc: "cluster with an operator who runs procedures and makes mistakes", multiBroker: true, operator: true},
 		{Name: "experimental", Doc: "swarm with new faults and checks, whose findings may be false alarms", experimental: true},
+		{Name: "frozen", Doc: "small plans that never change: crashes, power losses, stops and partitions", frozen: true},
 		{Name: "scenarios", Doc: "only the scenarios: small clusters whose responses are checked by models", scenariosOnly: true},
 		{Name: "speed", Doc: "simulator benchmark: a small fixed workload without faults", brokers: 1, noFaults: true, fast: true},
 		{
