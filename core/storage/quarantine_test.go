@@ -200,3 +200,31 @@ func TestTheGuardRejectsRecordsWithoutACopy(t *testing.T) {
 	}()
 	l.applyTruncation(bySetAside, l.planner().planTruncation(10))
 }
+
+// A power loss can leave a copy with both its temporary and its final name, and a start tolerates a
+// failed removal of the former. A later copy that reused that name would truncate the earlier one.
+func TestCopyDoesNotReuseTheNameOfAnEarlierProcess(t *testing.T) {
+	r, l, all := newQuarantineHarness(1, 40)
+	defer r.kernel.End()
+	var temporary string
+	r.machine.Told = func(p simdisk.Progress) {
+		if strings.Contains(p.Path, QuarantinePartialPrefix) {
+			temporary = p.Path
+		}
+	}
+	if err := r.truncateGuarded(l, 30); err != nil {
+		t.Fatal(err)
+	}
+	r.runTask(func(t *task.Task) {
+		mustWait(t, r.directory.env.Disk.Link("data/"+r.directory.Quarantined()[0].Name, temporary))
+		mustWait(t, r.directory.env.Disk.SyncDir("data"))
+	})
+	r.advance(2 * time.Second)
+	r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpRemove), Files: QuarantinePartialPrefix + "*"})
+	if err := r.truncateGuarded(r.reopenLog(), 20); err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Contains(r.quarantinedBytes(QuarantineCommitted), all[len(all)*3/4:]) {
+		t.Errorf("the first copy is gone: %+v", r.directory.Quarantined())
+	}
+}

@@ -148,3 +148,30 @@ func TestAdjacentGapsDoNotEvictEachOther(t *testing.T) {
 		t.Errorf("offset after the gaps: got %d, want %d", got, 10*gaps)
 	}
 }
+
+// The truncation removes no byte of the segment, but the segment must give up the offsets of its gap.
+func TestTruncationAtAGapShortensTheSegment(t *testing.T) {
+	r := newHarness(31, simdisk.PosixMin)
+	defer r.kernel.End()
+	left := populateKafkaCompacted(r, true)
+	r.replaceFile("data/cleaner-offset-checkpoint", segment.EncodeOffsets(nil))
+	l := r.mustOpen().Find(topic, 0)
+	end := l.segments[0].end - 2
+	left = slices.DeleteFunc(left, func(p []byte) bool { return mustParseHeader(p).BaseOffset >= end })
+	if err := r.truncateGuarded(l, end); err != nil || l.End() != end {
+		t.Fatalf("got log end %d and error %v, want %d", l.End(), err, end)
+	}
+	if s := l.segments[0]; s.end != end || s.sealed {
+		t.Errorf("active segment: got end %d (sealed: %t), want %d and unsealed", s.end, s.sealed, end)
+	}
+	next := newBatch(end, 1, 9, "next")
+	r.step(func() { mustAppendAsFollower(l, next) })
+	r.checkpoint()
+	r.reopen()
+	if got := r.batchAt(r.replica(0), end); !bytes.Equal(got, next) {
+		t.Errorf("batch in the former gap: got %d bytes, want %d", len(got), len(next))
+	}
+	if got, want := r.replica(0).Bytes(), len(slices.Concat(left...))+len(next); got != int64(want) {
+		t.Errorf("log bytes: got %d, want %d", got, want)
+	}
+}

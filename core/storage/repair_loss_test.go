@@ -352,3 +352,34 @@ func TestDeletingTheLostOffsetsEndsTheWaitForConsent(t *testing.T) {
 		t.Errorf("after the deletion: %v", err)
 	}
 }
+
+// The donor has compacted the corrupt batch away, so the logs are merged. A plan that its failure has
+// cut short must not be carried out.
+func TestMergeFailsWithItsDonor(t *testing.T) {
+	batches, errDown := numberedBatches(12, 1500, 0), errors.New("down")
+	donated := slices.Concat(batches[:3], [][]byte{record.AppendEmpty(nil, 3, 4, 0)}, batches[4:])
+	for failing := 1; ; failing++ {
+		r, requests := newCorruptReplicas(t, batches, donated), 0
+		l, donor := r.replica(0), r.donors(new(int), 1)[0]
+		var err error
+		r.runTask(func(t *task.Task) {
+			_ = r.directory.scrubSegment(t, l, l.segments[0])
+			err = l.Repair(t, []Donor{func(t *task.Task, request []byte) ([]byte, error) {
+				requests++
+				if requests == failing {
+					return nil, errDown
+				}
+				return donor(t, request)
+			}})
+		})
+		if requests < failing {
+			if err != nil || l.Rewrites() != 1 {
+				t.Errorf("without a failure: got %v after %d rewrites, want 1", err, l.Rewrites())
+			}
+			return
+		}
+		if !errors.Is(err, errDown) || l.Rewrites() > 0 || len(r.directory.PendingLosses(l)) > 0 {
+			t.Fatalf("request %d fails: got %v, %d rewrites and the losses %v", failing, err, l.Rewrites(), r.directory.PendingLosses(l))
+		}
+	}
+}

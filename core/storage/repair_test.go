@@ -399,3 +399,34 @@ func TestLargeHoleOfCompactedLogIsRewritten(t *testing.T) {
 		t.Error("the log differs")
 	}
 }
+
+func TestRepairSkipsIntactAndReplacedSegments(t *testing.T) {
+	r, c := newHarness(1, simdisk.PosixMin), defaultConfig()
+	defer r.kernel.End()
+	r.mustOpen()
+	c.SegmentBytes = 5000 // three batches
+	for id := range int32(2) {
+		r.addReplica(id, c, numberedBatches(15, 1500, 0))
+	}
+	for _, offset := range []record.Offset{0, 3, 9} {
+		r.damageOffset(r.replica(0), offset)
+	}
+	r.reopen()
+	l, donor := r.replica(0), r.donors(new(int), 1)[0]
+	r.runTask(func(t *task.Task) {
+		for _, s := range l.segments {
+			_ = r.directory.scrubSegment(t, l, s)
+		}
+	})
+	intact := r.machine.Inject(simdisk.Rule{Files: l.dir.segmentPath(l.segments[2]), Kinds: simdisk.Of(simdisk.OpReadAt)})
+	replacement := *l.segments[1]
+	r.runTask(func(t *task.Task) {
+		_ = l.Repair(t, []Donor{func(t *task.Task, request []byte) ([]byte, error) {
+			l.segments[1] = &replacement
+			return donor(t, request)
+		}})
+	})
+	if len(l.corrupt) != 1 || l.corrupt.At(3) == nil || intact.Met > 0 {
+		t.Errorf("got the corrupt ranges %v and %d reads of an intact segment, want offset 3 and none", l.corrupt, intact.Met)
+	}
+}
