@@ -65,25 +65,19 @@ func (o *options) writeOverlay() (sites []site, err error) {
 	return sites, writeFile(o.overlayPath(), overlay)
 }
 
-// buildSimulations returns generated runs. Written plans are left out, so that a plan for each
-// survivor cannot raise the simulator's score.
-func (o *options) buildSimulations() (trials []*trial, err error) {
+// buildSimulations returns the profiles and scenarios. Written plans are left out, so that a plan for
+// each survivor cannot raise the simulator's score.
+func (o *options) buildSimulations() (families []*family, err error) {
 	driver := filepath.Join(o.out, "driver")
 	if _, err := o.output("go", "build", "-overlay", o.overlayPath(), "-o", driver, "./"+driverDir); err != nil {
 		return nil, err
 	}
-	scenarios, err := o.output(driver, "-list")
-	for i := range uint64(o.seeds) {
-		seed := fmt.Sprint("-seed=", o.seed+i)
-		trials = append(trials, &trial{group: "faults", command: []string{driver, seed}})
-		if i%20 != 0 {
-			continue
-		}
-		for name := range strings.FieldsSeq(scenarios) {
-			trials = append(trials, &trial{group: "scenarios", command: []string{driver, seed, "-scenario=" + name}})
-		}
+	flags, err := o.output(driver, "-list")
+	for flag := range strings.FieldsSeq(flags) {
+		// Profiles that share a seed would share most of their plans.
+		families = append(families, &family{driver: driver, flag: flag, nextSeed: o.seed + uint64(len(families)*o.seeds)})
 	}
-	return trials, err
+	return families, err
 }
 
 // buildTests returns a trial for each test of the mutated packages and of -tests.
@@ -113,7 +107,7 @@ func (o *options) buildTests(mutated []string) (trials []*trial, err error) {
 		}
 		for name := range strings.FieldsSeq(names) {
 			command := append([]string{binary, "-test.run=^" + name + "$"}, flags...)
-			trials = append(trials, &trial{group: dir, dir: dir, command: command})
+			trials = append(trials, &trial{group: dir, family: name, dir: dir, command: command})
 		}
 	}
 	return trials, nil

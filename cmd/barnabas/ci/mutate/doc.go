@@ -6,6 +6,9 @@
 // mutant, to learn which mutants it reaches. Each sampled mutant then gets a CPU budget for the
 // simulations that reach it and, if it survives them, another for the tests.
 //
+// The simulations are seeds of all profiles and scenarios of the checkout. They share 4 CPU minutes,
+// most of which go to those that keep reaching new mutants.
+//
 // Survivors do not fail the command, but a trial that fails without a mutant does. It needs Linux.
 //
 // By default, the budgets are 1.5 and 3 CPU seconds, and the tests are those of the mutated

@@ -20,7 +20,7 @@ type options struct {
 	packages, testPackages      []string
 	seed                        uint64
 	sample, seeds, jobs         int
-	budget, testBudget          time.Duration
+	pool, budget, testBudget    time.Duration
 	memoryMiB                   int
 }
 
@@ -43,7 +43,8 @@ func parseOptions(args []string) (*options, error) {
 	f.StringVar(&o.changedSince, "changed", "", "run every mutant in the lines of core that differ from this `commit`")
 	f.Uint64Var(&o.seed, "seed", 1, "chooses the sample, and is the first seed of the simulations")
 	f.IntVar(&o.sample, "sample", 60, "mutants per package; 0 only lists the unreached lines")
-	f.IntVar(&o.seeds, "seeds", 60, "simulations with random faults; each scenario gets a twentieth as many")
+	f.IntVar(&o.seeds, "seeds", 100, "the most seeds of one profile or scenario")
+	f.DurationVar(&o.pool, "pool", 4*time.Minute, "CPU time for the simulations that learn which mutants they reach")
 	f.IntVar(&o.jobs, "jobs", 2, "processes in parallel")
 	f.DurationVar(&o.budget, "budget", 1500*time.Millisecond, "CPU time after which a mutant gets no further simulation")
 	f.DurationVar(&o.testBudget, "test-budget", 3*time.Second, "likewise for unit tests; 0 omits them")
@@ -52,8 +53,8 @@ func parseOptions(args []string) (*options, error) {
 	if err := f.Parse(args); err != nil {
 		return nil, err
 	}
-	if min(o.seeds, o.jobs, o.memoryMiB) < 1 || o.budget <= 0 || o.sample < 0 || o.testBudget < 0 {
-		return nil, errors.New("-seeds, -jobs, -memory and -budget must be positive, and no number may be negative")
+	if min(o.seeds, o.jobs, o.memoryMiB) < 1 || min(o.pool, o.budget) <= 0 || o.sample < 0 || o.testBudget < 0 {
+		return nil, errors.New("-seeds, -jobs, -memory, -pool and -budget must be positive, and no number may be negative")
 	}
 	if o.changedSince != "" && f.NArg() > 0 {
 		return nil, errors.New("give either -changed or packages")
@@ -87,7 +88,7 @@ func (o *options) run(out, progress io.Writer) error {
 		return nil
 	}
 	fmt.Fprintf(progress, "compiling %d mutants\n", len(sites))
-	simulations, err := o.buildSimulations()
+	families, err := o.buildSimulations()
 	if err != nil {
 		return err
 	}
@@ -95,17 +96,21 @@ func (o *options) run(out, progress io.Writer) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(progress, "running %d simulations and %d tests without a mutant\n", len(simulations), len(tests))
-	trials := slices.Concat(simulations, tests)
-	if err := inParallel(o.jobs, trials, func(t *trial) error { return o.measure(t, len(sites)) }); err != nil {
+	fmt.Fprintf(progress, "running %d profiles and scenarios, and %d tests, without a mutant\n", len(families), len(tests))
+	simulations, err := o.growPool(families, sites)
+	if err != nil {
 		return err
 	}
+	if err := o.measureAll(tests, sites); err != nil {
+		return err
+	}
+	trials := slices.Concat(simulations, tests)
 	sample := o.chooseSample(sites)
-	fmt.Fprintf(progress, "running %d mutants\n", len(sample))
+	fmt.Fprintf(progress, "running %d mutants, with %d simulations to choose from\n", len(sample), len(simulations))
 	err = inParallel(o.jobs, sample, func(m *mutant) (err error) {
-		m.simulator, err = o.search(m.site, simulations, o.budget)
+		m.simulator, err = o.search(m.site, sites, simulations, o.budget)
 		if err == nil && m.simulator.status != found {
-			m.tests, err = o.search(m.site, tests, o.testBudget)
+			m.tests, err = o.search(m.site, sites, tests, o.testBudget)
 		}
 		return err
 	})

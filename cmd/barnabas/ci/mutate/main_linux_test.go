@@ -35,12 +35,14 @@ func TestBroken(t *testing.T) { Run(); t.Fail() }
 `,
 	"sim/sim.go": `package sim
 import ("time"; "barnabas/core")
-type Options struct { Seed uint64; Virtual time.Duration; Scenario string; UntilViolation bool }
-type Plan struct { Name string; Scenarios []string }
+type Options struct { Seed uint64; Virtual time.Duration; Scenario, Profile string; UntilViolation bool }
+type Plan struct { Name, PreferredName string; Scenarios []string }
 type Violation struct { Invariant, Detail string }
 func Scenarios() []Plan { return nil }
+func Profiles() []Plan { return []Plan{{PreferredName: "swarm"}, {PreferredName: "frozen"}} }
 func Draw(Options) *Plan { return new(Plan) }
-func RunPlan(*Plan, Options) (r struct { Digest int; Violations []Violation }) {
+func RunPlan(_ *Plan, o Options) (r struct { Digest int; Violations []Violation }) {
+	if o.Profile != "frozen" || o.Seed%2 == 1 { return r } // only the second seed of one profile reaches anything
 	simulated, _, unchecked := core.Run()
 	r.Digest = unchecked
 	if simulated != 1 { r.Violations = []Violation{{"LostWrite", ""}} }
@@ -56,7 +58,7 @@ func TestOutcomesInAnotherCheckout(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	o, err := parseOptions([]string{"-checkout", checkout, "-out", out, "-seeds=1", "-memory=512", "core"})
+	o, err := parseOptions([]string{"-checkout", checkout, "-out", out, "-seeds=2", "-memory=512", "core"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 func (o *options) printScores(out io.Writer, sites []site, sample []*mutant) {
-	fmt.Fprintf(out, "-seed %d -seeds %d -budget %v -test-budget %v\n", o.seed, o.seeds, o.budget, o.testBudget)
+	fmt.Fprintf(out, "-seed %d -seeds %d -pool %v -budget %v -test-budget %v\n", o.seed, o.seeds, o.pool, o.budget, o.testBudget)
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	defer table.Flush()
 	fmt.Fprintln(table, "PACKAGE\tMUTANTS\tSAMPLE\tSIMULATOR REACHED\tSIMULATOR FOUND\tFOUND WITH TESTS")

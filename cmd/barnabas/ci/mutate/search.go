@@ -30,19 +30,20 @@ type outcome struct {
 }
 
 // search runs the trials that reach the site, until one fails or the budget is spent.
-func (o *options) search(s site, trials []*trial, budget time.Duration) (outcome, error) {
+func (o *options) search(s site, sites []site, trials []*trial, budget time.Duration) (outcome, error) {
 	left := slices.DeleteFunc(slices.Clone(trials), func(t *trial) bool { return !t.reaches(s) })
 	reaching := len(left)
 	if reaching == 0 {
 		return outcome{unreached, "unreached"}, nil
 	}
-	// Cheap trials that reach the site often go first. Without groups, scenarios would take it all.
-	spent, effect := map[string]time.Duration{}, ""
-	cost := func(t *trial) float64 { return t.baseline.cpu.Seconds() / math.Sqrt(float64(t.hits[s.id])) }
+	// Cheap and relevant trials go first. The time that was spent on similar trials counts as cost, so
+	// that the budget goes to diverse ones.
+	spent, effect, relevance := map[string]time.Duration{}, "", relevanceTo(s, sites, left)
+	cost := func(t *trial) float64 {
+		return (t.baseline.cpu + spent[t.family] + spent[t.group]/2).Seconds() / relevance[t]
+	}
 	for len(left) > 0 && budget > 0 {
-		next := slices.MinFunc(left, func(a, b *trial) int {
-			return cmp.Or(cmp.Compare(spent[a.group], spent[b.group]), cmp.Compare(cost(a), cost(b)))
-		})
+		next := slices.MinFunc(left, func(a, b *trial) int { return cmp.Compare(cost(a), cost(b)) })
 		left = slices.DeleteFunc(left, func(t *trial) bool { return t == next })
 		e, err := o.execute(next, fmt.Sprint("MUTATE_ID=", s.id), 2*time.Second+10*next.baseline.cpu)
 		if err != nil {
@@ -55,7 +56,31 @@ func (o *options) search(s site, trials []*trial, budget time.Duration) (outcome
 			effect = ", with another digest"
 		}
 		spent[next.group] += e.cpu
+		spent[next.family] += e.cpu
 		budget -= e.cpu
 	}
 	return outcome{survived, fmt.Sprintf("passed %d of %d runs%s", reaching-len(left), reaching, effect)}, nil
+}
+
+// relevanceTo rates how likely each trial is to find a mutant. Nearly all trials reach common code,
+// but those that also reach its rare neighbors are about that code, and probably check its results.
+func relevanceTo(s site, sites []site, trials []*trial) map[*trial]float64 {
+	relevance := map[*trial]float64{}
+	for _, neighbor := range sites {
+		if neighbor.file != s.file {
+			continue
+		}
+		reaching := slices.DeleteFunc(slices.Clone(trials), func(t *trial) bool { return !t.reaches(neighbor) })
+		weight := 1 / math.Sqrt(float64(len(reaching)))
+		if neighbor.function == s.function {
+			weight *= 8
+		}
+		for _, t := range reaching {
+			relevance[t] += weight
+		}
+	}
+	for _, t := range trials {
+		relevance[t] *= relevance[t] * math.Sqrt(float64(t.hits[s.id]))
+	}
+	return relevance
 }

@@ -25,6 +25,9 @@ func (s site) String() string {
 // Logging, probes, assertions and written mutants are not behavior.
 var skippedCode = regexp.MustCompile(`^(assert|event|coverage)\.|mutant\.|\.(Sometimes|Chance|Logf)\(|^panic\(`)
 
+// Nor are the audits and assertions that have no file of their own.
+var skippedFunction = regexp.MustCompile(`^([aA]udit|assert[A-Z].*)$`)
+
 // wrappers has the text that each operator puts before and after its site.
 var wrappers = map[string][2]string{
 	"drop":  {"if !_schema.On(%d) { ", " }"},
@@ -76,6 +79,7 @@ func (m *instrumenter) visit(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.FuncDecl:
 		m.function = n.Name.Name
+		return !skippedFunction.MatchString(m.function)
 	case *ast.IfStmt:
 		onlyReports := len(n.Body.List) == 1 && n.Else == nil && skippedCode.MatchString(m.text(n.Body.List[0]))
 		if onlyReports || strings.Contains(m.text(n.Cond), "mutant.") {

@@ -15,7 +15,8 @@ import (
 // trial is one simulation or test. It runs in a process of its own, because a mutant may crash, spin
 // or exhaust the memory.
 type trial struct {
-	group    string // groups share a mutant's budget equally
+	group    string // groups share a mutant's budget
+	family   string // its trials are similar
 	dir      string // within the checkout
 	command  []string
 	baseline execution // without a mutant

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"barnabas/sim"
@@ -15,11 +16,17 @@ func main() {
 	o := sim.Options{Virtual: 15 * time.Second, UntilViolation: true}
 	flag.Uint64Var(&o.Seed, "seed", 1, "the seed")
 	flag.StringVar(&o.Scenario, "scenario", "", "run this scenario instead of random faults")
-	lists := flag.Bool("list", false, "print the names of the scenarios")
+	flag.StringVar(&o.Profile, "profile", "", "the profile of the random faults")
+	lists := flag.Bool("list", false, "print a flag for each profile and scenario")
 	flag.Parse()
 	if *lists {
+		for _, p := range sim.Profiles() {
+			if !slices.Contains([]string{"scenarios", "speed", "reference"}, p.PreferredName) { // they add nothing
+				fmt.Println("-profile=" + p.PreferredName)
+			}
+		}
 		for _, s := range sim.Scenarios() {
-			fmt.Println(s.Name)
+			fmt.Println("-scenario=" + s.Name)
 		}
 		return
 	}
