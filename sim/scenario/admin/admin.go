@@ -22,6 +22,8 @@ func All() []scenario.Scenario {
 		{Name: "admin-uncommitted", Doc: "no client observes the pending change of an isolated controller", Setup: interruptedSetup, Play: playUncommitted},
 		{Name: "admin-redundancy", Doc: "default and internal topics get their configured replicas, racks and min ISR", Setup: redundancySetup, Play: playRedundancy},
 		{Name: "admin-metrics", Doc: "each broker's metrics match what the client did", Setup: randomCluster, Play: playMetrics},
+		{Name: "admin-rejections", Doc: "invalid and oversized admin requests get Kafka's errors, and change nothing", Setup: rejectionsSetup, Play: playRejections},
+		{Name: "admin-cordon", Doc: "a cordoned broker gets no new replicas, and an unregistered one leaves every ISR", Setup: cordonSetup, Play: playCordon},
 		{Name: "admin-functions", Doc: "random input goes to the functions that parse configs, place replicas and " +
 			"replay metadata", Setup: oneBroker, Play: playFunctions},
 	}

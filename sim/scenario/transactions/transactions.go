@@ -24,6 +24,8 @@ func All() []scenario.Scenario {
 		{Name: "transactions-faults", Doc: "brokers fail while a transaction completes", Setup: faultsSetup, Play: faults},
 		{Name: "transactions-clocks", Doc: "transactions time out, and transactional IDs expire", Setup: clocksSetup, Play: clocks},
 		{Name: "transactions-power-loss", Doc: "all brokers lose power under durability=replicated", Setup: powerLossSetup, Play: powerLoss},
+		{Name: "transactions-expiry", Doc: "hundreds of transactional IDs expire at once, and stay expired", Setup: expirySetup, Play: expiry},
+		{Name: "transactions-exhaustion", Doc: "a producer's last epoch ends in every way, and the producer retries", Setup: singleBroker, Play: exhaustion},
 		{Name: "transactions-late-end", Doc: "an EndTxn without KIP-890 arrives during the next transaction", Setup: baseSetup, Play: lateEnd},
 	}
 }
