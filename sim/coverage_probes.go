@@ -69,6 +69,7 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	when-event when-probe requests-released
 	days-passed loss-awaits-consent
 	fault-StaleName fault-HungDisk
+	call-site-error call-site-shortage call-site-delay call-site-crash
 `), requestProbes(lastMarkedAPI+1, math.MaxInt16))
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

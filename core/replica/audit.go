@@ -55,6 +55,7 @@ func (m *Manager) Audit(a *assert.Audit, image *metadata.Image) {
 			a.Failf("the fetch session with broker %d has %d partitions, but its counter is %d", leader, named[f], f.sessionSize)
 		}
 	}
+	m.auditBookkeeping(a.For("replica bookkeeping"))
 }
 
 // auditMetadata checks the replica's cached metadata against the image.

@@ -43,6 +43,7 @@ func (d *Directory) Audit(a *assert.Audit) {
 		}
 	}
 	d.journal.Audit(a)
+	d.auditBookkeeping(a.For("storage bookkeeping"))
 }
 
 func (l *Log) audit(a *assert.Audit) {

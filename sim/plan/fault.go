@@ -28,6 +28,7 @@ type Fault struct {
 	// Number is a parameter that depends on the kind:
 	//   - Limp: the slowdown factor.
 	//   - Fail, Lie, Store: one in this many operations is affected.
+	//   - CallSites: one in this many sites is affected.
 	//   - Full: the free bytes that remain.
 	//   - Rollback, Restore: the snapshot, counted from the newest.
 	//   - Aim: the operation and the point within it; see Instant.
@@ -64,7 +65,7 @@ type Fault struct {
 	When string
 	// Topic is the topic of a Tier.
 	Topic string
-	// Delay is the simstore.Rule.Delay of a Store.
+	// Delay is the simstore.Rule.Delay of a Store, or how long CallSites disrupts a broker at most.
 	Delay time.Duration
 }
 
@@ -119,6 +120,7 @@ const (
 	Release                   // clients hold back requests that change state, and send them at When or after For
 	StaleName                 // the broker is killed, and its name leads the other nodes to another one for a while
 	HungDisk                  // the disk completes no operation for a while
+	CallSites                 // disk operations from some places in the code fail, are slow, or precede a crash
 	numKinds
 )
 
@@ -182,6 +184,7 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		Release:       {name: "release", hasBroker: true, hasFor: true},
 		StaleName:     {name: "stale-name", hasBroker: true, hasDown: true, hasFor: true},
 		HungDisk:      {name: "hung-disk", hasBroker: true, hasFor: true},
+		CallSites:     {name: "call-sites", variants: []string{"error", "shortage", "delay", "crash"}, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
 	}
 }
 
@@ -337,6 +340,7 @@ func (f *Fault) Second() *Fault {
 }
 
 // MayEndDirectory reports whether any fault may take a log directory offline. A full disk does not.
+// CallSites is not counted, because every workload must tolerate it.
 func (p *Plan) MayEndDirectory() bool {
 	all := kindSyntaxes()
 	for _, f := range p.Faults {

@@ -35,6 +35,7 @@ func States() []string {
 // trigger parses one of States, a coverage probe of core, or an event that brokers log by default.
 func (l *lineScanner) trigger() string {
 	word, all := l.word(), append(States(), env.CoverageProbeNames()...)
+	all = append(all, "call-site-delay") // the fault CallSites has just delayed an operation
 	for _, e := range event.All() {
 		if e.Level >= event.Info {
 			all = append(all, e.Name)

@@ -3,6 +3,7 @@ package simdisk
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
@@ -27,6 +28,9 @@ type Machine struct {
 	// Told, if set, is called when an operation is submitted, completes, or is interrupted by a
 	// crash.
 	Told func(Progress)
+	// Intercept, if set, is called on the stack that submits an operation, and returns its extra
+	// latency. A fault that it injects already applies to that operation.
+	Intercept func(Kind) time.Duration
 	// Counters over the machine's lifetime.
 	Operations, Syncs, BytesWritten, BytesRead uint64
 
@@ -178,6 +182,10 @@ func (m *Machine) BusyUntil() task.Instant {
 
 // submit schedules an operation to be applied and delivered to the process at its due time.
 func (m *Machine) submit(o *operation) {
+	var delay time.Duration
+	if m.Intercept != nil {
+		delay = m.Intercept(o.kind)
+	}
 	m.issued++
 	m.Operations++
 	o.number = m.issued
@@ -189,7 +197,7 @@ func (m *Machine) submit(o *operation) {
 		o.fault = m.matchRule(o)
 	}
 	now := m.kernel.Now()
-	o.due = now.Add(m.latency(o))
+	o.due = now.Add(m.latency(o) + delay)
 	if o.fault != nil {
 		o.due = o.due.Add(o.fault.Longer)
 	}

@@ -1,6 +1,8 @@
 package check
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"barnabas/core/assert"
@@ -55,15 +57,21 @@ func (c *Audits) Check(b *view.Broker) {
 	}
 	schedule.count++
 	schedule.next = c.Now().Add(1 + time.Duration(c.Random.Below(uint64(apart), rng.StreamAudits, uint64(b.ID), schedule.count)))
-	a := assert.Audit{}
-	b.Process.Audit(&a)
-	for _, violations := range a.Found {
+	for _, violations := range c.audit(b, assert.Audit{}) {
 		c.reportInternalf("StateFits", "broker %d, %s", b.ID, violations)
 	}
 	if c.IsCluster() {
 		c.checkFollowers(b)
 		c.checkVoters(b)
 	}
+}
+
+// audit returns the findings of a broker's audit.
+func (e *Env) audit(b *view.Broker, a assert.Audit) []string {
+	b.Process.Audit(&a)
+	return slices.DeleteFunc(a.Found, func(finding string) bool {
+		return strings.Contains(finding, " bookkeeping: ") && !e.AuditsBookkeeping
+	})
 }
 
 // checkFollowers checks that a leader resets its follower state in each leader epoch: it must not

@@ -43,9 +43,8 @@ func (c *Leaks) Find() string {
 		if n := b.Process.UnsentBytes(); n != 0 {
 			return fmt.Sprintf("broker %d still counts %d bytes toward queued.max.response.bytes", b.ID, n)
 		}
-		a := assert.Audit{Quiet: true} // finds state that is retained for disconnected clients
-		if b.Process.Audit(&a); len(a.Found) > 0 {
-			return fmt.Sprintf("broker %d, %s", b.ID, a.Found[0])
+		if found := c.audit(b, assert.Audit{Quiet: true}); len(found) > 0 { // state that is retained for clients
+			return fmt.Sprintf("broker %d, %s", b.ID, found[0])
 		}
 		if frames := b.HeldFrames(); frames > 0 {
 			return fmt.Sprintf("broker %d has not released the memory of %d frames of closed connections", b.ID, frames)

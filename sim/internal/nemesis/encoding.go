@@ -55,6 +55,7 @@ var kinds = [...]Fault{
 	plan.Release:       new(HeldRequests),
 	plan.StaleName:     new(StaleName),
 	plan.HungDisk:      new(HungDisk),
+	plan.CallSites:     new(CallSites),
 }
 
 func kindOf(f Fault) plan.Kind {

@@ -92,7 +92,7 @@ func (n *Nemesis) restartFailed(b *machine.Broker, reason error, cause excuse.Ca
 		n.replaceFailedDisk(b)
 	}
 	down := n.Kernel.Random.Below(uint64(planinfo.MaxDowntime), rng.StreamFaultDetails, uint64(b.ID), b.Starts, 1)
-	n.restartAfter(b, time.Duration(down))
+	n.restartAfter(b, n.limitDowntime(b, time.Duration(down)))
 }
 
 // followAdvice acts as the operator of a node that refuses to start in a damaged directory.

@@ -44,6 +44,7 @@ type Nemesis struct {
 	held            *HeldRequests  // may be nil
 	crashAtProbe    *CrashAtProbe  // may be nil
 	crashNextLeader *DeposedLeader // may be nil
+	callSites       *CallSites     // may be nil
 }
 
 // brokerState has the faults that are armed on a broker's machine, or have lasting state there. Each
@@ -60,6 +61,7 @@ type brokerState struct {
 	crashAfterTruncation  *DeposedLeader
 	crashAfterCreateTopic *CrashAfterCreateTopic
 	failGroupLoad         *FailedLoad
+	failedCallSite        *CallSites
 }
 
 // New returns the nemesis of a cluster, whose machines need not exist yet.
@@ -74,6 +76,7 @@ func New(c *machine.Cluster, checks *check.Checkers) *Nemesis {
 	for _, f := range c.Plan.Faults {
 		n.budget.Planned |= Decode(f).Effect().Harm
 	}
+	checks.Audits.AuditsBookkeeping = Has[*CallSites](c.Plan)
 	c.MixesReleases = n.budget.Planned&budget.MixesReleases != 0
 	return n
 }
@@ -96,6 +99,7 @@ func (n *Nemesis) StartBrokers() {
 func (n *Nemesis) adopt(b *machine.Broker) {
 	state := new(brokerState)
 	n.states[b] = state
+	n.interceptDisk(b)
 	b.Disk.DropsFakeSynced = func() bool { return n.dropsFakeSynced(b) }
 	if n.Plan.Compound && n.IsReplicated() {
 		b.Disk.AllowsFailure = func(mayDropWrites bool) bool { return n.allowsDiskFailure(b, mayDropWrites) }

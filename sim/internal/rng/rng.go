@@ -93,6 +93,9 @@ const (
 	StreamFileDamage             = env.StreamSimulator + 574
 	StreamStaleNames             = env.StreamSimulator + 578
 	StreamHungDisks              = env.StreamSimulator + 579
+	StreamCallSites              = env.StreamSimulator + 830
+	StreamAbsence                = env.StreamSimulator + 831
+	StreamInternalKnobs          = env.StreamSimulator + 832
 	StreamCompound               = env.StreamSimulator + 577
 	StreamTiering                = env.StreamSimulator + 601
 	StreamOperator               = env.StreamSimulator + 620

@@ -77,3 +77,19 @@ func (g *generator) genLimits() {
 
 // exportedLimits returns the knobs that are constants of package env.
 func exportedLimits() []env.Limit { return env.AllLimits()[:env.LimitListPage+1] }
+
+// genInternalKnobs is genLimits for the other knobs.
+func (g *generator) genInternalKnobs() {
+	if !g.profile.experimental {
+		return
+	}
+	rnd := g.sequence(rng.StreamInternalKnobs)
+	if g.profile.fast || !rnd.oneIn(2) {
+		return
+	}
+	for _, limit := range env.AllLimits()[len(exportedLimits()):] {
+		if rnd.oneIn(2) {
+			g.shrinkLimit(limit, limit.Min()<<rnd.below(2))
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+	"sort"
 	"time"
 
 	"barnabas/sim/internal/nemesis"
@@ -118,6 +119,14 @@ func on(broker int32, at time.Duration) nemesis.Header { return nemesis.Header{A
 func (g *generator) anyNode(rnd *sequence) int32 { return int32(1 + rnd.below(uint64(g.Brokers()))) }
 
 func (g *generator) addFault(f nemesis.Fault) { g.Faults = append(g.Faults, nemesis.Encode(f)) }
+
+// insertFault adds a fault to those that are sorted and numbered already. They keep their IDs.
+func (g *generator) insertFault(f nemesis.Fault) {
+	encoded := nemesis.Encode(f)
+	encoded.ID = g.lastFaultID() + 1
+	at := sort.Search(len(g.Faults), func(i int) bool { return g.Faults[i].At > encoded.At })
+	g.Faults = slices.Insert(g.Faults, at, encoded)
+}
 
 func (g *generator) genProcessFaults(r faultIntervals) {
 	for i := range g.Brokers() {

@@ -105,6 +105,7 @@ func Generate(o Options) *plan.Plan {
 	g.focusBuggifyPoints()
 	g.genClusterConfigs()
 	g.genCompoundConfigs()
+	g.genAbsenceConfigs(noFaults)
 	topics := 1
 	if brokers == 1 {
 		topics = 1 + int(topology.below(3))
@@ -135,7 +136,9 @@ func Generate(o Options) *plan.Plan {
 	g.genLimits()
 	g.genWriteBack()
 	g.genManyLogs()
+	g.genInternalKnobs()
 	g.genLongOutage(noFaults)
+	g.genAbsence(noFaults)
 	g.focusClients()
 	g.scaleClients()
 	g.genConsumerGroup()
@@ -160,6 +163,7 @@ func Generate(o Options) *plan.Plan {
 	}
 	g.fitFaultsToWorkloads()
 	g.genReplicaDamage(noFaults)
+	g.genCallSites(noFaults)
 	g.genMixedReleases()
 	g.genOperator(isSwarm, noFaults)
 	// scenarios choose their own brokers, clients and configs
