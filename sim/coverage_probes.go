@@ -67,6 +67,7 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	uncommitted-batch-damaged
 	replica-damage-unreadable replica-damage-astray running-damage-unreadable running-damage-astray
 	when-event when-probe requests-released
+	round-completed
 	days-passed loss-awaits-consent
 	fault-StaleName fault-HungDisk
 	call-site-error call-site-shortage call-site-delay call-site-crash

@@ -52,7 +52,8 @@
 //  6. Once no fault excuses anything, a single client runs each kind of operation. Since it is
 //     alone, it knows the exact responses, metrics and latency bounds. A few more transactions
 //     follow, if the run had any.
-//  7. In a cluster, a reassignment or restart must complete without clients.
+//  7. In a cluster, a reassignment or restart must complete without clients. Liveness rounds
+//     follow, if the plan has any.
 //  8. If retention checks are frequent and keep records for a week, all wall clocks advance by
 //     almost a week. The disks must then still have every record.
 //  9. Scenarios follow, unless --brokers or --clients is given.
@@ -72,6 +73,19 @@
 // core or a log event, and the fault release makes clients' requests wait for one. This plan line
 // isolates the first broker that reaches one: "fault 1 at 5s when voter-change-uncommitted split
 // brokers for 4s ways 0".
+//
+// # Liveness rounds
+//
+// A round (plan.Round) gives one or two nodes a fault that never heals: a pause, a kill, a crash
+// loop, a hung, slow or full disk, or a total, partial or one-way partition. A majority of the voters
+// is spared. The fault begins amid crashes, pauses and partitions of any nodes, which then end. Within
+// 25 seconds and a session timeout, a minimal client must look up leaders, produce with acks=all,
+// fetch, commit an offset, commit a transaction and change a config.
+//
+// No cause excuses a failure. An operation is required if its partitions have min.insync.replicas
+// healthy replicas, one of which may lead. The client sends lookups only to healthy brokers. After a
+// missed deadline, here and in phase 2, the run continues for ten times as long, and the violation
+// says whether the recovery was slow or stuck.
 //
 // # Profiles
 //

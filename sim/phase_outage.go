@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -9,9 +10,9 @@ import (
 	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/check"
-	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/internal/outage"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/ledger"
@@ -35,31 +36,62 @@ const (
 // a time.
 const outageStablePeriod = 5 * time.Second
 
-// outage is the one fault that is not healed.
-type outage struct {
-	kind   outageKind
-	broker *machine.Broker // the affected broker
-	peer   *machine.Broker // the other end of the link for outageLinkDown, otherwise nil
+// stuckFactor is how many timeouts a recovery may take before it counts as stuck instead of slow. Both
+// are violations.
+const stuckFactor = 10
+
+// recovery is what the cluster must achieve during an outage.
+type recovery struct {
+	// pending describes unfinished work and says how long it may take, or returns "".
+	pending   func() (reason string, timeout time.Duration)
+	stableFor time.Duration // how long nothing must be pending
+	// isVoid, if set, reports whether the cluster has come to need a faulty node.
+	isVoid func(isOverdue bool) bool
+	// allowsCatchingUp extends the timeout while readers advance.
+	allowsCatchingUp bool
 }
 
-type outageKind uint8
-
-// The kinds of outage.
-const (
-	outagePaused outageKind = iota
-	outageIsolated
-	outageLinkDown
-	outageDown // killed and not restarted
-	outageDiskFull
-	numOutageKinds
-)
-
-func (o *outage) String() string {
-	return [...]string{"is paused", "is partitioned from all nodes", "is partitioned from one other broker", "is down", "has a full disk"}[o.kind]
+func (s *simulation) stepOutage() {
+	s.nemesis.SustainOutage()
+	s.runUntil(s.Now().Add(check.Interval))
 }
 
-// affects reports whether the outage exempts the broker from making progress.
-func (o *outage) affects(id int32) bool { return id == o.broker.ID || o.peer != nil && id == o.peer.ID }
+// awaitRecovery reports whether the cluster recovers in time.
+func (s *simulation) awaitRecovery(r recovery) bool {
+	for began, lastPending := s.Now(), s.Now(); !s.shouldStop(); {
+		s.stepOutage()
+		reason, timeout := r.pending()
+		isOverdue := reason != "" && s.Now().Sub(began) >= timeout && !(r.allowsCatchingUp && s.isMakingProgress())
+		switch {
+		case r.isVoid != nil && r.isVoid(isOverdue):
+			return false
+		case isOverdue:
+			s.reportMissedRecovery(r, began)
+			return false
+		case reason != "":
+			lastPending = s.Now()
+		case s.Now().Sub(lastPending) >= r.stableFor:
+			return true
+		}
+	}
+	return false
+}
+
+// reportMissedRecovery describes the state at the deadline, and then continues the outage to tell a
+// slow recovery from a stuck one.
+func (s *simulation) reportMissedRecovery(r recovery, began task.Instant) {
+	reason, timeout := r.pending()
+	state := fmt.Sprintf("%v after all other faults ended, %s%s", s.Now().Sub(began), reason, s.DescribeReplicas())
+	for reason != "" && s.Now().Sub(began) < stuckFactor*timeout && !s.shouldStop() {
+		s.stepOutage()
+		reason, _ = r.pending()
+	}
+	outcome := "stuck for"
+	if reason == "" {
+		outcome = "slow recovery in"
+	}
+	s.reportInternalViolation("GoesOnWithout", fmt.Sprintf("%s %v with %v: %s", outcome, s.Now().Sub(began), s.nemesis.Outage, state))
+}
 
 // checkAvailabilityDuringOutage heals all faults, injects one outage, and checks that the other
 // brokers recover.
@@ -79,60 +111,58 @@ func (s *simulation) checkAvailabilityDuringOutage() {
 	}
 	s.causes.Count("GoesOnWithout", true)
 	s.InOutage = true
-	o := &outage{broker: spare[choose(len(spare), 0)], kind: outageKind(choose(int(numOutageKinds), 1))}
-	s.healExcept(o.broker)
-	s.beginOutage(o, choose)
-	out := o.broker.ID
-	if o.kind == outageLinkDown || o.kind == outageDiskFull { // it may still lead idle partitions
-		out = 0
+	kinds := []string{outage.Paused, outage.Isolated, outage.LinkDown, outage.Down, outage.FullDisk}
+	broker := spare[choose(len(spare), 0)]
+	f := outage.Fault{Kind: kinds[choose(len(kinds), 1)], Node: broker.ID}
+	if f.IsOfLink() {
+		others := slices.DeleteFunc(slices.Clone(s.BrokerIDs()), func(id int32) bool { return id == f.Node })
+		f.Peer = others[choose(len(others), 2)]
 	}
-	isSoleISRLeader := func(p *metadata.Partition) bool { return p.Leader == o.broker.ID && len(p.ISR) == 1 }
-	since, begin, renewed := s.kernel.Now(), s.kernel.Now(), false
-	var writer *client.Client // nil until the cluster has recovered twice
-	for !s.shouldStop() {
-		if o.kind == outagePaused && o.broker.Node.Alive() {
-			o.broker.Node.Pause() // repeated, because the end of an earlier pause resumes the node
-			s.causes.Record(excuse.Outage, o.broker.Place(), s.kernel.Now().Add(check.Interval))
-		}
-		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
-		if !slices.Contains(s.dispensableBrokers(), o.broker) || s.HasUncommittedVoterChange() {
-			return // the voter set has changed: a voter has a new disk, or restarted with a pending change
-		}
-		reason, timeout := s.checks.Liveness.PendingPartitionsDuringOutage(o.affects, out), outageRecoveryTimeout
-		if reason == "" && writer != nil {
-			reason = s.checks.Liveness.PendingWritesDuringOutage(o.affects, writer.Producers)
-		}
-		// groups need not progress if only one link is down
-		if reason == "" && o.kind != outageLinkDown && !(o.kind == outageDiskFull && s.AnyPartition(isSoleISRLeader)) {
-			reason, timeout = s.checks.Liveness.PendingGroupsDuringOutage(outageRecoveryTimeout), outageRecoveryTimeout+outageGroupsTimeout
-		}
-		switch now := s.kernel.Now(); {
-		case reason != "":
-			since = now
-			if now.Sub(begin) >= timeout && !s.isMakingProgress() {
-				if separatesVoters := o.peer == nil || s.IsVoter(o.peer.ID); separatesVoters && !s.checks.Model.CanElectWithout(o.broker.ID) {
-					return
-				}
-				s.reportInternalViolation("GoesOnWithout", fmt.Sprintf("no recovery %v after all other faults ended, while broker %d %s: %s%s", now.Sub(begin), o.broker.ID, o, reason, s.DescribeReplicas()))
-				return
-			}
-		case writer != nil:
-			s.probe("went-on-without-one")
-			return
-		case now.Sub(since) >= outageStablePeriod && !renewed:
-			since, begin, renewed = now, now, true
-			s.reassignAndRestart(o, choose)
-		case now.Sub(since) >= outageStablePeriod:
-			begin, writer = now, s.startOutageWriter(o)
-		}
+	o := outage.Outage{f}
+	s.healExcept(broker)
+	s.nemesis.BeginOutage(o)
+
+	var producers []*client.Producer
+	r := recovery{
+		pending:   func() (string, time.Duration) { return s.pendingWorkloads(f, producers) },
+		stableFor: outageStablePeriod, allowsCatchingUp: true,
+		isVoid: func(isOverdue bool) bool {
+			// A voter may have a new disk, or may have restarted with a pending change.
+			haveVotersChanged := !slices.Contains(s.dispensableBrokers(), broker) || s.HasUncommittedVoterChange()
+			separatesVoters := !f.IsOfLink() || s.IsVoter(f.Peer)
+			return haveVotersChanged || isOverdue && separatesVoters && !s.checks.Model.CanElectWithout(f.Node)
+		},
 	}
+	if !s.awaitRecovery(r) {
+		return
+	}
+	s.reassignAndRestart(o, choose)
+	if !s.awaitRecovery(r) {
+		return
+	}
+	producers, r.stableFor = s.startOutageWriter(o).Producers, 0
+	if s.awaitRecovery(r) {
+		s.probe("went-on-without-one")
+	}
+}
+
+// pendingWorkloads implements recovery.pending for the plan's clients and the given producers.
+func (s *simulation) pendingWorkloads(f outage.Fault, producers []*client.Producer) (string, time.Duration) {
+	l, o := s.checks.Liveness, outage.Outage{f}
+	reason := cmp.Or(l.PendingPartitionsDuringOutage(o), l.PendingWritesDuringOutage(o.Affects, producers))
+	isSoleISRLeader := func(p *metadata.Partition) bool { return p.Leader == f.Node && len(p.ISR) == 1 }
+	exemptsGroups := f.IsOfLink() || f.Kind == outage.FullDisk && s.AnyPartition(isSoleISRLeader)
+	if reason != "" || exemptsGroups {
+		return reason, outageRecoveryTimeout
+	}
+	return l.PendingGroupsDuringOutage(outageRecoveryTimeout), outageRecoveryTimeout + outageGroupsTimeout
 }
 
 // startOutageWriter starts a client that knows only the unaffected brokers, and writes a few batches
 // to each partition of the shared topic.
-func (s *simulation) startOutageWriter(o *outage) *client.Client {
+func (s *simulation) startOutageWriter(o outage.Outage) *client.Client {
 	options := s.clientOptions(machine.OutageWriterID, 12)
-	options.Brokers = slices.DeleteFunc(options.Brokers, func(address string) bool { return o.affects(s.BrokerAt(address).ID) })
+	options.Brokers = slices.DeleteFunc(options.Brokers, func(address string) bool { return o.Affects(s.BrokerAt(address).ID) })
 	for p := range s.Partitions {
 		if len(options.Brokers) == 0 || !slices.Contains(s.Plan.Topics[:min(1, len(s.Plan.Topics))], p.Topic) {
 			continue
@@ -152,10 +182,10 @@ func (s *simulation) startOutageWriter(o *outage) *client.Client {
 
 // reassignAndRestart acts like an operator during an outage: it reassigns some replicas of the
 // affected broker and restarts one of the other brokers.
-func (s *simulation) reassignAndRestart(o *outage, choose func(n int, which uint64) int) {
+func (s *simulation) reassignAndRestart(o outage.Outage, choose func(n int, which uint64) int) {
 	var others []*machine.Broker
 	for _, b := range s.machines.Brokers {
-		if !o.affects(b.ID) && b.Up && s.Plan.Keeps(int(b.ID)) {
+		if !o.Affects(b.ID) && b.Up && s.Plan.Keeps(int(b.ID)) {
 			others = append(others, b)
 		}
 	}
@@ -163,7 +193,7 @@ func (s *simulation) reassignAndRestart(o *outage, choose func(n int, which uint
 		return
 	}
 	for p := range s.Partitions {
-		at := slices.Index(p.Replicas, o.broker.ID)
+		at := slices.Index(p.Replicas, o[0].Node)
 		free := slices.IndexFunc(others, func(b *machine.Broker) bool { return !slices.Contains(p.Replicas, b.ID) })
 		if at < 0 || free < 0 || p.IsMoving() || client.IsAdministered(p.Topic) || choose(2, uint64(10+p.ID)) == 0 {
 			continue
@@ -173,36 +203,6 @@ func (s *simulation) reassignAndRestart(o *outage, choose func(n int, which uint
 		s.machines.Admin().Reassign(ledger.Partition{Topic: p.Topic, Index: p.ID}, replicas)
 	}
 	s.nemesis.Crash(others[choose(len(others), 3)], nemesis.Restart{Down: planinfo.MaxDowntime / 4})
-}
-
-// beginOutage injects the outage. It lasts until all faults are healed.
-func (s *simulation) beginOutage(o *outage, choose func(n int, which uint64) int) {
-	partition := &nemesis.Partition{Header: nemesis.Header{Broker: o.broker.ID}, Peers: plan.FromAll, For: time.Hour}
-	switch o.kind {
-	case outagePaused:
-		return
-	case outageDown:
-		s.nemesis.KeptDown = o.broker
-		if o.broker.Node.Alive() {
-			s.machines.CountFault("P1")
-			s.nemesis.Kill(o.broker, false)
-		}
-		return
-	case outageLinkDown:
-		others := slices.DeleteFunc(slices.Clone(s.machines.Brokers), func(b *machine.Broker) bool { return b == o.broker })
-		o.peer = others[choose(len(others), 2)]
-		partition.Peers, partition.Peer = plan.FromOne, o.peer.ID
-	}
-	if !o.broker.Node.Alive() {
-		s.nemesis.Start(o.broker)
-	}
-	o.broker.Node.Resume()
-	if o.kind == outageDiskFull {
-		s.machines.FullDisk = o.broker
-		o.broker.Disk.Fill(s.kernel.Now().Add(time.Hour), 0)
-		return
-	}
-	s.nemesis.Force(partition)
 }
 
 // dispensableBrokers returns the brokers whose individual loss still allows a controller election.

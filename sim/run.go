@@ -73,7 +73,7 @@ func (s *simulation) runPhases() Result {
 		s.checkAvailabilityDuringOutage()
 		end = s.kernel.Now()
 	}
-	s.nemesis.KeptDown, s.InOutage = nil, false
+	s.nemesis.EndOutage()
 	s.healExcept(nil)
 	if s.nemesis.PendingOperator()+s.nemesis.PendingGrowth() != "" { // both wait out a voter change of unknown outcome
 		end = max(end, s.VoterChangeDeadline)
@@ -103,6 +103,7 @@ func (s *simulation) runLaterPhases() {
 	s.runTransactionsWithoutExcuse()
 	if s.IsCluster() {
 		s.checkProgressWhileIdle()
+		s.runRounds()
 	}
 	s.checkAgreement()
 	s.letDaysPass()

@@ -67,6 +67,9 @@ func (p *Plan) String() string {
 			w.line("scenario", s.Name, s.Seed)
 		}
 	}
+	for _, r := range p.Rounds {
+		w.round(r)
+	}
 	for _, one := range p.Workloads {
 		w.line("workload", one.Name, one.Seed)
 	}

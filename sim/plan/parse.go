@@ -109,6 +109,8 @@ func (r *parser) parseLine(l *lineScanner) {
 		p.Limits = append(p.Limits, l.limit(p.Limits))
 	case "voters":
 		l.voters(p)
+	case "round":
+		p.Rounds = append(p.Rounds, l.round())
 	case "lean":
 		p.Lean = true
 	case "compound":

@@ -53,6 +53,8 @@ type Plan struct {
 	Compound bool
 	// Lean omits all phases after the faults, except the final read and the comparison of replicas.
 	Lean bool
+	// Rounds run in a cluster once its other clients have ended, unless the plan is Lean.
+	Rounds []Round
 	// Reach names the coverage probes that the run must hit. A run that misses one is inconclusive.
 	Reach []string
 	// Scenarios run after the plan's own cluster.
@@ -263,6 +265,7 @@ func (p *Plan) Operations() (n int) {
 // Clone returns a deep copy of the plan.
 func (p *Plan) Clone() *Plan {
 	c := *p
+	c.Rounds = slices.Clone(p.Rounds)
 	c.Settings, c.Disks, c.Chances = slices.Clone(p.Settings), slices.Clone(p.Disks), slices.Clone(p.Chances)
 	c.Workloads, c.Invariants = slices.Clone(p.Workloads), slices.Clone(p.Invariants)
 	c.Limits, c.Scenarios, c.Reach = slices.Clone(p.Limits), slices.Clone(p.Scenarios), slices.Clone(p.Reach)

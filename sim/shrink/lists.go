@@ -67,6 +67,8 @@ var (
 
 	scenarios = singleList(func(p *plan.Plan) *[]plan.Scenario { return &p.Scenarios })
 
+	rounds = singleList(func(p *plan.Plan) *[]plan.Round { return &p.Rounds })
+
 	workloads = singleList(func(p *plan.Plan) *[]plan.Workload { return &p.Workloads })
 
 	// scripts are the clients' actors, each as a whole.

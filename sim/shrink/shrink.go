@@ -56,6 +56,7 @@ func Minimize(p *plan.Plan, at time.Duration, o Options) (smallest *plan.Plan, r
 	for round := 0; !s.Expired(); round++ {
 		before := s.best.String()
 		s.runPass("clients", func() { s.reduceList(clients) })
+		s.runPass("rounds", func() { s.reduceList(rounds) })
 		s.runPass("workloads", func() { s.reduceList(workloads) })
 		s.runPass("faults", func() { s.reduceList(faults) })
 		s.runPass("scripts", func() { s.reduceList(scripts) })

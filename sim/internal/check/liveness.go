@@ -9,7 +9,9 @@ import (
 	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/outage"
 	"barnabas/sim/internal/view"
+	"barnabas/sim/ledger"
 )
 
 // Liveness describes the work that the cluster and its clients have not finished, for the phases
@@ -129,18 +131,19 @@ func (c *Liveness) PendingCommits() string {
 }
 
 // PendingPartitionsDuringOutage describes a partition that has not recovered from an outage, which
-// exempts the affected brokers. out is the one that can neither lead nor stay in sync, or 0.
-func (c *Liveness) PendingPartitionsDuringOutage(affects func(id int32) bool, out int32) string {
+// exempts the affected brokers.
+func (c *Liveness) PendingPartitionsDuringOutage(o outage.Outage) string {
+	affects := o.Affects
 	for p := range c.Partitions {
 		switch {
 		// no other replica has all records
 		case !slices.ContainsFunc(p.ISR, func(id int32) bool { return !affects(id) }):
 		case c.modelOf(p).NeedsAbsentMember(affects):
-		case p.Leader == metadata.NoLeader || p.Leader == out:
+		case p.Leader == metadata.NoLeader || o.Silences(p.Leader):
 			return fmt.Sprintf("%s-%d has leader %d and ISR %d", p.Topic, p.ID, p.Leader, p.ISR)
 		case c.LeaderReplica(p) == nil:
 			return fmt.Sprintf("broker %d does not know that it leads %s-%d", p.Leader, p.Topic, p.ID)
-		case p.IsInISR(out):
+		case slices.ContainsFunc(p.ISR, o.Silences):
 			return fmt.Sprintf("the unavailable broker is still in the ISR of %s-%d: %d", p.Topic, p.ID, p.ISR)
 		case slices.ContainsFunc(p.Replicas, func(id int32) bool { return !affects(id) && !p.IsInISR(id) && !c.tiering.isBootstrapExcused(p, id) }):
 			return fmt.Sprintf("%s-%d has ISR %d, but replicas %d", p.Topic, p.ID, p.ISR, p.Replicas)
@@ -149,6 +152,21 @@ func (c *Liveness) PendingPartitionsDuringOutage(affects func(id int32) bool, ou
 		}
 	}
 	return ""
+}
+
+// MustAcceptWrites reports whether the outage leaves each partition min.insync.replicas healthy
+// replicas, of which one may lead.
+func (c *Liveness) MustAcceptWrites(o outage.Outage, partitions []ledger.Partition) bool {
+	if len(o) == 0 {
+		return true
+	}
+	return o.Spares(func(isAbsent func(id int32) bool) bool {
+		healthy := func(ids []int32) int { return len(slices.DeleteFunc(slices.Clone(ids), isAbsent)) }
+		return !slices.ContainsFunc(partitions, func(name ledger.Partition) bool {
+			p := c.modelOf(c.PartitionByName(name))
+			return healthy(p.Replicas) < p.MinISR || len(p.ISR) > 0 && healthy(p.ISR) == 0 || p.NeedsAbsentMember(isAbsent)
+		})
+	})
 }
 
 // PendingWritesDuringOutage describes a producer that has not finished, although the unaffected members

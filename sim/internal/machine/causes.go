@@ -113,9 +113,6 @@ func (c *Cluster) PollCauses() {
 	}
 	if c.IsCluster() {
 		c.Causes.Record(excuse.VoterChange, excuse.Place{}, nowIf(c.IsVoterChangePending(), 0))
-		if c.InOutage && c.FullDisk != nil {
-			c.FullDisk.RecordCause(excuse.DiskFull, now)
-		}
 	}
 }
 

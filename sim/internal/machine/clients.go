@@ -21,6 +21,7 @@ const (
 	TransactionFinalReaderID = 1<<33 + 4  // reads the transactional topics again at the end
 	ShareAdminID             = 1<<33 + 5  // administers the share group
 	TransactionReaderID      = 1<<33 + 6  // consumes the transactional topics during the run
+	MinimalClientID          = 1<<33 + 31 // must make progress in liveness rounds
 	StalledClientID          = 1<<33 + 8  // disconnects in the middle of responses
 	HealthCheckID            = 1<<33 + 9  // measures the latency of each operation in an idle cluster
 	LastTransactionsID       = 1<<33 + 10 // runs transactions once no fault excuses an error

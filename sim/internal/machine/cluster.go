@@ -36,8 +36,6 @@ type Cluster struct {
 
 	// Unregistered has the brokers for which an UnregisterBroker request may still arrive.
 	Unregistered map[int32]bool
-	// FullDisk is the broker whose disk stays full during the outage, or nil.
-	FullDisk *Broker
 	// MinClockShift is the smallest wall clock error so far. MaxSharedClockShift is MaxClockShift
 	// without the operator's mistakes, which affect one node at a time.
 	MinClockShift, MaxSharedClockShift int64

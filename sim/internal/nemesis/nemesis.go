@@ -9,6 +9,7 @@ import (
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/obligation"
+	"barnabas/sim/internal/outage"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
@@ -21,8 +22,8 @@ type Nemesis struct {
 
 	// CrashesWhenIdle and KeepsPower weaken the faults on purpose; see sim.Weakness.
 	CrashesWhenIdle, KeepsPower bool
-	// KeptDown is not restarted until all faults are healed. It may be nil.
-	KeptDown *machine.Broker
+	// Outage has the permanent faults that are in effect.
+	Outage outage.Outage
 	// HasGivenUp means that the run ends, because the only copy of some data is destroyed, and a broker
 	// rightly refuses to continue without it.
 	HasGivenUp bool

@@ -41,7 +41,7 @@ func (n *Nemesis) Start(b *machine.Broker) {
 // restartAfter starts a new process after down, unless one is running by then.
 func (n *Nemesis) restartAfter(b *machine.Broker, down time.Duration) {
 	n.After(down, func() {
-		if !b.Alive() && n.KeptDown != b {
+		if !b.Alive() && !n.isKeptDown(b) {
 			n.Start(b)
 		}
 	})

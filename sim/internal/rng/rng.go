@@ -110,6 +110,7 @@ const (
 	StreamIdleCheck     = env.StreamSimulator + 72
 	StreamAudits        = env.StreamSimulator + 73
 	StreamGroupOperator = env.StreamSimulator + 214
+	StreamRounds        = env.StreamSimulator + 772 // also for generating them
 	StreamOutage        = env.StreamSimulator + 305
 	StreamStoreLatency  = env.StreamSimulator + 602
 	StreamRehearsal     = env.StreamSimulator + 621

@@ -164,6 +164,7 @@ func Generate(o Options) *plan.Plan {
 	g.fitFaultsToWorkloads()
 	g.genReplicaDamage(noFaults)
 	g.genCallSites(noFaults)
+	g.genRounds(noFaults)
 	g.genMixedReleases()
 	g.genOperator(isSwarm, noFaults)
 	// scenarios choose their own brokers, clients and configs
