@@ -83,9 +83,11 @@
 // fetch, commit an offset, commit a transaction and change a config.
 //
 // No cause excuses a failure. An operation is required if its partitions have min.insync.replicas
-// healthy replicas, one of which may lead. The client sends lookups only to healthy brokers. After a
-// missed deadline, here and in phase 2, the run continues for ten times as long, and the violation
-// says whether the recovery was slow or stuck.
+// healthy replicas, one of which may lead, and their leaders reach each other. The client sends
+// lookups only to healthy brokers.
+//
+// After a missed deadline, here and in phase 2, the run continues for ten times as long, and the
+// violation says whether the recovery was slow or stuck.
 //
 // # Profiles
 //

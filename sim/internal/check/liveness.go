@@ -155,10 +155,18 @@ func (c *Liveness) PendingPartitionsDuringOutage(o outage.Outage) string {
 }
 
 // MustAcceptWrites reports whether the outage leaves each partition min.insync.replicas healthy
-// replicas, of which one may lead.
+// replicas, of which one may lead. The leaders must also reach each other, because no broker relays
+// the requests between a transaction coordinator and a partition.
 func (c *Liveness) MustAcceptWrites(o outage.Outage, partitions []ledger.Partition) bool {
 	if len(o) == 0 {
 		return true
+	}
+	for _, a := range partitions {
+		for _, b := range partitions {
+			if o.Separates(c.PartitionByName(a).Leader, c.PartitionByName(b).Leader) {
+				return false
+			}
+		}
 	}
 	return o.Spares(func(isAbsent func(id int32) bool) bool {
 		healthy := func(ids []int32) int { return len(slices.DeleteFunc(slices.Clone(ids), isAbsent)) }
