@@ -8,6 +8,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/availability"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/outage"
 	"barnabas/sim/internal/view"
@@ -138,7 +139,7 @@ func (c *Liveness) PendingPartitionsDuringOutage(o outage.Outage) string {
 		switch {
 		// no other replica has all records
 		case !slices.ContainsFunc(p.ISR, func(id int32) bool { return !affects(id) }):
-		case c.modelOf(p).NeedsAbsentMember(affects):
+		case c.modelOf(p).NeedsAbsentMember(affects), needsHungLeader(o, c.modelOf(p), affects):
 		case p.Leader == metadata.NoLeader || o.Silences(p.Leader):
 			return fmt.Sprintf("%s-%d has leader %d and ISR %d", p.Topic, p.ID, p.Leader, p.ISR)
 		case c.LeaderReplica(p) == nil:
@@ -152,6 +153,12 @@ func (c *Liveness) PendingPartitionsDuringOutage(o outage.Outage) string {
 		}
 	}
 	return ""
+}
+
+// needsHungLeader reports whether a leader with a hung disk has no verified successor (rule S10).
+func needsHungLeader(o outage.Outage, p availability.Partition, isAbsent func(id int32) bool) bool {
+	mayLead := func(id int32) bool { return !isAbsent(id) && !slices.Contains(p.Unverified, id) }
+	return slices.Contains(o, outage.Fault{Kind: outage.HungDisk, Node: p.Leader}) && !slices.ContainsFunc(p.ISR, mayLead)
 }
 
 // MustAcceptWrites reports whether the outage leaves each partition min.insync.replicas healthy
@@ -172,7 +179,8 @@ func (c *Liveness) MustAcceptWrites(o outage.Outage, partitions []ledger.Partiti
 		healthy := func(ids []int32) int { return len(slices.DeleteFunc(slices.Clone(ids), isAbsent)) }
 		return !slices.ContainsFunc(partitions, func(name ledger.Partition) bool {
 			p := c.modelOf(c.PartitionByName(name))
-			return healthy(p.Replicas) < p.MinISR || len(p.ISR) > 0 && healthy(p.ISR) == 0 || p.NeedsAbsentMember(isAbsent)
+			hasTooFew := healthy(p.Replicas) < p.MinISR || len(p.ISR) > 0 && healthy(p.ISR) == 0
+			return hasTooFew || p.NeedsAbsentMember(isAbsent) || needsHungLeader(o, p, isAbsent)
 		})
 	})
 }
