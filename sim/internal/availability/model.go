@@ -96,7 +96,7 @@ func (s state) heldSince(since task.Instant) bool { return s > 0 && task.Instant
 // The causes, by what they disrupt.
 const (
 	// unresponsive processes accept requests, but may fail them or not respond.
-	unresponsive = excuse.Stopping | excuse.Zombie | excuse.Paused | excuse.Outage | excuse.InjectedError | excuse.InjectedDelay
+	unresponsive = excuse.Stopping | excuse.Zombie | excuse.Paused | excuse.InjectedError | excuse.InjectedDelay
 	process      = unresponsive | excuse.Down | excuse.Unregistered
 	failingDisk  = excuse.DiskError | excuse.DiskFull
 	machine      = process | failingDisk | excuse.SlowDisk | excuse.DiskBacklog

@@ -71,7 +71,7 @@ const (
 	// notServing is why a broker may reject any request or close any connection.
 	notServing = Down | Stopping | Zombie | Impaired
 	// delay is why a broker or a message may be arbitrarily late.
-	delay = Disruption | DiskBacklog | network | Outage
+	delay = Disruption | DiskBacklog | network
 	// diskRetry is how long a broker may take to retry after its disk has recovered.
 	diskRetry = 10 * time.Second
 	// storeRetry is how long a broker may back off after a failed request to the object store.

@@ -82,7 +82,7 @@ func (n *Nemesis) SustainOutage() {
 		case !b.Alive():
 		case f.Kind == outage.Paused:
 			b.Node.Pause() // repeated, because the end of an earlier pause resumes the node
-			b.RecordCause(excuse.Outage, next)
+			b.RecordCause(excuse.Paused, next)
 		case f.Kind == outage.CrashLoop && n.Kernel.Random.OneIn(10, rng.StreamRounds, uint64(b.ID), uint64(next)):
 			n.Crash(b, Restart{Down: 3 * view.PollInterval})
 		}
