@@ -22,6 +22,7 @@ import (
 const (
 	discoveryTimeout     = time.Second // for one node's response
 	discoveryBackoff     = 50 * time.Millisecond
+	discoveryRedial      = 5 * time.Second  // how long connections are reused
 	discoveryLogDelay    = 10 * time.Second // before logging which nodes are awaited
 	discoveryLogInterval = time.Minute
 )
@@ -134,7 +135,15 @@ func (b *Broker) pollClusterID(t *task.Task, others []*discoveryPeer, isFounder 
 	if b.joinsExistingCluster() {
 		nextLog = b.env.Loop.Now() // log at once, because the operator may have meant to start a new cluster
 	}
+	nextRedial := b.env.Loop.Now().Add(discoveryRedial)
 	for {
+		// A stale name may have led to another new node, which could be waiting in the same way.
+		if now := b.env.Loop.Now(); now >= nextRedial {
+			nextRedial = now.Add(discoveryRedial)
+			for _, g := range others {
+				g.peer.Close()
+			}
+		}
 		reached := 0
 		for _, g := range others {
 			if g.isSelf {
