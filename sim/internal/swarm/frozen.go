@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"time"
 
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
@@ -147,35 +149,39 @@ func (g frozenGenerator) genFaults() {
 		if at < next || at >= g.Virtual {
 			continue
 		}
-		f := g.chooseFault()
+		f := nemesis.Encode(g.chooseFault())
 		f.ID, f.At = uint64(len(g.Faults)+1), at
 		g.Faults = append(g.Faults, f)
 		next = at + g.rnd.upTo(2*interval)
 	}
 }
 
-func (g frozenGenerator) chooseFault() plan.Fault {
-	kinds := []plan.Kind{plan.Crash, plan.Crash, plan.Power, plan.Power, plan.Stop, plan.Blackout}
+func (g frozenGenerator) chooseFault() nemesis.Fault {
+	kinds := []string{"crash", "crash", "power", "power", "stop", "blackout"}
 	if g.Brokers() > 1 {
-		kinds = append(kinds, plan.Split, plan.Split, plan.Depose)
+		kinds = append(kinds, "split", "split", "depose")
 	}
-	f := plan.Fault{Kind: pick(g.rnd, kinds...)}
-	broker := int32(1 + g.rnd.below(uint64(g.Brokers())))
+	kind := pick(g.rnd, kinds...)
+	h := nemesis.Header{Broker: int32(1 + g.rnd.below(uint64(g.Brokers())))}
 	down := g.rnd.upTo(pick(g.rnd, 50*time.Millisecond, 50*time.Millisecond, 50*time.Millisecond, 2*time.Second))
-	switch f.Kind {
-	case plan.Split:
-		f.Broker, f.For = broker, g.rnd.between(200*time.Millisecond, 3*time.Second)
-		f.How = pick(g.rnd, plan.FromAll, plan.FromBrokers, plan.FromOne, plan.FromController)
-		f.Number = pick(g.rnd, plan.BothWays, plan.BothWays, plan.OnlyOut, plan.OnlyIn)
-	case plan.Depose:
-		f.Down, f.For = down, g.rnd.between(1500*time.Millisecond, 3*time.Second)
-		f.Number, f.Flag = g.rnd.below(20_000), g.rnd.oneIn(2)
-	case plan.Blackout:
-		f.Down = down
-	case plan.Stop:
-		f.Broker, f.Down, f.Flag = broker, down, g.rnd.oneIn(2)
-	default:
-		f.Broker, f.Down = broker, down
+	switch kind {
+	case "split":
+		return &nemesis.Partition{
+			Header: h, For: g.rnd.between(200*time.Millisecond, 3*time.Second),
+			Peers:      pick(g.rnd, plan.FromAll, plan.FromBrokers, plan.FromOne, plan.FromController),
+			Directions: pick(g.rnd, machine.BothWays, machine.BothWays, machine.OnlyOut, machine.OnlyIn),
+		}
+	case "depose":
+		return &nemesis.DeposedLeader{
+			For: g.rnd.between(1500*time.Millisecond, 3*time.Second), CrashMicros: g.rnd.below(20_000),
+			Restart: nemesis.Restart{Down: down, CutsPower: g.rnd.oneIn(2)},
+		}
+	case "blackout":
+		return &nemesis.Blackout{Down: down}
+	case "stop":
+		return &nemesis.Stop{Header: h, Restart: nemesis.Restart{Down: down, CutsPower: g.rnd.oneIn(2)}}
+	case "power":
+		return &nemesis.PowerLoss{Header: h, Down: down}
 	}
-	return f
+	return &nemesis.Crash{Header: h, Down: down}
 }
