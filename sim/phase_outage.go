@@ -83,7 +83,8 @@ func (s *simulation) reportMissedRecovery(r recovery, began task.Instant) {
 	reason, timeout := r.pending()
 	state := fmt.Sprintf("%v after all other faults ended, %s%s", s.Now().Sub(began), reason, s.DescribeReplicas())
 	for reason != "" && s.Now().Sub(began) < stuckFactor*timeout && !s.shouldStop() {
-		s.stepOutage()
+		s.nemesis.SustainOutage()
+		s.runUntil(s.Now().Add(check.Interval))
 		reason, _ = r.pending()
 	}
 	outcome := "stuck for"

@@ -18,7 +18,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-// A liveness round is an outage that is judged by the minimal client. It begins amid transient faults
+// A liveness round is an outage that only the minimal client checks. It begins amid transient faults
 // of any nodes, which then end without a restart. From then on, every operation whose partitions have
 // enough healthy replicas must succeed. The table of excuses has no say in that.
 

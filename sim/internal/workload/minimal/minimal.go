@@ -1,4 +1,4 @@
-// Package minimal is the client by which liveness rounds judge progress. It repeats a few independent
+// Package minimal is the client by which liveness rounds check progress. It repeats a few independent
 // operations. Each attempt begins with a lookup and ends at its first error, so the client has no
 // state in which it could be stuck itself.
 package minimal
