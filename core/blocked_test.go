@@ -49,6 +49,18 @@ func (n *node) awaitBlocked(state, step string) protocol.DescribeLogDirsBlocked 
 	return rows[i]
 }
 
+func TestBrokerWithoutReplicasDescribesALargeCluster(t *testing.T) {
+	c := newClusterOfOneVoter(t, 2)
+	for i := range 10 {
+		c.mustSucceed(protocoltest.CreateAssignedTopic(fmt.Sprint("t", i), slices.Repeat([][]int32{{1}}, 100)))
+	}
+	c.advance(time.Second)
+	describe := &protocol.DescribeLogDirsRequest{Topics: []protocol.DescribableLogDirTopic{}}
+	if rows := c.request(c.nodes[1], describe).(*protocol.DescribeLogDirsResponse).Results[0].Blocked; len(rows) > 0 {
+		t.Errorf("blocked states: got %+v, want none", rows)
+	}
+}
+
 func (n *node) acceptLoss(row protocol.DescribeLogDirsBlocked) protocol.Error {
 	m := protocoltest.DeleteRecords(row.Topic, row.Partition, -2, time.Second)
 	m.Topics[0].Partitions[0].Loss = (*protocol.DeleteRecordsLoss)(row.Loss)

@@ -31,7 +31,7 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 	if directory.Failure() != nil {
 		row.ErrorCode = protocol.ErrKafkaStorageError
 	} else {
-		if m.Topics != nil && len(m.Topics) == 0 {
+		if asksForHealth(m) {
 			row.Health = logDirHealth(directory)
 			if h.options.Blocked != nil {
 				row.Blocked = h.options.Blocked(t)
@@ -62,6 +62,10 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 	result := &response.Results[0]
 	h.env.Work.Do(func(int) { result.TotalBytes, result.UsableBytes = h.options.DiskSpace() }).
 		Then(func(task.Done, error) { r.Respond(response, nil) })
+}
+
+func asksForHealth(m *protocol.DescribeLogDirsRequest) bool {
+	return m.Topics != nil && len(m.Topics) == 0
 }
 
 // diskSpaceSince is the first DescribeLogDirs version that has total and usable bytes.

@@ -84,6 +84,9 @@ func (h *Handlers) needsSlicing(r *wire.Request) bool {
 	case *protocol.MetadataRequest:
 		rows += h.countMetadataPartitions(r, m)
 	case *protocol.DescribeLogDirsRequest:
+		if asksForHealth(m) {
+			return true // the blocked states cover the partitions of the whole cluster
+		}
 		rows += h.replicas.Len()
 	case *protocol.ListConfigResourcesRequest:
 		rows += h.image().Topics.Len()
