@@ -79,14 +79,23 @@ func (c *Leaks) findOrphanDir(b *view.Broker) string {
 	return ""
 }
 
-// isLegalStray reports whether the broker must keep a directory that it has set aside (rule S26).
-// Either the metadata lacks its topic, and the process has not seen the deletion because a snapshot
-// covers it. Or a fault has damaged its topic ID, so that it looks like another topic's directory.
+// isLegalStray reports whether the broker must keep a directory that it has set aside (rule S26):
+//   - a fault has damaged its topic ID, so that it looks like another topic's directory;
+//   - the metadata lacks its topic, and the process has not seen the deletion because a snapshot
+//     covers it;
+//   - the quorum was rebuilt, which may have lost the assignment of the replica (rule S31).
 func (c *Leaks) isLegalStray(b *view.Broker, dir string) bool {
+	if slices.ContainsFunc(b.DamagedTopicIDs, func(name string) bool { return dir == name || strings.HasPrefix(dir, name+".") }) {
+		return true
+	}
 	p, _ := b.Disk.Bytes(view.DataDir + "/" + dir + "/partition.metadata")
 	_, text, _ := strings.Cut(string(p), "topic_id: ")
 	id, err := base64.RawURLEncoding.DecodeString(text)
-	return err == nil && len(id) == len(protocol.UUID{}) &&
-		b.Process.Image().Topic(protocol.UUID(id)) == nil && !slices.Contains(*c.removedTopics.of(b), protocol.UUID(id)) ||
-		slices.ContainsFunc(b.DamagedTopicIDs, func(name string) bool { return dir == name || strings.HasPrefix(dir, name+".") })
+	if err != nil || len(id) != len(protocol.UUID{}) {
+		return false
+	}
+	if topic := b.Process.Image().Topic(protocol.UUID(id)); topic != nil {
+		return topic.FirstLeaderEpoch() > 0
+	}
+	return !slices.Contains(*c.removedTopics.of(b), protocol.UUID(id))
 }
