@@ -126,3 +126,25 @@ func TestBrokerRejectsASnapshotThatLowersALeaderEpoch(t *testing.T) {
 		absent.start()
 	}
 }
+
+func TestReplicaOfALostReassignmentIsSetAside(t *testing.T) {
+	c := newClusterOfOneVoter(t, 2)
+	controller, absent := c.nodes[0], c.nodes[1]
+	c.createAssigned("t", 1)
+	c.produceAll("t", 0, 2)
+	backup := controller.machine.Disk.Snapshot()
+	c.mustSucceed(protocoltest.Reassign("t", 0, []int32{2}, time.Minute))
+	c.wait("node 2 leads", func() bool { return c.leader("t") == absent })
+	c.produceAll("t", 2, 4)
+	absent.machine.Node.Pause()
+	controller.crash(true)
+	controller.machine.Disk.Restore(backup)
+	controller.recoverQuorum()
+	c.outgrowLostLog()
+	absent.machine.Node.Resume()
+	c.wait("node 2 sets its replica aside", func() bool {
+		return slices.ContainsFunc(absent.broker.Directory().Quarantined(), func(item storage.QuarantineItem) bool {
+			return item.Kind == storage.QuarantineStray && item.Topic == "t"
+		})
+	})
+}

@@ -46,7 +46,7 @@ func (m *Manager) dropIfStray(l *storage.Log, assigned *metadata.Partition) {
 		return
 	}
 	release := m.directory.MarkStray
-	if assigned != nil && assigned.LeaderEpoch >= int32(l.Epochs().Latest()) {
+	if assigned != nil && wasReassignedSince(l, assigned) {
 		m.changeLog.addRemoved(&Partition{Log: l}, assigned.Replicas)
 		release = m.directory.Drop
 	}
@@ -58,4 +58,13 @@ func (m *Manager) dropIfStray(l *storage.Log, assigned *metadata.Partition) {
 	if m.drop(p, release); assigned == nil {
 		m.dropTraffic(p.Topic, l.TopicID)
 	}
+}
+
+// wasReassignedSince reports whether the partition's assignment is known to be newer than the log. A
+// rebuilt quorum raises all leader epochs, although it may have lost the assignment that created the
+// log (rule S31).
+func wasReassignedSince(l *storage.Log, p *metadata.Partition) bool {
+	latest := l.Epochs().Latest()
+	isRebuilt := metadata.WasRebuiltBetween(int32(max(latest, l.CaughtUpEpoch())), p.LeaderEpoch)
+	return p.LeaderEpoch >= int32(latest) && !isRebuilt
 }
