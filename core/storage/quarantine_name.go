@@ -13,7 +13,7 @@ import (
 const (
 	QuarantineTail      = "tail"      // records that were not known to be committed; they expire
 	QuarantineCommitted = "committed" // includes records below the high watermark
-	QuarantineBatch     = "batch"     // the bytes of a corrupt batch that recovery has zeroed
+	QuarantineBatch     = "batch"     // the bytes of a corrupt batch that recovery has zeroed, or a repair has dropped
 	QuarantineStray     = "stray"     // the directory of a partition that the metadata lacks
 )
 

@@ -98,6 +98,11 @@ func (a *abandonedTail) fileEnd() (*logSegment, uint32) {
 
 // addFile adds the intact batches of a segment file from a position on.
 func (a *abandonedTail) addFile(t *task.Task, s *logSegment, from uint32) error {
+	return a.addFromFile(t, s, from, func(*record.Header) bool { return true })
+}
+
+// addFromFile is addFile for the batches that match.
+func (a *abandonedTail) addFromFile(t *task.Task, s *logSegment, from uint32, matches func(*record.Header) bool) error {
 	file, err := a.log.directory.env.Disk.Open(a.log.dir.segmentPath(s), env.OpenExisting).Wait(t)
 	if err != nil {
 		return err
@@ -108,6 +113,9 @@ func (a *abandonedTail) addFile(t *task.Task, s *logSegment, from uint32) error 
 		return err
 	}
 	return eachIntactBatchIn(t, file, int64(from), size, func(h *record.Header, p []byte, at int64) {
+		if !matches(h) {
+			return
+		}
 		b := newBatchInfo(p, h, journal.Location{})
 		b.position = uint32(at)
 		a.batches = append(a.batches, abandonedBatch{b, s})
@@ -127,11 +135,29 @@ func (la *largeAppender) salvageFrom(t *task.Task, from record.Offset) error {
 // setAside copies the intact batches to a quarantine file. On a full disk it gives up a
 // QuarantineTail (rule J15), and fails for committed records.
 func (a *abandonedTail) setAside(t *task.Task, kind string) error {
+	l := a.log
+	item, err := a.copyIntact(t, kind)
+	switch talk := l.directory.env.Talk; {
+	case item.Base < 0: // no batch is intact
+	case err == nil:
+		event.StorageTornTailSetAside.Logf(talk,
+			"%s ends at a torn write; the intact records after its end were set aside in %s (barnabas quarantine list)",
+			l.Name, item.Name)
+	case kind == QuarantineTail && errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync):
+		event.StorageTailNotSetAside.Logf(talk, "uncommitted offsets %d to %d of %s are truncated without a copy: %v",
+			item.Base, item.End-1, l.Name, err)
+		return nil
+	}
+	return err
+}
+
+// copyIntact writes the quarantine file. If no batch is intact, it writes none, and the item's Base is -1.
+func (a *abandonedTail) copyIntact(t *task.Task, kind string) (QuarantineItem, error) {
 	defer func() { a.window = nil }() // a recovery may have thousands of tails
 	l, item := a.log, a.log.newQuarantineItem(kind, -1, -1)
 	chunk, err := a.nextChunk(t, &item)
 	if len(chunk) == 0 || err != nil {
-		return err
+		return item, err
 	}
 	err = writeQuarantineFile(t, l, &item, func(t *task.Task, file env.File, item *QuarantineItem) (err error) {
 		crc := uint32(0)
@@ -145,17 +171,7 @@ func (a *abandonedTail) setAside(t *task.Task, kind string) error {
 		item.Name = item.fileName(crc)
 		return err
 	})
-	switch talk := l.directory.env.Talk; {
-	case err == nil:
-		event.StorageTornTailSetAside.Logf(talk,
-			"%s ends at a torn write; the intact records after its end were set aside in %s (barnabas quarantine list)",
-			l.Name, item.Name)
-	case kind == QuarantineTail && errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync):
-		event.StorageTailNotSetAside.Logf(talk, "uncommitted offsets %d to %d of %s are truncated without a copy: %v",
-			item.Base, item.End-1, l.Name, err)
-		return nil
-	}
-	return err
+	return item, err
 }
 
 // nextChunk consumes batches until it has about knob.ScanBytes of intact ones, and returns those. It

@@ -1,10 +1,12 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 
+	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
@@ -116,6 +118,30 @@ func (m *merge) planFor(t *task.Task, s *logSegment) (*mergePlan, error) {
 		m.placeMarkers(p)
 	}
 	return p, err
+}
+
+// setAsideUnplaced keeps the batches with a valid checksum that the rewrite of a segment would drop
+// as corrupt. A misdirected write can make the scanner pass over the intact batches that follow it
+// (rule S26).
+func (w *segmentRewrite) setAsideUnplaced(t *task.Task, s *logSegment) error {
+	l := w.log
+	isDropped := func(base, end record.Offset) bool {
+		return l.corrupt.Overlaps(base, end) && w.planned.vacant.Overlaps(base, end)
+	}
+	if !isDropped(s.base, s.end) {
+		return nil
+	}
+	a := abandonedTail{log: l}
+	keeps := func(h *record.Header) bool { return h.Count > 0 && isDropped(h.BaseOffset, h.EndOffset()) }
+	if err := a.addFromFile(t, s, 0, keeps); err != nil && !errors.Is(err, env.ErrNotExist) {
+		return err
+	}
+	item, err := a.copyIntact(t, QuarantineBatch)
+	if err == nil && item.Base >= 0 {
+		event.StorageLeftoverSetAside.With(l.Name).Logf(l.directory.env.Talk,
+			"%s has intact batches within its corrupt offsets, which are set aside as %s", l.dir.segmentPath(s), item.Name)
+	}
+	return cmp.Or(err, w.checkStale())
 }
 
 func logAcceptedLoss(l *Log, base, end record.Offset) {

@@ -383,3 +383,26 @@ func TestMergeFailsWithItsDonor(t *testing.T) {
 		}
 	}
 }
+
+// The scanner resumes at the misdirected copy of later batches, and so passes over the intact ones.
+func TestAcceptedLossSetsIntactBatchesAside(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	r.mustOpen()
+	batches := numberedBatches(40, 500, 0)
+	r.addReplica(0, defaultConfig(), batches)
+	r.crash(simdisk.PowerLoss)
+	r.machine.Rewrite(firstFile, func(p []byte) []byte {
+		copy(p[:4096], p[3*4096:])
+		return p
+	})
+	r.mustOpen()
+	if lost, err := r.acceptLosses(nil); err != nil || lost.At(12) == nil {
+		t.Fatalf("got the loss %v and the error %v, want a loss of offset 12", lost, err)
+	}
+	if !slices.ContainsFunc(r.directory.Quarantined(), func(item QuarantineItem) bool {
+		file, _ := r.machine.Bytes("data/" + item.Name)
+		return bytes.Contains(file, batches[12])
+	}) {
+		t.Error("the intact batch at offset 12 was not set aside")
+	}
+}

@@ -40,6 +40,9 @@ func (m *merge) rewrite(t *task.Task, p *mergePlan) (err error) {
 			writers = append(writers, out)
 			err = w.copySegment(t, out, w.changed[i].digest)
 		}
+		if err == nil {
+			err = w.setAsideUnplaced(t, w.changed[i].logSegment)
+		}
 	}
 	if err == nil {
 		err = w.holdSources(t)
