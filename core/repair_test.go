@@ -132,7 +132,7 @@ func TestAdviceForMissingJournalSegments(t *testing.T) {
 		}
 		startWithout(".segment")
 		c.wait("the start fails", func() bool { return len(n.failures) > 0 })
-		if got := n.failures[0]; strings.Contains(got, "journal-0.checkpoint") != isClean {
+		if got := n.failures[0]; strings.Contains(got, "move all journal-* files") != isClean {
 			t.Fatalf("clean stop: %t: got the error %q", isClean, got)
 		}
 		if isClean {

@@ -244,7 +244,9 @@ func (q *Quorum) DescribeNoLeader() string {
 		text += "; " + clusterIDAdvice
 	}
 	if q.node.State().IsNewVoter {
-		text += "; this node's data directory is new: it votes once all nodes of a new cluster are running, or once it has replicated the metadata from a leader"
+		text += "; this node's data directory is new: it votes once all nodes of a new cluster are running, " +
+			"or once it has replicated the metadata from a leader; only if a majority of the voters has lost its directories, " +
+			recoveryAdvice
 	} else if q.log.End() > 0 {
 		text += "; start the voters, and check their addresses and the network; " +
 			"only if a majority of the voters is lost for good or was restored from a backup, " + recoveryAdvice

@@ -125,8 +125,12 @@ type taskGroup struct {
 // belongs to another broker or cluster, has an unknown format, or its journal cannot be opened.
 func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d, err := openAndRecover(t, e, o)
-	if errors.Is(err, env.ErrIO) && !strings.Contains(err.Error(), journal.RestoreAdvice) {
+	if (errors.Is(err, env.ErrIO) || errors.Is(err, errInconsistentJournal)) && !strings.Contains(err.Error(), journal.RestoreAdvice) {
 		err = fmt.Errorf("%w. If the error persists, %s", err, journal.RestoreAdvice)
+	}
+	if err != nil && strings.Contains(err.Error(), journal.RestoreAdvice) {
+		err = fmt.Errorf("%w. If you replace the directory, keep the old one: it may have the only copy of some records, "+
+			"and barnabas dump-log --output records exports those in its partition logs", err)
 	}
 	return d, err
 }
@@ -168,7 +172,7 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.recovery.active = true
 	if left.leftByKafka() {
 		if err := d.importFromKafka(t, left); err != nil {
-			return nil, d.explainImportError(err)
+			return nil, d.explainImportError(err, left)
 		}
 	}
 	o.Journal.Existing, o.Journal.IsExported = !fresh && !left.leftByKafka(), left.signature != ""

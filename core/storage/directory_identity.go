@@ -125,7 +125,7 @@ func missingIdentityError(t *task.Task, disk env.Disk, dir, contents string, nam
 	err := fmt.Errorf("%s holds %s but no %s: files were removed from the directory", dir, contents, identityFile)
 	id, ok := journal.DirectoryID(t, disk, dir)
 	if !ok {
-		return fmt.Errorf("%w; restore them, or give this broker an empty directory", err)
+		return fmt.Errorf("%w; %s", err, journal.RestoreAdvice)
 	}
 	version := fmt.Sprintf("%d (%d if Apache Kafka used the directory last)", exclusiveVersion, sharedVersion)
 	if slices.Contains(names, segment.CleanShutdownFile) { // its signature tells who used the directory last

@@ -19,6 +19,7 @@ type ownership struct {
 	cleanShutdown bool   // .kafka_cleanshutdown exists
 	brokerEpoch   int64  // from that file, or -1
 	signature     string // from that file, if the journal exists too; "" if Apache Kafka left the directory
+	lacksJournal  bool   // that file has a signature, but the journal is gone
 }
 
 // leftByKafka reports whether Apache Kafka used the directory last.
@@ -48,13 +49,18 @@ func (d *Directory) readOwnership(t *task.Task, version int) (ownership, error) 
 	journals, err := d.journalFiles(t)
 	if len(journals) > 0 {
 		n.signature = segment.ShutdownSignature(p)
+	} else {
+		n.lacksJournal = segment.ShutdownSignature(p) != ""
 	}
 	return n, err
 }
 
 // explainImportError adds advice if this broker has owned the directory before. After a clean
 // shutdown, only the signature in .kafka_cleanshutdown shows that Kafka has not used it since.
-func (d *Directory) explainImportError(err error) error {
+func (d *Directory) explainImportError(err error, left ownership) error {
+	if left.lacksJournal {
+		return fmt.Errorf("%w. The directory is read as Kafka's because its journal-* files are missing: %s", err, journal.RestoreAdvice)
+	}
 	if !d.returnedFromKafka {
 		return err
 	}

@@ -2,6 +2,7 @@ package journal
 
 import (
 	"errors"
+	"strings"
 
 	"barnabas/core/env"
 )
@@ -24,6 +25,18 @@ var ErrSync = errors.New("a sync failed")
 // RestoreAdvice tells an operator what to do with a directory that cannot be opened because of corrupt
 // or missing files.
 const RestoreAdvice = "restore the directory from a backup, or give this broker an empty directory and let it replicate from other brokers"
+
+var errOtherDirectory = errors.New("the journal belongs to another log directory (directory.id differs): " +
+	"the directory's files were mixed up, or meta.properties is wrong. If the file is corrupt, move it aside, " +
+	"and the next start explains how to rebuild it; or " + RestoreAdvice)
+
+// isDamage reports whether Open has failed because the journal's own files are corrupt or missing.
+func isDamage(err error) bool {
+	if err == nil || errors.Is(err, errOtherDirectory) {
+		return false
+	}
+	return errors.Is(err, env.ErrIO) || strings.Contains(err.Error(), RestoreAdvice)
+}
 
 // retryable reports whether the error is a temporary resource shortage. The operation then had no
 // effect and may be retried (rule S5).

@@ -49,6 +49,15 @@ type Recovered struct {
 // fails on an I/O error, on a journal of another directory or a newer version, and on a corrupt
 // commit whose entries cannot be determined, which is never skipped silently (rule J5).
 func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer) (*Journal, Recovered, error) {
+	j, recovered, err := open(t, e, o, directory, redo)
+	if o.IsExported && isDamage(err) {
+		err = fmt.Errorf("%w. The last stop was clean, so the partition logs have all records: to start a single broker "+
+			"from them, move all journal-* files out of the directory", err)
+	}
+	return j, recovered, err
+}
+
+func open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer) (*Journal, Recovered, error) {
 	j := &Journal{
 		env: e, options: o, arena: newArena(e.Disk, o.ArenaBytesMax),
 		checkpointFiles: newCheckpointFiles(e, o.Dir), files: segmentFiles{first: 1},
@@ -62,8 +71,8 @@ func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer)
 	}
 	if found.intact == 0 && o.Existing {
 		return nil, Recovered{}, fmt.Errorf(
-			"%s had a journal, but neither %s nor %s is present and intact: files were removed or corrupted. Nothing was changed; restore them or the whole directory from a backup, or give this broker an empty directory",
-			o.Dir, checkpointName(0), checkpointName(1))
+			"%s had a journal, but neither %s nor %s is present and intact: files were removed or corrupted. Nothing was changed; %s",
+			o.Dir, checkpointName(0), checkpointName(1), RestoreAdvice)
 	}
 	last := found.newest
 	if found.intact > 0 {
@@ -77,8 +86,7 @@ func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer)
 		return j, Recovered{Fresh: true}, err
 	}
 	if last.id.directory != directory {
-		return nil, Recovered{}, errors.New("the journal belongs to another log directory (directory.id differs): " +
-			"meta.properties is corrupt, or the directory's files were mixed up; " + RestoreAdvice)
+		return nil, Recovered{}, errOtherDirectory
 	}
 	if found.fallbackMessage() != "" {
 		e.Probe.Sometimes(env.ProbeCheckpointFallback)
@@ -326,14 +334,8 @@ func (j *Journal) openSegments(t *task.Task, found bool, id identity) error {
 		}
 	}
 	if found && len(j.files.segments) == 0 {
-		advice := "restore them or the whole directory from a backup, or give this broker an empty directory"
-		if j.options.IsExported {
-			advice = fmt.Sprintf("the last stop was clean, so the partition logs have all records: to start from them, "+
-				"move %s, %s and any other journal-* file out of the directory. Or %s",
-				checkpointName(0), checkpointName(1), advice)
-		}
 		return fmt.Errorf("the journal has a checkpoint, but %s is missing: files were removed from the directory; %s",
-			segmentName(j.files.first), advice)
+			segmentName(j.files.first), RestoreAdvice)
 	}
 	return nil
 }

@@ -102,7 +102,8 @@ func parseSegmentHeader(p []byte, number uint32) (id identity, bytes uint32, ok 
 			segmentName(number), f)
 	}
 	if n := binary.BigEndian.Uint64(p[16:]); n != uint64(number) {
-		return id, 0, false, fmt.Errorf("%s has the header of segment %d: it was renamed or copied", segmentName(number), n)
+		return id, 0, false, fmt.Errorf("%s has the header of segment %d: it was renamed or copied; "+RestoreAdvice,
+			segmentName(number), n)
 	}
 	id = identity{[16]byte(p[24:40]), [16]byte(p[40:56])}
 	return id, uint32(binary.BigEndian.Uint64(p[56:])), true, nil
