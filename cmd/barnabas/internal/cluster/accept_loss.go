@@ -33,8 +33,8 @@ data directory if you may need them.
 
 It needs Describe on the cluster, and Delete on the topics.
 
-Exit codes: 0 accepted or nothing to accept, 1 a broker is unreachable or rejected the request, 2 usage
-error or not confirmed.
+Exit codes: 0 accepted or nothing to accept, 1 a broker is unreachable or rejected the request, or a
+repair must first hear from all replicas, 2 usage error or not confirmed.
 `
 
 const acceptLossPath = "barnabas cluster accept-loss"
@@ -113,7 +113,12 @@ func findLosses(s *client.Session, f *client.ClusterFlags, wanted map[string][]i
 	if err != nil {
 		return nil, err
 	}
-	for _, m := range status.brokers {
+	return status.losses(wanted)
+}
+
+// losses returns the pending losses. If there are none, it fails while a repair is undecided.
+func (v *clusterStatus) losses(wanted map[string][]int32) (losses []pendingLoss, undecided error) {
+	for _, m := range v.brokers {
 		if m.Error != "" && m.Error != stateFenced {
 			return nil, fmt.Errorf("broker %d: %s", m.Broker, m.Error)
 		}
@@ -126,7 +131,14 @@ func findLosses(s *client.Session, f *client.ClusterFlags, wanted map[string][]i
 			if x.Loss != nil && isWanted {
 				losses = append(losses, pendingLoss{m.Broker, x.Topic, x.Partition, x.State, *x.Loss, m.Address})
 			}
+			if x.State == "repair" && isWanted && undecided == nil {
+				undecided = fmt.Errorf("no loss can be accepted yet: %s[%d] on broker %d: %s; %s",
+					cli.SafeName(x.Topic), x.Partition, m.Broker, cli.EscapeControls(x.Cause), cli.EscapeControls(x.Remedy))
+			}
 		}
+	}
+	if len(losses) == 0 {
+		return nil, undecided
 	}
 	return losses, nil
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"io"
+	"strings"
 	"testing"
 )
 
@@ -22,5 +23,16 @@ func TestReplicaThatHasCopiedTheGapNeedsNoConsent(t *testing.T) {
 		if len(got) != c.failures {
 			t.Errorf("%s: got the failures %v, want %d", name, got, c.failures)
 		}
+	}
+}
+
+func TestUndecidedRepairIsNotNothingToAccept(t *testing.T) {
+	status := clusterStatus{brokers: make([]brokerStatus, 1)}
+	status.brokers[0].Blocked = []blockage{{State: "repair", Topic: "orders", Cause: "broker 3 is not available"}}
+	if _, err := status.losses(nil); err == nil || !strings.Contains(err.Error(), "broker 3 is not available") {
+		t.Errorf("got %v, want an error that names the absent broker", err)
+	}
+	if _, err := status.losses(map[string][]int32{"other": nil}); err != nil {
+		t.Errorf("another topic: got %v, want no error", err)
 	}
 }
