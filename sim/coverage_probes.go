@@ -71,6 +71,8 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	days-passed loss-awaits-consent
 	fault-StaleName fault-HungDisk
 	call-site-error call-site-shortage call-site-delay call-site-crash
+	disaster-recovered disaster-took-over disaster-set-aside disaster-power-lost-again disaster-directory-replaced
+	disaster-accept-loss disaster-unclean-election disaster-recover-quorum
 `), requestProbes(lastMarkedAPI+1, math.MaxInt16))
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

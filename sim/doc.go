@@ -36,8 +36,6 @@
 //	recording   the state at any instant (package internal/inspect), for tests and package viewer
 //	report_*    violations, the event log, the failure page, costs and measurements
 //
-// Not simulated yet: replacing a broker by another machine that has a copy of its disk.
-//
 // # Phases of a run
 //
 //  1. Workloads and faults run for "sim run --minutes", 1 by default. Safety is checked throughout.
@@ -218,6 +216,37 @@
 //     and is replaced by a restore.
 //
 // In these scenarios, nodes restart and the store fails between the steps.
+//
+// # Disasters
+//
+// The fault budget protects the models of the workloads, which cannot forget records. What it vetoes
+// happens in a disaster instead, on a copy of the cluster and after those models have finished.
+// Package internal/disaster has the steps.
+//
+// # Not simulated yet
+//
+// docs/SIMULATOR.md lists what no guarantee covers. These combinations are missing only because of the
+// simulator:
+//
+//   - In a disaster: the run's own workloads, so group state and the outcomes of transactions are
+//     checked only as records on which the replicas agree; damage under a running process or during
+//     the recovery; network faults, full disks, failing or ignored syncs, and crashes aimed at disk
+//     operations; voter changes; automatic unclean elections.
+//   - Under replicated: the topic model and the administrator; in a cluster also ignored syncs, and
+//     crashes aimed at disk operations.
+//   - On one broker: disk errors with transactions, share groups, the administrator or the compacted
+//     topic. In a cluster: the topic model.
+//   - Outside scenarios: an unclean election that loses records while the former leader runs, a moved
+//     store, and a test copy of a tiered cluster.
+//   - In a compound plan: the mistakes data-path, retention and clock. In any plan: a wrong retention
+//     or clock on some but not all of several brokers at once, and wrong configs that are not listed
+//     above.
+//   - Address changes in a plan that sets inter.broker.listener.name, and clients that reach another
+//     cluster.
+//   - A broker's replacement by another machine that has a copy of its disk.
+//   - A removed file that returns after a power loss with another file's data, as on ext4 with
+//     data=writeback. "just power-cut" mounts that.
+//   - Days of uptime. Only wall clocks jump, so a timer of a day never fires.
 //
 // # Excuses
 //

@@ -1,16 +1,15 @@
 package sim
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"barnabas/core/metadata"
 	"barnabas/core/record"
-	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/sim/internal/check"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/kernel"
 )
@@ -88,16 +87,10 @@ func (s *simulation) readInSyncReplicas(p *metadata.Partition) *replicaReads {
 		node, log := s.machines.Broker(id).Node, s.Broker(id).Log(key)
 		// Compaction must not act on records beyond the end while the replicas are read.
 		resume := log.PauseCompaction()
-		served := &check.ServedLog{
-			Broker: id, LastStableOffset: int64(log.LastStableOffset(r.end)),
-			MayBeCompacted: log.Config().Compact || log.CleanEnd() > log.LocalStart(),
-		}
-		for _, a := range log.AbortedIn(r.start, r.end) {
-			served.Aborted = append(served.Aborted, check.AbortedTransaction{Producer: a.Producer, First: int64(a.First), Marker: int64(a.Marker)})
-		}
+		served := check.NewServedLog(id, log, r.start, r.end)
 		read := func(t *task.Task) {
 			var err error
-			if served.Batches, err = readBatches(t, log, r.start, r.end); err == nil {
+			if served.Batches, err = machine.ReadBatches(t, log, r.start, r.end); err == nil {
 				r.logs = append(r.logs, served)
 			}
 			resume()
@@ -107,24 +100,4 @@ func (s *simulation) readInSyncReplicas(p *metadata.Partition) *replicaReads {
 		node.Deliver(s.Now(), kernel.KindControl, false, 0, kernel.Call(func() { node.Loop().Go("read a replica", read) }))
 	}
 	return r
-}
-
-func readBatches(t *task.Task, log *storage.Log, from, end record.Offset) (batches []byte, err error) {
-	for at := from; at < end && err == nil; {
-		var slice storage.Slice
-		err = log.Read(&slice, at, end, 1<<20, true)
-		for _, part := range slice.Parts {
-			batches = append(batches, part...)
-		}
-		slice.Release()
-		switch {
-		case errors.Is(err, storage.ErrNotInMemory):
-			_, err = log.Load(at).Wait(t)
-		case slice.Bytes == 0:
-			return batches, err
-		default:
-			at = slice.End
-		}
-	}
-	return batches, err
 }

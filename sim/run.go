@@ -124,6 +124,7 @@ func (s *simulation) finish() {
 	if !s.result.EndedEarly {
 		s.checkFinalState()
 	}
+	s.runDisasters()
 	s.finalizeResult()
 }
 

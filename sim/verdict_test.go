@@ -32,5 +32,9 @@ func TestRunWithoutItsFinalReadIsIncomplete(t *testing.T) {
 		if got := r.Verdict(); got != VerdictIncomplete {
 			t.Errorf("%s: got %s, want incomplete", name, got)
 		}
+		p.Disasters, p.Reach = []uint64{1}, []string{"disaster-took-over"}
+		if r = RunPlan(p, Options{Twice: true}); r.Verdict() != VerdictOK {
+			t.Errorf("%s with a disaster: got %s %v, want ok", name, r.Verdict(), r.Violations)
+		}
 	}
 }

@@ -60,6 +60,9 @@ func (p *Plan) String() string {
 	for i := range p.Faults {
 		w.fault(&p.Faults[i])
 	}
+	for _, seed := range p.Disasters {
+		w.line("disaster", seed)
+	}
 	for _, s := range p.Scenarios {
 		if s.AllKnobs {
 			w.line("scenario", s.Name, s.Seed, "all-knobs")

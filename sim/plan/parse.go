@@ -123,6 +123,8 @@ func (r *parser) parseLine(l *lineScanner) {
 		p.FaultSlots = int(l.unsigned(1 << 30))
 	case "fault":
 		p.Faults = append(p.Faults, l.fault(p.Brokers()))
+	case "disaster":
+		p.Disasters = append(p.Disasters, l.unsigned(1<<64-1))
 	case "scenario":
 		p.Scenarios = append(p.Scenarios, l.scenario())
 	case "client":

@@ -57,6 +57,9 @@ type Plan struct {
 	Rounds []Round
 	// Reach names the coverage probes that the run must hit. A run that misses one is inconclusive.
 	Reach []string
+	// Disasters are the seeds of destructive faults without a budget. Each hits its own copy of the
+	// cluster at the end of the run.
+	Disasters []uint64
 	// Scenarios run after the plan's own cluster.
 	Scenarios []Scenario
 
@@ -267,6 +270,7 @@ func (p *Plan) Clone() *Plan {
 	c := *p
 	c.Rounds = slices.Clone(p.Rounds)
 	c.Settings, c.Disks, c.Chances = slices.Clone(p.Settings), slices.Clone(p.Disks), slices.Clone(p.Chances)
+	c.Disasters = slices.Clone(p.Disasters)
 	c.Workloads, c.Invariants = slices.Clone(p.Workloads), slices.Clone(p.Invariants)
 	c.Limits, c.Scenarios, c.Reach = slices.Clone(p.Limits), slices.Clone(p.Scenarios), slices.Clone(p.Reach)
 	c.Topics, c.Faults, c.Clients = slices.Clone(p.Topics), slices.Clone(p.Faults), slices.Clone(p.Clients)

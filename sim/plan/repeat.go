@@ -15,6 +15,7 @@ const (
 // parseRepeat parses the rest of a line that stands for several:
 //
 //	repeat COUNT scenario NAME SEED    with consecutive seeds
+//	repeat COUNT disaster SEED         likewise
 //	repeat COUNT every INTERVAL LINE   with consecutive IDs and later times
 func (r *parser) parseRepeat(l *lineScanner) {
 	count := int(l.unsigned(maxRepeatedLines))
@@ -24,6 +25,13 @@ func (r *parser) parseRepeat(l *lineScanner) {
 	r.repeatedLines += count
 	if count == 0 || r.repeatedLines > maxRepeatedLines {
 		l.failf("a repeat count must be at least 1, and all of them together at most %d", maxRepeatedLines)
+	}
+	if l.accept("disaster") {
+		first := l.unsigned(1 << 32)
+		for i := range uint64(count) {
+			r.plan.Disasters = append(r.plan.Disasters, first+i)
+		}
+		return
 	}
 	if !l.accept("scenario") {
 		r.repeatTimedLine(l, count)

@@ -69,6 +69,8 @@ var (
 
 	rounds = singleList(func(p *plan.Plan) *[]plan.Round { return &p.Rounds })
 
+	disasters = singleList(func(p *plan.Plan) *[]uint64 { return &p.Disasters })
+
 	workloads = singleList(func(p *plan.Plan) *[]plan.Workload { return &p.Workloads })
 
 	// scripts are the clients' actors, each as a whole.

@@ -50,6 +50,7 @@ type shrinker struct {
 func Minimize(p *plan.Plan, at time.Duration, o Options) (smallest *plan.Plan, runs int) {
 	s := &shrinker{Options: o, best: p.Clone(), passingPlans: make(map[string]bool)}
 	s.runPass("scenarios", s.reduceScenarios)
+	s.runPass("disasters", func() { s.reduceList(disasters) })
 	s.truncateAfterFailure(at)
 	s.runPass("batches", s.thinSends) // first, because it shortens all later runs
 	s.runPass("time", func() { s.reduceDuration(s.best.Virtual / 16) })

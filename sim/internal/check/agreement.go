@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"barnabas/core/record"
+	"barnabas/core/storage"
 	"barnabas/sim/scenario"
 )
 
@@ -16,6 +18,18 @@ type ServedLog struct {
 	Aborted          []AbortedTransaction
 	LastStableOffset int64
 	MayBeCompacted   bool
+}
+
+// NewServedLog describes the range [start, end) of a broker's log, without its batches.
+func NewServedLog(id int32, log *storage.Log, start, end record.Offset) *ServedLog {
+	served := &ServedLog{
+		Broker: id, LastStableOffset: int64(log.LastStableOffset(end)),
+		MayBeCompacted: log.Config().Compact || log.CleanEnd() > log.LocalStart(),
+	}
+	for _, a := range log.AbortedIn(start, end) {
+		served.Aborted = append(served.Aborted, AbortedTransaction{Producer: a.Producer, First: int64(a.First), Marker: int64(a.Marker)})
+	}
+	return served
 }
 
 // AbortedTransaction is a producer's transaction, from its first offset to its marker.

@@ -30,6 +30,7 @@ const (
 	inLedger   = "sim/ledger"
 	inClient   = "sim/client" // or a workload, which reports through its client
 	inScenario = "sim/scenario"
+	inDisaster = "sim/internal/disaster"
 	inHistory  = "linearizability"
 	inBroker   = "core" // the broker detects the failure itself, in any package
 )

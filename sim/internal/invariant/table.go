@@ -58,6 +58,8 @@ var table = []Entry{
 	{"GoesOnWithout", "AvailableDuringOutage", progress, inPhase, "A cluster stays available when one broker fails."},
 
 	// Liveness and failures.
+	{"RemainingCopyLost", "", safety, inDisaster, "After any damage, an acknowledged record that still had an intact copy is readable or set aside."},
+	{"RecoveryStalled", "", progress, inDisaster, "After any damage, the nodes' advice leads to a cluster that serves reads and writes."},
 	{"Liveness", "", progress, inPhase, "After all faults end, all pending client work completes."},
 	{"Standstill", "ClientStalled", suspicion, inCheck, "No client stalls for more than ten seconds of fault-free time."},
 	{"OverBudget", "EventBudgetExceeded", suspicion, inPhase, "No node spins in a busy loop."},

@@ -86,7 +86,12 @@ func (b *Broker) Start() (env.Env, core.Options) {
 	if b.Config.HasTieredStorage() {
 		e.Store = c.StoreClient(b.Node, b.ID)
 	}
-	return e, core.Options{
+	return e, b.Options()
+}
+
+// Options returns the options of the next process.
+func (b *Broker) Options() core.Options {
+	return core.Options{
 		Settings: b.RunningConfig, Dir: view.DataDir, Listeners: b.nextListeners(),
 		// A simulated token is the name of its user, and is always valid.
 		CheckToken: func(_, token string) (string, time.Duration, error) { return token, time.Hour, nil },

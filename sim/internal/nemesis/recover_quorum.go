@@ -6,11 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/core"
 	"barnabas/core/env"
 	"barnabas/core/quorum"
 	"barnabas/core/raft"
-	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/sim/internal/budget"
 	"barnabas/sim/internal/machine"
@@ -140,7 +138,7 @@ func (r *quorumRecovery) runTool(n *Nemesis, b *machine.Broker) {
 			r.isInterrupted = false
 			exitAfter(maxToolRuntime>>n.random(8, r, r.runs<<16), func() { n.Probe("procedure-interrupted") })
 		}
-		rebuilt, err := writeRecovery(t, e, b, recovery)
+		rebuilt, err := machine.WriteRecovery(t, e, b.Config, recovery)
 		n.traceOperator("has run recover-quorum on node %d, with the error: %v", b.ID, err)
 		exitAfter(0, func() {
 			if err == nil {
@@ -158,14 +156,7 @@ func (r *quorumRecovery) readSurvivors(n *Nemesis, t *task.Task, e env.Env, at *
 		if !slices.Contains(b.Disk.Names(view.DataDir), "meta.properties") {
 			continue
 		}
-		copied := simdisk.New(n.Kernel, at.Node, simdisk.Plain(simdisk.Ordered))
-		copied.Restore(b.Disk.LiveSnapshot())
-		e.Disk = copied.Disk(at.Node.Incarnation())
-		d, err := storage.Open(t, e, core.StorageOptions(core.Options{Settings: b.Config, Dir: view.DataDir}))
-		if err != nil {
-			return nil, err
-		}
-		survivor, err := quorum.ReadSurvivor(t, d)
+		survivor, err := machine.ReadSurvivor(t, e, at.Host, b.Disk, b.Config)
 		if err != nil {
 			return nil, err
 		}
@@ -173,26 +164,6 @@ func (r *quorumRecovery) readSurvivors(n *Nemesis, t *task.Task, e env.Env, at *
 	}
 	recovery.Source = quorum.LongestLog(recovery.Survivors)
 	return recovery, nil
-}
-
-// writeRecovery writes the node's directory, and returns what it then holds.
-func writeRecovery(t *task.Task, e env.Env, b *machine.Broker, recovery *quorum.Recovery) (*quorum.Survivor, error) {
-	o := core.Options{Settings: b.Config, Dir: view.DataDir, ClusterID: recovery.Source.ClusterID}
-	d, err := storage.Open(t, e, core.StorageOptions(o))
-	if err != nil {
-		return nil, err
-	}
-	if err := recovery.Write(t, e, d); err != nil {
-		return nil, err
-	}
-	rebuilt, err := quorum.ReadSurvivor(t, d)
-	switch {
-	case err != nil:
-		return nil, err
-	case rebuilt.Err != nil || !d.ClosedCleanly():
-		return rebuilt, rebuilt.Err
-	}
-	return rebuilt, d.Close(t)
 }
 
 // recordRebuilt continues the committed metadata at the new snapshot. Only its offset, the voters, the

@@ -97,6 +97,7 @@ const (
 	StreamAbsence                = env.StreamSimulator + 831
 	StreamInternalKnobs          = env.StreamSimulator + 832
 	StreamCompound               = env.StreamSimulator + 577
+	StreamDisasterChoice         = env.StreamSimulator + 770
 	StreamTiering                = env.StreamSimulator + 601
 	StreamOperator               = env.StreamSimulator + 620
 	StreamRunLength              = env.StreamSimulator + 640
@@ -108,6 +109,7 @@ const (
 	StreamPeerErrors    = env.StreamSimulator + 365
 	StreamBuggify       = env.StreamSimulator + 61
 	StreamIdleCheck     = env.StreamSimulator + 72
+	StreamDisaster      = env.StreamSimulator + 771
 	StreamAudits        = env.StreamSimulator + 73
 	StreamGroupOperator = env.StreamSimulator + 214
 	StreamRounds        = env.StreamSimulator + 772 // also for generating them

@@ -165,6 +165,7 @@ func Generate(o Options) *plan.Plan {
 	g.genReplicaDamage(noFaults)
 	g.genCallSites(noFaults)
 	g.genRounds(noFaults)
+	g.genDisaster(noFaults)
 	g.genMixedReleases()
 	g.genOperator(isSwarm, noFaults)
 	// scenarios choose their own brokers, clients and configs

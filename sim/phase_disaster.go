@@ -1,0 +1,25 @@
+package sim
+
+import (
+	"barnabas/sim/internal/disaster"
+	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/internal/rng"
+)
+
+// runDisasters runs each of the plan's disasters from the final state of the run. A disaster also
+// gives a run in which a broker waits for the operator its final read.
+func (s *simulation) runDisasters() {
+	o := s.options
+	if s.aborted || o.LedgerOff || o.Costs || o.Weakness != "" || s.Plan.Variant != "" {
+		return
+	}
+	origin := disaster.Origin{Cluster: s.machines, Layout: nemesis.LayoutOf(s.Plan), Checks: s.checks, AwaitsOperator: s.nemesis.HasGivenUp}
+	for _, seed := range s.Plan.Disasters {
+		if len(s.result.Violations) > 0 {
+			return
+		}
+		s.machines.Tracef("disaster %d begins on a copy of the cluster", seed)
+		s.kernel.Note(disaster.Run(origin, s.kernel.Random.Sub(rng.StreamDisaster, seed)))
+		s.result.EndedEarly = false
+	}
+}
