@@ -12,7 +12,7 @@ func (g *generator) genRounds(noFaults bool) {
 		return
 	}
 	rnd := g.sequence(rng.StreamRounds)
-	if noFaults || g.profile.fast || g.Brokers() < 3 || !rnd.oneIn(3) {
+	if noFaults || g.profile.fast || g.Brokers() < 3 || !rnd.oneIn(5) {
 		return
 	}
 	for _, name := range []string{"offsets.topic.num.partitions", "transaction.state.log.num.partitions"} {
