@@ -60,6 +60,7 @@ type storeWriters struct {
 	own        []Writer // of this broker's processes, as of the last listing
 	missing    string   // the image's last writer, if the last listing lacked it
 	confirmed  string   // the image's last writer, when a listing last had it
+	advised    string   // the missing writer that the log has named, until a listing has it
 	freshUntil task.Instant
 	stalledFor int // task intervals
 }
@@ -104,6 +105,7 @@ func (m *Manager) reportForeignStore() {
 	if !m.isForeignStore() {
 		w.stalledFor = 0
 	} else if w.stalledFor++; w.stalledFor == 2 {
+		w.advised = w.missing
 		event.TierWriterConflict.Logf(m.env.Talk, "tiered storage is stalled: %v", m.writerError())
 	}
 }
@@ -123,6 +125,11 @@ func (m *Manager) listWriters(t *task.Task) error {
 	err := m.store.listAll(t, prefix, "", func(_ *task.Task, page []env.ListedObject) error {
 		for _, listed := range page {
 			writer, ok := ParseWriter(strings.TrimPrefix(listed.Name, prefix))
+			if ok && listed.Name == prefix+w.advised {
+				// The operator has created it. Meanwhile the metadata may name another writer that was
+				// lost with the store, so a stall that continues is logged again.
+				w.advised, w.stalledFor = "", 0
+			}
 			switch isFound = isFound || ok && hasLast && writer.Implies(last); {
 			case !ok || slices.Contains(w.unknown, writer):
 			case !m.isKnownWriter(writer):

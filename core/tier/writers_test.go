@@ -381,3 +381,18 @@ func TestClaimThatWasLostWithTheStoreIsNotNamed(t *testing.T) {
 	b.advance(10 * testInterval)
 	b.wantStarts(0, 16)
 }
+
+// A peer's heartbeat with its claim was in flight when the store was lost.
+func TestEachMissingWriterIsLogged(t *testing.T) {
+	b := newClaimingBroker(t)
+	first, second := b.image.LastWriter(), Writer{Epoch: b.image.End, Broker: 2}.Name()
+	b.Store.Remove(WritersPrefix("cluster") + first)
+	b.advance(writersMaxAge + 5*testInterval)
+	b.wantLines(first)
+	b.apply(metadata.LastWriterRecord(second).Message)
+	b.advance(5 * testInterval)
+	b.wantLines(first) // with a wrong URL, the last writer changes all the time
+	b.Store.Write(WritersPrefix("cluster")+first, nil)
+	b.advance(5 * testInterval)
+	b.wantLines(first, second)
+}

@@ -1,10 +1,12 @@
 package tiered
 
 import (
+	"time"
+
 	"barnabas/sim/scenario"
 )
 
-// playLostStore empties the store while the brokers are running or down. The operator creates the
+// playLostStore empties the store while the brokers are running or down. The operator creates each
 // object that they ask for, and trims the missing records. All other records must remain, and the
 // store must be good for a restore again.
 func playLostStore(r *scenario.Run) {
@@ -37,11 +39,16 @@ func playLostStore(r *scenario.Run) {
 	}
 	h.store.EndFaults()
 	h.writeSegments(p, 3)
-	h.Within(h.patience(), func() string { // a broker may notice the loss only now
-		h.createAdvisedWriters(p)
-		return unless(p.bytesIn(h.storedEnd(p, h.localStart(p)), p.end) <= segmentBytes, "%v is not uploaded", p)
+	// A broker may notice the loss only now. Until then, it may also have the controller record a
+	// writer object that it listed before the loss, which stops tiering again.
+	isWatching := true
+	h.Go(func(r *scenario.Run) {
+		for ; isWatching; r.Sleep(time.Second) {
+			h.createAdvisedWriters(p)
+		}
 	})
 	h.awaitEvicted(p)
+	isWatching = false
 	h.checkLog(p)
 	h.checkRestorable(p)
 }
