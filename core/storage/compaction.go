@@ -140,7 +140,8 @@ func (d *Directory) awaitCheckpoint(t *task.Task) {
 }
 
 // dirtiestLog returns the log with the highest dirty ratio among those that are due for compaction,
-// or nil. unsynced reports whether some log would be due if its segment files were synced.
+// or nil. unsynced reports whether some log would be due if its segment files were synced. The
+// next checkpoint syncs and seals those.
 func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 	limit := int64(-1)
 	wall := int64(d.env.Clock.Wall())
@@ -154,9 +155,13 @@ func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 		}
 		if share, due := l.compaction.dirtyRatio(wall, true); due && share > limit {
 			dirtiest, limit = l, share
-		} else if !due && !unsynced {
-			_, due = l.compaction.dirtyRatio(wall, false)
-			unsynced = unsynced || due
+		} else if !due {
+			if _, needsSync := l.compaction.dirtyRatio(wall, false); needsSync {
+				// Recovery can leave a closed segment unsealed although all its data is synced.
+				// Checkpoints would then skip the log until its next append.
+				unsynced, l.syncer.needsSeal = true, true
+				l.markChanged()
+			}
 		}
 	})
 	return dirtiest, unsynced

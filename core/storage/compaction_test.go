@@ -131,6 +131,37 @@ func TestALogIsCompacted(t *testing.T) {
 	}
 }
 
+// A crash can undo the sealing of a segment, whose data is all synced. No append follows.
+func TestAnUnsealedSegmentOfAnIdleLogIsCompacted(t *testing.T) {
+	r := newHarness(2, simdisk.PosixMin)
+	enableFastCompaction(&r.options)
+	d := r.mustOpen()
+	var l *Log
+	r.step(func() {
+		l = d.Create(topic, 0, "orders-0")
+		l.Configure(compactedConfig())
+		for i := range 30 {
+			mustAppendAsLeader(l, keyedBatch(int64(i), keyValue{"k", strings.Repeat("v", 100)}), 0)
+		}
+	})
+	r.advance(time.Second)
+	r.step(func() { d.checkpointer.forced = true; d.checkpointer.wake.Raise() })
+	r.advance(time.Second)
+	r.step(func() {
+		l.segments[0].sealed, l.segments[0].indexSums = false, indexSums{}
+		l.AdvanceHighWatermark(l.End())
+	})
+	r.advance(time.Second)
+	if l.CleanEnd() != l.ClosedEnd() {
+		t.Errorf("compacted up to offset %d, want %d", l.CleanEnd(), l.ClosedEnd())
+	}
+	before := d.checkpointer.begun
+	r.advance(time.Second)
+	if d.checkpointer.begun != before {
+		t.Errorf("checkpoints of the idle directory: got %d, want 0", d.checkpointer.begun-before)
+	}
+}
+
 // An idle log is compacted too, although the journal would not need a checkpoint for a long time.
 func TestAQuietLogIsCompacted(t *testing.T) {
 	r := newHarness(2, simdisk.PosixMin)

@@ -18,7 +18,7 @@ type logSyncer struct {
 	// syncAll is the number of the sync of the file system that covers the log's deferred writes,
 	// see deferredSync.
 	syncAll   uint64
-	needsSeal bool // a large append rolled a segment: no backlog leads to the sync that seals the old one
+	needsSeal bool // a closed segment may be unsealed, and no backlog leads to the sync that seals it
 }
 
 // syncPoint is a state of a log's files that a sync makes durable. Writeback continues meanwhile.
