@@ -30,6 +30,7 @@ type partitionDir struct {
 	hasNewFiles bool // a file was created whose name may not be durable
 	isNew       bool // this process created the log
 	isStray     bool // see MarkStray
+	isSwept     bool // see sweepLeftovers
 
 	// the directory holds what a clean shutdown must leave, and the log is unchanged since
 	exported       bool

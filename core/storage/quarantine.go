@@ -132,8 +132,10 @@ func (d *Directory) loadQuarantined(t *task.Task, name string) {
 // runQuarantineCleaner deletes obsolete items until the directory fails or closes. It retries after
 // any error: no log depends on the deletions, and the next process repeats one that was not durable.
 func (d *Directory) runQuarantineCleaner(t *task.Task) {
+	mayHaveLeftovers := !d.Recovered.Fresh
 	for next := task.Never; !d.isDone(); {
 		if d.env.Loop.Now() >= next {
+			mayHaveLeftovers = mayHaveLeftovers && !d.sweepLeftovers(t)
 			d.forgetDiscarded(t)
 			next = task.Never
 		}
@@ -143,7 +145,7 @@ func (d *Directory) runQuarantineCleaner(t *task.Task) {
 				d.deleteQuarantined(t, q)
 			}
 		}
-		if len(d.quarantine.items) > 0 {
+		if len(d.quarantine.items) > 0 || mayHaveLeftovers {
 			next = min(next, d.env.Loop.Now().Add(quarantineCheckInterval))
 		}
 		if !d.isDone() {

@@ -1,16 +1,82 @@
 package storage
 
 import (
+	"errors"
+
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/removal"
+	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
 
-// clearLeftover removes a segment file from a directory that has this log's name, but that no
-// checkpoint records. Usually a crash left it, and the journal has all its batches. If the log lacks
-// any, the file moves to the quarantine.
+// sweepLeftovers clears the segment files that an earlier process created, and that no log has. A large
+// append creates its file before its journal entry (rule J13), so a crash can leave one that retention
+// would never delete. It returns false if some log needs another attempt.
+func (d *Directory) sweepLeftovers(t *task.Task) (isComplete bool) {
+	isComplete = true
+	w := d.iterateLogs(t)
+	for l := w.next(); l != nil && !d.isDone(); l = w.next() {
+		pd := &l.dir
+		if pd.isSwept || pd.isNew || pd.exported && d.Recovered.Clean {
+			continue
+		}
+		err := pd.sweep(t)
+		if errors.Is(err, errSync) {
+			d.journal.Fail(err) // the failed sync may have covered other files (rule S15)
+		}
+		pd.isSwept = err == nil || errors.Is(err, env.ErrNotExist)
+		isComplete = isComplete && pd.isSwept
+	}
+	return isComplete
+}
+
+// sweep clears the log's leftover files. Errors: errStale, I/O errors.
+func (pd *partitionDir) sweep(t *task.Task) error {
+	names, err := pd.log.directory.env.Disk.List(pd.path()).Wait(t)
+	for _, name := range names {
+		if err == nil && pd.isLeftover(name) {
+			err = pd.sweepFile(t, name)
+		}
+	}
+	return err
+}
+
+// isLeftover reports whether the file is one of a segment that neither the log nor the trash has.
+// Compaction removes the leftovers that have a generation.
+func (pd *partitionDir) isLeftover(name string) bool {
+	l := pd.log
+	f, ok := segment.ParseFileName(name)
+	isOfSegment := f.Kind == segment.Log || f.Kind == segment.OffsetIndex || f.Kind == segment.TimeIndex
+	if !ok || !isOfSegment || f.Stage != segment.InUse {
+		return false
+	}
+	isNextSegment := len(l.segments) == 0 && f.Offset == l.End() // a clean shutdown creates it for Kafka
+	return !isNextSegment && l.segments.withBase(f.Offset) == nil && !l.directory.trash.contains(l.Name+"/"+name)
+}
+
+// sweepFile clears one leftover file. Errors: errStale, I/O errors.
+func (pd *partitionDir) sweepFile(t *task.Task, name string) error {
+	l, d, path := pd.log, pd.log.directory, pd.path()+"/"+name
+	// A segment may get this name during the wait for the lock. One that gets it later cannot create
+	// its file until the lock is released.
+	l.writeback.lockFiles(t)
+	defer l.writeback.unlockAndRequeue()
+	if d.isDone() || !l.writeback.canWrite() || !pd.isLeftover(name) {
+		return errStale
+	}
+	d.trash.pinDir(l.Name)
+	defer d.trash.unpinDir(l.Name)
+	if isSegmentFile(name) {
+		return pd.clearLeftover(t, path)
+	}
+	return d.unlink(t, removal.Derived, path)
+}
+
+// clearLeftover removes a segment file that no checkpoint records from the directory with this log's
+// name. Usually a crash left it, and the journal has all its batches. If the log lacks any, the file
+// moves to the quarantine.
 func (pd *partitionDir) clearLeftover(t *task.Task, path string) error {
 	l, d := pd.log, pd.log.directory
 	item := l.newQuarantineItem(QuarantineTail, -1, -1)

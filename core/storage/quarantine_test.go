@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -188,6 +189,28 @@ func TestALeftoverDirectoryWithoutATopicIDIsSetAside(t *testing.T) {
 	r.checkpoint()
 	if r.reopenLog(); !bytes.Equal(r.quarantinedBytes(QuarantineCommitted), leftover) {
 		t.Errorf("got %+v, want the leftover file", r.directory.Quarantined())
+	}
+}
+
+// A large append creates a segment file, and the power fails before its journal entry is written.
+func TestASegmentFileThatNoLogHasIsSetAside(t *testing.T) {
+	const path = "data/orders-0/00000000000000000040.log"
+	r, _, all := newQuarantineHarness(1, 40)
+	r.checkpoint()
+	leftover := newBatch(40, 1, 0, "unacknowledged")
+	r.runTask(func(s *task.Task) {
+		d := r.directory
+		if err := cmp.Or(d.overwriteFile(s, removal.Unreferenced, path, leftover), d.syncDir(s, "data/orders-0")); err != nil {
+			t.Error(err)
+		}
+	})
+	r.reopenLog()
+	r.advance(2 * quarantineCheckInterval)
+	if slices.Contains(r.machine.Files(), path) || !bytes.Equal(r.quarantinedBytes(QuarantineTail), leftover) {
+		t.Errorf("got the files %s, want %s to be set aside", r.machine.Files(), path)
+	}
+	if !bytes.Equal(readLogBytes(r, r.reopenLog()), all) {
+		t.Error("the log's records have changed")
 	}
 }
 
