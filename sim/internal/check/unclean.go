@@ -22,7 +22,7 @@ func (c *Checkers) ForgetUnelected(p *metadata.Partition) int64 {
 	for _, id := range p.Replicas {
 		if b := c.Broker(id); id != p.Leader {
 			var runs []ledger.Run
-			if b.HasAllData() {
+			if b.HasAllData() && !b.HasFalseSyncs() { // false syncs leave holes in the durable image
 				runs = c.Ledger.RequiredFrom(name, end, c.Recovery.ReadDisk(b, true))
 			}
 			c.Obligations.SetAside = append(c.Obligations.SetAside, &obligation.SetAside{Broker: b, Key: key, ElectedAt: c.Now(), Runs: runs})
