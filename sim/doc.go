@@ -54,7 +54,10 @@
 //     follow, if the plan has any.
 //  8. If retention checks are frequent and keep records for a week, all wall clocks advance by
 //     almost a week. The disks must then still have every record.
-//  9. Scenarios follow, unless --brokers or --clients is given.
+//  9. If all periodic cleanup is frequent, a year passes, the brokers restart, and all topics are
+//     deleted. After each step, no replica may keep what is expired, superseded or deleted: records,
+//     files, objects, producers, or the state of a coordinator (phase_garbage.go).
+//  10. Scenarios follow, unless --brokers or --clients is given.
 //
 // The checkers in sim/internal/check run throughout. They read the cluster through
 // sim/internal/view, and cannot inject faults.
@@ -289,6 +292,9 @@
 //     turning tiering off, retention and deletion, with an object store that fails; also in the
 //     profile tiered.
 //   - costs: syncs, bytes and events per operation; leaks.
+//
+// A scenario's fault must also exist in plans, and be generated together with transactions,
+// compaction, groups, tiering and slow readers. coverage_faults_test.go checks that.
 //
 // Broker invariants apply too, unless a scenario breaks them deliberately (Setup.Unjudged). Brokers
 // and simulated clients share one codec, so franz-go also decodes a scenario's traffic as an

@@ -38,6 +38,7 @@ func FaultKinds() []FaultKind {
 		{"Readdress", "a broker got another inter-broker address"},
 		{"HungDisk", "a disk completed no operation for a while"},
 		{"StaleName", "a broker's name led the other nodes to another one"},
+		{"PeerError", "a request between nodes failed with a retriable error"},
 		{"Disconnect", "a client disconnected without reading its responses"},
 		{"StoreSlow", "a request to the object store was delayed"},
 		{"StoreDown", "the object store failed or denied a request"},

@@ -48,9 +48,6 @@ func (s observer) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) 
 	p := &process{s.simulation, b, s.buggifyCounts[b]}
 	e.Probe, e.Talk, o.OnCommitted, o.OnAppend = p, p, p.onMetadataCommitted, s.checks.Copies.OnAppend
 	p.connectHost(o)
-	if c := s.scenario; c != nil && c.peerErrors != nil {
-		e.Network = peerErrorNetwork{e.Network, e.Loop, c.peerErrors, b}
-	}
 	if s.IsCluster() {
 		o.ReplicaObserver = s.checks.ObserverOf(b.Broker)
 	}

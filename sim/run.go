@@ -123,6 +123,7 @@ func (s *simulation) finish() {
 	s.causes.Count("LostWrite", !s.result.EndedEarly)
 	if !s.result.EndedEarly {
 		s.checkFinalState()
+		s.checkGarbage()
 	}
 	s.runDisasters()
 	s.finalizeResult()

@@ -19,7 +19,6 @@ type scenarioCluster struct {
 	sim         *simulation
 	host        *simworld.Machine        // runs the scenario's client
 	nodeConfigs map[int32][]plan.Setting // per-node overrides of the plan's configs
-	peerErrors  *peerErrors              // nil without Setup.PeerErrors
 }
 
 func (c *scenarioCluster) Nodes() []int32          { return c.sim.BrokerIDs() }
@@ -46,7 +45,7 @@ func (c *scenarioCluster) Disk(id int32) *simdisk.Machine {
 func (c *scenarioCluster) Asked(request protocol.Message, version int16) {
 	c.sim.result.Operations++
 	c.sim.countRequest(request.APIKey(), version)
-	c.sim.ScenarioDeletesTopics = c.sim.ScenarioDeletesTopics || request.APIKey() == protocol.KeyDeleteTopics
+	c.sim.DeletesUntrackedTopics = c.sim.DeletesUntrackedTopics || request.APIKey() == protocol.KeyDeleteTopics
 }
 
 func (c *scenarioCluster) Count(id int32, done func(core.Metrics)) {

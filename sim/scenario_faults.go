@@ -3,6 +3,7 @@ package sim
 import (
 	"time"
 
+	"barnabas/core/protocol"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/plan"
@@ -102,4 +103,10 @@ func (f scenarioFaults) SetClocksAhead(by time.Duration) {
 	for _, id := range f.nemesis.BrokerIDs() {
 		f.nemesis.Force(&nemesis.ClockJump{Header: nemesis.Header{Broker: id}, Error: by})
 	}
+}
+
+func (f scenarioFaults) FailPeerRequests(oneIn int) { f.nemesis.PeerRequests.OneIn = uint64(oneIn) }
+
+func (f scenarioFaults) RejectPeerRequests(key int16, codes []protocol.Error) {
+	f.nemesis.PeerRequests.QueuedKey, f.nemesis.PeerRequests.Queued = key, codes
 }

@@ -41,7 +41,7 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 		c.nodeConfigs[id] = own
 	}
 	if setup.PeerErrors {
-		c.peerErrors = newPeerErrors(s)
+		s.nemesis.InterceptPeerRequests()
 	}
 	s.scenario, s.IsScenario, s.weakness.ignoredInvariants = c, true, strings.Join(setup.Unjudged, " ")
 	s.build()

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/segment"
@@ -381,6 +383,9 @@ func (d *Directory) deleteTrashItem(t *task.Task, w *trashItem) error {
 		return d.removeFile(t, removal.Trashed, path, d.mustYieldToClose)
 	}
 	d.env.Probe.Sometimes(env.ProbeLogDropped)
+	if mutant.On(planted.DeletedDirectoryKept) {
+		return nil
+	}
 	return d.removeDir(t, removal.Trashed, path, d.mustYieldToClose)
 }
 

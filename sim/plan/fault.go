@@ -27,8 +27,8 @@ type Fault struct {
 	For time.Duration
 	// Number is a parameter that depends on the kind:
 	//   - Limp: the slowdown factor.
-	//   - Fail, Lie, Store: one in this many operations is affected.
 	//   - CallSites: one in this many sites is affected.
+	//   - Fail, Lie, Store, PeerErrors: one in this many operations is affected.
 	//   - Full: the free bytes that remain.
 	//   - Rollback, Restore: the snapshot, counted from the newest.
 	//   - Aim: the operation and the point within it; see Instant.
@@ -121,6 +121,7 @@ const (
 	StaleName                 // the broker is killed, and its name leads the other nodes to another one for a while
 	HungDisk                  // the disk completes no operation for a while
 	CallSites                 // disk operations from some places in the code fail, are slow, or precede a crash
+	PeerErrors                // the broker's requests to other nodes fail with retriable errors
 	numKinds
 )
 
@@ -185,6 +186,7 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		StaleName:     {name: "stale-name", hasBroker: true, hasDown: true, hasFor: true},
 		HungDisk:      {name: "hung-disk", hasBroker: true, hasFor: true},
 		CallSites:     {name: "call-sites", variants: []string{"error", "shortage", "delay", "crash"}, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
+		PeerErrors:    {name: "peer-errors", hasBroker: true, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20},
 	}
 }
 

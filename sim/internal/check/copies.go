@@ -35,6 +35,8 @@ type Copies struct {
 	logs     map[view.LogKey]*ledger.CommittedLog
 	nextAt   task.Instant
 	violated bool
+
+	isReleased bool // see ReleaseAllRecords
 }
 
 // diskOperation identifies an operation on a broker's disk.
@@ -120,11 +122,11 @@ func (c *Copies) ReleaseCorrupted(before, after []byte) { c.copies.ReleaseCorrup
 // each record, except when a fault corrupts the only broker, and the affected records are
 // unknown (rule O3).
 func (c *Copies) isEnforced() bool {
-	return !c.violated && !c.IsBlackBox && !c.HasUnconfinedCorruption()
+	return !c.violated && !c.isReleased && !c.IsBlackBox && !c.HasUnconfinedCorruption()
 }
 
 func (c *Copies) checkIfDue() {
-	if c.Now() >= c.nextAt {
+	if c.Now() >= c.nextAt && !c.isReleased {
 		c.CheckAll()
 	}
 }

@@ -112,7 +112,7 @@ func (c *Recovery) Check(b *view.Broker) {
 		found[view.KeyOfLog(log)] = true
 		c.checkLog(b, log, d.atStart.Logs[uint64(number)])
 	}
-	if !c.ScenarioDeletesTopics { // the ledger does not learn of a scenario's deletions
+	if !c.DeletesUntrackedTopics { // the ledger does not learn of these deletions
 		c.checkMissingLogs(b, found)
 	}
 }

@@ -120,8 +120,8 @@ type mixedConn struct {
 	fetchVersions map[int32]int16 // of the rewritten fetches in flight, by correlation ID
 }
 
-// RewriteBudget bounds the memory for decoding one message.
-const RewriteBudget = 64 << 20
+// rewriteBudget bounds the memory for decoding one message.
+const rewriteBudget = 64 << 20
 
 // Send implements env.Conn. The parts are one request with its length prefix.
 func (c *mixedConn) Send(parts [][]byte, sent func()) {
@@ -132,7 +132,7 @@ func (c *mixedConn) Send(parts [][]byte, sent func()) {
 }
 
 func (c *mixedConn) rewriteRequest(frame []byte) []byte {
-	r, w := protocol.NewReader(frame[4:], RewriteBudget), protocol.NewWriter(nil)
+	r, w := protocol.NewReader(frame[4:], rewriteBudget), protocol.NewWriter(nil)
 	h, err := protocol.DecodeRequestHeader(r)
 	if err != nil || !slices.Contains([]int16{protocol.KeyFetch, protocol.KeyBrokerHeartbeat, protocol.KeyEnvelope}, h.RequestApiKey) {
 		return frame
@@ -162,7 +162,7 @@ func (c *mixedConn) OnFrame(f *env.Frame) {
 	}
 	delete(c.fetchVersions, id)
 	w := protocol.NewWriter(nil)
-	_, m, err := protocol.DecodeResponse(protocol.NewReader(f.Bytes, RewriteBudget), protocol.KeyFetch, version)
+	_, m, err := protocol.DecodeResponse(protocol.NewReader(f.Bytes, rewriteBudget), protocol.KeyFetch, version)
 	if err == nil {
 		dropNewFields(m)
 		err = protocol.EncodeResponse(w, version, id, m)
@@ -176,7 +176,7 @@ func (c *mixedConn) OnFrame(f *env.Frame) {
 // isFromWrongNode reports whether a response with a flexible header is a rejection without a body.
 func isFromWrongNode(frame []byte) bool {
 	var h protocol.ResponseHeader
-	h.Decode(protocol.NewReader(frame, RewriteBudget), 1)
+	h.Decode(protocol.NewReader(frame, rewriteBudget), 1)
 	return h.WrongNode != ""
 }
 

@@ -56,6 +56,7 @@ var kinds = [...]Fault{
 	plan.StaleName:     new(StaleName),
 	plan.HungDisk:      new(HungDisk),
 	plan.CallSites:     new(CallSites),
+	plan.PeerErrors:    new(PeerErrors),
 }
 
 func kindOf(f Fault) plan.Kind {

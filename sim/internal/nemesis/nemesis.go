@@ -27,6 +27,8 @@ type Nemesis struct {
 	// HasGivenUp means that the run ends, because the only copy of some data is destroyed, and a broker
 	// rightly refuses to continue without it.
 	HasGivenUp bool
+	// PeerRequests is nil unless requests between nodes may fail.
+	PeerRequests *PeerRequests
 	// LastTargetedCrash is when a CrashAtOperation last fired.
 	LastTargetedCrash task.Instant
 	// ReorderedReplicas has the assignments of each partition before its leader transfers.
@@ -78,6 +80,9 @@ func New(c *machine.Cluster, checks *check.Checkers) *Nemesis {
 		n.budget.Planned |= Decode(f).Effect().Harm
 	}
 	checks.Audits.AuditsBookkeeping = Has[*CallSites](c.Plan)
+	if Has[*PeerErrors](c.Plan) {
+		n.InterceptPeerRequests()
+	}
 	c.MixesReleases = n.budget.Planned&budget.MixesReleases != 0
 	return n
 }
@@ -179,6 +184,7 @@ func (n *Nemesis) Heal(except *machine.Broker) {
 	}
 	n.PollCauses() // a network partition is disruptive for a while after it heals
 	n.releaseRequests()
+	n.PeerRequests.heal()
 	n.HealPartitions()
 	n.Network.SetFaults(simnet.Faults{HalfOpenMax: n.Plan.Network.HalfOpenMax})
 	n.World.Store.EndFaults()

@@ -28,6 +28,9 @@ func (n *Nemesis) Start(b *machine.Broker) {
 	if n.MixesReleases {
 		e.Network = mixedNetwork{e.Network, e.Loop, n, b}
 	}
+	if n.PeerRequests != nil {
+		e.Network = peerErrorNetwork{e.Network, e.Loop, n.PeerRequests, b}
+	}
 	if targets[*RequestFault](n.Plan, b.ID) {
 		o.Faults = requestFaultInjector{b.RequestFaults.Of(b.ID), n.Cluster, b}
 	}

@@ -83,6 +83,9 @@ const (
 	StreamScenarioCluster        = env.StreamSimulator + 362
 	StreamExtraScenarios         = env.StreamSimulator + 363
 	StreamScenarioKnobs          = env.StreamSimulator + 364
+	StreamScenarioFaults         = env.StreamSimulator + 366
+	StreamGarbageCheck           = env.StreamSimulator + 367
+	StreamOpeningFault           = env.StreamSimulator + 369
 	StreamWriteBack              = env.StreamSimulator + 542
 	StreamFaultsAtStates         = env.StreamSimulator + 570
 	StreamReaddressing           = env.StreamSimulator + 571
@@ -107,6 +110,7 @@ const (
 const (
 	StreamFaultDetails  = env.StreamSimulator + 31
 	StreamPeerErrors    = env.StreamSimulator + 365
+	StreamGarbageSteps  = env.StreamSimulator + 368
 	StreamBuggify       = env.StreamSimulator + 61
 	StreamIdleCheck     = env.StreamSimulator + 72
 	StreamDisaster      = env.StreamSimulator + 771

@@ -31,7 +31,7 @@ func (g *generator) genConfigs() {
 		g.Set("journal.segment.bytes", "65536")
 	case g.profile.fast:
 		g.setFastConfigs()
-	case g.profile.topicModel:
+	case g.profile.topicModel, g.profile.flakyDisks:
 		g.Set("durability", "fsync")
 	}
 	g.avoidTinySegmentsOnSlowDisks()
@@ -120,7 +120,7 @@ func (g *generator) genClusterConfigs() {
 		}
 		g.Set("default.replication.factor", strconv.Itoa(min(dataBrokers, 3)))
 	}
-	if g.Set("durability", "fsync"); rnd.oneIn(4) && !g.profile.fast {
+	if g.Set("durability", "fsync"); rnd.oneIn(4) && !g.profile.fast && !g.profile.flakyDisks {
 		g.Set("durability", "replicated")
 	}
 	if rnd.oneIn(2) {

@@ -189,6 +189,17 @@ func (g *generator) genPowerLoss(rnd *sequence, f *nemesis.PowerLoss) {
 	}
 }
 
+// fitFaultsToProfile removes the faults of a single broker that would rule out the workload for
+// which the profile exists.
+func (g *generator) fitFaultsToProfile() {
+	if !g.profile.shareGroups && !g.profile.transactions && !g.profile.compaction {
+		return
+	}
+	g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool {
+		return (&plan.Plan{Faults: []plan.Fault{f}}).MayEndDirectory()
+	})
+}
+
 // fitFaultsToWorkloads removes the faults that the configs and workloads, which are chosen later,
 // do not support. The other faults keep their IDs.
 func (g *generator) fitFaultsToWorkloads() {

@@ -211,7 +211,7 @@ func (g *generator) genLongOutage(noFaults bool) {
 	g.sortAndNumberFaults()
 }
 
-// genHungDisks makes disks hang for longer than a session, in some multi-broker runs. Each hang ends
+// genHungDisks makes disks hang for longer than a session, in some runs. Each hang ends
 // within the fault phase, because healing cannot recall the operations that it has delayed.
 func (g *generator) genHungDisks() {
 	rnd := g.sequence(rng.StreamHungDisks)

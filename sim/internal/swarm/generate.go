@@ -123,6 +123,7 @@ func Generate(o Options) *plan.Plan {
 		g.genSingleBrokerFaults()
 		g.focusFaults()
 		g.genFrequentRecoverableCorruption()
+		g.fitFaultsToProfile()
 	}
 	g.genClients(o, topology)
 	g.genTopicChurn()
@@ -166,8 +167,11 @@ func Generate(o Options) *plan.Plan {
 	g.genCallSites(noFaults)
 	g.genRounds(noFaults)
 	g.genDisaster(noFaults)
+	g.genScenarioFaults(noFaults)
+	g.genGarbageCheck()
 	g.genMixedReleases()
 	g.genOperator(isSwarm, noFaults)
+	g.genOpeningFault(noFaults)
 	// scenarios choose their own brokers, clients and configs
 	if o.Brokers == 0 && o.Clients == 0 && len(o.Overrides) == 0 {
 		g.Scenarios = g.genScenarios(o, isSwarm)

@@ -25,6 +25,9 @@ const (
 // genLoneProducer turns some runs into lone-producer runs (see above), replacing their producers
 // and faults.
 func (g *generator) genLoneProducer(noFaults bool) {
+	if g.profile.frequentPartitions || g.profile.compaction || g.profile.flakyDisks {
+		return // the profile exists for its faults
+	}
 	rnd := g.sequence(rng.StreamLoneProducer)
 	var dataBrokers []int32
 	for i := range g.Brokers() {

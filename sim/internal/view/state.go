@@ -50,8 +50,8 @@ type State struct {
 	HasStore    bool                         // a broker has an object store
 	StoredNames func(prefix string) []string // lists that store
 
-	IsScenario            bool
-	ScenarioDeletesTopics bool // the scenario has sent DeleteTopics
+	IsScenario             bool
+	DeletesUntrackedTopics bool // a scenario or a phase has sent DeleteTopics
 
 	Healed        bool
 	HealedAt      task.Instant // when faults were last healed

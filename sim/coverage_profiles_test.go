@@ -1,0 +1,102 @@
+package sim
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/plan"
+)
+
+// planProperty is something that a generated plan may have.
+type planProperty func(*plan.Plan) bool
+
+func hasActor(count func(plan.Client) int) planProperty {
+	return func(p *plan.Plan) bool {
+		return slices.ContainsFunc(p.Clients, func(c plan.Client) bool { return count(c) > 0 })
+	}
+}
+
+func hasFault(kinds ...plan.Kind) planProperty {
+	return func(p *plan.Plan) bool {
+		return slices.ContainsFunc(p.Faults, func(f plan.Fault) bool { return slices.Contains(kinds, f.Kind) })
+	}
+}
+
+func hasConfig(name, value string) planProperty {
+	return func(p *plan.Plan) bool { return p.Value(name) == value }
+}
+
+func hasNodes(n int) planProperty { return func(p *plan.Plan) bool { return p.Brokers() == n } }
+
+var (
+	hasConsumerGroup = hasActor(func(c plan.Client) int { return len(c.Members) })
+	hasShareGroup    = hasActor(func(c plan.Client) int { return len(c.Workers) })
+)
+
+// profilePromise is what the description of a profile says of its plans.
+type profilePromise struct {
+	always     planProperty // in every seed, also with --brokers
+	byDefault  planProperty // in every seed, unless --brokers is given
+	withFaults planProperty // likewise, except in the seeds without faults
+}
+
+var profilePromises = map[string]profilePromise{
+	"swarm":        {},
+	"experimental": {},
+	"no-faults":    {always: func(p *plan.Plan) bool { return len(p.Faults) == 0 }},
+	"healthy-disks": {always: func(p *plan.Plan) bool {
+		return !hasFault(plan.Fail, plan.FailSync, plan.Full, plan.Damage, plan.DamageReplica, plan.Lie, plan.Rollback)(p)
+	}},
+	"disk-faults": {withFaults: func(p *plan.Plan) bool {
+		return hasFault(plan.Fail, plan.FailSync, plan.Full, plan.ReadOnly, plan.NoDescriptors)(p)
+	}},
+	"network-partitions":    {byDefault: hasNodes(3), withFaults: hasFault(plan.Split)},
+	"single":                {byDefault: hasNodes(1)},
+	"replicas":              {byDefault: hasNodes(3)},
+	"full-journal":          {byDefault: hasConfig("journal.max.bytes", "1048576")},
+	"groups":                {always: hasConsumerGroup},
+	"topic-configs":         {byDefault: hasActor(func(c plan.Client) int { return len(c.Solos) })},
+	"cluster":               {byDefault: func(p *plan.Plan) bool { return p.Brokers() > 1 }},
+	"coordinator-failover":  {always: hasConsumerGroup, withFaults: hasFault(plan.Lead)},
+	"compaction":            {always: planinfo.HasCompactedTopic, byDefault: hasFault(plan.Crash, plan.Power)},
+	"compaction-failover":   {always: planinfo.HasCompactedTopic, byDefault: hasFault(plan.Lead)},
+	"strict-isr":            {always: hasConsumerGroup, byDefault: hasConfig("min.insync.replicas", "3")},
+	"repairable-corruption": {withFaults: hasFault(plan.Damage)},
+	"corruption":            {withFaults: hasFault(plan.DamageReplica)},
+	"transactions":          {always: usesTransactions},
+	"share-groups":          {always: hasShareGroup},
+	"acls":                  {always: hasActor(func(c plan.Client) int { return len(c.Guests) })},
+	"request-faults":        {always: hasFault(plan.Command)},
+	"sasl":                  {always: hasActor(func(c plan.Client) int { return len(c.Visitors) })},
+	"tiered":                {always: hasFault(plan.Tier)},
+	"compound-faults":       {always: func(p *plan.Plan) bool { return p.Compound }},
+	"operator":              {byDefault: hasFault(plan.Mistake, plan.Procedure)},
+	"frozen":                {always: hasFault(plan.Crash, plan.Power, plan.Split)},
+	"scenarios":             {always: (*plan.Plan).HasOnlyScenarios},
+	"speed":                 {always: func(p *plan.Plan) bool { return len(p.Faults) == 0 }},
+	"reference":             {byDefault: hasNodes(5)},
+}
+
+func TestEachProfileKeepsItsPromise(t *testing.T) {
+	for _, profile := range Profiles() {
+		promise, ok := profilePromises[profile.PreferredName]
+		if !ok {
+			t.Errorf("profile %s has no row in profilePromises", profile.PreferredName)
+		}
+		for seed := range uint64(30) {
+			check := func(holds planProperty, brokers int) {
+				if holds != nil && !holds(Draw(Options{Seed: seed, Virtual: time.Minute, Profile: profile.Name, Brokers: brokers})) {
+					t.Errorf("profile %s, seed %d, --brokers %d: want %s", profile.PreferredName, seed, brokers, profile.Doc)
+				}
+			}
+			check(promise.always, 0)
+			check(promise.always, 1)
+			check(promise.byDefault, 0)
+			if promise.withFaults != nil {
+				check(func(p *plan.Plan) bool { return len(p.Faults) == 0 || promise.withFaults(p) }, 0)
+			}
+		}
+	}
+}

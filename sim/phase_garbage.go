@@ -1,0 +1,150 @@
+package sim
+
+import (
+	"fmt"
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
+	"barnabas/core/task"
+	"barnabas/sim/client"
+	"barnabas/sim/internal/check"
+	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/rng"
+)
+
+// A broker that deletes nothing passes every check of durability. So once those checks are done, a run
+// lets everything expire and deletes all topics, in either order. Whatever its workloads and faults
+// have left behind must then disappear.
+
+const garbagePollInterval = 500 * time.Millisecond
+
+// garbagePhase is the state of checkGarbage.
+type garbagePhase struct {
+	*simulation
+	garbage *check.Garbage
+}
+
+// checkGarbage runs the phase, if the plan makes all periodic cleanup frequent. A plan with a
+// disaster still needs its records.
+func (s *simulation) checkGarbage() {
+	if len(planinfo.SlowCleanupConfigs(s.Plan)) > 0 || s.Plan.Lean || len(s.Plan.Disasters) > 0 {
+		return
+	}
+	isEnforced := !s.shouldStop() && !s.HasCorruption()
+	s.causes.Count("GarbageRetained", isEnforced)
+	if !isEnforced {
+		return
+	}
+	s.machines.KillClients()
+	g := garbagePhase{s, s.checks.ReleaseAllRecords()}
+	g.requireNone("the last client left")
+	steps := []func(){g.expireRecords, g.expireState, g.deleteTopics}
+	if s.kernel.Random.OneIn(3, rng.StreamGarbageSteps, 0) {
+		steps = []func(){g.deleteTopics, g.expireRecords, g.expireState}
+	}
+	for _, step := range steps {
+		if !s.shouldStop() {
+			step()
+		}
+	}
+	s.checkTieringSettles()
+}
+
+func (g garbagePhase) expireRecords() {
+	g.advanceClocks()
+	g.requireNone("all records expired")
+	g.probe("all-records-expired")
+}
+
+func (g garbagePhase) advanceClocks() {
+	g.machines.Tracef("all wall clocks advance by %v", check.ExpiryJump)
+	g.garbage.OnClockJump(g.maxWallMillis())
+	shift := time.Duration(g.MaxClockShift)*time.Millisecond + check.ExpiryJump
+	for _, b := range g.machines.Brokers {
+		b.ShiftClock(shift)
+	}
+}
+
+// expireState restarts the brokers, because a coordinator ignores a clock jump that it has seen.
+func (g garbagePhase) expireState() {
+	g.garbage.HasStateExpired = true
+	g.restartBrokers()
+	// State is young again if a session or a transaction has timed out since the jump.
+	g.requireNone("all coordinator state expired", func() {
+		g.advanceClocks()
+		g.restartBrokers()
+	})
+	g.probe("all-state-expired")
+}
+
+func (g garbagePhase) restartBrokers() {
+	for _, id := range g.DataBrokerIDs() {
+		g.nemesis.Stop(g.machines.Broker(id), 0, nemesis.Restart{})
+	}
+}
+
+func (g garbagePhase) deleteTopics() {
+	if !g.Config().Bool("delete.topic.enable") {
+		return
+	}
+	g.DeletesUntrackedTopics, g.garbage.AreTopicsDeleted = true, true
+	c := g.machines.NewAdmin()
+	c.Go("delete all topics", func(t *task.Task) {
+		for topic := g.garbage.AnyTopic(); topic != nil; topic = g.garbage.AnyTopic() {
+			request := protocoltest.DeleteTopic(topic.ID, time.Second)
+			reply, err := c.SharedConn(c.Brokers()[0], true).Send(request, 6, client.RequestTimeout).Wait(t)
+			isDeleted := false
+			if err == nil {
+				isDeleted = reply.Message.(*protocol.DeleteTopicsResponse).Responses[0].ErrorCode == protocol.ErrNone
+				reply.Release()
+			}
+			if !isDeleted {
+				c.BackOff(t)
+			}
+		}
+		g.machines.After(0, func() { g.machines.KillClients() })
+	})
+	g.requireNone("all topics were deleted")
+	g.probe("all-topics-deleted")
+}
+
+// requireNone waits until there is no garbage. If some is left after the timeout, it runs the next of
+// the remedies and waits again, or reports a violation.
+func (g garbagePhase) requireNone(after string, remedies ...func()) {
+	for began := g.Now(); !g.shouldStop(); {
+		g.runUntil(g.Now().Add(max(garbagePollInterval, g.Now().Sub(began)/4)))
+		found := firstPending(g.pendingStart, g.pendingReplication, g.garbage.Find, g.findInRecords)
+		switch {
+		case found == "" || g.shouldStop():
+			return
+		case g.Now().Sub(began) < check.GarbageTimeout:
+		case len(remedies) > 0:
+			remedies[0]()
+			began, remedies = g.Now(), remedies[1:]
+		default:
+			g.reportInternalViolation("GarbageRetained", fmt.Sprintf("%s, %v after %s", found, check.GarbageTimeout, after))
+			return
+		}
+	}
+}
+
+// findInRecords reads all replicas of the compacted and the internal topics.
+func (g garbagePhase) findInRecords() string {
+	for _, p := range g.garbage.KeyedPartitions() {
+		r := g.readInSyncReplicas(p)
+		for deadline := g.Now().Add(finalReadTimeout); r.pending > 0 && g.Now() < deadline && !g.shouldStop(); {
+			g.runUntil(g.Now().Add(time.Millisecond))
+		}
+		if len(r.logs) == 0 || len(r.logs) < len(p.ISR) {
+			return fmt.Sprintf("a replica of %s-%d cannot be read", p.Topic, p.ID)
+		}
+		for _, log := range r.logs {
+			if found := g.garbage.FindInRecords(p, int64(r.start), int64(r.end), log); found != "" {
+				return fmt.Sprintf("broker %d keeps %s in %s-%d", log.Broker, found, p.Topic, p.ID)
+			}
+		}
+	}
+	return ""
+}
