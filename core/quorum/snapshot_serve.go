@@ -76,9 +76,7 @@ func (q *Quorum) handleFetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotR
 // written.
 func (q *Quorum) snapshotToSend(t *task.Task, name storage.MetadataSnapshot) ([]byte, protocol.Error) {
 	s := &q.snapshots
-	s.cached.timer.Stop()
-	evictAt := q.env.Loop.Now().Add(knob.SnapshotCacheTime.Of(q.env.Limits))
-	q.env.Loop.Arm(&s.cached.timer, evictAt, func() { s.cached.name, s.cached.bytes = storage.MetadataSnapshot{}, nil })
+	q.postponeEviction()
 	if mutant.On(mutant.OtherSnapshotSent) && s.cached.bytes != nil {
 		return s.cached.bytes, protocol.ErrNone
 	}
@@ -103,5 +101,14 @@ func (q *Quorum) snapshotToSend(t *task.Task, name storage.MetadataSnapshot) ([]
 		return nil, protocol.ErrSnapshotNotFound
 	}
 	s.cached.name, s.cached.bytes = name, p
+	q.postponeEviction() // the timer may have fired during a slow read
 	return p, protocol.ErrNone
+}
+
+// postponeEviction restarts the timer that drops the cached snapshot.
+func (q *Quorum) postponeEviction() {
+	s := &q.snapshots
+	s.cached.timer.Stop()
+	evictAt := q.env.Loop.Now().Add(knob.SnapshotCacheTime.Of(q.env.Limits))
+	q.env.Loop.Arm(&s.cached.timer, evictAt, func() { s.cached.name, s.cached.bytes = storage.MetadataSnapshot{}, nil })
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/assert"
+	"barnabas/core/internal/knob"
 	"barnabas/core/quorum"
 	"barnabas/core/storage"
 	"barnabas/sim/simdisk"
@@ -181,6 +183,36 @@ func TestAVoterThatIsFarBehindTakesASnapshot(t *testing.T) {
 		if len(told) != 82 {
 			t.Errorf("seed %d: %d records of 82 are committed", seed, len(told))
 		}
+	}
+}
+
+func TestSnapshotThatWasReadSlowlyIsEvicted(t *testing.T) {
+	w := newClusterWithSnapshots(t, 1, 3, 1500)
+	leader := w.awaitLeader()
+	away := w.voters[0]
+	if away == leader {
+		away = w.voters[1]
+	}
+	away.crash(true)
+	for i := range 80 {
+		leader.append(new([]string), fmt.Sprint("v", i))
+		w.advance(50 * time.Millisecond)
+	}
+	delay, isReading := 2*knob.SnapshotCacheTime.Of(nil), false
+	leader.machine.Disk.Intercept = func(kind simdisk.Kind) time.Duration {
+		if kind != simdisk.OpReadAt {
+			return 0
+		}
+		isReading = true
+		return delay
+	}
+	away.start()
+	w.waitUntil("the leader reads its snapshot", func() bool { return isReading })
+	away.crash(true)
+	w.advance(2 * delay)
+	var audit assert.Audit
+	if leader.quorum.Audit(&audit); len(audit.Found) > 0 {
+		t.Error(audit.Found)
 	}
 }
 
