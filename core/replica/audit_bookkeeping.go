@@ -20,6 +20,9 @@ func (m *Manager) auditBookkeeping(a *assert.Audit) {
 		if p.appendedInStep != slices.Contains(m.appendedInStep, p) {
 			a.Failf("%s disagrees with the list of appended logs (marked: %t)", p.Log.Name, p.appendedInStep)
 		}
+		if known := max(p.Log.KnownHighWatermark(), p.Log.LocalStart()); known < p.highWatermark {
+			a.Failf("%s has high watermark %d, but its log knows only %d", p.Log.Name, p.highWatermark, known)
+		}
 		if p.epoch > 0 && len(p.replicas) > 1 && p.hasCaughtUp() && p.Log.CaughtUpEpoch() < p.epoch {
 			a.Failf("%s has caught up with leader epoch %d, but has stored %d", p.Log.Name, p.epoch, p.Log.CaughtUpEpoch())
 		}
@@ -58,6 +61,11 @@ func (p *Partition) auditFollower(a *assert.Audit) {
 	name, s := p.Log.Name, &p.fetchState
 	if hw := min(s.leaderHighWatermark, p.Log.DurableEnd()); hw > p.highWatermark {
 		a.Failf("%s has high watermark %d, although it has committed records up to %d", name, p.highWatermark, hw)
+	}
+	// An empty log takes its epoch from the leader's deleted records.
+	isBehind := s.matchesLeader && p.Log.Start() < p.Log.End() && p.Log.End() < s.leaderEpochStart
+	if isBehind && p.Log.CaughtUpEpoch() == p.epoch && p.Log.Epochs().Latest() < p.epoch {
+		a.Failf("%s has stored leader epoch %d at offset %d, but it starts at %d", name, p.epoch, p.Log.End(), s.leaderEpochStart)
 	}
 	if s.inSession && !s.isDirty && s.lastSent.FetchOffset < int64(p.Log.DurableEnd()) {
 		a.Failf("%s ends at offset %d, but its next fetch repeats offset %d", name, p.Log.DurableEnd(), s.lastSent.FetchOffset)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"barnabas/core/assert"
+	"barnabas/core/storage/journal"
 )
 
 // auditBookkeeping checks the queues, locks and caches. An error in them loses no record, but stalls
@@ -93,7 +94,9 @@ func (wb *logWriteback) audit(a *assert.Audit) {
 	}
 	recounted := logWriteback{log: l}
 	recounted.recountBacklog()
-	if wb.backlogBytes > recounted.backlogBytes { // it omits the batches that recovery took from a checkpoint
+	// The counter omits the batches that recovery took from a checkpoint.
+	isExact := l.checkpointedAt == journal.Moment{}
+	if wb.backlogBytes > recounted.backlogBytes || isExact && wb.backlogBytes < recounted.backlogBytes {
 		a.Failf("%s: backlog bytes: actual %d, counter %d", l.Name, recounted.backlogBytes, wb.backlogBytes)
 	}
 }

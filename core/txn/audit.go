@@ -7,7 +7,7 @@ import "barnabas/core/assert"
 func (s *Transactions) Audit(a *assert.Audit) {
 	var bytes int64
 	for id, t := range s.byID.All {
-		bytes += int64(t.measuredBytes)
+		bytes += int64(t.memoryBytes())
 		switch {
 		case t.id != id:
 			a.Failf("transactional ID %q is indexed under %q", t.id, id)

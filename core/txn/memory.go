@@ -7,12 +7,17 @@ const (
 	topicMemory = 80
 )
 
-// measure updates the memory estimate after a transaction has changed.
-func (s *Transactions) measure(t *transaction) {
+func (t *transaction) memoryBytes() int {
 	n := idMemory + len(t.id)
 	if topics := t.topics.Len(); topics > 0 {
 		n += openMemory + topics*topicMemory + t.partitionsBytes()
 	}
+	return n
+}
+
+// measure updates the memory estimate after a transaction has changed.
+func (s *Transactions) measure(t *transaction) {
+	n := t.memoryBytes()
 	s.memoryBytes += int64(n - t.measuredBytes)
 	t.measuredBytes = n
 }
