@@ -18,7 +18,8 @@ import (
 
 func rejectionsSetup(*scenario.Draws) scenario.Setup {
 	return scenario.Setup{Brokers: 1, Usual: true}.With(
-		"authorizer.class.name", config.StandardAuthorizer, "super.users", "User:ANONYMOUS")
+		"authorizer.class.name", config.StandardAuthorizer, "super.users", "User:ANONYMOUS",
+		"journal.segment.bytes", "1048576", "journal.max.bytes", "67108864") // for the longest config
 }
 
 const existingTopic = "orders"
@@ -119,6 +120,10 @@ func checkBadConfigs(r *scenario.Run) {
 	harmless := set(topic, shareState, "segment.ms", "60000")
 	harmless.ValidateOnly = true
 	expectNoChange(r, protocol.ErrNone, harmless, set(broker, "1", "min.insync.replicas", ""))
+	appended := set(topic, existingTopic, list, "1:1,2:1")
+	appended.Resources[0].Configs[0].ConfigOperation = 2
+	r.Set(topic, existingTopic, list, strings.Repeat("0:1,", math.MaxInt16/4)+"0:1")
+	expectNoChange(r, protocol.ErrInvalidConfig, appended)
 	longLists := slices.Repeat([]string{list, strings.Repeat("0:1,", 8000) + "0:1"}, 17)
 	expectNoChange(r, protocol.ErrPolicyViolation, set(topic, existingTopic, longLists...), protocoltest.CreateTopic("new", 1, 1, longLists...))
 }
@@ -183,6 +188,12 @@ func checkBadClusterChanges(r *scenario.Run) {
 		update := protocol.FeatureUpdateKey{Feature: "transaction.version", MaxVersionLevel: 1, UpgradeType: upgradeType}
 		expectNoChange(r, protocol.ErrInvalidUpdateVersion,
 			&protocol.UpdateFeaturesRequest{TimeoutMs: timeoutMs, FeatureUpdates: []protocol.FeatureUpdateKey{update}})
+	}
+	for _, code := range []protocol.Error{protocol.ErrInvalidUpdateVersion, protocol.ErrNone} { // version 0 has only a flag
+		update := protocol.FeatureUpdateKey{Feature: "transaction.version", MaxVersionLevel: 1, UpgradeType: 1}
+		update.AllowDowngrade = code == protocol.ErrNone
+		request := &protocol.UpdateFeaturesRequest{TimeoutMs: timeoutMs, FeatureUpdates: []protocol.FeatureUpdateKey{update}}
+		r.Expect(scenario.Change[protocol.Message](r, request, 0), code)
 	}
 	expectNoChange(r, protocol.ErrBrokerIdNotRegistered, &protocol.UnregisterBrokerRequest{BrokerId: 9})
 	expectNoChange(r, protocol.ErrInvalidRequest, &protocol.UnregisterControllerRequest{ControllerId: r.Controller()})

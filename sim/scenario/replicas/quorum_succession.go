@@ -31,6 +31,7 @@ func playSuccession(r *scenario.Run) {
 	s := &succession{quorumModel{r: r, voters: r.Nodes()[:3]}}
 	r.MakeTopic(quorumTopic, 1)
 	s.sendMisdirectedRequests()
+	s.sendUnknownBrokerRequests()
 	for _, step := range scenario.Shuffled(r, []func(){s.stop, s.crash, s.remove, s.hang, s.stayBusy}) {
 		s.changeMetadata()
 		r.Sleep(longElectionTimeout) // every voter has fetched the change
@@ -74,7 +75,13 @@ func (s *succession) crash() {
 
 func (s *succession) remove() {
 	old, elections := s.replace("is removed", longElectionTimeout/2, func(id int32) {
-		s.r.Expect(scenario.Ask[protocol.Message](dialControllerListener(s.r, id), s.removeVoterRequest(id), scenario.Latest))
+		other := s.randomVoterExcept(id)
+		s.r.Freeze(other)
+		sent := dialControllerListener(s.r, id).Send(s.removeVoterRequest(id), scenario.Latest)
+		s.r.Sleep(3 * slack)
+		scenario.Same(s.r, "a leader stays until its removal commits", s.r.Process(id).Quorum().IsLeader(), true)
+		s.r.Thaw(other)
+		s.r.Expect(scenario.Answer[protocol.Message](sent))
 	})
 	scenario.Same(s.r, "elections after a removal", elections, 1)
 	s.r.Calm()
@@ -150,4 +157,26 @@ func (s *succession) sendMisdirectedRequests() {
 		response := scenario.Ask[*protocol.EndQuorumEpochResponse](dialControllerListener(r, c.to), request, scenario.Latest)
 		scenario.Same(r, "the leader after a false resignation", response.Topics[0].Partitions[0].LeaderId, leader)
 	}
+}
+
+// sendUnknownBrokerRequests names brokers and partitions that the controller does not have.
+func (s *succession) sendUnknownBrokerRequests() {
+	const unknown = 99
+	r, broker := s.r, s.r.Brokers()[0]
+	expect := func(request protocol.Message, code protocol.Error) {
+		r.Expect(scenario.Ask[protocol.Message](dialControllerListener(r, r.Controller()), request, scenario.Latest), code)
+	}
+	alter := func(from int32, topic protocol.UUID) protocol.Message {
+		request := &protocol.AlterPartitionRequest{BrokerId: from, BrokerEpoch: r.Image().Brokers.At(broker).Epoch}
+		request.Topics = []protocol.AlterPartitionRequestTopicData{{
+			TopicId: topic, Partitions: []protocol.AlterPartitionRequestPartitionData{{PartitionIndex: unknown}},
+		}}
+		return request
+	}
+	heartbeat := protocol.NewBrokerHeartbeatRequest()
+	heartbeat.BrokerId = unknown
+	expect(heartbeat, protocol.ErrBrokerIdNotRegistered)
+	expect(alter(unknown, r.TopicID(quorumTopic)), protocol.ErrStaleBrokerEpoch)
+	expect(alter(broker, r.TopicID(quorumTopic)), protocol.ErrUnknownTopicOrPartition)
+	expect(alter(broker, protocol.UUID{unknown}), protocol.ErrUnknownTopicId)
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"barnabas/core/protocol"
 	"barnabas/sim/scenario"
 )
@@ -20,6 +22,7 @@ func exhaustion(r *scenario.Run) {
 		w.txnModels = append(w.txnModels, newTxnModel(fmt.Sprintf("pay-%02d", i)))
 		w.injectTxnRecord(w.txnModels[i], identity{producer.id, maxProducerEpoch})
 	}
+	w.injectInvalidRecords(w.randomTxnModel())
 	w.Restart(w.Brokers()...)
 	p := w.partitions[0]
 	for _, t := range w.txnModels {
@@ -48,7 +51,55 @@ func exhaustion(r *scenario.Run) {
 		w.initProducer(t, noProducer, scenario.Pick(w, 0, w.maxTimeout()+1))
 		w.checkList()
 	}
+	w.endFromConnectionPool(w.randomTxnModel())
 	w.disruptLeader(p.topicPartition)
+}
+
+// injectInvalidRecords writes records that the coordinator must skip when it loads its log.
+func (w *harness) injectInvalidRecords(t *txnModel) {
+	key, garbage := (&kmsg.TxnMetadataKey{TransactionalID: t.name}).AppendTo(nil), []byte{0}
+	b := scenario.Batch{Records: []scenario.Record{
+		{Time: w.Wall(), Key: garbage, Value: garbage},
+		{Time: w.Wall(), Key: key, Value: garbage},
+		{Time: w.Wall(), Key: key, Value: (&kmsg.TxnMetadataValue{State: -1}).AppendTo(nil)},
+		{Time: w.Wall(), Key: key, Value: (&kmsg.TxnMetadataValue{State: 99}).AppendTo(nil)},
+	}}
+	at := t.coordinatorPartition()
+	tool := w.Connect(w.leader(at), scenario.Who{ClientID: "__admin_client"})
+	w.Expect(scenario.Ask[protocol.Message](tool, w.ProduceRequest(at.topic, at.index, b.Bytes()), scenario.Latest))
+}
+
+// endFromConnectionPool retries an EndTxn without KIP-890 on another old connection each time. The
+// coordinator rejects only a limited number of those (rule S35), and none if only brokers have added
+// the transaction's partitions.
+func (w *harness) endFromConnectionPool(t *txnModel) {
+	const trackedConnections = 16
+	p := w.partitions[0]
+	var pool []*scenario.Conn
+	for range trackedConnections {
+		pool = append(pool, w.connectAsClient(w.leader(t.coordinatorPartition())))
+	}
+	for _, rejections := range []int{0, trackedConnections - 1} {
+		w.replaceProducer(t)
+		w.produce(t, w.randomNewProduceVersion(), w.firstBatch(p, t.current))
+		if rejections > 0 {
+			w.expectAddError(t, t.current, protocol.ErrNone, p.topicPartition)
+		}
+		e := endTxn{t.current, w.OneIn(2), epochBumpVersion - 1}
+		w.Step("%s ends its transaction after %d rejections", t.name, rejections)
+		for _, c := range pool[:rejections] {
+			w.Expect(scenario.Ask[protocol.Message](c, e.request(t), e.version), protocol.ErrCoordinatorLoadInProgress)
+		}
+		response := scenario.Ask[*protocol.EndTxnResponse](pool[rejections], e.request(t), e.version)
+		w.checkEndResponse(t, e, w.coordinatorEpoch(t), response)
+		w.awaitComplete(t)
+	}
+}
+
+func (w *harness) firstBatch(p *partition, producer identity) partitionBatch {
+	b := w.randomBatch(p, producer, true)
+	b.batch.Producer.Sequence = 0
+	return b
 }
 
 func (w *harness) expectAddError(t *txnModel, producer identity, code protocol.Error, partitions ...topicPartition) {
