@@ -36,14 +36,16 @@ func (o *options) search(s site, sites []site, trials []*trial, budget time.Dura
 	if reaching == 0 {
 		return outcome{unreached, "unreached"}, nil
 	}
-	// Cheap and relevant trials go first. The time that was spent on similar trials counts as cost, so
-	// that the budget goes to diverse ones.
+	// Within a group, cheap and relevant trials go first. The time that was spent on a trial's family
+	// counts as its cost, so that the budget goes to diverse ones.
 	spent, effect, relevance := map[string]time.Duration{}, "", relevanceTo(s, sites, left)
-	cost := func(t *trial) float64 {
-		return (t.baseline.cpu + spent[t.family] + spent[t.group]/2).Seconds() / relevance[t]
-	}
+	cost := func(t *trial) float64 { return (t.baseline.cpu + spent[t.family]).Seconds() / relevance[t] }
+	// A scenario costs a tenth of a profile's seed, and its model is exact, so scenarios start first.
+	spent["-profile"] = budget / 2
 	for len(left) > 0 && budget > 0 {
-		next := slices.MinFunc(left, func(a, b *trial) int { return cmp.Compare(cost(a), cost(b)) })
+		next := slices.MinFunc(left, func(a, b *trial) int {
+			return cmp.Or(cmp.Compare(spent[a.group], spent[b.group]), cmp.Compare(cost(a), cost(b)))
+		})
 		left = slices.DeleteFunc(left, func(t *trial) bool { return t == next })
 		e, err := o.execute(next, fmt.Sprint("MUTATE_ID=", s.id), 2*time.Second+10*next.baseline.cpu)
 		if err != nil {
@@ -80,7 +82,7 @@ func relevanceTo(s site, sites []site, trials []*trial) map[*trial]float64 {
 		}
 	}
 	for _, t := range trials {
-		relevance[t] *= relevance[t] * math.Sqrt(float64(t.hits[s.id]))
+		relevance[t] *= relevance[t] * math.Log(2+float64(t.hits[s.id]))
 	}
 	return relevance
 }
