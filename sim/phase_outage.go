@@ -153,7 +153,10 @@ func (s *simulation) pendingWorkloads(f outage.Fault, producers []*client.Produc
 	reason := cmp.Or(l.PendingPartitionsDuringOutage(o), l.PendingWritesDuringOutage(o.Affects, producers))
 	isSoleISRLeader := func(p *metadata.Partition) bool { return p.Leader == f.Node && len(p.ISR) == 1 }
 	exemptsGroups := f.IsOfLink() || f.Kind == outage.FullDisk && s.AnyPartition(isSoleISRLeader)
-	if reason != "" || exemptsGroups {
+	// If faults have kept the groups' topic from being created, that may need the affected broker.
+	needsAllBrokers := s.Image.Brokers.Len() <= 3 // the replication factor of generated plans
+	lacksTopic := slices.ContainsFunc(s.Plan.Topics, func(name string) bool { return s.Image.Topics.At(name) == nil })
+	if reason != "" || exemptsGroups || lacksTopic && needsAllBrokers {
 		return reason, outageRecoveryTimeout
 	}
 	return l.PendingGroupsDuringOutage(outageRecoveryTimeout), outageRecoveryTimeout + outageGroupsTimeout
