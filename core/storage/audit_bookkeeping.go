@@ -14,13 +14,13 @@ func (d *Directory) auditBookkeeping(a *assert.Audit) {
 	d.auditReadCacheIndex(a)
 	aged := 0
 	for _, l := range d.logs.All {
-		l.auditTail(a)
+		auditTail(a, l)
 		l.writeback.audit(a)
 		if l.writeback.inAgeQueue {
 			aged++
 		}
 		if a.Quiet {
-			l.auditIdle(a)
+			auditIdle(a, l)
 		}
 	}
 	if aged > d.writeback.ageQueue.Len() { // it may also have dropped logs
@@ -68,7 +68,7 @@ func (d *Directory) auditReadCacheIndex(a *assert.Audit) {
 }
 
 // auditTail checks that the batches of the tail are contiguous.
-func (l *Log) auditTail(a *assert.Audit) {
+func auditTail(a *assert.Audit, l *Log) {
 	for i := 1; i < len(l.tail); i++ {
 		last, b := &l.tail[i-1], &l.tail[i]
 		if b.base != last.end || b.position != 0 && b.position != last.position+last.bytes {
@@ -102,7 +102,7 @@ func (wb *logWriteback) audit(a *assert.Audit) {
 }
 
 // auditIdle checks that every task has released what it held.
-func (l *Log) auditIdle(a *assert.Audit) {
+func auditIdle(a *assert.Audit, l *Log) {
 	if l.locks.files.locked || l.locks.sync.locked || l.dir.syncsInFlight != 0 {
 		a.Failf("%s is still locked (files: %t, sync: %t), or has %d directory syncs in flight",
 			l.Name, l.locks.files.locked, l.locks.sync.locked, l.dir.syncsInFlight)
