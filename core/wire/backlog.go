@@ -24,6 +24,7 @@ type backlog struct {
 	maxBytes     int64 // 0 means unlimited
 	bytes        int64
 	granted      int64         // room that is kept for resumed fetches; see grant
+	overshoot    int64         // by how much one response has exceeded the reserve of priorityPrompt
 	connections  []*Connection // the connections with unsent responses
 	waiting      [priorityCount]ordered.Queue[func()]
 	untried      []*func() // the bulk waiters that were not suspect, oldest first; see nextWaiter
@@ -70,7 +71,12 @@ func (b *backlog) hasRoom(p priority) bool {
 	if p == priorityBulk {
 		used += b.granted
 	}
-	return b.maxBytes == 0 || used-b.maxBytes < b.maxBytes/8*int64(p)
+	return b.maxBytes == 0 || b.excess(used, p) < 0
+}
+
+// excess returns by how much the bytes exceed the limit and the priority's reserve.
+func (b *backlog) excess(bytes int64, p priority) int64 {
+	return bytes - b.maxBytes - b.maxBytes/8*int64(p)
 }
 
 func (b *backlog) isFull() bool { return b.maxBytes > 0 && b.bytes >= b.maxBytes }
@@ -87,6 +93,9 @@ func (b *backlog) add(c *Connection, bytes int) {
 	}
 	wasCrowded, wasFull := b.isCrowded(), b.isFull()
 	c.unsentBytes += bytes
+	if before := b.excess(b.bytes, priorityPrompt); before < 0 {
+		b.overshoot = max(before+int64(bytes), 0)
+	}
 	b.bytes += int64(bytes)
 	if !wasCrowded && b.isCrowded() {
 		b.scheduleCheck()
@@ -214,13 +223,20 @@ func hasSmallResponse(key int16) bool {
 	return false
 }
 
+// admitsBeyondReserve reports whether a request may start although the reserve is used up. One fetch
+// response can be larger than the whole reserve, and must then delay only other fetches.
+func (b *backlog) admitsBeyondReserve(key int16) bool {
+	isFetch := key == protocol.KeyFetch || key == protocol.KeyShareFetch
+	return hasSmallResponse(key) || !isFetch && b.excess(b.bytes-b.overshoot, prioritySmall) < 0
+}
+
 // blocks reports whether a request must wait. If so, the connection is resumed when there is room.
 func (b *backlog) blocks(c *Connection, key int16, facts *Facts) bool {
 	p := prioritySmall
 	if c.unsentBytes > 0 {
 		p = priorityBulk
 	}
-	if b.hasRoom(p) || p == prioritySmall && hasSmallResponse(key) || c.isFollowerFetch(facts) {
+	if b.hasRoom(p) || p == prioritySmall && b.admitsBeyondReserve(key) || c.isFollowerFetch(facts) {
 		return false
 	}
 	if !c.awaitsBacklog[p] {

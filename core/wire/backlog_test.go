@@ -295,3 +295,15 @@ func TestNewFetchDoesNotOvertakeAWaitingOne(t *testing.T) {
 		t.Fatalf("%d of the requests %q started before the waiting fetch was resumed", overtaken, w.keys())
 	}
 }
+
+func TestOneLargeResponseDoesNotBlockMetadata(t *testing.T) {
+	w := newHarness(t)
+	w.maxUnsentBytes = 32 << 10
+	w.serve(-1, true)
+	w.stalledClient(largest)
+	w.dial().sendRequests("F")
+	w.dial().sendRequests("M")
+	if got := w.keys(); got != "M" {
+		t.Errorf("started requests: got %q, want M", got)
+	}
+}

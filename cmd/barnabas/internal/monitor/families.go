@@ -36,7 +36,7 @@ var (
 
 	metricReceivedBytes   = newFamily("network_received_bytes_total", counter, "request bytes received")
 	metricSentBytes       = newFamily("network_sent_bytes_total", counter, "response bytes sent")
-	metricUnsentBytes     = newFamily("network_unsent_bytes", gauge, "response bytes that clients have not read yet (at most queued.max.response.bytes plus a quarter and one response, and the responses to followers)")
+	metricUnsentBytes     = newFamily("network_unsent_bytes", gauge, "response bytes that clients have not read yet (at most queued.max.response.bytes plus three eighths and two responses, and the responses to followers)")
 	metricUnsentLimitHits = newFamily("network_unsent_limit_total", counter, "times that unsent responses reached queued.max.response.bytes and slow clients had to wait")
 	metricRequestTime     = newFamily("request_seconds", histogram,
 		"time from a request's arrival to its response, including requested waits (acks, long polls)", "api")
