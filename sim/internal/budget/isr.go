@@ -42,10 +42,18 @@ func (u *Budget) IsLastIntactMember(b *view.Broker) bool {
 // log would win. With a higher minimum, this broker stays in the ELR and leads when it returns.
 // Two such members always suffice, because a log comparison waits for no third (rule S10).
 func (u *Budget) sharesISRWithLoss(b *view.Broker) bool {
-	hasLost := func(other *view.Broker) bool { return other.ID != b.ID && other.LostAckedData }
+	hasLost := func(other *view.Broker) bool { return other.ID != b.ID && other.LostAckedData && !u.hasRecovered(other) }
 	return u.AnyBroker(hasLost) && u.AnyPartition(func(p *metadata.Partition) bool {
 		return p.IsInISR(b.ID) && u.countOf(p.ISR, hasLost) >= min(u.minISR(p), 2)
 	})
+}
+
+// hasRecovered reports whether the faults have ended, and the cluster has verified the replicas of a
+// broker that lost records. Such a broker may never leave all ISRs, and the operator must not wait for
+// that.
+func (u *Budget) hasRecovered(b *view.Broker) bool {
+	isUnverified := func(p *metadata.Partition) bool { return p.IsUnverified(b.ID) }
+	return u.Healed && b.Up && !u.IsRewound(b) && !u.HasUnreportedPowerLoss(b) && !u.AnyPartition(isUnverified)
 }
 
 // dependsOnFormerMembers reports whether all ISR and ELR members of a partition have lost their disks.

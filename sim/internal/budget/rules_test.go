@@ -111,3 +111,18 @@ func TestEachReason(t *testing.T) {
 		}
 	}
 }
+
+func TestRestartsWaitForNoRecoveredBroker(t *testing.T) {
+	s, _ := viewtest.New(t, "durability", "replicated", "min.insync.replicas", "1")
+	u := &Budget{Model: obligation.New(s), Causes: excuse.New(s.Now)}
+	restart := Effect{Harm: EndsProcess, Broker: s.Broker(4)}
+	u.LosePower(s.Broker(5))
+	s.Healed = true
+	if u.Check(restart) == "" {
+		t.Error("the restart is allowed before broker 5 has registered again")
+	}
+	s.Broker(5).LostAckedDataInEpoch = 0
+	if reason := u.Check(restart); reason != "" {
+		t.Errorf("the restart is vetoed because %s", reason)
+	}
+}
