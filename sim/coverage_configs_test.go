@@ -62,8 +62,6 @@ var configsNotGenerated = map[string]string{
 	"broker.heartbeat.interval.ms": "multi-broker only", "replica.lag.time.max.ms": "multi-broker only", "auto.leader.rebalance.enable": "multi-broker only",
 	"leader.imbalance.check.interval.seconds": "multi-broker only", "default.replication.factor": "multi-broker only", "controller.listener.names": "multi-broker only",
 
-	"transaction.remove.expired.transaction.cleanup.interval.ms": "transactions only",
-
 	"transaction.max.timeout.ms": "transactions only", "transactional.id.expiration.ms": "transactions only",
 	"transaction.partition.verification.enable": "transactions only",
 	"transaction.state.log.replication.factor":  "transactions only",

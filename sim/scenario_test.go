@@ -35,7 +35,7 @@ func TestSeedsOfTheSwarmTakeTurnsWithAllScenarios(t *testing.T) {
 	const each, eachTiered, eachOfArea = 18, 18, 12 // scenarios per virtual minute
 	plays, all := make(map[string]int), Scenarios()
 	for seed := range uint64(len(all)) {
-		for _, s := range Draw(Options{Seed: 100 + seed, Virtual: time.Minute, Profile: "experimental"}).Scenarios {
+		for _, s := range Draw(Options{Seed: 100 + seed, Virtual: time.Minute, Profile: "swarm"}).Scenarios {
 			plays[s.Name]++
 		}
 	}

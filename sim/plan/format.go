@@ -45,6 +45,9 @@ func (p *Plan) String() string {
 	if p.Voters > 0 {
 		w.line("voters", p.Voters, flagWord("apart", p.Apart))
 	}
+	if p.Experimental {
+		w.line("experimental")
+	}
 	if p.Lean {
 		w.line("lean")
 	}

@@ -111,6 +111,8 @@ func (r *parser) parseLine(l *lineScanner) {
 		l.voters(p)
 	case "round":
 		p.Rounds = append(p.Rounds, l.round())
+	case "experimental":
+		p.Experimental = true
 	case "lean":
 		p.Lean = true
 	case "compound":

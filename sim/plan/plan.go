@@ -51,6 +51,8 @@ type Plan struct {
 	// Compound allows the combinations of faults and workloads whose outcome the simulator accounts
 	// for. Without it, the fault budget vetoes them.
 	Compound bool
+	// Experimental enables the faults and checks that have not joined the default profile.
+	Experimental bool
 	// Lean omits all phases after the faults, except the final read and the comparison of replicas.
 	Lean bool
 	// Rounds run in a cluster once its other clients have ended, unless the plan is Lean.

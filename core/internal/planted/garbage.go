@@ -7,6 +7,6 @@ var (
 	DeletedDirectoryKept = declare(mutant.Entry{
 		Name:   "deleted-directory-kept",
 		Origin: "the directory of a deleted or reassigned partition is renamed, but never removed",
-		Claim:  "C17", Invariant: "GarbageRetained", Package: "core/storage", Profile: "experimental",
+		Claim:  "C17", Invariant: "GarbageRetained", Package: "core/storage", Profile: "swarm",
 	})
 )

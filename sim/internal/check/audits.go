@@ -1,8 +1,6 @@
 package check
 
 import (
-	"slices"
-	"strings"
 	"time"
 
 	"barnabas/core/assert"
@@ -69,9 +67,7 @@ func (c *Audits) Check(b *view.Broker) {
 // audit returns the findings of a broker's audit.
 func (e *Env) audit(b *view.Broker, a assert.Audit) []string {
 	b.Process.Audit(&a)
-	return slices.DeleteFunc(a.Found, func(finding string) bool {
-		return strings.Contains(finding, " bookkeeping: ") && !e.AuditsBookkeeping
-	})
+	return a.Found
 }
 
 // checkFollowers checks that a leader resets its follower state in each leader epoch: it must not

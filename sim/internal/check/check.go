@@ -42,9 +42,6 @@ type Env struct {
 	// PollCauses records the causes that are in effect now, and PollPartitions only the network's.
 	PollCauses, PollPartitions func()
 	observeNodes               func()
-
-	// AuditsBookkeeping enables the experimental audits.
-	AuditsBookkeeping bool
 }
 
 // reportf reports a violation that is observable from outside the cluster.

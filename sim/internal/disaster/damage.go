@@ -114,9 +114,11 @@ func (d *disaster) damageFile(n *node, file string) {
 	case "unreadable":
 		n.Disk.Unreadable(target)
 	case "misdirected write":
-		// A batch does not name its partition, so one of another log could pass for this log's.
+		// A batch does not name its partition, so one of another log can pass for this log's. That
+		// finding is open, and keeps such writes experimental.
+		mayCrossLogs := d.origin.Plan.Experimental || !isSegment(file)
 		other, _ := n.Disk.Bytes(d.pickFile(n, func(source string) bool {
-			return isSegment(source) && (!isSegment(file) || path.Dir(source) == path.Dir(file))
+			return isSegment(source) && (mayCrossLogs || path.Dir(source) == path.Dir(file))
 		}))
 		other = other[d.Below(len(other)/env.BlockBytes+1)*env.BlockBytes:]
 		n.Disk.Rewrite(file, func(p []byte) []byte {

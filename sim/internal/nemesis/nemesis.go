@@ -79,7 +79,6 @@ func New(c *machine.Cluster, checks *check.Checkers) *Nemesis {
 	for _, f := range c.Plan.Faults {
 		n.budget.Planned |= Decode(f).Effect().Harm
 	}
-	checks.Audits.AuditsBookkeeping = Has[*CallSites](c.Plan)
 	if Has[*PeerErrors](c.Plan) {
 		n.InterceptPeerRequests()
 	}

@@ -10,9 +10,6 @@ import (
 // genGarbageCheck makes all periodic cleanup frequent in a tenth of the runs, which then end with
 // the check for garbage.
 func (g *generator) genGarbageCheck() {
-	if !g.profile.experimental {
-		return
-	}
 	if g.profile.fast || !g.sequence(rng.StreamGarbageCheck).oneIn(10) {
 		return
 	}

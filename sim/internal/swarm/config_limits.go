@@ -80,9 +80,6 @@ func exportedLimits() []env.Limit { return env.AllLimits()[:env.LimitListPage+1]
 
 // genInternalKnobs is genLimits for the other knobs.
 func (g *generator) genInternalKnobs() {
-	if !g.profile.experimental {
-		return
-	}
 	rnd := g.sequence(rng.StreamInternalKnobs)
 	if g.profile.fast || !rnd.oneIn(2) {
 		return

@@ -14,9 +14,6 @@ import (
 // time, and often leave the others without a quorum that could change anything.
 
 func (g *generator) hasAbsence(noFaults bool) bool {
-	if !g.profile.experimental {
-		return false
-	}
 	isEligible := !noFaults && !g.profile.fast && !g.Compound && g.Brokers() >= 3 && g.Virtual >= time.Second
 	return isEligible && g.sequence(rng.StreamAbsence).oneIn(5)
 }

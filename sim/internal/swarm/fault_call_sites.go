@@ -9,9 +9,6 @@ import (
 
 // genCallSites disrupts disk operations by their place in the code, in a third of the runs with faults.
 func (g *generator) genCallSites(noFaults bool) {
-	if !g.profile.experimental {
-		return
-	}
 	rnd := g.sequence(rng.StreamCallSites)
 	if noFaults || g.profile.fast || !rnd.oneIn(3) {
 		return

@@ -10,9 +10,6 @@ import (
 // genScenarioFaults adds the faults that scenarios were written for, so that they also meet the
 // random workloads and the other faults.
 func (g *generator) genScenarioFaults(noFaults bool) {
-	if !g.profile.experimental {
-		return
-	}
 	if noFaults || g.profile.fast {
 		return
 	}

@@ -72,7 +72,7 @@ func Generate(o Options) *plan.Plan {
 	if g.profile.frozen {
 		return generateFrozen(o)
 	}
-	g.overrides = o.Overrides
+	g.overrides, g.Experimental = o.Overrides, g.profile.experimental
 	for _, s := range o.Overrides {
 		g.Plan.Set(s.Name, s.Value)
 	}

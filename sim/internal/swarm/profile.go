@@ -110,7 +110,7 @@ func Profiles() []Profile {
 			Doc: "swarm with overlapping failures, lossy unclean elections and mixed releases",
 		},
 		{Name: "operator", Doc: "cluster with an operator who runs procedures and makes mistakes", multiBroker: true, operator: true},
-		{Name: "experimental", Doc: "swarm with new faults and checks, whose findings may be false alarms", experimental: true},
+		{Name: "experimental", Doc: "swarm with faults and checks that still have open findings or false alarms", experimental: true},
 		{Name: "frozen", Doc: "small plans that never change: crashes, power losses, stops and partitions", frozen: true},
 		{Name: "scenarios", Doc: "only the scenarios: small clusters whose responses are checked by models", scenariosOnly: true},
 		{Name: "speed", Doc: "simulator benchmark: a small fixed workload without faults", brokers: 1, noFaults: true, fast: true},

@@ -8,9 +8,6 @@ import (
 
 // genRounds adds liveness rounds to some clusters with faults.
 func (g *generator) genRounds(noFaults bool) {
-	if !g.profile.experimental {
-		return
-	}
 	rnd := g.sequence(rng.StreamRounds)
 	if noFaults || g.profile.fast || g.Brokers() < 3 || !rnd.oneIn(5) {
 		return

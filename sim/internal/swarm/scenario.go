@@ -22,18 +22,10 @@ const (
 	scenariosPerRound      = 4
 )
 
-// experimentalScenarios have not joined the default profile.
-var experimentalScenarios = []string{
-	"admin-rejections", "admin-cordon", "replicas-succession", "transactions-expiry", "transactions-exhaustion",
-}
-
 // genScenarios returns the plan's scenarios. They are assigned to seeds round-robin, so that a
 // campaign runs each equally often.
 func (g *generator) genScenarios(o Options, isSwarm bool) []plan.Scenario {
 	names, count := o.Scenarios, uint64(o.Virtual/virtualTimePerScenario)
-	if !g.profile.experimental && !o.SingleScenario {
-		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(experimentalScenarios, name) })
-	}
 	take := func(count, first uint64, stream env.Stream, allKnobs bool) (chosen []plan.Scenario) {
 		for i := uint64(0); i < count && len(names) > 0; i++ {
 			name := names[(first+o.Seed*count+i)%uint64(len(names))]

@@ -21,7 +21,8 @@ func main() {
 	flag.Parse()
 	if *lists {
 		for _, p := range sim.Profiles() {
-			if !slices.Contains([]string{"scenarios", "speed", "reference"}, p.PreferredName) { // they add nothing
+			// The first can fail without a mutant, and the others add nothing.
+			if !slices.Contains([]string{"experimental", "scenarios", "speed", "reference"}, p.PreferredName) {
 				fmt.Println("-profile=" + p.PreferredName)
 			}
 		}
