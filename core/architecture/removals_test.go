@@ -38,9 +38,10 @@ var removers = map[string]string{
 	"Directory.removeDir": "trash.go partition_dir.go quarantine.go",
 	"Directory.removeFile": "trash.go writeback.go quarantine.go compaction_write.go compaction_file_names.go " +
 		"compaction_reserve.go",
-	"Directory.unlink": "quarantine.go quarantine_copy.go quarantine_leftover.go",
-	"Disk.Remove":      "internal/removal/removal.go",
-	"File.Truncate":    "internal/removal/removal.go",
+	"Directory.unlink": "quarantine.go quarantine_copy.go quarantine_leftover.go " +
+		"quarantine_unjournaled.go",
+	"Disk.Remove":   "internal/removal/removal.go",
+	"File.Truncate": "internal/removal/removal.go",
 }
 
 // unguarded are the methods that take records out of a log's state, and those that replay such a

@@ -161,6 +161,9 @@ func (lc *logCompaction) addKafkaNames(t *task.Task, s *logSegment) error {
 // swapped into the log.
 func (lc *logCompaction) removeOrphanedFiles(t *task.Task) error {
 	l, d := lc.log, lc.log.directory
+	if err := l.dir.setAsideUnjournaled(t); err != nil {
+		return err
+	}
 	names, err := d.env.Disk.List(l.dir.path()).Wait(t)
 	if err != nil {
 		return err

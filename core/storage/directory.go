@@ -209,6 +209,9 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		l.progress.durableEpoch = l.progress.epoch
 		l.lastBlock.blocksLargeAppends, l.lastBlock.maybeTorn = !l.writeback.hasSyncedBlock(), len(l.lastBlock.synced) > 0
 		l.lastBlock.isReleased = !l.writeback.hasSyncedBlock()
+		if !left.shared && !d.Recovered.Fresh {
+			l.dir.pendingSearch = new(taskMutex)
+		}
 	}
 	if d.Recovered.Fallback != "" {
 		event.StorageCheckpointFallback.Logf(e.Talk, "%s: %s", o.Dir, d.Recovered.Fallback)

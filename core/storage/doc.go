@@ -226,6 +226,8 @@
 //   - Recovery ends a log at a torn write (J3, J13, K1), which may be corruption of acknowledged
 //     records: it first syncs the intact batches that it gives up to a quarantine-* file. On a full
 //     disk it starts without the copy (J15), but a takeover from Kafka fails.
+//   - The journal has lost commits whose batches are in a segment file: the log copies them likewise,
+//     soon after the start and before it changes its files.
 //
 // Why: a wrong election or a restored controller would make the intact replicas destroy the last
 // copies, and one flipped bit would destroy the records after it.

@@ -27,6 +27,9 @@ func (ex logExporter) export(t *task.Task) error {
 		}
 		return write(t, l.dir.path()+"/"+segment.LeaderEpochFile, ex.encodeEpochFile())
 	}
+	if err := l.dir.setAsideUnjournaled(t); err != nil {
+		return err
+	}
 	err := l.dir.createOnce(t, d.deferred.exporting)
 	if err == nil && !d.deferred.exporting {
 		err = l.syncer.syncDeferred(t, l.syncer.syncAll)

@@ -25,6 +25,7 @@ type partitionDir struct {
 	syncsInFlight int32     // directory syncs for new files
 	syncMutex     taskMutex // held to sync the directory
 	lastPath      cachedPath
+	pendingSearch *taskMutex // held during setAsideUnjournaled, and nil once that is done
 
 	durable     bool // the directory exists and its name is durable
 	hasNewFiles bool // a file was created whose name may not be durable
@@ -115,6 +116,10 @@ func (pd *partitionDir) setDurable(durable bool) {
 // clearName removes an existing directory with this log's name, or renames it if it is stray.
 // Records that the log lacks are set aside.
 func (pd *partitionDir) clearName(t *task.Task) error {
+	if search := pd.pendingSearch; search != nil { // it would find the same batches
+		search.lock(t)
+		defer search.unlock()
+	}
 	names, err := pd.log.directory.env.Disk.List(pd.path()).Wait(t)
 	if errors.Is(err, env.ErrNotExist) {
 		return nil

@@ -96,6 +96,9 @@ func (sa *setAsideCopy) run(t *task.Task) error {
 	}
 	slot.lock(t)
 	defer slot.unlock()
+	if err := l.dir.setAsideUnjournaled(t); err != nil {
+		return err
+	}
 	if sa.isObsolete() {
 		return errStale
 	}

@@ -34,6 +34,9 @@ func (d *Directory) sweepLeftovers(t *task.Task) (isComplete bool) {
 
 // sweep clears the log's leftover files. Errors: errStale, I/O errors.
 func (pd *partitionDir) sweep(t *task.Task) error {
+	if err := pd.setAsideUnjournaled(t); err != nil {
+		return err
+	}
 	names, err := pd.log.directory.env.Disk.List(pd.path()).Wait(t)
 	for _, name := range names {
 		if err == nil && pd.isLeftover(name) {

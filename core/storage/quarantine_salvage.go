@@ -28,9 +28,9 @@ type abandonedTail struct {
 	log     *Log
 	batches []abandonedBatch
 
-	// window is the read-ahead of the segment file with this base offset, from this position on.
+	// window is the read-ahead of the segment file with this key, from this position on.
 	window         []byte
-	windowBase     record.Offset
+	windowKey      segmentKey
 	windowPosition uint32
 }
 
@@ -117,7 +117,7 @@ func (a *abandonedTail) addFromFile(t *task.Task, s *logSegment, from uint32, ma
 			return
 		}
 		b := newBatchInfo(p, h, journal.Location{})
-		b.position = uint32(at)
+		b.position, b.crc = uint32(at), h.CRC
 		a.batches = append(a.batches, abandonedBatch{b, s})
 	})
 }
@@ -214,7 +214,8 @@ func (a *abandonedTail) read(t *task.Task, b *abandonedBatch) (p []byte, err err
 // readSegment returns what the segment file has in the batch's place, or nil if there is no file.
 func (a *abandonedTail) readSegment(t *task.Task, b *abandonedBatch) ([]byte, error) {
 	from := int(b.position) - int(a.windowPosition)
-	if a.windowBase == b.segment.base && from >= 0 && from+int(b.bytes) <= len(a.window) {
+	key := segmentKey{b.segment.base, b.segment.generation}
+	if a.windowKey == key && from >= 0 && from+int(b.bytes) <= len(a.window) {
 		return a.window[from:][:b.bytes], nil
 	}
 	var file env.File
@@ -230,7 +231,7 @@ func (a *abandonedTail) readSegment(t *task.Task, b *abandonedBatch) ([]byte, er
 	}
 	defer file.Close()
 	a.window = make([]byte, max(a.log.scanBytes(), int(b.bytes)))
-	a.windowBase, a.windowPosition = b.segment.base, b.position
+	a.windowKey, a.windowPosition = key, b.position
 	return a.window[:b.bytes], readOrZero(t, file, a.window, int64(b.position))
 }
 

@@ -125,6 +125,9 @@ func (m *merge) planFor(t *task.Task, s *logSegment) (*mergePlan, error) {
 // (rule S26).
 func (w *segmentRewrite) setAsideUnplaced(t *task.Task, s *logSegment) error {
 	l := w.log
+	if err := cmp.Or(l.dir.setAsideUnjournaled(t), w.checkStale()); err != nil {
+		return err
+	}
 	isDropped := func(base, end record.Offset) bool {
 		return l.corrupt.Overlaps(base, end) && w.planned.vacant.Overlaps(base, end)
 	}

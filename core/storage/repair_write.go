@@ -16,6 +16,9 @@ func (r *repair) withFiles(t *task.Task, do func(*task.Task) error) error {
 	if err := r.await(t, "the log's files", l.writeback.canWrite); err != nil {
 		return err
 	}
+	if err := l.dir.setAsideUnjournaled(t); err != nil {
+		return err
+	}
 	l.locks.sync.lock(t)
 	defer l.locks.sync.unlock()
 	l.writeback.lockFiles(t)

@@ -282,6 +282,9 @@ func writeCached(t *task.Task, file env.File, parts [][]byte, position int64) er
 // power loss drops its name whatever is synced later.
 func (pd *partitionDir) openOrCreate(t *task.Task, s *logSegment) (*openFile, error) {
 	d := pd.log.directory
+	if err := pd.setAsideUnjournaled(t); err != nil {
+		return nil, err
+	}
 	if s.fileExists { // if the file is missing, handleMissingFiles must find out, so that the new file's name is synced
 		return d.files.acquire(t, pd.segmentPath(s), env.OpenExisting)
 	}

@@ -77,24 +77,28 @@ func (d *disaster) addAllCopies(to recordSet, image ledger.Image) {
 	d.addSetAside(to, image)
 }
 
-// addCopies is addAllCopies without the bytes in which a node that starts does not look for records:
-//   - batches in a segment beyond the log end that the journal gives (rule J11);
-//   - the leftovers of a batch that was destroyed in a segment, which may remain in released journal
-//     space or in a file that compaction has replaced.
+// addCopies is addAllCopies without the leftovers of a batch that was destroyed in a segment, which
+// may remain in released journal space or in a file that compaction has replaced.
 func (d *disaster) addCopies(to recordSet, n *node, isDurable bool) {
 	image := n.intactImage(isDurable)
 	destroyed := d.destroyedRecords(n, image)
 	held, _ := ledger.NewReader().Read(image)
-	if len(held.Logs) == 0 {
-		d.addSegments(to, image)
-	}
+	inSegments, ends := make(recordSet), make(map[string]int64)
+	d.addSegments(inSegments, image)
 	for _, log := range held.Logs {
+		ends[log.Name] = max(ends[log.Name], log.End)
 		found := make(recordSet)
 		found.add(log.Name, log.Runs)
 		for id := range found {
-			if log.LocalStart <= id.offset && id.offset < log.End && !destroyed[id] {
+			if log.LocalStart <= id.offset && !destroyed[id] {
 				to[id] = true
 			}
+		}
+	}
+	for id := range inSegments {
+		// A directory without a log may await its deletion.
+		if end, hasLog := ends[id.log]; hasLog && id.offset >= end || len(held.Logs) == 0 {
+			to[id] = true
 		}
 	}
 	d.addSetAside(to, image)

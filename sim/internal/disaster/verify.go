@@ -186,8 +186,9 @@ func (d *disaster) verify(reads []*partitionRead) {
 }
 
 // setAsideAttempts is how often the disks are searched, a second apart. A stray directory is renamed
-// only once the journal has synced the removal of its log.
-const setAsideAttempts = 10
+// only once the journal has synced the removal of its log, and an idle log searches its files ten
+// seconds after the start.
+const setAsideAttempts = 15
 
 // withoutSetAside returns the records that no node has set aside.
 func (d *disaster) withoutSetAside(ids []recordID) []recordID {
