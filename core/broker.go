@@ -214,6 +214,8 @@ func (b *Broker) startupSummary() Started {
 	}
 	r := b.directory.Recovered
 	switch {
+	case b.directory.IsRebuilt:
+		s.Recovery = "journal rebuilt from the partition logs"
 	case r.Fresh:
 		s.Recovery = "new log directory"
 	case r.Clean:

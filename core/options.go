@@ -111,7 +111,8 @@ func StorageOptions(o Options) storage.Options {
 			_, err := CheckTakeover(t, d, s)
 			return err
 		},
-		ScrubBytes: int(s.Long("scrub.bytes.per.second")), LargeAppendBytes: s.Int("large.append.bytes"),
+		RebuildMetadata: rebuildMetadata,
+		ScrubBytes:      int(s.Long("scrub.bytes.per.second")), LargeAppendBytes: s.Int("large.append.bytes"),
 		Compaction: compactionOptions(s), QuarantineBytes: s.Long("quarantine.max.bytes"),
 	}
 }

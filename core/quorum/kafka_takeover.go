@@ -38,7 +38,9 @@ func ReadTakeover(t *task.Task, d *storage.Directory, o Options, ignoreACLs bool
 	if err != nil && len(problems) == 0 {
 		return nil, err
 	}
-	if err == nil {
+	if err == nil && d.IsRebuilt {
+		problems = append(problems, x.checkRebuild()...)
+	} else if err == nil {
 		problems = slices.Concat(problems, x.checkVoters(), x.checkBrokers(), x.checkTieredTopics())
 		if n := x.image.Kept.ACLs.Len(); n > 0 && !x.isEmptyLog && !ignoreACLs && !d.ReturnedFromKafka() {
 			problems = append(problems, fmt.Sprintf("the cluster has ACLs (%d), but authorizer.class.name is not set, so any "+
@@ -170,6 +172,20 @@ func (x *takeoverChecker) checkFeatures() (problems []string) {
 		}
 	}
 	return problems
+}
+
+// checkRebuild rejects a directory that cannot do without its journal, which had the node's vote, and
+// the start offsets, epochs and producers of remote records.
+func (x *takeoverChecker) checkRebuild() []string {
+	switch {
+	case x.image.End == 0:
+		return []string{"only the journal had the metadata, so no topic is known"}
+	case len(x.checkVoters()) > 0 || !x.quorum.IsSoleVoter() || len(x.checkBrokers()) > 0:
+		return []string{"this node is not the only voter and the only broker of its cluster"}
+	case len(x.checkTieredTopics()) > 0:
+		return []string{"it has tiered topics, whose remote records only barnabas restore can recover"}
+	}
+	return nil
 }
 
 // checkVoters rejects a log with other voters, and a config with which the quorum cannot start.

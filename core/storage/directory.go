@@ -45,7 +45,10 @@ type Options struct {
 	QuorumStateCodec QuorumStateCodec
 	// ValidateImport checks the logs that Apache Kafka left, and returns an error if they cannot be
 	// imported. It runs before the first write, and must read records with Log.ScanImported.
-	ValidateImport   func(t *task.Task, d *Directory) error
+	ValidateImport func(t *task.Task, d *Directory) error
+	// RebuildMetadata adapts the metadata to the loss of the journal, as the last step of a rebuild
+	// (rebuild.go). It requires ValidateImport. If it is nil, no journal is rebuilt.
+	RebuildMetadata  func(t *task.Task, e env.Env, d *Directory) error
 	ScrubBytes       int // the scrubber's read rate (scrub.bytes.per.second); 0 disables it
 	Compaction       CompactionOptions
 	LargeAppendBytes int // appends of at least this size may bypass the journal (see large_append.go); 0 disables that
@@ -63,6 +66,7 @@ type Options struct {
 type Directory struct {
 	Identity  Identity
 	Recovered journal.Recovered
+	IsRebuilt bool // Open has read the logs from their segment files, because the journal was lost
 
 	env     env.Env
 	options Options
@@ -125,12 +129,16 @@ type taskGroup struct {
 // belongs to another broker or cluster, has an unknown format, or its journal cannot be opened.
 func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d, err := openAndRecover(t, e, o)
+	if err == nil && d.IsRebuilt {
+		err = d.endRebuild(t)
+	}
 	if (errors.Is(err, env.ErrIO) || errors.Is(err, errInconsistentJournal)) && !strings.Contains(err.Error(), journal.RestoreAdvice) {
 		err = fmt.Errorf("%w. If the error persists, %s", err, journal.RestoreAdvice)
 	}
 	if err != nil && strings.Contains(err.Error(), journal.RestoreAdvice) {
 		err = fmt.Errorf("%w. If you replace the directory, keep the old one: it may have the only copy of some records, "+
 			"and barnabas dump-log --output records exports those in its partition logs", err)
+		err = adviseRebuild(err)
 	}
 	return d, err
 }
@@ -170,12 +178,15 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		return nil, err
 	}
 	d.recovery.active = true
-	if left.leftByKafka() {
+	if err := d.beginRebuild(t); err != nil {
+		return nil, err
+	}
+	if left.leftByKafka() && !d.IsRebuilt {
 		if err := d.importFromKafka(t, left); err != nil {
 			return nil, d.explainImportError(err, left)
 		}
 	}
-	o.Journal.Existing, o.Journal.IsExported = !fresh && !left.leftByKafka(), left.signature != ""
+	o.Journal.Existing, o.Journal.IsExported = !fresh && !left.leftByKafka() && !d.IsRebuilt, left.signature != ""
 	d.journal, d.Recovered, err = journal.Open(t, e, o.Journal, d.Identity.Directory, replayer{d})
 	if err != nil {
 		return nil, err

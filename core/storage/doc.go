@@ -89,6 +89,7 @@
 //	repair*             restoring corrupt ranges from other replicas
 //	loss                ranges that an operator may give up
 //	kafka_*             importing and exporting Apache Kafka's log directories
+//	rebuild*            starting from the segment files after the journal was lost
 //	inspect*            decoding files for tools
 //
 // Kafka's file formats are in package segment. The packages in internal own state that this package
@@ -113,6 +114,7 @@
 //   - object-store: the path of a file:// store, once it was used
 //   - metadata-before-*.tar: the metadata logs that "barnabas recover-quorum" replaced
 //   - restore-incomplete: present while "barnabas restore" writes the directory
+//   - rebuild-journal: created by an operator, and present until the journal is rebuilt
 //   - repair-blocks: present while a repair writes into a segment (rule J22)
 //   - compaction-reserve: space for compaction on a full disk (rule A9)
 //   - scrub-position: where the scrub continues after a restart

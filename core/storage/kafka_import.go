@@ -204,11 +204,17 @@ func (l *Log) ScanImported(t *task.Task, from, to record.Offset, visit func(batc
 			continue
 		}
 		path := l.dir.segmentPath(s)
-		p, err := readFile(t, l.directory.env.Disk, path, maxWholeFileBytes)
+		file, err := l.directory.env.Disk.Open(path, env.OpenExisting).Wait(t)
 		if err != nil {
 			return err
 		}
-		for p = p[:min(len(p), int(s.size))]; len(p) > 0; {
+		p := make([]byte, s.size) // the rest of the file may be unreadable
+		n, err := file.ReadAt(p, 0).Wait(t)
+		file.Close()
+		if err != nil {
+			return err
+		}
+		for p = p[:n]; len(p) > 0; {
 			h, err := record.ParseHeader(p)
 			if err == nil && h.BaseOffset >= to {
 				return nil

@@ -67,9 +67,16 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	if start > end {
 		return fmt.Errorf("its log start offset %d is beyond its end offset %d", start, end)
 	}
+	im.addLog(l, start, end, im.highWatermarks[f])
+	return nil
+}
+
+// addLog adds a log whose segments and producers have been read.
+func (im *importer) addLog(l *Log, start, end, highWatermark record.Offset) {
+	d := im.d
 	l.offsets.Load(offsets.Stored{
 		LogStart: start, LocalStart: start, End: end, SyncedEnd: end, Anchor: end,
-		HighWatermark: min(max(im.highWatermarks[f], start), end),
+		HighWatermark: min(max(highWatermark, start), end),
 	})
 	l.producers.Rewind()
 	l.countProducers()
@@ -81,7 +88,6 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	}
 	im.records += int64(l.End() - l.LocalStart())
 	d.addLog(l)
-	return nil
 }
 
 // isCoordinatorLog reports whether the partition belongs to one of the internal topics that hold

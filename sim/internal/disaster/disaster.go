@@ -15,6 +15,7 @@
 //     partitions and coordinators must accept writes (verify.go).
 //
 // A directory in which no node can start counts as set aside if the node tells the operator to keep it.
+// A single broker must start from its partition logs instead, with the exceptions in beyondRebuild.
 //
 // A run that has ended because a broker waits for the operator gets steps 3 to 5 first.
 package disaster

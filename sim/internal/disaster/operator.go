@@ -22,6 +22,7 @@ const (
 	adviceMoveIdentity  = "If the file is corrupt, move it aside"
 	adviceClusterID     = "cluster.id in this node's meta.properties"
 	adviceMoveJournal   = "to start a single broker from them, move all journal-* files"
+	adviceRebuild       = "move the journal-* files to a new directory"
 	adviceEmptyDir      = "an empty directory"
 	adviceKeepDir       = "keep the old one"
 	adviceRecoverQuorum = "barnabas recover-quorum"
@@ -30,6 +31,11 @@ const (
 )
 
 var adviceWriteIdentity = regexp.MustCompile(`(directory\.id=[\w-]+), (version=\d)`)
+
+// beyondRebuild matches the only reasons for which a single broker may give up its directory: it has
+// lost its metadata or its identity too, or it has remote records.
+var beyondRebuild = regexp.MustCompile(`only the journal had the metadata|the metadata log starts at offset|` +
+	`but no meta\.properties|it has tiered topics`)
 
 const (
 	pollInterval = 200 * time.Millisecond
@@ -140,10 +146,26 @@ func (d *disaster) repairDirectory(n *node, message string) {
 		n.Disk.Remove(identityPath)
 	case strings.Contains(message, adviceMoveJournal) && len(d.nodes) == 1:
 		n.removeFiles(view.DataDir + "/journal-")
-	case strings.Contains(message, adviceEmptyDir):
+	case strings.Contains(message, adviceRebuild) && len(d.nodes) == 1:
+		d.rebuildJournal(n)
+	case strings.Contains(message, adviceEmptyDir) && (len(d.nodes) > 1 || beyondRebuild.MatchString(message)):
 		d.replaceDirectory(n, strings.Contains(message, adviceKeepDir))
 	default:
 		d.reportf("RecoveryStalled", "node %d exits without advice: %s", n.id, message)
+	}
+}
+
+// rebuildJournal gives up the records that only the journal has.
+func (d *disaster) rebuildJournal(n *node) {
+	d.origin.Probe("disaster-journal-rebuilt")
+	n.tracef("gets its journal rebuilt")
+	before, after := make(recordSet), make(recordSet)
+	d.addAllCopies(before, n.intactImage(false))
+	n.removeFiles(view.DataDir + "/journal-")
+	_ = n.Disk.Create(view.DataDir+"/rebuild-journal", nil) // an interrupted rebuild has left it
+	d.addAllCopies(after, n.intactImage(len(d.powerCuts) > 0))
+	for id := range before {
+		d.retired[id] = d.retired[id] || !after[id]
 	}
 }
 

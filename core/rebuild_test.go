@@ -1,0 +1,90 @@
+package core_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// newCrashedBroker returns node 1, whose segments have five records of topic t, and its journal a sixth.
+func newCrashedBroker(t *testing.T, nodes int) *node {
+	c := newClusterOfOneVoter(t, nodes)
+	n := c.nodes[0]
+	c.createAssigned("t", 1)
+	c.produceAll("t", 0, 5)
+	c.stop(n)
+	n.crash(false)
+	n.start()
+	c.awaitAllReady()
+	c.produceAll("t", 5, 6)
+	n.crash(false)
+	return n
+}
+
+func (n *node) removeFiles(prefix string) {
+	for _, path := range n.machine.Disk.Files() {
+		if strings.HasPrefix(path, prefix) {
+			n.machine.Disk.Remove(path)
+		}
+	}
+}
+
+func (n *node) requestRebuild() {
+	n.removeFiles("data/journal-")
+	_ = n.machine.Disk.Create("data/rebuild-journal", nil) // it may exist
+}
+
+func (n *node) expectStartError(want string) {
+	n.cluster.t.Helper()
+	n.start()
+	n.cluster.wait("the start fails", func() bool { return len(n.failures) > 0 })
+	if got := n.failures[0]; !strings.Contains(got, want) {
+		n.cluster.t.Fatalf("start error: got %q, want %q", got, want)
+	}
+	n.crash(false)
+	n.failures = nil
+}
+
+// The power also fails at many points of the rebuild.
+func TestSingleBrokerRebuildsItsJournal(t *testing.T) {
+	for delay, isComplete := time.Duration(0), false; !isComplete; delay += 100*time.Microsecond + delay/8 {
+		n := newCrashedBroker(t, 1)
+		c := n.cluster
+		n.removeFiles("data/journal-")
+		n.expectStartError("create an empty file rebuild-journal")
+		n.requestRebuild()
+		n.start()
+		c.advance(delay)
+		n.crash(true)
+		isComplete = !slices.Contains(n.machine.Disk.Files(), "data/rebuild-journal")
+		if !isComplete {
+			n.requestRebuild()
+		}
+		n.start()
+		c.awaitAllReady()
+		c.produceAll("t", 6, 7)
+		if got, want := strings.Join(c.consume("t"), " "), "0 1 2 3 4 6"; got != want {
+			t.Fatalf("power loss after %v: got records %q, want %q", delay, got, want)
+		}
+		if id, epoch := n.broker.Image().NextProducerID, n.partition("t").LeaderEpoch; id < 1<<32 || epoch < 1000 {
+			t.Fatalf("power loss after %v: producer ID %d or leader epoch %d may have been used", delay, id, epoch)
+		}
+	}
+}
+
+func TestRebuildIsRejected(t *testing.T) {
+	n := newCrashedBroker(t, 2)
+	if err := n.machine.Disk.Create("data/rebuild-journal", nil); err != nil {
+		t.Fatal(err)
+	}
+	n.expectStartError("has both rebuild-journal and a journal")
+	n.requestRebuild()
+	files := n.machine.Disk.Files()
+	n.expectStartError("not the only voter and the only broker")
+	if got := n.machine.Disk.Files(); !slices.Equal(got, files) {
+		t.Errorf("files: got %s, want %s", got, files)
+	}
+	n.removeFiles("data/__cluster_metadata-0/")
+	n.expectStartError("no topic is known")
+}
