@@ -25,6 +25,17 @@ func (s *logSegment) fileName(kind segment.Kind) string {
 	return name.String()
 }
 
+// segmentOfFile returns an empty segment whose log file has the name. Requires: HoldsRecords(name).
+func segmentOfFile(name string, c *LogConfig) *logSegment {
+	f, hasGeneration := segment.ParseRewritten(name)
+	if !hasGeneration {
+		f.FileName, _ = segment.ParseFileName(name)
+	}
+	s := newSegment(f.Offset, c)
+	s.generation, s.hasGenerationName, s.fileExists, s.index = f.Generation, hasGeneration, true, nil
+	return s
+}
+
 // fileNames returns the names that one of the segment's files may have on disk.
 func (lc *logCompaction) fileNames(s *logSegment, kind segment.Kind) []string {
 	names := []string{s.fileName(kind)}

@@ -62,8 +62,7 @@ func (pd *partitionDir) searchFiles(t *task.Task) error {
 	}
 	isRetained := func(h *record.Header) bool { return h.BaseOffset >= 0 && h.EndOffset() > l.LocalStart() }
 	for _, name := range leftovers {
-		f, _ := segment.ParseFileName(name)
-		if err := ignoreMissing(a.addFromFile(t, &logSegment{base: f.Offset}, 0, isRetained)); err != nil {
+		if err := ignoreMissing(a.addFromFile(t, segmentOfFile(name, &l.config), 0, isRetained)); err != nil {
 			return err
 		}
 	}
@@ -108,7 +107,7 @@ func (a *abandonedTail) addUnjournaled(t *task.Task) error {
 }
 
 // addCompacted adds the batches that only compaction's output has, because the journal has lost the
-// swap. The output of an interrupted pass has none, because its input still exists.
+// swap or the rename to Kafka's name. The output of an interrupted pass has none: its input exists.
 func (a *abandonedTail) addCompacted(t *task.Task, names []string) error {
 	l := a.log
 	isOnlyCopy := func(h *record.Header) bool {
@@ -117,11 +116,14 @@ func (a *abandonedTail) addCompacted(t *task.Task, names []string) error {
 		return h.Count > 0 && h.EndOffset() > l.LocalStart() && !hasInput
 	}
 	for _, name := range names {
-		f, ok := segment.ParseRewritten(name)
-		if !ok || f.Kind != segment.Log || l.compaction.ownsRewrittenFile(f) || l.directory.trash.contains(l.Name+"/"+name) {
+		if !HoldsRecords(name) || l.directory.trash.contains(l.Name+"/"+name) {
 			continue
 		}
-		s := &logSegment{base: f.Offset, generation: f.Generation, hasGenerationName: true}
+		s := segmentOfFile(name, &l.config)
+		own := l.segments.withBase(s.base)
+		if own == nil && !s.hasGenerationName || own != nil && own.fileName(segment.Log) == name {
+			continue
+		}
 		if err := ignoreMissing(a.addFromFile(t, s, 0, isOnlyCopy)); err != nil {
 			return err
 		}

@@ -91,3 +91,15 @@ func TestTruncatedBatchesAreNotSetAsideAgain(t *testing.T) {
 		t.Errorf("got %+v, want only the truncation's copy", items)
 	}
 }
+
+// The journal is from before a clean stop, which gave a compacted segment Kafka's name.
+func TestARenamedSegmentIsSetAside(t *testing.T) {
+	r, _, all := newQuarantineHarness(1, 40)
+	r.checkpoint()
+	l := r.reopenLog()
+	l.segments[0].generation, l.segments[0].hasGenerationName, l.dir.lastPath = 1, true, cachedPath{}
+	r.advance(2 * quarantineCheckInterval)
+	if got := r.quarantinedBytes(QuarantineTail); !bytes.Equal(got, all) {
+		t.Errorf("bytes set aside: got %d, want %d", len(got), len(all))
+	}
+}

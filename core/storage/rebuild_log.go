@@ -81,13 +81,8 @@ func (im *importer) listSegmentFiles(t *task.Task, l *Log) (files []*logSegment,
 		if !HoldsRecords(name) {
 			continue
 		}
-		f, hasGeneration := segment.ParseRewritten(name)
-		if !hasGeneration {
-			f.FileName, _ = segment.ParseFileName(name)
-		}
-		s := newSegment(f.Offset, &l.config)
-		s.generation, s.hasGenerationName, s.fileExists, s.index = f.Generation, hasGeneration, true, nil
-		l.compaction.generation = max(l.compaction.generation, f.Generation)
+		s := segmentOfFile(name, &l.config)
+		l.compaction.generation = max(l.compaction.generation, s.generation)
 		files = append(files, s)
 	}
 	slices.SortFunc(files, func(a, b *logSegment) int {
