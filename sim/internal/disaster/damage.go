@@ -46,6 +46,9 @@ func (d *disaster) strike() {
 		d.damageFiles(2, func(file string) bool { return path.Dir(file) == view.DataDir }),
 		d.loseDisk, d.restoreBackup,
 	})[:d.Between(1, 3)]
+	if d.origin.Plan.Experimental && d.OneIn(4) {
+		kinds[0] = d.restoreJournal
+	}
 	for _, n := range victims {
 		for range d.Between(1, 2) {
 			scenario.Pick(d, kinds...)(n)
@@ -75,6 +78,26 @@ func (d *disaster) restoreBackup(n *node) {
 	n.Disk.Restore(n.backups[which])
 	n.isNew = false
 	clear(n.undamaged)
+}
+
+// restoreJournal restores only the journal's files from the last backup. It has an open finding: if a
+// clean stop has renamed a compacted segment since, that segment's records can be lost.
+func (d *disaster) restoreJournal(n *node) {
+	const prefix = view.DataDir + "/journal-"
+	n.tracef("gets the journal of its last backup")
+	current := n.Disk.LiveSnapshot()
+	n.Disk.Restore(n.backups[len(n.backups)-1])
+	files := slices.DeleteFunc(n.Disk.Files(), func(file string) bool { return !strings.HasPrefix(file, prefix) })
+	var contents [][]byte
+	for _, file := range files {
+		p, _ := n.Disk.Bytes(file)
+		contents = append(contents, slices.Clone(p))
+	}
+	n.Disk.Restore(current)
+	n.removeFiles(prefix)
+	for i, file := range files {
+		_ = n.Disk.Create(file, contents[i]) // other damage may have removed the directory
+	}
 }
 
 func isSegment(file string) bool { return view.KindOfFile(file) == "segment" }
