@@ -72,6 +72,7 @@ type Broker struct {
 	earlyRequests []*wire.Request // wait for the quorum to open
 	// connections to other nodes' controllers, by address
 	controllerPeers [channelCount]ordered.Map[string, *wire.Peer]
+	retiredPeers    []retiredPeer
 	controllerCalls [channelCount]int // in progress
 	clientState     *clientstate.Budget
 	heartbeatNow    *task.Signal

@@ -228,12 +228,22 @@ func (b *Broker) controllerPeer(address string, channel int) *wire.Peer {
 	return p
 }
 
+// retiredPeer is a connection to a controller that gets no new requests.
+type retiredPeer struct {
+	*wire.Peer
+	address string
+	idleAt  task.Instant // all its requests have ended by then
+}
+
 // retireControllerPeers makes future requests to the address use new connections, after one
-// connection has timed out. Requests in flight keep waiting.
+// connection has timed out. Requests in flight keep waiting, unless another controller is elected.
 func (b *Broker) retireControllerPeers(address string) {
+	now := b.env.Loop.Now()
+	b.retiredPeers = slices.DeleteFunc(b.retiredPeers, func(p retiredPeer) bool { return p.idleAt < now })
 	for i := range b.controllerPeers {
 		if p, ok := b.controllerPeers[i].Get(address); ok {
 			b.controllerPeers[i].Delete(address)
+			b.retiredPeers = append(b.retiredPeers, retiredPeer{p, address, now.Add(controllerRequestTimeout)})
 			p.Retire()
 		}
 	}
@@ -244,6 +254,11 @@ func (b *Broker) retireControllerPeers(address string) {
 // long. If it leads again, it gets new peers, because a dial of the old ones may still be hanging.
 func (b *Broker) closeStaleControllerPeers(leader int32) {
 	led, _ := b.quorum.AddressOf(leader)
+	for _, p := range slices.Clone(b.retiredPeers) {
+		if p.address != led {
+			p.Close()
+		}
+	}
 	for i := range b.controllerPeers {
 		peers := &b.controllerPeers[i]
 		for _, address := range slices.Clone(peers.Keys()) {

@@ -42,6 +42,24 @@ func TestHeartbeatDoesNotWaitForADialFromAnEarlierLeadership(t *testing.T) {
 	}
 }
 
+func TestHeartbeatDoesNotWaitOnARetiredConnectionAfterAnElection(t *testing.T) {
+	c := newClusterOfOneVoter(t, 2)
+	n := c.nodes[1]
+	network := n.intercept()
+	c.restartWith(n, func(*node) {})
+	network.hangsDials = true
+	n.machine.Do(n.broker.LeaveController)
+	c.wait("the dial of a heartbeat hangs", func() bool { return network.hungDials > 0 })
+	network.hangsDials = false
+	clear(network.sent)
+	n.machine.Do(n.broker.RetireController)
+	n.machine.Do(n.broker.LeaveController)
+	c.advance(time.Second) // less than the heartbeat's timeout
+	if network.sent[protocol.KeyBrokerHeartbeat] == 0 {
+		t.Error("the heartbeat still waits for the former controller")
+	}
+}
+
 // One heartbeat confirms a quota change and moves a leadership. The response to the change starts
 // the next request of its connection, which deletes that partition.
 func TestHeartbeatAppendsItsRecordsBeforeItCompletesOtherRequests(t *testing.T) {
