@@ -79,10 +79,11 @@ func (f *fetcher) removeFromSession(p *Partition) {
 	}
 }
 
-// suspend excludes a partition from fetches, until a later delay ends.
+// suspend excludes a partition from fetches, until a later delay ends. A change that arrived during
+// the last fetch must not return it to the session meanwhile, because further changes would be ignored.
 func (f *fetcher) suspend(p *Partition) {
 	f.removeFromSession(p)
-	p.fetchState.isDelayed = true
+	p.fetchState.isDelayed, p.fetchState.isDirty = true, false
 }
 
 // delay excludes a partition from fetches until the given time. Other partitions are unaffected.
