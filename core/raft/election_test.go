@@ -31,3 +31,12 @@ func TestOnlyAnEpochWonByAnotherProcessIsForeign(t *testing.T) {
 		}
 	}
 }
+
+// The node may have led that epoch itself, so the response does not show that it was replaced.
+func TestEarlierEpochIsNotForeign(t *testing.T) {
+	n := newFollower(t)
+	n.HandleEpochResponse(Response{Epoch: 2, Leader: n.options.ID})
+	if got := n.ForeignEpoch(); got != 0 {
+		t.Errorf("foreign epoch: got %d, want 0", got)
+	}
+}

@@ -32,3 +32,12 @@ func TestOnlyRemovedVoterCampaignsFromOutside(t *testing.T) {
 		}
 	}
 }
+
+func TestRemovedVoterAbandonsItsCampaign(t *testing.T) {
+	n := newFollower(t)
+	n.startPreVote()
+	n.SetVoters([]Voter{{ID: 2}, {ID: 3}}, 0)
+	if n.Role() != Unattached {
+		t.Errorf("role: got %v, want %v", n.Role(), Unattached)
+	}
+}

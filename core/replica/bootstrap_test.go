@@ -8,6 +8,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage"
+	"barnabas/core/task"
 	"barnabas/sim/simworld"
 )
 
@@ -128,5 +129,18 @@ func TestDivergenceInRemoteRecordsKeepsTheLogStart(t *testing.T) {
 	if l := p.Log; l.Start() != 1 || l.End() != 1 || p.HighWatermark() != 1 || p.manager.DataLosses() != 1 {
 		t.Errorf("log [%d, %d), high watermark %d, %d data losses; want [1, 1), 1, 1",
 			l.Start(), l.End(), p.HighWatermark(), p.manager.DataLosses())
+	}
+}
+
+// An empty log must not take the zero values of a failed request for offset 0 in epoch 0.
+func TestTieredEndOfAnUnreachableLeaderIsAnError(t *testing.T) {
+	machine, p, attempts := newBootstrappingFollower(t)
+	var err error
+	machine.Do(func() {
+		p.manager.env.Loop.Go("list offsets", func(t *task.Task) { _, _, err = (*attempts)[0].LeaderTieredEnd(t) })
+	})
+	machine.Kernel.Run(machine.Kernel.Now().Add(time.Second))
+	if !errors.Is(err, protocol.ErrBrokerNotAvailable) {
+		t.Errorf("error: got %v, want BROKER_NOT_AVAILABLE", err)
 	}
 }

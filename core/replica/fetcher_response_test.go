@@ -249,3 +249,26 @@ func TestDivergenceAfterARebuildIsSetAsideAsCommitted(t *testing.T) {
 		t.Errorf("set aside: got %+v, want committed records", items)
 	}
 }
+
+// The logs were compared only for the epoch of the fetch (rule S8).
+func TestFollowerAppendsNoBatchOfALaterEpoch(t *testing.T) {
+	machine, p := newFollower(t)
+	row := protocol.NewFetchPartitionData()
+	row.Records.Bytes = slices.Concat(record.Empty(1, 2, p.epoch), record.Empty(2, 3, p.epoch+1))
+	machine.Do(func() { respond(p, row, 1) })
+	if got := p.Log.End(); got != 2 {
+		t.Errorf("log end offset: got %d, want 2", got)
+	}
+}
+
+func TestRestartedLogKeepsOnlyAValidLastDeletedEpoch(t *testing.T) {
+	for sent, want := range map[int32]record.LeaderEpoch{-2: -1, -1: -1, 0: 0, 4: 4, 5: -1} {
+		machine, p := newFollower(t)
+		row := protocol.NewFetchPartitionData()
+		row.ErrorCode, row.LogStartOffset, row.LastDeletedEpoch = protocol.ErrOffsetOutOfRange, 9, sent
+		machine.Do(func() { respond(p, row, 1) })
+		if got := p.Log.Epochs().Before(); got != want {
+			t.Errorf("last deleted epoch after the leader sent %d: got %d, want %d", sent, got, want)
+		}
+	}
+}

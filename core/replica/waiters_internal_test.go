@@ -43,3 +43,19 @@ func TestNotifiedWatchersDoNotAccumulate(t *testing.T) {
 		t.Errorf("watchers on the list: got %d, want at most %d", got, watchersMin)
 	}
 }
+
+func TestWatcherThatRegistersAgainIsNotPruned(t *testing.T) {
+	var list watcherList
+	notifications := 0
+	w := &Watcher{Notify: func() { notifications++ }}
+	for _, others := range []int{0, watchersMin} {
+		list.add(w)
+		for range others {
+			list.add(&Watcher{Notify: func() {}})
+		}
+		list.wake()
+	}
+	if notifications != 2 {
+		t.Errorf("notifications: got %d, want 2", notifications)
+	}
+}

@@ -1,0 +1,51 @@
+package raft
+
+import (
+	"testing"
+
+	"barnabas/core/record"
+)
+
+// The replica's records may have diverged, so its offset must not count toward a majority.
+func TestFetchThatNeedsASnapshotCommitsNothing(t *testing.T) {
+	n, follower := electLeader(t)
+	m, committed := n.log.(*member), n.Committed()
+	m.log = append(m.log, entry{epoch: m.LastEpoch()})
+	m.start, m.durableEnd = int(committed), len(m.log)
+	a := n.HandleFetch(Fetch{
+		Epoch: n.state.Epoch, Replica: follower.options.ID, Offset: m.End(), LastEpoch: m.EpochBeforeStart() - 1,
+	})
+	if !a.NeedsSnapshot || n.Committed() != committed {
+		t.Errorf("needs a snapshot, committed: got %t, %d, want true, %d", a.NeedsSnapshot, n.Committed(), committed)
+	}
+}
+
+// newFollower returns a node that follows node 2 in epoch 3, with an uncommitted record of epoch 2.
+func newFollower(t *testing.T) *Node {
+	c := newCluster(t, 3, 1)
+	m := c.members[0]
+	m.disk = disk{state: State{Epoch: 3, LeaderID: 2, VotedID: NoVoter}, log: []entry{{2, 1}}}
+	c.start(m)
+	return m.node
+}
+
+func TestOnlyTheHighWatermarkOfTheCurrentEpochCommits(t *testing.T) {
+	for epoch, want := range map[int32]record.Offset{2: 0, 3: 1, 4: 0} {
+		n := newFollower(t)
+		n.UpdateCommitted(epoch, 1)
+		if got := n.Committed(); got != want {
+			t.Errorf("committed after a high watermark of epoch %d: got %d, want %d", epoch, got, want)
+		}
+	}
+}
+
+func TestObserverStopsFetchingFromAnUnresponsiveLeader(t *testing.T) {
+	n := newFollower(t)
+	n.SetVoters([]Voter{{ID: 2}, {ID: 3}}, 0)
+	for range n.options.FetchTicks {
+		n.Tick()
+	}
+	if leader, _, ok := n.NextFetch(); ok {
+		t.Errorf("got a fetch for node %d, want none", leader)
+	}
+}
