@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -308,5 +309,29 @@ func TestWritebackThatMissesAFileTakesItsBatchesOffline(t *testing.T) {
 	r.checkpoint()
 	if got := r.replica(0).CorruptRanges(); len(got) != 1 || got[0][0] != 0 {
 		t.Errorf("corrupt ranges without a reader or the scrub: got %d, want one from offset 0", got)
+	}
+}
+
+// A full disk interrupts the replacement of a removed directory before its name is synced.
+func TestInterruptedReplacementOfADirectoryBecomesDurable(t *testing.T) {
+	r, l, _ := newQuarantineHarness(1, 40)
+	for range checkpointFiles {
+		r.checkpoint()
+	}
+	r.runTask(r.removePartitionDir)
+	full := r.machine.Inject(simdisk.Rule{
+		Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "partition.metadata", Times: 1, Error: env.ErrNoSpace,
+	})
+	r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, "next"), 0) })
+	r.checkpoint()
+	r.checkpoint()
+	if full.Fired != 1 || l.offsets.SyncedEnd() != 41 {
+		t.Fatalf("got %d failed writes and synced end %d, want 1 and 41", full.Fired, l.offsets.SyncedEnd())
+	}
+	if got := r.machine.DurableFiles(); !slices.Contains(got, firstFile) {
+		t.Errorf("durable files: got %q, want %s among them", got, firstFile)
+	}
+	if got, _ := r.machine.DurableBytes("data/orders-0/partition.metadata"); len(got) == 0 {
+		t.Error("partition.metadata: got no durable bytes, want the topic ID")
 	}
 }

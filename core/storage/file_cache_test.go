@@ -220,3 +220,15 @@ func TestFileOpenedDuringDropIsNotCached(t *testing.T) {
 		t.Errorf("the successor's segment has %d bytes, want %d; files: %q", len(got), len(want), r.machine.Files())
 	}
 }
+
+// No log waits for this sync, but its failure may have dropped acknowledged batches.
+func TestFailedSyncWhileFreeingDescriptorsFailsTheDirectory(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	r.appendUnsynced(t, 5000)
+	r.machine.FailSync("*.log")
+	r.step(func() { r.directory.freeDescriptors() })
+	r.advance(50 * time.Millisecond)
+	if err := r.directory.Failure(); !errors.Is(err, errSync) {
+		t.Errorf("directory failure: got %v, want a failed sync", err)
+	}
+}

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -299,5 +300,36 @@ func TestCorruptLargeAppendStaysOfflineAfterRepeatedRecovery(t *testing.T) {
 		}
 		r.advance(10 * time.Millisecond)
 		r.crash(simdisk.ProcessDeath)
+	}
+}
+
+func TestShutdownThatCannotSyncLargeAppendsIsUnclean(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	r.appendUnsynced(t, 5000)
+	r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpSync), Files: "*.log", Times: 1})
+	if err := r.stop(); !errors.Is(err, errSync) {
+		t.Errorf("Close: got %v, want a failed sync", err)
+	}
+	r.reopen()
+	if r.directory.NoLossDetected() {
+		t.Error("NoLossDetected after a power loss: got true, want false")
+	}
+}
+
+// Writeback would copy a corrupt payload over the intact last block of the segment file.
+func TestCorruptPayloadOfAFiledEntryIsIgnored(t *testing.T) {
+	batch := newBatch(0, 1, 0, "intact")
+	h := mustParseHeader(batch)
+	for _, c := range []struct{ payload, want []byte }{{batch, batch}, {make([]byte, len(batch)), nil}} {
+		r := newHarness(1, simdisk.PosixMin)
+		d := r.mustOpen()
+		r.step(func() {
+			l := newLog(d, 1, topic, 0, "orders-0")
+			batches := []batchInfo{{end: h.EndOffset(), bytes: uint32(h.Length)}}
+			e := encodeLargeAppendEntry(nil, &logSegment{}, true, batches, batch)
+			if err := l.replayer().replayFiled(&e, c.payload); err != nil || !bytes.Equal(l.lastBlock.synced, c.want) {
+				t.Errorf("last block: got %x and error %v, want %x", l.lastBlock.synced, err, c.want)
+			}
+		})
 	}
 }

@@ -425,3 +425,15 @@ func TestLogFitsItsSizeClass(t *testing.T) {
 		t.Errorf("size of Log: got %d, want at most %d", got, want)
 	}
 }
+
+func TestClosedLogFillsNoOffsetGap(t *testing.T) {
+	r, l, _ := newQuarantineHarness(1, 40)
+	if err := r.stop(); err != nil {
+		t.Fatal(err)
+	}
+	r.step(func() {
+		if end, err := l.AppendAsFollower(newBatch(50, 1, 0, "v")); end != 40 || !errors.Is(err, ErrStopping) {
+			t.Errorf("got log end %d and error %v, want 40 and %v", end, err, ErrStopping)
+		}
+	})
+}

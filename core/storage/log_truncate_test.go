@@ -43,3 +43,16 @@ func TestACutAtAStartInsideABatchEmptiesTheLog(t *testing.T) {
 		}
 	})
 }
+
+// A follower that stayed at its log start offset would never fetch the leader's records below it.
+func TestTruncationBelowTheStartRestartsTheLog(t *testing.T) {
+	r, l, _ := newQuarantineHarness(1, 40)
+	r.step(func() { l.AdvanceStart(20) })
+	if err := r.truncateGuarded(l, 10); err != nil {
+		t.Fatal(err)
+	}
+	r.advance(time.Second)
+	if l = r.reopenLog(); l.Start() != 10 || l.End() != 10 {
+		t.Errorf("the log is [%d,%d), want [10,10)", l.Start(), l.End())
+	}
+}

@@ -3,11 +3,13 @@ package storage
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/removal"
@@ -249,5 +251,33 @@ func TestCopyDoesNotReuseTheNameOfAnEarlierProcess(t *testing.T) {
 	}
 	if !bytes.Contains(r.quarantinedBytes(QuarantineCommitted), all[len(all)*3/4:]) {
 		t.Errorf("the first copy is gone: %+v", r.directory.Quarantined())
+	}
+}
+
+func TestLeftoverThatCannotBeSetAsideIsKept(t *testing.T) {
+	const path = "data/orders-0/00000000000000000040.log"
+	r, l, _ := newQuarantineHarness(1, 40)
+	r.checkpoint()
+	if err := r.machine.Create(path, newBatch(40, 1, 0, "only copy")); err != nil {
+		t.Fatal(err)
+	}
+	r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpRename), Error: env.ErrNoSpace})
+	r.runTask(func(s *task.Task) {
+		if err := l.dir.sweep(s); !errors.Is(err, env.ErrNoSpace) {
+			t.Errorf("sweep: got %v, want a full disk", err)
+		}
+	})
+	if !slices.Contains(r.machine.Files(), path) {
+		t.Errorf("%s was deleted", path)
+	}
+}
+
+// Kafka deduplicates with the exported producer snapshot, whose offset is that of no segment.
+func TestProducerSnapshotIsNotALeftover(t *testing.T) {
+	_, l, _ := newQuarantineHarness(1, 40)
+	for extension, want := range map[string]bool{".snapshot": false, ".index": true} {
+		if got := l.dir.isLeftover("00000000000000000040" + extension); got != want {
+			t.Errorf("isLeftover for %s: got %t, want %t", extension, got, want)
+		}
 	}
 }

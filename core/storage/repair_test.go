@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"barnabas/core/env"
 	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -428,5 +429,48 @@ func TestRepairSkipsIntactAndReplacedSegments(t *testing.T) {
 	})
 	if len(l.corrupt) != 1 || l.corrupt.At(3) == nil || intact.Met > 0 {
 		t.Errorf("got the corrupt ranges %v and %d reads of an intact segment, want offset 3 and none", l.corrupt, intact.Met)
+	}
+}
+
+// The saved blocks may be the only intact copy, and a later start would write them over newer data.
+func TestOpenFailsUntilSavedBlocksAreRestored(t *testing.T) {
+	r, _, all := newQuarantineHarness(1, 40)
+	r.checkpoint()
+	r.crash(simdisk.PowerLoss)
+	name, blocks := strings.TrimPrefix(firstFile, "data/"), []blockWrite{{0, all[:env.BlockBytes]}}
+	r.replaceFile("data/"+repairBlocksFile, encodeSavedBlocks(name, int64(len(all)), blocks))
+	r.machine.Flip(firstFile, 100)
+	r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpOpen), Files: firstFile, Times: 1})
+	if err := r.open(); !errors.Is(err, env.ErrIO) {
+		t.Fatalf("Open: got %v, want an I/O error", err)
+	}
+	if !bytes.Equal(readLogBytes(r, r.reopenLog()), all) {
+		t.Error("the log's records have changed")
+	}
+}
+
+// A patch in a file whose name is not durable could vanish after the range is marked as repaired.
+func TestRepairStopsIfTheNameOfANewFileCannotBeSynced(t *testing.T) {
+	r, _ := newReplicaPair(t, 0)
+	r.batchAt(r.replica(0), 3) // finds the corruption
+	r.advance(time.Second)
+	r.runTask(func(s *task.Task) {
+		mustWait(s, r.directory.env.Disk.Remove(firstFile))
+		r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpSyncDir), Files: "data/orders-0", Times: 1})
+		if err := r.replica(0).Repair(s, r.donors(new(int), 1)); !errors.Is(err, errSync) {
+			t.Errorf("Repair: got %v, want a failed sync", err)
+		}
+	})
+}
+
+func TestRepairRejectsABatchThatExtendsIntoTheNextEpoch(t *testing.T) {
+	r, l, _ := newQuarantineHarness(1, 40)
+	r.step(func() { mustAppendAsLeader(l, newBatch(0, 2, 1, "next"), 1) })
+	attempt := &repair{guard: l.guard()}
+	for count, want := range map[int]int{2: 1, 3: 0} {
+		headers, err := attempt.verify(newBatch(38, count, 0, "v"), repairRequest{from: 38, end: 42})
+		if len(headers) != want || err != nil {
+			t.Errorf("%d records: got %d accepted batches and error %v, want %d", count, len(headers), err, want)
+		}
 	}
 }

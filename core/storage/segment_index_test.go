@@ -164,3 +164,20 @@ func TestAnInvalidIndexPrefixIsNotUsed(t *testing.T) {
 		})
 	}
 }
+
+// The segment file has no batch at the position of a lost one, so a read must not start there.
+func TestRebuiltIndexOmitsLostBatches(t *testing.T) {
+	for _, isLost := range []bool{false, true} {
+		r, l, _ := newQuarantineHarness(1, 40)
+		r.runTask(func(s *task.Task) {
+			for i := range l.tail {
+				l.tail[i].lost = isLost
+			}
+			x := newIndex(0, &l.config)
+			err := l.indexer().complete(s, l.segments[0], x, l.guard())
+			if _, _, hasEntry := x.Lookup(l.End()); hasEntry == isLost || err != nil {
+				t.Errorf("lost batches %t: index has an entry: %t, error %v", isLost, hasEntry, err)
+			}
+		})
+	}
+}

@@ -67,3 +67,33 @@ func checkSuccessorFiles(t *testing.T, successor string) {
 		}
 	}
 }
+
+// A task that still opens a dropped log's files by name must not reach those of a successor.
+func TestDroppedDirectoryKeepsItsNameWhileInUse(t *testing.T) {
+	for name, use := range map[string]func(*task.Task, *Log) error{
+		"index prefix": func(s *task.Task, l *Log) error { return l.indexer().extendPrefix(s, l.segments[0]) },
+		"sync": func(s *task.Task, l *Log) error {
+			l.segments[0].unsynced = true
+			return l.syncer.sync(s, nil)
+		},
+	} {
+		r, l, _ := newQuarantineHarness(1, 40)
+		r.checkpoint()
+		d := r.directory
+		r.step(func() {
+			d.files.closeIdle(false)
+			d.files.disk = &slowOpenDisk{d.files.disk, r.loop, time.Second}
+			r.loop.Go(name, func(s *task.Task) { _ = use(s, l) })
+		})
+		r.advance(time.Millisecond)
+		r.step(func() { d.Drop(l) })
+		r.advance(500 * time.Millisecond)
+		if !slices.Contains(r.machine.Files(), firstFile) {
+			t.Errorf("%s: the directory was renamed while in use", name)
+		}
+		r.advance(time.Second)
+		if slices.Contains(r.machine.Files(), firstFile) {
+			t.Errorf("%s: the directory was not renamed afterward", name)
+		}
+	}
+}

@@ -1,0 +1,34 @@
+package storage
+
+import (
+	"testing"
+
+	"barnabas/core/env"
+	"barnabas/core/protocol"
+	"barnabas/core/task"
+	"barnabas/sim/simdisk"
+)
+
+// Callers delete the metadata records that a snapshot covers once WriteSnapshot has succeeded.
+func TestWrittenSnapshotIsDurable(t *testing.T) {
+	for _, hasPartialFile := range []bool{false, true} {
+		r := newHarness(1, simdisk.PosixMin)
+		d, snapshot := r.mustOpen(), MetadataSnapshot{End: 54, Epoch: 3}
+		path := "data/__cluster_metadata-0/" + snapshot.String()
+		r.runTask(func(s *task.Task) {
+			l := d.Create(protocol.MetadataTopicID(), 0, "__cluster_metadata-0")
+			if hasPartialFile {
+				if err := l.dir.create(s); err != nil {
+					t.Error(err)
+				}
+				mustWait(s, d.env.Disk.Open(path+partialSuffix, env.OpenNew)).Close()
+			}
+			if err := l.WriteSnapshot(s, snapshot, []byte("metadata")); err != nil {
+				t.Errorf("partial file %t: %v", hasPartialFile, err)
+			}
+		})
+		if got, _ := r.machine.DurableBytes(path); string(got) != "metadata" {
+			t.Errorf("partial file %t: durable bytes: got %q, want the snapshot", hasPartialFile, got)
+		}
+	}
+}
