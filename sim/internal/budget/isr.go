@@ -42,7 +42,9 @@ func (u *Budget) IsLastIntactMember(b *view.Broker) bool {
 // log would win. With a higher minimum, this broker stays in the ELR and leads when it returns.
 // Two such members always suffice, because a log comparison waits for no third (rule S10).
 func (u *Budget) sharesISRWithLoss(b *view.Broker) bool {
-	hasLost := func(other *view.Broker) bool { return other.ID != b.ID && other.LostAckedData && !u.hasRecovered(other) }
+	hasLost := func(other *view.Broker) bool {
+		return other.ID != b.ID && other.LostAckedData && !u.hasRecovered(other)
+	}
 	return u.AnyBroker(hasLost) && u.AnyPartition(func(p *metadata.Partition) bool {
 		return p.IsInISR(b.ID) && u.countOf(p.ISR, hasLost) >= min(u.minISR(p), 2)
 	})
