@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"barnabas/sim/simdisk"
 )
 
 // newCrashedBroker returns node 1, whose segments have five records of topic t, and its journal a sixth.
@@ -87,4 +89,22 @@ func TestRebuildIsRejected(t *testing.T) {
 	}
 	n.removeFiles("data/__cluster_metadata-0/")
 	n.expectStartError("no topic is known")
+}
+
+// The second batch has only zeros in that block, so its checksum holds without the block.
+func TestRebuildEndsALogAtAnUnreadableBlock(t *testing.T) {
+	c := newClusterOfOneVoter(t, 1)
+	n := c.nodes[0]
+	c.createAssigned("t", 1)
+	c.produceAll("t", 0, 1)
+	c.produce("t", string(make([]byte, 10_000)))
+	c.stop(n)
+	n.crash(false)
+	n.machine.Disk.Unreadable(simdisk.Target{Path: "data/t-0/00000000000000000000.log", Block: 1})
+	n.requestRebuild()
+	n.start()
+	c.awaitAllReady()
+	if got := c.consume("t"); len(got) != 1 {
+		t.Errorf("records: got %d, want 1", len(got))
+	}
 }

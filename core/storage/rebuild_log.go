@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/knob"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/removal"
@@ -109,7 +110,11 @@ func (li logImporter) measure(t *task.Task, s *logSegment, later []*logSegment, 
 		return base == s.end || s.mayHaveGaps && s.end < base && base <= gapsEnd
 	}
 	isCompacted := s.hasGenerationName || s.mayHaveGaps
-	err = eachIntactBatchIn(t, file, 0, size, func(h *record.Header, p []byte, at int64) {
+	readable, err := readablePrefix(t, file, size) // a batch may be intact with zeros for an unreadable block
+	if err != nil {
+		return err
+	}
+	err = eachIntactBatchIn(t, file, 0, readable, func(h *record.Header, p []byte, at int64) {
 		if at == int64(s.size) && canFollow(h.BaseOffset) {
 			s.size, s.end = s.size+uint32(len(p)), h.EndOffset()
 		}
@@ -122,6 +127,25 @@ func (li logImporter) measure(t *task.Task, s *logSegment, later []*logSegment, 
 		l.compaction.offsetMapEnd = max(l.compaction.offsetMapEnd, s.end)
 	}
 	return err
+}
+
+// readablePrefix returns the position of a file's first unreadable block, or its size.
+func readablePrefix(t *task.Task, file env.File, size int64) (int64, error) {
+	p := make([]byte, min(size, int64(knob.ScanBytes.Of(nil))))
+	for at := int64(0); at < size; {
+		_, err := file.ReadAt(p, at).Wait(t)
+		switch {
+		case err == nil:
+			at += int64(len(p))
+		case !errors.Is(err, env.ErrIO):
+			return 0, err
+		case len(p) > env.BlockBytes:
+			p = p[:env.BlockBytes]
+		default:
+			return at, nil
+		}
+	}
+	return size, nil
 }
 
 // longestChain returns the adjacent segments that reach furthest from the first offset, and the rest.
