@@ -249,7 +249,7 @@
 //   - A broker's replacement by another machine that has a copy of its disk.
 //   - A removed file that returns after a power loss with another file's data, as on ext4 with
 //     data=writeback. "just power-cut" mounts that.
-//   - Days of uptime. Only wall clocks jump, so a timer of a day never fires.
+//   - Days of uptime. Only wall clocks jump, so a long timer fires only if it is a knob.
 //
 // # Excuses
 //
