@@ -65,7 +65,7 @@ func (c *checker) checkAcknowledged(campaigns []campaign) {
 				idle++
 			}
 		}
-		if 10*idle > len(one.seeds) {
+		if isBelowShare(len(one.seeds)-idle, len(one.seeds), 90) {
 			c.failf("%s: %d of %d seeds acknowledged no record", one.profile, idle, len(one.seeds))
 		}
 	}
@@ -86,7 +86,7 @@ func (c *checker) checkActiveChecks(campaigns []campaign) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(percents)) {
-		if seeds := applicable[name]; seeds == 0 || 100*active[name] < percents[name]*seeds {
+		if seeds := applicable[name]; isBelowShare(active[name], seeds, percents[name]) {
 			c.failf("%s: active in %d of %d seeds, but min-active-checks.txt requires %d%%", name, active[name], seeds, percents[name])
 		}
 	}

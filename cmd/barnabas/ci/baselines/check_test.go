@@ -10,7 +10,7 @@ import (
 
 const passingCampaign = `{"seed":1,"acked":5,"violations":[{"signature":"known"},{"signature":"consequence"}]}
 {"summary":{"seeds":1,"sometimes_missed":["rare"],"pairs":[{"feature":"f","fault":"kill","seeds":1}],` +
-	`"checks":[{"check":"Listed","applicable":10,"active":5,"evaluated":100,"enforced":60},{"check":"Other","applicable":10,"active":8}]}}
+	`"checks":[{"check":"Listed","applicable":100,"active":49,"evaluated":100,"enforced":60},{"check":"Other","applicable":100,"active":79}]}}
 `
 
 var passingFiles = map[string]string{
@@ -32,8 +32,8 @@ func TestEachShortfallFails(t *testing.T) {
 		{swarm, `"known"`, `"new"`, "--profile swarm --seed 1 has a violation: new"},
 		{swarm, `"seeds":1,"some`, `"seeds":2,"some`, "incomplete after 1 seeds"},
 		{swarm, `"acked":5`, `"acked":0`, "1 of 1 seeds acknowledged no record"},
-		{swarm, `"active":5`, `"active":4`, "Listed: active in 4 of 10 seeds"},
-		{swarm, `"active":8`, `"active":7`, "Other: active in 7 of 10 seeds"},
+		{swarm, `"active":49`, `"active":34`, "Listed: active in 34 of 100 seeds"},
+		{swarm, `"active":79`, `"active":66`, "Other: active in 66 of 100 seeds"},
 		{"min-active-checks.txt", "\n", "\nAbsent 0\n", "Absent: active in 0 of 0 seeds"},
 		{"min-active-checks.txt", " 50", "", "want a number in column 2"},
 		{swarm, `"enforced":60`, `"enforced":59`, "Listed: enforced in 59 of 100 evaluations"},
