@@ -47,4 +47,15 @@
 // and memory-mapped views. names_windows.go says where Windows falls short of POSIX.
 //
 // Store is independent of the above. It is the object store for file:// URLs.
+//
+// # Defaults
+//
+// disk.backend=auto uses io_uring if the broker has pollers, and Linux 6.1 or later permits it;
+// containers often do not. It saves CPU on small direct reads (BenchmarkDirectRead in net/server),
+// and makes no difference for large writes.
+//
+// read.cache.bytes is 0, because the page cache serves repeated reads (BenchmarkRealReadCache).
+//
+// Partition logs are not preallocated, and have one write in flight. Consecutive writes share a
+// block, so waiting batches are merged instead.
 package disk

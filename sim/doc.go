@@ -160,6 +160,16 @@
 // and intact on all replicas, which in 2,401 patterns is every batch. No intact copy may change,
 // and no fetch may return other bytes than were stored.
 //
+// An uncommitted batch that only the last member of the ISR and ELR has cannot be repaired. The
+// broker cannot prove that it was uncommitted, so it must ask for "cluster accept-loss" (rule S32).
+// Only a disaster continues such a run.
+//
+// # Call sites and absences
+//
+// The fault call-sites identifies each disk operation by its stack. At each chosen site, it fails
+// or delays the operation, or crashes the broker, so rare sites are hit as often as frequent ones.
+// In an absence, a node misses many leader epochs and snapshots, while records expire.
+//
 // # Compound faults
 //
 // A plan with the line compound gets combinations that the fault budget otherwise vetoes. The
@@ -264,7 +274,7 @@
 // "sim run --checks" shows how often each check was evaluated and excused, and in how many seeds it
 // was active: able to fail at least once. The nightly run requires 80% of the seeds that have the
 // check's feature (testdata/campaign/min-active-checks.txt). It also has floors for the share of
-// evaluations that are enforced (min-enforced-checks.txt); docs/SIMULATOR.md has the measured ones.
+// evaluations that are enforced (min-enforced-checks.txt).
 // The register- checks that need metadata offsets cover recreated topics; the simulator reads the
 // offsets from the broker.
 //
@@ -330,6 +340,38 @@
 // no scenarios. Faults, workloads and checks adapt as if the seed had chosen that value. Values
 // that the simulator never chooses, such as long timeouts, can fail progress checks. With
 // durability=replicated, only compound plans have a share group workload.
+//
+// # Where to add
+//
+// A fault: its syntax in sim/plan/fault.go, a type that declares its effect in
+// sim/internal/nemesis, a row in that package's encoding.go, and its frequency in
+// sim/internal/swarm. The budget (sim/internal/budget/rules.go) must leave one intact copy of each
+// acknowledged record (rule O3). The budget needs a new rule only for a new kind of harm.
+//
+// A workload: a plan type and a Start function; "go doc barnabas/sim/internal/workload" has an
+// example.
+//
+// A scenario: a function listed in its package's All ("go doc barnabas/sim/scenario"). Its model
+// must not call the code that it checks. Show that a few hundred seeds are clean and that it finds
+// a bug.
+//
+// An invariant: a check in sim/internal/check, sim/ledger, linearizability or a package's audit.go.
+// A checker is a type with its own state, and only reads sim/internal/view. A check that must drive
+// the run is a phase, in sim/phase_*.go. Add a row to sim/internal/invariant/table.go, list it in
+// docs/CLAIMS.md, and add a mutant that violates it. Pair a safety invariant with its mutant in
+// sim/testdata/campaign/invariant-mutants.txt.
+//
+// A coverage probe or a buggify point: one line in core/internal/coverage, and a call of
+// coverage.Hit or coverage.Chance. Plans and generated seeds then use its name.
+//
+// A hook in core.Options: connect it in sim/observer_host.go, whose test fails until then.
+//
+// A mutant: a declaration in core/internal/planted and a separate statement, "if
+// mutant.On(planted.Name) { … }", which compiles away without the mutants tag. A body of more than
+// a statement and a return goes into the package's mutants.go. "barnabas sim mutation --mutant NAME
+// --trials 3" must find it with a check outside its package. Name it in a plan that detects it. If
+// it models a public ticket, add a row to cmd/barnabas/ci/mutants/tickets.go and run "just tickets
+// NAME".
 //
 // # Rules
 //

@@ -1,8 +1,3 @@
-// Package viewer is the back end of the page of "barnabas sim view" and of the playground. It records
-// a run once, and then describes any instant of it. A branch is a new run of the plan with more faults.
-//
-// The package is importable only because those programs lie outside the directory sim. Its JSON
-// messages belong to the page of the same build, and may change. Other programs should use sim.Record.
 package viewer
 
 import (

@@ -1,12 +1,3 @@
-// Package availability is the model that says whether a partition, a coordinator or the controller
-// must serve, and if not, what blocks it. Progress checks ask it instead of interpreting faults.
-//
-// Its inputs are plain data: the causes that faults record (package excuse), the committed metadata,
-// and which nodes follow the active controller. It calls no broker code.
-//
-// Each question names the nodes and links that a service depends on, and only a fault there blocks
-// it. The other voters matter only to a node that has lost contact with the controller. Every
-// question is about a period that ends now.
 package availability
 
 import (

@@ -1,0 +1,20 @@
+// Package viewer is the back end of the page of "barnabas sim view" and of the playground. It records
+// a run once, and then describes any instant of it. A branch is a new run of the plan with more faults.
+//
+// The package is importable only because those programs lie outside the directory sim. Its JSON
+// messages belong to the page of the same build, and may change. Other programs should use sim.Record.
+//
+// # Limits
+//
+//   - Each scenario has its own cluster. The viewer shows the cluster that failed, or else the
+//     plan's first. A scenario cannot be branched, and a branch omits the plan's scenarios.
+//   - A recording holds 600,000 events and changes. Of a longer run, the page shows the part around
+//     the violation or --at. A branch may add 16 faults.
+//   - Group assignments are what the plan's consumers believe. Share groups, Streams groups and the
+//     groups of scenarios appear only as requests.
+//   - A row is drawn from the replica's offsets and leader epochs, and not from its bytes. So
+//     corruption appears once the broker has found it, and the gaps of compaction once that broker
+//     has compacted its own files.
+//   - A plan from a link or from "Edit plan" is limited in size, for example to one virtual minute
+//     and 9 nodes. The playground stops a run after two minutes.
+package viewer
