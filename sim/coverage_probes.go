@@ -114,6 +114,7 @@ func (r *Result) SetHit(probe int) {
 		r.Seen[probe] = true
 	} else if !r.Hit(probe) {
 		r.MoreSeen = append(r.MoreSeen, probe)
+		slices.Sort(r.MoreSeen) // some probes are hit while a map is iterated
 	}
 }
 

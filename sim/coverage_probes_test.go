@@ -24,3 +24,13 @@ func TestRunThatMissesARequiredProbeIsInconclusive(t *testing.T) {
 		t.Errorf("a misspelled probe: got %v, want a suggestion", err)
 	}
 }
+
+func TestResultIgnoresTheOrderOfHits(t *testing.T) {
+	var r Result
+	for _, probe := range []int{MarksMax + 2, MarksMax, MarksMax + 2} {
+		r.SetHit(probe)
+	}
+	if want := []int{MarksMax, MarksMax + 2}; !slices.Equal(r.MoreSeen, want) {
+		t.Errorf("hits: got %v, want %v", r.MoreSeen, want)
+	}
+}

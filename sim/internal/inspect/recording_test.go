@@ -68,8 +68,11 @@ func TestRecordingDoesNotChangeTheResult(t *testing.T) {
 			want := sim.RunPlan(p, sim.Options{})
 			recording, got := sim.Record(p, sim.Options{}, 0, math.MaxInt64)
 			got.Wall = want.Wall
-			if !reflect.DeepEqual(got, want) {
-				t.Errorf("%s, seed %d: the results differ; digest: got %x, want %x", profile, p.Seed, got.Digest, want.Digest)
+			for field, value := range reflect.ValueOf(got).Fields() {
+				wanted := reflect.ValueOf(want).FieldByIndex(field.Index)
+				if !reflect.DeepEqual(value.Interface(), wanted.Interface()) {
+					t.Errorf("%s, seed %d: %s: got %v, want %v", profile, p.Seed, field.Name, value, wanted)
+				}
 			}
 			if len(inspect.TimelineOf(recording).Batches) == 0 {
 				t.Errorf("%s, seed %d: no batch was recorded", profile, p.Seed)
