@@ -19,6 +19,7 @@ import (
 type hostState struct {
 	config          *config.Settings
 	connectionRates map[string]int // by IP address
+	lacksSession    bool           // according to its log
 }
 
 func (p *process) connectHost(o *core.Options) {

@@ -29,6 +29,9 @@ func (p *process) Enabled(e *event.Event) bool { return e.Level >= event.Info }
 
 func (p *process) Log(entry event.Entry) {
 	p.Say(entry.Text)
+	if entry.Event == event.BrokerImpaired || entry.Event == event.BrokerHealthy {
+		p.sim.hosts[p.Broker].lacksSession = slices.Contains(entry.Values, any("no-session"))
+	}
 	p.sim.nemesis.OnEvent(p.Broker, entry.Event.Name)
 }
 

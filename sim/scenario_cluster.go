@@ -115,6 +115,9 @@ func (c *scenarioCluster) pendingOnNode(id int32, whole bool) string {
 		return "is fenced"
 	case serves && c.Process(id).Image().End != c.Image().End:
 		return "has stale metadata"
+	case serves && c.sim.hosts[c.sim.machines.Broker(id)].lacksSession:
+		// A heartbeat that the broker has given up can unfence it. It may still reject writes (rule S36).
+		return "has no session"
 	}
 	return ""
 }
