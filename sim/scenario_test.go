@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 )
@@ -92,4 +93,24 @@ func TestReadingALeaderlessPartitionIsAViolation(t *testing.T) {
 		r.Read("t", 0, 0, false)
 	}))
 	wantFirstViolation(t, result, "NotInTime", Progress, "the partition has no leader")
+}
+
+// After a partition, a heartbeat that has timed out can arrive and unfence its broker.
+func TestBrokersOfACalmClusterHaveSessions(t *testing.T) {
+	result := Run(withScenario(Extensions{}, func(r *scenario.Run) {
+		for round := range 40 {
+			r.Cut(2)
+			r.Sleep(2*time.Second + time.Duration(round)*70*time.Millisecond)
+			r.Mend()
+			r.Calm()
+			r.Count(2, func(m core.Metrics) {
+				if m.Blocked["no-session"] > 0 {
+					t.Errorf("round %d: broker 2 has no session", round)
+				}
+			})
+		}
+	}))
+	if len(result.Violations) > 0 {
+		t.Errorf("violations: %v", result.Violations)
+	}
 }
