@@ -144,8 +144,8 @@ func (p *Partition) followLeaderOffsets(highWatermark, logStart int64) {
 // end offset. It runs again after each sync, because the leader sends each value only once.
 func (p *Partition) updateFollowerHighWatermark() {
 	limit := max(p.highWatermark, p.Log.DurableEnd())
-	if mutant.On(mutant.FollowerWatermarkUncapped) {
-		p.highWatermark = max(p.highWatermark, p.fetchState.leaderHighWatermark)
+	if mutant.On(mutant.FollowerWatermarkUncapped) && p.fetchState.leaderHighWatermark > limit {
+		p.highWatermark = p.fetchState.leaderHighWatermark
 	}
 	if hw := min(p.fetchState.leaderHighWatermark, p.Log.DurableEnd()); hw > p.highWatermark {
 		p.setHighWatermark(hw)
