@@ -39,6 +39,9 @@ func largeAppendViolation() (wrong error) {
 			wrong = errors.New("an assertion failed")
 		}
 	}()
+	if err := tearBlockAndTruncate(); err != nil { // the sampled crash states can miss this one
+		return err
+	}
 	for _, s := range []simdisk.Strictness{simdisk.Adversarial, simdisk.PosixMin} {
 		for _, w := range largeAppendScenarios {
 			if err := exploreLarge(w, s, 0, 48, false); err != nil {

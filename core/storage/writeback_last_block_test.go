@@ -1,11 +1,13 @@
 package storage
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"barnabas/core/record"
+	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
 
@@ -46,4 +48,26 @@ func TestTruncationDuringRepairOfTheLastBlock(t *testing.T) {
 			t.Fatalf("truncated after %v: got end offset %d and corrupt ranges %v, want 1 and none", delay, l.End(), l.CorruptRanges())
 		}
 	}
+}
+
+func TestTruncationIntoATornBlock(t *testing.T) {
+	if err := tearBlockAndTruncate(); err != nil {
+		t.Error(err)
+	}
+}
+
+// tearBlockAndTruncate ruins a log's last block, so that only the checkpoint has its batches. Those
+// that a truncation leaves must stay readable.
+func tearBlockAndTruncate() error {
+	const file = "data/orders-0/00000000000000000000.log"
+	p := newModelHarness(0, simdisk.Adversarial)
+	defer p.kernel.End()
+	if err := p.startAndRun(func(t *task.Task) error { return withLargeAppends(setUpSharedBlock)(p, t) }); err != nil {
+		return err
+	}
+	p.kill(simdisk.PowerLoss)
+	if !p.machine.Rewrite(file, func(content []byte) []byte { return make([]byte, len(content)) }) {
+		return fmt.Errorf("%s does not exist", file)
+	}
+	return p.startAndRun(func(t *task.Task) error { return truncateIntoBlock(p, t) })
 }
