@@ -7,10 +7,11 @@ import (
 )
 
 // runDisasters runs each of the plan's disasters from the final state of the run. A disaster also
-// gives a run in which a broker waits for the operator its final read.
+// gives a run in which a broker waits for the operator its final read. In black-box mode it reports
+// only panics, and runs so that the digest is the same.
 func (s *simulation) runDisasters() {
 	o := s.options
-	if s.aborted || o.LedgerOff || o.Costs || o.Weakness != "" || s.Plan.Variant != "" {
+	if s.aborted || o.Costs || o.Weakness != "" || s.Plan.Variant != "" {
 		return
 	}
 	origin := disaster.Origin{Cluster: s.machines, Layout: nemesis.LayoutOf(s.Plan), Checks: s.checks, AwaitsOperator: s.nemesis.HasGivenUp}
@@ -20,6 +21,6 @@ func (s *simulation) runDisasters() {
 		}
 		s.machines.Tracef("disaster %d begins on a copy of the cluster", seed)
 		s.kernel.Note(disaster.Run(origin, s.kernel.Random.Sub(rng.StreamDisaster, seed)))
-		s.result.EndedEarly = false
+		s.result.EndedEarly = s.result.EndedEarly && o.LedgerOff
 	}
 }

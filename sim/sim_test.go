@@ -101,6 +101,14 @@ func TestOneSeedHasOneDigest(t *testing.T) {
 	}
 }
 
+func TestDisasterHasTheSameDigestInBlackBoxMode(t *testing.T) {
+	p := producerPlan(1, time.Second)
+	p.Disasters = []uint64{1}
+	if got, want := RunPlan(p, Options{LedgerOff: true}), RunPlan(p, Options{}); got.Digest != want.Digest {
+		t.Errorf("digest: got %016x, want %016x", got.Digest, want.Digest)
+	}
+}
+
 // The determinism check must itself be able to fail.
 func TestPlantedNondeterminismIsNoticed(t *testing.T) {
 	for _, name := range Plants() {

@@ -154,10 +154,10 @@ func (d *disaster) tracef(format string, arguments ...any) {
 
 // reportf reports the first violation, which ends the disaster.
 func (d *disaster) reportf(invariant, format string, arguments ...any) {
-	if !d.hasFailed {
-		d.hasFailed = true
+	if !d.hasFailed && !d.origin.Checks.IsBlackBox { // the requirements come from the disks
 		d.origin.Checks.Report(invariant, fmt.Sprintf(format, arguments...))
 	}
+	d.hasFailed = true
 }
 
 func (d *disaster) onPanic(who string) func(cause any, stack string) {
