@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -72,10 +73,12 @@ func describeFlag(f *pflag.Flag) (synopsis, description string) {
 }
 
 // wrapLongLines wraps the lines that exceed HelpWidth. A line with columns, which are separated by
-// two or more spaces, continues under its last column.
+// two or more spaces, continues under its last column. The overflow of prose begins the next line
+// of its paragraph.
 func wrapLongLines(text string) string {
 	var b strings.Builder
-	for line := range strings.Lines(text) {
+	lines := slices.Collect(strings.Lines(text))
+	for i, line := range lines {
 		if utf8.RuneCountInString(strings.TrimSuffix(line, "\n")) <= HelpWidth {
 			b.WriteString(line)
 			continue
@@ -84,9 +87,20 @@ func wrapLongLines(text string) string {
 		if gap := strings.LastIndex(line[:maxHangingIndent], "  "); gap >= 0 {
 			indent = gap + len("  ")
 		}
-		b.WriteString(wrapAfter(line[:indent], line[indent:]))
+		wrapped := wrapAfter(line[:indent], line[indent:])
+		if i+1 < len(lines) && isProse(line) && isProse(lines[i+1]) {
+			overflow := strings.LastIndex(strings.TrimSuffix(wrapped, "\n"), "\n") + 1
+			lines[i+1] = strings.TrimSuffix(wrapped[overflow:], "\n") + " " + lines[i+1]
+			wrapped = wrapped[:overflow]
+		}
+		b.WriteString(wrapped)
 	}
 	return b.String()
+}
+
+// isProse reports whether a line has text, and neither an indent nor columns.
+func isProse(line string) bool {
+	return line != "\n" && !strings.Contains(line, "  ")
 }
 
 // wrapAfter returns prefix followed by text, wrapped at HelpWidth and aligned after the prefix. A
