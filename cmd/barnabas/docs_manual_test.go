@@ -15,7 +15,7 @@ import (
 // scenarios in sim/scenario/tiered, or scripts.
 var procedureTests = map[string]map[string]string{
 	"docs/OPERATING.md": {
-		"Install": "", "Platforms": "", "Run as a service": "", "Production checklist": "", "Monitor": "", "Logging": "",
+		"Install": "", "Run as a service": "", "Production checklist": "", "Monitor": "", "Logging": "",
 		"Size and tune": "", "Capacity": "", "Memory": "", "Lagging consumers": "", "Slow consumers": "", "Failover": "",
 		"Groups and transactions": "", "Failures": "", "Too many producers": "", "Too much client state": "", "A long outage with compacted topics": "",
 

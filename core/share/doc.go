@@ -37,6 +37,10 @@
 //   - Without a key, in a compacted topic, it is keyed TOPIC-PARTITION@OFFSET.
 //   - A timestamp that is out of range becomes the current time.
 //
+// The headers are __dlq.errors.topic, .partition, .offset, .group, .delivery.count and .message.
+// The last reads "REASON; member ID had it last", with a reason such as "rejected", "released",
+// "lock ended" or "member gone". Kafka writes a fixed text for each cause instead.
+//
 // While the dead-letter topic is unavailable, missing or not enabled, the broker logs the reason
 // and retries every second, whereas Kafka drops the dead letter. Waiting records count toward
 // share.partition.max.record.locks.

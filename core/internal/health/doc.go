@@ -17,4 +17,7 @@
 //
 // A disk that completes a write within each session timeout is slow, and moves nothing. Neither does
 // a fault that affects only reads or a single file, while the journal makes progress.
+//
+// A hung broker keeps the partitions that have no other in-sync replica, and so stays unfenced.
+// Until it recovers, changes of ACLs and quotas take effect on the other brokers, but time out.
 package health

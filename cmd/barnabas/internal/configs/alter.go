@@ -125,7 +125,9 @@ const alterHelp = `Changes the configs of topics (--topic), groups (--group), br
 (--all-brokers) without a restart. A group does not have to exist yet.
 
 With --loggers, the configs are log levels, such as --set root=DEBUG or --set replica=WARN. They
-last until the broker restarts, and --all-brokers changes each running broker.
+last until the broker restarts, and --all-brokers changes each running broker. A logger without its
+own level follows root. The change needs AlterConfigs on the cluster. For a dedicated controller,
+use kafka-configs --bootstrap-controller --entity-type broker-loggers, which needs ClusterAction.
 
 Exit codes: 0 success, 1 at least one change failed (see stderr), 2 usage error.
 `

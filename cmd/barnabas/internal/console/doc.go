@@ -14,5 +14,8 @@
 // process of its own, the limits are up to 16 times as high. A search reads at most 16 MiB of a
 // value, and pauses after 50 matches.
 //
+// Events are differences between samples, so repairs by brokers in other processes can be missed.
+// Charts keep ten minutes, and the timeline keeps 200 events of each kind.
+//
 // A console that only --dev has enabled sends no requests before its first visit.
 package console
