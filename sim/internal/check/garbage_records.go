@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"barnabas/core/metadata"
@@ -68,8 +67,9 @@ func (g *Garbage) findState(topic string, records map[int64]servedRecord) string
 
 // splitStateKey returns the record type, and the group ID or transactional ID.
 func splitStateKey(key []byte) (kind int16, id string) {
-	r := kbin.Reader{Src: key}
-	return r.Int16(), r.String()
+	var prefix kmsg.GroupMetadataKey // every key begins with these fields
+	_ = prefix.ReadFrom(key)         // missing fields stay zero
+	return prefix.Version, prefix.Group
 }
 
 // hasLongSession reports whether a member of a classic group may outlast GarbageTimeout.
