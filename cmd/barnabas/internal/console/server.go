@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"barnabas/cmd/barnabas/internal/client"
-	"barnabas/cmd/barnabas/internal/monitor"
+	"barnabas/cmd/barnabas/internal/httpguard"
 	"barnabas/net/fault"
 	"barnabas/net/registry/serde"
 )
@@ -85,8 +85,8 @@ func serve(l net.Listener, o Options) *Server {
 	}
 	s.URL = page.String()
 	s.server = http.Server{
-		Handler:           monitor.CheckHost(o.Listen, l.Addr(), s.console.routes(g)),
-		ConnState:         monitor.LimitConnections(),
+		Handler:           httpguard.CheckHost(o.Listen, l.Addr(), s.console.routes(g)),
+		ConnState:         httpguard.LimitConnections(),
 		ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 30 * time.Second, WriteTimeout: 2 * time.Minute,
 		IdleTimeout: 30 * time.Second, MaxHeaderBytes: 128 << 10, // a URL may hold the longest group ID
 	}

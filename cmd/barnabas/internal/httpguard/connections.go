@@ -1,4 +1,6 @@
-package monitor
+// Package httpguard has the protections that all HTTP servers of the binary share. It imports only
+// the standard library, because research programs depend on it through the simulation viewer.
+package httpguard
 
 import (
 	"crypto/tls"
@@ -8,8 +10,8 @@ import (
 	"sync"
 )
 
-// maxConnections bounds the open connections. Each takes a descriptor, which storage may need.
-const maxConnections = 32
+// MaxConnections bounds the open connections. Each takes a descriptor, which storage may need.
+const MaxConnections = 32
 
 // connections enforces a limit by closing an old connection for each new one. If new ones
 // waited instead, idle clients could make /livez time out and have a healthy broker restarted.
@@ -24,8 +26,8 @@ type connection struct {
 	isActive bool // a request is being served
 }
 
-// LimitConnections returns an http.Server.ConnState hook that enforces maxConnections.
-func LimitConnections() func(net.Conn, http.ConnState) { return LimitConnectionsTo(maxConnections) }
+// LimitConnections returns an http.Server.ConnState hook that enforces MaxConnections.
+func LimitConnections() func(net.Conn, http.ConnState) { return LimitConnectionsTo(MaxConnections) }
 
 // LimitConnectionsTo is LimitConnections with another limit.
 func LimitConnectionsTo(limit int) func(net.Conn, http.ConnState) {

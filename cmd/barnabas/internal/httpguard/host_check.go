@@ -1,4 +1,4 @@
-package monitor
+package httpguard
 
 import (
 	"net"
@@ -19,7 +19,7 @@ func CheckHost(configured string, bound net.Addr, next http.Handler) http.Handle
 	machine, _ := os.Hostname()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host := hostOf(r.Host)
-		if isHealthCheck(r) || isLocalName(host) || host == hostOf(configured) || host == hostOf(machine) {
+		if IsHealthCheck(r) || isLocalName(host) || host == hostOf(configured) || host == hostOf(machine) {
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -38,6 +38,7 @@ func isLocalName(host string) bool {
 		strings.HasSuffix(host, ".localhost") || strings.HasSuffix(host, ".internal")
 }
 
-func isHealthCheck(r *http.Request) bool {
+// IsHealthCheck reports whether a request is a probe, which needs neither a known Host nor a token.
+func IsHealthCheck(r *http.Request) bool {
 	return r.URL.Path == "/livez" || r.URL.Path == "/readyz" || r.URL.Path == "/readyz/caught-up"
 }

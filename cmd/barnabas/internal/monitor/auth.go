@@ -5,6 +5,8 @@ import (
 	"crypto/tls"
 	"net/http"
 	"strings"
+
+	"barnabas/cmd/barnabas/internal/httpguard"
 )
 
 // Auth protects the metrics, which contain topic and group names, with TLS and a bearer token.
@@ -23,7 +25,7 @@ func (d *Auth) requireToken(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		token, isToken := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 		authenticated := isToken && subtle.ConstantTimeCompare([]byte(token), []byte(d.Token)) == 1
-		if authenticated || isHealthCheck(r) {
+		if authenticated || httpguard.IsHealthCheck(r) {
 			next.ServeHTTP(w, r)
 			return
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"barnabas/cmd/barnabas/internal/httpguard"
 	"barnabas/core"
 	"barnabas/disk"
 	listen "barnabas/net"
@@ -67,7 +68,8 @@ func Start(address, version string, b Broker, auth *Auth) (*Server, error) {
 		l = tls.NewListener(l, auth.TLS)
 	}
 	s := &Server{listener: l, usesTLS: auth != nil, done: make(chan struct{}), server: http.Server{
-		Handler: CheckHost(address, l.Addr(), auth.requireToken(handler(version, b))), ConnState: LimitConnections(),
+		Handler:           httpguard.CheckHost(address, l.Addr(), auth.requireToken(handler(version, b))),
+		ConnState:         httpguard.LimitConnections(),
 		ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 5 * time.Second,
 		WriteTimeout: 30 * time.Second, IdleTimeout: 30 * time.Second, MaxHeaderBytes: 16 << 10,
 	}}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"barnabas/cmd/barnabas/internal/client"
-	"barnabas/cmd/barnabas/internal/monitor"
+	"barnabas/cmd/barnabas/internal/httpguard"
 	"barnabas/net/registry"
 	"barnabas/net/secure"
 )
@@ -75,7 +75,7 @@ func Start(o Options) (*Server, error) {
 	}
 	s.URL = "http://" + bound.String()
 	s.server = http.Server{
-		Handler: monitor.CheckHost(o.Listen, l.Addr(), s.Registry), ConnState: monitor.LimitConnectionsTo(maxConnections),
+		Handler: httpguard.CheckHost(o.Listen, l.Addr(), s.Registry), ConnState: httpguard.LimitConnectionsTo(maxConnections),
 		ReadHeaderTimeout: 5 * time.Second, ReadTimeout: time.Minute, WriteTimeout: 2 * time.Minute,
 		IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 64 << 10,
 		ErrorLog: log.New(io.Discard, "", 0), // any peer can fail a TLS handshake

@@ -12,7 +12,7 @@ import (
 	"net/http"
 	"time"
 
-	"barnabas/cmd/barnabas/internal/monitor"
+	"barnabas/cmd/barnabas/internal/httpguard"
 	"barnabas/cmd/barnabas/internal/webpage"
 )
 
@@ -37,7 +37,7 @@ func Start(port uint16, respond func([]byte) []byte) (*Server, error) {
 	// Without a token, a link on any web page could make this process run a plan.
 	token := rand.Text()
 	s := &Server{URL: fmt.Sprintf("http://%s/#token=%s", l.Addr(), token), server: http.Server{
-		Handler: monitor.CheckHost("", l.Addr(), routes(token, respond)), ConnState: monitor.LimitConnections(),
+		Handler: httpguard.CheckHost("", l.Addr(), routes(token, respond)), ConnState: httpguard.LimitConnections(),
 		ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 30 * time.Second, IdleTimeout: 30 * time.Second,
 	}}
 	go func() { _ = s.server.Serve(l) }() // returns on Close
