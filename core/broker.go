@@ -117,7 +117,8 @@ func Open(e env.Env, o Options) *Broker {
 	}
 	b.clientState = b.newClientStateBudget()
 	b.env, b.controllerEnv = wire.WithClusterID(b.env, b.clusterID), wire.WithClusterID(b.controllerEnv, b.clusterID)
-	b.sessions.broker, b.auditLog = b, &auditLog{env: e}
+	b.sessions.init(b)
+	b.auditLog = &auditLog{env: e}
 	b.health.broker, b.health.monitor.Timeout = b, b.sessions.timeout()
 	b.guard, b.controllerGuard = b.newGuard(b.Image), b.newGuard(b.latestImage)
 	e.Loop.Go("start", func(t *task.Task) {

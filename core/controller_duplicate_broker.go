@@ -50,7 +50,7 @@ func (s *brokerSessions) isDuplicate(m *protocol.BrokerRegistrationRequest) bool
 		return true
 	case !s.isAlive(id):
 		return false
-	case s.heartbeatConns.At(id) != nil:
+	case s.heartbeatConns[id] != nil:
 		return true
 	case old.Fenced:
 		return false

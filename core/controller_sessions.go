@@ -27,18 +27,25 @@ type brokerSessions struct {
 	isChecking bool         // the timer's callback is running, and will rearm it
 	nextCheck  task.Instant // when the timer is due
 
-	heartbeatConns ordered.Map[int32, *wire.Connection]
-	suspicions     ordered.Map[int32, *suspicion]   // also on standby controllers; see suspect
-	verdicts       ordered.Map[int32, verdict]      // the last time that each broker was declared dead
-	reachable      ordered.Map[int32, reachability] // on dedicated controllers; kept across terms
-	fencing        ordered.Map[int32, bool]         // the brokers in fenceQueue
-	fenceQueue     []int32                          // brokers to fence; the leaderships of the first are being moved
-	term           int                              // counts this node's activations as controller
+	heartbeatConns map[int32]*wire.Connection
+	suspicions     ordered.Map[int32, *suspicion] // also on standby controllers; see suspect
+	verdicts       map[int32]verdict              // the last time that each broker was declared dead
+	reachable      map[int32]reachability         // on dedicated controllers; kept across terms
+	fencing        ordered.Map[int32, bool]       // the brokers in fenceQueue
+	fenceQueue     []int32                        // brokers to fence; the leaderships of the first are being moved
+	term           int                            // counts this node's activations as controller
 
 	reconnectBy ordered.Map[int32, task.Instant] // each broker's deadline for opening a heartbeat connection
 
 	lastRebalance      task.Instant // time of the last preferred leader election
 	lastPartitionCheck task.Instant // when reassignments and unclean elections were last checked
+}
+
+func (s *brokerSessions) init(b *Broker) {
+	s.broker = b
+	s.heartbeatConns = make(map[int32]*wire.Connection)
+	s.verdicts = make(map[int32]verdict)
+	s.reachable = make(map[int32]reachability)
 }
 
 func (s *brokerSessions) timeout() time.Duration {
@@ -78,7 +85,8 @@ func (s *brokerSessions) activate() {
 	now := s.broker.env.Loop.Now()
 	s.lastHeartbeat, s.lastRebalance, s.lastPartitionCheck = ordered.Map[int32, task.Instant]{}, now, now
 	s.metadataOffsets, s.shutdownOffsets = ordered.Map[int32, int64]{}, ordered.Map[int32, int64]{}
-	s.heartbeatConns, s.fencing = ordered.Map[int32, *wire.Connection]{}, ordered.Map[int32, bool]{}
+	clear(s.heartbeatConns)
+	s.fencing = ordered.Map[int32, bool]{}
 	s.fenceQueue, s.health = nil, ordered.Map[int32, reportedHealth]{}
 	s.term++
 	s.broker.controller.AwaitAllHeartbeats()

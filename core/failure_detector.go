@@ -47,13 +47,13 @@ type verdict struct {
 
 // trackConnection records a broker's heartbeat connection, and suspects the broker when it closes.
 func (s *brokerSessions) trackConnection(id int32, c *wire.Connection) {
-	if s.heartbeatConns.At(id) == c {
+	if s.heartbeatConns[id] == c {
 		return
 	}
-	s.heartbeatConns.Set(id, c)
+	s.heartbeatConns[id] = c
 	c.OnDisconnect(func() {
-		if s.heartbeatConns.At(id) == c {
-			s.heartbeatConns.Delete(id)
+		if s.heartbeatConns[id] == c {
+			delete(s.heartbeatConns, id)
 			s.expectReconnect(id, reconnectGrace)
 			if s.broker.quorum.IsLeader() {
 				s.suspect(id)
@@ -91,7 +91,7 @@ func (s *brokerSessions) suspect(id int32) {
 	s.suspicions.Set(id, c)
 	b.env.Loop.Go("probe a suspected broker", func(t *task.Task) {
 		if s.isDead(t, id, c) {
-			s.verdicts.Set(id, verdict{b.latestImage().Brokers.At(id).Epoch, b.env.Loop.Now()})
+			s.verdicts[id] = verdict{b.latestImage().Brokers.At(id).Epoch, b.env.Loop.Now()}
 			event.ControllerBrokerUnreachable.Logf(b.env.Talk,
 				"broker %d refuses connections and sends no heartbeats: fencing it and moving "+
 					"its leaderships", id)
@@ -112,7 +112,7 @@ func (s *brokerSessions) canSuspect(id int32) bool {
 	if !isRegistered || broker.Fenced || id == b.self || b.isStopped() {
 		return false
 	}
-	if v, ok := s.verdicts.Get(id); ok && v.epoch == broker.Epoch && b.env.Loop.Now().Sub(v.at) < s.timeout() {
+	if v, ok := s.verdicts[id]; ok && v.epoch == broker.Epoch && b.env.Loop.Now().Sub(v.at) < s.timeout() {
 		return false
 	}
 	if b.quorum.IsLeader() {

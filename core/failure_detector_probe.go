@@ -24,7 +24,7 @@ func (s *brokerSessions) reachableAddress(id int32) (address string, known bool)
 	if b.options.Settings.IsBroker() {
 		return b.interBrokerAddress(id)
 	}
-	r := s.reachable.At(id)
+	r := s.reachable[id]
 	return r.address, r.address != "" && r.epoch == b.brokerEpoch(id)
 }
 
@@ -35,8 +35,8 @@ func (s *brokerSessions) probeBrokers() {
 		return
 	}
 	for id, broker := range b.image.Brokers.All {
-		if r, ok := s.reachable.Get(id); !broker.Fenced && (!ok || r.epoch != broker.Epoch) {
-			s.reachable.Set(id, reachability{epoch: broker.Epoch})
+		if r, ok := s.reachable[id]; !broker.Fenced && (!ok || r.epoch != broker.Epoch) {
+			s.reachable[id] = reachability{epoch: broker.Epoch}
 			b.env.Loop.Go("probe a broker's listeners", func(t *task.Task) { s.probeListeners(t, broker) })
 		}
 	}
@@ -49,13 +49,13 @@ func (s *brokerSessions) probeListeners(t *task.Task, broker *metadata.Broker) {
 	isCurrent := func() bool { return b.brokerEpoch(broker.ID) == broker.Epoch && !b.isStopped() }
 	for isCurrent() {
 		if b.image.Brokers.At(broker.ID).Fenced {
-			s.reachable.Delete(broker.ID) // probed again when it is unfenced
+			delete(s.reachable, broker.ID) // probed again when it is unfenced
 			return
 		}
 		for _, e := range broker.EndPoints {
 			address := joinAddress(e.Host, int32(e.Port))
 			if b.probe(t, address) == nil && isCurrent() {
-				s.reachable.Set(broker.ID, reachability{broker.Epoch, address})
+				s.reachable[broker.ID] = reachability{broker.Epoch, address}
 				return
 			}
 		}

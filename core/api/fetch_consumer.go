@@ -22,20 +22,20 @@ func (f *fetchOp) serveConsumer(p partitionRead, row *protocol.FetchPartitionDat
 		f.found.mustRespond = true
 		return nil
 	}
-	f.setOffsets(p.Partition, row)
+	f.setOffsets(p.partition, row)
 	if position == positionOutOfRange {
 		return protocol.ErrOffsetOutOfRange
 	}
-	if preferred, has := f.preferredReadReplica(p.Partition, p.offset); has {
+	if preferred, has := f.preferredReadReplica(p.partition, p.offset); has {
 		row.PreferredReadReplica = preferred
 		f.found.mustRespond = true
 		return nil
 	}
-	limit := f.consumerLimit(p.Partition)
+	limit := f.consumerLimit(p.partition)
 	if f.isReadCommitted() {
-		assert.AtMost(int64(limit), row.LastStableOffset, p.Log.Name, "read_committed ends at the last stable offset")
+		assert.AtMost(int64(limit), row.LastStableOffset, p.partition.Log.Name, "read_committed ends at the last stable offset")
 	} else {
-		assert.AtMost(int64(limit), row.HighWatermark, p.Log.Name, "a consumer reads only below the high watermark")
+		assert.AtMost(int64(limit), row.HighWatermark, p.partition.Log.Name, "a consumer reads only below the high watermark")
 	}
 	if f.sessionPartition != nil {
 		f.sessionPartition.isCaughtUp = p.offset >= limit
@@ -67,11 +67,11 @@ func (f *fetchOp) readForConsumer(p partitionRead, row *protocol.FetchPartitionD
 	if f.skipsRecords(p, limit) {
 		return nil
 	}
-	if mutant.On(mutant.BatchSentAgain) && p.offset > p.Log.Start() {
+	if mutant.On(mutant.BatchSentAgain) && p.offset > p.partition.Log.Start() {
 		p.offset--
 	}
 	slice := &storage.Slice{ToSend: true, MergesEmpty: true}
-	read, readErr := logReader{f.handlers, p.Partition}.readFor(f.request, slice, p.offset, limit, p.bytesMax, f.found.bytes == 0)
+	read, readErr := logReader{f.handlers, p.partition}.readFor(f.request, slice, p.offset, limit, p.bytesMax, f.found.bytes == 0)
 	if read.isStoreFailure(readErr) {
 		row.ErrorCode, readErr = protocol.ErrKafkaStorageError, tier.ErrPending
 	}
@@ -114,8 +114,8 @@ func addAbortedTransactions(row *protocol.FetchPartitionData, read *logRead, end
 // coverGap sends an empty batch for offsets at which no records remain. The consumer would otherwise
 // never advance.
 func (f *fetchOp) coverGap(p partitionRead, row *protocol.FetchPartitionData, limit record.Offset) {
-	if end := min(p.Log.GapEnd(p.offset), limit); end > p.offset {
-		row.Records.Bytes = record.Empty(p.offset, end, p.Log.Epochs().At(p.offset))
+	if end := min(p.partition.Log.GapEnd(p.offset), limit); end > p.offset {
+		row.Records.Bytes = record.Empty(p.offset, end, p.partition.Log.Epochs().At(p.offset))
 		f.found.bytes += len(row.Records.Bytes)
 		f.found.mustRespond = true
 	}

@@ -57,7 +57,7 @@ func (f *fetchOp) read(t *task.Task) {
 
 // partitionRead is the part of a read that concerns one partition.
 type partitionRead struct {
-	*replica.Partition
+	partition *replica.Partition
 	requested *protocol.FetchPartition
 	offset    record.Offset
 	bytesMax  int
@@ -104,13 +104,13 @@ const (
 // Divergence takes precedence, because a fetcher with a longer log must learn where to truncate.
 // hasDeletedRecords is set for a follower that still has records below this log's start.
 func (p partitionRead) checkPosition(row *protocol.FetchPartitionData, hasDeletedRecords bool) fetchPosition {
-	if p.offset < p.Log.Start() {
+	if p.offset < p.partition.Log.Start() {
 		return positionOutOfRange
 	}
 	if last := record.LeaderEpoch(p.requested.LastFetchedEpoch); last >= 0 {
-		epoch, end := p.Log.Epochs().EndOf(last, p.Log.End())
+		epoch, end := p.partition.Log.Epochs().EndOf(last, p.partition.Log.End())
 		if hasDeletedRecords {
-			epoch, end = p.Log.Epochs().EndForFollower(last, p.Log.Start(), p.Log.End())
+			epoch, end = p.partition.Log.Epochs().EndForFollower(last, p.partition.Log.Start(), p.partition.Log.End())
 		}
 		if epoch < 0 {
 			return positionOutOfRange
@@ -120,7 +120,7 @@ func (p partitionRead) checkPosition(row *protocol.FetchPartitionData, hasDelete
 			return positionDiverged
 		}
 	}
-	if p.offset > p.Log.End() {
+	if p.offset > p.partition.Log.End() {
 		return positionOutOfRange
 	}
 	return positionValid
@@ -131,7 +131,7 @@ func (p partitionRead) checkPosition(row *protocol.FetchPartitionData, hasDelete
 func (f *fetchOp) skipsRecords(p partitionRead, limit record.Offset) bool {
 	switch {
 	case f.state == fetchCounting:
-		f.countRecords(p.Partition, limit)
+		f.countRecords(p.partition, limit)
 	case p.offset >= limit:
 	case p.bytesMax <= 0 && f.found.bytes > 0:
 		f.tally.recordRead(&storage.Slice{More: true}, p.bytesMax)
@@ -144,7 +144,7 @@ func (f *fetchOp) skipsRecords(p partitionRead, limit record.Offset) bool {
 // addRecords takes the result of reading a log into slice, and puts the records into row.
 func (f *fetchOp) addRecords(p partitionRead, row *protocol.FetchPartitionData, slice *storage.Slice, err error) error {
 	if errors.Is(err, storage.ErrNotInMemory) {
-		return f.addColdRead(coldRead{p.Partition, p.offset, p.bytesMax})
+		return f.addColdRead(coldRead{p.partition, p.offset, p.bytesMax})
 	}
 	f.found.slices, f.found.fromFile = append(f.found.slices, slice), f.found.fromFile || slice.FromFile
 	if err != nil {

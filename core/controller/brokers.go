@@ -169,8 +169,8 @@ func (c *Controller) Fence(id int32) []protocol.Record {
 // Each chunk continues where the previous one ended. Between chunks the broker can rejoin an ISR or
 // get new replicas, so only a chunk that has visited all its partitions fences it.
 func (c *Controller) FenceChunk(id int32, limit int) (records []protocol.Record, all bool) {
-	rest := c.unretired.At(id)
-	c.unretired.Delete(id)
+	rest := c.unretired[id]
+	delete(c.unretired, id)
 	b, ok := c.image.Brokers.Get(id)
 	if !ok || b.Fenced {
 		return nil, true
@@ -180,7 +180,7 @@ func (c *Controller) FenceChunk(id int32, limit int) (records []protocol.Record,
 			return append(records, fenceChangeRecord(b, 1)), true
 		}
 	}
-	c.unretired.Set(id, rest)
+	c.unretired[id] = rest
 	return records, false
 }
 

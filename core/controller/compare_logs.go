@@ -52,10 +52,10 @@ func (c *Controller) ReportLogs(
 func (c *Controller) CompareLogs(
 	log event.Sink, broker int32, summaries []metadata.LogSummary, now task.Instant, timeout time.Duration,
 ) (records []protocol.Record) {
-	from := c.reporters.At(broker)
+	from := c.reporters[broker]
 	if from == nil || from.brokerEpoch != c.brokerEpoch(broker) {
 		from = &brokerLogReports{brokerEpoch: c.brokerEpoch(broker), firstHeartbeat: now}
-		c.reporters.Set(broker, from)
+		c.reporters[broker] = from
 	}
 	if len(summaries) == 0 {
 		from.logs = nil
@@ -121,7 +121,7 @@ func (from *brokerLogReports) add(broker int32, s metadata.LogSummary, now task.
 // replicas.
 func (c *Controller) reportsOf(p *metadata.Partition) (reports []*logReport) {
 	for _, id := range p.Replicas {
-		from := c.reporters.At(id)
+		from := c.reporters[id]
 		if from == nil || from.brokerEpoch != c.brokerEpoch(id) || !c.isActive(id) {
 			continue
 		}
@@ -167,7 +167,7 @@ func (c *Controller) decideComparison(p *metadata.Partition, reports []*logRepor
 	case len(reports) < len(c.activeBrokers(p.Replicas)) && member.receivedAt > deadline:
 		return nil // a live replica is about to report
 	case len(confirming) > 1, len(reports) == len(p.Replicas):
-	case c.reporters.At(member.broker).firstHeartbeat > deadline:
+	case c.reporters[member.broker].firstHeartbeat > deadline:
 		return nil // the other brokers may be starting too
 	case needsAbsentReplica && !c.allowsUncleanElection(p.Topic):
 		// The log of a replica that is no member confirms nothing: records may have been committed
@@ -223,7 +223,7 @@ func (c *Controller) electLog(p *metadata.Partition, best *logReport, reports []
 		if r.IsMember {
 			members = append(members, r.broker)
 		}
-		delete(c.reporters.At(r.broker).logs, partitionKey{p.TopicID, p.ID})
+		delete(c.reporters[r.broker].logs, partitionKey{p.TopicID, p.ID})
 	}
 	records, after := t.build()
 	if observe := c.options.OnComparison; observe != nil {

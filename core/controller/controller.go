@@ -68,21 +68,29 @@ type Controller struct {
 	random          env.Random
 	options         Options
 	impairedBrokers ordered.Map[int32, bool] // see impaired.go
-	corruptReplicas ordered.Map[int32, map[partitionKey]replicaHealth]
+	corruptReplicas map[int32]map[partitionKey]replicaHealth
 	awaitedBrokers  ordered.Map[int32, bool] // brokers that have sent no heartbeat since a reassignment was requested
 	handoverHolds   ordered.Map[int32, handoverHold]
 
-	reporters ordered.Map[int32, *brokerLogReports]              // the logs that brokers have reported
-	releases  ordered.Map[int32, map[metadata.TopicRelease]bool] // of each broker's last heartbeat
+	reporters map[int32]*brokerLogReports              // the logs that brokers have reported
+	releases  map[int32]map[metadata.TopicRelease]bool // of each broker's last heartbeat
 
 	index  partitionIndex
 	visits uint64 // see Visits
 	// unretired holds, for each broker that is being fenced, the partitions for the next chunks.
-	unretired ordered.Map[int32, []*metadata.Partition]
+	unretired map[int32][]*metadata.Partition
 }
 
 // New returns a controller with an empty image. The caller then replays the log into it.
-func New(random env.Random, o Options) *Controller { return &Controller{random: random, options: o} }
+func New(random env.Random, o Options) *Controller {
+	return &Controller{
+		random: random, options: o,
+		corruptReplicas: make(map[int32]map[partitionKey]replicaHealth),
+		reporters:       make(map[int32]*brokerLogReports),
+		releases:        make(map[int32]map[metadata.TopicRelease]bool),
+		unretired:       make(map[int32][]*metadata.Partition),
+	}
+}
 
 // SetReplicationFactor changes the default replication factor of new topics.
 func (c *Controller) SetReplicationFactor(factor int16) { c.options.ReplicationFactor = factor }
@@ -108,8 +116,9 @@ func (c *Controller) Restore(batches [][]byte, end record.Offset) error {
 func (c *Controller) ResetTo(image *metadata.Image) {
 	c.image, c.impairedBrokers, c.awaitedBrokers = *image.Copy(), ordered.Map[int32, bool]{}, ordered.Map[int32, bool]{}
 	c.handoverHolds = ordered.Map[int32, handoverHold]{}
-	c.corruptReplicas = ordered.Map[int32, map[partitionKey]replicaHealth]{}
-	c.reporters, c.unretired = ordered.Map[int32, *brokerLogReports]{}, ordered.Map[int32, []*metadata.Partition]{}
+	clear(c.corruptReplicas)
+	clear(c.reporters)
+	clear(c.unretired)
 	c.rebuildIndex()
 }
 

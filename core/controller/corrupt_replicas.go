@@ -26,13 +26,13 @@ const (
 func (c *Controller) ReportCorruption(
 	broker int32, replicas []metadata.CorruptReplica,
 ) (records []protocol.Record, mayUnblock bool) {
-	mayUnblock = len(c.corruptReplicas.At(broker)) > 0
+	mayUnblock = len(c.corruptReplicas[broker]) > 0
 	if len(replicas) == 0 {
-		c.corruptReplicas.Delete(broker)
+		delete(c.corruptReplicas, broker)
 		return nil, mayUnblock
 	}
 	health := make(map[partitionKey]replicaHealth)
-	c.corruptReplicas.Set(broker, health)
+	c.corruptReplicas[broker] = health
 	for _, r := range replicas {
 		p, key := c.image.Partition(r.TopicID, r.Partition), partitionKey{r.TopicID, r.Partition}
 		if p == nil || health[key] != healthIntact {
@@ -71,13 +71,13 @@ func (t *partitionChange) yieldToIntactELR(leader int32) {
 }
 
 func (c *Controller) healthOf(p *metadata.Partition, broker int32) replicaHealth {
-	return c.corruptReplicas.At(broker)[partitionKey{p.TopicID, p.ID}]
+	return c.corruptReplicas[broker][partitionKey{p.TopicID, p.ID}]
 }
 
 // healthiestFirst returns the brokers in the same order, but with corrupt replicas of the partition
 // after intact ones, and impaired brokers last.
 func (c *Controller) healthiestFirst(p *metadata.Partition, brokers []int32) []int32 {
-	if c.corruptReplicas.Len() > 0 {
+	if len(c.corruptReplicas) > 0 {
 		brokers = slices.Clone(brokers)
 		slices.SortStableFunc(brokers, func(a, b int32) int { return cmp.Compare(c.healthOf(p, a), c.healthOf(p, b)) })
 	}

@@ -44,7 +44,7 @@ func requireDeletions(best *logReport, reports []*logReport) {
 // MissedDeletions returns those of a heartbeat's summaries whose election waits for a deletion, each
 // with the log start offset that it needs.
 func (c *Controller) MissedDeletions(broker int32, summaries []metadata.LogSummary) (missed []metadata.LogSummary) {
-	from := c.reporters.At(broker)
+	from := c.reporters[broker]
 	if from == nil || from.brokerEpoch != c.brokerEpoch(broker) {
 		return nil
 	}

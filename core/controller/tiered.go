@@ -22,7 +22,7 @@ func (c *Controller) ReportTiering(m *protocol.BrokerHeartbeatRequest) (records 
 	}
 	releases := metadata.DecodeTopicReleases(m.ReleasedTopics)
 	reported := make(map[metadata.TopicRelease]bool)
-	c.releases.Set(m.BrokerId, reported)
+	c.releases[m.BrokerId] = reported
 	for _, r := range releases {
 		isNew := !reported[r]
 		if reported[r] = true; isNew && c.isReleased(r) {
@@ -43,7 +43,7 @@ func (c *Controller) isReleased(r metadata.TopicRelease) bool {
 		return false
 	}
 	for _, p := range t.Partitions.All {
-		if slices.ContainsFunc(p.Replicas, func(id int32) bool { return !c.releases.At(id)[r] }) {
+		if slices.ContainsFunc(p.Replicas, func(id int32) bool { return !c.releases[id][r] }) {
 			return false
 		}
 	}

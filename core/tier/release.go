@@ -82,25 +82,25 @@ type oldGenerations struct {
 func (w *sweeper) sweepGenerations(t *task.Task) {
 	previous := w.generations
 	w.generations = make(map[protocol.UUID]oldGenerations)
-	for _, topic := range w.options.Image().TopicsWithGeneration() {
+	for _, topic := range w.manager.options.Image().TopicsWithGeneration() {
 		w.generations[topic.ID] = w.sweepGeneration(t, topic, previous[topic.ID])
 	}
 }
 
 func (w *sweeper) sweepGeneration(t *task.Task, topic *metadata.Topic, old oldGenerations) oldGenerations {
-	if generation := w.options.Image().ObjectGeneration(topic.ID); generation > old.below && w.announceDeletion(t) {
-		dueAt := w.after(w.options.DeleteDelay)
+	if generation := w.manager.options.Image().ObjectGeneration(topic.ID); generation > old.below && w.announceDeletion(t) {
+		dueAt := w.manager.after(w.manager.options.DeleteDelay)
 		old = oldGenerations{generation, attempts{dueAt, dueAt}}
 	}
-	if old.below == 0 || old.dueAt > w.env.Loop.Now() || w.checkWriters(t) != nil {
+	if old.below == 0 || old.dueAt > w.manager.env.Loop.Now() || w.manager.checkWriters(t) != nil {
 		return old
 	}
-	found, err := w.deleteAll(t, TopicPrefix(w.options.ClusterID, topic.ID), func(name string, size int64) bool {
+	found, err := w.manager.deleteAll(t, TopicPrefix(w.manager.options.ClusterID, topic.ID), func(name string, size int64) bool {
 		o, ok := ParseObject(name[strings.LastIndex(name, "/")+1:], size)
 		return ok && o.Generation < old.below
 	})
 	if found {
-		old.activeAt = w.env.Loop.Now()
+		old.activeAt = w.manager.env.Loop.Now()
 	}
 	if err == nil && w.postpone(&old.attempts) >= lateWriteWindow {
 		old.dueAt = task.Never

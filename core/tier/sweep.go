@@ -26,7 +26,7 @@ const (
 // sweeper deletes the objects of deleted topics. It runs on the unfenced broker with the lowest ID.
 // Dropping a replica never touches the object store, because the partition may just have moved.
 type sweeper struct {
-	*Manager
+	manager   *Manager
 	topicsEnd record.Offset // Image.TopicsEnd at the last check, or -1 if another broker was sweeping
 	listAt    task.Instant
 	lateUntil task.Instant                      // a listing that begins before then may miss a late write
@@ -52,7 +52,7 @@ type attempts struct {
 }
 
 func (m *Manager) sweep(t *task.Task) {
-	w := &sweeper{Manager: m, topicsEnd: -1, listAt: task.Never}
+	w := &sweeper{manager: m, topicsEnd: -1, listAt: task.Never}
 	for t.Sleep(m.afterIntervals(1)); !m.stopped; t.Sleep(m.afterIntervals(1)) {
 		if !w.isResponsible() {
 			w.topicsEnd, w.listAt = -1, task.Never
@@ -75,9 +75,9 @@ func (m *Manager) sweep(t *task.Task) {
 }
 
 func (w *sweeper) isResponsible() bool {
-	for id, b := range w.options.Image().Brokers.All {
+	for id, b := range w.manager.options.Image().Brokers.All {
 		if !b.Fenced {
-			return id == w.options.Self
+			return id == w.manager.options.Self
 		}
 	}
 	return false
@@ -85,11 +85,11 @@ func (w *sweeper) isResponsible() bool {
 
 // listTopics finds the topic objects whose topics the image lacks.
 func (w *sweeper) listTopics(t *task.Task) error {
-	prefix, began := TopicsPrefix(w.options.ClusterID), w.env.Loop.Now()
-	err := w.store.listAll(t, prefix, "", func(_ *task.Task, page []env.ListedObject) error {
+	prefix, began := TopicsPrefix(w.manager.options.ClusterID), w.manager.env.Loop.Now()
+	err := w.manager.store.listAll(t, prefix, "", func(_ *task.Task, page []env.ListedObject) error {
 		for _, listed := range page {
 			id, ok := ParseTopicID(strings.TrimPrefix(listed.Name, prefix))
-			if !ok || w.options.Image().Topic(id) != nil {
+			if !ok || w.manager.options.Image().Topic(id) != nil {
 				continue
 			}
 			if w.absent.At(listed.Name) == nil {
@@ -102,7 +102,7 @@ func (w *sweeper) listTopics(t *task.Task) error {
 	if err != nil {
 		return err
 	}
-	if w.listAt = began.Add(knob.SweepInterval.Of(w.env.Limits)); began < w.lateUntil {
+	if w.listAt = began.Add(knob.SweepInterval.Of(w.manager.env.Limits)); began < w.lateUntil {
 		w.listAt = w.lateUntil
 	}
 	return nil
@@ -115,10 +115,10 @@ func (w *sweeper) sweepTopic(t *task.Task, name string, a *absentTopic) (isDone 
 			return errors.Is(err, env.ErrNotExist)
 		}
 	}
-	image := w.options.Image()
+	image := w.manager.options.Image()
 	isDeleted := a.isDeleted || image.IsDeleted(a.id)
 	if mutant.On(mutant.SweptByStaleImage) && image.Topic(a.id) == nil {
-		_, _ = w.deleteAll(t, TopicPrefix(w.options.ClusterID, a.id), nil)
+		_, _ = w.manager.deleteAll(t, TopicPrefix(w.manager.options.ClusterID, a.id), nil)
 	}
 	switch {
 	case image.Topic(a.id) != nil:
@@ -126,29 +126,29 @@ func (w *sweeper) sweepTopic(t *task.Task, name string, a *absentTopic) (isDone 
 	case !isDeleted:
 		if !a.isReported && image.End >= a.object.ImageEnd { // otherwise the image may just be stale
 			a.isReported = true
-			event.TierUnknownTopic.Logf(w.env.Talk,
+			event.TierUnknownTopic.Logf(w.manager.env.Talk,
 				"tiered storage: this cluster has neither topic %q (ID %s) nor a record of its deletion, "+
 					"so the objects under %s are kept; recover them with barnabas restore, or remove them and %s",
-				a.object.Name, a.id, TopicPrefix(w.options.ClusterID, a.id), name)
+				a.object.Name, a.id, TopicPrefix(w.manager.options.ClusterID, a.id), name)
 		}
 		return false
 	case !a.isDeleted:
 		if !w.announceDeletion(t) {
 			return false
 		}
-		a.isDeleted, a.dueAt = true, w.after(w.options.DeleteDelay)
+		a.isDeleted, a.dueAt = true, w.manager.after(w.manager.options.DeleteDelay)
 		a.activeAt = a.dueAt
-		event.TierTopicDeleted.Logf(w.env.Talk,
+		event.TierTopicDeleted.Logf(w.manager.env.Talk,
 			"tiered storage: topic %q was deleted; its objects under %s will be deleted in %s",
-			a.object.Name, TopicPrefix(w.options.ClusterID, a.id), w.options.DeleteDelay)
+			a.object.Name, TopicPrefix(w.manager.options.ClusterID, a.id), w.manager.options.DeleteDelay)
 		return false
 	}
-	if w.checkWriters(t) != nil {
+	if w.manager.checkWriters(t) != nil {
 		return false
 	}
-	found, err := w.deleteAll(t, TopicPrefix(w.options.ClusterID, a.id), nil)
+	found, err := w.manager.deleteAll(t, TopicPrefix(w.manager.options.ClusterID, a.id), nil)
 	if found {
-		a.activeAt = w.env.Loop.Now()
+		a.activeAt = w.manager.env.Loop.Now()
 	}
 	if err != nil {
 		return false
@@ -157,28 +157,28 @@ func (w *sweeper) sweepTopic(t *task.Task, name string, a *absentTopic) (isDone 
 	if mutant.On(mutant.SweptOnce) {
 		quiet = topicObjectAge
 	}
-	return quiet >= topicObjectAge && w.deleteName(t, name) == nil
+	return quiet >= topicObjectAge && w.manager.deleteName(t, name) == nil
 }
 
 // announceDeletion makes a claim, so that another history can contest it before objects are deleted.
 // It reports whether the delay may begin. A full store rejects the claim, and needs the deletion.
 func (w *sweeper) announceDeletion(t *task.Task) bool {
-	err := w.claimStore(t, w.claims.requested+1)
+	err := w.manager.claimStore(t, w.manager.claims.requested+1)
 	return err == nil || isStoreFailure(err)
 }
 
 // postpone schedules the next attempt, and returns the time since activeAt.
 func (w *sweeper) postpone(a *attempts) time.Duration {
-	quiet := w.env.Loop.Now().Sub(a.activeAt)
-	a.dueAt = w.after(quiet)
+	quiet := w.manager.env.Loop.Now().Sub(a.activeAt)
+	a.dueAt = w.manager.after(quiet)
 	return quiet
 }
 
 // readTopic reads the topic object. A topic whose object is corrupt keeps all its objects.
 func (w *sweeper) readTopic(t *task.Task, name string, a *absentTopic) error {
 	p := make([]byte, min(max(a.objectBytes, 1), MaxTopicBytes))
-	err := w.store.get(t, name, 0, p, env.GetFresh)
-	if isStoreFailure(err) || errors.Is(err, env.ErrNotExist) || w.stopped {
+	err := w.manager.store.get(t, name, 0, p, env.GetFresh)
+	if isStoreFailure(err) || errors.Is(err, env.ErrNotExist) || w.manager.stopped {
 		return err
 	}
 	var topic Topic
@@ -194,9 +194,9 @@ func (w *sweeper) readTopic(t *task.Task, name string, a *absentTopic) error {
 	}
 	if w.postpone(&a.attempts); !a.isReported {
 		a.isReported = true
-		event.TierObjectUnreadable.Logf(w.env.Talk,
+		event.TierObjectUnreadable.Logf(w.manager.env.Talk,
 			"tiered storage: cannot read %s, so the objects under %s are kept: %s",
-			name, TopicPrefix(w.options.ClusterID, a.id), err)
+			name, TopicPrefix(w.manager.options.ClusterID, a.id), err)
 	}
 	return err
 }

@@ -61,8 +61,12 @@ var errNoBrokers = errors.New("the schema registry needs the address of a broker
 
 // Registry is a running schema registry, and the http.Handler of its API.
 type Registry struct {
-	log     *schemalog.Log
-	admin   *kgo.Client
+	// With the concrete types, each importer would compile their generic code again.
+	log interface {
+		Ready(ctx context.Context) error
+		Close()
+	}
+	admin   interface{ Close() }
 	handler http.Handler
 }
 
