@@ -22,8 +22,8 @@ const garbagePollInterval = 500 * time.Millisecond
 
 // garbagePhase is the state of checkGarbage.
 type garbagePhase struct {
-	*simulation
-	garbage *check.Garbage
+	simulation *simulation
+	garbage    *check.Garbage
 }
 
 // checkGarbage runs the phase, if the plan makes all periodic cleanup frequent. A plan with a
@@ -55,14 +55,14 @@ func (s *simulation) checkGarbage() {
 func (g garbagePhase) expireRecords() {
 	g.advanceClocks()
 	g.requireNone("all records expired")
-	g.probe("all-records-expired")
+	g.simulation.probe("all-records-expired")
 }
 
 func (g garbagePhase) advanceClocks() {
-	g.machines.Tracef("all wall clocks advance by %v", check.ExpiryJump)
-	g.garbage.OnClockJump(g.maxWallMillis())
-	shift := time.Duration(g.MaxClockShift)*time.Millisecond + check.ExpiryJump
-	for _, b := range g.machines.Brokers {
+	g.simulation.machines.Tracef("all wall clocks advance by %v", check.ExpiryJump)
+	g.garbage.OnClockJump(g.simulation.maxWallMillis())
+	shift := time.Duration(g.simulation.MaxClockShift)*time.Millisecond + check.ExpiryJump
+	for _, b := range g.simulation.machines.Brokers {
 		b.ShiftClock(shift)
 	}
 }
@@ -76,21 +76,21 @@ func (g garbagePhase) expireState() {
 		g.advanceClocks()
 		g.restartBrokers()
 	})
-	g.probe("all-state-expired")
+	g.simulation.probe("all-state-expired")
 }
 
 func (g garbagePhase) restartBrokers() {
-	for _, id := range g.DataBrokerIDs() {
-		g.nemesis.Stop(g.machines.Broker(id), 0, nemesis.Restart{})
+	for _, id := range g.simulation.DataBrokerIDs() {
+		g.simulation.nemesis.Stop(g.simulation.machines.Broker(id), 0, nemesis.Restart{})
 	}
 }
 
 func (g garbagePhase) deleteTopics() {
-	if !g.Config().Bool("delete.topic.enable") {
+	if !g.simulation.Config().Bool("delete.topic.enable") {
 		return
 	}
-	g.DeletesUntrackedTopics, g.garbage.AreTopicsDeleted = true, true
-	c := g.machines.NewAdmin()
+	g.simulation.DeletesUntrackedTopics, g.garbage.AreTopicsDeleted = true, true
+	c := g.simulation.machines.NewAdmin()
 	c.Go("delete all topics", func(t *task.Task) {
 		for topic := g.garbage.AnyTopic(); topic != nil; topic = g.garbage.AnyTopic() {
 			request := protocoltest.DeleteTopic(topic.ID, time.Second)
@@ -104,27 +104,27 @@ func (g garbagePhase) deleteTopics() {
 				c.BackOff(t)
 			}
 		}
-		g.machines.After(0, func() { g.machines.KillClients() })
+		g.simulation.machines.After(0, func() { g.simulation.machines.KillClients() })
 	})
 	g.requireNone("all topics were deleted")
-	g.probe("all-topics-deleted")
+	g.simulation.probe("all-topics-deleted")
 }
 
 // requireNone waits until there is no garbage. If some is left after the timeout, it runs the next of
 // the remedies and waits again, or reports a violation.
 func (g garbagePhase) requireNone(after string, remedies ...func()) {
-	for began := g.Now(); !g.shouldStop(); {
-		g.runUntil(g.Now().Add(max(garbagePollInterval, g.Now().Sub(began)/4)))
-		found := firstPending(g.pendingStart, g.pendingReplication, g.garbage.Find, g.findInRecords)
+	for began := g.simulation.Now(); !g.simulation.shouldStop(); {
+		g.simulation.runUntil(g.simulation.Now().Add(max(garbagePollInterval, g.simulation.Now().Sub(began)/4)))
+		found := firstPending(g.simulation.pendingStart, g.simulation.pendingReplication, g.garbage.Find, g.findInRecords)
 		switch {
-		case found == "" || g.shouldStop():
+		case found == "" || g.simulation.shouldStop():
 			return
-		case g.Now().Sub(began) < check.GarbageTimeout:
+		case g.simulation.Now().Sub(began) < check.GarbageTimeout:
 		case len(remedies) > 0:
 			remedies[0]()
-			began, remedies = g.Now(), remedies[1:]
+			began, remedies = g.simulation.Now(), remedies[1:]
 		default:
-			g.reportInternalViolation("GarbageRetained", fmt.Sprintf("%s, %v after %s", found, check.GarbageTimeout, after))
+			g.simulation.reportInternalViolation("GarbageRetained", fmt.Sprintf("%s, %v after %s", found, check.GarbageTimeout, after))
 			return
 		}
 	}
@@ -133,9 +133,9 @@ func (g garbagePhase) requireNone(after string, remedies ...func()) {
 // findInRecords reads all replicas of the compacted and the internal topics.
 func (g garbagePhase) findInRecords() string {
 	for _, p := range g.garbage.KeyedPartitions() {
-		r := g.readInSyncReplicas(p)
-		for deadline := g.Now().Add(finalReadTimeout); r.pending > 0 && g.Now() < deadline && !g.shouldStop(); {
-			g.runUntil(g.Now().Add(time.Millisecond))
+		r := g.simulation.readInSyncReplicas(p)
+		for deadline := g.simulation.Now().Add(finalReadTimeout); r.pending > 0 && g.simulation.Now() < deadline && !g.simulation.shouldStop(); {
+			g.simulation.runUntil(g.simulation.Now().Add(time.Millisecond))
 		}
 		if len(r.logs) == 0 || len(r.logs) < len(p.ISR) {
 			return fmt.Sprintf("a replica of %s-%d cannot be read", p.Topic, p.ID)

@@ -82,7 +82,7 @@ func (s *simulation) rehearseRestore() {
 
 // restoreRehearsal is the scenario in which a storeCopy is restored.
 type restoreRehearsal struct {
-	*scenario.Run
+	run     *scenario.Run
 	cluster *scenarioCluster
 	*storeCopy
 }
@@ -91,7 +91,7 @@ type restoreRehearsal struct {
 func (r *restoreRehearsal) play(origin *check.Tiering) {
 	const broker = 1
 	r.cluster.sim.batches.End() // the batches were written in another simulation
-	r.Kill(broker)
+	r.run.Kill(broker)
 	for i, name := range r.names {
 		r.cluster.Store().Write(name, r.contents[i])
 		r.cluster.sim.checks.Tiering.Adopt(origin, name, r.contents[i])
@@ -105,18 +105,18 @@ func (r *restoreRehearsal) play(origin *check.Tiering) {
 		for _, problem := range restored.Problems { // checkRestored still requires every evicted record
 			r.cluster.sim.checks.Tiering.AcceptReportedGap(problem.Err.Error())
 		}
-		r.Step("the machine loses power after the restore, and perhaps during the first start")
-		if r.Crash(broker, true); r.OneIn(2) {
-			r.BeginStart(broker)
-			r.Sleep(time.Duration(r.Between(1, 5000)) * time.Microsecond)
-			r.Kill(broker)
+		r.run.Step("the machine loses power after the restore, and perhaps during the first start")
+		if r.run.Crash(broker, true); r.run.OneIn(2) {
+			r.run.BeginStart(broker)
+			r.run.Sleep(time.Duration(r.run.Between(1, 5000)) * time.Microsecond)
+			r.run.Kill(broker)
 		}
-		r.Start(broker)
-		r.Calm()
+		r.run.Start(broker)
+		r.run.Calm()
 		r.checkRestored(restored)
-		r.Sleep(time.Duration(r.Below(3000)) * time.Millisecond)
-		r.Kill(broker)
-		r.Sleep(time.Second) // for its requests to the store
+		r.run.Sleep(time.Duration(r.run.Below(3000)) * time.Millisecond)
+		r.run.Kill(broker)
+		r.run.Sleep(time.Second) // for its requests to the store
 	}
 }
 
@@ -128,19 +128,19 @@ func (r *restoreRehearsal) restore() *restore.Plan {
 	for _, effect := range []simstore.Effect{simstore.Down, simstore.ShortRead, simstore.FlipBit, simstore.WrongRange, simstore.ShortPage} {
 		store.Inject(simstore.Rule{Effect: effect, OneIn: 40})
 	}
-	r.Step("restore from an unreliable store")
+	r.run.Step("restore from an unreliable store")
 	restored, err := r.runTool(func(restore.Problem) bool { return false })
 	if store.EndFaults(); err != nil {
-		r.Step("restore with --partial and --one-history, after the error: %v", err)
+		r.run.Step("restore with --partial and --one-history, after the error: %v", err)
 		restored, err = r.runTool(func(p restore.Problem) bool {
 			isRecreated := strings.HasPrefix(p.Err.Error(), "two topics are named")
 			return p.Workaround != "" && (!p.IsConflict || isRecreated || r.mayHaveDiverged)
 		})
 	}
 	if err != nil && !r.mayHaveDiverged {
-		r.Wrong("barnabas restore has failed: %v", err)
+		r.run.Wrong("barnabas restore has failed: %v", err)
 	}
-	scenario.Same(r.Run, "PUT and DELETE requests of barnabas restore", store.Requests[simstore.OpPut]+store.Requests[simstore.OpDelete]-writes, 0)
+	scenario.Same(r.run, "PUT and DELETE requests of barnabas restore", store.Requests[simstore.OpPut]+store.Requests[simstore.OpDelete]-writes, 0)
 	return restored
 }
 
@@ -168,7 +168,7 @@ func (r *restoreRehearsal) runTool(isAccepted func(restore.Problem) bool) (resto
 	}
 	pending := "barnabas restore has not ended"
 	r.cluster.Reformat(func(t *task.Task, e env.Env, o core.Options) { restored, err = tool(t, e, o) }, func() { pending = "" })
-	r.Within(time.Hour, func() string { return pending })
+	r.run.Within(time.Hour, func() string { return pending })
 	return restored, err
 }
 
@@ -212,19 +212,19 @@ func (r *restoreRehearsal) storedBatches() map[uint64]bool {
 
 // read requires the offsets [from, to) from the restored broker, as a read_committed consumer.
 func (r *restoreRehearsal) read(key view.LogKey, from, to int64, stored map[uint64]bool) {
-	topic := r.Image().Topic(key.Topic).Name
+	topic := r.run.Image().Topic(key.Topic).Name
 	for from < to {
-		r.Within(scenario.Patience, func() string {
-			request, was := r.FetchRequest(topic, key.Partition, from), from
+		r.run.Within(scenario.Patience, func() string {
+			request, was := r.run.FetchRequest(topic, key.Partition, from), from
 			request.IsolationLevel, request.MinBytes, request.MaxWaitMs = 1, 1, 500
-			response := scenario.Ask[*protocol.FetchResponse](r.To(1), request, scenario.Latest)
-			r.Expect(response)
+			response := scenario.Ask[*protocol.FetchResponse](r.run.To(1), request, scenario.Latest)
+			r.run.Expect(response)
 			records := response.Responses[0].Partitions[0].Records.Bytes
 			for batch, rest := cutBatch(records); batch != nil && from < to; batch, rest = cutBatch(rest) {
 				base := int64(binary.BigEndian.Uint64(batch))
 				end := base + int64(binary.BigEndian.Uint32(batch[lastOffsetDeltaPosition:])) + 1
 				if base > from || end <= from || !stored[kernel.HashBytes(batch)] {
-					r.Wrong("restored partition %s-%d: got a batch with offsets [%d, %d), want the stored one with offset %d",
+					r.run.Wrong("restored partition %s-%d: got a batch with offsets [%d, %d), want the stored one with offset %d",
 						topic, key.Partition, base, end, from)
 				}
 				from = end

@@ -13,7 +13,7 @@ import (
 // timers and references. If that becomes inconsistent, the harm may appear much later or look like
 // bad luck. Audits are periodic, and more frequent after a leader change, when most of it changes.
 type Audits struct {
-	*Env
+	env       *Env
 	replicas  *Replicas
 	schedules perBroker[auditSchedule]
 }
@@ -36,12 +36,12 @@ type auditSchedule struct {
 // onLeaderChange schedules an immediate audit, and another one soon after.
 func (c *Audits) onLeaderChange(b *view.Broker) {
 	schedule := c.schedules.of(b)
-	schedule.next, schedule.extraLeft = c.Now(), extraAuditsAfterElection
+	schedule.next, schedule.extraLeft = c.env.Now(), extraAuditsAfterElection
 }
 
 // CheckIfDue audits the broker after a step if an audit is due.
 func (c *Audits) CheckIfDue(b *view.Broker) {
-	if b.Process != nil && c.Now() >= c.schedules.of(b).next {
+	if b.Process != nil && c.env.Now() >= c.schedules.of(b).next {
 		c.Check(b)
 	}
 }
@@ -54,11 +54,11 @@ func (c *Audits) Check(b *view.Broker) {
 		apart = auditIntervalAfterElection
 	}
 	schedule.count++
-	schedule.next = c.Now().Add(1 + time.Duration(c.Random.Below(uint64(apart), rng.StreamAudits, uint64(b.ID), schedule.count)))
-	for _, violations := range c.audit(b, assert.Audit{}) {
-		c.reportInternalf("StateFits", "broker %d, %s", b.ID, violations)
+	schedule.next = c.env.Now().Add(1 + time.Duration(c.env.Random.Below(uint64(apart), rng.StreamAudits, uint64(b.ID), schedule.count)))
+	for _, violations := range c.env.audit(b, assert.Audit{}) {
+		c.env.reportInternalf("StateFits", "broker %d, %s", b.ID, violations)
 	}
-	if c.IsCluster() {
+	if c.env.IsCluster() {
 		c.checkFollowers(b)
 		c.checkVoters(b)
 	}
@@ -76,16 +76,16 @@ func (c *Audits) checkFollowers(b *view.Broker) {
 	for p := range b.Replicas {
 		key := view.KeyOfLog(p.Log)
 		_, epoch := p.Leader()
-		if !p.IsLeader() || c.replicas.leaders[partitionEpoch{key, epoch}].since != c.Now() {
+		if !p.IsLeader() || c.replicas.leaders[partitionEpoch{key, epoch}].since != c.env.Now() {
 			continue
 		}
-		for _, f := range c.Brokers {
+		for _, f := range c.env.Brokers {
 			_, end := p.FollowerOffsets(f.ID)
 			if f == b || end < 0 || f.Replica(key) == nil {
 				continue
 			}
 			if _, known := f.Replica(key).Leader(); known < epoch {
-				c.reportInternalf("FollowersAsTold", "broker %d became leader of %s in epoch %d and assumes that broker %d has replicated up to %d, but that broker does not know the epoch yet",
+				c.env.reportInternalf("FollowersAsTold", "broker %d became leader of %s in epoch %d and assumes that broker %d has replicated up to %d, but that broker does not know the epoch yet",
 					b.ID, p.Log.Name, epoch, f.ID, end)
 			}
 		}
@@ -96,11 +96,11 @@ func (c *Audits) checkFollowers(b *view.Broker) {
 // voter set. Voters change one at a time, so a change that outlives its record alters their number.
 func (c *Audits) checkVoters(b *view.Broker) {
 	q := b.Process.Quorum()
-	if !b.Up || q.End() != c.Image.End || b.Process.Image().End != c.Image.End {
+	if !b.Up || q.End() != c.env.Image.End || b.Process.Image().End != c.env.Image.End {
 		return
 	}
-	if q.VoterCount() != len(c.VoterSet) || q.KRaftVersion() > 0 != c.VotersHaveDirectoryIDs() {
-		c.reportInternalf("MetadataAgree", "metadata at offset %d: broker %d has %d voters and kraft.version=%d, but the committed voters are %v",
-			c.Image.End, b.ID, q.VoterCount(), q.KRaftVersion(), c.VoterSet)
+	if q.VoterCount() != len(c.env.VoterSet) || q.KRaftVersion() > 0 != c.env.VotersHaveDirectoryIDs() {
+		c.env.reportInternalf("MetadataAgree", "metadata at offset %d: broker %d has %d voters and kraft.version=%d, but the committed voters are %v",
+			c.env.Image.End, b.ID, q.VoterCount(), q.KRaftVersion(), c.env.VoterSet)
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 // Availability feeds the availability model with the committed metadata and the roles of the nodes.
 type Availability struct {
-	*Env
+	env             *Env
 	quorum          *Quorum
 	clocks          *Clocks
 	controllerEpoch int32 // of the active controller at the last observation
@@ -39,63 +39,63 @@ const metadataDelay = 200 * time.Millisecond
 
 // onStart configures the model. Configs are not known before the first broker starts.
 func (c *Availability) onStart(b *view.Broker) {
-	get := c.Config().Duration
-	c.Model.Timeouts = availability.Timeouts{
+	get := c.env.Config().Duration
+	c.env.Model.Timeouts = availability.Timeouts{
 		Session: get("broker.session.timeout.ms"), Heartbeat: get("broker.heartbeat.interval.ms"), Lag: get("replica.lag.time.max.ms"),
 		FetchWait: get("replica.fetch.wait.max.ms"), FetchBackoff: get("replica.fetch.backoff.ms"),
 		QuorumFetch: get("controller.quorum.fetch.timeout.ms"), Election: get("controller.quorum.election.timeout.ms"),
 	}
-	if !c.IsCluster() {
-		c.Model.SetFenced(b.ID, false)
+	if !c.env.IsCluster() {
+		c.env.Model.SetFenced(b.ID, false)
 	}
 }
 
 // observe records the role of each node of a cluster. All lose contact when the controller changes.
 func (c *Availability) observe() {
-	if !c.IsCluster() {
+	if !c.env.IsCluster() {
 		return
 	}
 	var active *view.Broker
 	var epoch int32
 	var end record.Offset
-	for _, b := range c.Brokers {
+	for _, b := range c.env.Brokers {
 		if q := b.Quorum(); q != nil && q.IsLeader() && q.Epoch() > epoch {
 			active, epoch, end = b, q.Epoch(), q.End()
 		}
 	}
-	for _, b := range c.Brokers {
+	for _, b := range c.env.Brokers {
 		q, awaited := b.Quorum(), c.awaited.of(b)
 		follows := active != nil && epoch == c.controllerEpoch && q != nil && q.Leader() == active.ID && q.Epoch() == epoch
 		if follows && b.Process.Image().End >= min(awaited.end, end) {
-			*awaited = awaitedMetadata{end, c.Now()}
+			*awaited = awaitedMetadata{end, c.env.Now()}
 		}
-		c.Model.SetNode(b.ID, availability.Node{
-			IsVoter: c.IsVoter(b.ID), IsController: b == active, HasEmptyLog: c.quorum.hasLostMetadata(b),
-			HasContact: follows && c.Now().Sub(awaited.since) < metadataDelay,
+		c.env.Model.SetNode(b.ID, availability.Node{
+			IsVoter: c.env.IsVoter(b.ID), IsController: b == active, HasEmptyLog: c.quorum.hasLostMetadata(b),
+			HasContact: follows && c.env.Now().Sub(awaited.since) < metadataDelay,
 		})
 	}
 	c.controllerEpoch = epoch
-	c.Model.Advance()
+	c.env.Model.Advance()
 }
 
 // Track runs after each metadata commit, with the partitions of the changed topics.
 func (c *Availability) Track(changed []*metadata.Partition) {
-	for _, b := range c.Brokers {
-		c.Model.SetFenced(b.ID, c.IsFenced(b.ID))
+	for _, b := range c.env.Brokers {
+		c.env.Model.SetFenced(b.ID, c.env.IsFenced(b.ID))
 	}
 	for _, p := range changed {
-		c.Model.SetPartition(c.modelOf(p))
+		c.env.Model.SetPartition(c.env.modelOf(p))
 		c.clocks.onPartitionChange(p)
 	}
-	c.Model.DropDeleted(func(key view.LogKey) bool { return c.Partition(key) != nil })
-	if count := c.Image.Brokers.Len(); count != c.registeredBrokers {
-		c.registeredBrokers, changed = count, slices.Collect(c.Partitions)
+	c.env.Model.DropDeleted(func(key view.LogKey) bool { return c.env.Partition(key) != nil })
+	if count := c.env.Image.Brokers.Len(); count != c.registeredBrokers {
+		c.registeredBrokers, changed = count, slices.Collect(c.env.Partitions)
 	}
 	for _, p := range changed {
 		if key := view.KeyOf(p); len(p.Replicas) > c.registeredBrokers {
 			c.tooFewBrokersUntil[key] = task.Never
 		} else if c.tooFewBrokersUntil[key] == task.Never {
-			c.tooFewBrokersUntil[key] = c.Now()
+			c.tooFewBrokersUntil[key] = c.env.Now()
 		}
 	}
 }
@@ -117,35 +117,35 @@ func (e *Env) modelOf(p *metadata.Partition) availability.Partition {
 
 // wasUnderMinISR implements client.Hooks.UnderMinISR.
 func (c *Availability) wasUnderMinISR(name ledger.Partition, since task.Instant) bool {
-	if !c.IsCluster() {
+	if !c.env.IsCluster() {
 		return false
 	}
-	p := c.PartitionByName(name)
-	return p == nil || c.Model.UnderMinISRUntil(view.KeyOf(p)) >= since
+	p := c.env.PartitionByName(name)
+	return p == nil || c.env.Model.UnderMinISRUntil(view.KeyOf(p)) >= since
 }
 
 // wasCorrupt implements client.Hooks.CorruptSince. A fault of the whole disk may have hit any log.
 func (c *Availability) wasCorrupt(name ledger.Partition, address string, since task.Instant) bool {
-	b := c.BrokerAt(address)
+	b := c.env.BrokerAt(address)
 	if b.MayHaveCorruptLog(name.String()) {
 		return true
 	}
-	if !c.IsCluster() {
+	if !c.env.IsCluster() {
 		return false
 	}
-	p := c.PartitionByName(name)
-	return p != nil && c.isBlocked(excuse.PartitionStorageError, c.Model.Log(view.KeyOf(p), b.ID, since))
+	p := c.env.PartitionByName(name)
+	return p != nil && c.env.isBlocked(excuse.PartitionStorageError, c.env.Model.Log(view.KeyOf(p), b.ID, since))
 }
 
 // needsNoPeer implements client.Hooks.NeedsNoPeer. The plan's topics and the internal ones are never
 // deleted, so a broker that knows them does not ask the controller to create them.
 func (c *Availability) needsNoPeer(address string, request protocol.Message) bool {
-	b := c.BrokerAt(address)
+	b := c.env.BrokerAt(address)
 	knows := func(topic string) bool { return b.Up && b.Process.Image().Topics.At(topic) != nil }
 	switch m := request.(type) {
 	case *protocol.MetadataRequest:
 		return !slices.ContainsFunc(m.Topics, func(t protocol.MetadataRequestTopic) bool {
-			return !slices.Contains(c.Plan.Topics, t.Name.Value) || !knows(t.Name.Value)
+			return !slices.Contains(c.env.Plan.Topics, t.Name.Value) || !knows(t.Name.Value)
 		})
 	case *protocol.FindCoordinatorRequest:
 		return knows(coordinatorTopic(m.KeyType).String())
@@ -155,21 +155,21 @@ func (c *Availability) needsNoPeer(address string, request protocol.Message) boo
 
 // WasFenced reports whether a broker of a cluster was fenced at any time since the given one.
 func (c *Availability) WasFenced(id int32, since task.Instant) bool {
-	return c.Model.WasFenced(id, since)
+	return c.env.Model.WasFenced(id, since)
 }
 
 // wereAllFenced implements client.Hooks.AllFenced.
 func (c *Availability) wereAllFenced(since task.Instant) bool {
-	return c.IsCluster() && !slices.ContainsFunc(c.DataBrokerIDs(), func(id int32) bool {
-		return !c.WasFenced(id, since) && !c.WasStoppingSince(c.Broker(id).Address, since)
+	return c.env.IsCluster() && !slices.ContainsFunc(c.env.DataBrokerIDs(), func(id int32) bool {
+		return !c.WasFenced(id, since) && !c.env.WasStoppingSince(c.env.Broker(id).Address, since)
 	})
 }
 
 // hadTooFewBrokers implements client.Hooks.TooFewBrokers.
 func (c *Availability) hadTooFewBrokers(topic string, since task.Instant) bool {
-	if !c.IsCluster() {
+	if !c.env.IsCluster() {
 		return false
 	}
-	first := c.PartitionByName(ledger.Partition{Topic: topic})
+	first := c.env.PartitionByName(ledger.Partition{Topic: topic})
 	return first != nil && c.tooFewBrokersUntil[view.KeyOf(first)] >= since
 }

@@ -25,7 +25,8 @@ import (
 	"barnabas/sim/witness"
 )
 
-// Env is what all checkers of a run share.
+// Env is what all checkers of a run share. They do not embed it, because each would then compile
+// its own copy of the many methods.
 type Env struct {
 	*view.State
 	Obligations *obligation.Model // set by New
@@ -140,8 +141,8 @@ type Checkers struct {
 func New(e *Env, modelsReplication bool) *Checkers {
 	e.Obligations = obligation.New(e.State)
 	c := &Checkers{
-		Env: e, Connections: &Connections{Env: e}, Corruption: &Corruption{e},
-		Leaks: &Leaks{Env: e}, Repair: &Repair{Env: e}, Clocks: &Clocks{Env: e, maxErrors: make(map[int32]int64)},
+		Env: e, Connections: &Connections{env: e}, Corruption: &Corruption{e},
+		Leaks: &Leaks{env: e}, Repair: &Repair{env: e}, Clocks: &Clocks{env: e, maxErrors: make(map[int32]int64)},
 	}
 	if modelsReplication {
 		c.Replication = newReplication(e)
@@ -150,16 +151,16 @@ func New(e *Env, modelsReplication bool) *Checkers {
 	c.Copies = newCopies(e, c.Tiering)
 	c.Replicas = newReplicas(e, c.Copies)
 	c.Quorum = newQuorum(e)
-	c.Availability = &Availability{Env: e, quorum: c.Quorum, clocks: c.Clocks, tooFewBrokersUntil: make(map[view.LogKey]task.Instant)}
+	c.Availability = &Availability{env: e, quorum: c.Quorum, clocks: c.Clocks, tooFewBrokersUntil: make(map[view.LogKey]task.Instant)}
 	e.Model, e.observeNodes = availability.New(e.Now, e.Causes), c.Availability.observe
 	c.ISRChanges = newISRChanges(e, c.Replicas)
-	c.Audits = &Audits{Env: e, replicas: c.Replicas}
-	c.History = &History{Env: e, replication: c.Replication}
-	c.Recovery = &Recovery{Env: e, tiering: c.Tiering}
-	c.Liveness = &Liveness{Env: e, repair: c.Repair, tiering: c.Tiering}
-	c.Progress = &Progress{Env: e, tiering: c.Tiering}
+	c.Audits = &Audits{env: e, replicas: c.Replicas}
+	c.History = &History{env: e, replication: c.Replication}
+	c.Recovery = &Recovery{env: e, tiering: c.Tiering}
+	c.Liveness = &Liveness{env: e, repair: c.Repair, tiering: c.Tiering}
+	c.Progress = &Progress{env: e, tiering: c.Tiering}
 	c.Errors = &Errors{
-		Env: e, replicas: c.Replicas, tiering: c.Tiering,
+		env: e, replicas: c.Replicas, tiering: c.Tiering,
 		apis: api.NewSpecs(), walkers: make(map[reflect.Type]errorWalker),
 	}
 	return c

@@ -20,13 +20,13 @@ func (c *Replicas) checkCleanup(b *view.Broker, p *replica.Partition, was *Repli
 	if !before.isLeader || !p.IsLeader() || was.cleanup == before {
 		return
 	}
-	switch committed := max(p.HighWatermark(), c.Obligations.Committed(view.KeyOfLog(log))); {
+	switch committed := max(p.HighWatermark(), c.env.Obligations.Committed(view.KeyOfLog(log))); {
 	case log.Start() > max(before.start, committed):
-		c.reportInternalf("EndsInOrder", "broker %d deleted uncommitted records of %s: log start offset %d, high watermark %d",
+		c.env.reportInternalf("EndsInOrder", "broker %d deleted uncommitted records of %s: log start offset %d, high watermark %d",
 			b.ID, log.Name, log.Start(), committed)
 	// A repair that rewrites a segment also marks it as compacted.
 	case log.CleanEnd() > max(before.cleanEnd, committed, log.KnownHighWatermark()) && !b.MayHaveLostBytes():
-		c.reportInternalf("EndsInOrder", "broker %d compacted uncommitted records of %s: clean up to offset %d, high watermark %d",
+		c.env.reportInternalf("EndsInOrder", "broker %d compacted uncommitted records of %s: clean up to offset %d, high watermark %d",
 			b.ID, log.Name, log.CleanEnd(), committed)
 	}
 }

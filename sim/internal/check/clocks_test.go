@@ -10,7 +10,7 @@ import (
 
 func TestRetentionNeedsTwoWrongClocks(t *testing.T) {
 	c := newCheckers(3).Clocks
-	c.Plan = &plan.Plan{Topics: []string{"orders"}}
+	c.env.Plan = &plan.Plan{Topics: []string{"orders"}}
 	for _, step := range []struct {
 		broker        int32
 		errorMs, want int64

@@ -16,16 +16,16 @@ import (
 // and never learns the reason, so a broker that closes connections needlessly would keep every
 // guarantee and only be slower.
 type Connections struct {
-	*Env
+	env                *Env
 	noticedDisconnects perBroker[int] // how many of Broker.InjectedDisconnects clients have seen
 }
 
 // Watch wraps the handler of a connection that a client is about to dial. The caller must pass the
 // error of the dial to onDialed.
 func (c *Connections) Watch(address string, handler env.ConnHandler) (_ env.ConnHandler, onDialed func(error)) {
-	b := c.BrokerAt(address)
-	conn := &checkedConn{handler, c, b, c.Now(), b.Starts, b.Up, c.Now()}
-	c.Causes.Count(excuse.ConnectionClosed.String(), b.Up)
+	b := c.env.BrokerAt(address)
+	conn := &checkedConn{handler, c, b, c.env.Now(), b.Starts, b.Up, c.env.Now()}
+	c.env.Causes.Count(excuse.ConnectionClosed.String(), b.Up)
 	return conn, conn.checkDialError
 }
 
@@ -42,7 +42,7 @@ type checkedConn struct {
 
 // OnFrame records the time of a response and forwards it.
 func (c *checkedConn) OnFrame(f *env.Frame) {
-	c.lastResponseAt = c.Now()
+	c.lastResponseAt = c.env.Now()
 	c.ConnHandler.OnFrame(f)
 }
 
@@ -59,18 +59,18 @@ func (c *checkedConn) isExcused() bool {
 	if c.broker.Starts == c.incarnation && c.broker.Up {
 		since = max(since, c.broker.UpSince+1)
 	}
-	return c.IsExcused(excuse.ConnectionClosed, protocol.ErrNone, since, c.broker.ID)
+	return c.env.IsExcused(excuse.ConnectionClosed, protocol.ErrNone, since, c.broker.ID)
 }
 
 // mayHaveLookedIdle reports whether a fault has delayed the connection within the idle timeout.
 func (c *checkedConn) mayHaveLookedIdle(timeout time.Duration) bool {
-	return c.isBlocked(excuse.ConnectionClosed, c.Model.Broker(c.broker.ID, max(c.dialedAt, c.Now().Add(-timeout))))
+	return c.env.isBlocked(excuse.ConnectionClosed, c.env.Model.Broker(c.broker.ID, max(c.dialedAt, c.env.Now().Add(-timeout))))
 }
 
 // checkDialError reports a refused connection to a broker that should be listening.
 func (c *checkedConn) checkDialError(err error) {
 	if errors.Is(err, env.ErrRefused) && c.wasUp && !c.isExcused() {
-		c.reportf("ClosedWithoutReason", "broker %d refuses connections although it is not shutting down", c.broker.ID)
+		c.env.reportf("ClosedWithoutReason", "broker %d refuses connections although it is not shutting down", c.broker.ID)
 	}
 }
 
@@ -85,7 +85,7 @@ func (c *checkedConn) checkClose(err error) {
 	if err == nil || errors.Is(err, simnet.ErrReset) || mayBeRejected || c.isExcused() {
 		return
 	}
-	quiet := c.Now().Sub(c.lastResponseAt)
+	quiet := c.env.Now().Sub(c.lastResponseAt)
 	longest := c.broker.Config.Duration("connections.max.idle.ms")
 	if longest >= 0 && (quiet >= longest-idleTimeoutSlack || c.mayHaveLookedIdle(longest)) {
 		return
@@ -94,6 +94,6 @@ func (c *checkedConn) checkClose(err error) {
 		*noticed++
 		return
 	}
-	c.reportf("ClosedWithoutReason", "broker %d closed a client connection without a reason, %v after it was opened and %v after its last response: %v",
-		c.broker.ID, c.Now().Sub(c.dialedAt), quiet, err)
+	c.env.reportf("ClosedWithoutReason", "broker %d closed a client connection without a reason, %v after it was opened and %v after its last response: %v",
+		c.broker.ID, c.env.Now().Sub(c.dialedAt), quiet, err)
 }

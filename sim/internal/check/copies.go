@@ -28,7 +28,7 @@ const copyCheckInterval = 15 * time.Second
 // checked when a broker has removed or truncated it. All records are checked periodically and at
 // the end, which covers overwritten bytes and the journal.
 type Copies struct {
-	*Env
+	env      *Env
 	tiering  *Tiering
 	copies   *ledger.Copies
 	removals map[diskOperation][]ledger.Run // the records that each operation in flight removes
@@ -47,7 +47,7 @@ type diskOperation struct {
 
 func newCopies(e *Env, tiering *Tiering) *Copies {
 	c := &Copies{
-		Env: e, tiering: tiering, removals: make(map[diskOperation][]ledger.Run), logs: make(map[view.LogKey]*ledger.CommittedLog),
+		env: e, tiering: tiering, removals: make(map[diskOperation][]ledger.Run), logs: make(map[view.LogKey]*ledger.CommittedLog),
 		nextAt: task.Instant(copyCheckInterval),
 	}
 	c.copies = ledger.NewCopies(e.Ledger, c.disks, c.objects)
@@ -56,7 +56,7 @@ func newCopies(e *Env, tiering *Tiering) *Copies {
 
 // disks yields the disks of the cluster. Those of zombies and clones are not part of it.
 func (c *Copies) disks(yield func(ledger.Image) bool) {
-	for _, b := range c.Brokers {
+	for _, b := range c.env.Brokers {
 		if !yield(b.PeekDisk()) || b.Unmounted != nil && !yield(b.PeekUnmounted()) {
 			return
 		}
@@ -82,7 +82,7 @@ func (c *Copies) releasePolicy(topic string) (_ ledger.ReleasePolicy, ok bool) {
 	case protocol.ShareGroupState.String():
 		return ledger.ReleaseBySnapshot, true
 	case client.PaymentsTopic, client.TotalsTopic:
-		return ledger.ReleaseNever, !strings.Contains(c.Plan.Value("log.cleanup.policy"), "compact")
+		return ledger.ReleaseNever, !strings.Contains(c.env.Plan.Value("log.cleanup.policy"), "compact")
 	}
 	return 0, false
 }
@@ -90,7 +90,7 @@ func (c *Copies) releasePolicy(topic string) (_ ledger.ReleasePolicy, ok bool) {
 // OnAppend implements core.Options.OnAppend.
 func (c *Copies) OnAppend(p *replica.Partition, base record.Offset, batch []byte) {
 	key := view.KeyOfLog(p.Log)
-	if policy, ok := c.releasePolicy(p.Topic); ok && !c.IsScenario {
+	if policy, ok := c.releasePolicy(p.Topic); ok && !c.env.IsScenario {
 		if c.logs[key] == nil {
 			c.logs[key] = c.copies.Track(p.Log.Name, policy)
 		}
@@ -122,19 +122,19 @@ func (c *Copies) ReleaseCorrupted(before, after []byte) { c.copies.ReleaseCorrup
 // each record, except when a fault corrupts the only broker, and the affected records are
 // unknown (rule O3).
 func (c *Copies) isEnforced() bool {
-	return !c.violated && !c.isReleased && !c.IsBlackBox && !c.HasUnconfinedCorruption()
+	return !c.violated && !c.isReleased && !c.env.IsBlackBox && !c.env.HasUnconfinedCorruption()
 }
 
 func (c *Copies) checkIfDue() {
-	if c.Now() >= c.nextAt && !c.isReleased {
+	if c.env.Now() >= c.nextAt && !c.isReleased {
 		c.CheckAll()
 	}
 }
 
 // CheckAll searches for all required records.
 func (c *Copies) CheckAll() {
-	c.nextAt = c.Now().Add(copyCheckInterval)
-	if c.enforces("LastCopyRemoved", c.isEnforced()) {
+	c.nextAt = c.env.Now().Add(copyCheckInterval)
+	if c.env.enforces("LastCopyRemoved", c.isEnforced()) {
 		c.violated = !c.copies.CheckAll("any more")
 	}
 }

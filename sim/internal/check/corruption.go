@@ -13,7 +13,7 @@ import (
 // follower then replicates them again. So a broker that corrupts its own files, or takes intact ones
 // for corrupt, may lose no record in a cluster and violate no other invariant. Each report of
 // corruption therefore needs a fault on that disk.
-type Corruption struct{ *Env }
+type Corruption struct{ env *Env }
 
 // CheckLogLine checks a line of the broker's log. Recovery also reports a corrupt commit that it
 // repairs from redundant data.
@@ -22,7 +22,7 @@ func (c *Corruption) CheckLogLine(b *view.Broker, line string) {
 	case !strings.HasPrefix(line, "DAMAGED:"), b.MayHaveLostBytes():
 	case b.RecoverablyCorrupted && !strings.HasPrefix(line, "DAMAGED: offsets"):
 	default:
-		c.reportf("FalseCorruption", "broker %d reports corruption that no fault explains: %s", b.ID, line)
+		c.env.reportf("FalseCorruption", "broker %d reports corruption that no fault explains: %s", b.ID, line)
 	}
 }
 
@@ -37,17 +37,18 @@ func (c *Corruption) CheckFailedStarts(b *view.Broker, reason error) {
 	if b.Corrupted {
 		c.checkNamesLocation(b, reason)
 	} else {
-		c.reportf("RefusedRecoverable", "broker %d no longer starts, although only redundant or rebuildable data is corrupt: %v", b.ID, reason)
+		c.env.reportf("RefusedRecoverable", "broker %d no longer starts, although only redundant or rebuildable data is corrupt: %v",
+			b.ID, reason)
 	}
 }
 
 // CheckRefusal checks the error of a node that refuses to start in a damaged directory.
 func (c *Corruption) CheckRefusal(b *view.Broker, refusal error) {
-	switch d := c.Rewound.Damage; {
+	switch d := c.env.Rewound.Damage; {
 	case !d.MayRefuse || d.IsReplaced:
-		c.reportf("RefusedRecoverable", "broker %d does not start, although it can do without the damaged file: %v", b.ID, refusal)
+		c.env.reportf("RefusedRecoverable", "broker %d does not start, although it can do without the damaged file: %v", b.ID, refusal)
 	case !strings.Contains(refusal.Error(), "empty directory"):
-		c.reportf("RefusalNamesPlace", "broker %d does not start, and does not say what to do: %v", b.ID, refusal)
+		c.env.reportf("RefusalNamesPlace", "broker %d does not start, and does not say what to do: %v", b.ID, refusal)
 	default:
 		c.checkNamesLocation(b, refusal)
 	}
@@ -57,6 +58,6 @@ func (c *Corruption) CheckRefusal(b *view.Broker, refusal error) {
 // last start failed on a full or read-only disk.
 func (c *Corruption) checkNamesLocation(b *view.Broker, reason error) {
 	if !errors.Is(reason, env.ErrReadOnly) && !errors.Is(reason, env.ErrNoSpace) && !corruptionLocation.MatchString(reason.Error()) {
-		c.reportf("RefusalNamesPlace", "broker %d failed without naming the corrupt location: %v", b.ID, reason)
+		c.env.reportf("RefusalNamesPlace", "broker %d failed without naming the corrupt location: %v", b.ID, reason)
 	}
 }

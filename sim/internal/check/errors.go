@@ -16,7 +16,7 @@ import (
 // errors. Each such error therefore needs a cause. Produce and Fetch responses are checked in
 // package client, which has more context for them.
 type Errors struct {
-	*Env
+	env      *Env
 	replicas *Replicas
 	tiering  *Tiering
 	apis     *api.Specs // the APIs that brokers serve
@@ -78,10 +78,10 @@ func newStructErrorWalker(t reflect.Type) errorWalker {
 // unjustifiedErrors implements client.Hooks.UnjustifiedErrors. current is when the broker at the
 // address last had all committed metadata.
 func (c *Errors) unjustifiedErrors(address string, request, response protocol.Message, sentAt, current task.Instant) (without []string) {
-	b, key := c.BrokerAt(address), request.APIKey()
+	b, key := c.env.BrokerAt(address), request.APIKey()
 	if key == protocol.KeyProduce || key == protocol.KeyFetch {
-		if c.Causes.Examine(excuse.StorageError, true, sentAt, b.ID); c.IsCluster() {
-			c.Causes.Examine(excuse.LeaderError, true, sentAt, b.ID)
+		if c.env.Causes.Examine(excuse.StorageError, true, sentAt, b.ID); c.env.IsCluster() {
+			c.env.Causes.Examine(excuse.LeaderError, true, sentAt, b.ID)
 		}
 		return nil
 	}
@@ -101,7 +101,7 @@ func (c *Errors) unjustifiedErrors(address string, request, response protocol.Me
 		}
 		if reason := c.unjustifiedError(b, request, code, sentAt, current); reason != "" {
 			described, _ := protocol.APIByKey(key)
-			without = append(without, fmt.Sprintf("%s at %s: %v after %v: %s", described.Name, address, code, c.Now().Sub(sentAt), reason))
+			without = append(without, fmt.Sprintf("%s at %s: %v after %v: %s", described.Name, address, code, c.env.Now().Sub(sentAt), reason))
 		}
 	})
 	return without
@@ -112,14 +112,14 @@ func (c *Errors) unjustifiedErrors(address string, request, response protocol.Me
 func (c *Errors) countChecks(b *view.Broker, request protocol.Message, sentAt task.Instant) {
 	switch row := c.apis.Of(request); {
 	case request.APIKey() == protocol.KeyFindCoordinator:
-		c.Causes.Examine(excuse.BrokerError, true, sentAt, b.ID)
+		c.env.Causes.Examine(excuse.BrokerError, true, sentAt, b.ID)
 	case row == nil:
 	case row.DecidedBy == api.ByController:
-		c.examine(c.controllerCheck(), sentAt, b.ID)
+		c.env.examine(c.controllerCheck(), sentAt, b.ID)
 	case row.DecidedBy == api.ByCoordinator:
 		if group := groupIDOf(request); group != "" {
 			since, _, isCoordinator := c.coordinatorSince(b, protocol.ConsumerOffsets, group)
-			c.Causes.Examine(excuse.CoordinatorError, isCoordinator && since <= sentAt, sentAt, b.ID)
+			c.env.Causes.Examine(excuse.CoordinatorError, isCoordinator && since <= sentAt, sentAt, b.ID)
 		}
 	}
 }
@@ -186,9 +186,9 @@ func groupIDOf(request protocol.Message) string {
 // UnjustifiedControllerError explains why a controller should have been available, or returns "".
 func (c *Errors) UnjustifiedControllerError(b *view.Broker, code protocol.Error, sentAt task.Instant) string {
 	switch {
-	case c.IsExcused(c.controllerCheck(), code, sentAt, b.ID):
+	case c.env.IsExcused(c.controllerCheck(), code, sentAt, b.ID):
 		return ""
-	case !c.IsCluster():
+	case !c.env.IsCluster():
 		return "the only broker is its own controller, and is not shutting down"
 	}
 	return "no fault has disrupted the broker, the controller or the link between them"
@@ -196,7 +196,7 @@ func (c *Errors) UnjustifiedControllerError(b *view.Broker, code protocol.Error,
 
 // controllerCheck returns the check of a request to the controller.
 func (c *Errors) controllerCheck() excuse.Check {
-	if !c.IsCluster() {
+	if !c.env.IsCluster() {
 		return excuse.BrokerError
 	}
 	return excuse.ControllerError

@@ -34,17 +34,17 @@ func coordinatorTopic(kind int8) protocol.InternalTopic {
 // key, or returns "".
 func (c *Errors) unjustifiedFindCoordinatorError(b *view.Broker, kind int8, key string, sentAt, current task.Instant) string {
 	const code = protocol.ErrCoordinatorNotAvailable
-	if c.IsExcused(excuse.BrokerError, code, sentAt, b.ID) {
+	if c.env.IsExcused(excuse.BrokerError, code, sentAt, b.ID) {
 		return ""
 	}
-	if !c.IsCluster() {
+	if !c.env.IsCluster() {
 		return "the only broker coordinates everything"
 	}
-	p := view.CoordinatorPartition(c.Image, coordinatorTopic(kind), key)
+	p := view.CoordinatorPartition(c.env.Image, coordinatorTopic(kind), key)
 	if p == nil {
 		return c.UnjustifiedControllerError(b, code, sentAt) // the first request creates the topic
 	}
-	if c.Model.LeaderlessUntil(view.KeyOf(p)) >= current || c.Model.WasFenced(p.Leader, current) {
+	if c.env.Model.LeaderlessUntil(view.KeyOf(p)) >= current || c.env.Model.WasFenced(p.Leader, current) {
 		return ""
 	}
 	return fmt.Sprintf("%s-%d had a leader throughout, currently broker %d", p.Topic, p.ID, p.Leader)
@@ -52,16 +52,16 @@ func (c *Errors) unjustifiedFindCoordinatorError(b *view.Broker, kind int8, key 
 
 // unjustifiedCoordinatorError implements client.Hooks.UnjustifiedCoordinatorError.
 func (c *Errors) unjustifiedCoordinatorError(kind int8, key, address string, code protocol.Error, sentAt, current task.Instant) string {
-	b, now := c.BrokerAt(address), c.Now()
+	b, now := c.env.BrokerAt(address), c.env.Now()
 	since, shard, isCoordinator := c.coordinatorSince(b, coordinatorTopic(kind), key)
-	if !isCoordinator || since > sentAt || c.IsExcused(excuse.CoordinatorError, code, sentAt, b.ID) {
+	if !isCoordinator || since > sentAt || c.env.IsExcused(excuse.CoordinatorError, code, sentAt, b.ID) {
 		return ""
 	}
 	switch code {
 	case protocol.ErrCoordinatorLoadInProgress:
 		replicas := []int32{b.ID} // loading waits for the high watermark, and a new producer ID for the controller
-		if c.IsCluster() {
-			replicas = c.Partition(shard).Replicas
+		if c.env.IsCluster() {
+			replicas = c.env.Partition(shard).Replicas
 		}
 		if now.Sub(since) < excuse.CoordinatorLoadTimeout || c.isCoordinatorBlocked(sentAt.Add(-excuse.CoordinatorLoadTimeout), replicas) {
 			return ""
@@ -71,7 +71,7 @@ func (c *Errors) unjustifiedCoordinatorError(kind int8, key, address string, cod
 	case protocol.ErrNotCoordinator:
 		return "the broker was the coordinator throughout the request, so it must not return this error"
 	}
-	if now.Sub(sentAt) >= b.Config.Duration("offsets.commit.timeout.ms") || c.IsCluster() && c.Model.UnderMinISRUntil(shard) >= current {
+	if now.Sub(sentAt) >= b.Config.Duration("offsets.commit.timeout.ms") || c.env.IsCluster() && c.env.Model.UnderMinISRUntil(shard) >= current {
 		return ""
 	}
 	return "the coordinator's partition was never under min ISR"
@@ -79,15 +79,15 @@ func (c *Errors) unjustifiedCoordinatorError(kind int8, key, address string, cod
 
 // isCoordinatorBlocked reports whether a fault has delayed a coordinator that needs the brokers.
 func (c *Errors) isCoordinatorBlocked(since task.Instant, brokers []int32) bool {
-	c.poll()
-	return c.isBlocked(excuse.CoordinatorError, c.Model.Coordinator(since, brokers...))
+	c.env.poll()
+	return c.env.isBlocked(excuse.CoordinatorError, c.env.Model.Coordinator(since, brokers...))
 }
 
 // coordinatorSince returns since when the broker has known that it is the coordinator for the key
 // and, in a cluster, the partition that stores the key.
 func (c *Errors) coordinatorSince(b *view.Broker, topic protocol.InternalTopic, key string) (since task.Instant, shard view.LogKey, ok bool) {
-	if c.IsCluster() {
-		if p := view.CoordinatorPartition(c.Image, topic, key); c.IsLedAt(p, b.Address) {
+	if c.env.IsCluster() {
+		if p := view.CoordinatorPartition(c.env.Image, topic, key); c.env.IsLedAt(p, b.Address) {
 			led, ok := c.replicas.leaders[partitionEpoch{view.KeyOf(p), record.LeaderEpoch(p.LeaderEpoch)}]
 			return led.since, view.KeyOf(p), ok
 		}
@@ -105,23 +105,23 @@ func (c *Errors) coordinatorSince(b *view.Broker, topic protocol.InternalTopic, 
 // shareUnavailableUntil implements client.Hooks.ShareUnavailableUntil.
 func (c *Errors) shareUnavailableUntil(name ledger.Partition, group, stateKey string) task.Instant {
 	if c.tiering.isRemoteReadExcused(name, 0) {
-		return c.Now()
+		return c.env.Now()
 	}
-	if !c.IsCluster() {
+	if !c.env.IsCluster() {
 		return 0
 	}
-	data, state := c.PartitionByName(name), view.CoordinatorPartition(c.Image, protocol.ShareGroupState, stateKey)
+	data, state := c.env.PartitionByName(name), view.CoordinatorPartition(c.env.Image, protocol.ShareGroupState, stateKey)
 	until := c.partitionedUntil(data, state)
-	for i, p := range []*metadata.Partition{data, state, view.CoordinatorPartition(c.Image, protocol.ConsumerOffsets, group)} {
+	for i, p := range []*metadata.Partition{data, state, view.CoordinatorPartition(c.env.Image, protocol.ConsumerOffsets, group)} {
 		if p == nil {
 			continue
 		}
-		until = max(until, c.Model.NeedsFencedUntil(view.KeyOf(p)))
+		until = max(until, c.env.Model.NeedsFencedUntil(view.KeyOf(p)))
 		if isCoordinator := i > 0; isCoordinator { // it cannot commit under min ISR
-			until = max(until, c.Model.UnderMinISRUntil(view.KeyOf(p)))
+			until = max(until, c.env.Model.UnderMinISRUntil(view.KeyOf(p)))
 		}
 	}
-	return min(until, c.Now())
+	return min(until, c.env.Now())
 }
 
 // partitionedUntil returns until when a network partition separates the leaders of two partitions,
@@ -130,8 +130,8 @@ func (c *Errors) partitionedUntil(p, q *metadata.Partition) task.Instant {
 	if p == nil || q == nil || p.Leader == metadata.NoLeader || q.Leader == metadata.NoLeader {
 		return 0
 	}
-	c.PollPartitions()
-	return c.Causes.Until(excuse.Partition|excuse.HangingDial, excuse.Place{Broker: max(p.Leader, q.Leader), Peer: min(p.Leader, q.Leader)})
+	c.env.PollPartitions()
+	return c.env.Causes.Until(excuse.Partition|excuse.HangingDial, excuse.Place{Broker: max(p.Leader, q.Leader), Peer: min(p.Leader, q.Leader)})
 }
 
 // shareStateReplicas returns the brokers that store the share state which an AlterShareGroupOffsets
@@ -149,19 +149,19 @@ func (c *Errors) shareStateReplicas(request protocol.Message) (replicas []int32,
 			topics = append(topics, t.TopicName)
 		}
 	}
-	if !c.IsCluster() {
-		return c.BrokerIDs(), underMinISRUntil
+	if !c.env.IsCluster() {
+		return c.env.BrokerIDs(), underMinISRUntil
 	}
 	for _, name := range topics {
-		t := c.Image.Topics.At(name)
-		if t == nil || c.Image.Topics.At(protocol.ShareGroupState.String()) == nil {
-			return c.BrokerIDs(), underMinISRUntil
+		t := c.env.Image.Topics.At(name)
+		if t == nil || c.env.Image.Topics.At(protocol.ShareGroupState.String()) == nil {
+			return c.env.BrokerIDs(), underMinISRUntil
 		}
 		for index := range t.Partitions.All {
 			key := fmt.Sprintf("%s:%s:%d", groupIDOf(request), t.ID, index)
-			p := view.CoordinatorPartition(c.Image, protocol.ShareGroupState, key)
+			p := view.CoordinatorPartition(c.env.Image, protocol.ShareGroupState, key)
 			replicas = append(replicas, p.Replicas...)
-			underMinISRUntil = max(underMinISRUntil, c.Model.UnderMinISRUntil(view.KeyOf(p)))
+			underMinISRUntil = max(underMinISRUntil, c.env.Model.UnderMinISRUntil(view.KeyOf(p)))
 		}
 	}
 	return replicas, underMinISRUntil

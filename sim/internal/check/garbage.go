@@ -23,7 +23,7 @@ const GarbageTimeout = 90 * time.Second
 // Garbage finds what an idle, healthy cluster still stores although it is expired, superseded or
 // deleted. It derives that from the metadata and the configs, so it needs no knowledge of the workloads.
 type Garbage struct {
-	*Env
+	env *Env
 	// HasStateExpired means that the coordinators have loaded their state after a clock jump.
 	HasStateExpired bool
 	// AreTopicsDeleted means that a client is deleting all topics, or has done so.
@@ -42,13 +42,13 @@ func (c *Checkers) ReleaseAllRecords() *Garbage {
 		c.Ledger.MarkPartitionDeleted(p)
 	}
 	c.Copies.isReleased = true
-	return &Garbage{Env: c.Env, leaks: c.Leaks, endsAtJump: make(map[view.LogKey]record.Offset)}
+	return &Garbage{env: c.Env, leaks: c.Leaks, endsAtJump: make(map[view.LogKey]record.Offset)}
 }
 
 // OnClockJump must be called with the latest time of any wall clock, before all advance by ExpiryJump.
 func (g *Garbage) OnClockJump(wall int64) {
 	g.wallAtJump = wall
-	for _, b := range g.Brokers {
+	for _, b := range g.env.Brokers {
 		for p := range b.Replicas {
 			if p.IsLeader() {
 				g.endsAtJump[view.KeyOfLog(p.Log)] = p.HighWatermark()
@@ -64,10 +64,10 @@ func (g *Garbage) hasElapsed(ms int64) bool {
 
 // image returns the committed metadata, which is empty while the only broker is down.
 func (g *Garbage) image() *metadata.Image {
-	if b := g.Brokers[0]; !g.IsCluster() && b.Process != nil {
+	if b := g.env.Brokers[0]; !g.env.IsCluster() && b.Process != nil {
 		return b.Process.Image()
 	}
-	return cmp.Or(g.Image, new(metadata.Image))
+	return cmp.Or(g.env.Image, new(metadata.Image))
 }
 
 func isInternalTopic(name string) bool { return strings.HasPrefix(name, "__") }
@@ -87,7 +87,7 @@ func (g *Garbage) Find() string {
 	if t := g.AnyTopic(); t != nil && g.AreTopicsDeleted {
 		return fmt.Sprintf("topic %s still exists", t.Name)
 	}
-	for _, b := range g.Brokers {
+	for _, b := range g.env.Brokers {
 		if b.Stopping {
 			return fmt.Sprintf("broker %d is still stopping", b.ID)
 		}
@@ -106,8 +106,8 @@ func (g *Garbage) Find() string {
 // findSegment describes records of the replica that retention or DeleteRecords covers, or returns "".
 func (g *Garbage) findSegment(b *view.Broker, p *replica.Partition) string {
 	log, key, configs := p.Log, view.KeyOfLog(p.Log), b.TopicConfig(g.image(), p.Topic)
-	if id, _ := p.Leader(); g.Broker(id) != nil {
-		if leader := g.Broker(id).Log(key); leader != nil && log.Start() < leader.Start() {
+	if id, _ := p.Leader(); g.env.Broker(id) != nil {
+		if leader := g.env.Broker(id).Log(key); leader != nil && log.Start() < leader.Start() {
 			return fmt.Sprintf("records below its leader's log start offset %d", leader.Start())
 		}
 	}

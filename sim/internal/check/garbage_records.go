@@ -24,7 +24,7 @@ func (g *Garbage) KeyedPartitions() (all []*metadata.Partition) {
 }
 
 func (g *Garbage) isCompacted(topic string) bool {
-	return slices.Contains(g.Brokers[0].TopicConfig(g.image(), topic).List("cleanup.policy"), "compact")
+	return slices.Contains(g.env.Brokers[0].TopicConfig(g.image(), topic).List("cleanup.policy"), "compact")
 }
 
 // FindInRecords describes garbage among a replica's records in [start, end), or returns "".
@@ -98,7 +98,7 @@ func (g *Garbage) isStateObsolete(topic string, kind int16, hasExpired bool) boo
 // dirty at least from the first record that supersedes another one. That part must not exceed
 // min.cleanable.dirty.ratio.
 func (g *Garbage) findSuperseded(p *metadata.Partition, served *ServedLog, records map[int64]servedRecord) string {
-	b := g.Broker(served.Broker)
+	b := g.env.Broker(served.Broker)
 	log, configs := b.Log(view.KeyOf(p)), b.TopicConfig(g.image(), p.Topic)
 	lag := configs.Milliseconds("min.compaction.lag.ms")
 	isDue := g.isCompacted(p.Topic) && b.Config.Bool("log.cleaner.enable") && (lag == 0 || g.hasElapsed(lag))

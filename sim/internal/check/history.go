@@ -14,7 +14,7 @@ import (
 // History checks the history of client operations at the end of a run, with package
 // linearizability. Porcupine checks all of it, on a budget of steps and not of time.
 type History struct {
-	*Env
+	env          *Env
 	replication  *Replication // may be nil
 	racingAdmins []*linearizability.TopicRequest
 
@@ -30,7 +30,7 @@ func (c *History) AddRacingAdminRequest(r *linearizability.TopicRequest) {
 // Check checks all histories. It returns the witness's with its report, and the number of
 // inconclusive checks.
 func (c *History) Check() (h *linearizability.History, report *linearizability.Report, unknown uint64) {
-	if len(c.racingAdmins) > 0 && c.enforces(linearizability.NotLinearizable.String()+"/topic", !c.HasUnconfinedCorruption()) {
+	if len(c.racingAdmins) > 0 && c.env.enforces(linearizability.NotLinearizable.String()+"/topic", !c.env.HasUnconfinedCorruption()) {
 		var requests []linearizability.TopicRequest
 		for _, r := range c.racingAdmins {
 			requests = append(requests, *r)
@@ -39,20 +39,20 @@ func (c *History) Check() (h *linearizability.History, report *linearizability.R
 		switch linearizability.JudgeTopic(requests, linearizability.StepBudget) {
 		case linearizability.Linearizable:
 		case linearizability.Illegal:
-			c.Report(linearizability.NotLinearizable.String(), "concurrent admin requests on one topic are not linearizable; no order explains the last of these responses:"+
+			c.env.Report(linearizability.NotLinearizable.String(), "concurrent admin requests on one topic are not linearizable; no order explains the last of these responses:"+
 				linearizability.DescribeTopicHistory(requests, linearizability.StepBudget))
 		case linearizability.Undecided:
 			unknown++
 		}
 	}
 	transactions := 0
-	if c.Transactions != nil && c.enforces(linearizability.TornTransaction.String(), !c.HasUnconfinedCorruption()) {
+	if c.Transactions != nil && c.env.enforces(linearizability.TornTransaction.String(), !c.env.HasUnconfinedCorruption()) {
 		transactions = len(c.Transactions.Transactions)
 		for _, f := range linearizability.JudgeTransactions(c.Transactions) {
-			c.Report(f.Anomaly.String(), f.Detail)
+			c.env.Report(f.Anomaly.String(), f.Detail)
 		}
 	}
-	if h = c.Witness.History(); c.replication != nil {
+	if h = c.env.Witness.History(); c.replication != nil {
 		h.Replication = c.replication.events
 	}
 	report = c.Examine(h)
@@ -69,7 +69,7 @@ func (c *History) Examine(h *linearizability.History) *linearizability.Report {
 	}
 	for i := range report.Findings {
 		if f := &report.Findings[i]; f.Anomaly != linearizability.LinearizabilityUnknown {
-			c.Report(f.Anomaly.String(), strings.TrimPrefix(h.Describe(f), f.Anomaly.String()+": "))
+			c.env.Report(f.Anomaly.String(), strings.TrimPrefix(h.Describe(f), f.Anomaly.String()+": "))
 		}
 	}
 	return report
@@ -90,10 +90,10 @@ func (c *History) countRegisterChecks(operations []linearizability.Operation) {
 		}
 	}
 	if changes+unplacedChanges > 0 {
-		c.Causes.Count(linearizability.RegisterOrder.String(), changes > 1)
-		c.Causes.Count(linearizability.RegisterState.String(), unplacedChanges == 0)
-		c.Causes.Count(linearizability.RegisterRead.String(), reads > 0)
-		c.Causes.Count(linearizability.RegisterStale.String(), reads > 1)
+		c.env.Causes.Count(linearizability.RegisterOrder.String(), changes > 1)
+		c.env.Causes.Count(linearizability.RegisterState.String(), unplacedChanges == 0)
+		c.env.Causes.Count(linearizability.RegisterRead.String(), reads > 0)
+		c.env.Causes.Count(linearizability.RegisterStale.String(), reads > 1)
 	}
 }
 
@@ -107,16 +107,16 @@ func (c *History) OnCommitted(b *view.Broker, batch []byte) {
 	for offset, r := range metadataRecords(batch) {
 		switch m := r.Message.(type) {
 		case *protocol.TopicRecord:
-			c.Witness.TopicRecordCommitted(linearizability.Create, m.TopicId, offset)
+			c.env.Witness.TopicRecordCommitted(linearizability.Create, m.TopicId, offset)
 		case *protocol.RemoveTopicRecord:
-			c.Witness.TopicRecordCommitted(linearizability.Delete, m.TopicId, offset)
+			c.env.Witness.TopicRecordCommitted(linearizability.Delete, m.TopicId, offset)
 		}
 	}
 }
 
 // imageEndAt implements client.Hooks.ImageEnd.
 func (c *History) imageEndAt(address string) int64 {
-	if b := c.BrokerAt(address); b.Up && b.HasIntactDisk() {
+	if b := c.env.BrokerAt(address); b.Up && b.HasIntactDisk() {
 		return int64(b.Process.Image().End)
 	}
 	return -1

@@ -17,7 +17,7 @@ import (
 // the ISR, or a broker that loses leadership, recovers soon and no record is lost. Needless changes
 // would therefore break no other invariant, although they add latency and reduce redundancy.
 type ISRChanges struct {
-	*Env
+	env              *Env
 	replicas         *Replicas
 	assignments      map[view.LogKey]Assignment
 	followerLags     map[followerKey]followerLag
@@ -61,7 +61,7 @@ type pendingWrite struct {
 
 func newISRChanges(e *Env, replicas *Replicas) *ISRChanges {
 	return &ISRChanges{
-		Env: e, replicas: replicas, assignments: make(map[view.LogKey]Assignment), followerLags: make(map[followerKey]followerLag),
+		env: e, replicas: replicas, assignments: make(map[view.LogKey]Assignment), followerLags: make(map[followerKey]followerLag),
 		pendingWrites: make(map[followerKey]pendingWrite), fetcherStalledAt: make(map[fetcherKey]task.Instant),
 		removals: make(map[followerKey]requestedRemoval),
 	}
@@ -74,20 +74,20 @@ func (c *ISRChanges) Check(p *metadata.Partition) (was *Assignment, hasChanged b
 	if p.IsMoving() {
 		now.Target = slices.Clone(p.Target())
 	}
-	now.epoch, now.unverified = p.PartitionEpoch, c.modelOf(p).Unverified
+	now.epoch, now.unverified = p.PartitionEpoch, c.env.modelOf(p).Unverified
 	last, known := c.assignments[view.KeyOf(p)]
 	c.assignments[view.KeyOf(p)] = now
 	if known && last.Leader == now.Leader && slices.Equal(last.ISR, now.ISR) && slices.Equal(last.Replicas, now.Replicas) && slices.Equal(last.Target, now.Target) {
 		return nil, false
 	}
-	c.Trace(func() string {
+	c.env.Trace(func() string {
 		return fmt.Sprintf("metadata committed: %s-%d has leader %d in epoch %d, ISR %d, replicas %d, ELR %d", p.Topic, p.ID, p.Leader, p.LeaderEpoch, p.ISR, p.Replicas, p.ELR)
 	})
 	if !known {
 		return nil, true
 	}
 	if last.Leader != now.Leader {
-		c.LastLeaderChange = c.Now()
+		c.LastLeaderChange = c.env.Now()
 	}
 	c.checkRemovalsJustified(p, last)
 	return &last, true
@@ -99,26 +99,26 @@ func (c *ISRChanges) checkRemovalsJustified(p *metadata.Partition, was Assignmen
 	if was.Leader == metadata.NoLeader {
 		return
 	}
-	before := c.modelOf(p)
+	before := c.env.modelOf(p)
 	before.Leader, before.ISR, before.Replicas = was.Leader, was.ISR, was.Replicas
 	before.Epoch, before.Unverified = was.epoch, was.unverified
 	for _, id := range was.ISR {
 		if p.IsInISR(id) || !slices.Contains(p.Replicas, id) {
 			continue
 		}
-		c.poll()
-		if !c.isBlocked(excuse.ISRShrink, c.excuseForRemoval(before, id)) {
-			c.reportInternalf("LostWithoutReason", "%s-%d: broker %d was removed from the ISR of leader %d, although no fault disrupted either%s",
-				p.Topic, p.ID, id, was.Leader, c.DescribePartition(p.Topic, p.ID))
+		c.env.poll()
+		if !c.env.isBlocked(excuse.ISRShrink, c.excuseForRemoval(before, id)) {
+			c.env.reportInternalf("LostWithoutReason", "%s-%d: broker %d was removed from the ISR of leader %d, although no fault disrupted either%s",
+				p.Topic, p.ID, id, was.Leader, c.env.DescribePartition(p.Topic, p.ID))
 		}
 	}
 	if p.Leader == was.Leader || p.Leader == p.Replicas[0] || !slices.Contains(p.Replicas, was.Leader) {
 		return
 	}
-	c.poll()
-	if !c.isBlocked(excuse.LeaderChange, c.Model.Leadership(before)) {
-		c.reportInternalf("LostWithoutReason", "%s-%d: leadership moved from broker %d to broker %d, although no fault disrupted the former%s",
-			p.Topic, p.ID, was.Leader, p.Leader, c.DescribePartition(p.Topic, p.ID))
+	c.env.poll()
+	if !c.env.isBlocked(excuse.LeaderChange, c.env.Model.Leadership(before)) {
+		c.env.reportInternalf("LostWithoutReason", "%s-%d: leadership moved from broker %d to broker %d, although no fault disrupted the former%s",
+			p.Topic, p.ID, was.Leader, p.Leader, c.env.DescribePartition(p.Topic, p.ID))
 	}
 }
 
@@ -127,25 +127,25 @@ func (c *ISRChanges) checkRemovalsJustified(p *metadata.Partition, was Assignmen
 // fetcher waited for the disk could not fetch any partition of that leader (rule S2).
 func (c *ISRChanges) hasKeptUp(p *metadata.Partition, id int32) bool {
 	lagged := max(c.followerLags[followerKey{view.KeyOf(p), id}].exceededAt, c.fetcherStalledAt[fetcherKey{id, p.Leader}])
-	hasLagged := lagged > 0 && c.Now().Sub(lagged) <= c.Model.ResumeTime()
+	hasLagged := lagged > 0 && c.env.Now().Sub(lagged) <= c.env.Model.ResumeTime()
 	return c.followersCanKeepUp() && !c.isBehind(p, id, p.Leader) && !hasLagged
 }
 
 func (c *ISRChanges) isBehind(p *metadata.Partition, id, leader int32) bool {
-	return c.Obligations.DurableEnd(c.Broker(id), view.KeyOf(p)) < c.Obligations.DurableEnd(c.Broker(leader), view.KeyOf(p))
+	return c.env.Obligations.DurableEnd(c.env.Broker(id), view.KeyOf(p)) < c.env.Obligations.DurableEnd(c.env.Broker(leader), view.KeyOf(p))
 }
 
 // followersCanKeepUp reports whether followers fetch often enough for replica.lag.time.max.ms, also
 // when they back off after an early fetch and then wait for the fetch of their other partitions.
 func (c *ISRChanges) followersCanKeepUp() bool {
-	t := c.Model.Timeouts
+	t := c.env.Model.Timeouts
 	return t.Lag >= t.FetchWait+max(t.FetchWait, t.FetchBackoff)
 }
 
 // trackPendingWrite records a stall of the follower's fetcher while one of its writes has been
 // pending for longer than limit. A slow disk has such outliers without any fault in the plan.
 func (c *ISRChanges) trackPendingWrite(p *metadata.Partition, id int32, limit time.Duration) {
-	b, key, now := c.Broker(id), followerKey{view.KeyOf(p), id}, c.Now()
+	b, key, now := c.env.Broker(id), followerKey{view.KeyOf(p), id}, c.env.Now()
 	var log *storage.Log
 	if id != p.Leader && b != nil && b.Up {
 		if log = b.Log(key.LogKey); log == nil {
@@ -166,12 +166,12 @@ func (c *ISRChanges) trackPendingWrite(p *metadata.Partition, id int32, limit ti
 // sampleFollowers tracks the lag of in-sync followers, and counts once a second for which of them
 // a removal would be a violation.
 func (c *ISRChanges) sampleFollowers() {
-	maxLag := c.Model.Lag / 2
-	counts := c.Now().Sub(c.countedAt) >= time.Second
+	maxLag := c.env.Model.Lag / 2
+	counts := c.env.Now().Sub(c.countedAt) >= time.Second
 	if counts {
-		c.countedAt = c.Now()
+		c.countedAt = c.env.Now()
 	}
-	for p := range c.Partitions {
+	for p := range c.env.Partitions {
 		for _, id := range p.Replicas {
 			c.trackPendingWrite(p, id, maxLag)
 		}
@@ -181,10 +181,10 @@ func (c *ISRChanges) sampleFollowers() {
 			case id != p.Leader:
 				c.trackLag(p, id, maxLag)
 				if counts && c.followersCanKeepUp() {
-					c.Causes.Count(excuse.ISRShrink.String(), c.mustStay(p, id))
+					c.env.Causes.Count(excuse.ISRShrink.String(), c.mustStay(p, id))
 				}
 			case counts:
-				c.Causes.Count(excuse.LeaderChange.String(), !c.Model.Leadership(c.modelOf(p)).Blocks())
+				c.env.Causes.Count(excuse.LeaderChange.String(), !c.env.Model.Leadership(c.env.modelOf(p)).Blocks())
 			}
 		}
 	}
@@ -192,7 +192,7 @@ func (c *ISRChanges) sampleFollowers() {
 
 // trackLag records whether the follower is behind, and whether it has been for longer than limit.
 func (c *ISRChanges) trackLag(p *metadata.Partition, id int32, limit time.Duration) {
-	key, now := followerKey{view.KeyOf(p), id}, c.Now()
+	key, now := followerKey{view.KeyOf(p), id}, c.env.Now()
 	lag, isBehind := c.followerLags[key], c.isBehind(p, id, p.Leader)
 	switch {
 	case lag.behindSince == 0 && !isBehind:

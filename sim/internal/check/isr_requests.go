@@ -23,7 +23,7 @@ type requestedRemoval struct {
 
 // onRequest records which of the removals in an AlterPartition request are justified.
 func (c *ISRChanges) onRequest(key view.LogKey, request *protocol.AlterPartitionRequestPartitionData) {
-	p := c.Partition(key)
+	p := c.env.Partition(key)
 	if p == nil || p.PartitionEpoch != request.PartitionEpoch { // the controller must reject it
 		return
 	}
@@ -31,7 +31,7 @@ func (c *ISRChanges) onRequest(key view.LogKey, request *protocol.AlterPartition
 		if slices.ContainsFunc(request.NewIsrWithEpochs, func(b protocol.BrokerState) bool { return b.BrokerId == id }) {
 			continue
 		}
-		c.poll()
+		c.env.poll()
 		if reason := c.excuseForRequest(p, id); reason.Blocks() {
 			c.removals[followerKey{key, id}] = requestedRemoval{p.PartitionEpoch, reason}
 		}
@@ -40,7 +40,7 @@ func (c *ISRChanges) onRequest(key view.LogKey, request *protocol.AlterPartition
 
 // excuseForRequest returns why the leader may request the removal of a follower now.
 func (c *ISRChanges) excuseForRequest(p *metadata.Partition, id int32) availability.Blocker {
-	blocker := c.Model.Replication(c.modelOf(p), id)
+	blocker := c.env.Model.Replication(c.env.modelOf(p), id)
 	if !blocker.Blocks() && !c.hasKeptUp(p, id) {
 		blocker.Cause = excuse.Recovery
 	}
@@ -49,7 +49,7 @@ func (c *ISRChanges) excuseForRequest(p *metadata.Partition, id int32) availabil
 
 // excuseForRemoval returns why the next change of the partition may remove a replica from the ISR.
 func (c *ISRChanges) excuseForRemoval(p availability.Partition, id int32) availability.Blocker {
-	blocker := c.Model.Membership(p, id)
+	blocker := c.env.Model.Membership(p, id)
 	if requested := c.removals[followerKey{p.Key, id}]; requested.partitionEpoch == p.Epoch {
 		return cmp.Or(requested.reason, blocker)
 	}
@@ -59,11 +59,11 @@ func (c *ISRChanges) excuseForRemoval(p availability.Partition, id int32) availa
 // mustStay reports whether it would be a violation if either the controller or a running leader
 // decided now to remove the follower.
 func (c *ISRChanges) mustStay(p *metadata.Partition, id int32) bool {
-	mayRequest := c.LeaderReplica(p) != nil || c.ZombieOf(p.Leader) != nil
+	mayRequest := c.env.LeaderReplica(p) != nil || c.env.ZombieOf(p.Leader) != nil
 	if mayRequest && c.excuseForRequest(p, id).Blocks() {
 		return false
 	}
-	return !c.excuseForRemoval(c.modelOf(p), id).Blocks()
+	return !c.excuseForRemoval(c.env.modelOf(p), id).Blocks()
 }
 
 // requestObserver passes a broker's AlterPartition requests to ISRChanges.

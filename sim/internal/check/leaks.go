@@ -15,7 +15,7 @@ import (
 // configured retention time justifies it. A leak does no immediate harm, so no other checker would
 // find it.
 type Leaks struct {
-	*Env
+	env           *Env
 	removedTopics perBroker[[]protocol.UUID] // the deletions that the current process has applied
 }
 
@@ -33,7 +33,7 @@ func (c *Leaks) OnCommitted(b *view.Broker, batch []byte) {
 
 // Find describes a resource that a broker retains needlessly, or returns "".
 func (c *Leaks) Find() string {
-	for _, b := range c.Brokers {
+	for _, b := range c.env.Brokers {
 		if b.Process == nil || b.Process.Directory() == nil {
 			continue
 		}
@@ -43,7 +43,7 @@ func (c *Leaks) Find() string {
 		if n := b.Process.UnsentBytes(); n != 0 {
 			return fmt.Sprintf("broker %d still counts %d bytes toward queued.max.response.bytes", b.ID, n)
 		}
-		if found := c.audit(b, assert.Audit{Quiet: true}); len(found) > 0 { // state that is retained for clients
+		if found := c.env.audit(b, assert.Audit{Quiet: true}); len(found) > 0 { // state that is retained for clients
 			return fmt.Sprintf("broker %d, %s", b.ID, found[0])
 		}
 		if frames := b.HeldFrames(); frames > 0 {

@@ -18,7 +18,7 @@ import (
 // Liveness describes the work that the cluster and its clients have not finished, for the phases
 // that wait for it. Each of its Pending methods returns "" if there is none.
 type Liveness struct {
-	*Env
+	env                  *Env
 	repair               *Repair
 	tiering              *Tiering
 	readProgress         int64        // the sum of all reader positions at the last check
@@ -36,7 +36,7 @@ const remoteCacheHold = 5 * time.Second
 // AreReadersAdvancing reports whether consumers or followers have advanced in the last few seconds.
 func (c *Liveness) AreReadersAdvancing() bool {
 	total := int64(0)
-	for _, one := range append(slices.Clip(c.Clients), c.FinalReader) {
+	for _, one := range append(slices.Clip(c.env.Clients), c.env.FinalReader) {
 		if one != nil {
 			for _, consumer := range one.Consumers {
 				total += consumer.Position()
@@ -46,21 +46,21 @@ func (c *Liveness) AreReadersAdvancing() bool {
 			}
 		}
 	}
-	if c.IsCluster() {
-		for _, b := range c.Brokers {
+	if c.env.IsCluster() {
+		for _, b := range c.env.Brokers {
 			for p := range b.Replicas {
 				total += int64(p.Log.DurableEnd())
 			}
 		}
 	}
-	if total != c.readProgress || slices.ContainsFunc(c.Brokers, c.isSendingLongResponse) {
-		c.readProgress, c.readProgressAt = total, c.Now()
+	if total != c.readProgress || slices.ContainsFunc(c.env.Brokers, c.env.isSendingLongResponse) {
+		c.readProgress, c.readProgressAt = total, c.env.Now()
 	}
 	timeout := readStallTimeout
-	if _, queued := c.Causes.ExcusedUntil(excuse.RemoteReadQueued, c.BrokerIDs()...); queued > c.readProgressAt {
+	if _, queued := c.env.Causes.ExcusedUntil(excuse.RemoteReadQueued, c.env.BrokerIDs()...); queued > c.readProgressAt {
 		timeout += remoteCacheHold
 	}
-	return c.Now().Sub(c.readProgressAt) < timeout
+	return c.env.Now().Sub(c.readProgressAt) < timeout
 }
 
 // isSendingLongResponse reports whether a slow link was carrying a long response of the broker
@@ -75,26 +75,26 @@ func (e *Env) isSendingLongResponse(b *view.Broker) bool {
 // waits for the store, they must also be fully replicated, and producers and readers of local records
 // finished.
 func (c *Liveness) AwaitsOnlyStore(period time.Duration) bool {
-	if !c.HasStore || c.PendingBrokers() != "" {
+	if !c.env.HasStore || c.PendingBrokers() != "" {
 		return false
 	}
-	if c.IsCluster() && c.AnyPartition(c.tiering.hasExcusedBootstrap) {
-		c.lastExcusedBootstrap = c.Now()
+	if c.env.IsCluster() && c.env.AnyPartition(c.tiering.hasExcusedBootstrap) {
+		c.lastExcusedBootstrap = c.env.Now()
 	}
-	if last := c.lastExcusedBootstrap; last > 0 && c.Now().Sub(last) < period {
-		return !c.AnyPartition(func(p *metadata.Partition) bool { return p.Leader == metadata.NoLeader })
+	if last := c.lastExcusedBootstrap; last > 0 && c.env.Now().Sub(last) < period {
+		return !c.env.AnyPartition(func(p *metadata.Partition) bool { return p.Leader == metadata.NoLeader })
 	}
 	return c.PendingProducers() == "" && c.tiering.hasExcusedRemoteReads(period)
 }
 
 // PendingBrokers describes a broker that is not running as it should.
 func (c *Liveness) PendingBrokers() string {
-	for _, b := range c.Brokers {
+	for _, b := range c.env.Brokers {
 		if !b.Up {
 			return fmt.Sprintf("broker %d is not up", b.ID)
 		}
 		// a controller-only zombie may continue with its own directory
-		if c.ZombieOf(b.ID) != nil && c.Plan.Keeps(int(b.ID)) {
+		if c.env.ZombieOf(b.ID) != nil && c.env.Plan.Keeps(int(b.ID)) {
 			return fmt.Sprintf("a zombie process of broker %d has not exited", b.ID)
 		}
 	}
@@ -103,12 +103,12 @@ func (c *Liveness) PendingBrokers() string {
 
 // PendingReplication describes how a cluster whose brokers are up differs from a fully healthy one.
 func (c *Liveness) PendingReplication() string {
-	for _, b := range c.Brokers {
-		if end := b.Process.Image().End; end != c.Image.End {
-			return fmt.Sprintf("broker %d has metadata up to %d of %d", b.ID, end, c.Image.End)
+	for _, b := range c.env.Brokers {
+		if end := b.Process.Image().End; end != c.env.Image.End {
+			return fmt.Sprintf("broker %d has metadata up to %d of %d", b.ID, end, c.env.Image.End)
 		}
 	}
-	for p := range c.Partitions {
+	for p := range c.env.Partitions {
 		if p.Leader == metadata.NoLeader || len(p.ISR) < len(p.Replicas) || p.IsMoving() {
 			return fmt.Sprintf("%s-%d has leader %d, ISR %d, replicas %d, removing replicas %d", p.Topic, p.ID, p.Leader, p.ISR, p.Replicas, p.Removing)
 		}
@@ -121,7 +121,7 @@ func (c *Liveness) PendingReplication() string {
 
 // PendingCommits describes a replica whose high watermark is below its log end offset.
 func (c *Liveness) PendingCommits() string {
-	for _, b := range c.Brokers {
+	for _, b := range c.env.Brokers {
 		for p := range b.Replicas {
 			if p.HighWatermark() < p.Log.End() {
 				return fmt.Sprintf("broker %d has committed %s up to %d, but its log end offset is %d", b.ID, p.Log.Name, p.HighWatermark(), p.Log.End())
@@ -135,14 +135,14 @@ func (c *Liveness) PendingCommits() string {
 // exempts the affected brokers.
 func (c *Liveness) PendingPartitionsDuringOutage(o outage.Outage) string {
 	affects := o.Affects
-	for p := range c.Partitions {
+	for p := range c.env.Partitions {
 		switch {
 		// no other replica has all records
 		case !slices.ContainsFunc(p.ISR, func(id int32) bool { return !affects(id) }):
-		case c.modelOf(p).NeedsAbsentMember(affects), needsHungLeader(o, c.modelOf(p), affects):
+		case c.env.modelOf(p).NeedsAbsentMember(affects), needsHungLeader(o, c.env.modelOf(p), affects):
 		case p.Leader == metadata.NoLeader || o.Silences(p.Leader):
 			return fmt.Sprintf("%s-%d has leader %d and ISR %d", p.Topic, p.ID, p.Leader, p.ISR)
-		case c.LeaderReplica(p) == nil:
+		case c.env.LeaderReplica(p) == nil:
 			return fmt.Sprintf("broker %d does not know that it leads %s-%d", p.Leader, p.Topic, p.ID)
 		case slices.ContainsFunc(p.ISR, o.Silences):
 			return fmt.Sprintf("the unavailable broker is still in the ISR of %s-%d: %d", p.Topic, p.ID, p.ISR)
@@ -170,7 +170,7 @@ func (c *Liveness) MustAcceptWrites(o outage.Outage, partitions []ledger.Partiti
 	}
 	for _, a := range partitions {
 		for _, b := range partitions {
-			if o.Separates(c.PartitionByName(a).Leader, c.PartitionByName(b).Leader) {
+			if o.Separates(c.env.PartitionByName(a).Leader, c.env.PartitionByName(b).Leader) {
 				return false
 			}
 		}
@@ -178,7 +178,7 @@ func (c *Liveness) MustAcceptWrites(o outage.Outage, partitions []ledger.Partiti
 	return o.Spares(func(isAbsent func(id int32) bool) bool {
 		healthy := func(ids []int32) int { return len(slices.DeleteFunc(slices.Clone(ids), isAbsent)) }
 		return !slices.ContainsFunc(partitions, func(name ledger.Partition) bool {
-			p := c.modelOf(c.PartitionByName(name))
+			p := c.env.modelOf(c.env.PartitionByName(name))
 			hasTooFew := healthy(p.Replicas) < p.MinISR || len(p.ISR) > 0 && healthy(p.ISR) == 0
 			return hasTooFew || p.NeedsAbsentMember(isAbsent) || needsHungLeader(o, p, isAbsent)
 		})
@@ -189,9 +189,9 @@ func (c *Liveness) MustAcceptWrites(o outage.Outage, partitions []ledger.Partiti
 // of its partition's ISR are enough for acks=all.
 func (c *Liveness) PendingWritesDuringOutage(affects func(id int32) bool, producers []*client.Producer) string {
 	for _, producer := range producers {
-		p := c.PartitionByName(producer.Partition())
+		p := c.env.PartitionByName(producer.Partition())
 		healthy := slices.DeleteFunc(slices.Clone(p.ISR), affects)
-		if p.Leader != metadata.NoLeader && len(healthy) >= min(c.MinISR(p.Topic), len(p.Replicas)) && !producer.Settled() {
+		if p.Leader != metadata.NoLeader && len(healthy) >= min(c.env.MinISR(p.Topic), len(p.Replicas)) && !producer.Settled() {
 			return producer.Pending()
 		}
 	}
@@ -201,11 +201,11 @@ func (c *Liveness) PendingWritesDuringOutage(affects func(id int32) bool, produc
 // PendingGroupsDuringOutage is PendingGroups, except that groups are exempt if any partition is
 // leaderless or under min ISR, or remote records were unreadable during the last period.
 func (c *Liveness) PendingGroupsDuringOutage(period time.Duration) string {
-	minISR := c.Config().Int("min.insync.replicas")
+	minISR := c.env.Config().Int("min.insync.replicas")
 	isUnavailable := func(p *metadata.Partition) bool {
 		return p.Leader == metadata.NoLeader || len(p.ISR) < min(minISR, len(p.Replicas))
 	}
-	if c.AnyPartition(isUnavailable) || c.tiering.hasExcusedRemoteReads(period) {
+	if c.env.AnyPartition(isUnavailable) || c.tiering.hasExcusedRemoteReads(period) {
 		return ""
 	}
 	return c.PendingGroups()

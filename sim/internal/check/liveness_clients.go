@@ -11,7 +11,7 @@ import (
 
 // PendingProducers describes an unfinished producer or topic change.
 func (c *Liveness) PendingProducers() string {
-	for _, one := range c.Clients {
+	for _, one := range c.env.Clients {
 		for _, p := range one.Producers {
 			if !p.Settled() {
 				return p.Pending()
@@ -28,12 +28,12 @@ func (c *Liveness) PendingProducers() string {
 
 // PendingConsumers describes a consumer that has not reached the log end.
 func (c *Liveness) PendingConsumers() string {
-	for _, one := range c.Clients {
+	for _, one := range c.env.Clients {
 		for _, consumer := range one.Consumers {
 			if consumer.Stopped() {
 				continue
 			}
-			if reason := c.describeLag(consumer, "consumer"); reason != "" && !consumer.MayWait(c.Ledger.End(consumer.Partition())) {
+			if reason := c.env.describeLag(consumer, "consumer"); reason != "" && !consumer.MayWait(c.env.Ledger.End(consumer.Partition())) {
 				return reason
 			}
 		}
@@ -43,14 +43,14 @@ func (c *Liveness) PendingConsumers() string {
 
 // PendingFinalReader describes what the final reader has not covered yet.
 func (c *Liveness) PendingFinalReader() string {
-	for _, consumer := range c.FinalReader.Consumers {
+	for _, consumer := range c.env.FinalReader.Consumers {
 		if !consumer.FinalChecksDone() {
 			return "the final reader of " + consumer.Partition().String() + " has not finished its timestamp lookups and spot fetches"
 		}
-		if c.IsBlackBox && consumer.AtEnd() {
+		if c.env.IsBlackBox && consumer.AtEnd() {
 			continue // without the ledger, the broker's log end is all that is known
 		}
-		if reason := c.describeLag(consumer, "final reader"); reason != "" {
+		if reason := c.env.describeLag(consumer, "final reader"); reason != "" {
 			return reason
 		}
 	}
@@ -66,7 +66,7 @@ func (e *Env) describeLag(c *client.Consumer, who string) string {
 
 // PendingTransaction describes a hanging transaction.
 func (c *Liveness) PendingTransaction() string {
-	for _, b := range c.Brokers {
+	for _, b := range c.env.Brokers {
 		for p := range b.Replicas {
 			if stable := p.Log.LastStableOffset(p.HighWatermark()); p.IsLeader() && stable < p.HighWatermark() {
 				return fmt.Sprintf("%s has a transaction open since %d, below its high watermark %d", p.Log.Name, stable, p.HighWatermark())
@@ -78,10 +78,10 @@ func (c *Liveness) PendingTransaction() string {
 
 // PendingGroups describes a group that is not stable or has not consumed everything.
 func (c *Liveness) PendingGroups() string {
-	for _, name := range c.Plan.Groups() {
+	for _, name := range c.env.Plan.Groups() {
 		generations, owned := make(map[int32]bool), make(map[ledger.Partition]bool)
 		var reads []ledger.Partition
-		for _, m := range c.MembersOf(name) {
+		for _, m := range c.env.MembersOf(name) {
 			if reason := m.Pending(); reason != "" {
 				return reason
 			}
@@ -103,11 +103,11 @@ func (c *Liveness) PendingGroups() string {
 // topicExists reports whether any broker that is up knows the topic. It may be that no producer has
 // auto-created it.
 func (c *Liveness) topicExists(topic string) bool {
-	return slices.ContainsFunc(c.Brokers, func(b *view.Broker) bool { return b.Up && b.Process.Image().Topics.At(topic) != nil })
+	return slices.ContainsFunc(c.env.Brokers, func(b *view.Broker) bool { return b.Up && b.Process.Image().Topics.At(topic) != nil })
 }
 
 func (c *Liveness) streamsThreads() (all []*client.StreamsThread) {
-	for _, one := range c.Clients {
+	for _, one := range c.env.Clients {
 		all = append(all, one.Threads...)
 	}
 	return all

@@ -22,7 +22,7 @@ import (
 // the time for which nothing has blocked a waiting client, and reports more of it than correct
 // brokers ever need.
 type Progress struct {
-	*Env
+	env       *Env
 	tiering   *Tiering
 	checkedAt task.Instant
 	waits     map[any]waitState // by producer or consumer
@@ -38,15 +38,15 @@ type waitState struct {
 
 // Check reports the clients that have stalled.
 func (c *Progress) Check(isStopping bool) {
-	if c.HasEnded || isStopping || c.HasUnconfinedCorruption() {
+	if c.HasEnded || isStopping || c.env.HasUnconfinedCorruption() {
 		return
 	}
-	if c.waits == nil || c.Healed && c.checkedAt <= c.HealedAt { // recovery gets the full timeout
+	if c.waits == nil || c.env.Healed && c.checkedAt <= c.env.HealedAt { // recovery gets the full timeout
 		c.waits = make(map[any]waitState)
 	}
-	clients := c.Clients
-	if c.FinalReader != nil && !c.IsBlackBox {
-		clients = append(slices.Clip(clients), c.FinalReader)
+	clients := c.env.Clients
+	if c.env.FinalReader != nil && !c.env.IsBlackBox {
+		clients = append(slices.Clip(clients), c.env.FinalReader)
 	}
 	for _, one := range clients {
 		for _, p := range one.Producers {
@@ -56,7 +56,7 @@ func (c *Progress) Check(isStopping bool) {
 			c.checkConsumer(one, consumer)
 		}
 	}
-	c.checkedAt = c.Now()
+	c.checkedAt = c.env.Now()
 }
 
 func (c *Progress) checkProducer(of *client.Client, producer *client.Producer) {
@@ -66,7 +66,7 @@ func (c *Progress) checkProducer(of *client.Client, producer *client.Producer) {
 		return
 	}
 	p, _ := c.partitionOf(producer.Partition())
-	blocker := cmp.Or(c.Model.Writes(p), c.route(of, p, producer.SendingTo()))
+	blocker := cmp.Or(c.env.Model.Writes(p), c.route(of, p, producer.SendingTo()))
 	if c.hasStalled(producer, int64(oldest), blocker) {
 		c.reportStall(producer.Partition(), producer.Pending())
 	}
@@ -74,37 +74,37 @@ func (c *Progress) checkProducer(of *client.Client, producer *client.Producer) {
 
 func (c *Progress) checkConsumer(of *client.Client, consumer *client.Consumer) {
 	name, position := consumer.Partition(), consumer.Position()
-	end := c.Ledger.End(name)
+	end := c.env.Ledger.End(name)
 	isWaiting := consumer.HasStarted() && !consumer.Stopped() && position < end && !consumer.MayWait(end)
-	if !isWaiting || c.MayBeCorrupt(name) || c.tiering.isRemoteReadExcused(name, position) { // it retries corrupt records indefinitely
+	if !isWaiting || c.env.MayBeCorrupt(name) || c.tiering.isRemoteReadExcused(name, position) { // it retries corrupt records indefinitely
 		delete(c.waits, consumer)
 		return
 	}
 	p, highWatermark := c.partitionOf(name)
-	serves := c.Model.Reads
+	serves := c.env.Model.Reads
 	if position >= highWatermark || consumer.MayWait(highWatermark) {
-		serves = c.Model.Writes
+		serves = c.env.Model.Writes
 	}
 	if c.hasStalled(consumer, position, cmp.Or(serves(p), c.route(of, p, consumer.FetchingFrom()))) {
-		c.reportStall(name, c.describeLag(consumer, "consumer"))
+		c.reportStall(name, c.env.describeLag(consumer, "consumer"))
 	}
 }
 
 // partitionOf returns a partition, and in a cluster its leader's high watermark if that is known.
 func (c *Progress) partitionOf(name ledger.Partition) (_ availability.Partition, highWatermark int64) {
-	if !c.IsCluster() {
-		only := c.BrokerIDs()
+	if !c.env.IsCluster() {
+		only := c.env.BrokerIDs()
 		return availability.Partition{Leader: only[0], Replicas: only, ISR: only}, 0
 	}
-	p := c.PartitionByName(name)
+	p := c.env.PartitionByName(name)
 	if p == nil {
 		return availability.Partition{Leader: availability.NoLeader}, 0
 	}
-	m, leader := c.modelOf(p), c.LeaderReplica(p)
+	m, leader := c.env.modelOf(p), c.env.LeaderReplica(p)
 	if leader != nil {
 		highWatermark = int64(leader.HighWatermark())
 	}
-	for _, b := range c.Brokers {
+	for _, b := range c.env.Brokers {
 		if !b.Up {
 			continue
 		}
@@ -129,42 +129,43 @@ func hasWholeLog(follower, leader *storage.Log) bool {
 
 // route returns what blocks a client that waits for the broker at the address, or for any if it is "".
 func (c *Progress) route(of *client.Client, p availability.Partition, address string) availability.Blocker {
-	brokers := c.DataBrokerIDs()
+	brokers := c.env.DataBrokerIDs()
 	if address != "" {
-		brokers = c.idsAt(address)
+		brokers = c.env.idsAt(address)
 	}
-	return c.Model.Route(view.FirstClientKey+of.Options().ID, p, brokers...)
+	return c.env.Model.Route(view.FirstClientKey+of.Options().ID, p, brokers...)
 }
 
 // hasStalled records a waiting client's position, and reports whether it has been the same for too
 // long. Once the faults have ended, every stall misses this limit or the deadline of its phase.
 func (c *Progress) hasStalled(waiter any, position int64, blocker availability.Blocker) bool {
-	isBlocked := c.isBlocked(excuse.ClientStall, blocker)
-	c.Causes.Count(excuse.ClientStall.String(), !isBlocked || c.FaultsEnded())
+	isBlocked := c.env.isBlocked(excuse.ClientStall, blocker)
+	c.env.Causes.Count(excuse.ClientStall.String(), !isBlocked || c.env.FaultsEnded())
 	wait, isKnown := c.waits[waiter]
 	if !isKnown || wait.position != position {
 		wait = waitState{position: position}
 	} else if !isBlocked {
-		wait.unblocked += c.Now().Sub(c.checkedAt)
+		wait.unblocked += c.env.Now().Sub(c.checkedAt)
 	}
 	c.waits[waiter] = wait
 	return wait.unblocked > planinfo.StallTimeout
 }
 
 func (c *Progress) reportStall(p ledger.Partition, what string) {
-	c.reportf("Standstill", "no progress for %v of fault-free time: %s%s", planinfo.StallTimeout, what, c.DescribePartition(p.Topic, p.Index))
+	c.env.reportf("Standstill", "no progress for %v of fault-free time: %s%s",
+		planinfo.StallTimeout, what, c.env.DescribePartition(p.Topic, p.Index))
 }
 
 // checkRequestTimeout reports a request that timed out although nothing blocked it. After a timeout,
 // the client closes the connection and retries.
 func (c *Progress) checkRequestTimeout(address, request string, since task.Instant, isQueued bool) {
-	b := c.BrokerAt(address)
-	if c.IsExcused(excuse.TimeoutCheck(isQueued), protocol.ErrNone, since, b.ID) ||
-		coordinatedRequests.MatchString(request) && c.IsExcused(excuse.CoordinatorTimeout, protocol.ErrNone, since, b.ID) {
+	b := c.env.BrokerAt(address)
+	if c.env.IsExcused(excuse.TimeoutCheck(isQueued), protocol.ErrNone, since, b.ID) ||
+		coordinatedRequests.MatchString(request) && c.env.IsExcused(excuse.CoordinatorTimeout, protocol.ErrNone, since, b.ID) {
 		return
 	}
-	c.reportf("Standstill", "broker %d did not respond to a request (%s) within %v, although no fault was in effect%s",
-		b.ID, request, c.Now().Sub(since), c.DescribeReplicas())
+	c.env.reportf("Standstill", "broker %d did not respond to a request (%s) within %v, although no fault was in effect%s",
+		b.ID, request, c.env.Now().Sub(since), c.env.DescribeReplicas())
 }
 
 // coordinatedRequests matches the names of the requests that may wait for a coordinator's write.

@@ -18,7 +18,7 @@ import (
 
 // Quorum checks the metadata quorum: its leaders, and what they commit.
 type Quorum struct {
-	*Env
+	env            *Env
 	batchHashes    map[record.Offset]uint64 // of each committed metadata batch, by base offset
 	controllers    map[int32]processID      // the quorum leader of each epoch
 	appendedVoters []appendedVoterSet       // voter sets that leaders have used and that are not committed
@@ -48,7 +48,7 @@ type appendedVoterSet struct {
 }
 
 func newQuorum(e *Env) *Quorum {
-	return &Quorum{Env: e, batchHashes: make(map[record.Offset]uint64), controllers: make(map[int32]processID)}
+	return &Quorum{env: e, batchHashes: make(map[record.Offset]uint64), controllers: make(map[int32]processID)}
 }
 
 func (c *Quorum) onStart(b *view.Broker) { *c.nodes.of(b) = quorumNode{} }
@@ -61,24 +61,24 @@ func (c *Quorum) Batches() int { return len(c.batchHashes) }
 func (c *Quorum) CheckCommit(b *view.Broker, batch []byte) (h record.Header, isNext bool) {
 	h, err := record.ParseHeader(batch)
 	if err != nil {
-		c.reportInternalf("CommittedMetadata", "broker %d committed an invalid metadata batch: %v", b.ID, err)
+		c.env.reportInternalf("CommittedMetadata", "broker %d committed an invalid metadata batch: %v", b.ID, err)
 		return h, false
 	}
 	hash := kernel.HashBytes(batch)
 	known, ok := c.batchHashes[h.BaseOffset]
-	if isNext = !ok && h.BaseOffset == c.Image.End; isNext {
+	if isNext = !ok && h.BaseOffset == c.env.Image.End; isNext {
 		c.batchHashes[h.BaseOffset] = hash
 	} else if !ok || known != hash {
-		c.reportInternalf("CommittedMetadata", "broker %d committed metadata at offset %d in epoch %d that conflicts with the metadata already committed up to %d",
-			b.ID, h.BaseOffset, h.LeaderEpoch, c.Image.End)
+		c.env.reportInternalf("CommittedMetadata", "broker %d committed metadata at offset %d in epoch %d that conflicts with the metadata already committed up to %d",
+			b.ID, h.BaseOffset, h.LeaderEpoch, c.env.Image.End)
 	}
 	return h, isNext
 }
 
 // CheckClone checks that a broker keeps the registration with the epoch while its clone is running.
 func (c *Quorum) CheckClone(id int32, epoch int64) {
-	if registered, ok := c.Image.Brokers.Get(id); ok && registered.Epoch != epoch {
-		c.reportInternalf("CloneRegistered", "a copy of broker %d was registered with broker epoch %d while the original, with epoch %d, was running",
+	if registered, ok := c.env.Image.Brokers.Get(id); ok && registered.Epoch != epoch {
+		c.env.reportInternalf("CloneRegistered", "a copy of broker %d was registered with broker epoch %d while the original, with epoch %d, was running",
 			id, registered.Epoch, epoch)
 	}
 }
@@ -86,8 +86,8 @@ func (c *Quorum) CheckClone(id int32, epoch int64) {
 // Check checks the broker's role in the metadata quorum after a step.
 func (c *Quorum) Check(b *view.Broker) {
 	n, q, log := c.nodes.of(b), b.Process.Quorum(), b.Log(view.MetadataKey)
-	if b.Process.Image().End == c.Image.End {
-		n.metadataCurrentAt = c.Now()
+	if b.Process.Image().End == c.env.Image.End {
+		n.metadataCurrentAt = c.env.Now()
 	}
 	if log == nil {
 		return
@@ -95,13 +95,13 @@ func (c *Quorum) Check(b *view.Broker) {
 	hadUncommittedVoters := n.hasUncommittedVoters
 	n.hasUncommittedVoters = q != nil && q.HasUncommittedVoters()
 	if log.End() < n.metadataEnd { // a follower may truncate uncommitted records
-		c.Obligations.Retract(b, view.MetadataKey, log.End())
+		c.env.Obligations.Retract(b, view.MetadataKey, log.End())
 		if hadUncommittedVoters && !n.hasUncommittedVoters {
-			c.Probe("voter-change-truncated")
+			c.env.Probe("voter-change-truncated")
 		}
 	}
 	n.metadataEnd = log.End()
-	c.Obligations.Promise(b, view.MetadataKey, log.DurableEnd())
+	c.env.Obligations.Promise(b, view.MetadataKey, log.DurableEnd())
 	n.hadMetadata = n.hadMetadata || log.End() > 0
 	if q != nil && q.Leader() == b.ID {
 		c.checkLeader(b, q, n)
@@ -112,7 +112,7 @@ func (c *Quorum) Check(b *view.Broker) {
 // which a fault has taken data.
 func (c *Quorum) hasLostMetadata(b *view.Broker) bool {
 	isFaulty := b.LostAckedData || b.MayHaveLostBytes() || b.HasNewDisk
-	return isFaulty && !c.nodes.of(b).hadMetadata && c.Obligations.DurableEnd(b, view.MetadataKey) == 0
+	return isFaulty && !c.nodes.of(b).hadMetadata && c.env.Obligations.DurableEnd(b, view.MetadataKey) == 0
 }
 
 // checkLeader checks that an epoch has one leader, and that it does not advance the commit offset
@@ -121,9 +121,9 @@ func (c *Quorum) hasLostMetadata(b *view.Broker) bool {
 func (c *Quorum) checkLeader(b *view.Broker, q *quorum.Quorum, n *quorumNode) {
 	epoch, now := q.Epoch(), processID{b.ID, b.Starts}
 	if before, ok := c.controllers[epoch]; !ok {
-		c.LastControllerChange = c.Now()
+		c.LastControllerChange = c.env.Now()
 	} else if before != now {
-		c.reportInternalf("OneController", "broker %d leads the metadata quorum in epoch %d, which another process of broker %d already led",
+		c.env.reportInternalf("OneController", "broker %d leads the metadata quorum in epoch %d, which another process of broker %d already led",
 			b.ID, epoch, before.broker)
 	}
 	c.controllers[epoch] = now
@@ -132,7 +132,7 @@ func (c *Quorum) checkLeader(b *view.Broker, q *quorum.Quorum, n *quorumNode) {
 	if committed, isEstablished := q.Committed(); n.controllerEpoch != epoch {
 		n.controllerEpoch, n.committedAtElection = epoch, committed
 	} else if committed > n.committedAtElection && !isEstablished {
-		c.reportInternalf("CommittedByMajority", "broker %d leads the metadata quorum in epoch %d and advanced the commit offset to %d (from %d) before committing a record of that epoch",
+		c.env.reportInternalf("CommittedByMajority", "broker %d leads the metadata quorum in epoch %d and advanced the commit offset to %d (from %d) before committing a record of that epoch",
 			b.ID, epoch, committed, n.committedAtElection)
 	}
 }
@@ -144,7 +144,8 @@ func (c *Quorum) checkCommitDuringVoterChange(b *view.Broker, q *quorum.Quorum, 
 	committed, _ := q.Committed()
 	isSameTerm := n.controllerEpoch == q.Epoch() && n.voters != nil && slices.Equal(n.voters, q.VoterSet())
 	if isSameTerm && committed > n.committed && !c.hasMajority(n.voters, committed) {
-		c.reportInternalf("CommittedByMajority", "broker %d committed metadata up to %d without a durable majority of its new voter set", b.ID, committed)
+		c.env.reportInternalf("CommittedByMajority", "broker %d committed metadata up to %d without a durable majority of its new voter set",
+			b.ID, committed)
 	}
 	if n.committed, n.voters = committed, nil; q.HasUncommittedVoters() {
 		n.voters = slices.Clone(q.VoterSet())
@@ -154,28 +155,28 @@ func (c *Quorum) checkCommitDuringVoterChange(b *view.Broker, q *quorum.Quorum, 
 // MayHaveRepeated implements access.SASLUserPlan.MayHaveRepeated. A broker forwards a request again
 // only after NOT_CONTROLLER, so the controller must have changed, and the deletion committed.
 func (c *Quorum) MayHaveRepeated(deletion protocol.ScramCredentialDeletion, since task.Instant) bool {
-	if !c.IsCluster() || c.LastControllerChange < since {
+	if !c.env.IsCluster() || c.LastControllerChange < since {
 		return false
 	}
-	_, exists := c.Image.Kept.Credential(security.Scram(deletion.Mechanism), deletion.Name)
+	_, exists := c.env.Image.Kept.Credential(security.Scram(deletion.Mechanism), deletion.Name)
 	return !exists
 }
 
 // metadataCurrentAt implements client.Hooks.MetadataCurrentAt.
 func (c *Quorum) metadataCurrentAt(address string) task.Instant {
-	b := c.BrokerAt(address)
-	b = cmp.Or(c.ZombieOf(b.ID), b) // the zombie may be the process that responds
-	if b.Process != nil && b.Process.Image().End == c.Image.End {
-		return c.Now()
+	b := c.env.BrokerAt(address)
+	b = cmp.Or(c.env.ZombieOf(b.ID), b) // the zombie may be the process that responds
+	if b.Process != nil && b.Process.Image().End == c.env.Image.End {
+		return c.env.Now()
 	}
 	return c.nodes.of(b).metadataCurrentAt
 }
 
 // trackAppendedVoters records the voter set of a quorum leader if it is not the committed one.
 func (c *Quorum) trackAppendedVoters(q *quorum.Quorum) {
-	c.appendedVoters = slices.DeleteFunc(c.appendedVoters, func(s appendedVoterSet) bool { return s.end < c.Image.End })
+	c.appendedVoters = slices.DeleteFunc(c.appendedVoters, func(s appendedVoterSet) bool { return s.end < c.env.Image.End })
 	voters := q.VoterSet()
-	if slices.Equal(voters, c.VoterSet) {
+	if slices.Equal(voters, c.env.VoterSet) {
 		return
 	}
 	if i := slices.IndexFunc(c.appendedVoters, func(s appendedVoterSet) bool { return slices.Equal(s.voters, voters) }); i >= 0 {
@@ -199,7 +200,8 @@ func (c *Quorum) CheckMajority(by *view.Broker, end record.Offset) {
 	for _, v := range c.committedVoters() {
 		ends += fmt.Sprintf(" %d:%d", v.ID, c.voterDurableEnd(v))
 	}
-	c.reportInternalf("CommittedByMajority", "broker %d committed metadata up to %d without a durable majority; durable end offsets by voter:%s", by.ID, end, ends)
+	c.env.reportInternalf("CommittedByMajority", "broker %d committed metadata up to %d without a durable majority; durable end offsets by voter:%s",
+		by.ID, end, ends)
 }
 
 // isOnMajority reports whether the metadata up to end is durable on a majority of the committed
@@ -233,11 +235,11 @@ func countMissing(voters, other []raft.Voter) (n int) {
 
 // committedVoters returns the committed voter set, or the plan's voters before one is committed.
 func (c *Quorum) committedVoters() (all []raft.Voter) {
-	if len(c.VoterSet) > 0 {
-		return c.VoterSet
+	if len(c.env.VoterSet) > 0 {
+		return c.env.VoterSet
 	}
-	for _, b := range c.Brokers {
-		if c.IsVoter(b.ID) {
+	for _, b := range c.env.Brokers {
+		if c.env.IsVoter(b.ID) {
 			all = append(all, raft.Voter{ID: b.ID})
 		}
 	}
@@ -248,26 +250,26 @@ func (c *Quorum) committedVoters() (all []raft.Voter) {
 // observer, the voter is the zombie or the lost disk. What it has acknowledged still counts, because
 // it never votes again (rule S22).
 func (c *Quorum) voterDurableEnd(v raft.Voter) record.Offset {
-	b := c.Broker(v.ID)
-	switch i := slices.IndexFunc(c.Zombies, func(z *view.Broker) bool { return z.ID == v.ID && z.DirectoryID == v.Directory }); {
+	b := c.env.Broker(v.ID)
+	switch i := slices.IndexFunc(c.env.Zombies, func(z *view.Broker) bool { return z.ID == v.ID && z.DirectoryID == v.Directory }); {
 	case v.Directory.IsZero():
 	case i >= 0:
-		b = c.Zombies[i]
+		b = c.env.Zombies[i]
 	case v.Directory == b.LostDirectory:
 		return b.LostMetadataEnd
 	}
-	return c.Obligations.DurableEnd(b, view.MetadataKey)
+	return c.env.Obligations.DurableEnd(b, view.MetadataKey)
 }
 
 // CheckConverged checks that all brokers of a cluster end up with the same metadata, whether they
 // replayed records or loaded a snapshot.
 func (c *Quorum) CheckConverged() {
-	if !c.IsCluster() {
+	if !c.env.IsCluster() {
 		return
 	}
-	want := encodeImage(c.Image)
-	for _, b := range c.Brokers {
-		if b.Process == nil || b.Process.Image().End != c.Image.End {
+	want := encodeImage(c.env.Image)
+	for _, b := range c.env.Brokers {
+		if b.Process == nil || b.Process.Image().End != c.env.Image.End {
 			continue // lag is checked elsewhere
 		}
 		if got := encodeImage(b.Process.Image()); !slices.Equal(got, want) {
@@ -275,8 +277,8 @@ func (c *Quorum) CheckConverged() {
 			for at < min(len(got), len(want)) && got[at] == want[at] {
 				at++
 			}
-			c.reportInternalf("MetadataAgree", "metadata image at offset %d: broker %d has %d records, want %d; record %d differs",
-				c.Image.End, b.ID, len(got), len(want), at)
+			c.env.reportInternalf("MetadataAgree", "metadata image at offset %d: broker %d has %d records, want %d; record %d differs",
+				c.env.Image.End, b.ID, len(got), len(want), at)
 		}
 	}
 }

@@ -33,9 +33,9 @@ func TestMajorityDuringVoterChange(t *testing.T) {
 		{"two changes at once", voters(1, 2, 3), appendedVoterSet{voters(1), end}, []int32{1}, false},
 	} {
 		c := newCheckers(4).Quorum
-		c.VoterSet, c.appendedVoters = test.committed, []appendedVoterSet{test.appended}
+		c.env.VoterSet, c.appendedVoters = test.committed, []appendedVoterSet{test.appended}
 		for _, id := range test.durable {
-			c.Obligations.Promise(c.Broker(id), view.MetadataKey, end)
+			c.env.Obligations.Promise(c.env.Broker(id), view.MetadataKey, end)
 		}
 		if got := c.isOnMajority(end); got != test.want {
 			t.Errorf("%s: got %t, want %t", test.name, got, test.want)
@@ -46,7 +46,7 @@ func TestMajorityDuringVoterChange(t *testing.T) {
 func TestOnlyAFaultExplainsAnEmptyMetadataLog(t *testing.T) {
 	for _, test := range []struct{ isRolledBack, hadMetadata, want bool }{{true, false, true}, {false, false, false}, {true, true, false}} {
 		c := newCheckers(3).Quorum
-		b := c.Broker(1)
+		b := c.env.Broker(1)
 		b.LostAckedData, c.nodes.of(b).hadMetadata = test.isRolledBack, test.hadMetadata
 		if got := c.hasLostMetadata(b); got != test.want {
 			t.Errorf("%+v: got %t", test, got)

@@ -16,7 +16,7 @@ import (
 // Recovery checks what is on the brokers' disks, according to the ledger's independent parser, and
 // that a new process recovers exactly that.
 type Recovery struct {
-	*Env
+	env     *Env
 	tiering *Tiering
 	disks   perBroker[diskState]
 }
@@ -47,7 +47,7 @@ func (c *Recovery) ReadDisk(b *view.Broker, durable bool) ledger.DiskContents {
 	}
 	held, err := reader.Read(b.DiskImage(durable))
 	if err != nil && b.HasAllData() {
-		c.reportInternalf("LogStructure", "broker %d's journal: %v", b.ID, err)
+		c.env.reportInternalf("LogStructure", "broker %d's journal: %v", b.ID, err)
 	}
 	return held
 }
@@ -57,20 +57,20 @@ func (c *Recovery) ReadDisk(b *view.Broker, durable bool) ledger.DiskContents {
 // idle. If durable is set, only data that would survive a power loss counts.
 func (c *Recovery) CheckDisk(b *view.Broker, durable bool) {
 	held, name := c.ReadDisk(b, false), fmt.Sprintf("broker %d's disk", b.ID)
-	if c.disks.of(b).atStart = held; !c.enforces("AckedOnDisk", b.HasAllData()) {
+	if c.disks.of(b).atStart = held; !c.env.enforces("AckedOnDisk", b.HasAllData()) {
 		return
 	}
 	if durable {
 		held = c.ReadDisk(b, true)
 	}
-	if c.tiering.useRemoteRecords(held); !c.IsCluster() {
-		c.Ledger.CheckDisk(name, held)
+	if c.tiering.useRemoteRecords(held); !c.env.IsCluster() {
+		c.env.Ledger.CheckDisk(name, held)
 		return
 	}
-	c.Ledger.CheckDiskPartitions(name, held, func(name ledger.Partition) bool {
-		p := c.PartitionByName(name)
-		isDamaged := c.Obligations.HasDamage(func(d *obligation.Damage) bool { return d.Broker == b && d.Name == name.String() })
-		return p != nil && p.IsInISR(b.ID) && !isDamaged && c.Obligations.MustHoldCommitted(b, p)
+	c.env.Ledger.CheckDiskPartitions(name, held, func(name ledger.Partition) bool {
+		p := c.env.PartitionByName(name)
+		isDamaged := c.env.Obligations.HasDamage(func(d *obligation.Damage) bool { return d.Broker == b && d.Name == name.String() })
+		return p != nil && p.IsInISR(b.ID) && !isDamaged && c.env.Obligations.MustHoldCommitted(b, p)
 	})
 }
 
@@ -81,7 +81,7 @@ func (c *Recovery) OnDiskProgress(b *view.Broker, p simdisk.Progress) {
 	switch isWrite := p.Kind == simdisk.OpWriteAt || p.Kind == simdisk.OpWriteSync; {
 	case isWrite && p.Stage == simdisk.Submitted:
 		if early := commits.BeginWrite(p.Number, p.Path, p.Memory); early != "" {
-			c.reportInternalf("DurableWhenSaid", "broker %d: %s", b.ID, early)
+			c.env.reportInternalf("DurableWhenSaid", "broker %d: %s", b.ID, early)
 		}
 	case isWrite && p.Err == nil:
 		commits.EndWrite(p.Number, p.Kind == simdisk.OpWriteSync)
@@ -101,18 +101,18 @@ func (c *Recovery) Check(b *view.Broker) {
 	}
 	d.isChecked = true
 	c.checkOfflineRanges(b)
-	if c.Causes.Count("RecoveredCoversPromised", !b.Corrupted && !b.LostAckedData); b.Corrupted {
+	if c.env.Causes.Count("RecoveredCoversPromised", !b.Corrupted && !b.LostAckedData); b.Corrupted {
 		return // the records that it serves are still checked individually
 	}
 	if d.atStart.CleanShutdown && !b.Process.Directory().Recovered.Clean {
-		c.reportInternalf("CleanStop", "broker %d's journal ends with a clean shutdown, but recovery did not detect it", b.ID)
+		c.env.reportInternalf("CleanStop", "broker %d's journal ends with a clean shutdown, but recovery did not detect it", b.ID)
 	}
 	found := make(map[view.LogKey]bool)
 	for number, log := range b.Process.Directory().Logs().All {
 		found[view.KeyOfLog(log)] = true
 		c.checkLog(b, log, d.atStart.Logs[uint64(number)])
 	}
-	if !c.DeletesUntrackedTopics { // the ledger does not learn of these deletions
+	if !c.env.DeletesUntrackedTopics { // the ledger does not learn of these deletions
 		c.checkMissingLogs(b, found)
 	}
 }
@@ -121,28 +121,33 @@ func (c *Recovery) Check(b *view.Broker) {
 func (c *Recovery) checkLog(b *view.Broker, log *storage.Log, onDisk *ledger.Log) {
 	// The durable end is what was recovered. The log end may include appends from this very step.
 	key, recovered := view.KeyOfLog(log), log.DurableEnd()
-	c.Obligations.OpenLog(b, key, uint64(log.Number))
-	promised := c.Obligations.Recover(b, key, recovered)
+	c.env.Obligations.OpenLog(b, key, uint64(log.Number))
+	promised := c.env.Obligations.Recover(b, key, recovered)
 	if recovered < promised && !(key == view.MetadataKey && hasMetadataSnapshot(b, promised)) {
-		c.reportInternalf("RecoveredCoversPromised", "broker %d had %s durable through offset %d, but restarted without offset %d", b.ID, log.Name, promised-1, recovered)
+		c.env.reportInternalf("RecoveredCoversPromised", "broker %d had %s durable through offset %d, but restarted without offset %d",
+			b.ID, log.Name, promised-1, recovered)
 	}
 	// The files of a segment that is entirely below the start offset may already be deleted.
 	if base, end, bytes, ok := log.FirstSegment(); ok && (end < log.LocalStart() || end == log.LocalStart() && bytes > 0) {
-		c.reportInternalf("LogStructure", "broker %d recovered %s with segment [%d, %d), which is below the local start offset %d", b.ID, log.Name, base, end, log.LocalStart())
+		c.env.reportInternalf("LogStructure", "broker %d recovered %s with segment [%d, %d), which is below the local start offset %d",
+			b.ID, log.Name, base, end, log.LocalStart())
 	}
 	if onDisk == nil {
 		return
 	}
 	if onDisk.Start > int64(log.Start()) {
-		c.reportInternalf("LogStructure", "broker %d recovered %s with log start offset %d, but its disk has log start offset %d", b.ID, log.Name, log.Start(), onDisk.Start)
+		c.env.reportInternalf("LogStructure", "broker %d recovered %s with log start offset %d, but its disk has log start offset %d",
+			b.ID, log.Name, log.Start(), onDisk.Start)
 	}
 	if onDisk.LocalStart > int64(log.LocalStart()) {
-		c.reportInternalf("LogStructure", "broker %d recovered %s with local start offset %d, but its disk has local start offset %d", b.ID, log.Name, log.LocalStart(), onDisk.LocalStart)
+		c.env.reportInternalf("LogStructure", "broker %d recovered %s with local start offset %d, but its disk has local start offset %d",
+			b.ID, log.Name, log.LocalStart(), onDisk.LocalStart)
 	}
 	// Recovery repairs data lost to a false sync from the next commit, which the ledger's parser does
 	// not do.
 	if log.Name != view.MetadataLogName && !b.LostSyncedData && onDisk.End != int64(recovered) {
-		c.reportInternalf("LogStructure", "broker %d recovered %s up to %d, but its disk has valid commits up to %d", b.ID, log.Name, recovered, onDisk.End)
+		c.env.reportInternalf("LogStructure", "broker %d recovered %s up to %d, but its disk has valid commits up to %d",
+			b.ID, log.Name, recovered, onDisk.End)
 	}
 }
 
@@ -157,12 +162,13 @@ func hasMetadataSnapshot(b *view.Broker, end record.Offset) bool {
 // checkOfflineRanges checks that no offsets are offline without a fault. Recovery takes offsets
 // offline without naming them in the log.
 func (c *Recovery) checkOfflineRanges(b *view.Broker) {
-	if !c.enforces("FalseCorruption", !b.MayHaveLostBytes()) {
+	if !c.env.enforces("FalseCorruption", !b.MayHaveLostBytes()) {
 		return
 	}
 	for _, log := range b.Process.Directory().Logs().All {
 		for _, r := range log.CorruptRanges() {
-			c.reportInternalf("FalseCorruption", "broker %d has offsets %d to %d of %s offline, which no fault explains", b.ID, r[0], r[1]-1, log.Name)
+			c.env.reportInternalf("FalseCorruption", "broker %d has offsets %d to %d of %s offline, which no fault explains",
+				b.ID, r[0], r[1]-1, log.Name)
 		}
 	}
 }
@@ -170,27 +176,28 @@ func (c *Recovery) checkOfflineRanges(b *view.Broker) {
 // checkMissingLogs reports logs that had durable records and are missing entirely after recovery.
 func (c *Recovery) checkMissingLogs(b *view.Broker, found map[view.LogKey]bool) {
 	var missing []string
-	for key, promised := range c.Obligations.RequiredLogs(b) {
-		if !found[key] && !c.Ledger.IsTopicDeleted(key.Topic) {
+	for key, promised := range c.env.Obligations.RequiredLogs(b) {
+		if !found[key] && !c.env.Ledger.IsTopicDeleted(key.Topic) {
 			missing = append(missing, fmt.Sprintf("topic %x partition %d up to %d", key.Topic, key.Partition, promised))
 		}
 	}
 	slices.Sort(missing)
 	for _, m := range missing {
-		c.reportInternalf("RecoveredCoversPromised", "broker %d lost a log that had durable records: %s", b.ID, m)
+		c.env.reportInternalf("RecoveredCoversPromised", "broker %d lost a log that had durable records: %s", b.ID, m)
 	}
 }
 
 // checkRecordsDeleted checks a successful DeleteRecords response: the new log start must be durable
 // on every in-sync replica, so that the records cannot reappear after a crash or failover.
 func (c *Recovery) checkRecordsDeleted(p ledger.Partition, before int64) {
-	for _, b := range c.Brokers {
-		if !c.enforces("DeletedRecordsStay", b.Up && b.HasAllData()) {
+	for _, b := range c.env.Brokers {
+		if !c.env.enforces("DeletedRecordsStay", b.Up && b.HasAllData()) {
 			continue
 		}
 		for r := range b.Replicas {
-			if r.Log.Name == p.String() && int64(r.Log.DurableStart()) < before && c.IsInSync(b.ID, view.KeyOfLog(r.Log)) {
-				c.reportInternalf("DeletedRecordsStay", "%s: DeleteRecords confirmed log start offset %d, but on broker %d the durable log start is %d", p, before, b.ID, r.Log.DurableStart())
+			if r.Log.Name == p.String() && int64(r.Log.DurableStart()) < before && c.env.IsInSync(b.ID, view.KeyOfLog(r.Log)) {
+				c.env.reportInternalf("DeletedRecordsStay", "%s: DeleteRecords confirmed log start offset %d, but on broker %d the durable log start is %d",
+					p, before, b.ID, r.Log.DurableStart())
 			}
 		}
 	}

@@ -17,28 +17,28 @@ import (
 // Repair requires every replica that has detected damage to become whole once the faults have ended:
 // no offset is offline, and its files have the batches again, according to the ledger's parser. Damage
 // that neither a reader nor the scrub has reached may remain.
-type Repair struct{ *Env }
+type Repair struct{ env *Env }
 
 // Track records damage that was just injected.
 func (c *Repair) Track(d *obligation.Damage) {
-	if c.Obligations.HasDamage(func(other *obligation.Damage) bool { return other.Key == d.Key && other.Broker != d.Broker }) {
-		c.Probe("several-replicas-damaged")
+	if c.env.Obligations.HasDamage(func(other *obligation.Damage) bool { return other.Key == d.Key && other.Broker != d.Broker }) {
+		c.env.Probe("several-replicas-damaged")
 	}
 	if d.Key == view.MetadataKey && d.From < d.To {
-		c.Probe("metadata-log-damaged")
+		c.env.Probe("metadata-log-damaged")
 	} else if d.Key != view.MetadataKey && strings.HasPrefix(d.Name, "__") {
-		c.Probe("coordinator-log-damaged")
+		c.env.Probe("coordinator-log-damaged")
 	}
 	if d.HasUncommitted() {
-		c.Probe("uncommitted-batch-damaged")
+		c.env.Probe("uncommitted-batch-damaged")
 	}
-	c.Obligations.AddDamage(d)
-	c.Trace(func() string { return fmt.Sprintf("%v; broker %d keeps a copy", d, d.Keeper.ID) })
+	c.env.Obligations.AddDamage(d)
+	c.env.Trace(func() string { return fmt.Sprintf("%v; broker %d keeps a copy", d, d.Keeper.ID) })
 }
 
 // currentLog returns the damaged log, or nil if it is gone. Its broker's directory must be open.
 func (c *Repair) currentLog(d *obligation.Damage) *storage.Log {
-	if c.HasDamagedDirectory(d.Broker) { // an import from Kafka's files renumbers the logs
+	if c.env.HasDamagedDirectory(d.Broker) { // an import from Kafka's files renumbers the logs
 		if log := d.Broker.Log(d.Key); log != nil {
 			d.Log = uint64(log.Number)
 		}
@@ -48,7 +48,7 @@ func (c *Repair) currentLog(d *obligation.Damage) *storage.Log {
 
 // observe runs after each step of the broker, and records the damage that it has detected.
 func (c *Repair) observe(b *view.Broker) {
-	for _, d := range c.Obligations.Damages {
+	for _, d := range c.env.Obligations.Damages {
 		if d.Broker != b || c.currentLog(d) == nil {
 			continue
 		}
@@ -65,14 +65,14 @@ func (c *Repair) observe(b *view.Broker) {
 
 // DropRepaired releases the keepers of the replicas that are whole again.
 func (c *Repair) DropRepaired() {
-	c.Obligations.Damages = slices.DeleteFunc(c.Obligations.Damages, func(d *obligation.Damage) bool {
+	c.env.Obligations.Damages = slices.DeleteFunc(c.env.Obligations.Damages, func(d *obligation.Damage) bool {
 		if !c.verifyRepair(d) {
 			return false
 		}
 		if d.IsDetected {
-			c.Probe("replica-repaired")
+			c.env.Probe("replica-repaired")
 		}
-		c.Trace(func() string { return fmt.Sprintf("%v is gone", d) })
+		c.env.Trace(func() string { return fmt.Sprintf("%v is gone", d) })
 		return true
 	})
 }
@@ -86,7 +86,7 @@ func (c *Repair) verifyRepair(d *obligation.Damage) bool {
 	if !d.Broker.Up {
 		return false
 	}
-	return c.verifyFiles(d) && !c.HasDamagedDirectory(d.Broker)
+	return c.verifyFiles(d) && !c.env.HasDamagedDirectory(d.Broker)
 }
 
 // verifyFiles is verifyRepair for a broker that is up, whatever the state of its journal.
@@ -138,15 +138,15 @@ func hasIntactBatches(b *view.Broker, image ledger.Image, log *storage.Log, from
 // pending describes a replica that has detected damage and is not whole, or returns "". All
 // brokers must be up.
 func (c *Repair) pending() string {
-	for _, b := range c.Brokers {
-		if c.HasDamagedDirectory(b) && b.Starts == c.Rewound.Starts {
+	for _, b := range c.env.Brokers {
+		if c.env.HasDamagedDirectory(b) && b.Starts == c.env.Rewound.Starts {
 			return fmt.Sprintf("broker %d has not restarted since its directory was damaged", b.ID)
 		}
 		if log := b.CorruptLog(); log != nil {
 			return fmt.Sprintf("broker %d has not repaired the corrupt ranges %d of %s", b.ID, log.CorruptRanges(), log.Name)
 		}
 	}
-	for _, d := range c.Obligations.Damages {
+	for _, d := range c.env.Obligations.Damages {
 		if len(d.AwaitingRepair) > 0 {
 			return fmt.Sprintf("after the %v, the ranges %d are online again, but not in the files", d, d.AwaitingRepair)
 		}

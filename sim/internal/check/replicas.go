@@ -16,7 +16,7 @@ import (
 // Replicas checks each replica after every step of its broker: offsets and epochs are monotonic, an
 // epoch has one leader, and every replica that may be elected has the committed records durably.
 type Replicas struct {
-	*Env
+	env     *Env
 	copies  *Copies
 	leaders map[partitionEpoch]leaderTerm // the leader of each partition in each leader epoch
 	brokers perBroker[brokerLogs]
@@ -77,7 +77,7 @@ type Replica struct {
 }
 
 func newReplicas(e *Env, copies *Copies) *Replicas {
-	return &Replicas{Env: e, copies: copies, leaders: make(map[partitionEpoch]leaderTerm)}
+	return &Replicas{env: e, copies: copies, leaders: make(map[partitionEpoch]leaderTerm)}
 }
 
 func (c *Replicas) of(b *view.Broker) *brokerLogs {
@@ -98,8 +98,8 @@ func (c *Replicas) forEach(b *view.Broker, visit func(*replica.Partition, *Repli
 			i++
 		}
 		if i == len(l.replicas) || l.replicas[i].log != p.Log {
-			l.replicas = slices.Insert(l.replicas, i, Replica{log: p.Log, Epoch: -1, openedAt: c.Now()})
-			c.Obligations.OpenLog(b, view.KeyOfLog(p.Log), uint64(p.Log.Number))
+			l.replicas = slices.Insert(l.replicas, i, Replica{log: p.Log, Epoch: -1, openedAt: c.env.Now()})
+			c.env.Obligations.OpenLog(b, view.KeyOfLog(p.Log), uint64(p.Log.Number))
 		}
 		visit(p, &l.replicas[i])
 		i++
@@ -129,27 +129,31 @@ func (c *Replicas) checkOffsets(b *view.Broker, p *replica.Partition, was *Repli
 	_, epoch := p.Leader()
 	switch {
 	case epoch < was.Epoch:
-		c.reportInternalf("EpochMonotone", "broker %d: leader epoch %d of %s went back to %d", b.ID, was.Epoch, log.Name, epoch)
+		c.env.reportInternalf("EpochMonotone", "broker %d: leader epoch %d of %s went back to %d", b.ID, was.Epoch, log.Name, epoch)
 	case log.Start() > log.DurableEnd() || log.DurableEnd() > log.End():
-		c.reportInternalf("EndsInOrder", "broker %d, %s: offsets out of order: log start %d, durable end %d, log end %d", b.ID, log.Name, log.Start(), log.DurableEnd(), log.End())
+		c.env.reportInternalf("EndsInOrder", "broker %d, %s: offsets out of order: log start %d, durable end %d, log end %d",
+			b.ID, log.Name, log.Start(), log.DurableEnd(), log.End())
 	case high > log.DurableEnd():
-		c.reportInternalf("HighWatermarkStable", "broker %d considers %s committed through offset %d, but offset %d is not durable on its disk", b.ID, log.Name, high-1, log.DurableEnd())
+		c.env.reportInternalf("HighWatermarkStable", "broker %d considers %s committed through offset %d, but offset %d is not durable on its disk",
+			b.ID, log.Name, high-1, log.DurableEnd())
 	// except when a corrupt replica is re-replicated, or a follower truncates what an unclean election has lost
-	case high < was.HighWatermark && epoch == was.Epoch && !(c.IsCluster() && !p.IsLeader() && log.End() == log.Start()) &&
-		!(high == log.End() && !p.IsLeader() && c.Obligations.HasSetAside(b, view.KeyOfLog(log))):
-		c.reportInternalf("HighWatermarkMonotone", "broker %d considered %s committed through offset %d, but in the same epoch (%d) no longer considers offset %d committed", b.ID, log.Name, was.HighWatermark-1, epoch, high)
+	case high < was.HighWatermark && epoch == was.Epoch && !(c.env.IsCluster() && !p.IsLeader() && log.End() == log.Start()) &&
+		!(high == log.End() && !p.IsLeader() && c.env.Obligations.HasSetAside(b, view.KeyOfLog(log))):
+		c.env.reportInternalf("HighWatermarkMonotone", "broker %d considered %s committed through offset %d, but in the same epoch (%d) no longer considers offset %d committed",
+			b.ID, log.Name, was.HighWatermark-1, epoch, high)
 	case log.End() < was.End && p.IsLeader():
-		c.reportInternalf("LeaderAppendOnly", "broker %d leads %s and had offset %d, but truncated its log at offset %d", b.ID, log.Name, was.End-1, log.End())
+		c.env.reportInternalf("LeaderAppendOnly", "broker %d leads %s and had offset %d, but truncated its log at offset %d",
+			b.ID, log.Name, was.End-1, log.End())
 	}
 	switch {
 	case !p.IsLeader():
-	case c.IsCluster():
+	case c.env.IsCluster():
 		c.checkLeader(b, p, epoch != was.Epoch)
 		// otherwise the ISR may have been different when it advanced
 		if high > was.HighWatermark && isSameSlice(was.isr, p.ISR()) {
 			c.checkMinISR(b, p)
 		}
-	case high > c.Obligations.Committed(view.KeyOfLog(log)):
+	case high > c.env.Obligations.Committed(view.KeyOfLog(log)):
 		c.commit(log, high, epoch)
 	}
 }
@@ -160,7 +164,7 @@ func (c *Replicas) commit(log *storage.Log, end record.Offset, epoch record.Lead
 	if log.Start() < end {
 		written = log.Epochs().At(end - 1)
 	}
-	c.Obligations.Commit(view.KeyOfLog(log), obligation.CommitPoint{End: end, WrittenInEpoch: written, CommittedInEpoch: epoch}, log.Epochs().At)
+	c.env.Obligations.Commit(view.KeyOfLog(log), obligation.CommitPoint{End: end, WrittenInEpoch: written, CommittedInEpoch: epoch}, log.Epochs().At)
 	c.copies.onCommit(log, end)
 }
 
@@ -174,23 +178,25 @@ func (c *Replicas) advance(b *view.Broker, p *replica.Partition, was *Replica) {
 		// which an earlier process led (rule S6). A disk that lost synced data may have lost the
 		// registration.
 		if led, ok := l.ledEpochs[key]; ok && led.incarnation != b.Starts && led.epoch >= epoch && b.HasIntactDisk() {
-			c.reportInternalf("LedInOldEpoch", "broker %d leads %s in epoch %d, in which it already led before its restart", b.ID, log.Name, epoch)
+			c.env.reportInternalf("LedInOldEpoch", "broker %d leads %s in epoch %d, in which it already led before its restart",
+				b.ID, log.Name, epoch)
 		}
 		l.ledEpochs[key] = ledEpoch{epoch, b.Starts}
 	}
 	if p.IsLeader() && c.HasTransactions {
 		if stable = log.LastStableOffset(high); stable < was.lastStableOffset && epoch == was.Epoch {
-			c.reportInternalf("StableEndMonotone", "broker %d, %s: last stable offset fell to %d from %d in epoch %d", b.ID, log.Name, stable, was.lastStableOffset, epoch)
+			c.env.reportInternalf("StableEndMonotone", "broker %d, %s: last stable offset fell to %d from %d in epoch %d",
+				b.ID, log.Name, stable, was.lastStableOffset, epoch)
 		}
 	}
 	if log.End() < was.End {
-		if log.End() < was.committed && !c.IsBlackBox {
-			c.Ledger.CheckNoExpiry(b.PeekDisk(), key.Topic, key.Partition, int64(log.End()), int64(was.End))
+		if log.End() < was.committed && !c.env.IsBlackBox {
+			c.env.Ledger.CheckNoExpiry(b.PeekDisk(), key.Topic, key.Partition, int64(log.End()), int64(was.End))
 		}
-		c.Obligations.Truncate(b, key, log.End())
+		c.env.Obligations.Truncate(b, key, log.End())
 	}
 	if !isResetPending(log) {
-		c.Obligations.Promise(b, key, max(high, log.DurableEnd()))
+		c.env.Obligations.Promise(b, key, max(high, log.DurableEnd()))
 	}
 	*was = Replica{
 		log, was.openedAt, epoch, high, log.End(), log.DurableEnd(), p.ISR(), isResetPending(log), stable, was.cleanup,
@@ -203,22 +209,22 @@ func (c *Replicas) advance(b *view.Broker, p *replica.Partition, was *Replica) {
 func (c *Replicas) checkLeader(b *view.Broker, p *replica.Partition, began bool) {
 	key := view.KeyOfLog(p.Log)
 	_, epoch := p.Leader()
-	at, now, committed := partitionEpoch{key, epoch}, processID{b.ID, b.Starts}, c.Obligations.CommitPoint(key)
+	at, now, committed := partitionEpoch{key, epoch}, processID{b.ID, b.Starts}, c.env.Obligations.CommitPoint(key)
 	if before, ok := c.leaders[at]; !ok || before.processID != now {
-		if c.leaders[at] = (leaderTerm{now, c.Now()}); ok {
-			c.reportInternalf("OneLeader", "%s: broker %d leads in epoch %d, which another process of broker %d already led",
+		if c.leaders[at] = (leaderTerm{now, c.env.Now()}); ok {
+			c.env.reportInternalf("OneLeader", "%s: broker %d leads in epoch %d, which another process of broker %d already led",
 				p.Log.Name, b.ID, epoch, before.broker)
 		}
 	}
 	// A broker that learns late of its leadership need not have what later leaders committed.
-	if began && c.enforces("LeaderHasCommitted", !b.LostAckedData || c.IsRewound(b)) && committed.CommittedInEpoch < epoch &&
+	if began && c.env.enforces("LeaderHasCommitted", !b.LostAckedData || c.env.IsRewound(b)) && committed.CommittedInEpoch < epoch &&
 		(p.Log.End() < committed.End || committed.End > 0 && !hasHistory(p.Log, committed)) {
-		c.reportInternalf("LeaderHasCommitted", "%s: records through offset %d were committed in epoch %d, but broker %d leads in epoch %d with a log that is divergent or missing at offset %d",
+		c.env.reportInternalf("LeaderHasCommitted", "%s: records through offset %d were committed in epoch %d, but broker %d leads in epoch %d with a log that is divergent or missing at offset %d",
 			p.Log.Name, committed.End-1, committed.CommittedInEpoch, b.ID, epoch, min(p.Log.End(), committed.End-1))
 	}
 	if high := p.HighWatermark(); high > committed.End && !c.commitsOnlyRemoved(key, p) {
 		c.commit(p.Log, high, epoch)
-		if known := c.Partition(key); known != nil {
+		if known := c.env.Partition(key); known != nil {
 			c.CheckISR(known)
 		}
 	}
@@ -229,30 +235,30 @@ func (c *Replicas) checkLeader(b *view.Broker, p *replica.Partition, began bool)
 // evicted records that the member had not synced. The member need not have those offsets until it is
 // verified (guarantee C4).
 func (c *Replicas) commitsOnlyRemoved(key view.LogKey, leader *replica.Partition) bool {
-	p := c.Partition(key)
-	return c.LastBlackout != 0 && leader.HighWatermark() <= leader.Log.LocalStart() && p != nil && len(p.Unverified()) > 0
+	p := c.env.Partition(key)
+	return c.env.LastBlackout != 0 && leader.HighWatermark() <= leader.Log.LocalStart() && p != nil && len(p.Unverified()) > 0
 }
 
 // CheckISR checks that every ISR and ELR member of the partition has all records that were ever
 // committed, because the controller may elect any of them.
 func (c *Replicas) CheckISR(p *metadata.Partition) {
 	key := view.KeyOf(p)
-	committed := c.Obligations.CommitPoint(key)
+	committed := c.env.Obligations.CommitPoint(key)
 	for _, id := range slices.Concat(p.ISR, p.ELR) {
-		b := c.Broker(id)
-		if !c.enforces("InSyncHasCommitted", c.Obligations.MustHoldCommitted(b, p)) {
+		b := c.env.Broker(id)
+		if !c.env.enforces("InSyncHasCommitted", c.env.Obligations.MustHoldCommitted(b, p)) {
 			continue
 		}
 		missing := ""
-		switch end, log := c.Obligations.DurableEnd(b, key), b.Log(key); {
+		switch end, log := c.env.Obligations.DurableEnd(b, key), b.Log(key); {
 		case end < committed.End:
 			missing = fmt.Sprintf("does not have offset %d on disk", end)
 		case log != nil && committed.End > 0 && !hasHistory(log, committed):
 			missing = fmt.Sprintf("has a divergent log before offset %d", committed.End)
 		}
 		if missing != "" {
-			c.reportInternalf("InSyncHasCommitted", "%s-%d: records are committed through offset %d, but ISR or ELR member broker %d %s%s",
-				p.Topic, p.ID, committed.End-1, id, missing, c.DescribeReplicas())
+			c.env.reportInternalf("InSyncHasCommitted", "%s-%d: records are committed through offset %d, but ISR or ELR member broker %d %s%s",
+				p.Topic, p.ID, committed.End-1, id, missing, c.env.DescribeReplicas())
 		}
 	}
 }
@@ -273,7 +279,7 @@ func (c *Replicas) checkMinISR(b *view.Broker, p *replica.Partition) {
 		return image.BrokerSetting("", name) // the dynamic cluster default overrides the static config
 	})
 	if n, minISR := len(p.ISR()), min(configs.Int("min.insync.replicas"), len(known.Before())); n < minISR {
-		c.reportInternalf("HighWatermarkBacked", "%s: broker %d advanced the high watermark to %d with %d replicas in sync; the minimum is %d",
+		c.env.reportInternalf("HighWatermarkBacked", "%s: broker %d advanced the high watermark to %d with %d replicas in sync; the minimum is %d",
 			p.Log.Name, b.ID, p.HighWatermark(), n, minISR)
 	}
 }

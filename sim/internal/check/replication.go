@@ -16,7 +16,7 @@ import (
 // checks against the replication model (docs/REPLICATION.md). It knows nothing of the injected
 // faults: what a disk has lost shows when the next process opens its logs.
 type Replication struct {
-	*Env
+	env    *Env
 	events []replication.Event
 	// image has the committed topics and configs. Unlike the cluster's, it is read after each record.
 	image      metadata.Image
@@ -47,13 +47,13 @@ type recordedReplica struct {
 
 func newReplication(e *Env) *Replication {
 	return &Replication{
-		Env: e, partitions: make(map[view.LogKey]*recordedPartition), replicas: make(map[*replica.Partition]*recordedReplica),
+		env: e, partitions: make(map[view.LogKey]*recordedPartition), replicas: make(map[*replica.Partition]*recordedReplica),
 		compared: make(map[comparisonKey][]int32),
 	}
 }
 
 func (r *Replication) add(partition string, step replication.Step) {
-	r.events = append(r.events, replication.Event{Time: int64(r.Now()), Partition: partition, Step: step})
+	r.events = append(r.events, replication.Event{Time: int64(r.env.Now()), Partition: partition, Step: step})
 }
 
 // RecordMetadata records a committed metadata batch. The caller reports an invalid one.

@@ -20,7 +20,7 @@ import (
 // Tiering checks the safety invariants of tiered storage (guarantee C23) against the requests that
 // reach the object store, so a scenario may remove or corrupt an object at rest.
 type Tiering struct {
-	*Env
+	env           *Env
 	partitions    map[view.LogKey]*tieredPartition
 	replicas      map[followerKey]*tieredReplica
 	sent          map[string]sentObject        // by name
@@ -34,7 +34,7 @@ type Tiering struct {
 
 func newTiering(e *Env) *Tiering {
 	return &Tiering{
-		Env: e, partitions: make(map[view.LogKey]*tieredPartition), replicas: make(map[followerKey]*tieredReplica),
+		env: e, partitions: make(map[view.LogKey]*tieredPartition), replicas: make(map[followerKey]*tieredReplica),
 		sent: make(map[string]sentObject), topicIDs: make(map[string]protocol.UUID), neededStoreAt: make(map[followerKey]task.Instant),
 	}
 }
@@ -102,7 +102,7 @@ func (c *Tiering) observe(b *view.Broker, p *replica.Partition) {
 	}
 	hasEvicted := log.HasRemote() && (isNewLog || localStart > r.LocalStart)
 	if r.Start, r.LocalStart = start, localStart; hasEvicted {
-		r.RemoteEnd, c.ChangedAt = max(r.RemoteEnd, localStart), c.Now()
+		r.RemoteEnd, c.ChangedAt = max(r.RemoteEnd, localStart), c.env.Now()
 		c.checkRemoteRecords(b, p, "")
 	}
 }
@@ -118,8 +118,8 @@ func isDisabledSince(image *metadata.Image, topic protocol.UUID, offset record.O
 // allowDeletion tells the ledger that a topic's tiering was disabled, which deletes the records
 // below a local start offset as DeleteRecords would.
 func (c *Tiering) allowDeletion(p *replica.Partition, before int64) {
-	if name, ok := c.Ledger.PartitionOf(p.Topic, p.Log.TopicID, p.ID); ok {
-		c.Ledger.RequestDeleteRecords(name, before)
+	if name, ok := c.env.Ledger.PartitionOf(p.Topic, p.Log.TopicID, p.ID); ok {
+		c.env.Ledger.RequestDeleteRecords(name, before)
 	}
 }
 
@@ -152,7 +152,7 @@ func (c *Tiering) trackStableEnds(r *tieredReplica, p *replica.Partition) {
 // reliesOnStore reports whether the log has remote records, and its topic still exists. A single
 // broker drops its logs with the topic, so only the requests of clients are known.
 func (c *Tiering) reliesOnStore(log *storage.Log) bool {
-	return log.HasRemote() && (c.IsCluster() && c.Image.Topic(log.TopicID) != nil || !c.IsCluster() && !c.Ledger.IsTopicDeleted(log.TopicID))
+	return log.HasRemote() && (c.env.IsCluster() && c.env.Image.Topic(log.TopicID) != nil || !c.env.IsCluster() && !c.env.Ledger.IsTopicDeleted(log.TopicID))
 }
 
 // checkRemoteRecords checks that the store accounts for every offset between the replica's two
@@ -163,14 +163,14 @@ func (c *Tiering) checkRemoteRecords(b *view.Broker, p *replica.Partition, event
 		return
 	}
 	// A corrupt journal may have lost the leader epochs of the remote records.
-	isIntact := !b.MayHaveLostBytes() || len(log.CorruptRanges()) == 0 && !c.HasCorruption()
-	if !c.enforces("TieredLost", isIntact) {
+	isIntact := !b.MayHaveLostBytes() || len(log.CorruptRanges()) == 0 && !c.env.HasCorruption()
+	if !c.env.enforces("TieredLost", isIntact) {
 		return
 	}
 	stored := c.partition(view.KeyOfLog(log))
 	forEachEpoch(log, log.Start(), log.LocalStart(), func(epoch record.LeaderEpoch, from, to record.Offset) {
 		if end := c.accountedEnd(&stored.StoredPartition, log.Name, int64(from), int32(epoch)); end < int64(to) {
-			c.reportInternalf("TieredLost", "a remote offset is in no object of its leader epoch and below no start marker%s: offset %d of %s in epoch %d; broker %d has log start offset %d and local start offset %d",
+			c.env.reportInternalf("TieredLost", "a remote offset is in no object of its leader epoch and below no start marker%s: offset %d of %s in epoch %d; broker %d has log start offset %d and local start offset %d",
 				event, end, log.Name, epoch, b.ID, log.Start(), log.LocalStart())
 		}
 	})
@@ -188,10 +188,10 @@ func (c *Tiering) OnSend(r *simstore.Request) {
 	o, err := ledger.ParseObject(r.Name, r.Bytes)
 	c.sent[r.Name] = sentObject{kernel.HashBytes(r.Bytes), o}
 	if err != nil {
-		c.reportInternalf("TieredUncommitted", "broker %d uploads a malformed object: %v (%s)", r.Broker, err, r.Name)
+		c.env.reportInternalf("TieredUncommitted", "broker %d uploads a malformed object: %v (%s)", r.Broker, err, r.Name)
 		return
 	}
-	b, key := c.Broker(r.Broker), view.LogKey{Topic: o.Topic, Partition: o.Partition}
+	b, key := c.env.Broker(r.Broker), view.LogKey{Topic: o.Topic, Partition: o.Partition}
 	p := b.Replica(key)
 	if p != nil {
 		c.observe(b, p) // its step has not ended yet
@@ -200,50 +200,50 @@ func (c *Tiering) OnSend(r *simstore.Request) {
 	if end := c.partition(key).stableEnds[record.LeaderEpoch(o.Epoch)]; !o.IsMarker && o.End > int64(end) {
 		problem = fmt.Sprintf("records that were never below the last stable offset: offsets %d to %d in epoch %d", max(o.Base, int64(end)), o.End-1, o.Epoch)
 	}
-	if p != nil && !c.HasCorruption() {
-		switch name, isTracked := c.Ledger.PartitionOf(p.Topic, o.Topic, o.Partition); {
+	if p != nil && !c.env.HasCorruption() {
+		switch name, isTracked := c.env.Ledger.PartitionOf(p.Topic, o.Topic, o.Partition); {
 		case isTracked && o.IsMarker:
-			c.Ledger.CheckLogStart(name, o.End)
+			c.env.Ledger.CheckLogStart(name, o.End)
 		case isTracked && problem == "":
-			problem = c.Ledger.FindConflict(name, o.Runs)
+			problem = c.env.Ledger.FindConflict(name, o.Runs)
 		}
 	}
-	if c.Causes.Count("TieredUncommitted", true); problem != "" {
-		c.reportInternalf("TieredUncommitted", "broker %d uploads %s (%s)", r.Broker, problem, r.Name)
+	if c.env.Causes.Count("TieredUncommitted", true); problem != "" {
+		c.env.reportInternalf("TieredUncommitted", "broker %d uploads %s (%s)", r.Broker, problem, r.Name)
 	}
 }
 
 // checkUnchanged checks that a name has the content of its first Put.
 func (c *Tiering) checkUnchanged(r *simstore.Request, content []byte) {
-	if c.Causes.Count("ObjectChanged", true); c.sent[r.Name].hash != kernel.HashBytes(content) {
-		c.reportInternalf("ObjectChanged", "broker %d stores other bytes than were first sent for the name %s", r.Broker, r.Name)
+	if c.env.Causes.Count("ObjectChanged", true); c.sent[r.Name].hash != kernel.HashBytes(content) {
+		c.env.reportInternalf("ObjectChanged", "broker %d stores other bytes than were first sent for the name %s", r.Broker, r.Name)
 	}
 }
 
 // OnPut records an object that the store has accepted.
 func (c *Tiering) OnPut(r *simstore.Request, content []byte) {
-	c.Trace(func() string { return fmt.Sprintf("broker %d has stored %s", r.Broker, r.Name) })
+	c.env.Trace(func() string { return fmt.Sprintf("broker %d has stored %s", r.Broker, r.Name) })
 	sent, isOfPartition := c.sent[r.Name]
 	if !isOfPartition {
 		return
 	}
 	if c.checkUnchanged(r, content); sent.object != nil && c.partition(view.LogKey{Topic: sent.object.Topic, Partition: sent.object.Partition}).Add(sent.object) {
-		c.ChangedAt = c.Now()
+		c.ChangedAt = c.env.Now()
 	}
 }
 
 // OnDelete checks the running replicas of the object's partition. The others are checked when they
 // are opened.
 func (c *Tiering) OnDelete(r *simstore.Request) {
-	c.Trace(func() string { return fmt.Sprintf("broker %d has deleted %s", r.Broker, r.Name) })
+	c.env.Trace(func() string { return fmt.Sprintf("broker %d has deleted %s", r.Broker, r.Name) })
 	o := c.sent[r.Name].object
 	if o == nil {
 		return
 	}
 	key := view.LogKey{Topic: o.Topic, Partition: o.Partition}
 	c.partition(key).Remove(r.Name)
-	c.ChangedAt = c.Now()
-	for _, b := range c.Brokers {
+	c.ChangedAt = c.env.Now()
+	for _, b := range c.env.Brokers {
 		if p := b.Replica(key); p != nil {
 			c.checkRemoteRecords(b, p, " after a DELETE")
 		}
@@ -252,7 +252,7 @@ func (c *Tiering) OnDelete(r *simstore.Request) {
 
 // useRemoteRecords takes the evicted records of a disk's logs from the object store.
 func (c *Tiering) useRemoteRecords(held ledger.DiskContents) {
-	if !c.HasStore {
+	if !c.env.HasStore {
 		return
 	}
 	for _, log := range held.Logs {
@@ -264,13 +264,13 @@ func (c *Tiering) useRemoteRecords(held ledger.DiskContents) {
 
 // stateAt implements client.Hooks.Tiering.
 func (c *Tiering) stateAt(p ledger.Partition, address string) (state client.TieringState) {
-	if !c.HasStore {
+	if !c.env.HasStore {
 		return state
 	}
-	b := c.BrokerAt(address)
+	b := c.env.BrokerAt(address)
 	id := c.topicIDs[p.Topic]
 	if p.Incarnation > 0 {
-		id, _ = c.Ledger.TopicID(p)
+		id, _ = c.env.Ledger.TopicID(p)
 	}
 	key := view.LogKey{Topic: id, Partition: p.Index}
 	if r := c.replicas[followerKey{key, b.ID}]; r != nil {
@@ -278,8 +278,8 @@ func (c *Tiering) stateAt(p ledger.Partition, address string) (state client.Tier
 	} else if local := b.Replica(key); local != nil { // this broker has yet to learn that the topic is tiered
 		state.Start, state.LocalStart = int64(local.Log.Start()), int64(local.Log.LocalStart())
 	}
-	if r := c.replicas[followerKey{key, -b.ID}]; r != nil && c.ZombieOf(b.ID) != nil { // either may respond
-		state.RemoteEnd, state.Changes = max(state.RemoteEnd, r.RemoteEnd), -int(c.Now())
+	if r := c.replicas[followerKey{key, -b.ID}]; r != nil && c.env.ZombieOf(b.ID) != nil { // either may respond
+		state.RemoteEnd, state.Changes = max(state.RemoteEnd, r.RemoteEnd), -int(c.env.Now())
 	}
 	if stored := c.partitions[key]; stored != nil {
 		state.WasTiered, state.UploadedEnd = true, stored.UploadedEnd

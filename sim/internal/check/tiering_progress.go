@@ -24,7 +24,7 @@ func (c *Tiering) HasTieredPartitions() bool { return len(c.partitions) > 0 }
 
 // PendingReplica describes a replica that has records to upload or to evict, or returns "".
 func (c *Tiering) PendingReplica() string {
-	for _, b := range c.Brokers {
+	for _, b := range c.env.Brokers {
 		if !b.Up {
 			continue
 		}
@@ -56,7 +56,7 @@ func (c *Tiering) pendingTiering(p *replica.Partition, configs config.TopicSetti
 		return reason
 	}
 	// Timestamps that a broker has assigned may be in the future.
-	hasPastTimestamps := c.MaxClockShift == 0 || !c.Ledger.LogAppendTime && slices.Contains(c.Plan.Topics, p.Topic)
+	hasPastTimestamps := c.env.MaxClockShift == 0 || !c.env.Ledger.LogAppendTime && slices.Contains(c.env.Plan.Topics, p.Topic)
 	switch age, bytes := configs.Milliseconds("local.retention.ms"), configs.Long("local.retention.bytes"); {
 	case age >= 0 && age < TieringTimeout.Milliseconds()/2 && hasPastTimestamps:
 		return fmt.Sprintf("a segment is older than local.retention.ms and not evicted, from offset %d on", base)
@@ -70,7 +70,7 @@ func (c *Tiering) pendingTiering(p *replica.Partition, configs config.TopicSetti
 // other offsets than a follower's.
 func (c *Tiering) leaderClosedEnd(p *replica.Partition) record.Offset {
 	id, _ := p.Leader()
-	if b := c.Broker(id); b != nil {
+	if b := c.env.Broker(id); b != nil {
 		if leader := b.Replica(view.KeyOfLog(p.Log)); leader != nil {
 			return leader.Log.ClosedEnd()
 		}
@@ -81,14 +81,14 @@ func (c *Tiering) leaderClosedEnd(p *replica.Partition) record.Offset {
 // FindOrphan describes an object of a deleted topic, or one below its partition's log start offset,
 // or returns "". The descriptions of topics stay for a day.
 func (c *Tiering) FindOrphan() string {
-	image := c.Image
+	image := c.env.Image
 	if image == nil {
-		if !c.Brokers[0].Up {
+		if !c.env.Brokers[0].Up {
 			return ""
 		}
-		image = c.Brokers[0].Process.Image()
+		image = c.env.Brokers[0].Process.Image()
 	}
-	for _, name := range c.StoredNames("") {
+	for _, name := range c.env.StoredNames("") {
 		o := c.sent[name].object
 		if o == nil {
 			continue
@@ -97,11 +97,11 @@ func (c *Tiering) FindOrphan() string {
 		if p == nil {
 			return "an object of a deleted topic remains: " + name
 		}
-		leader := c.LeaderReplica(p)
+		leader := c.env.LeaderReplica(p)
 		if o.IsMarker || leader == nil || o.End > int64(leader.Log.Start()) {
 			continue
 		}
-		if configs := c.Broker(p.Leader).TopicConfig(image, p.Topic); configs.IsTiered() || configs.Bool("remote.log.delete.on.disable") {
+		if configs := c.env.Broker(p.Leader).TopicConfig(image, p.Topic); configs.IsTiered() || configs.Bool("remote.log.delete.on.disable") {
 			return fmt.Sprintf("an object below the log start offset remains: %s starts at %d and has %s", leader.Log.Name, leader.Log.Start(), name)
 		}
 	}
@@ -111,34 +111,34 @@ func (c *Tiering) FindOrphan() string {
 // isRemoteReadExcused reports whether the partition's leader has the offset only in the object
 // store, and a fault or other readers keep it from reading there.
 func (c *Tiering) isRemoteReadExcused(p ledger.Partition, offset int64) bool {
-	if !c.HasStore || c.IsCluster() && c.PartitionByName(p) == nil {
+	if !c.env.HasStore || c.env.IsCluster() && c.env.PartitionByName(p) == nil {
 		return false
 	}
-	b, now := c.Brokers[0], c.Now()
-	if c.IsCluster() {
-		b = c.Broker(c.PartitionByName(p).Leader)
+	b, now := c.env.Brokers[0], c.env.Now()
+	if c.env.IsCluster() {
+		b = c.env.Broker(c.env.PartitionByName(p).Leader)
 	}
 	return b != nil && offset < c.stateAt(p, b.Address).LocalStart &&
-		(c.IsExcused(excuse.RemoteReadStall, protocol.ErrNone, now, b.ID) || c.IsExcused(excuse.RemoteReadQueued, protocol.ErrNone, now, b.ID))
+		(c.env.IsExcused(excuse.RemoteReadStall, protocol.ErrNone, now, b.ID) || c.env.IsExcused(excuse.RemoteReadQueued, protocol.ErrNone, now, b.ID))
 }
 
 // isBootstrapExcused reports whether the broker's replica is outside the ISR and needs the object
 // store to catch up, and a fault of the store delays that.
 func (c *Tiering) isBootstrapExcused(p *metadata.Partition, id int32) bool {
-	if !c.HasStore || p.IsInISR(id) {
+	if !c.env.HasStore || p.IsInISR(id) {
 		return false
 	}
-	leader, follower := c.LeaderReplica(p), c.Broker(id).Replica(view.KeyOf(p))
+	leader, follower := c.env.LeaderReplica(p), c.env.Broker(id).Replica(view.KeyOf(p))
 	if leader == nil || follower == nil {
 		return false
 	}
 	needsStore := leader.Log.HasRemote() && follower.Log.End() < leader.Log.LocalStart()
 	if needsStore {
-		c.neededStoreAt[followerKey{view.KeyOf(p), id}] = c.Now()
+		c.neededStoreAt[followerKey{view.KeyOf(p), id}] = c.env.Now()
 	}
 	neededAt := c.neededStoreAt[followerKey{view.KeyOf(p), id}]
-	return neededAt > 0 && c.Now().Sub(neededAt) < catchUpTimeout &&
-		c.IsExcused(excuse.BootstrapStall, protocol.ErrNone, neededAt, id, p.Leader)
+	return neededAt > 0 && c.env.Now().Sub(neededAt) < catchUpTimeout &&
+		c.env.IsExcused(excuse.BootstrapStall, protocol.ErrNone, neededAt, id, p.Leader)
 }
 
 // catchUpTimeout is how long a replica may take from its bootstrap to the ISR.
@@ -152,8 +152,8 @@ func (c *Tiering) hasExcusedBootstrap(p *metadata.Partition) bool {
 // hasExcusedRemoteReads reports whether a fault of the object store has kept a leader from reading
 // remote records during the last period.
 func (c *Tiering) hasExcusedRemoteReads(period time.Duration) bool {
-	return c.HasStore && slices.ContainsFunc(c.Brokers, func(b *view.Broker) bool {
+	return c.env.HasStore && slices.ContainsFunc(c.env.Brokers, func(b *view.Broker) bool {
 		return b.Up && b.LeadsAny(func(p *replica.Partition) bool { return p.Log.HasRemote() }) &&
-			c.IsExcused(excuse.RemoteReadStall, protocol.ErrNone, c.Now().Add(-period), b.ID)
+			c.env.IsExcused(excuse.RemoteReadStall, protocol.ErrNone, c.env.Now().Add(-period), b.ID)
 	})
 }

@@ -20,7 +20,7 @@ type RemoteRange struct {
 
 // RemoteRanges returns what a restore from the current store must bring back, for each running replica.
 func (c *Tiering) RemoteRanges() (all []RemoteRange) {
-	for _, b := range c.Brokers {
+	for _, b := range c.env.Brokers {
 		for p := range b.Replicas {
 			key := view.KeyOfLog(p.Log)
 			if stored := c.partitions[key]; stored != nil && c.reliesOnStore(p.Log) {
@@ -39,7 +39,7 @@ func (c *Tiering) CheckRestored(want RemoteRange, start, end int64) bool {
 	if start <= want.Start && end >= want.End {
 		return true
 	}
-	c.reportf("TieredLost", "barnabas restore leaves out evicted records of %s: got offsets [%d, %d), want [%d, %d)",
+	c.env.reportf("TieredLost", "barnabas restore leaves out evicted records of %s: got offsets [%d, %d), want [%d, %d)",
 		want.Name, start, end, want.Start, want.End)
 	return false
 }

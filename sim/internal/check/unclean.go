@@ -34,7 +34,7 @@ func (c *Checkers) ForgetUnelected(p *metadata.Partition) int64 {
 // CheckSetAside checks the replicas that have rejoined the partition's ISR after an unclean election.
 // A replica that was reassigned away keeps nothing, and one with a full disk may not.
 func (c *Copies) CheckSetAside(p *metadata.Partition) {
-	c.Obligations.SetAside = slices.DeleteFunc(c.Obligations.SetAside, func(l *obligation.SetAside) bool {
+	c.env.Obligations.SetAside = slices.DeleteFunc(c.env.Obligations.SetAside, func(l *obligation.SetAside) bool {
 		b := l.Broker
 		switch {
 		case l.Key != view.KeyOf(p):
@@ -43,8 +43,8 @@ func (c *Copies) CheckSetAside(p *metadata.Partition) {
 			return true
 		case !p.IsInISR(b.ID):
 			return false
-		case len(l.Runs) > 0 && c.isEnforced() && b.HasAllData() && c.Causes.Until(excuse.DiskFull, b.Place()) < l.ElectedAt:
-			c.Probe("set-aside-records-found")
+		case len(l.Runs) > 0 && c.isEnforced() && b.HasAllData() && c.env.Causes.Until(excuse.DiskFull, b.Place()) < l.ElectedAt:
+			c.env.Probe("set-aside-records-found")
 			c.violated = !c.copies.CheckSetAside(l.Runs, b.PeekDisk(), fmt.Sprintf("broker %d", b.ID))
 		}
 		return true

@@ -15,13 +15,13 @@ const sharedTopic = "lasting"
 
 // round uses each client feature once, with its own topic and groups.
 type round struct {
-	*scenario.Run
+	run     *scenario.Run
 	name    string
 	topicID protocol.UUID
 }
 
 func playRound(r *scenario.Run, number int) {
-	w := &round{Run: r, name: fmt.Sprint("round-", number)}
+	w := &round{run: r, name: fmt.Sprint("round-", number)}
 	w.topicID = r.MakeTopic(w.name, 2, "retention.ms", "100000")
 	r.Write(w.name, 0, batchOfSize(r, 100))
 	r.Read(w.name, 0, 0, false)
@@ -41,49 +41,49 @@ func playRound(r *scenario.Run, number int) {
 
 // fetchInSession lets a fetch time out in a fetch session, and then closes the session.
 func (w *round) fetchInSession() {
-	c := w.Connect(w.Leader(sharedTopic, 0), scenario.Who{ClientID: w.name})
+	c := w.run.Connect(w.run.Leader(sharedTopic, 0), scenario.Who{ClientID: w.name})
 	defer c.Close()
-	request := w.FetchRequest(sharedTopic, 0, 0)
+	request := w.run.FetchRequest(sharedTopic, 0, 0)
 	request.MinBytes, request.MaxWaitMs, request.SessionEpoch = 1, 5, 0
 	response := scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest)
 	request.SessionId, request.SessionEpoch = response.SessionId, 1
-	w.Expect(scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest))
+	w.run.Expect(scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest))
 	request.SessionEpoch = -1
-	w.Expect(scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest))
+	w.run.Expect(scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest))
 }
 
 // disconnectMidRequest closes a connection while one request is waiting and others are queued
 // behind it.
 func (w *round) disconnectMidRequest() {
-	c := w.Connect(w.Leader(sharedTopic, 0), scenario.Who{})
-	request := w.FetchRequest(sharedTopic, 0, 0)
+	c := w.run.Connect(w.run.Leader(sharedTopic, 0), scenario.Who{})
+	request := w.run.FetchRequest(sharedTopic, 0, 0)
 	request.MinBytes, request.MaxWaitMs = 1, 600_000
 	for range 3 {
 		c.Send(request, scenario.Latest)
 	}
-	w.Sleep(5 * time.Millisecond)
+	w.run.Sleep(5 * time.Millisecond)
 	c.Close()
 }
 
 // transact commits one transaction and aborts another. All rounds share a transactional ID, because
 // brokers expire IDs only once an hour.
 func (w *round) transact() {
-	producer := ops.InitTransactions(w.Run, sharedTopic, time.Minute)
+	producer := ops.InitTransactions(w.run, sharedTopic, time.Minute)
 	for _, commits := range []bool{true, false} {
-		b := batchOfSize(w.Run, 100)
+		b := batchOfSize(w.run, 100)
 		b.Transactional, b.Producer = true, &producer
-		write := w.ProduceRequest(w.name, 1, b.Bytes())
+		write := w.run.ProduceRequest(w.name, 1, b.Bytes())
 		write.TransactionalId = protocol.String(sharedTopic)
-		w.Expect(scenario.AskAgain[*protocol.ProduceResponse](func() *scenario.Conn { return w.To(w.Leader(w.name, 1)) }, write, scenario.Latest,
+		w.run.Expect(scenario.AskAgain[*protocol.ProduceResponse](func() *scenario.Conn { return w.run.To(w.run.Leader(w.name, 1)) }, write, scenario.Latest,
 			protocol.ErrConcurrentTransactions))
-		producer.Epoch = ops.EndTransaction(w.Run, sharedTopic, producer, commits, scenario.Latest).ProducerEpoch
+		producer.Epoch = ops.EndTransaction(w.run, sharedTopic, producer, commits, scenario.Latest).ProducerEpoch
 	}
 }
 
 // sendToGroupCoordinator sends a request to a group's coordinator and expects success.
 func sendToGroupCoordinator[T protocol.Message](w *round, group string, request protocol.Message, version int16) T {
-	response := scenario.AskCoordinator[T](w.Run, scenario.OfGroup, group, request, version)
-	w.Expect(response)
+	response := scenario.AskCoordinator[T](w.run, scenario.OfGroup, group, request, version)
+	w.run.Expect(response)
 	return response
 }
 
@@ -117,7 +117,7 @@ func (w *round) useShareGroup() {
 	sendToGroupCoordinator[*protocol.ShareGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
 	fetch := protocoltest.ShareFetch(beat.GroupId, beat.MemberId, w.topicID, 0, 10, 200*time.Millisecond)
 	fetch.BatchSize = 10
-	c := w.Connect(w.Leader(w.name, 0), scenario.Who{})
+	c := w.run.Connect(w.run.Leader(w.name, 0), scenario.Who{})
 	// may fail while the group's state is initializing
 	scenario.Ask[*protocol.ShareFetchResponse](c, fetch, scenario.Latest)
 	c.Close()

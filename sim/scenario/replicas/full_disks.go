@@ -30,7 +30,7 @@ func smallDiskSetup(*scenario.Draws) scenario.Setup {
 
 // table is the model of a topic whose keys are written in turn.
 type table struct {
-	*scenario.Run
+	run           *scenario.Run
 	leader, other int32
 	written       int
 }
@@ -38,7 +38,7 @@ type table struct {
 func newTable(r *scenario.Run, replicas int, configs ...string) *table {
 	ids := scenario.Shuffled(r, r.Brokers())
 	r.MakeTopicOn(tableTopic, [][]int32{ids[:replicas]}, configs...)
-	return &table{Run: r, leader: ids[0], other: ids[1]}
+	return &table{run: r, leader: ids[0], other: ids[1]}
 }
 
 func tableValue(offset int) string {
@@ -47,10 +47,10 @@ func tableValue(offset int) string {
 
 // tryWrite reports whether the leader has space for the next record.
 func (t *table) tryWrite() bool {
-	b := t.Values(tableValue(t.written))
+	b := t.run.Values(tableValue(t.written))
 	b.Records[0].Key = fmt.Append(nil, t.written%tableKeys)
-	response := scenario.Ask[protocol.Message](t.To(t.leader), t.ProduceRequest(tableTopic, 0, b.Bytes()), scenario.Latest)
-	t.Expect(response, protocol.ErrNone, protocol.ErrKafkaStorageError)
+	response := scenario.Ask[protocol.Message](t.run.To(t.leader), t.run.ProduceRequest(tableTopic, 0, b.Bytes()), scenario.Latest)
+	t.run.Expect(response, protocol.ErrNone, protocol.ErrKafkaStorageError)
 	if scenario.Code(response) != protocol.ErrNone {
 		return false
 	}
@@ -65,7 +65,7 @@ func (t *table) write(records int) {
 }
 
 func (t *table) await(failure string, condition func() bool) {
-	t.Within(2*scenario.Patience, func() string {
+	t.run.Within(2*scenario.Patience, func() string {
 		if condition() {
 			return ""
 		}
@@ -76,12 +76,12 @@ func (t *table) await(failure string, condition func() bool) {
 // check reads the partition, which must end with the newest value of each key, and returns its
 // offsets.
 func (t *table) check() (offsets []int) {
-	for _, record := range t.Read(tableTopic, 0, t.Offset(tableTopic, 0, scenario.Earliest, false), false) {
-		scenario.Same(t.Run, "a value", string(record.Value), tableValue(int(record.Offset)))
+	for _, record := range t.run.Read(tableTopic, 0, t.run.Offset(tableTopic, 0, scenario.Earliest, false), false) {
+		scenario.Same(t.run, "a value", string(record.Value), tableValue(int(record.Offset)))
 		offsets = append(offsets, int(record.Offset))
 	}
 	newest := offsets[max(0, len(offsets)-tableKeys):]
-	scenario.Same(t.Run, "the newest offsets", newest, []int{t.written - 3, t.written - 2, t.written - 1})
+	scenario.Same(t.run, "the newest offsets", newest, []int{t.written - 3, t.written - 2, t.written - 1})
 	return offsets
 }
 

@@ -17,15 +17,15 @@ import (
 // fetchUntilOffline fetches an offset until the leader has taken records offline.
 func (t *table) fetchUntilOffline(offset int) {
 	t.await("no records go offline", func() bool {
-		scenario.Ask[protocol.Message](t.To(t.leader), t.FetchRequest(tableTopic, 0, int64(offset)), scenario.Latest)
-		return replicaAt(t.Run, t.leader, tableTopic, 0).Log.IsCorrupt()
+		scenario.Ask[protocol.Message](t.run.To(t.leader), t.run.FetchRequest(tableTopic, 0, int64(offset)), scenario.Latest)
+		return replicaAt(t.run, t.leader, tableTopic, 0).Log.IsCorrupt()
 	})
 }
 
 // locate returns the broker's file with the suffix that has the value of an offset, and the position
 // of the value. That is -1 if there is no such file.
 func (t *table) locate(broker int32, offset int, suffix string) (path string, position int) {
-	disk := t.Disk(broker)
+	disk := t.run.Disk(broker)
 	for _, path := range disk.Files() {
 		if !strings.HasSuffix(path, suffix) {
 			continue
@@ -40,12 +40,12 @@ func (t *table) locate(broker int32, offset int, suffix string) (path string, po
 
 // corrupt flips a bit in a record while the broker is stopped.
 func (t *table) corrupt(broker int32, offset int) {
-	t.Stop(broker)
-	t.Step("a bit flips in offset %d on broker %d", offset, broker)
+	t.run.Stop(broker)
+	t.run.Step("a bit flips in offset %d on broker %d", offset, broker)
 	path, at := t.locate(broker, offset, ".log")
-	t.Disk(broker).Flip(path, int64(at))
-	t.Start(broker)
-	t.Calm()
+	t.run.Disk(broker).Flip(path, int64(at))
+	t.run.Start(broker)
+	t.run.Calm()
 }
 
 // withOwnDamage is for a scenario that damages a disk itself. The checker of corruption reports
@@ -170,8 +170,8 @@ func playSharedLoss(r *scenario.Run) {
 // awaitLoss waits until each replica reports a loss, which must be that one offset.
 func (t *table) awaitLoss(replicas []int32, offset int) (row protocol.DescribeLogDirsBlocked) {
 	for _, id := range replicas {
-		for _, row = range blocked.Await(t.Run, id, "no-copy") {
-			scenario.Same(t.Run, "the lost range", *row.Loss, protocol.DescribeLogDirsLoss{Base: int64(offset), End: int64(offset + 1)})
+		for _, row = range blocked.Await(t.run, id, "no-copy") {
+			scenario.Same(t.run, "the lost range", *row.Loss, protocol.DescribeLogDirsLoss{Base: int64(offset), End: int64(offset + 1)})
 		}
 	}
 	return row

@@ -40,7 +40,7 @@ type producerEntry struct {
 
 // producerLimitModel tracks the entries of a topic that has a replica on every broker.
 type producerLimitModel struct {
-	*scenario.Run
+	run     *scenario.Run
 	entries []*producerEntry
 	others  int // entries of other topics
 	nextID  int64
@@ -48,7 +48,7 @@ type producerLimitModel struct {
 }
 
 func playProducerLimit(r *scenario.Run) {
-	m := &producerLimitModel{Run: r, nextID: 1 << 20, limitOf: producerLimitOf}
+	m := &producerLimitModel{run: r, nextID: 1 << 20, limitOf: producerLimitOf}
 	r.MakeTopic(limitedTopic, limitedPartitions)
 	r.MakeTopic("transactional", 1)
 	commit := m.beginTransaction("transactional")
@@ -82,67 +82,67 @@ func playProducerLimit(r *scenario.Run) {
 // produceRandomly sends batches of new and of known producers.
 func (m *producerLimitModel) produceRandomly(batches int) {
 	for range batches {
-		if len(m.entries) == 0 || m.OneIn(2) {
+		if len(m.entries) == 0 || m.run.OneIn(2) {
 			m.addProducer()
 			continue
 		}
-		e := scenario.Pick(m, m.entries...)
+		e := scenario.Pick(m.run, m.entries...)
 		next := *e.last.Producer
 		next.Sequence++
-		e.last = m.Values("value")
+		e.last = m.run.Values("value")
 		e.last.Producer = &next
-		e.offset = m.Write(limitedTopic, e.partition, e.last)
+		e.offset = m.run.Write(limitedTopic, e.partition, e.last)
 	}
 }
 
 // addProducer sends the first batch of a producer, which is rejected if the leader is at its limit.
 func (m *producerLimitModel) addProducer() {
-	e := &producerEntry{partition: int32(m.Below(limitedPartitions)), last: m.Values("value")}
+	e := &producerEntry{partition: int32(m.run.Below(limitedPartitions)), last: m.run.Values("value")}
 	m.nextID++
 	e.last.Producer = &scenario.Producer{ID: m.nextID}
-	leader := m.Leader(limitedTopic, e.partition)
+	leader := m.run.Leader(limitedTopic, e.partition)
 	if len(m.entries)+m.others < m.limitOf(leader) {
-		e.offset = m.Write(limitedTopic, e.partition, e.last)
+		e.offset = m.run.Write(limitedTopic, e.partition, e.last)
 		m.entries = append(m.entries, e)
 		return
 	}
-	request := m.ProduceRequest(limitedTopic, e.partition, e.last.Bytes())
-	m.Expect(scenario.Ask[*protocol.ProduceResponse](m.To(leader), request, scenario.Latest), protocol.ErrPolicyViolation)
-	m.Write(limitedTopic, e.partition, m.Values("no producer ID"))
+	request := m.run.ProduceRequest(limitedTopic, e.partition, e.last.Bytes())
+	m.run.Expect(scenario.Ask[*protocol.ProduceResponse](m.run.To(leader), request, scenario.Latest), protocol.ErrPolicyViolation)
+	m.run.Write(limitedTopic, e.partition, m.run.Values("no producer ID"))
 }
 
 // retry resends a producer's last batch, which must be recognized as a duplicate.
 func (m *producerLimitModel) retry(e *producerEntry) {
 	what := fmt.Sprintf("offset of the retried batch of producer %d", e.last.Producer.ID)
-	scenario.Same(m.Run, what, m.Write(limitedTopic, e.partition, e.last), e.offset)
+	scenario.Same(m.run, what, m.run.Write(limitedTopic, e.partition, e.last), e.offset)
 }
 
 // beginTransaction writes a transactional batch to the topic. The returned function commits an
 // offset in the transaction, which adds an entry to an internal topic, and commits the transaction.
 func (m *producerLimitModel) beginTransaction(topic string) (commit func()) {
 	const id = "limited"
-	producer := ops.InitTransactions(m.Run, id, 15*time.Minute)
-	m.Calm()
-	batch := m.Values("value")
+	producer := ops.InitTransactions(m.run, id, 15*time.Minute)
+	m.run.Calm()
+	batch := m.run.Values("value")
 	batch.Producer, batch.Transactional = &producer, true
-	request := m.ProduceRequest(topic, 0, batch.Bytes())
+	request := m.run.ProduceRequest(topic, 0, batch.Bytes())
 	request.TransactionalId = protocol.String(id)
-	m.Expect(scenario.Ask[*protocol.ProduceResponse](m.To(m.Leader(topic, 0)), request, scenario.Latest))
+	m.run.Expect(scenario.Ask[*protocol.ProduceResponse](m.run.To(m.run.Leader(topic, 0)), request, scenario.Latest))
 	m.others++
 
 	return func() {
 		// FindCoordinator creates __consumer_offsets, and the transaction coordinator rejects the
 		// topic until it has learned of it.
-		m.Coordinator(scenario.OfGroup, id)
-		m.Calm()
+		m.run.Coordinator(scenario.OfGroup, id)
+		m.run.Calm()
 		offsets := protocol.NewTxnOffsetCommitRequest()
 		offsets.TransactionalId, offsets.GroupId = id, id
 		offsets.ProducerId, offsets.ProducerEpoch = producer.ID, producer.Epoch
 		offsets.Topics = []protocol.TxnOffsetCommitRequestTopic{{Name: topic, Partitions: []protocol.TxnOffsetCommitRequestPartition{{}}}}
 		const addsPartitionVersion = 5
-		m.Expect(scenario.AskCoordinator[*protocol.TxnOffsetCommitResponse](m.Run, scenario.OfGroup, id, offsets, addsPartitionVersion))
+		m.run.Expect(scenario.AskCoordinator[*protocol.TxnOffsetCommitResponse](m.run, scenario.OfGroup, id, offsets, addsPartitionVersion))
 		m.others++
-		ops.EndTransaction(m.Run, id, producer, true, scenario.Latest)
-		m.AwaitMarkersRecorded(id)
+		ops.EndTransaction(m.run, id, producer, true, scenario.Latest)
+		m.run.AwaitMarkersRecorded(id)
 	}
 }

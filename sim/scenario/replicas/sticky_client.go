@@ -16,7 +16,7 @@ import (
 // error or a lost connection, but not after REQUEST_TIMED_OUT or an empty fetch. It asks a broker to
 // which it is connected, and dials another only if it has no connection.
 type stickyClient struct {
-	*scenario.Run
+	run           *scenario.Run
 	topic         string
 	leader, epoch int32
 	connected     []int32
@@ -37,7 +37,7 @@ const (
 func startStickyClient(r *scenario.Run, topic string, step func(*stickyClient) protocol.Error) *stickyClient {
 	c := &stickyClient{topic: topic, leader: r.Leader(topic, 0)}
 	r.Go(func(r *scenario.Run) {
-		for c.Run = r; !c.isStopped; r.Sleep(stickyBackoff) {
+		for c.run = r; !c.isStopped; r.Sleep(stickyBackoff) {
 			code := protocol.ErrLeaderNotAvailable
 			if c.leader != metadata.NoLeader {
 				code = step(c)
@@ -55,9 +55,9 @@ func (c *stickyClient) ask(broker int32, request protocol.Message) (protocol.Mes
 	forget := func() { c.connected = metadata.Except(c.connected, []int32{broker}) }
 	if !slices.Contains(c.connected, broker) {
 		c.connected, c.tried = append(c.connected, broker), append(c.tried, broker)
-		c.To(broker).OnLost(forget)
+		c.run.To(broker).OnLost(forget)
 	}
-	response, err := c.To(broker).Send(request, scenario.Latest).Wait()
+	response, err := c.run.To(broker).Send(request, scenario.Latest).Wait()
 	if err != nil {
 		forget()
 		return nil, protocol.ErrNetworkException
@@ -79,12 +79,12 @@ func (c *stickyClient) askLeader(request protocol.Message) (protocol.Message, pr
 func (c *stickyClient) refreshMetadata() {
 	candidates := c.connected
 	if len(candidates) == 0 {
-		candidates = metadata.Except(c.Brokers(), c.tried)
+		candidates = metadata.Except(c.run.Brokers(), c.tried)
 	}
 	if len(candidates) == 0 {
-		candidates = c.Brokers()
+		candidates = c.run.Brokers()
 	}
-	response, _ := c.ask(scenario.Pick(c.Run, candidates...), protocoltest.MetadataWithoutAutoCreate(c.topic))
+	response, _ := c.ask(scenario.Pick(c.run, candidates...), protocoltest.MetadataWithoutAutoCreate(c.topic))
 	if response == nil {
 		return
 	}
@@ -96,24 +96,24 @@ func (c *stickyClient) refreshMetadata() {
 func (c *stickyClient) produce() protocol.Error {
 	c.offset++
 	value := fmt.Sprint("value ", c.offset)
-	_, code := c.askLeader(protocoltest.Produce(c.TopicID(c.topic), 0, c.Values(value).Bytes(), stickyProduceTimeout))
+	_, code := c.askLeader(protocoltest.Produce(c.run.TopicID(c.topic), 0, c.run.Values(value).Bytes(), stickyProduceTimeout))
 	if code == protocol.ErrNone {
-		c.values, c.progressedAt = append(c.values, value), c.Now()
+		c.values, c.progressedAt = append(c.values, value), c.run.Now()
 	}
 	return code
 }
 
 func (c *stickyClient) consume() protocol.Error {
-	response, code := c.askLeader(c.FetchRequest(c.topic, 0, c.offset))
+	response, code := c.askLeader(c.run.FetchRequest(c.topic, 0, c.offset))
 	if code != protocol.ErrNone {
 		return code
 	}
 	batches, err := scenario.ParseBatches(response.(*protocol.FetchResponse).Responses[0].Partitions[0].Records.Bytes)
 	if err != nil {
-		c.Wrong("%s: %v", c.topic, err)
+		c.run.Wrong("%s: %v", c.topic, err)
 	}
 	for _, b := range batches {
-		c.values, c.offset, c.progressedAt = append(c.values, string(b.Records[0].Value)), b.Last+1, c.Now()
+		c.values, c.offset, c.progressedAt = append(c.values, string(b.Records[0].Value)), b.Last+1, c.run.Now()
 	}
 	return code
 }

@@ -70,16 +70,16 @@ func playQuarantine(r *scenario.Run) {
 // loseInUncleanElection commits a record on the leader alone, elects the other replica, and starts
 // the former leader again. It returns the offset of the record.
 func (t *table) loseInUncleanElection() int {
-	t.Stop(t.other)
-	t.Settle()
+	t.run.Stop(t.other)
+	t.run.Settle()
 	t.write(1)
-	t.Stop(t.leader)
-	t.Start(t.other)
-	t.Settle()
-	t.Step("elect broker %d uncleanly", t.other)
-	elect(t.Run, tableTopic, uncleanElection)
-	t.Settle()
-	t.Start(t.leader)
+	t.run.Stop(t.leader)
+	t.run.Start(t.other)
+	t.run.Settle()
+	t.run.Step("elect broker %d uncleanly", t.other)
+	elect(t.run, tableTopic, uncleanElection)
+	t.run.Settle()
+	t.run.Start(t.leader)
 	t.written--
 	return t.written
 }

@@ -15,7 +15,7 @@ import (
 
 // singleMemberApp is an application with one member, which revokes tasks immediately.
 type singleMemberApp struct {
-	*scenario.Run
+	run      *scenario.Run
 	topology *topology
 	epoch    int32
 	assigned taskSet
@@ -29,7 +29,7 @@ func topologies(r *scenario.Run) {
 			r.MakeTopic(name, int32(r.Between(1, 3)))
 		}
 	}
-	a := &singleMemberApp{Run: r, topology: randomTopology(r)}
+	a := &singleMemberApp{run: r, topology: randomTopology(r)}
 	for range 3 {
 		a.sendInvalidJoin()
 	}
@@ -114,8 +114,8 @@ func randomRepartitionTopic(r *scenario.Run, t *topology, name string) topicInfo
 }
 
 func (a *singleMemberApp) send(request *protocol.StreamsGroupHeartbeatRequest) *protocol.StreamsGroupHeartbeatResponse {
-	response := sendToCoordinator[*protocol.StreamsGroupHeartbeatResponse](a.Run, request.GroupId, request)
-	a.Expect(response)
+	response := sendToCoordinator[*protocol.StreamsGroupHeartbeatResponse](a.run, request.GroupId, request)
+	a.run.Expect(response)
 	if a.epoch = response.MemberEpoch; response.ActiveTasks != nil {
 		a.assigned = taskSetOf(response.ActiveTasks, response.StandbyTasks)
 	}
@@ -133,23 +133,23 @@ func (a *singleMemberApp) heartbeat(group, id string) *protocol.StreamsGroupHear
 // cannot be fixed.
 func (a *singleMemberApp) runUntilStable() {
 	for range 4 {
-		a.Sleep(100 * time.Millisecond) // for the topics being created
-		a.Settle()
-		l := configureTopology(a.Run, a.topology)
-		a.Step("expect the configuration %+v for topology %+v", l, a.topology)
-		scenario.Same(a.Run, "statuses", statusesIn(a.heartbeat(applicationID, "one")), l.statuses)
+		a.run.Sleep(100 * time.Millisecond) // for the topics being created
+		a.run.Settle()
+		l := configureTopology(a.run, a.topology)
+		a.run.Step("expect the configuration %+v for topology %+v", l, a.topology)
+		scenario.Same(a.run, "statuses", statusesIn(a.heartbeat(applicationID, "one")), l.statuses)
 		if slices.Contains(l.statuses, missingInternalTopics) {
 			a.awaitInternal(l)
 			continue
 		}
 		a.heartbeat(applicationID, "one")
-		scenario.Same(a.Run, "tasks", a.assigned, l.tasks)
-		row, state := describeGroup(a.Run, applicationID), "NotReady"
+		scenario.Same(a.run, "tasks", a.assigned, l.tasks)
+		row, state := describeGroup(a.run, applicationID), "NotReady"
 		if l.statuses == nil {
 			state = "Stable"
 		}
-		scenario.Same(a.Run, "group state", row.GroupState, state)
-		if checkTopology(a.Run, row.Topology, a.topology); l.statuses == nil {
+		scenario.Same(a.run, "group state", row.GroupState, state)
+		if checkTopology(a.run, row.Topology, a.topology); l.statuses == nil {
 			return
 		}
 		a.repairTopics(l)
@@ -159,43 +159,43 @@ func (a *singleMemberApp) runUntilStable() {
 // awaitInternal waits for the internal topics, which must be created as the topology specifies.
 func (a *singleMemberApp) awaitInternal(l configuredTopology) {
 	for _, want := range l.internal {
-		a.Within(5*time.Second, func() string {
-			if partitionsOf(a.Run, want.Name) == 0 {
+		a.run.Within(5*time.Second, func() string {
+			if partitionsOf(a.run, want.Name) == 0 {
 				return want.Name + " has not been created"
 			}
 			return ""
 		})
 		replicas, retention := int(want.ReplicationFactor), ""
 		if replicas == 0 {
-			replicas = len(a.Brokers())
+			replicas = len(a.run.Brokers())
 		}
 		for _, configName := range want.TopicConfigs {
 			retention = configName.Value
 		}
-		got, _ := a.Image().Setting(want.Name, "retention.ms")
-		scenario.Same(a.Run, "partitions, replicas and retention of "+want.Name,
-			[]any{partitionsOf(a.Run, want.Name), len(a.Partition(want.Name, 0).Replicas), got}, []any{want.Partitions, replicas, retention})
+		got, _ := a.run.Image().Setting(want.Name, "retention.ms")
+		scenario.Same(a.run, "partitions, replicas and retention of "+want.Name,
+			[]any{partitionsOf(a.run, want.Name), len(a.run.Partition(want.Name, 0).Replicas), got}, []any{want.Partitions, replicas, retention})
 	}
 }
 
 // repairTopics creates the missing source topics, deletes internal topics with a wrong partition
 // count, or gives all source topics the same count.
 func (a *singleMemberApp) repairTopics(l configuredTopology) {
-	a.Sleep(100 * time.Millisecond)
+	a.run.Sleep(100 * time.Millisecond)
 	var highest int32
 	for _, name := range sourceTopics() {
-		highest = max(highest, partitionsOf(a.Run, name))
+		highest = max(highest, partitionsOf(a.run, name))
 	}
 	for _, name := range sourceTopics() {
-		if has := partitionsOf(a.Run, name); has == 0 {
-			a.MakeTopic(name, int32(a.Between(1, 3)))
+		if has := partitionsOf(a.run, name); has == 0 {
+			a.run.MakeTopic(name, int32(a.run.Between(1, 3)))
 		} else if has < highest && l.internal == nil && l.statuses[0] == incorrectlyPartitionedTopics {
-			a.GrowTopic(name, highest)
+			a.run.GrowTopic(name, highest)
 		}
 	}
 	for _, topic := range l.internal {
-		if has := partitionsOf(a.Run, topic.Name); has > 0 && has != topic.Partitions {
-			a.DeleteTopic(topic.Name)
+		if has := partitionsOf(a.run, topic.Name); has > 0 && has != topic.Partitions {
+			a.run.DeleteTopic(topic.Name)
 		}
 	}
 }
@@ -208,13 +208,13 @@ func (a *singleMemberApp) sendInvalidJoin() {
 		func() {
 			t.Subtopologies = append(t.Subtopologies, subtopology{SubtopologyId: "1", SourceTopics: sourceTopics()}, *s)
 		},
-		func() { s.SourceTopics = scenario.Pick(a, nil, []string{"a b"}, []string{"__consumer_offsets"}) },
+		func() { s.SourceTopics = scenario.Pick(a.run, nil, []string{"a b"}, []string{"__consumer_offsets"}) },
 		func() { s.RepartitionSourceTopics = []topicInfo{{Name: "unwritten"}} },
 		func() { s.StateChangelogTopics = []topicInfo{{Name: "log", Partitions: 1}} },
-		func() { s.StateChangelogTopics = []topicInfo{{Name: scenario.Pick(a, "a b", "__consumer_offsets")}} },
-		func() { s.RepartitionSourceTopics = []topicInfo{{Name: scenario.Pick(a, "", "__transaction_state")}} },
+		func() { s.StateChangelogTopics = []topicInfo{{Name: scenario.Pick(a.run, "a b", "__consumer_offsets")}} },
+		func() { s.RepartitionSourceTopics = []topicInfo{{Name: scenario.Pick(a.run, "", "__transaction_state")}} },
 		func() {
-			s.CopartitionGroups = []protocol.StreamsGroupHeartbeatCopartitionGroup{{SourceTopics: []int16{scenario.Pick[int16](a, -1, 1)}}}
+			s.CopartitionGroups = []protocol.StreamsGroupHeartbeatCopartitionGroup{{SourceTopics: []int16{scenario.Pick[int16](a.run, -1, 1)}}}
 		},
 		func() {
 			s.CopartitionGroups = []protocol.StreamsGroupHeartbeatCopartitionGroup{{RepartitionSourceTopics: []int16{0}}}
@@ -227,19 +227,19 @@ func (a *singleMemberApp) sendInvalidJoin() {
 		func() { request.RackId = protocol.String("") },
 		func() { request.RebalanceTimeoutMs = -1 },
 		func() { request.Topology = nil },
-		func() { request.MemberEpoch = scenario.Pick[int32](a, -2, 1) },
+		func() { request.MemberEpoch = scenario.Pick[int32](a.run, -2, 1) },
 		func() { request.ActiveTasks = nil },
-		func() { taskSet{{"0", 0, a.OneIn(2)}}.setOwnedTasks(request) },
+		func() { taskSet{{"0", 0, a.run.OneIn(2)}}.setOwnedTasks(request) },
 		func() { request.WarmupTasks = []taskIDs{{SubtopologyId: "0"}} },
 	}
 	mutations, code := ofRequest, protocol.ErrInvalidRequest
-	if a.OneIn(2) {
+	if a.run.OneIn(2) {
 		mutations, code = ofTopology, protocol.ErrStreamsInvalidTopology
 	}
-	scenario.Pick(a, mutations...)()
-	a.Step("a member joins with request %+v and topology %+v", request, t)
-	a.Expect(sendToCoordinator[*protocol.StreamsGroupHeartbeatResponse](a.Run, applicationID, request), code)
-	scenario.Same(a.Run, "error for a group that no member has joined", describeGroup(a.Run, applicationID).ErrorCode, protocol.ErrGroupIdNotFound)
+	scenario.Pick(a.run, mutations...)()
+	a.run.Step("a member joins with request %+v and topology %+v", request, t)
+	a.run.Expect(sendToCoordinator[*protocol.StreamsGroupHeartbeatResponse](a.run, applicationID, request), code)
+	scenario.Same(a.run, "error for a group that no member has joined", describeGroup(a.run, applicationID).ErrorCode, protocol.ErrGroupIdNotFound)
 }
 
 // uncreatableTopic requests a topic with more replicas than there are brokers. The status must
@@ -247,7 +247,7 @@ func (a *singleMemberApp) sendInvalidJoin() {
 func uncreatableTopic(r *scenario.Run) {
 	const group, changelog = "greedy", "greedy-changelog"
 	r.MakeTopic(group, 1)
-	a := &singleMemberApp{Run: r, topology: &topology{Subtopologies: []subtopology{{
+	a := &singleMemberApp{run: r, topology: &topology{Subtopologies: []subtopology{{
 		SubtopologyId: "0", SourceTopics: []string{group}, StateChangelogTopics: []topicInfo{{Name: changelog, ReplicationFactor: 9}},
 	}}}}
 	a.send(joinRequest(group, "one", a.topology))
@@ -274,7 +274,7 @@ func manyTasks(r *scenario.Run) {
 	}
 	var all []*singleMemberApp
 	for i := range r.Between(2, 4) {
-		all = append(all, &singleMemberApp{Run: r})
+		all = append(all, &singleMemberApp{run: r})
 		all[i].send(joinRequest(group, fmt.Sprint(i), t))
 		r.Sleep(scenario.Pick(r, 0, 0, 299*time.Millisecond))
 	}

@@ -25,7 +25,7 @@ var ErrOffsetOutOfRange = errors.New("OFFSET_OUT_OF_RANGE: records were deleted 
 // ScanCommitted calls visit for each committed record of a partition in a range that ends at or
 // below the last stable offset. It joins no group, and its memory does not depend on the records.
 func (s *Session) ScanCommitted(topic string, partition int32, in OffsetRange, visit func(*batches.Record)) error {
-	err := (&partitionScanner{Session: s, topic: topic, partition: partition, readCommitted: true}).scan(in, visit)
+	err := (&partitionScanner{session: s, topic: topic, partition: partition, readCommitted: true}).scan(in, visit)
 	if errors.Is(err, ErrCannotCount) {
 		return BrokerError(kerr.TopicAuthorizationFailed, "")
 	}
@@ -35,12 +35,12 @@ func (s *Session) ScanCommitted(topic string, partition int32, in OffsetRange, v
 // CommittedFetcher returns a function that fetches a partition's batches at an offset below its last
 // stable offset, with read_committed isolation. The function is not safe for concurrent use.
 func (s *Session) CommittedFetcher(topic string, partition int32) func(offset int64) (batches.Fetched, error) {
-	return (&partitionScanner{Session: s, topic: topic, partition: partition, readCommitted: true}).fetchWithRetries
+	return (&partitionScanner{session: s, topic: topic, partition: partition, readCommitted: true}).fetchWithRetries
 }
 
 // partitionScanner reads the records of one partition.
 type partitionScanner struct {
-	*Session
+	session       *Session
 	topic         string
 	partition     int32
 	readCommitted bool
@@ -79,7 +79,7 @@ func (s *partitionScanner) scan(window OffsetRange, visit func(*batches.Record))
 
 // fetchWithRetries fetches until it gets batches, through leader changes and throttling.
 func (s *partitionScanner) fetchWithRetries(offset int64) (batches.Fetched, error) {
-	ctx, cancel := context.WithTimeout(s.Ctx, RetryTimeout)
+	ctx, cancel := context.WithTimeout(s.session.Ctx, RetryTimeout)
 	defer cancel()
 	for {
 		f, err := s.fetch(ctx, offset)
@@ -107,7 +107,7 @@ func (s *partitionScanner) fetchWithRetries(offset int64) (batches.Fetched, erro
 
 func (s *partitionScanner) fetch(ctx context.Context, offset int64) (f batches.Fetched, err error) {
 	if s.leader == nil {
-		details, err := s.Admin.ListTopics(ctx, s.topic)
+		details, err := s.session.Admin.ListTopics(ctx, s.topic)
 		if err != nil {
 			return f, err
 		}
@@ -115,7 +115,7 @@ func (s *partitionScanner) fetch(ctx context.Context, offset int64) (f batches.F
 		if !found || partition.Leader < 0 {
 			return f, kerr.LeaderNotAvailable
 		}
-		s.topicID, s.leader = details[s.topic].ID, s.Broker(int(partition.Leader))
+		s.topicID, s.leader = details[s.topic].ID, s.session.Broker(int(partition.Leader))
 	}
 	row := kmsg.NewFetchRequestTopicPartition()
 	row.Partition, row.FetchOffset, row.PartitionMaxBytes = s.partition, offset, scanFetchBytes

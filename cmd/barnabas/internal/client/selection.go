@@ -161,7 +161,7 @@ func (w *Selection) ListRanges(s *Session, partitions map[string][]int32, logf f
 			}
 			offset := w.From.Resolve(start.Offset, end.Offset, timed.Offset)
 			if w.From.Kind == BeforeEnd && w.From.Value > 0 && !w.CountsOffsets {
-				scanner := &partitionScanner{Session: s, topic: topic, partition: n, readCommitted: w.ReadCommitted}
+				scanner := &partitionScanner{session: s, topic: topic, partition: n, readCommitted: w.ReadCommitted}
 				if offset, err = FindLast(w.From.Value, OffsetRange{start.Offset, end.Offset}, scanner.list); err != nil {
 					return nil, fmt.Errorf("%s[%d]: cannot read the last %d records: %w", topic, n, w.From.Value, err)
 				}

@@ -233,7 +233,7 @@ func (d *doctor) addVerdict(action string) {
 
 // recoveryResult is the outcome of the recovery dry run.
 type recoveryResult struct {
-	*storage.Directory
+	directory       *storage.Directory
 	report          storage.Report
 	logLines        []string         // logged during recovery
 	batches, bytes  int64            // valid batches and their size, with --deep
@@ -251,16 +251,16 @@ var errDone = errors.New("inspection complete")
 func (d *doctor) dryRunRecovery() (*recoveryResult, error) {
 	return d.withRecovered(func(t *task.Task, found *recoveryResult) error {
 		if d.deep {
-			found.batches, found.bytes, found.batchesErr = found.VerifyBatches(t)
+			found.batches, found.bytes, found.batchesErr = found.directory.VerifyBatches(t)
 		}
-		if found.Find(protocol.MetadataTopicID(), 0) != nil {
-			s, err := quorum.ReadSurvivor(t, found.Directory)
+		if found.directory.Find(protocol.MetadataTopicID(), 0) != nil {
+			s, err := quorum.ReadSurvivor(t, found.directory)
 			if err != nil {
 				return err
 			}
 			found.metadata = s
 		}
-		found.report = found.Report()
+		found.report = found.directory.Report()
 		return nil
 	})
 }
@@ -287,7 +287,7 @@ func (d *doctor) withRecovered(inspect func(*task.Task, *recoveryResult) error) 
 		return err
 	}
 	return found, runTask(h, func(t *task.Task) (err error) {
-		if found.Directory, err = storage.Open(t, e, options); err != nil {
+		if found.directory, err = storage.Open(t, e, options); err != nil {
 			return err
 		}
 		return inspect(t, found)

@@ -20,7 +20,7 @@ func (d *doctor) checkHistory(found *recoveryResult) {
 	if d.store == nil || found.metadata == nil || found.metadata.Err != nil {
 		return
 	}
-	cluster := found.Identity.ClusterID
+	cluster := found.directory.Identity.ClusterID
 	writers, err := d.listWriters(cluster)
 	is := ""
 	if err == nil {
@@ -30,7 +30,7 @@ func (d *doctor) checkHistory(found *recoveryResult) {
 		d.failHistory(err, "upload, evict and delete nothing")
 		return
 	}
-	for _, l := range found.Logs().All {
+	for _, l := range found.directory.Logs().All {
 		if err := d.checkRemoteRecords(cluster, l); err != nil {
 			d.failHistory(err, "be unable to serve remote records")
 			return

@@ -33,7 +33,7 @@ func (d *doctor) reportRecovery(found *recoveryResult) error {
 
 // reportJournal reports how much of the journal a start would replay.
 func (d *doctor) reportJournal(found *recoveryResult) {
-	r := found.Recovered
+	r := found.directory.Recovered
 	if r.Fresh {
 		d.addItem("journal", "", field("is", "none: a start creates one"))
 		return
@@ -97,7 +97,7 @@ func (d *doctor) verdictWithoutJournal(found *recoveryResult) string {
 
 // conclude adds the verdict for a directory whose recovery succeeded.
 func (d *doctor) conclude(found *recoveryResult) {
-	r := found.Recovered
+	r := found.directory.Recovered
 	if r.Fresh {
 		d.addVerdict(d.verdictWithoutJournal(found))
 		return

@@ -32,7 +32,7 @@ func readSurvivor(dir string) (s *quorum.Survivor, err error) {
 		return nil, fmt.Errorf("%w; stop all nodes first", seen.Locked)
 	}
 	_, err = (&doctor{dir: dir}).withRecovered(func(t *task.Task, found *recoveryResult) (err error) {
-		s, err = quorum.ReadSurvivor(t, found.Directory)
+		s, err = quorum.ReadSurvivor(t, found.directory)
 		return err
 	})
 	return s, err

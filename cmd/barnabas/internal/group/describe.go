@@ -55,7 +55,7 @@ func describeNamed(d describer, names []string) (described []*groupView, errs []
 	if len(names) == 0 {
 		ctx, cancel := d.context()
 		defer cancel()
-		all, err := d.Admin.ListGroups(ctx)
+		all, err := d.session.Admin.ListGroups(ctx)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("could not list all groups: %w", client.ExplainUnavailable(err)))
 		}

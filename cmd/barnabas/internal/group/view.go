@@ -70,7 +70,7 @@ func (g *groupView) assign(members []client.Member) {
 // describer fills in groupViews. The number of its requests depends on the number of brokers, and
 // hardly on the number of groups.
 type describer struct {
-	*client.Session
+	session *client.Session
 	timeout time.Duration // for each request, so that an unavailable broker affects only its groups
 }
 
@@ -79,7 +79,7 @@ type describer struct {
 const maxBatch = 1000
 
 func (d describer) context() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(d.Ctx, d.timeout)
+	return context.WithTimeout(d.session.Ctx, d.timeout)
 }
 
 // describe fills in the members, offsets and lag of the groups, whose names must be distinct. It

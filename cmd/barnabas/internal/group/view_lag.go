@@ -22,7 +22,7 @@ func (d describer) fetchCommitted(groups []*groupView) {
 	set, names := selectGroups(groups, func(g *groupView) bool { return g.err == nil && g.Protocol != "share" })
 	ctx, cancel := d.context()
 	defer cancel()
-	all := d.Admin.FetchManyOffsets(ctx, names...)
+	all := d.session.Admin.FetchManyOffsets(ctx, names...)
 	for name, g := range set {
 		r, found := all[name]
 		if g.committed, g.err = r.Fetched, r.Err; !found {
@@ -39,7 +39,7 @@ func (d describer) fetchShareOffsets(groups []*groupView) {
 	}
 	ctx, cancel := d.context()
 	defer cancel()
-	all, err := d.Admin.DescribeShareGroupOffsets(ctx, names...)
+	all, err := d.session.Admin.DescribeShareGroupOffsets(ctx, names...)
 	for name, g := range set {
 		r, found := all[name]
 		if g.shareOffsets, g.err = r.Offsets, r.Err; !found {
@@ -107,7 +107,7 @@ func (d describer) listPartitions(topics []string) map[string]topicOffsets {
 	}
 	ctx, cancel := d.context()
 	defer cancel()
-	response, err := d.RequestCachedMetadata(ctx, request, 0) // which ListOffsets then uses for routing
+	response, err := d.session.RequestCachedMetadata(ctx, request, 0) // which ListOffsets then uses for routing
 	logs := make(map[string]topicOffsets)
 	for _, topic := range topics {
 		logs[topic] = topicOffsets{err: cmp.Or(err, errNotInResponse)}
@@ -151,7 +151,7 @@ func (d describer) listOffsets(logs map[string]topicOffsets, timestamp int64, fi
 	}
 	ctx, cancel := d.context()
 	defer cancel()
-	for _, shard := range d.RequestSharded(ctx, request) {
+	for _, shard := range d.session.RequestSharded(ctx, request) {
 		if shard.Err != nil {
 			for _, t := range shard.Req.(*kmsg.ListOffsetsRequest).Topics {
 				for _, p := range t.Partitions {

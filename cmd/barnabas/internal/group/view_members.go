@@ -75,7 +75,7 @@ func (set groupSet) record(name string, code int16, state string, coordinator in
 }
 
 func (d describer) describeShare(ctx context.Context, set groupSet, names []string) {
-	for _, shard := range d.RequestSharded(ctx, &kmsg.ShareGroupDescribeRequest{GroupIDs: names}) {
+	for _, shard := range d.session.RequestSharded(ctx, &kmsg.ShareGroupDescribeRequest{GroupIDs: names}) {
 		if shard.Err != nil {
 			set.fail(shard.Req.(*kmsg.ShareGroupDescribeRequest).GroupIDs, shard.Err)
 			continue
@@ -90,7 +90,7 @@ func (d describer) describeShare(ctx context.Context, set groupSet, names []stri
 }
 
 func (d describer) describeConsumer(ctx context.Context, set groupSet, names []string) {
-	for _, shard := range d.RequestSharded(ctx, &kmsg.ConsumerGroupDescribeRequest{Groups: names}) {
+	for _, shard := range d.session.RequestSharded(ctx, &kmsg.ConsumerGroupDescribeRequest{Groups: names}) {
 		if shard.Err != nil {
 			set.fail(shard.Req.(*kmsg.ConsumerGroupDescribeRequest).Groups, shard.Err)
 			continue
@@ -104,7 +104,7 @@ func (d describer) describeConsumer(ctx context.Context, set groupSet, names []s
 }
 
 func (d describer) describeClassic(ctx context.Context, set groupSet, names []string) {
-	for _, shard := range d.RequestSharded(ctx, &kmsg.DescribeGroupsRequest{Groups: names}) {
+	for _, shard := range d.session.RequestSharded(ctx, &kmsg.DescribeGroupsRequest{Groups: names}) {
 		if shard.Err != nil {
 			set.fail(shard.Req.(*kmsg.DescribeGroupsRequest).Groups, shard.Err)
 			continue
@@ -124,7 +124,7 @@ func (d describer) describeClassic(ctx context.Context, set groupSet, names []st
 // describeStreams finds the coordinators itself, because franz-go does not route this request.
 func (d describer) describeStreams(ctx context.Context, set groupSet, names []string) {
 	byCoordinator := make(map[int32][]string)
-	coordinators := d.Admin.FindGroupCoordinators(ctx, names...)
+	coordinators := d.session.Admin.FindGroupCoordinators(ctx, names...)
 	for _, name := range names {
 		if c, found := coordinators[name]; c.Err != nil {
 			set[name].err = c.Err
@@ -136,7 +136,7 @@ func (d describer) describeStreams(ctx context.Context, set groupSet, names []st
 	var mu sync.Mutex // guards the groups
 	for coordinator, names := range byCoordinator {
 		requests.Go(func() {
-			response, err := (&kmsg.StreamsGroupDescribeRequest{Groups: names}).RequestWith(ctx, d.Broker(int(coordinator)))
+			response, err := (&kmsg.StreamsGroupDescribeRequest{Groups: names}).RequestWith(ctx, d.session.Broker(int(coordinator)))
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {

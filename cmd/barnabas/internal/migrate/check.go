@@ -33,7 +33,7 @@ Exit codes: 0 no errors, 1 something could not be read, 2 usage error, 6 errors 
 
 // checker finds what the source uses and Barnabas lacks.
 type checker struct {
-	cluster
+	cluster cluster
 	report
 	defaults *config.Settings
 	metadata kadm.Metadata
@@ -72,7 +72,7 @@ func prepareCheck(p *cli.Program, flags *pflag.FlagSet) func() int {
 				failure = errInterrupted
 				break
 			} else if err != nil {
-				failure = errors.Join(failure, c.explain("read the "+step.subject, err))
+				failure = errors.Join(failure, c.cluster.explain("read the "+step.subject, err))
 			}
 		}
 		progress.Clear()
@@ -86,19 +86,19 @@ func prepareCheck(p *cli.Program, flags *pflag.FlagSet) func() int {
 }
 
 func (c *checker) load() (err error) {
-	if c.metadata, err = c.Admin.Metadata(c.Ctx); err != nil {
-		return c.explain("list the topics", err)
+	if c.metadata, err = c.cluster.session.Admin.Metadata(c.cluster.session.Ctx); err != nil {
+		return c.cluster.explain("list the topics", err)
 	}
 	c.metadata.Topics.FilterInternal()
-	if c.groups, err = c.Admin.ListGroups(c.Ctx); err != nil {
-		return c.explain("list the groups", err)
+	if c.groups, err = c.cluster.session.Admin.ListGroups(c.cluster.session.Ctx); err != nil {
+		return c.cluster.explain("list the groups", err)
 	}
 	request := kmsg.NewPtrApiVersionsRequest()
 	request.ClientSoftwareName, request.ClientSoftwareVersion = "barnabas", "1"
-	if c.versions, err = request.RequestWith(c.Ctx, c.Client); err == nil {
+	if c.versions, err = request.RequestWith(c.cluster.session.Ctx, c.cluster.session.Client); err == nil {
 		err = kerr.ErrorForCode(c.versions.ErrorCode)
 	}
-	return c.explain("read the feature levels", err)
+	return c.cluster.explain("read the feature levels", err)
 }
 
 // supports reports whether the source serves a request in at least this version.
@@ -134,7 +134,7 @@ func (c *checker) checkGroups() error {
 }
 
 func (c *checker) checkACLs() error {
-	all, err := c.listACLs()
+	all, err := c.cluster.listACLs()
 	for a := range all {
 		c.checkACL(a)
 	}
@@ -162,7 +162,7 @@ func (c *checker) checkQuotas() error {
 	} {
 		request := kmsg.NewPtrDescribeClientQuotasRequest()
 		request.Components = filter
-		response, err := request.RequestWith(c.Ctx, c.Client)
+		response, err := request.RequestWith(c.cluster.session.Ctx, c.cluster.session.Client)
 		if err == nil {
 			err = kerr.ErrorForCode(response.ErrorCode)
 		}
@@ -200,7 +200,7 @@ func (c *checker) checkUsers() error {
 	if !c.supports(kmsg.DescribeUserSCRAMCredentials, 0) {
 		return nil
 	}
-	users, err := c.ListUsers()
+	users, err := c.cluster.session.ListUsers()
 	for _, u := range users {
 		c.warnf("user", u.User, "SCRAM credentials cannot be copied: create them with barnabas user")
 	}
@@ -211,7 +211,7 @@ func (c *checker) checkTokens() error {
 	if !c.supports(kmsg.DescribeDelegationToken, 0) {
 		return nil
 	}
-	tokens, err := c.Admin.DescribeDelegationTokens(c.Ctx)
+	tokens, err := c.cluster.session.Admin.DescribeDelegationTokens(c.cluster.session.Ctx)
 	for _, t := range tokens {
 		c.warnf("user", t.Owner.Name, "delegation tokens cannot be copied: create new ones on the target")
 	}
@@ -232,7 +232,7 @@ func (c *checker) checkTransactions() error {
 	if !c.supports(kmsg.ListTransactions, 0) {
 		return nil
 	}
-	all, err := c.Admin.ListTransactions(c.Ctx, nil, nil)
+	all, err := c.cluster.session.Admin.ListTransactions(c.cluster.session.Ctx, nil, nil)
 	for id := range all {
 		c.warnf("transaction", id, "MirrorMaker copies aborted records unless its consumer has isolation.level=read_committed")
 	}

@@ -20,7 +20,7 @@ func (c *checker) checkBrokers() error {
 	for _, b := range c.metadata.Brokers {
 		ids = append(ids, strconv.Itoa(int(b.NodeID)))
 	}
-	return c.describeConfigs(kmsg.ConfigResourceTypeBroker, ids, c.checkBroker)
+	return c.cluster.describeConfigs(kmsg.ConfigResourceTypeBroker, ids, c.checkBroker)
 }
 
 const mechanismsConfig = "sasl.enabled.mechanisms"
@@ -102,7 +102,7 @@ func splitList(text string) []string {
 }
 
 func (c *checker) checkTopics() error {
-	return c.describeConfigs(kmsg.ConfigResourceTypeTopic, c.metadata.Topics.Names(), c.checkTopic)
+	return c.cluster.describeConfigs(kmsg.ConfigResourceTypeTopic, c.metadata.Topics.Names(), c.checkTopic)
 }
 
 func (c *checker) checkTopic(topic string, configs []configEntry) {
@@ -136,7 +136,7 @@ func (c *checker) checkTopic(topic string, configs []configEntry) {
 func (c *checker) listConfigResources(kind kmsg.ConfigResourceType) (names []string, err error) {
 	request := kmsg.NewPtrListConfigResourcesRequest()
 	request.ResourceTypes = []int8{int8(kind)}
-	response, err := request.RequestWith(c.Ctx, c.Client)
+	response, err := request.RequestWith(c.cluster.session.Ctx, c.cluster.session.Client)
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +156,7 @@ func (c *checker) checkGroupConfigs() error {
 		}
 		names = slices.Compact(slices.Sorted(slices.Values(append(names, configured...))))
 	}
-	err := c.describeConfigs(kmsg.ConfigResourceTypeGroupConfig, names, c.checkGroup)
+	err := c.cluster.describeConfigs(kmsg.ConfigResourceTypeGroupConfig, names, c.checkGroup)
 	if !canList && errors.Is(err, kerr.InvalidRequest) { // Kafka 3 has no group configs
 		return nil
 	}

@@ -21,14 +21,14 @@ func (c *checker) checkSizeLimit(topic string) {
 
 // sampleCompression returns the compression ratio of one fetch, or 0 if no records can be read.
 func (c *checker) sampleCompression(topic string) int64 {
-	starts, _ := c.Admin.ListStartOffsets(c.Ctx, topic)
-	ends, _ := c.Admin.ListCommittedOffsets(c.Ctx, topic)
+	starts, _ := c.cluster.session.Admin.ListStartOffsets(c.cluster.session.Ctx, topic)
+	ends, _ := c.cluster.session.Admin.ListCommittedOffsets(c.cluster.session.Ctx, topic)
 	for _, p := range c.metadata.Topics[topic].Partitions.Sorted() {
 		start := starts[topic][p.Partition].Offset
 		if start >= ends[topic][p.Partition].Offset {
 			continue
 		}
-		f, err := c.CommittedFetcher(topic, p.Partition)(start)
+		f, err := c.cluster.session.CommittedFetcher(topic, p.Partition)(start)
 		if err != nil {
 			return 0
 		}

@@ -14,8 +14,8 @@ import (
 
 // cluster reads the metadata of the source or the target.
 type cluster struct {
-	*client.Session
-	role string // "source" or "target"
+	session *client.Session
+	role    string // "source" or "target"
 }
 
 // explain says which request to which cluster has failed. It returns nil for nil.
@@ -23,7 +23,7 @@ func (c cluster) explain(action string, err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case c.Ctx.Err() != nil:
+	case c.session.Ctx.Err() != nil:
 		return errInterrupted
 	}
 	return fmt.Errorf("cannot %s on the %s: %w", action, c.role, client.ExplainUnavailable(err))
@@ -43,7 +43,7 @@ func (c cluster) describeConfigs(kind kmsg.ConfigResourceType, names []string, v
 		for _, name := range chunk {
 			request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kind, ResourceName: name})
 		}
-		response, err := request.RequestWith(c.Ctx, c.Client)
+		response, err := request.RequestWith(c.session.Ctx, c.session.Client)
 		if err != nil {
 			return err
 		}
@@ -77,7 +77,7 @@ func (c cluster) listACLs() (map[acl]bool, error) {
 	request := kmsg.NewPtrDescribeACLsRequest()
 	request.ResourceType, request.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
 	request.Operation, request.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
-	response, err := request.RequestWith(c.Ctx, c.Client)
+	response, err := request.RequestWith(c.session.Ctx, c.session.Client)
 	if err == nil {
 		err = kerr.ErrorForCode(response.ErrorCode)
 	}

@@ -39,7 +39,7 @@ type modelLog struct {
 func (m modelLog) open() partitionLog {
 	return partitionLog{
 		OffsetRange: client.OffsetRange{Start: int64(m.start), End: int64(len(m.records))},
-		cluster:     cluster{Session: &client.Session{Ctx: context.Background()}},
+		cluster:     cluster{session: &client.Session{Ctx: context.Background()}},
 		read:        new(atomic.Int64),
 		listStart:   func() (int64, error) { return int64(m.start), nil },
 		fetch: func(offset int64) (batches.Fetched, error) {

@@ -97,7 +97,7 @@ func (p *partition) checkRetention(c *comparison) error {
 
 // checkTargetStarts reports the copies that the target has deleted since they were compared.
 func (v *verifier) checkTargetStarts() error {
-	start, err := v.target.listOffsets(v.target.Admin.ListStartOffsets, v.partitions...)
+	start, err := v.target.listOffsets(v.target.session.Admin.ListStartOffsets, v.partitions...)
 	if err != nil {
 		return err
 	}

@@ -111,11 +111,11 @@ func prepareVerify(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if v.source, err = open(&source, "source"); err != nil {
 			return p.Fail(path, err)
 		}
-		defer v.source.Close()
+		defer v.source.session.Close()
 		if v.target, err = open(&target, "target"); err != nil {
 			return p.Fail(path, err)
 		}
-		defer v.target.Close()
+		defer v.target.session.Close()
 		progress := p.NewProgress("")
 		err = v.run(progress, isTopic, isGroup)
 		progress.Clear()
@@ -134,11 +134,11 @@ func open(f *client.ClusterFlags, role string) (cluster, error) {
 
 func (v *verifier) run(progress *cli.Progress, isTopic, isGroup func(string) bool) error {
 	progress.Show("comparing topics, configs and ACLs")
-	source, err := v.source.Admin.Metadata(v.source.Ctx)
+	source, err := v.source.session.Admin.Metadata(v.source.session.Ctx)
 	if err != nil {
 		return v.source.explain("list the topics", err)
 	}
-	target, err := v.target.Admin.Metadata(v.target.Ctx)
+	target, err := v.target.session.Admin.Metadata(v.target.session.Ctx)
 	if err != nil {
 		return v.target.explain("list the topics", err)
 	}

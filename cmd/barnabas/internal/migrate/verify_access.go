@@ -73,7 +73,7 @@ func (c cluster) allowsEveryone(acls map[acl]bool) (string, error) {
 	if acls == nil {
 		return "true", nil
 	}
-	metadata, err := c.Admin.BrokerMetadata(c.Ctx)
+	metadata, err := c.session.Admin.BrokerMetadata(c.session.Ctx)
 	if err != nil || len(metadata.Brokers) == 0 {
 		return "", c.explain("list the brokers", err)
 	}
@@ -154,7 +154,7 @@ func (c cluster) deniedTopics(names []string) (denied []string, err error) {
 		for _, name := range chunk {
 			request.Topics = append(request.Topics, kmsg.MetadataRequestTopic{Topic: &name})
 		}
-		response, err := request.RequestWith(c.Ctx, c.Client)
+		response, err := request.RequestWith(c.session.Ctx, c.session.Client)
 		if err != nil {
 			return nil, c.explain("look for hidden topics", err)
 		}

@@ -23,10 +23,10 @@ type position struct {
 // committedOffsets returns a group's offsets, or a share group's start offsets.
 func (c cluster) committedOffsets(g kadm.ListedGroup) (kadm.Offsets, error) {
 	if g.ProtocolType != shareProtocol {
-		all, err := c.Admin.FetchOffsets(c.Ctx, g.Group)
+		all, err := c.session.Admin.FetchOffsets(c.session.Ctx, g.Group)
 		return all.Offsets(), c.explain("read the offsets of group "+cli.SafeName(g.Group), cmp.Or(err, all.Error()))
 	}
-	all, err := c.Admin.DescribeShareGroupOffsets(c.Ctx, g.Group)
+	all, err := c.session.Admin.DescribeShareGroupOffsets(c.session.Ctx, g.Group)
 	err = cmp.Or(err, all[g.Group].Err)
 	offsets := make(kadm.Offsets)
 	for topic, partitions := range all[g.Group].Offsets {
@@ -41,11 +41,11 @@ func (c cluster) committedOffsets(g kadm.ListedGroup) (kadm.Offsets, error) {
 // loadGroups adds the groups' positions to the partitions. It asks only for groups that a cluster
 // lists, because the search for a coordinator would create __consumer_offsets.
 func (v *verifier) loadGroups(isSelected func(string) bool) error {
-	source, err := v.source.Admin.ListGroups(v.source.Ctx)
+	source, err := v.source.session.Admin.ListGroups(v.source.session.Ctx)
 	if err != nil {
 		return v.source.explain("list the groups", err)
 	}
-	target, err := v.target.Admin.ListGroups(v.target.Ctx)
+	target, err := v.target.session.Admin.ListGroups(v.target.session.Ctx)
 	if err != nil {
 		return v.target.explain("list the groups", err)
 	}

@@ -71,7 +71,7 @@ func (c cluster) listOffsets(
 	for _, p := range partitions {
 		topics = append(topics, p.topic)
 	}
-	all, err := list(c.Ctx, slices.Compact(topics)...)
+	all, err := list(c.session.Ctx, slices.Compact(topics)...)
 	err = cmp.Or(err, all.Error())
 	for _, p := range partitions {
 		if o, found := all.Lookup(p.topic, p.id); err == nil && (!found || o.Offset < 0) {
@@ -85,11 +85,11 @@ func (c cluster) listOffsets(
 // the source's range even while MirrorMaker runs.
 func (v *verifier) loadRanges() error {
 	for _, c := range []cluster{v.target, v.source} {
-		start, err := c.listOffsets(c.Admin.ListStartOffsets, v.partitions...)
+		start, err := c.listOffsets(c.session.Admin.ListStartOffsets, v.partitions...)
 		if err != nil {
 			return err
 		}
-		end, err := c.listOffsets(c.Admin.ListCommittedOffsets, v.partitions...)
+		end, err := c.listOffsets(c.session.Admin.ListCommittedOffsets, v.partitions...)
 		if err != nil {
 			return err
 		}
@@ -100,9 +100,9 @@ func (v *verifier) loadRanges() error {
 			}
 			*log = partitionLog{
 				OffsetRange: client.OffsetRange{Start: start(p), End: end(p)},
-				cluster:     c, name: p.String(), fetch: c.CommittedFetcher(p.topic, p.id), read: &v.recordsRead,
+				cluster:     c, name: p.String(), fetch: c.session.CommittedFetcher(p.topic, p.id), read: &v.recordsRead,
 				listStart: func() (int64, error) {
-					current, err := c.listOffsets(c.Admin.ListStartOffsets, p)
+					current, err := c.listOffsets(c.session.Admin.ListStartOffsets, p)
 					return current(p), err
 				},
 			}
@@ -113,7 +113,7 @@ func (v *verifier) loadRanges() error {
 
 // checkSourceIdle reports the source's records beyond the ranges that were compared.
 func (v *verifier) checkSourceIdle() error {
-	end, err := v.source.listOffsets(v.source.Admin.ListEndOffsets, v.partitions...)
+	end, err := v.source.listOffsets(v.source.session.Admin.ListEndOffsets, v.partitions...)
 	if err != nil {
 		return err
 	}

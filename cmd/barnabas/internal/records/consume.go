@@ -250,13 +250,13 @@ func consume(p *cli.Program, f consumeFlags, topics []string) int {
 		return p.Fail(consumePath, err)
 	}
 	c := &consumer{
-		Session: s, flags: &f, formatRecord: formatRecord, out: p.NewOutput(), progress: p.NewProgress("records"),
+		session: s, flags: &f, formatRecord: formatRecord, out: p.NewOutput(), progress: p.NewProgress("records"),
 		connectivity: connectivity{p: p, tracker: tracker, leaderOf: s.Leader, assignment: m}, decompressor: decompressor,
 		decoder: decoder,
 	}
 	switch {
 	case f.shareGroup != "":
-		if err = c.initShareStart(w.From); err == nil || c.Ctx.Err() != nil { // an interrupt is not an error
+		if err = c.initShareStart(w.From); err == nil || c.session.Ctx.Err() != nil { // an interrupt is not an error
 			err = c.runShareGroup()
 		}
 	case f.group != "":

@@ -35,10 +35,10 @@ type connectivity struct {
 
 // poll waits up to pollTimeout for records.
 func (c *consumer) poll() kgo.Fetches {
-	ctx, cancel := context.WithTimeout(c.Ctx, pollTimeout)
+	ctx, cancel := context.WithTimeout(c.session.Ctx, pollTimeout)
 	defer cancel()
 	startTime := time.Now()
-	fetches := c.PollFetches(ctx)
+	fetches := c.session.PollFetches(ctx)
 	c.decompressor.Refill(fetches)
 	c.idle += time.Since(startTime)
 	return fetches

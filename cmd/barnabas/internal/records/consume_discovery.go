@@ -18,7 +18,7 @@ const discoveryInterval = 5 * time.Second
 // partitionDiscovery assigns partitions that are created while the command runs. All their records
 // are new, so they are read from the start.
 type partitionDiscovery struct {
-	*client.Session
+	session    *client.Session
 	selection  *client.Selection
 	known      client.OffsetRanges // partitions already assigned
 	assignment *assignment         // updated with each new partition
@@ -26,7 +26,7 @@ type partitionDiscovery struct {
 }
 
 func newPartitionDiscovery(s *client.Session, w *client.Selection, known client.OffsetRanges, assigned *assignment) *partitionDiscovery {
-	return &partitionDiscovery{Session: s, selection: w, known: known, assignment: assigned, deleted: make(chan string)}
+	return &partitionDiscovery{session: s, selection: w, known: known, assignment: assigned, deleted: make(chan string)}
 }
 
 // run polls until the command ends. A failed request is retried at the next interval.
@@ -35,12 +35,12 @@ func (f *partitionDiscovery) run() {
 	defer next.Stop()
 	for {
 		select {
-		case <-f.Ctx.Done():
+		case <-f.session.Ctx.Done():
 			return
 		case topic := <-f.deleted:
 			delete(f.known, topic)
 		case <-next.C:
-			if partitions, err := f.selection.ListPartitions(f.Session); err == nil {
+			if partitions, err := f.selection.ListPartitions(f.session); err == nil {
 				f.add(partitions)
 			}
 		}
@@ -58,7 +58,7 @@ func (f *partitionDiscovery) add(partitions map[string][]int32) {
 			}
 		}
 		if len(added) > 0 {
-			f.AddConsumePartitions(map[string]map[int32]kgo.Offset{topic: added})
+			f.session.AddConsumePartitions(map[string]map[int32]kgo.Offset{topic: added})
 			f.assignment.setAssigned(map[string][]int32{topic: slices.Collect(maps.Keys(added))}, true)
 		}
 	}
@@ -70,11 +70,11 @@ func (f *partitionDiscovery) handleDeletedTopic(topic string, err error) bool {
 	if f == nil || f.selection.Patterns == nil || !errors.Is(err, kerr.UnknownTopicID) && !errors.Is(err, kerr.UnknownTopicOrPartition) {
 		return false
 	}
-	f.PurgeTopicsFromConsuming(topic)
+	f.session.PurgeTopicsFromConsuming(topic)
 	f.assignment.removeTopic(topic)
 	select {
 	case f.deleted <- topic:
-	case <-f.Ctx.Done():
+	case <-f.session.Ctx.Done():
 	}
 	return true
 }

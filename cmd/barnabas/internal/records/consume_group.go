@@ -123,11 +123,11 @@ func (m *assignment) hasLeft() bool {
 // commitAndLeave commits the printed offsets and leaves the group. It gives up after leaveTimeout,
 // because the user is waiting.
 func (c *consumer) commitAndLeave(m *assignment) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Ctx), leaveTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.session.Ctx), leaveTimeout)
 	defer cancel()
-	c.AllowRebalance()
+	c.session.AllowRebalance()
 	committed := make(chan error, 1)
-	go func() { committed <- c.CommitMarkedOffsets(ctx) }() // may outlast ctx while another commit is in flight
+	go func() { committed <- c.session.CommitMarkedOffsets(ctx) }() // may outlast ctx while another commit is in flight
 	var err error
 	select {
 	case err = <-committed:
@@ -145,7 +145,7 @@ func (c *consumer) commitAndLeave(m *assignment) {
 	m.mu.Lock()
 	m.left = true
 	m.mu.Unlock()
-	_ = c.LeaveGroupContext(ctx)
+	_ = c.session.LeaveGroupContext(ctx)
 }
 
 // idleNoticeDelay is how long a member has no partitions before it says so. A rebalance may still
@@ -182,12 +182,12 @@ func (c *consumer) runGroup(m *assignment, ends client.OffsetRanges) error {
 	flags := *c.flags
 	flags.exitAtEnd = false // reachedEnd implements --exit here
 	c.flags = &flags
-	for c.Ctx.Err() == nil && c.out.Err == nil {
+	for c.session.Ctx.Err() == nil && c.out.Err == nil {
 		fetches := c.poll()
 		if err := c.fetchError(fetches); err != nil {
 			return err
 		}
-		if fetches.Empty() && c.Ctx.Err() == nil {
+		if fetches.Empty() && c.session.Ctx.Err() == nil {
 			if line := m.statusChange(c.flags.group, time.Now()); line != "" {
 				c.p.Logf("%s: %s", consumePath, line)
 			}
@@ -202,9 +202,9 @@ func (c *consumer) runGroup(m *assignment, ends client.OffsetRanges) error {
 			}
 		}
 		if c.out.Flush(); c.out.Err == nil {
-			c.MarkCommitRecords(printed...)
+			c.session.MarkCommitRecords(printed...)
 		}
-		c.AllowRebalance()
+		c.session.AllowRebalance()
 		if last {
 			return nil
 		}
@@ -223,12 +223,12 @@ func (c *consumer) runGroup(m *assignment, ends client.OffsetRanges) error {
 // reachedEnd reports whether this member has committed its partitions up to the end offsets taken
 // at startup. Partitions of other members are ignored.
 func (c *consumer) reachedEnd(m *assignment, ends client.OffsetRanges) (bool, error) {
-	if err := c.CommitMarkedOffsets(c.Ctx); err != nil {
+	if err := c.session.CommitMarkedOffsets(c.session.Ctx); err != nil {
 		return false, nil // a rebalance is in progress
 	}
-	committed, err := c.Admin.FetchOffsets(c.Ctx, c.flags.group)
+	committed, err := c.session.Admin.FetchOffsets(c.session.Ctx, c.flags.group)
 	if err != nil {
-		return false, errors.Join(client.BrokerError(err, ""), c.Ctx.Err())
+		return false, errors.Join(client.BrokerError(err, ""), c.session.Ctx.Err())
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 
 // consumer polls the assigned partitions and prints their records.
 type consumer struct {
-	*client.Session
+	session      *client.Session
 	flags        *consumeFlags
 	formatRecord func(b []byte, r *kgo.Record) []byte
 	out          *cli.Output
@@ -53,7 +53,7 @@ func (c *consumer) setEndOffsets(found client.OffsetRanges) {
 
 // runStandalone prints records without a group until the command ends.
 func (c *consumer) runStandalone() error {
-	for c.Ctx.Err() == nil && c.out.Err == nil && (!c.flags.exitAtEnd || len(c.endOffsets) > 0) {
+	for c.session.Ctx.Err() == nil && c.out.Err == nil && (!c.flags.exitAtEnd || len(c.endOffsets) > 0) {
 		fetches := c.poll()
 		if err := c.fetchError(fetches); err != nil {
 			return err
@@ -104,8 +104,8 @@ func (c *consumer) printRecord(r *kgo.Record) (isConsumed, last bool) {
 	c.idle = 0
 	if c.decoder != nil && !r.Attrs.IsControl() {
 		var err error
-		if r, err = c.decoder.decode(c.Ctx, r, c.reportDecodeProblem); err != nil {
-			if c.Ctx.Err() == nil { // an interrupt is not an error
+		if r, err = c.decoder.decode(c.session.Ctx, r, c.reportDecodeProblem); err != nil {
+			if c.session.Ctx.Err() == nil { // an interrupt is not an error
 				c.registryErr = err
 			}
 			return false, true

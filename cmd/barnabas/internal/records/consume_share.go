@@ -30,7 +30,7 @@ func shareOptions(f *consumeFlags, w *client.Selection) ([]kgo.Opt, error) {
 // initShareStart sets the group's share.auto.offset.reset to earliest, unless the group has its own
 // value. With the default, latest, existing records would never be read.
 func (c *consumer) initShareStart(from client.Position) error {
-	all, err := configs.DescribeGroups(c.Session, []string{c.flags.shareGroup})
+	all, err := configs.DescribeGroups(c.session, []string{c.flags.shareGroup})
 	if err != nil || from.Kind != client.AtStart {
 		return err
 	}
@@ -41,7 +41,7 @@ func (c *consumer) initShareStart(from client.Position) error {
 			}
 		}
 	}
-	return configs.SetShareAutoOffsetReset(c.Session, c.flags.shareGroup, "earliest")
+	return configs.SetShareAutoOffsetReset(c.session, c.flags.shareGroup, "earliest")
 }
 
 // runShareGroup prints records as a share group member until the command ends. It accepts printed
@@ -52,7 +52,7 @@ func (c *consumer) runShareGroup() error {
 	flags := *c.flags
 	flags.exitAtEnd = false // an idle timeout implements --exit here
 	c.flags = &flags
-	for c.Ctx.Err() == nil && c.out.Err == nil {
+	for c.session.Ctx.Err() == nil && c.out.Err == nil {
 		fetches := c.poll()
 		if err := c.fetchError(fetches); err != nil {
 			return err
@@ -73,9 +73,9 @@ func (c *consumer) runShareGroup() error {
 		}
 		c.out.Flush()
 		if len(printed) > 0 && c.out.Err == nil {
-			c.MarkAcks(kgo.AckAccept, printed...)
+			c.session.MarkAcks(kgo.AckAccept, printed...)
 		} else if len(printed) > 0 {
-			c.MarkAcks(kgo.AckRelease, printed...)
+			c.session.MarkAcks(kgo.AckRelease, printed...)
 		}
 		if last || exit && c.idle >= c.shareIdleTimeout() {
 			return nil
@@ -104,10 +104,10 @@ func (c *consumer) shareIdleTimeout() time.Duration {
 
 // leaveShareGroup flushes the acknowledgements and leaves the group.
 func (c *consumer) leaveShareGroup() {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Ctx), leaveTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.session.Ctx), leaveTimeout)
 	defer cancel()
-	err := c.FlushAcks(ctx)
-	if err = errors.Join(err, c.LeaveGroupContext(ctx)); err != nil {
+	err := c.session.FlushAcks(ctx)
+	if err = errors.Join(err, c.session.LeaveGroupContext(ctx)); err != nil {
 		c.progress.Clear()
 		c.p.Logf("%s: could not acknowledge the last records, so they may be redelivered: %v", consumePath, client.BrokerError(err, ""))
 	}

@@ -13,7 +13,7 @@ import (
 // sender keeps an oversized record from failing other records, since a broker rejects a batch as a
 // whole.
 type sender struct {
-	*client.Session                 // batches up to --batch-bytes
+	session         *client.Session // batches up to --batch-bytes
 	smallBatches    *kgo.Client     // batches up to maxMessageBytes; nil if --batch-bytes is within it
 	maxMessageBytes int             // the topic's max.message.bytes; 0 if unknown
 	ctx             context.Context // survives an interrupt, so that lines already read are sent
@@ -21,7 +21,7 @@ type sender struct {
 }
 
 func newSender(f *ProduceFlags, s *client.Session, topic string, options []kgo.Opt) (*sender, error) {
-	producer := &sender{Session: s, maxMessageBytes: topicMaxMessageBytes(s, topic), ctx: context.WithoutCancel(s.Ctx)}
+	producer := &sender{session: s, maxMessageBytes: topicMaxMessageBytes(s, topic), ctx: context.WithoutCancel(s.Ctx)}
 	producer.needsDeadlines = f.isJSONInput()
 	if producer.maxMessageBytes == 0 || producer.maxMessageBytes >= int(f.BatchBytes) {
 		return producer, nil
@@ -56,13 +56,13 @@ func (s *sender) send(r *kgo.Record, done func(*kgo.Record, error)) {
 	}
 	switch {
 	case s.smallBatches == nil:
-		produce(s.Client)
+		produce(s.session.Client)
 	case s.maxMessageBytes >= minBatchBytes && maxBatchBytesFor(r) <= s.maxMessageBytes:
 		produce(s.smallBatches)
 	default:
 		_ = s.smallBatches.Flush(s.ctx)
-		produce(s.Client)
-		_ = s.Flush(s.ctx)
+		produce(s.session.Client)
+		_ = s.session.Flush(s.ctx)
 	}
 }
 
