@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"sync"
@@ -25,7 +26,8 @@ type suite struct {
 	runPlan func(*plan.Plan, sim.Options) sim.Result
 	enable  func(mutant.ID)
 
-	failures []error
+	failures  []error
+	unmutated map[[sha256.Size]byte]string // see failureWithoutMutant
 }
 
 // runAll returns the results of count runs, of which up to s.jobs are concurrent.

@@ -165,6 +165,35 @@ func TestSearch(t *testing.T) {
 	}
 }
 
+func TestSearchBeginsWithLikelyScenarios(t *testing.T) {
+	const likely, other = "records-compaction", "groups-classic"
+	for _, c := range []struct {
+		name, generated string
+		wantsWholeSeeds bool
+	}{
+		{"runs only that scenario", likely, false},
+		{"adds no scenario that the generator omits", "groups-offsets", true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			f := newFakeSimulator(t)
+			f.write(t, "../cases/test.plan", testPlan+"scenario "+likely+" 1\n")
+			s, ranOther := f.suite(), false
+			s.draw = func(o sim.Options) *plan.Plan {
+				return &plan.Plan{Seed: o.Seed, Scenarios: []plan.Scenario{{Name: other}, {Name: c.generated}}}
+			}
+			run := s.runPlan
+			s.runPlan = func(p *plan.Plan, o sim.Options) sim.Result {
+				ranOther = ranOther || len(p.Scenarios) > 0 && p.Scenarios[0].Name == other
+				return run(p, o)
+			}
+			requireError(t, s.searchAll(nil, true), "")
+			if ranOther != c.wantsWholeSeeds {
+				t.Errorf("ran whole seeds: got %v, want %v", ranOther, c.wantsWholeSeeds)
+			}
+		})
+	}
+}
+
 func TestPlansOfTheRepositoryLoad(t *testing.T) {
 	if files, err := loadPlans("../../../../" + defaultDir); err != nil || len(files) == 0 {
 		t.Errorf("got %d plans and %v", len(files), err)

@@ -87,17 +87,10 @@ func loadTargets(dir string, names []string) ([]*target, error) {
 			return nil, fmt.Errorf("unknown mutant %q", name)
 		}
 	}
-	measured, err := loadMeasurements(dir)
-	if err != nil {
-		return nil, err
-	}
 	var all []*target
 	for _, e := range mutant.All() {
 		targets := byMutant[e.Name]
-		// docs/TICKETS.md lists the mutants that no seed is known to detect.
-		m, isTicket := measured[e.Name]
-		isMissed := isTicket && m.seeds == 0 && seeds[e.Name] == 0
-		if e.Test == "" && !isMissed {
+		if e.Test == "" {
 			t := &target{mutant: e, profile: e.Profile, virtual: time.Minute, seed: defaultSeed}
 			if seed, ok := seeds[e.Name]; ok {
 				t.seed = seed

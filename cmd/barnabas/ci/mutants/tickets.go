@@ -120,7 +120,7 @@ func (s *suite) measure(name, profile string) measurement {
 	e, _ := mutant.Find(name)
 	t := &target{mutant: e, profile: profile, virtual: time.Minute}
 	for first := uint64(ticketFirstSeed); ; {
-		p, v := s.firstDetectingSeed(t, first, int(ticketFirstSeed+ticketSeeds-first))
+		p, v := s.firstDetectingSeed(t, seedRange{first: first, seeds: int(ticketFirstSeed + ticketSeeds - first)})
 		if p == nil {
 			return measurement{}
 		}

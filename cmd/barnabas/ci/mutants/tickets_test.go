@@ -38,9 +38,9 @@ func TestMeasureTicket(t *testing.T) {
 			if got, ok := results[name]; err != nil || !ok || got != c.want {
 				t.Errorf("measurement: got %v (recorded: %t, error: %v), want %v", got, ok, err, c.want)
 			}
-			// CI has no seed for a missed mutant, and must not search for one.
+			// A miss in this short search does not exempt the mutant from the nightly one.
 			targets, err := loadTargets(f.dir, []string{name})
-			if err != nil || (len(targets) > 0) != (c.want.seeds > 0) {
+			if err != nil || len(targets) == 0 {
 				t.Errorf("got %d targets and error %v", len(targets), err)
 			}
 		})
