@@ -24,7 +24,19 @@ type Copies struct {
 	objects   iter.Seq[*Object]
 	corrupted []Run             // see ReleaseCorrupted
 	parsed    map[batchID][]Run // all replicas of a batch are decompressed only once
+	lastFound filePosition      // where the last search of files found its last record
 }
+
+// filePosition is a position in an earlier listing of a disk.
+type filePosition struct {
+	disk  int
+	names []string
+	index int
+}
+
+// nearbyFiles is how many names on each side of lastFound are searched first. Segments are removed in
+// order, so the removal of thousands then needs only a few searches of whole disks.
+const nearbyFiles = 32
 
 // batchID identifies the contents of a batch with a valid CRC.
 type batchID struct {
@@ -127,9 +139,12 @@ func (c *Copies) check(missing recordSet, firstDir, when string) bool {
 	for o := range c.objects {
 		c.mark(missing, o.Runs, false)
 	}
-	for image := range c.disks {
+	if firstDir != "" {
+		c.searchNearLastFound(missing)
+	}
+	for disk, image := range c.numberedDisks {
 		if c.dropReleased(missing); !missing.isEmpty() {
-			c.searchFiles(missing, image, firstDir)
+			c.searchFiles(missing, disk, image, firstDir)
 		}
 		if c.dropReleased(missing); !missing.isEmpty() {
 			c.searchJournal(missing, image)
@@ -158,21 +173,55 @@ func (c *Copies) check(missing recordSet, firstDir, when string) bool {
 	return missing.isEmpty()
 }
 
-func (c *Copies) searchFiles(missing recordSet, image Image, firstDir string) {
+func (c *Copies) numberedDisks(yield func(int, Image) bool) {
+	disk := 0
+	for image := range c.disks {
+		if !yield(disk, image) {
+			return
+		}
+		disk++
+	}
+}
+
+func (c *Copies) searchNearLastFound(missing recordSet) {
+	last := c.lastFound
+	for disk, image := range c.numberedDisks {
+		if disk != last.disk {
+			continue
+		}
+		for i := max(last.index-nearbyFiles, 0); i < min(last.index+nearbyFiles, len(last.names)); i++ {
+			if c.searchFile(missing, image, filePosition{disk, last.names, i}) {
+				return
+			}
+		}
+	}
+}
+
+func (c *Copies) searchFiles(missing recordSet, disk int, image Image, firstDir string) {
 	names, prefix := image.Files(), firstDir+"/"
 	for _, isFirst := range []bool{true, false} {
-		for _, name := range names {
-			if strings.HasPrefix(name, prefix) != isFirst || !MayHoldCopies(name) {
-				continue
-			}
-			file, _ := image.Read(name)
-			c.mark(missing, c.RecordsFrom(file, 0), false)
-			if c.dropReleased(missing); missing.isEmpty() {
+		for i, name := range names {
+			if strings.HasPrefix(name, prefix) == isFirst && c.searchFile(missing, image, filePosition{disk, names, i}) {
 				return
 			}
 		}
 	}
 	c.mark(missing, c.RecordsFrom(fileUnderRepair(image), 0), false)
+}
+
+// searchFile reads a file, which may no longer exist, and reports whether all records are found now.
+func (c *Copies) searchFile(missing recordSet, image Image, at filePosition) bool {
+	name := at.names[at.index]
+	if !MayHoldCopies(name) {
+		return false
+	}
+	file, _ := image.Read(name)
+	c.mark(missing, c.RecordsFrom(file, 0), false)
+	c.dropReleased(missing)
+	if missing.isEmpty() {
+		c.lastFound = at
+	}
+	return missing.isEmpty()
 }
 
 // searchJournal finds the records that a replay would restore. Those that a later entry removes

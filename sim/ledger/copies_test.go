@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -66,6 +67,37 @@ func TestLastCopy(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v", name, got, want)
 		}
+	}
+}
+
+func TestRemovingManySegmentsTakesLinearReads(t *testing.T) {
+	const segments, lost = 1000, 700
+	name := func(i int) string { return fmt.Sprintf("t-0/%020d.log", i) }
+	disk, reads := fakeDir{}, 0
+	violationsOf(func(l *Ledger) {
+		producer := l.AddProducer(ProducerClass{Partition: testPartition, DurableAcks: true})
+		var runs []Run
+		for i := range segments {
+			value := l.Issue(producer, 0)
+			l.Ack([]Value{value}, int64(i))
+			disk[name(i)] = buildBatch(int64(i), payload(value))
+			runs = append(runs, Run{Base: int64(i), First: value, Count: 1})
+		}
+		image := disk.image()
+		read := image.Read
+		image.Read = func(name string) ([]byte, bool) { reads++; return read(name) }
+		copies := NewCopies(l, slices.Values([]Image{fakeDir{}.image(), image}), slices.Values([]*Object{}))
+		for i := range segments {
+			if i == lost { // the remembered listing still has the file
+				delete(disk, name(i))
+			}
+			if hasCopy := copies.CheckRemoved(runs[i:i+1], "t-0", "now"); hasCopy != (i != lost) {
+				t.Errorf("segment %d has a copy: got %v", i, hasCopy)
+			}
+		}
+	})
+	if reads > 100*segments {
+		t.Errorf("reads: got %d, want at most %d", reads, 100*segments)
 	}
 }
 
