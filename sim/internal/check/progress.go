@@ -85,6 +85,10 @@ func (c *Progress) checkConsumer(of *client.Client, consumer *client.Consumer) {
 	if position >= highWatermark || consumer.MayWait(highWatermark) {
 		serves = c.env.Model.Writes
 	}
+	from := c.env.idsAt(consumer.FetchingFrom())
+	if len(from) > 0 && c.env.Causes.Excuses(excuse.FetchStall, protocol.ErrNone, c.checkedAt, from...) {
+		return
+	}
 	if c.hasStalled(consumer, position, cmp.Or(serves(p), c.route(of, p, consumer.FetchingFrom()))) {
 		c.reportStall(name, c.env.describeLag(consumer, "consumer"))
 	}
@@ -160,7 +164,9 @@ func (c *Progress) reportStall(p ledger.Partition, what string) {
 // the client closes the connection and retries.
 func (c *Progress) checkRequestTimeout(address, request string, since task.Instant, isQueued bool) {
 	b := c.env.BrokerAt(address)
+	isFetch := request == "Fetch" || request == "ShareFetch"
 	if c.env.IsExcused(excuse.TimeoutCheck(isQueued), protocol.ErrNone, since, b.ID) ||
+		isFetch && c.env.IsExcused(excuse.FetchTimeout, protocol.ErrNone, since, b.ID) ||
 		coordinatedRequests.MatchString(request) && c.env.IsExcused(excuse.CoordinatorTimeout, protocol.ErrNone, since, b.ID) {
 		return
 	}

@@ -30,6 +30,8 @@ const (
 	RequestTimeout
 	LocalTimeout
 	CoordinatorTimeout
+	FetchTimeout
+	FetchStall
 	ClientStall
 	SlowRead
 	SlowTransaction
@@ -141,6 +143,9 @@ var definitions = [NumChecks]definition{
 	CoordinatorTimeout: {"Standstill/request", []rule{
 		{causes: JournalFull},
 	}},
+	// A fetch gets no response, or a consumer makes no progress (the gap of rule T9).
+	FetchTimeout: {"Standstill/request", []rule{{causes: FrozenClients}}},
+	FetchStall:   {"Standstill/client", []rule{{causes: FrozenClients}}},
 	// A consumer's position does not advance, because it moves only once a whole response has arrived.
 	SlowRead: {"Standstill/read", []rule{
 		{causes: LongResponse},

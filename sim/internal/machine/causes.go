@@ -98,6 +98,7 @@ func (c *Cluster) PollCauses() {
 		b.RecordCause(excuse.FormatChange, nowIf(b.Up && b.Process.Directory().AwaitsTransactionFormat(), 0))
 		b.RecordCause(excuse.JournalFull, nowIf(b.Up && b.Process.Directory().BytesUsed() > b.Process.Directory().BytesMax()/8*7, 0))
 		b.RecordCause(excuse.RemoteReadQueue, nowIf(b.Up && c.HasStore && b.Process.Tier() != nil && b.Process.Tier().HasQueuedReads(), 0))
+		b.RecordCause(excuse.FrozenClients, nowIf(c.hasFrozenClients(b), 0))
 		b.markIfDiskHung()
 		if slow := c.Causes.Until(excuse.SlowDisk, b.Place()); slow > 0 && slow.Add(view.PollInterval) >= now {
 			b.RecordCause(excuse.DiskBacklog, b.Disk.BusyUntil())
@@ -114,6 +115,16 @@ func (c *Cluster) PollCauses() {
 	if c.IsCluster() {
 		c.Causes.Record(excuse.VoterChange, excuse.Place{}, nowIf(c.IsVoterChangePending(), 0))
 	}
+}
+
+// hasFrozenClients reports whether a fault such as Disconnect is in effect, and unsent responses hold
+// both the broker's limit and the quarter more that it reserves for prompt fetches.
+func (c *Cluster) hasFrozenClients(b *Broker) bool {
+	if !b.Up || c.Causes.Until(excuse.OtherFault, b.Place()) < c.Now() {
+		return false
+	}
+	limit := b.Config.Long("queued.max.response.bytes")
+	return limit > 0 && b.Process.UnsentBytes()-limit >= limit/4
 }
 
 // maxHalfOpenTime returns how long peers may keep half-open connections to a dead process. A peer
