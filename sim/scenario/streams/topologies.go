@@ -211,8 +211,12 @@ func (a *singleMemberApp) sendInvalidJoin() {
 		func() { s.SourceTopics = scenario.Pick(a.run, nil, []string{"a b"}, []string{"__consumer_offsets"}) },
 		func() { s.RepartitionSourceTopics = []topicInfo{{Name: "unwritten"}} },
 		func() { s.StateChangelogTopics = []topicInfo{{Name: "log", Partitions: 1}} },
-		func() { s.StateChangelogTopics = []topicInfo{{Name: scenario.Pick(a.run, "a b", "__consumer_offsets")}} },
-		func() { s.RepartitionSourceTopics = []topicInfo{{Name: scenario.Pick(a.run, "", "__transaction_state")}} },
+		func() {
+			s.StateChangelogTopics = []topicInfo{{Name: scenario.Pick(a.run, "a b", "__consumer_offsets")}}
+		},
+		func() {
+			s.RepartitionSourceTopics = []topicInfo{{Name: scenario.Pick(a.run, "", "__transaction_state")}}
+		},
 		func() {
 			s.CopartitionGroups = []protocol.StreamsGroupHeartbeatCopartitionGroup{{SourceTopics: []int16{scenario.Pick[int16](a.run, -1, 1)}}}
 		},
