@@ -174,11 +174,9 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 	}
 	if shortage != nil {
 		d.checkpointer.unblocked = true // the shortage may end at any time, and no event signals that
-		// Eviction or compaction would end the shortage.
-		awaitsFormat := d.checkpointer.awaitsTieredFormat || d.compactor.formatRequested && !d.journal.Allows(journal.Replaced)
 		if d.journal.Position() == d.checkpointer.position &&
 			d.oldestNeededSegment(t, d.checkpointer.position) == d.checkpointer.oldestSegment &&
-			!d.anyBlockedWriteback(t) && !awaitsFormat {
+			!d.anyBlockedWriteback(t) && !d.awaitsFormat() {
 			return shortage // another checkpoint would have the same contents
 		}
 	}
@@ -190,6 +188,12 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 		d.endShortage()
 	}
 	return shortage
+}
+
+// awaitsFormat reports whether some operation waits for a checkpoint to switch formats.
+func (d *Directory) awaitsFormat() bool {
+	return d.checkpointer.awaitsTieredFormat || d.AwaitsTransactionFormat() ||
+		d.compactor.formatRequested && !d.hasCompactionFormat()
 }
 
 // anyBlockedWriteback reports whether the writeback of some log is waiting for a checkpoint.

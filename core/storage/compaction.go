@@ -116,7 +116,7 @@ func (d *Directory) runCompactor(t *task.Task) {
 				continue
 			}
 			// The checkpoint that enables the format may have to grow.
-			needsSpace = errors.Is(err, env.ErrNoSpace) || !d.journal.Allows(journal.Replaced)
+			needsSpace = errors.Is(err, env.ErrNoSpace) || !d.hasCompactionFormat()
 		}
 		if needsSpace && d.IsFull() && !d.isDone() {
 			d.compactWithReserve(t)
@@ -257,9 +257,15 @@ func (d *Directory) compactLog(t *task.Task, l *Log) error {
 // reports whether a durable checkpoint has them. From then on, releases without compaction refuse
 // to open the directory.
 func (d *Directory) enableCompactionFormat(t *task.Task) bool {
-	if !d.compactor.formatInUse || !d.journal.Allows(journal.Replaced) {
+	if !d.hasCompactionFormat() {
 		d.compactor.formatRequested, d.checkpointer.dueForCompaction = true, true
 		d.awaitCheckpoint(t)
 	}
-	return d.compactor.formatInUse && d.journal.Allows(journal.Replaced) && !d.stopping && d.journal.Failure() == nil
+	return d.hasCompactionFormat() && !d.stopping && d.journal.Failure() == nil
+}
+
+// hasCompactionFormat reports whether segments may be replaced. The journal's format alone does not show
+// that, because large appends raise it too.
+func (d *Directory) hasCompactionFormat() bool {
+	return d.compactor.formatInUse && d.journal.Allows(journal.Replaced)
 }

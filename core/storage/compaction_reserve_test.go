@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -33,6 +34,34 @@ func TestCompactionFreesAFullDisk(t *testing.T) {
 		r.options.CheckpointBytes, r.options.Journal.BytesMax = 32<<20, 64<<20
 		compactFullDisk(t, r, 0)
 	})
+}
+
+// A full disk repeats no checkpoint with the same contents, unless it switches to a requested format.
+func TestFormatsChangeOnAFullDisk(t *testing.T) {
+	for name, enable := range map[string]func(*Directory, *task.Task) bool{
+		"compaction":   (*Directory).enableCompactionFormat,
+		"transactions": func(d *Directory, _ *task.Task) bool { return d.admitsTransactions(record.TransactionalBatch) },
+	} {
+		r := newHarness(1, simdisk.PosixMin)
+		r.options.Compaction.Enabled = false
+		d := r.mustOpen()
+		d.large.formatRequested = true // the journal's format for large appends includes that for compaction
+		r.addReplica(0, defaultConfig(), numberedBatches(1, 10, 0))
+		r.checkpoint()
+		r.machine.SetCapacity(r.machine.Used())
+		for !d.IsFull() {
+			r.step(func() { mustAppendAsLeader(r.replica(0), keyedBatch(1, keyValue{"k", strings.Repeat("v", 10000)}), 0) })
+			r.advance(5 * time.Second)
+		}
+		r.advance(5 * time.Second)
+		r.runTask(func(s *task.Task) {
+			enable(d, s)
+			s.Sleep(s.Loop().Now().Add(time.Second))
+			if !enable(d, s) {
+				t.Errorf("the format for %s is not enabled", name)
+			}
+		})
+	}
 }
 
 // compactFullDisk leaves smallBatches in the journal, each of which takes space in a checkpoint.

@@ -8,7 +8,6 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
 
@@ -72,7 +71,7 @@ func (w *segmentRewrite) closeSegments(t *task.Task) error {
 	if err := w.await(t, "the high watermark", isReady); err != nil {
 		return err
 	}
-	for try := 0; !d.compactor.formatInUse || !d.journal.Allows(journal.Replaced) || l.offsets.SyncedEnd() < w.end(); try++ {
+	for try := 0; !d.hasCompactionFormat() || l.offsets.SyncedEnd() < w.end(); try++ {
 		if try == checkpointFiles {
 			return errors.New("the segments are not written back yet")
 		}
