@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -106,5 +107,30 @@ func TestRebuildEndsALogAtAnUnreadableBlock(t *testing.T) {
 	c.awaitAllReady()
 	if got := c.consume("t"); len(got) != 1 {
 		t.Errorf("records: got %d, want 1", len(got))
+	}
+}
+
+// A start that fails on one of these files advises a rebuild, which must therefore not need the file.
+func TestRebuildNeedsNoOtherFileOfTheDirectory(t *testing.T) {
+	c := newClusterOfOneVoter(t, 1)
+	n := c.nodes[0]
+	c.createAssigned("t", 1)
+	c.produceAll("t", 0, 2)
+	c.stop(n)
+	n.crash(false)
+	n.requestRebuild()
+	for _, file := range n.machine.Disk.Files() {
+		if path.Dir(file) == "data" && file != "data/meta.properties" {
+			n.machine.Disk.Unreadable(simdisk.Target{Path: file})
+		}
+	}
+	for range 2 {
+		n.start()
+		c.awaitAllReady()
+		if got, want := strings.Join(c.consume("t"), " "), "0 1"; got != want {
+			t.Errorf("records: got %q, want %q", got, want)
+		}
+		c.stop(n)
+		n.crash(false)
 	}
 }

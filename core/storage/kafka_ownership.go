@@ -35,6 +35,12 @@ func (d *Directory) readOwnership(t *task.Task, version int) (ownership, error) 
 	if errors.Is(err, env.ErrNotExist) {
 		return n, nil
 	}
+	if err != nil {
+		names, _ := d.env.Disk.List(d.options.Dir).Wait(t) // if this fails too, the first error is reported
+		if d.isRebuildRequested(names) {
+			return n, nil // a rebuild reads the segments, whichever broker has written them
+		}
+	}
 	if errors.Is(err, env.ErrIO) {
 		err = fmt.Errorf("%w: this file records whether Apache Kafka has used the directory since, and so whether the journal or Kafka's files hold "+
 			"the current records. Nothing was changed; %s", err, journal.RestoreAdvice)

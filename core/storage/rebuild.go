@@ -37,10 +37,15 @@ func adviseRebuild(err error) error {
 		"directory, and create an empty file %s in their place. %s", err, rebuildFile, rebuildLosses)
 }
 
+// isRebuildRequested reports whether a directory with these files is to be rebuilt.
+func (d *Directory) isRebuildRequested(names []string) bool {
+	return slices.Contains(names, rebuildFile) && d.options.RebuildMetadata != nil
+}
+
 // beginRebuild creates logs from the segment files and sets IsRebuilt, if the operator has asked for that.
 func (d *Directory) beginRebuild(t *task.Task) error {
 	names, err := d.env.Disk.List(d.options.Dir).Wait(t)
-	if err != nil || !slices.Contains(names, rebuildFile) || d.options.RebuildMetadata == nil {
+	if err != nil || !d.isRebuildRequested(names) {
 		return err
 	}
 	if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "journal-") }) {
