@@ -52,6 +52,7 @@ type node struct {
 	configs    []config.Pair                 // configs of this broker only
 	authorizer api.Authorizer                // nil to use the configured authorizer
 	observer   replica.Observer              // for its next process; may be nil
+	limits     env.Limits                    // of its next process
 	network    func(env.Network) env.Network // wraps the network of its next process; may be nil
 }
 
@@ -102,7 +103,7 @@ func (n *node) start() {
 	}
 	e := n.machine.Start()
 	e.Talk, e.Clock = n, shiftedClock{e.Clock, n}
-	n.loop = e.Loop
+	n.loop, e.Limits = e.Loop, n.limits
 	if s.HasTieredStorage() {
 		e.Store = c.Store.Client(n.machine.Node, n.id)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
@@ -261,5 +262,34 @@ func TestBatchThatTheOtherReplicaHasEvictedIsRepairedFromTheStore(t *testing.T) 
 	c.wait("the repair from the store", func() bool { return c.logged("REPAIRED") })
 	if l := follower.log("t"); l.IsCorrupt() || l.LocalStart() != 0 {
 		t.Errorf("got corrupt ranges %v and local start %d, want none and 0", l.CorruptRanges(), l.LocalStart())
+	}
+}
+
+// Each step of a repair aborts the reads of that log, so the comparison of rule S34 must not need one.
+func TestFollowerFetchesDuringItsRepair(t *testing.T) {
+	c := newNodes(t, 1, 3)
+	for _, n := range c.nodes {
+		n.limits = env.Limits{env.LimitWritebackBytes: 4096, env.LimitSequentialRead: 4096} // one batch per step
+		n.start()
+	}
+	c.awaitAllReady()
+	c.createAssigned("t", 1, 2, 3)
+	follower := c.nodes[1]
+	for range 200 {
+		c.produce("t", strings.Repeat("x", 16000))
+	}
+	c.stop(follower)
+	follower.removeFiles("data/t-0/")
+	c.produceAll("t", 0, 1)
+	for _, n := range []*node{c.nodes[0], c.nodes[2]} { // they forget the checksums of all but their last batch
+		c.stop(n)
+		n.start()
+		c.wait("the broker is ready", func() bool { return n.ready })
+	}
+	end := c.leader("t").log("t").End()
+	follower.start()
+	c.wait("the follower catches up", func() bool { return follower.ready && follower.log("t").End() == end })
+	if !follower.log("t").IsCorrupt() {
+		t.Errorf("the follower has caught up, but not during its repair; log: %q", follower.logs)
 	}
 }

@@ -20,7 +20,7 @@ import (
 // Voters that were restored from a backup can give a leader epoch to a second leader. So a follower
 // compares content in each epoch and on each connection, before it appends or counts (rule S34). Until
 // then it sets NeedsEpochStart, and the leader responds with the checksum of its batch before the fetch
-// offset. Only if that differs or is unknown does the follower read batches of both logs.
+// offset. Only if that differs or is unknown does the follower read batches.
 
 // maxConcurrentComparisons limits the comparisons, and their connections, for each leader broker.
 const maxConcurrentComparisons = 4
@@ -142,9 +142,7 @@ func (w *comparer) run(t *task.Task) {
 
 func (w *comparer) compare(t *task.Task) {
 	c, p, m := w.current, w.current.partition, w.manager
-	log := storage.MatcherOf(p.Log)
-	readOwn := func(t *task.Task, request []byte) ([]byte, error) { return m.directory.ServeRepair(t, request), nil }
-	result, err := logmatch.Compare(log.ReaderOf(t, readOwn), log.ReaderOf(t, w.send), p.Log.LocalStart(), c.end)
+	result, err := w.readAndCompare(t)
 	if w.isObsolete() {
 		return
 	}
@@ -162,6 +160,22 @@ func (w *comparer) compare(t *task.Task) {
 		w.delay(p, m.after(0))
 	}
 	w.wake.Raise()
+}
+
+// readAndCompare reads the follower's log only if its checksum does not match the leader's batch. Each
+// step of a repair aborts such reads, so the follower would not fetch until its log is whole again.
+func (w *comparer) readAndCompare(t *task.Task) (logmatch.Result, error) {
+	p, end := w.current.partition, w.current.end
+	log := storage.MatcherOf(p.Log)
+	leader := log.ReaderOf(t, w.send)
+	matches, err := logmatch.HasBatch(leader, end, log.Checksum(end))
+	if matches || err != nil {
+		return logmatch.Result{EqualEnd: end}, err
+	}
+	own := log.ReaderOf(t, func(t *task.Task, request []byte) ([]byte, error) {
+		return w.manager.directory.ServeRepair(t, request), nil
+	})
+	return logmatch.Compare(own, leader, p.Log.LocalStart(), end)
 }
 
 func (w *comparer) isObsolete() bool {

@@ -71,7 +71,7 @@ func (m logMatcher) Checksum(end record.Offset) int64 {
 	if crc == 0 || epoch < 0 {
 		return logmatch.UnknownChecksum
 	}
-	return int64(epoch)<<32 | int64(crc)
+	return logmatch.Checksum(epoch, crc)
 }
 
 // crcBefore returns the CRC of the batch that ends at the offset, or 0 if it is not in memory.

@@ -42,6 +42,16 @@ func Compare(own, other Reader, start, end record.Offset) (all Result, err error
 	return all, nil
 }
 
+// HasBatch reports whether the log has a batch with the checksum that ends at the offset. Errors: as
+// for Compare.
+func HasBatch(log Reader, end record.Offset, checksum int64) (bool, error) {
+	if checksum < 0 {
+		return false, nil
+	}
+	b, err := (&cursor{read: log, end: end}).batchAt(end - 1)
+	return b.Count > 0 && b.end == end && Checksum(b.LeaderEpoch, b.CRC) == checksum, err
+}
+
 // window is the comparison of a range of offsets.
 type window struct {
 	Result
