@@ -61,7 +61,7 @@ type seedRange struct {
 }
 
 // search runs generated seeds until one detects the target and passes without the mutant. It records
-// a failure if none does.
+// a failure if none does, and for each seed that fails without the mutant too.
 //
 // The likely scenarios are first, because a scenario is a small and independent part of its seed.
 // The recorded seed is next, because it is often the only one needed. Its successors are last, as a
@@ -77,8 +77,7 @@ func (s *suite) search(t *target, likelyScenarios []string) error {
 			continue
 		}
 		if failure := s.failureWithoutMutant(failingPart(p, v), t.invariant); failure != "" {
-			// Reporting such seeds is the job of a campaign.
-			fmt.Fprintf(s.out, "%v: seed %d also fails without the mutant: %s\n", t, p.Seed, failure)
+			s.failf("%v: seed %d also fails without the mutant: %s", t, p.Seed, failure)
 			continue
 		}
 		fmt.Fprintf(s.out, "%v: %s in seed %d, after %d seeds\n", t, v.Invariant, p.Seed, p.Seed-one.first+1)

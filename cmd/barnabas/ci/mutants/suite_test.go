@@ -145,6 +145,7 @@ func TestSearch(t *testing.T) {
 		{"ends after the recorded seed", onlySeed(12, "AckedOnDisk"), 1 + searchSeeds + 2, ""},
 		{"needs an independent checker", onlySeed(12, "Panic"), 1 + 2*searchSeeds, "not detected"},
 		{"rejects seeds that fail without the mutant", alwaysViolated, 3, "not detected"},
+		{"reports seeds that fail without the mutant", alwaysViolated, 3, "also fails without the mutant"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			f := newFakeSimulator(t)
