@@ -5,7 +5,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -26,8 +25,6 @@ type objectStore struct {
 	dir    string
 	delay  atomic.Int64 // nanoseconds added to each request
 	isDown atomic.Bool
-	// discards makes uploads cost this machine little more than a remote store would.
-	discards atomic.Bool
 
 	puts, gets, others, bytesSent atomic.Int64
 }
@@ -48,11 +45,7 @@ func (r *run) startStore() *objectStore {
 		var first, last int64
 		switch _, err := fmt.Sscanf(request.Header.Get("Range"), "bytes=%d-%d", &first, &last); {
 		case request.Method == http.MethodPut:
-			if s.puts.Add(1); s.discards.Load() {
-				_, _ = io.Copy(io.Discard, request.Body)
-				w.Header().Set("ETag", `"discarded"`)
-				return
-			}
+			s.puts.Add(1)
 		case err == nil:
 			s.gets.Add(1)
 			if info, err := os.Stat(filepath.Join(s.dir, strings.TrimPrefix(request.URL.Path, "/"+s3test.Bucket))); err == nil {

@@ -16,11 +16,10 @@ const (
 
 // measureTieredLatency produces at a fixed rate, in turns to a topic that deletes each closed segment
 // and to one that uploads it first. The last phase has tiering on and the store down. It shows
-// the noise: its 99th percentile has ranged from 0.8 to 1.7 times that without tiering.
+// the noise. The latencies with tiering include the store's share of the processors and the disk.
 func measureTieredLatency(r *run, megabytesPerSecond int) {
 	store := r.startStore()
 	defer store.close(r)
-	store.discards.Store(true)
 	r.createBrokers(1, append(store.brokerConfigs(), "log.retention.check.interval.ms=1000")...)
 	interval := time.Second * latencyBatchBytes / time.Duration(megabytesPerSecond*1e6)
 	rounds := int(r.phase / interval)
