@@ -17,7 +17,7 @@ import (
 const claimHeartbeats = 3
 
 var errNotRecorded = errors.New("the controller has not recorded this broker's claim on the object store; " +
-	"it is unavailable or runs an older release")
+	"the controller is unavailable or runs an older release, or the store does not list new objects")
 
 // storeClaims is the state of this process's claims. They are identified by ascending offsets.
 type storeClaims struct {
