@@ -133,8 +133,8 @@ sim-speed:
 sim-reference MINUTES='10':
     go build -o barnabas ./cmd/barnabas
     for n in 5 3 1; do GOMAXPROCS=1 ./barnabas sim run --profile reference --brokers $n --minutes {{MINUTES}}; done
-    go test ./sim -run '^$' -bench Reference -benchtime 1x -cpuprofile sim.profile -o sim.test
-    go tool pprof -top -nodecount 40 sim.test sim.profile
+    go test ./sim -run '^$' -bench Reference -benchtime 1x -cpuprofile sim.prof -o sim.test
+    go tool pprof -top -nodecount 40 sim.test sim.prof
 
 # Simulate clusters with 2,000 replicas per broker through a rolling restart of RESTARTS brokers and the loss of a rack, and count the costs (needs 14 GB).
 sim-scale BROKERS='10,100' RESTARTS='100':

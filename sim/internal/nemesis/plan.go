@@ -11,9 +11,10 @@ import (
 
 // All returns the plan's faults of the type F.
 func All[F Fault](p *plan.Plan) (all []F) {
-	for _, f := range p.Faults {
-		if Is[F](f) {
-			all = append(all, Decode(f).(F))
+	kind := kindOf(*new(F))
+	for i := range p.Faults {
+		if p.Faults[i].Kind == kind {
+			all = append(all, Decode(p.Faults[i]).(F))
 		}
 	}
 	return all
