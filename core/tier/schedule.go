@@ -56,6 +56,7 @@ func (m *Manager) visitAll(t *task.Task) {
 			s := m.stateOf(p)
 			s.uploadRetry.tick()
 			s.maintenanceRetry.tick()
+			s.hasRolled = false
 			if s.IsLeader() && !s.summary.isKnown {
 				s.unlistedFor = min(s.unlistedFor+1, maxUnlistedIntervals)
 			}
@@ -101,8 +102,10 @@ func (m *Manager) visit(s *replicaState) {
 	m.followGeneration(m.stateOf(s.Partition))
 	// A follower uploads too if it must replace an object, and only closed segments are uploaded.
 	isUploader := s.IsLeader() || s.catalog != nil && s.catalog.repairEnd > s.Log.LocalStart()
-	if isUploader && isCopying(s.Log) {
+	if isUploader && isCopying(s.Log) && !s.hasRolled {
+		closedEnd := s.Log.ClosedEnd()
 		s.Log.RollIfDue(m.env.Clock.Wall())
+		s.hasRolled = s.Log.ClosedEnd() > closedEnd
 	}
 	if s.catalog != nil {
 		s.catalog.pruneUnverified(s.Log)

@@ -49,10 +49,13 @@ type epochState struct {
 	epoch          record.LeaderEpoch
 	mayLack        bool // an upload has failed, so the catalog may lack its object
 	isStatusWanted bool // LoadStatus was called
-	summary        catalogSummary
-	pipeline       *uploadPipeline // nil unless the replica has uploaded recently
-	listAt         task.Instant    // when to list the partition without another reason, or Never
-	lateUntil      task.Instant    // a listing that begins before then may miss a late write
+	// hasRolled means that the active segment was closed for its age in this task interval. Backfilled
+	// records are old at once, so each upload would otherwise be followed by another tiny one.
+	hasRolled bool
+	summary   catalogSummary
+	pipeline  *uploadPipeline // nil unless the replica has uploaded recently
+	listAt    task.Instant    // when to list the partition without another reason, or Never
+	lateUntil task.Instant    // a listing that begins before then may miss a late write
 
 	uploadRetry, maintenanceRetry jobRetry
 }

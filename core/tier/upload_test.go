@@ -83,6 +83,21 @@ func TestIdleActiveSegmentIsUploaded(t *testing.T) {
 	b.wantStarts(0, 2)
 }
 
+// Backfilled records are past local.retention.ms when they arrive.
+func TestOldRecordsRollOneSegmentPerInterval(t *testing.T) {
+	b := newTestBroker(t, 1, func(b *testBroker) { b.config.LocalRetentionAge, b.config.SegmentBytes = time.Second, 1<<20 })
+	b.Store.Intercept = func(r *simstore.Request) { r.Effect, r.Delay = simstore.Slow, testInterval/10 }
+	began := b.wall()
+	for range 200 {
+		b.append(0, newBatch(100, began-60_000, 'a', 0))
+		b.advance(testInterval / 20)
+	}
+	objects, _ := b.stored(0)
+	if intervals := int(int64(b.wall()-began) / testInterval.Milliseconds()); len(objects) == 0 || len(objects) > intervals {
+		t.Errorf("objects: got %d, want 1 to %d", len(objects), intervals)
+	}
+}
+
 func TestCopyDisabled(t *testing.T) {
 	b := newTestBroker(t, 1, func(b *testBroker) { b.config.CopyDisabled = true })
 	b.produce(9)
