@@ -32,8 +32,9 @@ type Progress struct {
 
 // waitState is a waiting client's position, and for how long it had to be served there.
 type waitState struct {
-	position  int64 // changes whenever the client makes progress
-	unblocked time.Duration
+	position    int64 // changes whenever the client makes progress
+	unblocked   time.Duration
+	isReceiving bool // a slow link carries a long response of the consumer's broker
 }
 
 // Check reports the clients that have stalled.
@@ -89,9 +90,30 @@ func (c *Progress) checkConsumer(of *client.Client, consumer *client.Consumer) {
 	if len(from) > 0 && c.env.Causes.Excuses(excuse.FetchStall, protocol.ErrNone, c.checkedAt, from...) {
 		return
 	}
+	c.deductLongPoll(of, consumer)
 	if c.hasStalled(consumer, position, cmp.Or(serves(p), c.route(of, p, consumer.FetchingFrom()))) {
 		c.reportStall(name, c.env.describeLag(consumer, "consumer"))
 	}
+}
+
+// deductLongPoll takes one maximum wait off a consumer's unblocked time when a long response begins. A
+// broker may hold a fetch that long for its minimum bytes. If the slow link then makes the fetch time
+// out, the consumer waits again at the same position.
+func (c *Progress) deductLongPoll(of *client.Client, consumer *client.Consumer) {
+	wait, isKnown := c.waits[consumer]
+	plans, i := of.Options().Consumers, slices.Index(of.Consumers, consumer) // planned consumers are first
+	if !isKnown || i >= len(plans) || plans[i].BytesMin <= 1 {
+		return
+	}
+	address := consumer.FetchingFrom()
+	isReceiving := slices.ContainsFunc(c.env.Brokers, func(b *view.Broker) bool {
+		return b.Address == address && c.env.isSendingLongResponse(b)
+	})
+	if isReceiving && !wait.isReceiving {
+		wait.unblocked = max(wait.unblocked-plans[i].WaitMax, 0)
+	}
+	wait.isReceiving = isReceiving
+	c.waits[consumer] = wait
 }
 
 // partitionOf returns a partition, and in a cluster its leader's high watermark if that is known.
