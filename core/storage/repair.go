@@ -64,6 +64,8 @@ type repair struct {
 	guard  // renewed after the attempt's own changes
 	donors []*donor
 	store  *donor // may be nil
+
+	patched []hole // the patches of the current segment, which are durable but still offline
 }
 
 // Repair makes one attempt to repair the log's corrupt ranges, and returns nil if none is left.
@@ -166,6 +168,7 @@ func (r *repair) patchSegment(t *task.Task, s *logSegment) (failed error) {
 		return err
 	}
 	needsRewrite := false
+	r.patched = nil
 	for _, h := range holes {
 		switch err := r.patchHole(t, s, h); {
 		case errors.Is(err, errStale) || errors.Is(err, errSync):
@@ -175,6 +178,9 @@ func (r *repair) patchSegment(t *task.Task, s *logSegment) (failed error) {
 		case err != nil && (failed == nil || !errors.Is(err, errPartialCopy)):
 			failed = err
 		}
+	}
+	if err := r.bringOnline(t, s, r.patched...); err != nil {
+		return err
 	}
 	if needsRewrite {
 		return errOtherLayout

@@ -39,15 +39,12 @@ type holePatcher struct {
 	isUnplaced  bool // pending.position is unknown, because no donor has an earlier batch
 }
 
-// patchHole writes the batches that the donors have into a hole. Errors: errOtherLayout; errStale;
-// I/O errors; why a batch that may have a copy is still missing.
+// patchHole writes the batches that the donors have into a hole, for bringOnline. Errors:
+// errOtherLayout; errStale; I/O errors; why a batch that may have a copy is still missing.
 func (r *repair) patchHole(t *task.Task, s *logSegment, h hole) (unknown error) {
 	l := r.log
 	if h.isIntact {
-		return r.withFiles(t, func(*task.Task) error {
-			r.markRepaired(s, h.base, h.end, h.newest)
-			return nil
-		})
+		return r.bringOnline(t, s, h)
 	}
 	if len(r.donors) == 0 {
 		return nil
@@ -124,7 +121,7 @@ func (p *holePatcher) skip(t *task.Task, m *donation) error {
 	return nil
 }
 
-// flush writes the pending batches and brings them online.
+// flush writes the pending batches, which stay offline.
 func (p *holePatcher) flush(t *task.Task) error {
 	l, done := p.log, p.pending
 	if len(done.bytes) == 0 {
@@ -146,21 +143,42 @@ func (p *holePatcher) flush(t *task.Task) error {
 			}
 			newest.add(h)
 		}
-		p.markRepaired(p.segment, done.base, done.end, newest)
+		p.patched = append(p.patched, hole{base: done.base, end: done.end, isIntact: true, newest: newest})
+		l.dir.exported, l.lastBlock.trimmedEnd, l.repairer().located = false, 0, nil
+		l.markChanged()
 		p.hole.from = p.pending.position
 		return nil
 	})
 }
 
-// markRepaired brings offsets online that the segment file has durably. Only the next checkpoint
-// records that: if a crash comes first, the next repair finds them intact. Requires: withFiles.
+// bringOnline ends the corruption of holes whose batches the segment file has durably. Only the next
+// checkpoint records that: if a crash or errStale comes first, the next repair finds them intact.
+//
+// It aborts the log's reads and drops the segment's index, whose rebuild reads the whole segment. So
+// it runs once for all patches of a segment, or no such read would complete during the repair.
+func (r *repair) bringOnline(t *task.Task, s *logSegment, holes ...hole) error {
+	if len(holes) == 0 {
+		return nil
+	}
+	return r.withFiles(t, func(*task.Task) error {
+		l := r.log
+		for _, h := range holes {
+			r.markRepaired(s, h.base, h.end, h.newest)
+		}
+		s.index, s.indexSums, s.sealed = nil, indexSums{}, false
+		l.invalidate()
+		r.guard, l.repairer().located = l.guard(), nil
+		return nil
+	})
+}
+
 func (r *repair) markRepaired(s *logSegment, base, end record.Offset, newest newestRecord) {
 	l := r.log
 	l.corrupt = l.corrupt.Without(base, end)
 	for i := l.tail.search(base); i < len(l.tail) && l.tail[i].end <= end; i++ {
 		l.tail[i].lost, l.tail[i].quarantined, l.tail[i].unreadable = false, false, false
 	}
-	// The timestamps and the index may have been computed without these batches.
+	// The timestamps may have been computed without these batches.
 	isNewer := func(timestamp int64, offset record.Offset) bool {
 		return newest.isSet && (newest.timestamp > timestamp || newest.timestamp == timestamp && newest.offset < offset)
 	}
@@ -170,9 +188,6 @@ func (r *repair) markRepaired(s *logSegment, base, end record.Offset, newest new
 	if isNewer(s.syncedMaxTimestamp, s.syncedMaxTimestampOffset) {
 		s.syncedMaxTimestamp, s.syncedMaxTimestampOffset = newest.timestamp, newest.offset
 	}
-	s.index, s.indexSums, s.sealed = nil, indexSums{}, false
-	l.invalidate()
-	r.guard, l.repairer().located = l.guard(), nil
 }
 
 // maxCompactedBytes limits a hole in a compacted log that is patched. Only its total size shows
