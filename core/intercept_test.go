@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"barnabas/core/env"
 	"barnabas/core/task"
@@ -14,7 +15,8 @@ type interceptor struct {
 	sent       map[int16]int // requests by API key
 	hangsDials bool          // dials never complete
 	hungDials  int
-	holds      map[int16]bool // the API keys whose responses wait for release
+	holds      map[int16]bool            // the API keys whose responses wait for release
+	holdsIf    func(request []byte) bool // selects further requests for that; may be nil
 	held       []func()
 }
 
@@ -30,6 +32,7 @@ func (n *node) intercept() *interceptor {
 
 func (i *interceptor) release() {
 	clear(i.holds)
+	i.holdsIf = nil
 	for _, deliver := range i.held {
 		i.node.machine.Do(deliver)
 	}
@@ -53,18 +56,20 @@ func (i *interceptor) Dial(address string, o env.ConnOptions, h env.ConnHandler)
 type interceptedConn struct {
 	env.Conn
 	env.ConnHandler
-	by      *interceptor
-	lastKey int16
+	by         *interceptor
+	lastKey    int16
+	isSelected bool // by holdsIf
 }
 
 func (c *interceptedConn) Send(parts [][]byte, sent func()) {
 	c.lastKey = int16(binary.BigEndian.Uint16(parts[0][4:]))
 	c.by.sent[c.lastKey]++
+	c.isSelected = c.by.holdsIf != nil && c.by.holdsIf(slices.Concat(parts...)[4:])
 	c.Conn.Send(parts, sent)
 }
 
 func (c *interceptedConn) OnFrame(f *env.Frame) {
-	if c.by.holds[c.lastKey] {
+	if c.by.holds[c.lastKey] || c.isSelected && c.by.holdsIf != nil {
 		c.by.held = append(c.by.held, func() { c.ConnHandler.OnFrame(f) })
 		return
 	}

@@ -10,9 +10,11 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/internal/knob"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
+	"barnabas/core/wire"
 	"barnabas/sim/simdisk"
 )
 
@@ -265,31 +267,91 @@ func TestBatchThatTheOtherReplicaHasEvictedIsRepairedFromTheStore(t *testing.T) 
 	}
 }
 
-// Each step of a repair aborts the reads of that log, so the comparison of rule S34 must not need one.
+// Before it fetches, a follower may have to read its log: to set a tail aside (rule S26), or to compare
+// its last batch (rule S34). Neither must wait for the end of a repair.
 func TestFollowerFetchesDuringItsRepair(t *testing.T) {
-	c := newNodes(t, 1, 3)
+	removeAll := func(n *node) { n.removeFiles("data/t-0/") }
+	flipEvery := func(step int) func(*node) {
+		return func(n *node) {
+			for i := 0; i < 390; i += step {
+				n.machine.Disk.Flip("data/t-0/00000000000000000000.log", int64(i*16072+8000))
+			}
+		}
+	}
+	for _, tc := range []struct {
+		name, segmentBytes string
+		damage             func(*node)
+	}{
+		{"a missing segment", "1073741824", removeAll},
+		{"many missing segments", "1048576", removeAll},
+		{"a hole before intact batches", "1073741824", flipEvery(1)},
+		{"many holes", "1073741824", flipEvery(2)},
+	} {
+		for _, hasTail := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, diverging tail %t", tc.name, hasTail), func(t *testing.T) {
+				c := newNodes(t, 1, 3, config.Pair{Name: "log.segment.bytes", Value: tc.segmentBytes})
+				c.expectFetchDuringRepair(tc.damage, hasTail)
+			})
+		}
+	}
+}
+
+func (c *cluster) expectFetchDuringRepair(damage func(*node), hasTail bool) {
+	limits := make(env.Limits, knob.First+len(knob.Rows()))
+	limits[env.LimitWritebackBytes], limits[env.LimitSequentialRead] = 4096, 4096 // one batch per patch
+	limits[knob.First+slices.IndexFunc(knob.Rows(), func(r knob.Row) bool { return r.Name == "scan" })] = 32 << 10
 	for _, n := range c.nodes {
-		n.limits = env.Limits{env.LimitWritebackBytes: 4096, env.LimitSequentialRead: 4096} // one batch per step
+		n.limits = limits
 		n.start()
 	}
 	c.awaitAllReady()
-	c.createAssigned("t", 1, 2, 3)
+	c.createAssigned("t", 2, 1, 3)
 	follower := c.nodes[1]
-	for range 200 {
+	for range 400 {
 		c.produce("t", strings.Repeat("x", 16000))
 	}
+	if hasTail {
+		for _, other := range c.machinesExcept(follower) {
+			c.Network.Block(follower.machine.Node, other.Node)
+		}
+		if code := follower.produceToLeaderAlone("t"); code != protocol.ErrNone {
+			c.t.Fatalf("appending the tail: %v", code)
+		}
+	}
 	c.stop(follower)
-	follower.removeFiles("data/t-0/")
-	c.produceAll("t", 0, 1)
+	damage(follower)
+	if hasTail {
+		for _, other := range c.machinesExcept(follower) {
+			c.Network.Unblock(follower.machine.Node, other.Node)
+		}
+	}
+	c.produceAll("t", 0, 2)
 	for _, n := range []*node{c.nodes[0], c.nodes[2]} { // they forget the checksums of all but their last batch
 		c.stop(n)
 		n.start()
 		c.wait("the broker is ready", func() bool { return n.ready })
 	}
 	end := c.leader("t").log("t").End()
+	follower.setConfig("scrub.bytes.per.second", "1000000000") // finds the flipped bits
+	network, repairRequests := follower.intercept(), 0
+	network.holdsIf = func(request []byte) bool {
+		r, fetch := protocol.NewReader(request, 1<<20), protocol.NewFetchRequest()
+		h, err := protocol.DecodeRequestHeader(r)
+		if err != nil || h.RequestApiKey != protocol.KeyFetch || h.ClientId != protocol.String(wire.ClientFetcher) {
+			return false
+		}
+		fetch.Decode(r, h.RequestApiVersion)
+		if len(fetch.Repair) > 0 {
+			repairRequests++
+		}
+		return len(fetch.Repair) == 0
+	}
 	follower.start()
+	c.wait("the repair is under way", func() bool { return repairRequests > 10 })
+	network.release()
 	c.wait("the follower catches up", func() bool { return follower.ready && follower.log("t").End() == end })
 	if !follower.log("t").IsCorrupt() {
-		t.Errorf("the follower has caught up, but not during its repair; log: %q", follower.logs)
+		c.t.Errorf("the follower has caught up, but not during its repair; log: %q", follower.logs)
 	}
+	c.wait("the repair", func() bool { return !follower.log("t").IsCorrupt() })
 }

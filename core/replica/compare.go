@@ -20,7 +20,7 @@ import (
 // Voters that were restored from a backup can give a leader epoch to a second leader. So a follower
 // compares content in each epoch and on each connection, before it appends or counts (rule S34). Until
 // then it sets NeedsEpochStart, and the leader responds with the checksum of its batch before the fetch
-// offset. Only if that differs or is unknown does the follower read batches.
+// offset. Only if that differs or is unknown does the follower read batches of both logs.
 
 // maxConcurrentComparisons limits the comparisons, and their connections, for each leader broker.
 const maxConcurrentComparisons = 4
@@ -95,6 +95,17 @@ func (p *Partition) rejects(r logmatch.Result, row *protocol.FetchPartitionData)
 	return r.Differs || r.IsCompactedAway && p.predatesRebuild() && lacksCommitted
 }
 
+// skipCorruptBefore returns the start of the corrupt range that precedes the offset, or else the offset.
+// After a rebuild it skips nothing, because rejects must know what the leader has compacted.
+func (p *Partition) skipCorruptBefore(offset record.Offset) record.Offset {
+	for _, r := range p.Log.CorruptRanges() {
+		if r[0] < offset && offset <= r[1] && !p.predatesRebuild() {
+			return r[0]
+		}
+	}
+	return offset
+}
+
 func (p *Partition) setAsideDifference(c *comparison) {
 	from, finding := max(c.EqualEnd, p.Log.Start()), "differ from"
 	if !c.Differs {
@@ -142,7 +153,10 @@ func (w *comparer) run(t *task.Task) {
 
 func (w *comparer) compare(t *task.Task) {
 	c, p, m := w.current, w.current.partition, w.manager
-	result, err := w.readAndCompare(t)
+	log := storage.MatcherOf(p.Log)
+	readOwn := func(t *task.Task, request []byte) ([]byte, error) { return m.directory.ServeRepair(t, request), nil }
+	own, leader := log.ReaderOf(t, readOwn), log.ReaderOf(t, w.send)
+	result, err := logmatch.Compare(own, leader, p.Log.LocalStart(), c.end, p.skipCorruptBefore)
 	if w.isObsolete() {
 		return
 	}
@@ -160,22 +174,6 @@ func (w *comparer) compare(t *task.Task) {
 		w.delay(p, m.after(0))
 	}
 	w.wake.Raise()
-}
-
-// readAndCompare reads the follower's log only if its checksum does not match the leader's batch. Each
-// step of a repair aborts such reads, so the follower would not fetch until its log is whole again.
-func (w *comparer) readAndCompare(t *task.Task) (logmatch.Result, error) {
-	p, end := w.current.partition, w.current.end
-	log := storage.MatcherOf(p.Log)
-	leader := log.ReaderOf(t, w.send)
-	matches, err := logmatch.HasBatch(leader, end, log.Checksum(end))
-	if matches || err != nil {
-		return logmatch.Result{EqualEnd: end}, err
-	}
-	own := log.ReaderOf(t, func(t *task.Task, request []byte) ([]byte, error) {
-		return w.manager.directory.ServeRepair(t, request), nil
-	})
-	return logmatch.Compare(own, leader, p.Log.LocalStart(), end)
 }
 
 func (w *comparer) isObsolete() bool {

@@ -71,7 +71,7 @@ func (m logMatcher) Checksum(end record.Offset) int64 {
 	if crc == 0 || epoch < 0 {
 		return logmatch.UnknownChecksum
 	}
-	return logmatch.Checksum(epoch, crc)
+	return int64(epoch)<<32 | int64(crc)
 }
 
 // crcBefore returns the CRC of the batch that ends at the offset, or 0 if it is not in memory.
@@ -104,7 +104,8 @@ func (m logMatcher) MarkOtherHistory() {
 
 func (m logMatcher) ReaderOf(t *task.Task, send func(*task.Task, []byte) ([]byte, error)) logmatch.Reader {
 	return func(from, end record.Offset) ([]byte, record.Offset, error) {
-		q := repairRequest{partitionKey: partitionKey{m.log.TopicID, m.log.Partition}, from: from, end: end}
+		key := partitionKey{m.log.TopicID, m.log.Partition}
+		q := repairRequest{partitionKey: key, from: from, end: end, isComparison: true}
 		//core:task only the task t uses the reader
 		encoded, err := send(t, q.encode())
 		if err != nil || len(encoded) == 0 { // a release without repair responds with nothing

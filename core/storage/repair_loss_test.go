@@ -329,7 +329,7 @@ func TestOlderReleaseIsNotToldOfALoss(t *testing.T) {
 	for from, want := range map[record.Offset]string{3: errDecidesLoss.Error(), 4: ""} {
 		request := (&repairRequest{partitionKey: partitionKey{topic, 0}, from: from, end: 12}).encode()
 		var response []byte
-		r.runTask(func(t *task.Task) { response = r.directory.ServeRepair(t, request[:len(request)-1]) })
+		r.runTask(func(t *task.Task) { response = r.directory.ServeRepair(t, request[:len(request)-2]) })
 		if m, err := decodeRepairResponse(response); err != nil || m.failure != want {
 			t.Errorf("offset %d: got the failure %q and %v, want %q", from, m.failure, err, want)
 		}

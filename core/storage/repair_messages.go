@@ -19,6 +19,8 @@ type repairRequest struct {
 	// isLegacy means that the request ends before this field, as those of release 0.6 and of
 	// "barnabas cluster verify" do. With isWhole, the donor must then have reached end.
 	isLegacy bool
+	// isComparison means that the requester needs no holeBytes, which cost a scan of the hole.
+	isComparison bool
 }
 
 func (q *repairRequest) encode() []byte {
@@ -29,6 +31,7 @@ func (q *repairRequest) encode() []byte {
 	w.Int64(int64(q.end))
 	w.Bool(q.isWhole)
 	w.Bool(q.isLegacy)
+	w.Bool(q.isComparison)
 	return w.Buffer()
 }
 
@@ -38,6 +41,7 @@ func decodeRepairRequest(p []byte) (q repairRequest, err error) {
 	q.partitionKey = partitionKey{r.UUID(field), r.Int32(field)}
 	q.from, q.end, q.isWhole = record.Offset(r.Int64(field)), record.Offset(r.Int64(field)), r.Bool(field)
 	q.isLegacy = r.Remaining() == 0 || r.Bool(field)
+	q.isComparison = r.Remaining() > 0 && r.Bool(field)
 	return q, r.Err()
 }
 

@@ -73,6 +73,8 @@ func (d *Directory) readForRepair(t *task.Task, q repairRequest) (m repairRespon
 			return m, errEvicted
 		case l.corrupt.At(q.from) != nil && q.isLegacy && l.config.Compact:
 			return m, errDecidesLoss
+		case l.corrupt.At(q.from) != nil && q.isComparison:
+			return repairResponse{next: l.SkipCorruption(q.from)}, nil
 		case l.corrupt.At(q.from) != nil:
 			return l.repairer().describeHole(t, q.from)
 		}

@@ -474,3 +474,19 @@ func TestRepairRejectsABatchThatExtendsIntoTheNextEpoch(t *testing.T) {
 		}
 	}
 }
+
+// A comparison asks for many offsets of a corrupt range, and a scan of its hole can take seconds.
+func TestComparisonSkipsAHoleWithoutReadingIt(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	r.mustOpen()
+	r.addReplica(0, defaultConfig(), numberedBatches(20, 5000, 1))
+	r.runTask(func(s *task.Task) {
+		l, began := r.replica(0), s.Loop().Now()
+		l.markCorrupt(2, 15, "test")
+		_, next, err := MatcherOf(l).ReaderOf(s, r.donors(new(int), 0)[0])(5, 20)
+		if took := s.Loop().Now().Sub(began); next != 15 || err != nil || took > 0 {
+			t.Errorf("got next offset %d, %v after %v, want 15 at once", next, err, took)
+		}
+	})
+}

@@ -23,8 +23,15 @@ type Result struct {
 // Compare compares two logs in [start, end), backward in windows of doubling size. It stops at the
 // first window that has an equal batch and no difference. Equal logs thus cost one batch, and others a
 // small multiple of the suffix that differs. Errors: those of the readers, or an invalid batch.
-func Compare(own, other Reader, start, end record.Offset) (all Result, err error) {
+//
+// skip may lower the end of a window, to omit a corrupt range, which the reads may have just revealed.
+// The windows then start small again, so that the cost does not grow with that range.
+func Compare(own, other Reader, start, end record.Offset, skip func(record.Offset) record.Offset) (all Result, err error) {
 	for to := end; to > start; {
+		if lower := skip(to); lower < to {
+			to, end = lower, lower
+			continue
+		}
 		w := window{from: max(to-max(end-to, 1), start), to: to}
 		if err := w.compare(&cursor{read: own, end: to}, &cursor{read: other, end: to}); err != nil {
 			return Result{}, err
@@ -40,16 +47,6 @@ func Compare(own, other Reader, start, end record.Offset) (all Result, err error
 		to = w.from
 	}
 	return all, nil
-}
-
-// HasBatch reports whether the log has a batch with the checksum that ends at the offset. Errors: as
-// for Compare.
-func HasBatch(log Reader, end record.Offset, checksum int64) (bool, error) {
-	if checksum < 0 {
-		return false, nil
-	}
-	b, err := (&cursor{read: log, end: end}).batchAt(end - 1)
-	return b.Count > 0 && b.end == end && Checksum(b.LeaderEpoch, b.CRC) == checksum, err
 }
 
 // window is the comparison of a range of offsets.

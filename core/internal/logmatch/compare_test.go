@@ -23,6 +23,13 @@ func (l *testLog) read(from, _ record.Offset) ([]byte, record.Offset, error) {
 
 func (l *testLog) end() record.Offset { return record.Offset(len(l.batches)) }
 
+func (l *testLog) skipCorrupt(offset record.Offset) record.Offset {
+	for offset > 0 && l.batches[offset-1] == nil {
+		offset--
+	}
+	return offset
+}
+
 // The states of a batch.
 const (
 	intact = iota
@@ -74,7 +81,7 @@ func TestCompareFindsTheFork(t *testing.T) {
 		for other.end() < own.end() {
 			other.add(size.Draw(t, "size"), "other", intact)
 		}
-		got, err := Compare(own.read, other.read, 0, own.end())
+		got, err := Compare(own.read, other.read, 0, own.end(), own.skipCorrupt)
 		if err != nil || got.Differs != want.Differs || got.EqualEnd != want.EqualEnd {
 			t.Fatalf("got %+v, %v, want %+v", got, err, want)
 		}
@@ -102,9 +109,23 @@ func TestCompareReadsOnlyTheSuffix(t *testing.T) {
 			own.add(10, "own", intact)
 			other.add(10, "other", c.state)
 		}
-		got, err := Compare(own.read, other.read, 0, own.end())
+		got, err := Compare(own.read, other.read, 0, own.end(), own.skipCorrupt)
 		if err != nil || got != c.want || other.reads > c.maxReads {
 			t.Errorf("%+v: got %+v, %v after %d reads", c, got, err, other.reads)
 		}
+	}
+}
+
+func TestCompareReadsOneBatchBeforeACorruptSuffix(t *testing.T) {
+	own, other := &testLog{}, &testLog{}
+	for _, state := range []int{intact, corrupt} {
+		for range 1000 {
+			own.add(10, "common", state)
+			other.add(10, "common", intact)
+		}
+	}
+	got, err := Compare(own.read, other.read, 0, own.end(), own.skipCorrupt)
+	if want := (Result{EqualEnd: 10_000}); err != nil || got != want || other.reads != 1 {
+		t.Errorf("got %+v, %v after %d reads, want %+v after 1", got, err, other.reads, want)
 	}
 }

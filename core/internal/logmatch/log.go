@@ -32,9 +32,6 @@ type Log interface {
 	MarkOtherHistory()
 }
 
-// Checksum returns the checksum of a batch, as in Log.Checksum.
-func Checksum(epoch record.LeaderEpoch, crc uint32) int64 { return int64(epoch)<<32 | int64(crc) }
-
 // Checksums that identify no batch.
 const (
 	UnknownChecksum = -1
