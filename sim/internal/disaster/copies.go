@@ -57,7 +57,7 @@ func (n *node) intactImage(isDurable bool) ledger.Image {
 		original, _ := n.Disk.UncorruptedBytes(file)
 		for b := range ledger.IntactBatches(p) {
 			if batch := p[b.Position:][:b.Size]; !bytes.HasPrefix(original[min(b.Position, len(original)):], batch) {
-				clear(batch)
+				copy(batch, bytes.Repeat([]byte{0xee}, b.Size)) // zeros could restore a batch that it overwrote
 			}
 		}
 		return p, exists
