@@ -27,6 +27,8 @@ var hostileAll = flag.Bool("hostile.all", false, "send the real broker the whole
 // each connection, stay within a memory bound, and keep serving another client.
 func TestRealCorpus(t *testing.T) {
 	t.Parallel()
+	// The broker limits the rate of these lines, so timing decides which of the cases it logs.
+	expectAlarms(t, `WARN closing a connection: produce with acks=0: CORRUPT_MESSAGE`)
 	b := startBroker(t, t.TempDir())
 	good := newClient(t, b, kgo.AllowAutoTopicCreation(), kgo.DefaultProduceTopic("topic"))
 	produce := func() error { return good.ProduceSync(testContext(t), kgo.StringRecord("value")).FirstErr() }
