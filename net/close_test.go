@@ -3,6 +3,7 @@ package net_test
 import (
 	"bytes"
 	"io"
+	stdnet "net"
 	"testing"
 
 	"barnabas/core/env"
@@ -143,4 +144,33 @@ func TestPartlyTakenSendsGoOn(t *testing.T) {
 		}
 	}
 	w.until(t, "all sends being done", func() bool { return done == sends })
+}
+
+// A reset discards the data in the kernel's send buffer too, which a plain close would deliver.
+func TestResetOnCloseDiscardsUnsentData(t *testing.T) {
+	w := newHarness(t, net.Options{})
+	listener, err := stdnet.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	client := &handler{}
+	w.do(func() {
+		options := env.ConnOptions{FrameBytesMax: 1, FramesHeldMax: 1, ResetOnClose: true}
+		w.network.Dial(listener.Addr().String(), options, client).Then(func(c env.Conn, _ error) { client.conn = c })
+	})
+	w.until(t, "the connection", func() bool { return client.conn != nil })
+	server, err := listener.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	w.do(func() {
+		client.conn.Send([][]byte{make([]byte, 32<<20)}, nil)
+		client.conn.Close()
+	})
+	w.until(t, "the close", func() bool { return client.closed == 1 })
+	if n, err := io.Copy(io.Discard, server); err == nil {
+		t.Errorf("got %d bytes and the end of the stream, want a reset", n)
+	}
 }

@@ -20,6 +20,7 @@ type conn struct {
 	local, remote string
 	peer          string
 	isAccepted    bool  // accepted by a listener rather than dialed
+	resetsOnClose bool  // see env.ConnOptions
 	slot          *slot // an accepted connection's share of the connection limits
 	progress      readProgress
 	reader        reader
@@ -68,9 +69,12 @@ func (o outgoing) size() (bytes int) {
 // connection.
 func (n *Network) newConn(socket *stdnet.TCPConn, options env.ConnOptions, dialled string) (*conn, error) {
 	c := &conn{
-		network: n, id: n.ids.Add(1), options: options, isAccepted: dialled == "",
+		network: n, id: n.ids.Add(1), options: options, isAccepted: dialled == "", resetsOnClose: options.ResetOnClose,
 		local: socket.LocalAddr().String(), remote: socket.RemoteAddr().String(),
 		readStopped: make(chan struct{}), closable: make(chan struct{}),
+	}
+	if c.resetsOnClose {
+		_ = socket.SetLinger(0) // it fails only on a connection that has ended
 	}
 	if err := c.initTransport(socket, dialled); err != nil {
 		_ = socket.Close()
@@ -146,14 +150,17 @@ func (c *conn) markDirty() {
 }
 
 // outputDone half-closes a closing connection once its output is flushed, and gives the peer time
-// to read it. A full close with unread input would reset the connection and discard that output.
+// to read it. A full close with unread input would reset the connection and discard that output,
+// which only resetsOnClose asks for.
 func (c *conn) outputDone() {
 	c.stopReading()
-	c.transport.closeWrite()
+	if !c.resetsOnClose {
+		c.transport.closeWrite()
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.lingering = true
-	_ = c.transport.SetReadDeadline(lingerDeadline())
+	_ = c.transport.SetReadDeadline(c.lingerDeadline())
 	c.postClose()
 }
 
@@ -199,7 +206,7 @@ func (c *conn) readerEnded(err error) {
 		c.cause = err
 	}
 	if c.writing {
-		_ = c.transport.SetWriteDeadline(lingerDeadline())
+		_ = c.transport.SetWriteDeadline(c.lingerDeadline())
 		return // the writer posts the close
 	}
 	c.postClose()
@@ -241,7 +248,7 @@ func (e *closeEvent) Happen() {
 	c.mu.Lock()
 	if c.writing { // the writer still owns data from an earlier step
 		c.closePosted = false
-		_ = c.transport.SetWriteDeadline(lingerDeadline())
+		_ = c.transport.SetWriteDeadline(c.lingerDeadline())
 		c.mu.Unlock()
 		return
 	}
@@ -326,4 +333,10 @@ func (r *inFlightLimit) wait(gone chan struct{}) bool {
 	return true
 }
 
-func lingerDeadline() time.Time { return time.Now().Add(lingerTimeout) }
+// lingerDeadline returns when a closing connection stops waiting for its peer.
+func (c *conn) lingerDeadline() time.Time {
+	if c.resetsOnClose {
+		return time.Unix(1, 0)
+	}
+	return time.Now().Add(lingerTimeout)
+}

@@ -201,7 +201,7 @@ func (e *tlsTransport) writeAll(buffers stdnet.Buffers) error {
 func (e *tlsTransport) closeWrite() {
 	e.conn.network.group.Go(func() {
 		_ = e.tls.CloseWrite()
-		_ = e.SetWriteDeadline(lingerDeadline())
+		_ = e.SetWriteDeadline(e.conn.lingerDeadline())
 		_ = e.socket.flush()
 		e.socket.plain.closeWrite()
 	})

@@ -143,7 +143,7 @@ func (c *conn) flushClose() {
 	case !first:
 	case writing:
 		c.stopReading()
-		_ = c.transport.SetWriteDeadline(lingerDeadline())
+		_ = c.transport.SetWriteDeadline(c.lingerDeadline())
 	default:
 		c.outputDone()
 	}

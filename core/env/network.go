@@ -32,6 +32,10 @@ type ConnOptions struct {
 	// Listener names the listener whose TLS config applies: the local one for accepted connections,
 	// or the remote one for dialed connections. "" means no encryption.
 	Listener string
+	// ResetOnClose makes Close, or the end of the process, reset the connection and discard the data
+	// that has not reached the peer. The kernel would otherwise retransmit it for minutes. Allow does
+	// not change it.
+	ResetOnClose bool
 }
 
 // Inspect preprocesses one frame off the loop (rule T6). It must not read shared state, retain the
@@ -81,7 +85,8 @@ type Conn interface {
 	// and FramesHeldMax allows no more.
 	Allow(options ConnOptions)
 	// Close closes the connection after flushing queued data, for which the peer gets a few
-	// seconds. No more frames are delivered. OnClose is called as for any other close.
+	// seconds, unless ResetOnClose is set. No more frames are delivered. OnClose is called as for any
+	// other close.
 	Close()
 }
 

@@ -85,9 +85,10 @@ const FetchResponseBytesMax = math.MaxInt32
 
 // NewPeer returns a peer that is not connected yet.
 func NewPeer(e env.Env, address, clientID string, frameBytesMax int) *Peer {
+	_, isNode := e.Network.(*clusterNetwork)
 	p := &Peer{
 		env: e, address: address, clientID: clientID, node: anyNode,
-		options: env.ConnOptions{FrameBytesMax: frameBytesMax, FramesHeldMax: 16},
+		options: env.ConnOptions{FrameBytesMax: frameBytesMax, FramesHeldMax: 16, ResetOnClose: isNode},
 	}
 	p.onTimeout = func() {
 		p.isDialOverdue = true
