@@ -153,6 +153,12 @@ func (w *writer) network(f *simnet.Faults) {
 	if f.WindowBytes != 0 {
 		words = append(words, "window", f.WindowBytes)
 	}
+	if f.PathLossPercent != 0 {
+		words = append(words, "path-loss-percent", f.PathLossPercent)
+	}
+	if f.ProxyPercent != 0 {
+		words = append(words, "proxy-percent", f.ProxyPercent)
+	}
 	w.line(words...)
 }
 

@@ -81,7 +81,7 @@ func (e *connEnd) read(c *chunk) bool {
 	last := c.fin
 	e.recycle(c)
 	if last && !e.closed {
-		e.fail(e.endCause())
+		e.onFIN()
 	}
 	return true
 }
@@ -121,6 +121,9 @@ func (e *connEnd) releaseFrame(f *env.Frame) {
 	n.frames.Give(f)
 	e.heldFrames--
 	e.endpoint.heldFrames--
+	if e.isHalfClosed && e.heldFrames == 0 && !e.closed && !e.endpoint.dead {
+		e.scheduleClose(n.now().Add(localDelay), env.ErrClosed)
+	}
 	if len(e.backlog) > 0 && !e.resuming && !e.endpoint.dead {
 		e.resuming = true
 		e.host.node.Deliver(n.now().Add(localDelay), kernel.KindBytes, false, e.number, (*resumeEvent)(e))

@@ -30,7 +30,7 @@ func (e *connEnd) key() uint64 { return e.number }
 
 // pump transmits as much queued data as the flow control window allows.
 func (e *connEnd) pump() {
-	if e.closed || e.endpoint.dead {
+	if e.closed || e.isStreamEnded || e.endpoint.dead {
 		return
 	}
 	n, done := e.host.network, 0
@@ -81,24 +81,6 @@ func (e *connEnd) trackLongTransfer() {
 	}
 }
 
-// pumpClose sends the FIN once the queue is empty, and times out if the peer does not read.
-func (e *connEnd) pumpClose() {
-	n := e.host.network
-	if e.queuedBytes == 0 {
-		e.sendFIN()
-		e.scheduleClose(n.now().Add(localDelay), nil)
-		return
-	}
-	if !e.lingering {
-		e.lingering = true
-		n.kernel.At(n.now().Add(lingerTimeout), func() {
-			if !e.finSent && !e.closed && !e.endpoint.dead {
-				e.reset()
-			}
-		})
-	}
-}
-
 // chunkSize chooses how many of size bytes to send as one chunk (N8).
 func (e *connEnd) chunkSize(size int) int {
 	n := e.host.network
@@ -145,7 +127,7 @@ func (e *connEnd) mergeable(t *chunk, size int) bool {
 	n := e.host.network
 	l := n.link(e.host, e.peer.host)
 	if n.faults.ChunkPercent == 0 || len(t.bytes)+size > cap(t.bytes) ||
-		e.peer.endpoint.dead || l.blocked > 0 || len(e.stalled) > 0 {
+		e.peer.isGone() || l.blocked > 0 || len(e.stalled) > 0 {
 		return false
 	}
 	return t.arrival > n.now().Add(l.minDelay) && percentChance(n.kernel.Random.Uint64(streamSplit, e.key(), e.chunksSent, uint64(e.bytesSent)),
@@ -206,56 +188,38 @@ func (c *chunk) copy(parts [][]byte, skip, size int) {
 	}
 }
 
-// transmit puts a chunk in flight, unless the link is blocked or the chunk is lost.
+// transmit puts a chunk in flight, unless it is lost or must wait for a lost one.
 func (e *connEnd) transmit(c *chunk) {
 	n := e.host.network
 	c.from, c.to = e, e.peer
 	e.chunksSent++
 	l := n.link(e.host, e.peer.host)
-	if l.blocked > 0 || len(e.stalled) > 0 {
-		n.reportBlocked(e.host, e.peer.host)
-		if len(e.stalled) == 0 {
-			l.waiting = append(l.waiting, e)
+	if len(e.stalled) > 0 {
+		if l.blocked > 0 {
+			n.reportBlocked(e.host, e.peer.host)
 		}
 		e.stalled = append(e.stalled, c)
 		return
 	}
-	when := n.now().Add(n.delay(l, n.kernel.Random.Uint64(streamDelay, e.key(), e.chunksSent)))
-	if n.faults.LossIn > 0 {
-		lost, stall := e.maybeLose()
-		if lost {
-			e.tail = nil // later data must not be merged into a chunk before the gap
-			return
-		}
-		when = when.Add(stall)
-		if stall > 0 {
-			n.reportDelay(e.host, e.peer.host, Lost, when.Sub(n.now()))
-		}
+	if l.blocked > 0 {
+		e.stall(c, 1)
+		return
 	}
-	e.scheduleArrival(c, when)
-}
-
-// maybeLose decides whether a chunk is lost (N2). A lost chunk is either retransmitted and arrives
-// late, or the connection is reset.
-func (e *connEnd) maybeLose() (lost bool, stall time.Duration) {
-	n := e.host.network
-	random := n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent)
-	if random%n.faults.LossIn != 0 {
-		return false, 0
-	}
-	n.countFault("N2")
-	random = n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent, 1)
-	if random&1 == 0 {
+	switch losses, isReset := e.randomLosses(); {
+	case isReset:
 		n.reportDelay(e.host, e.peer.host, Lost, 0)
+		e.tail = nil // later data must not be merged into a chunk before the gap
 		e.reset()
-		return true, 0
+	case losses > 0:
+		e.stall(c, losses)
+	default:
+		e.scheduleArrival(c, n.now().Add(n.delay(l, n.kernel.Random.Uint64(streamDelay, e.key(), e.chunksSent))))
 	}
-	return false, stallMin + randomDuration(random>>1, stallSpread)
 }
 
 // scheduleArrival schedules the chunk's delivery to the peer, after all earlier chunks.
 func (e *connEnd) scheduleArrival(c *chunk, when task.Instant) {
-	if e.peer.endpoint.dead {
+	if e.peer.isGone() {
 		e.noticePeerDeath()
 		return
 	}
@@ -274,24 +238,6 @@ func (e *connEnd) scheduleArrival(c *chunk, when task.Instant) {
 		e.tail = nil
 	}
 	e.peer.host.node.Deliver(when, kind, false, payload, c)
-}
-
-// retransmit sends the chunks that a Block held back. The sender may have closed the connection or
-// died in the meantime.
-func (e *connEnd) retransmit() {
-	n := e.host.network
-	stalled := e.stalled
-	e.stalled = nil
-	l := n.link(e.host, e.peer.host)
-	for i, c := range stalled {
-		random := n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent, 2)
-		wait := n.delay(l, random)
-		if i == 0 {
-			wait += randomDuration(random, time.Second) // retransmission timeout
-			n.reportDelay(e.host, e.peer.host, Lost, wait)
-		}
-		e.scheduleArrival(c, n.now().Add(wait))
-	}
 }
 
 // randomDuration maps a random number to a duration below d.

@@ -16,7 +16,7 @@ const (
 	Lost                     // packet loss: the message is retransmitted, or the connection is reset
 	Slow                     // a slow reader, or a window that Faults.WindowBytes has lowered
 	Long                     // like Slow, and the connection has been busy for longer than LongAfter
-	Unreachable              // a dial on a blocked link, which hangs until it times out
+	Unreachable              // a dial on a blocked link, which hangs until its next SYN or its timeout
 )
 
 // LongAfter is how long a slow connection must be busy without a break to count as a long transfer.

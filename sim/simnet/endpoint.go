@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
@@ -137,7 +138,13 @@ type dialAttempt struct {
 	options  env.ConnOptions
 	handler  env.ConnHandler
 	pending  *task.Pending[env.Conn]
+	deadline task.Instant
+	retries  []time.Duration // the rest of an element of synRetries
 }
+
+// synRetries are the times between a dial's SYNs, in seconds: those of Linux before and since 6.5, and
+// none for a dial whose later SYNs are all lost.
+var synRetries = [][]time.Duration{{1, 2, 4}, {1, 1, 1, 1, 1, 2}, nil}
 
 // Dial connects to a port of the node with the given host name.
 func (p *endpoint) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
@@ -163,6 +170,8 @@ func (p *endpoint) Dial(address string, options env.ConnOptions, handler env.Con
 		d.fail(n.now().Add(defaultMinDelay), fmt.Errorf("dial %s: no such host", address))
 		return d.pending
 	}
+	d.deadline = n.now().Add(n.DialTimeout)
+	d.retries = synRetries[n.kernel.Random.Below(uint64(len(synRetries)), streamDial, d.number, 2)]
 	d.sendSYN(cmp.Or(n.link(p.host, to).redirect, to))
 	return d.pending
 }
@@ -192,8 +201,7 @@ func (d *dialAttempt) sendSYN(to *host) {
 		}
 		if n.link(from, to).blocked > 0 || n.link(to, from).blocked > 0 {
 			n.reportBlocked(from, to)
-			n.reportDelay(from, to, Unreachable, began.Add(n.DialTimeout).Sub(n.now()))
-			d.fail(began.Add(n.DialTimeout), fmt.Errorf("%w: %s", env.ErrNoResponse, d.address))
+			d.retrySYN(to, began)
 			return
 		}
 		back := n.now().Add(n.delay(n.link(to, from), n.kernel.Random.Uint64(streamDial, d.number, 1)))
@@ -204,6 +212,22 @@ func (d *dialAttempt) sendSYN(to *host) {
 		}
 		d.connect(listener, back)
 	})
+}
+
+// retrySYN follows a SYN that was sent at the given time, and lost.
+func (d *dialAttempt) retrySYN(to *host, sent task.Instant) {
+	from := d.endpoint.host
+	n := from.network
+	if len(d.retries) > 0 {
+		if next := max(sent.Add(d.retries[0]*time.Second), n.now()); next < d.deadline {
+			d.retries = d.retries[1:]
+			n.reportDelay(from, to, Unreachable, next.Sub(n.now()))
+			n.kernel.At(next, func() { d.sendSYN(to) })
+			return
+		}
+	}
+	n.reportDelay(from, to, Unreachable, d.deadline.Sub(n.now()))
+	d.fail(max(d.deadline, n.now()), fmt.Errorf("%w: %s", env.ErrNoResponse, d.address))
 }
 
 // connect creates both ends. The accepting side learns of the connection immediately, and the

@@ -58,9 +58,19 @@ func TestCloseGivesUpOnAPeerThatDoesNotRead(t *testing.T) {
 	if w.runUntil(time.Second, func() bool { return client.closed > 0 }) {
 		t.Error("closed before the queued data was transmitted")
 	}
-	if !w.runUntil(10*time.Second, func() bool { return client.closed > 0 && server.closed > 0 }) {
+	if !w.runUntil(10*time.Second, func() bool { return client.closed > 0 }) {
 		t.Fatal("never closed")
 	}
+	w.do(0, func() { // the data that the kernel has accepted still arrives
+		server.hold = false
+		for _, f := range server.held {
+			f.Release()
+		}
+	})
+	if !w.runUntil(time.Second, func() bool { return server.closed > 0 }) || len(server.got) <= len(server.held) {
+		t.Fatalf("the reader got %d frames and %d closes", len(server.got), server.closed)
+	}
+	checkPrefix(t, server.got, 10_000)
 	if sent != 100 || client.err != nil || !errors.Is(server.err, env.ErrClosed) {
 		t.Errorf("%d sends completed; close causes %v and %v", sent, client.err, server.err)
 	}
@@ -185,7 +195,7 @@ func checkPrefix(t *testing.T, got [][]byte, size int) {
 // the first gap may arrive.
 func TestNothingArrivesAfterAGap(t *testing.T) {
 	cut := 0
-	for seed := range uint64(100) {
+	for seed := range uint64(150) { // half of the first losses are retransmitted, and hold back the rest
 		w := newTestNetwork(seed, 2)
 		server, client := w.connectPair(t)
 		w.net.SetFaults(simnet.Faults{LossIn: 3, DelayMean: 30 * time.Millisecond})
@@ -271,7 +281,7 @@ func TestBlockStallsAndUnblockGoesOn(t *testing.T) {
 		t.Errorf("the dial gave up after %v", took)
 	}
 	w.net.Unblock(w.nodes[1], w.nodes[0])
-	if !w.runUntil(5*time.Second, func() bool { return server.closed == 1 }) {
+	if !w.runUntil(w.kernel.Now().Sub(0), func() bool { return server.closed == 1 }) {
 		t.Fatal("the close did not arrive after Unblock")
 	}
 	if len(server.got) != 5 {

@@ -2,7 +2,8 @@
 //
 // It behaves like TCP as far as Kafka clients and brokers can tell. Bytes on a connection arrive in
 // order or not at all, in chunks of any size. Connections are independent of each other. The send
-// buffer fills up if the peer does not read. One end may learn late, or only by sending, that the
+// buffer fills up if the peer does not read. Lost data is retransmitted with exponential backoff, also
+// after its sender has closed the socket or died. One end may learn late, or only by sending, that the
 // other is gone.
 //
 //	Send -> Flush (end of step) -> chunk -> delay -> Node.Deliver -> splitter -> frames -> handler
@@ -62,12 +63,20 @@ type Faults struct {
 	// SlowPercent is the percentage of connection directions that have a slow reader (N8).
 	SlowPercent uint64
 	// HalfOpenPercent is the percentage of connections to a dead process that stay half-open until
-	// the survivor sends, or for up to HalfOpenMax (N8). A zero HalfOpenMax means one minute.
+	// the survivor sends, or for up to HalfOpenMax (N8). A zero HalfOpenMax means one minute. As many
+	// connections that their client has closed stay open for the responses that it has asked for.
 	HalfOpenPercent uint64
 	HalfOpenMax     time.Duration
 	// WindowBytes limits the data sent but not yet read, per direction of a connection. Zero means
 	// 256 KiB.
 	WindowBytes int
+	// PathLossPercent is the percentage of streams between servers whose route drops all packets for some
+	// seconds, while other connections work (N2). The streams are chosen again every two seconds. Unlike
+	// LossIn, it strikes a quiet connection as often as a busy one.
+	PathLossPercent uint64
+	// ProxyPercent is the percentage of connections that pass a proxy, as in a service mesh. The proxy
+	// accepts all data, and delivers it even if the sender then resets the connection.
+	ProxyPercent uint64
 }
 
 const (
@@ -77,8 +86,6 @@ const (
 	tailFactor       = 50
 	halfOpenMax      = time.Minute
 	halfOpenMin      = time.Second
-	stallMin         = 200 * time.Millisecond // a retransmission
-	stallSpread      = 3 * time.Second
 	lingerTimeout    = 3 * time.Second // as in package net
 	dialTimeout      = 10 * time.Second
 	windowBytes      = 256 << 10
@@ -153,7 +160,7 @@ func (n *Network) SetFaults(f Faults) {
 			continue
 		}
 		for _, e := range p.conns {
-			if e.peer.endpoint.dead {
+			if e.peer.isGone() {
 				e.noticePeerDeath()
 			}
 		}
@@ -239,8 +246,8 @@ func (n *Network) Flush(node *kernel.Node) {
 }
 
 // ProcessDied simulates the death of the node's current process. Its further calls have no effect,
-// its listeners close, and its peers find out eventually. Some data in flight is lost. Call
-// ProcessDied before Node.Kill.
+// its listeners close, and its peers find out eventually. Some data in flight is lost, and some is
+// retransmitted long afterwards. Call ProcessDied before Node.Kill.
 func (n *Network) ProcessDied(node *kernel.Node) {
 	p := n.hostFor(node)
 	if p.endpoint == nil || p.endpoint.dead {
@@ -248,7 +255,7 @@ func (n *Network) ProcessDied(node *kernel.Node) {
 	}
 	p.endpoint.dead = true
 	for _, e := range p.conns {
-		e.peer.onPeerDied()
+		e.onProcessDied()
 	}
 	clear(p.dirty)
 	p.endpoint.abandoned = p.conns
@@ -259,7 +266,8 @@ func (n *Network) ProcessDied(node *kernel.Node) {
 // nest.
 func (n *Network) Block(from, to *kernel.Node) { n.link(n.hostFor(from), n.hostFor(to)).blocked++ }
 
-// Unblock undoes one Block. Held-back data is retransmitted.
+// Unblock undoes one Block. Held-back data leaves at its connection's next retransmission, which can
+// be as far ahead as the Block was long.
 func (n *Network) Unblock(from, to *kernel.Node) {
 	p, q := n.hostFor(from), n.hostFor(to)
 	l := n.link(p, q)
@@ -270,7 +278,7 @@ func (n *Network) Unblock(from, to *kernel.Node) {
 	waiting := l.waiting
 	l.waiting = nil
 	for _, e := range waiting {
-		e.retransmit()
+		e.awaitRetransmission()
 	}
 }
 

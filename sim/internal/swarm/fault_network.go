@@ -23,6 +23,12 @@ func (g *generator) genNetworkFaults() {
 		f.ChunkPercent, f.SlowPercent = n.below(100), n.below(20)
 		f.HalfOpenPercent, f.HalfOpenMax = n.below(100), n.between(time.Second, 8*time.Second)
 	}
+	if g.Brokers() > 1 && n.oneIn(2) {
+		f.ProxyPercent = 100
+	}
+	if g.Brokers() > 1 && n.oneIn(4) {
+		f.PathLossPercent = 2 + n.below(10)
+	}
 }
 
 // genClientPartitions partitions the broker from its clients, in one or both directions, in some
