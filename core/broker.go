@@ -116,6 +116,7 @@ func Open(e env.Env, o Options) *Broker {
 		startedAt: e.Loop.Now(),
 	}
 	b.clientState = b.newClientStateBudget()
+	b.fenceAbandonedRequests()
 	b.env, b.controllerEnv = wire.WithClusterID(b.env, b.clusterID), wire.WithClusterID(b.controllerEnv, b.clusterID)
 	b.sessions.init(b)
 	b.auditLog = &auditLog{env: e}

@@ -92,6 +92,8 @@ func (q *controllerCall) attempt() {
 		isLocal = true
 	}
 	switch {
+	case q.origin != nil && q.origin.Closed(): // the client may have retried elsewhere (rule T11)
+		q.done(q.spec.Reject(q.message, q.lastErr))
 	case isLocal:
 		if q.origin == nil {
 			q.spec.Decide(localController{b}, security.Principal{}, q.message, q.done)
@@ -232,6 +234,7 @@ func (b *Broker) controllerPeer(address string, channel int) *wire.Peer {
 type retiredPeer struct {
 	*wire.Peer
 	address string
+	channel int
 	idleAt  task.Instant // all its requests have ended by then
 }
 
@@ -243,7 +246,7 @@ func (b *Broker) retireControllerPeers(address string) {
 	for i := range b.controllerPeers {
 		if p, ok := b.controllerPeers[i].Get(address); ok {
 			b.controllerPeers[i].Delete(address)
-			b.retiredPeers = append(b.retiredPeers, retiredPeer{p, address, now.Add(controllerRequestTimeout)})
+			b.retiredPeers = append(b.retiredPeers, retiredPeer{p, address, i, now.Add(controllerRequestTimeout)})
 			p.Retire()
 		}
 	}

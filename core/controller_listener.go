@@ -109,6 +109,7 @@ func (b *Broker) handleControllerRequest(r *wire.Request) {
 	if api.ServeControllerLoggers(b.options.Log, b.self, b.guard, r) {
 		return
 	}
+	predatesEpoch := r.Predates(int64(b.quorum.Epoch())) // unwrapping replaces the header
 	if _, ok := r.Message.(*protocol.EnvelopeRequest); ok && !b.unwrapEnvelope(r) {
 		return
 	}
@@ -126,7 +127,7 @@ func (b *Broker) handleControllerRequest(r *wire.Request) {
 	switch {
 	case row == nil || row.DecidedBy != api.ByController:
 		r.CloseConnection(errNotForControllers)
-	case !b.quorum.IsLeader():
+	case !b.quorum.IsLeader() || predatesEpoch:
 		row.Respond(r, row.Reject(r.Message, protocol.ErrNotController))
 	default:
 		if m, ok := r.Message.(*protocol.BrokerHeartbeatRequest); ok {

@@ -175,6 +175,7 @@ func (h *brokerHealth) update() {
 	// requests of every kind, and tells their clients that the outcome is unknown.
 	if h.state.IsWorseThan(old) {
 		b.server.DisconnectAll()
+		b.abandonForwardedRequests()
 	}
 }
 

@@ -163,7 +163,26 @@ func (h *Handlers) shareStateSpec(key int16) Spec {
 
 // serveShareState serves a share state request from the coordinators on this broker.
 func (h *Handlers) serveShareState(r *wire.Request, m protocol.Message) {
-	h.shareCoordinator.forEachCall(r, m, h.shareCoordinator.execute, func(response protocol.Message) { r.Respond(response, nil) })
+	s := h.shareCoordinator
+	execute := func(form stateAPI, c *stateCall, reply func(stateReply)) {
+		if s.predatesLeadership(r, c.key) {
+			reply(stateReply{err: protocol.ErrNotCoordinator})
+			return
+		}
+		s.execute(form, c, reply)
+	}
+	s.forEachCall(r, m, execute, func(response protocol.Message) { r.Respond(response, nil) })
+}
+
+// predatesLeadership reports whether r was sent before this broker last became the coordinator of the
+// key (rule T11).
+func (s *shareCoordinator) predatesLeadership(r *wire.Request, key share.Key) bool {
+	topic := s.handlers.image().Topics.At(shareStateTopic)
+	if topic == nil {
+		return false
+	}
+	p := s.handlers.replicas.Find(topic.ID, PartitionOf(key.String(), topic.Partitions.Len()))
+	return p != nil && r.Predates(int64(p.LeaderSince()))
 }
 
 func rejectShareState(m protocol.Message, err error) protocol.Message {

@@ -32,12 +32,12 @@ func (h *Handlers) writeTxnMarkers(r *wire.Request, m *protocol.WriteTxnMarkersR
 		}
 	}
 	partial := h.newPartialResponse(r, count, func() { r.Respond(response, nil) })
-	isAbandoned := func() bool { return partial.isSent || r.Closed() }
+	origin := &markerOrigin{r, partial}
 	for i, marker := range response.Markers {
 		for _, topic := range marker.Topics {
 			for k := range topic.Partitions {
 				cell := &topic.Partitions[k]
-				h.writeMarker(&m.Markers[i], topic.Name, cell.PartitionIndex, isAbandoned, func(err error) {
+				h.writeMarker(&m.Markers[i], topic.Name, cell.PartitionIndex, origin, func(err error) {
 					partial.finish(func() { cell.ErrorCode, _ = errorCode(err) })
 				})
 			}
@@ -62,13 +62,22 @@ func rejectWriteTxnMarkers(m *protocol.WriteTxnMarkersRequest, err error) *proto
 	return response
 }
 
-// writeMarker appends a marker to one partition, and calls done when it is committed. isAbandoned, if
-// not nil, reports that the sender no longer waits. A marker that has waited for journal space is then
-// dropped, because its repetition may have overtaken it and the next transaction may have begun.
-func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, index int32, isAbandoned func() bool, done func(error)) {
+// markerOrigin is the request that a marker has arrived in.
+type markerOrigin struct {
+	request  *wire.Request
+	response *partialResponse
+}
+
+// writeMarker appends a marker to one partition, and calls done when it is committed. origin is nil for
+// a marker of this broker's coordinator. A marker that its sender may have abandoned is dropped, because
+// its retry may have overtaken it and the next transaction may have begun (rule T11).
+func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, index int32, origin *markerOrigin, done func(error)) {
 	p, err := h.findReplica(nil, OperationClusterAction, topic, protocol.UUID{}, index)
 	if err == nil {
 		err = p.CheckLeader(-1)
+	}
+	if err == nil && origin != nil && origin.request.Predates(int64(p.LeaderSince())) {
+		err = protocol.ErrNotLeaderOrFollower
 	}
 	if err != nil {
 		done(err)
@@ -93,11 +102,11 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 	switch {
 	case errors.Is(err, storage.ErrBusy):
 		p.AwaitJournalSpace(func() {
-			if isAbandoned != nil && isAbandoned() {
+			if origin != nil && (origin.response.isSent || origin.request.Closed()) {
 				done(errUnfinished)
 				return
 			}
-			h.writeMarker(m, topic, index, isAbandoned, done)
+			h.writeMarker(m, topic, index, origin, done)
 		})
 	case err != nil:
 		done(err)

@@ -10,6 +10,9 @@ type RequestHeader struct {
 	ClientId          NullString // nullable
 	ClusterId         string     // 2+, tag 50
 	Recipient         string     // 2+, tag 51
+	Connections       string     // 2+, tag 52
+	ExpiresMs         int64      // 2+, tag 53
+	Leadership        int64      // 2+, tag 54
 }
 
 // NewRequestHeader returns a value with Kafka's defaults.
@@ -48,6 +51,15 @@ func (m *RequestHeader) Encode(w *Writer, version int16) {
 		if m.Recipient != "" {
 			tags++
 		}
+		if m.Connections != "" {
+			tags++
+		}
+		if m.ExpiresMs != 0 {
+			tags++
+		}
+		if m.Leadership != 0 {
+			tags++
+		}
 		w.Uvarint(tags)
 		if m.ClusterId != "" {
 			start := w.beginTag(50)
@@ -57,6 +69,21 @@ func (m *RequestHeader) Encode(w *Writer, version int16) {
 		if m.Recipient != "" {
 			start := w.beginTag(51)
 			w.String(flexible, m.Recipient, "RequestHeader.Recipient")
+			w.endTag(start)
+		}
+		if m.Connections != "" {
+			start := w.beginTag(52)
+			w.String(flexible, m.Connections, "RequestHeader.Connections")
+			w.endTag(start)
+		}
+		if m.ExpiresMs != 0 {
+			start := w.beginTag(53)
+			w.Int64(m.ExpiresMs)
+			w.endTag(start)
+		}
+		if m.Leadership != 0 {
+			start := w.beginTag(54)
+			w.Int64(m.Leadership)
 			w.endTag(start)
 		}
 	}
@@ -84,6 +111,15 @@ func (m *RequestHeader) Decode(r *Reader, version int16) {
 			case tag == 51:
 				m.Recipient = r.String(flexible, "RequestHeader.Recipient")
 				r.leaveTag(outer, "RequestHeader.Recipient")
+			case tag == 52:
+				m.Connections = r.String(flexible, "RequestHeader.Connections")
+				r.leaveTag(outer, "RequestHeader.Connections")
+			case tag == 53:
+				m.ExpiresMs = r.Int64("RequestHeader.ExpiresMs")
+				r.leaveTag(outer, "RequestHeader.ExpiresMs")
+			case tag == 54:
+				m.Leadership = r.Int64("RequestHeader.Leadership")
+				r.leaveTag(outer, "RequestHeader.Leadership")
 			default:
 				r.skipTag(outer)
 			}

@@ -11,6 +11,7 @@ import (
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
+	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -87,6 +88,7 @@ type Manager struct {
 	afterNotify    []func()                                   // callbacks to run when it has finished
 	deleting       ordered.Map[storage.LogNumber, *Partition] // partitions that may have DeleteRecords waits
 	stopped        bool
+	metadataEnd    record.Offset                 // as of the last ApplyChanges
 	traffic        ordered.Map[string, *Traffic] // by topic name and ID
 	changeLog      changeLog
 	isrChanges     isrChanges
@@ -204,6 +206,7 @@ func (m *Manager) ApplyChanges(image *metadata.Image, changes []metadata.Change)
 	if m.stopped {
 		return
 	}
+	m.metadataEnd = image.End
 	for _, c := range changes {
 		t := image.Topic(c.Topic)
 		if t == nil {

@@ -64,6 +64,7 @@ type Partition struct {
 	leader             int32
 	epoch              record.LeaderEpoch
 	epochStart         record.Offset // the log end offset when this broker became leader
+	leaderSince        record.Offset // the end of the metadata that made this broker the leader
 	deletedBelow       record.Offset // leader only: a log start offset that DeleteRecords may have confirmed
 	diskFull           bool          // follower only: the last append failed because the disk is full
 	isr                []int32
@@ -110,6 +111,9 @@ func (p *Partition) LastStableOffset() record.Offset { return p.Log.LastStableOf
 // EpochStart returns the start offset of the current leader epoch. Until the high watermark reaches
 // it, the true high watermark may be unknown.
 func (p *Partition) EpochStart() record.Offset { return p.epochStart }
+
+// LeaderSince returns a metadata offset at which this broker led the partition in its current epoch.
+func (p *Partition) LeaderSince() record.Offset { return p.leaderSince }
 
 // CheckLeader checks that this broker is the leader in the client's epoch (-1 matches any). Errors:
 // NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH.
@@ -456,7 +460,7 @@ func (p *Partition) becomeLeader() {
 	if mutant.On(mutant.LeaderTruncates) && p.highWatermark > p.Log.Start() {
 		p.highWatermark = p.Log.Truncate(p.highWatermark)
 	}
-	p.role = roleLeader
+	p.role, p.leaderSince = roleLeader, p.manager.metadataEnd
 	p.epochStart, p.deletedBelow, p.chargedEnd = p.Log.End(), p.Log.Start(), 0
 	isNewEpoch := p.epoch > p.Log.Epochs().Latest()
 	if mutant.On(mutant.EmptyEpochUnrecorded) {

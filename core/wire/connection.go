@@ -43,6 +43,7 @@ type Connection struct {
 	// lastProgress is when the client last read something or had nothing to read.
 	lastProgress task.Instant
 	lastActive   task.Instant // time of the last request or response
+	lastResponse task.Instant // when the last response was encoded
 	idleTimer    *task.Timer
 	onClose      func() // called when the connection closes; set by OnDisconnect
 
@@ -203,6 +204,7 @@ func (c *Connection) drainResponses() {
 	c.lastActive = now
 	for c.active.Len() > 0 && c.active.First().isReady() && !c.closed {
 		r := c.active.Pop()
+		c.lastResponse = c.server.loop.Now()
 		c.server.observeLatency(r)
 		if !r.noResponse && !c.encode(r) {
 			r.discard()
@@ -312,6 +314,7 @@ func (c *Connection) cleanUp() {
 		return
 	}
 	c.closed = true
+	c.server.fence.Remove(c)
 	c.idleTimer.Stop()
 	if c.sasl != nil {
 		c.sasl.timer.Stop()

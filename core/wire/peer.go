@@ -62,6 +62,7 @@ type Peer struct {
 	node         int32 // see ExpectNode
 	hasNamedNode bool  // a request on the current connection has carried node
 	failures     failureStreak
+	fence        peerFence
 
 	redials       bool // see RedialAfterTimeout
 	isDialOverdue bool // a request has timed out during the latest dial
@@ -75,6 +76,7 @@ type inFlightRequest struct {
 	key, version  int16
 	correlationID int32
 	namesNode     bool
+	sentAt        task.Instant
 	pending       *task.Pending[*Reply]
 	timer         task.Timer
 }
@@ -85,11 +87,8 @@ const FetchResponseBytesMax = math.MaxInt32
 
 // NewPeer returns a peer that is not connected yet.
 func NewPeer(e env.Env, address, clientID string, frameBytesMax int) *Peer {
-	_, isNode := e.Network.(*clusterNetwork)
-	p := &Peer{
-		env: e, address: address, clientID: clientID, node: anyNode,
-		options: env.ConnOptions{FrameBytesMax: frameBytesMax, FramesHeldMax: 16, ResetOnClose: isNode},
-	}
+	p := &Peer{env: e, address: address, clientID: clientID, node: anyNode, fence: newPeerFence(e.Network, address)}
+	p.options = env.ConnOptions{FrameBytesMax: frameBytesMax, FramesHeldMax: 16, ResetOnClose: p.fence.fencing != nil}
 	p.onTimeout = func() {
 		p.isDialOverdue = true
 		p.fail(ErrPeerTimeout)
@@ -104,7 +103,8 @@ func (p *Peer) SetCorrelationID(correlation int32) { p.correlationID = correlati
 // Send sends a request. The result is its response, or an error if none arrives within the timeout.
 // A timeout or a network error closes the connection.
 func (p *Peer) Send(m protocol.Message, version int16, timeout time.Duration) *task.Pending[*Reply] {
-	q := &inFlightRequest{key: m.APIKey(), version: version, pending: task.NewPending[*Reply](p.env.Loop)}
+	now := p.env.Loop.Now()
+	q := &inFlightRequest{key: m.APIKey(), version: version, sentAt: now, pending: task.NewPending[*Reply](p.env.Loop)}
 	p.noteRequest()
 	p.correlationID++
 	q.correlationID = p.correlationID
@@ -113,15 +113,19 @@ func (p *Peer) Send(m protocol.Message, version int16, timeout time.Duration) *t
 		RequestApiVersion: version, CorrelationId: q.correlationID, ClientId: protocol.String(p.clientID),
 		ClusterId: p.clusterIDFor(m, version), Recipient: p.recipientFor(m, version),
 	}
+	if hasTaggedHeader(m, version) {
+		p.fence.stamp(&header, m, now, timeout)
+	}
 	if err := protocol.EncodeRequest(w, header, m); err != nil {
 		q.pending.Complete(nil, err)
 		return q.pending
 	}
+	p.fence.onSent(&header)
 	p.hasNamedCluster = p.hasNamedCluster || header.ClusterId != ""
 	q.namesNode = header.Recipient != ""
 	p.hasNamedNode = p.hasNamedNode || q.namesNode
 	p.inFlight.Push(q)
-	p.env.Loop.Arm(&q.timer, p.env.Loop.Now().Add(timeout), p.onTimeout)
+	p.env.Loop.Arm(&q.timer, now.Add(timeout), p.onTimeout)
 	if p.conn == nil {
 		p.unsent = append(p.unsent, w.Pieces(nil))
 		p.dial()
@@ -198,6 +202,7 @@ func (p *Peer) disconnect(err error) {
 		p.conn.Close()
 		p.conn = nil
 	}
+	p.fence.onDisconnect(p.wasSent && p.inFlight.Len() > 0) // before a callback sends the retry
 	if !p.wasSent {
 		err = unsentError{err}
 	}
@@ -245,6 +250,7 @@ func (h *peerHandler) OnFrame(f *env.Frame) {
 	}
 	p.inFlight.Pop()
 	q.timer.Stop()
+	p.fence.onResponse(q.sentAt)
 	q.pending.Complete(&Reply{Message: m, frame: f}, nil)
 	p.noteResponse(m)
 	if p.retired && p.inFlight.Len() == 0 {

@@ -8,19 +8,32 @@ import (
 // WithClusterID returns e with a network whose peers name a cluster once per connection (rule T8).
 // clusterID returns "" while the ID is unknown. Apply it after all other wrappers of the network.
 func WithClusterID(e env.Env, clusterID func() string) env.Env {
-	e.Network = &clusterNetwork{e.Network, clusterID}
+	n := nodeNetworkOf(e)
+	n.clusterID = clusterID
+	e.Network = n
 	return e
 }
 
-type clusterNetwork struct {
+// nodeNetwork is the network over which a node, as opposed to a client, reaches other nodes.
+type nodeNetwork struct {
 	env.Network
-	clusterID func() string
+	clusterID func() string // nil without WithClusterID
+	fencing   *fencing      // nil without WithFencing
+}
+
+// nodeNetworkOf returns a new nodeNetwork that behaves like the network of e.
+func nodeNetworkOf(e env.Env) *nodeNetwork {
+	if n, ok := e.Network.(*nodeNetwork); ok {
+		clone := *n
+		return &clone
+	}
+	return &nodeNetwork{Network: e.Network}
 }
 
 // clusterIDFor returns the cluster ID for a request's header, or "" if it needs none.
 func (p *Peer) clusterIDFor(m protocol.Message, version int16) string {
-	n, isNode := p.env.Network.(*clusterNetwork)
-	if !isNode || p.hasNamedCluster || needsResponseFromAnyCluster(m) || !hasTaggedHeader(m, version) {
+	n, isNode := p.env.Network.(*nodeNetwork)
+	if !isNode || n.clusterID == nil || p.hasNamedCluster || needsResponseFromAnyCluster(m) || !hasTaggedHeader(m, version) {
 		return ""
 	}
 	return n.clusterID()

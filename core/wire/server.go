@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/fence"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/security"
@@ -46,6 +47,7 @@ type Server struct {
 	freeBuffers       []*sendBuffer
 	maxWaitingBytes   int64
 	maxUnsentBytes    int
+	fence             fence.Receiver[*Connection]
 	abandoned         int // requests in progress whose connections have ended
 }
 
@@ -181,7 +183,10 @@ func (s *Server) startRequest(r *Request) {
 		if mutant.On(mutant.FrameUsedAfterRelease) && r.Header.RequestApiKey == protocol.KeyProduce {
 			r.releaseFrameEarly()
 		}
-		if login := r.connection.sasl; login == nil || !login.intercept(r) {
+		if login := r.connection.sasl; login != nil && login.intercept(r) {
+			return
+		}
+		if s.admit(r) {
 			s.handleTimed(r)
 		}
 		return

@@ -16,6 +16,9 @@ var (
 	HotGroup       = probe("hot-group")       // a group of a hot log is about to be written
 	MetadataCached = probe("metadata-cached") // a topic was described from the metadata cache
 
+	AbandonedConnectionClosed = probe("abandoned-connection-closed") // its sender reported that on another one
+	AbandonedRequestFenced    = probe("abandoned-request-fenced")    // it arrived after that report, or after its timeout
+
 	LogCopiedAgain  = probe("log-copied-again") // a follower that missed a purge has emptied its log
 	BatchesCompared = probe("batches-compared") // a follower reads batches to compare its log with the leader's
 )

@@ -170,6 +170,9 @@ func (c *peerErrorConn) replaceRequest(frame []byte, code protocol.Error) []byte
 	request.Decode(r, h.RequestApiVersion)
 	err = cmp.Or(r.Done(), protocol.EncodeResponse(response, h.RequestApiVersion, h.CorrelationId, c.errors.reject(request, code)))
 	h.RequestApiKey, h.RequestApiVersion = protocol.KeyApiVersions, 0
+	if h.Connections != "" { // it is sent only once, and needs a header with tagged fields
+		h.RequestApiVersion = 3
+	}
 	if err = cmp.Or(err, protocol.EncodeRequest(substitute, h, protocol.NewRequest(protocol.KeyApiVersions))); err != nil {
 		panic(err)
 	}
