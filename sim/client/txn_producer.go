@@ -111,6 +111,7 @@ func (a *TxnProducer) runTransaction(t *task.Task, p *txnInstance) *txnInstance 
 	}
 	switch a.step.What {
 	case "commit", "abort":
+		a.linger(t)
 		p.endTransaction(t, a.step.What == "commit")
 	case "forget": // a new instance aborts the open transaction
 		hooks.Probe("transaction-forgotten")
@@ -131,6 +132,14 @@ func (a *TxnProducer) runTransaction(t *task.Task, p *txnInstance) *txnInstance 
 		return a.abortIfOpen(t, next)
 	}
 	return a.abortIfOpen(t, p)
+}
+
+// linger keeps the transaction open. A producer that is behind its plan at the end does not wait.
+func (a *TxnProducer) linger(t *task.Task) {
+	lastDeal := task.Instant(0).Add(a.plan.Deals[len(a.plan.Deals)-1].At)
+	if until := min(a.now().Add(a.plan.Linger), lastDeal); until > a.now() {
+		t.Sleep(until)
+	}
 }
 
 // abortIfOpen aborts the instance's open transaction, unless the instance was fenced, and returns

@@ -11,6 +11,9 @@ type Transactor struct {
 	ID      uint64        // keys its random choices within the client, and determines its transactional ID
 	Newer   bool          // brokers add partitions to its transactions, as with transaction.version=2
 	Timeout time.Duration // the transaction timeout
+	// Linger keeps a transaction open before its commit or abort, as a stream processor's commit interval
+	// does. It applies until the time of the last deal.
+	Linger time.Duration
 	// Chain makes it a consume-transform-produce loop: it reads one partition that other
 	// transactors write, and commits its offsets along with the results.
 	Chain bool
@@ -23,6 +26,9 @@ func Deals() []string { return []string{"commit", "abort", "forget", "oversleep"
 
 func (w *writer) transactor(t *Transactor) {
 	words := []any{" transactor", t.ID, flagWord("newer", t.Newer), "timeout", t.Timeout}
+	if t.Linger > 0 {
+		words = append(words, "linger", t.Linger)
+	}
 	if t.Chain {
 		words = append(words, "reads", t.Reads)
 	}
@@ -36,6 +42,9 @@ func (l *lineScanner) transactor() (t Transactor) {
 	t.ID, t.Newer = l.unsigned(1<<32), l.accept("newer")
 	l.expect("timeout")
 	t.Timeout = l.duration()
+	if l.accept("linger") {
+		t.Linger = l.duration()
+	}
 	if t.Chain = l.accept("reads"); t.Chain {
 		t.Reads = int32(l.unsigned(maxPartitions))
 	}
