@@ -51,7 +51,7 @@ ready-all: ready nightly
 
 # Build the release artifacts: Linux binaries, Debian packages, archives for macOS and Windows, and checksums.
 package DIR='dist' *PLATFORMS='':
-    cmd/barnabas/package/build {{DIR}} {{PLATFORMS}}
+    cmd/barnabas/package/build {{quote(DIR)}} {{PLATFORMS}}
 
 # Test the Windows build under Wine, which is installed if it is missing.
 wine:
@@ -83,15 +83,16 @@ sim-coverage SEEDS='200' PACKAGE='':
     cmd/barnabas/perf/sim-coverage packages "$work"
     [[ -z {{quote(PACKAGE)}} ]] || cmd/barnabas/perf/sim-coverage branches "$work" {{quote(PACKAGE)}}
 
-# Benchmark a new broker with `barnabas bench`. DIR should be on an idle disk.
+# Benchmark a new broker with `barnabas bench`, in a temporary directory in DIR. The disk should be idle.
 bench DIR='bench-data' *FLAGS='':
     #!/usr/bin/env bash
     set -euo pipefail
-    work=$(mktemp -d)
-    trap 'kill "${broker:-}" 2>/dev/null || true; wait; rm -rf "$work" {{DIR}}' EXIT
-    [[ ! -e {{DIR}} ]] || { echo "{{DIR}} already exists: name a directory that can be created and removed"; exit 2; }
+    source {{quote(justfile_directory() / 'cmd/barnabas/perf/scratch.bash')}}
+    create_scratch {{quote(DIR)}}
+    work=$(mktemp -d) broker=
+    trap '[[ -z $broker ]] || kill "$broker" 2>/dev/null || true; wait; rm -rf "$work"; remove_scratch' EXIT
     go build -o "$work/barnabas" ./cmd/barnabas
-    "$work/barnabas" start --listen localhost:0 --data {{DIR}} --ready-file "$work/ready" & broker=$!
+    "$work/barnabas" start --listen localhost:0 --data "$scratch/data" --ready-file "$work/ready" & broker=$!
     until [[ -s $work/ready ]]; do kill -0 "$broker"; sleep 0.05; done
     export BARNABAS_BOOTSTRAP_SERVER=$(head -n 1 "$work/ready")
     for mode in produce e2e consume; do "$work/barnabas" bench "$mode" --server-pid "$broker" {{FLAGS}}; done
@@ -208,7 +209,7 @@ failures:
 # Measure heap allocations and journal commits per produce request.
 perf-allocations DIR='requests-data':
     go build -o barnabas ./cmd/barnabas
-    cmd/barnabas/perf/allocations ./barnabas {{DIR}}
+    cmd/barnabas/perf/allocations ./barnabas {{quote(DIR)}}
 
 # Measure the event loop steps of requests that name very many partitions (rule T2).
 turns PARTITIONS='10000':
@@ -228,7 +229,7 @@ checker-speed:
 
 # Measure startup time, write amplification and commit latency. The machine should be idle.
 perf-broker DIR='':
-    go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealFigures$' -benchtime 1x -timeout 1h -figures.folder '{{DIR}}'
+    go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealFigures$' -benchtime 1x -timeout 1h -figures.folder {{quote(DIR)}}
 
 # Explore all crash states of small storage models (100,000), up to STATES states of each quorum and partition model, and the replication model.
 explore STATES='3000000':
@@ -251,8 +252,8 @@ sweep:
 
 # Alternate a data directory between Apache Kafka and Barnabas (needs Java).
 kafka-and-back DIR:
-    cmd/barnabas/compat/kafka/create-data-dir {{DIR}}
-    cmd/barnabas/compat/kafka/round-trip {{DIR}}
+    cmd/barnabas/compat/kafka/create-data-dir {{quote(DIR)}}
+    cmd/barnabas/compat/kafka/round-trip {{quote(DIR)}}
 
 # Migrate from three Apache Kafka nodes under load with MirrorMaker 2, as docs/MIGRATION.md describes (needs Java and kcat).
 migration:
@@ -280,11 +281,11 @@ perf-startup ROUNDS='5':
 
 # Compare transaction rate and latency with Apache Kafka on an idle disk (DIR; needs Java).
 perf-transactions DIR='transaction-data' SECONDS='10':
-    cmd/barnabas/perf/compare/run {{DIR}} 3 transactions --duration {{SECONDS}}s
+    cmd/barnabas/perf/compare/run {{quote(DIR)}} 3 transactions --duration {{SECONDS}}s
 
 # Compare ten share consumers with ordinary consumers, also on Apache Kafka, on an idle disk (DIR; needs Java).
 perf-share-groups DIR='share-data' BYTES='500000000':
-    cmd/barnabas/perf/share-groups {{DIR}} {{BYTES}}
+    cmd/barnabas/perf/share-groups {{quote(DIR)}} {{BYTES}}
 
 # Measure the event loop's share of a broker's CPU under six loads (DIR; needs perf and openssl).
 perf-event-loop DIR='loop-data' SECONDS='5':
@@ -327,8 +328,8 @@ perf-tiered DIR='tiered-data' MIB='10240':
 # Measure the cost of consumer groups, parked fetches and compaction on an idle disk (DIR).
 perf-groups DIR='group-data' *FIGURES='':
     go build -o barnabas ./cmd/barnabas
-    go run ./cmd/barnabas/perf/groups ./barnabas {{DIR}} {{FIGURES}}
-    case {{quote(FIGURES)}} in ''|*parked*) cmd/barnabas/perf/compare/run {{DIR}} 3 min-bytes --systems fsync --barnabas ./barnabas; esac
+    go run ./cmd/barnabas/perf/groups ./barnabas {{quote(DIR)}} {{FIGURES}}
+    case {{quote(FIGURES)}} in ''|*parked*) cmd/barnabas/perf/compare/run {{quote(DIR)}} 3 min-bytes --systems fsync --barnabas ./barnabas; esac
 
 # Measure the load time and CPU cost of each view of the web console, with 10,000 partitions and 1,000 groups (needs Node.js and Chromium).
 perf-console SECONDS='60' BROKERS='1':

@@ -20,9 +20,9 @@ import (
 const usage = `usage: run [flags] DIR [ROUNDS [LOAD,...]]
        run --print [--page FILE] ROWS...
 
-DIR is created on the disk to measure, and removed. The machine should be idle. The default is three
-rounds of "published", the loads of docs/PERFORMANCE.md, which describes the method. "all" adds the
-loads that are marked with *.
+The brokers use a temporary directory in DIR, on the disk to measure. The machine should be idle.
+The default is three rounds of "published", the loads of docs/PERFORMANCE.md, which describes the
+method. "all" adds the loads that are marked with *.
 
 Each result is appended to the file of --rows at once, and replaces those of earlier runs for the
 same row and system. A load that fails or is skipped makes the exit code 1, and the run continues.
@@ -114,9 +114,6 @@ func (o *options) parse(args []string, chosen systemFlags, bounds []string) (err
 	}
 	if o.dir, err = filepath.Abs(args[0]); err != nil {
 		return err
-	}
-	if _, err := os.Lstat(o.dir); err == nil {
-		return fmt.Errorf("%s already exists", o.dir)
 	}
 	if o.rowsFile == "" {
 		o.rowsFile = o.dir + time.Now().Format("-20060102-150405.jsonl")

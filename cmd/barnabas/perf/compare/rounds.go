@@ -13,6 +13,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"barnabas/cmd/barnabas/perf/internal/scratch"
 )
 
 const (
@@ -32,10 +34,11 @@ func (o *options) run() (err error) {
 		return err
 	}
 	setCores(os.Getpid(), o.cores) // the brokers inherit them
-	if err := os.Mkdir(o.dir, 0o755); err != nil {
+	var remove func()
+	if o.dir, remove, err = scratch.Create(o.dir); err != nil {
 		return err
 	}
-	defer os.RemoveAll(o.dir)
+	defer remove()
 	machine, err := o.describeMachine(ctx)
 	if err == nil {
 		err = appendResult(o.rowsFile, result{Machine: machine})

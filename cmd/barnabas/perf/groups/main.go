@@ -3,7 +3,7 @@
 //
 //	groups BARNABAS DIR [MEASUREMENT...]
 //
-// BARNABAS is the binary. DIR is created and removed. The machine should be idle.
+// BARNABAS is the binary. The brokers use a temporary directory in DIR. The machine should be idle.
 package main
 
 import (
@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"barnabas/cmd/barnabas/perf/internal/scratch"
 	"barnabas/fuzz/harness"
 )
 
@@ -63,11 +64,12 @@ type broker struct {
 }
 
 // run measures a new broker, and returns as soon as that fails.
-func run(binary, dir string, measure func(*broker) error) error {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+func run(binary, parent string, measure func(*broker) error) error {
+	dir, remove, err := scratch.Create(parent)
+	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer remove()
 	ctx, fail := context.WithCancelCause(context.Background())
 	defer fail(nil)
 	cluster, err := harness.NewCluster(binary, dir, 1, fail, "group.initial.rebalance.delay.ms=0")

@@ -5,7 +5,7 @@
 //
 //	scale [FLAGS] BARNABAS DIR MEASUREMENT [SIZE...]
 //
-// BARNABAS is the binary. DIR is created and removed. The brokers listen on loopback and have
+// BARNABAS is the binary. The brokers use a temporary directory in DIR, listen on loopback and have
 // default configs. A measurement fails unless it can read back every acknowledged record. CPU time,
 // memory and bytes hardly depend on other load; elapsed times need an idle machine.
 package main
@@ -20,6 +20,8 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
+
+	"barnabas/cmd/barnabas/perf/internal/scratch"
 )
 
 type measurement struct {
@@ -133,10 +135,12 @@ func (o *options) parse(args []string) (m measurement, err error) {
 
 // measure prints the table, which is incomplete after a failure.
 func measure(o *options, m measurement) error {
-	if err := os.Mkdir(o.dir, 0o755); err != nil {
-		return fmt.Errorf("%w: name a directory that can be created and removed", err)
+	dir, remove, err := scratch.Create(o.dir)
+	if err != nil {
+		return err
 	}
-	defer os.RemoveAll(o.dir)
+	defer remove()
+	o.dir = dir
 	t := &table{title: m.name, unit: m.unit}
 	defer t.print(os.Stdout)
 	for _, size := range m.sizes {
