@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"os"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -30,6 +31,10 @@ func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
 		flags |= syscall.O_CREAT
 	case env.OpenNew:
 		flags |= syscall.O_CREAT | syscall.O_EXCL
+	case env.OpenUnshared:
+		if err := checkRegular(path); err != nil {
+			return nil, err
+		}
 	}
 	descriptor, err := openOrCreate(path, flags, d.permissions.fileMode())
 	if errnoOf(err) == syscall.EACCES && mode == env.OpenExisting && strings.HasSuffix(path, ".checkpoint") {
@@ -42,6 +47,9 @@ func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
 	f := &file{disk: d, path: path, descriptors: newDescriptors(descriptor, !d.direct), gate: newWriteGate()}
 	f.refs.Store(1)
 	status, err := f.stat()
+	if err == nil && mode == env.OpenUnshared && status.links > 1 {
+		err = syscall.EEXIST
+	}
 	if err == nil {
 		err = d.fileSystems.addOpened(status.device, descriptor)
 	}
@@ -52,6 +60,15 @@ func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
 	f.inode = status.inode
 	f.initLending(status.size)
 	return f, nil
+}
+
+// checkRegular returns EEXIST unless path itself is a regular file.
+func checkRegular(path string) error {
+	info, err := os.Lstat(nativePath(path))
+	if err == nil && !info.Mode().IsRegular() {
+		return syscall.EEXIST
+	}
+	return err
 }
 
 // Size returns the file's current size.
@@ -85,6 +102,7 @@ func (f *file) Modified() *task.Pending[env.Timestamp] {
 type fileStatus struct {
 	inode
 	size, mtime, ctime int64
+	links              uint64
 }
 
 func (f *file) stat() (status fileStatus, err error) {

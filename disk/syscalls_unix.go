@@ -58,7 +58,7 @@ func ftruncate(descriptor int, size int64) error {
 func fstat(descriptor int) (fileStatus, error) {
 	var s unix.Stat_t
 	err := retryOnEINTR(func() error { return unix.Fstat(descriptor, &s) })
-	return fileStatus{inode{uint64(s.Dev), s.Ino}, s.Size, s.Mtim.Nano(), s.Ctim.Nano()}, err
+	return fileStatus{inode{uint64(s.Dev), s.Ino}, s.Size, s.Mtim.Nano(), s.Ctim.Nano(), uint64(s.Nlink)}, err
 }
 
 // lockKind is sharedLock or exclusiveLock.

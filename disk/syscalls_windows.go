@@ -109,6 +109,7 @@ func fstat(descriptor int) (fileStatus, error) {
 		inode: inode{uint64(s.VolumeSerialNumber), uint64(s.FileIndexHigh)<<32 | uint64(s.FileIndexLow)},
 		size:  int64(s.FileSizeHigh)<<32 | int64(s.FileSizeLow),
 		mtime: s.LastWriteTime.Nanoseconds(),
+		links: uint64(s.NumberOfLinks),
 	}, err
 }
 

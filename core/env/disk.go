@@ -19,7 +19,7 @@ const BlockBytes = 4096
 // be missing. After a process crash, all completed operations remain in effect.
 type Disk interface {
 	// Open opens the file at path for reading and writing.
-	// Errors: ErrNotExist without OpenCreate, ErrExist with OpenNew.
+	// Errors: ErrNotExist without OpenCreate, ErrExist with OpenNew or OpenUnshared.
 	Open(path string, mode OpenMode) *task.Pending[File]
 	// List returns the sorted names in a directory. Errors: ErrNotExist.
 	List(folder string) *task.Pending[[]string]
@@ -59,6 +59,9 @@ const (
 	OpenExisting OpenMode = iota // the file must exist
 	OpenCreate                   // create the file if it is missing
 	OpenNew                      // the file must not exist
+	// OpenUnshared is OpenExisting for a regular file that has no other name, so that a change to it
+	// affects no other path. A hard link, a symbolic link or a special file gives ErrExist.
+	OpenUnshared
 )
 
 // File is an open file. Reads and writes of disjoint ranges may be concurrent.

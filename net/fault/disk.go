@@ -79,7 +79,7 @@ func failLater[T any](d *disk, err error) *task.Pending[T] {
 func (d *disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 	return withDiskFault(d, needsNoSpace, func() *task.Pending[env.File] {
 		trouble := d.machine.disk.Load()
-		isFull := trouble != nil && trouble.full
+		isFull := trouble != nil && trouble.full && mode != env.OpenUnshared // that mode creates nothing
 		if isFull {
 			mode = env.OpenExisting
 		}

@@ -158,9 +158,9 @@ func (m *Machine) applyToTree(o *operation) {
 func (m *Machine) open(o *operation) error {
 	f := m.find(o.path)
 	switch {
-	case f != nil && (o.mode == env.OpenNew || f.isDir):
+	case f != nil && (o.mode == env.OpenNew || f.isDir || o.mode == env.OpenUnshared && f.links > 1):
 		return env.ErrExist
-	case f == nil && o.mode == env.OpenExisting:
+	case f == nil && (o.mode == env.OpenExisting || o.mode == env.OpenUnshared):
 		return env.ErrNotExist
 	case f == nil:
 		var err error

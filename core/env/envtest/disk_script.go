@@ -13,7 +13,7 @@ import (
 
 // A script has one operation per line, followed by "->" and its result unless that is "ok":
 //
-//	open HANDLE PATH existing|create|new     close HANDLE
+//	open HANDLE PATH MODE                    close HANDLE
 //	size HANDLE -> BYTES                     truncate HANDLE BYTES
 //	read HANDLE OFFSET BYTES -> RUNS         write HANDLE OFFSET RUNS
 //	writecached HANDLE OFFSET RUNS           writesync HANDLE OFFSET RUNS
@@ -22,7 +22,8 @@ import (
 //	lock PATH                                lock2 PATH                    (from another process)
 //	syncall                                  wait                          (for all started operations)
 //
-// The prefix "start" leaves an operation in progress until "wait".
+// MODE is existing, create, new or unshared. The prefix "start" leaves an operation in progress
+// until "wait".
 
 // scriptRunner holds the state of a running script.
 type scriptRunner struct {
@@ -151,7 +152,9 @@ func (d *scriptRunner) startOperation(words []string) func(*task.Task) string {
 }
 
 func (d *scriptRunner) open(handle, path, mode string) func(*task.Task) string {
-	modes := map[string]env.OpenMode{"existing": env.OpenExisting, "create": env.OpenCreate, "new": env.OpenNew}
+	modes := map[string]env.OpenMode{
+		"existing": env.OpenExisting, "create": env.OpenCreate, "new": env.OpenNew, "unshared": env.OpenUnshared,
+	}
 	opened := d.harness.Disk.Open(path, modes[mode])
 	return func(s *task.Task) string {
 		file, err := opened.Wait(s)

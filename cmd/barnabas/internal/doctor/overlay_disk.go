@@ -74,7 +74,7 @@ func (d *overlayDisk) Open(path string, mode env.OpenMode) *task.Pending[env.Fil
 	switch {
 	case err == nil && mode == env.OpenNew:
 		return complete[env.File](d, nil, env.ErrExist)
-	case errors.Is(err, env.ErrNotExist) && mode != env.OpenExisting:
+	case errors.Is(err, env.ErrNotExist) && (mode == env.OpenCreate || mode == env.OpenNew):
 		f = &overlayInode{}
 		d.files[filepath.Clean(path)] = f
 	case err != nil:
