@@ -37,7 +37,7 @@ var removers = map[string]string{
 	// These change files.
 	"Directory.removeDir": "trash.go partition_dir.go quarantine.go",
 	"Directory.removeFile": "trash.go writeback.go quarantine.go compaction_write.go compaction_file_names.go " +
-		"compaction_reserve.go",
+		"compaction_reserve.go trash_remove.go",
 	"Directory.unlink": "quarantine.go quarantine_copy.go quarantine_leftover.go " +
 		"quarantine_unjournaled.go rebuild.go rebuild_log.go",
 	"Disk.Remove":   "internal/removal/removal.go",

@@ -51,6 +51,8 @@ var (
 		"The journal exceeds journal.max.bytes, because a metadata batch needs more.")
 	StorageCompactionFailed = declare(Warn, "storage.compaction_failed", "partition error",
 		"A compaction pass failed without changing the log, and will be retried.")
+	StorageRemovalFailed = declare(Warn, "storage.removal_failed", "path error",
+		"A deleted file or directory cannot be removed, or holds files that the broker did not create.")
 )
 
 // Exchanging a log directory with Apache Kafka.

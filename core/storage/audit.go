@@ -87,7 +87,7 @@ func (l *Log) audit(a *assert.Audit) {
 func (tr *trash) audit(a *assert.Audit) {
 	names := make(map[string]int)
 	for _, w := range tr.items {
-		if !w.renamed && !w.replaced {
+		if !w.renamed && !w.replaced && !w.isStuckFile() {
 			names[tr.dirKey(w.partitionDir())]++
 		}
 	}

@@ -84,6 +84,9 @@ func (d *Directory) flushAll(t *task.Task) error {
 	if err := d.emptyTrash(t); err != nil { // the last checkpoint released the files that compaction replaced
 		return err
 	}
+	if d.trash.exportBlocker() != nil { // no file gets Kafka's name, which a replaced file may still have
+		return d.files.retryWithEviction(t, write)
+	}
 	for _, l := range d.logs.All {
 		l.compaction.mayHaveKafkaNames = true // see compaction_file_names.go
 		l.markChanged()

@@ -40,7 +40,7 @@ func createDirDurably(t *task.Task, disk env.Disk, dir string) error {
 			_, err = disk.MakeFolder(dir).Wait(t)
 		}
 	case err == nil && len(names) == 0:
-		ours, err = relinkDir(t, disk, dir)
+		ours, err = relinkDir(t, disk, dir, dir+renamingSuffix)
 	case errors.Is(err, env.ErrPermission):
 		err = nil // the unreadable directory's entries can still be opened by name
 	}
@@ -57,18 +57,18 @@ func createDirDurably(t *task.Task, disk env.Disk, dir string) error {
 	return err
 }
 
-// relinkDir renames an empty directory away and back, and reports whether that was possible. An
+// relinkDir renames a directory away and back, and reports whether that was possible. An
 // earlier start may have created it and failed to sync its name. Later syncs prove nothing about
 // that name unless it is changed again. A directory that cannot be renamed (a mount point, or one
 // whose parent is read-only or another user's) was not created by the broker.
-func relinkDir(t *task.Task, disk env.Disk, dir string) (bool, error) {
-	if _, err := disk.Rename(dir, dir+renamingSuffix).Wait(t); err != nil {
+func relinkDir(t *task.Task, disk env.Disk, dir, away string) (bool, error) {
+	if _, err := disk.Rename(dir, away).Wait(t); err != nil {
 		if errors.Is(err, env.ErrIO) || errors.Is(err, env.ErrNoSpace) || errors.Is(err, env.ErrTooManyFiles) {
 			return false, err
 		}
 		return false, nil
 	}
-	_, err := disk.Rename(dir+renamingSuffix, dir).Wait(t)
+	_, err := disk.Rename(away, dir).Wait(t)
 	return true, err
 }
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"barnabas/core/env"
 	"barnabas/core/storage/internal/removal"
@@ -89,7 +88,7 @@ func newIdentity(t *task.Task, e env.Env, o Options) (Identity, error) {
 	if orphan := findDirWithRecords(t, e.Disk, o.Dir, names); orphan != "" {
 		return Identity{}, missingIdentityError(t, e.Disk, o.Dir, "records in "+orphan, names)
 	}
-	journals := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !strings.HasPrefix(name, "journal-") })
+	journals := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !removal.IsJournalFile(name) })
 	if len(journals) > 0 {
 		blank, err := journal.IsBlank(t, e.Disk, o.Dir, journals)
 		if err != nil {

@@ -37,8 +37,8 @@ var errNotExportable = errors.New("the directory stays in this broker's own form
 // export writes Kafka's files. Requires: all logs are written back and synced. Errors:
 // errNotExportable, I/O errors.
 func (d *Directory) export(t *task.Task) error {
-	if len(d.trash.items) > 0 {
-		return fmt.Errorf("%w: %s has not been deleted yet", errNotExportable, d.trash.items[0].from)
+	if w := d.trash.exportBlocker(); w != nil {
+		return fmt.Errorf("%w: %s has not been deleted yet", errNotExportable, w.from)
 	}
 	if d.node.quorumState != nil && d.options.QuorumStateCodec.ToFile == nil {
 		return fmt.Errorf("%w: the quorum state cannot be exported", errNotExportable)

@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"barnabas/core/env"
 	"barnabas/core/storage/internal/removal"
@@ -78,7 +77,7 @@ func (d *Directory) explainImportError(err error, left ownership) error {
 func (d *Directory) journalFiles(t *task.Task) (journals []string, err error) {
 	names, err := d.env.Disk.List(d.options.Dir).Wait(t)
 	for _, name := range names {
-		if strings.HasPrefix(name, "journal-") {
+		if removal.IsJournalFile(name) {
 			journals = append(journals, name)
 		}
 	}

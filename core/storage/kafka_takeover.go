@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 	"slices"
-	"strings"
 
 	"barnabas/core/env"
 	"barnabas/core/storage/internal/removal"
@@ -28,8 +27,7 @@ func (d *Directory) ReturnedFromKafka() bool { return d.returnedFromKafka }
 
 // wasOwned reports whether this broker has owned the directory that has these files.
 func wasOwned(names []string) bool {
-	isJournal := func(name string) bool { return strings.HasPrefix(name, "journal-") }
-	return slices.ContainsFunc(names, isJournal) && !slices.Contains(names, firstTakeoverFile)
+	return slices.ContainsFunc(names, removal.IsJournalFile) && !slices.Contains(names, firstTakeoverFile)
 }
 
 // beginTakeover durably creates the marker file, unless this broker has owned the directory before.

@@ -167,7 +167,10 @@ func (l *Log) DeleteSnapshots(t *task.Task, before record.Offset) error {
 		if s, ok := segment.ParseMetadataSnapshot(whole); !ok || whole == name && s.End >= before {
 			continue
 		}
-		if _, err := d.remover().Remove(removal.Superseded, l.dir.path()+"/"+name).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
+		path := l.dir.path() + "/" + name
+		if _, err := d.remover().Remove(removal.Superseded, path).Wait(t); isRefusal(err) {
+			d.warnNotRemoved(path, err) // the next snapshot retries
+		} else if ignoreMissing(err) != nil {
 			return err
 		}
 	}

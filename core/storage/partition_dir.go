@@ -114,7 +114,8 @@ func (pd *partitionDir) setDurable(durable bool) {
 }
 
 // clearName removes an existing directory with this log's name, or renames it if it is stray.
-// Records that the log lacks are set aside.
+// Records that the log lacks are set aside. A directory with foreign files is kept, without the
+// broker's files.
 func (pd *partitionDir) clearName(t *task.Task) error {
 	if search := pd.pendingSearch; search != nil { // it would find the same batches
 		search.lock(t)
@@ -138,7 +139,20 @@ func (pd *partitionDir) clearName(t *task.Task) error {
 			return err
 		}
 	}
-	return pd.log.directory.removeDir(t, removal.SetAside, pd.path(), neverAbort)
+	err = pd.log.directory.removeDir(t, removal.SetAside, pd.path(), neverAbort)
+	if errors.Is(err, errForeignFiles) {
+		return pd.relink(t)
+	}
+	return err
+}
+
+// relink renews the name of a directory that cannot be recreated, so that the next sync covers it. A
+// crash meanwhile leaves the directory as a stray, which neither this broker nor Kafka deletes.
+func (pd *partitionDir) relink(t *task.Task) error {
+	d := pd.log.directory
+	away := pd.retiredName(segment.StrayPartition, fmt.Sprintf("%016xffffffffffffffff", uint64(pd.log.Number)))
+	_, err := relinkDir(t, d.env.Disk, pd.path(), d.options.Dir+"/"+away)
+	return err
 }
 
 // renameStray renames a directory that has this log's name but holds other records, for example

@@ -179,8 +179,14 @@ func (d *Directory) deleteQuarantined(t *task.Task, q *quarantined) {
 		s.names.lock(t)
 		defer s.names.unlock()
 	}
-	if slices.Contains(s.items, q) && remove(t, removal.Expired, d.options.Dir+"/"+q.Name, d.mustYieldToClose) == nil {
+	if !slices.Contains(s.items, q) {
+		return
+	}
+	path := d.options.Dir + "/" + q.Name
+	if err := remove(t, removal.Expired, path, d.mustYieldToClose); err == nil {
 		s.forget(q)
+	} else if isRefusal(err) {
+		d.warnNotRemoved(path, err)
 	}
 }
 
@@ -199,8 +205,8 @@ func (s *quarantineState) forget(q *quarantined) {
 	s.items = slices.DeleteFunc(s.items, func(o *quarantined) bool { return o == q })
 }
 
-// unlink removes a name, if it exists. Unlike removeFile it leaves the contents, which a crash during
-// a rename may have left under a second name.
+// unlink removes a name, if it exists. Unlike removeFile it never truncates the contents, which a
+// crash may bring back under the name that they had before a rename.
 func (d *Directory) unlink(t *task.Task, a removal.Authority, path string) error {
 	d.files.invalidate(path)
 	if _, err := d.remover().Remove(a, path).Wait(t); !errors.Is(err, env.ErrNotExist) {

@@ -48,7 +48,7 @@ func (d *Directory) beginRebuild(t *task.Task) error {
 	if err != nil || !d.isRebuildRequested(names) {
 		return err
 	}
-	if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "journal-") }) {
+	if slices.ContainsFunc(names, removal.IsJournalFile) {
 		return fmt.Errorf("%s has both %s and a journal. To rebuild, or to repeat an interrupted rebuild, move the journal-* "+
 			"files to a new directory. Otherwise remove %[2]s", d.options.Dir, rebuildFile)
 	}

@@ -76,7 +76,7 @@ func (im *importer) listSegmentFiles(t *task.Task, l *Log) (files []*logSegment,
 		return nil, err
 	}
 	for _, name := range names {
-		if strings.HasSuffix(name, deletedSuffix) { // the trash would truncate it, but it may still have its old name too
+		if strings.HasSuffix(name, deletedSuffix) && isPartitionFile(name) { // it may still have its old name too
 			im.writes = append(im.writes, func(t *task.Task) error { return im.d.unlink(t, removal.Trashed, l.dir.path()+"/"+name) })
 		}
 		if !HoldsRecords(name) {

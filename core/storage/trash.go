@@ -27,16 +27,20 @@ type trashItem struct {
 	// replaced by compaction: held until a durable checkpoint lists its successor, see
 	// releaseReplaced
 	replaced bool
-	due      task.Instant // deletion time
+	due      task.Instant // deletion time or, if isStuck, the time of the next rename
 	delay    time.Duration
+	isStuck  bool          // the rename was refused, see markStuck
+	backoff  time.Duration // after the last refusal
 }
 
 // trash is the directory's list of pending deletions. It is part of the checkpoint, so it survives
 // a crash.
 type trash struct {
 	items          []*trashItem
-	pendingRenames map[string]int           // partition directories with items that are not yet renamed
-	inUse          ordered.Map[string, int] // partition directories being written to, in which nothing may be renamed
+	pendingRenames map[string]int                    // partition directories with items that are not yet renamed
+	inUse          ordered.Map[string, int]          // partition directories being written to, in which nothing may be renamed
+	stuckFiles     ordered.Map[string, []*trashItem] // by partition directory, see markStuck
+	warnings       removalWarnings
 	wake           *task.Signal
 	foldsCase      bool // the file system is case-insensitive; see dirKey
 	isDeleting     bool // a task is in runTrashDeletion
@@ -94,7 +98,15 @@ func (tr *trash) addPendingRename(w *trashItem) {
 }
 
 func (tr *trash) markRenamed(w *trashItem) {
-	w.renamed = true
+	if w.isStuckFile() {
+		tr.removeStuckFile(w)
+	} else {
+		tr.removePendingRename(w)
+	}
+	w.renamed, w.isStuck, w.backoff = true, false, 0
+}
+
+func (tr *trash) removePendingRename(w *trashItem) {
 	dir := tr.dirKey(w.partitionDir())
 	if tr.pendingRenames[dir]--; tr.pendingRenames[dir] <= 0 {
 		delete(tr.pendingRenames, dir)
@@ -197,21 +209,25 @@ func (d *Directory) collectTrash(t *task.Task) (next task.Instant, err error) {
 	if err := d.renameTrash(t); err != nil {
 		return task.Never, err
 	}
-	if d.trash.isDeleting || d.stopping {
+	if d.stopping {
 		return task.Never, nil
 	}
-	next = task.Never
+	// For the other items, a durable commit, an unpinned directory or the end of the deletion in
+	// progress wakes the collector.
+	now, nextRename, nextDeletion := d.env.Loop.Now(), task.Never, task.Never
 	for _, w := range d.trash.items {
-		if w.renamed { // for the others, a durable commit or an unpinned directory wakes the collector
-			next = min(next, w.due)
+		if w.isStuck {
+			nextRename = min(nextRename, max(w.due, now.Add(retryDelay)))
+		} else if w.renamed && !d.trash.isDeleting {
+			nextDeletion = min(nextDeletion, w.due)
 		}
 	}
-	if next > d.env.Loop.Now() {
-		return next, nil
+	if nextDeletion > now {
+		return min(nextRename, nextDeletion), nil
 	}
 	d.trash.isDeleting = true
 	d.startTask("delete renamed files", d.runTrashDeletion)
-	return task.Never, nil
+	return nextRename, nil
 }
 
 // runTrashDeletion deletes the items that are due, and then wakes the collector. It is a separate
@@ -240,10 +256,14 @@ func (d *Directory) deleteTrash(t *task.Task, dueBy task.Instant) error {
 		if !w.renamed || w.due > dueBy || d.mustYieldToClose() || d.journal.Failure() != nil {
 			continue
 		}
-		if err := d.deleteTrashItem(t, w); err != nil {
+		switch err := d.deleteTrashItem(t, w); {
+		case err == nil:
+			deleted = append(deleted, w)
+		case isRefusal(err):
+			d.retryLater(w, err)
+		default:
 			return err
 		}
-		deleted = append(deleted, w)
 	}
 	if d.mustYieldToClose() { // a deletion may have been interrupted; Close repeats them
 		return nil
@@ -273,31 +293,69 @@ func (d *Directory) syncParentDirs(t *task.Task, items []*trashItem) error {
 // renameTrash renames the eligible items and syncs the renames, one directory at a time.
 func (d *Directory) renameTrash(t *task.Task) error {
 	var moved []*trashItem
-	for _, w := range append([]*trashItem(nil), d.trash.items...) {
-		if w.renamed || w.replaced || w.sequence > d.journal.Marks().Durable ||
-			d.trash.inUse.At(d.trash.dirKey(w.partitionDir())) > 0 || d.mustYieldToClose() {
+	// Later items with the name of a stuck directory are those of its successors. They wait, because
+	// they would take the files of a directory that may have to be kept as a stray.
+	stuckDirs := make(map[string]bool)
+	for _, w := range slices.Clone(d.trash.items) {
+		if w.renamed {
 			continue
 		}
-		if err := d.renameTrashItem(t, w); err != nil {
-			return err
+		dir := d.trash.dirKey(w.partitionDir())
+		if !stuckDirs[dir] && d.canRename(w) {
+			err := d.renameTrashItem(t, w)
+			if err == nil {
+				moved = d.appendMoved(t, moved, w)
+				continue
+			}
+			if !isRefusal(err) {
+				return err
+			}
+			d.retryLater(w, err)
+			d.markStuck(w)
 		}
-		if w.isStray() {
-			d.loadQuarantined(t, w.to)
+		if w.isStuck && w.isDir {
+			stuckDirs[dir] = true
 		}
-		moved = append(moved, w)
 	}
 	if err := d.syncParentDirs(t, moved); err != nil {
 		return err
 	}
 	for _, w := range moved {
-		d.trash.markRenamed(w)
-		w.due = d.env.Loop.Now().Add(w.delay)
+		if !w.renamed { // a stuck file may be listed twice, see appendMoved
+			d.trash.markRenamed(w)
+			w.due = d.env.Loop.Now().Add(w.delay)
+		}
 	}
 	if len(moved) > 0 {
-		d.checkpointer.unblocked = true // writeback may resume
-		d.checkpointer.wake.Raise()
+		d.resumeWriteback()
 	}
 	return nil
+}
+
+// canRename reports whether the item's rename may be attempted now.
+func (d *Directory) canRename(w *trashItem) bool {
+	// No writer has used the name of a stuck file since the first attempt.
+	isInUse := !w.isStuckFile() && d.trash.inUse.At(d.trash.dirKey(w.partitionDir())) > 0
+	isBackingOff := w.isStuck && w.due > d.env.Loop.Now() && !d.closing
+	return !w.replaced && w.sequence <= d.journal.Marks().Durable && !isInUse && !isBackingOff && !d.mustYieldToClose()
+}
+
+// appendMoved appends an item that was just renamed. A directory takes its stuck files along, so
+// their names are free too.
+func (d *Directory) appendMoved(t *task.Task, moved []*trashItem, w *trashItem) []*trashItem {
+	if w.isStray() {
+		d.loadQuarantined(t, w.to)
+	}
+	if w.isDir {
+		moved = append(moved, d.trash.stuckFiles.At(d.trash.dirKey(w.from))...)
+	}
+	return append(moved, w)
+}
+
+// resumeWriteback tells the checkpointer that fewer renames block writeback.
+func (d *Directory) resumeWriteback() {
+	d.checkpointer.unblocked = true
+	d.checkpointer.wake.Raise()
 }
 
 // partitionDir returns the partition directory that contains the item or is the item.
@@ -389,68 +447,18 @@ func (d *Directory) deleteTrashItem(t *task.Task, w *trashItem) error {
 	return d.removeDir(t, removal.Trashed, path, d.mustYieldToClose)
 }
 
-// neverAbort is an abort callback that always returns false.
-func neverAbort() bool { return false }
-
-// removeDir deletes a directory and its files. It stops early if the abort callback returns true.
-func (d *Directory) removeDir(t *task.Task, a removal.Authority, path string, shouldAbort func() bool) error {
-	for range 3 { // a write in progress during the rename may have created another file
-		names, err := d.env.Disk.List(path).Wait(t)
-		if errors.Is(err, env.ErrNotExist) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		for _, name := range names {
-			if err := d.removeFile(t, a, path+"/"+name, shouldAbort); err != nil {
-				return err
-			}
-		}
-		if _, err = d.remover().Remove(a, path).Wait(t); err == nil || errors.Is(err, env.ErrNotExist) {
-			return nil
-		}
-		if !errors.Is(err, env.ErrExist) {
-			return err
+// exportBlocker returns an item that keeps the directory from being exported, or nil. Apache Kafka
+// could take a file for part of its log, but accepts a renamed directory that awaits deletion.
+func (tr *trash) exportBlocker() *trashItem {
+	for _, w := range tr.items {
+		if !w.isDir || !w.renamed {
+			return w
 		}
 	}
 	return nil
 }
 
-// removeFile truncates the file in small steps and then removes it. Freeing a large file at once
-// can stall every commit on the same file system for hundreds of milliseconds.
-func (d *Directory) removeFile(t *task.Task, a removal.Authority, path string, shouldAbort func() bool) error {
-	d.files.invalidate(path) // otherwise a new file of that name would be written through the old handle
-	file, err := d.env.Disk.Open(path, env.OpenExisting).Wait(t)
-	if errors.Is(err, env.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	size, err := file.Size().Wait(t)
-	step := int64(roundUp(d.env.Limits.Of(env.LimitRemoveStep)))
-	for err == nil && size > step && !shouldAbort() {
-		// truncate at block boundaries: a partial block must be read, which may fail permanently
-		size = (size - 1) / step * step
-		if _, err = d.remover().Truncate(a, path, file, size).Wait(t); err == nil {
-			t.Sleep(d.env.Loop.Now().Add(removePause))
-		}
-	}
-	file.Close()
-	if err != nil || shouldAbort() {
-		return err
-	}
-	_, err = d.remover().Remove(a, path).Wait(t)
-	if errors.Is(err, env.ErrNotExist) {
-		return nil
-	}
-	return err
-}
-
-const removePause = 2 * time.Millisecond
-
-// emptyTrash deletes all trash items, ignoring their delays.
+// emptyTrash deletes all trash items, ignoring their delays. Those that are refused remain.
 func (d *Directory) emptyTrash(t *task.Task) error {
 	if err := d.renameTrash(t); err != nil {
 		return err

@@ -121,7 +121,7 @@ func (wb *logWriteback) canWrite() bool {
 // or a stray log of the same name. That is never so while recovery verifies the log's own files.
 func (pd *partitionDir) awaitsTrashRename() bool {
 	l := pd.log
-	return (l.directory.trash.blocks(l.Name) || pd.hasPredecessor()) && !l.large.verifying
+	return (l.directory.trash.blocks(l.Name) || pd.needsStuckName() || pd.hasPredecessor()) && !l.large.verifying
 }
 
 // loadLastBlock fills lastBlock.written with the file's bytes from the start of the block up to the

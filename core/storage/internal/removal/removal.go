@@ -85,7 +85,7 @@ func (r Remover) applies(a Authority, path string) bool {
 	inPartition := mayBeDir && !isRetired
 	isSegment := inPartition && strings.HasSuffix(strings.TrimRight(name, digits+"."), ".log")
 	isSnapshot := inPartition && strings.HasSuffix(name, ".checkpoint")
-	isJournal := name == "" && strings.HasPrefix(top, "journal-")
+	isJournal := name == "" && IsJournalFile(top)
 	isQuarantined := strings.HasSuffix(top, ".batches") || strings.HasSuffix(top, "-stray")
 	switch a {
 	case Derived:
@@ -107,6 +107,14 @@ func (r Remover) applies(a Authority, path string) bool {
 		return inPartition && strings.Contains(name, ".checkpoint")
 	}
 	return a == UnusedJournal && isJournal
+}
+
+// IsJournalFile reports whether the name is that of a journal segment or checkpoint. The prefix alone
+// does not tell: an operator's file or the directory of a topic may have it too.
+func IsJournalFile(name string) bool {
+	rest, hasPrefix := strings.CutPrefix(name, "journal-")
+	isSegment := strings.TrimLeft(rest, digits) == ".segment" && len(rest) == len("0000000000.segment")
+	return hasPrefix && (isSegment || rest == "0.checkpoint" || rest == "1.checkpoint")
 }
 
 const digits = "0123456789"
