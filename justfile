@@ -188,11 +188,13 @@ fuzz:
 
 # Regenerate the regression plan of a mutant.
 regression MUTANT FIRST='50001':
+    #!/usr/bin/env bash
+    set -euo pipefail
+    work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
     go build -tags mutants -o barnabas ./cmd/barnabas
-    rm -rf regression.tmp
-    -./barnabas sim run --mutant {{MUTANT}} --seeds 200 --first-seed {{FIRST}} --save regression.tmp
-    ./barnabas sim shrink regression.tmp/*.plan --out sim/testdata/regressions/{{MUTANT}}.plan
-    rm -rf regression.tmp
+    ./barnabas sim run --mutant {{quote(MUTANT)}} --seeds 200 --first-seed {{quote(FIRST)}} --save "$work" || true
+    ./barnabas sim shrink "$work"/*.plan --out sim/testdata/regressions/{{quote(MUTANT)}}.plan
 
 # Regenerate the three failure reports that docs/SIMULATOR.md links to.
 failures:
