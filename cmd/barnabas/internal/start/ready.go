@@ -120,6 +120,9 @@ func removeReadyFile(path string) error {
 	if err == nil && info.IsDir() {
 		return fmt.Errorf("the ready file %s is a directory; specify a file", path)
 	}
+	if err == nil && !info.Mode().IsRegular() { // such as /dev/null or /dev/stdout
+		return fmt.Errorf("the ready file %s is not a regular file, and would be replaced; specify another", path)
+	}
 	if err = errors.Join(err, os.Remove(path)); err != nil {
 		return fmt.Errorf("could not remove the stale ready file: %w", err)
 	}
