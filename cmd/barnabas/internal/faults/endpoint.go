@@ -39,24 +39,36 @@ func FindEndpoints(dir string) ([]Endpoint, error) {
 	}
 	var all []Endpoint
 	for _, file := range files {
-		text, err := textfile.ReadBytes(file, textfile.MaxBytes)
+		endpoint, err := readEndpoint(file)
 		if errors.Is(err, os.ErrNotExist) {
 			continue // the broker has just exited
-		}
-		var endpoint Endpoint
-		if err == nil {
-			err = json.Unmarshal(text, &endpoint)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 		if endpoint.isListening() {
 			all = append(all, endpoint)
-		} else {
+		} else if endpoint.Network == currentNetwork() { // a broker elsewhere may still be running
 			_ = os.Remove(file) // left behind by a killed broker
 		}
 	}
 	return all, nil
+}
+
+func readEndpoint(file string) (endpoint Endpoint, err error) {
+	text, err := textfile.ReadBytes(file, textfile.MaxBytes)
+	if err == nil {
+		err = json.Unmarshal(text, &endpoint)
+	}
+	return endpoint, err
+}
+
+// currentNetwork identifies the loopback interface of this process. Processes on other hosts or in
+// other network namespaces may share its home directory.
+func currentNetwork() string {
+	host, _ := os.Hostname()
+	namespace, _ := os.Readlink("/proc/self/ns/net") // only Linux has namespaces
+	return host + "/" + namespace
 }
 
 // isListening reports whether the endpoint accepts connections.

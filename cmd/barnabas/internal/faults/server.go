@@ -34,6 +34,8 @@ type Endpoint struct {
 	Address string `json:"address"` // HOST:PORT
 	Token   string `json:"token"`
 	PID     int    `json:"process"`
+	// Network identifies the host and network namespace in which Address is valid.
+	Network string `json:"network,omitempty"`
 }
 
 // Server serves the fault API until it is closed.
@@ -78,7 +80,8 @@ func Listen(listen, token string, set *fault.Set) (*Server, error) {
 		at.IP = net.IPv4(127, 0, 0, 1)
 	}
 	c := &Server{
-		Endpoint: Endpoint{Address: at.String(), Token: cmp.Or(token, rand.Text()), PID: os.Getpid()}, done: make(chan struct{}),
+		Endpoint: Endpoint{Address: at.String(), Token: cmp.Or(token, rand.Text()), PID: os.Getpid(), Network: currentNetwork()},
+		done:     make(chan struct{}),
 	}
 	c.server = http.Server{
 		Handler: c.requireToken(handler(set)), ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 5 * time.Second, WriteTimeout: requestTimeout,
@@ -125,7 +128,8 @@ func (c *Server) Close() {
 	if c == nil {
 		return
 	}
-	if c.File != "" {
+	// A broker in another PID namespace may have published under the same name since.
+	if published, err := readEndpoint(c.File); err == nil && published == c.Endpoint {
 		_ = os.Remove(c.File)
 	}
 	_ = c.server.Close()
