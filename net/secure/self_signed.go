@@ -64,8 +64,14 @@ func (t SelfSigned) Ensure(hosts []string, now time.Time) (made time.Duration, e
 		return 0, err
 	}
 	store, _ := textfile.ReadBytes(t.KeyStoreFile, textfile.MaxBytes) // an unreadable store is replaced
-	if old, err := tls.X509KeyPair(store, store); err == nil && isReusable(old.Leaf, authority, hosts, now) {
-		return 0, nil
+	if old, err := tls.X509KeyPair(store, store); err == nil {
+		if isReusable(old.Leaf, authority, hosts, now) {
+			return 0, nil
+		}
+		if subject := old.Leaf.Subject.String(); subject != SelfSignedSubject {
+			return 0, fmt.Errorf("%s has the key of %q, which was not generated here: move the file, and name it in "+
+				"ssl.keystore.location to use it", t.KeyStoreFile, subject)
+		}
 	}
 	own, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
