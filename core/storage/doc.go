@@ -39,7 +39,7 @@
 // # Deletion
 //
 // A journal entry removes files from their log. Once the entry is durable they are renamed, and
-// after a delay they are deleted in small steps.
+// after a delay they are deleted in small steps (rule J23).
 //
 // # Tiered logs
 //
@@ -344,6 +344,13 @@
 // else may change the segment. Only the next checkpoint records that the range is repaired; after
 // an earlier crash, the next repair finds it intact. Why: a power loss could tear the intact
 // batches that share those blocks, and they may be the last copy.
+//
+// Rule J23. Only files with the names that this broker or Kafka gives them are removed, so a deleted
+// directory with other entries remains. A deleted file is truncated in steps only if it is a regular
+// file with one link. A rename or removal that is refused without a disk error is logged and retried
+// with backoff. Gaps: appends, truncations and repairs change a segment under all its links, and a
+// log whose file or directory needs a name that cannot be freed is not written back. Why: operators
+// keep links and files in the data directory, and garbage is no reason for an outage.
 //
 // Rule A1. The journal's memory is a cache of chunks, evictable once durable and unreferenced. Gap:
 // slow clients can pin it beyond its bound. Why: with a ring buffer, one stalled consumer would
