@@ -24,6 +24,7 @@ var procedureTests = map[string]map[string]string{
 		"Blocked states":               "TestAcceptTheLossOfACorruptBatch",
 		"A hung disk or a failed link": "", // compat/impaired
 		"A full disk":                  "TestFreeAFullDisk",
+		"Files that cannot be removed": "core/storage/trash_remove_test.go core/storage/trash_retry_test.go",
 		"A lost disk":                  "TestReplaceEveryDisk TestElectUncleanlyAndRecoverTheRecords TestReturnFromAWrongDataPath",
 		"A lost quorum or a stale controller": "TestRecoverQuorumAfterLosingTheMajority " +
 			"TestRecoverQuorumAfterRestoringTheController TestRecoverQuorumFromBrokersAlone",
@@ -44,7 +45,7 @@ var procedureTests = map[string]map[string]string{
 		"Backups and copies":     "TestTieredRestartFromBackup TestTieredCopyWithItsOwnStore TestTieredCopyUsedTheStoreFirst tiered-restore",
 	},
 	"docs/UPGRADING.md": {
-		"What each release adds": "", "From 0.6": "", "From 0.5": "", "From earlier releases": "", "While releases are mixed": "",
+		"What each release adds": "", "From 0.7": "", "From 0.6": "", "From 0.5": "", "From earlier releases": "", "While releases are mixed": "",
 
 		"Steps":     "TestUpgrade TestTieredReleasedSampleOpens TestReleasedDirectoryKeepsSchemasAndSetAsideRecords",
 		"Roll back": "TestUpgrade TestRollBackOneBroker",
