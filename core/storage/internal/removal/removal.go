@@ -109,8 +109,8 @@ func (r Remover) applies(a Authority, path string) bool {
 	return a == UnusedJournal && isJournal
 }
 
-// IsJournalFile reports whether the name is that of a journal segment or checkpoint. The prefix alone
-// does not tell: an operator's file or the directory of a topic may have it too.
+// IsJournalFile reports whether the name is that of a journal segment or checkpoint. The prefix
+// alone does not tell: an operator's file or the directory of a topic may have it too.
 func IsJournalFile(name string) bool {
 	rest, hasPrefix := strings.CutPrefix(name, "journal-")
 	isSegment := strings.TrimLeft(rest, digits) == ".segment" && len(rest) == len("0000000000.segment")
