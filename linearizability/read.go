@@ -47,12 +47,13 @@ const quotedBytesMax = 80
 //	txn-reader NUMBER PARTITION FROM-OFFSET read_committed|read_uncommitted
 //	txn-read READER RETURN TXN.RECORD@OFFSET [final]
 //	txn-loss PARTITION FROM-TIME TO-TIME
+//	txn-unread PARTITION FROM-OFFSET read_committed|read_uncommitted
 //	txn-complete
 //
 // Here PARTITION is a name. A producer fences the earlier ones with its transactional ID. Final
 // reads follow all writes, and txn-complete states that they cover every partition at both
 // isolation levels. Without it, lost writes, atomicity, fencing and exactly-once processing are not
-// checked.
+// checked. txn-unread is an exception to txn-complete: that final read stopped before the offset.
 //
 // The lines of a ShareHistory, in order of TIME (see ShareEventKind):
 //

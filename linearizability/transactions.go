@@ -11,10 +11,13 @@ type TransactionHistory struct {
 	Reads []CommittedRead
 	// Left is everything committed, read from the start of each partition after all writes had
 	// ended. Written is everything written, read by a read_uncommitted consumer. Both are complete
-	// only if IsRead is set.
+	// only if IsRead is set, and then except for Unread.
 	Left, Written []CommittedRead
 	IsRead        bool
 	Losses        []TransactionLoss
+	// Unread has the final reads that stopped early. Left or Written lacks the records of each one's
+	// partition from the offset From on.
+	Unread []CommittedReader
 }
 
 // TransactionLoss is an unclean election, a restore or a corruption. Transactions that were open at

@@ -79,6 +79,14 @@ func (j *transactionChecker) mayBeLost(v TransactionalValue) bool {
 	})
 }
 
+// mayBeUnread reports whether the final read at an isolation level may have stopped before the
+// record.
+func (j *transactionChecker) mayBeUnread(w *TransactionalWrite, uncommitted bool) bool {
+	return slices.ContainsFunc(j.Unread, func(u CommittedReader) bool {
+		return u.Partition == w.Partition && u.Uncommitted == uncommitted && (w.Offset < 0 || w.Offset >= u.From)
+	})
+}
+
 func (j *transactionChecker) writeProof(v TransactionalValue) transactionProof {
 	w := j.write(v)
 	return transactionProof{partitionOffset{w.Partition, w.Offset}, nil, []uint32{v.Transaction}}
@@ -150,7 +158,8 @@ func (j *transactionChecker) checkWritten() {
 	}
 	for i := range j.Transactions {
 		for k, w := range j.Transactions[i].Writes {
-			if v := (TransactionalValue{uint32(i), uint32(k)}); w.Offset >= 0 && !there[v] && !j.mayBeLost(v) {
+			v := TransactionalValue{uint32(i), uint32(k)}
+			if w.Offset >= 0 && !there[v] && !j.mayBeLost(v) && !j.mayBeUnread(&w, true) {
 				j.addFinding(LostWrite, j.writeProof(v),
 					"%s lacks the record acknowledged at offset %d: %s", w.Partition, w.Offset, j.describe(v))
 			}
@@ -235,7 +244,7 @@ func (j *transactionChecker) checkAtomic() {
 			v := TransactionalValue{uint32(i), uint32(k)}
 			if _, is := j.left[v]; is {
 				there++
-			} else if !j.mayBeLost(v) {
+			} else if !j.mayBeLost(v) && !j.mayBeUnread(&t.Writes[k], false) {
 				missing = k
 			}
 		}
@@ -295,7 +304,7 @@ func (j *transactionChecker) checkExactlyOnce() {
 	mayLackOutput := make(map[TransactionalValue]bool)
 	for i := range j.Transactions {
 		for k, w := range j.Transactions[i].Writes {
-			if w.HasInput && j.mayBeLost(TransactionalValue{uint32(i), uint32(k)}) {
+			if w.HasInput && (j.mayBeLost(TransactionalValue{uint32(i), uint32(k)}) || j.mayBeUnread(&w, false)) {
 				mayLackOutput[w.Input] = true
 			}
 		}

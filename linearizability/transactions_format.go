@@ -50,6 +50,9 @@ func (h *TransactionHistory) writeTo(out *counter) {
 	for _, l := range h.Losses {
 		emit(fmt.Appendf(line[:0], "txn-loss %s %d %d", l.Partition, l.From, l.To))
 	}
+	for _, u := range h.Unread {
+		emit(fmt.Appendf(line[:0], "txn-unread %s %d %s", u.Partition, u.From, isolationName(!u.Uncommitted)))
+	}
 	if h.IsRead {
 		emit(append(line[:0], "txn-complete"...))
 	}
@@ -120,6 +123,8 @@ func (p *lineReader) readTransactionLine(word []byte) {
 		if h.Losses = append(h.Losses, loss); loss.To < loss.From {
 			p.fail("the loss ends at %d, before it begins at %d", loss.To, loss.From)
 		}
+	case "txn-unread":
+		h.Unread = append(h.Unread, CommittedReader{p.name("partition"), p.number(math.MaxInt64), !p.isReadCommitted()})
 	case "txn-complete":
 		h.IsRead = true
 	default:
