@@ -68,6 +68,20 @@ func stalls(sends []span, end float64) (found []span) {
 	return found
 }
 
+// mergeSpans returns the union of the spans, in order.
+func mergeSpans(spans []span) []span {
+	slices.SortFunc(spans, func(a, b span) int { return cmp.Compare(a.From, b.From) })
+	merged := []span{}
+	for _, s := range spans {
+		if n := len(merged); n > 0 && s.From <= merged[n-1].To {
+			merged[n-1].To = max(merged[n-1].To, s.To)
+		} else {
+			merged = append(merged, s)
+		}
+	}
+	return merged
+}
+
 // latencyBucket has the latencies, in seconds, of the acknowledged sends that began around a time.
 type latencyBucket struct{ at, median, highest float64 }
 

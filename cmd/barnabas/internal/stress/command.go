@@ -35,10 +35,13 @@ and a fault starts only while all replicas of the run's topics are in sync. Both
 shell, with STRESS_TARGET (the role), STRESS_BROKER_ID, STRESS_BROKER_HOST, STRESS_BROKER_PORT and
 STRESS_PREFIX. An active fault is healed on every exit.
 
-Ctrl-C ends the load, after which the history is checked. Unless --duration is 0, such a run cannot
-pass. A second Ctrl-C skips the final reads.
+After the last fault, every workload must progress again, and all records and committed offsets are
+read again. If one of these steps does not advance for --timeout, the verdict is stalled.
 
-Exit codes: 0 the guarantees hold, 6 a violation, 1 inconclusive or an error, 2 usage error.
+Ctrl-C ends the faults and starts those steps. Unless --duration is 0, such a run cannot pass. A
+second Ctrl-C skips the steps.
+
+Exit codes: 0 the guarantees hold, 6 a violation or a stall, 1 inconclusive or an error, 2 usage error.
 `
 
 const commandPath = "barnabas stress"
@@ -100,7 +103,7 @@ func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	configs := flags.StringArrayP("config", "c", nil, "topic config as `key=value` (repeatable)")
 	flags.StringVar(&o.Prefix, "prefix", "barnabas-stress", "the `text` before the random part of all names")
 	flags.BoolVar(&v.keepsTopics, "keep", false, "do not delete the topics and groups")
-	cli.DurationVar(flags, &o.Timeout, "timeout", 90*time.Second, "how long a command or a recovery may take")
+	cli.DurationVar(flags, &o.Timeout, "timeout", 90*time.Second, "how long a command, a recovery or a stall may last")
 	flags.StringVar(&v.historyFile, "history", "barnabas-stress.history", "the `file` for the history")
 	flags.StringVar(&v.pageFile, "report", "barnabas-stress.html", "the `file` for the page, or none")
 	flags.StringVar(&v.junitFile, "junit", "barnabas-stress.xml", "the `file` for JUnit XML, or none; if not given, only a failure writes it")

@@ -66,7 +66,7 @@ func (v *invocation) injectFaults(ctx context.Context, recorder *workload.Record
 		}
 		f := fault{span{From: time.Since(r.Began).Seconds()}, pair + 1, roles[role], node.ID}
 		v.logf("%.0fs: %v", f.From, f)
-		err = v.inject(ctx, pair, environ)
+		err = v.inject(ctx, pair, environ, r)
 		f.To = time.Since(r.Began).Seconds()
 		r.Timeline = append(r.Timeline, f)
 		r.Faults[f.Target]++
@@ -94,7 +94,7 @@ func (v *invocation) environment(role string, node workload.Node) ([]string, err
 }
 
 // inject also heals a fault whose command has failed, because that command may have had an effect.
-func (v *invocation) inject(ctx context.Context, pair int, environ []string) error {
+func (v *invocation) inject(ctx context.Context, pair int, environ []string, r *result) error {
 	g, err := startGuard(v.healCommands[pair], environ)
 	if err != nil {
 		return err
@@ -105,7 +105,7 @@ func (v *invocation) inject(ctx context.Context, pair int, environ []string) err
 	}
 	if healErr := v.runCommand(g, "--heal", v.healCommands[pair], environ); healErr != nil {
 		v.logf("warning: --heal has failed, so the fault may still be active")
-		err = errors.Join(err, healErr)
+		err, r.isUnhealed = errors.Join(err, healErr), true
 	}
 	g.dismiss() // not deferred: after a panic, the guard must heal the fault
 	return err

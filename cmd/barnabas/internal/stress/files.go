@@ -61,6 +61,8 @@ func (v *invocation) writeJUnit(r *result) error {
 	switch r.Verdict {
 	case violated:
 		test.Failure, suite.Failures = &junit.Message{Message: cmp.Or(r.Cause, r.Violations[0].Message), Text: r.Details()}, 1
+	case stalled:
+		test.Failure, suite.Failures = &junit.Message{Message: r.Stalls[0].Workload + " has stalled", Text: r.Details()}, 1
 	case inconclusive:
 		test.Error, suite.Errors = &junit.Message{Message: r.Notes[0], Text: r.Details()}, 1
 	}

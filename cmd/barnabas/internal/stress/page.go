@@ -68,6 +68,13 @@ func (r *result) plot() plot {
 			}
 		}
 	}
+	for _, name := range r.otherWorkloads() {
+		lane += laneHeight
+		p.Rows = append(p.Rows, mark{Y: lane, Text: name})
+		for _, s := range r.WorkloadOutages[name] {
+			p.Outages = append(p.Outages, bar(s, lane, name+" unavailable"))
+		}
+	}
 	p.Height, p.ViewHeight = lane+laneHeight, lane+3*laneHeight
 	for _, f := range r.Timeline {
 		p.Faults = append(p.Faults, bar(f.span, 0, f))

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/stress/workload"
 	"barnabas/linearizability"
 )
 
@@ -33,7 +34,10 @@ func (v *invocation) checkCommand() string {
 
 // Headline states the verdict, and what the cluster went through.
 func (r *result) Headline() string {
-	statements := map[string]string{holds: "the guarantees hold", violated: "the guarantees are violated", inconclusive: "the run is inconclusive"}
+	statements := map[string]string{
+		holds: "the guarantees hold", violated: "the guarantees are violated", stalled: "the cluster has stalled",
+		inconclusive: "the run is inconclusive",
+	}
 	faults := 0
 	for _, n := range r.Faults {
 		faults += n
@@ -42,7 +46,8 @@ func (r *result) Headline() string {
 		cli.Pluralize(r.LeaderChanges, "leader change"), cli.Pluralize(r.ISRShrinks, "ISR shrink"), r.Seconds)
 }
 
-// Details returns indented lines with the first violation of each kind, the notes and the counts.
+// Details returns indented lines with the first violation of each kind, the stalls, the notes and
+// the counts.
 func (r *result) Details() string {
 	var b strings.Builder
 	add := func(format string, arguments ...any) {
@@ -67,6 +72,9 @@ func (r *result) Details() string {
 	if len(r.Anomalies) > 0 {
 		add("anomalies: %s", formatCounts(r.Anomalies))
 	}
+	for _, s := range r.Stalls {
+		add("%s has stalled: %s", s.Workload, s.Message)
+	}
 	for _, note := range r.Notes {
 		add("note: %s", note)
 	}
@@ -86,7 +94,21 @@ func (r *result) Details() string {
 		}
 		add("unavailable for writes: %s, for up to %.1fs", cli.Pluralize(len(r.Outages), "time"), longest)
 	}
+	for _, name := range r.otherWorkloads() {
+		var longest float64
+		for _, s := range r.WorkloadOutages[name] {
+			longest = max(longest, s.To-s.From)
+		}
+		if longest > 0 {
+			add("unavailable for %s: %s, for up to %.1fs", name, cli.Pluralize(len(r.WorkloadOutages[name]), "time"), longest)
+		}
+	}
 	return b.String()
+}
+
+// otherWorkloads omits the producers, whose outages are shown by partition.
+func (r *result) otherWorkloads() []string {
+	return slices.DeleteFunc(slices.Clone(r.Workloads), func(name string) bool { return name == workload.Producers })
 }
 
 func formatCounts(counts map[string]int) string {

@@ -2,6 +2,7 @@ package stress
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -16,10 +17,13 @@ import (
 const (
 	holds        = "holds"
 	violated     = "violated"
+	stalled      = "stalled"
 	inconclusive = "inconclusive"
 )
 
-var exitCodes = map[string]int{holds: cli.ExitOK, violated: cli.ExitViolation, inconclusive: cli.ExitFailure}
+var exitCodes = map[string]int{
+	holds: cli.ExitOK, violated: cli.ExitViolation, stalled: cli.ExitViolation, inconclusive: cli.ExitFailure,
+}
 
 // result is the outcome of a run. Scripts depend on its keys; the first six are as in barnabas chaos.
 type result struct {
@@ -41,9 +45,13 @@ type result struct {
 	Outages   []outage                `json:"outages"`
 	Leftovers []string                `json:"leftovers"`
 
+	Stalls          []workload.Stall  `json:"stalls"`
+	WorkloadOutages map[string][]span `json:"workload_outages"`
+
 	setup         setup
 	latencies     []latencyBucket
 	leaderChanges []time.Duration
+	isUnhealed    bool // a --heal has failed
 }
 
 type violation struct {
@@ -57,6 +65,7 @@ func newResult(prefix string) *result {
 	return &result{
 		Verdict: holds, Prefix: prefix, Violations: []violation{}, Notes: []string{}, Faults: map[string]int{},
 		Anomalies: map[string]int{}, Timeline: []fault{}, Outages: []outage{}, Leftovers: []string{},
+		Stalls: []workload.Stall{}, WorkloadOutages: map[string][]span{},
 	}
 }
 
@@ -65,6 +74,29 @@ func (r *result) addDoubt(format string, arguments ...any) {
 	r.Notes = append(r.Notes, fmt.Sprintf(format, arguments...))
 	if r.Verdict == holds {
 		r.Verdict = inconclusive
+	}
+}
+
+// addRecording adds what the clients have observed beside the history.
+func (r *result) addRecording(recording workload.Recording) {
+	r.Seconds, r.Counts, r.leaderChanges = recording.Duration.Seconds(), recording.Counts, recording.LeaderChanges
+	maps.Copy(r.Faults, recording.RequestFaults)
+	for _, name := range r.Workloads {
+		var spans []span
+		for _, o := range recording.Outages[name] {
+			spans = append(spans, span{o.From.Seconds(), o.To.Seconds()})
+		}
+		r.WorkloadOutages[name] = mergeSpans(spans)
+	}
+	for _, doubt := range recording.Doubts {
+		r.addDoubt("%s", doubt)
+	}
+	for _, s := range recording.Stalls {
+		if r.isUnhealed {
+			r.addDoubt("%s has stalled, but the fault may still be active: %s", s.Workload, s.Message)
+		} else {
+			r.Verdict, r.Stalls = stalled, append(r.Stalls, s)
+		}
 	}
 }
 
@@ -81,6 +113,11 @@ func (r *result) check(path string) error {
 		return err
 	}
 	r.latencies, r.Outages = latenciesOf(h, r.Seconds), cli.NonNil(outagesOf(h, r.Seconds))
+	var spans []span // the history gives the producers' outages more precisely than the recording
+	for _, o := range r.Outages {
+		spans = append(spans, o.span)
+	}
+	r.WorkloadOutages[workload.Producers] = mergeSpans(spans)
 	report, err := linearizability.Examine(h, linearizability.Windows{})
 	if err == nil {
 		r.addFindings(h, report)

@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/cli/clitest"
+	"barnabas/cmd/barnabas/internal/stress/workload"
 	"barnabas/linearizability"
 )
 
@@ -40,6 +42,41 @@ send 0 0 3 2000000000 ok 0.1@0
 	assertFileHas(t, "junit", `<failure message="acks=1`)
 	assertFileHas(t, "page", "&lt;b&gt;")
 	assertFileHas(t, "page", "producers-0 unavailable, from 0.0s to 2.0s")
+}
+
+func TestStallIsReportedWithItsOutage(t *testing.T) {
+	t.Chdir(t.TempDir())
+	h, r := clitest.New(), newResult("test")
+	r.Workloads = []string{workload.Producers, workload.Transactions}
+	r.addRecording(workload.Recording{
+		Duration: time.Minute, Doubts: []string{"a doubt"},
+		Stalls: []workload.Stall{{Workload: workload.Transactions, Message: "no commit"}},
+		Outages: map[string][]workload.Outage{
+			workload.Transactions: {{From: 30 * time.Second, To: time.Minute}, {From: 20 * time.Second, To: 40 * time.Second}},
+		},
+	})
+	v := &invocation{p: &h.Program, pageFile: "page", junitFile: "junit"}
+	if code := v.report(r); code != cli.ExitViolation {
+		t.Errorf("exit code: got %d, want %d", code, cli.ExitViolation)
+	}
+	for _, want := range []string{
+		"the cluster has stalled", "transactions has stalled: no commit", "unavailable for transactions: 1 time, for up to 40.0s",
+	} {
+		if !strings.Contains(h.Out.String(), want) {
+			t.Errorf("the output lacks %q:\n%s", want, h.Out.String())
+		}
+	}
+	assertFileHas(t, "junit", `<failure message="transactions has stalled`)
+	assertFileHas(t, "page", "transactions unavailable, from 20.0s to 60.0s")
+}
+
+func TestStallUnderAnUnhealedFaultIsInconclusive(t *testing.T) {
+	r := newResult("test")
+	r.isUnhealed = true
+	r.addRecording(workload.Recording{Stalls: []workload.Stall{{Workload: workload.Producers, Message: "no write"}}})
+	if r.Verdict != inconclusive {
+		t.Errorf("verdict: got %s, want %s", r.Verdict, inconclusive)
+	}
 }
 
 func TestVerdictOfAFindingWithoutCause(t *testing.T) {

@@ -111,14 +111,9 @@ func (v *invocation) finish(ctx context.Context, recorder *workload.Recorder, r 
 			r.addDoubt("the cluster has not recovered from the last fault: %v", err)
 		}
 	}
-	r.Seconds = time.Since(r.Began).Seconds()
-	v.logf("%.0fs: reading all records again", r.Seconds)
+	v.logf("%.0fs: waiting for every workload to progress, and reading all records again", time.Since(r.Began).Seconds())
 	recording := recorder.Finish(ctx)
-	r.Counts, r.leaderChanges = recording.Counts, recording.LeaderChanges
-	maps.Copy(r.Faults, recording.RequestFaults)
-	for _, doubt := range recording.Doubts {
-		r.addDoubt("%s", doubt)
-	}
+	r.addRecording(recording)
 	if err := writeHistory(v.historyFile, recording.History); err != nil {
 		return fmt.Errorf("writing the history: %w", err)
 	}

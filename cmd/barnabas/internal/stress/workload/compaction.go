@@ -34,6 +34,7 @@ func isRegister(record *kgo.Record) bool { return bytes.HasPrefix(record.Key, []
 type keyWriter struct {
 	*Recorder
 	partition    *partition
+	activity     *activity
 	id           uint32
 	end          int64 // the offset after the last write
 	keys         map[string]*keyState
@@ -49,10 +50,11 @@ type keyState struct {
 
 func (r *Recorder) startCompaction(ctx context.Context) {
 	for _, p := range r.compacted {
+		a := r.addWriters(p, r.keyInterval())
 		// A write that fails may still take effect, so the next writer uses other keys.
-		r.supervise(Compaction, func() error {
+		r.supervise(a, func() error {
 			w := &keyWriter{
-				Recorder: r, partition: p, id: r.addClient(linearizability.Consumer),
+				Recorder: r, partition: p, activity: a, id: r.addClient(linearizability.Consumer),
 				keys: map[string]*keyState{}, transactions: map[int64]bool{},
 			}
 			return r.withClient(ctx, func(client *kgo.Client) error { return w.run(ctx, client) })
@@ -60,15 +62,18 @@ func (r *Recorder) startCompaction(ctx context.Context) {
 	}
 }
 
+func (r *Recorder) keyInterval() time.Duration { return r.interval(keysPercent, int(r.Partitions)) }
+
 func (w *keyWriter) run(ctx context.Context, client *kgo.Client) error {
 	scanned := time.Now()
-	for w.pause(w.interval(keysPercent, int(w.Partitions))) {
+	for w.pause(w.keyInterval()) {
 		if err := w.write(ctx, client); err != nil {
 			return err
 		}
-		// Scans become rarer as the partition grows, which keeps their traffic constant.
+		// Scans become rarer as the partition grows, which keeps their traffic constant. Finish
+		// interrupts them, because it waits for the next write.
 		if time.Since(scanned) > max(minScanInterval, time.Since(w.Began)/20) {
-			w.noteError(Compaction, w.readKeys(ctx))
+			w.noteError(w.activity, w.readKeys(w.finishing))
 			scanned = time.Now()
 		}
 	}
@@ -105,7 +110,7 @@ func (w *keyWriter) write(ctx context.Context, client *kgo.Client) error {
 	w.writes++
 	w.update(func(h *linearizability.History, now int64) {
 		h.Add(registerOperation(linearizability.Set, w.id, w.partition.name+"/"+key, value, call, now))
-		w.recording.Counts.Acknowledged++
+		w.noteWrite(w.activity, w.partition, record.Offset, call, now)
 	})
 	return nil
 }
@@ -140,7 +145,8 @@ func (w *keyWriter) readKeys(ctx context.Context) error {
 func (w *keyWriter) scan(ctx context.Context) (map[string]string, error) {
 	values, removed := map[string]string{}, w.writes
 	var current *reader
-	err := w.readUntil(ctx, cursor{partition: w.partition}, w.end, func(records []*kgo.Record) {
+	err := w.readUntil(ctx, &cursor{partition: w.partition}, w.end, func(records []*kgo.Record) {
+		w.update(func(_ *linearizability.History, now int64) { w.noteSuccess(w.activity, now) })
 		for i, record := range records {
 			switch key := string(record.Key); {
 			case w.keys[key] != nil:

@@ -5,6 +5,9 @@
 // outcome, and a response that a deposed leader or coordinator may have sent is recorded only where
 // the checkers allow it to be stale.
 //
+// A pass needs evidence from after the last fault. So Finish continues the load until each goal is
+// reached (progress.go), and then reads all records again. A step that stops advancing is a Stall.
+//
 // A Recorder goes through Prepare, Start, Finish and Cleanup. Every topic, group and transactional
 // ID that it uses begins with Options.Prefix.
 package workload

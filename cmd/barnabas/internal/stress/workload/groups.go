@@ -22,14 +22,34 @@ const (
 	minMemberLifetime = 10 * time.Second
 )
 
+// group is what the members of a consumer group have achieved together. The lock guards it.
+type group struct {
+	workload string
+	activity *activity
+	// By partition: the offset after the highest that a member has received, and the highest that one
+	// has committed.
+	delivered, committed map[int32]int64
+}
+
+// checkGoal requires a commit that covers a record from after the last fault. Such a commit shows
+// that the group has consumed the backlog, and it records a new read of the committed offset.
+func (g *group) checkGoal(p *partition) (position int64, missing string) {
+	// Without such a record, finalEnd is 0, and the goal of the partition's writers is missing.
+	delivered, committed := g.delivered[p.index], g.committed[p.index]
+	if committed < p.finalEnd {
+		missing = fmt.Sprintf("the group has received %s up to offset %d and committed offset %d, want %d",
+			p.name, delivered, committed, p.finalEnd)
+	}
+	return min(delivered, p.finalEnd) + min(committed, p.finalEnd), missing
+}
+
 // member consumes the producers' topic in a group. Each committed offset is a register in the
 // history, whose values the commit's metadata makes unique.
 type member struct {
 	*Recorder
-	workload  string
-	delivered map[int32]int64 // the offset after the highest that any member of the group has received
-	id        uint32
-	commits   int
+	*group
+	id      uint32
+	commits int
 	// A commit that the client library retried could take effect twice, so the committer sends each
 	// request once.
 	consumer, committer *kgo.Client
@@ -50,10 +70,13 @@ func (r *Recorder) startGroup(ctx context.Context, workload string) {
 	versions := kversion.Stable() // the last versions with topic names and a single group
 	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)
 	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 7)
-	delivered := map[int32]int64{}
+	g := &group{workload, r.addActivity(workload, r.producerInterval()), map[int32]int64{}, map[int32]int64{}}
+	for _, p := range r.plain {
+		r.addGoal(g.activity, func() (int64, string) { return g.checkGoal(p) })
+	}
 	for range groupMembers {
-		r.supervise(workload, func() error {
-			m := &member{Recorder: r, workload: workload, delivered: delivered, id: r.addClient(linearizability.Consumer)}
+		r.supervise(g.activity, func() error {
+			m := &member{Recorder: r, group: g, id: r.addClient(linearizability.Consumer)}
 			return r.withClient(ctx, func(committer *kgo.Client) error {
 				return r.withClient(ctx, func(consumer *kgo.Client) error {
 					m.consumer, m.committer = consumer, committer
@@ -65,13 +88,16 @@ func (r *Recorder) startGroup(ctx context.Context, workload string) {
 	}
 }
 
-// run consumes for a random time, so that the group keeps rebalancing. After an hour commits become
-// rarer, because Porcupine's memory is quadratic in the operations of a register.
+// commitInterval grows after an hour, because Porcupine's memory is quadratic in the operations of
+// a register.
+func (m *member) commitInterval() time.Duration { return max(time.Second, time.Since(m.Began)/3600) }
+
+// run consumes for a random time, so that the group keeps rebalancing.
 func (m *member) run(ctx context.Context) {
 	leaves := time.Now().Add(minMemberLifetime + rand.N(3*minMemberLifetime))
-	for time.Now().Before(leaves) && m.pause(max(time.Second, time.Since(m.Began)/3600)) {
+	for time.Now().Before(leaves) && m.pause(m.commitInterval()) {
 		if positions := m.poll(ctx); len(positions) > 0 {
-			m.noteError(m.workload, m.commit(ctx, positions))
+			m.noteError(m.activity, m.commit(ctx, positions))
 		}
 	}
 }
@@ -83,7 +109,7 @@ func (m *member) poll(ctx context.Context) map[int32]int64 {
 	defer cancel()
 	fetches := m.consumer.PollFetches(limited)
 	if limited.Err() == nil {
-		m.noteError(m.workload, fetches.Err())
+		m.noteError(m.activity, fetches.Err())
 	}
 	positions := map[int32]int64{}
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
@@ -101,12 +127,14 @@ func (m *member) poll(ctx context.Context) map[int32]int64 {
 // commit reads the committed offsets, and then overwrites them. A deposed coordinator may return
 // stale offsets, so the reads are recorded only if the same broker accepts the commit.
 func (m *member) commit(ctx context.Context, positions map[int32]int64) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	lookup, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	node, err := m.findCoordinator(ctx, m.workload)
+	node, err := m.findCoordinator(lookup, m.workload)
 	if err != nil {
 		return err
 	}
+	ctx, cancel = context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
 	coordinator := m.committer.Broker(int(node.ID))
 	reads, err := m.fetchOffsets(ctx, coordinator, positions)
 	if err != nil {
@@ -120,11 +148,15 @@ func (m *member) commit(ctx context.Context, positions map[int32]int64) error {
 			h.Operations = append(h.Operations, reads...)
 			m.recording.Counts.OffsetCommits++
 			m.progressed[m.workload] = true
+			m.activity.interval = max(m.activity.interval, m.commitInterval())
+			m.noteSuccess(m.activity, now)
 		}
 		for index, offset := range positions {
 			write := m.operation(linearizability.Set, index, offset, metadata, call, now)
 			if err != nil {
 				write.Outcome, write.Return = linearizability.Unknown, linearizability.Never
+			} else {
+				m.committed[index] = max(m.committed[index], offset)
 			}
 			h.Add(write)
 		}

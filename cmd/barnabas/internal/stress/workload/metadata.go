@@ -24,6 +24,9 @@ type partition struct {
 
 	state  partitionState
 	epochs []epochSpan
+	// finalEnd follows the first record that was sent and acknowledged after the last fault, or is 0.
+	finalEnd    int64
+	earlyWrites int64 // acknowledged, and sent before the last fault ended
 }
 
 // partitionState is the newest known metadata of a partition.
@@ -33,6 +36,10 @@ type partitionState struct {
 	lastLeader  int32 // unlike Leader, it stays while the partition is offline
 	sampled     int64 // when the request was sent
 	isUnanimous bool  // all replicas have responded with this leader epoch
+}
+
+func (s partitionState) String() string {
+	return fmt.Sprintf("leader %d, replicas %v and ISR %v", s.Leader, s.Replicas, s.ISR)
 }
 
 // epochSpan is a time during which all replicas knew the same leader epoch.
@@ -180,7 +187,7 @@ func (r *Recorder) AwaitRecovery(ctx context.Context) error {
 func (r *Recorder) checkPartitions(isReady func(partitionState) bool) error {
 	for _, p := range r.partitions() {
 		if s := r.stateOf(p); !isReady(s) {
-			return fmt.Errorf("%s is not ready; it last had leader %d, replicas %v and ISR %v", p.name, s.Leader, s.Replicas, s.ISR)
+			return fmt.Errorf("%s is not ready; it last had %v", p.name, s)
 		}
 	}
 	return nil

@@ -23,6 +23,8 @@ type cursor struct {
 	*partition
 	offset        int64
 	isUncommitted bool
+
+	lastStable, highWatermark int64 // in the last response
 }
 
 var decompressor = kgo.DefaultDecompressor()
@@ -57,6 +59,7 @@ func (r *Recorder) fetch(ctx context.Context, c *cursor) ([]*kgo.Record, error) 
 	if err := kerr.ErrorForCode(received.ErrorCode); err != nil {
 		return nil, err
 	}
+	c.lastStable, c.highWatermark = received.LastStableOffset, received.HighWatermark
 	fetched, next := kgo.ProcessFetchPartition(options, received, decompressor, nil)
 	if fetched.Err != nil {
 		r.addDoubt("broker %d has served an invalid batch of %s: %v", state.Leader, c.name, fetched.Err)
@@ -67,25 +70,36 @@ func (r *Recorder) fetch(ctx context.Context, c *cursor) ([]*kgo.Record, error) 
 }
 
 // readUntil passes the records before the end offset to visit. It fails if the cursor stalls.
-func (r *Recorder) readUntil(ctx context.Context, c cursor, end int64, visit func([]*kgo.Record)) error {
+func (r *Recorder) readUntil(ctx context.Context, c *cursor, end int64, visit func([]*kgo.Record)) error {
 	for c.offset < end {
-		from := c.offset
-		err := r.retry(ctx, func(ctx context.Context) error {
-			records, err := r.fetch(ctx, &c)
-			if errors.Is(err, kerr.OffsetOutOfRange) {
-				r.skipDeleted(ctx, &c)
-			}
-			if c.offset == from {
-				return cmp.Or(err, errors.New("the leader returns no records"))
-			}
-			visit(slices.DeleteFunc(records, func(record *kgo.Record) bool { return record.Offset >= end || idOf(record) == endID }))
-			return nil
-		})
+		err := r.retry(ctx, func(ctx context.Context) error { return r.readOnce(ctx, c, end, visit) })
 		if err != nil {
-			return fmt.Errorf("reading %s at offset %d of %d: %w", c.name, from, end, err)
+			return fmt.Errorf("reading %s at offset %d of %d: %w", c.name, c.offset, end, err)
 		}
 	}
 	return nil
+}
+
+// readOnce is one step of readUntil. It fails unless the cursor advances.
+func (r *Recorder) readOnce(ctx context.Context, c *cursor, end int64, visit func([]*kgo.Record)) error {
+	from := c.offset
+	records, err := r.fetch(ctx, c)
+	if errors.Is(err, kerr.OffsetOutOfRange) {
+		r.skipDeleted(ctx, c)
+	}
+	if c.offset == from {
+		return cmp.Or(err, c.explainEmptyFetch())
+	}
+	visit(slices.DeleteFunc(records, func(record *kgo.Record) bool { return record.Offset >= end || idOf(record) == endID }))
+	return nil
+}
+
+func (c *cursor) explainEmptyFetch() error {
+	cause := "the leader returns no records"
+	if !c.isUncommitted && c.lastStable <= c.offset && c.offset < c.highWatermark {
+		cause = "a transaction is hanging"
+	}
+	return fmt.Errorf("%s: the last stable offset is %d, and the high watermark is %d", cause, c.lastStable, c.highWatermark)
 }
 
 // skipDeleted advances the cursor to the log start offset. No config of the run allows a deletion,

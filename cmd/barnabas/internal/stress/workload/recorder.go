@@ -59,7 +59,7 @@ type Options struct {
 	LeaderAcks         bool // Producers uses acks=1, and so no idempotence
 	LegacyTransactions bool // without KIP-890
 	RequestFaults      []string
-	Timeout            time.Duration // of each step before and after the load
+	Timeout            time.Duration // how long a step before or after the load may fail to advance
 }
 
 // Recording is the result of a run.
@@ -68,6 +68,9 @@ type Recording struct {
 	Counts        Counts
 	LeaderChanges []time.Duration // when each was observed
 	RequestFaults map[string]int
+	Duration      time.Duration       // of the load
+	Outages       map[string][]Outage // by workload; they may overlap
+	Stalls        []Stall
 	Doubts        []string // what could not be checked; any entry rules out a pass
 }
 
@@ -94,23 +97,27 @@ type Recorder struct {
 	Configs map[string]string // of the producers' topic, as far as the cluster tells
 	Began   time.Time         // the origin of the history's clock
 
-	cluster                      Cluster
-	admin                        *kgo.Client
-	maxVersions                  map[int16]int16
-	features                     map[string]int16
-	plain, transacted, compacted []*partition
-	createdTopics                map[string]bool
-	createdGroups                []string
-	network                      *faultyNetwork
-	stopping                     chan struct{} // closed when the load must end
-	cancel                       context.CancelFunc
-	load, background             sync.WaitGroup
+	cluster                            Cluster
+	admin                              *kgo.Client
+	maxVersions                        map[int16]int16
+	features                           map[string]int16
+	plain, transacted, compacted       []*partition
+	createdTopics                      map[string]bool
+	createdGroups                      []string
+	network                            *faultyNetwork
+	goals                              []goal
+	finishing                          context.Context // ends when Finish begins
+	stopping                           chan struct{}   // closed when the load must end
+	beginFinishing, cancelLoad, cancel context.CancelFunc
+	load, background                   sync.WaitGroup
 
-	mu         sync.Mutex // guards the following fields, and the states of partitions and groups
-	recording  Recording
-	share      shareGroup
-	progressed map[string]bool  // the workloads that have completed an operation
-	lastErrors map[string]error // by workload
+	mu           sync.Mutex // guards the following fields, and the states of partitions and groups
+	recording    Recording
+	share        shareGroup
+	progressed   map[string]bool // the workloads that have completed an operation
+	activities   []*activity
+	faultsEnded  int64 // when Finish began, or Never
+	hasLoadEnded bool
 }
 
 // New returns a Recorder that has not contacted the cluster yet. The caller must call Close.
@@ -118,9 +125,10 @@ func New(cluster Cluster, o Options) (r *Recorder, err error) {
 	r = &Recorder{
 		Options: o, Omitted: map[string]string{}, Began: time.Now(), cluster: cluster, createdTopics: map[string]bool{},
 		network:  &faultyNetwork{cluster: cluster, kinds: o.RequestFaults, injected: map[string]int{}},
-		stopping: make(chan struct{}), progressed: map[string]bool{}, lastErrors: map[string]error{},
+		stopping: make(chan struct{}), progressed: map[string]bool{}, faultsEnded: linearizability.Never,
 	}
 	r.recording.History = &linearizability.History{Transactions: &linearizability.TransactionHistory{}}
+	r.recording.Outages = map[string][]Outage{}
 	r.admin, err = cluster.NewClient(clientOptions()...)
 	return r, err
 }
@@ -161,6 +169,11 @@ func (r *Recorder) Start(ctx context.Context) {
 		p.epochs, p.state.sampled = nil, 0 // the samples of Prepare precede the clock's origin
 	}
 	r.background.Go(func() { r.watch(ctx) })
+	if r.runs(ShareGroups) { // it outlives the load, to consume the end records
+		r.startShareGroup(ctx)
+	}
+	ctx, r.cancelLoad = context.WithCancel(ctx)
+	r.finishing, r.beginFinishing = context.WithCancel(ctx)
 	r.startProducers(ctx)
 	r.startTransactions(ctx)
 	r.startCompaction(ctx)
@@ -169,9 +182,6 @@ func (r *Recorder) Start(ctx context.Context) {
 		if r.runs(workload) {
 			r.startGroup(ctx, workload)
 		}
-	}
-	if r.runs(ShareGroups) {
-		r.startShareGroup(ctx)
 	}
 }
 
@@ -196,28 +206,31 @@ func (r *Recorder) addClient(class linearizability.Class) uint32 {
 	return r.recording.History.AddClient(linearizability.Client{Class: class})
 }
 
-// noteError keeps an error, if there is one, to explain why a workload has made no progress.
-func (r *Recorder) noteError(workload string, err error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.lastErrors[workload] = cmp.Or(err, r.lastErrors[workload])
-}
-
 // supervise runs a client of the load, and restarts it whenever it returns.
-func (r *Recorder) supervise(workload string, run func() error) {
+func (r *Recorder) supervise(a *activity, run func() error) {
 	r.load.Go(func() {
 		for r.pause(retryBackoff) {
-			r.noteError(workload, run())
+			r.noteError(a, run())
 		}
 	})
 }
 
 // pause waits for d on average, and reports whether the load continues.
 func (r *Recorder) pause(d time.Duration) bool {
+	elapsed := time.After(d/2 + rand.N(d))
+	select {
+	case <-elapsed:
+	case <-r.finishing.Done():
+		select {
+		case <-elapsed:
+		case <-time.After(maxFinalPause):
+		case <-r.stopping:
+		}
+	}
 	select {
 	case <-r.stopping:
 		return false
-	case <-time.After(d/2 + rand.N(d)):
+	default:
 		return true
 	}
 }
@@ -237,8 +250,12 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 }
 
 // retry calls attempt until it succeeds or is unsupported, for at most Options.Timeout.
-func (r *Recorder) retry(ctx context.Context, attempt func(context.Context) error) (last error) {
-	limited, cancel := context.WithTimeout(ctx, r.Timeout)
+func (r *Recorder) retry(ctx context.Context, attempt func(context.Context) error) error {
+	return retryFor(ctx, r.Timeout, attempt)
+}
+
+func retryFor(ctx context.Context, timeout time.Duration, attempt func(context.Context) error) (last error) {
+	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for {
 		err := attempt(limited)
@@ -249,7 +266,7 @@ func (r *Recorder) retry(ctx context.Context, attempt func(context.Context) erro
 			last = err
 		}
 		if !Sleep(limited, retryBackoff) {
-			return cmp.Or(context.Cause(ctx), fmt.Errorf("after %v: %w", r.Timeout, last))
+			return cmp.Or(context.Cause(ctx), fmt.Errorf("after %v: %w", timeout, last))
 		}
 	}
 }

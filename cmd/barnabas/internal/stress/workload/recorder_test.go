@@ -52,7 +52,7 @@ func startRecorder(t *testing.T, workloads ...string) (*Recorder, *brokertest.Br
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if slices.ContainsFunc(workloads, func(w string) bool { return !r.progressed[w] }) {
-			return fmt.Errorf("progress: %v, errors: %v", r.progressed, r.lastErrors)
+			return fmt.Errorf("progress: %v", r.progressed)
 		}
 		if r.runs(Compaction) && r.recording.Counts.Compacted == 0 {
 			return errors.New("nothing was compacted")
@@ -78,8 +78,8 @@ func TestAllWorkloadsPassAndCleanUp(t *testing.T) {
 	_, err := admin.CreateTopic(t.Context(), 1, 1, nil, "test-other")
 	must(t, err)
 	recording := r.Finish(t.Context())
-	if found := findings(t, recording.History); found != "" || len(recording.Doubts) > 0 {
-		t.Errorf("doubts: %q, findings:\n%s", recording.Doubts, found)
+	if found := findings(t, recording.History); found != "" || len(recording.Doubts)+len(recording.Stalls) > 0 {
+		t.Errorf("doubts: %q, stalls: %q, findings:\n%s", recording.Doubts, recording.Stalls, found)
 	}
 	must(t, r.Cleanup(t.Context()))
 	topics, err := admin.ListTopics(t.Context())
@@ -134,7 +134,7 @@ func TestUnreachableClusterIsDoubtNotLoss(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	recording := r.Finish(ctx)
-	if found := findings(t, recording.History); found != "" || len(recording.Doubts) == 0 {
-		t.Errorf("doubts: %q, findings:\n%s", recording.Doubts, found)
+	if found := findings(t, recording.History); found != "" || len(recording.Doubts) == 0 || len(recording.Stalls) > 0 {
+		t.Errorf("doubts: %q, stalls: %q, findings:\n%s", recording.Doubts, recording.Stalls, found)
 	}
 }

@@ -22,6 +22,7 @@ type shareEvent = linearizability.ShareEvent
 // shareGroup is a read_committed share group on the topics that are not compacted.
 type shareGroup struct {
 	isConfigured  bool
+	activity      *activity
 	stop          context.CancelFunc
 	members       sync.WaitGroup
 	sessions      uint32
@@ -116,11 +117,11 @@ func (r *Recorder) startShareGroup(ctx context.Context) {
 		r.observe(shareEvent{Kind: linearizability.ShareReset, Partition: p.name})
 	}
 	consuming, stop := context.WithCancel(ctx) // the clients outlive it, to leave the group
-	r.share.stop = stop
+	r.share.stop, r.share.activity = stop, r.addActivity(ShareGroups, r.producerInterval())
 	for range groupMembers {
 		m := &shareMember{Recorder: r}
 		r.share.members.Go(func() {
-			r.noteError(ShareGroups, r.withClient(ctx, func(client *kgo.Client) error {
+			r.noteError(r.share.activity, r.withClient(ctx, func(client *kgo.Client) error {
 				m.run(consuming, client)
 				return nil
 			}, kgo.ShareGroup(r.name(ShareGroups)), kgo.ConsumeTopics(topics...), kgo.WithHooks(m),
@@ -155,7 +156,7 @@ func (m *shareMember) run(ctx context.Context, client *kgo.Client) {
 		began := m.now()
 		fetches := client.PollFetches(ctx)
 		if ctx.Err() == nil {
-			m.noteError(ShareGroups, fetches.Err())
+			m.noteError(m.share.activity, fetches.Err())
 		}
 		records, events := m.observeAcquired(fetches, call)
 		if len(records) == 0 {
@@ -196,6 +197,7 @@ func (m *shareMember) observeAcquired(fetches kgo.Fetches, call int64) (records 
 			}
 			records, events = append(records, record), append(events, e)
 			m.progressed[ShareGroups] = true
+			m.noteSuccess(m.share.activity, now)
 		}
 		h.Shares.Events = append(h.Shares.Events, events...)
 		m.recording.Counts.ShareDeliveries += len(events)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -25,32 +26,73 @@ type storedRecord struct {
 	created time.Time
 }
 
-// awaitDrained waits until the share group's start offsets have reached the ends. Kafka reports a
-// start offset only once a later acknowledgement has stored it, so more end records are written.
-func (r *Recorder) awaitDrained(ctx context.Context, producer *kgo.Client, ends map[*partition]int64) error {
-	return r.retry(ctx, func(ctx context.Context) error {
-		request := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
-		request.Groups = []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: r.name(ShareGroups)}}
-		response, err := request.RequestWith(ctx, r.admin)
-		if err != nil {
-			return err
-		}
-		starts := map[*partition]int64{}
-		for _, group := range response.Groups {
-			for _, topic := range group.Topics {
-				for _, p := range topic.Partitions {
-					starts[r.findPartition(topic.Topic, p.Partition)] = p.StartOffset
+// drainShareGroup waits until the share group has passed the ends of the partitions that were read,
+// and tells the checkers about each that it has passed.
+func (r *Recorder) drainShareGroup(ctx context.Context, reads []finalRead) {
+	reads = slices.DeleteFunc(slices.Clone(reads), func(read finalRead) bool { return read.workload == Compaction })
+	if len(reads) == 0 {
+		return
+	}
+	starts := map[*partition]int64{}
+	// A record whose acknowledgement was lost stays locked, however healthy the cluster is.
+	timeout := r.Timeout + r.recording.History.Shares.LockDuration
+	err := r.withClient(ctx, func(producer *kgo.Client) error {
+		return r.retryWhileAdvancing(ctx, timeout, func(ctx context.Context) (position int64, err error) {
+			if err := r.fetchShareStarts(ctx, starts); err != nil {
+				return 0, err
+			}
+			var behind []string
+			for _, read := range reads {
+				start := starts[read.partition]
+				position += min(start, read.end)
+				if start < read.end {
+					// Kafka reports a start offset only once a later acknowledgement has stored it.
+					producer.TryProduce(ctx, read.newRecord(endID), nil)
+					behind = append(behind, fmt.Sprintf("offset %d of %s, which ends at %d", start, read.name, read.end))
 				}
 			}
+			if len(behind) > 0 {
+				err = fmt.Errorf("the share group is at %s", strings.Join(behind, "; "))
+			}
+			return position, err
+		})
+	})
+	if err != nil {
+		r.addStall(ctx, ShareGroups, err)
+	}
+
+	var passed []storedRecord
+	for _, read := range reads {
+		if starts[read.partition] >= read.end {
+			passed = append(passed, read.committed...)
 		}
-		for _, p := range r.sharedPartitions() {
-			if starts[p] < ends[p] {
-				producer.TryProduce(ctx, p.newRecord(endID), nil)
-				err = fmt.Errorf("the share group is at offset %d of %s, which ends at %d", starts[p], p.name, ends[p])
+	}
+	var unknown int
+	r.update(func(h *linearizability.History, now int64) {
+		unknown = addDrained(h.Shares, passed, r.share.lostResponses, now)
+	})
+	if unknown > 0 {
+		r.addDoubt("the share group has skipped %d records, whose delivery attempts may have gone to lost responses", unknown)
+	}
+}
+
+// fetchShareStarts raises the start offsets to those that the share group has now.
+func (r *Recorder) fetchShareStarts(ctx context.Context, starts map[*partition]int64) error {
+	request := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
+	request.Groups = []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: r.name(ShareGroups)}}
+	response, err := request.RequestWith(ctx, r.admin)
+	if err != nil {
+		return err
+	}
+	for _, group := range response.Groups {
+		for _, topic := range group.Topics {
+			for _, described := range topic.Partitions {
+				p := r.findPartition(topic.Topic, described.Partition)
+				starts[p] = max(starts[p], described.StartOffset)
 			}
 		}
-		return err
-	})
+	}
+	return nil
 }
 
 // addDrained records that the group has passed the records, and returns how many it has left out.

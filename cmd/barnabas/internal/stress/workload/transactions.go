@@ -24,7 +24,11 @@ type transactor struct {
 	*Recorder
 	id       string
 	topic    []*partition
-	interval time.Duration // between transactions
+	activity *activity
+
+	// The lock guards these.
+	earlyEnds      int64 // transactions that began before the last fault ended, and were completed
+	hasFinalCommit bool  // a later transaction has committed
 }
 
 func (r *Recorder) transactionalID(workload string, n int) string {
@@ -35,7 +39,11 @@ func (r *Recorder) startTransactions(ctx context.Context) {
 	start := func(topic []*partition, percent int) {
 		for n := range transactorsPerTopic {
 			interval := recordsPerTransaction * r.interval(percent, transactorsPerTopic)
-			t := &transactor{r, r.transactionalID(topic[0].workload, n), topic, interval}
+			t := &transactor{
+				Recorder: r, id: r.transactionalID(topic[0].workload, n), topic: topic,
+				activity: r.addActivity(Transactions, interval),
+			}
+			r.addGoal(t.activity, t.checkGoal)
 			r.load.Go(func() { t.run(ctx) })
 		}
 	}
@@ -47,12 +55,26 @@ func (r *Recorder) startTransactions(ctx context.Context) {
 	}
 }
 
+func (t *transactor) checkGoal() (int64, string) {
+	if t.hasFinalCommit {
+		return t.earlyEnds, ""
+	}
+	return t.earlyEnds, fmt.Sprintf("the transactional ID %s has committed no new transaction", t.id)
+}
+
+// owesCommit reports whether Finish is waiting for a commit of this transactional ID.
+func (t *transactor) owesCommit() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.finishing.Err() != nil && !t.hasFinalCommit
+}
+
 // run replaces the producer after an error, even once the load has ended: initializing the new
 // producer ends the transaction that the old one left open.
 func (t *transactor) run(ctx context.Context) {
 	for Sleep(ctx, retryBackoff) {
 		err := t.withProducer(ctx, func(client *kgo.Client, producer uint32) (err error) {
-			for err == nil && t.pause(max(time.Millisecond, t.interval-maxOpenTime)) {
+			for err == nil && t.pause(max(time.Millisecond, t.activity.interval-maxOpenTime)) {
 				err = t.transact(ctx, client, producer)
 			}
 			return err
@@ -60,7 +82,7 @@ func (t *transactor) run(ctx context.Context) {
 		if err == nil {
 			return
 		}
-		t.noteError(Transactions, err)
+		t.noteError(t.activity, err)
 	}
 }
 
@@ -83,7 +105,8 @@ func (t *transactor) withProducer(ctx context.Context, use func(client *kgo.Clie
 	}, options...)
 }
 
-// transact runs one transaction, and commits or aborts it with equal probability.
+// transact runs one transaction, and commits or aborts it with equal probability, unless
+// Finish needs a commit.
 func (t *transactor) transact(ctx context.Context, client *kgo.Client, producer uint32) error {
 	if err := client.BeginTransaction(); err != nil {
 		return err
@@ -92,12 +115,18 @@ func (t *transactor) transact(ctx context.Context, client *kgo.Client, producer 
 	if err := client.ProduceSync(ctx, records...).FirstErr(); err != nil {
 		return err
 	}
-	t.pause(min(t.interval, maxOpenTime)) // a fault should find the transaction open
+	t.pause(min(t.activity.interval, maxOpenTime)) // a fault should find the transaction open
+	if t.owesCommit() {
+		return t.end(ctx, client, number, records, true)
+	}
 	if rand.N(takeoverOdds) != 0 {
 		return t.end(ctx, client, number, records, rand.N(2) == 0)
 	}
 	return t.withProducer(ctx, func(*kgo.Client, uint32) error {
-		t.update(func(*linearizability.History, int64) { t.recording.Counts.Takeovers++ })
+		t.update(func(_ *linearizability.History, now int64) {
+			t.recording.Counts.Takeovers++
+			t.noteSuccess(t.activity, now)
+		})
 		return t.end(ctx, client, number, records, true) // the checker reports a success
 	})
 }
@@ -125,7 +154,7 @@ func (t *transactor) end(ctx context.Context, client *kgo.Client, number uint32,
 		}
 	})
 	err := client.EndTransaction(ctx, kgo.TransactionEndTry(commit))
-	t.update(func(h *linearizability.History, _ int64) {
+	t.update(func(h *linearizability.History, now int64) {
 		ended := &h.Transactions.Transactions[number]
 		t.recording.Counts.Acknowledged += len(records)
 		// A write with an offset must stay in the log, but compaction removes aborted records.
@@ -138,6 +167,12 @@ func (t *transactor) end(ctx context.Context, client *kgo.Client, number uint32,
 			return
 		}
 		ended.Outcome = linearizability.OK
+		t.noteSuccess(t.activity, now)
+		if !t.isFinal(ended.Begins) {
+			t.earlyEnds++
+		} else if commit {
+			t.hasFinalCommit = true
+		}
 		if commit {
 			t.recording.Counts.Commits++
 		} else {
