@@ -36,7 +36,7 @@
 //   - a partition stalls for more than 15 seconds (stall.go has the definition);
 //   - 30 seconds after a fault, still under load, an ISR is incomplete or a producer has not
 //     resumed (round.go);
-//   - a consumer group commits no new offset within 75 seconds after the last round (stress.go);
+//   - a workload of barnabas stress does not advance for 75 seconds after the last round (stress.go);
 //   - the data directories or this program's memory exceed their limits (resources.go).
 //
 // Records are read from leaders only: a follower's copy is verified when a fault makes it the

@@ -129,9 +129,6 @@ func (r *runner) run(ctx context.Context) error {
 	if err := finishWide(); err != nil {
 		return err
 	}
-	if err := r.awaitGroups(ctx); err != nil {
-		return err
-	}
 	began, err := r.stress.finish(ctx)
 	if err != nil {
 		return err

@@ -8,16 +8,12 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"strings"
 	"sync/atomic"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"barnabas/fuzz/harness"
 )
@@ -28,8 +24,6 @@ const (
 	maxStressRecords = 300_000
 	// In a shorter run, restarts can keep the log cleaner from ever running.
 	minCompactionTime = 2 * time.Minute
-	// A lock whose acknowledgement was lost must expire before the share group can finish.
-	shareLockDuration = 30 * time.Second
 	// A member whose leave was lost keeps its partitions for group.consumer.session.timeout.ms. The
 	// classic members have shorter timeouts.
 	memberSession = 45 * time.Second
@@ -38,7 +32,6 @@ const (
 // stress is a process of "barnabas stress", which runs throughout all rounds.
 type stress struct {
 	cmd      *exec.Cmd
-	prefix   string // of its topics and groups
 	output   bytes.Buffer
 	stopping atomic.Bool
 	exited   chan struct{}
@@ -53,7 +46,7 @@ func (r *runner) stressArguments() []string {
 	rate := min(maxStressRate, 1+int(maxStressRecords/max(1, duration.Seconds())))
 	arguments := []string{
 		"stress", "-b", strings.Join(r.cluster.Addresses(), ","), "--duration=0", "--workloads", workloads,
-		"--rate", fmt.Sprint(rate), "--timeout", (shareLockDuration + recoveryLimit).String(),
+		"--rate", fmt.Sprint(rate), "--timeout", (memberSession + recoveryLimit).String(),
 		"--keep", "--json", "--history", r.historyFile, "--report=none", "--junit=none",
 	}
 	for name, value := range r.cluster.topicConfigs {
@@ -83,8 +76,6 @@ func (r *runner) startStress(ctx context.Context) error {
 			r.log.Print("stress: ", lines.Text())
 			switch {
 			case strings.HasPrefix(lines.Text(), "running "):
-				_, pattern, _ := strings.Cut(lines.Text(), " as ")
-				s.prefix = strings.TrimSuffix(pattern, "*")
 				close(running)
 			case strings.HasSuffix(lines.Text(), "reading all records again"):
 				context.AfterFunc(ctx, s.interrupt)
@@ -95,32 +86,6 @@ func (r *runner) startStress(ctx context.Context) error {
 		}
 	}()
 	return harness.Await(ctx, running, recoveryLimit, "stall: barnabas stress has not started")
-}
-
-// awaitGroups waits until both consumer groups have advanced. Faults can follow each other faster than
-// a group rebalances, so only the time after the last one shows whether the groups work.
-func (r *runner) awaitGroups(ctx context.Context) error {
-	began, first := time.Now(), map[string]int64{}
-	check := func(group string) error {
-		offsets, err := kadm.NewClient(r.cluster.admin).FetchOffsets(ctx, r.stress.prefix+group)
-		if err := cmp.Or(err, offsets.Error()); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
-			return fmt.Errorf("offsets of %s: %w", group, err)
-		}
-		var sum int64
-		offsets.Each(func(o kadm.OffsetResponse) { sum += o.At })
-		if _, ok := first[group]; !ok {
-			first[group] = sum
-		}
-		if sum <= first[group] {
-			return fmt.Errorf("the workload %s has committed no new offset", group)
-		}
-		return nil
-	}
-	err := poll(ctx, memberSession+recoveryLimit, "after the last round", func() error {
-		return errors.Join(check("classic-groups"), check("consumer-groups"))
-	})
-	r.log.Printf("waited %.1f s for the consumer groups", time.Since(began).Seconds())
-	return err
 }
 
 func (s *stress) interrupt() { _ = s.cmd.Process.Signal(os.Interrupt) }
