@@ -14,12 +14,12 @@ from tasks import Failure, log, spawn
 
 ONE_WAY, BOTH_WAYS, PARTIAL = "one-way outage", "outage", "partial loss"
 KILL, RESTART = "kill", "clean restart"
-LINK_FAULTS = (ONE_WAY, BOTH_WAYS, BOTH_WAYS, PARTIAL)
+LINK_FAULTS = (ONE_WAY, BOTH_WAYS, BOTH_WAYS, BOTH_WAYS, PARTIAL)
 PROCESS_FAULTS = {KILL: signal.SIGKILL, RESTART: signal.SIGTERM}
 CONCURRENT_LINK_FAULTS = 2
-# Most faults are long enough for a request to time out, but too short for a failover, which would
-# fence the abandoned request.
-LOSS_SECONDS = ((1, 40), (3, 12), (3, 12), (3, 12))
+# Linux retransmits about 3, 6 and 13 seconds after a send. Most faults end between those times, so
+# that the retry of a request that has timed out can overtake the first copy.
+LOSS_SECONDS = ((1, 40), (3, 7), (7, 14), (7, 14), (7, 14))
 
 
 def shuffled_forever(rng: random.Random, kinds: tuple[str, ...]) -> Iterator[str]:

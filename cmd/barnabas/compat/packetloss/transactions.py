@@ -96,7 +96,7 @@ class Transactions:
                 transaction.values.append(value)
                 self.by_value[value] = transaction
                 writer.send(partition, value, transaction.acknowledged)
-            time.sleep(rng.uniform(0.2, 4))
+            time.sleep(rng.uniform(0.2, 5))
         writer.producer.flush()  # the transaction's timeout limits it
         logger.info("%s: %s %s", transaction.name, "committing" if commits else "aborting", transaction.acknowledged)
         if commits:
