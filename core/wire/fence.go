@@ -21,10 +21,11 @@ import (
 // returns a position in the history of the leaderships that the requests are for, or 0 if it is
 // unknown; see Request.Predates. Only WithClusterID may wrap the network afterwards.
 func WithFencing(e env.Env, id string, leadership func() int64) env.Env {
-	n := nodeNetworkOf(e)
-	if !mutant.On(planted.AbandonedRequestDelivered) {
-		n.fencing = &fencing{id: id, leadership: leadership, senders: map[string]*fence.Sender{}}
+	if mutant.On(planted.AbandonedRequestDelivered) {
+		return e
 	}
+	n := nodeNetworkOf(e)
+	n.fencing = &fencing{id: id, leadership: leadership, senders: map[string]*fence.Sender{}}
 	e.Network = n
 	return e
 }

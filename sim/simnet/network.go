@@ -21,6 +21,22 @@
 //
 // Start with [Network] and [Faults] in network.go. endpoint.go has Listen and Dial, and conn*.go
 // has the connections.
+//
+// # Differences from Linux
+//
+// fuzz/netcontract compares the package with real sockets. These differences remain:
+//
+//   - A Block in one direction leaves the other intact. Linux stalls that one too within a retransmission
+//     timeout, because its acknowledgements are lost.
+//   - A dial to a machine without power is refused, as if only the process had died. On Linux it gets no
+//     response, which here takes a Block.
+//   - When a process dies, its peers drop the data that they have received but not read. Linux delivers it.
+//   - A server closes a half-closed connection at once, unless Faults.HalfOpenPercent selects it.
+//   - Retransmissions never end. Linux gives up after about 15 minutes, or 2 for a closed socket.
+//   - A half-open connection lasts up to Faults.HalfOpenMax. Go's keepalive ends it after 15 seconds, or
+//     150 if the peer is unreachable.
+//   - Only a Block loses a SYN, and a listener's backlog never overflows.
+//   - Links have no bandwidth and no congestion window, and the window is fixed. Linux grows it to megabytes.
 package simnet
 
 import (

@@ -1,6 +1,7 @@
-package simnet_test
+package netcontract
 
 import (
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,11 +9,10 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/sim/simdisk"
 	"barnabas/sim/simnet"
+	"barnabas/sim/simworld"
 )
-
-// This file has scenarios with their outcomes on Linux. TestContract checks that the simulator produces
-// each of them, and TestContractOnLinux (contract_linux_test.go) that real sockets do.
 
 // The two processes of a scenario.
 const (
@@ -46,11 +46,26 @@ type contractRun struct {
 
 // contractEnd is one end of the connection. Only its process may access it.
 type contractEnd struct {
-	recordingConn
 	options   env.ConnOptions
-	completed int // sends
+	conn      env.Conn
 	dialErr   error
+	hold      bool // frames are not released
+	held      []*env.Frame
+	frames    int
+	completed int // sends
+	isClosed  bool
 }
+
+func (e *contractEnd) OnFrame(f *env.Frame) {
+	e.frames++
+	if e.hold {
+		e.held = append(e.held, f)
+	} else {
+		f.Release()
+	}
+}
+
+func (e *contractEnd) OnClose(error) { e.isClosed = true }
 
 type contractScenario struct {
 	name  string
@@ -118,7 +133,7 @@ var contractScenarios = []contractScenario{
 			r.resumeServer()
 			r.wait(3 * time.Second)
 			r.run(serverSide, func(env.Network) {
-				if n := len(r.server.got); n > len(r.server.held) && n < windowFrames && r.server.closed == 1 {
+				if n := r.server.frames; n > len(r.server.held) && n < windowFrames && r.server.isClosed {
 					r.notes = append(r.notes, "a part arrived, then the close")
 				}
 			})
@@ -165,7 +180,8 @@ var contractScenarios = []contractScenario{
 
 func (s contractScenario) outcome(w contractWorld) string {
 	r := &contractRun{contractWorld: w}
-	r.server.options, r.client.options = connOptions, connOptions
+	options := env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 16}
+	r.server.options, r.client.options = options, options
 	s.run(r)
 	return strings.Join(r.notes, "; ")
 }
@@ -199,7 +215,7 @@ func (r *contractRun) connect() {
 }
 
 func (r *contractRun) send(side, frames, size int) {
-	e, data := r.end(side), frame(make([]byte, size))
+	e, data := r.end(side), append(binary.BigEndian.AppendUint32(nil, uint32(size)), make([]byte, size)...)
 	r.run(side, func(env.Network) {
 		for range frames {
 			e.conn.Send([][]byte{data}, func() { e.completed++ })
@@ -255,50 +271,63 @@ func (r *contractRun) noteAfter(d time.Duration, side int) {
 	r.wait(d)
 	r.run(side, func(env.Network) {
 		e := r.end(side)
-		state := fmt.Sprintf("%d frames, open", len(e.got))
+		state := fmt.Sprintf("%d frames, open", e.frames)
 		switch {
 		case e.dialErr != nil:
 			state, _, _ = strings.Cut(e.dialErr.Error(), ":")
 		case e.conn == nil:
 			state = "dialing"
-		case e.closed > 0:
-			state = fmt.Sprintf("%d frames, closed", len(e.got))
+		case e.isClosed:
+			state = fmt.Sprintf("%d frames, closed", e.frames)
 		}
 		r.notes = append(r.notes, []string{"server: ", "client: "}[side]+state)
 	})
 }
 
 // simulatedWorld is the contractWorld of the simulator.
-type simulatedWorld struct{ *testNetwork }
-
-func (w simulatedWorld) run(side int, f func(env.Network)) {
-	w.do(side, func() { f(w.endpoints[side]) })
+type simulatedWorld struct {
+	*simworld.World
+	machines [2]*simworld.Machine
+	networks [2]env.Network
 }
 
-func (w simulatedWorld) wait(d time.Duration) { w.kernel.Run(w.kernel.Now().Add(d)) }
-func (w simulatedWorld) serverHost() string   { return "n0" }
+func newSimulatedWorld(seed uint64, faults simnet.Faults) *simulatedWorld {
+	w := &simulatedWorld{World: simworld.New(env.NewRandom(seed, 0))}
+	w.Network.SetFaults(faults)
+	for side := range w.machines {
+		w.machines[side] = w.Add(simdisk.Plain(simdisk.Ordered))
+		w.networks[side] = w.machines[side].Start().Network
+	}
+	return w
+}
 
-func (w simulatedWorld) drop(side int, isDropped bool) {
+func (w *simulatedWorld) run(side int, f func(env.Network)) {
+	w.machines[side].Do(func() { f(w.networks[side]) })
+}
+
+func (w *simulatedWorld) wait(d time.Duration) { w.Kernel.Run(w.Kernel.Now().Add(d)) }
+func (w *simulatedWorld) serverHost() string   { return "n0" }
+
+func (w *simulatedWorld) drop(side int, isDropped bool) {
+	from, to := w.machines[side].Node, w.machines[1-side].Node
 	if isDropped {
-		w.net.Block(w.nodes[side], w.nodes[1-side])
+		w.Network.Block(from, to)
 	} else {
-		w.net.Unblock(w.nodes[side], w.nodes[1-side])
+		w.Network.Unblock(from, to)
 	}
 }
 
-func (w simulatedWorld) restart(side int) {
-	w.kill(side)
-	w.start(side)
+func (w *simulatedWorld) restart(side int) {
+	w.machines[side].Crash(false)
+	w.networks[side] = w.machines[side].Start().Network
 }
 
 // The simulator may have further outcomes, which stand for other kernels, proxies and lost machines.
 func TestContract(t *testing.T) {
 	for _, s := range contractScenarios {
 		var outcomes []string
-		for seed := range uint64(12) {
-			w := newTestNetwork(seed, 2)
-			w.net.SetFaults(simnet.Faults{HalfOpenPercent: 50})
-			outcomes = append(outcomes, s.outcome(simulatedWorld{w}))
+		for seed := range uint64(24) {
+			outcomes = append(outcomes, s.outcome(newSimulatedWorld(seed, simnet.Faults{HalfOpenPercent: 50})))
 		}
 		slices.Sort(outcomes)
 		outcomes = slices.Compact(outcomes)
@@ -313,12 +342,10 @@ func TestContract(t *testing.T) {
 }
 
 func TestProxyDeliversAfterAReset(t *testing.T) {
-	w := newTestNetwork(1, 2)
-	w.net.SetFaults(simnet.Faults{ProxyPercent: 100})
 	got := contractScenario{run: func(r *contractRun) {
 		r.client.options.ResetOnClose = true
 		r.sendInOutage(r.closeClient)
-	}}.outcome(simulatedWorld{w})
+	}}.outcome(newSimulatedWorld(1, simnet.Faults{ProxyPercent: 100}))
 	if want := "server: 1 frames, closed"; !strings.HasSuffix(got, want) {
 		t.Errorf("got %q, want it to end with %q", got, want)
 	}

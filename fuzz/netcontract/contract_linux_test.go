@@ -1,6 +1,6 @@
 //go:build e2e
 
-package simnet_test
+package netcontract
 
 import (
 	"fmt"
