@@ -197,7 +197,7 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 	b.replicas = replica.NewManager(b.env, b.directory, b.replicaOptions())
 	b.tier = tier.NewManager(b.env, b.replicas, b.tierOptions())
 	if err := b.joinCluster(t); err != nil {
-		return Started{}, err
+		return Started{}, adviseAfterIOError(err)
 	}
 	b.warnIgnoredRestrictions()
 	b.handlers = api.NewHandlers(b.env, apiOptions(b), b.Image, b.replicas, controllerClient{b})

@@ -2,13 +2,27 @@ package core
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
+	"barnabas/core/storage/journal"
 	"barnabas/core/wire"
 )
 
 var errRepairingMetadata = errors.New("this node is waiting for the voters to repair its metadata")
+
+// adviseAfterIOError adds a way out to an I/O error that has ended the start after the directory was
+// opened, unless the error names one.
+func adviseAfterIOError(err error) error {
+	if !errors.Is(err, env.ErrIO) || strings.Contains(err.Error(), "from a backup") {
+		return err
+	}
+	return fmt.Errorf("%w. If the error persists, %s. If you replace the directory, keep the old one: it may have "+
+		"the only copy of some records", err, journal.RestoreAdvice)
+}
 
 // onMetadataRepair opens the controller listeners before the quorum, because other voters may need
 // the intact parts of this node's metadata log.

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -82,9 +83,24 @@ func TestUnreadableJournalBlockLosesOnlyItsBatch(t *testing.T) {
 	if got := r.readableOffsets(l); got != "02" {
 		t.Errorf("readable offsets: got %q, want %q", got, "02")
 	}
-	r.advance(10 * time.Second)
 	if got := fmt.Sprint(l.CorruptRanges()); got != "[[1 2]]" {
-		t.Errorf("offline ranges: got %s, want [[1 2]]", got)
+		t.Errorf("offline ranges when the read has failed: got %s, want [[1 2]]", got)
+	}
+}
+
+func TestTransientJournalErrorFailsNoLoad(t *testing.T) {
+	r, l := recoverThreeJournaledBatches()
+	fault := r.machine.Fail(simdisk.Of(simdisk.OpReadAt), "journal-*.segment", r.kernel.Now().Add(time.Second), 1)
+	var results []error
+	r.step(func() {
+		for offset := range l.End() {
+			l.Load(offset).Then(func(_ task.Done, err error) { results = append(results, err) })
+		}
+	})
+	r.advance(5 * time.Second)
+	if len(results) != 3 || errors.Join(results...) != nil || l.IsCorrupt() || fault.Fired == 0 {
+		t.Errorf("after %d failed reads: got results %v and offline ranges %v, want three successes",
+			fault.Fired, results, l.CorruptRanges())
 	}
 }
 

@@ -21,8 +21,9 @@ type logReader struct {
 	inflight []*inflightLoad // loads that are running or queued
 	gaps     offsetGaps
 
+	rechecking *task.Pending[task.Done] // the running recheckJournaled, or nil
+
 	multipleReaders bool // several readers are following each other through the log
-	isRechecking    bool // recheckJournaled is running
 }
 
 // inflightLoad is a range that is being read, or that is queued for it.

@@ -22,37 +22,51 @@ func (u journalLoad) covers(at journal.Location, bytes uint32) bool {
 }
 
 // loadJournaled loads a batch that is only in the journal file, or returns nil if the load is not
-// admitted. After an I/O error it checks in the background whether the error lasts. Writeback
-// would do that too, but an idle log may never be written back, and its readers would retry forever.
+// admitted. Like a load from a segment file, it reports an I/O error only once the error has lasted and
+// the batch is offline. Readers rely on that to tell corruption, which a repair ends, from a failure.
 func (rd *logReader) loadJournaled(b batchInfo, priority LoadPriority) *task.Pending[task.Done] {
-	d, g := rd.log.directory, rd.log.guard()
+	l, d, g := rd.log, rd.log.directory, rd.log.guard()
 	load := d.loadJournalRange(b.location, b.bytes, priority)
 	if load == nil {
 		return nil
 	}
 	done := task.NewPending[task.Done](d.env.Loop)
 	load.Then(func(_ task.Done, err error) {
-		if errors.Is(err, env.ErrIO) && !rd.isRechecking {
-			rd.isRechecking = true
-			d.env.Loop.Go("recheck an unreadable batch", func(t *task.Task) { rd.recheckJournaled(t, &b, g) })
+		if !errors.Is(err, env.ErrIO) {
+			done.Complete(task.Done{}, err)
+			return
 		}
-		done.Complete(task.Done{}, err)
+		rd.recheckJournaled(b, g).Then(func(task.Done, error) {
+			// Unless the batch is offline, it is readable, has moved, or has yet to be rechecked.
+			if l.corrupt.At(b.base) == nil && !d.isDone() {
+				err = nil // the reader retries
+			}
+			done.Complete(task.Done{}, err)
+		})
 	})
 	return done
 }
 
-// recheckJournaled takes the batch offline if reads of it keep failing.
-func (rd *logReader) recheckJournaled(t *task.Task, b *batchInfo, g guard) {
-	l := rd.log
-	defer func() { rd.isRechecking = false }()
-	l.writeback.lockFiles(t)
-	defer l.writeback.unlockAndRequeue()
-	if g.isChanged() || b.end <= l.offsets.FileEnd() || l.directory.isDone() {
-		return
+// recheckJournaled takes the batch offline if reads of it keep failing. Writeback would do that too, but
+// an idle log may never be written back. If another batch is being rechecked, it waits only for that.
+func (rd *logReader) recheckJournaled(b batchInfo, g guard) *task.Pending[task.Done] {
+	if rd.rechecking != nil {
+		return rd.rechecking
 	}
-	if pinned, _ := l.writeback.readFromJournal(t, b, g); pinned != nil {
-		pinned.Release()
-	}
+	l, done := rd.log, task.NewPending[task.Done](rd.log.directory.env.Loop)
+	rd.rechecking = done
+	l.directory.env.Loop.Go("recheck an unreadable batch", func(t *task.Task) {
+		l.writeback.lockFiles(t)
+		if !g.isChanged() && b.end > l.offsets.FileEnd() && !l.directory.isDone() {
+			if pinned, _ := l.writeback.readFromJournal(t, &b, g); pinned != nil {
+				pinned.Release()
+			}
+		}
+		l.writeback.unlockAndRequeue()
+		rd.rechecking = nil
+		done.Complete(task.Done{}, nil)
+	})
+	return done
 }
 
 // loadJournalRange loads a batch that is only in the journal file. After a crash, one fetch can
