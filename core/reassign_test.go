@@ -118,6 +118,7 @@ func TestWhatWasMovedAwayGoesAtTheNextStart(t *testing.T) {
 	c.wait("the reassignment completes", func() bool { return !c.nodes[1].partition("t").IsMoving() })
 	c.nodes[0].start()
 	c.awaitAllReady()
+	c.advance(time.Second)
 	if c.nodes[0].hasReplica("t") || !c.nodes[1].hasReplica("t") || !c.nodes[2].hasReplica("t") {
 		t.Errorf("replicas on brokers 1, 2, 3: %t %t %t", c.nodes[0].hasReplica("t"), c.nodes[1].hasReplica("t"), c.nodes[2].hasReplica("t"))
 	}

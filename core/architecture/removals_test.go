@@ -23,7 +23,7 @@ var removers = map[string]string{
 	"Log.Evict":      "replica/tiered.go",
 	"Log.Truncate":   "large_append_recovery.go",
 	"Log.Clear":      "",
-	"Directory.Drop": "replica/manager.go replica/strays.go",
+	"Directory.Drop": "replica/manager.go replica/reassigned.go replica/strays.go",
 
 	"Directory.AcceptLoss":         "replica/loss.go",
 	"Directory.DiscardQuarantined": "replica/strays.go",

@@ -106,6 +106,10 @@ var (
 		"The ISR of these partitions, which this broker leads, has changed. The attributes are `count` and the first `partitions`.")
 	ReplicaRemoved = declare(Info, "replica.removed", "",
 		"These partitions were reassigned, and deleted from this broker. The attributes are `count` and the first `partitions`.")
+	ReplicaRemovalDelayed = declare(Warn, "replica.removal_delayed", "count error",
+		"Partitions were reassigned while this broker was away, and stay on it until their replicas confirm the records.")
+	ReplicaLastCopy = declare(Error, "replica.last_copy", "partition replicas offset",
+		"The replicas of a reassigned partition lack committed records, so this broker sets its log aside instead of deleting it.")
 	ReplicaBootstrapped = declare(Info, "replica.bootstrapped", "",
 		"These followers restarted their logs from the object store. The attributes are `count` and the first `partitions`.")
 	ReplicaRoleChanged = declare(Debug, "replica.role_changed", "partition leader leader_epoch end_offset high_watermark",

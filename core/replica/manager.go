@@ -97,6 +97,7 @@ type Manager struct {
 
 	backpressure backpressure
 	repairs      repairs
+	reassigned   reassignedLogs
 	cleanup      cleanupAgreement
 
 	unverified    []*Partition              // have or recently had unverified replicas
@@ -227,6 +228,9 @@ func (m *Manager) ApplyChanges(image *metadata.Image, changes []metadata.Change)
 			slowed = m.options.ThrottledReplicasOf(t.Name)
 		}
 		for _, id := range partitions {
+			if p := m.Find(t.ID, id); p != nil && !m.options.IsAlive(m.self) { // a fenced broker may learn of a reassignment late
+				m.dropIfStray(image, p.Log)
+			}
 			if p := m.applyPartition(t.Partitions.At(id), minISR, config, rules); p != nil {
 				p.setThrottle(slowed)
 			}

@@ -27,28 +27,30 @@ func (m *Manager) DeleteTopic(t *metadata.Topic) {
 }
 
 // DropStrays gives up the logs that the image does not assign to this broker, after a start or a
-// snapshot. It deletes those that were reassigned since their last leader epoch. The others are only
-// set aside, because the image may be that of a restored controller (rule S26).
-// Requires: the image includes everything that was committed when this broker started.
+// snapshot. It deletes those that were reassigned since their last leader epoch, once the current
+// replicas have confirmed their records. The others are only set aside, because the image may be that
+// of a restored controller (rule S26).
+// Requires: the image includes everything that was committed when this broker started, and the caller
+// keeps it current.
 func (m *Manager) DropStrays(image *metadata.Image) {
 	if mutant.On(mutant.StraysStay) {
 		return
 	}
 	for _, number := range slices.Clone(m.directory.Logs().Keys()) {
 		if l := m.directory.Logs().At(number); !m.stopped && l.TopicID != protocol.MetadataTopicID() {
-			m.dropIfStray(l, image.Partition(l.TopicID, l.Partition))
+			m.dropIfStray(image, l)
 		}
 	}
 }
 
-func (m *Manager) dropIfStray(l *storage.Log, assigned *metadata.Partition) {
+func (m *Manager) dropIfStray(image *metadata.Image, l *storage.Log) {
+	assigned := image.Partition(l.TopicID, l.Partition)
 	if assigned != nil && slices.Contains(assigned.Replicas, m.self) {
 		return
 	}
 	release := m.directory.MarkStray
 	if assigned != nil && wasReassignedSince(l, assigned) {
-		m.changeLog.addRemoved(&Partition{Log: l}, assigned.Replicas)
-		release = m.directory.Drop
+		release = func(l *storage.Log) { m.dropWhenConfirmed(image, l) }
 	}
 	p := m.byNumber.At(l.Number)
 	if p == nil {

@@ -3,6 +3,7 @@ package storage
 import (
 	"math"
 
+	"barnabas/core/internal/logmatch"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage/segment"
@@ -21,6 +22,8 @@ type repairRequest struct {
 	isLegacy bool
 	// isComparison means that the requester needs no holeBytes, which cost a scan of the hole.
 	isComparison bool
+	// wantsSpans asks for spans instead of batches. Release 0.7 ignores it.
+	wantsSpans bool
 }
 
 func (q *repairRequest) encode() []byte {
@@ -32,6 +35,9 @@ func (q *repairRequest) encode() []byte {
 	w.Bool(q.isWhole)
 	w.Bool(q.isLegacy)
 	w.Bool(q.isComparison)
+	if q.wantsSpans {
+		w.Bool(true)
+	}
 	return w.Buffer()
 }
 
@@ -42,6 +48,7 @@ func decodeRepairRequest(p []byte) (q repairRequest, err error) {
 	q.from, q.end, q.isWhole = record.Offset(r.Int64(field)), record.Offset(r.Int64(field)), r.Bool(field)
 	q.isLegacy = r.Remaining() == 0 || r.Bool(field)
 	q.isComparison = r.Remaining() > 0 && r.Bool(field)
+	q.wantsSpans = r.Remaining() > 0 && r.Bool(field)
 	return q, r.Err()
 }
 
@@ -56,6 +63,8 @@ type repairResponse struct {
 	aborted   []segment.Aborted // the aborted transactions that have records in the batches
 	batches   []byte
 	stableEnd record.Offset // below it, all transactions have ended in the donor's log
+	hasSpans  bool          // the donor has understood wantsSpans
+	spans     []logmatch.Span
 }
 
 // donorState describes the donor's log.
@@ -89,6 +98,10 @@ func (m *repairResponse) encode() []byte {
 	w.Int64(int64(m.compactedEnd))
 	w.Int64(int64(m.purgedEnd))
 	w.Int64(int64(m.stableEnd))
+	if m.hasSpans {
+		w.Bool(true)
+		encodeSpans(w, m.spans)
+	}
 	return w.Buffer()
 }
 
@@ -111,6 +124,10 @@ func decodeRepairResponse(p []byte) (m repairResponse, err error) {
 	if r.Remaining() > 0 {
 		m.compactedEnd, m.purgedEnd = record.Offset(r.Int64(field)), record.Offset(r.Int64(field))
 		m.stableEnd = record.Offset(r.Int64(field))
+	}
+	m.hasSpans = r.Remaining() > 0 && r.Bool(field)
+	if m.hasSpans {
+		m.spans = decodeSpans(r, field)
 	}
 	return m, r.Err()
 }

@@ -31,7 +31,9 @@ var errDecidesLoss = errors.New("its log has a corrupt range; see barnabas clust
 func (d *Directory) ServeRepair(t *task.Task, request []byte) []byte {
 	var m repairResponse
 	q, err := decodeRepairRequest(request)
-	if err == nil {
+	if err == nil && q.wantsSpans {
+		m.spans, err = d.readSpans(t, q)
+	} else if err == nil {
 		m, err = d.readForRepair(t, q)
 	}
 	if err != nil {
@@ -45,6 +47,7 @@ func (d *Directory) ServeRepair(t *task.Task, request []byte) []byte {
 		}
 		m.stableEnd = l.LastStableOffset(l.End())
 	}
+	m.hasSpans = q.wantsSpans
 	return m.encode()
 }
 

@@ -27,6 +27,8 @@ type Log interface {
 	Checksum(end record.Offset) int64
 	// ReaderOf returns a reader of the replica that send reaches, which must behave as a storage.Donor.
 	ReaderOf(t *task.Task, send func(*task.Task, []byte) ([]byte, error)) Reader
+	// SpansOf is ReaderOf for spans.
+	SpansOf(t *task.Task, send func(*task.Task, []byte) ([]byte, error)) SpanReader
 	// MarkOtherHistory makes the next truncation set its records aside as committed ones, which do not
 	// expire. That the leader lacks them does not show that they were uncommitted.
 	MarkOtherHistory()
