@@ -223,6 +223,7 @@
 //   - The metadata log diverges below its floor (J21): the node exits.
 //   - The metadata lacks a log and no removal record was applied, or assigns it to others in an
 //     older epoch than the log's: the log is written back, and its directory renamed to -stray.
+//     So is a reassigned log with committed records that the current replicas lack (S16).
 //   - A directory that no checkpoint records has a log's name: files with batches that the log
 //     lacks become quarantine-* files.
 //   - Recovery ends a log at a torn write (J3, J13, K1), which may be corruption of acknowledged
