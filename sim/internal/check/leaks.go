@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/protocol"
+	"barnabas/core/storage"
 	"barnabas/sim/internal/view"
 )
 
@@ -83,7 +84,9 @@ func (c *Leaks) findOrphanDir(b *view.Broker) string {
 //   - a fault has damaged its topic ID, so that it looks like another topic's directory;
 //   - the metadata lacks its topic, and the process has not seen the deletion because a snapshot
 //     covers it;
-//   - the quorum was rebuilt, which may have lost the assignment of the replica (rule S31).
+//   - the quorum was rebuilt, which may have lost the assignment of the replica (rule S31);
+//   - the partition has lost committed records, of which a former replica may have the last copy
+//     (rule S16).
 func (c *Leaks) isLegalStray(b *view.Broker, dir string) bool {
 	if slices.ContainsFunc(b.DamagedTopicIDs, func(name string) bool { return dir == name || strings.HasPrefix(dir, name+".") }) {
 		return true
@@ -95,7 +98,9 @@ func (c *Leaks) isLegalStray(b *view.Broker, dir string) bool {
 		return false
 	}
 	if topic := b.Process.Image().Topic(protocol.UUID(id)); topic != nil {
-		return topic.FirstLeaderEpoch() > 0
+		item, _ := storage.ParseQuarantineName(dir)
+		key := view.LogKey{Topic: topic.ID, Partition: item.Partition}
+		return topic.FirstLeaderEpoch() > 0 || c.env.Obligations.HasLostCommitted(key)
 	}
 	return !slices.Contains(*c.removedTopics.of(b), protocol.UUID(id))
 }

@@ -22,6 +22,8 @@ type history struct {
 	CommitPoint
 	epochs []epochRange // contiguous from offset 0, oldest first
 	times  []commitTime // oldest first; only in compound plans
+
+	hasLostRecords bool // Uncommit has lowered the commit point
 }
 
 // commitTime is when a partition's commit point reached an offset.
@@ -82,6 +84,7 @@ func (m *Model) Commit(key view.LogKey, point CommitPoint, epochAt func(record.O
 // was committed, which only compound plans record, or Never.
 func (m *Model) Uncommit(key view.LogKey, end record.Offset) task.Instant {
 	h := m.historyOf(key)
+	h.hasLostRecords = h.hasLostRecords || end < h.End
 	h.End, h.WrittenInEpoch = end, -1
 	if last := slices.IndexFunc(h.epochs, func(r epochRange) bool { return r.end >= end }); last >= 0 {
 		h.epochs[last].end, h.epochs = end, h.epochs[:last+1]
@@ -93,6 +96,13 @@ func (m *Model) Uncommit(key view.LogKey, end record.Offset) task.Instant {
 	at := h.times[first].at
 	h.times = h.times[:first]
 	return at
+}
+
+// HasLostCommitted reports whether an unclean election or a blackout has taken committed records of
+// the partition.
+func (m *Model) HasLostCommitted(key view.LogKey) bool {
+	h := m.histories[key]
+	return h != nil && h.hasLostRecords
 }
 
 // LoseUnsynced lowers the commit points and promises to what survives a blackout. synced has the
