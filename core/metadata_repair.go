@@ -8,20 +8,20 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
-	"barnabas/core/storage/journal"
 	"barnabas/core/wire"
 )
 
 var errRepairingMetadata = errors.New("this node is waiting for the voters to repair its metadata")
 
-// adviseAfterIOError adds a way out to an I/O error that has ended the start after the directory was
-// opened, unless the error names one.
+// adviseAfterIOError adds a way out to an I/O error that has ended the start after the directory
+// was opened, unless the error names one.
 func adviseAfterIOError(err error) error {
 	if !errors.Is(err, env.ErrIO) || strings.Contains(err.Error(), "from a backup") {
 		return err
 	}
-	return fmt.Errorf("%w. If the error persists, %s. If you replace the directory, keep the old one: it may have "+
-		"the only copy of some records", err, journal.RestoreAdvice)
+	return fmt.Errorf("%w. If the error persists, restore the directory from a backup, or give this broker an empty "+
+		"directory and let it replicate from other brokers. If you replace the directory, keep the old one: it may have "+
+		"the only copy of some records", err)
 }
 
 // onMetadataRepair opens the controller listeners before the quorum, because other voters may need

@@ -12,8 +12,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// crashWithJournaledMetadata kills node 1 when some of its metadata is only in the journal, before the
-// point at which replay begins. It returns the block with one of those records.
+// crashWithJournaledMetadata kills node 1 when some of its metadata is only in the journal, before
+// the point at which replay begins. It returns the block with one of those records.
 func crashWithJournaledMetadata(t *testing.T, nodes int) (*cluster, simdisk.Target) {
 	const topic = "only-in-the-journal"
 	c := newCluster(t, 1, nodes)

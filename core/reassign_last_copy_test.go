@@ -14,8 +14,8 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// lateReassignment is a cluster in which topic t was moved from brokers [2 3] to [3 4] while broker 2
-// was away. Node 1 is the only voter.
+// lateReassignment is a cluster in which topic t was moved from brokers [2 3] to [3 4] while broker
+// 2 was away. Node 1 is the only voter.
 type lateReassignment struct {
 	*cluster
 	former *node

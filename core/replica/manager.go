@@ -228,9 +228,7 @@ func (m *Manager) ApplyChanges(image *metadata.Image, changes []metadata.Change)
 			slowed = m.options.ThrottledReplicasOf(t.Name)
 		}
 		for _, id := range partitions {
-			if p := m.Find(t.ID, id); p != nil && !m.options.IsAlive(m.self) { // a fenced broker may learn of a reassignment late
-				m.dropIfStray(image, p.Log)
-			}
+			m.dropIfFenced(image, t.Partitions.At(id))
 			if p := m.applyPartition(t.Partitions.At(id), minISR, config, rules); p != nil {
 				p.setThrottle(slowed)
 			}

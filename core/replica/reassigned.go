@@ -15,10 +15,11 @@ import (
 	"barnabas/core/wire"
 )
 
-// A completed reassignment shows that the new replicas had the records at that time. A broker that was
-// down, fenced or restored from a backup learns of it later, and may have the last copy by then. So it
-// deletes its log only after the current replicas have confirmed each batch, by reading their own and
-// responding with its leader epoch and CRC (rule S16). What they lack is set aside (rule S26).
+// A completed reassignment shows that the new replicas had the records at that time. A broker that
+// was down, fenced or restored from a backup learns of it later, and may have the last copy by
+// then. So it deletes its log only after the current replicas have confirmed each batch, by reading
+// their own and responding with its leader epoch and CRC (rule S16). What they lack is set aside
+// (rule S26).
 //
 // Nothing about this is stored: after a restart, DropStrays finds the log again.
 
@@ -83,8 +84,8 @@ func (m *Manager) releaseReassigned(t *task.Task) (delay error) {
 	return delay
 }
 
-// assignment returns the log's partition, or nil if the log no longer awaits its deletion here: it has
-// been deleted, set aside or assigned to this broker again.
+// assignment returns the log's partition, or nil if the log no longer awaits its deletion here: it
+// has been deleted, set aside or assigned to this broker again.
 func (r *reassignedLog) assignment() *metadata.Partition {
 	m, l := r.manager, r.log
 	isCurrent := !m.stopped && m.reassigned.all.At(l.Number) == r && m.directory.Logs().At(l.Number) == l
@@ -95,14 +96,15 @@ func (r *reassignedLog) assignment() *metadata.Partition {
 	return p
 }
 
-// release deletes the log or sets it aside. Errors: a broker could not respond, or the copy has failed.
+// release deletes the log or sets it aside. Errors: a broker could not respond, or the copy has
+// failed.
 func (r *reassignedLog) release(t *task.Task, peers *confirmers) error {
 	m, l, p := r.manager, r.log, r.assignment()
 	if p == nil {
 		return nil
 	}
-	// Any replica may confirm a committed record. Above the high watermark, the leader decides as it does
-	// for a follower, so that an uncommitted tail does not wait for a replica that is down.
+	// Any replica may confirm a committed record. Above the high watermark, the leader decides as
+	// it does for a follower, so that an uncommitted tail does not wait for a replica that is down.
 	committed, leader := l.KnownHighWatermark(), p.Leader
 	if err := r.confirmBelow(t, committed, peers, slices.Concat(p.ISR, metadata.Except(p.Replicas, p.ISR))); err != nil {
 		return err

@@ -28,10 +28,10 @@ func (m *Manager) DeleteTopic(t *metadata.Topic) {
 
 // DropStrays gives up the logs that the image does not assign to this broker, after a start or a
 // snapshot. It deletes those that were reassigned since their last leader epoch, once the current
-// replicas have confirmed their records. The others are only set aside, because the image may be that
-// of a restored controller (rule S26).
-// Requires: the image includes everything that was committed when this broker started, and the caller
-// keeps it current.
+// replicas have confirmed their records. The others are only set aside, because the image may be
+// that of a restored controller (rule S26).
+// Requires: the image includes everything that was committed when this broker started, and the
+// caller keeps it current.
 func (m *Manager) DropStrays(image *metadata.Image) {
 	if mutant.On(mutant.StraysStay) {
 		return
@@ -40,6 +40,15 @@ func (m *Manager) DropStrays(image *metadata.Image) {
 		if l := m.directory.Logs().At(number); !m.stopped && l.TopicID != protocol.MetadataTopicID() {
 			m.dropIfStray(image, l)
 		}
+	}
+}
+
+// dropIfFenced treats a replica that was reassigned away from a fenced broker as one that it has
+// found after a start. Such a broker may be applying changes that were committed long ago.
+func (m *Manager) dropIfFenced(image *metadata.Image, assigned *metadata.Partition) {
+	p := m.Find(assigned.TopicID, assigned.ID)
+	if p != nil && !slices.Contains(assigned.Replicas, m.self) && !m.options.IsAlive(m.self) {
+		m.dropIfStray(image, p.Log)
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 	"barnabas/core/task"
 )
 
-// A repair request can ask for spans, which describe a log's batches without their records. With them,
-// a broker checks that other replicas have its records before it deletes them (rule S16).
+// A repair request can ask for spans, which describe a log's batches without their records. With
+// them, a broker checks that other replicas have its records before it deletes them (rule S16).
 
 func (m logMatcher) SpansOf(t *task.Task, send func(*task.Task, []byte) ([]byte, error)) logmatch.SpanReader {
 	return func(from record.Offset) ([]logmatch.Span, error) {

@@ -22,8 +22,9 @@ func (u journalLoad) covers(at journal.Location, bytes uint32) bool {
 }
 
 // loadJournaled loads a batch that is only in the journal file, or returns nil if the load is not
-// admitted. Like a load from a segment file, it reports an I/O error only once the error has lasted and
-// the batch is offline. Readers rely on that to tell corruption, which a repair ends, from a failure.
+// admitted. Like a load from a segment file, it reports an I/O error only once the error has lasted
+// and the batch is offline. Readers rely on that to tell corruption, which a repair ends, from a
+// failure.
 func (rd *logReader) loadJournaled(b batchInfo, priority LoadPriority) *task.Pending[task.Done] {
 	l, d, g := rd.log, rd.log.directory, rd.log.guard()
 	load := d.loadJournalRange(b.location, b.bytes, priority)
@@ -47,8 +48,9 @@ func (rd *logReader) loadJournaled(b batchInfo, priority LoadPriority) *task.Pen
 	return done
 }
 
-// recheckJournaled takes the batch offline if reads of it keep failing. Writeback would do that too, but
-// an idle log may never be written back. If another batch is being rechecked, it waits only for that.
+// recheckJournaled takes the batch offline if reads of it keep failing. Writeback would do that
+// too, but an idle log may never be written back. If another batch is being rechecked, it waits
+// only for that.
 func (rd *logReader) recheckJournaled(b batchInfo, g guard) *task.Pending[task.Done] {
 	if rd.rechecking != nil {
 		return rd.rechecking

@@ -55,10 +55,10 @@ type SpanReader func(from record.Offset) ([]Span, error)
 // ErrNoSpans is the error of a SpanReader whose broker runs release 0.7 or earlier.
 var ErrNoSpans = errors.New("the broker's release cannot confirm records")
 
-// FirstUnconfirmed returns the first offset in [from, end) at which the own log has records that none
-// of the others has, or end. It asks a later log only for what the earlier ones lack. With an error,
-// the result is the offset up to which the records are confirmed so far. Errors: those of the readers,
-// or invalid spans.
+// FirstUnconfirmed returns the first offset in [from, end) at which the own log has records that
+// none of the others has, or end. It asks a later log only for what the earlier ones lack. With an
+// error, the result is the offset up to which the records are confirmed so far. Errors: those of
+// the readers, or invalid spans.
 func FirstUnconfirmed(own SpanReader, others []SpanReader, from, end record.Offset) (record.Offset, error) {
 	ours, theirs := spanCursor{read: own}, make([]spanCursor, len(others))
 	for i, read := range others {
@@ -78,8 +78,8 @@ func FirstUnconfirmed(own SpanReader, others []SpanReader, from, end record.Offs
 	return end, nil
 }
 
-// confirm returns the offset up to which some log replaces the own batch from the offset at on. If none
-// does, it returns at, and the first error of a log that could not tell.
+// confirm returns the offset up to which some log replaces the own batch from the offset at on. If
+// none does, it returns at, and the first error of a log that could not tell.
 func confirm(own Span, at record.Offset, others []spanCursor) (next record.Offset, unknown error) {
 	for i := range others {
 		switch span, err := others[i].spanAt(at); {
