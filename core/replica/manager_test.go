@@ -13,7 +13,6 @@ func TestChangesOfOtherBrokersResolveNoConfig(t *testing.T) {
 	machine, p := newFollower(t)
 	m, resolved := p.manager, 0
 	m.options.LogConfigOf = func(string) storage.LogConfig { resolved++; return storage.LogConfig{SegmentBytes: 1 << 20} }
-	m.options.IsAlive = func(int32) bool { return true }
 	var image metadata.Image
 	assign := func(partition int32) protocol.Message {
 		return &protocol.PartitionRecord{TopicId: p.Log.TopicID, PartitionId: partition, Leader: 2, Replicas: []int32{2, 3}}

@@ -47,7 +47,10 @@ func (m *Manager) DropStrays(image *metadata.Image) {
 // found after a start. Such a broker may be applying changes that were committed long ago.
 func (m *Manager) dropIfFenced(image *metadata.Image, assigned *metadata.Partition) {
 	p := m.Find(assigned.TopicID, assigned.ID)
-	if p != nil && !slices.Contains(assigned.Replicas, m.self) && !m.options.IsAlive(m.self) {
+	if p == nil || slices.Contains(assigned.Replicas, m.self) {
+		return
+	}
+	if self, isRegistered := image.Brokers.Get(m.self); isRegistered && self.Fenced {
 		m.dropIfStray(image, p.Log)
 	}
 }
