@@ -111,6 +111,7 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 		if len(elections) > 0 {
 			l.b.appendRecords(elections, func(error) {})
 		}
+		l.b.sessions.returnLeaderships(m)
 	}
 }
 

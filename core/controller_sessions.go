@@ -22,7 +22,8 @@ type brokerSessions struct {
 	shutdownOffsets ordered.Map[int32, int64] // what the others must apply before a stopping broker may exit
 	waiters         []brokerWaiter            // AwaitBrokers calls that wait for brokers to apply the metadata
 
-	health ordered.Map[int32, reportedHealth]
+	health     ordered.Map[int32, reportedHealth]
+	probations ordered.Map[int32, probation]
 
 	isChecking bool         // the timer's callback is running, and will rearm it
 	nextCheck  task.Instant // when the timer is due
@@ -68,6 +69,7 @@ func (s *brokerSessions) isMonitored(id int32) bool {
 // onRegistered resets the session of a broker that has registered a new process.
 func (s *brokerSessions) onRegistered(id int32) {
 	s.touch(id)
+	s.restartProbation(id)
 	s.suspicions.Delete(id)
 	s.metadataOffsets.Delete(id)
 	s.shutdownOffsets.Delete(id)
@@ -88,6 +90,7 @@ func (s *brokerSessions) activate() {
 	clear(s.heartbeatConns)
 	s.fencing = ordered.Map[int32, bool]{}
 	s.fenceQueue, s.health = nil, ordered.Map[int32, reportedHealth]{}
+	s.probations = ordered.Map[int32, probation]{}
 	s.term++
 	s.broker.controller.AwaitAllHeartbeats()
 	for id := range s.broker.controller.Image().Brokers.All {
@@ -121,18 +124,6 @@ func (s *brokerSessions) scheduleCheck() {
 		s.isChecking = false
 		s.scheduleCheck()
 	})
-}
-
-// rebalanceLeaders periodically runs preferred leader elections. Otherwise a restarted broker would
-// never lead again.
-func (s *brokerSessions) rebalanceLeaders() {
-	b := s.broker
-	settings := b.options.Settings
-	interval := time.Duration(settings.Int("leader.imbalance.check.interval.seconds")) * time.Second
-	if now := b.env.Loop.Now(); settings.Bool("auto.leader.rebalance.enable") && now.Sub(s.lastRebalance) >= interval {
-		s.lastRebalance = now
-		b.appendRecords(b.controller.RebalanceLeaders(), func(error) {})
-	}
 }
 
 // partitionCheckInterval is how often the controller looks for leaderless partitions, and for
@@ -217,6 +208,7 @@ func (s *brokerSessions) fence(id int32) {
 		return
 	}
 	s.fencing.Set(id, true)
+	s.restartProbation(id)
 	if s.fenceQueue = append(s.fenceQueue, id); len(s.fenceQueue) == 1 {
 		term := s.term
 		s.broker.env.Loop.Go("fence brokers", func(t *task.Task) { s.drainFenceQueue(t, term) })

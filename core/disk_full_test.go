@@ -38,7 +38,7 @@ func (c *cluster) fillDisk(topic string, nodes ...*node) {
 // regains the partitions for which it is the preferred leader. Leadership moves only once in each
 // direction.
 func TestABrokerWithoutRoomGivesWay(t *testing.T) {
-	c := newCluster(t, 1, 3, config.Pair{Name: "leader.imbalance.check.interval.seconds", Value: "10"},
+	c := newCluster(t, 1, 3,
 		config.Pair{Name: "journal.max.bytes", Value: "1048576"}, config.Pair{Name: "journal.checkpoint.bytes", Value: "131072"})
 	c.awaitAllReady()
 	c.createTopic("t", c.nodes[0])

@@ -63,7 +63,8 @@ var clusterRows = []Row{
 	},
 	{
 		Name: "leader.imbalance.check.interval.seconds", Rule: between(Int, 1, 1<<20), Default: "300",
-		Meaning: "interval between checks for partitions that are not led by their preferred replica",
+		Meaning: "interval between checks for partitions that are not led by their preferred replica; " +
+			"not set: leaderships return within seconds after a broker is in sync",
 	},
 }
 

@@ -102,6 +102,13 @@
 // a full one, once another broker has stored a newer metadata record. It is fenced only if all its
 // partitions can commit without it, so that the last replica keeps serving reads.
 //
+// A broker regains its preferred leaderships once it has been unfenced and unimpaired for a
+// probation time of 5 seconds, at most 500 per heartbeat. Each failure within 5 minutes of such a
+// return quadruples that time, up to 5 minutes. A controlled shutdown is no failure. If
+// leader.imbalance.check.interval.seconds is set, all preferred elections run at that interval
+// instead. Gap: a new controller knows of no earlier failure. Why: the other brokers carry its load
+// meanwhile, but each failure of a leader stalls clients.
+//
 // Rule S27. A replica stores its caught-up epoch: the newest leader epoch whose start offset its
 // log has reached while matching that leader's log. A leader commits nothing until it and its
 // maximal ISR have stored its epoch durably, and adds no follower that has not. Truncating a

@@ -2,23 +2,43 @@ package controller
 
 import (
 	"slices"
+	"time"
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/task"
 )
 
 // A leader that its followers cannot reach asks for a handover (rule S30). It leaves the ISR as a
 // fenced leader would, and the usual election follows.
 
-// handoverHoldRounds is how many automatic preferred elections skip a broker after a handover: an
-// hour by default. The broker may well be in sync as a follower, and still be unreachable.
-const handoverHoldRounds = 12
+// After a handover, a broker regains no leaderships automatically for handoverHoldTime, or for
+// handoverHoldRounds calls of RebalanceLeaders. It may well be in sync as a follower, and still be
+// unreachable.
+const (
+	handoverHoldTime   = time.Hour
+	handoverHoldRounds = 12
+)
 
 // handoverHold keeps a broker's process from regaining its leaderships automatically. Holds are not
 // recorded in the metadata.
 type handoverHold struct {
 	brokerEpoch int64
 	rounds      int
+	until       task.Instant // 0 until isHeldAfterHandover has seen the hold
+}
+
+// isHeldAfterHandover reports whether the broker's hold applies. Its time starts at the first call.
+func (c *Controller) isHeldAfterHandover(broker int32, now task.Instant) bool {
+	hold, ok := c.handoverHolds.Get(broker)
+	if !ok || hold.brokerEpoch != c.brokerEpoch(broker) {
+		return false
+	}
+	if hold.until == 0 {
+		hold.until = now.Add(handoverHoldTime)
+		c.handoverHolds.Set(broker, hold)
+	}
+	return now < hold.until
 }
 
 // isHandoverRequest reports whether a row of AlterPartition asks for a handover.
@@ -39,7 +59,7 @@ func (c *Controller) planHandover(p *metadata.Partition) (*partitionChange, prot
 		t.isActive = func(id int32) bool { return id == successor }
 		trial := *t // building replaces slices, and never modifies them
 		if _, after := trial.build(); after.Leader == successor {
-			c.handoverHolds.Set(p.Leader, handoverHold{c.brokerEpoch(p.Leader), handoverHoldRounds})
+			c.handoverHolds.Set(p.Leader, handoverHold{brokerEpoch: c.brokerEpoch(p.Leader), rounds: handoverHoldRounds})
 			return t, protocol.ErrNone
 		}
 	}

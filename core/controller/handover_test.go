@@ -3,11 +3,13 @@ package controller_test
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"barnabas/core/controller"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/core/task"
 )
 
 // alterAsLeader sends the leader's AlterPartition for t-0. Without an ISR it asks for a handover.
@@ -85,6 +87,21 @@ func TestHandoverDelaysOnlyAutomaticPreferredElections(t *testing.T) {
 	for round := range 13 {
 		if got := len(r.c.RebalanceLeaders()); got != round/12 {
 			t.Errorf("records of round %d: got %d, want %d", round, got, round/12)
+		}
+	}
+}
+
+func TestHandoverDelaysTheReturnOfLeaderships(t *testing.T) {
+	const handoverHoldTime = time.Duration(3600e9)
+	r := newHandoverHarness(t)
+	r.alterAsLeader(1)
+	r.alterAsLeader()
+	r.alterAsLeader(1, 2, 3)
+	for want, after := range [][]time.Duration{{0, handoverHoldTime - 1}, {handoverHoldTime}} {
+		for _, d := range after {
+			if got := len(r.c.ReturnLeaderships(1, 10, task.Instant(1).Add(d))); got != want {
+				t.Errorf("elections after %v: got %d, want %d", d, got, want)
+			}
 		}
 	}
 }

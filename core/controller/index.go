@@ -23,7 +23,8 @@ type partitionIndex struct {
 // hostedPartitions are the partitions that have a replica on one broker.
 type hostedPartitions struct {
 	partitionSet
-	preferred int // those whose first replica it is
+	preferred int          // those whose first replica it is
+	displaced partitionSet // those of the preferred ones that it does not lead
 }
 
 // Visits returns how many partitions the controller has visited to find those that it had to
@@ -101,6 +102,7 @@ func (x *partitionIndex) update(key partitionKey, p *metadata.Partition) {
 			hosted := x.byBroker.At(id)
 			if i == 0 {
 				hosted.preferred--
+				hosted.displaced.remove(key)
 			}
 			if p == nil || !slices.Contains(p.Replicas, id) {
 				hosted.remove(key)
@@ -122,6 +124,7 @@ func (x *partitionIndex) update(key partitionKey, p *metadata.Partition) {
 		}
 		if hosted.put(key, p); i == 0 {
 			hosted.preferred++
+			hosted.displaced.putIf(p.Leader != id, key, p)
 		}
 	}
 }
@@ -154,7 +157,10 @@ func (c *Controller) Audit(a *assert.Audit) {
 		a.Failf("the index of leaderless or reassigning partitions differs from the image")
 	}
 	for id, got := range x.byBroker.All {
-		if !got.equals(hosted[id]) || got.preferred != preferred[id] {
+		displaced := slices.DeleteFunc(slices.Clone(hosted[id]), func(p *metadata.Partition) bool {
+			return p.Replicas[0] != id || p.Leader == id
+		})
+		if !got.equals(hosted[id]) || got.preferred != preferred[id] || !got.displaced.equals(displaced) {
 			a.Failf("the index of the partitions of broker %d differs from the image", id)
 		}
 		delete(hosted, id)

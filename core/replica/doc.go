@@ -146,10 +146,11 @@
 // consecutive ISR checks must find that. The controller moves the leader to the ELR, and elects the
 // next replica that is eligible (S10) and has disk space. Without one, or if the controller runs an
 // earlier release, the leader stays. Each attempt doubles the wait, until the ISR has recovered.
-// The next twelve automatic preferred elections of that controller skip the broker, unless it
-// restarts. Why: a broker that reaches the controller is never fenced, and would reject acks=all
-// writes indefinitely. A handover discards uncommitted records, so slow followers cause none.
-// Neither does a single silent follower, which may be the one at fault.
+// That controller's automatic preferred elections skip the broker for an hour, or for twelve
+// intervals if leader.imbalance.check.interval.seconds is set, unless the broker restarts. Why: a
+// broker that reaches the controller is never fenced, and would reject acks=all writes
+// indefinitely. A handover discards uncommitted records, so slow followers cause none. Neither does
+// a single silent follower, which may be the one at fault.
 //
 // Rule S33. Each replica purges tombstones and markers on its own, after delete.retention.ms, and
 // stores the offset below which it has. A follower that ends below its leader's purged end appends

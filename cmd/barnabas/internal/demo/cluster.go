@@ -24,6 +24,8 @@ var startArgs = []string{
 	"--set", "journal.checkpoint.bytes=131072",
 	// Retention bounds the disk use, and keeps more than the ledger does.
 	"--set", "log.segment.bytes=8388608", "--set", "log.retention.bytes=16777216",
+	// Leaderships return slowly, so that a visitor can elect the preferred leaders in the console.
+	"--set", "leader.imbalance.check.interval.seconds=300",
 }
 
 // cluster runs "barnabas start" in this process.
