@@ -108,7 +108,10 @@ func (g *generator) genClusterConfigs() {
 	if 1000 <= maxLag && maxLag < 1500 {
 		g.Set("replica.fetch.backoff.ms", "250")
 	}
-	g.Set("leader.imbalance.check.interval.seconds", strconv.Itoa(1+int(rnd.below(20))))
+	// Without an interval, leaderships return as soon as a broker has been healthy for some seconds.
+	if seconds := 1 + int(rnd.below(20)); seconds <= 10 {
+		g.Set("leader.imbalance.check.interval.seconds", strconv.Itoa(seconds))
+	}
 	g.Set("min.insync.replicas", strconv.Itoa(1+int(rnd.below(2))))
 	if g.profile.strictMinISR {
 		g.Set("min.insync.replicas", "3")
