@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/config"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 )
@@ -62,15 +63,18 @@ func (k *loadClient) join(group, member string) protocol.Error {
 	return roundTrip[*protocol.ConsumerGroupHeartbeatResponse](k, k.groupCoordinator(group), m).ErrorCode
 }
 
-func newClientStateCluster(t *testing.T) (*cluster, []*loadClient, []loadPartition) {
-	c := newLoadCluster(t)
+func newClientStateCluster(t *testing.T, configs ...config.Pair) (*cluster, []*loadClient, []loadPartition) {
+	c := newLoadCluster(t, configs...)
 	c.alterConfig(brokerResource, "", "client.state.max.bytes", fmt.Sprint(clientStateLimit))
 	return c, c.newLoadClients(1), c.createLoadTopics(1, 12)
 }
 
-// fill creates state until twenty names in a row are rejected, and returns the accepted ones.
+// fill creates state until twenty names in a row are rejected, and returns the accepted ones. It
+// pauses, because a simulated client could fill this small limit before the brokers next exchange
+// their sizes.
 func (k *loadClient) fill(kind string, all []loadPartition) (names []string) {
 	for i, rejected := 0, 0; rejected < 20; i++ {
+		k.task.Sleep(k.env.Loop.Now().Add(10 * time.Millisecond))
 		switch code := stateCreators[kind](k, fmt.Sprint(i), all); {
 		case code == protocol.ErrPolicyViolation:
 			rejected++
@@ -97,8 +101,12 @@ func TestEachKindOfClientStateIsBounded(t *testing.T) {
 				}
 				k.check(stateCreators[other](k, "5000", all))
 			})
+			want := int64(clientStateLimit * 5 / 4)
+			if kind == "share sessions" { // they have a quarter in addition
+				want += clientStateLimit / 16
+			}
 			for _, n := range c.nodes {
-				if got := n.metrics().ClientStateBytes; got > clientStateLimit*5/4 {
+				if got := n.metrics().ClientStateBytes; got > want {
 					t.Errorf("broker %d has %d bytes of state, and the limit is %d", n.id, got, clientStateLimit)
 				}
 			}
@@ -131,6 +139,7 @@ func TestFailoverOntoBrokersAtTheirStateLimit(t *testing.T) {
 			m := &protocol.DeleteGroupsRequest{GroupsNames: []string{group}}
 			k.check(roundTrip[*protocol.DeleteGroupsResponse](k, k.groupCoordinator(group), m).Results[0].ErrorCode)
 		}
+		k.task.Sleep(k.env.Loop.Now().Add(time.Second)) // the other broker learns of the deletions
 		k.check(k.commit("new", all))
 	})
 }

@@ -107,8 +107,7 @@ func (n *node) metrics() (m core.Metrics) {
 }
 
 // newLoadCluster returns three brokers whose coordinators are loaded.
-func newLoadCluster(t *testing.T) *cluster {
-	var configs []config.Pair
+func newLoadCluster(t *testing.T, configs ...config.Pair) *cluster {
 	for _, pair := range [][2]string{
 		{"journal.segment.bytes", "4194304"},
 		{"journal.commit.max.bytes", "1048576"},

@@ -60,6 +60,8 @@ func (h *Handlers) fetch(t *task.Task, r *wire.Request, m *protocol.FetchRequest
 	}
 	if m.WallClockMs != 0 && h.image().Brokers.At(f.replicaID) != nil && h.AllowsCluster(r, OperationClusterAction) {
 		h.replicas.RecordPeerClock(f.replicaID, m.WallClockMs)
+		h.options.Budget.RecordFullKinds(f.replicaID, m.FullStateKinds)
+		f.isPeer = true
 	}
 	f.context.createsSession = f.context.createsSession && !fails
 	if f.context.incremental {
@@ -101,6 +103,7 @@ type fetchOp struct {
 	context   *fetchContext
 	replicaID int32 // the follower's broker ID, or -1 for a consumer
 	isSliced  bool  // has too many partitions for one step
+	isPeer    bool  // is from a registered broker that understands the extensions
 
 	state     fetchState
 	deadline  task.Instant
@@ -268,6 +271,7 @@ func (f *fetchOp) respond(t *task.Task) {
 	slices := f.found.slices
 	f.found.slices = nil
 	f.context.finishResponse(t, &f.response)
+	f.addCoordinatorSizes()
 	f.recordMetrics(t)
 	if !f.isFollower() {
 		f.handlers.quotas.recordFetch(f.request, f.found.bytes)

@@ -30,6 +30,8 @@ type fetchSession struct {
 	wakePending bool                 // a wakeup of inFlight is scheduled
 	watchers    replica.WatcherGroup // the watchers of all its partitions
 	isRemoved   bool                 // no longer in the cache
+
+	sizesVersion uint64 // of the coordinator sizes that the follower has been sent
 }
 
 type fetchSessionKey struct {

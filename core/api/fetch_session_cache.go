@@ -238,7 +238,7 @@ func (all *fetchSessionCache) admitConsumer(count int) bool {
 	if all.partitionCount+count > all.maxPartitions { // only the memory budget justifies an eviction
 		return false
 	}
-	for all.partitionCount+count > all.partitionLimit() || all.budget.Admit(clientstate.Sessions) != nil {
+	for all.partitionCount+count > all.partitionLimit() {
 		if len(all.lru) == 0 || all.env.Loop.Now() <= all.lru[0].lastUsed.Add(all.evictAfter) {
 			return false
 		}

@@ -45,7 +45,8 @@ func newGroupCoordinator(h *Handlers) *groupCoordinator {
 	o.Topic = offsetsTopic
 	o.New = func(s *coordinator.Shard[*group.Groups]) *group.Groups {
 		return group.New(s, group.Options{
-			Config: settings, Topics: g, Work: h.env.Work, NewID: g.newID, Events: s.Events(), Budget: h.options.Budget,
+			Config: settings, Topics: g, Work: h.env.Work, NewID: g.newID, Events: s.Events(),
+			Budget: h.options.Budget.ForPartition(offsetsTopic, s.Partition(), s.Epoch()),
 		})
 	}
 	o.Name = "groups"

@@ -130,8 +130,8 @@ func NewHandlers(e env.Env, o Options, image func() *metadata.Image, replicas *r
 	h.groups, h.transactions, h.shareCoordinator = newGroupCoordinator(h), newTxnCoordinator(h), newShareCoordinator(h)
 	h.sharePartitions.handlers, h.shareSessions.maxSessions = h, o.Shares.SessionsMax
 	h.fetchSessions.budget, h.shareSessions.budget = o.Budget, o.Budget
-	o.Budget.Register(clientstate.Sessions, h.fetchSessions.memoryBytes)
-	o.Budget.Register(clientstate.Sessions, h.shareSessions.memoryBytes)
+	o.Budget.Register(clientstate.FetchSessions, h.fetchSessions.memoryBytes)
+	o.Budget.Register(clientstate.ShareSessions, h.shareSessions.memoryBytes)
 	leaderChanged := func(p *replica.Partition) {
 		h.groups.LeaderChanged(p)
 		h.transactions.LeaderChanged(p)

@@ -53,7 +53,7 @@ func newShareCoordinator(h *Handlers) *shareCoordinator {
 	o.Topic = shareStateTopic
 	o.New = func(shard *coordinator.Shard[*share.Coordinator]) *share.Coordinator {
 		options := h.options.Shares.States
-		options.Budget = h.options.Budget
+		options.Budget = h.options.Budget.ForPartition(shareStateTopic, shard.Partition(), shard.Epoch())
 		options.TopicExists = func(topic protocol.UUID) bool { return h.image().Topic(topic) != nil }
 		options.LeaderEpoch = func(k share.Key) int32 {
 			if p := h.image().Partition(k.Topic, k.Partition); p != nil {

@@ -88,7 +88,7 @@ func (s *shareSessionCache) create(r *wire.Request, group, member string) (*shar
 		return nil, fmt.Errorf("%w: the limit is %d sessions", protocol.ErrShareSessionLimitReached, s.maxSessions)
 	}
 	if previous == nil {
-		if err := s.budget.Admit(clientstate.Sessions); err != nil {
+		if err := s.budget.Admit(clientstate.ShareSessions); err != nil {
 			return nil, fmt.Errorf("%w: %v", protocol.ErrShareSessionLimitReached, err)
 		}
 	}
@@ -190,7 +190,7 @@ func (s *shareSessionCache) addPartitions(session *shareSession, topics []protoc
 			if s.partitionCount == maxShareSessionPartitions {
 				return fmt.Errorf("%w: share sessions on this broker already hold %d partitions", protocol.ErrShareSessionLimitReached, s.partitionCount)
 			}
-			if err := s.budget.AdmitGrowth(clientstate.Sessions); err != nil {
+			if err := s.budget.AdmitGrowth(clientstate.ShareSessions); err != nil {
 				return fmt.Errorf("%w: %v", protocol.ErrShareSessionLimitReached, err)
 			}
 			p := &shareSessionPartition{sharePartitionID: id}

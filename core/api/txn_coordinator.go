@@ -45,7 +45,7 @@ func newTxnCoordinator(h *Handlers) *txnCoordinator {
 	o.Topic = transactionsTopic
 	o.New = func(s *coordinator.Shard[*txn.Transactions]) *txn.Transactions {
 		options := h.options.Transactions.Transactions
-		options.Budget = h.options.Budget
+		options.Budget = h.options.Budget.ForPartition(transactionsTopic, s.Partition(), s.Epoch())
 		options.Version = func() int16 { return h.image().Features.At(metadata.FeatureTransaction) }
 		options.WriteMarkers = func(end txn.Marker, done func()) { t.markers.write(s, end, done) }
 		return txn.New(s, options)

@@ -108,7 +108,8 @@ var brokerRows = []Row{
 	},
 	{
 		Name: "client.state.max.bytes", Rule: atLeast(Long, -1), Default: "-1", Dynamic: true,
-		Meaning: "the memory for groups, offsets, transactional IDs, producer state and sessions, beyond which new ones are rejected; " +
+		Meaning: "the memory for the groups, offsets, transactional IDs and producer state of all replicas on a broker, beyond which new ones " +
+			"are rejected; sessions get a quarter of it in addition; " +
 			"0 or -1: no limit; not set: two thirds of the heap that memory.max.bytes allows",
 	},
 	{

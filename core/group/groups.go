@@ -142,7 +142,7 @@ func (s *Groups) RecordsSkipped() {
 
 // Loaded is called after the replay. It starts the session timers and offset expiration.
 func (s *Groups) Loaded() {
-	s.options.Budget.Loaded(clientstate.Groups)
+	s.options.Budget.Loaded()
 	for _, g := range s.groups.All {
 		g.typed().onLoaded()
 		if s.hasReplayGap && g.serverSide != nil {

@@ -91,7 +91,7 @@ func TestOnlyGrowthIsRejectedAtTheLimit(t *testing.T) {
 	w := newHarness(t)
 	w.setPartitions("orders", 200)
 	w.commitAll("group", 1, 0)
-	budget := clientstate.New(func() int64 { return 1 }, func(error) {})
+	budget := clientstate.New(clientstate.Options{Limit: func() int64 { return 1 }, OnReject: func(error) {}})
 	budget.Register(clientstate.Groups, w.groups.memoryBytes)
 	w.groups.options.Budget = budget
 	got := []protocol.Error{

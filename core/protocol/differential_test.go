@@ -283,6 +283,8 @@ var extensions = map[string]bool{
 	"FetchPartitionData.Cleanup":          true,
 	"FetchRequest.WallClockMs":            true,
 	"FetchResponse.WallClockMs":           true,
+	"FetchRequest.FullStateKinds":         true,
+	"FetchResponse.CoordinatorSizes":      true,
 
 	"BrokerHeartbeatRequest.LogRanks": true,
 	"EnvelopeRequest.ClusterId":       true,

@@ -18,6 +18,7 @@ type FetchRequest struct {
 	RackId              string                // 11+
 	Repair              []byte                // 12+, tag 50
 	WallClockMs         int64                 // 18+, tag 65
+	FullStateKinds      int8                  // 18+, tag 70
 }
 
 // NewFetchRequest returns a value with Kafka's defaults.
@@ -97,6 +98,9 @@ func (m *FetchRequest) Encode(w *Writer, version int16) {
 		if version >= 18 && m.WallClockMs != 0 {
 			tags++
 		}
+		if version >= 18 && m.FullStateKinds != 0 {
+			tags++
+		}
 		w.Uvarint(tags)
 		if m.ClusterId.Valid {
 			start := w.beginTag(0)
@@ -116,6 +120,11 @@ func (m *FetchRequest) Encode(w *Writer, version int16) {
 		if version >= 18 && m.WallClockMs != 0 {
 			start := w.beginTag(65)
 			w.Int64(m.WallClockMs)
+			w.endTag(start)
+		}
+		if version >= 18 && m.FullStateKinds != 0 {
+			start := w.beginTag(70)
+			w.Int8(m.FullStateKinds)
 			w.endTag(start)
 		}
 	}
@@ -181,6 +190,9 @@ func (m *FetchRequest) Decode(r *Reader, version int16) {
 			case tag == 65 && version >= 18:
 				m.WallClockMs = r.Int64("FetchRequest.WallClockMs")
 				r.leaveTag(outer, "FetchRequest.WallClockMs")
+			case tag == 70 && version >= 18:
+				m.FullStateKinds = r.Int8("FetchRequest.FullStateKinds")
+				r.leaveTag(outer, "FetchRequest.FullStateKinds")
 			default:
 				r.skipTag(outer)
 			}

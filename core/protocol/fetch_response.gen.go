@@ -4,13 +4,14 @@ package protocol
 
 // FetchResponse is the message of API key 1, versions 4 to 18.
 type FetchResponse struct {
-	ThrottleTimeMs int32
-	ErrorCode      Error // 7+
-	SessionId      int32 // 7+
-	Responses      []FetchableTopicResponse
-	NodeEndpoints  []FetchNodeEndpoint // 16+, tag 0
-	Repair         []byte              // 12+, tag 50
-	WallClockMs    int64               // 18+, tag 65
+	ThrottleTimeMs   int32
+	ErrorCode        Error // 7+
+	SessionId        int32 // 7+
+	Responses        []FetchableTopicResponse
+	NodeEndpoints    []FetchNodeEndpoint    // 16+, tag 0
+	Repair           []byte                 // 12+, tag 50
+	WallClockMs      int64                  // 18+, tag 65
+	CoordinatorSizes []FetchCoordinatorSize // 18+, tag 70
 }
 
 // NewFetchResponse returns a value with Kafka's defaults.
@@ -68,6 +69,9 @@ func (m *FetchResponse) Encode(w *Writer, version int16) {
 		if version >= 18 && m.WallClockMs != 0 {
 			tags++
 		}
+		if version >= 18 && len(m.CoordinatorSizes) > 0 {
+			tags++
+		}
 		w.Uvarint(tags)
 		if version >= 16 && len(m.NodeEndpoints) > 0 {
 			start := w.beginTag(0)
@@ -85,6 +89,14 @@ func (m *FetchResponse) Encode(w *Writer, version int16) {
 		if version >= 18 && m.WallClockMs != 0 {
 			start := w.beginTag(65)
 			w.Int64(m.WallClockMs)
+			w.endTag(start)
+		}
+		if version >= 18 && len(m.CoordinatorSizes) > 0 {
+			start := w.beginTag(70)
+			w.Length(flexible, len(m.CoordinatorSizes))
+			for i := range m.CoordinatorSizes {
+				m.CoordinatorSizes[i].encode(w, version)
+			}
 			w.endTag(start)
 		}
 	}
@@ -135,6 +147,17 @@ func (m *FetchResponse) Decode(r *Reader, version int16) {
 			case tag == 65 && version >= 18:
 				m.WallClockMs = r.Int64("FetchResponse.WallClockMs")
 				r.leaveTag(outer, "FetchResponse.WallClockMs")
+			case tag == 70 && version >= 18:
+				if n := r.ArrayLen(flexible, false, 18, 24, "FetchResponse.CoordinatorSizes"); n > 0 {
+					m.CoordinatorSizes = make([]FetchCoordinatorSize, n)
+					for i := range m.CoordinatorSizes {
+						m.CoordinatorSizes[i].decode(r, version)
+						if r.err != nil {
+							return
+						}
+					}
+				}
+				r.leaveTag(outer, "FetchResponse.CoordinatorSizes")
 			default:
 				r.skipTag(outer)
 			}
@@ -244,6 +267,33 @@ func (m *FetchNodeEndpoint) decode(r *Reader, _ int16) {
 	m.Port = r.Int32("FetchNodeEndpoint.Port")
 	m.Rack = r.NullString(flexible, true, "FetchNodeEndpoint.Rack")
 	r.skipTags("FetchNodeEndpoint")
+}
+
+// FetchCoordinatorSize is nested in [FetchResponse].
+type FetchCoordinatorSize struct {
+	Topic       int8
+	Partition   int32
+	LeaderEpoch int32
+	Bytes       int64
+}
+
+// NewFetchCoordinatorSize returns a value with Kafka's defaults, which are all zero.
+func NewFetchCoordinatorSize() (m FetchCoordinatorSize) { return m }
+
+func (m *FetchCoordinatorSize) encode(w *Writer, _ int16) {
+	w.Int8(m.Topic)
+	w.Int32(m.Partition)
+	w.Int32(m.LeaderEpoch)
+	w.Int64(m.Bytes)
+	w.Uvarint(0)
+}
+
+func (m *FetchCoordinatorSize) decode(r *Reader, _ int16) {
+	m.Topic = r.Int8("FetchCoordinatorSize.Topic")
+	m.Partition = r.Int32("FetchCoordinatorSize.Partition")
+	m.LeaderEpoch = r.Int32("FetchCoordinatorSize.LeaderEpoch")
+	m.Bytes = r.Int64("FetchCoordinatorSize.Bytes")
+	r.skipTags("FetchCoordinatorSize")
 }
 
 // FetchPartitionData is nested in [FetchResponse].

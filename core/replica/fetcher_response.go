@@ -17,6 +17,7 @@ func (f *fetcher) handleResponse(response *protocol.FetchResponse) {
 	if response.WallClockMs != 0 {
 		f.manager.RecordPeerClock(f.leader, response.WallClockMs)
 	}
+	f.manager.options.Budget.RecordSizes(response.CoordinatorSizes)
 	for i := range response.Responses {
 		topic := &response.Responses[i]
 		for k := range topic.Partitions {

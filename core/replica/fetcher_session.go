@@ -245,6 +245,7 @@ func (f *fetcher) newRequest() *protocol.FetchRequest {
 	}
 	request.MaxWaitMs, request.MinBytes, request.MaxBytes = int32(f.manager.fetchWait().Milliseconds()), 1, int32(o.FetchBytesMax)
 	request.WallClockMs = int64(f.manager.env.Clock.Wall())
+	request.FullStateKinds = o.Budget.FullKinds()
 	request.SessionId, request.SessionEpoch = f.sessionID, f.sessionEpoch
 	return request
 }

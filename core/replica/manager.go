@@ -99,6 +99,7 @@ type Manager struct {
 	repairs      repairs
 	reassigned   reassignedLogs
 	cleanup      cleanupAgreement
+	lastSearch   producerSearch
 
 	unverified    []*Partition              // have or recently had unverified replicas
 	summariesDue  ordered.Queue[*Partition] // may contain partitions whose summary is no longer due
@@ -282,6 +283,7 @@ func (m *Manager) open(key Key, topic string) *Partition {
 	log.RestrictCleanup(p.peerCleanup)
 	m.partitions[key] = p
 	m.byNumber.Set(log.Number, p)
+	m.options.Budget.SetHosted(topic, p.ID, true)
 	return p
 }
 
@@ -302,6 +304,7 @@ func (m *Manager) dropTopic(id protocol.UUID) {
 func (m *Manager) drop(p *Partition, release func(*storage.Log)) {
 	delete(m.partitions, Key{p.Log.TopicID, p.ID})
 	m.byNumber.Delete(p.Log.Number)
+	m.options.Budget.SetHosted(p.Topic, p.ID, false)
 	p.stopFollowing()
 	p.role = roleNone
 	if p.durableWaits.hasWaits() || p.commitWaits.hasWaits() {

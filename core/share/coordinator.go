@@ -117,7 +117,7 @@ func (s *Coordinator) Resigned(error) { s.releaseBudget() }
 
 // Loaded is called after the replay. It starts the periodic cleanup of the log.
 func (s *Coordinator) Loaded() {
-	s.options.Budget.Loaded(clientstate.Groups)
+	s.options.Budget.Loaded()
 	s.host.OnCommit(func() { s.isLogCommitted = true })
 	s.DropDeleted()
 	s.scheduleCleanup(s.options.PruneInterval)

@@ -155,6 +155,7 @@ func (s *Transactions) Resigned(error) { s.releaseBudget() }
 // Loaded resumes the transactions of the log. An ongoing one gets the rest of its timeout, and the
 // markers of a prepared one are sent once its record is known to be committed.
 func (s *Transactions) Loaded() {
+	s.options.Budget.Loaded()
 	for _, t := range s.byID.All {
 		switch {
 		case t.state == ongoing:

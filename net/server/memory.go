@@ -72,7 +72,7 @@ func WithMemoryBudget(s *config.Settings, containerLimit int64) *config.Settings
 	const chunk, arena = "arena.chunk.bytes", "arena.max.bytes"
 	s = s.WithDefault(chunk, min(sizeOf(s, chunk), budgetShare(budget, 128)))
 	s = s.WithDefault(arena, max(s.Long(arena), 2*sizeOf(s, chunk)))
-	// If one of three brokers fails, the state of each other one grows by half.
+	// Sessions, and the reserves of rule A11, come in addition to the limit.
 	return s.WithDefault("client.state.max.bytes", HeapLimit(s, 1)/3*2&^(mib-1))
 }
 

@@ -5,15 +5,29 @@
 //
 // A group takes roughly 1,000 bytes, plus 40 per offset, 700 per member and 300 per share
 // partition. A transactional ID takes 250. For each partition, a producer takes 64, a share session
-// 600 and a fetch session 400. Fetch sessions get at most a quarter of the limit. Beyond that, a
-// new one replaces one that has been idle for two minutes, or the consumer sends full requests.
+// 600 and a fetch session 400.
 //
 // # Rules
 //
-// Rule A11. At client.state.max.bytes, a broker rejects requests for new state. Nothing is evicted,
-// and replay and replication are exempt, so stored state always loads. Each kind of state has a
-// reserve beyond the limit: a kind that is smaller than its reserve is not restricted, and the
-// existing groups or sessions of a larger kind may grow by the reserve. Gap: a failover can exceed
-// the limit, and so can the subscriptions, assignments and transactions of admitted clients. Why: a
-// client that leaks group IDs must stop neither producers nor the restart of a consumer.
+// Rule A11. A broker counts the groups, transactional IDs and producers of all its replicas, whether
+// it leads them or not. Followers load no coordinator state, so leaders send them its size in fetch
+// responses, and followers name in their requests the kinds for which they have no room. A leader
+// rejects a new client if it or an in-sync follower of the partition is at client.state.max.bytes.
+// Nothing is evicted, and replay and replication are exempt, so stored state always loads. Why: any
+// replica may lead next, and after a full restart one broker may lead them all.
+//
+// At the limit, a kind that takes less than an eighth of it is not restricted. The existing clients
+// of a larger kind may add a sixteenth, counted from what is stored. A producer exists if it is
+// transactional, or has state in another of the broker's replicas. Why: a client that leaks group
+// IDs must stop neither producers nor the restart of a consumer.
+//
+// Sessions move with the leaders, so they get a quarter of the limit in addition. Share sessions
+// come first, and count toward the limit beyond that quarter. Fetch sessions get the rest of it. If
+// that is taken, a new one replaces one that has been idle for two minutes, or the consumer sends
+// full requests.
+//
+// Gap: sizes take up to replica.fetch.wait.max.ms to reach another broker, and releases before 0.8
+// send none. The subscriptions, assignments and transactions of admitted clients are not limited.
+// Neither is a reassignment, or what an out-of-sync replica has yet to copy. A producer is looked up
+// in at most 4,096 replicas.
 package clientstate

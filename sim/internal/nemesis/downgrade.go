@@ -64,6 +64,7 @@ func dropNewFields(m protocol.Message) {
 		m.ClusterId = ""
 	case *protocol.FetchRequest:
 		m.Repair, m.WallClockMs = nil, 0
+		m.FullStateKinds = 0
 		for _, topic := range m.Topics {
 			for i := range topic.Partitions {
 				topic.Partitions[i].NeedsEpochStart, topic.Partitions[i].Cleanup = false, protocol.FetchFollowerCleanup{}
@@ -72,6 +73,7 @@ func dropNewFields(m protocol.Message) {
 		}
 	case *protocol.FetchResponse:
 		m.Repair, m.WallClockMs = nil, 0
+		m.CoordinatorSizes = nil
 		for _, topic := range m.Responses {
 			for i := range topic.Partitions {
 				topic.Partitions[i].EpochStartOffset, topic.Partitions[i].Cleanup = -1, protocol.FetchLeaderCleanup{}

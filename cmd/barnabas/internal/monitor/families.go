@@ -65,7 +65,7 @@ var (
 
 	metricProducerEntries      = newFamily("producer_entries", gauge, "idempotent producers that the broker tracks, counted once per partition")
 	metricProducerEntriesLimit = newFamily("producer_entries_limit", gauge, "producer entries from which new producers are rejected (producer.state.max.entries)")
-	metricClientState          = newFamily("client_state_bytes", gauge, "estimated memory of groups, offsets, transactional IDs, producer state and sessions")
+	metricClientState          = newFamily("client_state_bytes", gauge, "estimated memory of groups, offsets, transactional IDs, producer state and sessions, including those of followed partitions")
 	metricClientStateLimit     = newFamily("client_state_limit_bytes", gauge, "size from which new client state is rejected (client.state.max.bytes); 0 without a limit")
 
 	metricJournalUsed       = newFamily("journal_used_bytes", gauge, "journal bytes that are still needed for recovery")
