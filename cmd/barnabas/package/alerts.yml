@@ -71,6 +71,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is applying backpressure: its disk is slower than its producers"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#writes-are-slow"
+      - alert: BarnabasClientStateFillsUp
+        expr: barnabas_client_state_bytes / (barnabas_client_state_limit_bytes > 0) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is near client.state.max.bytes, at which new clients are rejected"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#writes-fail"
       - alert: BarnabasSlowCommits
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(barnabas_journal_commit_seconds_bucket[5m]))) > 0.5
         for: 10m
