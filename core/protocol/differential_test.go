@@ -303,6 +303,7 @@ var extensions = map[string]bool{
 	"FetchPartitionData.LastDeletedEpoch":     true,
 
 	"FetchPartition.NeedsCompleteLog": true,
+	"FetchPartition.StartBySize":      true,
 	"FetchPartitionData.Purges":       true,
 	"FetchPartitionData.LastChecksum": true,
 }

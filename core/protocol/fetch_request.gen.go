@@ -280,7 +280,7 @@ func (m *FetchTopic) decode(r *Reader, version int16) {
 	if version >= 13 {
 		m.TopicId = r.UUID("FetchTopic.TopicId")
 	}
-	if n := r.ArrayLen(flexible, false, leastFetchPartition(version), 120, "FetchTopic.Partitions"); n > 0 {
+	if n := r.ArrayLen(flexible, false, leastFetchPartition(version), 128, "FetchTopic.Partitions"); n > 0 {
 		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
@@ -390,6 +390,7 @@ type FetchPartition struct {
 	NeedsEpochStart    bool                 // 18+, tag 63
 	Cleanup            FetchFollowerCleanup // 18+, tag 65
 	NeedsCompleteLog   bool                 // 18+, tag 66
+	StartBySize        int64                // 18+, tag 67
 }
 
 // NewFetchPartition returns a value with Kafka's defaults.
@@ -405,6 +406,7 @@ func (m *FetchPartition) Default() {
 		LastFetchedEpoch:   -1,
 		LogStartOffset:     -1,
 		HighWatermark:      9223372036854775807,
+		StartBySize:        -2,
 	}
 }
 
@@ -441,6 +443,9 @@ func (m *FetchPartition) encode(w *Writer, version int16) {
 		if version >= 18 && m.NeedsCompleteLog {
 			tags++
 		}
+		if version >= 18 && m.StartBySize != -2 {
+			tags++
+		}
 		w.Uvarint(tags)
 		if version >= 17 && !m.ReplicaDirectoryId.IsZero() {
 			start := w.beginTag(0)
@@ -465,6 +470,11 @@ func (m *FetchPartition) encode(w *Writer, version int16) {
 		if version >= 18 && m.NeedsCompleteLog {
 			start := w.beginTag(66)
 			w.Bool(m.NeedsCompleteLog)
+			w.endTag(start)
+		}
+		if version >= 18 && m.StartBySize != -2 {
+			start := w.beginTag(67)
+			w.Int64(m.StartBySize)
 			w.endTag(start)
 		}
 	}
@@ -504,6 +514,9 @@ func (m *FetchPartition) decode(r *Reader, version int16) {
 			case tag == 66 && version >= 18:
 				m.NeedsCompleteLog = r.Bool("FetchPartition.NeedsCompleteLog")
 				r.leaveTag(outer, "FetchPartition.NeedsCompleteLog")
+			case tag == 67 && version >= 18:
+				m.StartBySize = r.Int64("FetchPartition.StartBySize")
+				r.leaveTag(outer, "FetchPartition.StartBySize")
 			default:
 				r.skipTag(outer)
 			}

@@ -6,13 +6,12 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/mutant"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
 
 // startBackgroundTasks starts retention, ISR shrinking and producer expiration, which run until
-// Stop. Each replica enforces retention on its own segments, within the agreed limits (rule S28).
+// Stop.
 func (m *Manager) startBackgroundTasks() {
 	o := &m.options
 	m.env.Loop.Go("retention", func(t *task.Task) {
@@ -52,18 +51,6 @@ func (m *Manager) forEachPartition(t *task.Task, do func(*Partition)) {
 			do(m.byNumber.At(number))
 		}
 		next = numbers[len(numbers)-1] + 1
-	}
-}
-
-// enforceRetention deletes expired segments below the high watermark, and wakes fetches if the log
-// start has advanced.
-func (p *Partition) enforceRetention() {
-	limit := p.highWatermark
-	if mutant.On(mutant.RetentionAboveWatermark) {
-		limit = p.Log.End()
-	}
-	if p.Log.ApplyRetention(p.manager.env.Clock.Wall(), limit) > 0 {
-		p.onLogStartAdvanced()
 	}
 }
 

@@ -9,16 +9,19 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/retention"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
+	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
 
 // Retention and compaction remove only what the config and the clock of other replicas allow too
-// (rule S28). Fetch requests and responses carry the sender's cleanup limits and wall clock, not
-// offsets: limits do not depend on segment boundaries, cover remote records, and do not change
-// while a partition is idle. A broker of an older release sends zeros, which restrict nothing.
+// (rule S28). Fetch requests and responses carry the sender's cleanup limits and wall clock.
+// Limits cover remote records and coordinator state too, and do not change while a partition is
+// idle. A broker before release 0.5 sends zeros, which restrict nothing. cleanup_retention.go
+// covers the sizes of the logs.
 
 const (
 	clockSkewMax            = time.Minute // a larger difference between clocks is logged
@@ -86,12 +89,18 @@ func (m *Manager) peerClock(broker int32) env.Timestamp {
 	return c.wall + env.Timestamp(m.env.Loop.Now().Sub(c.receivedAt).Milliseconds())
 }
 
-// ExchangeCleanupLimits records a follower's limits and returns the leader's. Requires:
-// CheckFollower has accepted the fetch.
-func (p *Partition) ExchangeCleanupLimits(id int32, limits protocol.FetchFollowerCleanup) protocol.FetchLeaderCleanup {
-	p.followers.At(id).cleanup = cleanupReport{true, storage.CleanupLimits(limits)}
-	p.lastReport = peerReport{p.followers.At(id).cleanup, id}
-	return protocol.FetchLeaderCleanup(p.Log.Config().CleanupLimits())
+// ExchangeCleanup records a follower's limits and its start offset by size, and returns the leader's
+// limits. Requires: CheckFollower has accepted the fetch.
+func (p *Partition) ExchangeCleanup(id int32, fetch *protocol.FetchPartition) protocol.FetchLeaderCleanup {
+	f, limits := p.followers.At(id), p.Log.Config().CleanupLimits()
+	f.cleanup, f.startBySize = cleanupReport{true, storage.CleanupLimits(fetch.Cleanup)}, record.Offset(fetch.StartBySize)
+	p.lastReport = peerReport{f.cleanup, id}
+	if fetch.StartBySize == retention.AbsentStart && p.Log.Config().Compact {
+		// A follower of release 0.5 to 0.7 would apply the limit to its own log, however little of it
+		// is compacted. Without the limit, it takes over this leader's log start offset.
+		limits.RetentionBytes = storage.KeepForever
+	}
+	return protocol.FetchLeaderCleanup(limits)
 }
 
 // recordLeaderCleanup records the leader's limits, also from a response that is otherwise
@@ -215,7 +224,7 @@ func formatLimits(c storage.CleanupLimits) string {
 	return text
 }
 
-// checkRetention enforces retention on all replicas, and logs a lasting disagreement.
+// checkRetention enforces retention on all partitions, and logs a lasting disagreement.
 func (m *Manager) checkRetention(t *task.Task) {
 	count, example := 0, ""
 	m.forEachPartition(t, func(p *Partition) {

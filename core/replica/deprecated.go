@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"barnabas/core/protocol"
 	"barnabas/core/record"
 )
 
@@ -56,3 +57,10 @@ func (w *WatcherGroup) GiveUp() { w.Cancel() }
 
 // Deprecated: Use WatcherGroup.
 type Watchers = WatcherGroup
+
+// Deprecated: Use ExchangeCleanup.
+func (p *Partition) ExchangeCleanupLimits(id int32, limits protocol.FetchFollowerCleanup) protocol.FetchLeaderCleanup {
+	fetch := protocol.NewFetchPartition()
+	fetch.Cleanup = limits
+	return p.ExchangeCleanup(id, &fetch)
+}

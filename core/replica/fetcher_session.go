@@ -269,6 +269,7 @@ func (f *fetcher) addPartition(request *protocol.FetchRequest, p *Partition) (el
 		row.PartitionMaxBytes = 1
 	}
 	row.Cleanup = protocol.FetchFollowerCleanup(p.Log.Config().CleanupLimits())
+	row.StartBySize = p.reportedStartBySize()
 	if p.fetchState.inSession && row == p.fetchState.lastSent {
 		return 0
 	}

@@ -48,6 +48,8 @@ func newLeader(t *testing.T) *leader {
 			},
 			LogConfigOf:     func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1 << 20} },
 			ProduceConfigOf: func(string) replica.ProduceConfig { return replica.ProduceConfig{} },
+
+			ProducerExpiration: func() time.Duration { return time.Hour },
 			AlterPartition: func(m *protocol.AlterPartitionRequest, done func(*protocol.AlterPartitionResponse)) {
 				l.respond, l.requestedISRSize = done, len(m.Topics[0].Partitions[0].NewIsrWithEpochs)
 			},

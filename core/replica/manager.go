@@ -281,6 +281,7 @@ func (m *Manager) open(key Key, topic string) *Partition {
 	log.OnDurable(p.onDurable)
 	log.RetainTombstonesFrom(p.purgeLimit)
 	log.RestrictCleanup(p.peerCleanup)
+	storage.RetentionOf(log).Delegate(p.enforceRetention)
 	m.partitions[key] = p
 	m.byNumber.Set(log.Number, p)
 	m.options.Budget.SetHosted(topic, p.ID, true)

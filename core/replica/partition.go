@@ -43,6 +43,7 @@ type follower struct {
 	durableStart record.Offset // the follower's last reported log start offset, or -1
 	backlog      backlog
 	cleanup      cleanupReport
+	startBySize  record.Offset // from the fetch that brought cleanup; negative if it had none
 	fetchProgress
 
 	needsEpochStart bool // it has not stored this leader epoch yet (rule S27)

@@ -151,7 +151,7 @@ func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 			d.compactor.closedBytes += l.bytes - int64(l.segments[n-1].size)
 		}
 		if l.config.Compact && l.config.Delete {
-			l.ApplyRetention(d.env.Clock.Wall(), l.offsets.HighWatermark()) // do not compact segments that retention would delete
+			logRetention{l}.enforce() // do not compact segments that retention would delete
 		}
 		if share, due := l.compaction.dirtyRatio(wall, true); due && share > limit {
 			dirtiest, limit = l, share

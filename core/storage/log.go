@@ -77,6 +77,8 @@ type Log struct {
 	checkpointedAt journal.Moment
 
 	peerCleanup func() (CleanupLimits, env.Timestamp) // see RestrictCleanup; may be nil
+
+	enforceRetention func() // see retention.Log.Delegate; may be nil
 }
 
 // logLocks serialize the tasks that work on a log's files.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/retention"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 )
@@ -14,29 +15,85 @@ import (
 // ApplyRetention never blocks; the files are deleted later, incrementally. It does nothing while
 // older records are remote, because only the leader gives those up (rule R4).
 func (l *Log) ApplyRetention(wall env.Timestamp, limit record.Offset) int {
-	if !l.config.Delete || l.HasRemote() || l.directory.journal.Failure() != nil {
-		return 0
+	c, _ := l.AgreedCleanup(wall)
+	r, before := logRetention{l}, len(l.segments)
+	r.Apply(wall, r.StartBySize(l.bytes-c.RetentionBytes), limit)
+	return before - len(l.segments)
+}
+
+// RetentionOf returns the operations with which replicas agree on retention. It is for packages
+// replica and tier only, as its internal result type says.
+func RetentionOf(l *Log) retention.Log { return logRetention{l} }
+
+// logRetention implements retention.Log.
+type logRetention struct{ log *Log }
+
+func (r logRetention) Delegate(enforce func()) { r.log.enforceRetention = enforce }
+
+// enforce applies retention through the log's replica, if it has one.
+func (r logRetention) enforce() {
+	if l := r.log; l.enforceRetention != nil {
+		l.enforceRetention()
+	} else {
+		l.ApplyRetention(l.directory.env.Clock.Wall(), l.offsets.HighWatermark())
 	}
-	c, now := l.AgreedCleanup(wall)
-	start, gone, bytes := l.LocalStart(), 0, l.bytes
-	for _, s := range l.segments {
-		byTime := c.RetentionMs != KeepForever && now-l.retentionTimestamp(s) > c.RetentionMs
-		excess := bytes - c.RetentionBytes
-		bySize := excess >= int64(s.size)
+}
+
+func (r logRetention) StartBySize(excess int64) record.Offset {
+	start := r.log.LocalStart()
+	for _, s := range r.log.segments {
+		fits := int64(s.size) <= excess
 		if mutant.On(mutant.RetentionTooEager) {
-			bySize = excess >= 0
+			fits = excess >= 0
 		}
-		if s.size == 0 || s.end > min(limit, l.DurableEnd()) || !byTime && !bySize {
+		if s.size == 0 || !fits {
 			break
 		}
-		start, bytes = s.end, bytes-int64(s.size)
-		gone++
+		start, excess = s.end, excess-int64(s.size)
 	}
-	if gone > 0 {
-		l.directory.env.Probe.Sometimes(env.ProbeSegmentExpired)
-		l.AdvanceStart(start)
+	return start
+}
+
+func (r logRetention) CommonBytes(wall env.Timestamp) (bytes int64) {
+	l, c := r.log, &r.log.config
+	// Segments must not wait for a compaction that never starts, or nothing would bound the log.
+	isCompacted := c.Compact && l.directory.options.Compaction.Enabled && c.DirtyMillionths < 1_000_000
+	lagMs := c.CompactionLag.Milliseconds()
+	for _, s := range l.segments {
+		if s.end > l.offsets.HighWatermark() {
+			break
+		}
+		isDirty := isCompacted && s.end > l.compaction.cleanEnd
+		if !isDirty || lagMs > 0 && int64(wall)-l.retentionTimestamp(s) <= lagMs {
+			bytes += int64(s.size)
+		}
 	}
-	return gone
+	return bytes
+}
+
+func (r logRetention) Apply(wall env.Timestamp, startBySize, limit record.Offset) bool {
+	l := r.log
+	if !l.config.Delete || l.HasRemote() || l.directory.journal.Failure() != nil {
+		return false
+	}
+	c, now := l.AgreedCleanup(wall)
+	start, limit := l.Start(), min(limit, l.DurableEnd())
+	for _, s := range l.segments {
+		isExpired := c.RetentionMs != KeepForever && now-l.retentionTimestamp(s) > c.RetentionMs
+		if s.size == 0 || s.end > limit || s.end > startBySize && !isExpired {
+			break
+		}
+		start = s.end
+	}
+	if startBySize <= limit { // another replica's segment may end within one of this log's
+		start = max(start, startBySize)
+	}
+	if start <= l.Start() {
+		return false
+	}
+	l.directory.env.Probe.Sometimes(env.ProbeSegmentExpired)
+	l.AdvanceStart(start)
+	return true
 }
 
 // ExpireProducers removes the producers whose newest batch is older than age

@@ -32,7 +32,7 @@ func (b *testBroker) wantMarkers(want ...StartMarker) {
 func (b *testBroker) reportFollowerLimits(retention time.Duration) {
 	b.apply(&protocol.RegisterBrokerRecord{BrokerId: 2})
 	limits := protocol.FetchFollowerCleanup{RetentionMs: retention.Milliseconds()}
-	b.run(func(*task.Task) { b.partition(0).ExchangeCleanupLimits(2, limits) })
+	b.run(func(*task.Task) { b.partition(0).ExchangeCleanup(2, &protocol.FetchPartition{Cleanup: limits}) })
 }
 
 func TestRemoteRetentionWaitsForTheFollower(t *testing.T) {
@@ -62,6 +62,28 @@ func TestRetentionBySizeCountsEachOffsetOnce(t *testing.T) {
 		b.advance(2 * testInterval)
 		b.wantStarts(c.start, 24)
 	}
+}
+
+// The next leader may lack the uncommitted records, and would then have less than retention.bytes.
+func TestRetentionBySizeIgnoresUncommittedRecords(t *testing.T) {
+	b := newEvictedBroker(t)
+	change := protocol.NewPartitionChangeRecord()
+	change.TopicId, change.PartitionId, change.Isr = testTopicID, 0, []int32{1, 2} // broker 2 never fetches
+	b.reportFollowerLimits(0)
+	b.apply(change)
+	b.config.RetentionBytes = 26 * testBatchBytes
+	b.publish()
+	b.run(func(*task.Task) {
+		batch := newBatch(testBatchBytes, b.wall(), 'a', 0)
+		h, _ := record.Check(batch)
+		for range 16 {
+			if _, err := b.log().AppendAsLeader(batch, h, record.LeaderEpoch(b.epoch)); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+	b.advance(3 * testInterval)
+	b.wantStarts(0, 24)
 }
 
 func TestRetentionByTimeOnAQuietPartition(t *testing.T) {

@@ -72,10 +72,16 @@ func hasRemoteRetention(l *storage.Log) bool {
 }
 
 // isExpired reports whether retention gives up the log's oldest object, given its timestamp and
-// the size of the remote records after it.
+// the size of the remote records after it. Of the local records, only those count that the other
+// replicas have too (rule S28).
 func (m *Manager) isExpired(l *storage.Log, timestamp, bytesAfter int64) bool {
-	c, now := l.AgreedCleanup(m.env.Clock.Wall())
-	return now-timestamp > c.RetentionMs || bytesAfter+l.Bytes() >= c.RetentionBytes
+	wall := m.env.Clock.Wall()
+	c, now := l.AgreedCleanup(wall)
+	if now-timestamp > c.RetentionMs {
+		return true
+	}
+	// The first condition spares most calls the pass over the segments.
+	return bytesAfter+l.Bytes() >= c.RetentionBytes && bytesAfter+storage.RetentionOf(l).CommonBytes(wall) >= c.RetentionBytes
 }
 
 // advanceStart moves a leader's log start offset over remote records (rule R4), and updates its

@@ -69,6 +69,7 @@ func dropNewFields(m protocol.Message) {
 			for i := range topic.Partitions {
 				topic.Partitions[i].NeedsEpochStart, topic.Partitions[i].Cleanup = false, protocol.FetchFollowerCleanup{}
 				topic.Partitions[i].NeedsCompleteLog = false
+				topic.Partitions[i].StartBySize = -2
 			}
 		}
 	case *protocol.FetchResponse:

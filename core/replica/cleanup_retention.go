@@ -1,0 +1,103 @@
+package replica
+
+import (
+	"slices"
+
+	"barnabas/core/internal/planted"
+	"barnabas/core/internal/retention"
+	"barnabas/core/mutant"
+	"barnabas/core/record"
+	"barnabas/core/storage"
+)
+
+// The leader applies retention, and followers take over its log start offset (rule S28). A record's
+// age is the same on every replica, but a log's size depends on the progress of replication and
+// compaction. Each follower therefore reports the start offset that retention.bytes would give its
+// own log, and the leader applies the lowest.
+
+// enforceRetention advances a leader's log start offset, at most to the high watermark. On a
+// follower, it renews a report that compaction has outdated.
+func (p *Partition) enforceRetention() {
+	if !p.isWritable() {
+		return
+	}
+	followsLeader := p.role == roleFollower
+	if mutant.On(planted.EachReplicaAppliesRetention) {
+		followsLeader = false
+	}
+	if followsLeader {
+		if p.reportedStartBySize() != p.fetchState.lastSent.StartBySize {
+			p.markFetchDirty()
+		}
+		return
+	}
+	limit := p.highWatermark
+	if mutant.On(mutant.RetentionAboveWatermark) {
+		limit = p.Log.End()
+	}
+	if storage.RetentionOf(p.Log).Apply(p.manager.env.Clock.Wall(), p.agreedStartBySize(), limit) {
+		p.onLogStartAdvanced()
+	}
+}
+
+// reportedStartBySize returns the StartBySize of a follower's fetch. It changes only when the log or
+// its config does, so an idle partition stays out of incremental fetches.
+func (p *Partition) reportedStartBySize() int64 {
+	switch maxBytes := p.Log.Config().CleanupLimits().RetentionBytes; {
+	case maxBytes == storage.KeepForever:
+		return retention.AbsentStart
+	case p.Log.HasRemote():
+		return retention.UnknownStart
+	default:
+		return int64(storage.RetentionOf(p.Log).StartBySize(p.Log.Bytes() - maxBytes))
+	}
+}
+
+// agreedStartBySize returns the offset below which every replica would delete for retention.bytes.
+func (p *Partition) agreedStartBySize() record.Offset {
+	log, wall := storage.RetentionOf(p.Log), p.manager.env.Clock.Wall()
+	limits, _ := p.Log.AgreedCleanup(wall)
+	start := log.StartBySize(p.Log.Bytes() - limits.RetentionBytes)
+	if mutant.On(planted.EachReplicaAppliesRetention) {
+		return start
+	}
+	if mutant.On(planted.LeadersSizeDecides) {
+		return start
+	}
+	if mutant.On(mutant.RetentionAboveWatermark) { // the followers' reports would hide that mutant
+		return start
+	}
+	if start <= p.Log.Start() {
+		return start
+	}
+	reported, isComplete := p.lowestReportedStart()
+	if mutant.On(planted.AbsentReplicasSizeIgnored) {
+		isComplete = true
+	}
+	// A replica without a report may have compacted more, and may lack the uncommitted records. A
+	// leader whose disk is full cannot count on its own compaction to catch up.
+	isFullLeader := p.role == roleLeader && p.manager.directory.IsFull()
+	if !isComplete && !isFullLeader {
+		start = log.StartBySize(log.CommonBytes(wall) - limits.RetentionBytes)
+	}
+	return min(start, reported)
+}
+
+// lowestReportedStart returns the lowest StartBySize of the maximal ISR, or the log end offset, and
+// whether that covers all other replicas. The report of a follower outside the ISR does not apply,
+// because a log that never catches up would suspend retention forever.
+func (p *Partition) lowestReportedStart() (lowest record.Offset, isComplete bool) {
+	lowest = p.Log.End()
+	if p.role != roleLeader {
+		return lowest, len(p.replicas) == 1
+	}
+	isr, isComplete := p.maximalISR(), true
+	for id, f := range p.followers.All {
+		if f.cleanup.isKnown && f.startBySize >= 0 && slices.Contains(isr, id) {
+			lowest = min(lowest, f.startBySize)
+		} else {
+			isComplete = false
+		}
+	}
+	return lowest, isComplete
+}
