@@ -121,13 +121,26 @@ func (g *Garbage) findSegment(b *view.Broker, p *replica.Partition) string {
 		if hasExpired && log.LocalStart() <= g.endsAtJump[key] {
 			return "remote records past retention.ms"
 		}
-	case bytes == 0 || end > p.HighWatermark():
+	case bytes == 0 || end > p.HighWatermark() || !p.IsLeader(): // followers take over its start offset (rule S28)
 	case hasExpired && end <= g.endsAtJump[key]:
 		return fmt.Sprintf("segment %d past retention.ms", base)
-	case maxBytes >= 0 && log.Bytes()-int64(bytes) >= maxBytes:
+	case maxBytes >= 0 && g.exceedsOnAllReplicas(key, maxBytes):
 		return fmt.Sprintf("segment %d beyond retention.bytes", base)
 	}
 	return ""
+}
+
+// exceedsOnAllReplicas reports whether each replica has maxBytes without its first segment. One that has
+// evicted records does not know its size.
+func (g *Garbage) exceedsOnAllReplicas(key view.LogKey, maxBytes int64) bool {
+	for _, b := range g.env.Brokers {
+		if log := b.Log(key); log != nil && !log.HasRemote() {
+			if _, _, bytes, _ := log.FirstSegment(); bytes == 0 || log.Bytes()-int64(bytes) < maxBytes {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // findProducer describes the state of a producer that has timed out or expired, or returns "".
