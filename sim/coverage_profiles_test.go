@@ -79,6 +79,18 @@ var profilePromises = map[string]profilePromise{
 	"reference":             {byDefault: hasNodes(5)},
 }
 
+func TestSeedsHaveACompactedTopicWithRetentionBytes(t *testing.T) {
+	count := 0
+	for seed := range uint64(100) {
+		if planinfo.HasBoundedTopic(Draw(Options{Seed: seed, Virtual: 10 * time.Second})) {
+			count++
+		}
+	}
+	if count < 5 {
+		t.Errorf("seeds with the topic: got %d of 100, want at least 5", count)
+	}
+}
+
 func TestEachProfileKeepsItsPromise(t *testing.T) {
 	for _, profile := range Profiles() {
 		promise, ok := profilePromises[profile.PreferredName]

@@ -51,7 +51,7 @@
 //     alone, it knows the exact responses, metrics and latency bounds. A few more transactions
 //     follow, if the run had any.
 //  7. In a cluster, a reassignment or restart must complete without clients. Liveness rounds
-//     follow, if the plan has any.
+//     follow, if the plan has any. The records and log start offsets of in-sync replicas must agree.
 //  8. If retention checks are frequent and keep records for a week, all wall clocks advance by
 //     almost a week. The disks must then still have every record.
 //  9. If all periodic cleanup is frequent, a year passes, the brokers restart, and all topics are

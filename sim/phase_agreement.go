@@ -37,7 +37,34 @@ func (s *simulation) checkAgreement() {
 		}
 		left = s.compareReplicas(left)
 	}
+	s.compareStartOffsets()
 	s.causes.Count("ReplicasDisagree", len(left) == 0)
+}
+
+// startOffsetTimeout is how long a follower may take to apply a deletion.
+const startOffsetTimeout = 10 * time.Second
+
+// compareStartOffsets waits until the in-sync replicas have reached the log start offsets that their
+// leaders have now. An election ends the wait, because the new leader may lack the deletion.
+func (s *simulation) compareStartOffsets() {
+	for _, p := range slices.Collect(s.Partitions) {
+		key, deadline := view.KeyOf(p), s.Now().Add(startOffsetTimeout)
+		var leaderStart record.Offset
+		if leader := s.Broker(p.Leader); leader != nil && leader.Log(key) != nil {
+			leaderStart = leader.Log(key).Start()
+		}
+		for now := s.Partition(key); now != nil && now.LeaderEpoch == p.LeaderEpoch && !s.shouldStop(); now = s.Partition(key) {
+			behind := s.checks.CheckStartOffsets(now, leaderStart)
+			if behind == "" {
+				break
+			}
+			if s.Now() >= deadline {
+				s.reportInternalViolation("ReplicasDisagree", fmt.Sprintf("%s, after %v", behind, startOffsetTimeout))
+				return
+			}
+			s.runUntil(s.Now().Add(10 * time.Millisecond))
+		}
+	}
 }
 
 // compareReplicas returns the partitions that it could not compare.

@@ -148,6 +148,7 @@ func (s *simulation) build() {
 		s.startWorkloads(s.Clients[i], &s.Plan.Clients[i])
 	}
 	s.startCompactedTopic()
+	s.startBoundedTopic()
 	s.startGroupAdmin()
 	s.startTopicModels()
 	s.startTxnProducers()

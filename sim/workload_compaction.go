@@ -27,6 +27,16 @@ func (s *simulation) startCompactedTopic() {
 	})
 }
 
+// startBoundedTopic starts the only client of the compact,delete topic.
+func (s *simulation) startBoundedTopic() {
+	if !planinfo.HasBoundedTopic(s.Plan) {
+		return
+	}
+	admin.StartBoundedTopic(s.machines.StartClient(s.clientOptions(machine.BoundedTopicClientID, 11)), admin.CompactedTopicPlan{
+		Topic: "bounded-values", SegmentBytes: compactedSegmentBytes, StopAt: instant(s.Plan.Virtual),
+	})
+}
+
 // pendingCompactedTopic triggers the final read of the compacted topic. It returns "" once that is
 // done.
 func (s *simulation) pendingCompactedTopic() string {

@@ -9,14 +9,18 @@ import (
 // cleanupProgress is how far retention and compaction have come in a leader's log.
 type cleanupProgress struct {
 	isLeader        bool
+	isFollower      bool
 	start, cleanEnd record.Offset
+	isKnown         bool
 }
 
 // checkCleanup checks, in the step in which a leader deletes or compacts records, that it relied only
 // on committed ones. Later the high watermark has usually caught up, which hides the mistake.
 func (c *Replicas) checkCleanup(b *view.Broker, p *replica.Partition, was *Replica) {
 	log, before := p.Log, was.cleanup
-	was.cleanup = cleanupProgress{p.IsLeader(), log.Start(), log.CleanEnd()}
+	leader, _ := p.Leader()
+	was.cleanup = cleanupProgress{p.IsLeader(), !p.IsLeader() && leader >= 0, log.Start(), log.CleanEnd(), true}
+	c.recordStart(log, before, was.cleanup)
 	if !before.isLeader || !p.IsLeader() || was.cleanup == before {
 		return
 	}

@@ -21,6 +21,8 @@ type Replicas struct {
 	leaders map[partitionEpoch]leaderTerm // the leader of each partition in each leader epoch
 	brokers perBroker[brokerLogs]
 
+	decidedStarts map[view.LogKey]record.Offset // see recordStart
+
 	HasTransactions bool // the run has a transactional workload, so last stable offsets are checked
 }
 
@@ -77,7 +79,9 @@ type Replica struct {
 }
 
 func newReplicas(e *Env, copies *Copies) *Replicas {
-	return &Replicas{env: e, copies: copies, leaders: make(map[partitionEpoch]leaderTerm)}
+	return &Replicas{
+		env: e, copies: copies, leaders: make(map[partitionEpoch]leaderTerm), decidedStarts: make(map[view.LogKey]record.Offset),
+	}
 }
 
 func (c *Replicas) of(b *view.Broker) *brokerLogs {

@@ -275,7 +275,7 @@ func clientName(id uint64) string {
 	switch {
 	case id < machine.FinalReaderID:
 		return fmt.Sprintf("client %d", id)
-	case id == machine.CompactedTopicClientID:
+	case id == machine.CompactedTopicClientID, id == machine.BoundedTopicClientID:
 		return "key writer"
 	case id == machine.TransactionReaderID:
 		return "reader"

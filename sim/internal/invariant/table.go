@@ -51,7 +51,7 @@ var table = []Entry{
 	{"IllegalReplicationStep", "", safety, inHistory, "Every step of the controller and the replicas is a step of the replication model."},
 	{"ISRNotLinearizable", "", safety, inHistory, "The ISR is a compare-and-set register that bounds the high watermark."},
 	{"InSyncHasCommitted", "", safety, inCheck, "Every in-sync replica has every committed record on disk."},
-	{"ReplicasDisagree", "", safety, inCheck, "In-sync replicas serve the same committed records, apart from the progress of compaction."},
+	{"ReplicasDisagree", "", safety, inCheck, "In-sync replicas serve the same committed records, apart from the progress of compaction, and start where a leader has deleted."},
 	{"OneController", "", safety, inCheck, "There is at most one active controller per epoch."},
 	{"CommittedByMajority", "", safety, inCheck, "Metadata is committed only when it is durable on a majority of the voters."},
 	{"CommittedMetadata", "", safety, inCheck, "Committed metadata is never lost or changed."},

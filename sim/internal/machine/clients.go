@@ -30,6 +30,7 @@ const (
 	LateTransactionReaderID  = 1<<33 + 13 // consumes tiered transactional topics from their start
 	OutageWriterID           = 1<<33 + 14 // writes to the majority while one broker is broken
 	TopicCreatorID           = 1<<33 + 15 // creates the plan's topics if nothing else does
+	BoundedTopicClientID     = 1<<33 + 40 // writes the compact,delete topic
 	FirstWorkloadID          = 1 << 34    // plus the seed of a plan.Workload
 )
 

@@ -91,6 +91,13 @@ func HasCompactedTopic(p *plan.Plan) bool {
 	return p.Brokers() > 1 || !p.MayEndDirectory()
 }
 
+// HasBoundedTopic reports whether the run also has a replicated compact,delete topic with
+// retention.bytes. It does if the plan limits the size of its other topics.
+func HasBoundedTopic(p *plan.Plan) bool {
+	bytes := p.Value("log.retention.bytes")
+	return p.Brokers() > 1 && !p.Lean && HasCompactedTopic(p) && bytes != "" && bytes != "-1"
+}
+
 // PartitionsPerTopic returns the partition count of the plan's topics.
 func PartitionsPerTopic(p *plan.Plan) int32 {
 	n, err := strconv.ParseInt(p.Value("num.partitions"), 10, 32)

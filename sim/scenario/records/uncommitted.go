@@ -1,7 +1,7 @@
 package records
 
 // A follower stalls, so that the leader's log grows far beyond its high watermark. Retention and
-// compaction must not act on those records, because the next leader may lack them.
+// compaction must neither remove nor count those records, because the next leader may lack them.
 
 import (
 	"strings"
@@ -39,12 +39,8 @@ func playUncommitted(r *scenario.Run) {
 		r.Expect(scenario.Ask[*protocol.ProduceResponse](r.To(leader), request, scenario.Latest))
 		r.Sleep(cleanerBackoff)
 		scenario.Same(r, "latest offset", r.Offset(topic, 0, scenario.End, false), end)
-		if start := r.Offset(topic, 0, scenario.Earliest, false); start > end {
-			r.Wrong("log start offset: got %d, want at most the high watermark, %d", start, end)
-		}
-		if policy == "compact" {
-			scenario.Same(r, "committed records", len(r.Read(topic, 0, 0, false)), 1)
-		}
+		scenario.Same(r, "log start offset", r.Offset(topic, 0, scenario.Earliest, false), 0)
+		scenario.Same(r, "committed records", len(r.Read(topic, 0, 0, false)), 1)
 	}
 	r.Mend()
 	r.Calm()

@@ -39,6 +39,7 @@ func All() []scenario.Scenario {
 		{Name: "replicas-backpressure", Doc: "followers stay in the ISR, and rejoin it, under full acks=all load", Setup: backpressureSetup, Play: playBackpressure},
 		{Name: "replicas-peer-errors", Doc: "requests between nodes fail with every retriable error", Setup: peerErrorsSetup, Play: playPeerErrors},
 		{Name: "replicas-absent-follower", Doc: "retention and compaction continue while the only follower is down", Setup: smallDiskSetup, Play: playAbsentFollower},
+		{Name: "replicas-retention", Doc: "the size of a replica that has not compacted deletes nothing, and the limit still applies", Setup: retentionSetup, Play: playRetention},
 		{Name: "replicas-full-compaction", Doc: "compaction frees a full disk, also while the follower is down", Setup: smallDiskSetup, Play: playFullCompaction},
 		{Name: "replicas-full-follower", Doc: "a trim frees a follower's full disk", Setup: smallDiskSetup, Play: playFullFollower},
 		{Name: "replicas-scrub", Doc: "a follower finds and repairs a corrupt batch that no client reads", Setup: scrubSetup, Play: playScrub},

@@ -58,7 +58,7 @@ func (k *CompactedTopic) Finish() { k.finishing = true }
 func (k *CompactedTopic) Done() bool { return k.done }
 
 func (k *CompactedTopic) run(t *task.Task) {
-	k.createTopic(t)
+	k.createTopic(t, "cleanup.policy", "compact")
 	for i := range k.producers {
 		k.producers[i].sequence = k.client.FirstSequence(uint64(i))
 		k.initProducerID(t, &k.producers[i])
@@ -116,8 +116,8 @@ func retryOn[T protocol.Message](k *CompactedTopic, t *task.Task, target func() 
 
 func (k *CompactedTopic) singleBroker() bool { return len(k.client.Brokers()) == 1 }
 
-func (k *CompactedTopic) createTopic(t *task.Task) {
-	topic := protocoltest.Topic(k.plan.Topic, 1, -1, "cleanup.policy", "compact", "internal.segment.bytes", k.plan.SegmentBytes)
+func (k *CompactedTopic) createTopic(t *task.Task, configs ...string) {
+	topic := protocoltest.Topic(k.plan.Topic, 1, -1, append(configs, "internal.segment.bytes", k.plan.SegmentBytes)...)
 	request := protocoltest.CreateTopics(time.Second, topic)
 	retryOn(k, t, k.client.RandomBroker, request, 7, func(m *protocol.CreateTopicsResponse) bool {
 		return m.Topics[0].ErrorCode == protocol.ErrNone || m.Topics[0].ErrorCode == protocol.ErrTopicAlreadyExists

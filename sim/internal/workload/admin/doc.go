@@ -6,6 +6,7 @@
 //     record a history that is checked for linearizability.
 //   - [TopicModel] is the only client of a topic, so it can predict every response exactly.
 //   - [CompactedTopic] checks which records survive compaction, and that compaction completes.
+//   - [StartBoundedTopic] keeps a compact,delete topic close to its retention.bytes.
 //   - [HealthCheck] times each kind of operation after all faults and other clients have stopped.
 //
 // Package workload describes how to write a workload.
