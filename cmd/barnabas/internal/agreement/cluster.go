@@ -96,22 +96,37 @@ func (c *Cluster) hasCompactPolicy(topic string) (bool, error) {
 	if c.isCompacted[topic] { // the opposite result leads to a difference, so it must be fresh
 		return true, nil
 	}
-	m, err := request[*protocol.DescribeConfigsResponse](c, anyBroker, &protocol.DescribeConfigsRequest{
-		Resources: []protocol.DescribeConfigsResource{
-			{ResourceType: metadata.ResourceTopic, ResourceName: topic, ConfigurationKeys: []string{"cleanup.policy"}},
-		},
-	})
+	values, err := c.describeConfigs(anyBroker, topic, "cleanup.policy")
 	if err != nil {
 		return false, err
 	}
+	c.isCompacted[topic] = strings.Contains(values[0], "compact")
+	return c.isCompacted[topic], nil
+}
+
+// describeConfigs returns the values of a topic's configs, in the order of their names.
+func (c *Cluster) describeConfigs(broker int32, topic string, names ...string) (values []string, err error) {
+	m, err := request[*protocol.DescribeConfigsResponse](c, broker, &protocol.DescribeConfigsRequest{
+		Resources: []protocol.DescribeConfigsResource{{ResourceType: metadata.ResourceTopic, ResourceName: topic, ConfigurationKeys: names}},
+	})
+	if err != nil {
+		return nil, err
+	}
+	byName := make(map[string]string)
 	for _, result := range m.Results {
 		if result.ErrorCode != protocol.ErrNone {
-			return false, fmt.Errorf("cannot read cleanup.policy: %w", client.BrokerError(result.ErrorCode, ""))
+			return nil, fmt.Errorf("cannot read %s: %w", strings.Join(names, ", "), client.BrokerError(result.ErrorCode, ""))
 		}
 		for _, config := range result.Configs {
-			c.isCompacted[topic] = strings.Contains(config.Value.Value, "compact")
-			return c.isCompacted[topic], nil
+			byName[config.Name] = config.Value.Value
 		}
 	}
-	return false, errors.New("the response lacks cleanup.policy")
+	for _, name := range names {
+		value, ok := byName[name]
+		if !ok {
+			return nil, fmt.Errorf("the response lacks %s", name)
+		}
+		values = append(values, value)
+	}
+	return values, nil
 }

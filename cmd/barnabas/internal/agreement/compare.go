@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"time"
 )
 
 // bounds are a leader's log start offset, last stable offset and high watermark.
@@ -20,6 +21,12 @@ type source interface {
 	openTransactions(broker int32) (map[int64]int64, error)
 	// isCompacted reports whether cleanup.policy includes compact.
 	isCompacted() (bool, error)
+	// start returns a replica's log start offset.
+	start(broker int32) (int64, error)
+	// retention returns the topic's retention, with the broker's defaults.
+	retention(broker int32) (retention, error)
+	// pause gives the replicas time to catch up.
+	pause(time.Duration)
 }
 
 // limits bound the memory of a comparison.
@@ -66,6 +73,9 @@ func (c *comparison) run() (compared, skipped int64, err error) {
 	skippedUnstable, err := c.scan(b.stable, b.end, c.visitUnstable)
 	if err == nil && c.hasTransactions {
 		err = c.compareOpenTransactions(b)
+	}
+	if err == nil {
+		err = c.compareStarts(b.start)
 	}
 	skipped += skippedUnstable
 	return b.end - b.start - skipped, skipped, err

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -38,10 +37,7 @@ func TestFirstDifference(t *testing.T) {
 		{"evicted by a third replica", "_ _ | a=1 b=2 | a=1 b=3", false, 1, 0},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			m := model{compacted: test.compacted, onRead: func() int { return 2 }}
-			for words := range strings.SplitSeq(test.logs, "|") {
-				m.logs = append(m.logs, strings.Fields(words))
-			}
+			m := model{logs: parseLogs(test.logs), compacted: test.compacted, onRead: func() int { return 2 }}
 			_, skipped, err := m.compare(defaultLimits)
 			d := &Difference{Offset: none}
 			if err != nil && (!errors.As(err, &d) || len(d.Variants) != 2) || d.Offset != test.offset || skipped != test.skipped {

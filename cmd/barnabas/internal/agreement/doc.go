@@ -13,6 +13,11 @@
 //     still there, no later record of its key was removed before the scan could see it. A suspect
 //     tombstone is a difference only if a replica that lacks it still has an older value.
 //
+// The log start offsets are compared last. A follower below its leader's has a deletion under way, and
+// gets time to apply it. A follower above it is a difference if the leader has a record in between
+// that retention must keep, by age and by size. Otherwise the leader is only late: it may have been
+// elected before it learned of the deletion, and up to release 0.7 each replica deletes on its own.
+//
 // Memory holds one read of each replica and a limited number of suspects. If there are more, the
 // keys are divided by hash, and the logs are read once for each part.
 package agreement

@@ -3,6 +3,7 @@ package agreement
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"barnabas/core/record"
 )
@@ -13,7 +14,10 @@ import (
 //	k=v!   an aborted record
 //	k=v?   a record of an open transaction
 //	.      compacted or lost
-//	_      evicted or deleted
+//	_      evicted
+//	-      deleted
+//
+// A record's timestamp is its offset.
 type modelLog []string
 
 func parseWord(word string) (key, value string, isServed bool) {
@@ -55,6 +59,16 @@ type model struct {
 	logs      []modelLog
 	compacted bool
 	onRead    func() (offsets int) // may change the logs
+	onPause   func()               // likewise; may be nil
+	limits    retention
+}
+
+// parseLogs parses logs that are separated by "|".
+func parseLogs(text string) (logs []modelLog) {
+	for words := range strings.SplitSeq(text, "|") {
+		logs = append(logs, strings.Fields(words))
+	}
+	return logs
 }
 
 func (m *model) compare(l limits) (compared, skipped int64, err error) {
@@ -67,8 +81,24 @@ func (m *model) compare(l limits) (compared, skipped int64, err error) {
 
 func (m *model) isCompacted() (bool, error) { return m.compacted, nil }
 
+func (m *model) retention(int32) (retention, error) { return m.limits, nil }
+
+func (m *model) start(broker int32) (start int64, _ error) {
+	for start < int64(len(m.logs[broker])) && m.logs[broker][start] == "-" {
+		start++
+	}
+	return start, nil
+}
+
+func (m *model) pause(time.Duration) {
+	if m.onPause != nil {
+		m.onPause()
+	}
+}
+
 func (m *model) bounds() (bounds, error) {
 	b := bounds{stable: int64(len(m.logs[0])), end: int64(len(m.logs[0]))}
+	b.start, _ = m.start(0)
 	open, err := m.openTransactions(0)
 	for first := range open {
 		b.stable = min(b.stable, first)
@@ -90,7 +120,7 @@ func (m *model) openTransactions(broker int32) (map[int64]int64, error) {
 func (m *model) read(broker int32, from int64) (chunk, error) {
 	n := m.onRead()
 	words, c := m.logs[broker][from:], chunk{end: from}
-	if words[0] == "_" {
+	if words[0] == "_" || words[0] == "-" {
 		return chunk{end: from + 1}, nil
 	}
 	for _, word := range words[:min(n, len(words))] {
@@ -103,7 +133,7 @@ func (m *model) read(broker int32, from int64) (chunk, error) {
 		key, value, isServed := parseWord(word)
 		b := record.NewBuilder(c.batches, record.TransactionalBatch, 0)
 		b.SetProducer(at, 0, 0)
-		b.Append(0, append([]byte(nil), key...), append([]byte(nil), value...))
+		b.Append(at, append([]byte(nil), key...), append([]byte(nil), value...))
 		c.batches = b.Finish(record.Offset(at))
 		if !isServed {
 			c.aborted = append(c.aborted, abortedTxn{at, at, at})

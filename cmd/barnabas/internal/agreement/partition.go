@@ -4,6 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
 
 	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/protocol"
@@ -98,6 +102,31 @@ func (p *partition) openTransactions(broker int32) (map[int64]int64, error) {
 }
 
 func (p *partition) isCompacted() (bool, error) { return p.cluster.hasCompactPolicy(p.topic) }
+
+func (p *partition) start(broker int32) (int64, error) {
+	return p.listOffset(broker, earliest, protocol.ListOffsetsRequest{ReplicaId: debuggingID})
+}
+
+func (p *partition) retention(broker int32) (retention, error) {
+	r := retention{expiredBefore: math.MinInt64, bytes: -1}
+	values, err := p.cluster.describeConfigs(broker, p.topic, "cleanup.policy", "retention.ms", "retention.bytes")
+	if err != nil || !strings.Contains(values[0], "delete") {
+		return r, err
+	}
+	ms, errAge := strconv.ParseInt(values[1], 10, 64)
+	if ms >= 0 {
+		r.expiredBefore = time.Now().Add(maxClockSkew).UnixMilli() - ms
+	}
+	r.bytes, err = strconv.ParseInt(values[2], 10, 64)
+	return r, cmp.Or(errAge, err)
+}
+
+func (p *partition) pause(d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-p.cluster.ctx.Done(): // the next request fails
+	}
+}
 
 func brokerError(broker int32, code protocol.Error) error {
 	if code == protocol.ErrNone {

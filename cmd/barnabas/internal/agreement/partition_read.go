@@ -17,7 +17,7 @@ func (p *partition) read(broker int32, from int64) (chunk, error) {
 	case errors.Is(err, errEvicted):
 		c.end, err = p.findLocalStart(broker, from)
 	case err == nil && c.batches == nil:
-		c.end, err = p.listOffset(broker, earliest, protocol.ListOffsetsRequest{ReplicaId: debuggingID})
+		c.end, err = p.start(broker)
 	}
 	if err == nil && c.end <= from {
 		err = fmt.Errorf("broker %d does not have offset %d", broker, from)

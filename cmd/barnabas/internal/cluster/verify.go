@@ -24,6 +24,9 @@ Text output lists the partitions that differ or are inconclusive, and JSON lists
 replica has evicted to the object store are compared among the other replicas, and count as skipped.
 Records that all replicas have lost cannot be detected.
 
+Log start offsets are compared too. A follower differs if it has deleted a record that the leader
+has and retention must keep. One that lacks the leader's deletion for 3s is inconclusive.
+
 The command changes nothing, and can run beside traffic. It reads one partition at a time, whose
 compaction pauses meanwhile. It may read a compacted partition more than once.
 
