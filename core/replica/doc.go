@@ -141,6 +141,18 @@
 // store a retry twice. Gaps: each replica applies its own producer.id.expiration.ms, and its own
 // clock if a report is missing after the process has run for that long.
 //
+// The leader applies retention, and followers take over its log start offset. Each follower reports
+// the start offset that retention.bytes would give its own log, and the leader applies the lowest of
+// its own and the maximal ISR's. If a replica is outside that ISR, has evicted records or sends no
+// offset, the leader counts only committed segments that do not await compaction, unless its disk is
+// full. Remote retention always counts that way. Why: a replica that has not compacted, or that has an
+// uncommitted tail, would delete records that the others keep. Waiting for an absent replica would
+// fill the disk. Age needs no report, because a segment expires only when all of its records have.
+// Gaps: a leader of release 0.7 or earlier applies its own size. A follower of release 0.5 to 0.7 is
+// told that a compacted log has no size limit, but still applies the other limits itself. A leader
+// that was elected before it learned of a deletion keeps those records until its own retention
+// covers them.
+//
 // Rule S30. A leader hands over if its ISR is below min.insync.replicas only because at least two
 // unfenced followers have sent it no fetch, for any partition, within replica.lag.time.max.ms. Two
 // consecutive ISR checks must find that. The controller moves the leader to the ELR, and elects the
