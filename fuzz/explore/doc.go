@@ -44,8 +44,10 @@
 // # Compaction and forked metadata
 //
 // TestPurgeInvariants has three replicas of a transaction, its marker, a value and a tombstone, with any
-// number of elections, one replaced disk and one restored disk (rule S33). TestForkInvariants lets the
-// metadata repeat leader epochs twice, with four records and three elections (rule S34).
+// number of elections, of which one is unclean (rule S33). Its large bounds have a replaced disk instead,
+// with either a restored disk, or a repair and a response from release 0.7. They give up to six million
+// states. TestForkInvariants lets the metadata repeat leader epochs twice, with four batches and three
+// elections (rule S34). With one such fork, compaction also removes up to three records.
 //
 // # Late EndTxn
 //
