@@ -51,6 +51,7 @@ func (f *fetchOp) serveFollower(p partitionRead, row *protocol.FetchPartitionDat
 	}
 	purges, isWaiting := p.partition.DescribePurges(id, requested)
 	row.Purges, f.found.mustRespond = purges, f.found.mustRespond || purges.IsComplete
+	row.CleanEnd = p.partition.DescribeCleanEnd(requested)
 	if isWaiting {
 		return nil
 	}

@@ -15,8 +15,8 @@ func (h *Handlers) fetchForRepair(r *wire.Request, m *protocol.FetchRequest) {
 		r.Respond(&protocol.FetchResponse{ErrorCode: protocol.ErrClusterAuthorizationFailed}, nil)
 		return
 	}
-	request := bytes.Clone(m.Repair)
+	request, requester := bytes.Clone(m.Repair), m.ReplicaState.ReplicaId
 	h.env.Loop.Go("serve a repair", func(t *task.Task) {
-		r.Respond(&protocol.FetchResponse{Repair: h.replicas.Directory().ServeRepair(t, request)}, nil)
+		r.Respond(&protocol.FetchResponse{Repair: h.replicas.ServeRepair(t, requester, request)}, nil)
 	})
 }

@@ -306,6 +306,8 @@ var extensions = map[string]bool{
 	"FetchPartition.StartBySize":      true,
 	"FetchPartitionData.Purges":       true,
 	"FetchPartitionData.LastChecksum": true,
+	"FetchPartition.CleanEnd":         true,
+	"FetchPartitionData.CleanEnd":     true,
 }
 
 // kafkaFieldCount returns the number of a struct's fields, excluding any extension.

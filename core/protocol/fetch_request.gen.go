@@ -280,7 +280,7 @@ func (m *FetchTopic) decode(r *Reader, version int16) {
 	if version >= 13 {
 		m.TopicId = r.UUID("FetchTopic.TopicId")
 	}
-	if n := r.ArrayLen(flexible, false, leastFetchPartition(version), 128, "FetchTopic.Partitions"); n > 0 {
+	if n := r.ArrayLen(flexible, false, leastFetchPartition(version), 144, "FetchTopic.Partitions"); n > 0 {
 		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
@@ -385,12 +385,13 @@ type FetchPartition struct {
 	LastFetchedEpoch   int32 // 12+
 	LogStartOffset     int64 // 5+
 	PartitionMaxBytes  int32
-	ReplicaDirectoryId UUID                 // 17+, tag 0
-	HighWatermark      int64                // 18+, tag 1
-	NeedsEpochStart    bool                 // 18+, tag 63
-	Cleanup            FetchFollowerCleanup // 18+, tag 65
-	NeedsCompleteLog   bool                 // 18+, tag 66
-	StartBySize        int64                // 18+, tag 67
+	ReplicaDirectoryId UUID                  // 17+, tag 0
+	HighWatermark      int64                 // 18+, tag 1
+	NeedsEpochStart    bool                  // 18+, tag 63
+	Cleanup            FetchFollowerCleanup  // 18+, tag 65
+	NeedsCompleteLog   bool                  // 18+, tag 66
+	StartBySize        int64                 // 18+, tag 67
+	CleanEnd           FetchFollowerCleanEnd // 18+, tag 73
 }
 
 // NewFetchPartition returns a value with Kafka's defaults.
@@ -446,6 +447,9 @@ func (m *FetchPartition) encode(w *Writer, version int16) {
 		if version >= 18 && m.StartBySize != -2 {
 			tags++
 		}
+		if version >= 18 && !m.CleanEnd.isDefault() {
+			tags++
+		}
 		w.Uvarint(tags)
 		if version >= 17 && !m.ReplicaDirectoryId.IsZero() {
 			start := w.beginTag(0)
@@ -475,6 +479,11 @@ func (m *FetchPartition) encode(w *Writer, version int16) {
 		if version >= 18 && m.StartBySize != -2 {
 			start := w.beginTag(67)
 			w.Int64(m.StartBySize)
+			w.endTag(start)
+		}
+		if version >= 18 && !m.CleanEnd.isDefault() {
+			start := w.beginTag(73)
+			m.CleanEnd.encode(w, version)
 			w.endTag(start)
 		}
 	}
@@ -517,6 +526,9 @@ func (m *FetchPartition) decode(r *Reader, version int16) {
 			case tag == 67 && version >= 18:
 				m.StartBySize = r.Int64("FetchPartition.StartBySize")
 				r.leaveTag(outer, "FetchPartition.StartBySize")
+			case tag == 73 && version >= 18:
+				m.CleanEnd.decode(r, version)
+				r.leaveTag(outer, "FetchPartition.CleanEnd")
 			default:
 				r.skipTag(outer)
 			}
@@ -579,4 +591,38 @@ func (m *FetchFollowerCleanup) decode(r *Reader, _ int16) {
 
 func (m *FetchFollowerCleanup) isDefault() bool {
 	return !(m.RetentionMs != 0 || m.RetentionBytes != 0 || m.CompactionLagMs != 0 || m.DeleteRetentionMs != 0 || m.StateRetentionMs != 0)
+}
+
+// FetchFollowerCleanEnd is nested in [FetchRequest].
+type FetchFollowerCleanEnd struct {
+	Offset int64
+	Epoch  int32
+}
+
+// NewFetchFollowerCleanEnd returns a value with Kafka's defaults.
+func NewFetchFollowerCleanEnd() (m FetchFollowerCleanEnd) {
+	m.Default()
+	return m
+}
+
+// Default sets every field to Kafka's default.
+func (m *FetchFollowerCleanEnd) Default() {
+	*m = FetchFollowerCleanEnd{}
+}
+
+func (m *FetchFollowerCleanEnd) encode(w *Writer, _ int16) {
+	w.Int64(m.Offset)
+	w.Int32(m.Epoch)
+	w.Uvarint(0)
+}
+
+func (m *FetchFollowerCleanEnd) decode(r *Reader, _ int16) {
+	m.Default()
+	m.Offset = r.Int64("FetchFollowerCleanEnd.Offset")
+	m.Epoch = r.Int32("FetchFollowerCleanEnd.Epoch")
+	r.skipTags("FetchFollowerCleanEnd")
+}
+
+func (m *FetchFollowerCleanEnd) isDefault() bool {
+	return !(m.Offset != 0 || m.Epoch != 0)
 }

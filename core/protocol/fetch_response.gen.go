@@ -208,7 +208,7 @@ func (m *FetchableTopicResponse) decode(r *Reader, version int16) {
 	if version >= 13 {
 		m.TopicId = r.UUID("FetchableTopicResponse.TopicId")
 	}
-	if n := r.ArrayLen(flexible, false, leastFetchPartitionData(version), 240, "FetchableTopicResponse.Partitions"); n > 0 {
+	if n := r.ArrayLen(flexible, false, leastFetchPartitionData(version), 264, "FetchableTopicResponse.Partitions"); n > 0 {
 		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
@@ -314,6 +314,7 @@ type FetchPartitionData struct {
 	Cleanup              FetchLeaderCleanup        // 18+, tag 65
 	Purges               FetchPurges               // 18+, tag 66
 	LastChecksum         int64                     // 18+, tag 67
+	CleanEnd             FetchLeaderCleanEnd       // 18+, tag 73
 }
 
 // NewFetchPartitionData returns a value with Kafka's defaults.
@@ -392,6 +393,9 @@ func (m *FetchPartitionData) encode(w *Writer, version int16) {
 		if version >= 18 && m.LastChecksum != -2 {
 			tags++
 		}
+		if version >= 18 && !m.CleanEnd.isDefault() {
+			tags++
+		}
 		w.Uvarint(tags)
 		if !m.DivergingEpoch.isDefault() {
 			start := w.beginTag(0)
@@ -431,6 +435,11 @@ func (m *FetchPartitionData) encode(w *Writer, version int16) {
 		if version >= 18 && m.LastChecksum != -2 {
 			start := w.beginTag(67)
 			w.Int64(m.LastChecksum)
+			w.endTag(start)
+		}
+		if version >= 18 && !m.CleanEnd.isDefault() {
+			start := w.beginTag(73)
+			m.CleanEnd.encode(w, version)
 			w.endTag(start)
 		}
 	}
@@ -488,6 +497,9 @@ func (m *FetchPartitionData) decode(r *Reader, version int16) {
 			case tag == 67 && version >= 18:
 				m.LastChecksum = r.Int64("FetchPartitionData.LastChecksum")
 				r.leaveTag(outer, "FetchPartitionData.LastChecksum")
+			case tag == 73 && version >= 18:
+				m.CleanEnd.decode(r, version)
+				r.leaveTag(outer, "FetchPartitionData.CleanEnd")
 			default:
 				r.skipTag(outer)
 			}
@@ -733,4 +745,41 @@ func (m *FetchPurges) decode(r *Reader, _ int16) {
 
 func (m *FetchPurges) isDefault() bool {
 	return !(m.EndOffset != 0 || m.Count != 0 || m.IsComplete)
+}
+
+// FetchLeaderCleanEnd is nested in [FetchResponse].
+type FetchLeaderCleanEnd struct {
+	Offset          int64
+	Epoch           int32
+	ConfirmedOffset int64
+}
+
+// NewFetchLeaderCleanEnd returns a value with Kafka's defaults.
+func NewFetchLeaderCleanEnd() (m FetchLeaderCleanEnd) {
+	m.Default()
+	return m
+}
+
+// Default sets every field to Kafka's default.
+func (m *FetchLeaderCleanEnd) Default() {
+	*m = FetchLeaderCleanEnd{}
+}
+
+func (m *FetchLeaderCleanEnd) encode(w *Writer, _ int16) {
+	w.Int64(m.Offset)
+	w.Int32(m.Epoch)
+	w.Int64(m.ConfirmedOffset)
+	w.Uvarint(0)
+}
+
+func (m *FetchLeaderCleanEnd) decode(r *Reader, _ int16) {
+	m.Default()
+	m.Offset = r.Int64("FetchLeaderCleanEnd.Offset")
+	m.Epoch = r.Int32("FetchLeaderCleanEnd.Epoch")
+	m.ConfirmedOffset = r.Int64("FetchLeaderCleanEnd.ConfirmedOffset")
+	r.skipTags("FetchLeaderCleanEnd")
+}
+
+func (m *FetchLeaderCleanEnd) isDefault() bool {
+	return !(m.Offset != 0 || m.Epoch != 0 || m.ConfirmedOffset != 0)
 }

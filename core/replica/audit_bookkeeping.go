@@ -36,8 +36,8 @@ func (m *Manager) auditBookkeeping(a *assert.Audit) {
 		}
 	}
 	for leader, f := range m.fetchers.All {
-		if min(f.settingAside, f.comparers) < 0 || a.Quiet && f.settingAside+f.comparers > 0 {
-			a.Failf("the fetcher of broker %d counts %d copies and %d comparisons", leader, f.settingAside, f.comparers)
+		if min(f.settingAside, f.comparers()) < 0 || a.Quiet && f.settingAside+f.comparers() > 0 {
+			a.Failf("the fetcher of broker %d counts %d copies and %d comparisons", leader, f.settingAside, f.comparers())
 		}
 	}
 }

@@ -8,8 +8,10 @@ import (
 	"barnabas/core/internal/coverage"
 	"barnabas/core/internal/logmatch"
 	"barnabas/core/internal/planted"
+	"barnabas/core/internal/recordstream"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
+	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage"
@@ -22,7 +24,7 @@ import (
 // then it sets NeedsEpochStart, and the leader responds with the checksum of its batch before the fetch
 // offset. Only if that differs or is unknown does the follower read batches of both logs.
 
-// maxConcurrentComparisons limits the comparisons, and their connections, for each leader broker.
+// maxConcurrentComparisons limits the comparisons, and their connections, for each comparisonQueue.
 const maxConcurrentComparisons = 4
 
 // comparison is a comparison of a follower's batches with its leader's.
@@ -30,11 +32,24 @@ type comparison struct {
 	logmatch.Result
 	partition        *Partition
 	end              record.Offset // the follower's log end offset
+	run              func(t *task.Task, leader logmatch.Reader) (logmatch.Result, error)
 	isDone, isLogged bool
 }
 
+// comparisonQueue has comparisons with one leader broker that have not started yet.
+type comparisonQueue struct {
+	waiting   ordered.Queue[*comparison]
+	comparers int
+}
+
+func (f *fetcher) comparers() int {
+	return f.inSyncComparisons.comparers + f.otherComparisons.comparers
+}
+
 // isComparing reports whether a comparer has yet to end the partition's suspension.
-func (s *fetchState) isComparing() bool { return s.comparison != nil && !s.comparison.isDone }
+func (s *fetchState) isComparing() bool {
+	return s.comparison != nil && !s.comparison.isDone || s.transactionSearch != nil && !s.transactionSearch.isDone
+}
 
 // needsComparison reports whether the follower has records that it has yet to compare.
 func (p *Partition) needsComparison() bool {
@@ -57,7 +72,9 @@ func (p *Partition) matchContent(row *protocol.FetchPartitionData) (matches bool
 	case row.LastChecksum >= 0 && row.LastChecksum == storage.MatcherOf(p.Log).Checksum(end):
 	case row.LastChecksum == logmatch.AbsentChecksum && !p.predatesRebuild(): // reads would slow every failover
 	case c == nil || c.end != end:
-		s.fetcher.startComparison(p)
+		coverage.Hit(p.manager.env.Probe, coverage.BatchesCompared)
+		s.comparison = p.newComparison()
+		s.fetcher.startComparison(s.comparison)
 		return false
 	case !c.isDone:
 		s.fetcher.suspend(p)
@@ -122,67 +139,89 @@ func (p *Partition) setAsideDifference(c *comparison) {
 	p.truncate(from)
 }
 
-// startComparison suspends the partition's fetches until its batches are compared.
-func (f *fetcher) startComparison(p *Partition) {
-	coverage.Hit(f.manager.env.Probe, coverage.BatchesCompared)
-	p.fetchState.comparison = &comparison{partition: p, end: p.Log.End()}
-	f.suspend(p)
-	f.comparisons.Push(p.fetchState.comparison)
-	if f.comparers < maxConcurrentComparisons {
-		f.comparers++
-		f.manager.env.Loop.Go("compare logs", (&comparer{fetcher: f}).run)
+// newComparison returns a comparison that searches backward for an equal batch.
+func (p *Partition) newComparison() *comparison {
+	c, m := &comparison{partition: p, end: p.Log.End()}, p.manager
+	c.run = func(t *task.Task, leader logmatch.Reader) (logmatch.Result, error) {
+		readOwn := func(t *task.Task, request []byte) ([]byte, error) { return m.directory.ServeRepair(t, request), nil }
+		compareRecords := func(a, b []byte) (sharesRecords, differs bool) {
+			//core:task only the task t calls it
+			m.env.Work.Do(func(int) { sharesRecords, differs = recordstream.CompareShared(a, b) }).Wait(t)
+			return sharesRecords, differs
+		}
+		own := storage.MatcherOf(p.Log).ReaderOf(t, readOwn)
+		return logmatch.Compare(own, leader, p.Log.LocalStart(), c.end, p.skipCorruptBefore, compareRecords)
+	}
+	return c
+}
+
+// startComparison suspends the partition's fetches until the comparison has run.
+func (f *fetcher) startComparison(c *comparison) {
+	f.suspend(c.partition)
+	q := &f.otherComparisons
+	if c.partition.IsInSync(f.manager.self) {
+		q = &f.inSyncComparisons
+	}
+	q.waiting.Push(c)
+	if q.comparers < maxConcurrentComparisons {
+		q.comparers++
+		f.manager.env.Loop.Go("compare logs", (&comparer{fetcher: f, queue: q}).run)
 	}
 }
 
-// comparer runs a fetcher's comparisons, one at a time. It has a connection of its own, because a parked
-// fetch would delay its requests.
+// comparer runs the comparisons of a queue, one at a time. It has a connection of its own, because a
+// parked fetch would delay its requests.
 type comparer struct {
 	*fetcher
+	queue   *comparisonQueue
 	current *comparison
 	donor   *wire.Peer
 }
 
 func (w *comparer) run(t *task.Task) {
-	for w.comparisons.Len() > 0 {
-		w.current = w.comparisons.Pop()
+	for w.queue.waiting.Len() > 0 {
+		w.current = w.queue.waiting.Pop()
 		w.compare(t)
 	}
 	w.disconnect()
-	w.comparers--
+	w.queue.comparers--
 }
 
 func (w *comparer) compare(t *task.Task) {
 	c, p, m := w.current, w.current.partition, w.manager
-	log := storage.MatcherOf(p.Log)
-	readOwn := func(t *task.Task, request []byte) ([]byte, error) { return m.directory.ServeRepair(t, request), nil }
-	own, leader := log.ReaderOf(t, readOwn), log.ReaderOf(t, w.send)
-	result, err := logmatch.Compare(own, leader, p.Log.LocalStart(), c.end, p.skipCorruptBefore)
+	result, err := c.run(t, storage.MatcherOf(p.Log).ReaderOf(t, w.send))
 	if w.isObsolete() {
 		return
 	}
-	// A delay also discards the response to a fetch that was sent before now.
+	s, resumeAt := &p.fetchState, m.after(0)
 	if err != nil {
-		p.fetchState.comparison = nil
-		p.fetchState.failedComparisons++
-		if p.fetchState.failedComparisons == 2 { // the leader has responded to a fetch in between
+		s.comparison, s.transactionSearch = nil, nil
+		s.failedComparisons++
+		if s.failedComparisons == 2 { // the leader has responded to a fetch in between
 			event.ReplicaAppendError.Logf(m.env.Talk, "replica of %s: %v", p.Log.Name,
 				fmt.Errorf("its comparison with the leader's log has failed, and will be retried: %w", err))
 		}
-		w.delay(p, m.after(m.options.FetchBackoff))
+		resumeAt = m.after(m.options.FetchBackoff)
 	} else {
 		c.Result, c.isDone = result, true
-		w.delay(p, m.after(0))
 	}
+	// A delay also discards the response to a fetch that was sent before now.
+	throttledUntil, _ := p.throttleFetch(0)
+	w.delay(p, max(resumeAt, throttledUntil))
 	w.wake.Raise()
 }
 
 func (w *comparer) isObsolete() bool {
-	return w.manager.stopped || w.current.partition.fetchState.comparison != w.current
+	s := &w.current.partition.fetchState
+	return w.manager.stopped || s.comparison != w.current && s.transactionSearch != w.current
 }
 
-// send implements storage.Donor for the leader.
+// send implements storage.Donor for the leader, within the follower quota.
 func (w *comparer) send(t *task.Task, request []byte) ([]byte, error) {
-	m := w.manager
+	m, p := w.manager, w.current.partition
+	if until, waits := p.throttleFetch(0); waits && !w.isObsolete() {
+		t.Sleep(until)
+	}
 	if w.isObsolete() {
 		return nil, errors.New("the replica no longer follows this leader")
 	}
@@ -194,6 +233,7 @@ func (w *comparer) send(t *task.Task, request []byte) ([]byte, error) {
 	if err != nil {
 		w.disconnect() // the leader may have a new address
 	}
+	p.throttleFetch(len(response))
 	return response, err
 }
 

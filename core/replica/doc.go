@@ -166,19 +166,28 @@
 //
 // Rule S33. Each replica purges tombstones and markers on its own, after delete.retention.ms, and
 // stores the offset below which it has. A follower that ends below its leader's purged end appends
-// only if its log was empty in this leader epoch, and the leader has purged nothing since. It then
-// takes over the purged end. Any other such follower empties its log, once the leader has read its own
-// from the device and has no corrupt range. A leader postpones purging for unfenced followers, unless
-// they have made no progress for 100 times replica.lag.time.max.ms. Why: the follower would keep
-// deleted keys, and take a later marker for the outcome of a transaction. Waiting for all replicas
-// fails with a restored disk, and would let an absent replica fill the others' disks. Gaps: both brokers
-// must run release 0.7 or later. A copy starts over after an election or a restart.
+// only if it needs nothing that is purged, and then takes over the purged end. That holds in two cases:
+//
+//   - Its log was empty in this leader epoch, and the leader has purged nothing since.
+//   - The purged end is not above its stored clean end, the lowest among the leaders that sent its
+//     records. The leader must have the record before that offset in the same leader epoch, and a batch
+//     of each transaction that is open in the follower's log. A merge of logs (S12) voids the clean end.
+//
+// Any other such follower empties its log, once the leader has read its own from the device and has
+// no corrupt range. A leader postpones purging for unfenced followers, unless they have made no
+// progress for 100 times replica.lag.time.max.ms. Why: the follower would keep deleted keys, and
+// take a later marker for the outcome of a transaction. Waiting for all replicas fails with a
+// restored disk, and would let an absent replica fill the others' disks. Gaps: both brokers must
+// run release 0.7 or later, and the second case needs 0.8. That case trusts leader epochs, so it
+// can miss a tombstone of a forked history (S34).
 //
 // Rule S34. In each leader epoch and on each connection, a follower compares its last batch with the
 // leader's before it appends or its fetches count. If they differ or cannot be compared, it searches
 // backward for an equal batch. It sets aside the records after the last equal batch that precedes a
 // difference, and logs "OTHER HISTORY". After a rebuilt quorum (S31), a follower that lacks committed
 // records does the same with a suffix that the leader has compacted. Why: restored voters can give an
-// epoch to a second leader. Gaps: an equal last batch is taken for proof. Batches that are compacted,
-// evicted or corrupt show no difference. A leader before release 0.7 is compared only after a rebuild.
+// epoch to a second leader. Batches that compaction has changed are compared by the records that both
+// have, so that the search ends early. Its reads count against both replication quotas. Gaps: an equal
+// last batch is taken for proof. Records that are compacted away, evicted or corrupt show no difference.
+// A leader before release 0.7 is compared only after a rebuild.
 package replica

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"barnabas/core/mutant"
-	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -27,9 +26,9 @@ type fetcher struct {
 
 	offsets offsetsConnection
 
-	connection  int // starts at 1, and advances whenever another process may respond to the next request
-	comparisons ordered.Queue[*comparison]
-	comparers   int
+	connection int // starts at 1, and advances whenever another process may respond to the next request
+	// Commits wait for the comparisons of in-sync replicas, so those never queue behind throttled ones.
+	inSyncComparisons, otherComparisons comparisonQueue
 
 	sessionID int32 // 0 if there is no session
 	// fetch session epoch of the next request; 0 requests a full fetch and a new session

@@ -30,7 +30,7 @@ func (f *fetcher) handleResponse(response *protocol.FetchResponse) {
 			if p.fetchState.journalBusy = false; p.handleFetchedPartition(row) {
 				f.delay(p, f.manager.after(f.backoffAfter(row.ErrorCode)))
 				f.awaitJournalSpace(p)
-			} else if until, waits := p.throttleFetch(len(row.Records.Bytes)); waits {
+			} else if until, waits := p.throttleFetch(len(row.Records.Bytes)); waits && !p.fetchState.isComparing() {
 				f.delay(p, until)
 			}
 			p.markFetchDirty()
@@ -87,7 +87,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 	if !p.matchContent(row) {
 		return false
 	}
-	if !p.followPurges(row.Purges) {
+	if !p.followPurges(row) {
 		if !row.Purges.IsComplete { // the leader would respond at once until its offsets are applied
 			p.followLeaderOffsets(row.HighWatermark, row.LogStartOffset)
 		}
@@ -99,6 +99,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 				"rejecting fetched batches of %s: %v", p.Log.Name, facts.Err)
 			return true // rule S8
 		}
+		p.storeCleanEnd(row.CleanEnd)
 		_, err := p.Log.AppendAsFollower(p.dropFutureEpochs(row.Records.Bytes))
 		if errors.Is(err, storage.ErrOffsetMismatch) && p.endsAt(record.Offset(row.LogStartOffset)) {
 			// This log ends inside the leader's first batch, so it diverged below the leader's log

@@ -35,6 +35,8 @@ type fetchState struct {
 	comparedOn        int         // the fetcher's connection on which the content has matched, or 0
 	comparison        *comparison // nil unless batches must be read for that
 	failedComparisons int
+	transactionSearch *comparison // see mayResumeCopy
+	searchedAtPurges  int64       // the leader's count of purges before that search
 }
 
 // delayedPartition is a partition that is not fetched until the given time, because of an error or
@@ -176,7 +178,7 @@ func (f *fetcher) buildRequest() (request *protocol.FetchRequest, durable bool) 
 		}
 	}
 	request, f.requestsISRLeave = f.newRequest(), false
-	if isComplete := f.addSessionChanges(request); !isComplete || f.awaitsJournalSpace || f.settingAside+f.comparers > 0 {
+	if isComplete := f.addSessionChanges(request); !isComplete || f.awaitsJournalSpace || f.settingAside+f.comparers() > 0 {
 		request.MaxWaitMs = min(request.MaxWaitMs, shortFetchWaitMs)
 	}
 	request.MaxWaitMs = f.throttledFetchWaitMs(request.MaxWaitMs)
@@ -260,6 +262,7 @@ func (f *fetcher) addPartition(request *protocol.FetchRequest, p *Partition) (el
 	row.PartitionMaxBytes, row.HighWatermark = p.maxFetchBytes(), int64(p.highWatermark)
 	row.NeedsEpochStart = !p.hasStoredEpoch() || p.needsComparison()
 	row.NeedsCompleteLog = p.fetchState.copy.needsCompleteLog && !p.isBlank()
+	row.CleanEnd = p.cleanEndToConfirm()
 	if p.fetchState.leavingISR = p.wantsToLeaveISR(); p.fetchState.leavingISR {
 		row.FetchOffset = int64(p.highWatermark - 1)
 		f.requestsISRLeave = true

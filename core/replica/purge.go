@@ -21,6 +21,7 @@ import (
 //  2. A follower that ends below that offset appends nothing, and sets NeedsCompleteLog in its fetches.
 //  3. The leader reads its log from the device, and responds with IsComplete if it is intact.
 //  4. The follower empties its log. It then appends for as long as this leader purges nothing more.
+//     After that, purge_resume.go decides whether the copy continues.
 
 // stalledAfterLagTimes is how many times replica.lag.time.max.ms a live follower may hold back purging
 // without making progress.
@@ -29,7 +30,7 @@ const stalledAfterLagTimes = 100
 // logCopy is a follower's state for rule S33, in one leader epoch.
 type logCopy struct {
 	needsCompleteLog bool
-	hasBegun         bool  // the log was empty in this epoch
+	hasBegun         bool  // the log was empty in this epoch, or its copy has resumed
 	purges           int64 // the leader's count of purges at that time
 }
 
@@ -105,11 +106,21 @@ func (p *Partition) startLogCheck() *logCheck {
 
 // followPurges reports whether a follower may append the records of a response. If not, it takes the
 // next step toward a new copy.
-func (p *Partition) followPurges(purges protocol.FetchPurges) (mayAppend bool) {
+func (p *Partition) followPurges(row *protocol.FetchPartitionData) (mayAppend bool) {
+	purges := row.Purges
 	c, end := &p.fetchState.copy, record.Offset(purges.EndOffset)
 	current := logCopy{hasBegun: true, purges: purges.Count}
 	if p.isBlank() {
 		*c = current
+	}
+	if p.Log.End() < end && *c != current {
+		mayResume, isSearching := p.mayResumeCopy(row)
+		if isSearching {
+			return false
+		}
+		if mayResume {
+			*c = current
+		}
 	}
 	switch {
 	case p.Log.End() >= end:

@@ -112,6 +112,9 @@ func (p *Partition) maxFetchBytes() int32 {
 	if p.IsInSync(p.manager.self) {
 		return int32(most)
 	}
+	if p.needsComparison() { // the records are discarded if batches must be compared first
+		return 1
+	}
 	most = catchUpFactor * min(most, math.MaxInt32/catchUpFactor)
 	if p.throttle.asFollower {
 		most = min(most, p.manager.followerQuota.maxBytes())
@@ -130,6 +133,25 @@ func (p *Partition) ReplicationAllowance(follower int32) int {
 		return 0
 	}
 	return q.maxBytes()
+}
+
+// ServeRepair is storage.Directory.ServeRepair for another broker. The reads of a follower's comparison
+// count against the leader quota, and wait for it, but never until the request times out.
+func (m *Manager) ServeRepair(t *task.Task, requester int32, request []byte) []byte {
+	var p *Partition
+	if log := m.directory.ComparedLog(request); log != nil {
+		p = m.byNumber.At(log.Number)
+	}
+	if p == nil || !p.throttle.asLeader || p.IsInSync(requester) {
+		return m.directory.ServeRepair(t, request)
+	}
+	q := &m.leaderQuota
+	if q.isExceeded(m.env.Loop.Now()) {
+		t.Sleep(min(q.availableAt, m.after(min(maxThrottleDelay, m.options.RequestTimeout/2))))
+	}
+	response := m.directory.ServeRepair(t, request)
+	q.record(m.env.Loop.Now(), len(response))
+	return response
 }
 
 // ReplicationResumesAt returns when an exceeded leader quota allows replication again.

@@ -338,7 +338,8 @@
 // floor, and revokes a caught-up epoch whose start it removes. Releases before 0.5 ignore both.
 // Why: after a crash, a replica could not tell committed records from an uncommitted tail. The same
 // entries hold the purged end (S33), and checkpoints the last batch's CRC (S34). Releases before 0.7
-// ignore those, and a log without a purged end counts as purged as far as it is compacted.
+// ignore those, and a log without a purged end counts as purged as far as it is compacted. Both also
+// hold the clean end of a copy (S33). Releases before 0.8 ignore it, and their own entries void it.
 //
 // Rule J22. Before a repair writes into a segment file, it syncs the write's first and last block
 // to repair-blocks, and recovery writes those again. That file is emptied durably before anything

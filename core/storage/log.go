@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/internal/logmatch"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
@@ -364,6 +365,7 @@ func (l *Log) reset(start record.Offset) {
 	l.progress.truncate(start)
 	l.progress.revokeEpoch()
 	l.progress.purgedEnd, l.progress.lastCRC = unknownPurgedEnd, 0
+	l.progress.copiedCleanEnd = logmatch.CleanEnd{}
 	l.compaction.cleanEnd, l.compaction.offsetMapEnd, l.compaction.lastPassEnd = start, start, start
 	l.lastBlock = lastBlock{}
 	l.corrupt = nil

@@ -13,6 +13,16 @@ import (
 // only, as its internal result type says.
 func MatcherOf(l *Log) logmatch.Log { return logMatcher{l} }
 
+// ComparedLog returns the log that a request for ServeRepair reads for a follower's comparison. It
+// returns nil for any other request.
+func (d *Directory) ComparedLog(request []byte) *Log {
+	q, err := decodeRepairRequest(request)
+	if err != nil || !q.isComparison {
+		return nil
+	}
+	return d.byPartition[q.partitionKey]
+}
+
 // logMatcher implements logmatch.Log.
 type logMatcher struct{ log *Log }
 

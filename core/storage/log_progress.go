@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"time"
 
+	"barnabas/core/internal/logmatch"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 )
@@ -23,7 +24,8 @@ type logProgress struct {
 	durableEpoch record.LeaderEpoch
 	caughtUpAt   record.Offset // a truncation below this offset revokes the epoch
 
-	purgedEnd record.Offset // see logCompaction.purgedEnd
+	purgedEnd      record.Offset     // see logCompaction.purgedEnd
+	copiedCleanEnd logmatch.CleanEnd // see logmatch.Log.CopiedCleanEnd
 }
 
 // floorInterval is how long a changed high watermark may wait for its journal entry.
@@ -132,10 +134,15 @@ func (d *Directory) journalFloorsOf(logs []*Log) {
 	}
 }
 
+// appendEntry journals the progress. The body may end before either of its parts: the purged end int64,
+// and the copied clean end's offset int64 and epoch int32.
 func (p *logProgress) appendEntry(mustSync bool) {
 	var body []byte
-	if p.purgedEnd != unknownPurgedEnd {
+	if p.purgedEnd != unknownPurgedEnd || p.copiedCleanEnd.Offset > 0 {
 		body = binary.BigEndian.AppendUint64(nil, uint64(p.purgedEnd))
+	}
+	if c := p.copiedCleanEnd; c.Offset > 0 {
+		body = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(body, uint64(c.Offset)), uint32(c.Epoch))
 	}
 	p.log.directory.journal.Append(journal.Entry{
 		Kind: journal.Progress, Log: uint64(p.log.Number), Body: body,
@@ -157,6 +164,11 @@ func (d *Directory) replayProgress(e *journal.Entry, at journal.Moment) {
 	if len(e.Body) >= 8 {
 		p.purgedEnd = max(p.purgedEnd, record.Offset(binary.BigEndian.Uint64(e.Body)))
 	}
+	p.copiedCleanEnd = logmatch.CleanEnd{} // release 0.7 appends records without lowering it
+	if len(e.Body) >= 20 {
+		p.copiedCleanEnd.Offset = record.Offset(binary.BigEndian.Uint64(e.Body[8:]))
+		p.copiedCleanEnd.Epoch = record.LeaderEpoch(binary.BigEndian.Uint32(e.Body[16:]))
+	}
 }
 
 // A checkpoint stores the progress at the head of the log's leader epochs, in entries whose start is
@@ -168,6 +180,8 @@ const (
 	floorEntry record.LeaderEpoch = -1 - iota
 	purgedEndEntry
 	lastCRCEntry
+	cleanOffsetEntry
+	cleanEpochEntry
 )
 
 // entries returns the progress in that form.
@@ -180,6 +194,10 @@ func (p *logProgress) entries() (entries []EpochStart) {
 	}
 	if p.lastCRC != 0 {
 		entries = append(entries, EpochStart{Epoch: lastCRCEntry, Start: progressBase - record.Offset(p.lastCRC)})
+	}
+	if c := p.copiedCleanEnd; c.Offset > 0 {
+		entries = append(entries, EpochStart{Epoch: cleanOffsetEntry, Start: progressBase - c.Offset},
+			EpochStart{Epoch: cleanEpochEntry, Start: progressBase - record.Offset(c.Epoch)})
 	}
 	// The floor comes last. Releases 0.5 and 0.6 take the last entry with a negative epoch for the floor.
 	// Older ones take the last entry below the log start for the epoch before it, and -1 means none.
@@ -200,5 +218,9 @@ func (p *logProgress) restore(e EpochStart) {
 		p.purgedEnd = value
 	case e.Epoch == lastCRCEntry:
 		p.lastCRC = uint32(value)
+	case e.Epoch == cleanOffsetEntry:
+		p.copiedCleanEnd.Offset = value
+	case e.Epoch == cleanEpochEntry:
+		p.copiedCleanEnd.Epoch = record.LeaderEpoch(value)
 	}
 }

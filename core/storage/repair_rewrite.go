@@ -184,6 +184,7 @@ func (w *segmentRewrite) purgedEnd() (end record.Offset) {
 func (w *segmentRewrite) swap(writers []*segmentWriter) error {
 	l, d := w.log, w.log.directory
 	assert.AtMost(w.end(), min(l.offsets.SyncedEnd(), l.DurableEnd()), l.Name, "a repair replaces synced segments")
+	logMatcher{l}.forgetCopiedCleanEnd()
 	if w.isCompacted {
 		l.compaction.recordPurge(w.purgedEnd())
 	}

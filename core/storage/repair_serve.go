@@ -63,6 +63,9 @@ func (d *Directory) readForRepair(t *task.Task, q repairRequest) (m repairRespon
 		if l != nil && q.isWhole {
 			d.env.Loop.At(d.env.Loop.Now().Add(donorPause), l.PauseCompaction())
 		}
+		if l != nil && q.isWhole && !q.isLegacy && !d.isDone() {
+			logMatcher{l}.forgetCopiedCleanEnd()
+		}
 		switch {
 		case d.isDone():
 			return m, ErrStopping

@@ -10,6 +10,10 @@ import (
 // cannot serve that batch, it returns none, and the next offset that is worth asking for.
 type Reader func(from, end record.Offset) (batches []byte, next record.Offset, err error)
 
+// RecordComparer compares the records that two copies of a batch share, as recordstream.CompareShared
+// does.
+type RecordComparer func(a, b []byte) (sharesRecords, differs bool)
+
 // Result is the outcome of a comparison.
 type Result struct {
 	Differs bool
@@ -22,17 +26,20 @@ type Result struct {
 
 // Compare compares two logs in [start, end), backward in windows of doubling size. It stops at the
 // first window that has an equal batch and no difference. Equal logs thus cost one batch, and others a
-// small multiple of the suffix that differs. Errors: those of the readers, or an invalid batch.
+// small multiple of the suffix that differs. Batches that compaction has changed are equal if they share
+// records and those are equal. Errors: those of the readers, or an invalid batch.
 //
 // skip may lower the end of a window, to omit a corrupt range, which the reads may have just revealed.
 // The windows then start small again, so that the cost does not grow with that range.
-func Compare(own, other Reader, start, end record.Offset, skip func(record.Offset) record.Offset) (all Result, err error) {
-	for to := end; to > start; {
+func Compare(
+	own, other Reader, start, end record.Offset, skip func(record.Offset) record.Offset, compareRecords RecordComparer,
+) (all Result, err error) {
+	for to, size := end, record.Offset(0); to > start; {
 		if lower := skip(to); lower < to {
-			to, end = lower, lower
+			to, size = lower, 0
 			continue
 		}
-		w := window{from: max(to-max(end-to, 1), start), to: to}
+		w := window{from: max(to-max(size, 1), start), to: to, compareRecords: compareRecords}
 		if err := w.compare(&cursor{read: own, end: to}, &cursor{read: other, end: to}); err != nil {
 			return Result{}, err
 		}
@@ -44,7 +51,7 @@ func Compare(own, other Reader, start, end record.Offset, skip func(record.Offse
 		if !w.Differs && w.EqualEnd > 0 {
 			break
 		}
-		to = w.from
+		to, size = w.from, size+w.weight
 	}
 	return all, nil
 }
@@ -53,6 +60,10 @@ func Compare(own, other Reader, start, end record.Offset, skip func(record.Offse
 type window struct {
 	Result
 	from, to record.Offset
+	// weight is by how many offsets the next window grows. An empty batch counts as one, or else a long
+	// range that compaction has emptied would make the next window read as many records before it.
+	weight         record.Offset
+	compareRecords RecordComparer
 }
 
 // compare stops at the first difference. It extends the window to the start of its first batches, so
@@ -65,7 +76,7 @@ func (w *window) compare(own, other *cursor) error {
 		}
 		if theirs.Count == 0 {
 			w.IsCompactedAway = w.IsCompactedAway || !theirs.isUnreadable
-			at = theirs.end
+			at = w.skipEmpty(at, &theirs)
 			continue
 		}
 		ours, err := own.batchAt(at)
@@ -73,22 +84,43 @@ func (w *window) compare(own, other *cursor) error {
 			return err
 		}
 		if ours.Count == 0 {
-			at = ours.end
+			at = w.skipEmpty(at, &ours)
 			continue
 		}
-		switch {
-		case identityOf(&ours.Header) != identityOf(&theirs.Header):
+		switch isComparable, differs := w.compareBatches(&ours, &theirs); {
+		case differs:
 			w.Differs = true
-		case ours.CRC == theirs.CRC:
+		case isComparable:
 			w.EqualEnd, w.IsCompactedAway = ours.end, false
-		case ours.isRewritten() || theirs.isRewritten():
-			w.IsCompactedAway = w.IsCompactedAway || theirs.isRewritten()
 		default:
-			w.Differs = true
+			w.IsCompactedAway = w.IsCompactedAway || theirs.isRewritten()
 		}
-		w.from, at = min(w.from, max(ours.BaseOffset, theirs.BaseOffset)), ours.end
+		base := max(ours.BaseOffset, theirs.BaseOffset)
+		w.from, w.weight, at = min(w.from, base), w.weight+ours.end-base, ours.end
 	}
 	return nil
+}
+
+// skipEmpty passes a range in which one log has no records, and returns its end.
+func (w *window) skipEmpty(at record.Offset, b *batch) record.Offset {
+	if b.bytes == nil { // the start of the range is unknown
+		w.weight += min(b.end, w.to) - at
+	} else {
+		w.from, w.weight = min(w.from, b.BaseOffset), w.weight+1
+	}
+	return b.end
+}
+
+func (w *window) compareBatches(ours, theirs *batch) (isComparable, differs bool) {
+	switch {
+	case identityOf(&ours.Header) != identityOf(&theirs.Header):
+		return true, true
+	case ours.CRC == theirs.CRC:
+		return true, false
+	case ours.isRewritten() || theirs.isRewritten():
+		return w.compareRecords(ours.bytes, theirs.bytes)
+	}
+	return true, true
 }
 
 // identity has the fields of a batch that compaction preserves as long as the batch has records.
@@ -107,6 +139,7 @@ func identityOf(h *record.Header) identity {
 // batch is a batch, or a range of offsets without records.
 type batch struct {
 	record.Header
+	bytes        []byte // nil unless it is a batch
 	end          record.Offset
 	isUnreadable bool // the range is corrupt, deleted or evicted
 }
@@ -120,11 +153,11 @@ func (b *batch) isRewritten() bool {
 type cursor struct {
 	read     Reader
 	end      record.Offset
-	buffered []record.Header
+	buffered []batch
 }
 
 func (c *cursor) batchAt(offset record.Offset) (batch, error) {
-	for len(c.buffered) > 0 && c.buffered[0].EndOffset() <= offset {
+	for len(c.buffered) > 0 && c.buffered[0].end <= offset {
 		c.buffered = c.buffered[1:]
 	}
 	if len(c.buffered) == 0 {
@@ -136,14 +169,14 @@ func (c *cursor) batchAt(offset record.Offset) (batch, error) {
 			return batch{}, err
 		}
 	}
-	h := c.buffered[0]
-	if h.BaseOffset > offset { // Apache Kafka's compaction leaves gaps
-		return batch{end: h.BaseOffset}, nil
+	b := c.buffered[0]
+	if b.BaseOffset > offset { // Apache Kafka's compaction leaves gaps
+		return batch{end: b.BaseOffset}, nil
 	}
-	return batch{Header: h, end: h.EndOffset()}, nil
+	return b, nil
 }
 
-// buffer validates the batches that were read at the offset, and keeps their headers.
+// buffer validates the batches that were read at the offset, and keeps them.
 func (c *cursor) buffer(p []byte, offset record.Offset) error {
 	for len(p) > 0 {
 		h, err := record.Check(p)
@@ -153,7 +186,7 @@ func (c *cursor) buffer(p []byte, offset record.Offset) error {
 		if h.EndOffset() <= offset {
 			return fmt.Errorf("got offsets %d to %d, want %d", h.BaseOffset, h.LastOffset(), offset)
 		}
-		c.buffered, p = append(c.buffered, h), p[h.Length:]
+		c.buffered, p = append(c.buffered, batch{Header: h, bytes: p[:h.Length], end: h.EndOffset()}), p[h.Length:]
 	}
 	return nil
 }

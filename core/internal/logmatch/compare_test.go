@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"barnabas/core/internal/recordstream"
 	"barnabas/core/record"
 	_ "barnabas/fuzz/seeded"
 )
@@ -47,7 +48,7 @@ func (l *testLog) add(count int, value string, state int) {
 	switch state {
 	case rewritten:
 		h, _ := record.ParseHeader(p)
-		h.Attributes, h.BaseTimestamp = h.Attributes|record.DeleteHorizon, int64(l.reads)
+		h.Attributes, h.MaxTimestamp = h.Attributes|record.DeleteHorizon, int64(l.reads)
 		p = h.Append(nil, p[record.HeaderBytes:])
 	case emptied:
 		p = record.AppendEmpty(nil, l.end(), l.end()+record.Offset(count), 1)
@@ -60,28 +61,28 @@ func (l *testLog) add(count int, value string, state int) {
 }
 
 // Compaction and corruption never look like a difference, and a difference is traced back to the last
-// batch that both logs have intact.
+// batch of which both logs have records.
 func TestCompareFindsTheFork(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		own, other := &testLog{}, &testLog{reads: 1} // which gives rewritten batches different horizons
+		own, other := &testLog{}, &testLog{reads: 1} // which gives rewritten batches different checksums
 		size, state := rapid.IntRange(1, 4), rapid.IntRange(intact, corrupt)
 		var want Result
 		for range rapid.IntRange(0, 20).Draw(t, "common batches") {
 			count, ours, theirs := size.Draw(t, "size"), state.Draw(t, "ours"), state.Draw(t, "theirs")
 			own.add(count, "common", ours)
 			other.add(count, "common", theirs)
-			if ours == intact && theirs == intact {
+			if ours <= rewritten && theirs <= rewritten {
 				want.EqualEnd = own.end()
 			}
 		}
 		for range rapid.IntRange(0, 5).Draw(t, "forked batches") {
-			own.add(size.Draw(t, "size"), "own", intact)
+			own.add(size.Draw(t, "size"), "own", rapid.IntRange(intact, rewritten).Draw(t, "ours"))
 			want.Differs = true
 		}
 		for other.end() < own.end() {
 			other.add(size.Draw(t, "size"), "other", intact)
 		}
-		got, err := Compare(own.read, other.read, 0, own.end(), own.skipCorrupt)
+		got, err := Compare(own.read, other.read, 0, own.end(), own.skipCorrupt, recordstream.CompareShared)
 		if err != nil || got.Differs != want.Differs || got.EqualEnd != want.EqualEnd {
 			t.Fatalf("got %+v, %v, want %+v", got, err, want)
 		}
@@ -97,7 +98,9 @@ func TestCompareReadsOnlyTheSuffix(t *testing.T) {
 	}{
 		{0, intact, Result{EqualEnd: 10_000}, 1},
 		{10, intact, Result{EqualEnd: 10_000, Differs: true}, 40},
+		{10, rewritten, Result{EqualEnd: 10_000, Differs: true}, 40},
 		{10, emptied, Result{EqualEnd: 10_000, IsCompactedAway: true}, 40},
+		{1000, emptied, Result{EqualEnd: 10_000, IsCompactedAway: true}, 1150},
 		{10, corrupt, Result{EqualEnd: 10_000}, 140},
 	} {
 		own, other := &testLog{}, &testLog{}
@@ -109,7 +112,7 @@ func TestCompareReadsOnlyTheSuffix(t *testing.T) {
 			own.add(10, "own", intact)
 			other.add(10, "other", c.state)
 		}
-		got, err := Compare(own.read, other.read, 0, own.end(), own.skipCorrupt)
+		got, err := Compare(own.read, other.read, 0, own.end(), own.skipCorrupt, recordstream.CompareShared)
 		if err != nil || got != c.want || other.reads > c.maxReads {
 			t.Errorf("%+v: got %+v, %v after %d reads", c, got, err, other.reads)
 		}
@@ -124,7 +127,7 @@ func TestCompareReadsOneBatchBeforeACorruptSuffix(t *testing.T) {
 			other.add(10, "common", intact)
 		}
 	}
-	got, err := Compare(own.read, other.read, 0, own.end(), own.skipCorrupt)
+	got, err := Compare(own.read, other.read, 0, own.end(), own.skipCorrupt, recordstream.CompareShared)
 	if want := (Result{EqualEnd: 10_000}); err != nil || got != want || other.reads != 1 {
 		t.Errorf("got %+v, %v after %d reads, want %+v after 1", got, err, other.reads, want)
 	}

@@ -8,6 +8,13 @@ import (
 	"barnabas/core/task"
 )
 
+// CleanEnd is an offset below which compaction has applied every tombstone: the log has no older record
+// of its key. The zero value means none.
+type CleanEnd struct {
+	Offset record.Offset
+	Epoch  record.LeaderEpoch // of the record before Offset, which identifies the history
+}
+
 // Log is what package replica needs from a partition log for those rules.
 type Log interface {
 	// Purged returns the offset below which the log may lack tombstones and markers, and how often
@@ -15,6 +22,16 @@ type Log interface {
 	Purged() (end record.Offset, count int64)
 	// InheritPurged must precede an append of batches from a log that is purged below end.
 	InheritPurged(end record.Offset)
+	// CleanEnd returns the clean end that a leader offers with its records.
+	CleanEnd() CleanEnd
+	// HasReached reports whether the log has the offset before the clean end, in the same leader epoch.
+	HasReached(CleanEnd) bool
+	// CopiedCleanEnd returns what SetCopiedCleanEnd has stored, unless the log was emptied or has taken
+	// part in a merge since. It exceeds the log end while the log is being copied.
+	CopiedCleanEnd() CleanEnd
+	// SetCopiedCleanEnd stores a clean end that holds for all records of the log. It takes effect in
+	// journal order with the appends.
+	SetCopiedCleanEnd(CleanEnd)
 	// Verify reads all segments from the device, and marks corrupt ranges. Errors: I/O errors, or the
 	// log or its directory has closed.
 	Verify() *task.Pending[task.Done]

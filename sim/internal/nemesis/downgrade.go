@@ -70,6 +70,7 @@ func dropNewFields(m protocol.Message) {
 				topic.Partitions[i].NeedsEpochStart, topic.Partitions[i].Cleanup = false, protocol.FetchFollowerCleanup{}
 				topic.Partitions[i].NeedsCompleteLog = false
 				topic.Partitions[i].StartBySize = -2
+				topic.Partitions[i].CleanEnd = protocol.FetchFollowerCleanEnd{}
 			}
 		}
 	case *protocol.FetchResponse:
@@ -80,6 +81,7 @@ func dropNewFields(m protocol.Message) {
 				topic.Partitions[i].EpochStartOffset, topic.Partitions[i].Cleanup = -1, protocol.FetchLeaderCleanup{}
 				topic.Partitions[i].LastDeletedEpoch, topic.Partitions[i].LastChecksum = -2, -2
 				topic.Partitions[i].Purges = protocol.FetchPurges{}
+				topic.Partitions[i].CleanEnd = protocol.FetchLeaderCleanEnd{}
 			}
 		}
 	}
