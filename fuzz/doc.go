@@ -15,6 +15,7 @@
 //   - "just explore", "just sweep": C2 for every crash state of small logs, and every failing disk
 //     operation
 //   - "just hostile": C11
+//   - ".ci/run network-contract": the simulated network against real sockets (package netcontract)
 //   - "just differential": transactions and groups against Kafka
 //   - cmd/barnabas/compat/kafka/authorization: authorization of every request against Kafka
 //   - "go test -tags e2e ./cmd/barnabas/e2e": three processes in network namespaces, killed,

@@ -77,4 +77,24 @@
 // partition that stalls delays the work in its first batches by about 125 ms, or until the timeout if
 // the receiver runs release 0.6 or earlier. Why: under rule T4, one connection carries one commit at
 // a time.
+//
+// Rule T11. A request that a node has abandoned never takes effect after its retry (fence.go). The
+// sender resets the connection, which stops TCP's retransmissions but neither a proxy nor data that has
+// arrived. So the receiver also fences, by three tagged fields of the request header:
+//
+//   - Connections names the sender's open connections to that address, in the first request of each
+//     connection and in the first after an abandonment. The receiver closes the others before it starts
+//     the request. That covers a retry at the same process.
+//   - Leadership is the sender's metadata offset, or for a controller its quorum epoch. Markers, share
+//     state and the controller's requests are rejected if the receiver's leadership began later. That
+//     covers a retry at another leader, and a receiver that has restarted.
+//   - ExpiresMs is the request's timeout, or 5 seconds for an Envelope, counted from the connection's
+//     last response, so no clocks are compared. That covers a client's retry through another broker.
+//
+// A broker forwards no request for a client that has disconnected, and abandons the forwarded ones when
+// it disconnects its clients (rule S36). Why: without KIP-890, a late marker ends the producer's next
+// transaction, and a late DeleteTopics deletes a topic that was created again. Gaps: releases before 0.8
+// neither send nor check the fields. A client that retries at another broker within those 5 seconds can
+// overtake its first request, as it can on its own connection. Expiry is late by the round-trip time of
+// the previous request, and does not apply to a connection's first request, which is never an Envelope.
 package wire
