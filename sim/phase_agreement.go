@@ -54,13 +54,9 @@ func (s *simulation) compareStartOffsets() {
 			leaderStart = leader.Log(key).Start()
 		}
 		for now := s.Partition(key); now != nil && now.LeaderEpoch == p.LeaderEpoch && !s.shouldStop(); now = s.Partition(key) {
-			behind := s.checks.CheckStartOffsets(now, leaderStart)
-			if behind == "" {
+			isUnderWay := s.checks.CheckStartOffsets(now, leaderStart, s.Now() >= deadline)
+			if !isUnderWay {
 				break
-			}
-			if s.Now() >= deadline {
-				s.reportInternalViolation("ReplicasDisagree", fmt.Sprintf("%s, after %v", behind, startOffsetTimeout))
-				return
 			}
 			s.runUntil(s.Now().Add(10 * time.Millisecond))
 		}

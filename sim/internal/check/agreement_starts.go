@@ -1,8 +1,6 @@
 package check
 
 import (
-	"fmt"
-
 	"barnabas/core/metadata"
 	"barnabas/core/record"
 	"barnabas/core/storage"
@@ -24,9 +22,9 @@ func (c *Replicas) recordStart(log *storage.Log, before, now cleanupProgress) {
 	}
 }
 
-// CheckStartOffsets checks that no in-sync replica has deleted records on its own. It describes one that
-// has yet to reach leaderStart, or returns "".
-func (c *Checkers) CheckStartOffsets(p *metadata.Partition, leaderStart record.Offset) (behind string) {
+// CheckStartOffsets checks that no in-sync replica has deleted records on its own. It reports whether
+// one has yet to reach leaderStart, which is a violation too if that deletion is overdue.
+func (c *Checkers) CheckStartOffsets(p *metadata.Partition, leaderStart record.Offset, isOverdue bool) (isUnderWay bool) {
 	key := view.KeyOf(p)
 	for _, id := range p.ISR {
 		b := c.Broker(id)
@@ -37,10 +35,14 @@ func (c *Checkers) CheckStartOffsets(p *metadata.Partition, leaderStart record.O
 		case start > decided:
 			c.reportInternalf("ReplicasDisagree", "%s-%d: in-sync broker %d has log start offset %d, but no leader has deleted beyond %d",
 				p.Topic, p.ID, id, start, decided)
-			return ""
+			return false
+		case start < leaderStart && isOverdue:
+			c.reportInternalf("ReplicasDisagree", "%s-%d: in-sync broker %d still has log start offset %d, but its leader has %d",
+				p.Topic, p.ID, id, start, leaderStart)
+			return false
 		case start < leaderStart:
-			behind = fmt.Sprintf("%s-%d: in-sync broker %d has log start offset %d, but its leader has %d", p.Topic, p.ID, id, start, leaderStart)
+			isUnderWay = true
 		}
 	}
-	return behind
+	return isUnderWay
 }
