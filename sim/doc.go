@@ -64,8 +64,8 @@
 //
 // Simulated disks (sim/simdisk) track what was synced, and a power loss keeps any subset of the
 // rest that a file system could. The network (sim/simnet) delays, drops, resets and partitions, and
-// retransmits as Linux does. The plan line "network" may end with "path-loss-percent N", for routes
-// between brokers that fail for some seconds, and "proxy-percent N", for proxies that ignore a reset. The
+// retransmits as Linux does. The plan line "network" may end with "idle-loss-percent N", which delays
+// single requests between nodes for seconds, and "proxy-percent N", for proxies that ignore a reset. The
 // object store (sim/simstore) is slow, fails or denies requests, applies writes up to a minute
 // late, returns wrong bytes, and lists stale or incomplete names. Its faults excuse only remote
 // reads, bootstraps and tiering itself. An independent parser checks every uploaded object.

@@ -153,8 +153,8 @@ func (w *writer) network(f *simnet.Faults) {
 	if f.WindowBytes != 0 {
 		words = append(words, "window", f.WindowBytes)
 	}
-	if f.PathLossPercent != 0 {
-		words = append(words, "path-loss-percent", f.PathLossPercent)
+	if f.IdleLossPercent != 0 {
+		words = append(words, "idle-loss-percent", f.IdleLossPercent)
 	}
 	if f.ProxyPercent != 0 {
 		words = append(words, "proxy-percent", f.ProxyPercent)

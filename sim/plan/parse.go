@@ -339,8 +339,8 @@ func (l *lineScanner) network(p *Plan) {
 	if l.accept("window") {
 		f.WindowBytes = int(l.unsigned(maxWindowBytes))
 	}
-	if l.accept("path-loss-percent") {
-		f.PathLossPercent = l.unsigned(100)
+	if l.accept("idle-loss-percent") {
+		f.IdleLossPercent = l.unsigned(100)
 	}
 	if l.accept("proxy-percent") {
 		f.ProxyPercent = l.unsigned(100)

@@ -212,7 +212,7 @@ func (s *shrinker) simplifyNetworkAndDisks() {
 			func(f *simnet.Faults) { f.LossIn = 0 },
 			func(f *simnet.Faults) { f.ChunkPercent = 0 },
 			func(f *simnet.Faults) { f.SlowPercent = 0 },
-			func(f *simnet.Faults) { f.PathLossPercent = 0 },
+			func(f *simnet.Faults) { f.IdleLossPercent = 0 },
 			func(f *simnet.Faults) { f.ProxyPercent = 0 },
 			func(f *simnet.Faults) { f.HalfOpenPercent, f.HalfOpenMax = 0, 0 },
 		} {

@@ -15,7 +15,7 @@ const (
 	retransmitSpread     = 100 * time.Millisecond
 	maxRetransmitTimeout = 2 * time.Minute
 	maxRandomLosses      = 5 // in a row, which delays a chunk by 6 to 9 seconds
-	pathLifetime         = 2 * time.Second
+	minIdleTime          = 20 * time.Millisecond
 )
 
 // backoff is the retransmission timer of a stream that has stalled chunks.
@@ -94,7 +94,7 @@ func (e *connEnd) discardStalled() {
 // connection is reset instead.
 func (e *connEnd) randomLosses() (losses int, isReset bool) {
 	n := e.host.network
-	if e.hasFaultyPath() {
+	if e.isLostAfterIdling() {
 		n.countFault("N2")
 		return maxRandomLosses, false
 	}
@@ -113,12 +113,13 @@ func (e *connEnd) randomLosses() (losses int, isReset bool) {
 	return losses, false
 }
 
-// hasFaultyPath reports whether Faults.PathLossPercent selects this stream now.
-func (e *connEnd) hasFaultyPath() bool {
+// isLostAfterIdling reports whether Faults.IdleLossPercent selects the chunk that is sent now.
+func (e *connEnd) isLostAfterIdling() bool {
 	n, from, to := e.host.network, e.host, e.peer.host
-	if n.faults.PathLossPercent == 0 || from == to || len(from.listeners) == 0 || len(to.listeners) == 0 {
+	isBetweenServers := from != to && len(from.listeners) > 0 && len(to.listeners) > 0
+	isIdle := n.now().Sub(max(e.lastArrival, e.peer.lastArrival)) > minIdleTime
+	if n.faults.IdleLossPercent == 0 || !isBetweenServers || !isIdle || e.number&1 == 1 {
 		return false
 	}
-	period := uint64(n.now()) / uint64(pathLifetime)
-	return percentChance(n.kernel.Random.Uint64(streamLoss, e.key(), period, 4), n.faults.PathLossPercent)
+	return percentChance(n.kernel.Random.Uint64(streamLoss, e.key(), e.chunksSent, 4), n.faults.IdleLossPercent)
 }

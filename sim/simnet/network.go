@@ -86,10 +86,10 @@ type Faults struct {
 	// WindowBytes limits the data sent but not yet read, per direction of a connection. Zero means
 	// 256 KiB.
 	WindowBytes int
-	// PathLossPercent is the percentage of streams between servers whose route drops all packets for some
-	// seconds, while other connections work (N2). The streams are chosen again every two seconds. Unlike
-	// LossIn, it strikes a quiet connection as often as a busy one.
-	PathLossPercent uint64
+	// IdleLossPercent is the percentage of requests between servers that are lost for 6 to 9 seconds if
+	// their connection was idle, as when its route has failed meanwhile (N2). New connections work. LossIn
+	// mostly strikes the busy connections of replication instead.
+	IdleLossPercent uint64
 	// ProxyPercent is the percentage of connections that pass a proxy, as in a service mesh. The proxy
 	// accepts all data, and delivers it even if the sender then resets the connection.
 	ProxyPercent uint64

@@ -77,7 +77,7 @@ func ProducerIDExpiration(p *plan.Plan) time.Duration {
 
 // IsReliable reports whether the network delivers every message promptly.
 func IsReliable(n *simnet.Faults) bool {
-	return n.SlowPercent == 0 && n.LossIn == 0 && n.PathLossPercent == 0 && n.TailIn == 0 && n.WindowBytes == 0
+	return n.SlowPercent == 0 && n.LossIn == 0 && n.IdleLossPercent == 0 && n.TailIn == 0 && n.WindowBytes == 0
 }
 
 // HasCompactedTopic reports whether the run has a compacted topic. That requires a short cleaner

@@ -27,7 +27,7 @@ func (g *generator) genNetworkFaults() {
 		f.ProxyPercent = 100
 	}
 	if g.Brokers() > 1 && n.oneIn(4) {
-		f.PathLossPercent = 2 + n.below(10)
+		f.IdleLossPercent = 2 + n.below(10)
 	}
 }
 

@@ -1,6 +1,7 @@
 package swarm
 
 import (
+	"slices"
 	"time"
 
 	"barnabas/sim/internal/planinfo"
@@ -21,9 +22,10 @@ func (g *generator) genTransactions(noFaults bool) {
 	interval, newer := rnd.between(100*time.Millisecond, 1600*time.Millisecond), rnd.below(3)
 	plain := 1 + rnd.below(3)
 	// A late marker does harm only if it meets an open transaction of a producer that keeps its epoch.
-	delaysMarkers := !noFaults && g.Brokers() > 1 && newer > 0 && rnd.oneIn(2)
+	delaysMarkers := !noFaults && g.Brokers() > 1 && newer > 0 && rnd.oneIn(3)
 	if delaysMarkers {
-		g.Network.PathLossPercent, plain = 5+rnd.below(15), plain+3
+		g.genLateMarkers(rnd)
+		interval, plain = min(interval, 600*time.Millisecond), plain+4
 	}
 	for i := range plain + rnd.below(3) {
 		a := plan.Transactor{ID: i, Newer: newer == 0 || newer == 1 && rnd.oneIn(2), Timeout: rnd.between(time.Second, 8*time.Second)}
@@ -32,7 +34,8 @@ func (g *generator) genTransactions(noFaults bool) {
 		}
 		outcomes := plan.Deals()
 		if delaysMarkers {
-			a.Linger, outcomes = min(interval, a.Timeout/4), append(outcomes, "abort", "abort", "abort")
+			a.Timeout += 10 * time.Second
+			a.Linger, outcomes = interval, append(outcomes, "abort", "abort", "abort")
 		}
 		for at := range g.randomTimes(rnd, interval) {
 			kind := "commit"
@@ -43,7 +46,15 @@ func (g *generator) genTransactions(noFaults bool) {
 		}
 		g.addClient(plan.Client{Transactors: []plan.Transactor{a}})
 	}
-	if !noFaults && rnd.oneIn(2) {
+	if !noFaults && !delaysMarkers && rnd.oneIn(2) {
 		g.genCrashesAtProbes(rnd, plan.Moments())
 	}
+}
+
+// genLateMarkers makes requests between nodes time out. It keeps the leaders mostly in place, because
+// the marker of a former coordinator is fenced by its epoch.
+func (g *generator) genLateMarkers(rnd *sequence) {
+	g.Network.IdleLossPercent = 10 + rnd.below(15)
+	g.Set("broker.session.timeout.ms", "9000")
+	g.Faults = slices.DeleteFunc(g.Faults, func(plan.Fault) bool { return !rnd.oneIn(16) })
 }
