@@ -263,7 +263,9 @@ func (r *contractRun) resumeServer() {
 }
 
 func (r *contractRun) noteSent() {
-	r.run(clientSide, func(env.Network) { r.notes = append(r.notes, fmt.Sprint("all sent: ", r.client.completed == windowFrames)) })
+	r.run(clientSide, func(env.Network) {
+		r.notes = append(r.notes, fmt.Sprint("all sent: ", r.client.completed == windowFrames))
+	})
 }
 
 // noteAfter waits, and then notes the state of one end.
