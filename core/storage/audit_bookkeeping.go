@@ -79,7 +79,7 @@ func auditTail(a *assert.Audit, l *Log) {
 	if len(l.tail) > 0 && (len(l.segments) == 0 || l.tail[0].end <= l.segments[0].base) {
 		a.Failf("%s: the tail has offset %d of a deleted segment", l.Name, l.tail[0].base)
 	}
-	if l.countedProducers != l.producers.Len() {
+	if int(l.countedProducers) != l.producers.Len() {
 		a.Failf("%s: producers: actual %d, counter %d", l.Name, l.producers.Len(), l.countedProducers)
 	}
 }

@@ -54,15 +54,15 @@ func (c *LogConfig) CleanupLimits() CleanupLimits {
 
 // RestrictCleanup makes retention and compaction also respect the limits and the wall clock that f
 // returns, which are those of the other replicas (rule S28).
-func (l *Log) RestrictCleanup(f func() (CleanupLimits, env.Timestamp)) { l.peerCleanup = f }
+func (l *Log) RestrictCleanup(f func() (CleanupLimits, env.Timestamp)) { l.cleanup.peerCleanup = f }
 
 // AgreedCleanup returns the limits that retention and compaction apply, and the time at which they
 // measure the age of records. wall is this broker's time.
 func (l *Log) AgreedCleanup(wall env.Timestamp) (limits CleanupLimits, now int64) {
-	if l.peerCleanup == nil {
+	if l.cleanup.peerCleanup == nil {
 		return l.config.CleanupLimits(), int64(wall)
 	}
-	peers, peerWall := l.peerCleanup()
+	peers, peerWall := l.cleanup.peerCleanup()
 	return l.config.CleanupLimits().Max(peers), int64(min(wall, peerWall))
 }
 

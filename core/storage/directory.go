@@ -79,8 +79,11 @@ type Directory struct {
 	byPartition     map[partitionKey]*Log  // the logs, indexed by partition
 	byName          map[string][]LogNumber // by dirKey, ascending; only the first has the partition directory
 	lastLogNumber   LogNumber
-	producerEntries int    // the sum of the logs' countedProducers
-	changedFloors   []*Log // if not empty, a timer for journalFloors is set
+	producerEntries int // the sum of the logs' countedProducers
+
+	journalRechecks ordered.Map[LogNumber, *task.Pending[task.Done]] // the running calls of recheckJournaled
+
+	changedFloors []*Log // if not empty, a timer for journalFloors is set
 
 	node         nodeState
 	commits      commitTracker
@@ -366,7 +369,7 @@ func (d *Directory) unregisterLog(l *Log) {
 	if len(d.byName[name]) == 0 {
 		delete(d.byName, name)
 	}
-	d.producerEntries -= l.countedProducers
+	d.producerEntries -= int(l.countedProducers)
 	l.changes.setStateSize(stateSize{})
 }
 

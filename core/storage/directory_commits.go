@@ -66,11 +66,11 @@ func (d *Directory) trackAdvanceTo(l *Log, end record.Offset) {
 	l.markChanged()
 	f := d.currentCommit()
 	advance := logAdvance{l, l.Start(), end, l.progress.epoch}
-	if i := l.commitIndex; i < len(f.advances) && f.advances[i].log == l {
+	if i := int(l.commitIndex); i < len(f.advances) && f.advances[i].log == l {
 		f.advances[i] = advance
 		return
 	}
-	l.commitIndex = len(f.advances)
+	l.commitIndex = int32(len(f.advances))
 	f.advances = append(f.advances, advance)
 }
 

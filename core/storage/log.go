@@ -36,9 +36,10 @@ type Log struct {
 	Name      string // the name of the partition directory in Kafka's layout
 	Partition int32
 
-	alwaysSync    bool // appends are synced before they are acknowledged, whatever the durability config (rule S9)
-	isCoordinator bool // the log of a group, transaction or share coordinator
-	isLeading     bool // the last append was a leader's
+	alwaysSync         bool // appends are synced before they are acknowledged, whatever the durability config (rule S9)
+	isCoordinator      bool // the log of a group, transaction or share coordinator
+	isLeading          bool // the last append was a leader's
+	hasMultipleReaders bool // several readers are following each other through the log
 
 	directory *Directory
 	config    LogConfig
@@ -58,7 +59,8 @@ type Log struct {
 
 	epochs           epochs.Cache
 	producers        producers.State
-	countedProducers int // the log's part of Directory.producerEntries
+	countedProducers int32 // the log's part of Directory.producerEntries
+	commitIndex      int32 // the log's index in the advances of the newest commit, if it is among them
 
 	// Each of these parts has the methods and the state of one concern.
 	writeback  logWriteback
@@ -73,13 +75,16 @@ type Log struct {
 	setAside   *setAsideCopy // nil until the first SetAside
 	repair     *logRepairer  // nil until the first call of repairer
 
-	commitIndex int // the log's index in the advances of the newest commit, if it is among them
 	// when the state that recovery loaded was encoded; entries up to then are not replayed
 	checkpointedAt journal.Moment
 
-	peerCleanup func() (CleanupLimits, env.Timestamp) // see RestrictCleanup; may be nil
+	cleanup *cleanupHooks // never nil
+}
 
-	enforceRetention func() // see retention.Log.Delegate; may be nil
+// cleanupHooks let a log's replica decide its cleanup (rule S28). Each may be nil.
+type cleanupHooks struct {
+	peerCleanup      func() (CleanupLimits, env.Timestamp) // see RestrictCleanup
+	enforceRetention func()                                // see retention.Log.Delegate
 }
 
 // logLocks serialize the tasks that work on a log's files.
@@ -93,6 +98,7 @@ type logLocks struct {
 func newLog(d *Directory, number LogNumber, topicID [16]byte, partition int32, name string) *Log {
 	l := &Log{
 		Number: number, TopicID: topicID, Partition: partition, Name: name, directory: d, config: defaultConfig(),
+		cleanup:    new(cleanupHooks),
 		alwaysSync: isMetadataTopic(topicID), isCoordinator: isCoordinatorLog(name),
 	}
 	l.progress = logProgress{log: l, epoch: -1, durableEpoch: -1, purgedEnd: unknownPurgedEnd}

@@ -93,6 +93,6 @@ func (d *Directory) ProducerEntries() int { return d.producerEntries }
 
 // countProducers updates ProducerEntries after the log's producers have changed.
 func (l *Log) countProducers() {
-	l.directory.producerEntries += l.producers.Len() - l.countedProducers
-	l.countedProducers = l.producers.Len()
+	l.directory.producerEntries += l.producers.Len() - int(l.countedProducers)
+	l.countedProducers = int32(l.producers.Len())
 }

@@ -28,12 +28,12 @@ func RetentionOf(l *Log) retention.Log { return logRetention{l} }
 // logRetention implements retention.Log.
 type logRetention struct{ log *Log }
 
-func (r logRetention) Delegate(enforce func()) { r.log.enforceRetention = enforce }
+func (r logRetention) Delegate(enforce func()) { r.log.cleanup.enforceRetention = enforce }
 
 // enforce applies retention through the log's replica, if it has one.
 func (r logRetention) enforce() {
-	if l := r.log; l.enforceRetention != nil {
-		l.enforceRetention()
+	if l := r.log; l.cleanup.enforceRetention != nil {
+		l.cleanup.enforceRetention()
 	} else {
 		l.ApplyRetention(l.directory.env.Clock.Wall(), l.offsets.HighWatermark())
 	}

@@ -49,7 +49,7 @@ func (r *cachedRange) search(at record.Offset) (int, bool) {
 // markRead records that a reader received the batch.
 func (r *cachedRange) markRead(v batchView) {
 	if r.consumed && v.base == r.base() {
-		r.reread, r.reader.multipleReaders = true, true
+		r.reread, r.reader.log.hasMultipleReaders = true, true
 	}
 	if v.end == r.end() {
 		r.markConsumed()
@@ -199,7 +199,7 @@ func (c *readCache) add(r *cachedRange) {
 // evict drops the oldest ranges, last of all those that a reader awaits, and never the newest.
 func (c *readCache) evict() {
 	for i := 0; i < len(c.ranges)-1 && c.bytes > max(c.softLimit, c.unreadBytes); {
-		if r := c.ranges[i]; r.consumed && !r.reader.multipleReaders {
+		if r := c.ranges[i]; r.consumed && !r.reader.log.hasMultipleReaders {
 			c.drop(r)
 		} else {
 			i++
@@ -208,7 +208,7 @@ func (c *readCache) evict() {
 	for _, awaitedToo := range []bool{false, true} {
 		for i := 0; i < len(c.ranges)-1 && c.bytes > c.hardLimit; {
 			if r := c.ranges[i]; awaitedToo || !c.isAwaited(r) {
-				r.reader.multipleReaders = r.reread
+				r.reader.log.hasMultipleReaders = r.reread
 				c.drop(r)
 			} else {
 				i++

@@ -20,10 +20,6 @@ type logReader struct {
 	loaded   []loadedRange   // the most recent loads, oldest first
 	inflight []*inflightLoad // loads that are running or queued
 	gaps     offsetGaps
-
-	rechecking *task.Pending[task.Done] // the running recheckJournaled, or nil
-
-	multipleReaders bool // several readers are following each other through the log
 }
 
 // inflightLoad is a range that is being read, or that is queued for it.

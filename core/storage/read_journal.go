@@ -52,11 +52,12 @@ func (rd *logReader) loadJournaled(b batchInfo, priority LoadPriority) *task.Pen
 // too, but an idle log may never be written back. If another batch is being rechecked, it waits
 // only for that.
 func (rd *logReader) recheckJournaled(b batchInfo, g guard) *task.Pending[task.Done] {
-	if rd.rechecking != nil {
-		return rd.rechecking
+	l, rechecks := rd.log, &rd.log.directory.journalRechecks
+	if running := rechecks.At(l.Number); running != nil {
+		return running
 	}
-	l, done := rd.log, task.NewPending[task.Done](rd.log.directory.env.Loop)
-	rd.rechecking = done
+	done := task.NewPending[task.Done](l.directory.env.Loop)
+	rechecks.Set(l.Number, done)
 	l.directory.env.Loop.Go("recheck an unreadable batch", func(t *task.Task) {
 		l.writeback.lockFiles(t)
 		if !g.isChanged() && b.end > l.offsets.FileEnd() && !l.directory.isDone() {
@@ -65,7 +66,7 @@ func (rd *logReader) recheckJournaled(b batchInfo, g guard) *task.Pending[task.D
 			}
 		}
 		l.writeback.unlockAndRequeue()
-		rd.rechecking = nil
+		rechecks.Delete(l.Number)
 		done.Complete(task.Done{}, nil)
 	})
 	return done
