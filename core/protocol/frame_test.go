@@ -41,7 +41,7 @@ func TestRequestFramesAreThoseOfKmsg(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%s version %d: %v", api.Name, version, err)
 			}
-			wantHeader := RequestHeader{api.Key, version, 77, String("client"), "", ""}
+			wantHeader := RequestHeader{RequestApiKey: api.Key, RequestApiVersion: version, CorrelationId: 77, ClientId: String("client")}
 			if h != wantHeader || m.APIKey() != api.Key {
 				t.Errorf("%s version %d: header %+v", api.Name, version, h)
 			}

@@ -91,6 +91,8 @@
 //   - ExpiresMs is the request's timeout, or 5 seconds for an Envelope, counted from the connection's
 //     last response, so no clocks are compared. That covers a client's retry through another broker.
 //
+// A Fetch has only the first field, because it names its leader epochs.
+//
 // A broker forwards no request for a client that has disconnected, and abandons the forwarded ones when
 // it disconnects its clients (rule S36). Why: without KIP-890, a late marker ends the producer's next
 // transaction, and a late DeleteTopics deletes a topic that was created again. Gaps: releases before 0.8

@@ -72,7 +72,11 @@ func (f *peerFence) stamp(h *protocol.RequestHeader, m protocol.Message, now tas
 	if f.fencing == nil {
 		return
 	}
-	h.Connections, h.Leadership = f.sender.Report(&f.connection), f.leadership()
+	h.Connections = f.sender.Report(&f.connection)
+	if m.APIKey() == protocol.KeyFetch { // most requests are fetches, and they name their leader epochs
+		return
+	}
+	h.Leadership = f.leadership()
 	if envelope, ok := m.(*protocol.EnvelopeRequest); ok {
 		timeout = min(timeout, envelopeTransitTime+time.Duration(len(envelope.RequestData)/envelopeBytesPerSecond)*time.Second)
 	}

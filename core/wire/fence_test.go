@@ -150,7 +150,7 @@ func TestRetryClosesTheRequestInProgress(t *testing.T) {
 	w.proxy.isSlow = true
 	w.on(w.clientNode, w.first.Close)
 	w.proxy.isSlow = false
-	w.send(w.first, 'F')
+	w.send(w.first, 'V')
 	abandoned, retry := w.started[0], w.started[1]
 	if !abandoned.Closed() || retry.Closed() {
 		t.Errorf("closed: got %t for the abandoned request and %t for its retry", abandoned.Closed(), retry.Closed())
@@ -159,7 +159,7 @@ func TestRetryClosesTheRequestInProgress(t *testing.T) {
 		t.Error("a request must predate exactly the leaderships that began after its sender's position")
 	}
 	w.on(w.serverNode, func() { w.respond(abandoned) })
-	if got := w.keys(); got != "IF" {
-		t.Errorf("started requests: got %s, want IF", got)
+	if got := w.keys(); got != "IV" {
+		t.Errorf("started requests: got %s, want IV", got)
 	}
 }

@@ -11,9 +11,9 @@ import (
 )
 
 // Decoding a frame may allocate at most decodeBudgetBase plus decodeBudgetFactor times the frame's
-// size.
+// size. The factor is that of a Fetch version 4, whose partitions have 16 bytes and decode to 144.
 const (
-	decodeBudgetFactor = 8
+	decodeBudgetFactor = 9
 	decodeBudgetBase   = 64 << 10
 )
 
