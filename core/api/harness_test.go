@@ -236,8 +236,9 @@ func idOf(name string) (id protocol.UUID) {
 // newScriptedHarness starts a broker with scripted topics that cover each replica state.
 func newScriptedHarness(t testing.TB, configs ...string) *harness {
 	t.Helper()
-	// The scripted follower must never drop out of the ISR.
-	r := newHarness(t, append([]string{"replica.lag.time.max.ms", "86400000"}, configs...)...)
+	// The scripted follower must never drop out of the ISR, and the scripted leaders must stay.
+	fixed := []string{"replica.lag.time.max.ms", "86400000", "auto.leader.rebalance.enable", "false"}
+	r := newHarness(t, append(fixed, configs...)...)
 	me, both := []int32{1}, []int32{1, 2}
 	r.publish(topic("led", 1, me, me)...)
 	r.publish(topic("followed", 2, both, both)...)
