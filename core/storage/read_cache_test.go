@@ -24,13 +24,13 @@ func TestWhatWasReadToItsEndGoesFirst(t *testing.T) {
 		}
 	}
 	for i := range record.Offset(12) {
-		c.add(&cachedRange{log: 1, reader: new(logReader), memory: c.disk.Buffer(size), batches: []cachedBatch{{base: i, end: i + 1}}, consumed: i%2 == 0})
+		c.add(&cachedRange{log: 1, reader: &logReader{log: new(Log)}, memory: c.disk.Buffer(size), batches: []cachedBatch{{base: i, end: i + 1}}, consumed: i%2 == 0})
 	}
 	if count(); spent != 2 || wanted != 6 || c.bytes != c.softLimit {
 		t.Errorf("after 12 MiB: %d read and %d unread ranges cached, %d bytes", spent, wanted, c.bytes)
 	}
 	for i := range record.Offset(40) {
-		c.add(&cachedRange{log: 2, reader: new(logReader), memory: c.disk.Buffer(size), batches: []cachedBatch{{base: i, end: i + 1}}})
+		c.add(&cachedRange{log: 2, reader: &logReader{log: new(Log)}, memory: c.disk.Buffer(size), batches: []cachedBatch{{base: i, end: i + 1}}})
 	}
 	if count(); spent != 0 || wanted != c.hardLimit/size || c.ranges[0].log != 2 {
 		t.Errorf("after 60 MiB: %d read and %d unread ranges cached", spent, wanted)
@@ -43,7 +43,7 @@ func TestRunsThatFollowEachOther(t *testing.T) {
 	c := newReadCache(r.startProcess())
 	var runs []*cachedRange
 	for _, base := range []record.Offset{0, 10, 20, 30, 50, 60} { // a gap before 50
-		a := &cachedRange{log: 1, reader: new(logReader), memory: c.disk.Buffer(1), batches: []cachedBatch{{base: base, end: base + 10}}, accessed: base == 10}
+		a := &cachedRange{log: 1, reader: &logReader{log: new(Log)}, memory: c.disk.Buffer(1), batches: []cachedBatch{{base: base, end: base + 10}}, accessed: base == 10}
 		c.add(a)
 		runs = append(runs, a)
 	}
@@ -58,7 +58,7 @@ func TestRunsThatFollowEachOther(t *testing.T) {
 func TestWhatSeveralReadStays(t *testing.T) {
 	for _, behind := range []int{0, 3} {
 		r := newHarness(1, simdisk.Ordered)
-		c, of := newReadCache(r.startProcess()), new(logReader)
+		c, of := newReadCache(r.startProcess()), &logReader{log: new(Log)}
 		var runs []*cachedRange
 		read := func(i int) {
 			if i >= 0 {
@@ -86,7 +86,7 @@ func TestAbandonedRangesGiveUpTheirRoom(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
 	c := newReadCache(r.startProcess())
 	for log := range LogNumber(c.hardLimit / size) {
-		c.add(&cachedRange{log: log, reader: new(logReader), memory: c.disk.Buffer(size), batches: []cachedBatch{{end: 1}}})
+		c.add(&cachedRange{log: log, reader: &logReader{log: new(Log)}, memory: c.disk.Buffer(size), batches: []cachedBatch{{end: 1}}})
 	}
 	for _, returns := range []bool{true, false} {
 		r.advance(abandonedRangeAge)
