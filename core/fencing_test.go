@@ -134,6 +134,7 @@ func TestLateForwardedDeletionSparesTheNextTopic(t *testing.T) {
 			c := newNodes(t, 1, 3,
 				config.Pair{Name: "broker.session.timeout.ms", Value: test.session},
 				config.Pair{Name: "broker.heartbeat.interval.ms", Value: "300"})
+			c.Network.DialTimeout = 200 * time.Millisecond // so that the forwarder soon dials again
 			proxies := map[*node]*envelopeProxy{}
 			for _, n := range c.nodes {
 				if test.hasProxy {
