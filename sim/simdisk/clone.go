@@ -7,7 +7,7 @@ import (
 )
 
 // Clone returns an independent machine in the same state, including in-flight operations, with no
-// process attached. The two share immutable pages, so any goroutine may use the clone.
+// process attached. The two share immutable pages, so any goroutine may use the clone. It has no Limits.
 func (m *Machine) Clone() *Machine {
 	m.ownsMaps = false
 	c := &Machine{

@@ -52,6 +52,7 @@ func (m *Machine) crash(kind Crash, c crashChooser) {
 	pending = slices.DeleteFunc(pending, func(o *operation) bool { return o.fault.suppressesEffect() })
 	c.reorder(kind, pending)
 	m.pending, m.pendingHead = nil, 0
+	m.device.crash(kind)
 	if kind == ProcessDeath {
 		for _, o := range pending {
 			m.interrupt(o, c)

@@ -106,6 +106,7 @@ func (m *Machine) setEntry(dir *inode, name string, to *inode, half uint64) {
 func (m *Machine) releaseIfUnused(f *inode) {
 	if f.links == 0 && f.opens == 0 && !f.isDir {
 		m.usedBytes -= roundUpToBlock(f.size)
+		delete(m.device.cache.files, f)
 	}
 }
 

@@ -158,7 +158,12 @@ func (f *File) Modified() *task.Pending[env.Timestamp] {
 
 // ReadAt reads into p at offset. p holds poison until the read completes.
 func (f *File) ReadAt(p []byte, offset int64) *task.Pending[int] {
+	return f.read(p, offset, directIfAligned)
+}
+
+func (f *File) read(p []byte, offset int64, a access) *task.Pending[int] {
 	o := f.newOp(OpReadAt, p, offset)
+	o.access = a
 	outcome := task.NewPending[int](f.disk.loop)
 	o.readResult = outcome
 	if f.disk.alive() {
@@ -168,22 +173,36 @@ func (f *File) ReadAt(p []byte, offset int64) *task.Pending[int] {
 	return outcome
 }
 
-// ReadCached reads at offset. The simulated disk makes no difference between it and ReadAt.
-func (f *File) ReadCached(p []byte, offset int64) *task.Pending[int] { return f.ReadAt(p, offset) }
+// ReadCached reads at offset. It differs from ReadAt only in what it costs a device with Limits.
+func (f *File) ReadCached(p []byte, offset int64) *task.Pending[int] {
+	return f.read(p, offset, buffered)
+}
 
 // View reads a range into newly allocated memory.
 func (f *File) View(offset int64, size int, inspect env.ViewInspector) *task.Pending[env.View] {
-	return env.CopyView(f.disk.loop, f.disk, f, offset, size, inspect)
+	return env.CopyView(f.disk.loop, f.disk, viewedFile{f}, offset, size, inspect)
 }
 
-// WriteAt writes to the page cache.
+// viewedFile is a file whose reads serve a View.
+type viewedFile struct{ *File }
+
+func (f viewedFile) ReadAt(p []byte, offset int64) *task.Pending[int] {
+	return f.read(p, offset, cachedIfPresent)
+}
+
+// WriteAt writes data that is not durable until a sync.
 func (f *File) WriteAt(p []byte, offset int64) *task.Pending[task.Done] {
+	return f.write(p, offset, directIfAligned)
+}
+
+func (f *File) write(p []byte, offset int64, a access) *task.Pending[task.Done] {
 	o := f.newOp(OpWriteAt, p, offset)
+	o.access = a
 	o.copied = append(o.copied[:0], p...)
 	return f.disk.start(o)
 }
 
-// WriteParts writes the concatenated parts to the page cache.
+// WriteParts is WriteAt for the concatenated parts.
 func (f *File) WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done] {
 	assert.That(offset%env.BlockBytes == 0, "parts are whole blocks")
 	o := f.newOp(OpWriteAt, nil, offset)
@@ -199,9 +218,10 @@ func (f *File) WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done]
 	return f.disk.start(o)
 }
 
-// WriteCached writes to the page cache. On the simulated disk it is the same as WriteAt.
+// WriteCached writes to the page cache. It differs from WriteAt only in what it costs a device with
+// Limits.
 func (f *File) WriteCached(p []byte, offset int64) *task.Pending[task.Done] {
-	return f.WriteAt(p, offset)
+	return f.write(p, offset, buffered)
 }
 
 // WriteSync is a direct write: the data is durable when it completes.

@@ -7,6 +7,31 @@
 // it, even if the process is paused and learns of it much later: inspecting the machine first
 // applies all operations that are due.
 //
+// # The device queue
+//
+// By default, operations do not delay each other. [Machine.SetLimits] gives the device one FIFO queue
+// with limits on bandwidth and IOPS, of which it saves up 100 ms while idle. Direct I/O and reads that
+// miss the page cache pass the queue. Buffered writes do so when their file is synced or written
+// directly, and each sync also writes one block of metadata. An operation completes when the queue and
+// the [Profile] both allow it.
+//
+// The model is kinder than a real device under Linux in these ways:
+//
+//   - The page cache evicts nothing, and has no read-ahead and no background writeback. A buffered
+//     write never waits, neither for a limit on dirty pages nor to read the rest of its block.
+//   - Opening, listing, renaming, truncating and removing cost the device nothing, and neither does
+//     the metadata of a file that a direct write extends.
+//   - A sync passes the queue once. A file system writes the data, and then commits its journal.
+//   - Random and sequential access cost the same, and so do reads and writes.
+//   - A crash empties the queue, and data that was buffered before SetLimits is flushed for free.
+//
+// It is harsher in these:
+//
+//   - Requests are neither merged nor reordered, so none overtakes a part of a large transfer.
+//   - The page cache is empty when limits begin. A View never fills it, as if every backlog were larger
+//     than memory.
+//   - A sync costs a request even if nothing has changed.
+//
 // # Crashes
 //
 // Every file has a durable image, which always survives a power loss, and above it the unsynced
@@ -39,6 +64,7 @@
 // # Files
 //
 //   - machine.go, disk.go, operation*.go, profile.go: the API, and the scheduling of operations
+//   - device*.go: the device queue, and which operations reach it
 //   - inode.go, page.go, dir_*.go, sync_all.go: live and durable state
 //   - crash*.go: crash states and their enumeration
 //   - fault_*.go: rules and corruption; fault_inject.go has the common rules

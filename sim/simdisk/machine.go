@@ -41,6 +41,7 @@ type Machine struct {
 	node    *kernel.Node
 	id      uint64
 	profile Profile
+	device  device
 	boots   int // number of power losses
 
 	root         *inode
@@ -197,7 +198,7 @@ func (m *Machine) submit(o *operation) {
 		o.fault = m.matchRule(o)
 	}
 	now := m.kernel.Now()
-	o.due = now.Add(m.latency(o) + delay)
+	o.due = max(now.Add(m.latency(o)), m.device.submit(o, now)).Add(delay)
 	if o.fault != nil {
 		o.due = o.due.Add(o.fault.Longer)
 	}

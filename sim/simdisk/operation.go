@@ -27,6 +27,7 @@ type operation struct {
 	to     string
 	isLink bool // an OpRename that keeps the old name
 	mode   env.OpenMode
+	access access
 	offset int64
 	buf    []byte   // the caller's memory, owned by the operation until completion
 	parts  [][]byte // the caller's memory for WriteParts; buf is then a copy

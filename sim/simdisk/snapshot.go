@@ -29,6 +29,7 @@ func (m *Machine) Restore(s Snapshot) {
 		s.root = &inode{isDir: true}
 	}
 	m.pending, m.pendingHead, m.dirChanges, m.lostNames = nil, 0, nil, nil
+	m.device.crash(PowerLoss)
 	m.root = s.root.durableCopy(map[*inode]*inode{})
 	m.root.key = m.newInodeKey("")
 	m.walk(false, func(path string, f *inode) { f.key = m.newInodeKey(path) })
