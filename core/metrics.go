@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/api"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/internal/knob"
 	"barnabas/core/protocol"
 	"barnabas/core/quota"
@@ -49,6 +50,7 @@ type Metrics struct {
 
 	JournalBytes, JournalBytesMax int
 	Journal                       storage.JournalCounts
+	DiskIO                        ioclass.Counts
 
 	ByTopic []TopicMetrics // sorted by topic
 	// ByPartition covers the partitions that this broker leads, and ByGroup the groups that it
@@ -123,6 +125,7 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 	}
 	if b.directory != nil {
 		m.JournalBytes, m.JournalBytesMax, m.Journal = b.directory.BytesUsed(), b.directory.BytesMax(), b.directory.JournalCounts()
+		m.DiskIO = b.directory.IOCounts()
 		m.ProducerEntries, m.ProducerEntriesMax = int64(b.directory.ProducerEntries()), b.config.Long("producer.state.max.entries")
 		usage := b.clientState.Usage()
 		m.ClientStateBytes, m.ClientStateBytesMax = usage.Bytes, max(usage.Limit, 0)

@@ -71,3 +71,14 @@ func (f *file) inPageCache(offset int64, size int) (all bool) {
 	})
 	return all
 }
+
+// InPageCache is inPageCache for the broker's I/O scheduler, which calls it on the event loop. It
+// reports false instead of waiting while another goroutine opens or closes a descriptor of the file.
+func (f *file) InPageCache(offset int64, size int) bool {
+	d := f.descriptors
+	if !d.mutex.TryLock() {
+		return false
+	}
+	defer d.mutex.Unlock()
+	return isCached(d.fds[d.lastUsed], offset, size)
+}

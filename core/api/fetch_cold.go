@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/replica"
@@ -95,6 +96,11 @@ type coldLoad struct {
 // startLoads loads the cold batches for which the read cache has room. If the fetch found nothing
 // in that cache, the first is loaded regardless, so that other readers cannot starve it.
 func (f *fetchOp) startLoads(priority storage.LoadPriority) (loads []coldLoad) {
+	class := ioclass.Consumer
+	if f.isFollower() {
+		class = ioclass.Follower
+	}
+	defer ioclass.Enter(f.handlers.env.Loop, class).Leave()
 	for i, c := range f.found.cold {
 		priority := priority
 		if i == 0 && !f.found.fromFile {

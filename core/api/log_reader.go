@@ -3,6 +3,7 @@ package api
 import (
 	"errors"
 
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -72,13 +73,19 @@ func (r *logRead) isStoreFailure(err error) bool {
 	return r.isRemote && errors.Is(err, protocol.ErrKafkaStorageError)
 }
 
+// load reads the local batch that contains the offset into memory, for a client.
+func (r logReader) load(offset record.Offset) *task.Pending[task.Done] {
+	defer ioclass.Enter(r.handlers.env.Loop, ioclass.Consumer).Leave()
+	return r.partition.Log.Load(offset)
+}
+
 // readBatch reads the one batch that contains the offset, on the leader. If that needs a load, it
 // returns the load instead, after which the caller must call it again.
 func (r logReader) readBatch(s *storage.Slice, offset, limit record.Offset, wait tier.WaitLimit) (*task.Pending[task.Done], error) {
 	read, err := r.read(s, offset, limit, 0, true)
 	switch {
 	case errors.Is(err, storage.ErrNotInMemory):
-		return r.partition.Log.Load(offset), nil
+		return r.load(offset), nil
 	case errors.Is(err, tier.ErrPending):
 		done := task.NewPending[task.Done](r.handlers.env.Loop)
 		r.handlers.env.Loop.Go("load a remote batch", func(t *task.Task) {

@@ -626,8 +626,9 @@ func (f *shareFetchOp) loadCold(cold []coldRead) {
 	f.pendingLoads, f.failedLoads = len(cold), f.failedLoads[:0]
 	line := new(gateLine)
 	for _, c := range cold {
-		load := func() *task.Pending[task.Done] { return c.partition.Log.Load(c.offset) }
-		readAdmitted(logReader{f.handlers, c.partition}, line, load, func(_ task.Done, err error) {
+		reader := logReader{f.handlers, c.partition}
+		load := func() *task.Pending[task.Done] { return reader.load(c.offset) }
+		readAdmitted(reader, line, load, func(_ task.Done, err error) {
 			if err != nil {
 				f.failedLoads = append(f.failedLoads, failedLoad{c.partition, err})
 			}

@@ -23,7 +23,7 @@ var layers = map[string]int{
 	"storage": 2, "raft": 2, "metadata": 2, "wire": 2,
 
 	"env": 1, "config": 1, "security": 1, "quota": 1, "internal/recordstream": 1, "internal/logmatch": 1, "internal/health": 1,
-	"internal/clientstate": 1, "internal/fence": 1, "internal/retention": 1,
+	"internal/clientstate": 1, "internal/fence": 1, "internal/retention": 1, "internal/ioclass": 1,
 
 	"assert": 0, "ordered": 0, "task": 0, "record": 0, "protocol": 0, "compress": 0, "metric": 0, "mutant": 0,
 	"event": 0, "internal/coverage": 0, "internal/strict": 0, "internal/planted": 0, "internal/knob": 0,
@@ -39,6 +39,7 @@ var inner = map[string]string{
 
 	"storage/internal/epochs":    "a log's leader epochs depend on nothing else in the log",
 	"storage/internal/tailcache": "it only declares two types",
+	"storage/internal/iosched":   "the I/O scheduler knows the device, and nothing about logs",
 	"storage/internal/offsets":   "only its transitions may change a log's offsets",
 	"storage/internal/removal":   "nothing else may remove or truncate a file",
 	"storage/internal/corrupt":   "a log's corrupt ranges depend on nothing else in the log",

@@ -115,8 +115,8 @@ func (c *readCache) audit(a *assert.Audit) {
 			a.Failf("%d pins remain on the cached range at offset %d", r.pins, r.base())
 		}
 	}
-	if a.Quiet && (c.reservedBytes != 0 || c.gate.bytes != 0) {
-		a.Failf("no load is in progress, but %d bytes are reserved and %d being read", c.reservedBytes, c.gate.bytes)
+	if a.Quiet && (c.reservedBytes != 0 || c.buffers.bytes != 0) {
+		a.Failf("no load is in progress, but %d bytes are reserved and %d being read", c.reservedBytes, c.buffers.bytes)
 	}
 	if bytes != c.bytes || unread != c.unreadBytes {
 		a.Failf("read cache bytes: actual %d (%d unread), counter %d (%d unread)", bytes, unread, c.bytes, c.unreadBytes)

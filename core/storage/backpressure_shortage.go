@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
@@ -41,7 +42,7 @@ func (d *Directory) freeDescriptors() bool {
 	closed, needsSync := d.files.closeIdle(false), d.files.oldestIdle() != nil
 	if needsSync && !d.files.evicting && !d.isDone() {
 		d.files.evicting = true
-		d.startTask("sync and close files", func(t *task.Task) {
+		d.startTask(ioclass.Commit, "sync and close files", func(t *task.Task) {
 			_ = d.files.evict(t, 0) // an error takes the directory offline
 			d.files.evicting = false
 			d.tasks.done()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/mutant"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
@@ -141,6 +142,7 @@ func (d *Directory) checkpointIfDue(t *task.Task) error {
 // checkpoint and recycles the journal. Rule J9 requires this order: files, directories, checkpoint,
 // and only then the journal.
 func (d *Directory) checkpoint(t *task.Task, everything bool) error {
+	defer ioclass.Enter(d.env.Loop, ioclass.Checkpoint.UrgentIf(d.isWritebackAwaited())).Leave()
 	d.checkpointer.begin(d.journal.Marks())
 	d.large.bytesSinceCheckpoint, d.backpressure.retryAt = 0, d.env.Loop.Now().Add(shortageRetryDelay)
 	if d.compactor.awaitsCheckpoint {

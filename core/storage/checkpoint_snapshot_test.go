@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
@@ -109,7 +110,7 @@ func TestTheScrubberLooksAtAShareOfLogsAtOnce(t *testing.T) {
 	}
 	r.step(func() {
 		d.options.ScrubBytes = 1 << 20
-		d.startTask("scrub", d.scrub)
+		d.startTask(ioclass.Scrub, "scrub", d.scrub)
 	})
 	r.advance(time.Second)
 	if len(shares) != 2*(logs/d.knobs.logsPerStep) { // once for the file sizes, and once for the batches

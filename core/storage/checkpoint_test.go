@@ -84,10 +84,10 @@ func TestAStopFillsManyLogsTogether(t *testing.T) {
 		})
 		return r.kernel.Now().Sub(begun)
 	}
-	one, many := took(1), took(4*maxWritebackWorkers)
-	t.Logf("one takes %v, %d take %v", one, 4*maxWritebackWorkers, many)
+	one, many := took(1), took(4*writebackWorkers)
+	t.Logf("one takes %v, %d take %v", one, 4*writebackWorkers, many)
 	if many > 6*one {
-		t.Errorf("one takes %v, %d take %v", one, 4*maxWritebackWorkers, many)
+		t.Errorf("one takes %v, %d take %v", one, 4*writebackWorkers, many)
 	}
 }
 

@@ -61,7 +61,6 @@ func (d *Directory) growReserve(t *task.Task, want int64) {
 			return
 		}
 		_, err = file.WriteAt(zeros[:minReserveBytes], size).Wait(t)
-		d.throttleWriteback(t)
 	}
 }
 

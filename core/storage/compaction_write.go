@@ -18,6 +18,7 @@ import (
 // theirs, and become part of the log only through a journal entry.
 type segmentWriter struct {
 	*batchFilter
+	blocks      blockWriter
 	pass        *compactionPass
 	group       []*logSegment
 	segment     *logSegment
@@ -96,8 +97,7 @@ func (w *segmentWriter) write(t *task.Task) error {
 	if !w.hasChanges() {
 		return nil
 	}
-	_, err = file.Sync().Take(t)
-	return err
+	return w.blocks.sync(t, file)
 }
 
 // segmentOutput bounds the output that a writer holds in memory (rule A8).
@@ -130,7 +130,7 @@ func (w *segmentWriter) writeOutput(t *task.Task, file env.File) error {
 			s.maxTimestamp, s.maxTimestampOffset = b.maxTimestamp, b.end-1
 		}
 	}
-	_, err := file.WriteAt(w.out, int64(w.position)).Wait(t)
+	err := w.blocks.write(t, w.pass.log, file, w.out)
 	w.position += uint32(len(w.out))
 	w.pass.throttle(t, int64(len(w.out)))
 	w.out, w.outBatches = w.out[:0], w.outBatches[:0]

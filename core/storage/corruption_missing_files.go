@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/record"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -35,7 +36,7 @@ func (pd *partitionDir) handleMissingFiles(t *task.Task, err error) (again bool,
 	}
 	if lost := pd.markMissingFiles(names); len(lost) > 0 {
 		if !d.isDone() && !l.large.verifying {
-			d.startTask("find the missing batches", func(t *task.Task) { pd.scanMissing(t, lost) })
+			d.startTask(ioclass.Repair, "find the missing batches", func(t *task.Task) { pd.scanMissing(t, lost) })
 		}
 		event.StorageFilesMissing.With(l.Name).Logf(d.env.Talk,
 			"MISSING: files of %s were removed (%v); the log continues with new files, and records that were only in the removed ones are offline unless another replica has them",

@@ -10,7 +10,9 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/ordered"
+	"barnabas/core/storage/internal/iosched"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
@@ -72,6 +74,8 @@ type Directory struct {
 	options Options
 	knobs   knobs
 	journal *journal.Journal
+
+	scheduler *iosched.Scheduler // also env.Disk
 
 	stampClock func() env.Timestamp // see StampWith; may be nil
 
@@ -147,7 +151,9 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 }
 
 func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
-	d := &Directory{env: e, options: o, node: nodeState{brokerEpoch: -1}}
+	scheduler := iosched.New(e)
+	e.Disk = scheduler
+	d := &Directory{env: e, scheduler: scheduler, options: o, node: nodeState{brokerEpoch: -1}}
 	d.writeback.writeBytes = e.Limits.Of(env.LimitWritebackBytes)
 	if err := createDataDir(t, e.Disk, o.Dir); err != nil {
 		return nil, err
@@ -252,17 +258,18 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		return nil, err
 	}
 	d.appendControl(journal.Entry{Kind: journal.DurabilityMode, Base: int64(o.Durability)}, nil)
-	d.startTask("keep partition logs", d.runCheckpointer)
+	d.startTask(ioclass.Checkpoint, "keep partition logs", d.runCheckpointer)
 	if d.acksFromPageCache() {
-		d.startTask("sync large appends", d.runLargeAppendSyncer)
+		d.startTask(ioclass.Checkpoint, "sync large appends", d.runLargeAppendSyncer)
 	}
-	d.startWritebackWorkers(writebackWorkers)
-	d.startTask("clean the quarantine", d.runQuarantineCleaner)
-	d.startTask("collect trash", d.runTrashCollector)
-	d.startTask("scrub", d.scrub)
-	d.startTask("look whether the folder is there", d.watchDir)
+	d.writeback.isStarted = true
+	d.wakeWritebackWorkers()
+	d.startTask(ioclass.Repair, "clean the quarantine", d.runQuarantineCleaner)
+	d.startTask(ioclass.Checkpoint, "collect trash", d.runTrashCollector)
+	d.startTask(ioclass.Scrub, "scrub", d.scrub)
+	d.startTask(ioclass.Scrub, "look whether the folder is there", d.watchDir)
 	if o.Compaction.Enabled {
-		d.startTask("compact logs", d.runCompactor)
+		d.startTask(ioclass.Compaction, "compact logs", d.runCompactor)
 	}
 	return d, nil
 }
@@ -271,9 +278,9 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 const minOpenFiles = 16
 
 // startTask starts a background task, which must call tasks.done when it ends.
-func (d *Directory) startTask(name string, fn func(*task.Task)) {
+func (d *Directory) startTask(class ioclass.Class, name string, fn func(*task.Task)) {
 	d.tasks.running++
-	d.env.Loop.Go(name, fn)
+	ioclass.Go(d.env.Loop, class, name, fn)
 }
 
 func (g *taskGroup) done() {
@@ -293,6 +300,9 @@ func (d *Directory) OnFailure(f func(error)) {
 
 // Failure returns why the directory is offline, or nil.
 func (d *Directory) Failure() error { return d.journal.Failure() }
+
+// IOCounts describes the use of the directory's device.
+func (d *Directory) IOCounts() ioclass.Counts { return d.scheduler.Counts() }
 
 // Path returns the path of the directory, as it was given.
 func (d *Directory) Path() string { return d.options.Dir }

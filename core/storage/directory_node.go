@@ -2,6 +2,7 @@ package storage
 
 import (
 	"barnabas/core/env"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/storage/journal"
 )
 
@@ -35,7 +36,7 @@ func (d *Directory) BrokerEpoch() int64 { return d.node.brokerEpoch }
 func (d *Directory) SetBrokerEpoch(epoch int64) {
 	d.node.brokerEpoch, d.node.registered = epoch, true
 	d.appendControl(journal.Entry{Kind: journal.BrokerEpoch, Flags: journal.FlagRequired, Base: epoch}, nil)
-	d.startTask("note the machine's boot", d.writeBootFile)
+	d.startTask(ioclass.Commit, "note the machine's boot", d.writeBootFile)
 }
 
 func (d *Directory) appendControl(e journal.Entry, done func()) {

@@ -42,7 +42,7 @@ const (
 
 // busyLagDivisor defines a second sign of a busy disk: a writeback lag of 1/busyLagDivisor of the
 // arena. It is needed under durability=replicated, where commits go to the page cache and never
-// queue up. Below that lag, writeback is throttled (see throttleWriteback).
+// queue up.
 const busyLagDivisor = 4
 
 // largeAppender writes and verifies the appends of a log that bypass the journal.
@@ -60,7 +60,7 @@ type largeAppender struct {
 
 	usedPageCache bool // a segment file was written through the page cache since the last direct write
 
-	heat *logHeat // nil until the log has been hot
+	heat *logHeat // nil until the log has been hot, or may become steady
 }
 
 // appendGroup is a sequence of pending batches that go to the segment file in one write.
@@ -82,6 +82,9 @@ func (l *Log) appendBatch(p []byte, h *record.Header, arrivingBytes int) []byte 
 			l.Name, h.BaseOffset, h.EndOffset(), l.End())
 	}
 	l.directory.recordLoad(len(p), 0)
+	if arrivingBytes < l.directory.options.LargeAppendBytes {
+		l.large.measureRate(len(p), arrivingBytes)
+	}
 	if l.large.shouldBypassJournal(h, arrivingBytes) {
 		return l.large.buffer(p, h, arrivingBytes)
 	}
@@ -104,7 +107,7 @@ func (la *largeAppender) shouldBypassJournal(h *record.Header, arrivingBytes int
 		return false
 	case arrivingBytes < d.options.LargeAppendBytes:
 		la.warmUp()
-		return la.heat.isHot() && la.canBypassJournal() && d.enableLargeAppendFormat()
+		return (la.heat.isHot() || arrivingBytes >= la.smallestWrite()) && la.canBypassJournal() && d.enableLargeAppendFormat()
 	}
 	// If acknowledgements wait only for the page cache, bypassing always pays, because the write to
 	// the file returns immediately.

@@ -22,10 +22,11 @@ const (
 	coolTime = 200 * time.Millisecond
 )
 
-// logHeat tracks whether a log is hot.
+// logHeat tracks whether a log is hot or steady.
 type logHeat struct {
 	groupBytes int // moving average of the groups, or 0 if the log is not hot
 	coolUntil  task.Instant
+	rate       appendRate
 }
 
 func (h *logHeat) isHot() bool { return h != nil && h.groupBytes > 0 }
@@ -42,7 +43,7 @@ func (h *logHeat) recordGroup(now task.Instant, bytes, largeBytes int) {
 	}
 	h.groupBytes += (bytes - h.groupBytes) / 16
 	if h.groupBytes < largeBytes/2 {
-		*h = logHeat{coolUntil: now.Add(coolTime)}
+		h.groupBytes, h.coolUntil = 0, now.Add(coolTime)
 	}
 }
 
@@ -59,7 +60,10 @@ func (la *largeAppender) warmUp() {
 	waiting := l.tail[l.tail.search(l.offsets.HighWatermark()):]
 	hasManyProducers := len(waiting) > knob.HotBatches.Of(l.directory.env.Limits)
 	if hasManyProducers && int(waiting[len(waiting)-1].position)-int(waiting[0].position) >= want {
-		la.heat = &logHeat{groupBytes: want}
+		if la.heat == nil {
+			la.heat = new(logHeat)
+		}
+		la.heat.groupBytes = want
 	}
 }
 

@@ -29,7 +29,7 @@ func (d *Directory) verifyLargeAppends(t *task.Task) error {
 			logs = append(logs, l)
 		}
 	}
-	return forEachParallel(t, "look at large appends", writebackWorkers, logs, func(t *task.Task, l *Log) error {
+	return forEachParallel(t, "look at large appends", concurrentScans, logs, func(t *task.Task, l *Log) error {
 		return l.large.verify(t)
 	})
 }

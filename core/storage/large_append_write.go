@@ -3,6 +3,7 @@ package storage
 import (
 	"barnabas/core/env"
 	"barnabas/core/internal/coverage"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
@@ -111,7 +112,7 @@ func (d *Directory) wakeLargeAppendWriters() {
 	for ; n > 0 && len(d.large.writers) < knob.LargeAppendWriters.Of(d.env.Limits) && !d.stopping; n-- {
 		f := &worker{wake: task.NewSignal(d.env.Loop)}
 		d.large.writers = append(d.large.writers, f)
-		d.startTask("write large appends to partition logs", func(t *task.Task) { d.runLargeAppendWriter(t, f) })
+		d.startTask(ioclass.Commit, "write large appends to partition logs", func(t *task.Task) { d.runLargeAppendWriter(t, f) })
 	}
 }
 
@@ -134,9 +135,12 @@ func (la *largeAppender) writePending(t *task.Task) error {
 		bytes += g.bytes
 	}
 	la.heat.recordGroup(l.directory.env.Loop.Now(), bytes, l.directory.options.LargeAppendBytes)
-	if bytes < l.directory.options.LargeAppendBytes && !la.heat.isHot() { // only small batches remain: the journal is faster
+	if bytes < la.smallestWrite() && !la.heat.isHot() { // only small batches remain: the journal is faster
 		la.journalPending()
 		return nil
+	}
+	if la.isSteady() {
+		coverage.Hit(l.directory.env.Probe, coverage.SteadyAppend)
 	}
 	if la.preparedEnd() < la.journaledEnd() {
 		if err := la.prepare(t); err != nil {

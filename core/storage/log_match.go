@@ -4,6 +4,7 @@ import (
 	"errors"
 	"sort"
 
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/internal/logmatch"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -42,7 +43,7 @@ func (m logMatcher) Verify() *task.Pending[task.Done] {
 		return task.Completed(d.env.Loop, task.Done{}, ErrStopping)
 	}
 	done := task.NewPending[task.Done](d.env.Loop)
-	d.startTask("verify a log", func(t *task.Task) {
+	d.startTask(ioclass.Repair, "verify a log", func(t *task.Task) {
 		d.verifying.lock(t)
 		err := m.verifySegments(t)
 		d.verifying.unlock()

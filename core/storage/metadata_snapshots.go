@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/segment"
@@ -73,7 +74,7 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 		return err
 	}
 	path := l.dir.path() + "/" + s.String()
-	if err = d.writeThrottled(t, path+partialSuffix, p); err == nil {
+	if err = d.writeSnapshotFile(t, path+partialSuffix, p); err == nil {
 		if _, err = d.env.Disk.Rename(path+partialSuffix, path).Wait(t); err == nil {
 			err = d.syncDir(t, l.dir.path())
 		}
@@ -90,9 +91,10 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 	return err
 }
 
-// writeThrottled writes a new file in chunks, so that journal commits are not delayed for long
-// (rule A2). It returns ErrStopping, errSync or an I/O error.
-func (d *Directory) writeThrottled(t *task.Task, path string, p []byte) error {
+// writeSnapshotFile writes a new file in chunks, so that a shutdown need not wait for all of it. It
+// returns ErrStopping, errSync or an I/O error.
+func (d *Directory) writeSnapshotFile(t *task.Task, path string, p []byte) error {
+	defer ioclass.Enter(d.env.Loop, ioclass.Checkpoint).Leave()
 	if _, err := d.remover().Remove(removal.Derived, path).Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
@@ -109,9 +111,7 @@ func (d *Directory) writeThrottled(t *task.Task, path string, p []byte) error {
 		if _, err := file.WriteAt(piece, at).Wait(t); err != nil {
 			return err
 		}
-		if at += int64(len(piece)); at < int64(len(p)) {
-			d.throttleWriteback(t)
-		}
+		at += int64(len(piece))
 	}
 	if _, err := file.Sync().Wait(t); err != nil {
 		return fmt.Errorf("%w: %w", errSync, err)

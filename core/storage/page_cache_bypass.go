@@ -111,6 +111,10 @@ func (d *Directory) measureSync(t *task.Task, sync func(*task.Task) error) error
 // survive a process crash, and are durable after the file's next sync.
 func (wb *logWriteback) writeUnsynced(t *task.Task, s *logSegment, file *openFile, parts [][]byte, position int64) error {
 	l, d := wb.log, wb.log.directory
+	if l.large.isSteady() { // only the page cache can merge its small writes, so the mode does not apply
+		l.large.usedPageCache = true
+		return writeCached(t, file, parts, position)
+	}
 	d.recordLoad(0, 1)
 	defer d.recordLoad(0, -1)
 	usesCache := s.dirtyInPageCache // a direct write would block until the dirty pages are flushed

@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -69,7 +70,7 @@ func (l *Log) SetAside(end record.Offset) *task.Pending[task.Done] {
 		running: done, requested: end, end: l.End(), guard: l.guard(), isBlocked: isRetry, isWaived: isRetry && s.isWaived,
 		otherHistoryEnd: s.otherHistoryEnd,
 	}
-	d.startTask("set records aside", func(t *task.Task) {
+	d.startTask(ioclass.Repair, "set records aside", func(t *task.Task) {
 		err := s.run(t)
 		s.running = nil
 		done.Complete(task.Done{}, ignoreStale(err))

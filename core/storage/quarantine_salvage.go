@@ -56,7 +56,7 @@ func (r replayer) Salvage(t *task.Task, j *journal.Journal, entries []journal.Dr
 		}
 		tail.addEntry(e)
 	}
-	return forEachParallel(t, "set aside dropped commits", writebackWorkers, tails,
+	return forEachParallel(t, "set aside dropped commits", concurrentScans, tails,
 		func(t *task.Task, tail *abandonedTail) error { return tail.setAside(t, QuarantineTail) })
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -31,7 +32,7 @@ func (d *Directory) MarkStray(l *Log) {
 		event.StorageStrayLog.Logf(d.env.Talk,
 			"STRAY: the metadata does not assign %s to this broker, which has seen no deletion; "+
 				"offsets %d to %d are set aside in %s and are not served", l.Name, l.LocalStart(), l.End()-1, l.dir.strayName())
-		d.startTask("set a stray log aside", func(t *task.Task) {
+		d.startTask(ioclass.Repair, "set a stray log aside", func(t *task.Task) {
 			l.dir.dropWhenWritten(t)
 			d.tasks.done()
 		})

@@ -67,15 +67,11 @@ func (c *readCache) startQueued() {
 	}
 }
 
-// readGate limits the bytes that fetches read at once. Reads are admitted in arrival order. A nil
-// gate admits all.
+// readGate limits the memory of the running loads, which are admitted in arrival order.
 type readGate struct {
 	limit, bytes int
 	waiters      []gateWaiter
 }
-
-// readGateDivisor is the ratio of the read cache's capacity to the limit of readCache.gate.
-const readGateDivisor = 8
 
 type gateWaiter struct {
 	bytes    int
@@ -84,9 +80,6 @@ type gateWaiter struct {
 
 // enter waits until the reads in progress are below the limit. The caller must call leave.
 func (g *readGate) enter(t *task.Task, bytes int) {
-	if g == nil {
-		return
-	}
 	if g.bytes < g.limit { // then there are no waiters
 		g.bytes += bytes
 		return
@@ -97,9 +90,6 @@ func (g *readGate) enter(t *task.Task, bytes int) {
 }
 
 func (g *readGate) leave(bytes int) {
-	if g == nil {
-		return
-	}
 	for g.bytes -= bytes; len(g.waiters) > 0 && g.bytes < g.limit; g.waiters = g.waiters[1:] {
 		g.bytes += g.waiters[0].bytes
 		g.waiters[0].admitted.Complete(task.Done{}, nil)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/internal/knob"
 	"barnabas/core/ordered"
 	"barnabas/core/record"
@@ -24,8 +25,9 @@ type cachedRange struct {
 	reread     bool         // another reader started on it after it was consumed
 	usedAt     task.Instant // when it was loaded, or a reader was last in it or just before it
 	reader     *logReader
-	toSend     bool // loaded for a Slice with ToSend
-	evicted    bool // removed from the cache; freed when the last pin is released
+	toSend     bool          // loaded for a Slice with ToSend
+	class      ioclass.Class // of its load, and so of the read-ahead
+	evicted    bool          // removed from the cache; freed when the last pin is released
 	cache      *readCache
 	mapping    env.View // the memory mapping, which this package never dereferences; nil for a buffer
 }
@@ -81,7 +83,6 @@ type readCache struct {
 
 	disk          env.Disk
 	loop          *task.Loop
-	gate          readGate // for the reads of the device, because journal commits queue behind them
 	buffers       readGate // for the memory of running loads, because each fetch may require one
 	reservedBytes int      // estimated size of the loads in progress
 	slots         int      // limit of the running loads from segment files
@@ -106,7 +107,6 @@ func newReadCache(e env.Env) readCache {
 		disk: e.Disk, loop: e.Loop, byLog: make(map[LogNumber][]*cachedRange),
 		coalesced: runCache{byLog: make(map[LogNumber][]*coalescedRun)},
 		buffers:   readGate{limit: e.Limits.Of(env.LimitColdCache)},
-		gate:      readGate{limit: e.Limits.Of(env.LimitColdCache) / readGateDivisor},
 
 		mappingIdleTime: knob.MappingIdleTime.Of(e.Limits),
 	}

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
@@ -50,11 +51,12 @@ type rangeLoad struct {
 	toSend   bool
 	bytesMax int // what the reader takes at once; 0 if unknown
 	priority LoadPriority
+	class    ioclass.Class
 }
 
 func (rd *logReader) load(q rangeLoad) *task.Pending[task.Done] {
 	l, loop := rd.log, rd.log.directory.env.Loop
-	q.offset = rd.gaps.skip(q.offset)
+	q.offset, q.class = rd.gaps.skip(q.offset), ioclass.Of(loop)
 	offset := q.offset
 	if i := l.tail.search(offset); i < len(l.tail) && l.tail[i].base <= offset && l.tail[i].end > l.offsets.FileEnd() {
 		if l.tail[i].bypassesJournal() { // writeback will hit the same corruption and mark the range corrupt
@@ -130,11 +132,12 @@ func (u *inflightLoad) start() {
 	l, c := u.log, &u.log.directory.readCache
 	u.isQueued = false
 	c.running++
-	c.loop.Go("read a partition log", func(t *task.Task) {
+	ioclass.Go(c.loop, u.class, "read a partition log", func(t *task.Task) {
 		r, err := l.reads.loadFile(t, u.offset, u.readSize, u.toSend)
 		c.running--
 		u.unregister()
 		if r != nil {
+			r.class = u.class
 			c.add(r)
 			if !l.segments.containing(r.base()).mayHaveGaps { // with gaps, the next range may already be cached
 				l.reads.readAhead(r)
@@ -193,7 +196,7 @@ func (rd *logReader) readAhead(r *cachedRange) {
 	last, unread := l.directory.readCache.unread(r)
 	next := last.end()
 	if r.sequential && unread < readAheadRanges && next < l.offsets.FileEnd() && !rd.isInArena(next) &&
-		rd.loadRange(rangeLoad{offset: next, toSend: r.toSend, priority: loadReadAhead}) != nil {
+		rd.loadRange(rangeLoad{offset: next, toSend: r.toSend, priority: loadReadAhead, class: r.class}) != nil {
 		l.directory.env.Probe.Sometimes(env.ProbeReadAhead)
 	}
 }
@@ -225,7 +228,6 @@ func (rd *logReader) loadFile(t *task.Task, offset record.Offset, readSize int, 
 	isPositioned := isSequential || offset == s.base
 	r := &cachedRange{log: l.Number, reader: rd, sequential: isSequential || offset == l.LocalStart(), toSend: toSend}
 	if toSend {
-		sc.gate = &d.readCache.gate
 		if ok, err := sc.mapRange(t, r, offset, isPositioned, previous); err != nil {
 			return nil, err
 		} else if ok {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
@@ -58,7 +59,7 @@ func (rd *logReader) recheckJournaled(b batchInfo, g guard) *task.Pending[task.D
 	}
 	done := task.NewPending[task.Done](l.directory.env.Loop)
 	rechecks.Set(l.Number, done)
-	l.directory.env.Loop.Go("recheck an unreadable batch", func(t *task.Task) {
+	ioclass.Go(l.directory.env.Loop, ioclass.Repair, "recheck an unreadable batch", func(t *task.Task) {
 		l.writeback.lockFiles(t)
 		if !g.isChanged() && b.end > l.offsets.FileEnd() && !l.directory.isDone() {
 			if pinned, _ := l.writeback.readFromJournal(t, &b, g); pinned != nil {

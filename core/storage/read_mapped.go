@@ -42,10 +42,8 @@ func (sc *scanner) mapRange(
 		return false, nil
 	}
 	s.viewsInFlight++
-	sc.gate.enter(t, size)
 	v, err := file.View(int64(sc.position), size, verifyBatches).Wait(t)
 	s.viewsInFlight--
-	sc.gate.leave(size)
 	d.files.release(file)
 	if err != nil {
 		return false, nil //nolint:nilerr // the scanner reads the file next and reports the error

@@ -26,7 +26,6 @@ type scanner struct {
 	nextOffset  record.Offset // expected base offset of the next batch
 	readSize    int           // bytes per read
 	bypassCache bool          // read from the device, to detect corruption there
-	gate        *readGate     // limits concurrent reads; may be nil
 
 	memory      []byte
 	memoryStart uint32        // file position of memory[0]
@@ -194,9 +193,7 @@ func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 	if sc.bypassCache {
 		read = file.ReadAt
 	}
-	sc.gate.enter(t, len(p))
 	n, err := read(p, int64(base)).Take(t)
-	sc.gate.leave(len(p))
 	if !errors.Is(err, env.ErrIO) {
 		return n, err
 	}

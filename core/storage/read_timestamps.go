@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -38,7 +39,7 @@ func (l *Log) FindTimestamp(timestamp int64, from, limit record.Offset) *task.Pe
 		}
 		if s.base < l.tailStart() {
 			done := task.NewPending[TimestampMatch](loop)
-			loop.Go("find a timestamp", func(t *task.Task) {
+			ioclass.Go(loop, ioclass.Consumer, "find a timestamp", func(t *task.Task) {
 				done.Complete(l.timestamps().findInFilesWithRetry(t, timestamp, from, limit))
 			})
 			return done
@@ -139,7 +140,7 @@ func (l *Log) FindMaxTimestamp(from, limit record.Offset) *task.Pending[Timestam
 		return task.Completed(loop, l.timestamps().cachedMax(from, limit), nil)
 	}
 	done := task.NewPending[TimestampMatch](loop)
-	loop.Go("find the greatest timestamp", func(t *task.Task) {
+	ioclass.Go(loop, ioclass.Consumer, "find the greatest timestamp", func(t *task.Task) {
 		done.Complete(retryIfStale(t, l, func(t *task.Task) (TimestampMatch, error) {
 			return l.timestamps().scanMax(t, max(from, l.LocalStart()), limit)
 		}))

@@ -110,7 +110,7 @@ func (w *segmentRewrite) copySegment(t *task.Task, out *segmentWriter, want batc
 			out.removedAborts = append(out.removedAborts, a.Marker)
 		}
 	}
-	if _, err := file.Sync().Take(t); err != nil {
+	if err := out.blocks.sync(t, file); err != nil {
 		return err
 	}
 	return cmp.Or(out.finish(t), w.checkStale())

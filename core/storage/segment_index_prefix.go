@@ -38,7 +38,7 @@ func (ix logIndexer) queuePrefix(s *logSegment, b *batchInfo) {
 func (d *Directory) extendIndexPrefixes(t *task.Task) {
 	logs := d.writeback.indexQueue
 	d.writeback.indexQueue = nil
-	_ = forEachParallel(t, "write index prefixes", writebackWorkers, logs, func(t *task.Task, l *Log) error {
+	_ = forEachParallel(t, "write index prefixes", concurrentScans, logs, func(t *task.Task, l *Log) error {
 		l.writeback.inIndexQueue = false
 		if n := len(l.segments); n > 0 && l.segments[n-1].fileExists && !l.isDropped() {
 			_ = l.indexer().extendPrefix(t, l.segments[n-1])

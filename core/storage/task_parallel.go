@@ -3,17 +3,21 @@ package storage
 import (
 	"errors"
 
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/task"
 )
 
+// concurrentScans bounds the memory of passes that hold a large buffer or an index for each log.
+const concurrentScans = 4
+
 // forEachParallel calls a function for each item with bounded concurrency, and stops at the first
 // failure. If several calls fail, a sync error takes precedence, because the other errors can be
-// retried.
+// retried. The calls have the I/O class of t.
 func forEachParallel[T any](t *task.Task, name string, limit int, all []T, do func(t *task.Task, x T) error) error {
 	r := &parallelRun[T]{remaining: all, do: do, running: min(limit, len(all)), done: *task.NewSignal(t.Loop())}
 	help := r.work
 	for range r.running {
-		t.Loop().Go(name, help)
+		ioclass.Go(t.Loop(), ioclass.Of(t.Loop()), name, help)
 	}
 	for r.running > 0 {
 		r.done.Wait(t, task.Never)

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -49,7 +50,7 @@ func (tx *txnSyncer) admitsBatch(a record.Attributes) bool {
 	if l.large.lastUnsynced() != nil {
 		if !tx.cacheFlushing {
 			tx.cacheFlushing = true
-			d.startTask("sync large appends before a transaction", tx.flushCache)
+			d.startTask(ioclass.Commit, "sync large appends before a transaction", tx.flushCache)
 		}
 		return false
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -226,7 +227,7 @@ func (d *Directory) collectTrash(t *task.Task) (next task.Instant, err error) {
 		return min(nextRename, nextDeletion), nil
 	}
 	d.trash.isDeleting = true
-	d.startTask("delete renamed files", d.runTrashDeletion)
+	d.startTask(ioclass.Checkpoint, "delete renamed files", d.runTrashDeletion)
 	return nextRename, nil
 }
 

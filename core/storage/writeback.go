@@ -311,7 +311,6 @@ func (wb *logWriteback) writeAll(t *task.Task, limit func() record.Offset) error
 		if _, err = l.dir.handleMissingFiles(t, err); err != nil || !more || d.journal.Failure() != nil {
 			return err
 		}
-		wb.pauseAfterWrite(t)
 	}
 	if isPartial && wb.canWrite() && d.backpressure.shortage == nil {
 		d.checkpointer.forced = true
@@ -336,10 +335,10 @@ func (wb *logWriteback) checkpointEnd() record.Offset {
 
 // writeBackLogs writes back the logs concurrently, for a checkpoint.
 func (d *Directory) writeBackLogs(t *task.Task, logs []*Log) error {
-	workers := writebackWorkers
-	if d.deferSyncsIfMany(len(logs)) || d.closing { // these writes do not compete with commits
-		workers = maxWritebackWorkers
+	d.deferSyncsIfMany(len(logs))
+	writeBack := func(t *task.Task, l *Log) error {
+		d.awaitWritebackRoom(t)
+		return l.writeback.writeAll(t, l.writeback.checkpointEnd)
 	}
-	writeBack := func(t *task.Task, l *Log) error { return l.writeback.writeAll(t, l.writeback.checkpointEnd) }
-	return forEachParallel(t, "fill partition logs for a checkpoint", workers, logs, writeBack)
+	return forEachParallel(t, "fill partition logs for a checkpoint", writebackWorkers, logs, writeBack)
 }

@@ -94,7 +94,7 @@ func (wb *logWriteback) nextBatches(batches []batchInfo) []batchInfo {
 // maxFreeWriteBuffers is the size of the write buffer pool, one per concurrent writeback. A buffer
 // that held more than maxPooledBatches batches is not pooled.
 const (
-	maxFreeWriteBuffers = 2 * writebackWorkers
+	maxFreeWriteBuffers = writebackWorkers
 	maxPooledBatches    = 4096
 )
 

@@ -2,23 +2,16 @@ package storage
 
 import (
 	"slices"
-	"time"
 
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/ordered"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
 
-// writebackWorkers is the number of logs written back concurrently in the background, and
-// separately by a checkpoint. maxWritebackWorkers applies when many logs have small backlogs,
-// because small writes are dominated by latency.
-const (
-	writebackWorkers    = 4
-	maxWritebackWorkers = 16
-)
-
-// writebackPause is how long a worker yields the device to journal commits after each write.
-const writebackPause = 500 * time.Microsecond
+// writebackWorkers bounds the logs that are written back concurrently in the background, and separately
+// by a checkpoint, because each holds a file open. The I/O scheduler decides how many of them write.
+const writebackWorkers = 16
 
 // writebackScheduler decides which log of a directory is written back next.
 //
@@ -31,6 +24,7 @@ type writebackScheduler struct {
 	locked      []*Log                 // logs whose files lock is held
 	workers     []*worker
 	freeBuffers []*writeBuffer
+	isStarted   bool // recovery has ended, so workers may run
 
 	lagBytes int  // the backlog of the logs with at least writeBytes, as of the last updateLag
 	late     bool // some backlog is about to leave the journal's arena, see isLate
@@ -40,25 +34,15 @@ type writebackScheduler struct {
 // of checkpoints. Batches that are written back late have left the arena and must be read back from
 // the journal.
 type worker struct {
-	extra bool // runs only when many logs have a backlog
-	wake  *task.Signal
-	idle  bool
-}
-
-// startWritebackWorkers starts workers up to the given total. Those beyond writebackWorkers start
-// the first time that many logs have a backlog.
-func (d *Directory) startWritebackWorkers(n int) {
-	for i := len(d.writeback.workers); i < n; i++ {
-		f := &worker{extra: i >= writebackWorkers, wake: task.NewSignal(d.env.Loop)}
-		d.writeback.workers = append(d.writeback.workers, f)
-		d.startTask("fill partition logs", func(t *task.Task) { d.runWritebackWorker(t, f) })
-	}
+	wake *task.Signal
+	idle bool
 }
 
 // runWritebackWorker performs one write at a time until the directory fails or closes.
 func (d *Directory) runWritebackWorker(t *task.Task, f *worker) {
 	for !d.stopping && d.journal.Failure() == nil {
-		l := d.nextWriteback(f)
+		d.awaitWritebackRoom(t)
+		l := d.nextWriteback()
 		if l == nil {
 			f.idle = true
 			d.updateLag()
@@ -69,7 +53,6 @@ func (d *Directory) runWritebackWorker(t *task.Task, f *worker) {
 		err := d.writeBackOnce(t, l)
 		switch {
 		case err == nil:
-			l.writeback.pauseAfterWrite(t)
 		case d.handleShortage(err):
 			t.Sleep(d.env.Loop.Now().Add(retryDelay))
 		default:
@@ -79,12 +62,12 @@ func (d *Directory) runWritebackWorker(t *task.Task, f *worker) {
 	d.tasks.done()
 }
 
-// nextWriteback dequeues the worker's next log, or returns nil.
-func (d *Directory) nextWriteback(f *worker) *Log {
-	if f.extra && d.writeback.ageQueue.Len() < d.knobs.manyLogs {
+// nextWriteback dequeues the next log to write back, or returns nil.
+func (d *Directory) nextWriteback() *Log {
+	if d.isDone() {
 		return nil
 	}
-	if l := d.popOld(); l != nil || f.extra {
+	if l := d.popOld(); l != nil {
 		return l
 	}
 	return d.popFull()
@@ -135,27 +118,22 @@ func (wb *logWriteback) firstUnwritten() *batchInfo {
 	return nil
 }
 
-// wakeWritebackWorkers wakes one worker per queued log, or all workers on shutdown.
+// wakeWritebackWorkers wakes or starts one worker per queued log, or wakes all workers on shutdown.
 func (d *Directory) wakeWritebackWorkers() {
 	n := len(d.writeback.fullQueue)
 	if old, _ := d.backlogAge(); old {
-		n += writebackWorkers
-		if d.writeback.ageQueue.Len() >= d.knobs.manyLogs && !d.stopping {
-			n = maxWritebackWorkers
-			d.startWritebackWorkers(n)
-		}
-	}
-	if d.stopping {
-		n = len(d.writeback.workers)
+		n += d.writeback.ageQueue.Len()
 	}
 	for _, f := range d.writeback.workers {
-		if n == 0 {
-			return
-		}
-		if f.idle || d.stopping {
+		if n > 0 && f.idle || d.stopping {
 			f.wake.Raise()
 			n--
 		}
+	}
+	for ; n > 0 && len(d.writeback.workers) < writebackWorkers && d.writeback.isStarted && !d.isDone(); n-- {
+		f := &worker{wake: task.NewSignal(d.env.Loop)}
+		d.writeback.workers = append(d.writeback.workers, f)
+		d.startTask(ioclass.Writeback, "fill partition logs", func(t *task.Task) { d.runWritebackWorker(t, f) })
 	}
 }
 
@@ -241,18 +219,14 @@ func (wb *logWriteback) unlockAndRequeue() {
 	l.directory.wakeWritebackWorkers()
 }
 
-// pauseAfterWrite throttles writeback, unless the log's writes are deferred, and therefore small.
-func (wb *logWriteback) pauseAfterWrite(t *task.Task) {
-	if !wb.log.syncer.hasDeferredWrites() {
-		wb.log.directory.throttleWriteback(t)
-	}
+// awaitWritebackRoom waits until the device needs another write, and gives the task the class for it.
+func (d *Directory) awaitWritebackRoom(t *task.Task) {
+	d.scheduler.AwaitRoom(t, ioclass.Writeback)
+	ioclass.Enter(d.env.Loop, ioclass.Writeback.UrgentIf(d.isWritebackAwaited()))
 }
 
-// throttleWriteback briefly yields the device to journal commits (rule A2), unless the journal is
-// short of space or the backlog is at risk of leaving the arena.
-func (d *Directory) throttleWriteback(t *task.Task) {
-	if !d.stopping && 4*d.journal.BytesUsed() < d.options.Journal.BytesMax &&
-		4*d.writeback.lagBytes < d.options.Journal.ArenaBytesMax {
-		t.Sleep(d.env.Loop.Now().Add(writebackPause))
-	}
+// isWritebackAwaited reports whether producers or a shutdown wait for writeback and the next checkpoint,
+// or soon will.
+func (d *Directory) isWritebackAwaited() bool {
+	return d.stopping || d.isLagging() || d.isJournalCrowded()
 }

@@ -42,6 +42,7 @@ type Loop struct {
 	stepping      bool
 	current       *Task
 	started       uint64
+	tag           uint8 // of the running callback
 }
 
 // NewLoop returns a loop whose time is now. pick chooses among n ready tasks (n ≥ 2); nil takes the

@@ -17,6 +17,7 @@ type Task struct {
 	failed *Panic
 	body   func(t *Task) // nil once it has finished
 	queued bool
+	tag    uint8
 	id     uint64
 	timer  Timer  // for Sleep and Yield
 	wake   func() // makes the task ready
@@ -30,7 +31,7 @@ type killed struct{}
 // between steps. The name appears in panics.
 func (l *Loop) Go(name string, body func(t *Task)) *Task {
 	t := l.idleTask()
-	t.name, t.body, t.id = name, body, l.started
+	t.name, t.body, t.id, t.tag = name, body, l.started, 0
 	l.started++
 	if l.dead {
 		return t

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/task"
@@ -14,6 +15,7 @@ import (
 func (m *Manager) readBatches(
 	t *task.Task, l *storage.Log, from record.Offset, bytesMax int, isObsolete func() bool,
 ) (*storage.Slice, error) {
+	defer ioclass.Enter(t.Loop(), ioclass.Upload).Leave()
 	for !isObsolete() {
 		slice := &storage.Slice{}
 		switch err := l.Read(slice, from, l.End(), bytesMax, true); {

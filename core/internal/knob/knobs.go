@@ -51,4 +51,6 @@ var (
 	// TopicObjectTrust is how long a topic object is assumed to exist. A broker may not notice that the
 	// store was lost, and a restore needs that object for all later ones.
 	TopicObjectTrust = period("topic-object-trust", time.Minute, time.Second)
+	// IOWindow bounds the bytes that a class of background I/O has in flight (rule A12).
+	IOWindow = size("io-window", 4<<20, 16<<10)
 )

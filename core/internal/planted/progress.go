@@ -14,6 +14,11 @@ var (
 		Origin: "a broker that cannot reach the controller keeps the clients of its former partitions",
 		Claim:  "C6", Invariant: "NotInTime", Package: "core", Profile: "scenarios",
 	})
+	IOUnscheduled = declare(mutant.Entry{
+		Name:   "io-unscheduled",
+		Origin: "background I/O fills the device's queue, and commits wait behind it (rule A12)",
+		Claim:  "C11", Invariant: "CostsTooMuch", Package: "core/storage/internal/iosched", Profile: "scenarios",
+	})
 	BacklogEvicted = declare(mutant.Entry{
 		Name:   "backlog-evicted",
 		Origin: "large appends push batches that await writeback out of the arena (rule A2)",

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -124,6 +125,16 @@ func (j *Journal) zeroFillBytes() int {
 	return bytes
 }
 
+// zeroFill writes one chunk of a new segment. That is urgent if the commits would otherwise reach the
+// segment before it is complete.
+func (j *Journal) zeroFill(t *task.Task, s *segment, zeros []byte, at int) error {
+	isBehind := s.number != spareNumber &&
+		(j.position.Segment >= s.number || int(j.position.Position) > (int(s.bytes)+at)/2)
+	defer ioclass.Enter(j.env.Loop, ioclass.Preallocation.UrgentIf(isBehind)).Leave()
+	_, err := s.file.WriteSync(zeros, int64(at)).Take(t)
+	return err
+}
+
 // createSegment creates a segment file, fills it with zeros, writes its header, and syncs it.
 // Commits to written space are three times faster than to merely allocated space, and cannot fail
 // with ENOSPC.
@@ -152,7 +163,7 @@ func (j *Journal) createSegment(t *task.Task, s *segment) (err error) {
 	}
 	for at := 0; at < int(s.bytes); at += len(piece) {
 		p := piece[:min(len(piece), int(s.bytes)-at)]
-		if _, err := file.WriteSync(p, int64(at)).Take(t); err != nil {
+		if err := j.zeroFill(t, s, p, at); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
@@ -141,6 +142,7 @@ func (j *Journal) grow(t *task.Task, bytes int) {
 
 // enlarge appends zeros to a spare. If that fails, the spare is unchanged.
 func (j *Journal) enlarge(t *task.Task, s *segment, bytes int) error {
+	defer ioclass.Enter(j.env.Loop, ioclass.Preallocation).Leave()
 	piece := j.env.Disk.Buffer(min(j.zeroFillBytes(), bytes-int(s.bytes)))
 	defer j.env.Disk.FreeBuffer(piece)
 	clear(piece)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
@@ -52,6 +53,7 @@ func (j *Journal) sync() {
 	if j.syncer.running || len(j.syncer.dirty) == 0 || j.failure != nil {
 		return
 	}
+	defer ioclass.Enter(j.env.Loop, ioclass.Commit).Leave() // the caller may be a background task
 	j.syncer.running, j.syncer.unsyncedBytes = true, 0
 	covers := j.marks.Written
 	files := j.syncer.dirty

@@ -2,6 +2,7 @@ package journal
 
 import (
 	"barnabas/core/env"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/mutant"
 )
 
@@ -45,6 +46,7 @@ func (j *Journal) submit() {
 
 // write writes a commit as the durability setting requires.
 func (j *Journal) write(c *commit) {
+	defer ioclass.Enter(j.env.Loop, ioclass.Commit).Leave() // the caller may be a background task
 	p := c.chunk.memory[c.start : c.start+int(c.header.total)]
 	if j.options.Synced {
 		c.result = c.segment.file.WriteSync(p, int64(c.at.Position))

@@ -138,6 +138,14 @@ func (c *collector) collectDisk(s emitter, m *core.Metrics) {
 	s.value(metricJournalWritten, float64(m.Journal.Bytes))
 	s.value(metricCheckpointWritten, float64(m.Journal.CheckpointBytes))
 	s.histogram(metricJournalCommitTime, &m.Journal.Took)
+	for _, io := range m.DiskIO.ByClass {
+		s.value(metricDiskIOBytes, float64(io.Bytes), io.Class.String())
+		s.value(metricDiskIOOperations, float64(io.Operations), io.Class.String())
+		s.value(metricDiskIOWait, io.Waited.Seconds(), io.Class.String())
+	}
+	if m.DiskIO.BytesPerSecond > 0 {
+		s.value(metricDiskBandwidth, float64(m.DiskIO.BytesPerSecond))
+	}
 	views := c.broker.Views()
 	s.value(metricSegmentReads, float64(views.Cached), "kept")
 	s.value(metricSegmentReads, float64(views.Mapped), "mapped")

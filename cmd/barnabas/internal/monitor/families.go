@@ -77,6 +77,12 @@ var (
 		"mapped (the OS page cache) or read (bypassing the page cache)", "from")
 	metricDiskFree = newFamily("disk_free_bytes", gauge, "disk space available to the broker in its data directory")
 
+	metricDiskIOBytes = newFamily("disk_io_bytes_total", counter, "bytes read and written, without reads from the page cache, by class: "+
+		"commit, preallocation, writeback, checkpoint, follower, consumer, compaction, repair, upload or scrub", "class")
+	metricDiskIOOperations = newFamily("disk_io_operations_total", counter, "reads, writes and syncs, before the I/O scheduler splits them", "class")
+	metricDiskIOWait       = newFamily("disk_io_wait_seconds_total", counter, "time for which the I/O scheduler has held those operations back", "class")
+	metricDiskBandwidth    = newFamily("disk_bandwidth_bytes_per_second", gauge, "the I/O scheduler's estimate of the device's bandwidth, as of the last time that it was busy")
+
 	metricProducedRecords = newFamily("topic_produced_records_total", counter, "records accepted from producers", "topic")
 	metricProducedBytes   = newFamily("topic_produced_bytes_total", counter, "bytes accepted from producers, as sent (compressed)", "topic")
 	metricProducedBatches = newFamily("topic_produced_batches_total", counter, "batches accepted from producers", "topic")

@@ -1,0 +1,69 @@
+package storage
+
+import (
+	"time"
+
+	"barnabas/core/env"
+	"barnabas/core/task"
+)
+
+// Under durability=replicated, a small batch may go straight to its segment file, where the page cache
+// merges it with its neighbors. That saves the device a second write, but costs a system call for each
+// batch, and a sync for each log and interval. A log for which that pays is steady (rule J13): the
+// device is slow, and the log gets enough bytes in an interval to make one large write.
+
+const (
+	// Options.LargeAppendBytes suits a device with this bandwidth. The size from which a second write
+	// costs more than a system call falls with the bandwidth.
+	referenceBandwidth = 1600 << 20
+	// Batches below Options.LargeAppendBytes divided by this always use the journal. By default that is a block.
+	smallestSteadyDivisor = 16
+	// steadyHoldTime is how long a log stays steady after it last qualified.
+	steadyHoldTime = 3 * largeAppendSyncInterval
+)
+
+// appendRate measures the appends of a log that are worth a write of their own.
+type appendRate struct {
+	intervalEnd task.Instant
+	bytes       int // in this interval
+	steadyUntil task.Instant
+}
+
+func (la *largeAppender) isSteady() bool {
+	return la.heat != nil && la.log.directory.env.Loop.Now() < la.heat.rate.steadyUntil
+}
+
+// smallestWrite returns the size below which appends use the journal, unless the log is hot.
+func (la *largeAppender) smallestWrite() int {
+	large := la.log.directory.options.LargeAppendBytes
+	if la.isSteady() {
+		return large / smallestSteadyDivisor
+	}
+	return large
+}
+
+// measureRate counts a small batch, and makes the log steady if it qualifies.
+func (la *largeAppender) measureRate(batchBytes, arrivingBytes int) {
+	d := la.log.directory
+	large, now := d.options.LargeAppendBytes, d.env.Loop.Now()
+	if !d.acksFromPageCache() || arrivingBytes < large/smallestSteadyDivisor {
+		return
+	}
+	isWorthAWrite := int64(arrivingBytes)*referenceBandwidth/int64(large) >= d.scheduler.BytesIn(time.Second)
+	if !isWorthAWrite && !d.env.Probe.Chance(env.BuggifyDirectWrite) {
+		return
+	}
+	if la.heat == nil {
+		la.heat = new(logHeat)
+	}
+	r := &la.heat.rate
+	if now >= r.intervalEnd {
+		r.intervalEnd, r.bytes = now.Add(largeAppendSyncInterval), 0
+	}
+	r.bytes += batchBytes
+	// The files of the steady logs must stay open, because closing one needs a sync.
+	hasDescriptor := la.syncQueued || 2*len(d.large.syncQueue) < d.files.maxOpen
+	if r.bytes >= hotGroupFactor*large && hasDescriptor {
+		r.steadyUntil = now.Add(steadyHoldTime)
+	}
+}
