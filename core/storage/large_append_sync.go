@@ -8,14 +8,17 @@ import (
 	"barnabas/core/task"
 )
 
-// largeAppendSyncInterval is how long large appends stay unsynced, not counting the duration of
-// earlier syncs (rule J6).
+// largeAppendSyncInterval is how long large appends stay unsynced, unless earlier syncs take
+// longer (rule J6).
 const largeAppendSyncInterval = time.Second
 
 // scheduleSync queues the log for the next sync of large appends.
 func (w *largeAppendWriter) scheduleSync(l *Log) {
 	if l.large.syncQueued {
 		return
+	}
+	if len(w.syncQueue) == 0 {
+		w.syncDue = l.directory.env.Loop.Now().Add(largeAppendSyncInterval)
 	}
 	l.large.syncQueued = true
 	w.syncQueue = append(w.syncQueue, l)
@@ -30,7 +33,7 @@ func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 			d.large.wakeSyncer.Wait(t, task.Never)
 			continue
 		}
-		next := d.env.Loop.Now().Add(largeAppendSyncInterval)
+		next := d.large.syncDue
 		for d.env.Loop.Now() < next && !d.stopping && d.cachePolicy.mode != drainCache {
 			d.large.wakeSyncer.Wait(t, next)
 		}
@@ -51,6 +54,7 @@ func (d *Directory) runLargeAppendSyncer(t *task.Task) {
 		case err == nil:
 		case d.handleShortage(err):
 			d.cachePolicy.mode = useCache // so that the retry waits for the interval
+			d.large.syncDue = d.env.Loop.Now().Add(largeAppendSyncInterval)
 			for _, l := range logs {
 				d.large.scheduleSync(l)
 			}

@@ -22,6 +22,7 @@ type largeAppendWriter struct {
 	busyUntil    task.Instant // the disk counts as busy until then, see isDiskBusy
 
 	syncQueue  []*Log // logs with large appends that are only in the page cache
+	syncDue    task.Instant
 	wakeSyncer *task.Signal
 
 	bytesSinceCheckpoint int

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"slices"
+	"time"
 
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/ordered"
@@ -17,8 +18,8 @@ const writebackWorkers = 16
 //
 // Invariant: a log is in each queue at most once, as its logWriteback records.
 type writebackScheduler struct {
-	writeBytes  int                    // the size of a full write, env.LimitWritebackBytes
-	fullQueue   []*Log                 // logs with a backlog of at least writeBytes that no task is writing
+	writeBytes  int                    // the size of the largest write, env.LimitWritebackBytes
+	fullQueue   []*Log                 // logs with a backlog of at least fullWriteBytes that no task is writing
 	ageQueue    ordered.Heap[ageEntry] // logs with any backlog, oldest first
 	indexQueue  []*Log                 // logs whose index prefix the next checkpoint extends
 	locked      []*Log                 // logs whose files lock is held
@@ -144,10 +145,20 @@ func (d *Directory) addBacklog(l *Log, bytes int) {
 	d.enqueueByAge(l)
 }
 
+// fullWriteTime is the device time from which the fixed cost of a write hardly matters.
+const fullWriteTime = 2 * time.Millisecond
+
+// fullWriteBytes returns the backlog from which a log is written back at once. A slow device starts
+// early, because it could not write a whole checkpoint interval before producers had to wait.
+func (d *Directory) fullWriteBytes() int {
+	largest := int64(d.writeback.writeBytes)
+	return int(min(max(d.scheduler.BytesIn(fullWriteTime), largest/4), largest))
+}
+
 // enqueueIfFull queues a log whose backlog fills a whole write.
 func (d *Directory) enqueueIfFull(l *Log) {
-	if l.writeback.backlogBytes >= d.writeback.writeBytes && !l.writeback.inFullQueue &&
-		!l.locks.files.locked && !d.recovery.active {
+	if !d.recovery.active && !l.writeback.inFullQueue && !l.locks.files.locked &&
+		l.writeback.backlogBytes >= d.fullWriteBytes() {
 		l.writeback.inFullQueue = true
 		d.writeback.fullQueue = append(d.writeback.fullQueue, l)
 	}
@@ -161,7 +172,7 @@ func (d *Directory) popFull() (oldest *Log) {
 	left := d.writeback.fullQueue[:0]
 	for _, l := range d.writeback.fullQueue {
 		b := l.writeback.firstUnwritten()
-		if l.isDropped() || l.writeback.backlogBytes < d.writeback.writeBytes ||
+		if l.isDropped() || l.writeback.backlogBytes < d.fullWriteBytes() ||
 			l.locks.files.locked || b == nil {
 			l.writeback.inFullQueue = false
 			continue

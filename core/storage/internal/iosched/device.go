@@ -37,9 +37,9 @@ type round struct {
 	transferredBeside int64
 }
 
-// target returns the latency that a full window may cause. Twice the idle latency is needed to keep
-// a distant or slow device busy.
-func (m *deviceModel) target() time.Duration { return max(lowestTarget, 2*m.idleLatency) }
+// target returns the latency that a full window may cause. It must exceed the idle latency to keep a
+// distant or slow device busy.
+func (m *deviceModel) target() time.Duration { return max(lowestTarget, m.idleLatency*3/2) }
 
 // bytesIn returns what the device transfers in the given time.
 func (m *deviceModel) bytesIn(d time.Duration) int64 {

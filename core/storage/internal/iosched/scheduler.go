@@ -132,10 +132,11 @@ func (s *Scheduler) share(c ioclass.Class) int {
 	}
 	window := int(min(s.device.bytesIn(s.target()), int64(s.windowSize)))
 	// A class gets the bandwidth in proportion to its bytes in the device's queue, so its share grows
-	// when commits fill that queue. Writeback has to write as much as they do.
-	besideCommits := s.lanes[ioclass.Commit].occupied
-	if own < fullWeight {
-		besideCommits = besideCommits * own / (4 * fullWeight)
+	// when commits fill that queue. Writeback has to write as much as they do, and to catch up.
+	commits := s.lanes[ioclass.Commit].occupied
+	besideCommits := commits * own / (4 * fullWeight)
+	if own == fullWeight {
+		besideCommits = commits + commits/2
 	}
 	return min(max(window*own/total, own*operationCost, besideCommits), s.windowSize)
 }
