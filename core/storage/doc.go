@@ -18,7 +18,7 @@
 // # Writes
 //
 // An append goes to the journal, and its acknowledgement waits for nothing else. Background tasks
-// write the batches back to segment files in Kafka's layout and formats, in large throttled writes,
+// write the batches back to segment files in Kafka's layout and formats, in large writes,
 // and sync the files concurrently. Two more offsets track that:
 //
 //	synced end ≤ file end ≤ end     the files hold everything below file end, durably below synced end
@@ -96,6 +96,7 @@
 // changes through their methods. None of them imports it:
 //
 //	offsets             a log's offsets, and their order
+//	iosched             when each read, write and sync reaches the device (rule A12)
 //	removal             removing and truncating files, for a stated authority
 //	epochs, producers   leader epochs and producer state
 //	corrupt             the arithmetic of corrupt ranges
@@ -125,15 +126,16 @@
 //
 // Under durability=fsync, large appends bypass the journal only while the disk is busy, because the
 // journal completes a lone request sooner. Small batches that queue up for one log are grouped, and
-// then count as large (core/storage/large_append_heat.go).
+// then count as large (core/storage/large_append_heat.go). Under durability=replicated on a slow device,
+// so do the small batches of a busy log (core/storage/large_append_steady.go).
 //
 // Records that are not in the arena are read or mapped (A10) into a cache of 32 MiB, and large
 // reads are checksummed outside the loop. A load starts only if that cache has room
 // for it, except for one per fetch, so prefetching does not evict unsent data
 // (core/storage/read_admission.go). The same holds for reads of the journal file. About 256 loads
-// run at once, and further prefetches queue. Fetches keep about 4 MiB of reads in flight, because
-// commits queue behind them. Room that the cache does not need holds contiguous copies of small
-// batches from the journal's memory, which fetches share (core/storage/read_coalesce.go).
+// run at once, and further prefetches queue. Room that the cache does not need holds contiguous
+// copies of small batches from the journal's memory, which fetches share
+// (core/storage/read_coalesce.go).
 //
 // Compaction writes new segments and swaps them in with one journal entry, so a crash leaves either
 // the old or the new segments. It removes aborted records, and keeps a transaction's marker while
@@ -358,7 +360,7 @@
 // slow clients can pin it beyond its bound. Why: with a ring buffer, one stalled consumer would
 // block all producers.
 //
-// Rule A2. Writeback is oldest first, in pieces of at most 1 MiB with pauses, and continues during
+// Rule A2. Writeback is oldest first, in pieces of at most 1 MiB (see A12), and continues during
 // checkpoints. Only large appends bypass it (J13). Files sync concurrently and are deleted
 // incrementally. Bytes stay in memory until they are written back: the arena evicts everything else
 // first, and producers are paused if there are too many. Gap: a backlog that alone exceeds the
@@ -390,7 +392,8 @@
 // changes back when the rate falls by a quarter. If the device was the cause, the next attempt
 // waits for up to a minute. Gap: meanwhile, acknowledgements of large appends wait for the device,
 // and consumers that lag beyond the arena read from it. Why: allocating and filling
-// pages limits throughput long before a fast device does.
+// pages limits throughput long before a fast device does. A steady log (J13) always uses the page
+// cache, which merges its small writes.
 //
 // Rule A8. Decompressed records are streamed, and only a bounded number of operations hold a stored
 // batch. Compaction and repair write their output as they read, lookups by timestamp and dead letters

@@ -80,7 +80,7 @@ type StoreReader func(t *task.Task, from record.Offset) (batches []byte, err err
 // RepairWithStore is Repair, but takes the batches that a donor has evicted from read, unless that
 // is nil.
 func (l *Log) RepairWithStore(t *task.Task, donors []Donor, read StoreReader) error {
-	defer ioclass.Enter(t.Loop(), ioclass.Repair).Leave()
+	defer ioclass.Enter(l.directory.env.Loop, ioclass.Repair).Leave()
 	d, r := l.directory, &repair{guard: l.guard(), store: storeDonor(read)}
 	if err := r.checkStale(); err != nil {
 		return err

@@ -16,7 +16,7 @@ var ErrOtherHistory = errors.New("the logs have different records at the same of
 // either log cannot serve that batch, or if the epochs differ. Errors: ErrOtherHistory, and those of
 // the donor.
 func (l *Log) CompareBatch(t *task.Task, offset record.Offset, donor Donor) error {
-	defer ioclass.Enter(t.Loop(), ioclass.Repair).Leave()
+	defer ioclass.Enter(l.directory.env.Loop, ioclass.Repair).Leave()
 	q := repairRequest{partitionKey: partitionKey{l.TopicID, l.Partition}, from: offset, end: offset + 1}
 	own, _ := l.directory.readForRepair(t, q)
 	ours, err := record.Check(own.batches)

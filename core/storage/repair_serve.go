@@ -30,7 +30,7 @@ var errDecidesLoss = errors.New("its log has a corrupt range; see barnabas clust
 // ServeRepair responds to a request of another node's Log.Repair. It serves all durable batches,
 // committed or not, so the caller must have authorized the requester as a node of the cluster.
 func (d *Directory) ServeRepair(t *task.Task, request []byte) []byte {
-	defer ioclass.Enter(t.Loop(), ioclass.Repair).Leave()
+	defer ioclass.Enter(d.env.Loop, ioclass.Repair).Leave()
 	var m repairResponse
 	q, err := decodeRepairRequest(request)
 	if err == nil && q.wantsSpans {

@@ -91,10 +91,10 @@ func (wb *logWriteback) nextBatches(batches []batchInfo) []batchInfo {
 	return batches
 }
 
-// maxFreeWriteBuffers is the size of the write buffer pool, one per concurrent writeback. A buffer
-// that held more than maxPooledBatches batches is not pooled.
+// maxFreeWriteBuffers is the size of the write buffer pool. A buffer that held more than
+// maxPooledBatches batches is not pooled.
 const (
-	maxFreeWriteBuffers = writebackWorkers
+	maxFreeWriteBuffers = 8
 	maxPooledBatches    = 4096
 )
 

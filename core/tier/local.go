@@ -15,7 +15,7 @@ import (
 func (m *Manager) readBatches(
 	t *task.Task, l *storage.Log, from record.Offset, bytesMax int, isObsolete func() bool,
 ) (*storage.Slice, error) {
-	defer ioclass.Enter(t.Loop(), ioclass.Upload).Leave()
+	defer ioclass.Enter(m.env.Loop, ioclass.Upload).Leave()
 	for !isObsolete() {
 		slice := &storage.Slice{}
 		switch err := l.Read(slice, from, l.End(), bytesMax, true); {

@@ -10,7 +10,7 @@ import (
 const (
 	// initialBandwidth is that of a local SSD. The journal's first segments correct it.
 	initialBandwidth = 1 << 30
-	// The estimate stays in this range, from whose ends it recovers within a second or two.
+	// The estimate stays in this range, so that it recovers quickly from a stall or a run of cache hits.
 	lowestBandwidth, highestBandwidth = 1 << 20, 8 << 30
 	// lowestTarget keeps the device busy while the event loop works on a step.
 	lowestTarget = 2 * time.Millisecond
@@ -25,6 +25,7 @@ type deviceModel struct {
 	idleLatency   time.Duration // the median of idleSamples
 	idleSamples   [5]time.Duration
 	idleSampledAt task.Instant
+	lastLatency   time.Duration // of the transfer that completed last
 
 	round     round
 	sampledAt task.Instant
@@ -37,9 +38,11 @@ type round struct {
 	transferredBeside int64
 }
 
-// target returns the latency that a full window may cause. It must exceed the idle latency to keep a
-// distant or slow device busy.
-func (m *deviceModel) target() time.Duration { return max(lowestTarget, m.idleLatency*3/2) }
+// target returns the latency that a full window may cause. A distant or slow device needs almost
+// twice its idle latency to stay busy.
+func (m *deviceModel) target() time.Duration {
+	return max(lowestTarget, 2*m.idleLatency-lowestTarget/2)
+}
 
 // bytesIn returns what the device transfers in the given time.
 func (m *deviceModel) bytesIn(d time.Duration) int64 {
@@ -70,7 +73,7 @@ func (m *deviceModel) observeLoad(now task.Instant, latency, target time.Duratio
 	case measured > m.bandwidth: // rise slowly, because a volume exceeds its limit briefly after a pause
 		m.bandwidth = min(measured, m.bandwidth+m.bandwidth/4, highestBandwidth)
 	case r.latency > r.target: // without a queue, a low rate only shows that there was little to do
-		m.bandwidth = max(measured, m.bandwidth/2, lowestBandwidth)
+		m.bandwidth = max(measured, m.bandwidth/int64(1+r.busy/roundTime), lowestBandwidth)
 	}
 	*r = round{}
 }

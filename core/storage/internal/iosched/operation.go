@@ -92,7 +92,7 @@ func (o *operation) nextPieceSize(share int, isAlone bool) int {
 		size = share
 	}
 	size = max(size, min(smallCost, o.scheduler.windowSize)) &^ (env.BlockBytes - 1)
-	if left <= max(size+size/4, share) {
+	if left <= size+size/4 {
 		return left
 	}
 	return size

@@ -88,6 +88,9 @@ func (p *piece) complete(bytes int, err error) {
 	if p.lane != nil {
 		p.lane.remove(p)
 	}
+	if !o.isCached {
+		s.inFlight -= o.cost(p.size)
+	}
 	if err == nil && !o.isCached {
 		s.observe(p, bytes)
 	}

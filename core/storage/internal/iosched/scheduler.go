@@ -55,6 +55,7 @@ type Scheduler struct {
 
 	lanes       [ioclass.NumClasses]lane // the lane of Commit has all urgent pieces, and no queue
 	device      deviceModel
+	inFlight    int   // the cost of all pieces on the device, including overdue ones
 	transferred int64 // the cost of all completed pieces
 	quietFrom   task.Instant
 	drainedAt   task.Instant
@@ -115,8 +116,10 @@ func (s *Scheduler) target() time.Duration {
 }
 
 // overdueTime returns the time after which a piece leaves the window, so that retries on a bad sector
-// or a long sync do not block its class.
-func (s *Scheduler) overdueTime() time.Duration { return max(100*time.Millisecond, 8*s.device.target()) }
+// or a long sync do not block its class. A piece that merely waits in a long queue stays.
+func (s *Scheduler) overdueTime() time.Duration {
+	return max(100*time.Millisecond, 4*s.device.lastLatency)
+}
 
 // drainInterval returns how long the device may be busy before background I/O pauses until its pieces
 // have completed. Otherwise a change of the idle latency could not be told from a queue.
@@ -147,10 +150,13 @@ func (s *Scheduler) submit(o *operation) {
 	if o.kind.isWrite() {
 		l.writeBytes += o.size
 	}
+	if mutant.On(planted.IOUnscheduled) {
+		o.class = o.class.UrgentIf(true)
+	}
 	switch {
 	case o.isCached:
 		s.start(o, nil, o.size, 0)
-	case o.class.IsUrgent() || mutant.On(planted.IOUnscheduled):
+	case o.class.IsUrgent():
 		s.start(o, &s.lanes[ioclass.Commit], o.size, o.cost(o.size))
 	default:
 		l.queue.Push(o)
@@ -221,8 +227,9 @@ func (s *Scheduler) start(o *operation, l *lane, size, occupancy int) {
 	p, now := s.newPiece(), s.host.Loop.Now()
 	p.operation, p.from, p.size = o, o.started, size
 	p.lane, p.occupancy, p.startedAt, p.transferredBefore = l, occupancy, now, s.transferred
-	p.isAlone = s.occupied()+occupancy <= smallCost
 	if l != nil {
+		s.inFlight += o.cost(size)
+		p.isAlone = s.inFlight <= smallCost
 		l.inFlight, l.occupied = append(l.inFlight, p), l.occupied+occupancy
 		if o.class == ioclass.Commit {
 			s.quietFrom = now.Add(quietTime)
@@ -242,6 +249,9 @@ func (s *Scheduler) observe(p *piece, bytes int) {
 	o, now := p.operation, s.host.Loop.Now()
 	s.transferred += int64(o.cost(bytes))
 	latency, beside := now.Sub(p.startedAt), s.transferred-p.transferredBefore
+	if o.kind.isTransfer() {
+		s.device.lastLatency = latency
+	}
 	if p.isAlone && o.kind.isTransfer() {
 		s.device.observeIdle(now, latency)
 	}

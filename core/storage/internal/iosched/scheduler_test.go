@@ -29,7 +29,7 @@ func TestCommitsDoNotWaitBehindReaders(t *testing.T) {
 		{"gp3 without bursts", hardware{125 << 20, 3000, 800 * time.Microsecond, 0}, 4 * ms},
 		{"local SSD", localSSD, 3 * ms},
 		{"small volume", hardware{10 << 20, 300, 8 * ms, 100 * ms}, 50 * ms},
-		{"distant volume", hardware{125 << 20, 3000, 20 * ms, 0}, 50 * ms},
+		{"distant volume", hardware{125 << 20, 3000, 20 * ms, 0}, 60 * ms},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := newLoadTest(c.hardware)
@@ -57,7 +57,7 @@ func TestTheWindowFollowsTheDevice(t *testing.T) {
 		{withCredits, 1, 4 * ms},
 		{gp3, 1, 4 * ms},
 		{withCredits, 1, 4 * ms},
-		{hardware{125 << 20, 3000, 20 * ms, 0}, 6, 50 * ms},
+		{hardware{125 << 20, 3000, 20 * ms, 0}, 6, 60 * ms},
 		{gp3, 6, 4 * ms},
 	} {
 		r.device.hardware = phase.hardware
@@ -121,4 +121,22 @@ func TestAHungReadDoesNotBlockItsClass(t *testing.T) {
 	})
 	r.saturate(ioclass.Consumer, 4, 1<<20)
 	checkReaders(t, r.run(2), gp3.bandwidth, 0)
+}
+
+func TestTheEstimateRecoversFromExtremes(t *testing.T) {
+	for _, c := range []struct{ bandwidth, seconds, estimate int64 }{
+		{lowestBandwidth / 2, 120, lowestBandwidth}, {2 * highestBandwidth, 1, highestBandwidth},
+	} {
+		r := newLoadTest(hardware{c.bandwidth, 1e6, time.Microsecond, 0})
+		defer r.loop.Kill()
+		r.commit(4096, 50*ms)
+		r.saturate(ioclass.Consumer, 4, 1<<20)
+		r.run(c.seconds)
+		if got := r.scheduler.Counts().BytesPerSecond; got != c.estimate {
+			t.Errorf("estimate for %d bytes/s: got %d, want %d", c.bandwidth, got, c.estimate)
+		}
+		r.device.hardware = gp3
+		r.run(90)
+		checkReaders(t, r.run(3), gp3.bandwidth, 4*ms)
+	}
 }
