@@ -39,23 +39,34 @@ var javaOptions = strings.Fields(`-server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -
 // always in plaintext. The short delays free the space of a deleted topic before the next load.
 const commonConfig = `process.roles=broker,controller
 node.id=%[1]d
-log.dirs=%[2]s/data-%[1]d
-listeners=PLAINTEXT://%[3]s,SSL://%[4]s,CONTROLLER://%[5]s
-listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT
-inter.broker.listener.name=PLAINTEXT
+log.dirs=%[3]s
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT,PEER:PLAINTEXT
 controller.listener.names=CONTROLLER
-controller.quorum.voters=%[6]s
+controller.quorum.voters=%[4]s
 ssl.keystore.type=PEM
 ssl.keystore.location=%[2]s/keystore.pem
 group.initial.rebalance.delay.ms=0
 offsets.topic.num.partitions=2
-offsets.topic.replication.factor=%[7]d
+offsets.topic.replication.factor=%[5]d
 transaction.state.log.num.partitions=2
-transaction.state.log.replication.factor=%[7]d
-transaction.state.log.min.isr=%[8]d
-min.insync.replicas=%[8]d
+transaction.state.log.replication.factor=%[5]d
+transaction.state.log.min.isr=%[6]d
+min.insync.replicas=%[6]d
 log.segment.delete.delay.ms=100
 log.initial.task.delay.ms=100
+`
+
+// diskConfig has the listeners of a broker on the machine's disk.
+const diskConfig = `listeners=PLAINTEXT://%s,SSL://%s,CONTROLLER://%s
+inter.broker.listener.name=PLAINTEXT
+`
+
+// volumeConfig has a listener for replication in place of TLS, so that only the brokers connect
+// through links. Compaction starts as soon as a load enables it.
+const volumeConfig = `listeners=PLAINTEXT://%[1]s,PEER://%[2]s,CONTROLLER://%[3]s
+advertised.listeners=PLAINTEXT://%[1]s,PEER://%[4]s,CONTROLLER://%[5]s
+inter.broker.listener.name=PEER
+log.cleaner.backoff.ms=200
 `
 
 // kafkaConfig keeps brokers from being fenced while the JIT compilers saturate the machine.
@@ -71,6 +82,7 @@ type cluster struct {
 	*options
 	system                   system
 	root                     string
+	dataDirs                 []string
 	brokers                  int
 	ctx                      context.Context // ends when a broker exits or logs an alarming line
 	cancel                   context.CancelCauseFunc
@@ -79,7 +91,8 @@ type cluster struct {
 	metricsAddresses         []string // Barnabas only
 	tls                      *tls.Config
 	admin                    *kadm.Client
-	topics                   int // number of topic names used
+	adminClient              *kgo.Client // the client of admin
+	topics                   int         // number of topic names used
 	isPrimed                 bool
 	waiting                  *cluster // the idle Kafka beside this cluster, if any
 }
@@ -96,13 +109,11 @@ func startCluster(ctx context.Context, o *options, s system, brokers int) (*clus
 	if s.mode != kafka {
 		c.metricsAddresses = addresses[3*brokers:]
 	}
-	var voters []string
-	for i := range brokers {
-		voters = append(voters, fmt.Sprintf("%d@%s", i+1, addresses[3*i+2]))
+	configs, err := c.configure(addresses)
+	if err != nil {
+		return c, err
 	}
-	for i := range brokers {
-		own := addresses[3*i:]
-		config := fmt.Sprintf(commonConfig, i+1, c.root, own[0], own[1], own[2], strings.Join(voters, ","), brokers, min(brokers, 2))
+	for i, config := range configs {
 		if err := c.startBroker(i+1, config); err != nil {
 			return c, err
 		}
@@ -111,7 +122,7 @@ func startCluster(ctx context.Context, o *options, s system, brokers int) (*clus
 	if err != nil {
 		return c, err
 	}
-	c.admin = kadm.NewClient(client)
+	c.admin, c.adminClient = kadm.NewClient(client), client
 	c.admin.SetTimeoutMillis(int32(setupTimeout.Milliseconds()))
 	ctx, cancel := context.WithTimeout(c.ctx, setupTimeout)
 	defer cancel()
@@ -123,6 +134,30 @@ func startCluster(ctx context.Context, o *options, s system, brokers int) (*clus
 		return c, fmt.Errorf("start: %w", err)
 	}
 	return c, nil
+}
+
+// configure chooses the data directories, starts the links, and returns each broker's config.
+func (c *cluster) configure(addresses []string) (configs []string, err error) {
+	var voters []string
+	for i := range c.brokers {
+		own := addresses[3*i:]
+		peer, errPeer := c.peerAddress(own[1])
+		controller, errController := c.peerAddress(own[2])
+		if err := errors.Join(errPeer, errController); err != nil {
+			return nil, err
+		}
+		dir, config := filepath.Join(c.root, fmt.Sprint("data-", i+1)), fmt.Sprintf(diskConfig, own[0], own[1], own[2])
+		if len(c.volumes) > 0 {
+			dir = filepath.Join(c.volumes[i].Dir, c.system.mode)
+			config = fmt.Sprintf(volumeConfig, own[0], own[1], own[2], peer, controller)
+		}
+		c.dataDirs, configs = append(c.dataDirs, dir), append(configs, config)
+		voters = append(voters, fmt.Sprintf("%d@%s", i+1, controller))
+	}
+	for i, dir := range c.dataDirs {
+		configs[i] += fmt.Sprintf(commonConfig, i+1, c.root, dir, strings.Join(voters, ","), c.brokers, min(c.brokers, 2))
+	}
+	return configs, nil
 }
 
 func (c *cluster) startBroker(id int, config string) error {
@@ -168,10 +203,12 @@ func (c *cluster) kill() {
 	if c.admin != nil {
 		c.admin.Close()
 	}
-	if err := os.RemoveAll(c.root); err != nil {
-		log.Print(err)
+	for _, dir := range append(c.dataDirs, c.root) {
+		if err := os.RemoveAll(dir); err != nil {
+			log.Print(err)
+		}
 	}
-	syncDisk(c.dir)
+	c.syncDevices()
 }
 
 // writeKeystore creates a self-signed certificate for the brokers, and sets c.tls to trust it.

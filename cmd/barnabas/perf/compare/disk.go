@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"log"
 	"os"
 	"path/filepath"
@@ -17,7 +18,16 @@ import (
 // reservedGB is the space that a run leaves free.
 const reservedGB = 2
 
-// syncDisk writes back the file system of dir, so that a load does not pay for earlier writes.
+// syncDevices writes back the brokers' file systems, so that a load does not pay for earlier writes.
+func (c *cluster) syncDevices() {
+	if len(c.volumes) == 0 {
+		syncDisk(c.dir)
+	}
+	for _, v := range c.volumes {
+		syncDisk(v.Dir)
+	}
+}
+
 func syncDisk(dir string) {
 	if f, err := os.Open(dir); err == nil {
 		_ = unix.Syncfs(int(f.Fd())) // a failing disk also fails the next load
@@ -60,14 +70,19 @@ func freeGB(dir string) float64 {
 }
 
 // topicFiles returns the matching paths in the brokers' data directories.
-func (c *cluster) topicFiles(pattern string) []string {
-	paths, _ := filepath.Glob(filepath.Join(c.root, "data-*", pattern)) // the pattern is valid
+func (c *cluster) topicFiles(pattern string) (paths []string) {
+	for _, dir := range c.dataDirs {
+		names, _ := fs.Glob(os.DirFS(dir), pattern) // the pattern is valid
+		for _, name := range names {
+			paths = append(paths, filepath.Join(dir, name))
+		}
+	}
 	return paths
 }
 
 // evict drops a topic's segments from the page cache.
 func (c *cluster) evict(topic string) error {
-	syncDisk(c.dir)
+	c.syncDevices()
 	segments := c.topicFiles(topic + "-*/*.log")
 	for _, path := range segments {
 		f, err := os.Open(path)

@@ -34,6 +34,9 @@ type load struct {
 	encrypted   bool
 	partitions  int
 
+	onVolume      bool // each broker has an emulated cloud volume, and shares both cores with the clients
+	onFirstBroker bool // the topic has no other replicas
+
 	clients   int     // producers; for the raw generator, per broker
 	groups    int     // sets of consumers that follow the producers
 	rate      float64 // MB/s of the raw generator, or records/s; 0 is unlimited
@@ -66,7 +69,10 @@ var (
 )
 
 // loads run in this order.
-var loads = []load{
+var loads = slices.Concat(diskLoads, volumeLoads)
+
+// diskLoads run on the disk of the given directory.
+var diskLoads = []load{
 	{
 		row: row{"latency", "10,000 records/s, 100 partitions", deliveryP99}, run: (*trial).keyed, mainMode: fsync,
 		partitions: 100, clients: 4, groups: 1, rate: 10_000, linger: time.Millisecond, unprimed: true,
@@ -150,7 +156,7 @@ var loads = []load{
 	},
 }
 
-func (l load) isPinned() bool { return !l.isCluster && !l.sharesCores }
+func (l load) isPinned() bool { return !l.isCluster && !l.sharesCores && !l.onVolume }
 
 func (l load) rows() []row {
 	rows := []row{l.row}
@@ -175,7 +181,17 @@ func namedRows(yield func(load, row) bool) {
 	}
 }
 
+// volumeSet selects the loads on volumes, and starts the IDs of their rows.
+const volumeSet = "volume"
+
 func (l load) isSelectedBy(name string) bool {
+	if l.onVolume {
+		subset := volumeSet + "-single"
+		if l.isCluster {
+			subset = volumeSet + "-cluster"
+		}
+		return name == volumeSet || name == subset || l.hasRow(name)
+	}
 	return name == "all" || name == "published" && !l.isExtra || l.hasRow(name)
 }
 

@@ -110,14 +110,18 @@ func mapMemory(size int) ([]byte, error) {
 	return p, nil
 }
 
-// describeMachine names the hardware and the versions. It fails if a binary does not run.
-func (o *options) describeMachine(ctx context.Context) (string, error) {
+func describeHardware() string {
 	_, model, _ := strings.Cut(readText("/proc/cpuinfo"), "model name\t: ")
 	model, _, _ = strings.Cut(model, "\n")
-	text := fmt.Sprintf("Machine: %d cores (%s), %.0f GiB of memory, Linux %s, TCP %s.\n",
+	return fmt.Sprintf("Machine: %d cores (%s), %.0f GiB of memory, Linux %s, TCP %s.\n",
 		runtime.NumCPU(), cmp.Or(model, runtime.GOARCH), sumFields("/proc/meminfo", "MemTotal:")/(1<<20),
 		regexp.MustCompile(`^\d+\.\d+`).FindString(readText("/proc/sys/kernel/osrelease")),
 		readText("/proc/sys/net/ipv4/tcp_congestion_control"))
+}
+
+// describeMachine names the hardware and the versions. It fails if a binary does not run.
+func (o *options) describeMachine(ctx context.Context) (string, error) {
+	text := describeHardware()
 	if rates, err := measureDevice(filepath.Join(o.dir, "device"), int(16*o.duration.Seconds())); err == nil {
 		text += fmt.Sprintf("The device writes %s MB/s and reads %s MB/s.\n", formatNumber(rates[0]), formatNumber(rates[1]))
 	} else {

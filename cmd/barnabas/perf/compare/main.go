@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
+
+	"barnabas/cmd/barnabas/perf/internal/volume"
 )
 
 const usage = `usage: run [flags] DIR [ROUNDS [LOAD,...]]
@@ -22,7 +24,9 @@ const usage = `usage: run [flags] DIR [ROUNDS [LOAD,...]]
 
 The brokers use a temporary directory in DIR, on the disk to measure. The machine should be idle.
 The default is three rounds of "published", the loads of docs/PERFORMANCE.md, which describes the
-method. "all" adds the loads that are marked with *.
+method. "all" adds the loads that are marked with *. "volume" selects the loads on emulated
+cloud volumes instead, which need root, gcc and libfuse3-dev; "volume-single" and "volume-cluster"
+select those of one and of three brokers.
 
 Each result is appended to the file of --rows at once, and replaces those of earlier runs for the
 same row and system. A load that fails or is skipped makes the exit code 1, and the run continues.
@@ -38,7 +42,8 @@ type options struct {
 	bounds                     []bound
 	duration, maxWarmup, limit time.Duration
 	timeout                    time.Duration
-	cores                      []int // one for the clients and one for the brokers
+	cores                      []int            // one for the clients and one for the brokers
+	volumes                    []*volume.Volume // one for each broker, once the loads on volumes have begun
 }
 
 func main() {
@@ -49,8 +54,8 @@ func main() {
 	pflag.StringArrayVar(&chosen.also, "also", nil, "also measure the main loads on an earlier binary, given as `NAME=BINARY`")
 	pflag.StringSliceVar(&chosen.only, "systems", nil, "measure only these of Kafka, fsync and replicated, each in every load")
 	pflag.StringVar(&o.rowsFile, "rows", "", "`file` to append the results to; the tables cover all of it (default DIR-TIME.jsonl)")
-	pflag.DurationVar(&o.duration, "duration", defaultWindow, "measurement window; fixed amounts of data scale with it")
-	pflag.DurationVar(&o.maxWarmup, "max-warmup", 5*time.Minute, "cap on the warm-up of three Kafka brokers; one gets 40% of it")
+	pflag.DurationVar(&o.duration, "duration", defaultWindow, "measurement window, times 2.5 on a volume; fixed amounts of data scale with it")
+	pflag.DurationVar(&o.maxWarmup, "max-warmup", 5*time.Minute, "cap on the warm-up of three Kafka brokers; one gets 40% of it, and volumes a third of either")
 	pflag.DurationVar(&o.limit, "limit", 24*time.Hour, "shorten the warm-up and skip the last loads to end within this time")
 	pflag.DurationVar(&o.timeout, "timeout", 40*time.Second, "a load fails after this time, plus five windows for each of its rows")
 	page := pflag.String("page", "", "write the tables into this Markdown `file`, and the chart beside it")

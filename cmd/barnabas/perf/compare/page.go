@@ -30,7 +30,7 @@ func writePage(path string, results []result) error {
 	if !ok {
 		return fmt.Errorf("%s lacks the lines %q and %q", path, pageBegin, pageEnd)
 	}
-	if err := os.WriteFile(filepath.Join(filepath.Dir(path), chartFile), []byte(drawChart(results)), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(filepath.Dir(path), chartFile), []byte(drawChart(filter(results, result.isOnDisk))), 0o644); err != nil {
 		return err
 	}
 	generated := fmt.Sprintf("\n![The column Lead of the first table as a chart](%s)\n\n%s\n", chartFile, formatComparison(results))

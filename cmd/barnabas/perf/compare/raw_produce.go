@@ -87,6 +87,11 @@ func (r *rawClients) initProducers(ctx context.Context) error {
 // produceAll sends up to the given number of bytes, and waits for their acknowledgement.
 func (r *rawClients) produceAll(ctx context.Context, size int64) error {
 	r.unsent.Store(size)
+	return r.produceUnsent(ctx)
+}
+
+// produceUnsent is produceAll for r.unsent, which the caller may set to 0 to stop the producers.
+func (r *rawClients) produceUnsent(ctx context.Context) error {
 	batch := r.shape.newBatch()
 	return r.concurrently(ctx, len(r.producerIDs), func(i int) error {
 		a := r.leaders[i%len(r.leaders)]

@@ -22,6 +22,7 @@ const (
 	cpuPerGB        metric = "CPU s/GB"
 	cpuPerOperation metric = "CPU µs each"
 	memory          metric = "memory MB"
+	ackP50          metric = "acknowledgement p50 ms"
 	ackP99          metric = "acknowledgement p99 ms"
 	deliveryP50     metric = "p50 ms"
 	deliveryP99     metric = "p99 ms"
@@ -36,13 +37,20 @@ const (
 	readPerByte    metric = "device bytes read per byte"
 	writtenPerByte metric = "device bytes written per byte"
 
+	deviceIOPS          metric = "IOPS"
+	backgroundMegabytes metric = "backlog MB/s"
+	readersPercent      metric = "percent of the remaining bandwidth"
+	emulatorCores       metric = "emulator cores"
+
 	otherCores     metric = "cores of other processes"
 	otherMegabytes metric = "disk MB/s of other processes"
 	kernelCores    metric = "cores of kernel threads"
 	stealPercent   metric = "steal percent"
 )
 
-func (m metric) isHigherBetter() bool { return m == megabytes || m == operations }
+func (m metric) isHigherBetter() bool {
+	return m == megabytes || m == operations || m == backgroundMegabytes || m == readersPercent
+}
 
 type values map[metric]float64
 
@@ -66,7 +74,11 @@ func find(results []result, id, system string) []result {
 
 func (r result) String() string {
 	text := fmt.Sprintf("%s, %s: %s", r.Row, r.System, r.Error)
-	for _, m := range []metric{megabytes, operations, cpuPerGB, deliveryP99, memory, readPerByte, jitPercent} {
+	shown := []metric{megabytes, operations, cpuPerGB, deliveryP99, memory, readPerByte, jitPercent}
+	if r.isOnVolume() {
+		shown = []metric{megabytes, ackP50, ackP99, backgroundMegabytes, readersPercent, writtenPerByte, deviceIOPS, jitPercent}
+	}
+	for _, m := range shown {
 		if r.Values[m] > 0 {
 			text += fmt.Sprintf("%s %s; ", formatNumber(r.Values[m]), m)
 		}

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,17 +18,14 @@ import (
 	"barnabas/cmd/barnabas/perf/internal/scratch"
 )
 
-const (
-	// singleBrokerPercent is the most of --limit that one broker's loads take if a cluster's follow.
-	singleBrokerPercent = 66
-	// trialWindows estimates the time of a load with its setup, in measurement windows.
-	trialWindows = 2
-)
+// trialWindows estimates the time of a load with its setup, in measurement windows.
+const trialWindows = 2
 
-// run measures the loads of one broker, and then those of a cluster.
+// run measures the phases in turn.
 func (o *options) run() (err error) {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // a closed output must not prevent the cleanup
 	debug.SetGCPercent(400)
 	start := time.Now()
 	if o.cores, err = chooseCores(); err != nil {
@@ -39,26 +37,68 @@ func (o *options) run() (err error) {
 		return err
 	}
 	defer remove()
-	machine, err := o.describeMachine(ctx)
-	if err == nil {
-		err = appendResult(o.rowsFile, result{Machine: machine})
+	defer func() { err = errors.Join(err, o.closeVolumes()) }()
+	if err := o.recordSetup(ctx); err != nil {
+		return err
 	}
+	for _, p := range o.phases(start) {
+		if p.onVolume {
+			if errVolumes := p.prepareVolumes(ctx); errVolumes != nil {
+				return errors.Join(err, cmp.Or(context.Cause(ctx), errVolumes))
+			}
+		}
+		err = errors.Join(err, p.measure(ctx))
+	}
+	return err
+}
+
+// recordSetup records the descriptions of only those tables that the run changes.
+func (o *options) recordSetup(ctx context.Context) error {
+	onVolume := len(filter(o.loads, func(l load) bool { return l.onVolume }))
+	if onVolume > 0 {
+		if err := o.noteVolumeSystems(ctx); err != nil {
+			return err
+		}
+	}
+	if onVolume == len(o.loads) {
+		return nil
+	}
+	machine, err := o.describeMachine(ctx)
 	if err != nil {
 		return err
 	}
-	single := &phase{options: o, brokers: 1, selected: filter(o.loads, func(l load) bool { return !l.isCluster })}
-	three := &phase{options: o, brokers: 3, selected: filter(o.loads, func(l load) bool { return l.isCluster })}
-	single.deadline, three.deadline = start.Add(o.limit), start.Add(o.limit)
-	if len(three.selected) > 0 {
-		single.deadline = start.Add(o.limit / 100 * singleBrokerPercent)
-	}
-	return errors.Join(single.measure(ctx), three.measure(ctx))
+	return appendResult(o.rowsFile, result{Machine: machine})
 }
 
-// phase is the part of a run with one number of brokers.
+// phases divides the loads and --limit. Volumes stay mounted until the run ends, so the phases are
+// ordered by their number of volumes.
+func (o *options) phases(start time.Time) (phases []*phase) {
+	total := 0
+	for _, p := range []*phase{
+		{brokers: 1, weight: 2},
+		{brokers: 3, weight: 1},
+		{brokers: 1, weight: 1, onVolume: true},
+		{brokers: 3, weight: 1, onVolume: true},
+	} {
+		p.options = o
+		p.selected = filter(o.loads, func(l load) bool { return l.isCluster == (p.brokers > 1) && l.onVolume == p.onVolume })
+		if len(p.selected) > 0 {
+			phases, total = append(phases, p), total+p.weight
+		}
+	}
+	for _, p := range phases {
+		p.deadline = start.Add(o.limit / time.Duration(total) * time.Duration(p.weight))
+		start = p.deadline
+	}
+	return phases
+}
+
+// phase is the part of a run with one number of brokers and one kind of device.
 type phase struct {
 	*options
 	brokers  int
+	onVolume bool
+	weight   int // its share of --limit; it also gets the time that earlier phases leave
 	selected []load
 	deadline time.Time
 	kafka    *cluster // keeps running between rounds, to stay warm
@@ -78,8 +118,6 @@ func (p *phase) measure(ctx context.Context) error {
 			}
 		}
 	}
-	p.kafka.kill()
-	p.kafka = nil
 	for round := 2; round <= p.rounds; round++ {
 		for _, s := range p.systems {
 			if s.onlyMain && ctx.Err() == nil {
@@ -121,7 +159,7 @@ func (p *phase) measureSystem(ctx context.Context, s system, round int) {
 			p.failures = append(p.failures, appendResult(p.rowsFile, r))
 		}
 	}
-	if s.mode == kafka {
+	if s.mode == kafka && round < p.rounds {
 		p.kafka = c
 	} else {
 		c.kill()
@@ -144,6 +182,9 @@ func (p *phase) start(ctx context.Context, s system, round int) (*cluster, error
 		if p.brokers == 1 {
 			most = most * 2 / 5
 		}
+		if p.onVolume { // these loads run less of Kafka's code
+			most /= 3
+		}
 		c.warmUp(p.selected, min(most, max(left/5, left-time.Duration(trials*trialWindows)*p.duration)))
 	}
 	return c, nil
@@ -151,13 +192,13 @@ func (p *phase) start(ctx context.Context, s system, round int) (*cluster, error
 
 // measureLoad runs a load. If Kafka was compiling, that counts as warm-up, and the load runs once more.
 func (p *phase) measureLoad(c *cluster, l load) ([]result, error) {
-	if c.system.mode != kafka && !c.isPrimed && !l.unprimed && !l.isCluster {
+	if c.system.mode != kafka && !c.isPrimed && !l.unprimed && !l.isCluster && !l.onVolume {
 		c.isPrimed = true
 		if _, err := c.rehearse(primingLoad, p.duration); err != nil {
 			return nil, err
 		}
 	}
-	if l.rate > 0 {
+	if l.rate > 0 && !l.onVolume {
 		if err := awaitQuietDevice(c.ctx, c.dir); err != nil {
 			return nil, err
 		}

@@ -30,7 +30,7 @@ func (s system) runs(l load) bool {
 	if s.onlyMain {
 		return l.mainMode == s.mode
 	}
-	return s.mode != replicated || l.alsoReplicated || s.isRequested
+	return s.mode != replicated || l.alsoReplicated || l.onVolume || s.isRequested
 }
 
 // systemFlags are the flags that select systems.

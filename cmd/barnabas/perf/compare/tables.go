@@ -10,11 +10,13 @@ import (
 
 // formatComparison returns the description of the machine, and the tables against Kafka.
 func formatComparison(results []result) (text string) {
-	for _, r := range results {
+	onDisk := filter(results, result.isOnDisk)
+	for _, r := range onDisk {
 		text += r.Machine
 	}
-	text += formatTable("Both brokers with their defaults", results, fsync, kafka)
-	text += formatTable("With `durability=replicated`", results, replicated, kafka)
+	text += formatTable("Both brokers with their defaults", onDisk, fsync, kafka)
+	text += formatTable("With `durability=replicated`", onDisk, replicated, kafka)
+	text += formatVolume(results, fsync, replicated, kafka)
 	if strings.Contains(text, "†") {
 		text += "\n† Other processes or the host disturbed at least one round.\n"
 	}
@@ -32,9 +34,14 @@ func formatChanges(results []result) (text string) {
 	for _, other := range earlier {
 		mode, _, _ := strings.Cut(other, " ")
 		measured := filter(results, func(r result) bool { return len(find(results, r.Row, other)) > 0 })
-		text += formatTable("Against "+other, measured, mode, other) + "\n"
-		for _, r := range namedRows {
-			for _, m := range slices.Compact([]metric{r.metric, deliveryP99, r.costMetric(), memory, readPerByte, writtenPerByte}) {
+		text += formatTable("Against "+other, filter(measured, result.isOnDisk), mode, other)
+		text += formatVolume(measured, mode, other) + "\n"
+		for l, r := range namedRows {
+			metrics := slices.Compact([]metric{r.metric, deliveryP99, r.costMetric(), memory, readPerByte, writtenPerByte})
+			if l.onVolume {
+				metrics = append(r.volumeMetrics(), memory)
+			}
+			for _, m := range metrics {
 				after, before := spreadOf(find(results, r.id, mode), m), spreadOf(find(results, r.id, other), m)
 				if verdict := compareSpreads(after, before, m); verdict == "better" || verdict == "worse" {
 					text += fmt.Sprintf("- %s: %s: %v %s, was %v\n", verdict, r.id, after, m, before)

@@ -14,16 +14,18 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // trial is one execution of a load on a topic of its own.
 type trial struct {
 	*cluster
 	load
-	topic    string
-	duration time.Duration // of the measurement window
-	fail     context.CancelCauseFunc
-	results  []result
+	topic      string
+	duration   time.Duration // of the measurement window
+	fail       context.CancelCauseFunc
+	results    []result
+	background *trial // competes with this trial for a volume, if set
 
 	bytes               *atomic.Int64 // acknowledged, or read by a pass
 	completed, consumed atomic.Int64  // operations; batches or records that following consumers got
@@ -38,16 +40,20 @@ func (c *cluster) newTrial(l load, duration time.Duration) *trial {
 // execute runs the load with no earlier writes pending. With an error, it returns the results so far.
 func (t *trial) execute() ([]result, error) {
 	defer t.deleteTopic()
-	ctx, cancel := context.WithTimeout(t.ctx, t.timeout+time.Duration(5*len(t.rows()))*t.duration)
+	window := t.duration
+	if t.onVolume {
+		window = volumeWindow(t.duration)
+	}
+	ctx, cancel := context.WithTimeout(t.ctx, t.timeout+time.Duration(5*len(t.rows()))*window)
 	defer cancel()
 	ctx, t.fail = context.WithCancelCause(ctx)
-	if need, free := reservedGB+float64(2*int64(t.brokers)*t.fixedBytes())/1e9, freeGB(t.dir); free < need {
+	if need, free := reservedGB+float64(2*int64(t.brokers)*t.fixedBytes())/1e9, freeGB(t.dir); free < need && !t.onVolume {
 		return nil, fmt.Errorf("free disk space: got %.1f GB, want %.1f", free, need)
 	}
 	if err := t.createTopic(ctx); err != nil {
 		return nil, fmt.Errorf("create topic: %w", err)
 	}
-	syncDisk(t.dir)
+	t.syncDevices()
 	if t.isPinned() {
 		t.pin(t.cores[:1], t.cores[1:])
 		defer t.pin(t.cores, t.cores)
@@ -65,10 +71,25 @@ func (t *trial) fixedBytes() int64 {
 
 // createTopic creates the topic, and waits until all replicas are in sync and hold a record.
 func (t *trial) createTopic(ctx context.Context) error {
-	if _, err := t.admin.CreateTopic(ctx, int32(t.partitions), int16(t.brokers), nil, t.topic); err != nil {
+	replicas := t.brokers
+	topic := kmsg.CreateTopicsRequestTopic{Topic: t.topic, NumPartitions: int32(t.partitions), ReplicationFactor: int16(replicas)}
+	if t.onFirstBroker {
+		replicas, topic.NumPartitions, topic.ReplicationFactor = 1, -1, -1
+		topic.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "min.insync.replicas", Value: new("1")}}
+		for _, p := range t.partitionIDs() {
+			assigned := kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: p, Replicas: []int32{1}}
+			topic.ReplicaAssignment = append(topic.ReplicaAssignment, assigned)
+		}
+	}
+	request := kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}, TimeoutMillis: int32(setupTimeout.Milliseconds())}
+	response, err := request.RequestWith(ctx, t.adminClient)
+	if err != nil {
 		return err
 	}
-	if err := poll(ctx, 20*time.Millisecond, func() bool { return t.isInSync(ctx) }); err != nil {
+	if err := kerr.ErrorForCode(response.Topics[0].ErrorCode); err != nil {
+		return err
+	}
+	if err := poll(ctx, 20*time.Millisecond, func() bool { return t.isInSync(ctx, replicas) }); err != nil {
 		return err
 	}
 	client, err := t.newClient(ctx, kgo.UnknownTopicRetries(-1)) // a broker's metadata may be behind
@@ -82,11 +103,18 @@ func (t *trial) createTopic(ctx context.Context) error {
 	return client.ProduceSync(ctx, records...).FirstErr()
 }
 
-func (t *trial) isInSync(ctx context.Context) bool {
+func (t *trial) partitionIDs() (ids []int32) {
+	for p := range int32(t.partitions) {
+		ids = append(ids, p)
+	}
+	return ids
+}
+
+func (t *trial) isInSync(ctx context.Context, replicas int) bool {
 	topics, err := t.admin.ListTopics(ctx, t.topic)
 	ready := 0
 	for _, p := range topics[t.topic].Partitions {
-		if p.Leader >= 0 && len(p.ISR) == t.brokers {
+		if p.Leader >= 0 && len(p.ISR) == replicas {
 			ready++
 		}
 	}

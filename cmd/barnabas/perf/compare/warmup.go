@@ -37,7 +37,7 @@ func (c *cluster) warmUp(loads []load, limit time.Duration) {
 			duration /= 8
 		case l.metric == operations: // these loads take the most code, and run it least often
 			duration *= 3
-		case l.megabytes >= 1000:
+		case l.megabytes >= 1000 || l.onVolume && l.rate == 0:
 			duration /= 4
 		}
 		results, err := c.rehearse(l, duration)

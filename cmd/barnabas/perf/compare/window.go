@@ -18,6 +18,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"golang.org/x/sys/unix"
 
+	"barnabas/cmd/barnabas/perf/internal/volume"
 	"barnabas/fuzz/harness"
 )
 
@@ -61,6 +62,8 @@ type counters struct {
 	cpu, client      float64 // seconds
 	read, written    float64 // bytes of the block device
 	bytes, completed float64
+	background       float64 // bytes
+	volumes          volume.Counters
 }
 
 func (t *trial) readCounters() counters {
@@ -71,7 +74,38 @@ func (t *trial) readCounters() counters {
 		u := p.Usage()
 		c.cpu, c.read, c.written = c.cpu+u.CPU.Seconds(), c.read+float64(u.Read), c.written+float64(u.Written)
 	}
+	for _, v := range t.volumes {
+		own := v.Counters()
+		c.volumes.Operations += own.Operations
+		c.volumes.BytesRead += own.BytesRead
+		c.volumes.BytesWritten += own.BytesWritten
+		c.volumes.CPUSeconds += own.CPUSeconds
+	}
+	if t.background != nil {
+		c.background = float64(t.background.bytes.Load())
+	}
 	return c
+}
+
+// volumeValues returns the results on volumes between two readings. Device counts are per volume.
+func (t *trial) volumeValues(a, b counters) values {
+	elapsed, size, brokers := (b.at - a.at).Seconds(), b.bytes-a.bytes, float64(t.brokers)
+	written := b.volumes.BytesWritten - a.volumes.BytesWritten
+	v := values{
+		readPerByte:    (b.volumes.BytesRead - a.volumes.BytesRead) / brokers / size,
+		writtenPerByte: written / brokers / size,
+		deviceIOPS:     (b.volumes.Operations - a.volumes.Operations) / brokers / elapsed,
+		emulatorCores:  (b.volumes.CPUSeconds - a.volumes.CPUSeconds) / elapsed,
+	}
+	if t.background != nil {
+		processed, remaining := b.background-a.background, volume.BytesPerSecond*elapsed-written
+		v[backgroundMegabytes] = processed / 1e6 / elapsed
+		hasReaders := len(t.background.passes) > 0
+		if hasReaders && remaining > 0 {
+			v[readersPercent] = 100 * processed / remaining
+		}
+	}
+	return v
 }
 
 // window measures a call of work, and adds the result for the row. The costs exclude JIT
@@ -86,6 +120,7 @@ func (t *trial) window(ctx context.Context, r row, work func() error) error {
 	peakBytes, err := t.watchMemory(work)
 	b := t.readCounters()
 	v := values{memory: peakBytes / 1e6}
+	t.ack.report(v, ackP50, 50)
 	t.ack.report(v, ackP99, 99)
 	t.delivery.report(v, deliveryP50, 50)
 	t.delivery.report(v, deliveryP99, 99)
@@ -109,6 +144,11 @@ func (t *trial) window(ctx context.Context, r row, work func() error) error {
 		v[readPerByte], v[writtenPerByte] = (b.read-a.read)/size, (b.written-a.written)/size
 	} else {
 		v[operations], v[cpuPerOperation] = completed/elapsed, (cpu-jit)*1e6/completed
+	}
+	if t.onVolume {
+		maps.Copy(v, t.volumeValues(a, b))
+		// A broker that waits for its volume is mostly idle, so the share is of at least one core.
+		v[jitPercent] = 100 * jit / max(cpu, elapsed)
 	}
 	t.results = append(t.results, result{Row: r.id, System: t.system.name(), Values: v})
 	return nil
