@@ -265,13 +265,13 @@ migration:
 kafka-messages:
     cmd/barnabas/compat/kafka/messages
 
-# Benchmark Barnabas against Apache Kafka on an idle disk (DIR). WHAT lists loads (needs Java; FLAGS: --help).
+# Benchmark Barnabas against Apache Kafka on an idle disk (DIR). WHAT lists loads, such as volume (needs Java; FLAGS: --help).
 compare DIR='compare-data' ROUNDS='3' WHAT='published' *FLAGS='':
     cmd/barnabas/perf/compare/run {{quote(DIR)}} {{quote(ROUNDS)}} {{quote(WHAT)}} {{FLAGS}}
 
 # Measure the loads WHAT within 18 minutes, and write the tables and the chart of docs/PERFORMANCE.md (idle machine; needs Java).
 compare-publish WHAT='published' *FLAGS='':
-    cmd/barnabas/perf/compare/run compare-data 3 {{quote(WHAT)}} --limit 18m --rows docs/performance.jsonl --page docs/PERFORMANCE.md {{FLAGS}}
+    cmd/barnabas/perf/compare/run compare-data {{ if WHAT =~ '^(volume[^,]*,?)+$' { '1' } else { '3' } }} {{quote(WHAT)}} --limit 18m --rows docs/performance.jsonl --page docs/PERFORMANCE.md {{FLAGS}}
 
 # Benchmark the working tree against an earlier binary (BEFORE), in a short form of the loads WHAT (FLAGS: --help).
 compare-change BEFORE WHAT='published' ROUNDS='3' *FLAGS='':

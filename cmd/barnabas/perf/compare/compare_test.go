@@ -67,6 +67,8 @@ func TestSelection(t *testing.T) {
 		{systemFlags{also: []string{"0.6=old"}, only: []string{fsync}}, "first,tls", "fsync: first tls\nfsync 0.6: first\n"},
 		{systemFlags{also: []string{"old"}}, "all", `--also "old": want NAME=BINARY`},
 		{systemFlags{only: []string{"other"}}, "all", `unknown system "other"`},
+		{systemFlags{}, "volume-readers", "Kafka: volume-1m\nfsync: volume-1m\nreplicated: volume-1m\n"},
+		{systemFlags{only: []string{kafka}}, "volume-cluster", "Kafka: volume-cluster-16k volume-cluster-10 volume-catch-up\n"},
 		{systemFlags{}, "keyed,", `unknown load ""`},
 	} {
 		o := options{duration: time.Second}

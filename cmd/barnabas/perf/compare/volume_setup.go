@@ -23,7 +23,7 @@ const volumeNotePrefix = "volume/"
 // prepareVolumes mounts a volume for each broker, and records what a volume and a link deliver.
 func (p *phase) prepareVolumes(ctx context.Context) error {
 	// The fixed part has room for the journals, the foreground and the first burst of a load.
-	const fixedBytes, brokerMemoryBytes = 3 << 29, 3 << 29
+	const fixedBytes, brokerMemoryBytes = 2048 << 20, 1536 << 20
 	seconds := int64((volumeSettleTime(p.duration) + volumeWindow(p.duration)).Seconds())
 	size := fixedBytes + seconds*volume.BytesPerSecond
 	need := float64(int64(p.brokers-len(p.volumes))*size + int64(p.brokers)*brokerMemoryBytes)
@@ -37,7 +37,7 @@ func (p *phase) prepareVolumes(ctx context.Context) error {
 		}
 		p.volumes = append(p.volumes, v)
 	}
-	text, err := p.volumes[p.brokers-1].Measure(ctx, p.duration/8)
+	text, err := p.volumes[p.brokers-1].Measure(ctx, 500*time.Millisecond)
 	if err != nil {
 		return err
 	}
