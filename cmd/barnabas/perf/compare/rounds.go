@@ -190,7 +190,7 @@ func (p *phase) start(ctx context.Context, s system, round int) (*cluster, error
 	return c, nil
 }
 
-// measureLoad runs a load. If Kafka was compiling, that counts as warm-up, and the load runs once more.
+// measureLoad runs a load. If Kafka was compiling, that counts as warm-up, and the load runs again.
 func (p *phase) measureLoad(c *cluster, l load) ([]result, error) {
 	if c.system.mode != kafka && !c.isPrimed && !l.unprimed && !l.isCluster && !l.onVolume {
 		c.isPrimed = true
@@ -205,8 +205,13 @@ func (p *phase) measureLoad(c *cluster, l load) ([]result, error) {
 	}
 	c.waiting = p.kafka
 	results, err := c.newTrial(l, p.duration).execute()
-	if err == nil && p.maxWarmup > 0 && slices.ContainsFunc(results, result.isCold) {
-		return c.newTrial(l, p.duration).execute()
+	retries := 1
+	if l.onVolume { // the warm-up is shorter, and there is usually no other round
+		retries = 2
+	}
+	for ; retries > 0 && err == nil && p.maxWarmup > 0 && slices.ContainsFunc(results, result.isCold); retries-- {
+		log.Printf("%s: Kafka is not warm, so the load runs again", l.id)
+		results, err = c.newTrial(l, p.duration).execute()
 	}
 	return results, err
 }
