@@ -51,7 +51,8 @@ func (h *logHeat) recordGroup(now task.Instant, bytes, largeBytes int) {
 // durability=fsync the disk must be busy too, because an idle one commits to the journal faster.
 func (la *largeAppender) warmUp() {
 	l, want := la.log, hotGroupFactor*la.log.directory.options.LargeAppendBytes
-	if l.writeback.backlogBytes < want || la.heat.isHot() || la.heat.isCooling(l.directory.env.Loop.Now()) {
+	isBusy := l.writeback.backlogBytes >= want || la.isFastAndSteady()
+	if !isBusy || la.heat.isHot() || la.heat.isCooling(l.directory.env.Loop.Now()) {
 		return
 	}
 	if !l.directory.acksFromPageCache() && !l.directory.isDiskBusy() {

@@ -18,6 +18,8 @@ const (
 	referenceBandwidth = 1600 << 20
 	// Batches below Options.LargeAppendBytes divided by this always use the journal. By default that is a block.
 	smallestSteadyDivisor = 16
+	// A steady log may become hot from this many times Options.LargeAppendBytes in an interval.
+	fastSteadyFactor = 64
 	// steadyHoldTime is how long a log stays steady after it last qualified.
 	steadyHoldTime = 3 * largeAppendSyncInterval
 )
@@ -29,8 +31,15 @@ type appendRate struct {
 	steadyUntil task.Instant
 }
 
+// isSteady is false for a hot log, whose groups are cheaper still.
 func (la *largeAppender) isSteady() bool {
-	return la.heat != nil && la.log.directory.env.Loop.Now() < la.heat.rate.steadyUntil
+	return la.heat != nil && !la.heat.isHot() && la.log.directory.env.Loop.Now() < la.heat.rate.steadyUntil
+}
+
+// isFastAndSteady reports whether a steady log gets enough batches to form groups. It has no backlog in
+// the journal that would show that.
+func (la *largeAppender) isFastAndSteady() bool {
+	return la.isSteady() && la.heat.rate.bytes/fastSteadyFactor >= la.log.directory.options.LargeAppendBytes
 }
 
 // smallestWrite returns the size below which appends use the journal, unless the log is hot.
