@@ -19,6 +19,7 @@ import (
 	"barnabas/core/controller"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/adaptive"
 	"barnabas/core/internal/clientstate"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
@@ -71,21 +72,22 @@ type Broker struct {
 	isStandalone  bool
 	earlyRequests []*wire.Request // wait for the quorum to open
 	// connections to other nodes' controllers, by address
-	controllerPeers [channelCount]ordered.Map[string, *wire.Peer]
-	retiredPeers    []retiredPeer
-	controllerCalls [channelCount]int // in progress
-	clientState     *clientstate.Budget
-	heartbeatNow    *task.Signal
-	health          brokerHealth
-	startupBlocker  func() string // describes what startup is waiting for; nil if nothing
-	startedAt       task.Instant
-	imageWaiters    []*imageWaiter // callbacks that wait for a condition on the metadata image; see whenImage
-	isRegistered    bool           // leadership is applied only after registration (rule S6)
-	incarnation     protocol.UUID
-	ready           *task.Pending[Started]
-	isServing       bool // client requests are accepted
-	failure         error
-	stopped         *task.Pending[task.Done] // nil before Stop
+	controllerPeers   [channelCount]ordered.Map[string, *wire.Peer]
+	controllerTimeout adaptive.Timeout // of channelIdempotent
+	retiredPeers      []retiredPeer
+	controllerCalls   [channelCount]int // in progress
+	clientState       *clientstate.Budget
+	heartbeatNow      *task.Signal
+	health            brokerHealth
+	startupBlocker    func() string // describes what startup is waiting for; nil if nothing
+	startedAt         task.Instant
+	imageWaiters      []*imageWaiter // callbacks that wait for a condition on the metadata image; see whenImage
+	isRegistered      bool           // leadership is applied only after registration (rule S6)
+	incarnation       protocol.UUID
+	ready             *task.Pending[Started]
+	isServing         bool // client requests are accepted
+	failure           error
+	stopped           *task.Pending[task.Done] // nil before Stop
 }
 
 // Started describes a broker that has started.
@@ -119,6 +121,7 @@ func Open(e env.Env, o Options) *Broker {
 	b.fenceAbandonedRequests()
 	b.env, b.controllerEnv = wire.WithClusterID(b.env, b.clusterID), wire.WithClusterID(b.controllerEnv, b.clusterID)
 	b.sessions.init(b)
+	b.controllerTimeout.Base = idempotentRequestTimeout
 	b.auditLog = &auditLog{env: e}
 	b.health.broker, b.health.monitor.Timeout = b, b.sessions.timeout()
 	b.guard, b.controllerGuard = b.newGuard(b.Image), b.newGuard(b.latestImage)

@@ -35,6 +35,7 @@ type cluster struct {
 
 	configs      []config.Pair // configs of all brokers
 	stopsWithAll bool          // brokers started from now on skip controlled shutdown
+	waitLimit    time.Duration // replaces the minute that wait allows, if it is longer
 	lastError    error         // from the last request that got no response
 }
 
@@ -54,6 +55,7 @@ type node struct {
 	observer   replica.Observer              // for its next process; may be nil
 	limits     env.Limits                    // of its next process
 	network    func(env.Network) env.Network // wraps the network of its next process; may be nil
+	device     *slowDevice                   // delays the disk of its next process; may be nil
 }
 
 func newCluster(t *testing.T, seed uint64, count int, configs ...config.Pair) *cluster {
@@ -107,6 +109,9 @@ func (n *node) start() {
 	if s.HasTieredStorage() {
 		e.Store = c.Store.Client(n.machine.Node, n.id)
 	}
+	if n.device != nil {
+		e.Disk = slowDisk{e.Disk, n.device, e.Loop}
+	}
 	if n.network != nil {
 		e.Network = n.network(e.Network)
 	}
@@ -131,7 +136,7 @@ func (c *cluster) advance(d time.Duration) { c.Kernel.Run(c.Kernel.Now().Add(d))
 // wait advances simulated time until the condition holds.
 func (c *cluster) wait(what string, condition func() bool) {
 	c.t.Helper()
-	for limit := c.Kernel.Now().Add(time.Minute); !condition(); c.advance(5 * time.Millisecond) {
+	for limit := c.Kernel.Now().Add(max(c.waitLimit, time.Minute)); !condition(); c.advance(5 * time.Millisecond) {
 		if c.Kernel.Now() > limit {
 			for _, n := range c.nodes {
 				c.t.Logf("broker %d: ready %t, failures %q, log:\n  %s", n.id, n.ready, n.failures, strings.Join(n.logs, "\n  "))

@@ -120,10 +120,23 @@ func (q *controllerCall) timeout() time.Duration {
 	if mutant.On(mutant.ReplacedWaitedFor) {
 		return controllerRequestTimeout
 	}
-	if q.spec.IsIdempotent() {
+	switch q.channel {
+	case channelHeartbeat: // its retry waits for no commit
 		return idempotentRequestTimeout
+	case channelIdempotent:
+		return q.broker.controllerTimeout.Duration()
 	}
 	return controllerRequestTimeout
+}
+
+// observe adapts the timeout of idempotent requests to an attempt that has ended (rule T12).
+func (q *controllerCall) observe(sentAt task.Instant, err error) {
+	switch now := q.broker.env.Loop.Now(); {
+	case errors.Is(err, wire.ErrUnsent):
+		q.broker.controllerTimeout.Reset()
+	case q.channel == channelIdempotent:
+		q.broker.controllerTimeout.Observe(now, now.Sub(sentAt))
+	}
 }
 
 // send sends m, which is the request, a part of it or its Envelope. If the request has to be
@@ -132,7 +145,9 @@ func (q *controllerCall) send(address string, m protocol.Message, done func(prot
 	described, _ := protocol.APIByKey(m.APIKey())
 	peer := q.broker.controllerPeer(address, q.channel)
 	peer.ExpectNode(q.leader)
+	sentAt := q.broker.env.Loop.Now()
 	peer.Send(m, described.Max, q.timeout()).Then(func(reply *wire.Reply, err error) {
+		q.observe(sentAt, err)
 		if err != nil {
 			q.onSendError(address, err)
 			return

@@ -192,6 +192,9 @@ func (s *brokerSessions) extendAfterStall(late time.Duration) {
 // fenceExpired fences all brokers whose sessions have expired, such as those of a lost rack.
 func (s *brokerSessions) fenceExpired() {
 	b := s.broker
+	if b.controllerCalls[channelHeartbeat] > 0 {
+		s.touch(b.self) // a local heartbeat has no timeout, and may wait long for its commit
+	}
 	for id, broker := range b.controller.Image().Brokers.All {
 		if !broker.Fenced && s.isMonitored(id) && !s.isAlive(id) && !s.fencing.At(id) {
 			event.ControllerSessionExpired.Logf(b.env.Talk,

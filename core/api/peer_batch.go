@@ -1,9 +1,11 @@
 package api
 
 import (
+	"errors"
 	"slices"
 	"time"
 
+	"barnabas/core/internal/adaptive"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
@@ -71,7 +73,7 @@ type callResult struct {
 type peerBatcher struct {
 	handlers *Handlers
 	clientID string
-	timeout  time.Duration // for a call to be sent, and then for its response
+	timeout  time.Duration // the base of each queue's timeout
 	elements int           // limit of a request
 	queues   ordered.Map[int32, *peerQueue]
 }
@@ -96,9 +98,14 @@ func (b *peerBatcher) send(broker int32, c *peerCall) {
 			return peer
 		})
 		q.address = address
+		q.isLeaderOf = func(p awaitedPartition) bool { return b.handlers.isLedBy(p, broker) }
 		b.queues.Set(broker, q)
 	}
 	q.add(c)
+}
+
+func (h *Handlers) isLedBy(p awaitedPartition, broker int32) bool {
+	return h.partitionExists(p.topic, p.index) && h.image().Topics.At(p.topic).Partitions.At(p.index).Leader == broker
 }
 
 // peerConnection is the part of wire.Peer that a peerQueue uses.
@@ -109,10 +116,12 @@ type peerConnection interface {
 
 // peerQueue holds a batcher's calls to one broker.
 type peerQueue struct {
-	batcher *peerBatcher
-	loop    *task.Loop
-	address string
-	connect func() peerConnection
+	batcher    *peerBatcher
+	loop       *task.Loop
+	address    string
+	connect    func() peerConnection
+	timeout    adaptive.Timeout // for a call to be sent, and then for its response
+	isLeaderOf func(awaitedPartition) bool
 
 	idle                   []peerConnection // the most recently used is last
 	inFlight, slowInFlight int
@@ -139,15 +148,16 @@ type lane struct {
 
 // peerRequest is a batch in flight.
 type peerRequest struct {
-	lane      *lane
-	calls     []*peerCall
-	held      []*peerCall // later calls for its partitions
-	isOverdue bool
+	lane        *lane
+	calls       []*peerCall
+	held        []*peerCall // later calls for its partitions
+	isOverdue   bool
+	leaderCheck task.Timer
 }
 
 func newPeerQueue(b *peerBatcher, loop *task.Loop, connect func() peerConnection) *peerQueue {
 	return &peerQueue{
-		batcher: b, loop: loop, connect: connect, lanes: map[laneKey]*lane{},
+		batcher: b, loop: loop, connect: connect, lanes: map[laneKey]*lane{}, timeout: adaptive.Timeout{Base: b.timeout},
 		overdue: map[awaitedPartition]*peerRequest{}, slow: map[awaitedPartition]bool{},
 	}
 }
@@ -156,7 +166,7 @@ func (q *peerQueue) add(c *peerCall) {
 	if len(q.slow) > 0 && q.loop.Now() > q.slowUntil {
 		clear(q.slow)
 	}
-	c.deadline = q.loop.Now().Add(q.batcher.timeout)
+	c.deadline = q.loop.Now().Add(q.timeout.Duration())
 	q.enqueue(c)
 }
 
@@ -238,8 +248,18 @@ func (q *peerQueue) sendRequest(r *peerRequest) {
 	r.lane.promptRequests++
 	timer := q.loop.At(q.loop.Now().Add(overdueTime), func() { q.onOverdue(r) })
 	m, version := r.lane.codec.encode(r.calls)
-	connection.Send(m, version, q.batcher.timeout).Then(func(reply *wire.Reply, err error) {
+	sentAt := q.loop.Now()
+	if q.timeout.Duration() > q.timeout.Base {
+		q.watchLeader(r, connection)
+	}
+	connection.Send(m, version, q.timeout.Duration()).Then(func(reply *wire.Reply, err error) {
 		timer.Stop()
+		r.leaderCheck.Stop()
+		if errors.Is(err, wire.ErrUnsent) {
+			q.timeout.Reset()
+		} else {
+			q.timeout.Observe(q.loop.Now(), q.loop.Now().Sub(sentAt))
+		}
 		var results []callResult
 		if err == nil {
 			results = r.lane.codec.decode(r.calls, reply.Message)
@@ -251,6 +271,18 @@ func (q *peerQueue) sendRequest(r *peerRequest) {
 		}
 		q.idle = append(q.idle, connection)
 		q.onResponse(r, results)
+	})
+}
+
+// watchLeader abandons a request once one of its partitions has another leader, so that a grown
+// timeout does not delay a failover (rule T12).
+func (q *peerQueue) watchLeader(r *peerRequest, connection peerConnection) {
+	q.loop.Arm(&r.leaderCheck, q.loop.Now().Add(overdueTime), func() {
+		if slices.ContainsFunc(r.calls, func(c *peerCall) bool { return !q.isLeaderOf(c.awaits) }) {
+			connection.Close()
+		} else {
+			q.watchLeader(r, connection)
+		}
 	})
 }
 

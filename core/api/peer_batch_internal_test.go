@@ -17,6 +17,7 @@ import (
 type fakePeers struct {
 	*peerQueue
 	connections int
+	isClosed    bool
 	batches     [][]*peerCall
 	pending     []*task.Pending[*wire.Reply]
 	stalled     int32 // the partition whose calls stay unfinished
@@ -28,10 +29,11 @@ func newFakePeers() *fakePeers {
 		f.connections++
 		return f
 	})
+	f.isLeaderOf = func(awaitedPartition) bool { return true }
 	return f
 }
 
-func (f *fakePeers) Close() {}
+func (f *fakePeers) Close() { f.isClosed = true }
 
 func (f *fakePeers) Send(protocol.Message, int16, time.Duration) *task.Pending[*wire.Reply] {
 	f.pending = append(f.pending, task.NewPending[*wire.Reply](f.loop))
@@ -126,4 +128,28 @@ func TestPeerCallsCompleteOnce(t *testing.T) {
 			t.Fatalf("left without a request: %d calls, %d lanes and %d overdue partitions", len(open), len(f.lanes), len(f.overdue))
 		}
 	})
+}
+
+// Rule T12.
+func TestGrownTimeoutDoesNotOutlastTheLeader(t *testing.T) {
+	f := newFakePeers()
+	f.call("", 0)
+	f.advance(0)
+	f.advance(time.Second)
+	f.respond(0, wire.ErrPeerTimeout)
+	f.call("", 0)
+	f.advance(0)
+	f.advance(time.Second)
+	if got := f.timeout.Duration(); got != 2*time.Second || f.isClosed {
+		t.Fatalf("got a timeout of %v, closed %t; want 2s and an open connection", got, f.isClosed)
+	}
+	f.isLeaderOf = func(awaitedPartition) bool { return false }
+	f.advance(overdueTime)
+	if !f.isClosed {
+		t.Error("the request still waits for the former leader")
+	}
+	f.respond(0, wire.ErrUnsent)
+	if got := f.timeout.Duration(); got != time.Second {
+		t.Errorf("timeout for an unreachable broker: got %v, want 1s", got)
+	}
 }

@@ -262,16 +262,20 @@ func (h *Handlers) sendAddPartitionsToTxn(m *protocol.AddPartitionsToTxnTransact
 	own := *m
 	own.TransactionalId = strings.Clone(m.TransactionalId)
 	if coordinator.ID == h.options.Self {
-		isLate := false
-		timeout := h.env.Loop.At(h.env.Loop.Now().Add(verifyTxnTimeout), func() {
+		isLate, began, limit := false, h.env.Loop.Now(), &h.transactions.localVerifyTimeout
+		finish := func(codes []protocol.Error) {
+			limit.Observe(h.env.Loop.Now(), h.env.Loop.Now().Sub(began))
+			done(codes)
+		}
+		timeout := h.env.Loop.At(began.Add(limit.Duration()), func() {
 			isLate = true
-			done(same(protocol.ErrCoordinatorNotAvailable))
+			finish(same(protocol.ErrCoordinatorNotAvailable))
 		})
 		h.env.Loop.Later(func() {
 			h.addPartitions(nil, &own, verifyTxnVersion, func(rows []protocol.AddPartitionsToTxnTopicResult) {
 				if !isLate {
 					timeout.Stop()
-					done(codesIn(rows))
+					finish(codesIn(rows))
 				}
 			})
 		})

@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/coordinator"
 	"barnabas/core/env"
+	"barnabas/core/internal/adaptive"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
@@ -42,10 +43,13 @@ type shareCoordinator struct {
 	batcher  *peerBatcher
 	// remoteCalls has the unfinished calls for each state, of which only the first has been sent.
 	remoteCalls map[remoteState][]remoteStateCall
+
+	deadLetterTimeout adaptive.Timeout // for the commit on another broker
 }
 
 func newShareCoordinator(h *Handlers) *shareCoordinator {
 	s := &shareCoordinator{handlers: h, peers: peerPool{handlers: h, clientID: wire.ClientShareGroups}}
+	s.deadLetterTimeout.Base = shareStateTimeout
 	s.batcher = h.newPeerBatcher(wire.ClientShareGroups, protocol.KeyWriteShareGroupState, shareStateTimeout)
 	s.remoteCalls = make(map[remoteState][]remoteStateCall)
 	s.topic = internalTopic{handlers: h, options: &h.options.Shares.Topic, name: shareStateTopic, usedBy: "share groups", retainsAll: true}
@@ -239,7 +243,7 @@ func (s *shareCoordinator) execute(form stateAPI, c *stateCall, reply func(state
 	}, reject)
 }
 
-// shareStateTimeout bounds a share state request to another broker.
+// shareStateTimeout is the base timeout of a share state request to another broker.
 const shareStateTimeout = 5 * time.Second
 
 // Send routes each partition of a share state request to its coordinator. done is called in a later

@@ -251,14 +251,16 @@ func (l *deadLetterBatch) send() {
 		l.complete(protocol.ErrLeaderNotAvailable)
 		return
 	}
+	timeout, sentAt := &h.shareCoordinator.deadLetterTimeout, h.env.Loop.Now()
 	request := protocol.NewProduceRequest()
-	request.Acks, request.TimeoutMs = int16(replica.AcksAll), int32(shareStateTimeout.Milliseconds())
+	request.Acks, request.TimeoutMs = int16(replica.AcksAll), int32(timeout.Duration().Milliseconds())
 	request.TopicData = []protocol.TopicProduceData{{Name: l.topic, PartitionData: []protocol.PartitionProduceData{
 		{Index: to.ID, Records: protocol.Records{Bytes: l.batch}},
 	}}}
 	const version = 9
-	peer.Send(request, version, 2*shareStateTimeout).Then(func(response *wire.Reply, err error) {
+	peer.Send(request, version, timeout.Duration()+shareStateTimeout).Then(func(response *wire.Reply, err error) {
 		if err == nil {
+			timeout.Observe(h.env.Loop.Now(), h.env.Loop.Now().Sub(sentAt))
 			rows := response.Message.(*protocol.ProduceResponse).Responses
 			if err = protocol.ErrLeaderNotAvailable; len(rows) == 1 && len(rows[0].PartitionResponses) == 1 {
 				row := &rows[0].PartitionResponses[0]

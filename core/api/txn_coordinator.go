@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/coordinator"
 	"barnabas/core/event"
+	"barnabas/core/internal/adaptive"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/txn"
@@ -34,11 +35,14 @@ type txnCoordinator struct {
 	peers             peerPool // for the search for hanging transactions
 	verifications     *peerBatcher
 	loggedUnsupported bool // the reason why transactions are unavailable has been logged
+
+	localVerifyTimeout adaptive.Timeout // for this broker's own coordinator
 }
 
 func newTxnCoordinator(h *Handlers) *txnCoordinator {
 	t := &txnCoordinator{handlers: h, markers: markerSender{handlers: h}, peers: peerPool{handlers: h, clientID: wire.ClientTransactions}}
 	t.markers.batcher = h.newPeerBatcher(wire.ClientTransactions, protocol.KeyWriteTxnMarkers, markerTimeout)
+	t.localVerifyTimeout.Base = verifyTxnTimeout
 	t.verifications = h.newPeerBatcher(wire.ClientTransactions, protocol.KeyAddPartitionsToTxn, verifyTxnTimeout)
 	t.topic = internalTopic{handlers: h, options: &h.options.Transactions.Topic, name: transactionsTopic, usedBy: "transactions"}
 	o := h.options.Transactions.Coordinator

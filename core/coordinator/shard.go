@@ -8,6 +8,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/adaptive"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -36,6 +37,7 @@ type Shard[M Machine] struct {
 	onCommit       []func()        // the OnCommit callbacks of the current decision
 	pendingCommits ordered.Map[uint64, *pendingCommit]
 	lastCommitID   uint64
+	commitTimeout  adaptive.Timeout
 }
 
 // decision is a queued operation that may append records.
@@ -53,10 +55,11 @@ type pendingCommit struct {
 	responses []func(error)
 	wait      *replica.Wait
 	timer     task.Timer
+	since     task.Instant
 }
 
 func newShard[M Machine](c *Coordinator[M], p *replica.Partition) *Shard[M] {
-	s := &Shard[M]{coordinator: c, partition: p}
+	s := &Shard[M]{coordinator: c, partition: p, commitTimeout: adaptive.Timeout{Base: c.options.CommitTimeout}}
 	s.machine = c.options.New(s)
 	c.env.Loop.Go("load "+c.options.Topic, s.load)
 	return s
@@ -236,13 +239,16 @@ func (s *Shard[M]) append(batch []byte) error {
 // respondWhenCommitted sends the responses when the high watermark reaches logEnd.
 func (s *Shard[M]) respondWhenCommitted(logEnd record.Offset, responses []func(error)) {
 	s.lastCommitID++
-	number, c := s.lastCommitID, &pendingCommit{responses: responses}
+	number, c := s.lastCommitID, &pendingCommit{responses: responses, since: s.Now()}
 	s.pendingCommits.Set(number, c)
 	complete := func(err error) {
 		if _, waits := s.pendingCommits.Get(number); !waits {
 			return
 		}
 		s.pendingCommits.Delete(number)
+		if waited := s.Now().Sub(c.since); waited > 0 { // a read of committed state says nothing about the disks
+			s.commitTimeout.Observe(s.Now(), waited)
+		}
 		c.wait.Cancel()
 		c.timer.Stop()
 		for _, f := range c.responses {
@@ -264,7 +270,7 @@ func (s *Shard[M]) respondWhenCommitted(logEnd record.Offset, responses []func(e
 	s.partition.Await(awaited, replica.AcksAll, c.wait)
 	if _, waits := s.pendingCommits.Get(number); waits {
 		loop := s.coordinator.env.Loop
-		loop.Arm(&c.timer, loop.Now().Add(s.coordinator.options.CommitTimeout), func() { complete(protocol.ErrRequestTimedOut) })
+		loop.Arm(&c.timer, loop.Now().Add(s.commitTimeout.Duration()), func() { complete(protocol.ErrRequestTimedOut) })
 	}
 }
 

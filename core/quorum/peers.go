@@ -19,6 +19,7 @@ type peer struct {
 	lastErr     error // the error of the last request; nil if it succeeded or none was sent
 
 	hasResponded bool // it has responded to a fetch of this process
+	hasPreVoted  bool // it has responded to the latest pre-vote that has ended
 	isRefusing   bool // it has refused a connection since its last fetch response
 }
 

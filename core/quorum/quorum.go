@@ -22,6 +22,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/adaptive"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -75,7 +76,7 @@ type Options struct {
 	Listener   string // the name of the controller listener at Address
 	AutoJoin   bool   // the node adds itself as a voter once it has caught up
 	// FetchTimeout is how long a follower waits for its leader before it starts an election.
-	// ElectionTimeout is how long an election may take.
+	// ElectionTimeout is how long an election may take on healthy disks (rule T12).
 	FetchTimeout, ElectionTimeout time.Duration
 	FrameBytesMax                 int
 	// OnLeader, if not nil, is called whenever this node learns of a different leader.
@@ -119,6 +120,8 @@ type Quorum struct {
 	registration     voterRegistration
 	snapshots        snapshotState
 	journalStall     metadataStall
+	diskWaits        diskWaits
+	repairTimeout    adaptive.Timeout // for a donor's response
 
 	applied             record.Offset // all records below have been applied to the state machine
 	applying            bool
@@ -164,6 +167,8 @@ func Open(t *task.Task, e env.Env, d *storage.Directory, o Options, machine Stat
 		return nil, err
 	}
 	q.storedVoters, q.election.written = remembered, state
+	q.diskWaits = diskWaits{timeout: adaptive.Timeout{Base: o.ElectionTimeout}, decidedEpoch: state.Epoch}
+	q.repairTimeout.Base = o.FetchTimeout
 	if err := q.loadAndRepair(t); err != nil {
 		return nil, err
 	}
@@ -331,6 +336,7 @@ func (q *Quorum) processNodeOutput() {
 			return
 		}
 	}
+	q.trackDiskWait()
 	q.sendRequests()
 	q.applyCommitted()
 	q.stateChanged.Raise()
@@ -385,6 +391,7 @@ func (q *Quorum) Append(records []protocol.Record, done func(error)) {
 		err = q.machine.Appended(batch)
 		assert.That(err == nil, "the controller's own records must apply cleanly")
 		q.pendingCommits = append(q.pendingCommits, pendingCommit{q.log.End(), done})
+		q.trackDiskWait()
 		q.scheduleFetchCheck()
 	}
 }

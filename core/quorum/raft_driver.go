@@ -64,7 +64,9 @@ func (q *Quorum) raftOptions() raft.Options {
 func (q *Quorum) scheduleTick() {
 	q.env.Loop.At(q.env.Loop.Now().Add(tickInterval), func() {
 		if !q.isShutDown() {
-			q.node.Tick()
+			if !q.diskWaits.pausesTicks(q.env.Loop.Now()) {
+				q.node.Tick()
+			}
 			q.announceToDisconnected()
 			q.trackJournalStall()
 			q.processNodeOutput()
@@ -103,8 +105,12 @@ func (q *Quorum) send(r raft.Request) {
 	if p == nil {
 		return // the voter's address is not known yet
 	}
-	p.rpcClient.Send(message, version, q.options.ElectionTimeout).Then(func(reply *wire.Reply, err error) {
+	sentAt := q.env.Loop.Now()
+	p.rpcClient.Send(message, version, q.requestTimeout(r)).Then(func(reply *wire.Reply, err error) {
 		p.lastErr = err
+		if r.Vote != nil {
+			q.observeVote(p, r.Vote, sentAt, err)
+		}
 		if r.Vote != nil && r.To == q.Leader() && p.isRefusing && errors.Is(err, env.ErrRefused) && !q.isShutDown() {
 			// Count the dead leader as a rejection, so that a lost pre-vote need not time out.
 			q.node.HandleVoteResponse(r.Vote, r.To, raft.Response{Epoch: r.Vote.Epoch, Leader: r.To})

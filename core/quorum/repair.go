@@ -78,7 +78,11 @@ func (q *Quorum) donorOn(client *wire.Peer, address string) storage.Donor {
 	return func(t *task.Task, request []byte) ([]byte, error) {
 		m := protocol.NewFetchRequest()
 		m.ClusterId, m.Repair = protocol.String(q.directory.Identity.ClusterID), request
-		reply, err := client.Send(m, fetchVersion, q.options.FetchTimeout).Wait(t)
+		sentAt := q.env.Loop.Now()
+		reply, err := client.Send(m, fetchVersion, q.repairTimeout.Duration()).Wait(t)
+		if now := q.env.Loop.Now(); !errors.Is(err, wire.ErrUnsent) {
+			q.repairTimeout.Observe(now, now.Sub(sentAt))
+		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", address, err)
 		}

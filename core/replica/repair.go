@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/event"
+	"barnabas/core/internal/adaptive"
 	"barnabas/core/internal/knob"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
@@ -27,7 +28,7 @@ const (
 	// The pause after a failed attempt doubles up to maxRepairBackoff.
 	minRepairBackoff = 50 * time.Millisecond
 	maxRepairBackoff = 3 * time.Second
-	// A request's timeout doubles after each timeout. It starts low, so that an unresponsive replica
+	// A request's timeout grows (rule T12). It starts low, so that an unresponsive replica
 	// does not delay the request to the next.
 	minRepairTimeout = 2 * time.Second
 )
@@ -48,19 +49,20 @@ func (m *Manager) OnRepairFromStore(read func(*task.Task, *Partition, record.Off
 
 // replicaRepair is the repair of one replica. It is due, in an attempt, or backing off.
 type replicaRepair struct {
-	partition        *Partition
-	backoff, timeout time.Duration
-	noCopy           [][2]record.Offset // the corrupt ranges when all other replicas last lacked them
-	fetchedBytes     int64
-	isDelayLogged    bool
-	lastError        error
+	partition     *Partition
+	backoff       time.Duration
+	timeout       adaptive.Timeout
+	noCopy        [][2]record.Offset // the corrupt ranges when all other replicas last lacked them
+	fetchedBytes  int64
+	isDelayLogged bool
+	lastError     error
 }
 
 // maybeRepair starts to repair the replica if it is corrupt. An only replica reads its ranges again,
 // because a read error may have been transient.
 func (p *Partition) maybeRepair() {
 	if m := p.manager; p.needsRepair() && m.repairs.all.At(p.Log.Number) == nil {
-		r := &replicaRepair{partition: p, timeout: minRepairTimeout}
+		r := &replicaRepair{partition: p, timeout: adaptive.Timeout{Base: minRepairTimeout}}
 		m.repairs.all.Set(p.Log.Number, r)
 		r.enqueue()
 	}
@@ -227,12 +229,12 @@ func (c *donorConnection) send(t *task.Task, request []byte) ([]byte, error) {
 		c.peer = wire.NewPeer(m.env, address, wire.ClientFetcher, wire.FetchResponseBytesMax)
 		c.peer.ExpectNode(c.broker)
 	}
-	deadline := m.after(r.timeout)
-	response, err := m.fetchForRepair(t, c.peer, request, r.timeout)
+	sentAt := m.env.Loop.Now()
+	response, err := m.fetchForRepair(t, c.peer, request, r.timeout.Duration())
+	if now := m.env.Loop.Now(); !errors.Is(err, wire.ErrUnsent) {
+		r.timeout.Observe(now, now.Sub(sentAt))
+	}
 	if err != nil {
-		if m.env.Loop.Now() >= deadline {
-			r.timeout = max(r.timeout, min(2*r.timeout, o.RequestTimeout))
-		}
 		return nil, fmt.Errorf("broker %d: %w", c.broker, err)
 	}
 	r.fetchedBytes += int64(len(response))

@@ -17,6 +17,7 @@ func (d *Directory) Progress() (writes health.Progress, isReading bool) {
 		// The position is that of the next commit, so that the stall continues if that commit hangs too.
 		writes = health.Progress{Position: d.journal.Marks().Written + 1, IsWaiting: true}
 	}
+	writes.Position += d.journal.Marks().Durable // the commit may wait behind one that nothing else waits for
 	return writes, d.readCache.running > 0
 }
 
