@@ -23,6 +23,7 @@ const (
 	blockedNoQuorum
 	blockedDiskFull
 	blockedDiskHung
+	blockedDiskSlow
 	blockedNoSession
 	blockedMetadataStale
 	blockedRecovering
@@ -45,7 +46,9 @@ func (s blockedState) describe() (name, remedy string) {
 		blockedStartup: {"startup", "start the voters"},
 		blockedNoQuorum: {"no-quorum", "start a majority of the voters, and check their disks and the network; " +
 			"only if they are lost for good, stop all nodes and run barnabas recover-quorum"},
-		blockedDiskHung:      {"disk-hung", "repair the volume, and the broker resumes automatically"},
+		blockedDiskHung: {"disk-hung", "repair the volume, and the broker resumes automatically"},
+		blockedDiskSlow: {"disk-slow", "repair the volume, and the broker resumes after a minute; after relapses, wait for up to " +
+			"an hour or restart it"},
 		blockedNoSession:     {"no-session", "start the voters, or repair the network between this broker and the active controller"},
 		blockedMetadataStale: {"metadata-stale", "free space, or repair the network between this broker and the active controller"},
 		blockedRecovering:    {"recovering", "wait for up to eight session timeouts; if this state lasts longer, the disk is still slow"},

@@ -119,6 +119,13 @@ var waysOut = map[string]func(c *cluster, a, b *node){
 		c.produce("t", "x")
 		a.awaitBlocked("disk-hung", "repair the volume")
 	},
+	"disk-slow/repair the volume": func(c *cluster, a, _ *node) {
+		a.machine.Disk.SlowDown(task.Never, 6000)
+		c.keepWriting(time.Minute, "t")
+		a.awaitBlocked("disk-slow", "repair the volume")
+		a.machine.Disk.SlowDown(0, 1)
+		c.advance(time.Minute)
+	},
 	"recovering/wait": func(c *cluster, a, _ *node) {
 		a.hangDisk(30 * time.Second)
 		c.produce("t", "x")

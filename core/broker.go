@@ -124,6 +124,7 @@ func Open(e env.Env, o Options) *Broker {
 	b.controllerTimeout.Base = idempotentRequestTimeout
 	b.auditLog = &auditLog{env: e}
 	b.health.broker, b.health.monitor.Timeout = b, b.sessions.timeout()
+	b.health.slowDisk.broker, b.health.slowDisk.detector.SessionTimeout = b, b.sessions.timeout()
 	b.guard, b.controllerGuard = b.newGuard(b.Image), b.newGuard(b.latestImage)
 	e.Loop.Go("start", func(t *task.Task) {
 		started, err := b.start(t)

@@ -17,7 +17,10 @@ type reportedHealth struct {
 	isDiskFull  bool
 	proofOffset int64 // the record that another broker must apply, or 0 if none was appended
 	givesWay    bool  // it is or was stuck, and another broker has applied that record
+	slow        slowTrials
 }
+
+func (h reportedHealth) isImpaired() bool { return h.isDiskFull || h.givesWay || h.slow.givesWay() }
 
 // assess records a heartbeat's report, and returns whether the broker must be or stay fenced. It
 // appends no records.
@@ -29,6 +32,7 @@ func (s *brokerSessions) assess(m *protocol.BrokerHeartbeatRequest) (mustFence b
 	}
 	h := s.health.At(id)
 	h.report = health.Report(m.Health)
+	h.slow.onReport(health.Slowness(m.Slowness))
 	isRecovering := h.report == health.ReportRecovering
 	switch {
 	case !h.report.IsStuck() && !isRecovering:
@@ -43,9 +47,9 @@ func (s *brokerSessions) assess(m *protocol.BrokerHeartbeatRequest) (mustFence b
 	case m.WantShutDown:
 		return false
 	case registered.Fenced:
-		return h.report.IsStuck() || isRecovering && c.IsDispensable(id)
+		return h.report.IsStuck() || (isRecovering || h.slow.givesWay()) && c.IsDispensable(id)
 	}
-	return h.givesWay && h.report.IsStuck() && c.IsDispensable(id)
+	return (h.givesWay && h.report.IsStuck() || h.slow.givesWay()) && c.IsDispensable(id)
 }
 
 // hasHealthyBrokerAt reports whether a healthy broker other than the given one has applied the offset.
@@ -72,8 +76,11 @@ func (s *brokerSessions) healthVerdict(m *protocol.BrokerHeartbeatRequest) *prot
 		if registered := s.broker.image.Brokers.At(id); (h.givesWay || h.isDiskFull) && registered != nil && !registered.Fenced {
 			v.ImpairedBrokers = append(v.ImpairedBrokers, id)
 		}
+		if s.isAlive(id) && (h.slow.givesWay() || h.slow.isProven && id == m.BrokerId) {
+			v.SlowBrokers = append(v.SlowBrokers, id)
+		}
 	}
-	if !v.HasGivenWay && v.CommittedEnd == 0 && len(v.ImpairedBrokers) == 0 {
+	if !v.HasGivenWay && v.CommittedEnd == 0 && len(v.ImpairedBrokers)+len(v.SlowBrokers) == 0 {
 		return nil
 	}
 	return &v
@@ -94,7 +101,9 @@ func (s *brokerSessions) moveLeaders(m *protocol.BrokerHeartbeatRequest) {
 	if needsProof {
 		b.appendRecords([]protocol.Record{{Message: &protocol.NoOpRecord{}}}, func(error) {})
 	}
-	if b.controller.SetImpaired(id, h.isDiskFull || h.givesWay) {
+	// A slow leader still expands its ISRs, so it may have gained a successor since its last heartbeat.
+	hasChanged := b.controller.SetImpaired(id, h.isImpaired())
+	if hasChanged || h.slow.givesWay() {
 		led, records := b.controller.LeaderCount(id), b.controller.MoveLeadersOffImpaired()
 		if h.isDiskFull != wasFull {
 			s.logDiskStatus(id, led, len(records))
@@ -104,6 +113,7 @@ func (s *brokerSessions) moveLeaders(m *protocol.BrokerHeartbeatRequest) {
 	if h.givesWay && h.report.IsStuck() {
 		b.appendRecords(b.controller.YieldToELR(id), func(error) {})
 	}
+	s.maybeBeginTrial(id)
 }
 
 func (s *brokerSessions) logDiskStatus(id int32, led, moved int) {

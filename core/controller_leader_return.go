@@ -62,7 +62,7 @@ func (s *brokerSessions) returnLeaderships(m *protocol.BrokerHeartbeatRequest) {
 		return
 	}
 	p, h, registered := s.probations.At(id), s.health.At(id), b.controller.Image().Brokers.At(id)
-	isImpaired := h.isDiskFull || h.report > health.ReportSlow
+	isImpaired := h.isDiskFull || h.report > health.ReportSlow || h.slow.givesWay()
 	switch {
 	case m.WantShutDown: // a controlled shutdown stalls no client, so it is no failure
 		p.returnedAt = 0
@@ -73,7 +73,7 @@ func (s *brokerSessions) returnLeaderships(m *protocol.BrokerHeartbeatRequest) {
 		p.isHealthy, p.healthySince = true, now
 	}
 	wait := max(p.duration, minProbation)
-	if h.report == health.ReportSlow { // not forever, because all disks may be slow
+	if h.report == health.ReportSlow || h.slow.reported == health.SlowSuspected { // not forever, because all disks may be slow
 		wait = maxProbation
 	}
 	var records []protocol.Record

@@ -15,11 +15,12 @@ import (
 // brokerHealth derives the state that says whether this broker can serve. Package health explains the
 // rules, health_peers.go asks the other brokers, and controller_health.go is the controller's side.
 type brokerHealth struct {
-	broker  *Broker
-	state   health.State
-	monitor health.Monitor
-	peers   peerSurvey
-	timer   task.Timer
+	broker   *Broker
+	state    health.State
+	monitor  health.Monitor
+	peers    peerSurvey
+	slowDisk slowDiskWatch
+	timer    task.Timer
 
 	fullUntil  task.Instant // the disk counts as full until then, so that briefly freed space moves nothing
 	wasReading bool         // at the last check
@@ -74,13 +75,16 @@ func (h *brokerHealth) hasSession() bool {
 // report adds this broker's health to a heartbeat.
 func (h *brokerHealth) report(m *protocol.BrokerHeartbeatRequest) {
 	m.Health, m.WantFence = int8(h.monitor.Report()), h.lacksSpaceForMetadata()
+	m.Slowness = int8(h.slowDisk.slowness())
 	if h.isDiskFull() { // a failed directory ends the process, so a listed one is always full
 		m.OfflineLogDirs = []protocol.UUID{h.broker.directory.Identity.Directory}
 	}
 }
 
 // onHeartbeat takes the response to an accepted heartbeat.
-func (h *brokerHealth) onHeartbeat(sentAt task.Instant, response *protocol.BrokerHeartbeatResponse) {
+func (h *brokerHealth) onHeartbeat(
+	sentAt task.Instant, m *protocol.BrokerHeartbeatRequest, response *protocol.BrokerHeartbeatResponse,
+) {
 	if !response.IsFenced {
 		h.sessionEnd = max(h.sessionEnd, sentAt.Add(h.monitor.Timeout))
 	}
@@ -91,6 +95,7 @@ func (h *brokerHealth) onHeartbeat(sentAt task.Instant, response *protocol.Broke
 	h.contactEnd, h.wasPaused = h.now().Add(h.monitor.Timeout), false
 	h.isFenced, h.hasGivenWay, h.committedEnd = response.IsFenced, verdict.HasGivenWay, verdict.CommittedEnd
 	h.broker.replicas.SetImpairedBrokers(verdict.ImpairedBrokers)
+	h.slowDisk.onHeartbeat(health.Slowness(m.Slowness), verdict.SlowBrokers)
 	h.check()
 }
 
@@ -150,6 +155,8 @@ func (h *brokerHealth) derive() (s health.State) {
 		s.Cause = health.MetadataStale
 	case h.isDiskFull():
 		s.Cause = health.DiskFull
+	case h.slowDisk.slowness() == health.SlowConfirmed:
+		s.Cause = health.DiskSlow
 	case report == health.ReportRecovering:
 		s.Cause = health.Recovering
 	}
@@ -197,6 +204,7 @@ func (h *brokerHealth) blockage() blockage {
 		health.NoSession:     {state: blockedNoSession, cause: "no controller has responded for a session timeout"},
 		health.MetadataStale: {state: blockedMetadataStale, cause: "the broker has been unable to apply metadata for a session timeout"},
 		health.DiskFull:      {state: blockedDiskFull, cause: diskFullCause},
+		health.DiskSlow:      {state: blockedDiskSlow, cause: "the disk is or recently was far slower than those of the other brokers"},
 		health.Recovering:    {state: blockedRecovering, cause: "the disk or the metadata has stalled recently"},
 	}[h.state.Cause]
 	switch {

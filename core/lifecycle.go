@@ -181,7 +181,7 @@ func (b *Broker) sendHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*pr
 	send := controllerSender[*protocol.BrokerHeartbeatRequest, *protocol.BrokerHeartbeatResponse](b)
 	send(m, func(response *protocol.BrokerHeartbeatResponse) {
 		if response.ErrorCode == protocol.ErrNone {
-			b.health.onHeartbeat(sentAt, response)
+			b.health.onHeartbeat(sentAt, m, response)
 			if missed := response.MissedDeletions; missed != nil {
 				b.replicas.ApplyMissedDeletions(missed.LogSummaries)
 			}

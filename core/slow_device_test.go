@@ -9,10 +9,9 @@ import (
 
 // slowDevice delays the writes and syncs of a node by exact times. The zero value delays nothing.
 type slowDevice struct {
-	latency time.Duration // of each operation
-	// Operations queue for these times, which model limits on IOPS and bandwidth.
-	perOperation, perByte time.Duration
-	busyUntil             task.Instant
+	latency   time.Duration // of each operation
+	perByte   time.Duration // operations queue for this time
+	busyUntil task.Instant
 }
 
 type slowDisk struct {
@@ -34,7 +33,7 @@ func (d slowDisk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 
 func (d slowDisk) delay(bytes int, operation *task.Pending[task.Done]) *task.Pending[task.Done] {
 	v := d.device
-	v.busyUntil = max(v.busyUntil, d.loop.Now()).Add(v.perOperation + time.Duration(bytes)*v.perByte)
+	v.busyUntil = max(v.busyUntil, d.loop.Now()).Add(time.Duration(bytes) * v.perByte)
 	end, late := v.busyUntil.Add(v.latency), task.NewPending[task.Done](d.loop)
 	operation.Then(func(done task.Done, err error) { d.loop.At(end, func() { late.Complete(done, err) }) })
 	return late
@@ -51,6 +50,18 @@ func (f slowFile) WriteAt(p []byte, offset int64) *task.Pending[task.Done] {
 
 func (f slowFile) WriteSync(p []byte, offset int64) *task.Pending[task.Done] {
 	return f.disk.delay(len(p), f.File.WriteSync(p, offset))
+}
+
+func (f slowFile) WriteCached(p []byte, offset int64) *task.Pending[task.Done] {
+	return f.disk.delay(len(p), f.File.WriteCached(p, offset))
+}
+
+func (f slowFile) WriteParts(parts [][]byte, offset int64) *task.Pending[task.Done] {
+	bytes := 0
+	for _, p := range parts {
+		bytes += len(p)
+	}
+	return f.disk.delay(bytes, f.File.WriteParts(parts, offset))
 }
 
 func (f slowFile) Sync() *task.Pending[task.Done] { return f.disk.delay(0, f.File.Sync()) }

@@ -23,6 +23,7 @@ var procedureTests = map[string]map[string]string{
 		"Change the cluster":           "TestGrowAndDecommission TestRealReassign",
 		"Blocked states":               "TestAcceptTheLossOfACorruptBatch",
 		"A hung disk or a failed link": "", // compat/impaired
+		"A slow disk":                  "core/slow_broker_test.go core/slow_disk_timeouts_test.go",
 		"A full disk":                  "TestFreeAFullDisk",
 		"Files that cannot be removed": "core/storage/trash_remove_test.go core/storage/trash_retry_test.go",
 		"A lost disk":                  "TestReplaceEveryDisk TestElectUncleanlyAndRecoverTheRecords TestReturnFromAWrongDataPath",

@@ -100,7 +100,8 @@
 // for every partition. Why: its partitions and its consumers would stall needlessly, and leadership
 // would bounce with every deleted segment. A broker with a hung disk or stale metadata is treated like
 // a full one, once another broker has stored a newer metadata record. It is fenced only if all its
-// partitions can commit without it, so that the last replica keeps serving reads.
+// partitions can commit without it, so that the last replica keeps serving reads. The same
+// applies to a broker whose disk stays far slower than the others; see core/internal/health.
 //
 // A broker regains its preferred leaderships once it has been unfenced and unimpaired for a
 // probation time of 5 seconds, at most 500 per heartbeat. Each failure within 5 minutes of such a

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// An impaired broker runs, but stores no records, because its disk is full or hung or its metadata is
+// An impaired broker runs, but holds up writes, because its disk is full, hung or slow or its metadata is
 // stale (rule S20). Leadership moves to ISR members that are not impaired. Without one the leader
 // stays, so that clients can still read and delete records.
 //

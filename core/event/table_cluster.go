@@ -42,6 +42,8 @@ var (
 		"A broker is fenced because it sent no heartbeat.")
 	ControllerBrokerUnreachable = declare(Warn, "controller.broker_unreachable", "broker",
 		"A broker is fenced early because it refuses connections.")
+	ControllerBrokerSlow = declare(Warn, "controller.broker_slow", "broker",
+		"Leadership moves off a broker whose disk is far slower than the others.")
 	ControllerBrokerStuck = declare(Warn, "controller.broker_stuck", "broker",
 		"Leadership moves off a broker with a hung disk or stale metadata.")
 	ControllerDiskFull = declare(Warn, "controller.disk_full", "broker moved",

@@ -66,7 +66,7 @@ var (
 	BrokerAwaitingController = declare(Info, "broker.awaiting_controller", "",
 		"A starting node looks for the active controller.")
 	BrokerImpaired = declare(Warn, "broker.impaired", "state cause remedy",
-		"The disk is hung or full, the metadata is stale, or no controller responds.")
+		"The disk is hung, slow or full, the metadata is stale, or no controller responds.")
 	BrokerHealthy = declare(Info, "broker.healthy", "",
 		"The broker is no longer impaired.")
 	BrokerAwaitingVoters = declare(Info, "broker.awaiting_voters", "",

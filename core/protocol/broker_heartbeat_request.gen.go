@@ -13,6 +13,7 @@ type BrokerHeartbeatRequest struct {
 	CordonedLogDirs       []UUID // 2+, nullable, tag 1
 	CorruptReplicas       []byte // tag 50
 	Health                int8   // tag 51
+	Slowness              int8   // tag 52
 	StoreClaim            int64  // tag 55
 	StoredWriter          string // tag 56
 	ReplacedWriter        string // tag 57
@@ -80,6 +81,9 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 		if m.Health != 0 {
 			sent |= 1 << 51
 		}
+		if m.Slowness != 0 {
+			sent |= 1 << 52
+		}
 		if m.StoreClaim != 0 {
 			sent |= 1 << 55
 		}
@@ -121,6 +125,8 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 				c.bytes(&m.CorruptReplicas, false, "BrokerHeartbeatRequest.CorruptReplicas")
 			case t.tag == 51:
 				c.int8(&m.Health, "BrokerHeartbeatRequest.Health")
+			case t.tag == 52:
+				c.int8(&m.Slowness, "BrokerHeartbeatRequest.Slowness")
 			case t.tag == 55:
 				c.int64(&m.StoreClaim, "BrokerHeartbeatRequest.StoreClaim")
 			case t.tag == 56:

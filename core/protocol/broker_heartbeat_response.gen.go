@@ -65,7 +65,7 @@ func (m *BrokerHeartbeatResponse) code(c *coder, version int16) {
 		for t := c.tags(sent, "BrokerHeartbeatResponse"); t.next(c); {
 			switch {
 			case t.tag == 51:
-				if c.presentTagged(m.Health != nil, 40, "BrokerHeartbeatResponse.Health") {
+				if c.presentTagged(m.Health != nil, 64, "BrokerHeartbeatResponse.Health") {
 					if m.Health == nil {
 						m.Health = new(BrokerHeartbeatHealth)
 					}
@@ -90,6 +90,7 @@ type BrokerHeartbeatHealth struct {
 	HasGivenWay     bool
 	CommittedEnd    int64
 	ImpairedBrokers []int32
+	SlowBrokers     []int32 // tag 0
 }
 
 // NewBrokerHeartbeatHealth returns a value with Kafka's defaults, which are all zero.
@@ -104,7 +105,25 @@ func (m *BrokerHeartbeatHealth) code(c *coder, _ int16) {
 	for i := range m.ImpairedBrokers {
 		c.int32(&m.ImpairedBrokers[i], "BrokerHeartbeatHealth.ImpairedBrokers")
 	}
-	c.noTags("BrokerHeartbeatHealth")
+	if c.flexible {
+		sent := uint64(0)
+		if len(m.SlowBrokers) > 0 {
+			sent |= 1 << 0
+		}
+		for t := c.tags(sent, "BrokerHeartbeatHealth"); t.next(c); {
+			switch {
+			case t.tag == 0:
+				if n := c.array(len(m.SlowBrokers), 4, 4, "BrokerHeartbeatHealth.SlowBrokers"); n > 0 {
+					m.SlowBrokers = make([]int32, n)
+				}
+				for i := range m.SlowBrokers {
+					c.int32(&m.SlowBrokers[i], "BrokerHeartbeatHealth.SlowBrokers")
+				}
+			default:
+				t.skip(c)
+			}
+		}
+	}
 }
 
 // BrokerHeartbeatDeletions is nested in [BrokerHeartbeatResponse].

@@ -25,10 +25,11 @@ type diskWait struct {
 type diskWaitKind uint8
 
 const (
-	awaitsNoDisk    diskWaitKind = iota
-	awaitsOwnDisk                // for the election state or the log
-	awaitsFollowers              // as the leader
-	awaitsElection               // for the votes, and then for the winner's announcement
+	awaitsNoDisk     diskWaitKind = iota
+	awaitsOwnDisk                 // for the election state or the log
+	awaitsFollowers               // as the leader
+	awaitsLeaderDisk              // as the leader, after the followers
+	awaitsElection                // for the votes, and then for the winner's announcement
 )
 
 // diskWaits tracks the current wait, and learns from those that have ended.
@@ -59,6 +60,7 @@ func (q *Quorum) trackDiskWait() {
 		w.timeout.Observe(now, 2*waited) // an election waits for two such writes in turn
 	case awaitsFollowers:
 		w.timeout.Observe(now, waited)
+	case awaitsLeaderDisk: // a leader that is slower than its followers is meant to time out
 	case awaitsNoDisk, awaitsElection: // a split vote is no sign of a slow disk; see observeVote
 	}
 	w.current, w.since = next, now
@@ -68,6 +70,8 @@ func (q *Quorum) currentDiskWait() diskWait {
 	switch {
 	case q.node.Role() == raft.Leader && q.lacksFollowersForCommit():
 		return diskWait{kind: awaitsFollowers, offset: q.node.Committed()}
+	case q.node.Role() == raft.Leader && q.log.DurableEnd() < q.log.End():
+		return diskWait{kind: awaitsLeaderDisk, offset: q.log.DurableEnd()}
 	case !q.election.isDurable() || q.log.DurableEnd() < q.log.End():
 		return diskWait{awaitsOwnDisk, q.log.DurableEnd(), q.election.durableSequence}
 	case q.Epoch() != q.diskWaits.decidedEpoch:

@@ -477,6 +477,21 @@ func (q *Quorum) Fail(err error) {
 	q.stateChanged.Raise()
 }
 
+// ResignTo hands over the leadership if the given nodes, apart from this one, include a majority of the
+// voters.
+func (q *Quorum) ResignTo(nodes []int32) {
+	voters, successors := q.node.Voters(), 0
+	for _, v := range voters {
+		if v.ID != q.options.Self && slices.Contains(nodes, v.ID) {
+			successors++
+		}
+	}
+	if successors > len(voters)/2 {
+		q.node.Resign()
+		q.processNodeOutput()
+	}
+}
+
 // Stop hands over leadership and stops participating.
 func (q *Quorum) Stop() {
 	if q.stopped {

@@ -98,3 +98,22 @@ func (q *Quorum) progressOf(all *ordered.Map[int32, *replicaProgress], id int32)
 	all.Set(id, seen)
 	return seen
 }
+
+// NodesWith returns the voters and observers on which the record at the offset is durable. Requires:
+// this node is the leader, and has appended that record.
+func (q *Quorum) NodesWith(offset record.Offset) (ids []int32) {
+	if q.log.DurableEnd() > offset {
+		ids = append(ids, q.options.Self)
+	}
+	for _, v := range q.node.Voters() {
+		if q.node.VoterEnd(v.ID) > offset {
+			ids = append(ids, v.ID)
+		}
+	}
+	for id, seen := range q.observerProgress.All {
+		if seen.endOffset > offset {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}

@@ -120,7 +120,7 @@ func (p *Partition) desiredISR() (isr []int32) {
 			isr = append(isr, id)
 		}
 	}
-	return p.withoutImpaired(isr)
+	return p.withoutSlow(p.withoutImpaired(isr))
 }
 
 // maybeAlterISR queues an AlterPartition request if the ISR should change.

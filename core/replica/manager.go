@@ -94,6 +94,7 @@ type Manager struct {
 	isrChanges     isrChanges
 	lastContact    map[int32]task.Instant // when each follower last sent a fetch
 	impaired       []int32                // see SetImpairedBrokers
+	slow           []int32                // see SetSlowBrokers
 
 	backpressure backpressure
 	repairs      repairs

@@ -19,6 +19,8 @@ package adaptive
 import (
 	"time"
 
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
 
@@ -44,6 +46,9 @@ func (t *Timeout) Duration() time.Duration { return max(t.Base, t.grown) }
 // Observe records a wait that has just completed or expired. One wait at most doubles the timeout,
 // so a single long stall has little effect. Waits that expire together double it only once.
 func (t *Timeout) Observe(now task.Instant, waited time.Duration) {
+	if mutant.On(planted.TimeoutsNeverGrow) {
+		return
+	}
 	current := t.Duration()
 	needed := 2 * min(waited, current, MaxTimeout/2)
 	switch {

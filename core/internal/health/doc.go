@@ -15,8 +15,17 @@
 //     only acks=1, because nothing commits without that replica. It still serves committed records,
 //     since it may be the last broker alive.
 //
-// A disk that completes a write within each session timeout is slow, and moves nothing. Neither does
-// a fault that affects only reads or a single file, while the journal makes progress.
+// A disk that completes a write within each session timeout is not hung, but may be slow (rule S20). Its
+// broker still applies metadata, so it gives way without disconnecting anyone. Three conditions keep
+// that from doing harm:
+//
+//   - The writes stall although the disk completes little work ([SlowDetector]). A saturated disk moves
+//     nothing, because the next replica has the same load.
+//   - The controller has measured that most other brokers are fast.
+//   - The broker returns only after a hold, during which it tests its disk and keeps replicating.
+//
+// Gaps: a restart ends the hold. A fault that affects only reads or a single file moves nothing, while the
+// journal makes progress. A dedicated controller resigns only if one write outlasts 1.5 fetch timeouts.
 //
 // A hung broker keeps the partitions that have no other in-sync replica, and so stays unfenced.
 // Until it recovers, changes of ACLs and quotas take effect on the other brokers, but time out.

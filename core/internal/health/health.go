@@ -12,6 +12,7 @@ const (
 	NoSession
 	MetadataStale
 	DiskFull
+	DiskSlow   // far slower than the disks of the other brokers
 	Recovering // a hung disk or stale metadata has ended only recently
 )
 

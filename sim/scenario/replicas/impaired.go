@@ -36,7 +36,7 @@ type impairment struct {
 	producers, consumers []*stickyClient
 }
 
-func playImpaired(r *scenario.Run) {
+func newImpairment(r *scenario.Run) *impairment {
 	a, b, c := createElectionTopic(r, "2")
 	r.MakeTopicOn(followedTopic, [][]int32{{b, a, c}}, "min.insync.replicas", "2")
 	m := &impairment{Run: r, broker: a}
@@ -45,6 +45,11 @@ func playImpaired(r *scenario.Run) {
 		m.consumers = append(m.consumers, startStickyClient(r, topic, (*stickyClient).consume))
 	}
 	r.Sleep(time.Duration(r.Between(1000, 3000)) * time.Millisecond)
+	return m
+}
+
+func playImpaired(r *scenario.Run) {
+	m := newImpairment(r)
 	faults := []func(){m.diskHangs, m.lastReplicaHangs, m.controllerLinkFails, m.brokerIsIsolated, m.allDisksHang}
 	if !slices.Contains(r.Brokers(), r.Controller()) {
 		faults = append(faults, m.quorumIsLost)

@@ -32,6 +32,7 @@ func All() []scenario.Scenario {
 		{Name: "replicas-missed-deletion", Doc: "the winner of a log comparison applies the deletion that it missed", Setup: missedDeletionSetup, Play: playMissedDeletion},
 		{Name: "replicas-handover", Doc: "a leader that its followers cannot reach hands over to a complete replica", Setup: handoverSetup, Play: playHandover},
 		{Name: "replicas-impaired", Doc: "a broker with a hung disk or without a controller gives way, but only where another can serve", Setup: impairedSetup, Play: playImpaired},
+		{Name: "replicas-slow-disks", Doc: "one slow broker gives way, and a controller is elected although all disks are slow", Setup: slowDisksSetup, Play: playSlowDisks},
 		{Name: "replicas-succession", Doc: "a controller that stops, crashes, hangs or is removed is replaced in time, and no other", Setup: successionSetup, Play: playSuccession},
 		{Name: "replicas-votes", Doc: "one voter handles random fetches and votes, and remembers its vote after a crash", Setup: votesSetup, Play: playVotes},
 		{Name: "replicas-limits", Doc: "fetches, ISR changes and markers exceed the size of one request", Setup: limitsSetup, Play: playLimits},

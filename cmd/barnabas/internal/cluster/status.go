@@ -33,14 +33,14 @@ replica are listed; they do not affect the exit code.
 Each broker's corrupt ranges are listed, and so are the records that it has set aside (see barnabas
 quarantine). A line that begins with "blocked" says why a broker waits or rejects requests to protect
 data, and the next names the way out. A fenced broker that still runs is asked too. Of these, only
-corrupt ranges and a hung disk affect the exit code.
+corrupt ranges and a hung or slow disk affect the exit code.
 
 --output json prints one object per line: the cluster, the brokers, the unhealthy partitions, and
 the voters.
 
 ` + cli.WatchHelp + `
 Exit codes: 0 healthy, 1 failure, 2 usage error, 6 an unreachable broker, an unresponsive voter, no
-active controller, a corrupt range, a hung disk, or an unhealthy partition.
+active controller, a corrupt range, a hung or slow disk, or an unhealthy partition.
 `
 
 // clusterStatus is the output of "barnabas cluster status".

@@ -21,3 +21,11 @@ blocked (no-leader) on broker 1,2: down
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }
+
+func TestHungOrSlowDiskIsUnhealthy(t *testing.T) {
+	for state, want := range map[string]bool{"disk-hung": true, "disk-slow": true, "cleanup": false} {
+		if got := (brokerStatus{Blocked: []blockage{{State: state}}}).isUnhealthy(); got != want {
+			t.Errorf("%s is unhealthy: got %t, want %t", state, got, want)
+		}
+	}
+}

@@ -59,8 +59,8 @@ func (m *brokerStatus) describeStorage(conn *client.Conn) error {
 }
 
 func (m brokerStatus) isUnhealthy() bool {
-	isHung := slices.ContainsFunc(m.Blocked, func(b blockage) bool { return b.State == "disk-hung" })
-	return m.Error != "" || len(m.Corrupt) > 0 || isHung
+	hasBadDisk := slices.ContainsFunc(m.Blocked, func(b blockage) bool { return b.State == "disk-hung" || b.State == "disk-slow" })
+	return m.Error != "" || len(m.Corrupt) > 0 || hasBadDisk
 }
 
 // writeStorage names the corrupt ranges and what is set aside. Tails are routine, and only counted.
