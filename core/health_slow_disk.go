@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"barnabas/core/internal/health"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
 
@@ -38,6 +40,9 @@ func (w *slowDiskWatch) onHeartbeat(reported health.Slowness, slow []int32) {
 func (w *slowDiskWatch) sample() {
 	b, now := w.broker, w.broker.env.Loop.Now()
 	if b.isStopped() || !b.isServing || b.image.Brokers.Len() < 2 {
+		return
+	}
+	if mutant.On(planted.HungDiskUnnoticed) {
 		return
 	}
 	if w.slowness() == health.SlowConfirmed {
