@@ -56,6 +56,7 @@ type SlowDetector struct {
 	loadedUntil task.Instant // completed work explains the stalls until then
 	score       int          // stalled samples minus those with progress, at most samplesPerWindow
 	activeUntil task.Instant // the last stall is recent until then
+	hasResumed  bool         // a write has completed since the score rose from 0, so the disk does not just hang
 	hold        time.Duration
 	heldUntil   task.Instant
 }
@@ -76,7 +77,7 @@ func (d *SlowDetector) Slowness(now task.Instant) Slowness {
 	switch {
 	case now < d.heldUntil:
 		return SlowConfirmed
-	case d.keepsStalling(now):
+	case d.keepsStalling(now) && d.hasResumed:
 		return SlowSuspected
 	}
 	return NotSlow
@@ -99,6 +100,7 @@ func (d *SlowDetector) Observe(now task.Instant, writes Progress, work Work) {
 		d.score, d.activeUntil = min(d.score+weight, samplesPerWindow), now.Add(d.Window()/2)
 	case d.last.IsWaiting || writes != d.last && !writes.IsWaiting:
 		d.score = max(d.score-1, 0)
+		d.hasResumed = d.score > 0
 	}
 	d.last, d.work = writes, work
 	if mutant.On(planted.SlowBrokerReturns) {

@@ -14,6 +14,7 @@ func TestLoadExplainsStalls(t *testing.T) {
 		want      Slowness
 	}{
 		{400 * time.Millisecond, Work{4096, 1}, NotSlow},
+		{time.Hour, Work{}, NotSlow}, // hung
 		{time.Second, Work{4096, 1}, SlowSuspected},
 		{3 * time.Second, Work{loadedBytesPerSecond / 2, 20}, SlowSuspected},
 		{3 * time.Second, Work{3 * loadedBytesPerSecond, 1}, NotSlow},
