@@ -12,7 +12,8 @@ func (d *Directory) Progress() (writes health.Progress, isReading bool) {
 	switch {
 	case d.journal.Starved() || d.backpressure.shortage != nil:
 	case len(d.commits.inFlight) > 0:
-		writes = health.Progress{Position: d.commits.inFlight[0].sequence, IsWaiting: true}
+		// An earlier commit that nothing waits for may hang too, so a new commit alone is no progress.
+		writes = health.Progress{Position: min(d.commits.inFlight[0].sequence, d.journal.Marks().Written+1), IsWaiting: true}
 	case d.large.pendingBytes > 0 || len(d.backpressure.waiters) > 0:
 		// The position is that of the next commit, so that the stall continues if that commit hangs too.
 		writes = health.Progress{Position: d.journal.Marks().Written + 1, IsWaiting: true}
