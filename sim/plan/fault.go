@@ -67,6 +67,8 @@ type Fault struct {
 	Topic string
 	// Delay is the simstore.Rule.Delay of a Store, or how long CallSites disrupts a broker at most.
 	Delay time.Duration
+	// Limits are those of a ThrottleDisk.
+	Limits simdisk.Limits
 }
 
 // Kind is the type of a fault.
@@ -122,6 +124,7 @@ const (
 	HungDisk                  // the disk completes no operation for a while
 	CallSites                 // disk operations from some places in the code fail, are slow, or precede a crash
 	PeerErrors                // the broker's requests to other nodes fail with retriable errors
+	ThrottleDisk              // the disk, or without a broker every disk, has a queue with limits; a For of 0 never ends (D1)
 	numKinds
 )
 
@@ -132,6 +135,7 @@ type kindSyntax struct {
 	variants                                    []string // the valid values of How, or nil
 	hasShift                                    bool     // For is a signed offset
 	hasRule, hasTopic, hasDelay                 bool
+	hasLimits                                   bool // followed by an optional For
 	mayOmitBroker                               bool
 	numberName, flagName                        string // keywords of Number and Flag; "" if unused
 	minNumber, maxNumber                        uint64
@@ -186,6 +190,7 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		StaleName:     {name: "stale-name", hasBroker: true, hasDown: true, hasFor: true},
 		HungDisk:      {name: "hung-disk", hasBroker: true, hasFor: true},
 		CallSites:     {name: "call-sites", variants: []string{"error", "shortage", "delay", "crash"}, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
+		ThrottleDisk:  {name: "throttle-disk", hasBroker: true, mayOmitBroker: true, hasLimits: true},
 		PeerErrors:    {name: "peer-errors", hasBroker: true, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20},
 	}
 }

@@ -174,7 +174,10 @@ func (w *writer) fault(f *Fault) {
 	if r.hasFiles {
 		words = append(words, "files", quotable(f.Files))
 	}
-	if r.hasFor {
+	if r.hasLimits {
+		words = append(words, diskLimitWords(f.Limits)...)
+	}
+	if r.hasFor || r.hasLimits && f.For != 0 {
 		words = append(words, "for", f.For)
 	}
 	if r.hasShift {

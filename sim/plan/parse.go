@@ -314,6 +314,14 @@ func (l *lineScanner) namedNumber(name string, minValue int64) int64 {
 	return n
 }
 
+// optionalNumber is namedNumber, but returns 0 if the next word is not the name.
+func (l *lineScanner) optionalNumber(name string, minValue int64) int64 {
+	if len(l.words) == 0 || l.words[0] != name {
+		return 0
+	}
+	return l.namedNumber(name, minValue)
+}
+
 func (l *lineScanner) network(p *Plan) {
 	f := &p.Network
 	l.expect("delay-min")
@@ -383,6 +391,15 @@ func (l *lineScanner) faultFields(f *Fault, row *kindSyntax) {
 	if row.hasFiles {
 		l.expect("files")
 		f.Files = l.word()
+	}
+	if row.hasLimits {
+		f.Limits = l.diskLimits()
+		if l.accept("for") {
+			f.For = l.duration()
+			if f.For == 0 {
+				l.failf(`the duration must be positive; omit "for" if the disk never recovers`)
+			}
+		}
 	}
 	if row.hasFor {
 		l.expect("for")

@@ -149,7 +149,12 @@ func randomFault(t *rapid.T, p *Plan, times *rapid.Generator[time.Duration], id 
 	if r.hasDown {
 		f.Down = times.Draw(t, "down")
 	}
-	if r.hasFor {
+	if r.hasLimits {
+		f.Limits = rapid.SampledFrom([]simdisk.Limits{
+			{IOPS: 1}, {Latency: time.Second}, {BytesPerSecond: 1 << 27, IOPS: 3000, Latency: time.Millisecond},
+		}).Draw(t, "limits")
+	}
+	if r.hasFor || r.hasLimits {
 		f.For = times.Draw(t, "for")
 	}
 	if r.hasShift {
@@ -224,6 +229,10 @@ func TestWhatIsNoPlanIsRefusedWithItsLine(t *testing.T) {
 		{"crash", "crush", `line 8: unknown fault kind "crush"; valid values: crash, power, pause, `},
 		{"broker 1", "broker 2", `line 8: broker 2 does not exist; each broker needs a disk line before the faults`},
 		{"down 2s", "down 2s together", `line 8: unexpected "together" at end of line`},
+		{"crash broker 1 down 2s", "throttle-disk for 1s", `line 8: want at least one of bandwidth, iops and latency`},
+		{"crash broker 1 down 2s", "throttle-disk bandwidth 125", `line 8: bandwidth must be at least 4096`},
+		{"crash broker 1 down 2s", "throttle-disk latency 1h", `line 8: latency must be at most 1m0s`},
+		{"crash broker 1 down 2s", "throttle-disk iops 9 for 0s", `line 8: the duration must be positive`},
 		{"down 2s", "", `line 8: unexpected end of line`},
 		{"client 0 fetch-version 13\n", "", `line 9: producer without a preceding client line`},
 		{"0 topic t idempotent", "0 topic u idempotent", `line 10: topic "u" does not exist; topic lines must precede clients`},

@@ -35,6 +35,7 @@ type Broker struct {
 	listeners     []config.Listener // of the current process
 	clockShift    int64             // wall clock error, in milliseconds
 	polledStarts  uint64            // Starts, when causes were last polled
+	throttles     []throttle        // oldest first
 	journalWrites []journalWrite    // in flight, oldest first
 	unmounted     *simdisk.Machine  // as in Broker.Unmounted
 }

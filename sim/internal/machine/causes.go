@@ -100,6 +100,7 @@ func (c *Cluster) PollCauses() {
 		b.RecordCause(excuse.RemoteReadQueue, nowIf(b.Up && c.HasStore && b.Process.Tier() != nil && b.Process.Tier().HasQueuedReads(), 0))
 		b.RecordCause(excuse.FrozenClients, nowIf(c.hasFrozenClients(b), 0))
 		b.markIfDiskHung()
+		b.markIfThrottled()
 		if slow := c.Causes.Until(excuse.SlowDisk, b.Place()); slow > 0 && slow.Add(view.PollInterval) >= now {
 			b.RecordCause(excuse.DiskBacklog, b.Disk.BusyUntil())
 		}

@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/simdisk"
 )
@@ -37,10 +38,11 @@ func (b *Broker) onDiskFault(code string) {
 	c.CountFault(code)
 }
 
-// HealDisk ends the disk's active faults. Corruption remains.
+// HealDisk ends the disk's active faults. Corruption and permanent throttles remain.
 func (b *Broker) HealDisk() {
 	b.Disk.EndFaults()
 	b.Disk.SlowDown(0, 1)
+	b.endThrottlesBefore(task.Never)
 }
 
 // RemoveFile removes a file or an empty directory, and reports whether it could.

@@ -57,6 +57,7 @@ var kinds = [...]Fault{
 	plan.HungDisk:      new(HungDisk),
 	plan.CallSites:     new(CallSites),
 	plan.PeerErrors:    new(PeerErrors),
+	plan.ThrottleDisk:  new(ThrottledDisk),
 }
 
 func kindOf(f Fault) plan.Kind {

@@ -103,6 +103,7 @@ const (
 	StreamDisasterChoice         = env.StreamSimulator + 770
 	StreamTiering                = env.StreamSimulator + 601
 	StreamOperator               = env.StreamSimulator + 620
+	StreamThrottles              = env.StreamSimulator + 833
 	StreamRunLength              = env.StreamSimulator + 640
 )
 

@@ -168,6 +168,7 @@ func Generate(o Options) *plan.Plan {
 	g.genRounds(noFaults)
 	g.genDisaster(noFaults)
 	g.genScenarioFaults(noFaults)
+	g.genThrottles(noFaults)
 	g.genGarbageCheck()
 	g.genMixedReleases()
 	g.genOperator(isSwarm, noFaults)
