@@ -65,7 +65,8 @@
 // Simulated disks (sim/simdisk) track what was synced, and a power loss keeps any subset of the
 // rest that a file system could. The network (sim/simnet) delays, drops, resets and partitions, and
 // retransmits as Linux does. The plan line "network" may end with "idle-loss-percent N", which delays
-// single requests between nodes for seconds, and "proxy-percent N", for proxies that ignore a reset. The
+// single requests between nodes for seconds, "proxy-percent N", for proxies that ignore a reset, and
+// "bandwidth N", the bytes per second of each link. The
 // object store (sim/simstore) is slow, fails or denies requests, applies writes up to a minute
 // late, returns wrong bytes, and lists stale or incomplete names. Its faults excuse only remote
 // reads, bootstraps and tiering itself. An independent parser checks every uploaded object.

@@ -159,6 +159,9 @@ func (w *writer) network(f *simnet.Faults) {
 	if f.ProxyPercent != 0 {
 		words = append(words, "proxy-percent", f.ProxyPercent)
 	}
+	if f.BytesPerSecond != 0 {
+		words = append(words, "bandwidth", f.BytesPerSecond)
+	}
 	w.line(words...)
 }
 

@@ -353,6 +353,7 @@ func (l *lineScanner) network(p *Plan) {
 	if l.accept("proxy-percent") {
 		f.ProxyPercent = l.unsigned(100)
 	}
+	f.BytesPerSecond = l.optionalNumber("bandwidth", minBandwidth)
 }
 
 func (l *lineScanner) fault(brokers int) (f Fault) {

@@ -38,6 +38,7 @@ func randomPlan(t *rapid.T) *Plan {
 	if rapid.Bool().Draw(t, "network") {
 		p.Network = simnet.Faults{DelayMin: times.Draw(t, "min"), LossIn: id.Draw(t, "loss"), SlowPercent: 7, HalfOpenMax: times.Draw(t, "max"), WindowBytes: rapid.IntRange(0, 9).Draw(t, "window")}
 		p.Network.IdleLossPercent, p.Network.ProxyPercent = p.Network.LossIn%3, p.Network.LossIn%2*100
+		p.Network.BytesPerSecond = int64(p.Network.LossIn%5) << 20
 	}
 	for site := range env.NumBuggifyPoints {
 		if rapid.Bool().Draw(t, "site") {

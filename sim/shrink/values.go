@@ -214,6 +214,7 @@ func (s *shrinker) simplifyNetworkAndDisks() {
 			func(f *simnet.Faults) { f.SlowPercent = 0 },
 			func(f *simnet.Faults) { f.IdleLossPercent = 0 },
 			func(f *simnet.Faults) { f.ProxyPercent = 0 },
+			func(f *simnet.Faults) { f.BytesPerSecond = 0 },
 			func(f *simnet.Faults) { f.HalfOpenPercent, f.HalfOpenMax = 0, 0 },
 		} {
 			if f := s.best.Network; func() bool { calm(&f); return f != s.best.Network }() {

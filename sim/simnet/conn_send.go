@@ -72,10 +72,11 @@ func (e *connEnd) trackWindowWait() {
 	}
 }
 
-// trackLongTransfer reports data that a slow reader or a lowered window has long kept in transit.
-func (e *connEnd) trackLongTransfer() {
+// trackLongTransfer reports data that a slow reader, a lowered window or the wait in its link's queue
+// has long kept in transit.
+func (e *connEnd) trackLongTransfer(queued time.Duration) {
 	n := e.host.network
-	isSlow := e.peer.slowNanosPerByte > 0 || n.faults.WindowBytes > 0 && e.waitingSince > 0
+	isSlow := queued > LateAfter || e.peer.slowNanosPerByte > 0 || n.faults.WindowBytes > 0 && e.waitingSince > 0
 	if isSlow && n.OnDelay != nil && e.lastArrival.Sub(e.busySince) > LongAfter {
 		n.OnDelay(e.host.node, e.peer.host.node, Long, e.lastArrival)
 	}
@@ -122,11 +123,12 @@ func (e *connEnd) write(size int) int {
 	return done
 }
 
-// mergeable reports whether size more bytes can be appended to the in-flight chunk t.
+// mergeable reports whether size more bytes can be appended to the in-flight chunk t. They would
+// arrive with it, which a limited bandwidth forbids.
 func (e *connEnd) mergeable(t *chunk, size int) bool {
 	n := e.host.network
 	l := n.link(e.host, e.peer.host)
-	if n.faults.ChunkPercent == 0 || len(t.bytes)+size > cap(t.bytes) ||
+	if n.faults.ChunkPercent == 0 || n.faults.BytesPerSecond > 0 || len(t.bytes)+size > cap(t.bytes) ||
 		e.peer.isGone() || l.blocked > 0 || len(e.stalled) > 0 {
 		return false
 	}
@@ -223,6 +225,8 @@ func (e *connEnd) scheduleArrival(c *chunk, when task.Instant) {
 		e.noticePeerDeath()
 		return
 	}
+	queued := e.host.network.enqueue(e.host, e.peer.host, len(c.bytes))
+	when = when.Add(queued)
 	if e.peer.slowNanosPerByte > 0 && len(c.bytes) > 0 {
 		e.host.network.countFault("N8")
 		when = max(when, e.lastArrival).Add(time.Duration(uint64(len(c.bytes)) * e.peer.slowNanosPerByte))
@@ -230,7 +234,7 @@ func (e *connEnd) scheduleArrival(c *chunk, when task.Instant) {
 	}
 	when = max(when, e.lastArrival+1)
 	e.lastArrival, c.arrival, c.sentAt = when, when, e.host.network.now()
-	e.trackLongTransfer()
+	e.trackLongTransfer(queued)
 	e.tail = c
 	kind, payload := kernel.KindBytes, e.number<<32|uint64(crc32.Checksum(c.bytes, castagnoli))
 	if c.fin {

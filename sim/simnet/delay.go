@@ -14,7 +14,7 @@ type Delay uint8
 const (
 	Late        Delay = iota // the link's latency
 	Lost                     // packet loss: the message is retransmitted, or the connection is reset
-	Slow                     // a slow reader, or a window that Faults.WindowBytes has lowered
+	Slow                     // a slow reader, the bandwidth, or a window that Faults.WindowBytes has lowered
 	Long                     // like Slow, and the connection has been busy for longer than LongAfter
 	Unreachable              // a dial on a blocked link, which hangs until its next SYN or its timeout
 )
@@ -73,6 +73,18 @@ func (n *Network) delay(l *link, random uint64) time.Duration {
 	}
 	n.reportDelay(l.from, l.to, Late, d)
 	return d
+}
+
+// enqueue adds data to the queue of a link, and returns how long its last byte waits there.
+func (n *Network) enqueue(from, to *host, bytes int) time.Duration {
+	if n.faults.BytesPerSecond == 0 || from == to {
+		return 0
+	}
+	l := n.link(from, to)
+	l.busyUntil = max(l.busyUntil, n.now()).Add(time.Duration(bytes) * time.Second / time.Duration(n.faults.BytesPerSecond))
+	wait := l.busyUntil.Sub(n.now())
+	n.reportDelay(from, to, Slow, wait)
+	return wait
 }
 
 // percentChance returns true with the given probability in percent.

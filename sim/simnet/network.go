@@ -36,7 +36,9 @@
 //   - A half-open connection lasts up to Faults.HalfOpenMax. Go's keepalive ends it after 15 seconds, or
 //     150 if the peer is unreachable.
 //   - Only a Block loses a SYN, and a listener's backlog never overflows.
-//   - Links have no bandwidth and no congestion window, and the window is fixed. Linux grows it to megabytes.
+//   - Connections have no congestion window, and the window is fixed. Linux grows it to megabytes.
+//   - Faults.BytesPerSecond limits each link alone, whereas the links of a real machine share its interface.
+//     A link's queue drops nothing, and only the payload passes it.
 package simnet
 
 import (
@@ -93,6 +95,9 @@ type Faults struct {
 	// ProxyPercent is the percentage of connections that pass a proxy, as in a service mesh. The proxy
 	// accepts all data, and delivers it even if the sender then resets the connection.
 	ProxyPercent uint64
+	// BytesPerSecond is the bandwidth from one node to another, which their connections share in FIFO
+	// order. Zero means unlimited.
+	BytesPerSecond int64
 }
 
 const (
@@ -151,6 +156,7 @@ type link struct {
 	from, to            *host
 	initialized         bool
 	minDelay, meanDelay time.Duration
+	busyUntil           task.Instant // when its bandwidth has carried all queued data
 	blocked             int
 	redirect            *host      // where dials go instead, or nil
 	waiting             []*connEnd // connections with chunks held back by a Block
