@@ -43,7 +43,8 @@ type Producer struct {
 	abandoned   bool   // the topic is being deleted, so nothing more is sent
 	batchCount  uint64 // batches created so far
 	timeout     time.Duration
-	noAcks      *noAcksConn // the current connection for acks=0, or nil
+	noAcks      *noAcksConn                 // the current connection for acks=0, or nil
+	ackedAt     map[*plan.Send]task.Instant // only with a MaxLatency
 }
 
 // producerBatch tracks a batch until it is acknowledged or given up.
@@ -78,6 +79,9 @@ func (c *Client) startProducer(plan ProducerPlan, i uint64) *Producer {
 	}
 	p.register()
 	c.Go("produce", p.run)
+	if plan.MaxLatency > 0 {
+		c.Go("check latency", p.checkLatency)
+	}
 	return p
 }
 
@@ -310,6 +314,7 @@ func (p *Producer) handleResult(b *producerBatch) {
 		}
 		if !b.done {
 			hooks.Acked()
+			p.recordAck(b)
 			p.complete(b)
 		}
 	case protocol.ErrNotLeaderOrFollower, protocol.ErrRequestTimedOut, protocol.ErrUnknownTopicOrPartition,

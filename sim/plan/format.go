@@ -291,6 +291,9 @@ func (w *writer) producer(keyword string, p *Producer) {
 		words = append(words, "codec", p.Codec)
 	}
 	words = append(words, flagWord("alternates", p.Alternates))
+	if p.MaxLatency != 0 {
+		words = append(words, "max-latency", p.MaxLatency)
+	}
 	w.line(words...)
 	for _, s := range p.Sends {
 		words := []any{"   send", s.ID, s.At, fmt.Sprintf("%dx%d", s.Records, s.Bytes)}

@@ -475,6 +475,12 @@ func (l *lineScanner) producer(p *Plan) (producer Producer) {
 		producer.Codec = l.oneOf("codec", Codecs())
 	}
 	producer.Alternates = l.accept("alternates")
+	if l.accept("max-latency") {
+		producer.MaxLatency = l.duration()
+		if producer.MaxLatency == 0 || acks == 0 {
+			l.failf("max-latency must be positive, and needs acks -1 or 1")
+		}
+	}
 	return producer
 }
 

@@ -116,6 +116,9 @@ type Producer struct {
 	Codec      string // one of Codecs, or "" for no compression
 	Alternates bool   // at most one batch is in flight
 	Sends      []Send
+	// MaxLatency, unless 0, bounds the time from a batch's Send.At to its acknowledgment. No fault
+	// excuses a later one.
+	MaxLatency time.Duration
 }
 
 // Send is one batch of a producer.

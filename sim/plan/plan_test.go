@@ -63,6 +63,9 @@ func randomPlan(t *rapid.T) *Plan {
 		made := Producer{ID: id.Draw(t, "id"), Topic: p.Topics[0], Acks: int16(rapid.IntRange(-1, 1).Draw(t, "acks")), Version: 9, Codec: rapid.SampledFrom([]string{"", "lz4"}).Draw(t, "codec"), Alternates: rapid.Bool().Draw(t, "alternates")}
 		made.Partition = rapid.Int32Range(0, 3).Draw(t, "partition")
 		made.Idempotent = made.Acks == -1 && rapid.Bool().Draw(t, "idempotent")
+		if made.Acks != 0 {
+			made.MaxLatency = times.Draw(t, "latency")
+		}
 		for range rapid.IntRange(0, 4).Draw(t, "sends") {
 			records := rapid.Uint64Range(1, maxBatchRecords).Draw(t, "records")
 			made.Sends = append(made.Sends, Send{

@@ -65,7 +65,7 @@ var table = []Entry{
 	{"Standstill", "ClientStalled", suspicion, inCheck, "No client stalls for more than ten seconds of fault-free time."},
 	{"OverBudget", "EventBudgetExceeded", suspicion, inPhase, "No node spins in a busy loop."},
 	{"ClosedWithoutReason", "UnjustifiedDisconnect", suspicion, inCheck, "A broker does not close or refuse connections without a reason."},
-	{"TookTooLong", "LatencyBoundExceeded", suspicion, inPhase, "In a healthy, idle cluster, every operation completes within its latency bound."},
+	{"TookTooLong", "LatencyBoundExceeded", suspicion, inPhase, "In a healthy, idle cluster, every operation completes within its latency bound. A producer's max-latency in a plan also holds under faults."},
 	{"LostWithoutReason", "UnjustifiedISROrLeaderChange", suspicion, inCheck, "ISR shrinks and leader changes happen only for a reason."},
 	{"BrokerFailed", "", suspicion, inBroker, "A broker fails only when its disk does."},
 	{"Panic", "", safety, inBroker, "No panic or failed assertion."},
