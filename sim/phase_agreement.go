@@ -47,8 +47,9 @@ const startOffsetTimeout = 10 * time.Second
 // compareStartOffsets waits until the in-sync replicas have reached the log start offsets that their
 // leaders have now. An election ends the wait, because the new leader may lack the deletion.
 func (s *simulation) compareStartOffsets() {
+	timeout := startOffsetTimeout + s.requestAllowance()
 	for _, p := range slices.Collect(s.Partitions) {
-		key, deadline := view.KeyOf(p), s.Now().Add(startOffsetTimeout)
+		key, deadline := view.KeyOf(p), s.Now().Add(timeout)
 		var leaderStart record.Offset
 		if leader := s.Broker(p.Leader); leader != nil && leader.Log(key) != nil {
 			leaderStart = leader.Log(key).Start()

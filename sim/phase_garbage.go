@@ -32,7 +32,7 @@ func (s *simulation) checkGarbage() {
 	if len(planinfo.SlowCleanupConfigs(s.Plan)) > 0 || s.Plan.Lean || len(s.Plan.Disasters) > 0 {
 		return
 	}
-	isEnforced := !s.shouldStop() && !s.HasCorruption()
+	isEnforced := !s.shouldStop() && !s.HasCorruption() && !s.hasThrottledDisk()
 	s.causes.Count("GarbageRetained", isEnforced)
 	if !isEnforced {
 		return

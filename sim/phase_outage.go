@@ -58,15 +58,16 @@ func (s *simulation) stepOutage() {
 
 // awaitRecovery reports whether the cluster recovers in time.
 func (s *simulation) awaitRecovery(r recovery) bool {
+	allowance := s.allowForThrottledDisks()
 	for began, lastPending := s.Now(), s.Now(); !s.shouldStop(); {
 		s.stepOutage()
 		reason, timeout := r.pending()
-		isOverdue := reason != "" && s.Now().Sub(began) >= timeout && !(r.allowsCatchingUp && s.isMakingProgress())
+		isOverdue := reason != "" && s.Now().Sub(began) >= timeout+allowance && !(r.allowsCatchingUp && s.isMakingProgress())
 		switch {
 		case r.isVoid != nil && r.isVoid(isOverdue):
 			return false
 		case isOverdue:
-			s.reportMissedRecovery(r, began)
+			s.reportMissedRecovery(r, began, allowance)
 			return false
 		case reason != "":
 			lastPending = s.Now()
@@ -79,10 +80,10 @@ func (s *simulation) awaitRecovery(r recovery) bool {
 
 // reportMissedRecovery describes the state at the deadline, and then continues the outage to tell a
 // slow recovery from a stuck one.
-func (s *simulation) reportMissedRecovery(r recovery, began task.Instant) {
+func (s *simulation) reportMissedRecovery(r recovery, began task.Instant, allowance time.Duration) {
 	reason, timeout := r.pending()
 	state := fmt.Sprintf("%v after all other faults ended, %s%s", s.Now().Sub(began), reason, s.DescribeReplicas())
-	for reason != "" && s.Now().Sub(began) < stuckFactor*timeout && !s.shouldStop() {
+	for reason != "" && s.Now().Sub(began) < stuckFactor*timeout+allowance && !s.shouldStop() {
 		s.nemesis.SustainOutage()
 		s.runUntil(s.Now().Add(check.Interval))
 		reason, _ = r.pending()

@@ -16,6 +16,7 @@ import (
 	"barnabas/sim/internal/workload/minimal"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
+	"barnabas/sim/simdisk"
 )
 
 // A liveness round is an outage that only the minimal client checks. It begins amid transient faults
@@ -32,6 +33,7 @@ func (s *simulation) runRounds() {
 		s.coordinatorPartition(protocol.TransactionState, "transaction.state.log.num.partitions"))
 	defer s.machines.LastClientHost().Crash(false)
 	awaitHealthy := func(pendingClient func() string) bool {
+		c.ExtraTimeout = s.requestAllowance()
 		return s.awaitRecovery(recovery{pending: func() (string, time.Duration) {
 			return firstPending(s.pendingStart, s.pendingReplication, pendingClient), settleTimeout
 		}})
@@ -84,12 +86,14 @@ func (s *simulation) runRound(r plan.Round, c *minimal.Client) {
 	for poll := 0; poll < polls && !s.shouldStop(); poll++ {
 		if poll == beginsAt {
 			s.nemesis.BeginOutage(o)
+			s.throttleDisks(r, o)
+			c.ExtraTimeout = s.requestAllowance()
 		}
 		s.stepOutage()
 	}
 
 	// An earlier success would not show that the cluster survives its own reaction to the faults.
-	detectedAt := s.Now().Add(session + s.checks.Model.QuorumFetch)
+	detectedAt := s.Now().Add(session + s.checks.Model.QuorumFetch + c.ExtraTimeout)
 	hasRecovered := s.awaitRecovery(recovery{pending: func() (string, time.Duration) {
 		return firstPending(
 			func() string { return s.pendingOperation(c, detectedAt) },
@@ -105,6 +109,20 @@ func (s *simulation) runRound(r plan.Round, c *minimal.Client) {
 	c.Bootstrap = all
 	s.nemesis.EndOutage()
 	s.healExcept(nil)
+}
+
+// throttleDisks applies the limits of a round until it is healed.
+func (s *simulation) throttleDisks(r plan.Round, o outage.Outage) {
+	if r.Limits == (simdisk.Limits{}) {
+		return
+	}
+	const outlastsRound = 24 * time.Hour
+	isForAll := r.Fault != outage.SlowDisk && r.SecondFault != outage.SlowDisk
+	for _, id := range s.BrokerIDs() {
+		if isForAll || slices.Contains(o, outage.Fault{Kind: outage.SlowDisk, Node: id}) {
+			s.nemesis.Force(&nemesis.ThrottledDisk{Header: nemesis.Header{Broker: id}, Limits: r.Limits, For: outlastsRound})
+		}
+	}
 }
 
 // pendingOperation describes a required operation that has not succeeded since the given time.

@@ -11,9 +11,10 @@ import (
 const settleTimeout = 30 * time.Second
 
 // awaitSettled runs the simulation until unsettled returns "". Missing the deadline is a violation,
-// unless readers are still making progress.
+// unless readers are still making progress. Throttled disks extend the deadline.
 func (s *simulation) awaitSettled(deadline task.Instant, unsettled func() string) {
 	s.causes.Count("Liveness/settle", !s.shouldStop())
+	deadline = deadline.Add(s.allowForThrottledDisks())
 	for !s.shouldStop() {
 		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
 		reason := unsettled()

@@ -83,9 +83,12 @@ func (s *simulation) runPhases() Result {
 	s.startFinalRead()
 	s.awaitSettled(s.kernel.Now().Add(finalReadTimeout), s.pendingFinalRead)
 	s.checks.Progress.HasEnded = true
-	if s.Plan.Lean {
+	switch {
+	case s.Plan.Lean:
 		s.checkAgreement()
-	} else {
+	case s.hasThrottledDisk():
+		s.runThrottledPhases()
+	default:
 		s.runLaterPhases()
 	}
 	s.finish()

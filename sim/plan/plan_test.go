@@ -59,6 +59,9 @@ func randomPlan(t *rapid.T) *Plan {
 	for range rapid.IntRange(0, 5).Draw(t, "faults") {
 		p.Faults = append(p.Faults, randomFault(t, p, times, id))
 	}
+	if rapid.Bool().Draw(t, "round") {
+		p.Rounds = []Round{{ID: 1, Fault: "down", Limits: simdisk.Limits{IOPS: rapid.Int64Range(0, 2).Draw(t, "iops")}}}
+	}
 	producer := func() Producer {
 		made := Producer{ID: id.Draw(t, "id"), Topic: p.Topics[0], Acks: int16(rapid.IntRange(-1, 1).Draw(t, "acks")), Version: 9, Codec: rapid.SampledFrom([]string{"", "lz4"}).Draw(t, "codec"), Alternates: rapid.Bool().Draw(t, "alternates")}
 		made.Partition = rapid.Int32Range(0, 3).Draw(t, "partition")

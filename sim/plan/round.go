@@ -1,6 +1,9 @@
 package plan
 
-import "barnabas/sim/internal/outage"
+import (
+	"barnabas/sim/internal/outage"
+	"barnabas/sim/simdisk"
+)
 
 // Round is a liveness round: a fault that does not end until the cluster has made progress.
 //
@@ -15,10 +18,14 @@ type Round struct {
 	Fault string
 	// SecondFault, unless it is "", hits a second node, if the cluster can do without both.
 	SecondFault string
+	// Limits throttle the disks of the nodes that get slow-disk or, in a round without that fault, of all nodes.
+	Limits simdisk.Limits
 }
 
 func (w *writer) round(r Round) {
-	w.line("round", r.ID, "broker", r.Broker, r.Fault, flagWord("and "+r.SecondFault, r.SecondFault != ""))
+	limits := diskLimitWords(r.Limits)
+	words := []any{"round", r.ID, "broker", r.Broker, r.Fault, flagWord("and "+r.SecondFault, r.SecondFault != "")}
+	w.line(append(append(words, flagWord("disks", limits != nil)), limits...)...)
 }
 
 func (l *lineScanner) round() Round {
@@ -27,6 +34,9 @@ func (l *lineScanner) round() Round {
 	r.Broker, r.Fault = int32(l.unsigned(maxBrokers)), l.oneOf("permanent fault", outage.Kinds())
 	if l.accept("and") {
 		r.SecondFault = l.oneOf("permanent fault", outage.Kinds())
+	}
+	if l.accept("disks") {
+		r.Limits = l.diskLimits()
 	}
 	return r
 }

@@ -22,7 +22,7 @@ const Name = "minimal"
 const (
 	repeatInterval = 2 * time.Second
 	retryInterval  = 500 * time.Millisecond
-	brokerTimeout  = client.RequestTimeout - time.Second // the timeout that requests carry
+	maxTxnTimeout  = 15 * time.Minute // the default of transaction.max.timeout.ms
 )
 
 // Client runs the operations.
@@ -31,6 +31,8 @@ type Client struct {
 	// go to the broker that a lookup names, even if that one is faulty.
 	Bootstrap  []string
 	Operations []*Operation
+	// ExtraTimeout extends the timeout of each request, for slow disks.
+	ExtraTimeout time.Duration
 
 	process    *client.Client
 	partitions int32
@@ -62,7 +64,7 @@ func (o *Operation) alterTopic() error {
 	if errors.Is(err, protocol.ErrUnknownTopicOrPartition) {
 		topic := protocoltest.Topic(Name, o.client.partitions, -1,
 			"cleanup.policy", "delete", "retention.ms", "-1", "retention.bytes", "-1")
-		_, err = o.send(o.bootstrap(), protocoltest.CreateTopics(brokerTimeout, topic), 7)
+		_, err = o.send(o.bootstrap(), protocoltest.CreateTopics(o.brokerTimeout(), topic), 7)
 	}
 	return err
 }
@@ -74,7 +76,7 @@ func (o *Operation) produceAndFetch(index int32) error {
 	}
 	b := record.NewBuilder(nil, 0, -1)
 	b.Append(o.client.process.Hooks().WallClock(), nil, []byte("plain"))
-	offset, err := o.produce(leader, protocoltest.Produce(Name, index, b.Finish(0), brokerTimeout))
+	offset, err := o.produce(leader, protocoltest.Produce(Name, index, b.Finish(0), o.brokerTimeout()))
 	if err != nil {
 		return err
 	}
@@ -102,7 +104,8 @@ func (o *Operation) transact() error {
 	if err != nil {
 		return err
 	}
-	response, err := o.send(coordinator, protocoltest.InitProducerID(Name, 10*time.Second), 4)
+	timeout := min(10*time.Second+3*o.client.ExtraTimeout, maxTxnTimeout) // three requests keep the transaction open
+	response, err := o.send(coordinator, protocoltest.InitProducerID(Name, timeout), 4)
 	if err != nil {
 		return err
 	}
@@ -114,7 +117,7 @@ func (o *Operation) transact() error {
 	b := record.NewBuilder(nil, record.TransactionalBatch, -1)
 	b.SetProducer(id, epoch, 0)
 	b.Append(o.client.process.Hooks().WallClock(), nil, []byte("transactional"))
-	write := protocoltest.Produce(Name, 0, b.Finish(0), brokerTimeout)
+	write := protocoltest.Produce(Name, 0, b.Finish(0), o.brokerTimeout())
 	write.TransactionalId = protocol.String(Name)
 	offset, err := o.produce(leader, write)
 	if err != nil {
@@ -138,7 +141,7 @@ func (o *Operation) produce(leader string, request *protocol.ProduceRequest) (of
 }
 
 func (o *Operation) fetch(leader string, request *protocol.FetchRequest) error {
-	request.MinBytes, request.MaxWaitMs = 1, int32(brokerTimeout.Milliseconds())
+	request.MinBytes, request.MaxWaitMs = 1, int32(o.brokerTimeout().Milliseconds())
 	response, err := o.send(leader, request, 12)
 	if err == nil && len(response.(*protocol.FetchResponse).Responses[0].Partitions[0].Records.Bytes) == 0 {
 		return fmt.Errorf("the fetch from %s returned no records", leader)

@@ -2,6 +2,7 @@ package minimal
 
 import (
 	"fmt"
+	"time"
 
 	"barnabas/core/protocol"
 	"barnabas/core/task"
@@ -52,6 +53,11 @@ func (o *Operation) bootstrap() string {
 	return o.client.Bootstrap[o.attempts%len(o.client.Bootstrap)]
 }
 
+func (o *Operation) timeout() time.Duration { return client.RequestTimeout + o.client.ExtraTimeout }
+
+// brokerTimeout returns the timeout that requests carry.
+func (o *Operation) brokerTimeout() time.Duration { return o.timeout() - time.Second }
+
 // send returns the response, which is valid until the next call, and its first error code.
 func (o *Operation) send(address string, request protocol.Message, version int16) (protocol.Message, error) {
 	if o.reply != nil {
@@ -62,7 +68,7 @@ func (o *Operation) send(address string, request protocol.Message, version int16
 		o.peers[address] = wire.NewPeer(o.client.process.Env(), address, Name, client.MaxFrameBytes)
 	}
 	api, _ := protocol.APIByKey(request.APIKey())
-	reply, err := o.peers[address].Send(request, version, client.RequestTimeout).Wait(o.task)
+	reply, err := o.peers[address].Send(request, version, o.timeout()).Wait(o.task)
 	if err != nil {
 		return nil, fmt.Errorf("%s to %s: %w", api.Name, address, err)
 	}
