@@ -66,10 +66,10 @@
 // rest that a file system could. The network (sim/simnet) delays, drops, resets and partitions, and
 // retransmits as Linux does. The plan line "network" may end with "idle-loss-percent N", which delays
 // single requests between nodes for seconds, "proxy-percent N", for proxies that ignore a reset, and
-// "bandwidth N", the bytes per second of each link. The
-// object store (sim/simstore) is slow, fails or denies requests, applies writes up to a minute
-// late, returns wrong bytes, and lists stale or incomplete names. Its faults excuse only remote
-// reads, bootstraps and tiering itself. An independent parser checks every uploaded object.
+// "bandwidth N", the bytes per second of each link. The object store (sim/simstore) is slow, fails
+// or denies requests, applies writes up to a minute late, returns wrong bytes, and lists stale or
+// incomplete names. Its faults excuse only remote reads, bootstraps and tiering itself. An
+// independent parser checks every uploaded object.
 //
 // Brokers also restart at other inter-broker addresses, their names lead to other nodes for a while
 // (stale-name), their disks hang (hung-disk), and clients disconnect in the middle of responses.
@@ -92,6 +92,14 @@
 //
 // After a missed deadline, here and in phase 2, the run continues for ten times as long, and the
 // violation says whether the recovery was slow or stuck.
+//
+// # Throttled disks
+//
+// The fault throttle-disk gives disks a queue with limits (simdisk.Limits). Without a duration it never
+// ends: phases 2 to 4, the rounds and the comparison of the replicas run on those disks, and the rest
+// of phases 5 to 9 is omitted. A round may also throttle one node or all. While a disk is throttled, it
+// excuses delays and failovers as any slow disk does, but no missed deadline. The deadlines, and the
+// minimal client's timeouts, grow by what availability.Disk derives from the limits.
 //
 // # Profiles
 //

@@ -3,12 +3,17 @@ package swarm
 import (
 	"time"
 
+	"barnabas/sim/client"
+	"barnabas/sim/internal/availability"
 	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/internal/outage"
 	"barnabas/sim/internal/rng"
+	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 )
 
-// genThrottles limits the disks of one node or of all, in some runs.
+// genThrottles limits the links, or the disks of one node or of all, in some runs. A disk is throttled
+// for a while, to the end of the run, or in a liveness round.
 func (g *generator) genThrottles(noFaults bool) {
 	rnd := g.sequence(rng.StreamThrottles)
 	if noFaults || g.profile.fast || g.profile.reliableDisks {
@@ -22,6 +27,20 @@ func (g *generator) genThrottles(noFaults bool) {
 				For: rnd.between(500*time.Millisecond, 6*time.Second),
 			})
 		}
+	}
+	if rnd.oneIn(12) {
+		// The workloads' timeouts are fixed, so slower disks are left to the liveness rounds.
+		limits := randomDiskLimits(rnd, client.RequestTimeout/availability.WaitsPerRequest)
+		g.addFault(&nemesis.ThrottledDisk{Header: on(pick(rnd, 0, g.anyNode(rnd)), rnd.upTo(g.Virtual)), Limits: limits})
+	}
+	if len(g.Rounds) > 0 {
+		r := plan.Round{ID: uint64(len(g.Rounds)) + 1, Broker: pick(rnd, 0, g.anyNode(rnd))}
+		r.Fault = pick(rnd, outage.SlowDisk, outage.Down, pick(rnd, outage.Kinds()...))
+		r.Limits = randomDiskLimits(rnd, time.Second)
+		g.Rounds = append(g.Rounds, r)
+	}
+	if rnd.oneIn(8) {
+		g.Network.BytesPerSecond = 1 << 20 << rnd.below(8)
 	}
 	if len(g.Faults) > before {
 		g.sortAndNumberFaults()
