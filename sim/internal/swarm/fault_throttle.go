@@ -37,7 +37,9 @@ func (g *generator) genThrottles(noFaults bool) {
 		r := plan.Round{ID: uint64(len(g.Rounds)) + 1, Broker: pick(rnd, 0, g.anyNode(rnd))}
 		r.Fault = pick(rnd, outage.SlowDisk, outage.Down, pick(rnd, outage.Kinds()...))
 		r.Limits = randomDiskLimits(rnd, time.Second)
-		g.Rounds = append(g.Rounds, r)
+		if g.Experimental { // a broker is fenced repeatedly if the commit that unfences it outlasts a session
+			g.Rounds = append(g.Rounds, r)
+		}
 	}
 	if rnd.oneIn(8) {
 		g.Network.BytesPerSecond = 1 << 20 << rnd.below(8)
