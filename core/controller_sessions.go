@@ -196,6 +196,10 @@ func (s *brokerSessions) fenceExpired() {
 		s.touch(b.self) // a local heartbeat has no timeout, and may wait long for its commit
 	}
 	for id, broker := range b.controller.Image().Brokers.All {
+		// The heartbeat that unfences a broker waits for its commit, and the broker sends no other meanwhile.
+		if committed := b.image.Brokers.At(id); !broker.Fenced && committed != nil && committed.Fenced {
+			s.touch(id)
+		}
 		if !broker.Fenced && s.isMonitored(id) && !s.isAlive(id) && !s.fencing.At(id) {
 			event.ControllerSessionExpired.Logf(b.env.Talk,
 				"broker %d sent no heartbeat for %v: fencing it and moving its leaderships", id, s.timeout())

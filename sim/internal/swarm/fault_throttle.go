@@ -37,7 +37,7 @@ func (g *generator) genThrottles(noFaults bool) {
 		r := plan.Round{ID: uint64(len(g.Rounds)) + 1, Broker: pick(rnd, 0, g.anyNode(rnd))}
 		r.Fault = pick(rnd, outage.SlowDisk, outage.Down, pick(rnd, outage.Kinds()...))
 		r.Limits = randomDiskLimits(rnd, time.Second)
-		if g.Experimental { // a broker is fenced repeatedly if the commit that unfences it outlasts a session
+		if g.Experimental { // a live follower can stay out of the ISR
 			g.Rounds = append(g.Rounds, r)
 		}
 	}
