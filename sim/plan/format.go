@@ -159,6 +159,9 @@ func (w *writer) network(f *simnet.Faults) {
 	if f.ProxyPercent != 0 {
 		words = append(words, "proxy-percent", f.ProxyPercent)
 	}
+	if f.BytesPerSecond != 0 {
+		words = append(words, "bandwidth", f.BytesPerSecond)
+	}
 	w.line(words...)
 }
 
@@ -174,7 +177,10 @@ func (w *writer) fault(f *Fault) {
 	if r.hasFiles {
 		words = append(words, "files", quotable(f.Files))
 	}
-	if r.hasFor {
+	if r.hasLimits {
+		words = append(words, diskLimitWords(f.Limits)...)
+	}
+	if r.hasFor || r.hasLimits && f.For != 0 {
 		words = append(words, "for", f.For)
 	}
 	if r.hasShift {
@@ -285,6 +291,9 @@ func (w *writer) producer(keyword string, p *Producer) {
 		words = append(words, "codec", p.Codec)
 	}
 	words = append(words, flagWord("alternates", p.Alternates))
+	if p.MaxLatency != 0 {
+		words = append(words, "max-latency", p.MaxLatency)
+	}
 	w.line(words...)
 	for _, s := range p.Sends {
 		words := []any{"   send", s.ID, s.At, fmt.Sprintf("%dx%d", s.Records, s.Bytes)}

@@ -38,6 +38,7 @@ func randomPlan(t *rapid.T) *Plan {
 	if rapid.Bool().Draw(t, "network") {
 		p.Network = simnet.Faults{DelayMin: times.Draw(t, "min"), LossIn: id.Draw(t, "loss"), SlowPercent: 7, HalfOpenMax: times.Draw(t, "max"), WindowBytes: rapid.IntRange(0, 9).Draw(t, "window")}
 		p.Network.IdleLossPercent, p.Network.ProxyPercent = p.Network.LossIn%3, p.Network.LossIn%2*100
+		p.Network.BytesPerSecond = int64(p.Network.LossIn%5) << 20
 	}
 	for site := range env.NumBuggifyPoints {
 		if rapid.Bool().Draw(t, "site") {
@@ -58,10 +59,16 @@ func randomPlan(t *rapid.T) *Plan {
 	for range rapid.IntRange(0, 5).Draw(t, "faults") {
 		p.Faults = append(p.Faults, randomFault(t, p, times, id))
 	}
+	if rapid.Bool().Draw(t, "round") {
+		p.Rounds = []Round{{ID: 1, Fault: "down", Limits: simdisk.Limits{IOPS: rapid.Int64Range(0, 2).Draw(t, "iops")}}}
+	}
 	producer := func() Producer {
 		made := Producer{ID: id.Draw(t, "id"), Topic: p.Topics[0], Acks: int16(rapid.IntRange(-1, 1).Draw(t, "acks")), Version: 9, Codec: rapid.SampledFrom([]string{"", "lz4"}).Draw(t, "codec"), Alternates: rapid.Bool().Draw(t, "alternates")}
 		made.Partition = rapid.Int32Range(0, 3).Draw(t, "partition")
 		made.Idempotent = made.Acks == -1 && rapid.Bool().Draw(t, "idempotent")
+		if made.Acks != 0 {
+			made.MaxLatency = times.Draw(t, "latency")
+		}
 		for range rapid.IntRange(0, 4).Draw(t, "sends") {
 			records := rapid.Uint64Range(1, maxBatchRecords).Draw(t, "records")
 			made.Sends = append(made.Sends, Send{
@@ -149,7 +156,12 @@ func randomFault(t *rapid.T, p *Plan, times *rapid.Generator[time.Duration], id 
 	if r.hasDown {
 		f.Down = times.Draw(t, "down")
 	}
-	if r.hasFor {
+	if r.hasLimits {
+		f.Limits = rapid.SampledFrom([]simdisk.Limits{
+			{IOPS: 1}, {Latency: time.Second}, {BytesPerSecond: 1 << 27, IOPS: 3000, Latency: time.Millisecond},
+		}).Draw(t, "limits")
+	}
+	if r.hasFor || r.hasLimits {
 		f.For = times.Draw(t, "for")
 	}
 	if r.hasShift {
@@ -224,6 +236,10 @@ func TestWhatIsNoPlanIsRefusedWithItsLine(t *testing.T) {
 		{"crash", "crush", `line 8: unknown fault kind "crush"; valid values: crash, power, pause, `},
 		{"broker 1", "broker 2", `line 8: broker 2 does not exist; each broker needs a disk line before the faults`},
 		{"down 2s", "down 2s together", `line 8: unexpected "together" at end of line`},
+		{"crash broker 1 down 2s", "throttle-disk for 1s", `line 8: want at least one of bandwidth, iops and latency`},
+		{"crash broker 1 down 2s", "throttle-disk bandwidth 125", `line 8: bandwidth must be at least 4096`},
+		{"crash broker 1 down 2s", "throttle-disk latency 1h", `line 8: latency must be at most 1m0s`},
+		{"crash broker 1 down 2s", "throttle-disk iops 9 for 0s", `line 8: the duration must be positive`},
 		{"down 2s", "", `line 8: unexpected end of line`},
 		{"client 0 fetch-version 13\n", "", `line 9: producer without a preceding client line`},
 		{"0 topic t idempotent", "0 topic u idempotent", `line 10: topic "u" does not exist; topic lines must precede clients`},
