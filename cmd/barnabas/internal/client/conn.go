@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	realnet "barnabas/net"
@@ -61,6 +63,9 @@ func (f *ClusterFlags) ConnectTo(address string) (*Conn, error) {
 	request := protocol.NewApiVersionsRequest()
 	request.ClientSoftwareName, request.ClientSoftwareVersion = "barnabas", "1"
 	response, err := a.roundTrip(request, apiVersionsVersion)
+	if errors.Is(err, errOldApiVersions) {
+		response, err = a.roundTrip(request, 0)
+	}
 	if err != nil {
 		a.Close()
 		hint := "specify a broker with -b HOST:PORT"
@@ -128,11 +133,33 @@ func (a *Conn) roundTrip(m protocol.Message, version int16) (protocol.Message, e
 	if err != nil {
 		return nil, err
 	}
-	correlation, response, err := protocol.DecodeResponse(protocol.NewReader(frame, 1<<20+64*len(frame)), m.APIKey(), version)
+	if _, isApiVersions := m.(*protocol.ApiVersionsRequest); isApiVersions && rejectsVersion(frame) {
+		return nil, errOldApiVersions
+	}
+	correlation, response, err := decodeResponse(frame, m.APIKey(), version)
 	if err == nil && correlation != a.correlationID {
 		err = fmt.Errorf("correlation ID: got %d, want %d", correlation, a.correlationID)
 	}
 	return response, err
+}
+
+// decodeResponse ignores trailing bytes, which librdkafka's mock cluster sends.
+func decodeResponse(frame []byte, key, version int16) (correlationID int32, _ protocol.Message, _ error) {
+	api, _ := protocol.APIByKey(key) // the request was encoded, so the key is known
+	r, response := protocol.NewReader(frame, 1<<20+64*len(frame)), protocol.NewResponse(key)
+	var header protocol.ResponseHeader
+	header.Decode(r, api.ResponseHeaderVersion(version))
+	response.Decode(r, version)
+	return header.CorrelationId, response, r.Err()
+}
+
+var errOldApiVersions = errors.New("it rejects the version of ApiVersions")
+
+// rejectsVersion reads only the error code of an ApiVersions response, because brokers differ in
+// how they encode the rest of a rejection.
+func rejectsVersion(frame []byte) bool {
+	const codeAt = 4 // after the correlation ID
+	return len(frame) >= codeAt+2 && int16(binary.BigEndian.Uint16(frame[codeAt:])) == kerr.UnsupportedVersion.Code
 }
 
 // readFrame reads one size-prefixed frame and returns its body.
