@@ -118,6 +118,9 @@ func (t *trace) causeInSend(b *sentBatch) Incident {
 func (t *trace) causeInCommit(commit *offsetStep, unstored *sentBatch) Incident {
 	p := commit.process
 	wasSending := unstored != nil && unstored.send.process == p
+	if found := t.causeInHandover(commit); found.Cause != "" && !wasSending {
+		return found
+	}
 	next := slices.IndexFunc(p.commits, func(x *exchange) bool { return x.at > commit.at })
 	if p.ending == "" || !wasSending && next >= 0 && t.hasFlushedSince(p, p.commits[next].at) {
 		return Incident{}
@@ -125,6 +128,29 @@ func (t *trace) causeInCommit(commit *offsetStep, unstored *sentBatch) Incident 
 	fetchedAt := t.fetchBy(p, 0, commit.at).at
 	return causef(append(p.rulesBetween("Produce", fetchedAt, endOfTime), p.lastFault(fetchedAt, endOfTime)...),
 		"%s committed offset %d, and %s before it had written the outputs. %s", p.name, commit.end, p.describeEnd(), fixEarlyCommit)
+}
+
+// causeInHandover explains an input that a process has committed, but not sent, when it gave up its
+// partitions in a shutdown or a rebalance.
+func (t *trace) causeInHandover(commit *offsetStep) Incident {
+	p := commit.process
+	fetchedAt := t.fetchBy(p, 0, commit.at).at
+	if p.stoppedAt > 0 && p.stoppedAt <= commit.at && p.ending == "exited" {
+		return causef(p.lastFault(0, endOfTime),
+			"%s committed offset %d during its shutdown after SIGTERM, and %s without writing the outputs. %s",
+			p.name, commit.end, p.describeEnd(), fixEarlyCommit)
+	}
+	isInRebalance := slices.ContainsFunc(p.rebalances, func(at time.Duration) bool {
+		return fetchedAt < at && at <= commit.at && commit.at < at+maxWriteDelay
+	})
+	wasInterrupted := p.ending != "" && p.endedAt < commit.at+maxWriteDelay && !t.hasFlushedSince(p, commit.at)
+	if !isInRebalance || wasInterrupted {
+		return Incident{}
+	}
+	found := causef(nil, "%s committed offset %d in a rebalance at %.3fs, and did not write the outputs. "+
+		"Check its callback for revoked partitions. %s", p.name, commit.end, commit.at.Seconds(), fixEarlyCommit)
+	found.MayBeHeld = p.ending == ""
+	return found
 }
 
 // maxWriteDelay is how long a write outside Kafka, which the brokers cannot see, may plausibly wait.

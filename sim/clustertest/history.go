@@ -76,8 +76,11 @@ type processHistory struct {
 
 	hasWeakAcks, lacksIdempotence, commitsInTransactions bool
 
-	endedAt time.Duration // 0 while the process runs
-	ending  string        // such as "was killed"
+	rebalances []time.Duration // when it learned of one, or got a new assignment
+
+	stoppedAt time.Duration // when it was asked to shut down, or 0
+	endedAt   time.Duration // 0 while the process runs
+	ending    string        // such as "was killed"
 }
 
 func newHistory() history {
@@ -116,6 +119,9 @@ func (c *Cluster) recordCall(host *clientHost, call *traffic.Call) {
 		x.outcome = outcomeDisconnected
 	}
 	p.activity.record(call.State, x)
+	if announcesRebalance(call.Message) {
+		p.rebalances = append(p.rebalances, c.elapsed())
+	}
 	switch m := call.Message.(type) {
 	case *protocol.FetchRequest:
 		c.recordPositions(p, m)
@@ -144,6 +150,18 @@ func (c *Cluster) recordCall(host *clientHost, call *traffic.Call) {
 			}
 		}
 	}
+}
+
+func announcesRebalance(message protocol.Message) bool {
+	switch m := message.(type) {
+	case *protocol.HeartbeatResponse:
+		return m.ErrorCode == protocol.ErrRebalanceInProgress
+	case *protocol.SyncGroupResponse: // a cooperative member revokes its partitions afterward
+		return true
+	case *protocol.ConsumerGroupHeartbeatResponse:
+		return m.Assignment != nil
+	}
+	return false
 }
 
 func (c *Cluster) recordPositions(p *processHistory, request *protocol.FetchRequest) {

@@ -182,7 +182,7 @@ func (i *Instance) stop() {
 	i.willStart = false
 	if p := i.current; p != nil {
 		p.host.setPaused(false)
-		p.isStopping = true
+		p.isStopping, p.host.history.stoppedAt = true, i.cluster.elapsed()
 		p.cancel()
 		i.cluster.after(i.cluster.pace.stopTimeout, func() { p.killBecause("it did not shut down in time") })
 	}

@@ -50,7 +50,7 @@ var realPace = pace{
 	instanceChoices: []string{
 		"Kill", "Kill", "Kill", "Kill", "Kill", "Kill", "Stop", "Pause", "CutOff", "Evict", "PauseAndReplace", "CutOffAndReplace",
 	},
-	zombie: 2 * time.Second, stopTimeout: 10 * time.Second, minBackoff: 250 * time.Millisecond, maxBackoff: 4 * time.Second,
+	zombie: 2 * time.Second, stopTimeout: 30 * time.Second, minBackoff: 250 * time.Millisecond, maxBackoff: 4 * time.Second,
 	configs: []config.Pair{
 		{Name: "broker.heartbeat.interval.ms", Value: "250"},
 		{Name: "broker.session.timeout.ms", Value: "1500"},

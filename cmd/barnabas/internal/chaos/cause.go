@@ -16,7 +16,7 @@ import (
 func (r *seedRun) findIncidents() []clustertest.Incident {
 	losses, lossFacts := r.explainLosses()
 	duplicates, duplicateFacts := r.explainDuplicates()
-	all := slices.Concat(losses, duplicates)
+	all := slices.Concat(losses, r.explainAbortedOutputs(), duplicates)
 	if len(all) == 0 && r.result.count(failedCheck) > 0 {
 		all = r.explainCheck()
 	}

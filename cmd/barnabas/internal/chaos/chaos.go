@@ -28,7 +28,8 @@ A run without faults, the baseline, comes first and must meet the expectation. F
 fan-out, --trust-baseline expects as many outputs of each input as the baseline had. If the baseline
 shows hazards, such as early commits, a short run with faults aimed at them precedes the seeds.
 The baseline also measures how fast the service starts and commits, and a slow service gets longer
-runs. A pass requires that each hazard, window and selected kind of fault was hit.
+runs. A pass requires that each hazard, window and selected kind of fault was hit. With the kind
+instances, it also requires a deployment: a rolling restart under load, with 30 s after each SIGTERM.
 
 The program gets the brokers' addresses in BARNABAS_BOOTSTRAP_SERVER and KAFKA_BOOTSTRAP_SERVERS.
 BARNABAS_INSTANCE has its instance's name, which suits transactional.id. If the program exits once
@@ -47,12 +48,13 @@ SCHEMA_REGISTRY_URL is set. These commands run in a shell, with the same address
   instances     kill, stop, pause, partition, evict or replace an instance, right before or after a
                 write or commit; its group rebalances without waiting for the session timeout
   requests      lost responses and retriable errors
-  sends         one send fails for good, as after a long outage; then the instances are restarted
+  sends         one send fails for good, as after a long outage; then the instances are restarted;
+                unless --faults names it, a service that seems to keep the record gets a warning
   aborts        aborted transactions in the input topic; only with --expect exactly-once
   rejects       sends that fail because the broker calls their records invalid
   redeliveries  inputs that arrive twice, but count once
 
---inject replaces the aimed and random faults. It takes aborts, redeliveries, or a fault like these:
+--inject replaces the aimed and random faults. It takes deployment, aborts, redeliveries, or these:
   'Kill after=OffsetCommit'          'Pause instance=2 at=3s for=1s'
   'Produce lose=response times=1'    'PowerCut broker=1 for=2s'
 
@@ -104,6 +106,7 @@ type experiment struct {
 	allStruck     []fault       // of all runs
 	baselineDelay time.Duration // how long an output took there, after all input was committed
 	initialLines  []string      // of --output-command, before the first baseline
+	sendsWarning  string        // why failed sends were deselected, or ""
 	usualTopics   []string      // that have records without faults
 }
 

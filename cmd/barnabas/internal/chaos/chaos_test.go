@@ -22,7 +22,7 @@ import (
 func TestMain(m *testing.M) {
 	if len(os.Args) < 3 || os.Args[1] != "service" {
 		doubtfulQuietPeriod = quietPeriod // the services here commit only what they have finished
-		os.Exit(m.Run())
+		os.Exit(runInOwnTempDir(m))
 	}
 	switch mode := os.Args[2]; mode {
 	case "exit":
@@ -54,6 +54,17 @@ func TestMain(m *testing.M) {
 	default:
 		serve(mode, os.Args[3:])
 	}
+}
+
+// runInOwnTempDir keeps the files of other programs from looking like parked sends.
+func runInOwnTempDir(m *testing.M) int {
+	dir, err := os.MkdirTemp("", "")
+	if err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(dir)
+	os.Setenv("TMPDIR", dir)
+	return m.Run()
 }
 
 func newHarness() *clitest.Harness {

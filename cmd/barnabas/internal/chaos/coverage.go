@@ -17,7 +17,7 @@ type target struct {
 
 func (t target) isCovered(struck []fault) bool {
 	if t.isKind {
-		return slices.ContainsFunc(struck, func(f fault) bool { return faultKind(f) == t.name })
+		return slices.ContainsFunc(struck, func(f fault) bool { return faultKind(f) == t.name && f != deployment })
 	}
 	return len(subtract(distinct(t.faults), struck)) == 0
 }
@@ -93,6 +93,9 @@ func (e *experiment) targets() []target {
 	addKind(e.pace.uses("Produce"), failedSend)
 	addKind(e.canAbortInput(), fault{Action: "aborts"})
 	addKind(true, fault{Action: "redeliveries"})
+	if e.selects("instances") {
+		all = append(all, e.deploymentTarget())
+	}
 	return all
 }
 
@@ -113,7 +116,11 @@ func describeTargets(targets []target) string {
 func (e *experiment) completeCoverage(ctx context.Context, last *seedRun) *seedRun {
 	missed := e.missedTargets()
 	for hasProgressed := e.hasWorked; hasProgressed && len(missed) > 0; {
-		if failed := e.runAimed(ctx, last.seed, missed); failed != nil {
+		aimed := missed
+		if n := len(missed); n > 1 && missed[n-1].faults[0] == deployment { // it gets a run of its own
+			aimed = missed[:n-1]
+		}
+		if failed := e.runAimed(ctx, last.seed, aimed); failed != nil {
 			return failed
 		}
 		before := len(missed)

@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"context"
 	"fmt"
 	"regexp"
 	"slices"
@@ -24,6 +23,9 @@ func (r *seedRun) failSend(count int) error {
 	processes, limit := r.service.processes.Load(), briefWait+2*r.pace.commitInterval
 	hasExited := func() bool { return r.service.processes.Load() > processes }
 	r.showFeeding("failing a send")
+	r.sendFailedAt = time.Now()
+	stopWatching := r.watchConnections()
+	defer stopWatching()
 	err := r.feedDuring(r.share(count, 0.4), limit, func() { r.cluster.InjectFaults(limit, failedSend) })
 	if err != nil || len(r.cluster.InjectedFaults()) == 0 {
 		return err
@@ -104,31 +106,6 @@ func (r *seedRun) addDeadLetters(found *snapshot) (note string, err error) {
 		return nil
 	})
 	return note, err
-}
-
-// mayHaveParkedSend reports whether the run is inconclusive only for inputs around the failed send,
-// which may be in a slow retry topic, or in dead letters that do not show their IDs.
-func (r *seedRun) mayHaveParkedSend() bool {
-	isUndecided := r.failsSend && r.isChecked() && r.result.Verdict == inconclusive && r.result.pending > 0
-	if !isUndecided || !r.matchesIDs() || len(r.newTopics) == 0 {
-		return false
-	}
-	return !slices.ContainsFunc(r.found.entries, func(e *entry) bool {
-		kind, _ := r.compare(e)
-		return kind == delivery.Lost && !r.exposedIDs[e.id]
-	})
-}
-
-// repeatWithoutFailedSend deselects failed sends, so that a fault which the user has not requested
-// cannot keep a correct service from passing.
-func (r *seedRun) repeatWithoutFailedSend(ctx context.Context) *seedRun {
-	r.p.Logf("warning: failed sends are not tested, because the service may have parked %s in topic %s; "+
-		"repeating the run without them; --faults sends shows the details",
-		cli.Pluralize(r.result.pending, "input"), quoteTopics(r.newTopics))
-	r.faults = slices.DeleteFunc(slices.Clone(r.faults), func(kind string) bool { return kind == "sends" })
-	plan := r.runPlan
-	plan.failsSend = false
-	return r.runSeed(ctx, plan)
 }
 
 // allowReordering exempts the inputs around the failed send from the order. That fault fails only

@@ -147,6 +147,9 @@ func (r *seedRun) injectFaults(count int) error {
 
 func (r *seedRun) countFaults() {
 	r.struck = r.cluster.InjectedFaults()
+	if r.hasDeployed {
+		r.struck = append(r.struck, deployment)
+	}
 	r.injected, r.windows = make(map[string]int), countWindows(r.struck)
 	maps.Copy(r.injected, r.cluster.Faults())
 	if n := len(r.feeder.aborted); n > 0 {
@@ -174,11 +177,26 @@ func (r *seedRun) share(count int, fraction float64) int {
 }
 
 // feedDuring feeds inputs while inject runs, at the rate that reaches count after the period.
-func (r *seedRun) feedDuring(count int, period time.Duration, inject func()) (err error) {
+func (r *seedRun) feedDuring(count int, period time.Duration, inject func()) error {
+	return runBeside(inject, func(isOver *atomic.Bool) error { return r.feeder.run(r.ctx, count, period, isOver) })
+}
+
+// feedThroughout is feedDuring if inject may take longer than the period. The rate then falls.
+func (r *seedRun) feedThroughout(count int, period time.Duration, inject func()) error {
+	return runBeside(inject, func(isOver *atomic.Bool) (err error) {
+		for err == nil && r.ctx.Err() == nil && !isOver.Load() && int(r.feeder.sent.Load()) < count {
+			err = r.feeder.run(r.ctx, r.share(count, 0.6), period, isOver)
+		}
+		return err
+	})
+}
+
+// runBeside runs feed until inject returns.
+func runBeside(inject func(), feed func(isOver *atomic.Bool) error) (err error) {
 	var writer sync.WaitGroup
 	var isOver atomic.Bool
 	var feedErr error
-	writer.Go(func() { feedErr = r.feeder.run(r.ctx, count, period, &isOver) })
+	writer.Go(func() { feedErr = feed(&isOver) })
 	defer func() { // also if the cluster ends this goroutine
 		isOver.Store(true)
 		writer.Wait()

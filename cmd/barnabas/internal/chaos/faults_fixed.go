@@ -15,11 +15,17 @@ const maxWindowWait = 30 * time.Second
 // injectFixedFaults injects the faults, and then again those that were missed, for as long as any of
 // them strikes. Each round leaves inputs for the next, because an idle service reaches no window.
 func (r *seedRun) injectFixedFaults(count int) error {
+	if slices.Contains(r.fixedFaults, deployment) {
+		err := r.deploy(r.share(count, 1/float64(len(r.fixedFaults))))
+		if err != nil || len(r.fixedFaults) == 1 {
+			return err
+		}
+	}
 	period := r.faultPeriod()
 	if r.givenFaults == nil && !r.isRerun { // an aimed kill that has struck is not worth further slow starts
 		period = max(r.duration, 2*r.pace.commitInterval)
 	}
-	wanted := slices.DeleteFunc(slices.Clone(r.fixedFaults), isInputFault)
+	wanted := slices.DeleteFunc(slices.Clone(r.fixedFaults), isOwnFault)
 	for _, f := range wanted {
 		period = max(period, f.At+max(f.For, defaultFaultDuration))
 	}

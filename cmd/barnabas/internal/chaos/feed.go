@@ -32,7 +32,7 @@ type feeder struct {
 	producer *kgo.Client
 	sent     atomic.Int64
 	failure  atomic.Pointer[error]
-	aborted  map[string]bool // the IDs that also have an aborted copy
+	aborted  map[string]bool // the IDs of the aborted records
 
 	redelivers  bool
 	redelivered map[string]bool // the IDs that were sent twice
@@ -118,50 +118,6 @@ func (f *feeder) run(ctx context.Context, count int, period time.Duration, isOve
 		return fmt.Errorf("cannot write topic %s: %w", quoteTopics(f.inputs), err)
 	}
 	return nil
-}
-
-// runAborts writes copies of recent records in transactions that it aborts, at least once and until
-// the faults are done. It leaves no transaction open.
-func (f *feeder) runAborts(ctx, faults context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	context.AfterFunc(faults, func() {
-		sleep(ctx, max(f.timeout, client.RetryTimeout))
-		cancel()
-	})
-	for ctx.Err() == nil {
-		producer, err := f.newProducer(kgo.TransactionalID("barnabas-chaos-input"))
-		if err != nil {
-			return err
-		}
-		_, _, err = producer.ProducerID(ctx) // aborts the transaction of a failed predecessor
-		for err == nil && (faults.Err() == nil || len(f.aborted) == 0) {
-			if err = f.abortCopy(ctx, producer); err == nil {
-				sleep(faults, abortInterval)
-			}
-		}
-		if producer.Close(); err == nil {
-			return nil
-		}
-		sleep(ctx, clientBackoff)
-	}
-	return fmt.Errorf("cannot abort a transaction in topic %s in time", quoteTopics(f.inputs))
-}
-
-func (f *feeder) abortCopy(ctx context.Context, producer *kgo.Client) error {
-	r := f.source.record(int(f.sent.Load()) - 1)
-	id, _ := f.inputID.id(r)
-	f.aborted[shorten(id)] = true
-	if err := f.encoders.encode(r); err != nil {
-		return err
-	}
-	if err := producer.BeginTransaction(); err != nil {
-		return err
-	}
-	if err := producer.ProduceSync(ctx, r).FirstErr(); err != nil {
-		return err
-	}
-	return producer.EndTransaction(ctx, kgo.TryAbort)
 }
 
 // sleep reports whether the duration has passed before ctx was canceled.

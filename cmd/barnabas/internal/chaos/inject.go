@@ -13,7 +13,7 @@ import (
 	"barnabas/sim/clustertest"
 )
 
-// fault is a fault of the cluster, or one of inputFaults.
+// fault is a fault of the cluster, one of inputFaults, or the deployment.
 type fault = clustertest.Fault
 
 // inputFaults are the kinds that the feeder injects. As faults, they have only an Action.
@@ -26,6 +26,9 @@ func isInputFault(f fault) bool { return slices.Contains(inputFaults, f.Action) 
 func isRule(f fault) bool       { return strings.Contains(f.Action, "=") }
 func hasWindow(f fault) bool    { return f.Before+f.After != "" }
 
+// isOwnFault reports whether this package injects a fault, and not the cluster.
+func isOwnFault(f fault) bool { return isInputFault(f) || f.Action == deployment.Action }
+
 // faultKind returns the word of --faults that selects a fault.
 func faultKind(f fault) string {
 	switch {
@@ -37,7 +40,7 @@ func faultKind(f fault) string {
 		return "sends"
 	case isRule(f):
 		return "requests"
-	case f.Instance != "":
+	case f.Instance != "", f == deployment:
 		return "instances"
 	}
 	return "brokers"
@@ -107,7 +110,7 @@ func parseFault(text string) (f fault, err error) {
 	if isRule(f) || hasWindow(f) {
 		f.Instance = cmp.Or(f.Instance, clustertest.AnyInstance)
 	}
-	if !isRule(f) && !isInputFault(f) {
+	if !isRule(f) && !isOwnFault(f) {
 		f.For = cmp.Or(f.For, defaultFaultDuration)
 	}
 	return f, nil
@@ -124,11 +127,11 @@ func parsePositive(text string) (int, error) {
 func (e *experiment) validateFault(f fault) error {
 	instance, _ := strconv.Atoi(strings.TrimPrefix(f.Instance, instancePrefix))
 	switch {
-	case isInputFault(f) && f != fault{Action: f.Action}:
+	case isOwnFault(f) && f != fault{Action: f.Action}:
 		return fmt.Errorf("%s takes no options", f.Action)
 	case f.Action == "aborts" && !e.canAbortInput():
 		return errors.New("aborts needs an --input, and --expect exactly-once")
-	case isInputFault(f):
+	case isOwnFault(f):
 		return nil
 	case instance > e.instances:
 		return fmt.Errorf("--instances is only %d", e.instances)

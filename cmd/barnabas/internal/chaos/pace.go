@@ -14,6 +14,7 @@ type pace struct {
 	consumers      int      // the instances that get partitions
 	requests       []string // the progressRequests that the inputs cause
 	fetchRequest   string   // "" if the service consumes nothing
+	sharesGroup    bool     // a restart of one instance rebalances another
 }
 
 var (
@@ -23,6 +24,7 @@ var (
 
 func (r *seedRun) measurePace() (p pace) {
 	p.consumers = min(r.service.countSenders(fetchRequests...), r.partitions)
+	p.sharesGroup = r.sharesGroup()
 	activities := r.service.activities()
 	for _, a := range activities {
 		p.commitInterval = max(p.commitInterval, a.CommitInterval)
@@ -96,6 +98,9 @@ func (e *experiment) describePace() string {
 	const overhead = 7 * time.Second // a cluster's start, its recovery, and the last rebalance
 	runs, perRun := float64(e.seeds), e.randomPeriod()+2*e.pace.cycle()+overhead
 	if len(e.aim()) > 0 {
+		runs++
+	}
+	if e.selects("instances") { // the deployment
 		runs++
 	}
 	return fmt.Sprintf("%s; with %v of faults in each seed, expect about %.0fs in all", text, e.randomPeriod(), runs*perRun.Seconds())

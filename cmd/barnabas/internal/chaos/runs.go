@@ -115,6 +115,9 @@ func (e *experiment) conclude(ctx context.Context, runs []*seedRun, code int) in
 			e.p.Logf("tested: %s", describeTargets(targets))
 		}
 		e.warnOfHazards()
+		if e.sendsWarning != "" {
+			e.p.Logf("warning: these runs have passed, but %s", e.sendsWarning)
+		}
 	} else if last.hasStarted && last.err != errInterrupted {
 		if err == nil && last.hasPage() {
 			e.p.Logf("Timeline: %s", e.pageFile)

@@ -22,6 +22,8 @@ import (
 	"barnabas/sim/page"
 )
 
+const runDirPrefix = "barnabas-chaos-"
+
 // runPlan is what distinguishes the runs of an experiment.
 type runPlan struct {
 	seed        uint64
@@ -37,19 +39,21 @@ type seedRun struct {
 	*experiment
 	runPlan
 
-	cluster   *clustertest.Cluster
-	ctx       context.Context
-	dir       string // temporary
-	addresses []string
-	ports     []int                  // of the instances
-	registry  *schemaregistry.Server // nil without --schema-registry, like schemas
-	schemas   *serde.Client
-	session   *client.Session
-	feeder    *feeder
-	service   *service
-	status    atomic.Pointer[func() string] // for the progress line
+	cluster         *clustertest.Cluster
+	ctx             context.Context
+	dir             string // temporary
+	addresses       []string
+	ports           []int                  // of the instances
+	registry        *schemaregistry.Server // nil without --schema-registry, like schemas
+	schemas         *serde.Client
+	session         *client.Session
+	feeder          *feeder
+	service         *service
+	brokerAddresses sync.Map                      // as keys; each process has its own
+	status          atomic.Pointer[func() string] // for the progress line
 
 	hasStarted   bool // the faults have begun
+	hasDeployed  bool // a deployment has tested what it must
 	skipsInputs  bool // the service has consumed the IDs of an earlier run without any output
 	found        *snapshot
 	longestPause time.Duration // see activityClock
@@ -65,6 +69,9 @@ type seedRun struct {
 
 	firstInputAt, tailAt time.Time
 	exposedIDs           map[string]bool // of the inputs that failedSend may have hit
+	sendFailedAt         time.Time       // shortly before failedSend
+	otherServer          string          // to which the service was connected then, or ""
+	parkingSign          string          // see findParkingSign
 	newTopics            []string        // that have records only under faults
 	digestWhenHealed     uint64          // of the outputs before the last inputs; only with --check
 }
@@ -78,7 +85,7 @@ func (r *seedRun) name() string {
 
 func (r *seedRun) run(ctx context.Context) {
 	r.ctx = ctx
-	if r.dir, r.err = os.MkdirTemp("", "barnabas-chaos-"); r.err != nil {
+	if r.dir, r.err = os.MkdirTemp("", runDirPrefix); r.err != nil {
 		return
 	}
 	defer os.RemoveAll(r.dir)
@@ -197,6 +204,8 @@ func (r *seedRun) testService() error {
 		return nil
 	}
 	r.incidents = append(r.incidents, r.findIncidents()...)
+	r.blameDeployment(r.incidents)
+	r.examineFailedSend()
 	if len(r.incidents) > 0 {
 		r.result.Cause = r.incidents[0].String()
 	}

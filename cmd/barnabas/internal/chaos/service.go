@@ -79,6 +79,9 @@ func (r *seedRun) runProcess(i *instance, number int, p *clustertest.Process) er
 		cmd.Stdout = io.MultiWriter(output, file)
 	}
 	cmd.Stderr = cmd.Stdout
+	for _, address := range p.Addresses() {
+		r.brokerAddresses.Store(address, nil)
+	}
 	cmd.Env = append(r.environment(p.Addresses()), "BARNABAS_INSTANCE="+i.name,
 		instanceDirEnv+"="+r.instanceDir(number), fmt.Sprint(instancePortEnv, "=", r.ports[number-1]))
 	return p.Exec(cmd)

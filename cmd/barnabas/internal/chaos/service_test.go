@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -22,6 +25,14 @@ func serve(shape string, arguments []string) {
 	earlier := 0
 	for len(arguments) > 0 && os.IsExist(os.Mkdir(filepath.Join(arguments[0], strconv.Itoa(earlier)), 0o700)) {
 		earlier++
+	}
+	if shape == "lossy-shutdown" || shape == "lossy-revocation" || shape == "buffering" {
+		serveBuffered(shape)
+		return
+	}
+	if address := os.Getenv("DATABASE"); address != "" {
+		database, _ := net.Dial("tcp", address)
+		defer database.Close()
 	}
 	if shape == "retry" {
 		joined := make(chan struct{})
@@ -41,6 +52,8 @@ func serve(shape string, arguments []string) {
 			shape == "filter" && n%2 == earlier:
 			return nil
 		case shape == "inbox" && os.Mkdir(filepath.Join(arguments[0], string(r.Key)), 0o700) != nil:
+			return nil
+		case shape == "deduplicating" && os.Mkdir(filepath.Join(os.Getenv(stateDirEnv), string(r.Key)), 0o700) != nil:
 			return nil
 		case shape == "fan-out" && (n != 20 || earlier < 2):
 			return []string{"invoices", "invoices"}
@@ -97,12 +110,64 @@ func consume(shape, group string, topics []string, route func(*kgo.Record) []str
 			}
 			err = client.ProduceSync(ctx, outputs...).FirstErr()
 		}
+		if file := map[string]string{"spooling": "spool", "logging": "service.log"}[shape]; err != nil && file != "" {
+			for _, r := range outputs {
+				appendLine(filepath.Join(os.Getenv(stateDirEnv), file), fmt.Appendf(nil, "%v: %s", err, r.Value))
+			}
+			err = nil
+		}
 		if err == nil || shape == "careless" {
 			err = client.CommitUncommittedOffsets(ctx)
 		}
 	}
 	fmt.Println(err)
 	os.Exit(1)
+}
+
+// serveBuffered holds each poll's records back until the next poll, and abandons them in a rebalance
+// and in its slow shutdown. The lossy shapes commit them in one of those.
+func serveBuffered(shape string) {
+	ctx := context.Background()
+	running, stop := signal.NotifyContext(ctx, syscall.SIGTERM, os.Interrupt)
+	defer stop()
+	var mu sync.Mutex
+	var held []*kgo.Record
+	abandon := func(client *kgo.Client, commits bool) {
+		mu.Lock()
+		defer mu.Unlock()
+		if commits {
+			_ = client.CommitRecords(ctx, held...)
+		}
+		held = nil
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")...),
+		kgo.ConsumeTopics("orders"), kgo.ConsumerGroup("billing"), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
+		kgo.Balancers(kgo.RangeBalancer()), kgo.HeartbeatInterval(300*time.Millisecond), kgo.ProducerLinger(0),
+		kgo.OnPartitionsRevoked(func(_ context.Context, client *kgo.Client, _ map[string][]int32) {
+			abandon(client, shape == "lossy-revocation")
+		}))
+	if err != nil {
+		panic(err)
+	}
+	defer client.CloseAllowingRebalance()
+	for ; ; client.AllowRebalance() {
+		limited, cancel := context.WithTimeout(running, 3*quietPeriod)
+		polled := client.PollFetches(limited).Records()
+		cancel()
+		if running.Err() != nil {
+			sleep(ctx, 3*defaultFaultDuration)
+			abandon(client, shape == "lossy-shutdown")
+			return
+		}
+		mu.Lock()
+		for _, r := range held {
+			client.Produce(ctx, &kgo.Record{Topic: "invoices", Key: r.Key}, nil)
+		}
+		_ = client.Flush(ctx)
+		_ = client.CommitRecords(ctx, held...)
+		held = polled
+		mu.Unlock()
+	}
 }
 
 func appendLine(path string, line []byte) {

@@ -3,8 +3,10 @@
 package chaos
 
 import (
+	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -106,7 +108,7 @@ func TestFailedSendsAndCoverage(t *testing.T) {
 		},
 		"stop without an exit": {
 			flags: bothTopics + "--faults sends,instances", shape: "stopping",
-			want: "a kill after Produce, a kill after OffsetCommit, requests, sends",
+			want: "a kill after Produce, a kill after OffsetCommit, requests, sends, a rolling restart",
 		},
 		"stall": {
 			flags: bothTopics + "--timeout 15s", commands: []string{"--inject", failedSend.Action}, shape: "stopping",
@@ -126,14 +128,57 @@ func TestFailedSendsAndCoverage(t *testing.T) {
 	})
 }
 
-func TestAParkedSendPassesWithTheDefaultFaults(t *testing.T) {
+func TestDeploymentsAndAborts(t *testing.T) {
 	t.Parallel()
-	h := newHarness()
+	const (
+		deploys = bothTopics + "--inject deployment --instances 2 --partitions 2 --rate 400 --max-delay 4s "
+		aborts  = bothTopics + "--inject aborts --expect exactly-once "
+	)
+	file := clitest.WriteUTF16File(t, "record-1:a\nrecord-2:b\nrecord-3:c\n")
+	runShapeTests(t, map[string]shapeTest{
+		"correct":    {flags: deploys, shape: "buffering", want: "instances: deployment (1)"},
+		"shutdown":   {flags: deploys + "--seeds 3", shape: "lossy-shutdown", code: cli.ExitViolation, want: "during its shutdown after SIGTERM"},
+		"revocation": {flags: deploys + "--seeds 3", shape: "lossy-revocation", code: cli.ExitViolation, want: " in a rebalance at "},
+
+		"aborted input":           {flags: aborts, shape: "deduplicating", code: cli.ExitViolation, want: "records of aborted transactions"},
+		"aborted input of a file": {flags: aborts + "-K : --file " + file, shape: "deduplicating", code: cli.ExitViolation, want: `0999" at`},
+	})
+}
+
+func TestOnlyASignOfParkingExcusesAFailedSend(t *testing.T) {
+	t.Parallel()
+	database, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer database.Close()
+	tests := []shapeTest{
+		{shape: "encoded-dead-letters", want: `in topic "dead"; --faults sends makes`},
+		{shape: "spooling", want: `spool"; --faults sends makes`},
+		{shape: "spooling", flags: "--faults sends", code: cli.ExitViolation, want: "pass --faults without sends"},
+		{shape: "logging", code: cli.ExitViolation, want: "pass --faults without sends"},
+	}
+	if runtime.GOOS == "linux" {
+		tests = append(tests, shapeTest{shape: "careless", want: `on the server at "` + database.Addr().String()})
+	}
 	program, _ := os.Executable()
-	words := strings.Fields("chaos --seeds 1 --duration 2s --timeout 15s --brokers 1 --partitions 1 --instances 1 " +
-		"--report none --junit none " + bothTopics)
-	code := h.Run(append(words, "--", program, "service", "encoded-dead-letters"))
-	assertResult(t, h, code, cli.ExitOK, "warning: failed sends are not tested", "not tried: sends")
+	var runs sync.WaitGroup
+	for _, test := range tests {
+		runs.Go(func() {
+			h := newHarness()
+			if test.shape == "careless" {
+				h.Environ = append(h.Environ, "DATABASE="+database.Addr().String())
+			}
+			words := strings.Fields("chaos --seeds 1 --duration 2s --timeout 15s --max-delay 2s --brokers 1 --partitions 1 " +
+				"--instances 1 --reruns 0 --report none --junit none " + bothTopics + test.flags)
+			wants := []string{test.want}
+			if test.code == cli.ExitOK {
+				wants = append(wants, "have passed, but failed sends are not tested", "not tried: sends")
+			}
+			assertResult(t, h, h.Run(append(words, "--", program, "service", test.shape)), test.code, wants...)
+		})
+	}
+	runs.Wait()
 }
 
 func TestEachInstanceHasItsOwnPortDirectoryAndLog(t *testing.T) {

@@ -81,7 +81,7 @@ func (e *experiment) runSeed(ctx context.Context, plan runPlan) *seedRun {
 	r := &seedRun{experiment: e, runPlan: plan}
 	earlierFaults := e.allStruck
 	r.run(ctx)
-	if r.mayHaveParkedSend() && !e.flags.Changed("faults") {
+	if r.isChecked() && r.parkingSign != "" {
 		e.allStruck = earlierFaults // an inconclusive run covers nothing
 		return r.repeatWithoutFailedSend(ctx)
 	}

@@ -27,6 +27,9 @@ func seconds(nanoseconds int64) float64 { return time.Duration(nanoseconds).Seco
 func outagesOf(h *linearizability.History, end float64) (outages []outage) {
 	sends := make([][]span, len(h.Partitions))
 	for _, o := range h.Operations {
+		if o.Outcome == linearizability.Failed { // a rejection does not end an outage
+			o.Return = linearizability.Never
+		}
 		if o.Kind == linearizability.Send {
 			sends[o.Partition] = append(sends[o.Partition], span{seconds(o.Call), min(seconds(o.Return), end)})
 		}

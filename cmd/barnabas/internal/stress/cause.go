@@ -30,24 +30,25 @@ var (
 func (r *result) explain(f *linearizability.Finding) string {
 	s := r.setup
 	isIn := func(topic string) bool { return strings.HasPrefix(f.Where, topic+"-") }
-	hasTransactions := isIn(workload.Transactions) || isIn(workload.Compaction)
+	hasTransactions := isIn(workload.Transactions) || isIn(workload.Compaction) || isIn(workload.ExactlyOnce)
 	isLoss := slices.Contains(lossAnomalies, f.Anomaly) && (hasTransactions || isIn(workload.Producers))
 	isMarker := slices.Contains(markerAnomalies, f.Anomaly) && hasTransactions
 	retentionMs, err := strconv.ParseFloat(s.configs["delete.retention.ms"], 64)
 	mayMissDeletions := err == nil && retentionMs < 1000*r.Seconds && r.ISRShrinks > 0 && isIn(workload.Compaction)
+	hasBrokerFailed := r.LeaderChanges > 0 || r.FailedDials > 0
 	switch {
-	case isLoss && s.LeaderAcks && isIn(workload.Producers):
+	case isLoss && hasBrokerFailed && s.LeaderAcks && isIn(workload.Producers):
 		return "acks=1 acknowledges records that only the leader has; use acks=all"
 	case (isLoss || isMarker) && s.configs["unclean.leader.election.enable"] == "true" && r.LeaderChanges > 0:
 		return "unclean.leader.election.enable=true elects replicas that lack acknowledged records"
 	case mayMissDeletions && (isMarker || f.Anomaly == linearizability.RegisterLost):
 		return fmt.Sprintf("delete.retention.ms=%.0f lets a replica that is down for longer miss tombstones and transaction markers", retentionMs)
-	case isMarker && s.LegacyTransactions:
+	case isMarker && s.LegacyTransactions && r.RetriedEnds > 0:
 		return "without KIP-890, a delayed EndTxn can end the next transaction (KAFKA-17754); " +
 			"use transaction.version=2, and clients that support it"
-	case isLoss && s.ReplicationFactor == 1:
+	case isLoss && hasBrokerFailed && s.ReplicationFactor == 1:
 		return "a replication factor of 1 loses the records that a failed broker has not synced"
-	case isLoss && s.configs["min.insync.replicas"] == "1" && r.ISRShrinks > 0:
+	case isLoss && hasBrokerFailed && s.configs["min.insync.replicas"] == "1" && r.ISRShrinks > 0:
 		return "min.insync.replicas=1 acknowledges records that only one replica has"
 	}
 	return ""

@@ -27,8 +27,9 @@ The command runs workloads, records what their clients observe, and checks that 
 barnabas check. It uses only its own topics and groups, under a fresh prefix, and deletes them.
 
 The workloads are producers, which always runs, classic-groups, consumer-groups, transactions,
-compaction and share-groups. Those that the cluster lacks or denies are left out, and named. If
---workloads asks for such a workload, the run is inconclusive.
+compaction, share-groups and exactly-once, which implies transactions. One operation of each is tried
+first. Those that the cluster lacks or denies are left out, and named. If --workloads asks for such a
+workload, the run is inconclusive.
 
 Each --fault has a --heal, which must be safe to repeat. The pairs take turns, one fault at a time,
 and a fault starts only while all replicas of the run's topics are in sync. Both commands run in a
@@ -38,8 +39,8 @@ STRESS_PREFIX. An active fault is healed on every exit.
 After the last fault, every workload must progress again, and all records and committed offsets are
 read again. If one of these steps does not advance for --timeout, the verdict is stalled.
 
-Ctrl-C ends the faults and starts those steps. Unless --duration is 0, such a run cannot pass. A
-second Ctrl-C skips the steps.
+Ctrl-C or a hangup ends the faults and starts those steps. Unless --duration is 0, such a run cannot
+pass. A second Ctrl-C skips the steps.
 
 Exit codes: 0 the guarantees hold, 6 a violation or a stall, 1 inconclusive or an error, 2 usage error.
 `
@@ -137,7 +138,7 @@ func (v *invocation) parseConfigs(words []string) error {
 		if !hasValue || name == "" {
 			return cli.Usagef("--config: got %q, want key=value", word)
 		}
-		if workload.FixedConfigs[name] != "" {
+		if name == workload.CleanupPolicy {
 			return cli.Usagef("--config: %s cannot be changed, because deleted records would look lost", name)
 		}
 		v.options.TopicConfigs[name] = cli.NormalizeConfigValue(name, value)

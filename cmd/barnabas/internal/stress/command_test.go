@@ -24,7 +24,7 @@ func TestBadArguments(t *testing.T) {
 		"--workloads queues":         "share-groups",
 		"--request-faults slow":      "delay",
 		"--prefix a;b":               "--prefix",
-		"-c retention.ms=1":          "would look lost",
+		"-c cleanup.policy=compact":  "would look lost",
 		"-c segment.ms":              "want key=value",
 		"--history a --report ./a":   "named by two",
 		"--history .":                "not a regular file",

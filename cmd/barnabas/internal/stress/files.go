@@ -53,7 +53,11 @@ func writeHistory(path string, h *linearizability.History) error {
 }
 
 func (v *invocation) writeJUnit(r *result) error {
-	if v.junitFile == noFile || r.Verdict == holds && !v.flags.Changed("junit") {
+	if v.junitFile == noFile {
+		return nil
+	}
+	_, err := os.Stat(v.junitFile) // a pass replaces the file of an earlier failure
+	if err != nil && r.Verdict == holds && !v.flags.Changed("junit") {
 		return nil
 	}
 	suite := junit.Suite{Name: commandPath, Tests: 1}

@@ -21,6 +21,9 @@ func (v *invocation) report(r *result) int {
 		fmt.Fprintf(&out, "%s\n%s", r.Headline(), r.Details())
 	}
 	code := v.p.Print(out.String())
+	if code != cli.ExitOK { // Ctrl-C also ends the reader of a pipe
+		v.logf("%s", r.Headline())
+	}
 	v.logf("to check the history again: %s", v.checkCommand())
 	if err := errors.Join(v.writePage(r), v.writeJUnit(r)); err != nil {
 		code = v.p.Fail(commandPath, err)
@@ -81,12 +84,19 @@ func (r *result) Details() string {
 	for _, name := range slices.Sorted(maps.Keys(r.Omitted)) {
 		add("left out %s: %s", name, r.Omitted[name])
 	}
+	for _, name := range slices.Sorted(maps.Keys(r.OmittedChecks)) {
+		add("left out %s: %s", name, r.OmittedChecks[name])
+	}
+	for _, warning := range r.Warnings {
+		add("warning: %s", warning)
+	}
 	if len(r.Faults) > 0 {
 		add("faults: %s", formatCounts(r.Faults))
 	}
 	add("records: %d acknowledged, %d compacted, %s", r.Acknowledged, r.Compacted, cli.Pluralize(r.ProducerErrors, "producer error"))
 	add("transactions: %d committed, %d aborted, %d fenced", r.Commits, r.Aborts, r.Takeovers)
 	add("groups: %d assignments, %d offset commits, %d share deliveries", r.Assignments, r.OffsetCommits, r.ShareDeliveries)
+	add("also checked: %d lost responses, %d end offsets, %d exactly-once inputs", r.LostResponses, r.EndOffsets, r.ProcessedInputs)
 	if len(r.Outages) > 0 {
 		var longest float64
 		for _, o := range r.Outages {

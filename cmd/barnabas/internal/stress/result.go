@@ -1,6 +1,7 @@
 package stress
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -47,11 +48,14 @@ type result struct {
 
 	Stalls          []workload.Stall  `json:"stalls"`
 	WorkloadOutages map[string][]span `json:"workload_outages"`
+	OmittedChecks   map[string]string `json:"omitted_checks"`
+	Warnings        []string          `json:"warnings"` // they do not change the verdict
 
 	setup         setup
 	latencies     []latencyBucket
 	leaderChanges []time.Duration
 	isUnhealed    bool // a --heal has failed
+	hasExpired    bool // retention has deleted records
 }
 
 type violation struct {
@@ -65,7 +69,7 @@ func newResult(prefix string) *result {
 	return &result{
 		Verdict: holds, Prefix: prefix, Violations: []violation{}, Notes: []string{}, Faults: map[string]int{},
 		Anomalies: map[string]int{}, Timeline: []fault{}, Outages: []outage{}, Leftovers: []string{},
-		Stalls: []workload.Stall{}, WorkloadOutages: map[string][]span{},
+		Stalls: []workload.Stall{}, WorkloadOutages: map[string][]span{}, OmittedChecks: map[string]string{}, Warnings: []string{},
 	}
 }
 
@@ -91,12 +95,36 @@ func (r *result) addRecording(recording workload.Recording) {
 	for _, doubt := range recording.Doubts {
 		r.addDoubt("%s", doubt)
 	}
+	r.hasExpired = recording.HasExpired
+	if r.hasExpired {
+		recording.Stalls = nil // a reader may be waiting for deleted records
+		r.addDoubt("the history was not checked, because retention has deleted records (retention.ms=%s, retention.bytes=%s); "+
+			"raise the retention with --config, or lower --duration",
+			cmp.Or(r.setup.configs["retention.ms"], "unknown"), cmp.Or(r.setup.configs["retention.bytes"], "unknown"))
+	}
 	for _, s := range recording.Stalls {
 		if r.isUnhealed {
 			r.addDoubt("%s has stalled, but the fault may still be active: %s", s.Workload, s.Message)
 		} else {
 			r.Verdict, r.Stalls = stalled, append(r.Stalls, s)
 		}
+	}
+	for _, v := range recording.Violations {
+		message := fmt.Sprintf("%s: %s: %s", v.Kind, v.Partition, v.Message)
+		r.Verdict, r.Violations = violated, append(r.Violations, violation{v.Kind, v.Partition, message, []string{}})
+		r.Anomalies[v.Kind]++
+	}
+}
+
+// warnOfUnnoticedFaults does not rule out a pass: clients need not notice a fault of a controller.
+func (r *result) warnOfUnnoticedFaults() {
+	effects := r.LeaderChanges + r.ISRShrinks + r.FailedDials
+	for _, outages := range r.WorkloadOutages {
+		effects += len(outages)
+	}
+	if len(r.Timeline) > 0 && effects == 0 {
+		r.Warnings = append(r.Warnings,
+			"no --fault has caused a leader change, an ISR shrink, an outage or a failed connection; check its command")
 	}
 }
 
@@ -118,6 +146,10 @@ func (r *result) check(path string) error {
 		spans = append(spans, o.span)
 	}
 	r.WorkloadOutages[workload.Producers] = mergeSpans(spans)
+	r.warnOfUnnoticedFaults()
+	if r.hasExpired {
+		return nil
+	}
 	report, err := linearizability.Examine(h, linearizability.Windows{})
 	if err == nil {
 		r.addFindings(h, report)

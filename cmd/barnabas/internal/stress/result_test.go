@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/spf13/pflag"
+
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/cli/clitest"
 	"barnabas/cmd/barnabas/internal/stress/workload"
@@ -25,7 +27,7 @@ send 0 0 3 2000000000 ok 0.1@0
 		t.Fatal(err)
 	}
 	h, r := clitest.New(), newResult("test")
-	r.Seconds, r.setup.LeaderAcks, r.setup.Partitions = 3, true, 1
+	r.Seconds, r.setup.LeaderAcks, r.setup.Partitions, r.LeaderChanges = 3, true, 1, 1
 	r.addDoubt("<b>\x1b")
 	if err := r.check("history"); err != nil {
 		t.Fatal(err)
@@ -84,7 +86,7 @@ func TestVerdictOfAFindingWithoutCause(t *testing.T) {
 		linearizability.LinearizabilityUnknown: inconclusive, linearizability.LostWrite: violated,
 	} {
 		r := newResult("test")
-		r.setup.LeaderAcks = true // which transactions do not use
+		r.LeaderChanges, r.setup.LeaderAcks = 1, true // which transactions do not use
 		report := &linearizability.Report{Findings: []linearizability.Finding{{Anomaly: anomaly, Where: "transactions-0"}}}
 		r.addFindings(&linearizability.History{}, report)
 		if r.Verdict != want || r.Cause != "" {
@@ -106,4 +108,54 @@ func TestStalls(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
+}
+
+func TestHintNeedsAnObservedCause(t *testing.T) {
+	for name, c := range map[string]struct {
+		options  workload.Options
+		where    string
+		observed workload.Counts
+	}{
+		"acks=1":                  {workload.Options{LeaderAcks: true}, "producers-0", workload.Counts{LeaderChanges: 1}},
+		"replication factor of 1": {workload.Options{ReplicationFactor: 1}, "producers-0", workload.Counts{FailedDials: 1}},
+		"KIP-890":                 {workload.Options{LegacyTransactions: true}, "transactions-0", workload.Counts{RetriedEnds: 1}},
+	} {
+		r, loss := newResult("test"), &linearizability.Finding{Anomaly: linearizability.LostWrite, Where: c.where}
+		r.setup.Options = c.options
+		before := r.explain(loss)
+		r.Counts = c.observed
+		if after := r.explain(loss); before != "" || !strings.Contains(after, name) {
+			t.Errorf("%s: got the hint %q without a failure, and %q with one", name, before, after)
+		}
+	}
+}
+
+func TestVerdictOfWhatTheRecorderFinds(t *testing.T) {
+	for want, recording := range map[string]workload.Recording{
+		violated:     {Violations: []workload.Violation{{Kind: "two-owners"}}, Stalls: []workload.Stall{{}}},
+		inconclusive: {HasExpired: true, Stalls: []workload.Stall{{}}},
+	} {
+		r := newResult("test")
+		r.addRecording(recording)
+		if r.Verdict != want {
+			t.Errorf("verdict: got %s, want %s", r.Verdict, want)
+		}
+	}
+}
+
+func TestPassWarnsOfUnnoticedFaultsAndReplacesAFailure(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for path, text := range map[string]string{"history": "barnabas-history 1\n", "junit": "<failure>"} {
+		if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+	h, r := clitest.New(), newResult("test")
+	r.Timeline = []fault{{}}
+	err := r.check("history")
+	v := &invocation{p: &h.Program, flags: &pflag.FlagSet{}, pageFile: noFile, junitFile: "junit"}
+	if code := v.report(r); err != nil || code != cli.ExitOK || !strings.Contains(h.Out.String(), "warning: no --fault has") {
+		t.Errorf("got exit code %d and error %v, want a pass with a warning:\n%s", code, err, h.Out.String())
+	}
+	assertFileHas(t, "junit", `failures="0"`)
 }

@@ -7,22 +7,25 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"barnabas/cmd/barnabas/internal/stress/workload"
 )
-
-var errInterrupted = errors.New("interrupted")
 
 func (v *invocation) run() int {
 	if err := v.checkFiles(); err != nil {
 		return v.p.Fail(commandPath, err)
 	}
+	hangups, release := outliveTerminal()
+	defer release()
 	v.options.Prefix += "-" + strings.ToLower(rand.Text()[:10])
 	r := newResult(v.options.Prefix)
-	if err := v.record(r); err != nil {
+	if err := v.record(r, hangups); err != nil {
 		r.addDoubt("%v", err)
 		if v.flags.Changed("junit") {
 			err = errors.Join(err, v.writeJUnit(r))
@@ -35,48 +38,41 @@ func (v *invocation) run() int {
 	return v.report(r)
 }
 
-// untilInterrupt returns a context that the next Ctrl-C ends.
-func (v *invocation) untilInterrupt() (ctx context.Context, release func()) {
-	ctx, cancel := context.WithCancelCause(context.Background())
-	stopped, releaseSignal := v.p.NotifyStop()
-	go func() {
-		select {
-		case <-stopped:
-			cancel(errInterrupted)
-		case <-ctx.Done():
-		}
-	}()
-	return ctx, func() {
-		cancel(nil)
-		releaseSignal()
-	}
-}
-
 // record runs the workloads and the faults, writes the history file, and cleans up.
-func (v *invocation) record(r *result) error {
+func (v *invocation) record(r *result, hangups <-chan os.Signal) error {
 	session, err := v.cluster.OpenSession() // explains why a cluster cannot be reached
 	if err != nil {
 		return err
 	}
 	session.Close()
+	conn, err := v.cluster.Connect()
+	if err != nil {
+		return err
+	}
+	conn.Close()
+	highest, isListed := conn.MaxVersions[kmsg.ApiVersions.Int16()]
+	v.options.HasOldHandshake = isListed && highest < 3
 	recorder, err := workload.New(&v.cluster, v.options)
 	if err != nil {
 		return err
 	}
 	defer recorder.Close()
-	ctx, release := v.untilInterrupt()
+	ctx, release := v.untilInterrupt(hangups)
 	defer release()
 	defer v.cleanUp(recorder, r)
 	if err := recorder.Prepare(ctx); err != nil {
 		return err
 	}
-	r.Workloads, r.Omitted = recorder.Workloads, recorder.Omitted
+	r.Workloads, r.Omitted, r.OmittedChecks = recorder.Workloads, recorder.Omitted, recorder.OmittedChecks
 	r.setup = setup{recorder.Options, recorder.Configs}
 	for _, name := range slices.Sorted(maps.Keys(r.Omitted)) {
 		v.logf("leaving out %s: %s", name, r.Omitted[name])
 		if v.flags.Changed("workloads") {
 			r.addDoubt("the workload %s was requested, but has not run", name)
 		}
+	}
+	for name, reason := range r.OmittedChecks {
+		v.logf("leaving out %s: %s", name, reason)
 	}
 
 	recorder.Start(context.Background())
@@ -92,7 +88,8 @@ func (v *invocation) record(r *result) error {
 	<-load.Done()
 	wasInterrupted := ctx.Err() != nil
 	// Catch the next Ctrl-C before the last fault is healed, so that it does not end the process.
-	final, releaseFinal := v.untilInterrupt()
+	// A hangup skips nothing, and may arrive twice: from the shell and from the kernel.
+	final, releaseFinal := v.untilInterrupt(nil)
 	defer releaseFinal()
 	if err := <-faults; err != nil {
 		r.addDoubt("%v", err)

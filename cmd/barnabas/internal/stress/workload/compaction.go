@@ -93,8 +93,7 @@ func (w *keyWriter) write(ctx context.Context, client *kgo.Client) error {
 	state := cmp.Or(w.keys[key], &keyState{})
 	w.keys[key], state.lastRead = state, nil
 	id := recordID{w.id, uint32(w.writes)}
-	record, value := w.partition.newRecord(id), id.String()
-	record.Key = []byte(key)
+	record, value := w.partition.newKeyedRecord(id, key), id.String()
 	if rand.N(3) == 0 {
 		value = "tombstone-" + value
 		record.Value, state.tombstone = nil, value

@@ -1,9 +1,10 @@
 // Package workload runs clients against any Kafka-compatible cluster, and records what they observe
-// as a history for package linearizability. It checks nothing itself.
+// as a history for package linearizability. It checks only what the history cannot express
+// (violation.go).
 //
 // The history must claim only what Kafka guarantees. So a request that fails has an unknown
-// outcome, and a response that a deposed leader or coordinator may have sent is recorded only where
-// the checkers allow it to be stale.
+// outcome unless its only attempt was rejected, and a response that a deposed leader or coordinator
+// may have sent is recorded only where the checkers allow it to be stale.
 //
 // A pass needs evidence from after the last fault. So Finish continues the load until each goal is
 // reached (progress.go), and then reads all records again. A step that stops advancing is a Stall.

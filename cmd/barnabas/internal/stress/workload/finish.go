@@ -44,7 +44,13 @@ func (r *Recorder) Finish(ctx context.Context) Recording {
 	if shares := r.recording.History.Shares; shares != nil {
 		shares.Events = resolveEpochs(shares.Events, r.sharedPartitions())
 	}
-	r.recording.RequestFaults = injected
+	for _, p := range r.plain {
+		queries := p.confirmedEndQueries()
+		r.recording.History.Operations = append(r.recording.History.Operations, queries...)
+		r.recording.Counts.EndOffsets += len(queries)
+	}
+	r.recording.RequestFaults, r.recording.Counts.LostResponses = injected, r.network.lostResponses
+	r.recording.Counts.FailedDials = int(r.network.failedDials.Load())
 	r.checkCoverage()
 	return r.recording
 }

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -20,6 +22,8 @@ import (
 const (
 	groupMembers      = 2
 	minMemberLifetime = 10 * time.Second
+
+	stableOffsetsVersion = 7 // the first version of OffsetFetch with RequireStable
 )
 
 // group is what the members of a consumer group have achieved together. The lock guards it.
@@ -29,6 +33,7 @@ type group struct {
 	// By partition: the offset after the highest that a member has received, and the highest that one
 	// has committed.
 	delivered, committed map[int32]int64
+	owners               map[ownership]string // the member IDs
 }
 
 // checkGoal requires a commit that covers a record from after the last fault. Such a commit shows
@@ -53,37 +58,53 @@ type member struct {
 	// A commit that the client library retried could take effect twice, so the committer sends each
 	// request once.
 	consumer, committer *kgo.Client
+
+	// The lock guards these.
+	owned      map[int32]bool
+	assignedAs membership
 }
 
-func (r *Recorder) startGroup(ctx context.Context, workload string) {
-	r.createdGroups = append(r.createdGroups, r.name(workload))
+func (r *Recorder) groupOptions(workload, group string) []kgo.Opt {
 	options := []kgo.Opt{
-		kgo.ConsumerGroup(r.name(workload)), kgo.ConsumeTopics(r.name(Producers)), kgo.DisableAutoCommit(),
+		kgo.ConsumerGroup(group), kgo.ConsumeTopics(r.name(Producers)), kgo.DisableAutoCommit(),
 		kgo.FetchMaxWait(time.Second), kgo.SessionTimeout(10 * time.Second), kgo.RebalanceTimeout(10 * time.Second),
-		kgo.OnPartitionsAssigned(func(context.Context, *kgo.Client, map[string][]int32) {
-			r.update(func(*linearizability.History, int64) { r.recording.Counts.Assignments++ })
-		}),
 	}
 	if workload == ConsumerGroups {
 		options = append(options, kgo.ServerSideBalancer())
 	}
-	versions := kversion.Stable() // the last versions with topic names and a single group
+	return options
+}
+
+// namedVersions has the last versions of the offset requests with topic names and a single group.
+func namedVersions() *kversion.Versions {
+	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)
-	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 7)
-	g := &group{workload, r.addActivity(workload, r.producerInterval()), map[int32]int64{}, map[int32]int64{}}
+	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), stableOffsetsVersion)
+	versions.SetMaxKeyVersion(kmsg.TxnOffsetCommit.Int16(), 5)
+	return versions
+}
+
+func (r *Recorder) startGroup(ctx context.Context, workload string) {
+	r.createdGroups[r.name(workload)] = true
+	g := &group{
+		workload: workload, activity: r.addActivity(workload, r.producerInterval()),
+		delivered: map[int32]int64{}, committed: map[int32]int64{}, owners: map[ownership]string{},
+	}
 	for _, p := range r.plain {
 		r.addGoal(g.activity, func() (int64, string) { return g.checkGoal(p) })
 	}
 	for range groupMembers {
 		r.supervise(g.activity, func() error {
-			m := &member{Recorder: r, group: g, id: r.addClient(linearizability.Consumer)}
+			m := &member{Recorder: r, group: g, id: r.addClient(linearizability.Consumer), owned: map[int32]bool{}}
+			options := append(r.groupOptions(workload, r.name(workload)),
+				kgo.OnPartitionsAssigned(m.onAssigned), kgo.OnPartitionsRevoked(m.onRevoked), kgo.OnPartitionsLost(m.onRevoked))
 			return r.withClient(ctx, func(committer *kgo.Client) error {
 				return r.withClient(ctx, func(consumer *kgo.Client) error {
 					m.consumer, m.committer = consumer, committer
 					m.run(ctx)
 					return nil
 				}, options...)
-			}, kgo.MaxVersions(versions))
+			}, r.limitVersions(namedVersions()))
 		})
 	}
 }
@@ -113,7 +134,12 @@ func (m *member) poll(ctx context.Context) map[int32]int64 {
 	}
 	positions := map[int32]int64{}
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-		if len(p.Records) == 0 || m.findPartition(p.Topic, p.Partition) == nil {
+		known := m.findPartition(p.Topic, p.Partition)
+		if known == nil {
+			return
+		}
+		p.Records = m.screen(known, p.Records)
+		if len(p.Records) == 0 {
 			return
 		}
 		m.update(func(h *linearizability.History, _ int64) {
@@ -136,17 +162,19 @@ func (m *member) commit(ctx context.Context, positions map[int32]int64) error {
 	ctx, cancel = context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	coordinator := m.committer.Broker(int(node.ID))
-	reads, err := m.fetchOffsets(ctx, coordinator, positions)
+	reads, err := m.readOffsets(ctx, coordinator, positions)
 	if err != nil {
 		return err
 	}
 	m.commits++
 	metadata, call := fmt.Sprintf("%d.%d", m.id, m.commits), m.now()
-	err = m.commitOffsets(ctx, coordinator, positions, metadata)
+	as := membershipOf(m.consumer)
+	err = m.commitOffsets(ctx, coordinator, as, positions, metadata)
 	m.update(func(h *linearizability.History, now int64) {
 		if err == nil {
 			h.Operations = append(h.Operations, reads...)
 			m.recording.Counts.OffsetCommits++
+			m.confirmAssignment(as)
 			m.progressed[m.workload] = true
 			m.activity.interval = max(m.activity.interval, m.commitInterval())
 			m.noteSuccess(m.activity, now)
@@ -172,30 +200,37 @@ func (m *member) operation(kind linearizability.Kind, index int32, offset int64,
 	return registerOperation(kind, m.id, fmt.Sprintf("%s/%s-%d", m.workload, Producers, index), value, call, ret)
 }
 
-func (m *member) fetchOffsets(ctx context.Context, coordinator *kgo.Broker, positions map[int32]int64) ([]linearizability.Operation, error) {
-	topic := kmsg.OffsetFetchRequestTopic{Topic: m.name(Producers)}
-	for index := range positions {
-		topic.Partitions = append(topic.Partitions, index)
-	}
-	request := kmsg.NewPtrOffsetFetchRequest()
-	request.Group, request.RequireStable, request.Topics = m.name(m.workload), true, []kmsg.OffsetFetchRequestTopic{topic}
+func (m *member) readOffsets(ctx context.Context, coordinator *kgo.Broker, positions map[int32]int64) ([]linearizability.Operation, error) {
 	call := m.now()
+	committed, err := fetchOffsets(ctx, coordinator, m.name(m.workload), m.name(Producers), positions)
+	var reads []linearizability.Operation
+	for _, p := range committed {
+		reads = append(reads, m.operation(linearizability.Get, p.Partition, p.Offset, client.StringOrEmpty(p.Metadata), call, m.now()))
+	}
+	return reads, err
+}
+
+// fetchOffsets returns the stable committed offsets of the partitions that have a position.
+func fetchOffsets(
+	ctx context.Context, coordinator *kgo.Broker, group, topic string, positions map[int32]int64,
+) (committed []kmsg.OffsetFetchResponseTopicPartition, err error) {
+	request := kmsg.NewPtrOffsetFetchRequest()
+	request.Group, request.RequireStable = group, true
+	request.Topics = []kmsg.OffsetFetchRequestTopic{{Topic: topic, Partitions: slices.Sorted(maps.Keys(positions))}}
 	response, err := request.RequestWith(ctx, coordinator)
 	if err != nil {
 		return nil, err
 	}
-	var reads []linearizability.Operation
 	code := response.ErrorCode
 	for _, t := range response.Topics {
 		for _, p := range t.Partitions {
-			code = cmp.Or(code, p.ErrorCode)
-			reads = append(reads, m.operation(linearizability.Get, p.Partition, p.Offset, client.StringOrEmpty(p.Metadata), call, m.now()))
+			code, committed = cmp.Or(code, p.ErrorCode), append(committed, p)
 		}
 	}
-	return reads, kerr.ErrorForCode(code)
+	return committed, kerr.ErrorForCode(code)
 }
 
-func (m *member) commitOffsets(ctx context.Context, coordinator *kgo.Broker, positions map[int32]int64, metadata string) error {
+func (m *member) commitOffsets(ctx context.Context, coordinator *kgo.Broker, as membership, positions map[int32]int64, metadata string) error {
 	topic := kmsg.OffsetCommitRequestTopic{Topic: m.name(Producers)}
 	for index, offset := range positions {
 		p := kmsg.NewOffsetCommitRequestTopicPartition()
@@ -204,7 +239,7 @@ func (m *member) commitOffsets(ctx context.Context, coordinator *kgo.Broker, pos
 	}
 	request := kmsg.NewPtrOffsetCommitRequest()
 	request.Group, request.Topics = m.name(m.workload), []kmsg.OffsetCommitRequestTopic{topic}
-	request.MemberID, request.Generation = m.consumer.GroupMetadata()
+	request.MemberID, request.Generation = as.memberID, as.generation
 	response, err := request.RequestWith(ctx, coordinator)
 	if err != nil {
 		return err

@@ -21,9 +21,11 @@ type partition struct {
 	workload, topic string
 	index           int32
 	name            string // in the history
+	mayExpire       bool   // its retention is not the run's own
 
-	state  partitionState
-	epochs []epochSpan
+	endQueries []linearizability.Operation
+	state      partitionState
+	epochs     []epochSpan
 	// finalEnd follows the first record that was sent and acknowledged after the last fault, or is 0.
 	finalEnd    int64
 	earlyWrites int64 // acknowledged, and sent before the last fault ended
@@ -65,12 +67,12 @@ func (p *partition) epochDuring(call, ret int64) int32 {
 }
 
 func (r *Recorder) partitions() []*partition {
-	return slices.Concat(r.plain, r.transacted, r.compacted)
+	return slices.Concat(r.plain, r.transacted, r.compacted, r.outputs)
 }
 
 // findPartition returns nil for a partition that the run does not use.
 func (r *Recorder) findPartition(topic string, index int32) *partition {
-	for _, all := range [][]*partition{r.plain, r.transacted, r.compacted} {
+	for _, all := range [][]*partition{r.plain, r.transacted, r.compacted, r.outputs} {
 		if index >= 0 && int(index) < len(all) && all[index].topic == topic {
 			return all[index]
 		}

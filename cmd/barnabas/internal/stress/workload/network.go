@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -26,26 +27,42 @@ var faultOdds = map[kmsg.Key]int{kmsg.Produce: 50, kmsg.OffsetCommit: 10, kmsg.E
 
 // faultyNetwork injects request faults. It wraps connections above TLS.
 type faultyNetwork struct {
-	cluster Cluster
-	pending sync.WaitGroup // the faults that have not ended
+	cluster     Cluster
+	pending     sync.WaitGroup // the faults that have not ended
+	failedDials atomic.Int64
 
-	mu       sync.Mutex
-	kinds    []string
-	injected map[string]int
+	mu            sync.Mutex
+	kinds         []string
+	injected      map[string]int
+	lostResponses int // at a client's own request
+	isHealed      bool
 }
 
-func (n *faultyNetwork) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	conn, err := n.cluster.DialContext(ctx, network, address)
-	if err != nil {
-		return nil, err
-	}
-	return &faultyConn{Conn: conn, network: n}, nil
+// dialer returns the option for a client of this network. Whenever that client sets losesResponse,
+// which may be nil, its next Produce request arrives, but the response does not.
+func (n *faultyNetwork) dialer(losesResponse *atomic.Bool) kgo.Opt {
+	return kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := n.cluster.DialContext(ctx, network, address)
+		if err != nil {
+			if ctx.Err() == nil {
+				n.failedDials.Add(1)
+			}
+			return nil, err
+		}
+		return &faultyConn{Conn: conn, network: n, losesResponse: losesResponse}, nil
+	})
+}
+
+func (n *faultyNetwork) start(kinds []string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.kinds = kinds
 }
 
 // heal ends the faults, waits for delayed requests, and returns the number of faults of each kind.
 func (n *faultyNetwork) heal() map[string]int {
 	n.mu.Lock()
-	n.kinds = nil
+	n.kinds, n.isHealed = nil, true
 	n.mu.Unlock()
 	n.pending.Wait()
 	return n.injected
@@ -53,8 +70,9 @@ func (n *faultyNetwork) heal() map[string]int {
 
 type faultyConn struct {
 	net.Conn
-	network  *faultyNetwork
-	isBroken atomic.Bool // a fault has taken over the connection, and will close it
+	network       *faultyNetwork
+	losesResponse *atomic.Bool // may be nil
+	isBroken      atomic.Bool  // a fault has taken over the connection, and will close it
 }
 
 // Write relies on franz-go writing one whole request at a time.
@@ -74,21 +92,27 @@ func (c *faultyConn) injectFault(request []byte) bool {
 	n := c.network
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if len(n.kinds) == 0 || len(request) < keyOffset+2 {
+	if n.isHealed || len(request) < keyOffset+2 {
 		return false
 	}
-	odds := faultOdds[kmsg.Key(binary.BigEndian.Uint16(request[keyOffset:]))]
-	if odds == 0 || rand.N(odds) != 0 {
+	key, kind := kmsg.Key(binary.BigEndian.Uint16(request[keyOffset:])), ""
+	switch odds := faultOdds[key]; {
+	case key == kmsg.Produce && c.losesResponse != nil && c.losesResponse.Load():
+		c.losesResponse.Store(false)
+		n.lostResponses++
+	case len(n.kinds) > 0 && odds > 0 && rand.N(odds) == 0:
+		kind = choose(n.kinds)
+		n.injected[kind]++
+	default:
 		return false
 	}
-	kind, held := choose(n.kinds), bytes.Clone(request)
-	n.injected[kind]++
+	held := bytes.Clone(request)
 	c.isBroken.Store(true)
 	n.pending.Go(func() {
 		defer c.Conn.Close()
 		if kind == Delay {
 			time.Sleep(rand.N(maxDelay))
-		} else if rand.N(2) == 0 {
+		} else if kind == Drop && rand.N(2) == 0 {
 			return
 		}
 		// A broker may discard the request of a closed connection, so wait for the response. The

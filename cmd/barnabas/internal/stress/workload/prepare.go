@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -15,9 +14,6 @@ import (
 	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/linearizability"
 )
-
-// FixedConfigs keep the cluster's defaults from deleting records, which would look like a loss.
-var FixedConfigs = map[string]string{"cleanup.policy": "delete", "retention.bytes": "-1", "retention.ms": "259200000"}
 
 // unsupportedError means that the cluster lacks a feature, or denies it to this client.
 type unsupportedError struct{ error }
@@ -33,7 +29,7 @@ func responseError(code int16, message *string) error {
 	return unsupportedError{err}
 }
 
-// Prepare finds out which workloads the cluster supports, and creates their topics. Cleanup is
+// Prepare creates the topics, and tries one operation of each workload. Cleanup is
 // needed even if it fails.
 func (r *Recorder) Prepare(ctx context.Context) error {
 	if err := r.retry(ctx, r.describeCluster); err != nil {
@@ -41,17 +37,18 @@ func (r *Recorder) Prepare(ctx context.Context) error {
 	}
 	var supported []string
 	for _, workload := range Names {
-		if workload != Producers && !r.runs(workload) {
+		isImplied := workload == Producers || workload == Transactions && r.runs(ExactlyOnce)
+		if !isImplied && !r.runs(workload) {
 			continue
 		}
 		err := r.retry(ctx, func(ctx context.Context) error { return r.prepareWorkload(ctx, workload) })
 		switch {
 		case err == nil:
 			supported = append(supported, workload)
-		case isUnsupported(err) && workload != Producers:
-			r.Omitted[workload] = err.Error()
-		default:
+		case workload == Producers || ctx.Err() != nil:
 			return fmt.Errorf("preparing the workload %s: %w", workload, err)
+		default:
+			r.omit(workload, err)
 		}
 	}
 	r.Workloads = supported
@@ -86,24 +83,36 @@ func (r *Recorder) describeCluster(ctx context.Context) error {
 	return cmp.Or(err, kerr.ErrorForCode(response.ErrorCode))
 }
 
-// requirements has a request version that each workload needs, and a feature if it has one.
+// requirements has what each workload needs: a request version, and perhaps a feature or topic configs.
 var requirements = map[string]struct {
 	key     kmsg.Key
 	version int16
 	feature string
+	configs map[string]string
 }{
-	Producers:      {kmsg.CreateTopics, 0, ""},
-	ClassicGroups:  {kmsg.JoinGroup, 0, ""},
-	ConsumerGroups: {kmsg.ConsumerGroupHeartbeat, 1, "group.version"},
-	Transactions:   {kmsg.EndTxn, 0, ""},
-	Compaction:     {kmsg.InitProducerID, 0, ""},
-	ShareGroups:    {kmsg.ShareFetch, 1, "share.version"},
+	Producers:      {key: kmsg.Produce, version: 3}, // with headers
+	ClassicGroups:  {key: kmsg.JoinGroup},
+	ConsumerGroups: {key: kmsg.ConsumerGroupHeartbeat, version: 1, feature: "group.version"},
+	Transactions:   {key: kmsg.EndTxn},
+	Compaction:     {key: kmsg.InitProducerID, configs: compactionConfigs},
+	ShareGroups:    {key: kmsg.ShareFetch, version: 1, feature: "share.version"},
+	ExactlyOnce:    {key: kmsg.OffsetFetch, version: stableOffsetsVersion},
+}
+
+func (r *Recorder) requireVersion(key kmsg.Key, version int16) error {
+	if highest, ok := r.maxVersions[key.Int16()]; !ok || highest < version {
+		return unsupportedError{fmt.Errorf("the cluster does not support %s v%d", key.Name(), version)}
+	}
+	return nil
 }
 
 func (r *Recorder) prepareWorkload(ctx context.Context, workload string) (err error) {
 	needed := requirements[workload]
-	if version, ok := r.maxVersions[needed.key.Int16()]; !ok || version < needed.version {
-		return unsupportedError{fmt.Errorf("the cluster does not support %s v%d", needed.key.Name(), needed.version)}
+	if err := r.requireVersion(needed.key, needed.version); err != nil {
+		return err
+	}
+	if workload == ExactlyOnce && r.transacted == nil {
+		return unsupportedError{errors.New("it needs the workload " + Transactions)}
 	}
 	if needed.feature != "" && r.features[needed.feature] == 0 {
 		return unsupportedError{fmt.Errorf("the feature %s is not enabled", needed.feature)}
@@ -113,50 +122,43 @@ func (r *Recorder) prepareWorkload(ctx context.Context, workload string) (err er
 			return err
 		}
 	}
-	switch workload {
-	case Producers:
-		r.plain, err = r.createTopic(ctx, workload, nil)
-	case Transactions:
-		r.transacted, err = r.createTopic(ctx, workload, nil)
-	case Compaction:
-		r.compacted, err = r.createTopic(ctx, workload, compactionConfigs)
-	case ShareGroups:
-		err = r.prepareShareGroup(ctx)
-	}
-	return err
-}
-
-func (r *Recorder) createTopic(ctx context.Context, workload string, defaults map[string]string) ([]*partition, error) {
-	topic := kmsg.CreateTopicsRequestTopic{
-		Topic: r.name(workload), NumPartitions: r.Partitions, ReplicationFactor: r.ReplicationFactor,
-	}
-	configs := maps.Clone(FixedConfigs)
-	maps.Copy(configs, defaults)
-	maps.Copy(configs, r.TopicConfigs)
-	for name, value := range configs {
-		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: &value})
-	}
-	request := kmsg.NewPtrCreateTopicsRequest()
-	request.Topics = append(request.Topics, topic)
-	r.createdTopics[topic.Topic] = true // a request without a response may have created it
-	response, err := request.RequestWith(ctx, r.admin)
-	if err != nil {
-		return nil, err
-	}
-	for _, t := range response.Topics {
-		// The prefix is fresh, so only an earlier attempt can have created the topic.
-		if err := responseError(t.ErrorCode, t.ErrorMessage); err != nil && t.ErrorCode != kerr.TopicAlreadyExists.Code {
-			if isUnsupported(err) {
-				delete(r.createdTopics, topic.Topic)
-			}
-			return nil, err
+	if partitions := r.topicOf(workload); partitions != nil && *partitions == nil {
+		*partitions, err = r.createTopic(ctx, workload, needed.configs)
+		if err != nil {
+			return err
 		}
 	}
-	var partitions []*partition
-	for index := range r.Partitions {
-		partitions = append(partitions, newPartition(workload, topic.Topic, index))
+	switch workload {
+	case Producers:
+		return r.probeProducers(ctx)
+	case Transactions:
+		return r.probeTransaction(ctx, r.transacted[0])
+	case ExactlyOnce:
+		return r.probeTransaction(ctx, r.outputs[0])
+	case Compaction:
+		return r.probeTopic(ctx, r.compacted[0])
+	case ShareGroups:
+		return r.prepareShareGroup(ctx)
 	}
-	return partitions, nil
+	return r.probeGroup(ctx, workload)
+}
+
+// topicOf returns the field with a workload's partitions, or nil if it has no topic.
+func (r *Recorder) topicOf(workload string) *[]*partition {
+	return map[string]*[]*partition{
+		Producers: &r.plain, Transactions: &r.transacted, Compaction: &r.compacted, ExactlyOnce: &r.outputs,
+	}[workload]
+}
+
+// omit leaves a workload out. The run can still pass only if the cluster lacks or denies it.
+func (r *Recorder) omit(workload string, err error) {
+	r.Omitted[workload] = err.Error()
+	if partitions := r.topicOf(workload); partitions != nil {
+		*partitions = nil
+	}
+	if !isUnsupported(err) {
+		r.addDoubt("the workload %s has never worked: %v", workload, err)
+	}
 }
 
 func describeConfigs(ctx context.Context, broker kmsg.Requestor, kind kmsg.ConfigResourceType, name string) (map[string]string, error) {

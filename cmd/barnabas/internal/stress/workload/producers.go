@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
 	"barnabas/linearizability"
@@ -16,23 +18,47 @@ const (
 	producersPerPartition = 2
 	// maxPendingRecords allows pipelined requests, but no burst after an outage.
 	maxPendingRecords = 8
+	// recordsPerLostResponse makes every run test the broker's deduplication.
+	recordsPerLostResponse = 500
 )
+
+// producer is one client of the workload Producers.
+type producer struct {
+	*Recorder
+	id        uint32
+	partition *partition
+	activity  *activity
+	attempts  attemptCounter
+
+	testsRetries  bool
+	losesResponse atomic.Bool
+	hasFailed     bool // the lock guards it
+}
 
 // startProducers gives each partition its own clients, so that its outage delays no other.
 func (r *Recorder) startProducers(ctx context.Context) {
-	class, options := linearizability.Idempotent, []kgo.Opt{}
-	if r.LeaderAcks {
-		// The client is not declared lossy: the run shows what acks=1 loses.
-		class, options = linearizability.Retrying, []kgo.Opt{kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()}
-	}
 	for _, p := range r.plain {
 		a := r.addWriters(p, r.producerInterval())
-		for range producersPerPartition {
+		for n := range producersPerPartition {
 			r.supervise(a, func() error {
-				return r.withClient(ctx, func(c *kgo.Client) error { return r.produce(ctx, c, r.addClient(class), p, a) }, options...)
+				// Only one client loses responses, so that its retries do not look like an outage.
+				w := &producer{Recorder: r, partition: p, activity: a, attempts: attemptCounter{key: kmsg.Produce}, testsRetries: n == 0}
+				return w.run(ctx)
 			})
 		}
 	}
+}
+
+func (w *producer) run(ctx context.Context) error {
+	class, options := linearizability.Idempotent, []kgo.Opt{kgo.WithHooks(&w.attempts), w.network.dialer(&w.losesResponse)}
+	if w.LeaderAcks { // the client is not declared lossy: the run shows what acks=1 loses
+		options = append(options, kgo.RequiredAcks(kgo.LeaderAck()))
+	}
+	if w.LeaderAcks || w.OmittedChecks[idempotence] != "" {
+		class, options, w.testsRetries = linearizability.Retrying, append(options, kgo.DisableIdempotentWrite()), false
+	}
+	w.id = w.addClient(class)
+	return w.withClient(ctx, func(client *kgo.Client) error { return w.produce(ctx, client) }, options...)
 }
 
 func (r *Recorder) producerInterval() time.Duration {
@@ -64,27 +90,23 @@ func (r *Recorder) noteWrite(a *activity, p *partition, offset, call, now int64)
 }
 
 // produce writes records until the load ends or one fails. Each is a send of its own in the history.
-func (r *Recorder) produce(ctx context.Context, client *kgo.Client, id uint32, p *partition, a *activity) error {
+func (w *producer) produce(ctx context.Context, client *kgo.Client) error {
 	pending, healthy := errgroup.WithContext(ctx)
 	pending.SetLimit(maxPendingRecords)
-	for n := uint32(0); r.pause(r.producerInterval()) && healthy.Err() == nil; n++ {
+	for n := uint32(0); w.pause(w.producerInterval()) && healthy.Err() == nil; n++ {
 		var index int
-		r.update(func(h *linearizability.History, now int64) {
+		w.update(func(h *linearizability.History, now int64) {
 			index = h.Add(linearizability.Operation{
-				Kind: linearizability.Send, Outcome: linearizability.Unknown, Client: id, Partition: uint32(p.index),
-				First: linearizability.MakeValue(id, n), Count: 1, Epoch: linearizability.NoEpoch,
+				Kind: linearizability.Send, Outcome: linearizability.Unknown, Client: w.id, Partition: uint32(w.partition.index),
+				First: linearizability.MakeValue(w.id, n), Count: 1, Epoch: linearizability.NoEpoch,
 				Call: now, Return: linearizability.Never,
 			})
 		})
-		result := make(chan error, 1)
-		client.Produce(ctx, p.newRecord(recordID{id, n}), func(record *kgo.Record, err error) {
-			if err == nil && record.Offset >= 0 { // the response to a duplicate may lack the offset
-				r.update(func(h *linearizability.History, now int64) {
-					o := &h.Operations[index]
-					o.Outcome, o.Offset, o.Return = linearizability.OK, record.Offset, now
-					r.noteWrite(a, p, record.Offset, o.Call, now)
-					r.progressed[Producers] = true
-				})
+		result, attemptsBefore := make(chan error, 1), w.attempts.Load()
+		client.Produce(ctx, w.partition.newRecord(recordID{w.id, n}), func(record *kgo.Record, err error) {
+			w.recordOutcome(index, record.Offset, w.attempts.Load()-attemptsBefore, err)
+			if w.testsRetries && n%recordsPerLostResponse == 0 {
+				w.losesResponse.Store(true)
 			}
 			result <- err
 		})
@@ -92,7 +114,23 @@ func (r *Recorder) produce(ctx context.Context, client *kgo.Client, id uint32, p
 	}
 	err := pending.Wait()
 	if err != nil {
-		r.update(func(*linearizability.History, int64) { r.recording.Counts.ProducerErrors++ })
+		w.update(func(*linearizability.History, int64) { w.recording.Counts.ProducerErrors++ })
 	}
 	return err
+}
+
+// recordOutcome completes a send that at most the given number of requests have carried.
+func (w *producer) recordOutcome(index int, offset, attempts int64, err error) {
+	w.update(func(h *linearizability.History, now int64) {
+		switch o := &h.Operations[index]; {
+		case err == nil && offset >= 0: // the response to a duplicate may lack the offset
+			o.Outcome, o.Offset, o.Return = linearizability.OK, offset, now
+			w.noteWrite(w.activity, w.partition, offset, o.Call, now)
+			w.progressed[Producers] = true
+		case w.hasFailed: // the client library passes the first error on to the batches in flight
+		case attempts == 1 && isAnyOf(err, sendRejections):
+			o.Outcome, o.Return = linearizability.Failed, now
+		}
+		w.hasFailed = w.hasFailed || err != nil
+	})
 }

@@ -23,6 +23,7 @@ type cursor struct {
 	*partition
 	offset        int64
 	isUncommitted bool
+	maxBytes      int32 // 0 means fetchBytes
 
 	lastStable, highWatermark int64 // in the last response
 }
@@ -36,7 +37,7 @@ func (r *Recorder) fetch(ctx context.Context, c *cursor) ([]*kgo.Record, error) 
 		return nil, kerr.LeaderNotAvailable
 	}
 	wanted := kmsg.NewFetchRequestTopicPartition()
-	wanted.Partition, wanted.FetchOffset, wanted.PartitionMaxBytes = c.index, c.offset, fetchBytes
+	wanted.Partition, wanted.FetchOffset, wanted.PartitionMaxBytes = c.index, c.offset, cmp.Or(c.maxBytes, fetchBytes)
 	wanted.CurrentLeaderEpoch = state.LeaderEpoch
 	request := kmsg.NewPtrFetchRequest()
 	request.Topics = []kmsg.FetchRequestTopic{
@@ -62,11 +63,22 @@ func (r *Recorder) fetch(ctx context.Context, c *cursor) ([]*kgo.Record, error) 
 	c.lastStable, c.highWatermark = received.LastStableOffset, received.HighWatermark
 	fetched, next := kgo.ProcessFetchPartition(options, received, decompressor, nil)
 	if fetched.Err != nil {
-		r.addDoubt("broker %d has served an invalid batch of %s: %v", state.Leader, c.name, fetched.Err)
+		r.noteInvalidBatch(c, state.Leader, received.RecordBatches, fetched.Err)
 		return nil, fetched.Err
 	}
 	c.offset = next
-	return fetched.Records, nil
+	return r.screen(c.partition, fetched.Records), nil
+}
+
+// noteInvalidBatch blames the broker only for a wrong CRC. Any other error may be the client's.
+func (r *Recorder) noteInvalidBatch(c *cursor, broker int32, batches []byte, err error) {
+	if !slices.ContainsFunc(splitBatches(batches), hasWrongCRC) {
+		r.addDoubt("broker %d has served an invalid batch of %s: %v", broker, c.name, err)
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.addViolation(corruptBatch, c.partition, "the response of broker %d to a fetch at offset %d: %v", broker, c.offset, err)
 }
 
 // readUntil passes the records before the end offset to visit. It fails if the cursor stalls.
@@ -90,7 +102,7 @@ func (r *Recorder) readOnce(ctx context.Context, c *cursor, end int64, visit fun
 	if c.offset == from {
 		return cmp.Or(err, c.explainEmptyFetch())
 	}
-	visit(slices.DeleteFunc(records, func(record *kgo.Record) bool { return record.Offset >= end || idOf(record) == endID }))
+	visit(slices.DeleteFunc(records, func(record *kgo.Record) bool { return record.Offset >= end }))
 	return nil
 }
 
@@ -102,8 +114,8 @@ func (c *cursor) explainEmptyFetch() error {
 	return fmt.Errorf("%s: the last stable offset is %d, and the high watermark is %d", cause, c.lastStable, c.highWatermark)
 }
 
-// skipDeleted advances the cursor to the log start offset. No config of the run allows a deletion,
-// so the checkers report the records before it.
+// skipDeleted advances the cursor to the log start offset. Unless the partition's retention allows
+// the deletion, the checkers report the records before it.
 func (r *Recorder) skipDeleted(ctx context.Context, c *cursor) {
 	starts, _ := kadm.NewClient(r.admin).ListStartOffsets(ctx, c.topic)
 	start, ok := starts.Lookup(c.topic, c.index)
@@ -111,6 +123,9 @@ func (r *Recorder) skipDeleted(ctx context.Context, c *cursor) {
 		return
 	}
 	c.offset = start.Offset
+	if c.mayExpire {
+		r.update(func(*linearizability.History, int64) { r.recording.HasExpired = true })
+	}
 	if c.workload == Producers {
 		client := r.addClient(linearizability.Consumer)
 		r.update(func(h *linearizability.History, now int64) {
@@ -190,7 +205,8 @@ func (r *Recorder) addPolls(h *linearizability.History, client uint32, from int6
 		for _, record := range chunk {
 			id := idOf(record)
 			poll.Runs = append(poll.Runs, linearizability.Run{
-				Offset: record.Offset, First: linearizability.MakeValue(id.owner, id.number), Count: 1, Epoch: linearizability.NoEpoch,
+				Offset: record.Offset, First: linearizability.MakeValue(id.owner, id.number), Count: 1,
+				Epoch: max(record.LeaderEpoch, linearizability.NoEpoch),
 			})
 			from = record.Offset + 1
 		}

@@ -11,11 +11,14 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"barnabas/linearizability"
 )
 
-// The workloads. Producers always runs, because the groups consume its topic.
+// The workloads. Producers always runs, because the groups consume its topic. ExactlyOnce
+// likewise implies Transactions.
 const (
 	Producers      = "producers"
 	ClassicGroups  = "classic-groups"
@@ -23,17 +26,22 @@ const (
 	Transactions   = "transactions"
 	Compaction     = "compaction"
 	ShareGroups    = "share-groups"
+	ExactlyOnce    = "exactly-once"
 )
 
+// idempotence is a key of Recorder.OmittedChecks.
+const idempotence = "idempotence"
+
 // Names lists all workloads.
-var Names = []string{Producers, ClassicGroups, ConsumerGroups, Transactions, Compaction, ShareGroups}
+var Names = []string{Producers, ClassicGroups, ConsumerGroups, Transactions, Compaction, ShareGroups, ExactlyOnce}
 
 // The writers' percentages of Options.Rate.
 const (
-	producersPercent             = 50
+	producersPercent             = 45
 	transactionsPercent          = 20
 	compactedTransactionsPercent = 20
 	keysPercent                  = 10
+	outputsPercent               = 5
 )
 
 const (
@@ -58,6 +66,7 @@ type Options struct {
 	TopicConfigs       map[string]string
 	LeaderAcks         bool // Producers uses acks=1, and so no idempotence
 	LegacyTransactions bool // without KIP-890
+	HasOldHandshake    bool // the brokers lack ApiVersions v3
 	RequestFaults      []string
 	Timeout            time.Duration // how long a step before or after the load may fail to advance
 }
@@ -70,6 +79,8 @@ type Recording struct {
 	RequestFaults map[string]int
 	Duration      time.Duration       // of the load
 	Outages       map[string][]Outage // by workload; they may overlap
+	Violations    []Violation
+	HasExpired    bool // retention has deleted records, so the history proves no loss
 	Stalls        []Stall
 	Doubts        []string // what could not be checked; any entry rules out a pass
 }
@@ -87,29 +98,36 @@ type Counts struct {
 	ShareDeliveries int `json:"share_deliveries"`
 	LeaderChanges   int `json:"leader_changes"`
 	ISRShrinks      int `json:"isr_shrinks"`
+	LostResponses   int `json:"lost_responses"` // of idempotent sends, apart from the request faults
+	EndOffsets      int `json:"end_offsets"`
+	ProcessedInputs int `json:"exactly_once_inputs"`
+	RetriedEnds     int `json:"retried_transaction_ends"`
+	FailedDials     int `json:"failed_connections"`
 }
 
 // Recorder runs the workloads once.
 type Recorder struct {
 	Options
 	// Prepare sets these fields, and removes the omitted workloads from Options.Workloads.
-	Omitted map[string]string // the reason, by workload
-	Configs map[string]string // of the producers' topic, as far as the cluster tells
-	Began   time.Time         // the origin of the history's clock
+	Omitted       map[string]string // the reason, by workload
+	OmittedChecks map[string]string // the reason, by guarantee of a running workload
+	Configs       map[string]string // of the producers' topic, as far as the cluster tells
+	Began         time.Time         // the origin of the history's clock
 
-	cluster                            Cluster
-	admin                              *kgo.Client
-	maxVersions                        map[int16]int16
-	features                           map[string]int16
-	plain, transacted, compacted       []*partition
-	createdTopics                      map[string]bool
-	createdGroups                      []string
-	network                            *faultyNetwork
-	goals                              []goal
-	finishing                          context.Context // ends when Finish begins
-	stopping                           chan struct{}   // closed when the load must end
-	beginFinishing, cancelLoad, cancel context.CancelFunc
-	load, background                   sync.WaitGroup
+	cluster                               Cluster
+	admin                                 *kgo.Client
+	maxVersions                           map[int16]int16
+	features                              map[string]int16
+	plain, transacted, compacted, outputs []*partition
+	createdTopics                         map[string]bool
+	createdGroups                         map[string]bool
+	topicConfigs                          map[string]map[string]string // as accepted, by topic
+	network                               *faultyNetwork
+	goals                                 []goal
+	finishing                             context.Context // ends when Finish begins
+	stopping                              chan struct{}   // closed when the load must end
+	beginFinishing, cancelLoad, cancel    context.CancelFunc
+	load, background                      sync.WaitGroup
 
 	mu           sync.Mutex // guards the following fields, and the states of partitions and groups
 	recording    Recording
@@ -124,12 +142,13 @@ type Recorder struct {
 func New(cluster Cluster, o Options) (r *Recorder, err error) {
 	r = &Recorder{
 		Options: o, Omitted: map[string]string{}, Began: time.Now(), cluster: cluster, createdTopics: map[string]bool{},
-		network:  &faultyNetwork{cluster: cluster, kinds: o.RequestFaults, injected: map[string]int{}},
+		OmittedChecks: map[string]string{}, createdGroups: map[string]bool{}, topicConfigs: map[string]map[string]string{},
+		network:  &faultyNetwork{cluster: cluster, injected: map[string]int{}},
 		stopping: make(chan struct{}), progressed: map[string]bool{}, faultsEnded: linearizability.Never,
 	}
 	r.recording.History = &linearizability.History{Transactions: &linearizability.TransactionHistory{}}
 	r.recording.Outages = map[string][]Outage{}
-	r.admin, err = cluster.NewClient(clientOptions()...)
+	r.admin, err = cluster.NewClient(append(clientOptions(), r.limitVersions(kversion.Stable()))...)
 	return r, err
 }
 
@@ -148,9 +167,18 @@ func clientOptions() []kgo.Opt {
 	}
 }
 
+// limitVersions avoids a rejected handshake, because the client library cannot parse the rejection
+// of librdkafka's mock cluster.
+func (r *Recorder) limitVersions(versions *kversion.Versions) kgo.Opt {
+	if r.HasOldHandshake {
+		versions.SetMaxKeyVersion(kmsg.ApiVersions.Int16(), 0)
+	}
+	return kgo.MaxVersions(versions)
+}
+
 // withClient calls use with a new client that is subject to the request faults.
 func (r *Recorder) withClient(ctx context.Context, use func(*kgo.Client) error, options ...kgo.Opt) error {
-	own := []kgo.Opt{kgo.WithContext(ctx), kgo.Dialer(r.network.dial)}
+	own := []kgo.Opt{kgo.WithContext(ctx), r.network.dialer(nil), r.limitVersions(kversion.Stable())}
 	client, err := r.cluster.NewClient(slices.Concat(clientOptions(), own, options)...)
 	if err != nil {
 		return err
@@ -165,6 +193,7 @@ func (r *Recorder) withClient(ctx context.Context, use func(*kgo.Client) error, 
 func (r *Recorder) Start(ctx context.Context) {
 	ctx, r.cancel = context.WithCancel(ctx)
 	r.Began = time.Now()
+	r.network.start(r.RequestFaults)
 	for _, p := range r.partitions() {
 		p.epochs, p.state.sampled = nil, 0 // the samples of Prepare precede the clock's origin
 	}
@@ -178,6 +207,7 @@ func (r *Recorder) Start(ctx context.Context) {
 	r.startTransactions(ctx)
 	r.startCompaction(ctx)
 	r.startReaders(ctx)
+	r.startEndQueries(ctx)
 	for _, workload := range []string{ClassicGroups, ConsumerGroups} {
 		if r.runs(workload) {
 			r.startGroup(ctx, workload)

@@ -81,6 +81,9 @@ func TestAllWorkloadsPassAndCleanUp(t *testing.T) {
 	if found := findings(t, recording.History); found != "" || len(recording.Doubts)+len(recording.Stalls) > 0 {
 		t.Errorf("doubts: %q, stalls: %q, findings:\n%s", recording.Doubts, recording.Stalls, found)
 	}
+	if c := recording.Counts; len(recording.Violations) > 0 || c.LostResponses == 0 || c.ProcessedInputs == 0 {
+		t.Errorf("violations: %q, counts: %+v", recording.Violations, c)
+	}
 	must(t, r.Cleanup(t.Context()))
 	topics, err := admin.ListTopics(t.Context())
 	must(t, err)
@@ -120,7 +123,7 @@ func TestTamperingIsFound(t *testing.T) {
 func TestDeletedRecordsAreLost(t *testing.T) {
 	r, _ := startRecorder(t, Producers)
 	var offsets kadm.Offsets
-	offsets.AddOffset(r.name(Producers), 0, 1, -1)
+	offsets.AddOffset(r.name(Producers), 0, -1, -1) // up to the high watermark
 	_, err := kadm.NewClient(r.admin).DeleteRecords(t.Context(), offsets)
 	must(t, err)
 	if found := findings(t, r.Finish(t.Context()).History); !strings.Contains(found, "lost-write: producers-0") {

@@ -30,6 +30,9 @@ type shareGroup struct {
 }
 
 func (r *Recorder) prepareShareGroup(ctx context.Context) error {
+	if err := r.probeShareGroup(ctx); err != nil {
+		return err
+	}
 	lockMs, err := r.shareConfig(ctx, "share.record.lock.duration.ms")
 	if err != nil {
 		return err
@@ -110,7 +113,7 @@ func (r *Recorder) observe(events ...shareEvent) {
 }
 
 func (r *Recorder) startShareGroup(ctx context.Context) {
-	r.createdGroups = append(r.createdGroups, r.name(ShareGroups))
+	r.createdGroups[r.name(ShareGroups)] = true
 	var topics []string
 	for _, p := range r.sharedPartitions() {
 		topics = append(topics, p.topic)
@@ -181,9 +184,13 @@ func (m *shareMember) observeAcquired(fetches kgo.Fetches, call int64) (records 
 	m.update(func(h *linearizability.History, now int64) {
 		m.share.sessions++
 		for record := range fetches.RecordsAll() {
-			p, id := m.findPartition(record.Topic, record.Partition), idOf(record)
+			p := m.findPartition(record.Topic, record.Partition)
 			if p == nil {
 				continue
+			}
+			id, difference := decode(record)
+			if difference != "" {
+				m.addViolation(changedRecord, p, "offset %d in the share group: %s", record.Offset, difference)
 			}
 			e := shareEvent{
 				Kind: linearizability.ShareAcquire, Session: m.share.sessions, Partition: p.name, Offset: record.Offset,

@@ -29,7 +29,9 @@ type storedRecord struct {
 // drainShareGroup waits until the share group has passed the ends of the partitions that were read,
 // and tells the checkers about each that it has passed.
 func (r *Recorder) drainShareGroup(ctx context.Context, reads []finalRead) {
-	reads = slices.DeleteFunc(slices.Clone(reads), func(read finalRead) bool { return read.workload == Compaction })
+	reads = slices.DeleteFunc(slices.Clone(reads), func(read finalRead) bool {
+		return !slices.Contains(r.sharedPartitions(), read.partition)
+	})
 	if len(reads) == 0 {
 		return
 	}
@@ -56,7 +58,7 @@ func (r *Recorder) drainShareGroup(ctx context.Context, reads []finalRead) {
 			}
 			return position, err
 		})
-	})
+	}, kgo.DisableIdempotentWrite())
 	if err != nil {
 		r.addStall(ctx, ShareGroups, err)
 	}

@@ -21,7 +21,7 @@ const (
 var Roles = []string{Leader, Coordinator, Controller}
 
 // coordinated lists the workloads that have a coordinator.
-var coordinated = []string{ClassicGroups, ConsumerGroups, Transactions, ShareGroups}
+var coordinated = []string{ClassicGroups, ConsumerGroups, Transactions, ShareGroups, ExactlyOnce}
 
 // Node is a broker or a controller. Host is "" if the cluster does not tell its address.
 type Node struct {

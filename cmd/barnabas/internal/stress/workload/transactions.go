@@ -1,12 +1,14 @@
 package workload
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"barnabas/linearizability"
@@ -22,9 +24,10 @@ const (
 // transactor runs the transactions of one transactional ID.
 type transactor struct {
 	*Recorder
-	id       string
-	topic    []*partition
-	activity *activity
+	id          string
+	topic       []*partition
+	activity    *activity
+	endAttempts attemptCounter
 
 	// The lock guards these.
 	earlyEnds      int64 // transactions that began before the last fault ended, and were completed
@@ -36,23 +39,37 @@ func (r *Recorder) transactionalID(workload string, n int) string {
 }
 
 func (r *Recorder) startTransactions(ctx context.Context) {
-	start := func(topic []*partition, percent int) {
-		for n := range transactorsPerTopic {
-			interval := recordsPerTransaction * r.interval(percent, transactorsPerTopic)
+	start := func(workload string, topic []*partition, percent, transactors int) {
+		for n := range transactors {
+			interval := recordsPerTransaction * r.interval(percent, transactors)
 			t := &transactor{
 				Recorder: r, id: r.transactionalID(topic[0].workload, n), topic: topic,
-				activity: r.addActivity(Transactions, interval),
+				activity: r.addActivity(workload, interval), endAttempts: attemptCounter{key: kmsg.EndTxn},
 			}
 			r.addGoal(t.activity, t.checkGoal)
 			r.load.Go(func() { t.run(ctx) })
 		}
 	}
 	if r.runs(Transactions) {
-		start(r.transacted, transactionsPercent)
+		start(Transactions, r.transacted, transactionsPercent, transactorsPerTopic)
 		if r.runs(Compaction) {
-			start(r.compacted, compactedTransactionsPercent)
+			start(Transactions, r.compacted, compactedTransactionsPercent, transactorsPerTopic)
 		}
 	}
+	if r.runs(ExactlyOnce) {
+		start(ExactlyOnce, r.outputs, outputsPercent, 1)
+	}
+}
+
+func (t *transactor) consumes() bool { return t.activity.workload == ExactlyOnce }
+
+func (t *transactor) options() []kgo.Opt {
+	versions := namedVersions()
+	if t.LegacyTransactions {
+		versions = kversion.V3_7_0()
+		versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), stableOffsetsVersion)
+	}
+	return []kgo.Opt{kgo.TransactionalID(t.id), t.limitVersions(versions), kgo.WithHooks(&t.endAttempts)}
 }
 
 func (t *transactor) checkGoal() (int64, string) {
@@ -88,10 +105,6 @@ func (t *transactor) run(ctx context.Context) {
 
 // withProducer initializes a producer, which fences the earlier ones, and calls use.
 func (t *transactor) withProducer(ctx context.Context, use func(client *kgo.Client, producer uint32) error) error {
-	options := []kgo.Opt{kgo.TransactionalID(t.id)}
-	if t.LegacyTransactions {
-		options = append(options, kgo.MaxVersions(kversion.V3_7_0()))
-	}
 	return t.withClient(ctx, func(client *kgo.Client) error {
 		if _, _, err := client.ProducerID(ctx); err != nil {
 			return err
@@ -102,17 +115,14 @@ func (t *transactor) withProducer(ctx context.Context, use func(client *kgo.Clie
 			h.Transactions.Producers = append(h.Transactions.Producers, linearizability.TransactionalProducer{ID: t.id, Ready: now})
 		})
 		return use(client, producer)
-	}, options...)
+	}, t.options()...)
 }
 
 // transact runs one transaction, and commits or aborts it with equal probability, unless
 // Finish needs a commit.
 func (t *transactor) transact(ctx context.Context, client *kgo.Client, producer uint32) error {
-	if err := client.BeginTransaction(); err != nil {
-		return err
-	}
-	number, records := t.begin(producer)
-	if err := client.ProduceSync(ctx, records...).FirstErr(); err != nil {
+	number, records, err := t.write(ctx, client, producer)
+	if err != nil {
 		return err
 	}
 	t.pause(min(t.activity.interval, maxOpenTime)) // a fault should find the transaction open
@@ -131,14 +141,39 @@ func (t *transactor) transact(ctx context.Context, client *kgo.Client, producer 
 	})
 }
 
-func (t *transactor) begin(producer uint32) (number uint32, records []*kgo.Record) {
+// write begins a transaction, and returns once its records and offsets are acknowledged.
+func (t *transactor) write(ctx context.Context, client *kgo.Client, producer uint32) (number uint32, records []*kgo.Record, err error) {
+	var inputs inputBatch
+	if t.consumes() {
+		inputs, err = t.readInputs(ctx, client)
+	}
+	if err == nil {
+		err = client.BeginTransaction()
+	}
+	if err != nil {
+		return 0, nil, err
+	}
+	number, records = t.begin(producer, inputs.ids)
+	err = client.ProduceSync(ctx, records...).FirstErr()
+	if err == nil && t.consumes() {
+		err = t.commitInputs(ctx, client, inputs)
+	}
+	return number, records, err
+}
+
+// begin adds a transaction to the history. If there are inputs, it has one record for each.
+func (t *transactor) begin(producer uint32, inputs []recordID) (number uint32, records []*kgo.Record) {
 	t.update(func(h *linearizability.History, now int64) {
 		number = uint32(len(h.Transactions.Transactions))
 		added := linearizability.Transaction{Producer: producer, Begins: now, Ends: linearizability.Never, Outcome: linearizability.Unknown}
-		for i := range uint32(recordsPerTransaction) {
+		for i := range uint32(cmp.Or(len(inputs), recordsPerTransaction)) {
 			p := choose(t.topic)
 			records = append(records, p.newRecord(recordID{number, i}))
 			added.Writes = append(added.Writes, linearizability.TransactionalWrite{Partition: p.name, Offset: -1})
+		}
+		for i, id := range inputs {
+			added.Writes[i].Input = linearizability.TransactionalValue{Transaction: id.owner, Write: id.number}
+			added.Writes[i].HasInput = true
 		}
 		h.Transactions.Transactions = append(h.Transactions.Transactions, added)
 	})
@@ -153,7 +188,9 @@ func (t *transactor) end(ctx context.Context, client *kgo.Client, number uint32,
 			h.Shares.Events = append(h.Shares.Events, shareEvent{Kind: linearizability.ShareCommit, Time: now, Transaction: int64(number)})
 		}
 	})
+	attemptsBefore := t.endAttempts.Load()
 	err := client.EndTransaction(ctx, kgo.TransactionEndTry(commit))
+	attempts := t.endAttempts.Load() - attemptsBefore
 	t.update(func(h *linearizability.History, now int64) {
 		ended := &h.Transactions.Transactions[number]
 		t.recording.Counts.Acknowledged += len(records)
@@ -163,22 +200,36 @@ func (t *transactor) end(ctx context.Context, client *kgo.Client, number uint32,
 				ended.Writes[i].Offset = record.Offset
 			}
 		}
-		if err != nil {
-			return
+		if attempts > 1 {
+			t.recording.Counts.RetriedEnds++
 		}
-		ended.Outcome = linearizability.OK
-		t.noteSuccess(t.activity, now)
-		if !t.isFinal(ended.Begins) {
-			t.earlyEnds++
-		} else if commit {
-			t.hasFinalCommit = true
+		if err == nil {
+			ended.Outcome = linearizability.OK
+			t.noteEnd(ended, now)
+		} else if commit && attempts == 1 && isAnyOf(err, commitRejections) {
+			ended.Outcome = linearizability.Failed
 		}
-		if commit {
-			t.recording.Counts.Commits++
-		} else {
-			t.recording.Counts.Aborts++
-		}
-		t.progressed[Transactions] = min(t.recording.Counts.Commits, t.recording.Counts.Aborts) > 0
 	})
 	return err
+}
+
+// noteEnd counts a transaction whose end was confirmed. It requires the lock.
+func (t *transactor) noteEnd(ended *linearizability.Transaction, now int64) {
+	counts := &t.recording.Counts
+	t.noteSuccess(t.activity, now)
+	if ended.Commits {
+		counts.Commits++
+	} else {
+		counts.Aborts++
+	}
+	if ended.Commits && ended.Writes[0].HasInput {
+		counts.ProcessedInputs += len(ended.Writes)
+		t.progressed[ExactlyOnce] = true
+	}
+	t.progressed[Transactions] = min(counts.Commits, counts.Aborts) > 0
+	if !t.isFinal(ended.Begins) {
+		t.earlyEnds++
+	} else if ended.Commits && (!t.consumes() || t.progressed[ExactlyOnce]) {
+		t.hasFinalCommit = true
+	}
 }

@@ -1,0 +1,55 @@
+package workload
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"slices"
+)
+
+// The kinds of a Violation.
+const (
+	changedRecord = "changed-record"
+	corruptBatch  = "corrupt-batch"
+	twoOwners     = "two-owners"
+)
+
+// Violation is an anomaly that the history's format cannot express. The message is its proof.
+type Violation struct{ Kind, Partition, Message string }
+
+// addViolation keeps the first violation of each kind in each partition. It requires the lock.
+func (r *Recorder) addViolation(kind string, p *partition, format string, arguments ...any) {
+	isSame := func(v Violation) bool { return v.Kind == kind && v.Partition == p.name }
+	if !slices.ContainsFunc(r.recording.Violations, isSame) {
+		r.recording.Violations = append(r.recording.Violations, Violation{kind, p.name, fmt.Sprintf(format, arguments...)})
+	}
+}
+
+// The positions of the fields of a record batch.
+const (
+	batchLengthAt     = 8
+	batchEpochAt      = 12
+	batchMagicAt      = 16
+	batchCRCAt        = 17
+	batchAttributesAt = 21
+)
+
+// splitBatches returns the complete batches of a Fetch response, which may end with a partial one.
+func splitBatches(raw []byte) (batches [][]byte) {
+	for len(raw) >= batchAttributesAt {
+		size := batchEpochAt + int64(binary.BigEndian.Uint32(raw[batchLengthAt:]))
+		if size < batchAttributesAt || size > int64(len(raw)) {
+			break
+		}
+		batches, raw = append(batches, raw[:size]), raw[size:]
+	}
+	return batches
+}
+
+func checksum(batch []byte) uint32 {
+	return crc32.Checksum(batch[batchAttributesAt:], crc32.MakeTable(crc32.Castagnoli))
+}
+
+func hasWrongCRC(batch []byte) bool {
+	return batch[batchMagicAt] == 2 && binary.BigEndian.Uint32(batch[batchCRCAt:]) != checksum(batch)
+}
