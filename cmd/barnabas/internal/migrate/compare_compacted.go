@@ -41,7 +41,7 @@ func (p *partition) compareCompacted(c *comparison, maxKeys int) error {
 }
 
 // checkSurplus checks the target's additional records. Once compaction has run, their originals may
-// be gone, so they can only be counted.
+// be gone.
 func (p *partition) checkSurplus(c *comparison, m match, maxKeys int) error {
 	source, sourceErr := p.source.measure(0)
 	target, targetErr := p.target.measure(0)
@@ -52,6 +52,14 @@ func (p *partition) checkSurplus(c *comparison, m match, maxKeys int) error {
 		return p.compareSequences(c, maxKeys)
 	}
 	p.adopt(c, m)
+	unexpected, err := p.findUnexplained(m, c.expired)
+	if err != nil {
+		return err
+	}
+	if unexpected >= 0 {
+		c.addf(levelError, kindExtra, unexpectedRecord, unexpected)
+		return nil
+	}
 	c.warnOfRecords("the target also has duplicates, or what the source has removed: %s", m.leading+m.surplus)
 	return nil
 }

@@ -48,7 +48,7 @@ func (p *partition) isAmbiguous(m match) (bool, error) {
 	case m.firstOriginal.timestamp != m.lastOriginal.timestamp:
 		return false, nil
 	}
-	earlier, err := p.searchBackward(p.source.Start, m.lastOriginal.offset, m.lastOriginal)
+	earlier, err := p.searchBackward(&p.source, p.source.Start, m.lastOriginal.offset, m.lastOriginal)
 	return earlier != nil, err
 }
 

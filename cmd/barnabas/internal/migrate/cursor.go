@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -14,6 +15,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/batches"
 	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/core/record"
 )
 
 // partitionLog is the range of one partition in one cluster that is compared.
@@ -43,6 +45,7 @@ type entry struct {
 	offset, timestamp int64
 	key, content      digest // content covers the key, the value and the headers
 	isTombstone       bool
+	isHidden          bool // an aborted record or a marker; see cursor.showsHidden
 }
 
 // maxBufferedEntries bounds a cursor's memory, because a compressed fetch can hold any number of
@@ -57,6 +60,8 @@ type cursor struct {
 	buffered []entry
 	err      error
 	omits    func(entry) bool // optional
+
+	showsHidden bool // it also returns aborted records and transaction markers
 }
 
 // from returns a cursor at the first record at or after an offset.
@@ -118,6 +123,7 @@ func (c *cursor) fill() (err error) {
 		}
 	}
 	h := sha256.New()
+	c.fetched.KeepsAborted = c.showsHidden
 	c.fetched.Offset, err = c.fetched.Scan(time.Now().Add(client.RetryTimeout), func(r *batches.Record) bool {
 		if r.Offset >= c.end || len(c.buffered) == maxBufferedEntries {
 			return false
@@ -129,7 +135,11 @@ func (c *cursor) fill() (err error) {
 		return true
 	})
 	c.log.read.Add(int64(len(c.buffered)))
-	if len(c.buffered) < maxBufferedEntries {
+	isExhausted := len(c.buffered) < maxBufferedEntries
+	if c.showsHidden {
+		c.addMarkers(offset)
+	}
+	if isExhausted {
 		c.fetched.Batches = nil
 	}
 	if err == nil && c.fetched.Offset == offset {
@@ -141,8 +151,20 @@ func (c *cursor) fill() (err error) {
 	return err
 }
 
+// addMarkers buffers the markers from an offset up to the end of the last scan.
+func (c *cursor) addMarkers(from int64) {
+	rest := c.fetched.Batches
+	for h, err := record.ParseHeader(rest); err == nil; h, err = record.ParseHeader(rest) {
+		if offset := int64(h.BaseOffset); h.Attributes.IsControl() && from <= offset && offset < c.fetched.Offset {
+			c.buffered = append(c.buffered, entry{offset: offset, isHidden: true})
+		}
+		rest = rest[h.Length:]
+	}
+	slices.SortFunc(c.buffered, func(a, b entry) int { return cmp.Compare(a.offset, b.offset) })
+}
+
 func readEntry(r *batches.Record, h hash.Hash) entry {
-	e := entry{offset: r.Offset, timestamp: r.Timestamp}
+	e := entry{offset: r.Offset, timestamp: r.Timestamp, isHidden: r.IsAborted}
 	var scratch [sha256.Size]byte
 	addField := func() (isNull bool) { // the size delimits the field, and is -1 for null
 		size := r.CopyField(h)

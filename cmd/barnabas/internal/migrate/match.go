@@ -88,7 +88,7 @@ func (p *partition) onlyDuplicates(start int64) surplusRule {
 				return true, nil
 			}
 		}
-		repeated, err = p.searchBackward(max(start, p.source.Start), next, r)
+		repeated, err = p.searchBackward(&p.source, max(start, p.source.Start), next, r)
 		return repeated != nil && err == nil, err
 	}
 }
@@ -96,11 +96,11 @@ func (p *partition) onlyDuplicates(start int64) surplusRule {
 // firstSearchOffsets is the size of the first range that searchBackward reads.
 const firstSearchOffsets = 1 << 12
 
-// searchBackward returns a cursor just after a source record in a range that equals r, or nil. It
+// searchBackward returns a cursor just after a record in a log's range that equals r, or nil. It
 // reads growing ranges, so that no limit on memory limits the length of a run of duplicates.
-func (p *partition) searchBackward(start, end int64, r entry) (*cursor, error) {
+func (p *partition) searchBackward(log *partitionLog, start, end int64, r entry) (*cursor, error) {
 	for size := int64(firstSearchOffsets); end > start; end, size = end-size, 2*size {
-		c := p.source.from(max(start, end-size))
+		c := log.from(max(start, end-size))
 		c.skipTo(func(earlier entry) bool { return earlier.offset >= end || p.isCopy(earlier, r) })
 		if earlier, ok := c.next(); c.err != nil || ok && earlier.offset < end {
 			return c, c.err

@@ -170,7 +170,7 @@ func (v *verifier) run(progress *cli.Progress, isTopic, isGroup func(string) boo
 	if err := v.checkTargetStarts(); err != nil {
 		return err
 	}
-	return v.checkSourceIdle()
+	return v.checkIdle()
 }
 
 // summarize counts what was compared, and adds a finding for the partitions that were not.

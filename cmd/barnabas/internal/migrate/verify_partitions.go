@@ -111,15 +111,19 @@ func (v *verifier) loadRanges() error {
 	return nil
 }
 
-// checkSourceIdle reports the source's records beyond the ranges that were compared.
-func (v *verifier) checkSourceIdle() error {
-	end, err := v.source.listOffsets(v.source.session.Admin.ListEndOffsets, v.partitions...)
-	if err != nil {
+// checkIdle reports the records of either cluster beyond the ranges that were compared.
+func (v *verifier) checkIdle() error {
+	sourceEnd, sourceErr := v.source.listOffsets(v.source.session.Admin.ListEndOffsets, v.partitions...)
+	targetEnd, targetErr := v.target.listOffsets(v.target.session.Admin.ListEndOffsets, v.partitions...)
+	if err := cmp.Or(sourceErr, targetErr); err != nil {
 		return err
 	}
+	const format = "is still being written on the %s, or has an open transaction"
 	for _, p := range v.partitions {
-		if end(p) != p.source.End {
-			v.errorf("partition", p.String(), "is still being written on the source, or has an open transaction")
+		if sourceEnd(p) != p.source.End {
+			v.errorf("partition", p.String(), format, "source")
+		} else if targetEnd(p) != p.target.End {
+			v.errorf("partition", p.String(), format, "target")
 		}
 	}
 	return nil

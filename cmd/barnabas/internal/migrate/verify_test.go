@@ -36,6 +36,7 @@ func TestVerifyRecordsAndGroups(t *testing.T) {
 		{"transactions", "", "+a -x +b", "a b", nil, same, clean},
 		{"aborted record copied", "", "a -x b", "a x b", nil, differ, "offset 1 is not among the source's committed records"},
 		{"open transaction", "", "a ?b", "a", nil, differ, "has an open transaction"},
+		{"open transaction on the target", "", "a", "a ?b", nil, differ, "on the target, or has an open transaction"},
 		{"duplicates", "", "a b c d", "a b c b c d c d", nil, same, "duplicates of 4 records"},
 		{"first missing", "", "a b c", "b c", nil, differ, "before target offset 0: 1, from source offset 0 on"},
 		{"middle missing", "", "a b c d", "a d", nil, differ, "before target offset 1: 2, from source offset 1 on"},
