@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"barnabas/net/registry/internal/format"
 )
@@ -27,6 +28,7 @@ type Encoder struct {
 	id      int
 	subject string // as the registry names it; empty if the schema was selected by id
 	encode  format.EncodeFunc
+	warning atomic.Pointer[string]
 }
 
 // Encoder fetches a schema, and returns its encoder.
@@ -63,7 +65,8 @@ func (c *Client) newEncoder(ctx context.Context, sel Selector) (*Encoder, error)
 	if err != nil {
 		return nil, err
 	}
-	e.encode, err = schema.Encoder(sel.Message, format.LogicalTypes(sel.LogicalTypes))
+	warn := func(warning string) { e.warning.CompareAndSwap(nil, &warning) }
+	e.encode, err = schema.WarningEncoder(sel.Message, format.LogicalTypes(sel.LogicalTypes), warn)
 	if err != nil {
 		return nil, err
 	}
@@ -80,4 +83,13 @@ func (e *Encoder) Encode(document []byte) ([]byte, error) {
 		return nil, fmt.Errorf("does not match schema %d: %w", e.id, err)
 	}
 	return data, nil
+}
+
+// Warning describes the first value that Encode has accepted although it looks like a mistake, or
+// returns "".
+func (e *Encoder) Warning() string {
+	if warning := e.warning.Load(); warning != nil {
+		return *warning
+	}
+	return ""
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -28,6 +29,7 @@ type fieldEncoder struct {
 	topicSubject    string          // the subject that consumers send with the id
 	selector        *serde.Selector // nil if the field is not encoded
 	encoder         *serde.Encoder
+	warnOnce        func() // prints the encoder's warning
 }
 
 func (e *recordEncoder) register(flags *pflag.FlagSet) {
@@ -94,6 +96,7 @@ func (e *recordEncoder) fetchSchemas(ctx context.Context, p *cli.Program, regist
 		if f.encoder, err = registry.Encoder(ctx, *f.selector); err != nil {
 			return fmt.Errorf("%s schema: %w", f.name, err)
 		}
+		f.warnOnce = sync.OnceFunc(func() { p.Logf("%s: warning: in a %s, %s", producePath, f.name, f.encoder.Warning()) })
 		if warning := registry.ContextWarning(ctx, f.encoder, f.topicSubject); warning != "" {
 			p.Logf("%s: warning: %s", producePath, warning)
 		}
@@ -115,6 +118,9 @@ func (f *fieldEncoder) encode(r *kgo.Record, data *[]byte) (err error) {
 	}
 	if *data, err = f.encoder.Encode(*data); err != nil {
 		return fmt.Errorf("the %s %s", f.name, printable(err))
+	}
+	if f.encoder.Warning() != "" {
+		f.warnOnce()
 	}
 	// Consumers prefer a schema in the header, which reloaded input may still have.
 	r.Headers = slices.DeleteFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == f.header })

@@ -173,6 +173,11 @@ func TestRealOrdinaryInput(t *testing.T) {
 	f.run("produce t -q REGISTRY --input json --logical-types text", `{"key":7,"value":{"price":"1.5"}}`, cli.ExitOK, "")
 	f.run("consume t REGISTRY -e -K = --logical-types text", "", cli.ExitOK, "={\"price\":12.34}\n7={\"price\":1.50}\n")
 	f.run("consume t REGISTRY -n 1", "", cli.ExitOK, `{"price":"\u0004\u00d2"}`+"\n")
+	f.run("produce t -q REGISTRY", `{"price":"\u00bd"}`, cli.ExitOK, "", "looks like text, but was read as the bytes of the decimal -0.67")
+	f.register("p-value", sr.Schema{Type: sr.TypeProtobuf, Schema: `syntax = "proto3"; message M { bytes v = 1; }`})
+	f.run("produce p -q REGISTRY", `{"v":"teapog=="}`+"\n"+`{"v":"-_8"}`, cli.ExitOK, "")
+	f.run("produce p -q REGISTRY", `{"v":"teapot"}`, cli.ExitFailure, "", "base64")
+	f.run("produce p -q --input json", `{"value_base64":"teapot=="}`, cli.ExitFailure, "", "base64")
 
 	// These numbers start with the id 0, an unknown id, and the id 1 with invalid and with valid data.
 	const longs = "\x00\x00\x00\x00\x00\x00\x00*=NULL\n\x00\x00\x01\x90abcd=NULL\n" +

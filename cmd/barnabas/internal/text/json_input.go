@@ -118,7 +118,7 @@ func decodeField(name string, text *string, encoded string) ([]byte, error) {
 	case encoded == "":
 		return nil, nil
 	}
-	b, err := base64.StdEncoding.DecodeString(encoded)
+	b, err := base64.StdEncoding.Strict().DecodeString(encoded)
 	if err != nil {
 		return nil, fmt.Errorf("%s_base64: %w", name, err)
 	}

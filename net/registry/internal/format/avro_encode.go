@@ -11,7 +11,7 @@ import (
 // encoder reads Avro's JSON encoding. It also accepts a union's value without its branch, a record
 // without the fields that have defaults, and logical types as text. Unlike Avro's libraries, it
 // rejects a document that it would have to guess at or change.
-func (s *avroSchema) encoder(_ string, logical LogicalTypes) (EncodeFunc, error) {
+func (s *avroSchema) encoder(_ string, logical LogicalTypes, warn func(string)) (EncodeFunc, error) {
 	return func(dst, document []byte) ([]byte, error) {
 		root, err := parseDocument(document)
 		if err != nil {
@@ -19,7 +19,11 @@ func (s *avroSchema) encoder(_ string, logical LogicalTypes) (EncodeFunc, error)
 		}
 		e := avroEncoder{out: dst, logical: logical, budget: budget{steps: -32 * len(document)}}
 		e.maxBytes = len(dst) + 8*len(document) + maxDecodedBytes
-		switch err := e.value(s.root, root, 0); {
+		err = e.value(s.root, root, 0)
+		if err == nil && e.warning != "" {
+			warn(e.warning)
+		}
+		switch {
 		case e.exceeded != nil:
 			return nil, e.exceeded
 		case err != nil:
@@ -39,7 +43,8 @@ type avroEncoder struct {
 	logical  LogicalTypes
 	budget   budget
 	maxBytes int
-	exceeded error // the limit that has ended the encoding
+	exceeded error  // the limit that has ended the encoding
+	warning  string // about a value in out, or ""
 
 	isInDefault bool // the value comes from the schema, where a union's value names no branch
 	isConverted bool // the last scalar was rounded, or read as another type than JSON gives it

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"unicode"
 )
 
 func (e *avroEncoder) scalar(t *avroType, d datum) error {
@@ -156,6 +157,11 @@ func (e *avroEncoder) decimal(t decimalType, d datum, asBytes []byte) ([]byte, e
 	isSpelledAsBytes := mayBeBytes && spelledAsBytes.MatchString(d.raw)
 	switch asNumeral, fitsAsNumeral := t.parse(d.text()); {
 	case isSpelledAsBytes && fitsAsBytes:
+		if e.warning == "" && isMostlyPrintable(asBytes) {
+			stored, _ := decimalOf(asBytes, t.scale)
+			e.warning = fmt.Sprintf("%+.60q looks like text, but was read as the bytes of the decimal %v; "+
+				"--logical-types text rejects such values, and raw accepts them silently", d.text(), stored)
+		}
 		return asBytes, nil
 	case fitsAsNumeral && fitsAsBytes:
 		other, _ := decimalOf(asBytes, t.scale)
@@ -167,4 +173,15 @@ func (e *avroEncoder) decimal(t decimalType, d datum, asBytes []byte) ([]byte, e
 		return asNumeral, nil
 	}
 	return nil, d.mismatch(t.String())
+}
+
+// isMostlyPrintable reads the bytes as Latin-1.
+func isMostlyPrintable(b []byte) bool {
+	printable := 0
+	for _, c := range b {
+		if unicode.IsGraphic(rune(c)) {
+			printable++
+		}
+	}
+	return 2*printable > len(b)
 }

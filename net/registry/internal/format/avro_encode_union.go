@@ -51,12 +51,13 @@ func (e *avroEncoder) bareUnion(t *avroType, d datum, depth int) error {
 	var fitting []*avroType
 	var failures []error
 	start, isConverted := len(e.out), false // e.out[start:] is the encoding for fitting[0]
+	earlierWarning, warning := e.warning, e.warning
 	for i, branch := range t.branches {
 		if (branch.kind == "null") != d.isNull() {
 			continue
 		}
 		end := len(e.out)
-		e.isConverted = false
+		e.isConverted, e.warning = false, earlierWarning
 		err := e.branch(t, i, d, depth)
 		converts := e.isConverted && d.children == nil
 		switch {
@@ -67,10 +68,11 @@ func (e *avroEncoder) bareUnion(t *avroType, d datum, depth int) error {
 		case fitting == nil, isConverted && !converts:
 			e.out = slices.Delete(e.out, start, end)
 			fitting, isConverted, end = []*avroType{branch}, converts, len(e.out)
+			warning = e.warning
 		case converts == isConverted:
 			fitting = append(fitting, branch)
 		}
-		e.out = e.out[:end]
+		e.out, e.warning = e.out[:end], warning
 	}
 	switch {
 	case fitting == nil && len(failures) == 1:

@@ -51,12 +51,17 @@ type EncodeFunc func(dst, document []byte) ([]byte, error)
 
 // Encoder returns the schema's encoder. For Protobuf, message names the message type, and
 // defaults to the first of the file. For the other formats it must be empty.
-func (s *Schema) Encoder(message string, logical LogicalTypes) (_ EncodeFunc, err error) {
+func (s *Schema) Encoder(message string, logical LogicalTypes) (EncodeFunc, error) {
+	return s.WarningEncoder(message, logical, func(string) {})
+}
+
+// WarningEncoder is Encoder, and calls warn for a valid document that is probably a mistake.
+func (s *Schema) WarningEncoder(message string, logical LogicalTypes, warn func(string)) (_ EncodeFunc, err error) {
 	defer recoverAs(&err, fmt.Errorf)
 	if message != "" && s.typ != Protobuf {
 		return nil, fmt.Errorf("a message type applies only to Protobuf, and the schema is %s", s.typ)
 	}
-	encode, err := s.parsed.encoder(message, logical)
+	encode, err := s.parsed.encoder(message, logical, warn)
 	if err != nil {
 		return nil, err
 	}

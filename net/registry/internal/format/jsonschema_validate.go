@@ -30,7 +30,7 @@ func appendCompact(dst, document []byte) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-func (s *jsonSchema) encoder(string, LogicalTypes) (EncodeFunc, error) {
+func (s *jsonSchema) encoder(string, LogicalTypes, func(string)) (EncodeFunc, error) {
 	if s.root == nil {
 		return nil, fmt.Errorf("cannot validate with the schema: %w", s.unsupported)
 	}

@@ -45,7 +45,7 @@ func (s *protoSchema) decode(payload []byte, opts DecodeOptions) ([]byte, error)
 	return protoRewriter{s, logicalToText}.rewrite(descriptor, compact.Bytes())
 }
 
-func (s *protoSchema) encoder(name string, logical LogicalTypes) (EncodeFunc, error) {
+func (s *protoSchema) encoder(name string, logical LogicalTypes, _ func(string)) (EncodeFunc, error) {
 	descriptor, err := s.findMessage(strings.TrimPrefix(name, "."))
 	if err != nil {
 		return nil, err

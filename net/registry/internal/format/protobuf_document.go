@@ -2,6 +2,7 @@ package format
 
 import (
 	"cmp"
+	"encoding/base64"
 	"fmt"
 	"regexp"
 	"slices"
@@ -134,6 +135,8 @@ func (at protoSlot) checkScalar(d datum) error {
 		return nil
 	}
 	switch kind := at.field.Kind().String(); {
+	case kind == "bytes" && d.isString() && !isStrictBase64(d.text()):
+		return d.mismatch("bytes in base64")
 	case slices.Contains([]string{"bool", "enum", "string", "bytes"}, kind):
 	case floatBits[kind] > 0 && slices.Contains([]string{"NaN", "Infinity", "-Infinity"}, d.text()):
 	case !d.isNumber() && !jsonNumber.MatchString(d.text()):
@@ -142,4 +145,12 @@ func (at protoSlot) checkScalar(d datum) error {
 		return checkFloat(kind, d)
 	}
 	return nil
+}
+
+var standardAlphabet = strings.NewReplacer("-", "+", "_", "/")
+
+// isStrictBase64 accepts both alphabets, with or without padding, but no bits that decoding drops.
+func isStrictBase64(text string) bool {
+	_, err := base64.RawStdEncoding.Strict().DecodeString(standardAlphabet.Replace(strings.TrimRight(text, "=\r\n")))
+	return err == nil
 }

@@ -79,6 +79,11 @@ func logicalFromText(at protoSlot, d datum) ([]byte, error) {
 
 // checkUnscaled rejects digits in place of a decimal's base64, if the precision shows the mistake.
 func (at protoSlot) checkUnscaled(d datum) error {
+	for _, c := range d.children {
+		if c.name == "value" && c.isString() && !isStrictBase64(c.text()) {
+			return c.mismatch("bytes in base64")
+		}
+	}
 	var v protoDecimal
 	hasDigits := slices.ContainsFunc(d.children, func(c datum) bool { return c.name == "value" && jsonNumber.MatchString(c.text()) })
 	if !hasDigits || json.Unmarshal([]byte(d.raw), &v) != nil {

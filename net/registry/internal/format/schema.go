@@ -79,7 +79,7 @@ type parsed interface {
 	// checkReads compares the receiver, as the reader, with a writer of the same format.
 	checkReads(writer parsed, b *budget) []incompatibility
 	decode(payload []byte, opts DecodeOptions) ([]byte, error)
-	encoder(message string, logical LogicalTypes) (EncodeFunc, error)
+	encoder(message string, logical LogicalTypes, warn func(string)) (EncodeFunc, error)
 }
 
 // Parse parses and validates a schema and all that it references.
