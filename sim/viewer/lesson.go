@@ -46,6 +46,9 @@ type caption struct {
 
 const maxPatternBytes = 200
 
+// captionLine matches a comment that is indented by three spaces or a tab.
+var captionLine = regexp.MustCompile(`^#(   | *\t)`)
+
 func parseLesson(text string) (*lesson, error) {
 	l := &lesson{title: "Your plan"}
 	for i, line := range strings.Split(text, "\n") {
@@ -65,7 +68,7 @@ func parseLesson(text string) (*lesson, error) {
 				return nil, fmt.Errorf("line %d: %w", i+1, err)
 			}
 			l.cues = append(l.cues, cue{event: event})
-		case strings.HasPrefix(line, "#   ") && len(l.cues) > 0:
+		case captionLine.MatchString(line) && len(l.cues) > 0:
 			last := &l.cues[len(l.cues)-1]
 			last.text = strings.TrimSpace(last.text + " " + strings.TrimSpace(line[1:]))
 		}

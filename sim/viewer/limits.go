@@ -23,6 +23,8 @@ const (
 	maxRecordBytes = 16 << 20 // of all sends
 	maxConfigBytes = 16 << 20
 	maxScenarios   = 1
+	maxDisasters   = 4
+	maxRounds      = 12
 	maxCaptions    = 50
 	maxAddedFaults = 16
 )
@@ -53,6 +55,8 @@ func parseUntrusted(text string) (*plan.Plan, error) {
 	limit("faults", len(p.Faults), maxFaults)
 	limit("operations", p.Operations(), maxOperations)
 	limit("scenarios", len(p.Scenarios), maxScenarios)
+	limit("disasters", len(p.Disasters), maxDisasters)
+	limit("rounds", len(p.Rounds), maxRounds)
 
 	topics, recordBytes := len(p.Topics), 0
 	addSends := func(producer *plan.Producer) {

@@ -112,6 +112,8 @@ func TestThePagesPlansHaveLimits(t *testing.T) {
 		"topics":                oneBroker + numbered("topic t%d\n", maxTopics),
 		"faults":                oneBroker + "repeat 101 every 1ms fault 1 at 1s lead\n",
 		"scenarios":             oneBroker + "repeat 2 scenario records-flush 1\n",
+		"disasters: got":        oneBroker + "repeat 5 disaster 1\n",
+		"rounds: got":           oneBroker + numbered("round %d broker 0 paused\n", maxRounds+1),
 		"operations":            oneBroker + strings.Replace(producer, "repeat 20", "repeat 5001", 1),
 		"bytes of records":      oneBroker + strings.Replace(producer, "2x10", "2x500000", 1),
 		"num.partitions: got":   oneBroker + "set num.partitions 51\n",
@@ -123,6 +125,13 @@ func TestThePagesPlansHaveLimits(t *testing.T) {
 	} {
 		_, err := new(Viewer).open(source{Plan: text})
 		requireError(t, err, want)
+	}
+}
+
+func TestACaptionMayBeIndentedWithATab(t *testing.T) {
+	l, err := parseLesson("# When: x\n#\tone\n# \ttwo\n# a comment\n")
+	if err != nil || l.cues[0].text != "one two" {
+		t.Errorf("got %+v and error %v, want the caption \"one two\"", l, err)
 	}
 }
 
