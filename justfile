@@ -111,7 +111,7 @@ soak DURATION='3m' *FLAGS='':
 differential N='500' *FLAGS='':
     cmd/barnabas/compat/kafka/differential run --sequences {{quote(N)}} {{FLAGS}}
 
-# Run the Flink, Debezium and Spring jobs and the example pipeline (needs Java, kcat and PostgreSQL).
+# Run the Flink, Debezium, Iceberg and Spring jobs and the example pipeline (needs Java, kcat, PostgreSQL, SQLite and micromamba).
 ecosystem:
     for job in cmd/barnabas/compat/ecosystem/*/run; do "$job" || exit; done
 
