@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,4 +58,43 @@ func TestRealReassign(t *testing.T) {
 	c.stop(2)
 	load.verify(first)
 	f(exitOK, "shop", "", "group", "describe", "shop")
+}
+
+// Broker 1 starts with all the bytes.
+func TestRealBalanceBytes(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t).start(1, 2, 3)
+	p := newProcedure(t, c.node(1))
+	expect := func(want, command string) {
+		t.Helper()
+		stdout, stderr, _ := runCLI(t, append(strings.Fields(command), "-b", p.via.address())...)
+		if !strings.Contains(stdout+stderr, want) {
+			t.Fatalf("%s: got %s%s, want %q", command, stdout, stderr, want)
+		}
+	}
+	awaitOutput := func(want, command string) { // for a change that each broker applies on its own
+		t.Helper()
+		waitFor(t, c, want, func() bool {
+			_, stderr, _ := runCLI(t, append(strings.Fields(command), "-b", p.via.address())...)
+			return strings.Contains(stderr, want)
+		})
+	}
+	values := slices.Repeat([]string{strings.Repeat("x", 100_000)}, 40)
+	for _, topic := range []string{"a", "b", "c"} {
+		p.run("topic", "create", topic, "-r", "1")
+		p.run("cluster", "reassign", topic, "--to", "1", "--yes")
+		p.run("produce", topic, "--compression", "none", "-f", p.fileWith(strings.Join(values, "\n")))
+		p.acked[topic] = values
+	}
+	expect("2 partitions reassigned", "cluster reassign --balance bytes --throttle 50MB/s --yes")
+	awaitOutput("nothing to reassign", "cluster reassign --balance bytes --dry-run")
+	awaitOutput("nothing is throttled", "cluster reassign --unthrottle --dry-run")
+
+	expect("the throttle stays in place", "cluster reassign a -r 3 --throttle 1 --no-wait --yes")
+	awaitOutput("during another reassignment", "cluster reassign --balance bytes --dry-run")
+	expect("already has a replication throttle", "cluster reassign b -r 3 --throttle 1MB/s --yes")
+	expect("a[0]", "cluster reassign --status")
+	expect("topic a has a replication throttle", "cluster reassign --unthrottle --yes")
+	awaitOutput("no reassignment is in progress", "cluster reassign --status")
+	p.verify()
 }

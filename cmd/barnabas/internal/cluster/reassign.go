@@ -22,10 +22,21 @@ name.
   barnabas cluster reassign --drain 3          move all replicas off broker 3
   barnabas cluster reassign orders --to 1,2    place orders on brokers 1 and 2 only
   barnabas cluster reassign orders:4 -r 2      change only partition 4
+  barnabas cluster reassign --balance bytes --throttle 50MB/s
 
 The plan copies as few replicas as possible. It first spreads each partition over racks
 (broker.rack), then each topic over brokers, then all topics together. An offline or cordoned
 broker gets no new replicas, and keeps its own unless --drain or --to excludes it.
+
+--balance bytes evens out the bytes on the brokers' disks instead of the number of replicas. It moves
+the replicas that help most, until the brokers differ by at most a tenth of their average or no single
+move helps. It keeps each partition on as many racks as before, and fills at most 80% of a broker's
+free space. Topics that are not selected count, but stay in place.
+
+--throttle limits what each broker sends and receives for the new replicas. It must exceed the rate
+at which their partitions are written. The command removes the throttle when the reassignment is
+complete. After --no-wait, an interrupt or --cancel, run --unthrottle, which removes the replication
+throttles of all topics and live brokers.
 
 The command prints the plan and asks for confirmation; without a terminal it needs --yes. --dry-run
 stops after the plan. Partitions stay available during a reassignment, and old replicas are removed
@@ -44,6 +55,9 @@ type reassignFlags struct {
 	replicationFactor            int
 	pattern, dryRun, yes, noWait bool
 	status, cancel               bool
+	unthrottle                   bool
+	balance, throttle            string
+	throttleRate                 int64 // throttle in bytes per second, or 0
 	topics                       []string
 	partitions                   map[string][]int32 // topics as parsed, unless they are patterns
 }
@@ -54,6 +68,9 @@ func prepareReassign(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.Int32SliceVar(&f.to, "to", nil, "comma-separated broker `IDS` that may hold replicas (default: all)")
 	flags.Int32SliceVar(&f.drain, "drain", nil, "comma-separated broker `IDS` to move all replicas off")
 	flags.IntVarP(&f.replicationFactor, "replication-factor", "r", 0, "new number of replicas per partition (default: unchanged)")
+	flags.StringVar(&f.balance, "balance", "replicas", "`WHAT` to balance: replicas or bytes")
+	flags.StringVar(&f.throttle, "throttle", "", "limit the copying to this `RATE` per broker, such as 50MB/s")
+	flags.BoolVar(&f.unthrottle, "unthrottle", false, "remove all replication throttles")
 	flags.BoolVar(&f.pattern, "pattern", false, "treat each TOPIC as a regular expression")
 	flags.BoolVar(&f.dryRun, "dry-run", false, "print the changes without applying them")
 	flags.BoolVarP(&f.yes, "yes", "y", false, "do not ask for confirmation")
@@ -73,6 +90,8 @@ func prepareReassign(p *cli.Program, flags *pflag.FlagSet) func() int {
 		switch {
 		case f.status:
 			err = printReassignments(p, s, &f)
+		case f.unthrottle:
+			err = unthrottle(p, s, &f)
 		case f.cancel:
 			err = cancelReassignments(p, s, &f)
 		default:
@@ -94,11 +113,17 @@ func (f *reassignFlags) validate(flags *pflag.FlagSet) (err error) {
 		return cli.Usagef("--status and --cancel cannot be used together")
 	}
 	if f.status || f.cancel {
-		for _, name := range []string{"to", "drain", "replication-factor", "no-wait"} {
+		for _, name := range []string{"to", "drain", "replication-factor", "no-wait", "balance", "throttle"} {
 			if flags.Changed(name) {
 				return cli.Usagef("--%s cannot be used with --status or --cancel", name)
 			}
 		}
+	}
+	if f.balance != "replicas" && f.balance != "bytes" {
+		return cli.Usagef("--balance: got %q, want replicas or bytes", f.balance)
+	}
+	if err := f.validateThrottle(flags); err != nil {
+		return err
 	}
 	if flags.Changed("replication-factor") && f.replicationFactor < 1 {
 		return cli.Usagef("--replication-factor must be at least 1; omit it to keep the current one")
@@ -143,11 +168,16 @@ func reassign(p *cli.Program, s *client.Session, f *reassignFlags) error {
 	for _, m := range plan.partitions {
 		wanted.Assign(m.Topic, m.Partition, m.NewReplicas)
 	}
-	failed := alterAssignments(p, s, wanted)
-	if f.noWait || len(wanted) == 0 {
-		return failed
+	// The throttle comes first, so that no replica starts to copy without it.
+	throttle, err := setThrottle(s, plan, f.throttleRate)
+	if err != nil {
+		return err
 	}
-	return errors.Join(failed, awaitReassignments(p, s, wanted))
+	err = alterAssignments(p, s, wanted)
+	if !f.noWait && len(wanted) > 0 {
+		err = errors.Join(err, awaitReassignments(p, s, wanted))
+	}
+	return errors.Join(err, throttle.removeIfDone(p, s, wanted))
 }
 
 // maxPartitionsPerRequest keeps a request within what brokers accept at once.

@@ -78,6 +78,12 @@ func planReassignments(s *client.Session, f *reassignFlags, logf func(string, ..
 	if err != nil {
 		return nil, err
 	}
+	if f.balance == "bytes" {
+		if len(ongoing) > 0 {
+			return nil, fmt.Errorf("sizes cannot be balanced during another reassignment; see %s --status", reassignPath)
+		}
+		return f.planByBytes(s, wanted, current, candidates, logf)
+	}
 	plan := &reassignmentPlan{}
 	for _, t := range wanted {
 		selected, err := selectPartitions(t, f.partitions[t.Topic])
@@ -100,7 +106,7 @@ func planReassignments(s *client.Session, f *reassignFlags, logf func(string, ..
 			}
 		}
 	}
-	plan.estimateBytes(s)
+	plan.estimateBytes(describeReplicaSizes(s))
 	return plan, nil
 }
 
@@ -195,8 +201,7 @@ func without(ids, others []int32) []int32 {
 
 // estimateBytes assumes that each new replica copies as many bytes as the largest existing one
 // holds.
-func (m *reassignmentPlan) estimateBytes(s *client.Session) {
-	sizes := describeReplicaSizes(s)
+func (m *reassignmentPlan) estimateBytes(sizes replicaSizes) {
 	for i := range m.partitions {
 		x := &m.partitions[i]
 		x.Bytes = -1

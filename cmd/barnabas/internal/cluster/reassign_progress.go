@@ -230,8 +230,12 @@ type replicaSizes map[string]map[int32]map[int32]int64
 
 // describeReplicaSizes queries all brokers. Replicas on a broker that does not respond are omitted.
 func describeReplicaSizes(s *client.Session) replicaSizes {
-	sizes := make(replicaSizes)
 	described, _ := s.Admin.DescribeAllLogDirs(s.Ctx, nil)
+	return newReplicaSizes(described)
+}
+
+func newReplicaSizes(described kadm.DescribedAllLogDirs) replicaSizes {
+	sizes := make(replicaSizes)
 	described.Each(func(d kadm.DescribedLogDir) {
 		d.Topics.Each(func(x kadm.DescribedLogDirPartition) {
 			if sizes[x.Topic] == nil {

@@ -141,3 +141,25 @@ func TestLogOfAHiddenTopicStaysHidden(t *testing.T) {
 		t.Errorf("got %+v, want only the repair of pay-eu-1", got)
 	}
 }
+
+func TestViewsShowExpiredRecords(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, "")
+	f.createTopic("orders", 1)
+	producer := f.client()
+	for range 4 {
+		f.must(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr())
+	}
+	var committed, start kadm.Offsets
+	committed.AddOffset("orders", 0, 1, -1)
+	start.AddOffset("orders", 0, 3, -1)
+	f.must(f.admin().CommitAllOffsets(t.Context(), "billing", committed))
+	_, err := f.admin().DeleteRecords(t.Context(), start)
+	f.must(err)
+	for _, path := range []string{"groups", "consumers?name=orders"} {
+		got := await[map[string][]groupSummary](f, path, nil)["groups"]
+		if len(got) != 1 || got[0].Records != 1 || got[0].Expired != 2 {
+			t.Errorf("%s: got %+v, want lag 1 and 2 expired", path, got)
+		}
+	}
+}

@@ -27,7 +27,8 @@ type groupLag struct {
 // lag is how far a group is behind. A value of -1 is unknown.
 type lag struct {
 	Records int64   `json:"lag"`
-	Seconds float64 `json:"lag_seconds"` // the age of the oldest unconsumed record
+	Seconds float64 `json:"lag_seconds"`       // the age of the oldest unconsumed record
+	Expired int64   `json:"expired,omitempty"` // offsets that were deleted before the group committed them
 	// These mark a sum or maximum that lacks some partitions.
 	IsRecordsPartial bool `json:"lag_partial,omitempty"`
 	IsSecondsPartial bool `json:"lag_seconds_partial,omitempty"`
@@ -223,6 +224,10 @@ func (g *groupLag) countRecords(starts, ends offsets) {
 		default:
 			p.Records = max(p.End-p.next, 0)
 		}
+		if p.Committed >= 0 {
+			p.Expired = p.next - p.Committed
+		}
+		g.total.Expired += p.Expired
 		g.total.Records += p.Records
 	}
 }

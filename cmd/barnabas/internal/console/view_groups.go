@@ -76,6 +76,7 @@ func (c *console) consumersView(t *topology, query url.Values) (view, error) {
 		for i := range g.partitions {
 			if p := &g.partitions[i]; p.Topic == x.name {
 				row.Records, row.Seconds = row.Records+max(p.Records, 0), max(row.Seconds, p.Seconds)
+				row.Expired += p.Expired
 				row.IsRecordsPartial = row.IsRecordsPartial || p.Records < 0
 				row.IsSecondsPartial = row.IsSecondsPartial || p.Seconds < 0
 			}

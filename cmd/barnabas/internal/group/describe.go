@@ -14,7 +14,8 @@ import (
 const describeHelp = `Without GROUP, describes all groups. COMMITTED is the offset from which the group resumes, LAG is
 the number of offsets after it, and MEMBER is the partition's current owner. A lag that is denied or
 unavailable is shown as unknown, or null in JSON. As in Kafka, it includes transaction markers and
-records that were aborted or compacted away.
+records that were aborted or compacted away. Offsets that retention or a trim deleted before the
+group committed them are not lag. They are listed below the table, or as "expired" in JSON.
 
 In a share group, several members can read one partition. COMMITTED is then the first unfinished
 record, and LAG is the number of records that remain.

@@ -34,5 +34,11 @@ func (g *groupView) write(b *strings.Builder, asJSON bool) {
 		}
 		_ = table.Flush()
 	}
+	for _, p := range g.Partitions {
+		if p.Expired > 0 {
+			fmt.Fprintf(b, "  %s[%d]: %s expired unread (%d to %d)\n",
+				cli.SafeName(p.Topic), p.Partition, cli.Pluralize(int(p.Expired), "offset"), p.Committed, p.Committed+p.Expired-1)
+		}
+	}
 	fmt.Fprintln(b)
 }

@@ -18,6 +18,7 @@ type groupView struct {
 	Coordinator int32           `json:"coordinator"`
 	Members     count           `json:"members"`
 	Lag         count           `json:"lag"`
+	Expired     int64           `json:"expired,omitempty"`
 	Partitions  []partitionView `json:"partitions"`
 
 	err         error // the request that failed; Lag is unknown, and perhaps Members
@@ -36,6 +37,7 @@ type partitionView struct {
 	Committed int64  `json:"committed"` // -1 if there is none
 	End       int64  `json:"end"`
 	Lag       count  `json:"lag"`
+	Expired   int64  `json:"expired,omitempty"` // offsets after Committed that were deleted
 	Member    string `json:"member,omitempty"`
 	Client    string `json:"client,omitempty"`
 	Host      string `json:"host,omitempty"`

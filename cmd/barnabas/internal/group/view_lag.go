@@ -186,6 +186,7 @@ func (g *groupView) computeLag(logs map[string]topicOffsets) {
 			if row.Committed < 0 && row.Member == "" && row.Lag == 0 && g.Protocol != "share" {
 				continue // nothing to report
 			}
+			g.Expired += row.Expired
 			if g.Partitions = append(g.Partitions, row); row.Lag == unknown || g.Lag == unknown {
 				g.Lag = unknown
 			} else {
@@ -225,6 +226,9 @@ func (g *groupView) newPartitionView(topic string, n int32, offsets topicOffsets
 				row.Lag, g.shareLagErr = unknown, cmp.Or(o.Err, errNoShareLag)
 			}
 		}
+	}
+	if l := offsets.partitions[n]; l != nil && l.start.err == nil && row.Committed >= 0 {
+		row.Expired = max(0, l.start.offset-row.Committed)
 	}
 	if err != nil {
 		if row.Lag = unknown; g.err == nil {

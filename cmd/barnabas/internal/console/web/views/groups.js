@@ -11,7 +11,7 @@ import { topicHeader } from "./topics.js";
 /** @import {Child} from "../dom.js" */
 /** @import {View} from "../page.js" */
 
-/** @typedef {{lag: number, lag_seconds: number, lag_partial?: boolean, lag_seconds_partial?: boolean}} Lag */
+/** @typedef {{lag: number, lag_seconds: number, expired?: number, lag_partial?: boolean, lag_seconds_partial?: boolean}} Lag */
 /**
  * @typedef {object} GroupInfo
  * @property {string} name
@@ -38,8 +38,11 @@ const records = (l) => (l.lag_partial ? "≥ " : "") + count(l.lag);
 /** @param {Lag} l */
 const seconds = (l) => (l.lag_seconds > 0 && (l.lag_partial || l.lag_seconds_partial) ? "≥ " : "") + duration(l.lag_seconds);
 
+/** @param {Lag} l */
+const recordsAndExpired = (l) => (l.expired ? [badge("warning", `${count(l.expired)} expired unread`), " ", records(l)] : records(l));
+
 const lagColumns = [
-  { title: "Lag", isNumber: true, cell: records, order: (/** @type {Lag} */ l) => l.lag },
+  { title: "Lag", isNumber: true, cell: recordsAndExpired, order: (/** @type {Lag} */ l) => l.lag },
   { title: "Time lag", isNumber: true, cell: seconds, order: (/** @type {Lag} */ l) => l.lag_seconds },
 ];
 
