@@ -12,11 +12,13 @@ import (
 	"barnabas/core/wire"
 )
 
-// auditLog logs denied requests and failed authentications. Each kind has its own rate limit, so a
-// flood of one does not hide the other. Text from clients is quoted and truncated.
+// auditLog logs denied requests, failed authentications and administrative changes. Each kind of
+// failure has its own rate limit, so a flood of one does not hide the others.
+// Text from clients is quoted and truncated.
 type auditLog struct {
-	env             env.Env
-	denials, logins auditWindow
+	env                            env.Env
+	denials, logins, failedChanges auditWindow
+	resets                         recentResets
 }
 
 // The limits on logging one kind of audit event in one rate-limiting window.

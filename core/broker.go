@@ -44,6 +44,10 @@ type Broker struct {
 	controllerGuard *api.Guard // authorizes what the controller decides, see latestImage
 	auditLog        *auditLog
 
+	lastErrors        map[string]env.Timestamp // see errorRecorder
+	requestErrors     map[RequestError]int64
+	controllerMetrics ControllerMetrics
+
 	listeners  []listener
 	specs      *api.Specs
 	server     *wire.Server
@@ -102,7 +106,8 @@ func Open(e env.Env, o Options) *Broker {
 	if o.Log == nil {
 		o.Log = event.NewFilter(e.Talk, nil)
 	}
-	e.Talk = filteredLogger{o.Log, e.Talk}
+	lastErrors := make(map[string]env.Timestamp)
+	e.Talk = &errorRecorder{filteredLogger{o.Log, e.Talk}, e.Clock, lastErrors}
 	var interBroker config.Listener
 	if len(o.Listeners) > 0 {
 		interBroker = o.Listeners[o.Settings.InterBroker()]
@@ -113,7 +118,7 @@ func Open(e env.Env, o Options) *Broker {
 		controllerEnv: wire.WithSASL(withDialListener(e, controllers.Name), clientLogin(o.Settings.Login(controllers, config.ControllerMechanism))),
 		options:       o, config: o.Settings, self: int32(o.Settings.Int("node.id")), ready: task.NewPending[Started](e.Loop),
 		specs: api.NewSpecs(), incarnation: e.Random.UUID(env.StreamIncarnationID), epoch: -1, heartbeatNow: task.NewSignal(e.Loop),
-		startedAt: e.Loop.Now(),
+		startedAt: e.Loop.Now(), lastErrors: lastErrors, requestErrors: make(map[RequestError]int64),
 	}
 	b.clientState = b.newClientStateBudget()
 	b.fenceAbandonedRequests()
@@ -201,7 +206,11 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 	}
 	b.warnIgnoredRestrictions()
 	b.handlers = api.NewHandlers(b.env, apiOptions(b), b.Image, b.replicas, controllerClient{b})
-	b.server.OnRespond(b.handlers.HasRequestQuotas, b.handlers.OnRespond)
+	b.server.OnRespond(b.handlers.HasRequestQuotas, func(r *wire.Request) {
+		b.countErrors(r)
+		b.auditResponse(r)
+		b.handlers.OnRespond(r)
+	})
 	b.server.Serve()
 	b.isServing = true
 	return b.startupSummary(), nil

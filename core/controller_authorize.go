@@ -2,6 +2,7 @@ package core
 
 import (
 	"barnabas/core/api"
+	"barnabas/core/internal/adminchange"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
 )
@@ -67,7 +68,11 @@ func (b *Broker) authorizeAtController(r *wire.Request, row *api.Spec) bool {
 // authorized for.
 func (b *Broker) decideAuthorized(r *wire.Request, row *api.Spec, m protocol.Message, done func(protocol.Message)) {
 	decide := func(m protocol.Message, done func(protocol.Message)) {
-		row.Decide(localController{b}, r.Client().Principal, m, done)
+		tokenID := adminchange.TokenID(m, b.latestImage(), b.options.Settings)
+		row.Decide(localController{b}, r.Client().Principal, m, func(response protocol.Message) {
+			b.auditLog.changed(r, m, adminchange.AtController(m, response, tokenID)) // before done releases the request
+			done(response)
+		})
 	}
 	row.Authorized(b.guardOf(row), r, m, decide, done)
 }

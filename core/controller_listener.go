@@ -17,6 +17,7 @@ import (
 // cluster can run without them. See checkControllerListener.
 func (b *Broker) listenForNodes(t *task.Task) error {
 	b.controllerServer = wire.NewServer(b.env, wire.Limits{IdleMax: -1}, b.handleControllerRequest)
+	b.controllerServer.OnRespond(nil, b.auditResponse)
 	options := env.ConnOptions{
 		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: RequestsHeldMax,
 		Inspect: wire.NewInspectWithin(b.env.Work, 0, b.env.Limits), TryInspect: wire.NewTryInspect(b.env.Limits),

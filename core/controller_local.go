@@ -24,7 +24,7 @@ func (l localController) Env() *env.Env                      { return &l.b.env }
 func (l localController) ElectUnclean()                      { l.b.sessions.electUnclean() }
 
 func (l localController) Commit(records []protocol.Record, done func(error)) {
-	l.b.quorum.Append(records, done)
+	l.b.appendBatch(records, done)
 }
 
 func (l localController) CommitInBatches(records []protocol.Record, done func(error)) {
@@ -138,7 +138,14 @@ const maxBatchRecords = 500
 // committed. Any prefix must be valid alone: each record concerns one partition, and records that
 // depend on them come last.
 func (b *Broker) appendRecords(records []protocol.Record, done func(error)) {
-	appendInBatches(b.quorum.Append, records, done)
+	appendInBatches(b.appendBatch, records, done)
+}
+
+func (b *Broker) appendBatch(records []protocol.Record, done func(error)) {
+	if b.quorum.IsLeader() {
+		b.controllerMetrics.count(b.controller.Image(), records)
+	}
+	b.quorum.Append(records, done)
 }
 
 // appendInBatches stops at the first batch that is rejected, because the later records depend on

@@ -26,7 +26,7 @@ type requestHandlers interface {
 	Stop()
 
 	Audit(*assert.Audit)
-	GroupOffsets(yield func(group, topic string, partition int32, offset int64) bool)
+	ScanGroupOffsets(pause func(), yield func(group, topic string, partition int32, offset int64) bool)
 	HangingTxnAge(storage.LogNumber) time.Duration
 	ProduceErrors() *ordered.Map[protocol.Error, int64]
 	SharePartitions(yield func(api.SharePartitionStats) bool)

@@ -1,10 +1,13 @@
 package core
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"time"
 
 	"barnabas/core/api"
+	"barnabas/core/env"
 	"barnabas/core/internal/knob"
 	"barnabas/core/protocol"
 	"barnabas/core/quota"
@@ -26,20 +29,30 @@ type Metrics struct {
 	// Blocked counts the occurrences of each state in which the broker waits to protect data.
 	Blocked map[string]int
 
-	Connections int
-	Traffic     wire.Traffic
-	Unsent      int64 // bytes of unsent responses
+	// LastErrors holds the time of the latest log event of level Error, by event name.
+	LastErrors map[string]env.Timestamp
+	// RequestErrors counts the error codes in the responses on client listeners.
+	RequestErrors map[RequestError]int64
+	Controller    ControllerMetrics
 
-	Brokers, Topics, Partitions int   // in the cluster, according to this broker's metadata
+	Connections, ConnectionsMax int
+	Traffic                     wire.Traffic
+	Unsent                      int64 // bytes of unsent responses
+
+	Brokers, Topics, Partitions int // in the cluster, according to this broker's metadata
+	FencedBrokers               int
 	MetadataEnd                 int64 // end offset of the applied metadata
 
 	Replicas        int // hosted by this broker
 	Leads           int // partitions that this broker leads
-	UnderReplicated int // led partitions whose ISR is smaller than the replica set
+	UnderReplicated int // led partitions whose ISR is smaller than the replication factor
 	UnderMinISR     int // led partitions that reject acks=all
+	AtMinISR        int // led partitions whose ISR has exactly min.insync.replicas members
+	Reassigning     int // led partitions that are being reassigned
+	NotPreferred    int // led partitions whose preferred leader is another broker
 	Offline         int // corrupt offset ranges
 	LogBytes        int64
-	Quarantined     map[string]int64 // bytes that are set aside, by kind
+	Quarantined     map[string]int64 // bytes that are set aside, by kind; nil until the replicas are loaded
 	DataLosses      int64            // truncations below the high watermark
 
 	// ProducerEntries counts the producers that have state on this broker, once per partition.
@@ -52,12 +65,13 @@ type Metrics struct {
 
 	ByTopic []TopicMetrics // sorted by topic
 	// ByPartition covers the partitions that this broker leads, and ByGroup the groups that it
-	// coordinates. Each has at most SeriesMax entries. LeftOut counts omitted entries.
-	ByPartition []PartitionMetrics
-	ByGroup     []GroupMetrics
-	ByQueue     []api.SharePartitionStats // share partitions on this broker, at most SeriesMax
-	LeftOut     int
-	Refused     []ProduceErrorCount // sorted by error code
+	// coordinates. Each has the worst SeriesMax entries. LeftOut counts omitted entries.
+	ByPartition  []PartitionMetrics
+	ByGroup      []GroupMetrics
+	ByQueue      []api.SharePartitionStats // share partitions on this broker, at most SeriesMax
+	LeftOut      int
+	ByGroupTopic []GroupTopicMetrics // complete, unlike ByGroup
+	Refused      []ProduceErrorCount // sorted by error code
 	// Throttled holds the throttle statistics of each kind of quota.
 	Throttled [quota.NumKinds]api.ThrottleStats
 
@@ -107,17 +121,30 @@ func (b *Broker) EncodeErrors() (n int64) {
 	return n
 }
 
-// Metrics collects the broker's metrics. The per-replica values and group lags may span several
-// steps, while all others are from one instant.
-func (b *Broker) Metrics(t *task.Task) Metrics {
-	blocked := b.countBlocked(t)
-	m := Metrics{Blocked: blocked, Ready: b.isServing && b.stopped == nil && b.failure == nil, Failure: b.failure}
+// Readiness returns only Ready, Failure and Waits. Unlike Metrics, it visits no partition or group,
+// and waits for no other broker.
+func (b *Broker) Readiness() Metrics {
+	m := Metrics{Ready: b.isServing && b.stopped == nil && b.failure == nil, Failure: b.failure}
 	if !m.Ready && b.startupBlocker != nil {
 		m.Waits = b.startupBlocker()
 	}
 	if m.Ready && !b.health.state.IsReady() {
 		m.Ready, m.Waits = false, b.health.blockage().cause
 	}
+	return m
+}
+
+// Metrics collects the broker's metrics. The per-replica values and group lags may span several
+// steps, while all others are from one instant.
+func (b *Broker) Metrics(t *task.Task) Metrics {
+	blocked := b.countBlocked(t)
+	m := b.Readiness()
+	m.Blocked, m.Controller = blocked, b.controllerMetrics
+	m.LastErrors, m.RequestErrors = maps.Clone(b.lastErrors), maps.Clone(b.requestErrors)
+	if b.quorum != nil {
+		m.Controller.IsActive, m.Controller.Epoch = b.quorum.IsLeader(), int32(b.quorum.Epoch())
+	}
+	m.ConnectionsMax = b.config.Int("max.connections")
 	if b.server != nil {
 		m.Connections, m.Traffic, m.Unsent = b.server.Connections(), *b.server.Traffic(), b.server.Unsent()
 	}
@@ -136,6 +163,11 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 		}
 	}
 	m.Brokers, m.MetadataEnd = b.image.Brokers.Len(), int64(b.image.End)
+	for _, broker := range b.image.Brokers.All {
+		if broker.Fenced {
+			m.FencedBrokers++
+		}
+	}
 	for _, topic := range b.image.Topics.All {
 		m.Topics++
 		m.Partitions += topic.Partitions.Len()
@@ -153,13 +185,7 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 	}
 	if b.handlers != nil {
 		m.addGroupLags(t, b)
-		for q := range b.handlers.SharePartitions {
-			if len(m.ByQueue) == SeriesMax {
-				m.LeftOut++
-				break
-			}
-			m.ByQueue = append(m.ByQueue, q)
-		}
+		m.addSharePartitions(b)
 	}
 	for name, traffic := range b.replicas.Traffic {
 		if n := len(m.ByTopic); n > 0 && m.ByTopic[n-1].Topic == name {
@@ -168,20 +194,43 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 		}
 		m.ByTopic = append(m.ByTopic, TopicMetrics{name, *traffic})
 	}
+	worst := worstRows[PartitionMetrics]{compare: comparePartitions}
 	for piece := range slices.Chunk(b.replicas.Numbers(), knob.MetricsChunk.Of(b.env.Limits)) {
 		for _, number := range piece {
 			if p := b.replicas.ByNumber(number); p != nil {
-				m.addReplica(b, number, p)
+				m.addReplica(b, number, p, &worst)
 			}
 		}
 		if len(piece) == knob.MetricsChunk.Of(b.env.Limits) {
 			t.Yield()
 		}
 	}
+	m.ByPartition = worst.finish(&m)
 	return m
 }
 
-func (m *Metrics) addReplica(b *Broker, number storage.LogNumber, p *replica.Partition) {
+// comparePartitions orders partitions by the age of a hanging transaction, and then by upload lag.
+func comparePartitions(a, b PartitionMetrics) int {
+	uploadLag := func(p PartitionMetrics) int64 {
+		if p.Tiered == nil {
+			return 0
+		}
+		return p.Tiered.LagBytes
+	}
+	return cmp.Or(cmp.Compare(a.Late, b.Late), cmp.Compare(uploadLag(a), uploadLag(b)))
+}
+
+func (m *Metrics) addSharePartitions(b *Broker) {
+	worst := worstRows[api.SharePartitionStats]{compare: func(a, b api.SharePartitionStats) int {
+		return cmp.Or(cmp.Compare(len(a.Stuck), len(b.Stuck)), cmp.Compare(a.GaveUp, b.GaveUp), cmp.Compare(a.Open, b.Open))
+	}}
+	for q := range b.handlers.SharePartitions {
+		worst.add(q)
+	}
+	m.ByQueue = worst.finish(m)
+}
+
+func (m *Metrics) addReplica(b *Broker, number storage.LogNumber, p *replica.Partition, worst *worstRows[PartitionMetrics]) {
 	m.Replicas++
 	m.LogBytes += p.Log.Bytes()
 	m.Offline += len(p.Log.CorruptRanges())
@@ -193,17 +242,25 @@ func (m *Metrics) addReplica(b *Broker, number storage.LogNumber, p *replica.Par
 		return
 	}
 	m.Leads++
-	if len(m.ByPartition) < SeriesMax {
-		row := PartitionMetrics{Topic: p.Topic, Partition: p.ID, Start: int64(p.Log.Start()), End: int64(p.VisibleEnd())}
-		row.LocalBytes, row.Tiered = p.Log.Bytes(), tiered
-		if b.handlers != nil {
-			row.Late = b.handlers.HangingTxnAge(number)
-		}
-		m.ByPartition = append(m.ByPartition, row)
-	} else {
-		m.LeftOut++
+	row := PartitionMetrics{Topic: p.Topic, Partition: p.ID, Start: int64(p.Log.Start()), End: int64(p.VisibleEnd())}
+	row.LocalBytes, row.Tiered = p.Log.Bytes(), tiered
+	if b.handlers != nil {
+		row.Late = b.handlers.HangingTxnAge(number)
 	}
+	worst.add(row)
 	inSync, replicas, minISR := p.ReplicaCounts()
+	if state := b.image.Partition(p.Log.TopicID, p.ID); state != nil {
+		replicas = len(state.Replicas) - len(state.Adding) // as in Kafka, an unfinished copy is no missing replica
+		if len(state.Adding)+len(state.Removing) > 0 {
+			m.Reassigning++
+		}
+		if state.Replicas[0] != b.self {
+			m.NotPreferred++
+		}
+	}
+	if inSync == minISR {
+		m.AtMinISR++
+	}
 	if inSync < replicas {
 		m.UnderReplicated++
 	}

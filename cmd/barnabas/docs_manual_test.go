@@ -15,12 +15,13 @@ import (
 // scenarios in sim/scenario/tiered, or scripts.
 var procedureTests = map[string]map[string]string{
 	"docs/OPERATING.md": {
-		"Install": "", "Run as a service": "", "Production checklist": "", "Monitor": "", "Logging": "",
+		"Install": "", "Run as a service": "", "Production checklist": "", "Logging": "",
 		"Size and tune": "", "Capacity": "", "Memory": "", "Lagging consumers": "", "Slow consumers": "", "Failover": "",
 		"Groups and transactions": "", "Failures": "", "Too many producers": "", "Too much client state": "", "A long outage with compacted topics": "",
 
 		"Run a cluster":                "TestRealCluster TestGrowAndDecommission",
-		"Change the cluster":           "TestGrowAndDecommission TestRealReassign",
+		"Change the cluster":           "TestGrowAndDecommission TestRealReassign TestRealBalanceBytes",
+		"Monitor":                      ".ci/parts/68-monitoring",
 		"Blocked states":               "TestAcceptTheLossOfACorruptBatch",
 		"A hung disk or a failed link": "", // compat/impaired
 		"A full disk":                  "TestFreeAFullDisk",

@@ -112,13 +112,12 @@ before recovery until the process exits:
 - ` + "`/readyz/caught-up`" + ` is ` + "`/readyz`" + ` for rolling restarts. After the broker was unready, it also waits until the broker's
   replicas are in sync, except those that have no leader or that a reassignment is adding.
 
-The number of series is bounded: no label identifies a client, and topics beyond the first 200 share one series, ` + "`topic=\"*\"`" + `.
-
-| Series | Type | Labels | Meaning |
-|---|---|---|---|
+` + metricsGuide + `
+| Series | Type | Labels | Meaning | Alert |
+|---|---|---|---|---|
 `)
 	for _, r := range monitor.Families() {
-		markdownRow(&b, inlineCode(r.Name), r.Type, strings.Join(r.Labels, ", "), r.Help)
+		markdownRow(&b, inlineCode(r.Name), r.Type, strings.Join(r.Labels, ", "), r.Help, alertCell(r))
 	}
 	return b.String()
 }

@@ -21,8 +21,8 @@ const (
 )
 
 // fetchEndOffsets looks up the end offsets that consumers see. It uses the high watermark of a
-// local replica if there is one, and otherwise queries the leader. Partitions whose leader does not
-// respond in time are missing from the result.
+// local replica if that is in sync, and otherwise queries the leader. Partitions whose leader does
+// not respond in time are missing from the result.
 func (h *Handlers) fetchEndOffsets(wanted []topicIDPartition, done func(map[topicIDPartition]int64)) {
 	ends := make(map[topicIDPartition]int64)
 	var byLeader ordered.Map[int32, []protocol.ListOffsetsTopic]
@@ -31,7 +31,7 @@ func (h *Handlers) fetchEndOffsets(wanted []topicIDPartition, done func(map[topi
 		if known == nil {
 			continue
 		}
-		if p := h.replicas.Find(at.topic, at.partition); p != nil {
+		if p := h.replicas.Find(at.topic, at.partition); p != nil && p.IsInSync(h.options.Self) {
 			ends[at] = int64(p.VisibleEnd())
 			continue
 		}

@@ -18,12 +18,12 @@ var layers = map[string]int{
 
 	"coordinator": 4, "quorum": 4, "tier": 4,
 
-	"replica": 3,
+	"replica": 3, "internal/adminchange": 3,
 
 	"storage": 2, "raft": 2, "metadata": 2, "wire": 2,
 
 	"env": 1, "config": 1, "security": 1, "quota": 1, "internal/recordstream": 1, "internal/logmatch": 1, "internal/health": 1,
-	"internal/clientstate": 1, "internal/fence": 1, "internal/retention": 1,
+	"internal/clientstate": 1, "internal/fence": 1, "internal/retention": 1, "internal/errorcodes": 1,
 
 	"assert": 0, "ordered": 0, "task": 0, "record": 0, "protocol": 0, "compress": 0, "metric": 0, "mutant": 0,
 	"event": 0, "internal/coverage": 0, "internal/strict": 0, "internal/planted": 0, "internal/knob": 0,

@@ -33,6 +33,8 @@ var (
 
 	SecurityRequestDenied = declare(Warn, "security.request_denied", "principal address operation resource name request",
 		"Audit log: a request was not authorized.")
+	SecurityAdminChange = declare(Info, "security.admin_change", "principal address request resource name change result",
+		"Audit log: an administrative change was made or has failed.")
 	SecurityLoginFailed = declare(Warn, "security.login_failed", "user address mechanism reason",
 		"Audit log: an authentication failed.")
 	SecurityDryRunDenial = declare(Warn, "security.dry_run_denial", "principal address operation resource",

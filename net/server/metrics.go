@@ -15,10 +15,19 @@ import (
 // Metrics collects the broker's metrics on its loop. It may be called from any goroutine, even
 // before Run. It fails if ctx ends first.
 func (s *Server) Metrics(ctx context.Context) (core.Metrics, error) {
+	return s.collect(ctx, func(t *task.Task) core.Metrics { return s.broker.Metrics(t) })
+}
+
+// Readiness is Metrics for health checks. See [core.Broker.Readiness].
+func (s *Server) Readiness(ctx context.Context) (core.Metrics, error) {
+	return s.collect(ctx, func(*task.Task) core.Metrics { return s.broker.Readiness() })
+}
+
+func (s *Server) collect(ctx context.Context, snapshot func(*task.Task) core.Metrics) (core.Metrics, error) {
 	counted := make(chan core.Metrics, 1)
 	s.host.Post(host.Call(func() {
 		s.host.Loop().Go("metrics", func(t *task.Task) {
-			m := s.broker.Metrics(t)
+			m := snapshot(t)
 			if s.startupBlocker != "" {
 				m.Ready, m.Waits = false, s.startupBlocker
 			}

@@ -42,6 +42,9 @@ func run(dir string) error {
 		if old, err := os.ReadFile(path); err == nil && bytes.Equal(old, content) {
 			continue
 		}
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return err
+		}
 		if err := os.WriteFile(path, content, 0o644); err != nil {
 			return err
 		}
@@ -57,6 +60,9 @@ func generate(dir string) (map[string][]byte, error) {
 		return nil, err
 	}
 	if files["apis.gen.go"], err = emitTables(defs); err != nil {
+		return nil, err
+	}
+	if files[errorCodesFile], err = emitErrorCodes(defs); err != nil {
 		return nil, err
 	}
 	// Test-only messages appear in no table.

@@ -43,15 +43,20 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	s.value(metricLoopBusy, c.broker.LoopBusyTime().Seconds())
 	s.value(metricLogDropped, float64(c.broker.DroppedLogLines()))
 	c.collectNetwork(s, &m)
-	c.collectPartitions(s, &m)
+	c.collectErrors(s, &m)
+	c.collectController(s, &m)
+	for state, count := range m.Blocked {
+		s.value(metricBlocked, float64(count), state)
+	}
+	if m.Quarantined != nil { // until the replicas are loaded, their state is unknown
+		c.collectPartitions(s, &m)
+		collectGroupTopics(s, m.ByGroupTopic)
+	}
 	c.collectDisk(s, &m)
 	c.collectTiered(s, &m)
 	for kind, t := range m.Throttled {
 		s.value(metricThrottledResponses, float64(t.Answers), quota.Kind(kind).String())
 		s.value(metricThrottleTime, t.Time.Seconds(), quota.Kind(kind).String())
-	}
-	for _, r := range m.Refused {
-		s.value(metricProduceErrors, float64(r.Partitions), r.Error.Name())
 	}
 	for _, p := range m.ByPartition {
 		s.value(metricStartOffset, float64(p.Start), p.Topic, strconv.Itoa(int(p.Partition)))
@@ -84,6 +89,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 
 func (c *collector) collectNetwork(s emitter, m *core.Metrics) {
 	s.value(metricConnections, float64(m.Connections))
+	s.value(metricConnectionsLimit, float64(m.ConnectionsMax))
 	s.value(metricConnectionsAccepted, float64(m.Traffic.Accepted))
 	counts := c.broker.Counts()
 	s.value(metricConnectionsLimited, float64(counts.Rejected), "refused")
@@ -108,8 +114,36 @@ func (c *collector) collectNetwork(s emitter, m *core.Metrics) {
 	}
 }
 
+func (c *collector) collectErrors(s emitter, m *core.Metrics) {
+	// Prometheus sees no increase in a series' first sample, so the one that has an alert starts at 0.
+	produceErrors := map[protocol.Error]int64{protocol.ErrKafkaStorageError: 0}
+	for _, r := range m.Refused {
+		produceErrors[r.Error] = r.Partitions
+	}
+	for code, count := range produceErrors {
+		s.value(metricProduceErrors, float64(count), code.Name())
+	}
+	for key, count := range m.RequestErrors {
+		api, _ := protocol.APIByKey(key.APIKey)
+		s.value(metricRequestErrors, float64(count), api.Name, key.Error.Name())
+	}
+	for name, milliseconds := range m.LastErrors {
+		s.value(metricLastError, float64(milliseconds)/1000, name)
+	}
+}
+
+func (c *collector) collectController(s emitter, m *core.Metrics) {
+	s.value(metricActiveController, boolToFloat(m.Controller.IsActive))
+	s.value(metricQuorumEpoch, float64(m.Controller.Epoch))
+	s.value(metricElections, float64(m.Controller.Elections))
+	s.value(metricUncleanElections, float64(m.Controller.UncleanElections))
+	s.value(metricISRChanges, float64(m.Controller.ISRShrinks), "shrink")
+	s.value(metricISRChanges, float64(m.Controller.ISRExpands), "expand")
+}
+
 func (c *collector) collectPartitions(s emitter, m *core.Metrics) {
 	s.value(metricBrokers, float64(m.Brokers))
+	s.value(metricFencedBrokers, float64(m.FencedBrokers))
 	s.value(metricTopics, float64(m.Topics))
 	s.value(metricPartitions, float64(m.Partitions))
 	s.value(metricMetadataEndOffset, float64(m.MetadataEnd))
@@ -118,9 +152,9 @@ func (c *collector) collectPartitions(s emitter, m *core.Metrics) {
 	s.value(metricUnderReplicated, float64(m.UnderReplicated))
 	s.value(metricUnderMinISR, float64(m.UnderMinISR))
 	s.value(metricOfflineRanges, float64(m.Offline))
-	for state, count := range m.Blocked {
-		s.value(metricBlocked, float64(count), state)
-	}
+	s.value(metricAtMinISR, float64(m.AtMinISR))
+	s.value(metricReassigning, float64(m.Reassigning))
+	s.value(metricNotPreferred, float64(m.NotPreferred))
 	s.value(metricDataLoss, float64(m.DataLosses))
 	for _, kind := range []string{storage.QuarantineBatch, storage.QuarantineCommitted, storage.QuarantineStray, storage.QuarantineTail} {
 		s.value(metricQuarantined, float64(m.Quarantined[kind]), kind)
@@ -185,10 +219,16 @@ func (c *collector) collectTiered(s emitter, m *core.Metrics) {
 // labelValue converts a client-chosen name to a label value, which must be valid UTF-8. Distinct
 // names give distinct values.
 func labelValue(name string) string {
-	if utf8.ValidString(name) {
+	if utf8.ValidString(name) && !isQuotedInvalidName(name) {
 		return name
 	}
 	return strconv.Quote(name)
+}
+
+// isQuotedInvalidName reports whether a name equals the label value of another name.
+func isQuotedInvalidName(name string) bool {
+	inner, err := strconv.Unquote(name)
+	return err == nil && labelValue(inner) == name
 }
 
 func boolToFloat(yes bool) float64 {

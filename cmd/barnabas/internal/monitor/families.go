@@ -8,6 +8,8 @@ type Family struct {
 	Type   string // counter, gauge or histogram
 	Labels []string
 	Help   string
+	// NoAlertReason says why no sample alert uses the family. It is empty if one does.
+	NoAlertReason string
 }
 
 const (
@@ -16,15 +18,18 @@ const (
 	histogram = "histogram"
 )
 
-// The metric families, grouped by subject.
+// The metric families, grouped by subject. Each needs a sample alert or an entry in withoutAlert.
 var (
 	metricBuildInfo = newFamily("build_info", gauge, "always 1, labeled with the build's version", "version")
 	metricReady     = newFamily("ready", gauge, "1 while clients are served, from the end of recovery until the broker stops or fails; stays 1 when the disk is full")
 	metricLoopBusy  = newFamily("event_loop_busy_seconds_total", counter,
 		"time that the event loop spent working; at a rate near 1, more cores do not make this broker faster")
 	metricLogDropped = newFamily("log_lines_dropped_total", counter, "log lines that the process dropped because stderr did not accept them in time")
+	metricLastError  = newFamily("last_error_timestamp_seconds", gauge,
+		"Unix time at which the broker last had each log event of level ERROR; absent for events that have not occurred since its start", "event")
 
 	metricConnections         = newFamily("connections", gauge, "open client connections")
+	metricConnectionsLimit    = newFamily("connections_limit", gauge, "max.connections")
 	metricConnectionsAccepted = newFamily("connections_accepted_total", counter, "accepted connections")
 	metricConnectionsLimited  = newFamily("connections_limited_total", counter,
 		"connections refused (max.connections and the per-address limits and quotas) or delayed (max.connection.creation.rate)", "how")
@@ -41,6 +46,8 @@ var (
 	metricRequestTime     = newFamily("request_seconds", histogram,
 		"time from a request's arrival to its response, including requested waits (acks, long polls)", "api")
 
+	metricRequestErrors = newFamily("request_errors_total", counter,
+		"error codes in responses, by Kafka error name; a response can have one for each partition or resource", "api", "error")
 	metricProduceErrors = newFamily("produce_errors_total", counter,
 		"partition errors in produce responses, by Kafka error name; "+
 			"KAFKA_STORAGE_ERROR means that writes are rejected, for example because the disk is full", "error")
@@ -49,14 +56,24 @@ var (
 	metricThrottleTime       = newFamily("throttle_seconds_total", counter, "total throttle time imposed on clients", "quota")
 
 	metricBrokers           = newFamily("cluster_brokers", gauge, "registered brokers, according to this broker's metadata")
+	metricFencedBrokers     = newFamily("cluster_fenced_brokers", gauge, "registered brokers that are fenced, for example because they are down")
 	metricTopics            = newFamily("cluster_topics", gauge, "topics in the cluster")
 	metricPartitions        = newFamily("cluster_partitions", gauge, "partitions in the cluster")
 	metricMetadataEndOffset = newFamily("metadata_end_offset", gauge, "offset after the last metadata record that this broker has applied")
 
+	metricActiveController = newFamily("controller_active", gauge, "1 on the active controller, and 0 on other nodes")
+	metricQuorumEpoch      = newFamily("controller_epoch", gauge, "epoch of the metadata quorum, which rises with each election of a controller")
+	metricElections        = newFamily("leader_elections_total", counter, "partition leaders that this node has elected as the active controller")
+	metricUncleanElections = newFamily("unclean_leader_elections_total", counter, "those elections whose leader may lack committed records")
+	metricISRChanges       = newFamily("isr_changes_total", counter, "ISR changes that this node has made as the active controller: shrink or expand", "change")
+
 	metricReplicas        = newFamily("replicas", gauge, "partition replicas on this broker")
 	metricLeaderReplicas  = newFamily("leader_replicas", gauge, "partitions that this broker leads")
-	metricUnderReplicated = newFamily("under_replicated_partitions", gauge, "partitions led by this broker whose ISR is smaller than their replica set")
+	metricUnderReplicated = newFamily("under_replicated_partitions", gauge, "partitions led by this broker whose ISR is smaller than their replica set, without the replicas that a reassignment is adding")
 	metricUnderMinISR     = newFamily("under_min_isr_partitions", gauge, "partitions led by this broker that reject acks=all because their ISR is below min.insync.replicas")
+	metricAtMinISR        = newFamily("at_min_isr_partitions", gauge, "partitions led by this broker whose ISR has exactly min.insync.replicas members")
+	metricReassigning     = newFamily("reassigning_partitions", gauge, "partitions led by this broker that are being reassigned")
+	metricNotPreferred    = newFamily("not_preferred_leader_partitions", gauge, "partitions led by this broker whose preferred leader is another broker")
 	metricOfflineRanges   = newFamily("offline_ranges", gauge, "offset ranges that are not served because their data is corrupt")
 	metricBlocked         = newFamily("blocked", gauge, "occurrences of each state in which the broker waits or rejects requests to protect data; barnabas cluster status names the way out", "state")
 	metricDataLoss        = newFamily("data_loss_truncations_total", counter, "truncations of a local replica below its high watermark, which lose committed records")
@@ -85,14 +102,21 @@ var (
 	metricEndOffset       = newFamily("partition_end_offset", gauge, "high watermark of a partition that this broker leads", "topic", "partition")
 	metricLateTransaction = newFamily("partition_late_transaction_seconds", gauge, "age of the oldest open transaction in a partition that this broker leads; "+
 		"present only if it exceeds transaction.max.timeout.ms", "topic", "partition")
-	metricGroupLag        = newFamily("group_lag_records", gauge, "records after the committed offset of a consumer group that this broker coordinates", "group", "topic", "partition")
+	metricGroupLag        = newFamily("group_lag_records", gauge, "retained records after the committed offset of a consumer group that this broker coordinates", "group", "topic", "partition")
 	metricShareOpen       = newFamily("queue_open_records", gauge, "unfinished records between a share group's start offset and its last delivered record, in a partition that this broker leads", "group", "topic", "partition")
 	metricShareAcquired   = newFamily("queue_locked_records", gauge, "records that share group members have acquired and not yet acknowledged", "group", "topic", "partition")
 	metricShareOldestLock = newFamily("queue_oldest_lock_seconds", gauge, "age of the oldest acquisition lock of a share partition", "group", "topic", "partition")
 	metricShareArchived   = newFamily("queue_given_up_records_total", counter, "records archived since this broker became leader: tried (share.delivery.count.limit reached) or rejected",
 		"group", "topic", "partition", "why")
-	metricSeriesOmitted   = newFamily("series_left_out", gauge, "partitions and group offsets that have no series because there are more than 1,000")
+	metricSeriesOmitted   = newFamily("series_left_out", gauge, "partitions, share partitions and group offsets that have no series because they are not among the worst 1,000 of their kind")
 	metricReplicatedBytes = newFamily("topic_replicated_bytes_total", counter, "record bytes sent to followers", "topic")
+
+	metricGroupTopicLag = newFamily("group_topic_lag_records", gauge,
+		"a group's lag, summed over all partitions of a topic for which it has offsets; absent while that of any partition is unknown", "group", "topic")
+	metricGroupExpired = newFamily("group_topic_expired_records", gauge,
+		"offsets after a group's committed offsets that were deleted by retention or a trim, transaction markers included; absent if there are none", "group", "topic")
+	metricGroupUnknown = newFamily("group_topics_unreported", gauge,
+		"pairs of a group and a topic whose lag has no series: unknown (a leader is missing or does not respond) or limit (they lag, but are not among the worst 10,000)", "reason")
 
 	metricRemoteBytes = newFamily("remote_size_bytes", gauge,
 		"object store bytes of the tiered partitions that this broker leads; like all remote series, present only with tiered storage")
@@ -137,7 +161,9 @@ func newFamily(name, kind, help string, labels ...string) *registeredFamily {
 func Families() []Family {
 	var all []Family
 	for _, f := range registered {
-		all = append(all, f.Family)
+		family := f.Family
+		family.NoAlertReason = noAlertReason(f)
+		all = append(all, family)
 	}
 	return all
 }

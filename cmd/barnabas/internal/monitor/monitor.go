@@ -26,6 +26,8 @@ import (
 type Broker interface {
 	// Metrics takes a snapshot on the broker's loop. It fails if ctx ends first.
 	Metrics(ctx context.Context) (core.Metrics, error)
+	// Readiness is Metrics with only the fields that CheckReady needs.
+	Readiness(ctx context.Context) (core.Metrics, error)
 	// Turns waits for the broker's loop to run one step. It fails if ctx ends first.
 	Turns(ctx context.Context) error
 	// LaggingReplicas counts the replicas that have yet to rejoin their ISR.
@@ -142,7 +144,7 @@ func checkLive(ctx context.Context, b Broker) error {
 func CheckReady(ctx context.Context, b Broker) error {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
-	switch m, err := b.Metrics(ctx); {
+	switch m, err := b.Readiness(ctx); {
 	case err != nil:
 		return fmt.Errorf("the broker's event loop did not respond within %v", healthTimeout)
 	case m.Failure != nil:

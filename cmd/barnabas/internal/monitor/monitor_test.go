@@ -18,6 +18,7 @@ import (
 	"barnabas/cmd/barnabas/internal/httpguard"
 	"barnabas/core"
 	"barnabas/core/api"
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/quota"
 	"barnabas/core/replica"
@@ -40,6 +41,8 @@ type fakeBroker struct {
 func (s *fakeBroker) Metrics(ctx context.Context) (core.Metrics, error) {
 	return s.metrics, s.Turns(ctx)
 }
+
+func (s *fakeBroker) Readiness(ctx context.Context) (core.Metrics, error) { return s.Metrics(ctx) }
 
 func (s *fakeBroker) Counts() listen.Counts { return listen.Counts{Rejected: 3, Delayed: 4} }
 func (s *fakeBroker) Certificates() []server.Certificate {
@@ -127,6 +130,10 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 	b := &fakeBroker{metrics: core.Metrics{ByTopic: []core.TopicMetrics{{Topic: "orders", Traffic: replica.Traffic{ProducedRecords: 3}}}}}
 	b.metrics.Traffic.Requests[0].Observe(1)
 	b.metrics.Refused = []core.ProduceErrorCount{{Error: protocol.ErrKafkaStorageError, Partitions: 5}}
+	b.metrics.Quarantined = map[string]int64{}
+	b.metrics.LastErrors = map[string]env.Timestamp{"replica.data_loss": 1500}
+	b.metrics.RequestErrors = map[core.RequestError]int64{{APIKey: protocol.KeyFetch, Error: protocol.ErrOffsetOutOfRange}: 2}
+	b.metrics.ByGroupTopic = []core.GroupTopicMetrics{{Group: "a\xff", Topic: "orders", Expired: 1}, {Group: `"a\xff"`, Topic: "orders"}}
 	b.metrics.Blocked = map[string]int{"disk-full": 1}
 	b.metrics.Throttled[quota.Consume] = api.ThrottleStats{Answers: 2, Time: 3 * time.Second}
 	b.metrics.ByPartition = []core.PartitionMetrics{{Topic: "orders", Partition: 1, Start: 2, End: 9, Late: time.Hour}}
@@ -174,6 +181,8 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 		`barnabas_remote_requests_total{operation="list"} 3`, `barnabas_remote_cache_reads_total{result="miss"} 9`,
 		`barnabas_partition_local_bytes{partition="0",topic="unlisted"} 20`,
 		"\nbarnabas_partition_remote_bytes{partition=\"0\",topic=\"tiered\"} 70\n# HELP", // no series for an unknown size
+		`barnabas_last_error_timestamp_seconds{event="replica.data_loss"} 1.5`,
+		`barnabas_request_errors_total{api="Fetch",error="OFFSET_OUT_OF_RANGE"} 2`,
 		"\nbarnabas_log_lines_dropped_total 7\n",
 		"\nbarnabas_disk_free_bytes 1000\n", "\ngo_goroutines ", "\nprocess_resident_memory_bytes ",
 	} {

@@ -26,7 +26,7 @@ func TestSamplesUseMetricsThatExist(t *testing.T) {
 		if strings.HasSuffix(file, ".json") && !json.Valid(text) {
 			t.Errorf("%s is no JSON", file)
 		}
-		for _, watched := range []string{metricGroupLag.Name, metricUnderReplicated.Name, metricUnderMinISR.Name, metricOfflineRanges.Name, metricDiskFree.Name} {
+		for _, watched := range []string{metricGroupTopicLag.Name, metricUnderReplicated.Name, metricUnderMinISR.Name, metricOfflineRanges.Name, metricDiskFree.Name} {
 			if !strings.Contains(string(text), watched) {
 				t.Errorf("%s does not watch %s", file, watched)
 			}

@@ -1,6 +1,8 @@
 package monitor
 
 import (
+	"sync"
+
 	"barnabas/core"
 	"barnabas/core/replica"
 )
@@ -14,6 +16,7 @@ const otherTopics = "*"
 // topicLimiter decides which topics get their own series. To keep counters monotonic, a topic never
 // moves between its own series and the aggregate, and deleted topics stay in the aggregate's sum.
 type topicLimiter struct {
+	mu      sync.Mutex // scrapes may be concurrent
 	tracked map[string]bool
 	others  map[string]replica.Traffic
 	deleted replica.Traffic
@@ -21,6 +24,8 @@ type topicLimiter struct {
 
 // limit returns the metrics of at most maxTopics topics, and one aggregate for the rest.
 func (t *topicLimiter) limit(all []core.TopicMetrics) []core.TopicMetrics {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	if t.tracked == nil {
 		t.tracked, t.others = make(map[string]bool), make(map[string]replica.Traffic)
 	}

@@ -1,0 +1,403 @@
+"""A fault for each sample alert, followed by the remedy of its section in docs/TROUBLESHOOTING.md.
+
+Each check lists all alerts that may fire, and none may be left when a scenario ends.
+"""
+
+import json
+import shutil
+import socket
+import struct
+import time
+import urllib.parse
+from collections.abc import Callable
+from pathlib import Path
+
+from cluster import Cluster, get, run, until
+from rules import PACKAGE
+
+Scenario = Callable[[Cluster], None]
+SCENARIOS: dict[str, tuple[Scenario, list[str]]] = {}
+
+
+def fires(alerts: str) -> Callable[[Scenario], None]:
+    """Registers a scenario. TestEachAlertHasAScenario reads these lists."""
+    return lambda scenario: SCENARIOS.update({scenario.__name__: (scenario, alerts.split())})
+
+
+def connect(c: Cluster) -> socket.socket:
+    host, port = c.address(1).split(":")
+    return socket.create_connection((host, int(port)), timeout=30)
+
+
+@fires("")
+def maintenance(c: Cluster) -> None:
+    """Under load, each broker restarts within a minute, and a throttled reassignment takes 40 minutes."""
+    c.open(3, "min.insync.replicas=2")
+    c.create("orders", [[1, 2, 3], [2, 3, 1], [3, 1, 2]])
+    c.create("archive", [[1, 2]])
+    c.produce("archive", 100, 200_000)
+    c.commit("billing", "orders", 3)
+    c.spawn("consumer", *c.command("consume orders --group billing"))
+    c.spawn("producer", "bash", "-c", 'exec "$@" < <(while echo x; do sleep 0.02; done)', "-",
+            *c.command("produce orders"))
+    for n in c.nodes:
+        c.record()
+        c.stop(n, cleanly=True)
+        c.record()
+        c.start(n)
+        c.record()
+        c.await_healthy()
+    c.cli("cluster reassign archive --drain 1 --throttle 10kB/s --no-wait --yes")
+    consumed = c.total("topic_fetched_bytes_total")
+    for _ in range(40):
+        time.sleep(1)  # the lag must rise and fall with the consumer's commits, as between real scrapes
+        c.record()
+    assert c.total("reassigning_partitions") == 1 and c.total("topic_fetched_bytes_total") > consumed
+    c.cli("cluster reassign --unthrottle --yes")
+    until(lambda: not c.total("reassigning_partitions"))
+    c.expect(after=1, ever=True)
+
+
+@fires("Down UnderReplicated TooFewInSync PartitionsOffline Blocked LagUnreported")
+def broker_down(c: Cluster) -> None:
+    c.open(3)
+    c.create("orders", [[1, 3]], "min.insync.replicas=2")
+    c.create("single", [[3]])
+    c.commit("billing", "single")
+    c.expect(after=20)
+    c.stop(3, cleanly=True)
+    until(lambda: c.total("under_min_isr_partitions") and c.total("group_topics_unreported"))
+    c.expect("Down TooFewInSync PartitionsOffline", after=3)
+    c.expect("Down TooFewInSync PartitionsOffline UnderReplicated Blocked LagUnreported", after=10)
+    c.start(3)
+    c.await_healthy()
+    c.record()
+
+
+@fires("NoController NotReady")
+def quorum_lost(c: Cluster) -> None:
+    c.open(3)
+    c.stop(2, 3)
+    until(lambda: c.total("blocked", "no-quorum"))
+    c.expect("Down NoController", after=3)
+    c.stop(1)
+    c.start(1, probe="livez")
+    c.expect("Down NotReady", after=3)
+    c.start(2, 3)
+    c.await_healthy()
+    c.record()
+
+
+@fires("RecordsLost RecordsSetAside ErrorLogged")
+def unclean_election(c: Cluster) -> None:
+    c.open(3)
+    c.create("orders", [[1, 2]])
+    c.produce("orders", 100)
+    c.stop(2, cleanly=True)
+    c.produce("orders", 500)
+    c.stop(1, cleanly=True)
+    c.start(2)
+    until(lambda: c.total("blocked", "no-leader"))
+    c.record()
+    c.cli("cluster elect orders:0 --unclean --yes")
+    c.expect("Down RecordsLost", after=1)  # even if the old leader never returns
+    c.start(1)
+    c.await_healthy()
+    c.expect("RecordsLost RecordsSetAside ErrorLogged", after=1)
+    c.expect("RecordsSetAside", after=61)
+    name = json.loads(run("barnabas", "quarantine", "list", "--data", "data1", "--output", "json"))["name"]
+    run("barnabas", "quarantine", "discard", name, "--data", "data1", "--yes")
+    until(lambda: not c.total("quarantined_bytes"))
+    c.record()
+
+
+@fires("RecordsLost")
+def only_replica_lost(c: Cluster) -> None:
+    """The loss precedes the first scrape, and no replica is left to set records aside."""
+    c.open(3)
+    c.create("orders", [[3]])
+    c.produce("orders")
+    c.stop(3, cleanly=True)
+    run("find", "data3", "-mindepth", "1", "-delete")
+    c.start(3)
+    c.await_healthy()
+    c.expect("RecordsLost ErrorLogged", after=1)
+    c.record(61)
+
+
+def corrupt(file: Path) -> None:
+    data = bytearray(file.read_bytes())
+    data[len(data) // 2] ^= 1
+    file.write_bytes(data)
+
+
+@fires("DamagedRecords")
+def corruption(c: Cluster) -> None:
+    c.open(1)
+    c.create("orders", [[1]], "segment.bytes=1048576")
+    c.produce("orders", 30, 100_000)
+    c.stop(1, cleanly=True)
+    corrupt(min(Path("data1/orders-0").glob("*.log")))
+    c.start(1)
+    c.spawn("consumer", *c.command("consume orders -e"))
+    until(lambda: c.total("blocked", "no-copy"))
+    c.expect("DamagedRecords ErrorLogged", after=1)
+    c.cli("cluster accept-loss orders --yes")
+    c.await_healthy()
+    c.expect("RecordsLost", after=20)
+    c.record(41)
+
+
+@fires("DiskFillsUp RefusesRecords")
+def full_disk(c: Cluster) -> None:
+    c.open(1, "journal.max.bytes=33554432", "journal.segment.bytes=2097152", disk="64m")
+    c.create("orders", [[1]])
+    c.expect("DiskFillsUp", after=16)
+    producer = c.producer({"batch.size": 10_000, "retries": 0, "message.timeout.ms": 10_000})
+
+    def is_rejected() -> bool:
+        for _ in range(2000):
+            producer.produce("orders", bytes(4000))
+        producer.flush()
+        return c.total("produce_errors_total", "KAFKA_STORAGE_ERROR") > 0
+
+    until(is_rejected)
+    c.expect("DiskFillsUp RefusesRecords ErrorLogged", after=1)
+    c.expect("DiskFillsUp Blocked", after=16)
+    run("mount", "--options-mode", "ignore", "-o", "remount,size=10000g", "data1")
+    c.await_healthy()
+    c.produce("orders")
+    c.record(16)
+
+
+@fires("JournalFull")
+def full_journal(c: Cluster) -> None:
+    """The directory of a deleted partition is a mount point, so its successor's records stay in the journal."""
+    c.open(1, "journal.max.bytes=33554432", "journal.segment.bytes=2097152")
+    c.produce("orders")
+    c.stop(1, cleanly=True)  # creates the directory
+    c.start(1)
+    run("mount", "--bind", "data1/orders-0", "data1/orders-0")
+    c.cli("topic delete orders --yes")
+    c.create("orders", [[1]])
+    producer = c.producer({"batch.size": 10_000})
+    for _ in range(10_000):
+        producer.produce("orders", bytes(4000))
+    until(lambda: c.total("journal_used_bytes") > 0.9 * c.total("journal_limit_bytes"))
+    c.expect("JournalFull", after=6)
+    run("umount", "--lazy", "data1/orders-0")
+    assert producer.flush(120) == 0
+    until(lambda: c.total("journal_used_bytes") < c.total("journal_limit_bytes") / 2)
+    c.record()
+
+
+@fires("SlowCommits")
+def slow_disk(c: Cluster) -> None:
+    c.open(1)
+    c.produce("orders")
+    c.expect(after=1)
+    c.fault(1, "disk=slow delay=700ms")
+    for _ in range(4):
+        c.produce("orders")
+        c.record(3)
+    c.expect("SlowCommits")
+    c.fault(1, "heal")
+    for _ in range(4):
+        c.produce("orders")
+        c.record(3)
+
+
+@fires("GroupFallsBehind RecordsExpiredUnread")
+def stopped_consumer(c: Cluster) -> None:
+    c.open(1, "log.retention.check.interval.ms=200", "log.initial.task.delay.ms=0")
+    c.create("orders", [[1]], "segment.bytes=1048576", "retention.bytes=8388608")
+    c.commit("billing", "orders")
+    for alerts in "GroupFallsBehind", "GroupFallsBehind RecordsExpiredUnread":
+        for _ in range(9):
+            c.produce("orders", 1, 900_000)  # one segment
+            until(lambda: c.total("group_lag_records") <= 10)
+            c.record(5)
+        c.expect(alerts)
+    assert "8 offsets expired unread" in c.cli("group describe billing")
+    c.cli("consume orders --group billing -e")
+    c.record(17)
+
+
+@fires("GroupFallsBehind")
+def many_groups(c: Cluster) -> None:
+    """1,000 groups have stopped, with 50,000 offsets in 10,000 partitions. Only each topic's last one grows."""
+    c.open(3)
+    topics = [f"topic-{i}" for i in range(200)]
+    for topic in topics:
+        c.create(topic, [[p % 3 + 1] for p in range(50)])
+    groups = {f"group-{i}": topics[i % 200] for i in range(1000)}
+    for group, topic in groups.items():
+        c.commit(group, topic, 50)
+    producer = c.producer({})
+    for _ in range(4):
+        for topic in topics:
+            producer.produce(topic, b"x", partition=49)
+        assert producer.flush(120) == 0
+        c.record(10)
+    assert {labels["group"] for labels in c.expect("GroupFallsBehind")} == set(groups)
+    started = time.monotonic()
+    assert c.total("group_lag_records") == 4000, "the series that are kept must be the ones with lag"
+    print(f"three scrapes took {time.monotonic() - started:.2f} s")
+    c.cli("group delete --yes " + " ".join(groups))
+    c.record(5)
+
+
+@fires("ShareRecordsArchived")
+def stuck_share_consumers(c: Cluster) -> None:
+    c.open(1, "group.share.delivery.count.limit=2", "group.share.record.lock.duration.ms=1000",
+           "group.share.min.record.lock.duration.ms=1000", "share.coordinator.state.topic.num.partitions=1")
+    c.produce("jobs", 1, 500_000)  # more than a pipe holds
+    c.expect(after=1)
+    for name in "first", "second":
+        c.spawn(name, *c.command("consume jobs --share workers"), stalled=True)
+        until(lambda: c.total("topic_fetched_bytes_total") or c.total("queue_open_records"))
+    until(lambda: c.total("queue_given_up_records_total"))
+    c.expect("ShareRecordsArchived", after=1)
+    c.record(16)
+
+
+@fires("LateTransaction")
+def hanging_transaction(c: Cluster) -> None:
+    c.open(3, "transaction.max.timeout.ms=10000", "transaction.state.log.num.partitions=1",
+           "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1")
+    producer = c.producer({"transactional.id": "checkout", "transaction.timeout.ms": 10_000})
+    producer.init_transactions(60)
+    coordinator = c.leader("__transaction_state")
+    c.create("orders", [[coordinator % 3 + 1]])
+    producer.begin_transaction()
+    producer.produce("orders", b"x")
+    assert producer.flush(60) == 0
+    c.stop(coordinator, cleanly=True)
+    until(lambda: c.total("partition_late_transaction_seconds"), 200)
+    c.expect("Down PartitionsOffline LateTransaction", after=6)
+    c.start(coordinator)
+    until(lambda: not c.total("partition_late_transaction_seconds"), 200)
+    c.record()
+
+
+@fires("ProducerStateFillsUp ClientStateFillsUp ConnectionsFillUp RefusesConnections")
+def limits(c: Cluster) -> None:
+    """Each limit warns while it still rejects nothing."""
+    c.open(1, "producer.state.max.entries=10", "max.connections=50")
+    for _ in range(9):
+        c.produce("orders")
+    c.cli(f"config alter --broker 1 --set client.state.max.bytes={c.total('client_state_bytes') / 0.9:.0f}")
+    connections = [connect(c) for _ in range(42)]
+    until(lambda: c.total("connections") >= 42)
+    warnings = "ProducerStateFillsUp ClientStateFillsUp ConnectionsFillUp"
+    c.expect(warnings, after=20)
+    for _ in range(4):
+        connections += [connect(c) for _ in range(10)]
+        assert not connections[-1].recv(1)
+        c.record(3)
+    c.expect(warnings + " RefusesConnections")
+    for connection in connections:
+        connection.close()
+    c.cli("config alter --broker 1 --set client.state.max.bytes=100000000 --set producer.state.max.entries=100")
+    until(lambda: c.total("producer_entries_limit") == 100)
+    c.record(6)
+
+
+@fires("CertificateExpires")
+def certificate(c: Cluster) -> None:
+    def issue(days: int) -> None:
+        run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost", "-days", str(days),
+            "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "key", "-out", "certificate")
+        Path("tls.pem").write_text(Path("key").read_text() + Path("certificate").read_text())
+
+    issue(10)
+    c.open(1, "ssl.keystore.location=tls.pem",
+           f"listeners=PLAINTEXT://{c.address(1)},CONTROLLER://{c.address(1, 'controller')},SSL://{c.address(1, 'tls')}")
+    c.expect("CertificateExpires", after=1)
+    issue(90)
+    until(lambda: c.total("certificate_days_left") > 80)
+    c.record()
+
+
+@fires("LogLinesDropped")
+def stalled_log(c: Cluster) -> None:
+    c.open(1)
+    c.stop(1, cleanly=True)
+    c.start(1, stalled=True)
+    c.cli("config alter --broker 1 --loggers --set api=DEBUG")
+    c.expect(after=1)
+    api_versions = struct.pack(">ihhih", 260, 18, 0, 1, 250) + b"x" * 250  # with a long client ID
+    with connect(c) as connection, connection.makefile("rb") as responses:
+        for _ in range(150):
+            connection.sendall(api_versions * 100)
+            for _ in range(100):
+                responses.read(int.from_bytes(responses.read(4), "big"))
+    c.expect("LogLinesDropped", after=1)
+    c.cli("config alter --broker 1 --loggers --unset api")
+    c.record(17)
+
+
+@fires("UploadsStalled UploadsFallBehind CorruptRemoteReads")
+def object_store(c: Cluster) -> None:
+    c.open(1, "remote.log.storage.system.enable=true", f"remote.log.storage.url=file://{Path.cwd()}/store",
+           "remote.log.manager.task.interval.ms=100", "remote.log.storage.cache.bytes=0")
+    c.create("events", [[1]], "remote.storage.enable=true", "local.retention.ms=1000", "segment.bytes=1048576")
+    c.produce("events", 1, 900_000)
+    until(lambda: c.total("remote_size_bytes") and not c.total("partition_local_bytes"))
+    c.expect(after=1)
+    first = max(Path("store").rglob("*"), key=lambda file: file.stat().st_size)
+
+    shutil.move("store", "unmounted")
+    for _ in range(5):
+        c.produce("events", 2, 900_000)
+        until(lambda: c.total("remote_stalled_partitions"))
+        c.record(15)
+    c.expect("UploadsStalled UploadsFallBehind Blocked")
+    shutil.move("unmounted", "store")
+    until(lambda: not c.total("partition_local_bytes"))
+    c.expect(after=1)
+
+    intact = first.read_bytes()
+    for damage in corrupt, Path.unlink:
+        c.stop(1, cleanly=True)  # so that no copy stays in memory
+        damage(first)
+        c.start(1)
+        c.spawn("consumer", *c.command("consume events -n 1"))
+        until(lambda: c.total("last_error_timestamp_seconds", "tier.read_error"))
+        c.expect("CorruptRemoteReads ErrorLogged", after=1)
+        c.stop("consumer")
+        first.write_bytes(intact)
+        c.cli("consume events -n 1")
+        c.expect(after=17)
+
+
+@fires("")
+def dashboard(c: Cluster) -> None:
+    """Every query of the dashboard returns a number, and the labels of its legend, from a real Prometheus."""
+    c.open(3)
+    targets = [{"targets": [c.address(n, "metrics") for n in c.nodes]}]
+    config = {"scrape_configs": [{"job_name": "barnabas", "scrape_interval": "1s", "static_configs": targets}]}
+    Path("prometheus.yml").write_text(json.dumps(config))
+    c.spawn("prometheus", "prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=series",
+            f"--web.listen-address={c.address(0)}")
+    c.produce("orders", 10)
+    c.commit("billing", "orders")
+    c.cli("topic trim orders --to 5 --yes")
+    assert c.admin.delete_topics(["missing"])["missing"].exception()
+
+    def has_data(target: dict[str, str]) -> bool:
+        query = urllib.parse.quote(target["expr"].replace("$__rate_interval", "1m"))
+        rows = json.loads(get(f"http://{c.address(0)}/api/v1/query?query={query}"))["data"]["result"]
+        legend = {part.partition("}}")[0] for part in target["legendFormat"].split("{{")[1:]}
+        return any(row["value"][1] != "NaN" and legend <= set(row["metric"]) for row in rows)
+
+    def all_have_data() -> bool:
+        c.produce("orders")
+        panels = json.loads((PACKAGE / "dashboard.json").read_text())["panels"]
+        if empty := [target["expr"] for panel in panels for target in panel["targets"] if not has_data(target)]:
+            raise OSError(f"no data: {empty}")
+        return True
+
+    until(all_have_data)
+    c.cli("group delete billing --yes")
+    c.record()

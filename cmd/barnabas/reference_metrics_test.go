@@ -1,0 +1,85 @@
+package main
+
+import (
+	_ "embed"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"barnabas/cmd/barnabas/internal/monitor"
+	"barnabas/core/event"
+)
+
+//go:embed package/alerts.yml
+var sampleRules string
+
+// alertsUsing returns the sample alerts that use a series, directly or through a recording rule.
+func alertsUsing(series string) (alerts []string) {
+	uses := regexp.MustCompile(`(?s)expr:.*\b` + series + `(_bucket|_sum|_count)?\b`)
+	for _, rule := range strings.Split(sampleRules, "\n      - ")[1:] {
+		switch words := strings.Fields(rule); {
+		case !uses.MatchString(rule):
+		case words[0] == "record:":
+			alerts = append(alerts, alertsUsing(words[1])...)
+		default:
+			alerts = append(alerts, words[1])
+		}
+	}
+	return alerts
+}
+
+func alertCell(f monitor.Family) string {
+	if f.NoAlertReason != "" {
+		return "none: " + f.NoAlertReason
+	}
+	return strings.Join(alertsUsing(f.Name), ", ")
+}
+
+func TestDocsNameTheAlertOfEachMetric(t *testing.T) {
+	for _, f := range monitor.Families() {
+		if alerts := alertsUsing(f.Name); (len(alerts) > 0) == (f.NoAlertReason != "") {
+			t.Errorf("%s: got alerts %v and reason %q; want either a rule in package/alerts.yml or an entry in "+
+				"internal/monitor/without_alert.go", f.Name, alerts, f.NoAlertReason)
+		}
+	}
+	docs, alerts := readDocs(t), alertsUsing(`\w+`)
+	for _, page := range []string{"METRICS", "CLAIMS", "OPERATING", "TROUBLESHOOTING", "SECURITY"} {
+		for _, name := range regexp.MustCompile(`Barnabas[A-Z]\w+`).FindAllString(docs["docs/"+page+".md"], -1) {
+			if !slices.Contains(alerts, name) {
+				t.Errorf("%s names the alert %s, which does not exist", page, name)
+			}
+		}
+	}
+	for _, name := range regexp.MustCompile(`barnabas_\w+`).FindAllString(metricsGuide, -1) {
+		if !slices.ContainsFunc(monitor.Families(), func(f monitor.Family) bool { return f.Name == name }) {
+			t.Errorf("METRICS names %s, which does not exist", name)
+		}
+	}
+}
+
+func TestEachAlertHasAScenario(t *testing.T) {
+	scenarios := readAll(t, "cmd/barnabas/compat/monitoring/scenarios.py")
+	for _, alert := range alertsUsing(`\w+`) {
+		if !regexp.MustCompile(`@fires\(.*\b` + strings.TrimPrefix(alert, "Barnabas") + `\b`).MatchString(scenarios) {
+			t.Errorf("no scenario of compat/monitoring fires %s", alert)
+		}
+	}
+}
+
+func TestAlertsNameErrorEvents(t *testing.T) {
+	for _, m := range regexp.MustCompile(`event=~?"(.*?)"`).FindAllStringSubmatch(sampleRules, -1) {
+		pattern := regexp.MustCompile("^(" + m[1] + ")$")
+		matched := slices.DeleteFunc(event.All(), func(e *event.Event) bool {
+			return e.Level != event.Error || !pattern.MatchString(e.Name)
+		})
+		if want := 1 + strings.Count(m[1], "|"); len(matched) != want {
+			t.Errorf("events of level ERROR that match %s: got %d, want %d", m[1], len(matched), want)
+		}
+	}
+}
+
+// metricsGuide is the part of docs/METRICS.md that precedes the table of all metrics.
+//
+//go:embed metrics.md
+var metricsGuide string

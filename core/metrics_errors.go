@@ -1,0 +1,40 @@
+package core
+
+import (
+	"barnabas/core/env"
+	"barnabas/core/event"
+	"barnabas/core/internal/errorcodes"
+	"barnabas/core/protocol"
+	"barnabas/core/wire"
+)
+
+// RequestError is an error code in the responses of one API.
+type RequestError struct {
+	APIKey int16
+	Error  protocol.Error
+}
+
+// countErrors counts the error codes in the response to a completed request.
+func (b *Broker) countErrors(r *wire.Request) {
+	errorcodes.Visit(r.InterceptedResponse(), func(code protocol.Error) {
+		b.requestErrors[RequestError{r.Header.RequestApiKey, code}]++
+	})
+}
+
+// errorRecorder notes when each event of level Error last occurred, whatever the log levels are.
+type errorRecorder struct {
+	filteredLogger
+	clock env.Clock
+	last  map[string]env.Timestamp
+}
+
+func (l *errorRecorder) Enabled(e *event.Event) bool {
+	return e.Level == event.Error || l.Filter.Enabled(e)
+}
+
+func (l *errorRecorder) Log(entry event.Entry) {
+	if entry.Event.Level == event.Error {
+		l.last[entry.Event.Name] = l.clock.Wall()
+	}
+	entry.Forward(l.Filter)
+}
