@@ -50,6 +50,7 @@ func (m *Metrics) addGroupLags(t *task.Task, b *Broker) {
 // several steps (rule T2).
 func (b *Broker) scanGroupOffsets(t *task.Task, visit func(group string, at topicPartition, committed int64)) {
 	visited := 0
+	//core:task ScanGroupOffsets calls it before it returns
 	pause := func() {
 		if visited >= knob.MetricsChunk.Of(b.env.Limits) {
 			visited = 0

@@ -229,7 +229,7 @@ var platformSuffixes = []string{
 
 // untestedLimits is the number of limits in testdata/limits.txt that predate the rule and have
 // neither a knob nor a test. It may only decrease.
-const untestedLimits = 43
+const untestedLimits = 42
 
 // linesMax is the maximum length of a handwritten file.
 const linesMax = 800
