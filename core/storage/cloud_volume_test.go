@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/internal/ioclass"
+	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
 
@@ -96,5 +97,23 @@ func TestCommitsDoNotWaitBehindCompaction(t *testing.T) {
 	}
 	if got := d.IOCounts().ByClass[ioclass.Compaction].Bytes; got < 2*batches*batchBytes || compacted.segments[0].generation == 0 {
 		t.Errorf("the segment was not compacted: %d bytes were read and written", got)
+	}
+}
+
+func TestARepairOutwaitsASlowCheckpoint(t *testing.T) {
+	r := newHarness(1, simdisk.Ordered)
+	r.mustOpen()
+	r.addReplica(0, defaultConfig(), numberedBatches(3, 100, 0))
+	r.machine.SetLimits(simdisk.Limits{Latency: repairWaitMax})
+	var errs []error
+	r.loop.Go("repair", func(tk *task.Task) {
+		for range 5 {
+			errs = append(errs, (&repair{guard: r.replica(0).guard()}).checkpoint(tk))
+		}
+	})
+	r.node.Poke()
+	r.advance(5 * time.Minute)
+	if errs[0] == nil || errs[4] != nil {
+		t.Errorf("attempts: got %v, want a timeout at first, and then success", errs)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/adaptive"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/ordered"
 	"barnabas/core/storage/internal/iosched"
@@ -109,6 +110,8 @@ type Directory struct {
 	quarantine   quarantineState
 	tasks        taskGroup
 
+	repairTimeout adaptive.Timeout // for each wait of a repair for local work
+
 	failingSegments ordered.Map[uint32, task.Instant] // journal segments with read errors; see readFromJournal
 
 	returnedFromKafka bool // the directory was ours before Apache Kafka last used it
@@ -174,7 +177,7 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	o.Journal.Dir, o.Journal.Synced = o.Dir, o.Durability == Fsync
 	d.files = fileCache{disk: e.Disk, maxOpen: max(o.OpenFilesMax, minOpenFiles)}
 	d.readCache = newReadCache(e)
-	d.knobs = newKnobs(e.Limits)
+	d.knobs, d.repairTimeout.Base = newKnobs(e.Limits), repairWaitMax
 	d.checkpointer.wake, d.tasks.idle, d.trash.wake = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)
 	d.large.wakeSyncer = task.NewSignal(e.Loop)
 	d.tasks.wakeScrubber, d.tasks.wakeDirWatcher = task.NewSignal(e.Loop), task.NewSignal(e.Loop)

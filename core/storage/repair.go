@@ -220,14 +220,16 @@ func (r *repair) checkpoint(t *task.Task) error {
 	return r.await(t, "a checkpoint", func() bool { return c.completed > begun })
 }
 
-// repairWaitMax bounds each wait of an attempt for local work.
+// repairWaitMax bounds each wait of an attempt for local work, unless the disk is slow (rule T12).
 const repairWaitMax = 5 * time.Second
 
 // await polls a condition. Repairs are too rare to justify a signal for each.
 func (r *repair) await(t *task.Task, what string, condition func() bool) error {
-	deadline := t.Loop().Now().Add(repairWaitMax)
+	loop, timeout := t.Loop(), &r.log.directory.repairTimeout
+	began, deadline := loop.Now(), loop.Now().Add(timeout.Duration())
+	defer func() { timeout.Observe(loop.Now(), loop.Now().Sub(began)) }()
 	for r.checkStale() == nil && !condition() {
-		if t.Loop().Now() >= deadline {
+		if loop.Now() >= deadline {
 			return fmt.Errorf("timed out waiting for %s", what)
 		}
 		t.Sleep(t.Loop().Now().Add(busyDirDelay))

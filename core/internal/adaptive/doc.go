@@ -13,5 +13,5 @@
 //   - Those that a client has set.
 //
 // A request's timeout is chosen before it is sent, because the receiver fences it by that timeout
-// (rule T11). Gap: a repair waits a fixed time for its own checkpoint.
+// (rule T11). Gap: compaction on a full disk waits a fixed time for the space that it has freed.
 package adaptive

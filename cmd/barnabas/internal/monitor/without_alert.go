@@ -11,6 +11,7 @@ var withoutAlert = map[string][]*registeredFamily{
 	},
 	"measures load": {
 		metricConnectionsAccepted, metricReceivedBytes, metricSentBytes, metricJournalWritten, metricCheckpointWritten,
+		metricDiskIOBytes, metricDiskIOOperations, metricDiskIOWait, metricDiskBandwidth,
 		metricSegmentReads, metricProducedRecords, metricProducedBytes, metricProducedBatches, metricFetchedBytes,
 		metricReplicatedBytes, metricRemoteRequests, metricUploadedBytes, metricDownloadedBytes, metricRemoteCache,
 		metricShareOpen, metricShareAcquired,
