@@ -38,6 +38,7 @@ func (p *process) Log(entry event.Entry) {
 func (p *process) Say(line string) {
 	p.sim.trace(func() string { return fmt.Sprintf("broker %d log: %s", p.ID, line) })
 	p.sim.checks.Corruption.CheckLogLine(p.Broker.Broker, line)
+	p.TrackSlowHold(line)
 	p.sim.nemesis.OnLogLine(p.Broker, line)
 }
 

@@ -109,6 +109,7 @@ func (s *simulation) runRound(r plan.Round, c *minimal.Client) {
 	c.Bootstrap = all
 	s.nemesis.EndOutage()
 	s.healExcept(nil)
+	s.awaitSlowHolds()
 }
 
 // throttleDisks applies the limits of a round until it is healed.

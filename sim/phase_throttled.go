@@ -56,3 +56,15 @@ func (s *simulation) allowForThrottledDisks() time.Duration {
 	s.budget.total += uint64(allowance/time.Second) * eventBudgetPerSecond
 	return allowance
 }
+
+// awaitSlowHolds runs until the brokers whose slow disks have been healed must have returned, and reports
+// whether there were any.
+func (s *simulation) awaitSlowHolds() (hasWaited bool) {
+	willReturn := func(b *machine.Broker) bool { return b.IsHeldAsSlow && !isThrottled(b) }
+	for !s.shouldStop() && slices.ContainsFunc(s.machines.Brokers, willReturn) {
+		s.budget.total += eventBudgetPerSecond
+		s.runUntil(s.Now().Add(time.Second))
+		hasWaited = true
+	}
+	return hasWaited
+}

@@ -78,6 +78,9 @@ func (s *simulation) runPhases() Result {
 	if s.nemesis.PendingOperator()+s.nemesis.PendingGrowth() != "" { // both wait out a voter change of unknown outcome
 		end = max(end, s.VoterChangeDeadline)
 	}
+	if s.awaitSlowHolds() {
+		end = max(end, s.Now())
+	}
 	s.awaitSettled(end.Add(settleTimeout), s.pendingWork)
 	s.finishOwnWorkloads()
 	s.startFinalRead()

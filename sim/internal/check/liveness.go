@@ -109,14 +109,22 @@ func (c *Liveness) PendingReplication() string {
 		}
 	}
 	for p := range c.env.Partitions {
-		if p.Leader == metadata.NoLeader || len(p.ISR) < len(p.Replicas) || p.IsMoving() {
+		lacksReplica := slices.ContainsFunc(p.Replicas, func(id int32) bool { return !p.IsInISR(id) && !c.isHeld(id) })
+		isStillMoving := p.IsMoving() && !slices.ContainsFunc(p.Target(), c.isHeld)
+		if p.Leader == metadata.NoLeader || lacksReplica || isStillMoving {
 			return fmt.Sprintf("%s-%d has leader %d, ISR %d, replicas %d, removing replicas %d", p.Topic, p.ID, p.Leader, p.ISR, p.Replicas, p.Removing)
 		}
-		if unverified := p.Unverified(); len(unverified) > 0 {
+		if unverified := slices.DeleteFunc(slices.Clone(p.Unverified()), c.isHeld); len(unverified) > 0 {
 			return fmt.Sprintf("%s-%d has unverified replicas %d", p.Topic, p.ID, unverified)
 		}
 	}
 	return c.repair.pending()
+}
+
+// isHeld reports whether the broker may stay out of the ISRs because of its slow disk (rule S20).
+func (c *Liveness) isHeld(id int32) bool {
+	b := c.env.Broker(id)
+	return b != nil && b.IsHeldAsSlow
 }
 
 // PendingCommits describes a replica whose high watermark is below its log end offset.
@@ -134,7 +142,7 @@ func (c *Liveness) PendingCommits() string {
 // PendingPartitionsDuringOutage describes a partition that has not recovered from an outage, which
 // exempts the affected brokers.
 func (c *Liveness) PendingPartitionsDuringOutage(o outage.Outage) string {
-	affects := o.Affects
+	affects := func(id int32) bool { return o.Affects(id) || c.isHeld(id) }
 	for p := range c.env.Partitions {
 		switch {
 		// no other replica has all records

@@ -37,7 +37,7 @@ const (
 	HalfOpen     // peers may not have noticed that the broker's previous process is gone
 	Paused
 	SlowDisk
-	DiskBacklog // operations that a slow disk has delayed are still in flight
+	DiskBacklog // operations that a slow disk has delayed are still in flight, or its broker's hold lasts
 	ReadRetry   // a read has failed, and the broker may be backing off before it reads again
 	DiskError
 	DiskFull

@@ -35,9 +35,10 @@ type Broker struct {
 	listeners     []config.Listener // of the current process
 	clockShift    int64             // wall clock error, in milliseconds
 	polledStarts  uint64            // Starts, when causes were last polled
-	throttles     []throttle        // oldest first
-	journalWrites []journalWrite    // in flight, oldest first
-	unmounted     *simdisk.Machine  // as in Broker.Unmounted
+	slowHold      slowHold
+	throttles     []throttle       // oldest first
+	journalWrites []journalWrite   // in flight, oldest first
+	unmounted     *simdisk.Machine // as in Broker.Unmounted
 }
 
 func (c *Cluster) newBroker(id int32, configs *config.Settings) *Broker {

@@ -101,6 +101,7 @@ func (c *Cluster) PollCauses() {
 		b.RecordCause(excuse.FrozenClients, nowIf(c.hasFrozenClients(b), 0))
 		b.markIfDiskHung()
 		b.markIfThrottled()
+		b.markIfHeldAsSlow()
 		if slow := c.Causes.Until(excuse.SlowDisk, b.Place()); slow > 0 && slow.Add(view.PollInterval) >= now {
 			b.RecordCause(excuse.DiskBacklog, b.Disk.BusyUntil())
 		}

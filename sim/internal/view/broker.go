@@ -35,6 +35,8 @@ type Broker struct {
 	StoppedAt task.Instant // when the latest clean shutdown ended
 	IsZombie  bool         // another machine has replaced it
 
+	IsHeldAsSlow bool // it has given way because of an injected slow disk, and need not have returned yet
+
 	PausedUntil task.Instant         // when the latest pause ends
 	Formatted   bool                 // the broker has been ready before, so its log directory exists
 	FalseSyncs  []*simdisk.Injection // the rules since the last power loss that may have faked syncs
