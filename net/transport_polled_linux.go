@@ -61,7 +61,7 @@ func (s polledSocket) writeSome(vectors *iovecs, fd int, parts [][]byte) (int, e
 		}
 		if i == 0 {
 			n, isLent, err := s.sendFile(fd, p)
-			if isLent {
+			if isLent && !isSendfileRejected(err) {
 				return n, err
 			}
 		} else if s.options.Lend(p, func(int, int64, int) {}) {
@@ -69,6 +69,11 @@ func (s polledSocket) writeSome(vectors *iovecs, fd int, parts [][]byte) (int, e
 		}
 	}
 	return vectors.write(fd, parts)
+}
+
+// isSendfileRejected reports whether a seccomp filter or a file system has rejected sendfile.
+func isSendfileRejected(err error) bool {
+	return err == syscall.EPERM || err == syscall.EACCES || err == syscall.ENOSYS || err == syscall.EINVAL
 }
 
 func (s polledSocket) sendFile(fd int, p []byte) (n int, isLent bool, err error) {

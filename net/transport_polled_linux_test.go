@@ -41,6 +41,14 @@ func TestLargeLentPartsAreSentFromTheirFile(t *testing.T) {
 	if got, _ := os.ReadFile(sink.Name()); !bytes.Equal(got, want) {
 		t.Errorf("got %d bytes, of which %d are from the file", len(got), bytes.Count(got, []byte("f")))
 	}
+	appending, err := os.OpenFile(sink.Name(), os.O_WRONLY|os.O_APPEND, 0) // sendfile rejects such a file
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer appending.Close()
+	if n, err := s.writeSome(new(iovecs), int(appending.Fd()), [][]byte{fill("m")}); n != minSendfileBytes || err != nil {
+		t.Errorf("without sendfile: got %d bytes and error %v, want %d bytes", n, err, minSendfileBytes)
+	}
 	source = create(nil)
 	if _, err := s.writeSome(new(iovecs), int(sink.Fd()), [][]byte{fill("m")}); err != syscall.EFAULT {
 		t.Errorf("truncated file: got error %v, want EFAULT", err)
