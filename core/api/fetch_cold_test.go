@@ -32,6 +32,7 @@ func newColdHarness(t *testing.T, c coldTopic) *harness {
 	r.limits[env.LimitColdCache], r.limits[env.LimitColdRetained] = coldCacheBytes, coldCacheBytes/4
 	r.limits[env.LimitRead], r.limits[env.LimitSequentialRead] = coldFetchBytes/4, coldFetchBytes
 	r.limits[env.LimitPartitionsPerStep], r.limits[env.LimitColdReads] = 32, 8
+	r.limits[slices.IndexFunc(env.AllLimits(), func(l env.Limit) bool { return l.String() == "io-window" })] = coldCacheBytes / 8
 	r.open(t, []string{
 		"message.max.bytes", "200000", "journal.commit.max.bytes", "262144", "journal.segment.bytes", "1048576",
 		"journal.checkpoint.bytes", "1048576", "arena.max.bytes", "4194304", "arena.chunk.bytes", "524288",

@@ -11,12 +11,14 @@ import (
 	"barnabas/core/protocol/protocoltest"
 )
 
-// Each state change is logged in one line, and thousands of changes in a few lines.
+// Each state change is logged in one line, and thousands of changes in a few lines. The audit log, which
+// must name every change, is tested in package core.
 func TestOneLineAStateChange(t *testing.T) {
 	r := newHarness(t)
 	wantLog := func(when string, want ...string) {
 		t.Helper()
 		r.advance(10 * time.Second)
+		r.logs = slices.DeleteFunc(r.logs, func(line string) bool { return strings.HasPrefix(line, "audit: ") })
 		if !slices.Equal(r.logs, want) {
 			t.Errorf("log %s:\n%s", when, strings.Join(r.logs, "\n"))
 		}

@@ -300,6 +300,7 @@ var extensions = map[string]bool{
 	"BrokerHeartbeatResponse.MissedDeletions": true,
 	"BrokerHeartbeatRequest.Health":           true,
 	"BrokerHeartbeatResponse.Health":          true,
+	"BrokerHeartbeatRequest.Slowness":         true,
 	"FetchPartitionData.LastDeletedEpoch":     true,
 
 	"FetchPartition.NeedsCompleteLog": true,

@@ -16,6 +16,7 @@
 //
 //   - A sync cannot be split. Under durability=replicated it flushes a second of a log's appends, and
 //     a transaction's or a vote's sync may wait behind several of those.
+//   - A follower's appends are commits even while it catches up, and delay those of its other logs.
 //   - The kernel's own writeback and read-ahead are not scheduled, and neither are operations on names
 //     and sizes, which reach the device with a later sync.
 package iosched

@@ -140,3 +140,16 @@ func TestTheEstimateRecoversFromExtremes(t *testing.T) {
 		checkReaders(t, r.run(3), gp3.bandwidth, 4*ms)
 	}
 }
+
+func TestOnlyLargeCommitsShowTheBandwidth(t *testing.T) {
+	for _, size := range []int{smallCost, bulkCost} {
+		r := newLoadTest(gp3)
+		defer r.loop.Kill()
+		r.commit(size, 0)
+		r.run(2)
+		m := r.scheduler.device
+		if knowsBandwidth := m.bandwidth < 2*gp3.bandwidth; knowsBandwidth != (size == bulkCost) || (m.idleLatency > 0) == knowsBandwidth {
+			t.Errorf("commits of %d bytes: got %d bytes/s and an idle latency of %v", size, m.bandwidth, m.idleLatency)
+		}
+	}
+}
