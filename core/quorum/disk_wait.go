@@ -59,7 +59,9 @@ func (q *Quorum) trackDiskWait() {
 	case awaitsOwnDisk:
 		w.timeout.Observe(now, 2*waited) // an election waits for two such writes in turn
 	case awaitsFollowers:
-		w.timeout.Observe(now, waited)
+		// Silent followers may as well be partitioned, so this wait only keeps a grown timeout from
+		// shrinking. If their disks are slow, the votes of the next election show that.
+		w.timeout.Observe(now, min(waited, w.timeout.Duration()/2))
 	case awaitsLeaderDisk: // a leader that is slower than its followers is meant to time out
 	case awaitsNoDisk, awaitsElection: // a split vote is no sign of a slow disk; see observeVote
 	}
