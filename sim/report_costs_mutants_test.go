@@ -20,8 +20,8 @@ func TestCostsFindMutants(t *testing.T) {
 		mutant.Switch(m.ID)
 		found := ""
 		for _, name := range names {
-			r := RunPlan(plans[name], Options{Costs: true}) // the mutant may also violate an invariant
-			if changed := changedCosts(kept[name], costMetricsOf(&r)); len(changed) > 0 {
+			costs := meanCosts(*plans[name], func(*Result) {}) // the mutant may also violate an invariant
+			if changed := changedCosts(kept[name], costs); len(changed) > 0 {
 				found = name + ": " + strings.Join(changed, "; ")
 				break
 			}

@@ -60,16 +60,32 @@ func costPlans(t *testing.T) (names []string, plans map[string]*plan.Plan) {
 	return names, plans
 }
 
-// measureCosts runs a plan and returns its cost metrics.
+// meanCosts returns a plan's cost metrics as the means of three seeds, because the latency of a single
+// seed varies by more than costTolerance.
+func meanCosts(p plan.Plan, check func(*Result)) []float64 {
+	const seeds = 3
+	means := make([]float64, len(costMetrics()))
+	for range seeds {
+		r := RunPlan(&p, Options{Costs: true})
+		check(&r)
+		for i, cost := range costMetricsOf(&r) {
+			means[i] += cost / seeds
+		}
+		p.Seed++
+	}
+	return means
+}
+
+// measureCosts is meanCosts for a plan that must pass.
 func measureCosts(t *testing.T, name string, p *plan.Plan) []float64 {
-	r := RunPlan(p, Options{Costs: true})
-	for _, v := range r.Violations {
-		t.Errorf("%s: %s: %s", name, v.Invariant, v.Detail)
-	}
-	if r.Acked == 0 || r.Operations == 0 {
-		t.Fatalf("%s acknowledged no batches", name)
-	}
-	return costMetricsOf(&r)
+	return meanCosts(*p, func(r *Result) {
+		for _, v := range r.Violations {
+			t.Errorf("%s: %s: %s", name, v.Invariant, v.Detail)
+		}
+		if r.Acked == 0 || r.Operations == 0 {
+			t.Fatalf("%s acknowledged no batches", name)
+		}
+	})
 }
 
 // readBaselineCosts reads the costs of the previous release.
