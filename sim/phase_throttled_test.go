@@ -53,9 +53,9 @@ func TestNoFaultExcusesMaxLatency(t *testing.T) {
 client 1 fetch-version 13
 producer 0 topic orders acks -1 version 9 max-latency 150ms
 repeat 4 every 500ms send 1 1500ms 1x100`)
-		got := slices.ContainsFunc(s.result.Violations, func(v Violation) bool { return v.Invariant == "TookTooLong" })
+		got := slices.ContainsFunc(s.result.Violations, func(v Violation) bool { return v.Invariant == "ProduceLatencyExceeded" })
 		if got != want {
-			t.Errorf("disk latency %s: got violations %v, want TookTooLong: %v", latency, s.result.Violations, want)
+			t.Errorf("disk latency %s: got violations %v, want ProduceLatencyExceeded: %v", latency, s.result.Violations, want)
 		}
 	}
 }

@@ -18,7 +18,6 @@ type Hooks struct {
 	Violate           func(invariant, detail string) // reports a violation that the client detected
 	CountOperation    func()                         // called when a request ends, with any outcome
 	Acked             func()                         // called when a batch is acknowledged
-	LatencyExceeded   func(detail string)            // called when a batch misses its producer's MaxLatency
 	CountChange       func(kind string)              // called when an administrative change took effect
 	TopicCreated      func()
 	RecordsDeleted    func(p ledger.Partition, before int64) // called when a broker confirms a DeleteRecords

@@ -25,7 +25,7 @@ func (p *Producer) checkLatency(t *task.Task) {
 			return
 		}
 		if at, isAcked := p.ackedAt[send]; !isAcked || at > deadline {
-			p.client.Hooks().LatencyExceeded(fmt.Sprintf("produce to %s: the batch of %v was not acknowledged within %v",
+			p.client.Hooks().Violate("ProduceLatencyExceeded", fmt.Sprintf("produce to %s: the batch of %v was not acknowledged within %v",
 				p.plan.Partition, send.At, p.plan.MaxLatency))
 			return
 		}

@@ -17,7 +17,8 @@ var (
 	IOUnscheduled = declare(mutant.Entry{
 		Name:   "io-unscheduled",
 		Origin: "background I/O fills the device's queue, and commits wait behind it (rule A12)",
-		Claim:  "C11", Invariant: "CostsTooMuch", Package: "core/storage/internal/iosched", Profile: "scenarios",
+		Claim:  "C11", Invariant: "ProduceLatencyExceeded", Package: "core/storage/internal/iosched",
+		Test: "sim TestBacklogReadersFindMutants",
 	})
 	BacklogEvicted = declare(mutant.Entry{
 		Name:   "backlog-evicted",

@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -131,6 +132,9 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 	b.metrics.Traffic.Requests[0].Observe(1)
 	b.metrics.Refused = []core.ProduceErrorCount{{Error: protocol.ErrKafkaStorageError, Partitions: 5}}
 	b.metrics.Quarantined = map[string]int64{}
+	disk := &b.metrics.DiskIO
+	disk.ByClass, disk.BytesPerSecond = slices.Grow(disk.ByClass, 1)[:1], 1<<20 // the type of a row is internal to core
+	disk.ByClass[0].Bytes, disk.ByClass[0].Waited = 7, 2*time.Second
 	b.metrics.LastErrors = map[string]env.Timestamp{"replica.data_loss": 1500}
 	b.metrics.RequestErrors = map[core.RequestError]int64{{APIKey: protocol.KeyFetch, Error: protocol.ErrOffsetOutOfRange}: 2}
 	b.metrics.ByGroupTopic = []core.GroupTopicMetrics{{Group: "a\xff", Topic: "orders", Expired: 1}, {Group: `"a\xff"`, Topic: "orders"}}
@@ -177,6 +181,7 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 		"\nbarnabas_throttled_answers_total{quota=\"consumer_byte_rate\"} 2\n", "\nbarnabas_throttle_seconds_total{quota=\"consumer_byte_rate\"} 3\n",
 		"\nbarnabas_partition_end_offset{partition=\"1\",topic=\"orders\"} 9\n",
 		`barnabas_group_lag_records{group="\"a\\xfe\"",partition="0",topic="orders"} 4`,
+		"\nbarnabas_disk_io_bytes_total{class=\"commit\"} 7\n", "\nbarnabas_disk_io_wait_seconds_total{class=\"commit\"} 2\n",
 		"\nbarnabas_event_loop_busy_seconds_total 1.5\n",
 		`barnabas_remote_requests_total{operation="list"} 3`, `barnabas_remote_cache_reads_total{result="miss"} 9`,
 		`barnabas_partition_local_bytes{partition="0",topic="unlisted"} 20`,
