@@ -17,8 +17,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not ready; GET /readyz gives the reason"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#a-broker-is-down-or-not-ready"
-      - alert: BarnabasNoController
-        expr: max by (job) (barnabas_blocked{state="no-quorum"}) > 0
+      - alert: BarnabasNoController # a follower remembers its dead leader, and reports only that it has no session
+        expr: >-
+          max by (job) (barnabas_blocked{state="no-quorum"}) > 0
+          or (max by (job) (barnabas_blocked{state="no-session"}) > 0 unless max by (job) (barnabas_controller_active) > 0)
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -107,7 +109,12 @@ groups:
             last_over_time(barnabas_group_topic_lag_records[3m]) + last_over_time(barnabas_group_topic_expired_records[3m])
             or last_over_time(barnabas_group_topic_lag_records[3m]))
       - alert: BarnabasGroupFallsBehind # for 15 minutes, the lag was always higher than 15 minutes earlier
-        expr: barnabas:group_unread_records > barnabas:group_unread_records offset 15m
+        # A healthy group's lag also grows with the traffic, and as its commits drift against the scrapes.
+        # So the lag must exceed what the topic gets in five minutes.
+        expr: >-
+          barnabas:group_unread_records > barnabas:group_unread_records offset 15m
+          unless barnabas:group_unread_records <= on (job, topic) group_left ()
+          300 * sum by (job, topic) (rate(barnabas_topic_produced_records_total[15m]))
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -77,15 +77,18 @@ def broker_down(c: Cluster) -> None:
 @fires("NoController NotReady")
 def quorum_lost(c: Cluster) -> None:
     c.open(3)
-    c.stop(2, 3)
-    until(lambda: c.total("blocked", "no-quorum"))
-    c.expect("Down NoController", after=3)
-    c.stop(1)
-    c.start(1, probe="livez")
-    c.expect("Down NotReady", after=3)
-    c.start(2, 3)
-    c.await_healthy()
-    c.record()
+    for was_controller in 0, 1:
+        survivor = until(lambda: [n for n in c.nodes if c.total("controller_active", f'"{n}"') == was_controller])[0]
+        others = [n for n in c.nodes if n != survivor]
+        c.stop(*others)
+        until(lambda: c.total("blocked", "no-quorum") or c.total("blocked", "no-session"))
+        c.expect("Down NoController", after=3)
+        c.stop(survivor)
+        c.start(survivor, probe="livez")
+        c.expect("Down NotReady", after=3)
+        c.start(*others)
+        c.await_healthy()
+        c.record()
 
 
 @fires("RecordsLost RecordsSetAside ErrorLogged")

@@ -12,7 +12,7 @@ var withoutAlert = map[string][]*registeredFamily{
 	"measures load": {
 		metricConnectionsAccepted, metricReceivedBytes, metricSentBytes, metricJournalWritten, metricCheckpointWritten,
 		metricDiskIOBytes, metricDiskIOOperations, metricDiskIOWait, metricDiskBandwidth,
-		metricSegmentReads, metricProducedRecords, metricProducedBytes, metricProducedBatches, metricFetchedBytes,
+		metricSegmentReads, metricProducedBytes, metricProducedBatches, metricFetchedBytes,
 		metricReplicatedBytes, metricRemoteRequests, metricUploadedBytes, metricDownloadedBytes, metricRemoteCache,
 		metricShareOpen, metricShareAcquired,
 	},
@@ -27,7 +27,6 @@ var withoutAlert = map[string][]*registeredFamily{
 	"alerts use sums or the worst series": {metricSeriesOmitted},
 
 	"covered by BarnabasDown and BarnabasNotReady": {metricFencedBrokers},
-	"covered by BarnabasNoController":              {metricActiveController},
 	"covered by BarnabasBlocked":                   {metricMetadataEndOffset},
 	"covered by BarnabasUnderReplicated":           {metricAtMinISR},
 	"covered by BarnabasRecordsLost":               {metricDataLoss},
