@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/protocol"
+	"barnabas/core/task"
 	"barnabas/core/wire"
 )
 
@@ -22,12 +23,18 @@ const (
 //   - Fenced brokers are omitted unless a version 2 request includes them.
 //   - A request for controller endpoints fails with MISMATCHED_ENDPOINT_TYPE on a broker listener
 //     (KIP-919).
-func (h *Handlers) describeCluster(r *wire.Request, m *protocol.DescribeClusterRequest) {
+//   - A tagged field that Kafka does not have serves barnabas backup (backup.go).
+func (h *Handlers) describeCluster(t *task.Task, r *wire.Request, m *protocol.DescribeClusterRequest) {
 	response := protocol.NewDescribeClusterResponse()
 	response.EndpointType = m.EndpointType
 	switch m.EndpointType {
 	case endpointBrokers:
 		h.fillClusterResponse(r, m, response)
+		if m.Backup != nil {
+			state, err := h.serveBackup(t, r, m.Backup)
+			response.Backup = state
+			response.ErrorCode, response.ErrorMessage = errorCode(err)
+		}
 	case endpointControllers:
 		response.EndpointType = endpointBrokers
 		response.ErrorCode, response.ErrorMessage = errorCode(fmt.Errorf("%w: controller endpoints were requested "+

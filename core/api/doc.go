@@ -26,6 +26,12 @@
 // clients can claim. Follower fetches with ClusterAction are exempt from the response limit, so
 // that slow consumers cannot shrink the ISR.
 //
+// # Backups
+//
+// Rule T20. A backup can hold the commits of transactions, under a lease that cannot be extended. A
+// broker counts the commits that it lets through, so that a cut is verified instead of relying on
+// the lease. Why: the command can be killed or paused at any time. docs/DESIGN.md has the argument.
+//
 // # Forwarding
 //
 // core/controller_client.go sends requests to the controller, in an Envelope if they come from a

@@ -17,7 +17,16 @@ import (
 //   - The response is sent once the decision is committed. The markers may still be in flight.
 //   - Before version 5, a request that may belong to an earlier transaction gets
 //     COORDINATOR_LOAD_IN_PROGRESS, unlike in Kafka (rule S35).
+//   - A commit waits while a backup holds commits (rule T20).
 func (h *Handlers) endTxn(r *wire.Request, m *protocol.EndTxnRequest) {
+	if hold := &h.transactions.hold; m.Committed && hold.lease.IsSet() {
+		hold.waiting.Push(func() { h.decideEndTxn(r, m) })
+		return
+	}
+	h.decideEndTxn(r, m)
+}
+
+func (h *Handlers) decideEndTxn(r *wire.Request, m *protocol.EndTxnRequest) {
 	version := r.Header.RequestApiVersion
 	bumpsEpoch := version >= 5
 	h.withProducerID(func(unused int64, reply func(int64, int16, error)) {
@@ -29,6 +38,9 @@ func (h *Handlers) endTxn(r *wire.Request, m *protocol.EndTxnRequest) {
 					"transaction, so the request may be a late one; a retry is accepted", m.TransactionalId))
 				reply(-1, -1, protocol.ErrCoordinatorLoadInProgress) // clients retry it on the same connection
 				return
+			}
+			if m.Committed {
+				h.transactions.commits++
 			}
 			t.EndTxn(m, bumpsEpoch, unused, reply)
 			h.env.Probe.Sometimes(env.ProbeTransactionEnding)

@@ -151,6 +151,7 @@ func (h *Handlers) Stop() {
 	h.shareCoordinator.Stop()
 	h.groups.Stop()
 	h.transactions.Stop()
+	h.transactions.hold.end()
 	h.transactions.hanging.stopped = true
 }
 

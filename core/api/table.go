@@ -325,7 +325,7 @@ func (h *Handlers) table() []Spec {
 			Notes: "an error lists all features that cannot be updated",
 		},
 		{
-			Key: protocol.KeyDescribeCluster, DecidedBy: ByBroker, serve: serves(h.describeCluster),
+			Key: protocol.KeyDescribeCluster, DecidedBy: ByBroker, serve: servesSliced(h.describeCluster),
 			reject: rejectsWithMessage(func(a *protocol.DescribeClusterResponse) (*protocol.Error, *protocol.NullString) {
 				return &a.ErrorCode, &a.ErrorMessage
 			}),

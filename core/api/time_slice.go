@@ -88,6 +88,10 @@ func (h *Handlers) needsSlicing(r *wire.Request) bool {
 			return true // the blocked states cover the partitions of the whole cluster
 		}
 		rows += h.replicas.Len()
+	case *protocol.DescribeClusterRequest:
+		if m.Backup != nil {
+			return m.Backup.ExportsMetadata || len(m.Backup.Logs) > h.slicer.budget
+		}
 	case *protocol.ListConfigResourcesRequest:
 		rows += h.image().Topics.Len()
 	case *protocol.DescribeConfigsRequest:

@@ -37,6 +37,9 @@ type txnCoordinator struct {
 	loggedUnsupported bool // the reason why transactions are unavailable has been logged
 
 	localVerifyTimeout adaptive.Timeout // for this broker's own coordinator
+
+	hold    commitHold
+	commits int64 // the commit requests that have reached a state machine (rule T20)
 }
 
 func newTxnCoordinator(h *Handlers) *txnCoordinator {

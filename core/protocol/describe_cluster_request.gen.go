@@ -5,8 +5,9 @@ package protocol
 // DescribeClusterRequest is the message of API key 60, versions 0 to 2.
 type DescribeClusterRequest struct {
 	IncludeClusterAuthorizedOperations bool
-	EndpointType                       int8 // 1+
-	IncludeFencedBrokers               bool // 2+
+	EndpointType                       int8         // 1+
+	IncludeFencedBrokers               bool         // 2+
+	Backup                             *BackupQuery // 2+, nullable, tag 63
 }
 
 // NewDescribeClusterRequest returns a value with Kafka's defaults.
@@ -53,5 +54,68 @@ func (m *DescribeClusterRequest) code(c *coder, version int16) {
 	} else if m.IncludeFencedBrokers {
 		c.absent("DescribeClusterRequest.IncludeFencedBrokers", version)
 	}
-	c.noTags("DescribeClusterRequest")
+	if c.flexible {
+		sent := uint64(0)
+		if version >= 2 && m.Backup != nil {
+			sent |= 1 << 63
+		}
+		for t := c.tags(sent, "DescribeClusterRequest"); t.next(c); {
+			switch {
+			case t.tag == 63 && version >= 2:
+				if c.presentTagged(m.Backup != nil, 40, "DescribeClusterRequest.Backup") {
+					if m.Backup == nil {
+						m.Backup = new(BackupQuery)
+					}
+					m.Backup.code(c, version)
+				}
+			default:
+				t.skip(c)
+			}
+		}
+	}
+}
+
+// BackupQuery is nested in [DescribeClusterRequest].
+type BackupQuery struct {
+	ExportsMetadata bool
+	HoldMs          int32
+	EndsHold        bool
+	Logs            []BackupLogQuery
+}
+
+// NewBackupQuery returns a value with Kafka's defaults, which are all zero.
+func NewBackupQuery() (m BackupQuery) { return m }
+
+func (m *BackupQuery) code(c *coder, version int16) {
+	c.bool(&m.ExportsMetadata, "BackupQuery.ExportsMetadata")
+	c.int32(&m.HoldMs, "BackupQuery.HoldMs")
+	c.bool(&m.EndsHold, "BackupQuery.EndsHold")
+	if n := c.array(len(m.Logs), 33, 32, "BackupQuery.Logs"); n > 0 {
+		m.Logs = make([]BackupLogQuery, n)
+	}
+	for i := range m.Logs {
+		if m.Logs[i].code(c, version); c.failed() {
+			return
+		}
+	}
+	c.noTags("BackupQuery")
+}
+
+// BackupLogQuery is nested in [DescribeClusterRequest].
+type BackupLogQuery struct {
+	TopicId     UUID
+	Partition   int32
+	LeaderEpoch int32
+	EpochBefore int64
+}
+
+// NewBackupLogQuery returns a value with Kafka's defaults, which are all zero.
+func NewBackupLogQuery() (m BackupLogQuery) { return m }
+
+func (m *BackupLogQuery) code(c *coder, _ int16) {
+	c.uuid(&m.TopicId, "BackupLogQuery.TopicId")
+	c.int32(&m.Partition, "BackupLogQuery.Partition")
+	c.int32(&m.LeaderEpoch, "BackupLogQuery.LeaderEpoch")
+	c.int64(&m.EpochBefore, "BackupLogQuery.EpochBefore")
+	c.noTags("BackupLogQuery")
 }

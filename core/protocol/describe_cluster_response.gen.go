@@ -12,6 +12,7 @@ type DescribeClusterResponse struct {
 	ControllerId                int32
 	Brokers                     []DescribeClusterBroker
 	ClusterAuthorizedOperations int32
+	Backup                      *BackupState // 2+, nullable, tag 63
 }
 
 // NewDescribeClusterResponse returns a value with Kafka's defaults.
@@ -71,7 +72,25 @@ func (m *DescribeClusterResponse) code(c *coder, version int16) {
 		}
 	}
 	c.int32(&m.ClusterAuthorizedOperations, "DescribeClusterResponse.ClusterAuthorizedOperations")
-	c.noTags("DescribeClusterResponse")
+	if c.flexible {
+		sent := uint64(0)
+		if version >= 2 && m.Backup != nil {
+			sent |= 1 << 63
+		}
+		for t := c.tags(sent, "DescribeClusterResponse"); t.next(c); {
+			switch {
+			case t.tag == 63 && version >= 2:
+				if c.presentTagged(m.Backup != nil, 72, "DescribeClusterResponse.Backup") {
+					if m.Backup == nil {
+						m.Backup = new(BackupState)
+					}
+					m.Backup.code(c, version)
+				}
+			default:
+				t.skip(c)
+			}
+		}
+	}
 }
 
 // DescribeClusterBroker is nested in [DescribeClusterResponse].
@@ -105,4 +124,65 @@ func leastDescribeClusterBroker(version int16) int {
 		return 12
 	}
 	return 11
+}
+
+// BackupState is nested in [DescribeClusterResponse].
+type BackupState struct {
+	MetadataEnd  int64
+	Metadata     []byte
+	Commits      int64
+	IsCommitting bool
+	Logs         []BackupLogState
+}
+
+// NewBackupState returns a value with Kafka's defaults, which are all zero.
+func NewBackupState() (m BackupState) { return m }
+
+func (m *BackupState) code(c *coder, version int16) {
+	c.int64(&m.MetadataEnd, "BackupState.MetadataEnd")
+	c.bytes(&m.Metadata, false, "BackupState.Metadata")
+	c.int64(&m.Commits, "BackupState.Commits")
+	c.bool(&m.IsCommitting, "BackupState.IsCommitting")
+	if n := c.array(len(m.Logs), 75, 80, "BackupState.Logs"); n > 0 {
+		m.Logs = make([]BackupLogState, n)
+	}
+	for i := range m.Logs {
+		if m.Logs[i].code(c, version); c.failed() {
+			return
+		}
+	}
+	c.noTags("BackupState")
+}
+
+// BackupLogState is nested in [DescribeClusterResponse].
+type BackupLogState struct {
+	ErrorCode        Error
+	Start            int64
+	LastStableOffset int64
+	HighWatermark    int64
+	LastEpoch        int32
+	EpochBefore      int32
+	LocalBytes       int64
+	CompactedEnd     int64
+	CleanEnd         int64
+	PurgedEnd        int64
+	Purges           int64
+}
+
+// NewBackupLogState returns a value with Kafka's defaults, which are all zero.
+func NewBackupLogState() (m BackupLogState) { return m }
+
+func (m *BackupLogState) code(c *coder, _ int16) {
+	c.error(&m.ErrorCode, "BackupLogState.ErrorCode")
+	c.int64(&m.Start, "BackupLogState.Start")
+	c.int64(&m.LastStableOffset, "BackupLogState.LastStableOffset")
+	c.int64(&m.HighWatermark, "BackupLogState.HighWatermark")
+	c.int32(&m.LastEpoch, "BackupLogState.LastEpoch")
+	c.int32(&m.EpochBefore, "BackupLogState.EpochBefore")
+	c.int64(&m.LocalBytes, "BackupLogState.LocalBytes")
+	c.int64(&m.CompactedEnd, "BackupLogState.CompactedEnd")
+	c.int64(&m.CleanEnd, "BackupLogState.CleanEnd")
+	c.int64(&m.PurgedEnd, "BackupLogState.PurgedEnd")
+	c.int64(&m.Purges, "BackupLogState.Purges")
+	c.noTags("BackupLogState")
 }

@@ -286,6 +286,9 @@ var extensions = map[string]bool{
 	"FetchRequest.FullStateKinds":         true,
 	"FetchResponse.CoordinatorSizes":      true,
 
+	"DescribeClusterRequest.Backup":  true,
+	"DescribeClusterResponse.Backup": true,
+
 	"BrokerHeartbeatRequest.LogRanks": true,
 	"EnvelopeRequest.ClusterId":       true,
 

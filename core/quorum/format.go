@@ -13,6 +13,14 @@ import (
 // the records, and makes its node the only voter. The snapshot has epoch 0, which precedes every
 // election. All of it is durable once the directory is closed. Errors: disk errors.
 func Format(t *task.Task, e env.Env, d *storage.Directory, end record.Offset, records []protocol.Record) error {
+	return FormatWithVoters(t, e, d, end, records, []int32{d.Identity.NodeID})
+}
+
+// FormatWithVoters is Format for one node of a cluster. All its nodes must get the same end, records
+// and sorted voters.
+func FormatWithVoters(
+	t *task.Task, e env.Env, d *storage.Directory, end record.Offset, records []protocol.Record, voters []int32,
+) error {
 	q := &Quorum{env: e, directory: d, log: d.Create(protocol.MetadataTopicID(), 0, LogName)}
 	name := storage.MetadataSnapshot{End: end}
 	p, err := q.encodeSnapshot(t, name, records)
@@ -25,7 +33,7 @@ func Format(t *task.Task, e env.Env, d *storage.Directory, end record.Offset, re
 	if err := q.log.AwaitDirCheckpointed(t); err != nil {
 		return err
 	}
-	q.storedVoters = storedVoters{known: true, voters: []int32{d.Identity.NodeID}}
+	q.storedVoters = storedVoters{known: true, voters: voters}
 	d.Vote(q.encodeElectionState(raft.Initial()), nil)
 	q.log.Reset(end)
 	return nil

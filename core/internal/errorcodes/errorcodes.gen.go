@@ -442,6 +442,13 @@ func Visit(response protocol.Message, visit func(protocol.Error)) {
 		if m.ErrorCode != 0 {
 			visit(m.ErrorCode)
 		}
+		if m.Backup != nil {
+			for i := range m.Backup.Logs {
+				if m.Backup.Logs[i].ErrorCode != 0 {
+					visit(m.Backup.Logs[i].ErrorCode)
+				}
+			}
+		}
 	case *protocol.DescribeProducersResponse:
 		for i := range m.Topics {
 			for j := range m.Topics[i].Partitions {
