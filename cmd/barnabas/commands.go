@@ -2,6 +2,7 @@ package main
 
 import (
 	"barnabas/cmd/barnabas/internal/access"
+	"barnabas/cmd/barnabas/internal/backup"
 	"barnabas/cmd/barnabas/internal/bench"
 	"barnabas/cmd/barnabas/internal/chaos"
 	"barnabas/cmd/barnabas/internal/cli"
@@ -54,6 +55,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			doctor.DumpLogCommand(),
 			doctor.Command(),
 			quarantine.Command(),
+			backup.Command(),
 			restore.Command(),
 			migrate.Command(),
 			doctor.RecoverQuorumCommand(),

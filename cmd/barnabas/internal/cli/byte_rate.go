@@ -40,3 +40,16 @@ func FormatByteRate(value float64) string {
 	}
 	return fmt.Sprintf("%g B/s", value)
 }
+
+// FormatBytes formats a size with a binary unit.
+func FormatBytes(n int64) string {
+	for _, unit := range []struct {
+		name  string
+		bytes int64
+	}{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}} {
+		if n >= unit.bytes {
+			return fmt.Sprintf("%.1f %s", float64(n)/float64(unit.bytes), unit.name)
+		}
+	}
+	return Pluralize(int(n), "byte")
+}

@@ -20,6 +20,8 @@ type Command struct {
 	Usage       string // synopsis after the command's name
 	Long        string // help text after the flags
 	Subcommands []*Command
+	// Default names the subcommand that runs if the first argument is a flag.
+	Default string
 
 	// Prepare declares the flags and returns the function that runs the command.
 	Prepare PrepareFunc
@@ -57,6 +59,9 @@ func (p *Program) dispatch(args []string) int {
 		}
 		if isHelpFlag(args[0]) {
 			return p.Print(helpText(c, path, nil))
+		}
+		if c.Default != "" && strings.HasPrefix(args[0], "-") {
+			args = append([]string{c.Default}, args...)
 		}
 		next := c.Find(args[0])
 		if next == nil {

@@ -97,7 +97,7 @@ func (b byteBalancer) place(p *sizedPartition) error {
 		})
 		if best < 0 {
 			return fmt.Errorf("%s[%d] cannot have %s: no further broker in a suitable rack has room for %s",
-				p.topic, p.index, cli.Pluralize(p.replicationFactor, "replica"), formatBytes(p.bytes))
+				p.topic, p.index, cli.Pluralize(p.replicationFactor, "replica"), cli.FormatBytes(p.bytes))
 		}
 		p.after = append(p.after, ids[best])
 		b.brokers[ids[best]].account(p, 1)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/controller"
 )
@@ -56,7 +57,7 @@ func (f *reassignFlags) planByBytes(
 		return nil, err
 	}
 	for _, c := range candidates {
-		logf("broker %d will have %s", c.Broker, formatBytes(b.brokers[c.Broker].bytes))
+		logf("broker %d will have %s", c.Broker, cli.FormatBytes(b.brokers[c.Broker].bytes))
 	}
 	plan := &reassignmentPlan{}
 	for _, p := range partitions {

@@ -231,19 +231,6 @@ func (m *reassignmentPlan) format(asJSON bool) string {
 		copies, bytes = copies+len(x.CopiedTo), bytes+max(x.Bytes, 0)
 	}
 	_ = table.Flush()
-	fmt.Fprintf(&b, "\n%s, %s to copy, %s\n", cli.Pluralize(len(m.partitions), "partition"), cli.Pluralize(copies, "replica"), formatBytes(bytes))
+	fmt.Fprintf(&b, "\n%s, %s to copy, %s\n", cli.Pluralize(len(m.partitions), "partition"), cli.Pluralize(copies, "replica"), cli.FormatBytes(bytes))
 	return b.String()
-}
-
-// formatBytes formats a size with a binary unit.
-func formatBytes(n int64) string {
-	for _, unit := range []struct {
-		name  string
-		bytes int64
-	}{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}} {
-		if n >= unit.bytes {
-			return fmt.Sprintf("%.1f %s", float64(n)/float64(unit.bytes), unit.name)
-		}
-	}
-	return cli.Pluralize(int(n), "byte")
 }

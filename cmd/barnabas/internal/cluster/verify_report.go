@@ -41,7 +41,7 @@ func reassignCommand(r agreement.Result, to []int32) string {
 func (v *verifier) logProgress() {
 	if time.Since(v.lastProgress) >= progressInterval {
 		v.lastProgress = time.Now()
-		v.p.Logf("%d of %s done, %s read", v.done, cli.Pluralize(v.total, "partition"), formatBytes(v.bytes))
+		v.p.Logf("%d of %s done, %s read", v.done, cli.Pluralize(v.total, "partition"), cli.FormatBytes(v.bytes))
 	}
 }
 
@@ -51,7 +51,7 @@ func (v *verifier) summarize() int {
 	agree, differ := v.verdicts[agreement.Agree], v.verdicts[agreement.Differ]
 	inconclusive := v.verdicts[agreement.Inconclusive] + v.total - v.done
 	v.p.Logf("partitions: %d agree, %d differ, %d inconclusive, %d unreplicated; offsets: %d compared, %d skipped; %s read",
-		agree, differ, inconclusive, v.verdicts[agreement.Unreplicated], v.compared, v.skipped, formatBytes(v.bytes))
+		agree, differ, inconclusive, v.verdicts[agreement.Unreplicated], v.compared, v.skipped, cli.FormatBytes(v.bytes))
 	switch {
 	case differ > 0:
 		v.p.Logf(remedyWarning)

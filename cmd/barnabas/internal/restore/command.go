@@ -1,5 +1,5 @@
-// Package restore implements "barnabas restore", which rebuilds a data directory from the object
-// store of a lost cluster. The logic that needs no operating system is in core/restore.
+// Package restore implements "barnabas restore", which rebuilds a data directory from a backup
+// (point.go), or from the object store of a lost cluster. The logic of the latter is in core/restore.
 package restore
 
 import (
@@ -20,7 +20,7 @@ import (
 	"barnabas/net/objectstore"
 )
 
-const help = `Rebuilds the data directory of one broker from the object store of a lost cluster. The tiered topics
+const help = pointHelp + `Without --point, rebuilds one broker's directory from a lost cluster's object store. The tiered topics
 keep their IDs, configs and offsets, and get one replica. No records are copied: the broker reads
 them from the store. The directory must be new or empty, and restore never writes to the store.
 
@@ -55,8 +55,8 @@ const slowVerificationBytes = 100 << 20
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:    "restore",
-		Short:   "rebuild a data directory from the tiered storage of a lost cluster",
-		Usage:   "--from URL [flags]",
+		Short:   "rebuild a data directory from a backup, or from the tiered storage of a lost cluster",
+		Usage:   "--from LOCATION [--point ID] [flags]",
 		Long:    help,
 		Prepare: prepare,
 	}
@@ -69,11 +69,12 @@ type options struct {
 	from, clusterID, output      string
 	dryRun, partial, noRetention bool
 	oneHistory, noVerify         bool
+	point                        pointOptions
 }
 
 func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var o options
-	flags.StringVar(&o.from, "from", "", "the lost cluster's remote.log.storage.url: `URL` s3://BUCKET/PREFIX or file:///DIRECTORY")
+	flags.StringVar(&o.from, "from", "", "the backup's `location`, or the lost cluster's remote.log.storage.url")
 	flags.StringVar(&o.dataDir, "data", "", "data directory `path` (default: ./"+config.DefaultDataDir+")")
 	flags.StringVar(&o.configFile, "config", "", "broker properties `file`")
 	flags.StringArrayVar(&o.set, "set", nil, "set a broker config: `key=value` (repeatable)")
@@ -84,7 +85,11 @@ func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.BoolVar(&o.oneHistory, "one-history", false, "of conflicting objects, keep the highest leader epoch and the last topic of a name")
 	flags.BoolVar(&o.noVerify, "no-verify", false, "do not download the objects, and so miss corrupt ones")
 	flags.StringVar(&o.output, "output", "table", "output `format`: table or json")
+	o.point.register(flags)
 	return func() int {
+		if o.usesPoint(flags) {
+			return o.runPoint(p, flags)
+		}
 		settings, code := o.loadConfig(p)
 		if settings == nil {
 			return code
@@ -224,7 +229,8 @@ func (o *options) chooseCluster(clusters []string, store fmt.Stringer) (string, 
 	}
 	switch {
 	case len(clusters) == 0:
-		return "", fmt.Errorf("%s holds no tiered topics; --from must be the lost cluster's remote.log.storage.url, including its prefix", store)
+		return "", fmt.Errorf("%s holds no tiered topics; --from must be the lost cluster's remote.log.storage.url, including its prefix; "+
+			"for a backup, add --point", store)
 	case o.clusterID != "":
 		return "", fmt.Errorf("%s has no cluster %q, only %s", store, o.clusterID, cli.SafeNames(clusters))
 	}

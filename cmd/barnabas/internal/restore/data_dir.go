@@ -8,7 +8,8 @@ import (
 
 	"barnabas/core"
 	"barnabas/core/config"
-	"barnabas/core/restore"
+	"barnabas/core/env"
+	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/disk"
 	"barnabas/net/host"
@@ -32,9 +33,14 @@ func checkEmpty(dir string) error {
 	return nil
 }
 
+// directoryWriter is a restore.Plan or a pointPlan.
+type directoryWriter interface {
+	Write(*task.Task, env.Env, storage.Options, *config.Settings) error
+}
+
 // writeDataDir writes the plan to the data directory. A marker file is durable before the first
 // write and removed after the last, so that no broker starts on a part of the result.
-func writeDataDir(plan *restore.Plan, settings *config.Settings) error {
+func writeDataDir(plan directoryWriter, settings *config.Settings) error {
 	dir, err := filepath.Abs(settings.DataDir())
 	if err != nil {
 		return err

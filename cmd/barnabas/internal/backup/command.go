@@ -1,0 +1,92 @@
+// Package backup implements "barnabas backup", which copies a running cluster to an archive.
+//
+// A job (job.go) takes a cut of all partitions (cut.go), decides what is still valid of the earlier
+// copies (partition.go), and fetches the rest (pass.go). docs/DESIGN.md argues why the result is
+// consistent, and package archive has the format.
+package backup
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"barnabas/cmd/barnabas/internal/backup/archive"
+	"barnabas/cmd/barnabas/internal/cli"
+)
+
+// Command returns the "backup" command.
+func Command() *cli.Command {
+	return &cli.Command{
+		Name: "backup", Short: "copy a running cluster to a directory or S3, and manage the restore points", Default: "create",
+		Subcommands: []*cli.Command{
+			{
+				Name: "create", Short: "add a restore point; the word create is optional",
+				Usage: "--to LOCATION [flags]", Long: createHelp, Prepare: prepareCreate,
+			},
+			{Name: "list", Short: "list the restore points", Usage: "--from LOCATION [flags]", Long: listHelp, Prepare: prepareList},
+			{
+				Name: "verify", Short: "read restore points, and check their checksums",
+				Usage: "--from LOCATION [flags]", Long: verifyHelp, Prepare: prepareVerify,
+			},
+			{
+				Name: "prune", Short: "delete old restore points",
+				Usage: "--from LOCATION [flags]", Long: pruneHelp, Prepare: preparePrune,
+			},
+		},
+	}
+}
+
+// withArchive declares the flags of a command that needs only an archive. What run writes is printed
+// even if it fails.
+func withArchive(
+	p *cli.Program, path string, flags *pflag.FlagSet, run func(a *archive.Archive, out *strings.Builder, asJSON bool) error,
+) func() int {
+	var location archive.Location
+	flags.StringVar(&location.Path, "from", "", "the backup's `location`: a directory or s3://BUCKET/PREFIX")
+	location.RegisterS3(flags)
+	output := flags.String("output", "table", "output `format`: table or json")
+	return func() int {
+		if err := cli.OneOf("output", *output, "table", "json"); err != nil {
+			return p.FailUsage(path, err)
+		}
+		if location.Path == "" {
+			return p.FailUsage(path, cli.Usagef("specify the backup with --from DIRECTORY or --from s3://BUCKET/PREFIX"))
+		}
+		a, err := location.Open(p.Getenv)
+		if err != nil {
+			return p.FailUsage(path, err)
+		}
+		defer a.Store.Close()
+		var out strings.Builder
+		err = run(a, &out, *output == "json")
+		code := p.Print(out.String())
+		if errors.As(err, new(cli.UsageError)) {
+			return p.FailUsage(path, err)
+		}
+		if err != nil {
+			return p.Fail(path, err)
+		}
+		return code
+	}
+}
+
+type pointView struct {
+	Point      string    `json:"point"`
+	Time       time.Time `json:"time"`
+	ClusterID  string    `json:"cluster_id"`
+	Topics     []string  `json:"topics"`
+	Partitions int       `json:"partitions"`
+	Bytes      int64     `json:"bytes"`
+}
+
+func newPointView(p *archive.Point) pointView {
+	v := pointView{
+		Point: p.ID, Time: p.Time, ClusterID: p.ClusterID, Topics: cli.NonNil(p.Image.Topics.Keys()), Partitions: len(p.Logs),
+	}
+	for i := range p.Logs {
+		v.Bytes += p.Logs[i].Bytes()
+	}
+	return v
+}

@@ -1,0 +1,96 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"barnabas/cmd/barnabas/internal/backup/archive"
+)
+
+const (
+	// minAttempts applies even if the passes take longer than the timeout.
+	minAttempts = 3
+	// The backoff between passes also limits the share of time in which commits are held.
+	minBackoff = 250 * time.Millisecond
+	maxBackoff = 4 * time.Second
+)
+
+// job creates one restore point. The cluster keeps nothing for it: if a failover, a deletion or
+// compaction overtakes the copy, the job takes a new cut and copies only the difference.
+type job struct {
+	cluster      *cluster
+	progress     *archive.Progress
+	limiter      limiter
+	chunkBytes   int
+	maxHold      time.Duration
+	timeout      time.Duration
+	schemasTopic string
+	isFull       bool
+
+	writer *archive.Writer
+	logs   []archive.Log
+	held   time.Duration // by the cut of the restore point
+}
+
+// schemaTopics returns the registry's topic, and the one in which it keeps its highest schema ID.
+func (j *job) schemaTopics() []string {
+	return []string{j.schemasTopic, j.schemasTopic + "_highest_id"}
+}
+
+func (j *job) run(ctx context.Context, a *archive.Archive) (*archive.Point, error) {
+	_, err := j.cluster.discover()
+	if j.cluster.id == "" || errors.As(err, new(permanentError)) {
+		return nil, err
+	}
+	j.writer, j.logs, err = a.Begin(j.cluster.id, func(err error) { j.progress.Logf("warning: %v", err) })
+	if err != nil {
+		return nil, err
+	}
+	if j.isFull {
+		j.logs = nil
+	}
+	c, err := j.copyUntilComplete(ctx)
+	if err != nil {
+		return nil, err
+	}
+	j.held = c.held
+	return j.writer.Commit(&archive.Manifest{
+		ClusterID: j.cluster.id, Time: c.time.UTC(), SchemaTopics: c.schemaTopics,
+		MetadataEnd: int64(c.image.End), Metadata: c.metadata, Logs: j.logs,
+	})
+}
+
+// copyUntilComplete repeats passes for as long as they get closer to the end of the logs.
+func (j *job) copyUntilComplete(ctx context.Context) (*cut, error) {
+	smallestBacklog, lastAdvance, attempts := int64(math.MaxInt64), time.Now(), 0
+	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
+		c, err := j.takeCut()
+		if err == nil {
+			backlog, isFirstPass := int64(0), smallestBacklog == math.MaxInt64
+			for _, p := range c.partitions {
+				p.reconcile(isFirstPass)
+				backlog += p.atCut.HighWatermark - p.log.End
+			}
+			j.progress.Expect(backlog)
+			err = j.copyCut(ctx, c)
+			if backlog < smallestBacklog {
+				smallestBacklog, lastAdvance, attempts = backlog, time.Now(), 0
+			}
+		}
+		attempts++
+		switch {
+		case err == nil || errors.As(err, new(permanentError)):
+			return c, err
+		case attempts >= minAttempts && time.Since(lastAdvance) > j.timeout:
+			return nil, fmt.Errorf("no restore point was created within --timeout: %w", err)
+		case ctx.Err() == nil:
+			j.progress.Logf("continuing with a new cut: %v", err)
+		}
+		if sleep(ctx, backoff) != nil {
+			return nil, errors.New("interrupted; the next backup continues from here")
+		}
+	}
+}
