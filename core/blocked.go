@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/internal/clientstate"
 	"barnabas/core/internal/health"
+	"barnabas/core/internal/history"
 	"barnabas/core/internal/knob"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
@@ -29,6 +30,8 @@ const (
 	blockedRecovering
 	blockedProducerLimit
 	blockedClientState
+	blockedUnconfirmed
+	blockedStoreReadOnly
 	blockedNoLeader
 	blockedUnderMinISR
 	blockedCleanup
@@ -56,6 +59,10 @@ func (s blockedState) describe() (name, remedy string) {
 			"a lower retention or quarantine discard"},
 		blockedProducerLimit: {"producer-limit", "raise producer.state.max.entries, or lower producer.id.expiration.ms"},
 		blockedClientState:   {"client-state", clientstate.Remedy},
+		blockedUnconfirmed: {"unconfirmed", "check the retention and cleanup.policy of the topics and brokers, " +
+			"and then run barnabas cluster confirm-recovery"},
+		blockedStoreReadOnly: {"store-read-only", "only if the old cluster is gone for good, " +
+			"run barnabas cluster confirm-recovery --take-over-store"},
 		blockedNoLeader: {"no-leader", "start the other replicas on their own disks, or give up what the running ones lack: " +
 			"barnabas cluster elect --unclean TOPIC:PARTITION"},
 		blockedUnderMinISR: {"under-min-isr", "start or unblock the other replicas, or lower min.insync.replicas"},
@@ -104,6 +111,12 @@ func (b *Broker) visitBlockages(t *task.Task, visit func(blockage)) {
 	}
 	if u := b.clientState.Usage(); u.IsFull() {
 		visit(blockage{state: blockedClientState, cause: "new client state is rejected: " + u.String()})
+	}
+	if history.CleanupHold.IsSet(&b.image) {
+		visit(blockage{state: blockedUnconfirmed, cause: "a recovery may have restored older configs, so retention and compaction wait"})
+	}
+	if history.StoreHold.IsSet(&b.image) && b.env.Store != nil {
+		visit(blockage{state: blockedStoreReadOnly, cause: "after a recovery, nothing is uploaded, evicted or deleted remotely"})
 	}
 	if b.replicas == nil || b.handlers == nil {
 		return

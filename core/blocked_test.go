@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/core/internal/history"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
@@ -125,6 +126,11 @@ var waysOut = map[string]func(c *cluster, a, b *node){
 		a.awaitBlocked("disk-slow", "repair the volume")
 		a.machine.Disk.SlowDown(0, 1)
 		c.advance(time.Minute)
+	},
+	"unconfirmed/confirm the recovery": func(c *cluster, a, _ *node) {
+		c.recoverAll()
+		a.awaitBlocked("unconfirmed", "confirm-recovery")
+		c.release(history.CleanupHold)
 	},
 	"recovering/wait": func(c *cluster, a, _ *node) {
 		a.hangDisk(30 * time.Second)
@@ -262,8 +268,9 @@ var waysOut = map[string]func(c *cluster, a, b *node){
 }
 
 // statesInScenarios need an object store or share groups: see tiered-outages and queues-outages.
+// For the first, see TestRecoveredCopyLeavesTheStoreAloneUntilItTakesOver.
 // The last needs three voters: see TestBrokerWithStaleMetadataGivesWay.
-var statesInScenarios = []string{"tiering", "dead-letter", "metadata-stale"}
+var statesInScenarios = []string{"store-read-only", "tiering", "dead-letter", "metadata-stale"}
 
 func TestEveryBlockedStateHasAWayOut(t *testing.T) {
 	for name, play := range waysOut {

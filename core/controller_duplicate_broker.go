@@ -55,11 +55,34 @@ func (s *brokerSessions) isDuplicate(m *protocol.BrokerRegistrationRequest) bool
 	case old.Fenced:
 		return false
 	}
-	sameEndpoints := slices.EqualFunc(old.EndPoints, m.Listeners,
-		func(e protocol.BrokerEndpoint, l protocol.BrokerRegistrationListener) bool {
-			return e == protocol.BrokerEndpoint(l)
-		})
-	return !sameEndpoints || b.env.Loop.Now() < s.reconnectBy.At(id)
+	return hasMoved(old, m) || b.env.Loop.Now() < s.reconnectBy.At(id)
+}
+
+// hasMoved reports whether a broker registers other endpoints than the known ones, if there are any.
+func hasMoved(old *metadata.Broker, m *protocol.BrokerRegistrationRequest) bool {
+	isSame := func(e protocol.BrokerEndpoint, l protocol.BrokerRegistrationListener) bool {
+		return e == protocol.BrokerEndpoint(l)
+	}
+	return old != nil && len(old.EndPoints) > 0 && !slices.EqualFunc(old.EndPoints, m.Listeners, isSame)
+}
+
+// mayReachOriginal reports whether the whole cluster may be a copy, whose metadata would lead the
+// registering broker and its clients to the original's brokers (rule S52). That ends within a
+// session timeout, when each other broker has sent this controller a heartbeat or is fenced.
+func (s *brokerSessions) mayReachOriginal(m *protocol.BrokerRegistrationRequest) bool {
+	b := s.broker
+	brokers := &b.controller.Image().Brokers
+	if !hasMoved(brokers.At(m.BrokerId), m) {
+		return false
+	}
+	for id, other := range brokers.All {
+		_, hasHeartbeat := s.metadataOffsets.Get(id)
+		willResolve := s.isMonitored(id) || b.options.Settings.IsBroker()
+		if id != m.BrokerId && !other.Fenced && !hasHeartbeat && willResolve {
+			return true
+		}
+	}
+	return false
 }
 
 // awaitDuplicate is called for each registration that was rejected as a duplicate, with the time

@@ -41,6 +41,10 @@ func (l localController) BrokerRegistration(m *protocol.BrokerRegistrationReques
 		done(errorResponse[*protocol.BrokerRegistrationResponse](l.b, m, protocol.ErrDuplicateBrokerRegistration))
 		return
 	}
+	if l.b.sessions.mayReachOriginal(m) { // the broker retries
+		done(errorResponse[*protocol.BrokerRegistrationResponse](l.b, m, protocol.ErrRequestTimedOut))
+		return
+	}
 	records, response := l.b.controller.BrokerRegistration(m, l.b.quorum.End(), l.b.sessions.isAlive(m.BrokerId))
 	if response.ErrorCode == protocol.ErrNone {
 		l.b.sessions.onRegistered(m.BrokerId)

@@ -13,6 +13,7 @@ import (
 	"barnabas/core/controller"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/history"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -298,6 +299,7 @@ func (b *Broker) replicaOptions() replica.Options {
 		Budget:             b.clientState,
 		ProducerInterval:   s.Duration("producer.id.expiration.check.interval.ms"),
 		BrokerEpochOf:      b.brokerEpoch, LagMax: s.Duration("replica.lag.time.max.ms"),
+		IsCleanupHeld:  func() bool { return history.CleanupHold.IsSet(&b.image) },
 		Observer:       b.options.ReplicaObserver,
 		OnAppend:       b.options.OnAppend,
 		Variant:        b.options.LeaderVariant,

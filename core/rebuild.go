@@ -9,7 +9,7 @@ import (
 
 // rebuildMetadata implements storage.Options.RebuildMetadata. Without the journal, the metadata may be
 // older than the partition logs and the clients. So the node recovers like a stale controller, which
-// skips the epochs and producer IDs that may have been used (rule S31).
+// begins a new history (rules S31, S50, S51).
 func rebuildMetadata(t *task.Task, e env.Env, d *storage.Directory) error {
 	s, err := quorum.ReadSurvivor(t, d)
 	if err != nil {

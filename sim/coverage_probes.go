@@ -73,6 +73,7 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	call-site-error call-site-shortage call-site-delay call-site-crash
 	disaster-recovered disaster-took-over disaster-set-aside disaster-power-lost-again disaster-directory-replaced
 	disaster-accept-loss disaster-unclean-election disaster-recover-quorum disaster-journal-rebuilt
+	disaster-cluster-restored disaster-old-transactions
 	fault-PeerError all-records-expired all-state-expired all-topics-deleted
 `), requestProbes(lastMarkedAPI+1, math.MaxInt16))
 

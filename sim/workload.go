@@ -30,6 +30,7 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 	h.WallClock, h.OffsetRetention, h.SegmentBaseOffsets = s.machines.WallMillis, s.offsetRetention, s.segmentBaseOffsets
 	h.ReorderedReplicas = func(p ledger.Partition) [][]int32 { return s.nemesis.ReorderedReplicas[p] }
 	h.MaxWriteLatency = func() time.Duration { return s.maxLatency("write") }
+	h.FirstProducerID = func() int64 { return s.FirstProducerID }
 	h.ClockSkew = func() time.Duration {
 		return time.Duration(s.MaxClockShift-s.machines.MinClockShift) * time.Millisecond
 	}

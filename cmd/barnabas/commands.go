@@ -57,6 +57,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			restore.Command(),
 			migrate.Command(),
 			doctor.RecoverQuorumCommand(),
+			doctor.RecoverDirectoryCommand(),
 			start.HealthCommand(),
 			simulate.CheckCommand(s),
 			simulate.Command(s),

@@ -35,6 +35,7 @@ var procedureTests = map[string]map[string]string{
 		"Replicas that differ":        "TestVerifyAndReplaceAReplica",
 		"Records that were set aside": "TestElectUncleanlyAndRecoverTheRecords",
 		"Back up and restore":         "TestBackUpAndRestore TestRestoreOneNodeOfACluster TestRestoreAWholeCluster TestDumpAndReload",
+		"After a recovery":            "TestBackUpAndRestore TestRecoveredDirectorySkipsSchemaIDs TestTieredRecoverDirectory",
 	},
 	"docs/TIERED.md": {
 		"Limits": "",
@@ -44,7 +45,8 @@ var procedureTests = map[string]map[string]string{
 		"Topic configs":          "tiered-disabling tiered-retention",
 		"Monitor":                "TestTieredOutage TestTieredWrongURL tiered-losses tiered-moved-store tiered-lost-store",
 		"Restore a lost cluster": "TestTieredRestore TestTieredRestoreNeedsConsent",
-		"Backups and copies":     "TestTieredRestartFromBackup TestTieredCopyWithItsOwnStore TestTieredCopyUsedTheStoreFirst tiered-restore",
+		"Backups and copies": "TestTieredRecoverDirectory TestTieredRestartFromBackup " +
+			"TestTieredCopyWithItsOwnStore TestTieredCopyUsedTheStoreFirst tiered-restore",
 	},
 	"docs/UPGRADING.md": {
 		"What each release adds": "", "From 0.7": "", "From 0.6": "", "From 0.5": "", "From earlier releases": "", "While releases are mixed": "",

@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/event"
+	"barnabas/core/internal/history"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
@@ -58,12 +59,12 @@ func logConfigChanges(to event.Sink, records []protocol.Record, err error) {
 	log := event.NewBatch(to)
 	for _, r := range records {
 		m, ok := r.Message.(*protocol.ConfigRecord)
-		if !ok || err != nil || metadata.IsHistory(m) {
+		if !ok || err != nil || metadata.IsHistory(m) && !history.Fact(m.Name).IsHold() {
 			continue
 		}
 		of := "topic " + m.ResourceName
 		switch {
-		case m.ResourceType == metadata.ResourceBroker && m.ResourceName == "":
+		case m.ResourceType == metadata.ResourceBroker && m.ResourceName == "", metadata.IsHistory(m):
 			of = "all brokers"
 		case m.ResourceType == metadata.ResourceBroker:
 			of = "broker " + m.ResourceName

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"barnabas/core/config"
+	"barnabas/core/internal/history"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
@@ -34,6 +35,7 @@ const configResourceCost = 16
 //   - The configs of the BROKER_LOGGER resource are the log levels.
 //   - There are no defaults for client metrics, which are not implemented.
 //   - SharePartitionsKey returns the state of a share group instead of its configs.
+//   - A topic of a recovered cluster also has history.Clock, but only if the request names it.
 func (h *Handlers) describeConfigs(t *task.Task, r *wire.Request, m *protocol.DescribeConfigsRequest) {
 	response := &protocol.DescribeConfigsResponse{Results: make([]protocol.DescribeConfigsResult, len(m.Resources))}
 	named := make(map[metadata.Resource]bool)
@@ -80,7 +82,7 @@ func (h *Handlers) resourceConfigs(r *wire.Request, requested *protocol.Describe
 		if _, known := h.image().Topics.Get(requested.ResourceName); !known {
 			return nil, unknownTopicError(requested.ResourceName)
 		}
-		return h.topicConfig(requested.ResourceName).Describe(), nil
+		return append(h.topicConfig(requested.ResourceName).Describe(), h.recoveryClock(requested)...), nil
 	case metadata.ResourceBroker:
 		switch requested.ResourceName {
 		case self:
@@ -96,6 +98,16 @@ func (h *Handlers) resourceConfigs(r *wire.Request, requested *protocol.Describe
 		return nil, fmt.Errorf("%w: unknown resource type %d", protocol.ErrInvalidRequest, requested.ResourceType)
 	}
 	return nil, fmt.Errorf("%w: broker %s cannot describe broker %q", protocol.ErrInvalidRequest, self, requested.ResourceName)
+}
+
+// recoveryClock describes history.Clock, if it is set and requested.
+func (h *Handlers) recoveryClock(requested *protocol.DescribeConfigsResource) []config.Description {
+	name := string(history.Clock)
+	value, isSet := h.image().BrokerSetting(history.Broker, name)
+	if !isSet || !slices.Contains(requested.ConfigurationKeys, name) {
+		return nil
+	}
+	return []config.Description{{Name: name, Value: value, HasValue: true, Source: config.SourceDynamicDefault, Type: config.Int}}
 }
 
 // brokerConfigs returns all configs of this broker.

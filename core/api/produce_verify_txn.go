@@ -49,6 +49,9 @@ type txnVerification struct {
 // called again after it resumes.
 func (p *produceOp) verifyTxn(part *replica.Partition, facts *record.Facts, at int) error {
 	id, version := facts.ProducerID, p.request.Header.RequestApiVersion
+	if facts.Attributes.IsTransactional() && id >= 0 && id < p.handlers.firstProducerID() {
+		return protocol.ErrInvalidProducerEpoch // the open transaction may be an earlier one of this producer
+	}
 	if !facts.Attributes.IsTransactional() || part.Log.InTransaction(id, facts.ProducerEpoch) {
 		return nil
 	}

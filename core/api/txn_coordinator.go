@@ -8,7 +8,10 @@ import (
 	"barnabas/core/coordinator"
 	"barnabas/core/event"
 	"barnabas/core/internal/adaptive"
+	"barnabas/core/internal/history"
+	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/txn"
 	"barnabas/core/wire"
@@ -51,6 +54,7 @@ func newTxnCoordinator(h *Handlers) *txnCoordinator {
 		options := h.options.Transactions.Transactions
 		options.Budget = h.options.Budget.ForPartition(transactionsTopic, s.Partition(), s.Epoch())
 		options.Version = func() int16 { return h.image().Features.At(metadata.FeatureTransaction) }
+		options.FirstProducerID = h.firstProducerID
 		options.WriteMarkers = func(end txn.Marker, done func()) { t.markers.write(s, end, done) }
 		return txn.New(s, options)
 	}
@@ -59,6 +63,14 @@ func newTxnCoordinator(h *Handlers) *txnCoordinator {
 	t.hanging.handlers = h
 	h.env.Loop.Go("late transactions", t.hanging.run)
 	return t
+}
+
+// firstProducerID returns the lowest producer ID that may write a transaction (rule S50).
+func (h *Handlers) firstProducerID() int64 {
+	if mutant.On(planted.RecoveryKeepsProducers) {
+		return 0
+	}
+	return history.FirstProducerID.Of(h.image())
 }
 
 // checkSupported checks that all brokers support transactions, because one that does not would

@@ -23,11 +23,12 @@ import (
 // forever. Apache Kafka may have left it behind, or an unclean election or a restore may have lost
 // its marker or its coordinator's records. Leaders look for transactions that are open for longer
 // than the maximum timeout, and abort them unless the partition is in an ongoing or completing
-// transaction of the producer.
+// transaction of the producer. A transaction from before a recovery is overdue at once (rule S50).
 
 const (
 	hangingTxnMargin       = time.Minute     // time allowed for the markers after a transaction times out
 	hangingTxnQueryTimeout = 5 * time.Second // for a coordinator's response
+	oldTxnInterval         = time.Second     // between scans while transactions from before a recovery are open
 )
 
 // hangingTxnDetector tracks the open transactions in the partitions that this broker leads.
@@ -35,6 +36,9 @@ type hangingTxnDetector struct {
 	handlers *Handlers
 	stopped  bool
 	open     ordered.Map[storage.LogNumber, []openTransaction]
+	// hasOld is set if a replica, which may become the leader, had an open transaction from before a
+	// recovery at the last scan.
+	hasOld bool
 }
 
 // openTransaction is a transaction that was open at the last scan.
@@ -52,8 +56,9 @@ func (l *hangingTxnDetector) maxOpenTime() time.Duration {
 
 // run scans periodically until the broker stops.
 func (l *hangingTxnDetector) run(t *task.Task) {
-	loop, interval := l.handlers.env.Loop, knob.HangingTxnInterval.Of(l.handlers.env.Limits)
-	for t.Sleep(loop.Now().Add(interval)); !l.stopped; t.Sleep(loop.Now().Add(interval)) {
+	l.hasOld = l.handlers.firstProducerID() > 0
+	for t.Sleep(l.nextScan()); !l.stopped; t.Sleep(l.nextScan()) {
+		l.hasOld = false
 		for piece := range slices.Chunk(l.handlers.replicas.Numbers(), l.handlers.slicer.budget) {
 			for _, number := range piece {
 				l.scanPartition(number, l.handlers.replicas.ByNumber(number))
@@ -64,13 +69,29 @@ func (l *hangingTxnDetector) run(t *task.Task) {
 	}
 }
 
+func (l *hangingTxnDetector) nextScan() task.Instant {
+	e := &l.handlers.env
+	if l.hasOld {
+		return e.Loop.Now().Add(oldTxnInterval)
+	}
+	return e.Loop.Now().Add(knob.HangingTxnInterval.Of(e.Limits))
+}
+
+func (l *hangingTxnDetector) isOld(producer int64) bool {
+	return producer < l.handlers.firstProducerID()
+}
+
 // scanPartition updates the open transactions of one partition. p is nil if the replica was
 // deleted.
 func (l *hangingTxnDetector) scanPartition(number storage.LogNumber, p *replica.Partition) {
 	before := l.open.At(number)
 	var now []openTransaction
-	if p != nil && p.IsLeader() {
+	if p != nil {
 		for producer, first := range p.Log.OpenTransactions {
+			l.hasOld = l.hasOld || l.isOld(producer)
+			if !p.IsLeader() {
+				continue
+			}
 			x := openTransaction{producer: producer, firstOffset: first, firstSeen: l.handlers.env.Loop.Now()}
 			for _, b := range before {
 				if b.producer == producer && b.firstOffset == first {
@@ -89,7 +110,8 @@ func (l *hangingTxnDetector) scanPartition(number storage.LogNumber, p *replica.
 func (l *hangingTxnDetector) abortHanging(t *task.Task) {
 	for _, number := range slices.Clone(l.open.Keys()) {
 		for i, x := range slices.Clone(l.open.At(number)) {
-			if l.handlers.env.Loop.Now().Sub(x.firstSeen) <= l.maxOpenTime() {
+			isLate := l.handlers.env.Loop.Now().Sub(x.firstSeen) > l.maxOpenTime()
+			if !isLate && !l.isOld(x.producer) {
 				continue
 			}
 			known, err := l.handlers.findProducerTxn(t, x.producer)
@@ -97,12 +119,16 @@ func (l *hangingTxnDetector) abortHanging(t *task.Task) {
 			if err != nil || l.stopped || p == nil || !p.IsLeader() || p.Log.TransactionStart(x.producer) != x.firstOffset {
 				continue // the next scan checks it again
 			}
-			what := fmt.Sprintf("%s-%d: hanging transaction of producer %d, open since offset %d, exceeds "+
-				"transaction.max.timeout.ms", p.Topic, p.ID, x.producer, x.firstOffset)
+			reason := "exceeds transaction.max.timeout.ms"
+			if !isLate {
+				reason = "is from before the cluster's recovery"
+			}
+			what := fmt.Sprintf("%s-%d: hanging transaction of producer %d, open since offset %d, %s",
+				p.Topic, p.ID, x.producer, x.firstOffset, reason)
 			if slices.ContainsFunc(known.Topics, func(topic protocol.DescribeTransactionsTopicData) bool {
 				return topic.Topic == p.Topic && slices.Contains(topic.Partitions, p.ID)
 			}) {
-				if !x.logged {
+				if isLate && !x.logged {
 					l.open.At(number)[i].logged = true
 					event.TransactionHanging.With(p.Log.Name, x.producer, x.firstOffset).Logf(l.handlers.env.Talk,
 						"%s; its state at the coordinator is %s: see barnabas "+

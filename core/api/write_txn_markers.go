@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -83,7 +84,7 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 		done(err)
 		return
 	}
-	marker := record.Marker{Committed: m.TransactionResult, CoordinatorEpoch: m.CoordinatorEpoch}
+	marker := record.Marker{Committed: m.TransactionResult && !h.isOtherTxnOpen(p.Log, m), CoordinatorEpoch: m.CoordinatorEpoch}
 	if topic == offsetsTopic {
 		h.completeGroupTxn(m, index, marker, done)
 		return
@@ -114,6 +115,18 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 		h.env.Probe.Sometimes(env.ProbeMarkerAppended)
 		p.Await(at, replica.AcksAll, replica.NewWait(done))
 	}
+}
+
+// isOtherTxnOpen reports whether the producer's open transaction is not the one that the marker
+// decides. A recovery may have taken the log back to one that was aborted (rule S50).
+func (h *Handlers) isOtherTxnOpen(log *storage.Log, m *protocol.WritableTxnMarker) bool {
+	if m.ProducerId >= h.firstProducerID() || log.TransactionStart(m.ProducerId) < 0 {
+		return false
+	}
+	// At transaction.version 0, the coordinator's record does not say whether EndTxn bumped the epoch.
+	mayBeBumped := m.TransactionVersion >= 2 || h.image().Features.At(metadata.FeatureTransaction) == 0
+	isOwn := log.InTransaction(m.ProducerId, m.ProducerEpoch) || mayBeBumped && log.InTransaction(m.ProducerId, m.ProducerEpoch-1)
+	return !isOwn
 }
 
 // completeGroupTxn writes a marker to a partition of __consumer_offsets, whose groups then apply or

@@ -191,6 +191,10 @@ func (c *Controller) alterResource(res configResource, alterations []configOp, i
 			return nil, apiErrorf(protocol.ErrInvalidRequest, "%s: duplicate config %q", res, a.name)
 		}
 		seen[a.name] = true
+		if isHoldRelease(res, a) {
+			records = append(records, c.releaseRecords(a.name)...)
+			continue
+		}
 		value, err := c.alteredValue(res, a)
 		if err != nil {
 			return nil, err

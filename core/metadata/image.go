@@ -132,7 +132,11 @@ func (i *Image) Setting(topic, name string) (string, bool) {
 // BrokerSetting returns the value of a dynamic broker config, and whether it is set. broker is a
 // broker ID, or "" for the cluster-wide default.
 func (i *Image) BrokerSetting(broker, name string) (string, bool) {
-	c, ok := i.Configs.Get(ResourceOf(ResourceBroker, broker))
+	resource := historyResource // the facts are read for each transactional batch
+	if broker != historyBroker {
+		resource = ResourceOf(ResourceBroker, broker)
+	}
+	c, ok := i.Configs.Get(resource)
 	if !ok {
 		return "", false
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"barnabas/core/internal/history"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 )
@@ -14,13 +15,16 @@ import (
 // dynamic configs of a broker ID that no node has, which Kafka keeps and ignores (rule K2). Each
 // value but that of lastWriterName is the metadata offset at which the fact was established.
 const (
-	historyBroker = "2147483647"
+	historyBroker = history.Broker
 	deletedPrefix = "tiered.deleted." // followed by a topic ID
 	processPrefix = "tiered.process." // followed by a broker's incarnation ID
 	horizonName   = "tiered.horizon"  // claims below this offset are not remembered
 
 	lastWriterName = "tiered.writer"
 )
+
+// historyResource is ResourceOf(ResourceBroker, historyBroker), without an allocation.
+const historyResource Resource = "4:" + historyBroker
 
 // MaxHistory is how many facts of each kind the metadata keeps.
 const MaxHistory = 10_000
@@ -82,7 +86,8 @@ func LastWriterRecord(name string) protocol.Record {
 func (i *Image) RegistrationRecords(incarnation protocol.UUID, epoch record.Offset) []protocol.Record {
 	records, newest := i.forgetOldest(processPrefix, 1)
 	if len(records) > 0 {
-		records = append(records, historyRecord(horizonName, newest+1))
+		horizon, _ := i.BrokerSetting(historyBroker, horizonName)
+		records = append(records, historyRecord(horizonName, max(newest+1, parseOffset(horizon))))
 	}
 	return append(records, historyRecord(processPrefix+incarnation.String(), epoch))
 }

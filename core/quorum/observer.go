@@ -13,7 +13,8 @@ import (
 // needsLeaderDiscovery reports whether this node has to probe for the leader or its address.
 func (q *Quorum) needsLeaderDiscovery() bool {
 	leader := q.Leader()
-	return len(q.peers) > 0 && leader != q.options.Self && q.peerOf(leader) == nil && (leader != raft.NoVoter || !q.node.IsVoter())
+	awaitsElection := leader == raft.NoVoter && q.node.IsVoter() && !q.avoidsVoter()
+	return len(q.peers) > 0 && leader != q.options.Self && q.peerOf(leader) == nil && !awaitsElection
 }
 
 // DescribeRequest returns the DescribeQuorum request for the metadata log.
@@ -79,6 +80,7 @@ func (q *Quorum) handleProbeResponse(p *peer, m *protocol.FetchResponse) error {
 	for _, e := range m.NodeEndpoints {
 		if address := joinAddress(e.Host, uint16(e.Port)); e.NodeId >= 0 && e.NodeId != q.options.Self {
 			q.setPeerAddress(e.NodeId, address)
+			q.addPeersFromLog() // their addresses may no longer be suspect
 		}
 	}
 	if p.voter.ID == leader { // another node's view of the leader may be outdated

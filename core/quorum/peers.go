@@ -32,6 +32,7 @@ func (p *peer) setID(node int32) {
 
 // addConfiguredPeers adds the configured voters and bootstrap servers.
 func (q *Quorum) addConfiguredPeers() {
+	q.suspectLoggedAddresses()
 	for _, v := range q.options.Voters {
 		if v.ID != q.options.Self {
 			q.addPeer(v)
@@ -50,14 +51,20 @@ func (q *Quorum) addConfiguredPeers() {
 func (q *Quorum) addPeersFromLog() {
 	if e := q.voterHistory.current(); e.record != nil {
 		for _, v := range e.record.Voters {
-			if v.VoterId != q.options.Self && q.peerOf(v.VoterId) == nil && len(v.Endpoints) > 0 {
-				q.setPeerAddress(v.VoterId, joinAddress(v.Endpoints[0].Host, v.Endpoints[0].Port))
+			if v.VoterId == q.options.Self || q.peerOf(v.VoterId) != nil || len(v.Endpoints) == 0 {
+				continue
+			}
+			if address := joinAddress(v.Endpoints[0].Host, v.Endpoints[0].Port); !slices.Contains(q.suspectAddresses, address) {
+				q.setPeerAddress(v.VoterId, address)
 			}
 		}
 	}
 }
 
 func (q *Quorum) addPeer(v Voter) {
+	if slices.Contains(q.suspectAddresses, v.Address) { // a source other than the log confirms it
+		q.suspectAddresses = nil
+	}
 	p := &peer{
 		voter: v, rpcClient: wire.NewPeer(q.env, v.Address, "raft", q.options.FrameBytesMax),
 		fetchClient: wire.NewPeer(q.env, v.Address, "raft-fetch", wire.FetchResponseBytesMax),

@@ -101,14 +101,15 @@ type Options struct {
 
 // Quorum is one node's replica of the metadata log, as a voter or an observer.
 type Quorum struct {
-	env       env.Env
-	options   Options
-	log       *storage.Log
-	directory *storage.Directory
-	machine   StateMachine
-	node      *raft.Node
-	election  electionStore
-	peers     []*peer
+	env              env.Env
+	options          Options
+	log              *storage.Log
+	directory        *storage.Directory
+	machine          StateMachine
+	node             *raft.Node
+	election         electionStore
+	peers            []*peer
+	suspectAddresses []string // of the log, and not dialed; see moved.go
 
 	networkStarted   bool // false while this node is the sole voter
 	storedVoters     storedVoters

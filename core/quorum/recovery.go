@@ -2,12 +2,10 @@ package quorum
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"barnabas/core/env"
 	"barnabas/core/metadata"
-	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
@@ -22,23 +20,8 @@ import (
 // recoveryAdvice ends the errors that only such a recovery resolves.
 const recoveryAdvice = "stop all nodes, and rebuild the quorum from the longest metadata log with barnabas recover-quorum"
 
-// The lost nodes may have used epochs and producer IDs that no survivor knows.
-const (
-	recoveryEpochGap      = 1000
-	recoveryProducerIDGap = 1 << 32
-	// producerIDsPerSecond exceeds the rate at which a cluster uses producer IDs.
-	producerIDsPerSecond = 1 << 16
-)
-
-// recoveryClock returns the seconds since 2025, in the lower half of the range of epochs. Nothing in
-// a restored directory shows that it was recovered before, so only the time tells two recoveries apart.
-func recoveryClock(now env.Timestamp) int32 {
-	if mutant.On(mutant.RecoveryIgnoresClock) {
-		return 0
-	}
-	const origin = 1_735_689_600
-	return int32((int64(now)/1000 - origin) & (math.MaxInt32 / 2))
-}
+// recoveryEpochGap exceeds the quorum epochs that only the lost nodes know.
+const recoveryEpochGap = 1000
 
 // Recovery is the plan for rebuilding a quorum.
 type Recovery struct {
@@ -68,28 +51,20 @@ func (r *Recovery) Snapshot() (name storage.MetadataSnapshot) {
 	return name
 }
 
-// records returns the source's metadata, changed so that no epoch or producer ID is used
-// again, even if only an absent node knows it (rule S31).
-func (r *Recovery) records(clock int32) []protocol.Record {
+// records returns the source's metadata as the start of a new history, above the epochs and
+// producer IDs that any survivor knows.
+func (r *Recovery) records(h metadata.NewHistory) []protocol.Record {
 	image := r.Source.Image.Copy()
 	for _, s := range r.Survivors {
-		image.NextProducerID = max(image.NextProducerID, s.Image.NextProducerID+recoveryProducerIDGap)
+		image.NextProducerID = max(image.NextProducerID, s.Image.NextProducerID)
 	}
-	image.NextProducerID += int64(clock) * producerIDsPerSecond
-	records := image.Records()
-	for _, m := range records {
-		if p, ok := m.Message.(*protocol.PartitionRecord); ok {
-			for _, s := range r.Survivors {
-				p.LeaderEpoch = max(p.LeaderEpoch, s.leaderEpoch(p.TopicId, p.PartitionId))
-			}
-			if mutant.On(mutant.RecoveryReusesEpochs) {
-				continue
-			}
-			p.LeaderEpoch = metadata.SkipLostEpochs(p.LeaderEpoch, clock)
-			p.PartitionEpoch = metadata.SkipLostEpochs(p.PartitionEpoch, clock)
+	h.KnownEpoch = func(topic protocol.UUID, partition int32) (epoch int32) {
+		for _, s := range r.Survivors {
+			epoch = max(epoch, s.leaderEpoch(topic, partition))
 		}
+		return epoch
 	}
-	return records
+	return image.BeginHistory(h)
 }
 
 // Write durably replaces the directory's metadata, and makes its node the only voter. The snapshot
@@ -101,9 +76,9 @@ func (r *Recovery) Write(t *task.Task, e env.Env, d *storage.Directory) error {
 	q.voterHistory = voterHistory{{
 		version: maxKRaftVersion, record: &protocol.VotersRecord{Voters: []protocol.VotersRecordVoter{self}},
 	}}
-	name, clock := r.Snapshot(), recoveryClock(e.Clock.Wall())
-	name.Epoch = record.LeaderEpoch(metadata.SkipLostEpochs(int32(name.Epoch), clock))
-	p, err := q.encodeSnapshot(t, name, r.records(clock))
+	name, history := r.Snapshot(), metadata.NewHistory{Now: int64(e.Clock.Wall())}
+	name.Epoch = record.LeaderEpoch(history.EpochAfter(int32(name.Epoch)))
+	p, err := q.encodeSnapshot(t, name, r.records(history))
 	if err != nil {
 		return err
 	}

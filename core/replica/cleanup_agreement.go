@@ -156,9 +156,12 @@ func (p *Partition) visitCleanupPeers(visit func(id int32, limits storage.Cleanu
 
 // peerCleanup returns the largest limits and the earliest clock of the replicas that must agree. A
 // missing report suspends cleanup, unless a leader is alone. On a full disk, a replica that has no
-// leader to follow and no report at all applies its own.
+// leader to follow and no report at all applies its own. Nothing overrides the hold of a recovery.
 func (p *Partition) peerCleanup() (limits storage.CleanupLimits, wall env.Timestamp) {
 	wall = math.MaxInt64
+	if isHeld := p.manager.options.IsCleanupHeld; isHeld != nil && isHeld() {
+		return storage.NoCleanup(), wall
+	}
 	isComplete := p.visitCleanupPeers(func(id int32, peer storage.CleanupLimits) {
 		limits, wall = limits.Max(peer), min(wall, p.manager.peerClock(id))
 	})

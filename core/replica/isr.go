@@ -50,15 +50,16 @@ func (w *fetchProgress) recordFetch(now task.Instant, offset, end record.Offset)
 
 // CheckFollower checks that a fetch comes from the broker's registered incarnation. The log of a
 // previous incarnation must not be credited to the current one (rule S18). A broker epoch that the
-// leader does not know yet is newer, and is accepted. Errors: UNKNOWN_TOPIC_OR_PARTITION if the
-// broker is not a replica; NOT_LEADER_OR_FOLLOWER for a stale broker epoch.
+// metadata does not confirm yet is rejected too, because it may be from a copy of the cluster (rule
+// S52). Errors: UNKNOWN_TOPIC_OR_PARTITION if the broker is not a replica; NOT_LEADER_OR_FOLLOWER
+// for another broker epoch.
 func (p *Partition) CheckFollower(id int32, brokerEpoch int64) error {
 	f := p.followers.At(id)
 	if f == nil {
 		return protocol.ErrUnknownTopicOrPartition
 	}
 	known := p.manager.options.BrokerEpochOf
-	isStale := known != nil && brokerEpoch < max(f.brokerEpoch, known(id))
+	isStale := known != nil && brokerEpoch != max(f.brokerEpoch, known(id))
 	if mutant.On(mutant.FormerProcessCounted) {
 		isStale = false
 	}

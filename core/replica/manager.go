@@ -33,6 +33,8 @@ type Options struct {
 	// it is nil, the manager does not change ISRs.
 	AlterPartition func(*protocol.AlterPartitionRequest, func(*protocol.AlterPartitionResponse))
 	LagMax         time.Duration // replica.lag.time.max.ms
+	// IsCleanupHeld, if not nil, reports whether the configs await confirmation (rule S51).
+	IsCleanupHeld func() bool
 	// IsAlive reports whether the broker is registered and not fenced.
 	IsAlive func(broker int32) bool
 	// MinISROf returns a topic's min.insync.replicas.

@@ -35,6 +35,9 @@ func (p *Partition) addOtherEpochs(candidates []tier.Object) {
 		"one has %s; the other has %s", fork, kept, p.describe(others)), "restores the first, which has the highest leader epoch")
 }
 
+// epochGap is the fewest leader epochs that the restore of any release has skipped.
+const epochGap = 1000
+
 // wereLeftOut reports whether an earlier restore ended the partition before the objects, because
 // the one that would have continued it was missing or corrupt.
 func (p *Partition) wereLeftOut(objects []tier.Object) bool {

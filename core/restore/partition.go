@@ -39,20 +39,15 @@ type OpenTransaction struct {
 	IsCommitted bool
 }
 
-// epochGap separates the restored leader epoch from the highest one in the store. The lost cluster
-// may have had later epochs without an upload, and a client that saw one ignores lower ones.
-const epochGap = 1000
-
-// leaderEpoch returns the epoch in which the restored log continues. No object or start marker in
-// the store applies to its records.
-func (p *Partition) leaderEpoch() (highest record.LeaderEpoch) {
+// highestEpoch returns the highest leader epoch of the objects and start markers in the store.
+func (p *Partition) highestEpoch() (highest record.LeaderEpoch) {
 	for _, o := range p.objects {
 		highest = max(highest, o.Epoch)
 	}
 	for _, m := range p.markers {
 		highest = max(highest, m.Epoch)
 	}
-	return highest + epochGap
+	return highest
 }
 
 // readPartition determines the partition's history and its problems.
@@ -217,7 +212,7 @@ func (p *Partition) gapError(g gap) error {
 	return fmt.Errorf("no intact object has %s; the next one is %s", g.offsetRange, p.prefix+p.history[g.next].Name())
 }
 
-// Expired returns how many offsets the topic's retention deletes as soon as the broker runs.
+// Expired returns how many offsets the topic's retention deletes once the recovery is confirmed.
 func (p *Partition) Expired(now env.Timestamp, topic config.TopicSettings) int64 {
 	if !slices.Contains(topic.List("cleanup.policy"), "delete") {
 		return 0

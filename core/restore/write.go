@@ -17,10 +17,6 @@ import (
 	"barnabas/core/task"
 )
 
-// producerIDGap separates new producer IDs from the highest restored one. The lost cluster also
-// gave out IDs that no trailer has, and their producers may still be running.
-const producerIDGap = 1 << 32
-
 // busyBackoff is the delay before a write that the directory has rejected as busy is repeated.
 const busyBackoff = 5 * time.Millisecond
 
@@ -43,16 +39,18 @@ func (p *Plan) writeLogsAndMetadata(t *task.Task, e env.Env, d *storage.Director
 	if !d.Recovered.Fresh {
 		return fmt.Errorf("%s is already a data directory", d.Path())
 	}
-	highestProducer := int64(0)
+	// The metadata log continues above every offset in a topic or writer object (rule R9).
+	image := &metadata.Image{End: p.metadataEnd + 1}
+	history := metadata.NewHistory{Now: int64(e.Clock.Wall()), Store: metadata.StoreTakenOver}
 	for _, topic := range p.Topics {
 		for _, partition := range topic.Partitions {
 			name := fmt.Sprintf("%s-%d", topic.Name, partition.Index)
 			log := d.Create(topic.ID, partition.Index, name)
-			if err := partition.writeLog(t, d, log, e.Clock.Wall()); err != nil {
+			if err := partition.writeLog(t, d, log, history); err != nil {
 				return fmt.Errorf("partition %s: %w", name, err)
 			}
 			for producer := range log.ActiveProducers {
-				highestProducer = max(highestProducer, producer.ID)
+				image.NextProducerID = max(image.NextProducerID, producer.ID+1)
 			}
 			t.Yield()
 		}
@@ -61,31 +59,31 @@ func (p *Plan) writeLogsAndMetadata(t *task.Task, e env.Env, d *storage.Director
 	for _, topic := range p.Topics {
 		records = topic.appendRecords(records, d.Identity)
 	}
-	records = append(records, protocol.Record{
-		Message: &protocol.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: highestProducer + producerIDGap},
-	})
 	for _, deleted := range p.Deleted {
 		records = append(records, new(metadata.Image).DeletionRecords(deleted.ID)...)
 	}
-	// The metadata log continues above every offset in a topic or writer object, and takes the store
-	// over from those writers (rule R9).
-	records = append(records, metadata.TakeoverRecord(p.metadataEnd+1))
-	return quorum.Format(t, e, d, p.metadataEnd+1, records)
+	for _, r := range records {
+		if err := image.Apply(r, p.metadataEnd); err != nil {
+			return err
+		}
+	}
+	return quorum.Format(t, e, d, image.End, image.BeginHistory(history))
 }
 
 // writeLog starts the empty log at the tiered end, and ends the transactions that are open there.
-func (p *Partition) writeLog(t *task.Task, d *storage.Directory, log *storage.Log, now env.Timestamp) error {
+// Their outcomes are known only from the store, so the broker would abort them all.
+func (p *Partition) writeLog(t *task.Task, d *storage.Directory, log *storage.Log, history metadata.NewHistory) error {
 	if p.snapshot == nil {
 		log.Reset(p.Start)
 	} else if err := whileBusy(t, d, func() error { return log.Bootstrap(p.Start, p.snapshot) }); err != nil {
 		return err
 	}
-	epoch := p.leaderEpoch()
+	epoch := record.LeaderEpoch(history.EpochAfter(int32(p.highestEpoch())))
 	log.BeginEpoch(epoch)
 	var markers [][]byte
 	for _, open := range p.Open {
 		marker := record.Marker{Committed: open.IsCommitted}
-		markers = append(markers, record.AppendMarker(nil, marker, open.Producer, open.Epoch, int64(now)))
+		markers = append(markers, record.AppendMarker(nil, marker, open.Producer, open.Epoch, history.Now))
 	}
 	for _, batch := range append(markers, p.Batches...) {
 		h, err := record.ParseHeader(batch)
@@ -119,7 +117,7 @@ func (topic *Topic) appendRecords(records []protocol.Record, node storage.Identi
 	records = append(records, protocol.Record{Message: &protocol.TopicRecord{Name: topic.Name, TopicId: topic.ID}})
 	for _, p := range topic.Partitions {
 		records = append(records, protocol.Record{Version: versionWithDirectories, Message: &protocol.PartitionRecord{
-			TopicId: topic.ID, PartitionId: p.Index, Leader: metadata.NoLeader, LeaderEpoch: int32(p.leaderEpoch()),
+			TopicId: topic.ID, PartitionId: p.Index, Leader: metadata.NoLeader, LeaderEpoch: int32(p.highestEpoch()),
 			Replicas: []int32{node.NodeID}, Isr: []int32{node.NodeID}, Directories: []protocol.UUID{node.Directory},
 		}})
 	}

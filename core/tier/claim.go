@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"barnabas/core/internal/history"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -37,6 +38,12 @@ type storePlan struct {
 	epoch      record.LeaderEpoch
 	start, end record.Offset // the offset of a start marker, and the limit of uploads
 	claim      record.Offset // the lowest claim that was begun after the plan
+}
+
+// claimAt returns the number of a claim that is made at a metadata offset. A recovery reuses
+// offsets, so it shifts the numbers above those of the old history.
+func (m *Manager) claimAt(offset record.Offset) record.Offset {
+	return offset + record.Offset(history.ClaimShift.Of(m.options.Image()))
 }
 
 // planOf returns the replica's current plan. A visit calls it before it queues a job, so that one
@@ -109,7 +116,7 @@ func (m *Manager) confirmStore(t *task.Task) error {
 		switch b := m.options.Image().Brokers.At(m.options.Self); {
 		case b == nil || m.isForeignStore():
 			return errObsolete
-		case hasLast && (w.Incarnation == m.options.Incarnation() || int64(w.Epoch) > b.Epoch):
+		case hasLast && (w.Incarnation == m.options.Incarnation() || w.Epoch > m.claimAt(record.Offset(b.Epoch))):
 			return nil
 		}
 		if err := m.awaitController(t, func() bool { return m.options.Image().LastWriter() != last }); err != nil {
@@ -122,7 +129,7 @@ func (m *Manager) confirmStore(t *task.Task) error {
 // caller has the turn.
 func (m *Manager) storeClaim(t *task.Task) error {
 	c := &m.claims
-	c.requested = max(m.options.Image().End, c.requested+1)
+	c.requested = max(m.claimAt(m.options.Image().End), c.requested+1)
 	w := Writer{c.requested, m.options.Self, m.options.Incarnation()}
 	err := m.awaitController(t, func() bool { return m.options.Image().HasRegistered(w.Incarnation, w.Epoch) })
 	if err == nil {

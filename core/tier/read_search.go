@@ -63,7 +63,7 @@ func (m *Manager) AwaitTieredEnd(t *task.Task, p *replica.Partition, limit WaitL
 		if c == nil {
 			return m.requestListing(p, -1)
 		}
-		if !m.isForeignStore() { // a follower would bootstrap from another history's objects
+		if m.writerError() == nil { // a follower would bootstrap from another history's objects
 			end = max(end, c.tieredEnd(p))
 		}
 		return nil

@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/history"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -26,7 +27,7 @@ const writersMaxAge = time.Minute
 
 // Writer is a claim of a broker process on the object store.
 type Writer struct {
-	Epoch       record.Offset // the end of the process's metadata image when it made the claim
+	Epoch       record.Offset // the end of the process's metadata image when it made the claim; see claimAt
 	Broker      int32
 	Incarnation protocol.UUID
 }
@@ -81,9 +82,12 @@ func (m *Manager) isKnownWriter(w Writer) bool {
 }
 
 // isForeignStore reports whether nothing may be uploaded, evicted or deleted, and no marker obeyed.
-func (m *Manager) isForeignStore() bool { return m.writers.missing != "" || m.hasUnknownWriter() }
+// After a recovery, the store is the old history's until the operator takes it over (rule S51).
+func (m *Manager) isForeignStore() bool {
+	return m.writers.missing != "" || m.hasUnknownWriter() || history.StoreHold.IsSet(m.options.Image())
+}
 
-// writerError returns the error to report while isForeignStore holds, and otherwise nil.
+// writerError returns why the store's objects may be of an unrelated history, or nil.
 func (m *Manager) writerError() error {
 	switch prefix := WritersPrefix(m.options.ClusterID); {
 	case m.hasUnknownWriter():
@@ -102,7 +106,7 @@ func (m *Manager) writerError() error {
 // reportForeignStore is called once per task interval. It gives a stale image time to catch up.
 func (m *Manager) reportForeignStore() {
 	w := &m.writers
-	if !m.isForeignStore() {
+	if m.writerError() == nil {
 		w.stalledFor = 0
 	} else if w.stalledFor++; w.stalledFor == 2 {
 		w.advised = w.missing

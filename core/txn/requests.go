@@ -12,7 +12,7 @@ import (
 )
 
 // ErrNeedsID tells the caller to retry with a fresh producer ID, because the transactional ID has
-// none yet or its producer epochs are exhausted.
+// none of the current history, or its producer epochs are exhausted.
 var ErrNeedsID = errors.New("a fresh producer ID is required")
 
 // InitProducerID makes a producer the only owner of a transactional ID, fencing earlier ones.
@@ -63,7 +63,8 @@ func (s *Transactions) InitProducerID(m *protocol.InitProducerIdRequest, freshID
 		s.fenceAndAbort(t)
 		fail(protocol.ErrConcurrentTransactions)
 		return
-	case t.epoch >= maxProducerEpoch && (!hasProducerID || m.ProducerEpoch == t.epoch), t.epoch > maxProducerEpoch && isRetry:
+	case s.isOfOldHistory(t.producerID),
+		t.epoch >= maxProducerEpoch && (!hasProducerID || m.ProducerEpoch == t.epoch), t.epoch > maxProducerEpoch && isRetry:
 		if freshID < 0 {
 			reply(noProducer, noEpoch, ErrNeedsID)
 			return
@@ -102,10 +103,20 @@ func (t *transaction) isRetry(producer int64, epoch int16) bool {
 	return producer == t.producerID
 }
 
+// isOfOldHistory reports whether the producer ID was issued before the latest recovery (rule S50).
+func (s *Transactions) isOfOldHistory(producer int64) bool {
+	return producer >= 0 && s.options.FirstProducerID != nil && producer < s.options.FirstProducerID()
+}
+
 // RejectAhead rejects a producer whose epoch is newer than the stored one, and reports whether it
 // did. Either another coordinator has replaced this one and issued the epoch, or the log has lost
-// records. Errors: PRODUCER_FENCED, as for RejectIfFatal.
+// records. A producer of an earlier history may always be ahead of the log, and is rejected too.
+// Errors: PRODUCER_FENCED, as for RejectIfFatal.
 func (s *Transactions) RejectAhead(id string, producer int64, epoch int16, reply func(error)) bool {
+	if s.isOfOldHistory(producer) {
+		err := fmt.Errorf("%w: producer %d is from before the cluster's recovery", protocol.ErrProducerFenced, producer)
+		return s.RejectIfFatal(id, err, reply)
+	}
 	t := s.byID.At(id)
 	if t == nil || t.producerID != producer || epoch <= t.epoch {
 		return false

@@ -41,6 +41,8 @@ type Options struct {
 	MaxPartitionsBytes int
 	// Version returns the finalized transaction.version.
 	Version func() int16
+	// FirstProducerID, if not nil, returns the lowest producer ID of the cluster's current history.
+	FirstProducerID func() int64
 	// WriteMarkers writes the marker to all partitions of a transaction, and then calls the
 	// function.
 	WriteMarkers func(Marker, func())
@@ -158,6 +160,8 @@ func (s *Transactions) Loaded() {
 	s.options.Budget.Loaded()
 	for _, t := range s.byID.All {
 		switch {
+		case t.state == ongoing && s.isOfOldHistory(t.producerID):
+			s.startTimeout(t, 0)
 		case t.state == ongoing:
 			t.connections = &currentConnections{since: s.host.Now()}
 			s.startTimeout(t, t.remainingTimeout(s.host.Wall()))

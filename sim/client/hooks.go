@@ -88,6 +88,8 @@ type Hooks struct {
 	// CoordinatorSince reports whether the broker at address has been the coordinator of a group or
 	// transactional ID, and known it, ever since the given time.
 	CoordinatorSince func(kind int8, key, address string, since task.Instant) bool
+	// FirstProducerID, if set, returns the lowest producer ID that no recovery has fenced (rule S50).
+	FirstProducerID func() int64
 	// ClockSkew returns the largest skew between brokers' wall clocks so far.
 	ClockSkew func() time.Duration
 	// OffsetRetention returns offsets.retention.minutes.

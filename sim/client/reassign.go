@@ -40,6 +40,11 @@ func (c *Client) UnregisterBroker(id int32) {
 	c.Go("unregister a broker", func(t *task.Task) { c.sendAdminRequest(t, &protocol.UnregisterBrokerRequest{BrokerId: id}, 0) })
 }
 
+// AlterConfigs starts a task that sends the request once.
+func (c *Client) AlterConfigs(m *protocol.IncrementalAlterConfigsRequest) {
+	c.Go("alter configs", func(t *task.Task) { c.sendAdminRequest(t, m, 1) })
+}
+
 // maxReassignAttempts is the number of attempts to start a reassignment.
 const maxReassignAttempts = 10
 

@@ -237,9 +237,11 @@ func (p *txnInstance) guaranteedTimeout() time.Duration {
 }
 
 // mayBeFenced reports whether another instance has, or may have, initialized the transactional ID
-// since this one did.
+// since this one did, or the cluster has begun a new history.
 func (p *txnInstance) mayBeFenced() bool {
-	return p.TxnProducer.initCount > p.initNumber || p.state.maybeFenced[p.id]
+	first := p.client.Hooks().FirstProducerID
+	isOfOldHistory := first != nil && p.producerID >= 0 && p.producerID < first()
+	return isOfOldHistory || p.TxnProducer.initCount > p.initNumber || p.state.maybeFenced[p.id]
 }
 
 // checkFatalError checks an error that ends the transaction. The only valid causes are fencing by

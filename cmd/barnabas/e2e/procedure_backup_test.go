@@ -39,7 +39,12 @@ func TestBackUpAndRestore(t *testing.T) {
 
 		replaceDir(t, dir, backup)
 		requireCLI(t, exitOK, "", "doctor", "--data", dir)
+		requireCLI(t, exitOK, "start the broker", "recover-directory", "--data", dir, "--set", smallJournal, "--yes")
 		p.via, p.acked = startBroker(t, dir, flags...), backedUp
+		requireCLI(t, exitUsage, "--yes", "cluster", "confirm-recovery", "-b", p.via.address())
+		requireCLI(t, exitViolation, "confirm-recovery", "cluster", "status", "-b", p.via.address())
+		p.run("cluster", "confirm-recovery", "--yes")
+		p.run("cluster", "status")
 		p.verify()
 		p.wantValues(unread, "consume", "orders", "--group", "shop", "-e")
 	}
@@ -114,7 +119,11 @@ func TestRestoreAWholeCluster(t *testing.T) {
 	c.kill(1, 2, 3)
 
 	replaceDir(t, c.dir, backup)
-	p.via, p.acked["orders"] = c.start(1, 2, 3).node(1), backedUp
+	requireCLI(t, exitOK, "start node 1 first", "recover-directory", "--config", c.configFile(1), "--yes", c.dataDir(2), c.dataDir(3))
+	p.via, p.acked["orders"] = c.start(1).start(2, 3).node(1), backedUp
+	p.run("cluster", "voter", "add", "2")
+	p.run("cluster", "voter", "add", "3")
+	p.run("cluster", "confirm-recovery", "--yes")
 	p.await("cluster", "status")
 	p.produce("orders")
 	p.verify()

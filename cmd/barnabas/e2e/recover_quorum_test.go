@@ -72,6 +72,7 @@ func TestRecoverQuorumAfterLosingTheMajority(t *testing.T) {
 	for _, id := range []string{"2", "3"} {
 		requireCLI(t, 0, "", "cluster", "voter", "add", id, "-b", c.node(1).address())
 	}
+	requireCLI(t, 0, "will now delete", "cluster", "confirm-recovery", "--yes", "-b", c.node(1).address())
 	c.produceAndVerify()
 	waitFor(t, c.node(1), "a healthy cluster", func() bool {
 		_, _, code := runCLI(t, "cluster", "status", "-b", c.node(1).address())

@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -40,8 +41,33 @@ func TestRestoreReservesSchemaIDs(t *testing.T) {
 	must(t, err)
 	must(t, client.SetMode(ctx, sr.ModeReadWrite, sr.GlobalSubject)[0].Err)
 	for _, subject := range []string{"other", ":.dev:other"} {
-		if id, err := client.RegisterSchema(ctx, subject, numberedSchema(8), -1, -1); err != nil || id != 8 {
-			t.Errorf("subject %s: got the id %d, %v; want 8", subject, id, err)
+		if id, err := client.RegisterSchema(ctx, subject, numberedSchema(8), -1, -1); err != nil || id < 1_000_000 {
+			t.Errorf("subject %s: got the id %d, %v; want one above those that the lost cluster may have assigned", subject, id, err)
 		}
+	}
+}
+
+// The registry keeps the backup's schemas, and does not give a lost schema's id to another.
+func TestRecoveredDirectorySkipsSchemaIDs(t *testing.T) {
+	t.Parallel()
+	flags := append(setFlags(smallJournal, "transaction.state.log.num.partitions=1"), "--schema-registry=127.0.0.1:0")
+	register := func(dir string, numbers ...int) (ids []int) {
+		b := startBroker(t, dir, flags...)
+		defer b.stop(t)
+		client := registryClient(t, registryURL(t, b))
+		for _, n := range numbers {
+			id, err := client.RegisterSchema(testContext(t), fmt.Sprint("subject", n), numberedSchema(n), -1, -1)
+			must(t, err)
+			ids = append(ids, id)
+		}
+		return ids
+	}
+	dir := t.TempDir()
+	kept := register(dir, 1)[0]
+	backup := copyDir(t, dir)
+	lost := register(dir, 2)[0]
+	requireCLI(t, exitOK, "", "recover-directory", "--data", backup, "--set", smallJournal, "--yes")
+	if ids := register(backup, 1, 3, 4); ids[0] != kept || ids[1] <= lost || ids[2] != ids[1]+1 {
+		t.Errorf("ids: got %d, want %d and two consecutive ones above %d", ids, kept, lost)
 	}
 }

@@ -62,6 +62,34 @@ func (s *tieredSite) wantStalled(b *broker, remedy string) {
 	})
 }
 
+// A drill runs beside the original, which is then lost and restored from the same backup.
+func TestTieredRecoverDirectory(t *testing.T) {
+	t.Parallel()
+	s := newBackedUpSite(t)
+	startRecovered := func() *broker {
+		dir := copyDir(s, s.backup)
+		s.run(exitOK, "began a new history", "recover-directory", "--data", dir, "--yes")
+		s.run(exitOK, "history ok", "doctor", "--data", dir)
+		return s.start(dir)
+	}
+	drill := startRecovered()
+	s.run(exitOK, "stays read-only", "cluster", "confirm-recovery", "--yes", "-b", drill.address())
+	s.wantRecords(drill, slices.Concat(s.records, s.produce(drill, "drill", 20)))
+	b := s.start(s.data)
+	uploaded := s.produceEvicted(b, s.records, "later")
+	drill.stop(t)
+	b.Kill()
+
+	b = startRecovered()
+	s.run(exitOK, "take over", "cluster", "confirm-recovery", "--take-over-store", "--yes", "-b", b.address())
+	all := s.produceEvicted(b, uploaded, "new")
+	s.wantRecords(b, all)
+	b.stop(t)
+	s.run(exitViolation, "history FAILED", "doctor", "--data", s.data)
+	b = s.restore() // the store has one history
+	s.wantRecords(b, s.produceEvicted(b, all, "last"))
+}
+
 func TestTieredRestartFromBackup(t *testing.T) {
 	t.Parallel()
 	s := newBackedUpSite(t)

@@ -29,7 +29,7 @@ func newTieredSite(t *testing.T, store string, configs ...string) *tieredSite {
 // run requires an exit code, and output that matches a regular expression. It returns stdout.
 func (s *tieredSite) run(wantCode int, want string, args ...string) string {
 	s.Helper()
-	if args[0] == "doctor" || args[0] == "restore" {
+	if args[0] == "doctor" || args[0] == "restore" || args[0] == "recover-directory" {
 		args = append(args, "--config", s.config)
 	}
 	stdout, stderr, code := runCLI(s, args...)

@@ -30,9 +30,7 @@ func (d *disaster) strike() {
 			d.sleep(scenario.Pick(d, 0, 0, 20*time.Millisecond, 3*time.Second))
 		}
 	}
-	d.isWriting = false
-	d.client.Crash(false)
-	d.clientEnv = d.client.Start()
+	d.abandonWrites()
 
 	dirs := []string{logName(plainTopic, 0), logName(compactedTopic, 0), view.MetadataLogName}
 	for range 2 {
@@ -58,6 +56,26 @@ func (d *disaster) strike() {
 		at = at.Add(time.Duration(d.Between(1, 100<<d.Below(8))) * time.Millisecond)
 		d.powerCuts = append(d.powerCuts, at)
 	}
+}
+
+func (d *disaster) abandonWrites() {
+	d.isWriting = false
+	d.client.Crash(false)
+	d.clientEnv = d.client.Start()
+}
+
+// restoreCluster follows "Back up and restore" in docs/OPERATING.md, with snapshots of one instant.
+func (d *disaster) restoreCluster() {
+	d.origin.Probe("disaster-cluster-restored")
+	d.cutPower(d.nodes)
+	d.abandonWrites()
+	which := d.Below(len(d.nodes[0].backups))
+	d.tracef("all nodes are restored from backup %d", which)
+	for _, n := range d.nodes {
+		n.Disk.Restore(n.backups[which])
+	}
+	d.releaseDestroyed()
+	d.recoverQuorum() // recover-directory is the same code
 }
 
 func (d *disaster) cutPower(nodes []*node) {

@@ -7,12 +7,13 @@
 //  1. Clients write plain, compacted and transactional records, while nodes restart and backups are
 //     taken (workload.go).
 //  2. With writes in flight, any set of nodes stops, crashes or loses power. Their files are damaged,
-//     or their disks are lost or restored (damage.go).
+//     or their disks are lost or restored. Or the whole cluster returns to a backup (damage.go).
 //  3. The disks are searched for intact copies of the acknowledged records (copies.go).
 //  4. The operator does what the nodes advise until nothing is blocked, while more power losses may
 //     follow (operator.go).
 //  5. Each record of which a copy remained must be readable or set aside, the replicas must agree, and
 //     partitions and coordinators must accept writes (verify.go).
+//  6. The producers of step 1 continue, and the checks are repeated (old_producers.go).
 //
 // A directory in which no node can start counts as set aside if the node tells the operator to keep it.
 // A single broker must start from its partition logs instead, with the exceptions in beyondRebuild.
@@ -65,6 +66,9 @@ type disaster struct {
 	isWriting    bool
 	powerCuts    []task.Instant // those that are still to come, ascending
 	waitingSince task.Instant   // when the operator last restarted a node
+
+	apps          applications
+	hasNewHistory bool // the operator has confirmed a recovery since the workload began
 }
 
 // maxEvents ends a disaster in which a node spins.
@@ -76,6 +80,7 @@ func Run(o Origin, random env.Random) (digest uint64) {
 		Draws: scenario.NewDraws(random), origin: o, world: simworld.New(random), wallStart: o.WallMillis() + o.MaxSharedClockShift,
 		parser: ledger.NewCopies(nil, nil, nil), required: make(map[recordID]requirement), newest: make(map[logKey]int64),
 		retired: make(recordSet),
+		apps:    applications{issuedIDs: make(map[int64]bool), mayCommit: make(map[producerEpoch]bool)},
 	}
 	defer d.world.Kernel.End()
 	d.world.Kernel.EventsMax = maxEvents
@@ -96,13 +101,19 @@ func (d *disaster) play() {
 	if d.hasFailed {
 		return
 	}
+	d.hasNewHistory = false
 	d.runWorkload()
 	if d.hasFailed {
 		return
 	}
-	d.strike()
-	d.releaseDestroyed()
+	if d.OneIn(6) {
+		d.restoreCluster()
+	} else {
+		d.strike()
+		d.releaseDestroyed()
+	}
 	d.verify(d.recoverCluster())
+	d.continueApplications()
 	d.checkWrites()
 	d.origin.Probe("disaster-recovered")
 }

@@ -11,6 +11,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simdisk"
@@ -28,6 +29,7 @@ const (
 	adviceRecoverQuorum = "barnabas recover-quorum"
 	adviceAcceptLoss    = "barnabas cluster accept-loss"
 	adviceElectUnclean  = "barnabas cluster elect --unclean"
+	adviceConfirm       = "barnabas cluster confirm-recovery"
 )
 
 var adviceWriteIdentity = regexp.MustCompile(`(directory\.id=[\w-]+), (version=\d)`)
@@ -198,6 +200,10 @@ func (d *disaster) unblock(t *task.Task, n *node, isComplete bool) (pending stri
 		case strings.Contains(b.Remedy, adviceRecoverQuorum):
 			n.advice = b.Remedy
 		case !isComplete:
+		case strings.Contains(b.Remedy, adviceConfirm):
+			_, err := ask[protocol.Message](t, n, machine.ConfirmRecovery(), 1)
+			d.tracef("the operator confirms the recovery; error: %v", err)
+			d.hasNewHistory = true
 		case strings.Contains(b.Remedy, adviceAcceptLoss):
 			accept := protocoltest.DeleteRecords(b.Topic, b.Partition, -2, requestTimeout)
 			accept.Topics[0].Partitions[0].Loss = (*protocol.DeleteRecordsLoss)(b.Loss)

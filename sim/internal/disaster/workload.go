@@ -46,10 +46,10 @@ func (d *disaster) runWorkload() {
 	d.backUp()
 	d.retry("creating topics", d.createTopics)
 	d.isWriting = true
-	d.keepWriting(func(t *task.Task) error { return d.produce(t, plainTopic, nil) })
+	d.keepWriting(func(t *task.Task) error { return d.produceIdempotently(t, &d.apps.idempotent) })
 	d.keepWriting(func(t *task.Task) error { return d.produce(t, compactedTopic, nil) })
 	if d.OneIn(2) {
-		d.keepWriting(func(t *task.Task) error { return d.transact(t, "disaster", !d.OneIn(3)) })
+		d.keepWriting(func(t *task.Task) error { return d.transact(t, !d.OneIn(3)) })
 	}
 	for range 2 {
 		d.sleep(time.Duration(d.Between(100, 800)) * time.Millisecond)
@@ -121,8 +121,8 @@ func (d *disaster) createTopics(t *task.Task) error {
 	return nil
 }
 
-// produce writes a batch to one of the disaster's topics, in the producer's transaction if there is one.
-func (d *disaster) produce(t *task.Task, topic string, producer *transactionalProducer) error {
+// produce writes a batch to one of the disaster's topics. from may be nil.
+func (d *disaster) produce(t *task.Task, topic string, from *producer) error {
 	known := d.image().Topics.At(topic)
 	if known == nil {
 		return protocol.ErrUnknownTopicOrPartition
@@ -136,17 +136,17 @@ func (d *disaster) produce(t *task.Task, topic string, producer *transactionalPr
 		}
 		batch.Records = append(batch.Records, r)
 	}
-	return d.send(t, known.Partitions.At(0), batch, producer)
+	return d.send(t, known.Partitions.At(0), batch, from)
 }
 
-// send writes the batch, and requires its records once they are acknowledged. producer may be nil.
-func (d *disaster) send(t *task.Task, p *metadata.Partition, batch *scenario.Batch, producer *transactionalProducer) error {
+// send writes the batch, and requires its records once they are acknowledged. from may be nil.
+func (d *disaster) send(t *task.Task, p *metadata.Partition, batch *scenario.Batch, from *producer) error {
 	if p.Leader == metadata.NoLeader {
 		return protocol.ErrLeaderNotAvailable
 	}
 	var id protocol.NullString
-	if producer != nil {
-		batch.Transactional, batch.Producer, id = true, &producer.Producer, producer.id
+	if from != nil {
+		batch.Transactional, batch.Producer, id = from.id.Valid, &from.Producer, from.id
 	}
 	records := batch.Bytes()
 	request := protocoltest.Produce(p.Topic, p.ID, records, requestTimeout)
@@ -157,13 +157,11 @@ func (d *disaster) send(t *task.Task, p *metadata.Partition, batch *scenario.Bat
 		r := &partitionRead{name: logName(p.Topic, p.ID)}
 		r.config.Compact = p.Topic == compactedTopic
 		d.require(r, records)
+		if from != nil && !from.id.Valid { // a transaction has one batch per partition
+			from.Sequence += int32(len(batch.Records))
+		}
 	}
 	return err
-}
-
-type transactionalProducer struct {
-	scenario.Producer
-	id protocol.NullString
 }
 
 func (d *disaster) findCoordinator(t *task.Task, kind scenario.Kind, key string) (*node, error) {
@@ -176,34 +174,39 @@ func (d *disaster) findCoordinator(t *task.Task, kind scenario.Kind, key string)
 }
 
 // transact runs a transaction over both topics, in a new producer epoch.
-func (d *disaster) transact(t *task.Task, id string, commits bool) error {
-	coordinator, err := d.findCoordinator(t, scenario.OfTransaction, id)
+func (d *disaster) transact(t *task.Task, commits bool) error {
+	coordinator, err := d.findCoordinator(t, scenario.OfTransaction, transactionalID)
 	if err != nil {
 		return err
 	}
-	request := protocoltest.InitProducerID(id, requestTimeout)
-	given, err := ask[*protocol.InitProducerIdResponse](t, coordinator, request, 4)
+	p, err := d.initProducer(t, coordinator, transactionalID)
 	if err != nil {
 		return err
 	}
-	p := &transactionalProducer{scenario.Producer{ID: given.ProducerId, Epoch: given.ProducerEpoch}, request.TransactionalId}
+	d.apps.transactional = &p
 	for _, topic := range []string{plainTopic, compactedTopic} {
-		if _, err := ask[protocol.Message](t, coordinator, protocoltest.AddPartitionToTxn(id, p.ID, p.Epoch, topic, 0), 3); err != nil {
+		add := protocoltest.AddPartitionToTxn(transactionalID, p.ID, p.Epoch, topic, 0)
+		if _, err := ask[protocol.Message](t, coordinator, add, 3); err != nil {
 			return err
 		}
-		if err := d.produce(t, topic, p); err != nil {
+		if err := d.produce(t, topic, &p); err != nil {
 			return err
 		}
+		t.Sleep(d.now().Add(time.Duration(d.Below(40)) * time.Millisecond)) // so that backups find it open
 	}
-	end := &protocol.EndTxnRequest{TransactionalId: id, ProducerId: p.ID, ProducerEpoch: p.Epoch, Committed: commits}
-	_, err = ask[protocol.Message](t, coordinator, end, 3)
+	d.apps.mayCommit[producerEpoch{p.ID, p.Epoch}] = commits
+	return endTransaction(t, coordinator, &p, commits)
+}
+
+func endTransaction(t *task.Task, coordinator *node, p *producer, commits bool) error {
+	end := &protocol.EndTxnRequest{TransactionalId: p.id.Value, ProducerId: p.ID, ProducerEpoch: p.Epoch, Committed: commits}
+	_, err := ask[protocol.Message](t, coordinator, end, 3)
 	return err
 }
 
 // checkWrites requires a write to the shared topics of the origin and to those of the disaster, and to
 // the coordinators that were in use. The configs of other topics may reject any record.
 func (d *disaster) checkWrites() {
-	d.retry("creating topics", d.createTopics)
 	for _, p := range d.partitions() {
 		if p.Topic != plainTopic && p.Topic != compactedTopic && !slices.Contains(d.origin.Plan.Topics, p.Topic) {
 			continue
@@ -214,7 +217,7 @@ func (d *disaster) checkWrites() {
 		})
 	}
 	if d.image().Topics.At(protocol.TransactionState.String()) != nil {
-		d.retry("a transaction", func(t *task.Task) error { return d.transact(t, "disaster", true) })
+		d.retry("a transaction", func(t *task.Task) error { return d.transact(t, true) })
 	}
 	if d.image().Topics.At(protocol.ConsumerOffsets.String()) != nil {
 		d.retry("an offset commit", d.commitOffset)

@@ -60,6 +60,7 @@ var table = []Entry{
 
 	// Liveness and failures.
 	{"RemainingCopyLost", "", safety, inDisaster, "After any damage, an acknowledged record that still had an intact copy is readable or set aside."},
+	{"OldHistoryContinued", "", safety, inDisaster, "After a recovery, no producer ID is issued again, old transactional producers are fenced, their transactions end, and none commits unless its producer requested that."},
 	{"RecoveryStalled", "", progress, inDisaster, "After any damage, the nodes' advice leads to a cluster that serves reads and writes."},
 	{"Liveness", "", progress, inPhase, "After all faults end, all pending client work completes."},
 	{"Standstill", "ClientStalled", suspicion, inCheck, "No client stalls for more than ten seconds of fault-free time."},

@@ -6,6 +6,7 @@ import (
 	"barnabas/core"
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/protocol"
 	"barnabas/core/quorum"
 	"barnabas/core/record"
 	"barnabas/core/storage"
@@ -46,6 +47,18 @@ func WriteRecovery(t *task.Task, e env.Env, configs *config.Settings, recovery *
 		return rebuilt, rebuilt.Err
 	}
 	return rebuilt, d.Close(t)
+}
+
+// ConfirmRecovery returns the request of `barnabas cluster confirm-recovery --take-over-store`.
+func ConfirmRecovery() *protocol.IncrementalAlterConfigsRequest {
+	const operationDelete = 1
+	return &protocol.IncrementalAlterConfigsRequest{Resources: []protocol.IncrementalAlterConfigsResource{{
+		ResourceType: config.ResourceBroker,
+		Configs: []protocol.IncrementalAlterableConfig{
+			{Name: "recovery.hold.cleanup", ConfigOperation: operationDelete},
+			{Name: "recovery.hold.store", ConfigOperation: operationDelete},
+		},
+	}}}
 }
 
 // ReadBatches returns the batches of a log in [from, end). The task must be of the log's process.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/metadata"
 	"barnabas/core/quorum"
 	"barnabas/core/raft"
 	"barnabas/core/task"
@@ -19,7 +20,8 @@ import (
 
 // All nodes are killed, and the dedicated controllers lose their disks, except perhaps the fault's
 // own. The operator rebuilds the quorum on that node as `barnabas recover-quorum` does (rule S29),
-// starts the nodes and adds the voters again. It runs the tool until it succeeds, because any fault
+// starts the nodes, confirms the recovery and adds the voters again.
+// It runs the tool until it succeeds, because any fault
 // of the machine may interrupt it. The procedure begins only while every node has exactly the
 // committed metadata, so none of it may be lost.
 //
@@ -29,15 +31,19 @@ import (
 // maxToolRuntime bounds when the operator interrupts the tool, from when it begins to write.
 const maxToolRuntime = 64 * time.Millisecond
 
+// factsBroker is the ID whose dynamic configs record a new history.
+const factsBroker = "2147483647"
+
 // quorumRecovery is a Procedure that rebuilds the quorum.
 type quorumRecovery struct {
 	*Procedure
 	formerVoters  []*view.Broker    // nil until the nodes are killed
 	backup        *simdisk.Snapshot // that the fault's node returns with; may be nil
 	backupAt      task.Instant
-	runs          uint64 // of the tool
-	runsNeeded    int    // successful ones that remain
-	isInterrupted bool   // the operator has yet to interrupt a run
+	runs          uint64       // of the tool
+	runsNeeded    int          // successful ones that remain
+	isInterrupted bool         // the operator has yet to interrupt a run
+	confirmAt     task.Instant // the earliest time of the next confirmation
 }
 
 func (r *quorumRecovery) begin(n *Nemesis) budget.Reason {
@@ -109,6 +115,13 @@ func (r *quorumRecovery) step(n *Nemesis) string {
 			n.restartAfter(b, n.randomDelay(r.Down, r, uint64(b.ID)))
 		}
 	}
+	if _, isHeld := n.Image.BrokerSetting(factsBroker, "recovery.hold.cleanup"); isHeld {
+		if n.Now() >= r.confirmAt {
+			r.confirmAt = n.Now().Add(time.Second)
+			n.Admin().AlterConfigs(machine.ConfirmRecovery())
+		}
+		return "the recovery is not confirmed"
+	}
 	for _, b := range r.formerVoters {
 		if pending := n.restoreVoter(n.Broker(b.ID)); pending != "" {
 			return pending
@@ -167,8 +180,8 @@ func (r *quorumRecovery) readSurvivors(n *Nemesis, t *task.Task, e env.Env, at *
 }
 
 // recordRebuilt continues the committed metadata at the new snapshot. Only its offset, the voters, the
-// partitions' epochs and the next producer ID may have changed, which MetadataDiverged checks at the
-// end of the run.
+// partitions' epochs and recovery states, the next producer ID, the addresses and the facts of the
+// new history may have changed, which MetadataDiverged checks at the end of the run.
 func (r *quorumRecovery) recordRebuilt(n *Nemesis, b *machine.Broker, rebuilt *quorum.Survivor) {
 	r.runsNeeded--
 	if r.runsNeeded > 0 {
@@ -176,6 +189,13 @@ func (r *quorumRecovery) recordRebuilt(n *Nemesis, b *machine.Broker, rebuilt *q
 	}
 	n.Image.End, n.Image.NextProducerID = rebuilt.Image.End, max(n.Image.NextProducerID, rebuilt.Image.NextProducerID)
 	r.adoptEpochs(n, rebuilt)
+	facts := metadata.ResourceOf(metadata.ResourceBroker, factsBroker)
+	n.Image.Configs.Set(facts, rebuilt.Image.Configs.At(facts))
+	n.Image.Kept.Controllers = metadata.Kept{}.Controllers
+	for _, registered := range n.Image.Brokers.All {
+		registered.EndPoints = nil
+	}
+	n.FirstProducerID = rebuilt.Image.NextProducerID
 	n.VoterSet = []raft.Voter{{ID: b.ID, Directory: rebuilt.Directory}}
 	b.DirectoryID, b.Formatted = rebuilt.Directory, true
 }
@@ -186,7 +206,7 @@ func (r *quorumRecovery) adoptEpochs(n *Nemesis, rebuilt *quorum.Survivor) {
 		for id, p := range t.Partitions.All {
 			if before := n.Image.Partition(t.ID, id); before != nil {
 				after := *before
-				after.LeaderEpoch, after.PartitionEpoch = p.LeaderEpoch, p.PartitionEpoch
+				after.LeaderEpoch, after.PartitionEpoch, after.Recovering = p.LeaderEpoch, p.PartitionEpoch, p.Recovering
 				n.Image.Topic(t.ID).Partitions.Set(id, &after)
 				n.checks.RecordRebuiltPartition(*before, after)
 			}

@@ -42,6 +42,7 @@ type State struct {
 
 	NetworkPartitions    int          // those in effect
 	Clone                *Clone       // may be nil
+	FirstProducerID      int64        // of the history that the latest recovery has begun, or 0
 	IsOperating          bool         // the operator has not finished a mistake or a procedure
 	UncleanElectionUntil task.Instant // until when the operator prepares an unclean election
 

@@ -62,6 +62,13 @@ func Command() *cli.Command {
 				Prepare:     prepareAcceptLoss,
 			},
 			{
+				Name:    "confirm-recovery",
+				Short:   "let a recovered cluster delete records again",
+				Usage:   "[flags]",
+				Long:    confirmRecoveryHelp,
+				Prepare: prepareConfirmRecovery,
+			},
+			{
 				Name:        "unregister",
 				Short:       "remove a stopped broker from the cluster",
 				Usage:       "NODE [flags]",

@@ -33,6 +33,18 @@ func RecoverQuorumCommand() *cli.Command {
 		Usage:       "[DIRECTORY...] [flags]",
 		Long:        recoverHelp,
 		AcceptsArgs: true,
-		Prepare:     prepareRecover,
+		Prepare:     recoverQuorum.prepare,
+	}
+}
+
+// RecoverDirectoryCommand returns the "recover-directory" command.
+func RecoverDirectoryCommand() *cli.Command {
+	return &cli.Command{
+		Name:        "recover-directory",
+		Short:       "prepare a data directory that was copied back for its first start",
+		Usage:       "[DIRECTORY...] [flags]",
+		Long:        recoverDirectoryHelp,
+		AcceptsArgs: true,
+		Prepare:     recoverDirectory.prepare,
 	}
 }

@@ -31,20 +31,44 @@ between them.
 
 Start that controller first, then the other nodes, and add voters with barnabas cluster voter add.
 A voter that was given up as lost must return with an empty directory.
+` + newHistoryHelp
+
+const recoverDirectoryHelp = `Prepares a data directory from a backup or a snapshot, for a restore or for a test copy. Run it
+before the first start, as the broker's user and with the broker's config.
+
+For a cluster, copy back the directories of all nodes. Run it once, with the config of one
+controller. Each DIRECTORY is the data directory of another node, and is only read. As with
+recover-quorum, that controller gets the newest metadata, and becomes the only voter. Start it
+first, then the other nodes, and add voters with barnabas cluster voter add. Never run it for one
+node of a cluster whose other nodes keep their state.
+` + newHistoryHelp
+
+const newHistoryHelp = `
+The cluster begins a new history, which needs a correct clock. It skips the producer IDs, epochs and
+schema IDs that the old one may have issued, fences transactional producers, ends their
+transactions, and forgets the nodes' addresses. Retention, compaction and changes of the object
+store wait for barnabas cluster confirm-recovery.
 
 Exit codes: 0 success, 1 failure, 2 usage error or not confirmed.
 `
 
-const recoverPath = "barnabas recover-quorum"
+// recoverCommand is the wording of a command. A directory that was copied back is a stale controller,
+// so both commands do the same.
+type recoverCommand struct{ path, question, result string }
 
-// recoverFlags are the flags of "barnabas recover-quorum".
+var (
+	recoverQuorum    = recoverCommand{"barnabas recover-quorum", "rebuild the quorum?", "rebuilt the quorum"}
+	recoverDirectory = recoverCommand{"barnabas recover-directory", "begin a new history?", "began a new history"}
+)
+
+// recoverFlags are the flags of a recoverCommand.
 type recoverFlags struct {
 	dataDir, configFile, from string
 	set                       []string
 	dryRun, yes               bool
 }
 
-func prepareRecover(p *cli.Program, flags *pflag.FlagSet) func() int {
+func (c recoverCommand) prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f recoverFlags
 	flags.StringVar(&f.dataDir, "data", "", "the controller's data directory `path` (default: log.dirs)")
 	flags.StringVar(&f.configFile, "config", "", "the controller's properties `file`")
@@ -53,33 +77,41 @@ func prepareRecover(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.BoolVar(&f.dryRun, "dry-run", false, "print the plan, and write nothing")
 	flags.BoolVar(&f.yes, "yes", false, "do not ask for confirmation")
 	return func() int {
-		settings, code := start.LoadConfig(p, recoverPath, f.configFile, f.set, f.dataDir)
+		settings, code := start.LoadConfig(p, c.path, f.configFile, f.set, f.dataDir)
 		if settings == nil {
 			return code
 		}
 		if !settings.IsVoter() {
-			return p.FailUsage(recoverPath, cli.Usagef("process.roles does not include controller: "+
+			return p.FailUsage(c.path, cli.Usagef("process.roles does not include controller: "+
 				"use a controller's config, and pass this node's data directory as an argument"))
 		}
 		plan, err := planRecovery(settings, flags.Args(), f.from)
 		if err != nil {
-			return p.Fail(recoverPath, err)
+			return p.Fail(c.path, err)
 		}
 		if code := p.Print(plan.describe()); code != cli.ExitOK || f.dryRun {
 			return code
 		}
 		if err := plan.checkUnambiguous(); err != nil && f.from == "" {
-			return p.FailUsage(recoverPath, err)
+			return p.FailUsage(c.path, err)
 		}
-		if err := p.Confirm(f.yes, "rebuild the quorum?"); err != nil {
-			return p.FailUsage(recoverPath, err)
+		if err := p.Confirm(f.yes, c.question); err != nil {
+			return p.FailUsage(c.path, err)
 		}
 		if err := plan.write(); err != nil {
-			return p.Fail(recoverPath, err)
+			return p.Fail(c.path, err)
 		}
-		return p.Print(fmt.Sprintf("rebuilt the quorum; the previous metadata logs are in %s\n"+
-			"start node %d first, then the other nodes\n", cli.EscapeControls(plan.archivePath()), plan.nodeID))
+		archive := cli.EscapeControls(plan.archivePath())
+		return p.Print(fmt.Sprintf("%s; the previous metadata logs are in %s\n%s", c.result, archive, plan.nextSteps()))
 	}
+}
+
+func (plan *recoveryPlan) nextSteps() string {
+	first := fmt.Sprintf("start node %d first, then the other nodes\n", plan.nodeID)
+	if slices.Equal(plan.Source.Image.Brokers.Keys(), []int32{plan.nodeID}) && plan.Source.IsSoleVoter {
+		first = "start the broker\n"
+	}
+	return first + "then restart the applications, check the configs, and run barnabas cluster confirm-recovery\n"
 }
 
 // recoveryPlan is a quorum.Recovery with its directories.

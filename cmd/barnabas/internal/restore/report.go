@@ -31,7 +31,7 @@ type partitionView struct {
 	Start       int64 `json:"start"`
 	End         int64 `json:"end"` // the tiered end, which the markers of open transactions follow
 	RemoteBytes int64 `json:"remote_bytes"`
-	Expired     int64 `json:"expired_offsets"` // what retention deletes once the broker runs
+	Expired     int64 `json:"expired_offsets"` // what retention deletes once the recovery is confirmed
 	Committed   int   `json:"committed_open_transactions"`
 	Aborted     int   `json:"aborted_open_transactions"`
 }
@@ -140,7 +140,8 @@ func (r *report) format(asJSON bool) string {
 const limitations = `
 Not restored: records that were not uploaded, compacted and other topics without tiered storage,
 group offsets, users, ACLs, quotas and broker configs. Topics and records that were deleted shortly
-before the loss may be back.
+before the loss may be back. Configs may be outdated, so retention waits until you have checked them
+and run barnabas cluster confirm-recovery.
 
 Make sure that the old cluster is gone for good: two clusters would delete each other's objects.
 `
@@ -149,7 +150,7 @@ func (r *report) writeWarnings(b *strings.Builder) {
 	var lines []string
 	for _, t := range r.topics {
 		if n := t.sum(func(p partitionView) int64 { return p.Expired }); n > 0 {
-			lines = append(lines, fmt.Sprintf("WARNING: %s: retention deletes %s as soon as the broker runs; "+
+			lines = append(lines, fmt.Sprintf("WARNING: %s: retention deletes %s once the recovery is confirmed; "+
 				"to keep everything, restore with --no-retention", t.Topic, cli.Pluralize(int(n), "offset")))
 		}
 		if n := t.sum(func(p partitionView) int64 { return int64(p.Committed) }); n > 0 {

@@ -29,4 +29,7 @@
 // same ids again. So each transaction that raises the highest id also stores it in a second topic, the
 // witness. Nothing is written while the state is behind the witness. A running registry also stops if
 // the topic's id changes or its offsets go backward.
+//
+// A recovery of the cluster takes both topics back. The brokers describe it as a topic config, and the
+// next write first skips the ids that may have been assigned.
 package schemalog

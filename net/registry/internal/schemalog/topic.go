@@ -1,9 +1,11 @@
 package schemalog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"strconv"
 	"time"
 
@@ -123,27 +125,49 @@ func ensureTopic(ctx context.Context, client *kgo.Client, topic string) error {
 type topicConfig struct {
 	batchBytes      int32
 	deleteRetention time.Duration // how long compaction keeps tombstones and transaction markers
+	isRecovered     bool          // the cluster has continued from an earlier state
+	recoveryClock   int32         // identifies its latest recovery
+}
+
+// recoveryClockConfig is described by Barnabas only on request. Other brokers ignore the name.
+const recoveryClockConfig = "recovery.clock"
+
+// describeConfigs returns the configs that checkConfig reads.
+func describeConfigs(ctx context.Context, client *kgo.Client, topic string) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
+	request := kmsg.NewPtrDescribeConfigsRequest()
+	request.Resources = []kmsg.DescribeConfigsRequestResource{{
+		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
+		ConfigNames: []string{
+			"cleanup.policy", "unclean.leader.election.enable", "max.message.bytes", "delete.retention.ms", recoveryClockConfig,
+		},
+	}}
+	response, err := request.RequestWith(ctx, client)
+	if err != nil {
+		return nil, err
+	}
+	if len(response.Resources) != 1 {
+		return nil, fmt.Errorf("got %d resources", len(response.Resources))
+	}
+	return response.Resources[0].Configs, kerr.ErrorForCode(response.Resources[0].ErrorCode)
 }
 
 // checkConfig rejects a topic whose configs let it lose records.
 func checkConfig(ctx context.Context, client *kgo.Client, topic string) (*topicConfig, error) {
-	described, err := kadm.NewClient(client).DescribeTopicConfigs(ctx, topic)
-	var resource kadm.ResourceConfig
-	if err == nil {
-		resource, err = described.On(topic, func(r *kadm.ResourceConfig) error { return r.Err })
-	}
+	configs, err := describeConfigs(ctx, client, topic)
 	if err != nil {
 		return nil, fmt.Errorf("configs of topic %s: %w", topic, err)
 	}
 	c := &topicConfig{batchBytes: maxBatchBytes, deleteRetention: 24 * time.Hour}
-	for _, config := range resource.Configs {
-		value := config.MaybeValue()
+	for _, config := range configs {
+		value := *cmp.Or(config.Value, new(""))
 		number, notNumber := strconv.ParseInt(value, 10, 64)
-		switch key := config.Key; {
+		switch key := config.Name; {
 		case key == "cleanup.policy" && value != "compact":
 			return nil, setupErrorf("topic %s has cleanup.policy=%s, which can delete schemas; set it to compact", topic, value)
 		case key == "unclean.leader.election.enable" && value == "true":
 			return nil, setupErrorf("topic %s has %s=true, which can lose schemas; set it to false", topic, key)
+		case key == recoveryClockConfig && notNumber == nil:
+			c.isRecovered, c.recoveryClock = true, int32(number&math.MaxInt32)
 		case key == "max.message.bytes" && notNumber == nil:
 			c.batchBytes = int32(min(number, maxBatchBytes))
 		case key == "delete.retention.ms" && notNumber == nil:

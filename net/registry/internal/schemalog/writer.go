@@ -167,6 +167,15 @@ func (w *writer) fenceAndRead(ctx context.Context, t *transaction) (*state.State
 // records, followed by those of the witness.
 func (w *writer) decide(s *state.State, writes []*write, maxRecordBytes int) (all []*kgo.Record) {
 	s = s.Clone()
+	apply := func(records []state.Record) {
+		for _, r := range records {
+			_ = s.Apply(r, state.NoOffset) // the reader reports problems
+			all = append(all, &kgo.Record{Topic: w.log.options.Topic, Key: r.Key, Value: r.Value})
+		}
+	}
+	if c := w.log.config.Load(); c.isRecovered { // before any decision assigns an id
+		apply(s.SkipLostIDs(c.recoveryClock))
+	}
 	for _, write := range writes {
 		var records []state.Record
 		select {
@@ -187,10 +196,7 @@ func (w *writer) decide(s *state.State, writes []*write, maxRecordBytes int) (al
 		if write.err != nil {
 			continue
 		}
-		for _, r := range records {
-			_ = s.Apply(r, state.NoOffset) // the reader reports problems
-			all = append(all, &kgo.Record{Topic: w.log.options.Topic, Key: r.Key, Value: r.Value})
-		}
+		apply(records)
 	}
 	return append(all, w.witness.updates(s)...)
 }

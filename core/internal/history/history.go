@@ -1,0 +1,52 @@
+// Package history names the facts with which the metadata records a new history, and reads them.
+// metadata.Image.BeginHistory writes them, and docs/RULES.md has the rules S31, S50 and S51.
+package history
+
+import "strconv"
+
+// Broker is the ID that no node has, and whose dynamic configs hold the facts (rule K2).
+const Broker = "2147483647"
+
+// Fact is the name of a number in the metadata.
+type Fact string
+
+// The facts of the latest recovery.
+const (
+	// Clock is the time of the recovery, in seconds since 2025. DescribeConfigs returns it for any
+	// topic if the request names it, so that a schema registry can skip IDs.
+	Clock Fact = "recovery.clock"
+	// FirstProducerID is above the producer IDs of all earlier histories.
+	FirstProducerID Fact = "recovery.first.producer.id"
+	// ClaimShift is added to a metadata offset to number a claim on the object store (rule R9).
+	ClaimShift Fact = "recovery.claim.shift"
+
+	// CleanupHold suspends retention, compaction and the expiry of coordinator state, and StoreHold
+	// all changes of the object store. The operator releases a hold by deleting the default broker
+	// config of its name. It is not stored there, because AlterConfigs would delete it implicitly.
+	CleanupHold Fact = "recovery.hold.cleanup"
+	StoreHold   Fact = "recovery.hold.store"
+)
+
+// Image is the part of a metadata image that has the facts.
+type Image interface {
+	BrokerSetting(broker, name string) (string, bool)
+}
+
+// IsSet reports whether the image has the fact.
+func (f Fact) IsSet(i Image) bool {
+	_, ok := i.BrokerSetting(Broker, string(f))
+	return ok
+}
+
+// Of returns the fact's value, or 0.
+func (f Fact) Of(i Image) int64 {
+	value, ok := i.BrokerSetting(Broker, string(f))
+	if !ok {
+		return 0
+	}
+	n, _ := strconv.ParseInt(value, 10, 64)
+	return n
+}
+
+// IsHold reports whether the operator may delete the fact.
+func (f Fact) IsHold() bool { return f == CleanupHold || f == StoreHold }
