@@ -65,6 +65,13 @@ var procedureTests = map[string]map[string]string{
 		"Replace the pods yourself": ".ci/parts/49-chart",
 		"Grow the volumes":          ".ci/parts/49-chart",
 	},
+	"docs/BACKUP.md": {
+		"Limits": "",
+
+		"Back up":                  ".ci/parts/43-pages .ci/parts/56-backup",
+		"Get a deleted topic back": ".ci/parts/43-pages",
+		"Restore a cluster":        ".ci/parts/43-pages .ci/parts/56-backup",
+	},
 	"docs/MIGRATION.md": {
 		"A running cluster":       "cmd/barnabas/compat/migration/run",
 		"A single node, in place": "cmd/barnabas/compat/kafka/round-trip",

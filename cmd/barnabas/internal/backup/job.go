@@ -13,8 +13,10 @@ import (
 const (
 	// minAttempts applies even if the passes take longer than the timeout.
 	minAttempts = 3
-	// The backoff between passes also limits the share of time in which commits are held.
-	minBackoff = 250 * time.Millisecond
+	// holdPauseFactor limits the share of time in which consecutive passes hold commits.
+	holdPauseFactor = 3
+
+	minBackoff = 100 * time.Millisecond
 	maxBackoff = 4 * time.Second
 )
 
@@ -76,6 +78,10 @@ func (j *job) copyUntilComplete(ctx context.Context) (*cut, error) {
 			}
 			j.progress.Expect(backlog)
 			err = j.copyCut(ctx, c)
+			if errors.Is(err, errCompacted) || errors.Is(err, errDeleted) {
+				// Waiting would only lengthen the next pass, and let the cluster overtake it again.
+				backoff = max(minBackoff, holdPauseFactor*c.held)
+			}
 			if backlog < smallestBacklog {
 				smallestBacklog, lastAdvance, attempts = backlog, time.Now(), 0
 			}

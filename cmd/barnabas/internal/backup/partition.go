@@ -28,6 +28,8 @@ func (e partitionError) Error() string {
 	return fmt.Sprintf("partition %s-%d: %v", e.partition.Topic, e.partition.ID, e.cause)
 }
 
+func (e partitionError) Unwrap() error { return e.cause }
+
 // supersededSlackBytes keeps small compacted logs from being copied again and again.
 const supersededSlackBytes = 1 << 20
 

@@ -146,11 +146,11 @@ func (s *pass) work(ctx context.Context, queue <-chan *partition) {
 // copyChunk extends a partition's copy, or restarts it.
 func (s *pass) copyChunk(ctx context.Context, b *broker, p *partition) error {
 	f, err := s.fetchChunk(ctx, b, p)
-	if err == (partitionError{p, errOtherHistory}) {
+	if errors.Is(err, errOtherHistory) {
 		s.setLog(p, p.emptyLog(p.start), nil)
 		return nil
 	}
-	isOutOfRange := err == partitionError{p, protocol.ErrOffsetOutOfRange}
+	isOutOfRange := errors.Is(err, protocol.ErrOffsetOutOfRange)
 	if err != nil && !isOutOfRange {
 		return err
 	}

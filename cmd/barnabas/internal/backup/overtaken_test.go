@@ -1,0 +1,254 @@
+//go:build synctests
+
+package backup_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/core/protocol"
+)
+
+// Each test changes the cluster during a cut, between a cut and its copy, or between two backups.
+
+func TestSimCommitAfterTheLeaseExpires(t *testing.T) {
+	expectRestored(t, 3, func(s *site) {
+		s.CreateTopic("t", 2)
+		writer := s.beginTransaction("a=1")
+		s.write(writer, 1, "b=1")
+		finish := s.pausedBackup(2, s.describesLog(1))
+		began := time.Now()
+		check(s.t, writer.EndTransaction(s.t.Context(), kgo.TryCommit))
+		if waited := time.Since(began); waited < 500*time.Millisecond || waited > time.Second {
+			s.t.Errorf("the commit took %v, want about one lease", waited)
+		}
+		time.Sleep(time.Second)
+		finish()
+	})
+}
+
+func TestSimCommitWithSomeMarkers(t *testing.T) {
+	expectRestored(t, 3, func(s *site) {
+		s.CreateTopic("t", 2)
+		writer := s.beginTransaction("a=1")
+		s.write(writer, 1, "b=1")
+		for _, b := range s.Brokers() {
+			b.SlowDisk(100 * time.Millisecond)
+		}
+		check(s.t, writer.EndTransaction(s.t.Context(), kgo.TryCommit))
+		s.backup()
+	})
+}
+
+func TestSimTopicCreatedDuringTheCut(t *testing.T) {
+	expectRestored(t, 1, func(s *site) {
+		finish := s.pausedBackup(1, func(m protocol.Message) bool {
+			request, ok := m.(*protocol.DescribeClusterRequest)
+			return ok && request.Backup.HoldMs > 0
+		})
+		s.CreateTopic("t", 1)
+		check(s.t, s.beginTransaction("a=1").EndTransaction(s.t.Context(), kgo.TryCommit))
+		finish()
+	})
+}
+
+func TestSimValueSupersededAfterTheCut(t *testing.T) {
+	expectRestored(t, 1, func(s *site) {
+		s.CreateTopic("t", 1, compacted...)
+		s.put("a=1", "b=1")
+		finish := s.pausedBackup(1, isFetch)
+		s.put("a=2")
+		s.compact()
+		finish()
+	})
+}
+
+// Compaction stays below the end of the cut, but uses a record that the restore would abort.
+func TestSimValueSupersededByAnOpenTransaction(t *testing.T) {
+	expectRestored(t, 1, func(s *site) {
+		s.CreateTopic("t", 1, compacted...)
+		s.put("a=1")
+		writer := s.beginTransaction("a=2")
+		time.Sleep(time.Second)
+		s.put("b=1")
+		finish := s.pausedBackup(1, isFetch)
+		check(s.t, writer.EndTransaction(s.t.Context(), kgo.TryCommit))
+		time.Sleep(5 * time.Second)
+		finish()
+	})
+}
+
+func TestSimTombstonePurgedBetweenBackups(t *testing.T) {
+	expectRestored(t, 1, func(s *site) {
+		s.CreateTopic("t", 1, compacted...)
+		s.put("a=1", "b=1")
+		s.backup()
+		s.put("a")
+		s.compact()
+		s.backup()
+	})
+}
+
+func TestSimTombstonePurgedDuringTheCopy(t *testing.T) {
+	expectRestored(t, 1, func(s *site) {
+		s.CreateTopic("t", 1, compacted...)
+		s.put("a=1")
+		s.fill(6)
+		s.put("a", "b=1")
+		finish := s.pausedBackup(2, isFetch, "--rate", "16KiB/s")
+		s.compact()
+		finish()
+	})
+}
+
+// Without its abort marker, a record would take the outcome of the producer's next transaction.
+func TestSimMarkerPurgedBetweenBackups(t *testing.T) {
+	expectRestored(t, 1, func(s *site) {
+		s.CreateTopic("t", 1, compacted...)
+		writer := s.beginTransaction("aborted=1")
+		s.backup()
+		check(s.t, writer.EndTransaction(s.t.Context(), kgo.TryAbort))
+		check(s.t, writer.BeginTransaction())
+		s.write(writer, 0, "committed=1")
+		check(s.t, writer.EndTransaction(s.t.Context(), kgo.TryCommit))
+		s.compact()
+		s.backup()
+	})
+}
+
+func TestSimCopyOfACompactedLogShrinks(t *testing.T) {
+	expectRestored(t, 1, func(s *site) {
+		s.CreateTopic("t", 1, compacted...)
+		large := "a=" + strings.Repeat("x", 600_000)
+		s.put(large, large)
+		before := s.backup()
+		s.put("a=1")
+		s.compact()
+		if after := s.backup(); after.Bytes > before.Bytes/100 {
+			s.t.Errorf("restore points have %d and then %d bytes, want far fewer", before.Bytes, after.Bytes)
+		}
+	})
+}
+
+func (s *site) trim(before int64) {
+	_, err := s.admin.DeleteRecords(s.t.Context(), kadm.Offsets{"t": {0: {Topic: "t", At: before}}})
+	check(s.t, err)
+}
+
+func TestSimRecordsDeletedAfterTheCut(t *testing.T) {
+	expectRestored(t, 1, func(s *site) {
+		s.CreateTopic("t", 1)
+		s.put("a=1", "b=1")
+		finish := s.pausedBackup(1, isFetch)
+		s.put("c=1")
+		s.trim(1)
+		finish()
+	})
+}
+
+func TestSimLogStartsInsideACopiedBatch(t *testing.T) {
+	expectRestored(t, 1, func(s *site) {
+		s.CreateTopic("t", 1)
+		s.put("a=1")
+		client := s.connect(kgo.ManualFlushing(), kgo.DefaultProduceTopic("t"))
+		client.Produce(s.t.Context(), kgo.KeyStringRecord("b", "1"), nil)
+		client.Produce(s.t.Context(), kgo.KeyStringRecord("c", "1"), nil)
+		check(s.t, client.Flush(s.t.Context()))
+		s.backup()
+		s.trim(2)
+		s.backup().expect(s.t, 0, `"copied_bytes":0`)
+	})
+}
+
+func TestSimTopicRecreatedAfterTheCut(t *testing.T) {
+	expectRestored(t, 1, func(s *site) {
+		s.CreateTopic("t", 1)
+		s.put("a=1")
+		s.backup()
+		s.put("b=1")
+		finish := s.pausedBackup(1, isFetch)
+		_, err := s.admin.DeleteTopic(s.t.Context(), "t")
+		check(s.t, err)
+		s.CreateTopic("t", 1)
+		s.write(s.connect(), 0, "x=1", "y=1", "z=1")
+		finish()
+	})
+}
+
+// Compaction empties the batch at the copy's end, so only the leader epoch shows the truncation.
+func TestSimUncleanElectionBetweenBackups(t *testing.T) {
+	expectRestored(t, 3, func(s *site) {
+		configs := map[string]*string{}
+		for _, pair := range append([]string{"unclean.leader.election.enable=true", "min.insync.replicas=1"}, compacted...) {
+			name, value, _ := strings.Cut(pair, "=")
+			configs[name] = &value
+		}
+		created, err := s.admin.CreateTopic(s.t.Context(), 1, 2, configs, "t")
+		check(s.t, err)
+		s.put("a=1")
+		topics, err := s.admin.ListTopics(s.t.Context(), created.Topic)
+		check(s.t, err)
+		replicas := topics["t"].Partitions[0].Replicas
+		leader, follower := s.Brokers()[replicas[0]-1], s.Brokers()[replicas[1]-1]
+		follower.Stop()
+		s.put("lost=1")
+		s.backup()
+		leader.Kill()
+		follower.Restart()
+		s.client = s.connect()
+		s.put("b=1", "b=2")
+		leader.Restart()
+		s.compact()
+		s.backup()
+	})
+}
+
+func TestSimFailoverCopiesNothingAgain(t *testing.T) {
+	expectRestored(t, 3, func(s *site) {
+		s.CreateTopic("t", 1, compacted...)
+		s.fill(20)
+		s.put("fill0")
+		s.compact()
+		finish := s.pausedBackup(3, isFetch, "--rate", "16KiB/s")
+		s.Leader("t", 0).Kill()
+		if r := finish().expect(s.t, 0, "new cut"); r.CopiedBytes != r.Bytes {
+			s.t.Errorf("copied bytes: got %d, want %d", r.CopiedBytes, r.Bytes)
+		}
+	})
+}
+
+// To other commands, a paused backup looks like a killed one.
+func TestSimSecondBackupResumesTheFirst(t *testing.T) {
+	expectRestored(t, 1, func(s *site) {
+		s.CreateTopic("t", 1)
+		s.fill(40)
+		began := time.Now()
+		finish := s.pausedBackup(11, isFetch, "--rate", "2000")
+		if took := time.Since(began); took < 15*time.Second || took > 17*time.Second {
+			s.t.Errorf("32 KB at 2 KB/s took %v", took)
+		}
+		run("backup", "list", "--from", s.target).expect(s.t, 1, "has no restore points")
+		if r := s.backup(); r.CopiedBytes > r.Bytes/2 {
+			s.t.Errorf("the second backup copied %d of %d bytes, want less than half", r.CopiedBytes, r.Bytes)
+		}
+		run("backup", "prune", "--from", s.target, "--point", "latest", "--yes").expect(s.t, 0)
+		finish().expect(s.t, 0, "KiB/s")
+	})
+}
+
+func TestSimOfflinePartitionFailsTheBackup(t *testing.T) {
+	expectRestored(t, 3, func(s *site) {
+		_, err := s.admin.CreateTopic(s.t.Context(), 1, 1, nil, "t")
+		check(s.t, err)
+		s.put("a=1")
+		s.backup()
+		leader := s.Leader("t", 0)
+		leader.Stop()
+		s.backupWith(func(protocol.Message) {}, "--timeout", "10s").expect(s.t, 1, "--timeout: partition t-0: it has no leader")
+		leader.Restart()
+	})
+}
