@@ -108,6 +108,13 @@ func (s *site) startLoad(load *background, acknowledged *atomic.Int64) {
 	})
 }
 
+// slowCut makes each step of a cut last longer than a transaction of the loop.
+func slowCut(m protocol.Message) {
+	if request, ok := m.(*protocol.DescribeClusterRequest); ok && len(request.Backup.Logs) > 1 {
+		time.Sleep(150 * time.Millisecond)
+	}
+}
+
 // takenPoint is a restore point, and the number of inputs that were acknowledged before its backup.
 type takenPoint struct {
 	result
@@ -135,10 +142,7 @@ func TestSimRestoredLoopIsExactlyOnce(t *testing.T) {
 		}
 		backups.repeat(4*time.Second, func(context.Context) {
 			inputs := acknowledged.Load()
-			// The delay spreads the requests of a cut over several transactions.
-			var requests atomic.Int64
-			delay := func(protocol.Message) { time.Sleep(time.Duration(requests.Add(1)%4) * 15 * time.Millisecond) }
-			r := s.backupWith(delay, "--rate", "40KB/s", "--timeout", "3m")
+			r := s.backupWith(slowCut, "--rate", "40KB/s", "--timeout", "3m")
 			points = append(points, takenPoint{r, t.Name(), s.target, inputs})
 		})
 		time.Sleep(time.Second)

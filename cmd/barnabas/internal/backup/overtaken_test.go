@@ -20,7 +20,7 @@ func TestSimCommitAfterTheLeaseExpires(t *testing.T) {
 		s.CreateTopic("t", 2)
 		writer := s.beginTransaction("a=1")
 		s.write(writer, 1, "b=1")
-		finish := s.pausedBackup(2, s.describesLog(1))
+		finish := s.pausedBackup(2, s.describesLog("t", 1))
 		began := time.Now()
 		check(s.t, writer.EndTransaction(s.t.Context(), kgo.TryCommit))
 		if waited := time.Since(began); waited < 500*time.Millisecond || waited > time.Second {
@@ -42,6 +42,25 @@ func TestSimCommitWithSomeMarkers(t *testing.T) {
 		check(s.t, writer.EndTransaction(s.t.Context(), kgo.TryCommit))
 		s.backup()
 	})
+}
+
+// What is written just before a topic's end is read may refer to "t", whose end must be read later.
+func TestSimReferencesAreCutFirst(t *testing.T) {
+	for referrer, schemasTopic := range map[string]string{"__consumer_offsets": "_schemas", "orders": "t"} {
+		t.Run(referrer, func(t *testing.T) {
+			expectRestored(t, 3, func(s *site) {
+				s.CreateTopic("t", 3)
+				s.CreateTopic("orders", 1)
+				check(s.t, s.admin.CommitAllOffsets(s.t.Context(), "g", kadm.Offsets{"t": {0: {Topic: "t"}}}))
+				s.Settle()
+				finish := s.pausedBackup(2, s.describesLog(referrer, 0), "--schemas-topic", schemasTopic)
+				for partition, pair := range []string{"a=1", "b=1", "c=1"} {
+					s.write(s.client, int32(partition), pair)
+				}
+				finish()
+			})
+		})
+	}
 }
 
 func TestSimTopicCreatedDuringTheCut(t *testing.T) {

@@ -156,14 +156,14 @@ func (s *site) pausedBackup(n int32, matches func(protocol.Message) bool, flags 
 
 func isFetch(m protocol.Message) bool { return m.APIKey() == protocol.KeyFetch }
 
-// describesLog matches the queries for a partition of "t". The first reads its start, and the second its end.
-func (s *site) describesLog(partition int32) func(protocol.Message) bool {
-	topics, err := s.admin.ListTopics(s.t.Context(), "t")
+// describesLog matches the queries for a partition. The first reads its start, and the second its end.
+func (s *site) describesLog(topic string, partition int32) func(protocol.Message) bool {
+	topics, err := s.admin.ListTopicsWithInternal(s.t.Context(), topic)
 	check(s.t, err)
 	return func(m protocol.Message) bool {
 		if request, ok := m.(*protocol.DescribeClusterRequest); ok {
 			for _, l := range request.Backup.Logs {
-				if l.TopicId == protocol.UUID(topics["t"].ID) && l.Partition == partition {
+				if l.TopicId == protocol.UUID(topics[topic].ID) && l.Partition == partition {
 					return true
 				}
 			}
