@@ -151,7 +151,7 @@ func TestARefusedFetchNamesTheLeader(t *testing.T) {
 // asFollower turns a fetch into a follower fetch.
 func asFollower(m *protocol.FetchRequest, id int32, version int16) {
 	if version >= 15 {
-		m.ReplicaState.ReplicaId, m.ReplicaState.ReplicaEpoch = id, 1
+		m.ReplicaState.ReplicaId, m.ReplicaState.ReplicaEpoch = id, -1 // the followers are not registered
 	} else {
 		m.ReplicaId = id
 	}

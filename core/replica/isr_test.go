@@ -202,6 +202,10 @@ func TestANewProcessDoesNotJoinForWhatTheFormerOneHad(t *testing.T) {
 	l.fenced = true
 	l.inStep(func() { l.respond(refusal) })
 	l.inStep(func() {
+		if l.partition.CheckFollower(2, 9) == nil {
+			t.Error("the leader accepts a broker epoch that the metadata does not have")
+		}
+		l.replicas.options.BrokerEpochOf = func(int32) int64 { return 8 }
 		if err := l.partition.CheckFollower(2, 8); err != nil {
 			t.Error(err)
 		}
