@@ -34,6 +34,16 @@ func TestGroupsThatCannotCommitAreStalled(t *testing.T) {
 	}
 }
 
+// A preferred leader may return while the partitions are read for the last time.
+func TestMetadataIsRefreshedAfterTheLoad(t *testing.T) {
+	r, _ := startRecorder(t, Producers)
+	r.cancelLoad()
+	must(t, r.AwaitRecovery(t.Context()))
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	r.Finish(canceled)
+}
+
 func TestOneStuckTransactionalIDIsAStall(t *testing.T) {
 	r, broker := startRecorder(t, Producers, Transactions)
 	broker.Fail("EndTxn transaction=test-transactions-2 error=COORDINATOR_LOAD_IN_PROGRESS")

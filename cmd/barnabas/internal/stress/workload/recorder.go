@@ -201,6 +201,11 @@ func (r *Recorder) Start(ctx context.Context) {
 	if r.runs(ShareGroups) { // it outlives the load, to consume the end records
 		r.startShareGroup(ctx)
 	}
+	r.startLoad(ctx)
+}
+
+// startLoad starts the clients that end before the final reads, which still need fresh metadata.
+func (r *Recorder) startLoad(ctx context.Context) {
 	ctx, r.cancelLoad = context.WithCancel(ctx)
 	r.finishing, r.beginFinishing = context.WithCancel(ctx)
 	r.startProducers(ctx)
