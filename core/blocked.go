@@ -7,6 +7,7 @@ import (
 	"barnabas/core/internal/clientstate"
 	"barnabas/core/internal/health"
 	"barnabas/core/internal/knob"
+	"barnabas/core/internal/leaderrecovery"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
@@ -36,6 +37,7 @@ const (
 	blockedNoCopy
 	blockedSetAside
 	blockedTiering
+	blockedStoreRecovery
 	blockedDeadLetter
 	numBlockedStates
 )
@@ -65,11 +67,15 @@ func (s blockedState) describe() (name, remedy string) {
 		blockedNoCopy: {"no-copy", "repair the disk or restore a backup, or give up the records: barnabas cluster accept-loss"},
 		blockedSetAside: {"set-aside", "free space on that broker, for example with barnabas quarantine discard, " +
 			"or give up the records: barnabas cluster accept-loss"},
-		blockedTiering:    {"tiering", "make the object store available, or correct what the error names"},
+		blockedTiering: {"tiering", "make the object store available, or correct what the error names"},
+		blockedStoreRecovery: {"store-recovery", "make the object store available and correct what the error names, " +
+			"or give up the uploaded records that the leader lacks: barnabas cluster accept-loss"},
 		blockedDeadLetter: {"dead-letter", "make the dead-letter topic writable"},
 	}[s]
 	return row[0], row[1]
 }
+
+const storeRecoveryCause = "the elected leader may lack uploaded records, and waits for the object store"
 
 const diskFullCause = "the disk is full, so only records that fit into the journal are accepted"
 
@@ -157,11 +163,17 @@ func (b *Broker) visitReplicaBlockages(p *replica.Partition, visit func(blockage
 	if cause := p.RepairDelay(); cause != "" {
 		add(blockedRepair, "corrupt offsets await their repair: "+cause)
 	}
+	if r := p.Recovery(); r != nil && r.Failure() == nil {
+		add(blockedStoreRecovery, storeRecoveryCause)
+	}
 	for _, loss := range p.PendingLosses() {
 		state, cause := blockedNoCopy, "offsets are corrupt or unreadable, and no replica has a usable copy"
 		if loss.IsDiverged {
 			state, cause = blockedSetAside, "the leader lacks committed records, and the disk or quarantine.max.bytes "+
 				"has no room to set them aside"
+		}
+		if loss.End == leaderrecovery.UnknownEnd {
+			state, cause = blockedStoreRecovery, storeRecoveryCause+": "+p.Recovery().Failure().Error()
 		}
 		visit(blockage{state, cause, p.Topic, p.ID, &protocol.DescribeLogDirsLoss{
 			Base: int64(loss.Base), End: int64(loss.End), IsDiverged: loss.IsDiverged,

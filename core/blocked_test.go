@@ -263,7 +263,7 @@ var waysOut = map[string]func(c *cluster, a, b *node){
 
 // statesInScenarios need an object store or share groups: see tiered-outages and queues-outages.
 // The last needs three voters: see TestBrokerWithStaleMetadataGivesWay.
-var statesInScenarios = []string{"tiering", "dead-letter", "metadata-stale"}
+var statesInScenarios = []string{"tiering", "store-recovery", "dead-letter", "metadata-stale"}
 
 func TestEveryBlockedStateHasAWayOut(t *testing.T) {
 	for name, play := range waysOut {

@@ -43,6 +43,7 @@ var procedureTests = map[string]map[string]string{
 		"Use S3":                 ".ci/parts/56-tiered TestTieredCluster",
 		"Topic configs":          "tiered-disabling tiered-retention",
 		"Monitor":                "TestTieredOutage TestTieredWrongURL tiered-losses tiered-moved-store tiered-lost-store",
+		"Lost replicas":          "tiered-lost-replicas tiered-histories",
 		"Restore a lost cluster": "TestTieredRestore TestTieredRestoreNeedsConsent",
 		"Backups and copies":     "TestTieredRestartFromBackup TestTieredCopyWithItsOwnStore TestTieredCopyUsedTheStoreFirst tiered-restore",
 	},

@@ -17,9 +17,9 @@ var removers = map[string]string{
 		"replica/fetcher_response.go replica/tiered.go quorum/repair_startup.go",
 	"Log.MoveStart": "",
 	"Log.Reset": "quorum/format.go quorum/quorum.go quorum/recovery.go quorum/snapshot_fetch.go " +
-		"replica/fetcher_response.go restore/write.go",
+		"replica/fetcher_response.go restore/write.go tier/leader_recovery.go",
 	"Log.ResetAfter": "replica/fetcher_response.go",
-	"Log.Bootstrap":  "replica/bootstrap.go restore/write.go",
+	"Log.Bootstrap":  "replica/bootstrap.go restore/write.go tier/leader_recovery.go",
 	"Log.Evict":      "replica/tiered.go",
 	"Log.Truncate":   "large_append_recovery.go",
 	"Log.Clear":      "",

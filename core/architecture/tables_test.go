@@ -22,7 +22,8 @@ var layers = map[string]int{
 
 	"storage": 2, "raft": 2, "metadata": 2, "wire": 2,
 
-	"env": 1, "config": 1, "security": 1, "quota": 1, "internal/recordstream": 1, "internal/logmatch": 1, "internal/health": 1,
+	"env": 1, "config": 1, "security": 1, "quota": 1, "internal/recordstream": 1, "internal/logmatch": 1, "internal/leaderrecovery": 1,
+	"internal/health":      1,
 	"internal/clientstate": 1, "internal/fence": 1, "internal/retention": 1, "internal/adaptive": 1,
 	"internal/ioclass": 1, "internal/errorcodes": 1,
 

@@ -155,6 +155,12 @@ var (
 		"Uploads resume without the exact producer state.")
 	TierBootstrapDelayed = declare(Warn, "tier.bootstrap_delayed", "partition error",
 		"A follower cannot start from the object store yet.")
+	TierLeaderRecovered = declare(Warn, "tier.leader_recovered", "partition offset local_end",
+		"An elected leader lacked uploaded records, and continues after them.")
+	TierRecoveryDelayed = declare(Error, "tier.recovery_delayed", "partition error",
+		"An elected leader may lack uploaded records, and cannot recover them yet.")
+	TierRecoveryWaived = declare(Error, "tier.recovery_waived", "partition offset",
+		"An operator has let a leader continue without the uploaded records that it may lack.")
 	TierReadError = declare(Error, "tier.read_error", "partition error",
 		"Remote records are missing or corrupt.")
 	TierTopicDeleted = declare(Info, "tier.topic_deleted", "topic prefix delay",

@@ -136,10 +136,11 @@ func (p *Partition) maybeAlterISR() {
 
 // needsISRChange reports whether an AlterPartition request is needed: the ISR should change, has
 // unverified members, or has a pending addition with an unknown outcome. Until that outcome is
-// known, nothing is committed without the replica.
+// known, nothing is committed without the replica. A request also ends a leader's recovery.
 func (p *Partition) needsISRChange() bool {
 	wanted := p.desiredISR()
-	return len(wanted) != len(p.isr) || !containsAll(p.isr, wanted) || len(p.isrState.joining) > 0 || p.hasUnverifiedISR()
+	differs := len(wanted) != len(p.isr) || !containsAll(p.isr, wanted)
+	return differs || len(p.isrState.joining) > 0 || p.hasUnverifiedISR() || p.canClearRecoveryMark()
 }
 
 func containsAll(all, some []int32) bool {

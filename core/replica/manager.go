@@ -112,6 +112,8 @@ type Manager struct {
 	onLeaderChange func(*Partition)
 	// onBootstrap is the callback of OnBootstrap, or nil.
 	onBootstrap func(*Bootstrap)
+	// onRecovery is the callback of OnRecovery, or nil.
+	onRecovery func(*Partition)
 }
 
 // NewManager returns a manager for the directory's logs. It has no replicas until Apply is called.

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/internal/leaderrecovery"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -90,7 +91,9 @@ type Partition struct {
 
 	verification verification
 	lastReport   peerReport
-	divergedIn   record.LeaderEpoch // follower only: the last epoch in which a truncation awaited its copy
+	isRecovering bool                     // as in the metadata
+	recovery     *leaderrecovery.Recovery // set while this broker is elected, but waits for the object store
+	divergedIn   record.LeaderEpoch       // follower only: the last epoch in which a truncation awaited its copy
 }
 
 // Leader returns the leader's ID and epoch as known to this broker.
@@ -393,6 +396,7 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	}
 	p.applyPartitionEpoch(m.PartitionEpoch)
 	p.applyUnverified(m)
+	p.isRecovering = m.Recovering
 	epoch := record.LeaderEpoch(m.LeaderEpoch)
 	was := p.role
 	changed := epoch != p.epoch || m.Leader != p.leader
@@ -414,10 +418,12 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	assert.AtLeast(epoch, p.epoch, p.Log.Name, "leader epochs must not decrease")
 	assert.That(epoch >= p.epoch, "leader epochs must not decrease") // also while a mutant is enabled
 	p.stopFollowing()
-	p.epoch, p.leader, p.diskFull = epoch, m.Leader, false
+	p.epoch, p.leader, p.diskFull, p.recovery = epoch, m.Leader, false, nil
 	p.manager.env.Probe.Sometimes(env.ProbeLeaderChanged)
 	logEnd := p.Log.End()
 	switch {
+	case m.Leader == p.manager.self && p.mayLackUploadedRecords():
+		p.beginRecovery()
 	case m.Leader == p.manager.self:
 		p.becomeLeader()
 	case m.Leader == metadata.NoLeader:

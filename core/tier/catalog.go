@@ -198,3 +198,36 @@ func (c *catalog) replace(objects []Object, localStart record.Offset) {
 	c.objects, c.minBases = objects, c.minBases[:0]
 	c.unverified = slices.DeleteFunc(c.unverified, func(o Object) bool { return !c.contains(o) })
 }
+
+// newest returns the object with the highest leader epoch and then the highest end, among those that
+// no start marker has given up.
+func (c *catalog) newest() (newest Object, exists bool) {
+	for _, o := range c.objects {
+		if (!exists || o.Epoch >= newest.Epoch) && o.End > c.markedEnd(o.Epoch) {
+			newest, exists = o, true
+		}
+	}
+	return newest, exists
+}
+
+// endBeforeInterruption returns the first gap in the history, from the offset on, after which so few
+// objects follow that they may have overtaken an interrupted upload. Without one it returns the
+// history's end. Any other gap is a lost object, which must not cost the records after it.
+func (c *catalog) endBeforeInterruption(h replicaHistory, offset record.Offset) record.Offset {
+	for {
+		gap := c.walk(h, offset, func(extent) bool { return true })
+		if gap >= h.end {
+			return h.end
+		}
+		later, next := 0, h.end
+		for _, o := range c.objects[c.firstAbove(gap):] {
+			if epoch, _ := h.epochAt(o.Base); o.Base > gap && epoch == o.Epoch {
+				later, next = later+1, min(next, o.Base)
+			}
+		}
+		if later <= MaxOvertaking {
+			return gap
+		}
+		offset = next
+	}
+}

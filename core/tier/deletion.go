@@ -109,6 +109,9 @@ func (m *Manager) writeMarker(t *task.Task, s *replicaState, c *catalog, epoch r
 	if err := m.claimStore(t, plan.claim); err != nil {
 		return err
 	}
+	if err := m.writeTopic(t, s.Log.TopicID); err != nil {
+		return err
+	}
 	m.expectLateWrites(s)
 	if mutant.On(mutant.DisableDeletesAll) && !s.Log.Config().Tiered {
 		c.addMarker(StartMarker{s.Log.End(), epoch}, m.after(m.options.DeleteDelay))

@@ -57,9 +57,9 @@
 //
 // # Topic objects
 //
-// A topic object is written before a broker's first upload for the topic, and before its next
-// upload after the topic has changed or a minute has passed. It is the only kind that is
-// overwritten. The last writer wins, so its partition count and configs may be out of date.
+// A topic object is written before a broker's first object or start marker for the topic, and
+// before its next one after the topic has changed or a minute has passed. It is the only kind that
+// is overwritten. The last writer wins, so its partition count and configs may be out of date.
 //
 //	uint16    version, 1
 //	16 bytes  topic ID
@@ -124,7 +124,7 @@
 // restored or new.
 //
 // Rule R6. A missing name causes a wait, an error or a second upload, and never a deletion or
-// OFFSET_OUT_OF_RANGE. No start, election, produce or local fetch waits for the store. A load
+// OFFSET_OUT_OF_RANGE. No start, clean election, produce or local fetch waits for the store. A load
 // outlives the fetch that started it. Why: listings are incomplete and buckets misconfigured, and a
 // load that ended with its fetch might never finish.
 //
@@ -161,4 +161,13 @@
 // objects of earlier generations are ignored and, after the delay, deleted. Why: a replica may need
 // objects for records that the leader has on disk, and a late DELETE must not hit what is uploaded
 // again.
+//
+// Rule R12. A leader that the metadata marks as recovering serves nothing until it has listed the
+// store. If the newest object is ahead of its log, by leader epoch and then by offset, it bootstraps
+// at that object's end, or before a gap that an interrupted upload explains. It first reads its own
+// records back, and sets aside those that the store lacks. It ends the open transactions that have
+// uploaded records as their trailers say. While the store fails or is foreign, only an operator can
+// end the wait. Why: uploaded records are committed (R2), so the store is a replica, and a new epoch
+// at a lower offset would disown them (R1). Gap: nothing marks a partition's only replica after its
+// directory alone was copied back.
 package tier

@@ -45,6 +45,8 @@ type Manager struct {
 	uploader uploader
 	writers  storeWriters
 	claims   storeClaims
+
+	recoveries semaphore // attempts of leaders to recover from the store
 }
 
 // NewManager returns a manager for the replicas.
@@ -54,6 +56,8 @@ func NewManager(e env.Env, replicas *replica.Manager, o Options) *Manager {
 	m.uploader.memory.free, m.uploader.quota.turn.free = bufferedObjects*e.Limits.Of(env.LimitObjectBytes), 1
 	m.claims.turn.free = 1
 	m.registerBootstrap()
+	m.recoveries.free = maxBootstraps
+	replicas.OnRecovery(m.startRecovery)
 	if e.Store != nil {
 		replicas.OnRepairFromStore(m.readForRepair)
 		e.Loop.Go("tiered storage", m.run)

@@ -64,14 +64,20 @@ func (m *Manager) readBack(t *task.Task, s *replicaState, c *catalog) error {
 	return nil
 }
 
-// readObject verifies the object's trailer, and its chunks that overlap [from, to).
-func (m *Manager) readObject(t *task.Task, c *catalog, o Object, from, to record.Offset) error {
-	var trailer *Trailer
-	name, modes := c.prefix+o.Name(), []env.GetMode{env.GetFresh, env.GetFresh}
-	err := m.readVerified(t, name, o.BatchBytes, o.Size-o.BatchBytes, modes, func(p []byte) (err error) {
+// readTrailer returns the object's verified trailer, past any cache.
+func (m *Manager) readTrailer(t *task.Task, c *catalog, o Object) (trailer *Trailer, err error) {
+	modes := []env.GetMode{env.GetFresh, env.GetFresh}
+	err = m.readVerified(t, c.prefix+o.Name(), o.BatchBytes, o.Size-o.BatchBytes, modes, func(p []byte) (err error) {
 		trailer, err = DecodeTrailer(o, p)
 		return err
 	})
+	return trailer, err
+}
+
+// readObject verifies the object's trailer, and its chunks that overlap [from, to).
+func (m *Manager) readObject(t *task.Task, c *catalog, o Object, from, to record.Offset) error {
+	name, modes := c.prefix+o.Name(), []env.GetMode{env.GetFresh, env.GetFresh}
+	trailer, err := m.readTrailer(t, c, o)
 	if err != nil {
 		return err
 	}

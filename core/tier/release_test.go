@@ -47,6 +47,20 @@ func TestDisablingDeletesTheObjectsOfLocalRecords(t *testing.T) {
 	b.wantStarts(8, 8)
 }
 
+// The sweeper finds a deleted topic's names only through its topic object.
+func TestMarkerBeforeAnyUploadHasATopicObject(t *testing.T) {
+	b := newTestBroker(t, 1, func(b *testBroker) { b.config.CopyDisabled = true })
+	b.produce(3)
+	b.run(func(*task.Task) { b.partition(0).AdvanceLogStart(2) })
+	b.disable()
+	b.advance(10 * testInterval)
+	_, markers := b.stored(0)
+	topics := b.Store.Names(TopicsPrefix(b.tier.options.ClusterID))
+	if len(markers) != 1 || len(topics) != 1 {
+		t.Errorf("got the markers %v and the topic objects %q, want one of each", markers, topics)
+	}
+}
+
 func TestReplicaWithRemoteRecordsReleasesNothing(t *testing.T) {
 	b := newEvictedBroker(t)
 	b.elect(2)

@@ -27,7 +27,7 @@ groups:
           summary: "brokers find no active controller, so nothing fails over"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#a-broker-is-down-or-not-ready"
       - alert: BarnabasPartitionsOffline
-        expr: max by (job) (barnabas_blocked{state="no-leader"}) > 0
+        expr: max by (job) (barnabas_blocked{state=~"no-leader|store-recovery"}) > 0
         for: 2m
         labels: {severity: critical}
         annotations:

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/storage"
 	"barnabas/sim/scenario"
+	"barnabas/sim/scenario/internal/blocked"
 	"barnabas/sim/simstore"
 )
 
@@ -222,15 +223,43 @@ func (h *harness) lead(p *partition, broker int32) {
 	h.Lead(p.topic, p.index, broker)
 }
 
-// electUnclean requests an unclean election if the partition has no leader.
+// electUnclean requests an unclean election if the partition has no leader. Listings fail meanwhile,
+// and the operator accepts the loss, so that the leader diverges from the object store.
 func (h *harness) electUnclean(p *partition) {
 	if h.Settle(); h.leader(p) >= 0 {
 		return
 	}
+	intercept := h.store.Intercept
+	h.store.Intercept = func(r *simstore.Request) {
+		if r.Op == simstore.OpList && p.owns(r.Name) {
+			r.Effect = simstore.Down
+		} else if intercept != nil {
+			intercept(r)
+		}
+	}
+	h.requestUncleanElection(p)
+	row := h.awaitFailedRecovery(p)
+	blocked.AcceptLoss(h.Run, h.leader(p), row)
+	h.store.Intercept = intercept
+	h.Settle()
+}
+
+// awaitFailedRecovery waits until the elected leader offers to give up the uploaded records.
+func (h *harness) awaitFailedRecovery(p *partition) (row protocol.DescribeLogDirsBlocked) {
+	h.Within(scenario.Patience, func() string {
+		if h.leader(p) < 0 {
+			return fmt.Sprintf("%v has no leader", p)
+		}
+		row = blocked.Await(h.Run, h.leader(p), storeRecoveryState)[0]
+		return unless(row.Loss != nil, "%v offers no way out: %s", p, row.Cause)
+	})
+	return row
+}
+
+func (h *harness) requestUncleanElection(p *partition) {
 	h.Step("an unclean election for %v among brokers %d", p, h.Serving())
 	request := protocoltest.ElectLeader(protocoltest.Unclean, p.topic, p.index, time.Minute)
 	h.Expect(scenario.Change[*protocol.ElectLeadersResponse](h.Run, request, scenario.Latest))
-	h.Settle()
 }
 
 // runOneOf runs one of the actions at random.

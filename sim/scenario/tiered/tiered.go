@@ -102,6 +102,10 @@ func All() []scenario.Scenario {
 			Name: "tiered-slow-readers", Setup: slowReadersSetup, Play: playSlowReaders,
 			Doc: "slow consumers fill the cache of remote records, and do not delay a prompt one",
 		},
+		{
+			Name: "tiered-lost-replicas", Setup: uncleanSetup, Play: playLostReplicas,
+			Doc: "after the last complete replica is lost, the leader waits for the store and continues at its end",
+		},
 	}
 }
 

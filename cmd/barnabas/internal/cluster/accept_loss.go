@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -14,7 +15,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-const acceptLossHelp = `Gives up the records that block replicas of the named partitions, or of all. It applies to two states
+const acceptLossHelp = `Gives up the records that block replicas of the named partitions, or of all. It applies to three states
 that barnabas cluster status reports:
 
   no-copy     The offsets are corrupt or unreadable, and no replica has a usable copy. Each corrupt
@@ -24,12 +25,15 @@ that barnabas cluster status reports:
               transaction keeps its outcome, without the lost records.
   set-aside   The leader lacks the records, and the replica has no room for a copy. It deletes them,
               and follows the leader.
+  store-recovery
+              After an unclean election, the leader cannot read the object store. It continues at its
+              own end at once, and gives the offsets of any later uploaded records to new ones.
 
 The command prints the offsets and asks for confirmation; without a terminal it needs --yes.
---dry-run only prints them. Each broker then tries once more to keep the records, and otherwise
-discards them in the background, which for no-copy waits until all replicas run. If the state
-remains after a restart, repeat the command. The records cannot be recovered afterward, so copy the
-data directory if you may need them.
+--dry-run only prints them. In the first two states, each broker then tries once more to keep the
+records, and otherwise discards them in the background, which for no-copy waits until all replicas
+run. If the state remains after a restart, repeat the command. The records cannot be recovered
+afterward, so copy the data directory if you may need them.
 
 It needs Describe on the cluster, and Delete on the topics.
 
@@ -186,8 +190,12 @@ func formatLosses(losses []pendingLoss, asJSON bool) string {
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "BROKER\tTOPIC\tPARTITION\tFIRST\tLAST\tOFFSETS\tSTATE")
 	for _, l := range losses {
-		fmt.Fprintf(table, "%d\t%s\t%d\t%d\t%d\t%d\t%s\n",
-			l.Broker, cli.SafeName(l.Topic), l.Partition, l.Base, l.End-1, l.End-l.Base, cli.SafeName(l.State))
+		last, count := fmt.Sprint(l.End-1), fmt.Sprint(l.End-l.Base)
+		if l.End == math.MaxInt64 {
+			last, count = "unknown", "unknown"
+		}
+		fmt.Fprintf(table, "%d\t%s\t%d\t%d\t%s\t%s\t%s\n",
+			l.Broker, cli.SafeName(l.Topic), l.Partition, l.Base, last, count, cli.SafeName(l.State))
 	}
 	_ = table.Flush()
 	return b.String()
