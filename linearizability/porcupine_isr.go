@@ -135,7 +135,7 @@ func (h *isrHistory) add(at int, step replication.Step) {
 		h.logs.add(s)
 		key := isrReplica{s.Broker, s.LeaderEpoch}
 		h.reached[key] = max(h.reached[key], s.DurableEnd)
-		if s.Leader != s.Broker {
+		if s.Leader != s.Broker || len(s.ISR) == 0 { // a recovering leader commits nothing
 			return
 		}
 		if before, ok := h.leaders[s.LeaderEpoch]; ok && s.HighWatermark > before {

@@ -27,6 +27,9 @@ func (l *isrLogs) add(s *replication.ReplicaState) {
 	if before != nil && s.Leader == s.Broker && s.LeaderEpoch > max(before.LeaderEpoch, before.LastEpoch) {
 		l.bases[s.LeaderEpoch] = isrRecord{before.End, before.LastEpoch}
 	}
+	if s.Leader == s.Broker && len(s.ISR) == 0 && s.LastEpoch < s.LeaderEpoch { // it recovers from the object store
+		l.bases[s.LeaderEpoch] = isrRecord{s.End, s.LastEpoch}
+	}
 	l.latest[s.Broker] = s
 }
 

@@ -217,8 +217,13 @@ func (p *partition) replayReplica(r *Replica, s *ReplicaState) (rule Rule) {
 		}
 	}
 	v := p.Version(r.Epoch)
-	if p.broker(s.Leader) != v.Leader || s.LeaderEpoch != v.LeaderEpoch || v.Leader == r.Broker && p.set(s.ISR) != v.ISR {
+	isRecovering := v.Leader == r.Broker && v.Recovering && len(s.ISR) == 0
+	hasOtherISR := v.Leader == r.Broker && !isRecovering && p.set(s.ISR) != v.ISR
+	if p.broker(s.Leader) != v.Leader || s.LeaderEpoch != v.LeaderEpoch || hasOtherISR {
 		return ApplyMetadata
+	}
+	if isRecovering {
+		return p.recoverLog(r, s)
 	}
 	r.Corrupt = r.Corrupt || s.Corrupt
 	switch {

@@ -34,6 +34,8 @@
 //     only in a leader epoch that began after that (ApplyMetadata, LeadNewEpoch).
 //   - Append: a leader appends in its own epoch, and never truncates. A follower copies its
 //     leader's records onto a prefix of its leader's log (LeaderAppends, CopyLeader).
+//   - Recover: an uncleanly elected leader shows no ISR until it serves. Until then it may take a log
+//     from the object store, if an earlier leader has committed that (LeaderAppends, FollowCommitted).
 //   - Sync: always. A follower then acknowledges its durable end, unless its log has diverged
 //     (OffsetsInOrder).
 //   - Truncate: the leader lacks those records, as leader epochs show (KeepShared). A follower that

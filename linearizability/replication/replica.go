@@ -122,6 +122,29 @@ func (m *Model) Skip(r *Replica, start int64) Rule {
 	return Legal
 }
 
+// recoverLog is a step of an uncleanly elected leader that does not serve yet (rule R12). It may replace
+// its log with one that an earlier leader has committed, and then append transaction markers.
+func (m *Model) recoverLog(r *Replica, s *ReplicaState) Rule {
+	t, next := m.Term(s.LeaderEpoch), Log{s.LastEpoch, s.End}
+	isCommitted := func(end int64) bool { return m.isCommitted(next, end, t.LeaderEpoch-1) }
+	if next.Epoch != t.LeaderEpoch {
+		shared, _ := m.Shared(next, r.Log)
+		if m.breaks(LeaderAppends, t.End == t.Base.End && (shared == next.End || isCommitted(next.End))) {
+			return LeaderAppends
+		}
+		t.Base = next
+	}
+	if m.breaks(FollowCommitted, s.HighWatermark <= r.Committed || isCommitted(s.HighWatermark)) {
+		return FollowCommitted
+	}
+	if m.breaks(OffsetsInOrder, s.Start <= s.HighWatermark && s.HighWatermark <= s.DurableEnd && s.DurableEnd <= s.End) {
+		return OffsetsInOrder
+	}
+	r.Log, r.Start, r.DurableEnd, r.Committed, r.Corrupt = next, s.Start, s.DurableEnd, s.HighWatermark, s.Corrupt
+	m.publish(r)
+	return Legal
+}
+
 // Sync is the step in which records become durable.
 func (m *Model) Sync(r *Replica, durableEnd int64) Rule {
 	if m.breaks(OffsetsInOrder, r.DurableEnd <= durableEnd && durableEnd <= r.Log.End) {

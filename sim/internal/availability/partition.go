@@ -29,6 +29,7 @@ type Partition struct {
 	Unverified          []int32 // members of the ISR or the ELR that have crashed, and not caught up since
 	CaughtUp            []int32 // the followers that have the whole log of the leader, intact
 	Stale               []int32 // the running brokers that have not applied this metadata
+	AwaitsStore         bool    // it is tiered, and the metadata marks its leader as recovering (rule R12)
 }
 
 // partition is the history of a partition.
@@ -226,6 +227,9 @@ func (m *Model) replicationSince(p Partition, id int32, since task.Instant) Bloc
 	return blocker
 }
 
+// storeRecoveryRetry is how long a recovering leader may back off after a fault of the object store.
+const storeRecoveryRetry = 6 * time.Second
+
 // Reads says whether the partition must serve its committed records now.
 func (m *Model) Reads(p Partition) Blocker {
 	if p.Leader == NoLeader {
@@ -233,6 +237,9 @@ func (m *Model) Reads(p Partition) Blocker {
 	}
 	now := m.now()
 	blocker := cmp.Or(m.faultAt(machine, now, p.Leader), m.staleMetadata(p, p.Leader))
+	if p.AwaitsStore {
+		blocker = cmp.Or(blocker, m.faultAt(excuse.SlowStore|excuse.StoreError, m.ago(storeRecoveryRetry), p.Leader))
+	}
 	if !blocker.Blocks() && m.Log(p.Key, p.Leader, m.ago(decisionTime)).Blocks() { // a repair may need any replica
 		return m.faultAt(machine|network, now, p.Replicas...)
 	}

@@ -127,6 +127,7 @@ func (c *Progress) partitionOf(name ledger.Partition) (_ availability.Partition,
 		return availability.Partition{Leader: availability.NoLeader}, 0
 	}
 	m, leader := c.env.modelOf(p), c.env.LeaderReplica(p)
+	m.AwaitsStore = c.env.awaitsStore(p)
 	if leader != nil {
 		highWatermark = int64(leader.HighWatermark())
 	}

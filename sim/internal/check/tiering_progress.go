@@ -144,8 +144,16 @@ func (c *Tiering) isBootstrapExcused(p *metadata.Partition, id int32) bool {
 // catchUpTimeout is how long a replica may take from its bootstrap to the ISR.
 const catchUpTimeout = 5 * time.Second
 
-// hasExcusedBootstrap reports whether isBootstrapExcused holds for a replica of the partition.
+// awaitsStore reports whether the partition's elected leader may wait for the object store (rule R12).
+func (e *Env) awaitsStore(p *metadata.Partition) bool {
+	return e.HasStore && p.Recovering && p.Leader != metadata.NoLeader && e.LeaderReplica(p) == nil
+}
+
+// hasExcusedBootstrap reports whether a fault of the object store delays a replica's start from it.
 func (c *Tiering) hasExcusedBootstrap(p *metadata.Partition) bool {
+	if c.env.awaitsStore(p) {
+		return c.env.IsExcused(excuse.BootstrapStall, protocol.ErrNone, c.env.Now(), p.Leader)
+	}
 	return slices.ContainsFunc(p.Replicas, func(id int32) bool { return c.isBootstrapExcused(p, id) })
 }
 
