@@ -21,6 +21,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/internal/adaptive"
 	"barnabas/core/internal/clientstate"
+	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -184,7 +185,7 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 		IdleMax:        b.options.Settings.Duration("connections.max.idle.ms"),
 		UnsentBytesMax: b.options.Settings.Long("queued.max.response.bytes"),
 	}, func(r *wire.Request) {
-		if r.CheckRecipient(b.self) && b.admitCluster(r) {
+		if b.admitCluster(r) && !r.Relay(b.env, b.interBrokerAddress) && r.CheckRecipient(b.self) {
 			b.handlers.Handle(r)
 		}
 	})
@@ -288,6 +289,9 @@ func (b *Broker) Stop() *task.Pending[task.Done] {
 		}
 		if b.directory != nil {
 			err = b.directory.Close(t)
+		}
+		if mutant.On(planted.ShutdownHangs) {
+			return
 		}
 		done.Complete(task.Done{}, err)
 	})

@@ -92,12 +92,9 @@ func (b *peerBatcher) send(broker int32, c *peerCall) {
 	}
 	q := b.queues.At(broker)
 	if q == nil || q.address != address {
-		q = newPeerQueue(b, loop, func() peerConnection {
-			peer := wire.NewPeer(b.handlers.env, address, b.clientID, b.handlers.options.FrameBytesMax)
-			peer.ExpectNode(broker)
-			return peer
-		})
-		q.address = address
+		route := &peerRoute{batcher: b, broker: broker, address: address, relay: directRoute, lastTried: b.handlers.options.Self}
+		q = newPeerQueue(b, loop, func() peerConnection { return route.connect(route.relay) })
+		q.address, q.onFailure, route.onChange = address, route.onFailure, q.onRouteChange
 		q.isLeaderOf = func(p awaitedPartition) bool { return b.handlers.isLedBy(p, broker) }
 		b.queues.Set(broker, q)
 	}
@@ -122,6 +119,8 @@ type peerQueue struct {
 	connect    func() peerConnection
 	timeout    adaptive.Timeout // for a call to be sent, and then for its response
 	isLeaderOf func(awaitedPartition) bool
+	onFailure  func() // called when a request has got no response
+	route      int    // counts the changes of the route
 
 	idle                   []peerConnection // the most recently used is last
 	inFlight, slowInFlight int
@@ -158,7 +157,7 @@ type peerRequest struct {
 func newPeerQueue(b *peerBatcher, loop *task.Loop, connect func() peerConnection) *peerQueue {
 	return &peerQueue{
 		batcher: b, loop: loop, connect: connect, lanes: map[laneKey]*lane{}, timeout: adaptive.Timeout{Base: b.timeout},
-		overdue: map[awaitedPartition]*peerRequest{}, slow: map[awaitedPartition]bool{},
+		overdue: map[awaitedPartition]*peerRequest{}, slow: map[awaitedPartition]bool{}, onFailure: func() {},
 	}
 }
 
@@ -248,7 +247,7 @@ func (q *peerQueue) sendRequest(r *peerRequest) {
 	r.lane.promptRequests++
 	timer := q.loop.At(q.loop.Now().Add(overdueTime), func() { q.onOverdue(r) })
 	m, version := r.lane.codec.encode(r.calls)
-	sentAt := q.loop.Now()
+	sentAt, route := q.loop.Now(), q.route
 	if q.timeout.Duration() > q.timeout.Base {
 		q.watchLeader(r, connection)
 	}
@@ -265,13 +264,29 @@ func (q *peerQueue) sendRequest(r *peerRequest) {
 			results = r.lane.codec.decode(r.calls, reply.Message)
 			reply.Release()
 		} else {
-			for _, other := range q.idle { // if they are dead too, each would cost another timeout
-				other.Close()
-			}
+			q.closeIdle() // if they are dead too, each would cost another timeout
+			q.onFailure()
 		}
-		q.idle = append(q.idle, connection)
+		if route == q.route {
+			q.idle = append(q.idle, connection)
+		} else {
+			connection.Close()
+		}
 		q.onResponse(r, results)
 	})
+}
+
+func (q *peerQueue) closeIdle() {
+	for _, connection := range q.idle {
+		connection.Close()
+	}
+}
+
+// onRouteChange makes later requests use new connections.
+func (q *peerQueue) onRouteChange() {
+	q.closeIdle()
+	q.idle = nil
+	q.route++
 }
 
 // watchLeader abandons a request once one of its partitions has another leader, so that a grown

@@ -6,6 +6,8 @@ var (
 		"The host name of a listener does not resolve yet.")
 	NetworkOverrideUnresolved = declare(Warn, "network.override_unresolved", "error",
 		"A host name in `max.connections.per.ip.overrides` or in a connection quota does not resolve.")
+	NetworkPeerRelayed = declare(Warn, "network.peer_relayed", "broker address relay",
+		"The link to a broker has failed, and another broker relays requests to it.")
 	NetworkPeerFailing = declare(Warn, "network.peer_failing", "client_id broker address _ error",
 		"Requests to another node have failed for ten seconds or more. Its address is resolved and dialed again.")
 	NetworkAcceptError = declare(Warn, "network.accept_error", "address error",

@@ -50,7 +50,8 @@ type Connection struct {
 	handshake    task.Instant // see Handshake
 	hasHandshake bool
 
-	isDisconnectDue bool // see DisconnectAfter
+	isDisconnectDue bool  // see DisconnectAfter
+	relay           *Peer // to the broker that its requests are relayed to, or nil
 }
 
 // softwareNameSince is the first ApiVersions version in which a client names its software (KIP-511).
@@ -315,6 +316,9 @@ func (c *Connection) cleanUp() {
 	}
 	c.closed = true
 	c.server.fence.Remove(c)
+	if c.relay != nil { // later, because that completes a request that is still active
+		c.server.loop.Later(c.relay.Close)
+	}
 	c.idleTimer.Stop()
 	if c.sasl != nil {
 		c.sasl.timer.Stop()

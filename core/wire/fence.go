@@ -112,7 +112,11 @@ func (s *Server) admit(r *Request) bool {
 	c, expiry := r.connection, r.Header.ExpiresMs
 	isAbandoned := expiry > 0 && s.loop.Now().Sub(c.lastResponse)/time.Millisecond > time.Duration(expiry)
 	if r.Header.Connections != "" {
-		for _, closed := range s.fence.Receive(c, c.principal.String(), r.Header.Connections) {
+		principal := c.principal.String()
+		if s.isFromBroker(r) { // a relay passes another broker's reports on
+			principal = ""
+		}
+		for _, closed := range s.fence.Receive(c, principal, r.Header.Connections) {
 			if closed == c {
 				isAbandoned = true
 			} else {

@@ -60,6 +60,7 @@ type Peer struct {
 	hasNamedCluster bool          // a request on the current connection has carried the cluster ID
 
 	node         int32 // see ExpectNode
+	isRelayed    bool  // see RelayThrough
 	hasNamedNode bool  // a request on the current connection has carried node
 	failures     failureStreak
 	fence        peerFence
@@ -103,6 +104,11 @@ func (p *Peer) SetCorrelationID(correlation int32) { p.correlationID = correlati
 // Send sends a request. The result is its response, or an error if none arrives within the timeout.
 // A timeout or a network error closes the connection.
 func (p *Peer) Send(m protocol.Message, version int16, timeout time.Duration) *task.Pending[*Reply] {
+	return p.send(m, version, timeout, nil)
+}
+
+// send is Send. A request that this node relays keeps the fence of its original header.
+func (p *Peer) send(m protocol.Message, version int16, timeout time.Duration, original *protocol.RequestHeader) *task.Pending[*Reply] {
 	now := p.env.Loop.Now()
 	q := &inFlightRequest{key: m.APIKey(), version: version, sentAt: now, pending: task.NewPending[*Reply](p.env.Loop)}
 	p.noteRequest()
@@ -113,14 +119,18 @@ func (p *Peer) Send(m protocol.Message, version int16, timeout time.Duration) *t
 		RequestApiVersion: version, CorrelationId: q.correlationID, ClientId: protocol.String(p.clientID),
 		ClusterId: p.clusterIDFor(m, version), Recipient: p.recipientFor(m, version),
 	}
-	if hasTaggedHeader(m, version) {
+	if original != nil {
+		header.Connections, header.Leadership, header.ExpiresMs = original.Connections, original.Leadership, original.ExpiresMs
+	} else if hasTaggedHeader(m, version) {
 		p.fence.stamp(&header, m, now, timeout)
 	}
 	if err := protocol.EncodeRequest(w, header, m); err != nil {
 		q.pending.Complete(nil, err)
 		return q.pending
 	}
-	p.fence.onSent(&header)
+	if original == nil {
+		p.fence.onSent(&header)
+	}
 	p.hasNamedCluster = p.hasNamedCluster || header.ClusterId != ""
 	q.namesNode = header.Recipient != ""
 	p.hasNamedNode = p.hasNamedNode || q.namesNode

@@ -29,6 +29,9 @@ func (p *Peer) ExpectNode(id int32) {
 
 // recipientFor returns the recipient for a request's header, or "" if it needs none.
 func (p *Peer) recipientFor(m protocol.Message, version int16) string {
+	if p.isRelayed {
+		return relayPrefix + strconv.Itoa(int(p.node))
+	}
 	if mutant.On(planted.WrongNodeKept) {
 		return ""
 	}

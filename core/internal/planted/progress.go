@@ -14,6 +14,11 @@ var (
 		Origin: "a broker that cannot reach the controller keeps the clients of its former partitions",
 		Claim:  "C6", Invariant: "NotInTime", Package: "core", Profile: "scenarios",
 	})
+	ShutdownHangs = declare(mutant.Entry{
+		Name:   "shutdown-hangs",
+		Origin: "a clean shutdown never ends, so the process must be killed",
+		Claim:  "C6", Invariant: "ShutdownFailed", Package: "core", Profile: "single",
+	})
 	IOUnscheduled = declare(mutant.Entry{
 		Name:   "io-unscheduled",
 		Origin: "background I/O fills the device's queue, and commits wait behind it (rule A12)",
