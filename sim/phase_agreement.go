@@ -39,6 +39,11 @@ func (s *simulation) checkAgreement() {
 	}
 	s.compareStartOffsets()
 	s.causes.Count("ReplicasDisagree", len(left) == 0)
+	// Corruption may lack an intact copy, and a protocol variant may commit without a member.
+	if len(left) > 0 && !s.shouldStop() && !s.HasCorruption() && s.Plan.Variant == "" {
+		s.reportInternalViolation("Liveness", fmt.Sprintf("the in-sync replicas of %d partitions could not be read in %d attempts%s",
+			len(left), agreementAttempts, s.DescribeReplicas()))
+	}
 }
 
 // startOffsetTimeout is how long a follower may take to apply a deletion.

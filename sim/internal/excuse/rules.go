@@ -42,6 +42,8 @@ const (
 	RemoteReadQueued
 	BootstrapStall
 	TieringStall
+	ShutdownTimeout
+	ShutdownError
 	NumChecks
 )
 
@@ -181,6 +183,15 @@ var definitions = [NumChecks]definition{
 	TieringStall: {"TieringStalled", []rule{
 		{causes: SlowStore | LateWrite, scope: anyBroker},
 		{causes: StoreError, scope: anyBroker, grace: storeRetry},
+	}},
+	// A clean shutdown does not end. It waits for other nodes only briefly, so they are no excuse.
+	ShutdownTimeout: {"ShutdownFailed", []rule{
+		{causes: Paused | SlowDisk | DiskBacklog | HungWrite | ReadRetry},
+	}},
+	// A clean shutdown ends with an error.
+	ShutdownError: {"ShutdownFailed", []rule{
+		{causes: Corruption},
+		{causes: DiskError | DiskFull, grace: diskRetry},
 	}},
 	// A client without a quota is throttled.
 	Throttled: {"ThrottledWithoutQuota", []rule{

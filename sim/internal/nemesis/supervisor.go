@@ -135,9 +135,10 @@ func (n *Nemesis) Stop(b *machine.Broker, id uint64, r Restart) {
 // shutDown is Stop without the budget. The broker must be up.
 func (n *Nemesis) shutDown(b *machine.Broker, id uint64, r Restart) {
 	n.KillClone()
-	incarnation := b.Node.Incarnation()
+	incarnation, began := b.Node.Incarnation(), n.Now()
+	hasExited := func() bool { return b.Node.Incarnation() != incarnation }
 	exit := func(isClean bool) {
-		if b.Node.Incarnation() != incarnation || n.Healed && !isClean {
+		if n.Healed && !isClean {
 			return
 		}
 		n.CountFault("P5")
@@ -152,8 +153,18 @@ func (n *Nemesis) shutDown(b *machine.Broker, id uint64, r Restart) {
 		}
 		n.restartAfter(b, r.Down)
 	}
-	b.BeginStop(id, func(err error) { exit(err == nil) })
-	n.After(shutdownTimeout, func() { exit(false) })
+	b.BeginStop(id, func(err error) {
+		if !hasExited() {
+			n.checks.CheckShutdown(b.Broker, began, err)
+			exit(err == nil)
+		}
+	})
+	n.After(shutdownTimeout, func() {
+		if !hasExited() {
+			n.checks.CheckShutdownTimeout(b.Broker, began)
+			exit(false)
+		}
+	})
 }
 
 // probeDisruption must be called before a fault kills, stops, pauses or isolates the broker.
