@@ -270,7 +270,7 @@ var waysOut = map[string]func(c *cluster, a, b *node){
 // statesInScenarios need an object store or share groups: see tiered-outages and queues-outages.
 // For the first, see TestRecoveredCopyLeavesTheStoreAloneUntilItTakesOver.
 // The last needs three voters: see TestBrokerWithStaleMetadataGivesWay.
-var statesInScenarios = []string{"store-read-only", "tiering", "dead-letter", "metadata-stale"}
+var statesInScenarios = []string{"store-read-only", "tiering", "store-recovery", "dead-letter", "metadata-stale"}
 
 func TestEveryBlockedStateHasAWayOut(t *testing.T) {
 	for name, play := range waysOut {

@@ -150,7 +150,8 @@ func TestRecoveredCopyLeavesTheStoreAloneUntilItTakesOver(t *testing.T) {
 	restored.recoverAll()
 	restored.nodes[0].awaitBlocked("store-read-only", "--take-over-store")
 	restored.release(history.StoreHold)
-	restored.produceAll("t", 4, 8)
+	c.advance(5 * time.Second)
+	restored.produceAll("t", 4, 6) // after the original's last upload
 	restored.awaitEvicted(6)
 	c.nodes[0].start()
 	c.awaitAllReady()
