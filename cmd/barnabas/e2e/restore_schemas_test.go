@@ -51,7 +51,7 @@ func TestRestoreReservesSchemaIDs(t *testing.T) {
 func TestRecoveredDirectorySkipsSchemaIDs(t *testing.T) {
 	t.Parallel()
 	flags := append(setFlags(smallJournal, "transaction.state.log.num.partitions=1"), "--schema-registry=127.0.0.1:0")
-	register := func(dir string, numbers ...int) (ids []int) {
+	register := func(dir string, numbers ...int64) (ids []int) {
 		b := startBroker(t, dir, flags...)
 		defer b.stop(t)
 		client := registryClient(t, registryURL(t, b))
