@@ -61,26 +61,41 @@ func TestNothingIsDeletedUntilARecoveryIsConfirmed(t *testing.T) {
 	c.wait("retention deletes the records", func() bool { return hasRemovedRecords(n) })
 }
 
-// A commit marker of the old history must not commit an earlier transaction of its producer, and a
+// A commit marker of the old history must not commit another transaction of its producer, and a
 // transaction that no coordinator knows must end soon.
 func TestRecoveryAbortsTransactionsWithoutADecision(t *testing.T) {
+	t.Run("quorum", func(t *testing.T) { testOldTransactions(t, false) })
+	t.Run("journal", func(t *testing.T) { testOldTransactions(t, true) })
+}
+
+func testOldTransactions(t *testing.T, losesJournal bool) {
 	c := newCluster(t, 1, 1, config.Pair{Name: "transaction.partition.verification.enable", Value: "false"})
 	c.awaitAllReady()
 	n := c.nodes[0]
 	c.createAssigned("t", 1)
-	const decided, decidedLater, unknown = 1, 2, 3
+	const decided, decidedLater, withoutBump, unknown = 1, 2, 3, 4
 	write := func(producer int64) protocol.Error {
 		batch := scenario.Batch{Transactional: true, Producer: &scenario.Producer{ID: producer}, Records: []scenario.Record{{}}}
 		m := protocoltest.Produce("t", 0, batch.Bytes(), time.Minute)
 		m.TransactionalId = protocol.String("id")
 		return scenario.Code(c.requestVersion(n, 9092, m, 9))
 	}
-	for _, producer := range []int64{decided, decidedLater, unknown} {
+	for _, producer := range []int64{decided, decidedLater, withoutBump, unknown} {
 		if code := write(producer); code != protocol.ErrNone {
 			t.Fatal(code)
 		}
 	}
-	c.recoverAll()
+	want := []int64{decidedLater, unknown}
+	if losesJournal {
+		want = []int64{decidedLater, withoutBump, unknown}
+		c.stop(n)
+		n.crash(false)
+		n.requestRebuild()
+		n.start()
+		c.awaitAllReady()
+	} else {
+		c.recoverAll()
+	}
 	if code := write(decided); code != protocol.ErrInvalidProducerEpoch {
 		t.Errorf("a batch of the old history: got %v, want INVALID_PRODUCER_EPOCH", code)
 	}
@@ -88,13 +103,14 @@ func TestRecoveryAbortsTransactionsWithoutADecision(t *testing.T) {
 	c.expectNoError(&protocol.WriteTxnMarkersRequest{Markers: []protocol.WritableTxnMarker{
 		{ProducerId: decided, ProducerEpoch: 1, TransactionVersion: 2, TransactionResult: true, Topics: topics},
 		{ProducerId: decidedLater, ProducerEpoch: 2, TransactionVersion: 2, TransactionResult: true, Topics: topics},
+		{ProducerId: withoutBump, TransactionResult: true, Topics: topics},
 	}})
 	c.advance(2 * time.Second)
 	var aborted []int64
-	for _, a := range n.broker.Directory().Find(n.partition("t").TopicID, 0).AbortedIn(0, 6) {
+	for _, a := range n.broker.Directory().Find(n.partition("t").TopicID, 0).AbortedIn(0, 8) {
 		aborted = append(aborted, a.Producer)
 	}
-	if want := []int64{decidedLater, unknown}; !slices.Equal(aborted, want) {
+	if !slices.Equal(aborted, want) {
 		t.Errorf("producers of aborted transactions: got %d, want %d", aborted, want)
 	}
 }

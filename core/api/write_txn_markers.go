@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/history"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -84,7 +85,7 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 		done(err)
 		return
 	}
-	marker := record.Marker{Committed: m.TransactionResult && !h.isOtherTxnOpen(p.Log, m), CoordinatorEpoch: m.CoordinatorEpoch}
+	marker := record.Marker{Committed: m.TransactionResult && h.mayCommit(p.Log, m), CoordinatorEpoch: m.CoordinatorEpoch}
 	if topic == offsetsTopic {
 		h.completeGroupTxn(m, index, marker, done)
 		return
@@ -117,16 +118,21 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 	}
 }
 
-// isOtherTxnOpen reports whether the producer's open transaction is not the one that the marker
-// decides. A recovery may have taken the log back to one that was aborted (rule S50).
-func (h *Handlers) isOtherTxnOpen(log *storage.Log, m *protocol.WritableTxnMarker) bool {
-	if m.ProducerId >= h.firstProducerID() || log.TransactionStart(m.ProducerId) < 0 {
+// mayCommit reports whether a commit applies to the producer's open transaction. After a recovery,
+// that may be an earlier or a later one than the coordinator has decided, and is then aborted (rule S50).
+func (h *Handlers) mayCommit(log *storage.Log, m *protocol.WritableTxnMarker) bool {
+	producer, epoch := m.ProducerId, m.ProducerEpoch
+	switch {
+	case producer >= h.firstProducerID() || log.TransactionStart(producer) < 0:
+		return true
+	case m.TransactionVersion >= 2: // the commit has bumped an epoch that no other transaction had
+		return log.InTransaction(producer, epoch-1)
+	case producer < history.UnevenBelow.Of(h.image()): // nothing tells the transactions of an epoch apart
 		return false
 	}
 	// At transaction.version 0, the coordinator's record does not say whether EndTxn bumped the epoch.
-	mayBeBumped := m.TransactionVersion >= 2 || h.image().Features.At(metadata.FeatureTransaction) == 0
-	isOwn := log.InTransaction(m.ProducerId, m.ProducerEpoch) || mayBeBumped && log.InTransaction(m.ProducerId, m.ProducerEpoch-1)
-	return !isOwn
+	mayBeBumped := h.image().Features.At(metadata.FeatureTransaction) == 0
+	return log.InTransaction(producer, epoch) || mayBeBumped && log.InTransaction(producer, epoch-1)
 }
 
 // completeGroupTxn writes a marker to a partition of __consumer_offsets, whose groups then apply or

@@ -41,6 +41,8 @@ const (
 type NewHistory struct {
 	Now   int64 // the wall clock in milliseconds
 	Store StoreUse
+	// HasUnevenLogs is set if each log may have returned to another time.
+	HasUnevenLogs bool
 	// KnownEpoch, if not nil, returns a partition's highest leader epoch outside the image.
 	KnownEpoch func(topic protocol.UUID, partition int32) int32
 }
@@ -66,6 +68,9 @@ func (i *Image) BeginHistory(h NewHistory) []protocol.Record {
 
 	next.NextProducerID += producerIDGap + int64(h.clock())*producerIDsPerSecond
 	next.setFact(history.FirstProducerID, next.NextProducerID)
+	if h.HasUnevenLogs {
+		next.setFact(history.UnevenBelow, next.NextProducerID)
+	}
 	next.setFact(history.Clock, int64(h.clock()))
 	next.setFact(history.CleanupHold, 1)
 	next.skipEpochs(h)

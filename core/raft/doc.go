@@ -85,7 +85,9 @@
 // Rule S50. Coordinators and partitions reject transactional requests with a producer ID of an earlier
 // history, and each transactional ID gets a new one. A coordinator completes what it had decided and
 // aborts the rest. A leader aborts what no coordinator tracks, and a transaction of another epoch than
-// the decided one. Gap: without KIP-890, several transactions share an epoch. Why: the logs may have
+// the decided one. Without KIP-890, several transactions share an epoch, so after a rebuild of the
+// journal such a commit is not completed. Gap: other recoveries assume that the logs agree on it.
+// Why: the logs may have
 // returned to different times, so a producer's next commit could include aborted records, and a lost
 // epoch could be issued again. Producer epochs have too few bits for a gap.
 //

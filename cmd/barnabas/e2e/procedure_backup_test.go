@@ -42,9 +42,9 @@ func TestBackUpAndRestore(t *testing.T) {
 		requireCLI(t, exitOK, "start the broker", "recover-directory", "--data", dir, "--set", smallJournal, "--yes")
 		p.via, p.acked = startBroker(t, dir, flags...), backedUp
 		requireCLI(t, exitUsage, "--yes", "cluster", "confirm-recovery", "-b", p.via.address())
-		requireCLI(t, exitViolation, "confirm-recovery", "cluster", "status", "-b", p.via.address())
+		requireCLI(t, exitOK, "confirm-recovery", "cluster", "status", "-b", p.via.address())
 		p.run("cluster", "confirm-recovery", "--yes")
-		p.run("cluster", "status")
+		requireCLI(t, exitOK, "nothing to confirm", "cluster", "confirm-recovery", "-b", p.via.address())
 		p.verify()
 		p.wantValues(unread, "consume", "orders", "--group", "shop", "-e")
 	}

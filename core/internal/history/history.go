@@ -17,6 +17,8 @@ const (
 	Clock Fact = "recovery.clock"
 	// FirstProducerID is above the producer IDs of all earlier histories.
 	FirstProducerID Fact = "recovery.first.producer.id"
+	// UnevenBelow is the FirstProducerID of the latest recovery whose logs ended at different times.
+	UnevenBelow Fact = "recovery.uneven.below"
 	// ClaimShift is added to a metadata offset to number a claim on the object store (rule R9).
 	ClaimShift Fact = "recovery.claim.shift"
 

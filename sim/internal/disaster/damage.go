@@ -52,6 +52,10 @@ func (d *disaster) strike() {
 			scenario.Pick(d, kinds...)(n)
 		}
 	}
+	if len(d.nodes) == 1 && d.OneIn(4) {
+		d.nodes[0].tracef("loses its journal")
+		d.nodes[0].removeFiles(view.DataDir + "/journal-")
+	}
 	for at := d.now(); d.OneIn(4); {
 		at = at.Add(time.Duration(d.Between(1, 100<<d.Below(8))) * time.Millisecond)
 		d.powerCuts = append(d.powerCuts, at)

@@ -80,7 +80,7 @@ func Run(o Origin, random env.Random) (digest uint64) {
 		Draws: scenario.NewDraws(random), origin: o, world: simworld.New(random), wallStart: o.WallMillis() + o.MaxSharedClockShift,
 		parser: ledger.NewCopies(nil, nil, nil), required: make(map[recordID]requirement), newest: make(map[logKey]int64),
 		retired: make(recordSet),
-		apps:    applications{issuedIDs: make(map[int64]bool), mayCommit: make(map[producerEpoch]bool)},
+		apps:    applications{issuedIDs: make(map[int64]bool), mayCommit: make(map[scenario.Producer]bool)},
 	}
 	defer d.world.Kernel.End()
 	d.world.Kernel.EventsMax = maxEvents

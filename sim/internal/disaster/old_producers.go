@@ -22,19 +22,14 @@ const transactionalID = "disaster"
 // the time after which a leader aborts any hanging transaction.
 const oldTransactionTimeout = 20 * time.Second
 
-// producerEpoch identifies a transaction, because each one has a new epoch.
-type producerEpoch struct {
-	id    int64
-	epoch int16
-}
-
 // applications is the state of the clients.
 type applications struct {
 	idempotent    producer
 	transactional *producer // the latest one, or nil
 	issuedIDs     map[int64]bool
-	// mayCommit is set for the transactions whose producer has requested the commit.
-	mayCommit map[producerEpoch]bool
+	// mayCommit is set for the transactions whose producer has requested the commit. All batches of a
+	// transaction have the same sequence.
+	mayCommit map[scenario.Producer]bool
 }
 
 // producer is an idempotent producer or, with an id, a transactional one.
@@ -42,7 +37,7 @@ type producer struct {
 	scenario.Producer
 	id            protocol.NullString
 	isInitialized bool
-	isInDoubt     bool // its last batch was not acknowledged
+	isInDoubt     bool // its last batch or transaction was not acknowledged
 }
 
 // initProducer gets a producer ID, which a new history must not have taken from the old one.
@@ -143,7 +138,7 @@ func (d *disaster) checkCommitted(r *partitionRead) {
 	}
 	batches, _ := scenario.ParseBatches(r.logs[0].Batches) // a broker has verified them
 	for _, b := range batches {
-		if !b.Transactional || b.Control || len(b.Records) == 0 || d.apps.mayCommit[producerEpoch{b.Producer.ID, b.Producer.Epoch}] {
+		if !b.Transactional || b.Control || len(b.Records) == 0 || d.apps.mayCommit[*b.Producer] {
 			continue
 		}
 		isAborted := slices.ContainsFunc(r.logs[0].Aborted, func(a check.AbortedTransaction) bool {

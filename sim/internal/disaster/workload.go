@@ -23,6 +23,9 @@ const (
 	compactedTopic = "disaster-compacted"
 )
 
+// transactionRecords is how many records a transaction writes to each topic.
+const transactionRecords = 2
+
 const requestTimeout = 5 * time.Second
 
 // ask sends a request on a new connection. It returns the first error code in the response as an error.
@@ -128,7 +131,11 @@ func (d *disaster) produce(t *task.Task, topic string, from *producer) error {
 		return protocol.ErrUnknownTopicOrPartition
 	}
 	batch := new(scenario.Batch)
-	for range d.Between(1, 3) {
+	count := d.Between(1, 3)
+	if from != nil && from.id.Valid {
+		count = transactionRecords
+	}
+	for range count {
 		d.values++
 		r := scenario.Record{Time: int64(d.Wall()), Key: fmt.Append(nil, scenario.Pick(d, d.values, d.Below(8)))}
 		if !d.OneIn(8) {
@@ -173,29 +180,36 @@ func (d *disaster) findCoordinator(t *task.Task, kind scenario.Kind, key string)
 	return d.nodes[response.Coordinators[0].NodeId-1], nil
 }
 
-// transact runs a transaction over both topics, in a new producer epoch.
+// transact runs a transaction over both topics, in a new producer epoch. With a single broker it may keep
+// the epoch; in a cluster, the damage would reach the gap of rule S50.
 func (d *disaster) transact(t *task.Task, commits bool) error {
 	coordinator, err := d.findCoordinator(t, scenario.OfTransaction, transactionalID)
 	if err != nil {
 		return err
 	}
-	p, err := d.initProducer(t, coordinator, transactionalID)
-	if err != nil {
-		return err
+	p := d.apps.transactional
+	if p == nil || p.isInDoubt || len(d.nodes) > 1 || d.OneIn(4) {
+		next, err := d.initProducer(t, coordinator, transactionalID)
+		if err != nil {
+			return err
+		}
+		p = &next
 	}
-	d.apps.transactional = &p
+	d.apps.transactional, p.isInDoubt = p, true
 	for _, topic := range []string{plainTopic, compactedTopic} {
 		add := protocoltest.AddPartitionToTxn(transactionalID, p.ID, p.Epoch, topic, 0)
 		if _, err := ask[protocol.Message](t, coordinator, add, 3); err != nil {
 			return err
 		}
-		if err := d.produce(t, topic, &p); err != nil {
+		if err := d.produce(t, topic, p); err != nil {
 			return err
 		}
 		t.Sleep(d.now().Add(time.Duration(d.Below(40)) * time.Millisecond)) // so that backups find it open
 	}
-	d.apps.mayCommit[producerEpoch{p.ID, p.Epoch}] = commits
-	return endTransaction(t, coordinator, &p, commits)
+	d.apps.mayCommit[p.Producer] = commits
+	err = endTransaction(t, coordinator, p, commits)
+	p.Sequence, p.isInDoubt = p.Sequence+transactionRecords, err != nil
+	return err
 }
 
 func endTransaction(t *task.Task, coordinator *node, p *producer, commits bool) error {
