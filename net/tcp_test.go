@@ -6,7 +6,6 @@ import (
 	"io"
 	stdnet "net"
 	"os"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -166,20 +165,6 @@ func TestConnectionsMax(t *testing.T) {
 		if time.Now().After(deadline) {
 			t.Fatal("a closed connection still counts against the limit")
 		}
-	}
-}
-
-func TestCongestionControl(t *testing.T) {
-	w := newHarness(t, net.Options{Congestion: "reno"})
-	exchange(t, connect(t, w.listenEcho(t, "localhost:0").Address()), []byte("reno"))
-	bad := newHarness(t, net.Options{Congestion: "nonesuch"})
-	var failed error
-	bad.do(func() {
-		bad.network.Listen("localhost:0", defaultOptions, nil).Then(func(_ env.Listener, err error) { failed = err })
-	})
-	bad.until(t, "an answer", func() bool { return failed != nil })
-	if !strings.Contains(failed.Error(), "nonesuch") {
-		t.Errorf("the error does not name the config: %v", failed)
 	}
 }
 

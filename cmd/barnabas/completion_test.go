@@ -18,6 +18,7 @@ func TestCompletionBash(t *testing.T) {
 	p := newTestProgram()
 	p.Run([]string{"completion", "bash"})
 	script := p.Out.String() + `
+enable -n mapfile readarray 2>/dev/null # as in the bash 3.2 of macOS
 barnabas() { printf 'TOPIC ID\norders x\nother y\n'; }
 try() { COMP_WORDS=("$@"); COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _barnabas; echo "${COMPREPLY[*]}"; }
 try barnabas ''

@@ -124,7 +124,8 @@ _barnabas() {
 ` + indent(bashCases(all, `[[ $current == -* ]] || words+=" $(`+listTopicsPipeline+`)"`)) + `		esac
 		;;
 	esac
-	mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")
+	COMPREPLY=()
+	while IFS= read -r word; do COMPREPLY+=("$word"); done < <(compgen -W "$words" -- "$current")
 }
 complete -o default -F _barnabas barnabas
 `

@@ -10,7 +10,8 @@ import (
 )
 
 func TestSystemdIsToldThatTheBrokerIsReady(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "notify")
+	t.Chdir(t.TempDir()) // an absolute path may be too long for a socket
+	const path = "notify"
 	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
 		t.Fatal(err)
