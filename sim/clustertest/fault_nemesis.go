@@ -214,7 +214,11 @@ func (c *Cluster) beginBrokerFault(f Fault) {
 	}
 	b, action := c.brokers[f.Broker-1], brokerActions[f.Action]
 	c.history.brokerFaults = append(c.history.brokerFaults, faultStep{f, c.elapsed()})
-	action.begin(b)
+	if f.Delay > 0 {
+		b.slowDisk(max(f.Delay, b.host.Disk.Profile().Sync))
+	} else {
+		action.begin(b)
+	}
 	c.endAfter(f, func() { action.end(b) })
 }
 

@@ -51,6 +51,9 @@ type Fault struct {
 
 	// Topic, if set, limits After to the requests that name this topic.
 	Topic string
+
+	// Delay, if set, is how long a sync takes under SlowDisk, instead of 50 ms.
+	Delay time.Duration
 }
 
 // Replay calls a test that uses Explore, and makes it run only the given schedule:
@@ -101,6 +104,8 @@ func (f *Fault) Validate() error {
 	case f.Before != "" && (f.Instance == "" || f.Action != "Kill" || f.After != "" || !slices.Contains(triggerRequests, f.Before)):
 		return fmt.Errorf("invalid Before %q; it needs the Action Kill for an Instance, no After, and one of %s",
 			f.Before, strings.Join(triggerRequests, ", "))
+	case f.Delay < 0 || f.Delay > 0 && f.Action != "SlowDisk":
+		return fmt.Errorf("invalid Delay %v; it must be positive, and needs the Action SlowDisk", f.Delay)
 	case f.Topic != "" && f.After == "":
 		return errors.New("a Topic needs After")
 	case f.Broker > 0 && !isBrokerAction:
@@ -208,7 +213,7 @@ func (s *Schedule) testSource(test string) string {
 		fmt.Fprintf(&b, "\t\t{%sAt: %s, For: %s, %s%s%sAction: %q},\n", fieldSource("Round", f.Round),
 			durationSource(f.At), durationSource(f.For),
 			fieldSource("Broker", f.Broker), fieldSource("Instance", f.Instance),
-			fieldSource("After", f.After)+fieldSource("Before", f.Before)+fieldSource("Topic", f.Topic), f.Action)
+			fieldSource("After", f.After)+fieldSource("Before", f.Before)+fieldSource("Topic", f.Topic)+fieldSource("Delay", f.Delay), f.Action)
 	}
 	b.WriteString("\t}})\n}\n")
 	return b.String()

@@ -41,6 +41,9 @@ func Parse(input string) (*Plan, error) {
 		if len(l.words) > 0 {
 			r.parseLine(l)
 		}
+		if l.err != nil && l.expectedForm() != "" {
+			return nil, fmt.Errorf("line %d: %w; want: %s", number, l.err, l.expectedForm())
+		}
 		if l.err != nil {
 			return nil, fmt.Errorf("line %d: %w", number, l.err)
 		}
@@ -75,6 +78,7 @@ func (r *parser) parseLine(l *lineScanner) {
 		return
 	}
 	p := r.plan
+	l.keyword = keyword
 	switch keyword {
 	case "seed":
 		p.Seed, r.sawSeed = l.unsigned(1<<64-1), true
@@ -363,9 +367,13 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 	if l.accept("when") {
 		f.When = l.trigger()
 	}
+	if l.hasCommonFault() {
+		l.commonFault(&f, brokers)
+		return f
+	}
 	var names []string
-	for _, k := range Kinds() {
-		names = append(names, k.String())
+	for _, row := range kindSyntaxes() {
+		names = append(names, row.name)
 	}
 	at := slices.Index(names, l.oneOf("fault kind", names))
 	if at < 0 {
@@ -381,6 +389,9 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 		}
 	}
 	l.faultFields(&f, &row)
+	if l.err != nil || len(l.words) > 0 {
+		l.form = faultPrefix + f.Kind.syntax().form
+	}
 	return f
 }
 

@@ -13,6 +13,8 @@ import (
 type lineScanner struct {
 	words []string
 	err   error
+	// For syntax errors: the line's keyword, and its form if that depends on later words.
+	keyword, form string
 }
 
 func (l *lineScanner) failf(format string, arguments ...any) {

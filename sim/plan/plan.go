@@ -5,7 +5,7 @@
 // record, such as delays, where a write tears and backoff times, are derived from the plan's seed
 // with independent keys. Removing one fault or operation therefore leaves all other random choices
 // unchanged, which is what makes shrinking possible. A plan has a text form with one item per line
-// (String, Parse) that round-trips exactly.
+// (String, Parse) that round-trips exactly. docs/PLANS.md lists every line.
 //
 // A plan is exact for only one version of the code. If a broker does something a microsecond
 // earlier, a power loss may miss the write that the plan was minimized for. The plan is then still

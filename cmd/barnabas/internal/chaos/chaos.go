@@ -55,8 +55,8 @@ SCHEMA_REGISTRY_URL is set. These commands run in a shell, with the same address
   redeliveries  inputs that arrive twice, but count once
 
 --inject replaces the aimed and random faults. It takes deployment, aborts, redeliveries, or these:
-  'Kill after=OffsetCommit'          'Pause instance=2 at=3s for=1s'
-  'Produce lose=response times=1'    'PowerCut broker=1 for=2s'
+  'kill after=OffsetCommit'          'instance=2 pause at=3s for=1s'
+  'Produce lose=response times=1'    'broker=1 disk=slow delay=200ms for=2s'
 
 A generated input has the key record-N, a header id, and the value {"id":"record-N","number":N}.
 Unless --match is key, the keys repeat, and the header or field that --match names has the ID.

@@ -101,6 +101,9 @@ func parseFault(text string) (f fault, err error) {
 		names = append(names, name)
 	}
 	f.Action = strings.Join(action, " ")
+	if err := translateAction(&f); err != nil {
+		return f, err
+	}
 	if isRule(f) && f.Broker > 0 { // a filter of the rule
 		f.Action, f.Broker = fmt.Sprintf("%s broker=%d", f.Action, f.Broker), 0
 	}
@@ -146,6 +149,9 @@ func (e *experiment) validateFault(f fault) error {
 // formatFault is the inverse of parseFault.
 func formatFault(f fault) string {
 	words := []string{f.Action}
+	if f.Delay > 0 {
+		words = []string{"disk=slow", "delay=" + f.Delay.String()}
+	}
 	add := func(isSet bool, name string, value any) {
 		if isSet {
 			words = append(words, fmt.Sprintf("%s=%v", name, value))
