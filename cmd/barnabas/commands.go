@@ -1,6 +1,8 @@
 package main
 
 import (
+	"slices"
+
 	"barnabas/cmd/barnabas/internal/access"
 	"barnabas/cmd/barnabas/internal/bench"
 	"barnabas/cmd/barnabas/internal/chaos"
@@ -30,39 +32,18 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 	return &cli.Command{
 		Name:  "barnabas",
 		Short: "a Kafka-compatible broker with a deterministic simulator",
-		Subcommands: []*cli.Command{
-			start.Command(rt),
-			demo.Command(rt),
-			topic.Command(),
-			records.ProduceCommand(),
-			records.ConsumeCommand(),
-			group.Command(),
-			transaction.Command(),
-			access.ACLCommand(),
-			access.QuotaCommand(),
-			cluster.Command(),
-			console.Command(),
-			schemaregistry.Command(),
-			access.UserCommand(),
-			faults.Command(),
-			chaos.Command(),
-			chaos.VerifyCommand(),
-			stress.Command(),
-			configs.Command(start.ShowConfigCommand()),
-			bench.Command(),
-			codes.Command(),
-			doctor.DumpLogCommand(),
-			doctor.Command(),
-			quarantine.Command(),
-			restore.Command(),
-			migrate.Command(),
-			doctor.RecoverQuorumCommand(),
-			start.HealthCommand(),
-			simulate.CheckCommand(s),
-			simulate.Command(s),
-			cli.CompletionCommand(),
-			cli.VersionCommand(),
-			cli.HelpCommand(map[string]func() string{"configs": configs.Help, "settings": configs.Help}),
-		},
+		Subcommands: slices.Concat(
+			cli.Section("run", start.Command(rt), demo.Command(rt), console.Command(), schemaregistry.Command()),
+			cli.Section("use", topic.Command(), records.ProduceCommand(), records.ConsumeCommand(), group.Command(),
+				transaction.Command(), codes.Command()),
+			cli.Section("administer", cluster.Command(), configs.Command(start.ShowConfigCommand()), access.UserCommand(),
+				access.ACLCommand(), access.QuotaCommand(), migrate.Command(), start.HealthCommand()),
+			cli.Section("back up and recover", restore.Command(), doctor.Command(), doctor.DumpLogCommand(),
+				quarantine.Command(), doctor.RecoverQuorumCommand()),
+			cli.Section("test a service", chaos.Command(), faults.Command(), chaos.VerifyCommand()),
+			cli.Section("test a broker", simulate.Command(s), stress.Command(), simulate.CheckCommand(s), bench.Command()),
+			cli.Section("other", cli.CompletionCommand(), cli.VersionCommand(),
+				cli.HelpCommand(map[string]func() string{"configs": configs.Help, "settings": configs.Help})),
+		),
 	}
 }

@@ -15,6 +15,9 @@ func commandsReference() string {
 		if len(words) == 0 {
 			continue
 		}
+		if heading := node.Command.Heading; heading != "" {
+			fmt.Fprintf(&index, "| **%s** | |\n", strings.ToUpper(heading[:1])+heading[1:])
+		}
 		if len(words) == 1 {
 			fmt.Fprintf(&index, "| [%s](#%[1]s) | %s |\n", node.Path, node.Command.Short)
 		}

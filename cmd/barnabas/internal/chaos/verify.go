@@ -48,6 +48,9 @@ func prepareVerify(p *cli.Program, flags *pflag.FlagSet) func() int {
 	cluster.RegisterConnection(p, flags)
 	return func() int {
 		err := validate()
+		if err != nil && !flags.Changed("input") {
+			err = cli.Usagef("%v; this command tests a service, whereas barnabas cluster verify compares replicas", err)
+		}
 		if *isFinished && *groups != nil {
 			err = errors.Join(err, cli.Usagef("--finished cannot be used with --group, whose offsets show the progress"))
 		}

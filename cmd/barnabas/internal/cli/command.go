@@ -20,6 +20,7 @@ type Command struct {
 	Usage       string // synopsis after the command's name
 	Long        string // help text after the flags
 	Subcommands []*Command
+	Heading     string // precedes this command in the list of commands; see Section
 
 	// Prepare declares the flags and returns the function that runs the command.
 	Prepare PrepareFunc

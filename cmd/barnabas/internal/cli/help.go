@@ -7,17 +7,29 @@ import (
 	"github.com/spf13/pflag"
 )
 
+// Section returns the commands, which help lists under the heading.
+func Section(heading string, commands ...*Command) []*Command {
+	commands[0].Heading = heading
+	return commands
+}
+
 // helpText returns a command's help page. flags may be nil.
 func helpText(c *Command, path string, flags *pflag.FlagSet) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s\n\n", path, c.Short)
 	if len(c.Subcommands) > 0 {
-		fmt.Fprintf(&b, "usage: %s COMMAND [flags]\n\ncommands:\n", path)
+		fmt.Fprintf(&b, "usage: %s COMMAND [flags]\n", path)
+		if c.Subcommands[0].Heading == "" {
+			b.WriteString("\ncommands:\n")
+		}
 		width := 10
 		for _, sub := range c.Subcommands {
 			width = max(width, len(sub.Name))
 		}
 		for _, sub := range c.Subcommands {
+			if sub.Heading != "" {
+				fmt.Fprintf(&b, "\n%s:\n", sub.Heading)
+			}
 			fmt.Fprintf(&b, "  %-*s %s\n", width, sub.Name, sub.Short)
 		}
 		return b.String()

@@ -59,7 +59,8 @@ func prepareCheck(p *runner, flags *pflag.FlagSet) func() int {
 		case err != nil:
 			return p.FailUsage(checkPath, err)
 		case flags.NArg() != 1:
-			return p.FailUsage(checkPath, cli.Usagef("want exactly one HISTORY, got %d", flags.NArg()))
+			return p.FailUsage(checkPath, cli.Usagef("want exactly one HISTORY, got %d; to check a running cluster, use "+
+				"barnabas cluster status, and for a data directory, barnabas doctor", flags.NArg()))
 		}
 		return p.check(f, flags.Arg(0))
 	}
