@@ -55,7 +55,7 @@ func TestSingleBrokerRebuildsItsJournal(t *testing.T) {
 		n := newCrashedBroker(t, 1)
 		c := n.cluster
 		n.removeFiles("data/journal-")
-		n.expectStartError("create an empty file rebuild-journal")
+		n.expectStartError("barnabas rebuild-journal")
 		n.requestRebuild()
 		n.start()
 		c.advance(delay)
@@ -76,12 +76,47 @@ func TestSingleBrokerRebuildsItsJournal(t *testing.T) {
 	}
 }
 
+// Each rebuild is interrupted once. A hole in the metadata log ends it, so the later topic is set aside.
+func TestRebuildUsesTheIntactCommits(t *testing.T) {
+	for delay, isComplete := time.Duration(0), false; !isComplete; delay += 500*time.Microsecond + delay/4 {
+		c := newClusterOfOneVoter(t, 1)
+		n := c.nodes[0]
+		c.createAssigned("t", 1)
+		c.produceAll("t", 0, 2)
+		c.produce("t", "destroyed")
+		c.createAssigned("destroyed", 1)
+		c.createAssigned("later", 1)
+		c.produceAll("later", 0, 1)
+		c.produceAll("t", 2, 4)
+		n.crash(false)
+		n.machine.Disk.Rewrite("data/journal-0000000001.segment", func(p []byte) []byte {
+			clear(p[:4096])
+			return []byte(strings.ReplaceAll(string(p), "destroyed", "DESTROYED"))
+		})
+		n.expectStartError("barnabas rebuild-journal")
+		_ = n.machine.Disk.Create("data/rebuild-journal", nil) // otherwise the start fails
+		n.start()
+		c.advance(delay)
+		n.crash(true)
+		isComplete = !slices.Contains(n.machine.Disk.Files(), "data/rebuild-journal")
+		n.start()
+		c.awaitAllReady()
+		c.produceAll("t", 4, 5)
+		if got, want := strings.Join(c.consume("t"), " "), "0 1 2 3 4"; got != want {
+			t.Fatalf("power loss after %v: got records %q, want %q", delay, got, want)
+		}
+		c.wait("the later topic is set aside", func() bool {
+			return slices.ContainsFunc(n.machine.Disk.Files(), func(f string) bool { return strings.HasPrefix(f, "data/later-0.") })
+		})
+	}
+}
+
 func TestRebuildIsRejected(t *testing.T) {
 	n := newCrashedBroker(t, 2)
 	if err := n.machine.Disk.Create("data/rebuild-journal", nil); err != nil {
 		t.Fatal(err)
 	}
-	n.expectStartError("has both rebuild-journal and a journal")
+	n.expectStartError("not the only voter and the only broker")
 	n.requestRebuild()
 	files := n.machine.Disk.Files()
 	n.expectStartError("not the only voter and the only broker")

@@ -20,6 +20,7 @@ import (
 type Takeover struct {
 	IgnoredConfigs []string // one sentence for each stored config
 	IgnoredState   string   // see metadata.Kept.Idle
+	StrayLogs      []string // the partitions with records that the metadata lacks
 
 	sharesQuorum bool
 }
@@ -37,7 +38,15 @@ func CheckTakeover(t *task.Task, d *storage.Directory, s *config.Settings) (*Tak
 	if err != nil {
 		return nil, err
 	}
+	var strays []string
+	for _, l := range d.Logs().All {
+		isKnown := l.TopicID == protocol.MetadataTopicID() || found.Image.Partition(l.TopicID, l.Partition) != nil
+		if !isKnown && l.Start() < l.End() {
+			strays = append(strays, l.Name)
+		}
+	}
 	return &Takeover{
+		StrayLogs:      strays,
 		IgnoredConfigs: ignoredConfigs(&found.Image, s, d.Identity.NodeID),
 		IgnoredState:   found.Image.Kept.Idle(s.HasAuthorizer(), s.DelegationTokenKey() != ""),
 		sharesQuorum:   found.SharesQuorum,

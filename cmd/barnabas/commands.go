@@ -56,6 +56,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			quarantine.Command(),
 			restore.Command(),
 			migrate.Command(),
+			doctor.RebuildJournalCommand(),
 			doctor.RecoverQuorumCommand(),
 			start.HealthCommand(),
 			simulate.CheckCommand(s),

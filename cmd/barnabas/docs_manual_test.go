@@ -30,7 +30,7 @@ var procedureTests = map[string]map[string]string{
 		"A lost disk":                  "TestReplaceEveryDisk TestElectUncleanlyAndRecoverTheRecords TestReturnFromAWrongDataPath",
 		"A lost quorum or a stale controller": "TestRecoverQuorumAfterLosingTheMajority " +
 			"TestRecoverQuorumAfterRestoringTheController TestRecoverQuorumFromBrokersAlone",
-		"Corruption":                  "TestClusterRepairsAllReplicas TestRecoverQuorumOfACorruptSoleVoter TestBackUpAndRestore",
+		"Corruption":                  "TestClusterRepairsAllReplicas TestRecoverQuorumOfACorruptSoleVoter TestRebuildADamagedJournal TestBackUpAndRestore",
 		"A power loss or crash":       "TestRealKill TestPowerCut TestRestoreOneNodeOfACluster",
 		"Replicas that differ":        "TestVerifyAndReplaceAReplica",
 		"Records that were set aside": "TestElectUncleanlyAndRecoverTheRecords",

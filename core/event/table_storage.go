@@ -60,8 +60,10 @@ var (
 	StorageImport       = declare(Info, "storage.import", "path logs records", "A log directory of Apache Kafka is imported.")
 	StorageImportUnused = declare(Info, "storage.import_unused", "path",
 		"A log directory was formatted for Apache Kafka but never used, so a new cluster starts.")
+	StorageRebuildLoss = declare(Error, "storage.rebuild_loss", "path loss",
+		"A rebuild of the journal gives up or sets aside what the line names.")
 	StorageJournalRebuilt = declare(Error, "storage.journal_rebuilt", "path",
-		"A single broker has started without its journal, as an operator has requested.")
+		"A single broker has replaced its damaged journal, as an operator has requested.")
 	StorageImportUnclean = declare(Warn, "storage.import_unclean", "path",
 		"Apache Kafka did not shut down cleanly, so the import recovers its logs.")
 	StorageImportTruncated = declare(Error, "storage.import_truncated", "partition end_offset path position error bytes",

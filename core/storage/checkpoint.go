@@ -65,6 +65,9 @@ func (c *checkpointerState) begin(marks journal.Marks) {
 func (d *Directory) runCheckpointer(t *task.Task) {
 	for !d.stopping && d.journal.Failure() == nil {
 		err := d.checkpointIfDue(t)
+		if err == nil && d.backlogTimer.isDue {
+			err = d.writeBackOverdue(t)
+		}
 		deadline := task.Never
 		switch {
 		case err == nil && d.isJournalCrowded() && d.journal.FirstSegment() < d.checkpointer.oldestSegment:
@@ -97,6 +100,7 @@ func (d *Directory) wakeWorkers() {
 	if d.checkpointDue() || d.checkpointer.forced {
 		d.checkpointer.wake.Raise()
 	}
+	d.armBacklogTimer()
 	d.updateLag()
 	d.wakeWritebackWorkers()
 	d.wakeLargeAppendWriters()
@@ -261,6 +265,10 @@ func (d *Directory) writeCheckpoint(t *task.Task) error {
 		s.metadataLog.dir.checkpoints = min(s.metadataLog.dir.checkpoints+1, checkpointFiles)
 	}
 	d.checkpointer.position, d.checkpointer.oldestSegment = boundary.Next(), s.oldestSegment
+	// The mark precedes the deletion of the files that an older journal would refer to (rule J42).
+	if err := d.advanceCommitMark(t, boundary.Sequence()); err != nil {
+		return err
+	}
 	d.releaseReplaced(boundary.Sequence())
 	d.env.Probe.Sometimes(env.ProbeCheckpointWritten)
 	d.trimChangedLogs(t)

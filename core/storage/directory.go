@@ -69,7 +69,7 @@ type Options struct {
 type Directory struct {
 	Identity  Identity
 	Recovered journal.Recovered
-	IsRebuilt bool // Open has read the logs from their segment files, because the journal was lost
+	IsRebuilt bool // Open has replaced a journal that was damaged or lost (rule J40)
 
 	env     env.Env
 	options Options
@@ -98,10 +98,13 @@ type Directory struct {
 	large        largeAppendWriter
 	cachePolicy  cachePolicy
 	checkpointer checkpointerState
+	backlogTimer backlogTimer
+	commitMark   commitMark
 	changes      changeTracker
 	compactor    compactorState
 	txnFormat    txnFormatState
 	recovery     recoveryState
+	rebuild      *rebuilder // nil unless Open is rebuilding the journal
 	files        fileCache
 	readCache    readCache
 	repairBlocks taskMutex // held while repairBlocksFile is in use
@@ -190,17 +193,7 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		return nil, err
 	}
 	d.recovery.active = true
-	if err := d.beginRebuild(t); err != nil {
-		return nil, err
-	}
-	if left.leftByKafka() && !d.IsRebuilt {
-		if err := d.importFromKafka(t, left); err != nil {
-			return nil, d.explainImportError(err, left)
-		}
-	}
-	o.Journal.Existing, o.Journal.IsExported = !fresh && !left.leftByKafka() && !d.IsRebuilt, left.signature != ""
-	d.journal, d.Recovered, err = journal.Open(t, e, o.Journal, d.Identity.Directory, replayer{d})
-	if err != nil {
+	if err := d.openJournal(t, o.Journal, &left, fresh); err != nil {
 		return nil, err
 	}
 	d.files.onFailure = d.journal.Fail
@@ -275,6 +268,32 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		d.startTask(ioclass.Compaction, "compact logs", d.runCompactor)
 	}
 	return d, nil
+}
+
+// openJournal replays the journal. It creates one for a new directory, and after a rebuild or an import.
+func (d *Directory) openJournal(t *task.Task, o JournalOptions, left *ownership, isNew bool) error {
+	names, err := d.env.Disk.List(d.options.Dir).Wait(t)
+	if err != nil {
+		return err
+	}
+	if err := d.beginRebuild(t, names); err != nil {
+		return err
+	}
+	if d.IsRebuilt {
+		left.signature = "" // it names the replaced journal
+	} else if left.leftByKafka() {
+		if err := d.importFromKafka(t, *left); err != nil {
+			return d.explainImportError(err, *left)
+		}
+	}
+	o.Existing, o.IsExported = !isNew && !left.leftByKafka() && !d.IsRebuilt, left.signature != ""
+	if slices.Contains(names, commitMarkFile) {
+		if err := d.loadCommitMark(t, o.Existing); err != nil {
+			return err
+		}
+	}
+	d.journal, d.Recovered, err = journal.Open(t, d.env, o, d.Identity.Directory, replayer{d})
+	return err
 }
 
 // minOpenFiles is the lower bound of Options.OpenFilesMax.

@@ -91,5 +91,7 @@ func (d *Directory) flushAll(t *task.Task) error {
 		l.compaction.mayHaveKafkaNames = true // see compaction_file_names.go
 		l.markChanged()
 	}
+	// A new commit moves the mark beyond any copy of the journal that knows only the old names (rule J42).
+	d.appendControl(journal.Entry{Kind: journal.DurabilityMode, Base: int64(d.options.Durability)}, nil)
 	return d.files.retryWithEviction(t, write)
 }

@@ -44,6 +44,10 @@ func (ex logExporter) export(t *task.Task) error {
 	if err != nil {
 		return err
 	}
+	l.dir.hasTopicID = l.dir.hasTopicID && slices.Contains(names, segment.PartitionMetadataFile)
+	if err := l.dir.ensureTopicID(t); err != nil {
+		return err
+	}
 	wanted, err := ex.exportSegments(t, names)
 	if err != nil {
 		return err

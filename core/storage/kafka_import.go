@@ -108,7 +108,7 @@ func (im *importer) read(t *task.Task) error {
 }
 
 // removeOldJournal removes an earlier journal, which is obsolete because Kafka has used the
-// directory since.
+// directory since, or because a rebuild replaces it.
 func (d *Directory) removeOldJournal(t *task.Task) error {
 	journals, err := d.journalFiles(t)
 	if err != nil || len(journals) == 0 {
@@ -201,6 +201,12 @@ func errNoMetadataLog() error {
 func (l *Log) ScanImported(t *task.Task, from, to record.Offset, visit func(batch []byte) error) error {
 	for _, s := range l.segments {
 		if s.end <= from || s.base >= to {
+			continue
+		}
+		if r := l.directory.rebuild; r != nil && r.planned[s] != nil {
+			if err := r.scanPlanned(t, l, s, from, to, visit); err != nil {
+				return err
+			}
 			continue
 		}
 		path := l.dir.segmentPath(s)

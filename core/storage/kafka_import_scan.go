@@ -274,6 +274,16 @@ func (im *importer) truncateFiles(t *task.Task, l *Log, s *logSegment, removed [
 	if err := abandoned.setAside(t, QuarantineCommitted); err != nil {
 		return err
 	}
+	// The removals are durable first. Otherwise a power loss could bring the later segments back
+	// behind a truncated one, and the next import would accept the log with a hole in it.
+	if err := im.removeSegmentFiles(t, l, removed); err != nil {
+		return err
+	}
+	return im.trimSegmentFile(t, l, s)
+}
+
+// removeSegmentFiles durably removes files. Requires: the batches that the log lacks are set aside.
+func (im *importer) removeSegmentFiles(t *task.Task, l *Log, removed []*logSegment) error {
 	for _, later := range removed {
 		for _, kind := range []segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex} {
 			if _, err := im.d.remover().Remove(removal.SetAside, l.dir.filePath(later, kind)).Wait(t); err != nil &&
@@ -282,11 +292,12 @@ func (im *importer) truncateFiles(t *task.Task, l *Log, s *logSegment, removed [
 			}
 		}
 	}
-	// The removals are durable first. Otherwise a power loss could bring the later segments back
-	// behind a truncated one, and the next import would accept the log with a hole in it.
-	if _, err := im.d.env.Disk.SyncDir(l.dir.path()).Wait(t); err != nil {
-		return err
-	}
+	_, err := im.d.env.Disk.SyncDir(l.dir.path()).Wait(t)
+	return err
+}
+
+// trimSegmentFile durably truncates a file to its segment's size, under the same requirement.
+func (im *importer) trimSegmentFile(t *task.Task, l *Log, s *logSegment) error {
 	file, err := im.d.env.Disk.Open(l.dir.segmentPath(s), env.OpenExisting).Wait(t)
 	if err != nil {
 		return err

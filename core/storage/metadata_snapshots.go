@@ -63,7 +63,7 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 	defer d.tasks.done()
 	l.writeback.lockFiles(t)
 	err := l.dir.create(t)
-	if _, listErr := d.env.Disk.List(l.dir.path()).Wait(t); err == nil && errors.Is(listErr, env.ErrNotExist) {
+	if _, listErr := d.env.Disk.List(l.dir.path()).Wait(t); ignoreMissing(err) == nil && errors.Is(listErr, env.ErrNotExist) {
 		_, err = l.dir.handleMissingFiles(t, listErr)
 	}
 	l.writeback.unlockAndRequeue()

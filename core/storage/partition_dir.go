@@ -31,6 +31,7 @@ type partitionDir struct {
 	hasNewFiles bool // a file was created whose name may not be durable
 	isNew       bool // this process created the log
 	isStray     bool // see MarkStray
+	hasTopicID  bool // this process has written or checked partition.metadata
 	isSwept     bool // see sweepLeftovers
 
 	// the directory holds what a clean shutdown must leave, and the log is unchanged since
@@ -59,11 +60,16 @@ func (pd *partitionDir) createOnce(t *task.Task, deferred bool) error {
 	if pd.syncAll != 0 {
 		return nil
 	}
-	if pd.isKept() {
-		pd.setDurable(true)
-		return nil
+	if !pd.isKept() {
+		return pd.recreate(t, deferred)
 	}
-	return pd.recreate(t, deferred)
+	if !pd.durable { // the replacement of a removed directory may have failed halfway
+		if err := pd.ensureTopicID(t); err != nil {
+			return err
+		}
+	}
+	pd.setDurable(true)
+	return nil
 }
 
 // isKept reports whether the partition directory is known to be durable. Otherwise the first
@@ -78,7 +84,7 @@ func (pd *partitionDir) isKept() bool {
 // recreate replaces whatever has the partition directory's name with an empty directory.
 func (pd *partitionDir) recreate(t *task.Task, deferred bool) error {
 	l, d := pd.log, pd.log.directory
-	pd.syncAll = 0
+	pd.syncAll, pd.hasTopicID = 0, false
 	if err := pd.clearName(t); err != nil {
 		return err
 	}
@@ -89,7 +95,7 @@ func (pd *partitionDir) recreate(t *task.Task, deferred bool) error {
 	if deferred {
 		err := d.createUnsynced(t, path, metadata)
 		if err == nil {
-			pd.syncAll = l.syncer.deferSync()
+			pd.syncAll, pd.hasTopicID = l.syncer.deferSync(), true
 			d.countAwaitingLog()
 		}
 		return err
@@ -102,6 +108,7 @@ func (pd *partitionDir) recreate(t *task.Task, deferred bool) error {
 			return err
 		}
 	}
+	pd.hasTopicID = true
 	pd.setDurable(true)
 	return nil
 }

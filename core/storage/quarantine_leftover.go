@@ -32,7 +32,7 @@ func (d *Directory) sweepLeftovers(t *task.Task) (isComplete bool) {
 	return isComplete
 }
 
-// sweep clears the log's leftover files. Errors: errStale, I/O errors.
+// sweep clears the log's leftover files, and checks its topic ID. Errors: errStale, I/O errors.
 func (pd *partitionDir) sweep(t *task.Task) error {
 	if err := pd.setAsideUnjournaled(t); err != nil {
 		return err
@@ -43,7 +43,10 @@ func (pd *partitionDir) sweep(t *task.Task) error {
 			err = pd.sweepFile(t, name)
 		}
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return pd.sweepTopicID(t)
 }
 
 // isLeftover reports whether the file is one of a segment that neither the log nor the trash has.

@@ -20,7 +20,8 @@ import (
 // in both or in neither.
 type abandonedBatch struct {
 	batchInfo
-	segment *logSegment
+	segment *logSegment // nil if no file can have it
+	content []byte      // if not nil, the batch itself
 }
 
 // abandonedTail is the batches that recovery gives up in one log.
@@ -63,11 +64,7 @@ func (r replayer) Salvage(t *task.Task, j *journal.Journal, entries []journal.Dr
 // addEntry adds the batches that an entry appends.
 func (a *abandonedTail) addEntry(e journal.DroppedEntry) {
 	if e.Kind == journal.Append {
-		b := abandonedBatch{batchInfo: batchInfo{
-			base: record.Offset(e.Base), end: record.Offset(e.End), epoch: record.LeaderEpoch(e.Epoch),
-			location: e.At, bytes: e.Bytes, producerID: record.NoProducer,
-		}}
-		b.decodeProducer(e.Body)
+		b := abandonedBatch{batchInfo: batchOfEntry(e)}
 		if b.segment, b.position = a.fileEnd(); b.segment == nil || e.Flags&journal.FlagStartsSegment != 0 {
 			b.segment, b.position = &logSegment{base: b.base}, 0
 		}
@@ -79,9 +76,26 @@ func (a *abandonedTail) addEntry(e journal.DroppedEntry) {
 	if large, err := decodeLargeAppendEntry(&e.Entry); err == nil {
 		s := &logSegment{base: large.segmentBase}
 		for _, b := range large.batches {
-			a.batches = append(a.batches, abandonedBatch{b, s})
+			a.batches = append(a.batches, abandonedBatch{batchInfo: b, segment: s})
 		}
 	}
+}
+
+// batchOfEntry describes the batch of an Append or Relocated entry.
+func batchOfEntry(e journal.DroppedEntry) batchInfo {
+	b := batchInfo{
+		base: record.Offset(e.Base), end: record.Offset(e.End), epoch: record.LeaderEpoch(e.Epoch),
+		location: e.At, bytes: e.Bytes, producerID: record.NoProducer,
+	}
+	b.decodeProducer(e.Body)
+	return b
+}
+
+// batchInFile describes the batch at a position of a segment file.
+func batchInFile(s *logSegment, h *record.Header, p []byte, at int64) abandonedBatch {
+	b := newBatchInfo(p, h, journal.Location{})
+	b.position, b.crc = uint32(at), h.CRC
+	return abandonedBatch{batchInfo: b, segment: s}
 }
 
 // fileEnd returns where writeback would have put the next batch, or nil if there is no segment.
@@ -113,12 +127,9 @@ func (a *abandonedTail) addFromFile(t *task.Task, s *logSegment, from uint32, ma
 		return err
 	}
 	return eachIntactBatchIn(t, file, int64(from), size, func(h *record.Header, p []byte, at int64) {
-		if !matches(h) {
-			return
+		if matches(h) {
+			a.batches = append(a.batches, batchInFile(s, h, p, at))
 		}
-		b := newBatchInfo(p, h, journal.Location{})
-		b.position, b.crc = uint32(at), h.CRC
-		a.batches = append(a.batches, abandonedBatch{b, s})
 	})
 }
 
@@ -127,7 +138,7 @@ func (la *largeAppender) salvageFrom(t *task.Task, from record.Offset) error {
 	l := la.log
 	a := abandonedTail{log: l}
 	for _, b := range l.tail[l.tail.search(from):] {
-		a.batches = append(a.batches, abandonedBatch{b, l.segments.containing(b.base)})
+		a.batches = append(a.batches, abandonedBatch{batchInfo: b, segment: l.segments.containing(b.base)})
 	}
 	return a.setAside(t, QuarantineTail)
 }
@@ -196,13 +207,14 @@ func (a *abandonedTail) nextChunk(t *task.Task, item *QuarantineItem) (chunk []b
 
 // read returns an intact copy of the batch, or nil.
 func (a *abandonedTail) read(t *task.Task, b *abandonedBatch) (p []byte, err error) {
+	p = b.content
 	if !b.bypassesJournal() {
 		p = make([]byte, b.bytes)
-		if file := a.log.directory.journal.File(b.location); file != nil {
+		if file := a.log.directory.journalFile(b.location); file != nil {
 			err = readOrZero(t, file, p, int64(b.location.Position))
 		}
 	}
-	if err == nil && !b.isIntact(p) {
+	if err == nil && b.segment != nil && !b.isIntact(p) {
 		p, err = a.readSegment(t, b)
 	}
 	if err != nil || !b.isIntact(p) {

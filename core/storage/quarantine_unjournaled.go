@@ -138,10 +138,6 @@ func (a *abandonedTail) dropQuarantined(t *task.Task) {
 	if len(a.batches) == 0 {
 		return
 	}
-	type batchID struct {
-		base record.Offset
-		crc  uint32
-	}
 	for _, q := range slices.Clone(d.quarantine.items) {
 		isInRange := func(b abandonedBatch) bool { return q.Base < b.end && b.base < q.End }
 		if q.isObsolete || q.TopicID != l.TopicID || q.Partition != l.Partition || !slices.ContainsFunc(a.batches, isInRange) {
@@ -151,12 +147,12 @@ func (a *abandonedTail) dropQuarantined(t *task.Task) {
 		if err != nil {
 			continue
 		}
-		isCopied := make(map[batchID]bool)
+		isCopied := make(map[batchFingerprint]bool)
 		_ = eachIntactBatchIn(t, file, 0, q.Bytes, func(h *record.Header, _ []byte, _ int64) {
-			isCopied[batchID{h.BaseOffset, h.CRC}] = true
+			isCopied[batchFingerprint{h.BaseOffset, h.CRC}] = true
 		})
 		file.Close()
-		a.batches = slices.DeleteFunc(a.batches, func(b abandonedBatch) bool { return isCopied[batchID{b.base, b.crc}] })
+		a.batches = slices.DeleteFunc(a.batches, func(b abandonedBatch) bool { return isCopied[batchFingerprint{b.base, b.crc}] })
 	}
 }
 

@@ -7,23 +7,35 @@ import (
 	"strings"
 
 	"barnabas/core/event"
-	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
 
-// A single broker whose journal is ruined can rebuild it from the segment files. The operator
-// consents by moving the journal away and creating rebuildFile. That file is removed last, and while
-// it exists no journal is opened, so a broker never runs on half of a rebuild. Like an import, a
-// rebuild checks everything before its first write (rule K3).
+// A single broker whose journal cannot be replayed can rebuild it from the segment files and from
+// what is intact in the journal (rule J40). The operator consents by creating rebuildFile. Like an
+// import, a rebuild plans and checks everything before its first write (rule K3), so a tool can show
+// the losses first.
+//
+//	rebuild_old_journal   keeps the damaged journal, so that an interrupted rebuild can start over
+//	rebuild_entries       what that journal says about each log
+//	rebuild_identify      which partition directory belongs to which of its logs
+//	rebuild_log           what a partition directory holds
+//	rebuild_splice        joins both into a log, and fills the holes
+//	rebuild_write         sets aside the rest, and changes the files
 
 const rebuildFile = "rebuild-journal"
 
-const rebuildLosses = "Whatever only the journal had is lost: the latest records, whose offsets are used again, and the " +
-	"latest changes of topics, configs, users and ACLs. Deleted records may return, and transactions may be partial or hang"
-
 var errRebuild = errors.New("cannot rebuild the journal")
+
+// rebuilder holds the plan of a rebuild.
+type rebuilder struct {
+	importer
+	old       oldJournal
+	journaled journaledLogs
+	planned   map[*logSegment][]abandonedBatch // the contents of the segments that have no file yet
+	losses    []string
+}
 
 // adviseRebuild adds the rebuild to an error about a damaged directory, unless the error has a
 // lossless remedy, or a rebuild cannot help.
@@ -33,70 +45,115 @@ func adviseRebuild(err error) error {
 	if isKafkas || errors.Is(err, errRebuild) || mentions("move all journal-*") || mentions(identityFile) {
 		return err
 	}
-	return fmt.Errorf("%w. A single broker can instead start from its partition logs: move the journal-* files to a new "+
-		"directory, and create an empty file %s in their place. %s", err, rebuildFile, rebuildLosses)
+	return fmt.Errorf("%w. A single broker can instead start from what is intact: leave the journal in place, and run "+
+		"barnabas rebuild-journal, which first shows what is lost", err)
 }
 
 // isRebuildRequested reports whether a directory with these files is to be rebuilt.
 func (d *Directory) isRebuildRequested(names []string) bool {
-	return slices.Contains(names, rebuildFile) && d.options.RebuildMetadata != nil
+	_, isInterrupted := rebuildNumber(names)
+	return (isInterrupted || slices.Contains(names, rebuildFile)) && d.options.RebuildMetadata != nil
 }
 
-// beginRebuild creates logs from the segment files and sets IsRebuilt, if the operator has asked for that.
-func (d *Directory) beginRebuild(t *task.Task) error {
-	names, err := d.env.Disk.List(d.options.Dir).Wait(t)
-	if err != nil || !d.isRebuildRequested(names) {
-		return err
+// RebuildLosses describes, one line each, what the rebuild in progress knows that it loses or sets
+// aside. It is meant for Options.ValidateImport, and returns nil once the directory is open.
+func (d *Directory) RebuildLosses() []string {
+	if d.rebuild == nil {
+		return nil
 	}
-	if slices.ContainsFunc(names, removal.IsJournalFile) {
-		return fmt.Errorf("%s has both %s and a journal. To rebuild, or to repeat an interrupted rebuild, move the journal-* "+
-			"files to a new directory. Otherwise remove %[2]s", d.options.Dir, rebuildFile)
+	return d.rebuild.losses
+}
+
+func (r *rebuilder) notef(format string, args ...any) {
+	r.losses = append(r.losses, fmt.Sprintf(format, args...))
+}
+
+// beginRebuild creates the logs, completes their files and sets IsRebuilt, if the operator has asked
+// for that. names are the directory's entries.
+func (d *Directory) beginRebuild(t *task.Task, names []string) error {
+	if !d.isRebuildRequested(names) {
+		return nil
 	}
-	d.IsRebuilt = true
-	im := &importer{d: d}
-	if err := im.readSegments(t, names); err != nil {
+	r := &rebuilder{importer: importer{d: d}, planned: make(map[*logSegment][]abandonedBatch)}
+	d.IsRebuilt, d.rebuild = true, r
+	defer r.old.close()
+	if err := r.plan(t, names); err != nil {
 		return fmt.Errorf("%w of %s: %s. Nothing was changed; %s", errRebuild, d.options.Dir, err.Error(), journal.RestoreAdvice)
 	}
-	// The operator's file must be durable before the new journal is.
-	if err := d.syncDir(t, d.options.Dir); err != nil {
-		return err
+	// The losses are logged first, because a repeated rebuild does not see the holes that are filled.
+	for _, loss := range r.losses {
+		event.StorageRebuildLoss.Logf(d.env.Talk, "rebuilding the journal of %s: %s", d.options.Dir, loss)
 	}
-	for _, write := range im.writes {
+	for _, write := range append([]func(*task.Task) error{r.old.retire}, r.writes...) {
 		if err := write(t); err != nil {
-			return fmt.Errorf("%w of %s: %w", errRebuild, d.options.Dir, err)
+			return fmt.Errorf("%w of %s: %w. The next start resumes the rebuild", errRebuild, d.options.Dir, err)
 		}
 	}
 	return nil
 }
 
-// readSegments builds the state of all logs in memory, and validates it. It writes nothing.
-func (im *importer) readSegments(t *task.Task, names []string) error {
-	_ = im.readOffsets(t) // without the cleaner's offsets, a log ends at its first gap
+// plan builds the state of all logs in memory, and validates it. It writes nothing.
+func (r *rebuilder) plan(t *task.Task, names []string) error {
+	remains, err := r.old.read(t, r.d, names)
+	if err != nil {
+		return err
+	}
+	if err := r.journaled.load(r.d, remains); err != nil {
+		return err
+	}
+	r.noteJournalDamage(remains)
+	_ = r.readOffsets(t) // without the cleaner's offsets, the gaps of Kafka's compaction pass for holes
+	var live []string
 	for _, name := range names {
-		dir, err := segment.ParsePartitionDir(name)
-		if err != nil {
-			continue
-		}
-		read := im.importDir
-		if dir.State == segment.Live {
-			read = im.rebuildLog
-		}
-		if err := read(t, name, dir); err != nil {
-			return fmt.Errorf("%s: %w", name, err)
+		switch dir, err := segment.ParsePartitionDir(name); {
+		case err != nil:
+		case dir.State == segment.Live:
+			live = append(live, name)
+		default:
+			if err := r.importDir(t, name, dir); err != nil {
+				return fmt.Errorf("%s: %w", name, err)
+			}
 		}
 	}
-	return im.d.options.ValidateImport(t, im.d)
+	logs, err := r.identifyLogs(t, live)
+	if err != nil {
+		return err
+	}
+	for _, x := range logs {
+		if err := x.plan(t); err != nil {
+			return fmt.Errorf("%s: %w", x.log.Name, err)
+		}
+	}
+	if err := r.planUnplaced(t, remains.Gaps); err != nil {
+		return err
+	}
+	return r.d.options.ValidateImport(t, r.d)
+}
+
+// noteJournalDamage notes the losses whose partitions are unknown.
+func (r *rebuilder) noteJournalDamage(remains journal.Remains) {
+	switch {
+	case remains.State == nil && len(remains.Entries) == 0:
+		r.notef("lost: the whole journal, with the records and metadata changes that were not written back; " +
+			"deleted records may return")
+	case remains.State == nil:
+		r.notef("lost: both checkpoints, with the log start offsets; deleted records may return")
+	}
+	for _, gap := range remains.Gaps {
+		r.notef("lost: the commits from position %d of %s to position %d of %s",
+			gap[0].Position, journal.SegmentName(gap[0].Segment), gap[1].Position, journal.SegmentName(gap[1].Segment))
+	}
 }
 
 // endRebuild completes a rebuild, once the directory is open.
 func (d *Directory) endRebuild(t *task.Task) error {
+	old := d.rebuild.old
+	d.rebuild = nil
 	if err := d.options.RebuildMetadata(t, d.env, d); err != nil {
 		return fmt.Errorf("%w of %s: %w", errRebuild, d.options.Dir, err)
 	}
-	if err := d.unlink(t, removal.Derived, d.options.Dir+"/"+rebuildFile); err != nil {
-		return err
-	}
-	event.StorageJournalRebuilt.Logf(d.env.Talk, "DATA LOSS: the journal of %s was rebuilt from its partition logs. "+rebuildLosses,
-		d.options.Dir)
-	return d.syncDir(t, d.options.Dir)
+	event.StorageJournalRebuilt.Logf(d.env.Talk, "DATA LOSS: the journal of %s was rebuilt from its intact commits and its "+
+		"partition logs. What only the damaged commits had is lost, so transactions may be partial, and deleted records may "+
+		"return. Check the topics, configs, users and ACLs, and then run barnabas cluster confirm-recovery", d.options.Dir)
+	return old.commit(t)
 }

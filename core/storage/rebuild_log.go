@@ -1,102 +1,123 @@
 package storage
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
+	"math"
 	"slices"
 	"strings"
 
 	"barnabas/core/env"
 	"barnabas/core/internal/knob"
-	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/core/storage/internal/removal"
+	"barnabas/core/storage/internal/corrupt"
+	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
 
-// rebuildLog creates a log from the batches in a partition directory. It ignores Kafka's other files,
-// which are as old as the last clean stop (rule J16). The log ends at the first missing batch, which
-// may have been a tombstone or an abort marker. All intact batches that it does not use are set aside.
-func (im *importer) rebuildLog(t *task.Task, name string, f segment.PartitionDir) error {
-	d := im.d
-	id, err := im.readTopicID(t, name)
-	if err != nil {
-		return err
-	}
-	d.lastLogNumber++
-	l := newLog(d, d.lastLogNumber, id, f.Partition, name)
+// logRebuilder plans and writes one log of a rebuild. It ignores Kafka's files other than the segments,
+// which are as old as the last clean stop (rule J16).
+type logRebuilder struct {
+	*rebuilder
+	log       *Log
+	journaled *journaledLog
+	reader    abandonedTail // only reads batches
+
+	hasDir      bool
+	replacesDir bool // the directory with the log's name is another log's
+
+	files    []*logSegment                    // each covers the consecutive intact batches at the start of its file
+	rest     map[*logSegment][]abandonedBatch // the other intact batches of each file
+	deleted  []string                         // the names of the files that await deletion
+	spares   []abandonedBatch                 // by base offset: the batches that may continue a file
+	knownEnd record.Offset                    // the log was at least this long
+	snapshot MetadataSnapshot                 // the newest one, if this is the metadata log
+
+	start, end record.Offset // of what is spliced so far
+	holes      corrupt.Ranges
+	isCopied   map[batchFingerprint]bool // the batches of the planned segments
+	aborted    []abandonedBatch          // of the transactions that the rebuild aborts
+}
+
+// plan adds the log to the directory, and its changes of files to the rebuild's writes.
+func (x *logRebuilder) plan(t *task.Task) error {
+	l, d := x.log, x.d
 	l.dir.durable = true
-	files, err := im.listSegmentFiles(t, l)
-	if err != nil {
-		return err
-	}
-	for i := range files {
-		if err := l.importer().measure(t, files[i], files[i+1:], im.cleanerOffsets[f]); err != nil {
+	x.rest, x.isCopied = make(map[*logSegment][]abandonedBatch), make(map[batchFingerprint]bool)
+	for _, step := range []func(*task.Task) error{x.readDir, x.findSpares, x.splice, x.planSetAside} {
+		if err := step(t); err != nil {
 			return err
 		}
 	}
-	var unused []*logSegment
-	l.segments, unused = longestChain(files)
-	start, end := record.Offset(0), record.Offset(0)
-	if n := len(l.segments); n > 0 {
-		start, end = l.segments[0].base, l.segments[n-1].end
-		if err := im.rebuildState(t, l); err != nil {
-			return err
-		}
-		im.writes = append(im.writes, func(t *task.Task) error { return im.trimToChain(t, l, unused) })
+	x.reader.window, x.spares, x.rest, x.isCopied = nil, nil, nil, nil
+	for i, s := range l.segments {
+		s.sealed = i < len(l.segments)-1
+		s.mustRoll = !s.sealed && s.hasGenerationName && s.size > 0
+		s.syncedMaxTimestamp, s.syncedMaxTimestampOffset = s.maxTimestamp, s.maxTimestampOffset
+		l.bytes += int64(s.size)
 	}
-	l.compaction.offsetMapEnd = min(l.compaction.offsetMapEnd, end)
+	l.epochs.TruncateStart(x.start)
+	l.producers.AnchorTxns.AdvanceStart(x.start)
+	l.compaction.offsetMapEnd = min(l.compaction.offsetMapEnd, x.end)
 	d.compactor.formatInUse = d.compactor.formatInUse || l.compaction.generation > 0 || l.compaction.offsetMapEnd > 0
-	im.addLog(l, start, end, start)
+	x.addLog(l, x.start, x.end, x.start)
+	x.writes = append(x.writes, x.write)
 	return nil
 }
 
-// readTopicID returns the topic ID of a partition directory. If that is lost, it returns a new one,
-// so that the log is set aside as a stray.
-func (im *importer) readTopicID(t *task.Task, name string) ([16]byte, error) {
-	d := im.d
-	if name == metadataDir {
-		return protocol.MetadataTopicID(), nil
+// readDir finds the files with records, by base offset and generation, and measures them.
+func (x *logRebuilder) readDir(t *task.Task) error {
+	l := x.log
+	if !x.hasDir {
+		return nil
 	}
-	p, err := readFile(t, d.env.Disk, d.options.Dir+"/"+name+"/"+segment.PartitionMetadataFile, maxSmallFileBytes)
-	if ignoreMissing(err) != nil && !errors.Is(err, env.ErrIO) {
-		return [16]byte{}, err
-	}
-	if id, err := segment.DecodePartitionMetadata(p); err == nil {
-		return id, nil
-	}
-	return d.env.Random.UUID(env.StreamDirectoryID), nil
-}
-
-// listSegmentFiles returns an empty segment for each file with records, by base offset and generation.
-func (im *importer) listSegmentFiles(t *task.Task, l *Log) (files []*logSegment, err error) {
-	names, err := im.d.env.Disk.List(l.dir.path()).Wait(t)
+	names, err := x.d.env.Disk.List(l.dir.path()).Wait(t)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, name := range names {
-		if strings.HasSuffix(name, deletedSuffix) && isPartitionFile(name) { // it may still have its old name too
-			im.writes = append(im.writes, func(t *task.Task) error { return im.d.unlink(t, removal.Trashed, l.dir.path()+"/"+name) })
+		switch snapshot, isSnapshot := segment.ParseMetadataSnapshot(name); {
+		case strings.HasSuffix(name, deletedSuffix) && isPartitionFile(name):
+			x.deleted = append(x.deleted, name)
+		case isSnapshot && l.alwaysSync:
+			x.snapshot = snapshot // the names sort by offset
+		case HoldsRecords(name):
+			s := segmentOfFile(name, &l.config)
+			l.compaction.generation = max(l.compaction.generation, s.generation)
+			x.files = append(x.files, s)
 		}
-		if !HoldsRecords(name) {
-			continue
-		}
-		s := segmentOfFile(name, &l.config)
-		l.compaction.generation = max(l.compaction.generation, s.generation)
-		files = append(files, s)
 	}
-	slices.SortFunc(files, func(a, b *logSegment) int {
+	slices.SortFunc(x.files, func(a, b *logSegment) int {
 		return cmp.Or(cmp.Compare(a.base, b.base), cmp.Compare(a.generation, b.generation))
 	})
-	return files, nil
+	dir, _ := segment.ParsePartitionDir(l.Name) // identifyLogs has checked the name
+	for i, s := range x.files {
+		if err := x.measure(t, s, x.files[i+1:], max(x.cleanerOffsets[dir], x.journaled.gapsEnd)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isTruncated reports whether a batch belongs to a suffix that the log has replaced.
+func (x *logRebuilder) isTruncated(base record.Offset, epoch record.LeaderEpoch) bool {
+	precedesSnapshot := x.snapshot.End > 0 && base >= x.snapshot.End && epoch < x.snapshot.Epoch
+	return precedesSnapshot || epoch < x.journaled.epochFloor(base)
+}
+
+// isTruncatedFile reports whether a file has only batches of such a suffix.
+func (x *logRebuilder) isTruncatedFile(s *logSegment) bool {
+	isCurrent := func(b abandonedBatch) bool { return !x.isTruncated(b.base, b.epoch) }
+	return s.size == 0 && len(x.rest[s]) > 0 && !slices.ContainsFunc(x.rest[s], isCurrent)
 }
 
 // measure extends an empty segment over the consecutive intact batches at the start of its file.
 // Offsets may be missing only where Apache Kafka may have compacted, which is below gapsEnd.
-func (li logImporter) measure(t *task.Task, s *logSegment, later []*logSegment, gapsEnd record.Offset) error {
-	l := li.log
-	file, err := l.directory.env.Disk.Open(l.dir.segmentPath(s), env.OpenExisting).Wait(t)
+func (x *logRebuilder) measure(t *task.Task, s *logSegment, later []*logSegment, gapsEnd record.Offset) error {
+	l := x.log
+	file, err := x.d.env.Disk.Open(l.dir.segmentPath(s), env.OpenExisting).Wait(t)
 	if err != nil {
 		return err
 	}
@@ -109,24 +130,116 @@ func (li logImporter) measure(t *task.Task, s *logSegment, later []*logSegment, 
 	canFollow := func(base record.Offset) bool {
 		return base == s.end || s.mayHaveGaps && s.end < base && base <= gapsEnd
 	}
-	isCompacted := s.hasGenerationName || s.mayHaveGaps
 	readable, err := readablePrefix(t, file, size) // a batch may be intact with zeros for an unreadable block
 	if err != nil {
 		return err
 	}
-	err = eachIntactBatchIn(t, file, 0, readable, func(h *record.Header, p []byte, at int64) {
-		if at == int64(s.size) && canFollow(h.BaseOffset) {
+	err = eachIntactBatchIn(t, file, 0, size, func(h *record.Header, p []byte, at int64) {
+		isNext := at == int64(s.size) && at+int64(len(p)) <= readable && canFollow(h.BaseOffset)
+		if isNext && (h.Count == 0 || !x.isTruncated(h.BaseOffset, h.LeaderEpoch)) {
 			s.size, s.end = s.size+uint32(len(p)), h.EndOffset()
+		} else {
+			x.rest[s] = append(x.rest[s], batchInFile(s, h, p, at))
 		}
 	})
+	if err != nil {
+		return err
+	}
 	next := slices.IndexFunc(later, func(o *logSegment) bool { return o.base > s.base && o.base >= s.end })
 	if next >= 0 && int64(s.size) == size && canFollow(later[next].base) {
 		s.end = later[next].base
 	}
-	if isCompacted {
+	if s.hasGenerationName || s.mayHaveGaps {
 		l.compaction.offsetMapEnd = max(l.compaction.offsetMapEnd, s.end)
 	}
-	return err
+	return x.readTornBlock(t, s, file)
+}
+
+// readTornBlock adds the spares that are intact with the journal's copy of the file's last block.
+func (x *logRebuilder) readTornBlock(t *task.Task, s *logSegment, file env.File) error {
+	saved := x.journaled.lastBlock
+	if saved.size == 0 || saved.segmentBase != s.base || saved.end <= s.size {
+		return nil
+	}
+	if source := x.d.journalFile(saved.location); saved.content == nil && source != nil {
+		saved.content = make([]byte, saved.size)
+		if err := readOrZero(t, source, saved.content, int64(saved.location.Position)); err != nil {
+			return err
+		}
+	}
+	blockStart := int64(saved.end) - int64(len(saved.content))
+	//core:task scanIntactBatches calls it before it returns
+	read := func(p []byte, at int64) error {
+		err := readOrZero(t, file, p, at)
+		if blockStart < at+int64(len(p)) {
+			copy(p[max(blockStart-at, 0):], saved.content[max(at-blockStart, 0):])
+		}
+		return err
+	}
+	return scanIntactBatches(int64(s.size), int64(saved.end), read, func(h *record.Header, p []byte, at int64) error {
+		if at+int64(len(p)) > blockStart && h.EndOffset() <= x.journaled.end {
+			x.spares = append(x.spares, batchInMemory(h, p))
+		}
+		return nil
+	})
+}
+
+// batchInMemory returns a batch with a copy of its bytes.
+func batchInMemory(h *record.Header, p []byte) abandonedBatch {
+	b := abandonedBatch{batchInfo: newBatchInfo(p, h, journal.Location{}), content: bytes.Clone(p)}
+	b.crc = h.CRC
+	return b
+}
+
+// findSpares collects the spares, and finds how long the log was.
+func (x *logRebuilder) findSpares(*task.Task) error {
+	// Below the compacted end, a copy could bring back a record whose tombstone or marker is purged.
+	x.spares = slices.DeleteFunc(append(x.spares, x.journaled.copies()...), func(b abandonedBatch) bool {
+		return b.base < max(x.log.compaction.offsetMapEnd, x.journaled.compactedEnd)
+	})
+	current := slices.DeleteFunc(slices.Clone(x.files), x.isTruncatedFile)
+	x.knownEnd = x.journaled.end
+	for _, s := range current {
+		x.knownEnd = max(x.knownEnd, s.end)
+	}
+	for i, s := range current {
+		limit := record.Offset(math.MaxInt64)
+		isSuccessor := func(o *logSegment) bool { return o.base > s.base && o.base >= s.end && o.generation <= s.generation }
+		if next := slices.IndexFunc(current[i:], isSuccessor); next >= 0 {
+			limit = current[i+next].base
+		}
+		x.spares = append(x.spares, x.confirmedRest(s, limit)...)
+	}
+	x.sortSpares()
+	return nil
+}
+
+// sortSpares also drops the truncated ones. Among copies of a batch, the earlier source stays first.
+func (x *logRebuilder) sortSpares() {
+	x.spares = slices.DeleteFunc(x.spares, func(b abandonedBatch) bool { return x.isTruncated(b.base, b.epoch) })
+	slices.SortStableFunc(x.spares, func(a, b abandonedBatch) int { return cmp.Compare(a.base, b.base) })
+}
+
+// confirmedRest returns the batches after a file's first corruption whose offsets can be trusted. No
+// checksum covers a base offset, so a neighbor or the journal must confirm it, and the batches must
+// ascend below the limit.
+func (x *logRebuilder) confirmedRest(s *logSegment, limit record.Offset) (confirmed []abandonedBatch) {
+	rest := slices.DeleteFunc(slices.Clone(x.rest[s]), func(b abandonedBatch) bool { return x.isTruncated(b.base, b.epoch) })
+	for len(rest) > 0 {
+		from := len(rest) - 1
+		for from > 0 && rest[from-1].end == rest[from].base && rest[from-1].position+rest[from-1].bytes == rest[from].position {
+			from--
+		}
+		first, end := &rest[from], rest[len(rest)-1].end
+		entry := x.journaled.batches.withBase(first.base)
+		hasEntry := entry != nil && entry.end == first.end && entry.bytes == first.bytes
+		isConfirmed := from < len(rest)-1 || hasEntry || end == limit || end == x.journaled.end
+		if isConfirmed && s.end <= first.base && first.base <= x.knownEnd && end <= limit {
+			confirmed, limit = append(confirmed, rest[from:]...), first.base
+		}
+		rest = rest[:from]
+	}
+	return confirmed
 }
 
 // readablePrefix returns the position of a file's first unreadable block, or its size.
@@ -166,40 +279,4 @@ func longestChain(files []*logSegment) (chain, unused []*logSegment) {
 		}
 	}
 	return chain, unused
-}
-
-// rebuildState derives the leader epochs, producers and timestamps from the log's segments.
-func (im *importer) rebuildState(t *task.Task, l *Log) error {
-	last := l.segments[len(l.segments)-1]
-	for _, s := range l.segments {
-		end := s.end
-		if err := l.importer().importFirstBatch(t, s); err != nil {
-			return err
-		}
-		if _, reason, err := im.scanBatches(t, l, s, 0, s.base, 0); reason != nil || err != nil {
-			return cmp.Or(err, reason)
-		}
-		s.end, s.sealed = end, s != last
-		s.syncedMaxTimestamp, s.syncedMaxTimestampOffset = s.maxTimestamp, s.maxTimestampOffset
-		l.bytes += int64(s.size)
-	}
-	last.mustRoll = last.hasGenerationName && last.size > 0
-	return l.importer().importLastBlock(t, last)
-}
-
-// trimToChain sets aside what the log does not use, and makes the rest durable. The unused files go
-// first, so that a repeated rebuild cannot join one of them to a trimmed segment.
-func (im *importer) trimToChain(t *task.Task, l *Log, unused []*logSegment) error {
-	for _, s := range slices.Backward(l.segments) {
-		for _, kind := range indexKinds { // only the journal had their checksums
-			if err := im.d.unlink(t, removal.Derived, l.dir.filePath(s, kind)); err != nil {
-				return err
-			}
-		}
-		if err := im.truncateFiles(t, l, s, unused); err != nil {
-			return err
-		}
-		unused = nil
-	}
-	return nil
 }

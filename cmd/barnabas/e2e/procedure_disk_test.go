@@ -49,6 +49,11 @@ func TestElectUncleanlyAndRecoverTheRecords(t *testing.T) {
 	c.stop(3)
 	c.start(2)
 
+	loss := fmt.Sprintf("orders[0] loses any records from offset %d on if broker 2 is elected", len(kept))
+	waitFor(t, c, "the command shows the loss before it asks", func() bool {
+		_, stderr, code := runCLI(t, "cluster", "elect", "--unclean", "-b", p.via.address())
+		return code == exitUsage && strings.Contains(stderr, loss)
+	})
 	p.await("cluster", "elect", "orders:0", "--unclean", "--yes")
 	p.acked["orders"] = kept
 	p.produce("orders")

@@ -53,4 +53,6 @@ var (
 	TopicObjectTrust = period("topic-object-trust", time.Minute, time.Second)
 	// IOWindow bounds the bytes that a class of background I/O has in flight (rule A12).
 	IOWindow = size("io-window", 4<<20, 16<<10)
+	// BacklogAge is the time within which the writeback of a journaled batch begins (rule J41).
+	BacklogAge = period("backlog-age", time.Minute, 2*time.Second)
 )

@@ -34,6 +34,12 @@ type Replayer interface {
 	Snapshot(now Moment, position Location) (state [][]byte, oldest uint32)
 }
 
+// endVerifier is a Replayer that knows how far the journal has once reached. VerifyEnd is called after
+// the replay, with the last commit, and before the journal is changed.
+type endVerifier interface {
+	VerifyEnd(journalID [16]byte, sequence uint64) error
+}
+
 // Recovered describes what Open found.
 type Recovered struct {
 	Fresh    bool     // there was no journal
@@ -98,6 +104,9 @@ func open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer)
 	j.generation, j.sequence, j.sealed.hash, j.position = last.generation+1, last.sequence, last.hash, last.next
 	c, err := j.replay(t, last, redo)
 	c.result.Fallback = found.fallbackMessage()
+	if verifier, ok := redo.(endVerifier); ok && err == nil {
+		err = verifier.VerifyEnd(j.id.journal, j.sequence)
+	}
 	if err == nil {
 		err = c.salvage(t, redo)
 	}

@@ -108,7 +108,7 @@ func (c *recovery) replayCommit(s *segment, memory []byte, at int) (total int, o
 	j := c.j
 	h, hash, ok := parseHeader(memory[at:], j.id.journal)
 	if !ok || h.sequence != j.sequence+1 || h.previousHash != j.sealed.hash || h.at != (Location{s.number, uint32(at)}) ||
-		at+int(h.total) > len(memory) || c.wasDropped(&h) {
+		at+int(h.total) > len(memory) || c.checkpoint.hasDropped(&h) {
 		return 0, false, nil
 	}
 	if mutant.On(mutant.TornCommitAccepted) {
@@ -143,11 +143,11 @@ func (c *recovery) replayCommit(s *segment, memory []byte, at int) (total int, o
 	return int(h.total), true, nil
 }
 
-// wasDropped reports whether an earlier recovery dropped the commit as torn. A later torn write of
-// the same bytes at the same location can make it intact again, with its neighbors still in place.
-// It must stay dropped.
-func (c *recovery) wasDropped(h *commitHeader) bool {
-	return h.sequence > c.checkpoint.durable && h.generation < c.checkpoint.generation
+// hasDropped reports whether a recovery before the checkpoint dropped the commit as torn. A later torn
+// write of the same bytes at the same location can make it intact again, with its neighbors still in
+// place. It must stay dropped.
+func (c *checkpoint) hasDropped(h *commitHeader) bool {
+	return h.sequence > c.durable && h.generation < c.generation
 }
 
 // continuesInNextSegment reports whether the chain's next commit is at the start of the next
@@ -200,7 +200,7 @@ func (c *recovery) scanForCommits(segment uint32, memory []byte, from int) {
 		c.durable = max(c.durable, h.knownDurable)
 		c.result.TornTail = true
 		c.j.generation = max(c.j.generation, h.generation+1)
-		if !c.wasDropped(&h) {
+		if !c.checkpoint.hasDropped(&h) {
 			c.laterCommits = append(c.laterCommits, laterCommit{h, h.at})
 		}
 	}

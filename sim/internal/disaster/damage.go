@@ -46,7 +46,7 @@ func (d *disaster) strike() {
 		d.damageFiles(2, func(file string) bool { return path.Dir(file) == view.DataDir }),
 		d.loseDisk, d.restoreBackup,
 	})[:d.Between(1, 3)]
-	if d.origin.Plan.Experimental && d.OneIn(4) {
+	if d.OneIn(8) {
 		kinds[0] = d.restoreJournal
 	}
 	for _, n := range victims {
@@ -80,8 +80,7 @@ func (d *disaster) restoreBackup(n *node) {
 	clear(n.undamaged)
 }
 
-// restoreJournal restores only the journal's files from the last backup. It has an open finding: if a
-// clean stop has renamed a compacted segment since, that segment's records can be lost.
+// restoreJournal restores only the journal's files from the last backup.
 func (d *disaster) restoreJournal(n *node) {
 	const prefix = view.DataDir + "/journal-"
 	n.tracef("gets the journal of its last backup")

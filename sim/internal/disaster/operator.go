@@ -22,7 +22,7 @@ const (
 	adviceMoveIdentity  = "If the file is corrupt, move it aside"
 	adviceClusterID     = "cluster.id in this node's meta.properties"
 	adviceMoveJournal   = "to start a single broker from them, move all journal-* files"
-	adviceRebuild       = "move the journal-* files to a new directory"
+	adviceRebuild       = "barnabas rebuild-journal"
 	adviceEmptyDir      = "an empty directory"
 	adviceKeepDir       = "keep the old one"
 	adviceRecoverQuorum = "barnabas recover-quorum"
@@ -155,18 +155,11 @@ func (d *disaster) repairDirectory(n *node, message string) {
 	}
 }
 
-// rebuildJournal gives up the records that only the journal has.
+// rebuildJournal does what that command does. It may lose no record that has an intact copy.
 func (d *disaster) rebuildJournal(n *node) {
 	d.origin.Probe("disaster-journal-rebuilt")
 	n.tracef("gets its journal rebuilt")
-	before, after := make(recordSet), make(recordSet)
-	d.addAllCopies(before, n.intactImage(false))
-	n.removeFiles(view.DataDir + "/journal-")
-	_ = n.Disk.Create(view.DataDir+"/rebuild-journal", nil) // an interrupted rebuild has left it
-	d.addAllCopies(after, n.intactImage(len(d.powerCuts) > 0))
-	for id := range before {
-		d.retired[id] = d.retired[id] || !after[id]
-	}
+	_ = n.Disk.Create(view.DataDir+"/rebuild-journal", nil) // otherwise the next start repeats the advice
 }
 
 // anyClusterID is for a single broker whose ID was destroyed before the disaster began.

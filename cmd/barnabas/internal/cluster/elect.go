@@ -22,7 +22,7 @@ preferred leaders, for example after a broker restart. The cluster also does so 
 --unclean is for partitions that have no leader because the broker or disk of the last in-sync
 replica is lost. It elects an out-of-sync replica, preferring one that still has its disk, and the
 records which that replica lacks are lost permanently. If the lost disk may come back, wait for it
-instead.
+instead. The command first lists these partitions, and where the log of each running replica ends.
 
   barnabas cluster elect                        elect all preferred leaders
   barnabas cluster elect orders:3 --unclean     bring partition 3 of orders online, losing data
@@ -46,6 +46,9 @@ func prepareElect(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.FailUsage(electPath, err)
 		}
 		if *unclean {
+			if err := showUncleanLosses(p, &f, wanted); err != nil {
+				return p.Fail(electPath, err)
+			}
 			if err := p.Confirm(*yes, "elect out-of-sync leaders and lose the records that they lack?"); err != nil {
 				return p.FailUsage(electPath, err)
 			}

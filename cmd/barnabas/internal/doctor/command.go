@@ -25,6 +25,17 @@ func DumpLogCommand() *cli.Command {
 	}
 }
 
+// RebuildJournalCommand returns the "rebuild-journal" command.
+func RebuildJournalCommand() *cli.Command {
+	return &cli.Command{
+		Name:    "rebuild-journal",
+		Short:   "recover a single broker whose journal is damaged",
+		Usage:   "[flags]",
+		Long:    rebuildHelp,
+		Prepare: prepareRebuild,
+	}
+}
+
 // RecoverQuorumCommand returns the "recover-quorum" command.
 func RecoverQuorumCommand() *cli.Command {
 	return &cli.Command{

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -129,6 +130,8 @@ type doctor struct {
 	inUse       bool // locked by a running broker, so nothing was inspected
 	unsupported bool // a start rejects the directory for a reason other than corruption
 
+	assumesRebuild bool // the dry run behaves as if rebuildFile existed
+
 	store        *objectstore.Store // nil unless it can be listed
 	storeFailure string             // the consequence of the first store operation that failed, or ""
 }
@@ -186,6 +189,12 @@ func (d *doctor) examine() error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return err
+	case errors.Is(err, errRebuildPending):
+		for _, loss := range found.rebuildLosses {
+			d.addItem("rebuild", loss)
+		}
+		d.addVerdict("rebuild the journal from its intact commits and the partition logs")
+		return nil
 	case errors.As(err, new(*storage.ImportError)) && errors.Is(err, errors.ErrUnsupported):
 		d.unsupported = true
 		d.addItem("recovery", "", field("is", "not attempted: Barnabas does not take over this Kafka directory"))
@@ -240,6 +249,7 @@ type recoveryResult struct {
 	batchesErr      error            // why reading the batches stopped early
 	metadata        *quorum.Survivor // nil without a metadata log
 	takeover        *core.Takeover   // nil unless Apache Kafka used the directory last
+	rebuildLosses   []string         // set with errRebuildPending
 	segmentsMissing int
 }
 
@@ -277,17 +287,32 @@ func (d *doctor) withRecovered(inspect func(*task.Task, *recoveryResult) error) 
 	}
 	found := &recoveryResult{}
 	h := host.New(host.Options{Log: func(line string) { found.logLines = append(found.logLines, line) }})
-	e := h.Env(newOverlayDisk(h), nil)
+	overlay, hasPlannedRebuild := newOverlayDisk(h), false
+	if d.assumesRebuild {
+		overlay.files[filepath.Join(d.dir, rebuildFile)] = &overlayInode{}
+	}
+	e := h.Env(overlay, nil)
 	options := core.StorageOptions(core.Options{Settings: settings, Dir: d.dir})
 	if d.settings != nil && d.settings.Origin("node.id").Source != config.FromTable {
 		options.NodeID = int32(d.settings.Int("node.id"))
 	}
 	options.ValidateImport = func(t *task.Task, dir *storage.Directory) (err error) {
 		found.takeover, err = core.CheckTakeover(t, dir, cmp.Or(d.settings, settings))
-		return err
+		if err != nil || !dir.IsRebuilt {
+			return err
+		}
+		found.rebuildLosses, hasPlannedRebuild = dir.RebuildLosses(), true
+		for _, name := range found.takeover.StrayLogs {
+			found.rebuildLosses = append(found.rebuildLosses, "set aside: "+name+", which the metadata lacks")
+		}
+		return errRebuildPending // the rebuild's writes could exceed the memory
 	}
 	return found, runTask(h, func(t *task.Task) (err error) {
-		if found.directory, err = storage.Open(t, e, options); err != nil {
+		found.directory, err = storage.Open(t, e, options)
+		if hasPlannedRebuild {
+			return errRebuildPending
+		}
+		if err != nil {
 			return err
 		}
 		return inspect(t, found)

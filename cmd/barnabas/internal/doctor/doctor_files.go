@@ -164,6 +164,8 @@ func (d *doctor) reportUnknownFiles(known expectedPaths) error {
 		case strings.HasPrefix(name, storage.QuarantinedBatchPrefix):
 			d.addItem("quarantine", "", field("file", name), field("is", "a copy of a corrupt batch; the broker does not need it"))
 		case known.has(name):
+		case strings.HasPrefix(name, "rebuild-") && strings.Contains(name, ".journal-") && !entry.IsDir():
+			d.addItem("quarantine", "", field("file", name), field("is", "part of a journal that a rebuild has replaced; it can be deleted"))
 		case entry.IsDir():
 			d.addItem("stranger", "", field("folder", name))
 			return fs.SkipDir
@@ -179,7 +181,7 @@ func (d *doctor) reportUnknownFiles(known expectedPaths) error {
 var metadataFiles = []string{
 	"partition.metadata", "leader-epoch-checkpoint", "quorum-state", "recovery-point-offset-checkpoint",
 	"log-start-offset-checkpoint", "replication-offset-checkpoint", ".kafka_cleanshutdown", "last-boot", "repair-blocks", "scrub-position", "takeover-begun", "tls.pem", "tls-authority.pem", "tls-authority-key.pem", "metrics-token", start.AdminPasswordFile, propertiesFile, propertiesFile + ".tmp",
-	disk.StoreRecordFile, "compaction-reserve",
+	disk.StoreRecordFile, "compaction-reserve", "durable-commit",
 }
 
 // has reports whether a path belongs in the directory.

@@ -1,0 +1,116 @@
+package storage
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+
+	"barnabas/core/env"
+	"barnabas/core/record"
+	"barnabas/core/storage/internal/removal"
+	"barnabas/core/storage/journal"
+	"barnabas/core/task"
+)
+
+// An older copy of the journal is consistent in itself. A start from it would take the newer
+// partition files for leftovers, and repeat deletions under names that are in use again. So each
+// checkpoint is followed by a mark outside the journal, and recovery must reach that mark (rule J42).
+
+// commitMarkFile has two blocks, which are written alternately, so that a torn write leaves the
+// previous mark. Each begins with:
+//
+//	journal ID 16 bytes, sequence of a durable commit uint64, CRC of both uint32
+const (
+	commitMarkFile  = "durable-commit"
+	commitMarkBytes = 24 // without the CRC
+)
+
+// commitMark is the newest intact mark in commitMarkFile. Its sequence is 0 if there is none.
+type commitMark struct {
+	journalID     [16]byte
+	sequence      uint64
+	nextBlock     int64
+	isNameDurable bool
+}
+
+// loadCommitMark reads the mark of an existing journal. Before a new journal is created, it durably
+// removes the mark instead.
+func (d *Directory) loadCommitMark(t *task.Task, hasJournal bool) error {
+	path, m := d.options.Dir+"/"+commitMarkFile, &d.commitMark
+	if !hasJournal {
+		if err := d.unlink(t, removal.Derived, path); err != nil {
+			return err
+		}
+		return d.syncDir(t, d.options.Dir)
+	}
+	file, err := d.env.Disk.Open(path, env.OpenExisting).Wait(t)
+	if err != nil {
+		return ignoreMissing(err)
+	}
+	defer file.Close()
+	blocks := make([]byte, 2*env.BlockBytes)
+	if err := readOrZero(t, file, blocks, 0); err != nil {
+		return err
+	}
+	for block := range int64(2) {
+		p := blocks[block*env.BlockBytes:]
+		sequence := binary.BigEndian.Uint64(p[16:])
+		isIntact := binary.BigEndian.Uint32(p[commitMarkBytes:]) == record.Checksum(p[:commitMarkBytes])
+		if isIntact && sequence > m.sequence {
+			m.journalID, m.sequence, m.nextBlock = [16]byte(p), sequence, 1-block
+		}
+	}
+	return nil
+}
+
+// VerifyEnd rejects a journal that ends before the mark.
+func (r replayer) VerifyEnd(journalID [16]byte, sequence uint64) error {
+	m, path := &r.d.commitMark, r.d.options.Dir+"/"+commitMarkFile
+	switch {
+	case m.sequence > 0 && m.journalID != journalID:
+		return fmt.Errorf("%s belongs to another journal than journal-0.checkpoint and journal-1.checkpoint. Nothing was "+
+			"changed. If a release before 0.8 has created this journal since, remove %s. Otherwise the journal was "+
+			"restored without the partition logs: %s", path, commitMarkFile, journal.RestoreAdvice)
+	case sequence < m.sequence:
+		return fmt.Errorf("the journal ends with commit %d, but %s records commit %d: journal-0.checkpoint, "+
+			"journal-1.checkpoint and their segments are older than the partition logs. Nothing was changed; %s",
+			sequence, path, m.sequence, journal.RestoreAdvice)
+	}
+	return nil
+}
+
+// advanceCommitMark marks the last commit of a durable checkpoint. A shortage leaves the previous
+// mark, because the checkpoint may be what ends the shortage.
+func (d *Directory) advanceCommitMark(t *task.Task, sequence uint64) error {
+	if sequence <= d.commitMark.sequence {
+		return nil
+	}
+	err := d.writeCommitMark(t, sequence)
+	isShortage := errors.Is(err, env.ErrNoSpace) || errors.Is(err, env.ErrTooManyFiles)
+	if isShortage && !errors.Is(err, errSync) {
+		return nil
+	}
+	return err
+}
+
+func (d *Directory) writeCommitMark(t *task.Task, sequence uint64) error {
+	m, id := &d.commitMark, d.journal.ID()
+	file, err := d.env.Disk.Open(d.options.Dir+"/"+commitMarkFile, env.OpenCreate).Take(t)
+	if err != nil {
+		return err
+	}
+	p := d.env.Disk.Buffer(env.BlockBytes)
+	clear(p[copy(p, id[:]):])
+	binary.BigEndian.PutUint64(p[16:], sequence)
+	binary.BigEndian.PutUint32(p[commitMarkBytes:], record.Checksum(p[:commitMarkBytes]))
+	_, err = file.WriteSync(p, m.nextBlock*env.BlockBytes).Take(t)
+	d.env.Disk.FreeBuffer(p)
+	file.Close()
+	if err == nil && !m.isNameDurable {
+		err = d.syncDir(t, d.options.Dir)
+	}
+	if err == nil {
+		*m = commitMark{id, sequence, 1 - m.nextBlock, true}
+	}
+	return err
+}
