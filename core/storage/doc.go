@@ -89,7 +89,7 @@
 //	repair*             restoring corrupt ranges from other replicas
 //	loss                ranges that an operator may give up
 //	kafka_*             importing and exporting Apache Kafka's log directories
-//	rebuild*            starting from the segment files after the journal was lost
+//	rebuild*            replacing a journal that cannot be replayed
 //	inspect*            decoding files for tools
 //
 // Kafka's file formats are in package segment. The packages in internal own state that this package
@@ -116,6 +116,9 @@
 //   - metadata-before-*.tar: the metadata logs that "barnabas recover-quorum" replaced
 //   - restore-incomplete: present while "barnabas restore" writes the directory
 //   - rebuild-journal: created by an operator, and present until the journal is rebuilt
+//   - rebuild-N.journal-*: the journal that a rebuild has replaced (rule J40)
+//   - rebuild-N.moving, rebuild-N.moved: present during that rebuild
+//   - durable-commit: how far the journal must reach (rule J42)
 //   - repair-blocks: present while a repair writes into a segment (rule J22)
 //   - compaction-reserve: space for compaction on a full disk (rule A9)
 //   - scrub-position: where the scrub continues after a restart
@@ -355,6 +358,23 @@
 // with backoff. Gaps: appends, truncations and repairs change a segment under all its links, and a
 // log whose file or directory needs a name that cannot be freed is not written back. Why: operators
 // keep links and files in the data directory, and garbage is no reason for an outage.
+//
+// Rule J40. A rebuild takes each offset from a segment file or else from the damaged journal, and
+// fills the holes (rebuild_splice.go). It writes only new files before it removes any, so after a
+// crash it starts over with the same result. Gaps: it rejects clusters and tiered topics. It does not
+// search recycled space, or what follows the journal's last intact commit header. Why: one damaged
+// block must not cost the records of all others.
+//
+// Rule J41. A log whose oldest unsynced batch is between 30 and 60 seconds old is written back and
+// synced. A checkpoint follows if the state is small, or no larger than the journal's growth. Gap:
+// a full disk or an unreadable batch delays the writeback. Why: a quiet broker would keep days of
+// records only in its journal, and checkpoints for one slow log would rewrite the state of all.
+//
+// Rule J42. durable-commit names the journal and the last commit of the newest checkpoint. It is
+// synced before that checkpoint releases any partition file, and checked before recovery changes one.
+// Gap: a copy of the journal from after that checkpoint passes, as does any copy if the file is lost,
+// or is restored too. Why: an older journal would remove compacted segments that it does not know,
+// apply old configs, and issue offsets and producer IDs again.
 //
 // Rule A1. The journal's memory is a cache of chunks, evictable once durable and unreferenced. Gap:
 // slow clients can pin it beyond its bound. Why: with a ring buffer, one stalled consumer would

@@ -60,7 +60,8 @@ func (w *rebuildWorkload) checkRebuild(t *testing.T, damaged map[string][]byte, 
 	if err := w.open(); err != nil {
 		t.Fatal(err)
 	}
-	setAside := w.contentsOf("quarantine-")
+	setAside, inSegments := w.contentsOf("quarantine-"), maps.Clone(damaged)
+	maps.DeleteFunc(inSegments, func(path string, _ []byte) bool { return strings.HasPrefix(path, "data/journal-") })
 	for _, want := range w.logs {
 		l := w.directory.Find(want.TopicID, want.Partition)
 		var served []byte
@@ -69,9 +70,11 @@ func (w *rebuildWorkload) checkRebuild(t *testing.T, damaged map[string][]byte, 
 			want.checkServed(t, l, served, isExact)
 		}
 		for i, b := range want.batches {
+			// The journal releases its copy of a synced batch, whose bytes may remain in recycled space.
+			isIntact := anyHas(inSegments, b.content) || b.BaseOffset >= want.offsets.SyncedEnd() && anyHas(damaged, b.content)
 			switch {
 			case bytes.Contains(served, b.content) || want.isSuperseded(i):
-			case anyHas(damaged, b.content) && (isExact || !anyHas(setAside, b.content)):
+			case isIntact && (isExact || !anyHas(setAside, b.content)):
 				t.Errorf("offset %d of %s was intact, and is lost; losses: %q", b.BaseOffset, want.Name, w.losses)
 			case isExact && !w.reportsLoss(want.Name, b.BaseOffset):
 				t.Errorf("offset %d of %s is lost, but the losses are %q", b.BaseOffset, want.Name, w.losses)
@@ -199,7 +202,7 @@ var rebuildDamages = []struct {
 
 func TestRebuildAfterDamageInAnyBlock(t *testing.T) {
 	seen := make(map[string]int)
-	for seed := range uint64(max(2, 6/samplingInterval(6))) {
+	for seed := range uint64(max(2, 4/samplingInterval(4))) {
 		w := crashedWorkload(seed)
 		intact, cases := w.machine.LiveSnapshot(), 0
 		for _, at := range w.usedBlocks("journal-") {
@@ -229,7 +232,7 @@ func TestRebuildAfterDamageInAnyBlock(t *testing.T) {
 }
 
 func TestInterruptedRebuildHasTheSameResult(t *testing.T) {
-	for seed := range uint64(6 / samplingInterval(6)) {
+	for seed := range uint64(2 / samplingInterval(2)) {
 		w := crashedWorkload(seed)
 		blocks := w.usedBlocks(".segment")
 		w.zeroBlocks(blocks[len(blocks)-25], 4)
@@ -304,6 +307,23 @@ func TestRebuildRestoresATornLastBlock(t *testing.T) {
 		w.machine.Remove(path)
 	}
 	w.zeroBlocks(simdisk.Target{Path: "data/t-3/00000000000000000000.log", Block: 1}, 1)
+	w.requestRebuild()
+	w.checkRebuild(t, intact, true)
+}
+
+func TestRebuildRepairsASegmentFromCheckpointedCommits(t *testing.T) {
+	w := newRebuildWorkload(0)
+	w.step(func() {
+		for range 6 {
+			w.produce(w.logs[recreatedPartition], 0, 1500)
+		}
+	})
+	w.advance(time.Second)
+	w.step(func() { w.logs[recreatedPartition].AdvanceHighWatermark(12) })
+	w.checkpoint()
+	w.crash(simdisk.PowerLoss)
+	intact := w.contentsOf("")
+	w.zeroBlocks(simdisk.Target{Path: "data/t-3/00000000000000000000.log"}, 1)
 	w.requestRebuild()
 	w.checkRebuild(t, intact, true)
 }

@@ -25,6 +25,7 @@ func TestRestoredJournalIsRejectedUntilItIsRebuilt(t *testing.T) {
 		"more records and a checkpoint": func(w *rebuildWorkload) {
 			w.run(30)
 			w.checkpoint()
+			w.checkpoint() // the writeback of a truncated log waits for the first one
 		},
 		"a rebuild": func(w *rebuildWorkload) {
 			w.crash(simdisk.ProcessDeath)
