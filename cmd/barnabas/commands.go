@@ -39,7 +39,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			cli.Section("administer", cluster.Command(), configs.Command(start.ShowConfigCommand()), access.UserCommand(),
 				access.ACLCommand(), access.QuotaCommand(), migrate.Command(), start.HealthCommand()),
 			cli.Section("back up and recover", restore.Command(), doctor.Command(), doctor.DumpLogCommand(),
-				quarantine.Command(), doctor.RecoverDirectoryCommand(), doctor.RecoverQuorumCommand()),
+				quarantine.Command(), doctor.RecoverDirectoryCommand(), doctor.RebuildJournalCommand(), doctor.RecoverQuorumCommand()),
 			cli.Section("test a service", chaos.Command(), faults.Command(), chaos.VerifyCommand()),
 			cli.Section("test a broker", simulate.Command(s), stress.Command(), simulate.CheckCommand(s), bench.Command()),
 			cli.Section("other", cli.CompletionCommand(), cli.VersionCommand(),
