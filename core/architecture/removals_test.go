@@ -17,9 +17,9 @@ var removers = map[string]string{
 		"replica/fetcher_response.go replica/tiered.go quorum/repair_startup.go",
 	"Log.MoveStart": "",
 	"Log.Reset": "quorum/format.go quorum/quorum.go quorum/recovery.go quorum/snapshot_fetch.go " +
-		"replica/fetcher_response.go restore/write.go",
+		"replica/fetcher_response.go restore/write.go tier/leader_recovery.go",
 	"Log.ResetAfter": "replica/fetcher_response.go",
-	"Log.Bootstrap":  "replica/bootstrap.go restore/write.go",
+	"Log.Bootstrap":  "replica/bootstrap.go restore/write.go tier/leader_recovery.go",
 	"Log.Evict":      "replica/tiered.go",
 	"Log.Truncate":   "large_append_recovery.go",
 	"Log.Clear":      "",
@@ -39,7 +39,7 @@ var removers = map[string]string{
 	"Directory.removeFile": "trash.go writeback.go quarantine.go compaction_write.go compaction_file_names.go " +
 		"compaction_reserve.go trash_remove.go",
 	"Directory.unlink": "quarantine.go quarantine_copy.go quarantine_leftover.go " +
-		"quarantine_unjournaled.go rebuild.go rebuild_log.go",
+		"quarantine_unjournaled.go rebuild_old_journal.go rebuild_write.go recovery_commit_mark.go",
 	"Disk.Remove":   "internal/removal/removal.go",
 	"File.Truncate": "internal/removal/removal.go",
 }

@@ -20,8 +20,8 @@ type Command struct {
 	Usage       string // synopsis after the command's name
 	Long        string // help text after the flags
 	Subcommands []*Command
-	// Default names the subcommand that runs if the first argument is a flag.
-	Default string
+	Default     string // the subcommand that runs if the first argument is a flag
+	Heading     string // precedes this command in the list of commands; see Section
 
 	// Prepare declares the flags and returns the function that runs the command.
 	Prepare PrepareFunc
