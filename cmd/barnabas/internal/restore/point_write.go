@@ -101,6 +101,9 @@ func (w *download) appendBatches(t *task.Task, d *storage.Directory) error {
 	}
 	for rest := w.batches; len(rest) > 0; {
 		h, err := record.Check(rest)
+		if err == nil {
+			err = w.log.CheckCapacity(h.Length) // the backpressure of a producer, which bounds the memory
+		}
 		if err == nil && h.EndOffset() > w.log.Start() {
 			_, err = w.log.AppendAsFollower(rest[:h.Length])
 		}
