@@ -55,7 +55,7 @@ const slowVerificationBytes = 100 << 20
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:    "restore",
-		Short:   "rebuild a data directory from a backup, or from the tiered storage of a lost cluster",
+		Short:   "rebuild a data directory from a backup or from tiered storage",
 		Usage:   "--from LOCATION [--point ID] [flags]",
 		Long:    help,
 		Prepare: prepare,
