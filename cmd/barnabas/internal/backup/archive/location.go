@@ -60,7 +60,7 @@ func (l *Location) Open(getenv func(string) string) (*Archive, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Archive{Name: l.Path, Store: directory{disk.NewStore(disk.StoreOptions{Root: root, MayCreate: true})}}, nil
+	return &Archive{Name: l.Path, Store: directory{disk.NewStore(disk.StoreOptions{Root: root, MayCreate: true}), root}}, nil
 }
 
 func (l *Location) openS3(getenv func(string) string) (*Archive, error) {
@@ -103,9 +103,13 @@ func withFlagNames(err error) error {
 }
 
 // directory adapts a disk.Store to Store.
-type directory struct{ *disk.Store }
+type directory struct {
+	*disk.Store
+	root string
+}
 
 func (d directory) Put(name string, p []byte) error {
+	defer dropFromPageCache(filepath.Join(d.root, name))
 	return d.Store.Put(context.Background(), name, p)
 }
 
