@@ -64,11 +64,12 @@ func TestNothingIsDeletedUntilARecoveryIsConfirmed(t *testing.T) {
 // A commit marker of the old history must not commit another transaction of its producer, and a
 // transaction that no coordinator knows must end soon.
 func TestRecoveryAbortsTransactionsWithoutADecision(t *testing.T) {
-	t.Run("quorum", func(t *testing.T) { testOldTransactions(t, false) })
-	t.Run("journal", func(t *testing.T) { testOldTransactions(t, true) })
+	for _, damage := range []string{"lost quorum", "intact commits", "lost journal"} {
+		t.Run(damage, func(t *testing.T) { testOldTransactions(t, damage) })
+	}
 }
 
-func testOldTransactions(t *testing.T, losesJournal bool) {
+func testOldTransactions(t *testing.T, damage string) {
 	c := newCluster(t, 1, 1, config.Pair{Name: "transaction.partition.verification.enable", Value: "false"})
 	c.awaitAllReady()
 	n := c.nodes[0]
@@ -86,16 +87,22 @@ func testOldTransactions(t *testing.T, losesJournal bool) {
 		}
 	}
 	want := []int64{decidedLater, unknown}
-	if losesJournal {
+	switch damage {
+	case "lost quorum":
+		n.crash(false)
+		n.recoverQuorum()
+	case "intact commits":
+		n.crash(false)
+		_ = n.machine.Disk.Create("data/rebuild-journal", nil) // otherwise the next write succeeds
+	case "lost journal":
 		want = []int64{decidedLater, withoutBump, unknown}
 		c.stop(n)
 		n.crash(false)
+		n.removeFiles("data/journal-")
 		n.requestRebuild()
-		n.start()
-		c.awaitAllReady()
-	} else {
-		c.recoverAll()
 	}
+	n.start()
+	c.awaitAllReady()
 	if code := write(decided); code != protocol.ErrInvalidProducerEpoch {
 		t.Errorf("a batch of the old history: got %v, want INVALID_PRODUCER_EPOCH", code)
 	}

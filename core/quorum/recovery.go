@@ -76,7 +76,7 @@ func (r *Recovery) Write(t *task.Task, e env.Env, d *storage.Directory) error {
 	q.voterHistory = voterHistory{{
 		version: maxKRaftVersion, record: &protocol.VotersRecord{Voters: []protocol.VotersRecordVoter{self}},
 	}}
-	name, history := r.Snapshot(), metadata.NewHistory{Now: int64(e.Clock.Wall()), HasUnevenLogs: d.IsRebuilt}
+	name, history := r.Snapshot(), metadata.NewHistory{Now: int64(e.Clock.Wall()), HasUnevenLogs: d.HasUnevenLogs}
 	name.Epoch = record.LeaderEpoch(history.EpochAfter(int32(name.Epoch)))
 	p, err := q.encodeSnapshot(t, name, r.records(history))
 	if err != nil {

@@ -63,13 +63,13 @@
 // lacks (S26). Why: the brokers may hold the last copies of the metadata. The new offset and epoch
 // make every node install the snapshot, whichever history it has.
 //
-// Rule S31. Every recovery begins a new history with metadata.Image.BeginHistory. It forgets the nodes'
-// addresses, and skips the leader and partition epochs and producer IDs that a client or an absent node
-// may hold. A rebuilt quorum skips its own epochs likewise, and the schema registry its IDs.
-// A partition that is added to a topic later starts above the gap too. The new
-// numbers also advance with the clock, so two recoveries from one backup differ by an epoch for each
-// second between them. Gap: that assumes a correct clock, and fewer elections than seconds. If the
-// backup is itself of a quorum that was rebuilt in the last weeks, the difference is modulo a million.
+// Rule S31. Every recovery begins a new history with metadata.Image.BeginHistory. It forgets the
+// nodes' addresses, and skips the leader and partition epochs and producer IDs that a client or an
+// absent node may hold. A rebuilt quorum skips its own epochs likewise, and the schema registry its
+// IDs. A partition that is added to a topic later starts above the gap too. The new numbers also
+// advance with the clock, so two recoveries from one backup differ by an epoch for each second
+// between them. Gap: that assumes a correct clock, and fewer elections than seconds. If the backup
+// is itself of a quorum that was rebuilt in the last weeks, the difference is modulo a million.
 // Why: replicas compare their logs only by offset and epoch.
 //
 // From then on, an empty replica keeps a start offset above its leader's only if both have the same
@@ -82,26 +82,28 @@
 // neither replicate nor change an ISR. It exits as soon as it gets the metadata that has them, because
 // that names another incarnation.
 //
-// Rule S50. Coordinators and partitions reject transactional requests with a producer ID of an earlier
-// history, and each transactional ID gets a new one. A coordinator completes what it had decided and
-// aborts the rest. A leader aborts what no coordinator tracks, and a transaction of another epoch than
-// the decided one. Without KIP-890, several transactions share an epoch, so after a rebuild of the
-// journal such a commit is not completed. Gap: other recoveries assume that the logs agree on it.
-// Why: the logs may have
-// returned to different times, so a producer's next commit could include aborted records, and a lost
-// epoch could be issued again. Producer epochs have too few bits for a gap.
+// Rule S50. Coordinators and partitions reject transactional requests with a producer ID of an
+// earlier history, and each transactional ID gets a new one. A coordinator completes what it had
+// decided and aborts the rest. A leader aborts what no coordinator tracks, and a transaction of
+// another epoch than the decided one. Without KIP-890, several transactions share an epoch, so
+// after a lossy rebuild of the journal such a commit is not completed. Gap: other recoveries assume
+// that the logs agree on it. Why: the logs may have returned to different times, so a producer's
+// next commit could include aborted records, and a lost epoch could be issued again. Producer
+// epochs have too few bits for a gap.
 //
 // Rule S51. A new history holds retention, compaction and the expiry of coordinator state. It also
-// treats the object store as foreign, although it adopts the old history's claims (R9) to read it. The
-// operator releases each hold separately; a restore from the store takes it over at once. Why: a lost
-// change may have raised a retention, and only the operator knows whether the old cluster still runs.
+// treats the object store as foreign, although it adopts the old history's claims (R9) to read it.
+// The operator releases each hold separately; a restore from the store takes it over at once. Why:
+// a lost change may have raised a retention, and only the operator knows whether the old cluster
+// still runs.
 //
 // Rule S52. A broker with new endpoints registers only when each other broker is fenced or has sent
-// this controller a heartbeat. A voter with a new address dials the log's voters only once its config,
-// or a node that it reaches through its config, names one of them. A leader accepts only the broker
-// epoch that its metadata has. Why: a copy of the cluster has the original's IDs and addresses. Gap: a
-// node dials the log's voters that controller.quorum.voters omits if it is no voter, if it does not
-// know its own address, or if its config names no other node. It then counts as a clone (S18).
+// this controller a heartbeat. A voter with a new address dials the log's voters only once its
+// config, or a node that it reaches through its config, names one of them. A leader accepts only
+// the broker epoch that its metadata has. Why: a copy of the cluster has the original's IDs and
+// addresses. Gap: a node dials the log's voters that controller.quorum.voters omits if it is no
+// voter, if it does not know its own address, or if its config names no other node. It then counts
+// as a clone (S18).
 //
 // # Corrupt metadata
 //

@@ -70,6 +70,8 @@ type Directory struct {
 	Identity  Identity
 	Recovered journal.Recovered
 	IsRebuilt bool // Open has replaced a journal that was damaged or lost (rule J40)
+	// HasUnevenLogs is set if that rebuild may not have brought all logs to the same commit.
+	HasUnevenLogs bool
 
 	env     env.Env
 	options Options

@@ -80,6 +80,8 @@ func (d *Directory) beginRebuild(t *task.Task, names []string) error {
 	if err := r.plan(t, names); err != nil {
 		return fmt.Errorf("%w of %s: %s. Nothing was changed; %s", errRebuild, d.options.Dir, err.Error(), journal.RestoreAdvice)
 	}
+	_, isRepeated := rebuildNumber(names)
+	d.HasUnevenLogs = d.HasUnevenLogs || len(r.losses) > 0 || isRepeated
 	// The losses are logged first, because a repeated rebuild does not see the holes that are filled.
 	for _, loss := range r.losses {
 		event.StorageRebuildLoss.Logf(d.env.Talk, "rebuilding the journal of %s: %s", d.options.Dir, loss)
@@ -123,6 +125,7 @@ func (r *rebuilder) plan(t *task.Task, names []string) error {
 		if err := x.plan(t); err != nil {
 			return fmt.Errorf("%s: %w", x.log.Name, err)
 		}
+		r.d.HasUnevenLogs = r.d.HasUnevenLogs || x.end != x.journaled.end
 	}
 	if err := r.planUnplaced(t, remains.Gaps); err != nil {
 		return err

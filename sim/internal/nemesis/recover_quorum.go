@@ -20,10 +20,9 @@ import (
 
 // All nodes are killed, and the dedicated controllers lose their disks, except perhaps the fault's
 // own. The operator rebuilds the quorum on that node as `barnabas recover-quorum` does (rule S29),
-// starts the nodes, confirms the recovery and adds the voters again.
-// It runs the tool until it succeeds, because any fault
-// of the machine may interrupt it. The procedure begins only while every node has exactly the
-// committed metadata, so none of it may be lost.
+// starts the nodes, confirms the recovery and adds the voters again. It runs the tool until it
+// succeeds, because any fault of the machine may interrupt it. The procedure begins only while
+// every node has exactly the committed metadata, so none of it may be lost.
 //
 // With plan.RecoverQuorumRestored, the node returns with an earlier backup. It is not started before
 // the tool has run: it would raise leader epochs in a history that the checkers do not know.
