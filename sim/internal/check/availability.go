@@ -106,6 +106,9 @@ func (e *Env) modelOf(p *metadata.Partition) availability.Partition {
 		Key: view.KeyOf(p), Epoch: p.PartitionEpoch, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR,
 		LeaderEpoch: p.LeaderEpoch, MinISR: min(e.MinISR(p.Topic), len(p.Replicas)-len(p.Adding)),
 	}
+	if leader := e.Image.Brokers.At(p.Leader); leader != nil && len(leader.EndPoints) == 0 {
+		m.Leader = availability.NoLeader // a recovery has forgotten its address (rule S31)
+	}
 	unverified := protocol.UUID{15: 99} // the reserved directory ID of rule S10
 	for i, id := range p.Replicas {
 		if i < len(p.Directories) && p.Directories[i] == unverified && (slices.Contains(p.ISR, id) || slices.Contains(p.ELR, id)) {

@@ -187,13 +187,13 @@ func (r *quorumRecovery) recordRebuilt(n *Nemesis, b *machine.Broker, rebuilt *q
 		n.Probe("procedure-repeated")
 	}
 	n.Image.End, n.Image.NextProducerID = rebuilt.Image.End, max(n.Image.NextProducerID, rebuilt.Image.NextProducerID)
-	r.adoptEpochs(n, rebuilt)
 	facts := metadata.ResourceOf(metadata.ResourceBroker, factsBroker)
 	n.Image.Configs.Set(facts, rebuilt.Image.Configs.At(facts))
 	n.Image.Kept.Controllers = metadata.Kept{}.Controllers
 	for _, registered := range n.Image.Brokers.All {
 		registered.EndPoints = nil
 	}
+	r.adoptEpochs(n, rebuilt) // after the addresses, which decide whether a partition has a leader
 	n.FirstProducerID = rebuilt.Image.NextProducerID
 	n.VoterSet = []raft.Voter{{ID: b.ID, Directory: rebuilt.Directory}}
 	b.DirectoryID, b.Formatted = rebuilt.Directory, true
