@@ -84,7 +84,7 @@ func (c *Availability) Track(changed []*metadata.Partition) {
 		c.env.Model.SetFenced(b.ID, c.env.IsFenced(b.ID))
 	}
 	for _, p := range changed {
-		c.env.Model.SetPartition(c.env.modelOf(p))
+		c.env.updateModel(p)
 		c.clocks.onPartitionChange(p)
 	}
 	c.env.Model.DropDeleted(func(key view.LogKey) bool { return c.env.Partition(key) != nil })
@@ -100,14 +100,21 @@ func (c *Availability) Track(changed []*metadata.Partition) {
 	}
 }
 
+// updateModel records a partition's metadata in the model. A leader whose address a recovery has
+// forgotten counts as none (rule S31).
+func (e *Env) updateModel(p *metadata.Partition) {
+	m := e.modelOf(p)
+	if leader := e.Image.Brokers.At(p.Leader); leader != nil && len(leader.EndPoints) == 0 {
+		m.Leader = availability.NoLeader
+	}
+	e.Model.SetPartition(m)
+}
+
 // modelOf converts the committed metadata of a partition. The result shares its slices.
 func (e *Env) modelOf(p *metadata.Partition) availability.Partition {
 	m := availability.Partition{
 		Key: view.KeyOf(p), Epoch: p.PartitionEpoch, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR,
 		LeaderEpoch: p.LeaderEpoch, MinISR: min(e.MinISR(p.Topic), len(p.Replicas)-len(p.Adding)),
-	}
-	if leader := e.Image.Brokers.At(p.Leader); leader != nil && len(leader.EndPoints) == 0 {
-		m.Leader = availability.NoLeader // a recovery has forgotten its address (rule S31)
 	}
 	unverified := protocol.UUID{15: 99} // the reserved directory ID of rule S10
 	for i, id := range p.Replicas {

@@ -18,7 +18,7 @@ func (c *Checkers) RecordRebuiltPartition(before, after metadata.Partition) {
 		c.reportInternalf("LedInOldEpoch", "recover-quorum continues %s-%d in leader epoch %d after %d, "+
 			"so the next leader may reuse an absent node's epoch", after.Topic, after.ID, after.LeaderEpoch, before.LeaderEpoch)
 	}
-	c.Model.SetPartition(c.modelOf(&after))
+	c.updateModel(&after)
 	if r := c.Replication; r != nil && r.image.Partition(after.TopicID, after.ID) != nil {
 		r.image.Topic(after.TopicID).Partitions.Set(after.ID, &after)
 		r.recordPartition(&after)
