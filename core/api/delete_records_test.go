@@ -139,7 +139,7 @@ func TestAParkedFetchBelowTheNewStartIsAnswered(t *testing.T) {
 // registerSecondBroker registers broker 2, fenced or not.
 func (r *harness) registerSecondBroker(fenced bool) {
 	m := protocol.NewRegisterBrokerRecord()
-	m.BrokerId, m.IncarnationId, m.BrokerEpoch, m.Fenced = 2, protocol.UUID{2}, 1, fenced
+	m.BrokerId, m.IncarnationId, m.BrokerEpoch, m.Fenced = 2, protocol.UUID{2}, followerBrokerEpoch, fenced
 	m.EndPoints = []protocol.BrokerEndpoint{{Name: "PLAINTEXT", Host: "n9", Port: 9092}}
 	r.publish(protocol.Record{Message: m, Version: 3})
 }

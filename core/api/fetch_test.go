@@ -148,10 +148,13 @@ func TestARefusedFetchNamesTheLeader(t *testing.T) {
 	}
 }
 
+// followerBrokerEpoch is what the leader expects of a follower that a test has not registered.
+const followerBrokerEpoch = -1
+
 // asFollower turns a fetch into a follower fetch.
 func asFollower(m *protocol.FetchRequest, id int32, version int16) {
 	if version >= 15 {
-		m.ReplicaState.ReplicaId, m.ReplicaState.ReplicaEpoch = id, -1 // the followers are not registered
+		m.ReplicaState.ReplicaId, m.ReplicaState.ReplicaEpoch = id, followerBrokerEpoch
 	} else {
 		m.ReplicaId = id
 	}
