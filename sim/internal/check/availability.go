@@ -84,7 +84,7 @@ func (c *Availability) Track(changed []*metadata.Partition) {
 		c.env.Model.SetFenced(b.ID, c.env.IsFenced(b.ID))
 	}
 	for _, p := range changed {
-		c.env.Model.SetPartition(c.env.modelOf(p))
+		c.env.updateModel(p)
 		c.clocks.onPartitionChange(p)
 	}
 	c.env.Model.DropDeleted(func(key view.LogKey) bool { return c.env.Partition(key) != nil })
@@ -98,6 +98,16 @@ func (c *Availability) Track(changed []*metadata.Partition) {
 			c.tooFewBrokersUntil[key] = c.env.Now()
 		}
 	}
+}
+
+// updateModel records a partition's metadata in the model. A leader whose address a recovery has
+// forgotten counts as none (rule S31).
+func (e *Env) updateModel(p *metadata.Partition) {
+	m := e.modelOf(p)
+	if leader := e.Image.Brokers.At(p.Leader); leader != nil && len(leader.EndPoints) == 0 {
+		m.Leader = availability.NoLeader
+	}
+	e.Model.SetPartition(m)
 }
 
 // modelOf converts the committed metadata of a partition. The result shares its slices.
