@@ -224,7 +224,7 @@ func TestRebuildAfterDamageInAnyBlock(t *testing.T) {
 			}
 		}
 	}
-	for _, kind := range []string{"lost: off", "lost: the", "lost: bot", "set aside", "aborted, "} {
+	for _, kind := range []string{"lost: off", "lost: the", "lost: bot", "set aside"} {
 		if seen[kind] == 0 {
 			t.Errorf("no loss begins with %q: got %v", kind, seen)
 		}
@@ -264,6 +264,36 @@ func TestInterruptedRebuildHasTheSameResult(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// The lost commit has an abort marker. Two transactions are open, so their markers displace a batch.
+func TestRebuildExposesNoAbortedRecord(t *testing.T) {
+	w := newRebuildWorkload(0)
+	l := w.logs[transactionalPartition]
+	produce := func() {
+		w.produce(l, 0, 20)
+		w.produce(l, 1, 20)
+	}
+	w.step(produce)
+	w.advance(20 * time.Millisecond)
+	at := w.directory.journal.Position()
+	w.step(func() { w.endTransaction(l, 1, false) })
+	w.advance(20 * time.Millisecond)
+	w.step(func() {
+		produce()
+		w.endTransaction(l, 1, true)
+	})
+	w.advance(20 * time.Millisecond)
+	w.crash(simdisk.PowerLoss)
+	w.zeroBlocks(simdisk.Target{Path: "data/" + journal.SegmentName(at.Segment), Block: int(at.Position) / env.BlockBytes}, 2)
+	w.requestRebuild()
+	w.checkRebuild(t, w.contentsOf(""), false)
+	if got := strings.Count(fmt.Sprint(w.losses), "aborted"); got != 2 || !w.reportsLoss(l.Name, 3) || w.reportsLoss(l.Name, 4) {
+		t.Errorf("losses: got %q, want two aborted transactions and offsets 2 to 3", w.losses)
+	}
+	if !anyHas(w.contentsOf("quarantine-"), l.batches[0].content) {
+		t.Error("the batch of an aborted transaction was not set aside")
 	}
 }
 
