@@ -6,7 +6,9 @@ import (
 
 	"barnabas/core/internal/clientstate"
 	"barnabas/core/internal/health"
+	"barnabas/core/internal/history"
 	"barnabas/core/internal/knob"
+	"barnabas/core/internal/leaderrecovery"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
@@ -29,6 +31,8 @@ const (
 	blockedRecovering
 	blockedProducerLimit
 	blockedClientState
+	blockedUnconfirmed
+	blockedStoreReadOnly
 	blockedNoLeader
 	blockedUnderMinISR
 	blockedCleanup
@@ -36,6 +40,7 @@ const (
 	blockedNoCopy
 	blockedSetAside
 	blockedTiering
+	blockedStoreRecovery
 	blockedDeadLetter
 	numBlockedStates
 )
@@ -56,6 +61,10 @@ func (s blockedState) describe() (name, remedy string) {
 			"a lower retention or quarantine discard"},
 		blockedProducerLimit: {"producer-limit", "raise producer.state.max.entries, or lower producer.id.expiration.ms"},
 		blockedClientState:   {"client-state", clientstate.Remedy},
+		blockedUnconfirmed: {"unconfirmed", "check the retention and cleanup.policy of the topics and brokers, " +
+			"and then run barnabas cluster confirm-recovery"},
+		blockedStoreReadOnly: {"store-read-only", "only if the old cluster is gone for good, " +
+			"run barnabas cluster confirm-recovery --take-over-store"},
 		blockedNoLeader: {"no-leader", "start the other replicas on their own disks, or give up what the running ones lack: " +
 			"barnabas cluster elect --unclean TOPIC:PARTITION"},
 		blockedUnderMinISR: {"under-min-isr", "start or unblock the other replicas, or lower min.insync.replicas"},
@@ -65,11 +74,15 @@ func (s blockedState) describe() (name, remedy string) {
 		blockedNoCopy: {"no-copy", "repair the disk or restore a backup, or give up the records: barnabas cluster accept-loss"},
 		blockedSetAside: {"set-aside", "free space on that broker, for example with barnabas quarantine discard, " +
 			"or give up the records: barnabas cluster accept-loss"},
-		blockedTiering:    {"tiering", "make the object store available, or correct what the error names"},
+		blockedTiering: {"tiering", "make the object store available, or correct what the error names"},
+		blockedStoreRecovery: {"store-recovery", "make the object store available and correct what the error names, " +
+			"or give up the uploaded records that the leader lacks: barnabas cluster accept-loss"},
 		blockedDeadLetter: {"dead-letter", "make the dead-letter topic writable"},
 	}[s]
 	return row[0], row[1]
 }
+
+const storeRecoveryCause = "the elected leader may lack uploaded records, and waits for the object store"
 
 const diskFullCause = "the disk is full, so only records that fit into the journal are accepted"
 
@@ -104,6 +117,12 @@ func (b *Broker) visitBlockages(t *task.Task, visit func(blockage)) {
 	}
 	if u := b.clientState.Usage(); u.IsFull() {
 		visit(blockage{state: blockedClientState, cause: "new client state is rejected: " + u.String()})
+	}
+	if history.CleanupHold.IsSet(&b.image) {
+		visit(blockage{state: blockedUnconfirmed, cause: "a recovery may have restored older configs, so retention and compaction wait"})
+	}
+	if history.StoreHold.IsSet(&b.image) && b.env.Store != nil {
+		visit(blockage{state: blockedStoreReadOnly, cause: "after a recovery, nothing is uploaded, evicted or deleted remotely"})
 	}
 	if b.replicas == nil || b.handlers == nil {
 		return
@@ -157,11 +176,17 @@ func (b *Broker) visitReplicaBlockages(p *replica.Partition, visit func(blockage
 	if cause := p.RepairDelay(); cause != "" {
 		add(blockedRepair, "corrupt offsets await their repair: "+cause)
 	}
+	if r := p.Recovery(); r != nil && r.Failure() == nil {
+		add(blockedStoreRecovery, storeRecoveryCause)
+	}
 	for _, loss := range p.PendingLosses() {
 		state, cause := blockedNoCopy, "offsets are corrupt or unreadable, and no replica has a usable copy"
 		if loss.IsDiverged {
 			state, cause = blockedSetAside, "the leader lacks committed records, and the disk or quarantine.max.bytes "+
 				"has no room to set them aside"
+		}
+		if loss.End == leaderrecovery.UnknownEnd {
+			state, cause = blockedStoreRecovery, storeRecoveryCause+": "+p.Recovery().Failure().Error()
 		}
 		visit(blockage{state, cause, p.Topic, p.ID, &protocol.DescribeLogDirsLoss{
 			Base: int64(loss.Base), End: int64(loss.End), IsDiverged: loss.IsDiverged,

@@ -50,15 +50,16 @@ func (w *fetchProgress) recordFetch(now task.Instant, offset, end record.Offset)
 
 // CheckFollower checks that a fetch comes from the broker's registered incarnation. The log of a
 // previous incarnation must not be credited to the current one (rule S18). A broker epoch that the
-// leader does not know yet is newer, and is accepted. Errors: UNKNOWN_TOPIC_OR_PARTITION if the
-// broker is not a replica; NOT_LEADER_OR_FOLLOWER for a stale broker epoch.
+// metadata does not confirm yet is rejected too, because it may be from a copy of the cluster (rule
+// S52). Errors: UNKNOWN_TOPIC_OR_PARTITION if the broker is not a replica; NOT_LEADER_OR_FOLLOWER
+// for another broker epoch.
 func (p *Partition) CheckFollower(id int32, brokerEpoch int64) error {
 	f := p.followers.At(id)
 	if f == nil {
 		return protocol.ErrUnknownTopicOrPartition
 	}
 	known := p.manager.options.BrokerEpochOf
-	isStale := known != nil && brokerEpoch < max(f.brokerEpoch, known(id))
+	isStale := known != nil && brokerEpoch != max(f.brokerEpoch, known(id))
 	if mutant.On(mutant.FormerProcessCounted) {
 		isStale = false
 	}
@@ -136,10 +137,11 @@ func (p *Partition) maybeAlterISR() {
 
 // needsISRChange reports whether an AlterPartition request is needed: the ISR should change, has
 // unverified members, or has a pending addition with an unknown outcome. Until that outcome is
-// known, nothing is committed without the replica.
+// known, nothing is committed without the replica. A request also ends a leader's recovery.
 func (p *Partition) needsISRChange() bool {
 	wanted := p.desiredISR()
-	return len(wanted) != len(p.isr) || !containsAll(p.isr, wanted) || len(p.isrState.joining) > 0 || p.hasUnverifiedISR()
+	differs := len(wanted) != len(p.isr) || !containsAll(p.isr, wanted)
+	return differs || len(p.isrState.joining) > 0 || p.hasUnverifiedISR() || p.canClearRecoveryMark()
 }
 
 func containsAll(all, some []int32) bool {

@@ -24,7 +24,8 @@ type leader struct {
 	respond          func(*protocol.AlterPartitionResponse)
 	requestedISRSize int // in the last AlterPartition request
 	fenced           bool
-	livenessChecks   int // calls of Options.IsAlive
+	restarts         int64 // added to the broker epochs
+	livenessChecks   int   // calls of Options.IsAlive
 	image            metadata.Image
 }
 
@@ -41,7 +42,7 @@ func newLeader(t *testing.T) *leader {
 		}
 		l.replicas = replica.NewManager(e, directory, replica.Options{
 			Self: 1, LagMax: time.Hour, RetentionInterval: 24 * time.Hour, RetentionDelay: 24 * time.Hour, ProducerInterval: 24 * time.Hour,
-			BrokerEpochOf: func(int32) int64 { return 7 }, MinISROf: func(string) int { return 1 },
+			BrokerEpochOf: func(int32) int64 { return 7 + l.restarts }, MinISROf: func(string) int { return 1 },
 			IsAlive: func(int32) bool {
 				l.livenessChecks++
 				return !l.fenced
@@ -202,6 +203,10 @@ func TestANewProcessDoesNotJoinForWhatTheFormerOneHad(t *testing.T) {
 	l.fenced = true
 	l.inStep(func() { l.respond(refusal) })
 	l.inStep(func() {
+		if l.partition.CheckFollower(2, 9) == nil {
+			t.Error("the leader accepts a broker epoch that the metadata does not have")
+		}
+		l.restarts++
 		if err := l.partition.CheckFollower(2, 8); err != nil {
 			t.Error(err)
 		}
