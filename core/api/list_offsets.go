@@ -1,6 +1,8 @@
 package api
 
 import (
+	"errors"
+
 	"math"
 
 	"barnabas/core/mutant"
@@ -101,12 +103,11 @@ func (l *listOffsetsOp) listPartition(topic string, requested *protocol.ListOffs
 		p, err = l.handlers.findReplica(l.request, l.operationFor(requested.Timestamp), topic, protocol.UUID{}, requested.PartitionIndex)
 	}
 	isAnyReplica := l.isDebugging && (requested.Timestamp == timestampLatest || requested.Timestamp == timestampEarliest)
-	switch {
-	case err != nil:
-	case isAnyReplica:
-		err = p.CheckReplica(requested.CurrentLeaderEpoch)
-	default:
+	if err == nil {
 		err = p.CheckLeader(requested.CurrentLeaderEpoch)
+		if isAnyReplica && errors.Is(err, protocol.ErrNotLeaderOrFollower) {
+			err = nil // also in a partition without a leader, which an operator may elect uncleanly
+		}
 	}
 	if err == nil && requested.Timestamp < 0 && l.request.Header.RequestApiVersion < timestampSince(requested.Timestamp) {
 		err = protocol.ErrUnsupportedVersion
