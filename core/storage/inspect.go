@@ -122,6 +122,8 @@ func (in *inspector) recognize() (what string, inspect func() error, err error) 
 		return "offsets of partitions", in.offsets, nil
 	case segment.CleanShutdownFile:
 		return "clean shutdown", in.cleanShutdown, nil
+	case commitMarkFile:
+		return "commit mark", in.commitMark, nil
 	}
 	if strings.HasSuffix(name, ".log") || n == len(head) && head[16] == 2 {
 		if h, err := in.batchAt(0); err == nil {

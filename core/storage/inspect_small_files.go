@@ -18,6 +18,18 @@ func decodeFile[T any](in *inspector, kind string, decode func([]byte) (T, error
 	return value, true, nil
 }
 
+func (in *inspector) commitMark() error {
+	p, err := in.file.readAll()
+	if err != nil {
+		return err
+	}
+	m := decodeCommitMark(p)
+	if m.sequence == 0 && len(p) > 0 {
+		return in.report("mark", "no block passes its checksum")
+	}
+	return in.report("mark", "", Field{"journal", uuidEncoding.EncodeToString(m.journalID[:])}, Field{"sequence", m.sequence})
+}
+
 func (in *inspector) producers() error {
 	producers, ok, err := decodeFile(in, "snapshot", segment.DecodeProducers)
 	if !ok {

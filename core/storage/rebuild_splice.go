@@ -15,7 +15,8 @@ import (
 // A rebuilt log takes each offset from a segment file if it can, because the files may be newer than
 // the journal, or compacted. Otherwise it takes a spare. Offsets without an intact copy are a hole:
 //
-//   - A hole becomes an empty batch, as an accepted loss does (rule S32), and the log continues.
+//   - A hole becomes an empty batch, as an accepted loss does (rule S32), and the log continues. That
+//     also holds at the start, because a higher log start offset would expire what is set aside.
 //   - A transaction marker whose journal entry is intact is written again.
 //   - A hole without entries may have held abort markers, and a later commit would then expose the
 //     aborted records. So it ends the open transactions. Those whose outcome the checkpoint lacks are
@@ -181,7 +182,7 @@ func (x *logRebuilder) appendPlanned(b abandonedBatch, h *record.Header, p []byt
 
 // appendFiller appends a batch that the rebuild has built.
 func (x *logRebuilder) appendFiller(p []byte) {
-	record.Patch(p, x.end, max(x.log.epochs.Latest(), x.journaled.epochFloor(x.end)))
+	record.Patch(p, x.end, max(x.log.epochs.Latest(), x.journaled.epochFloor(x.end), 0))
 	h, _ := record.ParseHeader(p) // the batch is well formed
 	x.appendPlanned(batchInMemory(&h, p), &h, p)
 }
@@ -201,9 +202,6 @@ func (x *logRebuilder) fillHole(t *task.Task) (err error) {
 			l.segments, l.epochs, x.start, x.end = nil, epochs.Cache{}, next, next
 		}
 		return nil
-	case len(l.segments) == 0:
-		from = max(from, x.start)
-		x.start, x.end = max(next, x.start), max(next, x.start)
 	case entry != nil && entry.attributes.IsMarker():
 		m := record.Marker{Committed: entry.attributes&producers.AbortMarker == 0, CoordinatorEpoch: entry.sequence}
 		x.appendFiller(record.AppendMarker(nil, m, entry.producerID, entry.producerEpoch, entry.maxTimestamp))
@@ -216,6 +214,7 @@ func (x *logRebuilder) fillHole(t *task.Task) (err error) {
 			x.appendFiller(record.Empty(x.end, next, 0))
 		}
 	}
+	from = max(from, x.start)
 	if from < x.end {
 		x.holes = x.holes.With(corrupt.Range{Base: from, End: x.end})
 	}

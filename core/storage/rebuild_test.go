@@ -358,6 +358,31 @@ func TestRebuildRepairsASegmentFromCheckpointedCommits(t *testing.T) {
 	w.checkRebuild(t, intact, true)
 }
 
+// The second batch is intact, but nothing confirms its offset.
+func TestRebuildKeepsWhatItSetsAsideAtTheLogStart(t *testing.T) {
+	w := newRebuildWorkload(0)
+	l := w.logs[recreatedPartition]
+	w.step(func() {
+		for range 4 {
+			w.produce(l, 0, 3500)
+		}
+	})
+	w.checkpoint()
+	w.crash(simdisk.PowerLoss)
+	for path := range w.contentsOf("data/journal-") {
+		w.machine.Remove(path)
+	}
+	for _, position := range []int64{100, 8000} {
+		w.machine.Flip("data/t-3/00000000000000000000.log", position)
+	}
+	w.requestRebuild()
+	w.mustOpen()
+	w.advance(time.Minute)
+	if !anyHas(w.contentsOf("quarantine-"), l.batches[1].content) {
+		t.Errorf("the intact batch is gone; losses: %q", w.losses)
+	}
+}
+
 // The commits that created the logs are lost too, so only the batches tell which log is which.
 func TestRebuildWithoutCheckpointsIdentifiesLogsByTheirBatches(t *testing.T) {
 	w := newRebuildWorkload(0)

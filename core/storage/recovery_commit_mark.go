@@ -36,7 +36,7 @@ type commitMark struct {
 // loadCommitMark reads the mark of an existing journal. Before a new journal is created, it durably
 // removes the mark instead.
 func (d *Directory) loadCommitMark(t *task.Task, hasJournal bool) error {
-	path, m := d.options.Dir+"/"+commitMarkFile, &d.commitMark
+	path := d.options.Dir + "/" + commitMarkFile
 	if !hasJournal {
 		if err := d.unlink(t, removal.Derived, path); err != nil {
 			return err
@@ -52,7 +52,12 @@ func (d *Directory) loadCommitMark(t *task.Task, hasJournal bool) error {
 	if err := readOrZero(t, file, blocks, 0); err != nil {
 		return err
 	}
-	for block := range int64(2) {
+	d.commitMark = decodeCommitMark(blocks)
+	return nil
+}
+
+func decodeCommitMark(blocks []byte) (m commitMark) {
+	for block := range int64(min(2, len(blocks)/env.BlockBytes)) {
 		p := blocks[block*env.BlockBytes:]
 		sequence := binary.BigEndian.Uint64(p[16:])
 		isIntact := binary.BigEndian.Uint32(p[commitMarkBytes:]) == record.Checksum(p[:commitMarkBytes])
@@ -60,7 +65,7 @@ func (d *Directory) loadCommitMark(t *task.Task, hasJournal bool) error {
 			m.journalID, m.sequence, m.nextBlock = [16]byte(p), sequence, 1-block
 		}
 	}
-	return nil
+	return m
 }
 
 // VerifyEnd rejects a journal that ends before the mark.
