@@ -2,7 +2,6 @@ package api
 
 import (
 	"errors"
-
 	"math"
 
 	"barnabas/core/mutant"

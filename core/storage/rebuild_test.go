@@ -309,6 +309,8 @@ func TestRebuildKeepsTheOutcomesOfCheckpointedTransactions(t *testing.T) {
 			w.endTransaction(l, 1-round, false)
 		}
 	})
+	w.advance(time.Second)
+	w.step(func() { l.AdvanceHighWatermark(l.End()) }) // otherwise the checkpoint lists the markers themselves
 	w.checkpoint()
 	w.crash(simdisk.PowerLoss)
 	for path := range w.contentsOf(".segment") {
