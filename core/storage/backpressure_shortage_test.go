@@ -172,3 +172,44 @@ func TestAStartWithoutADescriptorUsesNoSegmentTwice(t *testing.T) {
 		}
 	}
 }
+
+// The first transactional batch waits for a checkpoint, which is requested only once.
+func TestACheckpointIsRetriedAfterIdleFilesWereClosed(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	d := r.mustOpen()
+	r.addReplica(0, defaultConfig(), numberedBatches(1, 100, 0)) // leaves an idle file
+	fault := r.machine.Inject(simdisk.Rule{
+		Kinds: simdisk.Of(simdisk.OpOpen), Class: "journal-#.checkpoint", Times: 1, Error: env.ErrTooManyFiles,
+	})
+	r.step(func() { _ = r.replica(0).CheckTransactionFormat() })
+	r.advance(10 * time.Second)
+	if fault.Fired != 1 || d.AwaitsTransactionFormat() {
+		t.Errorf("after %d faults, transactions wait: %t", fault.Fired, d.AwaitsTransactionFormat())
+	}
+}
+
+// Without room for a new checkpoint, a start rewrites the old one and declares the recovered commits
+// durable. If they fill their segment, no new commit has synced them.
+func TestAStartOnAFullDiskSurvivesAPowerLoss(t *testing.T) {
+	for commits := range 16 {
+		r := newHarness(uint64(commits), simdisk.PosixMin)
+		r.options.Durability = Replicated
+		r.mustOpen()
+		r.addReplica(0, defaultConfig(), nil)
+		for range commits {
+			r.step(func() { r.replica(0).BeginEpoch(r.replica(0).Epochs().Latest() + 1) })
+			r.advance(50 * time.Microsecond)
+		}
+		r.crash(simdisk.ProcessDeath)
+		fault := r.machine.Inject(simdisk.Rule{
+			Kinds: simdisk.Of(simdisk.OpSync), Class: "journal-#.checkpoint", First: 2, Times: 1, Error: env.ErrNoSpace,
+		})
+		r.mustOpen()
+		r.crash(simdisk.PowerLoss)
+		if err := r.open(); err != nil || fault.Fired != 1 || len(r.directory.Recovered.Damaged) > 0 {
+			t.Errorf("%d commits, %d faults: the journal is corrupt: %.200v", commits, fault.Fired, err)
+		}
+		r.kernel.End()
+	}
+}

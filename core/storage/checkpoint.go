@@ -74,6 +74,9 @@ func (d *Directory) runCheckpointer(t *task.Task) {
 		case err == nil:
 		case d.handleShortage(err):
 			deadline = d.env.Loop.Now().Add(retryDelay)
+			// The attempt has cleared its reasons. If closing idle files was enough, no recorded
+			// shortage leads to another one.
+			d.checkpointer.forced = d.checkpointer.forced || d.backpressure.shortage == nil
 			if errors.Is(d.backpressure.shortage, env.ErrTooManyFiles) {
 				t.Sleep(deadline) // the failed attempt may itself have requested the next one
 			}

@@ -61,6 +61,12 @@ func (l *Log) applyTruncation(a authority, x truncation) {
 		return
 	}
 	l.guardRemoval(a, x.cutoff, l.End())
+	if mutant.On(mutant.CutWithoutEntering) {
+		l.large.truncatePending(x.cutoff)
+	} else {
+		// Even batches that are removed go first: one may start the segment that the position is in.
+		l.large.journalPending()
+	}
 	l.truncate(x.cutoff, x.position)
 	// Replay has a shorter tail than the running log, so the entry records the file position of the
 	// new end.
@@ -139,6 +145,7 @@ func (tp truncationPlanner) truncationPoint(end record.Offset) (record.Offset, u
 }
 
 // truncate ends the log at a batch boundary, given as an offset and a position in its segment file.
+// Requires: no large append is pending.
 func (l *Log) truncate(cutoff record.Offset, position uint32) {
 	if s := l.segments.containing(cutoff); cutoff == l.LocalStart() && cutoff < l.End() && s != nil && s.base < cutoff {
 		l.reset(cutoff) // the batch that contains the log start offset is removed, so the log is empty
@@ -148,7 +155,6 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 	block := l.writeback.truncatedBlock(l.lastBlock.written, l.offsets.FileEnd(), cutoff, position)
 	syncedBlock := l.writeback.truncatedBlock(l.lastBlock.synced, l.offsets.SyncedEnd(), cutoff, position)
 	n := sort.Search(len(l.tail), func(i int) bool { return l.tail[i].end > cutoff })
-	l.large.truncatePending(cutoff)
 	l.tail = l.tail[:n:n] // force a copy on append: a checkpoint in progress may still use the removed batches
 	l.truncateSegments(cutoff, position)
 	before := l.offsets

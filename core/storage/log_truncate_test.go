@@ -1,9 +1,14 @@
 package storage
 
 import (
+	"bytes"
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
+	"barnabas/core/env"
+	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -54,5 +59,76 @@ func TestTruncationBelowTheStartRestartsTheLog(t *testing.T) {
 	r.advance(time.Second)
 	if l = r.reopenLog(); l.Start() != 10 || l.End() != 10 {
 		t.Errorf("the log is [%d,%d), want [10,10)", l.Start(), l.End())
+	}
+}
+
+// The truncation's entry has position 0, which replay must not apply to the previous segment.
+func TestTruncationOfAPendingRollKeepsThePreviousSegment(t *testing.T) {
+	r, batches := newHarness(1, simdisk.PosixMin), numberedBatches(3, 4000, 0)
+	defer r.kernel.End()
+	r.options.LargeAppendBytes, r.probe = 2000, largeAppendProbe{env.NoProbe{}}
+	r.mustOpen()
+	r.addReplica(0, smallSegments(), batches[:2])
+	r.step(func() {
+		l := r.replica(0)
+		mustAppendAsFollower(l, batches[2])
+		if len(l.large.pending) != 1 || l.Segments() != 2 {
+			t.Errorf("got %d pending appends and %d segments, want 1 and 2", len(l.large.pending), l.Segments())
+		}
+		l.Truncate(2)
+	})
+	r.advance(10 * time.Millisecond)
+	r.reopen()
+	want := bytes.Join(batches[:2], nil)
+	if l := r.replica(0); l.Bytes() != int64(len(want)) || !bytes.Equal(readLogBytes(r, l), want) {
+		t.Errorf("recovered log: got %d bytes, want the first %d", l.Bytes(), len(want))
+	}
+}
+
+func TestMaxTimestampIgnoresATruncatedBatchOfTheNextSegment(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	r.mustOpen()
+	r.addReplica(0, smallSegments(), numberedBatches(4, 4000, 0)) // two per segment; timestamps are offsets
+	if err := r.truncateGuarded(r.replica(0), 3); err != nil {
+		t.Fatal(err)
+	}
+	r.runTask(func(s *task.Task) {
+		for _, limit := range []record.Offset{1, 2, 3} {
+			if got := mustWait(s, r.replica(0).FindMaxTimestamp(0, limit)); got.End != limit || got.MaxTimestamp != int64(limit-1) {
+				t.Errorf("below offset %d: got %+v, want the last batch", limit, got)
+			}
+		}
+	})
+}
+
+// No append follows the truncation, so no writeback reads the block in which the log now ends.
+func TestALogThatEndsAtATruncationIsExported(t *testing.T) {
+	r, batches := newHarness(1, simdisk.PosixMin), numberedBatches(3, 5000, 0)
+	defer r.kernel.End()
+	r.mustOpen()
+	r.addReplica(0, defaultConfig(), batches)
+	if err := errors.Join(r.truncateGuarded(r.replica(0), 1), r.stop()); err != nil {
+		t.Fatal(err)
+	}
+	identity, _ := r.readFile("meta.properties")
+	if got, _ := r.machine.Bytes(firstFile); !strings.HasPrefix(identity, "version=1\n") || !bytes.Equal(got, batches[0]) {
+		t.Errorf("got %q and a segment of %d bytes, want version 1 and %d bytes", identity, len(got), len(batches[0]))
+	}
+}
+
+// Kafka learns of an open transaction only from its producer's entry in the snapshot.
+func TestTruncationKeepsTheProducerOfAnOpenTransaction(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	r.mustOpen()
+	open := newTransactionalBatch(7, -1) // without a sequence, as a coordinator writes it
+	record.Patch(open, 0, 0)
+	r.addReplica(0, defaultConfig(), [][]byte{open, newBatch(1, 1, 0, "v")})
+	if err := r.truncateGuarded(r.replica(0), 1); err != nil {
+		t.Fatal(err)
+	}
+	if got := r.replica(0).producers.Snapshot(); len(got) != 1 || got[0].TxnFirstOffset != 0 {
+		t.Errorf("producers: got %+v, want one with a transaction from offset 0", got)
 	}
 }

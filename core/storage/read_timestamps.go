@@ -241,6 +241,7 @@ func (ts timestampSearch) cachedMax(from, limit record.Offset) (found TimestampM
 // segmentMax finds the highest timestamp in [from, limit) within one segment, without I/O.
 func (ts timestampSearch) segmentMax(s *logSegment, from, limit record.Offset) (found TimestampMatch) {
 	l := ts.log
+	from = max(from, s.base) // an offset below the base stands for a truncated batch
 	note := func(timestamp int64, last record.Offset) {
 		if timestamp >= 0 && last >= from && last < limit && (!found.Found || timestamp > found.MaxTimestamp) {
 			found = TimestampMatch{last, last + 1, timestamp, l.epochs.At(last), true}

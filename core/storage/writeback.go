@@ -316,7 +316,7 @@ func (wb *logWriteback) writeAll(t *task.Task, limit func() record.Offset) error
 		d.checkpointer.forced = true
 		d.checkpointer.wake.Raise()
 	}
-	return nil
+	return wb.loadBlockForExport(t)
 }
 
 // maxCheckpointSegments limits the segments of one log that a checkpoint of a crowded journal

@@ -79,6 +79,17 @@ func (wb *logWriteback) truncatedBlock(block []byte, end, cutoff record.Offset, 
 	return nil
 }
 
+// loadBlockForExport reads the block in which a truncation has ended the log, if no append has done
+// that by the shutdown. The export trims the file there, so the last checkpoint must have the block.
+func (wb *logWriteback) loadBlockForExport(t *task.Task) error {
+	l := wb.log
+	if !l.directory.closing || !l.lastBlock.blocksWriteback || l.offsets.FileEnd() < l.End() {
+		return nil
+	}
+	s, at := l.positionOf(l.End())
+	return ignoreStale(wb.loadLastBlock(t, s, at))
+}
+
 // repairTornBlock rewrites the block that a crash may have torn. The caller must hold the log's
 // files lock.
 func (wb *logWriteback) repairTornBlock(t *task.Task) error {

@@ -186,6 +186,10 @@ func (j *Journal) writeStartupCheckpoint(t *task.Task, found loadedCheckpoints, 
 		c = last
 		c.number, c.generation = last.number+1, j.generation
 		if j.sequence > c.sequence {
+			// The next replay passes through the recovered commits, which may be only in the page cache.
+			if err := j.syncFrom(t, c.next); err != nil {
+				return err
+			}
 			c.durable = j.sequence
 		}
 		err = j.checkpointFiles.write(t, c)

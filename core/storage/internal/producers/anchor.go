@@ -98,12 +98,12 @@ func (p *State) AdvanceAnchor(b Batch) {
 }
 
 // TruncateAnchor moves the anchor back to the offset. It removes the batches that end beyond the
-// offset, and the producers that have no batch left.
+// offset, and the producers that have neither a batch left nor an open transaction.
 func (p *State) TruncateAnchor(end record.Offset) {
 	p.AnchorTxns.truncate(end)
-	update(p.anchor.all, p.setAnchor, func(_ int64, known *Producer) bool {
+	update(p.anchor.all, p.setAnchor, func(id int64, known *Producer) bool {
 		known.truncate(end)
-		return known.batches > 0
+		return known.batches > 0 || p.AnchorTxns.FirstOffset(id) >= 0
 	})
 }
 
