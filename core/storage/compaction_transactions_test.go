@@ -11,8 +11,6 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
-
-	"pgregory.net/rapid"
 )
 
 // Half of many transactions over few keys are aborted. Compaction leaves little more than each
@@ -90,70 +88,14 @@ func TestTransactionsAreCompacted(t *testing.T) {
 	check("after a power loss")
 }
 
-// txnOutcome is the fate of the record at an offset, or marks the offset as a transaction marker.
+// txnOutcome is the fate of the record at an offset.
 type txnOutcome int
 
 const (
 	outcomeCommitted txnOutcome = iota
 	outcomeOpen
 	outcomeAborted
-	outcomeCommitMarker
-	outcomeAbortMarker
 )
-
-// offsetOrigin identifies the producer of an offset.
-type offsetOrigin struct {
-	producer int64      // -1 if not transactional
-	outcome  txnOutcome // outcomeOpen for a transactional record
-}
-
-// outcomes returns the outcome of each offset of the log.
-func (m *compactionModel) outcomes() []txnOutcome {
-	all, open := make([]txnOutcome, len(m.writers)), map[int64][]int{}
-	for i, w := range m.writers {
-		switch all[i] = w.outcome; w.outcome {
-		case outcomeOpen:
-			open[w.producer] = append(open[w.producer], i)
-		case outcomeCommitMarker, outcomeAbortMarker:
-			for _, k := range open[w.producer] {
-				if all[k] = outcomeCommitted; w.outcome == outcomeAbortMarker {
-					all[k] = outcomeAborted
-				}
-			}
-			delete(open, w.producer)
-		}
-	}
-	return all
-}
-
-// drawTransactional makes the next batch transactional. Producer 12 stands for offsets that a
-// coordinator writes, which have no sequences.
-func (m *compactionModel) drawTransactional(t *rapid.T) (id int64, sequence int32) {
-	if id = rapid.Int64Range(10, 12).Draw(t, "in a transaction of"); id == 12 {
-		return id, -1
-	}
-	return id, m.ids[id]
-}
-
-// endTransaction ends a transaction. For producer 11 it also bumps the producer epoch.
-func (m *compactionModel) endTransaction(t *rapid.T) {
-	id, w := rapid.Int64Range(10, 12).Draw(t, "end of"), offsetOrigin{outcome: outcomeAbortMarker}
-	if w.producer = id; rapid.Bool().Draw(t, "commits") {
-		w.outcome = outcomeCommitMarker
-	}
-	epoch := m.epochs[id]
-	if id == 11 {
-		epoch++
-	}
-	now := int64(m.directory.env.Clock.Wall())
-	p := record.AppendMarker(nil, record.Marker{Committed: w.outcome == outcomeCommitMarker}, id, epoch, now)
-	if !m.tryAppend(p) {
-		return
-	}
-	if m.written, m.writers = append(m.written, keyedRecord{}), append(m.writers, w); id == 11 {
-		m.epochs[id], m.ids[id] = epoch, 0
-	}
-}
 
 // readCommitted reads like a read_committed consumer. It skips a producer's records from the start
 // of an aborted transaction to its marker.
@@ -216,56 +158,6 @@ func readOutcomes(t *task.Task, l *Log) map[record.Offset]txnOutcome {
 		p = p[h.Length:]
 	}
 	return all
-}
-
-// checkAbortedMarkers checks that each listed aborted transaction still has its marker.
-func (m *compactionModel) checkAbortedMarkers(when string, t *task.Task) {
-	markers := map[record.Offset]bool{}
-	for p := readAllBatches(t, m.log()); len(p) > 0; {
-		h := mustParseHeader(p)
-		markers[h.BaseOffset] = h.Attributes.IsMarker()
-		p = p[h.Length:]
-	}
-	for _, a := range m.log().AbortedIn(m.log().Start(), m.log().End()) {
-		if !markers[a.Marker] {
-			m.t.Fatalf("%s: aborted transaction %+v is listed, but its marker is gone", when, a)
-		}
-	}
-}
-
-// checkReadCommitted compares what a read_committed consumer sees with what was committed.
-func (m *compactionModel) checkReadCommitted(when string, t *task.Task) {
-	m.checkAbortedMarkers(when, t)
-	fates, seen := m.outcomes(), map[record.Offset]bool{}
-	for at, got := range readOutcomes(t, m.log()) {
-		if got != fates[at] {
-			m.t.Fatalf("%s: by the markers that are left, offset %d is %d, want %d", when, at, got, fates[at])
-		}
-	}
-	all, err := readCommitted(t, m.log())
-	if err != nil {
-		m.t.Fatalf("%s: %v", when, err)
-	}
-	for _, at := range all {
-		if seen[at] = true; fates[at] != outcomeCommitted {
-			m.t.Fatalf("%s: a read_committed consumer sees offset %d: %s", when, at, fmt.Sprint(fates[at]))
-		}
-	}
-	last := map[string]record.Offset{}
-	for at := record.Offset(0); at < m.log().LastStableOffset(m.log().offsets.HighWatermark()); at++ {
-		if fates[at] == outcomeCommitted {
-			last[m.written[at].key] = at
-		}
-	}
-	for key, at := range last {
-		isReplaced := false // by a record that this consumer does not see yet
-		for k := int(at) + 1; k < len(fates); k++ {
-			isReplaced = isReplaced || fates[k] == outcomeCommitted && m.written[k].key == key
-		}
-		if !seen[at] && m.written[at].value != "" && !isReplaced {
-			m.t.Fatalf("%s: a read_committed consumer misses offset %d, the last of %s", when, at, key)
-		}
-	}
 }
 
 // The journal entry lists the removed aborted transactions, because a crash may come before the

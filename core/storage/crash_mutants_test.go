@@ -90,8 +90,9 @@ func TestTheSweepFindsMutants(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			mutant.Switch(id)
 			defer mutant.Switch(mutant.None)
-			s := faultClass{"sync", expectOffline, false}
-			report, err := sweep.Over(sweep.Options{PerClass: 3, Keep: s.keep, Outcomes: s.outcomes}, mixedProgram(1, simdisk.PosixMin, s.expect))
+			isSync := func(s simdisk.Site) bool { return simdisk.Kinds.Has(simdisk.Syncs, s.Kind) }
+			options := sweep.Options{PerClass: 3, Keep: isSync, Outcomes: sweep.Failing, FailuresMax: 1}
+			report, err := sweep.Over(options, sweptPrograms[0].run)
 			if err != nil || len(report.Failures) == 0 {
 				t.Errorf("%d failures in %d tries, %v", len(report.Failures), report.Tries, err)
 				return

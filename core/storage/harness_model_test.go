@@ -29,6 +29,27 @@ type modelHarness struct {
 	probesHit map[env.CoverageProbe]bool
 }
 
+// modelLog is the expected contents of a log. Each batch is identified by the number in its value.
+type modelLog struct {
+	start, end record.Offset // start is the local start offset
+	batches    []modelBatch
+}
+
+type modelBatch struct {
+	base, end record.Offset
+	number    uint32
+}
+
+func (m *modelLog) truncate(end record.Offset) {
+	for n := len(m.batches); n > 0 && m.batches[n-1].end > end; n-- {
+		m.batches = m.batches[:n-1]
+	}
+	m.end = m.start
+	if n := len(m.batches); n > 0 {
+		m.end = m.batches[n-1].end
+	}
+}
+
 // expectedLog is the expected contents of one log.
 type expectedLog struct {
 	modelLog

@@ -70,7 +70,9 @@ func (r *harness) runTask(fn func(t *task.Task)) {
 	})
 	r.node.Poke()
 	for limit := r.kernel.Now().Add(time.Minute); !ended; {
-		if !r.kernel.Run(r.kernel.Now()+5000) && !ended || r.kernel.Now() > limit {
+		const interval = 5000
+		idle := max(min(r.kernel.Next(), limit)-r.kernel.Now()-1, 0) / interval * interval
+		if !r.kernel.Run(r.kernel.Now()+idle+interval) && !ended || r.kernel.Now() > limit {
 			panic("the task is deadlocked")
 		}
 	}

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"fmt"
 	"math"
 	"slices"
 
@@ -15,7 +14,6 @@ type unsyncedState struct {
 	end        record.Offset
 	from       record.Offset // first offset that was not durable
 	epochAtEnd bool          // a leader epoch began at the log end, and is lost with the next batch
-	contents   modelLog
 }
 
 // firstUnsyncedLargeAppend returns the base offset of the first batch that is only in a segment
@@ -53,20 +51,4 @@ func (x *unsyncedState) isSafe() bool {
 
 func areSafe(all []unsyncedState) bool {
 	return !slices.ContainsFunc(all, func(x unsyncedState) bool { return !x.isSafe() })
-}
-
-// possibleOutcomes returns the states in which a power loss may leave a single log.
-func (x *unsyncedState) possibleOutcomes() (all []string) {
-	from := x.from
-	if !x.isChanged() {
-		from = firstUnsyncedLargeAppend(x.log)
-	}
-	for _, b := range x.contents.batches {
-		if b.base >= from {
-			left := x.contents.clone()
-			left.truncate(b.base)
-			all = append(all, fmt.Sprintf("1: %v\n", &left))
-		}
-	}
-	return all
 }

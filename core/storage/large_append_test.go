@@ -10,6 +10,13 @@ import (
 	"barnabas/sim/simdisk"
 )
 
+// largeAppendProbe makes large appends bypass the journal.
+type largeAppendProbe struct{ env.Probe }
+
+func (p largeAppendProbe) Chance(s env.BuggifyPoint) bool {
+	return s == env.BuggifyDirectWrite || p.Probe.Chance(s)
+}
+
 // Pending batches are journaled before a writer takes them, and the disk goes idle. The next large
 // append must still be written.
 func TestALargeAppendIsWrittenAfterOneThatEnteredTheJournal(t *testing.T) {

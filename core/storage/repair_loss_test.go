@@ -153,7 +153,7 @@ func (r *harness) reopenWith(c LogConfig) {
 
 // committedTable returns the offset of each key's value for a read_committed consumer. It also checks
 // the outcomes of the transactions that are left.
-func (m *compactionModel) committedTable(l *Log) map[string]record.Offset {
+func (m *compactedReplicas) committedTable(l *Log) map[string]record.Offset {
 	var visible []record.Offset
 	var outcomes map[record.Offset]txnOutcome
 	var err error
@@ -164,20 +164,19 @@ func (m *compactionModel) committedTable(l *Log) map[string]record.Offset {
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	want := m.outcomes()
 	for at, got := range outcomes {
-		if got != want[at] {
-			m.t.Fatalf("%s: outcome of offset %d by the markers: got %v, want %v", l.Name, at, got, want[at])
+		if got != m.outcome(at) {
+			m.t.Fatalf("%s: outcome of offset %d by the markers: got %v, want %v", l.Name, at, got, m.outcome(at))
 		}
 	}
 	table := map[string]record.Offset{}
 	for _, at := range visible {
-		if want[at] != outcomeCommitted {
+		if m.outcome(at) != outcomeCommitted {
 			m.t.Fatalf("%s: offset %d is visible, and was not committed", l.Name, at)
 		}
-		table[m.written[at].key] = at
+		table[m.record(at).key] = at
 	}
-	maps.DeleteFunc(table, func(_ string, at record.Offset) bool { return m.written[at].value == "" })
+	maps.DeleteFunc(table, func(_ string, at record.Offset) bool { return m.record(at).value == "" })
 	return table
 }
 
@@ -245,7 +244,7 @@ func TestReplicasAgreeAfterALoss(t *testing.T) {
 
 // acceptOn accepts the pending loss on one replica. All merging replicas must report the same loss, and
 // no replica may have one of its batches.
-func (m *compactionModel) acceptOn(id int32, merging []int32) (lost corrupt.Ranges) {
+func (m *compactedReplicas) acceptOn(id int32, merging []int32) (lost corrupt.Ranges) {
 	pending := m.directory.PendingLosses(m.replica(id))
 	for _, l := range m.replicas() {
 		if got := m.directory.PendingLosses(l); slices.Contains(merging, l.Partition) && !slices.Equal(got, pending) {

@@ -44,15 +44,21 @@ func (r *harness) donors(traffic *int, ids ...int32) (donors []Donor) {
 	return donors
 }
 
+// scrubLog reads all segment files of a log, which marks their corrupt ranges.
+func scrubLog(t *task.Task, l *Log) {
+	for i := 0; i < len(l.segments); i++ {
+		s := l.segments[i]
+		sc := &scanner{guard: l.guard(), segment: s, readSize: l.scanBytes(), nextOffset: s.base}
+		_ = sc.scan(t, func(*record.Header, []byte) bool { return true }, nil)
+	}
+}
+
 // scrubAndRepair finds a replica's corruption, and returns the result of the last of a few attempts.
 func (r *harness) scrubAndRepair(id int32, donors []Donor) (err error) {
 	r.runTask(func(t *task.Task) {
 		l := r.replica(id)
 		for range 4 {
-			for _, s := range l.segments {
-				sc := &scanner{guard: l.guard(), segment: s, readSize: knob.ScanBytes.Of(nil), nextOffset: s.base}
-				_ = sc.scan(t, func(*record.Header, []byte) bool { return true }, nil)
-			}
+			scrubLog(t, l)
 			err = l.Repair(t, donors)
 		}
 	})
@@ -107,13 +113,18 @@ const firstFile = "data/orders-0/00000000000000000000.log"
 func (r *harness) damage(t *rapid.T, l *Log) {
 	s := l.segments[rapid.IntRange(0, len(l.segments)-1).Draw(t, "segment")]
 	at := rapid.IntRange(0, max(int(s.size)-1, 0)).Draw(t, "position")
-	switch rapid.IntRange(0, 3).Draw(t, "damage") {
+	r.damageFile(l.dir.segmentPath(s), rapid.IntRange(0, 3).Draw(t, "damage"), at)
+}
+
+// damageFile removes a file (kind 0), truncates it (1), or flips a bit in it.
+func (r *harness) damageFile(path string, kind, at int) {
+	switch kind {
 	case 0:
-		r.machine.Remove(l.dir.segmentPath(s))
+		r.machine.Remove(path)
 	case 1:
-		r.machine.Rewrite(l.dir.segmentPath(s), func(p []byte) []byte { return p[:min(at, len(p))] })
+		r.machine.Rewrite(path, func(p []byte) []byte { return p[:min(at, len(p))] })
 	default:
-		r.machine.Flip(l.dir.segmentPath(s), int64(at))
+		r.machine.Flip(path, int64(at))
 	}
 }
 
@@ -237,44 +248,6 @@ func TestCrashDuringRepairKeepsTheIntactBatches(t *testing.T) {
 	if len(result.Wrong) > 0 || torn == 0 {
 		t.Errorf("%d crash states, %d torn: %v", result.States, torn, result.Wrong)
 	}
-}
-
-// growAndCompact appends committed batches to all replicas, and compacts one of them.
-func (m *compactionModel) growAndCompact(id int32) {
-	for range 8 {
-		m.append(m.t)
-		m.endTransaction(m.t)
-		m.advance(time.Second)
-		for _, follower := range m.replicas()[1:] {
-			for follower.End() < m.log().End() {
-				p := m.batchAt(m.log(), follower.End())
-				m.step(func() { mustAppendAsFollower(follower, p) })
-			}
-		}
-	}
-	m.advance(time.Second)
-	for _, l := range m.replicas() {
-		m.step(func() { l.AdvanceHighWatermark(m.log().End()) })
-	}
-	m.checkpoint()
-	m.runTask(func(t *task.Task) { _ = m.directory.compactLog(t, m.replica(id)) })
-	m.checkpoint()
-}
-
-// newCompactedPair returns the model of replica 0. Replica 1 has other segment boundaries.
-func newCompactedPair(t *rapid.T) *compactionModel {
-	r, c := newHarness(rapid.Uint64().Draw(t, "seed"), simdisk.PosixMin), compactedConfig()
-	t.Cleanup(r.kernel.End)
-	r.options.Compaction.KeyBytes, r.options.Compaction.Backoff = 1<<20, time.Second
-	c.SegmentBytes, c.DeleteRetention = 2000, 0
-	m := &compactionModel{harness: r, t: t, config: c, ids: map[int64]int32{}, epochs: map[int64]int16{}}
-	r.mustOpen()
-	r.addReplica(0, c, nil)
-	r.step(func() { _ = m.log().CheckTransactionFormat() })
-	r.advance(time.Second)
-	c.SegmentBytes = 3000
-	r.addReplica(1, c, nil)
-	return m
 }
 
 // Whichever replica has compacted further, no deleted key or aborted record returns.

@@ -12,7 +12,6 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
-	"barnabas/sim/simdisk/sweep"
 )
 
 // deferSyncsFrom makes the next processes defer their syncs from the given number of logs on.
@@ -280,23 +279,6 @@ func TestEveryCrashWithDeferredSyncsRecovers(t *testing.T) {
 		}
 		if i == 0 && !x.probesHit[env.ProbeSyncedAll] {
 			t.Errorf("%s did not sync the file system", w.name)
-		}
-	}
-}
-
-// A failed sync of the file system takes the directory offline, and loses nothing.
-func TestASyncOfTheFileSystemFails(t *testing.T) {
-	for _, class := range []faultClass{{"crash", expectCrash, false}, {"sync", expectOffline, false}} {
-		options := sweep.Options{
-			Keep: func(s simdisk.Site) bool { return s.Kind == simdisk.OpSyncAll }, Outcomes: class.outcomes, Variants: 2,
-		}
-		report, err := sweep.Over(options, multiProcessProgram(1, simdisk.PosixMin, class.expect,
-			withDeferredSyncs(setUpSegments), (*faultRun).mixedWorkload, (*faultRun).restartWorkload))
-		if err != nil || report.Tries == 0 || report.Fired != report.Tries {
-			t.Errorf("%s: %d of %d faults took effect, %v", class.name, report.Fired, report.Tries, err)
-		}
-		for _, f := range report.Failures {
-			t.Errorf("%v: %.700v", f.Try, f.Err)
 		}
 	}
 }

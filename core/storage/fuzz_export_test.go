@@ -1,0 +1,58 @@
+package storage
+
+import (
+	"slices"
+	"strings"
+
+	"barnabas/core/storage/segment"
+	"barnabas/core/task"
+	"barnabas/sim/simdisk"
+)
+
+// export stops the process, and checks that Kafka's files alone describe the logs (rule K1).
+func (f *fuzzer) export(t *task.Task, _ *fuzzedLog) {
+	f.stop(t, nil)
+	f.process.exit = func() {
+		f.kill(simdisk.PowerLoss)
+		identity, _ := f.readFile("meta.properties")
+		isExported := strings.HasPrefix(identity, "version=1\n")
+		isBlocked := slices.ContainsFunc(f.logs, func(l *fuzzedLog) bool { return l.HasRemote() || len(l.corrupt) > 0 })
+		if isExported {
+			mustHold(!isBlocked || f.damaged, "a directory with remote records was exported")
+		} else {
+			mustHold(isBlocked || f.damaged || f.process.errors > 0, "the directory was not exported: %q", f.process.lines)
+		}
+		if isExported && !f.damaged {
+			f.checkImport()
+		}
+	}
+}
+
+// checkImport opens a copy of the stopped directory as if Kafka had used it last.
+func (f *fuzzer) checkImport() {
+	disk := f.machine.Clone()
+	disk.OnCrash, disk.Intercept, disk.Told = nil, nil, nil
+	r := newModelHarnessOn(disk, f.seed, f.options).harness
+	defer r.kernel.End()
+	disk.EndFaults()
+	disk.Rewrite("data/"+segment.CleanShutdownFile, func([]byte) []byte { return []byte(`{"version":0,"brokerEpoch":1}`) })
+	r.options.Compaction.Enabled = false
+	r.options.QuorumStateCodec.FromFile = func(QuorumState) []byte { return nil }
+	r.options.ValidateImport = func(*task.Task, *Directory) error { return nil }
+	d := r.mustOpen()
+	mustHold(d.Logs().Len() == len(f.logs), "exported logs: got %d, want %d", d.Logs().Len(), len(f.logs))
+	r.runTask(func(t *task.Task) {
+		for _, want := range f.logs {
+			l := d.Find(want.TopicID, want.Partition)
+			f.logf("import of %s", want.Name)
+			mustHold(l != nil && l.Bytes() == want.Bytes(), "%s: the exported files do not have %d bytes", want.Name, want.Bytes())
+			if l.alwaysSync {
+				l.AdvanceStart(want.Start()) // in Kafka, a metadata snapshot says where this log starts
+			}
+			want.model.checkState(l, l.End())
+			err := want.model.checkContents(t, l)
+			mustHold(err == nil && len(l.corrupt) == 0, "%s: exported files: %v, corrupt ranges %v", l.Name, err, l.corrupt)
+		}
+	})
+	f.reached["import"]++
+}

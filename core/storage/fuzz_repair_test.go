@@ -1,0 +1,89 @@
+package storage
+
+import (
+	"math"
+
+	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
+	"barnabas/core/task"
+	"barnabas/sim/simdisk"
+)
+
+// corrupt damages a synced segment file while the machine is off.
+func (f *fuzzer) corrupt(t *task.Task, l *fuzzedLog) {
+	f.flush(t, l)
+	f.flush(t, l) // recovery may use either checkpoint
+	f.process.exit = func() {
+		isSynced := f.directory.Failure() == nil
+		f.kill(simdisk.PowerLoss)
+		if !isSynced || len(l.segments) == 0 {
+			return
+		}
+		s := oneOf(f.random, l.segments...)
+		kind, position := f.random.IntN(4), f.random.IntN(max(int(s.size), 1))
+		f.logf("damage of kind %d in %s at position %d of %d", kind, l.dir.segmentPath(s), position, s.size)
+		f.damageFile(l.dir.segmentPath(s), kind, position)
+		// The segment may be the active one, or become that through a truncation.
+		f.damaged, l.damaged = true, l.damaged.Union(corrupt.Ranges{{Base: s.base, End: math.MaxInt64}})
+	}
+}
+
+// repair finds all corruption of a log, and repairs it from an intact replica.
+func (f *fuzzer) repair(t *task.Task, l *fuzzedLog) {
+	if len(l.damaged) == 0 {
+		return
+	}
+	f.waitUntil(t, "a repair", func() bool {
+		scrubLog(t, l.Log)
+		if len(l.corrupt) == 0 {
+			return true
+		}
+		f.commit(t, l) // a rewrite waits for the high watermark
+		f.logf("repair of %v", l.CorruptRanges())
+		if err := l.Repair(t, []Donor{l.model.donate}); err != nil {
+			f.logf("repair: %v", err)
+		} else {
+			f.reached["repair"]++
+		}
+		return false
+	})
+}
+
+// donate responds like a replica that has all batches and has never compacted them.
+func (m *logModel) donate(_ *task.Task, request []byte) ([]byte, error) {
+	q, err := decodeRepairRequest(request)
+	var response repairResponse
+	response.stableEnd = m.lastStableOffset(m.end)
+	switch {
+	case q.from >= min(m.end, q.end):
+		response.next = q.end
+	case q.from < m.start:
+		response.next = m.start
+	default:
+		for _, b := range m.batches[m.index(q.from) : m.index(min(m.end, q.end)-1)+1] {
+			response.batches = append(response.batches, b.bytes...)
+		}
+		if q.isWhole {
+			response.aborted = m.abortedIn(q.from, q.end)
+		}
+	}
+	return response.encode(), err
+}
+
+func (m *logModel) abortedIn(from, end record.Offset) (all []AbortedTransaction) {
+	open := map[int64]record.Offset{}
+	for _, b := range m.batches {
+		first, isOpen := open[b.ProducerID]
+		if b.isAbort && isOpen && first < end && b.BaseOffset >= from {
+			all = append(all, AbortedTransaction{
+				Producer: b.ProducerID, First: first, Marker: b.BaseOffset, Stable: m.lastStableOffset(b.EndOffset()),
+			})
+		}
+		if b.Attributes.IsControl() {
+			delete(open, b.ProducerID)
+		} else if !isOpen {
+			open[b.ProducerID] = b.BaseOffset
+		}
+	}
+	return all
+}
