@@ -2,12 +2,13 @@
 # and replace both image names by its digest: all shards must run the same binary.
 #
 #   kubectl apply -f kubernetes.yaml
-#   kubectl wait --for=condition=complete --timeout=9h job/barnabas-campaign
+#   kubectl wait --for='jsonpath={.status.conditions[0].status}=True' --timeout=9h job/barnabas-campaign
 #   kubectl patch job/barnabas-report -p '{"spec":{"suspend":false}}'
 #   kubectl logs -f job/barnabas-report
 #
-# The report job fails if there is a new finding. It leaves report.html and junit.xml on the volume,
-# whose file system must support flock.
+# The wait ends when the campaign has completed or failed. The report job fails if there is a new
+# finding or a missing shard. It leaves report.html and junit.xml on the volume, whose file system
+# must support flock.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

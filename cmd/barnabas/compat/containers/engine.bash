@@ -115,7 +115,7 @@ enter() {
 		root=$1
 		hostname "${root##*/}"
 		if [[ -e $root.read-only ]]; then
-			mount --bind "$root" "$root"
+			mount --rbind "$root" "$root"
 			for path in data dev/shm; do mount --bind "$root/$path" "$root/$path"; done
 			mount -o remount,bind,ro "$root"
 		fi

@@ -3,6 +3,7 @@
 Usage: kubelet.py WORK. It uses these files in that directory:
 
     POD.log        the output of the pod's containers
+    claims/NAME    the volume of a claim that the pods of Jobs share
     events         "POD up" when a broker first gets ready, and "POD down" when it is told to stop or exits
     out-of-memory  lines of "POD LIMIT"; that pod's container is killed while it has that memory limit
 
@@ -125,6 +126,7 @@ class Pod:
         self.address = f"10.0.0.{list(pod_locks).index(self.name) + 2}"
         self.mounted: dict[Path, dict[str, str]] = {}
         self.is_up = False
+        self.exit_codes: dict[str, int] = {}  # by container
 
     def is_deleted(self) -> bool:
         metadata = watched["pods"].get(self.name, {}).get("metadata", {})
@@ -134,6 +136,12 @@ class Pod:
         now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
         ready = {"type": "Ready", "status": str(is_ready), "lastTransitionTime": now}
         status = {"phase": phase, "podIP": self.address, "podIPs": [{"ip": self.address}], "conditions": [ready]}
+        if phase == "Failed":  # for a Job's podFailurePolicy
+            status["containerStatuses"] = [
+                {"name": c["name"], "state": {"terminated": {"exitCode": self.exit_codes[c["name"]], "finishedAt": now}}}
+                for c in self.spec["containers"]
+                if c["name"] in self.exit_codes
+            ]
         request("PATCH", f"{CORE}/pods/{self.name}/status", {"status": status})
 
     def record(self, is_up: bool) -> None:
@@ -164,8 +172,9 @@ class Pod:
         labels = {ZONE: self.spec["nodeName"]} | self.metadata["labels"]
         fields = {f"metadata.labels['{key}']": value for key, value in labels.items()}
         fields |= {f"metadata.{key}": self.metadata[key] for key in ("name", "namespace")}
+        fields |= {f"metadata.annotations['{key}']": value for key, value in self.metadata.get("annotations", {}).items()}
         variables: dict[str, str] = {}
-        for variable in container["env"]:
+        for variable in container.get("env", []):
             source = variable.get("valueFrom")
             if not source:
                 value = expand(variable["value"], variables)
@@ -203,6 +212,19 @@ class Pod:
             (path / "..next").rename(path / "..data")
             self.mounted[path] = files
 
+    def mount_claims(self, container: Object) -> None:
+        """Mounts the claims of a Job's pod. A broker's claim is among the files that belong to its name."""
+        claims = {v["name"]: v.get("persistentVolumeClaim") for v in self.spec["volumes"]}
+        for mount in container["volumeMounts"]:
+            claim, path = claims[mount["name"]], Path(f"{WORK}/{self.name}{mount['mountPath']}")
+            if claim and "job-name" in self.metadata["labels"]:
+                volume = WORK / "claims" / claim["claimName"]
+                volume.mkdir(parents=True, exist_ok=True)
+                os.chown(volume, 0, self.spec["securityContext"]["fsGroup"])
+                volume.chmod(0o2775)
+                path.mkdir(exist_ok=True)
+                subprocess.run(["mount", "--bind", volume, path], check=True)
+
     def is_out_of_memory(self, container: Object) -> bool:
         limit = container["resources"].get("limits", {}).get("memory")
         return f"{self.name} {limit}" in (WORK / "out-of-memory").read_text().splitlines()
@@ -210,6 +232,7 @@ class Pod:
     def run_container(self, container: Object) -> bool:
         """Runs a container until it exits, and reports whether it succeeded."""
         subprocess.run([RUNTIME, "create", self.name, self.address, container["image"]], check=True)
+        self.mount_claims(container)
         while not self.is_deleted() and not self.is_out_of_memory(container):
             try:
                 variables = self.variables(container)
@@ -224,6 +247,7 @@ class Pod:
                 process = subprocess.Popen([RUNTIME, "exec", self.name, "/barnabas", *arguments], stdout=log, stderr=log)
             self.report("Running")
             self.supervise(container, process)
+            self.exit_codes[container["name"]] = process.returncode if process.returncode >= 0 else 128 - process.returncode
             return process.returncode == 0
         return False
 
