@@ -34,7 +34,7 @@ func (m *logModel) checkState(l *Log, highWatermark record.Offset) {
 }
 
 // checkBatch checks the batch that a read at the offset has returned, and returns it decoded.
-func (m *logModel) checkBatch(l *Log, at record.Offset, p []byte) *writtenBatch {
+func (m *logModel) checkBatch(l *Log, at record.Offset, p []byte) *appendedBatch {
 	h, err := record.Check(p)
 	mustHold(err == nil && h.BaseOffset <= at && at < h.EndOffset() && h.EndOffset() <= m.end,
 		"%s: batch at offset %d: got %+v, %v", l.Name, at, &h, err)
@@ -45,7 +45,7 @@ func (m *logModel) checkBatch(l *Log, at record.Offset, p []byte) *writtenBatch 
 	keepsProducer := h.ProducerID == want.ProducerID && h.BaseSequence == want.BaseSequence
 	mustHold(m.config.Compact && h.LeaderEpoch == want.LeaderEpoch && (keepsProducer || h.Count == 0),
 		"%s: batch at offset %d: got %+v, want %+v", l.Name, at, &h, &want.Header)
-	got := &writtenBatch{Header: h}
+	got := &appendedBatch{Header: h}
 	if h.Attributes.IsControl() && h.Count > 0 {
 		marker, err := record.ParseMarker(p, &h)
 		got.isAbort = !marker.Committed
@@ -79,7 +79,7 @@ type readStyle struct {
 
 // read checks and returns the batches from the offset on, except for corrupt ranges. The log may
 // change meanwhile.
-func (m *logModel) read(t *task.Task, l *Log, at record.Offset, style readStyle) (all []*writtenBatch, err error) {
+func (m *logModel) read(t *task.Task, l *Log, at record.Offset, style readStyle) (all []*appendedBatch, err error) {
 	for loads := 0; at >= l.LocalStart() && at < l.End() && !l.isDropped() && !l.directory.IsStopping(); {
 		s := &Slice{ToSend: style.toSend}
 		switch err = l.Read(s, at, l.End(), style.bytesMax, true); {
@@ -130,7 +130,7 @@ func (m *logModel) checkContents(t *task.Task, l *Log) error {
 
 // checkTransactions checks both sources of outcomes. Consumers rely on the list of aborted
 // transactions and their markers, and new replicas on the markers alone.
-func (m *logModel) checkTransactions(l *Log, all []*writtenBatch) {
+func (m *logModel) checkTransactions(l *Log, all []*appendedBatch) {
 	left, aborted := logModel{batches: all}, l.AbortedIn(m.localStart, m.end)
 	for _, a := range aborted {
 		b := all[left.index(a.Marker)]
@@ -151,8 +151,8 @@ func (m *logModel) checkTransactions(l *Log, all []*writtenBatch) {
 }
 
 // checkDeletedKeys checks that no record outlives the last one of its key, which may be a tombstone.
-func (m *logModel) checkDeletedKeys(l *Log, all []*writtenBatch) {
-	lastOffsets := func(batches []*writtenBatch) map[string]record.Offset {
+func (m *logModel) checkDeletedKeys(l *Log, all []*appendedBatch) {
+	lastOffsets := func(batches []*appendedBatch) map[string]record.Offset {
 		last := map[string]record.Offset{}
 		for _, b := range batches {
 			for _, x := range b.records {
@@ -171,9 +171,9 @@ func (m *logModel) checkDeletedKeys(l *Log, all []*writtenBatch) {
 
 // checkTimestampLookup searches the given batches, which are the first of the log. The search may
 // stop at batches that compaction has emptied.
-func checkTimestampLookup(t *task.Task, l *Log, all []*writtenBatch, timestamp int64) error {
+func checkTimestampLookup(t *task.Task, l *Log, all []*appendedBatch, timestamp int64) error {
 	limit, want := all[len(all)-1].EndOffset(), record.Offset(0)
-	if i := slices.IndexFunc(all, func(b *writtenBatch) bool { return b.Count > 0 && b.MaxTimestamp >= timestamp }); i >= 0 {
+	if i := slices.IndexFunc(all, func(b *appendedBatch) bool { return b.Count > 0 && b.MaxTimestamp >= timestamp }); i >= 0 {
 		want = all[i].EndOffset()
 	}
 	for from := record.Offset(0); ; {
@@ -181,7 +181,7 @@ func checkTimestampLookup(t *task.Task, l *Log, all []*writtenBatch, timestamp i
 		if err != nil || got.End == want && !got.Found {
 			return err
 		}
-		i := slices.IndexFunc(all, func(b *writtenBatch) bool {
+		i := slices.IndexFunc(all, func(b *appendedBatch) bool {
 			return got == TimestampMatch{b.BaseOffset, b.EndOffset(), b.MaxTimestamp, b.LeaderEpoch, true}
 		})
 		mustHold(i >= 0 && (got.End == want || all[i].Count == 0), "%s: timestamp %d: got %+v, want end %d",
@@ -194,8 +194,8 @@ func checkTimestampLookup(t *task.Task, l *Log, all []*writtenBatch, timestamp i
 }
 
 // checkMaxTimestamp searches the given batches, which are the first of a log without compaction.
-func checkMaxTimestamp(t *task.Task, l *Log, all []*writtenBatch) error {
-	want := slices.MaxFunc(all, func(a, b *writtenBatch) int { return int(a.MaxTimestamp - b.MaxTimestamp) })
+func checkMaxTimestamp(t *task.Task, l *Log, all []*appendedBatch) error {
+	want := slices.MaxFunc(all, func(a, b *appendedBatch) int { return int(a.MaxTimestamp - b.MaxTimestamp) })
 	got, err := l.FindMaxTimestamp(0, all[len(all)-1].EndOffset()).Wait(t)
 	mustHold(err != nil || got.End == want.EndOffset() && got.MaxTimestamp == want.MaxTimestamp,
 		"%s: max timestamp: got %+v, want %d before offset %d", l.Name, got, want.MaxTimestamp, want.EndOffset())

@@ -27,8 +27,8 @@ func offsetBetween(r *rand.Rand, from, to record.Offset) record.Offset {
 	return from + record.Offset(r.IntN(int(to-from)+1))
 }
 
-// writtenBatch is a batch as it was appended.
-type writtenBatch struct {
+// appendedBatch is a batch as it was appended.
+type appendedBatch struct {
 	record.Header
 	bytes   []byte
 	records []keyedRecord // none for a marker
@@ -42,7 +42,7 @@ type writtenBatch struct {
 // logModel is what a log must contain. Later changes of the model do not affect a copy.
 type logModel struct {
 	start, localStart, end record.Offset
-	batches                []*writtenBatch // since the log was last emptied, including deleted ones
+	batches                []*appendedBatch // since the log was last emptied, including deleted ones
 	config                 LogConfig
 
 	// hasInexactProducers is set by a truncation below the high watermark, after which a log may have
@@ -73,7 +73,7 @@ func (m *logModel) highWatermark() record.Offset {
 }
 
 // marker returns the marker that ends the transaction of the ith batch, or nil.
-func (m *logModel) marker(i int) *writtenBatch {
+func (m *logModel) marker(i int) *appendedBatch {
 	for _, b := range m.batches[i:] {
 		if b.Attributes.IsControl() && b.ProducerID == m.batches[i].ProducerID {
 			return b
@@ -128,12 +128,12 @@ func (m *logModel) mayBeCompacted(at record.Offset) bool {
 		return true
 	}
 	supersedes := func(y keyedRecord) bool { return y.key == x.key && y.offset > at }
-	return slices.ContainsFunc(m.batches[i:], func(b *writtenBatch) bool {
+	return slices.ContainsFunc(m.batches[i:], func(b *appendedBatch) bool {
 		return b.wasCommitted && slices.ContainsFunc(b.records, supersedes)
 	})
 }
 
-func (m *logModel) add(b *writtenBatch) {
+func (m *logModel) add(b *appendedBatch) {
 	m.batches, m.end = append(slices.Clip(m.batches), b), b.EndOffset()
 }
 
@@ -175,7 +175,7 @@ const (
 )
 
 // producer returns a producer's epoch, and its last batch with a sequence in that epoch or nil.
-func (m *logModel) producer(id int64) (epoch int16, last *writtenBatch) {
+func (m *logModel) producer(id int64) (epoch int16, last *appendedBatch) {
 	for _, b := range m.batches {
 		if b.ProducerID == id && b.ProducerEpoch != epoch {
 			epoch, last = b.ProducerEpoch, nil
@@ -196,8 +196,8 @@ type batchShape struct {
 
 // nextBatch returns a marker, or a few records and tombstones over few keys, to continue the log.
 // Their timestamps are shortly before now, and out of order.
-func (m *logModel) nextBatch(r *rand.Rand, shape batchShape, leaderEpoch record.LeaderEpoch, now int64) *writtenBatch {
-	b, id, attributes := &writtenBatch{}, r.Int64N(firstTransactional+1)-1, record.Attributes(shape.codec)
+func (m *logModel) nextBatch(r *rand.Rand, shape batchShape, leaderEpoch record.LeaderEpoch, now int64) *appendedBatch {
+	b, id, attributes := &appendedBatch{}, r.Int64N(firstTransactional+1)-1, record.Attributes(shape.codec)
 	if shape.hasTransactions && r.IntN(5) < 3 {
 		id, attributes = firstTransactional+r.Int64N(3), attributes|record.TransactionalBatch
 	}

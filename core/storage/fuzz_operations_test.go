@@ -64,7 +64,7 @@ func isAccepted(err error) bool {
 	return err == nil
 }
 
-func (f *fuzzer) nextBatch(l *fuzzedLog) *writtenBatch {
+func (f *fuzzer) nextBatch(l *fuzzedLog) *appendedBatch {
 	shape := f.shape
 	shape.hasTransactions = shape.hasTransactions && !l.alwaysSync
 	return l.model.nextBatch(f.random, shape, f.epoch, int64(f.clock.Wall()))

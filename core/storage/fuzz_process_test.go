@@ -286,7 +286,7 @@ func (f *fuzzer) dropAll(t *task.Task, _ *fuzzedLog) {
 	if f.process.errors > 0 {
 		return
 	}
-	t.Sleep(f.loop.Now().Add(time.Millisecond))
+	t.Sleep(f.loop.Now().Add(time.Second)) // a slow write of a spare journal segment may outlast Close
 	held := f.machine.HeldResources()
 	mustHold(held.Files <= 1, "%d files are open after Close", held.Files)
 	for _, path := range f.machine.Files() {

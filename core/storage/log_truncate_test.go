@@ -132,3 +132,23 @@ func TestTruncationKeepsTheProducerOfAnOpenTransaction(t *testing.T) {
 		t.Errorf("producers: got %+v, want one with a transaction from offset 0", got)
 	}
 }
+
+// After the checkpoint, the log no longer knows where the transaction began, so a truncation of its
+// commit marker would leave its records visible.
+func TestACheckpointDuringATruncationLeavesNoTransactionCommitted(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	r.mustOpen()
+	r.addReplica(0, defaultConfig(), [][]byte{newTransactionalBatch(7, 0)})
+	l := r.replica(0)
+	r.step(func() { mustAppendAsLeader(l, newMarker(7, true), 0) })
+	r.advance(10 * time.Millisecond)
+	r.runTask(func(s *task.Task) {
+		l.AdvanceHighWatermark(2)
+		mustWait(s, l.SetAside(1))
+	})
+	r.checkpoint()
+	if err := r.truncateGuarded(l, 1); err != nil || l.LastStableOffset(l.End()) != 0 {
+		t.Errorf("got %v and last stable offset %d, want 0", err, l.LastStableOffset(l.End()))
+	}
+}

@@ -40,7 +40,11 @@ const setAsideBackoffFactor = 20
 
 func (l *Log) hasCurrentCopy() bool {
 	s := l.setAside
-	return s != nil && s.copied != nil && !s.guard.isStale() && s.end == l.End() && s.copied.cutoff >= l.LocalStart()
+	if s == nil || s.copied == nil || s.guard.isStale() || s.end != l.End() || s.copied.cutoff < l.LocalStart() {
+		return false
+	}
+	// After a checkpoint or a compaction pass during the copy, the truncation may have to empty the log.
+	return s.copied.clears || !l.planner().truncationAt(s.requested, s.copied.cutoff, s.copied.position).clears
 }
 
 // SetAside copies the records that a truncation to end would remove to a quarantine file. It returns
