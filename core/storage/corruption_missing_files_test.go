@@ -335,3 +335,15 @@ func TestInterruptedReplacementOfADirectoryBecomesDurable(t *testing.T) {
 		t.Error("partition.metadata: got no durable bytes, want the topic ID")
 	}
 }
+
+func TestAMissingFileDoesNotHideADiskError(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	d := r.mustOpen()
+	r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpList)})
+	r.runTask(func(s *task.Task) {
+		if err := d.checkDirExists(s, env.ErrNotExist); err == nil || !strings.Contains(err.Error(), env.ErrIO.Error()) {
+			t.Errorf("got %v, want the error of the listing too", err)
+		}
+	})
+}

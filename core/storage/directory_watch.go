@@ -44,7 +44,10 @@ func (d *Directory) checkDirExists(t *task.Task, missing error) error {
 	if errors.Is(err, env.ErrTooManyFiles) {
 		return err
 	}
-	if err != nil || !slices.Contains(names, identityFile) {
+	if err != nil && !errors.Is(err, env.ErrNotExist) {
+		return fmt.Errorf("%w (%s)", missing, err.Error()) // not wrapped: callers take env.ErrIO for a bad block
+	}
+	if !slices.Contains(names, identityFile) {
 		return missing
 	}
 	return nil

@@ -69,16 +69,16 @@ type diskErrors struct {
 	unreportedSync error // a failed sync since the last log line
 }
 
-func isDiskError(err error) bool {
+func namesDiskError(err error) bool {
 	causes := []error{env.ErrIO, env.ErrNoSpace, env.ErrReadOnly, env.ErrTooManyFiles}
-	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
+	return slices.ContainsFunc(causes, func(cause error) bool { return strings.Contains(err.Error(), cause.Error()) })
 }
 
 func (f *fuzzer) observeDisk(p simdisk.Progress) {
 	if *tracesDisk && p.Stage == simdisk.Done {
 		f.logf("    %v %v %s at %d, %d bytes: %v", time.Duration(f.kernel.Now()), p.Kind, p.Path, p.Offset, len(p.Memory), p.Err)
 	}
-	if p.Err == nil || !isDiskError(p.Err) {
+	if p.Err == nil || !namesDiskError(p.Err) {
 		return
 	}
 	f.logf("disk: %v %s: %v", p.Kind, p.Path, p.Err)
@@ -101,6 +101,6 @@ func (f *fuzzer) observeDisk(p simdisk.Progress) {
 func (f *fuzzer) checkFailure() {
 	if err := f.directory.Failure(); err != nil {
 		mustHold(f.process.mayFail, "the directory failed without a permanent error: %v", err)
-		mustHold(isDiskError(err) || f.damaged && errors.Is(err, env.ErrNotExist), "the failure does not name its cause: %v", err)
+		mustHold(namesDiskError(err), "the failure does not name its cause: %v", err)
 	}
 }
