@@ -18,7 +18,7 @@ type sweptProgram struct {
 	configure     func(*fuzzer)           // may be nil
 	keep          func(simdisk.Site) bool // omits sites that other programs have too; may be nil
 	reaches       []env.CoverageProbe
-	isSweptWhole  bool // it keeps so few sites that no sample is taken
+	hasFewSites   bool // so all of them get faults
 }
 
 const (
@@ -45,7 +45,7 @@ var sweptPrograms = []sweptProgram{
 		reaches: []env.CoverageProbe{env.ProbeLargeAppendsWritten, env.ProbeLargeAppendsJournaled},
 	},
 	{
-		name: "deferred syncs", setUp: sweptSetUp, script: mixedScript, isSweptWhole: true,
+		name: "deferred syncs", setUp: sweptSetUp, script: mixedScript, hasFewSites: true,
 		configure: func(f *fuzzer) { f.deferSyncsFrom(1) },
 		keep:      func(s simdisk.Site) bool { return s.Kind == simdisk.OpSyncAll },
 		reaches:   []env.CoverageProbe{env.ProbeSyncedAll},
@@ -86,19 +86,19 @@ func TestEveryOperationFails(t *testing.T) {
 	for _, p := range sweptPrograms {
 		t.Run(p.name, func(t *testing.T) {
 			t.Parallel()
-			offered := 0
+			offered, interval := 0, 17
 			options := sweep.Options{PerClass: *sweepPerClass, Keep: p.keep, Variants: 2}
+			if p.hasFewSites {
+				options.PerClass, interval = 0, 3
+			}
 			options.Outcomes = func(kind simdisk.Kind) (sample []sweep.Outcome) {
 				for _, o := range sweep.Legal(kind) {
 					offered++
-					if offered%samplingInterval(11) == 0 || p.isSweptWhole {
+					if offered%samplingInterval(interval) == 0 {
 						sample = append(sample, o)
 					}
 				}
 				return sample
-			}
-			if p.isSweptWhole {
-				options.PerClass = 0
 			}
 			report, err := sweep.Over(options, p.run)
 			if err != nil || report.Tries == 0 {

@@ -37,6 +37,15 @@ func newCompactedPair(t *rapid.T) *compactedReplicas {
 
 func (m *compactedReplicas) log() *Log { return m.replica(0) }
 
+// checkpoint is that of the harness without the time for retries, since no disk operation fails.
+func (m *compactedReplicas) checkpoint() {
+	m.step(func() {
+		m.directory.checkpointer.forced = true
+		m.directory.checkpointer.wake.Raise()
+	})
+	m.advance(time.Second)
+}
+
 // growAndCompact appends committed batches to all replicas, and compacts one of them.
 func (m *compactedReplicas) growAndCompact(id int32) {
 	shape := batchShape{valueBytes: []int{0, 100, 900}, hasTransactions: true}

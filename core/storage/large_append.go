@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
@@ -255,6 +256,16 @@ func (la *largeAppender) releaseGroup(g *appendGroup) {
 	if !g.writing { // otherwise the writer releases it
 		g.memory.Release()
 	}
+}
+
+// prepareTruncation journals the pending batches, even those from the cutoff on: one may start the
+// segment to which replay must apply the truncation's file position.
+func (la *largeAppender) prepareTruncation(cutoff record.Offset) {
+	if mutant.On(mutant.CutWithoutEntering) {
+		la.truncatePending(cutoff)
+		return
+	}
+	la.journalPending()
 }
 
 // truncatePending discards the pending groups that begin at or after cutoff.

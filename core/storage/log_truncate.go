@@ -61,12 +61,7 @@ func (l *Log) applyTruncation(a authority, x truncation) {
 		return
 	}
 	l.guardRemoval(a, x.cutoff, l.End())
-	if mutant.On(mutant.CutWithoutEntering) {
-		l.large.truncatePending(x.cutoff)
-	} else {
-		// Even batches that are removed go first: one may start the segment that the position is in.
-		l.large.journalPending()
-	}
+	l.large.prepareTruncation(x.cutoff)
 	l.truncate(x.cutoff, x.position)
 	// Replay has a shorter tail than the running log, so the entry records the file position of the
 	// new end.

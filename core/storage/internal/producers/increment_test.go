@@ -113,9 +113,9 @@ func TestStateMatchesModel(t *testing.T) {
 			tail, next = nil, max(0, next-record.Offset(random.IntN(500)))
 			p.TruncateAnchor(next)
 			p.Rewind()
-			anchor.filter(func(_ int64, known *Producer) bool {
+			anchor.filter(func(id int64, known *Producer) bool {
 				known.batches = len(slices.DeleteFunc(known.Window(), func(b RecentBatch) bool { return b.End > next }))
-				return known.batches > 0
+				return known.batches > 0 || p.AnchorTxns.FirstOffset(id) >= 0
 			})
 			end = maps.Clone(anchor)
 		case 3:
