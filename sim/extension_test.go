@@ -3,7 +3,6 @@ package sim
 import (
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -249,27 +248,5 @@ func TestInvalidOptionsAreNamed(t *testing.T) {
 	} {
 		o.Virtual = time.Second
 		wantFirstViolation(t, Run(o), BadOptions, Harness, want)
-	}
-}
-
-func TestMeasure(t *testing.T) {
-	h := &linearizability.History{Partitions: make([]linearizability.Partition, 3), Clients: []linearizability.Client{{}, {Lossy: true}}}
-	send := func(client, partition uint32, call, ack time.Duration) {
-		o := linearizability.Operation{Kind: linearizability.Send, Client: client, Partition: partition, Call: int64(call), Return: int64(ack), Outcome: linearizability.OK}
-		if ack == 0 {
-			o.Outcome, o.Return = linearizability.Unknown, linearizability.Never
-		}
-		h.Add(o)
-	}
-	const s = time.Second
-	send(0, 0, 0, s/2)
-	send(0, 0, 1*s, 0) // unavailable from 2 s to the next acknowledgment
-	send(0, 0, 2*s, 5*s)
-	send(0, 1, 1*s, 2*s)
-	send(0, 1, 7*s, 0) // unavailable from 8 s to the end
-	send(1, 2, 0, 9*s) // not acks=all
-	want := &Measurements{Batches: 3, CommitP50: s, CommitP99: 3 * s, Observed: 20 * s, Unavailable: 5 * s, BytesSent: 7}
-	if got := measure(h, 10*s, 7); !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

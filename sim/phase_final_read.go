@@ -18,6 +18,7 @@ const finalReadTimeout = 5 * time.Minute
 func (s *simulation) startFinalRead() {
 	s.ledger.BeginFinalRead()
 	o := s.clientOptions(machine.FinalReaderID, 18)
+	o.Hooks.Batches.IsFinalReader = true
 	o.ChurnTopicIDs = make(map[ledger.Partition]protocol.UUID)
 	for i, partition := range s.ledger.Partitions() {
 		if id, ok := s.ledger.TopicID(partition); ok {

@@ -2,70 +2,60 @@ package sim
 
 import (
 	"slices"
-	"sort"
 	"time"
 
-	"barnabas/linearizability"
+	"barnabas/sim/ledger"
 )
 
-// Measurements describe the service that the plan's producers got while faults occurred. They cover
-// the batches whose acknowledgment guarantees durability: those with acks=all, or with acks=1 on a
-// single broker. Scenarios and the clients of Extensions.Workloads add no batches.
+// Measurements describe the service that the plan's producers got. They come from a row for each
+// planned batch (Batch), so a batch that was sent late or never counts against its run. Except for
+// BatchTotals, they cover the batches whose acknowledgment guarantees durability: those with acks=all,
+// or with acks=1 on a single broker.
 type Measurements struct {
-	Batches int `json:"batches"` // acknowledged; the latencies are 0 without any
-	// The commit latency of a batch is the time from its first send to its acknowledgment,
-	// including retries.
+	Batches int `json:"batches"` // acknowledged
+	// The commit latencies are percentiles of Batch.Wait, or 0 if no batch was planned.
 	CommitP50 time.Duration `json:"commit_p50_ns"`
 	CommitP99 time.Duration `json:"commit_p99_ns"`
-	// Observed is the plan's virtual time multiplied by the number of partitions that were sent a
-	// batch. Unavailable is the part of it in which a partition had acknowledged nothing for more
-	// than a second after a batch was sent to it.
+	// Observed is the plan's virtual time multiplied by the number of partitions with a planned batch.
+	// Unavailable is to Observed as Late is to Planned.
 	Observed    time.Duration `json:"observed_ns"`
 	Unavailable time.Duration `json:"unavailable_ns"`
-	BytesSent   uint64        `json:"bytes_sent"` // by all brokers and clients
+	BytesSent   uint64        `json:"bytes_sent"` // by all brokers and clients, until the faults ended
+
+	Planned int `json:"planned_batches"`
+	Late    int `json:"late_batches"` // not acknowledged within 100 ms of their planned time
+	BatchTotals
 }
 
-// availabilityThreshold is how long a batch may wait before its partition counts as unavailable.
-const availabilityThreshold = time.Second
+// availabilityDeadline is the longest wait of a batch that is not late.
+const availabilityDeadline = 100 * time.Millisecond
 
-// measure returns the measurements of a history that ends at the given time.
-func measure(h *linearizability.History, end time.Duration, bytesSent uint64) *Measurements {
-	sends, acks := make([][]time.Duration, len(h.Partitions)), make([][]time.Duration, len(h.Partitions))
-	var latencies []time.Duration
-	for i := range h.Operations {
-		o := &h.Operations[i]
-		if o.Kind != linearizability.Send || h.Clients[o.Client].Lossy {
+// addBatches sets all fields but BytesSent.
+func (m *Measurements) addBatches(batches []Batch, virtual time.Duration, isDurable func(acks int16) bool) {
+	m.BatchTotals = sumBatches(batches)
+	var waits []time.Duration
+	partitions := make(map[ledger.Partition]bool)
+	for _, b := range batches {
+		if !isDurable(b.Acks) {
 			continue
 		}
-		sends[o.Partition] = append(sends[o.Partition], time.Duration(o.Call))
-		if o.Outcome == linearizability.OK {
-			acks[o.Partition], latencies = append(acks[o.Partition], time.Duration(o.Return)), append(latencies, time.Duration(o.Return-o.Call))
+		waits = append(waits, b.Wait)
+		partitions[ledger.Partition{Topic: b.Topic, Index: b.Partition}] = true
+		if b.Acked > 0 {
+			m.Batches++
+		}
+		if b.Acked == 0 || b.Wait > availabilityDeadline {
+			m.Late++
 		}
 	}
-	m := &Measurements{Batches: len(latencies), BytesSent: bytesSent}
-	if slices.Sort(latencies); len(latencies) > 0 {
-		m.CommitP50, m.CommitP99 = latencies[(len(latencies)-1)/2], latencies[(99*len(latencies)-1)/100]
+	m.Planned = len(waits)
+	if m.Planned == 0 {
+		return
 	}
-	for p := range sends {
-		if len(sends[p]) > 0 {
-			m.Observed, m.Unavailable = m.Observed+end, m.Unavailable+unavailableTime(sends[p], acks[p], end)
-		}
-	}
-	return m
-}
-
-// unavailableTime returns for how long one partition was unavailable. sends is in ascending order.
-func unavailableTime(sends, acks []time.Duration, end time.Duration) (total time.Duration) {
-	acks = append(acks, end)
-	slices.Sort(acks)
-	var countedUntil time.Duration
-	for _, sent := range sends {
-		next := acks[min(sort.Search(len(acks), func(i int) bool { return acks[i] > sent }), len(acks)-1)]
-		if from := max(sent+availabilityThreshold, countedUntil); from < next {
-			total, countedUntil = total+next-from, next
-		}
-	}
-	return total
+	slices.Sort(waits)
+	m.CommitP50, m.CommitP99 = waits[(m.Planned-1)/2], waits[(99*m.Planned-1)/100]
+	m.Observed = virtual * time.Duration(len(partitions))
+	m.Unavailable = time.Duration(float64(m.Late) / float64(m.Planned) * float64(m.Observed))
 }
 
 // runFaultPhase runs the plan's virtual time. With Options.Measure, a violation does not end it
@@ -74,7 +64,7 @@ func (s *simulation) runFaultPhase() {
 	s.measuring = s.options.Measure
 	s.runUntil(instant(s.Plan.Virtual))
 	if s.measuring && s.elapsed() >= s.Plan.Virtual {
-		s.result.Measurements = measure(s.witness.History(), s.Plan.Virtual, s.machines.Network.Sent)
+		s.result.Measurements = &Measurements{BytesSent: s.machines.Network.Sent}
 	}
 	s.measuring = false
 }

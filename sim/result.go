@@ -62,6 +62,8 @@ type Options struct {
 	// Measure fills Result.Measurements. A violation then stops the run no earlier than Virtual,
 	// unless UntilViolation is set.
 	Measure bool
+	// KeepBatches fills Result.Batches. The run is the same.
+	KeepBatches bool
 
 	inspection   *inspection       // set by Record
 	sentVersions map[[2]int16]bool // if set, collects the API key and version of each request
@@ -149,6 +151,8 @@ type Result struct {
 	// Measurements requires Options.Measure. It is nil if the run has only scenarios, or ended
 	// before its virtual time was over.
 	Measurements *Measurements
+	// Batches requires Options.KeepBatches. It has the batches that were due before the run ended.
+	Batches []Batch
 
 	// Checked counts what the checks of the history have covered.
 	Checked linearizability.Checked

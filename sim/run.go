@@ -86,6 +86,7 @@ func (s *simulation) runPhases() Result {
 	s.startFinalRead()
 	s.awaitSettled(s.kernel.Now().Add(finalReadTimeout), s.pendingFinalRead)
 	s.checks.Progress.HasEnded = true
+	s.reportPlannedBatches()
 	switch {
 	case s.Plan.Lean:
 		s.checkAgreement()

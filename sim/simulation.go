@@ -14,6 +14,7 @@ import (
 	"barnabas/sim/internal/inspect"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/internal/outcome"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/traffic"
 	"barnabas/sim/internal/view"
@@ -36,6 +37,7 @@ type simulation struct {
 	ledger          *ledger.Ledger
 	witness         *witness.Witness
 	batches         *traffic.BatchRecorder
+	outcomes        *outcome.Table // may be nil
 	options         Options
 	weakness        Weakness // zero if there is none
 	buggifyEnabled  []bool   // indexed like buggifyPoints
@@ -95,6 +97,9 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	}, modelsReplication)
 	s.nemesis = nemesis.New(s.machines, s.checks)
 	s.nemesis.CrashesWhenIdle, s.nemesis.KeepsPower = weak.crashIdle, weak.noPowerLoss
+	if o.Measure || o.KeepBatches {
+		s.outcomes = outcome.NewTable(p, s.elapsed, s.epochAt)
+	}
 	if o.Costs {
 		s.commitLatency.last = make(map[view.LogKey]lastAppend)
 	}

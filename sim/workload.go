@@ -7,6 +7,7 @@ import (
 
 	"barnabas/sim/client"
 	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/internal/outcome"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/internal/workload/access"
@@ -33,6 +34,7 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 	h.ClockSkew = func() time.Duration {
 		return time.Duration(s.MaxClockShift-s.machines.MinClockShift) * time.Millisecond
 	}
+	h.Batches = outcome.Recorder{Table: s.outcomes, Client: id}
 	o := client.Options{ID: id, Random: s.kernel.Random, FetchVersion: fetchVersion, Hooks: h, CanReassign: s.IsCluster()}
 	for _, id := range s.DataBrokerIDs() {
 		o.Brokers = append(o.Brokers, s.Broker(id).Address)

@@ -58,8 +58,8 @@ var comparedMetrics = []metric{
 		},
 		func(share float64) string { return fmt.Sprintf("%.1f%%", 100*share) },
 	},
-	{"commit_p50_ns", "commit p50", false, func(m *sim.Measurements) (float64, bool) { return float64(m.CommitP50), m.Batches > 0 }, formatLatency},
-	{"commit_p99_ns", "commit p99", false, func(m *sim.Measurements) (float64, bool) { return float64(m.CommitP99), m.Batches > 0 }, formatLatency},
+	{"commit_p50_ns", "commit p50", false, func(m *sim.Measurements) (float64, bool) { return float64(m.CommitP50), m.CommitP50 > 0 }, formatLatency},
+	{"commit_p99_ns", "commit p99", false, func(m *sim.Measurements) (float64, bool) { return float64(m.CommitP99), m.CommitP99 > 0 }, formatLatency},
 	{"bytes_sent", "bytes sent", false, func(m *sim.Measurements) (float64, bool) { return float64(m.BytesSent), m.BytesSent > 0 }, formatBytes},
 }
 

@@ -331,6 +331,7 @@ func (c *Consumer) readRecords(row *protocol.FetchPartitionData, saw func(offset
 				part, row.HighWatermark, offset))
 		}
 		hooks.Ledger.Read(part, offset, value)
+		hooks.Batches.Read(value)
 		saw(offset, value)
 		c.position = offset + 1
 	})

@@ -6,6 +6,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/outcome"
 	"barnabas/sim/ledger"
 	"barnabas/sim/witness"
 )
@@ -124,4 +125,6 @@ type Hooks struct {
 	HasObjectStore bool
 	// HasTransactions is set if any client in the run uses transactions.
 	HasTransactions bool
+	// Batches records what becomes of the planned batches.
+	Batches outcome.Recorder
 }

@@ -246,6 +246,7 @@ func (p *Producer) newBatch(send *plan.Send) *producerBatch {
 	p.batchCount++
 	p.queue = append(p.queue, b)
 	b.sent = c.Hooks().Witness.Send(b.values)
+	c.Hooks().Batches.Built(p.plan.ID, send, b.values[0])
 	return b
 }
 
@@ -314,6 +315,7 @@ func (p *Producer) handleResult(b *producerBatch) {
 		}
 		if !b.done {
 			hooks.Acked()
+			hooks.Batches.Acked(b.values[0], o.address, o.baseOffset)
 			p.recordAck(b)
 			p.complete(b)
 		}
