@@ -27,6 +27,7 @@
 //
 // The other files are grouped by prefix:
 //
+//	run_load    a plan with a load (package internal/load), which is measured instead of checked
 //	observer*   passing the events of machines and processes to the checkers
 //	workload*   starting the clients of a plan
 //	phase_*     the checks that drive the run once the plan's faults have ended

@@ -60,6 +60,9 @@ func run(p *plan.Plan, o Options) Result {
 
 // runCluster runs the brokers, clients and faults of a plan.
 func runCluster(p *plan.Plan, o Options) Result {
+	if p.Load != nil {
+		return runLoad(p, o)
+	}
 	s := newSimulation(p, o)
 	s.build()
 	return s.runPhases()

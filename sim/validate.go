@@ -86,6 +86,9 @@ func validatePlanOptions(p *plan.Plan, o Options) []Violation {
 	if err := o.Extensions.checkNames(p); err != nil {
 		bad.addf("%v (Options.Extensions)", err)
 	}
+	if err := checkLoad(p); err != nil {
+		bad.addf("%v (Plan.Load)", err)
+	}
 	if o.Variant != "" && o.Variant != p.Variant {
 		bad.addf("Options.Variant is %q, but the plan has %q; set Plan.Variant to run a plan with another variant", o.Variant, p.Variant)
 	}
@@ -101,6 +104,9 @@ func Check(p *plan.Plan) error { return new(Extensions).Check(p) }
 
 // Check is the function Check for a program with these extensions.
 func (e *Extensions) Check(p *plan.Plan) error {
+	if err := checkLoad(p); err != nil {
+		return err
+	}
 	if nemesis.Has[*nemesis.AddressChange](p) && p.Value("inter.broker.listener.name") != "" {
 		return errors.New("a plan with the fault readdress cannot set inter.broker.listener.name")
 	}

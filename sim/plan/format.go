@@ -57,6 +57,7 @@ func (p *Plan) String() string {
 	for _, topic := range p.Topics {
 		w.line("topic", topic)
 	}
+	w.load(p.Load)
 	if p.FaultSlots > 0 {
 		w.line("fault-slots", p.FaultSlots)
 	}

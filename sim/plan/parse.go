@@ -121,6 +121,10 @@ func (r *parser) parseLine(l *lineScanner) {
 		l.legacyReplicas(p)
 	case "topic":
 		p.Topics = append(p.Topics, l.name())
+	case "load":
+		p.Load = l.load()
+	case "zones":
+		l.zones(p.Load)
 	case "fault-slots":
 		p.FaultSlots = int(l.unsigned(1 << 30))
 	case "fault":

@@ -64,6 +64,8 @@ type Plan struct {
 	Disasters []uint64
 	// Scenarios run after the plan's own cluster.
 	Scenarios []Scenario
+	// Load, if not nil, takes the place of Clients.
+	Load *Load
 
 	// The remaining fields name extensions, which the program that runs the plan must define
 	// (sim.Extensions).
@@ -273,6 +275,7 @@ func (p *Plan) Operations() (n int) {
 // Clone returns a deep copy of the plan.
 func (p *Plan) Clone() *Plan {
 	c := *p
+	c.Load = p.Load.clone()
 	c.Rounds = slices.Clone(p.Rounds)
 	c.Settings, c.Disks, c.Chances = slices.Clone(p.Settings), slices.Clone(p.Disks), slices.Clone(p.Chances)
 	c.Disasters = slices.Clone(p.Disasters)

@@ -121,6 +121,9 @@ type Network struct {
 	OnBlocked func(from, to *kernel.Node)
 	// OnDelay, if set, is called for each message that is lost, or takes longer than LateAfter.
 	OnDelay func(from, to *kernel.Node, why Delay, arrival task.Instant)
+	// LinkDelay, if set, returns the mean latency from one node to another, in place of that of Faults. A
+	// twentieth of it is random.
+	LinkDelay func(from, to *kernel.Node) time.Duration
 	// Sent counts the bytes transmitted on all connections.
 	Sent uint64
 	// DialTimeout is how long a dial waits for a reply.
@@ -335,6 +338,11 @@ func (n *Network) initLink(l *link, from, to *host) {
 	l.initialized, l.from, l.to = true, from, to
 	if from == to {
 		l.minDelay, l.meanDelay = localDelay, localDelay
+		return
+	}
+	if n.LinkDelay != nil {
+		mean := max(n.LinkDelay(from.node, to.node), localDelay)
+		l.minDelay, l.meanDelay = mean-mean/20, mean/20
 		return
 	}
 	l.minDelay, l.meanDelay = n.faults.DelayMin, n.faults.DelayMean

@@ -57,6 +57,11 @@ func parseUntrusted(text string) (*plan.Plan, error) {
 	limit("scenarios", len(p.Scenarios), maxScenarios)
 	limit("disasters", len(p.Disasters), maxDisasters)
 	limit("rounds", len(p.Rounds), maxRounds)
+	if l := p.Load; l != nil {
+		limit("clients", l.Producers+l.Groups, maxClients)
+		limit("batches", l.Batches, maxOperations)
+		limit("bytes of records", l.Batches*l.Records*(l.RecordBytes+recordOverhead), maxRecordBytes)
+	}
 
 	topics, recordBytes := len(p.Topics), 0
 	addSends := func(producer *plan.Producer) {

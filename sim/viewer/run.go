@@ -103,6 +103,9 @@ func record(p *plan.Plan, l *lesson, o sim.Options, at time.Duration) (*run, err
 	if t.IsTruncated || t.From > 0 {
 		r.notef("The run is too large to keep whole, so this is the part from %v to %v. --at chooses another.", t.From, t.End)
 	}
+	if p.Load != nil {
+		r.notef("This run measures a load, which begins at %v. It checks only for lost records and failed brokers.", p.Load.From)
+	}
 	r.Choices = choicesOf(t, r.End)
 	r.Start = r.chooseStart(at)
 	if p.Mutant != "" || cmp.Or(p.Variant, sim.StandardVariant) != sim.StandardVariant {

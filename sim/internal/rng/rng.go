@@ -117,6 +117,7 @@ const (
 	StreamDisaster      = env.StreamSimulator + 771
 	StreamAudits        = env.StreamSimulator + 73
 	StreamGroupOperator = env.StreamSimulator + 214
+	StreamLoad          = env.StreamSimulator + 919
 	StreamRounds        = env.StreamSimulator + 772 // also for generating them
 	StreamOutage        = env.StreamSimulator + 305
 	StreamStoreLatency  = env.StreamSimulator + 602

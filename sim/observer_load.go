@@ -1,0 +1,71 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+
+	"barnabas/core"
+	"barnabas/core/env"
+	"barnabas/core/record"
+	"barnabas/core/replica"
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/kernel"
+	"barnabas/sim/simdisk"
+)
+
+// loadObserver is the observer of a loadSimulation. It tells only the reports what happens.
+type loadObserver struct{ observer }
+
+func (s loadObserver) ClientStarting(name string, node *kernel.Node, _ *env.Env) {
+	s.recorder.NameNode(node, name)
+}
+
+func (s loadObserver) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) {
+	p := loadProcess{s.simulation, b}
+	e.Talk, o.OnCommitted = p, p.onMetadataCommitted
+	if s.inspector != nil {
+		o.OnAppend = s.inspector.ObserveAppends(b.ID, func(*replica.Partition, record.Offset, []byte) {})
+	}
+	s.applyVariant(b.Broker, o)
+}
+
+func (s loadObserver) BrokerStarted(b *machine.Broker, err error) {
+	if err != nil {
+		s.reportViolation("BrokerStarts", fmt.Sprintf("broker %d: %v", b.ID, err))
+	}
+}
+
+func (s loadObserver) DiskProgressed(b *machine.Broker, p simdisk.Progress) {
+	s.inspector.OnDiskProgress(b, p)
+}
+
+// loadProcess observes one process of a broker under a load.
+type loadProcess struct {
+	sim *simulation
+	*machine.Broker
+}
+
+func (p loadProcess) Say(line string) {
+	p.sim.trace(func() string { return fmt.Sprintf("broker %d log: %s", p.ID, line) })
+}
+
+// Fail ends the process. No fault of a load justifies a fatal error.
+func (p loadProcess) Fail(reason error) {
+	p.Failure = reason
+	p.sim.reportViolation("BrokerFailed", fmt.Sprintf("broker %d: %v", p.ID, reason))
+	p.IfStillRunning(0, func() { p.Kill(false) })
+}
+
+func (p loadProcess) onMetadataCommitted(batch []byte) {
+	s := p.sim
+	s.inspector.OnMetadataCommitted(batch)
+	if !s.IsCluster() {
+		return
+	}
+	if _, isNext := s.checks.Quorum.CheckCommit(p.Broker.Broker, batch); !isNext {
+		return
+	}
+	if err := s.Image.ApplyBatch(slices.Clone(batch)); err != nil {
+		s.reportInternalViolation("MetadataApplies", err.Error())
+	}
+}

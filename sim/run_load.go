@@ -1,0 +1,155 @@
+package sim
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"barnabas/core/task"
+	"barnabas/sim/internal/load"
+	"barnabas/sim/internal/view"
+	"barnabas/sim/kernel"
+	"barnabas/sim/ledger"
+	"barnabas/sim/plan"
+)
+
+// loadDrainTimeout is how long the clients of a load continue after it, beyond one request timeout. The
+// final read may stall for as long.
+const loadDrainTimeout = 30 * time.Second
+
+// loadSimulation runs a plan with a load. It omits the checkers, which rely on the fault budget and on
+// the short timeouts of generated plans.
+type loadSimulation struct {
+	*simulation
+	load *load.Run
+}
+
+func runLoad(p *plan.Plan, o Options) Result {
+	s := loadSimulation{simulation: newSimulation(p, o)}
+	s.start()
+	defer s.machines.Release()
+	s.advance(instant(p.Load.From))
+	s.load.CheckReady()
+	sentBefore := s.machines.Network.Sent
+	s.advance(instant(p.Virtual))
+	if o.Measure && s.elapsed() >= p.Virtual {
+		s.result.Measurements = &Measurements{BytesSent: s.machines.Network.Sent - sentBefore}
+	}
+	for deadline := s.drainDeadline(); s.Now() < deadline && s.isRunning() && !s.load.IsDrained(s.logEnd); {
+		s.advance(s.Now().Add(view.PollInterval))
+	}
+	end := s.elapsed()
+	batches := s.batchesOf(s.load.Rows, end, s.readAll())
+	s.reportBatches(batches)
+	s.checkBatches(batches)
+
+	r := &s.result
+	r.Digest, r.Virtual, r.Events, r.Operations = s.kernel.Digest(), s.elapsed(), s.kernel.Delivered, s.load.Requests
+	for kind, count := range s.faultCounts {
+		r.Faults = addFaultCounts(r.Faults, FaultCount{kind, count})
+	}
+	if s.recorder != nil {
+		s.buildPage()
+	}
+	return *r
+}
+
+func (s *loadSimulation) start() {
+	s.machines.Events = loadObserver{observer{s.simulation}}
+	s.machines.Build(s.brokerConfigs())
+	s.machines.Network.OnDelay = nil // no check needs an excuse
+	s.kernel.Trace = func(kernel.Event, task.Input) {}
+	s.attachEventLog()
+	if s.eventLog != nil {
+		s.kernel.AfterStep = s.eventLog.logStep
+	}
+	s.startRecorder()
+	if s.inspector != nil {
+		s.inspector.Attach(s.machines)
+	}
+	// A batch causes a few events on each node that gets it, and a backlog can arrive within a second.
+	l := s.Plan.Load
+	events := 20 * uint64(l.Batches) * uint64(s.Plan.Brokers()+l.Groups+2)
+	s.budget.total += events
+	s.budget.perSecond += events
+	s.load = load.Start(s.machines)
+}
+
+func (s *loadSimulation) isRunning() bool { return !s.aborted && s.load.Err == nil }
+
+func (s *loadSimulation) drainDeadline() task.Instant {
+	return s.Now().Add(s.Plan.Load.Timeout + loadDrainTimeout)
+}
+
+// advance is runUntil without the checkers.
+func (s *loadSimulation) advance(end task.Instant) {
+	for s.Now() < end && s.isRunning() {
+		s.budget.renew(s.kernel)
+		if until := min(s.Now().Add(view.PollInterval), end); s.inspector != nil {
+			s.inspector.Run(until)
+		} else {
+			s.kernel.Run(until)
+		}
+		s.checkEventBudget()
+		s.aborted = s.aborted || s.options.StopAt > 0 && s.elapsed() >= s.options.StopAt
+	}
+}
+
+// logEnd is a load.EndFunc.
+func (s *loadSimulation) logEnd(p ledger.Partition) int64 {
+	if log := s.leaderLog(p); log != nil {
+		return int64(log.End())
+	}
+	return -1
+}
+
+// readAll runs the final read until it is complete or has stalled, and returns its positions.
+func (s *loadSimulation) readAll() (positions map[ledger.Partition]int64) {
+	s.load.StartFinalRead()
+	isDone := false
+	for deadline := s.drainDeadline(); s.Now() < deadline && s.isRunning() && !isDone; {
+		s.advance(s.Now().Add(view.PollInterval))
+		before := positions
+		positions, isDone = s.load.FinalRead(s.logEnd)
+		if !maps.Equal(before, positions) {
+			deadline = s.drainDeadline()
+		}
+	}
+	s.result.EndedEarly = !isDone
+	return positions
+}
+
+// checkBatches counts the acknowledgments, and reports the first loss that the guarantees forbid.
+func (s *loadSimulation) checkBatches(batches []Batch) {
+	if s.load.Err != nil && len(s.result.Violations) == 0 {
+		s.reportViolation(BadOptions, s.load.Err.Error())
+	}
+	totals := sumBatches(batches)
+	s.result.Acked = uint64(totals.AckedRecords / s.Plan.Load.Records)
+	mayLose := !s.isDurableAck(s.Plan.Load.Acks) || s.Config().Bool("unclean.leader.election.enable") ||
+		s.IsReplicated() && s.Plan.Has(plan.Power, 0)
+	if totals.LostRecords > 0 && !mayLose {
+		b := batches[slices.IndexFunc(batches, func(b Batch) bool { return b.Fate == BatchLost })]
+		s.reportViolation("LostWrite", fmt.Sprintf("%s-%d: offset %d was acknowledged at %v, but its record is gone; lost records: %d",
+			b.Topic, b.Partition, b.Offset, b.Acked.Round(time.Microsecond), totals.LostRecords))
+	}
+}
+
+// checkLoad returns an error if the plan has a load that cannot run.
+func checkLoad(p *plan.Plan) (err error) {
+	if p.Load == nil {
+		return nil
+	}
+	reservedByGenerator := []string{"num.partitions", "log.retention.minutes", "log.retention.hours", "log.segment.bytes"}
+	for _, s := range p.Settings {
+		if !slices.Contains(reservedByGenerator, s.Name) {
+			err = errors.Join(err, checkOverrideName(s))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return load.Check(p)
+}
