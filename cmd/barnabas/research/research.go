@@ -43,9 +43,9 @@ import (
 	"barnabas/sim"
 )
 
-// Main runs the command in os.Args, which is run, replay, view, shrink, campaign, report or help, and
-// exits the process. Campaigns start the program again as a worker, so it must call Main with the
-// same extensions every time, and print nothing to stdout before.
+// Main runs the command in os.Args, which is run, replay, view, shrink, campaign, report, compare or
+// help, and exits the process. Campaigns start the program again as a worker, so it must call Main with
+// the same extensions every time, and print nothing to stdout before.
 func Main(extensions sim.Extensions) {
 	os.Exit(simulate.NewResearchProgram(extensions).Run(os.Args[1:]))
 }

@@ -140,17 +140,8 @@ func (p *runner) runShard(c *engine.Config, f *campaignFlags) int {
 	if err := errors.Join(knownErr, buildErr); err != nil {
 		return p.Fail(p.path("campaign"), err)
 	}
-	stopped, release := p.NotifyStop()
+	ctx, release := p.contextUntilStop()
 	defer release()
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	go func() {
-		select {
-		case <-stopped:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
 	progress := p.showProgress(c)
 	report, err := engine.Run(ctx, c)
 	progress.Clear()
@@ -172,16 +163,38 @@ func (p *runner) runShard(c *engine.Config, f *campaignFlags) int {
 	return cli.ExitOK
 }
 
-// showProgress makes the campaign log its findings, and update a progress line on a terminal.
-func (p *runner) showProgress(c *engine.Config) *cli.Progress {
-	progress, lastStatus := p.NewProgress("seeds"), time.Now()
-	c.OnProgress = func(now engine.Progress) {
-		progress.Show(formatProgress(now))
-		if !progress.IsVisible() && time.Since(lastStatus) >= statusInterval {
-			lastStatus = time.Now()
-			p.Logf("%s", formatProgress(now))
+// contextUntilStop returns a context that ends when the program is interrupted.
+func (p *runner) contextUntilStop() (_ context.Context, release func()) {
+	stopped, releaseSignal := p.NotifyStop()
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		select {
+		case <-stopped:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, func() { cancel(); releaseSignal() }
+}
+
+// newStatusLine returns a function that updates the progress line, or without a terminal logs it now
+// and then.
+func (p *runner) newStatusLine(progress *cli.Progress) func(line string) {
+	lastLogged := time.Now()
+	return func(line string) {
+		progress.Show(line)
+		if !progress.IsVisible() && time.Since(lastLogged) >= statusInterval {
+			lastLogged = time.Now()
+			p.Logf("%s", line)
 		}
 	}
+}
+
+// showProgress makes the campaign log its findings, and update a progress line on a terminal.
+func (p *runner) showProgress(c *engine.Config) *cli.Progress {
+	progress := p.NewProgress("seeds")
+	show := p.newStatusLine(progress)
+	c.OnProgress = func(now engine.Progress) { show(formatProgress(now)) }
 	logged := make(map[string]bool) // by cause
 	c.OnFinding = func(seed uint64, v *engine.Violation) {
 		if !c.Known[v.Signature] && !logged[v.Cause()] {

@@ -32,6 +32,14 @@ func Command(s *Simulator) *cli.Command {
 				Prepare:     s.bind(prepareReport),
 			},
 			{
+				Name:        "compare",
+				Short:       "measure what a config, a protocol or hardware does to a load",
+				Usage:       "DIR --arm SETTINGS... [flags]",
+				Long:        compareHelp,
+				AcceptsArgs: true,
+				Prepare:     s.bind(prepareCompare),
+			},
+			{
 				Name:        "replay",
 				Short:       "replay a saved plan",
 				Usage:       "FILE [flags]",

@@ -37,7 +37,7 @@ func programName() string {
 	return filepath.Base(os.Args[0])
 }
 
-const compareHelp = `
+const variantReportHelp = `
 Campaigns that differ only in --variant are compared seed by seed, against the first DIR:
 violations, availability, commit latency and bytes sent. --html adds plots.
 `
@@ -47,14 +47,14 @@ func researchCommand(s *Simulator) *cli.Command {
 	root, help := Command(s), cli.HelpCommand(nil)
 	root.Name, help.Short = s.program, "show help for a command"
 	root.Subcommands = slices.DeleteFunc(root.Subcommands, func(c *cli.Command) bool {
-		return !slices.Contains([]string{"run", "replay", "view", "shrink", "campaign", "report"}, c.Name)
+		return !slices.Contains([]string{"run", "replay", "view", "shrink", "campaign", "report", "compare"}, c.Name)
 	})
 	for _, c := range root.Subcommands {
 		c.Long = strings.ReplaceAll(c.Long, "barnabas sim ", s.program+" ")
 	}
 	campaign := root.Find("campaign")
 	campaign.Long = strings.Replace(campaign.Long, "a plan, a failure page and a Go test", "a plan and a failure page", 1)
-	root.Find("report").Long += compareHelp
+	root.Find("report").Long += variantReportHelp
 	root.Subcommands = append(root.Subcommands, help)
 	return root
 }
