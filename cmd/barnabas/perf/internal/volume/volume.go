@@ -47,6 +47,17 @@ type Volume struct {
 
 // Mount creates a volume that holds size bytes in memory, in a new directory in parent.
 func Mount(ctx context.Context, parent string, size int64) (*Volume, error) {
+	return MountWith(ctx, parent, size, Limits{BytesPerSecond, iops, latency})
+}
+
+// Limits are the speed of a volume.
+type Limits struct {
+	BytesPerSecond, IOPS int64
+	Latency              time.Duration
+}
+
+// MountWith is Mount with other limits than those of gp3.
+func MountWith(ctx context.Context, parent string, size int64, limits Limits) (*Volume, error) {
 	if os.Geteuid() != 0 {
 		return nil, errors.New("an emulated volume needs root")
 	}
@@ -57,7 +68,7 @@ func Mount(ctx context.Context, parent string, size int64) (*Volume, error) {
 	v := &Volume{Dir: filepath.Join(dir, "mount")}
 	v.onClose(func() error { return os.RemoveAll(dir) })
 	image := filepath.Join(dir, "image")
-	err = v.startEmulator(ctx, image, size)
+	err = v.startEmulator(ctx, image, size, limits)
 	if err == nil {
 		err = v.attach(image)
 	}
@@ -87,7 +98,7 @@ func (v *Volume) Close() (failures error) {
 	return failures
 }
 
-func (v *Volume) startEmulator(ctx context.Context, image string, size int64) (err error) {
+func (v *Volume) startEmulator(ctx context.Context, image string, size int64, l Limits) (err error) {
 	program := filepath.Join(filepath.Dir(image), "emulator")
 	compiler := exec.CommandContext(ctx, "cc", "-O2", "-I/usr/include/fuse3", "-o", program, "-xc", "-", "-lfuse3")
 	compiler.Stdin = strings.NewReader(emulatorSource)
@@ -97,7 +108,7 @@ func (v *Volume) startEmulator(ctx context.Context, image string, size int64) (e
 	if err := os.WriteFile(image, nil, 0o600); err != nil {
 		return err
 	}
-	limits := strings.Fields(fmt.Sprint(size, BytesPerSecond, iops, latency.Seconds(), burst.Seconds()))
+	limits := strings.Fields(fmt.Sprint(size, l.BytesPerSecond, l.IOPS, l.Latency.Seconds(), burst.Seconds()))
 	command := exec.Command(program, append([]string{image}, limits...)...)
 	v.emulator, err = harness.Start(command, harness.Options{Name: "the emulator", LogFile: program + ".log"})
 	if err != nil {
