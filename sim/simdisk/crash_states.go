@@ -37,6 +37,9 @@ const (
 )
 
 func (m *Machine) newRandomChooser() crashChooser {
+	if m.IsMeasured {
+		return randomChooser{m.kernel.Random, m.id, biasLoseAll}
+	}
 	return randomChooser{m.kernel.Random, m.id, m.kernel.Random.Below(biasCount, streamBias, m.id, m.issued)}
 }
 

@@ -39,6 +39,7 @@ type device struct {
 	bytesDoneAt, requestsDoneAt task.Instant
 	lastDue                     task.Instant
 	cache                       pageCache
+	journal                     fileSystemJournal
 }
 
 // work is what an operation costs the device.

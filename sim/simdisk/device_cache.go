@@ -21,7 +21,10 @@ const (
 type pageCache struct{ files map[*inode]*cachedFile }
 
 // cachedFile has the numbers of a file's cached blocks. The dirty ones are also present.
-type cachedFile struct{ present, dirty map[int64]bool }
+type cachedFile struct {
+	present, dirty map[int64]bool
+	syncedSize     int64
+}
 
 func (c *pageCache) file(f *inode) *cachedFile {
 	if c.files == nil {

@@ -114,3 +114,16 @@ func TestConformanceWithLimits(t *testing.T) {
 		return r.diskWorld()
 	})
 }
+
+func TestBufferedWritesOfAMeasuredDiskWaitForTheJournal(t *testing.T) {
+	for isMeasured, want := range map[bool]time.Duration{false: 0, true: 200} {
+		runDeviceTest(t, blockPerMillisecond, func(d deviceTest) {
+			d.machine.IsMeasured = isMeasured
+			sync := d.file.Sync()
+			d.file.ReadAt(d.blocks(200), 0)
+			takes(d, "before the commit", 0, d.file.WriteCached([]byte("x"), 0))
+			takes(d, "sync", 1, sync)
+			takes(d, "while the commit is behind the read", want, d.file.WriteCached([]byte("y"), 0))
+		})
+	}
+}

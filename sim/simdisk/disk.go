@@ -166,7 +166,7 @@ func (f *File) read(p []byte, offset int64, a access) *task.Pending[int] {
 	o.access = a
 	outcome := task.NewPending[int](f.disk.loop)
 	o.readResult = outcome
-	if f.disk.alive() {
+	if f.disk.alive() && !f.disk.machine.IsMeasured {
 		fillPoison(p)
 	}
 	f.disk.submit(o)
@@ -198,7 +198,11 @@ func (f *File) WriteAt(p []byte, offset int64) *task.Pending[task.Done] {
 func (f *File) write(p []byte, offset int64, a access) *task.Pending[task.Done] {
 	o := f.newOp(OpWriteAt, p, offset)
 	o.access = a
-	o.copied = append(o.copied[:0], p...)
+	if f.disk.machine.IsMeasured {
+		o.copied = p
+	} else {
+		o.copied = append(o.copied[:0], p...)
+	}
 	return f.disk.start(o)
 }
 

@@ -22,6 +22,7 @@
 //   - Opening, listing, renaming, truncating and removing cost the device nothing, and neither does
 //     the metadata of a file that a direct write extends.
 //   - A sync passes the queue once. A file system writes the data, and then commits its journal.
+//     [Machine.IsMeasured] adds that commit, and lets buffered writes wait for it.
 //   - Random and sequential access cost the same, and so do reads and writes.
 //   - A crash empties the queue, and data that was buffered before SetLimits is flushed for free.
 //

@@ -34,6 +34,12 @@ type Machine struct {
 	// Counters over the machine's lifetime.
 	Operations, Syncs, BytesWritten, BytesRead uint64
 
+	// IsMeasured makes the disk suit a measurement instead of a search for bugs. It saves the CPU time of
+	// detecting misused buffers. A power loss drops all unsynced data, as is usual within Linux's
+	// writeback delay, and buffered writes wait for the file system's journal, as on ext4.
+	// Set it before the first operation.
+	IsMeasured bool
+
 	// Wall, if set, is the clock for file modification times.
 	Wall func() env.Timestamp
 
@@ -198,7 +204,11 @@ func (m *Machine) submit(o *operation) {
 		o.fault = m.matchRule(o)
 	}
 	now := m.kernel.Now()
-	o.due = max(now.Add(m.latency(o)), m.device.submit(o, now)).Add(delay)
+	submit := (*device).submit
+	if m.IsMeasured {
+		submit = (*device).submitWithJournal
+	}
+	o.due = max(now.Add(m.latency(o)), submit(&m.device, o, now)).Add(delay)
 	if o.fault != nil {
 		o.due = o.due.Add(o.fault.Longer)
 	}

@@ -182,7 +182,7 @@ func (m *Machine) perform(o *operation) {
 // checkOwnership fails an assertion if the caller modified the buffer of an in-flight write, since
 // a device may read it at any time.
 func (o *operation) checkOwnership() {
-	if o.disk.dead {
+	if o.disk.dead || o.disk.machine.IsMeasured {
 		return
 	}
 	at := 0
@@ -216,7 +216,7 @@ func (m *Machine) newOperation(d *Disk, kind Kind) *operation {
 // recycle puts an operation on the free list. It must have been delivered.
 func (m *Machine) recycle(o *operation) {
 	copied, list := o.copied[:0], o.blocks[:0]
-	if cap(copied) > 1<<20 {
+	if cap(copied) > 1<<20 || m.IsMeasured { // a measured disk uses the caller's memory
 		copied = nil
 	}
 	*o = operation{copied: copied, blocks: list}

@@ -55,6 +55,7 @@ func Start(c *machine.Cluster) *Run {
 	c.Network.LinkDelay = r.linkDelay
 	for _, b := range c.Brokers {
 		r.zoneOfNode[b.Node.ID] = zoneOf(c.Plan, b.ID)
+		b.RunningConfig, b.Disk.IsMeasured = b.Config, true
 		b.Open(b.Start())
 	}
 	for i := range r.spec.Producers {

@@ -60,6 +60,9 @@ func (r *Report) notes() []string {
 		case i > 0 && r.Seeds >= minSeeds && !slices.ContainsFunc(metrics, differs):
 			notes = append(notes, fmt.Sprintf("These seeds show no difference between %q and %q.", r.Arms[0].Name, arm.Name))
 		}
+		if r.exceedsDisks(&arm.Arm) {
+			notes = append(notes, fmt.Sprintf("The load exceeds the disk bandwidth of %q, so a longer run would be slower.", arm.Name))
+		}
 		if arm.SeedsWithLoss > 0 {
 			notes = append(notes, fmt.Sprintf("%q lost acknowledged records in %s.", arm.Name, cli.Pluralize(arm.SeedsWithLoss, "seed")))
 		}
@@ -69,6 +72,12 @@ func (r *Report) notes() []string {
 		}
 	}
 	return notes
+}
+
+// exceedsDisks reports whether the arm can take the load only for as long as its memory lasts.
+func (r *Report) exceedsDisks(a *Arm) bool {
+	busiest := (r.Load.Partitions*a.replicationFactor() + a.Brokers - 1) / a.Brokers // replicas on one broker
+	return int64(r.Load.Rate)*int64(r.Load.RecordBytes)*int64(busiest) > int64(a.DiskBandwidth)*int64(r.Load.Partitions)
 }
 
 // Text returns the report for a terminal.

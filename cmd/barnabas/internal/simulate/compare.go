@@ -115,6 +115,7 @@ func (p *runner) runComparison(dir *compare.Directory, f *compareFlags) int {
 	path := p.path("compare")
 	ctx, release := p.contextUntilStop()
 	defer release()
+	tuneGC()
 	progress := p.showComparisonProgress(&f.job)
 	err := dir.Run(ctx, &f.job)
 	progress.Clear()

@@ -1,0 +1,139 @@
+package compare
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"barnabas/sim"
+	"barnabas/sim/plan"
+)
+
+var testExtensions = sim.Extensions{Variants: []sim.Variant{
+	{Name: "no-failover", Elect: func(sim.Election) int32 { return sim.NoLeader }},
+	{
+		Name: "leader-only", InSync: func(sim.Follower) bool { return true },
+		Commit: func(c sim.Commit) int64 { return max(c.DurableEnds[0], c.Standard) },
+	},
+}}
+
+// parseStudy takes flags without dashes, separated by semicolons. Its default load is short, and its
+// brokers are cheap to start.
+func parseStudy(text string, arms ...string) (*Study, error) {
+	load, base, flags := Load{}, DefaultArm(), pflag.NewFlagSet("", pflag.ContinueOnError)
+	base.Configs = []string{"journal.segment.bytes=2097152", "arena.chunk.bytes=2097152"}
+	load.Register(flags)
+	base.Register(flags)
+	for _, flag := range strings.FieldsFunc("duration=2s;"+text, func(r rune) bool { return r == ';' }) {
+		name, value, _ := strings.Cut(strings.TrimSpace(flag), "=")
+		if err := flags.Set(name, value); err != nil {
+			return nil, err
+		}
+	}
+	return NewStudy(load, base, arms, &testExtensions)
+}
+
+func newTestStudy(t *testing.T, flags string, arms ...string) *Study {
+	t.Helper()
+	s, err := parseStudy(flags, arms...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func runArm(s *Study, arm int, seed uint64) *sim.Result {
+	return new(sim.RunPlan(s.Plan(arm, seed), sim.Options{Extensions: testExtensions, KeepBatches: true}))
+}
+
+func TestInvalidStudies(t *testing.T) {
+	for _, c := range []struct{ flags, arm, want string }{
+		{"batch-records=0", "", "--batch-records 0 is out of range"},
+		{"rate=1", "", "the number of batches"},
+		{"record-bytes=1000000", "", "would store"},
+		{"", "rate=5", "same load"},
+		{"", "majority", "not KEY=VALUE"},
+		{"", "disk-iop=5", "did you mean disk-iops?"},
+		{"", "durability=fast", "fsync"},
+		{"", "replica.lag.time.max=1", "replica.lag.time.max.ms"},
+		{"", "node.id=7", "cannot be overridden"},
+		{"", "num.partitions=7", "use --partitions"},
+		{"", "variant=other", `"other"`},
+		{"", "rtt=5ms", "there is only one"},
+		{"zones=3", "rtt=5ms,6ms", "want 1, or 3"},
+		{"", "replication-factor=4", "must be 1 to 3"},
+		{"fault=broker=3 kill", "brokers=2", "want 1 to 2"},
+		{"fault=kill", "", "want a target"},
+		{"fault=broker=1 kill pause", "", "already has its action"},
+		{"fault=broker=1 disk=full", "", "one of disk=slow"},
+		{"fault=broker=1 kill at=2s", "", "at 2s is out of range"},
+		{"fault=broker=1 kill every=0s for=1s", "", "every must be at least"},
+		{"fault=broker=each stop for=1s", "", "overlap"},
+		{"fault=broker=each stop for=100ms every=1s", "", "before the last"},
+	} {
+		if _, err := parseStudy(c.flags, c.arm); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%+v: got %v", c, err)
+		}
+	}
+}
+
+func TestArmsGetTheSameLoadAndFaults(t *testing.T) {
+	s := newTestStudy(t, "zones=3; fault=zone=random power-loss every=500ms for=300ms", "", "durability=replicated rtt=9ms disk-iops=900")
+	a, b := runArm(s, 0, 1), runArm(s, 1, 1)
+	for i, x := range a.Batches {
+		if y := b.Batches[i]; x.Due != y.Due || x.Client != y.Client || x.Partition != y.Partition {
+			t.Fatalf("batch %d: %+v and %+v", i, x, y)
+		}
+	}
+	faults := func(arm int, seed uint64) []plan.Fault { return s.Plan(arm, seed).Faults[1:] }
+	if len(a.Batches) != 100 || !reflect.DeepEqual(faults(0, 1), faults(1, 1)) || reflect.DeepEqual(faults(0, 1), faults(0, 2)) {
+		t.Errorf("got %d batches, and the faults %v and %v", len(a.Batches), faults(0, 1), faults(1, 1))
+	}
+	saved, err := plan.Parse(s.Plan(1, 1).String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, viewed := sim.Record(saved, sim.Options{}, 0, time.Hour); viewed.Digest != b.Digest {
+		t.Errorf("digest of the saved plan's recording: got %x, want %x", viewed.Digest, b.Digest)
+	}
+}
+
+// TestLoads has cases whose results follow from their hardware or their faults.
+func TestLoads(t *testing.T) {
+	const heavy, slowFollowers = "brokers=1; producers=1; record-bytes=8000", "zones=3; rtt=100ms; fault=broker=1 kill at=1s; rate=3000"
+	for _, c := range []struct {
+		flags, arm string
+		metric     Metric
+		low, high  float64
+		verdict    sim.Verdict
+	}{
+		{"", "", availability, 100, 100, sim.VerdictOK},
+		{"partitions=1; producers=1; rate=50", "zones=3 rtt=2ms,20ms,90ms", LatencyP50, 20, 23, sim.VerdictOK},
+		{heavy, "link-bandwidth=1MB/s", Throughput, 0.8e6, 1e6, sim.VerdictOK},
+		{heavy + "; backlog-reader=1s", "link-bandwidth=8MB/s", BacklogRate, 5e6, 8e6, sim.VerdictOK},
+		{"fault=broker=1 pause at=0s for=900ms every=1s", "", availability, 5, 30, sim.VerdictOK},
+		{"fault=broker=1 pause at=0s for=1s; fault=broker=1 pause at=100ms for=100ms", "", LongestWait, 900, 1100, sim.VerdictOK},
+		{"fault=broker=all disk=slow delay=50ms at=0s", "", LatencyP50, 50, 200, sim.VerdictOK},
+		{"duration=8s; fault=broker=each stop for=500ms", "", availability, 80, 100, sim.VerdictOK},
+		{"fault=broker=all power-loss at=1500ms for=100ms", "", lost, 0, 0, sim.VerdictOK},
+		{"fault=broker=all power-loss at=1500ms for=100ms", "durability=replicated", lost, 10, 900, sim.VerdictOK},
+		{"fault=broker=all power-loss at=1500ms for=100ms", "durability=replicated", unacked, 0, 0, sim.VerdictOK},
+		{"duration=15s; rate=100; fault=broker=1 power-loss at=0s", "controllers=1", LongestWait, 5000, 12000, sim.VerdictOK},
+		{"fault=broker=1 kill at=0s", "controllers=1", LongestWait, 10, 2000, sim.VerdictOK},
+		{"fault=broker=1 kill at=0s", "controllers=1 variant=no-failover", LatencyP99, 30000, 40000, sim.VerdictIncomplete},
+		{slowFollowers, "controllers=1 acks=1", lost, 10, 500, sim.VerdictOK},
+		{slowFollowers, "controllers=1 variant=leader-only", lost, 10, 500, sim.VerdictViolated},
+		{"", "message.max.bytes=100", availability, 0, 0, sim.VerdictHarness},
+		{"", "disk-latency=3s", availability, 0, 0, sim.VerdictHarness},
+	} {
+		s := newTestStudy(t, c.flags, c.arm)
+		r := runArm(s, 0, 1)
+		if got := s.Load.Summarize(r).Values[c.metric.Name]; got < c.low || got > c.high || r.Verdict() != c.verdict {
+			t.Errorf("%s, %s: %s: got %v and %s %v, want %v to %v and %s",
+				c.flags, c.arm, c.metric.Name, got, r.Verdict(), r.Violations, c.low, c.high, c.verdict)
+		}
+	}
+}
