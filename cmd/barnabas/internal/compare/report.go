@@ -30,6 +30,7 @@ type ArmReport struct {
 	Metrics            map[string]MetricReport `json:"metrics"`
 	SeedsWithLoss      int                     `json:"seeds_with_loss"`
 	SeedsWithViolation int                     `json:"seeds_with_violation"`
+	SeedsBehindAtEnd   int `json:"seeds_behind_at_end"`
 	WorstSeed          uint64                  `json:"worst_seed"`
 	Violation          string                  `json:"violation,omitempty"` // of the worst seed
 	ViewCommand        string                  `json:"view_command"`
@@ -102,6 +103,9 @@ func (r *Report) summarizeArm(arm int) ArmReport {
 	for _, result := range r.results {
 		if result.Arms[arm].Values[lost.Name] > 0 {
 			a.SeedsWithLoss++
+		}
+		if result.Arms[arm].IsBehindAtEnd {
+			a.SeedsBehindAtEnd++
 		}
 		if result.Arms[arm].Violation != "" {
 			a.SeedsWithViolation++

@@ -27,12 +27,15 @@ func (r *Report) plots() string {
 		charts = append(charts, r.distribution("End-to-end latency", func(s *Sample) histogram { return s.EndToEnd }))
 	}
 	charts = append(charts, r.throughputTimeline(), r.waitTimeline())
+	if slices.ContainsFunc(r.Arms, func(a ArmReport) bool { return a.SeedsWithLoss > 0 }) {
+		charts = append(charts, r.losses())
+	}
 	const legendRowHeight = 20
 	top := legendRowHeight*len(r.Arms) + 10
 	var b strings.Builder
 	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" role="img" font-family="sans-serif" font-size="12">
 <title>Latency distributions and timelines of each arm</title><rect width="100%%" height="100%%" fill="#fff"/>
-`, 2*chartWidth, top+2*chartHeight)
+`, 2*chartWidth, top+(len(charts)+1)/2*chartHeight)
 	for i, arm := range r.Arms {
 		y := legendRowHeight * (i + 1)
 		fmt.Fprintf(&b, `<path d="M%d %dh36" %s/><text x="%d" y="%d" font-size="14">%s</text>`+"\n",
@@ -71,6 +74,19 @@ func (r *Report) distribution(title string, of func(*Sample) histogram) chart {
 		c.lines = append(c.lines, line)
 	}
 	c.y = logAxis(c.lines, formatMillis)
+	return c
+}
+
+func (r *Report) losses() chart {
+	c := chart{title: "Lost records", xTitle: "percentile of the seeds", x: linearAxis(100), lines: make([][]point, len(r.Arms))}
+	width := 100 / float64(r.Seeds)
+	for arm := range r.Arms {
+		for i, records := range slices.Sorted(slices.Values(r.values(arm, lost))) {
+			c.lines[arm] = append(c.lines[arm], point{float64(i) * width, records}, point{float64(i+1) * width, records})
+		}
+	}
+	_, high := yRange(c.lines)
+	c.y = linearAxis(high)
 	return c
 }
 

@@ -60,18 +60,24 @@ func (r *Report) notes() []string {
 		case i > 0 && r.Seeds >= minSeeds && !slices.ContainsFunc(metrics, differs):
 			notes = append(notes, fmt.Sprintf("These seeds show no difference between %q and %q.", r.Arms[0].Name, arm.Name))
 		}
-		if r.exceedsDisks(&arm.Arm) {
-			notes = append(notes, fmt.Sprintf("The load exceeds the disk bandwidth of %q, so a longer run would be slower.", arm.Name))
-		}
-		if arm.SeedsWithLoss > 0 {
-			notes = append(notes, fmt.Sprintf("%q lost acknowledged records in %s.", arm.Name, cli.Pluralize(arm.SeedsWithLoss, "seed")))
-		}
-		if arm.SeedsWithViolation > 0 {
-			notes = append(notes, fmt.Sprintf("%q violated a guarantee in %s. Seed %d: %s",
-				arm.Name, cli.Pluralize(arm.SeedsWithViolation, "seed"), arm.WorstSeed, cli.EscapeControls(arm.Violation)))
-		}
+		notes = append(notes, r.warnings(&arm)...)
 	}
 	return notes
+}
+
+func (r *Report) warnings(arm *ArmReport) (warnings []string) {
+	add := func(seeds int, what, rest string) {
+		if seeds > 0 {
+			warnings = append(warnings, fmt.Sprintf("%q %s in %s%s", arm.Name, what, cli.Pluralize(seeds, "seed"), rest))
+		}
+	}
+	add(arm.SeedsBehindAtEnd, "was still behind when the load and its faults ended", ", so its latencies depend on --duration.")
+	add(arm.SeedsWithLoss, "lost acknowledged records", ".")
+	add(arm.SeedsWithViolation, "violated a guarantee", fmt.Sprintf(". Seed %d: %s", arm.WorstSeed, cli.EscapeControls(arm.Violation)))
+	if r.exceedsDisks(&arm.Arm) {
+		warnings = append(warnings, fmt.Sprintf("The load exceeds the disk bandwidth of %q, which cannot sustain it.", arm.Name))
+	}
+	return warnings
 }
 
 // exceedsDisks reports whether the arm can take the load only for as long as its memory lasts.

@@ -76,6 +76,8 @@ type Sample struct {
 	EndToEnd  histogram             `json:"end_to_end"`
 	Acked     [timelineBins]int     `json:"acked"`    // records, by the time of the acknowledgment
 	MaxWait   [timelineBins]float64 `json:"max_wait"` // in milliseconds, by the planned time
+	// IsBehindAtEnd means that the end of the load has cut an outage or an overload short.
+	IsBehindAtEnd bool `json:"behind_at_end,omitempty"`
 }
 
 // histogram counts durations in logarithmic buckets.
@@ -105,13 +107,19 @@ func percentile(durations []time.Duration, percent int) float64 {
 func (l *Load) Summarize(r *sim.Result) Sample {
 	var s Sample
 	var waits, endToEnd []time.Duration
-	var onTime, ackedDuringLoad int
+	var onTime, ackedDuringLoad, deleted int
 	binOf := func(at time.Duration) int { return int((at - l.WarmUp) * timelineBins / l.Duration) }
 	for _, b := range r.Batches {
 		waits = append(waits, b.Wait)
 		s.MaxWait[binOf(b.Due)] = max(s.MaxWait[binOf(b.Due)], millis(b.Wait))
 		if l.Groups > 0 {
 			endToEnd = append(endToEnd, cmp.Or(b.Consumed, r.Virtual)-b.Due)
+		}
+		if left := l.WarmUp + l.Duration - b.Due; b.Wait > left && left > max(l.Deadline, time.Second) {
+			s.IsBehindAtEnd = true
+		}
+		if b.Fate == sim.BatchDeleted { // it may have been lost before retention passed its offset
+			deleted += b.Records
 		}
 		if b.Acked > 0 && b.Wait <= l.Deadline {
 			onTime++
@@ -133,7 +141,7 @@ func (l *Load) Summarize(r *sim.Result) Sample {
 		BacklogRate.Name:  l.backlogRate(r),
 		lost.Name:         float64(totals.LostRecords),
 		unacked.Name:      float64(l.batches()*l.BatchRecords - totals.AckedRecords),
-		unverified.Name:   float64(totals.UnverifiedRecords),
+		unverified.Name:   float64(totals.UnverifiedRecords + deleted),
 	}
 	if r.Measurements != nil {
 		s.Values[traffic.Name] = float64(r.Measurements.BytesSent) / l.Duration.Seconds()

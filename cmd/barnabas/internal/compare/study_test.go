@@ -101,6 +101,15 @@ func TestArmsGetTheSameLoadAndFaults(t *testing.T) {
 	}
 }
 
+func TestAnOutageThatOutlastsTheLoadIsReported(t *testing.T) {
+	for length, want := range map[string]bool{"1500ms": false, "1h": true} {
+		s := newTestStudy(t, "brokers=1; fault=broker=1 pause at=0s for="+length)
+		if got := s.Load.Summarize(runArm(s, 0, 1)).IsBehindAtEnd; got != want {
+			t.Errorf("pause of %s: got %t, want %t", length, got, want)
+		}
+	}
+}
+
 // TestLoads has cases whose results follow from their hardware or their faults.
 func TestLoads(t *testing.T) {
 	const heavy, slowFollowers = "brokers=1; producers=1; record-bytes=8000", "zones=3; rtt=100ms; fault=broker=1 kill at=1s; rate=3000"

@@ -37,7 +37,7 @@ A fault has a target, an action and optional times:
   every=5s    repeats it; with a random target, this is the mean interval
 
   --fault 'broker=each stop for=1s'             a rolling restart
-  --fault 'zone=2 power-loss'                   a lost zone
+  --fault 'zone=2 power-loss' --duration 30s    a lost zone
   --fault 'broker=random kill every=4s for=1s'  random crashes
 
 The same command resumes, also after kill -9 or with more --seeds. Shards may share DIR; otherwise
@@ -115,7 +115,6 @@ func (p *runner) runComparison(dir *compare.Directory, f *compareFlags) int {
 	path := p.path("compare")
 	ctx, release := p.contextUntilStop()
 	defer release()
-	tuneGC()
 	progress := p.showComparisonProgress(&f.job)
 	err := dir.Run(ctx, &f.job)
 	progress.Clear()
