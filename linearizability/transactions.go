@@ -79,4 +79,6 @@ type CommittedRead struct {
 type TransactionFinding struct {
 	Anomaly Anomaly
 	Detail  string
+	Where   string // the partition, or for a ZombieCommit the transactional ID
+	Offset  int64  // where the anomaly shows, or -1
 }

@@ -98,7 +98,7 @@ func (j *transactionChecker) readProof(r *CommittedRead) transactionProof {
 
 func (j *transactionChecker) addFinding(a Anomaly, proof transactionProof, format string, arguments ...any) {
 	if j.counts[a]++; j.counts[a] <= findingsMax {
-		j.found = append(j.found, TransactionFinding{a, fmt.Sprintf(format, arguments...)})
+		j.found = append(j.found, TransactionFinding{a, fmt.Sprintf(format, arguments...), proof.partition, proof.offset})
 		j.proofs = append(j.proofs, proof)
 	}
 }

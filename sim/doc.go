@@ -370,7 +370,8 @@
 // A checker is a type with its own state, and only reads sim/internal/view. A check that must drive
 // the run is a phase, in sim/phase_*.go. Add a row to sim/internal/invariant/table.go, list it in
 // docs/CLAIMS.md, and add a mutant that violates it. Pair a safety invariant with its mutant in
-// sim/testdata/campaign/invariant-mutants.txt.
+// sim/testdata/campaign/invariant-mutants.txt. Mark the record, group or node in its message
+// (sim/internal/subject), so that the viewer opens there.
 //
 // A coverage probe or a buggify point: one line in core/internal/coverage, and a call of
 // coverage.Hit or coverage.Chance. Plans and generated seeds then use its name.

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/linearizability"
 	"barnabas/sim/internal/view"
+	"barnabas/sim/ledger"
 )
 
 // Invariant is a safety property of a program's own. An error from one of its functions is a
@@ -103,7 +104,11 @@ func (s *simulation) checkOwnInvariants(p *metadata.Partition) {
 	for _, v := range s.options.Extensions.Invariants {
 		if v.Step != nil {
 			step := func(after PartitionState) error { return v.Step(before, after) }
-			s.reportOwnViolation(v.Name, callExtension(s, extensionFunc{"invariant", v.Name, "Step"}, step, after, nil))
+			err := callExtension(s, extensionFunc{"invariant", v.Name, "Step"}, step, after, nil)
+			if err != nil {
+				s.subjects.About(ledger.Partition{Topic: p.Topic, Index: p.ID}.Subject(), err.Error())
+				s.reportOwnViolation(v.Name, err)
+			}
 		}
 	}
 }

@@ -1,13 +1,12 @@
 package sim
 
 import (
-	"fmt"
-
 	"barnabas/core"
 	"barnabas/core/env"
 	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
 	"barnabas/sim/simdisk"
@@ -62,7 +61,7 @@ func (s observer) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) 
 
 func (s observer) BrokerStarted(b *machine.Broker, err error) {
 	if err != nil && !s.nemesis.OnFatalError(b, err) {
-		s.reportViolation("BrokerStarts", fmt.Sprintf("broker %d: %v", b.ID, err))
+		s.reportViolation("BrokerStarts", s.subjects.Sprintf("broker %d: %v", subject.Node(b.ID), err))
 	}
 	if err == nil && !s.IsCluster() { // in a cluster, recovery was checked before replication could change the logs
 		s.checks.Recovery.Check(b.Broker)

@@ -11,6 +11,7 @@ import (
 	"barnabas/core"
 	"barnabas/core/config"
 	"barnabas/core/security"
+	"barnabas/sim/internal/subject"
 )
 
 // This file connects the hooks of core.Options that net/server connects in production.
@@ -63,7 +64,8 @@ func (s *simulation) checkHosts() {
 			func(name string) (string, bool) { return image.BrokerSetting("", name) },
 		)
 		if !reflect.DeepEqual(host.config.All(), current.All()) {
-			s.reportInternalViolation("StateFits", fmt.Sprintf("broker %d has not told its host of a config change", b.ID))
+			s.reportInternalViolation("StateFits", s.subjects.Sprintf("broker %d has not told its host of a config change",
+				subject.Node(b.ID)))
 		}
 		want := map[string]int{}
 		for _, q := range image.Kept.Quotas.All {

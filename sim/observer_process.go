@@ -10,6 +10,7 @@ import (
 	"barnabas/sim/internal/check"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 )
 
@@ -49,7 +50,7 @@ func (p *process) Fail(reason error) {
 	if p.IsZombie {
 		p.sim.nemesis.TerminateZombie(p.Broker, reason)
 	} else if !p.sim.nemesis.OnFatalError(p.Broker, reason) {
-		p.sim.reportViolation("BrokerFailed", fmt.Sprintf("broker %d: %v", p.ID, reason))
+		p.sim.reportViolation("BrokerFailed", p.sim.subjects.Sprintf("broker %d: %v", subject.Node(p.ID), reason))
 	}
 }
 

@@ -124,7 +124,8 @@ func (g garbagePhase) requireNone(after string, remedies ...func()) {
 			remedies[0]()
 			began, remedies = g.simulation.Now(), remedies[1:]
 		default:
-			g.simulation.reportInternalViolation("GarbageRetained", fmt.Sprintf("%s, %v after %s", found, check.GarbageTimeout, after))
+			g.simulation.reportInternalViolation("GarbageRetained", g.simulation.subjects.Sprintf("%s, %v after %s",
+				found, check.GarbageTimeout, after))
 			return
 		}
 	}

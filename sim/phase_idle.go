@@ -45,7 +45,8 @@ func (s *simulation) checkProgressWhileIdle() {
 			return
 		}
 		if !s.isMakingProgress() && s.kernel.Now() >= deadline && !s.checks.Liveness.AwaitsOnlyStore(settleTimeout) {
-			s.reportInternalViolation("Liveness", fmt.Sprintf("%s, and the cluster did not settle within %v without traffic: %s%s", what, idleProgressTimeout, reason, s.DescribeReplicas()))
+			s.reportInternalViolation("Liveness", s.subjects.Sprintf("%s, and the cluster did not settle within %v without traffic: %s%s",
+				what, idleProgressTimeout, reason, s.DescribeReplicas()))
 			return
 		}
 	}

@@ -1,9 +1,6 @@
 package sim
 
-import (
-	"fmt"
-	"time"
-)
+import "time"
 
 // leakTimeout is how long a broker may take to release unneeded resources. It exceeds the timeout
 // of requests to the controller. Files whose deletion is delayed for longer by a config are exempt.
@@ -23,7 +20,8 @@ func (s *simulation) checkLeaks() {
 			return
 		}
 		if s.kernel.Now() >= deadline {
-			s.reportInternalViolation("KeptForNobody", fmt.Sprintf("%v after the last client disconnected: %s", leakTimeout, reason))
+			s.reportInternalViolation("KeptForNobody", s.subjects.Sprintf("%v after the last client disconnected: %s",
+				leakTimeout, reason))
 			return
 		}
 	}

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -82,7 +81,7 @@ func (s *simulation) awaitRecovery(r recovery) bool {
 // slow recovery from a stuck one.
 func (s *simulation) reportMissedRecovery(r recovery, began task.Instant, allowance time.Duration) {
 	reason, timeout := r.pending()
-	state := fmt.Sprintf("%v after all other faults ended, %s%s", s.Now().Sub(began), reason, s.DescribeReplicas())
+	state := s.subjects.Sprintf("%v after all other faults ended, %s%s", s.Now().Sub(began), reason, s.DescribeReplicas())
 	for reason != "" && s.Now().Sub(began) < stuckFactor*timeout+allowance && !s.shouldStop() {
 		s.nemesis.SustainOutage()
 		s.runUntil(s.Now().Add(check.Interval))
@@ -92,7 +91,8 @@ func (s *simulation) reportMissedRecovery(r recovery, began task.Instant, allowa
 	if reason == "" {
 		outcome = "slow recovery in"
 	}
-	s.reportInternalViolation("GoesOnWithout", fmt.Sprintf("%s %v with %v: %s", outcome, s.Now().Sub(began), s.nemesis.Outage, state))
+	s.reportInternalViolation("GoesOnWithout", s.subjects.Sprintf("%s %v with %v: %s",
+		outcome, s.Now().Sub(began), s.nemesis.Outage, state))
 }
 
 // checkAvailabilityDuringOutage heals all faults, injects one outage, and checks that the other

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"fmt"
 	"time"
 
 	"barnabas/core/task"
@@ -26,7 +25,7 @@ func (s *simulation) awaitSettled(deadline task.Instant, unsettled func() string
 			if reason == s.checks.Liveness.PendingStreamsTask() {
 				invariant = "TaskIdle"
 			}
-			s.reportViolation(invariant, fmt.Sprintf("%v after the last fault: %s%s",
+			s.reportViolation(invariant, s.subjects.Sprintf("%v after the last fault: %s%s",
 				s.elapsed()-s.Plan.Virtual, reason, s.DescribeReplicas()))
 			return
 		}

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"fmt"
 	"time"
 
 	"barnabas/core/protocol"
@@ -41,10 +40,12 @@ func (s *simulation) checkTieringSettles() {
 		case waited < timeout, stalled == "" && waited < orphanTimeout:
 		case s.checks.IsExcused(excuse.TieringStall, protocol.ErrNone, s.kernel.Now().Add(-timeout)):
 		case stalled != "":
-			s.reportInternalViolation("TieringStalled", fmt.Sprintf("%s, after %v without faults or uploads", stalled, waited))
+			s.reportInternalViolation("TieringStalled", s.subjects.Sprintf("%s, after %v without faults or uploads",
+				stalled, waited))
 			return
 		default:
-			s.reportInternalViolation("OrphanedObject", fmt.Sprintf("%s, after %v without faults or deletions", orphan, waited))
+			s.reportInternalViolation("OrphanedObject", s.subjects.Sprintf("%s, after %v without faults or deletions",
+				orphan, waited))
 			return
 		}
 	}

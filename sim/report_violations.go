@@ -41,7 +41,9 @@ func (s *simulation) addViolation(invariant, detail string, build func() Violati
 		}
 	}
 	if kept < maxViolationsPerInvariant {
-		s.result.Violations = append(s.result.Violations, build())
+		v := build()
+		v.Subject = s.subjects.Of(detail)
+		s.result.Violations = append(s.result.Violations, v)
 	}
 	s.recordViolation(invariant, detail)
 	s.trace(func() string { return "VIOLATED " + PreferredName(invariant) + ": " + detail })
@@ -79,6 +81,11 @@ func (s *simulation) reportPanic(who string, cause any, stack string) {
 	v.Signature += " (in " + v.Check + ")"
 	if !strings.Contains(who, "broker") || strings.HasPrefix(v.Check, "sim") || strings.HasPrefix(v.Check, "linearizability") {
 		v.Class = Harness
+	}
+	for _, b := range s.machines.Brokers {
+		if b.Lane() == who {
+			s.subjects.About(Subject{Node: b.ID}, v.Detail)
+		}
 	}
 	s.addViolation(v.Invariant, v.Detail, func() Violation { return v })
 	s.trace(func() string { return "panic: " + text + "\n" + stack })

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/linearizability"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/kernel"
 	"barnabas/sim/page"
 	"barnabas/sim/plan"
@@ -88,7 +89,13 @@ type Violation struct {
 	Signature string
 	// Check is the function that reported the violation, or that panicked.
 	Check string
+	// Subject is zero if the check names none, like the models of scenarios.
+	Subject Subject
 }
+
+// Subject is what a violation is about, with the fields Topic, Partition, Offset, HasOffset, Group and
+// Node. "go doc barnabas/sim/internal/subject.Subject" describes them.
+type Subject = subject.Subject
 
 // CheckCount is how often a check ran, and how often a fault excused what it found.
 type CheckCount struct {

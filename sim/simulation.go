@@ -15,6 +15,7 @@ import (
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/traffic"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/internal/workload/admin"
@@ -34,6 +35,7 @@ type simulation struct {
 	checks          *check.Checkers
 	causes          *excuse.Table // machines.Causes
 	ledger          *ledger.Ledger
+	subjects        subject.Table // of the violations
 	witness         *witness.Witness
 	batches         *traffic.BatchRecorder
 	options         Options
@@ -81,6 +83,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s.State, s.kernel, s.causes = s.machines.State, s.machines.Kernel, s.machines.Causes
 	s.pairCoverage = newPairCoverage(s.Now)
 	s.ledger = ledger.New(s.reportInternalViolation, s.maxWallMillis)
+	s.ledger.Subjects = &s.subjects
 	s.ledger.RetentionWall = func() int64 {
 		return s.machines.WallMillis() + min(s.machines.MaxSharedClockShift, s.checks.Clocks.AgreedError())
 	}
@@ -92,6 +95,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s.checks = check.New(&check.Env{
 		State: s.State, Causes: s.causes, Ledger: s.ledger, Witness: s.witness, Random: s.kernel.Random, IsBlackBox: o.LedgerOff,
 		Report: s.reportViolation, Trace: s.trace, Probe: s.probe, PollCauses: s.machines.PollCauses, PollPartitions: s.machines.RecordPartitions,
+		Subjects: &s.subjects,
 	}, modelsReplication)
 	s.nemesis = nemesis.New(s.machines, s.checks)
 	s.nemesis.CrashesWhenIdle, s.nemesis.KeepsPower = weak.crashIdle, weak.noPowerLoss

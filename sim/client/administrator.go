@@ -89,7 +89,8 @@ func (a *Administrator) sleepUpTo(limit time.Duration) {
 
 // reportViolation reports a violation of an invariant in the current job.
 func (a *Administrator) reportViolation(invariant, format string, args ...any) {
-	a.client.Hooks().Violate(invariant, fmt.Sprintf("%s, job %d (%s): ", a.name(), a.job.ID, a.job.What)+fmt.Sprintf(format, args...))
+	hooks := a.client.Hooks()
+	hooks.reportf(invariant, "%s, job %d (%s): %s", a.name(), a.job.ID, a.job.What, hooks.Subjects.Sprintf(format, args...))
 }
 
 // jobPrefix is the prefix of every topic, group and transactional ID that an administrator creates.

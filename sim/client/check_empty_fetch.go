@@ -1,9 +1,8 @@
 package client
 
 import (
-	"fmt"
-
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 )
 
@@ -15,7 +14,7 @@ func (c *Client) checkEmptyFetch(part ledger.Partition, address string, row *pro
 	const here = -1 // no redirect to another replica
 	if len(row.Records.Bytes) == 0 && row.ErrorCode == protocol.ErrNone && row.PreferredReadReplica == here && row.DivergingEpoch.Epoch < 0 &&
 		position < end && !c.isRemote(part, address, position) {
-		c.Hooks().Violate("RecordsWithheld", fmt.Sprintf("fetch of %s at offset %d: no records and no error, although the response reports records up to offset %d",
-			part, position, end-1))
+		c.Hooks().reportf("RecordsWithheld", "fetch of %s at offset %d: no records and no error, although the response reports records up to offset %d",
+			part, subject.Offset(position), end-1)
 	}
 }

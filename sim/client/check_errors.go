@@ -7,6 +7,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 )
 
@@ -16,7 +17,7 @@ import (
 
 // reportUnjustifiedError reports an error response that has no valid cause.
 func (c *Client) reportUnjustifiedError(format string, args ...any) {
-	c.Hooks().Violate("RefusedWithoutReason", fmt.Sprintf(format, args...))
+	c.Hooks().reportf("RefusedWithoutReason", format, args...)
 }
 
 // Leadership is a broker's leadership state for a partition at one point in time, usually when a
@@ -183,5 +184,11 @@ func (m *Member) checkUnknownMember(request string, sentAt task.Instant) {
 		return
 	}
 	m.client.reportUnjustifiedError("%s: the coordinator removed member %s of group %s, which it last confirmed %v ago (session timeout %v, rebalance timeout %v)",
-		request, m.name(), m.plan.Group, silent.Round(time.Millisecond), m.sessionTimeout(), m.plan.Rebalance)
+		request, m.name(), subject.Group(m.plan.Group), silent.Round(time.Millisecond), m.sessionTimeout(),
+		m.plan.Rebalance)
+}
+
+// reportf reports a violation with the subject that its arguments mark.
+func (h *Hooks) reportf(invariant, format string, arguments ...any) {
+	h.Violate(invariant, h.Subjects.Sprintf(format, arguments...))
 }

@@ -1,12 +1,12 @@
 package client
 
 import (
-	"fmt"
 	"time"
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 	"barnabas/sim/witness"
@@ -287,22 +287,22 @@ func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Er
 		return row.ErrorCode
 	case protocol.ErrFencedLeaderEpoch, protocol.ErrUnknownLeaderEpoch:
 		if c.leaderEpoch < 0 {
-			hooks.Violate("UnexpectedError", fmt.Sprintf("fetch of %s without a leader epoch: %v", part, row.ErrorCode))
+			hooks.reportf("UnexpectedError", "fetch of %s without a leader epoch: %v", part, row.ErrorCode)
 		}
 		return row.ErrorCode
 	case protocol.ErrKafkaStorageError:
 		return row.ErrorCode
 	default:
-		hooks.Violate("UnexpectedError", fmt.Sprintf("fetch of %s at offset %d: %v", part, c.position, row.ErrorCode))
+		hooks.reportf("UnexpectedError", "fetch of %s at offset %d: %v", part, subject.Offset(c.position), row.ErrorCode)
 		return row.ErrorCode
 	}
 	if row.HighWatermark < c.position && len(row.Records.Bytes) > 0 {
-		hooks.Violate("ReadAboveHighWatermark", fmt.Sprintf("%s: fetch at offset %d returned records, but the high watermark is at offset %d",
-			part, c.position, row.HighWatermark))
+		hooks.reportf("ReadAboveHighWatermark", "%s: fetch at offset %d returned records, but the high watermark is at offset %d",
+			part, subject.Offset(c.position), row.HighWatermark)
 	}
 	if row.LogStartOffset > row.HighWatermark {
-		hooks.Violate("StartAboveHighWatermark", fmt.Sprintf("%s: log start offset %d is above the high watermark at offset %d",
-			part, row.LogStartOffset, row.HighWatermark))
+		hooks.reportf("StartAboveHighWatermark", "%s: log start offset %d is above the high watermark at offset %d",
+			part, row.LogStartOffset, subject.Offset(row.HighWatermark))
 	}
 	c.client.checkEmptyFetch(part, c.address, row, c.position, row.HighWatermark)
 	hooks.Ledger.CheckLogStart(part, row.LogStartOffset)
@@ -310,7 +310,7 @@ func (c *Consumer) handlePartition(row *protocol.FetchPartitionData) protocol.Er
 	var err error
 	hooks.Witness.Polled(c.reader, c.servingEpoch(c.address), func(saw func(offset int64, value []byte)) { err = c.readRecords(row, saw) })
 	if err != nil {
-		hooks.Violate("CorruptBatch", fmt.Sprintf("%s at offset %d: %v", part, c.position, err))
+		hooks.reportf("CorruptBatch", "%s at offset %d: %v", part, subject.Offset(c.position), err)
 	}
 	c.atEnd, c.session.highWatermark = c.position >= row.HighWatermark, row.HighWatermark
 	return protocol.ErrNone
@@ -324,11 +324,11 @@ func (c *Consumer) readRecords(row *protocol.FetchPartitionData, saw func(offset
 		case offset < fetchOffset: // the batch began before the fetch offset
 			return
 		case offset > c.position:
-			hooks.Violate("Skipped", fmt.Sprintf("%s: a consumer got offset %d, want offset %d",
-				part, offset, c.position))
+			hooks.reportf("Skipped", "%s: a consumer got offset %d, want offset %d",
+				part, offset, subject.Offset(c.position))
 		case offset >= row.HighWatermark:
-			hooks.Violate("ReadAboveHighWatermark", fmt.Sprintf("%s: the high watermark is %d, but a consumer received offset %d",
-				part, row.HighWatermark, offset))
+			hooks.reportf("ReadAboveHighWatermark", "%s: the high watermark is %d, but a consumer received offset %d",
+				part, row.HighWatermark, subject.Offset(offset))
 		}
 		hooks.Ledger.Read(part, offset, value)
 		saw(offset, value)

@@ -1,9 +1,8 @@
 package client
 
 import (
-	"fmt"
-
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 )
 
@@ -15,8 +14,9 @@ func (c *Consumer) checkOutOfRange(row *protocol.FetchPartitionData) {
 		return
 	}
 	if row.LogStartOffset <= c.position && c.position <= row.HighWatermark {
-		c.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("fetch of %s at offset %d: %v, although the log has offsets %d to %d",
-			c.plan.Partition, c.position, protocol.ErrOffsetOutOfRange, row.LogStartOffset, row.HighWatermark))
+		c.client.Hooks().reportf("UnexpectedError", "fetch of %s at offset %d: %v, although the log has offsets %d to %d",
+			c.plan.Partition, subject.Offset(c.position), protocol.ErrOffsetOutOfRange, row.LogStartOffset,
+			row.HighWatermark)
 	}
 }
 
@@ -29,8 +29,8 @@ func (c *Consumer) checkPositionBeyondEnd(start int64, leads bool) {
 		c.client.Hooks().Probe("consumer-met-former-leader")
 		return
 	}
-	c.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("fetch of %s at offset %d: %v, although the log start offset is %d",
-		c.plan.Partition, c.position, protocol.ErrOffsetOutOfRange, start))
+	c.client.Hooks().reportf("UnexpectedError", "fetch of %s at offset %d: %v, although the log start offset is %d",
+		c.plan.Partition, subject.Offset(c.position), protocol.ErrOffsetOutOfRange, start)
 }
 
 // RewindConsumers moves the partition's consumers back to the offset from which a fault may have

@@ -1,10 +1,9 @@
 package client
 
 import (
-	"fmt"
-
 	"barnabas/core/protocol"
 	"barnabas/core/task"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 )
 
@@ -71,8 +70,8 @@ func (c *Consumer) fetchRandomOffset(t *task.Task, address string, topicID proto
 				return
 			}
 			if offset > next {
-				hooks.Violate("Skipped", fmt.Sprintf("%s: fetch from offset %d returned offset %d right after %d",
-					part, at, offset, next-1))
+				hooks.reportf("Skipped", "%s: fetch from offset %d returned offset %d right after %d",
+					part, at, subject.Offset(offset), next-1)
 			}
 			hooks.Ledger.Read(part, offset, value)
 			saw(offset, value)
@@ -81,7 +80,7 @@ func (c *Consumer) fetchRandomOffset(t *task.Task, address string, topicID proto
 	})
 	hooks.Probe("consumer-wandered")
 	if err != nil {
-		hooks.Violate("CorruptBatch", fmt.Sprintf("%s at offset %d: %v", part, at, err))
+		hooks.reportf("CorruptBatch", "%s at offset %d: %v", part, subject.Offset(at), err)
 	}
 	return true
 }

@@ -1,12 +1,12 @@
 package client
 
 import (
-	"fmt"
 	"time"
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
@@ -70,8 +70,8 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 	switch response.ErrorCode {
 	case protocol.ErrNone:
 		if response.LowWatermark < before {
-			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("%s: deleted records below offset %d, but the low watermark is %d",
-				plan.Partition, before, response.LowWatermark))
+			c.Hooks().reportf("UnexpectedError", "%s: deleted records below offset %d, but the low watermark is %d",
+				plan.Partition, subject.Offset(before), response.LowWatermark)
 		}
 		if all {
 			before = response.LowWatermark
@@ -89,12 +89,13 @@ func (c *Client) deleteRecords(t *task.Task, plan DeletionPlan, turn uint64) {
 	case protocol.ErrOffsetOutOfRange:
 		ended(-1)
 		if c.IsStandalone() && !c.Hooks().Corrupted() {
-			c.Hooks().Violate("UnexpectedError", fmt.Sprintf("delete records of %s below %d: %v, although all offsets below %d were acknowledged",
-				plan.Partition, before, response.ErrorCode, end))
+			c.Hooks().reportf("UnexpectedError", "delete records of %s below %d: %v, although all offsets below %d were acknowledged",
+				plan.Partition, before, response.ErrorCode, end)
 		}
 	case protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
 		// A timeout, a full disk, or a new leader that does not know the high watermark yet.
 	default:
-		c.Hooks().Violate("UnexpectedError", fmt.Sprintf("delete records of %s below %d: %v", plan.Partition, before, response.ErrorCode))
+		c.Hooks().reportf("UnexpectedError", "delete records of %s below %d: %v",
+			plan.Partition, before, response.ErrorCode)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/internal/mismatch"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 )
 
@@ -390,5 +391,6 @@ func (o *groupAdmin) expect(what string, code, want protocol.Error) bool {
 }
 
 func (o *groupAdmin) failf(format string, args ...any) {
-	o.client.Hooks().Violate("WrongAnswer", "group "+o.group+" (used by one admin client only): "+fmt.Sprintf(format, args...))
+	o.client.Hooks().reportf("WrongAnswer", "group %s (used by one admin client only): %s",
+		subject.Group(o.group), fmt.Sprintf(format, args...))
 }

@@ -2,12 +2,12 @@ package client
 
 import (
 	"encoding/binary"
-	"fmt"
 	"strings"
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 )
 
@@ -139,8 +139,8 @@ func (m *Member) decodeAssignment(b []byte) (own []ledger.Partition) {
 	r := protocol.NewReader(b[min(versionBytes, len(b)):], MaxFrameBytes)
 	assignment.Decode(r, 0)
 	if r.Err() != nil {
-		m.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("member %s of group %s: invalid assignment %x: %v",
-			m.name(), m.plan.Group, b, r.Err()))
+		m.client.Hooks().reportf("UnexpectedError", "member %s of group %s: invalid assignment %x: %v",
+			m.name(), subject.Group(m.plan.Group), b, r.Err())
 	}
 	for _, topic := range assignment.AssignedPartitions {
 		for _, p := range topic.Partitions {

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/core/wire"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
@@ -149,17 +150,18 @@ func (m *Member) OwnedPartitions() (all []ledger.Partition) {
 // commit. It returns "" if the member has caught up.
 func (m *Member) Pending() string {
 	if m.Generation() == NoGeneration {
-		return fmt.Sprintf("member %s of group %s has not joined a generation", m.name(), m.plan.Group)
+		return m.client.Hooks().Subjects.Sprintf("member %s of group %s has not joined a generation",
+			m.name(), subject.Group(m.plan.Group))
 	}
 	if m.versions.consumerProtocol && len(m.target) != len(m.owned) {
-		return fmt.Sprintf("member %s of group %s owns %d partitions, want %d",
-			m.name(), m.plan.Group, len(m.owned), len(m.target))
+		return m.client.Hooks().Subjects.Sprintf("member %s of group %s owns %d partitions, want %d",
+			m.name(), subject.Group(m.plan.Group), len(m.owned), len(m.target))
 	}
 	for _, p := range m.owned {
 		end := m.client.Hooks().Ledger.End(p.Partition())
 		if p.position < end || p.committed < p.position && p.position > 0 {
-			return fmt.Sprintf("member %s of group %s is at offset %d of %d in %s and has committed %d",
-				m.name(), m.plan.Group, p.position, end, p.Partition(), p.committed)
+			return m.client.Hooks().Subjects.Sprintf("member %s of group %s is at offset %d of %d in %s and has committed %d",
+				m.name(), subject.Group(m.plan.Group), subject.Offset(p.position), end, p.Partition(), p.committed)
 		}
 	}
 	return ""
@@ -426,7 +428,8 @@ func (m *Member) handleError(request string, code protocol.Error, sentAt task.In
 		m.coordinator = ""
 		return false
 	default:
-		m.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("member %s of group %s: %s: %v", m.name(), m.plan.Group, request, code))
+		m.client.Hooks().reportf("UnexpectedError", "member %s of group %s: %s: %v",
+			m.name(), subject.Group(m.plan.Group), request, code)
 	}
 	return true
 }

@@ -6,6 +6,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 	"barnabas/sim/witness"
 )
@@ -26,6 +27,8 @@ type Hooks struct {
 	CountResponse     func(request string, code protocol.Error)
 	WallClock         func() int64 // the client's wall clock, in milliseconds
 	ProducerIDsExpire bool         // producer IDs may expire during the run
+	// Subjects knows what the details that are passed to Violate are about. It may be nil.
+	Subjects *subject.Table
 	// MayLoseProducerState is set if brokers may lose producer state with lost or deleted records.
 	MayLoseProducerState  bool
 	MayResetProducerState bool        // a replica without any producer state may become leader

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"fmt"
 	"time"
 
 	"barnabas/core/protocol"
@@ -128,11 +127,11 @@ func (p *Producer) Abandon() {
 // Pending describes why the producer has not settled.
 func (p *Producer) Pending() string {
 	if len(p.queue) == 0 {
-		return fmt.Sprintf("producer %d of %s has not stopped", p.ledgerID, p.plan.Partition)
+		return p.client.Hooks().Subjects.Sprintf("producer %d of %s has not stopped", p.ledgerID, p.plan.Partition)
 	}
 	last := p.queue[0].lastResult
-	return fmt.Sprintf("producer %d of %s is waiting for the acknowledgment of value %s: %v %s %v", p.ledgerID, p.plan.Partition, p.queue[0].values[0],
-		last.code, last.message, last.err)
+	return p.client.Hooks().Subjects.Sprintf("producer %d of %s is waiting for the acknowledgment of value %s: %v %s %v",
+		p.ledgerID, p.plan.Partition, p.queue[0].values[0], last.code, last.message, last.err)
 }
 
 func (p *Producer) run(t *task.Task) {
@@ -321,7 +320,7 @@ func (p *Producer) handleResult(b *producerBatch) {
 		protocol.ErrUnknownTopicId, protocol.ErrNotEnoughReplicas, protocol.ErrOutOfOrderSequenceNumber,
 		protocol.ErrKafkaStorageError: // temporarily out of space; nothing was appended
 	default:
-		hooks.Violate("UnexpectedError", fmt.Sprintf("produce to %s: %v", p.plan.Partition, o.code))
+		hooks.reportf("UnexpectedError", "produce to %s: %v", p.plan.Partition, o.code)
 		p.complete(b)
 	}
 }

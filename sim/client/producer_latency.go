@@ -1,8 +1,6 @@
 package client
 
 import (
-	"fmt"
-
 	"barnabas/core/task"
 	"barnabas/sim/plan"
 )
@@ -25,8 +23,8 @@ func (p *Producer) checkLatency(t *task.Task) {
 			return
 		}
 		if at, isAcked := p.ackedAt[send]; !isAcked || at > deadline {
-			p.client.Hooks().Violate("ProduceLatencyExceeded", fmt.Sprintf("produce to %s: the batch of %v was not acknowledged within %v",
-				p.plan.Partition, send.At, p.plan.MaxLatency))
+			p.client.Hooks().reportf("ProduceLatencyExceeded", "produce to %s: the batch of %v was not acknowledged within %v",
+				p.plan.Partition, send.At, p.plan.MaxLatency)
 			return
 		}
 	}

@@ -1,8 +1,6 @@
 package client
 
 import (
-	"fmt"
-
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 )
@@ -85,8 +83,8 @@ func (u *noAcksConn) onLost() {
 
 // OnFrame reports a violation, because acks=0 requests must not get a response.
 func (u *noAcksConn) OnFrame(f *env.Frame) {
-	u.producer.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("produce to %s with acks=0 got a response of %d bytes",
-		u.producer.plan.Partition, len(f.Bytes)))
+	u.producer.client.Hooks().reportf("UnexpectedError", "produce to %s with acks=0 got a response of %d bytes",
+		u.producer.plan.Partition, len(f.Bytes))
 	f.Release()
 }
 

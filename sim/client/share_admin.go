@@ -7,6 +7,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/linearizability"
+	"barnabas/sim/internal/subject"
 )
 
 // ShareAdmin sets up the share group's topic and checks that the group eventually processes every
@@ -236,9 +237,9 @@ func (f *ShareAdmin) awaitPartitionDrained(t *task.Task, i int) {
 		p := f.model.partitions[i]
 		s.advancedAt = max(s.advancedAt, c.Hooks().ShareUnavailableUntil(p.Partition, shareGroupID, p.stateKey))
 		if now := c.Now(); now.Sub(s.advancedAt) > maxShareStall {
-			c.Hooks().Violate("QueueStands", fmt.Sprintf("the share group has been stalled for %v at offset %d of %s, which ends at %d: %s",
-				now.Sub(s.advancedAt), s.startOffset, f.model.partitions[i], s.logEndOffset,
-				f.model.checker.DescribeRecord(f.model.partitions[i].name, s.startOffset)))
+			c.Hooks().reportf("QueueStands", "the share group has been stalled for %v at offset %d of %s, which ends at %d: %s",
+				now.Sub(s.advancedAt), subject.Offset(s.startOffset), subject.Partition(f.model.partitions[i].name),
+				s.logEndOffset, f.model.checker.DescribeRecord(f.model.partitions[i].name, s.startOffset))
 			s.advancedAt = now
 		}
 	}

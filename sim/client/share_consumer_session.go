@@ -1,7 +1,6 @@
 package client
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -9,6 +8,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 )
 
@@ -166,14 +166,14 @@ func (w *ShareConsumer) handleAcquired(s *shareSession, row *protocol.ShareFetch
 	hooks, l := w.client.Hooks(), w.model.partitions[row.PartitionIndex]
 	there := make(map[int64][]byte)
 	if err := ledger.ReadBatches(row.Records.Bytes, func(offset int64, value []byte) { there[offset] = value }); err != nil {
-		hooks.Violate("CorruptBatch", fmt.Sprintf("share fetch of %s: %v", l, err))
+		hooks.reportf("CorruptBatch", "share fetch of %s: %v", subject.Partition(l.name), err)
 	}
 	for _, a := range row.AcquiredRecords {
 		for offset := a.FirstOffset; offset <= a.LastOffset; offset++ {
 			value, has := there[offset]
 			if !has {
-				hooks.Violate(linearizability.QueueLost.String(),
-					fmt.Sprintf("offset %d of %s was acquired, but its record is not in the response", offset, l))
+				hooks.reportf(linearizability.QueueLost.String(), "offset %d of %s was acquired, but its record is not in the response",
+					subject.Offset(offset), subject.Partition(l.name))
 				continue
 			}
 			w.acquired = slices.DeleteFunc(w.acquired, func(g *delivery) bool { return g.partition == l && g.offset == offset }) // the earlier lock has expired

@@ -7,6 +7,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 )
 
@@ -99,7 +100,8 @@ func (q *ShareGroupModel) observe(c *Client, e shareEvent) {
 	e.Time = int64(c.Now())
 	q.History.Events = append(q.History.Events, e)
 	for _, f := range q.checker.Check() {
-		c.Hooks().Violate(f.Anomaly.String(), f.Partition+": "+f.Detail)
+		about := subject.OfRecord(f.Partition, f.Offset)
+		c.Hooks().Violate(f.Anomaly.String(), c.Hooks().Subjects.About(about, f.Partition+": "+f.Detail))
 	}
 }
 

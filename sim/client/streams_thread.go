@@ -9,6 +9,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
@@ -247,13 +248,13 @@ func (s *StreamsThread) Source() string { return s.plan.Topic }
 func (s *StreamsThread) Pending() string {
 	switch {
 	case s.generation <= 0:
-		return fmt.Sprintf("thread %s of application %s is not in its group", s.name(), s.plan.Group)
+		return s.client.Hooks().Subjects.Sprintf("thread %s of application %s is not in its group", s.name(), subject.Group(s.plan.Group))
 	case len(s.status) > 0:
-		return fmt.Sprintf("thread %s of application %s has status: %s",
-			s.name(), s.plan.Group, s.status[0].StatusDetail)
+		return s.client.Hooks().Subjects.Sprintf("thread %s of application %s has status: %s",
+			s.name(), subject.Group(s.plan.Group), s.status[0].StatusDetail)
 	case !slices.Equal(s.tasks, s.targetTasks):
-		return fmt.Sprintf("thread %s of application %s has %d tasks, want %d",
-			s.name(), s.plan.Group, len(s.tasks), len(s.targetTasks))
+		return s.client.Hooks().Subjects.Sprintf("thread %s of application %s has %d tasks, want %d",
+			s.name(), subject.Group(s.plan.Group), len(s.tasks), len(s.targetTasks))
 	}
 	return ""
 }

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/linearizability"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
@@ -144,8 +145,8 @@ func (c *Churn) send(t *task.Task, request protocol.Message, version int16) *wir
 // shutdown. Such a request has no effect.
 func (c *Churn) checkBrokerStopping() {
 	if hooks := c.client.Hooks(); !hooks.Stopping(c.client.Brokers()[0], c.sentAt) {
-		hooks.Violate("UnexpectedError", fmt.Sprintf("change topic %s: %v, although the broker is not shutting down",
-			c.plan.Topic, protocol.ErrNotController))
+		hooks.reportf("UnexpectedError", "change topic %s: %v, although the broker is not shutting down",
+			subject.Topic(c.plan.Topic), protocol.ErrNotController)
 	}
 }
 
@@ -184,7 +185,7 @@ func (c *Churn) createTopic(t *task.Task) protocol.UUID {
 		case protocol.ErrNotController:
 			c.checkBrokerStopping()
 		default:
-			c.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("create topic %s: %v", c.plan.Topic, row.ErrorCode))
+			c.client.Hooks().reportf("UnexpectedError", "create topic %s: %v", subject.Topic(c.plan.Topic), row.ErrorCode)
 		}
 		c.client.BackOff(t)
 	}
@@ -237,7 +238,7 @@ func (c *Churn) deleteTopic(t *task.Task, id protocol.UUID) {
 		case protocol.ErrNotController:
 			c.checkBrokerStopping()
 		default:
-			c.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("delete topic %s: %v", c.plan.Topic, code))
+			c.client.Hooks().reportf("UnexpectedError", "delete topic %s: %v", subject.Topic(c.plan.Topic), code)
 		}
 		c.client.BackOff(t)
 	}

@@ -1,12 +1,12 @@
 package client
 
 import (
-	"fmt"
 	"slices"
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
@@ -39,8 +39,8 @@ func (c *Churn) checkConfigs(t *task.Task, spec plan.Life) {
 	defer reply.Release()
 	row := &reply.Message.(*protocol.DescribeConfigsResponse).Results[0]
 	if row.ErrorCode != protocol.ErrNone {
-		hooks.Violate("WrongAnswer", fmt.Sprintf("DescribeConfigs of newly created topic %s: %v",
-			c.plan.Topic, row.ErrorCode))
+		hooks.reportf("WrongAnswer", "DescribeConfigs of newly created topic %s: %v",
+			subject.Topic(c.plan.Topic), row.ErrorCode)
 		return
 	}
 	for _, got := range row.Configs {
@@ -48,11 +48,11 @@ func (c *Churn) checkConfigs(t *task.Task, spec plan.Life) {
 		at := slices.IndexFunc(spec.Settings, func(s plan.Setting) bool { return s.Name == got.Name })
 		switch {
 		case at < 0 && got.ConfigSource == ofTopic:
-			hooks.Violate("WrongAnswer", fmt.Sprintf("topic %s has %s=%s, but incarnation %d was created without that config",
-				c.plan.Topic, got.Name, got.Value.Value, c.incarnation))
+			hooks.reportf("WrongAnswer", "topic %s has %s=%s, but incarnation %d was created without that config",
+				subject.Topic(c.plan.Topic), got.Name, got.Value.Value, c.incarnation)
 		case at >= 0 && got.Value.Value != spec.Settings[at].Value:
-			hooks.Violate("WrongAnswer", fmt.Sprintf("topic %s has %s=%s, but incarnation %d was created with value %s",
-				c.plan.Topic, got.Name, got.Value.Value, c.incarnation, spec.Settings[at].Value))
+			hooks.reportf("WrongAnswer", "topic %s has %s=%s, but incarnation %d was created with value %s",
+				subject.Topic(c.plan.Topic), got.Name, got.Value.Value, c.incarnation, spec.Settings[at].Value)
 		}
 	}
 	c.client.Hooks().Probe("topic-came-back-otherwise")

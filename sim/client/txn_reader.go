@@ -1,7 +1,6 @@
 package client
 
 import (
-	"fmt"
 	"time"
 
 	"barnabas/core/protocol"
@@ -9,6 +8,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/linearizability"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 )
 
@@ -81,8 +81,8 @@ func (r *txnReader) poll(t *task.Task, bytesMax int32, wait time.Duration) (all 
 func (r *txnReader) handlePartition(address string, row *protocol.FetchPartitionData) (all []txnRecord) {
 	hooks := r.client.Hooks()
 	if row.LastStableOffset > row.HighWatermark {
-		hooks.Violate("ReadAboveHighWatermark", fmt.Sprintf("%s: last stable offset %d is above high watermark %d",
-			r.partition, row.LastStableOffset, row.HighWatermark))
+		hooks.reportf("ReadAboveHighWatermark", "%s: last stable offset %d is above high watermark %d",
+			r.partition, row.LastStableOffset, row.HighWatermark)
 	}
 	r.lastStableOffset, r.highWatermark = row.LastStableOffset, row.HighWatermark
 	end := r.lastStableOffset
@@ -99,8 +99,8 @@ func (r *txnReader) handlePartition(address string, row *protocol.FetchPartition
 			break // a response may end with a partial batch
 		}
 		if !r.readUncommitted && h.BaseOffset >= record.Offset(r.lastStableOffset) {
-			hooks.Violate("ReadAboveStableEnd", fmt.Sprintf("%s: read_committed fetch returned a batch at offset %d, but the last stable offset is %d",
-				r.partition, h.BaseOffset, r.lastStableOffset))
+			hooks.reportf("ReadAboveStableEnd", "%s: read_committed fetch returned a batch at offset %d, but the last stable offset is %d",
+				r.partition, subject.Offset(h.BaseOffset), r.lastStableOffset)
 		}
 		for i, a := range row.AbortedTransactions {
 			if !started[i] && a.FirstOffset <= int64(h.LastOffset()) {
@@ -120,7 +120,7 @@ func (r *txnReader) handlePartition(address string, row *protocol.FetchPartition
 				}
 			})
 			if err != nil {
-				hooks.Violate("CorruptBatch", fmt.Sprintf("%s at offset %d: %v", r.partition, h.BaseOffset, err))
+				hooks.reportf("CorruptBatch", "%s at offset %d: %v", r.partition, subject.Offset(h.BaseOffset), err)
 			}
 		}
 		r.position = max(r.position, int64(h.EndOffset()))

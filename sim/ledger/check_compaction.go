@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"barnabas/sim/internal/mismatch"
+	"barnabas/sim/internal/subject"
 )
 
 // KeyedRecord is a record of a compacted topic. Deletes marks a tombstone.
@@ -20,6 +21,8 @@ type KeyedRecord struct {
 // CompactionChecker tracks what a single producer wrote to a compacted partition, and checks what
 // compaction retains.
 type CompactionChecker struct {
+	Subjects *subject.Table // as in Ledger
+
 	written    map[int64]KeyedRecord
 	writtenAt  map[int64]int64 // wall clock time, by offset
 	lastOffset map[string]int64
@@ -46,7 +49,8 @@ func (k *CompactionChecker) End() (end int64) {
 // CheckRetry checks that a retried batch was acknowledged at its original offset.
 func (k *CompactionChecker) CheckRetry(before, again int64, violate func(invariant, detail string)) {
 	if again != before {
-		violate("Duplicate", fmt.Sprintf("the batch at offset %d was retried and appended again at offset %d", before, again))
+		violate("Duplicate", k.Subjects.Sprintf("the batch at offset %d was retried and appended again at offset %d",
+			before, subject.Offset(again)))
 	}
 }
 
@@ -56,7 +60,8 @@ func (k *CompactionChecker) Check(read []KeyedRecord, after int64, violate func(
 	state, next := make(map[string]int64), int64(0)
 	for _, r := range read {
 		if r.Offset < next || k.written[r.Offset] != r {
-			violate("CompactedRecordChanged", fmt.Sprintf("record at offset %d, read after offset %d: %s", r.Offset, next-1,
+			violate("CompactedRecordChanged", k.Subjects.Sprintf("record at offset %d, read after offset %d: %s",
+				subject.Offset(r.Offset), next-1,
 				mismatch.Fields("in order", r.Offset >= next, true, "record", r, k.written[r.Offset])))
 			return false
 		}
@@ -68,13 +73,16 @@ func (k *CompactionChecker) Check(read []KeyedRecord, after int64, violate func(
 		switch {
 		case found && at == last.Offset:
 		case !last.Deletes:
-			violate("CompactionLostKey", fmt.Sprintf("the latest record of key %s is at offset %d, but the last one read is at offset %d (found: %t)", key, last.Offset, at, found))
+			violate("CompactionLostKey", k.Subjects.Sprintf("the latest record of key %s is at offset %d, but the last one read is at offset %d (found: %t)",
+				key, subject.Offset(last.Offset), at, found))
 			return false
 		case found:
-			violate("DeletedKeyBack", fmt.Sprintf("key %s has a tombstone at offset %d, but an older record is still read at %d", key, last.Offset, at))
+			violate("DeletedKeyBack", k.Subjects.Sprintf("key %s has a tombstone at offset %d, but an older record is still read at %d",
+				key, subject.Offset(last.Offset), at))
 			return false
 		case k.writtenAt[last.Offset] > after:
-			violate("DeletionGoneEarly", fmt.Sprintf("the tombstone of key %s at offset %d was removed before its retention expired", key, last.Offset))
+			violate("DeletionGoneEarly", k.Subjects.Sprintf("the tombstone of key %s at offset %d was removed before its retention expired",
+				key, subject.Offset(last.Offset)))
 			return false
 		}
 	}
@@ -95,9 +103,9 @@ func (k *CompactionChecker) FindUncompacted(read []KeyedRecord, deletesFrom, to 
 		case r.Offset >= to:
 			return ""
 		case r.Offset < newest[r.Key]:
-			return fmt.Sprintf("key %s is still at offset %d, although superseded at %d", r.Key, r.Offset, newest[r.Key])
+			return k.Subjects.Sprintf("key %s is still at offset %d, although superseded at %d", r.Key, r.Offset, newest[r.Key])
 		case r.Deletes && r.Offset >= deletesFrom:
-			return fmt.Sprintf("the tombstone of key %s is still at offset %d", r.Key, r.Offset)
+			return k.Subjects.Sprintf("the tombstone of key %s is still at offset %d", r.Key, r.Offset)
 		}
 	}
 	return ""

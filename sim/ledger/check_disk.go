@@ -1,6 +1,11 @@
 package ledger
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+
+	"barnabas/sim/internal/subject"
+)
 
 // CheckDisk checks that a disk image has every record that was acknowledged or consumed. An in-sync
 // replica must hold each at its offset, in a batch with a valid CRC, in the journal or in a segment
@@ -29,14 +34,34 @@ func (l *Ledger) CheckDiskPartitions(who string, held DiskContents, inSync func(
 			continue
 		}
 		if log == nil || log.End < end {
-			l.Violate("AckedOnDisk", fmt.Sprintf("%s has %s of %s, but offset %d was %s", who, log.describeRange(), name, end-1, obligationText(p.ackedEnd == end)))
+			l.reportf("AckedOnDisk", "%s has %s of %s, but offset %d was %s%s",
+				who, log.describeRange(), name, subject.Offset(end-1), obligationText(p.ackedEnd == end),
+				held.describeUnsynced(name))
 			continue
 		}
 		if missing := p.firstMissing(log.Runs, from); missing >= 0 {
-			l.Violate("AckedOnDisk", fmt.Sprintf("%s has %s of %s, but lacks the record at offset %d, which was %s",
-				who, log.describeRange(), name, missing, obligationText(p.slots[missing].acked)))
+			l.reportf("AckedOnDisk", "%s has %s of %s, but lacks the record at offset %d, which was %s%s",
+				who, log.describeRange(), name, subject.Offset(missing), obligationText(p.slots[missing].acked),
+				held.describeUnsynced(name))
 		}
 	}
+}
+
+// describeUnsynced returns a clause that explains why a process would see more of the partition than
+// d has, or "".
+func (d *DiskContents) describeUnsynced(p Partition) string {
+	const maxNamed = 2
+	if d.Unsynced == nil {
+		return ""
+	}
+	files := d.Unsynced(p)
+	if len(files) == 0 {
+		return ""
+	}
+	if len(files) > maxNamed {
+		files = append(files[:maxNamed], fmt.Sprintf("and %d more", len(files)-maxNamed))
+	}
+	return "; that is what would survive a power loss. Not synced: " + strings.Join(files, ", ")
 }
 
 // HasAllAcked reports whether the image has every record that CheckDisk requires.

@@ -1,8 +1,9 @@
 package ledger
 
 import (
-	"fmt"
 	"slices"
+
+	"barnabas/sim/internal/subject"
 )
 
 // Group tracks the assignments that the members of one consumer group received, and what they
@@ -86,8 +87,8 @@ func (g *Group) hasUniqueGenerations(atSend GroupSnapshot) bool {
 // CheckJoin checks the generation in a JoinGroup response.
 func (g *Group) CheckJoin(atSend GroupSnapshot, member string, generation int32) {
 	if g.hasUniqueGenerations(atSend) && generation < atSend.syncedGeneration {
-		g.ledger.Violate("GenerationMonotone", fmt.Sprintf("group %s: member %s joined generation %d after members had received assignments of generation %d",
-			g.name, member, generation, atSend.syncedGeneration))
+		g.ledger.reportf("GenerationMonotone", "group %s: member %s joined generation %d after members had received assignments of generation %d",
+			subject.Group(g.name), member, generation, atSend.syncedGeneration)
 	}
 }
 
@@ -101,7 +102,8 @@ func (g *Group) CheckAssignment(atSend GroupSnapshot, member string, generation 
 	for _, p := range parts {
 		key := GenerationPartition{generation, p}
 		if other, owned := g.owners[key]; owned && other != member {
-			g.ledger.Violate("OneOwner", fmt.Sprintf("group %s, generation %d: %s is assigned to both %s and %s", g.name, generation, p, other, member))
+			g.ledger.reportf("OneOwner", "group %s, generation %d: %s is assigned to both %s and %s",
+				subject.Group(g.name), generation, p, other, member)
 		}
 		g.owners[key] = member
 	}
@@ -121,7 +123,8 @@ func (g *Group) checkAssignmentDelivered(member string, generation int32, own []
 	for index := range int32(len(g.assignments[generation])) {
 		for p, to := range g.assignments[generation] {
 			if p.Index == index && to == member && !slices.Contains(own, p) {
-				g.ledger.Violate("AssignmentLost", fmt.Sprintf("group %s, generation %d: the group leader assigned %s to %s, which received %v", g.name, generation, p, member, own))
+				g.ledger.reportf("AssignmentLost", "group %s, generation %d: the group leader assigned %s to %s, which received %v",
+					subject.Group(g.name), generation, p, member, own)
 				return
 			}
 		}
@@ -134,8 +137,8 @@ func (g *Group) checkAssignmentDelivered(member string, generation int32, own []
 // partition.
 func (g *Group) CheckCommit(atSend GroupSnapshot, member string, generation int32, stays, fenced bool) {
 	if fenced && atSend.persistent && atSend.rewinds == g.rewinds && generation < atSend.syncedGeneration {
-		g.ledger.Violate("FencedCommit", fmt.Sprintf("group %s: member %s committed in generation %d after members had received assignments of generation %d",
-			g.name, member, generation, atSend.syncedGeneration))
+		g.ledger.reportf("FencedCommit", "group %s: member %s committed in generation %d after members had received assignments of generation %d",
+			subject.Group(g.name), member, generation, atSend.syncedGeneration)
 	}
 	g.persistent = g.persistent || stays
 }
@@ -144,7 +147,8 @@ func (g *Group) CheckCommit(atSend GroupSnapshot, member string, generation int3
 // consumed everything before it.
 func (g *Group) CheckStartOffset(member string, p Partition, offset int64) {
 	if read := g.readEnd[p]; offset > read {
-		g.ledger.Violate("GroupSkipped", fmt.Sprintf("group %s: member %s starts %s at offset %d, but no member consumed offset %d", g.name, member, p, offset, read))
+		g.ledger.reportf("GroupSkipped", "group %s: member %s starts %s at offset %d, but no member consumed offset %d",
+			subject.Group(g.name), member, p, offset, subject.Offset(read))
 	}
 }
 
@@ -181,7 +185,8 @@ func (g *Group) RecordCommit(member string, sentAt, ackedAt int64, p Partition) 
 func (g *Group) checkCommits(p Partition, own *ownership) {
 	g.commits[p] = slices.DeleteFunc(g.commits[p], func(c offsetCommit) bool {
 		if c.member != own.member && own.from <= c.sentAt && c.ackedAt <= own.until {
-			g.ledger.Violate("FencedCommit", fmt.Sprintf("group %s: an offset commit for %s was accepted from member %s while member %s owned the partition", g.name, p, c.member, own.member))
+			g.ledger.reportf("FencedCommit", "group %s: an offset commit for %s was accepted from member %s while member %s owned the partition",
+				subject.Group(g.name), p, c.member, own.member)
 		}
 		return c.ackedAt <= own.until
 	})
@@ -213,7 +218,8 @@ func (g *Group) CheckOwnership(member string, sentAt, now int64, parts []Partiti
 		g.checkCommits(p, own)
 		for _, other := range g.ownerships[p] {
 			if other.member != member && other.from < own.until && own.from < other.until {
-				g.ledger.Violate(g.ownerInvariant, fmt.Sprintf("group %s: %s is owned by members %s and %s at the same time", g.name, p, member, other.member))
+				g.ledger.reportf(g.ownerInvariant, "group %s: %s is owned by members %s and %s at the same time",
+					subject.Group(g.name), p, member, other.member)
 			}
 		}
 	}

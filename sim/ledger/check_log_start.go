@@ -1,9 +1,6 @@
 package ledger
 
-import (
-	"fmt"
-	"time"
-)
+import "time"
 
 // Retention is the time and size retention of a partition.
 type Retention struct {
@@ -82,8 +79,8 @@ func (l *Ledger) CheckLogStart(name Partition, start int64) {
 		return
 	}
 	if aged, ok := l.mayStartAt(p, start); !ok {
-		l.Violate("StartWithoutReason", fmt.Sprintf("%s: log start advanced to %d from %d; DeleteRecords covers offsets below %d, age retention (%v) those from %d, and size retention keeps %d bytes",
-			name, start, p.start, p.requestedStart, p.retention.Age, aged, p.retention.Bytes))
+		l.reportf("StartWithoutReason", "%s: log start advanced to %d from %d; DeleteRecords covers offsets below %d, age retention (%v) those from %d, and size retention keeps %d bytes",
+			name, start, p.start, p.requestedStart, p.retention.Age, aged, p.retention.Bytes)
 		return
 	}
 	p.start = start

@@ -1,6 +1,6 @@
 package ledger
 
-import "fmt"
+import "barnabas/sim/internal/subject"
 
 // OffsetBounds is what was known about a partition's offsets at some time. A response to a later
 // request must not be older.
@@ -35,7 +35,8 @@ func (l *Ledger) CheckTimestampQuery(name Partition, time, offset, gotTimestamp 
 		return // the offsets in the response may hold other records by now
 	}
 	wrong := func(reason string, at int64) {
-		l.Violate("OffsetOfTimestamp", fmt.Sprintf("%s: lookup of timestamp %d returned offset %d with timestamp %d; %s %d", name, time, offset, gotTimestamp, reason, at))
+		l.reportf("OffsetOfTimestamp", "%s: lookup of timestamp %d returned offset %d with timestamp %d; %s %d",
+			name, time, subject.Offset(offset), gotTimestamp, reason, at)
 	}
 	is, known := l.timestampAt(p, offset)
 	switch {

@@ -1,6 +1,6 @@
 package ledger
 
-import "fmt"
+import "barnabas/sim/internal/subject"
 
 // SampleTimestamp returns the timestamp of a known record of the partition, selected by the random
 // number draw.
@@ -32,7 +32,8 @@ func (l *Ledger) timestampAt(p *partitionState, offset int64) (stamp int64, ok b
 func (l *Ledger) CheckTimestampLookup(name Partition, stamp, offset, gotTimestamp, start int64) {
 	p := l.stateOf(name)
 	if is, ok := l.timestampAt(p, offset); ok && (is < stamp || is != gotTimestamp) {
-		l.Violate("OffsetOfTimestamp", fmt.Sprintf("%s: lookup of timestamp %d returned offset %d with timestamp %d; that record's timestamp is %d", name, stamp, offset, gotTimestamp, is))
+		l.reportf("OffsetOfTimestamp", "%s: lookup of timestamp %d returned offset %d with timestamp %d; that record's timestamp is %d",
+			name, stamp, subject.Offset(offset), gotTimestamp, is)
 		return
 	}
 	end := offset
@@ -41,7 +42,8 @@ func (l *Ledger) CheckTimestampLookup(name Partition, stamp, offset, gotTimestam
 	}
 	for before := max(start, 0); before < end; before++ {
 		if is, ok := l.timestampAt(p, before); ok && is >= stamp && (p.slots[before].acked || p.slots[before].read) {
-			l.Violate("OffsetOfTimestamp", fmt.Sprintf("%s: lookup of timestamp %d returned offset %d; the earlier record at %d has timestamp %d", name, stamp, offset, before, is))
+			l.reportf("OffsetOfTimestamp", "%s: lookup of timestamp %d returned offset %d; the earlier record at %d has timestamp %d",
+				name, stamp, subject.Offset(offset), before, is)
 			return
 		}
 	}

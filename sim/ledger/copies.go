@@ -2,11 +2,12 @@ package ledger
 
 import (
 	"encoding/binary"
-	"fmt"
 	"iter"
 	"path"
 	"slices"
 	"strings"
+
+	"barnabas/sim/internal/subject"
 )
 
 // Copies is the ledger of copies. It checks the invariant LastCopyRemoved: every record that was
@@ -154,8 +155,8 @@ func (c *Copies) check(missing recordSet, firstDir, when string) bool {
 	for _, name := range c.ledger.sortedPartitions {
 		if last := len(missing.values[name]) - 1; last >= 0 {
 			s := c.ledger.partitions[name].slots[last]
-			c.ledger.Violate("LastCopyRemoved", fmt.Sprintf("%s offset %d was %s, but no disk or object has an intact copy %s",
-				name, last, obligationText(s.acked), when))
+			c.ledger.reportf("LastCopyRemoved", "%s offset %d was %s, but no disk or object has an intact copy %s",
+				name, subject.Offset(last), obligationText(s.acked), when)
 		}
 	}
 	for _, l := range c.logs {
@@ -164,8 +165,8 @@ func (c *Copies) check(missing recordSet, firstDir, when string) bool {
 		}
 		for run := range l.required {
 			if missing.others[run] {
-				c.ledger.Violate("LastCopyRemoved", fmt.Sprintf("%s offset %d was committed, but no disk or object has an intact copy %s",
-					l.name, run.Base, when))
+				c.ledger.reportf("LastCopyRemoved", "%s offset %d was committed, but no disk or object has an intact copy %s",
+					subject.Partition(l.name), subject.Offset(run.Base), when)
 				break
 			}
 		}

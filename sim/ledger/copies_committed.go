@@ -2,9 +2,10 @@ package ledger
 
 import (
 	"encoding/binary"
-	"fmt"
 	"hash/fnv"
 	"slices"
+
+	"barnabas/sim/internal/subject"
 )
 
 // The records of coordinators, transactions and the compacted topic are not Values, and clients do
@@ -87,7 +88,8 @@ func (l *CommittedLog) Commit(end int64, epochAt func(offset int64) int32) bool 
 	for l.end < end {
 		records := l.appended[appendID{l.end, epochAt(l.end)}]
 		if len(records) == 0 {
-			l.ledger.Violate("LastCopyRemoved", fmt.Sprintf("%s offset %d was committed in an epoch in which no leader appended it", l.name, l.end))
+			l.ledger.reportf("LastCopyRemoved", "%s offset %d was committed in an epoch in which no leader appended it",
+				subject.Partition(l.name), subject.Offset(l.end))
 			return false
 		}
 		l.records, l.end = append(l.records, records...), l.end+int64(len(records))

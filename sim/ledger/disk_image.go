@@ -45,6 +45,9 @@ type DiskContents struct {
 	Logs          map[uint64]*Log // by log number
 	CleanShutdown bool            // the last commit marks a clean shutdown
 	lastCommit    uint64          // the sequence of the last commit
+	// Unsynced is set if the contents are only what would survive a power loss. It describes the
+	// files that may hold more of a partition.
+	Unsynced func(Partition) []string
 }
 
 // Reader reads successive images of one log directory. It caches the parsed prefix of each segment
@@ -90,7 +93,7 @@ func (r *Reader) Read(image Image) (DiskContents, error) {
 			}
 		}
 	}
-	return DiskContents{j.logs, j.cleanShutdown, j.sequence}, nil
+	return DiskContents{j.logs, j.cleanShutdown, j.sequence, nil}, nil
 }
 
 // scanSegment returns the records of all valid batches in a segment file. It first parses

@@ -1,7 +1,5 @@
 package ledger
 
-import "fmt"
-
 // truncation is a journal entry that truncates or resets a log.
 type truncation struct {
 	commit uint64
@@ -56,7 +54,8 @@ func (l *Ledger) CheckDeletionsSynced(held DiskContents) {
 		p := l.partitions[name]
 		log := held.find(name.String(), p.topicID, p.hasTopicID)
 		if p.confirmedStart > 0 && (log == nil || log.Start < p.confirmedStart) {
-			l.Violate("DeletedRecordsBack", fmt.Sprintf("%s: DeleteRecords confirmed log start offset %d, but the synced log is %v", name, p.confirmedStart, log))
+			l.reportf("DeletedRecordsBack", "%s: DeleteRecords confirmed log start offset %d, but the synced log is %v",
+				name, p.confirmedStart, log)
 		}
 	}
 }

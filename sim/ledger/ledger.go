@@ -16,6 +16,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"barnabas/sim/internal/subject"
 )
 
 // Partition identifies a partition within a run.
@@ -27,6 +29,9 @@ type Partition struct {
 
 // String returns the name of the partition's directory.
 func (p Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.Index) }
+
+// Subject returns the partition as the subject of a violation.
+func (p Partition) Subject() subject.Subject { return subject.Subject{Partition: p.String()} }
 
 // ProducerClass describes the guarantees that a producer can expect.
 type ProducerClass struct {
@@ -60,6 +65,8 @@ type offsetState struct {
 type Ledger struct {
 	// Violate is called for each violation.
 	Violate func(invariant, detail string)
+	// Subjects knows what the details that are passed to Violate are about. It may be nil.
+	Subjects *subject.Table
 	// Wall returns the latest time any broker's wall clock may have shown, in milliseconds.
 	Wall func() int64
 	// RetentionWall is Wall without the clocks that no other replica shares (rule S28).
@@ -102,6 +109,11 @@ func New(violate func(invariant, detail string), wall func() int64) *Ledger {
 		Violate: violate, Wall: wall, RetentionWall: wall, ProducerIDExpiration: math.MaxInt64, partitions: make(map[Partition]*partitionState), producerIDs: make(map[int64]bool), deletedTopics: make(map[[16]byte]bool),
 		groups: make(map[string]*Group),
 	}
+}
+
+// reportf reports a violation with the subject that its arguments mark.
+func (l *Ledger) reportf(invariant, format string, arguments ...any) {
+	l.Violate(invariant, l.Subjects.Sprintf(format, arguments...))
 }
 
 // AddProducer registers a producer and returns its number.
@@ -216,7 +228,8 @@ func (l *Ledger) Ack(values []Value, base int64) {
 func (l *Ledger) Read(part Partition, offset int64, payload []byte) {
 	v, ok := Decode(payload)
 	if !ok || !l.wasIssued(v, part) {
-		l.Violate("NeverWritten", fmt.Sprintf("%s offset %d holds a record that no producer sent to it: %x", part, offset, payload[:min(len(payload), ValueBytes)]))
+		l.reportf("NeverWritten", "%s offset %d holds a record that no producer sent to it: %x",
+			part, subject.Offset(offset), payload[:min(len(payload), ValueBytes)])
 		return
 	}
 	l.recordValue(part, offset, v, "read")
@@ -240,7 +253,7 @@ const maxOffset = 1 << 28
 // and that an idempotent producer's values are unique and ordered.
 func (l *Ledger) recordValue(part Partition, offset int64, v Value, how string) {
 	if offset < 0 || offset > maxOffset {
-		l.Violate("NeverWritten", fmt.Sprintf("%s: record %s was %s at the invalid offset %d", part, v, how, offset))
+		l.reportf("NeverWritten", "%s: record %s was %s at the invalid offset %d", part, v, how, offset)
 		return
 	}
 	p := l.stateOf(part)
@@ -253,7 +266,8 @@ func (l *Ledger) recordValue(part Partition, offset int64, v Value, how string) 
 		if s.acked {
 			name = "LostWrite"
 		}
-		l.Violate(name, fmt.Sprintf("%s offset %d held record %s, but record %s was then %s there", part, offset, s.value, v, how))
+		l.reportf(name, "%s offset %d held record %s, but record %s was then %s there",
+			part, subject.Offset(offset), s.value, v, how)
 		return
 	}
 	s.value, s.known = v, true
@@ -261,13 +275,15 @@ func (l *Ledger) recordValue(part Partition, offset int64, v Value, how string) 
 	before := of.offsets[v.Number]
 	protected := of.Idempotent && l.Wall()-of.timestamps[v.Number]+l.MaxClockLag <= l.ProducerIDExpiration.Milliseconds()
 	if before >= 0 && before != offset && (protected || !of.retried[v.Number]) {
-		l.Violate("Duplicate", fmt.Sprintf("%s: record %s is at offset %d and again at offset %d", part, v, before, offset))
+		l.reportf("Duplicate", "%s: record %s is at offset %d and again at offset %d",
+			part, v, before, subject.Offset(offset))
 		return
 	}
 	of.offsets[v.Number] = offset
 	if protected && v.Number > 0 {
 		if last := of.offsets[v.Number-1]; last > offset {
-			l.Violate("Order", fmt.Sprintf("%s: record %s is at offset %d, ahead of its predecessor at offset %d", part, v, offset, last))
+			l.reportf("Order", "%s: record %s is at offset %d, ahead of its predecessor at offset %d",
+				part, v, subject.Offset(offset), last)
 		}
 	}
 }
@@ -279,10 +295,12 @@ func (l *Ledger) CheckFinalRead(read func(Partition) (from, to int64)) {
 		p := l.partitions[name]
 		from, to := read(name)
 		if to < p.ackedEnd {
-			l.Violate("LostWrite", fmt.Sprintf("%s ends before offset %d, but offset %d was acknowledged", name, to, p.ackedEnd-1))
+			l.reportf("LostWrite", "%s ends before offset %d, but offset %d was acknowledged",
+				name, to, subject.Offset(p.ackedEnd-1))
 		}
 		if from < p.startAtFinalRead {
-			l.Violate("DeletedRecordsBack", fmt.Sprintf("%s begins at offset %d, but records before offset %d were deleted", name, from, p.startAtFinalRead))
+			l.reportf("DeletedRecordsBack", "%s begins at offset %d, but records before offset %d were deleted",
+				name, subject.Offset(from), p.startAtFinalRead)
 		}
 	}
 }

@@ -2,9 +2,10 @@ package ledger
 
 import (
 	"cmp"
-	"fmt"
 	"iter"
 	"slices"
+
+	"barnabas/sim/internal/subject"
 )
 
 // AdoptLog records that an unclean election has made a disk's log of the partition authoritative. The
@@ -81,8 +82,8 @@ func (c *Copies) CheckSetAside(lost []Run, image Image, who string) bool {
 	name := c.ledger.producers[last.First.Producer].Partition
 	_, isReleased := c.ledger.mayStartAt(c.ledger.stateOf(name), last.Base+1)
 	if !isReleased {
-		c.ledger.Violate("LastCopyRemoved", fmt.Sprintf("%s offset %d was lost in an unclean election, and %s removed it without setting it aside",
-			name, last.Base, who))
+		c.ledger.reportf("LastCopyRemoved", "%s offset %d was lost in an unclean election, and %s removed it without setting it aside",
+			name, subject.Offset(last.Base), who)
 	}
 	return isReleased
 }

@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/record"
 	"barnabas/core/storage"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/scenario"
 )
 
@@ -51,15 +52,16 @@ func (r servedRecord) equals(other servedRecord) bool {
 func (c *Checkers) CheckAgreement(partition string, start, end int64, logs []*ServedLog) {
 	for i, a := range logs {
 		for _, b := range logs[:i] {
-			if difference := firstDifference(a, b, start, end); difference != "" {
-				c.reportInternalf("ReplicasDisagree", "%s: in-sync brokers %d and %d differ: %s", partition, b.Broker, a.Broker, difference)
+			if difference := firstDifference(c.Subjects, a, b, start, end); difference != "" {
+				c.reportInternalf("ReplicasDisagree", "%s: in-sync brokers %d and %d differ: %s",
+					subject.Partition(partition), subject.Node(b.Broker), a.Broker, difference)
 				return
 			}
 		}
 	}
 }
 
-func firstDifference(a, b *ServedLog, start, end int64) string {
+func firstDifference(subjects *subject.Table, a, b *ServedLog, start, end int64) string {
 	if bytes.Equal(a.Batches, b.Batches) && slices.Equal(a.Aborted, b.Aborted) && a.LastStableOffset == b.LastStableOffset {
 		return ""
 	}
@@ -73,7 +75,7 @@ func firstDifference(a, b *ServedLog, start, end int64) string {
 	}
 	for _, offset := range slices.Sorted(maps.Keys(records[0])) {
 		if other, ok := records[1][offset]; ok && !other.equals(records[0][offset]) {
-			return fmt.Sprintf("the record or its transaction's outcome at offset %d", offset)
+			return subjects.Sprintf("the record or its transaction's outcome at offset %d", subject.Offset(offset))
 		}
 	}
 	isCompacted := a.MayBeCompacted || b.MayBeCompacted
@@ -81,13 +83,13 @@ func firstDifference(a, b *ServedLog, start, end int64) string {
 	for i, table := range tables {
 		for _, offset := range table {
 			if _, ok := slices.BinarySearch(tables[1-i], offset); !ok {
-				return fmt.Sprintf("only broker %d has a current record at offset %d", logs[i].Broker, offset)
+				return subjects.Sprintf("only broker %d has a current record at offset %d", logs[i].Broker, subject.Offset(offset))
 			}
 		}
 	}
 	// A replica that has restarted its log does not know the transactions that began below its start.
 	if stable := min(a.LastStableOffset, b.LastStableOffset); a.LastStableOffset != b.LastStableOffset && (start == 0 || stable > start) {
-		return fmt.Sprintf("only one has an open transaction at offset %d", stable)
+		return subjects.Sprintf("only one has an open transaction at offset %d", subject.Offset(stable))
 	}
 	return ""
 }

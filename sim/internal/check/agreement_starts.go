@@ -4,6 +4,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/record"
 	"barnabas/core/storage"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 )
 
@@ -34,11 +35,11 @@ func (c *Checkers) CheckStartOffsets(p *metadata.Partition, leaderStart record.O
 		switch start, decided := b.Log(key).Start(), c.Replicas.decidedStarts[key]; {
 		case start > decided:
 			c.reportInternalf("ReplicasDisagree", "%s-%d: in-sync broker %d has log start offset %d, but no leader has deleted beyond %d",
-				p.Topic, p.ID, id, start, decided)
+				subject.Topic(p.Topic), subject.Index(p.ID), subject.Node(id), start, decided)
 			return false
 		case start < leaderStart && isOverdue:
 			c.reportInternalf("ReplicasDisagree", "%s-%d: in-sync broker %d still has log start offset %d, but its leader has %d",
-				p.Topic, p.ID, id, start, leaderStart)
+				subject.Topic(p.Topic), subject.Index(p.ID), subject.Node(id), start, leaderStart)
 			return false
 		case start < leaderStart:
 			isUnderWay = true

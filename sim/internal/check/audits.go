@@ -6,6 +6,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/task"
 	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 )
 
@@ -56,7 +57,7 @@ func (c *Audits) Check(b *view.Broker) {
 	schedule.count++
 	schedule.next = c.env.Now().Add(1 + time.Duration(c.env.Random.Below(uint64(apart), rng.StreamAudits, uint64(b.ID), schedule.count)))
 	for _, violations := range c.env.audit(b, assert.Audit{}) {
-		c.env.reportInternalf("StateFits", "broker %d, %s", b.ID, violations)
+		c.env.reportInternalf("StateFits", "broker %d, %s", subject.Node(b.ID), violations)
 	}
 	if c.env.IsCluster() {
 		c.checkFollowers(b)
@@ -86,7 +87,7 @@ func (c *Audits) checkFollowers(b *view.Broker) {
 			}
 			if _, known := f.Replica(key).Leader(); known < epoch {
 				c.env.reportInternalf("FollowersAsTold", "broker %d became leader of %s in epoch %d and assumes that broker %d has replicated up to %d, but that broker does not know the epoch yet",
-					b.ID, p.Log.Name, epoch, f.ID, end)
+					subject.Node(b.ID), subject.Partition(p.Log.Name), epoch, f.ID, end)
 			}
 		}
 	}
@@ -100,7 +101,7 @@ func (c *Audits) checkVoters(b *view.Broker) {
 		return
 	}
 	if q.VoterCount() != len(c.env.VoterSet) || q.KRaftVersion() > 0 != c.env.VotersHaveDirectoryIDs() {
-		c.env.reportInternalf("MetadataAgree", "metadata at offset %d: broker %d has %d voters and kraft.version=%d, but the committed voters are %v",
-			c.env.Image.End, b.ID, q.VoterCount(), q.KRaftVersion(), c.env.VoterSet)
+		c.env.reportQuorumf("MetadataAgree", "metadata at offset %d: broker %d has %d voters and kraft.version=%d, but the committed voters are %v",
+			c.env.Image.End, subject.Node(b.ID), q.VoterCount(), q.KRaftVersion(), c.env.VoterSet)
 	}
 }

@@ -5,7 +5,6 @@
 package check
 
 import (
-	"fmt"
 	"io"
 	"iter"
 	"reflect"
@@ -20,6 +19,7 @@ import (
 	"barnabas/sim/internal/availability"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/obligation"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 	"barnabas/sim/witness"
@@ -33,6 +33,7 @@ type Env struct {
 	Causes      *excuse.Table
 	Model       *availability.Model // set by New
 	Ledger      *ledger.Ledger
+	Subjects    *subject.Table
 	Witness     *witness.Witness
 	Random      env.Random
 	IsBlackBox  bool // only what clients can observe is reported
@@ -47,7 +48,7 @@ type Env struct {
 
 // reportf reports a violation that is observable from outside the cluster.
 func (e *Env) reportf(invariant, format string, arguments ...any) {
-	e.Report(invariant, fmt.Sprintf(format, arguments...))
+	e.Report(invariant, e.Subjects.Sprintf(format, arguments...))
 }
 
 // reportInternalf reports a violation that only a white-box check can see.
@@ -55,6 +56,12 @@ func (e *Env) reportInternalf(invariant, format string, arguments ...any) {
 	if !e.IsBlackBox {
 		e.reportf(invariant, format, arguments...)
 	}
+}
+
+// reportQuorumf is reportInternalf for a violation of the metadata quorum.
+func (e *Env) reportQuorumf(invariant, format string, arguments ...any) {
+	quorum := subject.Subject{Partition: view.MetadataLogName}
+	e.reportInternalf(invariant, "%s", e.Subjects.About(quorum, e.Subjects.Sprintf(format, arguments...)))
 }
 
 // enforces counts a case of a check that takes no excuses, and returns isEnforced.

@@ -3,6 +3,7 @@ package check
 import (
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 )
 
@@ -27,10 +28,10 @@ func (c *Replicas) checkCleanup(b *view.Broker, p *replica.Partition, was *Repli
 	switch committed := max(p.HighWatermark(), c.env.Obligations.Committed(view.KeyOfLog(log))); {
 	case log.Start() > max(before.start, committed):
 		c.env.reportInternalf("EndsInOrder", "broker %d deleted uncommitted records of %s: log start offset %d, high watermark %d",
-			b.ID, log.Name, log.Start(), committed)
+			subject.Node(b.ID), subject.Partition(log.Name), log.Start(), committed)
 	// A repair that rewrites a segment also marks it as compacted.
 	case log.CleanEnd() > max(before.cleanEnd, committed, log.KnownHighWatermark()) && !b.MayHaveLostBytes():
 		c.env.reportInternalf("EndsInOrder", "broker %d compacted uncommitted records of %s: clean up to offset %d, high watermark %d",
-			b.ID, log.Name, log.CleanEnd(), committed)
+			subject.Node(b.ID), subject.Partition(log.Name), subject.Offset(log.CleanEnd()), committed)
 	}
 }

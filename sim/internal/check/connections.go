@@ -8,6 +8,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/simnet"
 )
@@ -70,7 +71,8 @@ func (c *checkedConn) mayHaveLookedIdle(timeout time.Duration) bool {
 // checkDialError reports a refused connection to a broker that should be listening.
 func (c *checkedConn) checkDialError(err error) {
 	if errors.Is(err, env.ErrRefused) && c.wasUp && !c.isExcused() {
-		c.env.reportf("ClosedWithoutReason", "broker %d refuses connections although it is not shutting down", c.broker.ID)
+		c.env.reportf("ClosedWithoutReason", "broker %d refuses connections although it is not shutting down",
+			subject.Node(c.broker.ID))
 	}
 }
 
@@ -95,5 +97,5 @@ func (c *checkedConn) checkClose(err error) {
 		return
 	}
 	c.env.reportf("ClosedWithoutReason", "broker %d closed a client connection without a reason, %v after it was opened and %v after its last response: %v",
-		c.broker.ID, c.env.Now().Sub(c.dialedAt), quiet, err)
+		subject.Node(c.broker.ID), c.env.Now().Sub(c.dialedAt), quiet, err)
 }

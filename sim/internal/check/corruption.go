@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"barnabas/core/env"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 )
 
@@ -22,7 +23,8 @@ func (c *Corruption) CheckLogLine(b *view.Broker, line string) {
 	case !strings.HasPrefix(line, "DAMAGED:"), b.MayHaveLostBytes():
 	case b.RecoverablyCorrupted && !strings.HasPrefix(line, "DAMAGED: offsets"):
 	default:
-		c.env.reportf("FalseCorruption", "broker %d reports corruption that no fault explains: %s", b.ID, line)
+		c.env.reportf("FalseCorruption", "broker %d reports corruption that no fault explains: %s",
+			subject.Node(b.ID), line)
 	}
 }
 
@@ -38,7 +40,7 @@ func (c *Corruption) CheckFailedStarts(b *view.Broker, reason error) {
 		c.checkNamesLocation(b, reason)
 	} else {
 		c.env.reportf("RefusedRecoverable", "broker %d no longer starts, although only redundant or rebuildable data is corrupt: %v",
-			b.ID, reason)
+			subject.Node(b.ID), reason)
 	}
 }
 
@@ -46,9 +48,11 @@ func (c *Corruption) CheckFailedStarts(b *view.Broker, reason error) {
 func (c *Corruption) CheckRefusal(b *view.Broker, refusal error) {
 	switch d := c.env.Rewound.Damage; {
 	case !d.MayRefuse || d.IsReplaced:
-		c.env.reportf("RefusedRecoverable", "broker %d does not start, although it can do without the damaged file: %v", b.ID, refusal)
+		c.env.reportf("RefusedRecoverable", "broker %d does not start, although it can do without the damaged file: %v",
+			subject.Node(b.ID), refusal)
 	case !strings.Contains(refusal.Error(), "empty directory"):
-		c.env.reportf("RefusalNamesPlace", "broker %d does not start, and does not say what to do: %v", b.ID, refusal)
+		c.env.reportf("RefusalNamesPlace", "broker %d does not start, and does not say what to do: %v",
+			subject.Node(b.ID), refusal)
 	default:
 		c.checkNamesLocation(b, refusal)
 	}
@@ -58,6 +62,7 @@ func (c *Corruption) CheckRefusal(b *view.Broker, refusal error) {
 // last start failed on a full or read-only disk.
 func (c *Corruption) checkNamesLocation(b *view.Broker, reason error) {
 	if !errors.Is(reason, env.ErrReadOnly) && !errors.Is(reason, env.ErrNoSpace) && !corruptionLocation.MatchString(reason.Error()) {
-		c.env.reportf("RefusalNamesPlace", "broker %d failed without naming the corrupt location: %v", b.ID, reason)
+		c.env.reportf("RefusalNamesPlace", "broker %d failed without naming the corrupt location: %v",
+			subject.Node(b.ID), reason)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 )
 
@@ -85,19 +86,20 @@ func (g *Garbage) AnyTopic() *metadata.Topic {
 // Find describes garbage that shows without reading records, or returns "". All nodes must be up.
 func (g *Garbage) Find() string {
 	if t := g.AnyTopic(); t != nil && g.AreTopicsDeleted {
-		return fmt.Sprintf("topic %s still exists", t.Name)
+		return g.env.Subjects.Sprintf("topic %s still exists", subject.Topic(t.Name))
 	}
 	for _, b := range g.env.Brokers {
 		if b.Stopping {
-			return fmt.Sprintf("broker %d is still stopping", b.ID)
+			return g.env.Subjects.Sprintf("broker %d is still stopping", subject.Node(b.ID))
 		}
 		for p := range b.Replicas {
 			if found := cmp.Or(g.findSegment(b, p), g.findProducer(p)); found != "" {
-				return fmt.Sprintf("broker %d keeps %s in %s", b.ID, found, p.Log.Name)
+				return g.env.Subjects.Sprintf("broker %d keeps %s in %s",
+					subject.Node(b.ID), found, subject.Partition(p.Log.Name))
 			}
 		}
 		if found := g.findFile(b); found != "" {
-			return fmt.Sprintf("broker %d keeps %s", b.ID, found)
+			return g.env.Subjects.Sprintf("broker %d keeps %s", subject.Node(b.ID), found)
 		}
 	}
 	return g.leaks.Find()
@@ -148,7 +150,7 @@ func (g *Garbage) findProducer(p *replica.Partition) string {
 	for producer := range p.Log.ActiveProducers {
 		switch {
 		case producer.OpenSince >= 0:
-			return fmt.Sprintf("an open transaction at offset %d", producer.OpenSince)
+			return g.env.Subjects.Sprintf("an open transaction at offset %d", subject.Offset(producer.OpenSince))
 		case 0 <= producer.LastTimestamp && producer.LastTimestamp < g.wallAtJump:
 			return fmt.Sprintf("the expired producer %d", producer.ID)
 		}

@@ -7,6 +7,8 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/linearizability"
+	"barnabas/sim/client"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/witness"
 )
@@ -49,7 +51,7 @@ func (c *History) Check() (h *linearizability.History, report *linearizability.R
 	if c.Transactions != nil && c.env.enforces(linearizability.TornTransaction.String(), !c.env.HasUnconfinedCorruption()) {
 		transactions = len(c.Transactions.Transactions)
 		for _, f := range linearizability.JudgeTransactions(c.Transactions) {
-			c.env.Report(f.Anomaly.String(), f.Detail)
+			c.env.Report(f.Anomaly.String(), c.env.Subjects.About(subjectOfFinding(f.Anomaly, f.Where, f.Offset), f.Detail))
 		}
 	}
 	if h = c.env.Witness.History(); c.replication != nil {
@@ -69,10 +71,27 @@ func (c *History) Examine(h *linearizability.History) *linearizability.Report {
 	}
 	for i := range report.Findings {
 		if f := &report.Findings[i]; f.Anomaly != linearizability.LinearizabilityUnknown {
-			c.env.Report(f.Anomaly.String(), strings.TrimPrefix(h.Describe(f), f.Anomaly.String()+": "))
+			detail := strings.TrimPrefix(h.Describe(f), f.Anomaly.String()+": ")
+			c.env.Report(f.Anomaly.String(), c.env.Subjects.About(subjectOfFinding(f.Anomaly, f.Where, f.Offset), detail))
 		}
 	}
 	return report
+}
+
+// subjectOfFinding converts the place of a finding, which is a partition or the key of a register.
+func subjectOfFinding(anomaly linearizability.Anomaly, where string, offset int64) subject.Subject {
+	if anomaly == linearizability.ZombieCommit {
+		return subject.Subject{}
+	}
+	where, _, _ = strings.Cut(where, "#") // the incarnation of a recreated topic follows
+	if topic, isTopic := strings.CutPrefix(where, witness.TopicKeyPrefix); isTopic {
+		return subject.Subject{Topic: topic}
+	}
+	if key, isOffset := strings.CutPrefix(where, client.OffsetKeyPrefix); isOffset {
+		group, partition, _ := strings.Cut(key, "/")
+		return subject.Subject{Group: group, Partition: partition}
+	}
+	return subject.OfRecord(where, offset)
 }
 
 // countRegisterChecks counts the checks that need metadata offsets, which only topics have.

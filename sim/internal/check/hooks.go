@@ -23,6 +23,7 @@ func (c *Checkers) Hooks() client.Hooks {
 		UnjustifiedErrors: c.Errors.unjustifiedErrors, UnjustifiedCoordinatorError: c.Errors.unjustifiedCoordinatorError,
 		ShareUnavailableUntil: c.Errors.shareUnavailableUntil, ImageEnd: c.History.imageEndAt,
 		TooFewBrokers: c.Availability.hadTooFewBrokers, CorruptSince: c.Availability.wasCorrupt, NeedsNoPeer: c.Availability.needsNoPeer,
+		Subjects: c.Subjects,
 
 		Incarnation:            func(address string) uint64 { return c.BrokerAt(address).Starts },
 		ConsumerSessionTimeout: func() time.Duration { return c.Config().Duration("group.consumer.session.timeout.ms") },

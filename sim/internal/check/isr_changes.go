@@ -10,6 +10,7 @@ import (
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 )
 
@@ -109,7 +110,8 @@ func (c *ISRChanges) checkRemovalsJustified(p *metadata.Partition, was Assignmen
 		c.env.poll()
 		if !c.env.isBlocked(excuse.ISRShrink, c.excuseForRemoval(before, id)) {
 			c.env.reportInternalf("LostWithoutReason", "%s-%d: broker %d was removed from the ISR of leader %d, although no fault disrupted either%s",
-				p.Topic, p.ID, id, was.Leader, c.env.DescribePartition(p.Topic, p.ID))
+				subject.Topic(p.Topic), subject.Index(p.ID), subject.Node(id), was.Leader,
+				c.env.DescribePartition(p.Topic, p.ID))
 		}
 	}
 	if p.Leader == was.Leader || p.Leader == p.Replicas[0] || !slices.Contains(p.Replicas, was.Leader) {
@@ -118,7 +120,8 @@ func (c *ISRChanges) checkRemovalsJustified(p *metadata.Partition, was Assignmen
 	c.env.poll()
 	if !c.env.isBlocked(excuse.LeaderChange, c.env.Model.Leadership(before)) {
 		c.env.reportInternalf("LostWithoutReason", "%s-%d: leadership moved from broker %d to broker %d, although no fault disrupted the former%s",
-			p.Topic, p.ID, was.Leader, p.Leader, c.env.DescribePartition(p.Topic, p.ID))
+			subject.Topic(p.Topic), subject.Index(p.ID), subject.Node(was.Leader), p.Leader,
+			c.env.DescribePartition(p.Topic, p.ID))
 	}
 }
 

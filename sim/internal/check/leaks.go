@@ -9,6 +9,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/protocol"
 	"barnabas/core/storage"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 )
 
@@ -39,24 +40,29 @@ func (c *Leaks) Find() string {
 			continue
 		}
 		if n := b.Process.Abandoned(); n > 0 {
-			return fmt.Sprintf("broker %d still has %d requests in progress for closed connections", b.ID, n)
+			return c.env.Subjects.Sprintf("broker %d still has %d requests in progress for closed connections",
+				subject.Node(b.ID), n)
 		}
 		if n := b.Process.UnsentBytes(); n != 0 {
-			return fmt.Sprintf("broker %d still counts %d bytes toward queued.max.response.bytes", b.ID, n)
+			return c.env.Subjects.Sprintf("broker %d still counts %d bytes toward queued.max.response.bytes",
+				subject.Node(b.ID), n)
 		}
 		if found := c.env.audit(b, assert.Audit{Quiet: true}); len(found) > 0 { // state that is retained for clients
-			return fmt.Sprintf("broker %d, %s", b.ID, found[0])
+			return c.env.Subjects.Sprintf("broker %d, %s", subject.Node(b.ID), found[0])
 		}
 		if frames := b.HeldFrames(); frames > 0 {
-			return fmt.Sprintf("broker %d has not released the memory of %d frames of closed connections", b.ID, frames)
+			return c.env.Subjects.Sprintf("broker %d has not released the memory of %d frames of closed connections",
+				subject.Node(b.ID), frames)
 		}
 		for _, file := range b.Disk.HeldResources().Removed {
 			if !slices.Contains(b.RemovedFiles, file) { // the broker cannot know of those
-				return fmt.Sprintf("broker %d keeps the deleted file %s open, so its disk space is not freed", b.ID, file)
+				return c.env.Subjects.Sprintf("broker %d keeps the deleted file %s open, so its disk space is not freed",
+					subject.Node(b.ID), file)
 			}
 		}
 		if name := c.findOrphanDir(b); name != "" {
-			return fmt.Sprintf("broker %d has files of %s, but is not a replica of it", b.ID, name)
+			return c.env.Subjects.Sprintf("broker %d has files of %s, but is not a replica of it",
+				subject.Node(b.ID), subject.Partition(name))
 		}
 	}
 	return ""

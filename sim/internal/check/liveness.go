@@ -1,7 +1,6 @@
 package check
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"barnabas/sim/internal/availability"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/outage"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 )
@@ -91,11 +91,11 @@ func (c *Liveness) AwaitsOnlyStore(period time.Duration) bool {
 func (c *Liveness) PendingBrokers() string {
 	for _, b := range c.env.Brokers {
 		if !b.Up {
-			return fmt.Sprintf("broker %d is not up", b.ID)
+			return c.env.Subjects.Sprintf("broker %d is not up", subject.Node(b.ID))
 		}
 		// a controller-only zombie may continue with its own directory
 		if c.env.ZombieOf(b.ID) != nil && c.env.Plan.Keeps(int(b.ID)) {
-			return fmt.Sprintf("a zombie process of broker %d has not exited", b.ID)
+			return c.env.Subjects.Sprintf("a zombie process of broker %d has not exited", subject.Node(b.ID))
 		}
 	}
 	return ""
@@ -105,17 +105,19 @@ func (c *Liveness) PendingBrokers() string {
 func (c *Liveness) PendingReplication() string {
 	for _, b := range c.env.Brokers {
 		if end := b.Process.Image().End; end != c.env.Image.End {
-			return fmt.Sprintf("broker %d has metadata up to %d of %d", b.ID, end, c.env.Image.End)
+			return c.env.Subjects.Sprintf("broker %d has metadata up to %d of %d", subject.Node(b.ID), end, c.env.Image.End)
 		}
 	}
 	for p := range c.env.Partitions {
 		lacksReplica := slices.ContainsFunc(p.Replicas, func(id int32) bool { return !p.IsInISR(id) && !c.isHeld(id) })
 		isStillMoving := p.IsMoving() && !slices.ContainsFunc(p.Target(), c.isHeld)
 		if p.Leader == metadata.NoLeader || lacksReplica || isStillMoving {
-			return fmt.Sprintf("%s-%d has leader %d, ISR %d, replicas %d, removing replicas %d", p.Topic, p.ID, p.Leader, p.ISR, p.Replicas, p.Removing)
+			return c.env.Subjects.Sprintf("%s-%d has leader %d, ISR %d, replicas %d, removing replicas %d",
+				subject.Topic(p.Topic), subject.Index(p.ID), p.Leader, p.ISR, p.Replicas, p.Removing)
 		}
 		if unverified := slices.DeleteFunc(slices.Clone(p.Unverified()), c.isHeld); len(unverified) > 0 {
-			return fmt.Sprintf("%s-%d has unverified replicas %d", p.Topic, p.ID, unverified)
+			return c.env.Subjects.Sprintf("%s-%d has unverified replicas %d",
+				subject.Topic(p.Topic), subject.Index(p.ID), unverified)
 		}
 	}
 	return c.repair.pending()
@@ -132,7 +134,8 @@ func (c *Liveness) PendingCommits() string {
 	for _, b := range c.env.Brokers {
 		for p := range b.Replicas {
 			if p.HighWatermark() < p.Log.End() {
-				return fmt.Sprintf("broker %d has committed %s up to %d, but its log end offset is %d", b.ID, p.Log.Name, p.HighWatermark(), p.Log.End())
+				return c.env.Subjects.Sprintf("broker %d has committed %s up to %d, but its log end offset is %d",
+					subject.Node(b.ID), subject.Partition(p.Log.Name), p.HighWatermark(), p.Log.End())
 			}
 		}
 	}
@@ -149,15 +152,20 @@ func (c *Liveness) PendingPartitionsDuringOutage(o outage.Outage) string {
 		case !slices.ContainsFunc(p.ISR, func(id int32) bool { return !affects(id) }):
 		case c.env.modelOf(p).NeedsAbsentMember(affects), needsHungLeader(o, c.env.modelOf(p), affects):
 		case p.Leader == metadata.NoLeader || o.Silences(p.Leader):
-			return fmt.Sprintf("%s-%d has leader %d and ISR %d", p.Topic, p.ID, p.Leader, p.ISR)
+			return c.env.Subjects.Sprintf("%s-%d has leader %d and ISR %d",
+				subject.Topic(p.Topic), subject.Index(p.ID), p.Leader, p.ISR)
 		case c.env.LeaderReplica(p) == nil:
-			return fmt.Sprintf("broker %d does not know that it leads %s-%d", p.Leader, p.Topic, p.ID)
+			return c.env.Subjects.Sprintf("broker %d does not know that it leads %s-%d",
+				subject.Node(p.Leader), subject.Topic(p.Topic), subject.Index(p.ID))
 		case slices.ContainsFunc(p.ISR, o.Silences):
-			return fmt.Sprintf("the unavailable broker is still in the ISR of %s-%d: %d", p.Topic, p.ID, p.ISR)
+			return c.env.Subjects.Sprintf("the unavailable broker is still in the ISR of %s-%d: %d",
+				subject.Topic(p.Topic), subject.Index(p.ID), p.ISR)
 		case slices.ContainsFunc(p.Replicas, func(id int32) bool { return !affects(id) && !p.IsInISR(id) && !c.tiering.isBootstrapExcused(p, id) }):
-			return fmt.Sprintf("%s-%d has ISR %d, but replicas %d", p.Topic, p.ID, p.ISR, p.Replicas)
+			return c.env.Subjects.Sprintf("%s-%d has ISR %d, but replicas %d",
+				subject.Topic(p.Topic), subject.Index(p.ID), p.ISR, p.Replicas)
 		case p.IsMoving() && !slices.ContainsFunc(p.Target(), affects) && !c.tiering.hasExcusedBootstrap(p):
-			return fmt.Sprintf("the reassignment of %s-%d to %d has not completed", p.Topic, p.ID, p.Target())
+			return c.env.Subjects.Sprintf("the reassignment of %s-%d to %d has not completed",
+				subject.Topic(p.Topic), subject.Index(p.ID), p.Target())
 		}
 	}
 	return ""

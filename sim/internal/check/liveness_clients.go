@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"barnabas/sim/client"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 )
@@ -45,7 +46,8 @@ func (c *Liveness) PendingConsumers() string {
 func (c *Liveness) PendingFinalReader() string {
 	for _, consumer := range c.env.FinalReader.Consumers {
 		if !consumer.FinalChecksDone() {
-			return "the final reader of " + consumer.Partition().String() + " has not finished its timestamp lookups and spot fetches"
+			return c.env.Subjects.Sprintf("the final reader of %s has not finished its timestamp lookups and spot fetches",
+				consumer.Partition())
 		}
 		if c.env.IsBlackBox && consumer.AtEnd() {
 			continue // without the ledger, the broker's log end is all that is known
@@ -59,7 +61,7 @@ func (c *Liveness) PendingFinalReader() string {
 
 func (e *Env) describeLag(c *client.Consumer, who string) string {
 	if end := e.Ledger.End(c.Partition()); c.Position() < end {
-		return fmt.Sprintf("%s of %s is at offset %d of %d", who, c.Partition(), c.Position(), end)
+		return e.Subjects.Sprintf("%s of %s is at offset %d of %d", who, c.Partition(), subject.Offset(c.Position()), end)
 	}
 	return ""
 }
@@ -69,7 +71,8 @@ func (c *Liveness) PendingTransaction() string {
 	for _, b := range c.env.Brokers {
 		for p := range b.Replicas {
 			if stable := p.Log.LastStableOffset(p.HighWatermark()); p.IsLeader() && stable < p.HighWatermark() {
-				return fmt.Sprintf("%s has a transaction open since %d, below its high watermark %d", p.Log.Name, stable, p.HighWatermark())
+				return c.env.Subjects.Sprintf("%s has a transaction open since %d, below its high watermark %d",
+					subject.Partition(p.Log.Name), subject.Offset(stable), p.HighWatermark())
 			}
 		}
 	}
@@ -91,10 +94,11 @@ func (c *Liveness) PendingGroups() string {
 			}
 		}
 		if len(generations) > 1 {
-			return fmt.Sprintf("the members of group %s are in %d different generations", name, len(generations))
+			return c.env.Subjects.Sprintf("the members of group %s are in %d different generations",
+				subject.Group(name), len(generations))
 		}
 		if i := slices.IndexFunc(reads, func(p ledger.Partition) bool { return !owned[p] }); i >= 0 && c.topicExists(reads[0].Topic) {
-			return fmt.Sprintf("%s is not assigned to any member of group %s", reads[i], name)
+			return c.env.Subjects.Sprintf("%s is not assigned to any member of group %s", reads[i], subject.Group(name))
 		}
 	}
 	return ""

@@ -13,6 +13,7 @@ import (
 	"barnabas/sim/internal/availability"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 )
@@ -193,7 +194,7 @@ func (c *Progress) checkRequestTimeout(address, request string, since task.Insta
 		return
 	}
 	c.env.reportf("Standstill", "broker %d did not respond to a request (%s) within %v, although no fault was in effect%s",
-		b.ID, request, c.env.Now().Sub(since), c.env.DescribeReplicas())
+		subject.Node(b.ID), request, c.env.Now().Sub(since), c.env.DescribeReplicas())
 }
 
 // coordinatedRequests matches the names of the requests that may wait for a coordinator's write.

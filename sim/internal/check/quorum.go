@@ -12,6 +12,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/security"
 	"barnabas/core/task"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/kernel"
 )
@@ -61,7 +62,8 @@ func (c *Quorum) Batches() int { return len(c.batchHashes) }
 func (c *Quorum) CheckCommit(b *view.Broker, batch []byte) (h record.Header, isNext bool) {
 	h, err := record.ParseHeader(batch)
 	if err != nil {
-		c.env.reportInternalf("CommittedMetadata", "broker %d committed an invalid metadata batch: %v", b.ID, err)
+		c.env.reportQuorumf("CommittedMetadata", "broker %d committed an invalid metadata batch: %v",
+			subject.Node(b.ID), err)
 		return h, false
 	}
 	hash := kernel.HashBytes(batch)
@@ -69,8 +71,8 @@ func (c *Quorum) CheckCommit(b *view.Broker, batch []byte) (h record.Header, isN
 	if isNext = !ok && h.BaseOffset == c.env.Image.End; isNext {
 		c.batchHashes[h.BaseOffset] = hash
 	} else if !ok || known != hash {
-		c.env.reportInternalf("CommittedMetadata", "broker %d committed metadata at offset %d in epoch %d that conflicts with the metadata already committed up to %d",
-			b.ID, h.BaseOffset, h.LeaderEpoch, c.env.Image.End)
+		c.env.reportQuorumf("CommittedMetadata", "broker %d committed metadata at offset %d in epoch %d that conflicts with the metadata already committed up to %d",
+			subject.Node(b.ID), h.BaseOffset, h.LeaderEpoch, c.env.Image.End)
 	}
 	return h, isNext
 }
@@ -78,8 +80,8 @@ func (c *Quorum) CheckCommit(b *view.Broker, batch []byte) (h record.Header, isN
 // CheckClone checks that a broker keeps the registration with the epoch while its clone is running.
 func (c *Quorum) CheckClone(id int32, epoch int64) {
 	if registered, ok := c.env.Image.Brokers.Get(id); ok && registered.Epoch != epoch {
-		c.env.reportInternalf("CloneRegistered", "a copy of broker %d was registered with broker epoch %d while the original, with epoch %d, was running",
-			id, registered.Epoch, epoch)
+		c.env.reportQuorumf("CloneRegistered", "a copy of broker %d was registered with broker epoch %d while the original, with epoch %d, was running",
+			subject.Node(id), registered.Epoch, epoch)
 	}
 }
 
@@ -123,8 +125,8 @@ func (c *Quorum) checkLeader(b *view.Broker, q *quorum.Quorum, n *quorumNode) {
 	if before, ok := c.controllers[epoch]; !ok {
 		c.LastControllerChange = c.env.Now()
 	} else if before != now {
-		c.env.reportInternalf("OneController", "broker %d leads the metadata quorum in epoch %d, which another process of broker %d already led",
-			b.ID, epoch, before.broker)
+		c.env.reportQuorumf("OneController", "broker %d leads the metadata quorum in epoch %d, which another process of broker %d already led",
+			subject.Node(b.ID), epoch, before.broker)
 	}
 	c.controllers[epoch] = now
 	c.trackAppendedVoters(q)
@@ -132,8 +134,8 @@ func (c *Quorum) checkLeader(b *view.Broker, q *quorum.Quorum, n *quorumNode) {
 	if committed, isEstablished := q.Committed(); n.controllerEpoch != epoch {
 		n.controllerEpoch, n.committedAtElection = epoch, committed
 	} else if committed > n.committedAtElection && !isEstablished {
-		c.env.reportInternalf("CommittedByMajority", "broker %d leads the metadata quorum in epoch %d and advanced the commit offset to %d (from %d) before committing a record of that epoch",
-			b.ID, epoch, committed, n.committedAtElection)
+		c.env.reportQuorumf("CommittedByMajority", "broker %d leads the metadata quorum in epoch %d and advanced the commit offset to %d (from %d) before committing a record of that epoch",
+			subject.Node(b.ID), epoch, committed, n.committedAtElection)
 	}
 }
 
@@ -144,8 +146,8 @@ func (c *Quorum) checkCommitDuringVoterChange(b *view.Broker, q *quorum.Quorum, 
 	committed, _ := q.Committed()
 	isSameTerm := n.controllerEpoch == q.Epoch() && n.voters != nil && slices.Equal(n.voters, q.VoterSet())
 	if isSameTerm && committed > n.committed && !c.hasMajority(n.voters, committed) {
-		c.env.reportInternalf("CommittedByMajority", "broker %d committed metadata up to %d without a durable majority of its new voter set",
-			b.ID, committed)
+		c.env.reportQuorumf("CommittedByMajority", "broker %d committed metadata up to %d without a durable majority of its new voter set",
+			subject.Node(b.ID), committed)
 	}
 	if n.committed, n.voters = committed, nil; q.HasUncommittedVoters() {
 		n.voters = slices.Clone(q.VoterSet())
@@ -200,8 +202,8 @@ func (c *Quorum) CheckMajority(by *view.Broker, end record.Offset) {
 	for _, v := range c.committedVoters() {
 		ends += fmt.Sprintf(" %d:%d", v.ID, c.voterDurableEnd(v))
 	}
-	c.env.reportInternalf("CommittedByMajority", "broker %d committed metadata up to %d without a durable majority; durable end offsets by voter:%s",
-		by.ID, end, ends)
+	c.env.reportQuorumf("CommittedByMajority", "broker %d committed metadata up to %d without a durable majority; durable end offsets by voter:%s",
+		subject.Node(by.ID), end, ends)
 }
 
 // isOnMajority reports whether the metadata up to end is durable on a majority of the committed
@@ -277,8 +279,8 @@ func (c *Quorum) CheckConverged() {
 			for at < min(len(got), len(want)) && got[at] == want[at] {
 				at++
 			}
-			c.env.reportInternalf("MetadataAgree", "metadata image at offset %d: broker %d has %d records, want %d; record %d differs",
-				c.env.Image.End, b.ID, len(got), len(want), at)
+			c.env.reportQuorumf("MetadataAgree", "metadata image at offset %d: broker %d has %d records, want %d; record %d differs",
+				c.env.Image.End, subject.Node(b.ID), len(got), len(want), at)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/record"
+	"barnabas/sim/internal/subject"
 )
 
 // maxUnseenElections is how many elections of one partition an absent node is assumed to have seen
@@ -16,7 +17,8 @@ const maxUnseenElections = 1000
 func (c *Checkers) RecordRebuiltPartition(before, after metadata.Partition) {
 	if after.LeaderEpoch <= before.LeaderEpoch+maxUnseenElections {
 		c.reportInternalf("LedInOldEpoch", "recover-quorum continues %s-%d in leader epoch %d after %d, "+
-			"so the next leader may reuse an absent node's epoch", after.Topic, after.ID, after.LeaderEpoch, before.LeaderEpoch)
+			"so the next leader may reuse an absent node's epoch",
+			subject.Topic(after.Topic), subject.Index(after.ID), after.LeaderEpoch, before.LeaderEpoch)
 	}
 	if r := c.Replication; r != nil && r.image.Partition(after.TopicID, after.ID) != nil {
 		r.image.Topic(after.TopicID).Partitions.Set(after.ID, &after)

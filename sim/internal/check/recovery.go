@@ -8,6 +8,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/sim/internal/obligation"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 	"barnabas/sim/simdisk"
@@ -47,7 +48,7 @@ func (c *Recovery) ReadDisk(b *view.Broker, durable bool) ledger.DiskContents {
 	}
 	held, err := reader.Read(b.DiskImage(durable))
 	if err != nil && b.HasAllData() {
-		c.env.reportInternalf("LogStructure", "broker %d's journal: %v", b.ID, err)
+		c.env.reportInternalf("LogStructure", "broker %d's journal: %v", subject.Node(b.ID), err)
 	}
 	return held
 }
@@ -56,12 +57,13 @@ func (c *Recovery) ReadDisk(b *view.Broker, durable bool) ledger.DiskContents {
 // is in, except in replicas with unrepaired damage. No process may be running, or the broker must be
 // idle. If durable is set, only data that would survive a power loss counts.
 func (c *Recovery) CheckDisk(b *view.Broker, durable bool) {
-	held, name := c.ReadDisk(b, false), fmt.Sprintf("broker %d's disk", b.ID)
+	held, name := c.ReadDisk(b, false), c.env.Subjects.Sprintf("broker %d's disk", subject.Node(b.ID))
 	if c.disks.of(b).atStart = held; !c.env.enforces("AckedOnDisk", b.HasAllData()) {
 		return
 	}
 	if durable {
 		held = c.ReadDisk(b, true)
+		held.Unsynced = func(p ledger.Partition) []string { return b.UnsyncedFiles(p.String()) }
 	}
 	if c.tiering.useRemoteRecords(held); !c.env.IsCluster() {
 		c.env.Ledger.CheckDisk(name, held)
@@ -81,7 +83,7 @@ func (c *Recovery) OnDiskProgress(b *view.Broker, p simdisk.Progress) {
 	switch isWrite := p.Kind == simdisk.OpWriteAt || p.Kind == simdisk.OpWriteSync; {
 	case isWrite && p.Stage == simdisk.Submitted:
 		if early := commits.BeginWrite(p.Number, p.Path, p.Memory); early != "" {
-			c.env.reportInternalf("DurableWhenSaid", "broker %d: %s", b.ID, early)
+			c.env.reportInternalf("DurableWhenSaid", "broker %d: %s", subject.Node(b.ID), early)
 		}
 	case isWrite && p.Err == nil:
 		commits.EndWrite(p.Number, p.Kind == simdisk.OpWriteSync)
@@ -105,7 +107,8 @@ func (c *Recovery) Check(b *view.Broker) {
 		return // the records that it serves are still checked individually
 	}
 	if d.atStart.CleanShutdown && !b.Process.Directory().Recovered.Clean {
-		c.env.reportInternalf("CleanStop", "broker %d's journal ends with a clean shutdown, but recovery did not detect it", b.ID)
+		c.env.reportInternalf("CleanStop", "broker %d's journal ends with a clean shutdown, but recovery did not detect it",
+			subject.Node(b.ID))
 	}
 	found := make(map[view.LogKey]bool)
 	for number, log := range b.Process.Directory().Logs().All {
@@ -125,29 +128,29 @@ func (c *Recovery) checkLog(b *view.Broker, log *storage.Log, onDisk *ledger.Log
 	promised := c.env.Obligations.Recover(b, key, recovered)
 	if recovered < promised && !(key == view.MetadataKey && hasMetadataSnapshot(b, promised)) {
 		c.env.reportInternalf("RecoveredCoversPromised", "broker %d had %s durable through offset %d, but restarted without offset %d",
-			b.ID, log.Name, promised-1, recovered)
+			subject.Node(b.ID), subject.Partition(log.Name), promised-1, subject.Offset(recovered))
 	}
 	// The files of a segment that is entirely below the start offset may already be deleted.
 	if base, end, bytes, ok := log.FirstSegment(); ok && (end < log.LocalStart() || end == log.LocalStart() && bytes > 0) {
 		c.env.reportInternalf("LogStructure", "broker %d recovered %s with segment [%d, %d), which is below the local start offset %d",
-			b.ID, log.Name, base, end, log.LocalStart())
+			subject.Node(b.ID), subject.Partition(log.Name), base, end, log.LocalStart())
 	}
 	if onDisk == nil {
 		return
 	}
 	if onDisk.Start > int64(log.Start()) {
 		c.env.reportInternalf("LogStructure", "broker %d recovered %s with log start offset %d, but its disk has log start offset %d",
-			b.ID, log.Name, log.Start(), onDisk.Start)
+			subject.Node(b.ID), subject.Partition(log.Name), log.Start(), onDisk.Start)
 	}
 	if onDisk.LocalStart > int64(log.LocalStart()) {
 		c.env.reportInternalf("LogStructure", "broker %d recovered %s with local start offset %d, but its disk has local start offset %d",
-			b.ID, log.Name, log.LocalStart(), onDisk.LocalStart)
+			subject.Node(b.ID), subject.Partition(log.Name), log.LocalStart(), onDisk.LocalStart)
 	}
 	// Recovery repairs data lost to a false sync from the next commit, which the ledger's parser does
 	// not do.
 	if log.Name != view.MetadataLogName && !b.LostSyncedData && onDisk.End != int64(recovered) {
 		c.env.reportInternalf("LogStructure", "broker %d recovered %s up to %d, but its disk has valid commits up to %d",
-			b.ID, log.Name, recovered, onDisk.End)
+			subject.Node(b.ID), subject.Partition(log.Name), recovered, onDisk.End)
 	}
 }
 
@@ -168,7 +171,7 @@ func (c *Recovery) checkOfflineRanges(b *view.Broker) {
 	for _, log := range b.Process.Directory().Logs().All {
 		for _, r := range log.CorruptRanges() {
 			c.env.reportInternalf("FalseCorruption", "broker %d has offsets %d to %d of %s offline, which no fault explains",
-				b.ID, r[0], r[1]-1, log.Name)
+				subject.Node(b.ID), subject.Offset(r[0]), r[1]-1, subject.Partition(log.Name))
 		}
 	}
 }
@@ -183,7 +186,8 @@ func (c *Recovery) checkMissingLogs(b *view.Broker, found map[view.LogKey]bool) 
 	}
 	slices.Sort(missing)
 	for _, m := range missing {
-		c.env.reportInternalf("RecoveredCoversPromised", "broker %d lost a log that had durable records: %s", b.ID, m)
+		c.env.reportInternalf("RecoveredCoversPromised", "broker %d lost a log that had durable records: %s",
+			subject.Node(b.ID), m)
 	}
 }
 
@@ -197,7 +201,7 @@ func (c *Recovery) checkRecordsDeleted(p ledger.Partition, before int64) {
 		for r := range b.Replicas {
 			if r.Log.Name == p.String() && int64(r.Log.DurableStart()) < before && c.env.IsInSync(b.ID, view.KeyOfLog(r.Log)) {
 				c.env.reportInternalf("DeletedRecordsStay", "%s: DeleteRecords confirmed log start offset %d, but on broker %d the durable log start is %d",
-					p, before, b.ID, r.Log.DurableStart())
+					p, before, subject.Node(b.ID), r.Log.DurableStart())
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/sim/internal/obligation"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 )
@@ -140,10 +141,11 @@ func hasIntactBatches(b *view.Broker, image ledger.Image, log *storage.Log, from
 func (c *Repair) pending() string {
 	for _, b := range c.env.Brokers {
 		if c.env.HasDamagedDirectory(b) && b.Starts == c.env.Rewound.Starts {
-			return fmt.Sprintf("broker %d has not restarted since its directory was damaged", b.ID)
+			return c.env.Subjects.Sprintf("broker %d has not restarted since its directory was damaged", subject.Node(b.ID))
 		}
 		if log := b.CorruptLog(); log != nil {
-			return fmt.Sprintf("broker %d has not repaired the corrupt ranges %d of %s", b.ID, log.CorruptRanges(), log.Name)
+			return c.env.Subjects.Sprintf("broker %d has not repaired the corrupt ranges %d of %s",
+				subject.Node(b.ID), log.CorruptRanges(), subject.Partition(log.Name))
 		}
 	}
 	for _, d := range c.env.Obligations.Damages {

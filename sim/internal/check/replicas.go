@@ -10,6 +10,7 @@ import (
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/sim/internal/obligation"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 )
 
@@ -133,21 +134,22 @@ func (c *Replicas) checkOffsets(b *view.Broker, p *replica.Partition, was *Repli
 	_, epoch := p.Leader()
 	switch {
 	case epoch < was.Epoch:
-		c.env.reportInternalf("EpochMonotone", "broker %d: leader epoch %d of %s went back to %d", b.ID, was.Epoch, log.Name, epoch)
+		c.env.reportInternalf("EpochMonotone", "broker %d: leader epoch %d of %s went back to %d",
+			subject.Node(b.ID), was.Epoch, subject.Partition(log.Name), epoch)
 	case log.Start() > log.DurableEnd() || log.DurableEnd() > log.End():
 		c.env.reportInternalf("EndsInOrder", "broker %d, %s: offsets out of order: log start %d, durable end %d, log end %d",
-			b.ID, log.Name, log.Start(), log.DurableEnd(), log.End())
+			subject.Node(b.ID), subject.Partition(log.Name), log.Start(), log.DurableEnd(), log.End())
 	case high > log.DurableEnd():
 		c.env.reportInternalf("HighWatermarkStable", "broker %d considers %s committed through offset %d, but offset %d is not durable on its disk",
-			b.ID, log.Name, high-1, log.DurableEnd())
+			subject.Node(b.ID), subject.Partition(log.Name), high-1, subject.Offset(log.DurableEnd()))
 	// except when a corrupt replica is re-replicated, or a follower truncates what an unclean election has lost
 	case high < was.HighWatermark && epoch == was.Epoch && !(c.env.IsCluster() && !p.IsLeader() && log.End() == log.Start()) &&
 		!(high == log.End() && !p.IsLeader() && c.env.Obligations.HasSetAside(b, view.KeyOfLog(log))):
 		c.env.reportInternalf("HighWatermarkMonotone", "broker %d considered %s committed through offset %d, but in the same epoch (%d) no longer considers offset %d committed",
-			b.ID, log.Name, was.HighWatermark-1, epoch, high)
+			subject.Node(b.ID), subject.Partition(log.Name), was.HighWatermark-1, epoch, subject.Offset(high))
 	case log.End() < was.End && p.IsLeader():
 		c.env.reportInternalf("LeaderAppendOnly", "broker %d leads %s and had offset %d, but truncated its log at offset %d",
-			b.ID, log.Name, was.End-1, log.End())
+			subject.Node(b.ID), subject.Partition(log.Name), was.End-1, subject.Offset(log.End()))
 	}
 	switch {
 	case !p.IsLeader():
@@ -183,14 +185,14 @@ func (c *Replicas) advance(b *view.Broker, p *replica.Partition, was *Replica) {
 		// registration.
 		if led, ok := l.ledEpochs[key]; ok && led.incarnation != b.Starts && led.epoch >= epoch && b.HasIntactDisk() {
 			c.env.reportInternalf("LedInOldEpoch", "broker %d leads %s in epoch %d, in which it already led before its restart",
-				b.ID, log.Name, epoch)
+				subject.Node(b.ID), subject.Partition(log.Name), epoch)
 		}
 		l.ledEpochs[key] = ledEpoch{epoch, b.Starts}
 	}
 	if p.IsLeader() && c.HasTransactions {
 		if stable = log.LastStableOffset(high); stable < was.lastStableOffset && epoch == was.Epoch {
 			c.env.reportInternalf("StableEndMonotone", "broker %d, %s: last stable offset fell to %d from %d in epoch %d",
-				b.ID, log.Name, stable, was.lastStableOffset, epoch)
+				subject.Node(b.ID), subject.Partition(log.Name), stable, was.lastStableOffset, epoch)
 		}
 	}
 	if log.End() < was.End {
@@ -217,14 +219,15 @@ func (c *Replicas) checkLeader(b *view.Broker, p *replica.Partition, began bool)
 	if before, ok := c.leaders[at]; !ok || before.processID != now {
 		if c.leaders[at] = (leaderTerm{now, c.env.Now()}); ok {
 			c.env.reportInternalf("OneLeader", "%s: broker %d leads in epoch %d, which another process of broker %d already led",
-				p.Log.Name, b.ID, epoch, before.broker)
+				subject.Partition(p.Log.Name), subject.Node(b.ID), epoch, before.broker)
 		}
 	}
 	// A broker that learns late of its leadership need not have what later leaders committed.
 	if began && c.env.enforces("LeaderHasCommitted", !b.LostAckedData || c.env.IsRewound(b)) && committed.CommittedInEpoch < epoch &&
 		(p.Log.End() < committed.End || committed.End > 0 && !hasHistory(p.Log, committed)) {
 		c.env.reportInternalf("LeaderHasCommitted", "%s: records through offset %d were committed in epoch %d, but broker %d leads in epoch %d with a log that is divergent or missing at offset %d",
-			p.Log.Name, committed.End-1, committed.CommittedInEpoch, b.ID, epoch, min(p.Log.End(), committed.End-1))
+			subject.Partition(p.Log.Name), committed.End-1, committed.CommittedInEpoch, subject.Node(b.ID), epoch,
+			subject.Offset(min(p.Log.End(), committed.End-1)))
 	}
 	if high := p.HighWatermark(); high > committed.End && !c.commitsOnlyRemoved(key, p) {
 		c.commit(p.Log, high, epoch)
@@ -256,13 +259,14 @@ func (c *Replicas) CheckISR(p *metadata.Partition) {
 		missing := ""
 		switch end, log := c.env.Obligations.DurableEnd(b, key), b.Log(key); {
 		case end < committed.End:
-			missing = fmt.Sprintf("does not have offset %d on disk", end)
+			missing = c.env.Subjects.Sprintf("does not have offset %d on disk", subject.Offset(end))
 		case log != nil && committed.End > 0 && !hasHistory(log, committed):
 			missing = fmt.Sprintf("has a divergent log before offset %d", committed.End)
 		}
 		if missing != "" {
 			c.env.reportInternalf("InSyncHasCommitted", "%s-%d: records are committed through offset %d, but ISR or ELR member broker %d %s%s",
-				p.Topic, p.ID, committed.End-1, id, missing, c.env.DescribeReplicas())
+				subject.Topic(p.Topic), subject.Index(p.ID), committed.End-1, subject.Node(id), missing,
+				c.env.DescribeReplicas())
 		}
 	}
 }
@@ -284,6 +288,6 @@ func (c *Replicas) checkMinISR(b *view.Broker, p *replica.Partition) {
 	})
 	if n, minISR := len(p.ISR()), min(configs.Int("min.insync.replicas"), len(known.Before())); n < minISR {
 		c.env.reportInternalf("HighWatermarkBacked", "%s: broker %d advanced the high watermark to %d with %d replicas in sync; the minimum is %d",
-			p.Log.Name, b.ID, p.HighWatermark(), n, minISR)
+			subject.Partition(p.Log.Name), subject.Node(b.ID), p.HighWatermark(), n, minISR)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
@@ -171,7 +172,8 @@ func (c *Tiering) checkRemoteRecords(b *view.Broker, p *replica.Partition, event
 	forEachEpoch(log, log.Start(), log.LocalStart(), func(epoch record.LeaderEpoch, from, to record.Offset) {
 		if end := c.accountedEnd(&stored.StoredPartition, log.Name, int64(from), int32(epoch)); end < int64(to) {
 			c.env.reportInternalf("TieredLost", "a remote offset is in no object of its leader epoch and below no start marker%s: offset %d of %s in epoch %d; broker %d has log start offset %d and local start offset %d",
-				event, end, log.Name, epoch, b.ID, log.Start(), log.LocalStart())
+				event, subject.Offset(end), subject.Partition(log.Name), epoch, subject.Node(b.ID), log.Start(),
+				log.LocalStart())
 		}
 	})
 }
@@ -188,7 +190,8 @@ func (c *Tiering) OnSend(r *simstore.Request) {
 	o, err := ledger.ParseObject(r.Name, r.Bytes)
 	c.sent[r.Name] = sentObject{kernel.HashBytes(r.Bytes), o}
 	if err != nil {
-		c.env.reportInternalf("TieredUncommitted", "broker %d uploads a malformed object: %v (%s)", r.Broker, err, r.Name)
+		c.env.reportInternalf("TieredUncommitted", "broker %d uploads a malformed object: %v (%s)",
+			subject.Node(r.Broker), err, r.Name)
 		return
 	}
 	b, key := c.env.Broker(r.Broker), view.LogKey{Topic: o.Topic, Partition: o.Partition}
@@ -209,14 +212,18 @@ func (c *Tiering) OnSend(r *simstore.Request) {
 		}
 	}
 	if c.env.Causes.Count("TieredUncommitted", true); problem != "" {
-		c.env.reportInternalf("TieredUncommitted", "broker %d uploads %s (%s)", r.Broker, problem, r.Name)
+		if p != nil {
+			c.env.Subjects.About(subject.Subject{Partition: p.Log.Name}, problem)
+		}
+		c.env.reportInternalf("TieredUncommitted", "broker %d uploads %s (%s)", subject.Node(r.Broker), problem, r.Name)
 	}
 }
 
 // checkUnchanged checks that a name has the content of its first Put.
 func (c *Tiering) checkUnchanged(r *simstore.Request, content []byte) {
 	if c.env.Causes.Count("ObjectChanged", true); c.sent[r.Name].hash != kernel.HashBytes(content) {
-		c.env.reportInternalf("ObjectChanged", "broker %d stores other bytes than were first sent for the name %s", r.Broker, r.Name)
+		c.env.reportInternalf("ObjectChanged", "broker %d stores other bytes than were first sent for the name %s",
+			subject.Node(r.Broker), r.Name)
 	}
 }
 

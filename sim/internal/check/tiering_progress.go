@@ -1,7 +1,6 @@
 package check
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 )
@@ -34,7 +34,8 @@ func (c *Tiering) PendingReplica() string {
 				continue
 			}
 			if reason := c.pendingTiering(p, configs); reason != "" {
-				return fmt.Sprintf("%s: %s on broker %d", reason, p.Log.Name, b.ID)
+				return c.env.Subjects.Sprintf("%s: %s on broker %d",
+					reason, subject.Partition(p.Log.Name), subject.Node(b.ID))
 			}
 		}
 	}
@@ -47,7 +48,7 @@ func (c *Tiering) pendingTiering(p *replica.Partition, configs config.TopicSetti
 	if p.IsLeader() {
 		forEachEpoch(log, log.LocalStart(), min(log.ClosedEnd(), stable), func(epoch record.LeaderEpoch, from, to record.Offset) {
 			if end := stored.CoveredEnd(int64(from), int32(epoch)); end < int64(to) {
-				reason = fmt.Sprintf("a closed segment is not uploaded from offset %d on", end)
+				reason = c.env.Subjects.Sprintf("a closed segment is not uploaded from offset %d on", subject.Offset(end))
 			}
 		})
 	}
@@ -59,9 +60,11 @@ func (c *Tiering) pendingTiering(p *replica.Partition, configs config.TopicSetti
 	hasPastTimestamps := c.env.MaxClockShift == 0 || !c.env.Ledger.LogAppendTime && slices.Contains(c.env.Plan.Topics, p.Topic)
 	switch age, bytes := configs.Milliseconds("local.retention.ms"), configs.Long("local.retention.bytes"); {
 	case age >= 0 && age < TieringTimeout.Milliseconds()/2 && hasPastTimestamps:
-		return fmt.Sprintf("a segment is older than local.retention.ms and not evicted, from offset %d on", base)
+		return c.env.Subjects.Sprintf("a segment is older than local.retention.ms and not evicted, from offset %d on",
+			subject.Offset(base))
 	case bytes >= 0 && log.Segments() > 1 && log.Bytes()-int64(size) >= bytes && end <= c.leaderClosedEnd(p):
-		return fmt.Sprintf("a segment is beyond local.retention.bytes and not evicted, from offset %d on", base)
+		return c.env.Subjects.Sprintf("a segment is beyond local.retention.bytes and not evicted, from offset %d on",
+			subject.Offset(base))
 	}
 	return ""
 }
@@ -102,7 +105,8 @@ func (c *Tiering) FindOrphan() string {
 			continue
 		}
 		if configs := c.env.Broker(p.Leader).TopicConfig(image, p.Topic); configs.IsTiered() || configs.Bool("remote.log.delete.on.disable") {
-			return fmt.Sprintf("an object below the log start offset remains: %s starts at %d and has %s", leader.Log.Name, leader.Log.Start(), name)
+			return c.env.Subjects.Sprintf("an object below the log start offset remains: %s starts at %d and has %s",
+				subject.Partition(leader.Log.Name), leader.Log.Start(), name)
 		}
 	}
 	return ""

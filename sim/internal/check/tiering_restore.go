@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
 	"barnabas/sim/simstore"
@@ -40,7 +41,7 @@ func (c *Tiering) CheckRestored(want RemoteRange, start, end int64) bool {
 		return true
 	}
 	c.env.reportf("TieredLost", "barnabas restore leaves out evicted records of %s: got offsets [%d, %d), want [%d, %d)",
-		want.Name, start, end, want.Start, want.End)
+		subject.Partition(want.Name), start, end, want.Start, want.End)
 	return false
 }
 

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"bytes"
 	"path"
 	"regexp"
 	"slices"
@@ -40,6 +41,27 @@ func (b *Broker) DiskImage(durable bool) ledger.Image {
 		return b.imageOf(b.Disk.DurableFiles, b.Disk.DurableBytesIn)
 	}
 	return b.imageOf(b.Disk.Files, b.Disk.BytesIn)
+}
+
+// UnsyncedFiles describes the partition's segments and the journal files that a power loss could
+// remove or change. Those that it could remove are first.
+func (b *Broker) UnsyncedFiles(partition string) []string {
+	var paths, contents []string
+	for _, file := range b.Disk.Files() {
+		kind := KindOfFile(file)
+		holdsRecords := kind == "journal" || kind == "segment" && path.Base(path.Dir(file)) == partition
+		if !holdsRecords {
+			continue
+		}
+		live, _ := b.Disk.Bytes(file)
+		switch durable, exists := b.Disk.DurableBytes(file); {
+		case !exists:
+			paths = append(paths, "a directory entry on the path "+file)
+		case !bytes.Equal(live, durable):
+			contents = append(contents, "the contents of "+file)
+		}
+	}
+	return append(paths, contents...)
 }
 
 // PeekDisk returns the broker's log directory as a process would read it, without affecting the

@@ -48,6 +48,23 @@ type jsonViolation struct {
 	Class     sim.Class    `json:"class"`
 	Signature string       `json:"signature"`
 	Check     string       `json:"check"`
+	Subject   jsonSubject  `json:"subject,omitzero"`
+}
+
+type jsonSubject struct {
+	Topic     string `json:"topic,omitempty"`
+	Partition string `json:"partition,omitempty"`
+	Offset    *int64 `json:"offset,omitempty"`
+	Group     string `json:"group,omitempty"`
+	Node      int32  `json:"node,omitempty"`
+}
+
+func newJSONSubject(s sim.Subject) jsonSubject {
+	converted := jsonSubject{Topic: s.Topic, Partition: s.Partition, Group: s.Group, Node: s.Node}
+	if s.HasOffset {
+		converted.Offset = &s.Offset
+	}
+	return converted
 }
 
 type jsonSummary struct {
@@ -77,7 +94,9 @@ func (j jsonReporter) seed(r *sim.Result) error {
 		line.Faults[f.Kind] += f.Count
 	}
 	for _, v := range r.Violations {
-		line.Violations = append(line.Violations, jsonViolation{v.Invariant, v.Detail, instantMs(v.At), v.Class, v.Signature, v.Check})
+		line.Violations = append(line.Violations, jsonViolation{
+			v.Invariant, v.Detail, instantMs(v.At), v.Class, v.Signature, v.Check, newJSONSubject(v.Subject),
+		})
 	}
 	return j.encoder.Encode(line)
 }

@@ -148,8 +148,8 @@ func (a *apiChecker) sendInRange(m protocol.Message, minVersion, maxVersion int1
 // failf reports an incorrect response.
 func (a *apiChecker) failf(format string, args ...any) {
 	api, _ := protocol.APIByKey(apiChecks()[a.stepName()].key)
-	a.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s for %s: ",
-		api.Name, a.plan.Partition)+fmt.Sprintf(format, args...))
+	hooks, detail := a.client.Hooks(), fmt.Sprintf(format, args...)
+	hooks.Violate("WrongAnswer", hooks.Subjects.Sprintf("%s for %s: %s", api.Name, a.plan.Partition, detail))
 }
 
 func (a *apiChecker) stepName() string {

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/workload"
 	"barnabas/sim/ledger"
 )
@@ -47,6 +48,7 @@ type idempotentProducer struct {
 // StartCompactedTopic starts the workload.
 func StartCompactedTopic(c *client.Client, plan CompactedTopicPlan) *CompactedTopic {
 	k := &CompactedTopic{client: c, plan: plan, model: ledger.NewCompactionChecker()}
+	k.model.Subjects = c.Hooks().Subjects
 	c.Go("compacted topic", k.run)
 	return k
 }
@@ -191,7 +193,7 @@ func (k *CompactedTopic) resendLastBatch(t *task.Task, h *idempotentProducer) {
 	if h.lastBatch == nil {
 		return
 	}
-	k.model.CheckRetry(h.lastBaseOffset, k.sendLastBatch(t, h), func(invariant, detail string) { k.client.Hooks().Violate(invariant, k.plan.Topic+": "+detail) })
+	k.model.CheckRetry(h.lastBaseOffset, k.sendLastBatch(t, h), func(invariant, detail string) { k.client.Hooks().Violate(invariant, k.describe(detail)) })
 }
 
 // maxReadAttempts is the number of full reads that must fail the check before it reports a
@@ -204,7 +206,7 @@ func (k *CompactedTopic) check(t *task.Task) {
 		after := k.client.Hooks().WallClock() - k.plan.TombstoneRetention.Milliseconds()
 		ok := k.model.Check(k.readAll(t), after, func(invariant, detail string) {
 			if try == maxReadAttempts {
-				k.client.Hooks().Violate(invariant, k.plan.Topic+": "+detail)
+				k.client.Hooks().Violate(invariant, k.describe(detail))
 			}
 		})
 		if ok || try == maxReadAttempts {
@@ -226,7 +228,7 @@ func (k *CompactedTopic) readAll(t *task.Task) (all []ledger.KeyedRecord) {
 			end = max(end, row.HighWatermark)
 			next, err := ledger.ReadKeyed(row.Records.Bytes, position, func(r ledger.KeyedRecord) { all = append(all, r) })
 			if err != nil {
-				k.client.Hooks().Violate("CorruptBatch", k.plan.Topic+": "+err.Error())
+				k.client.Hooks().Violate("CorruptBatch", k.describe(err.Error()))
 			}
 			moved := next > position
 			position = next
@@ -234,4 +236,9 @@ func (k *CompactedTopic) readAll(t *task.Task) (all []ledger.KeyedRecord) {
 		})
 	}
 	return all
+}
+
+// describe adds the topic to the detail of a violation.
+func (k *CompactedTopic) describe(detail string) string {
+	return k.client.Hooks().Subjects.Sprintf("%s: %s", subject.Topic(k.plan.Topic), detail)
 }

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 )
 
@@ -40,8 +40,8 @@ func (k *CompactedTopic) checkCompactionCompletes(t *task.Task) {
 			return
 		}
 		if k.client.Now() >= until {
-			k.client.Hooks().Violate("CompactionUndone", fmt.Sprintf("%s: after %v of compaction, %s",
-				k.plan.Topic, compactionTimeout, left))
+			k.client.Hooks().Violate("CompactionUndone", k.client.Hooks().Subjects.Sprintf("%s: after %v of compaction, %s",
+				subject.Topic(k.plan.Topic), compactionTimeout, left))
 			return
 		}
 	}

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"fmt"
 	"time"
 
 	"barnabas/core/protocol"
@@ -9,6 +8,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/linearizability"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/workload"
 	"barnabas/sim/plan"
 )
@@ -164,7 +164,8 @@ func (r *racingAdmin) outcome(request *linearizability.TopicRequest, code protoc
 			return linearizability.Conflict
 		}
 	}
-	r.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("%v topic %s: %v", request.What, r.plan.Topic, code))
+	r.client.Hooks().Violate("UnexpectedError", r.client.Hooks().Subjects.Sprintf("%v topic %s: %v",
+		request.What, subject.Topic(r.plan.Topic), code))
 	return linearizability.Failed
 }
 
