@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -49,7 +48,10 @@ func CheckOverrides(o Options) error {
 	if len(p.Scenarios) > 0 {
 		return errors.New("scenarios choose their own configs, which cannot be overridden")
 	}
-	if err := cmp.Or(o.Extensions.Check(p), checkReplicationFactor(p)); err != nil {
+	if err := checkReplicationFactor(p); err != nil {
+		return fmt.Errorf("seed %d: %w; also set that number (--brokers)", o.Seed, err)
+	}
+	if err := o.Extensions.Check(p); err != nil {
 		return fmt.Errorf("seed %d: %w", o.Seed, err)
 	}
 	return nil
@@ -62,8 +64,7 @@ func checkReplicationFactor(p *plan.Plan) error {
 		brokers -= p.Voters
 	}
 	if factor, _ := strconv.Atoi(p.Value(machine.ReplicationFactorConfig)); factor > brokers {
-		return fmt.Errorf("%s=%d exceeds the number of brokers, %d; also set that number (--brokers)",
-			machine.ReplicationFactorConfig, factor, brokers)
+		return fmt.Errorf("%s=%d exceeds the number of brokers, %d", machine.ReplicationFactorConfig, factor, brokers)
 	}
 	return nil
 }

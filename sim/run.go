@@ -171,11 +171,9 @@ func (s *simulation) shouldStop() bool {
 func (s *simulation) runUntil(end task.Instant) {
 	for s.kernel.Now() < end && !s.shouldStop() {
 		s.budget.renew(s.kernel)
-		if until := min(s.kernel.Now().Add(check.Interval), end); s.inspector != nil {
-			s.inspector.Run(until)
-		} else {
-			s.kernel.Run(until)
-		}
+		until := min(s.kernel.Now().Add(check.Interval), end)
+		s.runClientCrashes(until)
+		s.runEvents(until)
 		s.machines.PollCauses()
 		s.checks.Periodic(s.shouldStop())
 		if s.IsCluster() {
@@ -185,5 +183,14 @@ func (s *simulation) runUntil(end task.Instant) {
 		}
 		s.checkEventBudget()
 		s.aborted = s.aborted || s.options.StopAt > 0 && time.Duration(s.kernel.Now()) >= s.options.StopAt
+	}
+}
+
+// runEvents runs the kernel up to and including the instant.
+func (s *simulation) runEvents(until task.Instant) {
+	if s.inspector != nil {
+		s.inspector.Run(until)
+	} else {
+		s.kernel.Run(until)
 	}
 }

@@ -56,6 +56,7 @@ type simulation struct {
 	ownClients      []*Client                      // the clients of Extensions.Workloads
 	partitionStates map[view.LogKey]PartitionState // as last passed to Invariant.Step; nil if there is none
 	scenario        *scenarioCluster               // nil unless this simulation runs a scenario
+	clientCrashes   []clientCrash                  // those that are still to come
 	faultCounts     map[string]uint64
 	result          Result
 	eventLog        *eventLog         // may be nil
@@ -151,6 +152,7 @@ func (s *simulation) build() {
 		s.Clients = append(s.Clients, s.machines.StartClient(s.plannedClientOptions(&s.Plan.Clients[i])))
 		s.startWorkloads(s.Clients[i], &s.Plan.Clients[i])
 	}
+	s.clientCrashes = clientCrashesOf(s.Plan)
 	s.startCompactedTopic()
 	s.startBoundedTopic()
 	s.startGroupAdmin()

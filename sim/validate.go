@@ -95,8 +95,9 @@ func validatePlanOptions(p *plan.Plan, o Options) []Violation {
 	return bad
 }
 
-// Check returns an error if the plan cannot be run: its configs are invalid, or it refers to
-// partitions, probes, scenarios or extensions that do not exist.
+// Check returns an error if the plan cannot be run: its configs are invalid, it refers to
+// partitions, probes, scenarios or extensions that do not exist, or a correct broker must reject its
+// topics or its clients' requests.
 func Check(p *plan.Plan) error { return new(Extensions).Check(p) }
 
 // Check is the function Check for a program with these extensions.
@@ -133,7 +134,7 @@ func (e *Extensions) Check(p *plan.Plan) error {
 			}
 		}
 	}
-	return nil
+	return checkWorkload(p, configs[0])
 }
 
 // checkScenarioNames returns an error if the plan names an unknown scenario.

@@ -60,7 +60,8 @@ func (s *simulation) plannedClientOptions(p *plan.Client) client.Options {
 	stopAt := instant(s.Plan.Virtual)
 	for _, producer := range p.Producers {
 		o.Producers = append(o.Producers, client.ProducerPlan{
-			Producer: producer, Partition: ledger.Partition{Topic: producer.Topic, Index: producer.Partition}, DurableAcks: s.isDurableAck(producer.Acks), StopAt: stopAt,
+			Producer: producer, Partition: ledger.Partition{Topic: producer.Topic, Index: planinfo.PartitionOf(s.Plan, &producer)},
+			DurableAcks: s.isDurableAck(producer.Acks), StopAt: stopAt,
 		})
 	}
 	for _, consumer := range p.Consumers {

@@ -55,6 +55,7 @@ type Client struct {
 	metadataSources metadataSources
 	avoided         string // the broker of the latest timeout, which RandomBroker skips until avoidUntil
 	avoidUntil      task.Instant
+	downUntil       task.Instant // see Restart
 }
 
 // RequestTimeout is how long a client waits for a response, in addition to any wait time in the

@@ -77,6 +77,8 @@ type Member struct {
 	// time grow old.
 	nextCommitAt task.Instant
 	recordsRead  int64 // total over all processes
+	// abandonCommit records the commit in flight with an unknown outcome. It is nil if there is none.
+	abandonCommit func()
 }
 
 // ownedPartition is a partition that the member owns.
@@ -106,6 +108,17 @@ func (c *Client) newMember(plan MemberPlan) *Member {
 		m.plan.Partitions = 1
 	}
 	return m
+}
+
+// ID returns the member's ID in the plan.
+func (m *Member) ID() uint64 { return m.plan.ID }
+
+// Consumers returns the consumer of each partition that the member currently owns.
+func (m *Member) Consumers() (all []*Consumer) {
+	for _, p := range m.owned {
+		all = append(all, p.Consumer)
+	}
+	return all
 }
 
 // Group returns the name of the member's group.
@@ -321,10 +334,11 @@ func (m *Member) consume(t *task.Task) {
 	if !behind {
 		return
 	}
-	if m.client.Random(3, streamCommit, m.plan.ID, m.commits) > 0 {
+	if m.plan.CommitEvery > 0 || m.client.Random(3, streamCommit, m.plan.ID, m.commits) > 0 {
 		m.commit(t)
+		m.nextCommitAt = m.client.Now().Add(m.plan.CommitEvery)
 		if m.plan.Expires > 0 {
-			m.nextCommitAt = m.client.Now().Add(2*m.plan.Expires + time.Second)
+			m.nextCommitAt = m.client.Now().Add(max(m.plan.CommitEvery, 2*m.plan.Expires+time.Second))
 		}
 		if m.assigned && m.client.Random(4, streamVerifyCommit, m.plan.ID, m.commits) == 0 {
 			m.verifyCommitted(t)

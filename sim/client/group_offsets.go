@@ -96,7 +96,17 @@ func (m *Member) sendCommit(t *task.Task, c *offsetCommit) []linearizability.Out
 	hooks := m.client.Hooks()
 	tick, name, calledAt := m.group.Snapshot(), m.name(), m.client.Now()
 	holder, term := m.incarnationName(), m.coordinatorTerm()
+	record := func(i int, outcome linearizability.Outcome) {
+		key, value := m.registerKey(c.partitions[i]), offsetValue(c.offsets[i], text)
+		hooks.Witness.Register(linearizability.Set, m.witnessID, calledAt, key, value, outcome)
+	}
+	m.abandonCommit = func() {
+		for i := range c.partitions {
+			record(i, linearizability.Unknown)
+		}
+	}
 	reply := m.sendToCoordinator(t, request, m.versions.commit, RequestTimeout)
+	m.abandonCommit = nil
 	outcomes := make([]linearizability.Outcome, len(c.partitions))
 	for i, p := range c.partitions {
 		outcomes[i] = linearizability.Unknown
@@ -115,7 +125,7 @@ func (m *Member) sendCommit(t *task.Task, c *offsetCommit) []linearizability.Out
 				outcomes[i] = linearizability.Failed
 			}
 		}
-		hooks.Witness.Register(linearizability.Set, m.witnessID, calledAt, m.registerKey(p), offsetValue(c.offsets[i], text), outcomes[i])
+		record(i, outcomes[i])
 	}
 	if reply != nil {
 		reply.Release()

@@ -139,7 +139,7 @@ func (p *Producer) run(t *task.Task) {
 	if p.plan.Idempotent {
 		p.initProducerID(t)
 	}
-	for i := range p.plan.Sends {
+	for i := int(p.batchCount); i < len(p.plan.Sends); i++ { // an earlier process may have sent some
 		send := &p.plan.Sends[i]
 		t.Sleep(task.Instant(0).Add(send.At))
 		for len(p.queue) >= p.window() && !p.abandoned && !p.needsNewID {
@@ -183,9 +183,14 @@ const maxOutOfOrderErrors = 20
 
 func (p *Producer) restartWithNewID(t *task.Task) {
 	p.client.Hooks().Probe("producer-began-anew")
+	p.resetSequence()
+	p.initProducerID(t)
+}
+
+// resetSequence makes the next batch the first of a new producer.
+func (p *Producer) resetSequence() {
 	p.needsNewID, p.hasAck, p.sequence = false, false, p.client.FirstSequence(p.plan.ID, p.incarnation, p.batchCount)
 	p.register()
-	p.initProducerID(t)
 }
 
 // dropPending gives up all unfinished batches.
@@ -228,13 +233,17 @@ func (p *Producer) newBatch(send *plan.Send) *producerBatch {
 	if p.plan.Idempotent {
 		builder.SetProducer(p.id, p.epoch, p.sequence)
 	}
+	var key []byte
+	if p.plan.Key != "" {
+		key = []byte(p.plan.Key)
+	}
 	now := c.Hooks().WallClock()
 	for i := range send.Records {
 		at := now - int64(c.Random(4, streamTimestamp, p.plan.ID, p.incarnation, send.ID, i))
 		v := c.Hooks().Ledger.Issue(p.ledgerID, at)
 		value := make([]byte, ledger.ValueBytes+int(c.Random(send.Bytes, streamBatch, p.plan.ID, p.incarnation, send.ID, i)))
 		v.Encode(value)
-		builder.Append(at, nil, value)
+		builder.Append(at, key, value)
 		b.values = append(b.values, v)
 	}
 	p.sequence = SequenceAfter(p.sequence, int32(send.Records))

@@ -14,7 +14,9 @@ func (p *Producer) recordAck(b *producerBatch) {
 // checkLatency reports the first batch that misses MaxLatency. It goes by the planned times, so it also
 // covers the batches that a stalled producer sends late, never sends or gives up.
 func (p *Producer) checkLatency(t *task.Task) {
-	p.ackedAt = make(map[*plan.Send]task.Instant)
+	if p.ackedAt == nil { // otherwise the client has restarted
+		p.ackedAt = make(map[*plan.Send]task.Instant)
+	}
 	for i := range p.plan.Sends {
 		send := &p.plan.Sends[i]
 		deadline := task.Instant(send.At).Add(p.plan.MaxLatency)

@@ -16,6 +16,9 @@ type Member struct {
 	Rebalance time.Duration // the rebalance timeout
 	Expires   time.Duration // retention of its offsets once the group is empty; 0 uses the broker's
 	Deeds     []Deed        // sorted by time
+	// CommitEvery, unless 0, is the minimum time between two commits outside a rebalance. Otherwise the
+	// member commits after random polls.
+	CommitEvery time.Duration
 }
 
 // Deed is an action of a member other than consuming.
@@ -56,6 +59,9 @@ func (w *writer) member(m *Member) {
 	if m.Expires != 0 {
 		words = append(words, "expires", m.Expires)
 	}
+	if m.CommitEvery != 0 {
+		words = append(words, "commit-every", m.CommitEvery)
+	}
 	w.line(words...)
 	for _, d := range m.Deeds {
 		w.line("  deed", d.ID, d.At, d.Kind, "for", d.For, flagWord("syncing", d.Syncing))
@@ -78,6 +84,9 @@ func (l *lineScanner) member() (m Member) {
 	}
 	if l.accept("expires") {
 		m.Expires = l.duration()
+	}
+	if m.Protocol != StreamsProtocol && l.accept("commit-every") {
+		m.CommitEvery = l.duration()
 	}
 	return m
 }

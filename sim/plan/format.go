@@ -210,6 +210,9 @@ func (w *writer) client(c *Client) {
 		words = append(words, "linger", c.Linger)
 	}
 	w.line(words...)
+	for _, crash := range c.Crashes {
+		w.line(" crash", "at", crash.At, "down", crash.Down)
+	}
 	for i := range c.Producers {
 		w.producer(" producer", &c.Producers[i])
 	}
@@ -285,7 +288,12 @@ func partitionWords(index int32) []any {
 }
 
 func (w *writer) producer(keyword string, p *Producer) {
-	words := append([]any{keyword, p.ID, "topic", p.Topic}, partitionWords(p.Partition)...)
+	words := []any{keyword, p.ID, "topic", p.Topic}
+	if p.Key != "" {
+		words = append(words, "key", p.Key)
+	} else {
+		words = append(words, partitionWords(p.Partition)...)
+	}
 	words = append(words, flagWord("idempotent", p.Idempotent), "acks", p.Acks, "version", p.Version)
 	if p.Codec != "" {
 		words = append(words, "codec", p.Codec)

@@ -147,7 +147,7 @@ func (r *parser) parseClientLine(l *lineScanner, keyword string) {
 	c := r.client
 	one, isActor := findActorSyntax(keyword)
 	switch {
-	case !isActor && !slices.Contains([]string{"producer", "consumer", "send", "churn", "with", "idle", "delete", "used-by-consumer", "used-by-producer", "life"}, keyword):
+	case !isActor && !slices.Contains([]string{"producer", "consumer", "send", "churn", "with", "idle", "delete", "used-by-consumer", "used-by-producer", "life", "crash"}, keyword):
 		l.failf("unknown keyword %q", keyword)
 	case c == nil:
 		l.failf("%s without a preceding client line", keyword)
@@ -159,6 +159,8 @@ func (r *parser) parseClientLine(l *lineScanner, keyword string) {
 		r.producer = &c.Producers[len(c.Producers)-1]
 	case keyword == "consumer":
 		c.Consumers = append(c.Consumers, l.consumer(r.plan))
+	case keyword == "crash":
+		c.Crashes = append(c.Crashes, l.clientCrash())
 	case keyword == "send":
 		r.parseSend(l)
 	case keyword == "churn":
@@ -462,12 +464,21 @@ func (l *lineScanner) version(name string) int16 {
 func (l *lineScanner) producer(p *Plan) (producer Producer) {
 	producer.ID = l.unsigned(1 << 32)
 	l.expect("topic")
-	producer.Topic, producer.Partition = l.topic(p), l.partition()
+	producer.Topic = l.topic(p)
+	if p != nil && l.accept("key") {
+		producer.Key = l.name()
+	} else {
+		producer.Partition = l.partition()
+	}
 	producer.Idempotent = l.accept("idempotent")
 	l.expect("acks")
-	acks, err := strconv.ParseInt(l.word(), 10, 16)
+	word := l.word()
+	if word == "all" {
+		word = "-1"
+	}
+	acks, err := strconv.ParseInt(word, 10, 16)
 	if err != nil || acks < -1 || acks > 1 || producer.Idempotent && acks != -1 {
-		l.failf("acks must be -1, 0 or 1, and -1 for an idempotent producer")
+		l.failf("acks must be all (or -1), 0 or 1, and all for an idempotent producer")
 	}
 	producer.Acks = int16(acks)
 	producer.Version = l.version("version")
@@ -482,6 +493,14 @@ func (l *lineScanner) producer(p *Plan) (producer Producer) {
 		}
 	}
 	return producer
+}
+
+func (l *lineScanner) clientCrash() (c ClientCrash) {
+	l.expect("at")
+	c.At = l.duration()
+	l.expect("down")
+	c.Down = l.duration()
+	return c
 }
 
 func (l *lineScanner) consumer(p *Plan) (c Consumer) {

@@ -103,6 +103,15 @@ type Client struct {
 	Visitors     []Visitor
 	// Administrators are admin workloads with their own topics.
 	Administrators []Administrator
+	// Crashes need a client that has only producers, consumers and members of consumer groups.
+	Crashes []ClientCrash
+}
+
+// ClientCrash kills a client's process. In the next one, producers omit the batches that were in
+// flight, members rejoin their groups, and other consumers read from the start.
+type ClientCrash struct {
+	At   time.Duration
+	Down time.Duration // time until it restarts, which is at Plan.Virtual at the latest
 }
 
 // Producer describes a producer and the batches that it sends.
@@ -119,6 +128,8 @@ type Producer struct {
 	// MaxLatency, unless 0, bounds the time from a batch's Send.At to its acknowledgment. No fault
 	// excuses a later one.
 	MaxLatency time.Duration
+	// Key, unless empty, is the key of all records. Its hash then replaces Partition.
+	Key string
 }
 
 // Send is one batch of a producer.
@@ -229,7 +240,7 @@ func (p *Plan) Set(name, value string) {
 func (p *Plan) Operations() (n int) {
 	for i := range p.Clients {
 		c := &p.Clients[i]
-		n += len(c.Consumers)
+		n += len(c.Consumers) + len(c.Crashes)
 		for k := range c.Producers {
 			n += len(c.Producers[k].Sends)
 		}
@@ -288,7 +299,7 @@ func (p *Plan) Clone() *Plan {
 		k.Solos, k.Transactors, k.Workers = cloneSolos(k.Solos), cloneTransactors(k.Transactors), cloneWorkers(k.Workers)
 		k.Visitors = cloneVisitors(k.Visitors)
 		k.Administrators = cloneAdministrators(k.Administrators)
-		k.Guests = cloneGuests(k.Guests)
+		k.Guests, k.Crashes = cloneGuests(k.Guests), slices.Clone(k.Crashes)
 		k.Rivals = slices.Clone(k.Rivals)
 		for n := range k.Rivals {
 			k.Rivals[n].Acts = slices.Clone(k.Rivals[n].Acts)

@@ -243,7 +243,7 @@ func TestWhatIsNoPlanIsRefusedWithItsLine(t *testing.T) {
 		{"down 2s", "", `line 8: unexpected end of line`},
 		{"client 0 fetch-version 13\n", "", `line 9: producer without a preceding client line`},
 		{"0 topic t idempotent", "0 topic u idempotent", `line 10: topic "u" does not exist; topic lines must precede clients`},
-		{"acks -1", "acks 1", `line 10: acks must be -1, 0 or 1, and -1 for an idempotent producer`},
+		{"acks -1", "acks 1", `line 10: acks must be all (or -1), 0 or 1, and all for an idempotent producer`},
 		{"3x100", "3", `line 11: a batch must have the form RECORDSxBYTES`},
 		{"3x100", "0x100", `line 11: a batch needs at least one record and one byte per record`},
 		{"3x100", "3x99999999999", `line 11: "99999999999" is not a number from 0 to 16777216`},

@@ -82,6 +82,7 @@ var (
 			visitList(&c.Churns, each)
 			visitList(&c.Deletions, each)
 			visitList(&c.Members, each)
+			visitList(&c.Crashes, each)
 			visitList(&c.Inquiries, each)
 			visitList(&c.Solos, each)
 			visitList(&c.Rivals, each)

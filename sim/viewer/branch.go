@@ -14,7 +14,7 @@ import (
 
 // addedFault is a fault that the user has added to a run.
 type addedFault struct {
-	Kind string        `json:"kind"` // "crash", "power", "slow" or "cut"
+	Kind string        `json:"kind"` // "crash", "power", "slow", "cut" or crashClient
 	Node int32         `json:"node"`
 	Peer int32         `json:"peer"` // of a cut: a node, allNodes or allClients
 	At   time.Duration `json:"at"`   // the last instant that the branch shares with its original
@@ -73,12 +73,14 @@ func (v *Viewer) recordBranch(s source) (*run, error) {
 func (f *addedFault) addTo(p *plan.Plan) error {
 	nodes := int32(p.Brokers())
 	switch {
-	case f.Node < 1 || f.Node > nodes:
-		return fmt.Errorf("node %d does not exist", f.Node)
 	case f.At < 0 || f.At >= p.Virtual-1:
 		return fmt.Errorf("faults end at %v, when the final checks begin", p.Virtual)
 	case f.For <= 0 || f.For > maxVirtual:
 		return fmt.Errorf("its duration is %v; want a positive one of up to %v", f.For, maxVirtual)
+	case f.Kind == crashClient:
+		return f.addClientCrash(p)
+	case f.Node < 1 || f.Node > nodes:
+		return fmt.Errorf("node %d does not exist", f.Node)
 	}
 	added := plan.Fault{At: f.At + 1, Broker: f.Node}
 	isTaken := func() bool {
@@ -104,7 +106,7 @@ func (f *addedFault) addTo(p *plan.Plan) error {
 			added.How = plan.FromOne
 		}
 	default:
-		return fmt.Errorf("its kind is %.20q; want crash, power, slow or cut", f.Kind)
+		return fmt.Errorf("its kind is %.20q; want crash, power, slow, cut or client", f.Kind)
 	}
 	for isTaken() || added.How == plan.FromOne && randomPeer(p, &added) != f.Peer {
 		added.ID++
@@ -125,6 +127,9 @@ func randomPeer(p *plan.Plan, f *plan.Fault) int32 {
 
 // outcome looks for the fault's effect in the branch, or else for the reason why it has none.
 func (f *addedFault) outcome(t *inspect.Timeline) faultOutcome {
+	if f.Kind == crashClient {
+		return f.clientCrashOutcome(t)
+	}
 	effect := fmt.Sprintf(map[string]string{
 		"crash": "broker %d crashes", "power": "broker %d crashes", "slow": "disk %d ", "cut": "broker %d is partitioned",
 	}[f.Kind], f.Node)

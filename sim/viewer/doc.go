@@ -10,8 +10,10 @@
 //     plan's first. A scenario cannot be branched, and a branch omits the plan's scenarios.
 //   - A recording holds 600,000 events and changes. Of a longer run, the page shows the part around
 //     the violation or --at. A branch may add 16 faults.
-//   - Group assignments are what the plan's consumers believe. Share groups, Streams groups and the
-//     groups of scenarios appear only as requests.
+//   - Assignments and positions are what the plan's consumers and group members believe. Other
+//     consumers appear only by their requests and committed offsets.
+//   - The totals cover the plan's producers, but no transactions or scenarios.
+//   - A client can crash only if it has nothing but producers, consumers and group members.
 //   - A row is drawn from the replica's offsets and leader epochs, and not from its bytes. So
 //     corruption appears once the broker has found it, and the gaps of compaction once that broker
 //     has compacted its own files.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/sim/internal/inspect"
+	"barnabas/sim/internal/view"
 )
 
 // frameQuery asks for one instant of a run.
@@ -30,6 +31,7 @@ type frame struct {
 	cluster
 	Baseline *cluster                 `json:"baseline"` // nil until the runs differ
 	Clients  []client                 `json:"clients"`
+	Crashed  []string                 `json:"crashed"`  // the clients that are down
 	Messages []inspect.Event          `json:"messages"` // in flight, or just arrived
 	Events   []*inspect.Event         `json:"events"`   // the latest, oldest first
 	Matches  int                      `json:"matches"`  // the events of the whole run that the filter selects
@@ -43,14 +45,16 @@ type frame struct {
 // cluster is a state whose partitions are replaced by the logs that the page shows.
 type cluster struct {
 	inspect.State
-	Logs    []shownLog `json:"logs"`
-	Omitted int        `json:"omitted"` // further partitions of the shown topic
+	Logs        []shownLog `json:"logs"`
+	Omitted     int        `json:"omitted"`      // further partitions of the shown topic
+	ShowsQuorum bool       `json:"shows_quorum"` // the metadata log is chosen, which has no Logs
 }
 
 type shownLog struct {
 	inspect.Partition
-	First int64            `json:"first"` // the offset of the first column
-	Rows  [][]inspect.Cell `json:"rows"`  // as in Replicas
+	First   int64            `json:"first"` // the offset of the first column
+	Rows    [][]inspect.Cell `json:"rows"`  // as in Replicas
+	Readers []inspect.Reader `json:"readers"`
 }
 
 type life struct {
@@ -81,7 +85,7 @@ func (r *run) frame(q *frameQuery) *frame {
 		Events: append([]*inspect.Event{}, x.events[max(0, past-maxShownEvents):past]...), Matches: len(x.events),
 		Previous: make(map[string]time.Duration), Next: make(map[string]time.Duration), Life: r.lifeOf(q.Record),
 	}
-	f.Objects = r.timeline.ObjectsAt(q.At)
+	f.Objects, f.Crashed = r.timeline.ObjectsAt(q.At), r.timeline.ClientsDownAt(q.At)
 	for kind, stops := range x.stops {
 		if i, _ := slices.BinarySearch(stops, q.At); i > 0 {
 			f.Previous[kind] = stops[i-1]
@@ -98,7 +102,7 @@ func (r *run) frame(q *frameQuery) *frame {
 
 func clusterAt(t *inspect.Timeline, q *frameQuery) *cluster {
 	at := min(q.At, t.End) // a baseline may end earlier
-	c := &cluster{State: t.At(at), Logs: []shownLog{}}
+	c := &cluster{State: t.At(at), Logs: []shownLog{}, ShowsQuorum: q.Show == view.MetadataLogName}
 	c.Partitions = nil
 	c.Disagreements = slices.DeleteFunc(c.Disagreements, func(d inspect.Disagreement) bool {
 		return d.Partition != "" && !isShown(d.Partition, q.Show)
@@ -106,7 +110,7 @@ func clusterAt(t *inspect.Timeline, q *frameQuery) *cluster {
 	logs := slices.DeleteFunc(t.LogsAt(at), func(l *inspect.Log) bool { return !isShown(l.Name, q.Show) })
 	c.Omitted = max(0, len(logs)-maxShownLogs)
 	for _, l := range logs[:len(logs)-c.Omitted] {
-		shown := shownLog{Partition: l.At(at)}
+		shown := shownLog{Partition: l.At(at), Readers: l.ReadersAt(at)}
 		start := int64(math.MaxInt64)
 		for _, replica := range shown.Replicas {
 			start, shown.First = min(start, replica.LogStart), max(shown.First, replica.LogEnd-q.Columns)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/sim/internal/inspect"
+	"barnabas/sim/internal/view"
 	"barnabas/sim/page"
 )
 
@@ -57,8 +58,9 @@ func (r *run) selects(f *filter, e *inspect.Event) bool {
 		return strings.Contains(strings.ToLower(e.Text+"\n"+e.Detail), strings.ToLower(f.Search))
 	}
 	isOfChecker := e.Message != nil && (e.Message.From == inspect.Checker || e.Message.To == inspect.Checker)
-	isForExperts := len(r.lesson.cues) > 0 && (e.Kind == inspect.KindLog || e.Kind == inspect.KindTrace || isOfChecker)
-	return f.ShowsNoise || concerns(e, f.Show) && !e.IsRoutine && !isForExperts
+	isForExperts := r.IsLesson && (e.Kind == inspect.KindLog || e.Kind == inspect.KindTrace || isOfChecker)
+	isShownMetadata := e.Kind == inspect.KindMetadata && f.Show == view.MetadataLogName
+	return f.ShowsNoise || isShownMetadata || concerns(e, f.Show) && !e.IsRoutine && !isForExperts
 }
 
 func (r *run) newIndex(f filter) *eventIndex {
@@ -86,20 +88,39 @@ func (r *run) newIndex(f filter) *eventIndex {
 				x.marks, nextMark[e.Kind] = append(x.marks, mark{e.At, e.Kind, e.Text}), e.At+(r.End-r.From)/maxMarks
 			}
 		case e.Message != nil && e.Batch != 0 && !strings.HasPrefix(e.Message.To, "broker "):
-			x.addClient(e.Message)
+			x.addClient(e.Message.To, strings.HasPrefix(e.Message.Label, "ack "))
 		}
 	}
+	r.addConsumers(x)
 	slices.Sort(x.stops["beat"])
 	return x
 }
 
-// addClient notes the receiver of records or of an acknowledgment.
-func (x *eventIndex) addClient(m *inspect.Message) {
-	i, isKnown := slices.BinarySearchFunc(x.clients, m.To, func(c client, name string) int { return strings.Compare(c.Name, name) })
-	if !isKnown {
-		x.clients = slices.Insert(x.clients, i, client{Name: m.To})
+// addConsumers adds the consumers that never get a record. The page draws only the first few clients,
+// so those of the violation's group move to the front.
+func (r *run) addConsumers(x *eventIndex) {
+	rank := make(map[string]int)
+	for _, l := range r.timeline.Logs {
+		if !isShown(l.Name, x.Show) {
+			continue
+		}
+		for _, name := range l.ClientsOf(r.Start.Group) {
+			x.addClient(name, false)
+			rank[name] = -1
+		}
 	}
-	if strings.HasPrefix(m.Label, "ack ") {
+	if r.Start.Group != "" {
+		slices.SortStableFunc(x.clients, func(a, b client) int { return rank[a.Name] - rank[b.Name] })
+	}
+}
+
+// addClient notes a producer or a consumer.
+func (x *eventIndex) addClient(name string, isProducer bool) {
+	i, isKnown := slices.BinarySearchFunc(x.clients, name, func(c client, name string) int { return strings.Compare(c.Name, name) })
+	if !isKnown {
+		x.clients = slices.Insert(x.clients, i, client{Name: name})
+	}
+	if isProducer {
 		x.clients[i].IsProducer = true
 	} else {
 		x.clients[i].IsConsumer = true

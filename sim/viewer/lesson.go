@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/mutant"
 	"barnabas/sim/internal/inspect"
+	"barnabas/sim/plan"
 )
 
 //go:embed lessons
@@ -17,8 +18,8 @@ var lessonFiles embed.FS
 
 // lessonNames are in the order of the course.
 var lessonNames = []string{
-	"partitions", "replication", "failover", "acks", "unclean", "rebalance", "compaction", "transaction",
-	"kafka-5355", "kafka-14704",
+	"partitions", "keys", "replication", "failover", "acks", "unclean", "rebalance", "redelivery", "compaction",
+	"transaction", "kafka-5355", "kafka-14704",
 }
 
 func lessonPath(name string) string { return "lessons/" + name + ".plan" }
@@ -28,6 +29,7 @@ type lesson struct {
 	title, summary string
 	show           string // a topic or a partition, or ""
 	cues           []cue
+	isGuided       bool // the plan was written with cues, so the page omits what only experts need
 }
 
 // cue is a caption for the first matching event after that of the previous cue. Lessons name no
@@ -67,7 +69,7 @@ func parseLesson(text string) (*lesson, error) {
 			if err != nil {
 				return nil, fmt.Errorf("line %d: %w", i+1, err)
 			}
-			l.cues = append(l.cues, cue{event: event})
+			l.cues, l.isGuided = append(l.cues, cue{event: event}), true
 		case captionLine.MatchString(line) && len(l.cues) > 0:
 			last := &l.cues[len(l.cues)-1]
 			last.text = strings.TrimSpace(last.text + " " + strings.TrimSpace(line[1:]))
@@ -76,12 +78,37 @@ func parseLesson(text string) (*lesson, error) {
 	return l, nil
 }
 
+// dropBuiltInClaims removes the captions that l has from a built-in lesson with another plan than p,
+// and marks that lesson's title. They are tested only for their own plan. It reports whether it has
+// removed any.
+func (l *lesson) dropBuiltInClaims(p *plan.Plan) bool {
+	count, text := len(l.cues), p.String()
+	var others []*lesson
+	for _, name := range lessonNames {
+		file, _ := lessonFiles.ReadFile(lessonPath(name)) // tests open every lesson
+		builtIn, _ := parseLesson(string(file))
+		if original, _ := plan.Parse(string(file)); original.String() == text {
+			return false
+		}
+		others = append(others, builtIn)
+	}
+	for _, builtIn := range others {
+		if l.title == builtIn.title {
+			l.title = "Edited from: " + l.title
+		}
+		for _, claim := range builtIn.cues {
+			l.cues = slices.DeleteFunc(l.cues, func(c cue) bool { return c.text == claim.text })
+		}
+	}
+	return len(l.cues) < count
+}
+
 // captions places the cues in a run, up to the first that matches no event.
 func (l *lesson) captions(t *inspect.Timeline) []caption {
 	all, events := []caption{}, t.Events
 	for _, c := range l.cues {
 		i := slices.IndexFunc(events, func(e inspect.Event) bool {
-			return (l.show == "" || concerns(&e, l.show)) && c.event.MatchString(e.Text)
+			return e.Kind != inspect.KindDisk && (l.show == "" || concerns(&e, l.show)) && c.event.MatchString(e.Text)
 		})
 		if i < 0 {
 			break

@@ -10,6 +10,7 @@ import (
 
 	"barnabas/sim"
 	"barnabas/sim/internal/inspect"
+	"barnabas/sim/internal/planinfo"
 )
 
 var lessonDelay = flag.Duration("lessons.delay", 0, "add this to the network delay of the lessons, to try their margins")
@@ -98,6 +99,22 @@ func (m moment) compactedOnlyOldValues() bool {
 		m.cells(func(c inspect.Cell) bool { return c.IsCompacted && !m.isSuperseded(c) }) == 0
 }
 
+// keys returns the keys in the selected record's partition.
+func (m moment) keys() string {
+	var keys []string
+	for _, c := range m.Logs[slices.IndexFunc(m.Logs, func(l shownLog) bool { return l.Name == m.Life.Partition })].Rows[0] {
+		keys = append(keys, c.Key)
+	}
+	return strings.Join(keys, " ")
+}
+
+// billingIs reports whether the group billing has the progress.
+func (m moment) billingIs(position, committed, lag int64) bool {
+	return slices.ContainsFunc(m.Readers, func(r inspect.Reader) bool {
+		return r.Group == "billing" && r.Position == position && r.Committed == committed && r.Lag == lag
+	})
+}
+
 func (m moment) owns(member int) int { return len(m.Members[member].Partitions) }
 
 func hasTwoOwners(s inspect.State) bool {
@@ -124,6 +141,30 @@ var claims = map[string][]func(m moment) bool{
 			return m.Rows[0][1].Batch == m.Rows[0][3].Batch && m.Rows[0][0].Batch != m.Rows[0][1].Batch
 		},
 		func(m moment) bool { return m.stages("read") == 1 && m.leader().LogStart == 0 && m.holders(3) == 1 },
+	},
+	"keys": {
+		func(m moment) bool { return m.keys() == "eve" },
+		func(m moment) bool { return m.keys() == "bob" },
+		func(m moment) bool { return m.keys() == "eve eve" },
+		func(m moment) bool {
+			return m.keys() == "bob tom" && count(m.Logs, func(l shownLog) bool { return len(l.Rows[0]) == 0 }) == 1
+		},
+		func(m moment) bool {
+			edited := m.run.plan.Clone()
+			edited.Set("num.partitions", "4")
+			moved := fmt.Sprint("orders-", planinfo.PartitionOf(edited, &edited.Clients[0].Producers[0]))
+			return strings.Count(m.keys(), "eve") == 8 && m.events("acknowledgment") < 16 && moved != m.Life.Partition
+		},
+	},
+	"redelivery": {
+		func(m moment) bool { return m.billingIs(2, 2, 0) },
+		func(m moment) bool { return m.billingIs(5, 2, 3) && m.stages("processed") == 1 },
+		func(m moment) bool { return m.billingIs(-1, 2, 3) && len(m.Crashed) == 1 },
+		func(m moment) bool { return m.billingIs(2, 2, 4) && len(m.Crashed) == 0 },
+		func(m moment) bool {
+			return m.stages("processed") == 2 && m.stages("appended") == 1 && m.leader().LogEnd == 6
+		},
+		func(m moment) bool { return m.billingIs(6, 6, 0) },
 	},
 	"replication": {
 		func(m moment) bool { return len(m.Replicas) == 3 && m.named().Broker == m.Leader && m.holders(1) == 1 },
@@ -245,7 +286,8 @@ func TestCaptionsAreTrue(t *testing.T) {
 		t.Run(l.Name, func(t *testing.T) {
 			file, _ := lessonFiles.ReadFile(lessonPath(l.Name))
 			text := strings.Replace(string(file), "delay-min 20ms", fmt.Sprint("delay-min ", 20*time.Millisecond+*lessonDelay), 1)
-			r, err := new(Viewer).open(source{Plan: text})
+			cues, _ := parseLesson(text) // the page would drop them, if the delay has changed the plan
+			r, err := record(mustParse(t, text), cues, sim.Options{}, 0)
 			if !l.IsAvailable { // the part "plans" of CI has the tag
 				requireError(t, err, "go build -tags mutants")
 				return

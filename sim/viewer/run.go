@@ -11,7 +11,6 @@ import (
 	"barnabas/core/mutant"
 	"barnabas/sim"
 	"barnabas/sim/internal/inspect"
-	"barnabas/sim/page"
 	"barnabas/sim/plan"
 )
 
@@ -36,24 +35,12 @@ type summary struct {
 	End        time.Duration  `json:"end"`
 	Start      start          `json:"start"`
 	Choices    []string       `json:"choices"` // the topics and partitions that a frame can show
+	IsLesson   bool           `json:"is_lesson"`
+	Crashable  []uint64       `json:"crashable"` // the IDs of the clients that a branch can crash
 	Captions   []caption      `json:"captions"`
 	Faults     []faultOutcome `json:"faults"` // as in source.Faults
 	Comparison *comparison    `json:"comparison"`
 	Notes      []string       `json:"notes"`
-}
-
-// outcome is what the checkers found.
-type outcome struct {
-	Digest    string      `json:"digest"`
-	Verdict   sim.Verdict `json:"verdict"`
-	Violation *violation  `json:"violation"` // the first, or nil
-}
-
-type violation struct {
-	At        time.Duration `json:"at"`
-	Invariant string        `json:"invariant"`
-	Guarantee string        `json:"guarantee"`
-	Detail    string        `json:"detail"`
 }
 
 // comparison describes a run's baseline.
@@ -95,13 +82,20 @@ func record(p *plan.Plan, l *lesson, o sim.Options, at time.Duration) (*run, err
 	r := &run{plan: p, lesson: l, timeline: t, summary: summary{
 		Title: l.title, Scenario: t.Scenario, Plan: p.String(), outcome: found, From: t.From, End: t.End,
 		Captions: l.captions(t), Faults: []faultOutcome{}, Notes: []string{},
+		IsLesson: l.isGuided, Crashable: crashableClients(p),
 	}}
-	if len(l.cues) > 0 && found.Violation == nil && t.Scenario == "" { // the final checks are no part of a lesson
+	if l.isGuided && found.Violation == nil && t.Scenario == "" { // the final checks are no part of a lesson
 		r.End = min(t.End, max(p.Virtual, t.From))
 		r.Captions = slices.DeleteFunc(r.Captions, func(c caption) bool { return c.At > r.End })
 	}
 	if t.IsTruncated || t.From > 0 {
 		r.notef("The run is too large to keep whole, so this is the part from %v to %v. --at chooses another.", t.From, t.End)
+	}
+	if found.Verdict == sim.VerdictIncomplete {
+		r.notef("The run ended before its final read, so the logs were not compared with the acknowledged records.")
+	}
+	if t.Scenario != "" { // the totals are those of the plan's own cluster
+		r.Totals = sim.BatchTotals{}
 	}
 	r.Choices = choicesOf(t, r.End)
 	r.Start = r.chooseStart(at)
@@ -128,16 +122,12 @@ func simulate(p *plan.Plan, o sim.Options, from time.Duration) (*inspect.Timelin
 		mutant.Switch(bug.ID)
 		defer mutant.Switch(mutant.None)
 	}
+	o.KeepBatches = true
 	recording, result := sim.Record(p, o, from, math.MaxInt64)
 	if recording == nil {
 		return nil, outcome{}, errors.New(result.Violations[0].Detail)
 	}
-	found := outcome{Digest: fmt.Sprintf("%016x", result.Digest), Verdict: result.Verdict()}
-	if len(result.Violations) > 0 {
-		v := result.Violations[0]
-		found.Violation = &violation{time.Duration(v.At), sim.PreferredName(v.Invariant), page.Guarantee(v.Invariant), inspect.Headline(v.Detail)}
-	}
-	return inspect.TimelineOf(recording), found, nil
+	return inspect.TimelineOf(recording), outcomeOf(&result), nil
 }
 
 // compare records the baseline.

@@ -2,31 +2,32 @@ package viewer
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"barnabas/sim"
 	"barnabas/sim/internal/inspect"
-	"barnabas/sim/page"
+	"barnabas/sim/internal/view"
 )
 
 // start is where the page opens a run.
 type start struct {
-	At     time.Duration `json:"at"`
-	Show   string        `json:"show"`
-	Record *selection    `json:"record"` // the one that the violation names, or nil
+	At   time.Duration `json:"at"`
+	Show string        `json:"show"`
+	// The other fields are the subject of the violation, as far as it has one.
+	Record *selection `json:"record"`
+	Offset *int64     `json:"offset"` // also if no record has it
+	Group  string     `json:"group"`
+	Node   int32      `json:"node"`
 }
 
-var namedOffset = regexp.MustCompile(`offsets? (\d+)`)
-
 func (r *run) chooseStart(at time.Duration) start {
-	t := r.timeline
-	s := start{At: min(at, r.End), Show: cmp.Or(r.lesson.show, r.violatedPartition(), busiestPartition(t, r.plan.Virtual))}
+	t, about := r.timeline, r.subject()
+	s := start{At: min(at, r.End), Group: about.Group, Node: about.Node}
+	s.Show = cmp.Or(r.lesson.show, r.choiceFor(about), busiestPartition(t, r.plan.Virtual))
 	if len(r.Captions) > 0 {
-		s.At = r.Captions[0].At
-		return s
+		return start{At: r.Captions[0].At, Show: s.Show}
 	}
 	if at == 0 {
 		hasRecords := false
@@ -40,30 +41,66 @@ func (r *run) chooseStart(at time.Duration) start {
 		}
 		s.At = min(s.At, r.End)
 	}
-	if r.Violation != nil && namedOffset.MatchString(r.Violation.Detail) {
-		offset, _ := strconv.ParseInt(namedOffset.FindStringSubmatch(r.Violation.Detail)[1], 10, 64)
-		holds := func(b *inspect.Batch) bool { return b.Log.Name == s.Show && b.Base <= offset && offset < b.End }
-		if i := slices.IndexFunc(t.Batches, holds); i >= 0 {
-			s.Record = &selection{Batch: t.Batches[i].ID, Offset: offset}
-		}
+	if about.HasOffset && s.Show == r.choiceFor(about) {
+		s.Offset, s.Record = &about.Offset, r.recordAt(s.Show, about.Offset)
 	}
 	return s
 }
 
-// violatedPartition returns the partition or else the topic that the violation names, or "".
-func (r *run) violatedPartition() string {
-	if r.Violation == nil {
-		return ""
+// subject returns the subject of the violation. If the check names none, it is that of the response
+// that was being checked: one that has just arrived, or the last one of a scenario, which is sequential.
+func (r *run) subject() sim.Subject {
+	v := r.Violation
+	if v == nil {
+		return sim.Subject{}
 	}
-	if named := r.timeline.PartitionsIn(r.Violation.Detail); len(named) > 0 {
-		return named[0]
+	if v.subject != (sim.Subject{}) {
+		return v.subject
 	}
-	for _, l := range r.timeline.Logs {
-		if page.Mentions(r.Violation.Detail, l.Topic) {
-			return l.Topic
+	for _, e := range slices.Backward(r.timeline.Events) {
+		isChecked := e.At == v.At || e.At < v.At && r.Scenario != ""
+		if isChecked && e.Message != nil && e.Message.Subject != nil {
+			return *e.Message.Subject
+		}
+	}
+	return sim.Subject{}
+}
+
+// choiceFor returns the one of r.Choices that shows the subject, or "".
+func (r *run) choiceFor(about sim.Subject) string {
+	topic := about.Topic
+	if topic == "" && about.Group != "" {
+		logs := r.timeline.Logs
+		if i := slices.IndexFunc(logs, func(l *inspect.Log) bool { return len(l.ClientsOf(about.Group)) > 0 }); i >= 0 {
+			topic = logs[i].Topic
+		}
+	}
+	for _, name := range []string{about.Partition, topic, topic + "-0"} {
+		if slices.Contains(r.Choices, name) {
+			return name
 		}
 	}
 	return ""
+}
+
+// recordAt returns the record that the violation means by an offset, or nil. Several leaders may have
+// used the offset. Guarantees are then about the record that was committed first, and otherwise the
+// latest is chosen. Of a recreated topic, the latest incarnation applies.
+func (r *run) recordAt(partition string, offset int64) *selection {
+	isCommit := func(s inspect.Stage) bool { return s.Name == "committed" }
+	var chosen *inspect.Batch
+	for _, b := range r.timeline.Batches {
+		if b.Log.Name != partition || b.Log.CreatedAt > r.Violation.At || offset < b.Base || offset >= b.End {
+			continue
+		}
+		if chosen == nil || chosen.Log != b.Log || !slices.ContainsFunc(chosen.Life(offset), isCommit) {
+			chosen = b
+		}
+	}
+	if chosen == nil {
+		return nil
+	}
+	return &selection{Batch: chosen.ID, Offset: offset}
 }
 
 // busiestPartition returns the clients' partition to which the most happens until the given time.
@@ -83,7 +120,7 @@ func busiestPartition(t *inspect.Timeline, until time.Duration) (best string) {
 }
 
 // choicesOf returns the partitions up to the given time and the topics that have several, with the
-// internal ones last.
+// internal ones and the metadata log last.
 func choicesOf(t *inspect.Timeline, end time.Duration) []string {
 	choices, isListed := []string{}, make(map[string]bool)
 	for _, isInternal := range []bool{false, true} {
@@ -95,5 +132,6 @@ func choicesOf(t *inspect.Timeline, end time.Duration) []string {
 			}
 		}
 	}
+	choices = append(choices, view.MetadataLogName)
 	return slices.DeleteFunc(choices, func(name string) bool { return isListed[name+"-0"] && !isListed[name+"-1"] })
 }

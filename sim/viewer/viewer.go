@@ -121,11 +121,15 @@ func (v *Viewer) recordOriginal(s source) (*run, error) {
 	if err != nil {
 		return nil, err
 	}
+	isEdited := l.dropBuiltInClaims(p)
 	r, err := record(p, l, v.Options, 0)
 	if err != nil {
 		return nil, err
 	}
 	r.Plan = text // with its captions and abbreviations
+	if isEdited {
+		r.notef("The lesson's captions are hidden, because they may not be true of the edited plan.")
+	}
 	if placed := len(r.Captions); placed < len(l.cues) {
 		r.notef("Caption %d and those after it are missing, because no event matches %s.", placed+1, l.cues[placed].event)
 	}

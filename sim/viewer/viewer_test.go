@@ -159,16 +159,16 @@ func TestAFailingScenarioOpensAtItsViolation(t *testing.T) {
 	v := Viewer{Options: sim.Options{Extensions: sim.Extensions{Invariants: []sim.Invariant{{
 		Name: "NoDeletion", Step: func(_, after sim.PartitionState) error {
 			if after.Topic == "bereft" && after.Replicas[0].LogStart > 0 {
-				return fmt.Errorf("bereft-0 has lost offset 0")
+				return fmt.Errorf("the log start offset has advanced")
 			}
 			return nil
 		},
 	}}}}}
 	r := mustOpen(t, &v, oneBroker+producer+"scenario tiered-lost-store 1\n")
-	if r.Scenario != "tiered-lost-store" || r.Start.Show != "bereft-0" || r.Start.At != r.Violation.At || r.Start.Record == nil {
+	if r.Scenario != "tiered-lost-store" || r.Start.Show != "bereft-0" || r.Start.At != r.Violation.At || r.Start.Record != nil {
 		t.Fatalf("got %+v of the scenario %q for %+v", r.Start, r.Scenario, r.Violation)
 	}
-	m := momentAt(r, caption{At: r.Start.At, Record: r.Start.Record})
+	m := momentAt(r, caption{At: r.Start.At, Record: r.recordAt("bereft-0", 0)})
 	if m.stages("evicted") == 0 || m.events("TopicRecord") == 0 || m.events("the object store loses") == 0 {
 		t.Errorf("got the life %+v, want an eviction, and events of the metadata log and the object store", m.Life)
 	}

@@ -24,6 +24,7 @@ type Batch struct {
 	isTransactional bool
 	marker          string      // as in Cell
 	keys            []recordKey // of the first records, unless they are compressed
+	commits         []offsetCommit
 	clientStages    []Stage
 }
 
@@ -68,6 +69,8 @@ func (r *Recorder) addBatch(broker int32, p *replica.Partition, base int64, h *r
 		if m, _ := record.ParseMarker(batch, h); m.Committed {
 			b.marker = "commit"
 		}
+	case h.Attributes.Codec() == 0 && l.holdsOffsets():
+		b.commits = r.decodeOffsetCommits(h, batch)
 	case h.Attributes.Codec() == 0 && !l.IsInternal():
 		_ = record.Walk(batch[record.HeaderBytes:h.Length], h.Count, func(one *record.Record) error { // the broker has validated it
 			if len(b.keys) < maxKeys {

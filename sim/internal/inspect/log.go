@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"barnabas/core/protocol"
 	"barnabas/sim/internal/view"
 )
 
@@ -28,6 +29,11 @@ type Log struct {
 	replicas map[int32]*track[replicaState]
 	brokers  []int32            // the keys of replicas, ascending
 	batches  map[int32][]*Batch // by leader epoch, in the order of their appends and so of their offsets
+
+	positions    []*positionTrack
+	committed    map[string]*track[optionalOffset] // by group
+	processedEnd map[string]int64                  // by group: the highest position so far
+	replay       offsetReplay                      // only if it holdsOffsets
 }
 
 // assignment is the committed metadata of a partition.
@@ -57,6 +63,8 @@ func missingReplica(broker int32) replicaState {
 
 // IsInternal reports whether brokers write the topic.
 func (l *Log) IsInternal() bool { return strings.HasPrefix(l.Topic, "__") }
+
+func (l *Log) holdsOffsets() bool { return l.Topic == protocol.ConsumerOffsets.String() }
 
 // At returns the partition, which must exist at the instant. It includes the replicas that are no longer
 // assigned, until their brokers have deleted them.

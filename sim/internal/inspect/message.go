@@ -10,6 +10,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/task"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/traffic"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/kernel"
@@ -86,6 +87,7 @@ func (r *Recorder) onCall(c *traffic.Call) {
 		e.Message, e.Text = nil, fmt.Sprintf("%s gets no response to %s from %s: the connection closed", client, c.Name, server)
 	case traffic.Responded:
 		m.From, m.To, m.Label, e.Detail = server, client, "ok", "request: "+c.Request+"\nresponse: "+c.Response
+		m.Subject = r.subjectOf(c)
 		if m.IsError = len(c.Subject.Errors) > 0; m.IsError {
 			m.Label, e.IsRoutine = c.Subject.Errors[0], false
 		}
@@ -108,6 +110,25 @@ func (r *Recorder) onCall(c *traffic.Call) {
 		delete(r.produced, c)
 	}
 	r.add(e)
+}
+
+// subjectOf returns what a client's call is about, or nil for a call between nodes.
+func (r *Recorder) subjectOf(c *traffic.Call) *subject.Subject {
+	server := r.cluster.BrokerOfNode(c.Server)
+	if server == nil || r.cluster.BrokerOfNode(c.Client) != nil {
+		return nil
+	}
+	only := func(names []string) string {
+		if len(names) != 1 {
+			return ""
+		}
+		return names[0]
+	}
+	s := &subject.Subject{Partition: only(c.Subject.Partitions), Group: only(c.Subject.Groups), Node: server.ID}
+	if s.Partition == "" {
+		s.Topic = only(c.Subject.Topics)
+	}
+	return s
 }
 
 func (r *Recorder) onProduce(c *traffic.Call, request *protocol.ProduceRequest, m *Message) {

@@ -26,7 +26,8 @@ type Recorder struct {
 	logs        map[view.LogKey]*Log
 	logsByName  map[string]*Log // the newest of each name
 	brokers     []brokerSample
-	image       *metadata.Image // the committed metadata, as last sampled
+	reading     [][]*positionTrack // by client: the positions that it had at the last sample
+	image       *metadata.Image    // the committed metadata, as last sampled
 	imageEnd    record.Offset
 	reportedEnd record.Offset // of the metadata batches that have events
 	partitions  int           // network partitions, as last sampled
@@ -90,7 +91,7 @@ func (r *Recorder) sample(checksFaults bool) {
 	if r.cluster.IsScenario && (checksFaults || r.hasNewFault) { // other runs change objects only by requests
 		r.sampleStore()
 	}
-	r.sampleMembers()
+	r.sampleClients()
 	r.hasNewFault, r.partitions = false, r.cluster.NetworkPartitions
 	r.IsTruncated = r.entries >= maxEntries
 }
@@ -124,7 +125,7 @@ func (r *Recorder) Trace(line string) {
 	case strings.HasPrefix(line, "VIOLATED "):
 		e.Kind, e.Text, e.Detail = KindViolation, Headline(line), line
 	case logLine.MatchString(line):
-		e.Kind, e.Partitions = KindLog, r.PartitionsIn(e.Text)
+		e.Kind, e.Partitions = KindLog, r.partitionsIn(e.Text)
 	default:
 		r.hasNewFault = true
 	}
@@ -138,8 +139,8 @@ func Headline(detail string) string {
 	return detail
 }
 
-// PartitionsIn returns the partitions that the text names.
-func (t *Timeline) PartitionsIn(text string) (names []string) {
+// partitionsIn returns the partitions that a log line names.
+func (t *Timeline) partitionsIn(text string) (names []string) {
 	for _, name := range partitionName.FindAllString(text, -1) {
 		for _, l := range t.Logs {
 			if l.Name == name {

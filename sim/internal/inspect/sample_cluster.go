@@ -4,13 +4,11 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strings"
 	"time"
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/sim/client"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/view"
@@ -25,6 +23,7 @@ func (r *Recorder) log(id protocol.UUID, topic string, index int32) *Log {
 		l := &Log{
 			Name: fmt.Sprintf("%s-%d", topic, index), Topic: topic, CreatedAt: r.now(), key: key, index: index,
 			replicas: make(map[int32]*track[replicaState]), batches: make(map[int32][]*Batch),
+			committed: make(map[string]*track[optionalOffset]), processedEnd: make(map[string]int64),
 		}
 		r.logs[key], r.logsByName[l.Name], r.Logs = l, l, append(r.Logs, l)
 	}
@@ -232,46 +231,11 @@ func (r *Recorder) cutLinks(b *machine.Broker) (links []activeFault) {
 	return links
 }
 
-func (r *Recorder) sampleMembers() {
-	next := 0
-	for _, c := range r.cluster.Clients {
-		for _, m := range c.Members {
-			if next == len(r.members) {
-				r.members = append(r.members, new(track[Member]))
-			}
-			if c.Now() == r.cluster.Now() { // the client has just had a step
-				r.sampleMember(r.members[next], c, m)
-			}
-			next++
-		}
-	}
-}
-
-func (r *Recorder) sampleMember(history *track[Member], c *client.Client, member *client.Member) {
-	was := history.last()
-	m := Member{Group: member.Group(), Client: clientName(c.Options().ID), Generation: member.Generation(), Partitions: []string{}}
-	for _, p := range member.OwnedPartitions() {
-		m.Partitions = append(m.Partitions, p.String())
-	}
-	slices.Sort(m.Partitions)
-	if reflect.DeepEqual(m, was) {
-		return
-	}
-	history.set(r, m)
-	switch {
-	case slices.Equal(m.Partitions, was.Partitions):
-	case len(m.Partitions) == 0:
-		r.addf(KindGroup, "%s owns nothing in group %s", m.Client, m.Group)
-	default:
-		r.addf(KindGroup, "%s owns %s in group %s", m.Client, strings.Join(m.Partitions, ", "), m.Group)
-	}
-}
-
 // Checker is the name of the clients that the simulator adds to verify a cluster.
 const Checker = "checker"
 
-// clientName names the clients of a plan by their ID, and the simulator's own by their job.
-func clientName(id uint64) string {
+// ClientName names the clients of a plan by their ID, and the simulator's own by their job.
+func ClientName(id uint64) string {
 	switch {
 	case id < machine.FinalReaderID:
 		return fmt.Sprintf("client %d", id)
@@ -297,7 +261,7 @@ func (r *Recorder) nameOfNode(id int) string {
 	}
 	hosts := r.cluster.ClientHosts
 	if i := slices.IndexFunc(hosts, func(m *simworld.Machine) bool { return m.Node.ID == id }); i >= 0 {
-		return clientName(hosts[i].Node.Key - machine.FirstClientKey)
+		return ClientName(hosts[i].Node.Key - machine.FirstClientKey)
 	}
 	return "clone"
 }

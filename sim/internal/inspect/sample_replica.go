@@ -12,7 +12,6 @@ import (
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
-	"barnabas/sim/simdisk"
 )
 
 // brokerSample is what a broker had at the last sample.
@@ -35,17 +34,6 @@ type replicaVersion struct {
 	isLeader               bool
 	corruptOffsets         record.Offset
 	problem                string
-}
-
-// OnDiskProgress notes the operations with which compaction ends. It does nothing on a nil Recorder.
-func (r *Recorder) OnDiskProgress(b *machine.Broker, p simdisk.Progress) {
-	if r == nil || p.Stage == simdisk.Submitted || p.Kind != simdisk.OpRemove && p.Kind != simdisk.OpRename || r.hasEnded() {
-		return
-	}
-	if _, isSegment := view.SegmentBase(p.Path); isSegment {
-		s := &r.brokers[b.ID-1]
-		s.rewritten = append(s.rewritten, path.Base(path.Dir(p.Path)))
-	}
 }
 
 func (r *Recorder) sampleReplicas(s *brokerSample, b *machine.Broker) {
@@ -218,6 +206,9 @@ func (r *Recorder) setReplica(l *Log, now replicaState) {
 	}
 	l.replicas[id].set(r, now)
 	r.addReplicaEvents(l, was, now)
+	if now.Role == roleLeader && l.holdsOffsets() {
+		r.replayOffsets(l, &now.Replica)
+	}
 }
 
 func (r *Recorder) addReplicaEvents(l *Log, was, now replicaState) {

@@ -85,6 +85,7 @@ type Member struct {
 	Client     string   `json:"client"`
 	Generation int32    `json:"generation"` // or the member epoch; -1 outside the group
 	Partitions []string `json:"partitions"`
+	Name       string   `json:"name"` // Client, or such as "member 8.1" if the client has several
 }
 
 // Transaction is a transaction that is open on a partition's leader.

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"barnabas/sim/internal/subject"
 )
 
 // Recording is a Timeline without the names that package sim must not export.
@@ -43,6 +45,7 @@ type Timeline struct {
 	nodes            []track[Node]
 	faults           track[[]activeFault]
 	members          []*track[Member]
+	downtimes        []downtime
 	objects          map[string]*track[bool] // whether each exists
 	transactionalIDs map[int64]string        // by producer ID
 }
@@ -68,6 +71,8 @@ type Message struct {
 	To      string        `json:"to"`
 	Label   string        `json:"label"`
 	IsError bool          `json:"is_error,omitempty"`
+	// Subject is what the call is about, if this is a response to a client.
+	Subject *subject.Subject `json:"-"`
 }
 
 // Kind is the type of an event.
@@ -85,6 +90,7 @@ const (
 	KindGroup     Kind = "group"
 	KindMetadata  Kind = "metadata"
 	KindMessage   Kind = "message"
+	KindDisk      Kind = "disk"
 	KindLog       Kind = "log"   // a broker's log line
 	KindTrace     Kind = "trace" // a note of the simulator, a fault or a scenario
 )

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/kernel"
 	"barnabas/sim/simdisk"
@@ -41,6 +42,16 @@ func (c *Cluster) StartClient(o client.Options) *client.Client {
 	e := host.Start()
 	c.ClientStarting(name, host.Node, &e)
 	return client.Start(e, o)
+}
+
+// RestartClient kills the process of a client. Its next one begins to work at the given time.
+func (c *Cluster) RestartClient(one *client.Client, at task.Instant) {
+	runsIt := func(host *simworld.Machine) bool { return host.Node.Loop() == one.Env().Loop }
+	host := c.ClientHosts[slices.IndexFunc(c.ClientHosts, runsIt)]
+	host.Crash(false)
+	e := host.Start()
+	c.ClientStarting(fmt.Sprintf("client %d", one.Options().ID), host.Node, &e)
+	one.Restart(e, at)
 }
 
 // AddClientHost adds the machine of a client, without starting a process.

@@ -64,7 +64,7 @@ func (n *Nemesis) releaseRequests() {
 		return
 	}
 	for _, c := range n.held.conns {
-		if c.node.Alive() {
+		if c.node.Incarnation() == c.incarnation {
 			c.node.Deliver(n.Now(), kernel.KindControl, false, c.ID(), kernel.Call(c.flush))
 		}
 	}
@@ -90,7 +90,10 @@ func (h holdingNetwork) Dial(address string, options env.ConnOptions, handler en
 	dialed := task.NewPending[env.Conn](h.node.Loop())
 	h.Network.Dial(address, options, handler).Then(func(conn env.Conn, err error) {
 		if at := slices.IndexFunc(h.nemesis.Brokers, func(b *machine.Broker) bool { return b.Address == address }); at >= 0 && err == nil {
-			conn = &holdingConn{Conn: conn, nemesis: h.nemesis, node: h.node, link: excuse.Place{Broker: int32(at + 1), Peer: excuse.Clients, Client: h.node.Key}}
+			conn = &holdingConn{
+				Conn: conn, nemesis: h.nemesis, node: h.node, incarnation: h.node.Incarnation(),
+				link: excuse.Place{Broker: int32(at + 1), Peer: excuse.Clients, Client: h.node.Key},
+			}
 		}
 		dialed.Complete(conn, err)
 	})
@@ -100,10 +103,11 @@ func (h holdingNetwork) Dial(address string, options env.ConnOptions, handler en
 // holdingConn is a client's connection. Once it holds a request back, later ones queue behind that.
 type holdingConn struct {
 	env.Conn
-	nemesis *Nemesis
-	node    *kernel.Node
-	link    excuse.Place
-	queued  []func()
+	incarnation int // of the process that dialed
+	nemesis     *Nemesis
+	node        *kernel.Node
+	link        excuse.Place
+	queued      []func()
 }
 
 // Send implements env.Conn. The parts begin with a request's length and API key.

@@ -54,6 +54,17 @@ const press = (key) => page.keyboard.press(key).then(() => settle(page));
 /** @param {string} name */
 const click = (name) => page.getByRole("button", { name, exact: true }).first().click().then(() => settle(page));
 
+/**
+ * @param {string} old
+ * @param {string} replacement
+ */
+async function editPlan(old, replacement) {
+  await click("Edit plan");
+  const editor = page.locator("textarea");
+  await editor.fill((await editor.inputValue()).replace(old, replacement));
+  await click("Run");
+}
+
 /** @param {string[]} args of "barnabas sim" */
 function simulate(...args) {
   const { stdout, stderr } = spawnSync(BARNABAS, ["sim", ...args, "--output", "json"], { encoding: "utf8" });
@@ -87,7 +98,7 @@ for (const [form, url] of Object.entries({ server: server.url, playground: `http
       }
       assert.equal(await page.locator(".runs > div").count(), name.startsWith("kafka-") ? 2 : 1);
     }
-    assert.equal(count, 10);
+    assert.equal(count, 12);
   });
 
   test(`${form}: steps, jumps, playback and the slider move through time`, async () => {
@@ -129,6 +140,42 @@ for (const [form, url] of Object.entries({ server: server.url, playground: `http
     assert.equal(await text(".digest"), original);
   });
 
+  test(`${form}: an edited lesson has its own totals and no captions, and an impossible one is an error`, async () => {
+    await load(page, `${url}&lesson=acks`);
+    assert.match(await text(".totals"), /of 14 acknowledged\s[1-9]\d* lost\slongest wait/);
+    await editPlan("acks 1 version", "acks all version");
+    assert.match(await text(".totals"), /\s0 lost/);
+    assert.match(await text("h1"), /^Edited/);
+    assert.equal(await page.locator(".caption").count(), 0);
+    await checkLayout("edited");
+    await editPlan("replication.factor 3", "replication.factor 5");
+    assert.match(await text("#editor-error"), /exceeds the number of brokers, 3/);
+  });
+
+  test(`${form}: a crashed consumer loses its position, and its group keeps the committed offset`, async () => {
+    await load(page, `${url}&lesson=redelivery`);
+    await press("n");
+    assert.match(await text(".reader"), /client 2.*position 5 · committed offset 2 · lag 3/s);
+    assert.equal(await page.locator(".progress .warning").count(), 3);
+    await click("Crash client");
+    await load(page, page.url());
+    assert.match(await text(".reader"), /no owner\s+group billing · committed offset 2 · lag 3/);
+    assert.equal(await page.locator(".box.client.down").count(), 1);
+    assert.equal(await text(".verdict"), "Guarantees held");
+    await checkLayout("crashed-client");
+  });
+
+  test(`${form}: an incomplete run opens, and its disk operations can be searched`, async () => {
+    const plan = await readFile("sim/testdata/cases/unreadable-journal.plan", "utf8");
+    await load(page, `${url}&${new URLSearchParams({ plan })}`);
+    assert.equal(await text(".verdict"), "Incomplete");
+    assert.match(await text(".totals"), /losses unknown/);
+    await page.getByRole("searchbox").fill("journal");
+    await settle(page);
+    assert.match(await text(".events"), /disk 1: write.* data\/journal-/);
+    await checkLayout("incomplete");
+  });
+
   test(`${form}: a linked plan stays text, and has limits`, async () => {
     const plan = `# Lesson: ${markup}\n# When: appends\n#   ${markup}\n${smallPlan}`;
     await load(page, `${url}&${new URLSearchParams({ plan, at: "0.9s", show: markup })}`);
@@ -146,12 +193,46 @@ for (const [form, url] of Object.entries({ server: server.url, playground: `http
   });
 }
 
-test("server: the command that a failure prints opens its violation", async (t) => {
-  const { stderr } = simulate("run", "--profile", "single", "--seeds", "100", "--minutes", "0.1", "--mutant", "ack-before-sync");
+/**
+ * Searches for a failing seed, and opens it with the command that its report prints.
+ * @param {import("node:test").TestContext} t
+ * @param {string} search the flags of "sim run"
+ */
+async function openFailure(t, search) {
+  const { stderr } = simulate("run", "--seeds", "100", ...search.split(" "));
   const [, command, flags] = stderr.match(/^viewer: (.* view (.*))$/m) ?? assert.fail(stderr);
   const viewer = await startViewer(command);
   t.after(viewer.stop);
   await load(page, viewer.url);
+  return { flags, violation: await text("p.violation"), shown: await page.getByLabel("Topic or partition").inputValue() };
+}
+
+test("server: a lost record is selected, and the unsynced file is named", async (t) => {
+  const { violation, shown } = await openFailure(t, "--first-seed 4 --minutes 0.15 --profile frozen --brokers 1 --mutant folder-not-synced");
+  await checkLayout("subject-record");
+  const [, partition, offset] = violation.match(/ of (\S+), but .*offset (\d+)/) ?? assert.fail(violation);
+  assert.deepEqual([shown, await text(".life h2")], [partition, `Life of offset ${offset}`]);
+  assert.match(violation, /survive a power loss. Not synced: a directory entry/);
+});
+
+test("server: two owners of a partition open on their group", async (t) => {
+  const { violation, shown } = await openFailure(t,
+    "--minutes 0.2 --profile groups --brokers 1 --set scrub.bytes.per.second=0 --mutant given-before-released");
+  await checkLayout("subject-group");
+  const [, group, partition] = violation.match(/group (\S+): .*?(\S+-\d+) (is owned|was accepted)/) ?? assert.fail(violation);
+  assert.deepEqual([shown, await text("tr.subject td")], [partition, group]);
+  const names = await page.locator("tr.subject td:nth-child(2)").allInnerTexts();
+  assert.equal(new Set(names).size, names.length);
+});
+
+test("server: a violation of the quorum opens on its node", async (t) => {
+  const { violation, shown } = await openFailure(t, "--minutes 0.2 --profile frozen --brokers 3 --mutant leads-on-after-restart");
+  await checkLayout("subject-node");
+  assert.deepEqual([shown, await text(".runs tr.subject td")], ["__cluster_metadata-0", violation.match(/broker \d/)?.[0]]);
+});
+
+test("server: the command that a failure prints opens its violation", async (t) => {
+  const { flags } = await openFailure(t, "--profile single --minutes 0.1 --mutant ack-before-sync");
   assert.equal(await text(".digest"), simulate("run", ...flags.split(" ")).digest);
   assert.match((await page.locator(".events .current").allInnerTexts()).join(), /VIOLATED/);
   assert.match(await text(".runs"), /With the bug ack-before-sync.*Without the bug/s);

@@ -24,6 +24,8 @@ function edit(run) {
   editorText.value = run.plan;
   update({ error: "", isPlaying: false });
   editor.showModal();
+  editorText.setSelectionRange(0, 0);
+  editorText.scrollTop = 0;
 }
 
 async function runEditedPlan() {

@@ -1,8 +1,9 @@
 // Draws each replica's log as a row of records. The records of one batch touch each other.
 
 import { h } from "./dom.js";
+import { drawReaders, readerLegend } from "./readers.js";
 import { isLesson, look, state } from "./store.js";
-import { sentence } from "./widgets.js";
+import { quorumTable, sentence } from "./widgets.js";
 
 const epochColors = 6;
 
@@ -35,6 +36,14 @@ function traitsOf(cell, replica) {
     corrupt: replica.corrupt?.some(([first, end]) => first <= cell.offset && cell.offset < end),
   };
   return /** @type {(keyof typeof meanings)[]} */ (Object.keys(applies)).filter((trait) => applies[trait]);
+}
+
+/**
+ * Returns the node of the violation, or 0.
+ * @param {boolean} inBaseline
+ */
+function subjectNode(inBaseline) {
+  return inBaseline ? 0 : state.run?.start.node;
 }
 
 /** @param {number} epoch */
@@ -100,7 +109,7 @@ function drawReplica(log, index, inBaseline) {
     `end ${replica.log_end}`,
   ].filter(Boolean).join(" · ");
   const isClipped = log.first > 0 || replica.log_end > end || replica.tiered_end >= 0;
-  return h(`div.replica.${replica.role}`, {},
+  return h(`div.replica.${replica.role}${replica.broker === subjectNode(inBaseline) ? ".subject" : ""}`, {},
     h("div.owner", { title: offsets }, h("b", {}, `broker ${replica.broker}`), h(`small.${tone}`, {}, role)),
     h("div.slots", {}, slots),
     isClipped && h("small.offsets", {}, offsets));
@@ -116,19 +125,19 @@ export function drawLogs(cluster, inBaseline) {
       ? [log.leader < 0 ? "no leader" : `leader: broker ${log.leader}`, `epoch ${log.leader_epoch}`, `ISR: ${log.isr.join(", ") || "empty"}`]
       : [];
     if (log.elr.length > 0) facts.push(`also electable: ${log.elr.join(", ")}`);
-    const owners = cluster.members.filter((m) => m.partitions.includes(log.name));
     return h(`div.log${log.replicas.length === 1 ? ".single" : ""}`, {},
       h("div.row", {}, h("h3", {}, log.name), h("small", {}, facts.join(" · ")),
-        owners.map((m) => h("span.badge.info", { title: `in group ${m.group}` }, `owned by ${m.client}`)),
-        isLesson() && cluster.members.length > 0 && owners.length === 0 && h("span.badge.warning", {}, "no owner")),
+        isLesson() && cluster.members.length > 0 && log.readers.length === 0 && h("span.badge.warning", {}, "no owner")),
       log.replicas.map((_, i) => drawReplica(log, i, inBaseline)),
+      drawReaders(log),
       [...new Set(log.replicas.map((r) => r.problem))].map((problem) => problem && h("p.notice.warning", {},
         `On ${log.replicas.filter((r) => r.problem === problem).map((r) => `broker ${r.broker}`).join(" and ")}, ${problem}`)));
   });
   // Replicas that agree with each other differ from a third in the same way, so one stands for all.
   const distinct = new Map(cluster.disagreements.toReversed().map((d) => [d.partition + d.text.replace(/^.* (diverge|believes)/, ""), d]));
   return [
-    logs.length > 0 ? logs : h("p.muted", {}, `${state.query.show || "A topic"} does not exist at this moment.`),
+    cluster.shows_quorum ? quorumTable(cluster.nodes, subjectNode(inBaseline))
+      : logs.length > 0 ? logs : h("p.muted", {}, `${state.query.show || "A topic"} does not exist at this moment.`),
     cluster.omitted > 0 && h("p.muted", {}, `The list above has ${cluster.omitted} more partitions of this topic.`),
     [...distinct.values()].map((d) => h("p.notice.warning", {}, logs.length > 1 && d.partition ? `${d.partition}: ${d.text}.` : `${sentence(d.text)}.`)),
   ];
@@ -147,5 +156,6 @@ export function drawLegend(frame) {
     epochs.map((epoch) => h("span", {}, h(`i.cell.${epochClass(epoch)}`), epoch < 0 ? "unknown epoch" : `leader epoch ${epoch}`)),
     [...traits.add("unsynced")].sort().map((trait) => h("span", {}, h(`i.cell.${epochClass(epochs[0] ?? 0)}.${trait}`), meanings[trait])),
     h("span", {}, h("i.line"), "HW: high watermark, where consumers stop"),
-    hasStableOffset && h("span", {}, h("i.line.stable"), "LSO: last stable offset"));
+    hasStableOffset && h("span", {}, h("i.line.stable"), "LSO: last stable offset"),
+    readerLegend(logs));
 }

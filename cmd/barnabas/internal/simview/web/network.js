@@ -47,9 +47,10 @@ function layOut(frame, width) {
   const nodes = frame.nodes.map((node) => describeNode(frame, node));
   const controllers = nodes.filter((n) => !n.node?.is_broker);
   /** @type {Actor[]} */
-  const clients = frame.clients.map((c) => ({
-    name: c.name, title: c.name, kind: "client", note: c.is_producer ? (c.is_consumer ? "writes, reads" : "producer") : "consumer",
-  }));
+  const clients = frame.clients.map(({ name, is_producer, is_consumer }) => {
+    if (frame.crashed.includes(name)) return { name, title: name, kind: "client.down", note: "down" };
+    return { name, title: name, kind: "client", note: is_producer ? (is_consumer ? "writes, reads" : "producer") : "consumer" };
+  });
   const room = Math.max(2, Math.min(perRow, 6) - controllers.length);
   if (clients.length > room) {
     clients.splice(room - 1, Infinity, { name: otherClients, title: otherClients, kind: "client", note: `${clients.length - room + 1} more` });
@@ -109,7 +110,8 @@ function drawMessage({ at, text, batch, is_routine, message }, way, now, width) 
 
 /** @param {Box} box */
 function drawBox({ node, kind, title, note, x, y, width }) {
-  return h(`g.box.${kind}`, {
+  const isSubject = node && node.id === state.run?.start.node;
+  return h(`g.box.${kind}${isSubject ? ".subject" : ""}`, {
     transform: `translate(${x} ${y})`, onclick: node && (() => update({ target: { ...state.target, node: node.id, peer: 0 } })),
   },
   h("rect", { x: -width / 2, y: -boxHeight / 2, width, height: boxHeight, rx: node ? 9 : boxHeight / 2 }),

@@ -2,10 +2,10 @@
 
 import { h } from "./dom.js";
 import { branch, isLesson, look, seek, state, update } from "./store.js";
-import { nodeName, seconds, select, sentence } from "./widgets.js";
+import { nodeName, quorumTable, seconds, select, sentence, table } from "./widgets.js";
 
 /** @type {Record<string, string>} */
-const faultNames = { crash: "Crash", power: "Cut power", slow: "Slow disk", cut: "Cut link" };
+const faultNames = { crash: "Crash", power: "Cut power", slow: "Slow disk", cut: "Cut link", client: "Crash client" };
 
 /**
  * @param {Run} run
@@ -24,17 +24,20 @@ export function faultPanel(run, frame) {
     target.peer = -1;
   }
   const change = (/** @type {Partial<typeof target>} */ fields) => update({ target: { ...target, ...fields } });
-  const button = (/** @type {string} */ kind) => h("button.danger", {
+  const client = run.crashable.find((id) => id === state.targetClient) ?? run.crashable.at(-1);
+  const button = (/** @type {string} */ kind, node = target.node) => h("button.danger", {
     disabled: state.progress !== "",
-    onclick: () => branch([...state.source.faults.filter((f) => f.at <= frame.at_ns), { kind, ...target, at: frame.at_ns }]),
+    onclick: () => branch([...state.source.faults.filter((f) => f.at <= frame.at_ns), { kind, ...target, node, at: frame.at_ns }]),
   }, faultNames[kind]);
   return h("section.card.faults", { "data-key": "faults" },
     h("div.row", {}, h("h2", {}, "Break"), select("Node", nodes, target.node, (node) => change({ node, peer: 0 })), "now, for",
       select("Duration", [[5e8, "0.5 s"], [2e9, "2 s"], [5e9, "5 s"], [3e10, "30 s"]], target.for, (time) => change({ for: time }))),
     h("div.row", {}, button("crash"), button("power"), button("slow")),
     h("div.row", {}, button("cut"), "to", select("Other end of the link", peers, target.peer, (peer) => change({ peer }))),
+    client !== undefined && h("div.row", {}, button("client", client),
+      select("Client", run.crashable.map((id) => [id, `client ${id}`]), client, (targetClient) => update({ targetClient }))),
     state.source.faults.map((f, i) => h(`div.row.notice.added.${run.faults[i].reason ? "warning" : "neutral"}`, {},
-      h("span.grow", {}, `${faultNames[f.kind]}: ${nodes[f.node - 1][1]} at ${seconds(f.at)}`,
+      h("span.grow", {}, `${faultNames[f.kind]}: ${f.kind === "client" ? `client ${f.node}` : nodes[f.node - 1][1]} at ${seconds(f.at)}`,
         run.faults[i].reason && `. Not applied: ${run.faults[i].reason}.`),
       h("button.quiet", { onclick: () => branch(state.source.faults.toSpliced(i, 1), frame.at_ns) }, "Undo"))));
 }
@@ -48,7 +51,7 @@ function timestamp(at) {
 }
 
 /** @type {Record<string, string>} */
-const stageTones = { committed: "ok", acknowledged: "ok", dropped: "error", lost: "error" };
+const stageTones = { committed: "ok", acknowledged: "ok", dropped: "error", lost: "error", "processed again": "warning" };
 
 /** @param {Frame} frame */
 export function lifePanel({ life, at_ns: now }) {
@@ -61,26 +64,25 @@ export function lifePanel({ life, at_ns: now }) {
 
 /**
  * @param {string} title
- * @param {string[]} columns
- * @param {(string | number)[][]} rows
+ * @param {import("./dom.js").Child} content
  */
-function tablePanel(title, columns, rows) {
-  return rows.length > 0 && h("section.card", { "data-key": title }, h("h2", {}, title), h("table", {},
-    h("tr", {}, columns.map((name) => h("th", {}, name))),
-    rows.map((row) => h("tr", {}, row.map((value) => h("td", {}, value === -1 || value === "" ? "–" : value))))));
+function panel(title, content) {
+  return content && h("section.card", { "data-key": title }, h("h2", {}, title), content);
 }
 
 /** @param {Frame} frame */
-export function statePanels({ members, transactions, nodes, faults, objects }) {
+export function statePanels({ members, transactions, nodes, faults, objects, shows_quorum }) {
+  const subject = state.run?.start;
+  const isSubject = (/** @type {{group: string}} */ member) => member.group === subject?.group;
   return [
-    tablePanel("Consumer groups", ["Group", "Member", "Generation", "Owns"],
-      members.map((m) => [m.group, m.client, m.generation, m.partitions.join(", ")])),
-    tablePanel("Open transactions", ["Transactional ID", "Partition", "From offset"],
-      transactions.map((t) => [t.id || `producer ${t.producer_id}`, t.partition, t.first_offset])),
-    !isLesson() && tablePanel("Active faults", [], faults.map((f) => [sentence(f.text)])),
-    !isLesson() && tablePanel("Metadata quorum", ["Node", "Its controller", "Epoch", "Committed", "Log end"],
-      nodes.map((n) => [nodeName(n), n.quorum_leader, n.quorum_epoch, n.metadata_committed, n.metadata_end])),
-    objects.length > 0 && h("section.card", {}, h("h2", {}, "Object store"), h("pre", {}, objects.join("\n"))),
+    panel("Consumer groups", table(["Group", "Member", "Generation", "Owns"],
+      members.toSorted((a, b) => Number(isSubject(b)) - Number(isSubject(a))),
+      (m) => [m.group, m.name, m.generation, m.partitions.join(", ")], isSubject)),
+    panel("Open transactions", table(["Transactional ID", "Partition", "From offset"], transactions,
+      (t) => [t.id || `producer ${t.producer_id}`, t.partition, t.first_offset])),
+    !isLesson() && panel("Active faults", table([], faults, (f) => [sentence(f.text)])),
+    !isLesson() && !shows_quorum && panel("Metadata quorum", quorumTable(nodes)),
+    panel("Object store", objects.length > 0 && h("pre", {}, objects.join("\n"))),
   ];
 }
 
@@ -108,7 +110,7 @@ export function eventPanel(frame) {
         "type": "search", "placeholder": "Search", "aria-label": "Search all events", "data-value": search,
         "oninput": (event) => look({ search: event.target.value, record: null }),
       }),
-      h("label", { title: "Include heartbeats, empty fetches, log lines, metadata records and other partitions" },
+      h("label", { title: "Include heartbeats, empty fetches, log lines, disk operations, metadata records and other partitions" },
         h("input", { type: "checkbox", checked: shows_noise, onchange: () => look({ shows_noise: !shows_noise }) }), " All")),
     search && h("small", {}, `Matches in the whole run: ${frame.matches}. Steps now move between them.`),
     h("ol", {}, entries));

@@ -83,7 +83,7 @@ function logCard(run, frame) {
           "oninput": (event) => pan(parseInt(event.target.value)),
         }),
         h("button", { "aria-label": "Later offsets", "onclick": () => pan(middle + columns) }, "›"))),
-    h("div.runs", {}, runs), drawLegend(frame));
+    h("div.runs", {}, runs), !frame.shows_quorum && drawLegend(frame));
 }
 
 /**

@@ -19,6 +19,8 @@ export const state = {
   },
   /** The form that adds a fault. */
   target: { node: 0, peer: 0, for: 2e9 },
+  targetClient: -1,
+  showsAllReaders: false,
   /** The event whose detail is open. */
   expanded: "",
   isPlaying: false,
@@ -34,7 +36,7 @@ export function update(fields) {
 }
 
 export function isLesson() {
-  return state.source.lesson !== "" || Boolean(state.run?.captions.length);
+  return Boolean(state.run?.is_lesson);
 }
 
 /** @param {object} request */
@@ -173,8 +175,8 @@ export async function open(source, moment = {}) {
     state.frame = null;
     state.target = { ...state.target, node: 0, peer: 0 };
   }
-  const { record, show, at } = run.start;
-  state.query = { ...state.query, show: moment.show ?? show, search: "", record, around: record?.offset ?? null };
+  const { record, offset, show, at } = run.start;
+  state.query = { ...state.query, show: moment.show ?? show, search: "", record, around: offset };
   Object.assign(state, { source, run });
   await moveTo(moment.at ?? run.faults.at(-1)?.at ?? at);
   update({ progress: "" });

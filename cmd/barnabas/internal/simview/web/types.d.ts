@@ -5,9 +5,12 @@ interface Source { lesson: string; plan: string; faults: AddedFault[] }
 interface AddedFault { kind: string; node: number; peer: number; at: number; for: number }
 interface RecordID { batch: number; offset: number; in_baseline: boolean }
 
+interface Totals { planned_records: number; acked_records: number; lost_records: number; unverified_records: number; longest_wait_ns: number }
+
 interface Outcome {
   digest: string;
-  verdict: string;
+  badge: { tone: string; text: string };
+  totals: Totals;
   violation: { at: number; invariant: string; guarantee: string; detail: string } | null;
 }
 
@@ -17,7 +20,9 @@ interface Run extends Outcome {
   scenario: string;
   from: number;
   end: number;
-  start: { at: number; show: string; record: RecordID | null };
+  start: { at: number; show: string; record: RecordID | null; offset: number | null; group: string; node: number };
+  is_lesson: boolean;
+  crashable: number[];
   choices: string[];
   captions: { at: number; text: string; record: RecordID | null }[];
   faults: { at: number; reason: string }[];
@@ -71,22 +76,36 @@ interface Cell {
   transaction?: string;
 }
 
-interface Log { name: string; leader: number; leader_epoch: number; isr: number[]; elr: number[]; replicas: Replica[]; first: number; rows: Cell[][] }
+interface Reader { name: string; group: string; position: number; committed: number; lag: number }
+
+interface Log {
+  name: string;
+  leader: number;
+  leader_epoch: number;
+  isr: number[];
+  elr: number[];
+  replicas: Replica[];
+  first: number;
+  rows: Cell[][];
+  readers: Reader[];
+}
 
 interface Cluster {
   at_ns: number;
   nodes: ClusterNode[];
   faults: { kind: string; node: number; peer?: number; text: string }[];
-  members: { group: string; client: string; generation: number; partitions: string[] }[];
+  members: { group: string; name: string; generation: number; partitions: string[] }[];
   transactions: { id: string; producer_id: number; partition: string; first_offset: number }[];
   disagreements: { partition?: string; text: string }[];
   logs: Log[];
   omitted: number;
+  shows_quorum: boolean;
 }
 
 interface Frame extends Cluster {
   baseline: Cluster | null;
   clients: { name: string; is_producer: boolean; is_consumer: boolean }[];
+  crashed: string[];
   messages: Flight[];
   events: RunEvent[];
   matches: number;

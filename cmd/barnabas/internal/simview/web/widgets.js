@@ -35,17 +35,46 @@ export function select(label, options, value, choose) {
   }, options.map(([value, text]) => h("option", { value }, text)));
 }
 
-/** @type {Record<string, [string, string]>} */
-const verdicts = {
-  ok: ["ok", "Guarantees held"],
-  violated: ["error", "Guarantee violated"],
-  unknown: ["warning", "Inconclusive"],
-  vacuous: ["warning", "No record was acknowledged"],
-  harness: ["error", "The simulator failed"],
-};
+/** @param {Totals} totals */
+function totalBadges({ planned_records, acked_records, lost_records, unverified_records, longest_wait_ns: wait }) {
+  const lowerBound = lost_records > 0 ? `at least ${lost_records} lost` : "losses unknown";
+  const tone = lost_records > 0 ? "error" : unverified_records > 0 ? "warning" : "neutral";
+  return planned_records > 0 && h("span.row.totals", {},
+    h("span.badge.neutral", { title: "The records of the plan's producers, in the whole run" },
+      `${acked_records} of ${planned_records} acknowledged`),
+    h(`span.badge.${tone}`, { title: "Acknowledged records that the final read did not find, whether or not a guarantee covers them" },
+      unverified_records > 0 ? lowerBound : `${lost_records} lost`),
+    wait > 0 && h("span.badge.neutral", { title: "From a batch's planned time to its acknowledgment, or without one to the end" },
+      `longest wait ${wait < 1e9 ? `${Number((wait / 1e6).toPrecision(3))} ms` : seconds(wait, 1)}`));
+}
 
 /** @param {Outcome} outcome */
-export function verdict(outcome) {
-  const [tone, text] = verdicts[outcome.verdict];
-  return h(`span.badge.verdict.${tone}`, { title: "What the checkers found in the whole run" }, text);
+export function verdict({ badge, totals }) {
+  return [
+    h(`span.badge.verdict.${badge.tone}`, { title: "What the checkers found in the whole run" }, badge.text),
+    totalBadges(totals),
+  ];
+}
+
+/**
+ * @template T
+ * @param {string[]} columns
+ * @param {T[]} items
+ * @param {(item: T) => (string | number)[]} valuesOf
+ * @param {(item: T) => boolean} [isSubject] whether the violation is about the item
+ */
+export function table(columns, items, valuesOf, isSubject) {
+  return items.length > 0 && h("table", {},
+    h("tr", {}, columns.map((name) => h("th", {}, name))),
+    items.map((item) => h(isSubject?.(item) ? "tr.subject" : "tr", {},
+      valuesOf(item).map((value) => h("td", {}, value === -1 || value === "" ? "–" : value)))));
+}
+
+/**
+ * @param {ClusterNode[]} nodes
+ * @param {number} [subject] the node of the violation
+ */
+export function quorumTable(nodes, subject) {
+  return table(["Node", "Its controller", "Epoch", "Committed", "Log end"], nodes,
+    (n) => [nodeName(n), n.quorum_leader, n.quorum_epoch, n.metadata_committed, n.metadata_end], (n) => n.id === subject);
 }

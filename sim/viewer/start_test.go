@@ -1,0 +1,27 @@
+package viewer
+
+import (
+	"strings"
+	"testing"
+
+	"barnabas/sim/internal/inspect"
+)
+
+func TestAFailureOpensOnItsPartitionAndNotOnTheBusiest(t *testing.T) {
+	late := " producer 1 topic orders partition 1 acks all version 9 max-latency 1ns\n  send 1 2s 1x10\n"
+	r := mustOpen(t, new(Viewer), oneBroker+"set num.partitions 2\n"+producer+late)
+	if r.Violation == nil || r.Start.Show != "orders-1" {
+		t.Errorf("got %+v for %+v, want orders-1", r.Start, r.Violation)
+	}
+}
+
+func TestDiskOperationsCanBeSearched(t *testing.T) {
+	r := mustOpen(t, new(Viewer), oneBroker+"lean\nfault 1 at 1s stop broker 1 down 1s\n"+producer)
+	for _, search := range []string{"", "orders-0/00000000000000000000.log", "journal", "write", "sync directory"} {
+		events := r.newIndex(filter{Show: "orders-0", Search: search}).events
+		got := count(events, func(e *inspect.Event) bool { return e.Kind == inspect.KindDisk && strings.Contains(e.Text, search) })
+		if (got > 0) != (search != "") {
+			t.Errorf("search %q: got %d disk operations", search, got)
+		}
+	}
+}
