@@ -14,6 +14,7 @@ import (
 	"barnabas/sim/internal/inspect"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/internal/outcome"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/traffic"
@@ -38,6 +39,7 @@ type simulation struct {
 	subjects        subject.Table // of the violations
 	witness         *witness.Witness
 	batches         *traffic.BatchRecorder
+	outcomes        *outcome.Table // may be nil
 	options         Options
 	weakness        Weakness // zero if there is none
 	buggifyEnabled  []bool   // indexed like buggifyPoints
@@ -100,6 +102,9 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	}, modelsReplication)
 	s.nemesis = nemesis.New(s.machines, s.checks)
 	s.nemesis.CrashesWhenIdle, s.nemesis.KeepsPower = weak.crashIdle, weak.noPowerLoss
+	if o.Measure || o.KeepBatches {
+		s.outcomes = outcome.NewTable(p, s.elapsed, s.epochAt)
+	}
 	if o.Costs {
 		s.commitLatency.last = make(map[view.LogKey]lastAppend)
 	}

@@ -8,6 +8,7 @@
 //
 //   - Each scenario has its own cluster. The viewer shows the cluster that failed, or else the
 //     plan's first. A scenario cannot be branched, and a branch omits the plan's scenarios.
+//   - A disaster runs on a copy of the cluster, of which the page has only the trace lines.
 //   - A recording holds 600,000 events and changes. Of a longer run, the page shows the part around
 //     the violation or --at. A branch may add 16 faults.
 //   - Assignments and positions are what the plan's consumers and group members believe. Other
