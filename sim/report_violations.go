@@ -42,7 +42,7 @@ func (s *simulation) addViolation(invariant, detail string, build func() Violati
 	}
 	if kept < maxViolationsPerInvariant {
 		v := build()
-		v.Subject = s.subjects.Of(detail)
+		v.Subject = s.subjectOf(invariant, detail)
 		s.result.Violations = append(s.result.Violations, v)
 	}
 	s.recordViolation(invariant, detail)

@@ -1,9 +1,11 @@
 package viewer
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"barnabas/sim"
 	"barnabas/sim/internal/inspect"
 )
 
@@ -12,6 +14,21 @@ func TestAFailureOpensOnItsPartitionAndNotOnTheBusiest(t *testing.T) {
 	r := mustOpen(t, new(Viewer), oneBroker+"set num.partitions 2\n"+producer+late)
 	if r.Violation == nil || r.Start.Show != "orders-1" {
 		t.Errorf("got %+v for %+v, want orders-1", r.Start, r.Violation)
+	}
+}
+
+func TestAFailureWithoutASubjectOpensOnTheResponseThatWasChecked(t *testing.T) {
+	r := mustOpen(t, new(Viewer), oneBroker+"lean\n"+producer+member)
+	isCommitted := func(e inspect.Event) bool {
+		return strings.HasPrefix(e.Text, "client 2 receives the response to OffsetCommit")
+	}
+	r.Violation = &violation{At: r.timeline.Events[slices.IndexFunc(r.timeline.Events, isCommitted)].At}
+	if got, want := r.subject(), (sim.Subject{Partition: "orders-0", Group: "billing", Node: 1}); got != want {
+		t.Errorf("at the response: got %+v, want %+v", got, want)
+	}
+	r.Violation.At++
+	if got := r.subject(); got != (sim.Subject{}) {
+		t.Errorf("after the response: got %+v, want no subject", got)
 	}
 }
 

@@ -219,8 +219,9 @@ test("server: two owners of a partition open on their group", async (t) => {
   const { violation, shown } = await openFailure(t,
     "--minutes 0.2 --profile groups --brokers 1 --set scrub.bytes.per.second=0 --mutant given-before-released");
   await checkLayout("subject-group");
-  const [, group, partition] = violation.match(/group (\S+): .*?(\S+-\d+) (is owned|was accepted)/) ?? assert.fail(violation);
-  assert.deepEqual([shown, await text("tr.subject td")], [partition, group]);
+  const [, group] = violation.match(/group ([\w-]+)/) ?? assert.fail(violation);
+  assert.equal(await text("tr.subject td"), group);
+  assert.match(await text(".reader.subject"), new RegExp(`group ${group} `), `${shown} is not a topic of the group`);
   const names = await page.locator("tr.subject td:nth-child(2)").allInnerTexts();
   assert.equal(new Set(names).size, names.length);
 });
