@@ -9,6 +9,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/kernel"
 	"barnabas/sim/simdisk"
 )
@@ -31,9 +32,11 @@ func (s loadObserver) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Optio
 
 func (s loadObserver) BrokerStarted(b *machine.Broker, err error) {
 	if err != nil {
-		s.reportViolation("BrokerStarts", fmt.Sprintf("broker %d: %v", b.ID, err))
+		s.reportViolation("BrokerStarts", s.subjects.Sprintf("broker %d: %v", subject.Node(b.ID), err))
 	}
 }
+
+func (loadObserver) BrokerStopped(*machine.Broker) {}
 
 func (s loadObserver) DiskProgressed(b *machine.Broker, p simdisk.Progress) {
 	s.inspector.OnDiskProgress(b, p)
@@ -52,7 +55,7 @@ func (p loadProcess) Say(line string) {
 // Fail ends the process. No fault of a load justifies a fatal error.
 func (p loadProcess) Fail(reason error) {
 	p.Failure = reason
-	p.sim.reportViolation("BrokerFailed", fmt.Sprintf("broker %d: %v", p.ID, reason))
+	p.sim.reportViolation("BrokerFailed", p.sim.subjects.Sprintf("broker %d: %v", subject.Node(p.ID), reason))
 	p.IfStillRunning(0, func() { p.Kill(false) })
 }
 

@@ -2,13 +2,13 @@ package sim
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"barnabas/core/task"
 	"barnabas/sim/internal/load"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
@@ -132,8 +132,8 @@ func (s *loadSimulation) checkBatches(batches []Batch) {
 		s.IsReplicated() && s.Plan.Has(plan.Power, 0)
 	if totals.LostRecords > 0 && !mayLose {
 		b := batches[slices.IndexFunc(batches, func(b Batch) bool { return b.Fate == BatchLost })]
-		s.reportViolation("LostWrite", fmt.Sprintf("%s-%d: offset %d was acknowledged at %v, but its record is gone; lost records: %d",
-			b.Topic, b.Partition, b.Offset, b.Acked.Round(time.Microsecond), totals.LostRecords))
+		s.reportViolation("LostWrite", s.subjects.Sprintf("%s-%d: offset %d was acknowledged at %v, but its record is gone; lost records: %d",
+			subject.Topic(b.Topic), subject.Index(b.Partition), subject.Offset(b.Offset), b.Acked.Round(time.Microsecond), totals.LostRecords))
 	}
 }
 

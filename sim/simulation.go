@@ -16,6 +16,7 @@ import (
 	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/outcome"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/traffic"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/internal/workload/admin"
@@ -35,6 +36,7 @@ type simulation struct {
 	checks          *check.Checkers
 	causes          *excuse.Table // machines.Causes
 	ledger          *ledger.Ledger
+	subjects        subject.Table // of the violations
 	witness         *witness.Witness
 	batches         *traffic.BatchRecorder
 	outcomes        *outcome.Table // may be nil
@@ -56,6 +58,7 @@ type simulation struct {
 	ownClients      []*Client                      // the clients of Extensions.Workloads
 	partitionStates map[view.LogKey]PartitionState // as last passed to Invariant.Step; nil if there is none
 	scenario        *scenarioCluster               // nil unless this simulation runs a scenario
+	clientCrashes   []clientCrash                  // those that are still to come
 	faultCounts     map[string]uint64
 	result          Result
 	eventLog        *eventLog         // may be nil
@@ -83,6 +86,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s.State, s.kernel, s.causes = s.machines.State, s.machines.Kernel, s.machines.Causes
 	s.pairCoverage = newPairCoverage(s.Now)
 	s.ledger = ledger.New(s.reportInternalViolation, s.maxWallMillis)
+	s.ledger.Subjects = &s.subjects
 	s.ledger.RetentionWall = func() int64 {
 		return s.machines.WallMillis() + min(s.machines.MaxSharedClockShift, s.checks.Clocks.AgreedError())
 	}
@@ -94,6 +98,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s.checks = check.New(&check.Env{
 		State: s.State, Causes: s.causes, Ledger: s.ledger, Witness: s.witness, Random: s.kernel.Random, IsBlackBox: o.LedgerOff,
 		Report: s.reportViolation, Trace: s.trace, Probe: s.probe, PollCauses: s.machines.PollCauses, PollPartitions: s.machines.RecordPartitions,
+		Subjects: &s.subjects,
 	}, modelsReplication)
 	s.nemesis = nemesis.New(s.machines, s.checks)
 	s.nemesis.CrashesWhenIdle, s.nemesis.KeepsPower = weak.crashIdle, weak.noPowerLoss
@@ -152,6 +157,7 @@ func (s *simulation) build() {
 		s.Clients = append(s.Clients, s.machines.StartClient(s.plannedClientOptions(&s.Plan.Clients[i])))
 		s.startWorkloads(s.Clients[i], &s.Plan.Clients[i])
 	}
+	s.clientCrashes = clientCrashesOf(s.Plan)
 	s.startCompactedTopic()
 	s.startBoundedTopic()
 	s.startGroupAdmin()

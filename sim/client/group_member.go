@@ -9,6 +9,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/core/wire"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
@@ -76,6 +77,8 @@ type Member struct {
 	// time grow old.
 	nextCommitAt task.Instant
 	recordsRead  int64 // total over all processes
+	// abandonCommit records the commit in flight with an unknown outcome. It is nil if there is none.
+	abandonCommit func()
 }
 
 // ownedPartition is a partition that the member owns.
@@ -105,6 +108,17 @@ func (c *Client) newMember(plan MemberPlan) *Member {
 		m.plan.Partitions = 1
 	}
 	return m
+}
+
+// ID returns the member's ID in the plan.
+func (m *Member) ID() uint64 { return m.plan.ID }
+
+// Consumers returns the consumer of each partition that the member currently owns.
+func (m *Member) Consumers() (all []*Consumer) {
+	for _, p := range m.owned {
+		all = append(all, p.Consumer)
+	}
+	return all
 }
 
 // Group returns the name of the member's group.
@@ -149,17 +163,18 @@ func (m *Member) OwnedPartitions() (all []ledger.Partition) {
 // commit. It returns "" if the member has caught up.
 func (m *Member) Pending() string {
 	if m.Generation() == NoGeneration {
-		return fmt.Sprintf("member %s of group %s has not joined a generation", m.name(), m.plan.Group)
+		return m.client.Hooks().Subjects.Sprintf("member %s of group %s has not joined a generation",
+			m.name(), subject.Group(m.plan.Group))
 	}
 	if m.versions.consumerProtocol && len(m.target) != len(m.owned) {
-		return fmt.Sprintf("member %s of group %s owns %d partitions, want %d",
-			m.name(), m.plan.Group, len(m.owned), len(m.target))
+		return m.client.Hooks().Subjects.Sprintf("member %s of group %s owns %d partitions, want %d",
+			m.name(), subject.Group(m.plan.Group), len(m.owned), len(m.target))
 	}
 	for _, p := range m.owned {
 		end := m.client.Hooks().Ledger.End(p.Partition())
 		if p.position < end || p.committed < p.position && p.position > 0 {
-			return fmt.Sprintf("member %s of group %s is at offset %d of %d in %s and has committed %d",
-				m.name(), m.plan.Group, p.position, end, p.Partition(), p.committed)
+			return m.client.Hooks().Subjects.Sprintf("member %s of group %s is at offset %d of %d in %s and has committed %d",
+				m.name(), subject.Group(m.plan.Group), subject.Offset(p.position), end, p.Partition(), p.committed)
 		}
 	}
 	return ""
@@ -319,10 +334,11 @@ func (m *Member) consume(t *task.Task) {
 	if !behind {
 		return
 	}
-	if m.client.Random(3, streamCommit, m.plan.ID, m.commits) > 0 {
+	if m.plan.CommitEvery > 0 || m.client.Random(3, streamCommit, m.plan.ID, m.commits) > 0 {
 		m.commit(t)
+		m.nextCommitAt = m.client.Now().Add(m.plan.CommitEvery)
 		if m.plan.Expires > 0 {
-			m.nextCommitAt = m.client.Now().Add(2*m.plan.Expires + time.Second)
+			m.nextCommitAt = m.client.Now().Add(max(m.plan.CommitEvery, 2*m.plan.Expires+time.Second))
 		}
 		if m.assigned && m.client.Random(4, streamVerifyCommit, m.plan.ID, m.commits) == 0 {
 			m.verifyCommitted(t)
@@ -426,7 +442,8 @@ func (m *Member) handleError(request string, code protocol.Error, sentAt task.In
 		m.coordinator = ""
 		return false
 	default:
-		m.client.Hooks().Violate("UnexpectedError", fmt.Sprintf("member %s of group %s: %s: %v", m.name(), m.plan.Group, request, code))
+		m.client.Hooks().reportf("UnexpectedError", "member %s of group %s: %s: %v",
+			m.name(), subject.Group(m.plan.Group), request, code)
 	}
 	return true
 }

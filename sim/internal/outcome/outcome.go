@@ -5,6 +5,7 @@ package outcome
 import (
 	"time"
 
+	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
@@ -52,7 +53,7 @@ func NewTable(p *plan.Plan, now func() time.Duration, epochAt EpochFunc) *Table 
 					continue
 				}
 				row := &Row{
-					Client: c.ID, Partition: ledger.Partition{Topic: producer.Topic, Index: producer.Partition},
+					Client: c.ID, Partition: ledger.Partition{Topic: producer.Topic, Index: planinfo.PartitionOf(p, &producer)},
 					Records: int(send.Records), Acks: producer.Acks, Due: send.At, Offset: -1, Epoch: -1,
 				}
 				t.Rows = append(t.Rows, row)
