@@ -87,11 +87,7 @@ func (s *loadSimulation) drainDeadline() task.Instant {
 func (s *loadSimulation) advance(end task.Instant) {
 	for s.Now() < end && s.isRunning() {
 		s.budget.renew(s.kernel)
-		if until := min(s.Now().Add(view.PollInterval), end); s.inspector != nil {
-			s.inspector.Run(until)
-		} else {
-			s.kernel.Run(until)
-		}
+		s.runEvents(min(s.Now().Add(view.PollInterval), end))
 		s.checkEventBudget()
 		s.aborted = s.aborted || s.options.StopAt > 0 && s.elapsed() >= s.options.StopAt
 	}

@@ -55,6 +55,15 @@ func runLines() []lineSyntax {
 			"round ID broker N " + choice(outage.Kinds()) + " [and FAULT] [disks " + limitsForm + "]", "round 1 broker 0 hung-disk",
 			"After the clients, this fault lasts until the cluster has made progress. Broker 0 is the active controller.",
 		},
+		{
+			"load from TIME batches N of RECORDSxBYTES acks all|-1|1 producers N groups N timeout DURATION [backlog-at TIME]",
+			"load from 5s batches 500 of 10x100 acks all producers 3 groups 1 timeout 5s",
+			"Replaces the clients with the load of sim compare. No fault is skipped, and only lost records and failed brokers are checked.",
+		},
+		{
+			"zones N local-rtt DURATION [rtt DURATION...]", "zones 3 local-rtt 200us rtt 2ms 30ms 30ms",
+			"Spreads the nodes and clients of the load over zones, with a round-trip time for each pair: 1-2, 1-3, 2-3.",
+		},
 		{"disaster SEED", "disaster 1", "Damages a copy of the final cluster beyond the fault budget, and follows the brokers' advice."},
 		{"scenario NAME SEED [all-knobs]", "scenario groups-classic 1", "Runs a scripted test in a cluster of its own."},
 		{"reach PROBE", "reach broker-stopped-cleanly", "The run is inconclusive unless it hits this coverage probe."},
