@@ -30,7 +30,7 @@ type ArmReport struct {
 	Metrics            map[string]MetricReport `json:"metrics"`
 	SeedsWithLoss      int                     `json:"seeds_with_loss"`
 	SeedsWithViolation int                     `json:"seeds_with_violation"`
-	SeedsBehindAtEnd   int `json:"seeds_behind_at_end"`
+	SeedsBehindAtEnd   int                     `json:"seeds_behind_at_end"`
 	WorstSeed          uint64                  `json:"worst_seed"`
 	Violation          string                  `json:"violation,omitempty"` // of the worst seed
 	ViewCommand        string                  `json:"view_command"`
