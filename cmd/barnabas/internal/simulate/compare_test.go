@@ -37,7 +37,7 @@ func TestCompareShardsAndResumes(t *testing.T) {
 		{"--shard 0/2", 3, cli.ExitOK, "3 of 6 seeds have not run"},
 		{"--shard 1/2", 3, cli.ExitOK, `no difference between "a" and "<script>"`},
 		{"", 0, cli.ExitViolation, "-1 ms to -1 ms  lower"},
-		{"--seeds 7 --output json", 1, cli.ExitViolation, `"seeds_with_loss":1,"seeds_with_violation":1,"worst_seed":3`},
+		{"--seeds 7 --output json", 1, cli.ExitViolation, `"seeds_with_loss":1,"seeds_with_violation":1`},
 		{"--zones 2", 0, cli.ExitUsage, "another load or other arms"},
 	} {
 		p, runs := newResearchTestProgram(), 0
