@@ -8,7 +8,6 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/sim/internal/load"
-	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
@@ -58,6 +57,7 @@ func runLoad(p *plan.Plan, o Options) Result {
 
 func (s *loadSimulation) start() {
 	s.machines.Events = loadObserver{observer{s.simulation}}
+	s.ledger.Violate = s.reportViolation // clients observe a loss, so it is reported in black-box mode too
 	s.machines.Build(s.brokerConfigs())
 	s.machines.Network.OnDelay = nil // no check needs an excuse
 	s.kernel.Trace = func(kernel.Event, task.Input) {}
@@ -120,7 +120,7 @@ func (s *loadSimulation) readAll() (positions map[ledger.Partition]int64) {
 // checkBatches counts the acknowledgments, and reports the first loss that the guarantees forbid.
 func (s *loadSimulation) checkBatches(batches []Batch) {
 	if s.load.Err != nil && len(s.result.Violations) == 0 {
-		s.reportViolation(BadOptions, s.load.Err.Error())
+		(*badOptions)(&s.result.Violations).addf("%v", s.load.Err)
 	}
 	totals := sumBatches(batches)
 	s.result.Acked = uint64(totals.AckedRecords / s.Plan.Load.Records)
@@ -128,8 +128,7 @@ func (s *loadSimulation) checkBatches(batches []Batch) {
 		s.IsReplicated() && s.Plan.Has(plan.Power, 0)
 	if totals.LostRecords > 0 && !mayLose {
 		b := batches[slices.IndexFunc(batches, func(b Batch) bool { return b.Fate == BatchLost })]
-		s.reportViolation("LostWrite", s.subjects.Sprintf("%s-%d: offset %d was acknowledged at %v, but its record is gone; lost records: %d",
-			subject.Topic(b.Topic), subject.Index(b.Partition), subject.Offset(b.Offset), b.Acked.Round(time.Microsecond), totals.LostRecords))
+		s.ledger.ReportLostBatch(ledger.Partition{Topic: b.Topic, Index: b.Partition}, b.Offset, b.Acked, totals.LostRecords)
 	}
 }
 
