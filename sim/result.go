@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/linearizability"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/kernel"
 	"barnabas/sim/page"
 	"barnabas/sim/plan"
@@ -62,6 +63,8 @@ type Options struct {
 	// Measure fills Result.Measurements. A violation then stops the run no earlier than Virtual,
 	// unless UntilViolation is set.
 	Measure bool
+	// KeepBatches fills Result.Batches. The run is the same.
+	KeepBatches bool
 
 	inspection   *inspection       // set by Record
 	sentVersions map[[2]int16]bool // if set, collects the API key and version of each request
@@ -88,7 +91,13 @@ type Violation struct {
 	Signature string
 	// Check is the function that reported the violation, or that panicked.
 	Check string
+	// Subject is zero if the check names none, like the models of scenarios.
+	Subject Subject
 }
+
+// Subject is what a violation is about, with the fields Topic, Partition, Offset, HasOffset, Group and
+// Node. "go doc barnabas/sim/internal/subject.Subject" describes them.
+type Subject = subject.Subject
 
 // CheckCount is how often a check ran, and how often a fault excused what it found.
 type CheckCount struct {
@@ -149,6 +158,8 @@ type Result struct {
 	// Measurements requires Options.Measure. It is nil if the run has only scenarios, or ended
 	// before its virtual time was over.
 	Measurements *Measurements
+	// Batches requires Options.KeepBatches. It has the batches that were due before the run ended.
+	Batches []Batch
 
 	// Checked counts what the checks of the history have covered.
 	Checked linearizability.Checked

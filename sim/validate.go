@@ -86,6 +86,9 @@ func validatePlanOptions(p *plan.Plan, o Options) []Violation {
 	if err := o.Extensions.checkNames(p); err != nil {
 		bad.addf("%v (Options.Extensions)", err)
 	}
+	if err := checkLoad(p); err != nil {
+		bad.addf("%v (Plan.Load)", err)
+	}
 	if o.Variant != "" && o.Variant != p.Variant {
 		bad.addf("Options.Variant is %q, but the plan has %q; set Plan.Variant to run a plan with another variant", o.Variant, p.Variant)
 	}
@@ -95,12 +98,16 @@ func validatePlanOptions(p *plan.Plan, o Options) []Violation {
 	return bad
 }
 
-// Check returns an error if the plan cannot be run: its configs are invalid, or it refers to
-// partitions, probes, scenarios or extensions that do not exist.
+// Check returns an error if the plan cannot be run: its configs are invalid, it refers to
+// partitions, probes, scenarios or extensions that do not exist, or a correct broker must reject its
+// topics or its clients' requests.
 func Check(p *plan.Plan) error { return new(Extensions).Check(p) }
 
 // Check is the function Check for a program with these extensions.
 func (e *Extensions) Check(p *plan.Plan) error {
+	if err := checkLoad(p); err != nil {
+		return err
+	}
 	if nemesis.Has[*nemesis.AddressChange](p) && p.Value("inter.broker.listener.name") != "" {
 		return errors.New("a plan with the fault readdress cannot set inter.broker.listener.name")
 	}
@@ -133,7 +140,7 @@ func (e *Extensions) Check(p *plan.Plan) error {
 			}
 		}
 	}
-	return nil
+	return checkWorkload(p, configs[0])
 }
 
 // checkScenarioNames returns an error if the plan names an unknown scenario.

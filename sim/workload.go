@@ -7,6 +7,7 @@ import (
 
 	"barnabas/sim/client"
 	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/internal/outcome"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/internal/workload/access"
@@ -34,6 +35,7 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 	h.ClockSkew = func() time.Duration {
 		return time.Duration(s.MaxClockShift-s.machines.MinClockShift) * time.Millisecond
 	}
+	h.Batches = outcome.Recorder{Table: s.outcomes, Client: id}
 	o := client.Options{ID: id, Random: s.kernel.Random, FetchVersion: fetchVersion, Hooks: h, CanReassign: s.IsCluster()}
 	for _, id := range s.DataBrokerIDs() {
 		o.Brokers = append(o.Brokers, s.Broker(id).Address)
@@ -61,7 +63,8 @@ func (s *simulation) plannedClientOptions(p *plan.Client) client.Options {
 	stopAt := instant(s.Plan.Virtual)
 	for _, producer := range p.Producers {
 		o.Producers = append(o.Producers, client.ProducerPlan{
-			Producer: producer, Partition: ledger.Partition{Topic: producer.Topic, Index: producer.Partition}, DurableAcks: s.isDurableAck(producer.Acks), StopAt: stopAt,
+			Producer: producer, Partition: ledger.Partition{Topic: producer.Topic, Index: planinfo.PartitionOf(s.Plan, &producer)},
+			DurableAcks: s.isDurableAck(producer.Acks), StopAt: stopAt,
 		})
 	}
 	for _, consumer := range p.Consumers {

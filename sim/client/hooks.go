@@ -6,6 +6,8 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/outcome"
+	"barnabas/sim/internal/subject"
 	"barnabas/sim/ledger"
 	"barnabas/sim/witness"
 )
@@ -26,6 +28,8 @@ type Hooks struct {
 	CountResponse     func(request string, code protocol.Error)
 	WallClock         func() int64 // the client's wall clock, in milliseconds
 	ProducerIDsExpire bool         // producer IDs may expire during the run
+	// Subjects knows what the details that are passed to Violate are about. It may be nil.
+	Subjects *subject.Table
 	// MayLoseProducerState is set if brokers may lose producer state with lost or deleted records.
 	MayLoseProducerState  bool
 	MayResetProducerState bool        // a replica without any producer state may become leader
@@ -126,4 +130,6 @@ type Hooks struct {
 	HasObjectStore bool
 	// HasTransactions is set if any client in the run uses transactions.
 	HasTransactions bool
+	// Batches records what becomes of the planned batches.
+	Batches outcome.Recorder
 }

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"fmt"
 	"time"
 
 	"barnabas/core/protocol"
@@ -128,11 +127,11 @@ func (p *Producer) Abandon() {
 // Pending describes why the producer has not settled.
 func (p *Producer) Pending() string {
 	if len(p.queue) == 0 {
-		return fmt.Sprintf("producer %d of %s has not stopped", p.ledgerID, p.plan.Partition)
+		return p.client.Hooks().Subjects.Sprintf("producer %d of %s has not stopped", p.ledgerID, p.plan.Partition)
 	}
 	last := p.queue[0].lastResult
-	return fmt.Sprintf("producer %d of %s is waiting for the acknowledgment of value %s: %v %s %v", p.ledgerID, p.plan.Partition, p.queue[0].values[0],
-		last.code, last.message, last.err)
+	return p.client.Hooks().Subjects.Sprintf("producer %d of %s is waiting for the acknowledgment of value %s: %v %s %v",
+		p.ledgerID, p.plan.Partition, p.queue[0].values[0], last.code, last.message, last.err)
 }
 
 func (p *Producer) run(t *task.Task) {
@@ -140,7 +139,7 @@ func (p *Producer) run(t *task.Task) {
 	if p.plan.Idempotent {
 		p.initProducerID(t)
 	}
-	for i := range p.plan.Sends {
+	for i := int(p.batchCount); i < len(p.plan.Sends); i++ { // an earlier process may have sent some
 		send := &p.plan.Sends[i]
 		t.Sleep(task.Instant(0).Add(send.At))
 		for len(p.queue) >= p.window() && !p.abandoned && !p.needsNewID {
@@ -184,9 +183,14 @@ const maxOutOfOrderErrors = 20
 
 func (p *Producer) restartWithNewID(t *task.Task) {
 	p.client.Hooks().Probe("producer-began-anew")
+	p.resetSequence()
+	p.initProducerID(t)
+}
+
+// resetSequence makes the next batch the first of a new producer.
+func (p *Producer) resetSequence() {
 	p.needsNewID, p.hasAck, p.sequence = false, false, p.client.FirstSequence(p.plan.ID, p.incarnation, p.batchCount)
 	p.register()
-	p.initProducerID(t)
 }
 
 // dropPending gives up all unfinished batches.
@@ -229,13 +233,17 @@ func (p *Producer) newBatch(send *plan.Send) *producerBatch {
 	if p.plan.Idempotent {
 		builder.SetProducer(p.id, p.epoch, p.sequence)
 	}
+	var key []byte
+	if p.plan.Key != "" {
+		key = []byte(p.plan.Key)
+	}
 	now := c.Hooks().WallClock()
 	for i := range send.Records {
 		at := now - int64(c.Random(4, streamTimestamp, p.plan.ID, p.incarnation, send.ID, i))
 		v := c.Hooks().Ledger.Issue(p.ledgerID, at)
 		value := make([]byte, ledger.ValueBytes+int(c.Random(send.Bytes, streamBatch, p.plan.ID, p.incarnation, send.ID, i)))
 		v.Encode(value)
-		builder.Append(at, nil, value)
+		builder.Append(at, key, value)
 		b.values = append(b.values, v)
 	}
 	p.sequence = SequenceAfter(p.sequence, int32(send.Records))
@@ -246,6 +254,7 @@ func (p *Producer) newBatch(send *plan.Send) *producerBatch {
 	p.batchCount++
 	p.queue = append(p.queue, b)
 	b.sent = c.Hooks().Witness.Send(b.values)
+	c.Hooks().Batches.Built(p.plan.ID, send, b.values[0])
 	return b
 }
 
@@ -314,6 +323,7 @@ func (p *Producer) handleResult(b *producerBatch) {
 		}
 		if !b.done {
 			hooks.Acked()
+			hooks.Batches.Acked(b.values[0], o.address, o.baseOffset)
 			p.recordAck(b)
 			p.complete(b)
 		}
@@ -321,7 +331,7 @@ func (p *Producer) handleResult(b *producerBatch) {
 		protocol.ErrUnknownTopicId, protocol.ErrNotEnoughReplicas, protocol.ErrOutOfOrderSequenceNumber,
 		protocol.ErrKafkaStorageError: // temporarily out of space; nothing was appended
 	default:
-		hooks.Violate("UnexpectedError", fmt.Sprintf("produce to %s: %v", p.plan.Partition, o.code))
+		hooks.reportf("UnexpectedError", "produce to %s: %v", p.plan.Partition, o.code)
 		p.complete(b)
 	}
 }

@@ -57,6 +57,7 @@ func (p *Plan) String() string {
 	for _, topic := range p.Topics {
 		w.line("topic", topic)
 	}
+	w.load(p.Load)
 	if p.FaultSlots > 0 {
 		w.line("fault-slots", p.FaultSlots)
 	}
@@ -210,6 +211,9 @@ func (w *writer) client(c *Client) {
 		words = append(words, "linger", c.Linger)
 	}
 	w.line(words...)
+	for _, crash := range c.Crashes {
+		w.line(" crash", "at", crash.At, "down", crash.Down)
+	}
 	for i := range c.Producers {
 		w.producer(" producer", &c.Producers[i])
 	}
@@ -285,7 +289,12 @@ func partitionWords(index int32) []any {
 }
 
 func (w *writer) producer(keyword string, p *Producer) {
-	words := append([]any{keyword, p.ID, "topic", p.Topic}, partitionWords(p.Partition)...)
+	words := []any{keyword, p.ID, "topic", p.Topic}
+	if p.Key != "" {
+		words = append(words, "key", p.Key)
+	} else {
+		words = append(words, partitionWords(p.Partition)...)
+	}
 	words = append(words, flagWord("idempotent", p.Idempotent), "acks", p.Acks, "version", p.Version)
 	if p.Codec != "" {
 		words = append(words, "codec", p.Codec)
