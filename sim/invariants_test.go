@@ -14,7 +14,7 @@ import (
 
 // Every reported invariant is in the table of package invariant, with the package that reports it.
 func TestEveryInvariantHasItsHome(t *testing.T) {
-	report := regexp.MustCompile(`(?:violate|Violate|wrong|say|Report|reportViolation|reportInternalViolation|newViolation|reportf|reportInternalf)\((?:\w+, )?"(\w+)"`)
+	report := regexp.MustCompile(`(?:violate|Violate|wrong|say|Report|reportViolation|report(?:Internal|Quorum)Violation|newViolation|reportf|report(?:Internal|Quorum)f)\((?:\w+, )?"(\w+)"`)
 	named := map[string]bool{ // reported through a variable or a struct literal
 		"LostWrite": true, "InconsistentOffset": true, "DigestMismatch": true, "TaskIdle": true, "TwoActive": true,
 	}

@@ -27,9 +27,10 @@ function drawReader(log, reader) {
     group && (committed >= 0 ? `committed offset ${committed}` : "no committed offset"),
     lag >= 0 ? `lag ${lag}` : "lag unknown",
   ];
+  const hasKnownMembers = state.frame?.members.some((member) => member.group === group);
   const length = Math.min(state.query.columns, Math.max(position, committed) - log.first);
   return h(`div.reader${group && group === state.run?.start.group ? ".subject" : ""}`, {},
-    h(name ? "b" : "small.warning", {}, name || "no owner"),
+    h(name ? "b" : "small.warning", {}, name || hasKnownMembers && "no owner"),
     h("div", {},
       h("div.progress", {}, Array.from({ length }, (_, i) => h(`i${progressAt(reader, log.first + i)}`))),
       h("small", {}, facts.filter(Boolean).join(" · "))));
