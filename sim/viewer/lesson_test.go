@@ -164,7 +164,7 @@ var claims = map[string][]func(m moment) bool{
 		func(m moment) bool {
 			return m.stages("processed") == 2 && m.stages("appended") == 1 && m.leader().LogEnd == 6
 		},
-		func(m moment) bool { return m.billingIs(6, 6, 0) },
+		func(m moment) bool { return m.billingIs(6, 6, 0) && m.events("group operated") == 0 },
 	},
 	"replication": {
 		func(m moment) bool { return len(m.Replicas) == 3 && m.named().Broker == m.Leader && m.holders(1) == 1 },
