@@ -74,6 +74,9 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	disaster-recovered disaster-took-over disaster-set-aside disaster-power-lost-again disaster-directory-replaced
 	disaster-accept-loss disaster-unclean-election disaster-recover-quorum disaster-journal-rebuilt
 	fault-PeerError all-records-expired all-state-expired all-topics-deleted
+	restart-compared-crash restart-compared-power-loss restart-compared-stop restart-compared-crash-and-stop
+	restart-compared-metadata restart-compared-groups restart-compared-transactions restart-compared-share-state
+	when-rare-probe
 `), requestProbes(lastMarkedAPI+1, math.MaxInt16))
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

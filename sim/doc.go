@@ -131,7 +131,12 @@
 // the line lean, which leaves phases 1, 3 and 4 and the comparison of the replicas.
 //
 // Every one or two virtual seconds, an audit recomputes each broker's counters, indexes, caches and
-// timers from its primary state.
+// timers from its primary state. At random quiet moments and after clean stops, package internal/restart
+// recovers a copy of a node's disk, and compares it with the live node, field by field.
+//
+// A third of the default seeds that have faults aim second events at the probes and log events that
+// have been rare in the run ("when rare-probe"): a crash, a power loss, a stop, held requests, leader
+// elections, a partition, failing requests to other nodes, or the first fault again.
 //
 // # Damaged replicas
 //

@@ -18,7 +18,7 @@ func TestEveryInvariantHasItsHome(t *testing.T) {
 	named := map[string]bool{ // reported through a variable or a struct literal
 		"LostWrite": true, "InconsistentOffset": true, "DigestMismatch": true, "TaskIdle": true, "TwoActive": true,
 	}
-	for _, dir := range []string{".", "internal/check", "internal/nemesis", "internal/disaster", "ledger", "client", "internal/workload/admin", "internal/workload/access", "scenario"} {
+	for _, dir := range []string{".", "internal/check", "internal/nemesis", "internal/disaster", "internal/restart", "ledger", "client", "internal/workload/admin", "internal/workload/access", "scenario"} {
 		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatal(files, err)

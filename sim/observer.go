@@ -69,6 +69,12 @@ func (s observer) BrokerStarted(b *machine.Broker, err error) {
 	}
 }
 
+func (s observer) BrokerStopped(b *machine.Broker) {
+	if s.restarts != nil {
+		s.restarts.OnStopped(b)
+	}
+}
+
 func (s observer) DiskProgressed(b *machine.Broker, p simdisk.Progress) {
 	s.checks.Copies.OnDiskProgress(b.Broker, p)
 	s.checks.Recovery.OnDiskProgress(b.Broker, p)

@@ -48,8 +48,10 @@ func (s *simulation) addViolation(invariant, detail string, build func() Violati
 	if kept == 0 && ClassOf(invariant) == Suspicion {
 		s.trace(func() string { return "latest causes: " + s.causes.String() })
 	}
-	// LastCopyRemoved says only that a record is gone. A later check may name the broken rule.
-	s.checkerFailed = s.checkerFailed || OracleIn(invariant) != "core" && invariant != "LastCopyRemoved"
+	// LastCopyRemoved says only that a record is gone. A later check may name the broken rule, or show
+	// the harm of the wrong state that RestartChangesState has found.
+	isEarlySign := invariant == "LastCopyRemoved" || invariant == "RestartChangesState"
+	s.checkerFailed = s.checkerFailed || OracleIn(invariant) != "core" && !isEarlySign
 	if s.options.UntilViolation {
 		s.aborted = true
 		s.kernel.Halt()

@@ -15,6 +15,7 @@ import (
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/restart"
 	"barnabas/sim/internal/traffic"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/internal/workload/admin"
@@ -32,7 +33,8 @@ type simulation struct {
 	machines        *machine.Cluster
 	nemesis         *nemesis.Nemesis
 	checks          *check.Checkers
-	causes          *excuse.Table // machines.Causes
+	restarts        *restart.Checker // may be nil
+	causes          *excuse.Table    // machines.Causes
 	ledger          *ledger.Ledger
 	witness         *witness.Witness
 	batches         *traffic.BatchRecorder
@@ -95,6 +97,9 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	}, modelsReplication)
 	s.nemesis = nemesis.New(s.machines, s.checks)
 	s.nemesis.CrashesWhenIdle, s.nemesis.KeepsPower = weak.crashIdle, weak.noPowerLoss
+	if checksRestarts(p, o) {
+		s.restarts = restart.New(s.machines, s.reportViolation)
+	}
 	if o.Costs {
 		s.commitLatency.last = make(map[view.LogKey]lastAppend)
 	}
@@ -103,6 +108,14 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	}
 	s.budget = newEventBudget(p)
 	return s
+}
+
+// checksRestarts reports whether a run has the restart check. Runs that test other checks or measure
+// costs do not.
+func checksRestarts(p *plan.Plan, o Options) bool {
+	only := o.onlyInvariant()
+	testsOtherChecks := o.LedgerOff || o.Weakness != "" || only != "" && only != restart.Invariant
+	return !testsOtherChecks && !o.Costs && !p.Lean
 }
 
 // build creates the nodes, starts their processes and schedules the faults.
@@ -132,6 +145,9 @@ func (s *simulation) build() {
 		if b := s.machines.BrokerOfNode(n.ID); b != nil {
 			s.checkAfterStep(b)
 			s.checks.Audits.CheckIfDue(b.Broker)
+			if s.restarts != nil {
+				s.restarts.AfterStep(b)
+			}
 		}
 		if s.eventLog != nil {
 			s.eventLog.logStep(n)

@@ -61,7 +61,8 @@ type Fault struct {
 	Says string
 	// When is one of States, a coverage probe of core, the name of a log event, or "". If it is set, the
 	// fault waits from At, for up to ten seconds, until its broker is in that state, hits that probe or
-	// logs that event. A Broker of 0 then means the first broker that does.
+	// logs that event. A Broker of 0 then means the first broker that does. The value "rare-probe"
+	// stands for a random part of the probes and events that have been rare in the run.
 	When string
 	// Topic is the topic of a Tier.
 	Topic string

@@ -36,6 +36,7 @@ func States() []string {
 func (l *lineScanner) trigger() string {
 	word, all := l.word(), append(States(), env.CoverageProbeNames()...)
 	all = append(all, "call-site-delay") // the fault CallSites has just delayed an operation
+	all = append(all, "rare-probe")      // any probe or event that has been rare in the run
 	for _, e := range event.All() {
 		if e.Level >= event.Info {
 			all = append(all, e.Name)

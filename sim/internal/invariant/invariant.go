@@ -31,6 +31,7 @@ const (
 	inClient   = "sim/client" // or a workload, which reports through its client
 	inScenario = "sim/scenario"
 	inDisaster = "sim/internal/disaster"
+	inRestart  = "sim/internal/restart"
 	inHistory  = "linearizability"
 	inBroker   = "core" // the broker detects the failure itself, in any package
 )

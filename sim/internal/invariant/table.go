@@ -28,6 +28,7 @@ var table = []Entry{
 	{"KeptForNobody", "ResourceLeak", suspicion, inPhase, "A broker releases the resources of departed clients and removed partitions."},
 	{"GarbageRetained", "", progress, inPhase, "Records, files and coordinator state that are expired, superseded or deleted disappear from every replica."},
 	{"StateFits", "DerivedStateConsistent", safety, inBroker, "A broker's counters, indexes and timers are consistent with its state."},
+	{"RestartChangesState", "", safety, inRestart, "A restart recovers the logs, metadata and coordinator state that the broker had in memory."},
 	{"MetadataApplies", "", safety, inBroker, "Every metadata record that the controller writes can be applied."},
 	{"CompactionLostKey", "", safety, inLedger, "Compaction keeps the latest record of each key."},
 	{"CompactionUndone", "CompactionStalled", progress, inClient, "Compaction removes superseded records."},

@@ -121,7 +121,14 @@ func (b *Broker) BeginStop(key uint64, done func(error)) {
 	b.Node.Deliver(c.Now(), kernel.KindControl, false, key, kernel.Call(func() {
 		b.Stopping = true
 		c.Disrupted(b, Stopped, c.Now())
-		process.Stop().Then(func(_ task.Done, err error) { c.After(0, func() { done(err) }) })
+		process.Stop().Then(func(_ task.Done, err error) {
+			c.After(0, func() {
+				if err == nil && b.Process == process {
+					c.BrokerStopped(b)
+				}
+				done(err)
+			})
+		})
 	}))
 }
 

@@ -32,6 +32,8 @@ type Events interface {
 	BrokerOpening(*Broker, *env.Env, *core.Options)
 	// BrokerStarted is called when that process is ready, or has failed to start.
 	BrokerStarted(*Broker, error)
+	// BrokerStopped is called when a clean stop has succeeded, before the process ends.
+	BrokerStopped(*Broker)
 	// DiskProgressed is called for each stage of each disk operation.
 	DiskProgressed(*Broker, simdisk.Progress)
 	// ClockRead is called when a process reads its wall clock, with the error in milliseconds.

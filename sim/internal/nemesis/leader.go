@@ -16,6 +16,9 @@ import (
 // replica. Usually no failure calls for it.
 type LeaderTransfer struct{ Header }
 
+// maxTransfersAtProbe is how many of its broker's partitions a LeaderTransfer at a rare probe moves.
+const maxTransfersAtProbe = 8
+
 // Effect implements Fault.
 func (f *LeaderTransfer) Effect() Effect {
 	return Effect{Disrupts: excuse.OtherFault, Needs: SeveralBrokers}
@@ -27,13 +30,21 @@ func (f *LeaderTransfer) describe() (lane, text string) {
 
 func (f *LeaderTransfer) inject(n *Nemesis, _ *machine.Broker) {
 	all := slices.DeleteFunc(slices.Collect(n.Partitions), func(p *metadata.Partition) bool { return len(p.Replicas) < 2 || p.IsMoving() })
+	count := 1
+	if f.When == RareProbe { // a probe does not name its partition
+		all = slices.DeleteFunc(all, func(p *metadata.Partition) bool { return !slices.Contains(p.Replicas, f.Broker) })
+		count = maxTransfersAtProbe
+	}
 	if len(all) == 0 {
 		return
 	}
-	p := all[n.random(len(all), f, 0)]
-	name := partitionName(p)
-	n.ReorderedReplicas[name] = append(n.ReorderedReplicas[name], p.Replicas)
-	n.Admin().TransferLeadership(name, p.Replicas)
+	first := n.random(len(all), f, 0)
+	for i := range min(count, len(all)) {
+		p := all[(first+i)%len(all)]
+		name := partitionName(p)
+		n.ReorderedReplicas[name] = append(n.ReorderedReplicas[name], p.Replicas)
+		n.Admin().TransferLeadership(name, p.Replicas)
+	}
 }
 
 func partitionName(p *metadata.Partition) ledger.Partition {

@@ -40,7 +40,8 @@ type Nemesis struct {
 	obligations     *obligation.Model
 	checks          *check.Checkers
 	states          map[*machine.Broker]*brokerState
-	waiting         []Fault // for a state, oldest first
+	waiting         []Fault        // for a state, oldest first
+	probeSteps      map[string]int // the steps that hit each probe or event; nil unless a fault has RareProbe
 	operator        operator
 	growth          growthState
 	unclean         uncleanState
@@ -56,7 +57,7 @@ type brokerState struct {
 	errors              []diskError    // active and past
 	hasFailedSync       bool           // in the current process, under durability=replicated
 	snapshots           []diskSnapshot // oldest first
-	reached             []string       // the probes and log events of the current step, while a fault is waiting
+	reached             []string       // the probes and log events of the current step; see watchesProbes
 	environment         *environment   // the wrong one of the latest process
 	isDowngraded        bool           // its next process is of the previous release
 	runsPreviousRelease bool           // the current one is
@@ -78,6 +79,9 @@ func New(c *machine.Cluster, checks *check.Checkers) *Nemesis {
 	}
 	for _, f := range c.Plan.Faults {
 		n.budget.Planned |= Decode(f).Effect().Harm
+		if f.When == RareProbe {
+			n.probeSteps = make(map[string]int)
+		}
 	}
 	if Has[*PeerErrors](c.Plan) {
 		n.InterceptPeerRequests()
@@ -112,6 +116,7 @@ func (n *Nemesis) adopt(b *machine.Broker) {
 	transmit := b.Node.EndOfStep
 	b.Node.EndOfStep = func() {
 		n.fireWaitingFault(b)
+		n.countProbes(b)
 		state.reached = state.reached[:0]
 		transmit()
 	}

@@ -30,12 +30,18 @@ func (n *Nemesis) awaitState(f Fault) {
 // at the end of a step, before the step's messages are transmitted, so a network partition holds
 // them back. Other faults follow at the same instant, because a process cannot die within its step.
 func (n *Nemesis) fireWaitingFault(b *machine.Broker) {
-	if len(n.waiting) == 0 || n.Healed || !b.Up || b.IsZombie {
+	if len(n.waiting) == 0 || n.Healed || b.IsZombie {
 		return
 	}
 	at := slices.IndexFunc(n.waiting, func(f Fault) bool {
 		h := f.header()
-		return (h.Broker == 0 || h.Broker == b.ID) && n.isInState(b, h.When)
+		switch {
+		case h.Broker != 0 && h.Broker != b.ID:
+			return false
+		case h.When == RareProbe: // startup has procedures too
+			return n.rareProbeFor(h, b) != ""
+		}
+		return b.Up && n.isInState(b, h.When)
 	})
 	if at < 0 {
 		return
@@ -43,6 +49,9 @@ func (n *Nemesis) fireWaitingFault(b *machine.Broker) {
 	f, h := n.waiting[at], n.waiting[at].header()
 	h.Broker, n.waiting = b.ID, slices.Delete(n.waiting, at, at+1)
 	switch {
+	case h.When == RareProbe:
+		n.Probe("when-rare-probe")
+		n.Tracef("broker %d hits the rare probe %s", b.ID, n.rareProbeFor(h, b))
 	case slices.Contains(plan.States(), h.When):
 		n.Probe("when-" + h.When)
 	case strings.Contains(h.When, "."):
@@ -87,9 +96,11 @@ func (n *Nemesis) OnEvent(b *machine.Broker, name string) {
 	n.states[b].reached = append(n.states[b].reached, name)
 }
 
+func (n *Nemesis) watchesProbes() bool { return len(n.waiting) > 0 || n.probeSteps != nil && !n.Healed }
+
 // OnNamedProbe is OnProbe for a probe that has no number.
 func (n *Nemesis) OnNamedProbe(b *machine.Broker, name string) {
-	if len(n.waiting) > 0 {
+	if n.watchesProbes() {
 		n.OnEvent(b, name)
 	}
 }
@@ -98,7 +109,7 @@ func (n *Nemesis) OnNamedProbe(b *machine.Broker, name string) {
 // for one.
 func (n *Nemesis) OnProbe(b *machine.Broker, probe env.CoverageProbe) {
 	state := n.states[b]
-	if len(n.waiting) > 0 {
+	if n.watchesProbes() {
 		n.OnEvent(b, probe.String())
 	}
 	if f := n.crashAtProbe; f != nil && probe.String() == f.Probe && !n.Healed {

@@ -104,6 +104,8 @@ const (
 	StreamTiering                = env.StreamSimulator + 601
 	StreamOperator               = env.StreamSimulator + 620
 	StreamThrottles              = env.StreamSimulator + 833
+	StreamRareProbes             = env.StreamSimulator + 871
+	StreamConfigVariations       = env.StreamSimulator + 872
 	StreamRunLength              = env.StreamSimulator + 640
 )
 
@@ -115,6 +117,7 @@ const (
 	StreamBuggify       = env.StreamSimulator + 61
 	StreamIdleCheck     = env.StreamSimulator + 72
 	StreamDisaster      = env.StreamSimulator + 771
+	StreamRestartCheck  = env.StreamSimulator + 870
 	StreamAudits        = env.StreamSimulator + 73
 	StreamGroupOperator = env.StreamSimulator + 214
 	StreamRounds        = env.StreamSimulator + 772 // also for generating them

@@ -173,6 +173,10 @@ func Generate(o Options) *plan.Plan {
 	g.genMixedReleases()
 	g.genOperator(isSwarm, noFaults)
 	g.genOpeningFault(noFaults)
+	if isSwarm {
+		g.genFaultsAtRareProbes(noFaults)
+		g.genVariations()
+	}
 	// scenarios choose their own brokers, clients and configs
 	if o.Brokers == 0 && o.Clients == 0 && len(o.Overrides) == 0 {
 		g.Scenarios = g.genScenarios(o, isSwarm)

@@ -1,0 +1,124 @@
+package restart
+
+import (
+	"fmt"
+	"iter"
+	"reflect"
+	"slices"
+	"sort"
+
+	"barnabas/core/record"
+	"barnabas/core/storage"
+)
+
+// This file has the conditions and views of the rows for storage.
+
+func afterCrash(p pair) bool           { return !p.isCheckpointed }
+func isSwitchingFormat(p pair) bool    { return !p.live.at("durable").Bool() }
+func isFloorQueued(p pair) bool        { return afterCrash(p) && p.live.at("isQueued").Bool() }
+func hasNoOpenTransaction(p pair) bool { return p.live.at("open.keys").Len() == 0 }
+
+func eitherIsZero(field string) func(pair) bool {
+	return func(p pair) bool { return p.live.at(field).IsZero() || p.recovered.at(field).IsZero() }
+}
+
+// remainder returns a view of a total whose parts are volatile: the total without those parts.
+func remainder(total, collection, part string) func(pair, value) any {
+	return func(_ pair, side value) any {
+		rest := side.at(total).Int()
+		for _, element := range side.at(collection).entries() {
+			rest -= element.at(part).Int()
+		}
+		return map[string]int64{"without the sum of " + part: rest}
+	}
+}
+
+func logsByName(_ pair, directory value) any {
+	logs := make(map[string]*storage.Log)
+	for number, log := range directory.Addr().Interface().(*storage.Directory).Logs().All {
+		logs[fmt.Sprintf("%s#%d", log.Name, number)] = log
+	}
+	return logs
+}
+
+// commonTail returns the batches from the offset on at which both tails have begun.
+func commonTail(p pair, log value) any {
+	base := func(tail value, i int) int64 { return value{tail.Index(i)}.at("base").Int() }
+	live, recovered, tail := p.live.at("tail"), p.recovered.at("tail"), log.at("tail")
+	if live.Len() == 0 || recovered.Len() == 0 {
+		return nil
+	}
+	from := max(base(live, 0), base(recovered, 0))
+	return value{tail.Slice(sort.Search(tail.Len(), func(i int) bool { return base(tail, i) >= from }), tail.Len())}
+}
+
+func uncountedProducers(_ pair, log value) any {
+	return map[string]int64{"without producers.count": log.at("countedProducers").Int() - log.at("producers.count").Int()}
+}
+
+func miscountedProducers(_ pair, state value) any {
+	rest := state.at("count").Int()
+	for range producersOf(state) {
+		rest--
+	}
+	return map[string]int64{"without the known producers": rest}
+}
+
+// producersOf yields a copy of each producer of a producers.State at the log end.
+func producersOf(state value) iter.Seq2[reflect.Value, reflect.Value] {
+	return state.Addr().MethodByName("All").Seq2()
+}
+
+// unexpiredProducers returns the producers at the log end, as if each had expired whenever it could.
+func unexpiredProducers(p pair, state value) any {
+	all := make(map[int64]value)
+	for id, copied := range producersOf(state) {
+		producer := value{copied}.addressable()
+		window, first, end := producer.at("window"), 0, int(producer.at("batches").Int())
+		for i := range end {
+			if (value{window.Index(i)}).at("MaxTimestamp").Int() < p.expiredBefore {
+				first = i + 1
+			}
+		}
+		kept := reflect.Copy(window.Value, window.Slice(first, end))
+		window.Slice(kept, window.Len()).Clear()
+		producer.at("batches").SetInt(int64(kept))
+		hasMarker := producer.at("MarkerTimestamp").Int() >= p.expiredBefore
+		if !hasMarker {
+			producer.at("MarkerTimestamp").SetInt(-1)
+			producer.at("CoordinatorEpoch").SetInt(-1)
+		}
+		if kept > 0 || hasMarker {
+			all[id.Int()] = producer
+		}
+	}
+	return all
+}
+
+func lagsAfterCrash(field string) func(pair) bool {
+	return func(p pair) bool { return afterCrash(p) && p.recovered.at(field).Uint() < p.live.at(field).Uint() }
+}
+
+func atLeastLogStart(field string) func(pair, value) any {
+	return func(_ pair, side value) any {
+		return max(side.at(field).Int(), side.at("log.offsets.localStart").Int())
+	}
+}
+
+func isUnsynced(p pair) bool          { return !p.isSynced }
+func isEmptyOrAfterCrash(p pair) bool { return afterCrash(p) || p.live.at("size").IsZero() }
+
+// hasFoundMoreDamage reports whether the copy of a damaged disk knows at least the live log's corrupt ranges.
+func hasFoundMoreDamage(p pair) bool {
+	found := p.recovered.Addr().Interface().(*storage.Log).CorruptRanges()
+	for _, known := range p.live.Addr().Interface().(*storage.Log).CorruptRanges() {
+		if !slices.ContainsFunc(found, func(r [2]record.Offset) bool { return r[0] <= known[0] && known[1] <= r[1] }) {
+			return false
+		}
+	}
+	return p.mayBeDamaged
+}
+
+func corruptOffsets(_ pair, log value) any {
+	return log.Addr().Interface().(*storage.Log).CorruptRanges()
+}

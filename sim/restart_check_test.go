@@ -1,0 +1,78 @@
+package sim
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"barnabas/core/storage"
+	"barnabas/sim/internal/restart"
+	"barnabas/sim/plan"
+)
+
+// runWithRestartChecks runs the start of a plan, and checks each quiet broker once a second.
+func runWithRestartChecks(t *testing.T, p *plan.Plan, until time.Duration) *simulation {
+	s := newSimulation(p, Options{})
+	s.build()
+	t.Cleanup(s.machines.Release)
+	for s.elapsed() < until && !s.shouldStop() {
+		s.runUntil(s.Now().Add(time.Second))
+		for _, b := range s.machines.Brokers {
+			s.restarts.Check(b)
+		}
+	}
+	for _, v := range s.result.Violations {
+		t.Errorf("%s: %s", v.Invariant, v.Detail)
+	}
+	return s
+}
+
+// A row of the table of volatile fields is stale if its field is gone, or lies within another volatile one.
+func TestRestartCheckReachesEveryRow(t *testing.T) {
+	var checkers []*restart.Checker
+	var all Result
+	for _, name := range []string{"classic-group", "consumer-group", "share-group", "streams-group", "interrupted-transaction"} {
+		s := runWithRestartChecks(t, parseCase(t, name, ""), 5*time.Second)
+		checkers = append(checkers, s.restarts)
+		all.merge(&s.result)
+	}
+	for _, name := range restart.UnusedRows(checkers) {
+		t.Errorf("no comparison reached %s: remove it from internal/restart/volatile.go, or add a plan here", name)
+	}
+	for _, probe := range strings.Fields("crash power-loss crash-and-stop metadata groups transactions share-state") {
+		if !all.Hit(slices.Index(Probes(), "restart-compared-"+probe)) {
+			t.Errorf("probe restart-compared-%s was not hit", probe)
+		}
+	}
+}
+
+func TestRestartCheckLeavesTheRunUnchanged(t *testing.T) {
+	p := parseCase(t, "interrupted-transaction", "fault 99 at 4500ms stop broker 1 down 10ms\n")
+	with := RunPlan(p, Options{})
+	if !with.Hit(slices.Index(Probes(), "restart-compared-stop")) {
+		t.Error("the clean stop was not checked")
+	}
+	if without := RunPlan(p, Options{OnlyInvariant: "LostWrite"}); with.Digest != without.Digest {
+		t.Errorf("digest with the check: got %x, want %x", with.Digest, without.Digest)
+	}
+}
+
+func TestRestartCheckReportsWrongState(t *testing.T) {
+	p := producerPlan(1, time.Second)
+	p.Lean = false
+	s := runWithRestartChecks(t, p, 2*time.Second)
+	b := s.machines.Broker(1)
+	lastLogNumber := reflect.ValueOf(b.Process.Directory()).Elem().FieldByName("lastLogNumber")
+	*(*storage.LogNumber)(lastLogNumber.Addr().UnsafePointer()) = 77
+	b.Process.Image().Brokers.At(1).Migrating = true
+	s.restarts.Check(b)
+	for _, want := range []string{
+		"directory.lastLogNumber is 77, but recovers as ", "image.Brokers[1].Migrating is true, but recovers as false",
+	} {
+		if !slices.ContainsFunc(s.result.Violations, func(v Violation) bool { return strings.Contains(v.Detail, want) }) {
+			t.Errorf("violations: got %v, want %q", s.result.Violations, want)
+		}
+	}
+}
