@@ -189,6 +189,7 @@ func (l *Log) rebuildProducers() {
 			l.producers.Apply(b.producerBatch())
 		}
 	}
+	l.producers.Txns.AdvanceStart(l.LocalStart()) // the tail may have deleted abort markers
 	l.countProducers()
 }
 
