@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"barnabas/core"
 	"barnabas/core/metadata"
@@ -39,10 +40,33 @@ func (c *scenarioCluster) Trace(line func() string)         { c.sim.trace(line) 
 
 func (c *scenarioCluster) Disk(id int32) *simdisk.Machine {
 	c.sim.batches.End() // the scenario may change the logs
+	if c.sim.restarts != nil {
+		c.sim.restarts.Exempt(c.sim.machines.Broker(id))
+	}
 	return c.sim.machines.Broker(id).Disk
 }
 
+// writesInternalTopic reports whether the request adds records that a running coordinator does not read.
+func (c *scenarioCluster) writesInternalTopic(request protocol.Message) bool {
+	produce, ok := request.(*protocol.ProduceRequest)
+	if !ok {
+		return false
+	}
+	for _, topic := range produce.TopicData {
+		if image := c.Image(); image.Topic(topic.TopicId) != nil {
+			topic.Name = image.Topic(topic.TopicId).Name
+		}
+		if strings.HasPrefix(topic.Name, "__") {
+			return true
+		}
+	}
+	return false
+}
+
 func (c *scenarioCluster) Asked(request protocol.Message, version int16) {
+	if c.writesInternalTopic(request) {
+		c.sim.restarts = nil
+	}
 	c.sim.result.Operations++
 	c.sim.countRequest(request.APIKey(), version)
 	c.sim.DeletesUntrackedTopics = c.sim.DeletesUntrackedTopics || request.APIKey() == protocol.KeyDeleteTopics

@@ -111,11 +111,11 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 }
 
 // checksRestarts reports whether a run has the restart check. Runs that test other checks or measure
-// costs do not.
+// costs do not, nor do lean plans and large clusters.
 func checksRestarts(p *plan.Plan, o Options) bool {
 	only := o.onlyInvariant()
 	testsOtherChecks := o.LedgerOff || o.Weakness != "" || only != "" && only != restart.Invariant
-	return !testsOtherChecks && !o.Costs && !p.Lean
+	return !testsOtherChecks && !o.Costs && !p.Lean && !o.skipsReplicationModel
 }
 
 // build creates the nodes, starts their processes and schedules the faults.

@@ -40,9 +40,10 @@ const (
 
 // Checker checks the nodes of one run.
 type Checker struct {
-	Cluster *machine.Cluster
+	cluster *machine.Cluster
 	Report  func(invariant, detail string)
 
+	exempt    []*machine.Broker
 	draws     uint64
 	stepsLeft uint64
 	reported  map[string]bool // fields
@@ -55,7 +56,7 @@ type Checker struct {
 // New returns the checker of a cluster.
 func New(cluster *machine.Cluster, report func(invariant, detail string)) *Checker {
 	c := &Checker{
-		Cluster: cluster, Report: report, reported: make(map[string]bool), usedRows: make(map[string]bool),
+		cluster: cluster, Report: report, reported: make(map[string]bool), usedRows: make(map[string]bool),
 		minExpiration: math.MaxInt64, imageEnds: make(map[*machine.Broker]record.Offset),
 	}
 	c.stepsLeft = c.below(2 * meanSteps)
@@ -64,7 +65,7 @@ func New(cluster *machine.Cluster, report func(invariant, detail string)) *Check
 
 func (c *Checker) below(n uint64) uint64 {
 	c.draws++
-	return c.Cluster.Kernel.Random.Below(n, rng.StreamRestartCheck, uint64(c.Cluster.Now()), c.draws)
+	return c.cluster.Kernel.Random.Below(n, rng.StreamRestartCheck, uint64(c.cluster.Now()), c.draws)
 }
 
 // AfterStep checks the broker if a check is due and the broker is quiet.
@@ -96,9 +97,16 @@ func (c *Checker) OnStopped(b *machine.Broker) {
 	}
 }
 
+// Exempt ends the checks of a broker, whose disk may be changed in unknown ways.
+func (c *Checker) Exempt(b *machine.Broker) {
+	if !slices.Contains(c.exempt, b) {
+		c.exempt = append(c.exempt, b)
+	}
+}
+
 // isComparable reports whether the broker's disk must have all of its state.
 func (c *Checker) isComparable(b *machine.Broker) bool {
-	if !b.Up || b.Failure != nil || !b.HasIntactDisk() || c.Cluster.HasDamagedDirectory(b.Broker) {
+	if !b.Up || slices.Contains(c.exempt, b) || b.Failure != nil || !b.HasIntactDisk() || c.cluster.HasDamagedDirectory(b.Broker) {
 		return false
 	}
 	d := b.Process.Directory()
@@ -125,7 +133,7 @@ func (c *Checker) check(b *machine.Broker) uint64 {
 	} else if cutsPower {
 		cause, probe = "a power loss", "restart-compared-power-loss"
 	}
-	n := newNodeCopy(c.Cluster, b, cutsPower)
+	n := newNodeCopy(c.cluster, b, cutsPower)
 	n.comparison = comparison{moment: now, usedRows: c.usedRows}
 	defer n.host.Kernel.End()
 
@@ -140,9 +148,9 @@ func (c *Checker) check(b *machine.Broker) uint64 {
 	if err == nil {
 		err = n.run(n.compareStateMachines)
 	}
-	c.Cluster.Causes.Count(Invariant, err == nil || !n.mayBeDamaged)
+	c.cluster.Causes.Count(Invariant, err == nil || !n.mayBeDamaged)
 	if err == nil {
-		c.Cluster.Probe(probe)
+		c.cluster.Probe(probe)
 	} else if !n.mayBeDamaged {
 		c.reportOnce("", fmt.Sprintf("a copy of broker %d does not recover after %s: %v", b.ID, cause, err))
 	}
@@ -173,7 +181,7 @@ func (c *Checker) momentOf(b *machine.Broker) moment {
 		isSynced:       j.Marks().Durable == j.LastSequence(),
 		isCheckpointed: b.Stopping && slices.Contains(b.Disk.Files(), b.Process.Directory().Path()+"/.kafka_cleanshutdown"),
 		mayBeDamaged:   b.WasCorrupted || b.RecoverablyCorrupted || len(b.RemovedFiles) > 0,
-		expiredBefore:  c.Cluster.WallMillis() + c.Cluster.MaxClockShift - c.minExpiration.Milliseconds(),
+		expiredBefore:  c.cluster.WallMillis() + c.cluster.MaxClockShift - c.minExpiration.Milliseconds(),
 	}
 }
 

@@ -79,6 +79,7 @@ func (n *nodeCopy) compareDirectory(t *task.Task) (err error) {
 	if n.directory, err = storage.Open(t, n.env, o); err != nil {
 		return err
 	}
+	n.isCheckpointed = n.isCheckpointed && n.directory.Recovered.Fallback == ""
 	n.compare("directory", n.live.Process.Directory(), n.directory)
 	return nil
 }
