@@ -2,6 +2,7 @@ package sim
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -23,21 +24,25 @@ func TestNamedProbeTriggersAFault(t *testing.T) {
 	requireClean(t, p, "hot-group", "when-probe")
 }
 
-// The steady load hits only frequent probes, so the other crashes wait for the recovery from the first.
-func TestFaultAtARareProbeInterruptsARecovery(t *testing.T) {
+func TestFaultAtARareProbeIgnoresTheSteadyLoad(t *testing.T) {
 	p := producerPlan(3, 4*time.Second)
 	p.Faults = []plan.Fault{{ID: 1, At: 3 * time.Second, Kind: plan.Crash, Broker: 1, Down: 100 * time.Millisecond}}
 	for id := range uint64(6) { // each accepts only some probes
 		p.Faults = append(p.Faults, plan.Fault{ID: 2 + id, At: 2800 * time.Millisecond, When: "rare-probe", Kind: plan.Crash})
 	}
-	s := newSimulation(p, Options{})
-	s.build()
-	s.runUntil(instant(2990 * time.Millisecond))
-	probe := slices.Index(Probes(), "when-rare-probe")
-	if s.result.Hit(probe) {
-		t.Error("the fault fired under a steady load")
+	var triggers []string
+	r := RunPlan(p, Options{Trace: func(line string) {
+		if _, name, ok := strings.Cut(line, "hits the rare probe "); ok {
+			triggers = append(triggers, name)
+		}
+	}})
+	t.Log(triggers)
+	if len(triggers) == 0 || !r.Hit(slices.Index(Probes(), "when-rare-probe")) || len(r.Violations) > 0 {
+		t.Errorf("got triggers %q and violations %v, want some triggers and no violation", triggers, r.Violations)
 	}
-	if r := s.runPhases(); !r.Hit(probe) || len(r.Violations) > 0 {
-		t.Errorf("after a crash: fired %t with violations %v, want true and none", r.Hit(probe), r.Violations)
+	for _, frequent := range []string{"commit-stable", "follower-fetched", "fetch-parked", "fetch-woken", "produce-parked"} {
+		if slices.Contains(triggers, frequent) {
+			t.Errorf("the frequent probe %s has triggered a fault", frequent)
+		}
 	}
 }
