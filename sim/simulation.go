@@ -16,6 +16,7 @@ import (
 	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/outcome"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/restart"
 	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/traffic"
 	"barnabas/sim/internal/view"
@@ -34,7 +35,8 @@ type simulation struct {
 	machines        *machine.Cluster
 	nemesis         *nemesis.Nemesis
 	checks          *check.Checkers
-	causes          *excuse.Table // machines.Causes
+	restarts        *restart.Checker // may be nil
+	causes          *excuse.Table    // machines.Causes
 	ledger          *ledger.Ledger
 	subjects        subject.Table // of the violations
 	witness         *witness.Witness
@@ -105,6 +107,9 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	if o.Measure || o.KeepBatches {
 		s.outcomes = outcome.NewTable(p, s.elapsed, s.epochAt)
 	}
+	if checksRestarts(p, o) {
+		s.restarts = restart.New(s.machines, s.reportViolation)
+	}
 	if o.Costs {
 		s.commitLatency.last = make(map[view.LogKey]lastAppend)
 	}
@@ -113,6 +118,14 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	}
 	s.budget = newEventBudget(p)
 	return s
+}
+
+// checksRestarts reports whether a run has the restart check. Runs that test other checks or measure
+// costs do not, nor do lean plans and large clusters.
+func checksRestarts(p *plan.Plan, o Options) bool {
+	only := o.onlyInvariant()
+	testsOtherChecks := o.LedgerOff || o.Weakness != "" || only != "" && only != restart.Invariant
+	return !testsOtherChecks && !o.Costs && !p.Lean && !o.skipsReplicationModel
 }
 
 // build creates the nodes, starts their processes and schedules the faults.
@@ -142,6 +155,9 @@ func (s *simulation) build() {
 		if b := s.machines.BrokerOfNode(n.ID); b != nil {
 			s.checkAfterStep(b)
 			s.checks.Audits.CheckIfDue(b.Broker)
+			if s.restarts != nil {
+				s.restarts.AfterStep(b)
+			}
 		}
 		if s.eventLog != nil {
 			s.eventLog.logStep(n)
