@@ -51,5 +51,6 @@ func TestAShareGroupReadsCommittedRecords(t *testing.T) {
 	// The next leader also knows which records were aborted.
 	r.crash(true)
 	r.start()
+	r.advance(time.Second) // a poll does not outlast the backoff for a loading coordinator
 	r.newShareConsumer("c").wantPoll("7-7×1")
 }

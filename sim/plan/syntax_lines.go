@@ -17,7 +17,7 @@ func choice(words []string) string { return strings.Join(words, "|") }
 const (
 	faultPrefix  = "fault ID at TIME [when TRIGGER] "
 	limitsForm   = "[bandwidth BYTES] [iops N] [latency DURATION]"
-	producerForm = " ID topic TOPIC [partition N] [idempotent] acks -1|0|1 version N [codec snappy|lz4|gzip|zstd] " +
+	producerForm = " ID topic TOPIC [partition N | key NAME] [idempotent] acks all|-1|0|1 version N [codec snappy|lz4|gzip|zstd] " +
 		"[alternates] [max-latency DURATION]"
 	consumerForm = " ID topic TOPIC [partition N] wait DURATION least BYTES most BYTES rereads N [wanders N] [session] " +
 		"[ends N] [start-at TIME]"
@@ -103,7 +103,7 @@ func clientLines() []lineSyntax {
 		},
 		{
 			"member ID group NAME topic TOPIC " + choice(append(GroupProtocols(), StreamsProtocol)) +
-				" session DURATION rebalance DURATION [instance NAME] [expires DURATION]",
+				" session DURATION rebalance DURATION [instance NAME] [expires DURATION] [commit-every DURATION]",
 			"member 0 group billing topic orders consumer session 6s rebalance 10s", "Adds a member of a consumer group.",
 		},
 		{"deed ID TIME " + choice(Deeds()) + " for DURATION [syncing]", "deed 1 5s die for 2s", "Disrupts the member; with syncing, during a rebalance."},
@@ -135,5 +135,6 @@ func clientLines() []lineSyntax {
 		{"delete TIME", "delete 10s", "Deletes that topic, and creates it again."},
 		{"used-by-consumer" + consumerForm, "used-by-consumer 0 topic scratch wait 1s least 1 most 4096 rereads 0", "That topic's consumer."},
 		{"used-by-producer" + producerForm, "used-by-producer 0 topic scratch acks 1 version 9", "That topic's producer."},
+		{"crash at TIME down DURATION", "crash at 5s down 1s", "Kills a client that has only producers, consumers and members."},
 	}
 }

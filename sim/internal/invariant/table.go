@@ -26,7 +26,7 @@ var table = []Entry{
 	{"StartWithoutReason", "UnjustifiedLogStartAdvance", safety, inLedger, "The log start offset advances only through retention or DeleteRecords."},
 	{"CorruptBatch", "", safety, inClient, "Consumers receive records unchanged, with a valid CRC."},
 	{"KeptForNobody", "ResourceLeak", suspicion, inPhase, "A broker releases the resources of departed clients and removed partitions."},
-	{"ShutdownFailed", "", progress, inPhase, "A clean shutdown succeeds within ten seconds, unless its process is paused or its disk has a fault."},
+	{"ShutdownFailed", "", progress, inCheck, "A clean shutdown succeeds within ten seconds, unless its process is paused or its disk has a fault."},
 	{"GarbageRetained", "", progress, inPhase, "Records, files and coordinator state that are expired, superseded or deleted disappear from every replica."},
 	{"StateFits", "DerivedStateConsistent", safety, inBroker, "A broker's counters, indexes and timers are consistent with its state."},
 	{"RestartChangesState", "", safety, inRestart, "A restart recovers the logs, metadata and coordinator state that the broker had in memory."},

@@ -20,7 +20,6 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/record"
 	"barnabas/core/storage"
-	"barnabas/core/storage/journal"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/rng"
 )
@@ -110,7 +109,7 @@ func (c *Checker) isComparable(b *machine.Broker) bool {
 		return false
 	}
 	d := b.Process.Directory()
-	if j := journalOf(d); j.Failure() != nil || j.Marks().Written < j.LastSequence() {
+	if d.Failure() != nil || !coversLastCommit(d, "Written") {
 		return false
 	}
 	for _, log := range d.Logs().All {
@@ -121,7 +120,10 @@ func (c *Checker) isComparable(b *machine.Broker) bool {
 	return true
 }
 
-func journalOf(d *storage.Directory) *journal.Journal { return fieldAs[*journal.Journal](d, "journal") }
+// coversLastCommit reports whether a field of journal.Marks has reached the journal's last commit.
+func coversLastCommit(d *storage.Directory, mark string) bool {
+	return fieldAs[uint64](d, "journal.marks."+mark) >= fieldAs[uint64](d, "journal.sequence")
+}
 
 // check restarts a copy of the broker, and returns the cost of that in steps.
 func (c *Checker) check(b *machine.Broker) uint64 {
@@ -176,9 +178,8 @@ type moment struct {
 }
 
 func (c *Checker) momentOf(b *machine.Broker) moment {
-	j := journalOf(b.Process.Directory())
 	return moment{
-		isSynced:       j.Marks().Durable == j.LastSequence(),
+		isSynced:       coversLastCommit(b.Process.Directory(), "Durable"),
 		isCheckpointed: b.Stopping && slices.Contains(b.Disk.Files(), b.Process.Directory().Path()+"/.kafka_cleanshutdown"),
 		mayBeDamaged:   b.WasCorrupted || b.RecoverablyCorrupted || len(b.RemovedFiles) > 0,
 		expiredBefore:  c.cluster.WallMillis() + c.cluster.MaxClockShift - c.minExpiration.Milliseconds(),
