@@ -3,22 +3,27 @@ export CGO_ENABLED := "0"
 export GOFLAGS := "-trimpath " + env_var_or_default("GOFLAGS", "")
 
 # List the recipes.
+[group('develop')]
 default:
     @just --list --unsorted
 
 # Build, lint and test.
+[group('develop')]
 check: lint test
     .ci/run build
 
 # Run the Go tests that need no real processes.
+[group('develop')]
 test:
     go test ./...
 
 # Run the fast Go tests: no crash explorations, sweeps or real processes.
+[group('develop')]
 quick:
     go test -short ./...
 
 # Run each property test with N new random cases. `go test` uses a fixed seed.
+[group('develop')]
 properties N='3000':
     #!/usr/bin/env bash
     set -euo pipefail
@@ -27,52 +32,64 @@ properties N='3000':
     done
 
 # Check formatting, and run the linters of all languages, with and without build tags.
+[group('develop')]
 lint:
     .ci/run format shellcheck script-linters vet staticcheck
 
 # Format the Go code.
+[group('develop')]
 fmt:
     go run mvdan.cc/gofumpt@v0.12.0 -w .
 
 # Regenerate generated code.
+[group('develop')]
 generate:
     go generate ./...
 
 # Run CI's gate, which every change must pass.
+[group('develop')]
 ready:
     .ci/run
 
 # Run the searches and slow tests on fresh seeds (ARGS: the seed of a run to resume, and names of parts).
+[group('develop')]
 nightly *ARGS='':
     .ci/nightly {{ARGS}}
 
 # Run the gate and the nightly parts.
+[group('develop')]
 ready-all: ready nightly
 
 # Build the release artifacts: Linux binaries, Debian packages, archives for macOS and Windows, and checksums.
+[group('develop')]
 package DIR='dist' *PLATFORMS='':
     cmd/barnabas/package/build {{quote(DIR)}} {{PLATFORMS}}
 
 # Test the Windows build under Wine, which is installed if it is missing.
+[group('develop')]
 wine:
     .ci/run wine
 
 # Simulate one seed.
+[group('simulate')]
 sim SEED='1':
     go run ./cmd/barnabas sim run --seed {{SEED}}
 
 # Simulate N seeds with one broker, and N with a replicated partition.
+[group('simulate')]
 swarm N='1000':
     go build -o barnabas ./cmd/barnabas
     ./barnabas sim run --profile swarm --brokers 1 --seeds {{N}} --jobs 2 --keep-going
     ./barnabas sim run --profile replicas --seeds {{N}} --jobs 2 --keep-going
 
 # Run a fuzzing campaign in DIR on all CPUs; the same command resumes it (FLAGS: barnabas help sim campaign).
+[group('simulate')]
 campaign DURATION='1h' DIR='_campaign' *FLAGS='':
     go build -o barnabas ./cmd/barnabas
     ./barnabas sim campaign {{quote(DIR)}} --for {{quote(DURATION)}} --known sim/testdata/campaign/known-findings.txt --html {{quote(DIR / 'report.html')}} {{FLAGS}}
 
 # Report the simulator's statement coverage of core, and list the uncovered branches of PACKAGE.
+[group('simulate')]
 sim-coverage SEEDS='200' PACKAGE='':
     #!/usr/bin/env bash
     set -euo pipefail
@@ -84,6 +101,7 @@ sim-coverage SEEDS='200' PACKAGE='':
     [[ -z {{quote(PACKAGE)}} ]] || cmd/barnabas/perf/sim-coverage branches "$work" {{quote(PACKAGE)}}
 
 # Benchmark a new broker with `barnabas bench`, in a temporary directory in DIR. The disk should be idle.
+[group('measure')]
 bench DIR='bench-data' *FLAGS='':
     #!/usr/bin/env bash
     set -euo pipefail
@@ -99,38 +117,46 @@ bench DIR='bench-data' *FLAGS='':
     "$work/barnabas" bench produce --outstanding 1 --linger 0s --partitions 1 --server-pid "$broker" {{FLAGS}}
 
 # Repeatedly kill a broker under load, and verify every acknowledged record.
+[group('test real processes')]
 kill-loop ROUNDS='200':
     go test -tags e2e ./cmd/barnabas/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.seed 0 -kill.rounds {{ROUNDS}}
 
 # Run real brokers with default configs at full speed under process faults, and verify every acknowledged record (FLAGS: --help).
+[group('test real processes')]
 soak DURATION='3m' *FLAGS='':
     go build -o barnabas ./cmd/barnabas
     go run ./fuzz/soak --duration {{quote(DURATION)}} {{FLAGS}}
 
 # Send N request sequences of each workload to Apache Kafka and to Barnabas, and compare the results (needs Java; FLAGS: --help).
+[group('test real processes')]
 differential N='500' *FLAGS='':
     cmd/barnabas/compat/kafka/differential run --sequences {{quote(N)}} {{FLAGS}}
 
 # Run the Flink, Debezium, Iceberg and Spring jobs and the example pipeline (needs Java, kcat, PostgreSQL, SQLite and micromamba).
+[group('test real processes')]
 ecosystem:
     for job in cmd/barnabas/compat/ecosystem/*/run; do "$job" || exit; done
 
 # Cut the power of a broker's emulated disk under load; then check that a mutant loses data (needs root).
+[group('test real processes')]
 power-cut CUTS='50':
     go test -tags e2e ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.seed 0 -power.cuts {{CUTS}}
     go test -tags e2e,mutants ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.seed 0 -power.cuts {{CUTS}} -power.mutant ack-before-sync
 
 # Send malformed input to a broker; measure the cost of heavy requests and unauthenticated clients (idle Linux machine).
+[group('test real processes')]
 hostile:
     go test -tags e2e ./cmd/barnabas/e2e -run '^TestRealCorpus$' -count=1 -v -timeout 30m -hostile.all
     go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkReal(Hostile|Strangers)$' -benchtime 1x -timeout 30m
 
 # Measure simulator events per CPU second.
+[group('measure')]
 sim-speed:
     go build -o barnabas ./cmd/barnabas
     GOMAXPROCS=1 ./barnabas sim run --profile speed --brokers 1 --clients 8 --minutes 10
 
 # Measure the simulator at the reference load (rule O6) on one core with 5, 3 and 1 brokers, and profile it with 5.
+[group('measure')]
 sim-reference MINUTES='10':
     go build -o barnabas ./cmd/barnabas
     for n in 5 3 1; do GOMAXPROCS=1 ./barnabas sim run --profile reference --brokers $n --minutes {{MINUTES}}; done
@@ -138,55 +164,68 @@ sim-reference MINUTES='10':
     go tool pprof -top -nodecount 40 sim.test sim.prof
 
 # Simulate clusters with 2,000 replicas per broker through a rolling restart of RESTARTS brokers and the loss of a rack, and count the costs (needs 14 GB).
+[group('measure')]
 sim-scale BROKERS='10,100' RESTARTS='100':
     GOGC=400 GOMEMLIMIT=13GiB go test ./sim -run '^TestLargeCluster$' -count=1 -v -timeout 2h -large.brokers {{BROKERS}} -large.restarts {{RESTARTS}} -large.replicas 2000 -large.sampled
 
 # Run all cases of the tests of package sim, of which go test runs a sample.
+[group('simulate')]
 sim-tests:
     go test ./sim -count=1 -timeout 1h -full -matrix.all
 
 # Run all 4,096 patterns of corruption of four batches on three replicas. SEED varies the flipped bits.
+[group('simulate')]
 sim-matrix SEED='0':
     GOGC=400 go test ./sim -run '^TestCorruptionMatrix$' -count=1 -v -matrix.all -matrix.seed {{SEED}}
 
 # Measure the CPU time to find the slowest mutants, in runs of 10 and 60 virtual seconds. HALF is tune or holdout.
+[group('test the checks with planted bugs')]
 sim-yardstick HALF='holdout' TRIALS='2':
     cmd/barnabas/perf/yardstick {{HALF}} {{TRIALS}} 0.17 1
 
 # Record the costs of fault-free simulations as this release's baseline for TestCosts in package sim.
+[group('develop')]
 costs RELEASE:
     go test ./sim -run '^TestCosts$' -count=1 -costs.write {{RELEASE}}
 
 # Shrink a failing plan of each mutant, within BUDGET each, and report the sizes.
+[group('measure')]
 perf-shrink BUDGET='5m':
     go build -tags mutants -o barnabas ./cmd/barnabas
     cmd/barnabas/perf/shrink {{BUDGET}}
 
 # Detect all mutants, by their plans and in generated seeds.
+[group('test the checks with planted bugs')]
 mutants:
     .ci/nightly plans mutants mutant-search generator
 
 # Measure the simulator and the unit tests with mechanical mutants (ARGS: packages, -changed COMMIT, or -help; Linux).
+[group('test the checks with planted bugs')]
 mutate *ARGS='':
     go run ./cmd/barnabas/ci/mutate {{ARGS}}
 
 # Plant one bug, and print the violations that its plans report (docs/DESIGN.md has examples).
+[group('test the checks with planted bugs')]
 mutant NAME:
     go run -tags mutants ./cmd/barnabas/ci/mutants -show {{quote(NAME)}}
 
 # Check that plans meet their expectations in 8 of 10 seeds (ARGS: -help, or names of plans or mutants).
+[group('test the checks with planted bugs')]
 mutant-plans *ARGS='':
     go run -tags mutants ./cmd/barnabas/ci/mutants -seeds 10 -at-least 8 {{ARGS}}
 
 # Measure the seeds that the bugs of docs/TICKETS.md need, and write that page (MUTANTS: names, or none).
+[group('test the checks with planted bugs')]
 tickets *MUTANTS='':
     go run -tags mutants ./cmd/barnabas/ci/mutants -tickets {{MUTANTS}}
 
 # Fuzz every target.
+[group('simulate')]
 fuzz:
     .ci/run fuzz
 
 # Regenerate the regression plan of a mutant.
+[group('test the checks with planted bugs')]
 regression MUTANT FIRST='50001':
     #!/usr/bin/env bash
     set -euo pipefail
@@ -197,6 +236,7 @@ regression MUTANT FIRST='50001':
     ./barnabas sim shrink "$work"/*.plan --out sim/testdata/regressions/{{quote(MUTANT)}}.plan
 
 # Regenerate the three failure reports that docs/SIMULATOR.md links to.
+[group('develop')]
 failures:
     #!/usr/bin/env bash
     set -euo pipefail
@@ -209,31 +249,38 @@ failures:
     done
 
 # Measure heap allocations and journal commits per produce request.
+[group('measure')]
 perf-allocations DIR='requests-data':
     go build -o barnabas ./cmd/barnabas
     cmd/barnabas/perf/allocations ./barnabas {{quote(DIR)}}
 
 # Measure the event loop steps of requests that name very many partitions (rule T2).
+[group('measure')]
 turns PARTITIONS='10000':
     go test ./core/api -run '^$' -bench '^BenchmarkTurns$' -benchtime 1x -turns.figures {{PARTITIONS}}
 
 # Measure the startup time, memory and lookups of a schema registry with 10,000 schemas. The machine should be idle.
+[group('measure')]
 perf-registry:
     go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealRegistry$' -benchtime 1x
 
 # Check for this long that three schema registries are linearizable under random faults.
+[group('simulate')]
 sim-registry TIME='10m':
     CLUSTERTEST_SEEDS=random CLUSTERTEST_TIME={{TIME}} go test -tags synctests ./net/registry/internal/simtest -run '^TestLinearizable' -count=1 -timeout 0
 
 # Measure how fast histories are checked and parsed.
+[group('measure')]
 checker-speed:
     go test ./linearizability -run '^$' -bench . -benchtime 5x
 
 # Measure startup time, write amplification and commit latency. The machine should be idle.
+[group('measure')]
 perf-broker DIR='':
     go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealFigures$' -benchtime 1x -timeout 1h -figures.folder {{quote(DIR)}}
 
 # Explore all crash states of small storage models (100,000), up to STATES states of each quorum and partition model, and the replication model.
+[group('simulate')]
 explore STATES='3000000':
     go test ./core/storage ./core/storage/journal -run '^TestEveryCrashOfASmallWorldRecovers' -count=1 -v -timeout 30m -explore.seeds 5
     go test ./core/raft ./core/controller -run '^TestSmall(Worlds|Partitions)$' -count=1 -v -timeout 2h -explore.most {{STATES}}
@@ -241,85 +288,104 @@ explore STATES='3000000':
     TEST_FULL=1 go test ./fuzz/explore -run '^TestStaleISR' -count=1 -v
 
 # Print the shortest trace that violates an invariant of a model (docs/DESIGN.md has examples).
+[group('simulate')]
 counterexample NAME:
     TEST_FULL=1 go test ./fuzz/explore -v -skip '^TestReplicationNeedsItsRules$' -run '^Test(.*NeedsItsRules|RemovalLimits|ReplicationRankingNeedsItsConditions)$/^'{{quote(NAME)}}'$'
 
 # Run all cases of the tests of package storage, of which go test runs a sample.
+[group('simulate')]
 storage-tests:
     go test ./core/storage -count=1 -timeout 1h -full
 
 # Inject every kind of failure into every disk operation of a data directory.
+[group('simulate')]
 sweep:
     go test ./core/storage -run '^TestEveryOperationFails$' -count=1 -v -timeout 1h -sweep.sites 0
 
 # Alternate a data directory between Apache Kafka and Barnabas (needs Java).
+[group('test real processes')]
 kafka-and-back DIR:
     cmd/barnabas/compat/kafka/create-data-dir {{quote(DIR)}}
     cmd/barnabas/compat/kafka/round-trip {{quote(DIR)}}
 
 # Migrate from three Apache Kafka nodes under load with MirrorMaker 2, as docs/MIGRATION.md describes (needs Java and kcat).
+[group('test real processes')]
 migration:
     cmd/barnabas/compat/migration/run
 
 # Regenerate the Apache Kafka message fixtures of core/protocol (needs a JDK).
+[group('develop')]
 kafka-messages:
     cmd/barnabas/compat/kafka/messages
 
 # Benchmark Barnabas against Apache Kafka on an idle disk (DIR). WHAT lists loads, such as volume (needs Java; FLAGS: --help).
+[group('measure')]
 compare DIR='compare-data' ROUNDS='3' WHAT='published' *FLAGS='':
     cmd/barnabas/perf/compare/run {{quote(DIR)}} {{quote(ROUNDS)}} {{quote(WHAT)}} {{FLAGS}}
 
 # Measure the loads WHAT within 18 minutes, and write the tables and the chart of docs/PERFORMANCE.md (idle machine; needs Java).
+[group('measure')]
 compare-publish WHAT='published' *FLAGS='':
     cmd/barnabas/perf/compare/run compare-data {{ if WHAT =~ '^(volume[^,]*,?)+$' { '1' } else { '3' } }} {{quote(WHAT)}} --limit 18m --rows docs/performance.jsonl --page docs/PERFORMANCE.md {{FLAGS}}
 
 # Benchmark the working tree against an earlier binary (BEFORE), in a short form of the loads WHAT (FLAGS: --help).
+[group('measure')]
 compare-change BEFORE WHAT='published' ROUNDS='3' *FLAGS='':
     cmd/barnabas/perf/compare/run compare-data {{quote(ROUNDS)}} {{quote(WHAT)}} --duration 2s --before {{quote(BEFORE)}} {{FLAGS}}
 
 # Measure the time from process start to the first record consumed in a group, also on Apache Kafka (idle machine; needs Java).
+[group('measure')]
 perf-startup ROUNDS='5':
     cmd/barnabas/perf/startup {{ROUNDS}}
 
 # Compare transaction rate and latency with Apache Kafka on an idle disk (DIR; needs Java).
+[group('measure')]
 perf-transactions DIR='transaction-data' SECONDS='10':
     cmd/barnabas/perf/compare/run {{quote(DIR)}} 3 transactions --duration {{SECONDS}}s
 
 # Compare ten share consumers with ordinary consumers, also on Apache Kafka, on an idle disk (DIR; needs Java).
+[group('measure')]
 perf-share-groups DIR='share-data' BYTES='500000000':
     cmd/barnabas/perf/share-groups {{quote(DIR)}} {{BYTES}}
 
 # Measure the event loop's share of a broker's CPU under six loads (DIR; needs perf and openssl).
+[group('measure')]
 perf-event-loop DIR='loop-data' SECONDS='5':
     go build -o barnabas ./cmd/barnabas
     cmd/barnabas/perf/event-loop ./barnabas {{quote(DIR)}} {{quote(SECONDS)}}
 
 # Measure failover time and the cost of thousands of partitions, with three brokers on one machine.
+[group('measure')]
 perf-cluster KILLS='20':
     go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 1h -cluster.kills {{KILLS}}
 
 # Measure the traffic and a consumer's wait for the repair of one batch in a partition of 2 GiB.
+[group('measure')]
 perf-repair:
     go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRepair$' -benchtime 1x
 
 # Measure real brokers at N and 10 N in DIR. WHAT is partitions, producers, cold-reads, wide-requests or cluster (Linux; ARGS: sizes, or --help).
+[group('measure')]
 perf-scale WHAT='partitions' DIR='scale-data' *ARGS='':
     go build -o barnabas ./cmd/barnabas
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} {{quote(WHAT)}} {{ARGS}}
 
 # Saturate a broker with a memory budget of MIB MiB, with small and with large batches, and fail if its resident size exceeds that (Linux).
+[group('measure')]
 perf-memory MIB='256' DIR='memory-data' *ARGS='':
     go build -o barnabas ./cmd/barnabas
     go run ./cmd/barnabas/perf/scale --phase 20s {{ARGS}} ./barnabas {{quote(DIR)}} memory {{quote(MIB)}}
     go run ./cmd/barnabas/perf/scale --phase 20s --batch-bytes 1000000 {{ARGS}} ./barnabas {{quote(DIR)}} memory {{quote(MIB)}}
 
 # Measure one client's latencies beside CLIENTS slow, frozen or greedy ones, and fail if the broker exceeds its memory budget (Linux).
+[group('measure')]
 perf-neighbors CLIENTS='200' DIR='neighbors-data' *ARGS='':
     go build -o barnabas ./cmd/barnabas
     go run ./cmd/barnabas/perf/scale {{ARGS}} ./barnabas {{quote(DIR)}} neighbors {{quote(CLIENTS)}}
     go run ./cmd/barnabas/perf/scale --batch-bytes 500000 {{ARGS}} ./barnabas {{quote(DIR)}} neighbors {{quote(CLIENTS)}}
 
 # Measure tiered storage against a loopback S3 server in DIR: produce latency, cold reads, memory, and a new replica of MIB MiB (idle Linux machine).
+[group('measure')]
 perf-tiered DIR='tiered-data' MIB='10240':
     go build -o barnabas ./cmd/barnabas
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-latency
@@ -328,20 +394,24 @@ perf-tiered DIR='tiered-data' MIB='10240':
     go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-replica {{quote(MIB)}}
 
 # Measure the cost of consumer groups, parked fetches and compaction on an idle disk (DIR).
+[group('measure')]
 perf-groups DIR='group-data' *FIGURES='':
     go build -o barnabas ./cmd/barnabas
     go run ./cmd/barnabas/perf/groups ./barnabas {{quote(DIR)}} {{FIGURES}}
     case {{quote(FIGURES)}} in ''|*parked*) cmd/barnabas/perf/compare/run {{quote(DIR)}} 3 min-bytes --systems fsync --barnabas ./barnabas; esac
 
 # Measure the load time and CPU cost of each view of the web console, with 10,000 partitions and 1,000 groups (needs Node.js and Chromium).
+[group('measure')]
 perf-console SECONDS='60' BROKERS='1':
     cmd/barnabas/perf/console/run {{SECONDS}} {{BROKERS}}
 
 # Measure steps, drags and branches in each lesson of barnabas sim view (idle machine; needs Node.js and Chromium).
+[group('measure')]
 perf-viewer MOVES='40':
     cmd/barnabas/perf/viewer/run {{quote(MOVES)}}
 
 # Build the page of barnabas sim view as static files in DIR, with the simulator as WebAssembly.
+[group('develop')]
 playground DIR='_playground':
     cmd/barnabas/internal/simview/playground/build {{quote(DIR)}}
 
@@ -356,5 +426,6 @@ alias requests := perf-allocations
 alias unreached := sim-coverage
 
 # Measure how barnabas chaos finds, names and repeats each bug, and passes its correction; see --help.
+[group('test the checks with planted bugs')]
 chaos-evidence *ARGUMENTS:
     cmd/barnabas/compat/chaos/run {{ARGUMENTS}}
