@@ -97,20 +97,27 @@ func (n *node) kill(cutsPower bool) {
 	n.process, n.isReady, n.failure, n.advice = nil, false, nil, ""
 }
 
-// shutdownTimeout is how long a clean shutdown may take before the process is killed.
+// shutdownTimeout is how long a clean shutdown may take.
 const shutdownTimeout = 10 * time.Second
 
-// stop shuts the nodes down together.
+// stop shuts the nodes down together. Damage may fail a shutdown, but must not make it hang.
 func (d *disaster) stop(nodes ...*node) {
-	stopping := 0
+	var stopping []*core.Broker
 	for _, n := range nodes {
-		if n.isServing() {
-			stopping++
+		if process := n.process; n.isServing() {
+			stopping = append(stopping, process)
 			n.tracef("shuts down")
-			d.do(n.Machine, func(*task.Task) { n.process.Stop().Then(func(task.Done, error) { stopping-- }) })
+			d.do(n.Machine, func(*task.Task) {
+				process.Stop().Then(func(task.Done, error) { stopping[slices.Index(stopping, process)] = nil })
+			})
 		}
 	}
-	d.await(shutdownTimeout, func() bool { return stopping == 0 })
+	isStopping := func(n *node) bool {
+		return n.process != nil && n.failure == nil && slices.Contains(stopping, n.process)
+	}
+	if !d.await(shutdownTimeout, func() bool { return !slices.ContainsFunc(nodes, isStopping) }) {
+		d.reportf("RecoveryStalled", "a node has not shut down after %v", shutdownTimeout)
+	}
 	for _, n := range nodes {
 		n.kill(false)
 	}

@@ -88,6 +88,8 @@ func (d *disaster) continueApplications() {
 		if !d.await(oldTransactionTimeout, func() bool { return d.openTransaction() == "" }) {
 			d.reportf("OldHistoryContinued", "%s", d.openTransaction())
 		}
+	} else if d.apps.transactional != nil { // a lost marker may change an outcome, but the ID must work again
+		d.retry("a transaction", func(t *task.Task) error { return d.transact(t, true) })
 	}
 	reads := d.recoverCluster()
 	d.verify(reads)

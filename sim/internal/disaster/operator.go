@@ -197,7 +197,7 @@ func (d *disaster) unblock(t *task.Task, n *node, isComplete bool) (pending stri
 			_, err := ask[protocol.Message](t, n, machine.ConfirmRecovery(), 1)
 			d.tracef("the operator confirms the recovery; error: %v", err)
 			d.hasNewHistory = true
-		case strings.Contains(b.Remedy, adviceAcceptLoss):
+		case strings.Contains(b.Remedy, adviceAcceptLoss) && b.Loss != nil: // a wait for the store has none at first
 			accept := protocoltest.DeleteRecords(b.Topic, b.Partition, -2, requestTimeout)
 			accept.Topics[0].Partitions[0].Loss = (*protocol.DeleteRecordsLoss)(b.Loss)
 			_, err := ask[protocol.Message](t, n, accept, 2)

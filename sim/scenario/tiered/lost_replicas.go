@@ -91,7 +91,7 @@ func (h *harness) loseLastReplica(p *partition, last int32, others []int32) {
 // expectRecoveredLog truncates the model at the store's end. The leader must have ended each
 // transaction that was open there with its original outcome.
 func (h *harness) expectRecoveredLog(p *partition, end int64) {
-	p.batches, p.end = slices.DeleteFunc(p.batches, func(b *batch) bool { return b.First >= end }), end
+	p.batches, p.end = slices.DeleteFunc(p.batches, func(b *batch) bool { return b.Last >= end }), end
 	var open *batch // there is one transactional producer at a time
 	for _, b := range p.batches {
 		if b.Control {
