@@ -299,7 +299,7 @@ func TestEveryBlockedStateHasAWayOut(t *testing.T) {
 
 func TestEveryBlockedStateIsDocumentedAndTested(t *testing.T) {
 	want := slices.Sorted(maps.Keys(newClusterOfOneVoter(t, 1).nodes[0].blockedCounts()))
-	page, err := os.ReadFile("../docs/OPERATING.md")
+	page, err := os.ReadFile("../docs/TROUBLESHOOTING.md")
 	if err != nil {
 		t.Fatal(err)
 	}

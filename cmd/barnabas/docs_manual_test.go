@@ -16,12 +16,21 @@ import (
 var procedureTests = map[string]map[string]string{
 	"docs/OPERATING.md": {
 		"Install": "", "Run as a service": "", "Production checklist": "", "Logging": "",
-		"Size and tune": "", "Capacity": "", "Memory": "", "Lagging consumers": "", "Slow consumers": "", "Failover": "",
-		"Groups and transactions": "", "Failures": "", "Too many producers": "", "Too much client state": "", "A long outage with compacted topics": "",
+		"Groups and transactions": "",
 
-		"Run a cluster":                "TestRealCluster TestGrowAndDecommission",
-		"Change the cluster":           "TestGrowAndDecommission TestRealReassign TestRealBalanceBytes",
-		"Monitor":                      ".ci/parts/68-monitoring",
+		"Run a cluster":       "TestRealCluster TestGrowAndDecommission",
+		"Change the cluster":  "TestGrowAndDecommission TestRealReassign TestRealBalanceBytes",
+		"Monitor":             ".ci/parts/68-monitoring",
+		"Back up and restore": "TestBackUpAndRestore TestRestoreOneNodeOfACluster TestRestoreAWholeCluster TestDumpAndReload",
+		"After a recovery":    "TestBackUpAndRestore TestRecoveredDirectorySkipsSchemaIDs TestTieredRecoverDirectory",
+	},
+	"docs/TROUBLESHOOTING.md": {
+		"A broker is down or not ready": "", "Clients cannot connect": "", "Writes fail": "",
+		"Writes are slow": "", "The disk fills up": "", "Replicas are out of sync": "",
+		"Consumers fall behind or stop": "", "Records are corrupt or missing": "", "The log has errors or gaps": "",
+		"Tiered storage stalls": "", "Failures": "", "Too many producers": "",
+		"Too much client state": "", "A long outage with compacted topics": "",
+
 		"Blocked states":               "TestAcceptTheLossOfACorruptBatch",
 		"A hung disk or a failed link": "", // compat/impaired
 		"A slow disk":                  "core/slow_broker_test.go core/slow_disk_timeouts_test.go",
@@ -34,8 +43,6 @@ var procedureTests = map[string]map[string]string{
 		"A power loss or crash":       "TestRealKill TestPowerCut TestRestoreOneNodeOfACluster",
 		"Replicas that differ":        "TestVerifyAndReplaceAReplica",
 		"Records that were set aside": "TestElectUncleanlyAndRecoverTheRecords",
-		"Back up and restore":         "TestBackUpAndRestore TestRestoreOneNodeOfACluster TestRestoreAWholeCluster TestDumpAndReload",
-		"After a recovery":            "TestBackUpAndRestore TestRecoveredDirectorySkipsSchemaIDs TestTieredRecoverDirectory",
 	},
 	"docs/TIERED.md": {
 		"Limits": "",

@@ -274,7 +274,7 @@ func TestGitIgnoresWhatDocsMake(t *testing.T) {
 	}
 	created := regexp.MustCompile(`barnabas\S* .*(?:-o|--out|--data|--save|package/build) ([a-z][\w.-]*)(?:\s|$)`)
 	all := readDocs(t)
-	for _, page := range []string{"README.md", "docs/OPERATING.md", "docs/SIMULATOR.md"} {
+	for _, page := range []string{"README.md", "docs/OPERATING.md", "docs/TROUBLESHOOTING.md", "docs/SIMULATOR.md"} {
 		for line := range strings.Lines(all[page]) {
 			if m := created.FindStringSubmatch(line); m != nil && !regexp.MustCompile(`(?m)^/`+regexp.QuoteMeta(m[1])+`/?$`).Match(ignored) {
 				t.Errorf("%s makes %s, which git does not ignore", page, m[1])

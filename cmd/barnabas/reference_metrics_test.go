@@ -44,7 +44,7 @@ func TestDocsNameTheAlertOfEachMetric(t *testing.T) {
 		}
 	}
 	docs, alerts := readDocs(t), alertsUsing(`\w+`)
-	for _, page := range []string{"METRICS", "CLAIMS", "OPERATING", "TROUBLESHOOTING", "SECURITY"} {
+	for _, page := range []string{"METRICS", "CLAIMS", "OPERATING", "SIZING", "TROUBLESHOOTING", "SECURITY"} {
 		for _, name := range regexp.MustCompile(`Barnabas[A-Z]\w+`).FindAllString(docs["docs/"+page+".md"], -1) {
 			if !slices.Contains(alerts, name) {
 				t.Errorf("%s names the alert %s, which does not exist", page, name)

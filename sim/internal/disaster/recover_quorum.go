@@ -12,8 +12,8 @@ import (
 	"barnabas/sim/scenario"
 )
 
-// recoverQuorum follows "A lost quorum or a stale controller" in docs/OPERATING.md, up to the start of
-// the nodes.
+// recoverQuorum follows "A lost quorum or a stale controller" in docs/TROUBLESHOOTING.md, up to the
+// start of the nodes.
 func (d *disaster) recoverQuorum() {
 	d.origin.Probe("disaster-recover-quorum")
 	d.stop(d.nodes...)

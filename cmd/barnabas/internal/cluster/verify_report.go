@@ -10,7 +10,7 @@ import (
 )
 
 const remedyWarning = `Keeping some replicas deletes the others, so first save the records that only those have.
-"Replicas that differ" in docs/OPERATING.md says how, and which replicas to keep.`
+"Replicas that differ" in docs/TROUBLESHOOTING.md says how, and which replicas to keep.`
 
 func formatVerdict(r agreement.Result, asJSON bool) string {
 	var b strings.Builder
