@@ -55,10 +55,8 @@ func (l *Log) advanceAnchor(to record.Offset, limit int) (done bool) {
 		if limit--; limit < 0 {
 			return false
 		}
-		if b := &l.tail[i]; b.base >= l.offsets.Anchor() {
-			l.producers.AdvanceAnchor(b.producerBatch())
-			l.producers.AnchorTxns.AdvanceStart(l.LocalStart()) // the batch may be a deleted abort marker
-		}
+		l.producers.AdvanceAnchor(l.tail[i].producerBatch())
+		l.producers.AnchorTxns.AdvanceStart(l.LocalStart()) // the batch may be a deleted abort marker
 		l.offsets.AdvanceAnchor(l.tail[i].end)
 		l.markChanged()
 	}

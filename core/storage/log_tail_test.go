@@ -31,3 +31,21 @@ func TestDeletedAbortedTransactionDoesNotReturn(t *testing.T) {
 		t.Errorf("aborted transactions in the checkpoint: got %v, want none", got)
 	}
 }
+
+// A follower restarts its log at the leader's log start offset, which may lie inside a batch.
+func TestFirstBatchBelowTheLogStartKeepsItsProducer(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	d := r.mustOpen()
+	r.step(func() {
+		l := d.Create(topic, 0, "orders-0")
+		l.Reset(1)
+		mustAppendAsFollower(l, newIdempotentBatch(9, 0, 0, 3))
+		l.AdvanceHighWatermark(3)
+	})
+	if err := r.stop(); err != nil {
+		t.Fatal(err)
+	}
+	if got := r.mustOpen().Find(topic, 0).producers.Len(); got != 1 {
+		t.Errorf("producers after a restart: got %d, want 1", got)
+	}
+}

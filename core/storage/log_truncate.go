@@ -185,10 +185,9 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 // rebuildProducers recomputes the producer state at the log end offset.
 func (l *Log) rebuildProducers() {
 	l.producers.Rewind()
+	// The first batch begins below the anchor if the log was restarted inside it.
 	for i := l.tail.search(l.offsets.Anchor()); i < len(l.tail); i++ {
-		if b := &l.tail[i]; b.base >= l.offsets.Anchor() {
-			l.producers.Apply(b.producerBatch())
-		}
+		l.producers.Apply(l.tail[i].producerBatch())
 	}
 	l.producers.Txns.AdvanceStart(l.LocalStart()) // the tail may have deleted abort markers
 	l.countProducers()
