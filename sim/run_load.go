@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/sim/internal/load"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
@@ -125,7 +126,7 @@ func (s *loadSimulation) checkBatches(batches []Batch) {
 	totals := sumBatches(batches)
 	s.result.Acked = uint64(totals.AckedRecords / s.Plan.Load.Records)
 	mayLose := !s.isDurableAck(s.Plan.Load.Acks) || s.Config().Bool("unclean.leader.election.enable") ||
-		s.IsReplicated() && s.Plan.Has(plan.Power, 0)
+		s.IsReplicated() && nemesis.Has[*nemesis.PowerLoss](s.Plan)
 	if totals.LostRecords > 0 && !mayLose {
 		b := batches[slices.IndexFunc(batches, func(b Batch) bool { return b.Fate == BatchLost })]
 		s.ledger.ReportLostBatch(ledger.Partition{Topic: b.Topic, Index: b.Partition}, b.Offset, b.Acked, totals.LostRecords)

@@ -3,9 +3,9 @@ package load
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/plan"
 )
 
@@ -37,9 +37,9 @@ func Check(p *plan.Plan) error {
 		return errors.New("a load cannot use tiered storage, because the speed of an object store is not modeled")
 	}
 	for _, f := range p.Faults {
-		isSupported := slices.Contains(faultKinds, f.Kind) && f.When == "" && f.How != plan.FromController
-		if !isSupported {
-			return fmt.Errorf("fault %d: a load allows only the faults %v, without when or controller", f.ID, faultKinds)
+		if f.When != "" || !isSupported(nemesis.Decode(f)) {
+			return fmt.Errorf("fault %d: a load allows only the faults [crash power stop pause split limp throttle-disk], "+
+				"without when or controller", f.ID)
 		}
 	}
 	return nil

@@ -6,12 +6,22 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/kernel"
 	"barnabas/sim/plan"
 )
 
-var faultKinds = []plan.Kind{plan.Crash, plan.Power, plan.Stop, plan.Pause, plan.Split, plan.Limp, plan.ThrottleDisk}
+// isSupported reports whether inject knows the fault.
+func isSupported(f nemesis.Fault) bool {
+	switch f := f.(type) {
+	case *nemesis.Crash, *nemesis.PowerLoss, *nemesis.Stop, *nemesis.Pause, *nemesis.SlowDisk, *nemesis.ThrottledDisk:
+		return true
+	case *nemesis.Partition:
+		return f.Peers != plan.FromController
+	}
+	return false
+}
 
 // node applies faults to one machine. Where they overlap, the machine recovers when the last one ends.
 type node struct {
@@ -25,7 +35,7 @@ func scheduleFaults(c *machine.Cluster) {
 		n := &node{Broker: b, cluster: c}
 		for _, f := range c.Plan.Faults {
 			if f.At < c.Plan.Virtual && (f.Broker == b.ID || f.Broker == 0) {
-				c.Kernel.At(task.Instant(f.At), func() { n.inject(&f) })
+				c.Kernel.At(task.Instant(f.At), func() { n.inject(nemesis.Decode(f)) })
 			}
 		}
 	}
@@ -36,31 +46,32 @@ func (n *node) clip(d time.Duration) time.Duration {
 	return max(0, min(d, n.cluster.Plan.Virtual-time.Duration(n.cluster.Now())))
 }
 
-func (n *node) inject(f *plan.Fault) {
+func (n *node) inject(f nemesis.Fault) {
 	c := n.cluster
-	until := c.Now().Add(n.clip(f.For))
-	switch f.Kind {
-	case plan.Crash:
+	endOf := func(d time.Duration) task.Instant { return c.Now().Add(n.clip(d)) }
+	switch f := f.(type) {
+	case *nemesis.Crash:
 		c.CountFault("P1")
 		c.Tracef("broker %d crashes", n.ID)
 		n.takeDown(f.Down, false)
-	case plan.Power:
+	case *nemesis.PowerLoss:
 		// A machine without power resets no connection and refuses no dial, so its links are cut first.
 		c.CountFault("P2")
 		n.Partition(n.peers(plan.FromAll, f.ID), machine.BothWays, n.clip(f.Down))
 		n.takeDown(f.Down, true)
-	case plan.Stop:
+	case *nemesis.Stop:
 		c.CountFault("P5")
 		n.stop(f)
-	case plan.Pause:
-		n.pause(until)
-	case plan.Split:
-		c.TraceFault(n.Lane(), fmt.Sprintf("is partitioned (peers: %s) for %v", f.How, n.clip(f.For)))
-		n.Partition(n.peers(f.How, f.ID), machine.Directions(f.Number), n.clip(f.For))
-	case plan.Limp:
-		c.TraceFault(fmt.Sprint("disk ", n.ID), fmt.Sprintf("is %d times slower for %v", f.Number, n.clip(f.For)))
-		n.Disk.SlowDown(until, int64(f.Number))
-	case plan.ThrottleDisk:
+	case *nemesis.Pause:
+		n.pause(endOf(f.For))
+	case *nemesis.Partition:
+		c.TraceFault(n.Lane(), fmt.Sprintf("is partitioned (peers: %s) for %v", f.Peers, n.clip(f.For)))
+		n.Partition(n.peers(f.Peers, f.ID), f.Directions, n.clip(f.For))
+	case *nemesis.SlowDisk:
+		c.TraceFault(fmt.Sprint("disk ", n.ID), fmt.Sprintf("is %d times slower for %v", f.Factor, n.clip(f.For)))
+		n.Disk.SlowDown(endOf(f.For), f.Factor)
+	case *nemesis.ThrottledDisk:
+		until := endOf(f.For)
 		if f.For == 0 { // the hardware, and no fault
 			until = task.Never
 		} else {
@@ -88,14 +99,14 @@ func (n *node) takeDown(delay time.Duration, cutsPower bool) {
 }
 
 // stop shuts the broker down cleanly. A process that is still starting is killed.
-func (n *node) stop(f *plan.Fault) {
+func (n *node) stop(f *nemesis.Stop) {
 	switch process := n.Process; {
 	case !n.Up:
-		n.takeDown(f.Down, f.Flag)
+		n.takeDown(f.Down, f.CutsPower)
 	case !n.Stopping:
 		n.BeginStop(f.ID, func(error) {
 			if n.Process == process {
-				n.takeDown(f.Down, f.Flag)
+				n.takeDown(f.Down, f.CutsPower)
 			}
 		})
 	}
@@ -117,7 +128,7 @@ func (n *node) pause(until task.Instant) {
 	})
 }
 
-// peers returns the nodes that a variant of plan.Split cuts off, as package nemesis chooses them.
+// peers returns the nodes that a network partition cuts off, as package nemesis chooses them.
 func (n *node) peers(variant string, faultID uint64) (peers []*kernel.Node) {
 	for _, other := range n.cluster.Brokers {
 		if other != n.Broker && variant != plan.FromClients {
