@@ -25,6 +25,10 @@ const (
 	leakRounds       = 14
 )
 
+// rateLimitWindow is how long a broker remembers the lines of its audit log. No config shortens it, so
+// it passes before the last round.
+const rateLimitWindow = time.Minute
+
 // playLeaks repeatedly uses each client feature, undoes it and disconnects. It ends as soon as no
 // resource has grown in every round.
 func playLeaks(r *scenario.Run) {
@@ -32,6 +36,9 @@ func playLeaks(r *scenario.Run) {
 	var resources map[string]int
 	var growing []string
 	for number := range leakRounds {
+		if number == leakRounds-1 {
+			r.Sleep(rateLimitWindow)
+		}
 		r.Step("round %d", number)
 		playRound(r, number)
 		r.Sleep(2 * time.Second)
