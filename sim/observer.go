@@ -49,6 +49,9 @@ func (s observer) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) 
 	p.connectHost(o)
 	if s.IsCluster() {
 		o.ReplicaObserver = s.checks.ObserverOf(b.Broker)
+		e.Network = s.peerWire.Watch(*e, func(finding string) {
+			s.reportInternalViolation("StateFits", s.subjects.Sprintf("broker %d: %s", subject.Node(b.ID), finding))
+		})
 	}
 	if r := s.checks.Replication; r != nil {
 		o.OnLogComparison = r.RecordComparison

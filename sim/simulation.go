@@ -15,6 +15,7 @@ import (
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/outcome"
+	"barnabas/sim/internal/peerwire"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/restart"
 	"barnabas/sim/internal/subject"
@@ -36,7 +37,8 @@ type simulation struct {
 	nemesis         *nemesis.Nemesis
 	checks          *check.Checkers
 	restarts        *restart.Checker // may be nil
-	causes          *excuse.Table    // machines.Causes
+	peerWire        peerwire.Checker
+	causes          *excuse.Table // machines.Causes
 	ledger          *ledger.Ledger
 	subjects        subject.Table // of the violations
 	witness         *witness.Witness
