@@ -88,8 +88,8 @@
 // fetch, commit an offset, commit a transaction and change a config.
 //
 // No cause excuses a failure. An operation is required if its partitions have min.insync.replicas
-// healthy replicas, one of which may lead, and their leaders reach each other. The client sends
-// lookups only to healthy brokers.
+// healthy replicas, one of which may lead, and their leaders reach each other, directly or through an
+// unaffected broker. The client sends lookups only to healthy brokers.
 //
 // After a missed deadline, here and in phase 2, the run continues for ten times as long, and the
 // violation says whether the recovery was slow or stuck.
@@ -133,7 +133,8 @@
 //
 // Every one or two virtual seconds, an audit recomputes each broker's counters, indexes, caches and
 // timers from its primary state. At random quiet moments and after clean stops, package internal/restart
-// recovers a copy of a node's disk, and compares it with the live node, field by field.
+// recovers a copy of a node's disk, and compares it with the live node, field by field. Package
+// internal/peerwire checks the fence in each request between nodes.
 //
 // A third of the default seeds that have faults aim second events at the probes and log events that
 // have been rare in the run ("when rare-probe"): a crash, a power loss, a stop, held requests, leader

@@ -178,15 +178,16 @@ func needsHungLeader(o outage.Outage, p availability.Partition, isAbsent func(id
 }
 
 // MustAcceptWrites reports whether the outage leaves each partition min.insync.replicas healthy
-// replicas, of which one may lead. The leaders must also reach each other, because no broker relays
-// the requests between a transaction coordinator and a partition.
+// replicas, of which one may lead. The leaders must also reach each other, directly or through an
+// unaffected broker (rule T13).
 func (c *Liveness) MustAcceptWrites(o outage.Outage, partitions []ledger.Partition) bool {
 	if len(o) == 0 {
 		return true
 	}
+	hasRelay := slices.ContainsFunc(c.env.DataBrokerIDs(), func(id int32) bool { return !o.Affects(id) })
 	for _, a := range partitions {
 		for _, b := range partitions {
-			if o.Separates(c.env.PartitionByName(a).Leader, c.env.PartitionByName(b).Leader) {
+			if !hasRelay && o.Separates(c.env.PartitionByName(a).Leader, c.env.PartitionByName(b).Leader) {
 				return false
 			}
 		}

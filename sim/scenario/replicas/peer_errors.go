@@ -5,6 +5,7 @@ package replicas
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"barnabas/core/protocol"
@@ -17,49 +18,85 @@ func peerErrorsSetup(*scenario.Draws) scenario.Setup {
 	return scenario.Setup{Brokers: 3, PeerErrors: true}
 }
 
+const (
+	peerTopic      = "orders"
+	peerPartitions = 3
+)
+
 func playPeerErrors(r *scenario.Run) {
-	const topic, partitions, id = "orders", 3, "writer"
+	const id = "writer"
 	injector := r.Cluster.(scenario.Injector)
-	r.MakeTopic(topic, partitions)
+	r.MakeTopic(peerTopic, peerPartitions)
 	r.Coordinator(scenario.OfTransaction, id)
 	r.Calm()
 
 	injector.FailPeerRequests(r.Between(4, 8))
-	toCoordinator := func() *scenario.Conn { return r.To(r.Coordinator(scenario.OfTransaction, id)) }
-	issued := retry[*protocol.InitProducerIdResponse](r, toCoordinator, protocoltest.InitProducerID(id, time.Minute), ops.ExplicitTxnVersion)
-	var committed [partitions][]string
-	var sequence int32
-	for round := range 8 {
-		commits := r.OneIn(2)
-		r.Step("transaction %d commits: %t", round, commits)
-		for index := range int32(partitions) {
-			add := protocoltest.AddPartitionToTxn(id, issued.ProducerId, issued.ProducerEpoch, topic, index)
-			retry[protocol.Message](r, toCoordinator, add, ops.ExplicitTxnVersion)
-			b := r.Values(fmt.Sprint("round ", round))
-			b.Transactional, b.Producer = true, &scenario.Producer{ID: issued.ProducerId, Epoch: issued.ProducerEpoch, Sequence: sequence}
-			produce := r.ProduceRequest(topic, index, b.Bytes())
-			produce.TransactionalId = protocol.String(id)
-			retry[protocol.Message](r, func() *scenario.Conn { return toLeader(r, topic, index) }, produce, verifiedProduceVersion)
-			if commits {
-				committed[index] = append(committed[index], string(b.Records[0].Value))
-			}
-		}
-		sequence++
-		end := &protocol.EndTxnRequest{TransactionalId: id, ProducerId: issued.ProducerId, ProducerEpoch: issued.ProducerEpoch, Committed: commits}
-		retry[protocol.Message](r, toCoordinator, end, ops.ExplicitTxnVersion)
-		causePeerRequests(r, topic, int32(r.Below(partitions)))
+	w := newRetryingWriter(r, id)
+	for range 8 {
+		w.transact(r, 0)
+		causePeerRequests(r, peerTopic, int32(r.Below(peerPartitions)))
 	}
-
 	injector.FailPeerRequests(0)
+	checkWriters(r, w)
+}
+
+// retryingWriter is a transactional producer that writes to all partitions of peerTopic.
+type retryingWriter struct {
+	id        string
+	producer  scenario.Producer
+	committed []string
+}
+
+func newRetryingWriter(r *scenario.Run, id string) *retryingWriter {
+	w := &retryingWriter{id: id}
+	issued := w.askCoordinator(r, protocoltest.InitProducerID(id, 5*time.Minute)).(*protocol.InitProducerIdResponse)
+	w.producer = scenario.Producer{ID: issued.ProducerId, Epoch: issued.ProducerEpoch}
+	return w
+}
+
+func (w *retryingWriter) askCoordinator(r *scenario.Run, request protocol.Message) protocol.Message {
+	toCoordinator := func() *scenario.Conn { return r.To(r.Coordinator(scenario.OfTransaction, w.id)) }
+	return retry[protocol.Message](r, toCoordinator, request, ops.ExplicitTxnVersion)
+}
+
+// transact commits or aborts one transaction, which stays open for the given time after its writes.
+func (w *retryingWriter) transact(r *scenario.Run, linger time.Duration) {
+	p, commits := &w.producer, r.OneIn(2)
+	value := fmt.Sprint(w.id, " ", p.Sequence)
+	r.Step("transaction %d of %s commits: %t", p.Sequence, w.id, commits)
+	for index := range int32(peerPartitions) {
+		w.askCoordinator(r, protocoltest.AddPartitionToTxn(w.id, p.ID, p.Epoch, peerTopic, index))
+		b := r.Values(value)
+		b.Transactional, b.Producer = true, p
+		produce := r.ProduceRequest(peerTopic, index, b.Bytes())
+		produce.TransactionalId = protocol.String(w.id)
+		retry[protocol.Message](r, func() *scenario.Conn { return toLeader(r, peerTopic, index) }, produce, verifiedProduceVersion)
+	}
+	p.Sequence++
+	r.Sleep(linger)
+	w.askCoordinator(r, &protocol.EndTxnRequest{TransactionalId: w.id, ProducerId: p.ID, ProducerEpoch: p.Epoch, Committed: commits})
+	if commits {
+		w.committed = append(w.committed, value)
+	}
+}
+
+// checkWriters checks that each partition has exactly the committed records of each writer. The faults
+// must have ended.
+func checkWriters(r *scenario.Run, writers ...*retryingWriter) {
 	r.Calm()
-	r.AwaitMarkersRecorded(id)
+	for _, w := range writers {
+		r.AwaitMarkersRecorded(w.id)
+	}
 	r.Calm()
-	for index := range int32(partitions) {
-		var got []string
-		for _, one := range r.Read(topic, index, 0, true) {
-			got = append(got, string(one.Value))
+	for index := range int32(peerPartitions) {
+		got := map[string][]string{}
+		for _, one := range r.Read(peerTopic, index, 0, true) {
+			id, _, _ := strings.Cut(string(one.Value), " ")
+			got[id] = append(got[id], string(one.Value))
 		}
-		scenario.Same(r, fmt.Sprint("committed records of partition ", index), got, committed[index])
+		for _, w := range writers {
+			scenario.Same(r, fmt.Sprint("committed records of partition ", index), got[w.id], w.committed)
+		}
 	}
 }
 
@@ -77,10 +114,14 @@ func causePeerRequests(r *scenario.Run, topic string, index int32) {
 		r.Step("reorder the replicas of partition %d", index)
 		retry[protocol.Message](r, r.Any, protocoltest.Reassign(topic, index, scenario.Shuffled(r, r.Brokers()), time.Second), scenario.Latest)
 	case 2:
-		r.Step("set the offset of a share group")
-		toGroup := func() *scenario.Conn { return r.To(r.Coordinator(scenario.OfGroup, "workers")) }
-		retry[protocol.Message](r, toGroup, protocoltest.AlterShareGroupOffset("workers", topic, index, 0), scenario.Latest)
+		setShareOffset(r, topic, index)
 	}
+}
+
+func setShareOffset(r *scenario.Run, topic string, index int32) {
+	r.Step("set the offset of a share group")
+	toGroup := func() *scenario.Conn { return r.To(r.Coordinator(scenario.OfGroup, "workers")) }
+	retry[protocol.Message](r, toGroup, protocoltest.AlterShareGroupOffset("workers", topic, index, 0), scenario.Latest)
 }
 
 // toLeader waits until the partition has a serving leader, and returns the connection to it.
