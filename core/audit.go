@@ -2,6 +2,7 @@ package core
 
 import (
 	"barnabas/core/assert"
+	"barnabas/core/internal/health"
 	"barnabas/core/wire"
 )
 
@@ -30,8 +31,23 @@ func (b *Broker) Audit(a *assert.Audit) {
 	}
 	if b.controller != nil && b.quorum.IsLeader() {
 		b.controller.Audit(a.For("controller"))
+		b.sessions.audit(a)
 	}
 	if b.quorum != nil {
 		b.quorum.Audit(a.For("quorum"))
+	}
+}
+
+// audit checks that the controller treats a live broker as impaired only for a reason in the broker's
+// latest report, and always if its disk is full. The verdict may lag by a heartbeat.
+func (s *brokerSessions) audit(a *assert.Audit) {
+	for id, h := range s.health.All {
+		if !a.Quiet || !s.isAlive(id) {
+			continue
+		}
+		hasReason := h.isDiskFull || h.report.IsStuck() || h.report == health.ReportRecovering || h.slow.givesWay()
+		if isImpaired := s.broker.controller.IsDiskFull(id); isImpaired && !hasReason || !isImpaired && h.isDiskFull {
+			a.Failf("the verdict on broker %d (impaired: %t) contradicts its heartbeats", id, isImpaired)
+		}
 	}
 }
