@@ -224,7 +224,7 @@ tickets *MUTANTS='':
 fuzz:
     .ci/run fuzz
 
-# Regenerate the regression plan of a mutant.
+# Record the shrunk plan of a mutant again, once TestPlansFindTheirMutants asks for that. New regressions are written plans.
 [group('test the checks with planted bugs')]
 regression MUTANT FIRST='50001':
     #!/usr/bin/env bash

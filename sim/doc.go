@@ -360,10 +360,12 @@
 //
 // # Where to add
 //
-// A fault: its syntax in sim/plan/fault.go, a type that declares its effect in
-// sim/internal/nemesis, a row in that package's encoding.go, and its frequency in
-// sim/internal/swarm. The budget (sim/internal/budget/rules.go) must leave one intact copy of each
-// acknowledged record (rule O3). The budget needs a new rule only for a new kind of harm.
+// A fault: its kind in sim/plan/fault.go, its reference entry in sim/plan/syntax_faults.go, a type
+// that declares its effect in sim/internal/nemesis, and a row in that package's encoding.go.
+// Generate it in sim/internal/swarm, from a new stream of sim/internal/rng. If runs count it under
+// a new code, add that to sim/fault_kinds.go, and its probe to sim/coverage_probes.go. The budget
+// (sim/internal/budget/rules.go) must leave one intact copy of each acknowledged record (rule O3).
+// The budget needs a new rule only for a new kind of harm.
 //
 // A workload: a plan type and a Start function; "go doc barnabas/sim/internal/workload" has an
 // example.
