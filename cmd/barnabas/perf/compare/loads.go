@@ -113,7 +113,7 @@ var diskLoads = []load{
 		passes: []pass{
 			{row: row{"lagging-1", "the first lagging group", megabytes}, groups: 1},
 			{row: row{"lagging-3", "the next three lagging groups", megabytes}, groups: 3, stagger: 100 * time.Millisecond},
-			{row: row{"cached", "three more lagging groups", megabytes}, groups: 3, stagger: 100 * time.Millisecond},
+			{row: row{"cached", "three later lagging groups", megabytes}, groups: 3, stagger: 100 * time.Millisecond},
 			{row: row{"backlog", "a backlog from the device", megabytes}, groups: 1, evicts: true},
 		},
 	},

@@ -20,7 +20,7 @@ import (
 )
 
 const usage = `usage: run [flags] DIR [ROUNDS [LOAD,...]]
-       run --print [--page FILE] ROWS...
+       run --print [--page FILE] [--summary FILE] ROWS...
 
 The brokers use a temporary directory in DIR, on the disk to measure. The machine should be idle.
 The default is three rounds of "published", the loads of docs/PERFORMANCE.md, which describes the
@@ -59,6 +59,7 @@ func main() {
 	pflag.DurationVar(&o.limit, "limit", 24*time.Hour, "shorten the warm-up and skip the last loads to end within this time")
 	pflag.DurationVar(&o.timeout, "timeout", 40*time.Second, "a load fails after this time, plus five windows for each of its rows")
 	page := pflag.String("page", "", "write the tables into this Markdown `file`, and the chart beside it")
+	summary := pflag.String("summary", "", "write the main results into this Markdown `file`")
 	bounds := pflag.StringArray("at-most", nil, "print no tables, and fail if a count exceeds its bound, given as `ROW:COUNT=BOUND`")
 	dryRun := pflag.Bool("dry-run", false, "only print what would be measured")
 	printOnly := pflag.Bool("print", false, "measure nothing, and use the results in the files ROWS")
@@ -77,12 +78,12 @@ func main() {
 		}
 		files, errRun = []string{o.rowsFile}, o.run()
 	}
-	if err := errors.Join(errRun, report(files, o.bounds, *page)); err != nil {
+	if err := errors.Join(errRun, report(files, o.bounds, *page, *summary)); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func report(files []string, bounds []bound, page string) error {
+func report(files []string, bounds []bound, page, summary string) error {
 	results, err := readResults(files)
 	if err != nil {
 		return err
@@ -91,10 +92,13 @@ func report(files []string, bounds []bound, page string) error {
 		return checkBounds(os.Stdout, bounds, results)
 	}
 	fmt.Print(formatComparison(results), formatChanges(results))
-	if page == "" {
-		return nil
+	if page != "" {
+		err = writePage(page, results)
 	}
-	return writePage(page, results)
+	if summary != "" {
+		err = errors.Join(err, replaceGenerated(summary, formatSummary(results)))
+	}
+	return err
 }
 
 func (o *options) parse(args []string, chosen systemFlags, bounds []string) (err error) {

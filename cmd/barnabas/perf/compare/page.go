@@ -21,6 +21,17 @@ const chartFile = "performance.svg"
 
 // writePage replaces the generated part of a Markdown file, and writes the chart beside it.
 func writePage(path string, results []result) error {
+	// The page shows only the first and the last of the passes of lagging groups.
+	results = filter(results, func(r result) bool { return r.Row != "lagging-3" })
+	generated := fmt.Sprintf("![The column Lead of the first table as a chart](%s)\n\n%s", chartFile, formatComparison(results))
+	if err := replaceGenerated(path, generated); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(filepath.Dir(path), chartFile), []byte(drawChart(filter(results, result.isOnDisk))), 0o644)
+}
+
+// replaceGenerated replaces the generated part of a Markdown file.
+func replaceGenerated(path, generated string) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -30,11 +41,7 @@ func writePage(path string, results []result) error {
 	if !ok {
 		return fmt.Errorf("%s lacks the lines %q and %q", path, pageBegin, pageEnd)
 	}
-	if err := os.WriteFile(filepath.Join(filepath.Dir(path), chartFile), []byte(drawChart(filter(results, result.isOnDisk))), 0o644); err != nil {
-		return err
-	}
-	generated := fmt.Sprintf("\n![The column Lead of the first table as a chart](%s)\n\n%s\n", chartFile, formatComparison(results))
-	return os.WriteFile(path, []byte(head+pageBegin+generated+pageEnd+foot), 0o644)
+	return os.WriteFile(path, []byte(head+pageBegin+"\n"+generated+"\n"+pageEnd+foot), 0o644)
 }
 
 // drawChart draws the lead over Kafka with both brokers' defaults, on a logarithmic axis.
