@@ -22,28 +22,8 @@
 //
 // # Limits
 //
-// Each change of a group is written as one batch to __consumer_offsets. The batch limit is the
-// smaller of socket.request.max.bytes and an eighth of journal.max.bytes, less a small margin: 98
-// MiB with the defaults. The limits, and the errors beyond them:
-//
-//   - Members. Limit: group.max.size, group.consumer.max.size, group.share.max.size (at most
-//     1,000), group.streams.max.size. Beyond it: GROUP_MAX_SIZE_REACHED.
-//   - One subscription, Streams topology or classic assignment. Limit: the larger of 1 MiB and
-//     max.message.bytes of __consumer_offsets; at most 1/4 of the batch limit. Beyond it:
-//     GROUP_MAX_SIZE_REACHED; UNKNOWN_SERVER_ERROR for an assignment.
-//   - Topics and partitions in a heartbeat. Limit: fewer than 10,000. Beyond it: connection closed.
-//   - A classic group: all its subscriptions and assignments. Limit: 3/4 of the batch limit. Beyond
-//     it: as for one subscription or assignment.
-//   - Any other group: about 1 KB per member, 100 bytes per partition, 70 per Streams task. Limit:
-//     3/4 of the batch limit. Beyond it: GROUP_MAX_SIZE_REACHED. If its topics grow beyond the
-//     limit, the group keeps its assignment and the broker logs that.
-//   - Online migration between classic and consumer protocol. Limit: all subscriptions within 3/4
-//     of the batch limit. Beyond it: GROUP_ID_NOT_FOUND for the first consumer-protocol member; in
-//     the other direction, the group is not converted.
-//   - One offset commit. Limit: 4 MiB; at most 1/4 of the batch limit. Beyond it:
-//     INVALID_COMMIT_OFFSET_SIZE.
-//   - Group deletion: 64 bytes plus names per offset. Limit: the batch limit. Beyond it:
-//     MESSAGE_TOO_LARGE; delete by topic first.
+// Each change of a group is written as one batch to __consumer_offsets. "Groups" in docs/SIZING.md
+// has the limits that follow from that, and the errors beyond them.
 //
 // In a Streams group (group.protocol=streams), a new repartition topic gets the largest upstream
 // partition count, unless the application sets a count or the topic is co-partitioned. An existing
