@@ -170,4 +170,8 @@
 // end the wait. Why: uploaded records are committed (R2), so the store is a replica, and a new epoch
 // at a lower offset would disown them (R1). Gap: nothing marks a partition's only replica after its
 // directory alone was copied back.
+//
+// A store that is held after a recovery (S51) extends a log with committed local records only if it
+// has the last of them. Otherwise the operator chooses between the log and the store. Gap: a copy of
+// the cluster that has continued the log passes for the old history.
 package tier

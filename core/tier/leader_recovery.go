@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/event"
+	"barnabas/core/internal/history"
 	"barnabas/core/internal/leaderrecovery"
 	"barnabas/core/record"
 	"barnabas/core/replica"
@@ -23,6 +24,9 @@ const (
 	journalPoll = 10 * time.Millisecond
 )
 
+var errStoreDoesNotContinue = errors.New("the store has deleted or replaced this log's last committed records; " +
+	"accept-loss keeps this log, and barnabas cluster confirm-recovery --take-over-store replaces it with the store's")
+
 // leaderRecovery brings the log of an elected leader up to the object store's end (rule R12). Each
 // step can be repeated, because the metadata marks the leader as recovering until all are durable.
 type leaderRecovery struct {
@@ -35,10 +39,28 @@ type leaderRecovery struct {
 
 func (m *Manager) startRecovery(p *replica.Partition) {
 	r := &leaderRecovery{manager: m, partition: p, wait: p.Recovery()}
-	// Thousands of partitions may queue for their first attempt behind requests that time out.
-	r.wait.Failure = func() error { return cmp.Or(r.err, m.store.health.backoffs[opList].err) }
+	r.wait.Failure = r.failure
 	m.env.Loop.Go("recover from the object store", r.run)
 }
+
+// failure returns why the recovery cannot finish without an operator, or nil.
+func (r *leaderRecovery) failure() error {
+	if errors.Is(r.err, errStoreDoesNotContinue) && !r.mustKeepLog() {
+		return nil // the store was taken over since the last attempt
+	}
+	// Thousands of partitions may queue for their first attempt behind requests that time out.
+	return cmp.Or(r.err, r.manager.store.health.backoffs[opList].err)
+}
+
+// mustKeepLog reports whether only a store that has the log's last committed record may extend it. A
+// new history adopts all writers, so until the takeover the store may have a test copy's objects, or
+// the deletion that the operator wants to undo (rule S51).
+func (r *leaderRecovery) mustKeepLog() bool {
+	l := r.partition.Log
+	return history.StoreHold.IsSet(r.manager.options.Image()) && l.LocalStart() < committedEnd(l)
+}
+
+func committedEnd(l *storage.Log) record.Offset { return min(l.KnownHighWatermark(), l.End()) }
 
 // isObsolete reports whether the replica was dropped, has another leader epoch, or leads because an
 // operator has accepted the loss. The log must not be changed then.
@@ -72,6 +94,9 @@ func (r *leaderRecovery) attempt(t *task.Task) (err error) {
 	m, l := r.manager, r.partition.Log
 	if r.isObsolete() {
 		return errObsolete
+	}
+	if errors.Is(r.err, errStoreDoesNotContinue) && r.mustKeepLog() {
+		return r.err // another attempt would download the log's records again
 	}
 	m.followGeneration(m.stateOf(r.partition))
 	r.catalog, err = m.loadCatalog(t, r.partition, true)
@@ -114,6 +139,9 @@ func (r *leaderRecovery) extendLog(t *task.Task) error {
 	// If all records were deleted, only a start marker shows which offsets are used.
 	for _, k := range r.catalog.markers {
 		if k.Offset > l.End() && isAhead(l, k.Epoch, k.Offset) {
+			if r.mustKeepLog() {
+				return errStoreDoesNotContinue
+			}
 			l.Reset(k.Offset)
 			r.wait.OnLogChanged()
 		}
@@ -143,16 +171,16 @@ func (r *leaderRecovery) readStoreEnd(t *task.Task) (*storage.Snapshot, record.O
 	if err != nil {
 		return nil, 0, err
 	}
-	history, start := replicaHistory{s.Epochs().All(), s.End()}, max(l.Start(), s.Start())
+	h, start := replicaHistory{s.Epochs().All(), s.End()}, max(l.Start(), s.Start())
 	for _, k := range c.markers {
-		start = max(start, min(k.StartIn(history.epochs), s.End()))
+		start = max(start, min(k.StartIn(h.epochs), s.End()))
 	}
-	end := c.endBeforeInterruption(history, max(start, l.LocalStart()))
+	end := c.endBeforeInterruption(h, max(start, l.LocalStart()))
 	// Ending at a leading gap would keep nothing at all, whereas an operator can trim it.
 	if end >= s.End() || end == start && l.End() <= start {
 		return s, start, nil
 	}
-	epoch, _ := history.epochAt(end - 1)
+	epoch, _ := h.epochAt(end - 1)
 	if end == start || !isAhead(l, epoch, end) {
 		return nil, 0, nil
 	}
@@ -166,6 +194,10 @@ func (r *leaderRecovery) readStoreEnd(t *task.Task) (*storage.Snapshot, record.O
 func (r *leaderRecovery) replaceLog(t *task.Task, s *storage.Snapshot, start record.Offset) error {
 	l := r.partition.Log
 	stored, err := r.readBack(t, replicaHistory{s.Epochs().All(), s.End()}, max(start, l.LocalStart()))
+	continuesLog := start < committedEnd(l) && committedEnd(l) <= stored
+	if err == nil && !continuesLog && r.mustKeepLog() {
+		return errStoreDoesNotContinue
+	}
 	for err == nil && !r.isObsolete() && stored < l.End() {
 		storage.MatcherOf(l).MarkOtherHistory() // they may be committed, so they must not expire as a tail
 		copying := l.TryTruncate(stored)

@@ -93,7 +93,8 @@ func (m *Manager) writerError() error {
 	case m.hasUnknownWriter():
 		return fmt.Errorf("object %s%s is from a broker process or a moment that this cluster's metadata does not know, "+
 			"as happens when a cluster is copied, or restarted from a backup or an empty disk; nothing is uploaded, evicted or deleted; "+
-			"correct remote.log.storage.url, run barnabas restore, or see \"Backups and copies\" in TIERED.md",
+			"correct remote.log.storage.url, run barnabas restore, or see \"Backups and copies\" in TIERED.md; "+
+			"if this cluster is the original, stop the copy and do not restore, which would adopt the copy's changes",
 			prefix, m.writers.unknown[0].Name())
 	case m.writers.missing != "":
 		return fmt.Errorf("the object store lacks %s%s, so it is not the one that this cluster uses; nothing is uploaded, "+
