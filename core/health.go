@@ -22,9 +22,10 @@ type brokerHealth struct {
 	slowDisk slowDiskWatch
 	timer    task.Timer
 
-	fullUntil  task.Instant // the disk counts as full until then, so that briefly freed space moves nothing
-	wasReading bool         // at the last check
-	wasPaused  bool         // since the last heartbeat response
+	fullUntil   task.Instant // the disk counts as full until then, so that briefly freed space moves nothing
+	lapsedUntil task.Instant // a lapse of the session is recent until then
+	wasReading  bool         // at the last check
+	wasPaused   bool         // since the last heartbeat response
 
 	// These come from the last heartbeat response.
 	sessionEnd   task.Instant // the earliest time at which an unfenced broker's session can expire
@@ -67,6 +68,10 @@ func (h *brokerHealth) mayBeFenced() bool {
 	return h.now() >= h.sessionEnd && h.broker.image.Brokers.Len() > 1
 }
 
+// hasSessionLapsed reports whether the metadata that this broker applies may be long out of date. A
+// heartbeat can renew the session before that metadata arrives, so a recent lapse counts too.
+func (h *brokerHealth) hasSessionLapsed() bool { return h.mayBeFenced() || h.now() < h.lapsedUntil }
+
 // hasSession reports whether the controller responds to heartbeats. The only voter is its own controller.
 func (h *brokerHealth) hasSession() bool {
 	return h.now() < h.contactEnd || h.broker.quorum.IsSoleVoter()
@@ -85,6 +90,9 @@ func (h *brokerHealth) report(m *protocol.BrokerHeartbeatRequest) {
 func (h *brokerHealth) onHeartbeat(
 	sentAt task.Instant, m *protocol.BrokerHeartbeatRequest, response *protocol.BrokerHeartbeatResponse,
 ) {
+	if h.broker.isServing && h.mayBeFenced() {
+		h.lapsedUntil = h.now().Add(h.monitor.Timeout)
+	}
 	if !response.IsFenced {
 		h.sessionEnd = max(h.sessionEnd, sentAt.Add(h.monitor.Timeout))
 	}

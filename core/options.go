@@ -299,11 +299,12 @@ func (b *Broker) replicaOptions() replica.Options {
 		Budget:             b.clientState,
 		ProducerInterval:   s.Duration("producer.id.expiration.check.interval.ms"),
 		BrokerEpochOf:      b.brokerEpoch, LagMax: s.Duration("replica.lag.time.max.ms"),
-		IsCleanupHeld:  func() bool { return history.CleanupHold.IsSet(&b.image) },
-		Observer:       b.options.ReplicaObserver,
-		OnAppend:       b.options.OnAppend,
-		Variant:        b.options.LeaderVariant,
-		AlterPartition: controllerSender[*protocol.AlterPartitionRequest, *protocol.AlterPartitionResponse](b),
+		IsCleanupHeld:    func() bool { return history.CleanupHold.IsSet(&b.image) },
+		HasSessionLapsed: b.health.hasSessionLapsed,
+		Observer:         b.options.ReplicaObserver,
+		OnAppend:         b.options.OnAppend,
+		Variant:          b.options.LeaderVariant,
+		AlterPartition:   controllerSender[*protocol.AlterPartitionRequest, *protocol.AlterPartitionResponse](b),
 	}
 }
 

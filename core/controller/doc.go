@@ -77,8 +77,9 @@
 // sent a heartbeat since the request. A broker deletes its replica only when committed metadata, at
 // least as new as its own registration, assigns the partition to others. Why: Kafka can complete
 // with a single copy of acknowledged records, and a broker that just died still looks in sync.
-// A broker that learns of it after a start, from a snapshot or while fenced first has the current
-// replicas confirm its records (core/replica/reassigned.go), because they may have lost them since.
+// A broker that learns of it after a start, from a snapshot or after losing its session first has
+// the current replicas confirm its records (core/replica/reassigned.go), because they may have lost
+// them since.
 //
 // Rule S18. Each registration gets a new broker epoch. A broker fetches only after it has
 // registered, and a leader counts only fetches with that broker's newest epoch. A process exits

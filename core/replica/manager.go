@@ -35,6 +35,8 @@ type Options struct {
 	LagMax         time.Duration // replica.lag.time.max.ms
 	// IsCleanupHeld, if not nil, reports whether the configs await confirmation (rule S51).
 	IsCleanupHeld func() bool
+	// HasSessionLapsed, if not nil, reports whether this broker is or recently was without a session.
+	HasSessionLapsed func() bool
 	// IsAlive reports whether the broker is registered and not fenced.
 	IsAlive func(broker int32) bool
 	// MinISROf returns a topic's min.insync.replicas.

@@ -96,8 +96,8 @@ func (r *reassignedLog) assignment() *metadata.Partition {
 	return p
 }
 
-// release deletes the log or sets it aside. Errors: a broker could not respond, or the copy has
-// failed.
+// release deletes the log or sets it aside. Errors: a broker could not respond, the replicas have
+// changed, or the copy has failed.
 func (r *reassignedLog) release(t *task.Task, peers *confirmers) error {
 	m, l, p := r.manager, r.log, r.assignment()
 	if p == nil {
@@ -105,7 +105,7 @@ func (r *reassignedLog) release(t *task.Task, peers *confirmers) error {
 	}
 	// Any replica may confirm a committed record. Above the high watermark, the leader decides as
 	// it does for a follower, so that an uncommitted tail does not wait for a replica that is down.
-	committed, leader := l.KnownHighWatermark(), p.Leader
+	committed, leader, asked := l.KnownHighWatermark(), p.Leader, slices.Clone(p.Replicas)
 	if err := r.confirmBelow(t, committed, peers, slices.Concat(p.ISR, metadata.Except(p.Replicas, p.ISR))); err != nil {
 		return err
 	}
@@ -120,6 +120,8 @@ func (r *reassignedLog) release(t *task.Task, peers *confirmers) error {
 	// The metadata may have changed during each of those waits.
 	switch p := r.assignment(); {
 	case p == nil:
+	case r.confirmedEnd < committed && !slices.Equal(p.Replicas, asked):
+		return errors.New("the partition has been reassigned again")
 	case r.confirmedEnd < committed:
 		event.ReplicaLastCopy.Logf(m.env.Talk,
 			"LAST COPY: %s was reassigned to brokers %d, but none of them has its committed offset %d; see barnabas quarantine list",

@@ -44,13 +44,16 @@ func (m *Manager) DropStrays(image *metadata.Image) {
 }
 
 // dropIfFenced treats a replica that was reassigned away from a fenced broker as one that it has
-// found after a start. Such a broker may be applying changes that were committed long ago.
+// found after a start. Such a broker may be applying changes that were committed long ago. Those
+// that precede its fencing in the metadata log are just as old, so a lapsed session counts too.
 func (m *Manager) dropIfFenced(image *metadata.Image, assigned *metadata.Partition) {
 	p := m.Find(assigned.TopicID, assigned.ID)
 	if p == nil || slices.Contains(assigned.Replicas, m.self) {
 		return
 	}
-	if self, isRegistered := image.Brokers.Get(m.self); isRegistered && self.Fenced {
+	self, isRegistered := image.Brokers.Get(m.self)
+	hasLapsed := m.options.HasSessionLapsed != nil && m.options.HasSessionLapsed()
+	if isRegistered && self.Fenced || hasLapsed {
 		m.dropIfStray(image, p.Log)
 	}
 }
