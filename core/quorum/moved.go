@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"slices"
+	"strings"
 
 	"barnabas/core/raft"
 )
@@ -38,4 +39,10 @@ func (q *Quorum) suspectLoggedAddresses() {
 func (q *Quorum) avoidsVoter() bool {
 	lacksPeer := func(v raft.Voter) bool { return v.ID != q.options.Self && q.peerOf(v.ID) == nil }
 	return len(q.suspectAddresses) > 0 && slices.ContainsFunc(q.node.Voters(), lacksPeer)
+}
+
+// movedAdvice explains the wait while avoidsVoter holds.
+func (q *Quorum) movedAdvice() string {
+	return "this node's address has changed, so it may be a copy, and does not dial the voters' addresses in its metadata (" +
+		strings.Join(q.suspectAddresses, ", ") + "); list all voters at their current addresses in controller.quorum.voters"
 }

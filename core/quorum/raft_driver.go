@@ -224,7 +224,7 @@ func (q *Quorum) DescribeNoLeader() string {
 	text := "no leader of the metadata quorum found yet"
 	isRejected, isDenied, isMisdirected := false, false, false
 	for _, p := range q.peers {
-		if p.voter.ID == raft.NoVoter && q.node.IsVoter() {
+		if p.voter.ID == raft.NoVoter && q.node.IsVoter() && !q.avoidsVoter() {
 			continue
 		} else if p.voter.ID == raft.NoVoter {
 			text += "; " + p.voter.Address + ": "
@@ -248,6 +248,9 @@ func (q *Quorum) DescribeNoLeader() string {
 	}
 	if isRejected {
 		text += "; " + clusterIDAdvice
+	}
+	if q.avoidsVoter() {
+		return text + "; " + q.movedAdvice()
 	}
 	if q.node.State().IsNewVoter {
 		text += "; this node's data directory is new: it votes once all nodes of a new cluster are running, " +
