@@ -54,6 +54,7 @@ type Metrics struct {
 	Offline         int // corrupt offset ranges
 	LogBytes        int64
 	Quarantined     map[string]int64 // bytes that are set aside, by kind; nil until the replicas are loaded
+	MaxFollowerLag  int64            // the largest replica.Partition.FetchLag
 	DataLosses      int64            // truncations below the high watermark
 
 	// ProducerEntries counts the producers that have state on this broker, once per partition.
@@ -236,6 +237,7 @@ func (m *Metrics) addSharePartitions(b *Broker) {
 func (m *Metrics) addReplica(b *Broker, number storage.LogNumber, p *replica.Partition, worst *worstRows[PartitionMetrics]) {
 	m.Replicas++
 	m.LogBytes += p.Log.Bytes()
+	m.MaxFollowerLag = max(m.MaxFollowerLag, p.FetchLag())
 	m.Offline += len(p.Log.CorruptRanges())
 	var tiered *tier.Status
 	if m.Tiered != nil {

@@ -116,6 +116,14 @@ func (p *Partition) LastStableOffset() record.Offset { return p.Log.LastStableOf
 // it, the true high watermark may be unknown.
 func (p *Partition) EpochStart() record.Offset { return p.epochStart }
 
+// FetchLag returns how many offsets a follower ends below the last high watermark that it has received.
+func (p *Partition) FetchLag() int64 {
+	if p.role != roleFollower {
+		return 0
+	}
+	return int64(max(p.fetchState.leaderHighWatermark-p.Log.End(), 0))
+}
+
 // LeaderSince returns a metadata offset at which this broker led the partition in its current epoch.
 func (p *Partition) LeaderSince() record.Offset { return p.leaderSince }
 

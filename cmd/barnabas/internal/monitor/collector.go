@@ -153,6 +153,7 @@ func (c *collector) collectPartitions(s emitter, m *core.Metrics) {
 	s.value(metricUnderMinISR, float64(m.UnderMinISR))
 	s.value(metricOfflineRanges, float64(m.Offline))
 	s.value(metricAtMinISR, float64(m.AtMinISR))
+	s.value(metricMaxFollowerLag, float64(m.MaxFollowerLag))
 	s.value(metricReassigning, float64(m.Reassigning))
 	s.value(metricNotPreferred, float64(m.NotPreferred))
 	s.value(metricDataLoss, float64(m.DataLosses))

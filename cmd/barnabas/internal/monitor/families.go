@@ -72,6 +72,7 @@ var (
 	metricUnderReplicated = newFamily("under_replicated_partitions", gauge, "partitions led by this broker whose ISR is smaller than their replica set, without the replicas that a reassignment is adding")
 	metricUnderMinISR     = newFamily("under_min_isr_partitions", gauge, "partitions led by this broker that reject acks=all because their ISR is below min.insync.replicas")
 	metricAtMinISR        = newFamily("at_min_isr_partitions", gauge, "partitions led by this broker whose ISR has exactly min.insync.replicas members")
+	metricMaxFollowerLag  = newFamily("follower_max_lag_records", gauge, "largest number of offsets by which a follower on this broker ends below the last high watermark that it has received")
 	metricReassigning     = newFamily("reassigning_partitions", gauge, "partitions led by this broker that are being reassigned")
 	metricNotPreferred    = newFamily("not_preferred_leader_partitions", gauge, "partitions led by this broker whose preferred leader is another broker")
 	metricOfflineRanges   = newFamily("offline_ranges", gauge, "offset ranges that are not served because their data is corrupt")

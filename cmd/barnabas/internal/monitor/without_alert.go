@@ -28,7 +28,7 @@ var withoutAlert = map[string][]*registeredFamily{
 
 	"covered by BarnabasDown and BarnabasNotReady": {metricFencedBrokers},
 	"covered by BarnabasBlocked":                   {metricMetadataEndOffset},
-	"covered by BarnabasUnderReplicated":           {metricAtMinISR},
+	"covered by BarnabasUnderReplicated":           {metricAtMinISR, metricMaxFollowerLag},
 	"covered by BarnabasRecordsLost":               {metricDataLoss},
 	"covered by BarnabasDiskFillsUp":               {metricLogBytes, metricPartitionLocalBytes},
 	"covered by BarnabasGroupFallsBehind":          {metricGroupLag},
