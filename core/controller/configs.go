@@ -114,6 +114,7 @@ func (c *Controller) alterResources(
 	if mutant.On(mutant.ValidatedAndDone) {
 		validateOnly = false
 	}
+	defer c.cacheDefaults()()
 	named := make(map[configResource]int)
 	for i := range all {
 		named[all[i].resource]++
@@ -276,10 +277,22 @@ func (c *Controller) checkTopicConfig(topic string, ops []configOp, newValues ma
 // brokerConfig returns the effective config of a broker, or the cluster-wide default for "",
 // including dynamic configs.
 func (c *Controller) brokerConfig(broker string) *config.Settings {
+	if broker == "" && c.defaults != nil {
+		return c.defaults
+	}
 	return c.options.Config.With(
 		func(name string) (string, bool) { return c.image.BrokerSetting(broker, name) },
 		func(name string) (string, bool) { return c.image.BrokerSetting("", name) },
 	)
+}
+
+// cacheDefaults makes brokerConfig reuse the cluster-wide defaults, which are too expensive to compute
+// for each resource of a request. The image must not change before release is called.
+func (c *Controller) cacheDefaults() (release func()) {
+	if c.options.Config != nil {
+		c.defaults = c.brokerConfig("")
+	}
+	return func() { c.defaults = nil }
 }
 
 // checkShareStateTopicConfig rejects configs of __share_group_state that would delete records that

@@ -75,6 +75,8 @@ type Controller struct {
 	reporters map[int32]*brokerLogReports              // the logs that brokers have reported
 	releases  map[int32]map[metadata.TopicRelease]bool // of each broker's last heartbeat
 
+	defaults *config.Settings // nil between requests; see cacheDefaults
+
 	index  partitionIndex
 	visits uint64 // see Visits
 	// unretired holds, for each broker that is being fenced, the partitions for the next chunks.

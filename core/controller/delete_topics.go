@@ -9,6 +9,7 @@ import (
 // DeleteTopics deletes topics by name or ID. A topic that is named twice, in either way, is not
 // deleted, because the request is probably a mistake.
 func (c *Controller) DeleteTopics(m *protocol.DeleteTopicsRequest) (records []protocol.Record, response *protocol.DeleteTopicsResponse) {
+	defer c.cacheDefaults()()
 	response = &protocol.DeleteTopicsResponse{}
 	named, found := make(map[protocol.DeleteTopicState]int), make(map[*metadata.Topic]int)
 	for _, request := range m.Topics {
