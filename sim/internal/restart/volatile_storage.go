@@ -105,6 +105,10 @@ func atLeastLogStart(field string) func(pair, value) any {
 	}
 }
 
+func effectiveAnchor(_ pair, side value) any {
+	return max(side.at("anchor").Int(), side.at("localStart").Int())
+}
+
 func isUnsynced(p pair) bool          { return !p.isSynced }
 func isEmptyOrAfterCrash(p pair) bool { return afterCrash(p) || p.live.at("size").IsZero() }
 
