@@ -26,8 +26,9 @@ that barnabas cluster status reports:
   set-aside   The leader lacks the records, and the replica has no room for a copy. It deletes them,
               and follows the leader.
   store-recovery
-              After an unclean election, the leader cannot read the object store. It continues at its
-              own end at once, and gives the offsets of any later uploaded records to new ones.
+              After an unclean election or a recovery, the leader cannot read the object store, or
+              the store contradicts its log. It continues at its own end at once, and gives the
+              offsets of any later uploaded records to new ones.
 
 The command prints the offsets and asks for confirmation; without a terminal it needs --yes.
 --dry-run only prints them. In the first two states, each broker then tries once more to keep the
