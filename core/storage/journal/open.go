@@ -70,6 +70,7 @@ func open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer)
 	}
 	j.syncer.thresholdBytes, j.eagerCommitBytes = e.Limits.Of(env.LimitUnsyncedJournal), e.Limits.Of(env.LimitEagerCommit)
 	j.witness.onDue, j.files.onPrepare = j.writeWitness, j.runPrepareSegment
+	j.files.spareAdded = task.NewSignal(j.env.Loop)
 	j.id.directory = directory
 	found, err := j.checkpointFiles.readCheckpoints(t)
 	if err != nil {

@@ -27,6 +27,7 @@ type segmentFiles struct {
 
 	preparing       uint32           // the number of the segment that is being created, or 0
 	onPrepare       func(*task.Task) // runPrepareSegment, bound once
+	spareAdded      *task.Signal     // ends the wait of runPrepareSegment for space
 	isSpaceWithheld bool             // see WithholdSpace
 	replenishing    bool             // a spare is being created
 	starved         error            // why there is no next segment, or nil

@@ -62,7 +62,8 @@ func (j *Journal) createNextSegment(t *task.Task, number uint32) (*segment, erro
 		if len(j.files.spares) > 0 {
 			return j.takeSpare(t, number)
 		}
-		t.Sleep(j.env.Loop.Now().Add(retryDelay))
+		// A spare admits data again, so the segment for that data must not wait any longer.
+		j.files.spareAdded.Wait(t, j.env.Loop.Now().Add(retryDelay))
 	}
 }
 
@@ -151,6 +152,7 @@ func (j *Journal) addSpare(s *segment) {
 	}
 	j.files.spares = append(j.files.spares, s)
 	j.files.starved = nil
+	j.files.spareAdded.Raise()
 	j.callbacks.notifyCapacity()
 }
 
