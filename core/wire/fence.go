@@ -111,7 +111,7 @@ func (s *Server) admit(r *Request) bool {
 	}
 	c, expiry := r.connection, r.Header.ExpiresMs
 	isAbandoned := expiry > 0 && s.loop.Now().Sub(c.lastResponse)/time.Millisecond > time.Duration(expiry)
-	if r.Header.Connections != "" {
+	if r.Header.Connections != "" && !c.awaitsLogin() {
 		principal := c.principal.String()
 		if s.isFromBroker(r) { // a relay passes another broker's reports on
 			principal = ""

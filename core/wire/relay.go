@@ -81,5 +81,8 @@ func (c *Connection) endRelay() {
 
 // isFromBroker reports whether the request's client is known to be allowed to act as a broker.
 func (s *Server) isFromBroker(r *Request) bool {
-	return s.backlog.mayReplicate != nil && s.backlog.mayReplicate(r)
+	return !r.connection.awaitsLogin() && s.backlog.mayReplicate != nil && s.backlog.mayReplicate(r)
 }
+
+// awaitsLogin reports whether the client has yet to authenticate. It can already send ApiVersions.
+func (c *Connection) awaitsLogin() bool { return c.sasl != nil && c.sasl.identity == nil }
