@@ -24,6 +24,9 @@
 // producer is fenced. Unlike Kafka, a broker at level 0 accepts the request versions of level 2, so
 // running producers survive a downgrade.
 //
+// As in Kafka 4.4, no record has the epoch that an InitProducerId has replaced (KAFKA-20357). If its
+// response is lost and the coordinator moves, the retry gets PRODUCER_FENCED.
+//
 // A transaction's partition list is limited to 256 KiB (4 bytes per partition, and 8 plus the name
 // per topic); a request beyond that fails with INVALID_REQUEST.
 //
