@@ -123,6 +123,7 @@ type peerQueue struct {
 	route      int    // counts the changes of the route
 
 	idle                   []peerConnection // the most recently used is last
+	busy                   []peerConnection // each has a request in flight
 	inFlight, slowInFlight int
 	lanes                  map[laneKey]*lane
 	turns                  ordered.Queue[*lane] // the lanes that have calls
@@ -251,9 +252,11 @@ func (q *peerQueue) sendRequest(r *peerRequest) {
 	if q.timeout.Duration() > q.timeout.Base {
 		q.watchLeader(r, connection)
 	}
+	q.busy = append(q.busy, connection)
 	connection.Send(m, version, q.timeout.Duration()).Then(func(reply *wire.Reply, err error) {
 		timer.Stop()
 		r.leaderCheck.Stop()
+		q.busy = slices.DeleteFunc(q.busy, func(c peerConnection) bool { return c == connection })
 		if errors.Is(err, wire.ErrUnsent) {
 			q.timeout.Reset()
 		} else {
@@ -282,11 +285,17 @@ func (q *peerQueue) closeIdle() {
 	}
 }
 
-// onRouteChange makes later requests use new connections.
-func (q *peerQueue) onRouteChange() {
+// onRouteChange makes later requests use new connections. A relay is chosen only after the other
+// routes have failed, so their requests are abandoned instead of waiting for their timeouts.
+func (q *peerQueue) onRouteChange(isRelayed bool) {
 	q.closeIdle()
 	q.idle = nil
 	q.route++
+	if isRelayed {
+		for _, connection := range slices.Clone(q.busy) {
+			connection.Close()
+		}
+	}
 }
 
 // watchLeader abandons a request once one of its partitions has another leader, so that a grown

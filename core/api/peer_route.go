@@ -24,7 +24,7 @@ type peerRoute struct {
 	batcher  *peerBatcher
 	broker   int32
 	address  string
-	onChange func()
+	onChange func(isRelayed bool)
 
 	relay     int32 // or directRoute
 	lastTried int32 // the search for a relay continues after this broker
@@ -42,7 +42,7 @@ func (r *peerRoute) connect(relay int32) *wire.Peer {
 	return peer
 }
 
-// onFailure starts the probes after a request has got no response. They end once the route is direct.
+// onFailure starts the probes after a request has got no response.
 func (r *peerRoute) onFailure() {
 	if r.isProbing {
 		return
@@ -50,24 +50,32 @@ func (r *peerRoute) onFailure() {
 	r.isProbing = true
 	r.batcher.handlers.env.Loop.Go("probe the route to a broker", func(t *task.Task) {
 		for r.isProbing {
-			r.use(r.findRoute(t))
+			relay, isFinal := r.findRoute(t)
+			r.use(relay)
 			t.Sleep(t.Loop().Now().Add(routeProbeTime))
-			r.isProbing = r.relay != directRoute
+			r.isProbing = !isFinal
 		}
 	})
 }
 
-// findRoute probes the direct route, and then the current relay or else the next one.
-func (r *peerRoute) findRoute(t *task.Task) int32 {
-	candidate := r.relay
+// findRoute probes the current relay or else the next one, and then the direct route. In the other
+// order, a broker that recovers between the two probes would look like a failed link. The result is
+// final if the direct route works, or if no relay can help.
+func (r *peerRoute) findRoute(t *task.Task) (relay int32, isFinal bool) {
+	h, candidate := r.batcher.handlers, r.relay
 	if candidate == directRoute {
 		candidate = r.nextRelay()
 	}
-	address, _ := r.batcher.handlers.options.AddressOf(r.broker)
-	if candidate == directRoute || address != r.address || r.probe(t, directRoute) || !r.probe(t, candidate) {
-		return directRoute
+	if address, _ := h.options.AddressOf(r.broker); candidate == directRoute || address != r.address {
+		return directRoute, true
 	}
-	return candidate
+	relayWorks := r.probe(t, candidate)
+	directWorks := r.probe(t, directRoute)
+	if relayWorks && !directWorks {
+		return candidate, false
+	}
+	broker := h.image().Brokers.At(r.broker)
+	return directRoute, directWorks || broker == nil || broker.Fenced
 }
 
 // nextRelay returns each of the other unfenced brokers in turn, or directRoute if there is none.
@@ -104,5 +112,5 @@ func (r *peerRoute) use(relay int32) {
 			r.broker, r.address, relay)
 	}
 	r.relay = relay
-	r.onChange()
+	r.onChange(relay != directRoute)
 }

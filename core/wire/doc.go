@@ -100,10 +100,11 @@
 // overtake its first request, as it can on its own connection. Expiry is late by the round-trip time of
 // the previous request, and does not apply to a connection's first request, which is never an Envelope.
 //
-// Rule T13. After a request of rule T10 has failed, its sender probes the receiver directly, and then
-// through another broker. While only the second works, that broker relays the requests (relay.go), on
+// Rule T13. After a request of rule T10 has failed, its sender probes the receiver through another
+// broker, and then directly. While only the first works, that broker relays the requests (relay.go), on
 // one connection for each of the sender's. It passes the fields of T11 on, so the receiver fences them
 // as behind any proxy. Only a principal with ClusterAction is relayed, and only to a registered broker.
-// Why: the controller reaches both ends of a failed link, so no election would end the wait. Gap: the
-// relay must be a third broker, of release 0.8 or later.
+// Why: the controller reaches both ends of a failed link, so no election would end the wait. Gaps: the
+// relay must be a third broker, of release 0.8 or later. Dead letters are not relayed, because
+// ClusterAction does not allow a Produce.
 package wire
