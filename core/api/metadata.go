@@ -22,6 +22,8 @@ import (
 //   - Each topic is a consistent snapshot, but a large response may reflect several points in time.
 //   - Brokers are listed with their endpoints on the client's listener. Brokers without that
 //     listener are omitted, and the partitions that they lead get LISTENER_NOT_FOUND.
+//   - Fenced brokers are listed only if there are no others, as when a whole cluster shuts down.
+//     After an empty list, librdkafka forgets all brokers, and may never bootstrap again.
 //   - A broker that was replaced and cannot apply metadata omits itself, and its partitions get
 //     LEADER_NOT_AVAILABLE (rule S36).
 func (h *Handlers) metadata(t *task.Task, r *wire.Request, m *protocol.MetadataRequest) {
@@ -107,15 +109,9 @@ func (h *Handlers) brokersAndTopics(t *task.Task, r *wire.Request, m *protocol.M
 	response.Default()
 	response.ClusterId = protocol.String(h.options.ClusterID)
 	response.ControllerId = h.options.Self
-	for id, b := range image.Brokers.All {
-		if b.Fenced || h.isWithdrawn(id) {
-			continue
-		}
-		at, has := h.endpoint(r, b)
-		if !has {
-			continue
-		}
-		response.Brokers = append(response.Brokers, protocol.MetadataResponseBroker{NodeId: id, Host: at.Host, Port: int32(at.Port), Rack: b.Rack})
+	response.Brokers = h.listBrokers(r, false)
+	if len(response.Brokers) == 0 {
+		response.Brokers = h.listBrokers(r, true)
 	}
 	if h.isWithdrawn(h.options.Self) && len(response.Brokers) > 0 {
 		response.ControllerId = response.Brokers[0].NodeId
@@ -136,6 +132,21 @@ func (h *Handlers) brokersAndTopics(t *task.Task, r *wire.Request, m *protocol.M
 		h.slicer.charge(t, max(1, len(row.Partitions)))
 	}
 	return response
+}
+
+// listBrokers returns the brokers that have the client's listener.
+func (h *Handlers) listBrokers(r *wire.Request, includesFenced bool) (brokers []protocol.MetadataResponseBroker) {
+	for id, b := range h.image().Brokers.All {
+		if b.Fenced && !includesFenced || h.isWithdrawn(id) {
+			continue
+		}
+		at, has := h.endpoint(r, b)
+		if !has {
+			continue
+		}
+		brokers = append(brokers, protocol.MetadataResponseBroker{NodeId: id, Host: at.Host, Port: int32(at.Port), Rack: b.Rack})
+	}
+	return brokers
 }
 
 // isForAllTopics reports whether the request selects all topics.
