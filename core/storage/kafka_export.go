@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -119,7 +120,9 @@ func (d *Directory) exportOffsets(t *task.Task, logs []*Log) error {
 		if at.Offset = l.LocalStart(); len(l.segments) > 0 && l.LocalStart() > l.segments[0].base {
 			starts = append(starts, at)
 		}
-		if at.Offset = min(l.compaction.cleanEnd, l.End()); l.config.Compact && at.Offset > l.LocalStart() {
+		at.Offset = min(l.compaction.cleanEnd, l.End())
+		isCompacted := l.config.Compact || l.segments.mayHaveGaps() // a rebuild tells gaps from holes by this offset
+		if isCompacted && at.Offset > l.LocalStart() {
 			clean = append(clean, at)
 		}
 	}
@@ -133,7 +136,11 @@ func (d *Directory) exportOffsets(t *task.Task, logs []*Log) error {
 		{segment.CleanerFile, clean},
 	} {
 		if f.name == segment.CleanerFile && len(f.offsets) == 0 {
-			continue // Kafka creates it on demand
+			// Kafka creates it on demand. An earlier one may list logs that were emptied or deleted since.
+			if err := d.unlink(t, removal.Derived, d.options.Dir+"/"+f.name); err != nil {
+				return err
+			}
+			continue
 		}
 		if err := d.recreateFile(t, d.options.Dir+"/"+f.name, segment.EncodeOffsets(f.offsets)); err != nil {
 			return err
