@@ -46,11 +46,11 @@ func (r *repair) patchHole(t *task.Task, s *logSegment, h hole) (unknown error) 
 	if h.isIntact {
 		return r.bringOnline(t, s, h)
 	}
+	if h.end <= l.LocalStart() { // a rewrite drops deleted batches, and needs no donor for that
+		return errOtherLayout
+	}
 	if len(r.donors) == 0 {
 		return nil
-	}
-	if h.end <= l.LocalStart() {
-		return errOtherLayout
 	}
 	p := &holePatcher{repair: r, segment: s, hole: h, isCompacted: r.mayBeCompacted(s)}
 	p.pending = patch{base: h.base, end: h.base, position: h.from}
