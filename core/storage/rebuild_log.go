@@ -12,6 +12,7 @@ import (
 	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
+	"barnabas/core/storage/internal/producers"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -233,13 +234,22 @@ func (x *logRebuilder) confirmedRest(s *logSegment, limit record.Offset) (confir
 		first, end := &rest[from], rest[len(rest)-1].end
 		entry := x.journaled.batches.withBase(first.base)
 		hasEntry := entry != nil && entry.end == first.end && entry.bytes == first.bytes
-		isConfirmed := from < len(rest)-1 || hasEntry || end == limit || end == x.journaled.end
+		isConfirmed := from < len(rest)-1 || (hasEntry || end == limit || end == x.journaled.end) && !isMisplaced(s, first, entry)
 		if isConfirmed && s.end <= first.base && first.base <= x.knownEnd && end <= limit {
 			confirmed, limit = append(confirmed, rest[from:]...), first.base
 		}
 		rest = rest[:from]
 	}
 	return confirmed
+}
+
+// isMisplaced reports whether a batch's base offset contradicts its position in the file, or the
+// journal's entry for that offset, which may be nil.
+func isMisplaced(s *logSegment, b *abandonedBatch, entry *batchInfo) bool {
+	if b.position == s.size && b.base != s.end && !s.mayHaveGaps {
+		return true
+	}
+	return entry != nil && (entry.producerID != b.producerID || (entry.attributes^b.attributes)&producers.AbortMarker != 0)
 }
 
 // readablePrefix returns the position of a file's first unreadable block, or its size.
