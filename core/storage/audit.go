@@ -44,6 +44,7 @@ func (d *Directory) Audit(a *assert.Audit) {
 	}
 	d.journal.Audit(a)
 	d.auditBookkeeping(a.For("storage bookkeeping"))
+	d.scheduler.Audit(a.For("I/O scheduler"))
 }
 
 func (l *Log) audit(a *assert.Audit) {

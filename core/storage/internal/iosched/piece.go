@@ -12,6 +12,7 @@ type piece struct {
 	from, size int // within the operation
 
 	lane              *lane // nil if the piece is not in the window
+	issuedIndex       int   // in Scheduler.issued
 	occupancy         int
 	startedAt         task.Instant
 	transferredBefore int64 // Scheduler.transferred at that time
@@ -85,6 +86,7 @@ func (p *piece) awaitRead(result *task.Pending[int]) {
 func (p *piece) complete(bytes int, err error) {
 	o, s := p.operation, p.operation.scheduler
 	p.result.Release()
+	s.removeIssued(p)
 	if p.lane != nil {
 		p.lane.remove(p)
 	}

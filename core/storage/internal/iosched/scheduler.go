@@ -54,6 +54,7 @@ type Scheduler struct {
 	windowSize int // the upper bound of a share
 
 	lanes       [ioclass.NumClasses]lane // the lane of Commit has all urgent pieces, and no queue
+	issued      []*piece                 // for Audit: all that the host is performing, in any order
 	device      deviceModel
 	inFlight    int   // the cost of all pieces on the device, including overdue ones
 	transferred int64 // the cost of all completed pieces
@@ -236,6 +237,7 @@ func (s *Scheduler) start(o *operation, l *lane, size, occupancy int) {
 		}
 	}
 	o.started, o.piecesInFlight, o.lastStartedAt = o.started+size, o.piecesInFlight+1, now
+	s.addIssued(p)
 	p.issue()
 }
 
