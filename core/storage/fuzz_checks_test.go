@@ -36,8 +36,11 @@ func (m *logModel) checkState(l *Log, highWatermark record.Offset) {
 // checkBatch checks the batch that a read at the offset has returned, and returns it decoded.
 func (m *logModel) checkBatch(l *Log, at record.Offset, p []byte) *appendedBatch {
 	h, err := record.Check(p)
-	mustHold(err == nil && h.BaseOffset <= at && at < h.EndOffset() && h.EndOffset() <= m.end,
-		"%s: batch at offset %d: got %+v, %v", l.Name, at, &h, err)
+	mustHold(err == nil && h.BaseOffset <= at && at < h.EndOffset(), "%s: batch at offset %d: got %+v, %v", l.Name, at, &h, err)
+	if m.lost.Overlaps(at, h.EndOffset()) {
+		return m.checkFiller(l, at, h, p)
+	}
+	mustHold(h.EndOffset() <= m.end, "%s: the batch at offset %d ends after offset %d", l.Name, at, m.end)
 	want := m.batches[m.index(at)]
 	if bytes.Equal(p, want.bytes) {
 		return want
@@ -121,7 +124,10 @@ func (m *logModel) checkContents(t *task.Task, l *Log) error {
 		return err
 	}
 	m.checkTransactions(l, all)
-	m.checkDeletedKeys(l, all)
+	m.checkCleanEnd(l, all)
+	if len(m.lost) == 0 { // a loss may expose the previous value of a key
+		m.checkDeletedKeys(l, all)
+	}
 	for i := 0; i < len(all) && err == nil; i += 1 + len(all)/16 {
 		err = checkTimestampLookup(t, l, all, all[i].MaxTimestamp)
 	}
@@ -141,12 +147,34 @@ func (m *logModel) checkTransactions(l *Log, all []*appendedBatch) {
 			continue
 		}
 		at := b.LastOffset()
+		contains := func(a AbortedTransaction) bool { return a.Producer == b.ProducerID && a.First <= at && at < a.Marker }
 		got, want := left.outcome(at), m.outcome(at)
+		if slices.ContainsFunc(aborted, func(a AbortedTransaction) bool {
+			return contains(a) && slices.Contains(m.forcedAborts, a.First)
+		}) {
+			want = outcomeAborted
+		}
 		mustHold(got == want, "%s: outcome of offset %d by the markers: got %d, want %d", l.Name, at, got, want)
-		isListed := slices.ContainsFunc(l.AbortedIn(at, at+1), func(a AbortedTransaction) bool {
-			return a.Producer == b.ProducerID && a.First <= at && at < a.Marker
-		})
+		isListed := slices.ContainsFunc(l.AbortedIn(at, at+1), contains)
 		mustHold(isListed == (want == outcomeAborted), "%s: offset %d is listed as aborted: %t", l.Name, at, isListed)
+	}
+}
+
+// checkCleanEnd checks that the log has no aborted record below its clean end, and at most one record
+// of each key. Compaction does not look for those again, and purges the tombstones and markers there.
+func (m *logModel) checkCleanEnd(l *Log, all []*appendedBatch) {
+	end, seen := l.compaction.cleanEnd, map[string]bool{}
+	mustHold(end <= l.End(), "%s: clean end %d, log end %d", l.Name, end, l.End())
+	for _, b := range all {
+		for _, x := range b.records {
+			if x.offset < m.localStart || x.offset >= end {
+				continue
+			}
+			mustHold(m.batches[m.index(x.offset)].wasCommitted, "%s: offset %d is below the clean end %d, but is not committed",
+				l.Name, x.offset, end)
+			mustHold(!seen[x.key], "%s: key %s has two records below the clean end %d", l.Name, x.key, end)
+			seen[x.key] = true
+		}
 	}
 }
 

@@ -30,13 +30,9 @@ func (f *fuzzer) export(t *task.Task, _ *fuzzedLog) {
 
 // checkImport opens a copy of the stopped directory as if Kafka had used it last.
 func (f *fuzzer) checkImport() {
-	disk := f.machine.Clone()
-	disk.OnCrash, disk.Intercept, disk.Told = nil, nil, nil
-	r := newModelHarnessOn(disk, f.seed, f.options).harness
+	r := f.cloneMachine()
 	defer r.kernel.End()
-	disk.EndFaults()
-	disk.Rewrite("data/"+segment.CleanShutdownFile, func([]byte) []byte { return []byte(`{"version":0,"brokerEpoch":1}`) })
-	r.options.Compaction.Enabled = false
+	r.machine.Rewrite("data/"+segment.CleanShutdownFile, func([]byte) []byte { return []byte(`{"version":0,"brokerEpoch":1}`) })
 	r.options.QuorumStateCodec.FromFile = func(QuorumState) []byte { return nil }
 	r.options.ValidateImport = func(*task.Task, *Directory) error { return nil }
 	d := r.mustOpen()

@@ -78,6 +78,7 @@ func (f *fuzzer) observeDisk(p simdisk.Progress) {
 	if *tracesDisk && p.Stage == simdisk.Done {
 		f.logf("    %v %v %s at %d, %d bytes: %v", time.Duration(f.kernel.Now()), p.Kind, p.Path, p.Offset, len(p.Memory), p.Err)
 	}
+	f.process.syncs.observe(p)
 	if p.Err == nil || !namesDiskError(p.Err) {
 		return
 	}

@@ -11,6 +11,7 @@ import (
 
 	"barnabas/core/compress"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
 )
 
 // mustHold reports a violation as a panic, which also leaves a task. rapid and the sweep recover it.
@@ -48,6 +49,10 @@ type logModel struct {
 	// hasInexactProducers is set by a truncation below the high watermark, after which a log may have
 	// forgotten sequences.
 	hasInexactProducers bool
+
+	// These fields are set only for a diskCopy.
+	lost         corrupt.Ranges  // the offsets that were reported as lost
+	forcedAborts []record.Offset // the first offsets of the transactions that a rebuild has aborted
 }
 
 // index returns the position of the first batch that ends above the offset.
@@ -164,7 +169,11 @@ func (m *logModel) truncateLike(l *Log) {
 		return
 	}
 	m.hasInexactProducers = m.hasInexactProducers || l.End() < m.highWatermark()
-	m.batches, m.end = m.batches[:m.index(l.End())], m.boundary(l.End())
+	m.truncate(l.End())
+}
+
+func (m *logModel) truncate(end record.Offset) {
+	m.batches, m.end = m.batches[:m.index(end)], m.boundary(end)
 }
 
 // Producers below firstTransactional are idempotent.

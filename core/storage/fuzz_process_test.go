@@ -55,6 +55,7 @@ type nodeModel struct {
 // processState is what the fuzzer knows about the current process.
 type processState struct {
 	diskErrors
+	syncs        syncChecker
 	lines        []string
 	readers      int
 	isRegistered bool
@@ -171,6 +172,9 @@ func (f *fuzzer) audit() {
 			continue
 		}
 		l.model.checkState(l.Log, l.model.highWatermark())
+		if !f.directory.isDone() {
+			f.process.syncs.checkSegments(f.machine, l.Log)
+		}
 		for _, c := range l.corrupt {
 			mustHold(lostPages || l.damaged.Covers(c.Base, c.End), "%s: intact offsets are reported as corrupt: %+v", l.Name, c)
 		}
@@ -180,7 +184,7 @@ func (f *fuzzer) audit() {
 // start starts a process, which opens the directory unless a fault prevents that.
 func (f *fuzzer) start() {
 	e := f.startProcess()
-	e.Talk, f.process = f, processState{}
+	e.Talk, f.process = f, processState{syncs: newSyncChecker()}
 	if f.seed%2 == 0 {
 		e.Work = f.host.Node.Work() // takes time, unlike the harness's workers
 	}

@@ -27,6 +27,8 @@ import (
 //	fuzz_process      starts, stops, and the audit after each operation
 //	fuzz_faults       disk faults, and what each allows
 //	fuzz_recovery     what a crash may leave
+//	fuzz_syncs        what must be durable, without a crash
+//	fuzz_loss         accepted losses and rebuilds of the journal, and what they may lose
 //	fuzz_sweep        fixed operations, with each fault at each disk operation
 
 var tracesDisk = flag.Bool("trace.disk", false, "list all disk operations of a failing run of the fuzzer")
@@ -116,6 +118,7 @@ func directoryProperty(reached map[string]int) func(*rapid.T) {
 		f.start()
 		step := rapid.SliceOfN(f.operations(), 1, 6)
 		t.Repeat(map[string]func(*rapid.T){"run": func(t *rapid.T) { f.run(step.Draw(t, "operations")...) }})
+		f.run(parseOperations(rapid.SampledFrom([]string{"accept-loss", "rebuild"}).Draw(t, "loss"))...)
 		f.run(parseOperations(rapid.SampledFrom([]string{
 			"crash settle export", "settle crash verify", "crash settle drop-all", "export settle",
 		}).Draw(t, "ending"))...)
@@ -129,7 +132,8 @@ func TestDirectoryMatchesItsModel(t *testing.T) {
 		return
 	}
 	for _, what := range []any{
-		"repair", "import", "bootstrap", "failed directory", env.ProbeCompacted, env.ProbeOffsetMapFull, env.ProbeDiskFull,
+		"repair", "import", "bootstrap", "failed directory", "accepted loss", "rebuilt hole",
+		env.ProbeCompacted, env.ProbeOffsetMapFull, env.ProbeDiskFull,
 		env.ProbeSegmentExpired, env.ProbeSegmentEvicted, env.ProbeLargeAppendsWritten, env.ProbeTruncatedBelowFileEnd,
 	} {
 		if reached[fmt.Sprint(what)] == 0 {

@@ -1,0 +1,250 @@
+package storage
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"barnabas/core/assert"
+	"barnabas/core/env"
+	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
+	"barnabas/core/task"
+	"barnabas/sim/simdisk"
+)
+
+// The operations that lose records work on a copy of the disk, so the run continues with an exact model.
+// A log may lose only the offsets that it reports, and only because of damage. The other records keep
+// the outcomes of their transactions, unless a rebuild reports that it has aborted them.
+
+// diskCopy is a stopped copy of the fuzzer's machine, with the models of its topics' logs.
+type diskCopy struct {
+	*harness
+	fuzzer *fuzzer
+	logs   []*fuzzedLog // each embeds the original Log
+
+	checkpointedEnds []record.Offset // by partition
+}
+
+// cloneMachine returns a copy of the machine, without faults and compaction.
+func (f *fuzzer) cloneMachine() *harness {
+	disk := f.machine.Clone()
+	disk.OnCrash, disk.Intercept, disk.Told = nil, nil, nil
+	disk.ProcessDied()
+	r := newModelHarnessOn(disk, f.seed, f.options).harness
+	disk.EndFaults()
+	r.options.Compaction.Enabled = false
+	return r
+}
+
+// withDamagedCopy calls check with a copy in which some synced batches are damaged. Only its journal
+// may have the last batches of the given log.
+func (f *fuzzer) withDamagedCopy(t *task.Task, appended *fuzzedLog, check func(*diskCopy)) {
+	topics := f.logs[:len(f.logs)-1]
+	for _, l := range topics {
+		f.repair(t, l)
+		defer l.PauseCompaction()()
+	}
+	c := &diskCopy{fuzzer: f}
+	for _, l := range topics {
+		f.commit(t, l)
+		f.flush(t, l)
+		c.checkpointedEnds = append(c.checkpointedEnds, l.End())
+	}
+	if f.random.IntN(2) == 0 {
+		f.append(t, appended)
+	}
+	if !f.waitUntil(t, "a durable log", func() bool { return appended.DurableEnd() == appended.End() }) {
+		return
+	}
+	c.harness = f.cloneMachine()
+	defer c.kernel.End()
+	syncs := newSyncChecker()
+	c.limits, c.machine.Told = f.limits, syncs.observe
+	for _, l := range topics {
+		c.logs = append(c.logs, &fuzzedLog{Log: l.Log, model: l.model, damaged: c.damageBatches(l.Log)})
+	}
+	check(c)
+}
+
+// leaderEpochAt is the position of the leader epoch in a batch, which damageBatches leaves intact. No
+// checksum covers it, and a rebuild cannot tell a corrupt epoch from one that began in a lost commit.
+const leaderEpochAt = 12
+
+// damageBatches damages some synced batches, and markers more often. It returns the offsets from the
+// first damaged batch of each segment to the segment's end.
+func (c *diskCopy) damageBatches(l *Log) (damaged corrupt.Ranges) {
+	r := c.fuzzer.random
+	oneIn := oneOf(r, 6, 12, 40)
+	for _, s := range l.segments {
+		path := l.dir.segmentPath(s)
+		content, _ := c.machine.Bytes(path)
+		for at, next := 0, s.base; next < s.end && s.end <= l.offsets.SyncedEnd(); {
+			h, err := record.Check(content[at:])
+			if err != nil { // a torn last block, which the journal has
+				break
+			}
+			if n := r.IntN(oneIn); n == 0 || n < 4 && h.Attributes.IsControl() {
+				kind, position := 1+r.IntN(8), at+r.IntN(h.Length)
+				if position-at >= leaderEpochAt && position-at < leaderEpochAt+4 {
+					position += 4
+				}
+				c.fuzzer.logf("copy: damage of kind %d in %s, at byte %d of offset %d", kind, path, position-at, next)
+				c.damageFile(path, kind, position)
+				damaged = damaged.Union(corrupt.Ranges{{Base: next, End: s.end}})
+			}
+			at, next = at+h.Length, h.EndOffset()
+		}
+	}
+	return damaged
+}
+
+// eachLog calls visit in a task of the copy's process, with the copy of each log that has records.
+func (c *diskCopy) eachLog(visit func(t *task.Task, l *Log, want *fuzzedLog)) {
+	c.runTask(func(t *task.Task) {
+		for _, want := range c.logs {
+			if want.LocalStart() < c.checkpointedEnds[want.Partition] {
+				l := c.directory.Find(want.TopicID, want.Partition)
+				mustHold(l != nil, "%s is missing from the copy", want.Name)
+				visit(t, l, want)
+			}
+		}
+	})
+}
+
+// verify compares the logs with their models, sometimes after a power loss.
+func (c *diskCopy) verify() {
+	if c.fuzzer.random.IntN(4) == 0 {
+		c.fuzzer.logf("copy: power loss")
+		c.eachLog(func(t *task.Task, l *Log, _ *fuzzedLog) {
+			err := (&repair{guard: l.guard()}).checkpoint(t)
+			mustHold(err == nil, "checkpoint: %v", err)
+		})
+		c.crash(simdisk.PowerLoss)
+		c.mustOpen()
+	}
+	syncs := newSyncChecker()
+	c.eachLog(func(t *task.Task, l *Log, want *fuzzedLog) {
+		syncs.checkSegments(c.machine, l)
+		err := want.model.checkContents(t, l)
+		mustHold(err == nil && len(l.corrupt) == 0, "%s: got %v and the corrupt ranges %v", l.Name, err, l.corrupt)
+	})
+	var a assert.Audit
+	c.directory.Audit(&a)
+	mustHold(len(a.Found) == 0, "audit of the copy: %v", a.Found)
+}
+
+// acceptLoss repairs the logs, alone or from a replica that may lag, and accepts the losses (rule S32).
+func (f *fuzzer) acceptLoss(t *task.Task, l *fuzzedLog) {
+	f.withDamagedCopy(t, l, func(c *diskCopy) {
+		c.logs = slices.DeleteFunc(c.logs, func(l *fuzzedLog) bool { return len(l.damaged) == 0 })
+		if len(c.logs) > 0 {
+			c.mustOpen()
+			c.eachLog(c.repair)
+			c.verify()
+		}
+	})
+}
+
+func (c *diskCopy) repair(t *task.Task, l *Log, want *fuzzedLog) {
+	f, m := c.fuzzer, &want.model
+	(&fuzzedLog{Log: l, model: *m}).configure()
+	l.AdvanceHighWatermark(m.end) // a rewrite waits for it
+	donor, donors := *m, []Donor(nil)
+	donor.truncate(oneOf(f.random, m.localStart, m.localStart, offsetBetween(f.random, m.localStart, m.end), m.end))
+	if donor.end > m.localStart {
+		donors = append(donors, donor.donate)
+	}
+	scrubLog(t, l)
+	for attempt := 0; len(l.corrupt) > 0; attempt++ {
+		f.logf("copy: repair of %v of %s from a replica that ends at %d", l.CorruptRanges(), l.Name, donor.end)
+		err := l.Repair(t, donors)
+		mustHold(attempt < 5, "%s: the repair does not end: %v", l.Name, err)
+		for _, loss := range c.directory.PendingLosses(l) {
+			f.logf("copy: loss of %+v", loss)
+			// A compacted log does not take the batches of a transaction whose outcome the donor lacks.
+			hasCopy := loss.Base < donor.end && (!m.config.Compact || loss.Base < donor.lastStableOffset(donor.end))
+			mustHold(want.damaged.Covers(loss.Base, loss.End) && (donors == nil || !hasCopy), "%s: needless loss %+v", l.Name, loss)
+			c.directory.AcceptLoss(l, loss)
+			m.lost = m.lost.Union(corrupt.Ranges{{Base: loss.Base, End: loss.End}})
+			f.reached["accepted loss"]++
+		}
+		scrubLog(t, l)
+	}
+	m.checkState(l, m.end)
+}
+
+// rebuild also damages the journal, and rebuilds it (rule J40).
+func (f *fuzzer) rebuild(t *task.Task, l *fuzzedLog) {
+	for _, l := range f.logs { // a single broker leads all logs, so a new epoch follows each truncation
+		f.elect(t, l)
+		f.recordState()
+	}
+	f.withDamagedCopy(t, l, func(c *diskCopy) {
+		c.logs = slices.DeleteFunc(c.logs, (*fuzzedLog).HasRemote) // a broker rejects their rebuild
+		var losses []string
+		c.options.RebuildMetadata = func(*task.Task, env.Env, *Directory) error { return nil }
+		c.options.ValidateImport = func(_ *task.Task, d *Directory) error {
+			losses = d.RebuildLosses()
+			f.logf("copy: rebuild with the losses %q", losses)
+			return nil
+		}
+		hasAllCommits := !c.damageJournal()
+		err := c.machine.Create("data/"+rebuildFile, nil)
+		mustHold(err == nil && c.mustOpen().IsRebuilt, "the journal was not rebuilt: %v", err)
+		c.eachLog(func(_ *task.Task, l *Log, want *fuzzedLog) {
+			m, safeEnd := &want.model, c.checkpointedEnds[l.Partition]
+			if hasAllCommits {
+				safeEnd = m.end
+			}
+			mustHold(l.Start() == m.start && l.End() >= safeEnd, "%s: rebuilt offsets: got [%d, %d), want [%d, %d)",
+				l.Name, l.Start(), l.End(), m.start, safeEnd)
+			m.truncate(l.End())
+			m.applyRebuildLosses(l.Name, losses)
+			for _, hole := range m.lost { // new markers may extend a hole beyond the damage
+				mustHold(hole.Base >= safeEnd || want.damaged.Overlaps(hole.Base-3, hole.End), "%s: needless loss %+v", l.Name, hole)
+				f.reached["rebuilt hole"]++
+			}
+		})
+		c.verify()
+	})
+}
+
+// damageJournal removes or corrupts some segments of the journal, and reports whether it did.
+func (c *diskCopy) damageJournal() (isDamaged bool) {
+	r := c.fuzzer.random
+	kind := oneOf(r, -1, 0, 0, 1, 2)
+	for _, path := range c.machine.Files() {
+		if kind >= 0 && strings.HasSuffix(path, ".segment") {
+			position := r.IntN(c.options.Journal.SegmentBytes)
+			c.fuzzer.logf("copy: damage of kind %d in %s at position %d", kind, path, position)
+			c.damageFile(path, kind, position)
+		}
+	}
+	return kind >= 0
+}
+
+// applyRebuildLosses applies what a rebuild has told the operator about the named log.
+func (m *logModel) applyRebuildLosses(name string, lines []string) {
+	const aborted = "aborted, because its marker may be lost: the transaction of producer %d from offset %d of "
+	for _, line := range lines {
+		var producer int64
+		var first, last record.Offset
+		if _, err := fmt.Sscanf(line, "lost: offsets %d to %d of "+name, &first, &last); err == nil {
+			m.lost = m.lost.Union(corrupt.Ranges{{Base: first, End: last + 1}})
+		}
+		if _, err := fmt.Sscanf(line, aborted+name, &producer, &first); err == nil {
+			m.forcedAborts = append(m.forcedAborts, first)
+		}
+	}
+}
+
+// checkFiller checks a batch that replaces lost offsets. It is empty, or a marker, which
+// checkTransactions checks.
+func (m *logModel) checkFiller(l *Log, at record.Offset, h record.Header, p []byte) *appendedBatch {
+	mustHold(h.Count == 0 || h.Attributes.IsMarker(), "%s: offset %d is reported as lost, but has records", l.Name, at)
+	for ; at < h.EndOffset(); at++ {
+		mustHold(m.lost.At(at) != nil || m.mayBeCompacted(at), "%s: offset %d is lost without a report", l.Name, at)
+	}
+	return &appendedBatch{Header: h, isAbort: isAbortMarker(&h, p)}
+}
