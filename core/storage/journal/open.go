@@ -450,5 +450,6 @@ func (j *Journal) Close(t *task.Task) error {
 	for _, s := range j.files.spares {
 		s.file.Close()
 	}
+	j.files.spares = nil // a task that is still preparing a segment must not take one
 	return err
 }
