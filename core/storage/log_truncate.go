@@ -94,7 +94,8 @@ func (tp truncationPlanner) planTruncation(end record.Offset) truncation {
 func (tp truncationPlanner) truncationAt(end, cutoff record.Offset, position uint32) truncation {
 	l := tp.log
 	reopensTransactions := cutoff < l.offsets.Anchor() && cutoff < l.producers.AnchorTxns.LastCommitEnd()
-	if l.compaction.truncatesCompacted(end) || l.HasRemote() && end < l.LocalStart() || reopensTransactions {
+	truncatesCompacted := l.compaction.truncatesCompacted(end) || cutoff < l.End() && l.compaction.truncatesCompacted(cutoff)
+	if truncatesCompacted || l.HasRemote() && end < l.LocalStart() || reopensTransactions {
 		return truncation{cutoff: l.LocalStart(), clears: true}
 	}
 	return truncation{cutoff: cutoff, position: position}
