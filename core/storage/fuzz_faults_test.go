@@ -87,7 +87,8 @@ func (f *fuzzer) observeDisk(p simdisk.Progress) {
 	e.errors++
 	e.hasReadError = e.hasReadError || p.Kind == simdisk.OpReadAt
 	// A sync that fails for lack of space may be retried only if the whole file is written again.
-	holdsRecords := class == "#.log" || class == "journal-#.segment" || strings.HasPrefix(class, QuarantinePartialPrefix)
+	holdsCommits := class == "journal-#.segment" && !f.hasOnlyZeros(p.Path)
+	holdsRecords := class == "#.log" || holdsCommits || strings.HasPrefix(class, QuarantinePartialPrefix)
 	isShortage := errors.Is(p.Err, env.ErrNoSpace) || errors.Is(p.Err, env.ErrTooManyFiles)
 	if isShortage && (p.Kind != simdisk.OpSync || !holdsRecords) {
 		return
@@ -96,6 +97,12 @@ func (f *fuzzer) observeDisk(p simdisk.Progress) {
 	if simdisk.Kinds.Has(simdisk.Syncs, p.Kind) {
 		e.mayLoseCache, e.unreportedSync = true, fmt.Errorf("%v %s: %w", p.Kind, p.Path, p.Err)
 	}
+}
+
+// hasOnlyZeros is true of a journal segment that is being created, which gets its header last.
+func (f *fuzzer) hasOnlyZeros(path string) bool {
+	content, exists := f.machine.Peek(path, func(size int) []byte { return make([]byte, size) })
+	return exists && !slices.ContainsFunc(content, func(b byte) bool { return b != 0 })
 }
 
 // checkFailure checks that the directory is offline only for a reason, and names it.
