@@ -125,7 +125,7 @@ func (c *diskCopy) verify() {
 	}
 	syncs := newSyncChecker()
 	c.eachLog(func(t *task.Task, l *Log, want *fuzzedLog) {
-		syncs.checkSegments(c.machine, l)
+		syncs.checkSegments(c.machine, l, nil)
 		err := want.model.checkContents(t, l)
 		mustHold(err == nil && len(l.corrupt) == 0, "%s: got %v and the corrupt ranges %v", l.Name, err, l.corrupt)
 	})

@@ -173,7 +173,7 @@ func (f *fuzzer) audit() {
 		}
 		l.model.checkState(l.Log, l.model.highWatermark())
 		if !f.directory.isDone() {
-			f.process.syncs.checkSegments(f.machine, l.Log)
+			f.process.syncs.checkSegments(f.machine, l.Log, l.damaged)
 		}
 		for _, c := range l.corrupt {
 			mustHold(lostPages || l.damaged.Covers(c.Base, c.End), "%s: intact offsets are reported as corrupt: %+v", l.Name, c)

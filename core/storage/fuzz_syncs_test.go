@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/corrupt"
 	"barnabas/sim/simdisk"
 )
 
@@ -54,15 +55,16 @@ func isInPlace(name string) bool {
 	return false
 }
 
-// checkSegments checks that the names and bytes below the log's synced end are durable.
-func (c *syncChecker) checkSegments(disk *simdisk.Machine, l *Log) {
+// checkSegments checks that the names and bytes below the log's synced end are durable. It omits the
+// files that may be damaged, which recovery recreates or extends without a sync.
+func (c *syncChecker) checkSegments(disk *simdisk.Machine, l *Log, damaged corrupt.Ranges) {
 	last, position := l.positionOf(l.offsets.SyncedEnd())
 	for _, s := range l.segments {
 		size := int(s.size)
 		if s == last {
 			size = int(position) &^ (env.BlockBytes - 1) // the journal has a copy of the partial block
 		}
-		if s.base >= l.offsets.SyncedEnd() || size == c.checkedBytes[s] || l.corrupt.Overlaps(s.base, s.end) {
+		if s.base >= l.offsets.SyncedEnd() || size == c.checkedBytes[s] || damaged.Overlaps(s.base, s.end) {
 			continue
 		}
 		c.checkedBytes[s] = size
