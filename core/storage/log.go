@@ -390,6 +390,9 @@ func (l *Log) AdvanceStart(start record.Offset) {
 	assert.AtMost(start, l.DurableEnd(), l.Name, "only durable records are deleted")
 	assert.That(start <= l.DurableEnd(), "the log start offset does not exceed the durable end offset")
 	l.guardRemoval(byLogStart, l.Start(), start)
+	// The pending appends go first. Otherwise their commits would make the new start offset count as
+	// durable before the commit with its entry.
+	l.large.journalPending()
 	l.advanceStart(start)
 	l.journalStart(start)
 	l.directory.assignTrashSequence(l)
