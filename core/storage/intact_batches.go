@@ -29,16 +29,22 @@ func eachIntactBatchIn(t *task.Task, file env.File, from, to int64, visit func(*
 func scanIntactBatches(
 	from, size int64, read func([]byte, int64) error, visit func(*record.Header, []byte, int64) error,
 ) error {
-	var p []byte // the file from position at on
+	scanBytes := int64(knob.ScanBytes.Of(nil))
+	var p []byte       // the file from position at on
+	expectedAt := from // the end of the last intact batch
 	for at, need := from, int64(record.HeaderBytes); size-at >= record.HeaderBytes; {
 		if int64(len(p)) < need {
-			p = make([]byte, min(max(need, int64(knob.ScanBytes.Of(nil))), size-at))
+			p = make([]byte, min(max(need, scanBytes), size-at))
 			if err := read(p, at); err != nil {
 				return err
 			}
 		}
 		step, length := int64(1), int64(binary.BigEndian.Uint32(p[8:]))+12
-		if p[16] == 2 && length >= record.HeaderBytes && length <= size-at { // the magic byte
+		isHeader := p[16] == 2 && length >= record.HeaderBytes && length <= size-at // 2 is the magic byte
+		// The records of a corrupt batch can resemble a thousand headers, and checking one may read the
+		// rest of the file. So a large batch in an unexpected place needs a base offset below 2^48.
+		isPlausible := at == expectedAt || length <= scanBytes || binary.BigEndian.Uint16(p) == 0
+		if isHeader && isPlausible {
 			if need = length; int64(len(p)) < need {
 				continue
 			}
@@ -46,7 +52,7 @@ func scanIntactBatches(
 				if err := visit(&h, p[:length], at); err != nil {
 					return err
 				}
-				step = length
+				step, expectedAt = length, at+length
 			}
 		}
 		p, at, need = p[step:], at+step, record.HeaderBytes
