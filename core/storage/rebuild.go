@@ -35,6 +35,8 @@ type rebuilder struct {
 	journaled journaledLogs
 	planned   map[*logSegment][]abandonedBatch // the contents of the segments that have no file yet
 	losses    []string
+
+	lacksJournalEnd bool // the damaged journal does not reach the commit mark (rule J42)
 }
 
 // adviseRebuild adds the rebuild to an error about a damaged directory, unless the error has a
@@ -103,6 +105,12 @@ func (r *rebuilder) plan(t *task.Task, names []string) error {
 	if err := r.journaled.load(r.d, remains); err != nil {
 		return err
 	}
+	// After an interrupted rebuild, the mark may be that of the new journal.
+	if _, isRepeated := rebuildNumber(names); !isRepeated {
+		mark, _ := r.d.readCommitMark(t) // an unreadable mark must not prevent the rebuild
+		isReached := mark.journalID == remains.JournalID && mark.sequence <= remains.LastSequence
+		r.lacksJournalEnd = mark.sequence > 0 && !isReached
+	}
 	r.noteJournalDamage(remains)
 	_ = r.readOffsets(t) // without the cleaner's offsets, the gaps of Kafka's compaction pass for holes
 	var live []string
@@ -138,6 +146,9 @@ func (r *rebuilder) noteJournalDamage(remains journal.Remains) {
 	switch {
 	case remains.State == nil && len(remains.Entries) == 0:
 		r.notef("lost: the whole journal, with the records and metadata changes that were not written back; " +
+			"deleted records may return")
+	case r.lacksJournalEnd:
+		r.notef("lost: the end of the journal, with the records and metadata changes that were not written back; " +
 			"deleted records may return")
 	case remains.State == nil:
 		r.notef("lost: both checkpoints, with the log start offsets; deleted records may return")

@@ -11,14 +11,15 @@ import (
 )
 
 // Replay needs every entry, because each depends on the state that the previous ones have left. A
-// rebuild uses only what an entry says by itself: a batch has these offsets, the log was this long,
-// it was truncated here. That holds whichever entries are missing.
+// rebuild uses only the facts in each single entry: a batch has these offsets, the log was this long,
+// it was truncated here. Those facts hold whichever entries are missing.
 
 // journaledLogs is what a damaged journal says about the logs.
 type journaledLogs struct {
 	byNumber ordered.Map[LogNumber, *journaledLog]
-	// hadPredecessor has the directory names that may still belong to an earlier log than the newest.
-	hadPredecessor map[string]bool
+	// predecessors has, by directory name, the topic IDs of the earlier logs that may still have that
+	// directory. An ID is zero if it is unknown.
+	predecessors map[string][][16]byte
 }
 
 // journaledLog is what a damaged journal says about one log. The files may be further ahead.
@@ -50,7 +51,7 @@ type savedLastBlock struct {
 }
 
 func (js *journaledLogs) load(d *Directory, remains journal.Remains) error {
-	js.hadPredecessor = make(map[string]bool)
+	js.predecessors = make(map[string][][16]byte)
 	checkpointed := &Directory{knobs: d.knobs}
 	if err := checkpointed.decode(remains.State); err != nil {
 		return err
@@ -60,7 +61,7 @@ func (js *journaledLogs) load(d *Directory, remains journal.Remains) error {
 	}
 	for _, w := range checkpointed.trash.items {
 		if w.isDir && !w.renamed {
-			js.hadPredecessor[w.from] = true
+			js.addPredecessor(w.from, [16]byte{})
 		}
 	}
 	for _, e := range remains.Covered {
@@ -79,6 +80,17 @@ func (js *journaledLogs) load(d *Directory, remains journal.Remains) error {
 		}
 	}
 	return nil
+}
+
+func (js *journaledLogs) addPredecessor(name string, topicID [16]byte) {
+	js.predecessors[name] = append(js.predecessors[name], topicID)
+}
+
+// mayBePredecessor reports whether a directory may belong to an earlier log of its name.
+func (js *journaledLogs) mayBePredecessor(name string, topicID [16]byte, hasID bool) bool {
+	return slices.ContainsFunc(js.predecessors[name], func(earlier [16]byte) bool {
+		return !hasID || earlier == topicID || earlier == [16]byte{}
+	})
 }
 
 func journaledLogOf(l *Log) *journaledLog {

@@ -22,12 +22,14 @@ func (r *rebuilder) identifyLogs(t *task.Task, dirs []string) (logs []*logRebuil
 		if dir, err := segment.ParsePartitionDir(j.name); err != nil || dir.State != segment.Live {
 			continue
 		}
-		if j.isDropped || newest[j.name] != nil {
-			r.journaled.hadPredecessor[j.name] = true
+		if j.isDropped {
+			r.journaled.addPredecessor(j.name, j.topicID)
+			continue
 		}
-		if !j.isDropped {
-			newest[j.name], names = j, append(names, j.name)
+		if earlier := newest[j.name]; earlier != nil {
+			r.journaled.addPredecessor(j.name, earlier.topicID)
 		}
+		newest[j.name], names = j, append(names, j.name)
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
@@ -56,7 +58,7 @@ func (r *rebuilder) identifyLog(t *task.Task, name string, hasDir bool, j *journ
 	case j == nil:
 		j = &journaledLog{topicID: id}
 	case !hasDir || hasID && id == j.topicID:
-	case r.journaled.hadPredecessor[name]:
+	case r.journaled.mayBePredecessor(name, id, hasID):
 		x.hasDir, x.replacesDir = false, true
 		r.notef("set aside: the directory %s of an earlier topic with that name", name)
 	case hasID: // the topic was created again in commits that are lost

@@ -92,13 +92,23 @@ func (x *logRebuilder) readDir(t *task.Task) error {
 	slices.SortFunc(x.files, func(a, b *logSegment) int {
 		return cmp.Or(cmp.Compare(a.base, b.base), cmp.Compare(a.generation, b.generation))
 	})
-	dir, _ := segment.ParsePartitionDir(l.Name) // identifyLogs has checked the name
 	for i, s := range x.files {
-		if err := x.measure(t, s, x.files[i+1:], max(x.cleanerOffsets[dir], x.journaled.gapsEnd)); err != nil {
+		if err := x.measure(t, s, x.files[i+1:], x.gapsEnd()); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// gapsEnd returns the offset below which Apache Kafka may have compacted. The cleaner's offset may be
+// that of a deleted topic with the same name, so it does not apply to the batches of the journal.
+func (x *logRebuilder) gapsEnd() record.Offset {
+	dir, _ := segment.ParsePartitionDir(x.log.Name) // identifyLogs has checked the name
+	end := x.cleanerOffsets[dir]
+	if batches := x.journaled.batches; len(batches) > 0 {
+		end = min(end, batches[0].base)
+	}
+	return max(end, x.journaled.gapsEnd)
 }
 
 // isTruncated reports whether a batch belongs to a suffix that the log has replaced.

@@ -265,6 +265,12 @@ func (x *logRebuilder) noteHoles() {
 	for _, hole := range x.holes {
 		x.notef("lost: offsets %d to %d of %s", hole.Base, hole.End-1, x.log.Name)
 	}
+	// A log whose records have all expired has no segment file, so only the journal had its offsets.
+	isEndUnknown := x.lacksJournalEnd || x.journaled.name == ""
+	if x.hasDir && len(x.files) == 0 && isEndUnknown && !x.log.alwaysSync {
+		x.notef("lost: the end offset of %s, which has no segment file; it continues at offset %d, "+
+			"so check the offsets of its consumer groups", x.log.Name, x.end)
+	}
 	if x.end < x.knownEnd {
 		x.notef("lost: offsets %d to %d of %s, with the latest changes of topics, configs, users and ACLs",
 			x.end, x.knownEnd-1, x.log.Name)

@@ -138,6 +138,9 @@ func (x *logRebuilder) write(t *task.Task) error {
 		return err
 	}
 	for _, s := range l.segments {
+		if err := x.syncCompacted(t, s); err != nil {
+			return err
+		}
 		if err := x.writePlanned(t, s); err != nil {
 			return err
 		}
@@ -188,6 +191,21 @@ func (x *logRebuilder) prepareDir(t *task.Task) error {
 		}
 	}
 	return pd.ensureTopicID(t)
+}
+
+// syncCompacted syncs a segment that compaction has written. If that process was killed, the segment
+// may be only in the page cache, and the rebuild is about to remove its input.
+func (x *logRebuilder) syncCompacted(t *task.Task, s *logSegment) error {
+	if !s.hasGenerationName || x.planned[s] != nil {
+		return nil
+	}
+	file, err := x.d.env.Disk.Open(x.log.dir.segmentPath(s), env.OpenExisting).Wait(t)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	_, err = file.Sync().Wait(t)
+	return err
 }
 
 // writePlanned writes the file of a planned segment. Until it is complete, it has the name of a

@@ -35,7 +35,7 @@ type commitMark struct {
 
 // loadCommitMark reads the mark of an existing journal. Before a new journal is created, it durably
 // removes the mark instead.
-func (d *Directory) loadCommitMark(t *task.Task, hasJournal bool) error {
+func (d *Directory) loadCommitMark(t *task.Task, hasJournal bool) (err error) {
 	path := d.options.Dir + "/" + commitMarkFile
 	if !hasJournal {
 		if err := d.unlink(t, removal.Derived, path); err != nil {
@@ -43,17 +43,21 @@ func (d *Directory) loadCommitMark(t *task.Task, hasJournal bool) error {
 		}
 		return d.syncDir(t, d.options.Dir)
 	}
-	file, err := d.env.Disk.Open(path, env.OpenExisting).Wait(t)
+	d.commitMark, err = d.readCommitMark(t)
+	return err
+}
+
+func (d *Directory) readCommitMark(t *task.Task) (commitMark, error) {
+	file, err := d.env.Disk.Open(d.options.Dir+"/"+commitMarkFile, env.OpenExisting).Wait(t)
 	if err != nil {
-		return ignoreMissing(err)
+		return commitMark{}, ignoreMissing(err)
 	}
 	defer file.Close()
 	blocks := make([]byte, 2*env.BlockBytes)
 	if err := readOrZero(t, file, blocks, 0); err != nil {
-		return err
+		return commitMark{}, err
 	}
-	d.commitMark = decodeCommitMark(blocks)
-	return nil
+	return decodeCommitMark(blocks), nil
 }
 
 func decodeCommitMark(blocks []byte) (m commitMark) {

@@ -18,6 +18,9 @@ type Remains struct {
 	Covered []DroppedEntry
 	// Gaps are the ranges, each as its start and its end, that held commits whose tables are lost.
 	Gaps [][2]Location
+
+	JournalID    [16]byte // zero if nothing is intact
+	LastSequence uint64   // of the last commit that has left a trace
 }
 
 // ReadRemains reads the journal files with these names, which must be sorted. It needs neither a
@@ -165,7 +168,7 @@ func locateByTable(memory, table []byte, next Location) Location {
 }
 
 func (r *remainsReader) remains() (found Remains, err error) {
-	found.Covered = r.covered
+	found.Covered, found.JournalID, found.LastSequence = r.covered, r.journalID, r.last().sequence
 	if r.checkpoint.state != nil {
 		found.State = r.checkpoint.joinedState()
 	}
