@@ -31,7 +31,7 @@ func (wb *logWriteback) quarantineLost(t *task.Task, g guard) error {
 		if !b.lost || b.quarantined {
 			continue
 		}
-		if err := g.wait(t, func(t *task.Task) error { return wb.quarantine(t, &b) }); err != nil {
+		if err := g.waitForWrite(t, func(t *task.Task) error { return wb.quarantine(t, &b) }); err != nil {
 			return err
 		}
 		i = l.tail.search(b.base) // the tail may have been trimmed meanwhile

@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 
+	"barnabas/core/env"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
@@ -52,6 +53,17 @@ func (g guard) wait(t *task.Task, operation func(*task.Task) error) error {
 		return err
 	}
 	return errStale
+}
+
+// waitForWrite is wait for an operation that writes. It returns a failure of the disk even if the guard
+// is stale, because a failed sync may have covered other files (rule S15).
+func (g guard) waitForWrite(t *task.Task, operation func(*task.Task) error) error {
+	err := operation(t)
+	isDiskFailure := errors.Is(err, errSync) || errors.Is(err, env.ErrIO) || errors.Is(err, env.ErrReadOnly)
+	if g.isStale() && !isDiskFailure {
+		return errStale
+	}
+	return err
 }
 
 // stamp returns a number that lets another node detect a change of the log.

@@ -87,7 +87,7 @@ func (wb *logWriteback) writeOnce(t *task.Task) (more bool, err error) {
 		return errors.Is(err, errStale), ignoreStale(err)
 	}
 	position, deferred := int64(first.position)-int64(len(l.lastBlock.written)), l.syncer.canDefer(s, bytes)
-	err = g.wait(t, func(t *task.Task) error {
+	err = g.waitForWrite(t, func(t *task.Task) error {
 		if deferred {
 			return wb.writeDeferred(t, s, w, position, g)
 		}
