@@ -105,6 +105,12 @@ func atLeastLogStart(field string) func(pair, value) any {
 	}
 }
 
+// mayHaveOlderIndex also covers a clean stop, which can discard an active segment's unsynced index prefix
+// after its last checkpoint.
+func mayHaveOlderIndex(p pair) bool {
+	return afterCrash(p) || !p.live.at("sealed").Bool() && p.live.at("indexSums").IsZero()
+}
+
 func effectiveAnchor(_ pair, side value) any {
 	return max(side.at("anchor").Int(), side.at("localStart").Int())
 }
