@@ -15,6 +15,7 @@ import (
 	"barnabas/core/ordered"
 	"barnabas/core/storage/internal/iosched"
 	"barnabas/core/storage/journal"
+	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
 
@@ -289,6 +290,7 @@ func (d *Directory) openJournal(t *task.Task, o JournalOptions, left *ownership,
 		}
 	}
 	o.Existing, o.IsExported = !isNew && !left.leftByKafka() && !d.IsRebuilt, left.signature != ""
+	left.hasLeftover = !left.shared && slices.Contains(names, segment.CleanShutdownFile)
 	if slices.Contains(names, commitMarkFile) {
 		if err := d.loadCommitMark(t, o.Existing); err != nil {
 			return err

@@ -18,6 +18,7 @@ type ownership struct {
 	cleanShutdown bool   // .kafka_cleanshutdown exists
 	brokerEpoch   int64  // from that file, or -1
 	signature     string // from that file, if the journal exists too; "" if Apache Kafka left the directory
+	hasLeftover   bool   // that file is from before an interrupted start, which has taken the directory
 	lacksJournal  bool   // that file has a signature, but the journal is gone
 }
 
@@ -88,6 +89,9 @@ func (d *Directory) journalFiles(t *task.Task) (journals []string, err error) {
 // appended. It writes version 2 first, and only then removes .kafka_cleanshutdown. It fails if the
 // journal is not the one that signed that file.
 func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
+	if n.hasLeftover {
+		return d.removeCleanShutdown(t)
+	}
 	if !n.shared {
 		return nil
 	}
@@ -112,6 +116,10 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 	if err := writeIdentity(t, d.env, d.options.Dir, d.Identity, exclusiveVersion); err != nil {
 		return err
 	}
+	return d.removeCleanShutdown(t)
+}
+
+func (d *Directory) removeCleanShutdown(t *task.Task) error {
 	_, err := d.remover().Remove(removal.Derived, d.options.Dir+"/"+segment.CleanShutdownFile).Wait(t)
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
