@@ -80,12 +80,18 @@ func (o *options) buildSimulations() (families []*family, err error) {
 	return families, err
 }
 
-// buildTests returns a trial for each test of the mutated packages and of -tests.
+// buildTests returns a trial for each test of the mutated packages and of -tests, including those
+// in their blackbox directories. A trial names its test, which therefore runs more than its sample.
 func (o *options) buildTests(mutated []string) (trials []*trial, err error) {
 	if o.testBudget == 0 {
 		return nil, nil
 	}
 	dirs := slices.Concat(mutated, o.testPackages)
+	for _, dir := range slices.Clone(dirs) {
+		if _, err := os.Stat(filepath.Join(o.checkout, dir, "blackbox")); err == nil {
+			dirs = append(dirs, dir+"/blackbox")
+		}
+	}
 	slices.Sort(dirs)
 	for _, dir := range slices.Compact(dirs) {
 		binary := filepath.Join(o.out, strings.ReplaceAll(dir, "/", "-")+".test")
@@ -105,9 +111,10 @@ func (o *options) buildTests(mutated []string) (trials []*trial, err error) {
 		if _, err := o.output(binary, append(flags, "-test.list=^$")...); err != nil {
 			flags = nil
 		}
+		group := strings.TrimSuffix(dir, "/blackbox")
 		for name := range strings.FieldsSeq(names) {
 			command := append([]string{binary, "-test.run=^" + name + "$"}, flags...)
-			trials = append(trials, &trial{group: dir, family: name, dir: dir, command: command})
+			trials = append(trials, &trial{group: group, family: name, dir: dir, command: command})
 		}
 	}
 	return trials, nil
