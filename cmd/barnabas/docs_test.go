@@ -68,6 +68,7 @@ func codeSpans(page string) (all []string) {
 func TestDocsNameFilesThatExist(t *testing.T) {
 	var files []string
 	tests := make(map[string]bool)
+	declaration := regexp.MustCompile(`\nfunc ((?:Test|Benchmark)\w+)`) // a literal prefix is fast
 	err := filepath.WalkDir(repoRoot, func(file string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() && entry.Name() == ".git" {
 			return cmp.Or(err, fs.SkipDir)
@@ -75,7 +76,7 @@ func TestDocsNameFilesThatExist(t *testing.T) {
 		files = append(files, strings.TrimPrefix(filepath.ToSlash(file), repoRoot))
 		if strings.HasSuffix(file, "_test.go") {
 			text, err := os.ReadFile(file)
-			for _, m := range regexp.MustCompile(`(?m)^func ((?:Test|Benchmark)\w+)`).FindAllStringSubmatch(string(text), -1) {
+			for _, m := range declaration.FindAllStringSubmatch(string(text), -1) {
 				tests[m[1]] = true
 			}
 			return err
@@ -92,13 +93,17 @@ func TestDocsNameFilesThatExist(t *testing.T) {
 	file := regexp.MustCompile(`^(?:[\w.*-]+/)*[\w*-]+\.go$|^(?:\.ci|cmd|core|disk|docs|fuzz|linearizability|net|sim)/[\w./*-]*$`)
 	verb, test := regexp.MustCompile(`^just ([a-z-]+)`), regexp.MustCompile(`\b(?:Test|Benchmark)[A-Z]\w+`)
 	exists := func(name string) bool {
+		suffix := "/" + strings.TrimSuffix(name, "/")
 		return slices.ContainsFunc(files, func(existing string) bool {
+			if !strings.Contains(name, "*") {
+				return strings.HasSuffix(existing, suffix)
+			}
 			parts, wanted := strings.Split(existing, "/"), strings.Split(strings.TrimSuffix(name, "/"), "/")
 			matches, _ := path.Match(strings.Join(wanted, "/"), strings.Join(parts[max(0, len(parts)-len(wanted)):], "/"))
 			return matches
 		})
 	}
-	named := 0
+	named, anchorsOf := 0, make(map[string][]string)
 	for page, text := range readDocs(t) {
 		for _, word := range codeSpans(text) {
 			if file.MatchString(word) {
@@ -121,7 +126,10 @@ func TestDocsNameFilesThatExist(t *testing.T) {
 				to = page
 			}
 			target, err := os.ReadFile(filepath.Join(repoRoot, to))
-			if err != nil || m[2] != "" && !slices.Contains(anchors(string(target)), m[2]) {
+			if m[2] != "" && anchorsOf[to] == nil {
+				anchorsOf[to] = anchors(string(target))
+			}
+			if err != nil || m[2] != "" && !slices.Contains(anchorsOf[to], m[2]) {
 				t.Errorf("%s links to %s#%s, which is not there", page, to, m[2])
 			}
 		}
