@@ -1,10 +1,11 @@
-package machine
+package sim
 
 import (
 	"slices"
 	"testing"
 
 	"barnabas/core/config"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/plan"
 )
@@ -18,7 +19,7 @@ func TestABrokerThatBeginsAloneHasAListenerForUsers(t *testing.T) {
 		{Name: "inter.broker.listener.name", Value: planinfo.SASLListener},
 		{Name: config.InterBrokerMechanism, Value: "SCRAM-SHA-512"},
 	}}
-	s, err := StandaloneConfig(p)
+	s, err := machine.StandaloneConfig(p)
 	if err != nil {
 		t.Fatal(err)
 	}
