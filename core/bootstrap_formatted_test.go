@@ -10,6 +10,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/security"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 )
 
 // testdata/formatted was created by Kafka 4.3 with:
@@ -73,7 +74,7 @@ func must[T any](v T, err error) T {
 // IDs, voters, features and users. A crash during the first start does not change that.
 func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
 	for _, standalone := range []bool{true, false} {
-		for crashStep := range 60 {
+		for crashStep := range sample.Size(t, 10, 60) {
 			m := newMachine(t)
 			m.format(standalone)
 			if crashStep > 0 {

@@ -12,6 +12,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/storage"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -144,7 +145,7 @@ func (c *table) bytesUntilInSync(n *node) uint64 {
 
 // Compaction has changed the checksum of every batch that the follower has (rule S34).
 func TestReturningReplicaFetchesAboutWhatItMissed(t *testing.T) {
-	for _, name := range []string{"plain", "idempotent", "emptied suffix"} {
+	for _, name := range sample.Every(t, 3, []string{"plain", "idempotent", "emptied suffix"}) {
 		t.Run(name, func(t *testing.T) {
 			c := newTable(t)
 			c.isIdempotent = name == "idempotent"
@@ -259,11 +260,11 @@ func (c *table) copyHalf() {
 
 // Rule S33.
 func TestUnfinishedCopyContinues(t *testing.T) {
-	for name, interrupt := range map[string]func(*table){
+	for name, interrupt := range sample.EveryKey(t, 3, map[string]func(*table){
 		"election":   func(c *table) { c.stop(c.leader) },
 		"restart":    func(c *table) { c.stop(c.spare); c.spare.start() },
 		"power loss": func(c *table) { c.spare.crash(true); c.spare.start() },
-	} {
+	}) {
 		for _, isTransactional := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, in a transaction: %t", name, isTransactional), func(t *testing.T) {
 				c := newTable(t, "follower")

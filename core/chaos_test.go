@@ -15,6 +15,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/wire"
+	"barnabas/internal/sample"
 )
 
 // tryProduce sends a record with acks=all to a broker, which need not be the leader, and appends
@@ -91,7 +92,7 @@ func (c *cluster) injectRandomFault(rng *rand.Rand, partitioned map[[2]int]bool)
 // Brokers crash, pause and are partitioned in any combination. Afterward, every record acknowledged
 // with acks=all is present exactly once.
 func TestAClusterUnderFaults(t *testing.T) {
-	seeds := uint64(25)
+	seeds := sample.Size(t, 5, uint64(25))
 	if testing.Short() {
 		seeds = 5
 	}

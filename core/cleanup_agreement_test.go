@@ -13,6 +13,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/storage"
+	"barnabas/internal/sample"
 )
 
 // shiftedClock is a wall clock that is wrong by its node's clockShift.
@@ -74,7 +75,7 @@ func (c *cluster) restartWith(n *node, change func(*node)) {
 func hasRemovedRecords(n *node) bool { return n.log("t").Start() > 0 || n.log("t").CleanEnd() > 0 }
 
 func TestOneNodesConfigOrClockRemovesNothing(t *testing.T) {
-	for _, cause := range cleanupCauses {
+	for _, cause := range sample.Every(t, 4, cleanupCauses) {
 		for wrong, role := range []string{"leader", "follower"} {
 			t.Run(cause.name+"/"+role, func(t *testing.T) {
 				c := newCleanupCluster(t, 1, 2, 3)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/internal/sample"
 )
 
 // leaderChanges has events that leave some brokers with more than their part of the leaderships.
@@ -53,7 +54,7 @@ func (c *cluster) growState(kind string, percent int64, all []loadPartition) (na
 
 // Rule A11. Each kind is larger than its reserve, so that only the total decides.
 func TestAdmissionDoesNotDependOnLeaders(t *testing.T) {
-	for name, change := range leaderChanges {
+	for name, change := range sample.EveryKey(t, 3, leaderChanges) {
 		for _, isFull := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, full=%t", name, isFull), func(t *testing.T) {
 				c, client, all := newClientStateCluster(t, noLeaderReturn)

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/internal/sample"
 )
 
 const clientStateLimit = 64 << 10
@@ -90,7 +91,7 @@ func (k *loadClient) fill(kind string, all []loadPartition) (names []string) {
 
 // Rule A11.
 func TestEachKindOfClientStateIsBounded(t *testing.T) {
-	for kind, create := range stateCreators {
+	for kind, create := range sample.EveryKey(t, 4, stateCreators) {
 		t.Run(kind, func(t *testing.T) {
 			c, client, all := newClientStateCluster(t)
 			c.runClients(client, func(k *loadClient) {

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/internal/sample"
 )
 
 // fillDisk leaves no free space on the nodes' disks and produces until each node logs that its disk
@@ -83,6 +84,7 @@ func TestALeaderStaysWhereAllAreFull(t *testing.T) {
 // With all disks full, a group can still join and commit offsets, until it has used its part of the
 // journal's spare segment. The rest still admits the deletion that frees space (rule J14).
 func TestGroupsWorkWhereAllAreFull(t *testing.T) {
+	sample.Skip(t)
 	c := newCluster(t, 1, 3, config.Pair{Name: "journal.segment.bytes", Value: "524288"}, config.Pair{Name: "min.insync.replicas", Value: "2"},
 		config.Pair{Name: "offsets.topic.num.partitions", Value: "1"}, config.Pair{Name: "log.segment.delete.delay.ms", Value: "0"})
 	c.awaitAllReady()
@@ -152,6 +154,7 @@ func TestBrokerThatCannotStoreASnapshotIsFenced(t *testing.T) {
 // must still replicate the metadata. On a full disk it does so as long as its segments are large
 // enough.
 func TestATinyJournalFollowsTheMetadata(t *testing.T) {
+	sample.Skip(t)
 	for _, c := range []struct {
 		segment, limit, checkpoint string
 		isFull, isEverywhere       bool

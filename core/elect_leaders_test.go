@@ -8,10 +8,12 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/internal/sample"
 )
 
 // One request elects more leaders than a single metadata batch in a journal segment could record.
 func TestElectionsThatExceedAJournalSegment(t *testing.T) {
+	sample.Skip(t)
 	const topics, partitions = 8, 250
 	c := newNodes(t, 1, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
 	for _, n := range c.nodes[1:] {

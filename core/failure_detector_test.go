@@ -9,6 +9,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simworld"
 )
 
@@ -50,7 +51,7 @@ func (c *cluster) victim(isController bool) *node {
 // was the controller, in a cluster's first seconds, and if it crashes again right after a restart.
 func TestFailoverTimeAfterACrash(t *testing.T) {
 	const limit = 1400 * time.Millisecond
-	for seed := range uint64(12) {
+	for seed := range sample.Size(t, 2, uint64(12)) {
 		isController, age := seed%2 == 1, time.Duration(seed/2%2)*12*time.Second
 		c := newFailoverCluster(t, seed, nil)
 		c.advance(age + time.Duration(seed)*70*time.Millisecond)

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/internal/sample"
 )
 
 // mustSucceed sends an admin request to the first node, and fails the test on an error.
@@ -39,7 +40,7 @@ func (c *cluster) errorOf(m protocol.Message) protocol.Error {
 // config is set after the first of them, which may be a large append.
 func TestFlushConfigsSurviveAPowerLoss(t *testing.T) {
 	const topic, broker, produced = metadata.ResourceTopic, metadata.ResourceBroker, 5
-	for _, c := range []struct {
+	for _, c := range sample.Every(t, 3, []struct {
 		resource    int8
 		name, value string
 		delay       time.Duration // between the last acknowledgement and the power loss
@@ -52,7 +53,7 @@ func TestFlushConfigsSurviveAPowerLoss(t *testing.T) {
 		{topic, "flush.ms", "100", 300 * time.Millisecond, produced},
 		{broker, "log.flush.interval.messages", "1", 0, produced},
 		{broker, "log.flush.interval.ms", "100", 300 * time.Millisecond, produced},
-	} {
+	}) {
 		t.Run(c.name+"="+c.value, func(t *testing.T) {
 			fewest := produced
 			for seed := range uint64(8) {

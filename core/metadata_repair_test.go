@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -116,7 +117,7 @@ func TestSnapshotIsLostWhileNodeAwaitsRepair(t *testing.T) {
 	const snapshotBytes = "metadata.log.max.record.bytes.between.snapshots"
 	flip := func(n *node) { n.flip(n.newestSnapshot(), 200) }
 	remove := func(n *node) { n.machine.Disk.Remove(n.newestSnapshot()) }
-	for _, test := range []struct {
+	for _, test := range sample.Every(t, 4, []struct {
 		name     string
 		trimming []int
 		lose     func(*node)
@@ -125,7 +126,7 @@ func TestSnapshotIsLostWhileNodeAwaitsRepair(t *testing.T) {
 		{"the only one is removed", nil, remove},
 		{"the newer one is corrupt", []int{1}, flip},
 		{"the newer one is removed", []int{1}, remove},
-	} {
+	}) {
 		t.Run(test.name, func(t *testing.T) {
 			c := newRepairCluster(t, 3, test.trimming...)
 			n := c.nodes[0]
@@ -169,7 +170,7 @@ func TestTransientSnapshotErrorNeedsNoLeader(t *testing.T) {
 }
 
 func TestMetadataIsRepairedAtStartup(t *testing.T) {
-	for _, test := range []struct {
+	for _, test := range sample.Every(t, 3, []struct {
 		name     string
 		trimming []int
 		victims  int
@@ -181,7 +182,7 @@ func TestMetadataIsRepairedAtStartup(t *testing.T) {
 		{"the directories of a majority", nil, 2, (*node).removeMetadata},
 		{"a directory with snapshots", []int{1, 2, 3}, 1, (*node).removeMetadata},
 		{"snapshots that the others lack", []int{1}, 1, (*node).flipSnapshots},
-	} {
+	}) {
 		t.Run(test.name, func(t *testing.T) {
 			c := newRepairCluster(t, 3, test.trimming...)
 			victims := c.nodes[:test.victims]

@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/internal/sample"
 )
 
 // createAssigned creates a topic with one partition on the given brokers.
@@ -141,7 +142,7 @@ func (c *cluster) reassignRandomly(rng *rand.Rand, at *node, topic string) {
 // A partition is reassigned repeatedly while brokers crash, pause and are partitioned. All
 // acknowledged records are present afterward.
 func TestMovesUnderFaults(t *testing.T) {
-	seeds := uint64(12)
+	seeds := sample.Size(t, 3, uint64(12))
 	if testing.Short() {
 		seeds = 3
 	}

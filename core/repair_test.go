@@ -15,6 +15,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/wire"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -278,7 +279,7 @@ func TestFollowerFetchesDuringItsRepair(t *testing.T) {
 			}
 		}
 	}
-	for _, tc := range []struct {
+	for _, tc := range sample.Every(t, 4, []struct {
 		name, segmentBytes string
 		damage             func(*node)
 	}{
@@ -286,7 +287,7 @@ func TestFollowerFetchesDuringItsRepair(t *testing.T) {
 		{"many missing segments", "1048576", removeAll},
 		{"a hole before intact batches", "1073741824", flipEvery(1)},
 		{"many holes", "1073741824", flipEvery(2)},
-	} {
+	}) {
 		for _, hasTail := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, diverging tail %t", tc.name, hasTail), func(t *testing.T) {
 				c := newNodes(t, 1, 3, config.Pair{Name: "log.segment.bytes", Value: tc.segmentBytes})

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
+	"barnabas/internal/sample"
 )
 
 // This file tests when a broker with a slow disk gives way (rule S20).
@@ -39,7 +40,7 @@ func (n *node) partitionChanges() (sum int32) {
 func (n *node) hasGivenWay() bool { return n.blockedCounts()["disk-slow"] > 0 }
 
 func TestSlowBrokerGivesWayAndReturns(t *testing.T) {
-	for _, test := range []struct {
+	for _, test := range sample.Every(t, 4, []struct {
 		latency                   time.Duration
 		isController, hasOnlyCopy bool
 		durability                string
@@ -48,7 +49,7 @@ func TestSlowBrokerGivesWayAndReturns(t *testing.T) {
 		{time.Second, false, true, "fsync"},
 		{time.Second, true, false, "fsync"},
 		{time.Second, true, true, "replicated"},
-	} {
+	}) {
 		t.Run(fmt.Sprint(test), func(t *testing.T) {
 			c := newDeviceCluster(t, 1, 0, config.Pair{Name: "durability", Value: test.durability})
 			slow := c.victim(test.isController)
@@ -134,6 +135,7 @@ func TestDiskThatIsSlowOnlyInUseStaysAwayLonger(t *testing.T) {
 
 // The disk completes 12 MB/s, and its queue is seconds long.
 func TestSaturatedDiskMovesNothing(t *testing.T) {
+	sample.Skip(t)
 	c := newDeviceCluster(t, 1, 0, config.Pair{Name: "message.max.bytes", Value: "1000000"},
 		config.Pair{Name: "journal.commit.max.bytes", Value: "1048576"}, config.Pair{Name: "log.segment.bytes", Value: "4194304"},
 		config.Pair{Name: "log.retention.bytes", Value: "1"}, config.Pair{Name: "log.retention.check.interval.ms", Value: "1000"},

@@ -14,6 +14,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/core/wire"
+	"barnabas/internal/sample"
 )
 
 var sweepMax = flag.Int("sweep.max", 10, "the largest size of TestSweep's loads, a power of ten")
@@ -21,7 +22,7 @@ var sweepMax = flag.Int("sweep.max", 10, "the largest size of TestSweep's loads,
 // TestSweep varies one size of a load at a time. It measures simulated time and counts, which the
 // machine's load does not distort. A throughput that stays flat shows work that waits for other work.
 func TestSweep(t *testing.T) {
-	for _, l := range sweepLoads {
+	for _, l := range sample.Every(t, 4, sweepLoads) {
 		t.Run(l.name, func(t *testing.T) {
 			var first sweepResult
 			for n := 1; n <= *sweepMax; n *= 10 {

@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"barnabas/internal/sample"
 )
 
 // porcupineTimeout is Porcupine's timeout. It checks a small history in microseconds, so a timeout
@@ -61,7 +63,7 @@ func TestCheckAgreesWithPorcupine(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: thousands of histories that are cross-checked with Porcupine")
 	}
-	all := trials(t, histories)
+	all := trials(t, sample.Size[uint64](t, 2000, histories))
 	var found [anomalies]int
 	illegal, open := 0, 0
 	clients := make(map[int]int)
@@ -91,6 +93,9 @@ func TestCheckAgreesWithPorcupine(t *testing.T) {
 		}
 	}
 	t.Logf("%d histories, %d illegal, %d with open outcomes, by clients %v", len(all), illegal, open, clients)
+	if sample.IsOn() {
+		return // the minimums are for all histories
+	}
 	if len(all) < 20_000 || illegal*3 < len(all) || open*3 < len(all) || len(clients) != 5 {
 		t.Errorf("too few: %d histories, %d illegal, %d with open outcomes, by clients %v", len(all), illegal, open, clients)
 	}

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"math/rand/v2"
 	"testing"
+
+	"barnabas/internal/sample"
 )
 
 // randomRegister generates a small history of one register, which may be corrupted. It has changes
@@ -111,7 +113,7 @@ func (r *Report) cleanBut(a Anomaly) bool {
 }
 
 func TestCheckAgreesWithPorcupineOnRegisters(t *testing.T) {
-	const count = 10_000
+	count := sample.Size[uint64](t, 2000, 10_000)
 	var found [anomalies]int
 	illegal := 0
 	for _, trial := range registerTrials(t, count) {
@@ -132,11 +134,11 @@ func TestCheckAgreesWithPorcupineOnRegisters(t *testing.T) {
 		}
 	}
 	t.Logf("%d of %d illegal", illegal, count)
-	if illegal*5 < count {
+	if illegal*5 < int(count) {
 		t.Errorf("too few: %d of %d illegal", illegal, count)
 	}
 	for a := RegisterOrder; a <= RegisterStale; a++ {
-		if t.Logf("%6d %v", found[a], a); found[a] < minPerAnomaly {
+		if t.Logf("%6d %v", found[a], a); found[a] < minPerAnomaly && !sample.IsOn() {
 			t.Errorf("%v was found in %d histories, want %d", a, found[a], minPerAnomaly)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/anishathalye/porcupine"
+
+	"barnabas/internal/sample"
 )
 
 // randomPlain generates a small history of one set-only register, which may be corrupted.
@@ -70,7 +72,7 @@ func plainTrials(t *testing.T, count uint64) (all []trial) {
 
 func TestCheckAgreesWithPorcupineOnPlainRegisters(t *testing.T) {
 	illegal := 0
-	all := plainTrials(t, 10_000)
+	all := plainTrials(t, sample.Size[uint64](t, 2000, 10_000))
 	for _, trial := range all {
 		var text bytes.Buffer
 		trial.history.WriteTo(&text)

@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/internal/sample"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
@@ -34,7 +35,7 @@ const (
 // become readable and intact on all replicas. A fetch of any other batch must fail.
 func TestCorruptionMatrix(t *testing.T) {
 	var checked, whole int
-	clusters := matrixSample
+	clusters := sample.Size(t, 1, matrixSample)
 	if *matrixAll {
 		clusters = matrixClusters
 	}

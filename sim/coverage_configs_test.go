@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/internal/sample"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/workload/admin"
 	"barnabas/sim/plan"
@@ -72,6 +73,7 @@ var configsNotAltered = map[string]string{
 // A new config that affects behavior must be set by the generator or altered by a client, and a
 // checker must know its expected effect.
 func TestEverySettingHasAPlaceInTheSwarm(t *testing.T) {
+	sample.Skip(t)
 	altered := admin.AlteredConfigs()
 	for _, s := range client.TieringConfigs(plan.TierEnable) {
 		altered = append(altered, s.Name)

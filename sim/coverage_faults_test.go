@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/plan"
 )
@@ -96,6 +97,7 @@ var neverMeet = map[plan.Kind][]string{
 }
 
 func TestEachKindOfFaultIsGeneratedWithEachWorkload(t *testing.T) {
+	sample.Skip(t)
 	type pair struct {
 		kind     plan.Kind
 		workload string

@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/internal/sample"
 	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
@@ -26,6 +27,7 @@ var longRetentionTimes = map[string]string{
 // core/architecture requires limits to be knobs. This test requires seeds to shrink the knobs, and the
 // configs that decide when something expires.
 func TestSeedsShrinkEveryKnobAndRetentionTime(t *testing.T) {
+	sample.Skip(t)
 	const longestOutage = 25 * time.Second
 	var configs []plan.Setting
 	var limits []plan.Limit

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/plan"
 )
@@ -97,7 +98,7 @@ func TestEachProfileKeepsItsPromise(t *testing.T) {
 		if !ok {
 			t.Errorf("profile %s has no row in profilePromises", profile.PreferredName)
 		}
-		for seed := range uint64(30) {
+		for seed := range sample.Size(t, 2, uint64(30)) {
 			check := func(holds planProperty, brokers int) {
 				if holds != nil && !holds(Draw(Options{Seed: seed, Virtual: time.Minute, Profile: profile.Name, Brokers: brokers})) {
 					t.Errorf("profile %s, seed %d, --brokers %d: want %s", profile.PreferredName, seed, brokers, profile.Doc)

@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/api"
 	"barnabas/core/protocol"
+	"barnabas/internal/sample"
 	"barnabas/sim/plan"
 )
 
@@ -22,6 +23,7 @@ var groupMemberAPIs = []int16{
 
 // A newly served API needs a simulated client that sends it and checks the response.
 func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
+	sample.Skip(t)
 	missing := make(map[string]bool)
 	for _, row := range api.Table() {
 		missing[requestProbe(row.Key)] = true

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/linearizability"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
@@ -54,6 +55,7 @@ func wantFirstViolation(t *testing.T, r Result, invariant string, class Class, d
 }
 
 func TestPassiveExtensionsKeepTheDigest(t *testing.T) {
+	sample.Skip(t)
 	o := Options{Seed: 2, Virtual: 5 * time.Second, Profile: "replicas", Clients: 2}
 	want := mustBeClean(t, o)
 	calls := map[string]int{}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/sim/plan"
 )
 
@@ -41,7 +42,7 @@ func requireClean(t *testing.T, p *plan.Plan, probes ...string) {
 func TestBlackoutLosesOnlyUnsyncedRecords(t *testing.T) {
 	for _, brokers := range []int{1, 3} {
 		p := producerPlan(brokers, 12*time.Second)
-		for id := range uint64(3) {
+		for id := range sample.Size(t, 1, uint64(3)) {
 			at := 3500*time.Millisecond + time.Duration(id)*3700*time.Millisecond
 			p.Faults = append(p.Faults, plan.Fault{ID: id + 1, At: at, Kind: plan.Blackout, Down: 200 * time.Millisecond})
 		}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/sim/plan"
 )
 
@@ -28,7 +29,7 @@ func compoundPlan(brokers int, durability, minISR string, faults ...plan.Fault) 
 }
 
 func TestISRThatShrinksToALostDiskLosesNothing(t *testing.T) {
-	for _, minISR := range []string{"1", "2"} {
+	for _, minISR := range sample.Every(t, 2, []string{"1", "2"}) {
 		p := compoundPlan(3, "fsync", minISR,
 			plan.Fault{At: 3 * time.Second, Kind: plan.Replace, Broker: 2, Flag: true, Down: time.Second},
 			plan.Fault{At: 3100 * time.Millisecond, Kind: plan.Stop, Broker: 3, Down: 4 * time.Second},
@@ -41,7 +42,7 @@ func TestISRThatShrinksToALostDiskLosesNothing(t *testing.T) {
 }
 
 func TestFailedSyncLosesAtMostUnsyncedRecords(t *testing.T) {
-	for _, brokers := range []int{1, 3} {
+	for _, brokers := range sample.Every(t, 2, []int{1, 3}) {
 		p := compoundPlan(brokers, "replicated", "1", plan.Fault{At: 4 * time.Second, Kind: plan.FailSync, Broker: int32(brokers), Files: "journal-*.segment"})
 		requireClean(t, p, "replicated-sync-failed", "broker-gave-up")
 	}

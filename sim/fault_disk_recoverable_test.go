@@ -4,11 +4,13 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/sim/plan"
 )
 
 // A broker recovers everything when one of the two copies of a commit's description is corrupt.
 func TestDamageToWhatStandsTwiceTakesNothing(t *testing.T) {
+	sample.Skip(t)
 	met, seeds := uint64(0), sampleSize(1, 5)
 	for seed := range seeds {
 		o := Options{Seed: 40 + seed, Virtual: 12 * time.Second, Profile: "calm", Brokers: 1}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"barnabas/internal/sample"
 	"barnabas/sim/plan"
 )
 
@@ -46,6 +47,7 @@ client 1 fetch-version 13
 }
 
 func TestClustersSurviveDamageToSharedFiles(t *testing.T) {
+	sample.Skip(t)
 	const running, stopped, killed = "down 0s", "down 1s", "down 1s kill"
 	seed, always := 0, []string{running, stopped, killed}
 	for _, c := range []struct {

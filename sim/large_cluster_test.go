@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/internal/sample"
 	"barnabas/sim/kernel"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
@@ -30,6 +31,7 @@ const largeTolerance = 1.25
 // TestLargeCluster takes clusters of several sizes through a rolling restart and the loss of a
 // rack, and checks that no cost grows faster than the work. It logs a Markdown table.
 func TestLargeCluster(t *testing.T) {
+	sample.Skip(t)
 	var runs []*largeRun
 	for size := range strings.SplitSeq(*largeBrokers, ",") {
 		brokers, err := strconv.Atoi(size)

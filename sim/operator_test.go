@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/sim/plan"
 )
 
@@ -55,7 +56,7 @@ func TestOperatorRestoresEvictedRecords(t *testing.T) {
 
 func TestOperatorLosesNoRecord(t *testing.T) {
 	const dedicated = "voters 1 apart\nset default.replication.factor 3"
-	for _, c := range []struct {
+	for _, c := range sample.Every(t, 4, []struct {
 		probe  string
 		nodes  int
 		header string
@@ -86,7 +87,7 @@ func TestOperatorLosesNoRecord(t *testing.T) {
 		{"mistake-refused", 1, "", []string{"3s mistake broker 1 node-id for 3s down 100ms kill"}},
 		{"mistake-store-url", 1, tieredHeader, []string{"0s tier evict topic topic-0", "4s mistake store-url for 3s down 100ms"}},
 		{"unregistered-broker-exited", 3, "", []string{"3s procedure broker 1 unregister for 1s steps 1 down 100ms"}},
-	} {
+	}) {
 		r := RunPlan(operatorPlan(t, c.nodes, c.header, c.faults...), Options{})
 		for _, v := range r.Violations {
 			t.Errorf("%q: %s: %s", c.faults, v.Invariant, v.Detail)

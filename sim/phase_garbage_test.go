@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/sim/plan"
 )
 
@@ -34,13 +35,13 @@ func requireGarbage(t *testing.T, s *simulation, want string) {
 
 // The broker postpones one kind of cleanup, although the plan says that it is frequent.
 func TestCleanupThatDoesNotRunIsFound(t *testing.T) {
-	for name, want := range map[string]string{
+	for name, want := range sample.EveryKey(t, 4, map[string]string{
 		"log.retention.check.interval.ms":                            "past retention.ms",
 		"log.segment.delete.delay.ms":                                "the unused file",
 		"producer.id.expiration.check.interval.ms":                   "the expired producer",
 		"offsets.retention.check.interval.ms":                        "in __consumer_offsets",
 		"transaction.remove.expired.transaction.cleanup.interval.ms": "in __transaction_state",
-	} {
+	}) {
 		p := garbagePlan(t)
 		p.Set("delete.topic.enable", "false")
 		p.Set("log.initial.task.delay.ms", "0")
@@ -53,12 +54,12 @@ func TestCleanupThatDoesNotRunIsFound(t *testing.T) {
 }
 
 func TestFilesThatNoLogNeedsAreFound(t *testing.T) {
-	for name, want := range map[string]string{
+	for name, want := range sample.EveryKey(t, 4, map[string]string{
 		"orders-0/00000000000000000007.log":                          "files of former segments",
 		"orders-0/00000000000000000000.log.deleted":                  "the unused file",
 		"quarantine-partial-1":                                       "the unused file",
 		"quarantine-committed-TOPICID-0-0-1-00000000-orders.batches": "set aside",
-	} {
+	}) {
 		p := garbagePlan(t)
 		p.Set("journal.checkpoint.bytes", "65536") // the first checkpoint creates the partition's directory
 		s := newSimulation(p, Options{})

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/sim/plan"
 	"barnabas/sim/simstore"
 )
@@ -47,7 +48,7 @@ func TestTieringChecksFailWithoutACause(t *testing.T) {
 		}
 	}
 	loseObjects := func(store *simstore.Store) { store.OnPut = nil }
-	for _, c := range []struct {
+	for _, c := range sample.Every(t, 3, []struct {
 		want   string // the only invariant that is checked, and that must be violated; "" means none
 		tamper func(*simstore.Store)
 	}{
@@ -65,7 +66,7 @@ func TestTieringChecksFailWithoutACause(t *testing.T) {
 				}
 			}
 		}},
-	} {
+	}) {
 		s = newSimulation(parseTieredPlan(t, ""), Options{OnlyInvariant: c.want})
 		s.build()
 		c.tamper(s.machines.World.Store)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/sim/plan"
 )
 
@@ -14,7 +15,7 @@ import (
 // seed.
 func TestARunByItsPlanIsTheRunByItsSeed(t *testing.T) {
 	for i, profile := range Profiles() {
-		for seed := range uint64(20) {
+		for seed := range sample.Size(t, 2, uint64(20)) {
 			o := Options{Seed: 60 + seed, Virtual: 5 * time.Second, Profile: profile.Name}
 			chosen := Draw(o)
 			read, err := plan.Parse(chosen.String())
@@ -37,6 +38,7 @@ func TestARunByItsPlanIsTheRunByItsSeed(t *testing.T) {
 // Removing a fault from a plan does not change any other random choice, so the run is identical up
 // to the time of that fault.
 func TestARunWithoutItsLastFaultIsTheSameUntilThen(t *testing.T) {
+	sample.Skip(t)
 	const reorderedSeed = 5 // has simultaneous events whose order matters
 	tried := 0
 	for seed := range uint64(6) {
@@ -90,6 +92,7 @@ func regressionPlans(t *testing.T) map[string]*plan.Plan {
 // Each regression plan found a bug that is now fixed, or a mutant. Without mutants, all of them
 // pass. Only the smallest run by default; .ci/run plans runs them all.
 func TestRegressionsStayFixed(t *testing.T) {
+	sample.Skip(t)
 	for file, p := range regressionPlans(t) {
 		if !*full && len(p.String()) > 400 {
 			continue

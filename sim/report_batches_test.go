@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/sim/plan"
 )
 
@@ -54,7 +55,7 @@ func TestBatchesOfAHealthyRun(t *testing.T) {
 }
 
 func TestMeasurementsIncludeStalls(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range sample.Every(t, 3, []struct {
 		lines            string
 		minP99           time.Duration
 		minLate, maxLate int
@@ -63,7 +64,7 @@ func TestMeasurementsIncludeStalls(t *testing.T) {
 		{"fault 1 at 3s pause broker 3 for 1500ms", 1400 * time.Millisecond, 27, 35},
 		{"repeat 6 every 1s fault 1 at 2s pause broker 2 for 900ms", 850 * time.Millisecond, 90, 110},
 		{"variant no-failover\nrepeat 3 every 1ms fault 1 at 3s crash broker 2|3|4 down 1s", 4800 * time.Millisecond, 99, 100},
-	} {
+	}) {
 		m := runMeasured(t, c.lines, "idempotent acks -1", Options{Measure: true, StopAt: 8 * time.Second}).Measurements
 		late := int((120*m.Unavailable + m.Observed/2) / m.Observed)
 		if m.Planned != 120 || m.CommitP99 < c.minP99 || late != m.Late || late < c.minLate || late > c.maxLate {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"text/tabwriter"
 
+	"barnabas/internal/sample"
 	"barnabas/sim/plan"
 )
 
@@ -139,7 +140,7 @@ func TestCosts(t *testing.T) {
 		return
 	}
 	release, kept := readBaselineCosts(t)
-	for _, name := range names {
+	for _, name := range sample.Every(t, len(names), names) {
 		if kept[name] == nil {
 			t.Errorf("figures.txt lacks %s", name)
 			continue

@@ -5,11 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/sim/plan"
 )
 
 // Recording events for the failure page does not affect the run.
 func TestAPageChangesNothing(t *testing.T) {
+	sample.Skip(t)
 	for _, o := range []Options{
 		{Seed: 11, Virtual: 2 * time.Second, Profile: "replicas"},
 		{Seed: 12, Virtual: 2 * time.Second, Profile: "cluster"},

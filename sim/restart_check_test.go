@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/storage"
+	"barnabas/internal/sample"
 	"barnabas/sim/internal/restart"
 	"barnabas/sim/plan"
 )
@@ -31,6 +32,7 @@ func runWithRestartChecks(t *testing.T, p *plan.Plan, until time.Duration) *simu
 
 // A row of the table of volatile fields is stale if its field is gone, or lies within another volatile one.
 func TestRestartCheckReachesEveryRow(t *testing.T) {
+	sample.Skip(t)
 	var checkers []*restart.Checker
 	var all Result
 	for _, name := range []string{"classic-group", "consumer-group", "share-group", "streams-group", "interrupted-transaction"} {
@@ -49,6 +51,7 @@ func TestRestartCheckReachesEveryRow(t *testing.T) {
 }
 
 func TestRestartCheckLeavesTheRunUnchanged(t *testing.T) {
+	sample.Skip(t)
 	p := parseCase(t, "interrupted-transaction", "fault 99 at 4500ms stop broker 1 down 10ms\n")
 	with := RunPlan(p, Options{})
 	if !with.Hit(slices.Index(Probes(), "restart-compared-stop")) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core"
+	"barnabas/internal/sample"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 )
@@ -15,11 +16,12 @@ import (
 // This runs scenarios with one seed. CI runs all of them with more.
 func TestEveryScenarioIsCleanAndHasOneDigest(t *testing.T) {
 	name, seen := regexp.MustCompile(`^[a-z]+(-[a-z]+)+$`), make(map[string]bool)
+	limit := sample.Size(t, 24, len(Scenarios()))
 	for i, s := range Scenarios() {
 		if !name.MatchString(s.Name) || seen[s.Name] || s.Doc == "" {
 			t.Errorf("scenario %q needs a unique name that starts with its package name, and a description", s.Name)
 		}
-		if seen[s.Name] = true; !isSampled(i, 12) {
+		if seen[s.Name] = true; i >= limit || !isSampled(i, 12) {
 			continue
 		}
 		r := Run(Options{Seed: 1, Virtual: time.Minute, Scenario: s.Name, Twice: true})
@@ -33,6 +35,7 @@ func TestEveryScenarioIsCleanAndHasOneDigest(t *testing.T) {
 }
 
 func TestSeedsOfTheSwarmTakeTurnsWithAllScenarios(t *testing.T) {
+	sample.Skip(t)
 	const each, eachTiered, eachOfArea = 18, 18, 12 // scenarios per virtual minute
 	plays, all := make(map[string]int), Scenarios()
 	for seed := range uint64(len(all)) {
@@ -98,7 +101,7 @@ func TestReadingALeaderlessPartitionIsAViolation(t *testing.T) {
 // After a partition, a heartbeat that has timed out can arrive and unfence its broker.
 func TestBrokersOfACalmClusterHaveSessions(t *testing.T) {
 	result := Run(withScenario(Extensions{}, func(r *scenario.Run) {
-		for round := range 40 {
+		for round := range sample.Size(t, 5, 40) {
 			r.Cut(2)
 			r.Sleep(2*time.Second + time.Duration(round)*70*time.Millisecond)
 			r.Mend()

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"barnabas/internal/sample"
 )
 
 var (
@@ -52,7 +54,7 @@ func mustBeClean(t *testing.T, o Options) Result {
 
 // This is a small campaign. CI and `just swarm` run larger ones.
 func TestSwarmIsClean(t *testing.T) {
-	for i, profile := range []string{"swarm", "single", "replicas", "full", "tiered"} {
+	for i, profile := range sample.Every(t, 5, []string{"swarm", "single", "replicas", "full", "tiered"}) {
 		if !isSampled(i, 4) {
 			continue
 		}
@@ -71,6 +73,7 @@ func TestSwarmIsClean(t *testing.T) {
 
 // The speed profile benchmarks the simulator, so it must reach its intended load as well as pass.
 func TestSpeedProfileReachesItsLoad(t *testing.T) {
+	sample.Skip(t)
 	r := mustBeClean(t, Options{Seed: 1, Virtual: time.Minute, Profile: "speed", Brokers: 1, Clients: 8})
 	if perSecond := float64(r.Acked) / 60; perSecond < 20 {
 		t.Fatalf("%.1f acknowledged operations per virtual second, want at least 20", perSecond)
@@ -85,7 +88,7 @@ func TestSpeedProfileReachesItsLoad(t *testing.T) {
 // A seed has one digest of its own. Turning the ledger off changes what is checked, but not the run.
 func TestOneSeedHasOneDigest(t *testing.T) {
 	seen := make(map[uint64]bool)
-	for _, profile := range []string{"single", "replicas"} {
+	for _, profile := range sample.Every(t, 2, []string{"single", "replicas"}) {
 		for _, seed := range []uint64{77, 70, 71, 72}[:sampleSize(1, 4)] {
 			o := Options{Seed: seed, Virtual: 10 * time.Second, Profile: profile, Twice: true}
 			r := mustBeClean(t, o)
@@ -127,7 +130,7 @@ func TestPlantedNondeterminismIsNoticed(t *testing.T) {
 // memory.
 func TestWorldsLeaveNothingBehind(t *testing.T) {
 	before := runtime.NumGoroutine()
-	for seed := range sampleSize(2, 8) {
+	for seed := range sample.Size(t, 1, sampleSize(2, 8)) {
 		Run(Options{Seed: 40 + seed, Virtual: 5 * time.Second, Profile: "swarm"})
 	}
 	// Porcupine's goroutines may still be exiting after they have delivered its result.

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"barnabas/internal/sample"
 )
 
 func TestRunRefusesBadOptions(t *testing.T) {
@@ -46,7 +48,7 @@ func TestBothProfileNamesGenerateTheSamePlan(t *testing.T) {
 			t.Errorf("%s (%s) shares a name with another profile", p.PreferredName, p.Name)
 		}
 		taken[p.Name], taken[p.PreferredName] = true, true
-		for seed := range uint64(5) {
+		for seed := range sample.Size(t, 1, uint64(5)) {
 			former := Options{Seed: seed, Virtual: time.Minute, Profile: p.Name}
 			preferred := Options{Seed: seed, Virtual: time.Minute, Profile: p.PreferredName}
 			if v := append(validateOptions(former), validateOptions(preferred)...); len(v) > 0 {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/linearizability"
 	"barnabas/sim/internal/check"
 	"barnabas/sim/internal/planinfo"
@@ -18,7 +19,7 @@ import (
 // Porcupine must get the batches of each workload, accept them, and reject them once two have
 // traded their offsets. The result must count all that was checked.
 func TestPorcupineChecksEveryWorkload(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range sample.Every(t, 4, []struct {
 		name    string
 		options Options
 		topic   string // a prefix of its name
@@ -39,7 +40,7 @@ func TestPorcupineChecksEveryWorkload(t *testing.T) {
 		{"compacted topic", Options{Seed: 1, Profile: "compaction"}, check.CompactedTopic, nil},
 		{"topic model", Options{Seed: 1, Profile: "topic-configs"}, "alone", nil},
 		{"scenario", Options{Scenario: "records-compaction"}, "", nil},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			s := runToEnd(c.options)

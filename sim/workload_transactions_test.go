@@ -4,10 +4,13 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"barnabas/internal/sample"
 )
 
 // Every transaction outcome must occur, or the checkers for it are never exercised.
 func TestTransactionsEndInAllWays(t *testing.T) {
+	sample.Skip(t)
 	missing, probes := []string{"transaction-committed", "transaction-aborted", "transaction-forgotten", "chain-committed", "transaction-PRODUCER_FENCED"}, Probes()
 	for seed := uint64(1); seed <= 8 && len(missing) > 0; seed++ {
 		r := mustBeClean(t, Options{Seed: seed, Virtual: 10 * time.Second, Profile: "transactions"})

@@ -11,6 +11,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -127,7 +128,7 @@ func (r *harness) consumeCold(c coldTopic, load coldLoad) (served, responses int
 
 func TestColdReadsTakeEachByteFromTheDiskOnce(t *testing.T) {
 	const large = 1 << 30
-	for name, c := range map[string]struct {
+	for name, c := range sample.EveryKey(t, 4, map[string]struct {
 		coldTopic
 		coldLoad
 	}{
@@ -138,7 +139,7 @@ func TestColdReadsTakeEachByteFromTheDiskOnce(t *testing.T) {
 		"two groups":                     {coldTopic{2, 40, 75_000, large}, coldLoad{groups: 2, members: 1, lag: 3 << 20}},
 		"from within closed segments":    {coldTopic{3, 20, 110_000, 1 << 20}, coldLoad{groups: 1, members: 1, from: 7}},
 		"two groups and closed segments": {coldTopic{2, 40, 75_000, 1 << 20}, coldLoad{groups: 2, members: 1, lag: 3 << 20}},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			r := newColdHarness(t, c.coldTopic)
 			read, inflight, peak := 0, 0, 0

@@ -11,6 +11,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/wire"
+	"barnabas/internal/sample"
 )
 
 // The tests in this file cross the size limits of groups and transactions at their default values.
@@ -98,6 +99,7 @@ func runLargeGroup(r *harness, request func(id string, m *largeMember) protocol.
 }
 
 func TestLargeConsumerGroup(t *testing.T) {
+	sample.Skip(t)
 	if 2*largeGroup <= 1000 { // members and partitions
 		t.Fatal("the group is too small to be assigned off the loop")
 	}

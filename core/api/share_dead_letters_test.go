@@ -13,6 +13,7 @@ import (
 
 	"barnabas/core/compress"
 	"barnabas/core/record"
+	"barnabas/internal/sample"
 )
 
 // deadLetters summarizes each dead letter as "offset key value-length", and fails if a batch
@@ -58,7 +59,7 @@ func TestDeadLettersFitTheirTopic(t *testing.T) {
 	noise := make([]byte, 2000)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
 	some, large := string(noise[:400]), zstdBatch(t, batch("a", strings.Repeat("x", 32<<20), "b"))
-	for _, c := range []struct {
+	for _, c := range sample.Every(t, 3, []struct {
 		name    string
 		limit   int
 		configs []string
@@ -87,7 +88,7 @@ func TestDeadLettersFitTheirTopic(t *testing.T) {
 			name: "old", configs: []string{"message.timestamp.before.max.ms", "1000"}, batch: batch("a", "b", "c"),
 			want: []string{"0  1 restamped", "1  1 restamped", "2  1 restamped"},
 		},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			r, limit := newShareHarness(t, 0, "share.dead.letter.prefix", "dead-"), cmp.Or(c.limit, 1000)
 			configs := append(c.configs, "max.message.bytes", fmt.Sprint(limit))

@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/fuzz/explore"
+	"barnabas/internal/sample"
 )
 
 var exploreMaxStates = flag.Int("explore.most", 0, "allow more events in the models, and visit at most this many states of each")
@@ -23,7 +24,7 @@ func TestSmallPartitions(t *testing.T) {
 	if testing.Short() {
 		t.Skip("visits 50,000 states")
 	}
-	for _, c := range []struct {
+	for _, c := range sample.Every(t, 5, []struct {
 		name   string
 		on     []int32
 		minISR int32
@@ -35,7 +36,7 @@ func TestSmallPartitions(t *testing.T) {
 		{"moves", two, 1, eventBudget{Records: 1, Moves: 1}, eventBudget{Records: 1, Moves: 2, Fences: 1}},
 		{"three replicas", three, 1, eventBudget{Records: 1}, eventBudget{Records: 1, Restarts: 2, Disks: 2, Fences: 1}},
 		{"three replicas move", three, 2, eventBudget{Records: 1, Moves: 1}, eventBudget{Records: 1, Restarts: 2, Disks: 1, Fences: 1, Moves: 1}},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			limit := 100_000
 			if *exploreMaxStates > 0 {
@@ -52,7 +53,7 @@ func TestSmallPartitions(t *testing.T) {
 
 // Each of these bugs loses a committed record, and is detected in the smallest model where it can.
 func TestSmallPartitionsFindBugs(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range sample.Every(t, 4, []struct {
 		name string
 		bug  bug
 		left eventBudget
@@ -63,7 +64,7 @@ func TestSmallPartitionsFindBugs(t *testing.T) {
 		{"a replica is in sync again before it has what earlier leaders committed", joinsEarly, eventBudget{Records: 1, Fences: 1}, 2, three},
 		{"what a former process had counts for the next one", formerProcessCounts, eventBudget{Records: 1, Restarts: 1, Disks: 1}, 1, two},
 		{"the last replica in sync stays so with an empty disk", lastStaysWithNewDisk, eventBudget{Records: 1, Restarts: 1, Disks: 1}, 1, two},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			r := explore.Walk(newModel(t, &modelRules{minISR: c.min, bug: c.bug}, c.left, c.on...), 100_000)
 			t.Log(r)

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/controller"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/internal/sample"
 
 	_ "barnabas/fuzz/seeded"
 	"pgregory.net/rapid"
@@ -18,6 +19,7 @@ import (
 // After any sequence of operations, replaying the log yields the same image. No producer ID is
 // allocated twice, even across controller failovers.
 func TestReplayingTheLogGivesTheSameImage(t *testing.T) {
+	sample.Checks(t, 15)
 	rapid.Check(t, func(rt *rapid.T) {
 		r := newHarness(rt, 2)
 		var given int64

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	_ "barnabas/fuzz/seeded"
+	"barnabas/internal/sample"
 	"pgregory.net/rapid"
 )
 
@@ -14,6 +15,7 @@ import (
 // decrease, and replaying the log, compacted or not, reproduces the in-memory state. Afterwards the
 // group becomes stable with every partition assigned.
 func TestAPartitionNeverHasTwoReaders(t *testing.T) {
+	sample.Checks(t, 10)
 	rapid.Check(t, func(t *rapid.T) {
 		atOnce := rapid.SampledFrom([]int{0, 1000}).Draw(t, "max inline assignment")
 		w := newHarness(t, func(s *Config) { s.Consumer.MaxInlineAssignment = atOnce })

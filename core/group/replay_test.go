@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 )
 
 // reloadWithGap fails over to a coordinator that skips a random range of batches, as it does if
@@ -49,6 +50,7 @@ func TestStreamsGroupRecoversFromLostRecords(t *testing.T) {
 }
 
 func TestConsumerGroupRecoversFromLostRecords(t *testing.T) {
+	sample.Checks(t, 10)
 	rapid.Check(t, func(t *rapid.T) {
 		p := &mixedGroup{harness: newHarness(t), isCooperative: rapid.Bool().Draw(t, "cooperative classic clients")}
 		p.setPartitions("a", 3)

@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/internal/sample"
 )
 
 // fakeShareCoordinator stands in for the share coordinator of core/share.
@@ -137,6 +138,7 @@ func (c *shareConsumer) leave() {
 // partition is assigned, and replaying the log, compacted or not, reproduces the in-memory state.
 // Afterwards every partition has a member and every member has a partition.
 func TestSharingPartitions(t *testing.T) {
+	sample.Checks(t, 10)
 	rapid.Check(t, func(t *rapid.T) {
 		w, k := newShareHarness(t)
 		w.setPartitions("a", 3)

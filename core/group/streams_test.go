@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"barnabas/core/protocol"
+	"barnabas/internal/sample"
 )
 
 // streamThread is a thread of a word count application: subtopology 0 writes to a repartition
@@ -129,6 +130,7 @@ func (c *streamThread) restart(process string) {
 // task twice, and replaying the log, compacted or not, reproduces the in-memory state. Afterwards
 // the members' numbers of active tasks differ by at most one.
 func TestATaskNeverHasTwoOwners(t *testing.T) {
+	sample.Checks(t, 10)
 	rapid.Check(t, func(t *rapid.T) {
 		atOnce, standbys := rapid.SampledFrom([]int{0, 1000}).Draw(t, "max inline assignment"), rapid.IntRange(0, 2).Draw(t, "standbys")
 		w := newHarness(t, func(s *Config) {

@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"barnabas/internal/sample"
 )
 
 // difference returns the first field in which two values of one type differ, or "". NaN equals
@@ -52,6 +54,7 @@ func difference(a, b reflect.Value) string {
 // the same bytes or errors when encoding, and the same values or errors when decoding intact,
 // truncated and corrupted input.
 func TestCompactCodeDoesWhatStraightCodeDoes(t *testing.T) {
+	sample.Skip(t)
 	encoded, refused, decoded, broken := 0, 0, 0, 0
 	used := NewEverything()
 	for version := range int16(11) { // includes one unsupported version

@@ -11,6 +11,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"barnabas/internal/sample"
 )
 
 // everyMessage calls do with a constructor for each version of each message.
@@ -182,7 +184,7 @@ func TestDamagedBytesNeverPanicNorAllocateBeyondTheBudget(t *testing.T) {
 	}
 	everyMessage(func(name string, fresh func() Message, version int16) {
 		whole := example(t, fresh, version, 3)
-		for range 50 {
+		for range sample.Size(t, 5, 50) {
 			b := append([]byte(nil), whole...)
 			if len(b) == 0 {
 				return

@@ -15,6 +15,7 @@ import (
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simworld"
 )
@@ -221,7 +222,7 @@ func (w *cluster) checkAgreement(told []string) {
 // The leader crashes repeatedly, with and without a power loss. The others continue, and no
 // committed record is lost.
 func TestThreeVotersSurviveTheirLeader(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range sample.Size(t, 3, uint64(20)) {
 		w := newCluster(t, seed, 3)
 		var told []string
 		for round := range 6 {

@@ -9,13 +9,14 @@ import (
 	"time"
 
 	"barnabas/core/quorum"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
 // Observers follow a sole voter known only by its address: from the start of the log, from a
 // snapshot, and after either side crashes. They never become leader.
 func TestObserversFollowASingleVoter(t *testing.T) {
-	for seed := range uint64(8) {
+	for seed := range sample.Size(t, 2, uint64(8)) {
 		w := newClusterWithSnapshots(t, seed, 1, int64(seed%2)*1500)
 		voter := w.voters[0]
 		var told []string

@@ -11,6 +11,7 @@ import (
 	"barnabas/core/internal/knob"
 	"barnabas/core/quorum"
 	"barnabas/core/storage"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -37,6 +38,7 @@ func (r *singleVoter) snapshotFiles() (snapshots []string, others int) {
 // Snapshots are written and the log is trimmed repeatedly. A crash at any point loses no committed
 // record.
 func TestACrashWhileASnapshotIsWrittenLosesNothing(t *testing.T) {
+	sample.Skip(t)
 	cuts, restored := 0, 0
 	for seed := range uint64(60) {
 		r := newSingleVoter(t, seed, storage.Fsync)
@@ -146,7 +148,7 @@ func (l *logLines) Fail(err error)  { *l = append(*l, err.Error()) }
 // A voter that has fallen behind the others' log start installs a snapshot, and so does a voter
 // with a new disk.
 func TestAVoterThatIsFarBehindTakesASnapshot(t *testing.T) {
-	for seed := range uint64(12) {
+	for seed := range sample.Size(t, 2, uint64(12)) {
 		w := newClusterWithSnapshots(t, seed, 3, 1500)
 		var told []string
 		leader := w.awaitLeader()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -143,6 +144,7 @@ func TestANewDiskTakesItsPlace(t *testing.T) {
 // Voters are added and removed during crashes, power losses and partitions. Committed records
 // survive, and all nodes agree.
 func TestVotersChangeUnderFaults(t *testing.T) {
+	sample.Skip(t)
 	changes := 0
 	for seed := range uint64(12) {
 		w := newClusterWithSnapshots(t, 100+seed, 3, []int64{0, 900}[seed%2])

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/internal/sample"
 )
 
 // entry is a record of the log.
@@ -437,7 +438,7 @@ func (c *cluster) runUntilCommitted(ticks int) int {
 // Under message loss, duplication, reordering and crashes, each epoch has one leader, committed
 // records survive, and a live majority makes progress.
 func TestVotersAgree(t *testing.T) {
-	seeds, steps := 1500, 1500
+	seeds, steps := sample.Size(t, 200, 1500), 1500
 	if testing.Short() {
 		seeds = 200
 	}

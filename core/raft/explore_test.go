@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/fuzz/explore"
+	"barnabas/internal/sample"
 )
 
 var exploreMaxStates = flag.Int("explore.most", 0, "let more happen in the small worlds, and visit at most so many states of each")
@@ -49,7 +50,7 @@ func TestSmallWorlds(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it visits 100,000 states")
 	}
-	for i, c := range []struct {
+	for i, c := range sample.Every(t, 8, []struct {
 		name  string
 		disks [3]modelDisk
 		rules modelConfig
@@ -64,7 +65,7 @@ func TestSmallWorlds(t *testing.T) {
 		{"voters change", bootstrappedDisks(), modelConfig{maxEpoch: 3}, eventBudget{Timeouts: 2, Changes: 1}, eventBudget{Timeouts: 3, Changes: 2}},
 		{"a lost disk", disksWithVotersRecord(), modelConfig{maxEpoch: 3}, eventBudget{Timeouts: 2, Crashes: 1, Disks: 1}, eventBudget{Timeouts: 2, Changes: 2, Crashes: 1, Disks: 1}},
 		{"founded", emptyDisks(), modelConfig{maxEpoch: 2, preVotes: true}, eventBudget{Timeouts: 2, Crashes: 1, Disks: 1}, eventBudget{Timeouts: 3, Crashes: 1, Disks: 1}},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			if i%3 != 0 && *exploreMaxStates == 0 {
 				if os.Getenv("TEST_FULL") != "1" {
@@ -87,7 +88,7 @@ func TestSmallWorlds(t *testing.T) {
 // Each of these bugs once existed in a Raft implementation. The smallest model in which it does
 // harm must find it.
 func TestSmallWorldsFindBugs(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range sample.Every(t, 6, []struct {
 		name  string
 		bug   bug
 		rules modelConfig
@@ -100,7 +101,7 @@ func TestSmallWorldsFindBugs(t *testing.T) {
 		{"a pre-vote is given to anybody", preVoteUnchecked, modelConfig{maxEpoch: 3, preVotes: true}, eventBudget{Timeouts: 3}, "says that it would vote"},
 		{"a voter votes with a new disk", noBug, modelConfig{maxEpoch: 3}, eventBudget{Timeouts: 2, Crashes: 1, Disks: 1}, "is committed"},
 		{"voters change again before that is committed", votersChangedTwice, modelConfig{maxEpoch: 3}, eventBudget{Timeouts: 2, Changes: 2}, "committed"},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			c.rules.bug = c.bug
 			r := explore.Walk(newModel(&c.rules, c.left, bootstrappedDisks()), 100_000)

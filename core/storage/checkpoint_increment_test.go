@@ -10,6 +10,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/storage/journal"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -83,6 +84,7 @@ func (r *harness) stateVersionOf(which uint64) (version uint16, length int64) {
 
 // The bytes that a checkpoint writes and the logs that it visits do not depend on the idle state.
 func TestCheckpointCostIsIndependentOfIdleState(t *testing.T) {
+	sample.Skip(t)
 	cost := func(logs, producers int) (bytes int64, listed int) {
 		r, busy := newHarnessWithIdleState(logs, producers)
 		d := r.directory

@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -23,7 +24,7 @@ func newVolumeHarness(durability Durability, limits simdisk.Limits) *harness {
 }
 
 func TestSmallBatchesOfASteadyLogAreWrittenOnce(t *testing.T) {
-	for _, c := range []struct {
+	for _, c := range sample.Every(t, 3, []struct {
 		name       string
 		durability Durability
 		limits     simdisk.Limits
@@ -36,7 +37,7 @@ func TestSmallBatchesOfASteadyLogAreWrittenOnce(t *testing.T) {
 		{"fsync", Fsync, cloudVolume, 2, 16 << 10, false},
 		{"quiet log", Replicated, cloudVolume, 1, 10 << 10, false},
 		{"tiny batches", Replicated, cloudVolume, 20, 2 << 10, false},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			r := newVolumeHarness(c.durability, c.limits)
 			d := r.mustOpen()

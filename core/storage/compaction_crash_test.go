@@ -10,6 +10,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -168,7 +169,7 @@ func exploreCompaction(s simdisk.Strictness, durability Durability, largeBytes, 
 // writing of the new segment, the journal entry, the deletion of the old files, and the renames at
 // clean shutdown.
 func TestEveryCrashOfACompactionRecovers(t *testing.T) {
-	for _, strictness := range []simdisk.Strictness{simdisk.Ordered, simdisk.PosixMin, simdisk.Adversarial} {
+	for _, strictness := range sample.Every(t, 3, []simdisk.Strictness{simdisk.Ordered, simdisk.PosixMin, simdisk.Adversarial}) {
 		for i, durability := range []Durability{Fsync, Replicated, Replicated} {
 			if (i+int(strictness))%samplingInterval(3) != 0 {
 				continue

@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -108,7 +109,7 @@ func (r *harness) removePartitionDir(t *task.Task) {
 
 // Files are deleted while several tasks use them, and so are their replacements.
 func TestABusyLogOutlivesItsFiles(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range sample.Size(t, 3, uint64(20)) {
 		r := newHarness(seed, simdisk.PosixMin)
 		d := r.mustOpen()
 		var l *Log

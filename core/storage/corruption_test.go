@@ -13,6 +13,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -260,7 +261,7 @@ func TestDamageIsNeverServedNorDroppedInSilence(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: every corruption of every on-disk structure")
 	}
-	for _, clean := range []bool{true, false} {
+	for _, clean := range sample.Every(t, 2, []bool{true, false}) {
 		t.Run(map[bool]string{true: "after a clean stop", false: "after a crash"}[clean], func(t *testing.T) {
 			t.Parallel()
 			c := newCorruptionCampaign(t, clean)

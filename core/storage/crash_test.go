@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -210,6 +211,7 @@ const minCrashStates = 12_000
 // TestEveryCrashOfASmallWorldRecovers tries every crash at every point of every scenario, as far as
 // time allows.
 func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
+	sample.Skip(t)
 	if testing.Short() {
 		t.Skip("-short: every crash of the small scenarios")
 	}

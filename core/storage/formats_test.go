@@ -16,6 +16,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -131,7 +132,7 @@ func TestFoldersOfEveryFormatOpen(t *testing.T) {
 // mixed sample also has synced batches, journaled ones between the large ones, and two segments.
 func TestDirectoriesKilledWithLargeBatchesOpen(t *testing.T) {
 	const records = 5001
-	for name, durability := range map[string]Durability{"replicated": Replicated, "replicated-mixed": Replicated, "fsync": Fsync} {
+	for name, durability := range sample.EveryKey(t, 3, map[string]Durability{"replicated": Replicated, "replicated-mixed": Replicated, "fsync": Fsync}) {
 		t.Run(name, func(t *testing.T) {
 			r := newHarness(1, simdisk.PosixMin)
 			r.useDefaultSizes()

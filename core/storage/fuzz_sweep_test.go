@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"barnabas/core/env"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simdisk/sweep"
 )
@@ -83,7 +84,7 @@ func TestEveryOperationFails(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: every fault of every disk operation")
 	}
-	for _, p := range sweptPrograms {
+	for _, p := range sample.Every(t, 4, sweptPrograms) {
 		t.Run(p.name, func(t *testing.T) {
 			t.Parallel()
 			offered, interval := 0, 17

@@ -15,6 +15,7 @@ import (
 	"barnabas/core/compress"
 	"barnabas/core/env"
 	_ "barnabas/fuzz/seeded"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -123,9 +124,10 @@ func directoryProperty(reached map[string]int) func(*rapid.T) {
 }
 
 func TestDirectoryMatchesItsModel(t *testing.T) {
+	sample.Checks(t, 20)
 	reached := map[string]int{}
 	rapid.Check(t, directoryProperty(reached))
-	if t.Failed() || testing.Short() {
+	if t.Failed() || testing.Short() || sample.IsOn() {
 		return
 	}
 	for _, what := range []any{

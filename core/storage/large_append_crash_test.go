@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -33,7 +34,7 @@ func TestEveryCrashOfASmallWorldRecoversLargeAppends(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: every crash of the small scenarios")
 	}
-	for i, w := range largeAppendScenarios {
+	for i, w := range sample.Every(t, 4, largeAppendScenarios) {
 		t.Run(w.name, func(t *testing.T) {
 			t.Parallel()
 			for seed := range uint64(*exploreSeeds) {

@@ -11,6 +11,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 
 	"pgregory.net/rapid"
@@ -138,6 +139,7 @@ func TestBootstrapIsReportedOnlyOnceDurable(t *testing.T) {
 }
 
 func TestBootstrapWithLargeSnapshots(t *testing.T) {
+	sample.Skip(t)
 	for _, c := range []struct {
 		name      string
 		producers int64

@@ -12,6 +12,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -388,7 +389,7 @@ func TestEveryCrashOfATieredLogRecovers(t *testing.T) {
 		t.Skip("-short: every crash of the tiered scenarios")
 	}
 	for seed := range uint64(*exploreSeeds) {
-		for _, w := range tieredCrashScenarios {
+		for _, w := range sample.Every(t, 3, tieredCrashScenarios) {
 			strictness := []simdisk.Strictness{simdisk.Adversarial, simdisk.PosixMin, simdisk.Ordered}[seed%3]
 			x := exploreSample(w, strictness, seed, maxCombinations(), nil)
 			if len(x.violations) > 0 || x.states < 100/x.interval {

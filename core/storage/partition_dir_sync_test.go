@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
 // A directory sync fails after a file or directory was created in it. The process exits, and the
 // next one finds the entry. What that process syncs there must still survive a power loss.
 func TestWhatIsSavedIsInFilesWhoseNamesAreDurable(t *testing.T) {
+	sample.Skip(t)
 	failed := 0
 	for seed := range uint64(120) {
 		p := newModelHarness(seed, []simdisk.Strictness{simdisk.PosixMin, simdisk.Adversarial}[seed%2])

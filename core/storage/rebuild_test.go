@@ -15,6 +15,7 @@ import (
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -201,6 +202,7 @@ var rebuildDamages = []struct {
 }
 
 func TestRebuildAfterDamageInAnyBlock(t *testing.T) {
+	sample.Skip(t)
 	seen := make(map[string]int)
 	for seed := range uint64(max(2, 4/samplingInterval(4))) {
 		w := crashedWorkload(seed)
@@ -232,6 +234,7 @@ func TestRebuildAfterDamageInAnyBlock(t *testing.T) {
 }
 
 func TestInterruptedRebuildHasTheSameResult(t *testing.T) {
+	points := sample.Size(t, 5, 300/samplingInterval(5))
 	for seed := range uint64(2 / samplingInterval(2)) {
 		w := crashedWorkload(seed)
 		blocks := w.usedBlocks(".segment")
@@ -244,7 +247,7 @@ func TestInterruptedRebuildHasTheSameResult(t *testing.T) {
 		w.mustOpen()
 		took := w.kernel.Now().Sub(began)
 		want := w.servedLogs()
-		for delay := took; delay > 0 && !t.Failed(); delay -= took * time.Duration(samplingInterval(5)) / 300 {
+		for delay := took; delay > 0 && !t.Failed(); delay -= took / time.Duration(points) {
 			w.crash(simdisk.ProcessDeath)
 			w.machine.Restore(before)
 			for _, wait := range []time.Duration{delay, time.Duration(w.random.Int64N(int64(took)))} {

@@ -12,6 +12,7 @@ import (
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -64,11 +65,11 @@ func (r *harness) checkLog(t *testing.T, batches [][]byte) {
 }
 
 func TestRecoveryKeepsLargeUnsyncedBatches(t *testing.T) {
-	for name, sizes := range map[string][]int{
+	for name, sizes := range sample.EveryKey(t, 3, map[string][]int{
 		"900 KB each":                   {900_000, 900_000, 900_000, 900_000, 400_000},
 		"journaled batches in between":  {900_000, 10, 900_000, 10, 10, 900_000, 10},
 		"several batches in last block": {1<<20 - 3500, 1000, 10, 1000, 1000, 900_000},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			r := newHarness(1, simdisk.Adversarial)
 			r.useDefaultSizes()

@@ -14,6 +14,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -183,6 +184,7 @@ func (m *compactedReplicas) committedTable(l *Log) map[string]record.Offset {
 // Two or three replicas have compacted tombstones and transactions differently. One offset is corrupt
 // on all of them, and others on some. Only one replica learns of the operator's consent.
 func TestReplicasAgreeAfterALoss(t *testing.T) {
+	sample.Checks(t, 15)
 	losses := 0
 	rapid.Check(t, func(t *rapid.T) {
 		m, ids := newCompactedPair(t), []int32{0, 1}
@@ -237,7 +239,7 @@ func TestReplicasAgreeAfterALoss(t *testing.T) {
 			}
 		}
 	})
-	if losses < 10 {
+	if losses < 10 && !sample.IsOn() {
 		t.Errorf("cases with a loss: got %d, want at least 10", losses)
 	}
 }

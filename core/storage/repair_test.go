@@ -16,6 +16,7 @@ import (
 	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -252,6 +253,7 @@ func TestCrashDuringRepairKeepsTheIntactBatches(t *testing.T) {
 
 // Whichever replica has compacted further, no deleted key or aborted record returns.
 func TestRepairOfDifferentlyCompactedLogs(t *testing.T) {
+	sample.Checks(t, 15)
 	rewrites := 0
 	rapid.Check(t, func(t *rapid.T) {
 		m := newCompactedPair(t)
@@ -277,7 +279,7 @@ func TestRepairOfDifferentlyCompactedLogs(t *testing.T) {
 		m.check("after further passes")
 		m.restart(t)
 	})
-	if rewrites < 10 {
+	if rewrites < 10 && !sample.IsOn() {
 		t.Errorf("rewrites: got %d, want at least 10", rewrites)
 	}
 }
@@ -285,6 +287,7 @@ func TestRepairOfDifferentlyCompactedLogs(t *testing.T) {
 // With both replicas corrupt, the log is spliced from them, or stays offline if a tombstone
 // may have no copy. No deleted key or aborted record returns.
 func TestRepairSplicesCompactedLogs(t *testing.T) {
+	sample.Skip(t)
 	spliced := 0
 	rapid.Check(t, func(t *rapid.T) {
 		m := newCompactedPair(t)

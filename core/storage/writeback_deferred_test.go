@@ -11,6 +11,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -75,6 +76,7 @@ func costOfManyLogs(t *testing.T, n int) (syncs, operations int) {
 }
 
 func TestSyncsDoNotGrowWithTheNumberOfLogs(t *testing.T) {
+	sample.Skip(t)
 	n := env.LimitSyncAllLogs.Default()
 	few, _ := costOfManyLogs(t, n)
 	many, operations := costOfManyLogs(t, 10*n)
@@ -268,6 +270,7 @@ func TestLargeWritesAreNotDeferred(t *testing.T) {
 }
 
 func TestEveryCrashWithDeferredSyncsRecovers(t *testing.T) {
+	sample.Skip(t)
 	if testing.Short() {
 		t.Skip("-short: every crash of the small scenarios")
 	}

@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -39,6 +40,7 @@ var releasedBlockScenario = crashScenario{
 }
 
 func TestEveryCrashWithReleasedBlocksRecovers(t *testing.T) {
+	sample.Skip(t)
 	x := explore(releasedBlockScenario, simdisk.Adversarial, 0, 16)
 	if err := errors.Join(x.violations...); err != nil {
 		t.Error(err)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/record"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -18,7 +19,7 @@ func (r *harness) countChanges(files string) *simdisk.Injection {
 }
 
 func TestQuietLogsAreWrittenBackWithinAMinute(t *testing.T) {
-	for name, c := range map[string]struct {
+	for name, c := range sample.EveryKey(t, 4, map[string]struct {
 		idle, slow     int
 		releasesBlocks bool
 		maxCheckpoints uint64
@@ -27,7 +28,7 @@ func TestQuietLogsAreWrittenBackWithinAMinute(t *testing.T) {
 		"many idle logs":  {idle: 2000, slow: 1, maxCheckpoints: 0},
 		"many slow logs":  {idle: 1, slow: 2000, maxCheckpoints: 3},
 		"released blocks": {idle: 2, slow: 2, releasesBlocks: true, maxCheckpoints: 3},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			r := newHarness(1, simdisk.PosixMin)
 			r.useDefaultSizes()

@@ -60,8 +60,8 @@ func TestWalkTellsTheStoryOfAnError(t *testing.T) {
 	}
 }
 
-// sample has a field of every supported kind.
-type sample struct {
+// allKinds has a field of every supported kind.
+type allKinds struct {
 	Owner  int32
 	Set    []struct{ Node, End int32 }
 	List   []int16
@@ -72,17 +72,17 @@ type sample struct {
 func TestPrintsFollowTheNames(t *testing.T) {
 	a, b, c := int32(A), int32(B), int32(C)
 	pair := func(a, b int32) []struct{ Node, End int32 } { return []struct{ Node, End int32 }{{a, 1}, {b, 2}} }
-	one := sample{Owner: A, Set: pair(B, C), List: []int16{1, 2}, Next: &c, hidden: nil}
+	one := allKinds{Owner: A, Set: pair(B, C), List: []int16{1, 2}, Next: &c, hidden: nil}
 	for _, row := range []struct {
 		name  string
-		other sample
+		other allKinds
 		equal bool
 	}{
-		{"other names", sample{Owner: B, Set: pair(C, A), List: []int16{1, 2}, Next: &a}, true},
-		{"the set in another order", sample{Owner: A, Set: []struct{ Node, End int32 }{{C, 2}, {B, 1}}, List: []int16{1, 2}, Next: &c}, true},
-		{"the list in another order", sample{Owner: A, Set: pair(B, C), List: []int16{2, 1}, Next: &c}, false},
-		{"other roles", sample{Owner: A, Set: pair(B, C), List: []int16{1, 2}, Next: &b}, false},
-		{"one less", sample{Owner: A, Set: pair(B, C), List: []int16{1, 2}}, false},
+		{"other names", allKinds{Owner: B, Set: pair(C, A), List: []int16{1, 2}, Next: &a}, true},
+		{"the set in another order", allKinds{Owner: A, Set: []struct{ Node, End int32 }{{C, 2}, {B, 1}}, List: []int16{1, 2}, Next: &c}, true},
+		{"the list in another order", allKinds{Owner: A, Set: pair(B, C), List: []int16{2, 1}, Next: &c}, false},
+		{"other roles", allKinds{Owner: A, Set: pair(B, C), List: []int16{1, 2}, Next: &b}, false},
+		{"one less", allKinds{Owner: A, Set: pair(B, C), List: []int16{1, 2}}, false},
 	} {
 		if equal := Key(FingerprintOf(&one)) == Key(FingerprintOf(&row.other)); equal != row.equal {
 			t.Errorf("%s: equal is %t", row.name, equal)
@@ -91,7 +91,7 @@ func TestPrintsFollowTheNames(t *testing.T) {
 }
 
 func TestCopiesShareNoSlices(t *testing.T) {
-	one := sample{List: []int16{1, 2}}
+	one := allKinds{List: []int16{1, 2}}
 	other := Copy(&one)
 	other.List[0] = 3
 	if one.List[0] != 1 || other.List[1] != 2 || other.Set != nil {

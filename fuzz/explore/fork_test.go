@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"barnabas/fuzz/explore"
+	"barnabas/internal/sample"
 )
 
 // In this model the metadata can return to an earlier state, and then gives its leader epochs to other
@@ -173,11 +174,11 @@ func TestForkInvariants(t *testing.T) {
 	if *large {
 		compacted.appends, compacted.removals = 4, 3
 	}
-	for _, w := range []forkWorld{
+	for _, w := range sample.Every(t, 3, []forkWorld{
 		{appends: 3, elections: 3, retries: 1},
 		{appends: 4, elections: 3, forks: 2, evidence: forkSharedRecords},
 		compacted,
-	} {
+	}) {
 		r := explore.Walk(w, maxStates)
 		if t.Log(r); !r.Complete {
 			t.Fail()

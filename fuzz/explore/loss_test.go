@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"barnabas/fuzz/explore"
+	"barnabas/internal/sample"
 )
 
 // This model has the replicas of one compacted partition (rules S12 and S32). Each compacts at its
@@ -333,7 +334,7 @@ func walkLoss(w lossWorld) explore.Result {
 }
 
 func TestLossInvariants(t *testing.T) {
-	for _, history := range []keyHistory{"aaa", "aba", "abA", "aAa", "aaA", "abAB", "abaB"} {
+	for _, history := range sample.Every(t, 4, []keyHistory{"aaa", "aba", "abA", "aAa", "aaA", "abAB", "abaB"}) {
 		t.Run(string(history), func(t *testing.T) {
 			count := 2
 			if *large && len(history) == 3 {

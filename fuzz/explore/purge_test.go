@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"barnabas/fuzz/explore"
+	"barnabas/internal/sample"
 )
 
 // This model has three replicas of a compacted log with one key (rule S33). Any time may pass between
@@ -263,6 +264,7 @@ func (w purgeWorld) Tell(m explore.Move) string {
 }
 
 func TestPurgeInvariants(t *testing.T) {
+	sample.Skip(t)
 	worlds := []purgeWorld{{hasStray: true}}
 	if *large {
 		worlds = append(worlds, purgeWorld{replacements: 1, restores: 1}, purgeWorld{replacements: 1, repairs: 1, oldResponses: 1})

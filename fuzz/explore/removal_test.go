@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"barnabas/fuzz/explore"
+	"barnabas/internal/sample"
 )
 
 // checkInvariants returns the first invariant of docs/DESIGN.md that does not hold.
@@ -72,7 +73,7 @@ func walkRemoval(left removalBounds, flaw removalFlaw, limit int) explore.Result
 // The invariants hold under corruption, deletions, unclean elections and a rebuilt quorum.
 func TestRemovalInvariants(t *testing.T) {
 	type b = removalBounds
-	for _, test := range []struct {
+	for _, test := range sample.Every(t, 5, []struct {
 		name         string
 		small, large b
 	}{
@@ -85,7 +86,7 @@ func TestRemovalInvariants(t *testing.T) {
 			b{records: 1, elections: 1, corruptions: 1, deletions: 1, rebuilds: 1},
 			b{records: 2, elections: 1, corruptions: 1, deletions: 1, rebuilds: 1},
 		},
-	} {
+	}) {
 		t.Run(test.name, func(t *testing.T) {
 			if *large {
 				test.small = test.large
@@ -119,7 +120,7 @@ func (c counterexample) find(t *testing.T) explore.Result {
 // Without any one of these rules an invariant fails, and with it none does in as many steps.
 func TestRemovalNeedsItsRules(t *testing.T) {
 	type b = removalBounds
-	for _, c := range []counterexample{
+	for _, c := range sample.Every(t, 5, []counterexample{
 		{"repair-from-any-epoch", repairsFromAnyEpoch, b{records: 2, elections: 1, corruptions: 1}, "log matching"},
 		{"truncate-at-corruption", truncatesAtCorruption, b{records: 1, corruptions: 1}, "candidate completeness"},
 		{"truncate-without-copy", truncatesWithoutCopy, b{records: 1, unclean: 1}, "last copy"},
@@ -133,7 +134,7 @@ func TestRemovalNeedsItsRules(t *testing.T) {
 		{"unclean-keeps-producers", ignoresDeletedEpoch, b{records: 2, elections: 1, deletions: 2, unclean: 1}, "producer state"},
 		{"rebuild-without-gap", rebuildsWithoutGap, b{records: 2, elections: 2, rebuilds: 1}, "log matching"},
 		{"rebuild-without-clock", rebuildsWithoutClock, b{records: 2, elections: 2, rebuilds: 2}, "log matching"},
-	} {
+	}) {
 		t.Run(c.name, func(t *testing.T) {
 			if c.flaw == ignoresDeletedEpoch && os.Getenv("TEST_FULL") != "1" {
 				t.Skip("runs only with TEST_FULL=1")

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"barnabas/fuzz/explore"
+	"barnabas/internal/sample"
 	"barnabas/linearizability/replication"
 )
 
@@ -56,7 +57,7 @@ func partition(replicas, isr replication.Set, minISR int) replication.Metadata {
 func TestReplicationInvariants(t *testing.T) {
 	const all = a | b | c
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(1 << 30)) // Walk collects garbage rarely
-	for _, test := range []struct {
+	for _, test := range sample.Every(t, 6, []struct {
 		name         string
 		first        replication.Metadata
 		small, large bounds
@@ -75,7 +76,7 @@ func TestReplicationInvariants(t *testing.T) {
 			bounds{records: 1, changes: 2, proposals: 1, reassigns: 2},
 			bounds{records: 1, changes: 3, proposals: 1, reassigns: 2},
 		},
-	} {
+	}) {
 		t.Run(test.name, func(t *testing.T) {
 			if *large {
 				test.small = test.large

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/sim"
 	"barnabas/sim/internal/inspect"
 	"barnabas/sim/plan"
@@ -81,7 +82,7 @@ func TestACommitTakesEffectAfterItsClientHasCrashed(t *testing.T) {
 }
 
 func TestCrashesOfClientsViolateNothing(t *testing.T) {
-	for seed := range *crashSeeds {
+	for seed := range sample.Size(t, 1, *crashSeeds) {
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
 		upTo := func(limit time.Duration) time.Duration { return time.Duration(random.Int64N(int64(limit))) }
 		text := oneBroker + []string{"", moreNodes}[seed%2] + slowLinks + "lean\nset num.partitions 2\n" + producer + member + consumer

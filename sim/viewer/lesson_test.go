@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/sim"
 	"barnabas/sim/internal/inspect"
 	"barnabas/sim/internal/planinfo"
@@ -282,7 +283,7 @@ func TestCaptionsAreTrue(t *testing.T) {
 	if files, _ := lessonFiles.ReadDir("lessons"); len(files) != len(lessonNames) {
 		t.Errorf("got %d files for %d lessons", len(files), len(lessonNames))
 	}
-	for _, l := range listLessons() {
+	for _, l := range sample.Every(t, 4, listLessons()) {
 		t.Run(l.Name, func(t *testing.T) {
 			file, _ := lessonFiles.ReadFile(lessonPath(l.Name))
 			text := strings.Replace(string(file), "delay-min 20ms", fmt.Sprint("delay-min ", 20*time.Millisecond+*lessonDelay), 1)

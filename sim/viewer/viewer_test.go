@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	_ "barnabas/fuzz/seeded"
+	"barnabas/internal/sample"
 	"barnabas/sim"
 	"barnabas/sim/internal/inspect"
 	"barnabas/sim/plan"
@@ -43,14 +44,14 @@ func fault(kind string, node, peer int32) addedFault {
 
 func TestABranchHasItsFaultAndReplays(t *testing.T) {
 	var v Viewer
-	for want, f := range map[string]addedFault{
+	for want, f := range sample.EveryKey(t, 6, map[string]addedFault{
 		"broker 2 is down":                              fault("crash", 2, 0),
 		"broker 3 has lost power":                       fault("power", 3, 0),
 		"broker 4 has a slow disk":                      fault("slow", 4, 0),
 		"broker 2 and broker 3 cannot reach each other": fault("cut", 3, 2),
 		"broker 3 and broker 4 cannot reach each other": fault("cut", 3, 4),
 		"broker 2 and clients cannot reach each other":  fault("cut", 2, allClients),
-	} {
+	}) {
 		r := mustOpen(t, &v, oneBroker+moreNodes+producer, f)
 		active := r.timeline.At(r.Faults[0].At).Faults
 		if len(active) != 1 || active[0].Text != want || r.Faults[0].Reason != "" || len(r.Notes) > 0 {
@@ -175,6 +176,7 @@ func TestAFailingScenarioOpensAtItsViolation(t *testing.T) {
 }
 
 func TestEveryQueryHasAFrameAndStepsAreReversible(t *testing.T) {
+	sample.Checks(t, 15)
 	var v Viewer
 	r := mustOpen(t, &v, oneBroker+"fault 1 at 1s power broker 1 down 1s\n"+producer)
 	rapid.Check(t, func(t *rapid.T) {

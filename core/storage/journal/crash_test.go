@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -54,6 +55,7 @@ type crashExplorer struct {
 var exploreSeeds = flag.Int("explore.seeds", 1, "how often every small world is explored, each time with other latencies")
 
 func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
+	sample.Skip(t)
 	if testing.Short() {
 		t.Skip("-short: every crash of the small scenarios")
 	}

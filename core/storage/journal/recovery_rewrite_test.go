@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/task"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 
@@ -193,6 +194,7 @@ func TestCommitsGoToSegmentsWhoseNamesAreDurable(t *testing.T) {
 
 // The space that recovery reserves depends on the bytes to rewrite, not on the number of batches.
 func TestRewriteOfSmallBatchesReservesLittleSpace(t *testing.T) {
+	sample.Skip(t)
 	const batches = 20_000
 	r := newHarness(3, simdisk.PosixMin, Options{
 		Dir: "data", SegmentBytes: 1 << 20, BytesMax: 64 << 20, CommitBytesMax: 256 << 10, ArenaBytesMax: 8 << 20,

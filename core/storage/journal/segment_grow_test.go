@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 
 	"pgregory.net/rapid"
@@ -56,6 +57,7 @@ func TestSegmentsGrowForALargeBatch(t *testing.T) {
 // After a restart, a segment of the default size can follow a larger one. If its first commit is
 // torn, recovery must rewrite the large batch before that commit beyond this segment.
 func TestLargeBatchIsRewrittenBeyondASmallSegment(t *testing.T) {
+	sample.Skip(t)
 	for seed := range uint64(100) {
 		r := newHarness(seed, simdisk.PosixMin, growableOptions())
 		var issued history
@@ -143,6 +145,7 @@ func TestStaleGrowthShortageIsNotReported(t *testing.T) {
 
 // The model test, with batches that make segments grow up to two times.
 func TestEveryCrashKeepsLargeBatches(t *testing.T) {
+	sample.Checks(t, 30)
 	grown := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		o := growableOptions()

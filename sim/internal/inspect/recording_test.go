@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/internal/sample"
 	"barnabas/sim"
 	"barnabas/sim/internal/inspect"
 	"barnabas/sim/plan"
@@ -62,7 +63,7 @@ func TestRecordingDoesNotChangeTheResult(t *testing.T) {
 	if os.Getenv("TEST_FULL") != "" {
 		seeds, virtual = 3, 8*time.Second
 	}
-	for i, profile := range []string{"single", "compaction", "groups", "transactions", "tiered", "corruption", "operator"} {
+	for i, profile := range sample.Every(t, 7, []string{"single", "compaction", "groups", "transactions", "tiered", "corruption", "operator"}) {
 		for seed := range seeds {
 			p := sim.Draw(sim.Options{Seed: 10*seed + uint64(i), Profile: profile, Virtual: virtual, Clients: 2})
 			want := sim.RunPlan(p, sim.Options{})
@@ -118,6 +119,7 @@ func TestADeposedLeaderDisagrees(t *testing.T) {
 }
 
 func TestAFullRecordingEndsBeforeItsRun(t *testing.T) {
+	sample.Skip(t)
 	defer func(usual int) { *inspect.MaxEntries = usual }(*inspect.MaxEntries)
 	*inspect.MaxEntries = 500
 	p := parse(t, cluster+producer)

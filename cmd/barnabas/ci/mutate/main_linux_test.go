@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"barnabas/internal/sample"
 )
 
 // smallCheckout has a mutant for each outcome, and a test that always fails.
@@ -29,7 +31,9 @@ func Run() (simulated, tested, unchecked int) {
 func Unused(unused int) { unused++ }
 `,
 	"core/core_test.go": `package core
-import "testing"
+import (
+	"testing"
+)
 func TestRun(t *testing.T) { if _, tested, _ := Run(); tested != 1 { t.Fail() } }
 func TestBroken(t *testing.T) { Run(); t.Fail() }
 `,
@@ -52,6 +56,7 @@ func RunPlan(_ *Plan, o Options) (r struct { Digest int; Violations []Violation 
 }
 
 func TestOutcomesInAnotherCheckout(t *testing.T) {
+	sample.Skip(t)
 	checkout, out := t.TempDir(), t.TempDir()
 	for name, text := range smallCheckout {
 		if err := writeFile(filepath.Join(checkout, name), []byte(text)); err != nil {

@@ -4,6 +4,8 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"barnabas/internal/sample"
 )
 
 func (d *Difference) covers(value float64) bool {
@@ -63,6 +65,7 @@ func TestVerdicts(t *testing.T) {
 
 // A lone batch on one broker takes one round trip, so a longer one adds exactly its difference.
 func TestIntervalsOfSimulatedArms(t *testing.T) {
+	sample.Skip(t)
 	s := newTestStudy(t, "brokers=1; warm-up=1s; duration=1s; rate=10; groups=0; producers=1", "local-rtt=2ms", "local-rtt=12ms")
 	const studies, seeds, want = 10, 10, 10.0
 	covered := 0

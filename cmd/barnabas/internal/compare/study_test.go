@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/internal/sample"
 	"barnabas/sim"
 	"barnabas/sim/plan"
 )
@@ -113,7 +114,7 @@ func TestAnOutageThatOutlastsTheLoadIsReported(t *testing.T) {
 // TestLoads has cases whose results follow from their hardware or their faults.
 func TestLoads(t *testing.T) {
 	const heavy, slowFollowers = "brokers=1; producers=1; record-bytes=8000", "zones=3; rtt=100ms; fault=broker=1 kill at=1s; rate=3000"
-	for _, c := range []struct {
+	for _, c := range sample.Every(t, 3, []struct {
 		flags, arm string
 		metric     Metric
 		low, high  float64
@@ -137,7 +138,7 @@ func TestLoads(t *testing.T) {
 		{slowFollowers, "controllers=1 variant=leader-only", lost, 10, 500, sim.VerdictViolated},
 		{"", "message.max.bytes=100", availability, 0, 0, sim.VerdictHarness},
 		{"", "disk-latency=3s", availability, 0, 0, sim.VerdictHarness},
-	} {
+	}) {
 		s := newTestStudy(t, c.flags, c.arm)
 		r := runArm(s, 0, 1)
 		if got := s.Load.Summarize(r).Values[c.metric.Name]; got < c.low || got > c.high || r.Verdict() != c.verdict {

@@ -10,6 +10,7 @@ import (
 	"barnabas/cmd/barnabas/internal/batches"
 	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/record"
+	"barnabas/internal/sample"
 )
 
 // memoryLog returns a log with one batch, in which each number is the key of a record.
@@ -36,6 +37,7 @@ func numbers(first, end int) (all []int) {
 }
 
 func TestDuplicatesBeyondTheBuffers(t *testing.T) {
+	sample.Skip(t)
 	const n = maxBufferedEntries + 100
 	p := &partition{source: memoryLog(numbers(0, n)), target: memoryLog(numbers(0, n-1), numbers(5, n))}
 	var c comparison

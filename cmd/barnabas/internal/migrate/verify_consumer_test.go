@@ -17,6 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/internal/sample"
 )
 
 // topicState is what one cluster has of a topic, and of the group with the same name.
@@ -117,6 +118,7 @@ func (c *testCluster) consumeAsApp(topic string, offset int64) (records []string
 
 // The oracle is a franz-go consumer of both clusters, which shares no code with the command.
 func TestVerifyAgreesWithAConsumer(t *testing.T) {
+	sample.Skip(t)
 	t.Parallel()
 	const module = "org.apache.kafka.common.security.plain.PlainLoginModule required "
 	configs := []string{

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/internal/sample"
 	"barnabas/sim"
 	"barnabas/sim/plan"
 )
@@ -27,6 +28,7 @@ func fakeLoadRun(p *plan.Plan) (r sim.Result) {
 }
 
 func TestCompareShardsAndResumes(t *testing.T) {
+	sample.Skip(t)
 	dir := t.TempDir()
 	const study = "--rate 1 --jobs 1 --seeds 6 --arm name=a --arm name=<script> --arm variant=fast "
 	for _, step := range []struct {

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	_ "barnabas/fuzz/seeded"
+	"barnabas/internal/sample"
 )
 
 // failer is a *testing.T or a *rapid.T.
@@ -108,6 +109,7 @@ func (g genome) each(path string, n int, item func(path string, i int) string) (
 // forPairs runs a property on related genomes. The property reports whether its case was of interest,
 // as one in twenty must be.
 func forPairs(t *testing.T, perCheck int, property func(t *rapid.T, a, b genome) bool) {
+	sample.Checks(t, 20)
 	var cases, interesting int
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")*1_000_003 + rapid.Uint64().Draw(t, "salt")
@@ -117,7 +119,7 @@ func forPairs(t *testing.T, perCheck int, property func(t *rapid.T, a, b genome)
 			}
 		}
 	})
-	if t.Logf("%d of %d cases were of interest", interesting, cases); interesting < cases/20 {
+	if t.Logf("%d of %d cases were of interest", interesting, cases); interesting < cases/20 && !sample.IsOn() {
 		t.Error("the generator is too weak")
 	}
 }

@@ -14,6 +14,8 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/types/descriptorpb"
+
+	"barnabas/internal/sample"
 )
 
 // TestSchemasReadNothing names a file and a server that hold valid schemas.
@@ -174,14 +176,14 @@ func TestExpensiveChecks(t *testing.T) {
 	// The union visits the end of the chain first, because the reader has only that branch.
 	records := `{"type":"record","name":"Top","fields":[{"name":"all","default":null,"type":["null",{"type":"record","name":"R0","fields":[]}` +
 		repeat(3000, `,{"type":"record","name":"R<j>","fields":[{"name":"a","type":"R<i>"}]}`) + `]},{"name":"last","type":"R3000"}]}`
-	for name, pair := range map[string][2]Source{
+	for name, pair := range sample.EveryKey(t, 6, map[string][2]Source{
 		"Avro unions":       {avroSource(fixed), avroSource(fixed)},
 		"Avro chain":        {avroSource(records), avroSource(strings.Replace(records, `"all"`, `"other"`, 1))},
 		"JSON alternatives": {jsonSource(`{"type":"string"}`), jsonSource(choices)},
 		"JSON keywords":     {jsonSource(jsonDoubling(60, "allOf", `{"minLength":0}`)), jsonSource(`{"type":"string"}`)},
 		"JSON values":       {jsonSource(jsonDoubling(60, "anyOf", `{"minLength":2}`)), jsonSource(`{"const":"a"}`)},
 		"JSON backtracking": {jsonSource(`{"pattern":"^(?=a)(a|aa|a*)*$"}`), jsonSource(`{"const":"` + strings.Repeat("a", 80) + `b"}`)},
-	} {
+	}) {
 		t.Run(name, func(t *testing.T) {
 			wantVerdict(t, name, mustParse(t, pair[0]), mustParse(t, pair[1]), "TOO_COMPLEX")
 		})
@@ -213,7 +215,7 @@ func TestExpensiveData(t *testing.T) {
 		message M { M m = 1; google.protobuf.Any any = 2; repeated E e = 3; }`)
 	list := avroSource(avroRecord(`{"name":"a","type":["null","R"]}`))
 	const tooBig = "bytes as JSON"
-	for name, c := range map[string]struct {
+	for name, c := range sample.EveryKey(t, 6, map[string]struct {
 		src           Source
 		payload, want string
 	}{
@@ -225,7 +227,7 @@ func TestExpensiveData(t *testing.T) {
 		"Protobuf Any":   {recursive, "\x00" + string(message(2, deepAny)), "nested Any"},
 		"Protobuf names": {recursive, "\x00" + string(message(3, make([]byte, 100_000))), tooBig},
 		"JSON depth":     {jsonSource("{}"), strings.Repeat("[", 1<<20), "depth"},
-	} {
+	}) {
 		t.Run("decode "+name, func(t *testing.T) {
 			_, err := mustParse(t, c.src).Decode([]byte(c.payload), DecodeOptions{})
 			wantError(t, name, err, c.want)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"barnabas/internal/sample"
 	"barnabas/linearizability"
 )
 
@@ -22,6 +23,7 @@ func assertStall(t *testing.T, recording Recording, workload, want string) {
 }
 
 func TestGroupsThatCannotCommitAreStalled(t *testing.T) {
+	sample.Skip(t)
 	r, broker := startRecorder(t, Producers, ClassicGroups, ConsumerGroups)
 	broker.Fail("OffsetCommit error=COORDINATOR_LOAD_IN_PROGRESS")
 	r.Timeout = 10 * time.Second
@@ -52,6 +54,7 @@ func TestOneStuckTransactionalIDIsAStall(t *testing.T) {
 }
 
 func TestStuckShareGroupIsAStall(t *testing.T) {
+	sample.Skip(t)
 	r, broker := startRecorder(t, Producers, ShareGroups)
 	broker.Fail("ShareFetch error=NOT_LEADER_OR_FOLLOWER")
 	r.Timeout = 10 * time.Second
@@ -73,6 +76,7 @@ func TestCommittedOffsetsAreReadAfterTheLastFault(t *testing.T) {
 }
 
 func TestStuckPartitionsHideNoLoss(t *testing.T) {
+	sample.Skip(t)
 	r, broker := startRecorder(t, Producers, Transactions)
 	broker.Fail("Produce topic=test-producers error=NOT_ENOUGH_REPLICAS")
 	hanging, err := r.cluster.NewClient(append(clientOptions(), kgo.TransactionalID("hanging"), kgo.TransactionTimeout(10*time.Minute))...)
