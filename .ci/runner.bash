@@ -18,7 +18,7 @@
 # do the release builds. With -count=1, no test result comes from the cache.
 export GOFLAGS="-trimpath -count=1 ${GOFLAGS-}" CGO_ENABLED=0
 
-# No part is limited to the sample of a plain `go test` (internal/sample).
+# No part is limited to the sample of a plain `go test` (fuzz/sample).
 export TEST_LONG=1
 
 work=$(mktemp -d)

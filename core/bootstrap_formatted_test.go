@@ -10,7 +10,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/security"
 	"barnabas/core/task"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // testdata/formatted was created by Kafka 4.3 with:

@@ -12,7 +12,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/storage"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
 

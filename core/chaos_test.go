@@ -15,7 +15,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/wire"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // tryProduce sends a record with acks=all to a broker, which need not be the leader, and appends

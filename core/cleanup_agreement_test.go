@@ -13,7 +13,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/storage"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // shiftedClock is a wall clock that is wrong by its node's clockShift.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // leaderChanges has events that leave some brokers with more than their part of the leaderships.

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 const clientStateLimit = 64 << 10

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // fillDisk leaves no free space on the nodes' disks and produces until each node logs that its disk

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // One request elects more leaders than a single metadata batch in a journal segment could record.

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // mustSucceed sends an admin request to the first node, and fails the test on an error.

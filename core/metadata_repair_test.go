@@ -10,7 +10,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // createAssigned creates a topic with one partition on the given brokers.

@@ -15,7 +15,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/wire"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
 

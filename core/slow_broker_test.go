@@ -10,7 +10,7 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // This file tests when a broker with a slow disk gives way (rule S20).

@@ -14,7 +14,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/core/wire"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 var sweepMax = flag.Int("sweep.max", 10, "the largest size of TestSweep's loads, a power of ten")

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // porcupineTimeout is Porcupine's timeout. It checks a small history in microseconds, so a timeout

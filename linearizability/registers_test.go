@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // randomRegister generates a small history of one register, which may be corrupted. It has changes

@@ -8,7 +8,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // randomPlain generates a small history of one set-only register, which may be corrupted.

@@ -9,7 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/workload/admin"
 	"barnabas/sim/plan"

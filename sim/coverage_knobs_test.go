@@ -8,7 +8,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/env"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"

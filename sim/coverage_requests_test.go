@@ -9,7 +9,7 @@ import (
 
 	"barnabas/core/api"
 	"barnabas/core/protocol"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/plan"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/linearizability"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"

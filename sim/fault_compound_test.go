@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/plan"
 )
 

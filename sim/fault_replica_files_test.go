@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/plan"
 )
 

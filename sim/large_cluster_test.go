@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/kernel"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/plan"
 	"barnabas/sim/simstore"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/plan"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"text/tabwriter"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/plan"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/storage"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/internal/restart"
 	"barnabas/sim/plan"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"barnabas/core"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/linearizability"
 	"barnabas/sim/internal/check"
 	"barnabas/sim/internal/planinfo"

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // Every transaction outcome must occur, or the checkers for it are never exercised.

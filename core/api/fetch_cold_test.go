@@ -11,7 +11,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
 

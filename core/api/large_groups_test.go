@@ -11,7 +11,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/wire"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // The tests in this file cross the size limits of groups and transactions at their default values.

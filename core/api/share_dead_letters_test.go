@@ -13,7 +13,7 @@ import (
 
 	"barnabas/core/compress"
 	"barnabas/core/record"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // deadLetters summarizes each dead letter as "offset key value-length", and fails if a batch

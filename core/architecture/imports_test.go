@@ -87,7 +87,7 @@ func (r *report) checkTop(u *unit, at position, mine string, tests bool) bool {
 			return false
 		}
 		return true
-	case mine == "internal/sample" && tests:
+	case mine == "fuzz/sample" && tests:
 		return true
 	case from == to && from != "core":
 		return true

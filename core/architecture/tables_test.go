@@ -89,7 +89,6 @@ var top = map[string][]string{
 	"disk":            adapterImports,
 	"sim":             {"core/...", "linearizability/...", "fuzz/...", "net/fault"},
 	"linearizability": {},
-	"internal":        {},
 	"fuzz":            {"core/...", "sim/...", "linearizability/...", "net/...", "disk/..."},
 	"cmd":             {"core/...", "net/...", "disk/...", "sim/...", "linearizability/...", "fuzz/..."},
 

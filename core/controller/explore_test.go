@@ -8,7 +8,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/fuzz/explore"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 var exploreMaxStates = flag.Int("explore.most", 0, "allow more events in the models, and visit at most this many states of each")

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/controller"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 
 	_ "barnabas/fuzz/seeded"
 	"pgregory.net/rapid"

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/fuzz/sample"
 	_ "barnabas/fuzz/seeded"
-	"barnabas/internal/sample"
 	"pgregory.net/rapid"
 )
 

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"barnabas/core/task"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // reloadWithGap fails over to a coordinator that skips a random range of batches, as it does if

@@ -10,7 +10,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // fakeShareCoordinator stands in for the share coordinator of core/share.

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"barnabas/core/protocol"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // streamThread is a thread of a word count application: subtopology 0 writes to a repartition

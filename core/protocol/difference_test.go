@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // difference returns the first field in which two values of one type differ, or "". NaN equals

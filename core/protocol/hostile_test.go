@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // everyMessage calls do with a constructor for each version of each message.

@@ -15,7 +15,7 @@ import (
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simworld"
 )

@@ -11,7 +11,7 @@ import (
 	"barnabas/core/internal/knob"
 	"barnabas/core/quorum"
 	"barnabas/core/storage"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
 

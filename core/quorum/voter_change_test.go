@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
 

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // entry is a record of the log.

@@ -8,7 +8,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/fuzz/explore"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 var exploreMaxStates = flag.Int("explore.most", 0, "let more happen in the small worlds, and visit at most so many states of each")

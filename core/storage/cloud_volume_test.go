@@ -9,7 +9,7 @@ import (
 
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/task"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
 

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/task"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
 

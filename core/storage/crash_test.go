@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"barnabas/core/task"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
 

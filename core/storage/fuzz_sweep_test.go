@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"barnabas/core/env"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simdisk/sweep"
 )

@@ -14,8 +14,8 @@ import (
 
 	"barnabas/core/compress"
 	"barnabas/core/env"
+	"barnabas/fuzz/sample"
 	_ "barnabas/fuzz/seeded"
-	"barnabas/internal/sample"
 	"barnabas/sim/simdisk"
 )
 

@@ -11,7 +11,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 
 	"pgregory.net/rapid"

@@ -12,7 +12,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/task"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
 

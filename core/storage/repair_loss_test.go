@@ -14,7 +14,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/task"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
 

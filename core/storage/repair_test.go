@@ -16,7 +16,7 @@ import (
 	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 	"barnabas/core/task"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
 

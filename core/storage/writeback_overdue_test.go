@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/record"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"barnabas/fuzz/explore"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // In this model the metadata can return to an earlier state, and then gives its leader epochs to other

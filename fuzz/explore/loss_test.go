@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"barnabas/fuzz/explore"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // This model has the replicas of one compacted partition (rules S12 and S32). Each compacts at its

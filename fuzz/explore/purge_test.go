@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"barnabas/fuzz/explore"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // This model has three replicas of a compacted log with one key (rule S33). Any time may pass between

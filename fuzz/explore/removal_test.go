@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"barnabas/fuzz/explore"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // checkInvariants returns the first invariant of docs/DESIGN.md that does not hold.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"barnabas/fuzz/explore"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/linearizability/replication"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim"
 	"barnabas/sim/internal/inspect"
 	"barnabas/sim/internal/planinfo"

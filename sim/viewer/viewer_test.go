@@ -9,8 +9,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"barnabas/fuzz/sample"
 	_ "barnabas/fuzz/seeded"
-	"barnabas/internal/sample"
 	"barnabas/sim"
 	"barnabas/sim/internal/inspect"
 	"barnabas/sim/plan"

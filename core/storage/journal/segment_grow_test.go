@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 
 	"pgregory.net/rapid"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // smallCheckout has a mutant for each outcome, and a test that always fails.

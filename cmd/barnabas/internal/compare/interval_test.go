@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 func (d *Difference) covers(value float64) bool {

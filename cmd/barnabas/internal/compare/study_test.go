@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim"
 	"barnabas/sim/plan"
 )

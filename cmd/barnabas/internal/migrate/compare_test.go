@@ -10,7 +10,7 @@ import (
 	"barnabas/cmd/barnabas/internal/batches"
 	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/record"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // memoryLog returns a log with one batch, in which each number is the key of a record.

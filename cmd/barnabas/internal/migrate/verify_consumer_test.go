@@ -17,7 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"barnabas/cmd/barnabas/internal/cli"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // topicState is what one cluster has of a topic, and of the group with the same name.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"barnabas/cmd/barnabas/internal/cli"
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/sim"
 	"barnabas/sim/plan"
 )

@@ -9,8 +9,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"barnabas/fuzz/sample"
 	_ "barnabas/fuzz/seeded"
-	"barnabas/internal/sample"
 )
 
 // failer is a *testing.T or a *rapid.T.

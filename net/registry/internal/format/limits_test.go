@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/types/descriptorpb"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 )
 
 // TestSchemasReadNothing names a file and a server that hold valid schemas.

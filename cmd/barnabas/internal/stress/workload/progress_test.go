@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"barnabas/internal/sample"
+	"barnabas/fuzz/sample"
 	"barnabas/linearizability"
 )
 
