@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"barnabas/core/protocol"
@@ -12,6 +13,7 @@ import (
 	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/view"
 )
 
 // A broker that deletes nothing passes every check of durability. So once those checks are done, a run
@@ -113,6 +115,7 @@ func (g garbagePhase) deleteTopics() {
 // requireNone waits until there is no garbage. If some is left after the timeout, it runs the next of
 // the remedies and waits again, or reports a violation.
 func (g garbagePhase) requireNone(after string, remedies ...func()) {
+	starts, isExtended := g.metadataStarts(), false
 	for began := g.simulation.Now(); !g.simulation.shouldStop(); {
 		g.simulation.runUntil(g.simulation.Now().Add(max(garbagePollInterval, g.simulation.Now().Sub(began)/4)))
 		found := firstPending(g.simulation.pendingStart, g.simulation.pendingReplication, g.garbage.Find, g.findInRecords)
@@ -123,12 +126,25 @@ func (g garbagePhase) requireNone(after string, remedies ...func()) {
 		case len(remedies) > 0:
 			remedies[0]()
 			began, remedies = g.simulation.Now(), remedies[1:]
+		case !isExtended && !slices.Equal(starts, g.metadataStarts()):
+			// A failed snapshot is retried after a minute, and only then do its segments begin their delay.
+			began, isExtended = g.simulation.Now(), true
 		default:
 			g.simulation.reportInternalViolation("GarbageRetained", g.simulation.subjects.Sprintf("%s, %v after %s",
 				found, check.GarbageTimeout, after))
 			return
 		}
 	}
+}
+
+// metadataStarts returns the start offsets of the running nodes' metadata logs.
+func (g garbagePhase) metadataStarts() (starts []int64) {
+	for _, b := range g.simulation.Brokers {
+		if log := b.Log(view.MetadataKey); log != nil {
+			starts = append(starts, int64(log.Start()))
+		}
+	}
+	return starts
 }
 
 // findInRecords reads all replicas of the compacted and the internal topics.
