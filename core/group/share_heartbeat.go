@@ -69,6 +69,8 @@ func (s *Groups) shareHeartbeat(from Client, m *protocol.ShareGroupHeartbeatRequ
 	if c == nil {
 		c = s.createShareGroup(m.GroupId)
 	}
+	// A member with its previous epoch has missed the response that carried its current assignment.
+	hasMissedResponse := member != nil && m.MemberEpoch != member.epoch
 	var had partitionSet
 	if member != nil {
 		had = member.assigned
@@ -80,7 +82,7 @@ func (s *Groups) shareHeartbeat(from Client, m *protocol.ShareGroupHeartbeatRequ
 	}
 	c.resetSessionTimer(member)
 	response := c.heartbeatResponse(member)
-	if m.SubscribedTopicNames != nil || !had.equal(member.assigned) {
+	if m.SubscribedTopicNames != nil || hasMissedResponse || !had.equal(member.assigned) {
 		response.Assignment = &protocol.ShareGroupHeartbeatAssignment{}
 		forEachTopic(member.assigned, func(topic protocol.UUID, partitions partitionSet) {
 			response.Assignment.TopicPartitions = append(response.Assignment.TopicPartitions, protocol.ShareGroupHeartbeatTopicPartitions{TopicId: topic, Partitions: partitionIndexes(partitions)})

@@ -292,3 +292,23 @@ func TestWhereAShareGroupBegins(t *testing.T) {
 		t.Errorf("DeleteGroups: got %s and %d remaining states\n%s", got, len(k.epochs), dump(w.groups))
 	}
 }
+
+// A heartbeat that fails with NOT_COORDINATOR may still take effect. Its retry need not repeat the
+// subscription.
+func TestShareMemberGetsTheAssignmentThatItMissed(t *testing.T) {
+	w, k := newShareHarness(t)
+	w.setPartitions("a", 2)
+	one := &shareConsumer{h: w, id: "one", topics: []string{"a"}}
+	one.poll(false)
+	w.advance(time.Second)
+	k.deliverResponses()
+	w.advance(2 * time.Second)
+	if len(one.assigned) > 0 {
+		t.Fatalf("assignment before the initialization: got %v, want none", one.assigned)
+	}
+	one.send(protocol.NewShareGroupHeartbeatRequest(), func(*protocol.ShareGroupHeartbeatResponse) {})
+	one.poll(false)
+	if len(one.assigned) != 2 {
+		t.Errorf("assignment: got %v, want both partitions", one.assigned)
+	}
+}
