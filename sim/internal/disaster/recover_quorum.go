@@ -34,7 +34,14 @@ func (d *disaster) recoverQuorum() {
 		}
 		return
 	}
-	n := scenario.Pick(d, d.nodesWhere(func(n *node) bool { return n.options.Settings.IsVoter() })...)
+	// The command rejects any other controller than a surviving sole voter.
+	controllers := d.nodesWhere(func(n *node) bool {
+		return slices.ContainsFunc(recovery.Survivors, func(s *quorum.Survivor) bool { return s.IsSoleVoter && s.NodeID == n.id })
+	})
+	if len(controllers) == 0 {
+		controllers = d.nodesWhere(func(n *node) bool { return n.options.Settings.IsVoter() })
+	}
+	n := scenario.Pick(d, controllers...)
 	n.tracef("gets the metadata of node %d below offset %d from recover-quorum", recovery.Source.NodeID, recovery.Source.Image.End)
 	err := n.runTool(func(t *task.Task, e env.Env) error {
 		_, err := machine.WriteRecovery(t, e, n.options.Settings, recovery)

@@ -95,6 +95,9 @@ func (c recoverCommand) prepare(p *cli.Program, flags *pflag.FlagSet) func() int
 		if err := plan.checkUnambiguous(); err != nil && f.from == "" {
 			return p.FailUsage(c.path, err)
 		}
+		if err := plan.checkOneQuorum(); err != nil && f.from == "" {
+			return p.FailUsage(c.path, err)
+		}
 		if err := p.Confirm(f.yes, c.question); err != nil {
 			return p.FailUsage(c.path, err)
 		}
@@ -180,6 +183,19 @@ func (plan *recoveryPlan) checkUnambiguous() error {
 			return cli.Usagef("nodes %d and %d have committed different metadata: choose the one to keep with --from %s or --from %s",
 				s.NodeID, plan.Source.NodeID, cli.EscapeControls(plan.dirs[i]),
 				cli.EscapeControls(plan.dirs[slices.Index(plan.Survivors, plan.Source)]))
+		}
+	}
+	return nil
+}
+
+// checkOneQuorum returns an error if another survivor is a quorum of its own. It dials no other voter,
+// so it would never learn of the recovery.
+func (plan *recoveryPlan) checkOneQuorum() error {
+	for _, s := range plan.Survivors {
+		if s.IsSoleVoter && s.NodeID != plan.nodeID {
+			return cli.Usagef("node %d is the only voter in its metadata, and would continue as a second cluster: "+
+				"run this command with its config; or, if it will never start on that directory again, choose the metadata with --from",
+				s.NodeID)
 		}
 	}
 	return nil
