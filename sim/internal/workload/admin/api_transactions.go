@@ -17,7 +17,7 @@ func (a *apiChecker) expectUnknownTransaction(code protocol.Error) {
 
 const (
 	unknownID         = "nobody's"
-	unknownProducerID = int64(1) << 40
+	unknownProducerID = int64(1) << 62 // above the IDs that a recovery skips and fences (rule S50)
 )
 
 func (a *apiChecker) listTransactions() {
