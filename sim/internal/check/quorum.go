@@ -111,9 +111,9 @@ func (c *Quorum) Check(b *view.Broker) {
 }
 
 // hasLostMetadata reports whether the node's process has never had a metadata record, on a disk from
-// which a fault has taken data.
+// which a fault has taken data, or because it was killed before its first fetch.
 func (c *Quorum) hasLostMetadata(b *view.Broker) bool {
-	isFaulty := b.LostAckedData || b.MayHaveLostBytes() || b.HasNewDisk
+	isFaulty := b.LostAckedData || b.MayHaveLostBytes() || b.HasNewDisk || b.Starts > 1
 	return isFaulty && !c.nodes.of(b).hadMetadata && c.env.Obligations.DurableEnd(b, view.MetadataKey) == 0
 }
 
