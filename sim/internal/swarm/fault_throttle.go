@@ -32,6 +32,7 @@ func (g *generator) genThrottles(noFaults bool) {
 		// The workloads' timeouts are fixed, so slower disks are left to the liveness rounds.
 		limits := randomDiskLimits(rnd, client.RequestTimeout/availability.WaitsPerRequest)
 		g.addFault(&nemesis.ThrottledDisk{Header: on(pick(rnd, 0, g.anyNode(rnd)), rnd.upTo(g.Virtual)), Limits: limits})
+		g.extendLoopTimeouts(limits.Latency)
 	}
 	if len(g.Rounds) > 0 {
 		r := plan.Round{ID: uint64(len(g.Rounds)) + 1, Broker: pick(rnd, 0, g.anyNode(rnd))}
@@ -46,6 +47,18 @@ func (g *generator) genThrottles(noFaults bool) {
 	}
 	if len(g.Faults) > before {
 		g.sortAndNumberFaults()
+	}
+}
+
+// extendLoopTimeouts lets the consume-transform-produce loops commit on a disk with the given latency.
+// They must finish their input, which is impossible if every transaction exceeds its timeout.
+func (g *generator) extendLoopTimeouts(latency time.Duration) {
+	for _, c := range g.Clients {
+		for i := range c.Transactors {
+			if a := &c.Transactors[i]; a.Chain {
+				a.Timeout = max(a.Timeout, 2*availability.WaitsPerRequest*latency)
+			}
+		}
 	}
 }
 
