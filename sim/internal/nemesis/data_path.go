@@ -40,6 +40,7 @@ func (f *Mistake) reconcileDirectories(n *Nemesis) (pending string) {
 			return fmt.Sprintf("node %d has not restarted", b.ID)
 		case isCorrect:
 		case n.hasOnlyCompleteReplica(b):
+			n.replicateSoleReplicas(b)
 			pending = fmt.Sprintf("a partition still needs the wrong directory of node %d", b.ID)
 		default:
 			n.traceOperator("corrects node %d again", b.ID)
@@ -84,6 +85,15 @@ func (n *Nemesis) isAwaitedUnmounted(b *machine.Broker) bool {
 		return awaitsDirectory(p, b.ID, b.UnmountedDirectory) &&
 			!n.AnyBroker(func(other *view.Broker) bool { return awaitsDirectory(p, other.ID, other.DirectoryID) })
 	})
+}
+
+// replicateSoleReplicas adds replicas to the partitions that were created on the wrong directory alone.
+func (n *Nemesis) replicateSoleReplicas(b *machine.Broker) {
+	for p := range n.Partitions {
+		if slices.Equal(p.Replicas, []int32{b.ID}) {
+			n.Admin().Reassign(partitionName(p), extendReplicas(p, n.DataBrokerIDs()))
+		}
+	}
 }
 
 // hasOnlyCompleteReplica reports whether a partition depends on the node's current directory.
