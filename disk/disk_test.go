@@ -216,10 +216,12 @@ func TestNoSpace(t *testing.T) {
 
 func TestDescribe(t *testing.T) {
 	d, _ := describe(filepath.Join(tempDir(t), "not", "there", "yet"), false)
-	if d.FileSystem == "" || d.FileSystem == "unknown" || d.Backend != "posix" {
+	isGeneric := runtime.GOOS != "linux" && runtime.GOOS != "darwin" && runtime.GOOS != "windows" // system_other.go
+	if d.FileSystem == "" || (d.FileSystem == "unknown") != isGeneric || d.Backend != "posix" {
 		t.Errorf("%+v", d)
 	}
-	if again, direct := describe(tempDir(t), true); direct || again.Write != bufferedWrite || again.Boot == "" || again.Boot != d.Boot {
+	again, direct := describe(tempDir(t), true)
+	if direct || again.Write != bufferedWrite || (again.Boot == "") != isGeneric || again.Boot != d.Boot {
 		t.Errorf("%+v after %+v", again, d)
 	}
 	if d, _ := describe("/dev/shm", false); d.FileSystem == "tmpfs" && d.Durable {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -44,7 +45,7 @@ func TestStartSaysWhatRuns(t *testing.T) {
 		return serve(s, stop)
 	}
 	code := p.Run(strings.Fields("start --data /data/b --set background.threads=3 --ready-file " + ready))
-	lines := strings.Split(p.Err.String(), "\n")
+	lines := linesOfAnyPlatform(t, p.Err.String())
 	want := []string{
 		"warning: Kafka configs that have no effect here: background.threads",
 		lines[1],
@@ -103,7 +104,7 @@ func TestLogHasTimes(t *testing.T) {
 		return serve(s, stop)
 	}
 	code := p.Run(strings.Fields("start --data /data/b"))
-	lines := strings.Split(p.Err.String(), "\n")
+	lines := linesOfAnyPlatform(t, p.Err.String())
 	want := []string{
 		lines[0], `2026-01-02T03:04:05.006Z INFO a\nb c: 7 bytes [replica.repaired partition="a\nb c" bytes=7]`,
 		"  listeners    localhost:1234, [::1]:5678", "  data         /data/b", "  file system  ext4", "  disk         posix, O_DIRECT|O_DSYNC",
@@ -271,4 +272,14 @@ func TestReadyFileLeavesNothingHalf(t *testing.T) {
 	if files, _ := os.ReadDir(filepath.Dir(ready)); len(files) != 1 {
 		t.Error("more than the folder is left:", files)
 	}
+}
+
+// linesOfAnyPlatform splits the output of a start, without the warning that only Linux omits.
+func linesOfAnyPlatform(t *testing.T, output string) []string {
+	t.Helper()
+	warning := "  platform     " + runtime.GOOS + ": for development only; use Linux in production\n"
+	if got, want := strings.Contains(output, warning), runtime.GOOS != "linux"; got != want {
+		t.Errorf("warning about the platform: got %t, want %t", got, want)
+	}
+	return strings.Split(strings.Replace(output, warning, "", 1), "\n")
 }
