@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -167,5 +168,36 @@ func TestRebuildNeedsNoOtherFileOfTheDirectory(t *testing.T) {
 		}
 		c.stop(n)
 		n.crash(false)
+	}
+}
+
+// A start from the partition logs must not continue the history if they have lost their ends.
+func TestImportOfShortenedLogsAdvisesARebuild(t *testing.T) {
+	for _, log := range []string{"__cluster_metadata-0", "u-0"} {
+		c := newClusterOfOneVoter(t, 1)
+		n := c.nodes[0]
+		for _, topic := range []string{"t", "u"} {
+			c.createAssigned(topic, 1)
+			c.produceAll(topic, 0, 2)
+		}
+		for i := range 40 { // until a snapshot has both topics
+			c.createAssigned(fmt.Sprint("other-", i), 1)
+		}
+		c.stop(n)
+		n.crash(false)
+		n.removeFiles("data/journal-")
+		for _, file := range n.machine.Disk.Files() {
+			if path.Dir(file) == "data/"+log && path.Ext(file) == ".log" {
+				n.machine.Disk.Remove(file)
+			}
+		}
+		n.expectStartError("barnabas rebuild-journal")
+		n.requestRebuild()
+		n.start()
+		c.awaitAllReady()
+		c.produceAll("t", 2, 3)
+		if got, want := strings.Join(c.consume("t"), " "), "0 1 2"; got != want {
+			t.Errorf("without the segments of %s: got records %q, want %q", log, got, want)
+		}
 	}
 }

@@ -67,8 +67,26 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	if start > end {
 		return fmt.Errorf("its log start offset %d is beyond its end offset %d", start, end)
 	}
+	if reached := im.recordedEnd(l, f, snapshots); im.cleanShutdown && reached > end {
+		return fmt.Errorf("it ends at offset %d, but had reached %d at the clean shutdown, so a segment is missing or truncated",
+			end, reached)
+	}
+	l.epochs.TruncateEnd(end + 1) // a crash can lose the records before an epoch whose start is synced
 	im.addLog(l, start, end, im.highWatermarks[f])
 	return nil
+}
+
+// recordedEnd returns the highest offset that the log has reached, according to the files other than
+// its segments.
+func (im *importer) recordedEnd(l *Log, f segment.PartitionDir, snapshots []record.Offset) record.Offset {
+	end := im.recoveryPoints[f]
+	for _, snapshot := range snapshots {
+		end = max(end, snapshot)
+	}
+	for _, epoch := range l.epochs.All() {
+		end = max(end, epoch.Start)
+	}
+	return end
 }
 
 // addLog adds a log whose segments and producers have been read.

@@ -68,7 +68,7 @@ func (im *importer) recoverLog(t *task.Task, l *Log, snapshots []record.Offset, 
 // verified.
 func (im *importer) importProducers(t *task.Task, l *Log, snapshots []record.Offset, first int) (record.Offset, error) {
 	for i := len(snapshots) - 1; i >= 0; i-- {
-		if !im.cleanShutdown && snapshots[i] > l.segments[first].base {
+		if !im.cleanShutdown && (len(l.segments) == 0 || snapshots[i] > l.segments[first].base) {
 			continue
 		}
 		name := segment.FileName{Offset: snapshots[i], Kind: segment.ProducerSnapshot}.String()

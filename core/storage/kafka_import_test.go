@@ -253,3 +253,18 @@ func TestAFolderThatWasOnlyOpenedIsNotRewritten(t *testing.T) {
 		t.Errorf("the directory was not exported: %q", text)
 	}
 }
+
+// Kafka syncs a leader epoch before the records that precede it.
+func TestImportAfterACrashDropsEpochsBeyondTheEnd(t *testing.T) {
+	for _, hasSegments := range []bool{true, false} {
+		r := newHarness(13, simdisk.PosixMin)
+		populateKafkaDirectory(r, false)
+		r.replaceFile("data/__cluster_metadata-0/leader-epoch-checkpoint", []byte("0\n2\n0 0\n7 50\n"))
+		if !hasSegments {
+			r.replaceFile("data/__cluster_metadata-0/00000000000000000000.log", nil)
+		}
+		if got := r.mustOpen().Find([16]byte{15: 1}, 0).Epochs().Latest(); got != 0 {
+			t.Errorf("latest epoch (with segments: %t): got %d, want 0", hasSegments, got)
+		}
+	}
+}
