@@ -92,7 +92,7 @@ func newIdentity(t *task.Task, e env.Env, o Options) (Identity, error) {
 	if len(journals) > 0 {
 		blank, err := journal.IsBlank(t, e.Disk, o.Dir, journals)
 		if err != nil {
-			return Identity{}, err
+			return Identity{}, fmt.Errorf("%s holds a journal but no %s: %w", o.Dir, identityFile, err)
 		}
 		if !blank {
 			return Identity{}, missingIdentityError(t, e.Disk, o.Dir, "a journal", names)
@@ -162,7 +162,8 @@ func writeIdentity(t *task.Task, e env.Env, dir string, id Identity, version int
 	err := replaceIdentity(t, e, dir, text)
 	if errors.Is(err, env.ErrNoSpace) {
 		// A restart on a full disk must not need space, and the two versions differ in one byte.
-		// Only a first start needs space.
+		// Only a first start needs space. If the temporary file remains, the next write removes it.
+		_, _ = removal.In(&e, dir).Remove(removal.Derived, dir+"/"+identityFile+".tmp").Wait(t)
 		if again := overwriteIdentity(t, e, dir, text); !errors.Is(again, env.ErrNotExist) {
 			return again
 		}

@@ -196,3 +196,30 @@ func TestMissingIdentityIsRebuiltFromTheAdvice(t *testing.T) {
 		t.Errorf("readable offsets: got %q, want 012", got)
 	}
 }
+
+func TestIdentityOnAFullDiskLeavesNoTemporaryFile(t *testing.T) {
+	r, _ := recoverThreeJournaledBatches()
+	full := r.machine.Inject(simdisk.Rule{
+		Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "*" + identityFile + ".tmp", Effect: simdisk.FailBefore, Error: env.ErrNoSpace, Times: 1,
+	})
+	if err := r.stop(); err != nil || full.Fired != 1 {
+		t.Fatalf("stop after %d failures: %v", full.Fired, err)
+	}
+	if _, exists := r.readFile(identityFile + ".tmp"); exists {
+		t.Error("the temporary file remains")
+	}
+}
+
+// A rebuild needs the identity, so it would fail with the same error.
+func TestNoRebuildIsAdvisedWithoutAnIdentity(t *testing.T) {
+	r := newHarness(44, simdisk.PosixMin)
+	r.mustOpen()
+	r.crash(simdisk.PowerLoss)
+	r.machine.Remove("data/" + identityFile)
+	for _, block := range r.machine.Blocks("journal-*.checkpoint") {
+		r.machine.Unreadable(block)
+	}
+	if got := fmt.Sprint(r.open()); !strings.Contains(got, "but no "+identityFile) || strings.Contains(got, "rebuild-journal") {
+		t.Errorf("got %q, want an error about the identity that advises no rebuild", got)
+	}
+}
