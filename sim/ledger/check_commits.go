@@ -30,7 +30,12 @@ func (c *CommitTracker) BeginWrite(number uint64, path string, p []byte) (early 
 		return ""
 	}
 	sequence, durable := be.Uint64(p[32:]), be.Uint64(p[80:])
-	if sequence <= c.maxSequence { // an old commit is being rewritten
+	if sequence <= c.maxSequence { // an old commit is being rewritten, or a failed write is retried
+		for i := range c.unsynced {
+			if u := &c.unsynced[i]; u.sequence == sequence && u.pendingWrite != 0 {
+				u.pendingWrite = number
+			}
+		}
 		return ""
 	}
 	if len(c.unsynced) > 0 && c.unsynced[0].sequence <= durable {
