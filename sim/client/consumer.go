@@ -231,6 +231,9 @@ func (c *Consumer) listOffset(t *task.Task, address string, time int64) (found p
 	case found.ErrorCode != protocol.ErrNone:
 		c.client.Hooks().CountResponse("list-offsets", found.ErrorCode)
 		c.client.checkNotLeader("list offsets", c.plan.Partition, found.ErrorCode, was, sentAt)
+		if found.ErrorCode == protocol.ErrNotLeaderOrFollower { // a former leader still serves fetches (KIP-392)
+			c.client.ForgetLeader(c.plan.Partition, address)
+		}
 	case time == EarliestTimestamp:
 		c.client.Hooks().Witness.Earliest(c.reader, sentAt, found.Offset)
 	case time == LatestTimestamp:
