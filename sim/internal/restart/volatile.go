@@ -87,6 +87,7 @@ var volatile = []row{
 	{of: "storage.batchInfo", fields: "quarantined unreadable", why: ofProcess},
 	{of: "storage.batchInfo", fields: "appendedCRC", why: "may be unknown", when: eitherIsZero("appendedCRC")},
 	{of: "storage.logSegment", fields: "syncedMaxTimestamp syncedMaxTimestampOffset", why: notJournaled, when: afterCrash},
+	{of: "storage.logSegment", fields: "maxTimestamp maxTimestampOffset", why: upperBound, when: hasTruncatedMaxTimestamp},
 	{of: "storage.logSegment", fields: "sealed", why: notJournaled, when: afterCrash},
 	{of: "storage.logSegment", fields: "indexSums", why: notJournaled + "; a prefix is verified on use (rule J19)", when: mayHaveOlderIndex},
 	{of: "storage.logSegment", fields: "fileExists", why: "stored once the file has synced records", when: isEmptyOrAfterCrash},

@@ -111,6 +111,16 @@ func mayHaveOlderIndex(p pair) bool {
 	return afterCrash(p) || !p.live.at("sealed").Bool() && p.live.at("indexSums").IsZero()
 }
 
+// hasTruncatedMaxTimestamp reports whether a segment's larger max timestamp is marked as that of a
+// truncated batch. A truncation keeps it if the batch was synced, which replay does not know.
+func hasTruncatedMaxTimestamp(p pair) bool {
+	isBound := func(side, other value) bool {
+		isMarked := side.at("maxTimestampOffset").Int() < side.at("base").Int()
+		return isMarked && side.at("maxTimestamp").Int() >= other.at("maxTimestamp").Int()
+	}
+	return afterCrash(p) && (isBound(p.live, p.recovered) || isBound(p.recovered, p.live))
+}
+
 func effectiveAnchor(_ pair, side value) any {
 	return max(side.at("anchor").Int(), side.at("localStart").Int())
 }
