@@ -294,8 +294,9 @@
 //     last whole block.
 //   - replicated: the file is written but not synced (A7), and the entry lists batch checksums.
 //     After the file is synced, a second entry says so and holds the last partial block. Startup
-//     verifies and rewrites the batches that no second entry covers. After a reboot, it truncates
-//     the log at the first torn batch. Without a reboot, it truncates only at a batch with a
+//     verifies and rewrites the batches that no second entry covers. After a reboot, or a disk
+//     error that took the directory offline, the page cache may be lost, and startup truncates
+//     the log at the first bad batch. Otherwise it truncates only at a batch with a
 //     missing or zeroed sector, as after a remount. Other bad batches, and those that compaction
 //     has seen or that were already offline, are marked corrupt. Rewriting changes no later batch
 //     and needs no free space, so recovery can be killed at any point. If a full disk prevents

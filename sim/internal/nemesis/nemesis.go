@@ -56,6 +56,7 @@ type Nemesis struct {
 type brokerState struct {
 	errors              []diskError    // active and past
 	hasFailedSync       bool           // in the current process, under durability=replicated
+	mayHaveLostCache    bool           // it has had a power loss or a fatal I/O error since it was last up
 	snapshots           []diskSnapshot // oldest first
 	reached             []string       // the probes and log events of the current step; see watchesProbes
 	environment         *environment   // the wrong one of the latest process

@@ -1,8 +1,10 @@
 package nemesis
 
 import (
+	"errors"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/sim/internal/budget"
 	"barnabas/sim/internal/machine"
 )
@@ -57,6 +59,8 @@ func (n *Nemesis) Kill(b *machine.Broker, cutsPower bool) {
 		n.obligations.EndCorruption(b.Broker)
 	}
 	n.accountForFailedSync(b)
+	state := n.states[b]
+	state.mayHaveLostCache = cutsPower || errors.Is(b.Failure, env.ErrIO) || state.mayHaveLostCache && !b.Up
 	b.Kill(cutsPower)
 	if cutsPower {
 		n.obligations.LosePower(b.Broker)

@@ -34,7 +34,7 @@ var tornLargeAppend = regexp.MustCompile(
 
 // acceptTruncatedCorruption lowers the guarantee for a log that recovery has truncated at a batch
 // with injected corruption. Under durability=replicated, such a batch cannot be told from a torn one
-// after a power loss, or if it has a sector of zeros (rule J13).
+// after a power loss or a fatal I/O error, or if it has a sector of zeros (rule J13).
 func (n *Nemesis) acceptTruncatedCorruption(b *machine.Broker, line string) {
 	match := tornLargeAppend.FindStringSubmatch(line)
 	if match == nil {
@@ -44,7 +44,7 @@ func (n *Nemesis) acceptTruncatedCorruption(b *machine.Broker, line string) {
 	position, _ := strconv.Atoi(match[4])
 	stored, _ := b.Disk.Bytes(match[3])
 	intact, _ := b.Disk.UncorruptedBytes(match[3])
-	if !corruptionLooksTorn(stored, intact, position, b.LostPower) {
+	if !corruptionLooksTorn(stored, intact, position, n.states[b].mayHaveLostCache) {
 		return
 	}
 	for _, p := range n.checks.Ledger.Partitions() {
@@ -78,7 +78,7 @@ func (n *Nemesis) acceptUndeclaredCorruption(b *machine.Broker) {
 
 // corruptionLooksTorn reports whether the batch at the position differs between a file's stored and
 // intact contents in a way that rule J13 lets recovery take for a torn write.
-func corruptionLooksTorn(stored, intact []byte, position int, rebooted bool) bool {
+func corruptionLooksTorn(stored, intact []byte, position int, mayHaveLostCache bool) bool {
 	const sectorBytes = 512
 	h, err := record.ParseHeader(intact[min(position, len(intact)):])
 	end := position + h.Length
@@ -95,5 +95,5 @@ func corruptionLooksTorn(stored, intact []byte, position int, rebooted bool) boo
 			return true
 		}
 	}
-	return rebooted
+	return mayHaveLostCache
 }
