@@ -38,6 +38,9 @@ type producer struct {
 	id            protocol.NullString
 	isInitialized bool
 	isInDoubt     bool // its last batch or transaction was not acknowledged
+	// sharesID means that another producer got the same ID, because the metadata was lost and no new
+	// history began. As in Kafka, the batches of one can then pass for retries of the other.
+	sharesID bool
 }
 
 // initProducer gets a producer ID, which a new history must not have taken from the old one.
@@ -49,6 +52,9 @@ func (d *disaster) initProducer(t *task.Task, at *node, id string) (producer, er
 		return producer{}, err
 	case !d.hasNewHistory:
 		d.apps.issuedIDs[given.ProducerId] = true
+		if old := &d.apps.idempotent; old.isInitialized && old.ID == given.ProducerId {
+			old.sharesID = true
+		}
 	case d.apps.issuedIDs[given.ProducerId]:
 		d.reportf("OldHistoryContinued", "producer ID %d is issued again after the recovery", given.ProducerId)
 	}

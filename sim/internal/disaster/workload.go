@@ -163,7 +163,9 @@ func (d *disaster) send(t *task.Task, p *metadata.Partition, batch *scenario.Bat
 		binary.BigEndian.PutUint64(records, uint64(response.Responses[0].PartitionResponses[0].BaseOffset))
 		r := &partitionRead{name: logName(p.Topic, p.ID)}
 		r.config.Compact = p.Topic == compactedTopic
-		d.require(r, records)
+		if old := &d.apps.idempotent; from == nil || !old.sharesID || from.ID != old.ID {
+			d.require(r, records)
+		}
 		if from != nil && !from.id.Valid { // a transaction has one batch per partition
 			from.Sequence += int32(len(batch.Records))
 		}
