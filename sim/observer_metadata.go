@@ -51,6 +51,7 @@ func (s *simulation) onMetadataCommitted(b *view.Broker, batch []byte) {
 		if was, hasChanged := checks.ISRChanges.Check(p); hasChanged {
 			s.trackPartitionCoverage(p, was)
 			s.nemesis.ElectIfOnlyOnLostDisk(p)
+			s.nemesis.RestartIfAloneInISR(p)
 		}
 	}
 	for _, p := range changed {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/metadata"
 	"barnabas/sim/internal/budget"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/view"
@@ -119,6 +120,22 @@ func (f *FileDamage) damageRandomFile(n *Nemesis, b *machine.Broker, choose func
 		f.restartSoon(n, b)
 	}
 	return ""
+}
+
+// RestartIfAloneInISR ends a process whose journal is damaged once it is the partition's only ISR
+// member. It could otherwise commit records whose only disk the fault has already taken (rule O3).
+func (n *Nemesis) RestartIfAloneInISR(p *metadata.Partition) {
+	if len(p.ISR) != 1 || n.Rewound == nil || n.Rewound.Broker.ID != p.ISR[0] {
+		return
+	}
+	b, damage := n.Broker(p.ISR[0]), n.Rewound.Damage
+	if damage == nil || !damage.MayRefuse || damage.File == identityPath || n.Rewound.Starts != b.Starts || !b.Alive() {
+		return
+	}
+	b.IfStillRunning(0, func() {
+		n.CountFault("P1")
+		n.killAndRestart(b, Restart{})
+	})
 }
 
 // matchingFiles returns the paths of the files that the fault may hit, by the name of their

@@ -12,12 +12,13 @@ import (
 
 // replaceFailedDisk acts as the operator of a broker that no longer starts. A partition whose only
 // ISR or ELR member was on that disk then needs an unclean election (CLAIMS, Durability). The
-// checkers still require all its committed records.
+// checkers still require all its committed records, so the operator waits until no fault can stop
+// the replica that has them.
 func (n *Nemesis) replaceFailedDisk(b *machine.Broker) {
 	n.ReplaceDisk(b)
 	for p := range n.Partitions {
 		if slices.Equal(slices.Concat(p.ISR, p.ELR), []int32{b.ID}) {
-			n.electUncleanWhenOffline(view.KeyOf(p))
+			n.electUncleanWhenOffline(view.KeyOf(p), func(p *metadata.Partition) bool { return n.Healed && n.haveAllReported(p) })
 		}
 	}
 }
@@ -31,22 +32,22 @@ func (n *Nemesis) ElectIfOnlyOnLostDisk(p *metadata.Partition) {
 		n.Probe("isr-only-on-lost-disk")
 	}
 	if b != nil && b.HasNewDisk && len(p.ISR) == 1 || n.Plan.Compound && n.obligations.HasOnlyLostMembers(p) {
-		n.electUncleanWhenOffline(view.KeyOf(p))
+		n.electUncleanWhenOffline(view.KeyOf(p), func(p *metadata.Partition) bool { return !n.Plan.Compound || n.haveAllReported(p) })
 	}
 }
 
 // electUncleanWhenOffline requests unclean elections once the partition has no ISR or ELR member,
-// until it has a leader. In a compound plan, it waits until all replicas have reported their logs.
-func (n *Nemesis) electUncleanWhenOffline(key view.LogKey) {
+// and while isSafe holds, until it has a leader.
+func (n *Nemesis) electUncleanWhenOffline(key view.LogKey, isSafe func(*metadata.Partition) bool) {
 	n.After(time.Second, func() {
 		p := n.Partition(key)
 		if p == nil || p.Leader != metadata.NoLeader && n.LeaderReplica(p) != nil {
 			return
 		}
-		if len(p.ISR)+len(p.ELR) == 0 && (!n.Plan.Compound || n.haveAllReported(p)) {
+		if len(p.ISR)+len(p.ELR) == 0 && isSafe(p) {
 			n.Admin().ElectUnclean(partitionName(p))
 		}
-		n.electUncleanWhenOffline(key)
+		n.electUncleanWhenOffline(key, isSafe)
 	})
 }
 
