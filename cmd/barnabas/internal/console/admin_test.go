@@ -158,6 +158,7 @@ func TestViewsShowExpiredRecords(t *testing.T) {
 	f.must(err)
 	for _, path := range []string{"groups", "consumers?name=orders"} {
 		got := await[map[string][]groupSummary](f, path, nil)["groups"]
+		got = slices.DeleteFunc(got, func(g groupSummary) bool { return g.Name != "billing" }) // -console.broker has others
 		if len(got) != 1 || got[0].Records != 1 || got[0].Expired != 2 {
 			t.Errorf("%s: got %+v, want lag 1 and 2 expired", path, got)
 		}
