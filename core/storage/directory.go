@@ -279,7 +279,7 @@ func (d *Directory) openJournal(t *task.Task, o JournalOptions, left *ownership,
 	if err != nil {
 		return err
 	}
-	if err := d.beginRebuild(t, names); err != nil {
+	if err := d.beginRebuild(t, names, *left); err != nil {
 		return err
 	}
 	if d.IsRebuilt {

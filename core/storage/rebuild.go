@@ -37,6 +37,7 @@ type rebuilder struct {
 	losses    []string
 
 	lacksJournalEnd bool // the damaged journal does not reach the commit mark (rule J42)
+	isExported      bool // no broker has used the directory since a clean shutdown
 }
 
 // adviseRebuild adds the rebuild to an error about a damaged directory, unless the error has a
@@ -72,11 +73,12 @@ func (r *rebuilder) notef(format string, args ...any) {
 
 // beginRebuild creates the logs, completes their files and sets IsRebuilt, if the operator has asked
 // for that. names are the directory's entries.
-func (d *Directory) beginRebuild(t *task.Task, names []string) error {
+func (d *Directory) beginRebuild(t *task.Task, names []string, left ownership) error {
 	if !d.isRebuildRequested(names) {
 		return nil
 	}
 	r := &rebuilder{importer: importer{d: d}, planned: make(map[*logSegment][]abandonedBatch)}
+	r.isExported = left.cleanShutdown
 	d.IsRebuilt, d.rebuild = true, r
 	defer r.old.close()
 	if err := r.plan(t, names); err != nil {

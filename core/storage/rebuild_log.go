@@ -18,8 +18,8 @@ import (
 	"barnabas/core/task"
 )
 
-// logRebuilder plans and writes one log of a rebuild. It ignores Kafka's files other than the segments,
-// which are as old as the last clean stop (rule J16).
+// logRebuilder plans and writes one log of a rebuild. Of the log's files it reads only the segments,
+// because Kafka's other files are as old as the last clean stop (rule J16).
 type logRebuilder struct {
 	*rebuilder
 	log       *Log
@@ -35,6 +35,8 @@ type logRebuilder struct {
 	spares   []abandonedBatch                 // by base offset: the batches that may continue a file
 	knownEnd record.Offset                    // the log was at least this long
 	snapshot MetadataSnapshot                 // the newest one, if this is the metadata log
+
+	exportedEnd record.Offset // the log end offset at the clean shutdown, or 0 if it is unknown
 
 	start, end record.Offset // of what is spliced so far
 	holes      corrupt.Ranges
@@ -79,6 +81,11 @@ func (x *logRebuilder) readDir(t *task.Task) error {
 		return err
 	}
 	for _, name := range names {
+		// A clean shutdown leaves a producer snapshot that is named after the log end offset.
+		n, ok := segment.ParseFileName(name)
+		if x.isExported && ok && n.Kind == segment.ProducerSnapshot && n.Stage == segment.InUse {
+			x.exportedEnd = max(x.exportedEnd, n.Offset)
+		}
 		switch snapshot, isSnapshot := segment.ParseMetadataSnapshot(name); {
 		case strings.HasSuffix(name, deletedSuffix) && isPartitionFile(name):
 			x.deleted = append(x.deleted, name)
@@ -209,7 +216,7 @@ func (x *logRebuilder) findSpares(*task.Task) error {
 		return b.base < max(x.log.compaction.offsetMapEnd, x.journaled.compactedEnd)
 	})
 	current := slices.DeleteFunc(slices.Clone(x.files), x.isTruncatedFile)
-	x.knownEnd = x.journaled.end
+	x.knownEnd = max(x.journaled.end, x.exportedEnd)
 	for _, s := range current {
 		x.knownEnd = max(x.knownEnd, s.end)
 	}

@@ -267,7 +267,10 @@ func (x *logRebuilder) noteHoles() {
 	}
 	// A log whose records have all expired has no segment file, so only the journal had its offsets.
 	isEndUnknown := x.lacksJournalEnd || x.journaled.name == ""
-	if x.hasDir && len(x.files) == 0 && isEndUnknown && !x.log.alwaysSync {
+	lacksOffsets := x.hasDir && len(x.files) == 0 && isEndUnknown && !x.log.alwaysSync
+	if lacksOffsets && x.exportedEnd > 0 {
+		x.notef("lost: the segment files of %s, which ended at offset %d", x.log.Name, x.exportedEnd)
+	} else if lacksOffsets {
 		x.notef("lost: the end offset of %s, which has no segment file; it continues at offset %d, "+
 			"so check the offsets of its consumer groups", x.log.Name, x.end)
 	}
