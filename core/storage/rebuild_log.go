@@ -39,6 +39,7 @@ type logRebuilder struct {
 	exportedEnd record.Offset // the log end offset at the clean shutdown, or 0 if it is unknown
 
 	start, end record.Offset // of what is spliced so far
+	lastGapEnd record.Offset // the end of the last segment that extends beyond its batches
 	holes      corrupt.Ranges
 	isCopied   map[batchFingerprint]bool // the batches of the planned segments
 	aborted    []abandonedBatch          // of the transactions that the rebuild aborts

@@ -42,8 +42,10 @@ func (x *logRebuilder) splice(t *task.Task) error {
 		}
 	}
 	// If the log has no batch, only the name of an empty file keeps its offset until the first checkpoint.
-	if i := slices.IndexFunc(x.files, func(s *logSegment) bool { return s.base == x.end }); i >= 0 && len(x.log.segments) == 0 {
-		x.log.segments = segmentList{x.files[i]}
+	// After a gap, Kafka and an import also need that name to find the log end offset.
+	needsEmptyFile := len(x.log.segments) == 0 || x.lastGapEnd == x.end
+	if i := slices.IndexFunc(x.files, func(s *logSegment) bool { return s.base == x.end }); i >= 0 && needsEmptyFile {
+		x.log.segments = append(x.log.segments, x.files[i])
 	}
 	x.noteHoles()
 	return nil
@@ -110,6 +112,9 @@ func (x *logRebuilder) takeFiles(t *task.Task) error {
 		}
 		if _, reason, err := x.scanBatches(t, l, s, 0, s.base, 0); reason != nil || err != nil {
 			return cmp.Or(err, reason)
+		}
+		if s.end < x.end {
+			x.lastGapEnd = x.end
 		}
 		s.end, l.segments = x.end, append(l.segments, s)
 	}
