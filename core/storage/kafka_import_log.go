@@ -68,8 +68,8 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 		return fmt.Errorf("its log start offset %d is beyond its end offset %d", start, end)
 	}
 	if reached := im.recordedEnd(l, f, snapshots); im.cleanShutdown && reached > end {
-		return fmt.Errorf("it ends at offset %d, but had reached %d at the clean shutdown, so a segment is missing or truncated",
-			end, reached)
+		return fmt.Errorf("it ends at offset %d, but had reached %d at the clean shutdown, so a segment is missing or truncated: "+
+			"restore it or, if Kafka used the directory last, start and stop Kafka once to accept the loss", end, reached)
 	}
 	l.epochs.TruncateEnd(end + 1) // a crash can lose the records before an epoch whose start is synced
 	im.addLog(l, start, end, im.highWatermarks[f])
