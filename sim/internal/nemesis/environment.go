@@ -46,7 +46,10 @@ var environments = map[string]*environment{
 	plan.WrongVoters: {
 		configs: []plan.Setting{{Name: "controller.quorum.voters", Value: "$SELF"}}, needs: budget.NeedsDirectories,
 		repairRefusal: "others, list them in controller.quorum.voters",
-		appliesTo:     func(c *machine.Cluster, b *machine.Broker) bool { return c.IsVoter(b.ID) && c.VotersHaveDirectoryIDs() },
+		// Until the node's own log has kraft.version=1, only its config has the voters' addresses.
+		appliesTo: func(c *machine.Cluster, b *machine.Broker) bool {
+			return c.IsVoter(b.ID) && c.VotersHaveDirectoryIDs() && b.Up && b.Process.Quorum().KRaftVersion() > 0
+		},
 	},
 	plan.WrongRetention: {needs: budget.NeedsPeers, appliesTo: hasDiskSpace, configs: []plan.Setting{
 		{Name: "log.retention.ms", Value: "168"},
