@@ -136,6 +136,9 @@ func (a *TxnProducer) runTransaction(t *task.Task, p *txnInstance) *txnInstance 
 
 // linger keeps the transaction open. A producer that is behind its plan at the end does not wait.
 func (a *TxnProducer) linger(t *task.Task) {
+	if len(a.plan.Deals) == 0 { // it only transforms its input
+		return
+	}
 	lastDeal := task.Instant(0).Add(a.plan.Deals[len(a.plan.Deals)-1].At)
 	if until := min(a.now().Add(a.plan.Linger), lastDeal); until > a.now() {
 		t.Sleep(until)
