@@ -88,10 +88,30 @@ func firstDifference(subjects *subject.Table, a, b *ServedLog, start, end int64)
 		}
 	}
 	// A replica that has restarted its log does not know the transactions that began below its start.
-	if stable := min(a.LastStableOffset, b.LastStableOffset); a.LastStableOffset != b.LastStableOffset && (start == 0 || stable > start) {
-		return subjects.Sprintf("only one has an open transaction at offset %d", subject.Offset(stable))
+	low, high := min(a.LastStableOffset, b.LastStableOffset), max(a.LastStableOffset, b.LastStableOffset)
+	if low != high && (start == 0 || low > start) && !a.isOpenOnlyByLostRecords(low, high) {
+		return subjects.Sprintf("only one has an open transaction at offset %d", subject.Offset(low))
 	}
 	return ""
+}
+
+// isOpenOnlyByLostRecords reports whether the offset from was given up (rule S32), and no batch below
+// end lacks its marker. A replica that has copied the gap does not know of a transaction in it, and
+// withholds the same undecided records.
+func (l *ServedLog) isOpenOnlyByLostRecords(from, end int64) bool {
+	batches, _ := scenario.ParseBatches(l.Batches) // records has parsed them
+	isLost, open := false, make(map[int64]bool)
+	for _, b := range batches {
+		switch {
+		case !b.Transactional:
+			isLost = isLost || len(b.Records) == 0 && b.First <= from && from <= b.Last
+		case b.Control:
+			delete(open, b.Producer.ID)
+		case b.First < end:
+			open[b.Producer.ID] = true
+		}
+	}
+	return isLost && len(open) == 0
 }
 
 func (l *ServedLog) records(start, end int64) (map[int64]servedRecord, error) {
