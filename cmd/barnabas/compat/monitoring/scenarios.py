@@ -77,8 +77,12 @@ def broker_down(c: Cluster) -> None:
 @fires("NoController NotReady")
 def quorum_lost(c: Cluster) -> None:
     c.open(3)
+
+    def find_node(is_controller: int) -> int:
+        return until(lambda: [n for n in c.nodes if c.total("controller_active", f'"{n}"') == is_controller])[0]
+
     for was_controller in 0, 1:
-        survivor = until(lambda: [n for n in c.nodes if c.total("controller_active", f'"{n}"') == was_controller])[0]
+        survivor = find_node(was_controller)
         others = [n for n in c.nodes if n != survivor]
         c.stop(*others)
         until(lambda: c.total("blocked", "no-quorum") or c.total("blocked", "no-session"))
