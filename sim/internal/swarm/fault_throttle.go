@@ -1,6 +1,7 @@
 package swarm
 
 import (
+	"strconv"
 	"time"
 
 	"barnabas/sim/client"
@@ -33,6 +34,7 @@ func (g *generator) genThrottles(noFaults bool) {
 		limits := randomDiskLimits(rnd, client.RequestTimeout/availability.WaitsPerRequest)
 		g.addFault(&nemesis.ThrottledDisk{Header: on(pick(rnd, 0, g.anyNode(rnd)), rnd.upTo(g.Virtual)), Limits: limits})
 		g.extendLoopTimeouts(limits.Latency)
+		g.extendMaxLag(limits.Latency)
 	}
 	if len(g.Rounds) > 0 {
 		r := plan.Round{ID: uint64(len(g.Rounds)) + 1, Broker: pick(rnd, 0, g.anyNode(rnd))}
@@ -59,6 +61,15 @@ func (g *generator) extendLoopTimeouts(latency time.Duration) {
 				a.Timeout = max(a.Timeout, 2*availability.WaitsPerRequest*latency)
 			}
 		}
+	}
+}
+
+// extendMaxLag keeps followers in sync on disks with the given latency. Between two fetches, a follower
+// may wait for a segment and then for the journal, each behind an earlier write, and so may its leader.
+func (g *generator) extendMaxLag(latency time.Duration) {
+	const name, waitsPerFetch = "replica.lag.time.max.ms", 8
+	if ms, err := strconv.ParseInt(g.Value(name), 10, 64); err == nil {
+		g.Set(name, strconv.FormatInt(max(ms, waitsPerFetch*latency.Milliseconds()), 10))
 	}
 }
 
