@@ -72,6 +72,14 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 	}
 	s.result.EndedEarly = !done
 	s.finalizeResult()
+	// The anomalies that a scenario causes on purpose are no findings. Its history would replace that
+	// of the run, and keep the whole simulation in memory.
+	if len(s.result.Violations) == 0 && s.result.Unknown == 0 {
+		s.result.Findings = nil
+		if !s.options.KeepHistory {
+			s.result.History = nil
+		}
+	}
 	s.machines.Release()
 	if p := s.result.Page; p != nil {
 		p.Facts = append(p.Facts, page.Fact{Name: "Scenario", Value: chosen.Name + ": " + chosen.Doc})

@@ -34,6 +34,13 @@ func TestEveryScenarioIsCleanAndHasOneDigest(t *testing.T) {
 	}
 }
 
+func TestIntendedAnomaliesAreNoFindings(t *testing.T) {
+	r := Run(Options{Seed: 1, Virtual: time.Minute, Scenario: "replicas-rebuilt-quorum"})
+	if len(r.Violations) > 0 || len(r.Findings) > 0 || r.History != nil {
+		t.Errorf("got violations %v, %d findings and a history (%t), want none", r.Violations, len(r.Findings), r.History != nil)
+	}
+}
+
 func TestSeedsOfTheSwarmTakeTurnsWithAllScenarios(t *testing.T) {
 	sample.Skip(t)
 	const each, eachTiered, eachOfArea = 18, 18, 12 // scenarios per virtual minute
