@@ -34,7 +34,7 @@ func (g *generator) genThrottles(noFaults bool) {
 		limits := randomDiskLimits(rnd, client.RequestTimeout/availability.WaitsPerRequest)
 		g.addFault(&nemesis.ThrottledDisk{Header: on(pick(rnd, 0, g.anyNode(rnd)), rnd.upTo(g.Virtual)), Limits: limits})
 		g.extendLoopTimeouts(limits.Latency)
-		g.extendMaxLag(limits.Latency)
+		g.letFollowersKeepUp(limits.Latency)
 	}
 	if len(g.Rounds) > 0 {
 		r := plan.Round{ID: uint64(len(g.Rounds)) + 1, Broker: pick(rnd, 0, g.anyNode(rnd))}
@@ -64,13 +64,18 @@ func (g *generator) extendLoopTimeouts(latency time.Duration) {
 	}
 }
 
-// extendMaxLag keeps followers in sync on disks with the given latency. Between two fetches, a follower
-// may wait for a segment and then for the journal, each behind an earlier write, and so may its leader.
-func (g *generator) extendMaxLag(latency time.Duration) {
-	const name, waitsPerFetch = "replica.lag.time.max.ms", 8
-	if ms, err := strconv.ParseInt(g.Value(name), 10, 64); err == nil {
-		g.Set(name, strconv.FormatInt(max(ms, waitsPerFetch*latency.Milliseconds()), 10))
+// letFollowersKeepUp raises the configs with which no follower stays in sync at the given disk latency.
+// Between two fetches, a follower may wait for a segment and then for the journal, each behind an
+// earlier write, and so may its leader. With one batch per fetch, it is no faster than a producer.
+func (g *generator) letFollowersKeepUp(latency time.Duration) {
+	raise := func(name string, minimum int64) {
+		if value, err := strconv.ParseInt(g.Value(name), 10, 64); err == nil && value < minimum {
+			g.Set(name, strconv.FormatInt(minimum, 10))
+		}
 	}
+	const waitsPerFetch = 8
+	raise("replica.lag.time.max.ms", waitsPerFetch*latency.Milliseconds())
+	raise("replica.fetch.max.bytes", 4096)
 }
 
 // randomDiskLimits returns a disk that is slow, or that the small generated workloads can saturate.
