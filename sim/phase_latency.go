@@ -106,11 +106,13 @@ func (s *simulation) awaitedTransactionFormat(written ledger.Partition, round in
 }
 
 // The latency bound of an operation is a base allowance, plus a number of syncs of the slowest
-// disk, plus a few of that disk's outlier syncs.
+// disk, plus a few of that disk's outlier syncs, plus one outlier write that enlarges a small
+// journal segment.
 const (
 	baseLatencyAllowance  = 150 * time.Millisecond
 	syncsPerOperation     = 25
 	slowSyncsPerOperation = 5
+	slowWriteBytes        = 256 << 10
 )
 
 // maxLatency returns the latency bound of an operation in a healthy cluster. A write may also wait
@@ -130,7 +132,12 @@ func (s *simulation) maxLatency(what string) time.Duration {
 // diskLatencyAllowance returns the part of the latency bound that depends on the disks.
 func (s *simulation) diskLatencyAllowance() (allowance time.Duration) {
 	for _, d := range s.Plan.Disks {
-		allowance = max(allowance, d.Sync*time.Duration(syncsPerOperation+slowSyncsPerOperation*d.SlowFactor))
+		syncs := d.Sync * time.Duration(syncsPerOperation+slowSyncsPerOperation*d.SlowFactor)
+		var slowWrite time.Duration
+		if d.BytesPerMicrosecond > 0 {
+			slowWrite = time.Microsecond * time.Duration(slowWriteBytes/d.BytesPerMicrosecond*d.SlowFactor*(100+d.Jitter)/100)
+		}
+		allowance = max(allowance, syncs+slowWrite)
 	}
 	return allowance
 }
