@@ -64,7 +64,10 @@ async function loadFrames() {
     if (source === state.source) update({ frame });
   }
   clearTimeout(linkTimer); // browsers limit the rate of replaceState
-  linkTimer = setTimeout(() => state.run && !state.progress && history.replaceState(null, "", currentLink()), 200);
+  const { hash } = location; // a click changes it before the hashchange event, and must not be undone
+  linkTimer = setTimeout(() => {
+    if (state.run && !state.progress && location.hash === hash) history.replaceState(null, "", currentLink());
+  }, 200);
 }
 
 export function currentLink() {
