@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"runtime/pprof"
 	"strconv"
 	"testing"
 	"time"
@@ -136,6 +137,7 @@ func TestWorldsLeaveNothingBehind(t *testing.T) {
 	// Porcupine's goroutines may still be exiting after they have delivered its result.
 	for deadline := time.Now().Add(time.Minute); runtime.NumGoroutine() > before; runtime.Gosched() {
 		if time.Now().After(deadline) {
+			_ = pprof.Lookup("goroutine").WriteTo(t.Output(), 1) // only a hint
 			t.Fatalf("goroutine leak: %d before, %d after", before, runtime.NumGoroutine())
 		}
 	}

@@ -137,3 +137,18 @@ func TestAStoryAfterAnotherTakesNoMemory(t *testing.T) {
 		t.Error("a killed loop keeps tasks")
 	}
 }
+
+func TestKillEndsPooledTasksAlthoughUnwindingStartsOne(t *testing.T) {
+	l := NewLoop(0, nil)
+	l.KeepTasks(1)
+	pooled := l.Go("finished", func(*Task) {})
+	l.Go("waiting", func(t *Task) {
+		defer l.Go("deferred", func(*Task) {})
+		t.Sleep(100)
+	})
+	l.Step(1, nil, nil)
+	l.Kill()
+	if _, isAlive := pooled.next(); isAlive {
+		t.Error("a pooled coroutine has outlived its loop")
+	}
+}

@@ -48,7 +48,7 @@ func (l *Loop) KeepTasks(limit int) { l.maxIdle = limit }
 
 // idleTask returns a pooled or new task without a body.
 func (l *Loop) idleTask() *Task {
-	if last := len(l.idle) - 1; last >= 0 {
+	if last := len(l.idle) - 1; last >= 0 && !l.dead { // Kill has yet to stop the pooled ones
 		t := l.idle[last]
 		l.idle = l.idle[:last]
 		return t
