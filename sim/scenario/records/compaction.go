@@ -33,12 +33,13 @@ type cleaner struct {
 	cleanerOffset  int64           // end offset of the last pass
 	cleanBytes     int64           // size of the segments below cleanerOffset; only set for dirty-ratio checks
 	deleteHorizons map[int64]int64 // by tombstone offset: when it may be removed
+	rareKeys       int             // how many keys there are besides the five frequent ones
 }
 
 // playCompaction overwrites and deletes a few keys with plain, idempotent and transactional
 // producers, while the clocks advance and the cleanup policy changes.
 func playCompaction(r *scenario.Run) {
-	c := &cleaner{harness: newHarness(r), deleteHorizons: make(map[int64]int64)}
+	c := &cleaner{harness: newHarness(r), deleteHorizons: make(map[int64]int64), rareKeys: 8}
 	lag := scenario.Pick(c, "0", clockStepsAndAHalf(c.Below(3)))
 	t := c.createTopic("compacted", 1, "cleanup.policy", scenario.Pick(c, "compact", "compact", "compact,delete", "delete"), "min.cleanable.dirty.ratio", "0",
 		"internal.segment.bytes", itoa(c.Between(maxSmallBatchBytes, 1600)), "segment.ms", itoa(clockStep/2), "min.compaction.lag.ms", lag,
@@ -65,6 +66,11 @@ func playCompaction(r *scenario.Run) {
 	c.endTransactions()
 	c.setAndCompare("cleanup.policy", "compact")
 	c.setAndCompare("min.compaction.lag.ms", "0")
+	// The smallest offset map holds 12 keys. A pass ends where its map is full, and with a dirty ratio no
+	// second pass need follow. So the remaining checks get fewer keys.
+	c.rareKeys = 7
+	c.rollSegment()
+	c.awaitAndCompare()
 	scenario.Pick(c, c.checkDirtyRatio, c.checkMaxCompactionLag)()
 }
 
@@ -75,7 +81,7 @@ func (c *cleaner) keyedBatch(p *partition) *scenario.Batch {
 	b := c.randomBatch(c.Between(1, 3), func() int64 { return c.Wall() - age - int64(c.Below(3000)) })
 	for i := range b.Records {
 		if one := &b.Records[i]; one.Key != nil || p.isCompacted() {
-			one.Key = []byte(scenario.Pick(c, "", "a", "a", "b", "ab", "a\x00", "rare "+itoa(c.Below(8))))
+			one.Key = []byte(scenario.Pick(c, "", "a", "a", "b", "ab", "a\x00", "rare "+itoa(c.Below(c.rareKeys))))
 		}
 	}
 	return b
