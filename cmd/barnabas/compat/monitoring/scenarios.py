@@ -79,7 +79,7 @@ def quorum_lost(c: Cluster) -> None:
     c.open(3)
 
     def find_node(is_controller: int) -> int:
-        return until(lambda: [n for n in c.nodes if c.total("controller_active", f'"{n}"') == is_controller])[0]
+        return int(until(lambda: [n for n in c.nodes if c.total("controller_active", f'"{n}"') == is_controller])[0])
 
     for was_controller in 0, 1:
         survivor = find_node(was_controller)
