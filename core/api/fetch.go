@@ -249,7 +249,7 @@ func (f *fetchOp) authRequest() *wire.Request {
 
 // respondIfRoom responds, or discards the read and waits for the response backlog (rule T9).
 func (f *fetchOp) respondIfRoom(t *task.Task) {
-	if f.request.HasRoom(f.found.bytes) {
+	if f.request.TakeRoom(f.found.bytes) {
 		f.respond(t)
 		return
 	}

@@ -198,7 +198,7 @@ func (f *shareFetchOp) tryComplete() {
 	late := f.scan.isFinal && (bytes > 0 || f.isLastWindow())
 	switch {
 	case urgent || late && len(cold) == 0 || bytes > 0 && f.isCutShort || f.hasMinBytes(bytes, quotaBytes):
-		if f.request.HasRoom(bytes) {
+		if f.request.TakeRoom(bytes) {
 			f.respond(reads)
 			return
 		}

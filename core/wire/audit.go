@@ -33,6 +33,8 @@ func (c *Connection) audit(a *assert.Audit) {
 	address := c.RemoteAddress()
 	awaitsBacklog := c.awaitsBacklog[prioritySmall] || c.awaitsBacklog[priorityBulk] && c.unsentBytes > 0
 	switch {
+	case c.admittedBytes > 0 && c.active.Len() == 0:
+		a.Failf("room for %d bytes is kept for %s, which awaits no response", c.admittedBytes, address)
 	case ahead != c.waitingBytes:
 		a.Failf("%d request bytes from %s are queued, but the counter is %d", ahead, address, c.waitingBytes)
 	case c.pauseCount < holding:

@@ -24,6 +24,7 @@ type backlog struct {
 	maxBytes     int64 // 0 means unlimited
 	bytes        int64
 	granted      int64         // room that is kept for resumed fetches; see grant
+	admitted     int64         // room that is kept for responses that are not encoded yet; see TakeRoom
 	overshoot    int64         // by how much one response has exceeded the reserve of priorityPrompt
 	connections  []*Connection // the connections with unsent responses
 	waiting      [priorityCount]ordered.Queue[func()]
@@ -67,7 +68,7 @@ func (b *backlog) hasRoom(p priority) bool {
 	if mutant.On(mutant.SlowConsumersTakeReserve) && b.isFull() {
 		return false
 	}
-	used := b.bytes
+	used := b.bytes + b.admitted
 	if p == priorityBulk {
 		used += b.granted
 	}
@@ -93,7 +94,8 @@ func (b *backlog) add(c *Connection, bytes int) {
 	}
 	wasCrowded, wasFull := b.isCrowded(), b.isFull()
 	c.unsentBytes += bytes
-	if before := b.excess(b.bytes, priorityPrompt); before < 0 {
+	b.endAdmission(c)
+	if before := b.excess(b.bytes+b.admitted, priorityPrompt); before < 0 {
 		b.overshoot = max(before+int64(bytes), 0)
 	}
 	b.bytes += int64(bytes)
@@ -283,6 +285,31 @@ func (r *Request) HasRoom(bytes int) bool {
 		p = max(p, priorityTrial)
 	}
 	return c.server.backlog.hasRoom(p) || c.isFollowerFetch(r.Facts)
+}
+
+// TakeRoom is HasRoom for a caller that then responds. It keeps the room until the response is encoded,
+// which takes several steps for many partitions (rule T2).
+func (r *Request) TakeRoom(bytes int) bool {
+	if !r.HasRoom(bytes) {
+		return false
+	}
+	if c := r.connection; !c.closed {
+		c.admittedBytes += int64(bytes)
+		c.server.backlog.admitted += int64(bytes)
+	}
+	return true
+}
+
+// endAdmission frees the room that TakeRoom has kept. Waiters resume only later in the step, when an
+// encoded response has taken its place.
+func (b *backlog) endAdmission(c *Connection) {
+	if c.admittedBytes == 0 {
+		return
+	}
+	if !b.hasRoom(priorityBulk) { // otherwise nothing waits
+		b.server.loop.Later(b.resumeWaiting)
+	}
+	b.admitted, c.admittedBytes = b.admitted-c.admittedBytes, 0
 }
 
 // AwaitRoom reports whether such a response must wait. If so, again is called when there may be room.

@@ -307,3 +307,27 @@ func TestOneLargeResponseDoesNotBlockMetadata(t *testing.T) {
 		t.Errorf("started requests: got %q, want M", got)
 	}
 }
+
+func TestResponseHoldsItsRoomBeforeItIsEncoded(t *testing.T) {
+	for _, closes := range []bool{false, true} {
+		w := newHarness(t)
+		w.maxUnsentBytes = largest / 2
+		w.serve(-1, true)
+		c := w.dial()
+		first, second, isResumed := c.fetch(), w.dial().fetch(), false
+		w.on(w.serverNode, func() {
+			if !first.TakeRoom(largest) || !second.AwaitRoom(largest, func() { isResumed = true }) {
+				t.Error("want room for the first response only")
+			}
+		})
+		if closes {
+			w.on(w.clientNode, func() { c.conn.Close() })
+		} else {
+			w.on(w.serverNode, func() { first.Respond(largeFetchResponse(largest), nil) })
+		}
+		w.advance(time.Second)
+		if !isResumed {
+			t.Errorf("the second fetch still waits (the first connection has closed: %t)", closes)
+		}
+	}
+}

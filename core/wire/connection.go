@@ -37,9 +37,10 @@ type Connection struct {
 	// windowBytes is twice the largest send that the client has taken promptly since it was last slow.
 	windowBytes int64
 	// isSuspect is set if the client was slow or had to queue, until it takes a large send promptly.
-	isSuspect    bool
-	grantedBytes int64 // see backlog.grant
-	grantTimer   *task.Timer
+	isSuspect     bool
+	grantedBytes  int64 // see backlog.grant
+	grantTimer    *task.Timer
+	admittedBytes int64 // see Request.TakeRoom
 	// lastProgress is when the client last read something or had nothing to read.
 	lastProgress task.Instant
 	lastActive   task.Instant // time of the last request or response
@@ -315,6 +316,7 @@ func (c *Connection) cleanUp() {
 		return
 	}
 	c.closed = true
+	c.server.backlog.endAdmission(c)
 	c.server.fence.Remove(c)
 	if c.relay != nil { // later, because that completes a request that is still active
 		c.server.loop.Later(c.relay.Close)

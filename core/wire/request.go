@@ -78,6 +78,7 @@ func (r *Request) complete() {
 	}
 	if f := r.interceptor; f != nil {
 		r.interceptor, r.isIntercepted = nil, true
+		r.connection.server.backlog.endAdmission(r.connection) // an injected delay must not hold up other clients
 		f()
 		return
 	}
