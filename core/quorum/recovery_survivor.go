@@ -35,6 +35,10 @@ func ReadSurvivor(t *task.Task, d *storage.Directory) (*Survivor, error) {
 	s := &Survivor{Identity: d.Identity, LastEpoch: -1, directory: d}
 	q := &Quorum{options: Options{Self: s.NodeID}, log: findOrCreateLog(d), directory: d, storedVoters: stored}
 	q.machine = survivorReader{survivor: s}
+	// As at a start, a range that is marked as corrupt may be intact by now (rule S12). readLog reports the others.
+	if q.log.IsCorrupt() {
+		_ = q.log.Repair(t, nil)
+	}
 	if q.applied, s.Err = q.restoreSnapshot(t); s.Err == nil {
 		s.Committed, s.Err = q.applied, s.readLog(t, q)
 	}
