@@ -3,6 +3,7 @@ package core_test
 import (
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -200,4 +201,19 @@ func TestImportOfShortenedLogsAdvisesARebuild(t *testing.T) {
 			t.Errorf("without the segments of %s: got records %q, want %q", log, got, want)
 		}
 	}
+}
+
+func TestRebuildNamesTheDirectoryIDOfTheMetadata(t *testing.T) {
+	n := newCrashedBroker(t, 1)
+	line := regexp.MustCompile(`directory\.id=.*`)
+	var original string
+	n.machine.Disk.Rewrite("data/meta.properties", func(p []byte) []byte {
+		original = string(line.Find(p))
+		return line.ReplaceAll(p, []byte("directory.id=BBBBBBBBBBBBBBBBBBBBBA"))
+	})
+	n.requestRebuild()
+	n.expectStartError(original)
+	n.machine.Disk.Rewrite("data/meta.properties", func(p []byte) []byte { return line.ReplaceAll(p, []byte(original)) })
+	n.start()
+	n.cluster.awaitAllReady()
 }

@@ -177,9 +177,14 @@ func (x *takeoverChecker) checkFeatures() (problems []string) {
 // checkRebuild rejects a directory that cannot do without its journal, which had the node's vote, and
 // the start offsets, epochs and producers of remote records.
 func (x *takeoverChecker) checkRebuild() []string {
+	self, isRegistered := x.image.Brokers.Get(x.quorum.options.Self)
+	hasOneDir := isRegistered && x.image.Brokers.Len() == 1 && len(self.LogDirs) == 1
 	switch {
 	case x.image.End == 0:
-		return []string{"only the journal had the metadata, so no topic is known"}
+		return []string{"the metadata log is missing, or only the journal had the metadata, so no topic is known"}
+	case hasOneDir && self.LogDirs[0] != x.quorum.directory.Identity.Directory: // that file has no checksum
+		return []string{fmt.Sprintf("meta.properties and the metadata name different directories: if that file is corrupt, "+
+			"correct its line to directory.id=%s", self.LogDirs[0])}
 	case len(x.checkVoters()) > 0 || !x.quorum.IsSoleVoter() || len(x.checkBrokers()) > 0:
 		return []string{"this node is not the only voter and the only broker of its cluster"}
 	case len(x.checkTieredTopics()) > 0:

@@ -21,6 +21,7 @@ import (
 // is a violation. It has no further backup. Among several ways out, it takes the one that keeps most.
 const (
 	adviceMoveIdentity  = "If the file is corrupt, move it aside"
+	adviceDirectoryID   = "correct its line to directory.id="
 	adviceClusterID     = "cluster.id in this node's meta.properties"
 	adviceMoveJournal   = "to start a single broker from them, move all journal-* files"
 	adviceRebuild       = "barnabas rebuild-journal"
@@ -32,7 +33,10 @@ const (
 	adviceConfirm       = "barnabas cluster confirm-recovery"
 )
 
-var adviceWriteIdentity = regexp.MustCompile(`(directory\.id=[\w-]+), (version=\d)`)
+var (
+	adviceWriteIdentity = regexp.MustCompile(`(directory\.id=[\w-]+), (version=\d)`)
+	directoryIDLine     = regexp.MustCompile(`directory\.id=[\w-]+`)
+)
 
 // beyondRebuild matches the only reasons for which a single broker may give up its directory: it has
 // lost its metadata or its identity too, or it has remote records.
@@ -144,6 +148,9 @@ func (d *disaster) repairDirectory(n *node, message string) {
 	case lines != nil:
 		content := fmt.Sprintf("%s\n%s\nnode.id=%d\ncluster.id=%s\n", lines[1], lines[2], n.id, cmp.Or(d.clusterID, anyClusterID))
 		_ = n.Disk.Create(identityPath, []byte(content)) // otherwise the next start repeats the advice
+	case strings.Contains(message, adviceDirectoryID):
+		line := directoryIDLine.Find([]byte(message))
+		n.Disk.Rewrite(identityPath, func(p []byte) []byte { return directoryIDLine.ReplaceAll(p, line) })
 	case strings.Contains(message, adviceMoveIdentity):
 		n.Disk.Remove(identityPath)
 	case strings.Contains(message, adviceMoveJournal) && len(d.nodes) == 1:
