@@ -173,7 +173,8 @@ func (a *apiChecker) expect(code protocol.Error, wanted ...protocol.Error) (ok b
 	switch code {
 	case protocol.ErrNotLeaderOrFollower, protocol.ErrUnknownTopicOrPartition, protocol.ErrNotController, protocol.ErrLeaderNotAvailable,
 		protocol.ErrRequestTimedOut: // the controller may be another broker
-		if !a.standalone {
+		// A stopping broker opens no replica of a new topic.
+		if !a.standalone || code == protocol.ErrNotLeaderOrFollower && a.client.Hooks().Stopping(a.address, a.sentAt) {
 			return false
 		}
 	case protocol.ErrKafkaStorageError:
