@@ -31,7 +31,7 @@ func (c *Corruption) CheckLogLine(b *view.Broker, line string) {
 // corruptionLocation matches what an error about corruption must name: the file, or the offset
 // range of a log that is known to be corrupt. The last of several starts may instead have hit an
 // error on the directory itself.
-var corruptionLocation = regexp.MustCompile(`offsets \d+ to \d+ of|journal-[^ ]*(segment|checkpoint)|checkpoint|\.log\b|\.index\b|\.timeindex\b|meta\.properties|\.kafka_cleanshutdown|\.lock\b|(list|sync folder) \S+:`)
+var corruptionLocation = regexp.MustCompile(`offsets \d+ to \d+ of|journal-[^ ]*(segment|checkpoint)|checkpoint|\.log\b|\.index\b|\.timeindex\b|meta\.properties|repair-blocks|durable-commit|\.kafka_cleanshutdown|\.lock\b|(list|sync folder) \S+:`)
 
 // CheckFailedStarts checks the last error of a broker that no longer starts on its corrupt disk. It
 // must start if all its data is recoverable.
