@@ -66,7 +66,8 @@ func (g *generator) extendLoopTimeouts(latency time.Duration) {
 
 // letFollowersKeepUp raises the configs with which no follower stays in sync at the given disk latency.
 // Between two fetches, a follower may wait for a segment and then for the journal, each behind an
-// earlier write, and so may its leader. With one batch per fetch, it is no faster than a producer.
+// earlier write, and so may its leader. With one batch per fetch, or a new segment file for each batch
+// of a liveness round, it is no faster than a producer.
 func (g *generator) letFollowersKeepUp(latency time.Duration) {
 	raise := func(name string, minimum int64) {
 		if value, err := strconv.ParseInt(g.Value(name), 10, 64); err == nil && value < minimum {
@@ -76,6 +77,9 @@ func (g *generator) letFollowersKeepUp(latency time.Duration) {
 	const waitsPerFetch = 8
 	raise("replica.lag.time.max.ms", waitsPerFetch*latency.Milliseconds())
 	raise("replica.fetch.max.bytes", 4096)
+	if g.Value("large.append.bytes") == "1" && len(g.Rounds) > 0 {
+		raise("large.append.bytes", 4096)
+	}
 }
 
 // randomDiskLimits returns a disk that is slow, or that the small generated workloads can saturate.
