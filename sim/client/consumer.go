@@ -24,26 +24,27 @@ type ConsumerPlan struct {
 // Consumer reads one partition from its start until it is stopped. If its position falls below the
 // log start offset, it resumes there.
 type Consumer struct {
-	client           *Client
-	plan             ConsumerPlan
-	reader           witness.Reader
-	randomReader     witness.Reader // the witness treats fetches from random offsets as another reader's
-	position         int64
-	firstOffset      int64 // first offset of the current contiguous read
-	atEnd            bool  // the last response reached the high watermark
-	stopped          bool
-	nextRereadAt     task.Instant // earliest time of the next reread
-	rereadRolls      uint64
-	timestampLookups int // completed so far
-	randomFetchRolls uint64
-	endOffsetRolls   uint64
-	leaderEpoch      int32  // current leader epoch to send in fetches; -1: any
-	address          string // the broker that responded last
-	fetchingFrom     string // the broker of the fetch in flight, or ""
-	finalFetches     int    // completed so far
-	session          fetchSession
-	storageErrors    int              // consecutive storage errors at the position
-	conns            map[string]*Conn // unshared, because a long poll blocks its connection
+	client            *Client
+	plan              ConsumerPlan
+	reader            witness.Reader
+	randomReader      witness.Reader // the witness treats fetches from random offsets as another reader's
+	position          int64
+	firstOffset       int64 // first offset of the current contiguous read
+	atEnd             bool  // the last response reached the high watermark
+	stopped           bool
+	nextRereadAt      task.Instant // earliest time of the next reread
+	leaderConfirmedAt task.Instant // see expireLeader
+	rereadRolls       uint64
+	timestampLookups  int // completed so far
+	randomFetchRolls  uint64
+	endOffsetRolls    uint64
+	leaderEpoch       int32  // current leader epoch to send in fetches; -1: any
+	address           string // the broker that responded last
+	fetchingFrom      string // the broker of the fetch in flight, or ""
+	finalFetches      int    // completed so far
+	session           fetchSession
+	storageErrors     int              // consecutive storage errors at the position
+	conns             map[string]*Conn // unshared, because a long poll blocks its connection
 }
 
 func (c *Client) startConsumer(plan ConsumerPlan) *Consumer {
@@ -107,6 +108,20 @@ func (c *Consumer) run(t *task.Task) {
 	}
 }
 
+// metadataMaxAge stands for metadata.max.age.ms.
+const metadataMaxAge = 5 * time.Second
+
+// expireLeader refreshes the metadata after a while at a former leader. That broker still serves
+// fetches (KIP-392), even if it falls behind.
+func (c *Consumer) expireLeader(address string, leads bool) {
+	if now := c.client.Now(); leads {
+		c.leaderConfirmedAt = now
+	} else if now.Sub(c.leaderConfirmedAt) > metadataMaxAge {
+		c.leaderConfirmedAt = now
+		c.client.ForgetLeader(c.plan.Partition, address)
+	}
+}
+
 // poll sends one fetch to the leader and handles the response.
 func (c *Consumer) poll(t *task.Task) {
 	address, topicID := c.client.Leader(t, c.plan.Partition)
@@ -151,6 +166,7 @@ func (c *Consumer) poll(t *task.Task) {
 	}
 	switch code {
 	case protocol.ErrNone:
+		c.expireLeader(address, leads)
 		c.maybeListEndOffset(t, address)
 		if c.atEnd {
 			c.maybeReread()
