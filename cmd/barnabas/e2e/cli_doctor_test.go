@@ -131,6 +131,17 @@ func TestRealDoctor(t *testing.T) {
 			last: `replay \d+ commits .* after a crash, and serve everything except the corrupt data: 1 offset ranges offline`,
 		},
 		{
+			name: "damaged metadata commit", kill: true, code: 6,
+			corrupt: func(t *testing.T, dir string) {
+				editFile(t, filepath.Join(dir, firstJournalSegment), func(p []byte) []byte {
+					p[bytes.LastIndex(p, []byte("metadata.version"))] ^= 1
+					return p
+				})
+			},
+			want: []string{`name orders-0  number 2 .* only in the journal [1-9]`, `doubt       log __cluster_metadata-0 `},
+			last: `.*metadata.*`,
+		},
+		{
 			name: "damaged segment", args: "--deep", code: 6,
 			corrupt: func(t *testing.T, dir string) {
 				editFile(t, filepath.Join(dir, ordersLog), func(p []byte) []byte { p[70] ^= 1; return p })

@@ -263,14 +263,18 @@ func (d *doctor) dryRunRecovery() (*recoveryResult, error) {
 		if d.deep {
 			found.batches, found.bytes, found.batchesErr = found.directory.VerifyBatches(t)
 		}
+		// The report comes first, because a repair of the metadata writes all logs back to the overlay.
+		found.report = found.directory.Report()
 		if found.directory.Find(protocol.MetadataTopicID(), 0) != nil {
 			s, err := quorum.ReadSurvivor(t, found.directory)
 			if err != nil {
 				return err
 			}
 			found.metadata = s
+			for i, l := range found.directory.Report().Logs { // the read may have found or repaired ranges
+				found.report.Logs[i].Doubts = l.Doubts
+			}
 		}
-		found.report = found.directory.Report()
 		return nil
 	})
 }
