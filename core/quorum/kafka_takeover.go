@@ -178,7 +178,8 @@ func (x *takeoverChecker) checkFeatures() (problems []string) {
 // the start offsets, epochs and producers of remote records.
 func (x *takeoverChecker) checkRebuild() []string {
 	self, isRegistered := x.image.Brokers.Get(x.quorum.options.Self)
-	hasOneDir := isRegistered && x.image.Brokers.Len() == 1 && len(self.LogDirs) == 1
+	isAlone := x.image.Brokers.Len() == 1 && len(x.quorum.voterHistory.current().voterIDs()) <= 1
+	hasOneDir := isAlone && isRegistered && len(self.LogDirs) == 1
 	switch {
 	case x.image.End == 0:
 		return []string{"the metadata log is missing, or only the journal had the metadata, so no topic is known"}

@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"bytes"
+	"errors"
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
@@ -35,10 +36,6 @@ func ReadSurvivor(t *task.Task, d *storage.Directory) (*Survivor, error) {
 	s := &Survivor{Identity: d.Identity, LastEpoch: -1, directory: d}
 	q := &Quorum{options: Options{Self: s.NodeID}, log: findOrCreateLog(d), directory: d, storedVoters: stored}
 	q.machine = survivorReader{survivor: s}
-	// As at a start, a range that is marked as corrupt may be intact by now (rule S12). readLog reports the others.
-	if q.log.IsCorrupt() {
-		_ = q.log.Repair(t, nil)
-	}
 	if q.applied, s.Err = q.restoreSnapshot(t); s.Err == nil {
 		s.Committed, s.Err = q.applied, s.readLog(t, q)
 	}
@@ -57,6 +54,13 @@ func (s *Survivor) readLog(t *task.Task, q *Quorum) error {
 		newest := q.snapshots.retained[n-1]
 		if s.LastEpoch = newest.Epoch; q.isLogBehindSnapshot(newest) {
 			return nil
+		}
+	}
+	// As at a start, a range that is marked as corrupt may be intact by now (rule S12). An attempt can time
+	// out on a slow disk. The replay reports the ranges that remain.
+	for range 3 {
+		if q.corruptEnd() <= q.applied || errors.Is(q.log.Repair(t, nil), storage.ErrNoCopy) {
+			break
 		}
 	}
 	if err := q.replay(t); err != nil {
