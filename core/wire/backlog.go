@@ -259,8 +259,9 @@ func (r *Request) FetchAllowance() int {
 	if b.maxBytes == 0 {
 		return math.MaxInt
 	}
-	shared := (b.maxBytes/2 - b.bytes) / 2
-	window := min(r.connection.windowBytes, (b.maxBytes-b.bytes)/windowDivisor)
+	used := b.bytes + b.admitted
+	shared := (b.maxBytes/2 - used) / 2
+	window := min(r.connection.windowBytes, (b.maxBytes-used)/windowDivisor)
 	return int(min(max(shared, window, smallFetchBytes), math.MaxInt))
 }
 
