@@ -93,7 +93,7 @@ func (a *Administrator) checkLastStableOffset(s *TxnState, processes []*txnInsta
 				continue
 			}
 			end := a.endOffset(part, true)
-			isStillOpen := !p.mayBeFenced() && a.now().Sub(p.txnStartedAt) < p.guaranteedTimeout()/2
+			isStillOpen := !p.isOfOldHistory() && a.now().Sub(p.txnStartedAt) < p.guaranteedTimeout()/2
 			if isStillOpen && end > writes[at].Offset {
 				a.reportViolation("WrongAnswer", "%s: the latest read_committed offset is %d, but a transaction is open from offset %d",
 					part, end, writes[at].Offset)

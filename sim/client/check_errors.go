@@ -186,7 +186,7 @@ func (m *Member) checkUnknownMember(request string, sentAt task.Instant) {
 	}
 	// Likewise, a JoinGroup response may have waited for a commit, while the member's timers were running.
 	if asked := m.lastConfirmed.requestedAt; m.client.Now().Sub(asked) >= m.RemovalTimeout() && asked < m.lastConfirmed.confirmedAt &&
-		m.client.Hooks().ExcusedAtGroupReplicas(excuse.MemberBlocked, m.plan.Group, protocol.ErrUnknownMemberId, asked) {
+		m.client.Hooks().ExcusedAtGroupReplicas(excuse.MemberBlocked, m.plan.Group, protocol.ErrUnknownMemberId, m.lastConfirmed.confirmedAt.Add(-m.RemovalTimeout()/4)) {
 		return
 	}
 	m.client.reportUnjustifiedError("%s: the coordinator removed member %s of group %s, which it last confirmed %v ago (session timeout %v, rebalance timeout %v)",

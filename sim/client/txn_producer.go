@@ -242,9 +242,12 @@ func (p *txnInstance) guaranteedTimeout() time.Duration {
 // mayBeFenced reports whether another instance has, or may have, initialized the transactional ID
 // since this one did, or the cluster has begun a new history.
 func (p *txnInstance) mayBeFenced() bool {
+	return p.isOfOldHistory() || p.TxnProducer.initCount > p.initNumber || p.state.maybeFenced[p.id]
+}
+
+func (p *txnInstance) isOfOldHistory() bool {
 	first := p.client.Hooks().FirstProducerID
-	isOfOldHistory := first != nil && p.producerID >= 0 && p.producerID < first()
-	return isOfOldHistory || p.TxnProducer.initCount > p.initNumber || p.state.maybeFenced[p.id]
+	return first != nil && p.producerID >= 0 && p.producerID < first()
 }
 
 // checkFatalError checks an error that ends the transaction. The only valid causes are fencing by

@@ -32,7 +32,7 @@ func (c *CommitTracker) BeginWrite(number uint64, path string, p []byte) (early 
 	sequence, durable := be.Uint64(p[32:]), be.Uint64(p[80:])
 	if sequence <= c.maxSequence { // an old commit is being rewritten, or a failed write is retried
 		for i := range c.unsynced {
-			if u := &c.unsynced[i]; u.sequence == sequence && u.pendingWrite != 0 {
+			if u := &c.unsynced[i]; u.sequence == sequence && u.path == path && u.pendingWrite != 0 {
 				u.pendingWrite = number
 			}
 		}

@@ -105,6 +105,8 @@ func (l *ServedLog) isOpenOnlyByLostRecords(from, end int64) bool {
 		switch {
 		case !b.Transactional:
 			isLost = isLost || len(b.Records) == 0 && b.First <= from && from <= b.Last
+		case b.Control && b.First > from: // it may have ended the transaction
+			return false
 		case b.Control:
 			delete(open, b.Producer.ID)
 		case b.First < end:

@@ -158,12 +158,18 @@ func (d *disaster) send(t *task.Task, p *metadata.Partition, batch *scenario.Bat
 	records := batch.Bytes()
 	request := protocoltest.Produce(p.Topic, p.ID, records, requestTimeout)
 	request.TransactionalId = id
+	var knownEnd int64
+	if leader := d.nodes[p.Leader-1].replica(p); leader != nil {
+		knownEnd = int64(leader.Log.End())
+	}
 	response, err := ask[*protocol.ProduceResponse](t, d.nodes[p.Leader-1], request, 9)
 	if err == nil {
-		binary.BigEndian.PutUint64(records, uint64(response.Responses[0].PartitionResponses[0].BaseOffset))
+		base, old := response.Responses[0].PartitionResponses[0].BaseOffset, &d.apps.idempotent
+		binary.BigEndian.PutUint64(records, uint64(base))
 		r := &partitionRead{name: logName(p.Topic, p.ID)}
 		r.config.Compact = p.Topic == compactedTopic
-		if old := &d.apps.idempotent; from == nil || !old.sharesID || from.ID != old.ID {
+		passedForRetry := from != nil && old.sharesID && from.ID == old.ID && base < knownEnd
+		if !passedForRetry {
 			d.require(r, records)
 		}
 		if from != nil && !from.id.Valid { // a transaction has one batch per partition

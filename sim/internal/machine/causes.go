@@ -105,8 +105,9 @@ func (c *Cluster) PollCauses() {
 		if slow := c.Causes.Until(excuse.SlowDisk, b.Place()); slow > 0 && slow.Add(view.PollInterval) >= now {
 			b.RecordCause(excuse.DiskBacklog, b.Disk.BusyUntil())
 			// Only a completed write shows that there is space again.
-			wasFull := c.Causes.Until(excuse.DiskFull, b.Place()) > 0
-			b.RecordCause(excuse.DiskFull, nowIf(wasFull && b.Up && b.Process.Directory().IsFull(), 0))
+			full := c.Causes.Until(excuse.DiskFull, b.Place())
+			isHanging := b.Disk.BusyUntil() > now.Add(view.PollInterval)
+			b.RecordCause(excuse.DiskFull, nowIf(full > 0 && full.Add(view.PollInterval) >= now && isHanging, 0))
 		}
 		if !b.Up || b.Stopping || b.Starts != b.polledStarts || hasZombie {
 			b.polledStarts = b.Starts
