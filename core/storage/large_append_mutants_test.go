@@ -39,7 +39,8 @@ func largeAppendViolation() (wrong error) {
 			wrong = errors.New("an assertion failed")
 		}
 	}()
-	if err := tearBlockAndTruncate(); err != nil { // the sampled crash states can miss this one
+	// The sampled crash states can miss a torn block.
+	if err := errors.Join(withTornBlock(truncateIntoBlock), withTornBlock(stopAndCheckFile)); err != nil {
 		return err
 	}
 	for _, s := range []simdisk.Strictness{simdisk.Adversarial, simdisk.PosixMin} {

@@ -51,23 +51,40 @@ func TestTruncationDuringRepairOfTheLastBlock(t *testing.T) {
 }
 
 func TestTruncationIntoATornBlock(t *testing.T) {
-	if err := tearBlockAndTruncate(); err != nil {
+	if err := withTornBlock(truncateIntoBlock); err != nil {
 		t.Error(err)
 	}
 }
 
-// tearBlockAndTruncate ruins a log's last block, so that only the checkpoint has its batches. Those
-// that a truncation leaves must stay readable.
-func tearBlockAndTruncate() error {
-	const file = "data/orders-0/00000000000000000000.log"
+func TestCleanStopRepairsATornBlock(t *testing.T) {
+	if err := withTornBlock(stopAndCheckFile); err != nil {
+		t.Error(err)
+	}
+}
+
+const tornFile = "data/orders-0/00000000000000000000.log"
+
+// stopAndCheckFile requires that the file is valid for Kafka, which has no copy of its last block.
+func stopAndCheckFile(p *modelHarness, t *task.Task) error {
+	if err := p.directory.Close(t); err != nil {
+		return err
+	}
+	content, _ := p.machine.Bytes(tornFile)
+	_, err := record.Check(content)
+	return err
+}
+
+// withTornBlock ruins a log's last block, so that only the checkpoint has its batches, and then runs
+// the script in a new process.
+func withTornBlock(script func(*modelHarness, *task.Task) error) error {
 	p := newModelHarness(0, simdisk.Adversarial)
 	defer p.kernel.End()
 	if err := p.startAndRun(func(t *task.Task) error { return withLargeAppends(setUpSharedBlock)(p, t) }); err != nil {
 		return err
 	}
 	p.kill(simdisk.PowerLoss)
-	if !p.machine.Rewrite(file, func(content []byte) []byte { return make([]byte, len(content)) }) {
-		return fmt.Errorf("%s does not exist", file)
+	if !p.machine.Rewrite(tornFile, func(content []byte) []byte { return make([]byte, len(content)) }) {
+		return fmt.Errorf("%s does not exist", tornFile)
 	}
-	return p.startAndRun(func(t *task.Task) error { return truncateIntoBlock(p, t) })
+	return p.startAndRun(func(t *task.Task) error { return script(p, t) })
 }
