@@ -19,6 +19,9 @@ const (
 	idlePollInterval = 5 * time.Millisecond
 )
 
+// journalRetryDelay is when the journal repeats a write that has found no space.
+const journalRetryDelay = 100 * time.Millisecond
+
 // CorruptCommit corrupts a block of one of the last journal commits, and ends the process. The next
 // process must detect that, unless the commit is indistinguishable from one that was never written.
 type CorruptCommit struct {
@@ -55,9 +58,13 @@ func (f *CorruptCommit) corruptWhenIdle(n *Nemesis, b *machine.Broker, polls int
 		return
 	}
 	writes := b.Disk.LastWrites(journalSegments)
-	// A paused process cannot write the empty commit.
+	// Neither a paused process nor a full disk can write the empty commit.
+	blockedUntil := b.PausedUntil
+	if full := n.Causes.Until(excuse.DiskFull, b.Place()); full > 0 {
+		blockedUntil = max(blockedUntil, full.Add(journalRetryDelay))
+	}
 	isIdle := len(writes) >= f.Back && b.Disk.InFlight() == 0 &&
-		n.Now().Sub(max(writes[len(writes)-1].At, b.PausedUntil)) >= journalIdleTime
+		n.Now().Sub(max(writes[len(writes)-1].At, blockedUntil)) >= journalIdleTime
 	if !isIdle {
 		n.After(idlePollInterval, func() { f.corruptWhenIdle(n, b, polls-1) })
 	} else if f.corrupt(n, b, writes) {
