@@ -132,7 +132,6 @@ func (c *Client) checkCoordinatorError(request string, s coordinatorRef, code pr
 type membership struct {
 	id          string
 	confirmedAt task.Instant
-	requestedAt task.Instant // when the confirming request was sent; earlier than confirmedAt for JoinGroup
 	term        coordinatorTerm
 }
 
@@ -144,7 +143,7 @@ func (m *Member) confirmMembership(at task.Instant, r coordinatorTerm) {
 	} else {
 		m.client.Hooks().CountCheck(excuse.MemberRemoved.String(), false)
 	}
-	m.lastConfirmed = membership{m.id, at, at, r}
+	m.lastConfirmed = membership{m.id, at, r}
 }
 
 // RemovalTimeout returns how long the coordinator must keep the member after a confirmation. The
@@ -182,11 +181,6 @@ func (m *Member) checkUnknownMember(request string, sentAt task.Instant) {
 	// The request may have waited behind the member's own commit, and that for a follower.
 	if servedFrom := m.coordinatorConn(m.lastConfirmed.term.address).servedFrom; !m.mustBeKnown(servedFrom) &&
 		m.client.Hooks().ExcusedAtGroupReplicas(excuse.MemberBlocked, m.plan.Group, protocol.ErrUnknownMemberId, since) {
-		return
-	}
-	// Likewise, a JoinGroup response may have waited for a commit, while the member's timers were running.
-	if asked := m.lastConfirmed.requestedAt; m.client.Now().Sub(asked) >= m.RemovalTimeout() && asked < m.lastConfirmed.confirmedAt &&
-		m.client.Hooks().ExcusedAtGroupReplicas(excuse.MemberBlocked, m.plan.Group, protocol.ErrUnknownMemberId, m.lastConfirmed.confirmedAt.Add(-m.RemovalTimeout()/4)) {
 		return
 	}
 	m.client.reportUnjustifiedError("%s: the coordinator removed member %s of group %s, which it last confirmed %v ago (session timeout %v, rebalance timeout %v)",

@@ -56,7 +56,6 @@ func (m *Member) joinClassic(t *task.Task) bool {
 	}
 	m.id, m.generation = strings.Clone(response.MemberId), response.GenerationId
 	m.confirmMembership(m.client.Now(), term)
-	m.lastConfirmed.requestedAt = calledAt
 	if term.isCurrent(m.client) {
 		m.group.CheckJoin(tick, m.name(), m.generation)
 	}
