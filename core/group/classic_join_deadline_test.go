@@ -99,3 +99,33 @@ func TestADeadMemberIsNotWaitedForLong(t *testing.T) {
 		t.Errorf("group is %s with %d members", c.state, c.members.Len())
 	}
 }
+
+// A member whose JoinGroup response waits for a commit can neither sync nor learn of a rebalance.
+func TestRebalanceTimeoutExcludesTheWaitForACommit(t *testing.T) {
+	for _, phase := range []string{"sync", "join"} {
+		d := newFakeHost(t)
+		join := func(client string) {
+			m := protocoltest.JoinGroup("billing", "", 45*time.Second, 2*time.Second, "range", nil)
+			d.decide(func() { d.groups.JoinGroup(Client{ID: client}, 3, m, func(*protocol.JoinGroupResponse, error) {}) })
+		}
+		join("first")
+		c := d.groups.groups.At("billing").classic
+		first := c.members.Keys()[0]
+		d.isStalled = true
+		d.advance(1500 * time.Millisecond) // the first generation starts after one second
+		if phase == "join" {
+			join("second")
+		}
+		d.advance(4900 * time.Millisecond)
+		d.isStalled = false
+		d.commit()
+		d.advance(1900 * time.Millisecond)
+		if c.members.At(first) == nil {
+			t.Errorf("%s phase: the member was removed within its rebalance timeout", phase)
+		}
+		d.advance(200 * time.Millisecond)
+		if c.members.At(first) != nil {
+			t.Errorf("%s phase: the member remains after its rebalance timeout", phase)
+		}
+	}
+}

@@ -42,7 +42,7 @@ func (c *classicGroup) prepareRebalance() {
 	case c.haveAllJoined():
 		c.completeJoin()
 	default:
-		c.joinTimer.set(c.groups.host, c.rebalanceTimeout(), c.onJoinTimeout)
+		c.joinTimer.setFromCommit(c.groups.host, c.rebalanceTimeout(), c.onJoinTimeout)
 	}
 }
 
@@ -110,7 +110,7 @@ func (c *classicGroup) completeJoin() {
 	if mutant.On(mutant.UnsyncedWaitedFor) {
 		return
 	}
-	c.syncTimer.set(c.groups.host, c.rebalanceTimeout(), c.onSyncTimeout)
+	c.syncTimer.setFromCommit(c.groups.host, c.rebalanceTimeout(), c.onSyncTimeout)
 }
 
 // onSyncTimeout removes the members that have not sent SyncGroup in this generation.

@@ -25,6 +25,7 @@ type fakeHost struct {
 	groups    *Groups
 	ids       byte
 	topics    fakeTopics
+	isStalled bool // nothing commits, as with a partitioned follower
 }
 
 // fakeTopics maps topic names to IDs.
@@ -80,6 +81,9 @@ func (d *fakeHost) SetProducer(int64, int16) {}
 func (d *fakeHost) Respond(f func(error)) { d.responses = append(d.responses, f) }
 
 func (d *fakeHost) commit() {
+	if d.isStalled {
+		return
+	}
 	responses := d.responses
 	d.responses = nil
 	for _, f := range responses {

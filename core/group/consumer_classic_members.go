@@ -58,7 +58,8 @@ func (s *Groups) joinConsumerGroup(c *consumerGroup, from Client, version int16,
 	m := c.members.At(id)
 	c.reconcile(m, ownedPartitions{isReported: true, partitions: partitionsFromNames(s.options.Topics, subscription.OwnedPartitions)})
 	c.resetSessionTimer(m)
-	m.rebalanceTimer.set(s.host, m.rebalanceTimeout(), func() { c.fenceMember(m) }) // deadline for its SyncGroup
+	// The member must send SyncGroup within its rebalance timeout.
+	m.rebalanceTimer.setFromCommit(s.host, m.rebalanceTimeout(), func() { c.fenceMember(m) })
 	respondOnCommit(s, reply, &protocol.JoinGroupResponse{
 		GenerationId: m.epoch, ProtocolType: protocol.String(consumerProtocolType), ProtocolName: protocol.String(r.Protocols[0].Name), MemberId: id,
 	})
@@ -192,7 +193,7 @@ func (c *consumerGroup) classicAssignment(m *consumerMember, all partitionSet, n
 // startJoinTimer fences a classic member unless it rejoins within its rebalance timeout.
 func (c *consumerGroup) startJoinTimer(m *consumerMember) {
 	if !m.rebalanceTimer.isSet() {
-		m.rebalanceTimer.set(c.groups.host, m.rebalanceTimeout(), func() { c.fenceMember(m) })
+		m.rebalanceTimer.setFromCommit(c.groups.host, m.rebalanceTimeout(), func() { c.fenceMember(m) })
 	}
 }
 

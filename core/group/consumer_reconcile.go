@@ -119,7 +119,7 @@ func (c *consumerGroup) unownedPartitions(m *consumerMember, toAssign partitionS
 // startRevocationTimer fences the member unless it revokes its partitions within its rebalance
 // timeout.
 func (c *consumerGroup) startRevocationTimer(m *consumerMember) {
-	m.rebalanceTimer.set(c.groups.host, m.rebalanceTimeout(), func() { c.fenceMember(m) })
+	m.rebalanceTimer.setFromCommit(c.groups.host, m.rebalanceTimeout(), func() { c.fenceMember(m) })
 }
 
 // fenceMember removes a member whose session or rebalance timeout has expired.

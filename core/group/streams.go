@@ -126,7 +126,7 @@ func (c *streamsGroup) resetSessionTimer(m *streamsMember) {
 
 // startRevocationTimer removes the member unless it revokes its tasks within its rebalance timeout.
 func (c *streamsGroup) startRevocationTimer(m *streamsMember) {
-	m.rebalanceTimer.set(c.groups.host, m.rebalanceTimeout(), func() { c.removeMember(m) })
+	m.rebalanceTimer.setFromCommit(c.groups.host, m.rebalanceTimeout(), func() { c.removeMember(m) })
 }
 
 // removeMember removes a member and releases its tasks immediately. As in Kafka, the next heartbeat

@@ -23,6 +23,27 @@ func (a *timer) set(host Host, d time.Duration, f func()) {
 	a.pending = armed
 }
 
+// setFromCommit is like set, but the delay starts when the current decision is committed. Until
+// then, its responses and those of earlier decisions are held back, so clients cannot act on them.
+func (a *timer) setFromCommit(host Host, d time.Duration, f func()) {
+	isHeld := true
+	var deadline task.Instant
+	host.Respond(func(error) { isHeld, deadline = false, host.Now().Add(d) })
+	var expire func()
+	expire = func() {
+		left := deadline.Sub(host.Now())
+		if isHeld {
+			left = d
+		}
+		if left > 0 {
+			a.set(host, left, expire)
+			return
+		}
+		f()
+	}
+	a.set(host, d, expire)
+}
+
 // isSet reports whether the timer is pending.
 func (a *timer) isSet() bool { return a.pending != nil }
 
