@@ -116,6 +116,11 @@ func TestRebalanceTimeoutExcludesTheWaitForACommit(t *testing.T) {
 		if phase == "join" {
 			join("second")
 		}
+		d.advance(5 * time.Second)
+		for _, respond := range d.responses {
+			respond(protocol.ErrRequestTimedOut)
+		}
+		d.responses = nil
 		d.advance(4900 * time.Millisecond)
 		d.isStalled = false
 		d.commit()
@@ -127,5 +132,21 @@ func TestRebalanceTimeoutExcludesTheWaitForACommit(t *testing.T) {
 		if c.members.At(first) != nil {
 			t.Errorf("%s phase: the member remains after its rebalance timeout", phase)
 		}
+	}
+}
+
+// A rebalance waits for a static member by restarting its timer, which must not spin.
+func TestRebalanceTimeoutOfZeroLeavesTheLoopIdle(t *testing.T) {
+	d := newFakeHost(t)
+	m := protocoltest.JoinGroup("billing", "", 45*time.Second, time.Minute, "range", nil)
+	m.GroupInstanceId = protocol.String("static")
+	d.decide(func() { d.groups.JoinGroup(Client{}, 9, m, func(*protocol.JoinGroupResponse, error) {}) })
+	d.advance(5 * time.Second)
+	c := d.groups.groups.At("billing").classic
+	c.members.At(c.leader).rebalanceTimeout = 0
+	d.decide(c.prepareRebalance)
+	d.decide(c.completeJoin)
+	if wait := d.loop.NextDeadline().Sub(d.now); wait < 10*time.Millisecond {
+		t.Errorf("the next timer is due in %v", wait)
 	}
 }

@@ -74,7 +74,7 @@ func (c *classicGroup) completeJoin() {
 	}
 	if first == "" && c.members.Len() > 0 {
 		// meanwhile the static members' sessions may expire
-		c.joinTimer.set(c.groups.host, c.rebalanceTimeout(), c.completeJoin)
+		c.joinTimer.setFromCommit(c.groups.host, c.rebalanceTimeout(), c.completeJoin)
 		return
 	}
 	previous := c.generation

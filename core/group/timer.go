@@ -23,23 +23,29 @@ func (a *timer) set(host Host, d time.Duration, f func()) {
 	a.pending = armed
 }
 
+// minDelayFromCommit keeps a timer that restarts itself from spinning, since clients choose its delay.
+const minDelayFromCommit = 50 * time.Millisecond
+
 // setFromCommit is like set, but the delay starts when the current decision is committed. Until
 // then, its responses and those of earlier decisions are held back, so clients cannot act on them.
 func (a *timer) setFromCommit(host Host, d time.Duration, f func()) {
-	isHeld := true
+	d = max(d, minDelayFromCommit)
+	var failure error
 	var deadline task.Instant
-	host.Respond(func(error) { isHeld, deadline = false, host.Now().Add(d) })
+	isHeld := true
+	host.Respond(func(err error) { isHeld, failure, deadline = false, err, host.Now().Add(d) })
 	var expire func()
 	expire = func() {
-		left := deadline.Sub(host.Now())
-		if isHeld {
-			left = d
-		}
-		if left > 0 {
+		switch left := deadline.Sub(host.Now()); {
+		case isHeld:
+			a.set(host, d, expire)
+		case failure != nil: // the wait for the commit has timed out, and clients retry
+			a.setFromCommit(host, d, f)
+		case left > 0:
 			a.set(host, left, expire)
-			return
+		default:
+			f()
 		}
-		f()
 	}
 	a.set(host, d, expire)
 }
