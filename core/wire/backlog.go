@@ -25,7 +25,7 @@ type backlog struct {
 	bytes        int64
 	granted      int64         // room that is kept for resumed fetches; see grant
 	admitted     int64         // room that is kept for responses that are not encoded yet; see TakeRoom
-	overshoot    int64         // by how much one response has exceeded the reserve of priorityPrompt
+	overshoot    int64         // by how much the last admitted responses exceeded the reserve of priorityPrompt
 	connections  []*Connection // the connections with unsent responses
 	waiting      [priorityCount]ordered.Queue[func()]
 	untried      []*func() // the bulk waiters that were not suspect, oldest first; see nextWaiter
@@ -95,8 +95,8 @@ func (b *backlog) add(c *Connection, bytes int) {
 	wasCrowded, wasFull := b.isCrowded(), b.isFull()
 	c.unsentBytes += bytes
 	b.endAdmission(c)
-	if before := b.excess(b.bytes+b.admitted, priorityPrompt); before < 0 {
-		b.overshoot = max(before+int64(bytes), 0)
+	if before := b.excess(b.bytes, priorityPrompt); before < 0 {
+		b.overshoot = max(before+b.admitted+int64(bytes), 0)
 	}
 	b.bytes += int64(bytes)
 	if !wasCrowded && b.isCrowded() {

@@ -331,3 +331,28 @@ func TestResponseHoldsItsRoomBeforeItIsEncoded(t *testing.T) {
 		}
 	}
 }
+
+func TestLargeResponseBesideAnAdmittedOneDelaysOnlyFetches(t *testing.T) {
+	w := newHarness(t)
+	w.maxUnsentBytes = 300 << 10
+	w.serve(-1, true)
+	consumer := w.stalledClient(0).fetch()
+	m := protocol.NewFetchRequest()
+	m.ReplicaState.ReplicaId = 2
+	w.dial().send(request(m, 1))
+	follower := w.started[1]
+	w.on(w.serverNode, func() {
+		if !consumer.TakeRoom(1_000_000) || !follower.TakeRoom(largest) {
+			t.Error("want room for both responses")
+		}
+		consumer.Respond(largeFetchResponse(1_000_000), nil)
+	})
+	w.on(w.serverNode, func() { follower.Respond(largeFetchResponse(largest), nil) })
+	w.advance(100 * time.Millisecond)
+	w.started = nil
+	w.dial().sendRequests("F")
+	w.dial().sendRequests("M")
+	if got := w.keys(); got != "M" {
+		t.Errorf("started requests: got %q, want only Metadata", got)
+	}
+}
