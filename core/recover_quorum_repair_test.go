@@ -43,3 +43,32 @@ func TestRecoverQuorumReadsCorruptRangesAgain(t *testing.T) {
 		t.Error("the topic is lost, although its records are intact")
 	}
 }
+
+// Static voters are read from the start of the last epoch, which may precede the snapshot.
+func TestRecoverQuorumReadsTheVotersAgain(t *testing.T) {
+	c := newClusterOfOneVoter(t, 1)
+	n := c.nodes[0]
+	c.createAssigned("wide", 1)
+	c.mustSucceed(protocoltest.CreatePartitions("wide", 100, time.Minute))
+	c.advance(time.Minute) // a snapshot covers the first batch
+	c.stop(n)
+	n.crash(false)
+	flip := func() {
+		n.machine.Disk.Rewrite("data/__cluster_metadata-0/00000000000000000000.log", func(p []byte) []byte {
+			p[70] ^= 1
+			return p
+		})
+	}
+	flip()
+	n.start()
+	c.advance(time.Minute)
+	if len(n.failures) == 0 {
+		t.Fatal("the start has not noticed the corruption")
+	}
+	n.crash(false)
+	n.failures = nil
+	flip()
+	if err := n.recoverQuorum(); err != nil {
+		t.Errorf("the intact log was read only in part: %v", err)
+	}
+}

@@ -29,8 +29,9 @@ func newClusterOfOneVoter(t *testing.T, count int) *cluster {
 	return c
 }
 
-// recoverQuorum rebuilds the quorum from the stopped node's own directory.
-func (n *node) recoverQuorum() {
+// recoverQuorum rebuilds the quorum from the stopped node's own directory. It returns why the
+// metadata log was read only in part, or nil.
+func (n *node) recoverQuorum() (unreadable error) {
 	settings, _, err := config.Parse([]config.Pair{{Name: "node.id", Value: fmt.Sprint(n.id)}})
 	if err != nil {
 		n.cluster.t.Fatal(err)
@@ -48,6 +49,7 @@ func (n *node) recoverQuorum() {
 		if err != nil {
 			return err
 		}
+		unreadable = s.Err
 		return (&quorum.Recovery{Source: s, Survivors: []*quorum.Survivor{s}}).Write(t, e, d)
 	}
 	n.machine.Do(func() { e.Loop.Go("recover", func(t *task.Task) { err, isDone = run(t), true }) })
@@ -56,6 +58,7 @@ func (n *node) recoverQuorum() {
 		n.cluster.t.Fatal(err)
 	}
 	n.crash(false)
+	return unreadable
 }
 
 // rollBackController leaves node 1 stopped and restored from a backup. Node 2 is paused, and has

@@ -148,8 +148,8 @@ func (q *Quorum) readVoters(t *task.Task) (unreadable error) {
 		return end, err
 	}
 	at := max(q.applied, q.log.Start())
-	if all := q.log.Epochs().All(); len(all) > 0 && all[len(all)-1].Start < at && q.voterHistory.current().record == nil {
-		if _, err := read(t, all[len(all)-1].Start, 1); err != nil {
+	if first := q.votersOffset(); first < at {
+		if _, err := read(t, first, 1); err != nil {
 			return err
 		}
 	}
@@ -165,6 +165,15 @@ func (q *Quorum) readVoters(t *task.Task) (unreadable error) {
 		t.Yield()
 	}
 	return unreadable
+}
+
+// votersOffset returns the first offset that readVoters reads.
+func (q *Quorum) votersOffset() record.Offset {
+	at := max(q.applied, q.log.Start())
+	if all := q.log.Epochs().All(); len(all) > 0 && q.voterHistory.current().record == nil {
+		return min(at, all[len(all)-1].Start)
+	}
+	return at
 }
 
 // readControls adds the next batches to the voter history, and returns their end offset.
