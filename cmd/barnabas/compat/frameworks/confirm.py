@@ -15,7 +15,7 @@ from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
 
-from confluent_kafka import Consumer, Producer, TopicPartition
+from confluent_kafka import Consumer, ElectionType, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 from confluent_kafka.cimpl import NewTopic
 
@@ -181,8 +181,8 @@ def kill(service: Service) -> bool:
     return duplicated > 0
 
 
-def coordinator_restart(service: Service) -> bool:
-    """Restarts the group's coordinator cleanly. Only the first scenario of a cluster can place that coordinator."""
+def restart_coordinator(service: Service) -> None:
+    """Restarts broker 2 cleanly under load, and makes it the group's coordinator again."""
     server = Path(__file__).parent.parent / "kafka/server"
     for arguments in ["stop", str(WORK / "2")], ["start", str(WORK / "2"), PORT]:
         step = subprocess.Popen([server, *arguments], env={**os.environ, "KAFKA_CONFIGS": str(WORK / "2.properties")})
@@ -190,13 +190,24 @@ def coordinator_restart(service: Service) -> bool:
             service.feed(1)
         if step.returncode != 0:
             raise RuntimeError(f"cannot {arguments[0]} broker 2")
-    try:
-        service.await_output()
-    except TimeoutError as error:
-        is_running = service.process.poll() is None
-        print(f"{error}; the process {'is running' if is_running else 'has exited'}")
-        return is_running
-    print("the service has resumed")
+    await_isr("__consumer_offsets", lambda isr: 2 in isr)
+    admin.elect_leaders(ElectionType.PREFERRED, [TopicPartition("__consumer_offsets", 0)]).result()
+
+
+def coordinator_restart(service: Service) -> bool:
+    """Restarts the group's coordinator until the service stalls, which depends on a race in its client.
+
+    Only the first scenario of a cluster can place that coordinator.
+    """
+    for restart in range(1, 7):
+        restart_coordinator(service)
+        try:
+            service.await_output()
+        except TimeoutError as error:
+            is_running = service.process.poll() is None
+            print(f"{error} after restart {restart}; the process {'is running' if is_running else 'has exited'}")
+            return is_running
+    print("the service has resumed after every restart")
     return False
 
 
