@@ -40,7 +40,13 @@ func runLoop(ctx context.Context, options ...kgo.Opt) {
 	if err != nil {
 		panic(err)
 	}
-	defer session.Close()
+	// Once the client's context is canceled, only Close fails the records that ProduceSync waits for.
+	stop := context.AfterFunc(ctx, session.Close)
+	defer func() {
+		if stop() {
+			session.Close()
+		}
+	}()
 	for n := 1; err == nil; n++ {
 		fetches := session.PollFetches(ctx)
 		if fetches.Err() != nil || session.Begin() != nil {
