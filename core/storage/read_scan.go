@@ -26,6 +26,7 @@ type scanner struct {
 	nextOffset  record.Offset // expected base offset of the next batch
 	readSize    int           // bytes per read
 	bypassCache bool          // read from the device, to detect corruption there
+	skipRetries bool          // do not wait for an unreadable block
 
 	memory      []byte
 	memoryStart uint32        // file position of memory[0]
@@ -177,7 +178,7 @@ func (sc *scanner) checkStale() error {
 
 // readFile reads the file into p and returns the number of bytes available. A missing file and
 // unreadable blocks read as zeros, so their batches appear corrupt. The first unreadable block is
-// retried.
+// retried, unless skipRetries is set.
 func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 	d := sc.log.directory
 	files := &d.files
@@ -197,7 +198,7 @@ func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 	if !errors.Is(err, env.ErrIO) {
 		return n, err
 	}
-	retries := true
+	retries := !sc.skipRetries
 	for at := 0; at < len(p); at += env.BlockBytes {
 		block := p[at : at+env.BlockBytes]
 		n, err := file.ReadAt(block, int64(base)+int64(at)).Take(t)
@@ -248,7 +249,7 @@ func (sc *scanner) validatePlacement(base, end record.Offset, epoch record.Leade
 	if base != want && !(sc.segment.mayHaveGaps && base > want) {
 		return fmt.Errorf("unexpected base offset: got %d, want %d", base, want)
 	}
-	if !sc.agreesWithTail(base) {
+	if base >= sc.segment.end || !sc.agreesWithTail(base) {
 		return fmt.Errorf("the batch at offset %d is at the wrong position", base)
 	}
 	if e := sc.log.epochs.At(max(base, sc.log.LocalStart())); e >= 0 && e != epoch && base >= sc.log.LocalStart() {

@@ -49,3 +49,60 @@ func TestASegmentRemovedUnderItsReaderIsNotDamaged(t *testing.T) {
 		}
 	})
 }
+
+// A misdirected write can move batches below the position at which their log is later truncated.
+func TestScanSkipsMisplacedBatchesBeyondTheSegmentEnd(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	r.mustOpen()
+	batch := func() []byte { return newBatch(0, 1, 0, strings.Repeat("v", 1000)) }
+	var l *Log
+	r.step(func() {
+		l = r.directory.Create(topic, 0, "orders-0")
+		for range 10 {
+			mustAppendAsLeader(l, batch(), 0)
+		}
+	})
+	r.advance(2 * time.Second)
+	r.step(func() { l.AdvanceHighWatermark(10) })
+	if err := r.stop(); err != nil {
+		t.Fatal(err)
+	}
+	l = r.reopenLog() // the tail no longer knows the positions
+	r.machine.Rewrite("data/orders-0/00000000000000000000.log", func(p []byte) []byte {
+		for i := range 3 {
+			copy(p[100+(2+i)*len(batch()):], newBatch(record.Offset(9+i), 1, 0, strings.Repeat("v", 1000)))
+		}
+		return p
+	})
+	r.runTask(func(s *task.Task) {
+		reader := &scanner{guard: l.guard(), segment: l.segments[0], readSize: l.scanBytes()}
+		err := reader.scan(s, func(h *record.Header, _ []byte) bool {
+			if h.BaseOffset >= l.End() {
+				t.Errorf("the scan returned offset %d of a log that ends at %d", h.BaseOffset, l.End())
+			}
+			return true
+		}, nil)
+		if err != nil || !l.IsCorrupt() {
+			t.Errorf("got the error %v and the corrupt ranges %d", err, l.CorruptRanges())
+		}
+	})
+}
+
+func TestIndexRebuildDoesNotWaitForAKnownBadBlock(t *testing.T) {
+	r, _, _ := newQuarantineHarness(1, 40)
+	if err := r.stop(); err != nil {
+		t.Fatal(err)
+	}
+	l := r.reopenLog()
+	r.machine.Unreadable(simdisk.Target{Path: "data/orders-0/00000000000000000000.log"})
+	r.runTask(func(s *task.Task) {
+		for _, isKnown := range []bool{false, true} {
+			begun, segment := s.Loop().Now(), l.segments[0]
+			segment.index, segment.indexSums = nil, indexSums{}
+			err := l.indexer().ensure(s, segment)
+			if took := s.Loop().Now().Sub(begun); err != nil || !l.IsCorrupt() || (took < time.Second) != isKnown {
+				t.Errorf("block known to be bad: %t; the rebuild took %v, with the error %v", isKnown, took, err)
+			}
+		}
+	})
+}

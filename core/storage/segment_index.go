@@ -124,6 +124,9 @@ func (ix logIndexer) complete(t *task.Task, s *logSegment, x *segment.Index, g g
 	l := ix.log
 	l.directory.env.Probe.Sometimes(env.ProbeIndexRebuilt)
 	sc := &scanner{guard: g, segment: s, readSize: l.scanBytes()}
+	// Reads of intact offsets wait for the index, and commits may wait for those (rule S34). A corrupt
+	// segment needs no retries here, because its repair reads the marked ranges again (rule S12).
+	sc.skipRetries = l.corrupt.Overlaps(s.base, s.end)
 	sc.nextOffset = s.base
 	if position, last, ok := x.Lookup(s.end); ok {
 		sc.position, sc.nextOffset = position, -1-last // see seek

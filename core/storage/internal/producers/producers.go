@@ -62,9 +62,9 @@ type Duplicate struct {
 // and a live producer would otherwise be rejected forever. The cost is an undetected gap: if a
 // producer has two batches in flight and the first is rejected because this broker is not yet the
 // leader, the second may be accepted as its first. Every retry of the first then gets
-// OUT_OF_ORDER_SEQUENCE_NUMBER. No acknowledged record is lost. The Java client bumps its epoch,
-// and those records arrive after later ones (KIP-360). For transactions, ExpectSequence closes the
-// gap.
+// OUT_OF_ORDER_SEQUENCE_NUMBER. No acknowledged record is lost, but the Java client can retry that
+// batch until delivery.timeout.ms expires (KAFKA-14359). For transactions, ExpectSequence closes
+// the gap.
 func (p *State) Check(h *record.Header) (*Duplicate, error) {
 	if duplicate, err := p.checkSequence(h); duplicate != nil || err != nil {
 		return duplicate, err
