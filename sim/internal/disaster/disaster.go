@@ -69,6 +69,8 @@ type disaster struct {
 
 	apps          applications
 	hasNewHistory bool // the operator has confirmed a recovery since the workload began
+
+	intendedCleanup map[string][]string // the cleanupConfigs before the damage
 }
 
 // maxEvents ends a disaster in which a node spins.

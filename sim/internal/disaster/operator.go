@@ -11,7 +11,6 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
-	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simdisk"
@@ -201,7 +200,7 @@ func (d *disaster) unblock(t *task.Task, n *node, isComplete bool) (pending stri
 			n.advice = b.Remedy
 		case !isComplete:
 		case strings.Contains(b.Remedy, adviceConfirm):
-			_, err := ask[protocol.Message](t, n, machine.ConfirmRecovery(), 1)
+			err := d.confirmRecovery(t, n)
 			d.tracef("the operator confirms the recovery; error: %v", err)
 			d.hasNewHistory = true
 		case strings.Contains(b.Remedy, adviceAcceptLoss) && b.Loss != nil: // a wait for the store has none at first

@@ -72,6 +72,7 @@ func (d *disaster) runWorkload() {
 	for _, r := range d.recoverCluster() {
 		d.require(r, r.logs[0].Batches)
 	}
+	d.intendedCleanup = d.cleanupConfigs()
 	d.isWriting = true
 	d.sleep(time.Duration(d.Between(1, 300_000)) * time.Microsecond)
 }
