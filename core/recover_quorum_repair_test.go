@@ -68,7 +68,7 @@ func TestRecoverQuorumReadsTheVotersAgain(t *testing.T) {
 	n.crash(false)
 	n.failures = nil
 	flip()
-	if err := n.recoverQuorum(); err != nil {
+	if err := n.recoverQuorum().Err; err != nil {
 		t.Errorf("the intact log was read only in part: %v", err)
 	}
 }

@@ -29,9 +29,8 @@ func newClusterOfOneVoter(t *testing.T, count int) *cluster {
 	return c
 }
 
-// recoverQuorum rebuilds the quorum from the stopped node's own directory. It returns why the
-// metadata log was read only in part, or nil.
-func (n *node) recoverQuorum() (unreadable error) {
+// recoverQuorum rebuilds the quorum from the stopped node's own directory. It returns what it has read.
+func (n *node) recoverQuorum() (survivor *quorum.Survivor) {
 	settings, _, err := config.Parse([]config.Pair{{Name: "node.id", Value: fmt.Sprint(n.id)}})
 	if err != nil {
 		n.cluster.t.Fatal(err)
@@ -49,7 +48,7 @@ func (n *node) recoverQuorum() (unreadable error) {
 		if err != nil {
 			return err
 		}
-		unreadable = s.Err
+		survivor = s
 		return (&quorum.Recovery{Source: s, Survivors: []*quorum.Survivor{s}}).Write(t, e, d)
 	}
 	n.machine.Do(func() { e.Loop.Go("recover", func(t *task.Task) { err, isDone = run(t), true }) })
@@ -58,7 +57,7 @@ func (n *node) recoverQuorum() (unreadable error) {
 		n.cluster.t.Fatal(err)
 	}
 	n.crash(false)
-	return unreadable
+	return survivor
 }
 
 // rollBackController leaves node 1 stopped and restored from a backup. Node 2 is paused, and has
@@ -150,4 +149,22 @@ func TestReplicaOfALostReassignmentIsSetAside(t *testing.T) {
 			return item.Kind == storage.QuarantineStray && item.Topic == "t"
 		})
 	})
+}
+
+func TestSurvivorKnowsVoterChangesAfterItsSnapshot(t *testing.T) {
+	c := newCluster(t, 1, 3)
+	c.awaitAllReady()
+	c.wait("kraft.version is 1", func() bool { return c.controller().broker.Quorum().KRaftVersion() == 1 })
+	leader := c.controller()
+	kept, removed := c.nodes[leader.id%3], c.nodes[(leader.id+1)%3]
+	if code := c.removeVoter(leader, removed.id, removed.broker.Directory().Identity.Directory); code != 0 {
+		t.Fatal(code)
+	}
+	for _, n := range c.nodes {
+		n.crash(false)
+	}
+	r := quorum.Recovery{Survivors: []*quorum.Survivor{leader.recoverQuorum(), kept.recoverQuorum()}}
+	if got := r.RivalQuorum(removed.id); len(got) != 2 {
+		t.Errorf("rivals of the removed voter: got %d, want the two others", got)
+	}
 }

@@ -23,6 +23,7 @@ type Survivor struct {
 	Err         error // why the records from Image.End on are unreadable, or nil
 
 	quorumEpoch record.LeaderEpoch
+	ownQuorum   []int32 // the voters in this node's metadata, if it is one of them
 	directory   *storage.Directory
 }
 
@@ -45,6 +46,11 @@ func ReadSurvivor(t *task.Task, d *storage.Directory) (*Survivor, error) {
 		q.voterHistory = voterHistory{{ids: stored.voters}}
 	}
 	s.IsSoleVoter = q.IsSoleVoter()
+	for _, v := range q.voterHistory.current().voters() {
+		if v.Is(s.NodeID, d.Identity.Directory) {
+			s.ownQuorum = q.voterHistory.current().voterIDs()
+		}
+	}
 	return s, nil
 }
 
@@ -63,10 +69,12 @@ func (s *Survivor) readLog(t *task.Task, q *Quorum) error {
 			break
 		}
 	}
+	// The voters come first, because readVoters skips the batches that have been applied.
+	unreadable := q.readVoters(t)
 	if err := q.replay(t); err != nil {
 		return err
 	}
-	return q.readVoters(t)
+	return unreadable
 }
 
 // FirstMissingFrom returns the offset from which the source lacks this log's records, or End. It

@@ -34,10 +34,8 @@ func (d *disaster) recoverQuorum() {
 		}
 		return
 	}
-	// The command rejects any other controller than a surviving sole voter.
-	controllers := d.nodesWhere(func(n *node) bool {
-		return slices.ContainsFunc(recovery.Survivors, func(s *quorum.Survivor) bool { return s.IsSoleVoter && s.NodeID == n.id })
-	})
+	// The command rejects a controller that a surviving quorum would not dial.
+	controllers := d.nodesWhere(func(n *node) bool { return n.options.Settings.IsVoter() && recovery.RivalQuorum(n.id) == nil })
 	if len(controllers) == 0 {
 		controllers = d.nodesWhere(func(n *node) bool { return n.options.Settings.IsVoter() })
 	}

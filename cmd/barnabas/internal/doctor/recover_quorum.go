@@ -188,15 +188,12 @@ func (plan *recoveryPlan) checkUnambiguous() error {
 	return nil
 }
 
-// checkOneQuorum returns an error if another survivor is a quorum of its own. It dials no other voter,
-// so it would never learn of the recovery.
+// checkOneQuorum returns an error if other survivors are a quorum that would never learn of the recovery.
 func (plan *recoveryPlan) checkOneQuorum() error {
-	for _, s := range plan.Survivors {
-		if s.IsSoleVoter && s.NodeID != plan.nodeID {
-			return cli.Usagef("node %d is the only voter in its metadata, and would continue as a second cluster: "+
-				"run this command with its config; or, if it will never start on that directory again, choose the metadata with --from",
-				s.NodeID)
-		}
+	if rivals := plan.RivalQuorum(plan.nodeID); rivals != nil {
+		return cli.Usagef("the voters %d have a quorum without node %d, and would continue as a second cluster: "+
+			"run this command with the config of node %d; or, if they will never start on those directories again, "+
+			"choose the metadata with --from", rivals, plan.nodeID, rivals[0])
 	}
 	return nil
 }
@@ -257,10 +254,10 @@ func (plan *recoveryPlan) warnings() (lines []string) {
 			lines = append(lines, fmt.Sprintf("warning: the metadata of node %d is unreadable from offset %d: %v",
 				s.NodeID, s.Image.End, s.Err))
 		}
-		if s.IsSoleVoter && s.NodeID != plan.nodeID {
-			lines = append(lines, fmt.Sprintf("warning: node %d is a sole voter, and would lead a second cluster: "+
-				"run this command with its config instead, or never start it with this directory", s.NodeID))
-		}
+	}
+	if rivals := plan.RivalQuorum(plan.nodeID); rivals != nil {
+		lines = append(lines, fmt.Sprintf("warning: the voters %d would lead a second cluster: "+
+			"run this command with the config of node %d instead, or never start them with these directories", rivals, rivals[0]))
 	}
 	for id := range plan.Source.Image.Brokers.All {
 		if !slices.ContainsFunc(plan.Survivors, func(s *quorum.Survivor) bool { return s.NodeID == id }) {
