@@ -249,7 +249,7 @@ func (sc *scanner) validatePlacement(base, end record.Offset, epoch record.Leade
 	if base != want && !(sc.segment.mayHaveGaps && base > want) {
 		return fmt.Errorf("unexpected base offset: got %d, want %d", base, want)
 	}
-	if base >= sc.segment.end || !sc.agreesWithTail(base) {
+	if end > sc.segment.end || !sc.agreesWithTail(base) {
 		return fmt.Errorf("the batch at offset %d is at the wrong position", base)
 	}
 	if e := sc.log.epochs.At(max(base, sc.log.LocalStart())); e >= 0 && e != epoch && base >= sc.log.LocalStart() {

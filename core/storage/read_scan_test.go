@@ -69,16 +69,14 @@ func TestScanSkipsMisplacedBatchesBeyondTheSegmentEnd(t *testing.T) {
 	}
 	l = r.reopenLog() // the tail no longer knows the positions
 	r.machine.Rewrite("data/orders-0/00000000000000000000.log", func(p []byte) []byte {
-		for i := range 3 {
-			copy(p[100+(2+i)*len(batch()):], newBatch(record.Offset(9+i), 1, 0, strings.Repeat("v", 1000)))
-		}
+		copy(p[100+2*len(batch()):], append(newBatch(8, 1, 0, "inside"), newBatch(9, 2, 0, "across the end")...))
 		return p
 	})
 	r.runTask(func(s *task.Task) {
 		reader := &scanner{guard: l.guard(), segment: l.segments[0], readSize: l.scanBytes()}
 		err := reader.scan(s, func(h *record.Header, _ []byte) bool {
-			if h.BaseOffset >= l.End() {
-				t.Errorf("the scan returned offset %d of a log that ends at %d", h.BaseOffset, l.End())
+			if h.EndOffset() > l.End() {
+				t.Errorf("the scan returned offset %d of a log that ends at %d", h.LastOffset(), l.End())
 			}
 			return true
 		}, nil)
