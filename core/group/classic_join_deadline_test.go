@@ -150,3 +150,14 @@ func TestRebalanceTimeoutOfZeroLeavesTheLoopIdle(t *testing.T) {
 		t.Errorf("the next timer is due in %v", wait)
 	}
 }
+
+func TestCommitTimeoutDoesNotDoubleADelay(t *testing.T) {
+	d, hasFired := newFakeHost(t), false
+	new(timer).setFromCommit(d, time.Minute, func() { hasFired = true })
+	d.responses[0](protocol.ErrRequestTimedOut)
+	d.responses = nil
+	d.advance(62 * time.Second)
+	if !hasFired {
+		t.Error("the timer has not fired a minute after the log could commit")
+	}
+}

@@ -30,6 +30,7 @@ const minDelayFromCommit = 50 * time.Millisecond
 // then, its responses and those of earlier decisions are held back, so clients cannot act on them.
 func (a *timer) setFromCommit(host Host, d time.Duration, f func()) {
 	d = max(d, minDelayFromCommit)
+	poll := min(d, time.Second) // only a decision can wait for a commit again
 	var failure error
 	var deadline task.Instant
 	isHeld := true
@@ -38,7 +39,7 @@ func (a *timer) setFromCommit(host Host, d time.Duration, f func()) {
 	expire = func() {
 		switch left := deadline.Sub(host.Now()); {
 		case isHeld:
-			a.set(host, d, expire)
+			a.set(host, poll, expire)
 		case failure != nil: // the wait for the commit has timed out, and clients retry
 			a.setFromCommit(host, d, f)
 		case left > 0:
@@ -47,7 +48,7 @@ func (a *timer) setFromCommit(host Host, d time.Duration, f func()) {
 			f()
 		}
 	}
-	a.set(host, d, expire)
+	a.set(host, poll, expire)
 }
 
 // isSet reports whether the timer is pending.
