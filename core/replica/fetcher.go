@@ -121,6 +121,7 @@ func (f *fetcher) leaderPeer() *wire.Peer {
 		f.address = address
 		f.peer = wire.NewPeer(f.manager.env, address, wire.ClientFetcher, wire.FetchResponseBytesMax)
 		f.peer.ExpectNode(f.leader)
+		f.peer.RedialAfterTimeout()
 	}
 	return f.peer
 }

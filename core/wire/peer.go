@@ -196,8 +196,12 @@ func (p *Peer) Retire() {
 	}
 }
 
-// Close closes the connection and fails the requests in flight.
-func (p *Peer) Close() { p.disconnect(env.ErrClosed) }
+// Close closes the connection and fails the requests in flight. The next request does not wait for a
+// dial in progress, which may hang long after the network has recovered.
+func (p *Peer) Close() {
+	p.dialing, p.latestDial = false, nil
+	p.disconnect(env.ErrClosed)
+}
 
 // fail disconnects because of the other node or the network.
 func (p *Peer) fail(err error) {

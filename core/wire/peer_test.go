@@ -237,6 +237,21 @@ func TestAPeerThatTimesOutWhileItDialsDoesNotKeepTheConnection(t *testing.T) {
 	}
 }
 
+func TestRequestAfterCloseDoesNotWaitForHangingDial(t *testing.T) {
+	w := newHarness(t)
+	o, p := w.listen(), w.peer()
+	var all outcomes
+	w.Network.Block(w.clientNode, w.serverNode)
+	w.sendFromPeer(p, &all, 1, time.Minute)
+	w.Network.Unblock(w.clientNode, w.serverNode)
+	w.on(w.clientNode, p.Close)
+	w.sendFromPeer(p, &all, 1, time.Minute)
+	w.advance(2 * w.Network.DialTimeout)
+	w.want(all, "failed", "")
+	o.conns[0].respond(2)
+	w.want(all, "failed", "2")
+}
+
 func TestAGarbledAnswerFailsAndEndsTheConnection(t *testing.T) {
 	w := newHarness(t)
 	o := w.listen()
