@@ -76,6 +76,9 @@ func (b *backlog) audit(a *assert.Audit) {
 	case b.isCrowded() && !b.timer.IsSet():
 		a.Failf("the response backlog is crowded, but no timer checks for stalled clients")
 	}
+	if n := b.nonFetches.Len(); n > 0 && b.hasRoomForNonFetch() {
+		a.Failf("%d requests other than fetches are waiting for the response backlog although it has room", n)
+	}
 	for p := range priorityCount {
 		if n := b.waiting[p].Len(); n > 0 && b.hasRoom(p) {
 			a.Failf("%d requests are waiting for the response backlog although it has room", n)

@@ -28,7 +28,8 @@ type backlog struct {
 	overshoot    int64         // by how much the last admitted responses exceeded the reserve of priorityPrompt
 	connections  []*Connection // the connections with unsent responses
 	waiting      [priorityCount]ordered.Queue[func()]
-	untried      []*func() // the bulk waiters that were not suspect, oldest first; see nextWaiter
+	nonFetches   ordered.Queue[func()] // the waiters of prioritySmall that need only hasRoomForNonFetch
+	untried      []*func()             // the bulk waiters that were not suspect, oldest first; see nextWaiter
 	isNewestNext bool
 	timer        *task.Timer // set while the backlog is crowded
 	nextLog      task.Instant
@@ -168,6 +169,9 @@ func (b *backlog) resumeWaiting() {
 	// The requests of prioritySmall include fetches that have not started, and must not overtake those
 	// that have.
 	for _, p := range [...]priority{priorityPrompt, prioritySmall, priorityBulk} {
+		for p == prioritySmall && b.nonFetches.Len() > 0 && b.hasRoomForNonFetch() {
+			b.nonFetches.Pop()()
+		}
 		for b.waiting[p].Len() > 0 && b.hasRoom(p) {
 			b.nextWaiter(p)()
 		}
@@ -225,12 +229,9 @@ func hasSmallResponse(key int16) bool {
 	return false
 }
 
-// admitsBeyondReserve reports whether a request may start although the reserve is used up. One fetch
-// response can be larger than the whole reserve, and must then delay only other fetches.
-func (b *backlog) admitsBeyondReserve(key int16) bool {
-	isFetch := key == protocol.KeyFetch || key == protocol.KeyShareFetch
-	return hasSmallResponse(key) || !isFetch && b.excess(b.bytes-b.overshoot, prioritySmall) < 0
-}
+// hasRoomForNonFetch is hasRoom for the other requests of prioritySmall. One fetch response can be
+// larger than the whole reserve, and must then delay only other fetches.
+func (b *backlog) hasRoomForNonFetch() bool { return b.excess(b.bytes-b.overshoot, prioritySmall) < 0 }
 
 // blocks reports whether a request must wait. If so, the connection is resumed when there is room.
 func (b *backlog) blocks(c *Connection, key int16, facts *Facts) bool {
@@ -238,12 +239,19 @@ func (b *backlog) blocks(c *Connection, key int16, facts *Facts) bool {
 	if c.unsentBytes > 0 {
 		p = priorityBulk
 	}
-	if b.hasRoom(p) || p == prioritySmall && b.admitsBeyondReserve(key) || c.isFollowerFetch(facts) {
+	if b.hasRoom(p) || c.isFollowerFetch(facts) {
 		return false
+	}
+	queue := &b.waiting[p]
+	if p == prioritySmall && key != protocol.KeyFetch && key != protocol.KeyShareFetch {
+		if hasSmallResponse(key) || b.hasRoomForNonFetch() {
+			return false
+		}
+		queue = &b.nonFetches
 	}
 	if !c.awaitsBacklog[p] {
 		c.awaitsBacklog[p] = true
-		b.waiting[p].Push(func() {
+		queue.Push(func() {
 			c.awaitsBacklog[p] = false
 			c.dispatch()
 		})

@@ -308,6 +308,29 @@ func TestOneLargeResponseDoesNotBlockMetadata(t *testing.T) {
 	}
 }
 
+func TestWaitingMetadataResumesBesideOneLargeResponse(t *testing.T) {
+	w := newHarness(t)
+	w.maxUnsentBytes = 32 << 10
+	w.serve(-1, true)
+	follower := w.stalledClient(0)
+	w.stalledClient(largest)
+	m := protocol.NewFetchRequest()
+	m.ReplicaState.ReplicaId = 2
+	follower.send(request(m, 2))
+	w.on(w.serverNode, func() { w.started[0].Respond(largeFetchResponse(largest), nil) })
+	w.started = nil
+	w.dial().sendRequests("F")
+	w.dial().sendRequests("M")
+	if got := w.keys(); got != "" {
+		t.Fatalf("started requests beside two large responses: got %q, want none", got)
+	}
+	follower.resume()
+	w.advance(100 * time.Millisecond)
+	if got := w.keys(); got != "M" {
+		t.Errorf("started requests: got %q, want M", got)
+	}
+}
+
 func TestResponseHoldsItsRoomBeforeItIsEncoded(t *testing.T) {
 	for _, closes := range []bool{false, true} {
 		w := newHarness(t)
