@@ -134,6 +134,7 @@ type dialAttempt struct {
 	number   uint64
 	address  string
 	host     string
+	named    *host // the owner of that name, even if the dial is redirected
 	port     int
 	options  env.ConnOptions
 	handler  env.ConnHandler
@@ -170,7 +171,7 @@ func (p *endpoint) Dial(address string, options env.ConnOptions, handler env.Con
 		d.fail(n.now().Add(defaultMinDelay), fmt.Errorf("dial %s: no such host", address))
 		return d.pending
 	}
-	d.deadline = n.now().Add(n.DialTimeout)
+	d.named, d.deadline = to, n.now().Add(n.DialTimeout)
 	d.retries = synRetries[n.kernel.Random.Below(uint64(len(synRetries)), streamDial, d.number, 2)]
 	d.sendSYN(cmp.Or(n.link(p.host, to).redirect, to))
 	return d.pending
@@ -216,18 +217,23 @@ func (d *dialAttempt) sendSYN(to *host) {
 
 // retrySYN follows a SYN that was sent at the given time, and lost.
 func (d *dialAttempt) retrySYN(to *host, sent task.Instant) {
-	from := d.endpoint.host
-	n := from.network
+	n := d.endpoint.host.network
 	if len(d.retries) > 0 {
 		if next := max(sent.Add(d.retries[0]*time.Second), n.now()); next < d.deadline {
 			d.retries = d.retries[1:]
-			n.reportDelay(from, to, Unreachable, next.Sub(n.now()))
+			d.reportHanging(next)
 			n.kernel.At(next, func() { d.sendSYN(to) })
 			return
 		}
 	}
-	n.reportDelay(from, to, Unreachable, d.deadline.Sub(n.now()))
+	d.reportHanging(d.deadline)
 	d.fail(max(d.deadline, n.now()), fmt.Errorf("%w: %s", env.ErrNoResponse, d.address))
+}
+
+// reportHanging reports the delay on the link to the named host, whose requests wait for the dial.
+func (d *dialAttempt) reportHanging(until task.Instant) {
+	n := d.endpoint.host.network
+	n.reportDelay(d.endpoint.host, d.named, Unreachable, until.Sub(n.now()))
 }
 
 // connect creates both ends. The accepting side learns of the connection immediately, and the
