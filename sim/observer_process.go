@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"barnabas/core/env"
 	"barnabas/core/event"
@@ -32,6 +33,7 @@ func (p *process) Log(entry event.Entry) {
 	p.Say(entry.Text)
 	if entry.Event == event.BrokerImpaired || entry.Event == event.BrokerHealthy {
 		p.sim.hosts[p.Broker].lacksSession = slices.Contains(entry.Values, any("no-session"))
+		p.SetGivesWay(strings.Contains(entry.Text, "have taken over"))
 	}
 	p.sim.nemesis.OnEvent(p.Broker, entry.Event.Name)
 }

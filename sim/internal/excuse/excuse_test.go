@@ -53,6 +53,28 @@ func TestExcuseIsBoundToPlaceTimeAndCode(t *testing.T) {
 	}
 }
 
+func TestImpairedLeaderMustLogThatItGivesWay(t *testing.T) {
+	now := 20 * second
+	table := newTable(&now)
+	table.Record(Impaired, Place{Broker: 1}, now)
+	table.Record(GivesWay, Place{Broker: 1}, 10*second)
+	table.Record(GivesWay, Place{Broker: 2}, now)
+	for _, c := range []struct {
+		name   string
+		broker int32
+		since  task.Instant
+		want   bool
+	}{
+		{"the fault and the log line", 1, 9, true},
+		{"only the fault", 1, 11, false},
+		{"only the log line", 2, 9, false},
+	} {
+		if got := table.Excuses(LeaderError, protocol.ErrNotLeaderOrFollower, c.since*second, c.broker); got != c.want {
+			t.Errorf("%s: got %t, want %t", c.name, got, c.want)
+		}
+	}
+}
+
 func TestCounts(t *testing.T) {
 	now := 5 * second
 	table := newTable(&now)

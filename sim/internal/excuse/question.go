@@ -47,6 +47,12 @@ func (t *Table) find(check Check, code protocol.Error, since task.Instant, broke
 		if r.only != protocol.ErrNone && r.only != code {
 			continue
 		}
+		if r.needs != 0 {
+			found, _ := t.Find(r.needs, since, func(at Place) bool { return r.scope.contains(at, brokers) })
+			if found == 0 {
+				continue
+			}
+		}
 		for i := range t.spans {
 			s := &t.spans[i]
 			if end := s.until.Add(r.grace); s.cause&r.causes != 0 && end >= since && end > until && r.scope.contains(s.Place, brokers) {

@@ -62,6 +62,7 @@ type rule struct {
 	scope  scope
 	grace  time.Duration
 	only   protocol.Error // if set, the rule excuses only this error code
+	needs  Cause          // if set, this too must have been in effect in the scope and the period
 }
 
 // definition is the name of a check, which begins with its invariant, and its rules.
@@ -112,7 +113,8 @@ var definitions = [NumChecks]definition{
 	}},
 	// A broker that was the leader throughout a request says that it is not.
 	LeaderError: {"RefusedWithoutReason/leader", []rule{
-		{causes: Stopping | Zombie | Impaired | InjectedError},
+		{causes: Stopping | Zombie | InjectedError},
+		{causes: Impaired, needs: GivesWay},
 	}},
 	// KAFKA_STORAGE_ERROR, before the timeout of a request that waits for journal space.
 	StorageError: {"UnexpectedError/storage", []rule{

@@ -36,6 +36,7 @@ type Broker struct {
 	clockShift    int64             // wall clock error, in milliseconds
 	polledStarts  uint64            // Starts, when causes were last polled
 	slowHold      slowHold
+	givesWay      bool             // according to the log of the current process
 	throttles     []throttle       // oldest first
 	journalWrites []journalWrite   // in flight, oldest first
 	unmounted     *simdisk.Machine // as in Broker.Unmounted

@@ -76,6 +76,14 @@ func (c *Cluster) recordDelay(from, to *kernel.Node, why simnet.Delay, arrival t
 	}
 }
 
+// SetGivesWay records whether the broker's log says that it sends clients away (rule S36).
+func (b *Broker) SetGivesWay(givesWay bool) {
+	if givesWay || b.givesWay {
+		b.RecordCause(excuse.GivesWay, b.cluster.Now())
+	}
+	b.givesWay = givesWay
+}
+
 // PollCauses records the causes that are in effect now.
 func (c *Cluster) PollCauses() {
 	now, isPartitioned := c.Now(), c.NetworkPartitions > 0
@@ -99,6 +107,7 @@ func (c *Cluster) PollCauses() {
 		b.RecordCause(excuse.JournalFull, nowIf(b.Up && b.Process.Directory().BytesUsed() > b.Process.Directory().BytesMax()/8*7, 0))
 		b.RecordCause(excuse.RemoteReadQueue, nowIf(b.Up && c.HasStore && b.Process.Tier() != nil && b.Process.Tier().HasQueuedReads(), 0))
 		b.RecordCause(excuse.FrozenClients, nowIf(c.hasFrozenClients(b), 0))
+		b.SetGivesWay(b.givesWay && b.Alive())
 		b.markIfDiskHung()
 		b.markIfThrottled()
 		b.markIfHeldAsSlow()
