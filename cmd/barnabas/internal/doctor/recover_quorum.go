@@ -114,6 +114,9 @@ func (plan *recoveryPlan) nextSteps() string {
 	if slices.Equal(plan.Source.Image.Brokers.Keys(), []int32{plan.nodeID}) && plan.Source.IsSoleVoter {
 		first = "start the broker\n"
 	}
+	if rivals := plan.RivalQuorum(plan.nodeID); rivals != nil {
+		first += fmt.Sprintf("never start the nodes %d with their current directories: they would lead a second cluster\n", rivals)
+	}
 	return first + "then restart the applications, check the configs, and run barnabas cluster confirm-recovery\n"
 }
 
@@ -188,16 +191,6 @@ func (plan *recoveryPlan) checkUnambiguous() error {
 	return nil
 }
 
-// checkOneQuorum returns an error if other survivors are a quorum that would never learn of the recovery.
-func (plan *recoveryPlan) checkOneQuorum() error {
-	if rivals := plan.RivalQuorum(plan.nodeID); rivals != nil {
-		return cli.Usagef("the voters %d have a quorum without node %d, and would continue as a second cluster: "+
-			"run this command with the config of node %d; or, if they will never start on those directories again, "+
-			"choose the metadata with --from", rivals, plan.nodeID, rivals[0])
-	}
-	return nil
-}
-
 // compareLogs returns a table of the survivors.
 func (plan *recoveryPlan) compareLogs() string {
 	var text strings.Builder
@@ -255,9 +248,8 @@ func (plan *recoveryPlan) warnings() (lines []string) {
 				s.NodeID, s.Image.End, s.Err))
 		}
 	}
-	if rivals := plan.RivalQuorum(plan.nodeID); rivals != nil {
-		lines = append(lines, fmt.Sprintf("warning: the voters %d would lead a second cluster: "+
-			"run this command with the config of node %d instead, or never start them with these directories", rivals, rivals[0]))
+	if warning := plan.voterWarning(); warning != "" {
+		lines = append(lines, "warning: "+warning)
 	}
 	for id := range plan.Source.Image.Brokers.All {
 		if !slices.ContainsFunc(plan.Survivors, func(s *quorum.Survivor) bool { return s.NodeID == id }) {
