@@ -15,7 +15,7 @@ from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
 
-from confluent_kafka import Consumer, ElectionType, Producer, TopicPartition
+from confluent_kafka import Consumer, ElectionType, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 from confluent_kafka.cimpl import NewTopic
 
@@ -23,6 +23,8 @@ WORK, PORT, SCENARIO, PROGRAM = Path(sys.argv[1]), sys.argv[2], sys.argv[3], sys
 ADDRESS = f"127.0.0.1:{PORT}"
 CONFIGS: dict[str, str | int | float | bool] = {"bootstrap.servers": ADDRESS, "log_level": 0}
 TIMEOUT = 240  # seconds; exceeds a session timeout and a slow start
+DELIVERY_TIMEOUT = 120  # seconds; the Java producer's default
+INPUT_PARTITIONS = 2 if SCENARIO == "long-outage" else 1
 
 admin = AdminClient(CONFIGS)
 
@@ -42,7 +44,7 @@ def signal_node(node: int, number: signal.Signals) -> None:
 
 
 def await_isr(topic: str, condition: Callable[[list[int]], bool]) -> None:
-    """Waits for a state of the topic's partition. Each poll has a new client, which asks broker 1."""
+    """Waits for a state of the topic's first partition. Each poll has a new client, which asks broker 1."""
 
     def is_met() -> bool:
         partitions = AdminClient(CONFIGS).list_topics(topic, timeout=TIMEOUT).topics[topic].partitions
@@ -51,21 +53,27 @@ def await_isr(topic: str, condition: Callable[[list[int]], bool]) -> None:
     wait(f"change in the ISR of {topic}", is_met)
 
 
-def create_topic(name: str, replicas: list[int], min_isr: int = 1) -> None:
+def create_topic(name: str, replicas: list[int], min_isr: int = 1, partitions: int = 1) -> None:
     """Replaces a topic and its committed offsets. An internal topic is kept."""
     if name in admin.list_topics(timeout=TIMEOUT).topics:
         if name.startswith("__"):
             return
         admin.delete_topics([name])[name].result()
         time.sleep(3)  # lets all brokers learn of it
-    topic = NewTopic(name, 1, replica_assignment=[replicas], config={"min.insync.replicas": str(min_isr)})
+    config = {"min.insync.replicas": str(min_isr)}
+    topic = NewTopic(name, partitions, replica_assignment=[replicas] * partitions, config=config)
     admin.create_topics([topic])[name].result()
     await_isr(name, lambda isr: len(isr) == len(replicas))
 
 
 def is_empty(group: str) -> bool:
     """Reports whether a group has no members, whose protocol could exclude another framework."""
-    return not admin.describe_consumer_groups([group], request_timeout=TIMEOUT)[group].result().members
+    try:
+        return not admin.describe_consumer_groups([group], request_timeout=TIMEOUT)[group].result().members
+    except KafkaException as error:
+        if error.args[0].name() in ("COORDINATOR_LOAD_IN_PROGRESS", "NOT_COORDINATOR"):  # the offsets topic is new
+            return False
+        raise
 
 
 class Service:
@@ -74,8 +82,8 @@ class Service:
     def __init__(self, output_replicas: list[int]) -> None:
         create_topic("__consumer_offsets", [2, 1] if SCENARIO == "coordinator-restart" else [1])
         create_topic("__transaction_state", [1])
-        create_topic("orders", [1])
-        create_topic("invoices", output_replicas, min_isr=2 if SCENARIO == "outage" else 1)
+        create_topic("orders", [1], partitions=INPUT_PARTITIONS)
+        create_topic("invoices", output_replicas, min_isr=2 if SCENARIO in ("outage", "long-outage") else 1)
         self.producer, self.observer = Producer(CONFIGS), Consumer({**CONFIGS, "group.id": "observer"})
         group = "billing-server" if "nest_billing" in PROGRAM[-2] else "billing"  # NestJS adds a suffix
         wait("end of an earlier service's session", lambda: is_empty(group))
@@ -97,9 +105,9 @@ class Service:
         self.process.wait()
 
     def feed(self, count: int) -> range:
-        """Sends ten orders a second, and returns their IDs, which are also their offsets."""
+        """Sends ten orders a second, round-robin over the partitions, and returns their IDs."""
         for _ in range(count):
-            self.producer.produce("orders", json.dumps({"id": self.sent}))
+            self.producer.produce("orders", json.dumps({"id": self.sent}), partition=self.sent % INPUT_PARTITIONS)
             self.producer.flush()
             self.sent += 1
             time.sleep(0.1)
@@ -124,7 +132,12 @@ class Service:
 
     def await_commit(self) -> None:
         """Waits until all orders are committed."""
-        wait("commit", lambda: self.offsets.committed([TopicPartition("orders", 0)], TIMEOUT)[0].offset >= self.sent)
+        partitions = [TopicPartition("orders", index) for index in range(INPUT_PARTITIONS)]
+
+        def count_committed() -> int:
+            return sum(max(partition.offset, 0) for partition in self.offsets.committed(partitions, TIMEOUT))
+
+        wait("commit", lambda: count_committed() >= self.sent)
 
     def report_loss(self, orders: range) -> bool:
         """Reports whether orders lack an invoice although a later one has been processed."""
@@ -145,6 +158,21 @@ def outage(service: Service) -> bool:
     service.kill()
     signal_node(3, signal.SIGCONT)
     service.start()
+    return service.report_loss(orders)
+
+
+def long_outage(service: Service) -> bool:
+    """Leaves the output topic with too few replicas until the sends for two input partitions expire.
+
+    Kafka Streams rewinds only the task of the first expired send, and commits the other task.
+    """
+    service.await_commit()
+    signal_node(3, signal.SIGSTOP)
+    await_isr("invoices", lambda isr: 3 not in isr)
+    orders = service.feed(20)
+    time.sleep(DELIVERY_TIMEOUT + 20)  # the margin is for a service that sends late
+    signal_node(3, signal.SIGCONT)
+    service.await_commit()  # so that the orders of a rewound task do not count as lost
     return service.report_loss(orders)
 
 
@@ -214,6 +242,7 @@ def coordinator_restart(service: Service) -> bool:
 # Each scenario has the replicas of its output topic.
 SCENARIOS = {
     "outage": (outage, [1, 3]),
+    "long-outage": (long_outage, [1, 3]),
     "failover": (failover, [2, 3]),
     "early-kill": (early_kill, [1]),
     "kill": (kill, [1]),
