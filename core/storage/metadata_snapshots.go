@@ -61,16 +61,8 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 	}
 	d.tasks.running++
 	defer d.tasks.done()
-	l.writeback.lockFiles(t)
-	err := l.dir.create(t)
-	if _, listErr := d.env.Disk.List(l.dir.path()).Wait(t); ignoreMissing(err) == nil && errors.Is(listErr, env.ErrNotExist) {
-		_, err = l.dir.handleMissingFiles(t, listErr)
-	}
-	l.writeback.unlockAndRequeue()
+	err := l.dir.ensureForSnapshot(t)
 	if err != nil {
-		if !d.handleShortage(err) {
-			d.journal.Fail(err) // same as when partitionDir.create fails for the log itself
-		}
 		return err
 	}
 	path := l.dir.path() + "/" + s.String()
@@ -89,6 +81,29 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 		_, _ = d.remover().Remove(removal.Derived, path+partialSuffix).Wait(t) // if this fails, the next snapshot removes the file
 	}
 	return err
+}
+
+// ensureForSnapshot creates the partition directory, or replaces one that was removed externally. It
+// returns ErrStopping or an I/O error.
+func (pd *partitionDir) ensureForSnapshot(t *task.Task) error {
+	l, d := pd.log, pd.log.directory
+	for !d.isDone() && !l.isDropped() {
+		l.writeback.lockFiles(t)
+		exists, err := true, pd.create(t)
+		_, listErr := d.env.Disk.List(pd.path()).Wait(t)
+		if ignoreMissing(err) == nil && errors.Is(listErr, env.ErrNotExist) {
+			exists, err = pd.handleMissingFiles(t, listErr)
+		}
+		l.writeback.unlockAndRequeue()
+		if err != nil && !d.handleShortage(err) {
+			d.journal.Fail(err) // same as when create fails for the log itself
+		}
+		if err != nil || exists {
+			return err
+		}
+		t.Sleep(d.env.Loop.Now().Add(checkpointPollInterval)) // the replacement waits for renames of trash
+	}
+	return ErrStopping
 }
 
 // writeSnapshotFile writes a new file in chunks, so that a shutdown need not wait for all of it. It

@@ -32,3 +32,23 @@ func TestWrittenSnapshotIsDurable(t *testing.T) {
 		}
 	}
 }
+
+func TestSnapshotReplacesRemovedDirectoryThatHasTrash(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	d, snapshot := r.mustOpen(), MetadataSnapshot{End: 54, Epoch: 3}
+	r.runTask(func(s *task.Task) {
+		l := d.Create(topic, 0, "orders-0")
+		mustAppendAsLeader(l, newBatch(0, 1, 3, "old"), 3)
+		if err := l.dir.create(s); err != nil {
+			t.Error(err)
+		}
+		r.removePartitionDir(s)
+		l.Reset(snapshot.End)
+		if err := l.WriteSnapshot(s, snapshot, []byte("metadata")); err != nil {
+			t.Error(err)
+		}
+	})
+	if got, _ := r.machine.DurableBytes("data/orders-0/" + snapshot.String()); string(got) != "metadata" {
+		t.Errorf("durable bytes: got %q, want the snapshot", got)
+	}
+}
