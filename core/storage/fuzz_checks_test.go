@@ -125,7 +125,7 @@ func (m *logModel) checkContents(t *task.Task, l *Log) error {
 	}
 	m.checkTransactions(l, all)
 	m.checkCleanEnd(l, all)
-	if len(m.lost) == 0 { // a loss may expose the previous value of a key
+	if len(m.lost) == 0 && !m.hasAcceptedLoss { // a loss may expose the previous value of a key
 		m.checkDeletedKeys(l, all)
 	}
 	for i := 0; i < len(all) && err == nil; i += 1 + len(all)/16 {

@@ -156,6 +156,12 @@ func (c *diskCopy) repair(t *task.Task, l *Log, want *fuzzedLog) {
 		donors = append(donors, donor.donate)
 	}
 	scrubLog(t, l)
+	// A donor's records may need tombstones that it lacks, and that this log has purged. Their offsets are
+	// reported too, but no intact record there may disappear.
+	reportable, stableEnd := want.damaged, donor.lastStableOffset(donor.end)
+	if purgedEnd := l.compaction.purgedEnd(); want.damaged.Overlaps(m.localStart, donor.end) && stableEnd < purgedEnd {
+		reportable = reportable.Union(corrupt.Ranges{{Base: stableEnd, End: purgedEnd}})
+	}
 	for attempt := 0; len(l.corrupt) > 0; attempt++ {
 		f.logf("copy: repair of %v of %s from a replica that ends at %d", l.CorruptRanges(), l.Name, donor.end)
 		err := l.Repair(t, donors)
@@ -163,10 +169,15 @@ func (c *diskCopy) repair(t *task.Task, l *Log, want *fuzzedLog) {
 		for _, loss := range c.directory.PendingLosses(l) {
 			f.logf("copy: loss of %+v", loss)
 			// A compacted log does not take the batches of a transaction whose outcome the donor lacks.
-			hasCopy := loss.Base < donor.end && (!m.config.Compact || loss.Base < donor.lastStableOffset(donor.end))
-			mustHold(want.damaged.Covers(loss.Base, loss.End) && (donors == nil || !hasCopy), "%s: needless loss %+v", l.Name, loss)
+			hasCopy := loss.Base < donor.end && (!m.config.Compact || loss.Base < stableEnd)
+			mustHold(reportable.Covers(loss.Base, loss.End) && (donors == nil || !hasCopy), "%s: needless loss %+v", l.Name, loss)
 			c.directory.AcceptLoss(l, loss)
-			m.lost = m.lost.Union(corrupt.Ranges{{Base: loss.Base, End: loss.End}})
+			m.hasAcceptedLoss = true
+			for _, damaged := range want.damaged {
+				if base, end := max(loss.Base, damaged.Base), min(loss.End, damaged.End); base < end {
+					m.lost = m.lost.Union(corrupt.Ranges{{Base: base, End: end}})
+				}
+			}
 			f.reached["accepted loss"]++
 		}
 		scrubLog(t, l)

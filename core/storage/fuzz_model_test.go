@@ -51,8 +51,9 @@ type logModel struct {
 	hasInexactProducers bool
 
 	// These fields are set only for a diskCopy.
-	lost         corrupt.Ranges  // the offsets that were reported as lost
-	forcedAborts []record.Offset // the first offsets of the transactions that a rebuild has aborted
+	lost            corrupt.Ranges  // the offsets that were reported as lost
+	hasAcceptedLoss bool            // even if only of purged tombstones
+	forcedAborts    []record.Offset // the first offsets of the transactions that a rebuild has aborted
 }
 
 // index returns the position of the first batch that ends above the offset.
