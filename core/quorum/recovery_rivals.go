@@ -13,20 +13,19 @@ func (r *Recovery) UnawareVoters(node int32) (ids []int32) {
 	return ids
 }
 
-// RivalQuorum returns survivors that would elect a leader of their own after a recovery on the given
-// node, or nil. They are a majority of a voter set without that node, so they never dial it.
-func (r *Recovery) RivalQuorum(node int32) []int32 {
-	for _, s := range r.Survivors {
-		if s.IsSoleVoter && s.NodeID != node {
-			return []int32{s.NodeID}
-		}
-	}
+// RivalQuorum returns all survivors that would elect another leader after a recovery on the given
+// node, or nil. Each is in a surviving majority of a voter set without that node, so it never dials it.
+func (r *Recovery) RivalQuorum(node int32) (rivals []int32) {
 	unaware := r.UnawareVoters(node)
 	for _, s := range r.Survivors {
-		rivals := slices.DeleteFunc(slices.Clone(s.ownQuorum), func(id int32) bool { return !slices.Contains(unaware, id) })
-		if slices.Contains(unaware, s.NodeID) && 2*len(rivals) > len(s.ownQuorum) {
-			return rivals
+		voters := slices.DeleteFunc(slices.Clone(s.ownQuorum), func(id int32) bool { return !slices.Contains(unaware, id) })
+		switch {
+		case s.IsSoleVoter && s.NodeID != node:
+			rivals = append(rivals, s.NodeID)
+		case slices.Contains(unaware, s.NodeID) && 2*len(voters) > len(s.ownQuorum):
+			rivals = append(rivals, voters...)
 		}
 	}
-	return nil
+	slices.Sort(rivals)
+	return slices.Compact(rivals)
 }

@@ -14,6 +14,7 @@ func TestRivalQuorum(t *testing.T) {
 		"a current voter":         {[][]int32{{1, 2, 3}, {1, 2, 3}}, 3, nil},
 		"a removed voter":         {[][]int32{{1, 2}, {1, 2}, {1, 2, 3}}, 3, []int32{1, 2}},
 		"a new node":              {[][]int32{{1, 2, 3}, {1, 2, 3}}, 4, []int32{1, 2}},
+		"two rival quorums":       {[][]int32{{1, 2}, {1, 2}, {3}}, 4, []int32{1, 2, 3}},
 		"a minority survives":     {[][]int32{{1, 2, 3}}, 4, nil},
 		"a voter has lost a disk": {[][]int32{{1, 2}, nil}, 3, nil},
 	} {

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 
 	"barnabas/cmd/barnabas/internal/cli"
@@ -19,7 +20,8 @@ func (plan *recoveryPlan) checkOneQuorum() error {
 func (plan *recoveryPlan) voterWarning() string {
 	if rivals := plan.RivalQuorum(plan.nodeID); rivals != nil {
 		return fmt.Sprintf("the voters %d have a quorum without node %d, and would continue as a second cluster%s",
-			rivals, plan.nodeID, plan.betterController(rivals))
+			rivals, plan.nodeID,
+			cmp.Or(plan.betterController(rivals), ": only one of the quorums in these directories can be kept"))
 	}
 	if unaware := plan.UnawareVoters(plan.nodeID); unaware != nil {
 		return fmt.Sprintf("the voters %d do not dial node %d, and will join only after another voter of theirs has joined%s",
@@ -28,12 +30,12 @@ func (plan *recoveryPlan) voterWarning() string {
 	return ""
 }
 
-// betterController returns the end of a voterWarning.
+// betterController returns the end of a voterWarning, or "" if each candidate has a rival too.
 func (plan *recoveryPlan) betterController(candidates []int32) string {
 	for _, id := range candidates {
 		if plan.RivalQuorum(id) == nil {
 			return fmt.Sprintf(": run this command with the config of node %d instead", id)
 		}
 	}
-	return ": these directories have two quorums, and only one can be kept"
+	return ""
 }

@@ -9,7 +9,7 @@ import (
 )
 
 func TestAdviceAboutRivalQuorum(t *testing.T) {
-	for want, isSplit := range map[string]bool{"the config of node 1": false, "two quorums": true} {
+	for want, isSplit := range map[string]bool{"the config of node 1": false, "only one of the quorums": true} {
 		plan := &recoveryPlan{nodeID: 3}
 		plan.Source = &quorum.Survivor{Identity: storage.Identity{NodeID: 1}, IsSoleVoter: true}
 		plan.Survivors = []*quorum.Survivor{plan.Source, {Identity: storage.Identity{NodeID: 3}, IsSoleVoter: isSplit}}
