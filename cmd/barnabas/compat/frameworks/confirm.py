@@ -181,6 +181,7 @@ def failover(service: Service) -> bool:
     service.await_commit()
     signal_node(3, signal.SIGSTOP)
     orders = service.feed(20)
+    service.await_commit()  # a slow service would otherwise send its outputs to the next leader
     signal_node(2, signal.SIGSTOP)
     signal_node(3, signal.SIGCONT)
     await_isr("invoices", lambda isr: isr == [3])
