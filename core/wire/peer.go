@@ -156,7 +156,7 @@ func (p *Peer) dial() {
 			p.dialing = false
 		}
 		if mutant.On(mutant.UnansweredDialIsFinal) && errors.Is(err, env.ErrNoResponse) {
-			p.dialing = true
+			p.dialing, p.redials = true, false
 		}
 		if err != nil {
 			if h == p.latestDial && p.conn == nil {
