@@ -50,7 +50,7 @@ func (x *logRebuilder) plan(t *task.Task) error {
 	l, d := x.log, x.d
 	l.dir.durable = true
 	x.rest, x.isCopied = make(map[*logSegment][]abandonedBatch), make(map[batchFingerprint]bool)
-	for _, step := range []func(*task.Task) error{x.readDir, x.findSpares, x.splice, x.planSetAside} {
+	for _, step := range []func(*task.Task) error{x.readDir, x.readOrphanedBlock, x.findSpares, x.splice, x.planSetAside} {
 		if err := step(t); err != nil {
 			return err
 		}
@@ -174,7 +174,17 @@ func (x *logRebuilder) measure(t *task.Task, s *logSegment, later []*logSegment,
 	return x.readTornBlock(t, s, file)
 }
 
-// readTornBlock adds the spares that are intact with the journal's copy of the file's last block.
+// readOrphanedBlock is readTornBlock for a file that is missing.
+func (x *logRebuilder) readOrphanedBlock(t *task.Task) error {
+	saved := x.journaled.lastBlock
+	if slices.ContainsFunc(x.files, func(s *logSegment) bool { return s.base == saved.segmentBase }) {
+		return nil
+	}
+	return x.readTornBlock(t, &logSegment{base: saved.segmentBase, size: saved.end - saved.size}, nil)
+}
+
+// readTornBlock adds the spares that are intact with the journal's copy of the file's last block. The
+// file may be nil if the segment ends where that block begins.
 func (x *logRebuilder) readTornBlock(t *task.Task, s *logSegment, file env.File) error {
 	saved := x.journaled.lastBlock
 	if saved.size == 0 || saved.segmentBase != s.base || saved.end <= s.size {
@@ -188,8 +198,10 @@ func (x *logRebuilder) readTornBlock(t *task.Task, s *logSegment, file env.File)
 	}
 	blockStart := int64(saved.end) - int64(len(saved.content))
 	//core:task scanIntactBatches calls it before it returns
-	read := func(p []byte, at int64) error {
-		err := readOrZero(t, file, p, at)
+	read := func(p []byte, at int64) (err error) {
+		if file != nil {
+			err = readOrZero(t, file, p, at)
+		}
 		if blockStart < at+int64(len(p)) {
 			copy(p[max(blockStart-at, 0):], saved.content[max(at-blockStart, 0):])
 		}

@@ -346,6 +346,20 @@ func TestRebuildRestoresATornLastBlock(t *testing.T) {
 	w.checkRebuild(t, intact, true)
 }
 
+func TestRebuildRestoresTheLastBlockOfAMissingFile(t *testing.T) {
+	w := newRebuildWorkload(0)
+	w.step(func() { w.produce(w.logs[recreatedPartition], 0, 100) })
+	w.checkpoint()
+	w.crash(simdisk.PowerLoss)
+	intact := w.contentsOf("")
+	for path := range w.contentsOf(".segment") {
+		w.machine.Remove(path)
+	}
+	w.machine.Remove("data/t-3/00000000000000000000.log")
+	w.requestRebuild()
+	w.checkRebuild(t, intact, true)
+}
+
 func TestRebuildRepairsASegmentFromCheckpointedCommits(t *testing.T) {
 	w := newRebuildWorkload(0)
 	w.step(func() {
