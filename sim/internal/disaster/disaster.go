@@ -112,7 +112,6 @@ func (d *disaster) play() {
 		d.restoreCluster()
 	} else {
 		d.strike()
-		d.apps.beforeStrike = d.apps.transactional
 		d.releaseDestroyed()
 	}
 	d.verify(d.recoverCluster())

@@ -26,7 +26,6 @@ const oldTransactionTimeout = 20 * time.Second
 type applications struct {
 	idempotent    producer
 	transactional *producer // the latest one, or nil
-	beforeStrike  *producer // likewise, when the nodes were damaged
 	issuedIDs     map[int64]bool
 	// mayCommit is set for the transactions whose producer has requested the commit. All batches of a
 	// transaction have the same sequence.
@@ -42,14 +41,6 @@ type producer struct {
 	// sharesID means that another producer got the same ID, because the metadata was lost and no new
 	// history began. As in Kafka, the batches of one can then pass for retries of the other.
 	sharesID bool
-}
-
-// mayPassForRetry reports whether another producer has had the ID and epoch of p. A coordinator that has
-// lost its latest records issues their epochs again.
-func (a *applications) mayPassForRetry(p *producer) bool {
-	old := a.beforeStrike
-	repeatsEpoch := old != nil && p != old && p.ID == old.ID && p.Epoch <= old.Epoch
-	return repeatsEpoch || a.idempotent.sharesID && p.ID == a.idempotent.ID
 }
 
 // initProducer gets a producer ID, which a new history must not have taken from the old one.

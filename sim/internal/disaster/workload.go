@@ -165,11 +165,11 @@ func (d *disaster) send(t *task.Task, p *metadata.Partition, batch *scenario.Bat
 	}
 	response, err := ask[*protocol.ProduceResponse](t, d.nodes[p.Leader-1], request, 9)
 	if err == nil {
-		base := response.Responses[0].PartitionResponses[0].BaseOffset
+		base, old := response.Responses[0].PartitionResponses[0].BaseOffset, &d.apps.idempotent
 		binary.BigEndian.PutUint64(records, uint64(base))
 		r := &partitionRead{name: logName(p.Topic, p.ID)}
 		r.config.Compact = p.Topic == compactedTopic
-		passedForRetry := from != nil && d.apps.mayPassForRetry(from) && base < knownEnd
+		passedForRetry := from != nil && old.sharesID && from.ID == old.ID && base < knownEnd
 		if !passedForRetry {
 			d.require(r, records)
 		}
