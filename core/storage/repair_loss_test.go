@@ -295,6 +295,26 @@ func TestGapReplacesNoIntactBatch(t *testing.T) {
 	}
 }
 
+// The marker at offset 3 is corrupt. A replica that ends at offset 1 also lacks the gap before it.
+func TestLostCommitMarkerTakesALostOffset(t *testing.T) {
+	b := record.NewBuilder(nil, record.TransactionalBatch, 0)
+	b.SetProducer(7, 0, 0)
+	b.Append(1, []byte("k"), []byte("v"))
+	place := func(p []byte, at record.Offset) []byte {
+		h := mustParseHeader(p)
+		h.BaseOffset, h.LeaderEpoch = at, 0
+		return h.Append(nil, p[record.HeaderBytes:])
+	}
+	batches := [][]byte{place(b.Finish(0), 0), record.AppendEmpty(nil, 1, 3, 0), place(newMarker(7, true), 3)}
+	r := newCorruptReplicas(t, append(batches, numberedBatches(12, 1500, 0)[4:]...), batches[:1])
+	if lost, err := r.acceptLosses(r.donors(new(int), 1)); err != nil || !slices.Equal(lost, corrupt.Ranges{{Base: 3, End: 4}}) {
+		t.Fatalf("loss: got %v and %v, want offset 3", lost, err)
+	}
+	if h := mustParseHeader(r.batchAt(r.replica(0), 3)); !h.Attributes.IsMarker() {
+		t.Errorf("batch at offset 3: got %+v, want the marker", &h)
+	}
+}
+
 // compactedBatch returns a batch for the offsets 0 to 2, of which only these values are left.
 func compactedBatch(attributes record.Attributes, values ...[]byte) []byte {
 	b := record.NewBuilder(nil, attributes, 0)

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"barnabas/core/ordered"
@@ -103,11 +104,12 @@ func (m *merge) placeMarkers(plan *mergePlan) {
 	// The markers with the lowest upper bounds choose first, and take the lowest offsets. That finds an
 	// offset for each, because each had one.
 	slices.SortStableFunc(p.missing, func(a, b missingMarker) int { return cmp.Compare(p.bound(&a), p.bound(&b)) })
+	candidates := plan.commitOffsets(reserved)
 	for _, x := range p.missing {
 		at := p.outcomeOf(&x.last)
 		marker := record.Marker{Committed: at == endsCommitted}
 		if marker.Committed {
-			at = p.findCommitOffset(&x, plan.vacant, reserved)
+			at = p.findCommitOffset(&x, candidates, reserved)
 		}
 		if plan.vacant.At(at) == nil {
 			continue
@@ -117,6 +119,34 @@ func (m *merge) placeMarkers(plan *mergePlan) {
 		i := slices.IndexFunc(plan.segments, func(s plannedSegment) bool { return at < s.end })
 		plan.segments[i].isChanged = true
 	}
+}
+
+// commitOffsets returns the offsets that commit markers may take. The lost ones are preferred, because
+// which others are vacant depends on how far a replica lags. They do not suffice if another replica's
+// compaction has purged a marker. Requires: the missing markers are sorted.
+func (plan *mergePlan) commitOffsets(reserved map[record.Offset]bool) corrupt.Ranges {
+	var lost corrupt.Ranges // without the offsets of possible tombstones that keep a batch
+	vacant := plan.vacant
+	for _, c := range plan.lost {
+		for len(vacant) > 0 && vacant[0].End <= c.Base {
+			vacant = vacant[1:]
+		}
+		for i := 0; i < len(vacant) && vacant[i].Base < c.End; i++ {
+			lost = corrupt.Append(lost, max(c.Base, vacant[i].Base), min(c.End, vacant[i].End))
+		}
+	}
+	p, taken := &plan.markers, maps.Clone(reserved)
+	for _, x := range p.missing {
+		if p.outcomeOf(&x.last) != endsCommitted {
+			continue
+		}
+		at := p.findCommitOffset(&x, lost, taken)
+		if at < 0 || at >= p.bound(&x) {
+			return plan.vacant
+		}
+		taken[at] = true
+	}
+	return lost
 }
 
 // bound returns the offset at which the producer's next known transaction begins.
