@@ -180,7 +180,23 @@ func (x *logRebuilder) readOrphanedBlock(t *task.Task) error {
 	if slices.ContainsFunc(x.files, func(s *logSegment) bool { return s.base == saved.segmentBase }) {
 		return nil
 	}
-	return x.readTornBlock(t, &logSegment{base: saved.segmentBase, size: saved.end - saved.size}, nil)
+	known, blockStart := len(x.spares), saved.end-saved.size
+	err := x.readTornBlock(t, &logSegment{base: saved.segmentBase, size: blockStart}, nil)
+	if blockStart == 0 {
+		return err
+	}
+	// The block may begin inside a record whose value looks like a batch. The log's own batches follow
+	// each other up to the end of the file.
+	first, position := len(x.spares), saved.end
+	for ; first > known; first-- {
+		b := &x.spares[first-1]
+		if b.position+b.bytes != position || first < len(x.spares) && b.end != x.spares[first].base {
+			break
+		}
+		position = b.position
+	}
+	x.spares = slices.Delete(x.spares, known, first)
+	return err
 }
 
 // readTornBlock adds the spares that are intact with the journal's copy of the file's last block. The
@@ -209,7 +225,9 @@ func (x *logRebuilder) readTornBlock(t *task.Task, s *logSegment, file env.File)
 	}
 	return scanIntactBatches(int64(s.size), int64(saved.end), read, func(h *record.Header, p []byte, at int64) error {
 		if at+int64(len(p)) > blockStart && h.EndOffset() <= x.journaled.end {
-			x.spares = append(x.spares, batchInMemory(h, p))
+			b := batchInMemory(h, p)
+			b.position = uint32(at)
+			x.spares = append(x.spares, b)
 		}
 		return nil
 	})

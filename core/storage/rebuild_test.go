@@ -360,6 +360,28 @@ func TestRebuildRestoresTheLastBlockOfAMissingFile(t *testing.T) {
 	w.checkRebuild(t, intact, true)
 }
 
+func TestRebuildTakesNoValueInTheLastBlockForABatch(t *testing.T) {
+	w := newRebuildWorkload(0)
+	l := w.logs[recreatedPartition]
+	embedded := newBatch(0, 1, 1000, "embedded")
+	w.step(func() {
+		mustAppendAsLeader(l.Log, newBatch(0, 1, 0, strings.Repeat(".", env.BlockBytes)+string(embedded)), 1000)
+		mustAppendAsLeader(l.Log, newBatch(0, 1, 0, "last"), 1000)
+	})
+	w.checkpoint()
+	w.crash(simdisk.PowerLoss)
+	for path := range w.contentsOf(".segment") {
+		w.machine.Remove(path)
+	}
+	w.machine.Remove("data/t-3/00000000000000000000.log")
+	w.requestRebuild()
+	w.mustOpen()
+	served := readLogBytes(w.harness, w.directory.Find(l.TopicID, l.Partition))
+	if bytes.Contains(served, embedded) || !bytes.Contains(served, []byte("last")) {
+		t.Errorf("log: got %q, want only the last batch", served)
+	}
+}
+
 func TestRebuildRepairsASegmentFromCheckpointedCommits(t *testing.T) {
 	w := newRebuildWorkload(0)
 	w.step(func() {
