@@ -95,6 +95,19 @@ func TestBatchIsVerifiedBeforeItsSequence(t *testing.T) {
 	r.expect("gap after the commit", r.produceRequest(5), 10, protocol.ErrInvalidTxnState)
 }
 
+func TestBatchOfAnEndedTransactionHasNoRetry(t *testing.T) {
+	r := newTxnHarness(t)
+	r.expect("AddPartitionsToTxn", r.addRequest(), 3, protocol.ErrNone)
+	r.expect("batch", r.produceRequest(0), 11, protocol.ErrNone)
+	r.expect("commit", r.commitRequest(), 4, protocol.ErrNone)
+	r.advance(time.Second)
+	r.expect("second AddPartitionsToTxn", r.addRequest(), 3, protocol.ErrNone)
+	r.expect("old sequence as the first batch", r.produceRequest(0), 11, protocol.ErrOutOfOrderSequenceNumber)
+	r.expect("next batch", r.produceRequest(1), 11, protocol.ErrNone)
+	r.expect("old sequence as a later batch", r.produceRequest(0), 11, protocol.ErrOutOfOrderSequenceNumber)
+	r.expect("retry of the next batch", r.produceRequest(1), 11, protocol.ErrNone)
+}
+
 func TestProduceNamesUnavailableCoordinator(t *testing.T) {
 	r := txnHarness{harness: newGroupHarness(t)} // __transaction_state does not exist
 	row := r.request(r.produceRequest(0), 12).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]

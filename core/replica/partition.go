@@ -181,6 +181,9 @@ func (p *Partition) Append(batch []byte, h record.Header, acks Acks) (Appended, 
 		return Appended{}, err
 	}
 	if duplicate != nil {
+		if err := p.checkRetryInTransaction(&h, duplicate); err != nil {
+			return Appended{}, err
+		}
 		p.manager.env.Probe.Sometimes(env.ProbeProduceDuplicate)
 		return Appended{duplicate.Base, duplicate.End, true, duplicate.Timestamp}, nil
 	}
@@ -198,6 +201,18 @@ func (p *Partition) Append(batch []byte, h record.Header, acks Acks) (Appended, 
 	p.traffic.recordProduce(&h, len(batch))
 	p.markAppended()
 	return Appended{Base: base, End: p.Log.End()}, nil
+}
+
+// checkRetryInTransaction accepts a transactional retry only if its original is in the open
+// transaction. Otherwise the producer would commit without the acknowledged records. Such a batch
+// comes from a new producer whose coordinator has lost records, and has issued an epoch again.
+func (p *Partition) checkRetryInTransaction(h *record.Header, original *storage.Duplicate) error {
+	start := p.Log.TransactionStart(h.ProducerID)
+	if !h.Attributes.IsTransactional() || start >= 0 && original.End > start {
+		return nil
+	}
+	return fmt.Errorf("%w: producer %d has used sequence %d at offset %d, before its current transaction",
+		protocol.ErrOutOfOrderSequenceNumber, h.ProducerID, h.BaseSequence, original.Base)
 }
 
 // appendError maps a log error to the error for clients.

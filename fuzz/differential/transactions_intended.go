@@ -18,6 +18,8 @@ const (
 	// noteUnrelatedBatch marks a batch that follows an unstored one which says nothing about its
 	// sequence: the partition knows the producer's sequence, or the epochs differ.
 	noteUnrelatedBatch = " (after an unrelated batch that was not stored)"
+	// noteBeforeTransaction marks a batch that is acknowledged at an offset outside its transaction.
+	noteBeforeTransaction = " (before the current transaction)"
 )
 
 func init() {
@@ -39,6 +41,14 @@ func init() {
 		matches: func(d difference) bool {
 			return responded(d.kafka, noteReplacedByV1, "NONE", "INVALID_TXN_STATE") &&
 				responded(d.barnabas, noteReplacedByV1, "PRODUCER_FENCED")
+		},
+	}, intendedDifference{
+		name: "A transactional batch with the sequence numbers of a batch before its transaction",
+		matches: func(d difference) bool {
+			_, kafkaState, _ := strings.Cut(d.kafka, "\n")
+			_, barnabasState, _ := strings.Cut(d.barnabas, "\n")
+			return kafkaState == barnabasState && responded(d.kafka, noteBeforeTransaction, "NONE") &&
+				responded(d.barnabas, "", "OUT_OF_ORDER_SEQUENCE_NUMBER")
 		},
 	}, intendedDifference{
 		name: "Produce after a transactional batch that was not stored", diverges: true,

@@ -64,13 +64,18 @@ func (c *txnClient) describeProducers() (lines []string) {
 	for _, part := range resp.Topics[0].Partitions {
 		var ids []int64
 		var states []string
+		open := map[int64]int64{}
 		for _, p := range part.ActiveProducers {
+			if p.CurrentTxnStartOffset >= 0 {
+				open[p.ProducerID] = p.CurrentTxnStartOffset
+			}
 			ids = append(ids, p.ProducerID)
 			states = append(states, fmt.Sprintf("%s sequence=%d coordinator=%d open=%d",
 				c.format(producerEpoch{p.ProducerID, int16(p.ProducerEpoch)}),
 				p.LastSequence, p.CoordinatorEpoch, p.CurrentTxnStartOffset))
 		}
 		c.partitions[part.Partition].producers = ids
+		c.partitions[part.Partition].open = open
 		slices.Sort(states)
 		lines = append(lines, fmt.Sprintf("producers %d: %s %v", part.Partition, errorName(part.ErrorCode), states))
 	}

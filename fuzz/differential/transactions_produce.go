@@ -26,6 +26,8 @@ type txnPartition struct {
 	first, next int32         // the first sequence of the last stored batch, and the one after its last
 	producers   []int64       // the producer ids that DescribeProducers returned last
 	end         int64         // the high watermark that Fetch returned last
+	// by producer ID: the first offset of its open transaction, as DescribeProducers returned it last
+	open map[int64]int64
 	// producer ID and epoch of each rejected or duplicate batch since the producer's last stored
 	// one
 	unstored []producerEpoch
@@ -55,6 +57,13 @@ func (c *txnClient) produce(p producerEpoch, b txnBatch) string {
 		return other.id == p.id && (other.epoch != p.epoch || slices.Contains(part.producers, p.id))
 	}) {
 		result += noteUnrelatedBatch
+	}
+	start, isOpen := part.open[p.id]
+	if !isOpen {
+		start = part.end
+	}
+	if b.transactional && row.ErrorCode == 0 && row.BaseOffset < start {
+		result += noteBeforeTransaction
 	}
 	if row.ErrorCode != 0 || row.BaseOffset < part.end {
 		part.unstored = append(part.unstored, p)

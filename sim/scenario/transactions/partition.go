@@ -112,6 +112,9 @@ func (p *partition) validateBatch(b *scenario.Batch) (repeated *scenario.Batch, 
 		return nil, protocol.ErrInvalidProducerEpoch
 	}
 	for _, before := range k.window {
+		if b.Transactional && (k.openTxnOffset < 0 || before.First < k.openTxnOffset) {
+			continue // a retry belongs to the transaction of its original
+		}
 		if *before.Producer == *b.Producer && len(before.Records) == len(b.Records) {
 			return before, protocol.ErrNone
 		}
