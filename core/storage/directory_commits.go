@@ -85,12 +85,13 @@ func (c *commitTracker) recycle(f inflightCommit, advances []logAdvance) {
 }
 
 // capAtEnd prevents the commits in flight from making offsets durable that a truncation has just
-// removed.
+// removed, or a log start offset that a reset has just lowered.
 func (c *commitTracker) capAtEnd(l *Log) {
 	for i := range c.inFlight {
 		for k := range c.inFlight[i].advances {
 			if t := &c.inFlight[i].advances[k]; t.log == l {
-				t.end, t.caughtUp = min(t.end, l.End()), min(t.caughtUp, l.progress.epoch)
+				t.start, t.end = min(t.start, l.Start()), min(t.end, l.End())
+				t.caughtUp = min(t.caughtUp, l.progress.epoch)
 			}
 		}
 	}

@@ -16,6 +16,7 @@ import (
 func (m *logModel) checkState(l *Log, highWatermark record.Offset) {
 	got, want := [...]record.Offset{l.Start(), l.LocalStart(), l.End()}, [...]record.Offset{m.start, m.localStart, m.end}
 	mustHold(got == want, "%s: start, local start and end: got %d, want %d", l.Name, got, want)
+	mustHold(l.DurableStart() <= l.Start(), "%s: durable start %d, log start %d", l.Name, l.DurableStart(), l.Start())
 	mustHold(l.DurableEnd() <= l.End(), "%s: durable end %d, log end %d", l.Name, l.DurableEnd(), l.End())
 	mustHold(l.KnownHighWatermark() <= highWatermark, "%s: high watermark: got %d, want at most %d",
 		l.Name, l.KnownHighWatermark(), highWatermark)

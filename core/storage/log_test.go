@@ -282,6 +282,19 @@ func TestAFollowerBridgesGaps(t *testing.T) {
 	}
 }
 
+func TestCommitInFlightDoesNotUndoALowerStart(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	l := r.mustOpen().Create(topic, 0, "orders-0")
+	r.advance(time.Second)
+	r.step(func() { l.Reset(5) })
+	r.advance(time.Microsecond)
+	r.step(func() { l.Reset(0) })
+	r.advance(time.Second)
+	if got := l.DurableStart(); got != 0 {
+		t.Errorf("durable start offset: got %d, want 0", got)
+	}
+}
+
 // Compaction on the leader replaces several batches with one empty batch. A follower whose log ends
 // inside that range appends the rest of it.
 func TestAFollowerEndsWithinAnEmptyBatch(t *testing.T) {
