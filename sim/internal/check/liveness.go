@@ -151,6 +151,7 @@ func (c *Liveness) PendingPartitionsDuringOutage(o outage.Outage) string {
 		// no other replica has all records
 		case !slices.ContainsFunc(p.ISR, func(id int32) bool { return !affects(id) }):
 		case c.env.modelOf(p).NeedsAbsentMember(affects), needsHungLeader(o, c.env.modelOf(p), affects):
+		case c.corruptMemberNeedsAbsent(p, affects):
 		case p.Leader == metadata.NoLeader || o.Silences(p.Leader):
 			return c.env.Subjects.Sprintf("%s-%d has leader %d and ISR %d",
 				subject.Topic(p.Topic), subject.Index(p.ID), p.Leader, p.ISR)
@@ -169,6 +170,28 @@ func (c *Liveness) PendingPartitionsDuringOutage(o outage.Outage) string {
 		}
 	}
 	return ""
+}
+
+// corruptMemberNeedsAbsent reports whether a log comparison must wait for an absent replica, because one
+// of its only two members is corrupt beyond the end of every other present log (rule S10).
+func (c *Liveness) corruptMemberNeedsAbsent(p *metadata.Partition, isAbsent func(id int32) bool) bool {
+	members := slices.DeleteFunc(slices.Concat(p.ISR, p.ELR), isAbsent)
+	present := slices.DeleteFunc(slices.Clone(p.Replicas), isAbsent)
+	hasVerified := len(metadata.Except(members, c.env.modelOf(p).Unverified)) > 0
+	if p.Leader != metadata.NoLeader || len(members) != 2 || hasVerified || len(present) == len(p.Replicas) {
+		return false
+	}
+	return slices.ContainsFunc(members, func(id int32) bool {
+		log := c.env.Broker(id).Log(view.KeyOf(p))
+		if log == nil {
+			return false
+		}
+		ranges := log.CorruptRanges()
+		return len(ranges) > 0 && !slices.ContainsFunc(present, func(other int32) bool {
+			donor := c.env.Broker(other).Log(view.KeyOf(p))
+			return other != id && donor != nil && donor.End() >= ranges[len(ranges)-1][1]
+		})
+	})
 }
 
 // needsHungLeader reports whether a leader with a hung disk has no verified successor (rule S10).
