@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"errors"
 	"math"
 	"slices"
@@ -180,23 +181,7 @@ func (x *logRebuilder) readOrphanedBlock(t *task.Task) error {
 	if slices.ContainsFunc(x.files, func(s *logSegment) bool { return s.base == saved.segmentBase }) {
 		return nil
 	}
-	known, blockStart := len(x.spares), saved.end-saved.size
-	err := x.readTornBlock(t, &logSegment{base: saved.segmentBase, size: blockStart}, nil)
-	if blockStart == 0 {
-		return err
-	}
-	// The block may begin inside a record whose value looks like a batch. The log's own batches follow
-	// each other up to the end of the file.
-	first, position := len(x.spares), saved.end
-	for ; first > known; first-- {
-		b := &x.spares[first-1]
-		if b.position+b.bytes != position || first < len(x.spares) && b.end != x.spares[first].base {
-			break
-		}
-		position = b.position
-	}
-	x.spares = slices.Delete(x.spares, known, first)
-	return err
+	return x.readTornBlock(t, &logSegment{base: saved.segmentBase, size: saved.end - saved.size}, nil)
 }
 
 // readTornBlock adds the spares that are intact with the journal's copy of the file's last block. The
@@ -223,14 +208,33 @@ func (x *logRebuilder) readTornBlock(t *task.Task, s *logSegment, file env.File)
 		}
 		return err
 	}
-	return scanIntactBatches(int64(s.size), int64(saved.end), read, func(h *record.Header, p []byte, at int64) error {
-		if at+int64(len(p)) > blockStart && h.EndOffset() <= x.journaled.end {
-			b := batchInMemory(h, p)
-			b.position = uint32(at)
-			x.spares = append(x.spares, b)
+	// After missing or corrupt bytes, the scan can find a batch that is only a record's value. So a run of
+	// adjacent batches must begin where the intact file ends, or be followed by the end of the file or by
+	// the next offset.
+	var run []abandonedBatch
+	runStart, runEnd := int64(s.size), int64(s.size)
+	nextOffset := record.Offset(-1)
+	endRun := func() {
+		rest := saved.content[max(runEnd-blockStart, 0):]
+		isContinued := len(rest) >= 8 && record.Offset(binary.BigEndian.Uint64(rest)) == nextOffset
+		extendsFile := runStart == int64(s.size) && (file != nil || s.size == 0)
+		if extendsFile || len(rest) == 0 || isContinued {
+			x.spares = append(x.spares, run...)
+		}
+	}
+	err := scanIntactBatches(int64(s.size), int64(saved.end), read, func(h *record.Header, p []byte, at int64) error {
+		if at != runEnd || h.BaseOffset < nextOffset {
+			endRun()
+			run, runStart = nil, at
+		}
+		runEnd, nextOffset = at+int64(len(p)), h.EndOffset()
+		if runEnd > blockStart && h.EndOffset() <= x.journaled.end {
+			run = append(run, batchInMemory(h, p))
 		}
 		return nil
 	})
+	endRun()
+	return err
 }
 
 // batchInMemory returns a batch with a copy of its bytes.

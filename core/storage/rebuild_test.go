@@ -361,24 +361,39 @@ func TestRebuildRestoresTheLastBlockOfAMissingFile(t *testing.T) {
 }
 
 func TestRebuildTakesNoValueInTheLastBlockForABatch(t *testing.T) {
-	w := newRebuildWorkload(0)
-	l := w.logs[recreatedPartition]
-	embedded := newBatch(0, 1, 1000, "embedded")
-	w.step(func() {
-		mustAppendAsLeader(l.Log, newBatch(0, 1, 0, strings.Repeat(".", env.BlockBytes)+string(embedded)), 1000)
-		mustAppendAsLeader(l.Log, newBatch(0, 1, 0, "last"), 1000)
-	})
-	w.checkpoint()
-	w.crash(simdisk.PowerLoss)
-	for path := range w.contentsOf(".segment") {
-		w.machine.Remove(path)
-	}
-	w.machine.Remove("data/t-3/00000000000000000000.log")
-	w.requestRebuild()
-	w.mustOpen()
-	served := readLogBytes(w.harness, w.directory.Find(l.TopicID, l.Partition))
-	if bytes.Contains(served, embedded) || !bytes.Contains(served, []byte("last")) {
-		t.Errorf("log: got %q, want only the last batch", served)
+	const path = "data/t-3/00000000000000000000.log"
+	for _, damage := range []string{"removed", "emptied", "removed after a truncation"} {
+		w := newRebuildWorkload(0)
+		l := w.logs[recreatedPartition]
+		embedded := newBatch(0, 1, 1000, "embedded")
+		w.step(func() {
+			for _, value := range []string{strings.Repeat(".", env.BlockBytes) + string(embedded), "second", "third"} {
+				mustAppendAsLeader(l.Log, newBatch(0, 1, 0, value), 1000)
+			}
+		})
+		w.checkpoint()
+		if damage == "removed after a truncation" {
+			w.step(func() { l.appendEntry(journal.Entry{Kind: journal.Truncate, End: 2}) })
+			w.advance(20 * time.Millisecond)
+		}
+		w.crash(simdisk.PowerLoss)
+		for name := range w.contentsOf(".segment") {
+			w.machine.Rewrite(name, func(p []byte) []byte {
+				p = bytes.ReplaceAll(p, []byte("second"), []byte("SECOND"))
+				return bytes.ReplaceAll(p, []byte("embedded"), []byte("EMBEDDED"))
+			})
+		}
+		if damage == "emptied" {
+			w.machine.Rewrite(path, func([]byte) []byte { return nil })
+		} else {
+			w.machine.Remove(path)
+		}
+		w.requestRebuild()
+		w.mustOpen()
+		served := readLogBytes(w.harness, w.directory.Find(l.TopicID, l.Partition))
+		if bytes.Contains(served, embedded) || !bytes.Contains(served, []byte("second")) {
+			t.Errorf("file %s: got %q, want the second batch, and not the embedded one", damage, served)
+		}
 	}
 }
 
