@@ -5,6 +5,9 @@ import (
 	"time"
 
 	"barnabas/core/metadata"
+	"barnabas/core/record"
+	"barnabas/core/replica"
+	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/sim/client"
 	"barnabas/sim/internal/availability"
@@ -173,7 +176,8 @@ func (c *Liveness) PendingPartitionsDuringOutage(o outage.Outage) string {
 }
 
 // corruptMemberNeedsAbsent reports whether a log comparison must wait for an absent replica, because one
-// of its only two members is corrupt beyond the end of every other present log (rule S10).
+// of its only two members is corrupt beyond the end of every other present log, and yields to the other
+// member (rule S10).
 func (c *Liveness) corruptMemberNeedsAbsent(p *metadata.Partition, isAbsent func(id int32) bool) bool {
 	members := slices.DeleteFunc(slices.Concat(p.ISR, p.ELR), isAbsent)
 	present := slices.DeleteFunc(slices.Clone(p.Replicas), isAbsent)
@@ -181,17 +185,23 @@ func (c *Liveness) corruptMemberNeedsAbsent(p *metadata.Partition, isAbsent func
 	if p.Leader != metadata.NoLeader || len(members) != 2 || hasVerified || len(present) == len(p.Replicas) {
 		return false
 	}
-	return slices.ContainsFunc(members, func(id int32) bool {
-		log := c.env.Broker(id).Log(view.KeyOf(p))
-		if log == nil {
-			return false
+	replicaOf := func(id int32) *replica.Partition { return c.env.Broker(id).Replica(view.KeyOf(p)) }
+	allowsUnclean := c.env.Config().Bool("unclean.leader.election.enable")
+	if allowsUnclean || slices.ContainsFunc(present, func(id int32) bool { return replicaOf(id) == nil }) {
+		return false
+	}
+	rank := func(l *storage.Log) record.LeaderEpoch { return max(l.CaughtUpEpoch(), l.Epochs().At(l.End()-1), 0) }
+	yields := func(corrupt, lesser *replica.Partition) bool {
+		ranges := corrupt.Log.CorruptRanges()
+		mayRepair := func(id int32) bool {
+			return replicaOf(id) != corrupt && replicaOf(id).Log.End() >= ranges[len(ranges)-1][1]
 		}
-		ranges := log.CorruptRanges()
-		return len(ranges) > 0 && !slices.ContainsFunc(present, func(other int32) bool {
-			donor := c.env.Broker(other).Log(view.KeyOf(p))
-			return other != id && donor != nil && donor.End() >= ranges[len(ranges)-1][1]
-		})
-	})
+		hasCommitted := lesser.Log.End() >= max(corrupt.HighWatermark(), corrupt.Log.HighWatermarkFloor())
+		return len(ranges) > 0 && !slices.ContainsFunc(present, mayRepair) &&
+			len(lesser.Log.CorruptRanges()) == 0 && hasCommitted && rank(lesser.Log) <= rank(corrupt.Log)
+	}
+	a, b := replicaOf(members[0]), replicaOf(members[1])
+	return yields(a, b) || yields(b, a)
 }
 
 // needsHungLeader reports whether a leader with a hung disk has no verified successor (rule S10).
