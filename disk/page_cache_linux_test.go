@@ -91,3 +91,24 @@ func TestRepeatedReadsFillThePageCache(t *testing.T) {
 		}
 	})
 }
+
+// The first view makes the kernel read ahead. Views of what it has read must not continue that.
+func TestViewOfACachedRangeReadsNothing(t *testing.T) {
+	openDirect(t, func(s *task.Task, d *Disk, f *file) {
+		const size, fileSize = 1 << 20, 16 << 20
+		if d.mappings.unsupported {
+			t.Skip("this kernel cannot map views")
+		}
+		must(t, s, f.WriteSync(d.Buffer(fileSize), 0))
+		d.readHistory.record(f.path, 0, fileSize)
+		inspect := func([]byte) (any, error) { return nil, nil }
+		must(t, s, f.View(0, size, inspect)).Release()
+		wasCached := f.inPageCache(fileSize-size, size)
+		for at := int64(size); f.inPageCache(at, size); at += size {
+			must(t, s, f.View(at, size, inspect)).Release()
+		}
+		if f.inPageCache(fileSize-size, size) != wasCached {
+			t.Error("views of cached ranges have read the rest of the file")
+		}
+	})
+}

@@ -82,6 +82,11 @@ func (m *mappings) mapAndPopulate(r *region, descriptor int) error {
 	if r.disk.buffers.usesHugePages(r.size) { // missing pages are then read in large folios, which cost far less
 		preferHugePages(r.window)
 	}
+	// A cached range bypasses the broker's I/O scheduler, so it must not make the kernel read the next
+	// one, which would then bypass it too.
+	if isCached(descriptor, r.offset, r.size) {
+		_ = unix.Madvise(r.window, unix.MADV_RANDOM)
+	}
 	if err := retryOnEINTR(func() error { return unix.Madvise(r.pages, unix.MADV_POPULATE_READ) }); err != nil {
 		r.unref()
 		return err

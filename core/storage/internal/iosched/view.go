@@ -26,9 +26,17 @@ func (f *file) View(offset int64, size int, inspect env.ViewInspector) *task.Pen
 	return &v.result
 }
 
+// To map a large range that is not cached, the host reads up to 4 MiB of huge pages around it, which no
+// window accounts for. That is tolerable only from mappingBandwidth on, in bytes per second.
+const (
+	largeViewBytes   = 256 << 10
+	mappingBandwidth = 256 << 20
+)
+
 func (p *piece) issueView() {
 	o, v := p.operation, p.operation.view
-	if p.size < o.size {
+	overloadsDevice := !o.isCached && o.size >= largeViewBytes && o.scheduler.device.bandwidth < mappingBandwidth
+	if p.size < o.size || overloadsDevice {
 		if o.buffer == nil {
 			o.buffer = o.scheduler.Buffer(o.size)
 		}
