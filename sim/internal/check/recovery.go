@@ -27,6 +27,7 @@ type diskState struct {
 	live, durable *ledger.Reader       // the latter reads only what is guaranteed to survive a power loss
 	atStart       ledger.DiskContents  // when the current process started
 	commits       ledger.CommitTracker // of the current process
+	failedSync    string               // the file whose sync failed last, until it is opened or changed
 	isChecked     bool                 // the recovery of the current process was checked
 }
 
@@ -79,6 +80,7 @@ func (c *Recovery) CheckDisk(b *view.Broker, durable bool) {
 // OnDiskProgress checks that no journal commit declares an earlier commit durable before that one
 // is synced. A power loss would reveal this too, but rarely hits the right moment.
 func (c *Recovery) OnDiskProgress(b *view.Broker, p simdisk.Progress) {
+	c.checkSyncRetry(b, p)
 	commits := &c.disks.of(b).commits
 	switch isWrite := p.Kind == simdisk.OpWriteAt || p.Kind == simdisk.OpWriteSync; {
 	case isWrite && p.Stage == simdisk.Submitted:
@@ -91,6 +93,21 @@ func (c *Recovery) OnDiskProgress(b *view.Broker, p simdisk.Progress) {
 		commits.BeginSync(p.Number, p.Path)
 	case p.Kind == simdisk.OpSync && p.Err == nil:
 		commits.EndSync(p.Number)
+	}
+}
+
+// checkSyncRetry checks that a failed sync is not retried (rule S15). The retry succeeds without the
+// lost blocks, which few runs read again.
+func (c *Recovery) checkSyncRetry(b *view.Broker, p simdisk.Progress) {
+	d := c.disks.of(b)
+	switch {
+	case p.Kind == simdisk.OpSync && p.Stage == simdisk.Done && p.Err != nil:
+		d.failedSync = p.Path
+	case p.Stage != simdisk.Submitted || p.Path != d.failedSync:
+	case p.Kind == simdisk.OpSync:
+		c.env.reportInternalf("DurableWhenSaid", "broker %d retries the failed sync of %s", subject.Node(b.ID), p.Path)
+	case p.Kind != simdisk.OpReadAt && p.Kind != simdisk.OpSize:
+		d.failedSync = ""
 	}
 }
 

@@ -85,7 +85,7 @@ var table = []Entry{
 	{"NotInTime", "DeadlineMissed", progress, inScenario, "The cluster completes its work in time."},
 	{"ForwardedUnauthorized", "", safety, inScenario, "The controller executes a request only if the current ACLs authorize the client."},
 	{"IdentityConfused", "", safety, inScenario, "A client acts only as the principal that it authenticated as."},
-	{"DurableWhenSaid", "DeclaredDurableBeforeSync", safety, inCheck, "The journal declares data durable only after it is synced."},
+	{"DurableWhenSaid", "DeclaredDurableBeforeSync", safety, inCheck, "The journal declares data durable only after it is synced, and no failed sync is retried."},
 	{"FalseCorruption", "", safety, inCheck, "A broker reports corruption only if its disk was corrupted."},
 	{"CostsTooMuch", "CostBoundExceeded", suspicion, inScenario, "Work uses no more time, messages, writes or memory than it needs."},
 	{"WrongAnswer", "WrongResponse", safety, inClient, "Responses are correct."},
