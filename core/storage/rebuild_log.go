@@ -3,7 +3,6 @@ package storage
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"math"
 	"slices"
@@ -210,22 +209,25 @@ func (x *logRebuilder) readTornBlock(t *task.Task, s *logSegment, file env.File)
 	}
 	// After missing or corrupt bytes, the scan can find a batch that is only a record's value. So a run of
 	// adjacent batches must begin where the intact file ends, or be followed by the end of the file or by
-	// the next offset.
+	// the next batch's header. As in confirmedRest, consecutive offsets also confirm each other.
 	var run []abandonedBatch
 	runStart, runEnd := int64(s.size), int64(s.size)
-	nextOffset := record.Offset(-1)
+	nextOffset, hasNeighbors := record.Offset(-1), false
 	endRun := func() {
 		rest := saved.content[max(runEnd-blockStart, 0):]
-		isContinued := len(rest) >= 8 && record.Offset(binary.BigEndian.Uint64(rest)) == nextOffset
+		next, err := record.ParseHeader(rest)
+		isContinued := err == nil && next.BaseOffset == nextOffset
 		extendsFile := runStart == int64(s.size) && (file != nil || s.size == 0)
-		if extendsFile || len(rest) == 0 || isContinued {
+		if extendsFile || len(rest) == 0 || isContinued || hasNeighbors {
 			x.spares = append(x.spares, run...)
 		}
 	}
 	err := scanIntactBatches(int64(s.size), int64(saved.end), read, func(h *record.Header, p []byte, at int64) error {
 		if at != runEnd || h.BaseOffset < nextOffset {
 			endRun()
-			run, runStart = nil, at
+			run, runStart, hasNeighbors = nil, at, false
+		} else if h.BaseOffset == nextOffset {
+			hasNeighbors = true
 		}
 		runEnd, nextOffset = at+int64(len(p)), h.EndOffset()
 		if runEnd > blockStart && h.EndOffset() <= x.journaled.end {

@@ -397,6 +397,33 @@ func TestRebuildTakesNoValueInTheLastBlockForABatch(t *testing.T) {
 	}
 }
 
+func TestBatchesOfASavedBlockNeedConfirmation(t *testing.T) {
+	d := newHarness(1, simdisk.PosixMin).mustOpen()
+	at := func(base record.Offset) []byte { return newBatch(base, 1, 0, "v") }
+	corruptBatch := at(6)
+	corruptBatch[len(corruptBatch)-2]++
+	for name, c := range map[string]struct {
+		parts [][]byte
+		want  []record.Offset
+	}{
+		"a value before the header count": {[][]byte{at(0), {0}, at(256)}, []record.Offset{256}},
+		"neighbors before zeros":          {[][]byte{at(5), at(6), make([]byte, 100)}, []record.Offset{5, 6}},
+		"one before a corrupt batch":      {[][]byte{at(5), corruptBatch}, []record.Offset{5}},
+	} {
+		block := slices.Concat(c.parts...)
+		saved := savedLastBlock{end: env.BlockBytes + uint32(len(block)), size: uint32(len(block)), content: block}
+		x := &logRebuilder{rebuilder: &rebuilder{importer: importer{d: d}}, journaled: &journaledLog{end: 1000, lastBlock: saved}}
+		err := x.readOrphanedBlock(nil)
+		var got []record.Offset
+		for _, b := range x.spares {
+			got = append(got, b.base)
+		}
+		if err != nil || !slices.Equal(got, c.want) {
+			t.Errorf("%s: got offsets %d and %v, want %d", name, got, err, c.want)
+		}
+	}
+}
+
 func TestRebuildRepairsASegmentFromCheckpointedCommits(t *testing.T) {
 	w := newRebuildWorkload(0)
 	w.step(func() {

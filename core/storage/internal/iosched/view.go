@@ -73,7 +73,7 @@ func (o *operation) completeView() {
 	})
 }
 
-// bufferedView is a view that was read in pieces.
+// bufferedView is a view that was read into a buffer.
 type bufferedView struct {
 	disk          env.Disk
 	memory, bytes []byte
