@@ -155,7 +155,7 @@ func (x *logRebuilder) measure(t *task.Task, s *logSegment, later []*logSegment,
 	}
 	err = eachIntactBatchIn(t, file, 0, size, func(h *record.Header, p []byte, at int64) {
 		isNext := at == int64(s.size) && at+int64(len(p)) <= readable && canFollow(h.BaseOffset)
-		if isNext && (h.Count == 0 || !x.isTruncated(h.BaseOffset, h.LeaderEpoch)) {
+		if isNext && !x.isTruncated(h.BaseOffset, h.LeaderEpoch) {
 			s.size, s.end = s.size+uint32(len(p)), h.EndOffset()
 		} else {
 			x.rest[s] = append(x.rest[s], batchInFile(s, h, p, at))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/record"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -127,4 +128,19 @@ func TestRebuildSyncsAnOutputOfCompactionBeforeRemovingItsInput(t *testing.T) {
 		w.crash(simdisk.PowerLoss)
 		w.checkRebuild(t, intact, true)
 	}
+}
+
+// A crash has left a compacted file of a log that was then emptied. The file begins with an empty batch.
+func TestRebuildIgnoresTheGapsOfATruncatedFile(t *testing.T) {
+	w := newRebuildWorkload(0)
+	l := w.logs[truncatedPartition]
+	w.step(func() {
+		l.BeginEpoch(5)
+		w.produce(l, 0, 20)
+	})
+	w.checkpoint()
+	w.crash(simdisk.PowerLoss)
+	_ = w.machine.Create("data/t-0/00000000000000000004.log.7", record.Empty(4, 9, 1)) // the name is free
+	w.requestRebuild()
+	w.checkRebuild(t, w.contentsOf(""), true)
 }
