@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -65,7 +66,8 @@ func storeDonor(read StoreReader) *donor {
 		return nil
 	}
 	return &donor{send: func(t *task.Task, request []byte) ([]byte, error) {
-		var m repairResponse
+		// The log will serve these batches anyway once it has evicted its own.
+		m := repairResponse{donorState: donorState{cleanEnd: math.MaxInt64}}
 		q, err := decodeRepairRequest(request)
 		if err == nil {
 			m.batches, err = read(t, q.from)

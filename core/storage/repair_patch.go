@@ -85,7 +85,7 @@ func (p *holePatcher) add(t *task.Task, m *donation) error {
 	for h, batch := range m.each {
 		// A gap may be an accepted loss, after which the replicas agree only if each of them merges.
 		isGap := h.Count == 0 && h.ProducerID == record.NoProducer
-		if h.BaseOffset != next.end || isGap {
+		if h.BaseOffset != next.end || isGap || !p.suitsCompaction(h, &m.donorState) {
 			return errOtherLayout
 		}
 		p.isCompacted = p.isCompacted || !hasAllRecords(h)
@@ -104,6 +104,15 @@ func (p *holePatcher) add(t *task.Task, m *donation) error {
 		return p.flush(t)
 	}
 	return nil
+}
+
+// suitsCompaction reports whether the log can take a donor's batch without a merge, even if the hole had
+// other records. Equal sizes do not exclude that: a delete horizon or recompression can enlarge a batch.
+func (p *holePatcher) suitsCompaction(h *record.Header, donor *donorState) bool {
+	cleanEnd := max(p.log.compaction.cleanEnd, p.log.progress.copiedCleanEnd.Offset)
+	mayHaveOverwritten := max(h.BaseOffset, donor.cleanEnd) < cleanEnd
+	mayLackTombstone := !hasAllRecords(h) && h.BaseOffset < donor.purgedEnd && cleanEnd < max(h.EndOffset(), donor.cleanEnd)
+	return !mayHaveOverwritten && !mayLackTombstone
 }
 
 // skip continues after batches that no donor has.
@@ -191,7 +200,7 @@ func (r *repair) markRepaired(s *logSegment, base, end record.Offset, newest new
 }
 
 // maxCompactedBytes limits a hole in a compacted log that is patched. Only its total size shows
-// that the donors have kept the same records, so it is collected in memory first.
+// whether the donors' batches fit, so it is collected in memory first.
 func (p *holePatcher) maxCompactedBytes() uint32 {
 	return uint32(knob.CompactedPatchBytes.Of(p.log.directory.env.Limits))
 }

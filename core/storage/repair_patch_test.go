@@ -1,0 +1,60 @@
+package storage
+
+import (
+	"bytes"
+	"encoding/binary"
+	"strings"
+	"testing"
+
+	"barnabas/core/record"
+	"barnabas/sim/simdisk"
+)
+
+// A delete horizon or recompression can give a batch the size that it had with more records. Here the
+// replicas have equal batches, and only their progress says whether they may differ.
+func TestEqualSizeIsNoProofAfterDifferentCompactions(t *testing.T) {
+	whole, compacted := newBatch(0, 2, 0, "value"), newBatch(0, 1, 0, "value")
+	binary.BigEndian.PutUint32(compacted[23:], 1) // the last offset delta
+	binary.BigEndian.PutUint32(compacted[17:], record.Checksum(compacted[21:]))
+	last := newBatch(2, 1, 0, strings.Repeat("v", 9000)) // checkpoints have a copy of the last block
+	for _, c := range []struct {
+		name                    string
+		batch                   []byte
+		cleanEnd, copiedEnd     record.Offset
+		donorClean, donorPurged record.Offset
+		wantRewrites            int
+	}{
+		{name: "equal progress", batch: compacted, cleanEnd: 2, donorClean: 2, donorPurged: 2},
+		{name: "the donor is ahead", batch: compacted, donorClean: 2},
+		{name: "the donor has purged other batches", batch: whole, donorClean: 2, donorPurged: 2},
+		{name: "the donor may lack a tombstone", batch: compacted, donorClean: 2, donorPurged: 2, wantRewrites: 1},
+		{name: "the donor is behind", batch: whole, cleanEnd: 2, wantRewrites: 1},
+		{name: "the donor is behind the copied log", batch: whole, copiedEnd: 2, wantRewrites: 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := newHarness(1, simdisk.PosixMin)
+			defer r.kernel.End()
+			r.mustOpen()
+			for id := range int32(2) {
+				r.addReplica(id, defaultConfig(), [][]byte{c.batch, last})
+			}
+			r.machine.Flip(firstFile, int64(len(c.batch)-1))
+			r.reopen()
+			l, donor := r.replica(0), r.replica(1)
+			r.step(func() {
+				l.compaction.cleanEnd, l.compaction.offsetMapEnd = c.cleanEnd, c.cleanEnd
+				l.progress.copiedCleanEnd.Offset = c.copiedEnd
+				donor.compaction.cleanEnd, donor.progress.purgedEnd = c.donorClean, c.donorPurged
+			})
+			if err := r.scrubAndRepair(0, r.donors(new(int), 1)); err != nil || l.Rewrites() != c.wantRewrites {
+				t.Fatalf("got %v after %d rewrites, want %d", err, l.Rewrites(), c.wantRewrites)
+			}
+			if got := (logMatcher{l}).CleanEnd().Offset; got > c.donorClean {
+				t.Errorf("clean end: got %d, want at most the donor's %d", got, c.donorClean)
+			}
+			if !bytes.Equal(r.batchAt(l, 0), c.batch) {
+				t.Error("the batch is not repaired")
+			}
+		})
+	}
+}
