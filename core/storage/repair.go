@@ -20,7 +20,7 @@ import (
 //	reread    try the journal again (corruption_unreadable.go)
 //	locate    find the holes, which are the bytes of the corrupt ranges (repair_holes.go)
 //	fetch     ask the donors for the batches (repair_fetch.go, repair_serve.go)
-//	patch     write them into the holes, if they fit (repair_patch.go, repair_write.go)
+//	patch     write them into the holes, if they fit (repair_patch.go, repair_confirm.go, repair_write.go)
 //	merge     otherwise combine the replicas' logs (repair_merge.go, repair_sources.go, repair_markers.go)
 //	consent   wait for an operator if no replica has some offsets (repair_loss.go)
 //	rewrite   swap in the merged segments (repair_rewrite.go)
@@ -67,6 +67,9 @@ type repair struct {
 	store  *donor // may be nil
 
 	patched []hole // the patches of the current segment, which are durable but still offline
+
+	hasUnconfirmed bool // a patch has fit, but was left to a merge
+	trustsSizes    bool // no patch needs confirmation
 }
 
 // Repair makes one attempt to repair the log's corrupt ranges, and returns nil if none is left.
@@ -155,6 +158,10 @@ func (r *repair) run(t *task.Task) error {
 			return err
 		}
 		withoutCopy, failed = withoutCopy.Union(lost), cmp.Or(err, failed)
+	}
+	if failed != nil && r.hasUnconfirmed && !r.trustsSizes {
+		r.trustsSizes = true
+		return r.run(t)
 	}
 	lr.withoutCopy, lr.foundWith = withoutCopy, slices.Clone(l.corrupt)
 	return failed

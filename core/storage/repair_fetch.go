@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -66,8 +65,7 @@ func storeDonor(read StoreReader) *donor {
 		return nil
 	}
 	return &donor{send: func(t *task.Task, request []byte) ([]byte, error) {
-		// The log will serve these batches anyway once it has evicted its own.
-		m := repairResponse{donorState: donorState{cleanEnd: math.MaxInt64}}
+		var m repairResponse
 		q, err := decodeRepairRequest(request)
 		if err == nil {
 			m.batches, err = read(t, q.from)

@@ -25,6 +25,8 @@ type patch struct {
 	position  uint32
 	bytes     []byte
 	headers   []record.Header
+
+	needsConfirmation bool
 }
 
 func (p *patch) endPosition() int64 { return int64(p.position) + int64(len(p.bytes)) }
@@ -85,10 +87,11 @@ func (p *holePatcher) add(t *task.Task, m *donation) error {
 	for h, batch := range m.each {
 		// A gap may be an accepted loss, after which the replicas agree only if each of them merges.
 		isGap := h.Count == 0 && h.ProducerID == record.NoProducer
-		if h.BaseOffset != next.end || isGap || !p.suitsCompaction(h, &m.donorState) {
+		if h.BaseOffset != next.end || isGap {
 			return errOtherLayout
 		}
 		p.isCompacted = p.isCompacted || !hasAllRecords(h)
+		next.needsConfirmation = next.needsConfirmation || p.needsConfirmation(h, &m.donorState)
 		next.end, next.bytes, next.headers = h.EndOffset(), append(next.bytes, batch...), append(next.headers, *h)
 	}
 	switch {
@@ -104,15 +107,6 @@ func (p *holePatcher) add(t *task.Task, m *donation) error {
 		return p.flush(t)
 	}
 	return nil
-}
-
-// suitsCompaction reports whether the log can take a donor's batch without a merge, even if the hole had
-// other records. Equal sizes do not exclude that: a delete horizon or recompression can enlarge a batch.
-func (p *holePatcher) suitsCompaction(h *record.Header, donor *donorState) bool {
-	cleanEnd := max(p.log.compaction.cleanEnd, p.log.progress.copiedCleanEnd.Offset)
-	mayHaveOverwritten := max(h.BaseOffset, donor.cleanEnd) < cleanEnd
-	mayLackTombstone := !hasAllRecords(h) && h.BaseOffset < donor.purgedEnd && cleanEnd < max(h.EndOffset(), donor.cleanEnd)
-	return !mayHaveOverwritten && !mayLackTombstone
 }
 
 // skip continues after batches that no donor has.

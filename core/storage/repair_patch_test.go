@@ -16,12 +16,13 @@ func TestEqualSizeIsNoProofAfterDifferentCompactions(t *testing.T) {
 	whole, compacted := newBatch(0, 2, 0, "value"), newBatch(0, 1, 0, "value")
 	binary.BigEndian.PutUint32(compacted[23:], 1) // the last offset delta
 	binary.BigEndian.PutUint32(compacted[17:], record.Checksum(compacted[21:]))
-	last := newBatch(2, 1, 0, strings.Repeat("v", 9000)) // checkpoints have a copy of the last block
+	large := newBatch(2, 1, 0, strings.Repeat("v", 9000)) // checkpoints have a copy of the last block
 	for _, c := range []struct {
 		name                    string
 		batch                   []byte
 		cleanEnd, copiedEnd     record.Offset
 		donorClean, donorPurged record.Offset
+		keepsChecksum, isStale  bool
 		wantRewrites            int
 	}{
 		{name: "equal progress", batch: compacted, cleanEnd: 2, donorClean: 2, donorPurged: 2},
@@ -30,13 +31,21 @@ func TestEqualSizeIsNoProofAfterDifferentCompactions(t *testing.T) {
 		{name: "the donor may lack a tombstone", batch: compacted, donorClean: 2, donorPurged: 2, wantRewrites: 1},
 		{name: "the donor is behind", batch: whole, cleanEnd: 2, wantRewrites: 1},
 		{name: "the donor is behind the copied log", batch: whole, copiedEnd: 2, wantRewrites: 1},
+		{name: "the checksum confirms the batch", batch: whole, cleanEnd: 2, keepsChecksum: true},
+		{name: "the donor lacks purged offsets, so no merge is possible", batch: whole, cleanEnd: 4, isStale: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := newHarness(1, simdisk.PosixMin)
 			defer r.kernel.End()
 			r.mustOpen()
-			for id := range int32(2) {
-				r.addReplica(id, defaultConfig(), [][]byte{c.batch, last})
+			batches := [][]byte{c.batch, large, record.Empty(3, 4, 0)}
+			r.addReplica(0, defaultConfig(), batches)
+			if c.isStale {
+				batches = batches[:2]
+			}
+			r.addReplica(1, defaultConfig(), batches)
+			if !c.keepsChecksum {
+				r.machine.Flip(firstFile, 17)
 			}
 			r.machine.Flip(firstFile, int64(len(c.batch)-1))
 			r.reopen()
@@ -49,7 +58,7 @@ func TestEqualSizeIsNoProofAfterDifferentCompactions(t *testing.T) {
 			if err := r.scrubAndRepair(0, r.donors(new(int), 1)); err != nil || l.Rewrites() != c.wantRewrites {
 				t.Fatalf("got %v after %d rewrites, want %d", err, l.Rewrites(), c.wantRewrites)
 			}
-			if got := (logMatcher{l}).CleanEnd().Offset; got > c.donorClean {
+			if got := (logMatcher{l}).CleanEnd().Offset; c.wantRewrites > 0 && got > c.donorClean {
 				t.Errorf("clean end: got %d, want at most the donor's %d", got, c.donorClean)
 			}
 			if !bytes.Equal(r.batchAt(l, 0), c.batch) {

@@ -71,6 +71,9 @@ func (r *repair) write(t *task.Task, s *logSegment, h hole, p *patch) error {
 		return err
 	}
 	defer d.files.release(file)
+	if err := r.confirm(t, file, p); err != nil {
+		return err
+	}
 	start := int64(p.position &^ (env.BlockBytes - 1))
 	w := blockWrite{position: start, blocks: make([]byte, roundUp(int(p.endPosition()-start)))}
 	for _, edge := range w.edges() {
