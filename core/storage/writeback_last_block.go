@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"sort"
 
 	"barnabas/core/env"
@@ -101,7 +102,7 @@ func (wb *logWriteback) repairTornBlock(t *task.Task) error {
 		return nil
 	}
 	s, at := l.positionOf(wb.log.offsets.FileEnd())
-	if s == nil || s.sealed || len(l.lastBlock.written) == 0 { // sealing has taken care of it
+	if s == nil || len(l.lastBlock.written) == 0 {
 		l.lastBlock.maybeTorn = false
 		return nil
 	}
@@ -121,7 +122,12 @@ func (wb *logWriteback) repairTornBlock(t *task.Task) error {
 	if d.deferred.exporting { // no checkpoint follows, so the block stays restorable
 		write = file.WriteCached
 	}
-	if _, err := write(p, int64(at)-int64(len(l.lastBlock.written))).Take(t); err != nil {
+	if position := int64(at) - int64(len(l.lastBlock.written)); s.sealed {
+		err = wb.restoreSealedBlock(t, file, s, p, position)
+	} else {
+		_, err = write(p, position).Take(t)
+	}
+	if err != nil {
 		return err
 	}
 	if g.isChanged() {
@@ -130,4 +136,22 @@ func (wb *logWriteback) repairTornBlock(t *task.Task) error {
 	l.lastBlock.maybeTorn = false
 	d.env.Probe.Sometimes(env.ProbeBlockRepaired)
 	return nil
+}
+
+// restoreSealedBlock writes the last block of a sealed segment if the file has other bytes. No crash tears
+// that block, but the copy has hidden any corruption from readers, and is about to be dropped.
+func (wb *logWriteback) restoreSealedBlock(t *task.Task, file *openFile, s *logSegment, block []byte, position int64) error {
+	l, g, found := wb.log, wb.log.guard(), make([]byte, len(block))
+	err := readOrZero(t, file, found, position)
+	if err == nil && !g.isChanged() && !bytes.Equal(found, block) {
+		_, err = file.WriteSync(block, position).Take(t)
+	}
+	if err != nil || g.isChanged() {
+		return err
+	}
+	// The padding may also be that of an interrupted attempt.
+	if err := l.syncer.trimFile(t, file, s); err != nil {
+		return err
+	}
+	return l.directory.files.sync(t, file)
 }

@@ -88,3 +88,29 @@ func withTornBlock(script func(*modelHarness, *task.Task) error) error {
 	}
 	return p.startAndRun(func(t *task.Task) error { return script(p, t) })
 }
+
+// The active segment is empty, so the checkpoint has the last block of the sealed one.
+func TestSavedBlockRepairsASealedSegment(t *testing.T) {
+	r, c, batches := newHarness(1, simdisk.PosixMin), defaultConfig(), numberedBatches(2, 1000, 0)
+	defer r.kernel.End()
+	r.mustOpen()
+	c.SegmentBytes = 1500
+	r.addReplica(0, c, nil)
+	for _, p := range batches {
+		r.step(func() { mustAppendAsFollower(r.replica(0), p) })
+	}
+	r.advance(10 * time.Millisecond)
+	r.step(func() { r.replica(0).Truncate(1) })
+	r.checkpoint()
+	r.crash(simdisk.PowerLoss)
+	r.machine.Flip(tornFile, 500)
+	if l := r.mustOpen().Find(topic, 0); !l.segments[0].sealed {
+		t.Fatal("the first segment is not sealed")
+	}
+	r.step(func() { mustAppendAsFollower(r.replica(0), batches[1]) })
+	r.checkpoint()
+	r.reopen()
+	if got, _ := r.machine.Bytes(tornFile); string(got) != string(batches[0]) {
+		t.Errorf("the file of %d bytes differs from its batch of %d bytes", len(got), len(batches[0]))
+	}
+}
