@@ -44,7 +44,7 @@ type logCompaction struct {
 	generation        uint32        // generation of the segment that compaction wrote last
 	mayHaveKafkaNames bool          // a clean shutdown may have renamed the files, see compaction_file_names.go
 
-	inPass               bool          // compactionPass.run is in progress
+	inPass               bool          // the compactor is writing or removing the log's files
 	orphansRemoved       bool          // files of passes that an earlier process abandoned are gone
 	lastPassEnd          record.Offset // where the last pass of this process ended, including what it skipped
 	pauses               int32         // callers that have paused compaction
@@ -141,7 +141,7 @@ func (d *Directory) awaitCheckpoint(t *task.Task) {
 
 // dirtiestLog returns the log with the highest dirty ratio among those that are due for compaction,
 // or nil. unsynced reports whether some log would be due if its segment files were synced. The
-// next checkpoint syncs and seals those.
+// next checkpoint syncs and seals those. It also removes orphaned files of logs that are not due.
 func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 	limit := int64(-1)
 	wall := int64(d.env.Clock.Wall())
@@ -161,6 +161,11 @@ func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 				// Checkpoints would then skip the log until its next append.
 				unsynced, l.syncer.needsSeal = true, true
 				l.markChanged()
+			} else if share > 0 && d.hasCompactionFormat() && !d.isDone() {
+				// What an abandoned pass has left dirty may never be due again. The next search retries.
+				l.compaction.inPass = true
+				_ = l.compaction.ensureNoOrphans(t)
+				l.compaction.inPass = false
 			}
 		}
 	})

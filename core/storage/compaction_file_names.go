@@ -168,6 +168,16 @@ func (lc *logCompaction) addKafkaNames(t *task.Task, s *logSegment) error {
 	return nil
 }
 
+// ensureNoOrphans is removeOrphanedFiles, unless that has succeeded before. Requires: inPass, which keeps
+// a repair from writing such files meanwhile.
+func (lc *logCompaction) ensureNoOrphans(t *task.Task) (err error) {
+	if !lc.orphansRemoved {
+		err = lc.removeOrphanedFiles(t)
+		lc.orphansRemoved = err == nil
+	}
+	return err
+}
+
 // removeOrphanedFiles removes the files that compaction wrote in an earlier process and never
 // swapped into the log.
 func (lc *logCompaction) removeOrphanedFiles(t *task.Task) error {

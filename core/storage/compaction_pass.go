@@ -39,11 +39,8 @@ func (p *compactionPass) run(t *task.Task) error {
 	l.compaction.storePurgedEnd(0) // from now on, offsetMapEnd no longer stands in for it
 	l.compaction.inPass = true
 	defer func() { l.compaction.inPass = false }()
-	if !l.compaction.orphansRemoved {
-		if err := l.compaction.removeOrphanedFiles(t); err != nil {
-			return err
-		}
-		l.compaction.orphansRemoved = true
+	if err := l.compaction.ensureNoOrphans(t); err != nil {
+		return err
 	}
 	if err := p.buildOffsetMap(t); err != nil {
 		return err

@@ -290,3 +290,25 @@ func TestCompactedSegmentSurvivesCrashBeforeFirstCheckpoint(t *testing.T) {
 		t.Errorf("%s is gone: %q", compacted, r.machine.Files())
 	}
 }
+
+func TestOutputOfAnAbandonedPassIsRemovedIfNoPassIsDue(t *testing.T) {
+	const orphan = "data/orders-0/00000000000000000000.log.9"
+	r, c := newHarness(2, simdisk.PosixMin), compactedConfig()
+	defer r.kernel.End()
+	enableFastCompaction(&r.options)
+	r.options.Compaction.Backoff, c.DirtyMillionths = time.Second, 1_000_000
+	r.mustOpen()
+	r.step(func() { r.directory.compactor.formatRequested = true })
+	r.addReplica(0, c, numberedBatches(3, 1500, 0))
+	r.crash(simdisk.PowerLoss)
+	_ = r.machine.Create(orphan, nil) // the name is free
+	l := r.mustOpen().Find(topic, 0)
+	r.step(func() {
+		l.Configure(c)
+		l.AdvanceHighWatermark(l.End())
+	})
+	r.advance(5 * time.Second)
+	if _, exists := r.machine.Bytes(orphan); exists || l.CleanEnd() > 0 {
+		t.Errorf("the file exists: %t; clean end: %d; want false and 0", exists, l.CleanEnd())
+	}
+}
