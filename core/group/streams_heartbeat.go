@@ -134,7 +134,9 @@ func (s *Groups) streamsHeartbeat(from Client, m *protocol.StreamsGroupHeartbeat
 	c.updateTaskOffsets(member, m)
 	c.resetSessionTimer(member)
 	response := c.heartbeatResponse(member, m.EndpointInformationEpoch)
-	if m.MemberEpoch == 0 || m.MemberEpoch != member.epoch || !had.equal(member.assigned) {
+	// Tasks are granted and revoked within an epoch. If that response was lost, only the report shows it.
+	mayLackAssignment := m.MemberEpoch != member.epoch || report.isReported && !report.tasks.equal(member.assigned)
+	if m.MemberEpoch == 0 || mayLackAssignment || !had.equal(member.assigned) {
 		response.ActiveTasks, response.StandbyTasks, response.WarmupTasks = heartbeatTaskIDs(member.assigned, roleActive), heartbeatTaskIDs(member.assigned, roleStandby), heartbeatTaskIDs(member.assigned, roleWarmup)
 	}
 	return response, c.configureTopology().topicsToCreate, nil

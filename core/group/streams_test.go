@@ -371,3 +371,23 @@ func TestPreviousStreamsEpochEnds(t *testing.T) {
 		t.Errorf("heartbeat in epoch %d after %d: got %s, want FENCED_MEMBER_EPOCH", previous, one.epoch, code)
 	}
 }
+
+// A revocation and a grant of released tasks keep the member epoch, and their responses are lost.
+func TestLostAssignmentIsSentAgain(t *testing.T) {
+	w := newHarness(t, func(*Config) {})
+	w.setPartitions("lines", 3)
+	one, two := &streamThread{h: w, id: "one", process: "p"}, &streamThread{h: w, id: "two", process: "q"}
+	for range 6 {
+		one.poll(false)
+		w.advance(time.Second)
+	}
+	two.poll(false)
+	for range 4 {
+		w.advance(time.Second)
+		for _, c := range []*streamThread{one, two} {
+			c.poll(true)
+			c.poll(false)
+		}
+	}
+	checkConvergedTasks(w, []*streamThread{one, two}, 0)
+}
