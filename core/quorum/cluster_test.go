@@ -137,6 +137,9 @@ func (v *voter) start() {
 		}
 		v.dir = d
 		server := wire.NewServer(e, wire.Limits{IdleMax: -1}, func(r *wire.Request) {
+			if !r.CheckRecipient(v.id) {
+				return
+			}
 			if _, isVote := r.Message.(*protocol.VoteRequest); isVote && v.deniesVotes {
 				r.Respond(&protocol.VoteResponse{ErrorCode: protocol.ErrClusterAuthorizationFailed}, nil)
 			} else if !v.quorum.Handle(r) {

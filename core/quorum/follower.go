@@ -195,15 +195,11 @@ func (q *Quorum) failOnOtherHistory(evidence error) error {
 	return err
 }
 
-// checkSoleVoterEpoch shuts this node down if the only voter leads an epoch older than a committed
-// record. Such a leader was restored from a backup, and rejects every fetch without comparing logs.
-func (q *Quorum) checkSoleVoterEpoch(current protocol.FetchLeaderIdAndEpoch) error {
-	committed := q.log.KnownHighWatermark()
-	if record.LeaderEpoch(current.LeaderEpoch) >= q.epochBefore(committed) ||
-		!slices.Equal(q.voterHistory.current().voterIDs(), []int32{current.LeaderId}) {
-		return nil
-	}
-	return q.failOnLostCommits(current.LeaderId, committed-1)
+// isRestoredSoleVoter reports whether the only voter leads an epoch older than a committed record. Such
+// a leader was restored from a backup, and rejects every fetch without comparing logs.
+func (q *Quorum) isRestoredSoleVoter(current protocol.FetchLeaderIdAndEpoch) bool {
+	return record.LeaderEpoch(current.LeaderEpoch) < q.epochBefore(q.log.KnownHighWatermark()) &&
+		slices.Equal(q.voterHistory.current().voterIDs(), []int32{current.LeaderId})
 }
 
 // appendFetched validates and appends fetched batches (rule S8).

@@ -49,12 +49,16 @@ func (q *Quorum) probeForLeader(t *task.Task) {
 	m := q.fetchRequest(q.node.DiscoveryFetch(), q.node.Committed())
 	m.MaxWaitMs = 0
 	// Any node can name the leader, and one bootstrap address may stand for several nodes.
-	p.fetchClient.ExpectNode(raft.NoVoter)
+	if !p.needsNamedProbe {
+		p.fetchClient.ExpectNode(raft.NoVoter)
+	}
+	isNamed := p.needsNamedProbe
+	p.needsNamedProbe = false
 	probe := p.fetchClient.Send(m, fetchVersion, q.options.FetchTimeout)
 	p.fetchClient.ExpectNode(p.voter.ID)
 	reply, err := probe.Wait(t)
 	if p.lastErr = err; err == nil && !q.isShutDown() {
-		p.lastErr = q.handleProbeResponse(p, reply.Message.(*protocol.FetchResponse))
+		p.lastErr = q.handleProbeResponse(p, isNamed, reply.Message.(*protocol.FetchResponse))
 		q.processNodeOutput()
 	}
 	if reply != nil {
@@ -65,8 +69,9 @@ func (q *Quorum) probeForLeader(t *task.Task) {
 	}
 }
 
-// handleProbeResponse records the leader and address that a peer reports.
-func (q *Quorum) handleProbeResponse(p *peer, m *protocol.FetchResponse) error {
+// handleProbeResponse records the leader and address that a peer reports. Unless the probe has named the
+// peer's node, the address may have led to another one.
+func (q *Quorum) handleProbeResponse(p *peer, isNamed bool, m *protocol.FetchResponse) error {
 	switch {
 	case m.ErrorCode == protocol.ErrInconsistentClusterId:
 		return errOtherCluster
@@ -83,10 +88,11 @@ func (q *Quorum) handleProbeResponse(p *peer, m *protocol.FetchResponse) error {
 			q.addPeersFromLog() // their addresses may no longer be suspect
 		}
 	}
-	if p.voter.ID == leader { // another node's view of the leader may be outdated
-		if err := q.checkSoleVoterEpoch(row.CurrentLeader); err != nil {
-			return err
+	if p.voter.ID == leader && q.isRestoredSoleVoter(row.CurrentLeader) {
+		if isNamed {
+			return q.failOnLostCommits(leader, q.log.KnownHighWatermark()-1)
 		}
+		p.needsNamedProbe = true // another node's view of the leader may be outdated
 	}
 	if row.ErrorCode == protocol.ErrNone && leader >= 0 && q.peerOf(leader) == nil {
 		p.setID(leader)

@@ -146,3 +146,27 @@ func TestFailedReadsOfTheLogAreNotRetriedAtOnce(t *testing.T) {
 		t.Errorf("failed reads in one second: got %d, want 1 to 100", fault.Fired)
 	}
 }
+
+// The only voter's address leads to an observer that knows an older epoch, as a restored voter would.
+func TestLaggingObserverDoesNotPassForARestoredVoter(t *testing.T) {
+	w := newCluster(t, 1, 1)
+	voter, lagging, current := w.voters[0], w.addObserver(), w.addObserver()
+	lagging.start()
+	current.start()
+	w.awaitLeader()
+	lagging.crash(false)
+	voter.crash(false)
+	voter.start()
+	w.advance(5 * time.Second)
+	w.awaitLeader().append(new([]string), "a")
+	w.waitUntil("the record is committed", func() bool { return len(recordValues(t, current.committed)) == 1 })
+	voter.crash(false)
+	w.Network.Redirect(current.machine.Node, voter.machine.Node, lagging.machine.Node)
+	w.Network.Block(lagging.machine.Node, voter.machine.Node)
+	w.advance(5 * time.Second)
+	lagging.start()
+	w.advance(5 * time.Second)
+	if log := strings.Join(current.logLines, "\n"); strings.Contains(log, "diverges") {
+		t.Errorf("the observer has failed: %s", log)
+	}
+}

@@ -21,6 +21,8 @@ type peer struct {
 	hasResponded bool // it has responded to a fetch of this process
 	hasPreVoted  bool // it has responded to the latest pre-vote that has ended
 	isRefusing   bool // it has refused a connection since its last fetch response
+
+	needsNamedProbe bool // only its own node may respond to the next probe for the leader
 }
 
 // setID records which node has the peer's address, or raft.NoVoter if that is unknown.
