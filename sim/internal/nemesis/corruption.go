@@ -63,7 +63,7 @@ func (f *CorruptBlock) inject(n *Nemesis, b *machine.Broker) {
 	switch {
 	case !isRedundant || f.Corruption == plan.Astray || f.Files == "":
 		f.corruptData(n, b, target)
-	case f.Files == "journal-*.checkpoint":
+	case strings.HasPrefix(path.Base(target.Path), "journal-"): // also if f.Files has matched nothing
 		f.corruptCheckpoint(n, b, target)
 		return
 	default:
