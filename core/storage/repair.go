@@ -69,7 +69,7 @@ type repair struct {
 	patched []hole // the patches of the current segment, which are durable but still offline
 
 	hasUnconfirmed bool // a patch has fit, but was left to a merge
-	trustsSizes    bool // no patch needs confirmation
+	trustsSizes    bool // a patch needs no matching checksums
 }
 
 // Repair makes one attempt to repair the log's corrupt ranges, and returns nil if none is left.

@@ -10,8 +10,8 @@ import (
 // compacted batch its earlier size. Where other records could do harm, a patch must also have the
 // checksums that remain in the hole. Otherwise the repair merges the logs.
 //
-// If that merge fails, the size must suffice. The merge would keep the range offline although an equal
-// copy almost certainly exists, and an accepted loss would take the same batches.
+// If that merge fails, the size suffices unless a remaining header contradicts it. The range would
+// otherwise stay offline, although an equal copy almost certainly exists.
 
 // needsConfirmation reports whether a donor's batch could bring back a record that compaction has
 // removed from this log, or lack a tombstone or marker that this log still needs.
@@ -22,9 +22,9 @@ func (r *repair) needsConfirmation(h *record.Header, donor *donorState) bool {
 	return mayHaveMore || mayBePurged && cleanEnd < max(h.EndOffset(), donor.cleanEnd)
 }
 
-// confirm returns errOtherLayout unless the file has the checksum of each batch of the patch in its place.
+// confirm returns errOtherLayout if what remains in the file does not support the patch.
 func (r *repair) confirm(t *task.Task, file env.File, p *patch) error {
-	if !p.needsConfirmation || r.trustsSizes {
+	if !p.needsConfirmation {
 		return nil
 	}
 	remains := make([]byte, len(p.bytes))
@@ -32,11 +32,18 @@ func (r *repair) confirm(t *task.Task, file env.File, p *patch) error {
 		return err
 	}
 	for _, h := range p.headers {
-		if sum, _ := record.StoredChecksum(remains); sum != h.CRC {
+		if sum, _ := record.StoredChecksum(remains); sum != h.CRC && (!r.trustsSizes || hadOtherRecords(remains, &h)) {
 			r.hasUnconfirmed = true
 			return errOtherLayout
 		}
 		remains = remains[h.Length:]
 	}
 	return nil
+}
+
+// hadOtherRecords reports whether a corrupt batch has the offsets of h, and another plausible record count.
+func hadOtherRecords(remains []byte, h *record.Header) bool {
+	own, err := record.ParseHeader(remains)
+	hasSameOffsets := err == nil && own.BaseOffset == h.BaseOffset && own.LastOffsetDelta == h.LastOffsetDelta
+	return hasSameOffsets && own.Count != h.Count && 0 < own.Count && own.Count-1 <= own.LastOffsetDelta
 }

@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"strings"
 	"testing"
 
@@ -13,9 +14,7 @@ import (
 // A delete horizon or recompression can give a batch the size that it had with more records. Here the
 // replicas have equal batches, and only their progress says whether they may differ.
 func TestEqualSizeIsNoProofAfterDifferentCompactions(t *testing.T) {
-	whole, compacted := newBatch(0, 2, 0, "value"), newBatch(0, 1, 0, "value")
-	binary.BigEndian.PutUint32(compacted[23:], 1) // the last offset delta
-	binary.BigEndian.PutUint32(compacted[17:], record.Checksum(compacted[21:]))
+	whole, compacted := newBatch(0, 2, 0, "value"), compactedToOneOfTwo("value")
 	large := newBatch(2, 1, 0, strings.Repeat("v", 9000)) // checkpoints have a copy of the last block
 	for _, c := range []struct {
 		name                    string
@@ -66,4 +65,30 @@ func TestEqualSizeIsNoProofAfterDifferentCompactions(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The donor lacks a purged tombstone, and its batch of the same size has the deleted record.
+func TestRemainingHeaderRefutesAPatch(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	r.mustOpen()
+	whole, large := newBatch(0, 2, 0, "value"), newBatch(2, 1, 0, strings.Repeat("v", 9000))
+	growth := len(whole) - len(newBatch(0, 1, 0, ""))
+	r.addReplica(0, defaultConfig(), [][]byte{compactedToOneOfTwo(strings.Repeat("v", growth)), large, record.Empty(3, 4, 0)})
+	r.addReplica(1, defaultConfig(), [][]byte{whole, large})
+	r.machine.Flip(firstFile, int64(len(whole)-1))
+	r.reopen()
+	l := r.replica(0)
+	r.step(func() { l.compaction.cleanEnd, l.compaction.offsetMapEnd = 4, 4 })
+	if err := r.scrubAndRepair(0, r.donors(new(int), 1)); !errors.Is(err, errNoSource) {
+		t.Errorf("got %v, want %v", err, errNoSource)
+	}
+}
+
+// compactedToOneOfTwo returns a batch for the offsets 0 and 1 that has only the first record.
+func compactedToOneOfTwo(value string) []byte {
+	p := newBatch(0, 1, 0, value)
+	binary.BigEndian.PutUint32(p[23:], 1) // the last offset delta
+	binary.BigEndian.PutUint32(p[17:], record.Checksum(p[21:]))
+	return p
 }
