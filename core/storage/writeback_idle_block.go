@@ -21,7 +21,7 @@ func (d *Directory) releasesIdleBlocks() bool {
 func (wb *logWriteback) releaseIdleBlock() {
 	l, b := wb.log, &wb.log.lastBlock
 	if !l.directory.releasesIdleBlocks() || len(b.synced) == 0 || wb.log.offsets.SyncedEnd() != l.End() ||
-		b.trimmedEnd != l.End() {
+		b.trimmedEnd != l.End() || b.maybeTorn {
 		return
 	}
 	*b = lastBlock{isReleased: true, blocksLargeAppends: true}

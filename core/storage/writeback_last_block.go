@@ -30,7 +30,7 @@ type lastBlock struct {
 	blocksLargeAppends bool // no large append may rewrite the block, because recovery would read it from the file
 	isShared           bool // a syncPoint refers to the memory of written
 	isReleased         bool // the log has no copy of the block, see releaseIdleBlock
-	maybeTorn          bool // the last crash may have torn the block, see repairTornBlock
+	maybeTorn          bool // a crash or corruption may have damaged the block, see repairTornBlock
 }
 
 // setWrittenBlock stores a copy of p as the block that the next write starts with. It reuses the
