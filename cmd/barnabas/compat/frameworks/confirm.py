@@ -39,8 +39,11 @@ def wait(what: str, condition: Callable[[], object]) -> None:
 
 
 def signal_node(node: int, number: signal.Signals) -> None:
-    """Pauses or resumes a broker."""
-    os.kill(int((WORK / f"{node}.node/pid").read_text()), number)
+    """Pauses or resumes a broker. On a busy machine, its threads run on for a while after the signal."""
+    pid = int((WORK / f"{node}.node/pid").read_text())
+    os.kill(pid, number)
+    if number == signal.SIGSTOP:
+        wait("pause", lambda: b"T" in subprocess.check_output(["ps", "-o", "state=", "-p", str(pid)]))
 
 
 def await_isr(topic: str, condition: Callable[[list[int]], bool]) -> None:
