@@ -146,7 +146,8 @@ func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 	limit := int64(-1)
 	wall := int64(d.env.Clock.Wall())
 	d.compactor.closedBytes = 0
-	d.forEachLog(t, func(l *Log) {
+	logs := d.iterateLogs(t)
+	for l := logs.next(); l != nil; l = logs.next() {
 		if n := len(l.segments); l.config.Compact && n > 0 {
 			d.compactor.closedBytes += l.bytes - int64(l.segments[n-1].size)
 		}
@@ -168,7 +169,7 @@ func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 				l.compaction.inPass = false
 			}
 		}
-	})
+	}
 	return dirtiest, unsynced
 }
 
