@@ -20,11 +20,19 @@ import (
 //
 // The correction does not wait for replication. A partition may then have its only complete replica
 // in the wrong directory, and the controller waits for "the old disk". The operator starts the node
-// on it again until another replica has caught up, and never needs an unclean election.
+// on it again until another replica has caught up, and never needs an unclean election. The same applies
+// to a wrong directory that has become a voter, and without which the quorum has no majority.
 
 // reconcileDirectories runs after all nodes were corrected. It describes what remains to be done
 // before the wrong directories can be deleted, or deletes them.
 func (f *Mistake) reconcileDirectories(n *Nemesis) (pending string) {
+	for _, node := range f.nodes {
+		if b := n.Broker(node.id); n.states[b].environment == nil && n.needsVoter(b.ID, b.UnmountedDirectory) {
+			n.traceOperator("returns node %d to the directory that the quorum waits for", b.ID)
+			n.operator.environments[b.ID] = f.environment()
+			return fmt.Sprintf("node %d has not restarted", b.ID)
+		}
+	}
 	for _, node := range f.nodes {
 		if !n.Broker(node.id).Up { // the metadata may not show its directory yet
 			return fmt.Sprintf("node %d is not up", node.id)
@@ -39,6 +47,13 @@ func (f *Mistake) reconcileDirectories(n *Nemesis) (pending string) {
 			n.operator.environments[b.ID] = f.environment()
 			return fmt.Sprintf("node %d has not restarted", b.ID)
 		case isCorrect:
+		case n.needsVoter(b.ID, b.DirectoryID):
+			for _, other := range f.nodes {
+				if other.wasVoter && other != node {
+					n.restoreVoter(n.Broker(other.id))
+				}
+			}
+			pending = fmt.Sprintf("the quorum still needs the wrong directory of node %d", b.ID)
 		case n.hasOnlyCompleteReplica(b):
 			n.replicateSoleReplicas(b)
 			pending = fmt.Sprintf("a partition still needs the wrong directory of node %d", b.ID)
@@ -65,6 +80,20 @@ func (f *Mistake) reconcileDirectories(n *Nemesis) (pending string) {
 	n.traceOperator("deletes the wrong directories")
 	n.checks.Copies.CheckAll()
 	return ""
+}
+
+// needsVoter reports whether a node's directory is a voter, and the other voters whose directories are in
+// use are no majority.
+func (n *Nemesis) needsVoter(id int32, directory protocol.UUID) bool {
+	isVoter, others := false, 0
+	for _, v := range n.VoterSet {
+		if v.ID == id {
+			isVoter = v.Directory == directory
+		} else if v.Directory == n.Broker(v.ID).DirectoryID {
+			others++
+		}
+	}
+	return n.VotersHaveDirectoryIDs() && isVoter && 2*others <= len(n.VoterSet)
 }
 
 // awaitsDisk reports whether the last complete replica of the partition has returned with another
