@@ -225,14 +225,18 @@ func (m *merge) noteRemoval(c *choice, isInTransaction bool) {
 		return
 	}
 	for _, e := range c.candidates {
-		s := e.source
-		mayHaveDropped := func(other *mergeSource) bool { return other != s && c.base < other.state.purgedEnd }
-		if e.kind != extentMissing || !slices.ContainsFunc(m.sources, mayHaveDropped) {
+		s, purgedEnd := e.source, record.Offset(0)
+		for _, other := range m.sources {
+			if other != s {
+				purgedEnd = max(purgedEnd, other.state.purgedEnd)
+			}
+		}
+		if e.kind != extentMissing || purgedEnd <= c.base {
 			continue
 		}
 		mayNeedTombstone := c.end > s.state.cleanEnd
 		if mayNeedTombstone {
-			s.unproven = corrupt.Append(s.unproven, c.base, c.end)
+			s.unproven = corrupt.Append(s.unproven, c.base, min(c.end, purgedEnd))
 		}
 		if mayNeedTombstone || isInTransaction && c.kind == extentGap {
 			s.nextYieldEnd = max(s.nextYieldEnd, c.end)

@@ -74,14 +74,17 @@ func TestRemainingHeaderRefutesAPatch(t *testing.T) {
 	r.mustOpen()
 	whole, large := newBatch(0, 2, 0, "value"), newBatch(2, 1, 0, strings.Repeat("v", 9000))
 	growth := len(whole) - len(newBatch(0, 1, 0, ""))
-	r.addReplica(0, defaultConfig(), [][]byte{compactedToOneOfTwo(strings.Repeat("v", growth)), large, record.Empty(3, 4, 0)})
+	r.addReplica(0, defaultConfig(), [][]byte{compactedToOneOfTwo(strings.Repeat("v", growth)), large, record.Empty(3, 6, 0)})
 	r.addReplica(1, defaultConfig(), [][]byte{whole, large})
 	r.machine.Flip(firstFile, int64(len(whole)-1))
 	r.reopen()
 	l := r.replica(0)
-	r.step(func() { l.compaction.cleanEnd, l.compaction.offsetMapEnd = 4, 4 })
+	r.step(func() { l.compaction.cleanEnd, l.compaction.offsetMapEnd, l.progress.purgedEnd = 6, 6, 4 })
 	if err := r.scrubAndRepair(0, r.donors(new(int), 1)); !errors.Is(err, errNoSource) {
 		t.Errorf("got %v, want %v", err, errNoSource)
+	}
+	if got := r.directory.PendingLosses(l); len(got) != 1 || got[0].Base != 3 || got[0].End != 4 {
+		t.Errorf("losses: got %+v, want only the part of the gap below the purged end", got)
 	}
 }
 
