@@ -234,9 +234,10 @@ func (m *merge) noteRemoval(c *choice, isInTransaction bool) {
 		if e.kind != extentMissing || purgedEnd <= c.base {
 			continue
 		}
-		mayNeedTombstone := c.end > s.state.cleanEnd
+		base, end := max(c.base, s.state.cleanEnd), min(c.end, purgedEnd)
+		mayNeedTombstone := base < end
 		if mayNeedTombstone {
-			s.unproven = corrupt.Append(s.unproven, c.base, min(c.end, purgedEnd))
+			s.unproven = corrupt.Append(s.unproven, base, end)
 		}
 		if mayNeedTombstone || isInTransaction && c.kind == extentGap {
 			s.nextYieldEnd = max(s.nextYieldEnd, c.end)

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
 	"barnabas/sim/simdisk"
 )
 
@@ -94,4 +96,17 @@ func compactedToOneOfTwo(value string) []byte {
 	binary.BigEndian.PutUint32(p[23:], 1) // the last offset delta
 	binary.BigEndian.PutUint32(p[17:], record.Checksum(p[21:]))
 	return p
+}
+
+// A source lacks the offsets 10 to 19, where the other has a gap.
+func TestTombstonesAreInDoubtOnlyBetweenTheCleanEndAndThePurgedEnd(t *testing.T) {
+	for cleanEnd, want := range map[record.Offset]corrupt.Ranges{5: {{Base: 10, End: 15}}, 12: {{Base: 12, End: 15}}, 15: nil} {
+		own, other := &mergeSource{state: donorState{cleanEnd: cleanEnd}}, &mergeSource{state: donorState{purgedEnd: 15}}
+		gap := extent{kind: extentGap, base: 10, end: 20, source: other}
+		m := &merge{isCompacted: true, sources: []*mergeSource{own, other}}
+		m.noteRemoval(&choice{gap, []extent{{kind: extentMissing, base: 10, end: 20, source: own}, gap}}, false)
+		if !slices.Equal(own.unproven, want) {
+			t.Errorf("clean end %d: got %v, want %v", cleanEnd, own.unproven, want)
+		}
+	}
 }
