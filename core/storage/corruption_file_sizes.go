@@ -51,7 +51,7 @@ func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
 	}
 	r := &repair{guard: sc.guard}
 	return l.dir.recreateIfMissing(t, r.withFiles(t, func(t *task.Task) error {
-		l.lastBlock.maybeTorn = l.lastBlock.maybeTorn || l.offsets.FileEnd() == l.offsets.SyncedEnd()
+		l.writeback.suspectLastBlock()
 		if err := l.writeback.repairTornBlock(t); err != nil {
 			return err
 		}

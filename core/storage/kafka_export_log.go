@@ -148,6 +148,9 @@ func (ex logExporter) exportLogFile(t *task.Task, s *logSegment, cut bool) error
 	if size < int64(s.size) {
 		return fmt.Errorf("%w: %s has %d of %d bytes", errNotExportable, l.dir.segmentPath(s), size, s.size)
 	}
+	if last, _ := l.positionOf(l.End()); last == s && s.sealed && l.lastBlock.maybeTorn && len(l.lastBlock.written) > 0 {
+		return l.writeback.repairTornBlock(t) // which also trims the file
+	}
 	if size == int64(s.size) && s.sealed {
 		return nil
 	}

@@ -172,7 +172,9 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 	}
 	if truncatesSynced {
 		l.lastBlock.synced = syncedBlock
-		l.lastBlock.blocksWriteback = int(position%env.BlockBytes) != len(syncedBlock)
+		// A copy that was read after an earlier truncation may still await its checkpoint.
+		l.lastBlock.blocksWriteback = int(position%env.BlockBytes) != len(syncedBlock) ||
+			l.lastBlock.blocksWriteback && len(syncedBlock) > 0
 		l.lastBlock.blocksLargeAppends = l.lastBlock.blocksLargeAppends || l.lastBlock.blocksWriteback
 	}
 	if cutoff < before.Anchor() {

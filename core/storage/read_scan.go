@@ -226,11 +226,10 @@ func (sc *scanner) overlayLastBlock() {
 	}
 	from := int64(sc.limit()) - int64(len(l.lastBlock.written)) - int64(sc.memoryStart)
 	if from >= 0 && from+int64(len(l.lastBlock.written)) <= int64(sc.validBytes) {
-		// The copy also hides corruption from all readers, so it must be written before it is dropped.
-		b := &l.lastBlock
-		mayRewrite := l.offsets.FileEnd() == l.offsets.SyncedEnd() && !b.blocksWriteback
-		b.maybeTorn = b.maybeTorn || mayRewrite && !bytes.HasPrefix(sc.memory[from:], b.written)
-		copy(sc.memory[from:], b.written)
+		if !bytes.HasPrefix(sc.memory[from:], l.lastBlock.written) { // the copy hides that from all readers
+			l.writeback.suspectLastBlock()
+		}
+		copy(sc.memory[from:], l.lastBlock.written)
 	}
 }
 

@@ -91,14 +91,22 @@ func (wb *logWriteback) loadBlockForExport(t *task.Task) error {
 	return ignoreStale(wb.loadLastBlock(t, s, at))
 }
 
-// repairTornBlock rewrites the block that a crash may have torn. The caller must hold the log's
-// files lock.
+// suspectLastBlock records that the file may lack the bytes of the copy. They are then written before a roll or
+// an export. An unsynced block is left to the first read after its sync.
+func (wb *logWriteback) suspectLastBlock() {
+	if l := wb.log; l.offsets.FileEnd() == l.offsets.SyncedEnd() {
+		l.lastBlock.maybeTorn, l.lastBlock.trimmedEnd, l.dir.exported = true, 0, false
+	}
+}
+
+// repairTornBlock rewrites the block that a crash may have torn, if recovery could restore it. The caller must
+// hold the log's files lock.
 func (wb *logWriteback) repairTornBlock(t *task.Task) error {
 	l := wb.log
 	if mutant.On(mutant.TornBlockLeft) {
 		return nil
 	}
-	if !l.lastBlock.maybeTorn {
+	if !l.lastBlock.maybeTorn || l.lastBlock.blocksWriteback {
 		return nil
 	}
 	s, at := l.positionOf(wb.log.offsets.FileEnd())
@@ -122,8 +130,9 @@ func (wb *logWriteback) repairTornBlock(t *task.Task) error {
 	if d.deferred.exporting { // no checkpoint follows, so the block stays restorable
 		write = file.WriteCached
 	}
-	if position := int64(at) - int64(len(l.lastBlock.written)); s.sealed {
-		err = wb.restoreSealedBlock(t, file, s, p, position)
+	position := int64(at) - int64(len(l.lastBlock.written))
+	if s.sealed || s.isClosed(l.offsets.FileEnd(), s == l.segments[len(l.segments)-1]) {
+		err = wb.restoreClosedBlock(t, file, s, p, position)
 	} else {
 		_, err = write(p, position).Take(t)
 	}
@@ -138,12 +147,16 @@ func (wb *logWriteback) repairTornBlock(t *task.Task) error {
 	return nil
 }
 
-// restoreSealedBlock writes the last block of a sealed segment if the file has other bytes. No crash tears
-// that block, but the copy has hidden any corruption from readers, and is about to be dropped.
-func (wb *logWriteback) restoreSealedBlock(t *task.Task, file *openFile, s *logSegment, block []byte, position int64) error {
-	l, g, found := wb.log, wb.log.guard(), make([]byte, len(block))
-	err := readOrZero(t, file, found, position)
-	if err == nil && !g.isChanged() && !bytes.Equal(found, block) {
+// restoreClosedBlock writes the last block of a closed segment and leaves no padding, because the sync that seals
+// the segment may have trimmed it already. No crash tears a sealed block, so that is written only if it differs.
+func (wb *logWriteback) restoreClosedBlock(t *task.Task, file *openFile, s *logSegment, block []byte, position int64) (err error) {
+	l, g, isIntact := wb.log, wb.log.guard(), false
+	if s.sealed {
+		found := make([]byte, len(block))
+		err = readOrZero(t, file, found, position)
+		isIntact = bytes.Equal(found, block)
+	}
+	if err == nil && !g.isChanged() && !isIntact {
 		_, err = file.WriteSync(block, position).Take(t)
 	}
 	if err != nil || g.isChanged() {

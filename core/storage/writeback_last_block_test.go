@@ -1,11 +1,13 @@
 package storage
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -128,5 +130,95 @@ func TestCorruptionThatTheSavedBlockHasHiddenIsRepairedAtTheRoll(t *testing.T) {
 	r.reopen()
 	if got, _ := r.machine.Bytes(tornFile); string(got) != string(batches[0]) {
 		t.Errorf("the file of %d bytes differs from its batch of %d bytes", len(got), len(batches[0]))
+	}
+}
+
+// newLogWith returns a harness whose only log has the batches in its files, and in no journal entry.
+func newLogWith(t *testing.T, segmentBytes int, batches [][]byte) *harness {
+	r, c := newHarness(1, simdisk.PosixMin), defaultConfig()
+	t.Cleanup(r.kernel.End)
+	r.mustOpen()
+	c.SegmentBytes = segmentBytes
+	r.addReplica(0, c, batches)
+	return r
+}
+
+func (r *harness) stopWithFile(t *testing.T, want []byte) {
+	t.Helper()
+	if err := r.stop(); err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := r.machine.Bytes(tornFile); string(got) != string(want) {
+		t.Fatalf("the file of %d bytes differs from its batch of %d bytes", len(got), len(want))
+	}
+}
+
+func TestCleanStopRepairsTheLastBlockOfAnUnchangedLog(t *testing.T) {
+	batches := numberedBatches(1, 1000, 0)
+	r := newLogWith(t, 1500, batches)
+	r.stopWithFile(t, batches[0])
+	r.machine.Flip(tornFile, 500)
+	r.mustOpen()
+	r.runTask(func(t *task.Task) { scrubLog(t, r.replica(0)) })
+	r.stopWithFile(t, batches[0])
+}
+
+// A crash has interrupted the repair of a sealed segment between the write and the trim.
+func TestCleanStopCompletesTheRepairOfASealedSegment(t *testing.T) {
+	batches := numberedBatches(2, 1000, 0)
+	r := newLogWith(t, 1500, nil)
+	for _, p := range batches {
+		r.step(func() { mustAppendAsFollower(r.replica(0), p) })
+	}
+	r.advance(10 * time.Millisecond)
+	r.step(func() { r.replica(0).Truncate(1) })
+	r.checkpoint()
+	r.crash(simdisk.PowerLoss)
+	r.machine.Rewrite(tornFile, func(p []byte) []byte { return append(p, make([]byte, env.BlockBytes-len(p))...) })
+	if l := r.mustOpen().Find(topic, 0); !l.segments[0].sealed {
+		t.Fatal("the first segment is not sealed")
+	}
+	r.stopWithFile(t, batches[0])
+}
+
+// The repair can run between the trim of a closed segment and its seal.
+func TestRepairLeavesNoPaddingInAClosedSegment(t *testing.T) {
+	batches := numberedBatches(2, 1000, 0)
+	r := newLogWith(t, 1500, batches[:1])
+	r.runTask(func(tk *task.Task) {
+		l := r.replica(0)
+		mustAppendAsFollower(l, batches[1])
+		l.lastBlock.maybeTorn = true
+		err := l.writeback.repairTornBlock(tk)
+		if got, _ := r.machine.Bytes(tornFile); err != nil || len(got) != len(batches[0]) {
+			t.Errorf("got %d bytes and error %v, want %d bytes", len(got), err, len(batches[0]))
+		}
+	})
+}
+
+// A truncation ends the log in an earlier block, whose copy is then read from the file.
+func TestBlockIsNotRewrittenBeforeACheckpointHasIt(t *testing.T) {
+	for _, truncatesAgain := range []bool{false, true} {
+		r, batches := newLogWith(t, 1<<20, nil), numberedBatches(6, 1000, 0)
+		for _, p := range batches {
+			r.step(func() { mustAppendAsFollower(r.replica(0), p) })
+		}
+		r.checkpoint()
+		r.reopen()
+		l, writes := r.replica(0), r.countChanges(tornFile)
+		r.runTask(func(tk *task.Task) {
+			l.Truncate(3)
+			s, at := l.positionOf(l.End())
+			err := l.writeback.loadLastBlock(tk, s, at)
+			if truncatesAgain {
+				l.Truncate(2)
+			}
+			if err = errors.Join(err, l.writeback.repairTornBlock(tk)); err != nil || len(l.lastBlock.written) == 0 {
+				t.Errorf("got error %v and a copy of %d bytes", err, len(l.lastBlock.written))
+			}
+			if writes.Met > 0 {
+				t.Errorf("second truncation %t: got %d writes, want none", truncatesAgain, writes.Met)
+			}
+		})
 	}
 }
