@@ -129,6 +129,9 @@ func (pd *partitionDir) awaitsTrashRename() bool {
 func (wb *logWriteback) loadLastBlock(t *task.Task, s *logSegment, position uint32) error {
 	l, need := wb.log, int(position%env.BlockBytes)
 	if need == 0 {
+		if err := wb.verifyLastBlock(t); err != nil {
+			return err
+		}
 		if err := wb.repairTornBlock(t); err != nil {
 			return err
 		}

@@ -99,6 +99,30 @@ func (wb *logWriteback) suspectLastBlock() {
 	}
 }
 
+// verifyLastBlock compares a synced last block with its copy, before a roll drops the copy. The block may have
+// been idle for months. Errors: errStale. Readers report a file that does not open.
+func (wb *logWriteback) verifyLastBlock(t *task.Task) error {
+	l, d, g := wb.log, wb.log.directory, wb.log.guard()
+	s, at := l.positionOf(l.offsets.FileEnd())
+	isSynced := l.offsets.FileEnd() == l.offsets.SyncedEnd()
+	if s == nil || len(l.lastBlock.written) == 0 || l.lastBlock.maybeTorn || !isSynced || l.large.verifying {
+		return nil
+	}
+	found := make([]byte, env.BlockBytes)
+	file, err := d.files.acquire(t, l.dir.segmentPath(s), env.OpenExisting)
+	if err == nil {
+		err = readOrZero(t, file, found, int64(at-at%env.BlockBytes))
+		d.files.release(file)
+	}
+	if g.isChanged() {
+		return errStale
+	}
+	if err == nil && !bytes.HasPrefix(found, l.lastBlock.written) {
+		wb.suspectLastBlock()
+	}
+	return nil
+}
+
 // repairTornBlock rewrites the block that a crash may have torn, if recovery could restore it. The caller must
 // hold the log's files lock.
 func (wb *logWriteback) repairTornBlock(t *task.Task) error {

@@ -117,14 +117,13 @@ func TestSavedBlockRepairsASealedSegment(t *testing.T) {
 	}
 }
 
-func TestCorruptionThatTheSavedBlockHasHiddenIsRepairedAtTheRoll(t *testing.T) {
+func TestRollRepairsALastBlockThatNothingHasRead(t *testing.T) {
 	r, c, batches := newHarness(1, simdisk.PosixMin), defaultConfig(), numberedBatches(2, 1000, 0)
 	defer r.kernel.End()
 	r.mustOpen()
 	c.SegmentBytes = 1500
 	r.addReplica(0, c, batches[:1])
 	r.machine.Flip(tornFile, 500)
-	r.runTask(func(t *task.Task) { scrubLog(t, r.replica(0)) })
 	r.step(func() { mustAppendAsFollower(r.replica(0), batches[1]) })
 	r.checkpoint()
 	r.reopen()
