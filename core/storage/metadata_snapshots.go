@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"math"
@@ -67,9 +68,7 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 	}
 	path := l.dir.path() + "/" + s.String()
 	if err = d.writeSnapshotFile(t, path+partialSuffix, p); err == nil {
-		if _, err = d.env.Disk.Rename(path+partialSuffix, path).Wait(t); err == nil {
-			err = d.syncDir(t, l.dir.path())
-		}
+		err = d.publishSnapshot(t, l.dir.path(), path, p)
 	}
 	switch {
 	case errors.Is(err, errSync):
@@ -81,6 +80,18 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 		_, _ = d.remover().Remove(removal.Derived, path+partialSuffix).Wait(t) // if this fails, the next snapshot removes the file
 	}
 	return err
+}
+
+// publishSnapshot durably renames the partial file, whose contents are p. A rename that reports an I/O
+// error may have taken effect, and the caller would then not know of a snapshot that exists.
+func (d *Directory) publishSnapshot(t *task.Task, dir, path string, p []byte) error {
+	if _, err := d.env.Disk.Rename(path+partialSuffix, path).Wait(t); err != nil {
+		found, readErr := readFile(t, d.env.Disk, path, math.MaxInt64)
+		if readErr != nil || !bytes.Equal(found, p) {
+			return err
+		}
+	}
+	return d.syncDir(t, dir)
 }
 
 // ensureForSnapshot creates the partition directory, or replaces one that was removed externally. It

@@ -33,6 +33,25 @@ func TestWrittenSnapshotIsDurable(t *testing.T) {
 	}
 }
 
+func TestSnapshotIsWrittenIfItsFailedRenameTookEffect(t *testing.T) {
+	for effect, want := range map[simdisk.Effect]bool{simdisk.FailBefore: false, simdisk.FailAfter: true} {
+		r := newHarness(1, simdisk.PosixMin)
+		d, snapshot := r.mustOpen(), MetadataSnapshot{End: 54, Epoch: 3}
+		r.runTask(func(s *task.Task) {
+			l := d.Create(protocol.MetadataTopicID(), 0, "__cluster_metadata-0")
+			if err := l.WriteSnapshot(s, snapshot, []byte("corrupt")); err != nil {
+				t.Error(err)
+			}
+			fault := r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpRename), Effect: effect})
+			err := l.WriteSnapshot(s, snapshot, []byte("metadata"))
+			got, _ := r.machine.DurableBytes(l.dir.path() + "/" + snapshot.String())
+			if fault.Fired != 1 || (err == nil) != want || (string(got) == "metadata") != want {
+				t.Errorf("renamed %t: got error %v and durable bytes %q after %d faults", want, err, got, fault.Fired)
+			}
+		})
+	}
+}
+
 func TestSnapshotReplacesRemovedDirectoryThatHasTrash(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	d, snapshot := r.mustOpen(), MetadataSnapshot{End: 54, Epoch: 3}
