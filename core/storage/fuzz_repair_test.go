@@ -34,9 +34,9 @@ func (f *fuzzer) repair(t *task.Task, l *fuzzedLog) {
 		return
 	}
 	f.waitUntil(t, "a repair", func() bool {
-		scrubLog(t, l.Log)
+		isComplete := scrubLog(t, l.Log) // a file that did not open may be damaged
 		if len(l.corrupt) == 0 {
-			return true
+			return isComplete
 		}
 		f.commit(t, l) // a rewrite waits for the high watermark
 		f.logf("repair of %v", l.CorruptRanges())

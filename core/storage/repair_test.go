@@ -46,12 +46,15 @@ func (r *harness) donors(traffic *int, ids ...int32) (donors []Donor) {
 }
 
 // scrubLog reads all segment files of a log, which marks their corrupt ranges.
-func scrubLog(t *task.Task, l *Log) {
+func scrubLog(t *task.Task, l *Log) (isComplete bool) {
+	isComplete = true
 	for i := 0; i < len(l.segments); i++ {
 		s := l.segments[i]
 		sc := &scanner{guard: l.guard(), segment: s, readSize: l.scanBytes(), nextOffset: s.base}
-		_ = sc.scan(t, func(*record.Header, []byte) bool { return true }, nil)
+		err := sc.scan(t, func(*record.Header, []byte) bool { return true }, nil)
+		isComplete = isComplete && err == nil
 	}
+	return isComplete
 }
 
 // scrubAndRepair finds a replica's corruption, and returns the result of the last of a few attempts.
