@@ -86,6 +86,10 @@ func (l *Log) WriteSnapshot(t *task.Task, s MetadataSnapshot, p []byte) error {
 // error may have taken effect, and the caller would then not know of a snapshot that exists.
 func (d *Directory) publishSnapshot(t *task.Task, dir, path string, p []byte) error {
 	if _, err := d.env.Disk.Rename(path+partialSuffix, path).Wait(t); err != nil {
+		_, partialErr := fileSize(t, d.env.Disk, path+partialSuffix)
+		if !errors.Is(err, env.ErrIO) || !errors.Is(partialErr, env.ErrNotExist) {
+			return err
+		}
 		found, readErr := readFile(t, d.env.Disk, path, math.MaxInt64)
 		if readErr != nil || !bytes.Equal(found, p) {
 			return err

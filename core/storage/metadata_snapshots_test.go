@@ -48,6 +48,9 @@ func TestSnapshotIsWrittenIfItsFailedRenameTookEffect(t *testing.T) {
 			if fault.Fired != 1 || (err == nil) != want || (string(got) == "metadata") != want {
 				t.Errorf("renamed %t: got error %v and durable bytes %q after %d faults", want, err, got, fault.Fired)
 			}
+			if err := l.WriteSnapshot(s, snapshot, got); (err == nil) != want {
+				t.Errorf("renamed %t, over an identical file: got error %v", want, err)
+			}
 		})
 	}
 }
