@@ -38,7 +38,9 @@ func (m *logModel) checkState(l *Log, highWatermark record.Offset) {
 func (m *logModel) checkBatch(l *Log, at record.Offset, p []byte) *appendedBatch {
 	h, err := record.Check(p)
 	mustHold(err == nil && h.BaseOffset <= at && at < h.EndOffset(), "%s: batch at offset %d: got %+v, %v", l.Name, at, &h, err)
-	if m.lost.Overlaps(at, h.EndOffset()) {
+	// A batch from which a tombstone may have been purged is reported, but keeps its other records.
+	isPartlyPurged := 0 < h.Count && h.Count <= h.LastOffsetDelta && m.purged.Overlaps(at, h.EndOffset())
+	if m.lost.Overlaps(at, h.EndOffset()) && !isPartlyPurged {
 		return m.checkFiller(l, at, h, p)
 	}
 	mustHold(h.EndOffset() <= m.end, "%s: the batch at offset %d ends after offset %d", l.Name, at, m.end)

@@ -160,7 +160,8 @@ func (c *diskCopy) repair(t *task.Task, l *Log, want *fuzzedLog) {
 	// reported too, but no intact record there may disappear.
 	reportable, stableEnd := want.damaged, donor.lastStableOffset(donor.end)
 	if purgedEnd := l.compaction.purgedEnd(); want.damaged.Overlaps(m.localStart, donor.end) && stableEnd < purgedEnd {
-		reportable = reportable.Union(corrupt.Ranges{{Base: stableEnd, End: purgedEnd}})
+		m.purged = corrupt.Ranges{{Base: stableEnd, End: purgedEnd}}
+		reportable = reportable.Union(m.purged)
 	}
 	for attempt := 0; len(l.corrupt) > 0; attempt++ {
 		f.logf("copy: repair of %v of %s from a replica that ends at %d", l.CorruptRanges(), l.Name, donor.end)

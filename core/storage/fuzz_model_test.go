@@ -52,6 +52,7 @@ type logModel struct {
 
 	// These fields are set only for a diskCopy.
 	lost            corrupt.Ranges  // the offsets that were reported as lost
+	purged          corrupt.Ranges  // the offsets at which a report may mean only purged tombstones
 	hasAcceptedLoss bool            // even if only of purged tombstones
 	forcedAborts    []record.Offset // the first offsets of the transactions that a rebuild has aborted
 }
