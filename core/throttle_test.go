@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 )
@@ -107,4 +108,50 @@ func TestFollowerCopiesBatchAboveRequestLimit(t *testing.T) {
 	}
 	c.wait("the reassignment starts", func() bool { return c.reassign(c.nodes[0], "t", 1, 3, 2) == protocol.ErrNone })
 	c.wait("the new replica is in sync", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })
+}
+
+// laggingTable returns a table whose follower is stopped, and lacks all batches but the first.
+// The leader has their checksums only on disk, so each comparison reads batches.
+func laggingTable(t *testing.T, throttled string) *table {
+	c := newTable(t, throttled)
+	c.write("a", tableKeys(tableBatches)...)
+	c.stop(c.follower)
+	c.fill("a")
+	c.stop(c.leader)
+	c.leader.start()
+	c.wait("the leader is ready", func() bool { return c.leader.ready })
+	return c
+}
+
+// Repeated comparisons would use up the throttle (rule S34).
+func TestEvictedFetchSessionNeedsNoComparison(t *testing.T) {
+	c := laggingTable(t, "leader")
+	c.follower.start()
+	evict := protocol.NewFetchRequest() // a follower has only one session
+	evict.ReplicaState.ReplicaId, evict.SessionEpoch = c.follower.id, 0
+	deadline := c.Kernel.Now().Add(tableBytes * time.Second / tableRate * 3 / 2)
+	for len(c.nodes[0].partition("t").ISR) < 2 {
+		if c.Kernel.Now() > deadline {
+			t.Fatalf("the follower's log end: got %d, want %d", c.follower.log("t").End(), c.leader.log("t").End())
+		}
+		c.request(c.leader, evict)
+		c.advance(20 * time.Millisecond)
+	}
+}
+
+// Another process may respond on the new connection, although no request has failed (rule S34).
+func TestFollowerComparesAfterItsIdleConnectionCloses(t *testing.T) {
+	c := laggingTable(t, "follower")
+	var dialed []string
+	c.follower.network = func(n env.Network) env.Network { return dialRecorder{n, &dialed} }
+	c.follower.start()
+	c.wait("the follower waits for its throttle", func() bool {
+		return c.follower.ready && c.follower.log("t").Bytes() > tableBytes/4
+	})
+	dialed = nil
+	c.Network.Reset(c.leader.machine.Node, c.follower.machine.Node)
+	c.bytesUntilInSync(c.follower)
+	if len(dialed) != 2 {
+		t.Errorf("connections: got %q, want one for fetches and one for a comparison", dialed)
+	}
 }

@@ -26,7 +26,8 @@ type fetcher struct {
 
 	offsets offsetsConnection
 
-	connection int // starts at 1, and advances whenever another process may respond to the next request
+	connection int  // starts at 1, and advances whenever another process may respond to the next request
+	isClosed   bool // that connection has ended; a response from it may still await its handling
 	// Commits wait for the comparisons of in-sync replicas, so those never queue behind throttled ones.
 	inSyncComparisons, otherComparisons comparisonQueue
 
@@ -58,6 +59,11 @@ func (m *Manager) fetcherOf(leader int32) *fetcher {
 func (f *fetcher) run(t *task.Task) {
 	for !f.manager.stopped {
 		f.resumeDelayed()
+		peer := f.leaderPeer()
+		if f.isClosed {
+			f.connection, f.isClosed = f.connection+1, false
+			f.requestFullFetch() // the leader may or may not have advanced the session epoch
+		}
 		request, durable := f.buildRequest()
 		if !durable || f.sessionSize == 0 {
 			until := f.nextResume()
@@ -70,7 +76,6 @@ func (f *fetcher) run(t *task.Task) {
 			f.wake.Wait(t, until)
 			continue
 		}
-		peer := f.leaderPeer()
 		if peer == nil {
 			f.requestFullFetch()
 			f.wake.Wait(t, f.manager.after(f.manager.options.FetchBackoff))
@@ -79,8 +84,7 @@ func (f *fetcher) run(t *task.Task) {
 		f.responseDue, f.abandoned = f.manager.after(f.manager.options.FetchWaitMax+failoverFetchWait), false
 		reply, err := peer.Send(request, fetchVersion, f.manager.options.RequestTimeout).Wait(t)
 		if f.responseDue = task.Never; err != nil {
-			f.connection++
-			f.requestFullFetch() // the leader may or may not have advanced the session epoch
+			f.isClosed = true
 			if !f.abandoned {
 				f.manager.expectFailover(f.manager.options.FetchBackoff)
 				t.Sleep(f.manager.after(f.manager.options.FetchBackoff))
@@ -115,13 +119,14 @@ func (f *fetcher) leaderPeer() *wire.Peer {
 	}
 	if f.peer != nil && f.address != address { // the broker has restarted at another address
 		f.peer.Close()
-		f.peer = nil
+		f.peer, f.isClosed = nil, true
 	}
 	if f.peer == nil {
 		f.address = address
 		f.peer = wire.NewPeer(f.manager.env, address, wire.ClientFetcher, wire.FetchResponseBytesMax)
 		f.peer.ExpectNode(f.leader)
 		f.peer.RedialAfterTimeout()
+		f.peer.OnLost(func() { f.isClosed = true })
 	}
 	return f.peer
 }

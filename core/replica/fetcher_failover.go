@@ -37,7 +37,7 @@ func (m *Manager) fetchWait() time.Duration {
 // have left. After a network partition, TCP may take seconds to retransmit it or its response.
 func (f *fetcher) abandonStaleFetch() {
 	if f.sessionSize == 0 && f.manager.env.Loop.Now() > f.responseDue {
-		f.responseDue, f.abandoned = task.Never, true
+		f.responseDue, f.abandoned, f.isClosed = task.Never, true, true
 		f.peer.Close()
 	}
 }

@@ -145,7 +145,6 @@ func (f *fetcher) updateSession(response *protocol.FetchResponse) bool {
 	switch {
 	case response.ErrorCode != protocol.ErrNone:
 		began := f.sessionEpoch == 0
-		f.connection++
 		f.sessionID, f.sessionEpoch = 0, 0
 		return !began // an evicted session is recreated immediately
 	case response.SessionId == 0: // the leader's session cache is full
