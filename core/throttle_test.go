@@ -155,3 +155,19 @@ func TestFollowerComparesAfterItsIdleConnectionCloses(t *testing.T) {
 		t.Errorf("connections: got %q, want one for fetches and one for a comparison", dialed)
 	}
 }
+
+// Rule S16.
+func TestRemovedReplicaDoesNotWaitForThrottle(t *testing.T) {
+	const brokerResource = 4
+	c := newTable(t, "leader")
+	c.fill("a")
+	c.stop(c.follower)
+	c.mustSucceed(protocoltest.Reassign("t", 0, []int32{c.leader.id}, time.Minute))
+	c.mustSucceed(protocoltest.IncrementalAlterConfigs(brokerResource, "", "leader.replication.throttled.rate", "100"))
+	c.follower.start()
+	c.awaitAllReady()
+	c.advance(time.Second)
+	if c.follower.broker.Directory().Find(c.leader.partition("t").TopicID, 0) != nil {
+		t.Error("the removed replica still has its log")
+	}
+}
