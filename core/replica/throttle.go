@@ -2,7 +2,6 @@ package replica
 
 import (
 	"math"
-	"slices"
 	"time"
 
 	"barnabas/core/task"
@@ -137,14 +136,13 @@ func (p *Partition) ReplicationAllowance(follower int32) int {
 }
 
 // ServeRepair is storage.Directory.ServeRepair for another broker. The reads of a follower's comparison
-// count against the leader quota, and wait for it, but never until the request times out. A removed
-// replica gets only checksums, and does not wait.
+// count against the leader quota, and wait for it, but never until the request times out.
 func (m *Manager) ServeRepair(t *task.Task, requester int32, request []byte) []byte {
 	var p *Partition
 	if log := m.directory.ComparedLog(request); log != nil {
 		p = m.byNumber.At(log.Number)
 	}
-	if p == nil || !p.throttle.asLeader || p.IsInSync(requester) || !slices.Contains(p.replicas, requester) {
+	if p == nil || !p.throttle.asLeader || p.IsInSync(requester) {
 		return m.directory.ServeRepair(t, request)
 	}
 	q := &m.leaderQuota

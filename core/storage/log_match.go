@@ -18,7 +18,7 @@ func MatcherOf(l *Log) logmatch.Log { return logMatcher{l} }
 // returns nil for any other request.
 func (d *Directory) ComparedLog(request []byte) *Log {
 	q, err := decodeRepairRequest(request)
-	if err != nil || !q.isComparison {
+	if err != nil || !q.isComparison || q.wantsSpans {
 		return nil
 	}
 	return d.byPartition[q.partitionKey]
