@@ -156,6 +156,28 @@ func TestFollowerComparesAfterItsIdleConnectionCloses(t *testing.T) {
 	}
 }
 
+// The leader may have been restored between the comparison and the next response (rule S34).
+func TestFailedFetchDiscardsAFinishedComparison(t *testing.T) {
+	c := laggingTable(t, "follower")
+	leader, follower := c.leader.machine.Node, c.follower.machine.Node
+	var dialed []string
+	c.follower.network = func(n env.Network) env.Network { return dialRecorder{n, &dialed} }
+	c.follower.start()
+	c.wait("the comparison begins", func() bool {
+		return strings.Count(fmt.Sprint(dialed), c.Network.HostOf(leader)) == 2
+	})
+	c.advance(20 * time.Millisecond) // the follower now waits for its throttle
+	c.Network.Block(leader, follower)
+	c.advance(time.Second)
+	dialed = nil
+	c.Network.Unblock(leader, follower)
+	c.Network.Reset(leader, follower)
+	c.bytesUntilInSync(c.follower)
+	if len(dialed) != 2 {
+		t.Errorf("connections: got %q, want one for fetches and one for a comparison", dialed)
+	}
+}
+
 // Rule S16.
 func TestRemovedReplicaDoesNotWaitForThrottle(t *testing.T) {
 	const brokerResource = 4

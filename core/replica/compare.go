@@ -34,7 +34,12 @@ type comparison struct {
 	end              record.Offset // the follower's log end offset
 	run              func(t *task.Task, leader logmatch.Reader) (logmatch.Result, error)
 	isDone, isLogged bool
+	fetchFailures    int // the fetcher's count when the comparison was done
 }
+
+// isStale reports whether the leader may have restarted since the comparison. A closed connection is
+// not enough for that, or a comparison that outlasts the idle timeout would repeat forever.
+func (c *comparison) isStale(f *fetcher) bool { return c.isDone && c.fetchFailures != f.failures }
 
 // comparisonQueue has comparisons with one leader broker that have not started yet.
 type comparisonQueue struct {
@@ -71,7 +76,7 @@ func (p *Partition) matchContent(row *protocol.FetchPartitionData) (matches bool
 	case !p.needsComparison():
 	case row.LastChecksum >= 0 && row.LastChecksum == storage.MatcherOf(p.Log).Checksum(end):
 	case row.LastChecksum == logmatch.AbsentChecksum && !p.predatesRebuild(): // reads would slow every failover
-	case c == nil || c.end != end:
+	case c == nil || c.end != end || c.isStale(s.fetcher):
 		coverage.Hit(p.manager.env.Probe, coverage.BatchesCompared)
 		s.comparison = p.newComparison()
 		s.fetcher.startComparison(s.comparison)
@@ -203,7 +208,7 @@ func (w *comparer) compare(t *task.Task) {
 		}
 		resumeAt = m.after(m.options.FetchBackoff)
 	} else {
-		c.Result, c.isDone = result, true
+		c.Result, c.isDone, c.fetchFailures = result, true, w.failures
 	}
 	// A delay also discards the response to a fetch that was sent before now.
 	throttledUntil, _ := p.throttleFetch(0)

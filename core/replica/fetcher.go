@@ -28,6 +28,7 @@ type fetcher struct {
 
 	connection int  // starts at 1, and advances whenever another process may respond to the next request
 	isClosed   bool // that connection has ended; a response from it may still await its handling
+	failures   int  // the fetches that got no response
 	// Commits wait for the comparisons of in-sync replicas, so those never queue behind throttled ones.
 	inSyncComparisons, otherComparisons comparisonQueue
 
@@ -84,7 +85,7 @@ func (f *fetcher) run(t *task.Task) {
 		f.responseDue, f.abandoned = f.manager.after(f.manager.options.FetchWaitMax+failoverFetchWait), false
 		reply, err := peer.Send(request, fetchVersion, f.manager.options.RequestTimeout).Wait(t)
 		if f.responseDue = task.Never; err != nil {
-			f.isClosed = true
+			f.isClosed, f.failures = true, f.failures+1
 			if !f.abandoned {
 				f.manager.expectFailover(f.manager.options.FetchBackoff)
 				t.Sleep(f.manager.after(f.manager.options.FetchBackoff))
