@@ -12,7 +12,6 @@ import (
 	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
-	"barnabas/core/storage/internal/producers"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -153,9 +152,11 @@ func (x *logRebuilder) measure(t *task.Task, s *logSegment, later []*logSegment,
 	if err != nil {
 		return err
 	}
+	var last measuredBatch
 	err = eachIntactBatchIn(t, file, 0, size, func(h *record.Header, p []byte, at int64) {
 		isNext := at == int64(s.size) && at+int64(len(p)) <= readable && canFollow(h.BaseOffset)
 		if isNext && !x.isTruncated(h.BaseOffset, h.LeaderEpoch) {
+			last = measuredBatch{batchInFile(s, h, p, at), s.end}
 			s.size, s.end = s.size+uint32(len(p)), h.EndOffset()
 		} else {
 			x.rest[s] = append(x.rest[s], batchInFile(s, h, p, at))
@@ -163,6 +164,14 @@ func (x *logRebuilder) measure(t *task.Task, s *logSegment, later []*logSegment,
 	})
 	if err != nil {
 		return err
+	}
+	isShifted, err := last.isShifted(t, file, later)
+	if err != nil {
+		return err
+	}
+	if isShifted {
+		s.size, s.end = last.position, last.previousEnd
+		x.rest[s] = slices.Insert(x.rest[s], 0, last.abandonedBatch)
 	}
 	next := slices.IndexFunc(later, func(o *logSegment) bool { return o.base > s.base && o.base >= s.end })
 	if next >= 0 && int64(s.size) == size && canFollow(later[next].base) {
@@ -273,37 +282,6 @@ func (x *logRebuilder) findSpares(*task.Task) error {
 func (x *logRebuilder) sortSpares() {
 	x.spares = slices.DeleteFunc(x.spares, func(b abandonedBatch) bool { return x.isTruncated(b.base, b.epoch) })
 	slices.SortStableFunc(x.spares, func(a, b abandonedBatch) int { return cmp.Compare(a.base, b.base) })
-}
-
-// confirmedRest returns the batches after a file's first corruption whose offsets can be trusted. No
-// checksum covers a base offset, so a neighbor or the journal must confirm it, and the batches must
-// ascend below the limit.
-func (x *logRebuilder) confirmedRest(s *logSegment, limit record.Offset) (confirmed []abandonedBatch) {
-	rest := slices.DeleteFunc(slices.Clone(x.rest[s]), func(b abandonedBatch) bool { return x.isTruncated(b.base, b.epoch) })
-	for len(rest) > 0 {
-		from := len(rest) - 1
-		for from > 0 && rest[from-1].end == rest[from].base && rest[from-1].position+rest[from-1].bytes == rest[from].position {
-			from--
-		}
-		first, end := &rest[from], rest[len(rest)-1].end
-		entry := x.journaled.batches.withBase(first.base)
-		hasEntry := entry != nil && entry.end == first.end && entry.bytes == first.bytes
-		isConfirmed := from < len(rest)-1 || (hasEntry || end == limit || end == x.journaled.end) && !isMisplaced(s, first, entry)
-		if isConfirmed && s.end <= first.base && first.base <= x.knownEnd && end <= limit {
-			confirmed, limit = append(confirmed, rest[from:]...), first.base
-		}
-		rest = rest[:from]
-	}
-	return confirmed
-}
-
-// isMisplaced reports whether a batch's base offset contradicts its position in the file, or the
-// journal's entry for that offset, which may be nil.
-func isMisplaced(s *logSegment, b *abandonedBatch, entry *batchInfo) bool {
-	if b.position == s.size && b.base != s.end && !s.mayHaveGaps {
-		return true
-	}
-	return entry != nil && (entry.producerID != b.producerID || (entry.attributes^b.attributes)&producers.AbortMarker != 0)
 }
 
 // readablePrefix returns the position of a file's first unreadable block, or its size.

@@ -3,7 +3,9 @@ package storage
 import (
 	"testing"
 
+	"barnabas/core/record"
 	"barnabas/core/storage/internal/producers"
+	"barnabas/core/storage/segment"
 )
 
 // No checksum covers a base offset, and all markers have the same size. The file is intact up to offset
@@ -32,5 +34,42 @@ func TestRebuildDoesNotConfirmACorruptBaseOffset(t *testing.T) {
 		if got := len(x.confirmedRest(s, 13)); got != c.want {
 			t.Errorf("%s: confirmed batches: got %d, want %d", name, got, c.want)
 		}
+	}
+}
+
+// Apache Kafka has compacted both files of the log. The second one begins at offset 6.
+func TestRebuildTakesNoCorruptBaseOffsetForAGap(t *testing.T) {
+	for name, c := range map[string]struct {
+		bases         []record.Offset // as the first file has them
+		isLastDamaged bool
+		want          string
+	}{
+		"it overlaps a damaged batch":    {[]record.Offset{0, 5, 2}, true, "lost: offsets 1 to 5 of t-3"},
+		"it overlaps the next file":      {[]record.Offset{0, 1, 6}, false, "lost: offsets 2 to 5 of t-3"},
+		"a gap precedes a damaged batch": {[]record.Offset{0, 2, 3}, true, "lost: offsets 3 to 5 of t-3"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newRebuildWorkload(0)
+			w.step(func() { w.produce(w.logs[recreatedPartition], 0, 20) })
+			w.checkpoint()
+			w.crashAndReplaceJournal(nil)
+			var first []byte
+			for _, base := range c.bases {
+				first = append(first, record.Empty(base, base+1, 0)...)
+			}
+			if c.isLastDamaged {
+				first[len(first)-1] ^= 1
+			}
+			for path, content := range map[string][]byte{
+				"t-3/00000000000000000000.log": first,
+				"t-3/00000000000000000006.log": record.Empty(6, 7, 0),
+				segment.CleanerFile:            []byte("0\n1\nt 3 7\n"),
+			} {
+				w.machine.Remove("data/" + path)
+				_ = w.machine.Create("data/"+path, content) // the name is free
+			}
+			w.mustOpen()
+			w.checkLossListed(t, c.want)
+		})
 	}
 }
