@@ -22,6 +22,8 @@ type abandonedBatch struct {
 	batchInfo
 	segment *logSegment // nil if no file can have it
 	content []byte      // if not nil, the batch itself
+
+	hasCorruptBase bool // a rebuild has found that the next batch or file contradicts its base offset
 }
 
 // abandonedTail is the batches that recovery gives up in one log.

@@ -165,11 +165,11 @@ func (x *logRebuilder) measure(t *task.Task, s *logSegment, later []*logSegment,
 	if err != nil {
 		return err
 	}
-	isShifted, err := last.isShifted(t, file, later)
+	last.hasCorruptBase, err = last.isShifted(t, file, readable, later)
 	if err != nil {
 		return err
 	}
-	if isShifted {
+	if last.hasCorruptBase {
 		s.size, s.end = last.position, last.previousEnd
 		x.rest[s] = slices.Insert(x.rest[s], 0, last.abandonedBatch)
 	}

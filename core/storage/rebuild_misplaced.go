@@ -35,7 +35,7 @@ func (x *logRebuilder) confirmedRest(s *logSegment, limit record.Offset) (confir
 // isMisplaced reports whether a batch's base offset contradicts its position in the file, or the
 // journal's entry for that offset, which may be nil.
 func isMisplaced(s *logSegment, b *abandonedBatch, entry *batchInfo) bool {
-	if b.position == s.size && b.base != s.end {
+	if b.hasCorruptBase || b.position == s.size && b.base != s.end && !s.mayHaveGaps {
 		return true
 	}
 	return entry != nil && (entry.producerID != b.producerID || (entry.attributes^b.attributes)&producers.AbortMarker != 0)
@@ -49,7 +49,7 @@ type measuredBatch struct {
 
 // isShifted reports whether the gap before the batch may be due to a corrupt base offset: the batch
 // overlaps the next batch or file, but would fit before it. The next batch need not be intact.
-func (b *measuredBatch) isShifted(t *task.Task, file env.File, later []*logSegment) (bool, error) {
+func (b *measuredBatch) isShifted(t *task.Task, file env.File, readable int64, later []*logSegment) (bool, error) {
 	gap := b.base - b.previousEnd
 	if gap == 0 {
 		return false, nil
@@ -59,6 +59,10 @@ func (b *measuredBatch) isShifted(t *task.Task, file env.File, later []*logSegme
 		return true, nil
 	}
 	var nextBase [8]byte
-	err := readOrZero(t, file, nextBase[:], int64(b.position+b.bytes))
+	at := int64(b.position + b.bytes)
+	if at+int64(len(nextBase)) > readable {
+		return false, nil
+	}
+	err := readOrZero(t, file, nextBase[:], at)
 	return contradicts(record.Offset(binary.BigEndian.Uint64(nextBase[:]))), err
 }

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"fmt"
 	"testing"
 
 	"barnabas/core/record"
@@ -37,16 +38,19 @@ func TestRebuildDoesNotConfirmACorruptBaseOffset(t *testing.T) {
 	}
 }
 
-// Apache Kafka has compacted both files of the log. The second one begins at offset 6.
+// Apache Kafka has compacted both files of the log. The second one begins at offset 600.
 func TestRebuildTakesNoCorruptBaseOffsetForAGap(t *testing.T) {
 	for name, c := range map[string]struct {
 		bases         []record.Offset // as the first file has them
-		isLastDamaged bool
+		missingBytes  int             // at the end of that file
+		cleanerOffset int
 		want          string
 	}{
-		"it overlaps a damaged batch":    {[]record.Offset{0, 5, 2}, true, "lost: offsets 1 to 5 of t-3"},
-		"it overlaps the next file":      {[]record.Offset{0, 1, 6}, false, "lost: offsets 2 to 5 of t-3"},
-		"a gap precedes a damaged batch": {[]record.Offset{0, 2, 3}, true, "lost: offsets 3 to 5 of t-3"},
+		"it overlaps a damaged batch":     {[]record.Offset{0, 599, 2}, 1, 601, "1 to 599"},
+		"it overlaps the next file":       {[]record.Offset{0, 1, 600}, 0, 601, "2 to 599"},
+		"a gap precedes a damaged batch":  {[]record.Offset{0, 2, 3}, 1, 601, "3 to 599"},
+		"a gap precedes a partial offset": {[]record.Offset{0, 300, 301}, record.HeaderBytes - 7, 601, "301 to 599"},
+		"the cleaner's offset lags":       {[]record.Offset{0, 1, 599}, 0, 5, "2 to 598"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newRebuildWorkload(0)
@@ -57,19 +61,16 @@ func TestRebuildTakesNoCorruptBaseOffsetForAGap(t *testing.T) {
 			for _, base := range c.bases {
 				first = append(first, record.Empty(base, base+1, 0)...)
 			}
-			if c.isLastDamaged {
-				first[len(first)-1] ^= 1
-			}
 			for path, content := range map[string][]byte{
-				"t-3/00000000000000000000.log": first,
-				"t-3/00000000000000000006.log": record.Empty(6, 7, 0),
-				segment.CleanerFile:            []byte("0\n1\nt 3 7\n"),
+				"t-3/00000000000000000000.log": first[:len(first)-c.missingBytes],
+				"t-3/00000000000000000600.log": record.Empty(600, 601, 0),
+				segment.CleanerFile:            fmt.Appendf(nil, "0\n1\nt 3 %d\n", c.cleanerOffset),
 			} {
 				w.machine.Remove("data/" + path)
 				_ = w.machine.Create("data/"+path, content) // the name is free
 			}
 			w.mustOpen()
-			w.checkLossListed(t, c.want)
+			w.checkLossListed(t, "lost: offsets "+c.want)
 		})
 	}
 }
