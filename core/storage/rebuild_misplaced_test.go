@@ -49,7 +49,7 @@ func TestRebuildTakesNoCorruptBaseOffsetForAGap(t *testing.T) {
 		"it overlaps a damaged batch":     {[]record.Offset{0, 599, 2}, 1, 601, "1 to 599"},
 		"it overlaps the next file":       {[]record.Offset{0, 1, 600}, 0, 601, "2 to 599"},
 		"a gap precedes a damaged batch":  {[]record.Offset{0, 2, 3}, 1, 601, "3 to 599"},
-		"a gap precedes a partial offset": {[]record.Offset{0, 300, 301}, record.HeaderBytes - 7, 601, "301 to 599"},
+		"a gap precedes a partial offset": {[]record.Offset{0, 510, 511}, record.HeaderBytes - 7, 601, "511 to 599"},
 		"the cleaner's offset lags":       {[]record.Offset{0, 1, 599}, 0, 5, "2 to 598"},
 	} {
 		t.Run(name, func(t *testing.T) {
