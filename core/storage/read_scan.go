@@ -358,8 +358,8 @@ func (sc *scanner) resync(t *task.Task) (uint32, record.Offset, error) {
 }
 
 // agreesWithSuccessor reports whether the batch at the current position ends where the next one
-// begins, if that is valid. After a corrupt batch, nothing else confirms a base offset. If the two
-// disagree, either base offset may be corrupt, so the batches after them decide.
+// begins. After a corrupt batch, nothing else confirms a base offset. If two valid batches disagree,
+// either base offset may be corrupt, so the batches after them decide.
 func (sc *scanner) agreesWithSuccessor(t *task.Task, h *record.Header) (bool, error) {
 	if sc.segment.mayHaveGaps || h.BaseOffset >= sc.log.tailStart() {
 		return true, nil
@@ -371,7 +371,7 @@ func (sc *scanner) agreesWithSuccessor(t *task.Task, h *record.Header) (bool, er
 		next, invalid := record.Check(p)
 		switch {
 		case err != nil || invalid != nil:
-			return !isDisputed, err
+			return !isDisputed && !sc.claimsOtherOffset(p, end), err
 		case next.BaseOffset == end:
 			return true, nil
 		case next.BaseOffset > sc.nextOffset && next.EndOffset() <= fileEnd:
@@ -384,6 +384,16 @@ func (sc *scanner) agreesWithSuccessor(t *task.Task, h *record.Header) (bool, er
 		sc.position += uint32(next.Length)
 	}
 	return end == fileEnd, nil
+}
+
+// claimsOtherOffset reports whether a corrupt batch still has a plausible base offset, but not the
+// expected one.
+func (sc *scanner) claimsOtherOffset(p []byte, want record.Offset) bool {
+	if len(p) < record.HeaderBytes || p[16] != 2 { // the magic byte
+		return false
+	}
+	base := record.Offset(binary.BigEndian.Uint64(p))
+	return base != want && sc.nextOffset < base && base < sc.log.writeback.fileEndOffset(sc.segment)
 }
 
 // fileEndOffset returns the end offset of the data in the segment file.

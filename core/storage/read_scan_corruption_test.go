@@ -27,6 +27,7 @@ func TestCorruptBaseOffsetNextToCorruptBatches(t *testing.T) {
 	for name, flips := range map[string]map[int]int{
 		"equal to the end of its range": {0: baseOffset, 1: payload, 2: payload, 3: payload},
 		"after an intact batch":         {0: payload, 2: baseOffset},
+		"between corrupt batches":       {0: payload, 1: baseOffset, 2: payload},
 	} {
 		batches := numberedBatches(12, 1500, 0)
 		r := newReplicaWith(t, batches)
