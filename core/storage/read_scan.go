@@ -277,34 +277,6 @@ func (sc *scanner) expectedOffset(base, end record.Offset) record.Offset {
 	return want
 }
 
-// skipCorruption finds the next valid batch, marks the offsets before it as corrupt, and moves
-// there.
-func (sc *scanner) skipCorruption(t *task.Task, reason error) error {
-	l := sc.log
-	from, begin := sc.position, sc.nextOffset
-	sc.verifiedEnd = 0 // the scan may resume at any byte
-	if begin < 0 {
-		// An index entry led here. Rescan from the start of the segment to find the exact bounds of
-		// the corruption.
-		sc.position, sc.nextOffset = 0, sc.segment.base
-		sc.segment.index = nil
-		return nil
-	}
-	if bytes.HasPrefix(sc.buffered(), make([]byte, record.HeaderBytes)) { // see readFile
-		reason = errors.New("the bytes are missing, unreadable or zeroed")
-	}
-	good, base, err := sc.resync(t)
-	if err != nil {
-		return err
-	}
-	if base <= begin {
-		base = l.writeback.fileEndOffset(sc.segment)
-	}
-	l.markCorrupt(begin, base, fmt.Sprintf("%s, position %d: %s", l.dir.segmentPath(sc.segment), from, reason))
-	sc.position, sc.nextOffset = good, base
-	return nil
-}
-
 // agreesWithTail reports whether the tail allows a batch with this base offset at this position. A
 // misdirected write can leave intact batches in the wrong place, even batches of this log.
 func (sc *scanner) agreesWithTail(base record.Offset) bool {
@@ -318,82 +290,6 @@ func (sc *scanner) agreesWithTail(base record.Offset) bool {
 		return false
 	}
 	return true
-}
-
-// resync searches byte by byte for the next valid batch and returns its position and base offset,
-// or the end of the file.
-func (sc *scanner) resync(t *task.Task) (uint32, record.Offset, error) {
-	end := sc.log.writeback.fileEndOffset(sc.segment)
-	for from := sc.nextOffset; sc.position+1 < sc.limit(); {
-		sc.position++
-		if len(sc.buffered()) < record.HeaderBytes {
-			if err := sc.refill(t, record.HeaderBytes); err != nil {
-				return 0, 0, err
-			}
-		}
-		p := sc.buffered()
-		if len(p) < record.HeaderBytes {
-			break
-		}
-		if p[16] != 2 { // skip to the next magic byte
-			before, _, _ := bytes.Cut(p[17:], []byte{2})
-			sc.position += uint32(len(before))
-			continue
-		}
-		base := record.Offset(binary.BigEndian.Uint64(p))
-		if base <= from || base >= end {
-			continue
-		}
-		whole, err := sc.peekBatch(t, nil)
-		if err != nil {
-			return 0, 0, err
-		}
-		if h, err := record.Check(whole); err == nil && h.EndOffset() <= end && sc.agreesWithTail(base) {
-			if ok, err := sc.agreesWithSuccessor(t, &h); ok || err != nil {
-				return sc.position, base, err
-			}
-		}
-	}
-	return sc.limit(), end, nil
-}
-
-// agreesWithSuccessor reports whether the batch at the current position ends where the next one
-// begins. After a corrupt batch, nothing else confirms a base offset. If two valid batches disagree,
-// either base offset may be corrupt, so the batches after them decide.
-func (sc *scanner) agreesWithSuccessor(t *task.Task, h *record.Header) (bool, error) {
-	if sc.segment.mayHaveGaps || h.BaseOffset >= sc.log.tailStart() {
-		return true, nil
-	}
-	defer func(position uint32) { sc.position = position }(sc.position)
-	end, fileEnd, isDisputed := h.EndOffset(), sc.log.writeback.fileEndOffset(sc.segment), false
-	for sc.position += uint32(h.Length); sc.position < sc.limit(); {
-		p, err := sc.peekBatch(t, nil)
-		next, invalid := record.Check(p)
-		switch {
-		case err != nil || invalid != nil:
-			return !isDisputed && !sc.claimsOtherOffset(p, end), err
-		case next.BaseOffset == end:
-			return true, nil
-		case next.BaseOffset > sc.nextOffset && next.EndOffset() <= fileEnd:
-			if isDisputed {
-				return false, nil
-			}
-			isDisputed = true
-		}
-		end += next.EndOffset() - next.BaseOffset
-		sc.position += uint32(next.Length)
-	}
-	return end == fileEnd, nil
-}
-
-// claimsOtherOffset reports whether a corrupt batch still has a plausible base offset, but not the
-// expected one.
-func (sc *scanner) claimsOtherOffset(p []byte, want record.Offset) bool {
-	if len(p) < record.HeaderBytes || p[16] != 2 { // the magic byte
-		return false
-	}
-	base := record.Offset(binary.BigEndian.Uint64(p))
-	return base != want && sc.nextOffset < base && base < sc.log.writeback.fileEndOffset(sc.segment)
 }
 
 // fileEndOffset returns the end offset of the data in the segment file.

@@ -47,6 +47,40 @@ func TestCorruptBaseOffsetNextToCorruptBatches(t *testing.T) {
 	}
 }
 
+// After a corrupt batch, the header of either neighbor decides whether a base offset is right.
+func TestBaseOffsetBetweenCorruptHeaders(t *testing.T) {
+	const baseOffset, length, magic, lastOffsetDelta, payload = 7, 11, 16, 26, 100 // positions in a batch
+	for name, c := range map[string]struct {
+		before, own, after []int // the flips in batches 7, 8 and 9
+		isServed           bool
+	}{
+		"intact, confirmed by its predecessor":  {[]int{payload}, nil, []int{payload, baseOffset}, true},
+		"intact, confirmed by its successor":    {[]int{lastOffsetDelta}, nil, []int{magic}, true},
+		"intact, between destroyed headers":     {[]int{length}, nil, []int{magic, baseOffset}, true},
+		"corrupt, before a destroyed header":    {[]int{payload}, []int{baseOffset}, []int{magic}, false},
+		"corrupt, before a corrupt base offset": {[]int{payload}, []int{baseOffset}, []int{payload, 0}, false},
+		"corrupt, after a destroyed header":     {[]int{magic}, []int{baseOffset}, []int{payload, 0}, false},
+	} {
+		batches := numberedBatches(20, 1500, 0)
+		r := newReplicaWith(t, batches)
+		for i, flips := range [][]int{c.before, c.own, c.after} {
+			for _, at := range flips {
+				r.machine.Flip(firstFile, int64((7+i)*len(batches[0])+at))
+			}
+		}
+		r.reopen()
+		_ = r.scrubAndRepair(0, nil) // there is no donor
+		for i, want := range batches {
+			if i == 7 || i == 9 || i == 8 && !c.isServed {
+				want = nil
+			}
+			if got := r.batchAt(r.replica(0), record.Offset(i)); !bytes.Equal(got, want) {
+				t.Errorf("%s: offset %d: got other bytes (%d) than the %d wanted", name, i, len(got), len(want))
+			}
+		}
+	}
+}
+
 func TestRemovedSegmentWithinTheLastBlockIsRecreated(t *testing.T) {
 	batches := numberedBatches(2, 100, 0)
 	r := newReplicaWith(t, batches)
