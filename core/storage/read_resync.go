@@ -54,7 +54,7 @@ func (sc *scanner) resync(t *task.Task) (uint32, record.Offset, error) {
 		if len(p) < record.HeaderBytes {
 			break
 		}
-		if !hasMagicByte(p) { // skip to the next one
+		if p[16] != 2 { // skip to the next magic byte
 			before, _, _ := bytes.Cut(p[17:], []byte{2})
 			sc.position += uint32(len(before))
 			continue
@@ -77,15 +77,22 @@ func (sc *scanner) resync(t *task.Task) (uint32, record.Offset, error) {
 	return sc.limit(), end, nil
 }
 
-// agreesWithNeighbors reports whether a neighbor confirms the base offset of the batch at the current
-// position, which no checksum covers. If two valid batches disagree, either base offset may be corrupt,
-// so the batches after them decide. A batch between two destroyed headers is accepted without
-// confirmation, because it may be the last copy.
+// agreesWithNeighbors reports whether the valid batch at the current position is a batch of the log,
+// with the right base offset. No checksum covers that offset, and a record's value can contain a
+// batch, so a neighbor must confirm it. If two valid batches disagree, either base offset may be
+// corrupt, so the batches after them decide.
 func (sc *scanner) agreesWithNeighbors(t *task.Task, h *record.Header, before headerChain) (bool, error) {
+	if before.position > int64(sc.position) {
+		isInsideBatch, err := sc.continuesAt(t, before)
+		if isInsideBatch || err != nil {
+			return false, err
+		}
+	}
+	// Neighbors prove nothing if offsets have gaps, and the tail knows its batches' positions.
 	if sc.segment.mayHaveGaps || h.BaseOffset >= sc.log.tailStart() {
 		return true, nil
 	}
-	hasPredecessor := before.position == int64(sc.position)
+	followsPredecessor := before == headerChain{int64(sc.position), h.BaseOffset}
 	defer func(position uint32) { sc.position = position }(sc.position)
 	end, fileEnd, isDisputed := h.EndOffset(), sc.log.writeback.fileEndOffset(sc.segment), false
 	for sc.position += uint32(h.Length); sc.position < sc.limit(); {
@@ -93,10 +100,9 @@ func (sc *scanner) agreesWithNeighbors(t *task.Task, h *record.Header, before he
 		next, invalid := record.Check(p)
 		switch {
 		case err != nil || invalid != nil:
-			followsPredecessor := hasPredecessor && before.offset == h.BaseOffset
-			precedesSuccessor := len(p) >= record.HeaderBytes && record.Offset(binary.BigEndian.Uint64(p)) == end
-			isIsolated := !hasPredecessor && !hasMagicByte(p)
-			return followsPredecessor || !isDisputed && (precedesSuccessor || isIsolated), err
+			known := sc.log.corrupt.At(end) // writeback leaves only zeros of a lost batch
+			precedesSuccessor := hasBaseOffset(p, end) || known != nil && known.Base == end
+			return !isDisputed && (followsPredecessor || precedesSuccessor), err
 		case next.BaseOffset == end:
 			return true, nil
 		case next.BaseOffset > sc.nextOffset && next.EndOffset() <= fileEnd:
@@ -111,8 +117,19 @@ func (sc *scanner) agreesWithNeighbors(t *task.Task, h *record.Header, before he
 	return end == fileEnd, nil
 }
 
+// continuesAt reports whether the next header, or the end of the file, is where the chain expects it.
+func (sc *scanner) continuesAt(t *task.Task, c headerChain) (bool, error) {
+	if limit := int64(sc.limit()); c.position >= limit {
+		return c == headerChain{limit, sc.log.writeback.fileEndOffset(sc.segment)}, nil
+	}
+	defer func(position uint32) { sc.position = position }(sc.position)
+	sc.position = uint32(c.position)
+	p, err := sc.peekBatch(t, nil)
+	return hasBaseOffset(p, c.offset), err
+}
+
 // headerChain is the position and offset at which the next batch begins, according to the headers of
-// the corrupt batches before it. It ends at the first destroyed header.
+// the corrupt batches before it. After a corrupt header, it matches nothing in the file.
 type headerChain struct {
 	position int64
 	offset   record.Offset
@@ -120,7 +137,7 @@ type headerChain struct {
 
 // over returns the chain after the header in p, if the chain has led to that header's position.
 func (c headerChain) over(position uint32, p []byte) headerChain {
-	if c.position == int64(position) && hasMagicByte(p) {
+	if c.position == int64(position) && len(p) >= record.HeaderBytes {
 		length, lastOffsetDelta := binary.BigEndian.Uint32(p[8:]), binary.BigEndian.Uint32(p[23:])
 		c.position += 12 + int64(length)
 		c.offset += record.Offset(lastOffsetDelta) + 1
@@ -128,4 +145,6 @@ func (c headerChain) over(position uint32, p []byte) headerChain {
 	return c
 }
 
-func hasMagicByte(p []byte) bool { return len(p) >= record.HeaderBytes && p[16] == 2 }
+func hasBaseOffset(p []byte, want record.Offset) bool {
+	return len(p) >= record.HeaderBytes && record.Offset(binary.BigEndian.Uint64(p)) == want
+}

@@ -56,10 +56,10 @@ func TestBaseOffsetBetweenCorruptHeaders(t *testing.T) {
 	}{
 		"intact, confirmed by its predecessor":  {[]int{payload}, nil, []int{payload, baseOffset}, true},
 		"intact, confirmed by its successor":    {[]int{lastOffsetDelta}, nil, []int{magic}, true},
-		"intact, between destroyed headers":     {[]int{length}, nil, []int{magic, baseOffset}, true},
+		"corrupt, between destroyed headers":    {[]int{length}, []int{baseOffset}, []int{magic, 0}, false},
 		"corrupt, before a destroyed header":    {[]int{payload}, []int{baseOffset}, []int{magic}, false},
 		"corrupt, before a corrupt base offset": {[]int{payload}, []int{baseOffset}, []int{payload, 0}, false},
-		"corrupt, after a destroyed header":     {[]int{magic}, []int{baseOffset}, []int{payload, 0}, false},
+		"corrupt, after a destroyed header":     {[]int{length}, []int{baseOffset}, []int{payload, 0}, false},
 	} {
 		batches := numberedBatches(20, 1500, 0)
 		r := newReplicaWith(t, batches)
@@ -74,6 +74,49 @@ func TestBaseOffsetBetweenCorruptHeaders(t *testing.T) {
 			if i == 7 || i == 9 || i == 8 && !c.isServed {
 				want = nil
 			}
+			if got := r.batchAt(r.replica(0), record.Offset(i)); !bytes.Equal(got, want) {
+				t.Errorf("%s: offset %d: got other bytes (%d) than the %d wanted", name, i, len(got), len(want))
+			}
+		}
+	}
+}
+
+// Writeback leaves zeros in place of the batches that were corrupt in the journal.
+func TestBatchBetweenKnownCorruptRangesIsServed(t *testing.T) {
+	batches := numberedBatches(20, 1500, 0)
+	r, size := newReplicaWith(t, batches), len(batches[0])
+	r.machine.Flip(firstFile, int64(7*size+100))
+	r.machine.Flip(firstFile, int64(9*size+100))
+	r.reopen()
+	_ = r.scrubAndRepair(0, nil) // there is no donor
+	r.machine.Rewrite(firstFile, func(p []byte) []byte {
+		clear(p[7*size:][:size])
+		clear(p[9*size:][:size])
+		return p
+	})
+	r.reopen()
+	_ = r.scrubAndRepair(0, nil)
+	if got := r.batchAt(r.replica(0), 8); !bytes.Equal(got, batches[8]) {
+		t.Errorf("offset 8: got %d bytes, and corrupt ranges %v", len(got), r.replica(0).CorruptRanges())
+	}
+}
+
+func TestBatchInACorruptRecordIsNotServed(t *testing.T) {
+	const length, payload = 8, 100 // positions in a batch
+	for name, c := range map[string]struct{ outer, flip, inner int }{
+		"one batch":                        {7, payload, 1},
+		"one batch, with a corrupt header": {7, length, 1},
+		"batches that confirm each other":  {7, payload, 2},
+	} {
+		batches := numberedBatches(20, 1500, 0)
+		value := slices.Concat(numberedBatches(21, 10, 0)[c.outer+1:][:c.inner]...)
+		batches[c.outer] = newBatch(record.Offset(c.outer), 1, 0, strings.Repeat("p", 200)+string(value)+strings.Repeat("q", 5000))
+		r := newReplicaWith(t, batches)
+		r.machine.Flip(firstFile, int64(c.outer*len(batches[0])+c.flip))
+		r.reopen()
+		_ = r.scrubAndRepair(0, nil) // there is no donor
+		batches[c.outer] = nil
+		for i, want := range batches {
 			if got := r.batchAt(r.replica(0), record.Offset(i)); !bytes.Equal(got, want) {
 				t.Errorf("%s: offset %d: got other bytes (%d) than the %d wanted", name, i, len(got), len(want))
 			}
