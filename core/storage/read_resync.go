@@ -23,7 +23,7 @@ func (sc *scanner) skipCorruption(t *task.Task, reason error) error {
 		sc.segment.index = nil
 		return nil
 	}
-	if bytes.HasPrefix(sc.buffered(), make([]byte, record.HeaderBytes)) { // see readFile
+	if hasZeroedHeader(sc.buffered()) { // see readFile
 		reason = errors.New("the bytes are missing, unreadable or zeroed")
 	}
 	good, base, err := sc.resync(t)
@@ -92,7 +92,7 @@ func (sc *scanner) agreesWithNeighbors(t *task.Task, h *record.Header, before he
 	if sc.segment.mayHaveGaps || h.BaseOffset >= sc.log.tailStart() {
 		return true, nil
 	}
-	followsPredecessor := before == headerChain{int64(sc.position), h.BaseOffset}
+	hasPredecessor := before.position == int64(sc.position)
 	defer func(position uint32) { sc.position = position }(sc.position)
 	end, fileEnd, isDisputed := h.EndOffset(), sc.log.writeback.fileEndOffset(sc.segment), false
 	for sc.position += uint32(h.Length); sc.position < sc.limit(); {
@@ -100,9 +100,10 @@ func (sc *scanner) agreesWithNeighbors(t *task.Task, h *record.Header, before he
 		next, invalid := record.Check(p)
 		switch {
 		case err != nil || invalid != nil:
-			known := sc.log.corrupt.At(end) // writeback leaves only zeros of a lost batch
-			precedesSuccessor := hasBaseOffset(p, end) || known != nil && known.Base == end
-			return !isDisputed && (followsPredecessor || precedesSuccessor), err
+			followsPredecessor := hasPredecessor && before.offset == h.BaseOffset
+			// Writeback leaves zeros in place of lost batches, so the last copy may lie between two holes.
+			isBetweenHoles := !hasPredecessor && hasZeroedHeader(p)
+			return !isDisputed && (followsPredecessor || hasBaseOffset(p, end) || isBetweenHoles), err
 		case next.BaseOffset == end:
 			return true, nil
 		case next.BaseOffset > sc.nextOffset && next.EndOffset() <= fileEnd:
@@ -124,8 +125,12 @@ func (sc *scanner) continuesAt(t *task.Task, c headerChain) (bool, error) {
 	}
 	defer func(position uint32) { sc.position = position }(sc.position)
 	sc.position = uint32(c.position)
-	p, err := sc.peekBatch(t, nil)
-	return hasBaseOffset(p, c.offset), err
+	if len(sc.buffered()) < record.HeaderBytes {
+		if err := sc.refill(t, record.HeaderBytes); err != nil {
+			return false, err
+		}
+	}
+	return hasBaseOffset(sc.buffered(), c.offset), nil
 }
 
 // headerChain is the position and offset at which the next batch begins, according to the headers of
@@ -148,3 +153,5 @@ func (c headerChain) over(position uint32, p []byte) headerChain {
 func hasBaseOffset(p []byte, want record.Offset) bool {
 	return len(p) >= record.HeaderBytes && record.Offset(binary.BigEndian.Uint64(p)) == want
 }
+
+func hasZeroedHeader(p []byte) bool { return bytes.HasPrefix(p, make([]byte, record.HeaderBytes)) }

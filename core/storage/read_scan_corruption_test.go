@@ -81,21 +81,18 @@ func TestBaseOffsetBetweenCorruptHeaders(t *testing.T) {
 	}
 }
 
-// Writeback leaves zeros in place of the batches that were corrupt in the journal.
-func TestBatchBetweenKnownCorruptRangesIsServed(t *testing.T) {
+// Writeback leaves zeros in place of the batches that were corrupt in the journal, and a repair may
+// fill only a part of them.
+func TestBatchBetweenZeroedBatchesIsServed(t *testing.T) {
 	batches := numberedBatches(20, 1500, 0)
 	r, size := newReplicaWith(t, batches), len(batches[0])
-	r.machine.Flip(firstFile, int64(7*size+100))
-	r.machine.Flip(firstFile, int64(9*size+100))
-	r.reopen()
-	_ = r.scrubAndRepair(0, nil) // there is no donor
 	r.machine.Rewrite(firstFile, func(p []byte) []byte {
 		clear(p[7*size:][:size])
 		clear(p[9*size:][:size])
 		return p
 	})
 	r.reopen()
-	_ = r.scrubAndRepair(0, nil)
+	_ = r.scrubAndRepair(0, nil) // there is no donor
 	if got := r.batchAt(r.replica(0), 8); !bytes.Equal(got, batches[8]) {
 		t.Errorf("offset 8: got %d bytes, and corrupt ranges %v", len(got), r.replica(0).CorruptRanges())
 	}
