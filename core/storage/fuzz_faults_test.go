@@ -67,6 +67,9 @@ type diskErrors struct {
 	mayFail        bool  // an error was not a shortage, which the directory must outlast
 	mayLoseCache   bool  // a failed sync may have dropped earlier writes
 	unreportedSync error // a failed sync since the last log line
+
+	beingZeroed     []string // the journal segments whose last operation was a write of zeros
+	hasRenamedSpare bool     // a handle keeps its path, so the spare's path may now stand for two files
 }
 
 func namesDiskError(err error) bool {
@@ -79,6 +82,7 @@ func (f *fuzzer) observeDisk(p simdisk.Progress) {
 		f.logf("    %v %v %s at %d, %d bytes: %v", time.Duration(f.kernel.Now()), p.Kind, p.Path, p.Offset, len(p.Memory), p.Err)
 	}
 	f.process.syncs.observe(p)
+	f.process.observeSegments(p)
 	if p.Err == nil || !namesDiskError(p.Err) {
 		return
 	}
@@ -87,10 +91,12 @@ func (f *fuzzer) observeDisk(p simdisk.Progress) {
 	e.errors++
 	e.hasReadError = e.hasReadError || p.Kind == simdisk.OpReadAt
 	// A sync that fails for lack of space may be retried only if the whole file is written again.
-	holdsCommits := class == "journal-#.segment" && !f.hasOnlyZeros(p.Path)
+	isAmbiguous := p.Kind == simdisk.OpSync && isSpare(p.Path) && e.hasRenamedSpare
+	holdsCommits := class == "journal-#.segment" && !isAmbiguous && !slices.Contains(e.beingZeroed, p.Path)
 	holdsRecords := class == "#.log" || holdsCommits || strings.HasPrefix(class, QuarantinePartialPrefix)
 	isShortage := errors.Is(p.Err, env.ErrNoSpace) || errors.Is(p.Err, env.ErrTooManyFiles)
 	if isShortage && (p.Kind != simdisk.OpSync || !holdsRecords) {
+		e.mayFail, e.mayLoseCache = e.mayFail || isAmbiguous, e.mayLoseCache || isAmbiguous
 		return
 	}
 	e.mayFail = true
@@ -99,11 +105,21 @@ func (f *fuzzer) observeDisk(p simdisk.Progress) {
 	}
 }
 
-// hasOnlyZeros is true of a journal segment that is being created, which gets its header last.
-func (f *fuzzer) hasOnlyZeros(path string) bool {
-	content, exists := f.machine.Peek(path, func(size int) []byte { return make([]byte, size) })
-	return exists && !slices.ContainsFunc(content, func(b byte) bool { return b != 0 })
+// observeSegments follows the journal segments that are being created. Their contents do not tell,
+// because a failed sync can bring back those of an earlier file.
+func (e *diskErrors) observeSegments(p simdisk.Progress) {
+	switch {
+	case p.Kind == simdisk.OpRename && isSpare(p.Path):
+		e.hasRenamedSpare = true
+	case p.Stage == simdisk.Submitted && p.Kind != simdisk.OpSync && simdisk.Class(p.Path) == "journal-#.segment":
+		e.beingZeroed = slices.DeleteFunc(e.beingZeroed, func(path string) bool { return path == p.Path })
+		if p.Kind == simdisk.OpWriteAt && !slices.ContainsFunc(p.Memory, func(b byte) bool { return b != 0 }) {
+			e.beingZeroed = append(e.beingZeroed, p.Path)
+		}
+	}
 }
+
+func isSpare(path string) bool { return strings.HasSuffix(path, "/journal-0000000000.segment") }
 
 // checkFailure checks that the directory is offline only for a reason, and names it.
 func (f *fuzzer) checkFailure() {
