@@ -7,10 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/protocol"
+	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/storage"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/internal/restart"
 	"barnabas/sim/plan"
+	"barnabas/sim/scenario"
 )
 
 // runWithRestartChecks runs the start of a plan, and checks each quiet broker once a second.
@@ -77,5 +80,30 @@ func TestRestartCheckReportsWrongState(t *testing.T) {
 		if !slices.ContainsFunc(s.result.Violations, func(v Violation) bool { return strings.Contains(v.Detail, want) }) {
 			t.Errorf("violations: got %v, want %q", s.result.Violations, want)
 		}
+	}
+}
+
+// A JoinGroup converts an empty consumer group, even if it adds no member. No record has the generation then.
+func TestRestartCheckAcceptsConvertedGroupWithoutMembers(t *testing.T) {
+	sample.Skip(t)
+	play := func(r *scenario.Run) {
+		r.MakeTopic("orders", 1)
+		ask := func(request protocol.Message, version int16, want protocol.Error) {
+			r.Expect(scenario.AskCoordinator[protocol.Message](r, scenario.OfGroup, "billing", request, version), want)
+		}
+		ask(protocoltest.OffsetCommit("billing", "orders", protocol.OffsetCommitRequestPartition{}), 8, protocol.ErrNone)
+		ask(protocoltest.JoinConsumerGroup("billing", "a", time.Minute, "orders"), 1, protocol.ErrNone)
+		ask(protocoltest.ConsumerGroupHeartbeat("billing", "a", -1), 1, protocol.ErrNone)
+		ask(&protocol.JoinGroupRequest{GroupId: "billing", SessionTimeoutMs: 10_000}, 7, protocol.ErrInconsistentGroupProtocol)
+		for range 10_000 { // the checks are some thousand steps apart
+			r.Expect(scenario.Ask[protocol.Message](r.To(1), &protocol.ListGroupsRequest{}, 4), protocol.ErrNone)
+		}
+	}
+	setup := func(*scenario.Draws) scenario.Setup { return scenario.Setup{Brokers: 1} }
+	extensions := Extensions{Scenarios: []scenario.Scenario{{Name: "conversion", Setup: setup, Play: play}}}
+	result := Run(Options{Seed: 1, Virtual: time.Second, Scenario: "conversion", Extensions: extensions})
+	isCompared := result.Hit(slices.Index(Probes(), "restart-compared-groups"))
+	if len(result.Violations) > 0 || !isCompared {
+		t.Errorf("got violations %v and compared groups %t, want none and true", result.Violations, isCompared)
 	}
 }

@@ -18,6 +18,11 @@ func isInRebalance(group value) bool {
 	return state != "Empty" && state != "Stable"
 }
 
+// neverHadMember is true of a classic group whose generation only continues the epoch of an earlier type.
+func neverHadMember(p pair) bool {
+	return !p.live.at("protocolType.Valid").Bool() && p.recovered.at("generation").Int() == 0
+}
+
 // storedGroups omits the groups that need no record yet.
 func storedGroups(p pair, side value) any {
 	groups := side.at("groups").entries()
