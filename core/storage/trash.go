@@ -393,6 +393,13 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 		d.files.invalidate(root + w.from)
 	}
 	_, err := d.env.Disk.Rename(root+w.from, root+w.to).Wait(t)
+	if errors.Is(err, env.ErrNotExist) && w.sequence == 0 {
+		// The earlier process's sync may have failed, and no later one would then cover its rename
+		// (rule S15). So the rename is undone and repeated. The item stays pending through a crash.
+		if _, err = d.env.Disk.Rename(root+w.to, root+w.from).Wait(t); err == nil {
+			_, err = d.env.Disk.Rename(root+w.from, root+w.to).Wait(t)
+		}
+	}
 	if err == nil && !w.isDir {
 		// A crash during a rename can leave both names linked to one file. Remove the old name.
 		_, err = d.remover().Remove(removal.SecondName, root+w.from).Wait(t)

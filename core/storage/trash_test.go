@@ -174,3 +174,28 @@ func TestALongDeletionDoesNotBlockAppends(t *testing.T) {
 		t.Errorf("deleted files remain: %q", left)
 	}
 }
+
+// Rule S15. Apache Kafka would take the file for a segment of the log.
+func TestRenameIsRepeatedAfterAFailedDirectorySync(t *testing.T) {
+	for seed := range uint64(20) {
+		r := newHarness(seed, simdisk.Adversarial)
+		r.mustOpen()
+		c := defaultConfig()
+		c.SegmentBytes, c.FileDeleteDelay = 5000, time.Second
+		r.addReplica(0, c, numberedBatches(6, 1500, 0))
+		r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpSyncDir), Times: 1, Effect: simdisk.FailPartly})
+		r.step(func() { r.replica(0).AdvanceStart(4) })
+		r.advance(5 * time.Second)
+		if r.directory.Failure() == nil {
+			t.Fatalf("seed %d: no sync has failed", seed)
+		}
+		r.crash(simdisk.ProcessDeath)
+		r.mustOpen()
+		r.checkpoint()
+		r.crash(simdisk.PowerLoss)
+		if slices.Contains(r.machine.Files(), firstFile) {
+			t.Errorf("seed %d: %s has returned", seed, firstFile)
+		}
+		r.kernel.End()
+	}
+}
