@@ -393,10 +393,11 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 		d.files.invalidate(root + w.from)
 	}
 	_, err := d.env.Disk.Rename(root+w.from, root+w.to).Wait(t)
-	if errors.Is(err, env.ErrNotExist) && w.sequence == 0 {
-		// The earlier process's sync may have failed, and no later one would then cover its rename
-		// (rule S15). So the rename is undone and repeated. The item stays pending through a crash.
-		if _, err = d.env.Disk.Rename(root+w.to, root+w.from).Wait(t); err == nil {
+	if errors.Is(err, env.ErrNotExist) && w.sequence == 0 && !w.isDir {
+		// If the earlier process's sync failed, no later one covers its rename (rule S15). So that is
+		// undone and repeated. A failed undo need not stop the deletion, but may have taken effect.
+		// A directory is left alone: its successors share the old name, and it may be a stray.
+		if _, err = d.env.Disk.Rename(root+w.to, root+w.from).Wait(t); !errors.Is(err, env.ErrNotExist) {
 			_, err = d.env.Disk.Rename(root+w.from, root+w.to).Wait(t)
 		}
 	}

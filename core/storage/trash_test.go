@@ -199,3 +199,20 @@ func TestRenameIsRepeatedAfterAFailedDirectorySync(t *testing.T) {
 		r.kernel.End()
 	}
 }
+
+func TestRenamedFileIsDeletedIfItsRenameCannotBeRepeated(t *testing.T) {
+	r := newReplicaWith(t, nil)
+	c := defaultConfig()
+	c.SegmentBytes, c.FileDeleteDelay = 5000, time.Minute
+	r.addReplica(1, c, numberedBatches(6, 1500, 0))
+	r.step(func() { r.replica(1).AdvanceStart(4) })
+	r.advance(100 * time.Millisecond)
+	r.crash(simdisk.ProcessDeath)
+	rule := refuse(r, simdisk.OpRename, "*.deleted", env.ErrNoSpace)
+	r.mustOpen()
+	r.advance(5 * time.Minute)
+	isLeft := slices.ContainsFunc(r.machine.Files(), func(f string) bool { return strings.HasSuffix(f, deletedSuffix) })
+	if isLeft || rule.Fired == 0 {
+		t.Errorf("got %d failed renames and the files %q, want some renames and no trash", rule.Fired, r.machine.Files())
+	}
+}
