@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 
+	"barnabas/core/env"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/task"
 )
@@ -11,8 +12,8 @@ import (
 const concurrentScans = 4
 
 // forEachParallel calls a function for each item with bounded concurrency, and stops at the first
-// failure. If several calls fail, a sync error takes precedence, because the other errors can be
-// retried. The calls have the I/O class of t.
+// failure. If several calls fail, it returns the most severe error. The calls have the I/O class
+// of t.
 func forEachParallel[T any](t *task.Task, name string, limit int, all []T, do func(t *task.Task, x T) error) error {
 	r := &parallelRun[T]{remaining: all, do: do, running: min(limit, len(all)), done: *task.NewSignal(t.Loop())}
 	help := r.work
@@ -38,11 +39,24 @@ func (r *parallelRun[T]) work(t *task.Task) {
 	for len(r.remaining) > 0 && r.err == nil {
 		x := r.remaining[0]
 		r.remaining = r.remaining[1:]
-		if err := r.do(t, x); err != nil && (r.err == nil || errors.Is(err, errSync)) {
+		if err := r.do(t, x); severity(err) > severity(r.err) {
 			r.err = err
 		}
 	}
 	if r.running--; r.running == 0 {
 		r.done.Raise()
 	}
+}
+
+// severity orders errors, so that one that is ignored or retried cannot hide a failing disk.
+func severity(err error) int {
+	switch {
+	case errors.Is(err, errSync):
+		return 3
+	case errors.Is(err, env.ErrIO), errors.Is(err, env.ErrReadOnly):
+		return 2
+	case err != nil:
+		return 1
+	}
+	return 0
 }
