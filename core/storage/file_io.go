@@ -150,6 +150,11 @@ func (d *Directory) readWithRetry(t *task.Task, file env.File, p []byte, at int6
 // errSync marks a failed sync, which is never retried, whatever its cause.
 var errSync = journal.ErrSync
 
+// isDiskFailure reports whether the error is a sign of a failing disk.
+func isDiskFailure(err error) bool {
+	return errors.Is(err, env.ErrIO) || errors.Is(err, env.ErrReadOnly)
+}
+
 // syncDir makes the names in a directory durable. Errors: as for journal.SyncDir.
 func (d *Directory) syncDir(t *task.Task, dir string) error {
 	return d.files.retryWithEviction(t, func(t *task.Task) error { return journal.SyncDir(t, d.env.Disk, dir) })

@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 
-	"barnabas/core/env"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/task"
 )
@@ -53,7 +52,7 @@ func severity(err error) int {
 	switch {
 	case errors.Is(err, errSync):
 		return 3
-	case errors.Is(err, env.ErrIO), errors.Is(err, env.ErrReadOnly):
+	case isDiskFailure(err):
 		return 2
 	case err != nil:
 		return 1

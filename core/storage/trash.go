@@ -394,12 +394,8 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 	}
 	_, err := d.env.Disk.Rename(root+w.from, root+w.to).Wait(t)
 	if errors.Is(err, env.ErrNotExist) && w.sequence == 0 && !w.isDir {
-		// If the earlier process's sync failed, no later one covers its rename (rule S15). So that is
-		// undone and repeated. A failed undo need not stop the deletion, but may have taken effect.
 		// A directory is left alone: its successors share the old name, and it may be a stray.
-		if _, err = d.env.Disk.Rename(root+w.to, root+w.from).Wait(t); !errors.Is(err, env.ErrNotExist) {
-			_, err = d.env.Disk.Rename(root+w.from, root+w.to).Wait(t)
-		}
+		err = d.repeatRename(t, root+w.from, root+w.to)
 	}
 	if err == nil && !w.isDir {
 		// A crash during a rename can leave both names linked to one file. Remove the old name.
@@ -407,6 +403,21 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 	}
 	if errors.Is(err, env.ErrNotExist) || w.isDir && errors.Is(err, env.ErrExist) {
 		return nil // an earlier process renamed it, so a directory with the old name is its successor's
+	}
+	return err
+}
+
+// repeatRename undoes and repeats the rename of an earlier process. If that process's sync failed,
+// no later one covers its rename (rule S15). Lack of space must not stop a deletion, so the file
+// may be left under its old name, which the caller removes.
+func (d *Directory) repeatRename(t *task.Task, from, to string) error {
+	_, err := d.env.Disk.Rename(to, from).Wait(t)
+	if errors.Is(err, env.ErrNotExist) || isDiskFailure(err) {
+		return err
+	}
+	_, err = d.env.Disk.Rename(from, to).Wait(t) // even a failed undo may have taken effect
+	if errors.Is(err, env.ErrNoSpace) {
+		return nil
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"errors"
 	"fmt"
 	"runtime"
 	"slices"
@@ -200,7 +201,9 @@ func TestRenameIsRepeatedAfterAFailedDirectorySync(t *testing.T) {
 	}
 }
 
-func TestRenamedFileIsDeletedIfItsRenameCannotBeRepeated(t *testing.T) {
+// restartWithRenamedTrash kills a process that has renamed a deleted segment, and lets the renames
+// of the next process fail by the rule.
+func restartWithRenamedTrash(t *testing.T, rule simdisk.Rule) *harness {
 	r := newReplicaWith(t, nil)
 	c := defaultConfig()
 	c.SegmentBytes, c.FileDeleteDelay = 5000, time.Minute
@@ -208,11 +211,34 @@ func TestRenamedFileIsDeletedIfItsRenameCannotBeRepeated(t *testing.T) {
 	r.step(func() { r.replica(1).AdvanceStart(4) })
 	r.advance(100 * time.Millisecond)
 	r.crash(simdisk.ProcessDeath)
-	rule := refuse(r, simdisk.OpRename, "*.deleted", env.ErrNoSpace)
+	rule.Kinds, rule.Effect = simdisk.Of(simdisk.OpRename), simdisk.FailBefore
+	injected := r.machine.Inject(rule)
 	r.mustOpen()
 	r.advance(5 * time.Minute)
-	isLeft := slices.ContainsFunc(r.machine.Files(), func(f string) bool { return strings.HasSuffix(f, deletedSuffix) })
-	if isLeft || rule.Fired == 0 {
-		t.Errorf("got %d failed renames and the files %q, want some renames and no trash", rule.Fired, r.machine.Files())
+	if injected.Fired == 0 {
+		t.Fatal("no rename failed")
+	}
+	return r
+}
+
+func TestRepeatedRenameNeedsNoSpace(t *testing.T) {
+	for name, rule := range map[string]simdisk.Rule{
+		"the undo":       {Files: "*.deleted", Error: env.ErrNoSpace},
+		"the repetition": {Files: "*0.log", First: 2, Error: env.ErrNoSpace},
+	} {
+		files := restartWithRenamedTrash(t, rule).machine.Files()
+		isTrash := func(f string) bool {
+			return strings.HasSuffix(f, deletedSuffix) || strings.Contains(f, "orders-1/00000000000000000000.")
+		}
+		if slices.ContainsFunc(files, isTrash) {
+			t.Errorf("%s has no space: trash remains in %q", name, files)
+		}
+	}
+}
+
+func TestUndoOfARenameReportsAFailingDisk(t *testing.T) {
+	r := restartWithRenamedTrash(t, simdisk.Rule{Files: "*.log.deleted", Times: 1, Error: env.ErrIO})
+	if err := r.directory.Failure(); !errors.Is(err, env.ErrIO) {
+		t.Errorf("got the failure %v, want %v", err, env.ErrIO)
 	}
 }
