@@ -25,7 +25,7 @@ const (
 	Trashed Authority = "trashed"
 	// Unreferenced is for a partition's file that no durable state refers to.
 	Unreferenced Authority = "unreferenced"
-	// SecondName removes one of two links to a file. It truncates nothing.
+	// SecondName removes the old name of a file that is being renamed. It truncates nothing.
 	SecondName Authority = "second name"
 	// Padding truncates a segment to its valid bytes. It removes nothing.
 	Padding Authority = "padding"
