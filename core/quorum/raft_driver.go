@@ -36,6 +36,9 @@ func (l raftLog) EpochBeforeStart() record.LeaderEpoch {
 			return s.Epoch
 		}
 	}
+	if s := l.q.snapshots.discardedAtStart; s.End == l.Start() && s.End > 0 {
+		return s.Epoch
+	}
 	return -1
 }
 

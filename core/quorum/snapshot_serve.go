@@ -93,6 +93,9 @@ func (q *Quorum) snapshotToSend(t *task.Task, name storage.MetadataSnapshot) ([]
 	if err != nil {
 		if i := slices.Index(s.retained, name); i >= 0 {
 			s.retained = slices.Delete(slices.Clone(s.retained), i, i+1)
+			if name.End == q.log.Start() {
+				s.discardedAtStart = name
+			}
 			s.bytesSinceLast = max(s.bytesSinceLast, q.options.SnapshotBytes) // makes a new snapshot due
 			event.QuorumSnapshotUnreadable.Logf(q.env.Talk,
 				"%s/%s cannot be served to other nodes and will be rewritten: %v", LogName, name, err)

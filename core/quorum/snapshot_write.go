@@ -27,6 +27,10 @@ type snapshotState struct {
 	restored       *restoredSnapshot
 	stall          metadataStall
 
+	// discardedAtStart is the last snapshot that proved unreadable while the log started at its end.
+	// If it was installed, nothing else has the epoch before the log.
+	discardedAtStart storage.MetadataSnapshot
+
 	// mayKeepOnlyNewest lets the requested snapshot replace all of the log before it. The log is
 	// corrupt, so the fallback for that snapshot is the leader's, as after installSnapshot.
 	mayKeepOnlyNewest bool
