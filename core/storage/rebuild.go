@@ -38,6 +38,7 @@ type rebuilder struct {
 
 	lacksJournalEnd bool // the damaged journal does not reach the commit mark (rule J42)
 	isExported      bool // no broker has used the directory since a clean shutdown
+	mayPredateKafka bool // Apache Kafka may have used the directory since the damaged journal did
 }
 
 // adviseRebuild adds the rebuild to an error about a damaged directory, unless the error has a
@@ -81,7 +82,7 @@ func (d *Directory) beginRebuild(t *task.Task, names []string, left ownership) e
 	r.isExported = left.cleanShutdown
 	d.IsRebuilt, d.rebuild = true, r
 	defer r.old.close()
-	if err := r.plan(t, names); err != nil {
+	if err := r.plan(t, names, left); err != nil {
 		return fmt.Errorf("%w of %s: %s. Nothing was changed; %s", errRebuild, d.options.Dir, err.Error(), journal.RestoreAdvice)
 	}
 	_, isRepeated := rebuildNumber(names)
@@ -99,7 +100,7 @@ func (d *Directory) beginRebuild(t *task.Task, names []string, left ownership) e
 }
 
 // plan builds the state of all logs in memory, and validates it. It writes nothing.
-func (r *rebuilder) plan(t *task.Task, names []string) error {
+func (r *rebuilder) plan(t *task.Task, names []string, left ownership) error {
 	remains, err := r.old.read(t, r.d, names)
 	if err != nil {
 		return err
@@ -107,9 +108,12 @@ func (r *rebuilder) plan(t *task.Task, names []string) error {
 	if err := r.journaled.load(r.d, remains); err != nil {
 		return err
 	}
+	mark, _ := r.d.readCommitMark(t) // an unreadable mark must not prevent the rebuild
+	// An import replaces the journal and its mark. A signed shutdown is this broker's, even if an
+	// interrupted rebuild has renamed the journal's files.
+	r.mayPredateKafka = mark.journalID != remains.JournalID || left.leftByKafka() && !left.lacksJournal
 	// After an interrupted rebuild, the mark may be that of the new journal.
 	if _, isRepeated := rebuildNumber(names); !isRepeated {
-		mark, _ := r.d.readCommitMark(t) // an unreadable mark must not prevent the rebuild
 		isReached := mark.journalID == remains.JournalID && mark.sequence <= remains.LastSequence
 		r.lacksJournalEnd = mark.sequence > 0 && !isReached
 	}

@@ -29,6 +29,8 @@ type journaledLog struct {
 	isDropped bool
 	isPlaced  bool // a rebuilt log has taken its batches
 
+	isCheckpointed bool // gapsEnd is from the checkpoint's segments; otherwise it is 0
+
 	start, end  record.Offset
 	knowsStart  bool          // otherwise start is 0
 	gapsEnd     record.Offset // below it, Apache Kafka may have compacted
@@ -97,7 +99,7 @@ func journaledLogOf(l *Log) *journaledLog {
 	j := &journaledLog{
 		name: l.Name, topicID: l.TopicID, start: l.LocalStart(), knowsStart: true, end: l.End(), batches: l.tail,
 		epochFloors: slices.Clone(l.epochs.All()), compactedEnd: l.compaction.offsetMapEnd,
-		txns: localTxnsOf(l), txnsEnd: l.End(),
+		txns: localTxnsOf(l), txnsEnd: l.End(), isCheckpointed: true,
 	}
 	if s, end := l.positionOf(l.offsets.SyncedEnd()); s != nil {
 		block := l.lastBlock.synced

@@ -108,9 +108,20 @@ func (x *logRebuilder) readDir(t *task.Task) error {
 	return nil
 }
 
-// gapsEnd returns the offset below which Apache Kafka may have compacted. The cleaner's offset may be
-// that of a deleted topic with the same name, so it does not apply to the batches of the journal.
+// gapsEnd returns the offset below which Apache Kafka may have compacted. An export also writes the
+// cleaner's offset for this broker's compaction, which leaves no gaps, so the checkpoint takes
+// precedence unless Kafka may have compacted since.
 func (x *logRebuilder) gapsEnd() record.Offset {
+	if x.journaled.isCheckpointed && !x.mayPredateKafka {
+		return x.journaled.gapsEnd
+	}
+	return x.cleanedEnd()
+}
+
+// cleanedEnd returns the offset below which a file with Kafka's name may have been compacted, by either
+// broker. The cleaner's offset may be that of a deleted topic with the same name, so it does not apply
+// to the batches of the journal.
+func (x *logRebuilder) cleanedEnd() record.Offset {
 	dir, _ := segment.ParsePartitionDir(x.log.Name) // identifyLogs has checked the name
 	end := x.cleanerOffsets[dir]
 	if batches := x.journaled.batches; len(batches) > 0 {
@@ -177,7 +188,7 @@ func (x *logRebuilder) measure(t *task.Task, s *logSegment, later []*logSegment,
 	if next >= 0 && int64(s.size) == size && canFollow(later[next].base) {
 		s.end = later[next].base
 	}
-	if s.hasGenerationName || s.mayHaveGaps {
+	if s.hasGenerationName || s.base < x.cleanedEnd() {
 		l.compaction.offsetMapEnd = max(l.compaction.offsetMapEnd, s.end)
 	}
 	return x.readTornBlock(t, s, file)

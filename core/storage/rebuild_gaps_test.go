@@ -1,0 +1,82 @@
+package storage
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"barnabas/core/storage/segment"
+	"barnabas/sim/simdisk"
+)
+
+// A clean shutdown has exported the cleaner's offset of a log that this broker compacted. The first
+// segment then loses all batches but one, which is a gap only if Apache Kafka may have compacted it.
+func TestRebuildTellsATruncatedSegmentFromAGap(t *testing.T) {
+	leaveToKafka := func(w *rebuildWorkload) {
+		w.machine.Rewrite("data/"+segment.CleanShutdownFile, func([]byte) []byte {
+			return []byte(`{"version":0,"brokerEpoch":1}`)
+		})
+	}
+	for name, c := range map[string]struct {
+		afterExport func(w *rebuildWorkload)
+		isLost      bool
+	}{
+		"the directory is exported": {func(*rebuildWorkload) {}, true},
+		"the broker has restarted":  {func(w *rebuildWorkload) { w.mustOpen() }, true},
+		"an interrupted rebuild has moved the journal": {func(w *rebuildWorkload) {
+			for path, content := range w.contentsOf("data/journal-") {
+				_ = w.machine.Create("data/rebuild-1."+path[len("data/"):], content) // the name is free
+				w.machine.Remove(path)
+			}
+			_ = w.machine.Create("data/rebuild-1."+rebuildMoved, nil) // the name is free
+		}, true},
+		"Kafka has used the directory last": {leaveToKafka, false},
+		"the journal is from before Kafka's use": {func(w *rebuildWorkload) {
+			backup := w.contentsOf("data/journal-")
+			leaveToKafka(w)
+			w.requestRebuild() // like an import, it takes over Kafka's files with a new journal
+			w.mustOpen()
+			w.checkpoint()
+			w.crashAndReplaceJournal(backup)
+			w.machine.Remove("data/" + rebuildFile)
+		}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newRebuildWorkload(0)
+			defer w.kernel.End()
+			l := w.logs[compactedPartition]
+			w.step(func() {
+				for range 5 {
+					w.produce(l, 0, 3500)
+				}
+			})
+			w.advance(time.Second)
+			w.step(func() { l.AdvanceHighWatermark(l.End()) }) // starts the compaction
+			w.checkpoint()
+			cleanEnd := l.compaction.cleanEnd
+			if err := w.stop(); err != nil {
+				t.Fatal(err)
+			}
+			w.crash(simdisk.PowerLoss)
+			c.afterExport(w)
+			w.crash(simdisk.PowerLoss)
+			if _, exists := w.readFile(segment.CleanerFile); !exists {
+				t.Fatalf("the directory lacks %s", segment.CleanerFile)
+			}
+			w.machine.Rewrite("data/t-2/00000000000000000000.log", func(p []byte) []byte {
+				return p[:mustParseHeader(p).Length]
+			})
+			w.requestRebuild()
+
+			rebuilt := w.mustOpen().Find(l.TopicID, l.Partition)
+			loss := fmt.Sprintf("lost: offsets 1 to %d of t-2", cleanEnd-1)
+			if got := slices.Contains(w.losses, loss); got != c.isLost {
+				t.Errorf("%q is among the losses %q: got %t, want %t", loss, w.losses, got, c.isLost)
+			}
+			if rebuilt.compaction.offsetMapEnd == 0 {
+				t.Error("the rebuilt log does not record that it was compacted")
+			}
+		})
+	}
+}
