@@ -5,8 +5,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -178,7 +180,7 @@ func (sc *scanner) checkStale() error {
 
 // readFile reads the file into p and returns the number of bytes available. A missing file and
 // unreadable blocks read as zeros, so their batches appear corrupt. The first unreadable block is
-// retried, unless skipRetries is set.
+// retried, unless skipRetries is set or its retries have failed recently.
 func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 	d := sc.log.directory
 	files := &d.files
@@ -203,7 +205,7 @@ func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 		block := p[at : at+env.BlockBytes]
 		n, err := file.ReadAt(block, int64(base)+int64(at)).Take(t)
 		if errors.Is(err, env.ErrIO) && retries {
-			n, err = d.readWithRetry(t, file, block, int64(base)+int64(at))
+			n, err = sc.retryBlock(t, file, block, int64(base)+int64(at))
 			retries = err == nil
 		}
 		if err != nil && !errors.Is(err, env.ErrIO) {
@@ -215,6 +217,34 @@ func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 		clear(block[n:])
 	}
 	return len(p), nil
+}
+
+// unreadableBlock is a block of a segment file that has failed all retries of a read.
+type unreadableBlock struct {
+	segment  *logSegment
+	position int64
+	expires  task.Instant
+}
+
+// retryBlock reads a block again after an I/O error. If the block has recently failed all retries, it
+// is read once, without a backoff. A repair scans a segment many times, and each scan that reads
+// ahead into the block would otherwise wait three seconds.
+func (sc *scanner) retryBlock(t *task.Task, file env.File, block []byte, position int64) (int, error) {
+	d, reads := sc.log.directory, &sc.log.reads
+	reads.unreadable = slices.DeleteFunc(reads.unreadable, func(b unreadableBlock) bool {
+		return b.expires <= d.env.Loop.Now()
+	})
+	isThisBlock := func(b unreadableBlock) bool { return b.segment == sc.segment && b.position == position }
+	if slices.ContainsFunc(reads.unreadable, isThisBlock) {
+		return file.ReadAt(block, position).Wait(t)
+	}
+	n, err := d.readWithRetry(t, file, block, position)
+	// A repair or a truncation may have replaced the block during the retries.
+	if errors.Is(err, env.ErrIO) && sc.checkStale() == nil {
+		expires := d.env.Loop.Now().Add(knob.HoleRescanInterval.Of(d.env.Limits))
+		reads.unreadable = append(reads.unreadable, unreadableBlock{sc.segment, position, expires})
+	}
+	return n, err
 }
 
 // overlayLastBlock copies the known last block over the data read. A crash may have torn that block

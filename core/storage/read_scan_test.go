@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -101,6 +102,42 @@ func TestIndexRebuildDoesNotWaitForAKnownBadBlock(t *testing.T) {
 			if took := s.Loop().Now().Sub(begun); err != nil || !l.IsCorrupt() || (took < time.Second) != isKnown {
 				t.Errorf("block known to be bad: %t; the rebuild took %v, with the error %v", isKnown, took, err)
 			}
+		}
+	})
+}
+
+func TestScansWaitOnceForAnUnreadableBlock(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	r.mustOpen()
+	for id := range int32(2) {
+		r.addReplica(id, defaultConfig(), numberedBatches(12, 3000, 0))
+	}
+	if err := r.stop(); err != nil {
+		t.Fatal(err)
+	}
+	l := r.reopenLog()
+	check := func(name string, wantsBackoff bool, operation func(*task.Task)) {
+		r.runTask(func(s *task.Task) {
+			begun := s.Loop().Now()
+			operation(s)
+			if took := s.Loop().Now().Sub(begun); (took > time.Second) != wantsBackoff {
+				t.Errorf("%s took %v, want a backoff: %t", name, took, wantsBackoff)
+			}
+		})
+	}
+	scan := func(s *task.Task) { scrubLog(s, l) }
+
+	r.machine.Unreadable(simdisk.Target{Path: firstFile, Block: 5})
+	check("the first scan", true, scan)
+	check("the second scan", false, scan)
+	r.advance(knob.HoleRescanInterval.Of(l.directory.env.Limits))
+	check("a scan after the interval", true, scan)
+	r.machine.Unreadable(simdisk.Target{Path: firstFile, Block: 2})
+	check("a scan with another unreadable block", true, scan)
+	check("the repair", false, func(s *task.Task) {
+		if err := l.Repair(s, r.donors(new(int), 1)); err != nil {
+			t.Errorf("the repair failed: %v", err)
 		}
 	})
 }

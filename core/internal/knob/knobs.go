@@ -31,7 +31,8 @@ var (
 	MetricsChunk = size("metrics-chunk", 1000, 1)
 	// ScrubSaveInterval is the least time between two writes of the scrubber's position.
 	ScrubSaveInterval = period("scrub-save", 30*time.Second, 100*time.Millisecond)
-	// HoleRescanInterval is how long located holes and unreadable journal files are remembered.
+	// HoleRescanInterval is how long located holes, unreadable blocks and unreadable journal files
+	// are remembered.
 	HoleRescanInterval = period("hole-rescan", 20*time.Second, 2*time.Second)
 	// MappingIdleTime is how long the verification of an unused mapping lasts. The kernel may evict
 	// idle pages, and would read them again without a checksum (rule A4).
