@@ -15,8 +15,15 @@ import (
 
 func afterCrash(p pair) bool           { return !p.isCheckpointed }
 func isSwitchingFormat(p pair) bool    { return !p.live.at("durable").Bool() }
-func isFloorQueued(p pair) bool        { return afterCrash(p) && p.live.at("isQueued").Bool() }
 func hasNoOpenTransaction(p pair) bool { return p.live.at("open.keys").Len() == 0 }
+
+// isFloorQueued is true of a floor that awaits its journal entry. A stop stores it, unless it rises
+// after the last checkpoint: the log is then stale in both checkpoint files.
+func isFloorQueued(p pair) bool {
+	isAfterLastCheckpoint := p.live.at("log.changes.staleFiles").Uint() == 2 &&
+		p.recovered.at("floor").Int() < p.live.at("floor").Int()
+	return p.live.at("isQueued").Bool() && (afterCrash(p) || isAfterLastCheckpoint)
+}
 
 func eitherIsZero(field string) func(pair) bool {
 	return func(p pair) bool { return p.live.at(field).IsZero() || p.recovered.at(field).IsZero() }
