@@ -49,7 +49,7 @@ func (wb *logWriteback) quarantine(t *task.Task, b *batchInfo) error {
 	blocks := d.env.Disk.Buffer(blockOffset + int(b.bytes))
 	defer d.env.Disk.FreeBuffer(blocks)
 	clear(blocks)
-	sc := &scanner{guard: l.guard(), segment: s}
+	sc := &scanner{guard: l.guard(), segment: s, isFinal: true}
 	if _, err := sc.readFile(t, b.position-uint32(blockOffset), blocks[:roundUp(blockOffset+int(b.bytes))]); err != nil {
 		return err
 	}

@@ -109,7 +109,7 @@ func (tp truncationPlanner) planExactTruncation(t *task.Task, end record.Offset)
 		return tp.planTruncation(end), nil
 	}
 	cutoff, position := s.base, uint32(0)
-	sc := &scanner{guard: l.guard(), segment: s, readSize: l.scanBytes(), nextOffset: s.base}
+	sc := &scanner{guard: l.guard(), segment: s, readSize: l.scanBytes(), nextOffset: s.base, isFinal: true}
 	err := sc.scan(t, func(h *record.Header, _ []byte) bool {
 		if h.EndOffset() <= end {
 			cutoff, position = h.EndOffset(), sc.position+uint32(h.Length)

@@ -29,6 +29,7 @@ type scanner struct {
 	readSize    int           // bytes per read
 	bypassCache bool          // read from the device, to detect corruption there
 	skipRetries bool          // do not wait for an unreadable block
+	isFinal     bool          // what cannot be read is removed next, so each block gets all retries
 
 	memory      []byte
 	memoryStart uint32        // file position of memory[0]
@@ -228,14 +229,15 @@ type unreadableBlock struct {
 
 // retryBlock reads a block again after an I/O error. If the block has recently failed all retries, it
 // is read once, without a backoff. A repair scans a segment many times, and each scan that reads
-// ahead into the block would otherwise wait three seconds.
+// ahead into the block would otherwise wait three seconds. That does not apply to the metadata log,
+// which a sole voter tries only once to repair.
 func (sc *scanner) retryBlock(t *task.Task, file env.File, block []byte, position int64) (int, error) {
 	d, reads := sc.log.directory, &sc.log.reads
 	reads.unreadable = slices.DeleteFunc(reads.unreadable, func(b unreadableBlock) bool {
 		return b.expires <= d.env.Loop.Now()
 	})
 	isThisBlock := func(b unreadableBlock) bool { return b.segment == sc.segment && b.position == position }
-	if slices.ContainsFunc(reads.unreadable, isThisBlock) {
+	if !sc.isFinal && !sc.log.alwaysSync && slices.ContainsFunc(reads.unreadable, isThisBlock) {
 		return file.ReadAt(block, position).Wait(t)
 	}
 	n, err := d.readWithRetry(t, file, block, position)

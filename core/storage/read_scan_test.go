@@ -141,3 +141,29 @@ func TestScansWaitOnceForAnUnreadableBlock(t *testing.T) {
 		}
 	})
 }
+
+// A truncation cuts at the last batch that it can read, so it must outlast a transient error even if
+// an earlier scan has given up on the block.
+func TestTruncationRetriesABlockThatAScanGaveUpOn(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	r.mustOpen()
+	r.addReplica(0, defaultConfig(), numberedBatches(12, 3000, 0))
+	if err := r.stop(); err != nil {
+		t.Fatal(err)
+	}
+	l := r.reopenLog()
+	r.machine.Inject(simdisk.Rule{
+		Kinds: simdisk.Of(simdisk.OpReadAt), Files: firstFile, Effect: simdisk.FailBefore, Error: env.ErrIO,
+		Until: r.kernel.Now().Add(5 * time.Second),
+	})
+	r.runTask(func(s *task.Task) {
+		scrubLog(s, l)
+		if !l.IsCorrupt() {
+			t.Error("the scan did not give up")
+		}
+		if got, err := (truncationPlanner{l}).planExactTruncation(s, 6); err != nil || got.cutoff != 6 {
+			t.Errorf("got the cutoff %d and the error %v, want 6 and none", got.cutoff, err)
+		}
+	})
+}
