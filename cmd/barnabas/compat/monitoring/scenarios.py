@@ -375,6 +375,7 @@ def object_store(c: Cluster) -> None:
         c.stop("consumer")
         first.write_bytes(intact)
         c.cli("consume events -n 1")
+        until(lambda: not c.total("remote_stalled_partitions"))  # retention may have missed the object too
         c.expect(after=17)
 
 
