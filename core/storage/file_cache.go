@@ -27,6 +27,8 @@ type fileCache struct {
 
 	evicting bool // a task is syncing and closing files, see freeDescriptors
 
+	unreadable []unreadableBlock // see scanner.retryBlock
+
 	failure   error       // the first failed sync; later syncs prove nothing
 	onFailure func(error) // reports a failed sync during eviction, which no log waits for
 }

@@ -28,7 +28,6 @@ func (l *Log) invalidate() {
 	l.version++
 	l.markChanged()
 	l.dir.exported, l.reads.gaps, l.reads.loaded, l.lastBlock.trimmedEnd = false, nil, nil, 0
-	l.reads.unreadable = nil
 	l.directory.readCache.invalidate(l.Number)
 }
 

@@ -21,8 +21,6 @@ type logReader struct {
 	loaded   []loadedRange   // the most recent loads, oldest first
 	inflight []*inflightLoad // loads that are running or queued
 	gaps     offsetGaps
-
-	unreadable []unreadableBlock // see scanner.retryBlock
 }
 
 // inflightLoad is a range that is being read, or that is queued for it.

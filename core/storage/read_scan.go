@@ -222,6 +222,7 @@ func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 
 // unreadableBlock is a block of a segment file that has failed all retries of a read.
 type unreadableBlock struct {
+	guard    guard
 	segment  *logSegment
 	position int64
 	expires  task.Instant
@@ -232,19 +233,19 @@ type unreadableBlock struct {
 // ahead into the block would otherwise wait three seconds. That does not apply to the metadata log,
 // which a sole voter tries only once to repair.
 func (sc *scanner) retryBlock(t *task.Task, file env.File, block []byte, position int64) (int, error) {
-	d, reads := sc.log.directory, &sc.log.reads
-	reads.unreadable = slices.DeleteFunc(reads.unreadable, func(b unreadableBlock) bool {
-		return b.expires <= d.env.Loop.Now()
+	d, files := sc.log.directory, &sc.log.directory.files
+	files.unreadable = slices.DeleteFunc(files.unreadable, func(b unreadableBlock) bool {
+		return b.expires <= d.env.Loop.Now() || b.guard.isChanged()
 	})
 	isThisBlock := func(b unreadableBlock) bool { return b.segment == sc.segment && b.position == position }
-	if !sc.isFinal && !sc.log.alwaysSync && slices.ContainsFunc(reads.unreadable, isThisBlock) {
+	if !sc.isFinal && !sc.log.alwaysSync && slices.ContainsFunc(files.unreadable, isThisBlock) {
 		return file.ReadAt(block, position).Wait(t)
 	}
 	n, err := d.readWithRetry(t, file, block, position)
 	// A repair or a truncation may have replaced the block during the retries.
 	if errors.Is(err, env.ErrIO) && sc.checkStale() == nil {
 		expires := d.env.Loop.Now().Add(knob.HoleRescanInterval.Of(d.env.Limits))
-		reads.unreadable = append(reads.unreadable, unreadableBlock{sc.segment, position, expires})
+		files.unreadable = append(files.unreadable, unreadableBlock{sc.log.guard(), sc.segment, position, expires})
 	}
 	return n, err
 }
