@@ -1,11 +1,14 @@
 package storage
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"barnabas/core/record"
 	"barnabas/core/storage/segment"
 	"barnabas/sim/simdisk"
 )
@@ -78,5 +81,62 @@ func TestRebuildTellsATruncatedSegmentFromAGap(t *testing.T) {
 				t.Error("the rebuilt log does not record that it was compacted")
 			}
 		})
+	}
+}
+
+// This broker has compacted a segment that has Apache Kafka's gaps. The checkpoint lists only the
+// output, but the input has not been deleted yet.
+func TestRebuildAcceptsTheGapsOfAReplacedFile(t *testing.T) {
+	const input = "data/t-2/00000000000000000000.log"
+	for _, isOutputDamaged := range []bool{false, true} {
+		w := newRebuildWorkload(0)
+		defer w.kernel.End()
+		l := w.logs[compactedPartition]
+		w.step(func() { w.produce(l, 0, 20) })
+		w.checkpoint()
+		w.crashAndReplaceJournal(nil)
+		batch := func(base record.Offset, key string) []byte {
+			b := record.NewBuilder(nil, 0, 0)
+			b.Append(1, []byte(key), []byte("value"))
+			p := b.Finish(0)
+			record.Patch(p, base, 0)
+			return p
+		}
+		withGaps := slices.Concat(batch(0, "a"), batch(3, "b"), batch(6, "c"))
+		for path, content := range map[string][]byte{
+			input:                               withGaps,
+			"data/t-2/00000000000000000010.log": slices.Concat(batch(10, "b"), batch(11, "d"), batch(12, "e"), batch(13, "f")),
+			"data/t-2/00000000000000000014.log": batch(14, "g"),
+			"data/" + segment.CleanerFile:       []byte("0\n1\nt 2 10\n"),
+		} {
+			w.replaceFile(path, content)
+		}
+		imported := w.mustOpen().Find(l.TopicID, l.Partition)
+		w.step(func() {
+			imported.Configure(l.config)
+			imported.AdvanceHighWatermark(imported.End())
+		})
+		w.advance(time.Second)
+		w.checkpoint()
+		if imported.segments.mayHaveGaps() {
+			t.Fatal("compaction has not replaced the segment with gaps")
+		}
+		output := imported.dir.segmentPath(imported.segments[0])
+		w.crash(simdisk.PowerLoss)
+		w.replaceFile(input, withGaps)
+		if isOutputDamaged {
+			content, _ := w.machine.Bytes(output)
+			w.machine.Flip(output, int64(bytes.Index(content, batch(6, "c"))+record.HeaderBytes))
+		}
+		w.requestRebuild()
+
+		rebuilt := w.mustOpen().Find(l.TopicID, l.Partition)
+		isLoss := func(line string) bool { return strings.HasPrefix(line, "lost:") }
+		if slices.ContainsFunc(w.losses, isLoss) || !isOutputDamaged && len(w.losses) > 0 {
+			t.Errorf("damaged output: %t: got the losses %q, want none", isOutputDamaged, w.losses)
+		}
+		if !bytes.Contains(readLogBytes(w.harness, rebuilt), batch(6, "c")) {
+			t.Errorf("damaged output: %t: the log lacks offset 6", isOutputDamaged)
+		}
 	}
 }

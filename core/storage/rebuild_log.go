@@ -101,18 +101,18 @@ func (x *logRebuilder) readDir(t *task.Task) error {
 		return cmp.Or(cmp.Compare(a.base, b.base), cmp.Compare(a.generation, b.generation))
 	})
 	for i, s := range x.files {
-		if err := x.measure(t, s, x.files[i+1:], x.gapsEnd()); err != nil {
+		if err := x.measure(t, s, x.files[i+1:], x.gapsEnd(s)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// gapsEnd returns the offset below which Apache Kafka may have compacted. An export also writes the
-// cleaner's offset for this broker's compaction, which leaves no gaps, so the checkpoint takes
-// precedence unless Kafka may have compacted since.
-func (x *logRebuilder) gapsEnd() record.Offset {
-	if x.journaled.isCheckpointed && !x.mayPredateKafka {
+// gapsEnd returns the offset below which Apache Kafka may have compacted a file. An export also
+// writes the cleaner's offset for this broker's compaction, which leaves no gaps, so the checkpoint
+// takes precedence unless Kafka may have compacted since.
+func (x *logRebuilder) gapsEnd(s *logSegment) record.Offset {
+	if x.journaled.knowsGapsOf(s) && !x.mayPredateKafka {
 		return x.journaled.gapsEnd
 	}
 	return x.cleanedEnd()
