@@ -36,6 +36,10 @@ func (d *Directory) handleShortage(err error) bool {
 	return false
 }
 
+// lacksSpace reports whether an operation may be retried once space is free. A failed sync may not
+// (rule S15).
+func lacksSpace(err error) bool { return errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync) }
+
 // freeDescriptors closes the idle files: immediately, or after a sync if they have unsynced writes.
 // It reports whether there were any.
 func (d *Directory) freeDescriptors() bool {

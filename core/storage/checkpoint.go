@@ -245,7 +245,7 @@ func (d *Directory) writeCheckpoint(t *task.Task) error {
 		d.useTransactionFormat()
 	}
 	s, boundary, err := d.writeSnapshot(t, d.nextEncoding())
-	if s.increment && (errors.Is(err, journal.ErrCannotExtend) || errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync)) {
+	if s.increment && (errors.Is(err, journal.ErrCannotExtend) || lacksSpace(err)) {
 		s, boundary, err = d.writeSnapshot(t, stateEncoding{packed: true}) // it may fit in the preallocated space
 	}
 	if err != nil {

@@ -52,7 +52,7 @@ func (p *compactionPass) run(t *task.Task) error {
 			clear(p.txns.ongoing)
 		}
 		err := p.rewrite(t, group)
-		if errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync) && l.directory.compactor.reserve.isInUse {
+		if lacksSpace(err) && l.directory.compactor.reserve.isInUse {
 			// Less may remain of a later group. This one is skipped like a corrupt one.
 			p.cleanEnd, noSpace, err = min(p.cleanEnd, group[0].base), err, p.checkStale()
 		}

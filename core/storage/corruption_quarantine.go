@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"errors"
 	"slices"
 
 	"barnabas/core/env"
@@ -76,7 +75,7 @@ func (wb *logWriteback) quarantine(t *task.Task, b *batchInfo) error {
 	case err == nil:
 		event.StorageBatchQuarantined.With(l.Name).Logf(d.env.Talk, "the %d corrupt bytes at position %d of %s were copied to %s",
 			b.bytes, b.position, l.dir.segmentPath(s), path)
-	case errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync):
+	case lacksSpace(err):
 		event.StorageBatchNotQuarantined.With(l.Name).Logf(d.env.Talk, "the %d corrupt bytes at position %d of %s could not be copied: %v",
 			b.bytes, b.position, l.dir.segmentPath(s), err)
 		return nil

@@ -39,7 +39,8 @@
 // # Deletion
 //
 // A journal entry removes files from their log. Once the entry is durable they are renamed, and
-// after a delay they are deleted in small steps (rule J23).
+// after a delay they are deleted in small steps (rule J23). A file whose rename fails for lack of
+// space is deleted at once.
 //
 // # Tiered logs
 //

@@ -129,7 +129,7 @@ func (sa *setAsideCopy) run(t *task.Task) error {
 	if !isAtLimit {
 		err = writeQuarantineFile(t, l, &item, sa.copyBatches)
 	}
-	isFull := errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync)
+	isFull := lacksSpace(err)
 	switch {
 	case err == nil && kind == QuarantineTail: // routine, and one failover may leave thousands
 	case err == nil:

@@ -156,7 +156,7 @@ func (a *abandonedTail) setAside(t *task.Task, kind string) error {
 		event.StorageTornTailSetAside.Logf(talk,
 			"%s ends at a torn write; the intact records after its end were set aside in %s (barnabas quarantine list)",
 			l.Name, item.Name)
-	case kind == QuarantineTail && errors.Is(err, env.ErrNoSpace) && !errors.Is(err, errSync):
+	case kind == QuarantineTail && lacksSpace(err):
 		event.StorageTailNotSetAside.Logf(talk, "uncommitted offsets %d to %d of %s are truncated without a copy: %v",
 			item.Base, item.End-1, l.Name, err)
 		return nil

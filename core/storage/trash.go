@@ -207,11 +207,10 @@ func (d *Directory) runTrashCollector(t *task.Task) {
 
 // collectTrash makes one pass over the trash and returns the time of the next pass.
 func (d *Directory) collectTrash(t *task.Task) (next task.Instant, err error) {
-	if err := d.renameTrash(t); err != nil {
+	// A deletion may free the space that a rename lacks.
+	err = d.renameTrash(t)
+	if d.stopping || err != nil && !lacksSpace(err) {
 		return task.Never, err
-	}
-	if d.stopping {
-		return task.Never, nil
 	}
 	// For the other items, a durable commit, an unpinned directory or the end of the deletion in
 	// progress wakes the collector.
@@ -224,11 +223,11 @@ func (d *Directory) collectTrash(t *task.Task) (next task.Instant, err error) {
 		}
 	}
 	if nextDeletion > now {
-		return min(nextRename, nextDeletion), nil
+		return min(nextRename, nextDeletion), err
 	}
 	d.trash.isDeleting = true
 	d.startTask(ioclass.Checkpoint, "delete renamed files", d.runTrashDeletion)
-	return nextRename, nil
+	return nextRename, err
 }
 
 // runTrashDeletion deletes the items that are due, and then wakes the collector. It is a separate
@@ -291,8 +290,10 @@ func (d *Directory) syncParentDirs(t *task.Task, items []*trashItem) error {
 	return nil
 }
 
-// renameTrash renames the eligible items and syncs the renames, one directory at a time.
+// renameTrash renames the eligible items and syncs the renames, one directory at a time. If a rename
+// lacks space, its error is returned after the other partition directories are done.
 func (d *Directory) renameTrash(t *task.Task) error {
+	var noSpace error
 	var moved []*trashItem
 	// Later items with the name of a stuck directory are those of its successors. They wait, because
 	// they would take the files of a directory that may have to be kept as a stray.
@@ -306,6 +307,10 @@ func (d *Directory) renameTrash(t *task.Task) error {
 			err := d.renameTrashItem(t, w)
 			if err == nil {
 				moved = d.appendMoved(t, moved, w)
+				continue
+			}
+			if lacksSpace(err) {
+				noSpace, stuckDirs[dir] = err, true
 				continue
 			}
 			if !isRefusal(err) {
@@ -330,7 +335,7 @@ func (d *Directory) renameTrash(t *task.Task) error {
 	if len(moved) > 0 {
 		d.resumeWriteback()
 	}
-	return nil
+	return noSpace
 }
 
 // canRename reports whether the item's rename may be attempted now.
@@ -397,8 +402,9 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 		// A directory is left alone: its successors share the old name, and it may be a stray.
 		err = d.repeatRename(t, root+w.from, root+w.to)
 	}
-	if err == nil && !w.isDir {
-		// A crash during a rename can leave both names linked to one file. Remove the old name.
+	if !w.isDir && (err == nil || errors.Is(err, env.ErrNoSpace)) {
+		// A crash during a rename can leave both names linked to one file. And a file whose new name
+		// does not fit on a full disk is deleted without its delay, because that is what frees space.
 		_, err = d.remover().Remove(removal.SecondName, root+w.from).Wait(t)
 	}
 	if errors.Is(err, env.ErrNotExist) || w.isDir && errors.Is(err, env.ErrExist) {
@@ -408,17 +414,13 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 }
 
 // repeatRename undoes and repeats the rename of an earlier process. If that process's sync failed,
-// no later one covers its rename (rule S15). Lack of space must not stop a deletion, so the file
-// may be left under its old name, which the caller removes.
+// no later one covers its rename (rule S15).
 func (d *Directory) repeatRename(t *task.Task, from, to string) error {
 	_, err := d.env.Disk.Rename(to, from).Wait(t)
 	if errors.Is(err, env.ErrNotExist) || isDiskFailure(err) {
 		return err
 	}
 	_, err = d.env.Disk.Rename(from, to).Wait(t) // even a failed undo may have taken effect
-	if errors.Is(err, env.ErrNoSpace) {
-		return nil
-	}
 	return err
 }
 

@@ -242,3 +242,34 @@ func TestUndoOfARenameReportsAFailingDisk(t *testing.T) {
 		t.Errorf("got the failure %v, want %v", err, env.ErrIO)
 	}
 }
+
+// A longer name can need another block of its directory, which a full disk does not have.
+func TestSegmentsAreDeletedIfNoRenameHasSpace(t *testing.T) {
+	r := newReplicaWith(t, numberedBatches(2, 1500, 0))
+	c := defaultConfig()
+	c.SegmentBytes, c.FileDeleteDelay = 5000, time.Second
+	r.addReplica(1, c, numberedBatches(6, 1500, 0))
+	r.addReplica(2, c, numberedBatches(6, 1500, 0))
+	r.step(func() { r.replica(1).AdvanceStart(4) })
+	r.advance(100 * time.Millisecond) // its segment is renamed, and awaits its delay
+	r.machine.Inject(simdisk.Rule{
+		Kinds: simdisk.Of(simdisk.OpRename), Effect: simdisk.FailBefore, Error: env.ErrNoSpace,
+		Until: r.kernel.Now().Add(10 * time.Second),
+	})
+	r.step(func() {
+		r.directory.Drop(r.replica(0))
+		r.replica(2).AdvanceStart(4)
+	})
+
+	r.advance(5 * time.Second)
+	auditTrash(t, r)
+	for _, dir := range []string{"orders-1", "orders-2"} {
+		for path := range r.contentsOf(dir + "/00000000000000000000.") {
+			t.Errorf("%s remains while renames have no space", path)
+		}
+	}
+	r.advance(5 * time.Minute)
+	for path := range r.contentsOf("orders-0") {
+		t.Errorf("%s remains although renames have space again", path)
+	}
+}

@@ -21,6 +21,7 @@
 //     write never waits, neither for a limit on dirty pages nor to read the rest of its block.
 //   - Opening, listing, renaming, truncating and removing cost the device nothing, and neither does
 //     the metadata of a file that a direct write extends.
+//   - Renames and links succeed on a full disk, unless a [Rule] fails them.
 //   - A sync passes the queue once. A file system writes the data, and then commits its journal.
 //     [Machine.IsMeasured] adds that commit, and lets buffered writes wait for it.
 //   - Random and sequential access cost the same, and so do reads and writes.
