@@ -64,18 +64,33 @@ func (d *Directory) writeWithSavedEdges(t *task.Task, file *openFile, name strin
 		err = d.writeBlocks(t, file, validBytes, w)
 	}
 	if !errors.Is(err, errSync) {
-		_, failed := d.remover().Truncate(removal.Derived, path, saved, 0).Wait(t)
+		failed := d.discardSavedBlocks(t, path, saved)
 		if failed == nil {
-			_, failed = saved.Sync().Wait(t)
-		}
-		if failed == nil {
-			_, _ = d.remover().Remove(removal.Derived, path).Wait(t) // an empty file is harmless
 			return err
 		}
 		err = fmt.Errorf("%w: %w", errSync, failed)
 	}
 	d.journal.Fail(err)
 	return err
+}
+
+// discardSavedBlocks ensures that no recovery writes the saved blocks. It empties their file, which
+// needs no file descriptor. If that lacks space, it syncs the file's removal instead.
+func (d *Directory) discardSavedBlocks(t *task.Task, path string, saved env.File) error {
+	_, err := d.remover().Truncate(removal.Derived, path, saved, 0).Wait(t)
+	if err == nil {
+		_, err = saved.Sync().Wait(t)
+	}
+	if err == nil {
+		_, _ = d.remover().Remove(removal.Derived, path).Wait(t) // an empty file is harmless
+	}
+	if !lacksSpace(err) {
+		return err
+	}
+	if _, err := d.remover().Remove(removal.Derived, path).Wait(t); err != nil {
+		return err
+	}
+	return d.syncDir(t, d.options.Dir)
 }
 
 // writeBlocks writes and syncs blocks. It uses the page cache, in which a concurrent reader could

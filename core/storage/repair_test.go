@@ -428,6 +428,28 @@ func TestOpenFailsUntilSavedBlocksAreRestored(t *testing.T) {
 	}
 }
 
+func TestSavedBlocksAreDiscardedOnAFullDisk(t *testing.T) {
+	const path = "data/" + repairBlocksFile
+	for name, rule := range map[string]simdisk.Rule{
+		"the truncation": {Kinds: simdisk.Of(simdisk.OpTruncate)},
+		"its sync":       {Kinds: simdisk.Of(simdisk.OpSync), First: 2},
+	} {
+		r, batches := newReplicaPair(t, 0)
+		rule.Files, rule.Effect, rule.Error = path, simdisk.FailBefore, env.ErrNoSpace
+		injected := r.machine.Inject(rule)
+		if err := r.scrubAndRepair(0, r.donors(new(int), 1)); err != nil || injected.Fired == 0 {
+			t.Fatalf("%s has no space: got %v after %d faults, want success after a fault", name, err, injected.Fired)
+		}
+		if !bytes.Equal(readLogBytes(r, r.replica(0)), slices.Concat(batches...)) {
+			t.Errorf("%s has no space: the log differs", name)
+		}
+		r.crash(simdisk.PowerLoss)
+		if slices.Contains(r.machine.Files(), path) {
+			t.Errorf("%s has no space: %s exists after a power loss", name, path)
+		}
+	}
+}
+
 // A patch in a file whose name is not durable could vanish after the range is marked as repaired.
 func TestRepairStopsIfTheNameOfANewFileCannotBeSynced(t *testing.T) {
 	r, _ := newReplicaPair(t, 0)
