@@ -8,7 +8,6 @@ import (
 	"barnabas/core/ordered"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
-	"barnabas/core/storage/segment"
 )
 
 // Replay needs every entry, because each depends on the state that the previous ones have left. A
@@ -30,9 +29,10 @@ type journaledLog struct {
 	isDropped bool
 	isPlaced  bool // a rebuilt log has taken its batches
 
-	// checkpointedFiles has the names that the checkpoint's segments may have. It is nil if the
-	// checkpoint lacks the log.
-	checkpointedFiles map[string]bool
+	isCheckpointed bool // gapsEnd is from the checkpoint's segments; otherwise it is 0
+	// discardedFiles has the paths of the checkpoint's trash that may still have their names, such as
+	// the inputs of a compaction. gapsEnd does not cover them.
+	discardedFiles []string
 
 	start, end  record.Offset
 	knowsStart  bool          // otherwise start is 0
@@ -68,6 +68,9 @@ func (js *journaledLogs) load(d *Directory, remains journal.Remains) error {
 		if w.isDir && !w.renamed {
 			js.addPredecessor(w.from, [16]byte{})
 		}
+		if j := js.byNumber.At(w.log); j != nil && !w.isDir && !w.renamed {
+			j.discardedFiles = append(j.discardedFiles, w.from)
+		}
 	}
 	for _, e := range remains.Covered {
 		j, b := js.byNumber.At(LogNumber(e.Log)), batchOfEntry(e)
@@ -102,7 +105,7 @@ func journaledLogOf(l *Log) *journaledLog {
 	j := &journaledLog{
 		name: l.Name, topicID: l.TopicID, start: l.LocalStart(), knowsStart: true, end: l.End(), batches: l.tail,
 		epochFloors: slices.Clone(l.epochs.All()), compactedEnd: l.compaction.offsetMapEnd,
-		txns: localTxnsOf(l), txnsEnd: l.End(), checkpointedFiles: make(map[string]bool),
+		txns: localTxnsOf(l), txnsEnd: l.End(), isCheckpointed: true,
 	}
 	if s, end := l.positionOf(l.offsets.SyncedEnd()); s != nil {
 		block := l.lastBlock.synced
@@ -112,18 +115,8 @@ func journaledLogOf(l *Log) *journaledLog {
 		if s.mayHaveGaps {
 			j.gapsEnd = s.end
 		}
-		for _, name := range l.compaction.fileNames(s, segment.Log) {
-			j.checkpointedFiles[name] = true
-		}
 	}
 	return j
-}
-
-// knowsGapsOf reports whether gapsEnd applies to a file. It does not apply to one that compaction had
-// replaced before the checkpoint, because the output has none of the input's gaps.
-func (j *journaledLog) knowsGapsOf(s *logSegment) bool {
-	isPossiblyReplaced := s.base < j.compactedEnd && !j.checkpointedFiles[s.fileName(segment.Log)]
-	return j.checkpointedFiles != nil && !isPossiblyReplaced
 }
 
 // apply applies an entry, which the checkpoint may already include.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/storage/segment"
 	"barnabas/sim/simdisk"
@@ -27,6 +28,8 @@ func TestRebuildTellsATruncatedSegmentFromAGap(t *testing.T) {
 	}{
 		"the directory is exported": {func(*rebuildWorkload) {}, true},
 		"the broker has restarted":  {func(w *rebuildWorkload) { w.mustOpen() }, true},
+		"checkpoint 0 is lost":      {func(w *rebuildWorkload) { w.machine.Remove("data/journal-0.checkpoint") }, true},
+		"checkpoint 1 is lost":      {func(w *rebuildWorkload) { w.machine.Remove("data/journal-1.checkpoint") }, true},
 		"an interrupted rebuild has moved the journal": {func(w *rebuildWorkload) {
 			for path, content := range w.contentsOf("data/journal-") {
 				_ = w.machine.Create("data/rebuild-1."+path[len("data/"):], content) // the name is free
@@ -112,6 +115,7 @@ func TestRebuildAcceptsTheGapsOfAReplacedFile(t *testing.T) {
 			w.replaceFile(path, content)
 		}
 		imported := w.mustOpen().Find(l.TopicID, l.Partition)
+		refusal := refuse(w.harness, simdisk.OpRename, input, env.ErrPermission)
 		w.step(func() {
 			imported.Configure(l.config)
 			imported.AdvanceHighWatermark(imported.End())
@@ -123,7 +127,7 @@ func TestRebuildAcceptsTheGapsOfAReplacedFile(t *testing.T) {
 		}
 		output := imported.dir.segmentPath(imported.segments[0])
 		w.crash(simdisk.PowerLoss)
-		w.replaceFile(input, withGaps)
+		refusal.Until = w.kernel.Now()
 		if isOutputDamaged {
 			content, _ := w.machine.Bytes(output)
 			w.machine.Flip(output, int64(bytes.Index(content, batch(6, "c"))+record.HeaderBytes))

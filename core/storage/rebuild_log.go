@@ -110,9 +110,11 @@ func (x *logRebuilder) readDir(t *task.Task) error {
 
 // gapsEnd returns the offset below which Apache Kafka may have compacted a file. An export also
 // writes the cleaner's offset for this broker's compaction, which leaves no gaps, so the checkpoint
-// takes precedence unless Kafka may have compacted since.
+// takes precedence unless it no longer describes the file, or Kafka may have compacted since.
 func (x *logRebuilder) gapsEnd(s *logSegment) record.Offset {
-	if x.journaled.knowsGapsOf(s) && !x.mayPredateKafka {
+	path := x.log.Name + "/" + s.fileName(segment.Log)
+	isReplaced := s.base < x.journaled.compactedEnd && slices.Contains(x.journaled.discardedFiles, path)
+	if x.journaled.isCheckpointed && !isReplaced && !x.mayPredateKafka {
 		return x.journaled.gapsEnd
 	}
 	return x.cleanedEnd()
