@@ -29,7 +29,7 @@ type scanner struct {
 	readSize    int           // bytes per read
 	bypassCache bool          // read from the device, to detect corruption there
 	skipRetries bool          // do not wait for an unreadable block
-	isFinal     bool          // what cannot be read is removed next, so each block gets all retries
+	isFinal     bool          // what cannot be read is removed next, so earlier failures save no retries
 
 	memory      []byte
 	memoryStart uint32        // file position of memory[0]

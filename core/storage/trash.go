@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -402,10 +403,16 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 		// A directory is left alone: its successors share the old name, and it may be a stray.
 		err = d.repeatRename(t, root+w.from, root+w.to)
 	}
-	if !w.isDir && (err == nil || errors.Is(err, env.ErrNoSpace)) {
+	if !w.isDir && (err == nil || lacksSpace(err)) {
 		// A crash during a rename can leave both names linked to one file. And a file whose new name
 		// does not fit on a full disk is deleted without its delay, because that is what frees space.
 		_, err = d.remover().Remove(removal.SecondName, root+w.from).Wait(t)
+	}
+	// Likewise, a directory loses its files, which makes room for the next attempt. If an earlier
+	// process discarded it, the old name may be its successor's.
+	if w.isDir && !w.isStray() && w.sequence > 0 && lacksSpace(err) {
+		_, failed := d.removePartitionFiles(t, removal.Unreferenced, root+w.from, d.mustYieldToClose)
+		return cmp.Or(ignoreMissing(failed), err)
 	}
 	if errors.Is(err, env.ErrNotExist) || w.isDir && errors.Is(err, env.ErrExist) {
 		return nil // an earlier process renamed it, so a directory with the old name is its successor's

@@ -263,13 +263,23 @@ func TestSegmentsAreDeletedIfNoRenameHasSpace(t *testing.T) {
 
 	r.advance(5 * time.Second)
 	auditTrash(t, r)
-	for _, dir := range []string{"orders-1", "orders-2"} {
+	for _, dir := range []string{"orders-0", "orders-1", "orders-2"} {
 		for path := range r.contentsOf(dir + "/00000000000000000000.") {
 			t.Errorf("%s remains while renames have no space", path)
 		}
 	}
 	r.advance(5 * time.Minute)
-	for path := range r.contentsOf("orders-0") {
-		t.Errorf("%s remains although renames have space again", path)
+	for _, w := range r.directory.trash.items {
+		t.Errorf("%s remains although renames have space again", w.from)
+	}
+}
+
+func TestStrayKeepsItsFilesIfItsRenameHasNoSpace(t *testing.T) {
+	r := newReplicaWith(t, numberedBatches(2, 1500, 0))
+	rule := refuse(r, simdisk.OpRename, "data/orders-0", env.ErrNoSpace)
+	r.step(func() { r.directory.MarkStray(r.replica(0)) })
+	r.advance(5 * time.Second)
+	if !slices.Contains(r.machine.Files(), firstFile) || rule.Fired == 0 {
+		t.Errorf("got %d failed renames and the files %q, want some renames and %s", rule.Fired, r.machine.Files(), firstFile)
 	}
 }
