@@ -39,8 +39,8 @@
 // # Deletion
 //
 // A journal entry removes files from their log. Once the entry is durable they are renamed, and
-// after a delay they are deleted in small steps (rule J23). If the rename lacks space, the files
-// are deleted at once.
+// after a delay they are deleted in small steps (rule J23). A file whose rename lacks space is
+// deleted at once, and so are the segments of a directory until its rename succeeds.
 //
 // # Tiered logs
 //

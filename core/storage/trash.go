@@ -296,8 +296,8 @@ func (d *Directory) syncParentDirs(t *task.Task, items []*trashItem) error {
 func (d *Directory) renameTrash(t *task.Task) error {
 	var noSpace error
 	var moved []*trashItem
-	// Later items with the name of a stuck directory are those of its successors. They wait, because
-	// they would take the files of a directory that may have to be kept as a stray.
+	// Later items with the name of a directory that is not renamed are those of its successors. They
+	// wait, because they would take the files of a directory that may have to be kept as a stray.
 	stuckDirs := make(map[string]bool)
 	for _, w := range slices.Clone(d.trash.items) {
 		if w.renamed {
@@ -320,7 +320,7 @@ func (d *Directory) renameTrash(t *task.Task) error {
 			d.retryLater(w, err)
 			d.markStuck(w)
 		}
-		if w.isStuck && w.isDir {
+		if w.isDir {
 			stuckDirs[dir] = true
 		}
 	}
@@ -408,16 +408,26 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 		// does not fit on a full disk is deleted without its delay, because that is what frees space.
 		_, err = d.remover().Remove(removal.SecondName, root+w.from).Wait(t)
 	}
-	// Likewise, a directory loses its files, which makes room for the next attempt. If an earlier
-	// process discarded it, the old name may be its successor's.
-	if w.isDir && !w.isStray() && w.sequence > 0 && lacksSpace(err) {
-		_, failed := d.removePartitionFiles(t, removal.Unreferenced, root+w.from, d.mustYieldToClose)
-		return cmp.Or(ignoreMissing(failed), err)
+	if w.isDir && !w.isStray() && lacksSpace(err) {
+		return cmp.Or(d.freeSpaceForRename(t, root+w.from, root+w.to), err)
 	}
 	if errors.Is(err, env.ErrNotExist) || w.isDir && errors.Is(err, env.ErrExist) {
 		return nil // an earlier process renamed it, so a directory with the old name is its successor's
 	}
 	return err
+}
+
+// freeSpaceForRename deletes one file of a deleted partition's directory, whose new name did not fit
+// on a full disk. It deletes no more than that, because all other renames wait meanwhile.
+func (d *Directory) freeSpaceForRename(t *task.Task, from, to string) error {
+	if _, err := d.env.Disk.List(to).Wait(t); !errors.Is(err, env.ErrNotExist) {
+		return err // if the new name exists, the old one is a successor's
+	}
+	names, err := d.env.Disk.List(from).Wait(t)
+	if i := slices.IndexFunc(names, HoldsRecords); i >= 0 {
+		return d.removeFile(t, removal.Unreferenced, from+"/"+names[i], d.mustYieldToClose)
+	}
+	return ignoreMissing(err)
 }
 
 // repeatRename undoes and repeats the rename of an earlier process. If that process's sync failed,

@@ -243,43 +243,27 @@ func TestUndoOfARenameReportsAFailingDisk(t *testing.T) {
 	}
 }
 
-// A longer name can need another block of its directory, which a full disk does not have.
-func TestSegmentsAreDeletedIfNoRenameHasSpace(t *testing.T) {
+// The last write to a stray's directory ends after the collector has skipped it, and before the
+// collector reaches the item of its deleted successor.
+func TestDeletedSuccessorDoesNotTakeAStrayThatWasInUse(t *testing.T) {
 	r := newReplicaWith(t, numberedBatches(2, 1500, 0))
-	c := defaultConfig()
-	c.SegmentBytes, c.FileDeleteDelay = 5000, time.Second
-	r.addReplica(1, c, numberedBatches(6, 1500, 0))
-	r.addReplica(2, c, numberedBatches(6, 1500, 0))
-	r.step(func() { r.replica(1).AdvanceStart(4) })
-	r.advance(100 * time.Millisecond) // its segment is renamed, and awaits its delay
-	r.machine.Inject(simdisk.Rule{
-		Kinds: simdisk.Of(simdisk.OpRename), Effect: simdisk.FailBefore, Error: env.ErrNoSpace,
-		Until: r.kernel.Now().Add(10 * time.Second),
-	})
+	r.addReplica(1, defaultConfig(), numberedBatches(2, 1500, 0))
+	d := r.directory
+	otherRename := r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpRename), Files: "data/orders-1", First: 2})
 	r.step(func() {
-		r.directory.Drop(r.replica(0))
-		r.replica(2).AdvanceStart(4)
+		d.trash.pinDir("orders-0")
+		d.drop(r.replica(0), byStrayRename, true)
+		d.Drop(r.replica(1))
+		d.Drop(d.Create([16]byte{9}, 0, "orders-0"))
 	})
-
-	r.advance(5 * time.Second)
-	auditTrash(t, r)
-	for _, dir := range []string{"orders-0", "orders-1", "orders-2"} {
-		for path := range r.contentsOf(dir + "/00000000000000000000.") {
-			t.Errorf("%s remains while renames have no space", path)
+	for deadline := r.kernel.Now().Add(time.Second); otherRename.Met == 0; r.advance(time.Microsecond) {
+		if r.kernel.Now() > deadline {
+			t.Fatal("orders-1 was not renamed")
 		}
 	}
+	r.step(func() { d.trash.unpinDir("orders-0") })
 	r.advance(5 * time.Minute)
-	for _, w := range r.directory.trash.items {
-		t.Errorf("%s remains although renames have space again", w.from)
-	}
-}
-
-func TestStrayKeepsItsFilesIfItsRenameHasNoSpace(t *testing.T) {
-	r := newReplicaWith(t, numberedBatches(2, 1500, 0))
-	rule := refuse(r, simdisk.OpRename, "data/orders-0", env.ErrNoSpace)
-	r.step(func() { r.directory.MarkStray(r.replica(0)) })
-	r.advance(5 * time.Second)
-	if !slices.Contains(r.machine.Files(), firstFile) || rule.Fired == 0 {
-		t.Errorf("got %d failed renames and the files %q, want some renames and %s", rule.Fired, r.machine.Files(), firstFile)
+	if len(r.contentsOf("-stray/00000000000000000000.log")) != 1 {
+		t.Errorf("the stray's segment is not among the files %q", r.machine.Files())
 	}
 }
