@@ -202,7 +202,8 @@ async function openFailure(t, search) {
   const { stderr } = simulate("run", "--seeds", "100", ...search.split(" "));
   const [, command, flags] = stderr.match(/^viewer: (.* view (.*))$/m) ?? assert.fail(stderr);
   const viewer = await startViewer(command);
-  t.after(viewer.stop);
+  // The page may still request a frame after a resize, so it is closed before its server.
+  t.after(() => page.goto("about:blank").finally(viewer.stop));
   await load(page, viewer.url);
   return { flags, violation: await text("p.violation"), shown: await page.getByLabel("Topic or partition").inputValue() };
 }
