@@ -86,8 +86,7 @@ func TestRestartCheckReportsWrongState(t *testing.T) {
 // A JoinGroup converts an empty consumer group, even if it adds no member. No record has the generation then.
 func TestRestartCheckAcceptsConvertedGroupWithoutMembers(t *testing.T) {
 	sample.Skip(t)
-	play := func(r *scenario.Run) {
-		r.MakeTopic("orders", 1)
+	checkGroupsAfter(t, func(r *scenario.Run) {
 		ask := func(request protocol.Message, version int16, want protocol.Error) {
 			r.Expect(scenario.AskCoordinator[protocol.Message](r, scenario.OfGroup, "billing", request, version), want)
 		}
@@ -95,13 +94,41 @@ func TestRestartCheckAcceptsConvertedGroupWithoutMembers(t *testing.T) {
 		ask(protocoltest.JoinConsumerGroup("billing", "a", time.Minute, "orders"), 1, protocol.ErrNone)
 		ask(protocoltest.ConsumerGroupHeartbeat("billing", "a", -1), 1, protocol.ErrNone)
 		ask(&protocol.JoinGroupRequest{GroupId: "billing", SessionTimeoutMs: 10_000}, 7, protocol.ErrInconsistentGroupProtocol)
+	})
+}
+
+// A static member returns with another subscription, which starts no rebalance.
+func TestRestartCheckAcceptsResubscribedStaticMember(t *testing.T) {
+	sample.Skip(t)
+	checkGroupsAfter(t, func(r *scenario.Run) {
+		for _, topic := range []string{"orders", "payments"} {
+			subscription := protocol.NewWriter(nil)
+			subscription.Int16(0)
+			(&protocol.ConsumerProtocolSubscription{Topics: []string{topic}}).Encode(subscription, 0)
+			joined := scenario.AskCoordinator[*protocol.JoinGroupResponse](r, scenario.OfGroup, "billing", &protocol.JoinGroupRequest{
+				GroupId: "billing", GroupInstanceId: protocol.String("east"), ProtocolType: "consumer",
+				SessionTimeoutMs: 600_000, RebalanceTimeoutMs: 10_000,
+				Protocols: []protocol.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription.Buffer()}},
+			}, 7)
+			sync := &protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1, MemberId: joined.MemberId}
+			r.Expect(scenario.AskCoordinator[protocol.Message](r, scenario.OfGroup, "billing", sync, 3), protocol.ErrNone)
+		}
+	})
+}
+
+// checkGroupsAfter requires that the restart check compares the groups of a script, and accepts them.
+func checkGroupsAfter(t *testing.T, script func(*scenario.Run)) {
+	t.Helper()
+	play := func(r *scenario.Run) {
+		r.MakeTopic("orders", 1)
+		script(r)
 		for range 10_000 { // the checks are some thousand steps apart
 			r.Expect(scenario.Ask[protocol.Message](r.To(1), &protocol.ListGroupsRequest{}, 4), protocol.ErrNone)
 		}
 	}
 	setup := func(*scenario.Draws) scenario.Setup { return scenario.Setup{Brokers: 1} }
-	extensions := Extensions{Scenarios: []scenario.Scenario{{Name: "conversion", Setup: setup, Play: play}}}
-	result := Run(Options{Seed: 1, Virtual: time.Second, Scenario: "conversion", Extensions: extensions})
+	extensions := Extensions{Scenarios: []scenario.Scenario{{Name: "scripted-group", Setup: setup, Play: play}}}
+	result := Run(Options{Seed: 1, Virtual: time.Second, Scenario: "scripted-group", Extensions: extensions})
 	isCompared := result.Hit(slices.Index(Probes(), "restart-compared-groups"))
 	if len(result.Violations) > 0 || !isCompared {
 		t.Errorf("got violations %v and compared groups %t, want none and true", result.Violations, isCompared)

@@ -134,6 +134,7 @@ var volatile = []row{
 	{of: "group.topicOffsets", fields: "common extraBytes", why: packing},
 	{of: "group.classicGroup", fields: "pendingMembers pendingSync hasNewMember", why: inProgress},
 	{of: "group.classicGroup", fields: "generation", why: "a converted group has no record until a member has joined", when: neverHadMember},
+	{of: "group.classicGroup", fields: "subscribedTopics", why: "they are those of the last rebalance or load, as in Kafka", when: hasStaticMember},
 	{of: "group.classicGroup", fields: "cachedTotals", why: cache},
 	{of: "group.classicMember", fields: "heldResponses heartbeats", why: inProgress},
 	{of: "group.classicGroup", fields: "members", why: "the record has only the selected protocol", view: membersWithSelectedProtocol},

@@ -23,6 +23,10 @@ func neverHadMember(p pair) bool {
 	return !p.live.at("protocolType.Valid").Bool() && p.recovered.at("generation").Int() == 0
 }
 
+// hasStaticMember is true of a classic group in which a subscription can change without a rebalance
+// (KIP-345). The members' own subscriptions are still compared.
+func hasStaticMember(p pair) bool { return len(p.live.at("staticMembers").entries()) > 0 }
+
 // storedGroups omits the groups that need no record yet.
 func storedGroups(p pair, side value) any {
 	groups := side.at("groups").entries()
