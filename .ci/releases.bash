@@ -3,8 +3,8 @@
 
 # shellcheck shell=bash disable=SC2034 # the sourcing script reads the variables
 
-declare -A release_commits=([0.2]=c5227d0 [0.3]=4107762 [0.4]=e2986cd [0.5]=925d6841 [0.6]=0ac68211 [0.7]=7db35764)
-latest_release=0.7
+declare -A release_commits=([0.2]=c5227d0 [0.3]=4107762 [0.4]=e2986cd [0.5]=925d6841 [0.6]=0ac68211 [0.7]=7db35764 [0.8]=ccec6979)
+latest_release=0.8
 
 # extract_release NUMBER DIR creates a directory with the sources of a release.
 extract_release() {

@@ -57,7 +57,7 @@ var procedureTests = map[string]map[string]string{
 			"TestTieredCopyWithItsOwnStore TestTieredCopyUsedTheStoreFirst tiered-restore",
 	},
 	"docs/UPGRADING.md": {
-		"What each release adds": "", "From 0.7": "", "From 0.6": "", "From 0.5": "", "From earlier releases": "", "While releases are mixed": "",
+		"What each release adds": "", "From 0.8": "", "From 0.7": "", "From 0.6": "", "From 0.5": "", "From earlier releases": "", "While releases are mixed": "",
 
 		"Steps":     "TestUpgrade TestTieredReleasedSampleOpens TestReleasedDirectoryKeepsSchemasAndSetAsideRecords",
 		"Roll back": "TestUpgrade TestRollBackOneBroker",
