@@ -121,7 +121,7 @@ var logRows = []Row{
 	},
 	{
 		Name: "scrub.bytes.per.second", Rule: atLeast(Long, 0), Default: "10485760",
-		Meaning:    "the rate of the background scrub that detects corruption; 0: disabled",
+		Meaning:    "the rate of the background scrub that detects corruption; 0 disables it, and also the search for missing or truncated segment files",
 		Simulation: []string{"0", "1048576"},
 	},
 	{

@@ -50,7 +50,7 @@
 // errors.txt lists the error codes as CODE NAME [retriable] : description. The definitions in the
 // test directory generate test files and appear in no table.
 //
-// Tag 63 is an extension that only Barnabas sends and reads. Other peers skip it.
+// Tags from 50 on are extensions that only Barnabas sends and reads. Other peers skip them.
 //
 // # Code
 //

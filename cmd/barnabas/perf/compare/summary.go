@@ -2,36 +2,62 @@
 
 package main
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
-// summaryFormat is worded so that it holds whichever broker wins.
-const summaryFormat = `- Per core, one broker on a fast local disk has %s times Kafka's throughput with 16 KiB batches, in %s MB of memory against %s.
-  The factor is %s for keyed records, %s for transactions, %s for 1 MB batches, and %s for a lagging consumer.
-- With three replicas on shared cores, it is %s for 16 KiB batches and %s for transactions.
-- With one broker on an emulated cloud volume, it is %s for 16 KiB batches. A backlog reader there leaves producers a p99 of %s ms,
-  against %s ms with Kafka.
-`
+// summaryRows are the README's selection. The results decide on which line each one appears.
+var summaryRows = []row{
+	{"16k", "16 KiB batches", megabytes},
+	{"keyed", "keyed records", megabytes},
+	{"transactions", "transactions", operations},
+	{"16k", "memory", memory},
+	{"lagging-1", "a lagging consumer", megabytes},
+	{"cluster-16k", "three replicas", megabytes},
+	{"latency", "p99 latency at a light load", deliveryP99},
+	{"mixed", "p99 latency beside bulk writes", deliveryP99},
+	{"volume-16k", "16 KiB batches on a cloud volume", megabytes},
+	{"volume-40", "median latency on a cloud volume", ackP50},
+	{"volume-reader", "p99 latency beside a backlog reader on a cloud volume", ackP99},
+}
 
-// formatSummary returns the main results with both brokers' defaults, for the README.
+// formatSummary returns where Barnabas wins, ties and loses with both brokers' defaults, for the
+// README. Overlapping ranges are a tie. A single round has no range, so it is marked.
 func formatSummary(results []result) string {
-	factor := func(id string, m metric) string {
-		return formatFactor(lead(find(results, id, fsync), find(results, id, kafka), m))
+	var wins, ties, losses []string
+	for _, r := range summaryRows {
+		s := lead(find(results, r.id, fsync), find(results, r.id, kafka), r.metric)
+		entry := fmt.Sprintf("%s (%s)", r.name, formatFactor(s))
+		switch {
+		case s.low > 1:
+			wins = append(wins, entry)
+		case s.high < 1:
+			losses = append(losses, entry)
+		default:
+			ties = append(ties, entry)
+		}
 	}
-	median := func(id, system string, m metric) string { return formatMedian(find(results, id, system), m) }
-	return fmt.Sprintf(summaryFormat,
-		factor("16k", megabytes), median("16k", fsync, memory), median("16k", kafka, memory),
-		factor("keyed", megabytes), factor("transactions", operations),
-		factor("1m", megabytes), factor("lagging-1", megabytes),
-		factor("cluster-16k", megabytes), factor("cluster-transactions", operations),
-		factor("volume-16k", megabytes), median("volume-reader", fsync, ackP99), median("volume-reader", kafka, ackP99))
+	return summaryLine("Wins", wins) + summaryLine("Ties", ties) + summaryLine("Loses", losses)
+}
+
+func summaryLine(verdict string, entries []string) string {
+	if len(entries) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("- **%s:** %s.\n", verdict, strings.Join(entries, ", "))
 }
 
 func formatFactor(s spread) string {
+	text := fmt.Sprintf("%.1f×", s.median)
 	switch {
 	case s.n == 0:
 		return "–"
-	case !isConclusive(s):
-		return fmt.Sprintf("≈ %.1f", s.median)
+	case s.median >= 10:
+		text = fmt.Sprintf("%.0f×", s.median)
 	}
-	return fmt.Sprintf("%.1f", s.median)
+	if s.n == 1 {
+		return text + ", single run"
+	}
+	return text
 }
