@@ -228,6 +228,7 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		l.progress.durableEpoch = l.progress.epoch
 		l.lastBlock.blocksLargeAppends, l.lastBlock.maybeTorn = !l.writeback.hasSyncedBlock(), len(l.lastBlock.synced) > 0
 		l.lastBlock.isReleased = !l.writeback.hasSyncedBlock()
+		l.lastBlock.blocksLargeAppends = l.lastBlock.blocksLargeAppends || l.lastBlock.blocksWriteback
 		if !left.shared && !d.Recovered.Fresh {
 			l.dir.pendingSearch = new(taskMutex)
 		}

@@ -37,7 +37,7 @@ func (wb *logWriteback) releaseIdleBlock() {
 func (wb *logWriteback) restoreIdleBlock() {
 	l := wb.log
 	if l.lastBlock.isReleased && !l.large.verifying {
-		l.lastBlock.isReleased, l.lastBlock.blocksWriteback = false, true
+		l.lastBlock.isReleased, l.lastBlock.blocksWriteback, l.lastBlock.blocksLargeAppends = false, true, true
 		l.markChanged()
 		l.directory.countAwaitingLog()
 		l.directory.env.Probe.Sometimes(env.ProbeLastBlockReloaded)
