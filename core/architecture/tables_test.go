@@ -43,6 +43,7 @@ var inner = map[string]string{
 	"storage/internal/tailcache": "it only declares two types",
 	"storage/internal/iosched":   "the I/O scheduler knows the device, and nothing about logs",
 	"storage/internal/offsets":   "only its transitions may change a log's offsets",
+	"storage/internal/lastblock": "only its transitions may change the copies of a log's last block",
 	"storage/internal/removal":   "nothing else may remove or truncate a file",
 	"storage/internal/corrupt":   "a log's corrupt ranges depend on nothing else in the log",
 	"storage/internal/producers": "a log's producer and transaction state depends on nothing else in the log",

@@ -163,7 +163,7 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 		// With half the interval as the threshold, the backlog that is left for the next checkpoint
 		// is still in the arena by then.
 		old := missing && 2*d.journalDistance(l.tail[i].location, d.journal.Position()) >= d.options.CheckpointBytes
-		if missing && (everything || old) || l.lastBlock.blocksWriteback ||
+		if missing && (everything || old) || l.lastBlock.AwaitsCheckpoint() ||
 			l.offsets.SyncedEnd() < l.offsets.FileEnd() || l.syncer.needsSeal {
 			chosen = append(chosen, l)
 		}
@@ -207,7 +207,7 @@ func (d *Directory) awaitsFormat() bool {
 
 // anyBlockedWriteback reports whether the writeback of some log is waiting for a checkpoint.
 func (d *Directory) anyBlockedWriteback(t *task.Task) (any bool) {
-	d.forEachChangedLog(t, func(l *Log) { any = any || l.lastBlock.blocksWriteback })
+	d.forEachChangedLog(t, func(l *Log) { any = any || l.lastBlock.AwaitsCheckpoint() })
 	return any
 }
 
@@ -256,11 +256,11 @@ func (d *Directory) writeCheckpoint(t *task.Task) error {
 	d.onTieredFormatDurable()
 	for _, r := range s.savedBlocks {
 		if !r.isChanged() {
-			if r.log.lastBlock.blocksWriteback { // a full journal would not trigger the next checkpoint
+			if r.log.lastBlock.AwaitsCheckpoint() { // a full journal would not trigger the next checkpoint
 				d.checkpointer.unblocked = true
 				d.checkpointer.wake.Raise()
 			}
-			r.log.lastBlock.blocksWriteback, r.log.lastBlock.blocksLargeAppends = false, false
+			r.log.lastBlock.MarkCheckpointed()
 			d.enqueueByAge(r.log)
 		}
 	}

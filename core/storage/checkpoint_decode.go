@@ -138,8 +138,7 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments, packed bool) (*Log, er
 		l.compaction.cleanEnd, l.compaction.offsetMapEnd = readOffset(r), readOffset(r)
 		l.compaction.generation = uint32(r.Int32())
 	}
-	l.lastBlock.synced = append([]byte(nil), r.Bytes(int(uint16(r.Int16())))...)
-	l.lastBlock.written = l.lastBlock.synced
+	l.lastBlock.Restore(append([]byte(nil), r.Bytes(int(uint16(r.Int16())))...))
 	l.epochs = decodeEpochs(r, start, &l.progress)
 	for range r.Count(16) {
 		l.corrupt = append(l.corrupt, corrupt.Range{Base: readOffset(r), End: readOffset(r)})

@@ -163,7 +163,7 @@ func (en logEncoder) encodeOffsets(p []byte, now journal.Moment) []byte {
 		p = be.AppendUint64(p, uint64(l.compaction.offsetMapEnd))
 		p = be.AppendUint32(p, l.compaction.generation)
 	}
-	return be.AppendUint16(p, uint16(len(l.lastBlock.synced)))
+	return be.AppendUint16(p, uint16(len(l.lastBlock.Synced())))
 }
 
 func appendEpochs(p []byte, history *Epochs, logStart record.Offset, progress ...EpochStart) []byte {

@@ -63,7 +63,7 @@ func (l *Log) markChanged() {
 func (wb *logWriteback) isSettled() bool {
 	l := wb.log
 	return l.syncer.firstUnsynced() == len(l.tail) && wb.log.offsets.SyncedEnd() >= wb.log.offsets.FileEnd() &&
-		!l.syncer.needsSeal && !l.lastBlock.blocksWriteback
+		!l.syncer.needsSeal && !l.lastBlock.AwaitsCheckpoint()
 }
 
 // onEncoded records that a snapshot has the current state of the log.
@@ -96,7 +96,7 @@ const (
 
 func (en logEncoder) estimateStateSize() stateSize {
 	l := en.log
-	common := logStateBytes + len(l.Name) + len(l.lastBlock.synced) + segmentStateBytes*len(l.segments) +
+	common := logStateBytes + len(l.Name) + len(l.lastBlock.Synced()) + segmentStateBytes*len(l.segments) +
 		rangeStateBytes*(len(l.epochs.All())+len(l.corrupt)+len(l.producers.AnchorTxns.Aborted()))
 	return stateSize{
 		plain:  common + producerStateBytes*l.producers.Len(),

@@ -147,7 +147,7 @@ func (s *stateSnapshot) addLog(l *Log) {
 // pending large appends.
 func (s *stateSnapshot) encodeLog(l *Log) {
 	batches := l.tailFromAnchor()
-	p := s.share(l.encoder().encodeOffsets(*s.currentChunk(), s.now()), l.lastBlock.synced)
+	p := s.share(l.encoder().encodeOffsets(*s.currentChunk(), s.now()), l.lastBlock.Synced())
 	p = l.encoder().encodeSegments(s.encodeProducers(l.encoder().encodeRanges(p), l), len(batches))
 	s.chunks[len(s.chunks)-1] = p
 	l.changes.onEncoded(s)
@@ -157,8 +157,7 @@ func (s *stateSnapshot) encodeLog(l *Log) {
 	if l.alwaysSync && l.dir.durable {
 		s.metadataLog = l
 	}
-	if l.lastBlock.blocksWriteback && l.lastBlock.synced != nil ||
-		l.lastBlock.blocksLargeAppends && l.writeback.hasSyncedBlock() {
+	if l.lastBlock.IsSavedByCheckpoint(l.syncer.syncedPosition()) {
 		s.savedBlocks = append(s.savedBlocks, l.guard())
 	}
 	for len(batches) > 0 {

@@ -137,7 +137,7 @@ func (lc *logCompaction) replace(r *replacement) error {
 		l.corrupt = l.corrupt.Without(r.segment.base, r.segment.end)
 		if s := r.segment; at == len(l.segments)-1 { // a repair has replaced the active segment
 			s.sealed, s.indexSums, s.mustRoll = false, indexSums{}, true
-			l.lastBlock = lastBlock{isReleased: true, blocksLargeAppends: true}
+			l.lastBlock.Release()
 		}
 		l.invalidate()
 	}
@@ -154,11 +154,11 @@ func (sy *logSyncer) markSyncedBelow(end record.Offset) {
 	l := sy.log
 	if l.offsets.FileEnd() <= end {
 		l.offsets.MarkWritten(end)
-		l.lastBlock.written = nil
+		l.lastBlock.DropWritten()
 	}
 	if l.offsets.SyncedEnd() <= end { // the stored last block belongs to a replaced file
 		sy.advanceSyncedEnd(end, nil)
-		l.lastBlock.synced, l.lastBlock.blocksWriteback = nil, false
+		l.lastBlock.DropSynced()
 		for _, s := range l.segments {
 			s.fileExists = s.fileExists || s.end <= end
 		}

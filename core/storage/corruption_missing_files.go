@@ -58,7 +58,7 @@ func (pd *partitionDir) markMissingFiles(names []string) (lost []*logSegment) {
 		}
 	}
 	l.offsets.RestartFiles(l.offsets.SyncedEnd())
-	l.lastBlock.written = l.lastBlock.synced
+	l.lastBlock.Rewind()
 	l.writeback.recountBacklog()
 	l.invalidate()
 	return lost

@@ -226,9 +226,7 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 			return nil, fmt.Errorf("%w: %w", errInconsistentJournal, err)
 		}
 		l.progress.durableEpoch = l.progress.epoch
-		l.lastBlock.blocksLargeAppends, l.lastBlock.maybeTorn = !l.writeback.hasSyncedBlock(), len(l.lastBlock.synced) > 0
-		l.lastBlock.isReleased = !l.writeback.hasSyncedBlock()
-		l.lastBlock.blocksLargeAppends = l.lastBlock.blocksLargeAppends || l.lastBlock.blocksWriteback
+		l.lastBlock.Open(l.syncer.syncedPosition())
 		if !left.shared && !d.Recovered.Fresh {
 			l.dir.pendingSearch = new(taskMutex)
 		}

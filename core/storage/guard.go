@@ -27,7 +27,8 @@ func (l *Log) guard() guard { return guard{l, l.version} }
 func (l *Log) invalidate() {
 	l.version++
 	l.markChanged()
-	l.dir.exported, l.reads.gaps, l.reads.loaded, l.lastBlock.trimmedEnd = false, nil, nil, 0
+	l.dir.exported, l.reads.gaps, l.reads.loaded = false, nil, nil
+	l.lastBlock.ForgetTrim()
 	l.directory.readCache.invalidate(l.Number)
 }
 

@@ -283,7 +283,7 @@ func (in *inspector) logState(l *Log) error {
 	fields := append([]Field(nil), Field{"number", uint64(l.Number)}, Field{"name", l.Name},
 		Field{"topic", uuidEncoding.EncodeToString(l.TopicID[:])}, Field{"start", l.Start()}, Field{"end", l.End()},
 		Field{"saved", l.offsets.SyncedEnd()}, Field{"folder durable", l.dir.durable},
-		Field{"gaps", l.segments.mayHaveGaps()}, Field{"safe bytes", len(l.lastBlock.synced)})
+		Field{"gaps", l.segments.mayHaveGaps()}, Field{"safe bytes", len(l.lastBlock.Synced())})
 	if l.HasRemote() {
 		fields = append(fields, Field{"local start", l.LocalStart()})
 	}

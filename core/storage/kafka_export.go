@@ -94,7 +94,7 @@ func (ex logExporter) checkExportable() error {
 	case l.HasRemote():
 		return fmt.Errorf("%w: offsets %d to %d of %s are only in the object store, and Kafka cannot read its objects",
 			errNotExportable, l.Start(), l.LocalStart()-1, l.Name)
-	case l.offsets.SyncedEnd() < l.End() || l.DurableEnd() < l.End() || l.lastBlock.blocksWriteback:
+	case l.offsets.SyncedEnd() < l.End() || l.DurableEnd() < l.End() || l.lastBlock.AwaitsCheckpoint():
 		return fmt.Errorf("%w: %s has %d of %d offsets in its files", errNotExportable, l.Name,
 			l.offsets.SyncedEnd(), l.End())
 	}

@@ -148,7 +148,7 @@ func (ex logExporter) exportLogFile(t *task.Task, s *logSegment, cut bool) error
 	if size < int64(s.size) {
 		return fmt.Errorf("%w: %s has %d of %d bytes", errNotExportable, l.dir.segmentPath(s), size, s.size)
 	}
-	if last, _ := l.positionOf(l.End()); last == s && s.sealed && l.lastBlock.maybeTorn && len(l.lastBlock.written) > 0 {
+	if last, _ := l.positionOf(l.End()); last == s && s.sealed && l.lastBlock.IsSuspect() && len(l.lastBlock.Written()) > 0 {
 		return l.writeback.repairTornBlock(t) // which also trims the file
 	}
 	if size == int64(s.size) && s.sealed {
@@ -158,7 +158,7 @@ func (ex logExporter) exportLogFile(t *task.Task, s *logSegment, cut bool) error
 		return fmt.Errorf("%w: segment file %s has %d extra bytes after its last batch",
 			errNotExportable, l.dir.segmentPath(s), size-int64(s.size))
 	}
-	if d.deferred.exporting && size == int64(s.size) && !l.lastBlock.maybeTorn {
+	if d.deferred.exporting && size == int64(s.size) && !l.lastBlock.IsSuspect() {
 		return nil
 	}
 	if err := l.writeback.repairTornBlock(t); err != nil {

@@ -336,6 +336,6 @@ func (li logImporter) importLastBlock(t *task.Task, s *logSegment) error {
 	if _, err := file.ReadAt(p, int64(s.size)-int64(len(p))).Wait(t); err != nil {
 		return err
 	}
-	l.lastBlock.written, l.lastBlock.synced = p, p
+	l.lastBlock.Restore(p)
 	return nil
 }

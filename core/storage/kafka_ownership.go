@@ -102,7 +102,8 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 	if !n.leftByKafka() {
 		for _, l := range d.logs.All {
 			l.exporter().markExported() // our own clean shutdown left the log exported and its directory durable
-			l.dir.durable, l.lastBlock.maybeTorn = true, false
+			l.dir.durable = true
+			l.lastBlock.MarkIntact()
 			l.compaction.useKafkaNames()
 		}
 	}

@@ -120,7 +120,7 @@ func (la *largeAppender) shouldBypassJournal(h *record.Header, arrivingBytes int
 // write.
 func (la *largeAppender) canBypassJournal() bool {
 	l := la.log
-	return l.writeback.canWrite() && !l.lastBlock.blocksWriteback && !l.lastBlock.blocksLargeAppends &&
+	return l.writeback.canWrite() && l.lastBlock.AllowsLargeAppend() &&
 		l.directory.backpressure.shortage == nil && !l.syncer.hasDeferredWrites()
 }
 

@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/lastblock"
 	"barnabas/core/storage/journal"
 )
 
@@ -104,10 +104,9 @@ func (sy *logSyncer) trustFilesUpTo(end record.Offset, block []byte) {
 	l := sy.log
 	sy.advanceSyncedEnd(end, bytes.Clone(block))
 	l.offsets.RestartFiles(l.offsets.SyncedEnd())
-	l.lastBlock.written = l.lastBlock.synced
 	l.writeback.recountBacklog()
 	_, at := l.positionOf(end)
-	l.lastBlock.blocksWriteback = int(at%env.BlockBytes) != len(block)
+	l.lastBlock.Replay(len(block) == lastblock.Length(at))
 }
 
 // fields describes the entry for Inspect.

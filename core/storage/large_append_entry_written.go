@@ -67,8 +67,8 @@ func (la *largeAppender) journalSynced() {
 	d.journal.Append(journal.Entry{
 		Kind: journal.Synced, Flags: journal.FlagRequired, Log: uint64(l.Number), Base: int64(s.base),
 		End:  int64(l.offsets.SyncedEnd()),
-		Body: binary.BigEndian.AppendUint32(body, record.Checksum(l.lastBlock.synced)),
-	}, l.lastBlock.synced, false)
+		Body: binary.BigEndian.AppendUint32(body, record.Checksum(l.lastBlock.Synced())),
+	}, l.lastBlock.Synced(), false)
 }
 
 // replaySynced replays a Synced entry.

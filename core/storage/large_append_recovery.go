@@ -74,7 +74,8 @@ func (la *largeAppender) rewriteUpTo(t *task.Task, end record.Offset) error {
 			s.fileExists, s.dirtyInPageCache = true, true // an entry is journaled only after the file's name is durable
 		}
 	}
-	l.dir.durable, l.lastBlock.blocksWriteback = true, false
+	l.dir.durable = true
+	l.lastBlock.AllowRewrite()
 	if mutant.On(mutant.WrittenNotJudged) {
 		l.syncer.trustFilesUpTo(end, nil)
 		return nil

@@ -327,8 +327,8 @@ func TestCorruptPayloadOfAFiledEntryIsIgnored(t *testing.T) {
 			l := newLog(d, 1, topic, 0, "orders-0")
 			batches := []batchInfo{{end: h.EndOffset(), bytes: uint32(h.Length)}}
 			e := encodeLargeAppendEntry(nil, &logSegment{}, true, batches, batch)
-			if err := l.replayer().replayFiled(&e, c.payload); err != nil || !bytes.Equal(l.lastBlock.synced, c.want) {
-				t.Errorf("last block: got %x and error %v, want %x", l.lastBlock.synced, err, c.want)
+			if err := l.replayer().replayFiled(&e, c.payload); err != nil || !bytes.Equal(l.lastBlock.Synced(), c.want) {
+				t.Errorf("last block: got %x and error %v, want %x", l.lastBlock.Synced(), err, c.want)
 			}
 		})
 	}

@@ -208,15 +208,14 @@ func (la *largeAppender) writeFirstGroup(t *task.Task) error {
 	}
 	g.writing = true
 	defer g.memory.Release()
-	blocks, position, partialBlock := g.memory.Blocks(l.lastBlock.written)
+	blocks, position, partialBlock := g.memory.Blocks(l.lastBlock.Written())
 	err := la.writeBlocks(t, s, blocks, position)
 	if err != nil || guard.isStale() {
 		la.journalPending() // unless it was journaled already; whatever the write left in the file is past the file end
 		return err
 	}
 	l.offsets.MarkWritten(g.end)
-	l.lastBlock.maybeTorn = false
-	l.writeback.setWrittenBlock(partialBlock)
+	l.lastBlock.MarkWritten(partialBlock, d.checkpointer.pinsLastBlocks())
 	if len(la.pending) == 0 || la.pending[0] != g { // the group was journaled during the write
 		l.writeback.setBacklog(l.writeback.backlogBytes - g.bytes)
 		return nil
@@ -268,8 +267,8 @@ func (la *largeAppender) journalGroup(s *logSegment, g *appendGroup) {
 	if d.acksFromPageCache() {
 		d.large.scheduleSync(l)
 	} else {
-		l.syncer.advanceSyncedEnd(g.end, l.lastBlock.written)
-		partialBlock = l.lastBlock.written
+		l.syncer.advanceSyncedEnd(g.end, l.lastBlock.Written())
+		partialBlock = l.lastBlock.Written()
 		if mutant.On(mutant.BlockNotCarried) {
 			partialBlock = nil
 		}

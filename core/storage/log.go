@@ -11,6 +11,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/storage/internal/epochs"
+	"barnabas/core/storage/internal/lastblock"
 	"barnabas/core/storage/internal/offsets"
 	"barnabas/core/storage/internal/producers"
 	"barnabas/core/storage/journal"
@@ -54,7 +55,7 @@ type Log struct {
 	tail      logTail
 	bytes     int64 // total size of all segments
 	corrupt   corrupt.Ranges
-	lastBlock lastBlock
+	lastBlock lastblock.Block
 	locks     logLocks
 
 	epochs           epochs.Cache
@@ -373,7 +374,7 @@ func (l *Log) reset(start record.Offset) {
 	l.progress.purgedEnd, l.progress.lastCRC = unknownPurgedEnd, 0
 	l.progress.copiedCleanEnd = logmatch.CleanEnd{}
 	l.compaction.cleanEnd, l.compaction.offsetMapEnd, l.compaction.lastPassEnd = start, start, start
-	l.lastBlock = lastBlock{}
+	l.lastBlock.Reset()
 	l.corrupt = nil
 	l.invalidate()
 	l.epochs = epochs.Cache{}
@@ -456,12 +457,12 @@ func (l *Log) dropTailBelow(start record.Offset) {
 	l.tail = l.tail[n:]
 	if l.offsets.FileEnd() < from {
 		l.offsets.MarkWritten(from)
-		l.lastBlock.written = nil
+		l.lastBlock.DropWritten()
 		l.writeback.recountBacklog()
 	}
 	if l.offsets.SyncedEnd() < from {
 		l.offsets.MarkSynced(from)
-		l.lastBlock.synced, l.lastBlock.blocksWriteback = nil, false
+		l.lastBlock.DropSynced()
 	}
 	l.invalidate()
 }

@@ -148,8 +148,8 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 		return
 	}
 	l.progress.lastCRC = logMatcher{l}.crcBefore(cutoff)
-	block := l.writeback.truncatedBlock(l.lastBlock.written, l.offsets.FileEnd(), cutoff, position)
-	syncedBlock := l.writeback.truncatedBlock(l.lastBlock.synced, l.offsets.SyncedEnd(), cutoff, position)
+	writtenBytes := l.writeback.bytesKeptOfBlock(l.lastBlock.Written(), l.offsets.FileEnd(), cutoff, position)
+	syncedBytes := l.writeback.bytesKeptOfBlock(l.lastBlock.Synced(), l.offsets.SyncedEnd(), cutoff, position)
 	n := sort.Search(len(l.tail), func(i int) bool { return l.tail[i].end > cutoff })
 	l.tail = l.tail[:n:n] // force a copy on append: a checkpoint in progress may still use the removed batches
 	l.truncateSegments(cutoff, position)
@@ -163,7 +163,7 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 	l.corrupt = l.corrupt.Without(cutoff, math.MaxInt64)
 	if cutoff < before.FileEnd() {
 		l.directory.env.Probe.Sometimes(env.ProbeTruncatedBelowFileEnd)
-		l.lastBlock.written = block
+		l.lastBlock.TruncateWritten(writtenBytes)
 	}
 	truncatesSynced := cutoff < before.SyncedEnd()
 	if mutant.On(mutant.TruncateKeepsSynced) {
@@ -171,11 +171,7 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 		l.offsets.MarkSynced(before.SyncedEnd())
 	}
 	if truncatesSynced {
-		l.lastBlock.synced = syncedBlock
-		// A copy that was read after an earlier truncation may still await its checkpoint.
-		l.lastBlock.blocksWriteback = int(position%env.BlockBytes) != len(syncedBlock) ||
-			l.lastBlock.blocksWriteback && len(syncedBlock) > 0
-		l.lastBlock.blocksLargeAppends = l.lastBlock.blocksLargeAppends || l.lastBlock.blocksWriteback
+		l.lastBlock.TruncateSynced(syncedBytes, position)
 	}
 	if cutoff < before.Anchor() {
 		l.producers.TruncateAnchor(cutoff)

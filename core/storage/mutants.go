@@ -39,7 +39,7 @@ func (d *Directory) reuseLogByName(l *Log) *Log {
 
 // claimSynced journals that the files are synced, before they are.
 func claimSynced(l *Log) {
-	l.syncer.advanceSyncedEnd(l.offsets.FileEnd(), append([]byte(nil), l.lastBlock.written...))
+	l.syncer.advanceSyncedEnd(l.offsets.FileEnd(), append([]byte(nil), l.lastBlock.Written()...))
 	l.large.journalSynced()
 }
 

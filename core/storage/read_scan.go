@@ -254,15 +254,15 @@ func (sc *scanner) retryBlock(t *task.Task, file env.File, block []byte, positio
 // while it was rewritten, and recovery restored its contents in memory.
 func (sc *scanner) overlayLastBlock() {
 	l := sc.log
-	if len(l.lastBlock.written) == 0 || sc.segment.base > l.offsets.FileEnd() || sc.segment.end < l.offsets.FileEnd() {
+	if len(l.lastBlock.Written()) == 0 || sc.segment.base > l.offsets.FileEnd() || sc.segment.end < l.offsets.FileEnd() {
 		return
 	}
-	from := int64(sc.limit()) - int64(len(l.lastBlock.written)) - int64(sc.memoryStart)
-	if from >= 0 && from+int64(len(l.lastBlock.written)) <= int64(sc.validBytes) {
-		if !bytes.HasPrefix(sc.memory[from:], l.lastBlock.written) { // the copy hides that from all readers
+	from := int64(sc.limit()) - int64(len(l.lastBlock.Written())) - int64(sc.memoryStart)
+	if from >= 0 && from+int64(len(l.lastBlock.Written())) <= int64(sc.validBytes) {
+		if !bytes.HasPrefix(sc.memory[from:], l.lastBlock.Written()) { // the copy hides that from all readers
 			l.writeback.suspectLastBlock()
 		}
-		copy(sc.memory[from:], l.lastBlock.written)
+		copy(sc.memory[from:], l.lastBlock.Written())
 	}
 }
 

@@ -108,7 +108,7 @@ func journaledLogOf(l *Log) *journaledLog {
 		txns: localTxnsOf(l), txnsEnd: l.End(), isCheckpointed: true,
 	}
 	if s, end := l.positionOf(l.offsets.SyncedEnd()); s != nil {
-		block := l.lastBlock.synced
+		block := l.lastBlock.Synced()
 		j.lastBlock = savedLastBlock{segmentBase: s.base, end: end, size: uint32(len(block)), content: block}
 	}
 	for _, s := range l.segments {

@@ -147,7 +147,8 @@ func (p *holePatcher) flush(t *task.Task) error {
 			newest.add(h)
 		}
 		p.patched = append(p.patched, hole{base: done.base, end: done.end, isIntact: true, newest: newest})
-		l.dir.exported, l.lastBlock.trimmedEnd, l.repairer().located = false, 0, nil
+		l.dir.exported, l.repairer().located = false, nil
+		l.lastBlock.ForgetTrim()
 		l.markChanged()
 		p.hole.from = p.pending.position
 		return nil

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 
@@ -92,15 +91,14 @@ func (r *repair) write(t *task.Task, s *logSegment, h hole, p *patch) error {
 	if err := r.checkStale(); err != nil {
 		return err
 	}
-	patchCopy := func(block []byte, end record.Offset) []byte {
-		if owner, at := l.positionOf(end); owner == s {
-			block = bytes.Clone(block) // a checkpoint in progress may refer to it
-			overlay(block, int64(at)-int64(len(block)), p.bytes, int64(p.position))
+	patchCopy := func(end record.Offset) func([]byte) {
+		owner, at := l.positionOf(end)
+		if owner != s {
+			return nil
 		}
-		return block
+		return func(block []byte) { overlay(block, int64(at)-int64(len(block)), p.bytes, int64(p.position)) }
 	}
-	l.lastBlock.written = patchCopy(l.lastBlock.written, l.offsets.FileEnd())
-	l.lastBlock.synced = patchCopy(l.lastBlock.synced, l.offsets.SyncedEnd())
+	l.lastBlock.Patch(patchCopy(l.offsets.FileEnd()), patchCopy(l.offsets.SyncedEnd()))
 	return nil
 }
 
@@ -114,7 +112,7 @@ func (r *repair) readEdge(t *task.Task, file env.File, s *logSegment, h hole, ed
 		return stale
 	}
 	last, at := l.positionOf(l.offsets.FileEnd())
-	hasCopy := last == s && len(l.lastBlock.written) > 0 && int64(at)-int64(len(l.lastBlock.written)) == edge.position
+	hasCopy := last == s && len(l.lastBlock.Written()) > 0 && int64(at)-int64(len(l.lastBlock.Written())) == edge.position
 	isInHole := edge.position >= int64(h.from) && min(edge.end(), int64(l.writeback.fileBytes(s))) <= int64(h.to)
 	switch {
 	case err == nil:
@@ -126,7 +124,7 @@ func (r *repair) readEdge(t *task.Task, file env.File, s *logSegment, h hole, ed
 		clear(edge.blocks)
 	}
 	if hasCopy { // the file's version may be torn
-		copy(edge.blocks, l.lastBlock.written)
+		copy(edge.blocks, l.lastBlock.Written())
 	}
 	return nil
 }

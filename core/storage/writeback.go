@@ -68,14 +68,14 @@ func (wb *logWriteback) writeOnce(t *task.Task) (more bool, err error) {
 	if err := wb.loadLastBlock(t, s, first.position); err != nil {
 		return errors.Is(err, errStale), ignoreStale(err)
 	}
-	if l.lastBlock.blocksWriteback {
+	if l.lastBlock.AwaitsCheckpoint() {
 		if wb.backlogBytes >= d.writeback.writeBytes && d.releasesIdleBlocks() {
 			d.requestCheckpointForLogs() // the log has become busy
 		}
 		return false, nil
 	}
 	bytes := int(last.position + last.bytes - first.position)
-	w.begin(d.env.Disk.Buffer(env.BlockBytes+bytes), l.lastBlock.written)
+	w.begin(d.env.Disk.Buffer(env.BlockBytes+bytes), l.lastBlock.Written())
 	err = wb.gatherBatches(t, w, g)
 	if err == nil {
 		err = wb.padLastBlock(t, w, s, g)
@@ -86,10 +86,12 @@ func (wb *logWriteback) writeOnce(t *task.Task) (more bool, err error) {
 	if err != nil {
 		return errors.Is(err, errStale), ignoreStale(err)
 	}
-	position, deferred := int64(first.position)-int64(len(l.lastBlock.written)), l.syncer.canDefer(s, bytes)
-	err = g.waitForWrite(t, func(t *task.Task) error {
+	position, deferred := int64(first.position)-int64(len(l.lastBlock.Written())), l.syncer.canDefer(s, bytes)
+	isTrimmed := false
+	err = g.waitForWrite(t, func(t *task.Task) (err error) {
 		if deferred {
-			return wb.writeDeferred(t, s, w, position, g)
+			isTrimmed, err = wb.writeDeferred(t, s, w, position, g)
+			return err
 		}
 		return wb.writeParts(t, s, w.parts, position)
 	})
@@ -102,10 +104,13 @@ func (wb *logWriteback) writeOnce(t *task.Task) (more bool, err error) {
 	if !deferred {
 		l.dir.hasNewFiles, s.unsynced = l.dir.hasNewFiles || !s.fileExists, true
 	}
-	s.fileExists, l.lastBlock.maybeTorn = true, false
+	s.fileExists = true
 	l.offsets.MarkWritten(last.end)
 	wb.setBacklog(wb.backlogBytes - bytes)
-	wb.setWrittenBlock(w.lastBlock())
+	l.lastBlock.MarkWritten(w.lastBlock(), d.checkpointer.pinsLastBlocks())
+	if isTrimmed {
+		l.lastBlock.MarkTrimmed()
+	}
 	d.env.Probe.Sometimes(env.ProbeLogWrittenBack)
 	return true, nil
 }
@@ -124,7 +129,7 @@ func (pd *partitionDir) awaitsTrashRename() bool {
 	return (l.directory.trash.blocks(l.Name) || pd.needsStuckName() || pd.hasPredecessor()) && !l.large.verifying
 }
 
-// loadLastBlock fills lastBlock.written with the file's bytes from the start of the block up to the
+// loadLastBlock gives the log a copy of the file's bytes from the start of the block up to the
 // position.
 func (wb *logWriteback) loadLastBlock(t *task.Task, s *logSegment, position uint32) error {
 	l, need := wb.log, int(position%env.BlockBytes)
@@ -135,9 +140,9 @@ func (wb *logWriteback) loadLastBlock(t *task.Task, s *logSegment, position uint
 		if err := wb.repairTornBlock(t); err != nil {
 			return err
 		}
-		l.lastBlock.written, l.lastBlock.blocksWriteback = nil, false // no synced data is rewritten
+		l.lastBlock.BeginBlock()
 	}
-	if len(l.lastBlock.written) == need {
+	if len(l.lastBlock.Written()) == need {
 		return nil
 	}
 	d, g := l.directory, l.guard()
@@ -158,9 +163,9 @@ func (wb *logWriteback) loadLastBlock(t *task.Task, s *logSegment, position uint
 	if g.isStale() {
 		return errStale
 	}
-	wb.setWrittenBlock(p[:need])
+	l.lastBlock.Load(p[:need], d.checkpointer.pinsLastBlocks())
 	if wb.log.offsets.SyncedEnd() == wb.log.offsets.FileEnd() {
-		l.lastBlock.synced = l.lastBlock.written
+		l.lastBlock.MarkSynced(l.lastBlock.Written())
 		wb.restoreIdleBlock()
 	}
 	return nil

@@ -81,14 +81,16 @@ func (d *Directory) requestCheckpointForLogs() {
 
 // writeDeferred is writeParts without any sync. It leaves a tiny new file at its exact size, so
 // that the export need not trim it, and also the file of a log that may release its last block.
-func (wb *logWriteback) writeDeferred(t *task.Task, s *logSegment, w *writeBuffer, position int64, g guard) error {
+func (wb *logWriteback) writeDeferred(
+	t *task.Task, s *logSegment, w *writeBuffer, position int64, g guard,
+) (isTrimmed bool, err error) {
 	l := wb.log
 	if err := l.dir.createOnce(t, true); err != nil {
-		return err
+		return false, err
 	}
 	file, err := l.dir.openOrCreate(t, s)
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer l.directory.files.release(file)
 	defer l.syncer.deferSync()
@@ -97,21 +99,18 @@ func (wb *logWriteback) writeDeferred(t *task.Task, s *logSegment, w *writeBuffe
 	size := last.position + last.bytes
 	mayRelease := func() bool { return !g.isStale() && last.end == l.End() && l.directory.releasesIdleBlocks() }
 	if size-w.batches[0].position >= minDeferredDirectBytes && !mayRelease() {
-		return wb.writeUnsynced(t, s, file, w.parts, position)
+		return false, wb.writeUnsynced(t, s, file, w.parts, position)
 	}
-	isExact := !s.fileExists
-	if isExact {
+	isTrimmed = !s.fileExists
+	if isTrimmed {
 		w.dropPadding()
 	}
 	err = writeCached(t, file, w.parts, position)
-	if err == nil && !isExact && mayRelease() {
+	if err == nil && !isTrimmed && mayRelease() {
 		_, err = l.directory.remover().Truncate(removal.Padding, l.dir.segmentPath(s), file, int64(size)).Take(t)
-		isExact = true
+		isTrimmed = true
 	}
-	if err == nil && isExact && !g.isStale() {
-		l.lastBlock.trimmedEnd = last.end
-	}
-	return err
+	return isTrimmed, err
 }
 
 // syncDeferred makes the log's deferred writes with numbers up to n durable. Errors: errSync.

@@ -139,7 +139,7 @@ func TestACrashLeavesFewDirectoriesToRecreate(t *testing.T) {
 // heldBlockBytes returns the size of the copies of last blocks.
 func heldBlockBytes(d *Directory) (bytes int) {
 	for _, l := range d.logs.All {
-		bytes += max(len(l.lastBlock.written), len(l.lastBlock.synced))
+		bytes += max(len(l.lastBlock.Written()), len(l.lastBlock.Synced()))
 	}
 	return bytes
 }
@@ -200,7 +200,7 @@ func TestAReleasedBlockIsCheckpointedBeforeItIsRewritten(t *testing.T) {
 			d = r.mustOpen()
 		}
 		l := d.Find(topic, 29)
-		if len(l.lastBlock.synced) > 0 {
+		if len(l.lastBlock.Synced()) > 0 {
 			t.Fatal("the block was not released")
 		}
 		r.step(func() { _ = appendBytes(l, 100) })

@@ -19,14 +19,14 @@ func (d *Directory) releasesIdleBlocks() bool {
 // releaseIdleBlock drops the copies of the last block, if the log is idle and nothing needs them.
 // Requires: no checkpoint is being encoded or written.
 func (wb *logWriteback) releaseIdleBlock() {
-	l, b := wb.log, &wb.log.lastBlock
-	if !l.directory.releasesIdleBlocks() || len(b.synced) == 0 || wb.log.offsets.SyncedEnd() != l.End() ||
-		b.trimmedEnd != l.End() || b.maybeTorn {
+	l := wb.log
+	isSynced := l.offsets.SyncedEnd() == l.End()
+	if !l.directory.releasesIdleBlocks() || !isSynced || !l.lastBlock.MayRelease() {
 		return
 	}
-	*b = lastBlock{isReleased: true, blocksLargeAppends: true}
+	l.lastBlock.Release()
 	if mutant.On(mutant.ReleasedBlockRewritten) {
-		*b = lastBlock{}
+		l.lastBlock.Reset()
 	}
 	l.markChanged()
 	l.directory.env.Probe.Sometimes(env.ProbeLastBlockReleased)
@@ -36,8 +36,8 @@ func (wb *logWriteback) releaseIdleBlock() {
 // file.
 func (wb *logWriteback) restoreIdleBlock() {
 	l := wb.log
-	if l.lastBlock.isReleased && !l.large.verifying {
-		l.lastBlock.isReleased, l.lastBlock.blocksWriteback, l.lastBlock.blocksLargeAppends = false, true, true
+	if l.lastBlock.IsReleased() && !l.large.verifying {
+		l.lastBlock.Reclaim()
 		l.markChanged()
 		l.directory.countAwaitingLog()
 		l.directory.env.Probe.Sometimes(env.ProbeLastBlockReloaded)

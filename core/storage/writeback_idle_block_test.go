@@ -63,7 +63,7 @@ func TestAFullJournalIsRecycledAfterABlockIsReloaded(t *testing.T) {
 	}
 	r.step(func() { _ = appendBytes(idle, 100) })
 	r.checkpoint()
-	if !idle.lastBlock.isReleased {
+	if !idle.lastBlock.IsReleased() {
 		t.Fatal("the block was not released")
 	}
 	r.machine.Inject(simdisk.Rule{ // without a power loss, this only delays the sync

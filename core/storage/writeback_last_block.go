@@ -10,39 +10,12 @@ import (
 	"barnabas/core/task"
 )
 
-// Segment files are written in whole blocks, so each write starts with the block in which the
-// previous one ended. A power loss can tear that block, including bytes that were acknowledged long
-// ago. It is therefore rewritten only if recovery can restore its contents, from a checkpoint or
-// from a large append's journal entry. After a crash, the block is repaired before the log's files
-// are extended or sealed. Until then readers get it from memory (see scanner.overlayLastBlock).
+// This file has the I/O for a log's last block, whose states and rules are in package lastblock.
+// After a crash, the block is repaired before the log's files are extended or sealed. Until then
+// readers get it from memory (see scanner.overlayLastBlock).
 
-// lastBlock holds copies of the partly filled block at the end of a log's segment file.
-//
-// Invariant: a block that holds synced bytes is rewritten only if recovery could restore them from
-// a durable checkpoint or journal entry.
-type lastBlock struct {
-	written []byte // as of fileEnd; the next write begins with it
-	synced  []byte // as of syncedEnd; checkpoints store it
-
-	trimmedEnd record.Offset // the end of a write that left the file at its exact size; 0 after any invalidation
-
-	blocksWriteback    bool // no durable checkpoint has the block yet, so it must not be rewritten
-	blocksLargeAppends bool // no large append may rewrite the block, because recovery would read it from the file
-	isShared           bool // a syncPoint refers to the memory of written
-	isReleased         bool // the log has no copy of the block, see releaseIdleBlock
-	maybeTorn          bool // a crash or corruption may have damaged the block, see repairTornBlock
-}
-
-// setWrittenBlock stores a copy of p as the block that the next write starts with. It reuses the
-// old memory unless that is shared, or the checkpoint in progress may refer to it.
-func (wb *logWriteback) setWrittenBlock(p []byte) {
-	b, s := &wb.log.lastBlock, wb.log.directory.checkpointer.current
-	if s != nil && s.packed || b.isShared ||
-		len(b.written) > 0 && len(b.synced) > 0 && &b.written[0] == &b.synced[0] {
-		b.written, b.isShared = nil, false
-	}
-	b.written = append(b.written[:0], p...)
-}
+// pinsLastBlocks reports whether the checkpoint in progress may refer to the memory of last blocks.
+func (c *checkpointerState) pinsLastBlocks() bool { return c.current != nil && c.current.packed }
 
 // positionOf returns the segment and file position at which the batches below the offset end. The
 // segment is nil if there are no such batches.
@@ -58,33 +31,30 @@ func (l *Log) positionOf(end record.Offset) (*logSegment, uint32) {
 	return s, s.size
 }
 
-// hasSyncedBlock reports whether the log has a copy of the partial block at the synced end.
-func (wb *logWriteback) hasSyncedBlock() bool {
-	_, at := wb.log.positionOf(wb.log.offsets.SyncedEnd())
-	return int(at%env.BlockBytes) == len(wb.log.lastBlock.synced)
+// syncedPosition returns the position of the synced end in its segment file.
+func (sy *logSyncer) syncedPosition() uint32 {
+	_, at := sy.log.positionOf(sy.log.offsets.SyncedEnd())
+	return at
 }
 
-// truncatedBlock returns what a truncation leaves of the partial block that ends at an offset. That
-// is nothing, unless the cutoff falls inside the block.
-func (wb *logWriteback) truncatedBlock(block []byte, end, cutoff record.Offset, position uint32) []byte {
+// bytesKeptOfBlock returns how many bytes a truncation leaves of the partial block that ends at an
+// offset. That is none, unless the cutoff falls inside the block.
+func (wb *logWriteback) bytesKeptOfBlock(block []byte, end, cutoff record.Offset, position uint32) int {
 	if mutant.On(mutant.BlockForgottenAtCut) {
-		return nil
+		return 0
 	}
 	s, at := wb.log.positionOf(end)
 	if s == nil || s.base >= cutoff || cutoff > end || position > at {
-		return nil
+		return 0
 	}
-	if left := int(position) - int(at) + len(block); left > 0 {
-		return block[:left:left]
-	}
-	return nil
+	return max(0, int(position)-int(at)+len(block))
 }
 
 // loadBlockForExport reads the block in which a truncation has ended the log, if no append has done
 // that by the shutdown. The export trims the file there, so the last checkpoint must have the block.
 func (wb *logWriteback) loadBlockForExport(t *task.Task) error {
 	l := wb.log
-	if !l.directory.closing || !l.lastBlock.blocksWriteback || l.offsets.FileEnd() < l.End() {
+	if !l.directory.closing || !l.lastBlock.AwaitsCheckpoint() || l.offsets.FileEnd() < l.End() {
 		return nil
 	}
 	s, at := l.positionOf(l.End())
@@ -95,7 +65,8 @@ func (wb *logWriteback) loadBlockForExport(t *task.Task) error {
 // an export. An unsynced block is left to the first read after its sync.
 func (wb *logWriteback) suspectLastBlock() {
 	if l := wb.log; l.offsets.FileEnd() == l.offsets.SyncedEnd() {
-		l.lastBlock.maybeTorn, l.lastBlock.trimmedEnd, l.dir.exported = true, 0, false
+		l.lastBlock.MarkSuspect()
+		l.dir.exported = false
 	}
 }
 
@@ -105,7 +76,7 @@ func (wb *logWriteback) verifyLastBlock(t *task.Task) error {
 	l, d, g := wb.log, wb.log.directory, wb.log.guard()
 	s, at := l.positionOf(l.offsets.FileEnd())
 	isSynced := l.offsets.FileEnd() == l.offsets.SyncedEnd()
-	if s == nil || len(l.lastBlock.written) == 0 || l.lastBlock.maybeTorn || !isSynced || l.large.verifying {
+	if s == nil || len(l.lastBlock.Written()) == 0 || l.lastBlock.IsSuspect() || !isSynced || l.large.verifying {
 		return nil
 	}
 	found := make([]byte, env.BlockBytes)
@@ -117,7 +88,7 @@ func (wb *logWriteback) verifyLastBlock(t *task.Task) error {
 	if g.isChanged() {
 		return errStale
 	}
-	if err == nil && !bytes.HasPrefix(found, l.lastBlock.written) {
+	if err == nil && !bytes.HasPrefix(found, l.lastBlock.Written()) {
 		wb.suspectLastBlock()
 	}
 	return nil
@@ -130,18 +101,18 @@ func (wb *logWriteback) repairTornBlock(t *task.Task) error {
 	if mutant.On(mutant.TornBlockLeft) {
 		return nil
 	}
-	if !l.lastBlock.maybeTorn || l.lastBlock.blocksWriteback {
+	if !l.lastBlock.IsSuspect() || l.lastBlock.AwaitsCheckpoint() {
 		return nil
 	}
 	s, at := l.positionOf(wb.log.offsets.FileEnd())
-	if s == nil || len(l.lastBlock.written) == 0 {
-		l.lastBlock.maybeTorn = false
+	if s == nil || len(l.lastBlock.Written()) == 0 {
+		l.lastBlock.MarkIntact()
 		return nil
 	}
 	d, g := l.directory, l.guard()
 	p := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(p)
-	clear(p[copy(p, l.lastBlock.written):])
+	clear(p[copy(p, l.lastBlock.Written()):])
 	file, err := l.syncer.openForSync(t, s)
 	if err != nil {
 		return err
@@ -154,7 +125,7 @@ func (wb *logWriteback) repairTornBlock(t *task.Task) error {
 	if d.deferred.exporting { // no checkpoint follows, so the block stays restorable
 		write = file.WriteCached
 	}
-	position := int64(at) - int64(len(l.lastBlock.written))
+	position := int64(at) - int64(len(l.lastBlock.Written()))
 	if s.sealed || s.isClosed(l.offsets.FileEnd(), s == l.segments[len(l.segments)-1]) {
 		err = wb.restoreClosedBlock(t, file, s, p, position)
 	} else {
@@ -166,7 +137,7 @@ func (wb *logWriteback) repairTornBlock(t *task.Task) error {
 	if g.isChanged() {
 		return errStale
 	}
-	l.lastBlock.maybeTorn = false
+	l.lastBlock.MarkIntact()
 	d.env.Probe.Sometimes(env.ProbeBlockRepaired)
 	return nil
 }

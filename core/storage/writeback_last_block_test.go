@@ -35,8 +35,8 @@ func TestTruncationDuringRepairOfTheLastBlock(t *testing.T) {
 			mustAppendAsLeader(l, batch(), 0)
 		})
 		r.advance(10 * time.Millisecond)
-		if !l.lastBlock.maybeTorn || len(l.segments) != 2 {
-			t.Fatalf("needs a repair: %t, with %d segments, want true and 2", l.lastBlock.maybeTorn, len(l.segments))
+		if !l.lastBlock.IsSuspect() || len(l.segments) != 2 {
+			t.Fatalf("needs a repair: %t, with %d segments, want true and 2", l.lastBlock.IsSuspect(), len(l.segments))
 		}
 		r.step(func() {
 			r.directory.checkpointer.forced = true
@@ -187,7 +187,7 @@ func TestRepairLeavesNoPaddingInAClosedSegment(t *testing.T) {
 	r.runTask(func(tk *task.Task) {
 		l := r.replica(0)
 		mustAppendAsFollower(l, batches[1])
-		l.lastBlock.maybeTorn = true
+		l.lastBlock.MarkSuspect()
 		err := l.writeback.repairTornBlock(tk)
 		if got, _ := r.machine.Bytes(tornFile); err != nil || len(got) != len(batches[0]) {
 			t.Errorf("got %d bytes and error %v, want %d bytes", len(got), err, len(batches[0]))
@@ -212,8 +212,8 @@ func TestBlockIsNotRewrittenBeforeACheckpointHasIt(t *testing.T) {
 			if truncatesAgain {
 				l.Truncate(2)
 			}
-			if err = errors.Join(err, l.writeback.repairTornBlock(tk)); err != nil || len(l.lastBlock.written) == 0 {
-				t.Errorf("got error %v and a copy of %d bytes", err, len(l.lastBlock.written))
+			if err = errors.Join(err, l.writeback.repairTornBlock(tk)); err != nil || len(l.lastBlock.Written()) == 0 {
+				t.Errorf("got error %v and a copy of %d bytes", err, len(l.lastBlock.Written()))
 			}
 			if writes.Met > 0 {
 				t.Errorf("second truncation %t: got %d writes, want none", truncatesAgain, writes.Met)

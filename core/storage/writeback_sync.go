@@ -31,8 +31,7 @@ type syncPoint struct {
 
 func (sy *logSyncer) point() *syncPoint {
 	l := sy.log
-	l.lastBlock.isShared = true
-	return &syncPoint{l.guard(), l.offsets.FileEnd(), l.lastBlock.written, sy.syncAll}
+	return &syncPoint{l.guard(), l.offsets.FileEnd(), l.lastBlock.Share(), sy.syncAll}
 }
 
 // syncLogs syncs the logs concurrently, for a checkpoint. Logs with deferred writes are synced as
@@ -315,7 +314,8 @@ func (sy *logSyncer) rebuildFromJournal(t *task.Task, s *logSegment, p []byte, f
 // the bytes of the partial block before the new synced end.
 func (sy *logSyncer) advanceSyncedEnd(end record.Offset, block []byte) {
 	l := sy.log
-	if end < l.offsets.SyncedEnd() || end == l.offsets.SyncedEnd() && len(block) == 0 && l.writeback.hasSyncedBlock() {
+	addsNothing := end == l.offsets.SyncedEnd() && len(block) == 0 && l.lastBlock.HasSynced(sy.syncedPosition())
+	if end < l.offsets.SyncedEnd() || addsNothing {
 		return
 	}
 	for i := l.tail.search(l.offsets.SyncedEnd()); i < len(l.tail) && l.tail[i].end <= end; i++ {
@@ -328,6 +328,6 @@ func (sy *logSyncer) advanceSyncedEnd(end record.Offset, block []byte) {
 		}
 	}
 	l.offsets.MarkSynced(end)
-	l.lastBlock.synced = block
+	l.lastBlock.MarkSynced(block)
 	l.markChanged()
 }
