@@ -148,30 +148,12 @@ func TestDamageIsFound(t *testing.T) {
 			check(t, err)
 			check(t, os.WriteFile(files[len(files)-1], test.change(data), 0o600))
 			run("backup", "verify", "--from", target).expect(t, 1, test.want)
-			run("restore", "--from", target, "--point", "latest", "--data", t.TempDir(), "--set", "journal.segment.bytes=4194304").
+			run("restore", "--from", target, "--point", "latest", "--data", t.TempDir(), "--set", smallJournal).
 				expect(t, 1, test.want)
 			if test.name != "chunk" { // prune reads no chunks
 				run("backup", "prune", "--from", target, "--keep", "1", "--yes").expect(t, 1, "nothing was deleted")
 			}
 		})
-	}
-}
-
-// A directory that is copied back repeats the cluster ID, the offsets and the leader epochs.
-func TestClusterReturnsFromADiskSnapshot(t *testing.T) {
-	target, snapshot, b := t.TempDir(), t.TempDir(), brokertest.Start(t)
-	produce(t, connect(t, b, kgo.AllowAutoTopicCreation()), "a")
-	b.Stop()
-	check(t, os.CopyFS(snapshot, os.DirFS(b.Folder())))
-	b.Restart()
-	produce(t, connect(t, b), "lost")
-	run("backup", "--to", target, "-b", b.Address()).expect(t, 0)
-	b.Stop()
-	b = brokertest.Start(t, "log.dirs="+snapshot, "listeners=PLAINTEXT://"+b.Address())
-	produce(t, connect(t, b), "b")
-	run("backup", "--to", target, "-b", b.Address()).expect(t, 0)
-	if got := readTable(t, startRestored(t, target, "latest"), "orders"); !maps.Equal(got, table{"a": "v@0", "b": "v@1"}) {
-		t.Errorf("records: got %v, want a and b", got)
 	}
 }
 

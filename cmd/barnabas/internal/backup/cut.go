@@ -84,6 +84,7 @@ func (j *job) takeCut() (*cut, error) {
 	if err := c.export(c.members[0]); err != nil {
 		return nil, err
 	}
+	j.enterHistory(archive.HistoryOf(c.image))
 	if err := c.assignPartitions(j.logs); err != nil {
 		return nil, err
 	}

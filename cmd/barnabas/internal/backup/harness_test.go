@@ -16,10 +16,13 @@ import (
 	"barnabas/cmd/barnabas/internal/backup"
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/cli/clitest"
+	"barnabas/cmd/barnabas/internal/doctor"
 	"barnabas/cmd/barnabas/internal/restore"
 	"barnabas/cmd/barnabas/internal/topic"
 	"barnabas/net/brokertest"
 )
+
+const smallJournal = "journal.segment.bytes=4194304"
 
 type dialer = func(address string, timeout time.Duration) (net.Conn, error)
 
@@ -34,7 +37,7 @@ type result struct {
 }
 
 func runWith(dial dialer, args ...string) result {
-	h := clitest.New(backup.Command(), restore.Command(), topic.Command(),
+	h := clitest.New(backup.Command(), restore.Command(), topic.Command(), doctor.RecoverDirectoryCommand(),
 		access.UserCommand(), access.ACLCommand(), access.QuotaCommand())
 	h.Dial = dial
 	r := result{code: h.Run(args), stdout: h.Out.String(), stderr: h.Err.String()}
@@ -69,7 +72,7 @@ func check(t *testing.T, err error) {
 func startRestored(t *testing.T, target, point string, configs ...string) *brokertest.Broker {
 	t.Helper()
 	data := t.TempDir()
-	run("restore", "--from", target, "--point", point, "--data", data, "--set", "journal.segment.bytes=4194304").expect(t, 0)
+	run("restore", "--from", target, "--point", point, "--data", data, "--set", smallJournal).expect(t, 0)
 	return brokertest.Start(t, append(configs, "log.dirs="+data)...)
 }
 

@@ -65,6 +65,16 @@ func (j *job) run(ctx context.Context, a *archive.Archive) (*archive.Point, erro
 	})
 }
 
+// enterHistory discards the copies if they come from another history of the cluster, in which the same
+// offsets may have had other records.
+func (j *job) enterHistory(history string) {
+	if history != j.writer.History && len(j.logs) > 0 {
+		j.progress.Logf("the cluster was recovered since the last backup, so all records are copied again")
+		j.logs = nil
+	}
+	j.writer.History = history
+}
+
 // copyUntilComplete repeats passes for as long as they get closer to the end of the logs.
 func (j *job) copyUntilComplete(ctx context.Context) (*cut, error) {
 	smallestBacklog, lastAdvance, attempts := int64(math.MaxInt64), time.Now(), 0

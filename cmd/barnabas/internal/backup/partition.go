@@ -42,13 +42,15 @@ func (p *partition) reconcile(mayShrink bool) {
 		return
 	}
 	l := &p.log
-	l.Start = max(l.Start, p.start)
+	l.Start = p.start
 	for len(l.Chunks) > 0 && l.Chunks[0].End <= l.Start {
 		l.Chunks = l.Chunks[1:]
 	}
 	wasTruncated := p.atCut.EpochBefore != l.Source.LastEpoch || p.atCut.HighWatermark < l.Source.HighWatermark
+	// Removed records return with a disk snapshot, or with a leader that had not learned of their removal.
+	lacksStart := len(l.Chunks) == 0 || l.Chunks[0].Base > l.Start
 	isBloated := mayShrink && p.isCompacted() && l.Bytes() > 2*p.atCut.LocalBytes+supersededSlackBytes
-	if len(l.Chunks) == 0 || wasTruncated || isBloated || p.hasMissedPurge(p.atCut) {
+	if lacksStart || wasTruncated || isBloated || p.hasMissedPurge(p.atCut) {
 		p.log = p.emptyLog(p.start)
 	}
 }

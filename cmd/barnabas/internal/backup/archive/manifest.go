@@ -28,6 +28,7 @@ var ErrCorrupt = errors.New("corrupt")
 // Manifest describes a restore point, or the progress toward one. The latter has no metadata.
 type Manifest struct {
 	ClusterID    string    `json:"cluster_id"`
+	History      string    `json:"history,omitempty"` // see HistoryOf
 	Time         time.Time `json:"time,omitzero"` // of the cut
 	SchemaTopics []string  `json:"schema_topics,omitempty"`
 	MetadataEnd  int64     `json:"metadata_end,omitempty"`

@@ -20,6 +20,9 @@ const maxRaces = 20
 
 // Writer adds one restore point. Only NewChunk and PutChunk may be called concurrently.
 type Writer struct {
+	// History is the one to which the logs belong; see HistoryOf. Begin takes it from their manifest.
+	History string
+
 	archive   *Archive
 	clusterID string
 	run       string
@@ -79,7 +82,10 @@ func (w *Writer) readNewest(warn func(error)) ([]Log, error) {
 			return nil, fmt.Errorf("%s holds backups of cluster %q, but this is cluster %q; "+
 				"each cluster needs its own location, and so does a restored one", w.archive.Name, m.ClusterID, w.clusterID)
 		default:
-			w.protector = e
+			w.protector, w.History = e, m.History
+			if image, err := DecodeImage(m.Metadata, m.MetadataEnd); err == nil {
+				w.History = HistoryOf(image)
+			}
 			return m.Logs, nil
 		}
 	}
@@ -102,7 +108,7 @@ func (w *Writer) PutChunk(id LogID, c Chunk, batches []byte) error {
 // Checkpoint records the progress, from which a later backup can resume. The logs' chunks must be
 // stored.
 func (w *Writer) Checkpoint(logs []Log) error {
-	return w.publish(w.newEntry(partialPrefix, time.Now(), w.protector.Time), &Manifest{ClusterID: w.clusterID, Logs: logs})
+	return w.publish(w.newEntry(partialPrefix, time.Now(), w.protector.Time), &Manifest{ClusterID: w.clusterID, History: w.History, Logs: logs})
 }
 
 // Commit creates the restore point. The logs' chunks must be stored.
