@@ -77,7 +77,7 @@ var procedureTests = map[string]map[string]string{
 		"Limits": "",
 
 		"Back up":                  ".ci/parts/43-pages .ci/parts/56-backup",
-		"Get a deleted topic back": ".ci/parts/43-pages",
+		"Get a deleted topic back": ".ci/parts/43-pages TestRestoreATopic",
 		"Restore a cluster":        ".ci/parts/43-pages .ci/parts/56-backup",
 	},
 	"docs/MIGRATION.md": {

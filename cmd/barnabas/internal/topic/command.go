@@ -4,13 +4,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/barnabas/internal/topicrestore"
 )
 
 // Command returns the "topic" command and its subcommands.
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "topic",
-		Short: "create, describe, alter and delete topics",
+		Short: "create, describe, alter, delete and restore topics",
 		Subcommands: []*cli.Command{
 			{
 				Name:        "create",
@@ -67,6 +68,7 @@ func Command() *cli.Command {
 				AcceptsArgs: true,
 				Prepare:     prepareDelete,
 			},
+			topicrestore.Command(),
 		},
 	}
 }

@@ -1,0 +1,29 @@
+// Package topicrestore implements "barnabas topic restore", which writes a topic from a restore point
+// to a running cluster. It is an ordinary Kafka client, and keeps no state outside the topic.
+//
+// A run (job.go) reads the topic twice. The first pass (selection.go) finds the committed records and
+// any damage, and changes nothing. The second (copy.go) produces those records and translates the
+// groups' offsets.
+//
+// # Each record once
+//
+// The selected records determine a [stamp], and with it the offset of every record and the
+// boundaries of every batch. So all runs of one restore send the same batches.
+//
+//   - A run claims the topic by storing the stamp in a topic config, along with the other configs that
+//     apply only during the copy (configs.go). The last step replaces them, so a topic with a stamp is
+//     an unfinished restore, and other restores reject it.
+//   - All runs use one producer ID, which is derived from the stamp, and a batch's sequence is its
+//     intended offset. The broker's idempotence therefore also rejects the batches of a concurrent
+//     run, and a request of a killed run that arrives late.
+//   - Producer state expires by record timestamps, which are old here. So a batch is sent only when
+//     the partition is seen to end at the batch's offset, also in a retry (partition.go).
+//   - A batch with that producer ID whose sequence equals its offset proves that the partition has
+//     only restored records up to there. Resuming needs no other evidence.
+//
+// No request appends on the condition of an end offset. Another producer that writes between the
+// check and the append displaces one batch. The response shows that, and the run fails.
+//
+// Transactions would not do: the aborted records of a killed run would stay in the log, where
+// consumers read them by default.
+package topicrestore

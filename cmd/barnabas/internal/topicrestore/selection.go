@@ -1,0 +1,210 @@
+package topicrestore
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"sort"
+
+	"barnabas/core/record"
+)
+
+// noLimit is the value of --until that selects all records.
+const noLimit = math.MaxInt64
+
+// selection is the records of a log that are restored: the committed ones in the intact chunks
+// before end.
+type selection struct {
+	name     string
+	end      int64
+	chunks   []chunk
+	excluded map[int64][]offsetRange // the transactions that did not commit, by producer and in order
+	damage   []damage
+
+	tally
+	uncommitted int64 // records before end that are not restored
+}
+
+// tally summarizes records.
+type tally struct {
+	records int64
+	oldest  int64 // the lowest max timestamp of their batches, by which retention deletes; or noLimit
+}
+
+func (t *tally) add(other tally) {
+	t.records, t.oldest = t.records+other.records, min(t.oldest, other.oldest)
+}
+
+// damage is a chunk that is missing or corrupt.
+type damage struct {
+	offsetRange
+	cause error
+}
+
+// transaction is an open transaction in one partition.
+type transaction struct {
+	start int64
+	tally
+}
+
+// selector builds a selection in one pass.
+type selector struct {
+	*selection
+	*decoder
+	until int64
+	open  map[int64]*transaction // by producer
+}
+
+// selectRecords reads a log up to its first record or transaction marker with a timestamp of until or
+// later, which is the offset that ListOffsets returns for that time. It calls onRead for each chunk.
+func selectRecords(ctx context.Context, l sourceLog, until int64, d *decoder, onRead func(bytes int64)) (*selection, error) {
+	s := selector{
+		&selection{name: l.name, end: l.end, excluded: map[int64][]offsetRange{}, tally: tally{oldest: noLimit}},
+		d, until,
+		map[int64]*transaction{},
+	}
+	for _, c := range l.chunks {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		if c.start >= s.end {
+			break
+		}
+		data, err := c.read()
+		if isDamage(err) {
+			// The chunk may have had their markers, so a later marker says nothing about these.
+			s.excludeOpen(c.start)
+			s.damage, err = append(s.damage, damage{c.offsetRange, err}), nil
+		} else if err == nil {
+			s.chunks = append(s.chunks, c)
+			err = forEachBatch(data, c.offsetRange, func(b *batch) error { return s.addBatch(b, c.start) })
+		}
+		if err != nil {
+			return nil, fmt.Errorf("partition %s: %w", l.name, err)
+		}
+		onRead(c.bytes)
+	}
+	s.excludeOpen(s.end)
+	return s.selection, nil
+}
+
+// addBatch accounts for the batch's records from an offset on.
+func (s *selector) addBatch(b *batch, from int64) error {
+	base := int64(b.BaseOffset)
+	if base >= s.end {
+		return nil
+	}
+	count, err := s.countSelected(b, from)
+	if err != nil || base >= s.end {
+		return err
+	}
+	if b.Attributes.IsControl() {
+		return s.addMarker(b)
+	}
+	added := tally{count, noLimit}
+	if count > 0 && b.MaxTimestamp != record.NoTimestamp {
+		added.oldest = b.MaxTimestamp
+	}
+	if !b.Attributes.IsTransactional() {
+		s.add(added)
+		return nil
+	}
+	if s.open[b.ProducerID] == nil {
+		s.open[b.ProducerID] = &transaction{base, tally{oldest: noLimit}}
+	}
+	s.open[b.ProducerID].add(added)
+	return nil
+}
+
+// countSelected returns the number of the batch's records from an offset on and before the time
+// limit. It lowers s.end if the batch reaches that limit.
+func (s *selector) countSelected(b *batch, from int64) (count int64, err error) {
+	isLate := func(timestamp int64) bool { return s.until != noLimit && timestamp >= s.until }
+	if int64(b.BaseOffset) >= from && !isLate(b.MaxTimestamp) {
+		return int64(b.Count), nil
+	}
+	err = s.forEachRecord(b, offsetRange{from, s.end}, func(r sourceRecord) error {
+		if isLate(r.timestamp) {
+			s.end = min(s.end, r.offset)
+		}
+		if r.offset < s.end {
+			count++
+		}
+		return nil
+	})
+	return count, err
+}
+
+func (s *selector) addMarker(b *batch) (err error) {
+	t := s.open[b.ProducerID]
+	if t == nil || !b.Attributes.IsMarker() {
+		return nil
+	}
+	// Compaction empties a marker only after all records of its transaction are aborted or superseded.
+	var marker record.Marker
+	if b.Count > 0 {
+		marker, err = record.ParseMarker(b.data, &b.Header)
+	}
+	if marker.Committed {
+		s.add(t.tally)
+		delete(s.open, b.ProducerID)
+	} else {
+		s.exclude(b.ProducerID, int64(b.BaseOffset))
+	}
+	return err
+}
+
+// exclude ends the producer's open transaction at an offset, and leaves its records out.
+func (s *selector) exclude(producer, end int64) {
+	t := s.open[producer]
+	s.excluded[producer] = append(s.excluded[producer], offsetRange{t.start, end})
+	s.uncommitted += t.records
+	delete(s.open, producer)
+}
+
+func (s *selector) excludeOpen(end int64) {
+	for producer := range s.open {
+		s.exclude(producer, end)
+	}
+}
+
+func (s *selection) includes(b *batch) bool {
+	if !b.Attributes.IsTransactional() || b.Attributes.IsControl() {
+		return !b.Attributes.IsControl()
+	}
+	ranges, base := s.excluded[b.ProducerID], int64(b.BaseOffset)
+	i := sort.Search(len(ranges), func(i int) bool { return ranges[i].end > base })
+	return i == len(ranges) || !ranges[i].contains(base)
+}
+
+func (s *selection) bytes() (sum int64) {
+	for _, c := range s.chunks {
+		sum += c.bytes
+	}
+	return sum
+}
+
+// forEach calls visit for the selected records in order, and onRead after each chunk.
+func (s *selection) forEach(ctx context.Context, d *decoder, onRead func(bytes int64), visit func(sourceRecord) error) error {
+	for _, c := range s.chunks {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		data, err := c.read()
+		if err != nil {
+			return err
+		}
+		in := offsetRange{c.start, min(c.end, s.end)}
+		err = forEachBatch(data, in, func(b *batch) error {
+			if !s.includes(b) {
+				return nil
+			}
+			return d.forEachRecord(b, in, visit)
+		})
+		if err != nil {
+			return err
+		}
+		onRead(c.bytes)
+	}
+	return nil
+}
