@@ -50,10 +50,16 @@ func TestRestoreATopic(t *testing.T) {
 	p.run("quota", "remove", "--client-id", "barnabas")
 	runs := []*process{startCLI(t, restore...), startCLI(t, restore...)}
 	c.start(3)
+	isRestored := false
 	for _, run := range runs {
-		if stdout, stderr, code := run.result(t); code != exitOK {
+		stdout, stderr, code := run.result(t)
+		if code != exitOK && !strings.Contains(stderr, "has taken over") {
 			t.Fatalf("exit code: got %d, want 0\n%s%s", code, stdout, stderr)
 		}
+		isRestored = isRestored || code == exitOK
+	}
+	if !isRestored {
+		t.Fatal("each run has yielded to the other")
 	}
 	if got := read(); len(want) != count || !slices.Equal(got, want) {
 		t.Fatalf("the records differ: got %d, want %d", len(got), len(want))

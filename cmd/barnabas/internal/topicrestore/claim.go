@@ -67,11 +67,11 @@ func (j *job) claim(ctx context.Context) error {
 	if err != nil || j.wasComplete || j.isDryRun {
 		return err
 	}
-	configs := merged(j.finalConfigs(), copyConfigs(j.plan.stamp))
+	configs := merged(j.finalConfigs(), copyConfigs(j.owner))
 	switch {
 	case !found.exists():
 		err = j.target.create(ctx, len(j.plan.logs), j.replicas(), configs, false)
-	case found.stamp() == noStamp || !j.hasSetCopyConfigs: // a repetition may have another --config
+	case found.stamp() == noStamp || !j.hasSetCopyConfigs:
 		if !j.hasClaimed {
 			j.warnOfReplacedConfigs(found.configs.overrides())
 		}
@@ -99,8 +99,14 @@ func (j *job) warnOfReplacedConfigs(current map[string]string) {
 // inspect sets j.partitions from the topic, and fails unless this restore may continue in it.
 func (j *job) inspect(ctx context.Context) (*targetState, error) {
 	found, err := j.target.describe(ctx)
-	if err != nil || !found.exists() {
-		return found, err
+	if err != nil {
+		return nil, err
+	}
+	if !j.hasSetCopyConfigs {
+		j.owner = owner{j.plan.stamp, nextRun(found.configs.overrides()[runConfig])}
+	}
+	if !found.exists() {
+		return found, nil
 	}
 	isUnfinished := found.stamp() != noStamp
 	if isUnfinished && found.stamp() != j.plan.stamp {
@@ -149,7 +155,7 @@ func (j *job) findStored(ctx context.Context, found *targetState) error {
 	return forEachIndex(ctx, len(j.partitions), func(ctx context.Context, _ *worker, i int) error {
 		start := found.offsets[i].start
 		p := &partition{
-			target: j.target, topicID: found.id, index: int32(i), stamp: j.plan.stamp, isStale: true,
+			target: j.target, topicID: found.id, index: int32(i), owner: j.owner, isStale: true,
 			restored: offsetRange{start, start + j.plan.selections[i].records}, stored: start,
 		}
 		j.partitions[i] = p

@@ -20,8 +20,9 @@ which the offsets of consumer and share groups are translated. Stop the topic's 
 groups first.
 
 The topic must be missing or empty. After a failure or kill -9, repeat the command: each record is
-stored once. Until it finishes, the topic has temporary configs. If retention.ms would then delete
-restored records at once, it stays at -1 and a warning says so, unless --config sets it.
+stored once. Of two runs at once, the newer takes over. Until a run finishes, the topic has temporary
+configs. If retention.ms would then delete restored records at once, it stays at -1 and a warning
+says so, unless --config sets it.
 
 --point latest is the newest restore point in which the topic has records. --until ends each
 partition before its first record or transaction marker at or after that time, and leaves out the

@@ -19,10 +19,10 @@ const (
 
 // copyConfigs returns the configs that apply during the copy. Under them, a topic accepts whatever
 // its source has accepted under any earlier configs, stores it unchanged, and removes nothing.
-func copyConfigs(s stamp) map[string]string {
+func copyConfigs(o owner) map[string]string {
 	return map[string]string{
-		stampConfig:                      s.String(),
-		"message.timestamp.after.max.ms": strconv.FormatInt(math.MaxInt64, 10),
+		stampConfig:                      o.stamp.String(),
+		runConfig:                        strconv.FormatInt(o.run, 10),
 		"message.timestamp.type":         "CreateTime",
 		"max.message.bytes":              strconv.Itoa(math.MaxInt32),
 		"max.decompressed.message.bytes": strconv.Itoa(math.MaxInt32 - 8), // the highest valid value
@@ -50,7 +50,7 @@ func merged(configs, overrides map[string]string) map[string]string {
 
 // alterations returns the changes that set the configs, and remove the other configs of the copy.
 func alterations(configs map[string]string) (changes []kadm.AlterConfig) {
-	for _, name := range slices.Sorted(maps.Keys(merged(copyConfigs(noStamp), configs))) {
+	for _, name := range slices.Sorted(maps.Keys(merged(copyConfigs(owner{}), configs))) {
 		change := kadm.AlterConfig{Op: kadm.DeleteConfig, Name: name}
 		if value, isSet := configs[name]; isSet {
 			change.Op, change.Value = kadm.SetConfig, &value

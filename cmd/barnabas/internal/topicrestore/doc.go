@@ -17,12 +17,15 @@
 //     intended offset. The broker's idempotence therefore also rejects the batches of a concurrent
 //     run, and a request of a killed run that arrives late.
 //   - Producer state expires by record timestamps, which are old here. So a batch is sent only when
-//     the partition is seen to end at the batch's offset, also in a retry (partition.go).
+//     the partition is seen to end at the batch's offset, also in a retry (partition.go), and when no
+//     newer run has claimed the topic (ownership.go). Idempotence is then needed only for the batches
+//     that are in flight at a failure or a takeover.
 //   - A batch with that producer ID whose sequence equals its offset proves that the partition has
 //     only restored records up to there. Resuming needs no other evidence.
 //
 // No request appends on the condition of an end offset. Another producer that writes between the
-// check and the append displaces one batch. The response shows that, and the run fails.
+// check and the append displaces one batch, and so does a batch in flight if the broker expires
+// the producer state at that moment. The response shows that, and the run fails.
 //
 // Transactions would not do: the aborted records of a killed run would stay in the log, where
 // consumers read them by default.

@@ -127,6 +127,35 @@ func TestConcurrentRuns(t *testing.T) {
 	s.expectRecords("orders", want)
 }
 
+// The broker forgets a producer whose timestamps are old, so two runs must not keep writing together.
+func TestNewerRunTakesOver(t *testing.T) {
+	s := newSite(t, 1)
+	s.writeBatches(1, 4)
+	want := s.lose()
+	var newer result
+	claim := func() { newer = s.killedAfter(2) } // a validation, and the configs of the copy
+	s.before(kmsg.Produce, 2, claim).expect(1, "has taken over")
+	newer.expect(1, "interrupted")
+	s.expectRecords("orders", want[:2])
+	s.restore().expect(0)
+	s.expectRecords("orders", want)
+	s.expectConfigs("orders")
+}
+
+// Two runs that begin together can store their numbers in either order.
+func TestRunWithTheHigherNumberContinues(t *testing.T) {
+	s := newSite(t, 1)
+	s.writeBatches(1, 2)
+	want := s.lose()
+	var lowered result
+	lower := func() {
+		lowered = s.run("topic", "alter", "orders", "--set", fmt.Sprint("message.timestamp.after.max.ms=", int64(1<<62)))
+	}
+	s.before(kmsg.Produce, 1, lower).expect(0)
+	lowered.expect(0)
+	s.expectRecords("orders", want)
+}
+
 func TestAnotherProducerStopsTheRestore(t *testing.T) {
 	s := newSite(t, 1)
 	s.writeBatches(1, 3)

@@ -19,6 +19,7 @@ type job struct {
 	program *cli.Program
 	target  *target
 	plan    plan
+	owner   owner
 
 	partitions         []*partition
 	hasClaimed         bool // the topic has the stamp of this restore

@@ -29,7 +29,7 @@ type partition struct {
 	*target
 	topicID [16]byte
 	index   int32
-	stamp   stamp
+	owner
 
 	restored offsetRange // the offsets of the selected records
 	stored   int64       // the offsets from restored.start up to here are known to have them
@@ -84,7 +84,7 @@ func (p *partition) store(ctx context.Context, at offsetRange, data []byte) erro
 		case end != at.start:
 			return fmt.Errorf("end offset: got %d, want %d; acknowledged records may have been lost", end, at.start)
 		}
-		if err := p.checkStamped(ctx, leader, p.stamp); err != nil {
+		if err := p.checkOwner(ctx, leader, p.owner); err != nil {
 			return err
 		}
 		base, err := p.produce(ctx, leader, data)

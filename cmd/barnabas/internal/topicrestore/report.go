@@ -85,7 +85,7 @@ func (j *job) explain(err error) error {
 		err = errors.New("interrupted")
 	}
 	switch {
-	case !j.hasClaimed || j.isDryRun:
+	case !j.hasClaimed || j.isDryRun || errors.Is(err, errSuperseded):
 		return err
 	case errors.Is(err, errOtherRecords):
 		return fmt.Errorf("%w\nthe restore cannot finish: stop the producers and delete topic %s, or restore under another name with --as",

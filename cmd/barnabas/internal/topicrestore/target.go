@@ -28,8 +28,6 @@ type target struct {
 	mu        sync.Mutex
 	leaders   layout // the cache of leaderOf
 	refreshed time.Time
-
-	stampedBrokers sync.Map // the IDs of the brokers that have applied the configs of the copy
 }
 
 // layout is a topic's metadata. It is zero if the topic does not exist.
@@ -190,36 +188,3 @@ func (t *target) leaderOf(ctx context.Context, id [16]byte, partition int32, isS
 var errDeleted = errors.New("the topic was deleted during the restore")
 
 func (t *target) broker(id int32) *kgo.Broker { return t.session.Broker(int(id)) }
-
-// checkStamped returns nil once a broker has applied the configs of the copy. Until then it could
-// replace the timestamps of restored records, or delete them.
-func (t *target) checkStamped(ctx context.Context, broker int32, want stamp) error {
-	if _, isStamped := t.stampedBrokers.Load(broker); isStamped {
-		return nil
-	}
-	request := kmsg.NewPtrDescribeConfigsRequest()
-	request.Resources = []kmsg.DescribeConfigsRequestResource{
-		{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: t.name, ConfigNames: []string{stampConfig}},
-	}
-	response, err := request.RequestWith(ctx, t.broker(broker))
-	if err != nil {
-		return err
-	}
-	for _, resource := range response.Resources {
-		for _, c := range resource.Configs {
-			switch got := parseStamp(client.StringOrEmpty(c.Value)); {
-			case got == want:
-				t.stampedBrokers.Store(broker, true)
-				return nil
-			case got != noStamp:
-				return t.otherRestoreError()
-			}
-		}
-	}
-	return fmt.Errorf("broker %d lacks the topic configs of the restore", broker)
-}
-
-func (t *target) otherRestoreError() error {
-	return permanentf("topic %q has an unfinished restore of other records; repeat that command with the same "+
-		"--point, --until and --partial, or delete the topic", t.name)
-}
