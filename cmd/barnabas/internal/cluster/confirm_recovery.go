@@ -3,7 +3,9 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -17,6 +19,11 @@ const confirmRecoveryHelp = `Lets a recovered cluster delete records again. Afte
 rebuild of the journal, configs may have returned to older values. So retention, compaction and the
 expiry of group offsets wait, and barnabas cluster status reports the state unconfirmed. First check
 the retention and cleanup.policy of the topics and brokers, and repeat the changes that were lost.
+Restart the applications too: until the confirmation, the brokers reject the commit of any position
+that the recovery has lost, and afterward only of one beyond the end of its partition.
+
+The command first lists what the current configs will delete at once. The amounts are upper bounds,
+because retention deletes whole segments. The list has only the topics that you may describe.
 
 A recovered cluster with tiered storage also only reads the object store, and reports the state
 store-read-only. --take-over-store ends that. The old cluster must be gone for good, because this
@@ -24,7 +31,7 @@ one then deletes objects by its own retention. Never pass the flag to a test cop
 original's store.
 
 The command asks for confirmation; without a terminal it needs --yes. It needs Describe and
-AlterConfigs on the cluster.
+AlterConfigs on the cluster, and for the list DescribeConfigs on the topics.
 
 Exit codes: 0 confirmed or nothing to confirm, 1 failure, 2 usage error or not confirmed.
 `
@@ -47,6 +54,7 @@ func prepareConfirmRecovery(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f client.ClusterFlags
 	f.Register(p, flags)
 	takesStore := flags.Bool("take-over-store", false, "also upload to the object store, and delete from it")
+	dryRun := flags.Bool("dry-run", false, "list what would be deleted, without confirming")
 	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
 	return func() int {
 		return f.WithSession(confirmRecoveryPath, nil, func(s *client.Session) int {
@@ -64,9 +72,41 @@ func prepareConfirmRecovery(p *cli.Program, flags *pflag.FlagSet) func() int {
 			case isBlocked[storeHold.state]:
 				p.Logf("the object store stays read-only; add --take-over-store if the old cluster is gone for good")
 			}
+			var deletions []pendingDeletion
+			if isBlocked[cleanupHold.state] {
+				deletions, err = listPendingDeletions(s, time.Now())
+			}
+			switch {
+			case *dryRun && err != nil:
+				return p.Fail(confirmRecoveryPath, err)
+			case *dryRun:
+				return p.Print(formatDryRun(holds, deletions, f.JSON()))
+			case err != nil: // the confirmation itself needs no leaders, and no access to topics
+				p.Logf("warning: cannot list what will be deleted: %v", err)
+			case isBlocked[cleanupHold.state]:
+				fmt.Fprint(p.Stderr, formatDeletions(deletions))
+			}
 			return confirmHolds(p, &f, holds, *yes)
 		})
 	}
+}
+
+func formatDryRun(holds []recoveryHold, deletions []pendingDeletion, asJSON bool) string {
+	var b strings.Builder
+	if asJSON {
+		cli.WriteJSON(&b, map[string]any{"dry_run": true, "deletions": cli.NonNil(deletions)})
+		return b.String()
+	}
+	if len(holds) == 0 {
+		return "nothing to confirm\n"
+	}
+	if slices.Contains(holds, cleanupHold) {
+		b.WriteString(formatDeletions(deletions))
+	}
+	for _, h := range holds {
+		fmt.Fprintf(&b, "dry run: the cluster would %s\n", h.effect)
+	}
+	return b.String()
 }
 
 // fetchBlockedStates returns the states that any broker reports. It fails if no broker responds.
