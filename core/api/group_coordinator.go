@@ -7,7 +7,9 @@ import (
 	"barnabas/core/coordinator"
 	"barnabas/core/env"
 	"barnabas/core/group"
+	"barnabas/core/internal/history"
 	"barnabas/core/protocol"
+	"barnabas/core/record"
 	"barnabas/core/wire"
 )
 
@@ -29,10 +31,12 @@ type groupCoordinator struct {
 	memberIDCount uint64 // member IDs generated so far
 	topic         internalTopic
 	streamsTopics streamsTopicCreator
+	peers         peerPool // for checkPositions
 }
 
 func newGroupCoordinator(h *Handlers) *groupCoordinator {
 	g := &groupCoordinator{handlers: h, streamsTopics: streamsTopicCreator{handlers: h}}
+	g.peers = peerPool{handlers: h, clientID: wire.ClientBroker}
 	g.topic = internalTopic{handlers: h, options: &h.options.Groups.Topic, name: offsetsTopic, usedBy: "consumer groups"}
 	settings := h.options.Groups.Groups
 	settings.Share.SendStateRequest = func(m protocol.Message, done func(protocol.Message)) {
@@ -46,7 +50,8 @@ func newGroupCoordinator(h *Handlers) *groupCoordinator {
 	o.New = func(s *coordinator.Shard[*group.Groups]) *group.Groups {
 		return group.New(s, group.Options{
 			Config: settings, Topics: g, Work: h.env.Work, NewID: g.newID, Events: s.Events(),
-			Budget: h.options.Budget.ForPartition(offsetsTopic, s.Partition(), s.Epoch()),
+			Budget:     h.options.Budget.ForPartition(offsetsTopic, s.Partition(), s.Epoch()),
+			FirstEpoch: record.LeaderEpoch(history.FirstEpoch(h.image(), s.Epoch())),
 		})
 	}
 	o.Name = "groups"

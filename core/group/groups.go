@@ -75,6 +75,9 @@ type Options struct {
 	Events event.Sink          // the broker's log
 	Log    func(string)        // receives the texts of the log lines if Events is nil
 	Budget *clientstate.Budget // the broker's memory for client state; may be nil
+	// FirstEpoch is the log's first leader epoch in the cluster's current history. The members that
+	// earlier batches record are removed (rule S54).
+	FirstEpoch record.LeaderEpoch
 }
 
 // Groups holds the groups of one partition of __consumer_offsets.
@@ -92,6 +95,7 @@ type Groups struct {
 	remoteRequests ordered.Map[uint64, func(error)] // requests waiting for other brokers; see trackRemoteRequest
 	lastRemoteID   uint64
 	hasReplayGap   bool // see RecordsSkipped
+	oldMembers     oldMembers
 }
 
 // group is a group of any type. It is a classic group unless serverSide is set.
@@ -150,6 +154,7 @@ func (s *Groups) Loaded() {
 		}
 	}
 	s.removeObsoleteTypes()
+	s.removeOldMembers()
 	s.expiry.ages.Begin(s.host.Now(), s.host.Wall())
 	s.scheduleExpiry()
 	if s.hasOffsetsOfDeletedTopic() {
@@ -222,6 +227,7 @@ func (s *Groups) Replay(batch []byte) error {
 	if err != nil {
 		return err
 	}
+	s.noteBatchEpoch(h.LeaderEpoch)
 	if h.Attributes.IsControl() {
 		return s.replayMarker(batch, &h)
 	}

@@ -3,13 +3,15 @@ package metadata
 import (
 	"fmt"
 	"math"
+
+	"barnabas/core/internal/history"
 )
 
 // An offset and a leader epoch identify a record. A rebuilt metadata log therefore skips the leader
 // epochs that the lost one may have used, because an absent broker may hold records of them (rule S31).
 
 // leaderEpochGap exceeds the elections of one partition in any lost part of the metadata log.
-const leaderEpochGap = 1_000_000
+const leaderEpochGap = history.EpochGap
 
 // SkipLostEpochs returns the epoch at which a rebuilt log continues, given the highest known one and
 // a clock in seconds. The result is the clock plus whole gaps, so that two recoveries from the same

@@ -1,5 +1,5 @@
 // Package history names the facts with which the metadata records a new history, and reads them.
-// metadata.Image.BeginHistory writes them, and docs/RULES.md has the rules S31, S50 and S51.
+// metadata.Image.BeginHistory writes them, and docs/RULES.md has the rules S31 and S50 to S56.
 package history
 
 import "strconv"
@@ -48,6 +48,20 @@ func (f Fact) Of(i Image) int64 {
 	}
 	n, _ := strconv.ParseInt(value, 10, 64)
 	return n
+}
+
+// EpochGap exceeds the elections of one partition in any history. A new history's leader epochs
+// begin at Clock plus a multiple of it.
+const EpochGap = 1_000_000
+
+// FirstEpoch returns the leader epoch at which the current history began for a partition, given its
+// present epoch. It is 0 without a recovery, and for a topic that was created after it.
+func FirstEpoch(i Image, present int32) int32 {
+	clock := int32(Clock.Of(i))
+	if !Clock.IsSet(i) || present < clock {
+		return 0
+	}
+	return present - (present-clock)%EpochGap
 }
 
 // IsHold reports whether the operator may delete the fact.

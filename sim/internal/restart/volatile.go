@@ -126,7 +126,7 @@ var volatile = []row{
 	{of: "group.Groups", fields: "groups", why: "a classic group has no record before its first rebalance ends", view: storedGroups},
 	{of: "group.Groups", fields: "maxDecisionBytes", why: upperBound},
 	{of: "group.Groups", fields: "regexCache", why: cache},
-	{of: "group.Groups", fields: "remoteRequests lastRemoteID", why: inProgress},
+	{of: "group.Groups", fields: "remoteRequests lastRemoteID oldMembers", why: inProgress},
 	{of: "group.Groups", fields: "memory", why: capacities, view: remainder("memory.bytes", "groups", "measuredBytes")},
 	{of: "group.group", fields: "measuredBytes isResized", why: "measured on demand; the audit checks it"},
 	{of: "group.group", fields: "classic", why: "the record is written when a rebalance ends, as in Kafka", when: isRebalancing},
