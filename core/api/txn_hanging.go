@@ -28,7 +28,11 @@ import (
 const (
 	hangingTxnMargin       = time.Minute     // time allowed for the markers after a transaction times out
 	hangingTxnQueryTimeout = 5 * time.Second // for a coordinator's response
-	oldTxnInterval         = time.Second     // between scans while transactions from before a recovery are open
+
+	// The delay between scans while transactions from before a recovery are open. It starts short,
+	// because the broker's readiness waits for them.
+	minOldTxnInterval = 50 * time.Millisecond
+	maxOldTxnInterval = time.Second
 )
 
 // hangingTxnDetector tracks the open transactions in the partitions that this broker leads.
@@ -38,7 +42,8 @@ type hangingTxnDetector struct {
 	open     ordered.Map[storage.LogNumber, []openTransaction]
 	// hasOld is set if a replica, which may become the leader, had an open transaction from before a
 	// recovery at the last scan.
-	hasOld bool
+	hasOld      bool
+	oldInterval time.Duration
 }
 
 // openTransaction is a transaction that was open at the last scan.
@@ -72,7 +77,8 @@ func (l *hangingTxnDetector) run(t *task.Task) {
 func (l *hangingTxnDetector) nextScan() task.Instant {
 	e := &l.handlers.env
 	if l.hasOld {
-		return e.Loop.Now().Add(oldTxnInterval)
+		l.oldInterval = min(max(2*l.oldInterval, minOldTxnInterval), maxOldTxnInterval)
+		return e.Loop.Now().Add(l.oldInterval)
 	}
 	return e.Loop.Now().Add(knob.HangingTxnInterval.Of(e.Limits))
 }

@@ -33,7 +33,7 @@ func (t *partitionChange) electStandard() int32 {
 		}
 	}
 	// A partition's only replica has nothing to be compared with, and no other log to truncate.
-	if id := t.replicas[0]; len(t.replicas) == 1 && len(t.isr)+len(t.elr) == 0 && t.isActive(id) {
+	if id := t.replicas[0]; len(t.replicas) == 1 && len(t.isr)+len(t.elr) == 0 && t.isActive(id) && !t.awaitsRestoredDirectory(id) {
 		return t.electUnclean(id)
 	}
 	return metadata.NoLeader

@@ -28,6 +28,8 @@ var (
 		"A transaction exceeds the maximum timeout, and its coordinator still tracks it.")
 	TransactionHangingAborted = declare(Warn, "transaction.hanging_aborted", "partition producer_id offset _",
 		"A hanging transaction that no coordinator tracks is aborted.")
+	TransactionOldStillOpen = declare(Warn, "transaction.old_still_open", "count",
+		"A recovered broker reports readiness, although transactions from before the recovery are open.")
 
 	ShareStartOffsetUnresolved = declare(Warn, "share.start_offset_unresolved", "group partition error",
 		"A share partition starts at the beginning, because its configured start cannot be resolved.")

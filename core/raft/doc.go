@@ -105,6 +105,24 @@
 // voter, if it does not know its own address, or if its config names no other node. It then counts
 // as a clone (S18).
 //
+// Rule S53. After a recovery, the group coordinator asks a partition's leader before it commits a
+// position (core/api/commit_positions.go). Gap: a lost position below the log end passes if it has
+// no leader epoch, or once the recovery is confirmed. Why: new records reuse the offsets of lost
+// ones, and the group would skip them. Some clients always commit a wrong epoch.
+//
+// Rule S54. A coordinator removes the members that its log records from before the first leader
+// epoch of the history. Why: a client without leader epochs would continue at its old position.
+//
+// Rule S55. A restore registers each broker, with a directory ID that follows from the cluster's
+// ID, and stores the broker epoch in that directory. Rule S10 then tells restored replicas from
+// empty ones. Until a partition's first election after any recovery, not even its only replica
+// restarts empty. Why: a forgotten node or an unmounted volume is likely at that time.
+//
+// Rule S56. A restore appends the same abort markers to every replica. Other recoveries leave the
+// transactions to rule S50, and the host delays its readiness. Gap: it waits for ten seconds at
+// most, because the nodes may be started one after the other. Why: a script that reads up to the
+// last stable offset would miss committed records.
+//
 // # Corrupt metadata
 //
 // A node fetches corrupt or missing parts of __cluster_metadata-0 from the voters, even while they

@@ -200,7 +200,13 @@ func (s *Server) Run(stop <-chan struct{}) error {
 			}
 		}
 		if err == nil {
-			admitClients()
+			admitClients() // other brokers too, which the old transactions need
+			s.startupBlocker = "ending the transactions from before the recovery"
+			s.broker.AwaitOldTransactions(t)
+			s.startupBlocker = ""
+			if s.isStopping {
+				return
+			}
 			certificates.checkAdvertisedHosts(started.Addresses)
 			isReady(append(started.Addresses, "")[0]) // first, because a fault may follow Ready at once
 			err = s.options.Ready(Started{Started: started, Disk: files.Describe()})

@@ -68,6 +68,10 @@ type identity struct{ protocol.UUID }
 const (
 	identityRandomAt   = 6 // after 48 bits of Unix milliseconds
 	identityChecksumAt = 12
+
+	// metadataRevision enters the checksum, so that releases that write different metadata cannot
+	// restore nodes of one cluster.
+	metadataRevision = 1
 )
 
 // newIdentity returns a new identity, or the one in join.
@@ -76,10 +80,10 @@ func (l layout) newIdentity(point, join string) (id identity, err error) {
 	_, _ = rand.Read(id.UUID[identityRandomAt:])          // it does not fail
 	joined, _ := base64.RawURLEncoding.DecodeString(join) // a malformed one fails the comparison below
 	copy(id.UUID[:], joined)
-	checksum := record.ChecksumOf(id.UUID[:identityChecksumAt], fmt.Append(nil, l.flags(point), l.voters))
+	checksum := record.ChecksumOf(id.UUID[:identityChecksumAt], fmt.Append(nil, l.flags(point), l.voters, metadataRevision))
 	binary.BigEndian.PutUint32(id.UUID[identityChecksumAt:], checksum)
 	if join != "" && join != id.String() {
-		return id, fmt.Errorf("--join %q does not fit: all nodes need the same controller.quorum.voters, "+
+		return id, fmt.Errorf("--join %q does not fit: all nodes need the same release and controller.quorum.voters, "+
 			"and the flags that the first restore has printed", join)
 	}
 	return id, nil

@@ -41,6 +41,11 @@ func newPointPlan(a *archive.Archive, id string, l layout, join string) (*pointP
 	if err != nil {
 		return nil, err
 	}
+	for _, r := range p.registrationRecords() {
+		if err := p.image.Apply(r, p.image.End-1); err != nil {
+			return nil, err
+		}
+	}
 	for _, r := range append(point.Image.Records(), p.retentionRecords()...) {
 		if !p.keeps(r.Message) {
 			continue
@@ -81,7 +86,7 @@ func (p *pointPlan) keeps(m protocol.Message) bool {
 	return true
 }
 
-// place returns a partition with all replicas in sync, and without a reassignment. A cluster with
+// place returns a partition without a reassignment, whose replicas may all lead. A cluster with
 // the original's broker IDs keeps its placement, which may reflect racks and sizes.
 func (p *pointPlan) place(old *protocol.PartitionRecord) *protocol.PartitionRecord {
 	replicas := slices.DeleteFunc(slices.Clone(old.Replicas), func(id int32) bool { return slices.Contains(old.RemovingReplicas, id) })
@@ -93,10 +98,16 @@ func (p *pointPlan) place(old *protocol.PartitionRecord) *protocol.PartitionReco
 		}
 		p.placed++
 	}
-	return &protocol.PartitionRecord{
+	placed := &protocol.PartitionRecord{
 		TopicId: old.TopicId, PartitionId: old.PartitionId, Replicas: replicas, Isr: slices.Clone(replicas),
 		Leader: metadata.NoLeader, LeaderEpoch: old.LeaderEpoch, PartitionEpoch: old.PartitionEpoch,
+		Directories: p.identity.directoriesOf(replicas...),
 	}
+	// A leader waits for an absent member of the ISR, but not of the ELR.
+	if p.point.Image.Features.At(metadata.FeatureELR) > 0 {
+		placed.Isr, placed.EligibleLeaderReplicas = nil, placed.Isr
+	}
+	return placed
 }
 
 // retentionRecords returns the configs that --no-retention sets.

@@ -9,8 +9,6 @@ import (
 	"barnabas/cmd/barnabas/internal/backup/archive"
 	"barnabas/core/config"
 	"barnabas/core/env"
-	"barnabas/core/metadata"
-	"barnabas/core/quorum"
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/task"
@@ -19,18 +17,17 @@ import (
 // busyBackoff is the delay before an append that the directory has rejected as busy is repeated.
 const busyBackoff = time.Millisecond
 
-// Write formats an empty data directory as one node of the new cluster, and closes it. The brokers
-// abort the open transactions when they find the new history.
+// Write formats an empty data directory as one node of the new cluster, and closes it.
 func (p *pointPlan) Write(t *task.Task, e env.Env, o storage.Options, settings *config.Settings) error {
 	o.ClusterID, o.Durability, o.ScrubBytes = p.identity.String(), storage.Fsync, 0
+	e.Random = p.identity.randomOf(o.NodeID)
 	d, err := storage.Open(t, e, o)
 	if err != nil {
 		return err
 	}
 	err = p.writeChunks(t, e, d, p.createLogs(t, d, settings))
 	if err == nil {
-		records := p.image.BeginHistory(metadata.NewHistory{Now: p.identity.unixMilli(), Store: metadata.StoreUnused})
-		err = quorum.FormatWithVoters(t, e, d, p.image.End, records, p.voters)
+		err = p.beginHistory(t, e, d)
 	}
 	return cmp.Or(err, d.Close(t))
 }
