@@ -93,6 +93,7 @@ var volatile = []row{
 	{of: "storage.logSegment", fields: "fileExists", why: "stored once the file has synced records", when: isEmptyOrAfterCrash},
 	{of: "storage.logSegment", fields: "writeTimes", why: "replay substitutes the current time, which is an upper bound"},
 	{of: "storage.logSegment", fields: "hasGenerationName", why: "a clean stop gives the files Kafka's names"},
+	{of: "storage.logSegment", fields: "mayHaveGaps", why: notJournaled, when: hasLostScrubResult},
 	{of: "storage.logSegment", fields: "index", why: cache},
 	{of: "storage.logSegment", fields: "mustRoll unsynced dirtyInPageCache viewsInFlight loadingIndex indexWaiters", why: inProgress},
 	{of: "storage.logCompaction", fields: "inPass pauses mayHaveKafkaNames", why: inProgress},

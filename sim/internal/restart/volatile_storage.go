@@ -112,6 +112,9 @@ func atLeastLogStart(field string) func(pair, value) any {
 	}
 }
 
+// hasLostScrubResult is true of a segment in which a scrub has found no gaps since the last checkpoint.
+func hasLostScrubResult(p pair) bool { return afterCrash(p) && !p.live.at("mayHaveGaps").Bool() }
+
 // mayHaveOlderIndex also covers a clean stop, which can discard an active segment's unsynced index prefix
 // after its last checkpoint.
 func mayHaveOlderIndex(p pair) bool {
