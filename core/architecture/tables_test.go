@@ -42,6 +42,7 @@ var inner = map[string]string{
 	"storage/internal/epochs":    "a log's leader epochs depend on nothing else in the log",
 	"storage/internal/tailcache": "it only declares two types",
 	"storage/internal/iosched":   "the I/O scheduler knows the device, and nothing about logs",
+	"storage/internal/locate":    "reads, repairs, imports and rebuilds place batches by one table",
 	"storage/internal/offsets":   "only its transitions may change a log's offsets",
 	"storage/internal/lastblock": "only its transitions may change the copies of a log's last block",
 	"storage/internal/removal":   "nothing else may remove or truncate a file",
