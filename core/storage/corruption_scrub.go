@@ -70,10 +70,12 @@ func (d *Directory) scrubSegment(t *task.Task, l *Log, s *logSegment) error {
 	d.env.Probe.Sometimes(env.ProbeScrubbed)
 	sc := &scanner{guard: l.guard(), segment: s, readSize: l.scanBytes(), bypassCache: true, nextOffset: s.base}
 	read, since := 0, d.env.Loop.Now()
+	isConsecutive := true
 	var err error
 	for err == nil && sc.position < sc.limit() && !sc.gaveUp && !d.stopping {
-		err = sc.scan(t, func(_ *record.Header, p []byte) bool {
+		err = sc.scan(t, func(h *record.Header, p []byte) bool {
 			read += len(p)
+			isConsecutive = isConsecutive && h.BaseOffset == sc.nextOffset
 			return true
 		}, func() bool { return read >= l.scanBytes() })
 		if read >= l.scanBytes() {
@@ -85,6 +87,13 @@ func (d *Directory) scrubSegment(t *task.Task, l *Log, s *logSegment) error {
 		if sc.guard.isStale() {
 			return errStale
 		}
+	}
+	// An import assumes gaps in the segments that it does not read. Without them, each base offset
+	// has only one possible value (rule J43), and reads can be mapped.
+	isComplete := err == nil && sc.position == s.size && sc.nextOffset == s.end
+	if s.mayHaveGaps && isComplete && isConsecutive && !l.corrupt.Overlaps(s.base, s.end) {
+		s.mayHaveGaps = false
+		l.markChanged()
 	}
 	return err
 }

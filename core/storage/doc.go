@@ -100,6 +100,7 @@
 //	iosched             when each read, write and sync reaches the device (rule A12)
 //	removal             removing and truncating files, for a stated authority
 //	epochs, producers   leader epochs and producer state
+//	locate              which bytes of a segment file are batches of the log (rule J43)
 //	corrupt             the arithmetic of corrupt ranges
 //
 // The package does not move logs between directories.

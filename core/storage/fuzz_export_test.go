@@ -28,6 +28,58 @@ func (f *fuzzer) export(t *task.Task, _ *fuzzedLog) {
 	}
 }
 
+// reimport exports the directory, and continues with what the next process imports: the journal is
+// removed, or Apache Kafka has used the directory meanwhile.
+func (f *fuzzer) reimport(t *task.Task, l *fuzzedLog) {
+	f.faults.left = 0
+	f.export(t, l)
+	export := f.process.exit
+	f.process.exit = func() {
+		export()
+		if identity, _ := f.readFile("meta.properties"); f.damaged || !strings.HasPrefix(identity, "version=1\n") {
+			return
+		}
+		// Kafka's files do not record an unfinished compaction, so an unclean election would later truncate
+		// below what that has relied on. CLAIMS states this limit.
+		if slices.ContainsFunc(f.logs, func(l *fuzzedLog) bool { return l.compaction.offsetMapEnd > max(l.compaction.cleanEnd, l.Start()) }) {
+			return
+		}
+		f.isImporting = true
+		if f.random.IntN(2) == 0 {
+			f.markLeftByKafka(true)
+			return
+		}
+		f.options.QuorumStateCodec.FromFile = func(QuorumState) []byte { return nil }
+		f.options.ValidateImport = func(*task.Task, *Directory) error { return nil }
+		for _, path := range f.machine.Files() {
+			if strings.HasPrefix(path, "data/journal-") {
+				f.machine.Remove(path)
+			}
+		}
+	}
+}
+
+// adoptImported continues the model with the imported logs, which have new numbers.
+func (f *fuzzer) adoptImported(d *Directory) {
+	f.directory, f.node, f.isImporting = d, nodeModel{string(d.QuorumState()), d.BrokerEpoch()}, false
+	for _, l := range f.logs {
+		l.Log = d.Find(l.TopicID, l.Partition)
+		mustHold(l.Log != nil, "a log was not imported")
+		if l.alwaysSync {
+			l.AdvanceStart(l.model.start) // in Kafka, a metadata snapshot says where this log starts
+		}
+		l.model.hasInexactProducers = true // Kafka's snapshots have only the last batch of a producer
+		l.model.replicate(l.model.end)     // an import keeps no tail, so it takes all records for committed
+		l.configure()
+		if l.segments.mayHaveGaps() {
+			f.reached["unread imported segment"]++
+		}
+	}
+	f.epoch++
+	f.history = crashHistory{}
+	f.recordState()
+}
+
 // checkImport opens a copy of the stopped directory as if Kafka had used it last.
 func (f *fuzzer) checkImport() {
 	r := f.cloneMachine()

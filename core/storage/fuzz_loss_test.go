@@ -24,6 +24,14 @@ type diskCopy struct {
 	logs   []*fuzzedLog // each embeds the original Log
 
 	checkpointedEnds []record.Offset // by partition
+	intact           []intactBatch   // those that no compaction or deletion may remove
+}
+
+// intactBatch is a batch whose CRC is still valid after the damage.
+type intactBatch struct {
+	log    string
+	offset record.Offset // the real one
+	crc    uint32
 }
 
 // cloneMachine returns a copy of the machine, without faults and compaction.
@@ -79,6 +87,7 @@ func (c *diskCopy) damageBatches(l *Log) (damaged corrupt.Ranges) {
 	for _, s := range l.segments {
 		path := l.dir.segmentPath(s)
 		content, _ := c.machine.Bytes(path)
+		content, hasShift := slices.Clone(content), false
 		for at, next := 0, s.base; next < s.end && s.end <= l.offsets.SyncedEnd(); {
 			h, err := record.Check(content[at:])
 			if err != nil { // a torn last block, which the journal has
@@ -86,6 +95,10 @@ func (c *diskCopy) damageBatches(l *Log) (damaged corrupt.Ranges) {
 			}
 			if n := r.IntN(oneIn); n == 0 || n < 4 && h.Attributes.IsControl() {
 				kind, position := 1+r.IntN(8), at+r.IntN(h.Length)
+				// No CRC covers a base offset. Two that change alike beside further damage are a stated limit.
+				if !hasShift && r.IntN(3) == 0 {
+					kind, position, hasShift = 2, at+7, true
+				}
 				if position-at >= leaderEpochAt && position-at < leaderEpochAt+4 {
 					position += 4
 				}
@@ -95,8 +108,46 @@ func (c *diskCopy) damageBatches(l *Log) (damaged corrupt.Ranges) {
 			}
 			at, next = at+h.Length, h.EndOffset()
 		}
+		c.noteIntact(l, path, content)
 	}
 	return damaged
+}
+
+// noteIntact records the batches of a file's original content whose CRCs the damage has left valid.
+func (c *diskCopy) noteIntact(l *Log, path string, original []byte) {
+	damaged, _ := c.machine.Bytes(path)
+	for at := 0; !l.config.Compact && at < len(damaged); {
+		h, err := record.Check(original[at:])
+		if err != nil {
+			return
+		}
+		if _, err := record.Check(damaged[at:]); err == nil && h.EndOffset() > l.LocalStart() && h.EndOffset() <= l.offsets.SyncedEnd() {
+			c.intact = append(c.intact, intactBatch{l.Name, h.BaseOffset, h.CRC})
+		}
+		at += h.Length
+	}
+}
+
+// checkIntactKept checks that each intact batch is still in a segment, or was set aside (rule J43).
+func (c *diskCopy) checkIntactKept(l *Log) {
+	kept := map[uint32]bool{}
+	paths := slices.DeleteFunc(c.machine.Files(), func(path string) bool { return !strings.HasPrefix(path, "data/quarantine-") })
+	for _, s := range l.segments {
+		paths = append(paths, l.dir.segmentPath(s))
+	}
+	for _, path := range paths {
+		p, _ := c.machine.Bytes(path)
+		for at := range p {
+			if len(p)-at >= record.HeaderBytes && p[at+16] == 2 {
+				if h, err := record.Check(p[at:]); err == nil {
+					kept[h.CRC] = true
+				}
+			}
+		}
+	}
+	for _, b := range c.intact {
+		mustHold(b.log != l.Name || kept[b.crc], "%s: the intact batch of offset %d is in no file", b.log, b.offset)
+	}
 }
 
 // eachLog calls visit in a task of the copy's process, with the copy of each log that has records.
@@ -126,6 +177,7 @@ func (c *diskCopy) verify() {
 	syncs := newSyncChecker()
 	c.eachLog(func(t *task.Task, l *Log, want *fuzzedLog) {
 		syncs.checkSegments(c.machine, l, nil)
+		c.checkIntactKept(l)
 		err := want.model.checkContents(t, l)
 		mustHold(err == nil && len(l.corrupt) == 0, "%s: got %v and the corrupt ranges %v", l.Name, err, l.corrupt)
 	})

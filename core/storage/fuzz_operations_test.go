@@ -45,6 +45,7 @@ var operationKinds = []operationKind{
 	{"repair", 3, (*fuzzer).repair},
 	{"stop", 1, (*fuzzer).stop},
 	{"export", 1, (*fuzzer).export},
+	{"import", 2, (*fuzzer).reimport},
 	{"accept-loss", 0, (*fuzzer).acceptLoss},
 	{"rebuild", 0, (*fuzzer).rebuild},
 	{"settle", 0, (*fuzzer).settle},

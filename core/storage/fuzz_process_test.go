@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,6 +38,7 @@ type fuzzer struct {
 	process processState
 
 	damaged        bool // some file was corrupted
+	isImporting    bool // the next process finds no journal that it can use
 	wasInterrupted bool // a fault has killed a process or failed the directory
 }
 
@@ -197,8 +199,14 @@ func (f *fuzzer) start() {
 			return
 		}
 		alarms := append(unexpectedWarnings(f.process.lines), d.Recovered.Damaged...)
+		alarms = slices.DeleteFunc(alarms, func(line string) bool { return f.isImporting && strings.HasPrefix(line, "importing ") })
 		mustHold(len(alarms) == 0 || f.process.errors > 0 || f.damaged, "a false alarm: %q", alarms)
-		f.adoptRecovered(d)
+		if f.isImporting {
+			f.adoptImported(d)
+			f.waitUntil(t, "a durable start", func() bool { return d.journal.Marks().Durable >= d.journal.LastSequence() })
+		} else {
+			f.adoptRecovered(d)
+		}
 		f.audit()
 	})
 }

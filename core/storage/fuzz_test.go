@@ -119,7 +119,9 @@ func directoryProperty(reached map[string]int) func(*rapid.T) {
 		f.start()
 		step := rapid.SliceOfN(f.operations(), 1, 6)
 		t.Repeat(map[string]func(*rapid.T){"run": func(t *rapid.T) { f.run(step.Draw(t, "operations")...) }})
-		f.run(parseOperations(rapid.SampledFrom([]string{"accept-loss", "rebuild"}).Draw(t, "loss"))...)
+		f.run(parseOperations(rapid.SampledFrom([]string{
+			"accept-loss", "rebuild", "import accept-loss", "import rebuild",
+		}).Draw(t, "loss"))...)
 		f.run(parseOperations(rapid.SampledFrom([]string{
 			"crash settle export", "settle crash verify", "crash settle drop-all", "export settle",
 		}).Draw(t, "ending"))...)
@@ -134,7 +136,7 @@ func TestDirectoryMatchesItsModel(t *testing.T) {
 		return
 	}
 	for _, what := range []any{
-		"repair", "import", "bootstrap", "failed directory", "accepted loss", "rebuilt hole",
+		"repair", "import", "unread imported segment", "bootstrap", "failed directory", "accepted loss", "rebuilt hole",
 		env.ProbeCompacted, env.ProbeOffsetMapFull, env.ProbeDiskFull,
 		env.ProbeSegmentExpired, env.ProbeSegmentEvicted, env.ProbeLargeAppendsWritten, env.ProbeTruncatedBelowFileEnd,
 	} {

@@ -1,63 +1,64 @@
 package storage
 
 import (
-	"encoding/binary"
 	"errors"
 
 	"barnabas/core/env"
 	"barnabas/core/internal/knob"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/locate"
 	"barnabas/core/task"
 )
 
 // EachIntactBatch calls visit for each batch with a valid CRC in a file of the given size, and skips
 // all other bytes. read must fill its buffer from the position. The first error ends the iteration.
 func EachIntactBatch(size int64, read func(p []byte, at int64) error, visit func(*record.Header, []byte) error) error {
-	return scanIntactBatches(0, size, read, func(h *record.Header, p []byte, _ int64) error { return visit(h, p) })
+	f := locate.File{Read: read, ReadBytes: knob.ScanBytes.Of(nil), Size: size}
+	return f.EachIntact(func(s *locate.Span) error {
+		h := s.Header // visit may keep it
+		return visit(&h, s.Bytes)
+	})
 }
 
 // eachIntactBatchIn is EachIntactBatch for a range of an open file. visit also gets the position.
 func eachIntactBatchIn(t *task.Task, file env.File, from, to int64, visit func(*record.Header, []byte, int64)) error {
-	//core:task scanIntactBatches calls it before it returns
-	read := func(p []byte, at int64) error { return readOrZero(t, file, p, at) }
-	return scanIntactBatches(from, to, read, func(h *record.Header, p []byte, at int64) error {
-		visit(h, p, at)
+	f := fileWithZeros(t, file, to)
+	f.Start = from
+	return f.EachIntact(func(s *locate.Span) error {
+		visit(&s.Header, s.Bytes, s.Position)
 		return nil
 	})
 }
 
-func scanIntactBatches(
-	from, size int64, read func([]byte, int64) error, visit func(*record.Header, []byte, int64) error,
-) error {
-	scanBytes := int64(knob.ScanBytes.Of(nil))
-	var p []byte       // the file from position at on
-	expectedAt := from // the end of the last intact batch
-	for at, need := from, int64(record.HeaderBytes); size-at >= record.HeaderBytes; {
-		if int64(len(p)) < need {
-			p = make([]byte, min(max(need, scanBytes), size-at))
-			if err := read(p, at); err != nil {
-				return err
-			}
+// fileWithZeros describes an open file whose unreadable blocks read as zeros.
+func fileWithZeros(t *task.Task, file env.File, size int64) *locate.File {
+	//core:task package locate calls it before it returns
+	read := func(p []byte, at int64) error { return readOrZero(t, file, p, at) }
+	return &locate.File{Read: read, ReadBytes: knob.ScanBytes.Of(nil), Size: size}
+}
+
+// placeBatches calls visit for each confirmed batch of a segment's file, and returns the unconfirmed
+// ones (rule J43).
+func placeBatches(f *locate.File, s *logSegment, visit func(*locate.Span)) (unconfirmed []abandonedBatch, err error) {
+	previousEnd, bounded := s.base, 0
+	boundBy := func(next record.Offset) {
+		for ; bounded < len(unconfirmed); bounded++ {
+			unconfirmed[bounded].confine(previousEnd, next)
 		}
-		step, length := int64(1), int64(binary.BigEndian.Uint32(p[8:]))+12
-		isHeader := p[16] == 2 && length >= record.HeaderBytes && length <= size-at // 2 is the magic byte
-		// The records of a corrupt batch can resemble a thousand headers, and checking one may read the
-		// rest of the file. So a large batch in an unexpected place needs a base offset below 2^48.
-		isPlausible := at == expectedAt || length <= scanBytes || binary.BigEndian.Uint16(p) == 0
-		if isHeader && isPlausible {
-			if need = length; int64(len(p)) < need {
-				continue
-			}
-			if h, err := record.Check(p[:length]); err == nil {
-				if err := visit(&h, p[:length], at); err != nil {
-					return err
-				}
-				step, expectedAt = length, at+length
-			}
-		}
-		p, at, need = p[step:], at+step, record.HeaderBytes
 	}
-	return nil
+	err = f.Walk(locate.Cursor{Offset: s.base}, func(span *locate.Span) bool {
+		switch span.Kind {
+		case locate.Confirmed:
+			boundBy(span.Header.BaseOffset)
+			previousEnd = span.Header.EndOffset()
+			visit(span)
+		case locate.Unconfirmed:
+			unconfirmed = append(unconfirmed, batchInFile(s, &span.Header, span.Bytes, span.Position))
+		}
+		return true
+	})
+	boundBy(f.End)
+	return unconfirmed, err
 }
 
 // readOrZero fills p from the file, with zeros for unreadable blocks.

@@ -35,6 +35,8 @@ type importer struct {
 	// progress.
 	cleanerOffsets map[segment.PartitionDir]record.Offset
 	records        int64
+	hasAllEpochs   bool // the current log's leader-epoch-checkpoint is complete
+	rise           epochRise
 	writes         []func(*task.Task) error // run in order, once the directory has passed all checks
 }
 

@@ -43,6 +43,7 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	if err := l.importer().importEpochs(t); err != nil {
 		return err
 	}
+	im.hasAllEpochs = im.cleanShutdown && l.epochs.Latest() >= 0
 	if err := im.importSegments(t, l, bases); err != nil {
 		return err
 	}
@@ -56,7 +57,8 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	if im.cleanShutdown || !ok {
 		point = 0
 	}
-	if err := im.recoverLog(t, l, snapshots, point); err != nil {
+	reached := im.recordedEnd(l, f, snapshots)
+	if err := im.recoverLog(t, l, snapshots, point, reached); err != nil {
 		return err
 	}
 	start := max(im.logStarts[f], 0)
@@ -67,7 +69,7 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	if start > end {
 		return fmt.Errorf("its log start offset %d is beyond its end offset %d", start, end)
 	}
-	if reached := im.recordedEnd(l, f, snapshots); im.cleanShutdown && reached > end {
+	if im.cleanShutdown && reached > end {
 		return fmt.Errorf("it ends at offset %d, but had reached %d at the clean shutdown, so a segment is missing or truncated: "+
 			"restore it or, if Kafka used the directory last, start and stop Kafka once to accept the loss", end, reached)
 	}
@@ -98,6 +100,8 @@ func (im *importer) addLog(l *Log, start, end, highWatermark record.Offset) {
 	})
 	l.producers.Rewind()
 	l.countProducers()
+	// Older formats of the checkpoint lack how far a log is compacted.
+	d.compactor.formatInUse = d.compactor.formatInUse || l.compaction.generation > 0 || l.compaction.offsetMapEnd > 0
 	if l.producers.HasTransactionState() {
 		d.useTransactionFormat()
 	}

@@ -4,12 +4,14 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/knob"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/locate"
 	"barnabas/core/storage/internal/producers"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/journal"
@@ -21,7 +23,9 @@ import (
 // state. After a clean shutdown it reads the newest batches of the last segment and those that the
 // newest producer snapshot does not cover. After a crash it reads everything from the recovery
 // point on. Of the other segments it reads only the first batch.
-func (im *importer) recoverLog(t *task.Task, l *Log, snapshots []record.Offset, point record.Offset) error {
+//
+// After a clean shutdown, reached is the log end offset that Kafka's other files name.
+func (im *importer) recoverLog(t *task.Task, l *Log, snapshots []record.Offset, point, reached record.Offset) error {
 	first := max(len(l.segments)-1, 0)
 	if !im.cleanShutdown {
 		for first > 0 && l.segments[first].base > point {
@@ -38,6 +42,9 @@ func (im *importer) recoverLog(t *task.Task, l *Log, snapshots []record.Offset, 
 	for first > 0 && l.segments[first].base > covered {
 		first--
 	}
+	if first < len(l.segments) {
+		l.importer().assumeCommitBefore(l.segments[first].base)
+	}
 	for i, s := range l.segments {
 		if i >= len(l.segments) {
 			break // the log was truncated
@@ -51,7 +58,7 @@ func (im *importer) recoverLog(t *task.Task, l *Log, snapshots []record.Offset, 
 			}
 			s.index = nil
 			s.mayHaveGaps = true // the segment may have been compacted, here or on the leader that it was copied from
-		} else if err := im.scanSegment(t, l, i, covered); err != nil {
+		} else if err := im.scanSegment(t, l, i, covered, reached); err != nil {
 			return err
 		}
 		s.syncedMaxTimestamp, s.syncedMaxTimestampOffset = s.maxTimestamp, s.maxTimestampOffset
@@ -97,7 +104,7 @@ func (im *importer) importMaxTimestamp(t *task.Task, l *Log, s *logSegment) erro
 		return nil
 	}
 	end := s.end
-	_, _, err := im.scanBatches(t, l, s, 0, s.base, end)
+	_, _, err := im.scanBatches(t, l, s, batchScan{end: end, covered: end})
 	s.end, s.indexSums = end, indexSums{}
 	return err
 }
@@ -135,18 +142,28 @@ func (li logImporter) importFirstBatch(t *task.Task, s *logSegment) error {
 
 // scanSegment verifies the batches of segment i. After a clean shutdown it starts at the last index
 // entry, if the producer snapshot covers everything before that.
-func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered record.Offset) error {
+func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered, reached record.Offset) error {
 	s := l.segments[i]
 	last := i == len(l.segments)-1
-	at, next := uint32(0), s.base
-	if x := s.index; im.cleanShutdown && last && s.indexHasTimes() && x.Resume() < s.size {
-		if entries, _ := x.Len(); entries > 0 && x.Entry(entries-1).Last < covered {
-			at = x.Resume()
-			s.maxTimestamp, s.maxTimestampOffset = x.MaxTimestamp().Timestamp, x.MaxTimestamp().Last
-			next = -1 // the index entry has only the last offset of the batch
+	scan := batchScan{end: s.end, covered: covered}
+	if last {
+		scan.end = s.base + math.MaxInt32 + 1 // an index cannot name higher offsets
+		if im.cleanShutdown && reached > s.base {
+			scan.end = reached
 		}
 	}
-	end, reason, err := im.scanBatches(t, l, s, at, next, covered)
+	if x := s.index; im.cleanShutdown && last && s.indexHasTimes() && x.Resume() < s.size {
+		if entries, _ := x.Len(); entries > 0 && x.Entry(entries-1).Last < covered {
+			scan.from = x.Resume()
+			l.importer().assumeCommitBefore(x.Entry(entries - 1).Last)
+			s.maxTimestamp, s.maxTimestampOffset = x.MaxTimestamp().Timestamp, x.MaxTimestamp().Last
+		}
+	}
+	end, reason, err := im.scanBatches(t, l, s, scan)
+	if reason != nil && end == scan.from && end > 0 { // the index may be what is corrupt
+		scan.from = 0
+		end, reason, err = im.scanBatches(t, l, s, scan)
+	}
 	if err != nil {
 		return err
 	}
@@ -169,58 +186,71 @@ func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered record.Offs
 	return nil
 }
 
-// scanBatches imports the batches from a position to the end of the segment file. It returns the
-// position at which it stopped, the corruption that stopped it, if any, and any I/O error.
-func (im *importer) scanBatches(
-	t *task.Task, l *Log, s *logSegment, at uint32, next, covered record.Offset,
-) (uint32, error, error) {
-	disk := im.d.env.Disk
-	file, err := disk.Open(l.dir.segmentPath(s), env.OpenExisting).Wait(t)
-	if err != nil {
-		return at, nil, err
-	}
-	defer file.Close()
-	p := disk.Buffer(knob.ScanBytes.Of(nil))
-	defer func() { disk.FreeBuffer(p) }()
-	s.end = max(next, s.base)
-	for validBytes, base := 0, at; at < s.size; {
-		rest := p[at-base : validBytes]
-		need := bytesToCheck(rest)
-		if need > len(rest) && int64(need) <= int64(s.size-at) {
-			if need > len(p) {
-				disk.FreeBuffer(p)
-				p = disk.Buffer(need)
-			}
-			if validBytes, err = file.ReadAt(p[:min(len(p), int(s.size-at))], int64(at)).Wait(t); err != nil {
-				return at, nil, err
-			}
-			if base = at; bytesToCheck(p[:validBytes]) > validBytes {
-				if need = bytesToCheck(p[:validBytes]); need <= int(s.size-at) && need > len(p) {
-					continue
-				}
-			}
-			rest = p[:validBytes]
-		}
-		h, reason := record.Check(rest)
-		if reason == nil && next >= 0 && h.BaseOffset < next {
-			reason = fmt.Errorf("unexpected base offset: got %d, want %d", h.BaseOffset, next)
-		}
-		if reason != nil {
-			return at, reason, nil
-		}
-		s.mayHaveGaps = s.mayHaveGaps || next >= 0 && h.BaseOffset > next
-		l.importer().importBatch(s, rest, &h, covered)
-		at, next = at+uint32(h.Length), h.EndOffset()
-	}
-	return at, nil, nil
+// batchScan is the part of a segment file that scanBatches imports.
+type batchScan struct {
+	from    uint32        // the position of a batch, whose base offset is unknown unless this is 0
+	end     record.Offset // where the segment is expected to end, at the latest
+	covered record.Offset // the producer state includes the batches below it
 }
 
-// bytesToCheck returns how many bytes are needed to verify the batch at the start of p.
-func bytesToCheck(p []byte) int {
-	if len(p) < record.HeaderBytes {
-		return record.HeaderBytes
+// scanBatches imports the confirmed batches up to the end of the segment file (rule J43). It returns
+// the position at which it stopped, the corruption that stopped it, if any, and any I/O error.
+func (im *importer) scanBatches(t *task.Task, l *Log, s *logSegment, scan batchScan) (at uint32, reason, err error) {
+	file, err := im.d.env.Disk.Open(l.dir.segmentPath(s), env.OpenExisting).Wait(t)
+	if err != nil {
+		return scan.from, nil, err
 	}
-	return max(record.HeaderBytes, int(int64(int32(binary.BigEndian.Uint32(p[8:])))+12))
+	defer file.Close()
+	f := locate.File{
+		//core:task package locate calls it before it returns
+		Read: func(p []byte, at int64) error {
+			_, err := file.ReadAt(p, at).Wait(t)
+			return err
+		},
+		ReadBytes: knob.ScanBytes.Of(nil), Size: int64(s.size), End: scan.end, GapsEnd: scan.end,
+	}
+	at, s.end = scan.from, s.base
+	err = f.Walk(locate.Cursor{Position: int64(at), Offset: s.base}, func(span *locate.Span) bool {
+		switch span.Kind {
+		case locate.Damage:
+			reason = span.Err
+		case locate.Unconfirmed:
+			reason = unconfirmedError(span)
+		case locate.Confirmed:
+			isPreviousKnown := at == 0 || at > scan.from
+			s.mayHaveGaps = s.mayHaveGaps || isPreviousKnown && span.Header.BaseOffset > s.end
+			im.screenEpoch(l, &span.Header)
+			l.importer().importBatch(s, span.Bytes, &span.Header, scan.covered)
+			at += uint32(span.Header.Length)
+		}
+		return reason == nil
+	})
+	return at, reason, err
+}
+
+// epochRise is a batch that has begun a leader epoch, and that no batch has followed yet.
+type epochRise struct {
+	log      *Log
+	base     record.Offset
+	previous record.LeaderEpoch
+}
+
+// screenEpoch keeps a corrupt leader epoch, which no CRC covers, out of the log's epochs. Reads then
+// reject that batch, instead of all later ones.
+func (im *importer) screenEpoch(l *Log, h *record.Header) {
+	rise, latest := im.rise, l.epochs.Latest()
+	im.rise = epochRise{}
+	if rise.log == l && rise.previous <= h.LeaderEpoch && h.LeaderEpoch < latest { // epochs never fall
+		l.epochs.TruncateEnd(rise.base)
+		latest = l.epochs.Latest()
+	}
+	switch {
+	case h.LeaderEpoch <= latest:
+	case im.hasAllEpochs:
+		h.LeaderEpoch = latest
+	default:
+		im.rise = epochRise{l, h.BaseOffset, latest}
+	}
 }
 
 // importBatch applies a batch from the segment file to the log's state.
@@ -233,9 +263,22 @@ func (li logImporter) importBatch(s *logSegment, p []byte, h *record.Header, cov
 	if h.LeaderEpoch > l.epochs.Latest() {
 		l.epochs.Begin(h.LeaderEpoch, h.BaseOffset)
 	}
-	if h.BaseOffset >= covered {
-		b := newBatchInfo(p, h, journal.Location{})
+	switch b := newBatchInfo(p, h, journal.Location{}); {
+	case b.base >= covered:
 		l.producers.AdvanceAnchor(b.producerBatch())
+	case b.attributes.IsMarker() && b.attributes&producers.AbortMarker == 0:
+		l.producers.AnchorTxns.AssumeCommitBefore(b.end)
+	}
+}
+
+// assumeCommitBefore covers the commit markers among the batches that an import does not read.
+// Kafka's files do not list them, but a truncation that removes one reopens its transaction.
+func (li logImporter) assumeCommitBefore(end record.Offset) {
+	for _, p := range li.log.producers.AllAtAnchor {
+		if p.CoordinatorEpoch >= 0 { // the producer has a marker
+			li.log.producers.AnchorTxns.AssumeCommitBefore(end)
+			return
+		}
 	}
 }
 

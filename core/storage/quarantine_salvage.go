@@ -2,11 +2,13 @@ package storage
 
 import (
 	"errors"
+	"math"
 
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/ordered"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -23,7 +25,28 @@ type abandonedBatch struct {
 	segment *logSegment // nil if no file can have it
 	content []byte      // if not nil, the batch itself
 
-	hasCorruptBase bool // a rebuild has found that the next batch or file contradicts its base offset
+	between corrupt.Range // if the header's offsets are impossible: the range that has the real ones
+}
+
+// confine records that the batch lies between two offsets, whatever its header says. Otherwise a
+// corrupt base offset could make it pass for a deleted batch. end is math.MaxInt64 if it is unknown.
+func (b *abandonedBatch) confine(base, end record.Offset) {
+	count := b.end - b.base
+	if base <= b.base && b.base <= end-count {
+		return
+	}
+	if end == math.MaxInt64 || end < base+count {
+		end = base + count
+	}
+	b.between = corrupt.Range{Base: base, End: end}
+}
+
+// offsets returns a range that contains the batch's real offsets, as far as those are known.
+func (b *abandonedBatch) offsets() (base, end record.Offset) {
+	if b.between.End > 0 {
+		return b.between.Base, b.between.End
+	}
+	return b.base, b.end
 }
 
 // abandonedTail is the batches that recovery gives up in one log.
@@ -199,10 +222,11 @@ func (a *abandonedTail) nextChunk(t *task.Task, item *QuarantineItem) (chunk []b
 		if p == nil {
 			continue
 		}
-		if item.Base < 0 || b.base < item.Base {
-			item.Base = b.base
+		base, end := b.offsets()
+		if item.Base < 0 || base < item.Base {
+			item.Base = base
 		}
-		chunk, item.End = append(chunk, p...), max(item.End, b.end)
+		chunk, item.End = append(chunk, p...), max(item.End, end)
 	}
 	return chunk, nil
 }

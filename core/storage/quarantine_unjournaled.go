@@ -139,7 +139,10 @@ func (a *abandonedTail) dropQuarantined(t *task.Task) {
 		return
 	}
 	for _, q := range slices.Clone(d.quarantine.items) {
-		isInRange := func(b abandonedBatch) bool { return q.Base < b.end && b.base < q.End }
+		isInRange := func(b abandonedBatch) bool {
+			base, end := b.offsets()
+			return q.Base < end && base < q.End
+		}
 		if q.isObsolete || q.TopicID != l.TopicID || q.Partition != l.Partition || !slices.ContainsFunc(a.batches, isInRange) {
 			continue
 		}

@@ -11,12 +11,13 @@ import (
 	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/locate"
 	"barnabas/core/task"
 )
 
 // scanner iterates over the batches of one segment file and verifies the CRC, offsets and leader
-// epoch of each. At a corrupt batch it marks the offsets up to the next valid batch as corrupt and
-// continues there (rule S12).
+// epoch of each. At a corrupt batch it marks the offsets up to the next confirmed batch as corrupt
+// and continues there (rules S12, J43).
 //
 // An invalid batch above the synced end just ends the scan, unless it is already marked corrupt. It
 // is not a loss: a failing sync can drop it from the file before the error is reported, and the
@@ -72,7 +73,13 @@ func (sc *scanner) scan(t *task.Task, visit func(h *record.Header, p []byte) boo
 		}
 		h := &sc.header
 		var reason error
-		if *h, reason = sc.check(p); reason != nil {
+		*h, reason = sc.check(p)
+		if errors.Is(reason, errAfterGap) {
+			if reason, err = sc.placeAfterGap(t); err != nil {
+				return err
+			}
+		}
+		if reason != nil {
 			if hasEnough != nil && hasEnough() {
 				return nil // the next scan from here will find the corruption
 			}
@@ -131,8 +138,10 @@ func (sc *scanner) peekBatch(t *task.Task, hasEnough func() bool) ([]byte, error
 }
 
 // buffered returns the buffered bytes from the current position on.
-func (sc *scanner) buffered() []byte {
-	from := int(sc.position) - int(sc.memoryStart)
+func (sc *scanner) buffered() []byte { return sc.bufferedFrom(sc.position) }
+
+func (sc *scanner) bufferedFrom(position uint32) []byte {
+	from := int(position) - int(sc.memoryStart)
 	if sc.memory == nil || from < 0 || from > sc.validBytes {
 		return nil
 	}
@@ -276,20 +285,24 @@ func (sc *scanner) check(p []byte) (record.Header, error) {
 	if err != nil {
 		return h, err
 	}
-	return h, sc.validatePlacement(h.BaseOffset, h.EndOffset(), h.LeaderEpoch)
+	err = sc.validatePlacement(h.BaseOffset, h.EndOffset(), h.LeaderEpoch)
+	// One entry of Kafka's index can cover several batches, so a corrupt base offset may match it.
+	if err == nil && sc.nextOffset < 0 && sc.overlapsNext(&h) {
+		return h, errAfterGap
+	}
+	return h, err
 }
 
-// validatePlacement checks that an intact batch belongs at the current position.
+// validatePlacement checks that an intact batch directly follows the previous one, or matches its
+// index entry.
 func (sc *scanner) validatePlacement(base, end record.Offset, epoch record.LeaderEpoch) error {
-	want := sc.expectedOffset(base, end)
-	if base != want && !(sc.segment.mayHaveGaps && base > want) {
+	switch want := sc.expectedOffset(base, end); {
+	case base > want && sc.nextOffset >= 0 && sc.segment.mayHaveGaps:
+		return errAfterGap
+	case base != want:
 		return fmt.Errorf("unexpected base offset: got %d, want %d", base, want)
-	}
-	if end > sc.segment.end || !sc.agreesWithTail(base) {
-		return fmt.Errorf("the batch at offset %d is at the wrong position", base)
-	}
-	if e := sc.log.epochs.At(max(base, sc.log.LocalStart())); e >= 0 && e != epoch && base >= sc.log.LocalStart() {
-		return fmt.Errorf("the batch at offset %d has leader epoch %d, want %d", base, epoch, e)
+	case end > sc.segment.end || sc.known(sc.position, base, epoch) == locate.Contradicts:
+		return fmt.Errorf("the batch at offset %d of leader epoch %d does not belong at this position", base, epoch)
 	}
 	return nil
 }
@@ -308,21 +321,6 @@ func (sc *scanner) expectedOffset(base, end record.Offset) record.Offset {
 		return -1 - want
 	}
 	return want
-}
-
-// agreesWithTail reports whether the tail allows a batch with this base offset at this position. A
-// misdirected write can leave intact batches in the wrong place, even batches of this log.
-func (sc *scanner) agreesWithTail(base record.Offset) bool {
-	tail, i := sc.log.tail, sc.log.tail.search(base)
-	switch {
-	case i < len(tail) && tail[i].base <= base:
-		return tail[i].base == base && tail[i].position == sc.position
-	case i > 0 && tail[i-1].base >= sc.segment.base && tail[i-1].position >= sc.position:
-		return false // a batch known to precede it would not
-	case i < len(tail) && tail[i].base < sc.segment.end && tail[i].position <= sc.position:
-		return false
-	}
-	return true
 }
 
 // fileEndOffset returns the end offset of the data in the segment file.

@@ -21,6 +21,7 @@ import (
 //	rebuild_entries       what that journal says about each log
 //	rebuild_identify      which partition directory belongs to which of its logs
 //	rebuild_log           what a partition directory holds
+//	rebuild_measure       what one of its files holds
 //	rebuild_splice        joins both into a log, and fills the holes
 //	rebuild_write         sets aside the rest, and changes the files
 

@@ -3,13 +3,9 @@ package storage
 import (
 	"bytes"
 	"cmp"
-	"errors"
-	"math"
 	"slices"
 	"strings"
 
-	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/storage/journal"
@@ -30,6 +26,7 @@ type logRebuilder struct {
 
 	files    []*logSegment                    // each covers the consecutive intact batches at the start of its file
 	rest     map[*logSegment][]abandonedBatch // the other intact batches of each file
+	resumed  map[*logSegment][]abandonedBatch // those of the rest that are confirmed (rule J43)
 	deleted  []string                         // the names of the files that await deletion
 	spares   []abandonedBatch                 // by base offset: the batches that may continue a file
 	knownEnd record.Offset                    // the log was at least this long
@@ -46,15 +43,16 @@ type logRebuilder struct {
 
 // plan adds the log to the directory, and its changes of files to the rebuild's writes.
 func (x *logRebuilder) plan(t *task.Task) error {
-	l, d := x.log, x.d
+	l := x.log
 	l.dir.durable = true
 	x.rest, x.isCopied = make(map[*logSegment][]abandonedBatch), make(map[batchFingerprint]bool)
+	x.resumed = make(map[*logSegment][]abandonedBatch)
 	for _, step := range []func(*task.Task) error{x.readDir, x.readOrphanedBlock, x.findSpares, x.splice, x.planSetAside} {
 		if err := step(t); err != nil {
 			return err
 		}
 	}
-	x.reader.window, x.spares, x.rest, x.isCopied = nil, nil, nil, nil
+	x.reader.window, x.spares, x.rest, x.resumed, x.isCopied = nil, nil, nil, nil, nil
 	for i, s := range l.segments {
 		s.sealed = i < len(l.segments)-1
 		s.mustRoll = !s.sealed && s.hasGenerationName && s.size > 0
@@ -64,7 +62,6 @@ func (x *logRebuilder) plan(t *task.Task) error {
 	l.epochs.TruncateStart(x.start)
 	l.producers.AnchorTxns.AdvanceStart(x.start)
 	l.compaction.offsetMapEnd = min(l.compaction.offsetMapEnd, x.end)
-	d.compactor.formatInUse = d.compactor.formatInUse || l.compaction.generation > 0 || l.compaction.offsetMapEnd > 0
 	x.addLog(l, x.start, x.end, x.start)
 	x.writes = append(x.writes, x.write)
 	return nil
@@ -100,7 +97,7 @@ func (x *logRebuilder) readDir(t *task.Task) error {
 	slices.SortFunc(x.files, func(a, b *logSegment) int {
 		return cmp.Or(cmp.Compare(a.base, b.base), cmp.Compare(a.generation, b.generation))
 	})
-	for i, s := range x.files {
+	for i, s := range slices.Backward(x.files) { // a file's offsets end where a current, later one begins
 		if err := x.measure(t, s, x.files[i+1:], x.gapsEnd(s)); err != nil {
 			return err
 		}
@@ -144,123 +141,6 @@ func (x *logRebuilder) isTruncatedFile(s *logSegment) bool {
 	return s.size == 0 && len(x.rest[s]) > 0 && !slices.ContainsFunc(x.rest[s], isCurrent)
 }
 
-// measure extends an empty segment over the consecutive intact batches at the start of its file.
-// Offsets may be missing only where Apache Kafka may have compacted, which is below gapsEnd.
-func (x *logRebuilder) measure(t *task.Task, s *logSegment, later []*logSegment, gapsEnd record.Offset) error {
-	l := x.log
-	file, err := x.d.env.Disk.Open(l.dir.segmentPath(s), env.OpenExisting).Wait(t)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	size, err := file.Size().Wait(t)
-	if err != nil {
-		return err
-	}
-	s.mayHaveGaps = s.base < gapsEnd && !s.hasGenerationName
-	canFollow := func(base record.Offset) bool {
-		return base == s.end || s.mayHaveGaps && s.end < base && base <= gapsEnd
-	}
-	readable, err := readablePrefix(t, file, size) // a batch may be intact with zeros for an unreadable block
-	if err != nil {
-		return err
-	}
-	var last measuredBatch
-	err = eachIntactBatchIn(t, file, 0, size, func(h *record.Header, p []byte, at int64) {
-		isNext := at == int64(s.size) && at+int64(len(p)) <= readable && canFollow(h.BaseOffset)
-		if isNext && !x.isTruncated(h.BaseOffset, h.LeaderEpoch) {
-			last = measuredBatch{batchInFile(s, h, p, at), s.end}
-			s.size, s.end = s.size+uint32(len(p)), h.EndOffset()
-		} else {
-			x.rest[s] = append(x.rest[s], batchInFile(s, h, p, at))
-		}
-	})
-	if err != nil {
-		return err
-	}
-	last.hasCorruptBase, err = last.isShifted(t, file, readable, later)
-	if err != nil {
-		return err
-	}
-	if last.hasCorruptBase {
-		s.size, s.end = last.position, last.previousEnd
-		x.rest[s] = slices.Insert(x.rest[s], 0, last.abandonedBatch)
-	}
-	next := slices.IndexFunc(later, func(o *logSegment) bool { return o.base > s.base && o.base >= s.end })
-	if next >= 0 && int64(s.size) == size && canFollow(later[next].base) {
-		s.end = later[next].base
-	}
-	if s.hasGenerationName || s.base < x.cleanedEnd() {
-		l.compaction.offsetMapEnd = max(l.compaction.offsetMapEnd, s.end)
-	}
-	return x.readTornBlock(t, s, file)
-}
-
-// readOrphanedBlock is readTornBlock for a file that is missing.
-func (x *logRebuilder) readOrphanedBlock(t *task.Task) error {
-	saved := x.journaled.lastBlock
-	if slices.ContainsFunc(x.files, func(s *logSegment) bool { return s.base == saved.segmentBase }) {
-		return nil
-	}
-	return x.readTornBlock(t, &logSegment{base: saved.segmentBase, size: saved.end - saved.size}, nil)
-}
-
-// readTornBlock adds the spares that are intact with the journal's copy of the file's last block. The
-// file may be nil if the segment ends where that block begins.
-func (x *logRebuilder) readTornBlock(t *task.Task, s *logSegment, file env.File) error {
-	saved := x.journaled.lastBlock
-	if saved.size == 0 || saved.segmentBase != s.base || saved.end <= s.size {
-		return nil
-	}
-	if source := x.d.journalFile(saved.location); saved.content == nil && source != nil {
-		saved.content = make([]byte, saved.size)
-		if err := readOrZero(t, source, saved.content, int64(saved.location.Position)); err != nil {
-			return err
-		}
-	}
-	blockStart := int64(saved.end) - int64(len(saved.content))
-	//core:task scanIntactBatches calls it before it returns
-	read := func(p []byte, at int64) (err error) {
-		if file != nil {
-			err = readOrZero(t, file, p, at)
-		}
-		if blockStart < at+int64(len(p)) {
-			copy(p[max(blockStart-at, 0):], saved.content[max(at-blockStart, 0):])
-		}
-		return err
-	}
-	// After missing or corrupt bytes, the scan can find a batch that is only a record's value. So a run of
-	// adjacent batches must begin where the intact file ends, or be followed by the end of the file or by
-	// the next batch's header. As in confirmedRest, consecutive offsets also confirm each other.
-	var run []abandonedBatch
-	runStart, runEnd := int64(s.size), int64(s.size)
-	nextOffset, hasNeighbors := record.Offset(-1), false
-	endRun := func() {
-		rest := saved.content[max(runEnd-blockStart, 0):]
-		next, err := record.ParseHeader(rest)
-		isContinued := err == nil && next.BaseOffset == nextOffset
-		extendsFile := runStart == int64(s.size) && (file != nil || s.size == 0)
-		if extendsFile || len(rest) == 0 || isContinued || hasNeighbors {
-			x.spares = append(x.spares, run...)
-		}
-	}
-	err := scanIntactBatches(int64(s.size), int64(saved.end), read, func(h *record.Header, p []byte, at int64) error {
-		if at != runEnd || h.BaseOffset < nextOffset {
-			endRun()
-			run, runStart, hasNeighbors = nil, at, false
-		} else if h.BaseOffset == nextOffset {
-			hasNeighbors = true
-		}
-		runEnd, nextOffset = at+int64(len(p)), h.EndOffset()
-		if runEnd > blockStart && h.EndOffset() <= x.journaled.end {
-			run = append(run, batchInMemory(h, p))
-		}
-		return nil
-	})
-	endRun()
-	return err
-}
-
 // batchInMemory returns a batch with a copy of its bytes.
 func batchInMemory(h *record.Header, p []byte) abandonedBatch {
 	b := abandonedBatch{batchInfo: newBatchInfo(p, h, journal.Location{}), content: bytes.Clone(p)}
@@ -274,46 +154,39 @@ func (x *logRebuilder) findSpares(*task.Task) error {
 	x.spares = slices.DeleteFunc(append(x.spares, x.journaled.copies()...), func(b abandonedBatch) bool {
 		return b.base < max(x.log.compaction.offsetMapEnd, x.journaled.compactedEnd)
 	})
-	current := slices.DeleteFunc(slices.Clone(x.files), x.isTruncatedFile)
 	x.knownEnd = max(x.journaled.end, x.exportedEnd)
-	for _, s := range current {
-		x.knownEnd = max(x.knownEnd, s.end)
-	}
-	for i, s := range current {
-		limit := record.Offset(math.MaxInt64)
-		isSuccessor := func(o *logSegment) bool { return o.base > s.base && o.base >= s.end && o.generation <= s.generation }
-		if next := slices.IndexFunc(current[i:], isSuccessor); next >= 0 {
-			limit = current[i+next].base
+	for _, s := range x.files {
+		if !x.isTruncatedFile(s) {
+			x.knownEnd = max(x.knownEnd, s.end)
 		}
-		x.spares = append(x.spares, x.confirmedRest(s, limit)...)
+	}
+	for i, s := range x.files {
+		x.spares = append(x.spares, x.boundedRuns(x.resumed[s], x.offsetLimit(s, x.files[i+1:]))...)
 	}
 	x.sortSpares()
 	return nil
+}
+
+// boundedRuns returns the runs of consecutive batches that begin at or below the known end, and end
+// at or below the limit. Nothing shows that the log had the others.
+func (x *logRebuilder) boundedRuns(batches []abandonedBatch, limit record.Offset) (kept []abandonedBatch) {
+	for len(batches) > 0 {
+		n := 1
+		for n < len(batches) && batches[n-1].end == batches[n].base {
+			n++
+		}
+		if batches[0].base <= x.knownEnd && batches[n-1].end <= limit {
+			kept = append(kept, batches[:n]...)
+		}
+		batches = batches[n:]
+	}
+	return kept
 }
 
 // sortSpares also drops the truncated ones. Among copies of a batch, the earlier source stays first.
 func (x *logRebuilder) sortSpares() {
 	x.spares = slices.DeleteFunc(x.spares, func(b abandonedBatch) bool { return x.isTruncated(b.base, b.epoch) })
 	slices.SortStableFunc(x.spares, func(a, b abandonedBatch) int { return cmp.Compare(a.base, b.base) })
-}
-
-// readablePrefix returns the position of a file's first unreadable block, or its size.
-func readablePrefix(t *task.Task, file env.File, size int64) (int64, error) {
-	p := make([]byte, min(size, int64(knob.ScanBytes.Of(nil))))
-	for at := int64(0); at < size; {
-		_, err := file.ReadAt(p, at).Wait(t)
-		switch {
-		case err == nil:
-			at += int64(len(p))
-		case !errors.Is(err, env.ErrIO):
-			return 0, err
-		case len(p) > env.BlockBytes:
-			p = p[:env.BlockBytes]
-		default:
-			return at, nil
-		}
-	}
-	return size, nil
 }
 
 // longestChain returns the adjacent segments that reach furthest from the first offset, and the rest.

@@ -110,7 +110,7 @@ func (x *logRebuilder) takeFiles(t *task.Task) error {
 		if err := l.importer().importFirstBatch(t, s); err != nil {
 			return err
 		}
-		if _, reason, err := x.scanBatches(t, l, s, 0, s.base, 0); reason != nil || err != nil {
+		if _, reason, err := x.scanBatches(t, l, s, batchScan{end: s.end}); reason != nil || err != nil {
 			return cmp.Or(err, reason)
 		}
 		if s.end < x.end {

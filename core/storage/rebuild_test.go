@@ -455,9 +455,12 @@ func TestRebuildKeepsWhatItSetsAsideAtTheLogStart(t *testing.T) {
 	for path := range w.contentsOf("data/journal-") {
 		w.machine.Remove(path)
 	}
-	for _, position := range []int64{100, 8000} {
-		w.machine.Flip("data/t-3/00000000000000000000.log", position)
-	}
+	w.machine.Rewrite("data/t-3/00000000000000000000.log", func(p []byte) []byte {
+		length := mustParseHeader(p).Length
+		clear(p[:record.HeaderBytes])
+		clear(p[2*length:][:record.HeaderBytes])
+		return p
+	})
 	w.requestRebuild()
 	w.mustOpen()
 	w.advance(time.Minute)

@@ -24,7 +24,7 @@ func (x *logRebuilder) planSetAside(t *task.Task) error {
 	}
 	for _, s := range x.files {
 		for _, b := range x.rest[s] {
-			if !x.isCopied[batchFingerprint{b.base, b.crc}] && b.end > x.journaled.start {
+			if _, end := b.offsets(); !x.isCopied[batchFingerprint{b.base, b.crc}] && end > x.journaled.start {
 				kept.batches = append(kept.batches, b)
 			}
 		}
@@ -120,8 +120,12 @@ func (r *rebuilder) planQuarantine(t *task.Task, kept *abandonedTail, owner stri
 		return nil
 	}
 	slices.SortStableFunc(kept.batches, func(a, b abandonedBatch) int { return cmp.Compare(a.base, b.base) })
-	r.notef("set aside: the intact batches among offsets %d to %d of %s",
-		kept.batches[0].base, kept.batches[len(kept.batches)-1].end-1, owner)
+	first, last := kept.batches[0].offsets()
+	for i := range kept.batches {
+		base, end := kept.batches[i].offsets()
+		first, last = min(first, base), max(last, end)
+	}
+	r.notef("set aside: the intact batches among offsets %d to %d of %s", first, last-1, owner)
 	r.writes = append(r.writes, func(t *task.Task) error {
 		_, err := kept.copyIntact(t, QuarantineCommitted)
 		return err

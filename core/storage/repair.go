@@ -121,12 +121,16 @@ func (l *Log) RepairWithStore(t *task.Task, donors []Donor, read StoreReader) er
 // no donor has is not an error.
 func (r *repair) run(t *task.Task) error {
 	l, lr := r.log, r.log.repairer()
+	// The journal comes first. It may serve an offline batch again, and otherwise writeback must zero
+	// that batch before a patch can fill its place.
 	awaited, failed := r.rereadJournal(t)
 	if errors.Is(failed, errStale) {
 		return failed
 	}
 	var withoutCopy corrupt.Ranges
 	var unpatched []*logSegment
+	// Each step waits, so retention, compaction or an earlier step may have replaced a segment, or
+	// repaired it. Both loops therefore look it up again.
 	for _, s := range slices.Clone(l.segments) {
 		if !l.corrupt.Overlaps(s.base, s.end) || l.segments.withBase(s.base) != s {
 			continue
@@ -148,7 +152,8 @@ func (r *repair) run(t *task.Task) error {
 			withoutCopy = withoutCopy.Union(r.corruptIn(s))
 		}
 	}
-	// The merges follow all patches, because one merge may cover the whole log.
+	// The merges follow all patches, because one merge may cover the whole log. An earlier merge would
+	// count the offsets as lost that a patch can still take from the object store.
 	for _, s := range unpatched {
 		if !l.corrupt.Overlaps(s.base, s.end) || l.segments.withBase(s.base) != s {
 			continue
@@ -159,10 +164,13 @@ func (r *repair) run(t *task.Task) error {
 		}
 		withoutCopy, failed = withoutCopy.Union(lost), cmp.Or(err, failed)
 	}
+	// A patch that only its size supports is the last resort, because it could bring back a removed key.
 	if failed != nil && r.hasUnconfirmed && !r.trustsSizes {
 		r.trustsSizes = true
 		return r.run(t)
 	}
+	// The offer of a loss is published last, together with the ranges that it was computed from, so an
+	// operator never consents to the result of half an attempt.
 	lr.withoutCopy, lr.foundWith = withoutCopy, slices.Clone(l.corrupt)
 	return failed
 }

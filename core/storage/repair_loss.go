@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"slices"
 
-	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
+	"barnabas/core/storage/internal/locate"
 	"barnabas/core/task"
 )
 
@@ -120,9 +120,9 @@ func (m *merge) planFor(t *task.Task, s *logSegment) (*mergePlan, error) {
 	return p, err
 }
 
-// setAsideUnplaced keeps the batches with a valid checksum that the rewrite of a segment would drop
-// as corrupt. A misdirected write can make the scanner pass over the intact batches that follow it
-// (rule S26).
+// setAsideUnplaced keeps the batches with a valid CRC that the rewrite of a segment would drop: the
+// unconfirmed ones, and those that have become readable in a range that is given up (rules S26, J43).
+// Where no offset is vacant, the other replicas' batches replace them.
 func (w *segmentRewrite) setAsideUnplaced(t *task.Task, s *logSegment) error {
 	l := w.log
 	if err := cmp.Or(l.dir.setAsideUnjournaled(t), w.checkStale()); err != nil {
@@ -135,9 +135,19 @@ func (w *segmentRewrite) setAsideUnplaced(t *task.Task, s *logSegment) error {
 		return nil
 	}
 	a := abandonedTail{log: l}
-	keeps := func(h *record.Header) bool { return h.Count > 0 && isDropped(h.BaseOffset, h.EndOffset()) }
-	if err := a.addFromFile(t, s, 0, keeps); err != nil && !errors.Is(err, env.ErrNotExist) {
+	sc := &scanner{guard: w.guard, segment: s, readSize: l.scanBytes(), bypassCache: true, skipRetries: true}
+	unconfirmed, err := placeBatches(sc.file(t), s, func(span *locate.Span) {
+		if h := &span.Header; h.Count > 0 && isDropped(h.BaseOffset, h.EndOffset()) {
+			a.batches = append(a.batches, batchInFile(s, h, span.Bytes, span.Position))
+		}
+	})
+	if err != nil {
 		return err
+	}
+	for _, b := range unconfirmed {
+		if _, end := b.offsets(); end > l.LocalStart() && b.bytes > record.HeaderBytes {
+			a.batches = append(a.batches, b)
+		}
 	}
 	item, err := a.copyIntact(t, QuarantineBatch)
 	if err == nil && item.Base >= 0 {

@@ -207,5 +207,10 @@ func (t *Transactions) AddAborted(a segment.Aborted) {
 	t.aborted, t.changedFrom = append(t.aborted, a), min(t.changedFrom, a.Marker)
 }
 
+// AssumeCommitBefore records that a commit marker that was never applied may end at an offset.
+func (t *Transactions) AssumeCommitBefore(end record.Offset) {
+	t.lastCommitEnd = max(t.lastCommitEnd, end)
+}
+
 // LastCommitEnd returns the offset after the newest commit marker, or 0.
 func (t *Transactions) LastCommitEnd() record.Offset { return t.lastCommitEnd }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/locate"
 	"barnabas/core/storage/internal/producers"
 	"barnabas/core/storage/segment"
 )
@@ -26,14 +27,23 @@ func TestRebuildDoesNotConfirmACorruptBaseOffset(t *testing.T) {
 		"the entry is an abort":          {logTail{abort}, 900, 0},
 		"it directly follows offset 7":   {nil, 500, 0},
 	} {
-		s, found := &logSegment{end: 8, size: 500}, abandonedBatch{batchInfo: marker}
-		found.position = c.position
-		x := &logRebuilder{
-			journaled: &journaledLog{batches: c.entries, end: 13}, knownEnd: 13,
-			rest: map[*logSegment][]abandonedBatch{s: {found}},
-		}
-		if got := len(x.confirmedRest(s, 13)); got != c.want {
-			t.Errorf("%s: confirmed batches: got %d, want %d", name, got, c.want)
+		content := append(make([]byte, c.position), record.AppendMarker(nil, record.Marker{Committed: true}, 4, 0, 0)...)
+		record.Patch(content[c.position:], 12, 0)
+		x := &logRebuilder{journaled: &journaledLog{batches: c.entries, end: 13}}
+		f := &locate.File{Size: int64(len(content)), End: 13, Read: func(p []byte, at int64) error {
+			copy(p, content[at:])
+			return nil
+		}}
+		f.Known = x.knownIn(f)
+		got := 0
+		err := f.Walk(locate.Cursor{Position: 500, Offset: 8}, func(s *locate.Span) bool {
+			if s.Kind == locate.Confirmed {
+				got++
+			}
+			return true
+		})
+		if got != c.want || err != nil {
+			t.Errorf("%s: confirmed batches: got %d and error %v, want %d", name, got, err, c.want)
 		}
 	}
 }
