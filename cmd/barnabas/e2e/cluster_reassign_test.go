@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -91,10 +92,48 @@ func TestRealBalanceBytes(t *testing.T) {
 	awaitOutput("nothing is throttled", "cluster reassign --unthrottle --dry-run")
 
 	expect("the throttle stays in place", "cluster reassign a -r 3 --throttle 1 --no-wait --yes")
-	awaitOutput("during another reassignment", "cluster reassign --balance bytes --dry-run")
+	awaitOutput("already being reassigned: 1 partition", "cluster reassign --balance bytes --dry-run")
+	expect("--allow replace", "cluster reassign a -r 2 --yes")
 	expect("already has a replication throttle", "cluster reassign b -r 3 --throttle 1MB/s --yes")
 	expect("a[0]", "cluster reassign --status")
 	expect("topic a has a replication throttle", "cluster reassign --unthrottle --yes")
 	awaitOutput("no reassignment is in progress", "cluster reassign --status")
+	p.verify()
+}
+
+// A throttled drain is interrupted, and repeated with a higher rate while a broker is down.
+func TestRealInterruptedDrain(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, shortSessions)
+	for i, rack := range []string{"left", "right", "left"} {
+		editFile(t, c.configFile(int32(i+1)), func(p []byte) []byte { return append(p, "broker.rack="+rack...) })
+	}
+	p := newProcedure(t, c.start(1, 2, 3).node(1))
+	run := func(code int, want, command string) {
+		t.Helper()
+		requireCLI(t, code, want, append(strings.Fields(command), "-b", p.via.address())...)
+	}
+	values := slices.Repeat([]string{strings.Repeat("x", 100_000)}, 40)
+	p.run("topic", "create", "logs", "-r", "2")
+	p.run("cluster", "reassign", "logs", "--to", "2,3", "--yes")
+	p.run("produce", "logs", "--compression", "none", "-f", p.fileWith(strings.Join(values, "\n")))
+	p.acked["logs"] = values
+	c.stop(2)
+	run(exitFailed, "logs[0] would span 1 rack instead of 2", "cluster reassign --drain 2 --yes")
+	run(exitOK, "", "config alter --broker 2 --set cordoned.log.dirs=*")
+
+	run(exitOK, "", "cluster reassign --drain 3 --throttle 1kB/s --no-wait --yes")
+	run(exitOK, "logs[0] is being reassigned", "cluster reassign --cancel --dry-run")
+
+	first := startCLI(t, "cluster", "reassign", "--drain", "3", "--throttle", "1kB/s", "--yes", "-b", p.via.address())
+	waitFor(t, c, "the command's wait", func() bool { return strings.Contains(first.stderr(), "replaces the throttle") })
+	must(t, first.Cmd.Process.Signal(syscall.SIGTERM))
+	if code := first.waitExit(t); code != exitFailed || !strings.Contains(first.stderr(), "the throttle stays in place") {
+		t.Fatalf("after SIGTERM: exit %d\n%s", code, first.stderr())
+	}
+	run(exitOK, "1 partition reassigned", "cluster reassign --drain 3 --throttle 50MB/s --yes")
+	run(exitOK, "no reassignment is in progress", "cluster reassign --status")
+	run(exitOK, "broker 2 is offline, and may have", "cluster reassign --unthrottle --yes")
+	c.start(2)
 	p.verify()
 }

@@ -50,7 +50,7 @@ func TestVerifyAndReplaceAReplica(t *testing.T) {
 	}
 	c.await("a full ISR", isInSync, "orders")
 	p.run("cluster", "verify")
-	p.run("cluster", "reassign", "orders:0", "--to", "3", "-r", "1", "--yes")
+	p.run("cluster", "reassign", "orders:0", "--to", "3", "-r", "1", "--allow", "min-isr", "--yes")
 	p.verify()
 }
 

@@ -73,7 +73,7 @@ func TestRestoreOneNodeOfACluster(t *testing.T) {
 	p.await("cluster", "status")
 	p.produce("lone")
 	p.verify()
-	p.run("cluster", "reassign", "orders", "--to", "3", "-r", "1", "--yes")
+	p.run("cluster", "reassign", "orders", "--to", "3", "-r", "1", "--allow", "min-isr", "--yes")
 	p.verify()
 }
 

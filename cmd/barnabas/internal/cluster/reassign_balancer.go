@@ -2,27 +2,32 @@ package cluster
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
-	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/core/controller"
 )
 
-// byteBalancer places replicas so that brokers hold similar numbers of bytes.
+// byteBalancer places replicas so that the brokers' disks are similarly full.
 type byteBalancer struct {
 	brokers map[int32]*sizedBroker // those that may hold replicas
 }
 
 type sizedBroker struct {
 	controller.BrokerLoad
-	bytes int64 // of all its replicas, as planned so far
+	bytes      int64 // of all its replicas, as planned so far
+	otherBytes int64 // used on its disk by anything else
+	totalBytes int64 // the size of its disk
 	// room is what may still be copied to the broker. A replica that leaves adds nothing to it,
 	// because all copies run at once, and old replicas are deleted last.
 	room    int64
 	movable []*sizedPartition
 }
+
+// share returns bytes as a fraction of the broker's disk.
+func (x *sizedBroker) share(bytes int64) float64 { return float64(bytes) / float64(x.totalBytes) }
+
+func (x *sizedBroker) fullness() float64 { return x.share(x.otherBytes + x.bytes) }
 
 type sizedPartition struct {
 	topicPartition
@@ -51,28 +56,25 @@ func (x *sizedBroker) account(p *sizedPartition, sign int64) {
 }
 
 // balance sets the new replicas of the partitions. The required changes come first, and among them
-// the largest partitions, which are the hardest to fit.
-func (b byteBalancer) balance(partitions []*sizedPartition) error {
+// the largest partitions, which are the hardest to fit. There must be enough brokers for each partition.
+func (b byteBalancer) balance(partitions []*sizedPartition) {
 	largestFirst := func(p, q *sizedPartition) int { return cmp.Compare(q.bytes, p.bytes) }
 	for _, p := range slices.SortedStableFunc(slices.Values(partitions), largestFirst) {
-		if err := b.place(p); err != nil {
-			return err
-		}
+		b.place(p)
 		for _, id := range p.after {
 			b.brokers[id].movable = append(b.brokers[id].movable, p)
 		}
 	}
-	for b.moveOne() { // each move lowers the sum of the squared sizes, so this ends
+	for b.moveOne() { // each move leaves both disks emptier than the fuller one was, so this ends
 	}
-	return nil
 }
 
 // place gives a partition its number of replicas, on brokers that may hold them.
-func (b byteBalancer) place(p *sizedPartition) error {
+func (b byteBalancer) place(p *sizedPartition) {
 	p.after = slices.DeleteFunc(slices.Clone(p.before), func(id int32) bool { return b.brokers[id] == nil })
 	betterFirst := func(i, j int32) int {
 		x, y := b.brokers[i], b.brokers[j]
-		bySize := cmp.Compare(x.bytes, y.bytes)
+		bySize := cmp.Compare(x.fullness()+x.share(p.bytes), y.fullness()+y.share(p.bytes))
 		if p.bytes == 0 {
 			bySize = 0 // otherwise one broker would get all empty partitions
 		}
@@ -91,24 +93,21 @@ func (b byteBalancer) place(p *sizedPartition) error {
 			return b.brokers[id].Away || slices.Contains(p.after, id)
 		})
 		slices.SortFunc(ids, betterFirst)
-		// A lack of space is no reason to put replicas into one rack.
+		// A lack of space is no reason to put replicas into one rack. If no suitable broker has
+		// room, the best one gets the replica, and validation rejects the plan.
 		best := slices.IndexFunc(ids, func(id int32) bool {
 			return b.brokers[id].accepts(p) && b.othersInRack(p, b.brokers[id]) == b.othersInRack(p, b.brokers[ids[0]])
 		})
-		if best < 0 {
-			return fmt.Errorf("%s[%d] cannot have %s: no further broker in a suitable rack has room for %s",
-				p.topic, p.index, cli.Pluralize(p.replicationFactor, "replica"), cli.FormatBytes(p.bytes))
-		}
+		best = max(best, 0)
 		p.after = append(p.after, ids[best])
 		b.brokers[ids[best]].account(p, 1)
 	}
-	return nil
 }
 
 // othersInRack counts the partition's replicas on the other brokers of a broker's rack.
 func (b byteBalancer) othersInRack(p *sizedPartition, x *sizedBroker) (count int) {
 	for _, id := range p.after {
-		if id != x.Broker && x.Rack != "" && b.brokers[id].Rack == x.Rack {
+		if id != x.Broker && b.brokers[id].Rack == x.Rack {
 			count++
 		}
 	}
@@ -119,19 +118,19 @@ func (b byteBalancer) othersInRack(p *sizedPartition, x *sizedBroker) (count int
 // whether there was such a move.
 func (b byteBalancer) moveOne() bool {
 	var brokers []*sizedBroker
-	var total int64
+	var bytes, totalBytes int64
 	for _, x := range b.brokers {
 		if !x.Away {
-			brokers, total = append(brokers, x), total+x.bytes
+			brokers, bytes, totalBytes = append(brokers, x), bytes+x.bytes, totalBytes+x.totalBytes
 		}
 	}
 	slices.SortFunc(brokers, func(x, y *sizedBroker) int {
-		return cmp.Or(cmp.Compare(x.bytes, y.bytes), cmp.Compare(x.Broker, y.Broker))
+		return cmp.Or(cmp.Compare(x.fullness(), y.fullness()), cmp.Compare(x.Broker, y.Broker))
 	})
-	tolerance := total / int64(max(len(brokers), 1)) / 10
+	tolerance := float64(bytes) / float64(max(totalBytes, 1)) / 10
 	for _, from := range slices.Backward(brokers) {
 		for _, to := range brokers {
-			if from.bytes-to.bytes <= tolerance {
+			if from.fullness()-to.fullness() <= tolerance {
 				break
 			}
 			if p := b.bestMove(from, to, tolerance/10); p != nil {
@@ -148,13 +147,14 @@ func (b byteBalancer) moveOne() bool {
 }
 
 // bestMove returns the partition whose move brings two brokers closest together. It returns nil if
-// even all possible moves would gain at most minGain bytes, as beside one huge partition.
-func (b byteBalancer) bestMove(from, to *sizedBroker, minGain int64) (best *sizedPartition) {
-	var bestGain, totalGain int64
+// even all possible moves would gain at most minGain in fullness, as beside one huge partition.
+func (b byteBalancer) bestMove(from, to *sizedBroker, minGain float64) (best *sizedPartition) {
+	var bestGain, totalGain float64
 	for _, p := range from.movable {
-		gain := min(p.bytes, from.bytes-to.bytes-p.bytes) // by how much the fuller of the two shrinks
+		// The gain is by how much the fuller of the two disks empties.
+		gain := min(from.share(p.bytes), from.fullness()-to.fullness()-to.share(p.bytes))
 		// A move that mostly swaps the two brokers' places is not worth its copy.
-		if gain <= p.bytes/10 || !to.accepts(p) {
+		if gain <= from.share(p.bytes)/10 || !to.accepts(p) {
 			continue
 		}
 		if from.Rack != to.Rack && b.othersInRack(p, to) > b.othersInRack(p, from) {

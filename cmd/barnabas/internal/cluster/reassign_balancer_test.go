@@ -17,7 +17,7 @@ func sized(bytes int64, replicas ...int32) *sizedPartition {
 func newBalancer(racks string, room int64, partitions []*sizedPartition) byteBalancer {
 	b := byteBalancer{make(map[int32]*sizedBroker)}
 	for id, rack := range racks {
-		x := &sizedBroker{BrokerLoad: controller.BrokerLoad{Broker: int32(id), Rack: string(rack)}, room: room}
+		x := &sizedBroker{BrokerLoad: controller.BrokerLoad{Broker: int32(id), Rack: string(rack)}, room: room, totalBytes: 1 << 20}
 		for _, p := range partitions {
 			if slices.Contains(p.before, x.Broker) {
 				x.account(p, 1)
@@ -44,14 +44,12 @@ func TestBalanceBytes(t *testing.T) {
 		{"racks", "aab", 99, list{sized(10, 2, 0), sized(10, 2, 0)}, "[2 1][2 0]"},
 		{"drain", "aa", 99, list{sized(10, 7), sized(20, 7), sized(10, 7)}, "[1][0][1]"},
 		{"drain of empty partitions", "aa", 99, list{sized(5, 0), sized(0, 7), sized(0, 7)}, "[0][1][0]"},
-		{"drain without room", "aa", 9, list{sized(10, 7)}, "error"},
+		{"drain without room, for validation to reject", "aa", 9, list{sized(10, 7)}, "[0]"},
 	} {
-		got := "error"
-		if newBalancer(c.racks, c.room, c.partitions).balance(c.partitions) == nil {
-			got = ""
-			for _, p := range c.partitions {
-				got += fmt.Sprint(p.after)
-			}
+		newBalancer(c.racks, c.room, c.partitions).balance(c.partitions)
+		got := ""
+		for _, p := range c.partitions {
+			got += fmt.Sprint(p.after)
 		}
 		if got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
@@ -83,9 +81,7 @@ func TestBalanceBytesKeepsItsConstraints(t *testing.T) {
 		room := r.Int64N(3000)
 		b := newBalancer(racks, room, partitions)
 		b.brokers[away].Away = true
-		if err := b.balance(partitions); err != nil {
-			t.Fatalf("seed %d: %v", seed, err)
-		}
+		b.balance(partitions)
 		copied := make(map[int32]int64)
 		for _, p := range partitions {
 			distinct := len(slices.Compact(slices.Sorted(slices.Values(p.after))))

@@ -2,82 +2,93 @@ package cluster
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"slices"
-
-	"github.com/twmb/franz-go/pkg/kadm"
+	"sort"
 
 	"barnabas/cmd/barnabas/internal/cli"
-	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/controller"
 )
 
-// usableSpacePercent is how much of a broker's free space a plan may fill.
-const usableSpacePercent = 80
-
-// planByBytes is planReassignments for --balance bytes.
-func (f *reassignFlags) planByBytes(
-	s *client.Session, topics []kadm.TopicDetail, current map[string][][]int32, candidates []controller.BrokerLoad,
-	logf func(string, ...any),
-) (*reassignmentPlan, error) {
-	described, describeErr := s.Admin.DescribeAllLogDirs(s.Ctx, nil)
-	sizes, b := newReplicaSizes(described), byteBalancer{brokers: make(map[int32]*sizedBroker)}
-	for _, c := range candidates {
-		free, isKnown := freeBytes(described[c.Broker])
-		if !isKnown && !c.Away {
-			return nil, errors.Join(fmt.Errorf("broker %d did not report its sizes and free space", c.Broker), describeErr)
-		}
-		b.brokers[c.Broker] = &sizedBroker{BrokerLoad: c, room: free / 100 * usableSpacePercent}
-	}
-	for topic, partitions := range current {
-		for index, replicas := range partitions {
-			for _, id := range replicas {
-				if broker := b.brokers[id]; broker != nil {
-					broker.bytes += max(sizes.largest(topic, int32(index)), 0)
-				}
-			}
-		}
-	}
-	var partitions []*sizedPartition
-	for _, t := range topics {
-		selected, err := selectPartitions(t, f.partitions[t.Topic])
-		if err != nil {
-			return nil, err
-		}
-		for _, index := range selected {
-			before := current[t.Topic][index]
-			partitions = append(partitions, &sizedPartition{
-				topicPartition: topicPartition{t.Topic, index}, bytes: max(sizes.largest(t.Topic, index), 0),
-				before: before, replicationFactor: cmp.Or(f.replicationFactor, len(before)),
-			})
-		}
-	}
-	if err := b.balance(partitions); err != nil {
+// placeByBytes returns the new replicas of the partitions for --balance bytes.
+func (f *reassignFlags) placeByBytes(
+	c *clusterSnapshot, partitions []*partitionSnapshot, candidates []controller.BrokerLoad, logf func(string, ...any),
+) (assignments, error) {
+	b, err := newByteBalancer(c, candidates)
+	if err != nil {
 		return nil, err
 	}
-	for _, c := range candidates {
-		logf("broker %d will have %s", c.Broker, cli.FormatBytes(b.brokers[c.Broker].bytes))
-	}
-	plan := &reassignmentPlan{}
+	var sized []*sizedPartition
 	for _, p := range partitions {
-		if !slices.Equal(p.before, p.after) {
-			plan.partitions = append(plan.partitions, plannedReassignment{
-				Topic: p.topic, Partition: p.index, Replicas: p.before, NewReplicas: p.after, CopiedTo: without(p.after, p.before),
-			})
+		size, isKnown := c.size(p)
+		if !isKnown && f.accepts(p.target) {
+			logf("%v stays in place, because no in-sync replica has reported its size", p)
+			continue
+		}
+		sized = append(sized, &sizedPartition{
+			topicPartition: p.topicPartition, bytes: size,
+			before: p.target, replicationFactor: cmp.Or(f.replicationFactor, len(p.target)),
+		})
+	}
+	b.balance(sized)
+	for _, candidate := range candidates {
+		if x := b.brokers[candidate.Broker]; !x.Away {
+			logf("broker %d will have %s, and its disk will be %.0f%% full", x.Broker, cli.FormatBytes(x.bytes), 100*x.fullness())
 		}
 	}
-	plan.estimateBytes(sizes)
-	return plan, nil
+	placed := make(assignments)
+	for _, p := range sized {
+		placed[p.topicPartition] = p.after
+	}
+	return placed, nil
 }
 
-// freeBytes returns the free space of a broker. Kafka may put a replica into any of its directories,
-// so the fullest one counts.
-func freeBytes(dirs kadm.DescribedLogDirs) (free int64, isKnown bool) {
-	for _, d := range dirs {
-		if d.Err == nil && d.UsableBytes >= 0 && (!isKnown || d.UsableBytes < free) {
-			free, isKnown = d.UsableBytes, true
+// newByteBalancer returns a balancer with the disks as they will be after the running reassignments.
+func newByteBalancer(c *clusterSnapshot, candidates []controller.BrokerLoad) (byteBalancer, error) {
+	stored, planned, incoming := make(map[int32]int64), make(map[int32]int64), make(map[int32]int64)
+	for _, p := range c.partitions() {
+		for id, size := range c.sizes[p.topic][p.index] {
+			stored[id] += size
+		}
+		size, _ := c.size(p)
+		for _, id := range p.target {
+			planned[id] += size
+			incoming[id] += c.missingBytes(p, id)
 		}
 	}
-	return free, isKnown
+	b := byteBalancer{brokers: make(map[int32]*sizedBroker)}
+	for _, candidate := range candidates {
+		id, broker := candidate.Broker, c.brokers[candidate.Broker]
+		if broker.totalBytes == 0 && !candidate.Away {
+			return b, fmt.Errorf("broker %d did not report its sizes and free space", id)
+		}
+		// Brokers on one file system are equally full wherever the replicas are. The same base
+		// for all of them makes the balancer even out their bytes.
+		otherBytes := broker.totalBytes - broker.freeBytes - stored[id]
+		for peerID, peer := range c.brokers {
+			if broker.sharesDiskWith(peer) {
+				otherBytes = min(otherBytes, peer.totalBytes-peer.freeBytes-stored[peerID])
+			}
+		}
+		b.brokers[id] = &sizedBroker{
+			BrokerLoad: candidate, bytes: planned[id], otherBytes: otherBytes, totalBytes: max(broker.totalBytes, 1),
+			room: broker.maxCopyBytes() - incoming[id],
+		}
+	}
+	return b, nil
+}
+
+// sharesDiskWith reports whether two brokers appear to use one file system, as in a development
+// cluster. They measure its free space at slightly different times.
+func (b *brokerSnapshot) sharesDiskWith(peer *brokerSnapshot) bool {
+	difference := max(b.freeBytes-peer.freeBytes, peer.freeBytes-b.freeBytes)
+	return b.host == peer.host && b.totalBytes == peer.totalBytes && difference <= b.totalBytes/1000
+}
+
+// maxCopyBytes returns the most that checkSpace lets the broker copy, or -1 if that is not even an
+// empty replica.
+func (b *brokerSnapshot) maxCopyBytes() int64 {
+	const unit = 1 << 20 // keeps the search within an int of 32 bits
+	usable := b.usableBytes()
+	units := sort.Search(int(usable/unit)+1, func(n int) bool { return b.spaceFor(int64(n)*unit) > usable })
+	return max(int64(units-1)*unit, -1)
 }

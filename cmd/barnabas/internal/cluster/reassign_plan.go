@@ -9,11 +9,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"barnabas/cmd/barnabas/internal/cli"
-	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/controller"
 )
 
@@ -27,15 +23,30 @@ type plannedReassignment struct {
 	Bytes       int64   `json:"bytes"` // total to copy to all new replicas; -1 if unknown
 }
 
-// reassignmentPlan lists the partitions whose replicas change.
-type reassignmentPlan struct{ partitions []plannedReassignment }
+// reassignmentPlan is the work of one command.
+type reassignmentPlan struct {
+	partitions []plannedReassignment // those whose replicas change
+	running    []*partitionSnapshot  // selected reassignments that already lead to the goal
+}
 
-// matcher returns a predicate for the selected topics.
-func (f *reassignFlags) matcher() (func(topic string) bool, error) {
+// targets returns the replicas that the planned and the running reassignments lead to.
+func (m *reassignmentPlan) targets() assignments {
+	all := make(assignments)
+	for _, x := range m.partitions {
+		all[topicPartition{x.Topic, x.Partition}] = x.NewReplicas
+	}
+	for _, p := range m.running {
+		all[p.topicPartition] = p.target
+	}
+	return all
+}
+
+// selector returns a predicate for the selected partitions.
+func (f *reassignFlags) selector() (func(topicPartition) bool, error) {
 	if !f.pattern {
-		return func(topic string) bool {
-			_, isNamed := f.partitions[topic]
-			return len(f.topics) == 0 || isNamed
+		return func(p topicPartition) bool {
+			indexes, isNamed := f.partitions[p.topic]
+			return len(f.topics) == 0 || isNamed && (indexes == nil || slices.Contains(indexes, p.index))
 		}, nil
 	}
 	var patterns []*regexp.Regexp
@@ -45,170 +56,165 @@ func (f *reassignFlags) matcher() (func(topic string) bool, error) {
 		}
 		patterns = append(patterns, regexp.MustCompile(`\A(?:`+text+`)\z`))
 	}
-	return func(topic string) bool {
-		return slices.ContainsFunc(patterns, func(p *regexp.Regexp) bool { return p.MatchString(topic) })
+	return func(p topicPartition) bool {
+		return slices.ContainsFunc(patterns, func(r *regexp.Regexp) bool { return r.MatchString(p.topic) })
 	}, nil
 }
 
-// planReassignments computes a balanced assignment for the selected topics and returns the changes.
-func planReassignments(s *client.Session, f *reassignFlags, logf func(string, ...any)) (*reassignmentPlan, error) {
-	metadata, err := s.Admin.Metadata(s.Ctx)
-	if err != nil {
-		return nil, err
-	}
-	ongoing, err := listReassignments(s)
-	if err != nil {
-		return nil, err
-	}
-	wanted, err := f.selectTopics(metadata.Topics)
-	if err != nil {
-		return nil, err
-	}
-	current := make(map[string][][]int32) // replicas, or the target of an ongoing reassignment
-	for _, t := range metadata.Topics.Sorted() {
-		for _, x := range t.Partitions.Sorted() {
-			replicas := x.Replicas
-			if m := ongoing.find(x.Topic, x.Partition); m != nil {
-				replicas = m.NewReplicas
-			}
-			current[x.Topic] = append(current[x.Topic], replicas)
-		}
-	}
-	candidates, err := f.candidateBrokers(metadata, current, cordonedBrokers(s, metadata.Brokers), logf)
-	if err != nil {
-		return nil, err
-	}
-	if f.balance == "bytes" {
-		if len(ongoing) > 0 {
-			return nil, fmt.Errorf("sizes cannot be balanced during another reassignment; see %s --status", reassignPath)
-		}
-		return f.planByBytes(s, wanted, current, candidates, logf)
-	}
-	plan := &reassignmentPlan{}
-	for _, t := range wanted {
-		selected, err := selectPartitions(t, f.partitions[t.Topic])
-		if err != nil {
-			return nil, err
-		}
-		var replicas [][]int32
-		for _, partition := range selected {
-			replicas = append(replicas, current[t.Topic][partition])
-		}
-		for i, after := range controller.NewPlacement(candidates, replicas).Rebalance(replicas, f.replicationFactor) {
-			partition := selected[i]
-			if len(after) == 0 {
-				available := len(slices.DeleteFunc(slices.Clone(candidates), func(p controller.BrokerLoad) bool { return p.Away }))
-				return nil, fmt.Errorf("%s[%d] cannot have %s on %s; use --replication-factor %d",
-					t.Topic, partition, cli.Pluralize(cmp.Or(f.replicationFactor, len(replicas[i])), "replica"), cli.Pluralize(available, "broker"), available)
-			}
-			if before := replicas[i]; !slices.Equal(before, after) {
-				plan.partitions = append(plan.partitions, plannedReassignment{Topic: t.Topic, Partition: partition, Replicas: before, NewReplicas: after, CopiedTo: without(after, before)})
-			}
-		}
-	}
-	plan.estimateBytes(describeReplicaSizes(s))
-	return plan, nil
+// excludes reports whether --drain or --to keeps replicas off the broker.
+func (f *reassignFlags) excludes(broker int32) bool {
+	return slices.Contains(f.drain, broker) || len(f.to) > 0 && !slices.Contains(f.to, broker)
 }
 
-// selectTopics returns the selected topics. It fails if a named topic does not exist or the
-// patterns match none.
-func (f *reassignFlags) selectTopics(all kadm.TopicDetails) (selected []kadm.TopicDetail, err error) {
-	matches, err := f.matcher()
+// accepts reports whether the replicas satisfy --drain, --to and --replication-factor.
+func (f *reassignFlags) accepts(replicas []int32) bool {
+	return !slices.ContainsFunc(replicas, f.excludes) && len(replicas) == cmp.Or(f.replicationFactor, len(replicas))
+}
+
+// plan computes a balanced assignment for the selected partitions. It does not check that the
+// changes are safe; validate does.
+func (f *reassignFlags) plan(c *clusterSnapshot, logf func(string, ...any)) (*reassignmentPlan, error) {
+	selected, err := f.selectPartitions(c)
 	if err != nil {
 		return nil, err
 	}
-	for _, t := range all.Sorted() {
-		if matches(t.Topic) {
-			selected = append(selected, t)
+	candidates, err := f.candidateBrokers(c, logf)
+	if err != nil {
+		return nil, err
+	}
+	plan := &reassignmentPlan{}
+	var movable []*partitionSnapshot
+	for _, p := range selected {
+		if p.isRunning && f.accepts(p.target) {
+			plan.running = append(plan.running, p)
+			continue
+		}
+		available := 0
+		for _, b := range candidates {
+			if !b.Away || slices.Contains(p.target, b.Broker) {
+				available++
+			}
+		}
+		if factor := cmp.Or(f.replicationFactor, len(p.target)); factor > available {
+			return nil, fmt.Errorf("%v cannot have %s on %s; use --replication-factor %d",
+				p, cli.Pluralize(factor, "replica"), cli.Pluralize(available, "broker"), available)
+		}
+		movable = append(movable, p)
+	}
+	var placed assignments
+	if f.balance == "bytes" {
+		placed, err = f.placeByBytes(c, movable, candidates, logf)
+	} else {
+		placed = f.placeByCount(movable, plan.running, candidates)
+	}
+	for _, p := range movable {
+		if after, isPlaced := placed[p.topicPartition]; isPlaced && !slices.Equal(after, p.target) {
+			plan.partitions = append(plan.partitions, c.newReassignment(p, after))
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(f.partitions)) {
-		if !all.Has(name) {
-			return nil, fmt.Errorf("topic %q does not exist", name)
+	return plan, err
+}
+
+func (c *clusterSnapshot) newReassignment(p *partitionSnapshot, after []int32) plannedReassignment {
+	m := plannedReassignment{
+		Topic: p.topic, Partition: p.index, Replicas: p.replicas, NewReplicas: after,
+		CopiedTo: without(after, p.replicas), Bytes: -1,
+	}
+	if size, isKnown := c.size(p); isKnown {
+		m.Bytes = size * int64(len(m.CopiedTo))
+	}
+	return m
+}
+
+// placeByCount returns the new replicas of the movable partitions for --balance replicas. The fixed
+// partitions count toward the balance of their topics.
+func (f *reassignFlags) placeByCount(movable, fixed []*partitionSnapshot, candidates []controller.BrokerLoad) assignments {
+	partitions, fixedReplicas := make(map[string][]*partitionSnapshot), make(map[string][][]int32)
+	for _, p := range movable {
+		partitions[p.topic] = append(partitions[p.topic], p)
+	}
+	for _, p := range fixed {
+		fixedReplicas[p.topic] = append(fixedReplicas[p.topic], p.target)
+	}
+	placed := make(assignments)
+	for _, topic := range slices.Sorted(maps.Keys(partitions)) {
+		var replicas [][]int32
+		for _, p := range partitions[topic] {
+			replicas = append(replicas, p.target)
+		}
+		placement := controller.NewPlacement(candidates, slices.Concat(replicas, fixedReplicas[topic]))
+		for i, after := range placement.Rebalance(replicas, f.replicationFactor) {
+			placed[partitions[topic][i].topicPartition] = after
 		}
 	}
+	return placed
+}
+
+// selectPartitions returns the selected partitions in order. It fails if a named one does not exist
+// or the patterns match none.
+func (f *reassignFlags) selectPartitions(c *clusterSnapshot) ([]*partitionSnapshot, error) {
+	isSelected, err := f.selector()
+	if err != nil {
+		return nil, err
+	}
+	for _, topic := range slices.Sorted(maps.Keys(f.partitions)) {
+		if c.topics[topic] == nil {
+			return nil, fmt.Errorf("topic %q does not exist", topic)
+		}
+		for _, index := range f.partitions[topic] {
+			if c.partition(topic, index) == nil {
+				return nil, fmt.Errorf("topic %s has no partition %d; its partitions are 0 to %d", topic, index, len(c.topics[topic])-1)
+			}
+		}
+	}
+	selected := slices.DeleteFunc(c.partitions(), func(p *partitionSnapshot) bool { return !isSelected(p.topicPartition) })
 	if f.pattern && len(selected) == 0 {
 		return nil, fmt.Errorf("no topic matches %s (a regular expression: use .* for any characters)", strings.Join(f.topics, " or "))
 	}
 	return selected, nil
 }
 
-// candidateBrokers returns the brokers that may hold replicas, with their current load.
-func (f *reassignFlags) candidateBrokers(
-	m kadm.Metadata, current map[string][][]int32, cordoned []int32, logf func(string, ...any),
-) ([]controller.BrokerLoad, error) {
-	found := make(map[int32]*controller.BrokerLoad)
-	for _, b := range m.Brokers {
-		candidate := controller.BrokerLoad{Broker: b.NodeID, Away: slices.Contains(cordoned, b.NodeID)}
-		if b.Rack != nil {
-			candidate.Rack = *b.Rack
-		}
-		found[b.NodeID] = &candidate
-	}
+// candidateBrokers returns the brokers that may hold replicas, with their load after the running
+// reassignments.
+func (f *reassignFlags) candidateBrokers(c *clusterSnapshot, logf func(string, ...any)) ([]controller.BrokerLoad, error) {
 	for _, id := range f.to {
-		if found[id] == nil {
+		if b := c.brokers[id]; b == nil || !b.isLive {
 			return nil, fmt.Errorf("broker %d is unknown or offline; barnabas cluster status lists the brokers", id)
 		}
 	}
-	for _, partitions := range current {
-		for _, replicas := range partitions {
-			for i, id := range replicas {
-				if found[id] == nil {
-					found[id] = &controller.BrokerLoad{Broker: id, Away: true}
-				}
-				if found[id].Replicas++; i == 0 {
-					found[id].Leads++
-				}
+	for _, id := range f.drain {
+		if c.brokers[id] == nil {
+			logf("warning: broker %d is unknown; barnabas cluster status lists the brokers", id)
+		}
+	}
+	replicas, leads := make(map[int32]int), make(map[int32]int)
+	for _, p := range c.partitions() {
+		for i, id := range p.target {
+			if replicas[id]++; i == 0 {
+				leads[id]++
 			}
 		}
 	}
 	var candidates []controller.BrokerLoad
-	for id, candidate := range found {
-		if slices.Contains(f.drain, id) || len(f.to) > 0 && !slices.Contains(f.to, id) {
+	for _, id := range slices.Sorted(maps.Keys(c.brokers)) {
+		b := c.brokers[id]
+		switch {
+		case f.excludes(id) || !b.isLive && replicas[id] == 0:
 			continue
+		case !b.isLive:
+			logf("broker %d is offline and keeps its replicas; add --drain %[1]d to move them", id)
+		case b.isCordoned:
+			logf("broker %d is cordoned and keeps its replicas; add --drain %[1]d to move them", id)
 		}
-		candidates = append(candidates, *candidate)
-	}
-	slices.SortFunc(candidates, func(a, b controller.BrokerLoad) int { return cmp.Compare(a.Broker, b.Broker) })
-	for _, candidate := range candidates {
-		state := "offline"
-		if slices.Contains(cordoned, candidate.Broker) {
-			state = "cordoned"
-		}
-		if candidate.Away {
-			logf("broker %d is %s and keeps its replicas; add --drain %[1]d to move them", candidate.Broker, state)
-		}
+		candidates = append(candidates, controller.BrokerLoad{
+			Broker: id, Rack: b.rack, Away: !b.isLive || b.isCordoned, Replicas: replicas[id], Leads: leads[id],
+		})
 	}
 	return candidates, nil
 }
 
-// cordonedBrokers returns the live brokers that report a cordoned log directory. If one does not
-// respond, the controller still rejects new replicas on it.
-func cordonedBrokers(s *client.Session, brokers kadm.BrokerDetails) (ids []int32) {
-	request := &kmsg.DescribeLogDirsRequest{Topics: []kmsg.DescribeLogDirsRequestTopic{}}
-	for _, b := range brokers {
-		response, err := request.RequestWith(s.Ctx, s.Broker(int(b.NodeID)))
-		if err == nil && slices.ContainsFunc(response.Dirs, func(d kmsg.DescribeLogDirsResponseDir) bool { return d.IsCordoned }) {
-			ids = append(ids, b.NodeID)
-		}
-	}
-	return ids
-}
-
 func without(ids, others []int32) []int32 {
 	return slices.DeleteFunc(append([]int32{}, ids...), func(id int32) bool { return slices.Contains(others, id) })
-}
-
-// estimateBytes assumes that each new replica copies as many bytes as the largest existing one
-// holds.
-func (m *reassignmentPlan) estimateBytes(sizes replicaSizes) {
-	for i := range m.partitions {
-		x := &m.partitions[i]
-		x.Bytes = -1
-		if size := sizes.largest(x.Topic, x.Partition); size >= 0 {
-			x.Bytes = size * int64(len(x.CopiedTo))
-		}
-	}
 }
 
 func (m *reassignmentPlan) format(asJSON bool) string {

@@ -2,8 +2,8 @@ package cluster
 
 import (
 	"cmp"
+	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -42,14 +42,19 @@ func compareReassignments(a, b reassignment) int {
 }
 
 // listReassignments returns the ongoing reassignments, sorted by topic and partition.
-func listReassignments(s *client.Session) (all reassignments, err error) {
+func listReassignments(s *client.Session) (reassignments, error) {
+	all, err := requestReassignments(s.Ctx, s.Client)
+	return all, client.BrokerError(err, "")
+}
+
+func requestReassignments(ctx context.Context, broker kmsg.Requestor) (all reassignments, err error) {
 	request := kmsg.NewPtrListPartitionReassignmentsRequest() // all topics
-	response, err := request.RequestWith(s.Ctx, s.Client)
+	response, err := request.RequestWith(ctx, broker)
 	if err == nil {
 		err = kerr.ErrorForCode(response.ErrorCode)
 	}
 	if err != nil {
-		return nil, client.BrokerError(err, "")
+		return nil, err
 	}
 	for _, t := range response.Topics {
 		for _, x := range t.Partitions {
@@ -68,11 +73,11 @@ func listSelectedReassignments(s *client.Session, f *reassignFlags) (reassignmen
 	if err != nil {
 		return nil, err
 	}
-	matches, err := f.matcher()
-	return slices.DeleteFunc(all, func(x reassignment) bool {
-		named := f.partitions[x.Topic]
-		return !matches(x.Topic) || named != nil && !slices.Contains(named, x.Partition)
-	}), err
+	isSelected, err := f.selector()
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(all, func(x reassignment) bool { return !isSelected(topicPartition{x.Topic, x.Partition}) }), nil
 }
 
 // printReassignments prints the ongoing reassignments and their progress.
@@ -120,7 +125,8 @@ func (m reassignments) format(asJSON bool) string {
 	return b.String()
 }
 
-// cancelReassignments reverts the ongoing reassignments of the selected topics.
+// cancelReassignments reverts the ongoing reassignments of the selected topics, and waits until
+// that has taken effect.
 func cancelReassignments(p *cli.Program, s *client.Session, f *reassignFlags) error {
 	all, err := listSelectedReassignments(s, f)
 	if err != nil {
@@ -130,10 +136,10 @@ func cancelReassignments(p *cli.Program, s *client.Session, f *reassignFlags) er
 		p.Logf("no reassignment is in progress")
 		return nil
 	}
-	wanted := make(kadm.AlterPartitionAssignmentsReq)
+	wanted := make(assignments)
 	for _, x := range all {
 		p.Logf("%s[%d] is being reassigned from %s to %s", x.Topic, x.Partition, cli.JoinIDs(x.Replicas), cli.JoinIDs(x.NewReplicas))
-		wanted.CancelAssign(x.Topic, x.Partition)
+		wanted[topicPartition{x.Topic, x.Partition}] = nil
 	}
 	if f.dryRun {
 		return nil
@@ -141,88 +147,20 @@ func cancelReassignments(p *cli.Program, s *client.Session, f *reassignFlags) er
 	if err := p.Confirm(f.yes, fmt.Sprintf("cancel the reassignment of %s?", cli.Pluralize(len(all), "partition"))); err != nil {
 		return err
 	}
-	return alterAssignments(p, s, wanted)
-}
-
-const (
-	initialPollInterval        = 100 * time.Millisecond
-	maxPollInterval            = time.Second
-	progressInterval           = 5 * time.Second
-	metadataPropagationTimeout = 5 * time.Second // for a broker to learn the controller's final assignment
-)
-
-// awaitReassignments waits until the wanted assignments are in place, and reports progress
-// meanwhile.
-func awaitReassignments(p *cli.Program, s *client.Session, wanted kadm.AlterPartitionAssignmentsReq) error {
-	total, lastReport, interval := 0, time.Now(), initialPollInterval
-	var ended time.Time // when the controller first listed none of the wanted partitions
-	for _, partitions := range wanted {
-		total += len(partitions)
+	if err := alterAssignments(p, s, wanted); err != nil {
+		return err
 	}
-	for {
-		all, err := listReassignments(s)
-		if s.Ctx.Err() != nil {
-			p.Logf("the reassignments continue; %s --status shows their progress", reassignPath)
-			return nil
+	// The controller removes the new replicas only once that leaves enough in-sync ones.
+	start := time.Now()
+	_, err = pollAssignments(s, func(c *clusterSnapshot) (bool, error) {
+		running, _ := wanted.progress(c)
+		if len(running) > 0 && time.Since(start) > client.RetryTimeout {
+			return false, fmt.Errorf("the cancellation of %s completes when the old replicas are in sync%s; see %s --status",
+				cli.Pluralize(len(running), "partition"), c.describeOffline(running), reassignPath)
 		}
-		if err != nil {
-			return err
-		}
-		left := 0
-		for _, x := range all {
-			if _, requested := wanted[x.Topic][x.Partition]; requested {
-				left++
-			}
-		}
-		if left > 0 {
-			ended = time.Time{}
-		} else {
-			if ended.IsZero() {
-				ended = time.Now()
-			}
-			misplaced, err := misplacedPartitions(s, wanted)
-			if err != nil {
-				return err
-			}
-			if len(misplaced) == 0 {
-				p.Logf("%s reassigned", cli.Pluralize(total, "partition"))
-				return nil
-			}
-			if time.Since(ended) > metadataPropagationTimeout {
-				for _, line := range misplaced {
-					p.Logf("%s", line)
-				}
-				return fmt.Errorf("%s did not reach the target replicas", cli.Pluralize(len(misplaced), "partition"))
-			}
-		}
-		if time.Since(lastReport) >= progressInterval {
-			lastReport = time.Now()
-			p.Logf("%d of %s reassigned", total-left, cli.Pluralize(total, "partition"))
-		}
-		select {
-		case <-s.Ctx.Done():
-		case <-time.After(interval):
-		}
-		interval = min(2*interval, maxPollInterval)
-	}
-}
-
-// misplacedPartitions describes the partitions whose replicas differ from wanted. Either another
-// client reassigned them, or the broker's metadata is stale.
-func misplacedPartitions(s *client.Session, wanted kadm.AlterPartitionAssignmentsReq) (lines []string, err error) {
-	details, err := s.Admin.ListTopicsWithInternal(s.Ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, topic := range slices.Sorted(maps.Keys(wanted)) {
-		for _, partition := range slices.Sorted(maps.Keys(wanted[topic])) {
-			if is := details[topic].Partitions[partition].Replicas; !slices.Equal(is, wanted[topic][partition]) {
-				lines = append(lines, fmt.Sprintf("%s[%d] is on %s instead of %s: another client has reassigned it",
-					topic, partition, cli.JoinIDs(is), cli.JoinIDs(wanted[topic][partition])))
-			}
-		}
-	}
-	return lines, nil
+		return len(running) == 0, nil
+	})
+	return err
 }
 
 // replicaSizes holds replica sizes in bytes, by topic, partition and broker.
@@ -265,8 +203,11 @@ func (s replicaSizes) copiedPercent(x *reassignment) int {
 	for _, id := range added {
 		copied += s[x.Topic][x.Partition][id]
 	}
-	if len(added) == 0 || largest <= 0 {
+	if len(added) == 0 || largest == 0 {
 		return 100
+	}
+	if largest < 0 { // no replica has reported its size
+		return 0
 	}
 	return int(100 * copied / (largest * int64(len(added))))
 }

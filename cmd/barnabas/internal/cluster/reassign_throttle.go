@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -26,7 +26,7 @@ var throttleConfigs = map[kmsg.ConfigResourceType][]string{
 type throttledResource struct {
 	kind   kmsg.ConfigResourceType
 	name   string
-	values [2][]string // of its throttleConfigs
+	values [2]string // of its throttleConfigs
 }
 
 func (r throttledResource) String() string { return strings.ToLower(r.kind.String()) + " " + r.name }
@@ -37,7 +37,7 @@ type throttle []throttledResource
 const unthrottleCommand = reassignPath + " --unthrottle"
 
 func (f *reassignFlags) validateThrottle(flags *pflag.FlagSet) error {
-	others := []string{"to", "drain", "replication-factor", "no-wait", "balance", "throttle", "status", "cancel"}
+	others := []string{"to", "drain", "replication-factor", "no-wait", "balance", "throttle", "allow", "status", "cancel"}
 	if f.unthrottle && (len(f.topics) > 0 || slices.ContainsFunc(others, flags.Changed)) {
 		return cli.Usagef("--unthrottle applies to the whole cluster, and cannot be used with a TOPIC or a reassignment's flags")
 	}
@@ -52,69 +52,133 @@ func (f *reassignFlags) validateThrottle(flags *pflag.FlagSet) error {
 	return nil
 }
 
-// newThrottle returns the throttle for the copies of a plan. Any old replica may become their leader.
-func newThrottle(plan *reassignmentPlan, live []int32, rate int64) (t throttle) {
-	topics, isInvolved := make(map[string][2][]string), make(map[int32]bool)
-	for _, p := range plan.partitions {
-		if len(p.CopiedTo) == 0 {
-			continue
-		}
-		lists := topics[p.Topic]
-		for side, ids := range [][]int32{p.Replicas, p.CopiedTo} {
-			for _, id := range ids {
-				lists[side], isInvolved[id] = append(lists[side], fmt.Sprintf("%d:%d", p.Partition, id)), true
+// maxConfigBytes is the longest config value that brokers store.
+const maxConfigBytes = math.MaxInt16
+
+// newThrottle returns the throttle for the copies that lead to the targets. Any old replica may
+// become their leader. A list of replicas that is too long for a config is replaced with "*".
+func newThrottle(c *clusterSnapshot, targets assignments, rate int64) (t throttle) {
+	isInvolved := make(map[int32]bool)
+	for _, topic := range slices.Sorted(maps.Keys(c.topics)) {
+		var lists [2][]string
+		for _, p := range c.topics[topic] {
+			added := without(targets[p.topicPartition], p.replicas)
+			if len(added) == 0 {
+				continue
+			}
+			for side, ids := range [][]int32{p.replicas, added} {
+				for _, id := range ids {
+					lists[side], isInvolved[id] = append(lists[side], fmt.Sprintf("%d:%d", p.index, id)), true
+				}
 			}
 		}
-		topics[p.Topic] = lists
+		if len(lists[0]) == 0 {
+			continue
+		}
+		r := throttledResource{kind: kmsg.ConfigResourceTypeTopic, name: topic}
+		for side, list := range lists {
+			if r.values[side] = strings.Join(list, ","); len(r.values[side]) > maxConfigBytes {
+				r.values[side] = "*"
+			}
+		}
+		t = append(t, r)
 	}
-	for _, name := range slices.Sorted(maps.Keys(topics)) {
-		t = append(t, throttledResource{kmsg.ConfigResourceTypeTopic, name, topics[name]})
-	}
-	value := []string{fmt.Sprint(rate)}
-	for _, id := range live {
-		if isInvolved[id] {
-			t = append(t, throttledResource{kmsg.ConfigResourceTypeBroker, fmt.Sprint(id), [2][]string{value, value}})
+	value := fmt.Sprint(rate)
+	for _, id := range slices.Sorted(maps.Keys(isInvolved)) {
+		if c.brokers[id].isLive {
+			t = append(t, throttledResource{kmsg.ConfigResourceTypeBroker, fmt.Sprint(id), [2]string{value, value}})
 		}
 	}
 	return t
 }
 
-// setThrottle throttles the copies of a plan, unless the rate is 0. It overwrites no other throttle,
-// so removing this one restores the configs.
-func setThrottle(s *client.Session, plan *reassignmentPlan, rate int64) (throttle, error) {
+// planThrottle returns the throttle for a plan, which is empty if the rate is 0. It replaces only the
+// throttle of the reassignments that the plan continues, so removing it affects no other copies.
+func planThrottle(p *cli.Program, s *client.Session, c *clusterSnapshot, plan *reassignmentPlan, rate int64) (throttle, error) {
 	if rate == 0 {
 		return nil, nil
 	}
-	brokers, err := s.Admin.ListBrokers(s.Ctx)
-	if err != nil {
-		return nil, err
-	}
-	t := newThrottle(plan, brokers.NodeIDs(), rate)
+	targets := plan.targets()
+	t := newThrottle(c, targets, rate)
 	existing, err := t.existing(s)
 	if err != nil {
 		return nil, err
 	}
-	if len(existing) > 0 {
+	continuesThrottled, leavesOthers := false, false
+	for _, x := range c.partitions() {
+		if x.isRunning {
+			continuesThrottled = continuesThrottled || existing.has(kmsg.ConfigResourceTypeTopic, x.topic)
+			leavesOthers = leavesOthers || targets[x.topicPartition] == nil
+		}
+	}
+	if len(existing) > 0 && (!continuesThrottled || leavesOthers) {
 		return nil, fmt.Errorf("%v already has a replication throttle; omit --throttle, or run %s", existing[0], unthrottleCommand)
 	}
-	if err := t.alter(s, kmsg.IncrementalAlterConfigOpSet); err != nil {
-		return nil, errors.Join(fmt.Errorf("cannot set the throttle: %w", err), t.remove(s))
+	if len(existing) > 0 {
+		p.Logf("--throttle replaces the throttle of the running reassignments")
+	}
+	for _, r := range t {
+		if slices.Contains(r.values[:], "*") {
+			p.Logf("%v has too many new replicas to list, so the throttle applies to all its out-of-sync replicas", r)
+		}
 	}
 	return t, nil
 }
 
-// removeIfDone removes the throttle, unless one of the wanted reassignments may still be running.
-func (t throttle) removeIfDone(p *cli.Program, s *client.Session, wanted kadm.AlterPartitionAssignmentsReq) error {
+func (t throttle) has(kind kmsg.ConfigResourceType, name string) bool {
+	return slices.ContainsFunc(t, func(r throttledResource) bool { return r.kind == kind && r.name == name })
+}
+
+func (t throttle) set(s *client.Session) error {
+	if err := t.alter(s, kmsg.IncrementalAlterConfigOpSet); err != nil {
+		return fmt.Errorf("cannot set the throttle: %w", err)
+	}
+	return nil
+}
+
+// removeIfDone removes the throttle, unless one of the reassignments may still be running.
+func (t throttle) removeIfDone(p *cli.Program, s *client.Session, throttled assignments) error {
 	if len(t) == 0 {
 		return nil
 	}
-	ongoing, err := listReassignments(s)
-	isWanted := func(x reassignment) bool { return wanted[x.Topic][x.Partition] != nil }
-	if err != nil || slices.ContainsFunc(ongoing, isWanted) {
-		p.Logf("the throttle stays in place; when the reassignments have ended, run %s", unthrottleCommand)
-		return nil
+	if c, err := describeAssignments(s); err == nil {
+		if running, _ := throttled.progress(c); len(running) == 0 {
+			return t.remove(s)
+		}
 	}
-	return t.remove(s)
+	t.logKept(p)
+	return nil
+}
+
+func (t throttle) logKept(p *cli.Program) {
+	if len(t) > 0 {
+		p.Logf("the throttle stays in place; when the reassignments have ended, run %s", unthrottleCommand)
+	}
+}
+
+// warnOfThrottles names a throttle that no reassignment needs, such as that of an interrupted command.
+// It skips the resources whose throttle was just removed, which brokers may still report.
+func warnOfThrottles(p *cli.Program, s *client.Session, c *clusterSnapshot, removed ...throttledResource) {
+	if slices.ContainsFunc(c.partitions(), func(x *partitionSnapshot) bool { return x.isRunning }) {
+		return
+	}
+	others := slices.DeleteFunc(c.liveResources(), func(r throttledResource) bool { return throttle(removed).has(r.kind, r.name) })
+	if existing, _ := others.existing(s); len(existing) > 0 {
+		p.Logf("%v still has a replication throttle; unless that is intended, run %s", existing[0], unthrottleCommand)
+	}
+}
+
+// liveResources returns all topics and live brokers.
+func (c *clusterSnapshot) liveResources() (all throttle) {
+	for _, name := range slices.Sorted(maps.Keys(c.topics)) {
+		all = append(all, throttledResource{kind: kmsg.ConfigResourceTypeTopic, name: name})
+	}
+	for _, id := range slices.Sorted(maps.Keys(c.brokers)) {
+		if c.brokers[id].isLive {
+			all = append(all, throttledResource{kind: kmsg.ConfigResourceTypeBroker, name: fmt.Sprint(id)})
+		}
+	}
+	return all
 }
 
 func (t throttle) remove(s *client.Session) error {
@@ -124,29 +188,29 @@ func (t throttle) remove(s *client.Session) error {
 	return nil
 }
 
-// unthrottle removes the throttles of all topics and live brokers.
+// unthrottle removes the throttles of all topics and registered brokers.
 func unthrottle(p *cli.Program, s *client.Session, f *reassignFlags) error {
-	metadata, err := s.Admin.Metadata(s.Ctx)
+	c, err := describeAssignments(s)
 	if err != nil {
 		return err
 	}
-	var all throttle
-	for _, name := range metadata.Topics.Names() {
-		all = append(all, throttledResource{kind: kmsg.ConfigResourceTypeTopic, name: name})
-	}
-	for _, id := range metadata.Brokers.NodeIDs() {
-		all = append(all, throttledResource{kind: kmsg.ConfigResourceTypeBroker, name: fmt.Sprint(id)})
-	}
-	existing, err := all.existing(s)
+	c.describeOfflineBrokers(s)
+	existing, err := c.liveResources().existing(s)
 	if err != nil {
 		return err
+	}
+	for _, r := range existing {
+		p.Logf("%v has a replication throttle", r)
+	}
+	for _, id := range slices.Sorted(maps.Keys(c.brokers)) {
+		if b := c.brokers[id]; b.isRegistered && !b.isLive { // only a broker itself describes its configs
+			p.Logf("broker %d is offline, and may have a replication throttle", id)
+			existing = append(existing, throttledResource{kind: kmsg.ConfigResourceTypeBroker, name: fmt.Sprint(id)})
+		}
 	}
 	if len(existing) == 0 {
 		p.Logf("nothing is throttled")
 		return nil
-	}
-	for _, r := range existing {
-		p.Logf("%v has a replication throttle", r)
 	}
 	if f.dryRun {
 		return nil
@@ -157,15 +221,31 @@ func unthrottle(p *cli.Program, s *client.Session, f *reassignFlags) error {
 	return existing.remove(s)
 }
 
-// maxResourcesPerRequest keeps a request for configs within what brokers accept at once.
-const maxResourcesPerRequest = 100
+// These limits keep a request for configs within what brokers accept at once.
+const (
+	maxResourcesPerRequest   = 100
+	maxConfigBytesPerRequest = 256 << 10
+)
+
+// chunks splits the throttle into requests.
+func (t throttle) chunks() (parts []throttle) {
+	bytes := 0
+	for _, r := range t {
+		size := len(r.values[0]) + len(r.values[1])
+		if len(parts) == 0 || len(parts[len(parts)-1]) == maxResourcesPerRequest || bytes+size > maxConfigBytesPerRequest {
+			parts, bytes = append(parts, nil), 0
+		}
+		parts[len(parts)-1], bytes = append(parts[len(parts)-1], r), bytes+size
+	}
+	return parts
+}
 
 // existing returns the resources that have throttle configs of their own.
 func (t throttle) existing(s *client.Session) (found throttle, err error) {
 	isOwn := func(c kmsg.DescribeConfigsResponseResourceConfig) bool {
 		return c.Source == kmsg.ConfigSourceDynamicTopicConfig || c.Source == kmsg.ConfigSourceDynamicBrokerConfig
 	}
-	for part := range slices.Chunk(t, maxResourcesPerRequest) {
+	for _, part := range t.chunks() {
 		request := kmsg.NewPtrDescribeConfigsRequest()
 		for _, r := range part {
 			request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{
@@ -192,25 +272,22 @@ func (t throttle) existing(s *client.Session) (found throttle, err error) {
 // alter sets or deletes the configs. It continues after an error, so that it removes what it can.
 func (t throttle) alter(s *client.Session, operation kmsg.IncrementalAlterConfigOp) error {
 	var errs []error
-	for part := range slices.Chunk(t, maxResourcesPerRequest) {
+	for _, part := range t.chunks() {
 		request := kmsg.NewPtrIncrementalAlterConfigsRequest()
 		for _, r := range part {
 			resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: r.kind, ResourceName: r.name}
 			for side, name := range throttleConfigs[r.kind] {
 				config := kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: name, Op: operation}
 				if operation == kmsg.IncrementalAlterConfigOpSet {
-					config.Value = new(strings.Join(r.values[side], ","))
+					config.Value = new(r.values[side])
 				}
 				resource.Configs = append(resource.Configs, config)
 			}
 			request.Resources = append(request.Resources, resource)
 		}
-		response, err := request.RequestWith(s.Ctx, s.Client)
-		if err != nil {
-			errs = append(errs, err)
-			continue
-		}
-		for _, row := range response.Resources {
+		results, err := s.AlterConfigs(request)
+		errs = append(errs, err)
+		for _, row := range results {
 			errs = append(errs, throttledResource{kind: row.ResourceType, name: row.ResourceName}.errorFor(row.ErrorCode))
 		}
 	}
