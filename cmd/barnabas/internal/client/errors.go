@@ -82,10 +82,13 @@ func ExplainUnsupported(err error, request string) error {
 	return ExplainUnknownBroker(err)
 }
 
+// ErrUnknownBroker is the error for a --broker that does not exist.
+var ErrUnknownBroker = errors.New("unknown broker ID; barnabas cluster status lists the brokers")
+
 // ExplainUnknownBroker rewords franz-go's error for a --broker that does not exist.
 func ExplainUnknownBroker(err error) error {
 	if strings.HasSuffix(err.Error(), "unknown broker") {
-		return errors.New("unknown broker ID; barnabas cluster status lists the brokers")
+		return ErrUnknownBroker
 	}
 	return err
 }

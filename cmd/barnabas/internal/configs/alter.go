@@ -87,6 +87,8 @@ func Alter(p *cli.Program, path string, s *client.Session, resourceType Resource
 			name = "all brokers"
 		}
 		switch {
+		case row.Err != nil && strings.HasPrefix(row.ErrMessage, "unknown broker"):
+			code = p.Fail(path, fmt.Errorf("%s: %w", name, client.ErrUnknownBroker))
 		case row.Err != nil:
 			code = p.Fail(path, fmt.Errorf("%s: %w", name, client.BrokerError(row.Err, row.ErrMessage)))
 		case row.ErrMessage != "":
@@ -115,10 +117,14 @@ func sendAlterRequest(s *client.Session, resourceType ResourceType, configs []ka
 	if err != nil {
 		return nil, err
 	}
-	if dryRun {
-		return s.Admin.ValidateAlterBrokerConfigs(s.Ctx, configs, ids...)
+	names = nil
+	for _, id := range ids {
+		names = append(names, fmt.Sprint(id))
 	}
-	return s.Admin.AlterBrokerConfigs(s.Ctx, configs, ids...)
+	if len(ids) == 0 {
+		names = []string{""}
+	}
+	return alterResources(s, kmsg.ConfigResourceTypeBroker, configs, dryRun, names)
 }
 
 const alterHelp = `Changes the configs of topics (--topic), groups (--group), brokers (--broker) or all brokers

@@ -66,12 +66,12 @@ func alterResources(
 		}
 		m.Resources = append(m.Resources, resource)
 	}
-	response, err := m.RequestWith(s.Ctx, s.Client)
+	results, err := s.AlterConfigs(m)
 	if err != nil {
 		return nil, err
 	}
 	var all kadm.AlterConfigsResponses
-	for _, r := range response.Resources {
+	for _, r := range results {
 		all = append(all, kadm.AlterConfigsResponse{
 			Name: r.ResourceName, Err: kerr.ErrorForCode(r.ErrorCode), ErrMessage: client.StringOrEmpty(r.ErrorMessage),
 		})
