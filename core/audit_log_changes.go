@@ -7,7 +7,6 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/internal/adminchange"
 	"barnabas/core/protocol"
-	"barnabas/core/task"
 	"barnabas/core/wire"
 )
 
@@ -20,26 +19,32 @@ func (b *Broker) auditResponse(r *wire.Request) {
 	if response == nil || r.Facts == nil || r.Facts.Err != nil {
 		return
 	}
-	var reset resetSource
 	switch m := r.Message.(type) {
 	case *protocol.WriteTxnMarkersRequest:
 		if r.Header.ClientId.Value == wire.ClientTransactions && b.guard.MayReplicate(r) {
 			return // a coordinator ends a transaction
 		}
 	case *protocol.OffsetCommitRequest:
-		if !adminchange.IsOffsetReset(m) {
-			return
+		if adminchange.IsOffsetReset(m) {
+			b.auditReset(r, m, response)
 		}
-		reset = resetSource{r.RemoteAddress(), m.GroupId}
-		if b.auditLog.resets.has(reset, b.env.Loop.Now()) {
-			return
-		}
+		return
 	}
-	changes := adminchange.AtBroker(r.Message, response, &b.image)
-	b.auditLog.changed(r, r.Message, changes)
-	succeeded := func(c adminchange.Change) bool { return c.Result == protocol.ErrNone }
-	if reset != (resetSource{}) && slices.ContainsFunc(changes, succeeded) {
-		b.auditLog.resets.add(reset)
+	b.auditLog.changed(r, r.Message, adminchange.AtBroker(r.Message, response, &b.image))
+}
+
+// auditReset logs a commit from outside a group, unless it is a consumer's routine progress.
+func (b *Broker) auditReset(r *wire.Request, m *protocol.OffsetCommitRequest, response protocol.Message) {
+	resets, source := &b.auditLog.resets, resetSource{r.RemoteAddress(), m.GroupId}
+	if resets.isRoutine(source, m, b.env.Loop.Now()) {
+		resets.add(source, m)
+		return
+	}
+	changes := adminchange.AtBroker(m, response, &b.image)
+	b.auditLog.changed(r, m, changes)
+	// A failed reset is not recorded, so that its retry is logged too.
+	if slices.ContainsFunc(changes, func(c adminchange.Change) bool { return c.Result == protocol.ErrNone }) {
+		resets.add(source, m)
 	}
 }
 
@@ -62,33 +67,5 @@ func (a *auditLog) changed(r *wire.Request, m protocol.Message, changes []adminc
 		default:
 			a.log(&a.failedChanges, client.Principal.Name, write)
 		}
-	}
-}
-
-// resetSource is a connection that commits offsets from outside a group.
-type resetSource struct{ address, group string }
-
-// recentResets holds the sources that were logged in the current auditInterval. A consumer that
-// assigns its own partitions would otherwise fill the log with its commits.
-type recentResets struct {
-	until   task.Instant
-	sources map[resetSource]bool
-	bytes   int
-}
-
-// maxRecentResetBytes bounds the names in recentResets. Further sources are logged every time.
-const maxRecentResetBytes = 1 << 20
-
-func (s *recentResets) has(source resetSource, now task.Instant) bool {
-	if s.sources == nil || now >= s.until {
-		*s = recentResets{until: now.Add(auditInterval), sources: make(map[resetSource]bool)}
-	}
-	return s.sources[source]
-}
-
-func (s *recentResets) add(source resetSource) {
-	if s.bytes < maxRecentResetBytes {
-		s.bytes += len(source.address) + len(source.group)
-		s.sources[resetSource{source.address, strings.Clone(source.group)}] = true
 	}
 }

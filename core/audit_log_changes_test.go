@@ -57,20 +57,50 @@ func TestAuditLogNamesTheClientOfEachChangeOnce(t *testing.T) {
 	}
 }
 
-func TestAuditLogHasOneResetPerConnectionAndMinute(t *testing.T) {
+func TestAuditLogHasEveryResetButNotEveryCommit(t *testing.T) {
 	c, n := newGroupCluster(t, 1)
 	c.request(n, createTopic("orders", 1))
+	c.request(n, createTopic("refunds", 1))
 	c.takeChanges()
-	for range 2 {
-		peer := wire.NewPeer(c.env, c.Network.HostOf(n.machine.Node)+":9092", "client", 1<<20)
-		c.advance(time.Minute)
-		for _, want := range []int{1, 0, 1} {
-			c.client.Do(func() { peer.Send(resetRequest("billing", "orders", 1), 9, time.Second) })
-			c.advance(40 * time.Second)
-			got := c.takeChanges()
-			if len(got) != want || want > 0 && !strings.HasSuffix(got[0], `name="billing" change="orders:0=0" result="NONE"`) {
-				t.Errorf("got %q, want %d resets", got, want)
-			}
+	peer := wire.NewPeer(c.env, c.Network.HostOf(n.machine.Node)+":9092", "client", 1<<20)
+	expect := func(topic string, offset int64, lines int) {
+		t.Helper()
+		m := resetRequest("billing", topic, 1)
+		m.Topics[0].Partitions[0].CommittedOffset = offset
+		c.client.Do(func() { peer.Send(m, 9, time.Second) })
+		c.advance(time.Second)
+		got, want := c.takeChanges(), fmt.Sprintf(`name="billing" change="%s:0=%d" result="NONE"`, topic, offset)
+		if len(got) != lines || lines > 0 && !strings.HasSuffix(got[0], want) {
+			t.Errorf("got %q, want %d lines with %s", got, lines, want)
 		}
+	}
+	for offset := range int64(10) {
+		expect("orders", offset, 1)
+	}
+	expect("orders", 20, 0) // the connection is now taken for a consumer
+	expect("orders", 20, 0)
+	expect("orders", 15, 1)
+	expect("refunds", 30, 1)
+	expect("refunds", 31, 0)
+	c.advance(time.Minute)
+	expect("orders", 16, 1)
+	expect("orders", 17, 0)
+	c.advance(2 * time.Minute) // no consumer pauses for this long
+	expect("orders", 18, 1)
+	expect("orders", 19, 1)
+}
+
+func TestAuditLogHasTheExportOfCredentials(t *testing.T) {
+	c, n := newGroupCluster(t, 1)
+	c.takeChanges()
+	m := protocol.NewDescribeClusterRequest()
+	for _, query := range []*protocol.BackupQuery{nil, {}, {ExportsMetadata: true}} {
+		m.Backup = query
+		c.request(n, m)
+	}
+	const want = `request="DescribeCluster" resource="cluster" name="kafka-cluster" ` +
+		`change="export the metadata, with all SCRAM credentials" result="NONE"`
+	if got := c.takeChanges(); len(got) != 1 || !strings.HasSuffix(got[0], want) {
+		t.Errorf("got %q, want one line with %s", got, want)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 
+	"barnabas/core/event"
 	"barnabas/net/registry/internal/access"
 	"barnabas/net/registry/internal/rest"
 	"barnabas/net/registry/internal/schemalog"
@@ -40,6 +41,9 @@ type Options struct {
 
 	// Warn, if not nil, reports skipped records and problems that need an operator.
 	Warn func(message string)
+	// AuditLog, if not nil, gets the event security.admin_change for each change that a client makes.
+	// It is called concurrently.
+	AuditLog event.Sink
 }
 
 // logOptions applies the defaults.
@@ -96,7 +100,7 @@ func Start(o Options) (*Registry, error) {
 		admin.Close()
 		return nil, err
 	}
-	return &Registry{log: log, admin: admin, handler: rest.New(log, guard, options.Budget)}, nil
+	return &Registry{log: log, admin: admin, handler: rest.New(log, guard, options.Budget, o.AuditLog)}, nil
 }
 
 // Ready waits until the registry has read its topic. It returns early if that needs an operator: the

@@ -13,11 +13,13 @@ import (
 	"barnabas/core/protocol"
 )
 
-// exempt lists the APIs that make no administrative change, by reason. So do those whose names start
-// with Describe or List.
+// exempt lists the APIs that make no administrative change, by reason.
 var exempt = map[string]string{
 	"only reads": "Fetch OffsetFetch FindCoordinator ApiVersions OffsetForLeaderEpoch ConsumerGroupDescribe " +
-		"ShareGroupDescribe StreamsGroupDescribe",
+		"ShareGroupDescribe StreamsGroupDescribe ListOffsets DescribeGroups ListGroups DescribeAcls DescribeConfigs " +
+		"DescribeLogDirs DescribeDelegationToken ListPartitionReassignments DescribeClientQuotas " +
+		"DescribeUserScramCredentials DescribeQuorum DescribeProducers DescribeTransactions ListTransactions " +
+		"ListConfigResources DescribeTopicPartitions DescribeShareGroupOffsets",
 	"the work of producers and consumers": "Produce JoinGroup Heartbeat SyncGroup AddPartitionsToTxn AddOffsetsToTxn " +
 		"EndTxn TxnOffsetCommit ConsumerGroupHeartbeat ShareGroupHeartbeat ShareFetch ShareAcknowledge",
 	"creates topics with a CreateTopics of the client": "Metadata StreamsGroupHeartbeat",
@@ -42,6 +44,8 @@ func fill(v reflect.Value, field string) {
 		*p = text[field]
 	case *protocol.NullString:
 		*p = protocol.String(text[field])
+	case **protocol.BackupQuery:
+		*p = &protocol.BackupQuery{ExportsMetadata: true}
 	case *int32:
 		if *p == 0 {
 			*p = 1
@@ -78,7 +82,7 @@ func TestEveryRequestIsClassified(t *testing.T) {
 			}
 			return changes
 		}
-		isExempt := strings.HasPrefix(name, "Describe") || strings.HasPrefix(name, "List")
+		isExempt := false
 		for _, names := range exempt {
 			isExempt = isExempt || slices.Contains(strings.Fields(names), name)
 		}

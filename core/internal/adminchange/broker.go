@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/security"
 )
 
 // AtBroker returns the changes of a request that the receiving node has executed itself. It does not
@@ -24,6 +25,11 @@ func AtBroker(request, response protocol.Message, image *metadata.Image) []Chang
 		// No transaction fits into this timeout, so the request only serves to fence a producer.
 		if m.TransactionalId.Valid && m.TransactionTimeoutMs == 1 {
 			c.add("transactional id", m.TransactionalId.Value, response.(*protocol.InitProducerIdResponse).ErrorCode, "fence")
+		}
+	case *protocol.DescribeClusterRequest: // changes nothing, but discloses secrets
+		if m.Backup != nil && m.Backup.ExportsMetadata {
+			c.add("cluster", security.ClusterName, response.(*protocol.DescribeClusterResponse).ErrorCode,
+				"export the metadata, with all SCRAM credentials")
 		}
 	case *protocol.DeleteGroupsRequest:
 		for _, row := range response.(*protocol.DeleteGroupsResponse).Results {

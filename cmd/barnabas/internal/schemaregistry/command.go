@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/net/registry"
 	"barnabas/net/secure"
 )
@@ -42,6 +44,9 @@ func Command() *cli.Command {
 func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	o := Options{Cluster: &client.ClusterFlags{}}
 	o.Registry.Warn = func(message string) { p.Logf("warning: %s", cli.EscapeControls(message)) }
+	o.Registry.AuditLog = event.Handler(func(e event.Entry) {
+		p.Logf("%s %s", time.Now().Format(time.RFC3339), e.Text)
+	})
 	o.Cluster.RegisterConnection(p, flags)
 	flags.StringVar(&o.Listen, "listen", DefaultAddress, "`HOST:PORT` to serve the API on")
 	flags.StringVar(&o.Registry.Topic, "topic", registry.DefaultTopic, "`name` of the topic that stores the schemas")

@@ -84,6 +84,7 @@ func (r *embeddedRegistry) start(p *cli.Program, log *logger, settings *config.S
 	}
 	o := schemaregistry.Options{Listen: r.address}
 	o.Registry.Warn = func(message string) { event.ProcessConfigWarning.Logf(log.events, "schema registry: %s", message) }
+	o.Registry.AuditLog = log.events
 	var err error
 	if o.Cluster, err = client.NewClusterFlags(p, localAddresses(brokers, r.listener), r.clientFile); err != nil {
 		return "", fmt.Errorf("--schema-registry-config: %s", strings.TrimLeft(strings.TrimPrefix(err.Error(), "--command-config"), ": "))

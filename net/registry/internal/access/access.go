@@ -76,7 +76,7 @@ func (g *Guard) Check(ctx context.Context) error {
 // Caller is the authenticated sender of a request. A nil Caller may do everything.
 type Caller struct {
 	client security.Client
-	policy *policy
+	policy *policy // without rules if the cluster has no ACLs
 }
 
 // Authenticate identifies the sender of a request. A nil Guard admits everyone.
@@ -91,12 +91,23 @@ func (g *Guard) Authenticate(r *http.Request) (*Caller, error) {
 		return nil, err
 	}
 	p, err := g.currentPolicy(ctx)
-	if err != nil || p.rules == nil {
+	if err != nil {
 		return nil, err
 	}
+	return &Caller{security.Client{Principal: security.User(user), Host: hostOf(r)}, p}, nil
+}
+
+func hostOf(r *http.Request) string {
 	peer, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid address matches only ACLs for all hosts
-	host := peer.Addr().Unmap().WithZone("").String()
-	return &Caller{security.Client{Principal: security.User(user), Host: host}, p}, nil
+	return peer.Addr().Unmap().WithZone("").String()
+}
+
+// ClientOf returns the principal and address of a request's sender. A nil Caller is anonymous.
+func ClientOf(c *Caller, r *http.Request) security.Client {
+	if c == nil {
+		return security.Client{Principal: security.Anonymous, Host: hostOf(r)}
+	}
+	return c.client
 }
 
 // Operation is an ACL operation.
@@ -125,7 +136,7 @@ func resourceOf(qualified string) (security.Resource, string) {
 // May reports whether the caller may perform an operation on a subject, or on the cluster for
 // state.Global and other whole contexts.
 func (c *Caller) May(o Operation, subject string) bool {
-	if c == nil {
+	if c == nil || c.policy.rules == nil {
 		return true
 	}
 	kind, name := resourceOf(subject)

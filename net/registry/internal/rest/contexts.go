@@ -36,7 +36,8 @@ func listContexts(r *request) (any, error) {
 }
 
 func deleteContext(r *request) (any, error) {
-	return update(r, access.AlterConfigs, func(s *state.State) (noContent, []state.Record, error) {
+	describe := func(noContent) string { return "delete the context" }
+	return update(r, access.AlterConfigs, describe, func(s *state.State) (noContent, []state.Record, error) {
 		records, err := s.DeleteContext(r.context)
 		return noContent{}, records, err
 	})

@@ -56,18 +56,25 @@ func (r *request) read() (*state.State, error) {
 	return s, r.resolveAlias(s, access.Describe)
 }
 
-// update applies a decision, if the caller may perform the operation on the request's subject.
-func update[T any](r *request, o access.Operation, decide func(*state.State) (T, []state.Record, error)) (result T, err error) {
+// update applies a decision, if the caller may perform the operation on the request's subject. If that
+// changes anything, it writes the description of the result to the audit log.
+func update[T any](
+	r *request, o access.Operation, describe func(T) string, decide func(*state.State) (T, []state.Record, error),
+) (result T, err error) {
 	if err := r.caller.Require(o, r.subject); err != nil {
 		return result, err
 	}
+	isChange := false // according to the latest decision
 	err = r.log.Update(r.Context(), func(s *state.State) (records []state.Record, err error) {
-		if err := r.resolveAlias(s, o); err != nil {
-			return nil, err
+		if err = r.resolveAlias(s, o); err == nil {
+			result, records, err = decide(s)
 		}
-		result, records, err = decide(s)
+		isChange = err == nil && len(records) > 0
 		return records, err
 	})
+	if isChange {
+		r.audit(describe(result), err)
+	}
 	return result, err
 }
 

@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"strings"
 
+	"barnabas/core/event"
 	"barnabas/net/registry/internal/access"
 	"barnabas/net/registry/internal/schemalog"
 	"barnabas/net/registry/internal/state"
@@ -59,14 +60,15 @@ type server struct {
 	log                *schemalog.Log
 	guard              *access.Guard
 	transfers, parsing pool
+	auditLog           event.Sink // may be nil
 }
 
 // contextPath may precede every route, and selects the context of the subjects that name none.
 const contextPath = "/contexts/{context}"
 
 // New returns the API's handler. A nil guard admits everyone.
-func New(log *schemalog.Log, guard *access.Guard, budget state.Budget) http.Handler {
-	s := &server{log, guard, newPool(budget.Transfers()), newPool(budget.Parsing())}
+func New(log *schemalog.Log, guard *access.Guard, budget state.Budget, auditLog event.Sink) http.Handler {
+	s := &server{log, guard, newPool(budget.Transfers()), newPool(budget.Parsing()), auditLog}
 	mux := http.NewServeMux() // it matches escaped paths, so a subject may contain slashes
 	handle := func(pattern string, methods map[string]endpoint) {
 		followsAlias := strings.Contains(pattern, "/subjects/{subject}")

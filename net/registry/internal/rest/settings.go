@@ -40,14 +40,16 @@ func putConfig(r *request) (any, error) {
 	}
 	set := maps.Clone(change)
 	maps.DeleteFunc(set, func(_ string, value json.RawMessage) bool { return value == nil })
-	return update(r, access.AlterConfigs, func(s *state.State) (map[string]json.RawMessage, []state.Record, error) {
+	describe := func(map[string]json.RawMessage) string { return describeConfigUpdate(change) }
+	return update(r, access.AlterConfigs, describe, func(s *state.State) (map[string]json.RawMessage, []state.Record, error) {
 		records, err := s.SetConfig(r.subject, change)
 		return set, records, err
 	})
 }
 
 func deleteConfig(r *request) (any, error) {
-	return update(r, access.AlterConfigs, func(s *state.State) (any, []state.Record, error) {
+	describe := func(any) string { return "delete the config" }
+	return update(r, access.AlterConfigs, describe, func(s *state.State) (any, []state.Record, error) {
 		previous, _ := s.Config(r.subject, true) // it fails only without the default
 		records, err := s.DeleteConfig(r.subject)
 		return previous, records, err
@@ -77,14 +79,16 @@ func putMode(r *request) (any, error) {
 			return nil, err
 		}
 	}
-	return update(r, access.AlterConfigs, func(s *state.State) (modeBody, []state.Record, error) {
+	describe := func(modeBody) string { return r.withFlag("set mode="+body.Mode, "force") }
+	return update(r, access.AlterConfigs, describe, func(s *state.State) (modeBody, []state.Record, error) {
 		records, err := s.SetMode(r.subject, body.Mode, r.flag("force"))
 		return body, records, err
 	})
 }
 
 func deleteMode(r *request) (any, error) {
-	return update(r, access.AlterConfigs, func(s *state.State) (modeBody, []state.Record, error) {
+	describe := func(modeBody) string { return r.withFlag("delete the mode", "recursive") }
+	return update(r, access.AlterConfigs, describe, func(s *state.State) (modeBody, []state.Record, error) {
 		previous, _ := s.Mode(r.subject, true) // it fails only without the default
 		records, err := s.DeleteMode(r.subject, r.flag("recursive"))
 		return modeBody{previous}, records, err

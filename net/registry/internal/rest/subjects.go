@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"fmt"
 	"slices"
 
 	"barnabas/net/registry/internal/access"
@@ -119,7 +120,8 @@ func register(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return update(r, access.Write, func(s *state.State) (*schemaBody, []state.Record, error) {
+	describe := func(b *schemaBody) string { return fmt.Sprintf("register version %d with id %d", b.Version, b.ID) }
+	return update(r, access.Write, describe, func(s *state.State) (*schemaBody, []state.Record, error) {
 		var v *state.Version
 		var records []state.Record
 		p.Subject = r.subject
@@ -165,7 +167,10 @@ func testCompatibility(r *request) (any, error) {
 }
 
 func deleteSubject(r *request) (any, error) {
-	return update(r, access.Delete, func(s *state.State) ([]int32, []state.Record, error) {
+	describe := func(versions []int32) string {
+		return r.withFlag(fmt.Sprint("delete versions ", versions), "permanent")
+	}
+	return update(r, access.Delete, describe, func(s *state.State) ([]int32, []state.Record, error) {
 		return s.DeleteSubject(r.subject, r.flag("permanent"))
 	})
 }
@@ -175,7 +180,8 @@ func deleteVersion(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return update(r, access.Delete, func(s *state.State) (int32, []state.Record, error) {
+	describe := func(version int32) string { return r.withFlag(fmt.Sprint("delete version ", version), "permanent") }
+	return update(r, access.Delete, describe, func(s *state.State) (int32, []state.Record, error) {
 		return s.DeleteVersion(r.subject, number, r.flag("permanent"))
 	})
 }

@@ -58,7 +58,7 @@ func (d *deployment) open(dial func(context.Context, string, string) (net.Conn, 
 	if err != nil {
 		panic(err) // only invalid options fail
 	}
-	return log, rest.New(log, nil, 0)
+	return log, rest.New(log, nil, 0, nil)
 }
 
 // startReady starts a registry that is not the target of instance faults.
