@@ -193,7 +193,10 @@ func setPassword(p *cli.Program, s *client.Session, f *passwordFlags, name, pass
 		return err
 	}
 	next := f.out + ".new"
-	if err := createSecretFile(next, text); err != nil {
+	if err := createSecretFile(next, text); errors.Is(err, os.ErrExist) {
+		return fmt.Errorf("%s is left from an interrupted command, and its password may be in effect; "+
+			"move it away, and repeat the command", next)
+	} else if err != nil {
 		return err
 	}
 	var upserts []kadm.UpsertSCRAM

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -9,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/barnabas/internal/cli"
@@ -147,15 +149,22 @@ func (w *Selection) ListRanges(s *Session, partitions map[string][]int32, logf f
 	if w.From.Kind == AtTime {
 		times, errTimes = s.Admin.ListOffsetsAfterMilli(s.Ctx, w.From.Value, topics...)
 	}
-	if err = errors.Join(err, errEnds, errTimes); err != nil {
-		return nil, err
+	// The requests cover whole topics, so a failure matters only if a wanted partition is missing.
+	failure := cmp.Or(err, errEnds, errTimes)
+	if shards, isPartial := errors.AsType[*kadm.ShardErrors](failure); isPartial && len(shards.Errs) > 0 {
+		failure = shards.Errs[0].Err
+	} else if failure != nil {
+		return nil, failure
 	}
 	found := make(OffsetRanges)
 	for _, topic := range topics {
 		for _, n := range partitions[topic] {
-			start, _ := starts.Lookup(topic, n)
-			end, _ := ends.Lookup(topic, n)
-			timed, _ := times.Lookup(topic, n)
+			start, hasStart := starts.Lookup(topic, n)
+			end, hasEnd := ends.Lookup(topic, n)
+			timed, hasTime := times.Lookup(topic, n)
+			if !hasStart || !hasEnd || w.From.Kind == AtTime && !hasTime {
+				return nil, fmt.Errorf("%s[%d]: %w", topic, n, BrokerError(cmp.Or[error](failure, kerr.UnknownTopicOrPartition), ""))
+			}
 			if err := errors.Join(start.Err, end.Err, timed.Err); err != nil {
 				return nil, fmt.Errorf("%s[%d]: %w", topic, n, BrokerError(err, ""))
 			}

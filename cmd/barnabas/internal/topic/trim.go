@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
@@ -60,9 +61,14 @@ func prepareTrim(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.Fail(trimPath, err)
 		}
 		defer s.Close()
-		trims, err := planTrim(s, wanted, position, *countsOffsets)
+		trims, earlier, err := planTrim(s, wanted, position, *countsOffsets)
 		if err != nil {
 			return p.Fail(trimPath, err)
+		}
+		if !*dryRun {
+			if err := awaitEarlierTrims(s, earlier); err != nil {
+				return p.Fail(trimPath, err)
+			}
 		}
 		if len(trims) == 0 {
 			p.Logf("nothing to delete: there are no records before that position")
@@ -86,39 +92,66 @@ type partitionTrim struct {
 	NewStart  int64  `json:"new_start"`
 }
 
-// planTrim returns the partitions whose start offset would advance, sorted.
-func planTrim(s *client.Session, wanted map[string][]int32, to client.Position, countsOffsets bool) ([]partitionTrim, error) {
+// planTrim returns the partitions whose start offset would advance, sorted, and the start offsets of
+// those that have already been trimmed far enough.
+func planTrim(
+	s *client.Session, wanted map[string][]int32, to client.Position, countsOffsets bool,
+) (trims []partitionTrim, earlier kadm.Offsets, err error) {
 	partitions := make(map[string][]int32)
 	for topic, numbers := range wanted {
 		found, err := (&client.Selection{Topics: []string{topic}, Partitions: numbers}).ListPartitions(s)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		partitions[topic] = found[topic]
 	}
 	discard := func(string, ...any) {} // no warning about deleted offsets: the START column shows them
 	starts, err := (&client.Selection{}).ListRanges(s, partitions, discard)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	// Counting only committed records keeps enough for consumers of both isolation levels.
 	keepsRecords := to.Kind == client.BeforeEnd && to.Value > 0 && !countsOffsets
 	targets, err := (&client.Selection{From: to, ReadCommitted: keepsRecords, CountsOffsets: countsOffsets}).ListRanges(s, partitions, discard)
 	if errors.Is(err, client.ErrCannotCount) {
-		return nil, fmt.Errorf("%w; if the topic has neither transactions nor compaction, --count-offsets has the same result", err)
+		return nil, nil, fmt.Errorf("%w; if the topic has neither transactions nor compaction, --count-offsets has the same result", err)
 	} else if err != nil {
-		return nil, errors.New(strings.ReplaceAll(err.Error(), "choose another with -o, or partitions with -p", "choose another with --to"))
+		return nil, nil, errors.New(strings.ReplaceAll(err.Error(), "choose another with -o, or partitions with -p", "choose another with --to"))
 	}
-	var trims []partitionTrim
 	for _, topic := range slices.Sorted(maps.Keys(targets)) {
 		for _, n := range slices.Sorted(maps.Keys(targets[topic])) {
 			c := partitionTrim{topic, n, starts[topic][n].Start, targets[topic][n].Start}
 			if c.NewStart > c.Start {
 				trims = append(trims, c)
+			} else if c.Start > 0 {
+				earlier.AddOffset(topic, n, c.Start, -1)
 			}
 		}
 	}
-	return trims, nil
+	return trims, earlier, nil
+}
+
+// awaitEarlierTrims waits until the followers have the leaders' start offsets. A leader reports a new
+// start offset at once, so an interrupted trim looks complete although a failover could undo it.
+// Deleting up to that offset again deletes nothing, but waits like the first request.
+func awaitEarlierTrims(s *client.Session, starts kadm.Offsets) error {
+	if len(starts) == 0 {
+		return nil
+	}
+	response, err := s.Admin.DeleteRecords(s.Ctx, starts)
+	if errors.As(err, new(*kadm.AuthError)) { // this user cannot have started a trim
+		return nil
+	}
+	for _, row := range response.Sorted() {
+		if kerr.IsRetriable(row.Err) { // other errors mean that the partition cannot be trimmed
+			err = fmt.Errorf("%s[%d]: %w", row.Topic, row.Partition, client.BrokerError(row.Err, ""))
+			break
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("an earlier deletion is unfinished or could not be confirmed: %w", err)
+	}
+	return nil
 }
 
 // deleteRecords sends DeleteRecords and reports the partitions that failed.

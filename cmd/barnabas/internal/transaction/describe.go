@@ -1,6 +1,7 @@
 package transaction
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -42,6 +43,7 @@ type openTransaction struct {
 	Transaction   string `json:"transaction,omitempty"` // transactional ID; "" for a hanging transaction
 
 	coordinatorEpoch int32
+	isUndecided      bool // an unavailable coordinator may know it
 }
 
 func newTransactionView(t kadm.DescribedTransaction) *transactionView {
@@ -116,7 +118,8 @@ func describeTransaction(s *client.Session, id string) (*transactionView, error)
 }
 
 // findOpenTransactions returns the open transactions in the partitions, or in all partitions if
-// none are given. failed has an error for each partition that could not be described.
+// none are given. failed has an error for each partition that could not be described, and for
+// each transaction that only an unavailable coordinator may know.
 func findOpenTransactions(s *client.Session, partitions kadm.TopicsSet) (open []openTransaction, failed []error, err error) {
 	if len(partitions) == 0 {
 		topics, err := s.Admin.ListTopicsWithInternal(s.Ctx)
@@ -132,10 +135,13 @@ func findOpenTransactions(s *client.Session, partitions kadm.TopicsSet) (open []
 	if err != nil {
 		return nil, nil, err
 	}
+	// A coordinator that fails or returns during the listing may be missing from it too.
+	unavailable := checkCoordinators(s)
 	all, err := describeAll(s)
 	if err != nil {
 		return nil, nil, err
 	}
+	unavailable = cmp.Or(unavailable, checkCoordinators(s))
 	for _, p := range described.SortedPartitions() {
 		if p.Err != nil {
 			failed = append(failed, fmt.Errorf("partition %s:%d: %w", p.Topic, p.Partition, client.BrokerError(p.Err, p.ErrMessage)))
@@ -153,6 +159,11 @@ func findOpenTransactions(s *client.Session, partitions kadm.TopicsSet) (open []
 				if t.ProducerID == x.ProducerID && isOpen(t.State) && t.Topics.Lookup(p.Topic, p.Partition) {
 					row.Transaction = t.TxnID
 				}
+			}
+			if row.Transaction == "" && unavailable != nil {
+				row.isUndecided = true
+				failed = append(failed, fmt.Errorf("cannot tell whether the transaction of producer %d in %s:%d is hanging: %w",
+					row.Producer, p.Topic, p.Partition, unavailable))
 			}
 			open = append(open, row)
 		}
@@ -193,6 +204,8 @@ func writeOpenTransactions(b *strings.Builder, all []openTransaction, asJSON boo
 		whose := "none: barnabas transaction abort ends it"
 		if o.Transaction != "" {
 			whose = cli.SafeName(o.Transaction)
+		} else if o.isUndecided {
+			whose = "unknown"
 		}
 		fmt.Fprintf(table, "%s\t%d\t%d\t%d\t%d\t%s\n", o.Topic, o.Partition, o.FirstOffset, o.Producer, o.Epoch, whose)
 	}

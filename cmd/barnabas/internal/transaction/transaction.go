@@ -38,7 +38,7 @@ must initialize again before it can write.
 
 --partition and --producer abort a hanging transaction: one that is open in a partition but unknown
 to every coordinator. If a coordinator knows it, the command fails and names its ID; abort it by
-that ID, or let it time out.
+that ID, or let it time out. The command also fails while a coordinator is unavailable.
 
   barnabas transaction abort checkout
   barnabas transaction abort --partition orders:0 --producer 1001
@@ -55,11 +55,15 @@ func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err != nil {
 			return p.Fail(path, client.BrokerError(err, ""))
 		}
-		return p.Print(formatList(all, time.Now(), f.JSON()))
+		code := p.Print(formatList(all, time.Now(), f.JSON()))
+		if err := checkCoordinators(s); err != nil {
+			return p.Fail(path, fmt.Errorf("the list is incomplete: %w", err))
+		}
+		return code
 	})
 }
 
-// describeAll describes every transactional ID.
+// describeAll describes every transactional ID that has a coordinator.
 func describeAll(s *client.Session) ([]kadm.DescribedTransaction, error) {
 	listed, err := s.Admin.ListTransactions(s.Ctx, nil, nil)
 	if err != nil || len(listed) == 0 {
@@ -69,7 +73,15 @@ func describeAll(s *client.Session) ([]kadm.DescribedTransaction, error) {
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(described.Sorted(), func(t kadm.DescribedTransaction) bool { return t.Err != nil }), nil // expired since it was listed
+	var all []kadm.DescribedTransaction
+	for _, t := range described.Sorted() {
+		if t.Err == nil {
+			all = append(all, t)
+		} else if !errors.Is(t.Err, kerr.TransactionalIDNotFound) { // it may have expired since it was listed
+			return nil, fmt.Errorf("transaction %s: %w", cli.SafeName(t.TxnID), client.BrokerError(t.Err, ""))
+		}
+	}
+	return all, nil
 }
 
 func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
