@@ -31,7 +31,8 @@ broker gets no new replicas, and keeps its own unless --drain or --to excludes i
 
 --balance bytes evens out how full the brokers' disks are, instead of the number of replicas. It moves
 the replicas that help most, until the disks differ by at most a tenth of what the replicas fill on
-average, or no single move helps. Topics that are not selected count, but stay in place.
+average, or no single move helps. Topics that are not selected count, but stay in place. Old replicas
+free their space after file.delete.delay.ms, so wait that long before you balance again.
 
 Every plan is checked for these risks, also by --dry-run. It is rejected if it has one, or if a broker
 does not report what rules it out, unless --allow names the risk:
