@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/api"
 	"barnabas/core/env"
+	"barnabas/core/internal/history"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/internal/knob"
 	"barnabas/core/protocol"
@@ -43,6 +44,8 @@ type Metrics struct {
 	Brokers, Topics, Partitions int // in the cluster, according to this broker's metadata
 	FencedBrokers               int
 	MetadataEnd                 int64 // end offset of the applied metadata
+
+	LastBackup env.Timestamp // when barnabas backup last completed, or 0
 
 	Replicas        int // hosted by this broker
 	Leads           int // partitions that this broker leads
@@ -167,6 +170,7 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 		}
 	}
 	m.Brokers, m.MetadataEnd = b.image.Brokers.Len(), int64(b.image.End)
+	m.LastBackup = env.Timestamp(history.BackupTime.Of(&b.image))
 	for _, broker := range b.image.Brokers.All {
 		if broker.Fenced {
 			m.FencedBrokers++

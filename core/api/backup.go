@@ -2,9 +2,13 @@ package api
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/core/internal/history"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -14,8 +18,8 @@ import (
 )
 
 // serveBackup provides what a backup cannot get from Kafka's requests: the metadata, a hold of
-// commits, and the progress of compaction. It requires ClusterAction, as a fetch of the metadata log
-// does.
+// commits, the progress of compaction, and a record of completed backups. It requires ClusterAction, as a
+// fetch of the metadata log does.
 func (h *Handlers) serveBackup(t *task.Task, r *wire.Request, q *protocol.BackupQuery) (*protocol.BackupState, error) {
 	if !h.AllowsCluster(r, OperationClusterAction) {
 		return nil, protocol.ErrClusterAuthorizationFailed
@@ -41,6 +45,34 @@ func (h *Handlers) serveBackup(t *task.Task, r *wire.Request, q *protocol.Backup
 		h.slicer.charge(t, 1)
 	}
 	return state, nil
+}
+
+const (
+	maxBackupLocations  = 16
+	maxLocationKeyBytes = 32
+)
+
+// recordBackup stores the time and the location of a completed backup in the metadata, and tells
+// done whether that has succeeded. A controller of release 0.8 rejects it.
+func (h *Handlers) recordBackup(location string, done func(isRecorded bool)) {
+	if len(location) > maxLocationKeyBytes || strings.Contains(location, ",") {
+		done(false)
+		return
+	}
+	known, _ := h.image().BrokerSetting(history.Broker, string(history.BackupLocations))
+	others := slices.DeleteFunc(strings.Split(known, ","), func(key string) bool { return key == location || key == "" })
+	locations := slices.Insert(others[:min(len(others), maxBackupLocations-1)], 0, location)
+	request := &protocol.IncrementalAlterConfigsRequest{Resources: []protocol.IncrementalAlterConfigsResource{{
+		ResourceType: metadata.ResourceBroker, ResourceName: history.Broker,
+		Configs: []protocol.IncrementalAlterableConfig{
+			{Name: string(history.BackupTime), Value: protocol.String(strconv.FormatInt(int64(h.env.Clock.Wall()), 10))},
+			{Name: string(history.BackupLocations), Value: protocol.String(strings.Join(locations, ","))},
+		},
+	}}}
+	h.controller.Send(request, func(m protocol.Message) {
+		rows := m.(*protocol.IncrementalAlterConfigsResponse).Responses
+		done(len(rows) == 1 && rows[0].ErrorCode == protocol.ErrNone)
+	})
 }
 
 // exportMetadata returns the image at the time of the call as one batch. It omits the configs whose

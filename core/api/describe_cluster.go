@@ -34,6 +34,13 @@ func (h *Handlers) describeCluster(t *task.Task, r *wire.Request, m *protocol.De
 			state, err := h.serveBackup(t, r, m.Backup)
 			response.Backup = state
 			response.ErrorCode, response.ErrorMessage = errorCode(err)
+			if err == nil && m.Backup.CompletedTo != "" {
+				h.recordBackup(m.Backup.CompletedTo, func(isRecorded bool) {
+					state.IsRecorded = isRecorded
+					r.Respond(response, nil)
+				})
+				return
+			}
 		}
 	case endpointControllers:
 		response.EndpointType = endpointBrokers

@@ -181,6 +181,9 @@ func (c *Controller) alterResource(res configResource, alterations []configOp, i
 	if isDuplicate {
 		return nil, apiErrorf(protocol.ErrInvalidRequest, "%s appears twice in the request", res)
 	}
+	if records := backupRecords(res, alterations); records != nil {
+		return records, nil
+	}
 	if err := c.checkResource(res); err != nil {
 		return nil, err
 	}

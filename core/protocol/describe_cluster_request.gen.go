@@ -62,7 +62,7 @@ func (m *DescribeClusterRequest) code(c *coder, version int16) {
 		for t := c.tags(sent, "DescribeClusterRequest"); t.next(c); {
 			switch {
 			case t.tag == 63 && version >= 2:
-				if c.presentTagged(m.Backup != nil, 40, "DescribeClusterRequest.Backup") {
+				if c.presentTagged(m.Backup != nil, 56, "DescribeClusterRequest.Backup") {
 					if m.Backup == nil {
 						m.Backup = new(BackupQuery)
 					}
@@ -81,6 +81,7 @@ type BackupQuery struct {
 	HoldMs          int32
 	EndsHold        bool
 	Logs            []BackupLogQuery
+	CompletedTo     string // tag 0
 }
 
 // NewBackupQuery returns a value with Kafka's defaults, which are all zero.
@@ -98,7 +99,20 @@ func (m *BackupQuery) code(c *coder, version int16) {
 			return
 		}
 	}
-	c.noTags("BackupQuery")
+	if c.flexible {
+		sent := uint64(0)
+		if m.CompletedTo != "" {
+			sent |= 1 << 0
+		}
+		for t := c.tags(sent, "BackupQuery"); t.next(c); {
+			switch {
+			case t.tag == 0:
+				c.string(&m.CompletedTo, "BackupQuery.CompletedTo")
+			default:
+				t.skip(c)
+			}
+		}
+	}
 }
 
 // BackupLogQuery is nested in [DescribeClusterRequest].

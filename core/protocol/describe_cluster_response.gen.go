@@ -80,7 +80,7 @@ func (m *DescribeClusterResponse) code(c *coder, version int16) {
 		for t := c.tags(sent, "DescribeClusterResponse"); t.next(c); {
 			switch {
 			case t.tag == 63 && version >= 2:
-				if c.presentTagged(m.Backup != nil, 72, "DescribeClusterResponse.Backup") {
+				if c.presentTagged(m.Backup != nil, 80, "DescribeClusterResponse.Backup") {
 					if m.Backup == nil {
 						m.Backup = new(BackupState)
 					}
@@ -133,6 +133,7 @@ type BackupState struct {
 	Commits      int64
 	IsCommitting bool
 	Logs         []BackupLogState
+	IsRecorded   bool // tag 0
 }
 
 // NewBackupState returns a value with Kafka's defaults, which are all zero.
@@ -151,7 +152,20 @@ func (m *BackupState) code(c *coder, version int16) {
 			return
 		}
 	}
-	c.noTags("BackupState")
+	if c.flexible {
+		sent := uint64(0)
+		if m.IsRecorded {
+			sent |= 1 << 0
+		}
+		for t := c.tags(sent, "BackupState"); t.next(c); {
+			switch {
+			case t.tag == 0:
+				c.bool(&m.IsRecorded, "BackupState.IsRecorded")
+			default:
+				t.skip(c)
+			}
+		}
+	}
 }
 
 // BackupLogState is nested in [DescribeClusterResponse].

@@ -182,6 +182,13 @@ groups:
         annotations:
           summary: "the certificate of listener {{ $labels.listener }} on {{ $labels.instance }} expires in {{ $value | humanize }} days"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#clients-cannot-connect"
+      - alert: BarnabasBackupTooOld # for daily backups; a cluster that has never had one has no series
+        expr: time() - max by (job) (barnabas_last_backup_timestamp_seconds) > 26 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the last complete backup is {{ $value | humanizeDuration }} old"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#backups-fail"
       - alert: BarnabasSlowCommits
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(barnabas_journal_commit_seconds_bucket[5m]))) > 0.5
         for: 10m

@@ -29,6 +29,14 @@ const (
 	StoreHold   Fact = "recovery.hold.store"
 )
 
+// The facts of barnabas backup. A broker sets them with IncrementalAlterConfigs for Broker.
+const (
+	// BackupTime is when the latest backup was completed, in Unix milliseconds.
+	BackupTime Fact = "backup.time"
+	// BackupLocations has the keys of the latest backups' locations, newest first and separated by commas.
+	BackupLocations Fact = "backup.locations"
+)
+
 // Image is the part of a metadata image that has the facts.
 type Image interface {
 	BrokerSetting(broker, name string) (string, bool)

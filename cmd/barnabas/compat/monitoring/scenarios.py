@@ -310,6 +310,18 @@ def limits(c: Cluster) -> None:
     c.record(6)
 
 
+@fires("BackupTooOld")
+def old_backup(c: Cluster) -> None:
+    c.open(1)
+    c.cli("backup --to backups")
+    c.stop(1, cleanly=True)
+    c.start(1)
+    c.expect(after=25 * 60)
+    c.expect("BackupTooOld", after=2 * 60)
+    c.cli("backup --to backups")
+    c.record()
+
+
 @fires("CertificateExpires")
 def certificate(c: Cluster) -> None:
     def issue(days: int) -> None:

@@ -147,6 +147,9 @@ func (c *collector) collectPartitions(s emitter, m *core.Metrics) {
 	s.value(metricTopics, float64(m.Topics))
 	s.value(metricPartitions, float64(m.Partitions))
 	s.value(metricMetadataEndOffset, float64(m.MetadataEnd))
+	if m.LastBackup > 0 {
+		s.value(metricLastBackup, float64(m.LastBackup)/1000)
+	}
 	s.value(metricReplicas, float64(m.Replicas))
 	s.value(metricLeaderReplicas, float64(m.Leads))
 	s.value(metricUnderReplicated, float64(m.UnderReplicated))

@@ -61,6 +61,9 @@ var (
 	metricPartitions        = newFamily("cluster_partitions", gauge, "partitions in the cluster")
 	metricMetadataEndOffset = newFamily("metadata_end_offset", gauge, "offset after the last metadata record that this broker has applied")
 
+	metricLastBackup = newFamily("last_backup_timestamp_seconds", gauge,
+		"Unix time at which barnabas backup last created a restore point of the cluster; absent before the first")
+
 	metricActiveController = newFamily("controller_active", gauge, "1 on the active controller, and 0 on other nodes")
 	metricQuorumEpoch      = newFamily("controller_epoch", gauge, "epoch of the metadata quorum, which rises with each election of a controller")
 	metricElections        = newFamily("leader_elections_total", counter, "partition leaders that this node has elected as the active controller")

@@ -139,6 +139,7 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 	b.metrics.RequestErrors = map[core.RequestError]int64{{APIKey: protocol.KeyFetch, Error: protocol.ErrOffsetOutOfRange}: 2}
 	b.metrics.ByGroupTopic = []core.GroupTopicMetrics{{Group: "a\xff", Topic: "orders", Expired: 1}, {Group: `"a\xff"`, Topic: "orders"}}
 	b.metrics.Blocked = map[string]int{"disk-full": 1}
+	b.metrics.LastBackup = 2500
 	b.metrics.Throttled[quota.Consume] = api.ThrottleStats{Answers: 2, Time: 3 * time.Second}
 	b.metrics.ByPartition = []core.PartitionMetrics{{Topic: "orders", Partition: 1, Start: 2, End: 9, Late: time.Hour}}
 	b.metrics.ByPartition = append(b.metrics.ByPartition,
