@@ -28,7 +28,7 @@ var procedureTests = map[string]map[string]string{
 		"A broker is down or not ready": "", "Clients cannot connect": "", "Writes fail": "",
 		"Writes are slow": "", "The disk fills up": "", "Replicas are out of sync": "",
 		"Consumers fall behind or stop": "", "Records are corrupt or missing": "", "The log has errors or gaps": "",
-		"Tiered storage stalls": "", "Failures": "", "Too many producers": "",
+		"Tiered storage stalls": "", "Backups fail": "", "Failures": "", "Too many producers": "",
 		"Too much client state": "", "A long outage with compacted topics": "",
 
 		"Blocked states":               "TestAcceptTheLossOfACorruptBatch",
@@ -79,6 +79,8 @@ var procedureTests = map[string]map[string]string{
 		"Back up":                  ".ci/parts/43-pages .ci/parts/56-backup",
 		"Get a deleted topic back": ".ci/parts/43-pages TestRestoreATopic",
 		"Restore a cluster":        ".ci/parts/43-pages .ci/parts/56-backup",
+
+		"Restore from a damaged backup": ".ci/parts/43-pages",
 	},
 	"docs/MIGRATION.md": {
 		"A running cluster":       "cmd/barnabas/compat/migration/run",

@@ -16,5 +16,5 @@ func CheckRestoreComplete(dir string) error {
 		return nil // complete, or unreadable, which opening the directory reports
 	}
 	return fmt.Errorf("%s holds a restore that is still running or was interrupted: "+
-		"wait for it, or delete everything in the directory and run barnabas restore again", dir)
+		"wait for it, or run barnabas restore again; without --point, delete everything in the directory first", dir)
 }

@@ -39,11 +39,15 @@ func (c *cluster) connect(address string) (*broker, error) {
 	return &broker{conn, address, c.id}, err
 }
 
+func (c *cluster) knownAddresses() []string {
+	return slices.Concat(c.flags.Addresses(), slices.Sorted(maps.Values(c.addresses)))
+}
+
 // discover renews the addresses from the first broker that reaches the controller, and returns the
 // committed end of the metadata log.
 func (c *cluster) discover() (committed int64, first error) {
 	tried := map[string]bool{}
-	for _, address := range slices.Concat(c.flags.Addresses(), slices.Sorted(maps.Values(c.addresses))) {
+	for _, address := range c.knownAddresses() {
 		if tried[address] {
 			continue
 		}
@@ -131,9 +135,9 @@ func (b *broker) query(q protocol.BackupQuery) (*protocol.BackupState, error) {
 // logsPerQuery keeps a request within the brokers' limits.
 const logsPerQuery = 2000
 
-// describeLogs calls visit with the state of each partition, which the broker must still lead in the
-// same epoch.
-func (b *broker) describeLogs(partitions []*partition, visit func(*partition, protocol.BackupLogState)) error {
+// logStates returns the state of each partition, which has an error code unless the broker still leads
+// it in the same epoch.
+func (b *broker) logStates(partitions []*partition) (states []protocol.BackupLogState, err error) {
 	for some := range slices.Chunk(partitions, logsPerQuery) {
 		var q protocol.BackupQuery
 		for _, p := range some {
@@ -143,16 +147,23 @@ func (b *broker) describeLogs(partitions []*partition, visit func(*partition, pr
 		}
 		state, err := b.query(q)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		for i, log := range state.Logs {
-			if log.ErrorCode != protocol.ErrNone {
-				return partitionError{some[i], log.ErrorCode}
-			}
-			visit(some[i], log)
-		}
+		states = append(states, state.Logs...)
 	}
-	return nil
+	return states, nil
+}
+
+// describeLogs calls visit with the state of each partition, and stops at the first with an error.
+func (b *broker) describeLogs(partitions []*partition, visit func(*partition, protocol.BackupLogState)) error {
+	states, err := b.logStates(partitions)
+	for i, state := range states {
+		if state.ErrorCode != protocol.ErrNone {
+			return partitionError{partitions[i], state.ErrorCode}
+		}
+		visit(partitions[i], state)
+	}
+	return err
 }
 
 // connections has at most one connection to each broker.

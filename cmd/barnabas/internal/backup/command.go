@@ -1,8 +1,8 @@
 // Package backup implements "barnabas backup", which copies a running cluster to an archive.
 //
 // A job (job.go) takes a cut of all partitions (cut.go), decides what is still valid of the earlier
-// copies (partition.go), and fetches the rest (pass.go). docs/DESIGN.md argues why the result is
-// consistent, and package archive has the format.
+// copies (partition.go), and fetches the rest (schedule.go, pass.go). docs/DESIGN.md argues why the
+// result is consistent, and package archive has the format.
 package backup
 
 import (
@@ -47,7 +47,12 @@ func withArchive(
 	flags.StringVar(&location.Path, "from", "", "the backup's `location`: a directory or s3://BUCKET/PREFIX")
 	location.RegisterS3(flags)
 	output := flags.String("output", "table", "output `format`: table or json")
+	var timeout time.Duration
+	cli.DurationVar(flags, &timeout, "timeout", archive.DefaultTimeout, "give up if the store is unavailable for this `duration`")
 	return func() int {
+		if timeout <= 0 {
+			return p.FailUsage(path, cli.Usagef("--timeout must be positive"))
+		}
 		if err := cli.OneOf("output", *output, "table", "json"); err != nil {
 			return p.FailUsage(path, err)
 		}
@@ -59,8 +64,10 @@ func withArchive(
 			return p.FailUsage(path, err)
 		}
 		defer a.Store.Close()
+		a.Timeout, a.Progress = timeout, archive.NewProgress(p, "verified") // only verify reads records
 		var out strings.Builder
 		err = run(a, &out, *output == "json")
+		a.Progress.Finish()
 		code := p.Print(out.String())
 		if errors.As(err, new(cli.UsageError)) {
 			return p.FailUsage(path, err)
@@ -82,11 +89,8 @@ type pointView struct {
 }
 
 func newPointView(p *archive.Point) pointView {
-	v := pointView{
-		Point: p.ID, Time: p.Time, ClusterID: p.ClusterID, Topics: cli.NonNil(p.Image.Topics.Keys()), Partitions: len(p.Logs),
+	return pointView{
+		Point: p.ID, Time: p.Time, ClusterID: p.ClusterID, Topics: cli.NonNil(p.Image.Topics.Keys()),
+		Partitions: len(p.Logs), Bytes: p.Bytes,
 	}
-	for i := range p.Logs {
-		v.Bytes += p.Logs[i].Bytes()
-	}
-	return v
 }

@@ -26,8 +26,6 @@ import (
 
 var sampleDir = flag.String("sample", "", "write a sample of the current format to this `directory`")
 
-const sample = "testdata/format-1"
-
 // authorizer is used only for the ACLs, because the schema registry would need SASL with it.
 var authorizer = []string{
 	"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS",
@@ -104,9 +102,9 @@ func checkSample(t *testing.T, target string) {
 	run("backup", "--to", target, "-b", b.Address()).expect(t, 1, "each cluster needs its own location")
 }
 
-func copySample(t *testing.T) string {
+func copySample(t *testing.T, name string) string {
 	target := t.TempDir()
-	check(t, os.CopyFS(target, os.DirFS(sample)))
+	check(t, os.CopyFS(target, os.DirFS(filepath.Join("testdata", name))))
 	return target
 }
 
@@ -123,10 +121,11 @@ func TestAllStateIsRestored(t *testing.T) {
 	}))
 }
 
-// The sample must never be rewritten, because later releases must restore it.
-func TestFormat1IsRestored(t *testing.T) {
+// The samples must never be rewritten, because later releases must restore them.
+func TestEachFormatIsRestored(t *testing.T) {
 	t.Parallel()
-	checkSample(t, copySample(t))
+	checkSample(t, copySample(t, "format-1"))
+	checkSample(t, copySample(t, "format-2"))
 }
 
 func TestDamageIsFound(t *testing.T) {
@@ -139,10 +138,10 @@ func TestDamageIsFound(t *testing.T) {
 		{"empty chunk", "data/*/*/*", "wrong size or checksum", func([]byte) []byte { return nil }},
 		{"manifest", "points/*", "wrong checksum", flip},
 		{"empty manifest", "points/*", "wrong checksum", func([]byte) []byte { return nil }},
-		{"later format", "points/*", "needs a later release", func([]byte) []byte { return []byte("barnabas-backup 2\n") }},
+		{"later format", "points/*", "needs a later release", func([]byte) []byte { return []byte("barnabas-backup 3\n") }},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			target := copySample(t)
+			target := copySample(t, "format-1")
 			files, _ := filepath.Glob(filepath.Join(target, "barnabas-backup", test.pattern))
 			data, err := os.ReadFile(files[len(files)-1])
 			check(t, err)

@@ -21,6 +21,10 @@ the command began, unless its transaction was still open. It has a transaction w
 Only new records are copied, also after the command was killed. Tiered records are copied too. The
 commits of transactions wait while the end offsets are read, at most for --max-hold.
 
+The cluster records each completed backup. Its time is the metric
+barnabas_last_backup_timestamp_seconds. If its location is empty later, as an unmounted directory
+is, the command fails.
+
 The command needs ClusterAction and Describe on the cluster, and Read on all topics. The backup
 contains password hashes and is not encrypted. To use it, see barnabas restore.
 
@@ -39,9 +43,10 @@ func prepareCreate(p *cli.Program, flags *pflag.FlagSet) func() int {
 	location.RegisterS3(flags)
 	rate := flags.String("rate", "", "read at most this `rate` from the cluster, such as 50MB/s")
 	flags.BoolVar(&j.isFull, "full", false, "copy all records again, and share none with earlier restore points")
+	flags.BoolVar(&j.allowsEmpty, "allow-empty", false, "start over in a location whose earlier backups have disappeared")
 	flags.StringVar(&j.schemasTopic, "schemas-topic", "_schemas", "the schema registry's `topic`")
 	cli.DurationVar(flags, &j.maxHold, "max-hold", 750*time.Millisecond, "delay a commit by at most this `duration`")
-	cli.DurationVar(flags, &j.timeout, "timeout", 2*time.Minute, "give up after this `duration` of retries without progress")
+	cli.DurationVar(flags, &j.timeout, "timeout", archive.DefaultTimeout, "give up after this `duration` of retries without progress")
 	f.Register(p, flags)
 	return func() int {
 		if location.Path == "" {
@@ -58,6 +63,7 @@ func prepareCreate(p *cli.Program, flags *pflag.FlagSet) func() int {
 		ctx, release := untilStopped(p)
 		defer release()
 		j.progress = archive.NewProgress(p, "copied")
+		a.Timeout, a.Stop, a.Progress = j.timeout, ctx.Done(), j.progress
 		point, err := j.run(ctx, a)
 		copied := j.progress.Finish()
 		if err != nil {

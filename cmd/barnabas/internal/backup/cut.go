@@ -95,7 +95,13 @@ func (j *job) takeCut() (*cut, error) {
 	}); err != nil {
 		return nil, err
 	}
+	if err := j.checkStall(c); err != nil {
+		return nil, err
+	}
 	if err := c.readEnds(j.maxHold); err != nil {
+		if errors.As(err, new(stalledCommitError)) {
+			j.stalledAt = time.Now()
+		}
 		return nil, err
 	}
 	return c, c.confirmLeaders()
@@ -172,7 +178,7 @@ func (c *cut) assignPartitions(copied []archive.Log) error {
 // before the next begins on any.
 func (c *cut) readEnds(maxHold time.Duration) error {
 	c.time = time.Now()
-	err := c.onAll(func(m *member) error { return m.holdCommits(maxHold) })
+	err := c.onAll(func(m *member) error { return c.holdCommits(m, maxHold) })
 	for current := groupPhase; current < phaseCount && err == nil; current++ {
 		err = c.onAll(func(m *member) error {
 			due := slices.DeleteFunc(slices.Clone(m.led), func(p *partition) bool { return c.phaseOf(p) != current })
@@ -188,16 +194,8 @@ func (c *cut) readEnds(maxHold time.Duration) error {
 }
 
 // holdCommits holds new commits, and waits for those in progress.
-func (m *member) holdCommits(lease time.Duration) error {
-	deadline := time.Now().Add(lease)
-	state, err := m.query(protocol.BackupQuery{HoldMs: int32(lease.Milliseconds())})
-	for err == nil && state.IsCommitting {
-		if time.Now().After(deadline) {
-			return fmt.Errorf("broker %d did not complete its transactions within --max-hold", m.id)
-		}
-		time.Sleep(pollInterval)
-		state, err = m.query(protocol.BackupQuery{})
-	}
+func (c *cut) holdCommits(m *member, lease time.Duration) error {
+	state, err := c.awaitCommits(m, protocol.BackupQuery{HoldMs: int32(lease.Milliseconds())}, lease)
 	if err == nil {
 		m.commits = state.Commits
 	}

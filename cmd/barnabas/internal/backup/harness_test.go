@@ -39,7 +39,7 @@ type result struct {
 func runWith(dial dialer, args ...string) result {
 	h := clitest.New(backup.Command(), restore.Command(), topic.Command(), doctor.RecoverDirectoryCommand(),
 		access.UserCommand(), access.ACLCommand(), access.QuotaCommand())
-	h.Dial = dial
+	h.Dial, h.Environ = dial, s3Keys
 	r := result{code: h.Run(args), stdout: h.Out.String(), stderr: h.Err.String()}
 	_ = json.Unmarshal([]byte(r.stdout), &r) // only some commands print JSON
 	return r
@@ -48,7 +48,7 @@ func runWith(dial dialer, args ...string) result {
 func run(args ...string) result { return runWith(cli.DialTCP, args...) }
 
 // expect requires the exit code, and each text in the output.
-func (r result) expect(t *testing.T, code int, texts ...string) result {
+func (r result) expect(t testing.TB, code int, texts ...string) result {
 	t.Helper()
 	if r.code != code {
 		t.Fatalf("exit code: got %d, want %d\n%s%s", r.code, code, r.stdout, r.stderr)
@@ -61,7 +61,7 @@ func (r result) expect(t *testing.T, code int, texts ...string) result {
 	return r
 }
 
-func check(t *testing.T, err error) {
+func check(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +76,7 @@ func startRestored(t *testing.T, target, point string, configs ...string) *broke
 	return brokertest.Start(t, append(configs, "log.dirs="+data)...)
 }
 
-func connect(t *testing.T, b *brokertest.Broker, options ...kgo.Opt) *kgo.Client {
+func connect(t testing.TB, b *brokertest.Broker, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.Address()))...)
 	check(t, err)

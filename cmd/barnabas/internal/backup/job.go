@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/cmd/barnabas/internal/backup/archive"
+	"barnabas/core/protocol"
 )
 
 const (
@@ -31,10 +32,14 @@ type job struct {
 	timeout      time.Duration
 	schemasTopic string
 	isFull       bool
+	allowsEmpty  bool
 
 	writer *archive.Writer
 	logs   []archive.Log
 	held   time.Duration // by the cut of the restore point
+
+	overtaken map[protocol.UUID]bool // the topics that have invalidated a cut
+	stalledAt time.Time              // when a hold last expired during a commit
 }
 
 // schemaTopics returns the registry's topic, and the one in which it keeps its highest schema ID.
@@ -47,10 +52,10 @@ func (j *job) run(ctx context.Context, a *archive.Archive) (*archive.Point, erro
 	if j.cluster.id == "" || errors.As(err, new(permanentError)) {
 		return nil, err
 	}
-	j.writer, j.logs, err = a.Begin(j.cluster.id, func(err error) { j.progress.Logf("warning: %v", err) })
-	if err != nil {
+	if err := j.begin(ctx, a); err != nil {
 		return nil, err
 	}
+	j.overtaken = map[protocol.UUID]bool{}
 	if j.isFull {
 		j.logs = nil
 	}
@@ -59,10 +64,38 @@ func (j *job) run(ctx context.Context, a *archive.Archive) (*archive.Point, erro
 		return nil, err
 	}
 	j.held = c.held
-	return j.writer.Commit(&archive.Manifest{
+	point, err := j.writer.Commit(&archive.Manifest{
 		ClusterID: j.cluster.id, Time: c.time.UTC(), SchemaTopics: c.schemaTopics,
 		MetadataEnd: int64(c.image.End), Metadata: c.metadata, Logs: j.logs,
 	})
+	if err != nil {
+		return nil, err
+	}
+	if err := j.cluster.recordBackup(a); err != nil {
+		j.progress.Logf("warning: the cluster has not recorded this backup for its metrics: %v", err)
+	}
+	return point, nil
+}
+
+// begin starts a new archive only where the cluster has had none, unless the operator allows it.
+func (j *job) begin(ctx context.Context, a *archive.Archive) (err error) {
+	j.writer, j.logs, err = a.Begin(j.cluster.id, !j.allowsEmpty)
+	if !errors.Is(err, archive.ErrEmpty) {
+		return err
+	}
+	wasUsed, err := j.cluster.hasBackedUpTo(a)
+	for deadline := time.Now().Add(j.timeout); err != nil && time.Now().Before(deadline) && sleep(ctx, time.Second) == nil; {
+		wasUsed, err = j.cluster.hasBackedUpTo(a)
+	}
+	if err != nil {
+		return err
+	}
+	if wasUsed {
+		return fmt.Errorf("%s is empty, but this cluster has been backed up to it before; "+
+			"check that it is mounted and that nothing deletes its objects, or add --allow-empty to start over", a.Name)
+	}
+	j.writer, j.logs, err = a.Begin(j.cluster.id, false)
+	return err
 }
 
 // enterHistory discards the copies if they come from another history of the cluster, in which the same
@@ -88,7 +121,7 @@ func (j *job) copyUntilComplete(ctx context.Context) (*cut, error) {
 			}
 			j.progress.Expect(backlog)
 			err = j.copyCut(ctx, c)
-			if errors.Is(err, errCompacted) || errors.Is(err, errDeleted) {
+			if isOvertaken(err) {
 				// Waiting would only lengthen the next pass, and let the cluster overtake it again.
 				backoff = max(minBackoff, holdPauseFactor*c.held)
 			}

@@ -31,7 +31,7 @@ func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {
 		}
 		var unreadable error
 		for _, e := range entries {
-			point, err := a.ReadPoint(e)
+			point, err := a.ReadSummary(e)
 			if errors.Is(err, archive.ErrMissing) { // it was just pruned
 				continue
 			}

@@ -3,7 +3,10 @@
 package backup_test
 
 import (
+	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -269,5 +272,64 @@ func TestSimOfflinePartitionFailsTheBackup(t *testing.T) {
 		leader.Stop()
 		s.backupWith(func(protocol.Message) {}, "--timeout", "10s").expect(s.t, 1, "--timeout: partition t-0: it has no leader")
 		leader.Restart()
+	})
+}
+
+// The trim invalidates the first cut, and every partition has a new record by the second.
+func TestSimTrimRepeatsFewRequests(t *testing.T) {
+	const partitions = 300
+	expectRestored(t, 1, func(s *site) {
+		s.CreateTopic("events", partitions)
+		s.CreateTopic("t", 1)
+		writeEvents := func() {
+			records := make([]*kgo.Record, partitions)
+			for i := range records {
+				records[i] = &kgo.Record{Topic: "events", Partition: int32(i)}
+			}
+			check(s.t, s.client.ProduceSync(s.t.Context(), records...).FirstErr())
+		}
+		writeEvents()
+		s.put("a=1", "b=1")
+		var mu sync.Mutex
+		var fetches []*protocol.FetchRequest
+		finish := s.pausedBackup(1, func(m protocol.Message) bool {
+			mu.Lock()
+			defer mu.Unlock()
+			if request, ok := m.(*protocol.FetchRequest); ok {
+				fetches = append(fetches, request)
+			}
+			return isFetch(m)
+		})
+		s.trim(1)
+		writeEvents()
+		s.put("c=1")
+		finish().expect(s.t, 0, "new cut")
+		isAlone := func(m *protocol.FetchRequest) bool { return len(m.Topics) == 1 && len(m.Topics[0].Partitions) == 1 }
+		if len(fetches) > 10 || !slices.ContainsFunc(fetches, isAlone) {
+			s.t.Errorf("got %d fetches, want at most 10, and one for the trimmed partition alone", len(fetches))
+		}
+	})
+}
+
+func TestSimStalledCommitIsNamed(t *testing.T) {
+	expectRestored(t, 3, func(s *site) {
+		_, err := s.admin.CreateTopic(s.t.Context(), 1, 3, map[string]*string{"min.insync.replicas": new("3")}, "t")
+		check(s.t, err)
+		writer := s.beginTransaction("a=1")
+		follower := s.Brokers()[(slices.Index(s.Brokers(), s.Leader("t", 0))+1)%3]
+		follower.Stop()
+		time.Sleep(5 * time.Second)
+		check(s.t, writer.EndTransaction(s.t.Context(), kgo.TryCommit))
+		var holds atomic.Int32
+		s.backupWith(func(m protocol.Message) {
+			if request, ok := m.(*protocol.DescribeClusterRequest); ok && request.Backup.HoldMs > 0 {
+				holds.Add(1)
+			}
+		}, "--timeout", "20s").expect(s.t, 1, "min.insync.replicas", "under-replicated partitions")
+		if got := holds.Load(); got != 2 {
+			s.t.Errorf("holds: got %d, want one on each running broker", got)
+		}
+		follower.Restart()
+		s.backup()
 	})
 }

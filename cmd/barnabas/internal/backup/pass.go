@@ -8,8 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"barnabas/cmd/barnabas/internal/backup/archive"
 	"barnabas/core/protocol"
 )
@@ -30,15 +28,17 @@ var (
 	errDeleted   = errors.New("records were deleted before they were copied")
 )
 
+func isOvertaken(err error) bool { return errors.Is(err, errCompacted) || errors.Is(err, errDeleted) }
+
 // pass copies what the archive lacks of one cut.
 type pass struct {
 	*job
 	cut    *cut
 	cancel context.CancelFunc
 
-	// A worker acquires a slot to change a partition's log, and the slot is released once the new chunk
-	// is stored. A checkpoint acquires all slots, so the logs that it sees name only stored chunks.
-	slots *semaphore.Weighted
+	// A worker holds the token to change a partition's log. A checkpoint holds it while it flushes, so the
+	// logs that it sees name only stored chunks. It is a channel because the holder waits for the store.
+	token chan struct{}
 
 	mu       sync.Mutex
 	err      error // why the cut cannot become a restore point
@@ -50,14 +50,11 @@ type pass struct {
 func (j *job) copyCut(ctx context.Context, c *cut) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	s := &pass{job: j, cut: c, cancel: cancel, slots: semaphore.NewWeighted(archive.Parallelism)}
-	queue := make(chan *partition, len(c.partitions))
-	for _, isCompacted := range []bool{true, false} { // compaction is the likeliest to overtake the copy
-		for _, p := range c.partitions {
-			if p.isCompacted() == isCompacted && !p.isCopied() {
-				queue <- p
-			}
-		}
+	s := &pass{job: j, cut: c, cancel: cancel, token: make(chan struct{}, 1)}
+	groups := j.schedule(c)
+	queue := make(chan []*partition, len(groups))
+	for _, group := range groups {
+		queue <- group
 	}
 	close(queue)
 	var workers, checkpointer sync.WaitGroup
@@ -83,10 +80,11 @@ func (j *job) copyCut(ctx context.Context, c *cut) error {
 	return s.err
 }
 
-// collectLogs waits for the uploads in progress, sets j.logs, and reports whether all have succeeded.
+// collectLogs stores the pending chunks, sets j.logs, and reports whether all writes have succeeded.
 func (s *pass) collectLogs() bool {
-	_ = s.slots.Acquire(context.Background(), archive.Parallelism) // fails only with its context
-	defer s.slots.Release(archive.Parallelism)
+	s.token <- struct{}{}
+	defer func() { <-s.token }()
+	s.checkStored(s.writer.Flush())
 	s.logs = make([]archive.Log, len(s.cut.partitions))
 	for i, p := range s.cut.partitions {
 		s.logs[i] = p.log
@@ -120,22 +118,26 @@ func (s *pass) invalidate(err error) {
 	if s.err == nil || errors.As(err, new(permanentError)) {
 		s.err = err
 	}
-	if !errors.As(err, new(partitionError)) {
+	var failed partitionError
+	switch {
+	case !errors.As(err, &failed):
 		s.cancel()
+	case isOvertaken(err):
+		s.overtaken[failed.partition.TopicID] = true
 	}
 }
 
-func (s *pass) work(ctx context.Context, queue <-chan *partition) {
+func (s *pass) work(ctx context.Context, queue <-chan []*partition) {
 	brokers := connections{}
 	defer brokers.close()
-	for p := range queue {
+	for group := range queue {
 		if ctx.Err() != nil {
 			s.invalidate(ctx.Err())
 			return
 		}
-		b, err := brokers.open(s.cluster, p.Leader)
-		for err == nil && !p.isCopied() {
-			err = s.copyChunk(ctx, b, p)
+		b, err := brokers.open(s.cluster, group[0].Leader)
+		for err == nil && len(group) > 0 {
+			group, err = s.copyChunks(ctx, b, group)
 		}
 		if err != nil {
 			s.invalidate(err)
@@ -143,56 +145,74 @@ func (s *pass) work(ctx context.Context, queue <-chan *partition) {
 	}
 }
 
-// copyChunk extends a partition's copy, or restarts it.
-func (s *pass) copyChunk(ctx context.Context, b *broker, p *partition) error {
-	f, err := s.fetchChunk(ctx, b, p)
-	if errors.Is(err, errOtherHistory) {
+// copyChunks advances the copies of some partitions, and returns those that are neither complete nor
+// have failed.
+func (s *pass) copyChunks(ctx context.Context, b *broker, group []*partition) ([]*partition, error) {
+	results, err := s.fetchChunks(ctx, b, group)
+	if err != nil {
+		return nil, err
+	}
+	read := make([]*partition, len(results))
+	for i, f := range results {
+		read[i] = f.partition
+	}
+	// The states are read after the batches, so they show any removal that has affected them.
+	states, err := b.logStates(read)
+	if err != nil {
+		return nil, err
+	}
+	hasFailed := map[*partition]bool{}
+	for i, f := range results {
+		if err := s.apply(f, states[i]); err != nil {
+			s.invalidate(partitionError{f.partition, err})
+			hasFailed[f.partition] = true
+		}
+	}
+	return slices.DeleteFunc(group, func(p *partition) bool { return hasFailed[p] || p.isCopied() }), nil
+}
+
+// apply extends a partition's copy, or restarts it. After an error the pass skips the partition.
+func (s *pass) apply(f *fetched, now protocol.BackupLogState) error {
+	p := f.partition
+	isOutOfRange := errors.Is(f.err, protocol.ErrOffsetOutOfRange)
+	switch {
+	case now.ErrorCode != protocol.ErrNone:
+		return now.ErrorCode
+	case errors.Is(f.err, errOtherHistory):
 		s.setLog(p, p.emptyLog(p.start), nil)
 		return nil
-	}
-	isOutOfRange := errors.Is(err, protocol.ErrOffsetOutOfRange)
-	if err != nil && !isOutOfRange {
-		return err
-	}
-	// The state is read after the batches, so it shows any removal that has affected them.
-	var now protocol.BackupLogState
-	if err := b.describeLogs([]*partition{p}, func(_ *partition, state protocol.BackupLogState) { now = state }); err != nil {
-		return err
-	}
-	switch {
-	case isOutOfRange && now.Start <= p.log.Start:
-		return err
-	case isOutOfRange:
+	case isOutOfRange && now.Start > p.log.Start:
 		s.invalidate(partitionError{p, errDeleted})
 		s.setLog(p, p.emptyLog(now.Start), nil)
 		return nil
+	case f.err != nil:
+		return f.err
 	case p.hasMissedPurge(now):
 		s.setLog(p, p.emptyLog(p.start), nil)
-		return partitionError{p, errCompacted}
+		return errCompacted
 	case f.bytes > 0 && p.isCompactedBeyondCut(now), f.end > p.atCut.HighWatermark:
 		s.invalidate(partitionError{p, errCompacted})
 	}
-	log, batches := p.log, f.batches()
-	if len(batches) > 0 {
-		log.Chunks, log.End = append(log.Chunks, s.writer.NewChunk(log.End, f.end, batches)), f.end
-	}
+	log := p.log
 	log.Source = archive.Source{
 		Leader: p.leadership, Purges: now.Purges, CleanEnd: min(log.Source.CleanEnd, p.atCut.CleanEnd, now.CleanEnd),
 		HighWatermark: now.HighWatermark, LastEpoch: now.LastEpoch, LastBatch: f.last,
 	}
-	s.setLog(p, log, batches)
+	s.setLog(p, log, f)
 	return nil
 }
 
-// setLog replaces a partition's log, and uploads the batches, if any, as its last chunk.
-func (s *pass) setLog(p *partition, log archive.Log, batches []byte) {
-	_ = s.slots.Acquire(context.Background(), 1) // fails only with its context
+// setLog replaces a partition's log, and appends the batches of f unless that is nil.
+func (s *pass) setLog(p *partition, log archive.Log, f *fetched) {
+	var batches []byte
+	if f != nil {
+		batches = f.batches()
+	}
+	s.token <- struct{}{}
+	defer func() { <-s.token }()
+	if len(batches) > 0 {
+		s.checkStored(s.writer.Append(&log, f.end, batches))
+	}
 	s.progress.Add(log.End-p.log.End, int64(len(batches)))
 	p.log = log
-	go func() {
-		defer s.slots.Release(1)
-		if len(batches) > 0 {
-			s.checkStored(s.writer.PutChunk(log.LogID, log.Chunks[len(log.Chunks)-1], batches))
-		}
-	}()
 }

@@ -83,7 +83,7 @@ func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.BoolVar(&o.noRetention, "no-retention", false, "set retention.ms and retention.bytes to -1, so that no restored record expires")
 	flags.BoolVar(&o.partial, "partial", false, "restore what is intact, even if objects are missing or corrupt")
 	flags.BoolVar(&o.oneHistory, "one-history", false, "of conflicting objects, keep the highest leader epoch and the last topic of a name")
-	flags.BoolVar(&o.noVerify, "no-verify", false, "do not download the objects, and so miss corrupt ones")
+	flags.BoolVar(&o.noVerify, "no-verify", false, "do not download the objects, and so miss corrupt ones; with --point, only in a dry run")
 	flags.StringVar(&o.output, "output", "table", "output `format`: table or json")
 	o.point.register(flags)
 	return func() int {
@@ -159,7 +159,13 @@ func (o *options) run(p *cli.Program, settings *config.Settings, store *objectst
 	if o.dryRun {
 		return r, nil
 	}
-	return r, writeDataDir(plan, settings)
+	if err := beginDataDir(settings, nil); err != nil {
+		return nil, err
+	}
+	if err := writeDataDir(plan, settings); err != nil {
+		return nil, fmt.Errorf("%w; delete everything in %s before you try again", err, settings.DataDir())
+	}
+	return r, nil
 }
 
 // checkAccepted returns an error unless the flags accept the workarounds of all problems.

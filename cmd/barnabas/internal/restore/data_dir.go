@@ -38,9 +38,9 @@ type directoryWriter interface {
 	Write(*task.Task, env.Env, storage.Options, *config.Settings) error
 }
 
-// writeDataDir writes the plan to the data directory. A marker file is durable before the first
-// write and removed after the last, so that no broker starts on a part of the result.
-func writeDataDir(plan directoryWriter, settings *config.Settings) error {
+// beginDataDir marks an empty data directory with a file of the given contents. That file is durable
+// before the first write and removed after the last, so that no broker starts on a part of the result.
+func beginDataDir(settings *config.Settings, marker []byte) error {
 	dir, err := filepath.Abs(settings.DataDir())
 	if err != nil {
 		return err
@@ -48,7 +48,13 @@ func writeDataDir(plan directoryWriter, settings *config.Settings) error {
 	if err := checkEmpty(dir); err != nil { // again, because reading the store may have taken long
 		return err
 	}
-	if err := createMarker(dir); err != nil {
+	return createMarker(dir, marker)
+}
+
+// writeDataDir writes the plan to a marked data directory, and removes the marker.
+func writeDataDir(plan directoryWriter, settings *config.Settings) error {
+	dir, err := filepath.Abs(settings.DataDir())
+	if err != nil {
 		return err
 	}
 	h := host.New(host.Options{Log: func(string) {}})
@@ -57,16 +63,16 @@ func writeDataDir(plan directoryWriter, settings *config.Settings) error {
 	e := h.Env(files, nil)
 	o := core.StorageOptions(core.Options{Settings: settings, Dir: filepath.ToSlash(dir), OpenFilesMax: disk.DescriptorsMax() / 2})
 	if err := runTask(h, func(t *task.Task) error { return plan.Write(t, e, o, settings) }); err != nil {
-		return fmt.Errorf("%w; delete everything in %s before you try again", err, dir)
+		return err
 	}
-	if err := os.Remove(filepath.Join(dir, server.RestoreMarker)); err != nil {
+	if err := os.Remove(markerPath(dir)); err != nil {
 		return err
 	}
 	return disk.SyncDir(dir)
 }
 
 // createMarker creates the directory with the marker in it. It fails if another restore has begun.
-func createMarker(dir string) error {
+func createMarker(dir string, contents []byte) error {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return err
 	}
@@ -74,9 +80,10 @@ func createMarker(dir string) error {
 	if err := os.Mkdir(dir, mode); err != nil && !errors.Is(err, os.ErrExist) {
 		return err
 	}
-	marker, err := os.OpenFile(filepath.Join(dir, server.RestoreMarker), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode&0o666)
+	marker, err := os.OpenFile(markerPath(dir), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode&0o666)
 	if err != nil {
 		return err
 	}
-	return errors.Join(marker.Sync(), marker.Close(), disk.SyncDir(dir))
+	_, err = marker.Write(contents)
+	return errors.Join(err, marker.Sync(), marker.Close(), disk.SyncDir(dir))
 }

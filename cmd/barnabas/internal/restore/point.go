@@ -2,10 +2,12 @@ package restore
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -21,6 +23,9 @@ cluster has a new ID and knows no address of the original, which may keep runnin
 must be new or empty. For several nodes, run the command on each with that node's config and the
 same --brokers. The first run prints the flags for the others.
 
+After a failure or kill -9, the same command continues the restore. If the backup is damaged, it lists
+the offsets that this node would lose, as --dry-run does, and fails. --partial restores all others.
+
 `
 
 // pointOptions are the flags for restoring from a backup.
@@ -29,11 +34,12 @@ type pointOptions struct {
 	id, join string
 	topics   []string
 	brokers  []int32
+	timeout  time.Duration
 }
 
 var (
-	pointFlags  = []string{"topic", "brokers", "join", "s3-endpoint", "s3-region", "s3-role"}
-	tieredFlags = []string{"cluster-id", "partial", "one-history", "no-verify"}
+	pointFlags  = []string{"topic", "brokers", "join", "timeout", "s3-endpoint", "s3-region", "s3-role"}
+	tieredFlags = []string{"cluster-id", "one-history"}
 )
 
 func (o *pointOptions) register(flags *pflag.FlagSet) {
@@ -42,6 +48,7 @@ func (o *pointOptions) register(flags *pflag.FlagSet) {
 	flags.Int32SliceVar(&o.brokers, "brokers", nil, "with --point: the node `IDs` of all brokers of the new cluster, such as 1,2,3")
 	flags.Lookup("brokers").DefValue = "" // or the help would show an empty list
 	flags.StringVar(&o.join, "join", "", "with --point: the cluster `ID` that the restore of the first node has printed")
+	cli.DurationVar(flags, &o.timeout, "timeout", 10*time.Minute, "with --point: give up if the store is unavailable for this `duration`")
 	o.location.RegisterS3(flags)
 }
 
@@ -58,6 +65,10 @@ func (o *options) checkPointFlags(flags *pflag.FlagSet) error {
 		return cli.Usagef("specify the backup with --from DIRECTORY or --from s3://BUCKET/PREFIX")
 	case i >= 0:
 		return cli.Usagef("--%s applies to tiered storage, and cannot be combined with --point", tieredFlags[i])
+	case o.noVerify && !o.dryRun:
+		return cli.Usagef("with --point, --no-verify needs --dry-run, because the restore reads all records anyway")
+	case o.point.timeout <= 0:
+		return cli.Usagef("--timeout must be positive")
 	case flags.Changed("topic") && len(o.point.topics) == 0:
 		return cli.Usagef("--topic is empty")
 	}
@@ -82,16 +93,81 @@ func (o *options) runPoint(p *cli.Program, flags *pflag.FlagSet) int {
 		return p.FailUsage(path, err)
 	}
 	defer a.Store.Close()
-	plan, err := newPointPlan(a, o.point.id, l, o.point.join)
-	if err == nil && !o.dryRun {
-		plan.progress = archive.NewProgress(p, "restored")
-		err = writeDataDir(plan, settings)
-		plan.progress.Finish()
+	verb := "restored"
+	if o.dryRun {
+		verb = "verified"
 	}
+	a.Timeout, a.Progress = o.point.timeout, archive.NewProgress(p, verb)
+	var plan *pointPlan
+	if o.dryRun {
+		plan, err = o.tryPoint(a, l, settings)
+	} else {
+		plan, err = o.writePoint(a, l, settings)
+	}
+	a.Progress.Finish()
 	if err != nil {
 		return p.Fail(path, err)
 	}
 	return p.Print(o.describePoint(p, plan, settings).format(o.output == "json"))
+}
+
+// tryPoint plans a restore, and reads the records that it needs.
+func (o *options) tryPoint(a *archive.Archive, l layout, settings *config.Settings) (*pointPlan, error) {
+	plan, err := newPointPlan(a, o.point.id, l, o.point.join)
+	if err != nil || o.noVerify {
+		return plan, err
+	}
+	copies := plan.findReplicas(int32(settings.Int("node.id")))
+	err = plan.findLosses(plan.newReader(copies).Next)
+	if err == nil && len(plan.losses) > 0 && !o.partial {
+		err = errDamaged
+	}
+	return plan, err
+}
+
+// writePoint begins or resumes a restore, and completes it.
+func (o *options) writePoint(a *archive.Archive, l layout, settings *config.Settings) (plan *pointPlan, err error) {
+	if earlier := readAttempt(settings.DataDir()); earlier != nil {
+		plan, err = o.resumePoint(a, l, settings, earlier)
+	} else {
+		plan, err = o.beginPoint(a, l, settings)
+	}
+	if err != nil {
+		return nil, err
+	}
+	plan.acceptsLoss = o.partial
+	err = writeDataDir(plan, settings)
+	if err != nil && !errors.Is(err, errDamaged) {
+		err = fmt.Errorf("%w; the same command continues the restore", err)
+	}
+	return plan, err
+}
+
+func (o *options) beginPoint(a *archive.Archive, l layout, settings *config.Settings) (*pointPlan, error) {
+	plan, err := newPointPlan(a, o.point.id, l, o.point.join)
+	if err != nil {
+		return nil, err
+	}
+	first := attempt{Point: plan.point.ID, Flags: l.flags(plan.point.ID), Join: plan.identity.String(), Node: int32(settings.Int("node.id"))}
+	return plan, beginDataDir(settings, first.encode())
+}
+
+// resumePoint plans the earlier attempt again. "latest" stays its restore point, even if there is a
+// newer one.
+func (o *options) resumePoint(a *archive.Archive, l layout, settings *config.Settings, earlier *attempt) (*pointPlan, error) {
+	_, err := l.newIdentity(earlier.Point, earlier.Join) // its checksum covers the layout
+	isSamePoint := o.point.id == archive.Latest || o.point.id == earlier.Point
+	isSameNode := int32(settings.Int("node.id")) == earlier.Node && cmp.Or(o.point.join, earlier.Join) == earlier.Join
+	if err != nil || !isSamePoint || !isSameNode {
+		return nil, earlier.mismatch(settings.DataDir())
+	}
+	a.Progress.Logf("continuing the restore of point %s", earlier.Point)
+	plan, err := newPointPlan(a, earlier.Point, l, earlier.Join)
+	if err != nil {
+		return nil, fmt.Errorf("%w; to restore another point, delete everything in %s", err, settings.DataDir())
+	}
+	plan.losses = earlier.losses
+	return plan, nil
 }
 
 // restoredView is the output of a restore from a backup.
@@ -101,6 +177,7 @@ type restoredView struct {
 	DataDir      string              `json:"data"`
 	IsDryRun     bool                `json:"dry_run"`
 	Topics       []restoredTopicView `json:"topics"`
+	Losses       []loss              `json:"losses"` // of this node's replicas
 	OtherNodes   []int32             `json:"other_nodes"`
 	JoinFlags    string              `json:"join_flags"`
 	StartCommand string              `json:"start_command"`
@@ -119,7 +196,10 @@ func (o *options) describePoint(p *cli.Program, plan *pointPlan, settings *confi
 	v := restoredView{
 		Point: plan.point.ID, ClusterID: plan.identity.String(), DataDir: settings.DataDir(), IsDryRun: o.dryRun,
 		Topics: []restoredTopicView{}, OtherNodes: others, StartCommand: o.startCommand(p),
-		JoinFlags: plan.flags(plan.point.ID) + " --join " + plan.identity.String(),
+		JoinFlags: plan.flags(plan.point.ID) + " --join " + plan.identity.String(), Losses: cli.NonNil(plan.losses),
+	}
+	if o.partial {
+		v.JoinFlags += " --partial"
 	}
 	for name, topic := range plan.image.Topics.All {
 		row := restoredTopicView{Topic: name, Partitions: topic.Partitions.Len()}
@@ -156,6 +236,12 @@ func (v restoredView) format(asJSON bool) string {
 		fmt.Fprintf(table, "%s\t%d\t%d\t%d\n", t.Topic, t.Partitions, t.Offsets, t.NodeBytes)
 	}
 	_ = table.Flush()
+	if len(v.Losses) > 0 {
+		b.WriteString("\nWARNING: the restore is partial, and lacks these records:\n\n")
+	}
+	for _, l := range v.Losses {
+		fmt.Fprintf(&b, "  %s\n", cli.EscapeControls(l.String()))
+	}
 	if v.IsDryRun {
 		return b.String()
 	}

@@ -20,6 +20,10 @@ type pointPlan struct {
 	progress *archive.Progress
 
 	placed int // partitions that have got new replicas
+
+	replicas    map[archive.LogID]*replica
+	losses      []loss
+	acceptsLoss bool
 }
 
 func newPointPlan(a *archive.Archive, id string, l layout, join string) (*pointPlan, error) {
@@ -36,7 +40,7 @@ func newPointPlan(a *archive.Archive, id string, l layout, join string) (*pointP
 			return nil, fmt.Errorf("restore point %s has no topic %q; find one with barnabas backup list --topic", point.ID, name)
 		}
 	}
-	p := &pointPlan{layout: l, archive: a, point: point, image: &metadata.Image{End: point.Image.End}}
+	p := &pointPlan{layout: l, archive: a, progress: a.Progress, point: point, image: &metadata.Image{End: point.Image.End}}
 	p.identity, err = l.newIdentity(point.ID, join)
 	if err != nil {
 		return nil, err

@@ -4,29 +4,42 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"regexp"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/record"
 )
 
 const (
-	dataPrefix    = "data/"
-	partialPrefix = "partial/"
-	pointsPrefix  = "points/"
+	dataPrefix    = "v2/data/"
+	partialPrefix = "v2/partial/"
+	pointsPrefix  = "v2/points/"
 	timeLayout    = "20060102T150405.000Z"
 
-	listPageSize  = 1000
-	storeAttempts = 6
-	storeBackoff  = 200 * time.Millisecond // doubles with each attempt
+	listPageSize = 1000
 
-	// Parallelism is how many chunks a command reads, writes or deletes at once.
+	minBackoff      = 200 * time.Millisecond
+	maxBackoff      = 5 * time.Second
+	warningInterval = 10 * time.Second // between warnings of an unavailable store
+
+	// DefaultTimeout is the Timeout of an archive that Location.Open returns.
+	DefaultTimeout = 2 * time.Minute
+	// Parallelism is how many objects a command reads, writes or deletes at once.
 	Parallelism = 8
 )
 
-// ErrMissing means that an object does not exist.
-var ErrMissing = errors.New("missing")
+var (
+	// ErrMissing means that an object does not exist.
+	ErrMissing = errors.New("missing")
+	// ErrCorrupt means that an object is not what was stored.
+	ErrCorrupt = errors.New("corrupt")
+)
+
+// IsDamage reports whether an error is due to the archive's contents, and not to its store.
+func IsDamage(err error) bool { return errors.Is(err, ErrCorrupt) || errors.Is(err, ErrMissing) }
 
 // Store is the part of objectstore.Store that an archive needs.
 type Store interface {
@@ -39,38 +52,59 @@ type Store interface {
 
 // Archive holds the restore points of one cluster. Its methods may be called concurrently.
 type Archive struct {
-	Name  string // for messages
-	Store Store
+	Name     string // for messages
+	Address  string // the same for all spellings of the location
+	Store    Store
+	Timeout  time.Duration   // how long a request is retried while the store is unavailable
+	Stop     <-chan struct{} // ends all retries once it is closed; may be nil
+	Progress *Progress       // gets the warnings; may be nil
+
+	warnedAt atomic.Int64 // Unix nanoseconds of the last warning of an unavailable store
 }
 
+func (a *Archive) warnf(format string, args ...any) { a.Progress.Logf("warning: "+format, args...) }
+
 // retry repeats a request while the store is unavailable.
-func retry(request func() error) error {
-	for attempt := 1; ; attempt++ {
-		switch err := request(); {
+func (a *Archive) retry(request func() error) error {
+	deadline := time.Now().Add(a.Timeout)
+	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
+		err := request()
+		switch {
 		case err == nil:
 			return nil
 		case errors.Is(err, env.ErrNotExist):
 			return ErrMissing
-		case attempt == storeAttempts || !errors.Is(err, env.ErrStoreUnavailable):
+		case !errors.Is(err, env.ErrStoreUnavailable):
 			return withFlagNames(err)
+		case !time.Now().Before(deadline):
+			return fmt.Errorf("gave up after %v: %w", a.Timeout, withFlagNames(err))
 		}
-		time.Sleep(storeBackoff << (attempt - 1))
+		now, last := time.Now().UnixNano(), a.warnedAt.Load()
+		isWarningDue := backoff > minBackoff && now-last >= int64(warningInterval)
+		if isWarningDue && a.warnedAt.CompareAndSwap(last, now) {
+			a.warnf("retrying for up to %v: %v", a.Timeout, withFlagNames(err))
+		}
+		select {
+		case <-time.After(min(backoff, time.Until(deadline))):
+		case <-a.Stop:
+			return fmt.Errorf("interrupted: %w", withFlagNames(err))
+		}
 	}
 }
 
 func (a *Archive) put(name string, p []byte) error {
-	return retry(func() error { return a.Store.Put(name, p) })
+	return a.retry(func() error { return a.Store.Put(name, p) })
 }
 
 func (a *Archive) delete(name string) error {
-	return retry(func() error { return a.Store.Delete(name) })
+	return a.retry(func() error { return a.Store.Delete(name) })
 }
 
 // get reads up to limit bytes of an object.
-func (a *Archive) get(name string, limit int64) ([]byte, error) {
+func (a *Archive) get(name string, offset, limit int64) ([]byte, error) {
 	p, n := make([]byte, limit), 0
-	err := retry(func() (err error) {
-		n, err = a.Store.Get(name, 0, p, env.GetFresh)
+	err := a.retry(func() (err error) {
+		n, err = a.Store.Get(name, offset, p, env.GetFresh)
 		return err
 	})
 	if err != nil {
@@ -82,7 +116,7 @@ func (a *Archive) get(name string, limit int64) ([]byte, error) {
 func (a *Archive) list(prefix string, visit func(env.ListedObject)) error {
 	for after := ""; ; {
 		var page env.Listing
-		err := retry(func() (err error) {
+		err := a.retry(func() (err error) {
 			page, err = a.Store.List(prefix, after, listPageSize)
 			return err
 		})
@@ -96,23 +130,41 @@ func (a *Archive) list(prefix string, visit func(env.ListedObject)) error {
 	}
 }
 
-// chunkSizes maps the names of the stored chunks to their sizes.
-type chunkSizes map[string]int64
+var dataPattern = regexp.MustCompile(`^v2/data/([a-z0-9]+)/(?:\d+|index-[12]|manifest)$`)
 
-func (a *Archive) listChunks() (chunkSizes, error) {
-	sizes := chunkSizes{}
-	return sizes, a.list(dataPrefix, func(o env.ListedObject) {
-		if chunkPattern.MatchString(o.Name) {
-			sizes[o.Name] = o.Bytes
+// runOf returns the run that has stored a data object, or "" if the name is not that of one.
+func runOf(name string) string {
+	for _, pattern := range []*regexp.Regexp{dataPattern, format1DataPattern} {
+		if match := pattern.FindStringSubmatch(name); match != nil {
+			return match[1]
 		}
-	})
+	}
+	return ""
 }
 
-// check returns an error if a chunk of the log is missing or has another size.
-func (sizes chunkSizes) check(l *Log) error {
+// objectSizes maps the names of the stored data objects to their sizes.
+type objectSizes map[string]int64
+
+func (a *Archive) listData() (objectSizes, error) {
+	sizes := objectSizes{}
+	for _, prefix := range []string{format1DataPrefix, dataPrefix} {
+		err := a.list(prefix, func(o env.ListedObject) {
+			if runOf(o.Name) != "" {
+				sizes[o.Name] = o.Bytes
+			}
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return sizes, nil
+}
+
+// check returns an error if a pack of the log is missing or has another size.
+func (sizes objectSizes) check(l *Log) error {
 	for _, c := range l.Chunks {
-		if sizes[l.chunkName(c)] != c.Bytes {
-			return fmt.Errorf("object %s is missing or has the wrong size", l.chunkName(c))
+		if sizes[c.pack.Name] != c.pack.Bytes {
+			return fmt.Errorf("object %s is missing or has the wrong size", c.pack.Name)
 		}
 	}
 	return nil
@@ -127,44 +179,45 @@ type Entry struct {
 	object env.ListedObject
 }
 
-// listManifests returns the manifests under each prefix in turn, oldest first.
-func (a *Archive) listManifests(prefixes ...string) (entries []Entry, err error) {
+var (
+	pointPrefixes = []string{format1PointsPrefix, pointsPrefix}
+	// Partial manifests are listed first, because a run stores its restore point before it deletes them.
+	manifestPrefixes = append([]string{format1PartialPrefix, partialPrefix}, pointPrefixes...)
+)
+
+// listManifests returns the manifests under the prefixes, oldest first, and the number of guards
+// (format1.go) that it has left out.
+func (a *Archive) listManifests(prefixes []string) (entries []Entry, guards int, err error) {
 	for _, prefix := range prefixes {
 		err := a.list(prefix, func(o env.ListedObject) {
 			stamp, run, _ := strings.Cut(strings.TrimPrefix(o.Name, prefix), "-")
-			if at, err := time.Parse(timeLayout, stamp); err == nil {
+			switch at, err := time.Parse(timeLayout, stamp); {
+			case slices.Contains(guardNames, o.Name):
+				guards++
+			case err == nil:
 				entries = append(entries, Entry{ID: path.Base(o.Name), Time: at, run: run, object: o})
 			}
 		})
 		if err != nil {
-			return nil, err
+			return nil, 0, err
 		}
 	}
-	return entries, nil
+	slices.SortStableFunc(entries, func(a, b Entry) int { return a.Time.Compare(b.Time) })
+	return entries, guards, nil
 }
 
-func (e Entry) isPartial() bool { return strings.HasPrefix(e.object.Name, partialPrefix) }
+func (e Entry) isPartial() bool { return path.Base(path.Dir(e.object.Name)) == "partial" }
 
-func (a *Archive) readManifest(e Entry) (*Manifest, error) {
-	data, err := a.get(e.object.Name, min(e.object.Bytes+1, maxManifestBytes))
-	if err != nil {
-		return nil, err
+// copies returns the names of the objects that hold the manifest.
+func (e Entry) copies() []string {
+	if strings.HasPrefix(e.object.Name, pointsPrefix) {
+		return []string{e.object.Name, dataPrefix + e.run + "/manifest"}
 	}
-	m, err := decodeManifest(data)
-	if err != nil {
-		return nil, fmt.Errorf("object %s: %w", e.object.Name, err)
-	}
-	return m, nil
+	return []string{e.object.Name}
 }
 
-// ReadChunk returns the verified batches of a chunk.
-func (a *Archive) ReadChunk(id LogID, c Chunk) ([]byte, error) {
-	data, err := a.get(id.chunkName(c), c.Bytes+1)
-	if err != nil {
-		return nil, err
-	}
-	if int64(len(data)) != c.Bytes || record.Checksum(data) != c.Checksum {
-		return nil, fmt.Errorf("object %s: %w: wrong size or checksum", id.chunkName(c), ErrCorrupt)
-	}
-	return data, nil
+// checkExists returns ErrMissing if the manifest has been deleted.
+func (a *Archive) checkExists(e Entry) error {
+	_, err := a.get(e.object.Name, 0, 1)
+	return err
 }

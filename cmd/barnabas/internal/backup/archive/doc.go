@@ -4,19 +4,25 @@
 //
 // All objects are below barnabas-backup/. None is ever changed, and no name is used twice.
 //
-//	data/TOPIC-ID/PARTITION/BASE-RUN-N   a chunk: record batches as a broker has sent them
-//	partial/TIME-RUN                     the manifest of what an unfinished backup has copied
-//	points/TIME-RUN                      the manifest of a restore point
+//	v2/data/RUN/N            a pack: chunks of record batches as brokers have sent them
+//	v2/data/RUN/index-1, -2  two copies of an index, which locates chunks and has their CRC-32Cs
+//	v2/data/RUN/manifest     the second copy of a restore point's manifest
+//	v2/partial/TIME-RUN      the manifest of what an unfinished backup has copied
+//	v2/points/TIME-RUN       the manifest of a restore point
 //
-// RUN identifies one execution of the command. A manifest is the line "barnabas-backup VERSION
-// SHA-256", followed by the JSON of [Manifest], which has the size and the CRC-32C of each chunk.
-// Restore points share chunks, but do not depend on each other's manifests.
+// RUN identifies one execution of the command. A manifest or an index is the line "barnabas-backup
+// VERSION SHA-256", followed by JSON in gzip (see storedManifest and storedIndex). A manifest has an
+// entry for each partition, and lists only the newest chunks itself. For the others it names indexes,
+// so its size does not grow with the number of backups. Restore points share packs and indexes, but do
+// not depend on each other's manifests.
+//
+// Release 0.8 wrote format 1, which is still read and extended (format1.go).
 //
 // # Concurrent commands
 //
-// There are no locks, so a killed command blocks nothing. Instead, some manifest protects a chunk
-// at all times while it is needed. A manifest protects the chunks that it names, and a partial one
-// also all chunks of its run. A [Writer] stores a manifest, confirms that the one from which it took
-// its chunks still exists, and only then deletes its previous one. [Archive.Prune] lists the chunks
-// first, and then reads manifests until their listing no longer changes.
+// There are no locks, so a killed command blocks nothing. Instead, some manifest protects a data
+// object at all times while it is needed. A manifest protects its indexes and the packs of its chunks,
+// and a partial one also all objects of its run. A [Writer] stores a manifest, confirms that the one
+// from which it took its chunks still exists, and only then deletes its previous one. [Archive.Prune]
+// lists the data objects first, and then reads manifests until their listing no longer changes.
 package archive

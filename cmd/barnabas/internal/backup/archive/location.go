@@ -2,7 +2,6 @@ package archive
 
 import (
 	"context"
-	"errors"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -60,7 +59,8 @@ func (l *Location) Open(getenv func(string) string) (*Archive, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Archive{Name: l.Path, Store: directory{disk.NewStore(disk.StoreOptions{Root: root, MayCreate: true}), root}}, nil
+	store := directory{disk.NewStore(disk.StoreOptions{Root: root, MayCreate: true}), root}
+	return &Archive{Name: l.Path, Address: root, Store: store, Timeout: DefaultTimeout}, nil
 }
 
 func (l *Location) openS3(getenv func(string) string) (*Archive, error) {
@@ -89,17 +89,23 @@ func (l *Location) openS3(getenv func(string) string) (*Archive, error) {
 	if err != nil {
 		return nil, withFlagNames(err)
 	}
-	return &Archive{Name: l.Path, Store: store}, nil
+	return &Archive{Name: l.Path, Address: store.String(), Store: store, Timeout: DefaultTimeout}, nil
 }
 
 // withFlagNames replaces the broker configs that the errors of a store refer to.
-func withFlagNames(err error) error {
-	return errors.New(strings.NewReplacer(
+func withFlagNames(err error) error { return flagNamesError{err} }
+
+type flagNamesError struct{ cause error }
+
+func (e flagNamesError) Unwrap() error { return e.cause }
+
+func (e flagNamesError) Error() string {
+	return strings.NewReplacer(
 		"remote.log.storage.s3.endpoint", "--s3-endpoint", "remote.log.storage.s3.region", "--s3-region",
 		"remote.log.storage.s3.access.key.id", "AWS_ACCESS_KEY_ID",
 		"remote.log.storage.s3.secret.access.key", "AWS_SECRET_ACCESS_KEY",
 		"remote.log.storage.url", "the backup's location",
-	).Replace(err.Error()))
+	).Replace(e.cause.Error())
 }
 
 // directory adapts a disk.Store to Store.

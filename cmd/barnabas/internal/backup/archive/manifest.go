@@ -1,39 +1,38 @@
 package archive
 
 import (
-	"bytes"
-	"crypto/sha256"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"regexp"
 	"time"
 
 	"barnabas/core/metadata"
 	"barnabas/core/record"
 )
 
-const (
-	formatName    = "barnabas-backup"
-	formatVersion = 1
-
-	// These bound what a corrupt archive can make a command allocate.
-	maxChunkBytes    = 256 << 20
-	maxManifestBytes = 1<<31 - 1
-)
-
-// ErrCorrupt means that an object is not what was stored.
-var ErrCorrupt = errors.New("corrupt")
-
 // Manifest describes a restore point, or the progress toward one. The latter has no metadata.
 type Manifest struct {
 	ClusterID    string    `json:"cluster_id"`
 	History      string    `json:"history,omitempty"` // see HistoryOf
-	Time         time.Time `json:"time,omitzero"` // of the cut
+	Time         time.Time `json:"time,omitzero"`     // of the cut
 	SchemaTopics []string  `json:"schema_topics,omitempty"`
 	MetadataEnd  int64     `json:"metadata_end,omitempty"`
 	Metadata     []byte    `json:"metadata,omitempty"` // one batch of Kafka's metadata records
-	Logs         []Log     `json:"logs"`
+	Bytes        int64     `json:"bytes,omitempty"`    // of all chunks; a Writer sets it
+	Logs         []Log     `json:"-"`
+}
+
+type storedManifest struct {
+	Manifest
+	Logs    []storedLog `json:"logs"`
+	Indexes []indexRef  `json:"indexes,omitempty"` // oldest first
+	Newest  storedIndex `json:"newest"`            // the chunks that follow those of the indexes
+
+	damage []error // of copies of the manifest and its indexes, for which other copies were read
+}
+
+type storedLog struct {
+	Log
+	Count         int            `json:"chunk_count,omitempty"`
+	Format1Chunks []format1Chunk `json:"chunks,omitempty"`
 }
 
 // LogID identifies a partition. A topic that is created again has another ID.
@@ -47,7 +46,7 @@ type Log struct {
 	LogID
 	Start  int64   `json:"start"`
 	End    int64   `json:"end"`
-	Chunks []Chunk `json:"chunks,omitempty"` // without gaps; the first may begin below Start
+	Chunks []Chunk `json:"-"` // without gaps; the first may begin below Start
 	Source Source  `json:"source,omitzero"`
 }
 
@@ -80,22 +79,15 @@ func BatchOf(h record.Header) Batch {
 	return b
 }
 
-// Chunk is an object with the batches for the offsets in [Base, End).
+// Chunk locates the batches for the offsets in [Base, End).
 type Chunk struct {
-	Base     int64  `json:"base"`
-	End      int64  `json:"end"`
-	Run      string `json:"run"`
-	Number   int64  `json:"number"`
-	Bytes    int64  `json:"bytes"`
-	Checksum uint32 `json:"crc32c"`
-}
+	Base, End int64
+	Bytes     int64
 
-func (id LogID) chunkName(c Chunk) string {
-	return fmt.Sprintf("%s%s/%d/%020d-%s-%d", dataPrefix, id.TopicID, id.Partition, c.Base, c.Run, c.Number)
+	pack     *pack
+	position uint32 // in the pack
+	checksum uint32 // CRC-32C
 }
-
-// chunkPattern matches the name of a chunk, and captures its run.
-var chunkPattern = regexp.MustCompile(`^data/[\w-]{22}/\d+/\d{20}-([a-z0-9]+)-\d+$`)
 
 // Bytes returns the size of the log's chunks.
 func (l *Log) Bytes() (sum int64) {
@@ -105,15 +97,15 @@ func (l *Log) Bytes() (sum int64) {
 	return sum
 }
 
-func (l *Log) validate() error {
+// checkSpans returns an error unless the spans, each of which has adjacent chunks, cover the log.
+func (l *Log) checkSpans(spans [][]Chunk) error {
 	end := l.Start
-	for i, c := range l.Chunks {
-		isAdjacent := c.Base == end || i == 0 && c.Base < end
-		hasValidSize := c.End > end && c.Bytes > 0 && c.Bytes <= maxChunkBytes
-		if !isAdjacent || !hasValidSize || !chunkPattern.MatchString(l.chunkName(c)) {
-			return fmt.Errorf("chunk %q does not continue its log at offset %d", l.chunkName(c), end)
+	for i, span := range spans {
+		isAdjacent := span[0].Base == end || i == 0 && span[0].Base < end
+		if !isAdjacent || span[0].End <= end {
+			return fmt.Errorf("a chunk in %q does not continue its log at offset %d", span[0].pack.Name, end)
 		}
-		end = c.End
+		end = span[len(span)-1].End
 	}
 	if l.Start < 0 || end != l.End {
 		return fmt.Errorf("partition %d of topic ID %q has no chunks for offsets %d to %d", l.Partition, l.TopicID, end, l.End-1)
@@ -130,33 +122,33 @@ func DecodeImage(batch []byte, end int64) (*metadata.Image, error) {
 	return image, image.Restore([][]byte{batch}, record.Offset(end))
 }
 
-func (m *Manifest) encode() ([]byte, error) {
-	body, err := json.Marshal(m)
-	if len(body) > maxManifestBytes-100 { // the first line is shorter than that
-		return nil, fmt.Errorf("the manifest would exceed %d bytes; add --full to store fewer chunks", maxManifestBytes)
+// encode returns the manifest as a document, which lists the chunks that the indexes do not have.
+func (m *Manifest) encode(indexes []indexRef, newest storedIndex) ([]byte, error) {
+	m.Bytes = 0
+	logs := make([]storedLog, len(m.Logs))
+	for i, l := range m.Logs {
+		logs[i], m.Bytes = storedLog{Log: l, Count: len(l.Chunks)}, m.Bytes+l.Bytes()
 	}
-	return append(fmt.Appendf(nil, "%s %d %x\n", formatName, formatVersion, sha256.Sum256(body)), body...), err
+	return encodeDocument(storedManifest{Manifest: *m, Logs: logs, Indexes: indexes, Newest: newest})
 }
 
-func decodeManifest(data []byte) (*Manifest, error) {
-	line, body, _ := bytes.Cut(data, []byte("\n"))
-	var version int
-	var checksum string
-	_, _ = fmt.Sscanf(string(line), formatName+" %d %s", &version, &checksum) // both are checked below
-	if version > formatVersion {
-		return nil, fmt.Errorf("it has format version %d, which needs a later release of Barnabas", version)
+// readManifest reads a manifest without its indexes, so its logs have no chunks. It returns ErrMissing
+// if the manifest has been deleted.
+func (a *Archive) readManifest(e Entry, readsAllCopies bool) (*storedManifest, error) {
+	m := &storedManifest{}
+	damage, err := a.readCopies(e.copies(), e.object.Bytes, readsAllCopies, m)
+	if err == nil && len(damage) > 0 {
+		err = a.checkExists(e) // the second copy outlives a pruned restore point
 	}
-	if version != formatVersion || checksum != fmt.Sprintf("%x", sha256.Sum256(body)) {
-		return nil, fmt.Errorf("%w: wrong checksum", ErrCorrupt)
+	if err != nil {
+		return nil, err
 	}
-	m := &Manifest{}
-	if err := json.Unmarshal(body, m); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
+	if err := m.convertFormat1(); err != nil {
+		return nil, fmt.Errorf("object %s: %w: %w", e.object.Name, ErrCorrupt, err)
 	}
+	m.damage, m.Manifest.Logs = damage, make([]Log, len(m.Logs))
 	for i := range m.Logs {
-		if err := m.Logs[i].validate(); err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
-		}
+		m.Manifest.Logs[i] = m.Logs[i].Log
 	}
 	return m, nil
 }

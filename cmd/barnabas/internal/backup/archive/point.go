@@ -26,7 +26,7 @@ func (p *Point) Log(partition *metadata.Partition) *Log { return p.logs[IDOf(par
 
 // Points lists the restore points, oldest first. It is an error if there are none.
 func (a *Archive) Points() ([]Entry, error) {
-	entries, err := a.listManifests(pointsPrefix)
+	entries, _, err := a.listManifests(pointPrefixes)
 	if err == nil && len(entries) == 0 {
 		err = fmt.Errorf("%s has no restore points", a.Name)
 	}
@@ -47,13 +47,30 @@ func (a *Archive) Find(id string) (Entry, error) {
 	return Entry{}, fmt.Errorf("%s has no restore point %q; see barnabas backup list", a.Name, id)
 }
 
-// ReadPoint reads and validates the manifest of a restore point.
+// ReadPoint reads and validates the manifest and the indexes of a restore point.
 func (a *Archive) ReadPoint(e Entry) (*Point, error) {
-	m, err := a.readManifest(e)
+	m, err := a.newScanner().scan(e)
 	if err != nil {
 		return nil, err
 	}
-	p, err := newPoint(e.ID, m)
+	for _, err := range m.damage {
+		a.warnf("%v; its other copy is intact", err)
+	}
+	return m.point(e)
+}
+
+// ReadSummary is like ReadPoint, but reads only the manifest. The logs have no chunks.
+func (a *Archive) ReadSummary(e Entry) (*Point, error) {
+	m, err := a.readManifest(e, false)
+	if err != nil {
+		return nil, err
+	}
+	return m.point(e)
+}
+
+func (m *storedManifest) point(e Entry) (*Point, error) {
+	manifest := m.Manifest // a copy, so that the stored form can be freed
+	p, err := newPoint(e.ID, &manifest)
 	if err != nil {
 		return nil, fmt.Errorf("object %s: %w: %w", e.object.Name, ErrCorrupt, err)
 	}

@@ -11,7 +11,8 @@ import (
 // logInterval separates the progress lines if stderr is not a terminal.
 const logInterval = 10 * time.Second
 
-// Progress shows on stderr how far a transfer is. Its methods may be called concurrently.
+// Progress shows on stderr how far a transfer is. Its methods may be called concurrently. On a nil
+// Progress, Expect, Add and Logf do nothing.
 type Progress struct {
 	mu      sync.Mutex
 	program *cli.Program
@@ -30,6 +31,9 @@ func NewProgress(p *cli.Program, verb string) *Progress {
 
 // Expect sets the work that remains, in any unit.
 func (p *Progress) Expect(work int64) {
+	if p == nil {
+		return
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.total = p.done + work
@@ -37,6 +41,9 @@ func (p *Progress) Expect(work int64) {
 
 // Add counts completed work, and the bytes that it has transferred.
 func (p *Progress) Add(work, bytes int64) {
+	if p == nil {
+		return
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.done, p.bytes = p.done+work, p.bytes+bytes
@@ -56,6 +63,9 @@ func (p *Progress) Add(work, bytes int64) {
 
 // Logf prints a line in place of the progress line.
 func (p *Progress) Logf(format string, args ...any) {
+	if p == nil {
+		return
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.line.Clear()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -15,24 +16,29 @@ import (
 // pruned. A running backup replaces it far more often, and fails safely if it was pruned after all.
 const abandonedAfter = time.Hour
 
-// Prune deletes restore points, the progress of abandoned backups, and all chunks that nothing else
-// needs. It returns the size of those chunks.
+// Prune deletes restore points, the progress of abandoned backups, and all data objects that nothing
+// else needs. It returns the size of those objects.
 func (a *Archive) Prune(points []Entry) (freed int64, err error) {
-	entries, err := a.listManifests(partialPrefix, pointsPrefix)
+	entries, _, err := a.listManifests(manifestPrefixes)
 	if err != nil {
 		return 0, err
 	}
+	var newest time.Time
+	for _, e := range entries {
+		if !e.isPartial() {
+			newest = e.Time
+		}
+	}
 	// Manifests go first, so that an interruption leaves no restore point without its chunks.
 	for _, e := range entries {
-		last := entries[len(entries)-1]
-		isAbandoned := e.isPartial() && !last.isPartial() && last.Time.Sub(e.Time) > abandonedAfter
+		isAbandoned := e.isPartial() && newest.Sub(e.Time) > abandonedAfter
 		if isAbandoned || slices.Contains(points, e) {
 			if err := a.delete(e.object.Name); err != nil {
 				return 0, err
 			}
 		}
 	}
-	unused, err := a.unusedChunks()
+	unused, err := a.unusedData()
 	if err != nil {
 		return 0, fmt.Errorf("cannot tell which records are still needed, so none were deleted: %w", err)
 	}
@@ -48,16 +54,17 @@ func (a *Archive) Prune(points []Entry) (freed int64, err error) {
 	return freed, deletions.Wait()
 }
 
-// unusedChunks returns the chunks that no manifest protects. They are listed first, so the run that
-// stored one has a manifest by the time the manifests are listed.
-func (a *Archive) unusedChunks() (chunkSizes, error) {
-	unused, err := a.listChunks()
+// unusedData returns the data objects that no manifest protects. They are listed first, so the run
+// that stored one has a manifest by the time the manifests are listed.
+func (a *Archive) unusedData() (objectSizes, error) {
+	unused, err := a.listData()
 	if err != nil {
 		return nil, err
 	}
 	var previous []Entry
+	s := a.newScanner()
 	for round := range maxRaces {
-		entries, err := a.listManifests(partialPrefix, pointsPrefix)
+		entries, _, err := a.listManifests(manifestPrefixes)
 		if err != nil || round > 0 && slices.Equal(entries, previous) {
 			return unused, err
 		}
@@ -66,7 +73,7 @@ func (a *Archive) unusedChunks() (chunkSizes, error) {
 				continue
 			}
 			// The successor of a missing manifest appears in the next listing.
-			if err := a.removeProtected(unused, e); err != nil && !errors.Is(err, ErrMissing) {
+			if err := s.removeProtected(unused, e); err != nil && !errors.Is(err, ErrMissing) {
 				return nil, err
 			}
 		}
@@ -75,30 +82,43 @@ func (a *Archive) unusedChunks() (chunkSizes, error) {
 	return nil, errors.New("other commands keep changing the manifests")
 }
 
-func (a *Archive) removeProtected(chunks chunkSizes, e Entry) error {
-	m, err := a.readManifest(e)
-	if err != nil {
+func (s *scanner) removeProtected(objects objectSizes, e Entry) error {
+	m, err := s.scan(e)
+	// A backup stores a partial manifest before it can tell that its indexes were just pruned. It then
+	// deletes that manifest, and starts over.
+	isDoomed := e.isPartial() && errors.Is(err, errIndexMissing)
+	if err != nil && !isDoomed {
 		return err
 	}
-	for _, l := range m.Logs {
-		for _, c := range l.Chunks {
-			delete(chunks, l.chunkName(c))
-		}
-	}
 	if e.isPartial() {
-		maps.DeleteFunc(chunks, func(name string, _ int64) bool { return chunkPattern.FindStringSubmatch(name)[1] == e.run })
+		maps.DeleteFunc(objects, func(name string, _ int64) bool { return strings.Contains(name, e.run) && runOf(name) == e.run })
+	}
+	if isDoomed {
+		return nil
+	}
+	documents := e.copies()
+	for _, ref := range m.Indexes {
+		documents = append(documents, ref.copies()...)
+	}
+	for _, name := range documents {
+		delete(objects, name)
+	}
+	for _, l := range m.Manifest.Logs {
+		for _, c := range l.Chunks {
+			delete(objects, c.pack.Name)
+		}
 	}
 	return nil
 }
 
-// CheckComplete returns an error unless the restore point's manifest is intact and all its chunks
+// CheckComplete returns an error unless the restore point's manifest is intact and all its packs
 // exist. It reads none of them.
 func (a *Archive) CheckComplete(e Entry) error {
 	p, err := a.ReadPoint(e)
 	if err != nil {
 		return err
 	}
-	stored, err := a.listChunks()
+	stored, err := a.listData()
 	for i := 0; i < len(p.Logs) && err == nil; i++ {
 		err = stored.check(&p.Logs[i])
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -13,8 +14,6 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/protocol"
-	"barnabas/core/record"
 )
 
 // slowStore delays each request by a random time, and lists one object per page. After every change,
@@ -24,11 +23,11 @@ type slowStore struct {
 	mu      sync.Mutex
 	random  *rand.Rand
 	objects map[string][]byte
-	needed  map[string][]Log // by restore point
+	needed  map[string][]string // by restore point
 }
 
 func newSlowArchive(t *testing.T, seed uint64) (*Archive, *slowStore) {
-	s := &slowStore{t: t, random: rand.New(rand.NewPCG(seed, 0)), objects: map[string][]byte{}, needed: map[string][]Log{}}
+	s := &slowStore{t: t, random: rand.New(rand.NewPCG(seed, 0)), objects: map[string][]byte{}, needed: map[string][]string{}}
 	return &Archive{Store: s}, s
 }
 
@@ -45,13 +44,32 @@ func (s *slowStore) begin() (end func()) {
 }
 
 func (s *slowStore) checkPoints() {
-	for point, logs := range s.needed {
-		for _, c := range logs[0].Chunks {
-			if s.objects[logs[0].chunkName(c)] == nil && !s.t.Failed() {
-				s.t.Errorf("%s lacks %s", point, logs[0].chunkName(c))
+	for point, names := range s.needed {
+		for _, name := range names {
+			if s.objects[name] == nil && !s.t.Failed() {
+				s.t.Errorf("%s lacks %s", point, name)
 			}
 		}
 	}
+}
+
+// dataOf returns the data objects of a restore point.
+func (s *slowStore) dataOf(name string) []string {
+	a := &Archive{Store: &memoryStore{objects: s.objects}}
+	e, _ := a.Find(path.Base(name))
+	m, err := a.newScanner().scan(e)
+	if err != nil {
+		s.t.Error(err)
+		return nil
+	}
+	names := e.copies()
+	for _, ref := range m.Indexes {
+		names = append(names, ref.copies()...)
+	}
+	for _, c := range m.Manifest.Logs[0].Chunks {
+		names = append(names, c.pack.Name)
+	}
+	return names
 }
 
 func (s *slowStore) Close() {}
@@ -60,8 +78,7 @@ func (s *slowStore) Put(name string, p []byte) error {
 	defer s.begin()()
 	s.objects[name] = p
 	if strings.HasPrefix(name, pointsPrefix) {
-		m, _ := decodeManifest(p)
-		s.needed[name] = m.Logs
+		s.needed[name] = s.dataOf(name)
 		s.checkPoints()
 	}
 	return nil
@@ -93,23 +110,18 @@ func (s *slowStore) List(prefix, after string, _ int) (page env.Listing, _ error
 	return page, nil
 }
 
-// beginBackup adds a chunk to the newest manifest's log.
+// beginBackup adds enough chunks to the newest manifest's log that some backups store an index.
 func beginBackup(a *Archive) (commit func() error) {
-	w, logs, err := a.Begin("cluster", func(error) {})
+	w, logs, err := a.Begin("cluster", false)
 	if err != nil {
 		return func() error { return err }
 	}
-	l := append(logs, Log{LogID: LogID{TopicID: protocol.UUID{1}.String()}})[0]
-	c := w.NewChunk(l.End, l.End+1, []byte("batch"))
-	l.Chunks, l.End = append(l.Chunks, c), c.End
-	err = errors.Join(w.PutChunk(l.LogID, c, []byte("batch")), w.Checkpoint([]Log{l}))
-	return func() error {
-		value, _ := protocol.AppendRecord(nil, protocol.Record{Message: &protocol.ProducerIdsRecord{}})
-		batch := record.NewBuilder(nil, 0, 0)
-		batch.Append(0, nil, value)
-		_, commitErr := w.Commit(&Manifest{ClusterID: "cluster", Time: time.Now(), Metadata: batch.Finish(0), MetadataEnd: 1, Logs: []Log{l}})
-		return errors.Join(err, commitErr)
+	l := append(logs, Log{LogID: testLogID(0)})[0]
+	for range 10 {
+		err = errors.Join(err, w.Append(&l, l.End+1, []byte("batch")))
 	}
+	err = errors.Join(err, w.Flush(), w.Checkpoint([]Log{l}))
+	return func() error { return errors.Join(err, commitLogs(w, []Log{l})) }
 }
 
 func TestConcurrentCommandsKeepPointsComplete(t *testing.T) {
@@ -140,7 +152,7 @@ func runConcurrentCommands(t *testing.T, seed uint64) {
 		synctest.Wait()
 	}
 	commands.Wait()
-	if err := pruneAll(); err != nil || len(store.objects) > 0 {
+	if err := pruneAll(); err != nil || len(store.objects) > len(guardNames) {
 		t.Errorf("the last prune leaves %d objects, with the error %v", len(store.objects), err)
 	}
 }
@@ -152,7 +164,7 @@ func TestAbandonedBackupCannotCommit(t *testing.T) {
 		time.Sleep(2 * abandonedAfter)
 		backupErr := beginBackup(a)()
 		points, _ := a.Points()
-		if _, err := a.Prune(points); errors.Join(backupErr, err) != nil || len(store.objects) > 0 {
+		if _, err := a.Prune(points); errors.Join(backupErr, err) != nil || len(store.objects) > len(guardNames) {
 			t.Fatalf("%d objects are left, with the errors %v and %v", len(store.objects), backupErr, err)
 		}
 		if err := commit(); !errors.Is(err, errUnprotected) {
