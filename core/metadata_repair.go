@@ -3,9 +3,9 @@ package core
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/damage"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
 	"barnabas/core/wire"
@@ -16,12 +16,12 @@ var errRepairingMetadata = errors.New("this node is waiting for the voters to re
 // adviseAfterIOError adds a way out to an I/O error that has ended the start after the directory
 // was opened, unless the error names one.
 func adviseAfterIOError(err error) error {
-	if !errors.Is(err, env.ErrIO) || strings.Contains(err.Error(), "from a backup") {
+	namesWayOut := errors.Is(err, damage.ErrRestore) || damage.KindOf(err) == damage.Metadata
+	if !errors.Is(err, env.ErrIO) || namesWayOut {
 		return err
 	}
-	return fmt.Errorf("%w. If the error persists, restore the directory from a backup, or give this broker an empty "+
-		"directory and let it replicate from other brokers. If you replace the directory, keep the old one: it may have "+
-		"the only copy of some records", err)
+	return fmt.Errorf("%w. If the error persists, %w. If you replace the directory, keep the old one: it may have "+
+		"the only copy of some records", err, damage.ErrRestore)
 }
 
 // onMetadataRepair opens the controller listeners before the quorum, because other voters may need

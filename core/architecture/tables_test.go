@@ -29,6 +29,7 @@ var layers = map[string]int{
 
 	"assert": 0, "ordered": 0, "task": 0, "record": 0, "protocol": 0, "compress": 0, "metric": 0, "mutant": 0,
 	"event": 0, "internal/coverage": 0, "internal/strict": 0, "internal/planted": 0, "internal/knob": 0,
+	"internal/damage": 0,
 
 	"internal/catalog": -1,
 }

@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/damage"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
@@ -47,6 +48,7 @@ func (q *Quorum) awaitRepair(t *task.Task, unreadable *unreadableError) error {
 	hopeless := fmt.Errorf("%w; this node knows no other voter to repair the metadata from. If the cluster has "+
 		"others, list them in controller.quorum.voters. Otherwise restore the data directory from a backup, or %s",
 		unreadable.error, recoveryAdvice)
+	hopeless = damage.Mark(damage.Metadata, hopeless)
 	if len(q.donorAddresses()) == 0 {
 		if !q.log.IsCorrupt() {
 			return hopeless

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/adaptive"
+	"barnabas/core/internal/damage"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/ordered"
 	"barnabas/core/storage/internal/iosched"
@@ -148,15 +148,7 @@ func Open(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	if err == nil && d.IsRebuilt {
 		err = d.endRebuild(t)
 	}
-	if (errors.Is(err, env.ErrIO) || errors.Is(err, errInconsistentJournal)) && !strings.Contains(err.Error(), journal.RestoreAdvice) {
-		err = fmt.Errorf("%w. If the error persists, %s", err, journal.RestoreAdvice)
-	}
-	if err != nil && strings.Contains(err.Error(), journal.RestoreAdvice) {
-		err = fmt.Errorf("%w. If you replace the directory, keep the old one: it may have the only copy of some records, "+
-			"and barnabas dump-log --output records exports those in its partition logs", err)
-		err = adviseRebuild(err)
-	}
-	return d, err
+	return d, adviseAfterDamage(err)
 }
 
 func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
@@ -173,7 +165,7 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.trash.foldsCase = e.Disk.Describe().IsCaseInsensitive
 	id, version, fresh, err := openIdentity(t, e, o)
 	if err != nil {
-		return nil, err
+		return nil, damage.Mark(damage.Identity, err)
 	}
 	d.Identity = id
 	left, err := d.readOwnership(t, version)
@@ -234,8 +226,8 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	if d.Recovered.Fallback != "" {
 		event.StorageCheckpointFallback.Logf(e.Talk, "%s: %s", o.Dir, d.Recovered.Fallback)
 	}
-	for _, damage := range d.Recovered.Damaged {
-		event.StorageJournalDamaged.With(o.Dir).Logf(e.Talk, "DAMAGED: %s", damage)
+	for _, commit := range d.Recovered.Damaged {
+		event.StorageJournalDamaged.With(o.Dir).Logf(e.Talk, "DAMAGED: %s", commit)
 	}
 	if version == exclusiveVersion {
 		// A new directory gets its identity last. An existing one has it rewritten, because the

@@ -1,10 +1,14 @@
 package storage
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"barnabas/core/env"
+	"barnabas/core/internal/damage"
 	"barnabas/sim/simdisk"
 )
 
@@ -47,6 +51,30 @@ func TestDamagedDirectoryNamesTheWayOut(t *testing.T) {
 		}
 		if err := r.open(); err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), keepOld) {
 			t.Errorf("%s: got %v, want %q and %q", name, err, c.want, keepOld)
+		}
+	}
+}
+
+// The directory's path is part of most messages, and must not select the advice.
+func TestAdviceDependsOnTheErrorsType(t *testing.T) {
+	const misleading = "/meta.properties/move all journal-*/" + damage.RestoreAdvice
+	unreadable := fmt.Errorf("%s: %w", misleading, env.ErrIO)
+	for name, c := range map[string]struct {
+		err                           error
+		advisesKeeping, offersRebuild bool
+	}{
+		"no damage":          {fmt.Errorf("%s: %w", misleading, env.ErrLocked), false, false},
+		"unreadable journal": {unreadable, true, true},
+		"exported journal":   {damage.Mark(damage.ExportedJournal, unreadable), true, false},
+		"identity":           {damage.Mark(damage.Identity, unreadable), true, false},
+		"Kafka's files":      {damage.Mark(damage.KafkaFiles, unreadable), true, false},
+		"failed rebuild":     {fmt.Errorf("%w: %w", errRebuild, unreadable), true, false},
+	} {
+		got := adviseAfterDamage(c.err)
+		if errors.Is(got, damage.ErrRestore) != c.advisesKeeping ||
+			strings.Contains(got.Error(), "keep the old one") != c.advisesKeeping ||
+			strings.Contains(got.Error(), "rebuild-journal") != c.offersRebuild {
+			t.Errorf("%s: got %v, want a restore: %t, and a rebuild: %t", name, got, c.advisesKeeping, c.offersRebuild)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/damage"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
@@ -58,7 +59,7 @@ func openIdentity(t *task.Task, e env.Env, o Options) (id Identity, version int,
 		err = fmt.Errorf("%s: the directory belongs to cluster %s, not %s", name, id.ClusterID, o.ClusterID)
 	}
 	if err != nil { // the file has no checksum, so each of these errors can be corruption
-		err = fmt.Errorf("%w. If the file is corrupt, move it aside, and the next start explains how to rebuild it; or %s", err, journal.RestoreAdvice)
+		err = fmt.Errorf("%w. If the file is corrupt, move it aside, and the next start explains how to rebuild it; or %w", err, damage.ErrRestore)
 	}
 	return id, version, false, err
 }
@@ -124,7 +125,7 @@ func missingIdentityError(t *task.Task, disk env.Disk, dir, contents string, nam
 	err := fmt.Errorf("%s holds %s but no %s: files were removed from the directory", dir, contents, identityFile)
 	id, ok := journal.DirectoryID(t, disk, dir)
 	if !ok {
-		return fmt.Errorf("%w; %s", err, journal.RestoreAdvice)
+		return fmt.Errorf("%w; %w", err, damage.ErrRestore)
 	}
 	version := fmt.Sprintf("%d (%d if Apache Kafka used the directory last)", exclusiveVersion, sharedVersion)
 	if slices.Contains(names, segment.CleanShutdownFile) { // its signature tells who used the directory last
@@ -165,10 +166,10 @@ func writeIdentity(t *task.Task, e env.Env, dir string, id Identity, version int
 		// Only a first start needs space. If the temporary file remains, the next write removes it.
 		_, _ = removal.In(&e, dir).Remove(removal.Derived, dir+"/"+identityFile+".tmp").Wait(t)
 		if again := overwriteIdentity(t, e, dir, text); !errors.Is(again, env.ErrNotExist) {
-			return again
+			err = again
 		}
 	}
-	return err
+	return damage.Mark(damage.Identity, err)
 }
 
 // overwriteIdentity overwrites meta.properties in place. The file must have the same length.

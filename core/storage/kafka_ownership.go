@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/damage"
 	"barnabas/core/storage/internal/removal"
-	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -43,7 +43,7 @@ func (d *Directory) readOwnership(t *task.Task, version int) (ownership, error) 
 	}
 	if errors.Is(err, env.ErrIO) {
 		err = fmt.Errorf("%w: this file records whether Apache Kafka has used the directory since, and so whether the journal or Kafka's files hold "+
-			"the current records. Nothing was changed; %s", err, journal.RestoreAdvice)
+			"the current records. Nothing was changed; %w", err, damage.ErrRestore)
 	}
 	if err != nil {
 		return n, err
@@ -65,13 +65,13 @@ func (d *Directory) readOwnership(t *task.Task, version int) (ownership, error) 
 // shutdown, only the signature in .kafka_cleanshutdown shows that Kafka has not used it since.
 func (d *Directory) explainImportError(err error, left ownership) error {
 	if left.lacksJournal {
-		return fmt.Errorf("%w. The directory is read as Kafka's because its journal-* files are missing: %s", err, journal.RestoreAdvice)
+		return fmt.Errorf("%w. The directory is read as Kafka's because its journal-* files are missing: %w", err, damage.ErrRestore)
 	}
 	if !d.returnedFromKafka {
-		return err
+		return damage.Mark(damage.KafkaFiles, err)
 	}
-	return fmt.Errorf("%w. If Apache Kafka has not used the directory, %s is missing or corrupt: %s",
-		err, segment.CleanShutdownFile, journal.RestoreAdvice)
+	return fmt.Errorf("%w. If Apache Kafka has not used the directory, %s is missing or corrupt: %w",
+		err, segment.CleanShutdownFile, damage.ErrRestore)
 }
 
 // journalFiles returns the names of the journal's files.
@@ -96,8 +96,8 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 		return nil
 	}
 	if !n.leftByKafka() && n.signature != d.signature() {
-		return fmt.Errorf("%s/%s was written by a journal that ended with %s, but this journal ends with %s: the directory's files are corrupt or were mixed up; %s",
-			d.options.Dir, segment.CleanShutdownFile, n.signature, d.signature(), journal.RestoreAdvice)
+		return fmt.Errorf("%s/%s was written by a journal that ended with %s, but this journal ends with %s: the directory's files are corrupt or were mixed up; %w",
+			d.options.Dir, segment.CleanShutdownFile, n.signature, d.signature(), damage.ErrRestore)
 	}
 	if !n.leftByKafka() {
 		for _, l := range d.logs.All {

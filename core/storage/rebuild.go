@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"barnabas/core/event"
+	"barnabas/core/internal/damage"
 	"barnabas/core/storage/journal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -27,7 +27,7 @@ import (
 
 const rebuildFile = "rebuild-journal"
 
-var errRebuild = errors.New("cannot rebuild the journal")
+var errRebuild = damage.Mark(damage.Rebuild, errors.New("cannot rebuild the journal"))
 
 // rebuilder holds the plan of a rebuild.
 type rebuilder struct {
@@ -40,18 +40,6 @@ type rebuilder struct {
 	lacksJournalEnd bool // the damaged journal does not reach the commit mark (rule J42)
 	isExported      bool // no broker has used the directory since a clean shutdown
 	mayPredateKafka bool // Apache Kafka may have used the directory since the damaged journal did
-}
-
-// adviseRebuild adds the rebuild to an error about a damaged directory, unless the error has a
-// lossless remedy, or a rebuild cannot help.
-func adviseRebuild(err error) error {
-	mentions := func(text string) bool { return strings.Contains(err.Error(), text) }
-	isKafkas := errors.As(err, new(*ImportError)) && !mentions("journal-*") && !mentions(segment.CleanShutdownFile)
-	if isKafkas || errors.Is(err, errRebuild) || mentions("move all journal-*") || mentions(identityFile) {
-		return err
-	}
-	return fmt.Errorf("%w. A single broker can instead start from what is intact: leave the journal in place, and run "+
-		"barnabas rebuild-journal, which first shows what is lost", err)
 }
 
 // isRebuildRequested reports whether a directory with these files is to be rebuilt.
@@ -84,7 +72,7 @@ func (d *Directory) beginRebuild(t *task.Task, names []string, left ownership) e
 	d.IsRebuilt, d.rebuild = true, r
 	defer r.old.close()
 	if err := r.plan(t, names, left); err != nil {
-		return fmt.Errorf("%w of %s: %s. Nothing was changed; %s", errRebuild, d.options.Dir, err.Error(), journal.RestoreAdvice)
+		return fmt.Errorf("%w of %s: %s. Nothing was changed; %w", errRebuild, d.options.Dir, err.Error(), damage.ErrRestore)
 	}
 	_, isRepeated := rebuildNumber(names)
 	d.HasUnevenLogs = d.HasUnevenLogs || len(r.losses) > 0 || isRepeated

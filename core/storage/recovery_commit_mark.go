@@ -6,9 +6,9 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/damage"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/removal"
-	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
 
@@ -79,11 +79,11 @@ func (r replayer) VerifyEnd(journalID [16]byte, sequence uint64) error {
 	case m.sequence > 0 && m.journalID != journalID:
 		return fmt.Errorf("%s belongs to another journal than journal-0.checkpoint and journal-1.checkpoint. Nothing was "+
 			"changed. If a release before 0.8 has created this journal since, remove %s. Otherwise the journal was "+
-			"restored without the partition logs: %s", path, commitMarkFile, journal.RestoreAdvice)
+			"restored without the partition logs: %w", path, commitMarkFile, damage.ErrRestore)
 	case sequence < m.sequence:
 		return fmt.Errorf("the journal ends with commit %d, but %s records commit %d: journal-0.checkpoint, "+
-			"journal-1.checkpoint and their segments are older than the partition logs. Nothing was changed; %s",
-			sequence, path, m.sequence, journal.RestoreAdvice)
+			"journal-1.checkpoint and their segments are older than the partition logs. Nothing was changed; %w",
+			sequence, path, m.sequence, damage.ErrRestore)
 	}
 	return nil
 }

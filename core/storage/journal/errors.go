@@ -2,9 +2,10 @@ package journal
 
 import (
 	"errors"
-	"strings"
+	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/damage"
 )
 
 // ErrFull is returned when the journal accepts no data until disk space is freed (rule J14).
@@ -24,18 +25,17 @@ var ErrSync = errors.New("a sync failed")
 
 // RestoreAdvice tells an operator what to do with a directory that cannot be opened because of corrupt
 // or missing files.
-const RestoreAdvice = "restore the directory from a backup, or give this broker an empty directory and let it replicate from other brokers"
+const RestoreAdvice = damage.RestoreAdvice
 
-var errOtherDirectory = errors.New("the journal belongs to another log directory (directory.id differs): " +
-	"the directory's files were mixed up, or meta.properties is wrong. If the file is corrupt, move it aside, " +
-	"and the next start explains how to rebuild it; or " + RestoreAdvice)
+var errOtherDirectory = damage.Mark(damage.Identity, fmt.Errorf(
+	"the journal belongs to another log directory (directory.id differs): "+
+		"the directory's files were mixed up, or meta.properties is wrong. If the file is corrupt, move it aside, "+
+		"and the next start explains how to rebuild it; or %w", damage.ErrRestore))
 
 // isDamage reports whether Open has failed because the journal's own files are corrupt or missing.
 func isDamage(err error) bool {
-	if err == nil || errors.Is(err, errOtherDirectory) {
-		return false
-	}
-	return errors.Is(err, env.ErrIO) || strings.Contains(err.Error(), RestoreAdvice)
+	isDamaged := errors.Is(err, env.ErrIO) || errors.Is(err, damage.ErrRestore)
+	return isDamaged && damage.KindOf(err) == damage.Unspecified
 }
 
 // retryable reports whether the error is a temporary resource shortage. The operation then had no

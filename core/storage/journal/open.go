@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/damage"
 	"barnabas/core/mutant"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
@@ -59,6 +60,7 @@ func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer)
 	if o.IsExported && isDamage(err) {
 		err = fmt.Errorf("%w. The last stop was clean, so the partition logs have all records: to start a single broker "+
 			"from them, move all journal-* files out of the directory", err)
+		err = damage.Mark(damage.ExportedJournal, err)
 	}
 	return j, recovered, err
 }
@@ -78,8 +80,8 @@ func open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer)
 	}
 	if found.intact == 0 && o.Existing {
 		return nil, Recovered{}, fmt.Errorf(
-			"%s had a journal, but neither %s nor %s is present and intact: files were removed or corrupted. Nothing was changed; %s",
-			o.Dir, checkpointName(0), checkpointName(1), RestoreAdvice)
+			"%s had a journal, but neither %s nor %s is present and intact: files were removed or corrupted. Nothing was changed; %w",
+			o.Dir, checkpointName(0), checkpointName(1), damage.ErrRestore)
 	}
 	last := found.newest
 	if found.intact > 0 {
@@ -348,8 +350,8 @@ func (j *Journal) openSegments(t *task.Task, found bool, id identity) error {
 		}
 	}
 	if found && len(j.files.segments) == 0 {
-		return fmt.Errorf("the journal has a checkpoint, but %s is missing: files were removed from the directory; %s",
-			segmentName(j.files.first), RestoreAdvice)
+		return fmt.Errorf("the journal has a checkpoint, but %s is missing: files were removed from the directory; %w",
+			segmentName(j.files.first), damage.ErrRestore)
 	}
 	return nil
 }
@@ -395,14 +397,14 @@ func (j *Journal) openSegment(t *task.Task, file env.File, number uint32, found 
 		return j.checkUnfinished(t, file, number, found)
 	}
 	if want := j.files.first + uint32(len(j.files.segments)); fileID != id || number != want {
-		return fmt.Errorf("%s does not continue this journal: the directory's files were mixed up, or segment %d is missing; "+RestoreAdvice,
-			segmentName(number), want)
+		return fmt.Errorf("%s does not continue this journal: the directory's files were mixed up, or segment %d is missing; %w",
+			segmentName(number), want, damage.ErrRestore)
 	}
 	// The header is written last when a segment is created, so the file once had its full size.
 	if size, err := file.Size().Wait(t); err != nil || size < int64(bytes) {
 		if err == nil {
-			err = fmt.Errorf("%s has %d of %d bytes: it was truncated and commits were lost: "+RestoreAdvice,
-				segmentName(number), size, bytes)
+			err = fmt.Errorf("%s has %d of %d bytes: it was truncated and commits were lost: %w",
+				segmentName(number), size, bytes, damage.ErrRestore)
 		}
 		return err
 	}
@@ -421,8 +423,8 @@ func (j *Journal) checkUnfinished(t *task.Task, file env.File, number uint32, ha
 		return err
 	}
 	if h, _, ok := parseHeader(p, [16]byte(p[8:24])); ok && (!hasCheckpoint || h.at.Segment >= number) {
-		return fmt.Errorf("%s holds commits, but its header or every checkpoint is corrupt: "+RestoreAdvice,
-			segmentName(number))
+		return fmt.Errorf("%s holds commits, but its header or every checkpoint is corrupt: %w",
+			segmentName(number), damage.ErrRestore)
 	}
 	j.files.unfinished = append(j.files.unfinished, segmentName(number))
 	return nil

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/damage"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -214,8 +215,8 @@ func (c *recovery) finish() error {
 		// The commit was durable before the checkpoint was written, and everything after it is lost
 		// too.
 		return fmt.Errorf(
-			"%s: the last checkpoint records that commit %d ends at position %d, but the commit is missing: the file is an older copy or corrupt. Nothing was changed; restore the correct file, or "+RestoreAdvice,
-			segmentName(c.checkpoint.next.Segment), c.checkpoint.sequence, c.checkpoint.next.Position)
+			"%s: the last checkpoint records that commit %d ends at position %d, but the commit is missing: the file is an older copy or corrupt. Nothing was changed; restore the correct file, or %w",
+			segmentName(c.checkpoint.next.Segment), c.checkpoint.sequence, c.checkpoint.next.Position, damage.ErrRestore)
 	}
 	c.dropDurable()
 	// anything after a closing commit is older and was dropped by an earlier recovery

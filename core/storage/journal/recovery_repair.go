@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/damage"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -52,8 +53,8 @@ func (c *recovery) repairCommit(t *task.Task) error {
 		return nil
 	}
 	return fmt.Errorf(
-		"%s, position %d: commit %d is corrupt, commits up to %d were durable, and the affected logs cannot be determined. Nothing was changed; "+RestoreAdvice,
-		segmentName(j.position.Segment), j.position.Position, bad, c.durable)
+		"%s, position %d: commit %d is corrupt, commits up to %d were durable, and the affected logs cannot be determined. Nothing was changed; %w",
+		segmentName(j.position.Segment), j.position.Position, bad, c.durable, damage.ErrRestore)
 }
 
 // candidateLocations returns the possible locations of a bad commit: here, where its predecessor

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/damage"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -104,8 +105,8 @@ func parseSegmentHeader(p []byte, number uint32) (id identity, bytes uint32, ok 
 			segmentName(number), f)
 	}
 	if n := binary.BigEndian.Uint64(p[16:]); n != uint64(number) {
-		return id, 0, false, fmt.Errorf("%s has the header of segment %d: it was renamed or copied; "+RestoreAdvice,
-			segmentName(number), n)
+		return id, 0, false, fmt.Errorf("%s has the header of segment %d: it was renamed or copied; %w",
+			segmentName(number), n, damage.ErrRestore)
 	}
 	id = identity{[16]byte(p[24:40]), [16]byte(p[40:56])}
 	return id, uint32(binary.BigEndian.Uint64(p[56:])), true, nil
