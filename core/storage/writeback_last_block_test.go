@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -219,5 +220,46 @@ func TestBlockIsNotRewrittenBeforeACheckpointHasIt(t *testing.T) {
 				t.Errorf("second truncation %t: got %d writes, want none", truncatesAgain, writes.Met)
 			}
 		})
+	}
+}
+
+// A truncation ends the log in an earlier block that is written but unsynced. That block is then
+// synced, and a power loss tears it while the next append is written.
+func TestBlockThatIsSyncedAfterATruncationSurvivesATornWrite(t *testing.T) {
+	for _, writesDuringSync := range []bool{false, true} {
+		r, batches := newLogWith(t, 1<<20, nil), numberedBatches(6, 1000, 0)
+		l := r.replica(0)
+		run := func(f func(*task.Task) error) {
+			r.runTask(func(tk *task.Task) {
+				if err := f(tk); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		appendAndWrite := func(batches [][]byte) {
+			for _, p := range batches {
+				r.step(func() { mustAppendAsFollower(l, p) })
+			}
+			r.advance(10 * time.Millisecond)
+			run(func(tk *task.Task) error { return l.writeback.writeAll(tk, l.DurableEnd) })
+		}
+		appendAndWrite(batches)
+		r.step(func() { l.Truncate(2) })
+		point := l.syncer.point()
+		if writesDuringSync {
+			appendAndWrite(batches[2:3])
+		}
+		run(func(tk *task.Task) error { return l.syncer.sync(tk, point) })
+		run(r.directory.writeCheckpoint)
+		if !writesDuringSync {
+			appendAndWrite(batches[2:3])
+		}
+		isTorn := l.offsets.FileEnd() == 3
+		r.crash(simdisk.PowerLoss)
+		if isTorn {
+			r.machine.Flip(tornFile, 500)
+		}
+		r.mustOpen()
+		r.stopWithFile(t, slices.Concat(batches[:3]...))
 	}
 }

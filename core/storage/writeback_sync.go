@@ -7,6 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/lastblock"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
@@ -105,10 +106,28 @@ func (sy *logSyncer) sync(t *task.Task, p *syncPoint) error {
 	}
 	if !g.isStale() {
 		assert.AtMost(fileEnd, l.End(), l.Name, "a sync stays within the log")
-		sy.advanceSyncedEnd(fileEnd, p.block)
+		sy.onSynced(p)
 		sy.needsSeal = false
 	}
 	return nil
+}
+
+// onSynced advances the synced end to a point that has been synced. The point lacks its last block if a
+// truncation has just ended the log in an earlier block. The journal has those bytes only for as long as
+// they count as unsynced, so no write to the block may be in progress or begin after that (rule J10).
+func (sy *logSyncer) onSynced(p *syncPoint) {
+	l := sy.log
+	_, position := l.positionOf(p.fileEnd)
+	isContinued := l.segments.withBase(p.fileEnd) == nil // otherwise the next write begins a file
+	lacksBlock := p.fileEnd > l.offsets.SyncedEnd() && isContinued && len(p.block) < lastblock.Length(position)
+	hasResumedWriteback := l.offsets.FileEnd() > p.fileEnd || len(l.lastBlock.Written()) > 0
+	if lacksBlock && hasResumedWriteback {
+		return // the next sync has the block
+	}
+	sy.advanceSyncedEnd(p.fileEnd, p.block)
+	if lacksBlock {
+		l.lastBlock.AwaitCheckpoint()
+	}
 }
 
 // syncNewFileNames makes the names of new files durable. It returns the same errors as syncDir.

@@ -8,7 +8,7 @@
 // A Block keeps a copy of those bytes, and two states. The first says whether recovery would have
 // the copy:
 //
-//	                     TruncateSynced, if the copy is lost
+//	           AwaitCheckpoint; TruncateSynced, if the copy is lost
 //	restorable ───────────────────────────────────────────────► awaitingCheckpoint
 //	  ▲    │                                                       ▲    │     │
 //	  │    │ Release              Reclaim                          │    │     │
@@ -191,6 +191,9 @@ func (b *Block) Share() []byte {
 // MarkSynced records that the synced end has advanced to the end of the partial block p, which it
 // retains. The state stays: the journal has the newly synced bytes until a checkpoint has p.
 func (b *Block) MarkSynced(p []byte) { b.synced = p }
+
+// AwaitCheckpoint makes writes wait, because the synced end has advanced into a block without a copy.
+func (b *Block) AwaitCheckpoint() { b.state = awaitingCheckpoint }
 
 // MarkCheckpointed records that a checkpoint is durable for which IsSavedByCheckpoint held. Requires:
 // the log was not truncated or replaced since then.
