@@ -3,6 +3,7 @@ package storage
 import (
 	"barnabas/core/assert"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/lastblock"
 )
 
 // Audit recomputes the directory's counters and checks the invariants of every log. It does no I/O.
@@ -80,9 +81,26 @@ func (l *Log) audit(a *assert.Audit) {
 	if a.Quiet && len(l.reads.inflight) > 0 {
 		a.Failf("%s still has %d reads in flight", l.Name, len(l.reads.inflight))
 	}
+	l.writeback.auditLastBlock(a)
 	l.epochs.Audit(a, l.Name, l.End())
 	l.producers.Audit(a, l.Name)
 	l.changes.audit(a)
+}
+
+func (wb *logWriteback) auditLastBlock(a *assert.Audit) {
+	l := wb.log
+	_, written := l.positionOf(l.offsets.FileEnd())
+	err := l.lastBlock.Validate(lastblock.Ends{
+		Written: written, Synced: l.syncer.syncedPosition(),
+		HasUnsynced:    l.offsets.SyncedEnd() < l.offsets.FileEnd(),
+		IsSyncedClosed: l.segments.withBase(l.offsets.SyncedEnd()) != nil,
+	})
+	if err != nil {
+		a.Failf("%s: last block: %v", l.Name, err)
+	}
+	if l.lastBlock.AwaitsCheckpoint() && !l.changes.listed {
+		a.Failf("%s: the last block awaits a checkpoint, which would skip the log", l.Name)
+	}
 }
 
 func (tr *trash) audit(a *assert.Audit) {
