@@ -59,6 +59,16 @@ func commonTail(p pair, log value) any {
 	return value{tail.Slice(sort.Search(tail.Len(), func(i int) bool { return base(tail, i) >= from }), tail.Len())}
 }
 
+// hasOtherSyncedBlock reports whether a crash may have left an older copy of the last block: one at
+// another synced end, or from before the block was loaded, released or repaired.
+func hasOtherSyncedBlock(p pair) bool {
+	isSameEnd := p.live.at("offsets.syncedEnd").Int() == p.recovered.at("offsets.syncedEnd").Int()
+	hasBoth := p.live.at("lastBlock.synced").Len() > 0 && p.recovered.at("lastBlock.synced").Len() > 0
+	return afterCrash(p) && (!isSameEnd || !hasBoth || p.mayBeDamaged)
+}
+
+func syncedBlock(_ pair, log value) any { return log.at("lastBlock.synced") }
+
 func uncountedProducers(_ pair, log value) any {
 	return map[string]int64{"without producers.count": log.at("countedProducers").Int() - log.at("producers.count").Int()}
 }
