@@ -99,7 +99,7 @@ type Handlers struct {
 	slicer        timeSlicer
 	// maxColdReads is how many partitions one fetch loads from disk concurrently; see coldReadLimit.
 	maxColdReads     int
-	readGate         batchGate // for lookups by timestamp and the loads of share fetches
+	readGate         batchGate // for lookups by timestamp, the loads of share fetches, and compareRetry
 	deadLetterGate   batchGate
 	groups           *groupCoordinator
 	transactions     *txnCoordinator

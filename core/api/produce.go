@@ -22,7 +22,7 @@ import (
 //   - acks=all completes when the high watermark passes the batch, and acks=1 when the leader's
 //     durable end offset does, unless the request times out first.
 //   - A duplicate batch waits like the original and returns the original's offset (KIP-98, rule
-//     S4).
+//     S4). Unlike in Kafka, a transactional one must also have the original's keys and values.
 //   - In Kafka the timeout covers only replication. Here it also covers the leader's sync, so it is
 //     at least minRequestTimeout.
 //   - From version 10, a broker that is not the leader names the current leader and its endpoint
@@ -172,6 +172,7 @@ type produceOp struct {
 	expiredWhileSuspended    bool
 	verifications            []txnVerification
 	measured                 *record.Facts // the last batch that measureRecords has checked
+	compared                 *record.Facts // the last batch that compareRetry has suspended the request for
 	recordErrors             int           // in the response so far
 }
 
@@ -247,6 +248,10 @@ func (p *produceOp) append(topic *protocol.TopicProduceData, data *protocol.Part
 	}
 	if err := p.verifyTxn(part, facts, p.nextBatch); err != nil || p.isSuspended {
 		return replica.Appended{}, part, err
+	}
+	p.compareRetry(part, data.Records.Bytes, facts)
+	if p.isSuspended {
+		return replica.Appended{}, part, nil
 	}
 	if needsRecompression(rules, facts) {
 		p.recompress(&recompression{data: data, facts: facts, codec: rules.Codec, level: rules.Level, maxBytes: rules.MessageBytesMax})

@@ -31,6 +31,13 @@ type txnPartition struct {
 	// producer ID and epoch of each rejected or duplicate batch since the producer's last stored
 	// one
 	unstored []producerEpoch
+	values   map[batchIdentity]int // of the stored batches
+}
+
+// batchIdentity is what a partition recognizes a retry by.
+type batchIdentity struct {
+	producer          producerEpoch
+	sequence, records int32
 }
 
 func (c *txnClient) produce(p producerEpoch, b txnBatch) string {
@@ -43,6 +50,11 @@ func (c *txnClient) produce(p producerEpoch, b txnBatch) string {
 	}
 	if b.sequence == "gap" {
 		sequence += 3
+	}
+	// Barnabas rejects a transactional retry with other values, and Kafka does not.
+	identity := batchIdentity{p, sequence, b.records}
+	if value, isStored := part.values[identity]; isStored {
+		b.value = value
 	}
 	req := &kmsg.ProduceRequest{Acks: -1, TimeoutMillis: c.timeoutMillis(), Topics: []kmsg.ProduceRequestTopic{{
 		Topic: c.topic.name, TopicID: c.topic.id,
@@ -70,6 +82,10 @@ func (c *txnClient) produce(p producerEpoch, b txnBatch) string {
 		return result
 	}
 	part.writer, part.first, part.next = p, sequence, sequence+b.records
+	if part.values == nil {
+		part.values = make(map[batchIdentity]int)
+	}
+	part.values[identity] = b.value
 	if b.transactional {
 		part.unstored = slices.DeleteFunc(part.unstored, func(other producerEpoch) bool { return other.id == p.id })
 	}

@@ -5,6 +5,7 @@ package transactions
 // the first offset of its open transaction.
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
 	"slices"
@@ -116,6 +117,10 @@ func (p *partition) validateBatch(b *scenario.Batch) (repeated *scenario.Batch, 
 			continue // a retry belongs to the transaction of its original
 		}
 		if *before.Producer == *b.Producer && len(before.Records) == len(b.Records) {
+			isSame := func(x, y scenario.Record) bool { return bytes.Equal(x.Key, y.Key) && bytes.Equal(x.Value, y.Value) }
+			if b.Transactional && !slices.EqualFunc(before.Records, b.Records, isSame) {
+				return nil, protocol.ErrOutOfOrderSequenceNumber // no retry, and so it must not be acknowledged
+			}
 			return before, protocol.ErrNone
 		}
 	}
