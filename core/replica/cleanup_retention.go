@@ -74,13 +74,24 @@ func (p *Partition) agreedStartBySize() record.Offset {
 	if mutant.On(planted.AbsentReplicasSizeIgnored) {
 		isComplete = true
 	}
-	// A replica without a report may have compacted more, and may lack the uncommitted records. A
-	// leader whose disk is full cannot count on its own compaction to catch up.
-	isFullLeader := p.role == roleLeader && p.manager.directory.IsFull()
-	if !isComplete && !isFullLeader {
+	// A replica without a report may have compacted more, and may lack the uncommitted records. A full
+	// disk is no exception: compaction has reserved space (rule A9), and a deletion cannot be undone.
+	if !isComplete {
 		start = log.StartBySize(log.CommonBytes(wall) - limits.RetentionBytes)
 	}
 	return min(start, reported)
+}
+
+// awaitsCompactionWhenFull reports whether a leader with a full disk keeps more than retention.bytes
+// of a compacted log, only because it does not know the size of another replica.
+func (p *Partition) awaitsCompactionWhenFull() bool {
+	if !p.manager.directory.IsFull() || !p.Log.Config().Compact || p.Log.HasRemote() {
+		return false
+	}
+	limits, _ := p.Log.AgreedCleanup(p.manager.env.Clock.Wall())
+	own := storage.RetentionOf(p.Log).StartBySize(p.Log.Bytes() - limits.RetentionBytes)
+	reported, isComplete := p.lowestReportedStart()
+	return !isComplete && min(own, reported, p.highWatermark) > max(p.agreedStartBySize(), p.Log.Start())
 }
 
 // lowestReportedStart returns the lowest StartBySize of the maximal ISR, or the log end offset, and

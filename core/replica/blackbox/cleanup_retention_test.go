@@ -1,6 +1,7 @@
 package blackbox
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -42,6 +43,52 @@ func TestRetentionBySizeFollowsTheSmallestReplica(t *testing.T) {
 		if got := l.partition.Log.Start(); got != c.want {
 			t.Errorf("%s: log start offset: got %d, want %d", name, got, c.want)
 		}
+	}
+}
+
+// The leader exceeds retention.bytes only by overwritten values, which the absent follower may have
+// compacted. Deleting the oldest segments would lose the first key.
+func TestFullLeaderKeepsKeysThatAwaitCompaction(t *testing.T) {
+	l := newLeader(t)
+	log, value := l.partition.Log, make([]byte, 8000)
+	write := func(key string) {
+		b := record.NewBuilder(nil, 0, 0)
+		b.Append(0, []byte(key), value)
+		batch := b.Finish(0)
+		h, _ := record.Check(batch)
+		l.inStep(func() { _, _ = l.partition.Append(batch, h, replica.AcksLeader) }) // the disk fills up
+	}
+	change := protocol.NewPartitionChangeRecord()
+	change.TopicId, change.PartitionId = protocol.UUID{1}, 0
+	if err := l.image.Apply(protocol.Record{Message: change}, 1); err != nil {
+		t.Fatal(err)
+	}
+	var resumeCompaction func()
+	l.inStep(func() {
+		l.partition.ExchangeCleanup(2, &protocol.FetchPartition{})
+		l.fenced = true
+		l.replicas.Apply(&l.image, []protocol.UUID{{1}})
+		resumeCompaction = log.PauseCompaction()
+		log.Configure(storage.LogConfig{SegmentBytes: 1, Compact: true, Delete: true, RetentionAge: -1, RetentionBytes: 40_000})
+		l.partition.ExchangeCleanup(2, &protocol.FetchPartition{})
+	})
+	write("first")
+	for i := range 20 {
+		if i == 10 {
+			l.machine.Disk.SetCapacity(l.machine.Disk.Used())
+		}
+		write("overwritten")
+	}
+	wait := func() { l.machine.Kernel.Run(l.machine.Kernel.Now().Add(2 * time.Minute)) }
+	wait()
+	if cause := l.partition.CleanupDisagreement(); log.Start() != 0 || !strings.Contains(cause, "the disk is full") {
+		t.Fatalf("got log start offset %d and cause %q, want 0 and a full disk", log.Start(), cause)
+	}
+	l.machine.Disk.SetCapacity(1 << 30)
+	l.inStep(resumeCompaction)
+	wait()
+	if log.Start() != 0 || log.Bytes() > 40_000 {
+		t.Errorf("after compaction: got log start offset %d and %d bytes, want 0 and at most 40000", log.Start(), log.Bytes())
 	}
 }
 
