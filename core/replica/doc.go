@@ -190,4 +190,21 @@
 // have, so that the search ends early. Its reads count against both replication quotas. Gaps: an equal
 // last batch is taken for proof. Records that are compacted away, evicted or corrupt show no difference.
 // A leader before release 0.7 is compared only after a rebuild.
+//
+// Rule S37. A leader proposes a follower for the ISR, or verifies a member (S10), only if all of these
+// hold (see canJoinISR):
+//
+//   - Its durable end has reached the HW. Why: any member may be elected (S3).
+//   - It has reached the start of the leader's epoch, and has stored that epoch (S27). Why: a new
+//     leader's HW can lag behind what its predecessor committed.
+//   - Its fetches come from its current registration, which is not fenced (S18). Why: a restarted broker
+//     may have lost what its previous process fetched. The controller checks the broker epoch again.
+//   - Unless it is a member already, it has durably applied each confirmed DeleteRecords. Why: as a
+//     leader it would serve the deleted records again.
+//   - It has caught up within replica.lag.time.max.ms, and is neither slow nor impaired and behind while
+//     the others can commit without it (S20). Why: it would be removed again at once.
+//
+// From the proposal until the partition epoch changes, the follower is in the maximal ISR, whatever the
+// response. Three models restate parts of the rule, and must change with it: JoinCaughtUp in
+// linearizability/replication, MayJoin in fuzz/replicas, and toggleMember in fuzz/explore.
 package replica

@@ -83,7 +83,7 @@ func (p *Partition) CheckFollower(id int32, brokerEpoch int64) error {
 // controller knows (KIP-903). It must also have reached the start of the leader's epoch, because
 // below that the leader does not know the true high watermark (KAFKA-7128). A follower that has
 // stopped fetching is excluded even if it is caught up, since it would be removed again
-// immediately.
+// immediately. Rule S37 lists all conditions.
 func (p *Partition) canJoinISR(id int32, f *follower) bool {
 	o := &p.manager.options
 	if mutant.On(mutant.JoinTogether) && p.hasLaggingFollower() {

@@ -159,6 +159,8 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	if err := createDataDir(t, e.Disk, o.Dir); err != nil {
 		return nil, err
 	}
+	// The lock precedes all reads, because even recovery writes, and would corrupt the directory of a
+	// running broker.
 	if _, err := e.Disk.Lock(o.Dir + "/.lock").Wait(t); err != nil {
 		return nil, err
 	}
@@ -168,6 +170,8 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		return nil, damage.Mark(damage.Identity, err)
 	}
 	d.Identity = id
+	// The owner decides whether the journal is current. Replaying it after Kafka has used the directory
+	// would undo Kafka's writes.
 	left, err := d.readOwnership(t, version)
 	if err != nil {
 		return nil, err
@@ -181,6 +185,8 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.tasks.wakeScrubber, d.tasks.wakeDirWatcher = task.NewSignal(e.Loop), task.NewSignal(e.Loop)
 	d.compactor.wake = task.NewSignal(e.Loop)
 	d.quarantine.wake = task.NewSignal(e.Loop)
+	// An interrupted repair is completed before anything reads a segment. An import or a rebuild would take
+	// its torn blocks for lost batches.
 	if err := d.restoreSavedBlocks(t); err != nil {
 		return nil, err
 	}
@@ -191,6 +197,7 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	if err := d.openJournal(t, o.Journal, &left, fresh); err != nil {
 		return nil, err
 	}
+	// The callbacks are set after the replay, because they act on logs whose state is complete.
 	d.files.onFailure = d.journal.Fail
 	d.journal.OnMarks(d.onJournalProgress)
 	d.journal.OnCapacity(d.wakeCapacityWaiters)
@@ -229,6 +236,8 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	for _, commit := range d.Recovered.Damaged {
 		event.StorageJournalDamaged.With(o.Dir).Logf(e.Talk, "DAMAGED: %s", commit)
 	}
+	// Kafka must be locked out before the first append or change of a segment, or it could start without
+	// what only the journal has (rule K1). The journal exists by now, so no crash leaves an identity without one.
 	if version == exclusiveVersion {
 		// A new directory gets its identity last. An existing one has it rewritten, because the
 		// directory sync after the last write may have failed.
@@ -239,11 +248,14 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	if err := d.takeOwnership(t, left); err != nil {
 		return nil, err
 	}
+	// From here on, segment files are opened, so their names must be known.
 	if err := d.resolveFileNames(t); err != nil {
 		return nil, err
 	}
 	d.checkpointer.position = journal.Location{Segment: d.oldestNeededSegment(t, d.journal.Position())}
 	e.Loop.AtStepEnd(d.journal.Flush)
+	// This can truncate logs, so it needs a journal that commits. It precedes the background tasks,
+	// because a sync or a checkpoint would declare the unverified batches durable (rule J13).
 	if err := d.verifyLargeAppends(t); err != nil {
 		return nil, err
 	}

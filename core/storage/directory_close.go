@@ -65,10 +65,13 @@ func (d *Directory) IsStopping() bool { return d.stopping }
 
 // flushAll writes back, syncs and checkpoints all logs, and empties the trash.
 func (d *Directory) flushAll(t *task.Task) error {
+	// Writeback takes only durable batches, and a file may be removed only after its entry is durable
+	// (rule J10).
 	if _, err := d.journal.AwaitDurable(d.journal.LastSequence()).Wait(t); err != nil {
 		return err
 	}
 	d.closing = true
+	// The trash goes first, because a pending rename blocks the writeback of its directory.
 	if err := d.emptyTrash(t); err != nil {
 		return err
 	}
@@ -87,6 +90,8 @@ func (d *Directory) flushAll(t *task.Task) error {
 	if d.trash.exportBlocker() != nil { // no file gets Kafka's name, which a replaced file may still have
 		return d.files.retryWithEviction(t, write)
 	}
+	// The export renames the compacted files. A checkpoint must allow both names before that, or a
+	// crash in between would make recovery take the renamed files for lost.
 	for _, l := range d.logs.All {
 		l.compaction.mayHaveKafkaNames = true // see compaction_file_names.go
 		l.markChanged()

@@ -115,7 +115,7 @@ func (ex logExporter) exportSegments(t *task.Task, names []string) (wanted []str
 			wanted = append(wanted, aborts)
 		}
 		whole := s.sealed && slices.Contains(names, files[1]) && slices.Contains(names, files[2])
-		if err := ex.exportLogFile(t, s, !s.sealed); err != nil {
+		if err := ex.exportLogFile(t, s); err != nil {
 			return nil, err
 		}
 		if whole {
@@ -130,7 +130,7 @@ func (ex logExporter) exportSegments(t *task.Task, names []string) (wanted []str
 
 // exportLogFile truncates the segment file to its exact size. Kafka would treat the zero padding as
 // corruption.
-func (ex logExporter) exportLogFile(t *task.Task, s *logSegment, cut bool) error {
+func (ex logExporter) exportLogFile(t *task.Task, s *logSegment) error {
 	l, d := ex.log, ex.log.directory
 	mode := env.OpenExisting
 	if s.size == 0 {
@@ -145,22 +145,30 @@ func (ex logExporter) exportLogFile(t *task.Task, s *logSegment, cut bool) error
 	if err != nil {
 		return err
 	}
+	// A short file has lost batches. This check comes first, because a repair would extend the file, and
+	// Kafka would then find zeros in their place.
 	if size < int64(s.size) {
 		return fmt.Errorf("%w: %s has %d of %d bytes", errNotExportable, l.dir.segmentPath(s), size, s.size)
 	}
-	if last, _ := l.positionOf(l.End()); last == s && s.sealed && l.lastBlock.IsSuspect() && len(l.lastBlock.Written()) > 0 {
+	// A sealed segment has the log's last block if the active one is empty. Its size says nothing about
+	// that block, and Kafka cannot use the checkpoint's copy.
+	last, _ := l.positionOf(l.End())
+	hasSuspectBlock := last == s && l.lastBlock.IsSuspect() && len(l.lastBlock.Written()) > 0
+	if s.sealed && hasSuspectBlock {
 		return l.writeback.repairTornBlock(t) // which also trims the file
 	}
-	if size == int64(s.size) && s.sealed {
-		return nil
+	if s.sealed && size == int64(s.size) {
+		return nil // the seal has trimmed and synced it
 	}
-	if !cut {
+	if s.sealed { // the seal left no padding, so the bytes are unknown, and may be records
 		return fmt.Errorf("%w: segment file %s has %d extra bytes after its last batch",
 			errNotExportable, l.dir.segmentPath(s), size-int64(s.size))
 	}
 	if d.deferred.exporting && size == int64(s.size) && !l.lastBlock.IsSuspect() {
-		return nil
+		return nil // nothing changes, and one sync of the file system ends the export
 	}
+	// The repair writes a whole block, so it precedes the trim. A power loss can tear the block in either
+	// step, but the last checkpoint has it, and the directory is not yet marked as Kafka's.
 	if err := l.writeback.repairTornBlock(t); err != nil {
 		return err
 	}

@@ -147,12 +147,17 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 		l.reset(cutoff) // the batch that contains the log start offset is removed, so the log is empty
 		return
 	}
+	// The CRC and the block positions come from the tail and the segments, so they are taken before
+	// those shrink.
 	l.progress.lastCRC = logMatcher{l}.crcBefore(cutoff)
 	writtenBytes := l.writeback.bytesKeptOfBlock(l.lastBlock.Written(), l.offsets.FileEnd(), cutoff, position)
 	syncedBytes := l.writeback.bytesKeptOfBlock(l.lastBlock.Synced(), l.offsets.SyncedEnd(), cutoff, position)
 	n := sort.Search(len(l.tail), func(i int) bool { return l.tail[i].end > cutoff })
 	l.tail = l.tail[:n:n] // force a copy on append: a checkpoint in progress may still use the removed batches
+	// The segment's index and max timestamp are rebuilt from the tail, which must already be truncated.
 	l.truncateSegments(cutoff, position)
+	// No file changes here. Until the truncation's entry is durable, recovery needs the removed batches,
+	// so the caller blocks writeback (rule J10).
 	before := l.offsets
 	l.offsets.Truncate(cutoff)
 	if mutant.On(mutant.TruncatedOffsetDurable) {
@@ -170,14 +175,17 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 		truncatesSynced = false
 		l.offsets.MarkSynced(before.SyncedEnd())
 	}
-	if truncatesSynced {
+	if truncatesSynced { // the journal may no longer have the block in which the log now ends
 		l.lastBlock.TruncateSynced(syncedBytes, position)
 	}
+	// Producer state is rebuilt from the anchor on, so the anchor must forget the removed batches first.
+	// Otherwise their retries would be acknowledged without being stored.
 	if cutoff < before.Anchor() {
 		l.producers.TruncateAnchor(cutoff)
 	}
 	l.rebuildProducers()
 	l.writeback.recountBacklog()
+	// A write or sync in progress would otherwise advance an end over batches that no longer exist.
 	l.invalidate()
 }
 

@@ -390,9 +390,12 @@ func (tr *trash) remove(items []*trashItem) {
 // renameTrashItem renames the item. If it is missing, an earlier process already renamed it.
 func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 	root := d.options.Dir + "/"
+	// Recovery lists items again that an earlier process has already removed. If a live log has the old
+	// name by now, the rename would put its records into the trash.
 	if d.isNameReused(w) {
 		return nil
 	}
+	// Open files follow a rename, so a successor with the old name would write into the trash.
 	if w.isDir {
 		d.files.invalidateDir(root + w.from)
 	} else {
@@ -400,6 +403,8 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 	}
 	_, err := d.env.Disk.Rename(root+w.from, root+w.to).Wait(t)
 	if errors.Is(err, env.ErrNotExist) && w.sequence == 0 && !w.isDir {
+		// The earlier process's rename may never become durable, and the old name could then return
+		// after a power loss, in place of a successor's file.
 		// A directory is left alone: its successors share the old name, and it may be a stray.
 		err = d.repeatRename(t, root+w.from, root+w.to)
 	}
@@ -408,6 +413,8 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 		// does not fit on a full disk is deleted without its delay, because that is what frees space.
 		_, err = d.remover().Remove(removal.SecondName, root+w.from).Wait(t)
 	}
+	// The error stays, so that the rename is retried. A stray's files are records that were set aside,
+	// and are never deleted to make room.
 	if w.isDir && !w.isStray() && lacksSpace(err) {
 		return cmp.Or(d.freeSpaceForRename(t, root+w.from, root+w.to), err)
 	}

@@ -50,6 +50,8 @@ func (wb *logWriteback) writeOnce(t *task.Task) (more bool, err error) {
 	if !wb.canWrite() {
 		return false, nil
 	}
+	// canWrite holds only until the first wait. If the log is dropped after that, its directory must
+	// not be renamed under this write, which would create the old name again.
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
 	w := d.writeback.acquireBuffer()
@@ -64,10 +66,13 @@ func (wb *logWriteback) writeOnce(t *task.Task) (more bool, err error) {
 	first, last := &w.batches[0], &w.batches[len(w.batches)-1]
 	s := l.segments.containing(first.base)
 	assert.That(s != nil, "a tail batch belongs to a segment")
+	// Each of the following steps can wait, and a truncation may then remove the chosen batches.
 	g := l.guard()
 	if err := wb.loadLastBlock(t, s, first.position); err != nil {
 		return errors.Is(err, errStale), ignoreStale(err)
 	}
+	// This check follows the load for two reasons: a checkpoint can store only a loaded block, and the
+	// load of a released block is what begins the wait.
 	if l.lastBlock.AwaitsCheckpoint() {
 		if wb.backlogBytes >= d.writeback.writeBytes && d.releasesIdleBlocks() {
 			d.requestCheckpointForLogs() // the log has become busy
@@ -81,6 +86,7 @@ func (wb *logWriteback) writeOnce(t *task.Task) (more bool, err error) {
 		err = wb.padLastBlock(t, w, s, g)
 	}
 	if err == nil {
+		// The write puts zeros in place of lost batches, so what the file has of them is copied first.
 		err = wb.quarantineLost(t, g)
 	}
 	if err != nil {
@@ -101,6 +107,8 @@ func (wb *logWriteback) writeOnce(t *task.Task) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	// The state changes only now, and within one step. A sync that saw the new file end without the
+	// flags would skip this file or its name, and a checkpoint would then release the journal's copy.
 	if !deferred {
 		l.dir.hasNewFiles, s.unsynced = l.dir.hasNewFiles || !s.fileExists, true
 	}

@@ -101,6 +101,7 @@ func (wb *logWriteback) repairTornBlock(t *task.Task) error {
 	if mutant.On(mutant.TornBlockLeft) {
 		return nil
 	}
+	// The repair is itself a write that a power loss can tear, so it too waits for a durable copy.
 	if !l.lastBlock.IsSuspect() || l.lastBlock.AwaitsCheckpoint() {
 		return nil
 	}
@@ -121,6 +122,7 @@ func (wb *logWriteback) repairTornBlock(t *task.Task) error {
 	if g.isChanged() { // a truncation has changed the block and its position
 		return errStale
 	}
+	// The write is synced, because a roll then drops the copy, and the next checkpoint would not have it.
 	write := file.WriteSync
 	if d.deferred.exporting { // no checkpoint follows, so the block stays restorable
 		write = file.WriteCached
@@ -134,7 +136,7 @@ func (wb *logWriteback) repairTornBlock(t *task.Task) error {
 	if err != nil {
 		return err
 	}
-	if g.isChanged() {
+	if g.isChanged() { // the log may now end in another block, which this write has not repaired
 		return errStale
 	}
 	l.lastBlock.MarkIntact()
