@@ -11,7 +11,8 @@
 //   - tables_test.go: the layers, the allowed imports and all other lists, as data. Most structural
 //     changes are one row there.
 //   - imports_test.go, constructs_test.go, floats_test.go, variables_test.go, tasks_test.go,
-//     mutants_test.go, layout_test.go, limits_test.go, removals_test.go, storage_test.go: the rules.
+//     mutants_test.go, layout_test.go, limits_test.go, removals_test.go, storage_test.go,
+//     error_texts_test.go: the rules.
 //   - violations_test.go and planted_*_test.go: for every rule, source that breaks it and the exact
 //     expected message. Start a new rule there.
 //   - testdata/exceptions.txt: the number of waivers in each package.

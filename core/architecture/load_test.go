@@ -255,4 +255,5 @@ func (r *report) checkCode(u *unit) {
 	r.checkMaps(u)
 	r.checkVariables(u)
 	r.checkTasks(u)
+	r.checkErrorTexts(u)
 }

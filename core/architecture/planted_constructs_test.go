@@ -11,6 +11,11 @@ const (
 
 var constructViolations = []violation{
 	{
+		name: "search in an error's text",
+		text: `import "strings"; func IsFull(err error) bool { return strings.Contains(err.Error(), "full") }`,
+		want: []string{"x.go:2: searches the text of an error: use errors.Is or errors.As"},
+	},
+	{
 		name: "clean",
 		text: `
 import (
