@@ -64,7 +64,7 @@ type options struct {
 
 func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	o, f := &options{}, &client.ClusterFlags{}
-	j := &job{options: o, program: p, retrier: retrier{logf: p.Logf}}
+	j := &job{options: o, program: p}
 	flags.StringVar(&o.from.Path, "from", "", "the backup's `location`: a directory or s3://BUCKET/PREFIX")
 	o.from.RegisterS3(flags)
 	flags.StringVar(&o.point, "point", latest, "the `ID` of a restore point")
@@ -95,8 +95,8 @@ func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.Fail(path, err)
 		}
 		defer s.Close()
-		j.target = &target{session: s, name: cmp.Or(o.newName, o.topic)}
-		if err := j.run(s.Ctx, b); err != nil {
+		j.backup, j.target = b, &target{session: s, name: cmp.Or(o.newName, o.topic)}
+		if err := j.run(s.Ctx); err != nil {
 			return p.Fail(path, j.explain(err))
 		}
 		if j.suspendsRetention {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -169,6 +170,26 @@ func TestExistingTopics(t *testing.T) {
 		s.expectValues("orders", "a", "b", "c")
 	}
 	s.expectOffsets("billing", "orders", map[int32]int64{0: 5})
+}
+
+func TestRecreatedTopicIsPointedOut(t *testing.T) {
+	s := newSite(t, 1)
+	s.write(s.client, "original")
+	s.backUp()
+	s.lose()
+	s.create("orders", 1)
+	s.backUp()
+	s.restore("--as", "before-any-write").expect(0)
+	s.expectValues("before-any-write", "original")
+
+	s.write(s.connect(), "successor")
+	s.backUp()
+	r := s.restore("--as", "newest")
+	r.expect(0, "deleted and created again")
+	s.expectValues("newest", "successor")
+	_, advice, _ := strings.Cut(r.output, "--point ")
+	s.restore("--as", "advised", "--point", strings.Fields(advice)[0]).expect(0)
+	s.expectValues("advised", "original")
 }
 
 func TestRepetitionAfterSuccessChangesNothing(t *testing.T) {

@@ -17,6 +17,7 @@ type job struct {
 	*options
 	retrier
 	program *cli.Program
+	backup  *backup
 	target  *target
 	plan    plan
 	owner   owner
@@ -31,8 +32,9 @@ type job struct {
 
 // run restores the topic. All checks precede the first change, and the quick ones precede the first
 // pass over the records. The stamp is removed last, so that a repetition completes every step.
-func (j *job) run(ctx context.Context, b *backup) error {
-	if err := j.prepare(ctx, b); err != nil {
+func (j *job) run(ctx context.Context) error {
+	j.backup.Timeout, j.backup.Stop = j.timeout, ctx.Done()
+	if err := j.prepare(ctx); err != nil {
 		return err
 	}
 	if err := j.retry(ctx, j.claim); err != nil || j.wasComplete || j.isDryRun {
@@ -47,8 +49,17 @@ func (j *job) run(ctx context.Context, b *backup) error {
 	return j.retry(ctx, j.finish)
 }
 
+// showProgress begins a progress line, which warnings then replace.
+func (j *job) showProgress(verb string) *progress {
+	shown := newProgress(j.program, verb)
+	j.logf, j.backup.Progress = shown.Logf, shown
+	return shown
+}
+
 // prepare completes j.plan, and changes nothing.
-func (j *job) prepare(ctx context.Context, b *backup) (err error) {
+func (j *job) prepare(ctx context.Context) (err error) {
+	shown := j.showProgress("checked")
+	defer shown.Finish()
 	var found *targetState
 	err = j.retry(ctx, func(ctx context.Context) (err error) {
 		found, err = j.target.describe(ctx)
@@ -58,13 +69,15 @@ func (j *job) prepare(ctx context.Context, b *backup) (err error) {
 		return err
 	}
 	p := &j.plan
-	p.source, err = findSource(b, j.point, j.topic, found.stamp())
+	p.source, err = findSource(j.backup, j.point, j.topic, found.stamp())
 	if err != nil {
 		return err
 	}
 	j.program.Logf("reading topic %s in restore point %s", j.topic, cli.SafeName(p.point))
-	shown := newProgress(j.program, "checked")
-	defer shown.Finish()
+	if p.predecessorPoint != "" {
+		j.program.Logf("warning: the topic was deleted and created again before that restore point; "+
+			"for the earlier topic, add --point %s", cli.SafeName(p.predecessorPoint))
+	}
 	p.positions = groupPositions{}
 	if !j.skipsGroups {
 		if err := p.readPositions(ctx, protocol.ConsumerOffsets, p.offsetLogs, j.skippedGroups, shown); err != nil {
@@ -98,10 +111,9 @@ func (j *job) copyRecords(ctx context.Context) error {
 		bytes, stored = bytes+j.plan.selections[i].bytes(), stored+p.stored-p.restored.start
 	}
 	j.program.Logf("writing %s to topic %s, which has %d of them", cli.Pluralize(int(j.plan.total().records), "record"), j.target.name, stored)
-	shown := newProgress(j.program, "restored")
+	shown := j.showProgress("restored")
 	defer shown.Finish()
 	shown.Expect(bytes)
-	j.logf = shown.Logf
 	return forEachIndex(ctx, len(j.partitions), func(ctx context.Context, w *worker, i int) error {
 		p, from, positions := j.partitions[i], j.plan.selections[i], j.plan.positions.inPartition(int32(i))
 		if p.isComplete() && len(positions) == 0 {

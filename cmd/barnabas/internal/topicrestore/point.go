@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 
 	"barnabas/cmd/barnabas/internal/backup/archive"
 	"barnabas/core/metadata"
@@ -20,73 +21,104 @@ type (
 
 const latest = archive.Latest
 
-var newProgress = archive.NewProgress
+var (
+	newProgress = archive.NewProgress
+	isDamage    = archive.IsDamage
+)
 
-func isDamage(err error) bool {
-	return errors.Is(err, archive.ErrCorrupt) || errors.Is(err, archive.ErrMissing)
+// catalog finds a topic in the restore points of a backup.
+type catalog struct {
+	*backup
+	topic   string
+	entries []archive.Entry // oldest first
 }
 
 // findSource returns a topic of the restore point with this ID. For latest, that is the point of the
-// unfinished restore, if there is one, or else the newest in which the topic has records. Backups
-// continue after a mistake, so the newest point may lack the topic, or have an empty or
-// half-restored successor.
+// unfinished restore, if there is one.
 func findSource(b *backup, id, topic string, unfinished stamp) (*source, error) {
 	entries, err := b.Points()
 	if err != nil {
 		return nil, err
 	}
-	if i := slices.IndexFunc(entries, func(e archive.Entry) bool { return unfinished.isOfPoint(e.ID) }); id == latest && i >= 0 {
-		id = entries[i].ID
+	c := catalog{b, topic, entries}
+	i := slices.IndexFunc(entries, func(e archive.Entry) bool { return e.ID == id || id == latest && unfinished.isOfPoint(e.ID) })
+	isNewest := i < 0 && id == latest
+	if isNewest {
+		i, err = c.findNewest()
+	} else if i < 0 {
+		err = fmt.Errorf("%s has no restore point %q; see barnabas backup list", b.Name, id)
 	}
-	if id != latest {
-		return readNamedSource(b, id, topic)
-	}
-	var empty *source
-	for _, e := range slices.Backward(entries) {
-		s, err := readSource(b, e, topic)
-		switch {
-		case errors.Is(err, archive.ErrMissing): // it was just pruned
-		case err != nil:
-			return nil, fmt.Errorf("%w; choose another restore point with --point", err)
-		case s == nil || s.isUnfinishedRestore():
-		case s.hasOffsets():
-			return s, nil
-		case empty == nil:
-			empty = s
-		}
-	}
-	if empty == nil {
-		return nil, fmt.Errorf("no restore point in %s has the topic %q", b.Name, topic)
-	}
-	return empty, nil
-}
-
-func readNamedSource(b *backup, id, topic string) (*source, error) {
-	e, err := b.Find(id)
 	if err != nil {
 		return nil, err
 	}
-	s, err := readSource(b, e, topic)
+	s, err := c.read(b.ReadPoint, i)
 	switch {
 	case err != nil:
 		return nil, err
 	case s == nil:
-		return nil, fmt.Errorf("restore point %s has no topic %q; find one with barnabas backup list --topic", e.ID, topic)
+		return nil, fmt.Errorf("restore point %s has no topic %q; find one with barnabas backup list --topic", entries[i].ID, topic)
 	case s.isUnfinishedRestore():
-		return nil, fmt.Errorf("topic %q was itself being restored at restore point %s; choose an earlier one", topic, e.ID)
+		return nil, fmt.Errorf("topic %q was itself being restored at restore point %s; choose an earlier one", topic, s.point)
+	case isNewest:
+		s.predecessorPoint = c.findPredecessor(i, s.topicID)
 	}
 	return s, nil
 }
 
-// readSource returns nil if the restore point lacks the topic.
-func readSource(b *backup, e archive.Entry, name string) (*source, error) {
-	point, err := b.ReadPoint(e)
+// findNewest returns the newest point in which the topic has records, or else the newest that has it.
+// Backups continue after a mistake, so the last point may lack the topic, or have an empty or
+// half-restored successor.
+func (c catalog) findNewest() (int, error) {
+	empty := -1
+	for i := range slices.Backward(c.entries) {
+		s, err := c.read(c.ReadSummary, i)
+		switch {
+		case errors.Is(err, archive.ErrMissing): // it was just pruned
+		case err != nil:
+			return 0, fmt.Errorf("%w; choose another restore point with --point", err)
+		case s == nil || s.isUnfinishedRestore():
+		case s.hasOffsets():
+			return i, nil
+		default:
+			empty = max(empty, i)
+		}
+	}
+	if empty < 0 {
+		return 0, fmt.Errorf("no restore point in %s has the topic %q", c.Name, c.topic)
+	}
+	return empty, nil
+}
+
+// findPredecessor returns the ID of the last point before the topic was created, if that has another
+// topic with the same name and with records, as when a producer has recreated a deleted topic. It only
+// serves a warning, so it ignores errors.
+func (c catalog) findPredecessor(chosen int, id protocol.UUID) string {
+	first := sort.Search(chosen, func(i int) bool {
+		s, _ := c.read(c.ReadSummary, i)
+		return s != nil && s.topicID == id
+	})
+	if first == 0 {
+		return ""
+	}
+	if s, _ := c.read(c.ReadSummary, first-1); s != nil && s.hasOffsets() {
+		return s.point
+	}
+	return ""
+}
+
+// read returns nil if the restore point lacks the topic.
+func (c catalog) read(readPoint func(archive.Entry) (*archive.Point, error), i int) (*source, error) {
+	point, err := readPoint(c.entries[i])
 	if err != nil {
 		return nil, err
 	}
+	return sourceOf(c.backup, point, c.topic), nil
+}
+
+func sourceOf(b *backup, point *archive.Point, name string) *source {
 	topic := point.Image.Topics.At(name)
 	if topic == nil {
-		return nil, nil
+		return nil
 	}
 	s := &source{
 		point: point.ID, topic: name, topicID: topic.ID, configs: map[string]string{}, logs: logsOf(b, point, name),
@@ -100,7 +132,7 @@ func readSource(b *backup, e archive.Entry, name string) (*source, error) {
 			s.configs[key] = value
 		}
 	}
-	return s, nil
+	return s
 }
 
 func logsOf(b *backup, point *archive.Point, name string) (logs []sourceLog) {

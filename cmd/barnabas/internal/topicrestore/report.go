@@ -80,8 +80,7 @@ func (j *job) retentionWarning() string {
 
 // explain adds to an error in which state it leaves the topic, and what to do.
 func (j *job) explain(err error) error {
-	isInterrupted := errors.Is(err, context.Canceled)
-	if isInterrupted {
+	if errors.Is(err, context.Canceled) {
 		err = errors.New("interrupted")
 	}
 	switch {

@@ -18,6 +18,8 @@ type source struct {
 	configs  map[string]string
 	logs     []sourceLog // by partition
 
+	predecessorPoint string // a point with an earlier topic of this name, which the user may mean
+
 	offsetLogs, shareLogs []sourceLog // of the internal topics with the groups' positions
 }
 
