@@ -20,6 +20,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/adaptive"
+	"barnabas/core/internal/backlog"
 	"barnabas/core/internal/clientstate"
 	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
@@ -48,7 +49,10 @@ type Broker struct {
 
 	lastErrors        map[string]env.Timestamp // see errorRecorder
 	requestErrors     map[RequestError]int64
+	rejections        ordered.Map[int32, *rejectionStreak] // by RequestError.id
 	controllerMetrics ControllerMetrics
+	backlogs          backlog.Tracker
+	reassignments     reassignmentProgress
 
 	listeners  []listener
 	specs      *api.Specs

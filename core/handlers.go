@@ -5,10 +5,12 @@ import (
 
 	"barnabas/core/api"
 	"barnabas/core/assert"
+	"barnabas/core/internal/backlog"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/quota"
 	"barnabas/core/storage"
+	"barnabas/core/task"
 	"barnabas/core/wire"
 )
 
@@ -26,7 +28,8 @@ type requestHandlers interface {
 	Stop()
 
 	Audit(*assert.Audit)
-	ScanGroupOffsets(pause func(), yield func(group, topic string, partition int32, offset int64) bool)
+	ScanPositions(pause func(), visit func(backlog.Position))
+	ScanForRecord(*task.Task, string, int32, *protocol.ListOffsetsScan, task.Instant) *protocol.ListOffsetsScanned
 	HangingTxnAge(storage.LogNumber) time.Duration
 	ProduceErrors() *ordered.Map[protocol.Error, int64]
 	SharePartitions(yield func(api.SharePartitionStats) bool)

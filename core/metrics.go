@@ -35,7 +35,11 @@ type Metrics struct {
 	LastErrors map[string]env.Timestamp
 	// RequestErrors counts the error codes in the responses on client listeners.
 	RequestErrors map[RequestError]int64
-	Controller    ControllerMetrics
+	// Rejections is RequestErrors without the errors that healthy clients get as a matter of course.
+	Rejections map[RequestError]int64
+	Controller ControllerMetrics
+
+	Node NodeMetrics
 
 	Connections, ConnectionsMax int
 	Traffic                     wire.Traffic
@@ -47,18 +51,24 @@ type Metrics struct {
 
 	LastBackup env.Timestamp // when barnabas backup last completed, or 0
 
-	Replicas        int // hosted by this broker
-	Leads           int // partitions that this broker leads
-	UnderReplicated int // led partitions whose ISR is smaller than the replication factor
-	UnderMinISR     int // led partitions that reject acks=all
-	AtMinISR        int // led partitions whose ISR has exactly min.insync.replicas members
-	Reassigning     int // led partitions that are being reassigned
-	NotPreferred    int // led partitions whose preferred leader is another broker
-	Offline         int // corrupt offset ranges
-	LogBytes        int64
-	Quarantined     map[string]int64 // bytes that are set aside, by kind; nil until the replicas are loaded
-	MaxFollowerLag  int64            // the largest replica.Partition.FetchLag
-	DataLosses      int64            // truncations below the high watermark
+	Replicas          int // hosted by this broker
+	Leads             int // partitions that this broker leads
+	UnderReplicated   int // led partitions whose ISR is smaller than the replication factor
+	UnderMinISR       int // led partitions that reject acks=all
+	AtMinISR          int // led partitions whose ISR has exactly min.insync.replicas members
+	Reassigning       int // led partitions that are being reassigned
+	NotPreferred      int // led partitions whose preferred leader is another broker
+	RackDiversityLost int // led partitions that span fewer racks than they could
+	LowReplication    int // led partitions of coordinators that have too few replicas for the cluster
+	Offline           int // corrupt offset ranges
+	LogBytes          int64
+	Quarantined       map[string]int64 // bytes that are set aside, by kind; nil until the replicas are loaded
+	MaxFollowerLag    int64            // the largest replica.Partition.FetchLag
+	DataLosses        int64            // truncations below the high watermark
+
+	// ReassignmentProgress is when a reassignment of a led partition was last seen to begin, advance
+	// or end. It is 0 if none is running.
+	ReassignmentProgress env.Timestamp
 
 	// ProducerEntries counts the producers that have state on this broker, once per partition.
 	ProducerEntries, ProducerEntriesMax int64
@@ -147,6 +157,7 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 	m := b.Readiness()
 	m.Blocked, m.Controller = blocked, b.controllerMetrics
 	m.LastErrors, m.RequestErrors = maps.Clone(b.lastErrors), maps.Clone(b.requestErrors)
+	m.Rejections, m.Node = b.countRejections(), b.nodeMetrics()
 	if b.quorum != nil {
 		m.Controller.IsActive, m.Controller.Epoch = b.quorum.IsLeader(), int32(b.quorum.Epoch())
 	}
@@ -195,6 +206,10 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 		m.addGroupLags(t, b)
 		m.addSharePartitions(b)
 	}
+	m.Node.MissingBrokers = b.findMissingBrokers(t)
+	placement := b.checkPlacement(t)
+	m.RackDiversityLost, m.LowReplication = len(placement.fewRacks), len(placement.lowReplication)
+	m.ReassignmentProgress = b.reassignments.at
 	for name, traffic := range b.replicas.Traffic {
 		if n := len(m.ByTopic); n > 0 && m.ByTopic[n-1].Topic == name {
 			m.ByTopic[n-1].Add(traffic)

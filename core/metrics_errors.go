@@ -17,7 +17,11 @@ type RequestError struct {
 // countErrors counts the error codes in the response to a completed request.
 func (b *Broker) countErrors(r *wire.Request) {
 	errorcodes.Visit(r.InterceptedResponse(), func(code protocol.Error) {
-		b.requestErrors[RequestError{r.Header.RequestApiKey, code}]++
+		key := RequestError{r.Header.RequestApiKey, code}
+		b.requestErrors[key]++
+		if !key.isRoutine() {
+			b.recordRejection(key)
+		}
 	})
 }
 

@@ -23,7 +23,8 @@ func (n *node) scrape() (m core.Metrics) {
 
 // newGroupCluster returns a cluster, and the coordinator of all its groups.
 func newGroupCluster(t *testing.T, size int) (*cluster, *node) {
-	c := newCluster(t, 1, size, config.Pair{Name: "offsets.topic.num.partitions", Value: "1"})
+	c := newCluster(t, 1, size, config.Pair{Name: "offsets.topic.num.partitions", Value: "1"},
+		config.Pair{Name: "transaction.state.log.num.partitions", Value: "1"})
 	c.awaitAllReady()
 	c.request(c.nodes[0], &protocol.FindCoordinatorRequest{CoordinatorKeys: []string{"billing"}})
 	c.advance(time.Second)

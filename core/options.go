@@ -321,7 +321,7 @@ func apiOptions(b *Broker) api.Options {
 		Groups:           groupOptions(b), Transactions: transactionOptions(b), Shares: shareOptions(b),
 		AddressOf: b.interBrokerAddress, FrameBytesMax: s.Int("socket.request.max.bytes"),
 		Tier: b.tier, VerifySettings: b.options.VerifySettings, DiskSpace: b.options.DiskSpace, Blocked: b.describeBlocked,
-		Budget:   b.clientState,
+		Budget: b.clientState, Conditions: b.describeConditions,
 		Settings: func() *config.Settings { return b.config }, DurabilityGuarantee: durabilityGuarantee(durability(s), b.env.Disk.Describe()),
 	}
 }

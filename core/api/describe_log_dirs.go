@@ -22,7 +22,7 @@ import (
 //     does not have. Its size is the local one. The response never waits for the object store, but
 //     naming a partition makes its leader list the objects if it has not yet.
 //   - For an empty topic list, other such fields have the corrupt ranges, what is set aside, and
-//     what is blocked (rule S32).
+//     what is blocked (rule S32). IncludeConditions then adds the broker's conditions.
 func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.DescribeLogDirsRequest) {
 	response := protocol.NewDescribeLogDirsResponse()
 	directory := h.replicas.Directory()
@@ -35,6 +35,9 @@ func (h *Handlers) describeLogDirs(t *task.Task, r *wire.Request, m *protocol.De
 			row.Health = logDirHealth(directory)
 			if h.options.Blocked != nil {
 				row.Blocked = h.options.Blocked(t)
+			}
+			if m.IncludeConditions && h.options.Conditions != nil {
+				row.Conditions = h.options.Conditions(t)
 			}
 		}
 		requested := make(partitionSet)

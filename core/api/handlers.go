@@ -78,7 +78,9 @@ type Options struct {
 	DiskSpace func() (total, usable int64)
 	// Blocked, if not nil, returns the states in which the broker waits to protect data.
 	Blocked func(*task.Task) []protocol.DescribeLogDirsBlocked
-	Budget  *clientstate.Budget // the broker's memory for client state; may be nil
+	// Conditions, if not nil, returns what else an operator should know of.
+	Conditions func(*task.Task) []protocol.DescribeLogDirsCondition
+	Budget     *clientstate.Budget // the broker's memory for client state; may be nil
 }
 
 // Handlers serves the client requests of one broker.

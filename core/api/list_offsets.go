@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 
+	"barnabas/core/internal/backlog"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -44,11 +45,14 @@ const debuggingReplicaID = -2
 //     exact offset and timestamp.
 //   - A lookup that needs the object store returns REQUEST_TIMED_OUT if the store does not respond in
 //     time (see list_offsets_tiered.go).
+//   - Another broker can ask whether records follow an offset, in a tagged field that Kafka does not
+//     have (see list_offsets_scan.go).
 func (h *Handlers) listOffsets(t *task.Task, r *wire.Request, m *protocol.ListOffsetsRequest) {
 	l := &listOffsetsOp{handlers: h, request: r, seen: make(partitionSet), isReadCommitted: m.IsolationLevel == isolationReadCommitted}
 	l.isDebugging, l.isFollower, l.wait = m.ReplicaId == debuggingReplicaID, m.ReplicaId >= 0, h.remoteWaitLimit(r, m)
 	l.response.Topics = make([]protocol.ListOffsetsTopicResponse, len(m.Topics))
 	l.pending = 1
+	scanDeadline := h.env.Loop.Now().Add(backlog.ScanTime)
 	for i := range m.Topics {
 		topic := &m.Topics[i]
 		response := &l.response.Topics[i]
@@ -59,6 +63,9 @@ func (h *Handlers) listOffsets(t *task.Task, r *wire.Request, m *protocol.ListOf
 			row.Default()
 			row.PartitionIndex, row.Offset, row.Timestamp, row.LeaderEpoch = topic.Partitions[k].PartitionIndex, -1, -1, -1
 			l.listPartition(topic.Name, &topic.Partitions[k], row)
+			if scan := topic.Partitions[k].Scan; scan != nil && row.ErrorCode == protocol.ErrNone && h.MayReplicate(r) {
+				row.Scanned = h.ScanForRecord(t, topic.Name, row.PartitionIndex, scan, scanDeadline)
+			}
 			h.slicer.charge(t, 1)
 		}
 	}

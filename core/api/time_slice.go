@@ -88,6 +88,10 @@ func (h *Handlers) needsSlicing(r *wire.Request) bool {
 			return true // the blocked states cover the partitions of the whole cluster
 		}
 		rows += h.replicas.Len()
+	case *protocol.ListOffsetsRequest:
+		if asksForScan(m) {
+			return true // it may wait for the disk
+		}
 	case *protocol.DescribeClusterRequest:
 		if m.Backup != nil {
 			return m.Backup.ExportsMetadata || len(m.Backup.Logs) > h.slicer.budget

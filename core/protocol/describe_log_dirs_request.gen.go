@@ -4,7 +4,8 @@ package protocol
 
 // DescribeLogDirsRequest is the message of API key 35, versions 1 to 5.
 type DescribeLogDirsRequest struct {
-	Topics []DescribableLogDirTopic // nullable
+	Topics            []DescribableLogDirTopic // nullable
+	IncludeConditions bool                     // 2+, tag 63
 }
 
 // NewDescribeLogDirsRequest returns a value with Kafka's defaults.
@@ -50,7 +51,20 @@ func (m *DescribeLogDirsRequest) code(c *coder, version int16) {
 			return
 		}
 	}
-	c.noTags("DescribeLogDirsRequest")
+	if c.flexible {
+		sent := uint64(0)
+		if m.IncludeConditions {
+			sent |= 1 << 63
+		}
+		for t := c.tags(sent, "DescribeLogDirsRequest"); t.next(c); {
+			switch {
+			case t.tag == 63:
+				c.bool(&m.IncludeConditions, "DescribeLogDirsRequest.IncludeConditions")
+			default:
+				t.skip(c)
+			}
+		}
+	}
 }
 
 // DescribableLogDirTopic is nested in [DescribeLogDirsRequest].

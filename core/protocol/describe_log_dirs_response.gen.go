@@ -47,7 +47,7 @@ func (m *DescribeLogDirsResponse) code(c *coder, version int16) {
 	if version >= 3 {
 		c.error(&m.ErrorCode, "DescribeLogDirsResponse.ErrorCode")
 	}
-	if n := c.array(len(m.Results), leastDescribeLogDirsResult(version), 104, "DescribeLogDirsResponse.Results"); n > 0 {
+	if n := c.array(len(m.Results), leastDescribeLogDirsResult(version), 128, "DescribeLogDirsResponse.Results"); n > 0 {
 		m.Results = make([]DescribeLogDirsResult, n)
 		for i := range m.Results {
 			m.Results[i].Default()
@@ -66,11 +66,12 @@ type DescribeLogDirsResult struct {
 	ErrorCode   Error
 	LogDir      string
 	Topics      []DescribeLogDirsTopic
-	TotalBytes  int64                    // 4+
-	UsableBytes int64                    // 4+
-	IsCordoned  bool                     // 5+
-	Blocked     []DescribeLogDirsBlocked // 2+, tag 62
-	Health      *DescribeLogDirsHealth   // 2+, nullable, tag 63
+	TotalBytes  int64                      // 4+
+	UsableBytes int64                      // 4+
+	IsCordoned  bool                       // 5+
+	Conditions  []DescribeLogDirsCondition // 2+, tag 61
+	Blocked     []DescribeLogDirsBlocked   // 2+, tag 62
+	Health      *DescribeLogDirsHealth     // 2+, nullable, tag 63
 }
 
 // NewDescribeLogDirsResult returns a value with Kafka's defaults.
@@ -109,6 +110,9 @@ func (m *DescribeLogDirsResult) code(c *coder, version int16) {
 	}
 	if c.flexible {
 		sent := uint64(0)
+		if len(m.Conditions) > 0 {
+			sent |= 1 << 61
+		}
 		if len(m.Blocked) > 0 {
 			sent |= 1 << 62
 		}
@@ -117,6 +121,15 @@ func (m *DescribeLogDirsResult) code(c *coder, version int16) {
 		}
 		for t := c.tags(sent, "DescribeLogDirsResult"); t.next(c); {
 			switch {
+			case t.tag == 61:
+				if n := c.array(len(m.Conditions), 11, 40, "DescribeLogDirsResult.Conditions"); n > 0 {
+					m.Conditions = make([]DescribeLogDirsCondition, n)
+				}
+				for i := range m.Conditions {
+					if m.Conditions[i].code(c, version); c.failed() {
+						return
+					}
+				}
 			case t.tag == 62:
 				if n := c.array(len(m.Blocked), 9, 80, "DescribeLogDirsResult.Blocked"); n > 0 {
 					m.Blocked = make([]DescribeLogDirsBlocked, n)
@@ -182,6 +195,23 @@ func leastDescribeLogDirsTopic(version int16) int {
 		return 3
 	}
 	return 6
+}
+
+// DescribeLogDirsCondition is nested in [DescribeLogDirsResponse].
+type DescribeLogDirsCondition struct {
+	Name       string
+	Detail     string
+	DurationMs int64
+}
+
+// NewDescribeLogDirsCondition returns a value with Kafka's defaults, which are all zero.
+func NewDescribeLogDirsCondition() (m DescribeLogDirsCondition) { return m }
+
+func (m *DescribeLogDirsCondition) code(c *coder, _ int16) {
+	c.string(&m.Name, "DescribeLogDirsCondition.Name")
+	c.string(&m.Detail, "DescribeLogDirsCondition.Detail")
+	c.int64(&m.DurationMs, "DescribeLogDirsCondition.DurationMs")
+	c.noTags("DescribeLogDirsCondition")
 }
 
 // DescribeLogDirsBlocked is nested in [DescribeLogDirsResponse].

@@ -286,6 +286,11 @@ var extensions = map[string]bool{
 	"FetchRequest.FullStateKinds":         true,
 	"FetchResponse.CoordinatorSizes":      true,
 
+	"DescribeLogDirsRequest.IncludeConditions": true,
+	"DescribeLogDirsResult.Conditions":         true,
+	"ListOffsetsPartition.Scan":                true,
+	"ListOffsetsPartitionResponse.Scanned":     true,
+
 	"DescribeClusterRequest.Backup":  true,
 	"DescribeClusterResponse.Backup": true,
 

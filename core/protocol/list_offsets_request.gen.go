@@ -111,7 +111,7 @@ func (m *ListOffsetsTopic) decode(r *Reader, version int16) {
 	m.resetForReuse()
 	flexible := version >= 6
 	m.Name = r.String(flexible, "ListOffsetsTopic.Name")
-	if n := r.ArrayLen(flexible, false, leastListOffsetsPartition(version), 16, "ListOffsetsTopic.Partitions"); n > 0 {
+	if n := r.ArrayLen(flexible, false, leastListOffsetsPartition(version), 24, "ListOffsetsTopic.Partitions"); n > 0 {
 		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
@@ -145,6 +145,7 @@ type ListOffsetsPartition struct {
 	PartitionIndex     int32
 	CurrentLeaderEpoch int32 // 4+
 	Timestamp          int64
+	Scan               *ListOffsetsScan // 6+, nullable, tag 63
 }
 
 // NewListOffsetsPartition returns a value with Kafka's defaults.
@@ -168,7 +169,18 @@ func (m *ListOffsetsPartition) encode(w *Writer, version int16) {
 	}
 	w.Int64(m.Timestamp)
 	if flexible {
-		w.Uvarint(0)
+		tags := uint32(0)
+		if m.Scan != nil {
+			tags++
+		}
+		w.Uvarint(tags)
+		if m.Scan != nil {
+			start := w.beginTag(63)
+			if w.PresentTagged(m.Scan != nil) {
+				m.Scan.encode(w, version)
+			}
+			w.endTag(start)
+		}
 	}
 }
 
@@ -181,7 +193,20 @@ func (m *ListOffsetsPartition) decode(r *Reader, version int16) {
 	}
 	m.Timestamp = r.Int64("ListOffsetsPartition.Timestamp")
 	if flexible {
-		r.skipTags("ListOffsetsPartition")
+		for n := r.tags("ListOffsetsPartition"); n > 0 && r.err == nil; n-- {
+			tag, outer := r.enterTag("ListOffsetsPartition")
+			switch {
+			case tag == 63:
+				m.Scan = nil
+				if r.PresentTagged(8, "ListOffsetsPartition.Scan") {
+					m.Scan = new(ListOffsetsScan)
+					m.Scan.decode(r, version)
+				}
+				r.leaveTag(outer, "ListOffsetsPartition.Scan")
+			default:
+				r.skipTag(outer)
+			}
+		}
 	}
 }
 
@@ -194,4 +219,31 @@ func leastListOffsetsPartition(version int16) int {
 		return 16
 	}
 	return 12
+}
+
+// ListOffsetsScan is nested in [ListOffsetsRequest].
+type ListOffsetsScan struct {
+	From int64
+}
+
+// NewListOffsetsScan returns a value with Kafka's defaults.
+func NewListOffsetsScan() (m ListOffsetsScan) {
+	m.Default()
+	return m
+}
+
+// Default sets every field to Kafka's default.
+func (m *ListOffsetsScan) Default() {
+	*m = ListOffsetsScan{}
+}
+
+func (m *ListOffsetsScan) encode(w *Writer, _ int16) {
+	w.Int64(m.From)
+	w.Uvarint(0)
+}
+
+func (m *ListOffsetsScan) decode(r *Reader, _ int16) {
+	m.Default()
+	m.From = r.Int64("ListOffsetsScan.From")
+	r.skipTags("ListOffsetsScan")
 }

@@ -102,7 +102,7 @@ func (m *ListOffsetsTopicResponse) decode(r *Reader, version int16) {
 	m.resetForReuse()
 	flexible := version >= 6
 	m.Name = r.String(flexible, "ListOffsetsTopicResponse.Name")
-	if n := r.ArrayLen(flexible, false, leastListOffsetsPartitionResponse(version), 32, "ListOffsetsTopicResponse.Partitions"); n > 0 {
+	if n := r.ArrayLen(flexible, false, leastListOffsetsPartitionResponse(version), 40, "ListOffsetsTopicResponse.Partitions"); n > 0 {
 		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
@@ -137,7 +137,8 @@ type ListOffsetsPartitionResponse struct {
 	ErrorCode      Error
 	Timestamp      int64
 	Offset         int64
-	LeaderEpoch    int32 // 4+
+	LeaderEpoch    int32               // 4+
+	Scanned        *ListOffsetsScanned // 6+, nullable, tag 63
 }
 
 // NewListOffsetsPartitionResponse returns a value with Kafka's defaults.
@@ -167,7 +168,18 @@ func (m *ListOffsetsPartitionResponse) encode(w *Writer, version int16) {
 		w.absent("ListOffsetsPartitionResponse.LeaderEpoch", version)
 	}
 	if flexible {
-		w.Uvarint(0)
+		tags := uint32(0)
+		if m.Scanned != nil {
+			tags++
+		}
+		w.Uvarint(tags)
+		if m.Scanned != nil {
+			start := w.beginTag(63)
+			if w.PresentTagged(m.Scanned != nil) {
+				m.Scanned.encode(w, version)
+			}
+			w.endTag(start)
+		}
 	}
 }
 
@@ -182,7 +194,20 @@ func (m *ListOffsetsPartitionResponse) decode(r *Reader, version int16) {
 		m.LeaderEpoch = r.Int32("ListOffsetsPartitionResponse.LeaderEpoch")
 	}
 	if flexible {
-		r.skipTags("ListOffsetsPartitionResponse")
+		for n := r.tags("ListOffsetsPartitionResponse"); n > 0 && r.err == nil; n-- {
+			tag, outer := r.enterTag("ListOffsetsPartitionResponse")
+			switch {
+			case tag == 63:
+				m.Scanned = nil
+				if r.PresentTagged(8, "ListOffsetsPartitionResponse.Scanned") {
+					m.Scanned = new(ListOffsetsScanned)
+					m.Scanned.decode(r, version)
+				}
+				r.leaveTag(outer, "ListOffsetsPartitionResponse.Scanned")
+			default:
+				r.skipTag(outer)
+			}
+		}
 	}
 }
 
@@ -195,4 +220,31 @@ func leastListOffsetsPartitionResponse(version int16) int {
 		return 26
 	}
 	return 22
+}
+
+// ListOffsetsScanned is nested in [ListOffsetsResponse].
+type ListOffsetsScanned struct {
+	To int64
+}
+
+// NewListOffsetsScanned returns a value with Kafka's defaults.
+func NewListOffsetsScanned() (m ListOffsetsScanned) {
+	m.Default()
+	return m
+}
+
+// Default sets every field to Kafka's default.
+func (m *ListOffsetsScanned) Default() {
+	*m = ListOffsetsScanned{}
+}
+
+func (m *ListOffsetsScanned) encode(w *Writer, _ int16) {
+	w.Int64(m.To)
+	w.Uvarint(0)
+}
+
+func (m *ListOffsetsScanned) decode(r *Reader, _ int16) {
+	m.Default()
+	m.To = r.Int64("ListOffsetsScanned.To")
+	r.skipTags("ListOffsetsScanned")
 }

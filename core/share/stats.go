@@ -1,6 +1,7 @@
 package share
 
 import (
+	"slices"
 	"time"
 
 	"barnabas/core/record"
@@ -60,6 +61,17 @@ func (p *Partition) Stuck(now task.Instant, yield func(Stuck) bool) {
 		}
 		if !yield(row) {
 			return
+		}
+	}
+}
+
+// ScanStates visits the states of all share partitions. It calls pause before each, and the states
+// may change during that call.
+func (s *Coordinator) ScanStates(pause func(), visit func(Key, State)) {
+	for _, key := range slices.Clone(s.byKey.Keys()) {
+		pause()
+		if k := s.byKey.At(key); k != nil {
+			visit(k.key, k.State)
 		}
 	}
 }
