@@ -31,6 +31,8 @@ var procedureTests = map[string]map[string]string{
 		"Tiered storage stalls": "", "Backups fail": "", "Failures": "", "Too many producers": "",
 		"Too much client state": "", "A long outage with compacted topics": "",
 
+		"Requests keep failing":        ".ci/parts/68-monitoring",
+		"Replicas are badly placed":    ".ci/parts/68-monitoring",
 		"Blocked states":               "TestAcceptTheLossOfACorruptBatch",
 		"A hung disk or a failed link": "", // compat/impaired
 		"A slow disk":                  "core/slow_broker_test.go core/slow_disk_timeouts_test.go",

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"barnabas/cmd/barnabas/internal/condition"
 	"barnabas/cmd/barnabas/internal/monitor"
 	"barnabas/core/event"
 )
@@ -26,12 +27,16 @@ func alertsUsing(series string) (alerts []string) {
 			alerts = append(alerts, words[1])
 		}
 	}
-	return alerts
+	slices.Sort(alerts)
+	return slices.Compact(alerts)
 }
 
 func alertCell(f monitor.Family) string {
 	if f.NoAlertReason != "" {
 		return "none: " + f.NoAlertReason
+	}
+	if strings.HasSuffix(f.Name, "_info") {
+		return "all that combine the nodes of a cluster"
 	}
 	return strings.Join(alertsUsing(f.Name), ", ")
 }
@@ -54,6 +59,32 @@ func TestDocsNameTheAlertOfEachMetric(t *testing.T) {
 	for _, name := range regexp.MustCompile(`barnabas_\w+`).FindAllString(metricsGuide, -1) {
 		if !slices.ContainsFunc(monitor.Families(), func(f monitor.Family) bool { return f.Name == name }) {
 			t.Errorf("METRICS names %s, which does not exist", name)
+		}
+	}
+}
+
+func TestEachConditionHasAMetricAndAnAlert(t *testing.T) {
+	for _, c := range condition.All() {
+		isServed := c.Metric == "up" || slices.ContainsFunc(monitor.Families(), func(f monitor.Family) bool { return f.Name == c.Metric })
+		if alerts := alertsUsing(c.Metric); !isServed || !slices.Contains(alerts, c.Alert) {
+			t.Errorf("condition %s: metric %q is served: %t, and has the alerts %v; want %q", c.Name, c.Metric, isServed, alerts, c.Alert)
+		}
+	}
+	reported := regexp.MustCompile(`add\("(.*?)"`).FindAllStringSubmatch(readAll(t, "core/metrics_conditions.go"), -1)
+	if len(reported) == 0 {
+		t.Error("found no condition that brokers report")
+	}
+	for _, m := range reported {
+		if !slices.ContainsFunc(condition.All(), func(c *condition.Condition) bool { return c.Name == m[1] }) {
+			t.Errorf("brokers report the condition %s, which package condition does not list", m[1])
+		}
+	}
+}
+
+func TestAlertsKeepClustersApart(t *testing.T) {
+	for _, m := range regexp.MustCompile(`\b(by|on) \((.+?)\)`).FindAllStringSubmatch(strings.ReplaceAll(sampleRules, "on ()", ""), -1) {
+		if !strings.HasPrefix(m[2], "job, namespace, cluster_id") && !strings.HasPrefix(m[2], "job, namespace, instance") {
+			t.Errorf("%s: want job, namespace, and cluster_id or instance, or the rule would mix clusters", m[0])
 		}
 	}
 }

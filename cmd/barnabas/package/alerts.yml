@@ -1,8 +1,25 @@
 # Sample alerts for Prometheus. Change job="barnabas" if your scrape config uses another job name.
 # The links lead to the manual that the Debian package installs.
+#
+# Several clusters may share a job. Rules that combine nodes therefore join them with barnabas:node, and
+# aggregate by cluster_id.
 groups:
   - name: barnabas
     rules:
+      - record: barnabas:node # a node of release 0.8 or earlier has no cluster_id
+        expr: >-
+          topk by (job, namespace, instance) (1, max by (job, namespace, instance, cluster_id) (barnabas_node_info))
+          or on (job, namespace, instance) max by (job, namespace, instance) (barnabas_build_info)
+      - record: barnabas:cluster_blocked
+        expr: max by (job, namespace, cluster_id, state) (barnabas_blocked * on (job, namespace, instance) group_left (cluster_id) barnabas:node)
+      - record: barnabas:cluster_last_start_seconds
+        expr: max by (job, namespace, cluster_id) (process_start_time_seconds * on (job, namespace, instance) group_left (cluster_id) barnabas:node)
+      - record: barnabas:cluster_reassigning_partitions
+        expr: sum by (job, namespace, cluster_id) (barnabas_reassigning_partitions * on (job, namespace, instance) group_left (cluster_id) barnabas:node)
+      - record: barnabas:node_near_restart # a node of its cluster has just restarted
+        expr: barnabas:node and on (job, namespace, cluster_id) changes(barnabas:cluster_last_start_seconds[10m]) > 0
+      - record: barnabas:node_near_reassignment
+        expr: barnabas:node and on (job, namespace, cluster_id) max_over_time(barnabas:cluster_reassigning_partitions[10m]) > 0
       - alert: BarnabasDown
         expr: up{job="barnabas"} == 0
         for: 1m
@@ -17,28 +34,84 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not ready; GET /readyz gives the reason"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#a-broker-is-down-or-not-ready"
+      - alert: BarnabasNodeMissing # for a node that the two alerts above miss, such as a pod that cannot be scheduled
+        expr: >-
+          max by (job, namespace, cluster_id, node_id) (barnabas_cluster_missing_node * on (job, namespace, instance) group_left (cluster_id) barnabas:node)
+          unless on (job, namespace, cluster_id, node_id)
+          (last_over_time(barnabas_node_info[1d]) and on (job, namespace, instance) (up == 0 or barnabas_ready == 0))
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "cluster {{ $labels.cluster_id }} has lost node {{ $labels.node_id }}: barnabas cluster status"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#a-broker-is-down-or-not-ready"
+      - alert: BarnabasClusterMissing # beside other clusters, it ends after a day
+        expr: >-
+          group by (job, namespace, cluster_id) (last_over_time(barnabas_node_info{cluster_id!=""}[1d]))
+          unless group by (job, namespace, cluster_id) (last_over_time(barnabas_node_info[1d]) and on (job, namespace, instance) up)
+          or (absent(up{job="barnabas"}) unless on () last_over_time(barnabas_node_info{cluster_id!=""}[1d]))
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "no node of {{ or $labels.cluster_id `any cluster` }} is a scrape target"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#a-broker-is-down-or-not-ready"
+      - alert: BarnabasBrokersUnscraped
+        expr: >-
+          max by (job, namespace, cluster_id) ((barnabas_cluster_brokers - barnabas_cluster_fenced_brokers) * on (job, namespace, instance) group_left (cluster_id) barnabas:node)
+          - count by (job, namespace, cluster_id) (barnabas_node_info{role="broker"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} running brokers of cluster {{ $labels.cluster_id }} are not scraped, so their alerts cannot fire"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#a-broker-is-down-or-not-ready"
+      - alert: BarnabasRestartsOften
+        expr: changes(process_start_time_seconds[1h]) > 3 and on (job, namespace, instance) barnabas:node
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times within an hour"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#a-broker-is-down-or-not-ready"
       - alert: BarnabasNoController # a follower remembers its dead leader, and reports only that it has no session
         expr: >-
-          max by (job) (barnabas_blocked{state="no-quorum"}) > 0
-          or (max by (job) (barnabas_blocked{state="no-session"}) > 0 unless max by (job) (barnabas_controller_active) > 0)
+          max without (state) (barnabas:cluster_blocked{state="no-quorum"}) > 0
+          or (max without (state) (barnabas:cluster_blocked{state="no-session"}) > 0
+          unless max by (job, namespace, cluster_id) (barnabas_controller_active * on (job, namespace, instance) group_left (cluster_id) barnabas:node) > 0)
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "brokers find no active controller, so nothing fails over"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#a-broker-is-down-or-not-ready"
       - alert: BarnabasPartitionsOffline
-        expr: max by (job) (barnabas_blocked{state=~"no-leader|store-recovery"}) > 0
+        expr: max without (state) (barnabas:cluster_blocked{state=~"no-leader|store-recovery"}) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions have no leader: barnabas cluster status"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#writes-fail"
       - alert: BarnabasRefusesRecords
-        expr: sum by (instance, error) (rate(barnabas_produce_errors_total{error="KAFKA_STORAGE_ERROR"}[5m])) > 0
+        expr: rate(barnabas_produce_errors_total{error="KAFKA_STORAGE_ERROR"}[5m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is rejecting writes; check its disk and its log"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#writes-fail"
+      - alert: BarnabasRejectsRequests # any error that is not routine, except those that maintenance explains
+        expr: >-
+          increase(barnabas_rejections_total[10m]) > 0
+          unless on (job, namespace, instance) barnabas:node_near_restart
+          unless (barnabas_rejections_total{error=~".*LEADER.*|.*COORDINATOR.*|REPLICA_NOT_AVAILABLE"}
+          and on (job, namespace, instance) barnabas:node_near_reassignment)
+        for: 20m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps rejecting {{ $labels.api }} requests: barnabas explain {{ $labels.error }}"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#requests-keep-failing"
+      - alert: BarnabasRejectsClients
+        expr: >-
+          increase(barnabas_logins_total{result="failed"}[10m]) > 0
+          or increase(barnabas_connections_closed_total{reason!="idle"}[10m]) > 0
+        for: 20m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps disconnecting clients ({{ or $labels.reason `failed authentication` }}); its log names them"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#requests-keep-failing"
       - alert: BarnabasDiskFillsUp
         expr: barnabas_disk_free_bytes < 10e9 or predict_linear(barnabas_disk_free_bytes[6h], 24 * 3600) < 0
         for: 15m
@@ -74,6 +147,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has logged the error {{ $labels.event }}"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#the-log-has-errors-or-gaps"
+      - alert: BarnabasWarningsRecur
+        expr: >-
+          increase(barnabas_log_warnings_total{event!~"security.(login_failed|request_denied|dry_run_.*)"}[15m]) > 0
+          unless on (job, namespace, instance) barnabas:node_near_restart
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps logging the warning {{ $labels.event }}"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#the-log-has-errors-or-gaps"
       - alert: BarnabasLogLinesDropped
         expr: increase(barnabas_log_lines_dropped_total[15m]) > 0
         labels: {severity: warning}
@@ -101,27 +183,91 @@ groups:
         annotations:
           summary: "{{ $value }} partitions led by {{ $labels.instance }} are under-replicated: barnabas cluster status"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#replicas-are-out-of-sync"
-      # Expired records count, or the lag would stop growing once retention overtakes a group. The
-      # range bridges failovers, during which the lag is unknown.
-      - record: barnabas:group_unread_records
-        expr: |
-          max by (job, group, topic) (
-            last_over_time(barnabas_group_topic_lag_records[3m]) + last_over_time(barnabas_group_topic_expired_records[3m])
-            or last_over_time(barnabas_group_topic_lag_records[3m]))
-      - alert: BarnabasGroupFallsBehind # for 15 minutes, the lag was always higher than 15 minutes earlier
-        # A healthy group's lag also grows with the traffic, and as its commits drift against the scrapes.
-        # So the lag must exceed what the topic gets in five minutes.
+      - alert: BarnabasClusterUnstable
         expr: >-
-          barnabas:group_unread_records > barnabas:group_unread_records offset 15m
-          unless barnabas:group_unread_records <= on (job, topic) group_left ()
-          300 * sum by (job, topic) (rate(barnabas_topic_produced_records_total[15m]))
+          (increase(barnabas_isr_changes_total{change="shrink"}[10m]) > 0 unless on (job, namespace, instance) barnabas:node_near_reassignment
+          or changes(barnabas_controller_epoch[10m]) > 0)
+          unless on (job, namespace, instance) barnabas:node_near_restart
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps seeing {{ if $labels.change }}replicas leave their ISRs{{ else }}controller elections{{ end }}"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#replicas-are-out-of-sync"
+      - alert: BarnabasRackDiversityLost
+        expr: barnabas_rack_diversity_lost_partitions > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "group {{ $labels.group }} has a growing lag of {{ $value }} records on {{ $labels.topic }}: barnabas group describe {{ $labels.group }}"
+          summary: "{{ $value }} partitions led by {{ $labels.instance }} are in fewer racks than they could be: barnabas cluster status"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#replicas-are-badly-placed"
+      - alert: BarnabasLowReplication
+        expr: barnabas_low_replication_partitions > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} partitions of internal topics led by {{ $labels.instance }} have too few replicas: barnabas cluster status"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#replicas-are-badly-placed"
+      - alert: BarnabasReassignmentStalled
+        expr: time() - barnabas_reassignment_progress_timestamp_seconds > 900
+        labels: {severity: warning}
+        annotations:
+          summary: "the reassignments of the partitions led by {{ $labels.instance }} have made no progress for {{ $value | humanizeDuration }}"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#replicas-are-badly-placed"
+      - record: barnabas:group_waiting_since_seconds
+        expr: >-
+          min by (job, namespace, cluster_id, group, topic)
+          (barnabas_group_topic_waiting_since_timestamp_seconds * on (job, namespace, instance) group_left (cluster_id) barnabas:node)
+      - alert: BarnabasGroupStalled # raise the time for groups that run on a schedule
+        expr: time() - barnabas:group_waiting_since_seconds > 900
+        labels: {severity: warning}
+        annotations:
+          summary: "records of {{ $labels.topic }} have waited for group {{ $labels.group }} for {{ $value | humanizeDuration }}: barnabas group describe {{ $labels.group }}"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#consumers-fall-behind-or-stop"
+      - alert: BarnabasOffsetBeyondEnd
+        expr: >-
+          sum by (job, namespace, cluster_id, group, topic)
+          (barnabas_group_topic_beyond_end_partitions * on (job, namespace, instance) group_left (cluster_id) barnabas:node) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "group {{ $labels.group }} would skip records, because its offsets exceed the end of {{ $value }} partitions of {{ $labels.topic }}"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#consumers-fall-behind-or-stop"
+      - record: barnabas:group_expired_records
+        expr: >-
+          sum by (job, namespace, cluster_id, group, topic)
+          (barnabas_group_topic_expired_records * on (job, namespace, instance) group_left (cluster_id) barnabas:node)
+      - record: barnabas:group_end_offset
+        expr: >-
+          sum by (job, namespace, cluster_id, group, topic)
+          (barnabas_group_topic_end_offset * on (job, namespace, instance) group_left (cluster_id) barnabas:node)
+      - record: barnabas:group_lag_records
+        expr: >-
+          sum by (job, namespace, cluster_id, group, topic)
+          (barnabas_group_topic_lag_records * on (job, namespace, instance) group_left (cluster_id) barnabas:node)
+      # Expired records count, or the lag would stop growing once retention overtakes a group. The
+      # range bridges failovers, during which the lag is unknown.
+      - record: barnabas:group_unread_records
+        expr: >-
+          last_over_time(barnabas:group_lag_records[3m]) + last_over_time(barnabas:group_expired_records[3m])
+          or last_over_time(barnabas:group_lag_records[3m])
+      - alert: BarnabasGroupFallsBehind # for 15 minutes, the lag was always higher than 15 minutes earlier
+        # A healthy group's lag also grows with the traffic, and as its commits drift against the scrapes.
+        # So the lag must exceed what its partitions get in five minutes. The second part is for a lag
+        # that grows in bursts or stays high: it exceeds an hour's records, and is no lower than an hour ago.
+        expr: >-
+          barnabas:group_unread_records > barnabas:group_unread_records offset 15m
+          unless barnabas:group_unread_records <=
+          (last_over_time(barnabas:group_end_offset[3m]) - last_over_time(barnabas:group_end_offset[3m] offset 15m)) / 3
+          or (barnabas:group_unread_records >= barnabas:group_unread_records offset 1h
+          and barnabas:group_unread_records > barnabas:group_end_offset - barnabas:group_end_offset offset 1h
+          and barnabas:group_waiting_since_seconds)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "group {{ $labels.group }} does not catch up with its lag of {{ $value }} records on {{ $labels.topic }}: barnabas group describe {{ $labels.group }}"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#consumers-fall-behind-or-stop"
       - alert: BarnabasRecordsExpiredUnread
-        expr: max by (job, group, topic) (max_over_time(barnabas_group_topic_expired_records[15m])) > 0
+        expr: max_over_time(barnabas:group_expired_records[15m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} offsets of {{ $labels.topic }} were deleted before group {{ $labels.group }} committed them"
@@ -183,18 +329,27 @@ groups:
           summary: "the certificate of listener {{ $labels.listener }} on {{ $labels.instance }} expires in {{ $value | humanize }} days"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#clients-cannot-connect"
       - alert: BarnabasBackupTooOld # for daily backups; a cluster that has never had one has no series
-        expr: time() - max by (job) (barnabas_last_backup_timestamp_seconds) > 26 * 3600
+        expr: >-
+          time() - max by (job, namespace, cluster_id)
+          (barnabas_last_backup_timestamp_seconds * on (job, namespace, instance) group_left (cluster_id) barnabas:node) > 26 * 3600
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "the last complete backup is {{ $value | humanizeDuration }} old"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#backups-fail"
       - alert: BarnabasSlowCommits
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(barnabas_journal_commit_seconds_bucket[5m]))) > 0.5
+        expr: histogram_quantile(0.99, rate(barnabas_journal_commit_seconds_bucket[5m])) > 0.5
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} per journal write"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#writes-are-slow"
+      - alert: BarnabasOverloaded
+        expr: rate(barnabas_event_loop_busy_seconds_total[5m]) > 0.9
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "the event loop of {{ $labels.instance }} is saturated, so all its requests wait"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#writes-are-slow"
       - alert: BarnabasLateTransaction
         expr: barnabas_partition_late_transaction_seconds > 0

@@ -49,6 +49,9 @@ class Cluster:
         self.processes: dict[int | str, subprocess.Popen[bytes]] = {}
         self.minutes: list[rules.Scrape] = []
         self.expected: set[str] = set()
+        self.tolerated: set[str] = set()  # alerts that depend on how often the brokers retry between two scrapes
+        self.undiscovered: set[int] = set()  # nodes that are no scrape targets
+        self.racks = ""  # one letter for each node
         self.nodes = range(0)
 
     def address(self, node: int, listener: str = "client") -> str:
@@ -81,7 +84,8 @@ class Cluster:
                 f"node.id={n}", f"listeners=PLAINTEXT://{self.address(n)},CONTROLLER://{self.address(n, 'controller')}",
                 "controller.quorum.voters=" + ",".join(f"{v}@{self.address(v, 'controller')}" for v in self.nodes),
                 "controller.listener.names=CONTROLLER", f"metrics.listen={self.address(n, 'metrics')}",
-                "offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0", *self.configs])
+                "offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0", *self.configs,
+                *(f"broker.rack={rack}" for rack in self.racks[n - 1:n])])
             flags = [f"--set={key}={value}" for key, value in configs.items()]
             self.spawn(n, "barnabas", "start", "--faults", "--data", f"data{n}", *flags, stalled=stalled)
         until(lambda: all(get(f"http://{self.address(n, 'metrics')}/{probe}") for n in nodes))
@@ -117,16 +121,15 @@ class Cluster:
     def producer(self, configs: dict[str, Any]) -> Producer:
         return Producer({**self.client, **configs})
 
-    def commit(self, group: str, topic: str, partitions: int = 1) -> None:
-        """Commits offset 0."""
-        request = [ConsumerGroupTopicPartitions(group, [TopicPartition(topic, p, 0) for p in range(partitions)])]
+    def commit(self, group: str, topic: str, partitions: int = 1, offset: int = 0) -> None:
+        request = [ConsumerGroupTopicPartitions(group, [TopicPartition(topic, p, offset) for p in range(partitions)])]
         until(lambda: not any(
             p.error for p in self.admin.alter_consumer_group_offsets(request)[group].result().topic_partitions))
 
     def scrape(self) -> rules.Scrape:
         """Returns the series of all nodes, labeled as Prometheus would."""
         series: rules.Scrape = {}
-        for n in self.nodes:
+        for n in set(self.nodes) - self.undiscovered:
             target = f'job="barnabas",instance="{n}"'
             series[f"up{{{target}}}"] = n in self.processes
             text = get(f"http://{self.address(n, 'metrics')}/metrics") if n in self.processes else ""
@@ -143,13 +146,13 @@ class Cluster:
 
     def record(self, minutes: int = 1) -> None:
         """Lets one scrape stand for some minutes of Prometheus' time."""
-        self.minutes += [until(self.scrape)] * minutes
+        self.minutes += until(lambda: [self.scrape()]) * minutes
 
     def expect(self, alerts: str = "", after: int = 0, ever: bool = False) -> list[dict[str, str]]:
         """Requires that exactly these alerts fire, once the current state has lasted for some minutes."""
         self.record(after)
         found = rules.firing(self.minutes, ever)
         got, want = {labels["alertname"].removeprefix("Barnabas") for labels in found}, set(alerts.split())
-        assert got == want, f"alerts: got {sorted(got)}, want {sorted(want)}: {found[:10]}"
+        assert got - self.tolerated == want, f"alerts: got {sorted(got)}, want {sorted(want)}: {found[:10]}"
         self.expected |= want
         return found

@@ -4,6 +4,7 @@ Each check lists all alerts that may fire, and none may be left when a scenario 
 """
 
 import json
+import re
 import shutil
 import socket
 import struct
@@ -13,7 +14,8 @@ from collections.abc import Callable
 from pathlib import Path
 
 from cluster import Cluster, get, run, until
-from rules import PACKAGE
+from confluent_kafka import Consumer
+from rules import PACKAGE, firing
 
 Scenario = Callable[[Cluster], None]
 SCENARIOS: dict[str, tuple[Scenario, list[str]]] = {}
@@ -47,7 +49,7 @@ def maintenance(c: Cluster) -> None:
         c.start(n)
         c.record()
         c.await_healthy()
-    c.cli("cluster reassign archive --drain 1 --throttle 10kB/s --no-wait --yes")
+    c.cli("cluster reassign archive --drain 1 --throttle 200kB/s --no-wait --yes")
     consumed = c.total("topic_fetched_bytes_total")
     for _ in range(40):
         time.sleep(1)  # the lag must rise and fall with the consumer's commits, as between real scrapes
@@ -72,6 +74,129 @@ def broker_down(c: Cluster) -> None:
     c.start(3)
     c.await_healthy()
     c.record()
+
+
+@fires("NodeMissing ClusterMissing BrokersUnscraped")
+def service_discovery(c: Cluster) -> None:
+    """Nodes cease to be scrape targets, as pods do that cannot be scheduled."""
+    c.open(3)
+    c.create("orders", [[1, 2, 3]])
+    c.expect(after=5)
+    c.undiscovered = {3}
+    c.expect("BrokersUnscraped", after=11)
+    c.stop(3, cleanly=True)
+    until(lambda: c.total("cluster_missing_node", "voter"))
+    assert [labels["node_id"] for labels in c.expect("NodeMissing", after=4)] == ["3"]
+    c.undiscovered = {1, 2, 3}
+    c.expect("ClusterMissing", after=3)
+    never_scraped = firing([{}] * 4)
+    assert [labels["alertname"] for labels in never_scraped] == ["BarnabasClusterMissing"]
+    c.undiscovered = set()
+    c.start(3)
+    c.await_healthy()
+    c.record()
+
+
+@fires("")
+def two_clusters(c: Cluster) -> None:
+    """A copy of the healthy first scrape stands for a second cluster with the same job, group and topic."""
+    c.open(1)
+    c.produce("orders", 1000)
+    c.commit("billing", "orders")
+    other = {
+        re.sub('cluster_id=".*?"', 'cluster_id="other"', name).replace('instance="1"', 'instance="other"'): value
+        for name, value in c.scrape().items() if "_waiting_since_" not in name
+    }
+    c.commit("billing", "orders", offset=1000)
+
+    def record(minutes: int) -> None:
+        c.minutes += [{**c.scrape(), **other}] * minutes
+
+    for _ in range(8):
+        c.produce("orders")
+        record(5)
+    assert all(labels["cluster_id"] != "other" for labels in c.expect("GroupFallsBehind GroupStalled"))
+    c.cli("group delete billing --yes")
+    record(5)
+    assert [labels["cluster_id"] for labels in c.expect("ClusterMissing", after=3)] == ["other"]
+    record(1)
+
+
+@fires("RestartsOften")
+def crash_loop(c: Cluster) -> None:
+    """No scrape finds the broker down."""
+    c.open(1)
+    for _ in range(4):
+        c.expect(after=10)
+        c.stop(1)
+        c.start(1)
+    c.expect("RestartsOften", after=1)
+    c.record(30)
+
+
+@fires("ClusterUnstable Overloaded")
+def rising_counters(c: Cluster) -> None:
+    """These counters are edited, because the faults would take too long in real time."""
+    c.open(1)
+
+    def record(minutes: int, *rates: tuple[str, float]) -> None:
+        for _ in range(minutes):
+            last = c.minutes[-1].items()
+            c.minutes.append({name: value + sum(rate for part, rate in rates if part in name) for name, value in last})
+
+    shrinks, elections = ('change="shrink"', 1), ("barnabas_controller_epoch", 1)
+    c.record()
+    record(60, shrinks, elections, ("barnabas_event_loop_busy_seconds_total", 50))
+    assert len(c.expect("ClusterUnstable")) == 2
+    record(25, ("barnabas_event_loop_busy_seconds_total", 59))
+    c.expect("Overloaded")
+    for _ in range(8):  # a rolling restart of a large cluster, in which each node restarts once
+        restarted = f'job="barnabas",instance="{len(c.minutes)}"'
+        identity = next(name for name in c.minutes[0] if name.startswith("barnabas_node_info"))
+        c.minutes.append({**c.minutes[-1], identity.replace('job="barnabas",instance="1"', restarted): 1,
+                          f"process_start_time_seconds{{{restarted}}}": time.time() + len(c.minutes)})
+        record(7, shrinks, elections)
+
+
+@fires("RejectsRequests RejectsClients WarningsRecur")
+def rejections(c: Cluster) -> None:
+    """A topic rejects every write, and a client sends requests that do not exist."""
+    c.open(1)
+    c.create("orders", [[1]], "max.message.bytes=100")
+    producer = c.producer({})
+    for _ in range(8):
+        producer.produce("orders", bytes(1000))
+        producer.flush(60)
+        logged = c.total("log_warnings_total", "network.connection_closed")
+
+        def is_logged(before: float = logged) -> bool:
+            with connect(c) as connection:
+                connection.sendall(struct.pack(">ihhih", 10, 9999, 0, 1, -1))
+                connection.recv(100)
+            return c.total("log_warnings_total", "network.connection_closed") > before
+
+        until(is_logged)
+        c.record(5)
+    assert "MESSAGE_TOO_LARGE" in [labels.get("error") for labels in c.expect("RejectsRequests RejectsClients WarningsRecur")]
+    c.record(15)
+
+
+@fires("RackDiversityLost LowReplication ReassignmentStalled")
+def placement(c: Cluster) -> None:
+    c.racks = "aab"
+    c.open(3, "offsets.topic.replication.factor=1")
+    c.create("orders", [[1, 2]])
+    c.produce("orders", 30, 200_000)
+    c.commit("billing", "orders", offset=30)
+    c.expect("RackDiversityLost LowReplication", after=31)
+    assert "orders[0] is in fewer racks" in c.cli("cluster status")
+    c.cli("cluster reassign __consumer_offsets -r 3 --yes")
+    c.cli("cluster reassign orders --throttle 1kB/s --no-wait --yes")
+    until(lambda: c.total("reassigning_partitions"))
+    c.expect("ReassignmentStalled", after=17)
+    c.cli("cluster reassign --unthrottle --yes")
+    until(lambda: not c.total("reassigning_partitions"))
+    c.record(31)
 
 
 @fires("NoController NotReady")
@@ -219,7 +344,7 @@ def stopped_consumer(c: Cluster) -> None:
     c.open(1, "log.retention.check.interval.ms=200", "log.initial.task.delay.ms=0")
     c.create("orders", [[1]], "segment.bytes=1048576", "retention.bytes=8388608")
     c.commit("billing", "orders")
-    for alerts in "GroupFallsBehind", "GroupFallsBehind RecordsExpiredUnread":
+    for alerts in "GroupStalled GroupFallsBehind", "GroupStalled GroupFallsBehind RecordsExpiredUnread":
         for _ in range(9):
             c.produce("orders", 1, 900_000)  # one segment
             until(lambda: c.total("group_lag_records") <= 10)
@@ -228,6 +353,57 @@ def stopped_consumer(c: Cluster) -> None:
     assert "8 offsets expired unread" in c.cli("group describe billing")
     c.cli("consume orders --group billing -e")
     c.record(17)
+
+
+@fires("GroupStalled OffsetBeyondEnd")
+def kinds_of_groups(c: Cluster) -> None:
+    """One load reaches groups of each kind. Those that have read all records stay before a marker."""
+    c.open(1, "share.coordinator.state.topic.num.partitions=1", "transaction.state.log.num.partitions=1")
+    c.produce("orders")
+    c.cli("consume orders --share stopped-share -n 1")
+    members = []
+    for protocol in "classic", "consumer":
+        members.append(Consumer({**c.client, "group.id": protocol, "group.protocol": protocol, "enable.auto.commit": False}))
+        members[-1].subscribe(["orders"])
+        until(lambda: members[-1].poll(0.1) or members[-1].assignment())
+    c.expect(after=20)
+    producer = c.producer({"transactional.id": "checkout"})
+    producer.init_transactions(60)
+    for end in producer.commit_transaction, producer.abort_transaction:
+        producer.begin_transaction()
+        producer.produce("orders", b"x")
+        producer.flush(60)
+        end(60)
+    until(lambda: c.total("partition_end_offset", '"orders"') == 5)
+    c.cli("consume orders --share healthy-share -n 2")
+    c.commit("healthy", "orders", offset=2)
+    c.commit("ahead", "orders", offset=100)
+    until(lambda: not c.total("group_topic_waiting_since_timestamp_seconds", '"healthy'))
+    found = c.expect("GroupStalled OffsetBeyondEnd", after=17)
+    assert {labels["group"] for labels in found} == {"stopped-share", "classic", "consumer", "ahead"}, found
+    assert 'group "ahead" has an offset beyond the end' in c.cli("cluster status")
+    c.cli("group reset ahead --to latest --yes")
+    c.cli("group delete stopped-share --yes")
+    for member in members:
+        member.close()
+    c.record(90)
+
+
+@fires("GroupFallsBehind")
+def slow_consumer(c: Cluster) -> None:
+    """Of each hourly load, one group reads everything within 50 minutes, and one a sixth."""
+    c.open(1)
+    for step in range(24):
+        hour, tens = divmod(step, 6)
+        if tens == 0:
+            c.produce("orders", 60)
+        c.commit("healthy", "orders", offset=60 * hour + 12 * tens)
+        c.commit("slow", "orders", offset=step * 10 // 6)
+        c.record(10)
+    assert [labels["group"] for labels in c.expect("GroupFallsBehind", ever=True)] == ["slow"]
+    c.expect("GroupFallsBehind")
+    c.cli("group delete slow --yes")
+    c.record(5)
 
 
 @fires("GroupFallsBehind")
@@ -246,7 +422,7 @@ def many_groups(c: Cluster) -> None:
             producer.produce(topic, b"x", partition=49)
         assert producer.flush(120) == 0
         c.record(10)
-    assert {labels["group"] for labels in c.expect("GroupFallsBehind")} == set(groups)
+    assert {labels["group"] for labels in c.expect("GroupStalled GroupFallsBehind")} == set(groups)
     started = time.monotonic()
     assert c.total("group_lag_records") == 4000, "the series that are kept must be the ones with lag"
     print(f"three scrapes took {time.monotonic() - started:.2f} s")
@@ -264,6 +440,7 @@ def stuck_share_consumers(c: Cluster) -> None:
         c.spawn(name, *c.command("consume jobs --share workers"), stalled=True)
         until(lambda: c.total("topic_fetched_bytes_total") or c.total("queue_open_records"))
     until(lambda: c.total("queue_given_up_records_total"))
+    until(lambda: not c.total("group_topic_lag_records"))
     c.expect("ShareRecordsArchived", after=1)
     c.record(16)
 
@@ -279,6 +456,7 @@ def hanging_transaction(c: Cluster) -> None:
     producer.begin_transaction()
     producer.produce("orders", b"x")
     assert producer.flush(60) == 0
+    c.record()
     c.stop(coordinator, cleanly=True)
     until(lambda: c.total("partition_late_transaction_seconds"), 200)
     c.expect("Down PartitionsOffline LateTransaction", after=6)
@@ -366,6 +544,7 @@ def object_store(c: Cluster) -> None:
     c.expect(after=1)
     first = max(Path("store").rglob("*"), key=lambda file: file.stat().st_size)
 
+    c.tolerated = {"WarningsRecur"}
     shutil.move("store", "unmounted")
     for _ in range(5):
         c.produce("events", 2, 900_000)

@@ -15,6 +15,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/cmd/barnabas/internal/condition"
 	"barnabas/core/protocol"
 )
 
@@ -34,6 +35,11 @@ Each broker's corrupt ranges are listed, and so are the records that it has set 
 quarantine). A line that begins with "blocked" says why a broker waits or rejects requests to protect
 data, and the next names the way out. A fenced broker that still runs is asked too. Of these, only
 corrupt ranges and a hung or slow disk affect the exit code.
+
+A line that begins with "warning" names a harm that does not affect the exit code: lost rack
+diversity, a reassignment or a group that makes no progress, a committed offset beyond the end of its
+log, records that expired unread, or requests that keep failing. A lack of progress is timed from the
+first scrape or status that has seen it. The console and the sample alerts report the same conditions.
 
 --output json prints one object per line: the cluster, the brokers, the unhealthy partitions, and
 the voters.
@@ -76,11 +82,12 @@ type brokerStatus struct {
 
 	FencedSince string `json:"gone_since,omitempty"` // last metadata fetch of a fenced broker
 
-	Corrupt     []corruptRange    `json:"corrupt_ranges,omitempty"`
-	Quarantined []quarantinedItem `json:"quarantined,omitempty"`
-	Blocked     []blockage        `json:"blocked,omitempty"`
+	Corrupt     []corruptRange      `json:"corrupt_ranges,omitempty"`
+	Quarantined []quarantinedItem   `json:"quarantined,omitempty"`
+	Blocked     []blockage          `json:"blocked,omitempty"`
+	Warnings    []condition.Finding `json:"warnings,omitempty"`
 
-	storageError protocol.Error // why the last three are unknown
+	storageError protocol.Error // why the last four are unknown
 }
 
 type unhealthyPartition struct {
@@ -152,7 +159,7 @@ func fetchStatus(ctx context.Context, s *client.Session, f *client.ClusterFlags)
 		}
 		conn, err := f.ConnectTo(broker.Address)
 		if err == nil {
-			if err = broker.describeStorage(conn); err != nil {
+			if err = broker.describeHealth(conn, true); err != nil {
 				conn.Close()
 			}
 		}
@@ -238,10 +245,6 @@ func (v *clusterStatus) checkPartition(x kadm.PartitionDetail) {
 	}
 }
 
-func (v *clusterStatus) isHealthy() bool {
-	return len(v.unhealthy) == 0 && v.isQuorumHealthy() && !slices.ContainsFunc(v.brokers, brokerStatus.isUnhealthy)
-}
-
 func (v *clusterStatus) format(asJSON bool) string {
 	var b strings.Builder
 	if asJSON {
@@ -280,6 +283,7 @@ func (v *clusterStatus) format(asJSON bool) string {
 		m.writeStorage(&b)
 	}
 	v.writeBlocked(&b)
+	v.writeWarnings(&b)
 	if len(v.unhealthy) == 0 {
 		return b.String()
 	}

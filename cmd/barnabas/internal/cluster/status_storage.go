@@ -2,11 +2,11 @@ package cluster
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/cmd/barnabas/internal/condition"
 	"barnabas/core/protocol"
 	"barnabas/core/storage"
 )
@@ -29,12 +29,15 @@ type corruptRange struct {
 
 // describeStorage fetches the broker's corrupt ranges, what it has set aside and what is blocked. Apache
 // Kafka does not report them, and neither does a broker that denies the caller DescribeLogDirs.
-func (m *brokerStatus) describeStorage(conn *client.Conn) error {
+func (m *brokerStatus) describeStorage(conn *client.Conn) error { return m.describeHealth(conn, false) }
+
+// describeHealth is describeStorage, optionally with the warnings, for which the broker asks others.
+func (m *brokerStatus) describeHealth(conn *client.Conn, withWarnings bool) error {
 	if _, isServed := conn.MaxVersions[protocol.KeyDescribeLogDirs]; !isServed {
 		return nil
 	}
 	request := protocol.NewDescribeLogDirsRequest()
-	request.Topics = []protocol.DescribableLogDirTopic{}
+	request.Topics, request.IncludeConditions = []protocol.DescribableLogDirTopic{}, withWarnings
 	response, err := conn.Request(request)
 	if err != nil {
 		return err
@@ -45,6 +48,7 @@ func (m *brokerStatus) describeStorage(conn *client.Conn) error {
 		for _, row := range dir.Blocked {
 			m.Blocked = append(m.Blocked, newBlockage(row))
 		}
+		m.Warnings = append(m.Warnings, condition.FromBroker(dir.Conditions)...)
 		if dir.Health == nil {
 			continue
 		}
@@ -56,11 +60,6 @@ func (m *brokerStatus) describeStorage(conn *client.Conn) error {
 		}
 	}
 	return nil
-}
-
-func (m brokerStatus) isUnhealthy() bool {
-	hasBadDisk := slices.ContainsFunc(m.Blocked, func(b blockage) bool { return b.State == "disk-hung" || b.State == "disk-slow" })
-	return m.Error != "" || len(m.Corrupt) > 0 || hasBadDisk
 }
 
 // writeStorage names the corrupt ranges and what is set aside. Tails are routine, and only counted.

@@ -92,11 +92,6 @@ func newVoterStatuses(row *protocol.DescribeQuorumResponsePartitionData) (all []
 	return all
 }
 
-// isQuorumHealthy reports whether the quorum has a leader and no unresponsive voter.
-func (v *clusterStatus) isQuorumHealthy() bool {
-	return v.quorumError == "" && !slices.ContainsFunc(v.voters, func(x voterStatus) bool { return x.State == voterUnresponsive })
-}
-
 // dependsOnSingleVoter reports whether several brokers depend on one voter.
 func (v *clusterStatus) dependsOnSingleVoter() bool { return len(v.voters) == 1 && len(v.brokers) > 1 }
 

@@ -18,6 +18,7 @@ type console struct {
 	quorum       cache[quorum]
 	disks        cache[disks]
 	storage      cache[storageHealth]
+	conditions   cache[brokerConditions]
 	throughput   cache[throughput]
 	groups       cache[groupList]
 	lags         cache[groupLags]
@@ -49,7 +50,7 @@ func newConsole(o Options) *console {
 	c.topology.load, c.quorum.load, c.disks.load = c.loadTopology, c.loadQuorum, c.loadDisks
 	c.throughput.load, c.groups.load, c.lags.load = c.loadThroughput, c.loadGroups, c.loadAllLags
 	c.transactions.load, c.topicDetails.load, c.groupDetails.load = c.loadTransactions, c.loadTopic, c.loadGroup
-	c.storage.load = c.loadStorageHealth
+	c.storage.load, c.conditions.load = c.loadStorageHealth, c.loadConditions
 	if o.Faults != nil {
 		o.Faults.Observe(func(began time.Time, fault string) { c.events.add(began, kindFault, levelError, fault) })
 	}

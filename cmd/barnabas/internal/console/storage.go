@@ -15,11 +15,13 @@ import (
 	"barnabas/core/storage"
 )
 
-// storageHealth is a sample of the brokers' corrupt ranges, and of what they have set aside. Apache
-// Kafka reports neither.
+// storageHealth is a sample of the brokers' corrupt ranges and blocked states, and of what they have
+// set aside. Apache Kafka reports none of these.
 type storageHealth struct {
 	Corrupt  []corruptRange `json:"corrupt"`
 	SetAside []setAside     `json:"set_aside"` // without uncommitted tails, which are routine
+
+	blocked []problem
 }
 
 // corruptRange is a range of offsets that a replica cannot read. End is exclusive.
@@ -51,8 +53,11 @@ func (c *console) loadStorageHealth(previous *storageHealth) (*storageHealth, ti
 		for i := range response.Dirs {
 			responded[b.ID] = response.Dirs[i].ErrorCode == 0
 			response.Dirs[i].UnknownTags.Each(func(tag uint32, value []byte) {
-				if tag == healthTag {
+				switch tag {
+				case healthTag:
 					h.decode(b.ID, value)
+				case blockedTag:
+					h.blocked = append(h.blocked, decodeBlocked(b.ID, value)...)
 				}
 			})
 		}
@@ -64,6 +69,7 @@ func (c *console) loadStorageHealth(previous *storageHealth) (*storageHealth, ti
 	}
 	slices.SortStableFunc(h.Corrupt, func(a, b corruptRange) int { return cmp.Compare(a.Broker, b.Broker) })
 	slices.SortStableFunc(h.SetAside, func(a, b setAside) int { return cmp.Compare(a.Broker, b.Broker) })
+	sortProblems(h.blocked)
 	before, after := previous.corruptReplicas(), h.corruptReplicas()
 	changes := make(changeSet)
 	report := func(in, notIn []corruptRange, level, format string) {

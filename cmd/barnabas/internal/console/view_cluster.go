@@ -19,6 +19,7 @@ type clusterView struct {
 	Events   []event        `json:"events"`
 	CanFault bool           `json:"can_fault"`
 	Storage  *storageHealth `json:"storage"`
+	Problems []problem      `json:"problems"`
 	Demo     *DemoCounts    `json:"demo,omitempty"`
 }
 
@@ -58,8 +59,9 @@ func (c *console) clusterView(*http.Request) (view, error) {
 	}
 	var d *disks
 	var s *throughput
+	var reported *brokerConditions
 	concurrently(func() { v.Quorum = c.quorum.get() }, func() { d = c.disks.get() }, func() { s = c.throughput.get() },
-		func() { v.Storage = c.storage.get() })
+		func() { v.Storage = c.storage.get() }, func() { reported = c.conditions.get() })
 	if c.options.Demo != nil {
 		v.Demo = new(c.options.Demo.Counts())
 	}
@@ -73,6 +75,7 @@ func (c *console) clusterView(*http.Request) (view, error) {
 			v.Topics[i].Cells[k] = [3]int32{leader, int32(inSync), int32(len(p.Replicas))}
 		}
 	}
+	v.Problems = v.findProblems(reported)
 	var w warnings
 	if !slices.ContainsFunc(t.brokers, func(b *broker) bool { return b.Error != "" }) { // otherwise that is the reason
 		w.add(slices.Concat(d.warnings, s.warnings)...)

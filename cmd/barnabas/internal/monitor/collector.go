@@ -42,6 +42,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	s.value(metricReady, boolToFloat(m.Ready))
 	s.value(metricLoopBusy, c.broker.LoopBusyTime().Seconds())
 	s.value(metricLogDropped, float64(c.broker.DroppedLogLines()))
+	collectNodes(s, &m.Node)
 	c.collectNetwork(s, &m)
 	c.collectErrors(s, &m)
 	c.collectController(s, &m)
@@ -87,6 +88,20 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
+func collectNodes(s emitter, n *core.NodeMetrics) {
+	role := "controller"
+	if n.IsBroker {
+		role = "broker"
+	}
+	s.value(metricNodeInfo, 1, n.ClusterID, strconv.Itoa(int(n.ID)), role)
+	for _, id := range n.MissingBrokers {
+		s.value(metricMissingNode, 1, strconv.Itoa(int(id)), "broker")
+	}
+	for _, id := range n.MissingVoters {
+		s.value(metricMissingNode, 1, strconv.Itoa(int(id)), "voter")
+	}
+}
+
 func (c *collector) collectNetwork(s emitter, m *core.Metrics) {
 	s.value(metricConnections, float64(m.Connections))
 	s.value(metricConnectionsLimit, float64(m.ConnectionsMax))
@@ -127,6 +142,13 @@ func (c *collector) collectErrors(s emitter, m *core.Metrics) {
 		api, _ := protocol.APIByKey(key.APIKey)
 		s.value(metricRequestErrors, float64(count), api.Name, key.Error.Name())
 	}
+	for key, count := range m.Rejections {
+		api, _ := protocol.APIByKey(key.APIKey)
+		s.value(metricRejections, float64(count), api.Name, key.Error.Name())
+	}
+	for name, count := range c.broker.Warnings() {
+		s.value(metricWarnings, float64(count), name)
+	}
 	for name, milliseconds := range m.LastErrors {
 		s.value(metricLastError, float64(milliseconds)/1000, name)
 	}
@@ -158,6 +180,11 @@ func (c *collector) collectPartitions(s emitter, m *core.Metrics) {
 	s.value(metricAtMinISR, float64(m.AtMinISR))
 	s.value(metricMaxFollowerLag, float64(m.MaxFollowerLag))
 	s.value(metricReassigning, float64(m.Reassigning))
+	if m.ReassignmentProgress != 0 {
+		s.value(metricReassignmentProgress, float64(m.ReassignmentProgress)/1000)
+	}
+	s.value(metricRackDiversity, float64(m.RackDiversityLost))
+	s.value(metricLowReplication, float64(m.LowReplication))
 	s.value(metricNotPreferred, float64(m.NotPreferred))
 	s.value(metricDataLoss, float64(m.DataLosses))
 	for _, kind := range []string{storage.QuarantineBatch, storage.QuarantineCommitted, storage.QuarantineStray, storage.QuarantineTail} {

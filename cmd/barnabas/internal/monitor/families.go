@@ -21,10 +21,13 @@ const (
 // The metric families, grouped by subject. Each needs a sample alert or an entry in withoutAlert.
 var (
 	metricBuildInfo = newFamily("build_info", gauge, "always 1, labeled with the build's version", "version")
-	metricReady     = newFamily("ready", gauge, "1 while clients are served, from the end of recovery until the broker stops or fails; stays 1 when the disk is full")
-	metricLoopBusy  = newFamily("event_loop_busy_seconds_total", counter,
+	metricNodeInfo  = newFamily("node_info", gauge, "always 1, labeled with the node's identity; the role is broker, or controller for a dedicated one",
+		"cluster_id", "node_id", "role")
+	metricReady    = newFamily("ready", gauge, "1 while clients are served, from the end of recovery until the broker stops or fails; stays 1 when the disk is full")
+	metricLoopBusy = newFamily("event_loop_busy_seconds_total", counter,
 		"time that the event loop spent working; at a rate near 1, more cores do not make this broker faster")
 	metricLogDropped = newFamily("log_lines_dropped_total", counter, "log lines that the process dropped because stderr did not accept them in time")
+	metricWarnings   = newFamily("log_warnings_total", counter, "log events of level WARN that the broker has logged", "event")
 	metricLastError  = newFamily("last_error_timestamp_seconds", gauge,
 		"Unix time at which the broker last had each log event of level ERROR; absent for events that have not occurred since its start", "event")
 
@@ -48,6 +51,8 @@ var (
 
 	metricRequestErrors = newFamily("request_errors_total", counter,
 		"error codes in responses, by Kafka error name; a response can have one for each partition or resource", "api", "error")
+	metricRejections = newFamily("rejections_total", counter,
+		"those errors, and the errors of acks=0, without the ones that healthy clients get routinely, such as REBALANCE_IN_PROGRESS", "api", "error")
 	metricProduceErrors = newFamily("produce_errors_total", counter,
 		"partition errors in produce responses, by Kafka error name; "+
 			"KAFKA_STORAGE_ERROR means that writes are rejected, for example because the disk is full", "error")
@@ -55,8 +60,10 @@ var (
 	metricThrottledResponses = newFamily("throttled_answers_total", counter, "responses that throttled a client for exceeding its quota", "quota")
 	metricThrottleTime       = newFamily("throttle_seconds_total", counter, "total throttle time imposed on clients", "quota")
 
-	metricBrokers           = newFamily("cluster_brokers", gauge, "registered brokers, according to this broker's metadata")
-	metricFencedBrokers     = newFamily("cluster_fenced_brokers", gauge, "registered brokers that are fenced, for example because they are down")
+	metricBrokers       = newFamily("cluster_brokers", gauge, "registered brokers, according to this broker's metadata")
+	metricFencedBrokers = newFamily("cluster_fenced_brokers", gauge, "registered brokers that are fenced, for example because they are down")
+	metricMissingNode   = newFamily("cluster_missing_node", gauge,
+		"1 for each fenced broker that has replicas and, on the active controller, for each voter that does not fetch; the role is broker or voter", "node_id", "role")
 	metricTopics            = newFamily("cluster_topics", gauge, "topics in the cluster")
 	metricPartitions        = newFamily("cluster_partitions", gauge, "partitions in the cluster")
 	metricMetadataEndOffset = newFamily("metadata_end_offset", gauge, "offset after the last metadata record that this broker has applied")
@@ -70,19 +77,24 @@ var (
 	metricUncleanElections = newFamily("unclean_leader_elections_total", counter, "those elections whose leader may lack committed records")
 	metricISRChanges       = newFamily("isr_changes_total", counter, "ISR changes that this node has made as the active controller: shrink or expand", "change")
 
-	metricReplicas        = newFamily("replicas", gauge, "partition replicas on this broker")
-	metricLeaderReplicas  = newFamily("leader_replicas", gauge, "partitions that this broker leads")
-	metricUnderReplicated = newFamily("under_replicated_partitions", gauge, "partitions led by this broker whose ISR is smaller than their replica set, without the replicas that a reassignment is adding")
-	metricUnderMinISR     = newFamily("under_min_isr_partitions", gauge, "partitions led by this broker that reject acks=all because their ISR is below min.insync.replicas")
-	metricAtMinISR        = newFamily("at_min_isr_partitions", gauge, "partitions led by this broker whose ISR has exactly min.insync.replicas members")
-	metricMaxFollowerLag  = newFamily("follower_max_lag_records", gauge, "largest number of offsets by which a follower on this broker ends below the last high watermark that it has received")
-	metricReassigning     = newFamily("reassigning_partitions", gauge, "partitions led by this broker that are being reassigned")
-	metricNotPreferred    = newFamily("not_preferred_leader_partitions", gauge, "partitions led by this broker whose preferred leader is another broker")
-	metricOfflineRanges   = newFamily("offline_ranges", gauge, "offset ranges that are not served because their data is corrupt")
-	metricBlocked         = newFamily("blocked", gauge, "occurrences of each state in which the broker waits or rejects requests to protect data; barnabas cluster status names the way out", "state")
-	metricDataLoss        = newFamily("data_loss_truncations_total", counter, "truncations of a local replica below its high watermark, which lose committed records")
-	metricQuarantined     = newFamily("quarantined_bytes", gauge, "bytes of records that were set aside instead of deleted: tail, committed, batch or stray", "kind")
-	metricLogBytes        = newFamily("log_size_bytes", gauge, "record bytes of all replicas on this broker's disk")
+	metricReplicas             = newFamily("replicas", gauge, "partition replicas on this broker")
+	metricLeaderReplicas       = newFamily("leader_replicas", gauge, "partitions that this broker leads")
+	metricUnderReplicated      = newFamily("under_replicated_partitions", gauge, "partitions led by this broker whose ISR is smaller than their replica set, without the replicas that a reassignment is adding")
+	metricUnderMinISR          = newFamily("under_min_isr_partitions", gauge, "partitions led by this broker that reject acks=all because their ISR is below min.insync.replicas")
+	metricAtMinISR             = newFamily("at_min_isr_partitions", gauge, "partitions led by this broker whose ISR has exactly min.insync.replicas members")
+	metricMaxFollowerLag       = newFamily("follower_max_lag_records", gauge, "largest number of offsets by which a follower on this broker ends below the last high watermark that it has received")
+	metricReassigning          = newFamily("reassigning_partitions", gauge, "partitions led by this broker that are being reassigned")
+	metricReassignmentProgress = newFamily("reassignment_progress_timestamp_seconds", gauge,
+		"Unix time at which one of those reassignments was last seen to begin, end, or gain on its producers; absent if there is none")
+	metricRackDiversity  = newFamily("rack_diversity_lost_partitions", gauge, "partitions led by this broker whose replicas span fewer racks than the running brokers allow")
+	metricLowReplication = newFamily("low_replication_partitions", gauge,
+		"partitions of the group, transaction and share coordinators' topics, led by this broker, that have fewer than three replicas although more brokers run")
+	metricNotPreferred  = newFamily("not_preferred_leader_partitions", gauge, "partitions led by this broker whose preferred leader is another broker")
+	metricOfflineRanges = newFamily("offline_ranges", gauge, "offset ranges that are not served because their data is corrupt")
+	metricBlocked       = newFamily("blocked", gauge, "occurrences of each state in which the broker waits or rejects requests to protect data; barnabas cluster status names the way out", "state")
+	metricDataLoss      = newFamily("data_loss_truncations_total", counter, "truncations of a local replica below its high watermark, which lose committed records")
+	metricQuarantined   = newFamily("quarantined_bytes", gauge, "bytes of records that were set aside instead of deleted: tail, committed, batch or stray", "kind")
+	metricLogBytes      = newFamily("log_size_bytes", gauge, "record bytes of all replicas on this broker's disk")
 
 	metricProducerEntries      = newFamily("producer_entries", gauge, "idempotent producers that the broker tracks, counted once per partition")
 	metricProducerEntriesLimit = newFamily("producer_entries_limit", gauge, "producer entries from which new producers are rejected (producer.state.max.entries)")
@@ -122,9 +134,15 @@ var (
 	metricReplicatedBytes = newFamily("topic_replicated_bytes_total", counter, "record bytes sent to followers", "topic")
 
 	metricGroupTopicLag = newFamily("group_topic_lag_records", gauge,
-		"a group's lag, summed over all partitions of a topic for which it has offsets; absent while that of any partition is unknown", "group", "topic")
+		"a group's lag, summed over the partitions of a topic; absent while that of any is unknown. Without a committed offset, the records since the first scrape count. "+
+			"For a share group, add up the brokers' series", "group", "topic")
 	metricGroupExpired = newFamily("group_topic_expired_records", gauge,
-		"offsets after a group's committed offsets that were deleted by retention or a trim, transaction markers included; absent if there are none", "group", "topic")
+		"offsets after a group's committed offsets that were deleted by retention or a trim, unless they are known to be no records; absent if there are none", "group", "topic")
+	metricGroupEnd     = newFamily("group_topic_end_offset", gauge, "sum of the end offsets of the partitions that group_topic_lag_records covers", "group", "topic")
+	metricGroupWaiting = newFamily("group_topic_waiting_since_timestamp_seconds", gauge,
+		"Unix time since which records have waited in a partition while the group's position there has not moved; absent if none wait", "group", "topic")
+	metricGroupBeyondEnd = newFamily("group_topic_beyond_end_partitions", gauge,
+		"partitions in which a group's committed offset exceeds the end offset, so that it would skip the next records; absent if there are none", "group", "topic")
 	metricGroupUnknown = newFamily("group_topics_unreported", gauge,
 		"pairs of a group and a topic whose lag has no series: unknown (a leader is missing or does not respond) or limit (they lag, but are not among the worst 10,000)", "reason")
 

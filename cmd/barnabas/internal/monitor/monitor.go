@@ -36,6 +36,8 @@ type Broker interface {
 	LoopBusyTime() time.Duration
 	// DroppedLogLines counts the lines that the process could not write to its log.
 	DroppedLogLines() int64
+	// Warnings counts the logged events of level WARN, by name.
+	Warnings() map[string]int64
 	// FreeBytes returns the free disk space, or -1 if it is unknown.
 	FreeBytes() int64
 	// Views counts the reads of older segments.

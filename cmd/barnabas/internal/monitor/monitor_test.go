@@ -52,6 +52,8 @@ func (s *fakeBroker) Certificates() []server.Certificate {
 func (s *fakeBroker) FreeBytes() int64       { return 1000 }
 func (s *fakeBroker) DroppedLogLines() int64 { return 7 }
 
+func (s *fakeBroker) Warnings() map[string]int64 { return map[string]int64{"quorum.no_leader": 2} }
+
 func (s *fakeBroker) LoopBusyTime() time.Duration { return 1500 * time.Millisecond }
 
 func (s *fakeBroker) Views() disk.ViewCounts { return disk.ViewCounts{Cached: 3, Mapped: 2, Read: 1} }
@@ -137,7 +139,9 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 	disk.ByClass[0].Bytes, disk.ByClass[0].Waited = 7, 2*time.Second
 	b.metrics.LastErrors = map[string]env.Timestamp{"replica.data_loss": 1500}
 	b.metrics.RequestErrors = map[core.RequestError]int64{{APIKey: protocol.KeyFetch, Error: protocol.ErrOffsetOutOfRange}: 2}
-	b.metrics.ByGroupTopic = []core.GroupTopicMetrics{{Group: "a\xff", Topic: "orders", Expired: 1}, {Group: `"a\xff"`, Topic: "orders"}}
+	b.metrics.ByGroupTopic = []core.GroupTopicMetrics{{Group: "a\xff", Topic: "orders", Expired: 1, BeyondEnd: 1, WaitingSince: 2500}, {Group: `"a\xff"`, Topic: "orders"}}
+	b.metrics.Rejections, b.metrics.ReassignmentProgress = b.metrics.RequestErrors, 1
+	b.metrics.Node = core.NodeMetrics{ClusterID: "C", ID: 1, IsBroker: true, MissingBrokers: []int32{2}, MissingVoters: []int32{2}}
 	b.metrics.Blocked = map[string]int{"disk-full": 1}
 	b.metrics.LastBackup = 2500
 	b.metrics.Throttled[quota.Consume] = api.ThrottleStats{Answers: 2, Time: 3 * time.Second}
@@ -190,6 +194,8 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 		`barnabas_last_error_timestamp_seconds{event="replica.data_loss"} 1.5`,
 		`barnabas_request_errors_total{api="Fetch",error="OFFSET_OUT_OF_RANGE"} 2`,
 		"\nbarnabas_log_lines_dropped_total 7\n",
+		`barnabas_node_info{cluster_id="C",node_id="1",role="broker"} 1`, `barnabas_cluster_missing_node{node_id="2",role="voter"} 1`,
+		`barnabas_group_topic_waiting_since_timestamp_seconds{group="\"a\\xff\"",topic="orders"} 2.5`,
 		"\nbarnabas_disk_free_bytes 1000\n", "\ngo_goroutines ", "\nprocess_resident_memory_bytes ",
 	} {
 		if !strings.Contains(body, want) {

@@ -89,7 +89,8 @@ func Serve(s BrokerSpec, stop <-chan struct{}) error {
 // serveOnce runs the broker until it stops or is killed.
 func (s *BrokerSpec) serveOnce(stop <-chan struct{}) error {
 	var metrics *monitor.Server
-	options := server.Options{Settings: s.Settings, Events: s.Log, Faults: s.Faults, Machine: s.Machine, Addresses: s.previousAddresses, Ready: func(b server.Started) error {
+	warnings := monitor.NewWarningCounter(s.Log)
+	options := server.Options{Settings: s.Settings, Events: warnings, Faults: s.Faults, Machine: s.Machine, Addresses: s.previousAddresses, Ready: func(b server.Started) error {
 		return s.OnReady(BrokerInfo{
 			authenticated: append(s.authenticatedAddresses(s.Settings.Listeners(), b.Addresses), s.authenticatedAddresses(s.Settings.ControllerListeners(), b.Controllers)...),
 			Addresses:     b.Addresses, controllerAddresses: b.Controllers, MetricsAddress: metrics.Address(), metricsURL: metrics.URL(), recovery: b.Recovery, durability: b.Durability, disk: b.Disk,
@@ -102,12 +103,12 @@ func (s *BrokerSpec) serveOnce(stop <-chan struct{}) error {
 		options.Brokers, options.Reserved = s.cluster.brokers, s.cluster.reserved
 	}
 	broker := server.New(options)
-	metrics, err := s.startMonitor(monitoredBroker{broker, s.logQueue})
+	metrics, err := s.startMonitor(monitoredBroker{broker, warnings, s.logQueue})
 	if err != nil {
 		return err
 	}
 	defer metrics.Close()
-	defer s.health.watch(s.Settings.Int("node.id"), monitoredBroker{broker, s.logQueue})()
+	defer s.health.watch(s.Settings.Int("node.id"), monitoredBroker{broker, warnings, s.logQueue})()
 	return broker.Run(stop)
 }
 
@@ -126,6 +127,7 @@ func (s *BrokerSpec) authenticatedAddresses(listeners []config.Listener, address
 // monitoredBroker adds the state of the process to that of a broker.
 type monitoredBroker struct {
 	*server.Server
+	*monitor.WarningCounter
 	log *logQueue
 }
 

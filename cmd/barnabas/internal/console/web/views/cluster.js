@@ -3,14 +3,13 @@
 import { chart } from "../chart.js";
 import { createTopicButton, electButton } from "../dialogs.js";
 import { h } from "../dom.js";
-import { bytes, compact, count, plural } from "../format.js";
+import { compact, count, plural } from "../format.js";
 import { sentence } from "../page.js";
 import { List, brokerColor, card, heading, stats, topicLink } from "../widgets.js";
 import { brokerCards } from "./brokers.js";
 import { eventList } from "./events.js";
 
 /** @import {Point} from "../chart.js" */
-/** @import {Child} from "../dom.js" */
 /** @import {View} from "../page.js" */
 /** @import {Broker, Quorum} from "./brokers.js" */
 /** @import {ClusterEvent} from "./events.js" */
@@ -27,12 +26,10 @@ import { eventList } from "./events.js";
  * @property {Point[] | null} rates
  * @property {ClusterEvent[] | null} events
  * @property {boolean} can_fault
- * @property {{corrupt: (Place & {start: number, end: number})[] | null, set_aside: (Place & {kind: string, bytes: number})[] | null}} storage
+ * @property {{text: string, topic?: string, outage: boolean}[] | null} problems
  * @property {{acknowledged: number, waiting: number, consumed: number, verified: number, lost: number}} [demo]
  */
-/** @typedef {{broker: number, topic: string, partition: number}} Place */
 
-const maxProblemLines = 5;
 const maxLabeledCells = 64; // a topic with more partitions gets small cells
 const maxCells = 20000;
 
@@ -46,40 +43,14 @@ function byUrgency(a, b) {
   return rank(a) - rank(b);
 }
 
-/**
- * Returns a line for each of the first items, and one that counts the rest.
- * @template T
- * @param {T[]} items
- * @param {string} noun
- * @param {(item: T) => Child} line
- */
-function firstLines(items, noun, line) {
-  const rest = items.length - maxProblemLines;
-  return [...items.slice(0, maxProblemLines).map(line), ...(rest > 0 ? [`and ${plural(rest, "more " + noun)}`] : [])];
-}
-
 /** @param {Cluster} cluster */
-function problems({ error, brokers, quorum, topics, storage }) {
+function problemNotice({ error, problems }) {
   if (error) {
     return h("div.notice.error", { role: "alert", "data-key": "problems" },
       h("strong", {}, sentence(error)), h("span", {}, "This is the last known state."));
   }
-  const unhealthy = topics.filter((t) => t.offline || t.under_replicated);
-  const lines = [
-    ...brokers.filter((b) => b.error).map((b) => `Broker ${b.id} is ${b.fenced ? "fenced" : "unreachable from the console: " + b.error}`),
-    ...(quorum.controller < 0 && !quorum.denied ? ["There is no controller"] : []),
-    ...(quorum.voters ?? []).filter((v) => v.unresponsive && !brokers.some((b) => b.id === v.id && b.error))
-      .map((v) => `Voter ${v.id} is unresponsive`),
-    ...firstLines(storage.corrupt ?? [], "corrupt range", (r) =>
-      `Broker ${r.broker}: offsets ${r.start} to ${r.end - 1} of ${r.topic}-${r.partition} are corrupt and await repair`),
-    ...firstLines(storage.set_aside ?? [], "quarantined item", (q) =>
-      `Broker ${q.broker} set aside ${bytes(q.bytes)} of ${q.topic}-${q.partition} (${q.kind}); see barnabas quarantine list`),
-    ...firstLines(unhealthy, "topic", (t) => [topicLink(t.name), ": ",
-      Object.entries({ offline: t.offline, "under-replicated": t.under_replicated })
-        .filter(([, n]) => n).map(([state, n]) => `${count(n)} of ${count(t.partitions)} ${state}`).join(", ")]),
-  ];
-  const isOutage = topics.some((t) => t.offline) || storage.corrupt || (quorum.controller < 0 && !quorum.denied);
-  const level = !lines.length ? "ok" : isOutage ? "error" : "warning";
+  const lines = (problems ?? []).map((p) => (p.topic ? [topicLink(p.topic), ": ", p.text] : p.text));
+  const level = !lines.length ? "ok" : problems?.some((p) => p.outage) ? "error" : "warning";
   return h(`div.notice.problems.${level}`, { role: "status", "data-key": "problems" },
     lines.length ? [h("strong", {}, "Problems"), lines.map((line) => h("span", {}, line))]
       : [h("strong", {}, "Healthy"), h("span", {}, "All brokers respond, and all replicas are in sync.")]);
@@ -145,7 +116,7 @@ export function clusterView() {
       const under = sum((t) => t.under_replicated);
       const offline = sum((t) => t.offline);
       return [
-        problems(cluster),
+        problemNotice(cluster),
         demoCard(cluster),
         stats(
           ["Brokers up", `${up} of ${brokers.length}`, up < brokers.length && (2 * up > brokers.length ? "warning" : "error")],
