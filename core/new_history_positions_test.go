@@ -120,3 +120,37 @@ func TestCommitWaitsForTheLeaderOnlyUntilARecoveryIsConfirmed(t *testing.T) {
 		t.Errorf("confirmed: got %v, want no error", got)
 	}
 }
+
+// The coordinator cannot remove the member while its partition is below min.insync.replicas.
+func TestOldMemberIsNotServedBeforeItsRemoval(t *testing.T) {
+	c := newClusterWithCoordinators(t)
+	c.createAssigned("t", 1)
+	c.alterConfig(topicResource, "__consumer_offsets", "min.insync.replicas", "3")
+	join := protocoltest.JoinConsumerGroup("g", "member", time.Minute, "t")
+	joined := c.request(c.leader("__consumer_offsets"), join).(*protocol.ConsumerGroupHeartbeatResponse)
+	if joined.ErrorCode != protocol.ErrNone {
+		t.Fatal(joined.ErrorCode)
+	}
+	heartbeat := func() protocol.Error {
+		return scenario.Code(c.request(c.leader("__consumer_offsets"), protocoltest.ConsumerGroupHeartbeat("g", "member", joined.MemberEpoch)))
+	}
+	for _, n := range c.nodes {
+		n.crash(false)
+	}
+	c.nodes[2].machine = c.Add(disk)
+	c.nodes[0].recoverQuorum()
+	for _, n := range c.nodes {
+		n.start()
+	}
+	c.wait("two brokers are ready", func() bool { return c.nodes[0].ready && c.nodes[1].ready })
+	for range 2000 {
+		switch heartbeat() {
+		case protocol.ErrNone:
+			t.Fatal("a member of the old history has been served")
+		case protocol.ErrUnknownMemberId:
+			return
+		}
+		c.advance(5 * time.Millisecond)
+	}
+	t.Error("the member has not been removed")
+}

@@ -96,7 +96,11 @@ func (g *groupCoordinator) shardOf(r *wire.Request, o Operation, id string) (*co
 	if !g.handlers.coordinates(r, topic, id) {
 		return nil, protocol.ErrNotCoordinator
 	}
-	return g.Find(PartitionOf(id, topic.Partitions.Len()))
+	shard, err := g.Find(PartitionOf(id, topic.Partitions.Len()))
+	if err == nil && shard.Machine().HasOldMembers() {
+		return nil, protocol.ErrCoordinatorLoadInProgress
+	}
+	return shard, err
 }
 
 // PartitionOf maps a coordinator key to a partition of its internal topic as Kafka does, with

@@ -43,8 +43,8 @@ type typedGroup interface {
 	memoryBytes() int
 	// onLoaded starts the session timers after the log has been replayed.
 	onLoaded()
-	// memberRemovals returns decisions that remove those of the present members that remain by then.
-	memberRemovals() []func()
+	// removalOfMembers prepares a later removal of the present members.
+	removalOfMembers() memberRemoval
 	// writeTombstones deletes all records of the group except its offsets. The group must be empty.
 	writeTombstones()
 }

@@ -111,7 +111,8 @@
 // ones, and the group would skip them. Some clients always commit a wrong epoch.
 //
 // Rule S54. A coordinator removes the members that its log records from before the first leader
-// epoch of the history. Why: a client without leader epochs would continue at its old position.
+// epoch of the history, and counts as loading until then. Why: a client without leader epochs would
+// continue at its old position.
 //
 // Rule S55. A restore registers each broker, with a directory ID that follows from the cluster's
 // ID, and stores the broker epoch in that directory. Rule S10 then tells restored replicas from
