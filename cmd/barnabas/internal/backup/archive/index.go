@@ -144,18 +144,21 @@ func newIndexPlan(logs []Log, indexes []indexRef) *indexPlan {
 	return p
 }
 
-// merge moves the chunks of some indexes to the new one, and reports whether that then has more than
-// limit chunks. Afterwards at least half of each index is in use, and their sizes fall geometrically. So
+// mergeFactor is how many times larger a merged index is than the oldest of its parts, at least.
+const mergeFactor = 8
+
+// merge moves the chunks of the last indexes to the new one, and reports whether that then has more than
+// limit chunks. It begins at the first index that is mostly unused, or is small beside those after it. So
 // a restore point has a logarithmic number of indexes, and each chunk is listed that many times in all.
 func (p *indexPlan) merge(limit int) (exceedsLimit bool) {
-	isSparse := func(ref indexRef) bool { return 2*p.used[ref.Run] < ref.Chunks }
-	for len(p.kept) > 0 {
-		last := p.used[p.kept[len(p.kept)-1].Run]
-		isSmall := p.rest > limit && 2*last < 3*p.rest
-		if !isSmall && !slices.ContainsFunc(p.kept, isSparse) {
-			break
+	first, merged, total := len(p.kept), p.rest, p.rest
+	for i, ref := range slices.Backward(p.kept) {
+		used := p.used[ref.Run]
+		total += used
+		if 2*used < ref.Chunks || p.rest > limit && total >= mergeFactor*used {
+			first, merged = i, total
 		}
-		p.kept, p.rest = p.kept[:len(p.kept)-1], p.rest+last
 	}
+	p.kept, p.rest = p.kept[:first], merged
 	return p.rest > limit
 }

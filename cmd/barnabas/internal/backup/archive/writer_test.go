@@ -261,3 +261,21 @@ func TestGuardsStopRelease08(t *testing.T) {
 		}
 	}
 }
+
+func TestIndexesStayFew(t *testing.T) {
+	var indexes []indexRef
+	used, listed := map[string]int{}, 0
+	const backups, chunksPerBackup = 4096, 100
+	for i := range backups {
+		plan := &indexPlan{kept: indexes, used: used, rest: chunksPerBackup}
+		plan.merge(0)
+		run := fmt.Sprint(i)
+		indexes, used[run], listed = append(plan.kept, indexRef{Run: run, Chunks: plan.rest}), plan.rest, listed+plan.rest
+		if len(indexes) > 28 {
+			t.Fatalf("backup %d has %d indexes, want at most 28", i, len(indexes))
+		}
+	}
+	if times := listed / (backups * chunksPerBackup); times > 5 {
+		t.Errorf("each chunk is listed %d times, want at most 5", times)
+	}
+}
