@@ -74,7 +74,7 @@ func (sc *scanner) scan(t *task.Task, visit func(h *record.Header, p []byte) boo
 		h := &sc.header
 		var reason error
 		*h, reason = sc.check(p)
-		if errors.Is(reason, errAfterGap) {
+		if reason != nil && errors.Is(reason, errAfterGap) {
 			if reason, err = sc.placeAfterGap(t); err != nil {
 				return err
 			}
