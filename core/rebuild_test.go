@@ -129,8 +129,9 @@ func TestRebuildIsRejected(t *testing.T) {
 	n.expectStartError("no topic is known")
 }
 
-// The second batch has only zeros in that block, so its checksum holds without the block.
-func TestRebuildEndsALogAtAnUnreadableBlock(t *testing.T) {
+// The second batch has only zeros in that block, so its checksum holds without the block. The rebuild
+// copies it to a new segment, where consumers can read it.
+func TestRebuildCopiesABatchFromAnUnreadableBlock(t *testing.T) {
 	c := newClusterOfOneVoter(t, 1)
 	n := c.nodes[0]
 	c.createAssigned("t", 1)
@@ -142,8 +143,8 @@ func TestRebuildEndsALogAtAnUnreadableBlock(t *testing.T) {
 	n.requestRebuild()
 	n.start()
 	c.awaitAllReady()
-	if got := c.consume("t"); len(got) != 1 {
-		t.Errorf("records: got %d, want 1", len(got))
+	if got := c.consume("t"); len(got) != 2 || got[1] != string(make([]byte, 10_000)) {
+		t.Errorf("got %d records, want both unchanged", len(got))
 	}
 }
 
