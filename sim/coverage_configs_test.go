@@ -27,7 +27,7 @@ var configsNotGenerated = map[string]string{
 		ssl.principal.mapping.rules`,
 	"only the real network reads it": `
 		max.connections max.connections.per.ip max.connections.per.ip.overrides max.connection.creation.rate
-		queued.max.request.bytes metrics.listen metrics.token.file`,
+		queued.max.request.bytes metrics.listen metrics.token.file metrics.profiles.enable`,
 	"only the real disk reads it": `
 		disk.backend read.cache.bytes`,
 	"only the real object store reads it": `

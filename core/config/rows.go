@@ -142,6 +142,10 @@ var brokerRows = []Row{
 		Meaning: "the file with the token for /metrics; not set: metrics-token in the data directory, created automatically",
 	},
 	{
+		Name: "metrics.profiles.enable", Rule: Rule{Type: Bool}, Default: "false",
+		Meaning: "whether the port of metrics.listen also serves /debug/pprof/ for go tool pprof",
+	},
+	{
 		Name: "logging.format", Rule: oneOf("text", "json"), Default: "text",
 		Meaning: "the format of the broker's log on stderr: text, or json with one object per line",
 	},

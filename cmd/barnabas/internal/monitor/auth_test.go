@@ -24,7 +24,7 @@ func TestDoor(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := Start("127.0.0.1:0", "devel", &fakeBroker{metrics: core.Metrics{Ready: true}}, &Auth{TLS: &tls.Config{Certificates: []tls.Certificate{pair}}, Token: "secret"})
+	s, err := Start("127.0.0.1:0", "devel", &fakeBroker{metrics: core.Metrics{Ready: true}}, &Auth{TLS: &tls.Config{Certificates: []tls.Certificate{pair}}, Token: "secret"}, false)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -63,7 +63,7 @@ type Server struct {
 
 // Start listens on address and serves until Close. A nil auth serves plain HTTP without
 // authentication.
-func Start(address, version string, b Broker, auth *Auth) (*Server, error) {
+func Start(address, version string, b Broker, auth *Auth, servesProfiles bool) (*Server, error) {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func Start(address, version string, b Broker, auth *Auth) (*Server, error) {
 		l = tls.NewListener(l, auth.TLS)
 	}
 	s := &Server{listener: l, usesTLS: auth != nil, done: make(chan struct{}), server: http.Server{
-		Handler:           httpguard.CheckHost(address, l.Addr(), auth.requireToken(handler(version, b))),
+		Handler:           httpguard.CheckHost(address, l.Addr(), auth.requireToken(handler(version, b, servesProfiles))),
 		ConnState:         httpguard.LimitConnections(),
 		ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 5 * time.Second,
 		WriteTimeout: 30 * time.Second, IdleTimeout: 30 * time.Second, MaxHeaderBytes: 16 << 10,
@@ -113,7 +113,7 @@ func (s *Server) Close() {
 	<-s.done
 }
 
-func handler(version string, b Broker) http.Handler {
+func handler(version string, b Broker, servesProfiles bool) http.Handler {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(
 		&collector{broker: b, version: version}, collectors.NewGoCollector(),
@@ -127,6 +127,7 @@ func handler(version string, b Broker) http.Handler {
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { respondHealth(w, "ready", CheckReady(r.Context(), b)) })
 	mux.Handle("GET /readyz/caught-up", &caughtUpCheck{broker: b})
 	mux.HandleFunc("GET /queues", func(w http.ResponseWriter, r *http.Request) { serveSharePartitions(w, r, b) })
+	mux.Handle("GET /debug/pprof/{name...}", profileHandler(servesProfiles))
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = fmt.Fprintln(w, "Barnabas: /metrics /livez /readyz /queues")
 	})

@@ -85,7 +85,7 @@ func get(t *testing.T, s *Server, path string) (int, string) {
 
 func startServer(t *testing.T, b Broker) *Server {
 	t.Helper()
-	s, err := Start("127.0.0.1:0", "devel", b, nil)
+	s, err := Start("127.0.0.1:0", "devel", b, nil, false)
 	if err != nil {
 		t.Fatal(err)
 	}

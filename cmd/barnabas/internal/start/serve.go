@@ -145,7 +145,7 @@ func (s *BrokerSpec) startMonitor(b monitor.Broker) (*monitor.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	metrics, err := monitor.Start(address, s.version, b, auth)
+	metrics, err := monitor.Start(address, s.version, b, auth, s.Settings.Bool("metrics.profiles.enable"))
 	if err != nil {
 		return nil, fmt.Errorf("metrics.listen=%s: %w; choose another port (0 for a free one)", address, err)
 	}
