@@ -1,8 +1,11 @@
 package core
 
 import (
+	"slices"
+
 	"barnabas/core/event"
 	"barnabas/core/internal/health"
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 )
 
@@ -18,6 +21,7 @@ type reportedHealth struct {
 	proofOffset int64 // the record that another broker must apply, or 0 if none was appended
 	givesWay    bool  // it is or was stuck, and another broker has applied that record
 	slow        slowTrials
+	minISR      int // the default that it applies as a leader, or 0 for 1 and for releases before 0.9
 }
 
 func (h reportedHealth) isImpaired() bool { return h.isDiskFull || h.givesWay || h.slow.givesWay() }
@@ -31,7 +35,7 @@ func (s *brokerSessions) assess(m *protocol.BrokerHeartbeatRequest) (mustFence b
 		return false
 	}
 	h := s.health.At(id)
-	h.report = health.Report(m.Health)
+	h.report, h.minISR = health.Report(m.Health), int(m.MinIsr)
 	h.slow.onReport(health.Slowness(m.Slowness))
 	isRecovering := h.report == health.ReportRecovering
 	switch {
@@ -47,9 +51,43 @@ func (s *brokerSessions) assess(m *protocol.BrokerHeartbeatRequest) (mustFence b
 	case m.WantShutDown:
 		return false
 	case registered.Fenced:
-		return h.report.IsStuck() || (isRecovering || h.slow.givesWay()) && c.IsDispensable(id)
+		return h.report.IsStuck() || (isRecovering || h.slow.givesWay()) && s.isDispensable(id)
 	}
-	return (h.givesWay && h.report.IsStuck() || h.slow.givesWay()) && c.IsDispensable(id)
+	return (h.givesWay && h.report.IsStuck() || h.slow.givesWay()) && s.isDispensable(id)
+}
+
+const minISRConfig = "min.insync.replicas"
+
+// isDispensable reports whether every partition can commit records without the broker. A leader takes
+// min.insync.replicas from its own config unless the topic has one, and may thus need more replicas
+// than the controller would.
+func (s *brokerSessions) isDispensable(id int32) bool {
+	c := s.broker.controller
+	if !c.IsDispensable(id) {
+		return false
+	}
+	for name, topic := range c.Image().Topics.All {
+		if _, hasOwn := c.Image().Setting(name, minISRConfig); hasOwn {
+			continue
+		}
+		for _, p := range topic.Partitions.All {
+			if slices.Contains(p.Replicas, id) && !s.commitsWithout(p, id) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// commitsWithout reports whether the other healthy ISR members suffice, whichever of them leads.
+func (s *brokerSessions) commitsWithout(p *metadata.Partition, id int32) bool {
+	healthy, minISR := 0, 0
+	for _, other := range p.ISR {
+		if h := s.health.At(other); other != id && !h.isImpaired() {
+			healthy, minISR = healthy+1, max(minISR, h.minISR)
+		}
+	}
+	return healthy >= min(minISR, len(p.Before()))
 }
 
 // hasHealthyBrokerAt reports whether a healthy broker other than the given one has applied the offset.

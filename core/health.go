@@ -81,6 +81,9 @@ func (h *brokerHealth) hasSession() bool {
 func (h *brokerHealth) report(m *protocol.BrokerHeartbeatRequest) {
 	m.Health, m.WantFence = int8(h.monitor.Report()), h.lacksSpaceForMetadata()
 	m.Slowness = int8(h.slowDisk.slowness())
+	if minISR := h.broker.topicConfig("").Int(minISRConfig); minISR > 1 {
+		m.MinIsr = int32(minISR)
+	}
 	if h.isDiskFull() { // a failed directory ends the process, so a listed one is always full
 		m.OfflineLogDirs = []protocol.UUID{h.broker.directory.Identity.Directory}
 	}

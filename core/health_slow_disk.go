@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"barnabas/core/internal/health"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/task"
@@ -55,9 +56,13 @@ func (w *slowDiskWatch) sample() {
 	}
 }
 
-// diskWork returns what the disk has completed since the start.
+// diskWork returns what the disk has completed since the start, without the optional work for which no
+// client or replica waits. The scheduler holds that work back, so it excuses no stall.
 func (b *Broker) diskWork() (sum health.Work) {
 	for _, class := range b.directory.IOCounts().ByClass {
+		if class.Class == ioclass.Scrub || class.Class == ioclass.Compaction || class.Class == ioclass.Upload {
+			continue
+		}
 		sum.Bytes += class.Bytes
 		sum.Operations += class.Operations
 	}

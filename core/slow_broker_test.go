@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/core/env"
+	"barnabas/core/internal/knob"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/fuzz/sample"
@@ -161,5 +163,58 @@ func TestSaturatedDiskMovesNothing(t *testing.T) {
 	})
 	if got := hot.partitionChanges(); got != 0 || slowest < 2*time.Second {
 		t.Errorf("got %d partition changes and writes of up to %v, want none and at least 2s", got, slowest)
+	}
+}
+
+// Only the brokers' files have min.insync.replicas=2, so the metadata has no value.
+func TestSlowBrokerIsNeededByItsLeadersConfig(t *testing.T) {
+	c := newNodes(t, 1, 4, config.Pair{Name: "controller.quorum.voters", Value: "4@n3:9093"},
+		config.Pair{Name: "replica.lag.time.max.ms", Value: "30000"}, config.Pair{Name: "journal.segment.bytes", Value: "4194304"})
+	c.waitLimit = 5 * time.Minute
+	for _, n := range c.nodes {
+		if n.id < 4 {
+			n.setConfig("process.roles", "broker")
+			n.setConfig("min.insync.replicas", "2")
+		}
+		n.device = &slowDevice{}
+		n.start()
+	}
+	c.awaitAllReady()
+	c.createAssigned("orders", 1, 2, 3)
+	slowDown(2*time.Second, c.nodes[2])
+	c.keepWriting(time.Minute, "orders")
+	if !c.nodes[0].broker.Image().Brokers.At(3).Fenced {
+		t.Fatal("the slow broker is not fenced")
+	}
+	c.stop(c.nodes[1])
+	if took := c.keepWriting(time.Second, "orders"); took > 40*time.Second {
+		t.Errorf("writes resume after %v, want at most 40s", took)
+	}
+}
+
+// The device delays only writes, so the scrub keeps completing about 150 small reads per second.
+func TestScrubDoesNotHideASlowDisk(t *testing.T) {
+	sample.Skip(t)
+	c := newDeviceCluster(t, 1, 0, config.Pair{Name: "scrub.bytes.per.second", Value: "600000"})
+	slow := c.victim(false)
+	c.createAssigned("history", slow.id)
+	c.leader("history")
+	for range 10_000 {
+		c.produce("history", strings.Repeat("x", 4000))
+	}
+	c.stop(slow) // so that a pass of over a minute begins
+	slow.limits = make(env.Limits, len(env.AllLimits()))
+	for i, row := range knob.Rows() {
+		if row.Name == "scan" {
+			slow.limits[knob.First+i] = row.Minimum
+		}
+	}
+	slow.start()
+	c.wait("the broker returns", func() bool { return len(c.nodesExcept(slow)[0].partition(ledTopic(slow)).ISR) == 3 })
+	c.advance(12 * time.Second)
+	slowDown(2*time.Second, slow)
+	c.keepWriting(35*time.Second, ledTopics...)
+	if !slow.hasGivenWay() {
+		t.Error("the broker has not given way")
 	}
 }

@@ -14,6 +14,7 @@ type BrokerHeartbeatRequest struct {
 	CorruptReplicas       []byte // tag 50
 	Health                int8   // tag 51
 	Slowness              int8   // tag 52
+	MinIsr                int32  // tag 53
 	StoreClaim            int64  // tag 55
 	StoredWriter          string // tag 56
 	ReplacedWriter        string // tag 57
@@ -84,6 +85,9 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 		if m.Slowness != 0 {
 			sent |= 1 << 52
 		}
+		if m.MinIsr != 0 {
+			sent |= 1 << 53
+		}
 		if m.StoreClaim != 0 {
 			sent |= 1 << 55
 		}
@@ -127,6 +131,8 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 				c.int8(&m.Health, "BrokerHeartbeatRequest.Health")
 			case t.tag == 52:
 				c.int8(&m.Slowness, "BrokerHeartbeatRequest.Slowness")
+			case t.tag == 53:
+				c.int32(&m.MinIsr, "BrokerHeartbeatRequest.MinIsr")
 			case t.tag == 55:
 				c.int64(&m.StoreClaim, "BrokerHeartbeatRequest.StoreClaim")
 			case t.tag == 56:

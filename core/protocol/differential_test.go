@@ -308,6 +308,7 @@ var extensions = map[string]bool{
 	"BrokerHeartbeatResponse.MissedDeletions": true,
 	"BrokerHeartbeatRequest.Health":           true,
 	"BrokerHeartbeatResponse.Health":          true,
+	"BrokerHeartbeatRequest.MinIsr":           true,
 	"BrokerHeartbeatRequest.Slowness":         true,
 	"FetchPartitionData.LastDeletedEpoch":     true,
 

@@ -113,7 +113,8 @@ func (p *Partition) countsForHighWatermark(id int32) bool {
 }
 
 // isCatchingUp reports whether producers leave room for a follower outside the ISR. They do not for
-// a throttled replica, which the operator wants to be slower than the clients.
+// a throttled replica, which the operator wants to be slower than the clients, nor for one that could
+// not join the ISR after it has caught up.
 func (p *Partition) isCatchingUp(id int32, f *follower) bool {
 	if mutant.On(mutant.CatchUpUnpaced) {
 		return false
@@ -121,7 +122,7 @@ func (p *Partition) isCatchingUp(id int32, f *follower) bool {
 	c, now := p.manager.backpressure.catchUps[id], p.manager.env.Loop.Now()
 	isFetching := now < c.until && now.Sub(f.lastFetchTime) <= catchUpFetchTimeout
 	awaitsLeader := c.reads > 0 && now < c.readsUntil
-	return p.lacksCommitted(f.durableEnd) && (isFetching || awaitsLeader) && !p.isThrottled(id)
+	return p.lacksCommitted(f.durableEnd) && (isFetching || awaitsLeader) && !p.isThrottled(id) && !p.isKeptOut(id)
 }
 
 // FollowerAwaitsRead records that the follower's fetch needs a read from this leader's disk. Until

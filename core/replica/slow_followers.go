@@ -23,6 +23,12 @@ func (m *Manager) SetSlowBrokers(ids []int32) {
 	}
 }
 
+// isKeptOut reports whether a follower outside the ISR is fenced, or is slow and not needed.
+func (p *Partition) isKeptOut(id int32) bool {
+	isUnneeded := slices.Contains(p.manager.slow, id) && len(p.isr) >= p.effectiveMinISR()
+	return isUnneeded || !p.manager.options.IsAlive(id)
+}
+
 // withoutSlow removes the slow followers, if the others can commit without them.
 func (p *Partition) withoutSlow(isr []int32) []int32 {
 	if len(p.manager.slow) == 0 {

@@ -56,7 +56,7 @@ func dropNewFields(m protocol.Message) {
 	switch m := m.(type) {
 	case *protocol.BrokerHeartbeatRequest:
 		m.CorruptReplicas, m.LogRanks, m.ReleasedTopics = nil, nil, nil
-		m.AppliesDeletions, m.Health = false, 0
+		m.AppliesDeletions, m.Health, m.Slowness, m.MinIsr = false, 0, 0, 0
 		m.StoreClaim, m.StoredWriter, m.ReplacedWriter = 0, "", ""
 	case *protocol.BrokerHeartbeatResponse:
 		m.Health = nil
