@@ -98,14 +98,15 @@ func TestEachAlertHasAScenario(t *testing.T) {
 	}
 }
 
-func TestAlertsNameErrorEvents(t *testing.T) {
-	for _, m := range regexp.MustCompile(`event=~?"(.*?)"`).FindAllStringSubmatch(sampleRules, -1) {
-		pattern := regexp.MustCompile("^(" + m[1] + ")$")
+func TestAlertsNameEvents(t *testing.T) {
+	levels := map[string]event.Level{"barnabas_last_error_timestamp_seconds": event.Error, "barnabas_log_warnings_total": event.Warn}
+	for _, m := range regexp.MustCompile(`(\w+)\{event=~?"(.*?)"`).FindAllStringSubmatch(sampleRules, -1) {
+		pattern := regexp.MustCompile("^(" + m[2] + ")$")
 		matched := slices.DeleteFunc(event.All(), func(e *event.Event) bool {
-			return e.Level != event.Error || !pattern.MatchString(e.Name)
+			return e.Level != levels[m[1]] || !pattern.MatchString(e.Name)
 		})
-		if want := 1 + strings.Count(m[1], "|"); len(matched) != want {
-			t.Errorf("events of level ERROR that match %s: got %d, want %d", m[1], len(matched), want)
+		if want := 1 + strings.Count(m[2], "|"); len(matched) != want {
+			t.Errorf("events of %s that match %s: got %d, want %d", m[1], m[2], len(matched), want)
 		}
 	}
 }

@@ -156,6 +156,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps logging the warning {{ $labels.event }}"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#the-log-has-errors-or-gaps"
+      - record: barnabas:background_failures_total
+        expr: barnabas_log_warnings_total{event=~"storage.compaction_failed|quorum.snapshot_not_written|coordinator.prune_error|security.certificate_not_reloaded"}
+      - alert: BarnabasBackgroundWorkFailed # fires for an hour, because retries that fail alike may not be logged
+        expr: >-
+          increase(barnabas:background_failures_total[1h]) > 0
+          or (barnabas:background_failures_total unless barnabas:background_failures_total offset 1h)
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has logged {{ $labels.event }}, and may still be failing"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#the-log-has-errors-or-gaps"
       - alert: BarnabasLogLinesDropped
         expr: increase(barnabas_log_lines_dropped_total[15m]) > 0
         labels: {severity: warning}

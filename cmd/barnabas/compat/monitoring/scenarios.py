@@ -500,7 +500,7 @@ def old_backup(c: Cluster) -> None:
     c.record()
 
 
-@fires("CertificateExpires")
+@fires("CertificateExpires BackgroundWorkFailed")
 def certificate(c: Cluster) -> None:
     def issue(days: int) -> None:
         run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost", "-days", str(days),
@@ -511,9 +511,12 @@ def certificate(c: Cluster) -> None:
     c.open(1, "ssl.keystore.location=tls.pem",
            f"listeners=PLAINTEXT://{c.address(1)},CONTROLLER://{c.address(1, 'controller')},SSL://{c.address(1, 'tls')}")
     c.expect("CertificateExpires", after=1)
+    Path("tls.pem").write_text("truncated")
+    until(lambda: c.total("log_warnings_total", "certificate_not_reloaded"))
+    c.expect("CertificateExpires BackgroundWorkFailed", after=1)
     issue(90)
     until(lambda: c.total("certificate_days_left") > 80)
-    c.record()
+    c.record(62)
 
 
 @fires("LogLinesDropped")
