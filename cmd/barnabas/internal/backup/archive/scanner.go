@@ -96,7 +96,8 @@ func (s *scanner) readIndex(ref indexRef) (*index, error) {
 // takeChunks validates the last count chunks that the indexes list for the log, and sets Chunks to
 // those that have not been returned yet.
 func (l *Log) takeChunks(indexes []*index, count int) error {
-	var spans, unreturned [][]Chunk
+	const usualIndexes = 32 // a constant capacity avoids allocations for each log of each manifest
+	spans, unreturned := make([][]Chunk, 0, usualIndexes), make([][]Chunk, 0, usualIndexes)
 	for _, x := range slices.Backward(indexes) {
 		listed := x.chunks[l.LogID]
 		n := min(count, len(listed))
