@@ -21,6 +21,7 @@ var procedureTests = map[string]map[string]string{
 		"Run a cluster":       "TestRealCluster TestGrowAndDecommission",
 		"Change the cluster":  "TestGrowAndDecommission TestRealReassign TestRealBalanceBytes",
 		"Monitor":             ".ci/parts/68-monitoring",
+		"Profile a broker":    "cmd/barnabas/internal/monitor/profiles_test.go",
 		"Back up and restore": "TestBackUpAndRestore TestRestoreOneNodeOfACluster TestRestoreAWholeCluster TestDumpAndReload",
 		"After a recovery":    "TestBackUpAndRestore TestRecoveredDirectorySkipsSchemaIDs TestTieredRecoverDirectory",
 	},
