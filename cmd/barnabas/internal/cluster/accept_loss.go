@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -12,6 +13,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/client"
+	"barnabas/core"
 	"barnabas/core/protocol"
 )
 
@@ -38,8 +40,9 @@ afterward, so copy the data directory if you may need them.
 
 It needs Describe on the cluster, and Delete on the topics.
 
-Exit codes: 0 accepted or nothing to accept, 1 a broker is unreachable or rejected the request, or a
-repair must first hear from all replicas, 2 usage error or not confirmed.
+Exit codes: 0 accepted or nothing to accept, 1 a broker is unreachable, rejected the request or has
+more than the 1,000 ranges that it lists at a time, or a repair must first hear from all replicas,
+2 usage error or not confirmed.
 `
 
 const acceptLossPath = "barnabas cluster accept-loss"
@@ -67,22 +70,25 @@ func prepareAcceptLoss(p *cli.Program, flags *pflag.FlagSet) func() int {
 		}
 		return f.WithSession(acceptLossPath, err, func(s *client.Session) int {
 			losses, err := findLosses(s, &f, wanted)
-			if err != nil {
+			incomplete := err // reported last, because accepting the listed losses makes room for the others
+			if err != nil && (len(losses) == 0 || !errors.Is(err, errMoreLosses)) {
 				return p.Fail(acceptLossPath, err)
 			}
 			if len(losses) == 0 {
 				p.Logf("nothing to accept: no replica waits to give up records; see barnabas cluster status")
 				return cli.ExitOK
 			}
-			if code := p.Print(formatLosses(losses, f.JSON())); *dryRun || code != cli.ExitOK {
-				return code
+			code := p.Print(formatLosses(losses, f.JSON()))
+			if !*dryRun && code == cli.ExitOK {
+				if err := p.Confirm(*yes, "give up these records for good?"); err != nil {
+					return p.FailUsage(acceptLossPath, err)
+				}
+				for _, err := range acceptAll(losses, func(l pendingLoss) error { return l.accept(&f) }) {
+					code = p.Fail(acceptLossPath, err)
+				}
 			}
-			if err := p.Confirm(*yes, "give up these records for good?"); err != nil {
-				return p.FailUsage(acceptLossPath, err)
-			}
-			code := cli.ExitOK
-			for _, err := range acceptAll(losses, func(l pendingLoss) error { return l.accept(&f) }) {
-				code = p.Fail(acceptLossPath, err)
+			if incomplete != nil {
+				code = p.Fail(acceptLossPath, incomplete)
 			}
 			return code
 		})
@@ -90,6 +96,9 @@ func prepareAcceptLoss(p *cli.Program, flags *pflag.FlagSet) func() int {
 }
 
 var errLossChanged = errors.New("the blocked offsets have changed; run the command again")
+
+var errMoreLosses = fmt.Errorf("it lists at most %d ranges, and may have more; run the command again once those are discarded",
+	core.SeriesMax)
 
 // acceptAll sends the consent to each replica, and returns the failures. A replica may no longer need
 // it, because it has copied the gap from one that got the consent first.
@@ -121,8 +130,10 @@ func findLosses(s *client.Session, f *client.ClusterFlags, wanted map[string][]i
 	return status.losses(wanted)
 }
 
-// losses returns the pending losses. If there are none, it fails while a repair is undecided.
+// losses returns the pending losses. If there are none, it fails while a repair is undecided. With
+// errMoreLosses, it also returns those that are listed.
 func (v *clusterStatus) losses(wanted map[string][]int32) (losses []pendingLoss, undecided error) {
+	var incomplete error
 	for _, m := range v.brokers {
 		if m.Error != "" && m.Error != stateFenced {
 			return nil, fmt.Errorf("broker %d: %s", m.Broker, m.Error)
@@ -130,7 +141,12 @@ func (v *clusterStatus) losses(wanted map[string][]int32) (losses []pendingLoss,
 		if m.storageError != protocol.ErrNone {
 			return nil, fmt.Errorf("broker %d: %w", m.Broker, client.BrokerError(m.storageError, ""))
 		}
+		listed := map[string]int{} // by state
 		for _, x := range m.Blocked {
+			listed[x.State]++
+			if x.Loss != nil && listed[x.State] == core.SeriesMax {
+				incomplete = fmt.Errorf("broker %d: %w", m.Broker, errMoreLosses)
+			}
 			numbers, isNamed := wanted[x.Topic]
 			isWanted := len(wanted) == 0 || isNamed && (numbers == nil || slices.Contains(numbers, x.Partition))
 			if x.Loss != nil && isWanted {
@@ -143,9 +159,9 @@ func (v *clusterStatus) losses(wanted map[string][]int32) (losses []pendingLoss,
 		}
 	}
 	if len(losses) == 0 {
-		return nil, undecided
+		return nil, cmp.Or(undecided, incomplete)
 	}
-	return losses, nil
+	return losses, incomplete
 }
 
 // invalidOffset makes a broker that ignores the tagged field reject the DeleteRecords request.

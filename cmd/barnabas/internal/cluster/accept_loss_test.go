@@ -1,9 +1,12 @@
 package cluster
 
 import (
+	"errors"
 	"io"
 	"strings"
 	"testing"
+
+	"barnabas/core"
 )
 
 func TestReplicaThatHasCopiedTheGapNeedsNoConsent(t *testing.T) {
@@ -34,5 +37,22 @@ func TestUndecidedRepairIsNotNothingToAccept(t *testing.T) {
 	}
 	if _, err := status.losses(map[string][]int32{"other": nil}); err != nil {
 		t.Errorf("another topic: got %v, want no error", err)
+	}
+}
+
+func TestFullListOfLossesIsNotTheWholeLoss(t *testing.T) {
+	status := clusterStatus{brokers: make([]brokerStatus, 1)}
+	for i := range int32(core.SeriesMax) {
+		if _, err := status.losses(nil); err != nil {
+			t.Fatalf("%d ranges: %v", i, err)
+		}
+		row := blockage{State: "no-copy", Topic: "orders", Partition: i, Loss: &lossRange{End: 1}}
+		status.brokers[0].Blocked = append(status.brokers[0].Blocked, row)
+	}
+	if losses, err := status.losses(nil); len(losses) != core.SeriesMax || !errors.Is(err, errMoreLosses) {
+		t.Errorf("got %d losses and error %v, want all and %v", len(losses), err, errMoreLosses)
+	}
+	if _, err := status.losses(map[string][]int32{"other": nil}); !errors.Is(err, errMoreLosses) {
+		t.Errorf("a topic that is not listed: got error %v, want %v", err, errMoreLosses)
 	}
 }
