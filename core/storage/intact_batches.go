@@ -53,7 +53,11 @@ func placeBatches(f *locate.File, s *logSegment, visit func(*locate.Span)) (unco
 			previousEnd = span.Header.EndOffset()
 			visit(span)
 		case locate.Unconfirmed:
-			unconfirmed = append(unconfirmed, batchInFile(s, &span.Header, span.Bytes, span.Position))
+			b := batchInFile(s, &span.Header, span.Bytes, span.Position)
+			if span.IsRestored {
+				b.content = span.Bytes
+			}
+			unconfirmed = append(unconfirmed, b)
 		}
 		return true
 	})

@@ -15,9 +15,10 @@ import (
 
 // A directory that Apache Kafka used last is imported in place: nothing is copied, and the first
 // checkpoint of a new journal describes Kafka's segments. After a clean shutdown of Kafka, no
-// partition file is written. After a crash, the logs are recovered as Kafka would recover them:
-// everything beyond the recovery point is verified, and the log is truncated at the first corrupt
-// batch. Unlike in Kafka, the intact batches after it are set aside.
+// partition file is written, and a corrupt batch of a topic is left for reads to find. After a crash,
+// the logs are recovered as Kafka would recover them: everything beyond the recovery point is
+// verified, and the log is truncated at the first corrupt batch. Unlike in Kafka, the intact batches
+// after it are set aside.
 //
 // An import reads and checks everything before its first write, so a directory that it rejects is
 // unchanged (rule K3). It takes effect when meta.properties has version 2. If the process stops

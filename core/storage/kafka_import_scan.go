@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"math"
 	"slices"
 
@@ -130,7 +131,11 @@ func (li logImporter) importFirstBatch(t *task.Task, s *logSegment) error {
 	if _, err := file.ReadAt(p, 0).Wait(t); err != nil {
 		return err
 	}
-	if p[16] < 2 {
+	isOld, err := hasOldFormat(t, file, p, s.size)
+	if err != nil {
+		return err
+	}
+	if isOld {
 		return Unsupportedf("%s holds records in message format %d, from before Kafka 0.11, which is not supported",
 			l.dir.segmentPath(s), p[16])
 	}
@@ -140,6 +145,19 @@ func (li logImporter) importFirstBatch(t *task.Task, s *logSegment) error {
 	return err
 }
 
+// hasOldFormat reports whether a file with this header begins with a message from before Kafka 0.11.
+// A corrupt header can have the same magic byte, but not that format's CRC-32.
+func hasOldFormat(t *task.Task, file env.File, header []byte, size uint32) (bool, error) {
+	const crcAt, magicAt = 12, 16
+	end := int64(binary.BigEndian.Uint32(header[8:])) + crcAt
+	if header[magicAt] >= 2 || end <= magicAt || end > int64(size) {
+		return false, nil
+	}
+	message := make([]byte, end-magicAt)
+	_, err := file.ReadAt(message, magicAt).Wait(t)
+	return crc32.ChecksumIEEE(message) == binary.BigEndian.Uint32(header[crcAt:]), err
+}
+
 // scanSegment verifies the batches of segment i. After a clean shutdown it starts at the last index
 // entry, if the producer snapshot covers everything before that.
 func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered, reached record.Offset) error {
@@ -147,11 +165,13 @@ func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered, reached re
 	last := i == len(l.segments)-1
 	scan := batchScan{end: s.end, covered: covered}
 	if last {
-		scan.end = s.base + math.MaxInt32 + 1 // an index cannot name higher offsets
+		scan.end, scan.isEndUnknown = s.base+math.MaxInt32+1, true // an index cannot name higher offsets
 		if im.cleanShutdown && reached > s.base {
-			scan.end = reached
+			scan.end, scan.isEndUnknown = reached, false
 		}
 	}
+	// If the other files have the segment's end and the producer state, no batch is needed for the start.
+	scan.skipsCorruption = im.cleanShutdown && covered >= scan.end && !isMetadataTopic(l.TopicID)
 	if x := s.index; im.cleanShutdown && last && s.indexHasTimes() && x.Resume() < s.size {
 		if entries, _ := x.Len(); entries > 0 && x.Entry(entries-1).Last < covered {
 			scan.from = x.Resume()
@@ -160,7 +180,7 @@ func (im *importer) scanSegment(t *task.Task, l *Log, i int, covered, reached re
 		}
 	}
 	end, reason, err := im.scanBatches(t, l, s, scan)
-	if reason != nil && end == scan.from && end > 0 { // the index may be what is corrupt
+	if reason != nil && scan.from > 0 && end == scan.from { // the index may be what is corrupt
 		scan.from = 0
 		end, reason, err = im.scanBatches(t, l, s, scan)
 	}
@@ -191,6 +211,11 @@ type batchScan struct {
 	from    uint32        // the position of a batch, whose base offset is unknown unless this is 0
 	end     record.Offset // where the segment is expected to end, at the latest
 	covered record.Offset // the producer state includes the batches below it
+
+	// isEndUnknown means that end is only a distant bound, so nothing supports a gap before the last batch.
+	isEndUnknown bool
+	// skipsCorruption leaves corrupt batches for reads and the scrub to find, unless the file is truncated.
+	skipsCorruption bool
 }
 
 // scanBatches imports the confirmed batches up to the end of the segment file (rule J43). It returns
@@ -210,21 +235,33 @@ func (im *importer) scanBatches(t *task.Task, l *Log, s *logSegment, scan batchS
 		ReadBytes: knob.ScanBytes.Of(nil), Size: int64(s.size), End: scan.end, GapsEnd: scan.end,
 	}
 	at, s.end = scan.from, s.base
+	isPreviousKnown := at == 0
+	f.Known = func(span *locate.Span) locate.Evidence {
+		switch isLast := span.Position+int64(len(span.Bytes)) == f.Size; {
+		case isLast && scan.isEndUnknown && isPreviousKnown:
+			return locate.Disputes
+		case isLast && span.Header.EndOffset() == scan.end:
+			return locate.Allows
+		}
+		return locate.Silent
+	}
 	err = f.Walk(locate.Cursor{Position: int64(at), Offset: s.base}, func(span *locate.Span) bool {
 		switch span.Kind {
 		case locate.Damage:
-			reason = span.Err
+			reason, isPreviousKnown = span.Err, false
 		case locate.Unconfirmed:
-			reason = unconfirmedError(span)
+			reason, isPreviousKnown = unconfirmedError(span), false
 		case locate.Confirmed:
-			isPreviousKnown := at == 0 || at > scan.from
 			s.mayHaveGaps = s.mayHaveGaps || isPreviousKnown && span.Header.BaseOffset > s.end
 			im.screenEpoch(l, &span.Header)
 			l.importer().importBatch(s, span.Bytes, &span.Header, scan.covered)
-			at += uint32(span.Header.Length)
+			at, reason, isPreviousKnown = uint32(span.Position)+uint32(len(span.Bytes)), nil, true
 		}
-		return reason == nil
+		return reason == nil || scan.skipsCorruption
 	})
+	if reason != nil && scan.skipsCorruption && !errors.Is(reason, record.ErrTruncated) {
+		s.end, reason = scan.end, nil
+	}
 	return at, reason, err
 }
 
@@ -242,7 +279,11 @@ func (im *importer) screenEpoch(l *Log, h *record.Header) {
 	im.rise = epochRise{}
 	if rise.log == l && rise.previous <= h.LeaderEpoch && h.LeaderEpoch < latest { // epochs never fall
 		l.epochs.TruncateEnd(rise.base)
-		latest = l.epochs.Latest()
+		latest = rise.previous
+		if latest < 0 { // the corrupt batch is the log's first
+			latest = h.LeaderEpoch
+		}
+		l.epochs.Begin(latest, rise.base) // the corrupt epoch may have replaced an entry at that offset
 	}
 	switch {
 	case h.LeaderEpoch <= latest:

@@ -2,8 +2,10 @@ package storage
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
 	"testing"
@@ -199,6 +201,7 @@ func TestWhatIsNotTakenOverStaysAsItIs(t *testing.T) {
 			text, _ := r.machine.Bytes(name)
 			p := bytes.Clone(text)
 			p[16] = 1
+			binary.BigEndian.PutUint32(p[12:], crc32.ChecksumIEEE(p[16:12+binary.BigEndian.Uint32(p[8:])]))
 			r.replaceFile(name, p)
 		}, "format 1"},
 	}

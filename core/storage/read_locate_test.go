@@ -125,7 +125,12 @@ func (x *importedLog) placeAfter(from *harness, flips []headerFlip, open func(*h
 			stored = append(stored, p...)
 		}
 	}
+	// A repair or a rebuild also keeps a batch with an invalid magic byte or sign, where it expects one.
+	restores := len(flips) == 1 && l.End() > mustParseHeader(x.last).BaseOffset
 	for i, p := range damaged {
+		if restores {
+			p[16], p[0] = 2, p[0]&0x7f
+		}
 		if _, err := record.Check(p); err == nil && !bytes.Contains(stored, p[17:]) {
 			got.dropped = append(got.dropped, i)
 		}
@@ -207,8 +212,8 @@ func TestAllCallersAgreeOnEachHeaderBit(t *testing.T) {
 	sample.Skip(t)
 	for _, x := range []*importedLog{newDenseImport(t), newCompactedImport(t)} {
 		for bit := range 8 * record.HeaderBytes {
-			for i := 1; i < len(x.batches); i++ {
-				if bit >= 8*17 && i != 1+bit%(len(x.batches)-1) { // the CRC covers the rest, so one batch suffices
+			for i := range x.batches {
+				if bit >= 8*17 && i != bit%len(x.batches) { // the CRC covers the rest, so one batch suffices
 					continue
 				}
 				got := x.checkCallers(t, headerFlip{i, bit / 8, bit % 8})
@@ -293,25 +298,39 @@ func TestUnconfirmedBatchIsSetAsideUnderItsRealOffsets(t *testing.T) {
 	})
 }
 
-// The active segment's last batch has no successor that could contradict it.
-func TestImportDoesNotTrustTheLastBatch(t *testing.T) {
+// A clean shutdown has recorded the log's end, its epochs and its producers, so the start needs no
+// batch of the active segment.
+func TestFlipInTheActiveSegmentDoesNotStopAnImport(t *testing.T) {
 	x := newDenseImport(t)
 	path := "data/orders-0/" + segment.FileName{Offset: 14, Kind: segment.Log}.String()
-	for name, at := range map[string]int{"base offset": 4, "leader epoch": 13} {
-		r := copyOf(x.kafkas)
-		defer r.kernel.End()
-		r.replaceFile("data/"+segment.RecoveryPointFile, segment.EncodeOffsets([]segment.PartitionOffset{{Topic: "orders", Offset: 15}}))
-		r.machine.Rewrite(path, func(p []byte) []byte {
-			p[at] ^= 1
-			return p
-		})
-		if _, err := openWithLog(r); err != nil {
-			if name != "base offset" || !strings.Contains(err.Error(), "is not confirmed") {
-				t.Errorf("%s: %v", name, err)
+	active := [][]byte{newBatch(14, 1, 1, "a"), newBatch(15, 1, 1, "b"), newBatch(16, 1, 1, "c")}
+	snapshot := "data/orders-0/" + segment.FileName{Offset: 17, Kind: segment.ProducerSnapshot}.String()
+	_ = x.kafkas.machine.Create(snapshot, segment.EncodeProducers(nil)) // the name is free
+	for flipped := range active {
+		for field, at := range map[string]int{"base offset": 4, "leader epoch": 13, "magic": 16, "records": 65} {
+			r := copyOf(x.kafkas)
+			defer r.kernel.End()
+			content := slices.Concat(active...)
+			content[flipped*len(active[0])+at] ^= 2
+			r.replaceFile(path, content)
+			l := r.mustOpen().Find(topic, 0)
+			r.runTask(func(t *task.Task) { scrubLog(t, l) })
+			offset := record.Offset(14 + flipped)
+			if got := l.CorruptRanges(); l.End() != 17 || !slices.Equal(got, [][2]record.Offset{{offset, offset + 1}}) {
+				t.Errorf("%s of offset %d: got log end %d and corrupt ranges %v", field, offset, l.End(), got)
 			}
-		} else if l := r.replica(0); l.End() != 15 || l.epochs.Latest() != 1 {
-			t.Errorf("%s: got log end %d and leader epoch %d, want 15 and 1", name, l.End(), l.epochs.Latest())
 		}
+	}
+}
+
+// After a crash, nothing but its own header says where the last batch belongs.
+func TestImportAfterACrashTakesNoShiftedLastBatch(t *testing.T) {
+	r := newDenseImport(t).kafkas
+	path := "data/orders-0/" + segment.FileName{Offset: 14, Kind: segment.Log}.String()
+	r.replaceFile(path, slices.Concat(newBatch(14, 1, 1, "a"), newBatch(15+1<<30, 1, 1, "b")))
+	openAfterKafkasCrash(r)
+	if got := r.replica(0).End(); got != 15 || len(r.directory.quarantine.items) != 1 {
+		t.Errorf("got log end %d and the copies %+v, want 15 and one", got, r.directory.quarantine.items)
 	}
 }
 

@@ -44,7 +44,7 @@ type Case struct {
 
 // cases is the decision table of rule J43. The first match applies, so stronger evidence comes first.
 var cases = [...]Case{
-	{"its offsets are not between the previous batch and the end", Unconfirmed, facts{bounds: Contradicts}},
+	{"its header is invalid, or its offsets are out of bounds", Unconfirmed, facts{bounds: Contradicts}},
 	{"the log has another position or leader epoch for its offsets", Unconfirmed, facts{known: Contradicts}},
 	{"it directly follows a confirmed batch", Confirmed, facts{before: follows}},
 	{"the log has its position", Confirmed, facts{known: Confirms}},

@@ -16,7 +16,7 @@ func (w *walker) collect(s *Span) (facts, error) {
 	}
 	// The end offset is not compared, because a corrupt base offset can make it overflow.
 	exceedsEnd := s.Header.BaseOffset >= w.End-record.Offset(s.Header.LastOffsetDelta)
-	if s.Header.BaseOffset < lowest || exceedsEnd && (w.IsExact || !isConsecutive) {
+	if s.IsRestored || s.Header.BaseOffset < lowest || exceedsEnd && (w.IsExact || !isConsecutive) {
 		got.bounds = Contradicts
 	}
 	if w.Known != nil {

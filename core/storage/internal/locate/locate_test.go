@@ -86,7 +86,13 @@ func (l *layout) place(t *testing.T, f *File, content []byte) (o outcome) {
 		t.Fatal(err)
 	}
 	for i, position := range l.positions {
-		_, err := record.Check(content[position:])
+		restored := bytes.Clone(content[position:]) // the CRC covers neither the magic byte nor the sign
+		restored[magicAt], restored[0] = magic, restored[0]&0x7f
+		_, err := record.Check(restored)
+		_, invalid := record.Check(content[position:])
+		if invalid != nil && i > 0 && spans[l.positions[i-1]].Kind == Damage {
+			err = invalid // nothing shows where this batch begins
+		}
 		switch s := spans[position]; {
 		case s.Kind == Confirmed && s.Header.BaseOffset != l.bases[i]:
 			o.moved = append(o.moved, i)
@@ -327,14 +333,17 @@ func describeSpans(t *rapid.T, f *File) (all []string) {
 	})
 	confirmed, end, isDamage := Cursor{}, int64(0), false
 	err = errors.Join(err, f.Walk(confirmed, func(s *Span) bool {
-		if isDamage != (s.Position > end) || s.Position < end || s.Kind != Damage && s.Position != intact[0] {
+		if isDamage != (s.Position > end) || s.Position < end || s.Kind != Damage && !s.IsRestored && s.Position != intact[0] {
 			t.Fatalf("span at %d after one that ends at %d; the next intact batches are at %d", s.Position, end, intact)
 		}
 		if isDamage, end = s.Kind == Damage, s.Position+int64(len(s.Bytes)); isDamage {
 			all = append(all, fmt.Sprint(s.Position, " damage"))
 			return true
 		}
-		all, intact = append(all, fmt.Sprint(s.Position, " ", s.Case.Label)), intact[1:]
+		all = append(all, fmt.Sprint(s.Position, " ", s.Case.Label))
+		if !s.IsRestored {
+			intact = intact[1:]
+		}
 		if alone := *s; s.Position == confirmed.Position && (f.Place(confirmed, &alone) != nil || alone.Case != s.Case) {
 			t.Fatalf("position %d: Place says %q, and Walk %q", s.Position, alone.Case.Label, s.Case.Label)
 		}

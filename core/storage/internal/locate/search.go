@@ -112,6 +112,9 @@ func (r *reader) search(at int64, visit func(*Span) bool) error {
 		}
 		s = Span{Position: at}
 		s.Header, s.Err = record.Check(p)
+		if s.Err != nil && at == expectedAt {
+			p = restore(&s, p)
+		}
 		if s.Err == nil {
 			s.Kind, s.Bytes = Unconfirmed, p[:s.Header.Length]
 		}
@@ -129,6 +132,20 @@ func (r *reader) search(at int64, visit func(*Span) bool) error {
 	return nil
 }
 
+// restore makes a span a batch if only its magic byte or the sign of its base offset is corrupt. The
+// CRC covers neither, and each has one valid value. It returns the span's bytes.
+func restore(s *Span, p []byte) []byte {
+	if len(p) < record.HeaderBytes || p[magicAt] == magic && int8(p[0]) >= 0 {
+		return p
+	}
+	p = bytes.Clone(p[:max(record.HeaderBytes, min(parseHeader(p).length, int64(len(p))))])
+	p[magicAt], p[0] = magic, p[0]&0x7f
+	if h, err := record.Check(p); err == nil {
+		s.Header, s.Err, s.IsRestored = h, nil, true
+	}
+	return p
+}
+
 // candidate returns the whole batch that the header at a position describes, or only that header if
 // the batch is implausible.
 func (r *reader) candidate(at int64, isExpected bool) ([]byte, error) {
@@ -139,8 +156,8 @@ func (r *reader) candidate(at int64, isExpected bool) ([]byte, error) {
 	// The records of a corrupt batch can resemble a thousand headers, and checking one may read the
 	// rest of the file. So a large batch in an unexpected place needs a base offset below 2^48.
 	h := parseHeader(p)
-	isPlausible := isExpected || h.length <= int64(r.ReadBytes) || h.base>>48 == 0
-	if !h.hasMagic || !r.fits(h, at) || !isPlausible {
+	isPlausible := isExpected || h.hasMagic && (h.length <= int64(r.ReadBytes) || h.base>>48 == 0)
+	if !r.fits(h, at) || !isPlausible {
 		return p[:record.HeaderBytes], nil
 	}
 	return r.slide(at, h.length)

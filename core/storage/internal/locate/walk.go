@@ -35,6 +35,10 @@ type Span struct {
 	Bytes  []byte        // likewise
 	Case   Case          // likewise
 	Err    error         // of damage: why its first bytes are no batch
+
+	// IsRestored means that Bytes is a copy with a valid header, which the file lacks. Such a batch is
+	// never confirmed.
+	IsRestored bool
 }
 
 // Walk calls visit for the spans from a cursor on, until visit returns false. visit may change End.
@@ -70,7 +74,7 @@ func (f *File) EachIntact(visit func(*Span) error) error {
 	r := reader{File: f}
 	var err error
 	searchErr := r.search(f.Start, func(s *Span) bool {
-		if s.Err == nil {
+		if s.Err == nil && !s.IsRestored {
 			err = visit(s)
 		}
 		return err == nil
