@@ -33,18 +33,24 @@ func (l loss) String() string {
 	return text + ": " + l.Cause
 }
 
-// salvage returns what is left of a damaged chunk. It adds and shows the loss, if there is a new one.
-func (p *pointPlan) salvage(piece archive.Piece) archive.Salvaged {
-	r, s := p.replicas[piece.Log.LogID], piece.Salvage()
-	l := loss{r.topic, piece.Log.Partition, max(s.LostBase, piece.Log.Start), s.LostEnd, s.MayLackMarker, piece.Damage.Error()}
-	switch {
-	case l.Base >= l.End:
-		p.progress.Logf("warning: %v, but no record of %s-%d is lost", piece.Damage, l.Topic, l.Partition)
-	case !slices.Contains(r.losses, l):
-		r.losses, p.losses = append(r.losses, l), append(p.losses, l)
-		p.progress.Logf("lost: %v", l)
+// salvage returns the parts of a damaged chunk. It adds and shows the losses that are new.
+func (p *pointPlan) salvage(piece archive.Piece) []archive.Part {
+	r, parts, hasLoss := p.replicas[piece.Log.LogID], piece.Salvage(), false
+	for _, part := range parts {
+		l := loss{r.topic, piece.Log.Partition, max(part.Base, piece.Log.Start), part.End, part.MayLackMarker, piece.Damage.Error()}
+		if !part.IsLost() || l.Base >= l.End {
+			continue
+		}
+		hasLoss = true
+		if !slices.Contains(r.losses, l) {
+			r.losses, p.losses = append(r.losses, l), append(p.losses, l)
+			p.progress.Logf("lost: %v", l)
+		}
 	}
-	return s
+	if !hasLoss {
+		p.progress.Logf("warning: %v, but no record of %s-%d is lost", piece.Damage, r.topic, piece.Log.Partition)
+	}
+	return parts
 }
 
 // findLosses reads the remaining chunks without restoring them.
@@ -63,11 +69,16 @@ func (p *pointPlan) findLosses(next func() ([]archive.Piece, error)) error {
 	}
 }
 
-// fillGap returns the batches that stand for a damaged chunk. They all get the given leader epoch,
+// fillGaps returns the batches that stand for a damaged chunk. They all get the given leader epoch,
 // because their own may be what is damaged.
-func fillGap(s archive.Salvaged, epoch record.LeaderEpoch) []byte {
-	batches := record.AppendEmpty(slices.Clone(s.Before), record.Offset(s.LostBase), record.Offset(s.LostEnd), epoch)
-	batches = append(batches, s.After...)
+func fillGaps(parts []archive.Part, epoch record.LeaderEpoch) (batches []byte) {
+	for _, part := range parts {
+		if part.IsLost() {
+			batches = record.AppendEmpty(batches, record.Offset(part.Base), record.Offset(part.End), epoch)
+		} else {
+			batches = append(batches, part.Batches...)
+		}
+	}
 	for rest := batches; len(rest) > 0; {
 		h, _ := record.ParseHeader(rest) // Salvage has checked the batch
 		record.Patch(rest, h.BaseOffset, epoch)

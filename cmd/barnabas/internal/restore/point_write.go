@@ -130,7 +130,7 @@ func (p *pointPlan) writeLogs(t *task.Task, e env.Env, d *storage.Directory, set
 
 // writePieces appends the chunks of one pack.
 func (p *pointPlan) writePieces(t *task.Task, d *storage.Directory, pieces []archive.Piece) error {
-	known, salvaged := len(p.losses), map[int]archive.Salvaged{}
+	known, salvaged := len(p.losses), map[int][]archive.Part{}
 	for i, piece := range pieces {
 		if piece.Damage != nil {
 			salvaged[i] = p.salvage(piece)
@@ -148,7 +148,7 @@ func (p *pointPlan) writePieces(t *task.Task, d *storage.Directory, pieces []arc
 	for i, piece := range pieces {
 		r := p.replicas[piece.Log.LogID]
 		if piece.Damage != nil {
-			piece.Batches = fillGap(salvaged[i], max(r.log.Epochs().Latest(), 0))
+			piece.Batches = fillGaps(salvaged[i], max(r.log.Epochs().Latest(), 0))
 		}
 		if err := r.appendBatches(t, d, piece); err != nil {
 			return fmt.Errorf("partition %s: %w", r.log.Name, err)
