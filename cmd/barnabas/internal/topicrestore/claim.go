@@ -42,7 +42,7 @@ func (j *job) checkEarly(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return j.target.checkGroups(ctx, j.plan.positions)
+	return j.checkGroups(ctx)
 }
 
 // checkLayout accepts an existing topic that can get the source's partitions, and has its durability.

@@ -3,7 +3,7 @@
 //
 // A run (job.go) reads the topic twice. The first pass (selection.go) finds the committed records and
 // any damage, and changes nothing. The second (copy.go) produces those records and translates the
-// groups' offsets.
+// groups' offsets. Offsets that groups committed before the copy are reset first (stale.go).
 //
 // # Each record once
 //

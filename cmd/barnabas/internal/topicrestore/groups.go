@@ -18,9 +18,9 @@ func activeGroupsError(names []string) error {
 		"or leave groups out with --skip-group or --no-groups", cli.SafeNames(names))
 }
 
-// checkGroups returns an error if a group has members. They would read the restored records from the
+// checkInactive returns an error if a group has members. They would read the restored records from the
 // start, and the coordinator would reject the translated offsets.
-func (t *target) checkGroups(ctx context.Context, groups groupPositions) error {
+func (t *target) checkInactive(ctx context.Context, groups []groupKey) error {
 	if len(groups) == 0 {
 		return nil
 	}
@@ -29,7 +29,7 @@ func (t *target) checkGroups(ctx context.Context, groups groupPositions) error {
 		return err
 	}
 	var active []string
-	for group := range groups {
+	for _, group := range groups {
 		switch g, isListed := listed[group.name]; {
 		case !isListed: // it no longer exists, or the client may not describe it
 			if _, err := t.readPositions(ctx, group); err != nil {
@@ -41,18 +41,19 @@ func (t *target) checkGroups(ctx context.Context, groups groupPositions) error {
 	}
 	if len(active) > 0 {
 		slices.Sort(active)
-		return activeGroupsError(active)
+		return activeGroupsError(slices.Compact(active))
 	}
 	return nil
 }
 
 // commitPositions moves a group forward to its translated positions. It never moves a group back,
-// because the group may have resumed after a concurrent or an interrupted run had set them.
+// because the group may have resumed after a concurrent or an interrupted run had set them. Stale
+// positions have been reset by now (stale.go).
 func (t *target) commitPositions(ctx context.Context, group groupKey, positions map[int32]*position) error {
 	current, err := t.readPositions(ctx, group)
 	offsets := kadm.Offsets{}
 	for partition, p := range positions {
-		if at, exists := current[partition]; !exists || at < p.translated {
+		if at, exists := current[partition]; !exists || at <= p.translated {
 			offsets.Add(kadm.Offset{Topic: t.name, Partition: partition, At: p.translated, LeaderEpoch: -1, Metadata: p.metadata})
 		}
 	}
@@ -61,6 +62,8 @@ func (t *target) commitPositions(ctx context.Context, group groupKey, positions 
 	}
 	return groupError(group, err)
 }
+
+func isDenied(err error) bool { return errors.Is(err, kerr.GroupAuthorizationFailed) }
 
 func groupError(group groupKey, err error) error {
 	switch {

@@ -23,7 +23,8 @@ type job struct {
 	owner   owner
 
 	partitions         []*partition
-	hasClaimed         bool // the topic has the stamp of this restore
+	warnedGroups       []groupKey // see noteStale
+	hasClaimed         bool       // the topic has the stamp of this restore
 	hasSetCopyConfigs  bool
 	hasSetFinalConfigs bool
 	wasComplete        bool // an earlier run has finished
@@ -40,7 +41,14 @@ func (j *job) run(ctx context.Context) error {
 	if err := j.retry(ctx, j.claim); err != nil || j.wasComplete || j.isDryRun {
 		return err
 	}
+	if err := j.retry(ctx, j.resetStale); err != nil {
+		return err
+	}
 	if err := j.copyRecords(ctx); err != nil {
+		return err
+	}
+	// A consumer that is no member of its group passes the checks, and may have committed meanwhile.
+	if err := j.retry(ctx, j.resetStale); err != nil {
 		return err
 	}
 	if err := j.commitPositions(ctx); err != nil {
