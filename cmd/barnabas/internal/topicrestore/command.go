@@ -24,9 +24,9 @@ stored once. Of two runs at once, the newer takes over. Until a run finishes, th
 configs. If retention.ms would then delete restored records at once, it stays at -1 and a warning
 says so, unless --config sets it.
 
---point latest is the newest restore point in which the topic has records. --until ends each
-partition before its first record or transaction marker at or after that time, and leaves out the
-transactions that are open there. The time is 2006-01-02T15:04:05Z, 2006-01-02 (UTC) or Unix
+--point latest is the newest restore point in which the topic has committed records. --until ends
+each partition before its first record or transaction marker at or after that time, and leaves out
+the transactions that are open there. The time is 2006-01-02T15:04:05Z, 2006-01-02 (UTC) or Unix
 milliseconds.
 
   barnabas topic restore orders --from backups

@@ -77,14 +77,14 @@ func (j *job) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	p := &j.plan
-	p.source, err = findSource(j.backup, j.point, j.topic, found.stamp())
+	p.source, err = findSource(ctx, j.backup, j.point, j.topic, found.stamp())
 	if err != nil {
 		return err
 	}
 	j.program.Logf("reading topic %s in restore point %s", j.topic, cli.SafeName(p.point))
-	if p.predecessorPoint != "" {
+	for _, point := range p.predecessorPoints {
 		j.program.Logf("warning: the topic was deleted and created again before that restore point; "+
-			"for the earlier topic, add --point %s", cli.SafeName(p.predecessorPoint))
+			"for an earlier topic, add --point %s", cli.SafeName(point))
 	}
 	p.positions = groupPositions{}
 	if !j.skipsGroups {

@@ -63,7 +63,11 @@ func (p *plan) selectAll(ctx context.Context, logs []sourceLog, until int64, sho
 	}
 	for _, s := range selections {
 		for _, d := range s.damage {
-			p.lost = append(p.lost, fmt.Sprintf("%s, offsets %d to %d: %v", s.name, d.start, d.end-1, d.cause))
+			lost := fmt.Sprintf("%s, offsets %d to %d", s.name, d.start, d.end-1)
+			if d.endsTransactions {
+				lost += ", and the earlier records of the transactions that are open there"
+			}
+			p.lost = append(p.lost, fmt.Sprintf("%s: %v", lost, d.cause))
 		}
 	}
 	return selections, nil

@@ -1,7 +1,9 @@
 package topicrestore
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"sort"
@@ -12,12 +14,12 @@ import (
 // noLimit is the value of --until that selects all records.
 const noLimit = math.MaxInt64
 
-// selection is the records of a log that are restored: the committed ones in the intact chunks
+// selection is the records of a log that are restored: the committed ones in the intact batches
 // before end.
 type selection struct {
 	name     string
 	end      int64
-	chunks   []chunk
+	log      sourceLog
 	excluded map[int64][]offsetRange // the transactions that did not commit, by producer and in order
 	damage   []damage
 
@@ -35,10 +37,11 @@ func (t *tally) add(other tally) {
 	t.records, t.oldest = t.records+other.records, min(t.oldest, other.oldest)
 }
 
-// damage is a chunk that is missing or corrupt.
+// damage is a range of offsets whose batches are missing or corrupt.
 type damage struct {
 	offsetRange
-	cause error
+	cause            error
+	endsTransactions bool // the earlier records of the transactions that were open are left out too
 }
 
 // transaction is an open transaction in one partition.
@@ -55,37 +58,48 @@ type selector struct {
 	open  map[int64]*transaction // by producer
 }
 
+func newSelector(l sourceLog, until int64, d *decoder) *selector {
+	selected := &selection{log: l, name: l.name, end: l.end, excluded: map[int64][]offsetRange{}, tally: tally{oldest: noLimit}}
+	return &selector{selected, d, until, map[int64]*transaction{}}
+}
+
 // selectRecords reads a log up to its first record or transaction marker with a timestamp of until or
 // later, which is the offset that ListOffsets returns for that time. It calls onRead for each chunk.
 func selectRecords(ctx context.Context, l sourceLog, until int64, d *decoder, onRead func(bytes int64)) (*selection, error) {
-	s := selector{
-		&selection{name: l.name, end: l.end, excluded: map[int64][]offsetRange{}, tally: tally{oldest: noLimit}},
-		d, until,
-		map[int64]*transaction{},
-	}
-	for _, c := range l.chunks {
-		if err := ctx.Err(); err != nil {
-			return nil, err
-		}
-		if c.start >= s.end {
-			break
-		}
-		data, err := c.read()
-		if isDamage(err) {
-			// The chunk may have had their markers, so a later marker says nothing about these.
-			s.excludeOpen(c.start)
-			s.damage, err = append(s.damage, damage{c.offsetRange, err}), nil
-		} else if err == nil {
-			s.chunks = append(s.chunks, c)
-			err = forEachBatch(data, c.offsetRange, func(b *batch) error { return s.addBatch(b, c.start) })
-		}
-		if err != nil {
-			return nil, fmt.Errorf("partition %s: %w", l.name, err)
-		}
-		onRead(c.bytes)
+	s := newSelector(l, until, d)
+	if err := l.forEachPart(ctx, &s.end, onRead, s.addPart); err != nil {
+		return nil, fmt.Errorf("partition %s: %w", l.name, err)
 	}
 	s.excludeOpen(s.end)
 	return s.selection, nil
+}
+
+// mayHaveRecords reads a log up to its first committed record or its first damage, and reports whether
+// it has found either.
+func mayHaveRecords(ctx context.Context, l sourceLog, d *decoder) (bool, error) {
+	s := newSelector(l, noLimit, d)
+	isFound := func() bool { return s.records > 0 || len(s.damage) > 0 }
+	err := l.forEachPart(ctx, &s.end, func(int64) {}, func(p part) error {
+		err := s.addPart(p)
+		if isFound() {
+			s.end = p.end
+		}
+		return err
+	})
+	return isFound(), err
+}
+
+func (s *selector) addPart(p part) error {
+	if p.damage == nil {
+		return forEachBatch(p.batches, p.offsetRange, func(b *batch) error { return s.addBatch(b, p.start) })
+	}
+	d := damage{offsetRange: p.offsetRange, cause: p.damage}
+	if p.mayLackMarker { // a later marker then says nothing about the open transactions
+		d.endsTransactions = len(s.open) > 0
+		s.excludeOpen(p.start)
+	}
+	s.damage = append(s.damage, d)
+	return nil
 }
 
 // addBatch accounts for the batch's records from an offset on.
@@ -178,33 +192,33 @@ func (s *selection) includes(b *batch) bool {
 }
 
 func (s *selection) bytes() (sum int64) {
-	for _, c := range s.chunks {
-		sum += c.bytes
+	for _, c := range s.log.chunks {
+		if c.start < s.end {
+			sum += c.bytes
+		}
 	}
 	return sum
 }
 
-// forEach calls visit for the selected records in order, and onRead after each chunk.
+// forEach calls visit for the selected records in order, and onRead after each chunk. It fails before
+// any record if the damage up to there differs from that of the first pass, since the selection is then void.
 func (s *selection) forEach(ctx context.Context, d *decoder, onRead func(bytes int64), visit func(sourceRecord) error) error {
-	for _, c := range s.chunks {
-		if err := ctx.Err(); err != nil {
-			return err
+	expected := s.damage
+	return s.log.forEachPart(ctx, &s.end, onRead, func(p part) error {
+		switch wasLost := len(expected) > 0 && expected[0].start < p.end; {
+		case wasLost && p.damage != nil && expected[0].offsetRange == p.offsetRange:
+			expected = expected[1:]
+			return nil
+		case wasLost || p.damage != nil:
+			return fmt.Errorf("partition %s, offsets %d to %d: %w", s.name, p.start, p.end-1, cmp.Or(p.damage, errChangedSource))
 		}
-		data, err := c.read()
-		if err != nil {
-			return err
-		}
-		in := offsetRange{c.start, min(c.end, s.end)}
-		err = forEachBatch(data, in, func(b *batch) error {
+		return forEachBatch(p.batches, p.offsetRange, func(b *batch) error {
 			if !s.includes(b) {
 				return nil
 			}
-			return d.forEachRecord(b, in, visit)
+			return d.forEachRecord(b, p.offsetRange, visit)
 		})
-		if err != nil {
-			return err
-		}
-		onRead(c.bytes)
-	}
-	return nil
+	})
 }
+
+var errChangedSource = errors.New("the backup has changed since the first pass")

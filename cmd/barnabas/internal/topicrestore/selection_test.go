@@ -69,31 +69,38 @@ func drawBatch(t *rapid.T, base int64) (data []byte, entries []modelEntry) {
 }
 
 func drawLog(t *rapid.T) (l sourceLog, entries []modelEntry) {
-	for range rapid.IntRange(1, 6).Draw(t, "chunks") {
-		c, isLost := chunk{offsetRange: offsetRange{l.end, l.end}}, rapid.IntRange(0, 7).Draw(t, "damage") == 7
-		var data []byte
-		if isLost {
-			entries = append(entries, modelEntry{offset: c.start, isLost: true})
+	var chunks [][]part
+	for range rapid.IntRange(1, 4).Draw(t, "chunks") {
+		start, parts := l.end, []part(nil)
+		for range rapid.IntRange(1, 3).Draw(t, "parts") {
+			p, added := drawPart(t, l.end)
+			parts, entries, l.end = append(parts, p), append(entries, added...), p.end
 		}
-		for range rapid.IntRange(1, 6).Draw(t, "batches") {
-			one, added := drawBatch(t, c.end+rapid.Int64Range(0, 1).Draw(t, "gap"))
-			h, _ := record.ParseHeader(one)
-			data, c.end = append(data, one...), int64(h.EndOffset())
-			if !isLost {
-				entries = append(entries, added...)
-			}
-		}
-		c.read = func() ([]byte, error) {
-			if isLost {
-				return nil, archive.ErrCorrupt
-			}
-			return data, nil
-		}
-		l.chunks, l.end = append(l.chunks, c), c.end
+		l.chunks, chunks = append(l.chunks, chunk{offsetRange: offsetRange{start, l.end}}), append(chunks, parts)
 	}
+	l.open = func() (chunkReader, error) { return func(i int) ([]part, error) { return chunks[i], nil }, nil }
 	l.start = rapid.Int64Range(0, l.chunks[0].end-1).Draw(t, "start")
 	l.chunks[0].start = l.start
 	return l, slices.DeleteFunc(entries, func(e modelEntry) bool { return e.offset < l.start })
+}
+
+// drawPart returns a part and its entries. A lost part has one entry if it may lack a marker.
+func drawPart(t *rapid.T, start int64) (p part, entries []modelEntry) {
+	p.offsetRange = offsetRange{start, start}
+	for range rapid.IntRange(1, 4).Draw(t, "batches") {
+		one, added := drawBatch(t, p.end+rapid.Int64Range(0, 1).Draw(t, "gap"))
+		h, _ := record.ParseHeader(one)
+		p.batches, p.end, entries = append(p.batches, one...), int64(h.EndOffset()), append(entries, added...)
+	}
+	if rapid.IntRange(0, 7).Draw(t, "damage") < 7 {
+		return p, entries
+	}
+	p.batches, p.damage = nil, archive.ErrCorrupt
+	p.mayLackMarker = slices.ContainsFunc(entries, func(e modelEntry) bool { return e.isMarker }) || rapid.Bool().Draw(t, "unknown")
+	if !p.mayLackMarker {
+		return p, nil
+	}
+	return p, []modelEntry{{offset: p.end - 1, isLost: true}}
 }
 
 // committedBefore is the model: a transactional record counts if its producer's next marker commits,

@@ -2,6 +2,7 @@ package topicrestore
 
 import (
 	"bytes"
+	"context"
 	"slices"
 
 	"barnabas/core/compress"
@@ -18,13 +19,19 @@ type source struct {
 	configs  map[string]string
 	logs     []sourceLog // by partition
 
-	predecessorPoint string // a point with an earlier topic of this name, which the user may mean
+	predecessorPoints []string // one for each earlier topic of this name, which the user may mean; newest first
 
 	offsetLogs, shareLogs []sourceLog // of the internal topics with the groups' positions
 }
 
 func (s *source) hasOffsets() bool {
 	return slices.ContainsFunc(s.logs, func(l sourceLog) bool { return l.end > l.start })
+}
+
+// hasSameOffsets reports whether other is the same topic with the same start and end offsets.
+func (s *source) hasSameOffsets(other *source) bool {
+	isSame := func(a, b sourceLog) bool { return a.offsetRange == b.offsetRange }
+	return other != nil && s.topicID == other.topicID && slices.EqualFunc(s.logs, other.logs, isSame)
 }
 
 func (s *source) isUnfinishedRestore() bool { return parseStamp(s.configs[stampConfig]) != noStamp }
@@ -39,13 +46,53 @@ type sourceLog struct {
 	name string
 	offsetRange
 	chunks []chunk
+	open   func() (chunkReader, error) // begins a pass
 }
 
 // chunk is the unit in which a log is read. Its batches may have records before its range.
 type chunk struct {
 	offsetRange
 	bytes int64
-	read  func() ([]byte, error)
+}
+
+// chunkReader returns the parts of the log's chunk with an index, in order.
+type chunkReader func(index int) ([]part, error)
+
+// part is a range of a chunk that is either intact or lost.
+type part struct {
+	offsetRange
+	batches       []byte
+	damage        error // not nil if the part is lost
+	mayLackMarker bool  // a transaction marker may be among the lost batches
+}
+
+// forEachPart calls visit for the parts of the log, limited to the offsets from its start to *end, which
+// visit may lower. It calls onRead after each chunk.
+func (l sourceLog) forEachPart(ctx context.Context, end *int64, onRead func(bytes int64), visit func(part) error) error {
+	read, err := l.open()
+	if err != nil {
+		return err
+	}
+	for i, c := range l.chunks {
+		if err := ctx.Err(); err != nil || c.start >= *end {
+			return err
+		}
+		parts, err := read(i)
+		if err != nil {
+			return err
+		}
+		for _, p := range parts {
+			p.start, p.end = max(p.start, c.start), min(p.end, *end)
+			if p.start >= p.end {
+				continue
+			}
+			if err := visit(p); err != nil {
+				return err
+			}
+		}
+		onRead(c.bytes)
+	}
+	return nil
 }
 
 // batch is a record batch of a source.
@@ -57,7 +104,7 @@ type batch struct {
 // forEachBatch calls visit for the batches that overlap a range.
 func forEachBatch(data []byte, in offsetRange, visit func(*batch) error) error {
 	for len(data) > 0 {
-		h, err := record.ParseHeader(data) // the chunk's checksum was verified
+		h, err := record.ParseHeader(data) // the chunk's or the batch's checksum was verified
 		if err != nil {
 			return err
 		}

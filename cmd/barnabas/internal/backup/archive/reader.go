@@ -9,18 +9,6 @@ import (
 	"barnabas/core/record"
 )
 
-// ReadChunk returns the verified batches of a chunk. A Reader needs fewer requests for many chunks.
-func (a *Archive) ReadChunk(id LogID, c Chunk) ([]byte, error) {
-	pieces, err := a.readPack([]chunkRef{{&Log{LogID: id}, &c}})
-	if err == nil {
-		err = pieces[0].Damage
-	}
-	if err != nil {
-		return nil, err
-	}
-	return pieces[0].Batches, nil
-}
-
 // Piece is a chunk that has been read.
 type Piece struct {
 	Log *Log
