@@ -96,8 +96,15 @@ func TestRealBalanceBytes(t *testing.T) {
 	expect("--allow replace", "cluster reassign a -r 2 --yes")
 	expect("already has a replication throttle", "cluster reassign b -r 3 --throttle 1MB/s --yes")
 	expect("a[0]", "cluster reassign --status")
+	p.await("cluster", "status") // a replica that is being added is not missing
 	expect("topic a has a replication throttle", "cluster reassign --unthrottle --yes")
 	awaitOutput("no reassignment is in progress", "cluster reassign --status")
+
+	awaitOutput("nothing is throttled", "cluster reassign --unthrottle --dry-run")
+	expect("the throttle stays in place", "cluster reassign b -r 3 --throttle 50MB/s --no-wait --yes")
+	awaitOutput("nothing to reassign", "cluster reassign b -r 3 --dry-run")
+	expect("removed the throttle", "cluster reassign b -r 3 --throttle 50MB/s --yes")
+	awaitOutput("nothing is throttled", "cluster reassign --unthrottle --dry-run")
 	p.verify()
 }
 

@@ -46,8 +46,8 @@ does not report what rules it out, unless --allow names the risk:
 
 --throttle limits what each broker sends and receives for the new replicas. It must exceed the rate
 at which their partitions are written. The command removes the throttle when the reassignment is
-complete. After --no-wait, an interrupt or --cancel, run --unthrottle, which removes the replication
-throttles of all topics and brokers.
+complete, and also one that an earlier reassignment has left. After --no-wait, an interrupt or
+--cancel, you can instead run --unthrottle, which removes the throttles of all topics and brokers.
 
 The command prints the plan and asks for confirmation; without a terminal it needs --yes. --dry-run
 stops after the plan. Partitions stay available during a reassignment, and old replicas are removed
@@ -186,8 +186,7 @@ func reassign(p *cli.Program, s *client.Session, f *reassignFlags) error {
 			return err
 		}
 		p.Logf("nothing to reassign: the partitions are already in place")
-		warnOfThrottles(p, s, c)
-		return nil
+		return f.removeObsoleteThrottle(p, s, c)
 	}
 	if len(plan.partitions) > 0 && p.Print(plan.format(f.JSON())) != cli.ExitOK {
 		return errors.New("the plan could not be printed, and nothing was changed")
@@ -237,8 +236,13 @@ func (f *reassignFlags) confirm(p *cli.Program, s *client.Session, planned *clus
 }
 
 // execute submits a plan, and unless --no-wait is set, returns nil only if the goal is reached.
-func (f *reassignFlags) execute(p *cli.Program, s *client.Session, plan *reassignmentPlan, t throttle) error {
-	// The throttle comes first, so that no replica starts to copy without it.
+func (f *reassignFlags) execute(p *cli.Program, s *client.Session, plan *reassignmentPlan, throttles throttlePlan) error {
+	// The obsolete throttle goes first, because the new lists overwrite those that name its brokers.
+	// The new one precedes the reassignments, so that no replica starts to copy without it.
+	if err := throttles.obsolete.remove(s); err != nil {
+		return err
+	}
+	t := throttles.wanted
 	if err := t.set(s); err != nil {
 		return errors.Join(err, t.removeIfDone(p, s, plan.targets()))
 	}
@@ -263,7 +267,7 @@ func (f *reassignFlags) execute(p *cli.Program, s *client.Session, plan *reassig
 	if err := errors.Join(err, awaitErr, t.removeIfDone(p, s, awaited)); err != nil {
 		return err
 	}
-	warnOfThrottles(p, s, c, t...)
+	warnOfThrottles(p, s, c, slices.Concat(t, throttles.obsolete)...)
 	return errors.Join(f.checkGoal(c), f.checkHiddenTopics(s))
 }
 

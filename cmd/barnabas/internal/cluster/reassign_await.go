@@ -84,6 +84,21 @@ func (a assignments) progress(c *clusterSnapshot) (running []*partitionSnapshot,
 	return running, misplaced
 }
 
+// summary describes the assignments once all have ended.
+func (a assignments) summary(c *clusterSnapshot) string {
+	deleted := 0
+	for x := range a {
+		if c.partition(x.topic, x.index) == nil {
+			deleted++
+		}
+	}
+	text := cli.Pluralize(len(a)-deleted, "partition") + " reassigned"
+	if deleted > 0 {
+		text += fmt.Sprintf(", and %d deleted meanwhile", deleted)
+	}
+	return text
+}
+
 // awaitReassignments waits until the assignments are in place, and reports progress meanwhile. It
 // returns the snapshot that shows them.
 func awaitReassignments(p *cli.Program, s *client.Session, awaited assignments) (*clusterSnapshot, error) {
@@ -94,7 +109,7 @@ func awaitReassignments(p *cli.Program, s *client.Session, awaited assignments) 
 		case len(running) > 0:
 			lastRunning = time.Now()
 		case len(misplaced) == 0:
-			p.Logf("%s reassigned", cli.Pluralize(len(awaited), "partition"))
+			p.Logf("%s", awaited.summary(c))
 			return true, nil
 		case time.Since(lastRunning) > metadataPropagationTimeout:
 			return false, fmt.Errorf("%s did not reach the target replicas:%s",
@@ -146,15 +161,16 @@ func pollAssignments(s *client.Session, isDone func(*clusterSnapshot) (bool, err
 }
 
 // checkGoal fails unless every selected partition is where the flags want it. The plan does not
-// cover a partition that was created or reassigned by another client since.
+// cover a partition that was created or reassigned by another client since. It also fails if a named
+// topic was deleted.
 func (f *reassignFlags) checkGoal(c *clusterSnapshot) error {
-	isSelected, err := f.selector()
+	selected, err := f.selectPartitions(c)
 	if err != nil {
 		return err
 	}
 	var reasons []string
-	for _, p := range c.partitions() {
-		if isSelected(p.topicPartition) && !(f.accepts(p.replicas) && f.accepts(p.target)) {
+	for _, p := range selected {
+		if !f.accepts(p.replicas) || !f.accepts(p.target) {
 			reasons = append(reasons, fmt.Sprintf("%v is on %s", p, cli.JoinIDs(slices.Concat(p.replicas, without(p.target, p.replicas)))))
 		}
 	}

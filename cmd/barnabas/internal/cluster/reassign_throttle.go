@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -57,14 +58,20 @@ const maxConfigBytes = math.MaxInt16
 
 // newThrottle returns the throttle for the copies that lead to the targets. Any old replica may
 // become their leader. A list of replicas that is too long for a config is replaced with "*".
-func newThrottle(c *clusterSnapshot, targets assignments, rate int64) (t throttle) {
-	isInvolved := make(map[int32]bool)
+//
+// An offline broker gets the rate if it has a new replica or an inherited rate. Otherwise it is left
+// alone, because its configs cannot be read.
+func newThrottle(c *clusterSnapshot, targets assignments, rate int64, inherited throttle) (t throttle) {
+	isInvolved, receives := make(map[int32]bool), make(map[int32]bool)
 	for _, topic := range slices.Sorted(maps.Keys(c.topics)) {
 		var lists [2][]string
 		for _, p := range c.topics[topic] {
 			added := without(targets[p.topicPartition], p.replicas)
 			if len(added) == 0 {
 				continue
+			}
+			for _, id := range added {
+				receives[id] = true
 			}
 			for side, ids := range [][]int32{p.replicas, added} {
 				for _, id := range ids {
@@ -85,48 +92,24 @@ func newThrottle(c *clusterSnapshot, targets assignments, rate int64) (t throttl
 	}
 	value := fmt.Sprint(rate)
 	for _, id := range slices.Sorted(maps.Keys(isInvolved)) {
-		if c.brokers[id].isLive {
-			t = append(t, throttledResource{kmsg.ConfigResourceTypeBroker, fmt.Sprint(id), [2]string{value, value}})
+		r := throttledResource{kmsg.ConfigResourceTypeBroker, fmt.Sprint(id), [2]string{value, value}}
+		if b := c.brokers[id]; b.isLive || b.isRegistered && (receives[id] || inherited.has(r)) {
+			t = append(t, r)
 		}
 	}
 	return t
 }
 
-// planThrottle returns the throttle for a plan, which is empty if the rate is 0. It replaces only the
-// throttle of the reassignments that the plan continues, so removing it affects no other copies.
-func planThrottle(p *cli.Program, s *client.Session, c *clusterSnapshot, plan *reassignmentPlan, rate int64) (throttle, error) {
-	if rate == 0 {
-		return nil, nil
-	}
-	targets := plan.targets()
-	t := newThrottle(c, targets, rate)
-	existing, err := t.existing(s)
-	if err != nil {
-		return nil, err
-	}
-	continuesThrottled, leavesOthers := false, false
-	for _, x := range c.partitions() {
-		if x.isRunning {
-			continuesThrottled = continuesThrottled || existing.has(kmsg.ConfigResourceTypeTopic, x.topic)
-			leavesOthers = leavesOthers || targets[x.topicPartition] == nil
-		}
-	}
-	if len(existing) > 0 && (!continuesThrottled || leavesOthers) {
-		return nil, fmt.Errorf("%v already has a replication throttle; omit --throttle, or run %s", existing[0], unthrottleCommand)
-	}
-	if len(existing) > 0 {
-		p.Logf("--throttle replaces the throttle of the running reassignments")
-	}
-	for _, r := range t {
-		if slices.Contains(r.values[:], "*") {
-			p.Logf("%v has too many new replicas to list, so the throttle applies to all its out-of-sync replicas", r)
-		}
-	}
-	return t, nil
+func (t throttle) has(r throttledResource) bool {
+	return slices.ContainsFunc(t, func(x throttledResource) bool { return x.kind == r.kind && x.name == r.name })
 }
 
-func (t throttle) has(kind kmsg.ConfigResourceType, name string) bool {
-	return slices.ContainsFunc(t, func(r throttledResource) bool { return r.kind == kind && r.name == name })
+func (t throttle) except(others throttle) throttle {
+	return slices.DeleteFunc(slices.Clone(t), others.has)
+}
+
+func (t throttle) only(kind kmsg.ConfigResourceType) throttle {
+	return slices.DeleteFunc(slices.Clone(t), func(r throttledResource) bool { return r.kind != kind })
 }
 
 func (t throttle) set(s *client.Session) error {
@@ -162,8 +145,7 @@ func warnOfThrottles(p *cli.Program, s *client.Session, c *clusterSnapshot, remo
 	if slices.ContainsFunc(c.partitions(), func(x *partitionSnapshot) bool { return x.isRunning }) {
 		return
 	}
-	others := slices.DeleteFunc(c.liveResources(), func(r throttledResource) bool { return throttle(removed).has(r.kind, r.name) })
-	if existing, _ := others.existing(s); len(existing) > 0 {
+	if existing, _ := c.liveResources().except(removed).existing(s); len(existing) > 0 {
 		p.Logf("%v still has a replication throttle; unless that is intended, run %s", existing[0], unthrottleCommand)
 	}
 }
@@ -181,9 +163,13 @@ func (c *clusterSnapshot) liveResources() (all throttle) {
 	return all
 }
 
+// remove deletes the brokers' rates first, because after an interrupt only the topics' lists tell
+// which rates belong to a reassignment.
 func (t throttle) remove(s *client.Session) error {
-	if err := t.alter(s, kmsg.IncrementalAlterConfigOpDelete); err != nil {
-		return fmt.Errorf("cannot remove the throttle; run %s later: %w", unthrottleCommand, err)
+	for _, part := range []throttle{t.only(kmsg.ConfigResourceTypeBroker), t.only(kmsg.ConfigResourceTypeTopic)} {
+		if err := part.alter(s, kmsg.IncrementalAlterConfigOpDelete); err != nil {
+			return fmt.Errorf("cannot remove the throttle; run %s later: %w", unthrottleCommand, err)
+		}
 	}
 	return nil
 }
@@ -240,8 +226,9 @@ func (t throttle) chunks() (parts []throttle) {
 	return parts
 }
 
-// existing returns the resources that have throttle configs of their own.
-func (t throttle) existing(s *client.Session) (found throttle, err error) {
+// existing returns the resources that have throttle configs of their own, with their values. If some
+// resources cannot be described, it returns the others and the first error.
+func (t throttle) existing(s *client.Session) (found throttle, firstErr error) {
 	isOwn := func(c kmsg.DescribeConfigsResponseResourceConfig) bool {
 		return c.Source == kmsg.ConfigSourceDynamicTopicConfig || c.Source == kmsg.ConfigSourceDynamicBrokerConfig
 	}
@@ -254,19 +241,22 @@ func (t throttle) existing(s *client.Session) (found throttle, err error) {
 		}
 		response, err := request.RequestWith(s.Ctx, s.Client)
 		if err != nil {
-			return nil, err
+			return found, cmp.Or(firstErr, err)
 		}
 		for _, row := range response.Resources {
 			r := throttledResource{kind: row.ResourceType, name: row.ResourceName}
-			if err := r.errorFor(row.ErrorCode); err != nil {
-				return nil, err
+			firstErr = cmp.Or(firstErr, r.errorFor(row.ErrorCode))
+			for _, config := range row.Configs {
+				if side := slices.Index(throttleConfigs[r.kind], config.Name); side >= 0 && isOwn(config) {
+					r.values[side] = client.StringOrEmpty(config.Value)
+				}
 			}
 			if slices.ContainsFunc(row.Configs, isOwn) {
 				found = append(found, r)
 			}
 		}
 	}
-	return found, nil
+	return found, firstErr
 }
 
 // alter sets or deletes the configs. It continues after an error, so that it removes what it can.

@@ -120,7 +120,8 @@ func (c *clusterSnapshot) checkMinISR(p *partitionSnapshot, target []int32) stri
 }
 
 // checkCompletion rejects a change that the controller cannot complete until a broker returns: it
-// waits for the new replicas, and for all remaining ones if the replication factor decreases.
+// waits for the new replicas, and for all remaining ones if the replication factor decreases. It also
+// removes no in-sync replica while the remaining ones fall short of min.insync.replicas.
 func (c *clusterSnapshot) checkCompletion(p *partitionSnapshot, target []int32) string {
 	awaited := without(target, p.replicas)
 	if len(target) < len(p.replicas) {
@@ -133,6 +134,19 @@ func (c *clusterSnapshot) checkCompletion(p *partitionSnapshot, target []int32) 
 		if !c.brokers[id].isLive {
 			return fmt.Sprintf("would wait for broker %d, which is offline", id)
 		}
+	}
+	// A replica on a live broker counts as in sync, because it may catch up before the copies end.
+	isLive := func(id int32) bool { return c.brokers[id].isLive }
+	offline := slices.DeleteFunc(slices.Clone(target), isLive)
+	leaving := without(slices.Concat(p.replicas, p.target), target)
+	if len(offline) == 0 || !slices.ContainsFunc(leaving, isLive) {
+		return ""
+	}
+	switch minISR := c.minISR[p.topic]; {
+	case minISR == 0:
+		return fmt.Sprintf("may wait for broker %d, which is offline, and its min.insync.replicas cannot be read", offline[0])
+	case len(target)-len(offline) < minISR:
+		return fmt.Sprintf("would wait for broker %d, which is offline, to reach min.insync.replicas=%d", offline[0], minISR)
 	}
 	return ""
 }

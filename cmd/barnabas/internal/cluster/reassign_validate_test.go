@@ -139,6 +139,20 @@ func (m modelCluster) harms(plan *reassignmentPlan) map[riskKind]bool {
 		if planned < 0 {
 			continue
 		}
+		// Once every running broker has caught up, the controller drops the old replicas only if the
+		// ISR keeps its size or has enough members.
+		fullISR, finalISR := 0, 0
+		for id, b := range m.brokers {
+			if b.isUp() && slices.Contains(slices.Concat(p.replicas, p.running, after), int32(id)) {
+				fullISR++
+			}
+			if b.isUp() && slices.Contains(after, int32(id)) {
+				finalISR++
+			}
+		}
+		if finalISR < fullISR && finalISR < min(m.minISR, len(after)) {
+			harms[riskStall] = true
+		}
 		if countRacks(after) < countRacks(p.replicas) && countRacks(after) < len(after) {
 			harms[riskRacks] = true
 		}
@@ -257,6 +271,45 @@ func TestOfflineBrokerKeepsItsRack(t *testing.T) {
 		if err != nil || len(plan.partitions) == 0 || len(m.harms(plan))+len(c.validate(plan)) > 0 {
 			t.Errorf("%+v: got %+v, %v; want a safe plan", f, plan, err)
 		}
+	}
+}
+
+func TestDrainBelowMinISRStalls(t *testing.T) {
+	m := healthyCluster("aaa", []int32{0, 2})
+	m.brokers[2].state, m.partitions[0].isr = "offline", []int32{0}
+	for _, test := range []struct {
+		minISR int
+		drain  int32
+		want   string
+	}{
+		{2, 0, "[{stall t[0] would wait for broker 2, which is offline, to reach min.insync.replicas=2}]"},
+		{1, 0, "[]"},
+		{2, 2, "[]"},
+	} {
+		m.minISR = test.minISR
+		c := m.snapshot()
+		plan, err := (&reassignFlags{drain: []int32{test.drain}}).plan(c, discardLog)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(c.validate(plan)); got != test.want {
+			t.Errorf("%+v: got %s", test, got)
+		}
+	}
+}
+
+func TestDeletedTopicIsNotReassigned(t *testing.T) {
+	c := healthyCluster("aaa", []int32{0}).snapshot()
+	awaited := assignments{{"t", 0}: {0}, {"gone", 0}: {0}, {"gone", 1}: {0}}
+	if got, want := awaited.summary(c), "1 partition reassigned, and 2 deleted meanwhile"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	named := &reassignFlags{topics: []string{"gone"}, partitions: map[string][]int32{"gone": nil}}
+	if err := named.checkGoal(c); err == nil {
+		t.Error("the goal is reached although the named topic does not exist")
+	}
+	if err := (&reassignFlags{drain: []int32{2}}).checkGoal(c); err != nil {
+		t.Errorf("drain of all topics: %v", err)
 	}
 }
 
