@@ -113,7 +113,8 @@ func (r rollout) restartHazards(status *clusterStatus) (hazards []string) {
 // problemsByNode describes the most serious problem of each unhealthy node.
 func (v *clusterStatus) problemsByNode() map[int32]string {
 	problems := make(map[int32]string)
-	for _, partition := range v.unhealthy {
+	// An unfinished copy counts too, so that a rollout does not interrupt a reassignment.
+	for _, partition := range slices.Concat(v.unhealthy, v.copying) {
 		for _, id := range partition.Replicas {
 			// Without a leader, the problem lies with the broker that has the records.
 			if partition.Leader >= 0 && !slices.Contains(partition.ISR, id) {

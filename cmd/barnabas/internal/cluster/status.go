@@ -29,7 +29,8 @@ down.
 
 Leaders and ISRs are as the controller sees them. A broker that is unreachable from here is marked,
 but stays in sync until the controller removes it. With several brokers, topics that have a single
-replica are listed; they do not affect the exit code.
+replica are listed; they do not affect the exit code. Nor does a replica that a reassignment is
+still adding.
 
 Each broker's corrupt ranges are listed, and so are the records that it has set aside (see barnabas
 quarantine). A line that begins with "blocked" says why a broker waits or rejects requests to protect
@@ -65,6 +66,7 @@ type clusterStatus struct {
 
 	brokers   []brokerStatus
 	unhealthy []unhealthyPartition
+	copying   []unhealthyPartition // healthy, because they lack only replicas that are being added
 	voters    []voterStatus
 
 	suggestedReplicas int    // the replication factor to suggest
@@ -179,6 +181,7 @@ func fetchStatus(ctx context.Context, s *client.Session, f *client.ClusterFlags)
 	}
 	defer reachable.Close()
 	status.describeQuorum(reachable)
+	status.describeReassignments(reachable)
 	status.markStale()
 	status.askFencedBrokers(reachable, *f)
 	return status, nil
@@ -277,6 +280,9 @@ func (v *clusterStatus) format(asJSON bool) string {
 		b.WriteString("\nwithout leader unknown  under-replicated unknown: without a controller, leaders and ISRs may be stale\n")
 	} else {
 		fmt.Fprintf(&b, "\nwithout leader %d  under-replicated %d\n", v.Leaderless, v.UnderReplicated)
+	}
+	if len(v.copying) > 0 {
+		fmt.Fprintf(&b, "%s being copied to new replicas: %s --status\n", cli.Pluralize(len(v.copying), "partition"), reassignPath)
 	}
 	v.writeUnreachable(&b)
 	for _, m := range v.brokers {

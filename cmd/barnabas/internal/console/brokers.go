@@ -47,6 +47,8 @@ func newRoute(address string, key kmsg.Key) route {
 		return route{address, dependencyNone}
 	case kmsg.DescribeQuorum:
 		return route{address, "controller"}
+	case kmsg.ListPartitionReassignments: // only Kafka forwards it to the controller
+		return route{address, "reassignments"}
 	case kmsg.ListOffsets, kmsg.Fetch, kmsg.DescribeLogDirs:
 		return route{address, "logs"}
 	}

@@ -45,3 +45,17 @@ func TestProblemsOfOneKindAreBounded(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
+
+func TestCopyIsNotUnderReplicated(t *testing.T) {
+	copying := partition{Leader: 1, Replicas: []int32{1, 2}, ISR: []int32{1}}
+	lagging := copying
+	lagging.Partition = 1
+	sample := &topology{
+		brokers: []*broker{{ID: 1}, {ID: 2}},
+		topics:  []*topic{{name: "a", partitions: []partition{copying, lagging}}},
+		adding:  map[partitionID]int{{"a", 0}: 1},
+	}
+	if got := summarizeTopics(sample, &disks{}, &throughput{})[0].UnderReplicated; got != 1 {
+		t.Errorf("under-replicated partitions: got %d, want 1", got)
+	}
+}

@@ -28,6 +28,8 @@ type topology struct {
 	at         time.Time
 	refresh    time.Duration
 
+	adding map[partitionID]int // how many replicas a reassignment is adding
+
 	err error // why no broker responded; the other fields are then those of the last sample
 }
 
@@ -110,6 +112,11 @@ func (t *topology) availability(p *partition) (leader int32, inSync int) {
 	return p.Leader, inSync
 }
 
+// replicationFactor returns the number of a partition's replicas, without those that are being added.
+func (t *topology) replicationFactor(x *topic, p *partition) int {
+	return len(p.Replicas) - t.adding[partitionID{x.name, p.Partition}]
+}
+
 func (x *topic) partitionIDs() []partitionID {
 	ids := make([]partitionID, len(x.partitions))
 	for i := range ids {
@@ -154,6 +161,7 @@ func (c *console) loadTopology(previous *topology) (*topology, time.Duration) {
 		t = newTopology(m, previous)
 		c.probe(t.addresses(), probes)
 		t.markUnreachable(probes)
+		t.adding = c.countAddingReplicas(m, source)
 		t.source = &broker{ID: -1, Address: source} // a bootstrap address may not be an advertised one
 		if i := slices.IndexFunc(t.brokers, func(b *broker) bool { return b.Address == source }); i >= 0 {
 			t.source = t.brokers[i]
@@ -187,6 +195,26 @@ func (c *console) fetchMetadata(previous *topology, probes map[string]error) (*k
 		}
 	}
 	return nil, "", c.explainUnreachable(bootstrap[0], probes[bootstrap[0]])
+}
+
+// countAddingReplicas tells unfinished copies from missing replicas, which the metadata does not. If
+// the request fails, they all count as missing.
+func (c *console) countAddingReplicas(m *kmsg.MetadataResponse, address string) map[partitionID]int {
+	isShort := func(p partition) bool { return len(p.ISR) < len(p.Replicas) }
+	if !slices.ContainsFunc(m.Topics, func(x kmsg.MetadataResponseTopic) bool { return slices.ContainsFunc(x.Partitions, isShort) }) {
+		return nil
+	}
+	response, err := c.brokers.request(address, kmsg.NewPtrListPartitionReassignmentsRequest(), probeTimeout)
+	if err != nil {
+		return nil
+	}
+	adding := make(map[partitionID]int)
+	for _, x := range response.(*kmsg.ListPartitionReassignmentsResponse).Topics {
+		for _, p := range x.Partitions {
+			adding[partitionID{x.Topic, p.Partition}] = len(p.AddingReplicas)
+		}
+	}
+	return adding
 }
 
 // probe adds to results whether each address that is not in it yet responds.

@@ -72,7 +72,7 @@ func (c *console) clusterView(*http.Request) (view, error) {
 		for k := range x.partitions {
 			p := &x.partitions[k]
 			leader, inSync := t.availability(p)
-			v.Topics[i].Cells[k] = [3]int32{leader, int32(inSync), int32(len(p.Replicas))}
+			v.Topics[i].Cells[k] = [3]int32{leader, int32(inSync), int32(max(inSync, t.replicationFactor(x, p)))}
 		}
 	}
 	v.Problems = v.findProblems(reported)
@@ -130,7 +130,7 @@ func summarizeTopics(t *topology, d *disks, s *throughput) []topicSummary {
 			}
 			if leader, inSync := t.availability(p); leader < 0 {
 				all[i].Offline++
-			} else if inSync < len(p.Replicas) {
+			} else if inSync < t.replicationFactor(x, p) {
 				all[i].UnderReplicated++
 			}
 		}
