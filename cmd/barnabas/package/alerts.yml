@@ -92,25 +92,42 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is rejecting writes; check its disk and its log"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#writes-fail"
-      - alert: BarnabasRejectsRequests # any error that is not routine, except those that maintenance explains
+      - record: barnabas:recent_rejections # any error that is not routine, except those that maintenance explains
         expr: >-
           increase(barnabas_rejections_total[10m]) > 0
           unless on (job, namespace, instance) barnabas:node_near_restart
           unless (barnabas_rejections_total{error=~".*LEADER.*|.*COORDINATOR.*|REPLICA_NOT_AVAILABLE"}
           and on (job, namespace, instance) barnabas:node_near_reassignment)
+      - record: barnabas:recent_disconnections
+        expr: >-
+          increase(barnabas_logins_total{result="failed"}[10m]) > 0
+          or increase(barnabas_connections_closed_total{reason!="idle"}[10m]) > 0
+      - alert: BarnabasRejectsRequests
+        expr: barnabas:recent_rejections
         for: 20m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} keeps rejecting {{ $labels.api }} requests: barnabas explain {{ $labels.error }}"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#requests-keep-failing"
       - alert: BarnabasRejectsClients
-        expr: >-
-          increase(barnabas_logins_total{result="failed"}[10m]) > 0
-          or increase(barnabas_connections_closed_total{reason!="idle"}[10m]) > 0
+        expr: barnabas:recent_disconnections
         for: 20m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} keeps disconnecting clients ({{ or $labels.reason `failed authentication` }}); its log names them"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#requests-keep-failing"
+      # A job that fails at least hourly, on any broker. One or two failures end before the alert fires.
+      # Errors that follow a change of leader are left out, because clients retry them.
+      - alert: BarnabasRejectionsRecur
+        expr: >-
+          group by (job, namespace, cluster_id, api, error, reason) (
+          (max_over_time(barnabas:recent_rejections{error!~".*LEADER.*|.*COORDINATOR.*|REPLICA_NOT_AVAILABLE"}[1h])
+          or max_over_time(barnabas:recent_disconnections[1h]))
+          * on (job, namespace, instance) group_left (cluster_id) barnabas:node)
+        for: 150m
+        labels: {severity: warning}
+        annotations:
+          summary: "cluster {{ $labels.cluster_id }} rejects {{ or $labels.api `client` }} requests at least hourly ({{ or $labels.error $labels.reason `failed authentication` }})"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#requests-keep-failing"
       - alert: BarnabasDiskFillsUp
         expr: barnabas_disk_free_bytes < 10e9 or predict_linear(barnabas_disk_free_bytes[6h], 24 * 3600) < 0
@@ -296,6 +313,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "records of {{ $labels.topic }} have reached the delivery limit of share group {{ $labels.group }}"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#consumers-fall-behind-or-stop"
+      - record: barnabas:group_finished_records
+        expr: barnabas:group_end_offset - barnabas:group_lag_records
+      - record: barnabas:group_recently_rejected_records # a new series may begin above 0
+        expr: >-
+          sum by (job, namespace, cluster_id, group, topic) (
+          ((barnabas_queue_given_up_records_total{why="rejected"} unless barnabas_queue_given_up_records_total offset 15m)
+          or increase(barnabas_queue_given_up_records_total{why="rejected"}[15m]))
+          * on (job, namespace, instance) group_left (cluster_id) barnabas:node)
+      - alert: BarnabasShareRecordsRejected # over half of the records that the group has finished in 15 minutes
+        expr: >-
+          barnabas:group_recently_rejected_records > 0
+          unless barnabas:group_recently_rejected_records <=
+          (max_over_time(barnabas:group_finished_records[16m]) - min_over_time(barnabas:group_finished_records[16m])) / 2
+        labels: {severity: warning}
+        annotations:
+          summary: "share group {{ $labels.group }} rejects most records of {{ $labels.topic }}, which are not delivered again"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#consumers-fall-behind-or-stop"
       - alert: BarnabasJournalFull
         expr: barnabas_journal_used_bytes / barnabas_journal_limit_bytes > 0.9

@@ -11,10 +11,11 @@ import struct
 import time
 import urllib.parse
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 from cluster import Cluster, get, run, until
-from confluent_kafka import Consumer
+from confluent_kafka import AcknowledgeType, Consumer, ShareConsumer
 from rules import PACKAGE, firing
 
 Scenario = Callable[[Cluster], None]
@@ -57,7 +58,9 @@ def maintenance(c: Cluster) -> None:
     assert c.total("reassigning_partitions") == 1 and c.total("topic_fetched_bytes_total") > consumed
     c.cli("cluster reassign --unthrottle --yes")
     until(lambda: not c.total("reassigning_partitions"))
-    c.expect(after=1, ever=True)
+    c.stop("producer")
+    until(lambda: not c.total("group_topic_lag_records"))
+    c.expect(after=150, ever=True)  # as long as the slowest alert on rejections waits
 
 
 @fires("Down UnderReplicated TooFewInSync PartitionsOffline Blocked LagUnreported")
@@ -164,7 +167,8 @@ def rejections(c: Cluster) -> None:
     c.open(1)
     c.create("orders", [[1]], "max.message.bytes=100")
     producer = c.producer({})
-    for _ in range(8):
+
+    def fail(minutes: int) -> None:
         producer.produce("orders", bytes(1000))
         producer.flush(60)
         logged = c.total("log_warnings_total", "network.connection_closed")
@@ -176,9 +180,38 @@ def rejections(c: Cluster) -> None:
             return c.total("log_warnings_total", "network.connection_closed") > before
 
         until(is_logged)
-        c.record(5)
+        c.record(minutes)
+
+    for _ in range(8):
+        fail(5)
     assert "MESSAGE_TOO_LARGE" in [labels.get("error") for labels in c.expect("RejectsRequests RejectsClients WarningsRecur")]
+    c.expect(after=15)
+    for _ in range(2):
+        fail(60)
+    assert {labels.get("error") or labels["reason"] for labels in c.expect("RejectionsRecur")} == {"MESSAGE_TOO_LARGE", "refused"}
     c.record(15)
+
+
+@fires("RejectionsRecur")
+def periodic_rejections(c: Cluster) -> None:
+    """Every write of a job is rejected. It runs twice, then hourly, and then every 15 minutes."""
+    c.open(1)
+    c.create("orders", [[1]], "max.message.bytes=100")
+    producer = c.producer({})
+
+    def run_job(times: int, interval: int) -> None:
+        for _ in range(times):
+            producer.produce("orders", bytes(1000))
+            producer.flush(60)
+            c.record(interval)
+
+    run_job(1, 5)  # creates the series
+    run_job(2, 60)
+    c.expect(after=60, ever=True)
+    for times, interval in (3, 60), (11, 15):
+        run_job(times, interval)
+        assert [labels["error"] for labels in c.expect("RejectionsRecur")] == ["MESSAGE_TOO_LARGE"]
+        c.expect(after=60)
 
 
 @fires("RackDiversityLost LowReplication ReassignmentStalled")
@@ -194,6 +227,7 @@ def placement(c: Cluster) -> None:
     c.cli("cluster reassign orders --throttle 1kB/s --no-wait --yes")
     until(lambda: c.total("reassigning_partitions"))
     c.expect("ReassignmentStalled", after=17)
+    assert "under-replicated 0" in c.cli("cluster status")
     c.cli("cluster reassign --unthrottle --yes")
     until(lambda: not c.total("reassigning_partitions"))
     c.record(31)
@@ -442,6 +476,36 @@ def stuck_share_consumers(c: Cluster) -> None:
     until(lambda: c.total("queue_given_up_records_total"))
     until(lambda: not c.total("group_topic_lag_records"))
     c.expect("ShareRecordsArchived", after=1)
+    c.record(16)
+
+
+@fires("ShareRecordsRejected")
+def rejecting_share_consumer(c: Cluster) -> None:
+    """Of each 20 records, a share consumer first rejects one, and then all."""
+    c.open(1, "share.coordinator.state.topic.num.partitions=1")
+    c.produce("jobs")
+    c.cli("consume jobs --share workers -n 1")
+    consumer = ShareConsumer({**c.client, "group.id": "workers", "share.acknowledgement.mode": "explicit"})
+    consumer.subscribe(["jobs"])
+    c.record(20)
+
+    def has_finished(rejected: int) -> bool:
+        for record in consumer.poll(0.5) or []:
+            is_rejected = (record.offset() or 0) % 20 < rejected
+            consumer.acknowledge(record, AcknowledgeType.REJECT if is_rejected else AcknowledgeType.ACCEPT)
+        consumer.commit_sync()
+        return not c.total("group_topic_lag_records")
+
+    for rejected, alerts in (1, ""), (20, "ShareRecordsRejected"):
+        for _ in range(3):
+            c.produce("jobs", 20)
+            until(partial(has_finished, rejected))
+            c.record(10)
+        c.expect(alerts, ever=True)
+    consumer.close()
+    until(lambda: c.cli("group reset workers --to earliest --yes"))
+    assert c.cli("consume jobs --share workers -n 121").count("x") == 121
+    until(lambda: not c.total("group_topic_lag_records"))
     c.record(16)
 
 
