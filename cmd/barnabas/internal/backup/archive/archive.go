@@ -14,10 +14,11 @@ import (
 )
 
 const (
-	dataPrefix    = "v2/data/"
-	partialPrefix = "v2/partial/"
-	pointsPrefix  = "v2/points/"
-	timeLayout    = "20060102T150405.000Z"
+	dataPrefix     = "v2/data/"
+	partialPrefix  = "v2/partial/"
+	pointsPrefix   = "v2/points/"
+	receiptsPrefix = "v2/receipts/"
+	timeLayout     = "20060102T150405.000Z"
 
 	listPageSize = 1000
 
@@ -180,7 +181,7 @@ type Entry struct {
 }
 
 var (
-	pointPrefixes = []string{format1PointsPrefix, pointsPrefix}
+	pointPrefixes = []string{format1PointsPrefix, pointsPrefix, receiptsPrefix}
 	// Partial manifests are listed first, because a run stores its restore point before it deletes them.
 	manifestPrefixes = append([]string{format1PartialPrefix, partialPrefix}, pointPrefixes...)
 )
@@ -188,13 +189,19 @@ var (
 // listManifests returns the manifests under the prefixes, oldest first, and the number of guards
 // (format1.go) that it has left out.
 func (a *Archive) listManifests(prefixes []string) (entries []Entry, guards int, err error) {
+	isListed := map[string]bool{}
 	for _, prefix := range prefixes {
 		err := a.list(prefix, func(o env.ListedObject) {
-			stamp, run, _ := strings.Cut(strings.TrimPrefix(o.Name, prefix), "-")
+			id := strings.TrimPrefix(o.Name, prefix)
+			if prefix == receiptsPrefix { // it stands for the first copy, in case that is missing
+				o = env.ListedObject{Name: pointsPrefix + id}
+			}
+			stamp, run, _ := strings.Cut(id, "-")
 			switch at, err := time.Parse(timeLayout, stamp); {
 			case slices.Contains(guardNames, o.Name):
 				guards++
-			case err == nil:
+			case err == nil && !isListed[o.Name]:
+				isListed[o.Name] = true
 				entries = append(entries, Entry{ID: path.Base(o.Name), Time: at, run: run, object: o})
 			}
 		})
@@ -208,9 +215,14 @@ func (a *Archive) listManifests(prefixes []string) (entries []Entry, guards int,
 
 func (e Entry) isPartial() bool { return path.Base(path.Dir(e.object.Name)) == "partial" }
 
+// isRedundant reports whether the manifest has a second copy and a receipt.
+func (e Entry) isRedundant() bool { return strings.HasPrefix(e.object.Name, pointsPrefix) }
+
+func (e Entry) receipt() string { return receiptsPrefix + e.ID }
+
 // copies returns the names of the objects that hold the manifest.
 func (e Entry) copies() []string {
-	if strings.HasPrefix(e.object.Name, pointsPrefix) {
+	if e.isRedundant() {
 		return []string{e.object.Name, dataPrefix + e.run + "/manifest"}
 	}
 	return []string{e.object.Name}
@@ -219,5 +231,25 @@ func (e Entry) copies() []string {
 // checkExists returns ErrMissing if the manifest has been deleted.
 func (a *Archive) checkExists(e Entry) error {
 	_, err := a.get(e.object.Name, 0, 1)
+	if errors.Is(err, ErrMissing) && e.isRedundant() {
+		if _, receiptErr := a.get(e.receipt(), 0, 1); !errors.Is(receiptErr, ErrMissing) {
+			return receiptErr
+		}
+	}
 	return err
+}
+
+// deleteManifest leaves the second copy to be pruned as a data object. The receipt goes first, so that an
+// interruption leaves an intact restore point. It goes last too, in case its backup has stored it since.
+func (a *Archive) deleteManifest(e Entry) error {
+	names := []string{e.object.Name}
+	if e.isRedundant() {
+		names = []string{e.receipt(), e.object.Name, e.receipt()}
+	}
+	for _, name := range names {
+		if err := a.delete(name); err != nil {
+			return err
+		}
+	}
+	return nil
 }

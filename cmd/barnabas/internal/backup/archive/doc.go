@@ -9,12 +9,17 @@
 //	v2/data/RUN/manifest     the second copy of a restore point's manifest
 //	v2/partial/TIME-RUN      the manifest of what an unfinished backup has copied
 //	v2/points/TIME-RUN       the manifest of a restore point
+//	v2/receipts/TIME-RUN     shows that this manifest was stored, and has not been pruned
 //
 // RUN identifies one execution of the command. A manifest or an index is the line "barnabas-backup
 // VERSION SHA-256", followed by JSON in gzip (see storedManifest and storedIndex). A manifest has an
 // entry for each partition, and lists only the newest chunks itself. For the others it names indexes,
 // so its size does not grow with the number of backups. Restore points share packs and indexes, but do
 // not depend on each other's manifests.
+//
+// A restore point exists if its manifest in points/ or its receipt does. The receipt is stored last and
+// deleted first, so an interrupted command leaves either no restore point or one with both copies,
+// whereas a receipt without a manifest is damage. A missing receipt is not, and its contents are unused.
 //
 // Release 0.8 wrote format 1, which is still read and extended (format1.go).
 //

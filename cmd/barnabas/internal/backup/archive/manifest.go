@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -137,8 +138,14 @@ func (m *Manifest) encode(indexes []indexRef, newest storedIndex) ([]byte, error
 func (a *Archive) readManifest(e Entry, readsAllCopies bool) (*storedManifest, error) {
 	m := &storedManifest{}
 	damage, err := a.readCopies(e.copies(), e.object.Bytes, readsAllCopies, m)
-	if err == nil && len(damage) > 0 {
-		err = a.checkExists(e) // the second copy outlives a pruned restore point
+	isMissing := errors.Is(err, ErrMissing)
+	if len(damage) > 0 || isMissing && e.isRedundant() {
+		if err := a.checkExists(e); err != nil { // the second copy outlives a pruned restore point
+			return nil, err
+		}
+		if isMissing {
+			return nil, fmt.Errorf("object %s: %w: it is missing, and has no other intact copy", e.object.Name, ErrCorrupt)
+		}
 	}
 	if err != nil {
 		return nil, err

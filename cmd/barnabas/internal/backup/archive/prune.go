@@ -32,8 +32,9 @@ func (a *Archive) Prune(points []Entry) (freed int64, err error) {
 	// Manifests go first, so that an interruption leaves no restore point without its chunks.
 	for _, e := range entries {
 		isAbandoned := e.isPartial() && newest.Sub(e.Time) > abandonedAfter
-		if isAbandoned || slices.Contains(points, e) {
-			if err := a.delete(e.object.Name); err != nil {
+		isChosen := slices.ContainsFunc(points, func(p Entry) bool { return p.object.Name == e.object.Name })
+		if isAbandoned || isChosen {
+			if err := a.deleteManifest(e); err != nil {
 				return 0, err
 			}
 		}

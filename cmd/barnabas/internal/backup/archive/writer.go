@@ -222,6 +222,11 @@ func (w *Writer) publish(e Entry, data []byte) error {
 	if err := w.checkProtected(); err != nil {
 		return errors.Join(err, w.archive.delete(e.object.Name))
 	}
+	if e.isRedundant() {
+		if err := w.storeReceipt(e); err != nil {
+			return err
+		}
+	}
 	previous := w.protector
 	w.protector = e
 	if previous.run != w.run || w.cannotDelete {
@@ -232,6 +237,19 @@ func (w *Writer) publish(e Entry, data []byte) error {
 		w.cannotDelete = true
 		w.archive.warnf("deletions are denied, so this backup's progress files stay until barnabas backup prune removes them")
 		return nil
+	}
+	return err
+}
+
+// storeReceipt records that a restore point was created. If a prune has deleted that point meanwhile, the
+// receipt revives it until it is withdrawn, so the run's partial manifest must still protect the chunks.
+func (w *Writer) storeReceipt(e Entry) error {
+	if err := w.archive.put(e.receipt(), []byte(e.ID+"\n")); err != nil {
+		return err
+	}
+	_, err := w.archive.get(e.object.Name, 0, 1)
+	if errors.Is(err, ErrMissing) {
+		return w.archive.delete(e.receipt())
 	}
 	return err
 }

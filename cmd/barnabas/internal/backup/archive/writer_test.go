@@ -161,9 +161,7 @@ func TestDamagedDocumentLosesNothing(t *testing.T) {
 		} {
 			store.objects = maps.Clone(intact)
 			store.objects[name] = damaged
-			if damaged == nil && name == latest.object.Name {
-				continue // that is how a restore point is deleted
-			} else if damaged == nil {
+			if damaged == nil {
 				delete(store.objects, name)
 			}
 			e, _ := a.Find(Latest)
@@ -188,6 +186,97 @@ func TestDamagedDocumentLosesNothing(t *testing.T) {
 	before := len(store.objects)
 	if _, err := a.Prune(nil); !errors.Is(err, ErrCorrupt) || len(store.objects) != before {
 		t.Errorf("without an index, prune leaves %d of %d objects, with the error %v", len(store.objects), before, err)
+	}
+}
+
+// restorable returns the number of chunks of each restore point, and the problems that verify finds.
+func restorable(t *testing.T, a *Archive) (chunks []int, problems []string) {
+	t.Helper()
+	points, err := a.Points()
+	must(t, err)
+	for _, e := range points {
+		found, err := a.NewVerifier().Verify(e)
+		must(t, err)
+		got, _ := readContents(a, e)
+		chunks, problems = append(chunks, len(got[testLogID(0)])), append(problems, found...)
+	}
+	return chunks, problems
+}
+
+func TestMissingObjectIsNoWorseThanADamagedOne(t *testing.T) {
+	a, store := newMemoryArchive()
+	for range 20 {
+		extend(t, a, 10)
+	}
+	points, _ := a.Points()
+	_, err := a.Prune(points[:18]) // the last two have an index
+	must(t, err)
+	intact := store.objects
+	outcome := func(change func()) string {
+		store.objects = maps.Clone(intact)
+		change()
+		_, err := a.Prune(nil)
+		chunks, problems := restorable(t, a)
+		return fmt.Sprintf("chunks %v, %d problems, prune error %v", chunks, len(problems), err)
+	}
+	for name := range intact {
+		want := outcome(func() { store.objects[name] = []byte("damaged") })
+		if got := outcome(func() { delete(store.objects, name) }); got != want {
+			t.Errorf("without %s: got %s, want %s", name, got, want)
+		}
+	}
+}
+
+func TestLostManifestIsReported(t *testing.T) {
+	a, store := newMemoryArchive()
+	extend(t, a, 10)
+	extend(t, a, 10)
+	latest, err := a.Find(Latest)
+	must(t, err)
+	for _, name := range latest.copies() {
+		delete(store.objects, name)
+	}
+	if _, err := a.Prune(nil); !errors.Is(err, ErrCorrupt) {
+		t.Errorf("prune: got %v, want ErrCorrupt", err)
+	}
+	extend(t, a, 10)
+	if chunks, problems := restorable(t, a); !slices.Equal(chunks, []int{1, 0, 2}) || len(problems) != 1 {
+		t.Errorf("got %v chunks and the problems %q, want [1 0 2] and one problem", chunks, problems)
+	}
+	_, err = a.Prune([]Entry{latest})
+	must(t, err)
+	if chunks, problems := restorable(t, a); len(chunks) != 2 || len(problems) != 0 {
+		t.Errorf("once pruned: got %v chunks and the problems %q, want two intact restore points", chunks, problems)
+	}
+}
+
+func TestInterruptedCommandLeavesNoDamage(t *testing.T) {
+	for name, command := range map[string]func(*Archive) error{
+		"backup": func(a *Archive) error { return beginBackup(a)() },
+		"prune": func(a *Archive) error {
+			points, err := a.Points()
+			if err == nil {
+				_, err = a.Prune(points[1:])
+			}
+			return err
+		},
+	} {
+		for allowed, isDone := 0, false; !isDone; allowed++ {
+			a, store := newMemoryArchive()
+			extend(t, a, 10)
+			extend(t, a, 10)
+			requests := 0
+			store.fault = func(string) error {
+				requests++
+				return map[bool]error{true: errors.New("killed")}[requests > allowed]
+			}
+			isDone, store.fault = command(a) == nil, nil
+			_, before := restorable(t, a)
+			_, err := a.Prune(nil)
+			if _, after := restorable(t, a); err != nil || len(before)+len(after) > 0 {
+				t.Fatalf("%s, killed after %d requests: got %q, and after a prune %q and %v", name, allowed, before, after, err)
+			}
+		}
 	}
 }
 
