@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// Memory is about one chunk for each fetch worker and each of archive.Parallelism uploads.
+	// A chunk exceeds maxChunkBytes if a batch does. So memory is bounded in bytes: by a fetchBudget for
+	// the workers, and by the archive for the uploads.
 	fetchWorkers  = 4
 	maxChunkBytes = 4 << 20
 	minChunkBytes = 4 << 10
@@ -35,6 +36,7 @@ type pass struct {
 	*job
 	cut    *cut
 	cancel context.CancelFunc
+	budget *fetchBudget
 
 	// A worker holds the token to change a partition's log. A checkpoint holds it while it flushes, so the
 	// logs that it sees name only stored chunks. It is a channel because the holder waits for the store.
@@ -50,7 +52,7 @@ type pass struct {
 func (j *job) copyCut(ctx context.Context, c *cut) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	s := &pass{job: j, cut: c, cancel: cancel, token: make(chan struct{}, 1)}
+	s := &pass{job: j, cut: c, cancel: cancel, budget: newFetchBudget(), token: make(chan struct{}, 1)}
 	groups := j.schedule(c)
 	queue := make(chan []*partition, len(groups))
 	for _, group := range groups {
@@ -148,14 +150,20 @@ func (s *pass) work(ctx context.Context, queue <-chan []*partition) {
 // copyChunks advances the copies of some partitions, and returns those that are neither complete nor
 // have failed.
 func (s *pass) copyChunks(ctx context.Context, b *broker, group []*partition) ([]*partition, error) {
+	release, err := s.budget.reserve(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	results, err := s.fetchChunks(ctx, b, group)
 	if err != nil {
 		return nil, err
 	}
-	read := make([]*partition, len(results))
+	read, bytes := make([]*partition, len(results)), 0
 	for i, f := range results {
-		read[i] = f.partition
+		read[i], bytes = f.partition, bytes+f.bytes
 	}
+	s.budget.observe(bytes)
 	// The states are read after the batches, so they show any removal that has affected them.
 	states, err := b.logStates(read)
 	if err != nil {

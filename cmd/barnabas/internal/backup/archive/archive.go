@@ -30,6 +30,8 @@ const (
 	DefaultTimeout = 2 * time.Minute
 	// Parallelism is how many objects a command reads, writes or deletes at once.
 	Parallelism = 8
+	// maxTransferBytes bounds the packs that a command reads or writes at once, unless there is only one.
+	maxTransferBytes = (Parallelism + 1) * packBytes
 )
 
 var (

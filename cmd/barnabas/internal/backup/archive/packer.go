@@ -1,10 +1,12 @@
 package archive
 
 import (
+	"context"
 	"fmt"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 
 	"barnabas/core/record"
 )
@@ -27,8 +29,9 @@ type packer struct {
 	open     *pack // collects small chunks, and has no name yet; may be nil
 	contents []byte
 
-	uploads errgroup.Group
-	failure atomic.Pointer[error] // after it, logs may name missing packs
+	uploads     errgroup.Group
+	uploadBytes *semaphore.Weighted   // of maxTransferBytes
+	failure     atomic.Pointer[error] // after it, logs may name missing packs
 }
 
 // Append extends the log up to end with a chunk, which is durable after the next Flush. The batches
@@ -70,11 +73,15 @@ func (w *packer) seal() {
 	}
 }
 
-// upload names a pack, and starts to store it. It blocks while Parallelism uploads are in progress.
+// upload names a pack, and starts to store it. It blocks while Parallelism uploads are in progress, or
+// while they and this one would exceed maxTransferBytes.
 func (w *packer) upload(p *pack, contents []byte) {
 	w.sequence++
 	*p = pack{Name: fmt.Sprintf("%s%s/%d", dataPrefix, w.run, w.sequence), Bytes: int64(len(contents)), Sequence: w.sequence}
+	weight := min(p.Bytes, maxTransferBytes)
+	_ = w.uploadBytes.Acquire(context.Background(), weight) // it fails only if its context ends
 	w.uploads.Go(func() error {
+		defer w.uploadBytes.Release(weight)
 		if err := w.failure.Load(); err != nil {
 			return *err
 		}

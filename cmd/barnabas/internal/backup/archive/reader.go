@@ -22,10 +22,16 @@ type chunkRef struct {
 	chunk *Chunk
 }
 
+// spanBytes returns the size of the range of a pack that holds the chunks.
+func spanBytes(refs []chunkRef) int64 {
+	first, last := refs[0].chunk, refs[len(refs)-1].chunk
+	return int64(last.position-first.position) + last.Bytes
+}
+
 // readPack reads chunks of one pack, in the order of their positions, with one request.
 func (a *Archive) readPack(refs []chunkRef) ([]Piece, error) {
-	first, last := refs[0].chunk, refs[len(refs)-1].chunk
-	data, err := a.get(first.pack.Name, int64(first.position), int64(last.position-first.position)+last.Bytes)
+	first := refs[0].chunk
+	data, err := a.get(first.pack.Name, int64(first.position), spanBytes(refs))
 	if err != nil && !errors.Is(err, ErrMissing) {
 		return nil, err
 	}
@@ -45,9 +51,16 @@ func (a *Archive) readPack(refs []chunkRef) ([]Piece, error) {
 // Reader reads the chunks of several logs with one request for each pack, and reads ahead. It returns
 // each log's chunks in order.
 type Reader struct {
-	archive *Archive
-	unread  []chunkRef
-	ahead   []chan packResult
+	archive    *Archive
+	unread     []chunkRef
+	ahead      []packRead
+	aheadBytes int64
+}
+
+// packRead is a request that Next has started, and whose result it has not returned yet.
+type packRead struct {
+	bytes  int64
+	result chan packResult
 }
 
 type packResult struct {
@@ -77,7 +90,11 @@ func (r *Reader) Next() ([]Piece, error) {
 			n++
 		}
 		refs, result := r.unread[:n], make(chan packResult, 1)
-		r.unread, r.ahead = r.unread[n:], append(r.ahead, result)
+		bytes := spanBytes(refs)
+		if len(r.ahead) > 0 && r.aheadBytes+bytes > maxTransferBytes {
+			break
+		}
+		r.unread, r.ahead, r.aheadBytes = r.unread[n:], append(r.ahead, packRead{bytes, result}), r.aheadBytes+bytes
 		go func() {
 			pieces, err := r.archive.readPack(refs)
 			result <- packResult{pieces, err}
@@ -86,7 +103,7 @@ func (r *Reader) Next() ([]Piece, error) {
 	if len(r.ahead) == 0 {
 		return nil, nil
 	}
-	result := <-r.ahead[0]
-	r.ahead = r.ahead[1:]
+	result := <-r.ahead[0].result
+	r.ahead, r.aheadBytes = r.ahead[1:], r.aheadBytes-r.ahead[0].bytes
 	return result.pieces, result.err
 }

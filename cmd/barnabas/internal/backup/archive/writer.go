@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"barnabas/core/env"
 )
 
@@ -43,6 +45,7 @@ func (a *Archive) Begin(clusterID string, mustExist bool) (w *Writer, logs []Log
 	for range maxRaces {
 		w = &Writer{packer: packer{archive: a, run: strings.ToLower(rand.Text()[:8])}, clusterID: clusterID}
 		w.uploads.SetLimit(Parallelism)
+		w.uploadBytes = semaphore.NewWeighted(maxTransferBytes)
 		logs, err = w.begin(mustExist)
 		if !errors.Is(err, ErrMissing) && !errors.Is(err, errUnprotected) {
 			break

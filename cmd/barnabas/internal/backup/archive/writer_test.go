@@ -280,6 +280,54 @@ func TestInterruptedCommandLeavesNoDamage(t *testing.T) {
 	}
 }
 
+// meteredStore takes a second for each request, and records the most bytes that were in transfer at once.
+type meteredStore struct {
+	*memoryStore
+	bytes, peak int
+}
+
+func (s *meteredStore) transfer(bytes int) {
+	_ = s.do("", func() error { s.bytes += bytes; s.peak = max(s.peak, s.bytes); return nil })
+	time.Sleep(time.Second)
+	_ = s.do("", func() error { s.bytes -= bytes; return nil })
+}
+
+func (s *meteredStore) Put(name string, p []byte) error {
+	s.transfer(len(p))
+	return s.memoryStore.Put(name, p)
+}
+
+func (s *meteredStore) Get(name string, offset int64, p []byte, mode env.GetMode) (int, error) {
+	s.transfer(len(p))
+	return s.memoryStore.Get(name, offset, p, mode)
+}
+
+func TestTransfersAreBoundedInBytes(t *testing.T) {
+	for _, test := range []struct{ size, count, parallel int }{{4 << 20, 9, Parallelism}, {16 << 20, 4, 2}, {40 << 20, 2, 1}} {
+		synctest.Test(t, func(t *testing.T) {
+			a, memory := newMemoryArchive()
+			store := &meteredStore{memoryStore: memory}
+			a.Store = store
+			w, _, err := a.Begin("cluster", false)
+			must(t, err)
+			l, chunk := Log{LogID: testLogID(0)}, make([]byte, test.size)
+			for range test.count {
+				must(t, w.Append(&l, l.End+1, chunk))
+			}
+			must(t, w.Flush())
+			written, reader := store.peak/test.size, a.NewReader([]*Log{&l})
+			store.peak = 0
+			for range test.count {
+				_, err := reader.Next()
+				must(t, err)
+			}
+			if read := store.peak / test.size; written != test.parallel || read != test.parallel {
+				t.Errorf("chunks of %d bytes at once: got %d written and %d read, want %d", test.size, written, read, test.parallel)
+			}
+		})
+	}
+}
+
 func TestSmallLogDoesNotPinALargePack(t *testing.T) {
 	a, _ := newMemoryArchive()
 	extend(t, a, 10, 500_000)
