@@ -118,3 +118,19 @@ func TestEmptiedLocationIsNoticed(t *testing.T) {
 	backUp("--allow-empty").expect(t, 0)
 	backUp().expect(t, 0)
 }
+
+func TestEmptiedLocationIsNoticedThroughLinks(t *testing.T) {
+	t.Parallel()
+	target, links, b := t.TempDir(), t.TempDir(), brokertest.Start(t)
+	first, second := filepath.Join(links, "first"), filepath.Join(links, "second")
+	if err := os.Symlink(target, first); err != nil {
+		t.Skipf("cannot create symbolic links: %v", err)
+	}
+	run("backup", "--to", first, "-b", b.Address()).expect(t, 0)
+	check(t, os.RemoveAll(filepath.Join(target, "barnabas-backup")))
+	check(t, os.Rename(first, second))
+	check(t, os.Symlink(t.TempDir(), first))
+	for _, to := range []string{target, first, second} {
+		run("backup", "--to", to, "-b", b.Address()).expect(t, 1, "is empty, but this cluster has been backed up to it before")
+	}
+}

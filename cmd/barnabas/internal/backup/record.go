@@ -19,8 +19,8 @@ const locationsFact = "backup.locations"
 
 // locationKey identifies a location without disclosing it. A restored cluster inherits the recorded
 // keys, but has another ID.
-func (c *cluster) locationKey(a *archive.Archive) string {
-	sum := sha256.Sum256([]byte(c.id + " " + a.Address))
+func (c *cluster) locationKey(address string) string {
+	sum := sha256.Sum256([]byte(c.id + " " + address))
 	return fmt.Sprintf("%x", sum[:8])
 }
 
@@ -35,16 +35,22 @@ func (c *cluster) hasBackedUpTo(a *archive.Archive) (bool, error) {
 		return false, err
 	}
 	keys, _ := image.BrokerSetting(archive.FactsBroker, locationsFact)
-	return slices.Contains(strings.Split(keys, ","), c.locationKey(a)), nil
+	isRecorded := func(address string) bool { return slices.Contains(strings.Split(keys, ","), c.locationKey(address)) }
+	return slices.ContainsFunc(a.Addresses, isRecorded), nil
 }
 
 // recordBackup records a completed backup in the cluster.
 func (c *cluster) recordBackup(a *archive.Archive) error {
-	state, err := c.queryAny(protocol.BackupQuery{CompletedTo: c.locationKey(a)})
-	if err == nil && !state.IsRecorded {
-		return errors.New("that needs an active controller, and a release after 0.8 on all nodes")
+	for _, address := range a.Addresses {
+		state, err := c.queryAny(protocol.BackupQuery{CompletedTo: c.locationKey(address)})
+		if err != nil {
+			return err
+		}
+		if !state.IsRecorded {
+			return errors.New("that needs an active controller, and a release after 0.8 on all nodes")
+		}
 	}
-	return err
+	return nil
 }
 
 // queryAny sends a query to one broker after another, until one responds.

@@ -55,12 +55,12 @@ type Store interface {
 
 // Archive holds the restore points of one cluster. Its methods may be called concurrently.
 type Archive struct {
-	Name     string // for messages
-	Address  string // the same for all spellings of the location
-	Store    Store
-	Timeout  time.Duration   // how long a request is retried while the store is unavailable
-	Stop     <-chan struct{} // ends all retries once it is closed; may be nil
-	Progress *Progress       // gets the warnings; may be nil
+	Name      string   // for messages
+	Addresses []string // of the location; any two spellings of it have one in common
+	Store     Store
+	Timeout   time.Duration   // how long a request is retried while the store is unavailable
+	Stop      <-chan struct{} // ends all retries once it is closed; may be nil
+	Progress  *Progress       // gets the warnings; may be nil
 
 	warnedAt atomic.Int64 // Unix nanoseconds of the last warning of an unavailable store
 }

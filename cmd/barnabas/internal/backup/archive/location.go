@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -60,7 +61,20 @@ func (l *Location) Open(getenv func(string) string) (*Archive, error) {
 		return nil, err
 	}
 	store := directory{disk.NewStore(disk.StoreOptions{Root: root, MayCreate: true}), root}
-	return &Archive{Name: l.Path, Address: root, Store: store, Timeout: DefaultTimeout}, nil
+	// The unresolved path still identifies the location once a link points elsewhere or nowhere.
+	addresses := slices.Compact([]string{root, resolveLinks(root)})
+	return &Archive{Name: l.Path, Addresses: addresses, Store: store, Timeout: DefaultTimeout}, nil
+}
+
+// resolveLinks resolves the symbolic links in the part of an absolute path that exists.
+func resolveLinks(path string) string {
+	if resolved, err := filepath.EvalSymlinks(path); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return filepath.Join(resolveLinks(parent), filepath.Base(path))
+	}
+	return path
 }
 
 func (l *Location) openS3(getenv func(string) string) (*Archive, error) {
@@ -89,7 +103,7 @@ func (l *Location) openS3(getenv func(string) string) (*Archive, error) {
 	if err != nil {
 		return nil, withFlagNames(err)
 	}
-	return &Archive{Name: l.Path, Address: store.String(), Store: store, Timeout: DefaultTimeout}, nil
+	return &Archive{Name: l.Path, Addresses: []string{store.String()}, Store: store, Timeout: DefaultTimeout}, nil
 }
 
 // withFlagNames replaces the broker configs that the errors of a store refer to.
