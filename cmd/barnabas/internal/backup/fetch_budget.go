@@ -1,34 +1,40 @@
 package backup
 
-import (
-	"context"
-	"sync"
-
-	"golang.org/x/sync/semaphore"
-)
+import "sync"
 
 // maxFetchedBytes lets all workers run unless their chunks are far larger than maxChunkBytes.
 const maxFetchedBytes = (2*fetchWorkers + 1) * maxChunkBytes
 
 // fetchBudget bounds the bytes that the workers hold. A broker sends a batch whole, however few bytes
-// were requested, so a worker reserves as much as the largest recent chunk.
+// were requested, so each worker is assumed to hold as much as the largest recent chunk.
 type fetchBudget struct {
-	reserved *semaphore.Weighted
-
 	mu       sync.Mutex
-	expected int64
+	released sync.Cond
+	holders  int
+	expected int // the bytes of each holder
 }
 
 func newFetchBudget() *fetchBudget {
-	return &fetchBudget{reserved: semaphore.NewWeighted(maxFetchedBytes)}
+	b := &fetchBudget{}
+	b.released.L = &b.mu
+	return b
 }
 
-// reserve waits until there is room for another chunk.
-func (b *fetchBudget) reserve(ctx context.Context) (release func(), err error) {
+// reserve waits until there is room for another chunk, or no other worker holds one.
+func (b *fetchBudget) reserve() {
 	b.mu.Lock()
-	bytes := min(b.expected, maxFetchedBytes)
-	b.mu.Unlock()
-	return func() { b.reserved.Release(bytes) }, b.reserved.Acquire(ctx, bytes)
+	defer b.mu.Unlock()
+	for b.holders > 0 && b.expected > maxFetchedBytes/(b.holders+1) {
+		b.released.Wait()
+	}
+	b.holders++
+}
+
+func (b *fetchBudget) release() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.holders--
+	b.released.Broadcast()
 }
 
 // observe records the size of a chunk. Earlier ones fade, so that one large batch does not slow down the
@@ -36,5 +42,5 @@ func (b *fetchBudget) reserve(ctx context.Context) (release func(), err error) {
 func (b *fetchBudget) observe(bytes int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.expected = max(int64(bytes), b.expected-b.expected/8)
+	b.expected = max(bytes, b.expected-b.expected/8)
 }

@@ -1,10 +1,9 @@
 package backup
 
 import (
-	"context"
+	"sync"
 	"testing"
 	"testing/synctest"
-	"time"
 )
 
 func TestLargeChunksAreFetchedByFewerWorkers(t *testing.T) {
@@ -16,20 +15,21 @@ func TestLargeChunksAreFetchedByFewerWorkers(t *testing.T) {
 			for range step.times {
 				b.observe(step.bytes)
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			var releases []func()
+			var workers sync.WaitGroup
+			stored := make(chan struct{})
 			for range fetchWorkers {
-				if release, err := b.reserve(ctx); err == nil {
-					releases = append(releases, release)
-				}
+				workers.Go(func() {
+					b.reserve()
+					<-stored
+					b.release()
+				})
 			}
-			cancel()
-			if len(releases) != step.workers {
-				t.Errorf("workers after chunks of %d bytes: got %d, want %d", step.bytes, len(releases), step.workers)
+			synctest.Wait()
+			if b.holders != step.workers {
+				t.Errorf("workers after chunks of %d bytes: got %d, want %d", step.bytes, b.holders, step.workers)
 			}
-			for _, release := range releases {
-				release()
-			}
+			close(stored)
+			workers.Wait()
 		}
 	})
 }

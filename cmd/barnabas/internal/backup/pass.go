@@ -150,11 +150,11 @@ func (s *pass) work(ctx context.Context, queue <-chan []*partition) {
 // copyChunks advances the copies of some partitions, and returns those that are neither complete nor
 // have failed.
 func (s *pass) copyChunks(ctx context.Context, b *broker, group []*partition) ([]*partition, error) {
-	release, err := s.budget.reserve(ctx)
-	if err != nil {
+	s.budget.reserve()
+	defer s.budget.release()
+	if err := ctx.Err(); err != nil { // the pass may have ended during the wait
 		return nil, err
 	}
-	defer release()
 	results, err := s.fetchChunks(ctx, b, group)
 	if err != nil {
 		return nil, err
