@@ -9,7 +9,7 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// Kafka's files do not list commit markers. A follower that truncates one must not go on treating the
+// Kafka's files do not list commit markers. A follower that truncates one must not keep treating the
 // transaction's records as committed, whether or not the import has read the marker.
 func TestTruncationAfterAnImportKeepsNoUndecidedRecordsStable(t *testing.T) {
 	for _, laterBatches := range []int{0, 20} {

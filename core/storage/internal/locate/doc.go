@@ -1,5 +1,5 @@
 // Package locate decides which bytes of a segment file are batches of the log, and at which offsets.
-// Reads, repairs, imports and rebuilds all ask it, so they get the same answer from the same facts.
+// Reads, repairs, imports and rebuilds all ask it, so they get the same result from the same facts.
 // It keeps no state between calls, and reaches the file only through a function of the caller.
 //
 // A valid CRC does not suffice. The CRC covers neither the base offset nor the leader epoch, a
