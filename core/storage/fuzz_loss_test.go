@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -79,6 +80,19 @@ func (f *fuzzer) withDamagedCopy(t *task.Task, appended *fuzzedLog, check func(*
 // checksum covers it, and a rebuild cannot tell a corrupt epoch from one that began in a lost commit.
 const leaderEpochAt = 12
 
+// restoreEpoch undoes earlier damage to a batch's leader epoch. No repair has found it if it is in
+// the last block, which readers take from memory.
+func (c *diskCopy) restoreEpoch(l *Log, path string, at int, h *record.Header) {
+	if want := l.epochs.At(h.BaseOffset); h.BaseOffset >= l.LocalStart() && want >= 0 && want != h.LeaderEpoch {
+		c.machine.Rewrite(path, func(p []byte) []byte {
+			if at+record.HeaderBytes <= len(p) { // the copy's damage may have truncated the file
+				binary.BigEndian.PutUint32(p[at+leaderEpochAt:], uint32(want))
+			}
+			return p
+		})
+	}
+}
+
 // damageBatches damages some synced batches, and markers more often. It returns the offsets from the
 // first damaged batch of each segment to the segment's end.
 func (c *diskCopy) damageBatches(l *Log) (damaged corrupt.Ranges) {
@@ -92,6 +106,9 @@ func (c *diskCopy) damageBatches(l *Log) (damaged corrupt.Ranges) {
 			h, err := record.Check(content[at:])
 			if err != nil { // a torn last block, which the journal has
 				break
+			}
+			if h.BaseOffset == next {
+				c.restoreEpoch(l, path, at, &h)
 			}
 			if n := r.IntN(oneIn); n == 0 || n < 4 && h.Attributes.IsControl() {
 				kind, position := 1+r.IntN(8), at+r.IntN(h.Length)
