@@ -44,8 +44,9 @@ func (f *fetched) isDone() bool {
 }
 
 // fetchChunks reads about one chunk's bytes from some of a leader's partitions, and stops at the end
-// of the cut. It returns the partitions for which the leader has responded.
-func (j *job) fetchChunks(ctx context.Context, b *broker, group []*partition) ([]*fetched, error) {
+// of the cut. It returns the partitions for which the leader has responded, and the instant until which
+// the rate limit forbids the next fetch.
+func (j *job) fetchChunks(ctx context.Context, b *broker, group []*partition) (_ []*fetched, next time.Time, _ error) {
 	all := make([]*fetched, len(group))
 	for i, p := range group {
 		all[i] = &fetched{partition: p, end: p.log.End, last: p.log.Source.LastBatch}
@@ -54,21 +55,22 @@ func (j *job) fetchChunks(ctx context.Context, b *broker, group []*partition) ([
 	for deadline := time.Now().Add(client.RetryTimeout); len(unfinished) > 0 && total < j.chunkBytes*3/4; {
 		if time.Now().After(deadline) {
 			f, p := unfinished[0], unfinished[0].partition
-			return nil, fmt.Errorf("broker %d sends no records for offset %d of %s-%d", p.Leader, f.end, p.Topic, p.ID)
+			return nil, next, fmt.Errorf("broker %d sends no records for offset %d of %s-%d", p.Leader, f.end, p.Topic, p.ID)
+		}
+		if err := sleep(ctx, time.Until(next)); err != nil {
+			return nil, next, err
 		}
 		bytes, throttle, err := b.fetch(unfinished, j.chunkBytes-total)
 		if err != nil {
-			return nil, err
+			return nil, next, err
 		}
-		if err := sleep(ctx, max(throttle, j.limiter.charge(bytes))); err != nil {
-			return nil, err
-		}
+		next = time.Now().Add(max(throttle, j.limiter.charge(bytes), 0))
 		unfinished, total, deadline = slices.DeleteFunc(unfinished, (*fetched).isDone), total+bytes, deadline.Add(throttle)
 		if bytes > 0 {
-			deadline = time.Now().Add(client.RetryTimeout)
+			deadline = next.Add(client.RetryTimeout)
 		}
 	}
-	return slices.DeleteFunc(all, func(f *fetched) bool { return !f.hasResponse }), nil
+	return slices.DeleteFunc(all, func(f *fetched) bool { return !f.hasResponse }), next, nil
 }
 
 // fetch sends one request, and adds the batches, including those of open and aborted transactions.

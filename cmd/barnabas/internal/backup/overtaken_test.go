@@ -333,3 +333,23 @@ func TestSimStalledCommitIsNamed(t *testing.T) {
 		s.backup()
 	})
 }
+
+// A removal during the rate limit's pause has not affected the batches that were read before it.
+func TestSimRateLimitDoesNotDelayTheCheckForRemovals(t *testing.T) {
+	expectRestored(t, 3, func(s *site) {
+		s.CreateTopic("t", 1)
+		s.write(s.connect(kgo.ProducerBatchCompression(kgo.NoCompression())), 0, "a="+strings.Repeat("v", 2000))
+		var fetchedAt time.Time
+		began, delay, describes := time.Now(), time.Hour, s.describesLog("t", 0)
+		s.backupWith(func(m protocol.Message) {
+			if _, isFetch := m.(*protocol.FetchRequest); isFetch {
+				fetchedAt = time.Now()
+			} else if describes(m) && !fetchedAt.IsZero() {
+				delay = min(delay, time.Since(fetchedAt))
+			}
+		}, "--rate", "1KB/s").expect(s.t, 0)
+		if took := time.Since(began); delay > 100*time.Millisecond || took < time.Second {
+			s.t.Errorf("the check followed the fetch after %v, in a backup of %v", delay, took)
+		}
+	})
+}

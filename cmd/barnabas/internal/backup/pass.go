@@ -155,7 +155,7 @@ func (s *pass) copyChunks(ctx context.Context, b *broker, group []*partition) ([
 	if err := ctx.Err(); err != nil { // the pass may have ended during the wait
 		return nil, err
 	}
-	results, err := s.fetchChunks(ctx, b, group)
+	results, nextFetch, err := s.fetchChunks(ctx, b, group)
 	if err != nil {
 		return nil, err
 	}
@@ -176,7 +176,10 @@ func (s *pass) copyChunks(ctx context.Context, b *broker, group []*partition) ([
 			hasFailed[f.partition] = true
 		}
 	}
-	return slices.DeleteFunc(group, func(p *partition) bool { return hasFailed[p] || p.isCopied() }), nil
+	// The rate limit's pause comes last. A removal during it has not affected these batches, but would
+	// invalidate the cut if the states were read after it.
+	remaining := slices.DeleteFunc(group, func(p *partition) bool { return hasFailed[p] || p.isCopied() })
+	return remaining, sleep(ctx, time.Until(nextFetch))
 }
 
 // apply extends a partition's copy, or restarts it. After an error the pass skips the partition.
