@@ -259,7 +259,8 @@ func (im *importer) scanBatches(t *task.Task, l *Log, s *logSegment, scan batchS
 		}
 		return reason == nil || scan.skipsCorruption
 	})
-	if reason != nil && scan.skipsCorruption && !errors.Is(reason, record.ErrTruncated) {
+	// Corrupt bytes at the end must stand for some offsets, or the next append would look corrupt too.
+	if reason != nil && scan.skipsCorruption && s.end < scan.end && !errors.Is(reason, record.ErrTruncated) {
 		s.end, reason = scan.end, nil
 	}
 	return at, reason, err

@@ -342,3 +342,16 @@ func TestImportRemembersHowFarALogIsCompacted(t *testing.T) {
 		t.Errorf("compacted end after a restart: got %d, want 40", got)
 	}
 }
+
+// No offset is left for these bytes, so the next append would follow them, and pass for corrupt.
+func TestImportRejectsBytesAfterTheLastOffset(t *testing.T) {
+	x := newDenseImport(t)
+	name := func(offset record.Offset, kind segment.Kind) string {
+		return "data/orders-0/" + segment.FileName{Offset: offset, Kind: kind}.String()
+	}
+	_ = x.kafkas.machine.Create(name(15, segment.ProducerSnapshot), segment.EncodeProducers(nil)) // the name is free
+	x.kafkas.replaceFile(name(14, segment.Log), slices.Concat(x.last, make([]byte, 200)))
+	if _, err := openWithLog(x.kafkas); err == nil || !strings.Contains(err.Error(), fmt.Sprint("position ", len(x.last))) {
+		t.Errorf("got error %v, want one that names the position", err)
+	}
+}
