@@ -35,7 +35,13 @@ func readContents(a *Archive, e Entry) (contents, error) {
 		logs = append(logs, &point.Logs[i])
 	}
 	got := contents{}
-	for reader := a.NewReader(logs); ; {
+	reader := a.NewReader(logs)
+	defer func() { // the caller may change the store next
+		for _, read := range reader.ahead {
+			<-read.result
+		}
+	}()
+	for {
 		pieces, err := reader.Next()
 		if len(pieces) == 0 {
 			return got, err
