@@ -147,7 +147,7 @@ power-cut CUTS='50':
 [group('test real processes')]
 hostile:
     go test -tags e2e ./cmd/barnabas/e2e -run '^TestRealCorpus$' -count=1 -v -timeout 30m -hostile.all
-    go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkReal(Hostile|Strangers)$' -benchtime 1x -timeout 30m
+    go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkReal(Hostile|Unauthenticated)$' -benchtime 1x -timeout 30m
 
 # Measure simulator events per CPU second.
 [group('measure')]
@@ -282,8 +282,8 @@ perf-broker DIR='':
 # Explore all crash states of small storage models (100,000), up to STATES states of each quorum and partition model, and the replication model.
 [group('simulate')]
 explore STATES='3000000':
-    go test ./core/storage ./core/storage/journal -run '^TestEveryCrashOfASmallWorldRecovers' -count=1 -v -timeout 30m -explore.seeds 5
-    go test ./core/raft ./core/controller -run '^TestSmall(Worlds|Partitions)$' -count=1 -v -timeout 2h -explore.most {{STATES}}
+    go test ./core/storage ./core/storage/journal -run '^TestEveryCrashOfASmallModelRecovers' -count=1 -v -timeout 30m -explore.seeds 5
+    go test ./core/raft ./core/controller -run '^TestSmall(Quorums|Partitions)$' -count=1 -v -timeout 2h -explore.most {{STATES}}
     go test ./fuzz/explore -run '^Test.*(Invariants|Ranking)$' -count=1 -v -timeout 1h -explore.large
     TEST_FULL=1 go test ./fuzz/explore -run '^TestStaleISR' -count=1 -v
 

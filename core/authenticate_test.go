@@ -30,7 +30,7 @@ func newSASLCluster(t *testing.T, seed uint64) *cluster {
 	return c
 }
 
-func TestNodesLogInToEachOther(t *testing.T) {
+func TestNodesAuthenticateToEachOther(t *testing.T) {
 	c := newSASLCluster(t, 1)
 	for _, n := range c.nodes {
 		n.start()
@@ -83,7 +83,7 @@ func (c *cluster) requestAs(user *security.Login, to *node, over *wire.Peer, m p
 	return over, response, failed
 }
 
-func TestUsersComeAndGoAtAllBrokers(t *testing.T) {
+func TestUserChangesApplyAtAllBrokers(t *testing.T) {
 	c := newSASLCluster(t, 2)
 	for _, n := range c.nodes {
 		n.start()

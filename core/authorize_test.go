@@ -65,7 +65,7 @@ func TestAChangeOfRulesIsKnownEverywhere(t *testing.T) {
 }
 
 // An unreachable broker may still enforce the old ACLs, so the response waits until it is fenced.
-func TestAChangeOfRulesWaitsForWhoIsCutOff(t *testing.T) {
+func TestACLChangeWaitsForAnIsolatedBroker(t *testing.T) {
 	c := newCluster(t, 2, 3, aclConfigs...)
 	c.awaitAllReady()
 	controller := c.controller()
@@ -88,7 +88,7 @@ func TestAChangeOfRulesWaitsForWhoIsCutOff(t *testing.T) {
 }
 
 // With authorizer.trial, ACLs deny nothing, and each would-be denial is logged once.
-func TestRulesOnTrialRefuseNothing(t *testing.T) {
+func TestRulesOnTrialRejectNothing(t *testing.T) {
 	c := newCluster(t, 4, 3, config.Pair{Name: "authorizer.class.name", Value: config.StandardAuthorizer}, config.Pair{Name: "authorizer.trial", Value: "true"})
 	c.awaitAllReady()
 	c.createTopic("orders", c.nodes[0])

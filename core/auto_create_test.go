@@ -10,7 +10,7 @@ import (
 
 // If broker configs differ, an auto-created topic gets the defaults of the broker that received the
 // request, regardless of which node is the controller.
-func TestATopicThatIsAskedForIsAsTheAskedBrokerWantsIt(t *testing.T) {
+func TestAutoCreatedTopicHasTheRequestedBrokersDefaults(t *testing.T) {
 	c := newNodes(t, 1, 3)
 	for _, n := range c.nodes {
 		n.setConfig("num.partitions", fmt.Sprint(n.id+1))

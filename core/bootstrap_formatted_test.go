@@ -72,7 +72,7 @@ func must[T any](v T, err error) T {
 
 // A directory formatted by kafka-storage bootstraps the same cluster as it would in Kafka, with its
 // IDs, voters, features and users. A crash during the first start does not change that.
-func TestAFormattedFolderBeginsItsCluster(t *testing.T) {
+func TestFormattedDirectoryBootstrapsItsCluster(t *testing.T) {
 	for _, standalone := range []bool{true, false} {
 		for crashStep := range sample.Size(t, 10, 60) {
 			m := newMachine(t)

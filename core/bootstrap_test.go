@@ -101,7 +101,7 @@ func TestASingleBrokerGrows(t *testing.T) {
 // A node with a new data directory and one bootstrap server joins that server's cluster, even if it
 // has the controller role and crashes during startup. Only a node whose bootstrap server is itself,
 // under any name, bootstraps a new cluster.
-func TestANewFolderJoinsWhoIsNamed(t *testing.T) {
+func TestNewDirectoryJoinsItsBootstrapServer(t *testing.T) {
 	for crashStep := range 40 {
 		c := newNodes(t, uint64(crashStep), 2, config.Pair{Name: "controller.quorum.voters", Value: ""},
 			config.Pair{Name: "controller.quorum.bootstrap.servers", Value: "n0:9093"})
@@ -169,7 +169,7 @@ func (n *node) format() {
 
 // Directories that kafka-storage formatted for three voters bootstrap their cluster, in combined
 // mode and with dedicated controllers. The configs list only bootstrap servers, not voters.
-func TestFormattedFoldersFoundACluster(t *testing.T) {
+func TestFormattedDirectoriesBootstrapACluster(t *testing.T) {
 	for _, apart := range []bool{false, true} {
 		count := 3
 		if apart {
@@ -271,7 +271,7 @@ func TestAClusterOfOneStaysOne(t *testing.T) {
 
 // A controller node that the static voter list omits does not bootstrap a cluster. The failed start
 // leaves no state, so the node can join the cluster afterward.
-func TestARefusedStartLeavesNothing(t *testing.T) {
+func TestARejectedStartLeavesNothing(t *testing.T) {
 	c := newNodes(t, 1, 2, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
 	first, second := c.nodes[0], c.nodes[1]
 	first.start()
@@ -357,7 +357,7 @@ func TestASingleBrokerWhoseSettingsNameThreeVoters(t *testing.T) {
 
 // In a cluster formatted by kafka-storage, a voter with a new disk can start and restart. It is an
 // observer at first, because the log names its old directory ID, and then becomes a voter again.
-func TestAFoundedVoterWithANewDiskTakesItsPlace(t *testing.T) {
+func TestInitialVoterWithANewDiskTakesItsPlace(t *testing.T) {
 	c := newNodes(t, 1, 3, config.Pair{Name: "metadata.log.max.record.bytes.between.snapshots", Value: "1500"})
 	for _, n := range c.nodes {
 		n.format()

@@ -92,7 +92,7 @@ type testLogger struct{ m *machine }
 func (t testLogger) Say(line string)   { t.m.logs = append(t.m.logs, line) }
 func (t testLogger) Fail(reason error) { t.m.failures = append(t.m.failures, reason.Error()) }
 
-func TestAStartSaysWhatItFound(t *testing.T) {
+func TestStartLogsWhatItRecovered(t *testing.T) {
 	m := newMachine(t)
 	f := func(when, recovery string) (*core.Broker, core.Started) {
 		t.Helper()
@@ -125,7 +125,7 @@ func TestAStartSaysWhatItFound(t *testing.T) {
 	later(f("after a power loss", "after a crash"))
 }
 
-func TestADirectoryOfAnotherClusterIsRefused(t *testing.T) {
+func TestADirectoryOfAnotherClusterIsRejected(t *testing.T) {
 	m := newMachine(t)
 	if _, _, err := m.open(core.Options{Dir: "data", ClusterID: "ours"}); err != nil {
 		t.Fatal(err)
@@ -140,7 +140,7 @@ func TestADirectoryOfAnotherClusterIsRefused(t *testing.T) {
 	}
 }
 
-func TestASecondBrokerOnOneFolderOrAddressIsRefused(t *testing.T) {
+func TestASecondBrokerOnOneDirectoryOrAddressIsRejected(t *testing.T) {
 	m := newMachine(t)
 	if _, _, err := m.open(core.Options{Dir: "data"}); err != nil {
 		t.Fatal(err)

@@ -183,7 +183,7 @@ func TestALeaderCountsReplicasItAskedFor(t *testing.T) {
 
 // A running broker detects corruption at rest and repairs the partition without stalling
 // producers.
-func TestDamageIsMendedWhileABrokerRuns(t *testing.T) {
+func TestCorruptionIsRepairedWhileABrokerRuns(t *testing.T) {
 	c := newCluster(t, 4, 3, config.Pair{Name: "min.insync.replicas", Value: "2"})
 	c.awaitAllReady()
 	c.createTopic("t", c.nodes[0])

@@ -359,7 +359,7 @@ func TestABrokerThatStopsHandsOver(t *testing.T) {
 
 // A stopping broker keeps serving metadata until all other brokers know the new leaders. A broker
 // that does not receive the change delays the stop, but only for a bounded time.
-func TestAStopWaitsUntilOthersKnowWhoLeads(t *testing.T) {
+func TestStopWaitsUntilOtherBrokersKnowTheNewLeaders(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()
 	controller := c.controller()

@@ -59,7 +59,7 @@ func TestAdminClientsLearnTheControllersFromAnyOfThem(t *testing.T) {
 
 // Nodes learn the cluster ID from a controller. A client without Alter on the cluster learns
 // nothing else.
-func TestControllersAreToldToAdministratorsAlone(t *testing.T) {
+func TestControllersAreDescribedOnlyToAdministrators(t *testing.T) {
 	c := newNodes(t, 1, 1)
 	n := c.nodes[0]
 	n.authorizer = func(_ *wire.Request, r api.Action) bool { return r.Operation != api.OperationAlter }

@@ -10,7 +10,7 @@ import (
 )
 
 // A topic that is requested just after the controller crashed is created by the next controller.
-func TestATopicIsMadeByTheNextController(t *testing.T) {
+func TestTopicIsCreatedByTheNextController(t *testing.T) {
 	for seed := range uint64(5) {
 		c := newCluster(t, seed, 3)
 		c.awaitAllReady()
@@ -30,7 +30,7 @@ func TestATopicIsMadeByTheNextController(t *testing.T) {
 // A leader requests an ISR expansion while there is no controller, and the replica then crashes.
 // Nothing is committed without that replica in the meantime, but once a controller is back, the
 // replica must not block produce requests forever.
-func TestAReplicaThatDiesWhileNobodyDecides(t *testing.T) {
+func TestReplicaFailsWithoutAController(t *testing.T) {
 	c := newNodes(t, 4, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
 	voter, leader, replica := c.nodes[0], c.nodes[1], c.nodes[2]
 	for _, n := range c.nodes[1:] {

@@ -228,7 +228,7 @@ func (c *cluster) machinesExcept(n *node) (all []*simworld.Machine) {
 
 // Brokers that are all paused together, as on a sleeping laptop, are not fenced: the controller
 // could not have received any heartbeat.
-func TestNobodyIsFencedForTimeInWhichAllStoodStill(t *testing.T) {
+func TestNoBrokerIsFencedForAClusterWideStall(t *testing.T) {
 	c := newCluster(t, 1, 3, config.Pair{Name: "leader.imbalance.check.interval.seconds", Value: "3600"})
 	c.awaitAllReady()
 	c.createTopic("t", c.nodes[0])

@@ -14,7 +14,7 @@ func (a boundListener) Address() string { return string(a) }
 func (boundListener) Close()            {}
 
 // An advertised address must be usable from other machines.
-func TestWhatIsToldOfAListener(t *testing.T) {
+func TestAdvertisedAddressOfAListener(t *testing.T) {
 	for _, c := range []struct{ listened, advertised, want string }{
 		{"localhost:9092", "", "localhost 9092 false"},
 		{":9092", "", "machine 9092 false"},

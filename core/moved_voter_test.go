@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestMovedVoterSaysWhyItWaits(t *testing.T) {
+func TestMovedVoterReportsWhyItWaits(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()
 	c.advance(5 * time.Second)

@@ -83,7 +83,7 @@ func TestAConsumerReadsInItsRack(t *testing.T) {
 }
 
 // Without replica.selector.class, only leaders serve consumers.
-func TestConsumersReadFromLeadersUnlessToldOtherwise(t *testing.T) {
+func TestConsumersReadFromLeadersByDefault(t *testing.T) {
 	c := newNodes(t, 7, 3)
 	for _, n := range c.nodes {
 		n.setConfig("broker.rack", "r"+string(rune('0'+n.id)))

@@ -104,7 +104,7 @@ func TestAPartitionMoves(t *testing.T) {
 
 // A broker that was down when a partition was reassigned away from it deletes its log at the next
 // start. No other broker deletes its log.
-func TestWhatWasMovedAwayGoesAtTheNextStart(t *testing.T) {
+func TestReassignedLogIsRemovedAtTheNextStart(t *testing.T) {
 	c := newCluster(t, 2, 3)
 	c.awaitAllReady()
 	c.createAssigned("t", 1, 2)

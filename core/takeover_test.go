@@ -51,7 +51,7 @@ func (m *machine) copyDir(from string) {
 
 // Taking over a Kafka data directory with ACLs requires a one-time confirmation that they will no
 // longer be enforced, even after rejected or interrupted starts.
-func TestTheFirstTakeoverOfAFolderWithACLsTakesAWord(t *testing.T) {
+func TestFirstTakeoverOfADirectoryWithACLsNeedsConfirmation(t *testing.T) {
 	for crashStep := range 30 {
 		m := newMachine(t)
 		m.copyDir(securedDataDir)

@@ -101,7 +101,7 @@ func (c *cluster) sendEveryRequest(to *node, port int, isServed func(key int16) 
 
 // No request in any version crashes a node, and every supported request gets a response. This holds
 // on the client and controller listeners, with and without an active controller.
-func TestEveryRequestIsAnsweredInEveryVersion(t *testing.T) {
+func TestEveryRequestGetsAResponseInEveryVersion(t *testing.T) {
 	served := map[int16]bool{}
 	for _, row := range api.Table() {
 		served[row.Key] = true

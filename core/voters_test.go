@@ -12,7 +12,7 @@ import (
 
 // DescribeQuorum reports when each voter last fetched, so that operators can tell a failed voter
 // from one that has nothing to fetch.
-func TestSilentVotersAreSeen(t *testing.T) {
+func TestUnresponsiveVotersAreDetected(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()
 	gone := c.nodes[2]

@@ -132,7 +132,7 @@ func TestConformance(t *testing.T) {
 	})
 }
 
-func TestLockSaysWhoHasIt(t *testing.T) {
+func TestLockNamesItsHolder(t *testing.T) {
 	w := openTestDisk(t, tempDir(t), Options{})
 	w.Run(func(s *task.Task) {
 		if _, err := w.Disk.Lock(w.Dir).Wait(s); err != nil {

@@ -37,7 +37,7 @@ func TestTheGateKeepsApart(t *testing.T) {
 }
 
 // A direct write must get in although cached writes never stop.
-func TestACrowdLetsOthersIn(t *testing.T) {
+func TestCachedWritesDoNotStarveADirectWrite(t *testing.T) {
 	g := newWriteGate()
 	done := make(chan struct{})
 	var hands sync.WaitGroup

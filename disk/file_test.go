@@ -11,7 +11,7 @@ import (
 )
 
 // Modified returns the system's modification time in either I/O mode.
-func TestAFileTellsWhenItWasWritten(t *testing.T) {
+func TestFileReportsItsModificationTime(t *testing.T) {
 	dir := tempDir(t)
 	path := filepath.Join(dir, "file")
 	want := time.UnixMilli(1_600_000_000_123)

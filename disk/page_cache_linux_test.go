@@ -28,7 +28,7 @@ func deviceBytesRead(t *testing.T) int64 {
 
 // A fully cached range is read from the page cache without touching the device. Any other range is
 // read directly.
-func TestReadsLookIntoThePageCache(t *testing.T) {
+func TestReadsUseThePageCache(t *testing.T) {
 	openDirect(t, func(s *task.Task, d *Disk, f *file) {
 		p, got := d.Buffer(16*env.BlockBytes), d.Buffer(16*env.BlockBytes)
 		for i := range p {

@@ -13,9 +13,9 @@ import (
 	"barnabas/core/task"
 )
 
-// TestANewFolderIsForItsOwnerAlone checks the permissions of files created in new, world-readable
+// TestANewDirectoryIsForItsOwnerAlone checks the permissions of files created in new, world-readable
 // and partly open data directories.
-func TestANewFolderIsForItsOwnerAlone(t *testing.T) {
+func TestANewDirectoryIsForItsOwnerAlone(t *testing.T) {
 	defer unix.Umask(unix.Umask(0o022))
 	for _, c := range []struct {
 		name      string

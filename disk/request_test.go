@@ -7,9 +7,9 @@ import (
 	"barnabas/core/task"
 )
 
-// TestReleasedDeedsTakeNoMemory writes, syncs and reads, mostly sequentially and sometimes
+// TestReleasedRequestsTakeNoMemory writes, syncs and reads, mostly sequentially and sometimes
 // concurrently.
-func TestReleasedDeedsTakeNoMemory(t *testing.T) {
+func TestReleasedRequestsTakeNoMemory(t *testing.T) {
 	w := openTestDisk(t, tempDir(t), Options{})
 	d := w.Disk.(*Disk)
 	w.Run(func(s *task.Task) {

@@ -70,7 +70,7 @@ func sameHistory(a, b *History) bool {
 	return true
 }
 
-func TestWhatCannotBeReadIsRefusedWithItsLine(t *testing.T) {
+func TestUnparsableHistoryIsRejectedWithItsLine(t *testing.T) {
 	const head = "barnabas-history 1\npartition 0 t-0\nclient 0 consumer\nclient 1 plain\n"
 	const txn = "barnabas-history 1\ntxn-producer 0 a 5\ntxn 0 0 6\ntxn-reader 0 t-0 0 read_committed\n"
 	const share = "barnabas-history 1\nshare-group 100 5 read_committed\nshare-close 5 1\n"

@@ -11,7 +11,7 @@ func topicRequest(what TopicDeed, outcome Outcome, told TopicState) TopicRequest
 	return TopicRequest{What: what, Outcome: outcome, Told: told}
 }
 
-func TestTopicsAreJudged(t *testing.T) {
+func TestTopicsAreChecked(t *testing.T) {
 	a, b := TopicState{ID: "a", Partitions: 2}, TopicState{ID: "b", Partitions: 1, Setting: "5"}
 	gone := func(r TopicRequest) TopicRequest { r.Gone = true; return r }
 	for name, c := range map[string]struct {

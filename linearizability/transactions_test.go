@@ -28,7 +28,7 @@ func transactionHistory() *TransactionHistory {
 	}
 }
 
-func TestTransactionsAreJudgedByWhatClientsSaw(t *testing.T) {
+func TestTransactionsAreCheckedByWhatClientsSaw(t *testing.T) {
 	for _, c := range []struct {
 		want string // the expected anomalies
 		flip func(h *TransactionHistory)

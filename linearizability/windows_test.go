@@ -74,7 +74,7 @@ func TestWindowsOfALongHistory(t *testing.T) {
 	}
 }
 
-func TestPatienceEnds(t *testing.T) {
+func TestExhaustedSearchIsInconclusive(t *testing.T) {
 	report, err := JudgeWindows(longHistory(20_000), Windows{Size: 1 << 20, Patience: 1})
 	if err != nil || !report.Has(LinearizabilityUnknown) || report.Has(NotLinearizable) {
 		t.Fatal(report, err)

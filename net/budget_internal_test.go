@@ -112,7 +112,7 @@ func TestSmallFramesHaveMemoryOfTheirOwn(t *testing.T) {
 }
 
 // An overdraft covers one frame, however many small ones follow immediately.
-func TestNobodyExceedsForEver(t *testing.T) {
+func TestOverdraftCoversOneFrame(t *testing.T) {
 	b := &budget{max: large}
 	busy, other := account{budget: b}, account{budget: b}
 	busy.mustAcquire(2*large, nil) // overdraws
@@ -189,7 +189,7 @@ func checkReadersProgress(t *testing.T, most, first, frame int64) {
 }
 
 // A frame is stalled only after two checks without progress, whenever it started.
-func TestAFrameIsStalledAfterTwoLooks(t *testing.T) {
+func TestFrameIsStalledAfterTwoChecks(t *testing.T) {
 	c := &conn{}
 	c.reader.partialBytes.Store(1000)
 	for frame := range 2 {

@@ -67,7 +67,7 @@ func TestSlowFramesAreNotStalled(t *testing.T) {
 }
 
 // A complete frame is not stalled, however long Inspect takes.
-func TestAFrameThatIsLookedAtIsNotStalled(t *testing.T) {
+func TestFrameUnderInspectionIsNotStalled(t *testing.T) {
 	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: testStalledTimeout})
 	looks, ends := make(chan struct{}), make(chan struct{})
 	o := defaultOptions
@@ -95,7 +95,7 @@ func TestAFrameThatIsLookedAtIsNotStalled(t *testing.T) {
 }
 
 // A dropped connection frees its memory at once, even though its socket lingers for unread data.
-func TestWhoWasGivenUpHidesNobody(t *testing.T) {
+func TestDroppedConnectionFreesItsMemoryAtOnce(t *testing.T) {
 	w := newHarness(t, net.Options{FrameMemoryMax: 7 << 19, StalledTimeout: testStalledTimeout})
 	address := w.listenRetaining(t, defaultOptions)
 	for range 2 {
@@ -166,7 +166,7 @@ func (p *holdUntilPressure) OnMemoryPressure() {
 }
 
 // A handler that holds frames for a long poll is notified when other connections need the memory.
-func TestWhoHoldsMemoryIsHurried(t *testing.T) {
+func TestHandlerThatHoldsFramesIsNotifiedOfPressure(t *testing.T) {
 	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: testStalledTimeout})
 	patients := 0
 	address := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler {

@@ -53,7 +53,7 @@ func TestCloseWithUnreadBytesLosesNothing(t *testing.T) {
 	}
 }
 
-func TestHalfClosedPeerGetsLargeAnswersToo(t *testing.T) {
+func TestHalfClosedPeerGetsLargeResponsesToo(t *testing.T) {
 	w := newHarness(t, net.Options{})
 	socket := connect(t, w.listenEcho(t, "127.0.0.1:0").Address())
 	const frames, size = 20, 300_000
@@ -95,7 +95,7 @@ func TestHalfClosedPeerGetsAPendingResponse(t *testing.T) {
 }
 
 // A local Close reports no error, whatever the peer does at the same time.
-func TestWhoClosesHearsNoError(t *testing.T) {
+func TestClosingSideGetsNoError(t *testing.T) {
 	w := newHarness(t, net.Options{})
 	for range 50 {
 		server, socket := w.acceptOne(t)
@@ -117,7 +117,7 @@ func TestWhoClosesHearsNoError(t *testing.T) {
 }
 
 // If the socket accepts only part of the loop's write, the writer goroutine sends the rest.
-func TestPartlyTakenSendsGoOn(t *testing.T) {
+func TestPartialSendsContinue(t *testing.T) {
 	w := newHarness(t, net.Options{})
 	server, socket := w.acceptOne(t)
 	const sends, size = 200, 60_001

@@ -249,7 +249,7 @@ func TestClaimsTakeLittleMemory(t *testing.T) {
 	exchange(t, connect(t, address), []byte("passes"))
 }
 
-func TestABrowserIsToldWhatThePortSpeaks(t *testing.T) {
+func TestBrowserGetsThePortsProtocol(t *testing.T) {
 	w := newHarness(t, net.Options{})
 	socket := connect(t, w.listenEcho(t, "127.0.0.1:0").Address())
 	_, _ = socket.Write([]byte("GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n"))

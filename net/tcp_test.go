@@ -30,7 +30,7 @@ func TestLocalhostMeansBothIPVersions(t *testing.T) {
 	}
 }
 
-func TestHalfClosedPeerGetsItsAnswers(t *testing.T) {
+func TestHalfClosedPeerGetsItsResponses(t *testing.T) {
 	w := newHarness(t, net.Options{})
 	socket := connect(t, w.listenEcho(t, "127.0.0.1:0").Address())
 	var sent []byte
@@ -45,7 +45,7 @@ func TestHalfClosedPeerGetsItsAnswers(t *testing.T) {
 	}
 }
 
-func TestResetIsHeardOnce(t *testing.T) {
+func TestResetIsReportedOnce(t *testing.T) {
 	w := newHarness(t, net.Options{})
 	server := &handler{}
 	listener := w.listen(t, "127.0.0.1:0", func(c env.Conn) env.ConnHandler { server.conn = c; return server })
@@ -128,7 +128,7 @@ func TestWritersAndTheLoopKeepOneOrder(t *testing.T) {
 	}
 }
 
-func TestReleasedFramesAreSpoilt(t *testing.T) {
+func TestReleasedFramesArePoisoned(t *testing.T) {
 	w := newHarness(t, net.Options{Poison: true})
 	server := &handler{}
 	server.onFrame = func(f *env.Frame) {

@@ -132,7 +132,7 @@ func TestPeerMayPauseWithinTLS(t *testing.T) {
 }
 
 // A client with the wrong protocol is disconnected, and the log explains the remedy.
-func TestStrangersToTLS(t *testing.T) {
+func TestWrongProtocolOnATLSListener(t *testing.T) {
 	var said atomic.Value
 	w, k := newTLSHarness(t, "required", net.Options{Log: func(line string) { said.Store(line) }})
 	listener := w.listenTLS(t, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })

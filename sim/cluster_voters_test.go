@@ -12,7 +12,7 @@ import (
 
 // A voter that returns with an empty disk cannot vote yet. The quorum tolerates another failure
 // only once it can.
-func TestNobodyVotesWithANewDisk(t *testing.T) {
+func TestNoVoterVotesWithANewDisk(t *testing.T) {
 	c := newSimulation(&plan.Plan{}, Options{})
 	for id := byte(1); id <= 3; id++ {
 		dir := protocol.UUID{id}

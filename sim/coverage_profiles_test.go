@@ -92,7 +92,7 @@ func TestSeedsHaveACompactedTopicWithRetentionBytes(t *testing.T) {
 	}
 }
 
-func TestEachProfileKeepsItsPromise(t *testing.T) {
+func TestEachProfileGeneratesItsKindOfPlan(t *testing.T) {
 	for _, profile := range Profiles() {
 		promise, ok := profilePromises[profile.PreferredName]
 		if !ok {

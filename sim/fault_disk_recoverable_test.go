@@ -9,7 +9,7 @@ import (
 )
 
 // A broker recovers everything when one of the two copies of a commit's description is corrupt.
-func TestDamageToWhatStandsTwiceTakesNothing(t *testing.T) {
+func TestCorruptionOfOneOfTwoCopiesLosesNothing(t *testing.T) {
 	sample.Skip(t)
 	met, seeds := uint64(0), sampleSize(1, 5)
 	for seed := range seeds {

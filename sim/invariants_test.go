@@ -13,7 +13,7 @@ import (
 )
 
 // Every reported invariant is in the table of package invariant, with the package that reports it.
-func TestEveryInvariantHasItsHome(t *testing.T) {
+func TestEveryInvariantHasItsPackage(t *testing.T) {
 	report := regexp.MustCompile(`(?:violate|Violate|wrong|say|Report|reportViolation|report(?:Internal|Quorum)Violation|newViolation|reportf|report(?:Internal|Quorum)f)\((?:\w+, )?"(\w+)"`)
 	named := map[string]bool{ // reported through a variable or a struct literal
 		"LostWrite": true, "InconsistentOffset": true, "DigestMismatch": true, "TaskIdle": true, "TwoActive": true,
@@ -75,7 +75,7 @@ func TestOutside(t *testing.T) {
 
 // The invariant that is expected to detect a mutant exists, and is checked outside the mutated
 // package.
-func TestMutantsAreExpectedByOraclesOutsideThem(t *testing.T) {
+func TestMutantsAreExpectedByInvariantsOutsideThem(t *testing.T) {
 	for _, m := range mutant.All() {
 		if !Outside(m.Invariant, m.Package) {
 			t.Errorf("%s of %s: oracle %q in %q", m.Name, m.Package, m.Invariant, OracleIn(m.Invariant))

@@ -39,7 +39,7 @@ client 3 fetch-version 4
    send 2 70ms 9x9
 `
 
-func TestThePageTellsWhatHappened(t *testing.T) {
+func TestPageDescribesWhatHappened(t *testing.T) {
 	p, err := plan.Parse(oversizedBatchPlan)
 	if err != nil {
 		t.Fatal(err)

@@ -129,7 +129,7 @@ func TestPlantedNondeterminismIsNoticed(t *testing.T) {
 
 // A finished run leaves no goroutines behind. Parked tasks would keep the whole simulation in
 // memory.
-func TestWorldsLeaveNothingBehind(t *testing.T) {
+func TestRunsLeaveNothingBehind(t *testing.T) {
 	before := runtime.NumGoroutine()
 	for seed := range sample.Size(t, 1, sampleSize(2, 8)) {
 		Run(Options{Seed: 40 + seed, Virtual: 5 * time.Second, Profile: "swarm"})

@@ -9,7 +9,7 @@ import (
 	"barnabas/fuzz/sample"
 )
 
-func TestRunRefusesBadOptions(t *testing.T) {
+func TestRunRejectsBadOptions(t *testing.T) {
 	for _, c := range []struct {
 		options Options
 		want    []string // prefixes of the violation details

@@ -179,8 +179,8 @@ func TestUnwritableOutputIsExitOne(t *testing.T) {
 	}
 }
 
-// TestStrangers points commands at a listener that accepts connections but is not a Kafka broker.
-func TestStrangers(t *testing.T) {
+// TestCommandsRejectANonKafkaListener points commands at a listener that accepts connections but is not a Kafka broker.
+func TestCommandsRejectANonKafkaListener(t *testing.T) {
 	t.Parallel()
 	// The subtests only wait, so they all run at once, whatever -test.parallel is.
 	var subtests sync.WaitGroup
@@ -225,9 +225,9 @@ func TestStrangers(t *testing.T) {
 	}
 }
 
-// TestStartClusterRefuses checks that an invalid --brokers setup is rejected before anything is
+// TestStartClusterRejects checks that an invalid --brokers setup is rejected before anything is
 // created.
-func TestStartClusterRefuses(t *testing.T) {
+func TestStartClusterRejects(t *testing.T) {
 	single := t.TempDir()
 	if err := os.WriteFile(filepath.Join(single, "meta.properties"), []byte("version=1\n"), 0o600); err != nil {
 		t.Fatal(err)

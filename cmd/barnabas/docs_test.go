@@ -274,8 +274,8 @@ func TestClaimsNameInvariants(t *testing.T) {
 	}
 }
 
-// TestGitIgnoresWhatDocsMake checks that the commands in the docs leave the working tree clean.
-func TestGitIgnoresWhatDocsMake(t *testing.T) {
+// TestGitIgnoresFilesThatDocsCreate checks that the commands in the docs leave the working tree clean.
+func TestGitIgnoresFilesThatDocsCreate(t *testing.T) {
 	ignored, err := os.ReadFile(repoRoot + "/.gitignore")
 	if err != nil {
 		t.Fatal(err)

@@ -138,7 +138,7 @@ func TestBrokerSettingsAreAlteredForOneAndForAll(t *testing.T) {
 	r.wantConfig(topics, "u", "retention.ms", "60000 from 3: log.retention.ms=60000(3) log.retention.hours=168(5)")
 }
 
-func TestAlterationsThatAreRefused(t *testing.T) {
+func TestAlterationsThatAreRejected(t *testing.T) {
 	r := newHarness(t, "journal.max.bytes", "1048576")
 	r.createTopic("t", 1)
 	empty := configOp(opSet, "retention.ms", "")
@@ -203,7 +203,7 @@ func TestSubscriptionsToClientMetricsAreKept(t *testing.T) {
 
 // Deleting an unknown config succeeds, because tools that mirror topics delete every config that is
 // at its default.
-func TestSettingsThatNobodyKnowsCanBeDeleted(t *testing.T) {
+func TestUnknownConfigsCanBeDeleted(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("t", 1)
 	r.mustAlter(topics, "t", configOp(opDelete, "message.format.version", ""), configOp(opSet, "retention.ms", "5"))
@@ -286,7 +286,7 @@ func TestBrokerSettingsWithoutEffectAreKept(t *testing.T) {
 	r.wantConfig(brokers, "1", "num.io.threads", "9 from 3: num.io.threads=9(3)")
 }
 
-func TestRepeatedResourcesAndSettingsAreRefused(t *testing.T) {
+func TestRepeatedResourcesAndSettingsAreRejected(t *testing.T) {
 	r := newHarness(t)
 	r.createTopic("t", 1)
 	r.createTopic("u", 1)
@@ -391,7 +391,7 @@ func TestPartitionsAreAdded(t *testing.T) {
 
 // Internal topics are also created with configs. If their creation failed, groups and transactions
 // would have no coordinator.
-func TestATopicIsMadeThoughTheBrokersLagsContradict(t *testing.T) {
+func TestTopicIsCreatedDespiteContradictoryBrokerLags(t *testing.T) {
 	r := newHarness(t)
 	r.mustAlter(brokers, "", configOp(opSet, "log.cleaner.min.compaction.lag.ms", "2"), configOp(opSet, "log.cleaner.max.compaction.lag.ms", "1"))
 	m := protocoltest.CreateTopic("t", 1, 1, "cleanup.policy", "compact")

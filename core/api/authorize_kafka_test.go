@@ -20,12 +20,12 @@ import (
 	"barnabas/core/protocol/protocoltest"
 )
 
-// TestKafkaRefusesTheSame sends each API of the table, in its first and last version, to this
+// TestKafkaRejectsTheSame sends each API of the table, in its first and last version, to this
 // broker and to Apache Kafka, as clients with different permissions. It fails if one of the two
 // denies what the other serves. cmd/barnabas/compat/kafka/authorization starts both brokers.
 //
 // The ACLs distinguish clients by their loopback addresses. 127.0.0.1 may do everything.
-func TestKafkaRefusesTheSame(t *testing.T) {
+func TestKafkaRejectsTheSame(t *testing.T) {
 	cases := aclCases()
 	here, kafka := connectLiveBroker(t, "BARNABAS_ADDRESS", cases), connectLiveBroker(t, "KAFKA_ADDRESS", cases)
 	requested := 0

@@ -194,7 +194,7 @@ func (r simulatedTarget) prepare(key int16) {
 	r.harness.prepare(key, r.led, r.other)
 }
 
-func TestEveryRequestAsksForKafkasRights(t *testing.T) {
+func TestEveryRequestRequiresKafkasPermissions(t *testing.T) {
 	r, led, other := newResourceHarness(t, nil)
 	checkAuthorization(t, simulatedTarget{r, led, other}, led, other)
 }
@@ -265,7 +265,7 @@ func TestTheRestIsServed(t *testing.T) {
 
 // If Read is revoked while a fetch is parked, the client does not receive a record that arrives
 // afterward.
-func TestAFetchThatWaitsAsksAgain(t *testing.T) {
+func TestParkedFetchIsAuthorizedAgain(t *testing.T) {
 	r := newScriptedHarness(t)
 	waiting := fetch("led", 0, 12)
 	waiting.MaxWaitMs, waiting.MinBytes = 10_000, 1

@@ -51,7 +51,7 @@ func (r *harness) committed() int64 {
 	return response.Groups[0].Topics[0].Partitions[0].CommittedOffset
 }
 
-func TestTwoMembersShareATopicAndGoOnAfterACrash(t *testing.T) {
+func TestTwoMembersShareATopicAndResumeAfterACrash(t *testing.T) {
 	r := newGroupHarness(t)
 	first, second := r.newMember(), r.newMember()
 	a, b := r.send(joinRequest(first), 9), r.send(joinRequest(second), 9)
@@ -118,7 +118,7 @@ func TestTwoMembersShareATopicAndGoOnAfterACrash(t *testing.T) {
 }
 
 // Deleting a topic deletes its offsets, and a group without other state is no longer listed.
-func TestOffsetsGoWithTheirTopic(t *testing.T) {
+func TestOffsetsAreDeletedWithTheirTopic(t *testing.T) {
 	r := newGroupHarness(t)
 	if code := r.commit(7, -1, ""); code != protocol.ErrNone {
 		t.Fatal(code)
@@ -136,7 +136,7 @@ func TestOffsetsGoWithTheirTopic(t *testing.T) {
 }
 
 // Oversized requests are rejected immediately, with the error codes that clients expect.
-func TestGroupsRefuseWhatIsTooLarge(t *testing.T) {
+func TestGroupsRejectWhatIsTooLarge(t *testing.T) {
 	r := newGroupHarness(t)
 	large := joinRequest("")
 	large.Protocols[0].Metadata = make([]byte, 1<<20)
@@ -169,7 +169,7 @@ func TestOnlyBrokersWriteInternalTopics(t *testing.T) {
 
 // A pending JoinGroup fails with NOT_COORDINATOR when the coordinator moves. Otherwise the client
 // would wait minutes for its own timeout.
-func TestWhoWaitsForAGenerationIsSentOn(t *testing.T) {
+func TestMemberAwaitingAGenerationIsRedirected(t *testing.T) {
 	r := newScriptedHarness(t, "group.initial.rebalance.delay.ms", "60000")
 	me := []int32{1}
 	r.publish(topic("__consumer_offsets", 1, me, me)...)
@@ -191,7 +191,7 @@ func TestWhoWaitsForAGenerationIsSentOn(t *testing.T) {
 }
 
 // A broker that is not a group's coordinator returns NOT_COORDINATOR in every version.
-func TestWhoDescribesAGroupElsewhereIsSentOn(t *testing.T) {
+func TestDescribeAtAnotherCoordinatorIsRedirected(t *testing.T) {
 	r := newHarness(t)
 	for version := range int16(7) {
 		row := r.request(&protocol.DescribeGroupsRequest{Groups: []string{"billing"}}, version).(*protocol.DescribeGroupsResponse).Groups[0]

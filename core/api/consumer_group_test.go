@@ -76,7 +76,7 @@ func (m *consumer) wantAssigned(has ...int32) {
 	}
 }
 
-func TestMembersOfTheNewProtocolShareATopicAndGoOnAfterACrash(t *testing.T) {
+func TestConsumerGroupMembersShareATopicAndResumeAfterACrash(t *testing.T) {
 	r := newGroupHarness(t)
 	a, b := r.newConsumer("a"), r.newConsumer("b")
 	a.join()
@@ -189,7 +189,7 @@ func TestAGroupChangesItsProtocolWhileItRuns(t *testing.T) {
 
 // A regular expression matches only the topics that each member may describe. The match changes
 // with the member's permissions.
-func TestAnExpressionStandsForWhatEachMemberMayKnow(t *testing.T) {
+func TestRegexSubscriptionMatchesOnlyAuthorizedTopics(t *testing.T) {
 	r := newGroupHarness(t)
 	secret := r.createTopic("orders-secret", 1).TopicId
 	hidden := map[string]bool{"orders-secret": true}

@@ -15,7 +15,7 @@ func (resignedController) Commit(_ []protocol.Record, done func(error)) {
 
 // A topic may appear to be gone because of a deletion that was never committed. A controller that
 // resigns therefore returns NOT_CONTROLLER for every topic, including those that it rejected.
-func TestAControllerThatResignsRefusesNothingByItself(t *testing.T) {
+func TestResigningControllerRejectsNothingItself(t *testing.T) {
 	rows := []protocol.DeletableTopicResult{{ErrorCode: protocol.ErrNone}, {ErrorCode: protocol.ErrUnknownTopicOrPartition}}
 	commitResults(resignedController{}, nil, rows, func(row *protocol.DeletableTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage

@@ -12,7 +12,7 @@ import (
 
 // A request may need more metadata than one journal commit can hold. It is rejected, and the broker
 // keeps running.
-func TestCreatingMoreThanACommitHoldsIsRefused(t *testing.T) {
+func TestCreatingMoreThanACommitHoldsIsRejected(t *testing.T) {
 	f := func(what string, topics ...protocol.CreatableTopic) {
 		t.Helper()
 		r := newHarness(t)

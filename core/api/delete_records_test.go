@@ -97,7 +97,7 @@ func TestDeletedRecordsAreGone(t *testing.T) {
 
 // An acknowledged deletion survives a power loss, because the response waits for the journal
 // commit.
-func TestADeletionIsDurableBeforeItIsAnswered(t *testing.T) {
+func TestDeletionIsDurableBeforeItsResponse(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.mustProduce("led", batch("a", "b"))
 	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Minute), 100_000)
@@ -119,7 +119,7 @@ func TestADeletionIsDurableBeforeItIsAnswered(t *testing.T) {
 }
 
 // A fetch that is parked at a deleted offset fails immediately.
-func TestAParkedFetchBelowTheNewStartIsAnswered(t *testing.T) {
+func TestParkedFetchBelowTheNewStartCompletes(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.mustProduce("led", batch("a"))
 	m := fetch("led", 0, 12)

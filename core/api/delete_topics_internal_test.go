@@ -9,7 +9,7 @@ import (
 
 // A broker reports that a topic does not exist, or already exists, only once its own metadata
 // agrees, because the client's next request goes to the same broker.
-func TestWhatIsRefusedIsKnownToo(t *testing.T) {
+func TestTopicErrorsWaitForTheBrokersMetadata(t *testing.T) {
 	var with, without metadata.Image
 	with.Topics.Set("t", &metadata.Topic{Name: "t"})
 	gone := &protocol.DeleteTopicsResponse{Responses: []protocol.DeletableTopicResult{{

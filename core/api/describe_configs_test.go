@@ -93,7 +93,7 @@ func TestDescribeConfigs(t *testing.T) {
 
 // Client metrics resources show only the configs in the metadata and no defaults, because none take
 // effect.
-func TestDescribeConfigsOfWhatIsNotHere(t *testing.T) {
+func TestDescribeConfigsOfUnknownResources(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.publish(configRecord(metadata.ResourceClientMetrics, "m", "interval.ms", "1000"), configRecord(metadata.ResourceGroup, "g", "share.isolation.level", "x"))
 	for _, c := range []struct {
@@ -133,7 +133,7 @@ func TestDescribeConfigsDescribesAResourceOnce(t *testing.T) {
 
 // Passwords and the values of unknown configs are never returned, either as a value or in a
 // synonym.
-func TestDescribeConfigsTellsNoSecret(t *testing.T) {
+func TestDescribeConfigsRevealsNoSecret(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.publish(
 		configRecord(metadata.ResourceBroker, "1", "ssl.key.password", "hunter2"), configRecord(metadata.ResourceBroker, "", "config.providers.vault.token", "hunter2"),

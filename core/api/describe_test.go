@@ -45,7 +45,7 @@ func TestDescribeCluster(t *testing.T) {
 	}
 }
 
-func TestFencedBrokersAreDescribedWhenAskedFor(t *testing.T) {
+func TestFencedBrokersAreDescribedOnRequest(t *testing.T) {
 	r := newScriptedHarness(t)
 	fenced := protocol.NewRegisterBrokerRecord()
 	fenced.BrokerId, fenced.Fenced, fenced.Rack = 7, true, protocol.String("shelf")
@@ -125,7 +125,7 @@ func TestTopicPartitionsAreDescribedInPages(t *testing.T) {
 	}
 }
 
-func TestTopicPartitionsSayWhereTheyAre(t *testing.T) {
+func TestDescribeTopicPartitionsListsTheReplicas(t *testing.T) {
 	r := newScriptedHarness(t)
 	m := protocoltest.DescribeTopicPartitions("followed", "leaderless")
 	response := r.request(m, 0).(*protocol.DescribeTopicPartitionsResponse)

@@ -14,7 +14,7 @@ import (
 // On a full disk, produce requests fail with the reason and everything else keeps working. Produce
 // resumes when space is freed, including by deleting records (rule J14). A broker can start on a
 // full disk (rule J15).
-func TestAFullDiskRefusesProduceOnly(t *testing.T) {
+func TestAFullDiskRejectsProduceOnly(t *testing.T) {
 	r := newHarness(t, "journal.max.bytes", "1048576", "log.segment.delete.delay.ms", "0", "internal.log.segment.bytes", "65536")
 	for _, name := range []string{"led", "other"} {
 		if code := r.tryCreateTopic(name); code != protocol.ErrNone {

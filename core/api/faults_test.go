@@ -19,7 +19,7 @@ func endOf(r *harness, topic string) int64 {
 
 // A dropped request has no effect. A request whose response is dropped takes full effect, but the
 // client does not learn of it.
-func TestRequestsAndAnswersAreLost(t *testing.T) {
+func TestRequestsAndResponsesAreLost(t *testing.T) {
 	faults := &resourceFault{index: -1}
 	r, _, _ := newResourceHarness(t, faults)
 	for _, tt := range []struct {
@@ -102,7 +102,7 @@ func TestAClientLeavesDuringADelay(t *testing.T) {
 
 // Requests that a broker sends on a client's behalf, to itself or to others, are not subject to
 // fault injection.
-func TestAFaultIsDrawnOnceARequest(t *testing.T) {
+func TestFaultIsChosenOncePerRequest(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)
 	faults.keys = nil
@@ -158,7 +158,7 @@ func TestThrottledConnectionsWait(t *testing.T) {
 }
 
 // With acks=0 there is no response to drop, but the connection is still closed.
-func TestNoAnswerIsLost(t *testing.T) {
+func TestNoResponseIsLost(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)
 	faults.fault = &api.Fault{AnswerLost: true}

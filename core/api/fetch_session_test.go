@@ -69,7 +69,7 @@ func (r *harness) wantSessionFetch(version int16, m *protocol.FetchRequest, want
 	}
 }
 
-func TestASessionTellsWhatIsNews(t *testing.T) {
+func TestSessionReturnsOnlyChanges(t *testing.T) {
 	for _, version := range []int16{7, 12, 13, 18} {
 		r := newScriptedHarness(t)
 		size := len(batch("a"))
@@ -94,7 +94,7 @@ func TestASessionTellsWhatIsNews(t *testing.T) {
 	}
 }
 
-func TestASessionGoesOnOnlyAtItsEpoch(t *testing.T) {
+func TestSessionContinuesOnlyAtItsEpoch(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led"), 1, "led:0")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 1, 2), 0, "INVALID_FETCH_SESSION_EPOCH")
@@ -113,7 +113,7 @@ func TestASessionGoesOnOnlyAtItsEpoch(t *testing.T) {
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0), 0, "")
 }
 
-func TestErrorsAreAlwaysNewsAndSoIsTheirEnd(t *testing.T) {
+func TestSessionAlwaysReturnsErrorsAndTheirEnd(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led@7", "elsewhere"), 1, "led:OFFSET_OUT_OF_RANGE elsewhere:NOT_LEADER_OR_FOLLOWER")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 1, 1, "-elsewhere"), 1, "led:OFFSET_OUT_OF_RANGE")
@@ -166,7 +166,7 @@ func TestSessionsGiveWay(t *testing.T) {
 
 // A fetch may be parked for longer than its session is protected from eviction. Eviction must
 // complete the fetch, because nothing else would wake it.
-func TestAFetchIsAnsweredWhenItsSessionGivesWay(t *testing.T) {
+func TestFetchCompletesWhenItsSessionIsEvicted(t *testing.T) {
 	r := newScriptedHarness(t, "max.incremental.fetch.session.cache.slots", "1")
 	r.wantSessionFetch(12, sessionFetchRequest(12, 0, 0, "led"), 1, "led:0")
 	m := sessionFetchRequest(12, 1, 1)

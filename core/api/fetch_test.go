@@ -136,7 +136,7 @@ func TestFetchVerdictsInEveryVersion(t *testing.T) {
 }
 
 // A fetch to the wrong broker returns the current leader and its endpoint.
-func TestARefusedFetchNamesTheLeader(t *testing.T) {
+func TestARejectedFetchNamesTheLeader(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.registerSecondBroker(false)
 	for _, topic := range []string{"followed", "elsewhere"} {
@@ -160,7 +160,7 @@ func asFollower(m *protocol.FetchRequest, id int32, version int16) {
 	}
 }
 
-func TestFetchSaysWhereLogsPart(t *testing.T) {
+func TestFetchReturnsTheDivergingEpoch(t *testing.T) {
 	r := newScriptedHarness(t)
 	r.mustProduce("led", batch("a", "b"))
 	m := fetch("led", 2, 12)
@@ -282,7 +282,7 @@ func TestAFetchWaitsForEnoughOrForItsTime(t *testing.T) {
 }
 
 // If MinBytes exceeds the size limit, the fetch completes once the limit is reached.
-func TestAFetchWhoseLeastIsAboveItsLimitIsAnsweredWithWhatFits(t *testing.T) {
+func TestFetchWithMinBytesAboveItsLimitReturnsWhatFits(t *testing.T) {
 	r := newScriptedHarness(t)
 	for range 4 {
 		r.mustProduce("led", batch("x"))
@@ -297,7 +297,7 @@ func TestAFetchWhoseLeastIsAboveItsLimitIsAnsweredWithWhatFits(t *testing.T) {
 	}
 }
 
-func TestAFetchOfADeletedTopicIsAnswered(t *testing.T) {
+func TestFetchOfADeletedTopicCompletes(t *testing.T) {
 	r := newScriptedHarness(t)
 	m := fetch("led", 0, 12)
 	m.MaxWaitMs = 60_000

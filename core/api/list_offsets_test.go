@@ -136,7 +136,7 @@ func TestTheLatestOffsetIsNotAvailableAtOnceAfterAnElection(t *testing.T) {
 	}
 }
 
-func TestListOffsetsRefusesTimestampsOfLaterVersionsAndRepeats(t *testing.T) {
+func TestListOffsetsRejectsTimestampsOfLaterVersionsAndRepeats(t *testing.T) {
 	r := newScriptedHarness(t)
 	for timestamp, since := range map[int64]int16{-1: 1, -2: 1, -3: 7, -4: 8, -5: 9, -6: 11, -7: 99} {
 		for version := int16(1); version <= 11; version++ {

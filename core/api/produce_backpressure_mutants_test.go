@@ -13,7 +13,7 @@ func TestHeldFindMutants(t *testing.T) {
 	mutant.Switch(mutant.HeldGoesOnTwice)
 	defer func() {
 		if recover() == nil {
-			t.Error("TestWhatIsAwayIsLeftAlone does not detect that a suspended request is resumed")
+			t.Error("TestBackpressureDoesNotResumeASuspendedRequest does not detect that a suspended request is resumed")
 		}
 	}()
 	var h backpressureQueue

@@ -129,7 +129,7 @@ func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 
 // A request that times out under backpressure gets an error with the reason, and none of it is
 // appended.
-func TestWhatIsHeldForTooLongIsRefusedWhole(t *testing.T) {
+func TestRequestHeldTooLongIsRejectedWhole(t *testing.T) {
 	r := newScriptedHarness(t, "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "65536")
 	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(time.Hour), 400)
 	all := r.flood(200, 2*time.Second)

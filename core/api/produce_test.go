@@ -128,7 +128,7 @@ func TestARepeatHasTheTimeOfTheFirst(t *testing.T) {
 }
 
 // A rejected batch leaves no trace: the next batch gets the next offset.
-func TestRefusedBatchesTakeNoOffset(t *testing.T) {
+func TestRejectedBatchesTakeNoOffset(t *testing.T) {
 	r := newScriptedHarness(t)
 	if got := r.mustProduce("led", batch("a", "b")); got != 0 {
 		t.Fatalf("the first batch is at %d", got)
@@ -179,7 +179,7 @@ func TestOneRefusalLeavesTheOtherPartitionsAlone(t *testing.T) {
 	}
 }
 
-func TestAcksNoneIsNotAnsweredAndAnErrorClosesTheConnection(t *testing.T) {
+func TestAcksNoneHasNoResponseAndAnErrorClosesTheConnection(t *testing.T) {
 	r := newScriptedHarness(t)
 	for version := int16(3); version <= 13; version++ {
 		good := r.send(produce("led", 0, batch("a"), version), version)

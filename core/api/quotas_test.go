@@ -159,7 +159,7 @@ func TestRequestsAreThrottled(t *testing.T) {
 }
 
 // Quotas are described exactly as they were set, and can be filtered by entity component.
-func TestQuotasAreToldAsTheyWereSet(t *testing.T) {
+func TestQuotasAreDescribedAsTheyWereSet(t *testing.T) {
 	r := newHarness(t)
 	everybody := entity{EntityType: "user"}
 	r.setQuotas([]entity{user("alice"), clientID("c")}, rate("producer_byte_rate", 1<<40+1), rate("consumer_byte_rate", 3))
@@ -230,7 +230,7 @@ func quotasIn(response *protocol.DescribeClientQuotasResponse) string {
 
 // An invalid quota is rejected for its entity only, and none of that entity's operations are
 // applied.
-func TestWrongQuotasAreRefused(t *testing.T) {
+func TestWrongQuotasAreRejected(t *testing.T) {
 	r := newHarness(t)
 	alice := []entity{user("alice")}
 	good := rate("producer_byte_rate", 1)

@@ -245,7 +245,7 @@ func (f *resourceFault) Any() bool { return f.fault != nil }
 // Every resource of a request, and the request as a whole, can be rejected in every version. The
 // error lands in the field where clients expect it, and the other resources are handled as the
 // API's spec says. A new API must declare its resources and how to reject it.
-func TestEachThingIsRefusedWhereItBelongs(t *testing.T) {
+func TestEachResourceIsRejectedInItsOwnField(t *testing.T) {
 	faults := &resourceFault{}
 	r, led, other := newResourceHarness(t, faults)
 	const injected = protocol.ErrPolicyViolation // never returned otherwise

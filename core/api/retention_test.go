@@ -8,7 +8,7 @@ import (
 )
 
 // A fetch that is parked at an offset that retention deletes fails immediately.
-func TestAParkedFetchOfWhatExpiresIsAnswered(t *testing.T) {
+func TestParkedFetchOfExpiredRecordsCompletes(t *testing.T) {
 	r := newScriptedHarness(t, "log.retention.check.interval.ms", "1000")
 	r.publish(topic("brief", 1, []int32{1}, []int32{1}, "retention.ms", "1", "internal.segment.bytes", "1")...)
 	r.mustProduce("brief", batch("a"))

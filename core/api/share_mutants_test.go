@@ -8,7 +8,7 @@ import (
 	"barnabas/core/mutant"
 )
 
-func TestQueuesFindMutants(t *testing.T) {
+func TestShareGroupsFindMutants(t *testing.T) {
 	defer mutant.Switch(mutant.None)
 	mutant.Switch(mutant.QueueStartUnwritten)
 	if got := afterAnotherLeader(t); got == "2-4×1" {

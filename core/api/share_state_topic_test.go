@@ -9,7 +9,7 @@ import (
 )
 
 // The share group state topic retains all records until its coordinators delete them.
-func TestWhatShareGroupsHaveDoneIsNotForgotten(t *testing.T) {
+func TestShareGroupStateIsNotForgotten(t *testing.T) {
 	r := newShareHarness(t, 0)
 	alter := func(topic, name, value string) protocol.Error {
 		m := protocoltest.IncrementalAlterConfigs(metadata.ResourceTopic, topic, name, value)

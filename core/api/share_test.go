@@ -178,7 +178,7 @@ func TestMembersOfAShareGroupDivideAPartition(t *testing.T) {
 	}
 }
 
-func TestAShareGroupGoesOnAfterAPowerLoss(t *testing.T) {
+func TestShareGroupResumesAfterAPowerLoss(t *testing.T) {
 	r := newShareHarness(t, 0)
 	a := r.newShareConsumer("a")
 	r.mustProduce("led", batch("0", "1", "2", "3", "4"))

@@ -9,7 +9,7 @@ import (
 )
 
 // Every API can be rejected as a whole.
-func TestEveryRowRefuses(t *testing.T) {
+func TestEveryRowRejects(t *testing.T) {
 	for key, row := range NewSpecs() {
 		if row != nil && row.reject == nil {
 			t.Errorf("key %d lacks reject", key)
@@ -19,7 +19,7 @@ func TestEveryRowRefuses(t *testing.T) {
 
 // Without fault injection and authorization, dispatching a request and checking its resources
 // allocate nothing.
-func TestADoorThatIsOpenTakesNoMemory(t *testing.T) {
+func TestDispatchWithoutAuthorizationAllocatesNothing(t *testing.T) {
 	h := &Handlers{Guard: &Guard{}, specs: &Specs{}}
 	h.slicer.budget = 1
 	passed := 0

@@ -97,7 +97,7 @@ type versioned struct {
 
 // A request with very many partitions delays other clients by at most one time slice, and still
 // gets a complete response.
-func TestOthersAreServedBetweenTwoTurns(t *testing.T) {
+func TestOtherClientsAreServedBetweenTimeSlices(t *testing.T) {
 	const partitions = 3000
 	r := newManyPartitionHarness(t, partitions, largeMemoryConfigs...)
 	r.machine.Node.CostBase = time.Millisecond // per step
@@ -178,7 +178,7 @@ func countSuccesses(m protocol.Message) (n int) {
 
 // A long poll is woken by records in a partition that it has already scanned, even while it is
 // still scanning others.
-func TestALongPollInTurnsMissesNothing(t *testing.T) {
+func TestTimeSlicedLongPollMissesNothing(t *testing.T) {
 	const partitions = 3000
 	r := newManyPartitionHarness(t, partitions)
 	r.machine.Node.CostBase = time.Millisecond

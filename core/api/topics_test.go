@@ -24,7 +24,7 @@ func names(m *protocol.MetadataResponse) (all []string) {
 	return all
 }
 
-func TestMetadataOfAllTopicsOrOfThoseAskedFor(t *testing.T) {
+func TestMetadataOfAllOrRequestedTopics(t *testing.T) {
 	r := newHarness(t, "auto.create.topics.enable", "false")
 	none := strings.SplitN(protocol.ErrNone.Error(), ":", 2)[0]
 	a, b := r.createTopic("a", 2), r.createTopic("b", 1)
@@ -71,7 +71,7 @@ func TestMetadataOfAllTopicsOrOfThoseAskedFor(t *testing.T) {
 	}
 }
 
-func TestMetadataMakesTopicsWhenClientAndBrokerAllowIt(t *testing.T) {
+func TestMetadataCreatesTopicsWhenClientAndBrokerAllowIt(t *testing.T) {
 	f := func(enabled string, allow bool, version int16, want protocol.Error) {
 		t.Helper()
 		r := newHarness(t, "auto.create.topics.enable", enabled, "num.partitions", "3")
@@ -97,7 +97,7 @@ func TestMetadataMakesTopicsWhenClientAndBrokerAllowIt(t *testing.T) {
 	f("false", true, 0, protocol.ErrUnknownTopicOrPartition)
 }
 
-func TestMetadataDoesNotMakeTopicsWithNamesThatCantBe(t *testing.T) {
+func TestMetadataCreatesNoTopicWithAnInvalidName(t *testing.T) {
 	r := newHarness(t)
 	for i, name := range []string{".", "..", "a b", "a/b", "ä", strings.Repeat("a", 250), "__cluster_metadata"} {
 		row := r.request(protocoltest.Metadata(name, fmt.Sprintf("good-%d", i)), 12).(*protocol.MetadataResponse).Topics
@@ -115,7 +115,7 @@ func TestMetadataDoesNotMakeTopicsWithNamesThatCantBe(t *testing.T) {
 
 // A producer retries for a topic that may still be created, but fails immediately on an invalid
 // name.
-func TestNamesThatCantBeAreToldFromThoseNobodyHas(t *testing.T) {
+func TestInvalidTopicNamesDifferFromUnknownOnes(t *testing.T) {
 	r := newHarness(t, "auto.create.topics.enable", "false")
 	for name, want := range map[string]protocol.Error{
 		"a b": protocol.ErrInvalidTopicException, "": protocol.ErrInvalidTopicException, "a": protocol.ErrUnknownTopicOrPartition,
@@ -136,7 +136,7 @@ func TestNamesThatCantBeAreToldFromThoseNobodyHas(t *testing.T) {
 
 // Monitoring tools request the offsets topic. If it were auto-created like any other topic,
 // committed offsets would expire after a week.
-func TestInternalTopicsAreNotMadeByWhoAsksForThem(t *testing.T) {
+func TestInternalTopicsAreNotCreatedOnRequest(t *testing.T) {
 	r := newHarness(t)
 	for _, name := range []string{"__consumer_offsets", "__transaction_state", "__share_group_state"} {
 		if code := r.request(protocoltest.Metadata(name), 12).(*protocol.MetadataResponse).Topics[0].ErrorCode; code != protocol.ErrUnknownTopicOrPartition {
@@ -146,7 +146,7 @@ func TestInternalTopicsAreNotMadeByWhoAsksForThem(t *testing.T) {
 }
 
 // The CreateTopics response includes the new topic's configs (KIP-525).
-func TestAnAnswerTellsTheSettingsOfANewTopic(t *testing.T) {
+func TestCreateTopicsReturnsTheConfigs(t *testing.T) {
 	r := newHarness(t)
 	m := protocoltest.CreateTopic("t", 1, 1, "retention.ms", "5")
 	reported := make(map[string]string)
@@ -160,7 +160,7 @@ func TestAnAnswerTellsTheSettingsOfANewTopic(t *testing.T) {
 
 // The suggestion for a mistyped config name is expensive, so it is not computed for thousands of
 // topics.
-func TestManyUnknownSettingsHoldNobodyUp(t *testing.T) {
+func TestManyUnknownConfigsDelayNoClient(t *testing.T) {
 	r := newHarness(t)
 	m := protocol.NewCreateTopicsRequest()
 	for i := range 3000 {
@@ -175,7 +175,7 @@ func TestManyUnknownSettingsHoldNobodyUp(t *testing.T) {
 	}
 }
 
-func TestTopicsThatWereMadeAreThereAndThoseDeletedAreGone(t *testing.T) {
+func TestCreatedTopicsExistAndDeletedOnesDoNot(t *testing.T) {
 	r := newHarness(t, "auto.create.topics.enable", "false")
 	a := r.createTopic("a", 3)
 	if a.ErrorCode != protocol.ErrNone || a.NumPartitions != 3 || a.TopicId.IsZero() {
@@ -209,7 +209,7 @@ func TestTopicsThatWereMadeAreThereAndThoseDeletedAreGone(t *testing.T) {
 	}
 }
 
-func TestTopicsAreNotDeletedWhereThatIsOff(t *testing.T) {
+func TestTopicDeletionCanBeDisabled(t *testing.T) {
 	r := newHarness(t, "delete.topic.enable", "false")
 	r.createTopic("a", 1)
 	r.checkEveryVersion("by name", protocol.KeyDeleteTopics, 1, protocol.ErrTopicDeletionDisabled, func(version int16) protocol.Message {

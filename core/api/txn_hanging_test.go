@@ -19,7 +19,7 @@ func lastStableOffset(r *harness, topic string) int64 {
 
 // An open transaction that no coordinator knows is aborted once it exceeds the maximum transaction
 // timeout.
-func TestWhatNobodyCoordinatesIsAborted(t *testing.T) {
+func TestHangingTransactionIsAborted(t *testing.T) {
 	r := newHarness(t, "transaction.max.timeout.ms", "600000", "transaction.partition.verification.enable", "false",
 		"transaction.state.log.num.partitions", "2")
 	r.request(protocoltest.Metadata("orders"), 12)

@@ -12,6 +12,6 @@ func TestMarkersFindMutants(t *testing.T) {
 	defer mutant.Switch(mutant.None)
 	mutant.Switch(mutant.MarkerRepeatAnsweredEarly)
 	if countEarlyResponses(t) == 0 {
-		t.Error("TestARepeatedMarkerIsNotAnsweredEarly does not detect a response to a repeated marker before it is committed")
+		t.Error("TestRepeatedMarkerIsNotAcknowledgedEarly does not detect a response to a repeated marker before it is committed")
 	}
 }

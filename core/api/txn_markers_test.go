@@ -33,7 +33,7 @@ func countEarlyResponses(t *testing.T) (responded int) {
 
 // A coordinator that got no response resends a marker. The retry must wait too, because the first
 // copy can be lost with this leader until it is committed.
-func TestARepeatedMarkerIsNotAnsweredEarly(t *testing.T) {
+func TestRepeatedMarkerIsNotAcknowledgedEarly(t *testing.T) {
 	if n := countEarlyResponses(t); n > 0 {
 		t.Errorf("%d of 2 requests got a response before the marker was committed", n)
 	}

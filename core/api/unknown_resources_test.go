@@ -7,7 +7,7 @@ import (
 )
 
 // Cluster UIs list resources that do not exist yet, and must get a well-formed response.
-func TestWhatThereIsNotIsToldInEveryVersion(t *testing.T) {
+func TestUnknownResourcesAreReportedInEveryVersion(t *testing.T) {
 	r := newHarness(t)
 	for version := range int16(6) {
 		if a := r.request(protocol.NewListGroupsRequest(), version).(*protocol.ListGroupsResponse); a.ErrorCode != protocol.ErrNone || len(a.Groups) > 0 {

@@ -156,7 +156,7 @@ func minimalRequest(key, version int16) protocol.Message {
 
 // Every advertised API responds in every version, and the response encodes and decodes in that
 // version.
-func TestEveryAPIAnswersInEveryVersion(t *testing.T) {
+func TestEveryAPIRespondsInEveryVersion(t *testing.T) {
 	r := newHarness(t)
 	id := r.createTopic("led", 1).TopicId
 	advertised := r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
@@ -240,7 +240,7 @@ func minimalRequestCode(key, version int16) protocol.Error {
 }
 
 // An empty request is valid in every API and version.
-func TestEveryAPIAnswersAnEmptyRequest(t *testing.T) {
+func TestEveryAPIRespondsToAnEmptyRequest(t *testing.T) {
 	r := newHarness(t)
 	advertised := r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
 	for _, row := range advertised.ApiKeys {
@@ -257,7 +257,7 @@ func TestEveryAPIAnswersAnEmptyRequest(t *testing.T) {
 
 // An API that Kafka defines but the broker does not advertise closes the connection, like an
 // unknown API key.
-func TestWhatIsNotAdvertisedIsRefused(t *testing.T) {
+func TestUnadvertisedRequestsAreRejected(t *testing.T) {
 	r := newHarness(t)
 	advertised := r.request(protocol.NewApiVersionsRequest(), 4).(*protocol.ApiVersionsResponse)
 	rejected := 0

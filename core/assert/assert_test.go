@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-func TestWhatHoldsGoesOn(t *testing.T) { That(true, "two is two") }
+func TestTrueAssertionContinues(t *testing.T) { That(true, "two is two") }
 
-func TestWhatDoesNotHoldStopsWithItsText(t *testing.T) {
+func TestFalseAssertionPanicsWithItsText(t *testing.T) {
 	defer func() {
 		err, _ := recover().(error)
 		var failure Failure

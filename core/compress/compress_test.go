@@ -64,7 +64,7 @@ func randomContent(t *rapid.T) []byte {
 	return bytes.Repeat(piece, rapid.IntRange(1, 60).Draw(t, "times"))
 }
 
-func TestWhatAClientCompressesIsOpened(t *testing.T) {
+func TestDecompressesClientOutput(t *testing.T) {
 	theirs := clientCompressors(t)
 	var d Decoder // shared, to check that no state leaks between batches
 	rapid.Check(t, func(t *rapid.T) {
@@ -78,7 +78,7 @@ func TestWhatAClientCompressesIsOpened(t *testing.T) {
 	})
 }
 
-func TestWhatWeCompressAClientOpens(t *testing.T) {
+func TestClientDecompressesOurOutput(t *testing.T) {
 	var d Decoder
 	var e Encoder
 	levels := map[Codec][]int{Gzip: {-1, 1, 9}, Snappy: {0}, LZ4: {1, 9, 17}, Zstd: {-131072, 1, 3, 22}}

@@ -8,7 +8,7 @@ import (
 
 // Kafka's client compresses a few words identically at levels 3, 20 and 22, except for windows of
 // 2, 32 and 128 MiB.
-func TestWhatKafkaCompressesAtItsHighestLevelsIsOpened(t *testing.T) {
+func TestDecompressesKafkasHighestLevels(t *testing.T) {
 	var d Decoder
 	for _, text := range []string{
 		"28b52ffd00586400003068656c6c6f200100994b11010000",

@@ -7,7 +7,7 @@ import (
 )
 
 // An unsupported authorizer would enforce nothing, so startup rejects it.
-func TestRightsAreReadOrRefused(t *testing.T) {
+func TestAuthorizerConfigsAreParsedOrRejected(t *testing.T) {
 	for _, c := range []struct {
 		given []string
 		want  string // the error, or the super users

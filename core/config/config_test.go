@@ -309,8 +309,8 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// TestDrawnSettingsAreValid tries every combination of the sizes that depend on each other.
-func TestDrawnSettingsAreValid(t *testing.T) {
+// TestRandomConfigsAreValid tries every combination of the sizes that depend on each other.
+func TestRandomConfigsAreValid(t *testing.T) {
 	dependent := []string{
 		"message.max.bytes", "journal.segment.bytes", "journal.max.bytes", "journal.checkpoint.bytes", "journal.commit.max.bytes",
 		"arena.max.bytes", "arena.chunk.bytes",

@@ -16,7 +16,7 @@ func layerOf(words string) func(string) (string, bool) {
 	return func(name string) (string, bool) { v, ok := given[name]; return v, ok }
 }
 
-func TestWhatTheMetadataSayLiesOnTop(t *testing.T) {
+func TestDynamicConfigsOverrideStaticOnes(t *testing.T) {
 	start, _, err := Parse([]Pair{{Name: "message.max.bytes", Value: "5000"}, {Name: "log.retention.hours", Value: "1"}})
 	if err != nil {
 		t.Fatal(err)
@@ -58,7 +58,7 @@ func TestWhatTheMetadataSayLiesOnTop(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoDefaultOfTopicsChangesToo(t *testing.T) {
+func TestBrokerOnlyConfigsAreDynamicToo(t *testing.T) {
 	start, _, err := Parse([]Pair{{Name: "max.connections", Value: "5"}, {Name: "max.connections.per.ip.overrides", Value: "::1:3"}})
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +76,7 @@ func TestWhatIsNoDefaultOfTopicsChangesToo(t *testing.T) {
 	}
 }
 
-func TestWhatMayChangeWhileABrokerRuns(t *testing.T) {
+func TestWhichConfigsAreDynamic(t *testing.T) {
 	for name, want := range map[string]bool{
 		"log.retention.ms": true, "log.retention.minutes": false, "log.retention.hours": false, "log.segment.bytes": true,
 		"message.max.bytes": true, "compression.type": true, "min.insync.replicas": true, "log.cleanup.policy": true,
@@ -94,7 +94,7 @@ func TestWhatMayChangeWhileABrokerRuns(t *testing.T) {
 }
 
 // Kafka's dynamic broker configs are dynamic here too, except for listeners and authentication.
-func TestWhatKafkaChangesChangesHere(t *testing.T) {
+func TestKafkasDynamicConfigsAreDynamic(t *testing.T) {
 	forEachKafkaConfig(t, func(of, name, _, when string) {
 		if of != "broker" || findRow(name) < 0 || name == "listeners" || name == "listener.security.protocol.map" || strings.HasPrefix(name, "sasl.") ||
 			name == ProvidersConfig {

@@ -26,7 +26,7 @@ func TestJAASTextsAreRead(t *testing.T) {
 	}
 }
 
-func TestJAASTextsThatSayWhatIsNotHereAreRefused(t *testing.T) {
+func TestUnsupportedJAASConfigsAreRejected(t *testing.T) {
 	const scram, plain = "org.apache.kafka.common.security.scram.ScramLoginModule", "org.apache.kafka.common.security.plain.PlainLoginModule"
 	for text, want := range map[string]string{
 		"":                                        "semicolon",

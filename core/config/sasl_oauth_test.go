@@ -33,7 +33,7 @@ func TestKafkasSettingsOfTokensAreRead(t *testing.T) {
 }
 
 // OAUTHBEARER requires a configured token issuer. Otherwise any client could forge a token.
-func TestTokensOfEverybodyAreRefused(t *testing.T) {
+func TestUnsafeOrInvalidOAuthConfigsAreRejected(t *testing.T) {
 	for change, want := range map[string]string{
 		"sasl.oauthbearer.jwks.endpoint.url=":                                  "must be set to the issuer's JWKS",
 		"sasl.oauthbearer.jwks.endpoint.url=/etc/keys.json":                    "must be an https://",

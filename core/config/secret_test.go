@@ -27,8 +27,8 @@ var kafkaTypeNames = map[Type]string{
 	Ratio: "DOUBLE", Amount: "DOUBLE", Short: "SHORT", Double: "DOUBLE", Class: "CLASS", Password: "PASSWORD",
 }
 
-// TestKafkasSettingsAreWhatKafkaSays checks the tables against Kafka's own definitions.
-func TestKafkasSettingsAreWhatKafkaSays(t *testing.T) {
+// TestKafkasConfigsMatchKafka checks the tables against Kafka's own definitions.
+func TestKafkasConfigsMatchKafka(t *testing.T) {
 	numbers := map[string]int8{"broker": ResourceBroker, "topic": ResourceTopic, "group": ResourceGroup, "client-metrics": ResourceClientMetrics}
 	words := map[updateMode]string{readOnly: "read-only", perBroker: "per-broker", clusterWide: "cluster-wide"}
 	known := 0

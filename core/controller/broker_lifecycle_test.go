@@ -43,7 +43,7 @@ func TestABrokerThatLostSomethingLeavesTheISR(t *testing.T) {
 	}
 }
 
-func TestTwoBrokersOfOneIDAreToldApart(t *testing.T) {
+func TestTwoBrokersWithOneIDAreDistinguished(t *testing.T) {
 	r := newHarness(t, 2)
 	if a := r.sendRegistration(1, 77, 9, -1, true); a.ErrorCode != protocol.ErrDuplicateBrokerRegistration {
 		t.Errorf("another directory while the first broker is alive: got %v", a.ErrorCode)

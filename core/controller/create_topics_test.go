@@ -13,7 +13,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 )
 
-func TestATopicIsMadeOrRefusedWithTheReason(t *testing.T) {
+func TestTopicIsCreatedOrRejectedWithTheReason(t *testing.T) {
 	r := newHarness(t, 3)
 	r.create(topic("taken", 1, 1))
 	f := func(request protocol.CreatableTopic, want protocol.Error) {
@@ -102,7 +102,7 @@ func TestDefaultsAreTheControllers(t *testing.T) {
 	}
 }
 
-func TestATopicNamedTwiceIsNotMadeAndTheOthersAre(t *testing.T) {
+func TestOnlyTheDuplicateTopicIsNotCreated(t *testing.T) {
 	r := newHarness(t, 1)
 	var codes []protocol.Error
 	for _, row := range r.createAll(false, topic("a", 1, 1), topic("b", 1, 1), topic("a", 2, 1), topic("?", 1, 1), topic("c", 1, 1)) {
@@ -123,7 +123,7 @@ func TestATopicNamedTwiceIsNotMadeAndTheOthersAre(t *testing.T) {
 	}
 }
 
-func TestValidateOnlySaysWhatWouldHappenAndChangesNothing(t *testing.T) {
+func TestValidateOnlyReportsTheResultAndChangesNothing(t *testing.T) {
 	r := newHarness(t, 1)
 	before := describe(r.c.Image())
 	rows := r.createAll(true, topic("a", 3, 1), topic("?", 1, 1))
@@ -228,7 +228,7 @@ func TestTopicsAreDeletedByNameOrID(t *testing.T) {
 	}
 }
 
-func TestSettingsGoWithTheirTopic(t *testing.T) {
+func TestConfigsAreDeletedWithTheirTopic(t *testing.T) {
 	r := newHarness(t, 1)
 	r.create(protocoltest.Topic("a", 1, 1, "retention.ms", "5"))
 	records, _ := r.c.DeleteTopics(protocoltest.DeleteTopic("a", 0))

@@ -34,7 +34,7 @@ func (r *harness) setFeatureLevel(feature string, level int16) {
 
 // The brokers of t-0 stop in order, and return. A broker that returns with a new disk never causes
 // other replicas to truncate, even if ELR is disabled.
-func TestWhoComesBackWithAnotherDisk(t *testing.T) {
+func TestBrokerReturnsWithAnotherDisk(t *testing.T) {
 	type back struct {
 		id    int32
 		disk  byte // 1, 2 and 3 are the brokers' original disks

@@ -8,7 +8,7 @@ import (
 
 // A broker with a full disk leads only if no other ISR member can, and gets a replica only if no
 // other broker can take it.
-func TestWhoHasNoRoomLeadsWhatNobodyElseCan(t *testing.T) {
+func TestFullBrokerLeadsOnlyWithoutAnAlternative(t *testing.T) {
 	r := newHarness(t, 3)
 	r.create(assigned("t", []int32{1, 2, 3}))
 	r.create(assigned("alone", []int32{1}))

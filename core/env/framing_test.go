@@ -52,7 +52,7 @@ func splitFrames(t *testing.T, s *env.Splitter, chunk []byte) (frames [][]byte) 
 	return frames
 }
 
-func TestSplitterCutsTheSameFramesWhateverTheChunks(t *testing.T) {
+func TestSplitterYieldsTheSameFramesForAnyChunks(t *testing.T) {
 	sizes := []int{0, 1, 3, 4, 5, 0, 0, 100, 1000, 70_000, 0, 2}
 	var stream []byte
 	for _, size := range sizes {
@@ -81,7 +81,7 @@ func TestSplitterCutsTheSameFramesWhateverTheChunks(t *testing.T) {
 	}
 }
 
-func TestSplitterRefusesLengthsOutOfBounds(t *testing.T) {
+func TestSplitterRejectsLengthsOutOfBounds(t *testing.T) {
 	for _, length := range []uint32{101, 1 << 31, 0xFFFFFFFF} {
 		s := env.NewSplitter(100, &countingMemory{})
 		_, _, err := s.Next(binary.BigEndian.AppendUint32(nil, length))
@@ -179,7 +179,7 @@ func (m *reusingMemory) Take(size int) *env.Frame {
 
 func (m *reusingMemory) Give(*env.Frame) {}
 
-func TestAStrangersProtocolIsNamed(t *testing.T) {
+func TestForeignProtocolIsIdentified(t *testing.T) {
 	for first, want := range map[string]string{
 		"GET / HTTP/1.1\r\n": "HTTP", "POST /": "HTTP", "\x16\x03\x01\x02\x00\x01": "a TLS handshake", "SSH-2.0-x": "SSH", "PRI * HTTP/2": "HTTP/2",
 		"\xff\xff\xff\xff": "", "hello": "",

@@ -7,7 +7,7 @@ import (
 	"barnabas/core/internal/knob"
 )
 
-func TestLimitsAreTheUsualOnesUnlessDrawn(t *testing.T) {
+func TestLimitsHaveDefaultsUnlessRandomized(t *testing.T) {
 	names := make(map[string]bool)
 	for _, l := range AllLimits() {
 		if names[l.String()] || l.String() == "" || l.Default() < 1 || Limits(nil).Of(l) != l.Default() {

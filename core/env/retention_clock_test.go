@@ -9,7 +9,7 @@ import (
 )
 
 // A forward clock jump ages nothing until the clock has run steadily for the retention period.
-func TestASetClockMakesNothingOld(t *testing.T) {
+func TestClockJumpExpiresNothing(t *testing.T) {
 	const year, kept = 365 * 24 * time.Hour, 10 * time.Hour
 	var a env.RetentionClock
 	at, wall := task.Instant(0), env.Timestamp(1_700_000_000_000)

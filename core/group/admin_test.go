@@ -9,7 +9,7 @@ import (
 
 // A group is deleted while it has a pending member. That member's timeout must not affect a new
 // group with the same ID.
-func TestADeletedGroupWaitsForNobody(t *testing.T) {
+func TestDeletedGroupWaitsForNoMember(t *testing.T) {
 	d := newFakeHost(t)
 	d.join("", "")
 	d.decide(func() { d.groups.Delete("billing", func(*protocol.DeletableGroupResult, error) {}) })

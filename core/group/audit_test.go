@@ -31,7 +31,7 @@ func TestAMemberIsNotReadIntoTheLogsMemory(t *testing.T) {
 	}
 }
 
-func TestAnAuditFindsMembersThatNobodyGivesUp(t *testing.T) {
+func TestAuditFindsMembersThatNeverExpire(t *testing.T) {
 	s := newHarness(t).groups
 	c := newConsumerGroup(s, s.getOrCreate("g"))
 	c.group.setType(c)

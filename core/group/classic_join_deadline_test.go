@@ -65,7 +65,7 @@ func (b *heartbeatingConsumer) schedule(after time.Duration, act func()) {
 
 // The group stabilizes even if the rebalance timeout is shorter than the heartbeat interval,
 // regardless of when a member joins.
-func TestMembersThatHearLateOfARebalanceStay(t *testing.T) {
+func TestMembersThatLearnLateOfARebalanceStay(t *testing.T) {
 	for late := 100 * time.Millisecond; late < 4*time.Second; late += 200 * time.Millisecond {
 		d := newFakeHost(t)
 		all := []*heartbeatingConsumer{{d: d, interval: 3 * time.Second}, {d: d, interval: 3 * time.Second}, {d: d, interval: 3 * time.Second}}

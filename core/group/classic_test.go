@@ -351,7 +351,7 @@ func TestOffsetsExpireWithTheirGroup(t *testing.T) {
 }
 
 // An offset of a deleted topic does not apply to a new topic with the same name.
-func TestATopicMadeAnewBeginsAnew(t *testing.T) {
+func TestRecreatedTopicStartsOver(t *testing.T) {
 	d := newFakeHost(t)
 	d.commitOffset("", -1, 7)
 	fetch := func() (at int64) {

@@ -15,7 +15,7 @@ func heartbeat(change func(*protocol.ConsumerGroupHeartbeatRequest)) *protocol.C
 	return r
 }
 
-func TestHeartbeatsThatMakeNoSenseAreRefused(t *testing.T) {
+func TestInvalidHeartbeatsAreRejected(t *testing.T) {
 	w := newHarness(t)
 	for name, c := range map[string]struct {
 		want   protocol.Error
@@ -76,7 +76,7 @@ func TestFencing(t *testing.T) {
 	}
 }
 
-func TestAMemberThatKeepsWhatItShouldGiveUpIsGivenUp(t *testing.T) {
+func TestMemberThatKeepsRevokedPartitionsIsRemoved(t *testing.T) {
 	w := newHarness(t)
 	w.setPartitions("a", 2)
 	one := &consumerClient{h: w, id: "one", topics: []string{"a"}}

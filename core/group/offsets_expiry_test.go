@@ -9,7 +9,7 @@ import (
 )
 
 // The tombstones for one group's offsets do not fit into one decision.
-func TestAllOffsetsOfADeletedTopicGo(t *testing.T) {
+func TestAllOffsetsOfADeletedTopicAreRemoved(t *testing.T) {
 	d := newFakeHost(t)
 	for partition := range int32(200) {
 		d.groups.commitOffset(d.groups.getOrCreate("billing"), "orders", partition, offsetAndMetadata{offset: 7, expireTimestamp: -1, topicID: d.topics["orders"]})

@@ -285,7 +285,7 @@ func TestANewTopology(t *testing.T) {
 	}
 }
 
-func TestWhichStreamsHeartbeatsAreRefused(t *testing.T) {
+func TestWhichStreamsHeartbeatsAreRejected(t *testing.T) {
 	w := newHarness(t)
 	none := []protocol.StreamsGroupHeartbeatRequestTaskIds{}
 	for name, c := range map[string]struct {

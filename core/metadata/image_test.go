@@ -119,7 +119,7 @@ func TestWhatDoesNotFitIsAnError(t *testing.T) {
 	}
 }
 
-func TestATopicGoesWithItsSettings(t *testing.T) {
+func TestRemovedTopicLosesItsConfigs(t *testing.T) {
 	i := imageOf(t, topicRecord(), partitionRecord(0), configRecord("retention.ms", protocol.String("5")),
 		&protocol.RemoveTopicRecord{TopicId: orders})
 	if i.Topic(orders) != nil || i.Partition(orders, 0) != nil || i.Topics.Len() != 0 || i.Configs.Len() != 0 {

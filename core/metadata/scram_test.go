@@ -10,7 +10,7 @@ import (
 
 // A user that is deleted and created again gets a new generation, even on a broker that sees only a
 // snapshot.
-func TestAUserWhoIsMadeAgainIsAnother(t *testing.T) {
+func TestRecreatedUserIsAnotherUser(t *testing.T) {
 	user := func(password string) protocol.Message {
 		return &protocol.UserScramCredentialRecord{Name: "alice", Mechanism: 1, Salt: []byte("salt"), StoredKey: []byte(password), Iterations: 4096}
 	}

@@ -30,7 +30,7 @@ func guaranteeMutants() []Entry {
 		{ID: RedoFromTheEnd, Name: "redo-from-the-end", Origin: "redo starts where the checkpoint ended instead of where it began (the fuzzy checkpoints of ARIES)", Claim: "C1", Invariant: "AckedOnDisk", Package: "core/storage", Loss: true},
 		{ID: ProduceReusedEarly, Name: "produce-reused-early", Origin: "a produce request's memory is reused before its response is encoded (the class of CVE-2026-35554, on the broker)", Claim: "C5", Invariant: "Duplicate", Package: "core/api", Loss: true},
 		{ID: CrowdedForgotten, Name: "crowded-forgotten", Origin: "requests blocked by unread responses are not resumed when clients read them (a channel muted for lack of memory and never unmuted, KIP-72)", Claim: "C11", Invariant: "Liveness", Package: "core/wire"},
-		{ID: HeldGoesOnTwice, Name: "held-goes-on-twice", Origin: "a request that waits for journal space is resumed again while it is yielding", Claim: "C5", Invariant: "Order", Package: "core/api", Test: "core/api TestWhatIsAwayIsLeftAlone"},
+		{ID: HeldGoesOnTwice, Name: "held-goes-on-twice", Origin: "a request that waits for journal space is resumed again while it is yielding", Claim: "C5", Invariant: "Order", Package: "core/api", Test: "core/api TestBackpressureDoesNotResumeASuspendedRequest"},
 		{ID: SequencesEndEarly, Name: "sequences-end-early", Origin: "sequence numbers wrap one too early, so a producer is rejected after 2^31 records", Claim: "C6", Invariant: "Liveness", Package: "core/storage/internal/producers"},
 	}
 }

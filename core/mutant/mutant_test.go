@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestTheMuseumIsComplete(t *testing.T) {
+func TestMutantTableIsComplete(t *testing.T) {
 	name := regexp.MustCompile(`^[a-z]+(-[a-z]+)*$`)
 	names, ids := map[string]bool{}, map[ID]bool{None: true}
 	for _, e := range All() {

@@ -13,7 +13,7 @@ const (
 
 func stallMutants() []Entry {
 	return []Entry{
-		{ID: IdleSinceAsked, Name: "idle-since-asked", Origin: "idle time is measured from the last request, so a connection is closed right after the response to a slow one", Claim: "C6", Invariant: "ClosedWithoutReason", Package: "core/wire", Test: "core/wire TestAConnectionIsIdleSinceItsLastAnswer"},
+		{ID: IdleSinceAsked, Name: "idle-since-asked", Origin: "idle time is measured from the last request, so a connection is closed right after the response to a slow one", Claim: "C6", Invariant: "ClosedWithoutReason", Package: "core/wire", Test: "core/wire TestAConnectionIsIdleSinceItsLastResponse"},
 		{ID: AbsentWaitedFor, Name: "absent-waited-for", Origin: "a leader keeps waiting for replicas that have left the ISR", Claim: "C6", Invariant: "Standstill", Package: "core/replica", Profile: "replicas"},
 		{ID: SettingsOutliveTopic, Name: "settings-outlive-topic", Origin: "a recreated topic inherits the configs of its predecessor", Claim: "C10", Invariant: "WrongAnswer", Package: "core/metadata", Profile: "single"},
 		{ID: LoadedInPart, Name: "loaded-in-part", Origin: "a coordinator serves its groups after loading only the first part of its log", Claim: "C14", Invariant: "register-lost", Package: "core/coordinator", Loss: true, Profile: "groups"},

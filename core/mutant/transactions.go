@@ -14,7 +14,7 @@ const (
 
 func transactionMutants() []Entry {
 	return []Entry{
-		{ID: MarkerRepeatAnsweredEarly, Name: "marker-repeat-answered-early", Origin: "a retried marker is acknowledged before the original is committed, and the next leader lacks it", Claim: "C18", Invariant: "G1a", Package: "core/api", Profile: "transactions", Test: "core/api TestARepeatedMarkerIsNotAnsweredEarly"},
+		{ID: MarkerRepeatAnsweredEarly, Name: "marker-repeat-answered-early", Origin: "a retried marker is acknowledged before the original is committed, and the next leader lacks it", Claim: "C18", Invariant: "G1a", Package: "core/api", Profile: "transactions", Test: "core/api TestRepeatedMarkerIsNotAcknowledgedEarly"},
 		{ID: FirstWriteNotVerified, Name: "first-write-not-verified", Origin: "a late batch opens a hanging transaction (KIP-890)", Claim: "C18", Invariant: "RefusedWithoutReason", Package: "core/api", Profile: "transactions"},
 		{ID: EpochKeptAtTimeout, Name: "epoch-kept-at-timeout", Origin: "a timed-out transaction is aborted without a producer epoch bump (KAFKA-6119)", Claim: "C18", Invariant: "torn-transaction", Package: "core/txn", Loss: true, Profile: "transactions"},
 		{ID: NextTransactionInLast, Name: "next-transaction-in-last", Origin: "a producer's next transaction starts before the previous marker arrives, and is committed by that marker", Claim: "C18", Invariant: "G1a", Package: "core/storage/internal/producers", Loss: true, Profile: "transactions"},

@@ -72,7 +72,7 @@ func TestResponseHeaders(t *testing.T) {
 	}
 }
 
-func TestUnsupportedRequestsCanBeAnswered(t *testing.T) {
+func TestUnsupportedRequestsCanGetAResponse(t *testing.T) {
 	header := func(key, version int16) []byte {
 		w := NewWriter(nil)
 		w.Int16(key)

@@ -257,7 +257,7 @@ func TestThreeVotersSurviveTheirLeader(t *testing.T) {
 }
 
 // A partitioned leader resigns, and its uncommitted records are truncated when it rejoins.
-func TestALeaderThatIsCutOffResigns(t *testing.T) {
+func TestIsolatedLeaderResigns(t *testing.T) {
 	w := newCluster(t, 5, 3)
 	old := w.awaitLeader()
 	var told, lost []string
@@ -294,7 +294,7 @@ func TestALeaderThatIsCutOffResigns(t *testing.T) {
 
 // One of three voters remains one of three after its config stops listing the others: the log
 // defines the voters and their addresses.
-func TestAVoterOfSeveralDoesNotStandAlone(t *testing.T) {
+func TestVoterOfSeveralDoesNotElectItself(t *testing.T) {
 	w := newCluster(t, 6, 3)
 	v := w.awaitLeader()
 	w.advance(time.Second)
@@ -307,7 +307,7 @@ func TestAVoterOfSeveralDoesNotStandAlone(t *testing.T) {
 }
 
 // Two of three voters that wait for the third to bootstrap the cluster log the reason.
-func TestAVoterSaysWhatKeepsItFromALeader(t *testing.T) {
+func TestVoterReportsWhyItFindsNoLeader(t *testing.T) {
 	w := newCluster(t, 7, 3)
 	w.voters[2].crash(false)
 	w.advance(15 * time.Second)

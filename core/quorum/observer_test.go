@@ -82,7 +82,7 @@ func TestAQuorumOfOneStaysOne(t *testing.T) {
 
 // A node with an empty directory does not bootstrap a cluster whose configured voters are other
 // nodes.
-func TestANewNodeFoundsNoClusterOfOthers(t *testing.T) {
+func TestNewNodeBootstrapsNoClusterOfOtherVoters(t *testing.T) {
 	w := newCluster(t, 1, 1)
 	v := w.addObserver()
 	v.configuredVoters, v.observes = []int32{1}, false

@@ -327,7 +327,7 @@ func TestADirectoryThatFailsEndsWhatWaits(t *testing.T) {
 	}
 }
 
-func TestABatchTooLargeForTheJournalIsRefused(t *testing.T) {
+func TestABatchTooLargeForTheJournalIsRejected(t *testing.T) {
 	r := newSingleVoter(t, 3, storage.Fsync)
 	r.start()
 	var many []protocol.Record

@@ -78,7 +78,7 @@ func TestACrashWhileASnapshotIsWrittenLosesNothing(t *testing.T) {
 
 // Startup recreates a log directory that no checkpoint lists. That must not delete a snapshot that
 // the log depends on.
-func TestTheLogIsNotCutBeforeItsFolderIsKnown(t *testing.T) {
+func TestLogIsNotTruncatedBeforeItsDirectoryIsKnown(t *testing.T) {
 	for cut := range 50 {
 		r := newSingleVoter(t, 1, storage.Fsync)
 		r.options.SnapshotBytes, r.checkpointBytes = 700, 1<<20
@@ -219,7 +219,7 @@ func TestSnapshotThatWasReadSlowlyIsEvicted(t *testing.T) {
 }
 
 // A leader does not serve a corrupt snapshot, and writes a new one.
-func TestADamagedSnapshotIsGivenToNobody(t *testing.T) {
+func TestCorruptSnapshotIsNotServed(t *testing.T) {
 	w := newClusterWithSnapshots(t, 1, 3, 1500)
 	leader := w.awaitLeader()
 	away := w.voters[0]

@@ -57,7 +57,7 @@ func TestTheMostExactLimitCounts(t *testing.T) {
 
 // A client that honors its throttle times never exceeds the rate, apart from its burst credit and
 // its last request.
-func TestNobodyGetsMoreThanTheRate(t *testing.T) {
+func TestNoClientExceedsTheRate(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rate := Rate(rapid.Int64Range(1, 1<<40).Draw(t, "rate"))
 		b := Tracker{Window: Window{rapid.IntRange(1, 11).Draw(t, "windows"), time.Second}}
@@ -79,7 +79,7 @@ func TestNobodyGetsMoreThanTheRate(t *testing.T) {
 
 // A consumer whose fetches are limited to its remaining quota achieves the full rate, even if a
 // single batch exceeds the quota.
-func TestWhoWaitsGoesOn(t *testing.T) {
+func TestThrottledConsumerAchievesTheFullRate(t *testing.T) {
 	for _, batch := range []int{10, 1000, 100_000} {
 		b, now := Tracker{Window: Window{11, time.Second}}, task.Instant(time.Hour)
 		var l Limits

@@ -42,7 +42,7 @@ func soleVoterRole(t *testing.T) Role {
 	return last.node.Role()
 }
 
-func TestTheLastVoterStands(t *testing.T) {
+func TestSoleVoterBecomesACandidate(t *testing.T) {
 	if role := soleVoterRole(t); role != Candidate {
 		t.Errorf("role: got %v, want candidate", role)
 	}

@@ -12,7 +12,7 @@ func (c *cluster) loseDisk(m *member) {
 
 // A voter that lost its disk may have held the only other copy of committed records, so it must not
 // elect a candidate that lacks them.
-func TestAVoterThatLostItsDiskElectsNobody(t *testing.T) {
+func TestVoterThatLostItsDiskElectsNoLeader(t *testing.T) {
 	for seed := range uint64(100) {
 		c := newCluster(t, 3, seed)
 		if c.runUntilCommitted(200) < 0 {
@@ -43,7 +43,7 @@ func TestAVoterThatLostItsDiskElectsNobody(t *testing.T) {
 
 // Two empty voters out of three must not bootstrap a new cluster: the third may hold an existing
 // log.
-func TestAClusterIsFoundedByAllItsVoters(t *testing.T) {
+func TestBootstrapNeedsAllVoters(t *testing.T) {
 	c := newCluster(t, 3, 1)
 	c.crash(c.members[0])
 	if c.runUntilCommitted(200) >= 0 {

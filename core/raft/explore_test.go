@@ -46,7 +46,7 @@ func emptyDisks() (disks [3]modelDisk) {
 //
 // If the voter set has no directory IDs, a disk is lost only during bootstrap. A voter that loses
 // its disk later also forgets its epoch, and could then support the leader of an older one.
-func TestSmallWorlds(t *testing.T) {
+func TestSmallQuorums(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it visits 100,000 states")
 	}
@@ -87,7 +87,7 @@ func TestSmallWorlds(t *testing.T) {
 
 // Each of these bugs once existed in a Raft implementation. The smallest model in which it does
 // harm must find it.
-func TestSmallWorldsFindBugs(t *testing.T) {
+func TestSmallQuorumsFindBugs(t *testing.T) {
 	for _, c := range sample.Every(t, 6, []struct {
 		name  string
 		bug   bug

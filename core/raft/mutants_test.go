@@ -16,6 +16,6 @@ func TestVotesFindMutants(t *testing.T) {
 	}
 	mutant.Switch(mutant.LastVoterFollows)
 	if soleVoterRole(t) == Candidate {
-		t.Error("TestTheLastVoterStands does not detect that the last voter stays a follower")
+		t.Error("TestSoleVoterBecomesACandidate does not detect that the last voter stays a follower")
 	}
 }

@@ -111,7 +111,7 @@ func TestHostileBatchesAreErrors(t *testing.T) {
 	}
 }
 
-func TestInspectLooksAtEveryBatch(t *testing.T) {
+func TestInspectChecksEveryBatch(t *testing.T) {
 	b := NewBuilder(goldenBatch(), 0, 1)
 	b.Append(7, []byte("k"), nil)
 	p := b.Finish(44)

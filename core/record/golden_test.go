@@ -68,7 +68,7 @@ func annotate(p []byte) string {
 	return text.String()
 }
 
-func TestABatchLooksAsItAlwaysDid(t *testing.T) {
+func TestBatchEncodingIsUnchanged(t *testing.T) {
 	const file = "testdata/batch.hex"
 	got := annotate(goldenBatch())
 	if *update {

@@ -11,9 +11,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestAGlanceSeesWhatALookSees compares the fast path, for slices and for streams, with the slow
+// TestFastScanMatchesSlowScan compares the fast path, for slices and for streams, with the slow
 // path.
-func TestAGlanceSeesWhatALookSees(t *testing.T) {
+func TestFastScanMatchesSlowScan(t *testing.T) {
 	glanced := 0
 	rapid.Check(t, func(t *rapid.T) {
 		builder := NewBuilder(nil, 0, 0)

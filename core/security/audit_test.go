@@ -6,7 +6,7 @@ import (
 	"barnabas/core/assert"
 )
 
-func TestAnAuditFindsRulesThatAreNotLookedFor(t *testing.T) {
+func TestAuditFindsACLsThatLookupsMiss(t *testing.T) {
 	var r Rules
 	all := []ACL{{Pattern: PatternPrefixed, Name: "ab"}, {Pattern: PatternPrefixed, Name: "cd"}, {Name: "ab"}}
 	for _, rule := range all {

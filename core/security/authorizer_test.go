@@ -170,7 +170,7 @@ func TestTheIndexMissesNoRule(t *testing.T) {
 }
 
 // Authorization by resource type succeeds if some Allow is not fully covered by a Deny.
-func TestWhoMayWriteToAnyTopic(t *testing.T) {
+func TestWritePermissionOnAnyTopic(t *testing.T) {
 	const literal, prefixed = security.PatternLiteral, security.PatternPrefixed
 	write := func(permission security.Permission, pattern security.Pattern, name string) security.ACL {
 		return topicACL(permission, "a", security.OperationWrite, pattern, name)

@@ -54,7 +54,7 @@ var trickyCredentials = [][2]string{{"billing", "secret"}, {"a,b=c", "p=1,q"}, {
 
 var mechanisms = map[security.Scram]scram.HashGeneratorFcn{security.ScramSHA256: scram.SHA256, security.ScramSHA512: scram.SHA512}
 
-func TestClientsOfOthersLogIn(t *testing.T) {
+func TestThirdPartyClientsAuthenticate(t *testing.T) {
 	for kind, theirs := range mechanisms {
 		for _, p := range trickyCredentials {
 			salt := []byte("salt")
@@ -95,7 +95,7 @@ func TestClientsOfOthersLogIn(t *testing.T) {
 	}
 }
 
-func TestWeLogInAtServersOfOthers(t *testing.T) {
+func TestClientAuthenticatesToThirdPartyServers(t *testing.T) {
 	for kind, theirs := range mechanisms {
 		for _, p := range trickyCredentials {
 			server, err := theirs.NewServer(func(string) (scram.StoredCredentials, error) {
@@ -129,7 +129,7 @@ func TestWeLogInAtServersOfOthers(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoLoginIsRefused(t *testing.T) {
+func TestInvalidAuthenticationIsRejected(t *testing.T) {
 	for first, want := range map[string]string{
 		"":                                   "is truncated",
 		"n,,":                                "lacks a user name",

@@ -42,7 +42,7 @@ func TestProducersWaitForLogsThatLag(t *testing.T) {
 
 // Low-traffic logs are written back before their backlog leaves the arena, even if none fills a
 // whole write and no checkpoint is due. Their producers are not throttled.
-func TestManyLogsThatGetLittleAreFilledInTime(t *testing.T) {
+func TestManyQuietLogsAreWrittenBackInTime(t *testing.T) {
 	r := newHarness(44, simdisk.PosixMin)
 	r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 64<<20
 	r.options.Journal.ArenaBytesMax, r.options.CheckpointBytes = 4<<20, 1<<30

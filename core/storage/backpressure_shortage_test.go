@@ -48,7 +48,7 @@ func TestKeptFilesMakeRoomForOthers(t *testing.T) {
 }
 
 // A lasting descriptor shortage is logged once, and so is its end.
-func TestAWantOfDescriptorsIsToldOnce(t *testing.T) {
+func TestDescriptorShortageIsLoggedOnce(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
 	var lines []string
@@ -71,7 +71,7 @@ func TestAWantOfDescriptorsIsToldOnce(t *testing.T) {
 
 // Creating the next journal segment may run out of space or of descriptors. A rejected append
 // reports which.
-func TestWhoIsRefusedIsToldWhatIsWanted(t *testing.T) {
+func TestRejectedAppendNamesTheShortage(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
 	var l *Log
@@ -87,7 +87,7 @@ func TestWhoIsRefusedIsToldWhatIsWanted(t *testing.T) {
 }
 
 // A disk may be too full to rename a file while existing files can still be written.
-func TestAFullDiskIsToldOnceThatOnlyRemovalsFind(t *testing.T) {
+func TestFullDiskSeenOnlyByRemovalsIsLoggedOnce(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
 	d := r.mustOpen()
 	var lines []string

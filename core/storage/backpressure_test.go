@@ -82,7 +82,7 @@ func TestOffsetsOfGroupsHaveRoomWhenProducersHaveNone(t *testing.T) {
 }
 
 // Segment reads fail for two seconds. Readers wait, and nothing is marked corrupt.
-func TestReadsThatFailForAWhilePutNothingInDoubt(t *testing.T) {
+func TestTransientReadErrorsMarkNothingCorrupt(t *testing.T) {
 	p := newModelHarness(2, simdisk.PosixMin)
 	if err := p.startAndRun(func(t *task.Task) error { return setUpSegments(p, t) }); err != nil {
 		t.Fatal(err)
@@ -101,7 +101,7 @@ func TestReadsThatFailForAWhilePutNothingInDoubt(t *testing.T) {
 
 // The journal fails before a failure callback is registered. Recovery must not wait for commits
 // that never complete.
-func TestAFailureIsToldWhoeverAsksLater(t *testing.T) {
+func TestFailureReachesALaterCallback(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	d := r.mustOpen()
 	var told []error

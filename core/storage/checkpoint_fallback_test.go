@@ -42,7 +42,7 @@ func TestOneCheckpointIsEnough(t *testing.T) {
 	}
 }
 
-func TestACheckpointThatTheJournalDoesNotReachIsRefused(t *testing.T) {
+func TestACheckpointThatTheJournalDoesNotReachIsRejected(t *testing.T) {
 	c := newCorruptionCampaign(t, false)
 	older := "data/journal-0.checkpoint"
 	if c.bytes["data/journal-1.checkpoint"][23] < c.bytes[older][23] {

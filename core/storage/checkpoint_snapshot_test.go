@@ -98,7 +98,7 @@ func TestACheckpointIsTakenInShares(t *testing.T) {
 }
 
 // With nothing to read, the scrubber visits the logs in bounded steps and resumes where it stopped.
-func TestTheScrubberLooksAtAShareOfLogsAtOnce(t *testing.T) {
+func TestScrubberChecksAShareOfLogsAtOnce(t *testing.T) {
 	const logs = 1000
 	r, d := newHarnessWithLogs(logs)
 	var shares []LogNumber

@@ -67,7 +67,7 @@ func TestSmallSegmentsAreClosedTogether(t *testing.T) {
 
 // A clean shutdown writes back many logs concurrently, because each needs a directory and several
 // syncs, and the disk is otherwise idle.
-func TestAStopFillsManyLogsTogether(t *testing.T) {
+func TestStopWritesBackManyLogsTogether(t *testing.T) {
 	took := func(logs int) time.Duration {
 		r := newHarness(51, simdisk.PosixMin)
 		d := r.mustOpen()
@@ -93,7 +93,7 @@ func TestAStopFillsManyLogsTogether(t *testing.T) {
 
 // A directory sync that fails with ENOSPC is a failed sync. A retry would succeed, but a power loss
 // would still drop the new names.
-func TestAFailedSyncOfAFolderIsNotTriedAgain(t *testing.T) {
+func TestFailedDirectorySyncIsNotRetried(t *testing.T) {
 	for _, dir := range []string{"data", "orders-0"} {
 		r := newHarness(50, simdisk.PosixMin)
 		r.options.Journal.SegmentBytes = 16 << 10

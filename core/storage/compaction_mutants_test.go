@@ -9,7 +9,7 @@ import (
 )
 
 // Each mutant violates a compaction guarantee.
-func TestCompactionWithoutItsRulesBreaksPromises(t *testing.T) {
+func TestCompactionWithoutItsRulesViolatesGuarantees(t *testing.T) {
 	for name, id := range map[string]mutant.ID{
 		"deletions go early": mutant.TombstoneTooEarly, "the last batch of a producer goes": mutant.ProducersLastRemoved,
 		"replaced out of order": mutant.ReplacedOutOfOrder, "the old file goes early": mutant.ReplacedGoesEarly,

@@ -12,8 +12,8 @@ import (
 	"barnabas/sim/simdisk/sweep"
 )
 
-// TestSmallWorldsFindMutants checks that the crash scenarios detect each mutant.
-func TestSmallWorldsFindMutants(t *testing.T) {
+// TestSmallModelsFindMutants checks that the crash scenarios detect each mutant.
+func TestSmallModelsFindMutants(t *testing.T) {
 	for name, id := range map[string]mutant.ID{
 		"folder not synced": mutant.FolderNotSynced, "recovery not idempotent": mutant.RecoveryNotIdempotent,
 		"redo after retention": mutant.RedoAfterRetention, "truncate keeps synced": mutant.TruncateKeepsSynced,

@@ -208,9 +208,9 @@ func (p *modelHarness) continueAndRestart(from directoryState) error {
 // minCrashStates is the minimum number of crash states in one round over all scenarios.
 const minCrashStates = 12_000
 
-// TestEveryCrashOfASmallWorldRecovers tries every crash at every point of every scenario, as far as
+// TestEveryCrashOfASmallModelRecovers tries every crash at every point of every scenario, as far as
 // time allows.
-func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
+func TestEveryCrashOfASmallModelRecovers(t *testing.T) {
 	sample.Skip(t)
 	if testing.Short() {
 		t.Skip("-short: every crash of the small scenarios")

@@ -11,7 +11,7 @@ import (
 
 // The sync of an ancestor directory failed, and a successful retry proves nothing. A directory
 // whose name never became durable vanishes at a power loss, with all acknowledged data.
-func TestTheNameOfTheFolderSurvivesAFailedSync(t *testing.T) {
+func TestTheNameOfTheDirectorySurvivesAFailedSync(t *testing.T) {
 	for seed := range uint64(120) {
 		r := newHarness(seed, simdisk.PosixMin)
 		r.options.Dir = "above/between/data"
@@ -31,7 +31,7 @@ func TestTheNameOfTheFolderSurvivesAFailedSync(t *testing.T) {
 }
 
 // The broker's directory may have a parent that the broker cannot read.
-func TestAFolderAboveMayBeSomebodyElses(t *testing.T) {
+func TestParentDirectoryMayHaveAnotherOwner(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
 	r.options.Dir = "theirs/data"
 	e := r.startProcess()

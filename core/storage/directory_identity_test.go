@@ -39,7 +39,7 @@ func TestAnIdentityIsParsed(t *testing.T) {
 	}
 }
 
-func TestAFolderOfSomeoneElseIsRefused(t *testing.T) {
+func TestForeignDirectoryIsRejected(t *testing.T) {
 	cases := []struct {
 		name   string
 		change func(r *harness, text string)
@@ -123,7 +123,7 @@ func TestADirectoryIsOpenOnce(t *testing.T) {
 	})
 }
 
-func TestAFirstStartMaySufferAnyCrash(t *testing.T) {
+func TestFirstStartSurvivesAnyCrash(t *testing.T) {
 	for at := task.Instant(0); at < 3_000_000; at += 23_000 {
 		r := newHarness(uint64(at), simdisk.Strictness(at%3))
 		e := r.startProcess()
@@ -165,7 +165,7 @@ func TestAFirstStartMayFindGarbage(t *testing.T) {
 	}
 }
 
-func TestAFirstStartOnAFullDiskSaysSo(t *testing.T) {
+func TestFirstStartReportsAFullDisk(t *testing.T) {
 	r := newHarness(44, simdisk.PosixMin)
 	full := r.machine.Inject(simdisk.Rule{
 		Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "*" + identityFile + ".tmp", Effect: simdisk.FailBefore, Error: env.ErrNoSpace, Times: 1,

@@ -82,7 +82,7 @@ func (r *harness) unpack(t *testing.T, archive string) {
 // append, as in format 4, which used durability=replicated. Each holds 60 records that were in
 // segment files at a clean shutdown, and 5 more from a broker that was killed, which are only in
 // the journal or were in a segment file before the journal recorded them.
-func TestFoldersOfEveryFormatOpen(t *testing.T) {
+func TestDirectoriesOfEveryFormatOpen(t *testing.T) {
 	for format, least := range map[int]int{1: 65, 2: 10, 3: 65, 4: 65} {
 		r := newHarness(uint64(format), simdisk.PosixMin)
 		r.unpack(t, fmt.Sprintf("testdata/format-%d.tar.gz", format))

@@ -215,7 +215,7 @@ func TestInspectMetadata(t *testing.T) {
 }
 
 // Metadata log records are printed without passwords or stored credentials.
-func TestInspectTellsNoSecret(t *testing.T) {
+func TestInspectRevealsNoSecret(t *testing.T) {
 	b := record.NewBuilder(nil, 0, 1)
 	for _, m := range []protocol.Message{
 		&protocol.ConfigRecord{ResourceType: 4, ResourceName: "1", Name: "ssl.key.password", Value: protocol.String("hunter2")},

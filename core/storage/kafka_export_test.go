@@ -278,7 +278,7 @@ func crashDuringStop(t *testing.T, deferred bool) {
 	}
 }
 
-func TestADirectoryInDoubtIsNotHandedOver(t *testing.T) {
+func TestCorruptDirectoryIsNotHandedOver(t *testing.T) {
 	r := newHarness(5, simdisk.PosixMin)
 	populateDirectory(r)
 	r.directory.env.Talk = discardLogger{}
@@ -295,7 +295,7 @@ func TestADirectoryInDoubtIsNotHandedOver(t *testing.T) {
 	}
 }
 
-func TestAMixedUpFolderIsRefused(t *testing.T) {
+func TestAMixedUpDirectoryIsRejected(t *testing.T) {
 	r := newHarness(6, simdisk.PosixMin)
 	populateDirectory(r)
 	if err := r.stop(); err != nil {

@@ -47,7 +47,7 @@ func (r *harness) markLeftByKafka(clean bool) {
 	r.options.ValidateImport = func(*task.Task, *Directory) error { return nil }
 }
 
-func TestAFolderOfKafkasIsTakenOver(t *testing.T) {
+func TestKafkaDirectoryIsTakenOver(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		r := newHarness(11, simdisk.PosixMin)
 		populateKafkaDirectory(r, clean)
@@ -134,7 +134,7 @@ func TestNoCrashOfATakeOverLosesAnything(t *testing.T) {
 	}
 }
 
-func TestWhatKafkaTornIsCut(t *testing.T) {
+func TestKafkasTornTailIsTruncated(t *testing.T) {
 	r := newHarness(12, simdisk.PosixMin)
 	populateKafkaDirectory(r, false)
 	r.replaceFile("data/"+segment.RecoveryPointFile, segment.EncodeOffsets([]segment.PartitionOffset{{Topic: "orders", Offset: 12}}))
@@ -221,7 +221,7 @@ func TestWhatIsNotTakenOverStaysAsItIs(t *testing.T) {
 
 // A log without new appends is left unchanged, although Kafka's index files may differ from the
 // ones this package would write.
-func TestAFolderThatWasOnlyOpenedIsNotRewritten(t *testing.T) {
+func TestADirectoryThatWasOnlyOpenedIsNotRewritten(t *testing.T) {
 	r := newHarness(14, simdisk.PosixMin)
 	populateKafkaDirectory(r, true)
 	l := r.directory.Find(topic, 0)

@@ -28,9 +28,9 @@ func exploreLarge(w crashScenario, s simdisk.Strictness, seed uint64, limit int,
 	return nil
 }
 
-// TestEveryCrashOfASmallWorldRecoversLargeAppends crashes the large append scenarios at every
+// TestEveryCrashOfASmallModelRecoversLargeAppends crashes the large append scenarios at every
 // point. With one seed each scenario runs on one file system, and with more seeds on all.
-func TestEveryCrashOfASmallWorldRecoversLargeAppends(t *testing.T) {
+func TestEveryCrashOfASmallModelRecoversLargeAppends(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: every crash of the small scenarios")
 	}

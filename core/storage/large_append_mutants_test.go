@@ -11,7 +11,7 @@ import (
 )
 
 // In some crash of some scenario, each mutant loses acknowledged data or makes Open fail.
-func TestLargeAppendsWithoutTheirRulesBreakPromises(t *testing.T) {
+func TestLargeAppendsWithoutTheirRulesViolateGuarantees(t *testing.T) {
 	for name, id := range map[string]mutant.ID{
 		"the entry comes before the sync": mutant.FiledBeforeSync, "older pieces are not synced": mutant.OlderNotSynced,
 		"stable before it is entered": mutant.StableBeforeEntered, "a cut does not enter": mutant.CutWithoutEntering,

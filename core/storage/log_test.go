@@ -104,7 +104,7 @@ func TestAfterReopenTheStateIsWhatItWas(t *testing.T) {
 	}
 }
 
-func TestCutsTakeEpochsAndProducersWithThem(t *testing.T) {
+func TestTruncationRemovesEpochsAndProducers(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	d := r.mustOpen()
 	l := d.Create(topic, 0, "orders-0")
@@ -162,7 +162,7 @@ func TestTheStartMovesAndStays(t *testing.T) {
 
 // The durable end offset advances on sync under durability=fsync, on write under
 // durability=replicated, and always on sync for the metadata log.
-func TestTheStableEndMovesWithTheSetting(t *testing.T) {
+func TestDurableEndFollowsTheDurabilityConfig(t *testing.T) {
 	metadata := [16]byte{15: 1}
 	for _, durability := range []Durability{Fsync, Replicated} {
 		r := newHarness(1, simdisk.PosixMin)
@@ -197,7 +197,7 @@ func TestTheStableEndMovesWithTheSetting(t *testing.T) {
 
 // A commit in flight must not advance the durable end over truncated offsets, which may hold
 // different batches by then.
-func TestACommitInFlightMakesNothingStableThatWasCut(t *testing.T) {
+func TestCommitInFlightMakesNoTruncatedRecordDurable(t *testing.T) {
 	for _, how := range []string{"truncate", "reset"} {
 		r := newHarness(1, simdisk.PosixMin)
 		d := r.mustOpen()
@@ -229,7 +229,7 @@ func TestACommitInFlightMakesNothingStableThatWasCut(t *testing.T) {
 
 // After an unclean election, a follower is truncated to its log start, which is also the base of
 // its only segment. The new leader's batch at that offset starts earlier.
-func TestAFollowerThatWasCutToItsStartTakesABatchAroundIt(t *testing.T) {
+func TestFollowerTruncatedToItsStartAcceptsABatchAroundIt(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	l := r.mustOpen().Create(topic, 0, "orders-0")
 	r.step(func() { mustAppendAsFollower(l, newBatch(0, 4, 1, "deleted")) })
@@ -372,7 +372,7 @@ func TestTimestampsAreFound(t *testing.T) {
 }
 
 // After a truncation, a segment's max timestamp is that of the remaining batches.
-func TestGreatestTimestampAfterACut(t *testing.T) {
+func TestGreatestTimestampAfterATruncation(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	d := r.mustOpen()
 	l := d.Create(topic, 0, "orders-0")
@@ -419,7 +419,7 @@ func TestGreatestTimestampBelowWhatIsInFiles(t *testing.T) {
 
 // A failure callback that is registered after the directory went offline, for example during Open,
 // is called immediately.
-func TestAFailureBeforeItIsAskedForIsTold(t *testing.T) {
+func TestEarlierFailureIsReported(t *testing.T) {
 	r := newHarness(3, simdisk.Ordered)
 	d := r.mustOpen()
 	d.journal.Fail(env.ErrIO)

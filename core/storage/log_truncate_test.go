@@ -16,7 +16,7 @@ import (
 // Truncating to a log start offset inside a batch empties the log, wherever that batch is in its
 // segment. The next append begins at the start offset, so keeping earlier batches would leave a
 // gap.
-func TestACutAtAStartInsideABatchEmptiesTheLog(t *testing.T) {
+func TestTruncationAtAStartInsideABatchEmptiesTheLog(t *testing.T) {
 	r := newHarness(22, simdisk.PosixMin)
 	d := r.mustOpen()
 	r.step(func() {

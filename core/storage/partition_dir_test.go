@@ -15,7 +15,7 @@ import (
 
 // A partition directory that an operator copied in is preserved when a topic of that name is
 // created. One that an earlier process left for the same log is recreated.
-func TestAFolderOfSomethingElseIsSetAside(t *testing.T) {
+func TestUnrelatedDirectoryIsSetAside(t *testing.T) {
 	other := topic
 	other[0]++
 	for name, c := range map[string]struct {

@@ -98,7 +98,7 @@ func TestClosedSegmentsAreShown(t *testing.T) {
 }
 
 // Corruption in a closed segment is detected before sending, and affects only the corrupt batch.
-func TestWhatIsShownWasChecked(t *testing.T) {
+func TestMappedReadsAreVerified(t *testing.T) {
 	r := newHarnessWithClosedSegments()
 	name := "orders-0/00000000000000000000.log"
 	text, _ := r.readFile(name)
@@ -127,7 +127,7 @@ func TestADamagedIndexIsNoGuide(t *testing.T) {
 }
 
 // Truncating a segment does not change a view that is in use, and later reads do not get that view.
-func TestACutIntoWhatIsShown(t *testing.T) {
+func TestTruncationOfAMappedSegment(t *testing.T) {
 	r := newHarnessWithClosedSegments()
 	l := r.mustOpen().Find(topic, 0)
 	s := &Slice{ToSend: true}

@@ -345,7 +345,7 @@ func TestMergeKeepsTheSaferBatch(t *testing.T) {
 	}
 }
 
-func TestOlderReleaseIsNotToldOfALoss(t *testing.T) {
+func TestOlderReleaseIsNotSentALoss(t *testing.T) {
 	r := newCorruptReplicas(t, numberedBatches(12, 1500, 0))
 	for from, want := range map[record.Offset]string{3: errDecidesLoss.Error(), 4: ""} {
 		request := (&repairRequest{partitionKey: partitionKey{topic, 0}, from: from, end: 12}).encode()

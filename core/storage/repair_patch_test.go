@@ -99,7 +99,7 @@ func compactedToOneOfTwo(value string) []byte {
 }
 
 // A source lacks the offsets 10 to 19, where the other has a gap.
-func TestTombstonesAreInDoubtOnlyBetweenTheCleanEndAndThePurgedEnd(t *testing.T) {
+func TestTombstonesAreUncertainOnlyBetweenTheCleanEndAndThePurgedEnd(t *testing.T) {
 	for cleanEnd, want := range map[record.Offset]corrupt.Ranges{5: {{Base: 10, End: 15}}, 12: {{Base: 12, End: 15}}, 15: nil} {
 		own, other := &mergeSource{state: donorState{cleanEnd: cleanEnd}}, &mergeSource{state: donorState{purgedEnd: 15}}
 		gap := extent{kind: extentGap, base: 10, end: 20, source: other}

@@ -141,7 +141,7 @@ func TestImportedCoordinatorEpochSurvivesARestart(t *testing.T) {
 
 // A version without transaction support would serve aborted records, so it must reject the
 // directory before any exist.
-func TestOlderVersionsRefuseAFolderWithTransactions(t *testing.T) {
+func TestOlderVersionsRejectADirectoryWithTransactions(t *testing.T) {
 	r := newHarness(22, simdisk.PosixMin)
 	r.mustOpen()
 	var l *Log

@@ -41,7 +41,7 @@ func appendBeyondJournal(t *testing.T, r *harness, l *Log) {
 	}
 }
 
-func TestRefusedRemovalBacksOff(t *testing.T) {
+func TestRejectedRemovalBacksOff(t *testing.T) {
 	for _, cause := range []error{env.ErrPermission, env.ErrExist, errBusy} {
 		for _, dropsLog := range []bool{false, true} {
 			r := newHarness(1, simdisk.PosixMin)

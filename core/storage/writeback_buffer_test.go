@@ -13,7 +13,7 @@ import (
 
 // Large batches are written back directly from the arena, between small ones that are copied. The
 // file matches the appended bytes exactly, and so does the log after a power loss at any point.
-func TestLargeBatchesAreFilledInPlace(t *testing.T) {
+func TestLargeBatchesAreWrittenBackInPlace(t *testing.T) {
 	sizes := []int{100, 70_000, 300, 5000, 66_000, 130_000, 4096, 100, 200_000, 65_536, 65_600}
 	moments := 12
 	if testing.Short() {

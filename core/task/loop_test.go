@@ -191,7 +191,7 @@ func TestASignalIsALevel(t *testing.T) {
 	}
 }
 
-func TestTheDeadlineOfAnOldWaitWakesNobody(t *testing.T) {
+func TestDeadlineOfAnOldWaitWakesNoTask(t *testing.T) {
 	var n eventLog
 	l := NewLoop(0, nil)
 	s := NewSignal(l)
@@ -209,7 +209,7 @@ func TestTheDeadlineOfAnOldWaitWakesNobody(t *testing.T) {
 	n.want(t, "true 5", "false 15")
 }
 
-func TestTimeStandsStillInAStepAndNeverGoesBack(t *testing.T) {
+func TestTimeIsConstantInAStepAndMonotonic(t *testing.T) {
 	l := NewLoop(3, nil)
 	l.Step(8, inputs(func() {
 		if l.Now() != 8 {

@@ -46,7 +46,7 @@ func TestAReleasedOutcomeIsUsedAgain(t *testing.T) {
 	}
 }
 
-func TestAReleasedOutcomeIsNotLookedAt(t *testing.T) {
+func TestReleasedOutcomeIsNotRead(t *testing.T) {
 	l := NewLoop(0, nil)
 	p := Completed(l, 1, nil)
 	p.Release()
@@ -90,7 +90,7 @@ func TestSleepingTakesNoMemory(t *testing.T) {
 	l.Kill()
 }
 
-func TestATaskThatIsKilledAsleepSleepsNoMore(t *testing.T) {
+func TestKillEndsATasksSleep(t *testing.T) {
 	var n eventLog
 	l := NewLoop(0, nil)
 	l.Go("task", func(t *Task) {

@@ -197,7 +197,7 @@ func TestANewProducerFencesTheOld(t *testing.T) {
 
 // Another coordinator has given the producer a newer epoch, and this one does not know yet that it
 // was replaced.
-func TestAReplacedCoordinatorFencesNobody(t *testing.T) {
+func TestReplacedCoordinatorFencesNoProducer(t *testing.T) {
 	d := newFakeHost(t)
 	d.expect("first init", d.init(-1, -1), "1001/0")
 	d.failure = protocol.ErrNotCoordinator

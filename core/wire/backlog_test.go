@@ -48,7 +48,7 @@ func (c *conn) resume() {
 }
 
 // Once unread responses have used up the reserve too, only requests with small responses start.
-func TestUnreadAnswersAreBoundedTogether(t *testing.T) {
+func TestUnreadResponsesAreBoundedTogether(t *testing.T) {
 	w := newHarness(t)
 	w.maxUnsentBytes = 800 << 10
 	s := w.serve(-1, true)
@@ -108,7 +108,7 @@ func TestTheSlowestReaderIsClosed(t *testing.T) {
 
 // A client that slowly reads one long response is making progress, even though no response has
 // completed.
-func TestASlowReaderIsNotOneWhoReadsNothing(t *testing.T) {
+func TestSlowReaderIsNotStalled(t *testing.T) {
 	w := newHarness(t)
 	w.maxUnsentBytes = 1 << 19
 	s := w.serve(-1, true)
@@ -187,7 +187,7 @@ func TestRequestBehindAnUnsentResponseWaitsOnlyForThatResponse(t *testing.T) {
 }
 
 // A long poll that is ready to respond waits until the backlog has room.
-func TestAnAnswerThatIsWaitedForWaitsForRoom(t *testing.T) {
+func TestAwaitedResponseWaitsForMemory(t *testing.T) {
 	w := newHarness(t)
 	w.maxUnsentBytes = 1 << 20
 	w.serve(-1, true)

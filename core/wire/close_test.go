@@ -52,7 +52,7 @@ func TestAMalformedRequestClosesItsConnectionAndNothingElse(t *testing.T) {
 	f("an HTTP request", []byte("GET / HTTP/1.1\r\n\r\n"))
 }
 
-func TestWhatWasAnsweredBeforeAMalformedRequestStillLeaves(t *testing.T) {
+func TestResponsesBeforeAMalformedRequestAreSent(t *testing.T) {
 	w := newHarness(t)
 	w.serve(-1, true)
 	c := w.dial()
@@ -69,7 +69,7 @@ func TestWhatWasAnsweredBeforeAMalformedRequestStillLeaves(t *testing.T) {
 	}
 }
 
-func TestAnAnswerToAClientThatIsGoneIsDropped(t *testing.T) {
+func TestAResponseToAClientThatIsGoneIsDropped(t *testing.T) {
 	w := newHarness(t)
 	s := w.serve(-1, true)
 	c := w.dial()
@@ -119,7 +119,7 @@ func TestIdleTimeoutIsExact(t *testing.T) {
 	}
 }
 
-func TestAConnectionThatWaitsForAnAnswerIsNotIdle(t *testing.T) {
+func TestAConnectionThatWaitsForAResponseIsNotIdle(t *testing.T) {
 	w := newHarness(t)
 	w.serve(time.Second, true)
 	c := w.dial()
@@ -149,7 +149,7 @@ func respondLate(t *testing.T) (*harness, *conn) {
 }
 
 // The idle timeout restarts when a response is sent.
-func TestAConnectionIsIdleSinceItsLastAnswer(t *testing.T) {
+func TestAConnectionIsIdleSinceItsLastResponse(t *testing.T) {
 	w, c := respondLate(t)
 	if c.closed {
 		t.Fatal("closed 900 ms after a response, with an idle timeout of 1 s")
@@ -185,7 +185,7 @@ func TestAConnectionFromBeforeServeMayEndBeforeIt(t *testing.T) {
 }
 
 // A long poll stops waiting when its client disconnects.
-func TestWhoWaitsIsToldThatTheClientIsGone(t *testing.T) {
+func TestWaitingHandlerIsNotifiedOfADisconnect(t *testing.T) {
 	w := newHarness(t)
 	s := w.serve(-1, true)
 	c := w.dial()

@@ -10,7 +10,7 @@ import (
 
 // A response that cannot be encoded in the request's version closes the connection. Earlier
 // responses are delivered, every response is released once, and other clients are unaffected.
-func TestAnAnswerThatDoesNotFitEndsOneConnection(t *testing.T) {
+func TestAResponseThatDoesNotFitEndsOneConnection(t *testing.T) {
 	for _, isLong := range []bool{false, true} {
 		w := newHarness(t)
 		s := w.serve(-1, true)

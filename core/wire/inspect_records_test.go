@@ -189,7 +189,7 @@ func TestWhatComesOutOfAFrameIsCapped(t *testing.T) {
 }
 
 // The allocations of an inspection do not grow with the number of records.
-func TestALookTakesNoMemoryForARecord(t *testing.T) {
+func TestInspectionAllocatesNothingPerRecord(t *testing.T) {
 	batchOf := func(n int) []byte {
 		b := record.NewBuilder(nil, 0, 0)
 		for range n {

@@ -12,6 +12,6 @@ func TestIdleFindMutants(t *testing.T) {
 	defer mutant.Switch(mutant.None)
 	mutant.Switch(mutant.IdleSinceAsked)
 	if _, c := respondLate(t); !c.closed {
-		t.Error("TestAConnectionIsIdleSinceItsLastAnswer does not detect a connection that is closed too early")
+		t.Error("TestAConnectionIsIdleSinceItsLastResponse does not detect a connection that is closed too early")
 	}
 }

@@ -78,7 +78,7 @@ func formatTopic[P any](name string, partitions []P, of func(P) (int32, int64)) 
 	return fmt.Sprint(name, " ", numbers, " ", values)
 }
 
-func TestNoAnswerHasMillionsOfRows(t *testing.T) {
+func TestNoResponseHasMillionsOfRows(t *testing.T) {
 	const many = 100_001
 	fetch := protocol.NewFetchRequest()
 	fetch.Topics = []protocol.FetchTopic{{Topic: "t", Partitions: make([]protocol.FetchPartition, many)}}

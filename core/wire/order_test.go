@@ -101,7 +101,7 @@ func TestConnectionsDoNotWaitForEachOther(t *testing.T) {
 	}
 }
 
-func TestAnswersOfOneStepLeaveTogetherAndInOrder(t *testing.T) {
+func TestResponsesOfOneStepLeaveTogetherAndInOrder(t *testing.T) {
 	w := newHarness(t)
 	w.serve(-1, true)
 	c := w.dial()
@@ -135,7 +135,7 @@ func TestRequestsFromBeforeServeWaitForIt(t *testing.T) {
 	}
 }
 
-func TestARequestWithoutAnswerSendsNothingAndHoldsNothingBack(t *testing.T) {
+func TestARequestWithoutResponseSendsNothingAndHoldsNothingBack(t *testing.T) {
 	w := newHarness(t)
 	w.serve(-1, true)
 	c := w.dial()
@@ -153,7 +153,7 @@ func TestARequestWithoutAnswerSendsNothingAndHoldsNothingBack(t *testing.T) {
 
 // KIP-511: the response gives the supported range in a format that every client can read, so the
 // client can retry.
-func TestApiVersionsOfAnUnknownVersionIsAnsweredInVersionZero(t *testing.T) {
+func TestUnknownApiVersionsVersionGetsAVersionZeroResponse(t *testing.T) {
 	w := newHarness(t)
 	w.serve(-1, true)
 	c := w.dial()
@@ -182,7 +182,7 @@ func TestApiVersionsOfAnUnknownVersionIsAnsweredInVersionZero(t *testing.T) {
 	}
 }
 
-func TestReleaseRunsOnceWhenTheAnswerHasLeftOrNeverWill(t *testing.T) {
+func TestReleaseRunsOnceWhenTheResponseHasLeftOrNeverWill(t *testing.T) {
 	f := func(name string, end func(w *harness, c *conn)) {
 		t.Helper()
 		w := newHarness(t)
@@ -210,7 +210,7 @@ func TestReleaseRunsOnceWhenTheAnswerHasLeftOrNeverWill(t *testing.T) {
 
 // A long poll is notified once when it should stop waiting: when much data is queued behind it, or
 // when the network reports memory pressure.
-func TestWhoWaitsIsHurried(t *testing.T) {
+func TestLongPollIsNotifiedToStopWaiting(t *testing.T) {
 	w := newHarness(t)
 	w.serve(-1, true)
 	c := w.dial()

@@ -93,7 +93,7 @@ func (w *harness) want(got outcomes, want ...string) {
 	}
 }
 
-func TestAPeerSendsRequestsWithoutWaitingForAnswers(t *testing.T) {
+func TestAPeerSendsRequestsWithoutWaitingForResponses(t *testing.T) {
 	w := newHarness(t)
 	o := w.listen()
 	var all outcomes
@@ -110,7 +110,7 @@ func TestAPeerSendsRequestsWithoutWaitingForAnswers(t *testing.T) {
 	w.want(all, "1", "2", "3", "4", "5")
 }
 
-func TestASilentPeerFailsEverythingAskedAndIsDialledAnew(t *testing.T) {
+func TestUnresponsivePeerFailsAllRequestsAndIsRedialed(t *testing.T) {
 	w := newHarness(t)
 	o := w.listen()
 	var all outcomes
@@ -155,7 +155,7 @@ func TestTheEndOfAnOldConnectionDoesNotTouchTheNextOne(t *testing.T) {
 	}
 }
 
-func TestAnAnswerToAnotherRequestEndsTheConnection(t *testing.T) {
+func TestAResponseToAnotherRequestEndsTheConnection(t *testing.T) {
 	w := newHarness(t)
 	o := w.listen()
 	var all outcomes
@@ -172,7 +172,7 @@ func TestAnAnswerToAnotherRequestEndsTheConnection(t *testing.T) {
 	w.want(all, "failed", "failed", "3")
 }
 
-func TestAPeerWhoseConnectionEndsFailsWhatWasAskedAndDialsAnew(t *testing.T) {
+func TestDisconnectedPeerFailsItsRequestsAndRedials(t *testing.T) {
 	w := newHarness(t)
 	o := w.listen()
 	var all outcomes
@@ -203,7 +203,7 @@ func TestAPeerThatIsNotThereFailsAtOnceAndMayComeLater(t *testing.T) {
 	w.want(all, "failed", "failed", "3")
 }
 
-func TestAnAnswerThatComesAfterItsTimeDoesNotMeetALaterQuestion(t *testing.T) {
+func TestLateResponseDoesNotMatchALaterRequest(t *testing.T) {
 	w := newHarness(t)
 	o := w.listen()
 	var all outcomes
@@ -252,7 +252,7 @@ func TestRequestAfterCloseDoesNotWaitForHangingDial(t *testing.T) {
 	w.want(all, "failed", "2")
 }
 
-func TestAGarbledAnswerFailsAndEndsTheConnection(t *testing.T) {
+func TestAGarbledResponseFailsAndEndsTheConnection(t *testing.T) {
 	w := newHarness(t)
 	o := w.listen()
 	var all outcomes

@@ -9,7 +9,7 @@ import (
 
 // The loop's clock does not advance within a step, but a request that completes in the step of its
 // arrival must still be timed.
-func TestRequestsAnsweredAtOnceTookTime(t *testing.T) {
+func TestImmediateResponsesAreTimed(t *testing.T) {
 	w := newHarness(t)
 	w.respondsImmediately, w.elapsed = true, func() time.Duration { return 3 * time.Microsecond }
 	s := w.serve(-1, true)

@@ -98,7 +98,7 @@ func decoded[R protocol.Message](c *conn, key, version int16) R {
 	return m.(R)
 }
 
-func TestWhoIsNotKnownGetsNothing(t *testing.T) {
+func TestUnauthenticatedClientIsNotServed(t *testing.T) {
 	g := newSASLHarness(t, 0, true)
 	for _, letters := range []string{"M", "P", "VM"} {
 		c := g.dial()
@@ -138,7 +138,7 @@ func TestARequestInTheMiddleOfALoginIsAnError(t *testing.T) {
 	}
 }
 
-func TestWhoIsKnownIsServed(t *testing.T) {
+func TestAuthenticatedClientIsServed(t *testing.T) {
 	g := newSASLHarness(t, 0, true)
 	c := g.dial()
 	c.sendRequests("V")
@@ -155,7 +155,7 @@ func TestWhoIsKnownIsServed(t *testing.T) {
 	}
 }
 
-func TestAWrongPasswordIsToldAfterAWhile(t *testing.T) {
+func TestWrongPasswordIsRejectedAfterADelay(t *testing.T) {
 	g := newSASLHarness(t, 0, true)
 	c := g.dial()
 	c.send(handshake(1, 1, "PLAIN"))
@@ -170,7 +170,7 @@ func TestAWrongPasswordIsToldAfterAWhile(t *testing.T) {
 	}
 }
 
-func TestAMechanismThatIsNotThere(t *testing.T) {
+func TestUnsupportedMechanism(t *testing.T) {
 	g := newSASLHarness(t, 0, true)
 	c := g.dial()
 	c.send(handshake(1, 1, "GSSAPI"))
@@ -180,7 +180,7 @@ func TestAMechanismThatIsNotThere(t *testing.T) {
 	}
 }
 
-func TestOldClientsLogInWithoutHeaders(t *testing.T) {
+func TestOldClientsAuthenticateWithoutHeaders(t *testing.T) {
 	for password, isKnown := range map[string]bool{"open": true, "wrong": false} {
 		g := newSASLHarness(t, 0, true)
 		c := g.dial()
@@ -204,7 +204,7 @@ func TestOldClientsLogInWithoutHeaders(t *testing.T) {
 	}
 }
 
-func TestStrangersHaveOneSmallFrameAndTenSeconds(t *testing.T) {
+func TestUnauthenticatedClientsHaveOneSmallFrameAndTenSeconds(t *testing.T) {
 	g := newSASLHarness(t, 0, true)
 	large := &protocol.SaslAuthenticateRequest{AuthBytes: make([]byte, maxUnauthenticatedBytes)}
 	c := g.dial()
@@ -292,7 +292,7 @@ type noSecrets struct{}
 
 func (noSecrets) Fill(p []byte) { clear(p) }
 
-func TestPeersLogIn(t *testing.T) {
+func TestPeersAuthenticate(t *testing.T) {
 	g := newSASLHarness(t, 0, true)
 	e := g.env(g.clientNode)
 	e.Secrets = noSecrets{}
@@ -314,7 +314,7 @@ func TestPeersLogIn(t *testing.T) {
 }
 
 // A credential that expires, such as a token, limits the session's lifetime.
-func TestSessionsEndWithTheProof(t *testing.T) {
+func TestSessionsExpireWithTheCredential(t *testing.T) {
 	for _, c := range []struct{ session, lasts, want time.Duration }{
 		{0, 4 * time.Second, 4 * time.Second}, {2 * time.Second, 4 * time.Second, 2 * time.Second}, {time.Minute, 4 * time.Second, 4 * time.Second},
 	} {

@@ -53,7 +53,7 @@ func TestWalkVisitsEqualStatesOnce(t *testing.T) {
 	}
 }
 
-func TestWalkTellsTheStoryOfAnError(t *testing.T) {
+func TestWalkReturnsTheTraceOfAnError(t *testing.T) {
 	r := Walk(&ballGame{Ball: A, moves: 2}, 100)
 	if r.Err == nil || r.Complete || len(r.Trace) != 1 || r.Trace[0] != "0 from 101" {
 		t.Errorf("expected the ball to be put down: %v", r)

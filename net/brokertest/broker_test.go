@@ -53,7 +53,7 @@ func read(t *testing.T, broker *brokertest.Broker, n int) (values []string) {
 	return values
 }
 
-func TestWhatWasAcknowledgedOutlivesEveryEnd(t *testing.T) {
+func TestAcknowledgedRecordsSurviveEveryKindOfStop(t *testing.T) {
 	broker := brokertest.Start(t)
 	address := broker.Address()
 	c := client(t, broker)
@@ -71,7 +71,7 @@ func TestWhatWasAcknowledgedOutlivesEveryEnd(t *testing.T) {
 	}
 }
 
-func TestAPausedBrokerAnswersWhenItGoesOn(t *testing.T) {
+func TestPausedBrokerRespondsWhenItResumes(t *testing.T) {
 	broker := brokertest.Start(t)
 	c := client(t, broker)
 	send(t, c, "before")

@@ -9,7 +9,7 @@ import (
 )
 
 // An invalid broker fault yields an error with a suggestion.
-func TestDeedsAreRefused(t *testing.T) {
+func TestInvalidBrokerFaultsAreRejected(t *testing.T) {
 	const actions = "kill, stop, pause, isolate, heal, restart, move, rebalance, disk=slow, disk=full, disk=failing"
 	for text, want := range map[string]string{
 		"broker=2":                       "the fault has no action: add one of " + actions,
@@ -37,7 +37,7 @@ func TestDeedsAreRefused(t *testing.T) {
 	}
 }
 
-func TestParseDeed(t *testing.T) {
+func TestParseBrokerFault(t *testing.T) {
 	for text, want := range map[string]BrokerFault{
 		"kill":                                  {Verb: Kill, Broker: -1, To: -1},
 		"broker=2 kill for=10m":                 {Verb: Kill, Broker: 2, To: -1, For: 10 * time.Minute},
@@ -122,7 +122,7 @@ func TestRestart(t *testing.T) {
 }
 
 // Request faults and broker faults share one list, and End heals the brokers.
-func TestASetHasDeedsDone(t *testing.T) {
+func TestSetAppliesBrokerFaults(t *testing.T) {
 	w := &recordingTarget{}
 	s := &Set{World: w}
 	for _, text := range []string{"Produce lose=response", "broker=2 kill"} {

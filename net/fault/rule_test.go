@@ -12,7 +12,7 @@ import (
 )
 
 // An invalid request fault yields an error with a suggestion.
-func TestParseRefuses(t *testing.T) {
+func TestParseRejects(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                         "empty fault: want an API name and an effect, such as Produce topic=orders lose=response",
 		"Prodcue lose=response":                    `unknown API "Prodcue"; the nearest is Produce`,
@@ -135,7 +135,7 @@ func TestFaultsAreAboutRequests(t *testing.T) {
 
 // An injected error applies to the resource that the fault names: one partition, or the whole
 // group.
-func TestErrorsBelongToThings(t *testing.T) {
+func TestErrorsApplyToTheNamedResource(t *testing.T) {
 	commit := testRequest{key: protocol.KeyOffsetCommit, resources: []api.NamedResource{group("billing"), topic("orders", 0), topic("orders", 3)}}
 	for text, want := range map[string][]api.NamedResource{
 		"OffsetCommit group=billing error=REBALANCE_IN_PROGRESS":            {group("billing")},
@@ -214,7 +214,7 @@ func TestFaultsHappenByChance(t *testing.T) {
 }
 
 // A throttled response reports its throttle time.
-func TestThrottledAnswersSaySo(t *testing.T) {
+func TestThrottledResponsesReportTheDelay(t *testing.T) {
 	fault := (testRequest{key: protocol.KeyProduce}).chooseFault(newSet(t, "Produce throttle=1500ms"))
 	answer := &protocol.ProduceResponse{}
 	if fault.Throttled(answer); fault.Throttle != 1500*time.Millisecond || answer.ThrottleTimeMs != 1500 {

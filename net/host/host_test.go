@@ -187,7 +187,7 @@ func TestFailEndsTheHostWithTheFirstReason(t *testing.T) {
 	}
 }
 
-func TestWallClockStandsStillInAStepAndIsNow(t *testing.T) {
+func TestWallClockIsCurrentAndConstantInAStep(t *testing.T) {
 	h := host.New(host.Options{})
 	e := h.Env(nil, nil)
 	done := make(chan struct{})
@@ -208,7 +208,7 @@ func TestWallClockStandsStillInAStepAndIsNow(t *testing.T) {
 	await(t, "the step", done)
 }
 
-func TestElapsedGoesOnWithinAStep(t *testing.T) {
+func TestElapsedAdvancesWithinAStep(t *testing.T) {
 	h := host.New(host.Options{})
 	e := h.Env(nil, nil)
 	done := make(chan struct{})

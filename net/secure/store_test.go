@@ -210,7 +210,7 @@ func TestRenewal(t *testing.T) {
 
 // The self-signed certificate is renewed by the same CA when it nears expiry or lacks a host, so
 // clients are unaffected.
-func TestTrialIsRenewedByTheSameAuthority(t *testing.T) {
+func TestSelfSignedCertificateIsRenewedByTheSameCA(t *testing.T) {
 	trial, now := SelfSignedIn(filepath.Join(t.TempDir(), "data")), time.Now()
 	for _, c := range []struct {
 		days  time.Duration

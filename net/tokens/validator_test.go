@@ -133,7 +133,7 @@ func TestTokensThatAreTaken(t *testing.T) {
 	}
 }
 
-func TestTokensThatAreRefused(t *testing.T) {
+func TestTokensThatAreRejected(t *testing.T) {
 	i, stranger := newIssuer(t), newIssuer(t)
 	k, err := tokens.New(t.Context(), i.settings())
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-func TestOtherBuildsAndOptionsAreRefused(t *testing.T) {
+func TestOtherBuildsAndOptionsAreRejected(t *testing.T) {
 	c := newConfig(t, "", 2)
 	mustRun(t, c)
 	for want, change := range map[string]func(*Spec){
@@ -80,7 +80,7 @@ func TestBadFilesAreNamed(t *testing.T) {
 	}
 }
 
-func TestADirectoryWithOtherFilesIsRefused(t *testing.T) {
+func TestADirectoryWithOtherFilesIsRejected(t *testing.T) {
 	c := newConfig(t, "", 1)
 	c.Dir = t.TempDir()
 	mustWrite(t, filepath.Join(c.Dir, "notes"), "")

@@ -22,7 +22,7 @@ func TestOnlyAFormerLeaderMayLackWhatAConsumerHasRead(t *testing.T) {
 	}
 }
 
-func TestNoLeaderMayRefuseAnOffsetUpToItsHighWatermark(t *testing.T) {
+func TestNoLeaderMayRejectAnOffsetUpToItsHighWatermark(t *testing.T) {
 	for _, c := range []struct {
 		name                  string
 		position, start, high int64

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestSequencesGoOnWithZeroBehindTheGreatest(t *testing.T) {
+func TestSequencesWrapToZero(t *testing.T) {
 	for _, x := range []struct{ sequence, count, want int32 }{
 		{0, 0, 0},
 		{5, 3, 8},

@@ -14,7 +14,7 @@ import (
 	"barnabas/sim/clustertest"
 )
 
-func TestAFailureSaysHowToRunItAgain(t *testing.T) {
+func TestFailurePrintsHowToReproduceIt(t *testing.T) {
 	assertContains(t, runFailingTest(t, "TestOnPurposeFails"), "this is wrong",
 		"go test -tags synctests barnabas/sim/clustertest -run '^TestOnPurposeFails$/^seed=1$'")
 }

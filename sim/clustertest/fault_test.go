@@ -130,7 +130,7 @@ func TestOnPurposeIsSetWrong(t *testing.T) {
 	clustertest.Explore(t, 1, 1, func(*testing.T, *clustertest.Cluster) {}, "num.partition=3")
 }
 
-func TestWhatIsWrongIsSaid(t *testing.T) {
+func TestMisuseIsReported(t *testing.T) {
 	for name, want := range map[string]string{
 		"AsksForWhatIsNotThere": "no leader for ordres-0 within 5m0s: the topic does not exist",
 		"KillsTheDead":          "broker 1 is not running; call Restart to start it",

@@ -24,7 +24,7 @@ created by mine/shop.Open in goroutine 6
 	/home/me/shop/shop.go:13 +0x73
 `
 
-func TestStandstill(t *testing.T) {
+func TestStallDetection(t *testing.T) {
 	waits, holds := parseGoroutine("sync.RWMutex.RLock", blockedStack), parseGoroutine("sleep (durable)", holderStack)
 	real, works := parseGoroutine("IO wait", holderStack), parseGoroutine("runnable", holderStack)
 	for _, c := range []struct {

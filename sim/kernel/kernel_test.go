@@ -68,7 +68,7 @@ func TestInputsOfABusyNodeComeInOneList(t *testing.T) {
 	}
 }
 
-func TestAPausedNodeGetsItsInputsWhenItGoesOn(t *testing.T) {
+func TestPausedNodeGetsItsInputsWhenItResumes(t *testing.T) {
 	k, n := newKernelWithNode(1)
 	k.Run(1000)
 	var got []string
@@ -124,7 +124,7 @@ type panickingInput struct{}
 
 func (panickingInput) Happen() { panic("boom") }
 
-func TestTheDigestLooksAtTimeNodeKindAndPayload(t *testing.T) {
+func TestDigestCoversTimeNodeKindAndPayload(t *testing.T) {
 	digest := func(at task.Instant, second bool, kind Kind, payload uint64) uint64 {
 		k := New(env.NewRandom(1, 1))
 		nodes := []*Node{k.Add(), k.Add()}
@@ -163,7 +163,7 @@ func TestEveryKindHasAName(t *testing.T) {
 }
 
 // A busy loop in which virtual time barely advances is stopped by the event budget.
-func TestAWorldThatTurnsInCirclesIsStopped(t *testing.T) {
+func TestLivelockedRunIsStopped(t *testing.T) {
 	k := New(env.NewRandom(1, 2))
 	k.EventsMax = 1000
 	turns := 0

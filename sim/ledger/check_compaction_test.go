@@ -6,7 +6,7 @@ import (
 )
 
 // Offsets 0 to 3 hold a=1, b=1, a=2, and a tombstone for b that was written at time 30.
-func TestACompactedLogIsJudged(t *testing.T) {
+func TestCompactedLogIsChecked(t *testing.T) {
 	a1, b1, a2 := KeyedRecord{Offset: 0, Key: "a", Value: "1"}, KeyedRecord{Offset: 1, Key: "b", Value: "1"}, KeyedRecord{Offset: 2, Key: "a", Value: "2"}
 	noB := KeyedRecord{Offset: 3, Key: "b", Deletes: true}
 	k := NewCompactionChecker()

@@ -3,7 +3,7 @@ package ledger
 import "testing"
 
 // The group leader assigned both partitions to one member.
-func TestAMemberIsToldAllThatItWasGiven(t *testing.T) {
+func TestMemberReceivesItsWholeAssignment(t *testing.T) {
 	first, second := Partition{Topic: "t"}, Partition{Topic: "t", Index: 1}
 	for _, c := range []struct {
 		member   string

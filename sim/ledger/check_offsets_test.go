@@ -6,7 +6,7 @@ import (
 )
 
 // The records have the timestamps 10, 30, 20, 40, and the first was deleted.
-func TestAnswersAboutTimesAreJudgedByWhatWasKnown(t *testing.T) {
+func TestTimestampResponsesAreCheckedByWhatWasKnown(t *testing.T) {
 	for _, test := range []struct {
 		name                     string
 		time, offset, got, start int64

@@ -6,7 +6,7 @@ import (
 )
 
 // The records have the timestamps 10, 30, 20, 40.
-func TestLookUpsAreJudged(t *testing.T) {
+func TestTimestampLookupsAreChecked(t *testing.T) {
 	for _, test := range []struct {
 		name                      string
 		stamp, offset, got, start int64
@@ -34,7 +34,7 @@ func TestLookUpsAreJudged(t *testing.T) {
 	}
 }
 
-func TestAStampIsOfARecordThatIsThere(t *testing.T) {
+func TestTimestampBelongsToAnExistingRecord(t *testing.T) {
 	l := New(func(string, string) {}, func() int64 { return 100 })
 	if _, ok := l.SampleTimestamp(testPartition, 3); ok {
 		t.Error("got a timestamp for an empty partition")

@@ -40,7 +40,7 @@ func lostWritePage() *Page {
 	}
 }
 
-func TestWhatThePromiseRestsOnStandsOut(t *testing.T) {
+func TestMentionedEvidenceIsHighlighted(t *testing.T) {
 	p := lostWritePage()
 	p.MarkMentionedEvidence()
 	var proof []string
@@ -90,7 +90,7 @@ func TestTextsStayTexts(t *testing.T) {
 }
 
 // A page limits its size for browsers, and states how many events it omits.
-func TestTooManyEventsAreCut(t *testing.T) {
+func TestTooManyEventsAreTruncated(t *testing.T) {
 	p := lostWritePage()
 	for i := range maxEvents {
 		p.Events = append(p.Events, eventAt(6, "broker 1", Other, fmt.Sprint("does ", i)))

@@ -217,7 +217,7 @@ send 0 20ms 3x100 again 5ms
 consumer 0 topic t wait 500ms least 1 most 1048576 rereads 0
 `
 
-func TestWhatIsNoPlanIsRefusedWithItsLine(t *testing.T) {
+func TestInvalidPlanIsRejectedWithItsLine(t *testing.T) {
 	if _, err := Parse(smallPlan); err != nil {
 		t.Fatal(err)
 	}

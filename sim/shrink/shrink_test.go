@@ -43,7 +43,7 @@ func largeFailingPlan(t *testing.T) *plan.Plan {
 	}
 }
 
-func TestWhatTheFailureDoesNotNeedGoes(t *testing.T) {
+func TestShrinkingRemovesWhatTheFailureDoesNotNeed(t *testing.T) {
 	var texts []string
 	for _, jobs := range []int{1, 2, 7} {
 		var runs atomic.Int64

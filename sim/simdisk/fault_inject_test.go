@@ -106,9 +106,9 @@ func TestALieIsNotDurable(t *testing.T) {
 	}
 }
 
-// TestAnHonestSyncKeepsAPromise checks that a real sync persists fake-synced data, even with a
+// TestSuccessfulSyncIsDurable checks that a real sync persists fake-synced data, even with a
 // concurrent write.
-func TestAnHonestSyncKeepsAPromise(t *testing.T) {
+func TestSuccessfulSyncIsDurable(t *testing.T) {
 	r, f := newMachineWithFile(t, 1, PosixMin, 1)
 	r.machine.Inject(Rule{Kinds: Of(OpSync), Times: 1, Effect: FakeSync})
 	r.run(func(s *task.Task) {
@@ -147,9 +147,9 @@ func TestWhatFailsBeforeDoesNothingInACrashEither(t *testing.T) {
 	}
 }
 
-// TestASyncAfterAFailedOneProvesNothing covers the behavior of fsync on Linux and the other
+// TestSyncAfterAFailedOneGuaranteesNothing covers the behavior of fsync on Linux and the other
 // outcomes that the disk's contract allows.
-func TestASyncAfterAFailedOneProvesNothing(t *testing.T) {
+func TestSyncAfterAFailedOneGuaranteesNothing(t *testing.T) {
 	var read, durable [3]int // by the number of new blocks (of two) that reads see and that survive a power loss
 	for seed := range uint64(200) {
 		r, f := newMachineWithFile(t, seed, PosixMin, 2)
@@ -205,7 +205,7 @@ func TestAFailedSyncSparesWhatCameAfterIt(t *testing.T) {
 	}
 }
 
-func TestAFailedSyncOfAFolderProvesNothing(t *testing.T) {
+func TestFailedDirectorySyncGuaranteesNothing(t *testing.T) {
 	lost := map[Strictness]int{}
 	for _, strictness := range []Strictness{Ordered, PosixMin} {
 		for seed := range uint64(60) {
@@ -235,7 +235,7 @@ func TestAFailedSyncOfAFolderProvesNothing(t *testing.T) {
 	}
 }
 
-func TestWritesFailInTheirMidst(t *testing.T) {
+func TestWritesFailPartway(t *testing.T) {
 	outcomes := map[string]map[string]bool{"write": {}, "direct write": {}}
 	for seed := range uint64(100) {
 		for name := range outcomes {

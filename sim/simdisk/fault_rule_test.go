@@ -10,7 +10,7 @@ import (
 	"barnabas/core/task"
 )
 
-func TestRulesMeetWhatTheyMatch(t *testing.T) {
+func TestRulesApplyToWhatTheyMatch(t *testing.T) {
 	for _, c := range []struct {
 		rule Rule
 		want string // the outcomes of six writes: two each to data-1/00.log, data-1/00.index and data-2/07.log
@@ -144,9 +144,9 @@ func TestARuleCrashes(t *testing.T) {
 	}
 }
 
-// TestFaultyWorldsRunTwiceAlike checks that a run with many faults is deterministic, and that a
+// TestRunsWithFaultsAreDeterministic checks that a run with many faults is deterministic, and that a
 // rule that never fires changes nothing.
-func TestFaultyWorldsRunTwiceAlike(t *testing.T) {
+func TestRunsWithFaultsAreDeterministic(t *testing.T) {
 	run := func(seed uint64, inject func(m *Machine)) string {
 		r := newTestMachine(seed, RandomProfile(env.NewRandom(seed, 3), 0))
 		inject(r.machine)

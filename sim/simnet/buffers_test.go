@@ -11,7 +11,7 @@ import (
 	"barnabas/sim/simnet"
 )
 
-func TestReleasedFramesAreSpoilt(t *testing.T) {
+func TestReleasedFramesArePoisoned(t *testing.T) {
 	w := newTestNetwork(1, 2)
 	server, client := w.connectPair(t)
 	server.hold = true

@@ -15,8 +15,8 @@ var heavyFaults = simnet.Faults{
 	DelayMin: 100 * time.Microsecond, DelayMean: 2 * time.Millisecond, TailIn: 50, ChunkPercent: 60, SlowPercent: 20,
 }
 
-func TestCalmNetwork(t *testing.T)   { runConformance(t, 1, simnet.Faults{}) }
-func TestStormyNetwork(t *testing.T) { runConformance(t, 2, heavyFaults) }
+func TestNetworkWithoutFaults(t *testing.T) { runConformance(t, 1, simnet.Faults{}) }
+func TestNetworkWithFaults(t *testing.T)    { runConformance(t, 2, heavyFaults) }
 
 func runConformance(t *testing.T, seed uint64, faults simnet.Faults) {
 	envtest.Network(t, func(*testing.T) *envtest.NetworkHarness {

@@ -13,7 +13,7 @@ import (
 
 const hour = time.Hour
 
-func TestPeersOfADeadProcessAreTold(t *testing.T) {
+func TestPeersOfADeadProcessAreNotified(t *testing.T) {
 	w := newTestNetwork(1, 2)
 	server, client := w.connectPair(t)
 	w.kill(0)
@@ -147,7 +147,7 @@ func TestHalfOpen(t *testing.T) {
 
 // The last data of a dying process arrives fully, partly or not at all, and can be truncated at any
 // byte.
-func TestDeathCutsTheStream(t *testing.T) {
+func TestCrashTruncatesTheStream(t *testing.T) {
 	var none, some, all, inside int
 	for seed := range uint64(200) {
 		w := newTestNetwork(seed, 2)
@@ -255,7 +255,7 @@ func TestLossStallsOrResets(t *testing.T) {
 	}
 }
 
-func TestBlockStallsAndUnblockGoesOn(t *testing.T) {
+func TestBlockStallsAndUnblockResumes(t *testing.T) {
 	w := newTestNetwork(1, 2)
 	server, client := w.connectPair(t)
 	server.echo = true
@@ -291,7 +291,7 @@ func TestBlockStallsAndUnblockGoesOn(t *testing.T) {
 }
 
 // Data held back by a Block must not affect the process that replaces the sender.
-func TestABlockOutlivesWhoSent(t *testing.T) {
+func TestBlockOutlivesTheSender(t *testing.T) {
 	w := newTestNetwork(1, 2)
 	server, client := w.connectPair(t)
 	w.net.Block(w.nodes[1], w.nodes[0])

@@ -34,7 +34,7 @@ func TestAnEditedLessonHasItsOwnTotalsAndOnlyItsOwnCaptions(t *testing.T) {
 	}
 }
 
-func TestAnIncompleteRunSaysSo(t *testing.T) {
+func TestIncompleteRunIsReported(t *testing.T) {
 	r := mustOpen(t, new(Viewer), readPlan(t, "../testdata/cases/unreadable-journal.plan"))
 	if r.Verdict != sim.VerdictIncomplete || r.Badge.Text != "Incomplete" || len(r.Notes) != 1 || r.Totals.UnverifiedRecords == 0 {
 		t.Errorf("got %+v and the notes %q", r.outcome, r.Notes)

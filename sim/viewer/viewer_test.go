@@ -70,7 +70,7 @@ func TestABranchHasItsFaultAndReplays(t *testing.T) {
 	}
 }
 
-func TestAFaultThatIsNotAppliedSaysWhy(t *testing.T) {
+func TestUnappliedFaultReportsWhy(t *testing.T) {
 	var v Viewer
 	later := func(f addedFault, by time.Duration) addedFault {
 		f.At += by

@@ -90,7 +90,7 @@ func startBenchBroker(t *testing.T) (*broker, func(...kgo.Opt) (*kgo.Client, err
 
 // The End callback, which samples the broker's resource use, runs even if the last scheduled record
 // is sent before the measurement window ends.
-func TestRealBenchTellsWhenItEnds(t *testing.T) {
+func TestRealBenchReportsWhenItEnds(t *testing.T) {
 	t.Parallel()
 	_, newClient := startBenchBroker(t)
 	var calls []string

@@ -249,8 +249,8 @@ func TestRealDoctorBesideBroker(t *testing.T) {
 	}
 }
 
-// TestRealDoctorOfOtherFolders runs the doctor on an empty, an in-use and a missing directory.
-func TestRealDoctorOfOtherFolders(t *testing.T) {
+// TestRealDoctorOfOtherDirectories runs the doctor on an empty, an in-use and a missing directory.
+func TestRealDoctorOfOtherDirectories(t *testing.T) {
 	t.Parallel()
 	empty, used := t.TempDir(), filepath.Join(t.TempDir(), "data")
 	out, _, code := runReadOnly(t, empty, "doctor", "--data", empty)

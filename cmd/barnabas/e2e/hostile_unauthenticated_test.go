@@ -20,9 +20,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 )
 
-// BenchmarkRealStrangers measures the cost of clients that never complete authentication: memory,
+// BenchmarkRealUnauthenticated measures the cost of clients that never complete authentication: memory,
 // CPU time, and the produce latency of another client. Run it on an idle machine (just hostile).
-func BenchmarkRealStrangers(t *testing.B) {
+func BenchmarkRealUnauthenticated(t *testing.B) {
 	if runtime.GOOS != "linux" {
 		t.Skip("needs Linux's /proc")
 	}

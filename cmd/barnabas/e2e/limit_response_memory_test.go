@@ -11,10 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestRealUnreadAnswers has clients fetch more than queued.max.response.bytes and never read it. A
+// TestRealUnreadResponses has clients fetch more than queued.max.response.bytes and never read it. A
 // producer must not be delayed. A consumer is delayed only until the broker closes the slowest
 // connections, which it logs.
-func TestRealUnreadAnswers(t *testing.T) {
+func TestRealUnreadResponses(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short: waits for the broker's timeout")
 	}

@@ -13,10 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// TestRealProduceMakesNoGarbage allows at most two heap allocations per single-record produce
+// TestRealProduceCreatesNoGarbage allows at most two heap allocations per single-record produce
 // request. Batches, and the state parked, queued and written for them, must come from reused
 // memory.
-func TestRealProduceMakesNoGarbage(t *testing.T) {
+func TestRealProduceCreatesNoGarbage(t *testing.T) {
 	// Not parallel: background allocations would count if requests were slow.
 	for _, durability := range []string{"fsync", "replicated"} {
 		b := startBroker(t, t.TempDir(), "--metrics-listen", "localhost:0", "--set", "durability="+durability)

@@ -88,7 +88,7 @@ func TestRealStop(t *testing.T) {
 }
 
 // The broker keeps running when its stderr is a pipe without a reader.
-func TestRealStartWhenNobodyReadsTheLog(t *testing.T) {
+func TestRealStartWithAnUnreadLog(t *testing.T) {
 	t.Parallel()
 	path := binaryPath(t)
 	reader, writer, err := os.Pipe()

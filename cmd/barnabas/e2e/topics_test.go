@@ -57,8 +57,8 @@ func TestRealTopics(t *testing.T) {
 	checkProduceOffset(t, b, "small", 0) // the recreated topic is empty
 }
 
-// TestRealTopicsRefused checks the error code and message for invalid CreateTopics requests.
-func TestRealTopicsRefused(t *testing.T) {
+// TestRealTopicsRejected checks the error code and message for invalid CreateTopics requests.
+func TestRealTopicsRejected(t *testing.T) {
 	t.Parallel()
 	b := startBroker(t, t.TempDir())
 	admin := kadm.NewClient(newClient(t, b))

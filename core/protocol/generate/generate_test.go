@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestTheCommittedFilesAreWhatTheDefinitionsSay(t *testing.T) {
+func TestCommittedFilesMatchTheDefinitions(t *testing.T) {
 	files, err := generate("../definitions")
 	if err != nil {
 		t.Fatal(err)
@@ -62,7 +62,7 @@ func TestGeneratingTwiceGivesTheSame(t *testing.T) {
 	}
 }
 
-func TestBadDefinitionsAreRefused(t *testing.T) {
+func TestBadDefinitionsAreRejected(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"", "empty"},
 		{"thing 1 X 0", "unknown kind"},

@@ -126,7 +126,7 @@ func TestARefusalThatMayBeAnAgreement(t *testing.T) {
 
 // A follower that has stopped fetching does not rejoin the ISR on its old offset. It would leave
 // and rejoin forever.
-func TestASilentFollowerDoesNotJoin(t *testing.T) {
+func TestUnresponsiveFollowerDoesNotJoin(t *testing.T) {
 	for _, silent := range []bool{false, true} {
 		l := newLeader(t)
 		first := l.respond

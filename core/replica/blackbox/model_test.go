@@ -14,7 +14,7 @@ import (
 
 // The reference model runs the same scripts, as far as it supports their commands, and each replica
 // must match its state.
-func TestThePlainModelTellsTheStories(t *testing.T) {
+func TestReferenceModelMatchesTheScripts(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil {
 		t.Fatal(err)

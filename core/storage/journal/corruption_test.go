@@ -73,7 +73,7 @@ func flip(at int) func([]byte) []byte {
 }
 
 // Corruption of a durable commit loses only the batches whose own bytes are corrupt (rule J5).
-func TestACorruptCommitIsMended(t *testing.T) {
+func TestCorruptCommitIsRepaired(t *testing.T) {
 	const size = 5000
 	payload := len(newBatch(0, size))
 	places := []struct {
@@ -134,7 +134,7 @@ func TestACorruptCommitIsMended(t *testing.T) {
 // Recovery must determine a corrupt commit's segment even if nothing of the commit remains. With
 // the wrong segment, it would retain the wrong part of the journal, or recycle a segment that still
 // holds batches.
-func TestADamagedCommitIsMendedWhereItStood(t *testing.T) {
+func TestCorruptCommitIsRepairedInPlace(t *testing.T) {
 	const count = 10
 	_, _, at := newJournalWithCommits(t, count, 12000, true)
 	for which := range count {
@@ -249,7 +249,7 @@ func patchWithChecksum(change func([]byte), from, to, sum int) func([]byte) []by
 	}
 }
 
-func TestOfOtherVersionsAndFoldersIsRefused(t *testing.T) {
+func TestJournalOfAnotherVersionOrDirectoryIsRejected(t *testing.T) {
 	const checkpoint0, checkpoint1 = "data/journal-0.checkpoint", "data/journal-1.checkpoint"
 	second := strings.Replace(firstSegment, "01.", "02.", 1)
 	third := strings.Replace(firstSegment, "01.", "03.", 1)
@@ -356,7 +356,7 @@ func TestAClosedJournalWritesNothing(t *testing.T) {
 	}
 }
 
-func TestTheClosingCommitVouchesForTheLastOne(t *testing.T) {
+func TestClosingCommitDeclaresTheLastOneDurable(t *testing.T) {
 	for _, synced := range []bool{true, false} {
 		r, s := closedAtOnce(synced)
 		r.editFile(firstSegment, flip(int(s.items[1].at.Position)+20))
@@ -367,7 +367,7 @@ func TestTheClosingCommitVouchesForTheLastOne(t *testing.T) {
 }
 
 // If both copies of a commit's table are lost, recovery fails instead of guessing.
-func TestACommitThatNobodyKnowsStopsTheStart(t *testing.T) {
+func TestUnrecoverableCommitStopsTheStart(t *testing.T) {
 	r, _, at := newJournalWithCommits(t, 5, 5000, true)
 	r.editFile(firstSegment, flip(int(at[2].Position)+30)) // the header, which locates the table
 	r.editFile(firstSegment, func(p []byte) []byte {

@@ -54,7 +54,7 @@ type crashExplorer struct {
 
 var exploreSeeds = flag.Int("explore.seeds", 1, "how often every small world is explored, each time with other latencies")
 
-func TestEveryCrashOfASmallWorldRecovers(t *testing.T) {
+func TestEveryCrashOfASmallModelRecovers(t *testing.T) {
 	sample.Skip(t)
 	if testing.Short() {
 		t.Skip("-short: every crash of the small scenarios")

@@ -258,7 +258,7 @@ func TestAFullDiskDelaysTheNextSegment(t *testing.T) {
 
 // A full disk does not starve the journal while it has a spare, including one recycled while
 // another is being created.
-func TestASegmentThatIsRecycledMeanwhileEndsTheWantOfRoom(t *testing.T) {
+func TestRecycledSegmentEndsTheShortageOfSpace(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		spares int
@@ -301,7 +301,7 @@ func TestASegmentThatIsRecycledMeanwhileEndsTheWantOfRoom(t *testing.T) {
 	}
 }
 
-func TestDataIsRefusedWhenFullAndControlEntriesAreNot(t *testing.T) {
+func TestDataIsRejectedWhenFullAndControlEntriesAreNot(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered, smallOptions)
 	r.mustOpen()
 	var s history

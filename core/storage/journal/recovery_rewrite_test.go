@@ -15,7 +15,7 @@ import (
 // A commit fails and the process exits. The next process reads the commit from the page cache,
 // which may never be written whatever is synced later. Everything that it recovers must still
 // survive a power loss.
-func TestWhatRecoveryFindsSurvivesThePower(t *testing.T) {
+func TestRecoveredCommitsSurviveAPowerLoss(t *testing.T) {
 	carried, held := 0, 0
 	for seed := range uint64(120) {
 		for _, synced := range []bool{true, false} {
@@ -67,7 +67,7 @@ func TestWhatRecoveryFindsSurvivesThePower(t *testing.T) {
 // On a slow disk, the rewritten commits get their witness while recovery is still writing
 // checkpoints. Power may fail at any point, so those checkpoints must not declare a commit in
 // flight durable.
-func TestAStartVouchesForNoCommitThatIsOnItsWay(t *testing.T) {
+func TestStartDeclaresNoCommitInFlightDurable(t *testing.T) {
 	carried := 0
 	for after := range 60 {
 		for factor := range int64(8) {
@@ -100,7 +100,7 @@ func TestAStartVouchesForNoCommitThatIsOnItsWay(t *testing.T) {
 
 // A commit that nothing declares durable has no room for a successor. The second recovery must not
 // declare it durable either, although the first one's checkpoint covers it.
-func TestNoLaterStartVouchesForAnUnprovenCommit(t *testing.T) {
+func TestNoLaterStartDeclaresAnUnsyncedCommitDurable(t *testing.T) {
 	for seed := range uint64(20) {
 		r := newHarness(seed, []simdisk.Strictness{simdisk.PosixMin, simdisk.Adversarial}[seed%2], smallOptions)
 		r.mustOpen()
@@ -290,7 +290,7 @@ func TestAStartOnAFullDiskCarriesIntoTheRoomThereIs(t *testing.T) {
 }
 
 // An older copy of the newest segment lacks commits that the checkpoint declares durable.
-func TestAnOlderCopyOfTheNewestSegmentIsRefused(t *testing.T) {
+func TestAnOlderCopyOfTheNewestSegmentIsRejected(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin, smallOptions)
 	r.mustOpen()
 	var s history

@@ -41,7 +41,7 @@ func TestFileNames(t *testing.T) {
 	}
 }
 
-func TestFolders(t *testing.T) {
+func TestDirectoryNames(t *testing.T) {
 	const id = "0123456789abcdef0123456789abcdef"
 	long := strings.Repeat("t", maxTopicNameBytes)
 	cases := []struct {
@@ -78,7 +78,7 @@ func TestFolders(t *testing.T) {
 
 // File names are limited to 255 bytes. Kafka shortens the topic in the name of a directory that
 // awaits deletion.
-func TestFoldersOfLongTopics(t *testing.T) {
+func TestDirectoryNamesOfLongTopics(t *testing.T) {
 	const id = "0123456789abcdef0123456789abcdef"
 	topic := strings.Repeat("t", maxTopicNameBytes)
 	for _, state := range []DirState{Deleting, StrayPartition} {

@@ -20,9 +20,9 @@ const kafkaDirVariable = "BARNABAS_KAFKA_FOLDER"
 // kafkaIntervalBytes is Kafka's default index.interval.bytes.
 const kafkaIntervalBytes = 4096
 
-// TestAFolderOfKafka decodes every file that Kafka wrote, checks it against the stored batches, and
+// TestKafkaDirectory decodes every file that Kafka wrote, checks it against the stored batches, and
 // encodes it again.
-func TestAFolderOfKafka(t *testing.T) {
+func TestKafkaDirectory(t *testing.T) {
 	root := os.Getenv(kafkaDirVariable)
 	if root == "" {
 		t.Skip(kafkaDirVariable + " names no folder")

@@ -57,7 +57,7 @@ func TestAnISRMemberCannotTruncateItsObligation(t *testing.T) {
 	}
 }
 
-func TestEachDirectoryKeepsItsPromises(t *testing.T) {
+func TestEachDirectoryMeetsItsObligations(t *testing.T) {
 	s, p := viewtest.New(t)
 	m, b, key := New(s), s.Broker(4), view.KeyOf(p)
 	m.Promise(b, key, 10)

@@ -53,7 +53,7 @@ func TestOutputsAreComparedToTheBaseline(t *testing.T) {
 	}
 }
 
-func TestADoubtAffectsOnlyTheVerdictsThatItCouldChange(t *testing.T) {
+func TestUncertaintyAffectsOnlyTheVerdictsThatItCouldChange(t *testing.T) {
 	c := check{expected: []delivery.Expectation{delivery.ExactlyOnce}}
 	for name, row := range map[string]struct {
 		apply func(*snapshot, *progress)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestShrinkingKeepsTheGuiltyFaultWithinItsBudget(t *testing.T) {
+func TestShrinkingKeepsTheCausingFaultWithinItsBudget(t *testing.T) {
 	var all []fault
 	for n := range 20 {
 		all = append(all, fault{At: time.Duration(n), Broker: 1, Action: "Kill"})

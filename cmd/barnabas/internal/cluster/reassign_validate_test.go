@@ -213,7 +213,7 @@ func drawPlan(t *rapid.T, c *clusterSnapshot) *reassignmentPlan {
 	return plan
 }
 
-func TestValidateFindsEveryHarm(t *testing.T) {
+func TestValidateFindsEveryRisk(t *testing.T) {
 	outcomes := map[riskKind]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		for range 20 {

@@ -153,7 +153,7 @@ func TestShowABrokerThatIsGone(t *testing.T) {
 }
 
 // A voter whose broker is fenced is shown as silent as soon as it has missed a fetch.
-func TestVoterOfFencedBrokerIsSilent(t *testing.T) {
+func TestVoterOfFencedBrokerIsUnresponsive(t *testing.T) {
 	row := &protocol.DescribeQuorumResponsePartitionData{LeaderId: 1, CurrentVoters: []protocol.DescribeQuorumReplicaState{
 		{ReplicaId: 1, LastFetchTimestamp: 5000},
 		{ReplicaId: 2, LastFetchTimestamp: 2000},

@@ -11,9 +11,9 @@ import (
 	"barnabas/core/config"
 )
 
-// TestSettingsTakeTimesAsPeopleWriteThem checks that every command that takes a config accepts
+// TestConfigsAcceptDurationsWithUnits checks that every command that takes a config accepts
 // durations such as 7d.
-func TestSettingsTakeTimesAsPeopleWriteThem(t *testing.T) {
+func TestConfigsAcceptDurationsWithUnits(t *testing.T) {
 	for _, c := range []struct{ name, value, want string }{
 		{"retention.ms", "7d", "604800000"},
 		{"log.retention.hours", "7d", "168"},

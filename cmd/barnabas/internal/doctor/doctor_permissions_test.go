@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestTheDoctorNamesAFolderThatAllCanRead(t *testing.T) {
+func TestDoctorReportsAWorldReadableDirectory(t *testing.T) {
 	for _, c := range []struct {
 		above, folder os.FileMode
 		open          bool

@@ -12,7 +12,7 @@ import (
 )
 
 // Requests need the token, and requests from web pages are rejected.
-func TestWhoMayAsk(t *testing.T) {
+func TestRequestsNeedTheTokenAndNoBrowserOrigin(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "faults")
 	c, err := Start(dir, Loopback, &fault.Set{})
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"barnabas/net/secure"
 )
 
-// TestDoor checks that metrics need the token, that health checks do not, and that both use TLS.
-func TestDoor(t *testing.T) {
+// TestOnlyMetricsNeedTheToken checks that metrics need the token, that health checks do not, and that both use TLS.
+func TestOnlyMetricsNeedTheToken(t *testing.T) {
 	trial := secure.SelfSignedIn(t.TempDir())
 	if _, err := trial.Ensure([]string{"127.0.0.1"}, time.Now()); err != nil {
 		t.Fatal(err)

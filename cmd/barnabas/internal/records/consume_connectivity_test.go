@@ -46,8 +46,8 @@ func TestContact(t *testing.T) {
 	}
 }
 
-// TestMembershipNews checks that a group member reports each reason for being idle once.
-func TestMembershipNews(t *testing.T) {
+// TestIdleMemberReportsEachReasonOnce checks that a group member reports each reason for being idle once.
+func TestIdleMemberReportsEachReasonOnce(t *testing.T) {
 	m := newAssignment()
 	assigned := func(partitions ...int32) func() {
 		return func() {

@@ -6,9 +6,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestProduceInTurn checks that single-record batches are spread evenly, even if every other record
+// TestProduceRoundRobin checks that single-record batches are spread evenly, even if every other record
 // has a key.
-func TestProduceInTurn(t *testing.T) {
+func TestProduceRoundRobin(t *testing.T) {
 	p, of := roundRobinPartitioner{kgo.StickyKeyPartitioner(nil)}.ForTopic("orders").(*roundRobinTopicPartitioner), make(map[int]int)
 	for range 30 {
 		for _, r := range []*kgo.Record{{}, {Key: []byte("key")}} {

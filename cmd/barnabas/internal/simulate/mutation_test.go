@@ -45,7 +45,7 @@ func everySixthSeed(id mutant.ID, o sim.Options) string {
 	return ""
 }
 
-func TestMuseumMeasures(t *testing.T) {
+func TestMutationTestingMeasures(t *testing.T) {
 	// Trials start at seeds 10, 30 and 50 and detect at 12, 30 and 54. The black-box trial starts
 	// at 70 and detects at 72.
 	p, code := runMutation("--mutant ack-before-sync --trials 3 --black-box-trials 1 --seeds 20 --first-seed 10 --jobs 2", everySixthSeed)
@@ -75,7 +75,7 @@ func TestMutationWithOneInvariant(t *testing.T) {
 	}
 }
 
-func TestMuseumThatFails(t *testing.T) {
+func TestMutationTestingFailure(t *testing.T) {
 	for _, c := range []struct {
 		name, want string
 		find       func(id mutant.ID, o sim.Options) string
@@ -115,7 +115,7 @@ func TestASeedThatFailsWithoutTheMutantGetsAPage(t *testing.T) {
 }
 
 // No seed runs twice with the same mutant.
-func TestMuseumKeepsTrialsApart(t *testing.T) {
+func TestMutationTestingIsolatesTrials(t *testing.T) {
 	var mu sync.Mutex
 	ran := make(map[string]int)
 	p, code := runMutation("--trials 2 --black-box-trials 1 --seeds 3 --first-seed 100 --jobs 3", func(id mutant.ID, o sim.Options) string {
@@ -143,7 +143,7 @@ func TestMuseumKeepsTrialsApart(t *testing.T) {
 	}
 }
 
-func TestMuseumUsage(t *testing.T) {
+func TestMutationTestingUsage(t *testing.T) {
 	for words, want := range map[string]string{
 		"--mutant nobody":   `barnabas sim mutation: unknown mutant "nobody"`,
 		"--trials 0":        "barnabas sim mutation: --trials must be at least 1, --black-box-trials at least 0, and both at most",
@@ -163,7 +163,7 @@ func TestMuseumUsage(t *testing.T) {
 	}
 }
 
-func TestMuseumWritesItsRegion(t *testing.T) {
+func TestMutationTestingWritesItsRegion(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "CLAIMS.md")
 	const before = "before\n" + mutantTableBegin + "\nold head\n|---|\n| torn-commit-accepted | kept |\n| ack-before-sync | replaced |\n| gone | dropped |\n" + mutantTableEnd + "\nafter\n"
 	if err := os.WriteFile(path, []byte(before), 0o600); err != nil {

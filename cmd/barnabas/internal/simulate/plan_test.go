@@ -44,7 +44,7 @@ func TestASavedRunReplays(t *testing.T) {
 	}
 }
 
-func TestReplaysAndShrinksThatAreRefused(t *testing.T) {
+func TestReplaysAndShrinksThatAreRejected(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		path := filepath.Join(dir, name)

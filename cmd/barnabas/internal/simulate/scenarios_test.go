@@ -8,7 +8,7 @@ import (
 	"barnabas/sim"
 )
 
-func TestScenariosAreListedAndWrongOnesRefused(t *testing.T) {
+func TestScenariosAreListedAndWrongOnesRejected(t *testing.T) {
 	p, code := runSim("--scenario help")
 	if lines := strings.Count(p.Out.String(), "\n"); code != 0 || lines != len(sim.Scenarios()) || !strings.Contains(p.Out.String(), "\ncosts-leaks ") {
 		t.Errorf("exit %d:\n%s", code, p.Out.String())

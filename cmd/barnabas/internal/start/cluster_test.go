@@ -57,9 +57,9 @@ func TestStartClusterDividesTheProcess(t *testing.T) {
 	}
 }
 
-// TestStartClusterGoesOnWithoutOne checks that the cluster survives one broker's failure and stops
+// TestStartClusterContinuesWithoutOneBroker checks that the cluster survives one broker's failure and stops
 // after two.
-func TestStartClusterGoesOnWithoutOne(t *testing.T) {
+func TestStartClusterContinuesWithoutOneBroker(t *testing.T) {
 	for _, c := range []struct {
 		failing, ready int // failing brokers, and expected addresses in the ready file
 		want           []string

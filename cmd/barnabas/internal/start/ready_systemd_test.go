@@ -9,7 +9,7 @@ import (
 	"barnabas/cmd/barnabas/internal/cli"
 )
 
-func TestSystemdIsToldThatTheBrokerIsReady(t *testing.T) {
+func TestSystemdIsNotifiedOfReadiness(t *testing.T) {
 	t.Chdir(t.TempDir()) // an absolute path may be too long for a socket
 	const path = "notify"
 	socket, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
@@ -32,7 +32,7 @@ func TestSystemdIsToldThatTheBrokerIsReady(t *testing.T) {
 	}
 }
 
-func TestABrokerThatCannotTellSystemdSaysSo(t *testing.T) {
+func TestFailedSystemdNotificationIsReported(t *testing.T) {
 	p := newTestProgram()
 	p.Environ = []string{"NOTIFY_SOCKET=" + filepath.Join(t.TempDir(), "nobody")}
 	p.Serve = func(s BrokerSpec, _ <-chan struct{}) error {

@@ -11,9 +11,9 @@ import (
 	"barnabas/net/secure"
 )
 
-// TestWhereMetricsHaveADoor checks that metrics need a token only on a non-loopback address of a
+// TestWhenMetricsNeedAToken checks that metrics need a token only on a non-loopback address of a
 // broker with TLS.
-func TestWhereMetricsHaveADoor(t *testing.T) {
+func TestWhenMetricsNeedAToken(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	trial := secure.SelfSignedIn(dir)
 	if _, err := trial.Ensure([]string{"localhost"}, time.Now()); err != nil {

@@ -31,7 +31,7 @@ func fakeServe(seen *BrokerSpec, durable bool, err error) func(BrokerSpec, <-cha
 	}
 }
 
-func TestStartSaysWhatRuns(t *testing.T) {
+func TestStartPrintsASummary(t *testing.T) {
 	ready := filepath.Join(t.TempDir(), "ready")
 	if err := os.WriteFile(ready, []byte("of an earlier start\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -147,9 +147,9 @@ func TestStartInJSON(t *testing.T) {
 	}
 }
 
-// TestStartWarnsOfOpenDoors checks the warning for each unauthenticated address that is not
+// TestStartWarnsOfUnauthenticatedAddresses checks the warning for each unauthenticated address that is not
 // loopback.
-func TestStartWarnsOfOpenDoors(t *testing.T) {
+func TestStartWarnsOfUnauthenticatedAddresses(t *testing.T) {
 	p := newTestProgram()
 	p.Serve = func(s BrokerSpec, _ <-chan struct{}) error {
 		return s.OnReady(BrokerInfo{Addresses: []string{"localhost:1", "127.0.0.2:2", "[::1]:3", ":4", "0.0.0.0:5", "host:6", "10.0.0.1:7"}, MetricsAddress: "[::]:8"})
@@ -231,7 +231,7 @@ func TestStartThatFails(t *testing.T) {
 	}
 }
 
-func TestDataFolderBelowAFile(t *testing.T) {
+func TestDataDirectoryBelowAFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)

@@ -108,8 +108,8 @@ x       AAAAAAAAAAAAAAAAAAAAAA  0           0
 	}
 }
 
-// TestAskingSomethingElse checks the errors for a peer that is not a Kafka broker.
-func TestAskingSomethingElse(t *testing.T) {
+// TestNonKafkaPeerErrors checks the errors for a peer that is not a Kafka broker.
+func TestNonKafkaPeerErrors(t *testing.T) {
 	for response, want := range map[string]string{
 		"":                           "connection closed by peer",
 		"HTTP/1.1 400 Bad Request\n": "is not the Kafka protocol",

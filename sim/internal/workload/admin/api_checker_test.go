@@ -8,7 +8,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-func TestWhatPlansMayAskHasAJudge(t *testing.T) {
+func TestEveryAPIRequestOfAPlanHasAChecker(t *testing.T) {
 	want := slices.Sorted(slices.Values(plan.Questions()))
 	if got := slices.Sorted(maps.Keys(apiChecks())); !slices.Equal(got, want) {
 		t.Errorf("API checks: got %v, want %v", got, want)

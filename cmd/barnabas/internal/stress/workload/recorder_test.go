@@ -131,7 +131,7 @@ func TestDeletedRecordsAreLost(t *testing.T) {
 	}
 }
 
-func TestUnreachableClusterIsDoubtNotLoss(t *testing.T) {
+func TestUnreachableClusterIsInconclusiveNotALoss(t *testing.T) {
 	r, broker := startRecorder(t, Producers, Transactions)
 	broker.Kill()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
