@@ -219,6 +219,11 @@ mutant-plans *ARGS='':
 tickets *MUTANTS='':
     go run -tags mutants ./cmd/barnabas/ci/mutants -tickets {{MUTANTS}}
 
+# Measure how often each rule's mutant is found, and write docs/CHECKS.md (ARGS: -help, rules, mutants, or none).
+[group('test the checks with planted bugs')]
+rule-checks *ARGS='':
+    go run -tags mutants ./cmd/barnabas/ci/mutants -rules {{ARGS}}
+
 # Fuzz every target.
 [group('simulate')]
 fuzz:

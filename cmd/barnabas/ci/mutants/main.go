@@ -15,7 +15,8 @@
 // Plans bypass the generator, so -search requires generated seeds to detect the targets too.
 //
 // -tickets measures how many seeds the mutants of public tickets need, and writes docs/TICKETS.md.
-// The name "none" only writes the page.
+// -rules measures in what share of the runs that execute it each safety rule's mutant is found, and
+// writes docs/CHECKS.md. With either flag, the name "none" only writes the page.
 package main
 
 import (
@@ -23,6 +24,7 @@ import (
 	"fmt"
 	"os"
 	"runtime/debug"
+	"time"
 
 	"barnabas/core/mutant"
 	"barnabas/sim"
@@ -38,9 +40,14 @@ func main() {
 	flag.BoolVar(&s.record, "record", false, "record the seeds that searches find")
 	search := flag.String("search", "", "search for the targets that are `planned or unplanned`, instead of running plans")
 	measuresTickets := flag.Bool("tickets", false, "measure the mutants of "+ticketsPagePath+", and write that page")
+	measuresRules := flag.Bool("rules", false, "measure the mutants of "+rulesPagePath+", and write that page")
+	flag.IntVar(&s.limits.seeds, "max-seeds", 40, "with -rules: seeds per mutant, including those already recorded")
+	flag.IntVar(&s.limits.executions, "executions", 10, "with -rules: executions after which a mutant needs no more seeds")
+	flag.DurationVar(&s.limits.duration, "for", time.Hour, "with -rules: start no run after this `duration`")
+	flag.BoolVar(&s.limits.isFresh, "fresh", false, "with -rules: discard the recorded results of the selected mutants")
 	shown := flag.String("show", "", "print the violations by which plans detect this `mutant`")
 	flag.Usage = func() {
-		fmt.Fprintln(os.Stderr, "usage: mutants [flags] [PLAN or MUTANT...]")
+		fmt.Fprintln(os.Stderr, "usage: mutants [flags] [PLAN, RULE or MUTANT...]")
 		flag.PrintDefaults()
 	}
 	flag.Parse()
@@ -53,6 +60,8 @@ func main() {
 	switch {
 	case *shown != "":
 		err = s.showMutant(*shown)
+	case *measuresRules:
+		err = s.updateRules(flag.Args())
 	case *measuresTickets:
 		err = s.updateTickets(flag.Args())
 	case *search == "planned" || *search == "unplanned":

@@ -19,6 +19,7 @@ type suite struct {
 	minHits   int // the seeds in which a plan must meet each expectation
 	firstSeed uint64
 	record    bool
+	limits    detectionLimits
 	out       io.Writer
 
 	// The simulator, which tests replace.

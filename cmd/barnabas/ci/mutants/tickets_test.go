@@ -7,12 +7,11 @@ import (
 )
 
 func TestTicketsPageIsCurrent(t *testing.T) {
-	const root = "../../../.."
-	want, err := ticketsPage(filepath.Join(root, defaultDir))
+	want, err := ticketsPage(filepath.Join(repoRoot, defaultDir))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := os.ReadFile(filepath.Join(root, ticketsPagePath)); err != nil || string(got) != want {
+	if got, err := os.ReadFile(filepath.Join(repoRoot, ticketsPagePath)); err != nil || string(got) != want {
 		t.Errorf("%s differs from the mutants and their measurements (just tickets none): %v", ticketsPagePath, err)
 	}
 }
