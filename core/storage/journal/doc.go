@@ -130,7 +130,8 @@
 // Rule J14. Data may fill 15/16 of the journal. The rest is reserved for control entries (such as
 // truncations) and the metadata log, and coordinators and transaction markers may use half of it.
 // Control entries never wait and may exceed the journal's size limit, which also rises if a
-// metadata batch needs larger segments. One spare segment is reserved for a full disk, and
-// coordinators and markers may use half of that too. Produce requests wait while writeback lags,
-// and fail when the disk is full. Why: a full journal must accept the entry that frees space.
+// metadata batch needs larger segments. Segments beyond the limit are removed once they are
+// recycled. One spare segment is reserved for a full disk, and coordinators and markers may use
+// half of that too. Produce requests wait while writeback lags, and fail when the disk is full.
+// Why: a full journal must accept the entry that frees space.
 package journal

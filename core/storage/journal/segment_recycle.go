@@ -2,6 +2,7 @@ package journal
 
 import (
 	"errors"
+	"slices"
 
 	"barnabas/core/env"
 	"barnabas/core/storage/internal/removal"
@@ -16,8 +17,23 @@ func (j *Journal) recycle(number uint32) {
 		j.files.first++
 		j.env.Probe.Sometimes(env.ProbeJournalRecycled)
 	}
+	j.removeExcessSpares()
 	j.submit()
 	j.callbacks.notifyCapacity()
+}
+
+// removeExcessSpares shrinks the files to the size limit and one spare. They exceed that after
+// control entries or a recovery have needed more (rule J14), or after the limit was lowered.
+func (j *Journal) removeExcessSpares() {
+	f, allowed := &j.files, j.options.BytesMax/j.options.SegmentBytes+1
+	// The first spare stays for a full disk. So does one that was never used, because a new spare
+	// could get its name before the removal is done.
+	for i := len(f.spares) - 1; i > 0 && len(f.segments)+len(f.spares) > allowed; i-- {
+		if s := f.spares[i]; s.number != spareNumber {
+			f.spares = slices.Delete(f.spares, i, i+1)
+			j.removeSegment(s)
+		}
+	}
 }
 
 // prepareSegment creates the segment in the background if it does not exist. It ignores the size
@@ -136,9 +152,14 @@ func (j *Journal) retire(s *segment) {
 		j.addSpare(s)
 		return
 	}
+	j.removeSegment(s)
+}
+
+// removeSegment removes a segment that no checkpoint needs, in the background.
+func (j *Journal) removeSegment(s *segment) {
 	s.file.Close()
 	j.env.Loop.Go("journal: remove a segment", func(t *task.Task) {
-		_, _ = j.remover().Remove(removal.UnusedJournal, s.path).Wait(t) // recovery removes any leftover
+		_, _ = j.remover().Remove(removal.UnusedJournal, s.path).Wait(t) // the next start removes any leftover
 	})
 }
 

@@ -1,6 +1,8 @@
 package journal
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -34,5 +36,38 @@ func TestANewSpareEndsTheWaitForTheNextSegment(t *testing.T) {
 	r.advance(witnessDelay)
 	if j.files.segment(next) == nil {
 		t.Errorf("segment %d is missing %v after a spare was added", next, witnessDelay)
+	}
+}
+
+func TestSparesBeyondTheSizeLimitAreRemoved(t *testing.T) {
+	larger := smallOptions
+	larger.BytesMax *= 4
+	r := newHarness(1, simdisk.PosixMin, larger)
+	r.recyclesAll = true
+	r.mustOpen()
+	countSegments := func() int {
+		return len(slices.DeleteFunc(r.machine.Files(), func(path string) bool { return !strings.HasSuffix(path, ".segment") }))
+	}
+	// The files are the limit's, the spare, and one whose creation as a spare may have been interrupted.
+	allowed, appended := smallOptions.BytesMax/smallOptions.SegmentBytes+2, &history{}
+	for countSegments() < 2*allowed {
+		r.step(func() { r.append(appended, 12<<10) })
+		r.advance(10 * time.Millisecond)
+	}
+	r.options = smallOptions
+	for range 2 { // a segment is recycled once neither checkpoint needs it
+		if err := r.close(); err != nil {
+			t.Fatal(err)
+		}
+		r.mustOpen()
+		r.advance(time.Second)
+	}
+	if got := countSegments(); got > allowed {
+		t.Errorf("segment files: got %d, want at most %d", got, allowed)
+	}
+	r.crash(simdisk.PowerLoss)
+	r.mustOpen()
+	if err := appended.compare(r.replayed, len(appended.items)); err != nil {
+		t.Error(err)
 	}
 }
