@@ -137,6 +137,7 @@ func NewHandlers(e env.Env, o Options, image func() *metadata.Image, replicas *r
 	leaderChanged := func(p *replica.Partition) {
 		h.groups.LeaderChanged(p)
 		h.transactions.LeaderChanged(p)
+		h.transactions.hanging.leaderChanged(p)
 		h.shareCoordinator.LeaderChanged(p)
 		h.sharePartitions.LeaderChanged(p)
 	}

@@ -13,6 +13,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
+	"barnabas/core/task"
 	"barnabas/core/txn"
 	"barnabas/core/wire"
 )
@@ -63,7 +64,7 @@ func newTxnCoordinator(h *Handlers) *txnCoordinator {
 	}
 	o.Name = "transactions"
 	t.Coordinator = coordinator.New(h.env, o)
-	t.hanging.handlers = h
+	t.hanging.handlers, t.hanging.scanNow = h, task.NewSignal(h.env.Loop)
 	h.env.Loop.Go("late transactions", t.hanging.run)
 	return t
 }

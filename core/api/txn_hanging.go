@@ -44,6 +44,7 @@ type hangingTxnDetector struct {
 	// recovery at the last scan.
 	hasOld      bool
 	oldInterval time.Duration
+	scanNow     *task.Signal
 }
 
 // openTransaction is a transaction that was open at the last scan.
@@ -62,7 +63,7 @@ func (l *hangingTxnDetector) maxOpenTime() time.Duration {
 // run scans periodically until the broker stops.
 func (l *hangingTxnDetector) run(t *task.Task) {
 	l.hasOld = l.handlers.firstProducerID() > 0
-	for t.Sleep(l.nextScan()); !l.stopped; t.Sleep(l.nextScan()) {
+	for l.scanNow.Wait(t, l.nextScan()); !l.stopped; l.scanNow.Wait(t, l.nextScan()) {
 		l.hasOld = false
 		for piece := range slices.Chunk(l.handlers.replicas.Numbers(), l.handlers.slicer.budget) {
 			for _, number := range piece {
@@ -71,6 +72,19 @@ func (l *hangingTxnDetector) run(t *task.Task) {
 			t.Yield()
 		}
 		l.abortHanging(t)
+	}
+}
+
+// leaderChanged starts a scan if a new leader has a transaction from before a recovery. The replica
+// may have copied that transaction only after the last scan.
+func (l *hangingTxnDetector) leaderChanged(p *replica.Partition) {
+	if !p.IsLeader() {
+		return
+	}
+	for producer := range p.Log.OpenTransactions {
+		if l.isOld(producer) {
+			l.scanNow.Raise()
+		}
 	}
 }
 

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/internal/history"
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
@@ -69,5 +71,32 @@ func TestHangingTransactionOfAKnownProducerIsAborted(t *testing.T) {
 	}
 	if r.advance(2 * time.Minute); lastStableOffset(r, "orders") != 2 {
 		t.Error("the transaction still holds the last stable offset")
+	}
+}
+
+// A replica with a new disk has no open transaction when its broker starts after a recovery. It
+// copies one later, and must not wait for the periodic scan once it leads (rule S50).
+func TestNewLeaderAbortsATransactionFromBeforeARecovery(t *testing.T) {
+	r := newHarness(t, "transaction.partition.verification.enable", "false")
+	r.publish(topic("orders", 1, []int32{1}, []int32{1})...)
+	r.advance(time.Second)
+	b := record.NewBuilder(nil, record.TransactionalBatch, 0)
+	b.SetProducer(1000, 0, 0)
+	b.Append(1000, nil, []byte("v"))
+	m := produce("orders", -1, b.Finish(0), 9)
+	m.TransactionalId = protocol.String("shop")
+	if row := r.request(m, 9).(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]; row.ErrorCode != protocol.ErrNone {
+		t.Fatal(errorName(row.ErrorCode))
+	}
+	r.publish(protocol.Record{Message: &protocol.ConfigRecord{
+		ResourceType: metadata.ResourceBroker, ResourceName: history.Broker,
+		Name: string(history.FirstProducerID), Value: protocol.String("2000"),
+	}})
+	election := protocol.NewPartitionChangeRecord()
+	election.TopicId, election.PartitionId, election.Leader = idOf("orders"), 0, 1
+	r.publish(protocol.Record{Message: election})
+	r.advance(time.Second)
+	if end := lastStableOffset(r, "orders"); end != 2 {
+		t.Errorf("last stable offset a second after the election: got %d, want 2", end)
 	}
 }
