@@ -95,7 +95,8 @@ type blockage struct {
 	loss      *protocol.DescribeLogDirsLoss // what the operator may give up, or nil
 }
 
-// visitBlockages calls visit for everything that is blocked. It may span several steps (rule T2).
+// visitBlockages calls visit for everything that is blocked. It may span several steps (rule T2),
+// unless t is nil.
 func (b *Broker) visitBlockages(t *task.Task, visit func(blockage)) {
 	if !b.isServing && b.startupBlocker != nil {
 		visit(blockage{state: blockedStartup, cause: b.startupBlocker()})
@@ -138,7 +139,7 @@ func (b *Broker) visitBlockages(t *task.Task, visit func(blockage)) {
 		if p := b.replicas.ByNumber(number); p != nil {
 			b.visitReplicaBlockages(p, visit)
 		}
-		if (i+1)%knob.MetricsChunk.Of(b.env.Limits) == 0 {
+		if t != nil && (i+1)%knob.MetricsChunk.Of(b.env.Limits) == 0 {
 			t.Yield()
 		}
 	}
@@ -158,7 +159,7 @@ func (b *Broker) visitLeaderless(t *task.Task, visit func(blockage)) {
 			}
 		}
 		visited += topic.Partitions.Len()
-		if visited >= knob.MetricsChunk.Of(b.env.Limits) {
+		if t != nil && visited >= knob.MetricsChunk.Of(b.env.Limits) {
 			visited = 0
 			t.Yield()
 		}

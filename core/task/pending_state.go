@@ -56,6 +56,8 @@ func (s *pendingState) wait(t *Task) {
 	for !s.done {
 		assert.That(s.waiter == nil || s.waiter == t, "only one task may wait for a Pending")
 		s.waiter = t
+		t.isAwaiting, t.awaitedAt = true, t.loop.now
 		t.park()
+		t.isAwaiting = false
 	}
 }

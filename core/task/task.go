@@ -21,6 +21,10 @@ type Task struct {
 	id     uint64
 	timer  Timer  // for Sleep and Yield
 	wake   func() // makes the task ready
+
+	// Whether and since when it waits for a Pending. The simulator reports that with a missed deadline.
+	isAwaiting bool
+	awaitedAt  Instant
 }
 
 // killed is the panic value that unwinds a waiting task when its loop is killed. recoverAtRoot
