@@ -113,5 +113,5 @@ func TestAlertsNameEvents(t *testing.T) {
 
 // metricsGuide is the part of docs/METRICS.md that precedes the table of all metrics.
 //
-//go:embed metrics.md
+//go:embed testdata/fragments/metrics.md
 var metricsGuide string

@@ -12,18 +12,18 @@ import (
 // clientsTable is the client compatibility matrix that cmd/barnabas/compat/clients/matrix/run
 // generates. CI checks that it is current.
 //
-//go:embed clients.md
+//go:embed testdata/fragments/clients.md
 var clientsTable string
 
 // differencesSection lists the intended differences from Apache Kafka. The tests of
 // fuzz/differential check that the differential test excuses exactly these.
 //
-//go:embed differences.md
+//go:embed testdata/fragments/differences.md
 var differencesSection string
 
 // applicationsSection lists the jobs of cmd/barnabas/compat/ecosystem.
 //
-//go:embed applications.md
+//go:embed testdata/fragments/applications.md
 var applicationsSection string
 
 // protocolReference generates docs/PROTOCOL.md.

@@ -1,7 +1,7 @@
 package main
 
 // An intendedDifference is a row of the table "Differences from Apache Kafka" in docs/PROTOCOL.md,
-// which gives the reason. The table's source is cmd/barnabas/differences.md.
+// which gives the reason. The table's source is cmd/barnabas/testdata/fragments/differences.md.
 type intendedDifference struct {
 	// name is the first column of the row.
 	name string
