@@ -343,8 +343,7 @@
 // small models of Raft and of a partition, and prints the shortest counterexample ("just explore").
 //
 // TestCosts fails if events, bytes or commit latency per operation change by more than a quarter;
-// "just costs RELEASE" records a new baseline. CI also fails if events per operation have grown by
-// more than a quarter since the last release.
+// "just costs RELEASE" records a new baseline at each release.
 //
 // "just sim-scale" takes 10 and 100 brokers with 2,000 replicas each through a rolling restart of
 // all brokers and the loss of a rack. It needs about 14 GB of memory. It fails if

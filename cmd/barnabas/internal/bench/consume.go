@@ -114,18 +114,6 @@ func (p *Plan) consume(ctx context.Context) (Result, error) {
 	return run.result, ctx.Err()
 }
 
-// ReadPrefilled fetches, once, the given number of records from the start of a topic that Prefill
-// has written. It does not decode them, and leaves the client open.
-func (p *Plan) ReadPrefilled(ctx context.Context, c *kgo.Client, records int64) error {
-	reading, stop := context.WithCancel(ctx)
-	defer stop()
-	alone := *p
-	alone.Consumers = 1
-	run := &consumeRun{plan: &alone, records: records, stop: stop}
-	run.readPrepared(reading, c, 0)
-	return errors.Join(run.result.FirstError, ctx.Err())
-}
-
 // consumeRun is the state of a run in consume mode.
 type consumeRun struct {
 	plan    *Plan
