@@ -30,7 +30,7 @@ var procedureTests = map[string]map[string]string{
 		"Writes are slow": "", "The disk fills up": "", "Replicas are out of sync": "",
 		"Consumers fall behind or stop": "", "Records are corrupt or missing": "", "The log has errors or gaps": "",
 		"Tiered storage stalls": "", "Backups fail": "", "Failures": "", "Too many producers": "",
-		"Too much client state": "", "A long outage with compacted topics": "",
+		"Too much client state": "", "A long outage with compacted topics": "", "Corruption": "",
 
 		"Requests keep failing":        ".ci/parts/68-monitoring",
 		"Replicas are badly placed":    ".ci/parts/68-monitoring",
@@ -39,10 +39,14 @@ var procedureTests = map[string]map[string]string{
 		"A slow disk":                  "core/slow_broker_test.go core/slow_disk_timeouts_test.go",
 		"A full disk":                  "TestFreeAFullDisk",
 		"Files that cannot be removed": "core/storage/trash_remove_test.go core/storage/trash_retry_test.go",
-		"A lost disk":                  "TestReplaceEveryDisk TestElectUncleanlyAndRecoverTheRecords TestReturnFromAWrongDataPath",
+		"A lost disk":                  "TestReplaceEveryDisk TestElectUncleanlyAndRecoverTheRecords",
+		"A wrong data path":            "TestReturnFromAWrongDataPath",
 		"A lost quorum or a stale controller": "TestRecoverQuorumAfterLosingTheMajority " +
 			"TestRecoverQuorumAfterRestoringTheController TestRecoverQuorumFromBrokersAlone",
-		"Corruption":                  "TestClusterRepairsAllReplicas TestRecoverQuorumOfACorruptSoleVoter TestRebuildADamagedJournal TestBackUpAndRestore",
+		"Corrupt records":             "TestClusterRepairsAllReplicas TestAcceptTheLossOfACorruptBatch TestBackUpAndRestore",
+		"Corrupt metadata":            "TestRecoverQuorumOfACorruptSoleVoter",
+		"A damaged journal":           "TestRebuildADamagedJournal",
+		"A damaged meta.properties":   "core/storage/directory_identity_test.go",
 		"A power loss or crash":       "TestRealKill TestPowerCut TestRestoreOneNodeOfACluster",
 		"Replicas that differ":        "TestVerifyAndReplaceAReplica",
 		"Records that were set aside": "TestElectUncleanlyAndRecoverTheRecords",
@@ -60,7 +64,8 @@ var procedureTests = map[string]map[string]string{
 			"TestTieredCopyWithItsOwnStore TestTieredCopyUsedTheStoreFirst tiered-restore",
 	},
 	"docs/UPGRADING.md": {
-		"What each release adds": "", "From 0.8": "", "From 0.7": "", "From 0.6": "", "From 0.5": "", "From earlier releases": "", "While releases are mixed": "",
+		"Required actions": "", "Releases": "", "While releases are mixed": "",
+		"From 0.8": "", "From 0.7": "", "From 0.6": "", "From 0.5": "", "From earlier releases": "",
 
 		"Steps":     "TestUpgrade TestTieredReleasedSampleOpens TestReleasedDirectoryKeepsSchemasAndSetAsideRecords",
 		"Roll back": "TestUpgrade TestRollBackOneBroker",
@@ -166,6 +171,26 @@ func TestDocsHaveASectionForEachAlert(t *testing.T) {
 		if m := runbook.FindStringSubmatch(alert); m == nil || !slices.Contains(sections, m[1]) {
 			t.Errorf("alert %s links to no section of docs/TROUBLESHOOTING.md", strings.Fields(alert)[0])
 		}
+	}
+}
+
+// Other pages link to single losses, so each row of those tables needs an anchor of its own.
+func TestDocsGiveEachLossAnAnchor(t *testing.T) {
+	page := readDocs(t)["docs/CLAIMS.md"]
+	_, losses, _ := strings.Cut(page, "\n## What can still lose records\n")
+	losses, _, _ = strings.Cut(losses, "\n### When a log loses records\n")
+	header, rows := regexp.MustCompile(`^\|(-| Event \|| Faults \|)`), 0
+	for line := range strings.Lines(losses) {
+		if !strings.HasPrefix(line, "|") || header.MatchString(line) {
+			continue
+		}
+		rows++
+		if anchor := explicitAnchor.FindString(line); anchor == "" || strings.Count(page, anchor) != 1 {
+			t.Errorf("docs/CLAIMS.md: this loss has no anchor of its own: %.80s", line)
+		}
+	}
+	if rows == 0 {
+		t.Error("docs/CLAIMS.md has no table of losses")
 	}
 }
 

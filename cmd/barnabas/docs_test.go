@@ -139,11 +139,11 @@ func TestDocsNameFilesThatExist(t *testing.T) {
 	}
 }
 
-var ruleAnchor = regexp.MustCompile(`<a id="(\w+)">`)
+var explicitAnchor = regexp.MustCompile(`<a id="([\w-]+)">`)
 
-// anchors returns the link anchors of a page's headings and rules.
+// anchors returns the link anchors of a page's headings, rules and table rows.
 func anchors(page string) (all []string) {
-	for _, m := range ruleAnchor.FindAllStringSubmatch(page, -1) {
+	for _, m := range explicitAnchor.FindAllStringSubmatch(page, -1) {
 		all = append(all, m[1])
 	}
 	for _, m := range heading.FindAllStringSubmatch(prose(page), -1) {

@@ -4,6 +4,19 @@
 // The package is importable only because those programs lie outside the directory sim. Its JSON
 // messages belong to the page of the same build, and may change. Other programs should use sim.Record.
 //
+// # Lessons
+//
+// A lesson is a plan with these comments, which the page reads in "Edit plan" but not from a file
+// that "barnabas sim view" opens:
+//
+//	# Lesson: A failover
+//	# Show: orders-0
+//	# When: (broker \d) is elected leader
+//	#   The controller elects $1.
+//
+// When is a regular expression for the text of an event. Its caption appears at the first match after
+// the previous caption, so it does not depend on exact times.
+//
 // # Limits
 //
 //   - Each scenario has its own cluster. The viewer shows the cluster that failed, or else the
@@ -15,6 +28,8 @@
 //     consumers appear only by their requests and committed offsets.
 //   - The totals cover the plan's producers, but no transactions or scenarios.
 //   - A client can crash only if it has nothing but producers, consumers and group members.
+//     After its restart, a producer omits the batches that were in flight, a member resumes at the
+//     committed offset, and a consumer without a group reads from the start.
 //   - A row is drawn from the replica's offsets and leader epochs, and not from its bytes. So
 //     corruption appears once the broker has found it, and the gaps of compaction once that broker
 //     has compacted its own files.

@@ -3,6 +3,34 @@
 // A job (job.go) takes a cut of all partitions (cut.go), decides what is still valid of the earlier
 // copies (partition.go), and fetches the rest (schedule.go, pass.go). docs/DESIGN.md argues why the
 // result is consistent, and package archive has the format.
+//
+// # What invalidates a copy
+//
+// After each read, the job asks the leader what it has removed. It takes a new cut, and keeps what
+// was copied, in these cases:
+//
+//   - The log start passes the copy, or the topic is deleted. Input is then gone, and its output is
+//     beyond the cut.
+//   - Compaction passes the cut's last stable offset. A value is then gone, and its successor is
+//     beyond the cut or would be aborted.
+//   - The leader changes. The new one may have copied a log that was compacted further.
+//
+// It copies a partition again in these cases:
+//
+//   - A purge passes the copy's end and its clean end. A deleted key or an aborted record would
+//     return.
+//   - The leader lacks the high watermark of the last read in the same epoch, or has another last
+//     batch. Two histories would be joined.
+//   - The log starts before the copy. Records that have returned would be left out.
+//
+// It copies everything again if the metadata has another history, as after any recovery.
+//
+// Unlike a follower, a backup may miss a marker below its clean end. Aborted records were gone
+// before it read that range, and a commit marker is purged only after all its records are
+// superseded. So the outcome no longer affects any key.
+//
+// Partitions that lack little share their fetches and their objects, so a pass costs about as much
+// as its bytes. Topics that have overtaken a pass are copied first in the next.
 package backup
 
 import (

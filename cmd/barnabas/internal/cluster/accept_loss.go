@@ -38,6 +38,11 @@ records, and otherwise discards them in the background, which for no-copy waits 
 run. If the state remains after a restart, repeat the command. The records cannot be recovered
 afterward, so copy the data directory if you may need them.
 
+For no-copy, each broker needs space for a copy of the segment. In a compacted topic, it needs up to
+the size of the partition's largest replica. There, a deleted key can return, and transactional
+records that only a lagging replica has may be given up too. The list also has the offsets of purged
+tombstones that may have applied to another replica's copy.
+
 It needs Describe on the cluster, and Delete on the topics.
 
 Exit codes: 0 accepted or nothing to accept, 1 a broker is unreachable, rejected the request or has

@@ -20,9 +20,30 @@ partition logs. Leave the journal-* files in place.
 The command reads the whole data directory, prints what a rebuild would lose or set aside, and asks
 for confirmation. It then creates the empty file rebuild-journal there, and changes nothing else.
 The next start rebuilds the journal from its intact commits and the partition logs, and keeps the
-damaged one as rebuild-N.journal-*. An interrupted rebuild resumes at the next start.
+damaged one as rebuild-N.journal-*. An interrupted rebuild resumes at the next start. It needs space
+for a new journal, and for the batches that it copies.
 
-A node of a cluster and a broker with tiered topics are rejected.
+Lost offsets become gaps, and the logs continue after them. A rebuild can lose more than the damage:
+
+  - The metadata changes after a lost one are lost too, so later topics are set aside.
+  - A transaction whose marker may be lost is aborted in that partition. A transaction that has
+    lost records is partial.
+  - Batches whose partition is unknown are set aside as the topic __unknown.
+  - Deleted records can return, and a partition whose records had all expired can restart at
+    offset 0.
+
+The command cannot list these losses:
+
+  - The last records of a partition, if no trace of them is left.
+  - A corrupt leader epoch, unless the next batch is intact.
+  - The end of a segment that Apache Kafka compacted, if it was truncated between two batches. That
+    passes for compaction. After a clean stop, the same applies to the segments that Barnabas
+    compacted, if the checkpoints or durable-commit are lost or outdated, or Kafka may have used
+    the directory since.
+  - If a compaction's sync has failed and its input is corrupt too, the rebuild relies on an output
+    that a later power loss can damage.
+
+A node of a cluster, a broker with tiered topics and one without readable metadata are rejected.
 
 Exit codes: 0 success, 1 a rebuild is impossible or unnecessary, 2 usage error or not confirmed.
 `

@@ -17,8 +17,14 @@ import (
 const listHelp = `A broker does not delete records only because another node lacks them. It sets them aside:
 
   tail       truncated records that were not known to be committed; they expire
-  committed  truncated records, some of which were committed, as after an unclean election
-  stray      a partition that the metadata lacks, although the broker has seen no deletion
+  committed  truncated records, some of which were committed: a leader lacks them (DATA LOSS), they
+             are of a lost history of the metadata, or a takeover has truncated them (CUT)
+  batch      a corrupt batch that recovery has zeroed, or batches that a repair could not place;
+             the file has their bytes if they were readable and the disk had space
+  stray      a partition that the metadata lacks, although the broker has seen no deletion (STRAY):
+             the quorum was restored or rebuilt, or the topic was deleted while the broker was down
+             for two metadata snapshots. Also a reassigned partition whose new replicas lack
+             committed records (LAST COPY)
 
 END is the offset after the last record. The broker may be running. --output json prints one object
 per line.

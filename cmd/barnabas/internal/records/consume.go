@@ -50,8 +50,16 @@ exits after 5 seconds without records.
 With --schema-registry URL, Avro, Protobuf and JSON Schema keys and values are printed as JSON. An
 Avro union's value is wrapped in its type, as in {"int":1}. With --logical-types text, decimals,
 dates, times and UUIDs are printed as people write them. A record that cannot be decoded is reported,
-printed as stored, and makes the exit code 1. If the registry is unavailable, the command stops
-before that record.
+printed as stored, and makes the exit code 1. If the registry is unavailable, the command stops before that record.
+
+These are the text forms of logical types. produce reads them too, with any UTC offset:
+
+  decimal, confluent.type.Decimal                12.34
+  date, google.type.Date                         "2026-01-31"
+  time-millis, time-micros                       "23:59:00.123"
+  timestamp-*, google.protobuf.Timestamp         "2026-01-31T23:59:00.123Z"
+  local-timestamp-*, Debezium's Avro timestamps  "2026-01-31T23:59:00.123"
+  uuid                                           "00010203-0405-0607-0809-0a0b0c0d0e0f"
 
 Keys without a schema stay as they are. A binary number can look like a schema id, so a key that
 cannot be decoded is reported only if the subject TOPIC-key exists, or with --decode key.

@@ -37,6 +37,22 @@ are voters waits up to a minute for enough brokers.
 
 --kafka-env also reads the variables of Kafka's container images (KAFKA_*, KAFKA_CFG_*, CLUSTER_ID),
 which BARNABAS_* overrides, and logs the lines by which tools recognize that Kafka is ready.
+Without the flag, the broker reads only KAFKA_OPTS, and warns that the others have no effect.
+
+  - KAFKA_ADVERTISED_LISTENERS: without listeners, the broker also listens on the advertised ports,
+    on all interfaces.
+  - KAFKA_ADVERTISED_HOST_NAME, KAFKA_ADVERTISED_PORT, KAFKA_HOST_NAME and KAFKA_PORT define one
+    plaintext listener, if neither listeners nor advertised.listeners is set.
+  - CLUSTER_ID or KAFKA_KRAFT_CLUSTER_ID is a new cluster's ID. An existing directory must have it.
+  - KAFKA_SSL_*_FILENAME and KAFKA_SSL_*_CREDENTIALS name the key store, the trust store and their
+    password files in /etc/kafka/secrets.
+  - Of KAFKA_OPTS, only the options that name a JAAS file and krb5.conf are used.
+  - Bitnami's KAFKA_TLS_* and KAFKA_CERTIFICATE_PASSWORD configure the stores in
+    /bitnami/kafka/config/certs. Client certificates are required by default.
+  - Bitnami's client, inter-broker and controller users are SASL users without default passwords.
+    Every start creates the missing SCRAM users, and existing users keep their passwords.
+  - An unknown KAFKA_* variable causes a warning, or fails the start if its name suggests an access
+    restriction.
 
 --brokers 3 runs a whole cluster in this process, on consecutive ports, with one subdirectory of
 --data per broker. New topics get three replicas, and the cluster survives a broker failure. The

@@ -20,14 +20,25 @@ which the offsets of consumer and share groups are translated. Stop the topic's 
 groups first.
 
 The topic must be missing or empty. After a failure or kill -9, repeat the command: each record is
-stored once. Of two runs at once, the newer takes over. Until a run finishes, the topic has temporary
-configs. If retention.ms would then delete restored records at once, it stays at -1 and a warning
-says so, unless --config sets it.
+stored once. Of two runs at once, the newer takes over. If a producer writes during the restore, the
+command fails, and you must delete the topic and begin again. ACLs and schemas are not changed.
+
+Until a run finishes, the topic has temporary configs. If retention.ms would then delete restored
+records at once, it stays at -1 and a warning says so, unless --config sets it. Records of a topic
+with LogAppendTime keep their times, but with the type CreateTime.
+
+A group's offsets from before the restore refer to records that are gone, so those of the restore
+point replace them. If it has none, the group starts at the first restored record, with a warning.
+A group that you leave out keeps its offsets, and may skip records. A share group continues at its
+oldest unfinished record.
+
+If the restore point is damaged, the command lists the lost offsets before it changes anything.
+--partial restores the intact batches, except those of a transaction whose marker may be lost.
 
 --point latest is the newest restore point in which the topic has committed records. --until ends
 each partition before its first record or transaction marker at or after that time, and leaves out
-the transactions that are open there. The time is 2006-01-02T15:04:05Z, 2006-01-02 (UTC) or Unix
-milliseconds.
+the transactions that are open there. One that commits at that very time can be split between
+partitions. The time is 2006-01-02T15:04:05Z, 2006-01-02 (UTC) or Unix milliseconds.
 
   barnabas topic restore orders --from backups
   barnabas topic restore orders --from backups --as orders-noon --until 2026-05-04T12:00:00Z

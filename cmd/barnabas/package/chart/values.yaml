@@ -56,6 +56,7 @@ external:
   enabled: false
   type: LoadBalancer # or NodePort
   # Each broker's HOST:PORT, in the order of IDs. PORT becomes the Service's port or node port.
+  # The certificate must cover each HOST.
   addresses: []
   # For each Service. {host} stands for its HOST.
   annotations: {}
