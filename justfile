@@ -1,6 +1,4 @@
-# The recipes compile as CI does, so that both use the same entries of Go's build cache.
-export CGO_ENABLED := "0"
-export GOFLAGS := "-trimpath " + env_var_or_default("GOFLAGS", "")
+# The recipes set no Go flags, so they share the build cache with a plain `go build` or `go test`.
 
 # List the recipes.
 [group('develop')]
@@ -10,7 +8,7 @@ default:
 # Build, lint and test.
 [group('develop')]
 check: lint test
-    .ci/run build
+    CI_PLAIN_BUILD=1 .ci/run build
 
 # Run the Go tests that need no real processes.
 [group('develop')]
@@ -34,7 +32,7 @@ properties N='3000':
 # Check formatting, and run the linters of all languages, with and without build tags.
 [group('develop')]
 lint:
-    .ci/run format shellcheck script-linters vet staticcheck
+    CI_PLAIN_BUILD=1 .ci/run format shellcheck script-linters vet staticcheck
 
 # Format the Go code.
 [group('develop')]
@@ -328,10 +326,10 @@ kafka-messages:
 compare DIR='compare-data' ROUNDS='3' WHAT='published' *FLAGS='':
     cmd/barnabas/perf/compare/run {{quote(DIR)}} {{quote(ROUNDS)}} {{quote(WHAT)}} {{FLAGS}}
 
-# Measure the loads WHAT within 18 minutes, and write the results into docs/PERFORMANCE.md and README.md (idle machine; needs Java).
+# Measure a static binary under the loads WHAT within 18 minutes, and write the results into docs/PERFORMANCE.md and README.md (idle machine; needs Java).
 [group('measure')]
 compare-publish WHAT='published' *FLAGS='':
-    cmd/barnabas/perf/compare/run compare-data {{ if WHAT =~ '^(volume[^,]*,?)+$' { '1' } else { '3' } }} {{quote(WHAT)}} --limit 18m --rows docs/performance.jsonl --page docs/PERFORMANCE.md --summary README.md {{FLAGS}}
+    CGO_ENABLED=0 GOFLAGS="-trimpath ${GOFLAGS-}" cmd/barnabas/perf/compare/run compare-data {{ if WHAT =~ '^(volume[^,]*,?)+$' { '1' } else { '3' } }} {{quote(WHAT)}} --limit 18m --rows docs/performance.jsonl --page docs/PERFORMANCE.md --summary README.md {{FLAGS}}
 
 # Benchmark the working tree against an earlier binary (BEFORE), in a short form of the loads WHAT (FLAGS: --help).
 [group('measure')]

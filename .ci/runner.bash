@@ -15,8 +15,15 @@
 # shellcheck shell=bash
 
 # With -trimpath, parts that build a copy of the repository share Go's build cache. Without cgo, so
-# do the release builds. With -count=1, no test result comes from the cache.
-export GOFLAGS="-trimpath -count=1 ${GOFLAGS-}" CGO_ENABLED=0
+# do the release builds, and binaries run in the chroots of the container tests. Parts that need
+# neither can run with CI_PLAIN_BUILD=1, and then share the cache with a plain `go build` instead.
+if [[ ! ${CI_PLAIN_BUILD-} ]]; then
+	export GOFLAGS="-trimpath ${GOFLAGS-}" CGO_ENABLED=0
+fi
+
+# With -count=1, no test result comes from the cache. An exported GOFLAGS hides that of `go env -w`.
+GOFLAGS="-count=1 $(go env GOFLAGS)"
+export GOFLAGS
 
 # No part is limited to the sample of a plain `go test` (fuzz/sample).
 export TEST_LONG=1
