@@ -15,3 +15,12 @@ func writeDirectly(int, [][]byte, int64, bool) (int, error) { return 0, errors.E
 func preferHugePages([]byte) {}
 
 func isCached(int, int64, int) bool { return false }
+
+func disableReadAhead(int) {}
+
+func hasIOAccounting() bool { return false }
+
+func measureDeviceReads(size int, read func()) int64 {
+	read()
+	return int64(size)
+}

@@ -25,6 +25,8 @@
 //	ReadCached, View       the same, unless the page cache has the whole range (Linux 6.5 and later),
 //	                       or the range was read recently (read_history.go)
 //
+// No read causes a read-ahead of the kernel (read_ahead_linux.go).
+//
 // Support for O_DIRECT says nothing about a file system's durability. Describe reports its type.
 //
 // The two paths may be mixed on one file, although open(2) warns that the kernel keeps the page

@@ -22,6 +22,7 @@ type file struct {
 	descriptors *descriptors
 	gate        *writeGate
 	lending     lending
+	deviceReads atomic.Int64 // see TakeDeviceReads
 }
 
 func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
@@ -44,6 +45,7 @@ func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
+	disableReadAhead(descriptor)
 	f := &file{disk: d, path: path, descriptors: newDescriptors(descriptor, !d.direct), gate: newWriteGate()}
 	f.refs.Store(1)
 	status, err := f.stat()

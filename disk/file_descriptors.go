@@ -45,6 +45,9 @@ func (d *descriptors) acquire(a ioMode, keepCached bool) (int, error) {
 			}
 			return noDescriptor, err
 		}
+		if a == cached {
+			disableReadAhead(number)
+		}
 		d.fds[a] = number
 	}
 	d.lastUsed = a

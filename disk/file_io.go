@@ -20,8 +20,9 @@ func (f *file) read(p []byte, offset int64, useCache bool) (read int, err error)
 			return read, nil
 		}
 	}
-	err = f.withDescriptor(cached, func(descriptor int) error {
-		n, err := readFull(descriptor, p[read:], offset+int64(read))
+	err = f.withDescriptor(cached, func(descriptor int) (err error) {
+		var n int
+		f.deviceReads.Add(measureDeviceReads(len(p)-read, func() { n, err = readFull(descriptor, p[read:], offset+int64(read)) }))
 		read += n
 		return err
 	})
@@ -38,7 +39,14 @@ func (f *file) readDirect(p []byte, offset int64) (read int) {
 			return err
 		})
 	})
+	f.deviceReads.Add(int64(read))
 	return read
+}
+
+// TakeDeviceReads returns the bytes that the file's reads have requested from the device since the last
+// call, for the broker's I/O scheduler. isKnown is false if the system cannot tell them from cache hits.
+func (f *file) TakeDeviceReads() (bytes int64, isKnown bool) {
+	return f.deviceReads.Swap(0), hasIOAccounting()
 }
 
 // endsAt reports whether the file ends at or before offset.

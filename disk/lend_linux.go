@@ -74,6 +74,14 @@ func (f *file) offerLoan(r *region) {
 	if l.isSupported == nil || !l.isSupported() {
 		return
 	}
+	mayReadAhead := true
+	_ = f.withAnyDescriptor(func(descriptor int) error {
+		mayReadAhead = !isCachedAhead(descriptor, r.fileRange)
+		return nil
+	})
+	if mayReadAhead {
+		return
+	}
 	r.loan.file = f
 	r.loan.end = min(blockStart(r.offset+int64(r.size)+env.BlockBytes-1), blockStart(r.fileSize-1))
 	l.mutex.Lock()

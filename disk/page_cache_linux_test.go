@@ -3,6 +3,7 @@ package disk
 import (
 	"bytes"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -92,23 +93,48 @@ func TestRepeatedReadsFillThePageCache(t *testing.T) {
 	})
 }
 
-// The first view makes the kernel read ahead. Views of what it has read must not continue that.
-func TestViewOfACachedRangeReadsNothing(t *testing.T) {
-	openDirect(t, func(s *task.Task, d *Disk, f *file) {
-		const size, fileSize = 1 << 20, 16 << 20
-		if d.mappings.unsupported {
-			t.Skip("this kernel cannot map views")
-		}
-		must(t, s, f.WriteSync(d.Buffer(fileSize), 0))
-		d.readHistory.record(f.path, 0, fileSize)
-		inspect := func([]byte) (any, error) { return nil, nil }
-		must(t, s, f.View(0, size, inspect)).Release()
-		wasCached := f.inPageCache(fileSize-size, size)
-		for at := int64(size); f.inPageCache(at, size); at += size {
-			must(t, s, f.View(at, size, inspect)).Release()
-		}
-		if f.inPageCache(fileSize-size, size) != wasCached {
-			t.Error("views of cached ranges have read the rest of the file")
-		}
-	})
+// Each way to read fetches only its range, or the huge pages around it, and counts what it has fetched.
+func TestNoReadCausesAReadAhead(t *testing.T) {
+	const size, fileSize = 1 << 20, 4 * readAheadBytes
+	inspect := func([]byte) (any, error) { return nil, nil }
+	for name, read := range map[string]func(s *task.Task, d *Disk, f *file, at int64){
+		"unaligned read": func(s *task.Task, _ *Disk, f *file, at int64) { must(t, s, f.ReadAt(make([]byte, size-1), at)) },
+		"repeated read":  func(s *task.Task, d *Disk, f *file, at int64) { must(t, s, f.ReadCached(d.Buffer(size), at)) },
+		"small views": func(s *task.Task, _ *Disk, f *file, at int64) {
+			for end := at + size; at < end; at += size / 16 {
+				must(t, s, f.View(at, size/16, inspect)).Release()
+			}
+		},
+		"view and sendfile": func(s *task.Task, d *Disk, f *file, at int64) {
+			v := must(t, s, f.View(at, size, inspect))
+			defer v.Release()
+			d.Lend(v.Bytes(), func(descriptor int, offset int64, size int) { // a read meets the same pages as sendfile
+				if _, err := pread(descriptor, make([]byte, size), offset); err != nil {
+					t.Error(err)
+				}
+			})
+		},
+	} {
+		openDirect(t, func(s *task.Task, d *Disk, _ *file) {
+			f := must(t, s, d.Open(filepath.Join(t.TempDir(), "0.log"), env.OpenCreate)).(*file)
+			defer f.Close()
+			must(t, s, f.WriteSync(d.Buffer(fileSize), 0))
+			d.readHistory.record(f.path, 0, fileSize)
+			const want = 4 * size
+			for at := int64(0); at < want; at += size {
+				read(s, d, f, at)
+			}
+			if got := residentPages(t, f.path) * env.BlockBytes; got != want {
+				t.Errorf("%s: bytes in the page cache: got %d, want %d", name, got, want)
+			}
+			got, isKnown := f.TakeDeviceReads()
+			if got < want || got > want+size/4 { // the file system may read some of its own blocks
+				t.Errorf("%s: counted bytes: got %d, want %d", name, got, want)
+			}
+			read(s, d, f, 0)
+			if got, _ := f.TakeDeviceReads(); isKnown && got != 0 {
+				t.Errorf("%s: counted bytes of a cache hit: got %d, want 0", name, got)
+			}
+		})
+	}
 }

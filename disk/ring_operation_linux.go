@@ -89,7 +89,9 @@ func (o ringOperation) complete(result int) task.Input {
 func (o ringOperation) completeRead(result int) task.Input {
 	r, f := o.read, o.read.file
 	f.descriptors.release(direct, f.gate.isDirty())
-	if r.bytesRead = max(result, 0); r.bytesRead < len(r.buffer) {
+	r.bytesRead = max(result, 0)
+	f.deviceReads.Add(int64(r.bytesRead))
+	if r.bytesRead < len(r.buffer) {
 		f.disk.work.submit(r)
 		return nil
 	}

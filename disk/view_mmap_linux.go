@@ -60,10 +60,13 @@ func (f *file) mapRange(p fileRange, inspect env.ViewInspector) *region {
 	r := &region{disk: f.disk, fileRange: p, mapped: true}
 	r.refs.Store(1)
 	f.offerLoan(r)
-	if f.withAnyDescriptor(func(descriptor int) error { return m.mapAndPopulate(r, descriptor) }) != nil {
+	err := f.withAnyDescriptor(func(descriptor int) (err error) {
+		f.deviceReads.Add(measureDeviceReads(r.size, func() { err = m.mapAndPopulate(r, descriptor) }))
+		return err
+	})
+	if err != nil {
 		return nil
 	}
-	var err error
 	if recoverFault(func() { err = r.inspect(inspect) }) != nil || err != nil {
 		r.unref()
 		return nil
@@ -79,13 +82,11 @@ func (m *mappings) mapAndPopulate(r *region, descriptor int) error {
 		return err
 	}
 	r.bytes = r.pages[skip:]
-	if r.disk.buffers.usesHugePages(r.size) { // missing pages are then read in large folios, which cost far less
-		preferHugePages(r.window)
-	}
-	// A cached range bypasses the broker's I/O scheduler, so it must not make the kernel read the next
-	// one, which would then bypass it too.
-	if isCached(descriptor, r.offset, r.size) {
-		_ = unix.Madvise(r.window, unix.MADV_RANDOM)
+	_ = unix.Madvise(r.window, unix.MADV_RANDOM) // see read_ahead_linux.go
+	// Missing pages cost far less if they are read in large folios.
+	usesHugePages := r.disk.buffers.usesHugePages(r.size) && unix.Madvise(r.window, unix.MADV_HUGEPAGE) == nil
+	if !usesHugePages && !isCached(descriptor, r.offset, r.size) {
+		requestPages(descriptor, r.offset, r.size)
 	}
 	if err := retryOnEINTR(func() error { return unix.Madvise(r.pages, unix.MADV_POPULATE_READ) }); err != nil {
 		r.unref()
