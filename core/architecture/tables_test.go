@@ -65,6 +65,7 @@ var sameLayer = map[[2]string]string{
 	{"internal/retention", "env"}:  "it names the type of wall-clock times",
 
 	{"storage/journal", "storage/internal/tailcache"}: "deprecated declarations name its types",
+	{"storage/journal", "storage/internal/iosched"}:   "the journal paces the zero-filling of its segments",
 	{"storage/journal", "storage/internal/removal"}:   "the journal removes its unused files",
 	{"storage/internal/producers", "storage/segment"}: "producer state uses the entries of Kafka's snapshots and transaction indexes",
 }

@@ -39,6 +39,7 @@ type fetcher struct {
 	dirty              []*Partition // partitions whose fetch parameters may have changed
 	forgotten          []Key        // partitions to remove from the session
 	delayed            []delayedPartition
+	catchUp            catchUpQueue
 	settingAside       int  // partitions that wait for a copy before they truncate
 	awaitsJournalSpace bool // a partition is delayed by a full journal, and onJournalSpace is registered
 	requestsISRLeave   bool // a replica in the last request asks to leave the ISR
@@ -60,6 +61,10 @@ func (m *Manager) fetcherOf(leader int32) *fetcher {
 func (f *fetcher) run(t *task.Task) {
 	for !f.manager.stopped {
 		f.resumeDelayed()
+		if mustWait := f.resumeCatchUp(); mustWait {
+			f.wake.Wait(t, task.Never)
+			continue
+		}
 		peer := f.leaderPeer()
 		if f.isClosed {
 			f.connection, f.isClosed = f.connection+1, false
@@ -67,7 +72,7 @@ func (f *fetcher) run(t *task.Task) {
 		}
 		request, durable := f.buildRequest()
 		if !durable || f.sessionSize == 0 {
-			until := f.nextResume()
+			until := min(f.nextResume(), f.catchUp.nextTurn())
 			if mutant.On(mutant.IdleFetcherSpins) {
 				until = f.manager.after(0)
 			}

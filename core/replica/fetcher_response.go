@@ -33,6 +33,7 @@ func (f *fetcher) handleResponse(response *protocol.FetchResponse) {
 			} else if until, waits := p.throttleFetch(len(row.Records.Bytes)); waits && !p.fetchState.isComparing() {
 				f.delay(p, until)
 			}
+			f.endCatchUpTurn(p, row)
 			p.markFetchDirty()
 		}
 	}
@@ -100,7 +101,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 			return true // rule S8
 		}
 		p.storeCleanEnd(row.CleanEnd)
-		_, err := p.Log.AppendAsFollower(p.dropFutureEpochs(row.Records.Bytes))
+		err := p.appendFetched(row)
 		if errors.Is(err, storage.ErrOffsetMismatch) && p.endsAt(record.Offset(row.LogStartOffset)) {
 			// This log ends inside the leader's first batch, so it diverged below the leader's log
 			// start, where the leader has no epochs to compare.

@@ -19,6 +19,8 @@ type fetchState struct {
 	isDirty   bool     // the partition's fetch parameters may have changed
 	inSession bool     // the leader's session contains it
 	isDelayed bool     // the partition is temporarily excluded from fetches
+	// the delay ends when the partition has its turn in the catchUpQueue
+	awaitsTurn bool
 	// the journal was full for the last response; the delay ends when it has space
 	journalBusy bool
 	// the replica fetches below the high watermark to leave the ISR, and ignores the response
@@ -101,7 +103,7 @@ func (f *fetcher) resumeDelayed() {
 		p := f.delayed[0].partition
 		f.delayed = f.delayed[1:]
 		if p.fetchState.fetcher == f && p.fetchState.isDelayed {
-			p.fetchState.isDelayed = false
+			p.fetchState.isDelayed, p.fetchState.awaitsTurn = false, false
 			p.markFetchDirty()
 		}
 	}
@@ -177,7 +179,8 @@ func (f *fetcher) buildRequest() (request *protocol.FetchRequest, durable bool) 
 		}
 	}
 	request, f.requestsISRLeave = f.newRequest(), false
-	if isComplete := f.addSessionChanges(request); !isComplete || f.awaitsJournalSpace || f.settingAside+f.comparers() > 0 {
+	isComplete := f.addSessionChanges(request)
+	if !isComplete || f.awaitsJournalSpace || f.settingAside+f.comparers() > 0 || !f.catchUp.isEmpty() {
 		request.MaxWaitMs = min(request.MaxWaitMs, shortFetchWaitMs)
 	}
 	request.MaxWaitMs = f.throttledFetchWaitMs(request.MaxWaitMs)

@@ -14,13 +14,14 @@ func (d *Directory) Audit(a *assert.Audit) {
 	if len(d.byPartition) != d.logs.Len() {
 		a.Failf("directory has %d logs, but its partition index has %d", d.logs.Len(), len(d.byPartition))
 	}
-	pending, producers := 0, 0
+	var recounted largeAppendWriter
+	producers := 0
 	for _, l := range d.logs.All {
 		if d.byPartition[partitionKey{l.TopicID, l.Partition}] != l {
 			a.Failf("%s is missing from the partition index", l.Name)
 		}
 		for _, g := range l.large.pending {
-			pending += g.bytes
+			recounted.addPending(g, g.bytes)
 		}
 		producers += l.producers.Len()
 		l.audit(a)
@@ -28,8 +29,11 @@ func (d *Directory) Audit(a *assert.Audit) {
 	if producers != d.producerEntries {
 		a.Failf("producer entries: actual %d, counter %d", producers, d.producerEntries)
 	}
-	if pending != d.large.pendingBytes {
-		a.Failf("pending large append bytes: actual %d, counter %d", pending, d.large.pendingBytes)
+	if recounted.pendingBytes != d.large.pendingBytes {
+		a.Failf("pending large append bytes: actual %d, counter %d", recounted.pendingBytes, d.large.pendingBytes)
+	}
+	if recounted.catchUpBytes != d.large.catchUpBytes {
+		a.Failf("pending catch-up bytes: actual %d, counter %d", recounted.catchUpBytes, d.large.catchUpBytes)
 	}
 	d.trash.audit(a)
 	d.readCache.audit(a)

@@ -41,6 +41,8 @@ type checkpointerState struct {
 	dueForDir          bool // to record that the metadata log's directory exists
 	dueForLogs         bool // see countAwaitingLog
 
+	isAwaited bool // the checkpoint in progress was forced or requested
+
 	awaitsTieredFormat bool // an eviction or a bootstrap waits for a checkpoint
 
 	snapshot *stateSnapshot // the one being encoded, or nil
@@ -122,13 +124,18 @@ func (d *Directory) journalDistance(from, to journal.Location) int {
 // space.
 func (d *Directory) checkpointDue() bool {
 	c, at := &d.checkpointer, d.journal.Position()
-	written := d.journalDistance(c.position, at) + d.large.bytesSinceCheckpoint/largeAppendCheckpointDivisor
 	retryDue := d.backpressure.shortage != nil && d.env.Loop.Now() >= d.backpressure.retryAt
-	if written >= d.options.CheckpointBytes || retryDue || c.isRequested() {
+	if d.bytesSinceCheckpoint() >= d.options.CheckpointBytes || retryDue || c.isRequested() {
 		return true
 	}
 	mayFreeSpace := at != c.position || d.journal.Marks() != c.marks || d.journal.FirstSegment() < c.oldestSegment || c.unblocked
 	return d.isJournalCrowded() && mayFreeSpace
+}
+
+// bytesSinceCheckpoint returns how much of the checkpoint interval has passed.
+func (d *Directory) bytesSinceCheckpoint() int {
+	journaled := d.journalDistance(d.checkpointer.position, d.journal.Position())
+	return journaled + d.large.bytesSinceCheckpoint/largeAppendCheckpointDivisor
 }
 
 // isJournalCrowded reports whether the journal or the disk is so full that all logs must be written
@@ -150,6 +157,8 @@ func (d *Directory) checkpointIfDue(t *task.Task) error {
 // and only then the journal.
 func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 	defer ioclass.Enter(d.env.Loop, ioclass.Checkpoint.UrgentIf(d.isWritebackAwaited())).Leave()
+	d.checkpointer.isAwaited = everything || d.checkpointer.isRequested()
+	defer func() { d.checkpointer.isAwaited = false }()
 	d.checkpointer.begin(d.journal.Marks())
 	d.large.bytesSinceCheckpoint, d.backpressure.retryAt = 0, d.env.Loop.Now().Add(shortageRetryDelay)
 	if d.compactor.awaitsCheckpoint {

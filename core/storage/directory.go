@@ -97,6 +97,7 @@ type Directory struct {
 	commits      commitTracker
 	backpressure backpressureState
 	writeback    writebackScheduler
+	pacers       pacers
 	deferred     deferredSync
 	large        largeAppendWriter
 	cachePolicy  cachePolicy

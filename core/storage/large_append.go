@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
@@ -59,6 +60,8 @@ type largeAppender struct {
 	syncQueued bool           // the log is in largeAppendWriter.syncQueue
 	verifying  bool           // recovery is verifying batches that exist only in the segment files
 
+	isCatchUp bool // the last append had the class ioclass.CatchUp
+
 	usedPageCache bool // a segment file was written through the page cache since the last direct write
 
 	heat *logHeat // nil until the log has been hot, or may become steady
@@ -72,6 +75,7 @@ type appendGroup struct {
 	startedAt     task.Instant
 	batches       int
 	bytes         int
+	isCatchUp     bool // no acknowledgement waits for it, so it is background work
 	writing       bool // the write has begun, so new batches join the next group
 }
 
@@ -82,6 +86,7 @@ func (l *Log) appendBatch(p []byte, h *record.Header, arrivingBytes int) []byte 
 		assert.Failf("%s: a batch continues the log: got [%d, %d), want base offset %d",
 			l.Name, h.BaseOffset, h.EndOffset(), l.End())
 	}
+	l.large.isCatchUp = ioclass.Of(l.directory.env.Loop) == ioclass.CatchUp
 	l.directory.recordLoad(len(p), 0)
 	if arrivingBytes < l.directory.options.LargeAppendBytes {
 		l.large.measureRate(len(p), arrivingBytes)
@@ -111,9 +116,10 @@ func (la *largeAppender) shouldBypassJournal(h *record.Header, arrivingBytes int
 		return (la.heat.isHot() || arrivingBytes >= la.smallestWrite()) && la.canBypassJournal() && d.enableLargeAppendFormat()
 	}
 	// If acknowledgements wait only for the page cache, bypassing always pays, because the write to
-	// the file returns immediately.
-	return (d.acksFromPageCache() || la.heat.isHot() || d.isDiskBusy() || d.env.Probe.Chance(env.BuggifyDirectWrite)) &&
-		la.canBypassJournal() && d.enableLargeAppendFormat()
+	// the file returns immediately. A catch-up would make the commits of all other logs larger.
+	pays := d.acksFromPageCache() || la.isCatchUp || la.heat.isHot() || d.isDiskBusy() ||
+		d.env.Probe.Chance(env.BuggifyDirectWrite)
+	return pays && la.canBypassJournal() && d.enableLargeAppendFormat()
 }
 
 // canBypassJournal reports whether the segment file may be written before the journal records the
@@ -126,7 +132,7 @@ func (la *largeAppender) canBypassJournal() bool {
 
 // isDiskBusy reports whether writes arrive faster than the disk completes them.
 func (d *Directory) isDiskBusy() bool {
-	waits := (d.journal.UnwrittenBytes() + d.large.pendingBytes) / d.options.LargeAppendBytes
+	waits := (d.journal.UnwrittenBytes() + d.large.awaitedBytes()) / d.options.LargeAppendBytes
 	now := d.env.Loop.Now()
 	if waits >= busyFactor || busyLagDivisor*d.writeback.lagBytes >= d.options.Journal.ArenaBytesMax ||
 		now < d.large.busyUntil && waits >= stillBusyFactor {
@@ -170,7 +176,7 @@ func (la *largeAppender) buffer(p []byte, h *record.Header, arrivingBytes int) [
 	}
 	l.addBatch(b)
 	g.end, g.batches, g.bytes = l.End(), g.batches+1, g.bytes+len(p)
-	d.large.pendingBytes += len(p)
+	d.large.addPending(g, len(p))
 	d.journal.Reserve(len(p))
 	if !la.queued {
 		la.queued = true
@@ -188,7 +194,8 @@ func (la *largeAppender) groupFor(base record.Offset, startsSegment bool, bytes,
 	size := max(bytes, min(arrivingBytes, l.directory.knobs.largeWriteBytes))
 	if n := len(la.pending); n > 0 {
 		last := la.pending[n-1]
-		if !startsSegment && !last.writing && last.batches < l.directory.knobs.largeWriteBatches &&
+		isCompatible := !startsSegment && last.isCatchUp == la.isCatchUp
+		if isCompatible && !last.writing && last.batches < l.directory.knobs.largeWriteBatches &&
 			last.memory.Available() >= bytes {
 			return last
 		}
@@ -199,7 +206,7 @@ func (la *largeAppender) groupFor(base record.Offset, startsSegment bool, bytes,
 		size = max(bytes, min(max(arrivingBytes, la.heat.groupCapacity()), l.directory.knobs.largeWriteBytes))
 	}
 	g := &appendGroup{
-		base: base, startsSegment: startsSegment, startedAt: l.directory.env.Loop.Now(),
+		base: base, startsSegment: startsSegment, startedAt: l.directory.env.Loop.Now(), isCatchUp: la.isCatchUp,
 		memory: l.directory.journal.AllocateExternal(l.segments[len(l.segments)-1].size, size),
 	}
 	la.pending = append(la.pending, g)
@@ -251,7 +258,7 @@ func (la *largeAppender) journalPendingBatch(b *batchInfo, g *appendGroup, start
 // releaseGroup releases the accounting and memory of a group that is no longer pending.
 func (la *largeAppender) releaseGroup(g *appendGroup) {
 	d := la.log.directory
-	d.large.pendingBytes -= g.bytes
+	d.large.addPending(g, -g.bytes)
 	d.journal.Reserve(-g.bytes)
 	if !g.writing { // otherwise the writer releases it
 		g.memory.Release()

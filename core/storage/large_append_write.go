@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"slices"
+
 	"barnabas/core/env"
 	"barnabas/core/internal/coverage"
 	"barnabas/core/internal/ioclass"
@@ -16,10 +18,12 @@ import (
 // Invariant: every log with pending groups is in queue, pendingBytes is the size of all those
 // groups, and the journal has reserved space for them.
 type largeAppendWriter struct {
-	queue        []*Log
-	pendingBytes int
-	writers      []*worker
-	busyUntil    task.Instant // the disk counts as busy until then, see isDiskBusy
+	queue          []*Log
+	pendingBytes   int
+	catchUpBytes   int // the part of pendingBytes that is background work
+	writers        []*worker
+	catchUpWriters int          // the writers that are busy with background work
+	busyUntil      task.Instant // the disk counts as busy until then, see isDiskBusy
 
 	syncQueue  []*Log // logs with large appends that are only in the page cache
 	syncDue    task.Instant
@@ -29,6 +33,17 @@ type largeAppendWriter struct {
 	formatRequested      bool   // the next checkpoint allows the journal entries for large appends
 	entryBody            []byte // reused for each entry
 }
+
+// addPending accounts for bytes that join or leave a pending group.
+func (w *largeAppendWriter) addPending(g *appendGroup, bytes int) {
+	w.pendingBytes += bytes
+	if g.isCatchUp {
+		w.catchUpBytes += bytes
+	}
+}
+
+// awaitedBytes returns the pending bytes that acknowledgements may be waiting for.
+func (w *largeAppendWriter) awaitedBytes() int { return w.pendingBytes - w.catchUpBytes }
 
 // largeAppendCheckpointDivisor scales large appends when a checkpoint is scheduled: this many bytes
 // of them count as one journaled byte. A checkpoint writes the pending batches twice, but it also
@@ -50,9 +65,7 @@ func (d *Directory) runLargeAppendWriter(t *task.Task, f *worker) {
 			f.idle = false
 			continue
 		}
-		l.large.writing = true
-		err := l.large.writePending(t)
-		l.large.writing = false
+		err := l.large.writeInClass(t)
 		switch {
 		case err == nil:
 		case d.handleShortage(err):
@@ -63,6 +76,25 @@ func (d *Directory) runLargeAppendWriter(t *task.Task, f *worker) {
 		d.updateLag()
 	}
 	d.tasks.done()
+}
+
+// writeInClass is writePending in the I/O class of the pending groups.
+func (la *largeAppender) writeInClass(t *task.Task) error {
+	d := la.log.directory
+	la.writing = true
+	defer func() { la.writing = false }()
+	if la.hasOnlyCatchUp() {
+		coverage.Hit(d.env.Probe, coverage.CatchUpWrite)
+		d.large.catchUpWriters++
+		defer func() { d.large.catchUpWriters-- }()
+		defer ioclass.Enter(d.env.Loop, ioclass.CatchUp).Leave()
+	}
+	return la.writePending(t)
+}
+
+// hasOnlyCatchUp reports whether no acknowledgement waits for any of the pending groups.
+func (la *largeAppender) hasOnlyCatchUp() bool {
+	return !slices.ContainsFunc(la.pending, func(g *appendGroup) bool { return !g.isCatchUp })
 }
 
 // nextLog returns the next log to write, in round-robin order, or nil.
@@ -88,9 +120,14 @@ func (w *largeAppendWriter) nextLog() (next *Log) {
 }
 
 // canWritePending reports whether the pending batches can be written. The log's journaled batches
-// must be durable first, because they are written back before the group.
+// must be durable first, because they are written back before the group. Background work may
+// occupy only half of the writers.
 func (la *largeAppender) canWritePending() bool {
-	return len(la.pending) > 0 && !la.writing && la.log.DurableEnd() >= la.journaledEnd()
+	d := la.log.directory
+	if len(la.pending) == 0 || la.writing || la.log.DurableEnd() < la.journaledEnd() {
+		return false
+	}
+	return 2*d.large.catchUpWriters < knob.LargeAppendWriters.Of(d.env.Limits) || !la.hasOnlyCatchUp()
 }
 
 // wakeLargeAppendWriters wakes one writer per log that has work, or all writers on shutdown.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/ioclass"
 	"barnabas/core/task"
 )
 
@@ -119,7 +120,8 @@ func (wb *logWriteback) writeUnsynced(t *task.Task, s *logSegment, file *openFil
 	defer d.recordLoad(0, -1)
 	usesCache := s.dirtyInPageCache // a direct write would block until the dirty pages are flushed
 	if d.acksFromPageCache() {
-		usesCache = d.cachePolicy.mode != bypassCache
+		// A catch-up would leave more in the page cache than the scheduler can split when it is synced.
+		usesCache = d.cachePolicy.mode != bypassCache && ioclass.Of(d.env.Loop) != ioclass.CatchUp
 	}
 	if usesCache {
 		l.large.usedPageCache = true

@@ -44,8 +44,9 @@ type trash struct {
 	stuckFiles     ordered.Map[string, []*trashItem] // by partition directory, see markStuck
 	warnings       removalWarnings
 	wake           *task.Signal
-	foldsCase      bool // the file system is case-insensitive; see dirKey
-	isDeleting     bool // a task is in runTrashDeletion
+	foldsCase      bool         // the file system is case-insensitive; see dirKey
+	isDeleting     bool         // a task is in runTrashDeletion
+	deletingDue    task.Instant // the due time of the item that is being deleted
 
 	// The last attempt ran out of disk space or file descriptors.
 	renameHitShortage, deletionHitShortage bool
@@ -257,6 +258,7 @@ func (d *Directory) deleteTrash(t *task.Task, dueBy task.Instant) error {
 		if !w.renamed || w.due > dueBy || d.mustYieldToClose() || d.journal.Failure() != nil {
 			continue
 		}
+		d.trash.deletingDue = w.due
 		switch err := d.deleteTrashItem(t, w); {
 		case err == nil:
 			deleted = append(deleted, w)

@@ -108,10 +108,19 @@ func (d *Directory) truncateInSteps(
 ) error {
 	size, err := file.Size().Wait(t)
 	step := int64(roundUp(d.env.Limits.Of(env.LimitRemoveStep)))
-	for err == nil && size > step && !shouldAbort() {
+	for err == nil && !shouldAbort() {
+		// Other callers than the trash may hold a lock that appends need.
+		isPaced := a == removal.Trashed && d.paceDeletion(t, min(size, step))
+		if size <= step {
+			break
+		}
 		// truncate at block boundaries: a partial block must be read, which may fail permanently
 		size = (size - 1) / step * step
-		if _, err = d.remover().Truncate(a, path, file, size).Wait(t); err == nil {
+		_, err = d.remover().Truncate(a, path, file, size).Wait(t)
+		if err == nil && isPaced {
+			// The file system frees and discards the blocks of all steps since its last commit at once.
+			_, err = file.Sync().Take(t)
+		} else if err == nil {
 			t.Sleep(d.env.Loop.Now().Add(removePause))
 		}
 	}

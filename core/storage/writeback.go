@@ -353,6 +353,7 @@ func (wb *logWriteback) checkpointEnd() record.Offset {
 func (d *Directory) writeBackLogs(t *task.Task, logs []*Log) error {
 	d.deferSyncsIfMany(len(logs))
 	writeBack := func(t *task.Task, l *Log) error {
+		d.paceWriteback(t, l.writeback.backlogBytes)
 		d.awaitWritebackRoom(t)
 		return l.writeback.writeAll(t, l.writeback.checkpointEnd)
 	}

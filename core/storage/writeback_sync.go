@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"slices"
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
@@ -35,17 +36,18 @@ func (sy *logSyncer) point() *syncPoint {
 	return &syncPoint{l.guard(), l.offsets.FileEnd(), l.lastBlock.Share(), sy.syncAll}
 }
 
-// syncLogs syncs the logs concurrently, for a checkpoint. Logs with deferred writes are synced as
-// of one moment before any of them starts, so that a single sync of the file system covers them all
+// syncLogs syncs the logs concurrently, for a checkpoint. If any has deferred writes, all are synced
+// as of one moment before any of them starts, so that a single sync of the file system covers them
 // although they are still being written.
 func (d *Directory) syncLogs(t *task.Task, logs []*Log) error {
 	type job struct {
 		log   *Log
 		point *syncPoint
 	}
+	isDeferred := slices.ContainsFunc(logs, func(l *Log) bool { return l.syncer.hasDeferredWrites() })
 	jobs := make([]job, len(logs))
 	for i, l := range logs {
-		if jobs[i].log = l; l.syncer.hasDeferredWrites() {
+		if jobs[i].log = l; isDeferred {
 			jobs[i].point = l.syncer.point()
 		}
 		if (i+1)%d.knobs.logsPerStep == 0 {
@@ -56,6 +58,11 @@ func (d *Directory) syncLogs(t *task.Task, logs []*Log) error {
 	err := forEachParallel(t, "sync partition logs", maxConcurrentSyncs, jobs, func(t *task.Task, j job) error {
 		if started++; started%max(d.knobs.logsPerStep/maxConcurrentSyncs, 1) == 0 {
 			t.Yield() // most logs with deferred writes need no I/O of their own (rule T2)
+		}
+		// A sync of the file system flushes everything at once, and a log that waited for its turn could get
+		// deferred writes that need another.
+		if !isDeferred && !d.deferred.isActive {
+			d.paceSync(t)
 		}
 		defer j.log.writeback.releaseIdleBlock()
 		return j.log.dir.recreateIfMissing(t, j.log.syncer.sync(t, j.point))

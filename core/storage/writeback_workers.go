@@ -42,6 +42,10 @@ type worker struct {
 // runWritebackWorker performs one write at a time until the directory fails or closes.
 func (d *Directory) runWritebackWorker(t *task.Task, f *worker) {
 	for !d.stopping && d.journal.Failure() == nil {
+		// The log is chosen after the waits, because a dequeued log is hidden from updateLag.
+		if bytes := d.nextWriteBytes(); bytes > 0 {
+			d.paceWriteback(t, bytes)
+		}
 		d.awaitWritebackRoom(t)
 		l := d.nextWriteback()
 		if l == nil {
@@ -61,6 +65,18 @@ func (d *Directory) runWritebackWorker(t *task.Task, f *worker) {
 		}
 	}
 	d.tasks.done()
+}
+
+// nextWriteBytes estimates the size of the next write of a worker. It returns 0 if there is none.
+func (d *Directory) nextWriteBytes() int {
+	l, distance := d.peekOldest()
+	if old, _ := d.ageLimits(); l == nil || distance < old {
+		if len(d.writeback.fullQueue) == 0 {
+			return 0
+		}
+		l = d.writeback.fullQueue[0]
+	}
+	return min(l.writeback.backlogBytes, d.writeback.writeBytes)
 }
 
 // nextWriteback dequeues the next log to write back, or returns nil.
@@ -97,7 +113,7 @@ func (d *Directory) updateLag() {
 // high-traffic log.
 func (d *Directory) isLagging() bool {
 	return (2*d.writeback.lagBytes >= d.options.Journal.ArenaBytesMax || d.writeback.late ||
-		d.large.pendingBytes >= d.maxPendingBytes()) && d.backpressure.shortage == nil
+		d.large.awaitedBytes() >= d.maxPendingBytes()) && d.backpressure.shortage == nil
 }
 
 // isLate reports whether the log has a large backlog that is about to leave the arena.

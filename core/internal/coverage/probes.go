@@ -12,12 +12,14 @@ func probe(name Probe) Probe { return catalog.Add(name) }
 
 // The named probes.
 var (
-	TailCacheRead  = probe("tail-cache-read") // the arena served a batch that its partition log has too
-	HotGroup       = probe("hot-group")       // a group of a hot log is about to be written
-	SteadyAppend   = probe("steady-append")   // small batches of a steady log are about to be written
-	IOQueued       = probe("io-queued")       // background I/O waits for its share of the device
-	IOSplit        = probe("io-split")        // background I/O is performed in pieces
-	MetadataCached = probe("metadata-cached") // a topic was described from the metadata cache
+	TailCacheRead    = probe("tail-cache-read")    // the arena served a batch that its partition log has too
+	HotGroup         = probe("hot-group")          // a group of a hot log is about to be written
+	SteadyAppend     = probe("steady-append")      // small batches of a steady log are about to be written
+	IOQueued         = probe("io-queued")          // background I/O waits for its share of the device
+	CatchUpWrite     = probe("catch-up-write")     // a replica that is far behind writes in the background
+	CatchUpSuspended = probe("catch-up-suspended") // such a replica leaves the fetch session meanwhile
+	IOSplit          = probe("io-split")           // background I/O is performed in pieces
+	MetadataCached   = probe("metadata-cached")    // a topic was described from the metadata cache
 
 	AbandonedConnectionClosed = probe("abandoned-connection-closed") // its sender reported that on another one
 	AbandonedRequestFenced    = probe("abandoned-request-fenced")    // it arrived after that report, or after its timeout

@@ -25,6 +25,7 @@ const (
 	Repair // also comparing logs and setting records aside
 	Upload // reads for tiered storage
 	Scrub
+	CatchUp // the large appends of replicas that are outside the ISR and far behind
 
 	NumClasses
 )
@@ -50,7 +51,7 @@ func (c Class) Base() Class { return c &^ urgentFlag }
 func (c Class) String() string {
 	return [NumClasses]string{
 		"commit", "preallocation", "writeback", "checkpoint", "follower", "consumer", "compaction", "repair", "upload",
-		"scrub",
+		"scrub", "catch-up",
 	}[c.Base()]
 }
 
@@ -91,6 +92,6 @@ type Counts struct {
 type ClassCounts struct {
 	Class      Class
 	Operations int64
-	Bytes      int64         // read and written, without reads from the page cache
+	Bytes      int64         // written, and read from the device
 	Waited     time.Duration // the total time from a request until its last piece was started
 }

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/internal/damage"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/iosched"
 	"barnabas/core/task"
 )
 
@@ -28,6 +29,7 @@ type segmentFiles struct {
 
 	preparing       uint32           // the number of the segment that is being created, or 0
 	onPrepare       func(*task.Task) // runPrepareSegment, bound once
+	pacer           iosched.Pacer    // of zero-filling
 	spareAdded      *task.Signal     // ends the wait of runPrepareSegment for space
 	isSpaceWithheld bool             // see WithholdSpace
 	replenishing    bool             // a spare is being created
@@ -127,12 +129,19 @@ func (j *Journal) zeroFillBytes() int {
 	return bytes
 }
 
+// minZeroFillRate is the pace of zero-filling under a light load, in bytes per second (rule A13).
+const minZeroFillRate = 16 << 20
+
 // zeroFill writes one chunk of a new segment. That is urgent if the commits would otherwise reach the
-// segment before it is complete.
+// segment before it is complete. A spare is not paced, because a full disk may be waiting for it.
 func (j *Journal) zeroFill(t *task.Task, s *segment, zeros []byte, at int) error {
-	isBehind := s.number != spareNumber &&
-		(j.position.Segment >= s.number || int(j.position.Position) > (int(s.bytes)+at)/2)
-	defer ioclass.Enter(j.env.Loop, ioclass.Preallocation.UrgentIf(isBehind)).Leave()
+	isBehind := func() bool {
+		return s.number != spareNumber &&
+			(j.position.Segment >= s.number || int(j.position.Position) > (int(s.bytes)+at)/2)
+	}
+	mustHurry := func() bool { return s.number == spareNumber || isBehind() || j.closed || j.Starved() }
+	j.files.pacer.Wait(t, j.env.Disk, iosched.Step{Bytes: len(zeros), MinRate: minZeroFillRate, IsBehind: mustHurry})
+	defer ioclass.Enter(j.env.Loop, ioclass.Preallocation.UrgentIf(isBehind())).Leave()
 	_, err := s.file.WriteSync(zeros, int64(at)).Take(t)
 	return err
 }

@@ -51,7 +51,7 @@ var volatile = []row{
 	{of: "storage.Directory", fields: "env options scheduler", why: dependency},
 	{of: "storage.Directory", fields: "journal", why: "recovery starts a new generation; the logs show its contents"},
 	{of: "storage.Directory", fields: "Recovered IsRebuilt HasUnevenLogs recovery returnedFromKafka stopping closing", why: ofProcess},
-	{of: "storage.Directory", fields: "journalRechecks changedFloors commits backpressure writeback deferred", why: inProgress},
+	{of: "storage.Directory", fields: "journalRechecks changedFloors commits backpressure writeback pacers deferred", why: inProgress},
 	{of: "storage.Directory", fields: "large checkpointer changes tasks entryBody backlogTimer commitMark rebuild", why: inProgress},
 	{of: "storage.Directory", fields: "cachePolicy repairTimeout failingSegments", why: "observations of the device"},
 	{of: "storage.Directory", fields: "files readCache", why: cache},

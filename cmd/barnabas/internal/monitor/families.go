@@ -110,8 +110,8 @@ var (
 		"mapped (the OS page cache) or read (bypassing the page cache)", "from")
 	metricDiskFree = newFamily("disk_free_bytes", gauge, "disk space available to the broker in its data directory")
 
-	metricDiskIOBytes = newFamily("disk_io_bytes_total", counter, "bytes read and written, without reads from the page cache, by class: "+
-		"commit, preallocation, writeback, checkpoint, follower, consumer, compaction, repair, upload or scrub", "class")
+	metricDiskIOBytes = newFamily("disk_io_bytes_total", counter, "bytes written, and read from the device, by class: "+
+		"commit, preallocation, writeback, checkpoint, follower, consumer, compaction, repair, upload, scrub or catch-up", "class")
 	metricDiskIOOperations = newFamily("disk_io_operations_total", counter, "reads, writes and syncs, before the I/O scheduler splits them", "class")
 	metricDiskIOWait       = newFamily("disk_io_wait_seconds_total", counter, "time for which the I/O scheduler has held those operations back", "class")
 	metricDiskBandwidth    = newFamily("disk_bandwidth_bytes_per_second", gauge, "the I/O scheduler's estimate of the device's bandwidth, as of the last time that it was busy")

@@ -12,11 +12,25 @@
 // the device stays busy even if the estimate is too low, and its queue stays bounded if the estimate
 // is too high. That holds whether bandwidth, IOPS or another process limits the device.
 //
+// A replica that catches up writes its large appends in a background class, see
+// core/replica/fetcher_catch_up.go. The host prevents read-aheads and tells what the device has read,
+// see disk/read_ahead_linux.go.
+//
+// Rule A13. Background work that comes in bursts waits for a Pacer before each step. The pace is four
+// times the rate of the appends, and at least 16 MiB/s, or 128 MiB/s for deletions. Nothing is paced
+// while no commit waits for the device. Work hurries when it is behind: writeback and syncs when
+// something waits for them or the checkpoint is half an interval late, zero-filling when the commits
+// approach the segment, and a deletion 30 s after it was due, or on a full disk. Why: a burst within
+// the window still fills the device's cache, which the next commit has to flush.
+//
 // Gaps:
 //
 //   - A sync cannot be split. Under durability=replicated it flushes a second of a log's appends, and
 //     a transaction's or a vote's sync may wait behind several of those.
-//   - A follower's appends are commits even while it catches up, and delay those of its other logs.
-//   - The kernel's own writeback and read-ahead are not scheduled, and neither are operations on names
-//     and sizes, which reach the device with a later sync.
+//   - A checkpoint journals the appends of a catch-up that are not written yet, as commits.
+//   - From 256 MiB/s on, a large range that is read repeatedly is fetched in whole huge pages. A small
+//     read of such a page can start one read-ahead, which is counted but not scheduled. sendfile can
+//     start one if read_ahead_kb exceeds 8192.
+//   - The kernel's own writeback is not scheduled, and neither are operations on names and sizes,
+//     which reach the device with a later sync.
 package iosched

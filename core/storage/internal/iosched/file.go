@@ -16,6 +16,14 @@ type file struct {
 	operations int  // queued or in flight; the host's file stays open for them
 	isClosed   bool // by its user
 	dirtyBytes int  // written to the page cache since the last sync was requested
+
+	// unclaimedBytes were read from the device, and no completed piece has accounted for them yet.
+	unclaimedBytes int64
+}
+
+// readMeter is implemented by the files of a host that counts what their reads request from the device.
+type readMeter interface {
+	TakeDeviceReads() (bytes int64, isKnown bool)
 }
 
 // pageCache is implemented by the files of a host that can tell, without waiting, whether a read needs
@@ -77,6 +85,26 @@ func (f *file) isInPageCache(offset int64, size int) bool {
 	return ok && cache.InPageCache(offset, size)
 }
 
+// deviceBytes returns the bytes to count for a read piece that has returned the given bytes, and how many
+// of those came from the device. The host counts by file, so a piece may count the bytes of a concurrent
+// one, or of the rest of a huge page.
+func (f *file) deviceBytes(returned int, isCached bool) (counted int64, own int) {
+	isKnown := false
+	if meter, ok := f.File.(readMeter); ok {
+		counted, isKnown = meter.TakeDeviceReads()
+	}
+	if !isKnown && isCached {
+		return 0, 0
+	}
+	if !isKnown {
+		return int64(returned), returned
+	}
+	f.unclaimedBytes += counted
+	own = int(min(int64(returned), f.unclaimedBytes))
+	f.unclaimedBytes -= int64(own)
+	return counted, own
+}
+
 func (f *file) WriteAt(p []byte, offset int64) *task.Pending[task.Done] {
 	return f.write(writeAt, p, offset, !isWholeBlocks(offset, len(p)))
 }
@@ -125,6 +153,9 @@ func (f *file) retain() {
 
 func (f *file) release() {
 	f.operations--
+	if f.operations == 0 {
+		f.unclaimedBytes = 0
+	}
 	if f.isClosed {
 		f.Close()
 	}

@@ -26,6 +26,8 @@ func (k kind) isTransfer() bool { return k >= readAt }
 
 func (k kind) isWrite() bool { return k >= writeAt }
 
+func (k kind) isRead() bool { return k.isTransfer() && !k.isWrite() }
+
 // operation is one call of a method, which the host performs in one or more pieces.
 type operation struct {
 	scheduler *Scheduler
@@ -46,6 +48,7 @@ type operation struct {
 	needsSync                  bool // the pieces of a writeSync were not synced
 	validBytes                 int  // the prefix that no piece has failed to transfer
 	err                        error
+	deviceBytes                int64 // what a read has taken from the device
 
 	// The kind determines which of these the caller has.
 	done task.Pending[task.Done]

@@ -93,11 +93,18 @@ func (p *piece) complete(bytes int, err error) {
 	if !o.isCached {
 		s.inFlight -= o.cost(p.size)
 	}
-	if err == nil && !o.isCached {
-		s.observe(p, bytes)
-	}
 	if err != nil {
 		bytes = 0
+	}
+	transferred, isHit := bytes, false
+	if o.kind.isRead() {
+		var counted int64
+		counted, transferred = o.file.deviceBytes(bytes, o.isCached)
+		o.deviceBytes += counted
+		isHit = transferred == 0 && bytes > 0
+	}
+	if err == nil && !o.isCached && !isHit {
+		s.observe(p, transferred)
 	}
 	if end := p.from + bytes; (err != nil || bytes < p.size) && end <= o.validBytes {
 		o.validBytes, o.err = end, err

@@ -35,7 +35,7 @@ const fullWeight = 8
 
 func weight(c ioclass.Class) int {
 	switch c {
-	case ioclass.Preallocation, ioclass.Writeback, ioclass.Checkpoint:
+	case ioclass.Preallocation, ioclass.Writeback, ioclass.Checkpoint, ioclass.CatchUp:
 		return fullWeight
 	case ioclass.Follower, ioclass.Consumer:
 		return fullWeight / 2
@@ -58,6 +58,7 @@ type Scheduler struct {
 	device      deviceModel
 	inFlight    int   // the cost of all pieces on the device, including overdue ones
 	transferred int64 // the cost of all completed pieces
+	loadBytes   int64 // all that was written for appends, which sets the pace
 	quietFrom   task.Instant
 	drainedAt   task.Instant
 	timer       task.Timer
@@ -267,10 +268,17 @@ func (s *Scheduler) observe(p *piece, bytes int) {
 // account counts a completed operation, and wakes the writers that it has made room for.
 func (s *Scheduler) account(o *operation) {
 	l, counts := &s.lanes[o.class.Base()], &s.counts[o.class.Base()]
-	if o.kind.isWrite() || !o.isCached {
+	bytes := int64(o.validBytes)
+	if o.kind.isRead() {
+		bytes = o.deviceBytes
+	}
+	if bytes > 0 || !o.kind.isRead() {
 		counts.Operations++
-		counts.Bytes += int64(o.validBytes)
+		counts.Bytes += bytes
 		counts.Waited += o.lastStartedAt.Sub(o.submittedAt)
+	}
+	if o.kind.isWrite() && (o.class.Base() == ioclass.Commit || o.class.Base() == ioclass.CatchUp) {
+		s.loadBytes += bytes
 	}
 	if o.kind.isWrite() {
 		l.writeBytes -= o.size

@@ -81,14 +81,14 @@ func TestNoClassStarvesBesideCommits(t *testing.T) {
 	for range 4 {
 		r.commit(1<<20, 0)
 	}
-	for c := ioclass.Writeback; c < ioclass.NumClasses; c++ {
+	for c := ioclass.Writeback; c <= ioclass.Scrub; c++ {
 		if c != ioclass.Checkpoint {
 			r.saturate(c, 8, 1<<20)
 		}
 	}
 	r.run(1)
 	m := r.run(10)
-	for c := ioclass.Follower; c < ioclass.NumClasses; c++ {
+	for c := ioclass.Follower; c <= ioclass.Scrub; c++ {
 		if got := m.rates[c]; got < gp3.bandwidth/200 || got > gp3.bandwidth/10 {
 			t.Errorf("%v: got %d bytes/s, want 0.5%% to 10%% of the device", c, got)
 		}
