@@ -164,8 +164,14 @@ func (v *Volume) attach(image string) error {
 	}
 	return errors.Join(
 		v.set("queue/write_cache", "write through"), v.set("queue/max_sectors_kb", 256),
-		v.set("queue/nr_requests", 64), v.set("queue/read_ahead_kb", 128))
+		v.set("queue/nr_requests", 64), v.SetReadAhead(DefaultReadAhead))
 }
+
+// DefaultReadAhead is the read_ahead_kb of a new volume, as RHEL's default profiles set it.
+const DefaultReadAhead = 4096
+
+// SetReadAhead sets the device's read_ahead_kb, which applies to files that are opened afterward.
+func (v *Volume) SetReadAhead(kib int) error { return v.set("queue/read_ahead_kb", kib) }
 
 // LimitDirtyPages applies DirtyBytes to this device only. Linux stores the limit as a fraction of
 // the available memory, so call it again after large allocations.
