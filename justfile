@@ -326,10 +326,10 @@ kafka-messages:
 compare DIR='compare-data' ROUNDS='3' WHAT='published' *FLAGS='':
     cmd/barnabas/perf/compare/run {{quote(DIR)}} {{quote(ROUNDS)}} {{quote(WHAT)}} {{FLAGS}}
 
-# Measure a static binary under the loads WHAT within 18 minutes, and write the results into docs/PERFORMANCE.md and README.md (idle machine; needs Java).
+# Measure a static binary under the loads WHAT, and write the results into docs/PERFORMANCE.md and README.md (idle machine; needs Java).
 [group('measure')]
 compare-publish WHAT='published' *FLAGS='':
-    CGO_ENABLED=0 GOFLAGS="-trimpath ${GOFLAGS-}" cmd/barnabas/perf/compare/run compare-data {{ if WHAT =~ '^(volume[^,]*,?)+$' { '1' } else { '3' } }} {{quote(WHAT)}} --limit 18m --rows docs/performance.jsonl --page docs/PERFORMANCE.md --summary README.md {{FLAGS}}
+    CGO_ENABLED=0 GOFLAGS="-trimpath ${GOFLAGS-}" cmd/barnabas/perf/compare/run compare-data {{ if WHAT =~ '^(endurance[^,]*,?)+$' { '1' } else { '3' } }} {{quote(WHAT)}} {{ if WHAT =~ 'volume|endurance' { '' } else { '--limit 18m' } }} --rows docs/performance.jsonl --page docs/PERFORMANCE.md --summary README.md {{FLAGS}}
 
 # Benchmark the working tree against an earlier binary (BEFORE), in a short form of the loads WHAT (FLAGS: --help).
 [group('measure')]

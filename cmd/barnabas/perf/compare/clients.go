@@ -57,6 +57,13 @@ func stampOf(r *kgo.Record) time.Duration { return time.Duration(be.Uint64(r.Key
 // keyed sends records at a fixed rate. Latency counts from the time at which each was due.
 func (t *trial) keyed(ctx context.Context) error {
 	defer t.supplyProducers(int64(t.rate * recordBytes * (t.settleTime() + t.duration).Seconds()))()
+	if err := t.startKeyed(ctx); err != nil {
+		return err
+	}
+	return t.steadyWindow(ctx)
+}
+
+func (t *trial) startKeyed(ctx context.Context) error {
 	clients, err := make([]*kgo.Client, t.clients), t.startReaders(ctx, kgo.ReadUncommitted())
 	for i := 0; i < len(clients) && err == nil; i++ {
 		clients[i], err = t.newClient(ctx, kgo.ProducerLinger(t.linger))
@@ -81,7 +88,7 @@ func (t *trial) keyed(ctx context.Context) error {
 			clients[rand.IntN(len(clients))].Produce(ctx, t.stampedRecord(value, due), onAcknowledged)
 		}
 	}()
-	return t.steadyWindow(ctx)
+	return nil
 }
 
 // repeat has each client repeat an operation. The window starts when all have completed one. After

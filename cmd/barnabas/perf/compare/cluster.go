@@ -54,6 +54,7 @@ transaction.state.log.min.isr=%[6]d
 min.insync.replicas=%[6]d
 log.segment.delete.delay.ms=100
 log.initial.task.delay.ms=100
+log.retention.check.interval.ms=10000
 `
 
 // diskConfig has the listeners of a broker on the machine's disk.

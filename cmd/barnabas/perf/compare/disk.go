@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
 	"golang.org/x/sys/unix"
 )
 
@@ -60,6 +61,29 @@ func awaitQuietDevice(ctx context.Context, dir string) error {
 		}
 	}
 	return context.Cause(ctx)
+}
+
+// measureSyncs returns the microseconds that small direct writes take to sync, as the journal's do.
+func measureSyncs(ctx context.Context, dir string, duration time.Duration) (*hdrhistogram.Histogram, error) {
+	const fileBytes, writeBytes = 3 << 20, 12 << 10
+	buffer, err := mapMemory(fileBytes)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = unix.Munmap(buffer) }()
+	f, err := os.OpenFile(filepath.Join(dir, "probe"), os.O_CREATE|os.O_WRONLY|unix.O_DIRECT|unix.O_DSYNC, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	_, err = f.Write(buffer) // later writes then allocate nothing
+	micros := hdrhistogram.New(1, 1e9, 2)
+	for at, end := 0, now()+duration; err == nil && now() < end && ctx.Err() == nil; at = (at + writeBytes) % fileBytes {
+		start := now()
+		_, err = f.WriteAt(buffer[:writeBytes], int64(at))
+		_ = micros.RecordValue((now() - start).Microseconds()) // the trial ends before the range does
+	}
+	return micros, errors.Join(err, context.Cause(ctx))
 }
 
 // freeGB returns the free space on the file system of dir, or 0 if it is unknown.

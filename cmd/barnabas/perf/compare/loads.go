@@ -24,6 +24,7 @@ type load struct {
 	row
 	run            func(*trial, context.Context) error
 	isExtra        bool   // it is not published
+	isEndurance    bool   // it runs for --endurance instead of a window
 	alsoReplicated bool   // it also runs under durability=replicated
 	mainMode       string // the mode in which the binaries of --also run it, if any
 
@@ -69,7 +70,7 @@ var (
 )
 
 // loads run in this order.
-var loads = slices.Concat(diskLoads, volumeLoads)
+var loads = slices.Concat(diskLoads, enduranceLoads, volumeLoads)
 
 // diskLoads run on the disk of the given directory.
 var diskLoads = []load{
@@ -156,6 +157,14 @@ var diskLoads = []load{
 	},
 }
 
+// bytesPerSecond returns the load's fixed rate.
+func (l load) bytesPerSecond() float64 {
+	if l.shape == (requestShape{}) {
+		return l.rate * recordBytes
+	}
+	return l.rate * 1e6
+}
+
 func (l load) isPinned() bool { return !l.isCluster && !l.sharesCores && !l.onVolume }
 
 func (l load) rows() []row {
@@ -185,6 +194,9 @@ func namedRows(yield func(load, row) bool) {
 const volumeSet = "volume"
 
 func (l load) isSelectedBy(name string) bool {
+	if l.isEndurance {
+		return name == enduranceSet || l.hasRow(name)
+	}
 	if l.onVolume {
 		subset := volumeSet + "-single"
 		if l.isCluster {

@@ -10,6 +10,7 @@ import (
 	"log"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,7 +27,8 @@ The brokers use a temporary directory in DIR, on the disk to measure. The machin
 The default is three rounds of "published", the loads of docs/PERFORMANCE.md, which describes the
 method. "all" adds the loads that are marked with *. "volume" selects the loads on emulated
 cloud volumes instead, which need root, gcc and libfuse3-dev; "volume-single" and "volume-cluster"
-select those of one and of three brokers.
+select those of one and of three brokers. "endurance" selects the loads that run for minutes, which
+need a JDK and 12 GB of disk space; give them one round.
 
 Each result is appended to the file of --rows at once, and replaces those of earlier runs for the
 same row and system. A load that fails or is skipped makes the exit code 1, and the run continues.
@@ -41,7 +43,7 @@ type options struct {
 	systems                    []system
 	bounds                     []bound
 	duration, maxWarmup, limit time.Duration
-	timeout                    time.Duration
+	timeout, endurance         time.Duration
 	cores                      []int            // one for the clients and one for the brokers
 	volumes                    []*volume.Volume // one for each broker, once the loads on volumes have begun
 }
@@ -55,6 +57,7 @@ func main() {
 	pflag.StringSliceVar(&chosen.only, "systems", nil, "measure only these of Kafka, fsync and replicated, each in every load")
 	pflag.StringVar(&o.rowsFile, "rows", "", "`file` to append the results to; the tables cover all of it (default DIR-TIME.jsonl)")
 	pflag.DurationVar(&o.duration, "duration", defaultWindow, "measurement window, times 2.5 on a volume; fixed amounts of data scale with it")
+	pflag.DurationVar(&o.endurance, "endurance", defaultEndurance, "measurement window of the endurance loads")
 	pflag.DurationVar(&o.maxWarmup, "max-warmup", 5*time.Minute, "cap on the warm-up of three Kafka brokers; one gets 40% of it, and volumes a third of either")
 	pflag.DurationVar(&o.limit, "limit", 24*time.Hour, "shorten the warm-up and skip the last loads to end within this time")
 	pflag.DurationVar(&o.timeout, "timeout", 40*time.Second, "a load fails after this time, plus five windows for each of its rows")
@@ -120,6 +123,9 @@ func (o *options) parse(args []string, chosen systemFlags, bounds []string) (err
 	}
 	if o.duration < 100*time.Millisecond || o.duration > 4*defaultWindow { // the data must fit into memory
 		return fmt.Errorf("--duration must be between 100ms and %v", 4*defaultWindow)
+	}
+	if o.endurance < time.Second && slices.ContainsFunc(o.loads, func(l load) bool { return l.isEndurance }) {
+		return errors.New("--endurance must be at least 1s")
 	}
 	if o.dir, err = filepath.Abs(args[0]); err != nil {
 		return err

@@ -24,6 +24,14 @@ func writePage(path string, results []result) error {
 	// The page shows only the first and the last of the passes of lagging groups.
 	results = filter(results, func(r result) bool { return r.Row != "lagging-3" })
 	generated := fmt.Sprintf("![The column Lead of the first table as a chart](%s)\n\n%s", chartFile, formatComparison(results))
+	if chart := drawEndurance(results); chart != "" {
+		const heading = "### Endurance\n\n"
+		image := fmt.Sprintf("![Latency over time and by percentile](%s)\n\n", enduranceChartFile)
+		generated = strings.Replace(generated, heading, heading+image, 1)
+		if err := os.WriteFile(filepath.Join(filepath.Dir(path), enduranceChartFile), []byte(chart), 0o644); err != nil {
+			return err
+		}
+	}
 	if err := replaceGenerated(path, generated); err != nil {
 		return err
 	}

@@ -56,12 +56,13 @@ type values map[metric]float64
 
 // result is the outcome of a row in one round, or a description of the machine.
 type result struct {
-	Row     string `json:"row,omitempty"`
-	System  string `json:"system,omitempty"`
-	Round   int    `json:"round,omitempty"`
-	Values  values `json:"values,omitempty"`
-	Error   string `json:"error,omitempty"`
-	Machine string `json:"machine,omitempty"`
+	Row     string  `json:"row,omitempty"`
+	System  string  `json:"system,omitempty"`
+	Round   int     `json:"round,omitempty"`
+	Values  values  `json:"values,omitempty"`
+	Series  *series `json:"series,omitempty"`
+	Error   string  `json:"error,omitempty"`
+	Machine string  `json:"machine,omitempty"`
 }
 
 func (r result) isCold() bool { return r.Values[jitPercent] >= warmJITPercent }

@@ -12,6 +12,7 @@ import (
 	"os/signal"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -65,6 +66,14 @@ func (o *options) recordSetup(ctx context.Context) error {
 	}
 	machine, err := o.describeMachine(ctx)
 	if err != nil {
+		return err
+	}
+	enduring := len(filter(o.loads, func(l load) bool { return l.isEndurance }))
+	if enduring > 0 {
+		text, _, _ := strings.Cut(machine, " Windows of") // the table has their length
+		err = appendResult(o.rowsFile, result{Row: enduranceSet, Machine: text + "\n"})
+	}
+	if err != nil || onVolume+enduring == len(o.loads) {
 		return err
 	}
 	return appendResult(o.rowsFile, result{Machine: machine})
@@ -185,14 +194,15 @@ func (p *phase) start(ctx context.Context, s system, round int) (*cluster, error
 		if p.onVolume { // these loads run less of Kafka's code
 			most /= 3
 		}
-		c.warmUp(p.selected, min(most, max(left/5, left-time.Duration(trials*trialWindows)*p.duration)))
+		short := filter(p.selected, func(l load) bool { return !l.isEndurance }) // the others warm up themselves
+		c.warmUp(short, min(most, max(left/5, left-time.Duration(trials*trialWindows)*p.duration)))
 	}
 	return c, nil
 }
 
 // measureLoad runs a load. If Kafka was compiling, that counts as warm-up, and the load runs again.
 func (p *phase) measureLoad(c *cluster, l load) ([]result, error) {
-	if c.system.mode != kafka && !c.isPrimed && !l.unprimed && !l.isCluster && !l.onVolume {
+	if c.system.mode != kafka && !c.isPrimed && !l.unprimed && !l.isCluster && !l.onVolume && !l.isEndurance {
 		c.isPrimed = true
 		if _, err := c.rehearse(primingLoad, p.duration); err != nil {
 			return nil, err
@@ -208,6 +218,9 @@ func (p *phase) measureLoad(c *cluster, l load) ([]result, error) {
 	retries := 1
 	if l.onVolume { // the warm-up is shorter, and there is usually no other round
 		retries = 2
+	}
+	if l.isEndurance { // it has warmed up for as long as it may
+		retries = 0
 	}
 	for ; retries > 0 && err == nil && p.maxWarmup > 0 && slices.ContainsFunc(results, result.isCold); retries-- {
 		log.Printf("%s: Kafka is not warm, so the load runs again", l.id)

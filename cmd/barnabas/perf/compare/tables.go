@@ -16,6 +16,7 @@ func formatComparison(results []result) (text string) {
 	}
 	text += formatTable("Both brokers with their defaults", onDisk, fsync, kafka)
 	text += formatTable("With `durability=replicated`", onDisk, replicated, kafka)
+	text += formatEndurance(results)
 	text += formatVolume(results, fsync, replicated, kafka)
 	if strings.Contains(text, "†") {
 		text += "\n† Other processes or the host disturbed at least one round.\n"

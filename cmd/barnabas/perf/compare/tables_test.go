@@ -71,3 +71,28 @@ func TestAGainDoesNotHideALoss(t *testing.T) {
 		t.Errorf("got %s, want it to end with %s", got, want)
 	}
 }
+
+func TestEndurancePage(t *testing.T) {
+	s := &series{
+		Highest: []float64{5, 250, 5, 101, 100}, Memory: []float64{100, 200, 210, 220, 230},
+		Delivery: []float64{1, 2, 3, 4, 5, 6, 7, 8, 9}, Device: make([]float64, len(percentiles)),
+	}
+	results := []result{
+		{Row: "endurance-heavy", System: fsync, Series: s},
+		{Row: "endurance-heavy", System: kafka, Series: s, Values: values{jitPercent: 20}},
+	}
+	dir := t.TempDir()
+	path := dir + "/page.md"
+	if err := errors.Join(os.WriteFile(path, []byte(pageBegin+pageEnd), 0o644), writePage(path, results)); err != nil {
+		t.Fatal(err)
+	}
+	page, chart := readText(path), readText(filepath.Join(dir, enduranceChartFile))
+	for _, want := range []string{"| Barnabas | 1.00 | 5.00 | 7.00 | 9.00 | 2 of 5 | 200 → 230 |", "| Kafka | not warm |", enduranceChartFile} {
+		if !strings.Contains(page, want) {
+			t.Errorf("%q is not in:\n%s", want, page)
+		}
+	}
+	if err := xml.Unmarshal([]byte(chart), new(struct{})); err != nil || strings.Count(chart, "<polyline") != 3 {
+		t.Errorf("got error %v, want two curves of Barnabas and one of the device:\n%s", err, chart)
+	}
+}

@@ -15,17 +15,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 // trial is one execution of a load on a topic of its own.
 type trial struct {
 	*cluster
 	load
-	topic      string
-	duration   time.Duration // of the measurement window
-	fail       context.CancelCauseFunc
-	results    []result
-	background *trial // competes with this trial for a volume, if set
+	topic       string
+	duration    time.Duration // of the measurement window
+	fail        context.CancelCauseFunc
+	results     []result
+	background  *trial           // competes with this trial for a volume, if set
+	javaClients *harness.Process // nil unless the load has them
 
 	bytes               *atomic.Int64 // acknowledged, or read by a pass
 	completed, consumed atomic.Int64  // operations; batches or records that following consumers got
@@ -43,6 +46,9 @@ func (t *trial) execute() ([]result, error) {
 	window := t.duration
 	if t.onVolume {
 		window = volumeWindow(t.duration)
+	}
+	if t.isEndurance {
+		window = t.endurance + t.maxWarmup
 	}
 	ctx, cancel := context.WithTimeout(t.ctx, t.timeout+time.Duration(5*len(t.rows()))*window)
 	defer cancel()
@@ -66,6 +72,9 @@ func (t *trial) execute() ([]result, error) {
 
 // fixedBytes returns the load's amount of data, scaled by the window.
 func (t *trial) fixedBytes() int64 {
+	if t.isEndurance { // retention keeps less than half of the heavy loads
+		return int64(t.bytesPerSecond() * t.endurance.Seconds() / 4)
+	}
 	return int64(t.megabytes * 1e6 * t.duration.Seconds() / defaultWindow.Seconds())
 }
 

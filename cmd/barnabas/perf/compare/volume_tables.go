@@ -10,7 +10,7 @@ import (
 
 func (r result) isOnVolume() bool { return strings.HasPrefix(r.Row, volumeSet) }
 
-func (r result) isOnDisk() bool { return !r.isOnVolume() }
+func (r result) isOnDisk() bool { return !r.isOnVolume() && !r.isEndurance() }
 
 // volumeMetrics returns what the tables show for a row on a volume, where it was measured.
 func (r row) volumeMetrics() []metric {

@@ -29,16 +29,26 @@ func now() time.Duration { return time.Since(epoch) }
 
 // latencies is a histogram for concurrent use. It records nothing before the first reset.
 type latencies struct {
-	mutex  sync.Mutex
-	micros *hdrhistogram.Histogram
+	mutex   sync.Mutex
+	micros  *hdrhistogram.Histogram
+	highest time.Duration // since the last takeHighest
 }
 
 func (l *latencies) recordSince(stamp time.Duration) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	if l.micros != nil {
-		_ = l.micros.RecordValue((now() - stamp).Microseconds()) // a trial ends before the range does
+		latency := now() - stamp
+		_ = l.micros.RecordValue(latency.Microseconds()) // a trial ends before the range does
+		l.highest = max(l.highest, latency)
 	}
+}
+
+func (l *latencies) takeHighest() (highest time.Duration) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	highest, l.highest = l.highest, 0
+	return highest
 }
 
 func (l *latencies) reset() {
@@ -164,13 +174,16 @@ func (c *cluster) watchMemory(work func() error) (peakBytes float64, err error) 
 			isRunning = false
 		case <-time.After(250 * time.Millisecond):
 		}
-		sum := 0.0
-		for _, p := range c.processes {
-			sum += float64(p.Memory("RssAnon"))
-		}
-		peakBytes = max(peakBytes, sum)
+		peakBytes = max(peakBytes, c.residentBytes())
 	}
 	return peakBytes, err
+}
+
+func (c *cluster) residentBytes() (sum float64) {
+	for _, p := range c.processes {
+		sum += float64(p.Memory("RssAnon"))
+	}
+	return sum
 }
 
 // settleTime is how long clients run before a window of fixed length.
