@@ -25,6 +25,7 @@ type machine struct {
 
 func newMachine(t *testing.T) *machine {
 	m := &machine{Machine: simworld.New(env.NewRandom(1, 9)).Add(simdisk.Plain(simdisk.PosixMin)), t: t}
+	t.Cleanup(m.Kernel.End)
 	m.process = m.Start()
 	return m
 }

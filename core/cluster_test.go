@@ -69,6 +69,7 @@ func newCluster(t *testing.T, seed uint64, count int, configs ...config.Pair) *c
 // newNodes returns a cluster whose nodes are not started yet.
 func newNodes(t *testing.T, seed uint64, count int, configs ...config.Pair) *cluster {
 	c := &cluster{World: simworld.New(env.NewRandom(seed, 3)), t: t, configs: configs}
+	t.Cleanup(c.Kernel.End)
 	for i := range count {
 		c.nodes = append(c.nodes, &node{cluster: c, id: int32(i + 1), machine: c.Add(disk)})
 	}

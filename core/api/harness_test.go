@@ -56,6 +56,7 @@ func newHarness(t testing.TB, configs ...string) *harness {
 func (r *harness) open(t testing.TB, configs []string) {
 	t.Helper()
 	w, disk := simworld.New(env.NewRandom(11, 12)), simdisk.Plain(simdisk.Ordered)
+	t.Cleanup(w.Kernel.End)
 	r.t, r.machine, r.clientMachine = t, w.Add(disk), w.Add(disk)
 	pairs := []config.Pair{
 		{Name: "journal.segment.bytes", Value: "65536"},

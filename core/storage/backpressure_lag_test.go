@@ -15,6 +15,7 @@ import (
 // backlog shrinks.
 func TestProducersWaitForLogsThatLag(t *testing.T) {
 	r := newHarness(43, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 64<<20
 	r.options.Journal.ArenaBytesMax, r.options.CheckpointBytes = 4<<20, 16<<20
 	d := r.mustOpen()
@@ -44,6 +45,7 @@ func TestProducersWaitForLogsThatLag(t *testing.T) {
 // whole write and no checkpoint is due. Their producers are not throttled.
 func TestManyQuietLogsAreWrittenBackInTime(t *testing.T) {
 	r := newHarness(44, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 64<<20
 	r.options.Journal.ArenaBytesMax, r.options.CheckpointBytes = 4<<20, 1<<30
 	d := r.mustOpen()
@@ -81,6 +83,7 @@ func TestManyQuietLogsAreWrittenBackInTime(t *testing.T) {
 // newer ones.
 func TestTheLogThatHasLackedSomethingForLongestComesFirst(t *testing.T) {
 	r := newHarness(45, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	r.step(func() {
 		var logs []*Log

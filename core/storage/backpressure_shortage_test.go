@@ -26,6 +26,7 @@ func TestKeptFilesMakeRoomForOthers(t *testing.T) {
 		{"stop", func(t *task.Task, d *Directory) error { return d.flushAll(t) }, simdisk.OpOpen, "journal-?.checkpoint"},
 	} {
 		r := newHarness(49, simdisk.PosixMin)
+		defer r.kernel.End()
 		d := r.mustOpen()
 		r.step(func() { mustAppendAsLeader(d.Create(topic, 0, "orders-0"), newBatch(0, 1, 0, "v"), 0) })
 		r.runTask(func(t2 *task.Task) {
@@ -50,6 +51,7 @@ func TestKeptFilesMakeRoomForOthers(t *testing.T) {
 // A lasting descriptor shortage is logged once, and so is its end.
 func TestDescriptorShortageIsLoggedOnce(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	var lines []string
 	d.env.Talk = sliceLogger{&lines}
@@ -73,6 +75,7 @@ func TestDescriptorShortageIsLoggedOnce(t *testing.T) {
 // reports which.
 func TestRejectedAppendNamesTheShortage(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() { l = d.Create(topic, 0, "orders-0") })
@@ -89,6 +92,7 @@ func TestRejectedAppendNamesTheShortage(t *testing.T) {
 // A disk may be too full to rename a file while existing files can still be written.
 func TestFullDiskSeenOnlyByRemovalsIsLoggedOnce(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	var lines []string
 	d.env.Talk = sliceLogger{&lines}
@@ -120,6 +124,7 @@ func TestFullDiskSeenOnlyByRemovalsIsLoggedOnce(t *testing.T) {
 // with direct I/O.
 func TestACommitWaitsForADescriptor(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.options.Durability = Replicated
 	d := r.mustOpen()
 	var l *Log
@@ -143,6 +148,7 @@ func TestACommitWaitsForADescriptor(t *testing.T) {
 func TestAStartWithoutADescriptorUsesNoSegmentTwice(t *testing.T) {
 	for which := range uint64(6) {
 		r := newHarness(6, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.options.Durability = Replicated
 		d := r.mustOpen()
 		r.step(func() { d.Create(topic, 0, "orders-0") })

@@ -103,6 +103,7 @@ func TestTransientReadErrorsMarkNothingCorrupt(t *testing.T) {
 // that never complete.
 func TestFailureReachesALaterCallback(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	var told []error
 	r.step(func() { d.journal.Fail(env.ErrIO) })
@@ -136,6 +137,7 @@ func TestTheJournalIsKeptForTheOldestBatchThatNoFileHas(t *testing.T) {
 // changed segment size applies to segments created after the restart.
 func TestTheLargestBatchFitsIntoASegment(t *testing.T) {
 	r := newHarness(49, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.options.Journal = JournalOptions{
 		SegmentBytes: 64 << 10, BytesMax: 16 << 20, CommitBytesMax: 16 << 10, ArenaBytesMax: 8 << 20, ChunkBytes: 64 << 10,
 	}
@@ -178,6 +180,7 @@ func TestTheLargestBatchFitsIntoASegment(t *testing.T) {
 // The batches that recovery rewrites may exceed a segment size that was reduced since.
 func TestLargeBatchesOutliveASmallerSegmentSize(t *testing.T) {
 	r := newHarness(49, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.options.Durability, r.options.CheckpointBytes = Replicated, 4<<20
 	r.options.Journal = JournalOptions{
 		SegmentBytes: 1 << 20, BytesMax: 16 << 20, CommitBytesMax: 16 << 10, ArenaBytesMax: 8 << 20, ChunkBytes: 64 << 10,
@@ -208,6 +211,7 @@ func TestLargeBatchesOutliveASmallerSegmentSize(t *testing.T) {
 func TestAJournalOfAnotherSizeTakesRecords(t *testing.T) {
 	for _, now := range []int{64 << 10, 4 << 20} {
 		r := newHarness(49, simdisk.PosixMin)
+		defer r.kernel.End()
 		o := &r.options.Journal
 		o.SegmentBytes, o.BytesMax, o.ArenaBytesMax = 1<<20, 8<<20, 8<<20
 		r.options.CheckpointBytes = 2 << 20

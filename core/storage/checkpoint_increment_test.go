@@ -87,6 +87,7 @@ func TestCheckpointCostIsIndependentOfIdleState(t *testing.T) {
 	sample.Skip(t)
 	cost := func(logs, producers int) (bytes int64, listed int) {
 		r, busy := newHarnessWithIdleState(logs, producers)
+		defer r.kernel.End()
 		d := r.directory
 		before := d.JournalCounts().CheckpointBytes
 		for i := range int64(4) {
@@ -110,6 +111,7 @@ func TestCheckpointCostIsIndependentOfIdleState(t *testing.T) {
 func TestEitherExtendedCheckpointRecovers(t *testing.T) {
 	for which := range uint64(2) {
 		r, busy := newHarnessWithIdleState(100, 100)
+		defer r.kernel.End()
 		d := r.directory
 		r.step(func() {
 			_ = appendBytes(d.Find(topic, 1), 10)
@@ -133,6 +135,7 @@ func TestEitherExtendedCheckpointRecovers(t *testing.T) {
 // returns to the format that older versions read.
 func TestCheckpointFilesAreRewritten(t *testing.T) {
 	r, busy := newHarnessWithIdleState(30, 0)
+	defer r.kernel.End()
 	d := r.directory
 	for i := range int64(40) {
 		r.appendAndCheckpoint(busy, 1, 100+i)
@@ -158,6 +161,7 @@ func TestCheckpointFilesAreRewritten(t *testing.T) {
 // A file that was removed while the broker ran is not extended, which would leave it invalid.
 func TestRemovedCheckpointFilesAreRewritten(t *testing.T) {
 	r, busy := newHarnessWithIdleState(50, 0)
+	defer r.kernel.End()
 	for which := range uint64(2) {
 		r.step(func() { r.directory.env.Disk.Remove("data/" + journal.CheckpointName(which)) })
 	}
@@ -169,6 +173,7 @@ func TestRemovedCheckpointFilesAreRewritten(t *testing.T) {
 // increment.
 func TestFailedIncrementLosesNoChange(t *testing.T) {
 	r, busy := newHarnessWithIdleState(50, 100)
+	defer r.kernel.End()
 	r.step(func() { r.directory.Find(topic, 1).BeginEpoch(9) })
 	failed := r.machine.Inject(simdisk.Rule{
 		Kinds: simdisk.Of(simdisk.OpOpen), Files: "journal-*.checkpoint", Times: 3, Error: env.ErrNoSpace,

@@ -41,6 +41,7 @@ func newHarnessWithLogs(logs int) (*harness, *Directory) {
 func TestACheckpointIsTakenInShares(t *testing.T) {
 	const logs = 2000
 	r, d := newHarnessWithLogs(logs)
+	defer r.kernel.End()
 	long := d.Logs().At(7)
 	for range 30 {
 		r.step(func() {
@@ -101,6 +102,7 @@ func TestACheckpointIsTakenInShares(t *testing.T) {
 func TestScrubberChecksAShareOfLogsAtOnce(t *testing.T) {
 	const logs = 1000
 	r, d := newHarnessWithLogs(logs)
+	defer r.kernel.End()
 	var shares []LogNumber
 	d.onYield = func(w *logIterator) {
 		if w.logs > d.knobs.logsPerStep {
@@ -155,6 +157,7 @@ func TestRedoGoesOnWithinACommit(t *testing.T) {
 		t.Error("moments are out of order")
 	}
 	r := newHarness(3, simdisk.Ordered)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	l := d.Create(topic, 0, "orders-0")
 	r.advance(20 * time.Millisecond)

@@ -15,6 +15,7 @@ import (
 // data may be lost (rule S5).
 func TestAFailedSyncOutranksAFullDisk(t *testing.T) {
 	r := newHarness(45, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	var logs []*Log
 	r.step(func() { logs = []*Log{d.Create(topic, 0, "orders-0"), d.Create(topic, 1, "orders-1")} })
@@ -38,6 +39,7 @@ func TestSmallSegmentsAreClosedTogether(t *testing.T) {
 	const count = 40
 	took := func(limit int) time.Duration {
 		r := newHarness(48, simdisk.PosixMin)
+		defer r.kernel.End()
 		d := r.mustOpen()
 		var l *Log
 		r.step(func() {
@@ -70,6 +72,7 @@ func TestSmallSegmentsAreClosedTogether(t *testing.T) {
 func TestStopWritesBackManyLogsTogether(t *testing.T) {
 	took := func(logs int) time.Duration {
 		r := newHarness(51, simdisk.PosixMin)
+		defer r.kernel.End()
 		d := r.mustOpen()
 		r.step(func() {
 			for i := range logs {
@@ -96,6 +99,7 @@ func TestStopWritesBackManyLogsTogether(t *testing.T) {
 func TestFailedDirectorySyncIsNotRetried(t *testing.T) {
 	for _, dir := range []string{"data", "orders-0"} {
 		r := newHarness(50, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.options.Journal.SegmentBytes = 16 << 10
 		d := r.mustOpen()
 		r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 1) })

@@ -19,6 +19,7 @@ func TestTombstonesAreKeptWhileAPeerKeepsThem(t *testing.T) {
 		"earlier clock":    {clockShift: -time.Hour, firstKey: "deleted"},
 	} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		enableFastCompaction(&r.options)
 		d, config := r.mustOpen(), compactedConfig()
 		config.SegmentBytes, config.DeleteRetention = 1, time.Millisecond

@@ -40,6 +40,7 @@ func TestSmallBatchesOfASteadyLogAreWrittenOnce(t *testing.T) {
 	}) {
 		t.Run(c.name, func(t *testing.T) {
 			r := newVolumeHarness(c.durability, c.limits)
+			defer r.kernel.End()
 			d := r.mustOpen()
 			var l *Log
 			r.step(func() { l = d.Create(topic, 0, "orders-0") })
@@ -67,6 +68,7 @@ func TestSmallBatchesOfASteadyLogAreWrittenOnce(t *testing.T) {
 func TestCommitsDoNotWaitBehindCompaction(t *testing.T) {
 	const batches, batchBytes = 100, 256 << 10
 	r := newVolumeHarness(Fsync, cloudVolume)
+	defer r.kernel.End()
 	enableFastCompaction(&r.options)
 	d := r.mustOpen()
 	var compacted, live *Log
@@ -103,6 +105,7 @@ func TestCommitsDoNotWaitBehindCompaction(t *testing.T) {
 
 func TestARepairOutwaitsASlowCheckpoint(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
+	defer r.kernel.End()
 	r.mustOpen()
 	r.addReplica(0, defaultConfig(), numberedBatches(3, 100, 0))
 	r.machine.SetLimits(simdisk.Limits{Latency: repairWaitMax})

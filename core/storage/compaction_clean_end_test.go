@@ -40,6 +40,7 @@ func TestCopiedCleanEndSurvivesRestartsUntilItIsVoid(t *testing.T) {
 		"entry of release 0.8": {journalBody("ffffffffffffffff000000000000002a00000003"), logmatch.CleanEnd{Offset: 42, Epoch: 3}},
 	} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		d := r.mustOpen()
 		r.step(func() {
 			l := d.Create(topic, 0, "orders-0")
@@ -74,6 +75,7 @@ func TestCopiedCleanEndLoadsFromACheckpointSample(t *testing.T) {
 // A leader offers the clean end that it has copied only within that history.
 func TestCopiedCleanEndIsOfferedOnceItIsReached(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	r.step(func() {
 		l := d.Create(topic, 0, "orders-0")

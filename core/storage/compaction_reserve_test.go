@@ -26,11 +26,13 @@ func TestCompactionFreesAFullDisk(t *testing.T) {
 	t.Run("sealed segments", func(t *testing.T) { compactFullDisk(t, newHarness(1, simdisk.PosixMin), 0) })
 	t.Run("the checkpoint must grow", func(t *testing.T) {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 8<<20 // the batches fit into the spare
 		compactFullDisk(t, r, 1500)
 	})
 	t.Run("before the first checkpoint", func(t *testing.T) {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.options.CheckpointBytes, r.options.Journal.BytesMax = 32<<20, 64<<20
 		compactFullDisk(t, r, 0)
 	})
@@ -43,6 +45,7 @@ func TestFormatsChangeOnAFullDisk(t *testing.T) {
 		"transactions": func(d *Directory, _ *task.Task) bool { return d.admitsTransactions(record.TransactionalBatch) },
 	} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.options.Compaction.Enabled = false
 		d := r.mustOpen()
 		d.large.formatRequested = true // the journal's format for large appends includes that for compaction

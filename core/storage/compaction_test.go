@@ -75,6 +75,7 @@ func readKeyed(t *task.Task, l *Log) (all []keyedRecord, err error) {
 // offset, before and after a crash and a clean shutdown.
 func TestALogIsCompacted(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	enableFastCompaction(&r.options)
 	d := r.mustOpen()
 	want := map[string]keyedRecord{}
@@ -134,6 +135,7 @@ func TestALogIsCompacted(t *testing.T) {
 // A crash can undo the sealing of a segment, whose data is all synced. No append follows.
 func TestAnUnsealedSegmentOfAnIdleLogIsCompacted(t *testing.T) {
 	r := newHarness(2, simdisk.PosixMin)
+	defer r.kernel.End()
 	enableFastCompaction(&r.options)
 	d := r.mustOpen()
 	var l *Log
@@ -165,6 +167,7 @@ func TestAnUnsealedSegmentOfAnIdleLogIsCompacted(t *testing.T) {
 // An idle log is compacted too, although the journal would not need a checkpoint for a long time.
 func TestAQuietLogIsCompacted(t *testing.T) {
 	r := newHarness(2, simdisk.PosixMin)
+	defer r.kernel.End()
 	enableFastCompaction(&r.options)
 	r.options.CheckpointBytes = 1 << 30
 	d := r.mustOpen()
@@ -189,6 +192,7 @@ func TestAQuietLogIsCompacted(t *testing.T) {
 // The checkpoints that a first pass needs do not cause further backoffs.
 func TestCompactionStartsWithinOneBackoff(t *testing.T) {
 	r := newHarness(2, simdisk.PosixMin)
+	defer r.kernel.End()
 	enableFastCompaction(&r.options)
 	r.options.Compaction.Backoff, r.options.CheckpointBytes = 15*time.Second, 1<<30
 	d := r.mustOpen()
@@ -212,6 +216,7 @@ func TestCompactionStartsWithinOneBackoff(t *testing.T) {
 // A change of the cleaner's configs takes effect during its backoff, however long that is.
 func TestCompactionIsConfiguredWhileItWaits(t *testing.T) {
 	r := newHarness(2, simdisk.PosixMin)
+	defer r.kernel.End()
 	enableFastCompaction(&r.options)
 	often := r.options.Compaction
 	r.options.Compaction.Backoff = time.Hour
@@ -253,6 +258,7 @@ func TestCompactionIsConfiguredWhileItWaits(t *testing.T) {
 // The next writeback must not take the directory for a leftover and recreate it.
 func TestCompactedSegmentSurvivesCrashBeforeFirstCheckpoint(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	enableFastCompaction(&r.options)
 	r.options.CheckpointBytes = 512 << 10
 	d := r.mustOpen()

@@ -18,6 +18,7 @@ import (
 // in the aborted transaction list.
 func TestTransactionsAreCompacted(t *testing.T) {
 	r := newHarness(31, simdisk.PosixMin)
+	defer r.kernel.End()
 	enableFastCompaction(&r.options)
 	r.mustOpen()
 	c := compactedConfig()

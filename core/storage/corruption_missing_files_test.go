@@ -23,6 +23,7 @@ func TestALogOutlivesItsFiles(t *testing.T) {
 	} {
 		for _, stopped := range []bool{false, true} {
 			r := newHarness(50, simdisk.PosixMin)
+			defer r.kernel.End()
 			r.mustOpen()
 			put := func(count int) {
 				r.step(func() {
@@ -111,6 +112,7 @@ func (r *harness) removePartitionDir(t *task.Task) {
 func TestABusyLogOutlivesItsFiles(t *testing.T) {
 	for seed := range sample.Size(t, 3, uint64(20)) {
 		r := newHarness(seed, simdisk.PosixMin)
+		defer r.kernel.End()
 		d := r.mustOpen()
 		var l *Log
 		r.step(func() { l = d.Create(topic, 0, "orders-0") })
@@ -143,6 +145,7 @@ func TestABusyLogOutlivesItsFiles(t *testing.T) {
 // replace closed segments are too short.
 func TestReplacementsOfRemovedSegmentsStayEmpty(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() {
@@ -172,6 +175,7 @@ func TestReplacementsOfRemovedSegmentsStayEmpty(t *testing.T) {
 // If the journal is full when missing files are found, no commit triggers the next checkpoint.
 func TestAFullJournalOutlivesFiles(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() {
@@ -198,6 +202,7 @@ func TestAFullJournalOutlivesFiles(t *testing.T) {
 func TestWhatReplacesRemovedFilesIsDurable(t *testing.T) {
 	for seed := range uint64(10) {
 		r := newHarness(seed, simdisk.PosixMin)
+		defer r.kernel.End()
 		d := r.mustOpen()
 		var lines []string
 		d.env.Talk = sliceLogger{&lines}
@@ -234,6 +239,7 @@ func TestWhatReplacesRemovedFilesIsDurable(t *testing.T) {
 // A directory that cannot be listed for lack of descriptors is not treated as missing.
 func TestAMissingFileWithoutDescriptorsIsWaitedFor(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 1) })
 	r.checkpoint()
@@ -252,6 +258,7 @@ func TestAMissingFileWithoutDescriptorsIsWaitedFor(t *testing.T) {
 func TestADroppedLogNeedsNoFiles(t *testing.T) {
 	for after := range 100 {
 		r := newHarness(50, simdisk.PosixMin)
+		defer r.kernel.End()
 		d := r.mustOpen()
 		var l *Log
 		r.step(func() {
@@ -284,6 +291,7 @@ func TestADroppedLogNeedsNoFiles(t *testing.T) {
 // The log directory is moved away briefly during a read. Its data must not be marked corrupt.
 func TestADirectoryThatIsAwayIsNotDamaged(t *testing.T) {
 	r := newHarness(50, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 20000) })
 	for range 9 { // until the journal has recycled the first batches
@@ -316,6 +324,7 @@ func TestWritebackThatMissesAFileTakesItsBatchesOffline(t *testing.T) {
 // A full disk interrupts the replacement of a removed directory before its name is synced.
 func TestInterruptedReplacementOfADirectoryBecomesDurable(t *testing.T) {
 	r, l, _ := newQuarantineHarness(1, 40)
+	defer r.kernel.End()
 	for range checkpointFiles {
 		r.checkpoint()
 	}

@@ -21,6 +21,7 @@ import (
 // The last block of a segment that is then closed.
 func TestASegmentWhoseEndCannotBeReadIsClosed(t *testing.T) {
 	r := newHarness(46, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.makeLastBlockUnreadable(t)
 	r.step(func() {
 		mustAppendAsLeader(r.directory.Find(topic, 0), newBatch(0, 1, 0, strings.Repeat("v", 1500)), 0)
@@ -41,6 +42,7 @@ func TestASegmentWhoseEndCannotBeReadIsClosed(t *testing.T) {
 // The last block of a log at shutdown, which also trims the file.
 func TestALogWhoseEndCannotBeReadIsHandedOver(t *testing.T) {
 	r := newHarness(46, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.makeLastBlockUnreadable(t)
 	if err := r.stop(); err != nil {
 		t.Fatal(err)
@@ -76,6 +78,7 @@ func (r *harness) makeLastBlockUnreadable(t *testing.T) {
 // ones, and the others must go offline although nothing writes the log back.
 func TestUnreadableJournalBlockLosesOnlyItsBatch(t *testing.T) {
 	r, l := recoverThreeJournaledBatches()
+	defer r.kernel.End()
 	at := l.tail[1].location
 	if !r.machine.Unreadable(simdisk.Target{Path: fmt.Sprintf("data/journal-%010d.segment", at.Segment), Block: int(at.Position / env.BlockBytes)}) {
 		t.Fatalf("the journal has no block at %v", at)
@@ -90,6 +93,7 @@ func TestUnreadableJournalBlockLosesOnlyItsBatch(t *testing.T) {
 
 func TestTransientJournalErrorFailsNoLoad(t *testing.T) {
 	r, l := recoverThreeJournaledBatches()
+	defer r.kernel.End()
 	fault := r.machine.Fail(simdisk.Of(simdisk.OpReadAt), "journal-*.segment", r.kernel.Now().Add(time.Second), 1)
 	var results []error
 	r.step(func() {
@@ -107,6 +111,7 @@ func TestTransientJournalErrorFailsNoLoad(t *testing.T) {
 // The same holds for batches beyond the end of a journal segment that was truncated since the start.
 func TestTruncatedJournalLosesOnlyItsBatches(t *testing.T) {
 	r, l := recoverThreeJournaledBatches()
+	defer r.kernel.End()
 	r.advance(time.Second) // a pending commit would extend the file again
 	at := l.tail[1].location
 	r.runTask(func(s *task.Task) {
@@ -145,6 +150,7 @@ func recoverThreeJournaledBatches() (*harness, *Log) {
 // A file that is rewritten, and one that is deleted incrementally.
 func TestAFileWhoseEndCannotBeReadIsReplacedAndRemoved(t *testing.T) {
 	r := newHarness(47, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	spoil := func(path string, block int) {
 		t.Helper()
@@ -177,6 +183,7 @@ func TestAFileWhoseEndCannotBeReadIsReplacedAndRemoved(t *testing.T) {
 // The journal still has the block's data.
 func TestAnEndThatCannotBeReadIsWrittenAnew(t *testing.T) {
 	r := newHarness(46, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.makeLastBlockUnreadable(t)
 	l := r.directory.Find(topic, 0)
 	for range 7 { // until the journal has recycled the first batches
@@ -196,6 +203,7 @@ func TestAnEndThatCannotBeReadIsWrittenAnew(t *testing.T) {
 // them.
 func TestAFileThatCantBeOpenedOnceKeepsItsRecords(t *testing.T) {
 	r := newHarness(48, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	first := newBatch(0, 1, 0, "first")
 	r.step(func() {
@@ -234,6 +242,7 @@ func failJournalReads(batches [][]byte) (*harness, *simdisk.Injection) {
 func TestUnreadableJournalNeitherDelaysAStopNorLosesBatches(t *testing.T) {
 	batches := numberedBatches(50, 10, 0)
 	r, failure := failJournalReads(batches)
+	defer r.kernel.End()
 	began := r.kernel.Now()
 	if err := r.stop(); err != nil || r.kernel.Now().Sub(began) > 5*time.Second {
 		t.Fatalf("stop: got %v after %v, want no error within 5s", err, r.kernel.Now().Sub(began))
@@ -263,6 +272,7 @@ func TestWritebackPassesUnreadableBatches(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, _ := failJournalReads(batches)
+			defer r.kernel.End()
 			r.checkpoint()
 			r.advance(5 * time.Second)
 			l := r.replica(0)

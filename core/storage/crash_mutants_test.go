@@ -62,6 +62,7 @@ func TestRecoveryMutantsAreFound(t *testing.T) {
 	for id, check := range map[mutant.ID]func(*errorRecorder){
 		mutant.IndexPrefixKept: func(e *errorRecorder) {
 			r, l, bytesRead := restartedWithIndexPrefix(4, truncateAndRefill)
+			defer r.kernel.End()
 			checkIndex(e, r, l, bytesRead)
 		},
 		mutant.ReleasedBlockRewritten: func(e *errorRecorder) {

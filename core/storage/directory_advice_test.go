@@ -39,6 +39,7 @@ func TestDamagedDirectoryNamesTheWayOut(t *testing.T) {
 		}, "move it aside"},
 	} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		populateDirectory(r)
 		if err := r.stop(); err != nil {
 			t.Fatal(err)

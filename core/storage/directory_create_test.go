@@ -14,6 +14,7 @@ import (
 func TestTheNameOfTheDirectorySurvivesAFailedSync(t *testing.T) {
 	for seed := range uint64(120) {
 		r := newHarness(seed, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.options.Dir = "above/between/data"
 		failed := r.machine.Inject(simdisk.Rule{
 			Kinds: simdisk.Of(simdisk.OpSyncDir), First: 1 + seed%3, Effect: simdisk.FailPartly, Error: env.ErrIO, Times: 1,
@@ -33,6 +34,7 @@ func TestTheNameOfTheDirectorySurvivesAFailedSync(t *testing.T) {
 // The broker's directory may have a parent that the broker cannot read.
 func TestParentDirectoryMayHaveAnotherOwner(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
+	defer r.kernel.End()
 	r.options.Dir = "theirs/data"
 	e := r.startProcess()
 	r.runTask(func(t *task.Task) { mustWait(t, e.Disk.MakeFolder(r.options.Dir)) })

@@ -73,6 +73,7 @@ func TestForeignDirectoryIsRejected(t *testing.T) {
 	}
 	for _, c := range cases {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.mustOpen()
 		r.crash(simdisk.PowerLoss)
 		text, _ := r.machine.Bytes("data/meta.properties")
@@ -96,6 +97,7 @@ func TestRecordsWithoutIdentityAreNotWrittenOver(t *testing.T) {
 		{"__cluster_metadata-0/00000000000000000000.log", false},
 	} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		e := r.startProcess()
 		r.runTask(func(t *task.Task) {
 			dir, _, _ := strings.Cut(c.file, "/")
@@ -113,6 +115,7 @@ func TestRecordsWithoutIdentityAreNotWrittenOver(t *testing.T) {
 
 func TestADirectoryIsOpenOnce(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.mustOpen()
 	e := r.directory.env
 	e.Disk = r.machine.Disk(r.node.Incarnation()) // another process
@@ -126,6 +129,7 @@ func TestADirectoryIsOpenOnce(t *testing.T) {
 func TestFirstStartSurvivesAnyCrash(t *testing.T) {
 	for at := task.Instant(0); at < 3_000_000; at += 23_000 {
 		r := newHarness(uint64(at), simdisk.Strictness(at%3))
+		defer r.kernel.End()
 		e := r.startProcess()
 		r.loop.Go("open", func(s *task.Task) {
 			if _, err := Open(s, e, r.options); err != nil {
@@ -150,6 +154,7 @@ func TestFirstStartSurvivesAnyCrash(t *testing.T) {
 // there is nothing to preserve.
 func TestAFirstStartMayFindGarbage(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
+	defer r.kernel.End()
 	r.mustOpen()
 	r.crash(simdisk.ProcessDeath)
 	segment := make([]byte, 64<<10)
@@ -167,6 +172,7 @@ func TestAFirstStartMayFindGarbage(t *testing.T) {
 
 func TestFirstStartReportsAFullDisk(t *testing.T) {
 	r := newHarness(44, simdisk.PosixMin)
+	defer r.kernel.End()
 	full := r.machine.Inject(simdisk.Rule{
 		Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "*" + identityFile + ".tmp", Effect: simdisk.FailBefore, Error: env.ErrNoSpace, Times: 1,
 	})
@@ -179,6 +185,7 @@ func TestFirstStartReportsAFullDisk(t *testing.T) {
 
 func TestMissingIdentityIsRebuiltFromTheAdvice(t *testing.T) {
 	r, _ := recoverThreeJournaledBatches()
+	defer r.kernel.End()
 	cluster := r.directory.Identity.ClusterID
 	r.crash(simdisk.PowerLoss)
 	r.machine.Remove("data/meta.properties")
@@ -199,6 +206,7 @@ func TestMissingIdentityIsRebuiltFromTheAdvice(t *testing.T) {
 
 func TestIdentityOnAFullDiskLeavesNoTemporaryFile(t *testing.T) {
 	r, _ := recoverThreeJournaledBatches()
+	defer r.kernel.End()
 	full := r.machine.Inject(simdisk.Rule{
 		Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "*" + identityFile + ".tmp", Effect: simdisk.FailBefore, Error: env.ErrNoSpace, Times: 1,
 	})
@@ -213,6 +221,7 @@ func TestIdentityOnAFullDiskLeavesNoTemporaryFile(t *testing.T) {
 // A rebuild needs the identity, so it would fail with the same error.
 func TestNoRebuildIsAdvisedWithoutAnIdentity(t *testing.T) {
 	r := newHarness(44, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.mustOpen()
 	r.crash(simdisk.PowerLoss)
 	r.machine.Remove("data/" + identityFile)

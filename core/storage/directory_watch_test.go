@@ -13,6 +13,7 @@ import (
 // acknowledge records that can never be read again.
 func TestADirectoryThatWasRemovedGoesOffline(t *testing.T) {
 	r := newHarness(51, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	move := func(from, to string) {
 		r.runTask(func(t *task.Task) { mustWait(t, d.env.Disk.Rename(from, to)) })

@@ -16,6 +16,7 @@ import (
 // The file cache closes the least recently used files first, and never one that is in use.
 func TestTheLeastRecentlyUsedFileIsClosed(t *testing.T) {
 	r := newHarness(21, simdisk.PosixMin)
+	defer r.kernel.End()
 	e := r.startProcess()
 	f := &fileCache{disk: e.Disk, maxOpen: 3}
 	kept := func() (names []string) {
@@ -121,6 +122,7 @@ func (f *lossyFile) Sync() *task.Pending[task.Done] {
 func TestWriteBackErrorOfAnEvictedFileIsNoticed(t *testing.T) {
 	for _, durability := range []Durability{Fsync, Replicated} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.options.Durability = durability
 		e := r.startProcess()
 		e.Disk = &lossyDisk{e.Disk, firstSegment, e.Loop, r.machine}
@@ -153,6 +155,7 @@ func TestWriteBackErrorOfAnEvictedFileIsNoticed(t *testing.T) {
 // closed.
 func TestUnsyncedFilesMakeRoomForTheJournal(t *testing.T) {
 	r := newHarness(1, simdisk.Adversarial)
+	defer r.kernel.End()
 	batches := r.appendUnsynced(t, 5000)
 	d := r.directory
 	r.machine.Inject(simdisk.Rule{
@@ -192,6 +195,7 @@ func (d *slowOpenDisk) Open(path string, mode env.OpenMode) *task.Pending[env.Fi
 // old path, or a successor with the same name would write its records into the deleted file.
 func TestFileOpenedDuringDropIsNotCached(t *testing.T) {
 	r := newHarness(9, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	r.step(func() { mustAppendAsLeader(d.Create(topic, 0, "t-0"), newBatch(0, 1, 0, "old"), 0) })
 	if err := r.stop(); err != nil {
@@ -224,6 +228,7 @@ func TestFileOpenedDuringDropIsNotCached(t *testing.T) {
 // No log waits for this sync, but its failure may have dropped acknowledged batches.
 func TestFailedSyncWhileFreeingDescriptorsFailsTheDirectory(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.appendUnsynced(t, 5000)
 	r.machine.FailSync("*.log")
 	r.step(func() { r.directory.freeDescriptors() })

@@ -38,6 +38,7 @@ func (r *harness) checkCommitMarkSample(t *testing.T) {
 // A mark that does not decode is ignored, so a successful start alone would show nothing.
 func TestCommitMarkSampleOpens(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.unpack(t, commitMarkSample)
 	blocks, _ := r.machine.Bytes("data/" + commitMarkFile)
 	blocks = slices.Clone(blocks)
@@ -56,6 +57,7 @@ func TestInterruptedRebuildOfTheSampleResumes(t *testing.T) {
 	for marker, renamed := range map[string]string{"moving": "journal-0.checkpoint", "moved": "journal-"} {
 		t.Run(marker, func(t *testing.T) {
 			r := newHarness(1, simdisk.PosixMin)
+			defer r.kernel.End()
 			r.options.RebuildMetadata = func(*task.Task, env.Env, *Directory) error { return nil }
 			r.options.ValidateImport = func(*task.Task, *Directory) error { return nil }
 			r.unpack(t, commitMarkSample)

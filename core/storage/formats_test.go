@@ -85,6 +85,7 @@ func (r *harness) unpack(t *testing.T, archive string) {
 func TestDirectoriesOfEveryFormatOpen(t *testing.T) {
 	for format, least := range map[int]int{1: 65, 2: 10, 3: 65, 4: 65} {
 		r := newHarness(uint64(format), simdisk.PosixMin)
+		defer r.kernel.End()
 		r.unpack(t, fmt.Sprintf("testdata/format-%d.tar.gz", format))
 		for _, when := range []string{"at first", "after a power loss", "after a stop"} {
 			d := r.mustOpen()
@@ -135,6 +136,7 @@ func TestDirectoriesKilledWithLargeBatchesOpen(t *testing.T) {
 	for name, durability := range sample.EveryKey(t, 3, map[string]Durability{"replicated": Replicated, "replicated-mixed": Replicated, "fsync": Fsync}) {
 		t.Run(name, func(t *testing.T) {
 			r := newHarness(1, simdisk.PosixMin)
+			defer r.kernel.End()
 			r.useDefaultSizes()
 			r.options.Durability = durability
 			r.unpack(t, "testdata/killed-"+name+".tar.gz")
@@ -185,6 +187,7 @@ func TestDirectoriesKilledWithLargeBatchesOpen(t *testing.T) {
 func TestIncrementalCheckpointsOpen(t *testing.T) {
 	for removed := range uint64(3) {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.unpack(t, "testdata/state-5.tar.gz")
 		if removed < 2 {
 			r.replaceFile("data/"+journal.CheckpointName(removed), nil)

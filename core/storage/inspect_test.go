@@ -277,6 +277,7 @@ func TestInspectSmallFiles(t *testing.T) {
 // checkpoints next to them.
 func TestInspectADirectory(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.openAndRun(func(*task.Task, *Directory) {})
 	l := d.Create(topic, 3, "t-3")
 	for i := range 40 {
@@ -337,6 +338,7 @@ func TestInspectADirectory(t *testing.T) {
 // The report matches the directory, and Examine finds corruption in files that replay did not read.
 func TestReportAndExamine(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.openAndRun(func(*task.Task, *Directory) {})
 	l := d.Create(topic, 3, "t-3")
 	c := defaultConfig()

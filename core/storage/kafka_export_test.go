@@ -46,6 +46,7 @@ func populateDirectory(r *harness) {
 func TestAClosedJournalIsLeftAlone(t *testing.T) {
 	for at, steps := 0, 1; at < steps; at++ {
 		r := newHarness(4, simdisk.PosixMin)
+		defer r.kernel.End()
 		d := r.mustOpen()
 		r.step(func() { mustAppendAsLeader(d.Create(topic, 0, "orders-0"), newBatch(0, 1, 0, "v"), 0) })
 		r.advance(20 * time.Millisecond)
@@ -67,6 +68,7 @@ func TestAClosedJournalIsLeftAlone(t *testing.T) {
 func TestACleanStopLeavesKafkasFiles(t *testing.T) {
 	for _, s := range []simdisk.Strictness{simdisk.PosixMin, simdisk.Strictness(1), simdisk.Strictness(2)} {
 		r := newHarness(3, s)
+		defer r.kernel.End()
 		populateDirectory(r)
 		d, l := r.directory, r.directory.Find(topic, 0)
 		// Its timestamp is not indexed until the segment is sealed.
@@ -167,6 +169,7 @@ func checkNames(t *testing.T, r *harness, l *Log) {
 
 func TestAStartAfterACleanStopIsOurs(t *testing.T) {
 	r := newHarness(4, simdisk.PosixMin)
+	defer r.kernel.End()
 	populateDirectory(r)
 	before := stateHash(r.directory)
 	if err := r.stop(); err != nil {
@@ -188,6 +191,7 @@ func TestAStartAfterACleanStopIsOurs(t *testing.T) {
 // A second clean shutdown rewrites the files of the logs that changed, and no others.
 func TestACleanStopExportsWhatChanged(t *testing.T) {
 	r := newHarness(3, simdisk.PosixMin)
+	defer r.kernel.End()
 	populateDirectory(r)
 	if err := r.stop(); err != nil {
 		t.Fatal(err)
@@ -243,6 +247,7 @@ func crashDuringStop(t *testing.T, deferred bool) {
 	shared, own := 0, 0
 	for at := task.Instant(0); at < 12_000_000; at += 97_000 {
 		r := newHarness(uint64(at), simdisk.Strictness(at%3))
+		defer r.kernel.End()
 		if deferred {
 			r.deferSyncsFrom(1)
 		}
@@ -280,6 +285,7 @@ func crashDuringStop(t *testing.T, deferred bool) {
 
 func TestCorruptDirectoryIsNotHandedOver(t *testing.T) {
 	r := newHarness(5, simdisk.PosixMin)
+	defer r.kernel.End()
 	populateDirectory(r)
 	r.directory.env.Talk = discardLogger{}
 	r.step(func() { r.directory.Find(topic, 0).markCorrupt(20, 22, "a test says so") })
@@ -297,6 +303,7 @@ func TestCorruptDirectoryIsNotHandedOver(t *testing.T) {
 
 func TestAMixedUpDirectoryIsRejected(t *testing.T) {
 	r := newHarness(6, simdisk.PosixMin)
+	defer r.kernel.End()
 	populateDirectory(r)
 	if err := r.stop(); err != nil {
 		t.Fatal(err)

@@ -50,6 +50,7 @@ func (r *harness) markLeftByKafka(clean bool) {
 func TestKafkaDirectoryIsTakenOver(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		r := newHarness(11, simdisk.PosixMin)
+		defer r.kernel.End()
 		populateKafkaDirectory(r, clean)
 		before := map[string][]byte{}
 		for _, s := range r.directory.Find(topic, 0).segments {
@@ -106,6 +107,7 @@ func TestNoCrashOfATakeOverLosesAnything(t *testing.T) {
 	own := 0
 	for at := task.Instant(0); at < 8_000_000; at += 131_000 {
 		r := newHarness(uint64(at)+1, simdisk.Strictness(at%3))
+		defer r.kernel.End()
 		populateKafkaDirectory(r, true)
 		e := r.startProcess()
 		e.Talk = discardLogger{}
@@ -136,6 +138,7 @@ func TestNoCrashOfATakeOverLosesAnything(t *testing.T) {
 
 func TestKafkasTornTailIsTruncated(t *testing.T) {
 	r := newHarness(12, simdisk.PosixMin)
+	defer r.kernel.End()
 	populateKafkaDirectory(r, false)
 	r.replaceFile("data/"+segment.RecoveryPointFile, segment.EncodeOffsets([]segment.PartitionOffset{{Topic: "orders", Offset: 12}}))
 	l := r.directory.Find(topic, 0)
@@ -207,6 +210,7 @@ func TestWhatIsNotTakenOverStaysAsItIs(t *testing.T) {
 	}
 	for _, c := range cases {
 		r := newHarness(13, simdisk.PosixMin)
+		defer r.kernel.End()
 		populateKafkaDirectory(r, true)
 		c.change(r)
 		if _, err := openWithLog(r); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -223,6 +227,7 @@ func TestWhatIsNotTakenOverStaysAsItIs(t *testing.T) {
 // ones this package would write.
 func TestADirectoryThatWasOnlyOpenedIsNotRewritten(t *testing.T) {
 	r := newHarness(14, simdisk.PosixMin)
+	defer r.kernel.End()
 	populateKafkaDirectory(r, true)
 	l := r.directory.Find(topic, 0)
 	last := l.segments[len(l.segments)-1].base
@@ -261,6 +266,7 @@ func TestADirectoryThatWasOnlyOpenedIsNotRewritten(t *testing.T) {
 func TestImportAfterACrashDropsEpochsBeyondTheEnd(t *testing.T) {
 	for _, hasSegments := range []bool{true, false} {
 		r := newHarness(13, simdisk.PosixMin)
+		defer r.kernel.End()
 		populateKafkaDirectory(r, false)
 		r.replaceFile("data/__cluster_metadata-0/leader-epoch-checkpoint", []byte("0\n2\n0 0\n7 50\n"))
 		if !hasSegments {

@@ -12,6 +12,7 @@ import (
 func TestALeftoverCleanShutdownFileIsRemoved(t *testing.T) {
 	const path = "data/" + segment.CleanShutdownFile
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.mustOpen()
 	r.crash(simdisk.PowerLoss)
 	if err := r.machine.Create(path, segment.EncodeSignedShutdown(1, "earlier")); err != nil {

@@ -12,6 +12,7 @@ import (
 
 func TestOnlyAQueueOfSmallBatchesBypassesTheJournal(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
+	defer r.kernel.End()
 	r.useDefaultSizes()
 	r.options.Durability, r.options.LargeAppendBytes = Replicated, 64<<10
 	d := r.mustOpen()

@@ -36,6 +36,7 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 	cut, whole := 0, 0
 	for seed := range uint64(24) {
 		r := newHarness(seed, simdisk.Strictness(seed%3))
+		defer r.kernel.End()
 		l := r.openPageCacheLog()
 		batches := [][]byte{newBatch(0, 1, 0, strings.Repeat("v", 2000))}
 		for i := range 5 {
@@ -90,6 +91,7 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 // The files are synced soon afterward and the journal records that, so recovery trusts them.
 func TestLargeAppendsInTheSystemsMemoryAreSyncedSoon(t *testing.T) {
 	r := newHarness(1, simdisk.Adversarial)
+	defer r.kernel.End()
 	l := r.openPageCacheLog()
 	r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 5000)), 0) })
 	r.advance(10 * time.Millisecond)
@@ -113,6 +115,7 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 	whole, missed := 0, 0
 	for seed := range uint64(40) {
 		r := newHarness(seed, simdisk.Adversarial)
+		defer r.kernel.End()
 		l := r.openPageCacheLog()
 		batches := [][]byte{newBatch(0, 1, 0, strings.Repeat("v", 2000))}
 		for i := range 4 {
@@ -190,6 +193,7 @@ func TestAFailedSyncAndAKillHideNothing(t *testing.T) {
 // behind. The next process must not take that as proof that nothing is missing (rule S10).
 func TestACleanStopHidesNoLoss(t *testing.T) {
 	r := newHarness(3, simdisk.Adversarial)
+	defer r.kernel.End()
 	l := r.openPageCacheLog()
 	r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 5000)), 0) })
 	r.advance(10 * time.Millisecond)
@@ -209,6 +213,7 @@ func TestACleanStopHidesNoLoss(t *testing.T) {
 // A process that shuts down before it registers does not make a crashed directory clean (rule S10).
 func TestACleanStopHidesNoCrash(t *testing.T) {
 	r := newHarness(3, simdisk.Adversarial)
+	defer r.kernel.End()
 	r.openPageCacheLog()
 	r.crash(simdisk.ProcessDeath)
 	if r.mustOpen().ClosedCleanly() {
@@ -227,6 +232,7 @@ func TestACleanStopHidesNoCrash(t *testing.T) {
 // Synced entry does. The next process must keep that file instead of recreating it.
 func TestFilesThatWereSyncedAfterACheckpointAreKept(t *testing.T) {
 	r := newHarness(1, simdisk.Adversarial)
+	defer r.kernel.End()
 	l := r.openPageCacheLog()
 	p := newBatch(1, 1, 0, strings.Repeat("v", 5000))
 	r.step(func() { mustAppendAsLeader(l, slices.Clone(p), 0) })
@@ -258,6 +264,7 @@ func TestFilesThatWereSyncedAfterACheckpointAreKept(t *testing.T) {
 func TestCleanShutdownOnAFullDiskSyncsLargeAppends(t *testing.T) {
 	for seed := range uint64(6) {
 		r := newHarness(seed, simdisk.Adversarial)
+		defer r.kernel.End()
 		r.options.CheckpointBytes = 512 << 10
 		l := r.openPageCacheLog()
 		r.step(func() { l.config.SegmentBytes = 3000 })
@@ -285,6 +292,7 @@ func TestCleanShutdownOnAFullDiskSyncsLargeAppends(t *testing.T) {
 // never reached the device, because truncating there would reuse offsets that consumers have read.
 func TestCorruptLargeAppendStaysOfflineAfterRepeatedRecovery(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	l := r.openPageCacheLog()
 	for range 2 {
 		r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, strings.Repeat("v", 5000)), 0) })
@@ -305,6 +313,7 @@ func TestCorruptLargeAppendStaysOfflineAfterRepeatedRecovery(t *testing.T) {
 
 func TestShutdownThatCannotSyncLargeAppendsIsUnclean(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.appendUnsynced(t, 5000)
 	r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpSync), Files: "*.log", Times: 1})
 	if err := r.stop(); !errors.Is(err, errSync) {
@@ -322,6 +331,7 @@ func TestCorruptPayloadOfAFiledEntryIsIgnored(t *testing.T) {
 	h := mustParseHeader(batch)
 	for _, c := range []struct{ payload, want []byte }{{batch, batch}, {make([]byte, len(batch)), nil}} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		d := r.mustOpen()
 		r.step(func() {
 			l := newLog(d, 1, topic, 0, "orders-0")

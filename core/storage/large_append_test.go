@@ -21,6 +21,7 @@ func (p largeAppendProbe) Chance(s env.BuggifyPoint) bool {
 // append must still be written.
 func TestALargeAppendIsWrittenAfterOneThatEnteredTheJournal(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.options.LargeAppendBytes, r.probe = 2000, largeAppendProbe{env.NoProbe{}}
 	d := r.mustOpen()
 	var l *Log
@@ -61,6 +62,7 @@ func TestALargeAppendIsWrittenAfterOneThatEnteredTheJournal(t *testing.T) {
 // the backlog. When many are waiting, further ones bypass the journal.
 func TestALoneLargeAppendGoesToTheJournal(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
+	defer r.kernel.End()
 	r.options.LargeAppendBytes = 1000
 	d := r.mustOpen()
 	var l *Log

@@ -50,6 +50,7 @@ func checkInspects(t *testing.T, name string, file io.ReaderAt, size int64) {
 func TestLargeCheckpointFilesAreRead(t *testing.T) {
 	const size = 343_080_960
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	batches := r.appendUnsynced(t, 5000)
 	r.crash(simdisk.ProcessDeath)
 	for which := range uint64(2) {
@@ -66,6 +67,7 @@ func TestLargeCheckpointFilesAreRead(t *testing.T) {
 
 func TestStateIsReadInSeveralChunks(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.useDefaultSizes()
 	d := r.mustOpen()
 	const count = 60_000 // 43 bytes each
@@ -95,6 +97,7 @@ func TestLargeProducerSnapshotIsInspected(t *testing.T) {
 // The size of a producer snapshot does not stop the import. This one is corrupt, so it is skipped.
 func TestImportReadsALargeProducerSnapshot(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	populateKafkaDirectory(r, true)
 	r.extendFile("data/orders-0/00000000000000000027.snapshot", 65<<20)
 	if err := r.open(); err != nil {

@@ -151,6 +151,7 @@ func TestBootstrapWithLargeSnapshots(t *testing.T) {
 		{"too large for the journal", 4000, func(*harness) {}, protocol.ErrMessageTooLarge},
 	} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		c.configure(r)
 		d := r.mustOpen()
 		var l *Log
@@ -266,6 +267,7 @@ func FuzzDecodeSnapshot(f *testing.F) {
 // up to 6 after it. Then orders-1 was bootstrapped from sampleSnapshot at log start offset 1.
 func TestDirectoryOfFormat5Opens(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.unpack(t, "testdata/format-5.tar.gz")
 	var dump string
 	for _, path := range r.machine.Files() {

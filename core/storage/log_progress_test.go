@@ -20,6 +20,7 @@ func TestFloorAndCaughtUpEpochSurviveRestarts(t *testing.T) {
 		"cleared":                      {func(l *Log) { l.Clear() }, 0, -1},
 	} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		d := r.mustOpen()
 		r.step(func() {
 			l := d.Create(topic, 0, "orders-0")
@@ -51,6 +52,7 @@ func TestFloorAndCaughtUpEpochSurviveRestarts(t *testing.T) {
 
 func TestCaughtUpEpochBecomesDurableWithItsCommit(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d, calls := r.mustOpen(), 0
 	var l *Log
 	r.step(func() {

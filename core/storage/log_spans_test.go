@@ -14,6 +14,7 @@ import (
 
 func TestSpansDescribeALogWithoutItsRecords(t *testing.T) {
 	r, l := recoverThreeJournaledBatches()
+	defer r.kernel.End()
 	r.step(func() {
 		l.AdvanceHighWatermark(3)
 		l.AdvanceStart(1)
@@ -43,6 +44,7 @@ func TestSpansDescribeALogWithoutItsRecords(t *testing.T) {
 
 func TestOlderReleasesRespondWithoutSpans(t *testing.T) {
 	r, l := recoverThreeJournaledBatches()
+	defer r.kernel.End()
 	for release, send := range map[string]Donor{
 		"without repair": func(*task.Task, []byte) ([]byte, error) { return nil, nil },
 		"0.7": func(t *task.Task, request []byte) ([]byte, error) {

@@ -10,6 +10,7 @@ import (
 // and the state after a truncation are computed.
 func TestDeletedAbortedTransactionDoesNotReturn(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() { l = d.Create(topic, 0, "orders-0") })
@@ -35,6 +36,7 @@ func TestDeletedAbortedTransactionDoesNotReturn(t *testing.T) {
 // A follower restarts its log at the leader's log start offset, which may lie inside a batch.
 func TestFirstBatchBelowTheLogStartKeepsItsProducer(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	r.step(func() {
 		l := d.Create(topic, 0, "orders-0")

@@ -69,6 +69,7 @@ func TestAfterReopenTheStateIsWhatItWas(t *testing.T) {
 		for _, durability := range []Durability{Fsync, Replicated} {
 			for _, stop := range []string{"clean", "process", "power"} {
 				r := newHarness(1, simdisk.PosixMin)
+				defer r.kernel.End()
 				r.options.Durability = durability
 				d := r.mustOpen()
 				var l *Log
@@ -106,6 +107,7 @@ func TestAfterReopenTheStateIsWhatItWas(t *testing.T) {
 
 func TestTruncationRemovesEpochsAndProducers(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	l := d.Create(topic, 0, "orders-0")
 	r.step(func() {
@@ -137,6 +139,7 @@ func TestTruncationRemovesEpochsAndProducers(t *testing.T) {
 
 func TestTheStartMovesAndStays(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	l := d.Create(topic, 0, "orders-0")
 	r.step(func() {
@@ -166,6 +169,7 @@ func TestDurableEndFollowsTheDurabilityConfig(t *testing.T) {
 	metadata := [16]byte{15: 1}
 	for _, durability := range []Durability{Fsync, Replicated} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.options.Durability = durability
 		d := r.mustOpen()
 		var data, control *Log
@@ -200,6 +204,7 @@ func TestDurableEndFollowsTheDurabilityConfig(t *testing.T) {
 func TestCommitInFlightMakesNoTruncatedRecordDurable(t *testing.T) {
 	for _, how := range []string{"truncate", "reset"} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		d := r.mustOpen()
 		l := d.Create(topic, 0, "orders-0")
 		r.step(func() { mustAppendAsFollower(l, newBatch(0, 3, 1, "a")) })
@@ -231,6 +236,7 @@ func TestCommitInFlightMakesNoTruncatedRecordDurable(t *testing.T) {
 // its only segment. The new leader's batch at that offset starts earlier.
 func TestFollowerTruncatedToItsStartAcceptsABatchAroundIt(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	l := r.mustOpen().Create(topic, 0, "orders-0")
 	r.step(func() { mustAppendAsFollower(l, newBatch(0, 4, 1, "deleted")) })
 	r.advance(time.Second)
@@ -259,6 +265,7 @@ func TestFollowerTruncatedToItsStartAcceptsABatchAroundIt(t *testing.T) {
 // A follower fills the offset gaps of a leader that another program compacted with empty batches.
 func TestAFollowerBridgesGaps(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	l := d.Create(topic, 0, "orders-0")
 	r.step(func() {
@@ -284,6 +291,7 @@ func TestAFollowerBridgesGaps(t *testing.T) {
 
 func TestCommitInFlightDoesNotUndoALowerStart(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	l := r.mustOpen().Create(topic, 0, "orders-0")
 	r.advance(time.Second)
 	r.step(func() { l.Reset(5) })
@@ -299,6 +307,7 @@ func TestCommitInFlightDoesNotUndoALowerStart(t *testing.T) {
 // inside that range appends the rest of it.
 func TestAFollowerEndsWithinAnEmptyBatch(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	l := r.mustOpen().Create(topic, 0, "orders-0")
 	r.step(func() {
 		mustAppendAsFollower(l, newBatch(0, 2, 1, "a"))
@@ -314,6 +323,7 @@ func TestAFollowerEndsWithinAnEmptyBatch(t *testing.T) {
 
 func TestVotesAndTheBrokerEpochSurvive(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.options.Durability = Replicated
 	d := r.mustOpen()
 	if d.QuorumState() != nil || d.BrokerEpoch() != -1 {
@@ -339,6 +349,7 @@ func TestVotesAndTheBrokerEpochSurvive(t *testing.T) {
 
 func TestTimestampsAreFound(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	l := d.Create(topic, 0, "orders-0")
 	at := func(base record.Offset, times ...int64) []byte {
@@ -374,6 +385,7 @@ func TestTimestampsAreFound(t *testing.T) {
 // After a truncation, a segment's max timestamp is that of the remaining batches.
 func TestGreatestTimestampAfterATruncation(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	l := d.Create(topic, 0, "orders-0")
 	at := func(base record.Offset, ms int64) []byte {
@@ -398,6 +410,7 @@ func TestGreatestTimestampAfterATruncation(t *testing.T) {
 // A max timestamp lookup must ignore batches in the files beyond its limit.
 func TestGreatestTimestampBelowWhatIsInFiles(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	l := r.mustOpen().Create(topic, 0, "orders-0")
 	r.step(func() {
 		mustAppendAsFollower(l, slices.Concat(newBatch(0, 1, 0, "a"), newBatch(1, 1, 0, "b"), newBatch(2, 1, 0, "c")))
@@ -421,6 +434,7 @@ func TestGreatestTimestampBelowWhatIsInFiles(t *testing.T) {
 // is called immediately.
 func TestEarlierFailureIsReported(t *testing.T) {
 	r := newHarness(3, simdisk.Ordered)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	d.journal.Fail(env.ErrIO)
 	var told []error
@@ -441,6 +455,7 @@ func TestLogFitsItsSizeClass(t *testing.T) {
 
 func TestClosedLogFillsNoOffsetGap(t *testing.T) {
 	r, l, _ := newQuarantineHarness(1, 40)
+	defer r.kernel.End()
 	if err := r.stop(); err != nil {
 		t.Fatal(err)
 	}

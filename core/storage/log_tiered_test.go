@@ -190,6 +190,7 @@ func TestEvictableEnd(t *testing.T) {
 		{"an idle active segment from the future", time.Second, -1, year, 4, 4, 4},
 	} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		d, config := r.mustOpen(), tieredConfig()
 		size := int64(len(keyedBatch(0, keyValue{"k", "v"})))
 		config.LocalRetentionAge, config.LocalRetentionBytes = c.age, c.segments*size
@@ -213,6 +214,7 @@ func TestEvictableEnd(t *testing.T) {
 // The write times of records with timestamps are lost at a restart, and then count from there.
 func TestRecoveredSegmentFromTheFutureRollsAndExpires(t *testing.T) {
 	r, config := newHarness(1, simdisk.PosixMin), tieredConfig()
+	defer r.kernel.End()
 	config.SegmentBytes, config.LocalRetentionAge = 1<<20, 10*time.Second
 	d := r.mustOpen()
 	r.step(func() { mustAppendAsLeader(d.Create(topic, 0, "orders-0"), keyedBatch(1<<50, keyValue{"k", "v"}), 0) })
@@ -293,6 +295,7 @@ func TestRemoteRecordsPreventTheExport(t *testing.T) {
 // outlive the values there.
 func TestCompactionKeepsTombstonesWhileRecordsAreRemote(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	enableFastCompaction(&r.options)
 	d, config := r.mustOpen(), compactedConfig()
 	config.SegmentBytes = 1
@@ -326,6 +329,7 @@ func TestCompactionKeepsTombstonesWhileRecordsAreRemote(t *testing.T) {
 func TestIncrementalCheckpointsHaveBothStarts(t *testing.T) {
 	for which := range uint64(2) {
 		r, busy := newHarnessWithIdleState(100, 100)
+		defer r.kernel.End()
 		d := r.directory
 		r.bootstrap(t, d.Find(topic, 1), 0, snapshotOfProducers(3))
 		for i := range int64(3) { // the new state version rewrites both files

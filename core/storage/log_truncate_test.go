@@ -18,6 +18,7 @@ import (
 // gap.
 func TestTruncationAtAStartInsideABatchEmptiesTheLog(t *testing.T) {
 	r := newHarness(22, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	r.step(func() {
 		l := d.Create(topic, 0, "orders-0")
@@ -52,6 +53,7 @@ func TestTruncationAtAStartInsideABatchEmptiesTheLog(t *testing.T) {
 // A follower that stayed at its log start offset would never fetch the leader's records below it.
 func TestTruncationBelowTheStartRestartsTheLog(t *testing.T) {
 	r, l, _ := newQuarantineHarness(1, 40)
+	defer r.kernel.End()
 	r.step(func() { l.AdvanceStart(20) })
 	if err := r.truncateGuarded(l, 10); err != nil {
 		t.Fatal(err)

@@ -2,9 +2,12 @@ package storage
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"runtime"
 	"testing"
+
+	"barnabas/fuzz/sample"
 )
 
 var full = flag.Bool("full", os.Getenv("TEST_FULL") == "1", "run all cases of the exhaustive tests, not a sample")
@@ -26,4 +29,22 @@ func TestMain(m *testing.M) {
 	ballast := make([]byte, 32<<20)
 	m.Run()
 	runtime.KeepAlive(ballast)
+
+	// Only the sample is checked, because the other runs have no fixed size.
+	if live := liveHeapBytes(); sample.IsOn() && live > maxRetainedBytes {
+		fmt.Printf("FAIL: live heap after the tests: got %d MiB, want at most %d; a test lacks `defer r.kernel.End()`\n",
+			live>>20, maxRetainedBytes>>20)
+		os.Exit(1)
+	}
+}
+
+// maxRetainedBytes bounds the simulations that tests leave running. Their parked tasks are
+// goroutines, which keep the simulated disks in memory until the process exits.
+const maxRetainedBytes = 512 << 20
+
+func liveHeapBytes() uint64 {
+	runtime.GC()
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	return stats.HeapAlloc
 }

@@ -13,6 +13,7 @@ import (
 func TestWrittenSnapshotIsDurable(t *testing.T) {
 	for _, hasPartialFile := range []bool{false, true} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		d, snapshot := r.mustOpen(), MetadataSnapshot{End: 54, Epoch: 3}
 		path := "data/__cluster_metadata-0/" + snapshot.String()
 		r.runTask(func(s *task.Task) {
@@ -36,6 +37,7 @@ func TestWrittenSnapshotIsDurable(t *testing.T) {
 func TestSnapshotIsWrittenIfItsFailedRenameTookEffect(t *testing.T) {
 	for effect, want := range map[simdisk.Effect]bool{simdisk.FailBefore: false, simdisk.FailAfter: true} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		d, snapshot := r.mustOpen(), MetadataSnapshot{End: 54, Epoch: 3}
 		r.runTask(func(s *task.Task) {
 			l := d.Create(protocol.MetadataTopicID(), 0, "__cluster_metadata-0")
@@ -57,6 +59,7 @@ func TestSnapshotIsWrittenIfItsFailedRenameTookEffect(t *testing.T) {
 
 func TestSnapshotReplacesRemovedDirectoryThatHasTrash(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d, snapshot := r.mustOpen(), MetadataSnapshot{End: 54, Epoch: 3}
 	r.runTask(func(s *task.Task) {
 		l := d.Create(topic, 0, "orders-0")

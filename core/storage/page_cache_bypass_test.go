@@ -44,6 +44,7 @@ func (r *harness) produceFor(t *testing.T, l *Log, duration, pause time.Duration
 
 func TestOnlySustainedLoadBypassesThePageCache(t *testing.T) {
 	r, l := newSlowCacheLog(time.Millisecond)
+	defer r.kernel.End()
 	p := &r.directory.cachePolicy
 	if r.produceFor(t, l, 3*time.Second, 100*time.Millisecond) {
 		t.Fatal("a light load bypassed the page cache")
@@ -60,6 +61,7 @@ func TestOnlySustainedLoadBypassesThePageCache(t *testing.T) {
 
 func TestASlowDeviceKeepsThePageCache(t *testing.T) {
 	r, l := newSlowCacheLog(300 * time.Millisecond)
+	defer r.kernel.End()
 	if r.produceFor(t, l, 4*time.Second, 0) {
 		t.Error("acknowledgements waited for a device that does not keep up")
 	}
@@ -67,6 +69,7 @@ func TestASlowDeviceKeepsThePageCache(t *testing.T) {
 
 func TestDirectWritesEndWhenTheDeviceSlowsDown(t *testing.T) {
 	r, l := newSlowCacheLog(time.Millisecond)
+	defer r.kernel.End()
 	if !r.produceFor(t, l, 1200*time.Millisecond, 0) {
 		t.Fatal("the page cache was not bypassed")
 	}
@@ -82,6 +85,7 @@ func TestDirectWritesEndWhenTheDeviceSlowsDown(t *testing.T) {
 func TestDirectWritesAreAsDurableAsCachedOnes(t *testing.T) {
 	for _, crash := range []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss} {
 		r, l := newSlowCacheLog(time.Millisecond)
+		defer r.kernel.End()
 		if !r.produceFor(t, l, 2*time.Second, 0) {
 			t.Fatal("the page cache was not bypassed")
 		}

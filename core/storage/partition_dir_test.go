@@ -28,6 +28,7 @@ func TestUnrelatedDirectoryIsSetAside(t *testing.T) {
 		"a damaged statement": {[]byte("version: 0\ntopic_id: ?"), false},
 	} {
 		r := newHarness(52, simdisk.PosixMin)
+		defer r.kernel.End()
 		d := r.mustOpen()
 		r.runTask(func(t *task.Task) {
 			mustWait(t, d.env.Disk.MakeFolder("data/orders-0"))
@@ -63,6 +64,7 @@ func TestUnrelatedDirectoryIsSetAside(t *testing.T) {
 // It must not write partition.metadata through the handle of the file that it has just deleted.
 func TestRecreatedDirectoryHasItsMetadataFile(t *testing.T) {
 	r := newHarness(53, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpWriteAt), Files: segment.PartitionMetadataFile, Times: 1, Error: env.ErrNoSpace})
 	r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 1000) })
@@ -85,6 +87,7 @@ func TestRecreatedDirectoryHasItsMetadataFile(t *testing.T) {
 // reset to it nevertheless, it is the only copy of the earlier metadata and must stay.
 func TestSnapshotSurvivesCrashBeforeFirstCheckpoint(t *testing.T) {
 	r := newHarness(54, simdisk.PosixMin)
+	defer r.kernel.End()
 	d, snapshot := r.mustOpen(), MetadataSnapshot{End: 54, Epoch: 3}
 	r.runTask(func(task *task.Task) {
 		l := d.Create(protocol.MetadataTopicID(), 0, "__cluster_metadata-0")

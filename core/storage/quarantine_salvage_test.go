@@ -68,6 +68,7 @@ func TestRecoveryKeepsEveryIntactBatch(t *testing.T) {
 		setAside := 0
 		for at := span[0]; at < span[1]; at += 512 {
 			r, batches, _ := newSalvageHarness(0)
+			defer r.kernel.End()
 			before := r.zeroSector(path, at)
 			if delay := at / 512 % 24; delay > 0 {
 				e := r.startProcess()
@@ -96,6 +97,7 @@ func TestRecoveryKeepsEveryIntactBatch(t *testing.T) {
 
 func TestRecoveryOnAFullDiskGivesUpTheDroppedCommits(t *testing.T) {
 	r, _, unsynced := newSalvageHarness(0)
+	defer r.kernel.End()
 	r.zeroSector(salvageJournal, unsynced[salvageJournal][0])
 	r.machine.Fill(r.kernel.Now().Add(time.Minute), 0)
 	if err := r.open(); err != nil {

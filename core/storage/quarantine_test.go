@@ -67,6 +67,7 @@ func TestTruncationIsExactAndLosesNothingInACrash(t *testing.T) {
 	for _, isInFiles := range []bool{false, true} {
 		for i, isTruncated := 0, false; !isTruncated; i++ {
 			r, l, all := newQuarantineHarness(uint64(i), 40)
+			defer r.kernel.End()
 			if isInFiles {
 				r.checkpoint()
 				l = r.reopenLog()
@@ -91,6 +92,7 @@ func TestTruncationIsExactAndLosesNothingInACrash(t *testing.T) {
 
 func TestAFullDiskGivesUpOnlyTails(t *testing.T) {
 	r, l, _ := newQuarantineHarness(1, 20)
+	defer r.kernel.End()
 	r.machine.Fill(r.kernel.Now().Add(time.Minute), 0)
 	if err := r.truncateGuarded(l, 20); err != nil || l.End() != 20 {
 		t.Errorf("tail: got end %d and error %v, want 20", l.End(), err)
@@ -106,6 +108,7 @@ func TestAFullDiskGivesUpOnlyTails(t *testing.T) {
 
 func TestCommittedRecordsWaitAtTheQuarantineLimit(t *testing.T) {
 	r, l, all := newQuarantineHarness(1, 40)
+	defer r.kernel.End()
 	r.directory.options.QuarantineBytes = int64(len(all) / 4)
 	if err := r.truncateGuarded(l, 30); err != nil {
 		t.Fatal(err)
@@ -139,6 +142,7 @@ func TestQuarantinedRecordsAreReleased(t *testing.T) {
 		}, 1},
 	} {
 		r, l, _ := newQuarantineHarness(1, 20)
+		defer r.kernel.End()
 		for _, end := range []record.Offset{30, 20, 10} {
 			if err := r.truncateGuarded(l, end); err != nil {
 				t.Fatal(err)
@@ -158,6 +162,7 @@ func TestQuarantinedRecordsAreReleased(t *testing.T) {
 func TestAStrayKeepsItsRecordsInACrash(t *testing.T) {
 	for i := range 60 {
 		r, l, all := newQuarantineHarness(uint64(i), 40)
+		defer r.kernel.End()
 		successor, batch := [16]byte{0: 9}, newBatch(0, 1, 0, "new")
 		r.step(func() {
 			r.directory.MarkStray(l)
@@ -180,6 +185,7 @@ func TestAStrayKeepsItsRecordsInACrash(t *testing.T) {
 
 func TestALeftoverDirectoryWithoutATopicIDIsSetAside(t *testing.T) {
 	r, _, all := newQuarantineHarness(1, 0)
+	defer r.kernel.End()
 	leftover := slices.Concat([]byte("damage"), all)
 	r.runTask(func(s *task.Task) {
 		mustWait(s, r.directory.env.Disk.MakeFolder("data/orders-1"))
@@ -198,6 +204,7 @@ func TestALeftoverDirectoryWithoutATopicIDIsSetAside(t *testing.T) {
 func TestASegmentFileThatNoLogHasIsSetAside(t *testing.T) {
 	const path = "data/orders-0/00000000000000000040.log"
 	r, _, all := newQuarantineHarness(1, 40)
+	defer r.kernel.End()
 	r.checkpoint()
 	leftover := newBatch(40, 1, 0, "unacknowledged")
 	r.runTask(func(s *task.Task) {
@@ -257,6 +264,7 @@ func TestCopyDoesNotReuseTheNameOfAnEarlierProcess(t *testing.T) {
 func TestLeftoverThatCannotBeSetAsideIsKept(t *testing.T) {
 	const path = "data/orders-0/00000000000000000040.log"
 	r, l, _ := newQuarantineHarness(1, 40)
+	defer r.kernel.End()
 	r.checkpoint()
 	if err := r.machine.Create(path, newBatch(40, 1, 0, "only copy")); err != nil {
 		t.Fatal(err)

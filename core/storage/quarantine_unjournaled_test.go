@@ -61,6 +61,7 @@ func TestBatchesThatTheJournalLostAreSetAside(t *testing.T) {
 		},
 	} {
 		r, lost := newRolledBackHarness()
+		defer r.kernel.End()
 		l := r.mustOpen().Find(topic, 0)
 		if l.End() != 40 {
 			t.Fatalf("log end: got %d, want 40", l.End())
@@ -78,6 +79,7 @@ func TestBatchesThatTheJournalLostAreSetAside(t *testing.T) {
 
 func TestTruncatedBatchesAreNotSetAsideAgain(t *testing.T) {
 	r, l, _ := newQuarantineHarness(1, 0)
+	defer r.kernel.End()
 	r.checkpoint()
 	r.runTask(func(s *task.Task) {
 		if err := truncateGuarded(s, l, 4); err != nil {
@@ -96,6 +98,7 @@ func TestTruncatedBatchesAreNotSetAsideAgain(t *testing.T) {
 // The journal is from before a clean stop, which gave a compacted segment Kafka's name.
 func TestARenamedSegmentIsSetAside(t *testing.T) {
 	r, _, all := newQuarantineHarness(1, 40)
+	defer r.kernel.End()
 	r.checkpoint()
 	l := r.reopenLog()
 	l.segments[0].generation, l.segments[0].hasGenerationName, l.dir.lastPath = 1, true, cachedPath{}

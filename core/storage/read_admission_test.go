@@ -59,6 +59,7 @@ func (r *harness) loadFirstBatches(priority LoadPriority) (loads []*task.Pending
 func TestPrefetchesOfSmallLogsAreQueued(t *testing.T) {
 	for _, logs := range []int{40, 400} {
 		r := openWithSmallLogs(logs, 1)
+		defer r.kernel.End()
 		r.checkpoint()
 		r.crash(simdisk.ProcessDeath)
 		r.mustOpen()
@@ -80,6 +81,7 @@ func TestPrefetchesOfSmallLogsAreQueued(t *testing.T) {
 func TestAQueuedPrefetchYieldsToReadersAndDeletion(t *testing.T) {
 	const logs = 200
 	r := openWithSmallLogs(logs, 1)
+	defer r.kernel.End()
 	r.checkpoint()
 	r.crash(simdisk.ProcessDeath)
 	d := r.mustOpen()
@@ -107,6 +109,7 @@ func TestNeighborsInTheJournalShareARead(t *testing.T) {
 	const batchBytes = 3000
 	for _, logs := range []int{40, 400} {
 		r := openWithSmallLogs(logs, batchBytes)
+		defer r.kernel.End()
 		r.crash(simdisk.ProcessDeath)
 		r.mustOpen()
 		counts := r.countReads()
@@ -126,6 +129,7 @@ func TestNeighborsInTheJournalShareARead(t *testing.T) {
 func TestJournalLoadsNeedRoom(t *testing.T) {
 	const logs = 200
 	r := openWithSmallLogs(logs, 1)
+	defer r.kernel.End()
 	r.crash(simdisk.ProcessDeath)
 	d := r.mustOpen()
 	r.step(func() {
@@ -162,6 +166,7 @@ func (c *bufferCounter) FreeBuffer(p []byte) {
 func TestRequiredLoadsWaitForMemory(t *testing.T) {
 	const cacheBytes = 256 << 10
 	r := openWithSmallLogs(100, 50_000)
+	defer r.kernel.End()
 	r.checkpoint()
 	r.crash(simdisk.ProcessDeath)
 	d := r.mustOpen()

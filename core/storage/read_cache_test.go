@@ -11,6 +11,7 @@ import (
 func TestWhatWasReadToItsEndGoesFirst(t *testing.T) {
 	const size = 1 << 20
 	r := newHarness(1, simdisk.Ordered)
+	defer r.kernel.End()
 	c := newReadCache(r.startProcess())
 	spent, wanted := 0, 0
 	count := func() {
@@ -40,6 +41,7 @@ func TestWhatWasReadToItsEndGoesFirst(t *testing.T) {
 // The cache finds the contiguous ranges after a range, and counts the unread ones.
 func TestRunsThatFollowEachOther(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
+	defer r.kernel.End()
 	c := newReadCache(r.startProcess())
 	var runs []*cachedRange
 	for _, base := range []record.Offset{0, 10, 20, 30, 50, 60} { // a gap before 50
@@ -58,6 +60,7 @@ func TestRunsThatFollowEachOther(t *testing.T) {
 func TestWhatSeveralReadStays(t *testing.T) {
 	for _, behind := range []int{0, 3} {
 		r := newHarness(1, simdisk.Ordered)
+		defer r.kernel.End()
 		c, of := newReadCache(r.startProcess()), &logReader{log: new(Log)}
 		var runs []*cachedRange
 		read := func(i int) {
@@ -84,6 +87,7 @@ func TestWhatSeveralReadStays(t *testing.T) {
 func TestAbandonedRangesGiveUpTheirRoom(t *testing.T) {
 	const size = 1 << 20
 	r := newHarness(1, simdisk.Ordered)
+	defer r.kernel.End()
 	c := newReadCache(r.startProcess())
 	for log := range LogNumber(c.hardLimit / size) {
 		c.add(&cachedRange{log: log, reader: &logReader{log: new(Log)}, memory: c.disk.Buffer(size), batches: []cachedBatch{{end: 1}}})

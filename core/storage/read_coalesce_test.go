@@ -45,6 +45,7 @@ func readToSend(t *testing.T, l *Log, from, limit record.Offset, bytesMax int) *
 
 func TestSmallBatchesAreSentInFewSharedParts(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.useDefaultSizes()
 	d := r.mustOpen()
 	r.step(func() {
@@ -71,6 +72,7 @@ func TestSmallBatchesAreSentInFewSharedParts(t *testing.T) {
 // Reads begin and end inside runs, between them and across segments, while runs are evicted.
 func TestCoalescedReadsKeepTheirLimits(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.useDefaultSizes()
 	d := r.mustOpen()
 	r.step(func() {
@@ -107,6 +109,7 @@ func TestCoalescedReadsKeepTheirLimits(t *testing.T) {
 
 func TestTruncationDropsCoalescedRuns(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.useDefaultSizes()
 	d := r.mustOpen()
 	var l *Log

@@ -15,6 +15,7 @@ import (
 func TestSmallBatchesAreReadWithFewSearches(t *testing.T) {
 	const batches = 2000
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.useDefaultSizes()
 	d := r.mustOpen()
 	var want []byte
@@ -48,6 +49,7 @@ func TestSmallBatchesAreReadWithFewSearches(t *testing.T) {
 // Neither a read nor a count passes its limits or a corrupt range, wherever they are in a chunk.
 func TestReadsAndCountsStopAtTheirLimits(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d, size := r.mustOpen(), len(newBatch(0, 2, 1, "x"))
 	r.step(func() {
 		l := d.Create(topic, 0, "orders-0")

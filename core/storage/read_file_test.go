@@ -18,6 +18,7 @@ import (
 func TestALogIsReadInLongRuns(t *testing.T) {
 	for _, bytes := range []int{300, 9000, 30_000} {
 		r := newHarness(41, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.options.Journal.SegmentBytes, r.options.Journal.BytesMax, r.options.CheckpointBytes = 256<<10, 8<<20, 512<<10
 		r.options.Journal.ArenaBytesMax = 4 << 20
 		d := r.mustOpen()
@@ -49,6 +50,7 @@ func TestALogIsReadInLongRuns(t *testing.T) {
 // A commit's checksum reuses the CRC of a large batch. The commit must still verify at recovery.
 func TestALargeBatchIsRecovered(t *testing.T) {
 	r := newHarness(45, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.options.Journal.SegmentBytes, r.options.Journal.BytesMax, r.options.Journal.ArenaBytesMax = 256<<10, 8<<20, 4<<20
 	r.options.CheckpointBytes = 2 << 20 // no checkpoint, so that replay must read the commits
 	d := r.mustOpen()
@@ -107,6 +109,7 @@ func checkActiveSegmentIsVerified(t testing.TB, r *harness) {
 // Small partitions take little room in the cache, but each load holds a file open.
 func TestSmallLoadsAreLimitedInNumber(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered)
+	defer r.kernel.End()
 	r.useDefaultSizes()
 	d := r.mustOpen()
 	r.step(func() {

@@ -75,6 +75,7 @@ func populateKafkaCompacted(r *harness, clean bool) (left [][]byte) {
 func TestALogWithGapsIsRead(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		r := newHarness(31, simdisk.PosixMin)
+		defer r.kernel.End()
 		left := populateKafkaCompacted(r, clean)
 		if said, err := openWithLog(r); err != nil || strings.Contains(said, "CUT") {
 			t.Fatalf("clean %t: %v %s", clean, err, said)

@@ -75,6 +75,7 @@ func (r *harness) fetchAll(l *Log, from record.Offset) (all []byte, views []reco
 // read the bytes get no views.
 func TestClosedSegmentsAreShown(t *testing.T) {
 	r := newHarnessWithClosedSegments()
+	defer r.kernel.End()
 	l := r.mustOpen().Find(topic, 0)
 	all, views, _ := r.fetchAll(l, 0)
 	if len(views) < 4 || int64(len(all)) != l.Bytes() {
@@ -100,6 +101,7 @@ func TestClosedSegmentsAreShown(t *testing.T) {
 // Corruption in a closed segment is detected before sending, and affects only the corrupt batch.
 func TestMappedReadsAreVerified(t *testing.T) {
 	r := newHarnessWithClosedSegments()
+	defer r.kernel.End()
 	name := "orders-0/00000000000000000000.log"
 	text, _ := r.readFile(name)
 	p := []byte(text)
@@ -115,6 +117,7 @@ func TestMappedReadsAreVerified(t *testing.T) {
 // An index that fails its checksum is rebuilt.
 func TestADamagedIndexIsNoGuide(t *testing.T) {
 	r := newHarnessWithClosedSegments()
+	defer r.kernel.End()
 	name := "orders-0/00000000000000000000.index"
 	text, _ := r.readFile(name)
 	p := []byte(text)
@@ -129,6 +132,7 @@ func TestADamagedIndexIsNoGuide(t *testing.T) {
 // Truncating a segment does not change a view that is in use, and later reads do not get that view.
 func TestTruncationOfAMappedSegment(t *testing.T) {
 	r := newHarnessWithClosedSegments()
+	defer r.kernel.End()
 	l := r.mustOpen().Find(topic, 0)
 	s := &Slice{ToSend: true}
 	r.runTask(func(t *task.Task) {
@@ -157,6 +161,7 @@ func TestTruncationOfAMappedSegment(t *testing.T) {
 // The active segment is served from views, except for the block that the next append rewrites.
 func TestActiveSegmentIsMappedBelowItsLastBlock(t *testing.T) {
 	r := newHarness(52, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.options.Journal.ArenaBytesMax, r.options.Journal.ChunkBytes = 128<<10, 64<<10
 	d := r.mustOpen()
 	var l *Log
@@ -178,6 +183,7 @@ func TestActiveSegmentIsMappedBelowItsLastBlock(t *testing.T) {
 
 func TestIdleMappingIsVerifiedAgain(t *testing.T) {
 	r := newHarnessWithClosedSegments()
+	defer r.kernel.End()
 	l := r.mustOpen().Find(topic, 0)
 	r.fetchAll(l, 0)
 	for _, want := range []error{nil, ErrNotInMemory} {

@@ -138,6 +138,7 @@ func TestRemovedSegmentWithinTheLastBlockIsRecreated(t *testing.T) {
 // A failing sync can drop pages before its error is reported.
 func TestUnsyncedBatchThatItsFileLacksIsReadFromTheJournal(t *testing.T) {
 	r, l := recoverThreeJournaledBatches()
+	defer r.kernel.End()
 	r.step(func() { mustAppendAsLeader(l, newBatch(3, 1, 0, strings.Repeat("v", 5000)), 0) }) // the last block stays in memory
 	r.advance(50 * time.Millisecond)
 	r.runTask(func(s *task.Task) {

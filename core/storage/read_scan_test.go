@@ -17,6 +17,7 @@ import (
 // meanwhile. Its missing file is not corruption.
 func TestASegmentRemovedUnderItsReaderIsNotDamaged(t *testing.T) {
 	r := newHarness(51, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.mustOpen()
 	r.step(func() {
 		l := r.directory.Create(topic, 0, "orders-0")
@@ -54,6 +55,7 @@ func TestASegmentRemovedUnderItsReaderIsNotDamaged(t *testing.T) {
 // A misdirected write can move batches below the position at which their log is later truncated.
 func TestScanSkipsMisplacedBatchesBeyondTheSegmentEnd(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.mustOpen()
 	batch := func() []byte { return newBatch(0, 1, 0, strings.Repeat("v", 1000)) }
 	var l *Log
@@ -89,6 +91,7 @@ func TestScanSkipsMisplacedBatchesBeyondTheSegmentEnd(t *testing.T) {
 
 func TestIndexRebuildDoesNotWaitForAKnownBadBlock(t *testing.T) {
 	r, _, _ := newQuarantineHarness(1, 40)
+	defer r.kernel.End()
 	if err := r.stop(); err != nil {
 		t.Fatal(err)
 	}

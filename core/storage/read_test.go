@@ -12,6 +12,7 @@ import (
 // into one that covers the same offsets.
 func TestConsumersGetNoTwoEmptyBatchesInARow(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	r.step(func() {
 		l := d.Create(topic, 0, "orders-0")

@@ -72,6 +72,7 @@ func TestRecoveryKeepsLargeUnsyncedBatches(t *testing.T) {
 	}) {
 		t.Run(name, func(t *testing.T) {
 			r := newHarness(1, simdisk.Adversarial)
+			defer r.kernel.End()
 			r.useDefaultSizes()
 			batches := r.appendUnsynced(t, sizes...)
 			r.crash(simdisk.ProcessDeath)
@@ -89,6 +90,7 @@ func TestRecoveryKeepsLargeUnsyncedBatches(t *testing.T) {
 func TestKillsDuringRecoveryLoseNothing(t *testing.T) {
 	for seed := range uint64(6) {
 		r := newHarness(seed, simdisk.Strictness(seed%3))
+		defer r.kernel.End()
 		r.limits = make(env.Limits, env.LimitWritebackBytes+1)
 		r.limits[env.LimitWritebackBytes] = 1 << (9 + seed)
 		batches := r.appendUnsynced(t, 5000, 10, 1200, 1200, 9000, 300, 300, 4096, 7000, 1500)
@@ -121,6 +123,7 @@ func TestRecoveryTellsCorruptionFromALostPageCache(t *testing.T) {
 		"unwritten block": {func(batch []byte) { clear(batch[2000:][:env.BlockBytes]) }, 2, 0},
 	} {
 		r := newHarness(1, simdisk.Adversarial)
+		defer r.kernel.End()
 		batches := r.appendUnsynced(t, 5000, 9000, 5000)
 		r.crash(simdisk.ProcessDeath)
 		file, _ := r.machine.Bytes(firstSegment)
@@ -137,6 +140,7 @@ func TestRecoveryTellsCorruptionFromALostPageCache(t *testing.T) {
 // Without a reboot, an unreadable block is corruption, so its offsets are not reused.
 func TestRecoveryKeepsTheOffsetsOfAnUnreadableBatch(t *testing.T) {
 	r := newHarness(1, simdisk.Adversarial)
+	defer r.kernel.End()
 	r.appendUnsynced(t, 5000, 9000, 5000)
 	r.crash(simdisk.ProcessDeath)
 	file, _ := r.machine.Bytes(firstSegment)
@@ -154,6 +158,7 @@ func TestRecoveryKeepsTheOffsetsOfAnUnreadableBatch(t *testing.T) {
 // file must not be destroyed, even if recovery is killed.
 func TestRecoveryQuarantinesACorruptBatch(t *testing.T) {
 	r := newHarness(1, simdisk.Adversarial)
+	defer r.kernel.End()
 	batches := r.appendUnsynced(t, 5000, 800, 5000)
 	r.runTask(func(t *task.Task) { mustWait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
 	r.advance(50 * time.Millisecond) // a later commit declares the batch durable
@@ -191,6 +196,7 @@ func TestRecoveryQuarantinesACorruptBatch(t *testing.T) {
 func TestRecoveryOnAFullDiskKeepsIntactBatches(t *testing.T) {
 	for _, kind := range []simdisk.Crash{simdisk.ProcessDeath, simdisk.PowerLoss} {
 		r := newHarness(1, simdisk.Adversarial)
+		defer r.kernel.End()
 		batches := r.appendUnsynced(t, 5000, 800, 800, 800, 800, 800, 800)
 		d := r.directory
 		r.runTask(func(t *task.Task) {
@@ -211,6 +217,7 @@ func TestPowerLossDuringImportLeavesNoHole(t *testing.T) {
 	step := time.Duration(samplingInterval(3)) * 50 * time.Microsecond
 	for delay, finished := time.Duration(0), false; !finished; delay += step {
 		r := newHarness(uint64(delay), simdisk.Adversarial)
+		defer r.kernel.End()
 		populateKafkaDirectory(r, false)
 		l := r.directory.Find(topic, 0)
 		first := l.segments[0]

@@ -100,6 +100,7 @@ func TestAcceptedLossKeepsTheOutcomesOfTransactions(t *testing.T) {
 
 func TestLossIsOfferedOnlyAfterAllDonorsRespond(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.mustOpen()
 	r.addReplica(0, defaultConfig(), numberedBatches(3, 5000, 0))
 	r.crash(simdisk.PowerLoss)
@@ -408,6 +409,7 @@ func TestMergeFailsWithItsDonor(t *testing.T) {
 // The scanner resumes at the misdirected copy of later batches, and so passes over the intact ones.
 func TestAcceptedLossSetsIntactBatchesAside(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.mustOpen()
 	batches := numberedBatches(40, 500, 0)
 	r.addReplica(0, defaultConfig(), batches)

@@ -414,6 +414,7 @@ func TestRepairSkipsIntactAndReplacedSegments(t *testing.T) {
 // The saved blocks may be the only intact copy, and a later start would write them over newer data.
 func TestOpenFailsUntilSavedBlocksAreRestored(t *testing.T) {
 	r, _, all := newQuarantineHarness(1, 40)
+	defer r.kernel.End()
 	r.checkpoint()
 	r.crash(simdisk.PowerLoss)
 	name, blocks := strings.TrimPrefix(firstFile, "data/"), []blockWrite{{0, all[:env.BlockBytes]}}
@@ -466,6 +467,7 @@ func TestRepairStopsIfTheNameOfANewFileCannotBeSynced(t *testing.T) {
 
 func TestRepairRejectsABatchThatExtendsIntoTheNextEpoch(t *testing.T) {
 	r, l, _ := newQuarantineHarness(1, 40)
+	defer r.kernel.End()
 	r.step(func() { mustAppendAsLeader(l, newBatch(0, 2, 1, "next"), 1) })
 	attempt := &repair{guard: l.guard()}
 	for count, want := range map[int]int{2: 1, 3: 0} {

@@ -37,6 +37,7 @@ func shortRetentionConfig() LogConfig {
 // any others, and so are later segments, even across a restart.
 func TestRecordsWithoutTimestampsGrowOld(t *testing.T) {
 	r := newHarness(61, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	var l *Log
 	r.step(func() {
@@ -98,6 +99,7 @@ func TestATimeOfWritingThatIsNotKnownIsNow(t *testing.T) {
 // Imported Kafka segments age from their files' modification times, as in Kafka.
 func TestSegmentsOfKafkasWithoutTimestampsHaveTheAgeOfTheirFiles(t *testing.T) {
 	r := newHarness(63, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.machine.Wall = func() env.Timestamp { return r.clock.Wall() }
 	d := r.mustOpen()
 	r.step(func() {
@@ -133,6 +135,7 @@ func TestTimesAreKnownWithoutIndexFiles(t *testing.T) {
 		"the time index is empty":   func(r *harness, base string) { r.replaceFile(base+".timeindex", []byte{}) },
 	} {
 		r := newHarness(62, simdisk.PosixMin)
+		defer r.kernel.End()
 		populateKafkaDirectory(r, true)
 		var want []int64
 		for _, s := range r.directory.Find(topic, 0).segments {

@@ -16,6 +16,7 @@ import (
 // counter of the bytes that are read from it.
 func crashedWithLargeSegment(t *testing.T) (r *harness, l *Log, bytesRead *int) {
 	r = newHarness(1, simdisk.Adversarial)
+	t.Cleanup(r.kernel.End)
 	r.useDefaultSizes()
 	r.options.CheckpointBytes = 1 << 20
 	l = r.openPageCacheLog()
@@ -143,6 +144,7 @@ func TestAnIndexRebuildDoesNotGrowWithTheSegment(t *testing.T) {
 	for name, end := range map[string]func(*harness){"kill": kill, "stop": stop, "truncation": truncateAndKill} {
 		for _, steps := range []int{4, 40} {
 			r, l, bytesRead := restartedWithIndexPrefix(steps, end)
+			defer r.kernel.End()
 			if got := checkIndex(t, r, l, bytesRead); got > 2*indexStepBytes {
 				t.Errorf("%s at %d bytes: the rebuild read %d, want at most %d", name, l.Bytes(), got, 2*indexStepBytes)
 			}
@@ -160,6 +162,7 @@ func TestAnInvalidIndexPrefixIsNotUsed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, l, bytesRead := restartedWithIndexPrefix(4, end)
+			defer r.kernel.End()
 			checkIndex(t, r, l, bytesRead)
 		})
 	}
@@ -169,6 +172,7 @@ func TestAnInvalidIndexPrefixIsNotUsed(t *testing.T) {
 func TestRebuiltIndexOmitsLostBatches(t *testing.T) {
 	for _, isLost := range []bool{false, true} {
 		r, l, _ := newQuarantineHarness(1, 40)
+		defer r.kernel.End()
 		r.runTask(func(s *task.Task) {
 			for i := range l.tail {
 				l.tail[i].lost = isLost

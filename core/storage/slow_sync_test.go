@@ -46,6 +46,7 @@ func (r *harness) longestWait(t *testing.T, l *Log, batches, bytes int) (syncs i
 // syncs, not for one per MiB.
 func TestANewSegmentOfTheJournalHoldsProducersForFewSyncs(t *testing.T) {
 	r := newSlowSyncHarness()
+	defer r.kernel.End()
 	r.options.Journal = JournalOptions{
 		SegmentBytes: 16 << 20, BytesMax: 1 << 30, CommitBytesMax: 1 << 20, ArenaBytesMax: 128 << 20, ChunkBytes: 8 << 20,
 	}
@@ -62,6 +63,7 @@ func TestANewSegmentOfTheJournalHoldsProducersForFewSyncs(t *testing.T) {
 // for the next file's name to be synced.
 func TestClosingASegmentHoldsNoProducer(t *testing.T) {
 	r := newSlowSyncHarness()
+	defer r.kernel.End()
 	r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 64<<20
 	r.options.CheckpointBytes = 16 << 20
 	l := r.openPageCacheLog()

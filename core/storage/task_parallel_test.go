@@ -21,6 +21,7 @@ func TestForEachParallelReturnsTheMostSevereError(t *testing.T) {
 		{fmt.Errorf("%w: %w", errSync, env.ErrIO), fmt.Errorf("%w: %w", errSync, env.ErrNoSpace)},
 	}
 	r := newHarness(45, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	check := func(want error, inOrder ...error) {
 		r.runTask(func(t2 *task.Task) {

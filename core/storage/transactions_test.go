@@ -55,6 +55,7 @@ func describeTransactions(l *Log) string {
 
 func TestTransactionsSurviveWhateverALogSurvives(t *testing.T) {
 	r := newHarness(21, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.mustOpen()
 	var l *Log
 	r.step(func() {
@@ -117,6 +118,7 @@ func TestTransactionsSurviveWhateverALogSurvives(t *testing.T) {
 // transaction state in Kafka's producer snapshot.
 func TestImportedCoordinatorEpochSurvivesARestart(t *testing.T) {
 	r := newHarness(23, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.mustOpen()
 	var l *Log
 	r.step(func() {
@@ -143,6 +145,7 @@ func TestImportedCoordinatorEpochSurvivesARestart(t *testing.T) {
 // directory before any exist.
 func TestOlderVersionsRejectADirectoryWithTransactions(t *testing.T) {
 	r := newHarness(22, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.mustOpen()
 	var l *Log
 	r.step(func() { l = r.directory.Create(topic, 0, "orders-0") })

@@ -77,6 +77,7 @@ func TestHardLinkToDeletedSegmentStaysWhole(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newHarness(1, simdisk.PosixMin)
+			defer r.kernel.End()
 			enableFastCompaction(&r.options)
 			r.limits = make(env.Limits, env.LimitRemoveStep+1)
 			r.limits[env.LimitRemoveStep] = env.BlockBytes
@@ -107,6 +108,7 @@ func TestHardLinkToDeletedSegmentStaysWhole(t *testing.T) {
 
 func TestForeignFilesOutliveTheirPartition(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	l := openWithSegments(r)
 	var kept []string
 	for _, name := range []string{"00000000000000000000.log.bak", "notes.deleted", "old/00000000000000000000.index"} {
@@ -149,6 +151,7 @@ func TestForeignFilesOutliveTheirPartition(t *testing.T) {
 func TestForeignFilesSurviveTheCreationOfTheirPartition(t *testing.T) {
 	for seed := range uint64(4) {
 		r := newHarness(seed, simdisk.PosixMin)
+		defer r.kernel.End()
 		d := r.mustOpen()
 		foreign := []string{"data/t-0/notes", "data/t-0/old/file"}
 		for _, path := range foreign {
@@ -180,6 +183,7 @@ func TestOnlyTheJournalIsRemovedAsJournal(t *testing.T) {
 	}
 	t.Run("first start", func(t *testing.T) {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		create(r)
 		if err := r.open(); err != nil {
 			t.Error(err)
@@ -188,6 +192,7 @@ func TestOnlyTheJournalIsRemovedAsJournal(t *testing.T) {
 	})
 	t.Run("takeover of a topic named journal", func(t *testing.T) {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		populateKafkaDirectory(r, true)
 		d, id := r.mustOpen(), [16]byte{7}
 		r.step(func() { mustAppendAsLeader(d.Create(id, 0, "journal-0"), newBatch(0, 1, 0, "record"), 0) })

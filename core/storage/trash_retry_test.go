@@ -45,6 +45,7 @@ func TestRejectedRemovalBacksOff(t *testing.T) {
 	for _, cause := range []error{env.ErrPermission, env.ErrExist, errBusy} {
 		for _, dropsLog := range []bool{false, true} {
 			r := newHarness(1, simdisk.PosixMin)
+			defer r.kernel.End()
 			l := openWithSegments(r)
 			rule := refuse(r, simdisk.OpRemove, "00000000000000000000.log*", cause)
 			r.step(func() {
@@ -70,6 +71,7 @@ func TestRejectedRemovalBacksOff(t *testing.T) {
 
 func TestUnwritableFileIsRemoved(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	l := openWithSegments(r)
 	rule := refuse(r, simdisk.OpOpen, "*.deleted", env.ErrPermission)
 	r.step(func() { l.AdvanceStart(2) })
@@ -84,6 +86,7 @@ func TestDiskErrorOfRemovalFailsTheDirectory(t *testing.T) {
 	for _, cause := range []error{env.ErrIO, env.ErrReadOnly} {
 		for _, kind := range []simdisk.Kind{simdisk.OpRename, simdisk.OpOpen, simdisk.OpRemove} {
 			r := newHarness(1, simdisk.PosixMin)
+			defer r.kernel.End()
 			l := openWithSegments(r)
 			refuse(r, kind, "00000000000000000000.log*", cause)
 			r.step(func() { l.AdvanceStart(2) })
@@ -97,6 +100,7 @@ func TestDiskErrorOfRemovalFailsTheDirectory(t *testing.T) {
 
 func TestRemovalWarningsAreRateLimited(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	d := r.mustOpen()
 	log := recordLog(r)
 	refuse(r, simdisk.OpRename, "t-*", errBusy)
@@ -116,6 +120,7 @@ func TestRemovalWarningsAreRateLimited(t *testing.T) {
 // An immutable segment cannot even be renamed. Its log must continue, also after restarts.
 func TestStuckFileDoesNotBlockItsLog(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	l := openWithSegments(r)
 	rule := refuse(r, simdisk.OpRename, firstSegmentOfT0, env.ErrPermission)
 	r.step(func() { l.AdvanceStart(2) })
@@ -152,6 +157,7 @@ func TestNewSegmentWithStuckNameSurvives(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newHarness(1, simdisk.PosixMin)
+			defer r.kernel.End()
 			l := openWithSegments(r)
 			rule := refuse(r, simdisk.OpRename, firstSegmentOfT0, env.ErrPermission)
 			r.step(func() { l.AdvanceStart(2) })
@@ -179,6 +185,7 @@ func TestNewSegmentWithStuckNameSurvives(t *testing.T) {
 // A mount point cannot be renamed. The deletions of a successor must not reach a stray's records.
 func TestStuckDirectoryKeepsItsRecords(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	l := openWithSegments(r)
 	d := r.directory
 	want, _ := r.machine.Bytes(firstSegmentOfT0)
@@ -207,6 +214,7 @@ func TestStuckDirectoryKeepsItsRecords(t *testing.T) {
 // A clean stop gives compacted segments Kafka's names, and the next start removes second names.
 func TestStuckReplacedSegmentAllowsRestart(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	enableFastCompaction(&r.options)
 	d := r.mustOpen()
 	var l *Log

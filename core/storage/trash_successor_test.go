@@ -28,6 +28,7 @@ func TestTheFilesOfASuccessorStay(t *testing.T) {
 func checkSuccessorFiles(t *testing.T, successor string) {
 	for _, files := range []bool{false, true} {
 		r := newHarness(9, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.probe, r.options.LargeAppendBytes = largeAppendOnlyProbe{}, 1000
 		r.isCaseInsensitive = successor != "t-0"
 		d := r.mustOpen()
@@ -78,6 +79,7 @@ func TestDroppedDirectoryKeepsItsNameWhileInUse(t *testing.T) {
 		},
 	} {
 		r, l, _ := newQuarantineHarness(1, 40)
+		defer r.kernel.End()
 		r.checkpoint()
 		d := r.directory
 		r.step(func() {

@@ -37,6 +37,7 @@ func TestDeletedFilesStayDeletedAfterPowerLoss(t *testing.T) {
 	for _, dropsLog := range []bool{false, true} {
 		for seed := range uint64(8) {
 			r := newHarness(seed, simdisk.PosixMin)
+			defer r.kernel.End()
 			l := openWithSegments(r)
 			r.step(func() {
 				if dropsLog {
@@ -64,6 +65,7 @@ func TestDeletedFilesStayDeletedAfterPowerLoss(t *testing.T) {
 // Close interrupts the stepwise truncation of a large file, and must then finish the deletion.
 func TestCloseFinishesInterruptedDeletion(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.limits = make(env.Limits, env.LimitRemoveStep+1)
 	r.limits[env.LimitRemoveStep] = env.BlockBytes
 	l := openWithSegments(r)
@@ -91,6 +93,7 @@ func TestSegmentDeletedDuringWritebackLeavesNoFiles(t *testing.T) {
 	for _, crashes := range []bool{false, true} {
 		for steps, isWritten := 0, false; !isWritten; steps++ {
 			r := newHarness(1, simdisk.PosixMin)
+			defer r.kernel.End()
 			d := r.mustOpen()
 			var l *Log
 			r.step(func() {
@@ -125,6 +128,7 @@ func TestSegmentDeletedDuringWritebackLeavesNoFiles(t *testing.T) {
 func TestDeletingLogsTakesLinearWork(t *testing.T) {
 	bytesPerLog := func(logs int) uint64 {
 		r := newHarness(1, simdisk.Ordered)
+		defer r.kernel.End()
 		r.useDefaultSizes()
 		d := r.mustOpen()
 		r.step(func() {
@@ -151,6 +155,7 @@ func TestDeletingLogsTakesLinearWork(t *testing.T) {
 // long deletion, the journal would fill up and block the producers of all logs.
 func TestALongDeletionDoesNotBlockAppends(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	l := openWithSegments(r)
 	r.machine.Inject(simdisk.Rule{
 		Kinds: simdisk.Of(simdisk.OpRemove), Files: "*.deleted", Times: 1,

@@ -21,6 +21,7 @@ func TestLargeBatchesAreWrittenBackInPlace(t *testing.T) {
 	}
 	for moment := range moments {
 		r := newHarness(uint64(60+moment), simdisk.PosixMin)
+		defer r.kernel.End()
 		r.options.Journal.SegmentBytes, r.options.Journal.BytesMax, r.options.Journal.ArenaBytesMax = 1<<20, 32<<20, 16<<20
 		r.options.CheckpointBytes = 4 << 20
 		d := r.mustOpen()

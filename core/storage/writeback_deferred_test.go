@@ -47,6 +47,7 @@ func (r *harness) countOperations() map[simdisk.Kind]int {
 // disk operations.
 func costOfManyLogs(t *testing.T, n int) (syncs, operations int) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.useDefaultSizes()
 	d := r.mustOpen()
 	counts := r.countOperations()
@@ -91,6 +92,7 @@ func TestSyncsDoNotGrowWithTheNumberOfLogs(t *testing.T) {
 // Writeback continues during a checkpoint. Its writes must not cause further syncs.
 func TestACheckpointSyncsTheFileSystemOnce(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.deferSyncsFrom(8)
 	r.options.CheckpointBytes = 256 << 10
 	d := r.mustOpen()
@@ -114,6 +116,7 @@ func TestACheckpointSyncsTheFileSystemOnce(t *testing.T) {
 func TestACrashLeavesFewDirectoriesToRecreate(t *testing.T) {
 	for _, n := range []int{50, 500} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.deferSyncsFrom(1)
 		r.options.Journal.BytesMax, r.options.CheckpointBytes = 64<<20, 16<<20
 		d := r.mustOpen()
@@ -147,6 +150,7 @@ func heldBlockBytes(d *Directory) (bytes int) {
 func TestIdleLogsReleaseTheirLastBlocks(t *testing.T) {
 	for _, n := range []int{50, 500} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.deferSyncsFrom(1)
 		r.options.Journal.BytesMax = 64 << 20
 		d := r.mustOpen()
@@ -181,6 +185,7 @@ func TestIdleLogsReleaseTheirLastBlocks(t *testing.T) {
 func TestAReleasedBlockIsCheckpointedBeforeItIsRewritten(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.deferSyncsFrom(1)
 		d := r.mustOpen()
 		checkpoint := func() {
@@ -217,6 +222,7 @@ func TestAReleasedBlockIsCheckpointedBeforeItIsRewritten(t *testing.T) {
 func TestADeferredExportLeavesTheSameFiles(t *testing.T) {
 	export := func(deferred bool) map[string]string {
 		r := newHarness(3, simdisk.Adversarial)
+		defer r.kernel.End()
 		if deferred {
 			r.deferSyncsFrom(1)
 		}
@@ -252,6 +258,7 @@ func TestADeferredExportLeavesTheSameFiles(t *testing.T) {
 func TestLargeWritesAreNotDeferred(t *testing.T) {
 	for bytes, want := range map[int]simdisk.Kind{1000: simdisk.OpSyncAll, maxDeferredWriteBytes: simdisk.OpSync} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.useDefaultSizes()
 		r.deferSyncsFrom(1)
 		d := r.mustOpen()
@@ -291,6 +298,7 @@ func TestEveryCrashWithDeferredSyncsRecovers(t *testing.T) {
 func TestDeferredWritesOfSeveralBlocksAreDirect(t *testing.T) {
 	for _, bytes := range []int{minDeferredDirectBytes / 2, minDeferredDirectBytes} {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		r.deferSyncsFrom(1)
 		d := r.mustOpen()
 		var l *Log

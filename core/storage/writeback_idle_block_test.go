@@ -54,6 +54,7 @@ func TestEveryCrashWithReleasedBlocksRecovers(t *testing.T) {
 // append will trigger the next checkpoint, which does.
 func TestAFullJournalIsRecycledAfterABlockIsReloaded(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	r.releaseAllIdleBlocks()
 	d := r.mustOpen()
 	var idle, busy *Log
@@ -94,6 +95,7 @@ func TestAFullJournalIsRecycledAfterABlockIsReloaded(t *testing.T) {
 // be applied to the file that replaces the segment.
 func TestCompactionDropsTheLastBlockOfAReplacedSegment(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
 	enableFastCompaction(&r.options)
 	d, config := r.mustOpen(), compactedConfig()
 	config.SegmentBytes = 15_000

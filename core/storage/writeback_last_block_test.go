@@ -20,6 +20,7 @@ func TestTruncationDuringRepairOfTheLastBlock(t *testing.T) {
 	batch := func() []byte { return newBatch(0, 1, 0, strings.Repeat("v", 1000)) }
 	for delay := time.Duration(0); delay < 100*time.Microsecond; delay += 2 * time.Microsecond {
 		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
 		var l *Log
 		r.mustOpen()
 		r.step(func() {

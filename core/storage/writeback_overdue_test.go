@@ -31,6 +31,7 @@ func TestQuietLogsAreWrittenBackWithinAMinute(t *testing.T) {
 	}) {
 		t.Run(name, func(t *testing.T) {
 			r := newHarness(1, simdisk.PosixMin)
+			defer r.kernel.End()
 			r.useDefaultSizes()
 			r.options.CheckpointBytes, r.options.OpenFilesMax = 64<<20, 4096
 			r.deferSyncsFrom(512)

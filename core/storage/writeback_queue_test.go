@@ -30,6 +30,7 @@ func TestWritebackOfManyLogsUsesMostOfTheArena(t *testing.T) {
 	const logCount, rounds, batchBytes, arenaBytes = 64, 100, 1000, 1 << 20
 	for _, largeBytes := range []int{0, logCount * batchBytes, 6 * logCount * batchBytes} {
 		r, counter := newHarness(46, simdisk.PosixMin), &writebackCounter{}
+		defer r.kernel.End()
 		r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 64<<20
 		r.options.Journal.ArenaBytesMax, r.options.Journal.ChunkBytes = arenaBytes, arenaBytes/16
 		r.options.CheckpointBytes, r.options.OpenFilesMax = 1<<30, 2*logCount

@@ -16,6 +16,7 @@ func TestAStartRemovesNothingThatTheOlderCheckpointNeeds(t *testing.T) {
 	for kill := 2000; kill <= 2800; kill += 40 { // microseconds
 		for power := 1500; power <= 2000; power += 100 {
 			r := newHarness(58, simdisk.Adversarial, smallOptions)
+			defer r.kernel.End()
 			r.recyclesAll = true
 			r.mustOpen()
 			var issued history
@@ -68,6 +69,7 @@ func TestNeitherCheckpointNeedsAnUnsyncedCommit(t *testing.T) {
 	rewritten := 0
 	for seed := range uint64(40) {
 		r := newHarness(seed/2, simdisk.Adversarial, smallOptions)
+		defer r.kernel.End()
 		r.mustOpen()
 		var issued history
 		r.step(func() { r.append(&issued, 700) })

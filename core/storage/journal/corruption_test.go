@@ -176,6 +176,7 @@ func TestDamageThatTouchesNoDataIsNoCorruption(t *testing.T) {
 func TestATornTailIsDropped(t *testing.T) {
 	for cut := 0; cut < 5200; cut += 512 {
 		r := newHarness(1, simdisk.PosixMin, smallOptions)
+		defer r.kernel.End()
 		r.mustOpen()
 		var s history
 		r.step(func() { r.append(&s, 100) })
@@ -208,6 +209,7 @@ func TestATornTailIsDropped(t *testing.T) {
 
 func TestADroppedCommitNeverComesBack(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin, smallOptions)
+	defer r.kernel.End()
 	r.probe = earlyCommitProbe{}
 	r.mustOpen()
 	var s history
@@ -349,6 +351,7 @@ func closedAtOnce(synced bool) (*harness, *history) {
 func TestAClosedJournalWritesNothing(t *testing.T) {
 	for _, synced := range []bool{true, false} {
 		r, s := closedAtOnce(synced)
+		defer r.kernel.End()
 		r.mustOpen()
 		if err := s.compare(r.replayed, 2); err != nil || !r.recovered.Clean {
 			t.Errorf("synced %v: %+v, %v", synced, r.recovered, err)
@@ -359,6 +362,7 @@ func TestAClosedJournalWritesNothing(t *testing.T) {
 func TestClosingCommitDeclaresTheLastOneDurable(t *testing.T) {
 	for _, synced := range []bool{true, false} {
 		r, s := closedAtOnce(synced)
+		defer r.kernel.End()
 		r.editFile(firstSegment, flip(int(s.items[1].at.Position)+20))
 		if err := r.open(); err != nil || len(r.recovered.Damaged) != 1 || len(r.replayed.items) != 2 || r.replayed.items[1].number != -2 {
 			t.Errorf("synced %v: corruption was mistaken for a torn write: %v, %+v, %v", synced, err, r.recovered, r.replayed.items)
@@ -393,6 +397,7 @@ func TestUnrecoverableCommitStopsTheStart(t *testing.T) {
 
 func TestTheLastCommitGetsASuccessorInTime(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin, smallOptions)
+	defer r.kernel.End()
 	r.mustOpen()
 	var s history
 	for range 9 { // the first commit's witness delay has almost expired when the last arrives
@@ -441,6 +446,7 @@ func TestWhatWasSyncedLaterHasAWitness(t *testing.T) {
 		o := smallOptions
 		o.Synced = false
 		r := newHarness(1, simdisk.PosixMin, o)
+		defer r.kernel.End()
 		r.mustOpen()
 		var s history
 		for range 5 {

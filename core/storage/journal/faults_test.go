@@ -113,6 +113,7 @@ func TestAFailedWriteTakesTheJournalOffline(t *testing.T) {
 			o := smallOptions
 			o.Synced = c.synced
 			r := newHarness(1, simdisk.PosixMin, o)
+			defer r.kernel.End()
 			broken := false
 			disk := r.injectFaults(func(operation, path string) error {
 				if broken && operation == c.operation && strings.Contains(path, "segment") {
@@ -158,6 +159,7 @@ func TestAFullDeviceIsTriedAgainInPlace(t *testing.T) {
 		o := smallOptions
 		o.Synced = synced
 		r := newHarness(1, simdisk.PosixMin, o)
+		defer r.kernel.End()
 		full := false
 		r.injectFaults(func(operation, path string) error {
 			if full && operation != "sync" {
@@ -190,6 +192,7 @@ func TestAFullDeviceIsTriedAgainInPlace(t *testing.T) {
 
 func TestAfterAFailureAFullDeviceIsNotTriedAgain(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin, smallOptions)
+	defer r.kernel.End()
 	r.probe = earlyCommitProbe{}
 	outcomes := []error{env.ErrNoSpace, errBroken}
 	opened := false
@@ -224,6 +227,7 @@ func (earlyCommitProbe) Chance(site env.BuggifyPoint) bool { return site == env.
 
 func TestAFullDiskDelaysTheNextSegment(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin, smallOptions)
+	defer r.kernel.End()
 	disk := r.injectFaults(func(string, string) error { return nil })
 	r.mustOpen()
 	r.machine.SetCapacity(r.machine.Used())
@@ -269,6 +273,7 @@ func TestRecycledSegmentEndsTheShortageOfSpace(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := newHarness(1, simdisk.PosixMin, smallOptions)
+			defer r.kernel.End()
 			failing := ""
 			tries := 0
 			r.injectFaults(func(operation, path string) error {
@@ -303,6 +308,7 @@ func TestRecycledSegmentEndsTheShortageOfSpace(t *testing.T) {
 
 func TestDataIsRejectedWhenFullAndControlEntriesAreNot(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered, smallOptions)
+	defer r.kernel.End()
 	r.mustOpen()
 	var s history
 	for n := 0; ; n++ {
@@ -343,6 +349,7 @@ func TestAnEntryThatMustBeSyncedDoesNotWaitForTheSync(t *testing.T) {
 	o := smallOptions
 	o.Synced = false
 	r := newHarness(1, simdisk.PosixMin, o)
+	defer r.kernel.End()
 	r.mustOpen()
 	var s history
 	r.step(func() { r.append(&s, 100) })

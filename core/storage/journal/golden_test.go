@@ -209,6 +209,7 @@ func TestTheFormatOnDiskIsFrozen(t *testing.T) {
 // An entry of the latest format, in its own commit.
 func TestTheEntryOfLargeAppendsIsFrozen(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered, smallOptions)
+	defer r.kernel.End()
 	r.mustOpen()
 	r.journal.Allow(Filed)
 	if r.journal.Allows(Filed) {
@@ -250,6 +251,7 @@ func sizeOf(fields []field) (n int) {
 // TestWhatWasFrozenIsRead builds a journal from the golden files alone and opens it.
 func TestWhatWasFrozenIsRead(t *testing.T) {
 	r := newHarness(1, simdisk.Ordered, smallOptions)
+	defer r.kernel.End()
 	r.writeFile(t, firstSegment, func() []byte {
 		p := make([]byte, smallOptions.SegmentBytes)
 		for name, at := range map[string]int{"segment": 0, "commit-1": 4096, "commit-2": 8192, "commit-3-closing": 12288} {
@@ -317,6 +319,7 @@ func (r *harness) openWith(t *testing.T, k *entryRecorder) {
 func TestAnUnknownEntryStopsRecoveryOnlyWhenRequired(t *testing.T) {
 	for _, required := range []bool{true, false} {
 		r := newHarness(1, simdisk.Ordered, smallOptions)
+		defer r.kernel.End()
 		r.mustOpen()
 		var s history
 		r.step(func() {

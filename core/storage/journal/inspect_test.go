@@ -110,6 +110,7 @@ func TestInspectionFindsDamageToTheCopiedTable(t *testing.T) {
 // An invalid last commit is torn if nothing declares it durable, and corrupt if a checkpoint does.
 func TestInspectionTellsTornFromDamaged(t *testing.T) {
 	r, s := closedAtOnce(true)
+	defer r.kernel.End()
 	findings := r.inspectFirstSegment(t, InspectContext{})
 	last := findings[len(s.items)]
 	r.editFile(firstSegment, flip(int(last.Position)+100))

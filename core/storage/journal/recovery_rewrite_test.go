@@ -22,6 +22,7 @@ func TestRecoveredCommitsSurviveAPowerLoss(t *testing.T) {
 			o := smallOptions
 			o.Synced = synced
 			r := newHarness(seed, []simdisk.Strictness{simdisk.PosixMin, simdisk.Adversarial}[seed%2], o)
+			defer r.kernel.End()
 			r.mustOpen()
 			var s history
 			r.step(func() { r.append(&s, 700) })
@@ -72,6 +73,7 @@ func TestStartDeclaresNoCommitInFlightDurable(t *testing.T) {
 	for after := range 60 {
 		for factor := range int64(8) {
 			r := newHarness(uint64(after), simdisk.PosixMin, smallOptions)
+			defer r.kernel.End()
 			r.mustOpen()
 			r.crash(simdisk.ProcessDeath)
 			r.mustOpen() // so that there are two checkpoints
@@ -103,6 +105,7 @@ func TestStartDeclaresNoCommitInFlightDurable(t *testing.T) {
 func TestNoLaterStartDeclaresAnUnsyncedCommitDurable(t *testing.T) {
 	for seed := range uint64(20) {
 		r := newHarness(seed, []simdisk.Strictness{simdisk.PosixMin, simdisk.Adversarial}[seed%2], smallOptions)
+		defer r.kernel.End()
 		r.mustOpen()
 		var s history
 		for r.journal.Position().Position < uint32(smallOptions.SegmentBytes)-2*env.BlockBytes {
@@ -158,6 +161,7 @@ func TestCommitsGoToSegmentsWhoseNamesAreDurable(t *testing.T) {
 	for seed := range uint64(60) {
 		o := smallOptions
 		r := newHarness(seed, simdisk.PosixMin, o)
+		defer r.kernel.End()
 		r.mustOpen()
 		var s history
 		r.step(func() { r.append(&s, 700) })
@@ -266,6 +270,7 @@ func TestAStartOnAFullDiskCarriesIntoTheRoomThereIs(t *testing.T) {
 		o := smallOptions
 		o.Synced = false
 		r := newHarness(3, simdisk.PosixMin, o)
+		defer r.kernel.End()
 		r.mustOpen()
 		r.advance(20 * time.Millisecond)
 		var s history
@@ -292,6 +297,7 @@ func TestAStartOnAFullDiskCarriesIntoTheRoomThereIs(t *testing.T) {
 // An older copy of the newest segment lacks commits that the checkpoint declares durable.
 func TestAnOlderCopyOfTheNewestSegmentIsRejected(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin, smallOptions)
+	defer r.kernel.End()
 	r.mustOpen()
 	var s history
 	r.step(func() { r.append(&s, 700) })
@@ -317,6 +323,7 @@ func TestAnOlderCopyOfTheNewestSegmentIsRejected(t *testing.T) {
 // The newer checkpoint may be only in the page cache, and the older one needs more segments.
 func TestRecoverySyncsTheNewerCheckpointBeforeItWritesASegment(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin, smallOptions)
+	defer r.kernel.End()
 	r.mustOpen()
 	r.crash(simdisk.ProcessDeath)
 	r.mustOpen() // so that there are two checkpoints

@@ -22,6 +22,7 @@ func growableOptions() Options {
 // A batch larger than a segment waits for a larger segment. Other batches do not wait.
 func TestSegmentsGrowForALargeBatch(t *testing.T) {
 	r := newHarness(5, simdisk.PosixMin, growableOptions())
+	defer r.kernel.End()
 	r.mustOpen()
 	var issued history
 	waits := 0
@@ -60,6 +61,7 @@ func TestLargeBatchIsRewrittenBeyondASmallSegment(t *testing.T) {
 	sample.Skip(t)
 	for seed := range uint64(100) {
 		r := newHarness(seed, simdisk.PosixMin, growableOptions())
+		defer r.kernel.End()
 		var issued history
 		openAndGrow := func() {
 			r.mustOpen()
@@ -97,6 +99,7 @@ func TestLargeBatchIsRewrittenBeyondASmallSegment(t *testing.T) {
 // On a full disk, the batch is rejected with the reason, and the journal keeps working.
 func TestSegmentsDoNotGrowOnAFullDisk(t *testing.T) {
 	r := newHarness(6, simdisk.PosixMin, growableOptions())
+	defer r.kernel.End()
 	r.mustOpen()
 	r.advance(time.Second)
 	var issued history
@@ -126,6 +129,7 @@ func TestSegmentsDoNotGrowOnAFullDisk(t *testing.T) {
 // A failed growth whose batch was never retried does not reject a batch long after the shortage.
 func TestStaleGrowthShortageIsNotReported(t *testing.T) {
 	r := newHarness(6, simdisk.PosixMin, growableOptions())
+	defer r.kernel.End()
 	r.mustOpen()
 	r.advance(time.Second)
 	r.machine.SetCapacity(1)
@@ -173,6 +177,7 @@ func TestLongEntriesLeaveRoomForALargeBatch(t *testing.T) {
 	o := smallOptions
 	o.CommitBytesMax, o.ChunkBytes = 32<<10, 64<<10
 	r := newHarness(1, simdisk.Ordered, o)
+	defer r.kernel.End()
 	r.mustOpen()
 	r.step(func() {
 		for i := range 4 {

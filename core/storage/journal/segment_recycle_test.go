@@ -14,6 +14,7 @@ import (
 // have no witness until then (rule J4).
 func TestANewSpareEndsTheWaitForTheNextSegment(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin, smallOptions)
+	defer r.kernel.End()
 	r.mustOpen()
 	r.advance(time.Second)
 	j, spare := r.journal, &segment{number: 1000, bytes: uint32(smallOptions.SegmentBytes)}
@@ -43,6 +44,7 @@ func TestSparesBeyondTheSizeLimitAreRemoved(t *testing.T) {
 	larger := smallOptions
 	larger.BytesMax *= 4
 	r := newHarness(1, simdisk.PosixMin, larger)
+	defer r.kernel.End()
 	r.recyclesAll = true
 	r.mustOpen()
 	countSegments := func() int {
