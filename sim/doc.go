@@ -204,7 +204,7 @@
 //     before the first unsynced commit.
 //   - unclean: a replica falls behind, the ISR is killed, and the operator elects that replica: the
 //     records that it has. The others must have set the rest aside when they rejoin the ISR.
-//   - downgrade: a node's connections drop the tagged fields that release 0.4 lacks: everything.
+//   - downgrade: a node's connections drop the extensions that an earlier release lacks: everything.
 //
 // A third of these plans have tiered topics.
 //

@@ -3,6 +3,7 @@ package main
 import (
 	_ "embed"
 	"fmt"
+	"os"
 	"strings"
 
 	"barnabas/core/api"
@@ -62,6 +63,13 @@ request sent to it directly, as a broker would. See [SECURITY](SECURITY.md#reque
 	}
 	b.WriteString("\n" + differencesSection)
 	b.WriteString(`
+## Extensions
+
+Barnabas adds these tagged fields to Kafka's messages. Apache Kafka, its clients and earlier releases skip them.
+[UPGRADING](UPGRADING.md#while-releases-are-mixed) lists what a cluster lacks while one of its nodes does.
+
+` + extensionsTable())
+	b.WriteString(`
 ## Records
 
 Brokers write records into internal topics. These have Kafka's formats in all their versions: the metadata records, control
@@ -85,6 +93,15 @@ acks, codec and idempotence (` + "`.ci/parts/40-kcat`" + `).
 `)
 	b.WriteString(clientsTable + "\n" + applicationsSection)
 	return b.String()
+}
+
+// extensionsTable returns the table that core/protocol/generate writes.
+func extensionsTable() string {
+	table, err := os.ReadFile("../../core/protocol/testdata/extensions.md")
+	if err != nil {
+		panic(err)
+	}
+	return string(table)
 }
 
 func countAPIs(all func(func(protocol.API) bool)) (n int) {

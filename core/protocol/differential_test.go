@@ -267,60 +267,7 @@ func kafkaName(ours reflect.Type, field int) string {
 	return cmp.Or(renamed[ours.Name()+"."+name], name)
 }
 
-// extensions are the tagged fields that Kafka does not have. They are the last fields of their structs.
-var extensions = map[string]bool{
-	"BrokerHeartbeatRequest.CorruptReplicas": true,
-	"FetchRequest.Repair":                    true,
-	"FetchResponse.Repair":                   true,
-
-	"BrokerHeartbeatRequest.LogSummaries": true,
-	"BrokerRegistrationRequest.Shutdown":  true,
-	"DescribeLogDirsResult.Health":        true,
-	"DescribeLogDirsResult.Blocked":       true,
-	"DeleteRecordsPartition.Loss":         true,
-	"DescribeLogDirsPartition.Tiered":     true,
-	"FetchPartition.Cleanup":              true,
-	"FetchPartitionData.Cleanup":          true,
-	"FetchRequest.WallClockMs":            true,
-	"FetchResponse.WallClockMs":           true,
-	"FetchRequest.FullStateKinds":         true,
-	"FetchResponse.CoordinatorSizes":      true,
-
-	"DescribeLogDirsRequest.IncludeConditions": true,
-	"DescribeLogDirsResult.Conditions":         true,
-	"ListOffsetsPartition.Scan":                true,
-	"ListOffsetsPartitionResponse.Scanned":     true,
-
-	"DescribeClusterRequest.Backup":  true,
-	"DescribeClusterResponse.Backup": true,
-
-	"BrokerHeartbeatRequest.LogRanks": true,
-	"EnvelopeRequest.ClusterId":       true,
-
-	"BrokerHeartbeatRequest.StoreClaim":     true,
-	"BrokerHeartbeatRequest.StoredWriter":   true,
-	"BrokerHeartbeatRequest.ReplacedWriter": true,
-	"BrokerHeartbeatRequest.ReleasedTopics": true,
-	"FetchPartition.NeedsEpochStart":        true,
-	"FetchPartitionData.EpochStartOffset":   true,
-
-	"BrokerHeartbeatRequest.AppliesDeletions": true,
-	"BrokerHeartbeatResponse.MissedDeletions": true,
-	"BrokerHeartbeatRequest.Health":           true,
-	"BrokerHeartbeatResponse.Health":          true,
-	"BrokerHeartbeatRequest.MinIsr":           true,
-	"BrokerHeartbeatRequest.Slowness":         true,
-	"FetchPartitionData.LastDeletedEpoch":     true,
-
-	"FetchPartition.NeedsCompleteLog": true,
-	"FetchPartition.StartBySize":      true,
-	"FetchPartitionData.Purges":       true,
-	"FetchPartitionData.LastChecksum": true,
-	"FetchPartition.CleanEnd":         true,
-	"FetchPartitionData.CleanEnd":     true,
-}
-
-// kafkaFieldCount returns the number of a struct's fields, excluding any extension.
+// kafkaFieldCount returns the number of a struct's fields without the extensions, which come last.
 func kafkaFieldCount(ours reflect.Type) int {
 	n := ours.NumField()
 	for n > 0 && extensions[ours.Name()+"."+ours.Field(n-1).Name] {

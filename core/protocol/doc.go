@@ -31,6 +31,7 @@
 // in wire order, indented two spaces more than their parent:
 //
 //	NAME TYPE [VERSIONS] [null [VERSIONS]] [= DEFAULT] [tag NUMBER] [inflexible] [ignorable]
+//	          [extension RELEASE]
 //
 //	TYPE        bool int8 int16 uint16 int32 uint32 int64 float64 string bytes records uuid,
 //	            error (an int16 of type [Error]) or a struct name; the prefix [] makes an array
@@ -42,6 +43,7 @@
 //	tag         the field is a tagged field from its first version on
 //	inflexible  a string that keeps its non-compact length in flexible versions
 //	ignorable   a value that the version cannot carry is dropped instead of causing an error
+//	extension   Kafka lacks the field, and this release of Barnabas, such as 0.8, added it
 //
 // A struct's fields follow its first mention, and later mentions in the same file refer to the same
 // struct. Struct names become Go type names, so they must be unique in this package. They are
@@ -50,7 +52,9 @@
 // errors.txt lists the error codes as CODE NAME [retriable] : description. The definitions in the
 // test directory generate test files and appear in no table.
 //
-// Tags from 50 on are extensions that only Barnabas sends and reads. Other peers skip them.
+// Tags from 50 on are extensions that only Barnabas sends and reads. Other peers skip them. Each
+// needs its release and a comment, and so does a tagged field that is added to an extension's struct.
+// The table in docs/PROTOCOL.md and the simulator's imitation of earlier releases follow from them.
 //
 // # Code
 //

@@ -44,7 +44,7 @@ type Fault struct {
 	//     MaxProcedureSteps, it interrupts recover-quorum once.
 	Number uint64
 	Files  string // a pattern of the affected files
-	How    string // Split: the peers; Damage, RotLast: the corruption; Aim: a Sight
+	How    string // Split: the peers; Damage, RotLast: the corruption; Aim: a Sight; Downgrade: a release
 	// Flag is an option that depends on the kind:
 	//   - Power: other brokers lose power at the same time.
 	//   - Damage: the process is also killed.
@@ -116,7 +116,7 @@ const (
 	Tier                      // a client changes a topic's tiered storage configs
 	DamageReplica             // any file of a node in a cluster is corrupted, truncated or removed (D9, FileRemoved)
 	Unclean                   // a replica falls behind, the ISR is killed, and an unclean election follows (P1)
-	Downgrade                 // the broker restarts without the inter-broker fields of this release (P5)
+	Downgrade                 // the broker restarts without the inter-broker fields that an earlier release lacks (P5)
 	Mistake                   // an operator restarts the broker, or without one all nodes, in a wrong environment
 	Procedure                 // an operator runs a documented procedure on the broker
 	Rack                      // the broker and the next nodes lose power at once, and restart within Down (P2)
@@ -136,6 +136,7 @@ type kindSyntax struct {
 	variants                                    []string // the valid values of How, or nil
 	hasShift                                    bool     // For is a signed offset
 	hasRule, hasTopic, hasDelay                 bool
+	hasRelease                                  bool // How is a release, and optional
 	hasLimits                                   bool // followed by an optional For
 	mayOmitBroker                               bool
 	numberName, flagName                        string // keywords of Number and Flag; "" if unused
@@ -183,7 +184,7 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		Tier:          {name: "tier", variants: TierChanges(), hasTopic: true},
 		DamageReplica: {name: "damage-replica", hasBroker: true, hasDown: true, hasFiles: true, variants: ReplicaDamages(), flagName: "kill", corruptsAtRest: true},
 		Unclean:       {name: "unclean", hasDown: true, hasFor: true, losesData: true},
-		Downgrade:     {name: "downgrade", hasBroker: true, hasDown: true, hasFor: true},
+		Downgrade:     {name: "downgrade", hasBroker: true, hasRelease: true, hasDown: true, hasFor: true},
 		Mistake:       {name: "mistake", hasBroker: true, mayOmitBroker: true, variants: Mistakes(), hasFor: true, hasDown: true, flagName: "kill"},
 		Procedure:     {name: "procedure", hasBroker: true, variants: Procedures(), hasFor: true, numberName: "steps", minNumber: 1, maxNumber: MaxProcedureSteps, hasDown: true, flagName: "twice"},
 		Rack:          {name: "rack", hasBroker: true, hasDown: true, numberName: "nodes", minNumber: 2, maxNumber: maxBrokers},

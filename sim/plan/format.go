@@ -175,6 +175,9 @@ func (w *writer) fault(f *Fault) {
 	if r.variants != nil {
 		words = append(words, f.How)
 	}
+	if r.hasRelease && f.How != "" {
+		words = append(words, "release", f.How)
+	}
 	if r.hasFiles {
 		words = append(words, "files", quotable(f.Files))
 	}

@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/net/fault"
+	"barnabas/sim/internal/extension"
 	"barnabas/sim/simdisk"
 )
 
@@ -405,6 +406,12 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 func (l *lineScanner) faultFields(f *Fault, row *kindSyntax) {
 	if row.variants != nil {
 		f.How = l.oneOf("variant of "+row.name, row.variants)
+	}
+	if row.hasRelease && l.accept("release") {
+		f.How = l.word()
+		if _, ok := extension.ParseRelease(f.How); !ok {
+			l.failf("got the release %q, want one such as 0.7", f.How)
+		}
 	}
 	if row.hasFiles {
 		l.expect("files")

@@ -45,7 +45,7 @@ var faultMeanings = [numKinds]string{
 	Tier:          "Changes the topic's tiered storage configs.",
 	DamageReplica: "Corrupts, truncates or removes a file of a node in a cluster.",
 	Unclean:       "A replica falls behind, the ISR is killed, and an unclean election follows.",
-	Downgrade:     "Restarts the broker without this release's inter-broker fields.",
+	Downgrade:     "Restarts the broker without the protocol extensions that the release, by default 0.4, lacks.",
 	Mistake:       "An operator restarts the broker, or all nodes, with this part of the environment wrong.",
 	Procedure:     "An operator runs this many steps of a documented procedure; with twice, each is repeated.",
 	Rack:          "This node and the next ones lose power at once.",
@@ -69,6 +69,7 @@ func (k Kind) syntax() lineSyntax {
 	add(row.hasBroker && !row.mayOmitBroker, "broker N")
 	add(row.mayOmitBroker, "[broker N]")
 	add(row.variants != nil, choice(row.variants))
+	add(row.hasRelease, "[release RELEASE]")
 	add(row.hasFiles, "files PATTERN")
 	add(row.hasLimits, limitsForm+" [for DURATION]")
 	add(row.hasFor, "for DURATION")

@@ -59,6 +59,8 @@ type field struct {
 	tag          int    // -1 if not tagged
 	inflexible   bool
 	ignorable    bool
+	release      string // that added an extension; "" for Kafka's fields
+	purpose      string // the comment on its line
 }
 
 // parse parses one file. It yields one definition, or two for the key and value of an internal
@@ -66,7 +68,7 @@ type field struct {
 func parse(text string) ([]*definition, error) {
 	p := &parser{structs: map[string]*structure{}}
 	for i, line := range strings.Split(text, "\n") {
-		line, _, _ = strings.Cut(line, "#")
+		line, p.comment, _ = strings.Cut(line, "#")
 		line = strings.TrimRight(line, " ")
 		if line == "" {
 			continue
@@ -132,6 +134,7 @@ type parser struct {
 	def     *definition  // the definition that receives fields
 	stack   []*structure // the enclosing structs, outermost first
 	structs map[string]*structure
+	comment string // of the current line
 }
 
 func (p *parser) parseLine(line string) error {
@@ -163,6 +166,10 @@ func (p *parser) parseLine(line string) error {
 		if other.tag >= 0 && other.tag == f.tag {
 			return fmt.Errorf("%s has a duplicate tag %d", owner.name, f.tag)
 		}
+	}
+	f.purpose = strings.TrimSpace(p.comment)
+	if err := p.checkExtension(f); err != nil {
+		return err
 	}
 	owner.fields = append(owner.fields, f)
 	if f.structure != nil && len(f.structure.fields) == 0 {
@@ -287,12 +294,14 @@ func (f *field) parseOptions(words []string) error {
 				}
 				f.nullable, words = v.intersect(f.versions), words[1:]
 			}
-		case "=", "tag":
+		case "=", "tag", "extension":
 			if len(words) == 0 {
 				return fmt.Errorf("missing value after %q", word)
 			}
 			if word == "=" {
 				f.defaultValue = words[0]
+			} else if word == "extension" {
+				f.release = words[0]
 			} else if tag, err := strconv.Atoi(words[0]); err != nil {
 				return err
 			} else {

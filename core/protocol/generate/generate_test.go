@@ -33,7 +33,7 @@ func TestCommittedFilesMatchTheDefinitions(t *testing.T) {
 }
 
 func TestGeneratingTwiceGivesTheSame(t *testing.T) {
-	dir := t.TempDir()
+	dir := filepath.Join(t.TempDir(), "core", "protocol") // some files lie outside the package
 	if err := os.CopyFS(filepath.Join(dir, "definitions"), os.DirFS("../definitions")); err != nil {
 		t.Fatal(err)
 	}
@@ -80,6 +80,11 @@ func TestBadDefinitionsAreRejected(t *testing.T) {
 		{"record 1 X 0 flexible 0+\n  A string tag", `missing value after "tag"`},
 		{"record 1 X 0 flexible 0+\n  A string\n  A string", "duplicate field A"},
 		{"record 1 X 0 flexible 0+\n  A int8 tag 1\n  B int8 tag 1", "duplicate tag 1"},
+		{"header X 0 flexible 0+\n  A int8 tag 50 # why", "needs its release"},
+		{"header X 0 flexible 0+\n  A int8 tag 50 extension 0.8.1 # why", "needs its release"},
+		{"header X 0 flexible 0+\n  A int8 tag 50 extension 0.8", "needs a comment"},
+		{"header X 0 flexible 0+\n  A int8 tag 1 extension 0.8 # why", "a tag of at least 50"},
+		{"header X 0 flexible 0+\n  A B tag 50 extension 0.8 # why\n    C int8 tag 0", "C: Kafka has no such field"},
 	} {
 		if _, err := parse(c.text); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q gives %v, not %q", c.text, err, c.want)
@@ -124,9 +129,6 @@ func TestNullDefaultsAreKafkas(t *testing.T) {
 		t.Errorf("only %d defaults are null", len(ours))
 	}
 }
-
-// minExtensionTag is the lowest tag of the fields that Kafka does not have.
-const minExtensionTag = 50
 
 func nullsBelow(path string, s *structure, out map[string]bool) {
 	for _, f := range s.fields {

@@ -65,6 +65,9 @@ func generate(dir string) (map[string][]byte, error) {
 	if files[errorCodesFile], err = emitErrorCodes(defs); err != nil {
 		return nil, err
 	}
+	if err := emitExtensions(defs, files); err != nil {
+		return nil, err
+	}
 	// Test-only messages appear in no table.
 	more, err := generateDir(filepath.Join(dir, "test"), ".gen_test.go", files)
 	if err != nil {

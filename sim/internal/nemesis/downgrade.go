@@ -13,18 +13,20 @@ import (
 	"barnabas/core/task"
 	"barnabas/sim/internal/budget"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/extension"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/simworld"
 )
 
-// Downgrade restarts the broker as release 0.4, and after For as the current one.
+// Downgrade restarts the broker as an earlier release, and after For as the current one.
 //
 // A node of that release neither sends nor reads the tagged fields that were added to requests between
 // nodes since. The fault drops those fields on all connections of a node, so both ends take their paths
-// for mixed releases. The node still runs the current code, and no guarantee is lowered.
+// for mixed releases. The node still runs the current code.
 type Downgrade struct {
 	Header
 	Down, For time.Duration
+	Release   string `plan:"How"` // "" means 0.4
 }
 
 // Effect implements Fault.
@@ -36,54 +38,19 @@ func (f *Downgrade) Effect() Effect {
 }
 
 func (f *Downgrade) inject(n *Nemesis, _ *machine.Broker) {
-	f.restart(n, true)
-	n.After(f.For, func() { f.restart(n, false) })
+	release, _ := extension.ParseRelease(cmp.Or(f.Release, "0.4"))
+	f.restart(n, &release)
+	n.After(f.For, func() { f.restart(n, nil) })
 }
 
-func (f *Downgrade) restart(n *Nemesis, isDowngraded bool) {
+func (f *Downgrade) restart(n *Nemesis, release *extension.Release) {
 	if n.Healed {
 		return
 	}
 	b := n.Broker(f.Broker)
-	n.states[b].isDowngraded = isDowngraded
+	n.states[b].nextRelease = release
 	if !b.Stopping {
 		n.Stop(b, f.ID, Restart{Down: f.Down})
-	}
-}
-
-// dropNewFields resets the fields of the message that release 0.4 lacks.
-func dropNewFields(m protocol.Message) {
-	switch m := m.(type) {
-	case *protocol.BrokerHeartbeatRequest:
-		m.CorruptReplicas, m.LogRanks, m.ReleasedTopics = nil, nil, nil
-		m.AppliesDeletions, m.Health, m.Slowness, m.MinIsr = false, 0, 0, 0
-		m.StoreClaim, m.StoredWriter, m.ReplacedWriter = 0, "", ""
-	case *protocol.BrokerHeartbeatResponse:
-		m.Health = nil
-	case *protocol.EnvelopeRequest:
-		m.ClusterId = ""
-	case *protocol.FetchRequest:
-		m.Repair, m.WallClockMs = nil, 0
-		m.FullStateKinds = 0
-		for _, topic := range m.Topics {
-			for i := range topic.Partitions {
-				topic.Partitions[i].NeedsEpochStart, topic.Partitions[i].Cleanup = false, protocol.FetchFollowerCleanup{}
-				topic.Partitions[i].NeedsCompleteLog = false
-				topic.Partitions[i].StartBySize = -2
-				topic.Partitions[i].CleanEnd = protocol.FetchFollowerCleanEnd{}
-			}
-		}
-	case *protocol.FetchResponse:
-		m.Repair, m.WallClockMs = nil, 0
-		m.CoordinatorSizes = nil
-		for _, topic := range m.Responses {
-			for i := range topic.Partitions {
-				topic.Partitions[i].EpochStartOffset, topic.Partitions[i].Cleanup = -1, protocol.FetchLeaderCleanup{}
-				topic.Partitions[i].LastDeletedEpoch, topic.Partitions[i].LastChecksum = -2, -2
-				topic.Partitions[i].Purges = protocol.FetchPurges{}
-				topic.Partitions[i].CleanEnd = protocol.FetchLeaderCleanEnd{}
-			}
-		}
 	}
 }
 
@@ -98,7 +65,8 @@ type mixedNetwork struct {
 
 // Dial implements env.Network.
 func (n mixedNetwork) Dial(address string, options env.ConnOptions, handler env.ConnHandler) *task.Pending[env.Conn] {
-	c := &mixedConn{handler: handler, events: n.nemesis.Events, from: n.nemesis.states[n.broker], fetchVersions: make(map[int32]int16)}
+	c := &mixedConn{handler: handler, events: n.nemesis.Events, from: n.nemesis.states[n.broker]}
+	c.inFlight = make(map[int32]rewrittenRequest)
 	host, _, _ := strings.Cut(address, ":")
 	for _, b := range n.nemesis.Brokers {
 		if host == simworld.HostName(int(b.ID)) || strings.HasPrefix(b.Address, host+":") {
@@ -119,10 +87,16 @@ func (n mixedNetwork) Dial(address string, options env.ConnOptions, handler env.
 // mixedConn is a connection of a mixedNetwork, and its handler.
 type mixedConn struct {
 	env.Conn
-	handler       env.ConnHandler
-	events        machine.Events
-	from, to      *brokerState
-	fetchVersions map[int32]int16 // of the rewritten fetches in flight, by correlation ID
+	handler  env.ConnHandler
+	events   machine.Events
+	from, to *brokerState
+	inFlight map[int32]rewrittenRequest // by correlation ID
+}
+
+// rewrittenRequest has what it takes to rewrite the response too.
+type rewrittenRequest struct {
+	key, version int16
+	release      extension.Release
 }
 
 // rewriteBudget bounds the memory for decoding one message.
@@ -130,24 +104,27 @@ const rewriteBudget = 64 << 20
 
 // Send implements env.Conn. The parts are one request with its length prefix.
 func (c *mixedConn) Send(parts [][]byte, sent func()) {
-	if c.from.runsPreviousRelease || c.to.runsPreviousRelease {
-		parts = [][]byte{c.rewriteRequest(slices.Concat(parts...))}
+	release := c.from.release
+	if other := c.to.release; release == nil || other != nil && other.Before(*release) {
+		release = other
+	}
+	if release != nil {
+		parts = [][]byte{c.rewriteRequest(slices.Concat(parts...), *release)}
 	}
 	c.Conn.Send(parts, sent)
 }
 
-func (c *mixedConn) rewriteRequest(frame []byte) []byte {
+func (c *mixedConn) rewriteRequest(frame []byte, release extension.Release) []byte {
 	r, w := protocol.NewReader(frame[4:], rewriteBudget), protocol.NewWriter(nil)
 	h, err := protocol.DecodeRequestHeader(r)
-	if err != nil || !slices.Contains([]int16{protocol.KeyFetch, protocol.KeyBrokerHeartbeat, protocol.KeyEnvelope}, h.RequestApiKey) {
-		return frame
+	if err != nil {
+		panic(err)
 	}
-	if h.RequestApiKey == protocol.KeyFetch {
-		c.fetchVersions[h.CorrelationId] = h.RequestApiVersion
-	}
+	c.inFlight[h.CorrelationId] = rewrittenRequest{h.RequestApiKey, h.RequestApiVersion, release}
 	m := protocol.NewRequest(h.RequestApiKey)
 	m.Decode(r, h.RequestApiVersion)
-	dropNewFields(m)
+	release.Drop(&h)
+	release.Drop(m)
 	if err := cmp.Or(r.Done(), protocol.EncodeRequest(w, h, m)); err != nil {
 		panic(err)
 	}
@@ -160,29 +137,34 @@ func (c *mixedConn) rewriteRequest(frame []byte) []byte {
 // OnFrame implements env.ConnHandler.
 func (c *mixedConn) OnFrame(f *env.Frame) {
 	id := int32(binary.BigEndian.Uint32(f.Bytes))
-	version, ok := c.fetchVersions[id]
-	if !ok || isFromWrongNode(f.Bytes) {
+	request, ok := c.inFlight[id]
+	if !ok {
 		c.handler.OnFrame(f)
 		return
 	}
-	delete(c.fetchVersions, id)
-	w := protocol.NewWriter(nil)
-	_, m, err := protocol.DecodeResponse(protocol.NewReader(f.Bytes, rewriteBudget), protocol.KeyFetch, version)
-	if err == nil {
-		dropNewFields(m)
-		err = protocol.EncodeResponse(w, version, id, m)
-	}
-	if err != nil {
-		panic(err)
-	}
-	c.handler.OnFrame(&env.Frame{Bytes: w.Bytes()[4:], Free: func(*env.Frame) { f.Release() }})
+	delete(c.inFlight, id)
+	c.handler.OnFrame(&env.Frame{Bytes: request.rewriteResponse(f.Bytes), Free: func(*env.Frame) { f.Release() }})
 }
 
-// isFromWrongNode reports whether a response with a flexible header is a rejection without a body.
-func isFromWrongNode(frame []byte) bool {
+// rewriteResponse takes and returns a frame without its length prefix.
+func (q rewrittenRequest) rewriteResponse(frame []byte) []byte {
+	api, _ := protocol.APIByKey(q.key)
+	r, w := protocol.NewReader(frame, rewriteBudget), protocol.NewWriter(nil)
 	var h protocol.ResponseHeader
-	h.Decode(protocol.NewReader(frame, rewriteBudget), 1)
-	return h.WrongNode != ""
+	h.Decode(r, api.ResponseHeaderVersion(q.version))
+	if h.WrongNode != "" { // there is no body, and only a release that knows this field provokes it
+		return frame
+	}
+	m := protocol.NewResponse(q.key)
+	m.Decode(r, q.version)
+	q.release.Drop(&h)
+	q.release.Drop(m)
+	h.Encode(w, api.ResponseHeaderVersion(q.version))
+	m.Encode(w, q.version)
+	if err := cmp.Or(r.Done(), w.Err()); err != nil {
+		panic(err)
+	}
+	return w.Bytes()
 }
 
 // OnClose implements env.ConnHandler.

@@ -7,6 +7,7 @@ import (
 	"barnabas/sim/internal/budget"
 	"barnabas/sim/internal/check"
 	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/extension"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/obligation"
 	"barnabas/sim/internal/outage"
@@ -54,14 +55,14 @@ type Nemesis struct {
 // brokerState has the faults that are armed on a broker's machine, or have lasting state there. Each
 // pointer may be nil.
 type brokerState struct {
-	errors              []diskError    // active and past
-	hasFailedSync       bool           // in the current process, under durability=replicated
-	mayHaveLostCache    bool           // it has had a power loss or a fatal I/O error since it was last up
-	snapshots           []diskSnapshot // oldest first
-	reached             []string       // the probes and log events of the current step; see watchesProbes
-	environment         *environment   // the wrong one of the latest process
-	isDowngraded        bool           // its next process is of the previous release
-	runsPreviousRelease bool           // the current one is
+	errors           []diskError    // active and past
+	hasFailedSync    bool           // in the current process, under durability=replicated
+	mayHaveLostCache bool           // it has had a power loss or a fatal I/O error since it was last up
+	snapshots        []diskSnapshot // oldest first
+	reached          []string       // the probes and log events of the current step; see watchesProbes
+	environment      *environment   // the wrong one of the latest process
+	// release and nextRelease are those of the current and the next process, or nil for this one.
+	release, nextRelease *extension.Release
 
 	crashAfterTruncation  *DeposedLeader
 	crashAfterCreateTopic *CrashAfterCreateTopic

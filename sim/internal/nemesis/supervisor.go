@@ -26,7 +26,7 @@ func (n *Nemesis) Start(b *machine.Broker) {
 	for i := range state.errors {
 		state.errors[i].firedAtStart = state.errors[i].Fired
 	}
-	state.runsPreviousRelease = state.isDowngraded
+	state.release = state.nextRelease
 	if n.MixesReleases {
 		e.Network = mixedNetwork{e.Network, e.Loop, n, b}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/sim/internal/extension"
 	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
@@ -127,11 +128,12 @@ func (g *generator) genMixedReleases() {
 	})
 	g.Set("log.cleaner.delete.retention.ms", "86400000")
 	rnd := g.sequenceAt(rng.StreamCompound, 2<<32)
+	release := pick(g.sequenceAt(rng.StreamCompound, 9<<32), extension.EarlierReleases()...)
 	for id := range int32(g.Brokers()) {
 		if id == 0 || rnd.oneIn(2) {
 			g.addFault(&nemesis.Downgrade{
 				Header: on(id+1, rnd.upTo(g.Virtual/2)), Down: rnd.upTo(time.Second),
-				For: rnd.upTo(2 * g.Virtual),
+				For: rnd.upTo(2 * g.Virtual), Release: release.String(),
 			})
 		}
 	}
