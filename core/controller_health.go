@@ -5,7 +5,9 @@ import (
 
 	"barnabas/core/event"
 	"barnabas/core/internal/health"
+	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 )
 
@@ -16,12 +18,13 @@ import (
 
 // reportedHealth is what the active controller knows of one broker's health.
 type reportedHealth struct {
-	report      health.Report
-	isDiskFull  bool
-	proofOffset int64 // the record that another broker must apply, or 0 if none was appended
-	givesWay    bool  // it is or was stuck, and another broker has applied that record
-	slow        slowTrials
-	minISR      int // the default that it applies as a leader, or 0 for 1 and for releases before 0.9
+	report       health.Report
+	isDiskFull   bool
+	proofOffset  int64 // the record that another broker must apply, or 0 if none was appended
+	givesWay     bool  // it is or was stuck, and another broker has applied that record
+	slow         slowTrials
+	minISR       int    // the default that it applies as a leader, or 0 for 1 and for releases before 0.9
+	safetyValues string // "" for releases before 0.9
 }
 
 func (h reportedHealth) isImpaired() bool { return h.isDiskFull || h.givesWay || h.slow.givesWay() }
@@ -36,6 +39,7 @@ func (s *brokerSessions) assess(m *protocol.BrokerHeartbeatRequest) (mustFence b
 	}
 	h := s.health.At(id)
 	h.report, h.minISR = health.Report(m.Health), int(m.MinIsr)
+	h.safetyValues = m.SafetyConfigs
 	h.slow.onReport(health.Slowness(m.Slowness))
 	isRecovering := h.report == health.ReportRecovering
 	switch {
@@ -65,6 +69,9 @@ func (s *brokerSessions) isDispensable(id int32) bool {
 	c := s.broker.controller
 	if !c.IsDispensable(id) {
 		return false
+	}
+	if mutant.On(planted.LeaderMinISRIgnored) {
+		return true
 	}
 	for name, topic := range c.Image().Topics.All {
 		if _, hasOwn := c.Image().Setting(name, minISRConfig); hasOwn {

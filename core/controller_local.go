@@ -76,6 +76,7 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 		response.MissedDeletions = &protocol.BrokerHeartbeatDeletions{LogSummaries: metadata.EncodeLogSummaries(missed)}
 	}
 	response.Health = l.b.sessions.healthVerdict(m)
+	response.DifferingConfigs = l.b.sessions.differingConfigs(m.BrokerId)
 	isAccepted := response.ErrorCode == protocol.ErrNone
 	if len(records) > 0 {
 		l.b.controller.LogDataLoss(l.b.env.Talk, records)
@@ -126,6 +127,7 @@ func cloneHeartbeat(m *protocol.BrokerHeartbeatRequest) *protocol.BrokerHeartbea
 	c.CorruptReplicas, c.ReleasedTopics = bytes.Clone(m.CorruptReplicas), bytes.Clone(m.ReleasedTopics)
 	c.LogSummaries, c.LogRanks = bytes.Clone(m.LogSummaries), bytes.Clone(m.LogRanks)
 	c.StoredWriter, c.ReplacedWriter = strings.Clone(m.StoredWriter), strings.Clone(m.ReplacedWriter)
+	c.SafetyConfigs = strings.Clone(m.SafetyConfigs)
 	return &c
 }
 

@@ -33,6 +33,9 @@ type brokerHealth struct {
 	committedEnd int64        // metadata that this broker must reach
 	isFenced     bool
 	hasGivenWay  bool
+
+	differingConfigs   []string // see controller_safety_configs.go
+	configsDifferSince task.Instant
 }
 
 func (h *brokerHealth) now() task.Instant { return h.broker.env.Loop.Now() }
@@ -80,7 +83,7 @@ func (h *brokerHealth) hasSession() bool {
 // report adds this broker's health to a heartbeat.
 func (h *brokerHealth) report(m *protocol.BrokerHeartbeatRequest) {
 	m.Health, m.WantFence = int8(h.monitor.Report()), h.lacksSpaceForMetadata()
-	m.Slowness = int8(h.slowDisk.slowness())
+	m.Slowness, m.SafetyConfigs = int8(h.slowDisk.slowness()), safetyValues(h.broker.config)
 	if minISR := h.broker.topicConfig("").Int(minISRConfig); minISR > 1 {
 		m.MinIsr = int32(minISR)
 	}
@@ -105,6 +108,10 @@ func (h *brokerHealth) onHeartbeat(
 	}
 	h.contactEnd, h.wasPaused = h.now().Add(h.monitor.Timeout), false
 	h.isFenced, h.hasGivenWay, h.committedEnd = response.IsFenced, verdict.HasGivenWay, verdict.CommittedEnd
+	if len(h.differingConfigs) == 0 {
+		h.configsDifferSince = h.now()
+	}
+	h.differingConfigs = response.DifferingConfigs
 	h.broker.replicas.SetImpairedBrokers(verdict.ImpairedBrokers)
 	h.slowDisk.onHeartbeat(health.Slowness(m.Slowness), verdict.SlowBrokers)
 	h.check()

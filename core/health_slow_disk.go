@@ -56,15 +56,24 @@ func (w *slowDiskWatch) sample() {
 	}
 }
 
-// diskWork returns what the disk has completed since the start, without the optional work for which no
-// client or replica waits. The scheduler holds that work back, so it excuses no stall.
+// diskWork returns the work that can explain a stalled write, which is what storing records has cost
+// the disk since the start. The scheduler keeps all other classes from filling the device's queue (rule
+// A12). If they proceed while a write stalls, they have overtaken it, and are no cause of its delay.
 func (b *Broker) diskWork() (sum health.Work) {
 	for _, class := range b.directory.IOCounts().ByClass {
-		if class.Class == ioclass.Scrub || class.Class == ioclass.Compaction || class.Class == ioclass.Upload {
-			continue
+		explainsStall := isOnWritePath(class.Class)
+		if mutant.On(planted.ReadsExcuseStall) {
+			explainsStall = true
 		}
-		sum.Bytes += class.Bytes
-		sum.Operations += class.Operations
+		if explainsStall {
+			sum.Bytes += class.Bytes
+			sum.Operations += class.Operations
+		}
 	}
 	return sum
+}
+
+// isOnWritePath reports whether the class's share of the device grows with the commits.
+func isOnWritePath(c ioclass.Class) bool {
+	return c == ioclass.Commit || c == ioclass.Preallocation || c == ioclass.Writeback || c == ioclass.Checkpoint
 }

@@ -60,6 +60,7 @@ type Metrics struct {
 	NotPreferred      int // led partitions whose preferred leader is another broker
 	RackDiversityLost int // led partitions that span fewer racks than they could
 	LowReplication    int // led partitions of coordinators that have too few replicas for the cluster
+	DifferingConfigs  int // safety configs whose values differ between nodes; only one broker counts them
 	Offline           int // corrupt offset ranges
 	LogBytes          int64
 	Quarantined       map[string]int64 // bytes that are set aside, by kind; nil until the replicas are loaded
@@ -209,6 +210,7 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 	m.Node.MissingBrokers = b.findMissingBrokers(t)
 	placement := b.checkPlacement(t)
 	m.RackDiversityLost, m.LowReplication = len(placement.fewRacks), len(placement.lowReplication)
+	m.DifferingConfigs = len(b.health.differingConfigs)
 	m.ReassignmentProgress = b.reassignments.at
 	for name, traffic := range b.replicas.Traffic {
 		if n := len(m.ByTopic); n > 0 && m.ByTopic[n-1].Topic == name {

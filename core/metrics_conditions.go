@@ -50,6 +50,9 @@ func (b *Broker) describeConditions(t *task.Task) []protocol.DescribeLogDirsCond
 	if at := b.reassignments.at; at != 0 {
 		add("reassignment-stalled", int64(now-at), "the reassignments of the partitions that it leads make no progress")
 	}
+	for _, sentence := range b.health.differingConfigs {
+		add("configs-differ", b.env.Loop.Now().Sub(b.health.configsDifferSince).Milliseconds(), "%s", sentence)
+	}
 	for _, s := range b.rejections.All {
 		if api, _ := protocol.APIByKey(s.APIKey); !s.hasEnded(b.env.Loop.Now()) {
 			add("rejections", s.last.Sub(s.first).Milliseconds(), "%s requests keep failing with %s", api.Name, s.Error.Name())

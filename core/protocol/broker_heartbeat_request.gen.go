@@ -15,6 +15,7 @@ type BrokerHeartbeatRequest struct {
 	Health                int8   // tag 51
 	Slowness              int8   // tag 52
 	MinIsr                int32  // tag 53
+	SafetyConfigs         string // tag 54
 	StoreClaim            int64  // tag 55
 	StoredWriter          string // tag 56
 	ReplacedWriter        string // tag 57
@@ -88,6 +89,9 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 		if m.MinIsr != 0 {
 			sent |= 1 << 53
 		}
+		if m.SafetyConfigs != "" {
+			sent |= 1 << 54
+		}
 		if m.StoreClaim != 0 {
 			sent |= 1 << 55
 		}
@@ -133,6 +137,8 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 				c.int8(&m.Slowness, "BrokerHeartbeatRequest.Slowness")
 			case t.tag == 53:
 				c.int32(&m.MinIsr, "BrokerHeartbeatRequest.MinIsr")
+			case t.tag == 54:
+				c.string(&m.SafetyConfigs, "BrokerHeartbeatRequest.SafetyConfigs")
 			case t.tag == 55:
 				c.int64(&m.StoreClaim, "BrokerHeartbeatRequest.StoreClaim")
 			case t.tag == 56:

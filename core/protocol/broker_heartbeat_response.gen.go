@@ -4,13 +4,14 @@ package protocol
 
 // BrokerHeartbeatResponse is the message of API key 63, versions 0 to 2.
 type BrokerHeartbeatResponse struct {
-	ThrottleTimeMs  int32
-	ErrorCode       Error
-	IsCaughtUp      bool
-	IsFenced        bool
-	ShouldShutDown  bool
-	Health          *BrokerHeartbeatHealth    // nullable, tag 51
-	MissedDeletions *BrokerHeartbeatDeletions // nullable, tag 63
+	ThrottleTimeMs   int32
+	ErrorCode        Error
+	IsCaughtUp       bool
+	IsFenced         bool
+	ShouldShutDown   bool
+	Health           *BrokerHeartbeatHealth    // nullable, tag 51
+	DifferingConfigs []string                  // tag 52
+	MissedDeletions  *BrokerHeartbeatDeletions // nullable, tag 63
 }
 
 // NewBrokerHeartbeatResponse returns a value with Kafka's defaults.
@@ -59,6 +60,9 @@ func (m *BrokerHeartbeatResponse) code(c *coder, version int16) {
 		if m.Health != nil {
 			sent |= 1 << 51
 		}
+		if len(m.DifferingConfigs) > 0 {
+			sent |= 1 << 52
+		}
 		if m.MissedDeletions != nil {
 			sent |= 1 << 63
 		}
@@ -70,6 +74,13 @@ func (m *BrokerHeartbeatResponse) code(c *coder, version int16) {
 						m.Health = new(BrokerHeartbeatHealth)
 					}
 					m.Health.code(c, version)
+				}
+			case t.tag == 52:
+				if n := c.array(len(m.DifferingConfigs), minStringBytes(c.flexible), 16, "BrokerHeartbeatResponse.DifferingConfigs"); n > 0 {
+					m.DifferingConfigs = make([]string, n)
+				}
+				for i := range m.DifferingConfigs {
+					c.string(&m.DifferingConfigs[i], "BrokerHeartbeatResponse.DifferingConfigs")
 				}
 			case t.tag == 63:
 				if c.presentTagged(m.MissedDeletions != nil, 24, "BrokerHeartbeatResponse.MissedDeletions") {

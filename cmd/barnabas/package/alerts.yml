@@ -234,6 +234,13 @@ groups:
         annotations:
           summary: "{{ $value }} partitions of internal topics led by {{ $labels.instance }} have too few replicas: barnabas cluster status"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#replicas-are-badly-placed"
+      - alert: BarnabasConfigsDiffer
+        expr: barnabas_differing_configs > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} configs that protect records differ between the nodes: barnabas cluster status"
+          runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#configs-differ-between-nodes"
       - alert: BarnabasReassignmentStalled
         expr: time() - barnabas_reassignment_progress_timestamp_seconds > 900
         labels: {severity: warning}

@@ -19,8 +19,9 @@
 // broker still applies metadata, so it gives way without disconnecting anyone. Three conditions keep
 // that from doing harm:
 //
-//   - The writes stall although the disk completes little work that anyone waits for ([SlowDetector]).
-//     A saturated disk moves nothing, because the next replica has the same load.
+//   - The writes stall although the disk stores little ([SlowDetector]). A disk that is saturated with
+//     writes moves nothing, because the next replica has the same load. Reads and optional work excuse
+//     no stall, since the scheduler holds them back.
 //   - The controller has measured that most other brokers are fast.
 //   - The broker returns only after a hold, during which it tests its disk and keeps replicating.
 //

@@ -30,6 +30,9 @@ func (r Release) Drop(m protocol.Message) {
 		if r.Before(Release{0, 9}) {
 			m.MinIsr = protocol.NewBrokerHeartbeatRequest().MinIsr
 		}
+		if r.Before(Release{0, 9}) {
+			m.SafetyConfigs = protocol.NewBrokerHeartbeatRequest().SafetyConfigs
+		}
 		if r.Before(Release{0, 5}) {
 			m.StoreClaim = protocol.NewBrokerHeartbeatRequest().StoreClaim
 		}
@@ -59,6 +62,9 @@ func (r Release) Drop(m protocol.Message) {
 			if r.Before(Release{0, 8}) {
 				m.Health.SlowBrokers = protocol.NewBrokerHeartbeatHealth().SlowBrokers
 			}
+		}
+		if r.Before(Release{0, 9}) {
+			m.DifferingConfigs = protocol.NewBrokerHeartbeatResponse().DifferingConfigs
 		}
 		if r.Before(Release{0, 6}) {
 			m.MissedDeletions = protocol.NewBrokerHeartbeatResponse().MissedDeletions

@@ -233,6 +233,17 @@ def placement(c: Cluster) -> None:
     c.record(31)
 
 
+@fires("ConfigsDiffer")
+def configs_differ(c: Cluster) -> None:
+    c.open(3)
+    c.cli("config alter --broker 3 --set log.retention.ms=3600000")
+    until(lambda: c.total("differing_configs"))
+    c.expect("ConfigsDiffer", after=31)
+    until(lambda: "log.retention.ms is 604800000 on nodes 1, 2; 3600000 on node 3" in c.cli("cluster status"))
+    c.cli("config alter --broker 3 --unset log.retention.ms")
+    until(lambda: not c.total("differing_configs"))
+
+
 @fires("NoController NotReady")
 def quorum_lost(c: Cluster) -> None:
     c.open(3)

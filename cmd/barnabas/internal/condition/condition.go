@@ -61,6 +61,11 @@ var (
 		Remedy: "barnabas cluster reassign TOPIC -r 3, or -r 2 with two brokers",
 	})
 	_ = add(Condition{
+		Name: "configs-differ", Metric: "barnabas_differing_configs", Alert: "BarnabasConfigsDiffer",
+		After:  10 * time.Second, // the nodes apply and report a dynamic config at different times
+		Remedy: "give all nodes the same value, including dedicated controllers, and restart those that you changed",
+	})
+	_ = add(Condition{
 		Name: "reassignment-stalled", Metric: "barnabas_reassignment_progress_timestamp_seconds", Alert: "BarnabasReassignmentStalled",
 		After: StallTime, Remedy: "start the new replicas' brokers, free space there, raise the throttle, or cancel the reassignment",
 	})

@@ -185,6 +185,7 @@ func (c *collector) collectPartitions(s emitter, m *core.Metrics) {
 	}
 	s.value(metricRackDiversity, float64(m.RackDiversityLost))
 	s.value(metricLowReplication, float64(m.LowReplication))
+	s.value(metricDifferingConfigs, float64(m.DifferingConfigs))
 	s.value(metricNotPreferred, float64(m.NotPreferred))
 	s.value(metricDataLoss, float64(m.DataLosses))
 	for _, kind := range []string{storage.QuarantineBatch, storage.QuarantineCommitted, storage.QuarantineStray, storage.QuarantineTail} {

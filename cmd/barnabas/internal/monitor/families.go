@@ -89,6 +89,8 @@ var (
 	metricRackDiversity  = newFamily("rack_diversity_lost_partitions", gauge, "partitions led by this broker whose replicas span fewer racks than the running brokers allow")
 	metricLowReplication = newFamily("low_replication_partitions", gauge,
 		"partitions of the group, transaction and share coordinators' topics, led by this broker, that have fewer than three replicas although more brokers run")
+	metricDifferingConfigs = newFamily("differing_configs", gauge,
+		"configs that protect records and differ between the brokers or from the active controller's; only the running broker with the lowest ID counts them")
 	metricNotPreferred  = newFamily("not_preferred_leader_partitions", gauge, "partitions led by this broker whose preferred leader is another broker")
 	metricOfflineRanges = newFamily("offline_ranges", gauge, "offset ranges that are not served because their data is corrupt")
 	metricBlocked       = newFamily("blocked", gauge, "occurrences of each state in which the broker waits or rejects requests to protect data; barnabas cluster status names the way out", "state")
