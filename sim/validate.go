@@ -111,6 +111,16 @@ func (e *Extensions) Check(p *plan.Plan) error {
 	if nemesis.Has[*nemesis.AddressChange](p) && p.Value("inter.broker.listener.name") != "" {
 		return errors.New("a plan with the fault readdress cannot set inter.broker.listener.name")
 	}
+	for _, s := range p.Settings {
+		if node, _ := planinfo.SplitNodeConfig(s.Name); node > p.Brokers() {
+			return fmt.Errorf("%s is set, but the plan has no node %d", s.Name, node)
+		}
+	}
+	for _, f := range p.Faults {
+		if f.Kind == plan.ThrottleDisk && f.Flag && (f.Limits.IOPS != 0 || f.Limits.BytesPerSecond != 0) {
+			return fmt.Errorf("fault %d: writes-only takes a latency, and no other limit", f.ID)
+		}
+	}
 	configs, err := nemesis.LayoutOf(p).Configs(nil)
 	if err = cmp.Or(err, e.checkNames(p)); err != nil {
 		return err

@@ -54,6 +54,7 @@ type Fault struct {
 	//   - Mistake: the operator kills processes instead of stopping them.
 	//   - Procedure: the operator repeats each step.
 	//   - Readdress: the process shuts down cleanly.
+	//   - ThrottleDisk: the only limit is a latency, which only synced writes and syncs have.
 	//   - Restore, Remount: dedicated controllers are killed too.
 	//   - Other kinds that end a process: the machine also loses power.
 	Flag bool
@@ -192,7 +193,7 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		StaleName:     {name: "stale-name", hasBroker: true, hasDown: true, hasFor: true},
 		HungDisk:      {name: "hung-disk", hasBroker: true, hasFor: true},
 		CallSites:     {name: "call-sites", variants: []string{"error", "shortage", "delay", "crash"}, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
-		ThrottleDisk:  {name: "throttle-disk", hasBroker: true, mayOmitBroker: true, hasLimits: true},
+		ThrottleDisk:  {name: "throttle-disk", hasBroker: true, mayOmitBroker: true, hasLimits: true, flagName: "writes-only"},
 		PeerErrors:    {name: "peer-errors", hasBroker: true, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20},
 	}
 }

@@ -54,7 +54,7 @@ var faultMeanings = [numKinds]string{
 	HungDisk:      "The disk completes no operation.",
 	CallSites:     "The disk operations from some places in the code have this fault.",
 	PeerErrors:    "Some of the broker's requests to other nodes get retriable errors.",
-	ThrottleDisk:  "Limits the disk, or every disk, per second. Without for, the limits stay.",
+	ThrottleDisk:  "Limits the disk, or every disk, per second. Without for, the limits stay. With writes-only, give only a latency: it delays synced writes and syncs.",
 }
 
 // syntax derives a kind's form and example from the table that the parser uses.

@@ -33,7 +33,7 @@ func runLines() []lineSyntax {
 			"disk ordered", "Adds a node. The first word says how freely its file system reorders unsynced writes. Required.",
 		},
 		{"topic NAME", "topic orders", "Adds a topic with num.partitions partitions. Required; a cluster has exactly one."},
-		{"set CONFIG VALUE", "set num.partitions 3", "Sets a config of every broker."},
+		{"set CONFIG VALUE", "set num.partitions 3", "Sets a config of every node, or with the prefix node.N. of one node."},
 		{"voters N [apart]", "voters 1", "Only the first N nodes are voters. With apart, they are dedicated controllers."},
 		{
 			"network delay-min DURATION delay-mean DURATION tail-in N loss-in N chunk-percent N slow-percent N half-open-percent N " +

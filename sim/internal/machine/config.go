@@ -30,11 +30,11 @@ const (
 // configs, and its overrides in own.
 func (l Layout) Configs(own map[int32][]plan.Setting) (all []*config.Settings, err error) {
 	for i := range l.Plan.Brokers() {
-		its := plan.Plan{Settings: slices.Clone(l.Plan.Settings)}
+		its := planinfo.ForNode(l.Plan, i+1)
 		for _, one := range own[int32(i+1)] {
 			its.Set(one.Name, one.Value)
 		}
-		pairs := append(planinfo.ConfigPairs(&its), config.Pair{Name: "node.id", Value: fmt.Sprint(i + 1)})
+		pairs := append(planinfo.ConfigPairs(its), config.Pair{Name: "node.id", Value: fmt.Sprint(i + 1)})
 		s, _, err := config.Parse(append(pairs, l.clusterConfigs(i+1)...))
 		if err != nil {
 			return nil, fmt.Errorf("invalid configs in plan: %w", err)
@@ -48,7 +48,7 @@ func (l Layout) Configs(own map[int32][]plan.Setting) (all []*config.Settings, e
 // $SELF in a value is the node's entry as a voter.
 func (l Layout) ConfigWith(id int, changes []plan.Setting) (*config.Settings, error) {
 	self := fmt.Sprintf("%d@%s:%d", id, simworld.HostName(id), simworld.ControllerPort)
-	its := plan.Plan{Settings: slices.Clone(l.Plan.Settings)}
+	its := planinfo.ForNode(l.Plan, id)
 	its.Set("node.id", fmt.Sprint(id))
 	for _, pair := range l.clusterConfigs(id) {
 		its.Set(pair.Name, pair.Value)
@@ -56,7 +56,7 @@ func (l Layout) ConfigWith(id int, changes []plan.Setting) (*config.Settings, er
 	for _, change := range changes {
 		its.Set(change.Name, strings.ReplaceAll(change.Value, "$SELF", self))
 	}
-	configs, _, err := config.Parse(planinfo.ConfigPairs(&its))
+	configs, _, err := config.Parse(planinfo.ConfigPairs(its))
 	return configs, err
 }
 

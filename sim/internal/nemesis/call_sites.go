@@ -63,13 +63,16 @@ func (f *CallSites) inject(n *Nemesis, _ *machine.Broker) {
 
 func (f *CallSites) end() task.Instant { return task.Instant(f.At + f.For) }
 
-// interceptDisk subjects a new machine to CallSites.
+// interceptDisk subjects a new machine to CallSites, and to a ThrottledDisk that spares reads.
 func (n *Nemesis) interceptDisk(b *machine.Broker) {
-	b.Disk.Intercept = func(kind simdisk.Kind) time.Duration {
-		if f := n.callSites; f != nil && n.Now() < f.end() && !n.Healed && !b.IsZombie && n.Clone == nil {
-			return f.onOperation(n, b, kind)
+	b.Disk.Intercept = func(kind simdisk.Kind) (delay time.Duration) {
+		if simdisk.Kinds(simdisk.Syncs).Has(kind) {
+			delay = b.WriteDelay()
 		}
-		return 0
+		if f := n.callSites; f != nil && n.Now() < f.end() && !n.Healed && !b.IsZombie && n.Clone == nil {
+			delay += f.onOperation(n, b, kind)
+		}
+		return delay
 	}
 }
 

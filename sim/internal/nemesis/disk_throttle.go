@@ -15,6 +15,8 @@ type ThrottledDisk struct {
 	Header
 	Limits simdisk.Limits
 	For    time.Duration // 0 means that the disk never recovers, not even when the other faults end
+	// SparesReads gives the latency only to synced writes and syncs.
+	SparesReads bool `plan:"Flag"`
 }
 
 // Effect implements Fault.
@@ -25,12 +27,19 @@ func (f *ThrottledDisk) inject(n *Nemesis, target *machine.Broker) {
 	if f.For > 0 {
 		until, period = n.Now().Add(f.For), fmt.Sprint("for ", f.For)
 	}
+	if f.SparesReads {
+		period += ", but not for reads"
+	}
 	for _, b := range n.Brokers {
 		if target == nil || b == target {
 			n.CountFault("D1")
 			n.TraceFault((&Header{Broker: b.ID}).ofDisk("is throttled to %+v %s", f.Limits, period))
 			n.Disrupted(b, machine.SlowDisk, n.Now().Add(f.For))
-			b.ThrottleDisk(f.Limits, until)
+			if f.SparesReads {
+				b.ThrottleWrites(f.Limits.Latency, until)
+			} else {
+				b.ThrottleDisk(f.Limits, until)
+			}
 		}
 	}
 }

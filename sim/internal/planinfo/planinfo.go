@@ -51,11 +51,13 @@ const (
 	AdminPasswordConfig = "admin.password"
 )
 
-// ConfigPairs returns the broker configs of the plan in the form that package config parses.
+// ConfigPairs returns the configs of all of the plan's nodes in the form that package config parses.
 func ConfigPairs(p *plan.Plan) (pairs []config.Pair) {
 	origin := config.Origin{Source: config.FromSimulation}
 	for _, s := range p.Settings {
-		pairs = append(pairs, config.Pair{Name: s.Name, Value: s.Value, Origin: origin})
+		if node, _ := SplitNodeConfig(s.Name); node == 0 {
+			pairs = append(pairs, config.Pair{Name: s.Name, Value: s.Value, Origin: origin})
+		}
 	}
 	return pairs
 }

@@ -40,12 +40,17 @@ func (g *generator) genThrottles(noFaults bool) {
 		r := plan.Round{ID: uint64(len(g.Rounds)) + 1, Broker: pick(rnd, 0, g.anyNode(rnd))}
 		r.Fault = pick(rnd, outage.SlowDisk, outage.Down, pick(rnd, outage.Kinds()...))
 		r.Limits = randomDiskLimits(rnd, time.Second)
-		if g.Experimental { // a live follower can stay out of the ISR
-			g.Rounds = append(g.Rounds, r)
-		}
+		g.Rounds = append(g.Rounds, r)
+		g.letFollowersKeepUp(r.Limits.Latency)
 	}
 	if rnd.oneIn(8) {
 		g.Network.BytesPerSecond = 1 << 20 << rnd.below(8)
+	}
+	for i := before; i < len(g.Faults); i++ {
+		if f := nemesis.Decode(g.Faults[i]).(*nemesis.ThrottledDisk); f.Limits.IOPS == 0 && rnd.oneIn(2) {
+			f.SparesReads = true
+			g.Faults[i] = nemesis.Encode(f)
+		}
 	}
 	if len(g.Faults) > before {
 		g.sortAndNumberFaults()

@@ -176,6 +176,7 @@ func Generate(o Options) *plan.Plan {
 	if isSwarm {
 		g.genFaultsAtRareProbes(noFaults)
 		g.genVariations()
+		g.genNodeConfigs()
 	}
 	// scenarios choose their own brokers, clients and configs
 	if o.Brokers == 0 && o.Clients == 0 && len(o.Overrides) == 0 {

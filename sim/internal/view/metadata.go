@@ -100,7 +100,7 @@ func (s *State) MinISR(topic string) int {
 	if n, err := strconv.Atoi(text); given && err == nil {
 		return n
 	}
-	return s.Config().Int("min.insync.replicas")
+	return s.Broker(s.DataBrokerIDs()[0]).Config.Int("min.insync.replicas") // a dedicated controller leads nothing
 }
 
 // LeaderReplica returns the partition's replica on its leader, or nil if that broker does not know
