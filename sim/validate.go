@@ -117,7 +117,8 @@ func (e *Extensions) Check(p *plan.Plan) error {
 		}
 	}
 	for _, f := range p.Faults {
-		if f.Kind == plan.ThrottleDisk && f.Flag && (f.Limits.IOPS != 0 || f.Limits.BytesPerSecond != 0) {
+		throttle, ok := nemesis.Decode(f).(*nemesis.ThrottledDisk)
+		if ok && throttle.SparesReads && (f.Limits.IOPS != 0 || f.Limits.BytesPerSecond != 0) {
 			return fmt.Errorf("fault %d: writes-only takes a latency, and no other limit", f.ID)
 		}
 	}

@@ -34,6 +34,7 @@ var procedureTests = map[string]map[string]string{
 
 		"Requests keep failing":        ".ci/parts/68-monitoring",
 		"Replicas are badly placed":    ".ci/parts/68-monitoring",
+		"Configs differ between nodes": ".ci/parts/68-monitoring",
 		"Blocked states":               "TestAcceptTheLossOfACorruptBatch",
 		"A hung disk or a failed link": "", // compat/impaired
 		"A slow disk":                  "core/slow_broker_test.go core/slow_disk_timeouts_test.go",
