@@ -78,6 +78,7 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	restart-compared-crash restart-compared-power-loss restart-compared-stop restart-compared-crash-and-stop
 	restart-compared-metadata restart-compared-groups restart-compared-transactions restart-compared-share-state
 	when-rare-probe
+	fault-EarlyTimeouts call-site-any-error
 `), requestProbes(lastMarkedAPI+1, math.MaxInt16))
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

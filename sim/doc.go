@@ -186,7 +186,15 @@
 //
 // The fault call-sites identifies each disk operation by its stack. At each chosen site, it fails
 // or delays the operation, or crashes the broker, so rare sites are hit as often as frequent ones.
+// Its variant any-error returns any error that package env documents for the operation, and
+// TestEachDocumentedErrorHasAFault requires a fault for each error of each operation.
 // In an absence, a node misses many leader epochs and snapshots, while records expire.
+//
+// # Early timeouts
+//
+// The fault early-timeouts speeds up the monotonic clock of one process for a moment, so any of its
+// timeouts can expire in the middle of the procedure that it guards. The checks of progress treat that
+// like a pause and a hung disk, and let a controller end any session. Those of safety do not know of it.
 //
 // # Compound faults
 //

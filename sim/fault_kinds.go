@@ -37,6 +37,7 @@ func FaultKinds() []FaultKind {
 		{"Command", "a fault was injected into a client request"},
 		{"Readdress", "a broker got another inter-broker address"},
 		{"HungDisk", "a disk completed no operation for a while"},
+		{"EarlyTimeouts", "a broker's monotonic clock ran fast, so its timeouts expired early"},
 		{"StaleName", "a broker's name led the other nodes to another one"},
 		{"PeerError", "a request between nodes failed with a retriable error"},
 		{"Disconnect", "a client disconnected without reading its responses"},

@@ -69,6 +69,7 @@ type Node struct {
 	// earliest is no later than nextStepAt.
 	wakeups []task.Instant
 	paused  bool
+	clock   monotonicClock
 }
 
 // Add creates a node without a process.
@@ -87,6 +88,7 @@ func (n *Node) Start() *task.Loop {
 	n.pending, n.completions, n.arrivals = nil, nil, nil // old elements refer to the dead process
 	n.wakeups = n.wakeups[:0]
 	n.busyUntil, n.nextStepAt, n.paused = n.Kernel.now, task.Never, false
+	n.clock = monotonicClock{}
 	var picks uint64
 	var pickedAt task.Instant
 	n.loop = task.NewLoop(n.Kernel.now, func(count int) int {
@@ -241,7 +243,7 @@ func (n *Node) step() {
 	if len(n.pending) > 0 {
 		n.scheduleAt(k.now)
 	} else if deadline := n.loop.NextDeadline(); deadline != task.Never {
-		n.scheduleAt(deadline)
+		n.scheduleAt(n.clock.timeOf(deadline))
 	}
 }
 
@@ -255,7 +257,7 @@ func (n *Node) stepLoop(completions, arrivals []task.Input) {
 			}
 		}()
 	}
-	n.loop.Step(n.Kernel.now, completions, arrivals)
+	n.loop.Step(n.clock.read(n.Kernel.now), completions, arrivals)
 }
 
 // recordDelivery counts a delivery and adds it to the digest.

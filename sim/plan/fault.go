@@ -26,7 +26,7 @@ type Fault struct {
 	//   - Procedure: how long the operator waits for each step.
 	For time.Duration
 	// Number is a parameter that depends on the kind:
-	//   - Limp: the slowdown factor.
+	//   - Limp, EarlyTimeouts: the factor.
 	//   - CallSites: one in this many sites is affected.
 	//   - Fail, Lie, Store, PeerErrors: one in this many operations is affected.
 	//   - Full: the free bytes that remain.
@@ -127,6 +127,7 @@ const (
 	CallSites                 // disk operations from some places in the code fail, are slow, or precede a crash
 	PeerErrors                // the broker's requests to other nodes fail with retriable errors
 	ThrottleDisk              // the disk, or without a broker every disk, has a queue with limits; a For of 0 never ends (D1)
+	EarlyTimeouts             // the monotonic clock of the process runs fast, so its timeouts expire early
 	numKinds
 )
 
@@ -192,8 +193,9 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		Release:       {name: "release", hasBroker: true, hasFor: true},
 		StaleName:     {name: "stale-name", hasBroker: true, hasDown: true, hasFor: true},
 		HungDisk:      {name: "hung-disk", hasBroker: true, hasFor: true},
-		CallSites:     {name: "call-sites", variants: []string{"error", "shortage", "delay", "crash"}, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
+		CallSites:     {name: "call-sites", variants: []string{"error", "shortage", "delay", "crash", "any-error"}, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
 		ThrottleDisk:  {name: "throttle-disk", hasBroker: true, mayOmitBroker: true, hasLimits: true, flagName: "writes-only"},
+		EarlyTimeouts: {name: "early-timeouts", hasBroker: true, hasFor: true, numberName: "factor", minNumber: 2, maxNumber: 1 << 16},
 		PeerErrors:    {name: "peer-errors", hasBroker: true, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20},
 	}
 }

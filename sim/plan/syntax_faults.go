@@ -52,8 +52,9 @@ var faultMeanings = [numKinds]string{
 	Release:       "Clients hold back requests that change state, and send them at the trigger or after the duration.",
 	StaleName:     "Kills the broker, whose name then leads to another node.",
 	HungDisk:      "The disk completes no operation.",
-	CallSites:     "The disk operations from some places in the code have this fault.",
+	CallSites:     "The disk operations from some places in the code have this fault. With any-error, they return any error that is documented for them, and so may Listen.",
 	PeerErrors:    "Some of the broker's requests to other nodes get retriable errors.",
+	EarlyTimeouts: "The monotonic clock of the process runs this many times as fast, so any of its timeouts may expire.",
 	ThrottleDisk:  "Limits the disk, or every disk, per second. Without for, the limits stay. With writes-only, give only a latency: it delays synced writes and syncs.",
 }
 

@@ -153,7 +153,9 @@ func (f *File) Size() *task.Pending[int64] {
 
 // Modified returns the time of the last write, or 0 if Machine.Wall is not set.
 func (f *File) Modified() *task.Pending[env.Timestamp] {
-	return task.Completed(f.disk.loop, f.inode.modified, nil)
+	outcome := task.NewPending[env.Timestamp](f.disk.loop)
+	f.Size().Then(func(_ int64, err error) { outcome.Complete(f.inode.modified, err) }) // both are one stat call
+	return outcome
 }
 
 // ReadAt reads into p at offset. p holds poison until the read completes.

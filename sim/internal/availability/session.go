@@ -53,7 +53,7 @@ func (m *Model) Advance() {
 		threat := cmp.Or(m.faultAt(process&^(excuse.Paused|excuse.Down), now, id),
 			m.faultAt(failingDisk, m.ago(m.Session+FailureDetectionSlack), id), m.trackImpairment(id, s)) // rule S20
 		if hasController { // a new controller restarts all sessions
-			threat = cmp.Or(threat, m.trackSilence(id, s))
+			threat = cmp.Or(threat, m.trackSilence(id, s), m.pathToController(excuse.EarlyTimeout, now, id))
 		}
 		if m.faultAt(excuse.Down, now, id).Blocks() { // its next registration starts a new session
 			s.threatUntil = 0

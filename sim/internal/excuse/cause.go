@@ -56,6 +56,7 @@ const (
 	Impaired        // other faults have lasted long enough for the broker to send its clients away
 	GivesWay        // not a fault: the broker has logged that it sends clients away
 	FrozenClients   // clients that read nothing hold the memory for responses, and its reserve
+	EarlyTimeout    // the process's monotonic clock runs fast
 	Recovery        // not a fault: a partition is electing a leader, or its replicas are catching up
 	VoterChange
 )
@@ -67,7 +68,8 @@ const causeNames = `late-message jitter lost-message hanging-dial dead-peer slow
 	partition down starting stopping unregistered zombie half-open paused slow-disk disk-backlog
 	read-retry disk-error disk-full corruption injected-error injected-delay
 	request-fault format-change journal-full slow-store store-error
-	late-write remote-read-queue other-fault hung-write impaired gives-way frozen-clients recovery voter-change`
+	late-write remote-read-queue other-fault hung-write impaired gives-way frozen-clients early-timeout
+	recovery voter-change`
 
 // Disruption is every cause that keeps a broker from responding promptly.
 const Disruption = Down | Stopping | Zombie | HalfOpen | Paused | SlowDisk | DiskError | DiskFull | InjectedError | InjectedDelay | OtherFault

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/task"
 )
 
 const wallEpochMillis = 1_700_000_000_000
@@ -13,15 +12,12 @@ const wallEpochMillis = 1_700_000_000_000
 func (c *Cluster) WallMillis() int64 { return wallEpochMillis + int64(c.Now()/1e6) }
 
 // clock is a broker's wall clock: virtual time since a fixed date, plus any injected skew.
-type clock struct {
-	broker *Broker
-	loop   *task.Loop
-}
+type clock struct{ broker *Broker }
 
 func (c clock) Wall() env.Timestamp {
 	skew := c.broker.clockShift + c.broker.ClockMistake.Milliseconds()
 	c.broker.cluster.ClockRead(c.broker.ID, skew)
-	return env.Timestamp(wallEpochMillis + int64(c.loop.Now()/1e6) + skew)
+	return env.Timestamp(c.broker.cluster.WallMillis() + skew)
 }
 
 // ShiftClock sets the error of the wall clock, which may be 0. The monotonic clock is unaffected.

@@ -28,7 +28,7 @@ func (b *Broker) StartClone(duration time.Duration) {
 		l.Advertised = strings.Replace(l.Advertised, simworld.HostName(int(b.ID)), host, 1)
 	}
 	e := clone.Start()
-	e.Clock, e.Limits = clock{b, e.Loop}, c.Plan.EnvLimits()
+	e.Clock, e.Limits = clock{b}, c.Plan.EnvLimits()
 	if b.RunningConfig.HasTieredStorage() {
 		e.Store = c.StoreClient(clone.Node, b.ID)
 	}

@@ -19,7 +19,9 @@ type throttle struct {
 
 // ThrottleDisk limits the disk until the given time or HealDisk, or with task.Never for the rest of the
 // run. Of overlapping throttles, the one that began last applies.
-func (b *Broker) ThrottleDisk(l simdisk.Limits, until task.Instant) { b.addThrottle(throttle{l, until, false}) }
+func (b *Broker) ThrottleDisk(l simdisk.Limits, until task.Instant) {
+	b.addThrottle(throttle{l, until, false})
+}
 
 // ThrottleWrites is ThrottleDisk for a disk whose synced writes and syncs alone have the latency.
 func (b *Broker) ThrottleWrites(latency time.Duration, until task.Instant) {

@@ -15,10 +15,11 @@ import (
 
 // The variants of CallSites.
 const (
-	SiteError    = "error"    // the operation fails, and so may the retries of a read
-	SiteShortage = "shortage" // file descriptors or disk space run out
-	SiteDelay    = "delay"    // the operation is slow, so other tasks change what its caller has read
-	SiteCrash    = "crash"    // the process dies or the power fails, during the operation or just after it
+	SiteError    = "error"     // the operation fails, and so may the retries of a read
+	SiteShortage = "shortage"  // file descriptors or disk space run out
+	SiteDelay    = "delay"     // the operation is slow, so other tasks change what its caller has read
+	SiteCrash    = "crash"     // the process dies or the power fails, during the operation or just after it
+	SiteAnyError = "any-error" // the operation returns any error that package env documents for it
 )
 
 // SiteDelayed is the trigger of faults that wait until CallSites delays an operation.
@@ -34,8 +35,9 @@ type CallSites struct {
 	OneIn   int           `plan:"Number"`
 	Delay   time.Duration // bounds each delay, shortage and downtime
 
-	sites callsite.Table
-	hits  map[*callsite.Site]siteHit
+	sites   callsite.Table
+	hits    map[*callsite.Site]siteHit
+	listens int // the calls of Listen so far
 }
 
 // siteHit says where and until when the calls from a chosen site keep failing.
@@ -51,6 +53,8 @@ func (f *CallSites) Effect() Effect {
 		return Effect{Harm: budget.MayFence | budget.FailsSync}
 	case SiteShortage:
 		return Effect{Harm: budget.MayFence | budget.FillsDisk}
+	case SiteAnyError:
+		return Effect{Harm: budget.MayFence | budget.FailsSync | budget.FillsDisk}
 	case SiteCrash:
 		return Effect{Harm: budget.EndsProcess | budget.DropsUnsynced}
 	}
@@ -122,6 +126,9 @@ func (f *CallSites) onOperation(n *Nemesis, b *machine.Broker, kind simdisk.Kind
 			delay := max(b.Disk.BusyUntil().Sub(n.Now()), 0) * time.Duration(effect%2)
 			n.crashLater(b, delay, Restart{Down: duration, CutsPower: effect >= 2}, "crashed-at-operation")
 		})
+	case f.Variant == SiteAnyError:
+		rules := documentedFailures(kind)
+		f.failAsDocumented(n, b, rules[random(len(rules), keyEffect)])
 	case f.Variant == SiteError:
 		f.failOperation(n, b, simdisk.Rule{Effect: simdisk.FailBefore + simdisk.Effect(effect%2)})
 	case simdisk.Kinds(simdisk.Descriptors).Has(kind) && (kind != simdisk.OpOpen || effect >= 2):

@@ -57,6 +57,7 @@ var kinds = [...]Fault{
 	plan.HungDisk:      new(HungDisk),
 	plan.CallSites:     new(CallSites),
 	plan.PeerErrors:    new(PeerErrors),
+	plan.EarlyTimeouts: new(EarlyTimeouts),
 	plan.ThrottleDisk:  new(ThrottledDisk),
 }
 

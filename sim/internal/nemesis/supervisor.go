@@ -30,6 +30,9 @@ func (n *Nemesis) Start(b *machine.Broker) {
 	if n.MixesReleases {
 		e.Network = mixedNetwork{e.Network, e.Loop, n, b}
 	}
+	if f := n.callSites; f != nil && f.Variant == SiteAnyError {
+		e.Network = busyPortNetwork{e.Network, e.Loop, func() bool { return f.failsListen(n, b) }}
+	}
 	if n.PeerRequests != nil {
 		e.Network = peerErrorNetwork{e.Network, e.Loop, n.PeerRequests, b}
 	}

@@ -104,6 +104,7 @@ const (
 	StreamTiering                = env.StreamSimulator + 601
 	StreamOperator               = env.StreamSimulator + 620
 	StreamThrottles              = env.StreamSimulator + 833
+	StreamEarlyTimeouts          = env.StreamSimulator + 837
 	StreamRareProbes             = env.StreamSimulator + 871
 	StreamConfigVariations       = env.StreamSimulator + 872
 	StreamRunLength              = env.StreamSimulator + 640

@@ -175,6 +175,7 @@ func Generate(o Options) *plan.Plan {
 	g.genOpeningFault(noFaults)
 	if isSwarm {
 		g.genFaultsAtRareProbes(noFaults)
+		g.genEarlyTimeouts(noFaults)
 		g.genVariations()
 		g.genNodeConfigs()
 	}

@@ -1,0 +1,22 @@
+package swarm
+
+import (
+	"time"
+
+	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/internal/rng"
+)
+
+// genEarlyTimeouts lets the timeouts of brokers expire early, in a fifth of the runs with faults. Half of
+// these faults wait for a step of a rare procedure, since most timeouts are set only during one.
+func (g *generator) genEarlyTimeouts(noFaults bool) {
+	rnd := g.sequence(rng.StreamEarlyTimeouts)
+	if noFaults || !g.Experimental {
+		return
+	}
+	for at := range g.randomTimes(rnd, rnd.between(2*time.Second, 8*time.Second)) {
+		h := pick(rnd, on(g.anyNode(rnd), at), nemesis.Header{At: at, When: nemesis.RareProbe})
+		factor, gained := pick[int64](rnd, 100, 3000, 50_000), 250*time.Millisecond<<rnd.below(9)
+		g.insertFault(&nemesis.EarlyTimeouts{Header: h, For: gained / time.Duration(factor), Factor: factor})
+	}
+}
