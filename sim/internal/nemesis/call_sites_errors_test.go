@@ -186,7 +186,10 @@ func (b *bench) arguments(operation string, signature reflect.Type, name string)
 	for i := range signature.NumIn() {
 		value := reflect.Zero(signature.In(i))
 		for _, v := range []any{
-			name, mode, block, [][]byte{block}, 1, env.ConnOptions{FrameBytesMax: 1, FramesHeldMax: 1},
+			name, mode, block,
+			[][]byte{block},
+			1,
+			env.ConnOptions{FrameBytesMax: 1, FramesHeldMax: 1},
 			env.ViewInspector(func([]byte) (any, error) { return nil, nil }),
 		} {
 			if reflect.TypeOf(v) == signature.In(i) {
