@@ -54,6 +54,7 @@ func newTestBroker(t *testing.T, partitions int, adjust ...func(*testBroker)) *t
 }
 
 func newTestBrokerIn(t *testing.T, w *simworld.World, partitions int, adjust ...func(*testBroker)) *testBroker {
+	t.Cleanup(w.Kernel.End)
 	b := &testBroker{
 		Machine: w.Add(simdisk.Plain(simdisk.Ordered)), t: t, limits: make(env.Limits, len(env.AllLimits())), copyRate: 1 << 62,
 		config: storage.LogConfig{
