@@ -31,6 +31,9 @@ compaction, share-groups and exactly-once, which implies transactions. One opera
 first. Those that the cluster lacks or denies are left out, and named. If --workloads asks for such a
 workload, the run is inconclusive.
 
+Beside the workloads, fenced producers and members send requests that the cluster must reject, and
+transactions are abandoned until they time out. The result names what the run has not reached.
+
 Each --fault has a --heal, which must be safe to repeat. The pairs take turns, one fault at a time,
 and a fault starts only while all replicas of the run's topics are in sync. Both commands run in a
 shell, with STRESS_TARGET (the role), STRESS_BROKER_ID, STRESS_BROKER_HOST, STRESS_BROKER_PORT and

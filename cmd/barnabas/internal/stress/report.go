@@ -87,6 +87,9 @@ func (r *result) Details() string {
 	for _, name := range slices.Sorted(maps.Keys(r.OmittedChecks)) {
 		add("left out %s: %s", name, r.OmittedChecks[name])
 	}
+	for _, line := range r.describeUnreached() {
+		add("not reached: %s", line)
+	}
 	for _, warning := range r.Warnings {
 		add("warning: %s", warning)
 	}
@@ -96,7 +99,8 @@ func (r *result) Details() string {
 	add("records: %d acknowledged, %d compacted, %s", r.Acknowledged, r.Compacted, cli.Pluralize(r.ProducerErrors, "producer error"))
 	add("transactions: %d committed, %d aborted, %d fenced", r.Commits, r.Aborts, r.Takeovers)
 	add("groups: %d assignments, %d offset commits, %d share deliveries", r.Assignments, r.OffsetCommits, r.ShareDeliveries)
-	add("also checked: %d lost responses, %d end offsets, %d exactly-once inputs", r.LostResponses, r.EndOffsets, r.ProcessedInputs)
+	add("also checked: %d lost responses, %d end offsets, %d exactly-once inputs, %d start offsets, %s of fencing",
+		r.LostResponses, r.EndOffsets, r.ProcessedInputs, r.StartOffsets, cli.Pluralize(len(r.FencingChecks), "kind"))
 	if len(r.Outages) > 0 {
 		var longest float64
 		for _, o := range r.Outages {
@@ -114,6 +118,21 @@ func (r *result) Details() string {
 		}
 	}
 	return b.String()
+}
+
+// describeUnreached returns one line for each reason. Omitted workloads have lines of their own.
+func (r *result) describeUnreached() (lines []string) {
+	byReason := map[string][]string{}
+	for _, name := range slices.Sorted(maps.Keys(r.Unreached)) {
+		if reason := r.Unreached[name]; r.Omitted[name] == "" {
+			byReason[reason] = append(byReason[reason], name)
+		}
+	}
+	for reason, names := range byReason {
+		lines = append(lines, fmt.Sprintf("%s (%s)", strings.Join(names, ", "), reason))
+	}
+	slices.Sort(lines)
+	return lines
 }
 
 // otherWorkloads omits the producers, whose outages are shown by partition.

@@ -51,6 +51,9 @@ type result struct {
 	OmittedChecks   map[string]string `json:"omitted_checks"`
 	Warnings        []string          `json:"warnings"` // they do not change the verdict
 
+	FencingChecks map[string]int    `json:"fencing_checks"`
+	Unreached     map[string]string `json:"not_reached"` // the reason, by check
+
 	setup         setup
 	latencies     []latencyBucket
 	leaderChanges []time.Duration
@@ -60,7 +63,7 @@ type result struct {
 
 type violation struct {
 	Kind       string   `json:"kind"`
-	ID         string   `json:"id"` // a partition, a key or a transactional ID
+	ID         string   `json:"id"` // a partition, a key, a transactional ID or the scope of a trial
 	Message    string   `json:"message"`
 	Operations []string `json:"operations"` // the lines of the history that prove it
 }
@@ -70,6 +73,7 @@ func newResult(prefix string) *result {
 		Verdict: holds, Prefix: prefix, Violations: []violation{}, Notes: []string{}, Faults: map[string]int{},
 		Anomalies: map[string]int{}, Timeline: []fault{}, Outages: []outage{}, Leftovers: []string{},
 		Stalls: []workload.Stall{}, WorkloadOutages: map[string][]span{}, OmittedChecks: map[string]string{}, Warnings: []string{},
+		FencingChecks: map[string]int{}, Unreached: map[string]string{},
 	}
 }
 
@@ -85,6 +89,8 @@ func (r *result) addDoubt(format string, arguments ...any) {
 func (r *result) addRecording(recording workload.Recording) {
 	r.Seconds, r.Counts, r.leaderChanges = recording.Duration.Seconds(), recording.Counts, recording.LeaderChanges
 	maps.Copy(r.Faults, recording.RequestFaults)
+	maps.Copy(r.FencingChecks, recording.Reached)
+	maps.Copy(r.Unreached, recording.Unreached)
 	for _, name := range r.Workloads {
 		var spans []span
 		for _, o := range recording.Outages[name] {
@@ -110,8 +116,8 @@ func (r *result) addRecording(recording workload.Recording) {
 		}
 	}
 	for _, v := range recording.Violations {
-		message := fmt.Sprintf("%s: %s: %s", v.Kind, v.Partition, v.Message)
-		r.Verdict, r.Violations = violated, append(r.Violations, violation{v.Kind, v.Partition, message, []string{}})
+		message := fmt.Sprintf("%s: %s: %s", v.Kind, v.Where, v.Message)
+		r.Verdict, r.Violations = violated, append(r.Violations, violation{v.Kind, v.Where, message, []string{}})
 		r.Anomalies[v.Kind]++
 	}
 }

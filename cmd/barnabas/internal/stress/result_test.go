@@ -72,6 +72,15 @@ func TestStallIsReportedWithItsOutage(t *testing.T) {
 	assertFileHas(t, "page", "transactions unavailable, from 20.0s to 60.0s")
 }
 
+func TestPassNamesWhatItHasNotReached(t *testing.T) {
+	r := newResult("test")
+	r.Omitted = map[string]string{workload.ShareGroups: "denied"}
+	r.addRecording(workload.Recording{Unreached: map[string]string{"b": "why", "a": "why", workload.ShareGroups: "why"}})
+	if want := "not reached: a, b (why)\n"; r.Verdict != holds || !strings.Contains(r.Details(), want) {
+		t.Errorf("got %s, want a pass with %q:\n%s", r.Verdict, want, r.Details())
+	}
+}
+
 func TestStallUnderAnUnhealedFaultIsInconclusive(t *testing.T) {
 	r := newResult("test")
 	r.isUnhealed = true

@@ -26,8 +26,11 @@ type ownership struct{ generation, partition int32 }
 // onAssigned follows the revocations of the same rebalance, so m.owned is then the whole assignment.
 func (m *member) onAssigned(_ context.Context, consumer *kgo.Client, added map[string][]int32) {
 	current := membershipOf(consumer)
-	m.update(func(*linearizability.History, int64) {
+	m.update(func(_ *linearizability.History, now int64) {
 		m.recording.Counts.Assignments++
+		if len(added) > 0 {
+			m.start = startOffsets{call: now}
+		}
 		m.assignedAs = current
 		for _, index := range added[m.name(Producers)] {
 			m.owned[index] = true
@@ -55,7 +58,7 @@ func (m *member) confirmAssignment(accepted membership) {
 		}
 		key := ownership{accepted.generation, p.index}
 		if other := m.owners[key]; other != "" && other != accepted.memberID {
-			m.addViolation(twoOwners, p, "generation %d of %s has assigned it to both %q and %q, and has accepted their commits",
+			m.addViolation(twoOwners, p.name, "generation %d of %s has assigned it to both %q and %q, and has accepted their commits",
 				key.generation, m.workload, other, accepted.memberID)
 		}
 		m.owners[key] = accepted.memberID

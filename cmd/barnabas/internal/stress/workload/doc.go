@@ -6,6 +6,8 @@
 // outcome unless its only attempt was rejected, and a response that a deposed leader or coordinator
 // may have sent is recorded only where the checkers allow it to be stale.
 //
+// Beside the workloads, trials send the requests of fenced producers and members (trials.go).
+//
 // A pass needs evidence from after the last fault. So Finish continues the load until each goal is
 // reached (progress.go), and then reads all records again. A step that stops advancing is a Stall.
 //

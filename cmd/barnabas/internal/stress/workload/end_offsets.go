@@ -11,6 +11,9 @@ import (
 	"barnabas/linearizability"
 )
 
+// Before this version of ListOffsets (KIP-207), a new leader could report a lower end.
+const monotonicEndVersion = 5
+
 // startEndQueries asks the leaders of the producers' topic for their end offsets.
 func (r *Recorder) startEndQueries(ctx context.Context) {
 	if r.LeaderAcks { // an acknowledged record may then lie beyond the high watermark
@@ -51,10 +54,9 @@ func (r *Recorder) queryEnd(ctx context.Context, p *partition, state partitionSt
 	if err != nil {
 		return 0, err
 	}
-	const monotonicVersion = 5 // before KIP-207, a new leader could report a lower end
 	for _, topic := range response.Topics {
 		for _, listed := range topic.Partitions {
-			if listed.Offset >= 0 && response.Version >= monotonicVersion {
+			if listed.ErrorCode != 0 || listed.Offset >= 0 && response.Version >= monotonicEndVersion {
 				return listed.Offset, kerr.ErrorForCode(listed.ErrorCode)
 			}
 		}

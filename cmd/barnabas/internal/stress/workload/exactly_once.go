@@ -41,6 +41,7 @@ func (t *transactor) readInputs(ctx context.Context, client *kgo.Client) (batch 
 		t.noteError(t.activity, err)
 		batch.to[p.index] = c.offset // after the aborted records, if there are only those
 		if len(records) > 0 {
+			t.newReader(cursor{partition: p, offset: batch.from[p.index]}, false).record(records[:1])
 			batch.ids, batch.to[p.index] = append(batch.ids, idOf(records[0])), records[0].Offset+1
 		}
 		if err != nil || len(batch.ids) == recordsPerTransaction {
@@ -70,7 +71,7 @@ func (r *Recorder) fetchInputOffsets(ctx context.Context, client *kgo.Client) (*
 		return coordinator, offsets, nil
 	}
 	for _, p := range committed {
-		offsets[p.Partition] = max(0, p.Offset)
+		offsets[p.partition] = max(0, p.offset)
 	}
 	return coordinator, offsets, err
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -22,7 +23,7 @@ type finalRead struct {
 // readAll reads the partitions independently, so that one that stalls hides no finding in another.
 // It returns those that it has read completely. No client of the load may be running.
 func (r *Recorder) readAll(ctx context.Context) (complete []finalRead) {
-	partitions := r.partitions()
+	partitions := slices.Concat(r.plain, r.transacted, r.compacted, r.outputs)
 	reads, errs := make([]finalRead, len(partitions)), make([]error, len(partitions))
 	var readers sync.WaitGroup
 	for i, p := range partitions {

@@ -31,12 +31,15 @@ func (r *Recorder) Finish(ctx context.Context) Recording {
 	}
 	r.cancelLoad()
 	r.load.Wait()
+	var trials sync.WaitGroup
+	trials.Go(func() { r.finishTrials(ctx) })
 	reads := r.readAll(ctx)
 	if r.runs(ShareGroups) {
 		r.drainShareGroup(ctx, reads)
 		r.share.stop()
 		r.await(ctx, &r.share.members)
 	}
+	trials.Wait()
 	r.cancel()
 	r.share.members.Wait()
 	r.background.Wait()
@@ -76,22 +79,5 @@ func (r *Recorder) addDoubt(format string, arguments ...any) {
 	defer r.mu.Unlock()
 	if doubt := fmt.Sprintf(format, arguments...); !slices.Contains(r.recording.Doubts, doubt) {
 		r.recording.Doubts = append(r.recording.Doubts, doubt)
-	}
-}
-
-// checkCoverage rules out a pass if a workload or a request fault has tested nothing.
-func (r *Recorder) checkCoverage() {
-	for _, workload := range r.Workloads {
-		switch {
-		case !r.progressed[workload]:
-			r.addDoubt("the workload %s has not completed each of its operations", workload)
-		case workload == Compaction && r.recording.Counts.Compacted == 0:
-			r.addDoubt("the cluster has not compacted the topic; raise --duration, or omit compaction from --workloads")
-		}
-	}
-	for _, kind := range r.RequestFaults {
-		if r.recording.RequestFaults[kind] == 0 {
-			r.addDoubt("the request fault %s was never injected; raise --duration", kind)
-		}
 	}
 }

@@ -22,6 +22,7 @@ import (
 const (
 	groupMembers      = 2
 	minMemberLifetime = 10 * time.Second
+	sessionTimeout    = 10 * time.Second
 
 	stableOffsetsVersion = 7 // the first version of OffsetFetch with RequireStable
 )
@@ -62,12 +63,13 @@ type member struct {
 	// The lock guards these.
 	owned      map[int32]bool
 	assignedAs membership
+	start      startOffsets
 }
 
 func (r *Recorder) groupOptions(workload, group string) []kgo.Opt {
 	options := []kgo.Opt{
 		kgo.ConsumerGroup(group), kgo.ConsumeTopics(r.name(Producers)), kgo.DisableAutoCommit(),
-		kgo.FetchMaxWait(time.Second), kgo.SessionTimeout(10 * time.Second), kgo.RebalanceTimeout(10 * time.Second),
+		kgo.FetchMaxWait(time.Second), kgo.SessionTimeout(sessionTimeout), kgo.RebalanceTimeout(10 * time.Second),
 	}
 	if workload == ConsumerGroups {
 		options = append(options, kgo.ServerSideBalancer())
@@ -97,7 +99,8 @@ func (r *Recorder) startGroup(ctx context.Context, workload string) {
 		r.supervise(g.activity, func() error {
 			m := &member{Recorder: r, group: g, id: r.addClient(linearizability.Consumer), owned: map[int32]bool{}}
 			options := append(r.groupOptions(workload, r.name(workload)),
-				kgo.OnPartitionsAssigned(m.onAssigned), kgo.OnPartitionsRevoked(m.onRevoked), kgo.OnPartitionsLost(m.onRevoked))
+				kgo.OnPartitionsAssigned(m.onAssigned), kgo.OnPartitionsRevoked(m.onRevoked), kgo.OnPartitionsLost(m.onRevoked),
+				kgo.OnOffsetsFetched(m.onOffsetsFetched), kgo.WithHooks(m))
 			return r.withClient(ctx, func(committer *kgo.Client) error {
 				return r.withClient(ctx, func(consumer *kgo.Client) error {
 					m.consumer, m.committer = consumer, committer
@@ -175,6 +178,7 @@ func (m *member) commit(ctx context.Context, positions map[int32]int64) error {
 			h.Operations = append(h.Operations, reads...)
 			m.recording.Counts.OffsetCommits++
 			m.confirmAssignment(as)
+			m.confirmStart(h, node.ID, call, now)
 			m.progressed[m.workload] = true
 			m.activity.interval = max(m.activity.interval, m.commitInterval())
 			m.noteSuccess(m.activity, now)
@@ -205,7 +209,7 @@ func (m *member) readOffsets(ctx context.Context, coordinator *kgo.Broker, posit
 	committed, err := fetchOffsets(ctx, coordinator, m.name(m.workload), m.name(Producers), positions)
 	var reads []linearizability.Operation
 	for _, p := range committed {
-		reads = append(reads, m.operation(linearizability.Get, p.Partition, p.Offset, client.StringOrEmpty(p.Metadata), call, m.now()))
+		reads = append(reads, m.operation(linearizability.Get, p.partition, p.offset, p.metadata, call, m.now()))
 	}
 	return reads, err
 }
@@ -213,7 +217,7 @@ func (m *member) readOffsets(ctx context.Context, coordinator *kgo.Broker, posit
 // fetchOffsets returns the stable committed offsets of the partitions that have a position.
 func fetchOffsets(
 	ctx context.Context, coordinator *kgo.Broker, group, topic string, positions map[int32]int64,
-) (committed []kmsg.OffsetFetchResponseTopicPartition, err error) {
+) ([]committedOffset, error) {
 	request := kmsg.NewPtrOffsetFetchRequest()
 	request.Group, request.RequireStable = group, true
 	request.Topics = []kmsg.OffsetFetchRequestTopic{{Topic: topic, Partitions: slices.Sorted(maps.Keys(positions))}}
@@ -221,13 +225,40 @@ func fetchOffsets(
 	if err != nil {
 		return nil, err
 	}
-	code := response.ErrorCode
-	for _, t := range response.Topics {
-		for _, p := range t.Partitions {
-			code, committed = cmp.Or(code, p.ErrorCode), append(committed, p)
+	committed, code := fetchedOffsets(response)
+	return committed, kerr.ErrorForCode(code)
+}
+
+type committedOffset struct {
+	partition int32
+	offset    int64
+	metadata  string
+}
+
+// fetchedOffsets returns the offsets and the first error code of a response for one topic. The
+// client library may have filled in both forms of the response.
+func fetchedOffsets(response *kmsg.OffsetFetchResponse) (offsets []committedOffset, code int16) {
+	add := func(p kmsg.OffsetFetchResponseTopicPartition) {
+		code = cmp.Or(code, p.ErrorCode)
+		offsets = append(offsets, committedOffset{p.Partition, p.Offset, client.StringOrEmpty(p.Metadata)})
+	}
+	code = response.ErrorCode
+	for _, group := range response.Groups {
+		code = cmp.Or(code, group.ErrorCode)
+		for _, t := range group.Topics {
+			for _, p := range t.Partitions {
+				add(kmsg.OffsetFetchResponseTopicPartition(p))
+			}
 		}
 	}
-	return committed, kerr.ErrorForCode(code)
+	if len(response.Groups) == 0 {
+		for _, t := range response.Topics {
+			for _, p := range t.Partitions {
+				add(p)
+			}
+		}
+	}
+	return offsets, code
 }
 
 func (m *member) commitOffsets(ctx context.Context, coordinator *kgo.Broker, as membership, positions map[int32]int64, metadata string) error {

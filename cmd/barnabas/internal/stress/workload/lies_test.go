@@ -23,7 +23,8 @@ func onSend(workload string, change func(x *exchange, batch *[]byte) bool) lie {
 	return on(func(x *exchange, request *kmsg.ProduceRequest) bool {
 		topic := request.Topics[0]
 		batch := &topic.Partitions[0].Records
-		return x.isTopicOf(workload, topic.TopicID) && !bytes.Contains(*batch, []byte(endID.String())) && change(x, batch)
+		isInTopic := x.isTopicOf(workload, topic.TopicID) || strings.HasSuffix(topic.Topic, "-"+workload)
+		return isInTopic && !bytes.Contains(*batch, []byte(endID.String())) && change(x, batch)
 	})
 }
 
@@ -138,6 +139,27 @@ func ignoreCommits(code int16) lie {
 		}}}
 		return true
 	})
+}
+
+// forgetStartOffsets responds to members, which use the batched form, that nothing is committed.
+func forgetStartOffsets(x *exchange, _ *kmsg.OffsetFetchRequest) (hasStruck bool) {
+	for _, group := range x.forward().(*kmsg.OffsetFetchResponse).Groups {
+		for _, topic := range group.Topics {
+			hasStruck = topic.Partitions[0].Offset > 0
+			topic.Partitions[0].Offset = -1
+		}
+	}
+	return hasStruck
+}
+
+// showAbortedInputs hides the aborted transactions from the loop of ExactlyOnce, and from no reader.
+func showAbortedInputs(x *exchange, request *kmsg.FetchRequest) bool {
+	topics := x.forward().(*kmsg.FetchResponse).Topics
+	if request.Topics[0].Partitions[0].PartitionMaxBytes != inputFetchBytes || len(topics) == 0 {
+		return false
+	}
+	topics[0].Partitions[0].AbortedTransactions = nil
+	return true
 }
 
 func assignToAll(x *exchange, request *kmsg.SyncGroupRequest) bool {

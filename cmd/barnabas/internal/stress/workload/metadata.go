@@ -67,12 +67,12 @@ func (p *partition) epochDuring(call, ret int64) int32 {
 }
 
 func (r *Recorder) partitions() []*partition {
-	return slices.Concat(r.plain, r.transacted, r.compacted, r.outputs)
+	return slices.Concat(r.plain, r.transacted, r.compacted, r.outputs, r.fenced)
 }
 
 // findPartition returns nil for a partition that the run does not use.
 func (r *Recorder) findPartition(topic string, index int32) *partition {
-	for _, all := range [][]*partition{r.plain, r.transacted, r.compacted, r.outputs} {
+	for _, all := range [][]*partition{r.plain, r.transacted, r.compacted, r.outputs, r.fenced} {
 		if index >= 0 && int(index) < len(all) && all[index].topic == topic {
 			return all[index]
 		}

@@ -68,6 +68,8 @@ var (
 		"two-owners":         {ClassicGroups, on(assignToAll), "two-owners: producers-0", nil},
 		"group-skips":        {ClassicGroups, editFetches(Producers, byGroups, hideBatch), "poll-skip: producers-0", nil},
 		"lost-offset-commit": {ConsumerGroups, ignoreCommits(0), "register-lost: consumer-groups/producers-0", nil},
+		"classic-restart":    {ClassicGroups, on(forgetStartOffsets), "register-lost: classic-groups/producers-0", nil},
+		"consumer-restart":   {ConsumerGroups, on(forgetStartOffsets), "register-lost: consumer-groups/producers-0", nil},
 
 		"aborted-read":            {Transactions, endAllWith(true), "G1a: transactions-0", nil},
 		"dirty-read":              {Transactions, on(readUncommitted), "G1a: transactions-0", nil},
@@ -78,6 +80,7 @@ var (
 
 		"lost-tombstone":       {Compaction, editRecords(Compaction, misplaceTombstone), "register-lost: compaction-0/key-", nil},
 		"lost-acknowledgement": {ShareGroups, releaseAll(), "DoneAgain: producers-0", nil},
+		"aborted-input":        {ExactlyOnce, on(showAbortedInputs), "G1a: transactions-0", nil},
 		"lost-transactional-offset": {
 			ExactlyOnce, editTransactionalOffset(func(int64) int64 { return 0 }), "input-twice: transactions-0", hasInputs,
 		},
@@ -141,7 +144,7 @@ func describeViolations(t *testing.T, recording Recording) string {
 		fmt.Fprintln(&text, h.Describe(&report.Findings[i]))
 	}
 	for _, v := range recording.Violations {
-		fmt.Fprintf(&text, "%s: %s: %s\n", v.Kind, v.Partition, v.Message)
+		fmt.Fprintf(&text, "%s: %s: %s\n", v.Kind, v.Where, v.Message)
 	}
 	return text.String()
 }
@@ -200,7 +203,7 @@ func TestPlantedStallsAreFound(t *testing.T) {
 		// The groups' goals need this write, which must not depend on the short timeout.
 		r.update(func(_ *linearizability.History, now int64) { r.faultsEnded = now })
 		awaitState(t, r, "a write", func() bool { return r.plain[0].finalEnd > 0 })
-		r.Timeout = 3 * time.Second
+		r.update(func(*linearizability.History, int64) { r.Timeout = 3 * time.Second }) // the trials read it by now
 		recording := r.Finish(t.Context())
 		assertStall(t, recording, c.workload, c.want)
 		if found := describeViolations(t, recording); found != "" {

@@ -52,6 +52,7 @@ func (r *Recorder) Prepare(ctx context.Context) error {
 		}
 	}
 	r.Workloads = supported
+	r.prepareTrials(ctx)
 	for _, p := range r.plain {
 		r.recording.History.AddPartition(linearizability.Partition{Name: p.name})
 	}

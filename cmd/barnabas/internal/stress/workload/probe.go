@@ -64,9 +64,11 @@ func (r *Recorder) probeGroup(ctx context.Context, workload string) error {
 	group := r.name(workload) + probeSuffix
 	r.createdGroups[group] = true
 	err := r.withClient(ctx, func(consumer *kgo.Client) error {
-		if err := consumer.PollFetches(ctx).Err(); err != nil {
+		fetches := consumer.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
 			return err
 		}
+		r.screen(r.plain[0], fetches.Records())
 		return consumer.CommitUncommittedOffsets(ctx)
 	}, r.groupOptions(workload, group)...)
 	if errors.Is(err, kerr.GroupAuthorizationFailed) {

@@ -85,6 +85,13 @@ func (r *Recorder) addGoal(a *activity, check func() (position int64, missing st
 // isFinal reports whether an operation began after the last fault. It requires the lock.
 func (r *Recorder) isFinal(call int64) bool { return call >= r.faultsEnded }
 
+// hasTimedOut reports whether Options.Timeout has passed since both the time and the last fault.
+func (r *Recorder) hasTimedOut(since int64) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.faultsEnded != linearizability.Never && time.Duration(r.now()-max(since, r.faultsEnded)) > r.Timeout
+}
+
 // awaitGoals continues the load until all goals are reached, and records a stall for each that is not.
 func (r *Recorder) awaitGoals(ctx context.Context) {
 	r.update(func(_ *linearizability.History, now int64) { r.faultsEnded = now })

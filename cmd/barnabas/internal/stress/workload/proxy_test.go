@@ -186,8 +186,5 @@ func editBatch(raw []byte, edit func(*kmsg.RecordBatch, *kmsg.Record)) []byte {
 		record.Length = int32(len(record.AppendTo(nil)) - 1)
 		batch.Records = record.AppendTo(batch.Records)
 	}
-	raw = batch.AppendTo(nil)
-	binary.BigEndian.PutUint32(raw[batchLengthAt:], uint32(len(raw)-batchEpochAt))
-	binary.BigEndian.PutUint32(raw[batchCRCAt:], checksum(raw))
-	return raw
+	return sealBatch(batch.AppendTo(nil))
 }

@@ -32,7 +32,11 @@ var decompressor = kgo.DefaultDecompressor()
 
 // fetch sends one request to the leader, and advances the cursor.
 func (r *Recorder) fetch(ctx context.Context, c *cursor) ([]*kgo.Record, error) {
-	state := r.stateOf(c.partition)
+	return r.fetchFrom(ctx, c, r.stateOf(c.partition))
+}
+
+// fetchFrom is fetch with the leader and the leader epoch of the state.
+func (r *Recorder) fetchFrom(ctx context.Context, c *cursor, state partitionState) ([]*kgo.Record, error) {
 	if state.Leader < 0 {
 		return nil, kerr.LeaderNotAvailable
 	}
@@ -78,7 +82,7 @@ func (r *Recorder) noteInvalidBatch(c *cursor, broker int32, batches []byte, err
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.addViolation(corruptBatch, c.partition, "the response of broker %d to a fetch at offset %d: %v", broker, c.offset, err)
+	r.addViolation(corruptBatch, c.name, "the response of broker %d to a fetch at offset %d: %v", broker, c.offset, err)
 }
 
 // readUntil passes the records before the end offset to visit. It fails if the cursor stalls.

@@ -82,7 +82,9 @@ type Recording struct {
 	Violations    []Violation
 	HasExpired    bool // retention has deleted records, so the history proves no loss
 	Stalls        []Stall
-	Doubts        []string // what could not be checked; any entry rules out a pass
+	Doubts        []string          // what could not be checked; any entry rules out a pass
+	Reached       map[string]int    // how often each check of the trials was made
+	Unreached     map[string]string // the reason, by check; it does not rule out a pass
 }
 
 // Counts says what has happened during a run.
@@ -103,6 +105,7 @@ type Counts struct {
 	ProcessedInputs int `json:"exactly_once_inputs"`
 	RetriedEnds     int `json:"retried_transaction_ends"`
 	FailedDials     int `json:"failed_connections"`
+	StartOffsets    int `json:"start_offsets"`
 }
 
 // Recorder runs the workloads once.
@@ -129,6 +132,12 @@ type Recorder struct {
 	beginFinishing, cancelLoad, cancel    context.CancelFunc
 	load, background                      sync.WaitGroup
 
+	fenced        []*partition  // of the trials' topic
+	trialObstacle error         // why that topic is unusable
+	abortDelay    time.Duration // maxAbortDelay, except in tests
+	runningTrials sync.WaitGroup
+	cancelTrials  context.CancelFunc
+
 	mu           sync.Mutex // guards the following fields, and the states of partitions and groups
 	recording    Recording
 	share        shareGroup
@@ -145,9 +154,11 @@ func New(cluster Cluster, o Options) (r *Recorder, err error) {
 		OmittedChecks: map[string]string{}, createdGroups: map[string]bool{}, topicConfigs: map[string]map[string]string{},
 		network:  &faultyNetwork{cluster: cluster, injected: map[string]int{}},
 		stopping: make(chan struct{}), progressed: map[string]bool{}, faultsEnded: linearizability.Never,
+		abortDelay: maxAbortDelay,
 	}
 	r.recording.History = &linearizability.History{Transactions: &linearizability.TransactionHistory{}}
 	r.recording.Outages = map[string][]Outage{}
+	r.recording.Reached, r.recording.Unreached = map[string]int{}, map[string]string{}
 	r.admin, err = cluster.NewClient(append(clientOptions(), r.limitVersions(kversion.Stable()))...)
 	return r, err
 }
@@ -197,17 +208,18 @@ func (r *Recorder) Start(ctx context.Context) {
 	for _, p := range r.partitions() {
 		p.epochs, p.state.sampled = nil, 0 // the samples of Prepare precede the clock's origin
 	}
+	r.finishing, r.beginFinishing = context.WithCancel(ctx)
 	r.background.Go(func() { r.watch(ctx) })
 	if r.runs(ShareGroups) { // it outlives the load, to consume the end records
 		r.startShareGroup(ctx)
 	}
 	r.startLoad(ctx)
+	r.startTrials(ctx)
 }
 
 // startLoad starts the clients that end before the final reads, which still need fresh metadata.
 func (r *Recorder) startLoad(ctx context.Context) {
 	ctx, r.cancelLoad = context.WithCancel(ctx)
-	r.finishing, r.beginFinishing = context.WithCancel(ctx)
 	r.startProducers(ctx)
 	r.startTransactions(ctx)
 	r.startCompaction(ctx)

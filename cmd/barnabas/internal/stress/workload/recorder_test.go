@@ -77,6 +77,7 @@ func TestAllWorkloadsPassAndCleanUp(t *testing.T) {
 	admin := kadm.NewClient(r.admin)
 	_, err := admin.CreateTopic(t.Context(), 1, 1, nil, "test-other")
 	must(t, err)
+	awaitAllChecks(t, r)
 	recording := r.Finish(t.Context())
 	if found := findings(t, recording.History); found != "" || len(recording.Doubts)+len(recording.Stalls) > 0 {
 		t.Errorf("doubts: %q, stalls: %q, findings:\n%s", recording.Doubts, recording.Stalls, found)

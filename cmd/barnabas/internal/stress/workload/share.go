@@ -190,7 +190,7 @@ func (m *shareMember) observeAcquired(fetches kgo.Fetches, call int64) (records 
 			}
 			id, difference := decode(record)
 			if difference != "" {
-				m.addViolation(changedRecord, p, "offset %d in the share group: %s", record.Offset, difference)
+				m.addViolation(changedRecord, p.name, "offset %d in the share group: %s", record.Offset, difference)
 			}
 			e := shareEvent{
 				Kind: linearizability.ShareAcquire, Session: m.share.sessions, Partition: p.name, Offset: record.Offset,

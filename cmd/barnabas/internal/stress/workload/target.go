@@ -69,11 +69,15 @@ func (r *Recorder) Locate(ctx context.Context, role string) (node Node, err erro
 func choose[T any](all []T) T { return all[rand.N(len(all))] }
 
 func (r *Recorder) findCoordinator(ctx context.Context, workload string) (Node, error) {
-	request := kmsg.NewPtrFindCoordinatorRequest()
-	request.CoordinatorKey = r.name(workload)
 	if workload == Transactions {
-		request.CoordinatorKey, request.CoordinatorType = r.transactionalID(workload, 0), 1
+		return r.findCoordinatorOf(ctx, r.transactionalID(workload, 0), transactionCoordinator)
 	}
+	return r.findCoordinatorOf(ctx, r.name(workload), groupCoordinator)
+}
+
+func (r *Recorder) findCoordinatorOf(ctx context.Context, key string, kind destination) (Node, error) {
+	request := kmsg.NewPtrFindCoordinatorRequest()
+	request.CoordinatorKey, request.CoordinatorType = key, int8(kind)
 	response, err := request.RequestWith(ctx, cancelable{r.admin})
 	if err != nil {
 		return Node{}, err

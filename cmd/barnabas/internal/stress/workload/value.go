@@ -18,6 +18,10 @@ type recordID struct{ owner, number uint32 }
 var (
 	// endID marks the records of probes, and those at which final reads stop. The history omits them.
 	endID = recordID{math.MaxUint32, 0}
+	// The trials send staleID in requests that must fail, and abandonedID in transactions that must
+	// be aborted.
+	staleID     = recordID{math.MaxUint32, 1}
+	abandonedID = recordID{math.MaxUint32, 2}
 	// corruptID stands for any other value. No client writes it, so the checkers report it.
 	corruptID = recordID{0, math.MaxInt32}
 )
@@ -90,7 +94,7 @@ func (r *Recorder) screen(p *partition, records []*kgo.Record) []*kgo.Record {
 		if difference != "" && !isTombstone {
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			r.addViolation(changedRecord, p, "offset %d: %s", record.Offset, difference)
+			r.addViolation(changedRecord, p.name, "offset %d: %s", record.Offset, difference)
 		}
 		return id == endID
 	})

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// The kinds of a Violation.
+// The kinds of a Violation, besides those of the trials.
 const (
 	changedRecord = "changed-record"
 	corruptBatch  = "corrupt-batch"
@@ -15,13 +15,17 @@ const (
 )
 
 // Violation is an anomaly that the history's format cannot express. The message is its proof.
-type Violation struct{ Kind, Partition, Message string }
+type Violation struct {
+	Kind    string
+	Where   string // a partition, or the scope of a trial
+	Message string
+}
 
-// addViolation keeps the first violation of each kind in each partition. It requires the lock.
-func (r *Recorder) addViolation(kind string, p *partition, format string, arguments ...any) {
-	isSame := func(v Violation) bool { return v.Kind == kind && v.Partition == p.name }
+// addViolation keeps the first violation of each kind in each place. It requires the lock.
+func (r *Recorder) addViolation(kind, where, format string, arguments ...any) {
+	isSame := func(v Violation) bool { return v.Kind == kind && v.Where == where }
 	if !slices.ContainsFunc(r.recording.Violations, isSame) {
-		r.recording.Violations = append(r.recording.Violations, Violation{kind, p.name, fmt.Sprintf(format, arguments...)})
+		r.recording.Violations = append(r.recording.Violations, Violation{kind, where, fmt.Sprintf(format, arguments...)})
 	}
 }
 
@@ -33,6 +37,8 @@ const (
 	batchCRCAt        = 17
 	batchAttributesAt = 21
 )
+
+const transactionalAttribute = 0x10
 
 // splitBatches returns the complete batches of a Fetch response, which may end with a partial one.
 func splitBatches(raw []byte) (batches [][]byte) {
