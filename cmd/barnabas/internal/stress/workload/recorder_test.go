@@ -97,6 +97,8 @@ func TestAllWorkloadsPassAndCleanUp(t *testing.T) {
 
 func TestTamperingIsFound(t *testing.T) {
 	r, _ := startRecorder(t, Producers, Transactions, Compaction)
+	// The writer overwrites its active keys, so only an earlier key shows the forged tombstone.
+	awaitState(t, r, "earlier keys", func() bool { return r.compacted[0].earlyWrites > 15*writesPerKey })
 	garbled := r.plain[0].newRecord(recordID{})
 	garbled.Value = []byte("garbage")
 	records := []*kgo.Record{garbled}
