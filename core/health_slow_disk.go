@@ -73,7 +73,7 @@ func (b *Broker) diskWork() (sum health.Work) {
 	return sum
 }
 
-// isOnWritePath reports whether the class's share of the device grows with the commits.
+// isOnWritePath reports whether the class stores the records that acknowledgements wait for.
 func isOnWritePath(c ioclass.Class) bool {
 	return c == ioclass.Commit || c == ioclass.Preallocation || c == ioclass.Writeback || c == ioclass.Checkpoint
 }

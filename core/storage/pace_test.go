@@ -53,6 +53,7 @@ func (r *paceTest) run(d time.Duration, bytes int, c ioclass.Class) (most, total
 
 func TestCheckpointIsSpreadOverTime(t *testing.T) {
 	r := newPaceTest(50)
+	defer r.kernel.End()
 	most, total := r.run(12*time.Second, 30_000, ioclass.Writeback)
 	if total < 16<<20 || most > 2*minWriteRate/10 {
 		t.Errorf("writeback: got %d bytes, and up to %d in 100 ms, want a checkpoint at %d a second", total, most, minWriteRate)
@@ -61,6 +62,7 @@ func TestCheckpointIsSpreadOverTime(t *testing.T) {
 
 func TestZeroFillingIsSpreadOverTime(t *testing.T) {
 	r := newPaceTest(1)
+	defer r.kernel.End()
 	r.run(2*time.Second, 30_000, ioclass.Preallocation) // the spare is not paced
 	most, total := r.run(6*time.Second, 30_000, ioclass.Preallocation)
 	if total < 16<<20 || most > 3<<20 {
@@ -72,6 +74,7 @@ func TestDeletionIsSpreadUntilItIsBehind(t *testing.T) {
 	const size = 64 << 20
 	for _, isBehind := range []bool{false, true} {
 		r := newPaceTest(1)
+		defer r.kernel.End()
 		name := "t-0/00000000000000000099.log" + deletedSuffix
 		r.run(time.Second, 100, ioclass.Commit)
 		r.checkpoint()
@@ -102,6 +105,7 @@ func TestDeletionIsSpreadUntilItIsBehind(t *testing.T) {
 
 func TestCatchUpIsBackgroundWork(t *testing.T) {
 	r := newPaceTest(0)
+	defer r.kernel.End()
 	r.d.options.LargeAppendBytes = 64 << 10
 	var l *Log
 	r.step(func() { l = r.d.Create(topic, 0, "t-0") })

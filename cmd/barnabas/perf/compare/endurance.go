@@ -24,7 +24,7 @@ const enduranceSet = "endurance"
 
 const (
 	defaultEndurance = 5 * time.Minute
-	// enduranceSettleTime is how long the clients run before the window, and between two looks at a JVM.
+	// enduranceSettleTime is how long the clients run before the window, and between two checks of a JVM.
 	enduranceSettleTime = 10 * time.Second
 	stallMillis         = 100
 )

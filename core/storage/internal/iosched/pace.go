@@ -11,7 +11,7 @@ const (
 	// paceFactor is how much faster than the load paced work proceeds, so that it ends long before the
 	// load has produced as much again.
 	paceFactor = 4
-	// paceInterval is how often a waiting task looks at the load.
+	// paceInterval is how often a waiting task samples the load.
 	paceInterval = 2 * time.Millisecond
 )
 
