@@ -69,7 +69,7 @@ func (b *Broker) authorizeAtController(r *wire.Request, row *api.Spec) bool {
 func (b *Broker) decideAuthorized(r *wire.Request, row *api.Spec, m protocol.Message, done func(protocol.Message)) {
 	decide := func(m protocol.Message, done func(protocol.Message)) {
 		tokenID := adminchange.TokenID(m, b.latestImage(), b.options.Settings)
-		row.Decide(localController{b}, r.Client().Principal, m, func(response protocol.Message) {
+		b.decide(row, r.Client().Principal, m, func(response protocol.Message) {
 			b.auditLog.changed(r, m, adminchange.AtController(m, response, tokenID)) // before done releases the request
 			done(response)
 		})

@@ -96,7 +96,7 @@ func (q *controllerCall) attempt() {
 		q.done(q.spec.Reject(q.message, q.lastErr))
 	case isLocal:
 		if q.origin == nil {
-			q.spec.Decide(localController{b}, security.Principal{}, q.message, q.done)
+			b.decide(q.spec, security.Principal{}, q.message, q.done)
 		} else {
 			b.decideAuthorized(q.origin, q.spec, q.message, q.done)
 		}
@@ -199,6 +199,9 @@ func (q *controllerCall) retry() {
 // controllerSender returns a typed wrapper of controllerClient.Send.
 func controllerSender[Q, R protocol.Message](b *Broker) func(Q, func(R)) {
 	return func(m Q, done func(R)) {
+		if o, isObserved := b.env.Probe.(controllerObserver); isObserved {
+			o.OnControllerRequest(m)
+		}
 		controllerClient{b}.Send(m, func(response protocol.Message) { done(response.(R)) })
 	}
 }

@@ -9,7 +9,9 @@ import (
 	"barnabas/core/controller"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
 )
@@ -28,6 +30,10 @@ func (l localController) Commit(records []protocol.Record, done func(error)) {
 }
 
 func (l localController) CommitInBatches(records []protocol.Record, done func(error)) {
+	if mutant.On(planted.MetadataAcknowledgedEarly) {
+		l.b.confirmUncommitted(records, done)
+		return
+	}
 	l.b.appendRecords(records, done)
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/controller"
 	"barnabas/core/event"
+	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -106,6 +107,9 @@ func (b *Broker) registrationRequest() *protocol.BrokerRegistrationRequest {
 		m.PreviousBrokerEpoch = b.directory.BrokerEpoch()
 	}
 	if m.Shutdown = metadata.ShutdownUnclean; b.directory.ClosedCleanly() {
+		m.Shutdown = metadata.ShutdownClean
+	}
+	if mutant.On(planted.CrashReportedClean) && b.directory.NoLossDetected() {
 		m.Shutdown = metadata.ShutdownClean
 	}
 	for i := range b.listeners {

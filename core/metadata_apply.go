@@ -16,7 +16,7 @@ import (
 type metadataListener struct{ b *Broker }
 
 func (m metadataListener) Restored(s quorum.Snapshot) error { return m.b.restoreSnapshot(s) }
-func (m metadataListener) Appended(batch []byte) error      { return m.b.controller.Replay(batch) }
+func (m metadataListener) Appended(batch []byte) error      { return m.b.replayAppended(batch) }
 func (m metadataListener) Resigned()                        { m.b.sessions.deactivate() }
 
 func (m metadataListener) Committed(batch []byte) error {

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"barnabas/core/api"
+	"barnabas/core/protocol"
 	"barnabas/core/security"
 	"barnabas/core/wire"
 )
@@ -25,4 +26,10 @@ func cacheDecisions(authorize api.Authorizer) api.Authorizer {
 		}
 		return allowed
 	}
+}
+
+// confirmUncommitted implements the mutant that responds before a decision is committed.
+func (b *Broker) confirmUncommitted(records []protocol.Record, done func(error)) {
+	b.appendRecords(records, func(error) {})
+	done(nil)
 }

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -351,6 +352,9 @@ func (q *sharePartition) awaitWritten(changes uint64, done func(error)) {
 	if q.state.IsPersisted(changes) {
 		done(nil)
 		return
+	}
+	if mutant.On(planted.ShareAckUnwritten) {
+		changes = 0
 	}
 	q.pendingAcks = append(q.pendingAcks, pendingAck{changes, done})
 }

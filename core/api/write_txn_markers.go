@@ -6,6 +6,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/history"
+	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -114,6 +115,10 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 		done(err)
 	default:
 		h.env.Probe.Sometimes(env.ProbeMarkerAppended)
+		if mutant.On(planted.MarkerConfirmedEarly) {
+			p.Await(at, replica.AcksLeader, replica.NewWait(done))
+			return
+		}
 		p.Await(at, replica.AcksAll, replica.NewWait(done))
 	}
 }

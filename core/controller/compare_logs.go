@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"barnabas/core/event"
+	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -163,6 +165,9 @@ func (c *Controller) decideComparison(p *metadata.Partition, reports []*logRepor
 	})
 	// Any absent replica may have the copy that such a member needs.
 	needsAbsentReplica := hasAbsentMember(p, reports) || len(confirming) < len(members)
+	if mutant.On(planted.LoneMemberElected) {
+		needsAbsentReplica = false
+	}
 	switch member := bestReport(members); {
 	case len(reports) < len(c.activeBrokers(p.Replicas)) && member.receivedAt > deadline:
 		return nil // a live replica is about to report

@@ -3,6 +3,7 @@ package controller
 import (
 	"slices"
 
+	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -157,6 +158,9 @@ func (t *partitionChange) hasCompleteLog(id int32) bool {
 // a while. It must be called when reassignments are requested, and when the controller becomes
 // active.
 func (c *Controller) AwaitAllHeartbeats() {
+	if mutant.On(planted.ReassignedWithoutHeartbeats) {
+		return
+	}
 	for id := range c.image.Brokers.All {
 		c.awaitedBrokers.Set(id, true)
 	}

@@ -2,6 +2,7 @@ package group
 
 import (
 	"barnabas/core/assert"
+	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 )
 
@@ -25,6 +26,9 @@ func (c *consumerGroup) reconcile(m *consumerMember, r ownedPartitions) {
 	next := m.currentAssignment
 	kept, toRevoke := m.assigned.split(c.effectiveTarget(m))
 	awaitsRevocation := m.state == memberUnrevoked && !r.hasRevoked(m.revoking)
+	if mutant.On(planted.RevocationAssumed) && m.state == memberUnrevoked && !r.isReported {
+		awaitsRevocation = false
+	}
 	switch {
 	case awaitsRevocation:
 		// A newer target waits for the acknowledgement, so that each revocation gets a whole

@@ -1,6 +1,8 @@
 package replica
 
 import (
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 )
@@ -37,6 +39,9 @@ func (p *Partition) matchLeader(row *protocol.FetchPartitionData) {
 }
 
 func (p *Partition) hasCaughtUp() bool {
+	if mutant.On(planted.EpochStoredEarly) && p.fetchState.matchesLeader {
+		return true
+	}
 	switch s := &p.fetchState; {
 	case !s.matchesLeader:
 		return p.role == roleLeader
@@ -52,6 +57,9 @@ func (p *Partition) hasCaughtUp() bool {
 // SetNeedsEpochStart records whether a follower has yet to store this leader's epoch. Call it before
 // FollowerFetched. A delayed fetch does not undo what an in-sync follower has confirmed.
 func (p *Partition) SetNeedsEpochStart(id int32, needs bool) {
+	if mutant.On(planted.CommitsBeforeEpochStored) {
+		return
+	}
 	if f := p.followers.At(id); f != nil && (!needs || f.durableEnd < 0 || !p.isVerifiedInSync(id)) {
 		f.needsEpochStart = needs
 	}

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/internal/leaderrecovery"
+	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -252,6 +253,9 @@ func (p *Partition) Await(a Appended, acks Acks, w *Wait) {
 	}
 	if mutant.On(mutant.DuplicateAnsweredEarly) && a.Duplicate {
 		reached = a.End
+	}
+	if mutant.On(planted.AcknowledgedByLeaderAlone) && a.Duplicate {
+		reached = p.Log.DurableEnd()
 	}
 	if reached >= a.End {
 		assert.AtMost(a.End, max(p.Log.DurableEnd(), p.highWatermark), p.Log.Name, "only durable records are acknowledged")

@@ -7,7 +7,9 @@ import (
 
 	"barnabas/core/event"
 	"barnabas/core/internal/logmatch"
+	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
+	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/record"
 	"barnabas/core/storage"
@@ -136,6 +138,9 @@ func (r *reassignedLog) release(t *task.Task, peers *confirmers) error {
 
 // confirmBelow advances confirmedEnd to end, or to the first record that none of the brokers has.
 func (r *reassignedLog) confirmBelow(t *task.Task, end record.Offset, peers *confirmers, brokers []int32) (err error) {
+	if mutant.On(planted.ReassignedLogUnconfirmed) {
+		r.confirmedEnd = max(r.confirmedEnd, end)
+	}
 	if r.confirmedEnd >= end {
 		return nil
 	}

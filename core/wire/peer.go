@@ -46,6 +46,7 @@ type Peer struct {
 	env      env.Env
 	address  string
 	clientID string
+	observer observer // nil outside the simulator
 	options  env.ConnOptions
 
 	conn          env.Conn
@@ -90,6 +91,7 @@ const FetchResponseBytesMax = math.MaxInt32
 func NewPeer(e env.Env, address, clientID string, frameBytesMax int) *Peer {
 	p := &Peer{env: e, address: address, clientID: clientID, node: anyNode, fence: newPeerFence(e.Network, address)}
 	p.options = env.ConnOptions{FrameBytesMax: frameBytesMax, FramesHeldMax: 16, ResetOnClose: p.fence.fencing != nil}
+	p.observer, _ = e.Probe.(observer)
 	p.onTimeout = func() {
 		p.isDialOverdue = true
 		p.fail(ErrPeerTimeout)
@@ -111,6 +113,9 @@ func (p *Peer) Send(m protocol.Message, version int16, timeout time.Duration) *t
 func (p *Peer) send(m protocol.Message, version int16, timeout time.Duration, original *protocol.RequestHeader) *task.Pending[*Reply] {
 	now := p.env.Loop.Now()
 	q := &inFlightRequest{key: m.APIKey(), version: version, sentAt: now, pending: task.NewPending[*Reply](p.env.Loop)}
+	if p.observer != nil {
+		p.observer.OnRequestSent(p, m)
+	}
 	p.noteRequest()
 	p.correlationID++
 	q.correlationID = p.correlationID
@@ -216,6 +221,9 @@ func (p *Peer) disconnect(err error) {
 		p.conn.Close()
 		p.conn = nil
 	}
+	if p.observer != nil {
+		p.observer.OnDisconnected(p)
+	}
 	p.fence.onDisconnect(p.wasSent && p.inFlight.Len() > 0) // before a callback sends the retry
 	if !p.wasSent {
 		err = unsentError{err}
@@ -265,6 +273,9 @@ func (h *peerHandler) OnFrame(f *env.Frame) {
 	p.inFlight.Pop()
 	q.timer.Stop()
 	p.fence.onResponse(q.sentAt)
+	if p.observer != nil {
+		p.observer.OnResponseReceived(p, m)
+	}
 	q.pending.Complete(&Reply{Message: m, frame: f}, nil)
 	p.noteResponse(m)
 	if p.retired && p.inFlight.Len() == 0 {

@@ -70,6 +70,9 @@ func (r *Request) Respond(m protocol.Message, release func()) {
 }
 
 func (r *Request) complete() {
+	if o := r.connection.server.observer; o != nil {
+		o.OnRequestCompleted(r)
+	}
 	if f := r.connection.server.onRespond; f != nil {
 		f(r)
 	}

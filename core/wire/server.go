@@ -22,6 +22,8 @@ type Handler func(*Request)
 
 // Server manages the connections of one or more listeners.
 type Server struct {
+	observer observer // nil outside the simulator
+
 	loop           *task.Loop
 	work           env.Workers
 	handle         Handler
@@ -67,6 +69,7 @@ func NewServer(e env.Env, limits Limits, handle Handler) *Server {
 		loop: e.Loop, work: e.Work, handle: handle, open: make(map[uint64]*Connection), log: e.Talk, probe: e.Probe, maxIdle: limits.IdleMax,
 		elapsed: e.Elapsed, maxWaitingBytes: int64(e.Limits.Of(env.LimitQueuedBehindPoll)), maxUnsentBytes: e.Limits.Of(env.LimitUnsent),
 	}
+	s.observer, _ = e.Probe.(observer)
 	s.backlog.server, s.backlog.maxBytes = s, max(0, limits.UnsentBytesMax)
 	return s
 }
@@ -186,9 +189,13 @@ func (s *Server) startRequest(r *Request) {
 		if login := r.connection.sasl; login != nil && login.intercept(r) {
 			return
 		}
-		if s.admit(r) {
-			s.handleTimed(r)
+		if !s.admit(r) {
+			return
 		}
+		if s.observer != nil {
+			s.observer.OnRequestStarted(r)
+		}
+		s.handleTimed(r)
 		return
 	}
 	if errors.Is(err, errUnauthenticated) && r.connection.sasl.rejectMidExchange(r) {
