@@ -43,6 +43,10 @@ func TestEveryInvariantHasItsPackage(t *testing.T) {
 			}
 		}
 	}
+	constant := regexp.MustCompile(`= "(Unjustified\w+)"`)
+	for _, m := range constant.FindAllStringSubmatch(readFiles(t, "internal/precondition/checker.go"), -1) {
+		named[m[1]] = OracleIn(m[1]) == preconditionPackage
+	}
 	for _, a := range linearizability.AllAnomalies() {
 		if named[a.String()] = true; OracleIn(a.String()) != "linearizability" {
 			t.Errorf("anomaly %v is listed under %q", a, OracleIn(a.String()))

@@ -59,6 +59,7 @@ func (s observer) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) 
 	if s.inspector != nil {
 		o.OnAppend = s.inspector.ObserveAppends(b.ID, o.OnAppend)
 	}
+	p.connectPreconditions(e, o)
 	s.applyVariant(b.Broker, o)
 }
 
@@ -80,6 +81,9 @@ func (s observer) BrokerStopped(b *machine.Broker) {
 func (s observer) DiskProgressed(b *machine.Broker, p simdisk.Progress) {
 	s.checks.Copies.OnDiskProgress(b.Broker, p)
 	s.checks.Recovery.OnDiskProgress(b.Broker, p)
+	if checks := s.preconditionsOf(b); checks != nil {
+		checks.OnDiskProgress(p)
+	}
 	s.inspector.OnDiskProgress(b, p)
 }
 

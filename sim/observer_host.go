@@ -11,6 +11,7 @@ import (
 	"barnabas/core"
 	"barnabas/core/config"
 	"barnabas/core/security"
+	"barnabas/sim/internal/precondition"
 	"barnabas/sim/internal/subject"
 )
 
@@ -19,8 +20,9 @@ import (
 // hostState is what a broker has told the rest of its process.
 type hostState struct {
 	config          *config.Settings
-	connectionRates map[string]int // by IP address
-	lacksSession    bool           // according to its log
+	connectionRates map[string]int        // by IP address
+	preconditions   *precondition.Process // checks the process; may be nil
+	lacksSession    bool                  // according to its log
 }
 
 func (p *process) connectHost(o *core.Options) {

@@ -104,8 +104,15 @@ func (s *simulation) checkAfterStep(b *machine.Broker) {
 	if s.IsCluster() {
 		b.DirectoryID = b.Process.Directory().Identity.Directory
 	}
+	preconditions := s.preconditionsOf(b)
+	if preconditions != nil {
+		preconditions.AfterStep()
+	}
 	s.checks.AfterStep(b.Broker, func(p *replica.Partition, was *check.Replica) {
 		if _, epoch := p.Leader(); p.IsLeader() && epoch != was.Epoch {
+			if preconditions != nil {
+				preconditions.OnLeader(p)
+			}
 			s.nemesis.OnBecameLeader(b)
 		}
 		s.checkOwnInvariantsOfReplica(b.Broker, view.KeyOfLog(p.Log))

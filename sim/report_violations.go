@@ -51,8 +51,8 @@ func (s *simulation) addViolation(invariant, detail string, build func() Violati
 		s.trace(func() string { return "latest causes: " + s.causes.String() })
 	}
 	// LastCopyRemoved says only that a record is gone. A later check may name the broken rule, or show
-	// the harm of the wrong state that RestartChangesState has found.
-	isEarlySign := invariant == "LastCopyRemoved" || invariant == "RestartChangesState"
+	// the harm of the wrong state that RestartChangesState has found, or of an unjustified step.
+	isEarlySign := invariant == "LastCopyRemoved" || invariant == "RestartChangesState" || OracleIn(invariant) == preconditionPackage
 	s.checkerFailed = s.checkerFailed || OracleIn(invariant) != "core" && !isEarlySign
 	if s.options.UntilViolation {
 		s.aborted = true

@@ -60,7 +60,9 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 	scenario.Start(chosen, e, c, draws, func() { done = true })
 	c.host.Node.Poke()
 	// As in any run, a finding of wrong internal state leaves the checkers time to show its effect.
-	endsRun := func(v Violation) bool { return v.Invariant != "StateFits" && v.Invariant != "RestartChangesState" }
+	endsRun := func(v Violation) bool {
+		return v.Invariant != "StateFits" && v.Invariant != "RestartChangesState" && OracleIn(v.Invariant) != preconditionPackage
+	}
 	for !done && !slices.ContainsFunc(s.result.Violations, endsRun) && len(s.result.Ignored) == 0 && !s.shouldStop() {
 		if s.runUntil(s.kernel.Now().Add(50 * time.Millisecond)); s.kernel.Now() > task.Instant(0).Add(scenarioTimeout) {
 			s.reportViolation("Liveness", fmt.Sprintf("not finished after %v", scenarioTimeout))

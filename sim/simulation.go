@@ -17,6 +17,7 @@ import (
 	"barnabas/sim/internal/outcome"
 	"barnabas/sim/internal/peerwire"
 	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/precondition"
 	"barnabas/sim/internal/restart"
 	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/traffic"
@@ -36,7 +37,8 @@ type simulation struct {
 	machines        *machine.Cluster
 	nemesis         *nemesis.Nemesis
 	checks          *check.Checkers
-	restarts        *restart.Checker // may be nil
+	restarts        *restart.Checker      // may be nil
+	preconditions   *precondition.Checker // may be nil
 	peerWire        peerwire.Checker
 	causes          *excuse.Table // machines.Causes
 	ledger          *ledger.Ledger
@@ -111,6 +113,9 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	}
 	if checksRestarts(p, o) {
 		s.restarts = restart.New(s.machines, s.reportViolation)
+	}
+	if checksPreconditions(p, o) {
+		s.preconditions = precondition.New(s.checks.Env)
 	}
 	if o.Costs {
 		s.commitLatency.last = make(map[view.LogKey]lastAppend)

@@ -25,15 +25,16 @@ const (
 
 // The packages that check invariants.
 const (
-	inCheck    = "sim/internal/check"
-	inPhase    = "sim" // in a phase, which drives the run
-	inLedger   = "sim/ledger"
-	inClient   = "sim/client" // or a workload, which reports through its client
-	inScenario = "sim/scenario"
-	inDisaster = "sim/internal/disaster"
-	inRestart  = "sim/internal/restart"
-	inHistory  = "linearizability"
-	inBroker   = "core" // the broker detects the failure itself, in any package
+	inCheck        = "sim/internal/check"
+	inPhase        = "sim" // in a phase, which drives the run
+	inLedger       = "sim/ledger"
+	inClient       = "sim/client" // or a workload, which reports through its client
+	inScenario     = "sim/scenario"
+	inDisaster     = "sim/internal/disaster"
+	inRestart      = "sim/internal/restart"
+	inPrecondition = "sim/internal/precondition"
+	inHistory      = "linearizability"
+	inBroker       = "core" // the broker detects the failure itself, in any package
 )
 
 // All returns all invariants.

@@ -60,6 +60,15 @@ var table = []Entry{
 	{"MetadataAgree", "MetadataDiverged", safety, inCheck, "All brokers converge on the same metadata."},
 	{"GoesOnWithout", "AvailableDuringOutage", progress, inPhase, "A cluster stays available when one broker fails."},
 
+	// The preconditions of irreversible steps.
+	{"UnjustifiedResponse", "", safety, inPrecondition, "A response confirms only what is committed, and agrees with a state that was current during its request."},
+	{"UnjustifiedQuorumStep", "", safety, inPrecondition, "A vote is synced before it is sent and goes to an up-to-date log, a leader has a majority, and voters change one at a time."},
+	{"UnjustifiedReplicaStep", "", safety, inPrecondition, "A replica reports only its durable state, and commits, proposes or deletes only what its peers have confirmed."},
+	{"UnjustifiedMetadataChange", "", safety, inPrecondition, "Each registration, election and reassignment follows from the requests that the controller has received."},
+	{"UnjustifiedTransactionStep", "", safety, inPrecondition, "A transaction begins and ends in a partition only as its coordinator has committed, and completes only with all markers."},
+	{"UnjustifiedGroupChange", "", safety, inPrecondition, "Each record of a group is a legal transition, and frees only what its owner has released."},
+	{"UnjustifiedRequestStart", "", safety, inPrecondition, "A node starts requests in their connection's order, and none that it knows to be abandoned or meant for an earlier leader."},
+
 	// Liveness and failures.
 	{"RemainingCopyLost", "", safety, inDisaster, "After any damage, an acknowledged record that still had an intact copy is readable or set aside."},
 	{"OldHistoryContinued", "", safety, inDisaster, "After a recovery, no producer ID is issued again, old transactional producers are fenced, their transactions end, and none commits unless its producer requested that."},

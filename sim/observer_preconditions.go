@@ -1,0 +1,66 @@
+package sim
+
+import (
+	"barnabas/core"
+	"barnabas/core/env"
+	"barnabas/core/record"
+	"barnabas/core/replica"
+	"barnabas/sim/internal/invariant"
+	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/precondition"
+	"barnabas/sim/plan"
+)
+
+// preconditionPackage checks the invariants whose violation has done no harm yet.
+const preconditionPackage = "sim/internal/precondition"
+
+// checksPreconditions reports whether a run has the checks of package precondition. Runs that test
+// other checks or measure costs do not, nor do variants of the protocol, lean plans and large clusters.
+func checksPreconditions(p *plan.Plan, o Options) bool {
+	only := o.onlyInvariant()
+	testsOtherChecks := o.LedgerOff || o.Weakness != "" || only != "" && invariant.Find(only).Package != preconditionPackage
+	return !testsOtherChecks && !o.Costs && p.Variant == "" && !p.Lean && !o.skipsReplicationModel
+}
+
+// checkedProcess is an env.Probe that also observes the messages and decisions of its process.
+type checkedProcess struct {
+	env.Probe
+	coverageProbes
+	*precondition.Process
+}
+
+// coverageProbes has the methods that core looks for in an env.Probe to report named probes.
+type coverageProbes interface {
+	HitNamed(name string)
+	ChanceNamed(name string) bool
+}
+
+// connectPreconditions adds the checks of package precondition to the hooks of the process.
+func (p *process) connectPreconditions(e *env.Env, o *core.Options) {
+	s := p.sim
+	if s.preconditions == nil {
+		return
+	}
+	checks := s.preconditions.Watch(p.Broker.Broker)
+	s.hosts[p.Broker].preconditions, e.Probe = checks, checkedProcess{p, p, checks}
+	onAppend, onCommitted := o.OnAppend, o.OnCommitted
+	o.OnAppend = func(r *replica.Partition, base record.Offset, batch []byte) {
+		checks.OnAppend(r, base, batch)
+		onAppend(r, base, batch)
+	}
+	o.OnCommitted = func(batch []byte) {
+		checks.OnMetadataCommitted(batch)
+		onCommitted(batch)
+	}
+	if o.ReplicaObserver != nil {
+		o.ReplicaObserver = checks.ObserveReplicas(o.ReplicaObserver)
+	}
+}
+
+// preconditionsOf returns the checks of the broker's running process, or nil.
+func (s *simulation) preconditionsOf(b *machine.Broker) *precondition.Process {
+	if b.Process == nil {
+		return nil
+	}
+	return s.hosts[b].preconditions
+}
