@@ -134,7 +134,9 @@
 // Every one or two virtual seconds, an audit recomputes each broker's counters, indexes, caches and
 // timers from its primary state. At random quiet moments and after clean stops, package internal/restart
 // recovers a copy of a node's disk, and compares it with the live node, field by field. Package
-// internal/peerwire checks the fence in each request between nodes.
+// internal/peerwire checks the fence in each request between nodes. Package internal/precondition checks
+// each vote, commit, metadata change, coordinator's record and acknowledgement at the step itself, against
+// the node's durable state and the messages that it has received.
 //
 // A third of the default seeds that have faults aim second events at the probes and log events that
 // have been rare in the run ("when rare-probe"): a crash, a power loss, a stop, held requests, leader
