@@ -241,6 +241,10 @@ func (p *Process) checkTrackedResponse(r *wire.Request, started *request) {
 		p.checkTxnOffsetCommit(r.Message.(*protocol.TxnOffsetCommitRequest), response, started.since)
 	case *protocol.OffsetFetchResponse:
 		p.checkOffsetFetch(r.Message.(*protocol.OffsetFetchRequest), response, started.since)
+	case *protocol.OffsetDeleteResponse:
+		p.checkOffsetDelete(r.Message.(*protocol.OffsetDeleteRequest), response, started.since)
+	case *protocol.DeleteGroupsResponse:
+		p.checkDeleteGroups(response, started.since)
 	case *protocol.SyncGroupResponse:
 		p.checkSyncGroup(r.Message.(*protocol.SyncGroupRequest), response, started.since)
 	case *protocol.ConsumerGroupHeartbeatResponse:

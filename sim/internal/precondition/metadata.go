@@ -9,14 +9,15 @@ import (
 	"barnabas/sim/internal/view"
 )
 
-// This file follows the active controller's decisions, and checks those about brokers (rules S6, S10
-// and S18). Each batch is checked when it is appended, whether or not it commits.
+// This file follows the active controller's decisions, and checks those about brokers (rules S6, S10,
+// S18 and S20). Each batch is checked when it is appended, whether or not it commits.
 
 // controllerState is what a process has received as the active controller of one quorum epoch.
 type controllerState struct {
 	epoch         int32
 	decisions     []*decision            // in progress; a response may start another
 	heartbeats    map[int32]uint64       // each broker's last accepted one
+	minISRs       map[int32]int          // the default that each broker has reported with that heartbeat
 	reports       map[int32]*logReports  // by broker
 	reassignments map[view.LogKey]uint64 // the last request that changed each partition's assignment
 }
@@ -32,7 +33,7 @@ func (p *Process) activeController() *controllerState {
 	c := &p.controller
 	if epoch := p.broker.Quorum().Epoch(); c.epoch != epoch || c.heartbeats == nil {
 		c.epoch, c.heartbeats, c.reports = epoch, map[int32]uint64{}, map[int32]*logReports{}
-		c.reassignments = map[view.LogKey]uint64{}
+		c.minISRs, c.reassignments = map[int32]int{}, map[view.LogKey]uint64{}
 	}
 	return c
 }
@@ -51,7 +52,7 @@ func (p *Process) OnDecision(image *metadata.Image, m protocol.Message) (returne
 	p.checkPredatedDecision(m)
 	if heartbeat, ok := m.(*protocol.BrokerHeartbeatRequest); ok {
 		if b := image.Brokers.At(heartbeat.BrokerId); b != nil && b.Epoch == heartbeat.BrokerEpoch {
-			c.heartbeats[b.ID] = p.run.next()
+			c.heartbeats[b.ID], c.minISRs[b.ID] = p.run.next(), int(heartbeat.MinIsr)
 			c.recordReports(image, heartbeat)
 		}
 	}
@@ -153,6 +154,22 @@ func (p *Process) checkRetired(image *metadata.Image, id int32, change string) {
 	})
 }
 
+// checkDispensable checks that every partition of a running broker can commit after it was fenced for
+// being impaired.
+func (p *Process) checkDispensable(image *metadata.Image, id int32) {
+	const name = "min.insync.replicas"
+	p.checkPartitionsOf(image, id, "fences impaired", func(partition *metadata.Partition) string {
+		least := p.controllerConfig(image, partition.Topic).Int(name)
+		if _, hasOwn := image.Setting(partition.Topic, name); !hasOwn {
+			least = max(least, p.controller.minISRs[partition.Leader])
+		}
+		if len(metadata.Except(partition.ISR, []int32{id})) < min(least, len(partition.Before())) {
+			return "a partition cannot commit without it (rule S20)"
+		}
+		return ""
+	})
+}
+
 // checkRegistration checks that the controller trusts a new process only as far as its request allows.
 // before may be nil.
 func (p *Process) checkRegistration(image *metadata.Image, before *metadata.Broker, m *protocol.RegisterBrokerRecord, offset int64) {
@@ -187,6 +204,9 @@ func (p *Process) checkBrokerChange(image *metadata.Image, before *metadata.Brok
 	case before == nil:
 	case m.Fenced > 0:
 		p.checkRetired(image, m.BrokerId, "fences")
+		if h := decidingOn[*protocol.BrokerHeartbeatRequest](&p.controller); h != nil && !h.WantFence && !h.WantShutDown {
+			p.checkDispensable(image, m.BrokerId)
+		}
 	case m.InControlledShutdown > 0:
 		p.checkRetired(image, m.BrokerId, "shuts down")
 	case m.Fenced < 0:

@@ -1,7 +1,9 @@
 package precondition
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -159,15 +161,25 @@ func (p *Process) checkTxnOffsetCommit(m *protocol.TxnOffsetCommitRequest, respo
 
 // checkOffsetFetch checks that each returned offset was the committed one during the request.
 func (p *Process) checkOffsetFetch(m *protocol.OffsetFetchRequest, response *protocol.OffsetFetchResponse, since uint64) {
+	check := func(group, topic string, row protocol.OffsetFetchResponsePartitions) {
+		t, w := p.coordinatorOf(protocol.ConsumerOffsets, group, since)
+		if t != nil && row.ErrorCode == protocol.ErrNone && topic != "" {
+			key := protocol.OffsetCommitKey{Group: group, Topic: topic, Partition: row.PartitionIndex}
+			p.checkFetchedOffset(t, w, key, row.CommittedOffset, m.RequireStable)
+		}
+	}
 	for _, g := range response.Groups {
-		t, w := p.coordinatorOf(protocol.ConsumerOffsets, g.GroupId, since)
 		for _, topic := range g.Topics {
 			for _, row := range topic.Partitions {
-				if t != nil && g.ErrorCode == protocol.ErrNone && row.ErrorCode == protocol.ErrNone && topic.Name != "" {
-					key := protocol.OffsetCommitKey{Group: g.GroupId, Topic: topic.Name, Partition: row.PartitionIndex}
-					p.checkFetchedOffset(t, w, key, row.CommittedOffset, m.RequireStable)
-				}
+				row.ErrorCode = cmp.Or(g.ErrorCode, row.ErrorCode)
+				check(g.GroupId, topic.Name, row)
 			}
+		}
+	}
+	for _, topic := range response.Topics { // before version 8
+		for _, row := range topic.Partitions {
+			row.ErrorCode = cmp.Or(response.ErrorCode, row.ErrorCode)
+			check(m.GroupId, topic.Name, protocol.OffsetFetchResponsePartitions(row))
 		}
 	}
 }
@@ -188,5 +200,45 @@ func (p *Process) checkFetchedOffset(t *term, w window, key protocol.OffsetCommi
 	if mustBeStable && !t.offsets.open[key].wasCurrent(w, func(open int) bool { return open == 0 }) {
 		p.reportf(unjustifiedResponse, "returns an offset of group %.100q for %s-%d as stable, although an open transaction has another",
 			key.Group, subject.Topic(key.Topic), subject.Index(key.Partition))
+	}
+}
+
+// isDeleted reports whether the key had no offset, committed or pending, at some time in the window.
+func (t *offsetTable) isDeleted(w window, key protocol.OffsetCommitKey) bool {
+	return t.committed[key].wasCurrent(w, func(o *committedOffset) bool { return o == nil }) &&
+		t.open[key].wasCurrent(w, func(open int) bool { return open == 0 })
+}
+
+func (p *Process) checkOffsetDelete(m *protocol.OffsetDeleteRequest, response *protocol.OffsetDeleteResponse, since uint64) {
+	t, w := p.coordinatorOf(protocol.ConsumerOffsets, m.GroupId, since)
+	if t == nil || response.ErrorCode != protocol.ErrNone {
+		return
+	}
+	for _, topic := range response.Topics {
+		for _, row := range topic.Partitions {
+			key := protocol.OffsetCommitKey{Group: m.GroupId, Topic: topic.Name, Partition: row.PartitionIndex}
+			if row.ErrorCode == protocol.ErrNone && !p.require(unjustifiedResponse, t.offsets.isDeleted(w, key)) {
+				p.reportf(unjustifiedResponse, "confirms the deletion of the offset of group %.100q for %s-%d without a committed tombstone",
+					key.Group, subject.Topic(key.Topic), subject.Index(key.Partition))
+			}
+		}
+	}
+}
+
+func (p *Process) checkDeleteGroups(response *protocol.DeleteGroupsResponse, since uint64) {
+	for _, result := range response.Results {
+		t, w := p.coordinatorOf(protocol.ConsumerOffsets, result.GroupId, since)
+		if t == nil || result.ErrorCode != protocol.ErrNone {
+			continue
+		}
+		g := t.group(result.GroupId)
+		isDeleted := g.epoch.wasCurrent(w, func(epoch int32) bool { return epoch == 0 }) &&
+			g.classic.wasCurrent(w, func(v *protocol.GroupMetadataValue) bool { return v == nil })
+		for _, key := range slices.AppendSeq(slices.Collect(maps.Keys(t.offsets.committed)), maps.Keys(t.offsets.open)) {
+			isDeleted = isDeleted && (key.Group != result.GroupId || t.offsets.isDeleted(w, key))
+		}
+		if !p.require(unjustifiedResponse, isDeleted) {
+			p.reportf(unjustifiedResponse, "confirms the deletion of group %.100q, but one of its records has no committed tombstone", result.GroupId)
+		}
 	}
 }
