@@ -41,7 +41,7 @@ func (p *process) connectPreconditions(e *env.Env, o *core.Options) {
 	if s.preconditions == nil {
 		return
 	}
-	checks := s.preconditions.Watch(p.Broker.Broker)
+	checks := s.preconditions.Watch(p.Broker.Broker, e.Loop.Now)
 	s.hosts[p.Broker].preconditions, e.Probe = checks, checkedProcess{p, p, checks}
 	onAppend, onCommitted := o.OnAppend, o.OnCommitted
 	o.OnAppend = func(r *replica.Partition, base record.Offset, batch []byte) {

@@ -69,6 +69,7 @@ func (c *Checker) next() uint64 {
 type Process struct {
 	run    *Checker
 	broker *view.Broker
+	now    func() task.Instant // its monotonic clock, which a fault may speed up
 
 	isOpen          bool                       // its data directory has been opened
 	isRegistered    bool                       // see trackRegistration
@@ -100,9 +101,10 @@ type request struct {
 }
 
 // Watch returns the checker of a process that is about to start.
-func (c *Checker) Watch(b *view.Broker) *Process {
+func (c *Checker) Watch(b *view.Broker, now func() task.Instant) *Process {
 	return &Process{
-		run: c, broker: b, requests: map[*wire.Request]*request{}, replicas: map[*replica.Partition]*replicaState{},
+		run: c, broker: b, now: now,
+		requests: map[*wire.Request]*request{}, replicas: map[*replica.Partition]*replicaState{},
 		fetches: map[fetchKey][]fetchedBy{}, peers: map[*wire.Peer]*peerConnection{}, txnUses: map[txnConnection]uint64{},
 		inProgress: map[*wire.Connection]inProgress{},
 	}
@@ -149,7 +151,7 @@ func (p *Process) AfterStep() {
 		p.trackRecoveredLogs()
 	}
 	if end := int64(p.image().TopicsEnd); end != p.topicsEnd {
-		p.topicsEnd, p.topicsChangedAt = end, p.run.env.Now()
+		p.topicsEnd, p.topicsChangedAt = end, p.now()
 	}
 	p.hasBegunToStop = p.hasBegunToStop || p.broker.Stopping
 	p.checkQuorumLeader()

@@ -36,7 +36,7 @@ type batch struct {
 	previous *batch
 	logPosition
 	sequence  uint64
-	at        task.Instant
+	at        task.Instant  // by the clock of its leader
 	wall      int64         // its timestamp
 	topicsEnd record.Offset // in the metadata of its leader
 
@@ -221,7 +221,7 @@ func (p *Process) OnAppend(r *replica.Partition, base record.Offset, bytes []byt
 		return
 	}
 	b := &batch{
-		previous: t.last, logPosition: logPosition{t.epoch, r.Log.End()}, sequence: p.run.next(), at: p.run.env.Now(),
+		previous: t.last, logPosition: logPosition{t.epoch, r.Log.End()}, sequence: p.run.next(), at: p.now(),
 		wall: h.MaxTimestamp, topicsEnd: p.image().TopicsEnd, producer: -1, marker: marker,
 	}
 	if h.Attributes.IsTransactional() {
@@ -267,7 +267,7 @@ func (p *Process) coordinatorOf(topic protocol.InternalTopic, key string, since 
 }
 
 // anyLog reports whether a log of the topic that has had a leader matches, or has lost records so that
-// the answer is unknown.
+// the result is unknown.
 func (c *Checker) anyLog(topic protocol.InternalTopic, matches func(*coordinatorLog) bool) bool {
 	for _, l := range c.coordinatorLogs {
 		if l.topic == topic && (l.isUnknown || l.hasLost || c.env.Obligations.HasLostCommitted(l.key) || matches(l)) {

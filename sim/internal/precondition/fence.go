@@ -43,7 +43,8 @@ func (p *Process) checkOrder(r *wire.Request) {
 	c, isProduce := p.inProgress[r.Connection()], r.Header.RequestApiKey == protocol.KeyProduce
 	if c.other != nil || c.produces > 0 && !isProduce {
 		api, _ := protocol.APIByKey(r.Header.RequestApiKey)
-		p.reportf(unjustifiedRequestStart, "starts a %s request before an earlier request of its connection has completed (rule T4)", api.Name)
+		p.reportf(unjustifiedRequestStart,
+			"starts a %s request before an earlier request of its connection has completed (rule T4)", api.Name)
 	}
 	if isProduce {
 		c.produces++
@@ -70,7 +71,8 @@ func (p *Process) checkConnectionReport(r *wire.Request) {
 	c, isNode := p.fence.connections[r.Connection()]
 	if isNode && !p.require(unjustifiedRequestStart, c.number > c.newest.clock || slices.Contains(c.newest.open, c.number)) {
 		api, _ := protocol.APIByKey(r.Header.RequestApiKey)
-		p.reportf(unjustifiedRequestStart, "starts a %s request on a connection that its sender has reported as closed", api.Name)
+		p.reportf(unjustifiedRequestStart,
+			"starts a %s request on a connection that its sender has reported as closed", api.Name)
 	}
 }
 
@@ -137,7 +139,8 @@ func (p *Process) checkPredatedMarkers(response *protocol.WriteTxnMarkersRespons
 			for _, row := range topic.Partitions {
 				local := p.replicaOf(topic.Name, protocol.UUID{}, row.PartitionIndex)
 				if row.ErrorCode == protocol.ErrNone && local != nil && slices.Contains(predated, view.KeyOfLog(local.Log)) {
-					p.reportf(unjustifiedRequestStart, "writes a marker to %s that was meant for an earlier leader", subject.Partition(local.Log.Name))
+					p.reportf(unjustifiedRequestStart,
+						"writes a marker to %s that was meant for an earlier leader", subject.Partition(local.Log.Name))
 				}
 			}
 		}

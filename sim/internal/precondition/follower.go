@@ -110,7 +110,8 @@ func (p *Process) recordMatches(connection *peerConnection, m *protocol.FetchRes
 			if r.Log.Start() == end || int64(end) < purges.EndOffset && row.CleanEnd.ConfirmedOffset >= purges.EndOffset {
 				s.copyPurges = purges.Count
 			}
-			s.matchedOn, s.endAtResponse, s.missesPurge = connection, end, int64(end) < purges.EndOffset && s.copyPurges != purges.Count
+			s.matchedOn, s.endAtResponse, s.missesPurge = connection, end, int64(end) < purges.EndOffset &&
+				s.copyPurges != purges.Count
 		}
 	}
 }

@@ -69,7 +69,9 @@ type group struct {
 
 func (t *term) group(id string) *group {
 	if t.groups[id] == nil {
-		t.groups[strings.Clone(id)] = &group{members: map[string]*version[*assignment]{}, targets: map[string]units{}, owners: map[unit]string{}}
+		t.groups[strings.Clone(id)] = &group{
+			members: map[string]*version[*assignment]{}, targets: map[string]units{}, owners: map[unit]string{},
+		}
 	}
 	return t.groups[id]
 }
@@ -248,11 +250,14 @@ func (p *Process) requireAssignment(id, member string, epoch int32, assigned uni
 	}
 	matches := func(a *assignment) bool { return a != nil && a.epoch == epoch && a.assigned.equals(assigned) }
 	if !p.require(unjustifiedResponse, t.group(id).members[member].wasCurrent(w, matches)) {
-		p.reportf(unjustifiedResponse, "gives member %s of group %.100q an assignment in epoch %d that no committed record has", member, id, epoch)
+		p.reportf(unjustifiedResponse,
+			"gives member %s of group %.100q an assignment in epoch %d that no committed record has", member, id, epoch)
 	}
 }
 
-func (p *Process) checkConsumerHeartbeat(m *protocol.ConsumerGroupHeartbeatRequest, response *protocol.ConsumerGroupHeartbeatResponse, since uint64) {
+func (p *Process) checkConsumerHeartbeat(
+	m *protocol.ConsumerGroupHeartbeatRequest, response *protocol.ConsumerGroupHeartbeatResponse, since uint64,
+) {
 	if response.ErrorCode != protocol.ErrNone || response.Assignment == nil {
 		return
 	}
@@ -263,7 +268,9 @@ func (p *Process) checkConsumerHeartbeat(m *protocol.ConsumerGroupHeartbeatReque
 	p.requireAssignment(m.GroupId, response.MemberId.Value, response.MemberEpoch, assigned, since)
 }
 
-func (p *Process) checkStreamsHeartbeat(m *protocol.StreamsGroupHeartbeatRequest, response *protocol.StreamsGroupHeartbeatResponse, since uint64) {
+func (p *Process) checkStreamsHeartbeat(
+	m *protocol.StreamsGroupHeartbeatRequest, response *protocol.StreamsGroupHeartbeatResponse, since uint64,
+) {
 	if response.ErrorCode != protocol.ErrNone || response.ActiveTasks == nil {
 		return
 	}
@@ -286,9 +293,13 @@ func (p *Process) checkSyncGroup(m *protocol.SyncGroupRequest, response *protoco
 			return member.MemberId == m.MemberId && bytes.Equal(member.Assignment, response.Assignment)
 		})
 	})
-	isInConsumerGroup := g.members[m.MemberId].wasCurrent(w, func(a *assignment) bool { return a != nil && a.epoch == m.GenerationId })
+	isInConsumerGroup := g.members[m.MemberId].wasCurrent(w, func(a *assignment) bool {
+		return a != nil &&
+			a.epoch == m.GenerationId
+	})
 	if !p.require(unjustifiedResponse, isClassic || isInConsumerGroup) {
-		p.reportf(unjustifiedResponse, "gives member %s of group %.100q an assignment in generation %d that no committed record has",
+		p.reportf(unjustifiedResponse,
+			"gives member %s of group %.100q an assignment in generation %d that no committed record has",
 			m.MemberId, m.GroupId, m.GenerationId)
 	}
 }

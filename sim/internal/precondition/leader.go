@@ -63,7 +63,8 @@ func (p *Process) recordFetch(m *protocol.FetchRequest) {
 		topic := &m.Topics[i]
 		for k := range topic.Partitions {
 			row := &topic.Partitions[k]
-			key := fetchKey{view.LogKey{Topic: topic.TopicId, Partition: row.Partition}, follower, record.LeaderEpoch(row.CurrentLeaderEpoch)}
+			log := view.LogKey{Topic: topic.TopicId, Partition: row.Partition}
+			key := fetchKey{log, follower, record.LeaderEpoch(row.CurrentLeaderEpoch)}
 			if key.log == view.MetadataKey {
 				return
 			}
@@ -173,7 +174,8 @@ func (p *Process) checkRetention(r *replica.Partition) {
 	}
 	for _, id := range slices.Concat(r.ISR(), r.PendingISR()) {
 		if id != p.broker.ID && !p.require(unjustifiedReplicaStep, p.fetched(r, id, anyProcess).end >= 0) {
-			p.reportf(unjustifiedReplicaStep, "deletes %s below offset %d before broker %d of its maximal ISR has reported its limits (rule S28)",
+			p.reportf(unjustifiedReplicaStep,
+				"deletes %s below offset %d before broker %d of its maximal ISR has reported its limits (rule S28)",
 				subject.Partition(r.Log.Name), subject.Offset(s.start), id)
 		}
 	}
@@ -260,7 +262,8 @@ func (p *Process) checkDeleteRecords(response *protocol.DeleteRecordsResponse, l
 					start = int64(r.Log.DurableStart())
 				}
 				if !p.require(unjustifiedResponse, start >= row.LowWatermark) {
-					p.reportf(unjustifiedResponse, "confirms the deletion of %s below offset %d, but electable broker %d has confirmed only %d",
+					p.reportf(unjustifiedResponse,
+						"confirms the deletion of %s below offset %d, but electable broker %d has confirmed only %d",
 						subject.Partition(r.Log.Name), subject.Offset(row.LowWatermark), id, start)
 				}
 			}

@@ -55,7 +55,8 @@ func (p *Process) checkBoundary(r *replica.Partition, base record.Offset, h *rec
 			break
 		}
 	}
-	p.run.boundaries[key] = append(p.run.boundaries[key], boundary{marker != nil, base, epochOf(r), r, p.run.next(), p.run.env.Now()})
+	next := boundary{marker != nil, base, epochOf(r), r, p.run.next(), p.run.env.Now()}
+	p.run.boundaries[key] = append(p.run.boundaries[key], next)
 	switch {
 	case p.run.foreignMarkers[h.ProducerID]:
 	case marker == nil:
@@ -76,13 +77,16 @@ func (p *Process) checkFirstBatch(r *replica.Partition, base record.Offset, h *r
 		id, isKnown := t.ids[h.ProducerID]
 		// A deposed coordinator may verify from its own state, and the hanging transaction is aborted later.
 		isStale := func(old *term) bool { return old != t && isAdded(old.transactions[id].latest()) }
-		return isKnown && (t.transactions[id].wasWritten(window{l.committed(), previous.sequence}, isAdded) || slices.ContainsFunc(l.terms, isStale))
+		sinceMarker := window{l.committed(), previous.sequence}
+		return isKnown && (t.transactions[id].wasWritten(sinceMarker, isAdded) || slices.ContainsFunc(l.terms, isStale))
 	})
 	if p.require(unjustifiedTransactionStep, isVerified) || !p.broker.RunningConfig.Bool(verifies) || p.hasDynamicConfig(verifies) {
 		return
 	}
-	p.reportf(unjustifiedTransactionStep, "begins a transaction of producer %d in epoch %d in %s at offset %d, but no coordinator has "+
-		"committed the partition's addition since its last marker", h.ProducerID, h.ProducerEpoch, subject.Partition(r.Log.Name), subject.Offset(base))
+	p.reportf(unjustifiedTransactionStep,
+		"begins a transaction of producer %d in epoch %d in %s at offset %d, but no coordinator has "+
+			"committed the partition's addition since its last marker",
+		h.ProducerID, h.ProducerEpoch, subject.Partition(r.Log.Name), subject.Offset(base))
 }
 
 func (p *Process) hasDynamicConfig(name string) bool {
@@ -107,10 +111,12 @@ func (p *Process) checkMarker(r *replica.Partition, h *record.Header, marker *re
 	if p.require(unjustifiedTransactionStep, isDecided) {
 		return
 	}
-	isHanging := p.run.env.Now().Sub(first.at) > p.broker.RunningConfig.Duration("transaction.max.timeout.ms")
+	// The leader's clock is never behind that of the run.
+	isHanging := p.now().Sub(first.at) > p.broker.RunningConfig.Duration("transaction.max.timeout.ms")
 	if marker.Committed || !isHanging && !p.isOfOldHistory(h.ProducerID) {
-		p.reportf(unjustifiedTransactionStep, "ends the transaction of producer %d that began at offset %d of %s with commit=%t in epoch %d, "+
-			"but no coordinator has committed that decision for it",
+		p.reportf(unjustifiedTransactionStep,
+			"ends the transaction of producer %d that began at offset %d of %s with commit=%t in epoch %d, "+
+				"but no coordinator has committed that decision for it",
 			h.ProducerID, subject.Offset(first.offset), subject.Partition(r.Log.Name), marker.Committed, h.ProducerEpoch)
 	}
 }
@@ -129,7 +135,8 @@ func (p *Process) missingMarker(decided *transaction) string {
 			if topic == nil || topic.Partitions.At(index) == nil {
 				continue
 			}
-			if !p.run.hasCommittedMarker(producerLog{view.LogKey{Topic: topic.ID, Partition: index}, decided.ProducerId}, decided.entered.sequence) {
+			key := producerLog{view.LogKey{Topic: topic.ID, Partition: index}, decided.ProducerId}
+			if !p.run.hasCommittedMarker(key, decided.entered.sequence) {
 				return fmt.Sprintf("%s-%d has not committed its marker", s.Topic, index)
 			}
 		}

@@ -65,10 +65,12 @@ func (p *Process) OnDecision(image *metadata.Image, m protocol.Message) (returne
 // has resigned, failed or begun to stop responds with an error instead.
 func (p *Process) checkDecisionCommitted(d *decision, key int16, epoch int32) {
 	q := p.broker.Quorum()
-	isActive := q.Epoch() == epoch && q.Leader() == p.broker.ID && !p.broker.Stopping && p.broker.Process.Directory().Failure() == nil
+	isActive := q.Epoch() == epoch && q.Leader() == p.broker.ID && !p.broker.Stopping &&
+		p.broker.Process.Directory().Failure() == nil
 	if committed, _ := q.Committed(); isActive && d.end > 0 && !p.require(unjustifiedResponse, committed >= d.end) {
 		api, _ := protocol.APIByKey(key)
-		p.reportf(unjustifiedResponse, "responds to %s, whose records end at metadata offset %d, but has committed only up to %d",
+		p.reportf(unjustifiedResponse,
+			"responds to %s, whose records end at metadata offset %d, but has committed only up to %d",
 			api.Name, d.end, committed)
 	}
 }
@@ -106,7 +108,8 @@ func (p *Process) OnMetadataAppend(image *metadata.Image, batch []byte) (applied
 			brokers = append(brokers, func() { p.checkRetired(image, m.BrokerId, "unregisters") })
 		case *protocol.ProducerIdsRecord:
 			if !p.require(unjustifiedMetadataChange, m.NextProducerId > image.NextProducerID) {
-				p.reportf(unjustifiedMetadataChange, "allocates producer IDs up to %d, after %d", m.NextProducerId, image.NextProducerID)
+				p.reportf(unjustifiedMetadataChange,
+					"allocates producer IDs up to %d, after %d", m.NextProducerId, image.NextProducerID)
 			}
 		}
 		return nil
@@ -172,7 +175,9 @@ func (p *Process) checkDispensable(image *metadata.Image, id int32) {
 
 // checkRegistration checks that the controller trusts a new process only as far as its request allows.
 // before may be nil.
-func (p *Process) checkRegistration(image *metadata.Image, before *metadata.Broker, m *protocol.RegisterBrokerRecord, offset int64) {
+func (p *Process) checkRegistration(
+	image *metadata.Image, before *metadata.Broker, m *protocol.RegisterBrokerRecord, offset int64,
+) {
 	id, request := m.BrokerId, decidingOn[*protocol.BrokerRegistrationRequest](&p.controller)
 	if !p.require(unjustifiedMetadataChange, request != nil && m.Fenced && m.BrokerEpoch == offset) {
 		p.reportf(unjustifiedMetadataChange, "registers broker %d at offset %d with epoch %d and fenced=%t (rule S18)",
@@ -199,7 +204,9 @@ func (p *Process) checkRegistration(image *metadata.Image, before *metadata.Brok
 	})
 }
 
-func (p *Process) checkBrokerChange(image *metadata.Image, before *metadata.Broker, m *protocol.BrokerRegistrationChangeRecord) {
+func (p *Process) checkBrokerChange(
+	image *metadata.Image, before *metadata.Broker, m *protocol.BrokerRegistrationChangeRecord,
+) {
 	switch {
 	case before == nil:
 	case m.Fenced > 0:
@@ -214,7 +221,8 @@ func (p *Process) checkBrokerChange(image *metadata.Image, before *metadata.Brok
 		isCurrent := h != nil && h.BrokerId == before.ID && h.BrokerEpoch == before.Epoch
 		isReady := isCurrent && h.CurrentMetadataOffset >= before.Epoch && !h.WantFence && !h.WantShutDown
 		if !p.require(unjustifiedMetadataChange, isReady) {
-			p.reportf(unjustifiedMetadataChange, "unfences broker %d without a heartbeat that asks for that and has applied its registration (rule S6)",
+			p.reportf(unjustifiedMetadataChange,
+				"unfences broker %d without a heartbeat that asks for that and has applied its registration (rule S6)",
 				before.ID)
 		}
 	}

@@ -40,9 +40,11 @@ func (p *Process) checkPartitionChange(image *metadata.Image, before, after *met
 	if decidingOn[*protocol.AlterPartitionReassignmentsRequest](&p.controller) != nil {
 		p.controller.reassignments[view.KeyOf(after)] = p.run.next()
 	}
-	fault := cmp.Or(faultOfMembers(image, before, after), p.faultOfElection(image, before, after), p.faultOfRemoval(image, before, after))
+	fault := cmp.Or(faultOfMembers(image, before, after),
+		p.faultOfElection(image, before, after), p.faultOfRemoval(image, before, after))
 	if !p.require(unjustifiedMetadataChange, fault == "") {
-		p.reportf(unjustifiedMetadataChange, "changes a partition although %s: %s becomes %s", fault, p.describe(before), p.describe(after))
+		p.reportf(unjustifiedMetadataChange,
+			"changes a partition although %s: %s becomes %s", fault, p.describe(before), p.describe(after))
 	}
 }
 
@@ -148,7 +150,8 @@ func (c *controllerState) faultOfComparison(image *metadata.Image, before, after
 		if !s.Corrupt && compareRanks(&s, &best) > 0 {
 			better = id
 		}
-		missesDeletion := s.Start > best.Start && s.Start <= best.End && s.EpochAt(s.Start-1) >= 0 && s.EpochAt(s.Start-1) == best.EpochAt(s.Start-1)
+		missesDeletion := s.Start > best.Start && s.Start <= best.End && s.EpochAt(s.Start-1) >= 0 &&
+			s.EpochAt(s.Start-1) == best.EpochAt(s.Start-1)
 		if before.IsInISROrELR(id) && best.AppliesDeletions && missesDeletion && id != after.Leader && len(after.ISR) == 1 {
 			return fmt.Sprintf("the winner has not applied the deletion below offset %d that broker %d has reported", s.Start, id)
 		}

@@ -64,7 +64,8 @@ func (t *offsetTable) apply(b *batch, key protocol.OffsetCommitKey, e entry) {
 func (t *offsetTable) endTransaction(b *batch) {
 	for key, offset := range t.pending[b.producer] {
 		t.open[key] = t.open[key].then(t.open[key].latest()-1, b)
-		if current := t.committed[key].latest(); b.marker.Committed && (current == nil || current.recordOffset < offset.recordOffset) {
+		current := t.committed[key].latest()
+		if b.marker.Committed && (current == nil || current.recordOffset < offset.recordOffset) {
 			t.committed[key] = t.committed[key].then(offset, b)
 		}
 	}
@@ -83,7 +84,8 @@ func (p *Process) faultOfOffsetDeletion(t *term, key protocol.OffsetCommitKey, b
 		})
 	// The retention of a classic group that has had members starts when it becomes empty.
 	since := offset.CommitTimestamp
-	if classic := t.group(key.Group).classic.latest(); classic != nil && len(classic.Members) == 0 && classic.CurrentStateTimestamp > 0 {
+	if classic := t.group(key.Group).classic.latest(); classic != nil && len(classic.Members) == 0 &&
+		classic.CurrentStateTimestamp > 0 {
 		since = min(since, classic.CurrentStateTimestamp)
 	}
 	age := time.Duration(b.wall-since) * time.Millisecond
@@ -123,7 +125,8 @@ func (p *Process) checkCommit(t *term, w window, key protocol.OffsetCommitKey, b
 	}
 	topic := p.image().Topics.At(key.Topic)
 	if by != nil && topic != nil && !t.group(key.Group).mayCommit(w, *by, topic.ID, key.Partition) {
-		p.reportf(unjustifiedResponse, "confirms an offset of group %.100q for %s-%d from member %q in generation %d, which its records fence",
+		p.reportf(unjustifiedResponse,
+			"confirms an offset of group %.100q for %s-%d from member %q in generation %d, which its records fence",
 			key.Group, subject.Topic(key.Topic), subject.Index(key.Partition), by.member, by.generation)
 	}
 }
@@ -142,7 +145,9 @@ func (p *Process) checkOffsetCommit(m *protocol.OffsetCommitRequest, response *p
 	}
 }
 
-func (p *Process) checkTxnOffsetCommit(m *protocol.TxnOffsetCommitRequest, response *protocol.TxnOffsetCommitResponse, since uint64) {
+func (p *Process) checkTxnOffsetCommit(
+	m *protocol.TxnOffsetCommitRequest, response *protocol.TxnOffsetCommitResponse, since uint64,
+) {
 	t, w := p.coordinatorOf(protocol.ConsumerOffsets, m.GroupId, since)
 	var by *committer
 	if m.GenerationId >= 0 { // older clients name no member, and are never fenced
@@ -194,11 +199,13 @@ func (p *Process) checkFetchedOffset(t *term, w window, key protocol.OffsetCommi
 		return offset == o.Offset || offset == -1 && mayBeOfDeletedTopic
 	})
 	if !p.require(unjustifiedResponse, isCommitted) {
-		p.reportf(unjustifiedResponse, "returns offset %d of group %.100q for %s-%d, which was not its committed one during the request",
+		p.reportf(unjustifiedResponse,
+			"returns offset %d of group %.100q for %s-%d, which was not its committed one during the request",
 			offset, key.Group, subject.Topic(key.Topic), subject.Index(key.Partition))
 	}
 	if mustBeStable && !t.offsets.open[key].wasCurrent(w, func(open int) bool { return open == 0 }) {
-		p.reportf(unjustifiedResponse, "returns an offset of group %.100q for %s-%d as stable, although an open transaction has another",
+		p.reportf(unjustifiedResponse,
+			"returns an offset of group %.100q for %s-%d as stable, although an open transaction has another",
 			key.Group, subject.Topic(key.Topic), subject.Index(key.Partition))
 	}
 }
@@ -218,7 +225,8 @@ func (p *Process) checkOffsetDelete(m *protocol.OffsetDeleteRequest, response *p
 		for _, row := range topic.Partitions {
 			key := protocol.OffsetCommitKey{Group: m.GroupId, Topic: topic.Name, Partition: row.PartitionIndex}
 			if row.ErrorCode == protocol.ErrNone && !p.require(unjustifiedResponse, t.offsets.isDeleted(w, key)) {
-				p.reportf(unjustifiedResponse, "confirms the deletion of the offset of group %.100q for %s-%d without a committed tombstone",
+				p.reportf(unjustifiedResponse,
+					"confirms the deletion of the offset of group %.100q for %s-%d without a committed tombstone",
 					key.Group, subject.Topic(key.Topic), subject.Index(key.Partition))
 			}
 		}
@@ -238,7 +246,8 @@ func (p *Process) checkDeleteGroups(response *protocol.DeleteGroupsResponse, sin
 			isDeleted = isDeleted && (key.Group != result.GroupId || t.offsets.isDeleted(w, key))
 		}
 		if !p.require(unjustifiedResponse, isDeleted) {
-			p.reportf(unjustifiedResponse, "confirms the deletion of group %.100q, but one of its records has no committed tombstone", result.GroupId)
+			p.reportf(unjustifiedResponse,
+				"confirms the deletion of group %.100q, but one of its records has no committed tombstone", result.GroupId)
 		}
 	}
 }

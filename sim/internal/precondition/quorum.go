@@ -76,7 +76,8 @@ func (p *Process) checkCandidacy(m *protocol.VoteRequest) {
 	isCampaigning := q != nil && q.Epoch() == row.ReplicaEpoch && q.Leader() == raft.NoVoter
 	claimsMore := row.LastOffset > int64(own.end) || own.epoch >= 0 && row.LastOffsetEpoch > int32(own.epoch)
 	if isCampaigning && claimsMore {
-		p.reportf(unjustifiedQuorumStep, "requests votes for a log that ends at offset %d in epoch %d, but its own ends at %d in epoch %d",
+		p.reportf(unjustifiedQuorumStep,
+			"requests votes for a log that ends at offset %d in epoch %d, but its own ends at %d in epoch %d",
 			row.LastOffset, row.LastOffsetEpoch, own.end, own.epoch)
 	}
 }
@@ -164,7 +165,8 @@ func (p *Process) checkVoterChange(next *protocol.VotersRecord, end record.Offse
 	}
 	committed, isEstablished := q.Committed()
 	if !p.require(unjustifiedQuorumStep, changes == 1 && isEstablished && committed >= p.quorum.votersEnd) {
-		p.reportf(unjustifiedQuorumStep, "changes %d voters with the metadata committed up to offset %d; its previous change ends at %d (rule S21)",
+		p.reportf(unjustifiedQuorumStep,
+			"changes %d voters with the metadata committed up to offset %d; its previous change ends at %d (rule S21)",
 			changes, committed, p.quorum.votersEnd)
 	}
 	p.quorum.votersEnd = end

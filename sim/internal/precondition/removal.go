@@ -73,7 +73,8 @@ func (p *Process) checkRemoval(number storage.LogNumber) {
 		return
 	}
 	if !p.require(unjustifiedReplicaStep, l.confirmed >= l.committed) {
-		p.reportf(unjustifiedReplicaStep, "deletes %s, which was reassigned while it was down or fenced, but no replica has confirmed committed offset %d (rule S16)",
+		p.reportf(unjustifiedReplicaStep,
+			"deletes %s, which was reassigned while it was down or fenced, but no replica has confirmed committed offset %d (rule S16)",
 			subject.Partition(l.log.Name), subject.Offset(l.confirmed))
 	}
 }
@@ -107,7 +108,8 @@ func (p *Process) checkConfirmation(m *protocol.FetchRequest, response *protocol
 		durable = log.DurableEnd()
 	}
 	if !p.require(unjustifiedResponse, confirmed <= durable) {
-		p.reportf(unjustifiedResponse, "confirms partition %d of topic %s up to offset %d, but its durable end is %d (rule S16)",
+		p.reportf(unjustifiedResponse,
+			"confirms partition %d of topic %s up to offset %d, but its durable end is %d (rule S16)",
 			key.Partition, key.Topic, confirmed, durable)
 	}
 }

@@ -44,12 +44,14 @@ func (p *Process) checkRegistrationRequest(m *protocol.BrokerRegistrationRequest
 		return
 	}
 	if !p.require(unjustifiedReplicaStep, m.Shutdown != metadata.ShutdownClean) {
-		p.reportf(unjustifiedReplicaStep, "reports a clean shutdown in broker epoch %d, but that process has crashed (rule S10)",
+		p.reportf(unjustifiedReplicaStep,
+			"reports a clean shutdown in broker epoch %d, but that process has crashed (rule S10)",
 			m.PreviousBrokerEpoch)
 	}
 	hadPageCacheOnly := previous.isReplicated && p.broker.LostAckedDataInEpoch == m.PreviousBrokerEpoch
 	if hadPageCacheOnly {
-		p.reportf(unjustifiedReplicaStep, "reports no loss since broker epoch %d, but has lost power under durability=replicated (rule S10)",
+		p.reportf(unjustifiedReplicaStep,
+			"reports no loss since broker epoch %d, but has lost power under durability=replicated (rule S10)",
 			m.PreviousBrokerEpoch)
 	}
 }
@@ -57,7 +59,8 @@ func (p *Process) checkRegistrationRequest(m *protocol.BrokerRegistrationRequest
 // checkHeartbeatRequest checks that a heartbeat reports only applied metadata and durable logs.
 func (p *Process) checkHeartbeatRequest(m *protocol.BrokerHeartbeatRequest) {
 	if end := int64(p.image().End); !p.require(unjustifiedReplicaStep, m.CurrentMetadataOffset < end) {
-		p.reportf(unjustifiedReplicaStep, "reports metadata offset %d, but has applied only the offsets below %d", m.CurrentMetadataOffset, end)
+		p.reportf(unjustifiedReplicaStep,
+			"reports metadata offset %d, but has applied only the offsets below %d", m.CurrentMetadataOffset, end)
 	}
 	for _, s := range summariesOf(m) {
 		r := p.broker.Replica(view.LogKey{Topic: s.TopicID, Partition: s.Partition})
@@ -68,7 +71,8 @@ func (p *Process) checkHeartbeatRequest(m *protocol.BrokerHeartbeatRequest) {
 		ranges := log.CorruptRanges()
 		switch isCorrupt := len(ranges) > 0 && ranges[len(ranges)-1][1] > log.Start(); {
 		case s.Start != log.DurableStart() || s.End != log.DurableEnd():
-			claim = fmt.Sprintf("offsets [%d, %d), but the durable ones are [%d, %d)", s.Start, s.End, log.DurableStart(), log.DurableEnd())
+			claim = fmt.Sprintf("offsets [%d, %d), but the durable ones are [%d, %d)",
+				s.Start, s.End, log.DurableStart(), log.DurableEnd())
 		case s.CaughtUpEpoch != log.DurableCaughtUpEpoch():
 			claim = fmt.Sprintf("caught-up epoch %d, but the durable one is %d", s.CaughtUpEpoch, log.DurableCaughtUpEpoch())
 		case s.Start < s.End && s.LastEpoch() != log.Epochs().At(s.End-1):

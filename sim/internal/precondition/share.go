@@ -88,7 +88,10 @@ func (t *term) applyShare(b *batch, e entry, p *Process) {
 		if before == nil {
 			return
 		}
-		next = &shareState{before.stateEpoch, max(before.leaderEpoch, v.LeaderEpoch), max(before.start, v.StartOffset), slices.Clone(before.complete)}
+		next = &shareState{
+			stateEpoch: before.stateEpoch, leaderEpoch: max(before.leaderEpoch, v.LeaderEpoch),
+			start: max(before.start, v.StartOffset), complete: slices.Clone(before.complete),
+		}
 		for _, s := range v.StateBatches {
 			next.addComplete(s.FirstOffset, s.LastOffset, s.DeliveryState)
 		}
@@ -129,8 +132,9 @@ func (p *Process) faultOfShareState(key protocol.ShareSnapshotKey, before, next 
 
 // epochEnd returns where a leader epoch ends in the log of a later leader, or -1 if that does not run.
 func (c *Checker) epochEnd(key protocol.ShareSnapshotKey, epoch, leaderEpoch int32) record.Offset {
+	log := view.LogKey{Topic: key.TopicId, Partition: key.Partition}
 	for _, b := range c.env.Brokers {
-		if r := c.leaderIn(b.ID, view.LogKey{Topic: key.TopicId, Partition: key.Partition}, record.LeaderEpoch(leaderEpoch)); r != nil {
+		if r := c.leaderIn(b.ID, log, record.LeaderEpoch(leaderEpoch)); r != nil {
 			_, end := r.Log.Epochs().EndOf(record.LeaderEpoch(epoch), r.Log.End())
 			return end
 		}
@@ -142,7 +146,8 @@ func (c *Checker) epochEnd(key protocol.ShareSnapshotKey, epoch, leaderEpoch int
 // because a leader may not know yet that the group was reset.
 func (c *Checker) wasStored(key protocol.ShareSnapshotKey, matches func(*shareState) bool) bool {
 	return c.anyLog(protocol.ShareGroupState, func(l *coordinatorLog) bool {
-		return l.newest().shares[key].wasWritten(window{committed: l.committed()}, func(s *shareState) bool { return s != nil && matches(s) })
+		ever := window{committed: l.committed()}
+		return l.newest().shares[key].wasWritten(ever, func(s *shareState) bool { return s != nil && matches(s) })
 	})
 }
 
@@ -159,7 +164,8 @@ func (p *Process) checkAccepted(key protocol.ShareSnapshotKey, first, last int64
 		}
 		accepted.first = max(accepted.first, int64(r.Log.Start()))
 		if !p.require(unjustifiedResponse, p.run.wasStored(key, func(s *shareState) bool { return s.isComplete(accepted) })) {
-			p.reportf(unjustifiedResponse, "confirms that share group %.100q has accepted offset %d of %s, but no committed state has that",
+			p.reportf(unjustifiedResponse,
+				"confirms that share group %.100q has accepted offset %d of %s, but no committed state has that",
 				key.GroupId, subject.Offset(accepted.last), subject.Partition(r.Log.Name))
 			return
 		}
@@ -213,7 +219,8 @@ func acknowledgementsOf(m *protocol.ShareFetchRequest, key protocol.ShareSnapsho
 // leader could otherwise choose a later one.
 func (p *Process) checkDelivery(key protocol.ShareSnapshotKey) {
 	if !p.require(unjustifiedResponse, p.run.wasStored(key, func(s *shareState) bool { return s.start >= 0 })) {
-		p.reportf(unjustifiedResponse, "delivers records of partition %d of topic %s to share group %.100q before its start offset is committed",
+		p.reportf(unjustifiedResponse,
+			"delivers records of partition %d of topic %s to share group %.100q before its start offset is committed",
 			key.Partition, key.TopicId, key.GroupId)
 	}
 }

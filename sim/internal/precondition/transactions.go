@@ -97,7 +97,8 @@ func (t *term) applyTransaction(b *batch, e entry, p *Process) {
 		return
 	}
 	if fault := p.faultOfTransition(id, before, next, b); !p.require(unjustifiedTransactionStep, fault == "") {
-		p.reportf(unjustifiedTransactionStep, "changes transactional ID %.100q from %v to %v, although %s", id, before, next, fault)
+		p.reportf(unjustifiedTransactionStep,
+			"changes transactional ID %.100q from %v to %v, although %s", id, before, next, fault)
 	}
 }
 
@@ -115,7 +116,8 @@ func (p *Process) faultOfTransition(id string, before, next *transaction, b *bat
 		}
 	case before == nil:
 		return "it has not been initialized"
-	case next.is(ongoing) && before.is(prepareCommit, prepareAbort), next.is(prepareCommit) && !before.is(ongoing, prepareCommit),
+	case next.is(ongoing) && before.is(prepareCommit, prepareAbort), next.is(prepareCommit) &&
+		!before.is(ongoing, prepareCommit),
 		next.is(prepareAbort) && before.is(prepareCommit), next.is(completeCommit) && !before.is(prepareCommit, completeCommit),
 		next.is(completeAbort) && !before.is(prepareAbort, completeAbort):
 		return "that is no legal transition"
@@ -212,12 +214,15 @@ func (p *Process) isOfOldHistory(producer int64) bool {
 func (p *Process) requireTransaction(name, id string, since uint64, matches func(*transaction) bool) {
 	t, w := p.coordinatorOf(protocol.TransactionState, id, since)
 	if t != nil && !p.require(unjustifiedResponse, t.transactions[id].wasCurrent(w, matches)) {
-		p.reportf(unjustifiedResponse, "confirms %s for transactional ID %.100q, but no committed record agrees; the last one has %v",
+		p.reportf(unjustifiedResponse,
+			"confirms %s for transactional ID %.100q, but no committed record agrees; the last one has %v",
 			name, id, t.transactions[id].latest())
 	}
 }
 
-func (p *Process) checkInitProducerID(m *protocol.InitProducerIdRequest, response *protocol.InitProducerIdResponse, since uint64) {
+func (p *Process) checkInitProducerID(
+	m *protocol.InitProducerIdRequest, response *protocol.InitProducerIdResponse, since uint64,
+) {
 	if response.ErrorCode == protocol.ErrNone && m.TransactionalId.Valid {
 		p.requireTransaction("InitProducerId", m.TransactionalId.Value, since, func(t *transaction) bool {
 			return t.is(empty) && t.isOf(response.ProducerId, response.ProducerEpoch)
@@ -253,9 +258,11 @@ func (p *Process) checkAddPartitions(r *wire.Request, response *protocol.AddPart
 func (p *Process) checkAddOffsets(r *wire.Request, response *protocol.AddOffsetsToTxnResponse, since uint64) {
 	m := r.Message.(*protocol.AddOffsetsToTxnRequest)
 	p.recordUse(r, m.TransactionalId)
-	if offsets := p.image().Topics.At(protocol.ConsumerOffsets.String()); response.ErrorCode == protocol.ErrNone && offsets != nil {
+	if offsets := p.image().Topics.At(protocol.ConsumerOffsets.String()); response.ErrorCode == protocol.ErrNone &&
+		offsets != nil {
 		p.requireTransaction("AddOffsetsToTxn", m.TransactionalId, since, func(t *transaction) bool {
-			return t.is(ongoing) && t.isOf(m.ProducerId, m.ProducerEpoch) && t.has(offsets.Name, api.PartitionOf(m.GroupId, offsets.Partitions.Len()))
+			index := api.PartitionOf(m.GroupId, offsets.Partitions.Len())
+			return t.is(ongoing) && t.isOf(m.ProducerId, m.ProducerEpoch) && t.has(offsets.Name, index)
 		})
 	}
 }
