@@ -225,20 +225,22 @@ func (p *Process) faultOfAssignment(g *group, id, member string, before, next *a
 // hasReportedRelease reports whether a request in progress lists what the member owns, without any
 // released unit. The list of a classic member is not parsed.
 func (p *Process) hasReportedRelease(id, member string, isReleased func(unit) bool) bool {
+	// The successor of a static member may leave the choice of its ID to the coordinator.
+	isSender := func(group, sender string) bool { return group == id && (sender == member || sender == "") }
 	return anyRequest(p, func(_ *wire.Request, m *protocol.ConsumerGroupHeartbeatRequest) bool {
 		owned := units{}
 		for _, row := range m.TopicPartitions {
 			owned.add(string(row.TopicId[:]), row.Partitions, nil, 0)
 		}
-		return m.GroupId == id && m.MemberId == member && m.TopicPartitions != nil && !owned.any(isReleased)
+		return isSender(m.GroupId, m.MemberId) && m.TopicPartitions != nil && !owned.any(isReleased)
 	}) || anyRequest(p, func(_ *wire.Request, m *protocol.StreamsGroupHeartbeatRequest) bool {
 		owned := units{}
 		for _, row := range m.ActiveTasks {
 			owned.add(row.SubtopologyId, row.Partitions, nil, 0)
 		}
-		return m.GroupId == id && m.MemberId == member && m.ActiveTasks != nil && !owned.any(isReleased)
+		return isSender(m.GroupId, m.MemberId) && m.ActiveTasks != nil && !owned.any(isReleased)
 	}) || anyRequest(p, func(_ *wire.Request, m *protocol.JoinGroupRequest) bool {
-		return m.GroupId == id && m.MemberId == member
+		return isSender(m.GroupId, m.MemberId)
 	})
 }
 
