@@ -30,7 +30,8 @@ type offsetTable struct {
 
 func newOffsetTable() offsetTable {
 	return offsetTable{
-		map[protocol.OffsetCommitKey]*version[*committedOffset]{}, map[protocol.OffsetCommitKey]*version[int]{},
+		map[protocol.OffsetCommitKey]*version[*committedOffset]{},
+		map[protocol.OffsetCommitKey]*version[int]{},
 		map[int64]map[protocol.OffsetCommitKey]*committedOffset{},
 	}
 }
