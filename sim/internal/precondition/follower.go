@@ -16,6 +16,7 @@ import (
 // following is what a follower has received in one leader epoch.
 type following struct {
 	fetchedIn     record.LeaderEpoch
+	fetchedOn     *peerConnection // the responses of an earlier leader arrive on another one
 	matchedOn     *peerConnection // on which the leader has last accepted its position
 	endAtResponse record.Offset   // its log end offset then
 	copyPurges    int64           // the leader's count of purges when its copy began or resumed, or -1
@@ -51,6 +52,7 @@ func (p *Process) falseClaim(connection *peerConnection, r *replica.Partition, r
 	if s.fetchedIn != epoch {
 		s.following = following{fetchedIn: epoch, endAtResponse: log.End(), copyPurges: -1}
 	}
+	s.fetchedOn = connection
 	hasAppended := log.End() > s.endAtResponse && log.LocalStart() < log.End()
 	switch {
 	case hasAppended && log.Epochs().Latest() > epoch:
@@ -103,7 +105,7 @@ func (p *Process) recordMatches(connection *peerConnection, m *protocol.FetchRes
 		for k := range m.Responses[i].Partitions {
 			row := &m.Responses[i].Partitions[k]
 			r := p.broker.Replica(view.LogKey{Topic: m.Responses[i].TopicId, Partition: row.PartitionIndex})
-			if r == nil || row.ErrorCode != protocol.ErrNone || row.DivergingEpoch.EndOffset >= 0 {
+			if r == nil || p.stateOf(r).fetchedOn != connection || row.ErrorCode != protocol.ErrNone || row.DivergingEpoch.EndOffset >= 0 {
 				continue
 			}
 			s, end, purges := p.stateOf(r), r.Log.End(), row.Purges
