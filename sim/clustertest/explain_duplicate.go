@@ -14,6 +14,9 @@ var ambiguousSendErrors = []protocol.Error{
 
 // causeOfDuplicate looks for two sends of the ID to one topic that may both have been stored.
 func (t *trace) causeOfDuplicate() Incident {
+	if found := t.causeInZombie(); found.Cause != "" {
+		return found
+	}
 	if !t.knowsSends || t.history.hasSeveralStages() {
 		return t.causeInFetches()
 	}

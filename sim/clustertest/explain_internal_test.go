@@ -14,7 +14,7 @@ import (
 
 // parseHistory returns a history with one step in each second. All steps concern the offsets 0 to 4
 // of the topic "in", whose keys are their offsets, and a kill starts the next process. The steps
-// "other" and "skip" send and fetch later records.
+// "other" and "skip" send and fetch later records, and "switch" alternates between two processes.
 func parseHistory(steps string) *history {
 	h, in, out := newHistory(), partitionID{"in", 0}, partitionID{"out", 0}
 	h.processes = []*processHistory{{name: "a"}}
@@ -58,6 +58,22 @@ func parseHistory(steps string) *history {
 			p.end(now, "was killed")
 			p.faults = append(p.faults, faultStep{Fault{Action: "Kill"}, now})
 			h.processes = append(h.processes, &processHistory{name: "b"})
+		case "switch":
+			if len(h.processes) == 1 {
+				h.processes = append(h.processes, &processHistory{name: "b"})
+			} else {
+				slices.Reverse(h.processes)
+			}
+		case "join":
+			p.offsetFetches, p.rebalances = append(p.offsetFetches, offsetFetch{now, detail != "unstable"}), append(p.rebalances, now)
+		case "offsets":
+			p.transaction(1, 0).offsetsAt, p.transaction(1, 0).lacksGeneration = now, detail == "no-generation"
+		case "pause":
+			p.faults = append(p.faults, faultStep{Fault{Action: pauseAndEvict, After: detail}, now})
+		case "delay":
+			p.faults = append(p.faults, faultStep{Fault{Action: delayAndKill}, now})
+		case "delay-ends":
+			p.end(now, "was killed")
 		case "isolate":
 			h.brokerFaults = append(h.brokerFaults, faultStep{Fault{Broker: 1, For: time.Minute, Action: "CutOff"}, now})
 		case "acks=1":
@@ -100,6 +116,7 @@ func explainSteps(kind delivery.Kind, steps string) ([]Incident, string) {
 }
 
 func TestACauseIsNamedOnlyIfTheHistoryShowsIt(t *testing.T) {
+	const takeover = " switch join fetch txn-send offsets txn-commit switch "
 	for _, row := range []struct {
 		kind               delivery.Kind
 		steps, want, fault string
@@ -135,6 +152,21 @@ func TestACauseIsNamedOnlyIfTheHistoryShowsIt(t *testing.T) {
 		{delivery.Duplicated, "fetch kill fetch send commit", "", ""},
 		{delivery.Duplicated, "fetch send commit:failed fetch send commit", "a lost the partition", ""},
 		{delivery.Duplicated, "api send kill send", "deduplicate by ID", "Kill"},
+
+		{delivery.Lost, "fetch delay send:unknown other commit delay-ends", fixOutOfOrderCommit, delayAndKill},
+		{delivery.Duplicated, "join fetch txn-send pause" + takeover + "offsets:no-generation txn-commit", fixMissingGeneration, pauseAndEvict},
+		{delivery.Duplicated, "untraced join fetch" + takeover + "txn-send offsets:no-generation txn-commit", "a lost the partition to b", ""},
+		{delivery.Duplicated, "join pause" + takeover + "fetch txn-send offsets:no-generation txn-commit", "a lost the partition to b", pauseAndEvict},
+		{delivery.Duplicated, "join fetch txn-send" + takeover + "join offsets txn-commit", fixLaterGeneration, ""},
+		{delivery.Duplicated, "untraced join fetch" + takeover + "join offsets txn-commit", "", ""},
+		{delivery.Duplicated, "join fetch txn-send offsets" + takeover + "txn-commit", "", ""},
+		{
+			delivery.Duplicated, "join fetch txn-send offsets pause switch join:unstable fetch txn-send offsets txn-commit switch txn-commit",
+			fixUnstableOffsets, pauseAndEvict,
+		},
+		{delivery.Duplicated, "join fetch pause switch join fetch send commit switch send", "Nothing fences that write", pauseAndEvict},
+		{delivery.Duplicated, "untraced join fetch pause:Fetch switch join fetch", "Nothing fences that write", pauseAndEvict},
+		{delivery.Duplicated, "join fetch send pause switch join fetch send commit", "between its write and its commit", pauseAndEvict},
 	} {
 		got, _ := explainSteps(row.kind, row.steps)
 		fault := ""

@@ -126,8 +126,13 @@ func (t *trace) causeInCommit(commit *offsetStep, unstored *sentBatch) Incident 
 		return Incident{}
 	}
 	fetchedAt := t.fetchBy(p, 0, commit.at).at
-	return causef(append(p.rulesBetween("Produce", fetchedAt, endOfTime), p.lastFault(fetchedAt, endOfTime)...),
-		"%s committed offset %d, and %s before it had written the outputs. %s", p.name, commit.end, p.describeEnd(), fixEarlyCommit)
+	fault, fix := p.lastFault(fetchedAt, endOfTime), fixEarlyCommit
+	precedesCommit := func(b *sentBatch) bool { return b.isAcknowledged() && b.send.respondedAt <= commit.at }
+	if len(fault) > 0 && fault[0].Action == delayAndKill && p.findBatch(fetchedAt, commit.at, precedesCommit) != nil {
+		fix += " " + fixOutOfOrderCommit
+	}
+	return causef(append(p.rulesBetween("Produce", fetchedAt, endOfTime), fault...),
+		"%s committed offset %d, and %s before it had written the outputs. %s", p.name, commit.end, p.describeEnd(), fix)
 }
 
 // causeInHandover explains an input that a process has committed, but not sent, when it gave up its

@@ -17,6 +17,11 @@ const (
 	fixSeparateSend   = "Send the outputs with the transactional producer."
 	fixWeakAcks       = "Set acks to all."
 	fixIdempotence    = "Set enable.idempotence to true."
+
+	fixOutOfOrderCommit  = "A commit covers all earlier offsets, so commit only up to the first unfinished record."
+	fixMissingGeneration = "Send the offsets with the consumer's group metadata (KIP-447)."
+	fixLaterGeneration   = "Use the group metadata from the time of the poll, or abort when partitions are lost."
+	fixUnstableOffsets   = "Fetch offsets with RequireStable (KIP-447), which some clients set only for read_committed."
 )
 
 // trace is the requests that concern one input.

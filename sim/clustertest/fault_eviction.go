@@ -68,17 +68,20 @@ func (c *Cluster) evictMembers(h *clientHost) {
 		end = end.Add(evictionWatch)
 	}
 	for _, m := range h.members {
-		go c.evictUntil(end, m, h.name())
+		go c.evictUntil(end, m, h, h.name())
 	}
 	h.members = nil
 }
 
 // evictUntil evicts a member at least once, and again until the given time.
-func (c *Cluster) evictUntil(end time.Time, m groupMember, lane string) {
+func (c *Cluster) evictUntil(end time.Time, m groupMember, h *clientHost, lane string) {
 	for {
 		err := c.leaveGroup(m)
 		if err == nil {
-			c.driver.do(func() { c.log(lane, page.Rebalanced, "is evicted from group "+traffic.Quote(m.group)) })
+			c.driver.do(func() {
+				h.history.evictedAt = c.elapsed()
+				c.log(lane, page.Rebalanced, "is evicted from group "+traffic.Quote(m.group))
+			})
 		}
 		delay := retryBackoff
 		if err == nil || errors.Is(err, protocol.ErrUnknownMemberId) || errors.Is(err, protocol.ErrGroupIdNotFound) {

@@ -14,7 +14,7 @@ const AnyInstance = "*"
 
 // InjectFaults is RandomFaults with the given faults, whose Round is ignored. It returns as soon as
 // all of them have taken effect and are healed. Those that still wait for a request after the limit
-// are dropped.
+// are dropped. PauseAndEvict and DelayAndKill may end after the limit.
 func (c *Cluster) InjectFaults(limit time.Duration, faults ...Fault) {
 	c.t.Helper()
 	var planned []plannedFault
@@ -26,17 +26,17 @@ func (c *Cluster) InjectFaults(limit time.Duration, faults ...Fault) {
 			c.t.Fatalf("clustertest: InjectFaults: faults[%d]: %v", at, err)
 		}
 		planned, earliestEnd = append(planned, p), max(earliestEnd, f.At)
-		if !f.isRule() {
+		if !f.isRule() && !f.isWatched() {
 			earliestEnd = max(earliestEnd, f.At+f.For)
 		}
 	}
 	c.beginRound(limit, func() []plannedFault { return planned })
 	const pollInterval = 50 * time.Millisecond
-	for start, isWaiting := time.Now(), true; isWaiting && time.Since(start) < limit; {
+	for start, isWaiting := time.Now(), true; isWaiting; {
 		time.Sleep(pollInterval)
-		isEarly := time.Since(start) <= earliestEnd
+		isEarly, isLate := time.Since(start) <= earliestEnd, time.Since(start) >= limit
 		isWaiting = false // if the cluster has been closed
-		c.driver.do(func() { isWaiting = isEarly || c.hasWaitingFaults() })
+		c.driver.do(func() { isWaiting = len(c.nemesis.watched) > 0 || !isLate && (isEarly || c.hasWaitingFaults()) })
 	}
 	c.endRound()
 }

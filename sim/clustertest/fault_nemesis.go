@@ -35,6 +35,7 @@ type nemesis struct {
 	rounds   int       // the number of calls so far
 	injected []Fault   // the faults that began
 	rules    []*activeRule
+	watched  []*watchedFault
 	zombies  []*Process   // of the current round
 	sent     requestTimes // by the clients that use Dial
 
@@ -42,7 +43,7 @@ type nemesis struct {
 
 	triggered  map[strike]int
 	unassigned []plannedFault // for AnyInstance, until one reaches their window
-	unmatched  []Fault        // the request faults that ended without an effect
+	unmatched  []Fault        // the faults that ended without an effect
 }
 
 // RandomFaults injects random, overlapping faults of the given kinds for the given duration. The
@@ -78,7 +79,8 @@ func (c *Cluster) Trouble(lasts time.Duration) {
 }
 
 // InjectedFaults returns the random or scheduled faults that have begun so far, in that order. It
-// omits request faults that have ended without matching a request.
+// omits request faults that have ended without matching a request, and a PauseAndEvict that has
+// ended without a takeover.
 func (c *Cluster) InjectedFaults() (all []Fault) {
 	isUnmatched := func(f Fault) bool { return slices.Contains(c.nemesis.unmatched, f) }
 	c.driver.do(func() { all = slices.DeleteFunc(slices.Clone(c.nemesis.injected), isUnmatched) })
@@ -235,6 +237,10 @@ var instanceActions = map[string]struct {
 	"PauseAndReplace":  {"Pause", (*Instance).pause, (*Instance).resume, true},
 	"CutOffAndReplace": {"CutOff", (*Instance).cutOff, (*Instance).reconnect, true},
 	"Evict":            {"Evict", (*Instance).evict, func(*Instance) {}, false},
+
+	// watchFault ends these.
+	pauseAndEvict: {"Pause", (*Instance).pauseAndEvict, nil, false},
+	delayAndKill:  {"Delay", func(*Instance) {}, nil, false},
 }
 
 func (c *Cluster) beginInstanceFault(f Fault, i *Instance) {
@@ -242,6 +248,10 @@ func (c *Cluster) beginInstanceFault(f Fault, i *Instance) {
 	i.countFault(action.method)
 	p.host.history.faults = append(p.host.history.faults, faultStep{f, c.elapsed()})
 	action.begin(i)
+	if f.isWatched() {
+		c.watchFault(f, p)
+		return
+	}
 	c.after(f.For, func() { action.end(i) })
 	if action.replaces {
 		i.countFault("Replace")

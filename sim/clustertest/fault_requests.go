@@ -34,8 +34,11 @@ func (f requestFaults) Draw(r *wire.Request, resources func(func(api.NamedResour
 	if h != nil {
 		sender = h.instance
 		request, _ := protocol.APIByKey(r.Header.RequestApiKey)
-		if c.triggerFault(h, window{before: request.Name}) {
-			return &api.Fault{Lost: true}
+		if triggered := c.triggerFault(h, window{before: request.Name}); triggered != nil {
+			return triggered.droppedRequest()
+		}
+		if held := c.heldHeartbeat(h, request.Name); held != nil {
+			return held
 		}
 	}
 	for _, rule := range c.nemesis.rules {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/protocol"
 	"barnabas/core/task"
 )
 
@@ -11,6 +12,25 @@ import (
 // duplicates records if it fails between two of them. Those windows last milliseconds, so faults at
 // random times would rarely hit them.
 var triggerRequests = []string{"Produce", "OffsetCommit", "TxnOffsetCommit", "EndTxn", "ShareAcknowledge"}
+
+// afterFetch is the window in which a process holds records that it has not begun to process. Only a
+// fault that names this window strikes in it.
+var afterFetch = window{after: "Fetch"}
+
+func isEmptyFetch(message protocol.Message) bool {
+	response, isFetch := message.(*protocol.FetchResponse)
+	if !isFetch {
+		return false
+	}
+	for _, topic := range response.Responses {
+		for _, row := range topic.Partitions {
+			if len(row.Records.Bytes) > 0 {
+				return false
+			}
+		}
+	}
+	return true
+}
 
 // triggerWait is how long a random fault waits for its request type while the instance sends others.
 // It exceeds both the given interval and the default interval of automatic commits.
@@ -39,7 +59,7 @@ func (c *Cluster) armFault(f plannedFault) {
 
 // disarmFaults drops the faults that still wait, and reports whether any other has not ended.
 func (c *Cluster) disarmFaults() (isBusy bool) {
-	c.nemesis.unassigned = nil
+	c.nemesis.unassigned, isBusy = nil, len(c.nemesis.watched) > 0
 	for _, i := range c.instances {
 		i.triggers.faults, i.triggers.waitingSince = nil, 0
 		isBusy = isBusy || c.world.Kernel.Now() < i.triggers.busyUntil
@@ -64,18 +84,18 @@ type strike struct {
 	window window
 }
 
-// triggerFault begins the next fault of a host's instance, and reports that, if the fault waits for
+// triggerFault begins the next fault of a host's instance, and returns it, if the fault waits for
 // this window. It begins at the same instant, so no later request of the process precedes it.
-func (c *Cluster) triggerFault(h *clientHost, w window, topics ...string) bool {
+func (c *Cluster) triggerFault(h *clientHost, w window, topics ...string) *Fault {
 	i, now := h.instance, c.world.Kernel.Now()
 	if i == nil || i.current == nil || i.current.host != h || now <= i.triggers.busyUntil ||
-		!slices.Contains(triggerRequests, w.before+w.after) {
-		return false
+		!slices.Contains(triggerRequests, w.before+w.after) && w != afterFetch {
+		return nil
 	}
 	c.assignFault(i, w, topics)
 	q := &i.triggers
-	if len(q.faults) == 0 {
-		return false
+	if len(q.faults) == 0 || w == afterFetch && q.faults[0].window() != afterFetch {
+		return nil
 	}
 	f := q.faults[0]
 	if q.waitingSince == 0 {
@@ -86,12 +106,12 @@ func (c *Cluster) triggerFault(h *clientHost, w window, topics ...string) bool {
 		f.Before, f.After = w.before, w.after
 	}
 	if !f.waitsFor(w, topics) {
-		return false
+		return nil
 	}
 	q.faults, q.waitingSince, q.busyUntil = q.faults[1:], 0, now.Add(f.For)
 	c.nemesis.triggered[strike{f.Action, w}]++
 	c.after(0, func() { c.beginFault(f) })
-	return true
+	return &f.Fault
 }
 
 // chooseWindow returns the window for the instance's next fault. That is the one in which this

@@ -64,10 +64,17 @@ type faultStep struct {
 	at time.Duration
 }
 
+// offsetFetch is an OffsetFetch request.
+type offsetFetch struct {
+	at             time.Duration
+	requiresStable bool
+}
+
 // processHistory is the part of the history that concerns no partition.
 type processHistory struct {
 	name           string
 	sends, commits []*exchange
+	offsetFetches  []offsetFetch
 	faults         []faultStep
 
 	transactions map[int64]*transaction // the latest one of each producer ID
@@ -77,6 +84,7 @@ type processHistory struct {
 	hasWeakAcks, lacksIdempotence, commitsInTransactions bool
 
 	rebalances []time.Duration // when it learned of one, or got a new assignment
+	evictedAt  time.Duration   // when a fault last removed it from a group, or 0
 
 	stoppedAt time.Duration // when it was asked to shut down, or 0
 	endedAt   time.Duration // 0 while the process runs
@@ -135,7 +143,9 @@ func (c *Cluster) recordCall(host *clientHost, call *traffic.Call) {
 	case *protocol.ProduceResponse:
 		c.recordWrites(x, m)
 	case *protocol.TxnOffsetCommitRequest:
-		c.recordTxnOffsets(p, m)
+		c.recordTxnOffsets(x, m)
+	case *protocol.OffsetFetchRequest:
+		p.offsetFetches = append(p.offsetFetches, offsetFetch{x.at, m.RequireStable})
 	case *protocol.EndTxnRequest:
 		x.ends = p.transaction(m.ProducerId, m.ProducerEpoch)
 		x.ends.wantsCommit = m.Committed

@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"cmp"
+	"time"
 
 	"barnabas/core/protocol"
 )
@@ -12,6 +13,9 @@ type transaction struct {
 	offsets     map[partitionID]int64
 	wantsCommit bool // its last EndTxn request was a commit
 	hasEnded    bool // that request was acknowledged
+
+	offsetsAt       time.Duration // of its last TxnOffsetCommit request
+	lacksGeneration bool          // that request did not name a generation of the group
 }
 
 func (t *transaction) isCommitted() bool { return t.wantsCommit && t.hasEnded }
@@ -27,9 +31,10 @@ func (p *processHistory) transaction(producerID int64, epoch int16) *transaction
 	return p.transactions[producerID]
 }
 
-func (c *Cluster) recordTxnOffsets(p *processHistory, request *protocol.TxnOffsetCommitRequest) {
-	p.commitsInTransactions = true
-	t := p.transaction(request.ProducerId, request.ProducerEpoch)
+func (c *Cluster) recordTxnOffsets(x *exchange, request *protocol.TxnOffsetCommitRequest) {
+	x.process.commitsInTransactions = true
+	t := x.process.transaction(request.ProducerId, request.ProducerEpoch)
+	t.offsetsAt, t.lacksGeneration = x.at, request.GenerationId < 0
 	for _, topic := range request.Topics {
 		for _, row := range topic.Partitions {
 			t.offsets[partitionID{cmp.Or(topic.Name, c.topicName(topic.TopicId)), row.PartitionIndex}] = row.CommittedOffset

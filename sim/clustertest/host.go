@@ -37,6 +37,8 @@ type clientHost struct {
 	members          []groupMember // that its requests have named since the last eviction
 	history          processHistory
 
+	heartbeatsHeldUntil time.Duration // see zombieLead
+
 	mu      sync.Mutex
 	lane    string        // the host's name in the log and on the failure page
 	resumed chan struct{} // nil unless the process is paused; closed when the pause ends

@@ -37,16 +37,20 @@ type Fault struct {
 	//   - for a broker: Kill, PowerCut, Stop, Pause, CutOff, SlowDisk, FillDisk, FailDisk, or
 	//     CutOffFromBrokers, which leaves its clients connected
 	//   - for an instance: Kill, Stop, Pause, CutOff, PauseAndReplace, CutOffAndReplace or Evict
+	//   - for an instance, ending after For at the latest: PauseAndEvict, which resumes the process
+	//     once another instance has taken its partitions, or DelayAndKill, which holds one Produce
+	//     request and kills the process once it has committed the records that it had fetched
 	//   - for all clients: CutOffClients
 	//   - for an instance or all clients: a request fault, such as "EndTxn lose=response times=1"
 	Action string
 
 	// After, if set, delays an instance's fault from At until the instance gets a response to this
-	// request: Produce, OffsetCommit, TxnOffsetCommit, EndTxn or ShareAcknowledge.
+	// request: Produce, OffsetCommit, TxnOffsetCommit, EndTxn, ShareAcknowledge, or a Fetch that
+	// returns records.
 	After string
 
-	// Before is like After, but only for Kill: the instance is killed when it sends this request,
-	// which takes no effect.
+	// Before is like After, but only for Kill, PauseAndEvict and DelayAndKill: the fault begins when
+	// the instance sends this request, which takes no effect. DelayAndKill needs Produce.
 	Before string
 
 	// Topic, if set, limits After to the requests that name this topic.
@@ -93,17 +97,21 @@ func Replay(t *testing.T, test func(t *testing.T), schedule Schedule) {
 func (f *Fault) Validate() error {
 	_, isBrokerAction := brokerActions[f.Action]
 	_, isInstanceAction := instanceActions[f.Action]
+	isValidAfter := slices.Contains(triggerRequests, f.After) || f.After == afterFetch.after
+	allowsBefore := f.Action == "Kill" || f.isWatched()
 	switch {
 	case f.Round < 0 || f.At < 0 || f.For < 0 || f.Broker < 0:
 		return fmt.Errorf("negative Round, At, For or Broker: got %d, %v, %v and %d", f.Round, f.At, f.For, f.Broker)
 	case f.Broker > 0 && f.Instance != "":
 		return errors.New("both Broker and Instance are set")
-	case f.After != "" && (f.Instance == "" || !isInstanceAction || !slices.Contains(triggerRequests, f.After)):
-		return fmt.Errorf("invalid After %q; it needs an Action for an Instance, and one of %s",
+	case f.After != "" && (f.Instance == "" || !isInstanceAction || !isValidAfter):
+		return fmt.Errorf("invalid After %q; it needs an Action for an Instance, and one of %s, Fetch",
 			f.After, strings.Join(triggerRequests, ", "))
-	case f.Before != "" && (f.Instance == "" || f.Action != "Kill" || f.After != "" || !slices.Contains(triggerRequests, f.Before)):
-		return fmt.Errorf("invalid Before %q; it needs the Action Kill for an Instance, no After, and one of %s",
-			f.Before, strings.Join(triggerRequests, ", "))
+	case f.Action == delayAndKill && f.Before != "Produce":
+		return fmt.Errorf("%s needs the Before Produce", f.Action)
+	case f.Before != "" && (f.Instance == "" || !allowsBefore || f.After != "" || !slices.Contains(triggerRequests, f.Before)):
+		return fmt.Errorf("invalid Before %q; it needs the Action Kill, %s or %s for an Instance, no After, and one of %s",
+			f.Before, pauseAndEvict, delayAndKill, strings.Join(triggerRequests, ", "))
 	case f.Delay < 0 || f.Delay > 0 && f.Action != "SlowDisk":
 		return fmt.Errorf("invalid Delay %v; it must be positive, and needs the Action SlowDisk", f.Delay)
 	case f.Topic != "" && f.After == "":
@@ -152,7 +160,7 @@ func (c *Cluster) planFault(f Fault, lasts time.Duration) (planned plannedFault,
 		err = fmt.Errorf("unknown Broker %d; the cluster has %d", f.Broker, len(c.brokers))
 	case f.Instance != "" && c.findInstance(f.Instance) == nil && !isForAny:
 		err = fmt.Errorf("unknown Instance %q", f.Instance)
-	case f.For > lasts-f.At:
+	case f.For > lasts-f.At && (!f.isWatched() || f.At > lasts):
 		err = fmt.Errorf("it ends too late: At is %v and For is %v, but the test injects faults for %v", f.At, f.For, lasts)
 	case f.Broker > 0:
 		planned.guard = c.brokers[f.Broker-1]
@@ -191,16 +199,20 @@ func (f *Fault) describe() string {
 	if action == cutOffClients {
 		action = clientsPartitionedText
 	}
+	duration := f.For.Round(time.Millisecond).String()
+	if f.isWatched() {
+		duration = "at most " + duration
+	}
 	if f.Before != "" {
-		return fmt.Sprintf("%s for %v, right before its %s", action, f.For.Round(time.Millisecond), f.Before)
+		return fmt.Sprintf("%s for %s, right before its %s", action, duration, f.Before)
 	}
 	if f.After != "" {
-		return fmt.Sprintf("%s for %v, right after its %s", action, f.For.Round(time.Millisecond), f.After)
+		return fmt.Sprintf("%s for %s, right after its %s", action, duration, f.After)
 	}
 	if f.For == 0 {
 		return action + " (all brokers)"
 	}
-	return fmt.Sprintf("%s for %v", action, f.For.Round(time.Millisecond))
+	return action + " for " + duration
 }
 
 // testSource returns a Go test that replays the schedule with the named test function.

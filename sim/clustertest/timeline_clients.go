@@ -62,6 +62,9 @@ func (o *clientObserver) onCall(call *traffic.Call) {
 	h.noteMember(call)
 	if h.instance != nil {
 		c.recordCall(h, call)
+		for _, w := range c.nemesis.watched {
+			w.onCall(h, call)
+		}
 	}
 	if call.State == traffic.Waiting || call.State == traffic.OneWay {
 		sent := c.nemesis.sent
@@ -87,7 +90,7 @@ func (o *clientObserver) onCall(call *traffic.Call) {
 	if call.State == traffic.Responded {
 		delete(o.aborts, call)
 		delete(o.offsets, call)
-		if len(call.Subject.Errors) == 0 {
+		if len(call.Subject.Errors) == 0 && !isEmptyFetch(call.Message) {
 			c.triggerFault(h, window{after: call.Name}, call.Subject.Topics...)
 		}
 	}
