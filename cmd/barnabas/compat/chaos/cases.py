@@ -29,9 +29,10 @@ BY_ID = ["--match", "json:id"]
 # The brokers cannot tell whether these services still hold an input, so a loss would take all of --timeout.
 PROMPT = ["--max-delay", "10s"]
 
+LEDGER_COLUMNS = "entry text primary key, id text, part int, position int"
 SINK = [
     "--input", "orders", *ONCE, "--duration", "15s",  # keeps the gate short if a busy machine slows the start
-    "--setup", "psql -c 'drop table if exists ledger; create table ledger (entry text primary key, id text)'",
+    "--setup", f"psql -c 'drop table if exists ledger; create table ledger ({LEDGER_COLUMNS})'",
     "--output-command", "psql -Atc 'select id from ledger'",
 ]
 OUTBOX = [
@@ -68,6 +69,8 @@ CASES = {
         ("python", "auto-commit", TOPICS, EARLY_COMMIT),
         ("python", "weak-acks", TOPICS, "Set acks to all"),
         ("python", "failed-sends", TOPICS, "Check the result of every send"),
+        ("python", "worker-pool", TOPICS, "commit only up to the first unfinished record"),
+        ("python", "stored-offsets", SINK, "Nothing fences that write"),
         ("python", "sink", SINK, SEPARATE_COMMIT),
         ("python", "redeliveries", [*SINK, "--faults", "all"], "Deduplicate by ID"),
         ("python", "http", HTTP, EARLY_RESPONSE),
@@ -85,4 +88,7 @@ CASES = {
         ("offsets-outside-transaction", "exactly-once", ONCE, SEPARATE_COMMIT),
         ("read-uncommitted", "exactly-once", ["--expect", "exactly-once,ordered", *BY_ID], "isolation.level"),
     ]
+} | {
+    "python/no-generation": Case(
+        [sys.executable, str(HERE / "service.py")], [*TOPICS, *ONCE], "group metadata", "no-generation", "exactly-once"),
 }

@@ -1,7 +1,7 @@
 """Writes an invoice for each order, correctly or with a classic bug, for barnabas chaos.
 
 Usage: service.py at-least-once | commit-before-produce | non-idempotent
-       service.py exactly-once | offsets-outside-transaction | read-uncommitted
+       service.py exactly-once | offsets-outside-transaction | read-uncommitted | no-generation
 """
 
 import os
@@ -23,6 +23,7 @@ consumer = Consumer({
     "auto.offset.reset": "earliest",
     "isolation.level": "read_uncommitted" if MODE == "read-uncommitted" else "read_committed",
 })
+UNJOINED_GROUP = consumer.consumer_group_metadata()  # has neither a member ID nor a generation
 
 
 def retry(step: Callable[[], T]) -> T:
@@ -111,7 +112,8 @@ def transact(producer: Producer, orders: list[Message]) -> None:
     for order in orders:
         producer.produce("invoices", order.value(), order.key())
     if MODE != "offsets-outside-transaction":
-        retry(lambda: producer.send_offsets_to_transaction(next_offsets(orders), consumer.consumer_group_metadata()))
+        group = UNJOINED_GROUP if MODE == "no-generation" else consumer.consumer_group_metadata()
+        retry(lambda: producer.send_offsets_to_transaction(next_offsets(orders), group))
     retry(producer.commit_transaction)
     if MODE == "offsets-outside-transaction":
         commit(orders)
@@ -120,7 +122,7 @@ def transact(producer: Producer, orders: list[Message]) -> None:
 consumer.subscribe(["orders"])
 if MODE in ("at-least-once", "commit-before-produce", "non-idempotent"):
     run_without_transactions()
-elif MODE in ("exactly-once", "offsets-outside-transaction", "read-uncommitted"):
+elif MODE in ("exactly-once", "offsets-outside-transaction", "read-uncommitted", "no-generation"):
     run_with_transactions()
 else:
     sys.exit(__doc__)

@@ -11,6 +11,7 @@ import sys
 import threading
 import uuid
 from collections.abc import Callable, Iterator
+from functools import partial
 from http.server import BaseHTTPRequestHandler
 from pathlib import Path
 
@@ -118,6 +119,42 @@ def auto_commit() -> None:
             consumer.store_offsets(offsets=next_offsets(orders))
 
 
+def worker_pool() -> None:
+    """Sends the orders concurrently. The bug is to commit each one as soon as its own send is acknowledged."""
+    consumer, producer = subscribe(), Producer(BOOTSTRAP)
+
+    def finish(order: Message, error: KafkaError | None, invoice: Message) -> None:
+        exit_on_error(error, invoice)
+        if IS_BUGGY:
+            consumer.commit(offsets=next_offsets([order]))
+
+    for orders in batches(consumer):
+        for order in orders:
+            producer.produce("invoices", order.value(), order.key(), on_delivery=partial(finish, order))
+        producer.flush()
+        commit(consumer, orders)
+
+
+def stored_offsets() -> None:
+    """Stores each order with its offset, and resumes from there. The bug is to accept an offset twice."""
+    import psycopg
+
+    db = psycopg.connect(autocommit=True)
+
+    def seek(consumer: Consumer, partitions: list[TopicPartition]) -> None:
+        stored: dict[int, int] = dict(db.execute("select part, max(position) + 1 from ledger group by part"))
+        consumer.assign([TopicPartition(p.topic, p.partition, stored.get(p.partition, 0)) for p in partitions])
+
+    consumer = subscribe()
+    consumer.subscribe(["orders"], on_assign=seek)
+    for orders in batches(consumer):
+        for order in orders:
+            position = (order.partition(), order.offset())
+            entry = str(uuid.uuid4() if IS_BUGGY else position)
+            db.execute("insert into ledger values (%s, %s, %s, %s) on conflict do nothing",
+                       (entry, (order.key() or b"").decode(), *position))
+
+
 def sink(buggy_key: Callable[[Message], str]) -> None:
     """Stores the orders in PostgreSQL. The bug is a primary key other than the order's ID."""
     import psycopg  # takes long, and the other services restart often
@@ -182,6 +219,8 @@ SHAPES: dict[str, Callable[[], None]] = {
     "failed-sends": failed_sends,
     "weak-acks": weak_acks,
     "auto-commit": auto_commit,
+    "worker-pool": worker_pool,
+    "stored-offsets": stored_offsets,
     "sink": lambda: sink(lambda _: str(uuid.uuid4())),
     "redeliveries": lambda: sink(lambda order: f"{order.partition()}-{order.offset()}"),
     "http": http_api,

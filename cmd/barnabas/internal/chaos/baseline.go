@@ -22,7 +22,6 @@ func (e *experiment) runBaseline(ctx context.Context) *seedRun {
 	if n := countUnmatched(first.found); n > 0 && e.checkCommand == "" {
 		e.p.Logf("warning: %s without an input's ID will not be checked", cli.Pluralize(n, "output"))
 	}
-	isIrregular := func(x *entry) bool { return len(x.inputs) > 0 && len(x.outputs) != len(x.inputs) }
 	isOneToOne := !e.matchesIDs() || !slices.ContainsFunc(first.found.entries, isIrregular)
 	if isOneToOne && e.checkCommand == "" { // a check is repeated, because leftover state would fail it
 		return first
@@ -44,6 +43,9 @@ func (e *experiment) runBaseline(ctx context.Context) *seedRun {
 	}
 	return second
 }
+
+// isIrregular reports whether an input was filtered or fanned out.
+func isIrregular(x *entry) bool { return len(x.inputs) > 0 && len(x.outputs) != len(x.inputs) }
 
 func (e *experiment) runWithoutFaults(ctx context.Context) *seedRun {
 	r := e.runSeed(ctx, runPlan{seed: e.firstSeed, isBaseline: true, label: "baseline"})

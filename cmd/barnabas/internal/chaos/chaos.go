@@ -29,7 +29,9 @@ fan-out, --trust-baseline expects as many outputs of each input as the baseline 
 shows hazards, such as early commits, a short run with faults aimed at them precedes the seeds.
 The baseline also measures how fast the service starts and commits, and a slow service gets longer
 runs. A pass requires that each hazard, window and selected kind of fault was hit. With the kind
-instances, it also requires a deployment: a rolling restart under load, with 30 s after each SIGTERM.
+instances, it also requires a zombie, which is paused until another instance has its partitions; a
+send that is delayed until a kill; and a deployment: a rolling restart under load, with 30 s after each
+SIGTERM. A pass ends with what was tested, and what was not.
 
 The program gets the brokers' addresses in BARNABAS_BOOTSTRAP_SERVER and KAFKA_BOOTSTRAP_SERVERS.
 BARNABAS_INSTANCE has its instance's name, which suits transactional.id. If the program exits once
@@ -57,6 +59,7 @@ SCHEMA_REGISTRY_URL is set. These commands run in a shell, with the same address
 --inject replaces the aimed and random faults. It takes deployment, aborts, redeliveries, or these:
   'kill after=OffsetCommit'          'instance=2 pause at=3s for=1s'
   'Produce lose=response times=1'    'broker=1 disk=slow delay=200ms for=2s'
+  'PauseAndEvict after=Fetch'        'DelayAndKill before=Produce'
 
 A generated input has the key record-N, a header id, and the value {"id":"record-N","number":N}.
 Unless --match is key, the keys repeat, and the header or field that --match names has the ID.
@@ -118,7 +121,10 @@ const (
 	maxDuration   = time.Hour
 )
 
-const defaultSeeds = 3
+const (
+	defaultSeeds   = 3
+	defaultTimeout = 90 * time.Second
+)
 
 var (
 	defaultFaults = []string{"brokers", "instances", "requests", "sends", "aborts"}
@@ -133,7 +139,7 @@ func prepareChaos(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.Uint64Var(&e.firstSeed, "first-seed", 1, "the first `seed`")
 	seed := flags.Uint64("seed", 0, "run only this `seed`")
 	cli.DurationVar(flags, &e.duration, "duration", 15*time.Second, "how long each seed injects faults; if not given, longer for a slow service")
-	cli.DurationVar(flags, &e.timeout, "timeout", 90*time.Second, "how long the service may go without progress")
+	cli.DurationVar(flags, &e.timeout, "timeout", defaultTimeout, "how long the service may go without progress")
 	flags.StringSliceVar(&e.faults, "faults", defaultFaults, "the `kinds` of faults")
 	injected := flags.StringArray("inject", nil, "inject only this `fault` (repeatable)")
 	flags.IntVar(&e.maxReruns, "reruns", 8, "the largest `number` of reruns that look for the faults behind a violation")

@@ -17,7 +17,7 @@ type target struct {
 
 func (t target) isCovered(struck []fault) bool {
 	if t.isKind {
-		return slices.ContainsFunc(struck, func(f fault) bool { return faultKind(f) == t.name && f != deployment })
+		return slices.ContainsFunc(struck, func(f fault) bool { return faultKind(f) == t.name && f != deployment && !isStaged(f) })
 	}
 	return len(subtract(distinct(t.faults), struck)) == 0
 }
@@ -71,7 +71,7 @@ func (e *experiment) targets() []target {
 	if e.givenFaults != nil {
 		return nil
 	}
-	all := e.aim()
+	all := slices.Concat(e.aim(), e.stagedTargets())
 	for _, request := range e.pace.requests {
 		if e.selects("instances") {
 			kill := fault{For: defaultFaultDuration, Instance: clustertest.AnyInstance, Action: "Kill", After: request}

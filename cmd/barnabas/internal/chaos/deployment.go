@@ -59,8 +59,8 @@ func (r *seedRun) deploy(count int) error {
 
 // restart replaces an instance's process, and reports whether another instance has rebalanced.
 func (r *seedRun) restart(i *instance) (hasRebalanced bool) {
-	sleep(r.ctx, quietPeriod) // the process should have work in progress
-	signaledAt := time.Now()
+	sleep(r.ctx, quietPeriod)                            // the process should have work in progress
+	signaledAt, wasActive := time.Now(), i.IsConnected() // a standby has no partitions to hand over
 	i.Stop()
 	exitedAt := time.Now()
 	if exitedAt.Sub(signaledAt) >= gracePeriod {
@@ -79,12 +79,12 @@ func (r *seedRun) restart(i *instance) (hasRebalanced bool) {
 	isMember := func(other *instance) bool {
 		return other.HasSent("SyncGroup") || slices.ContainsFunc(assigningHeartbeats, other.HasSent)
 	}
-	if slices.ContainsFunc(others, isMember) {
+	if wasActive && slices.ContainsFunc(others, isMember) {
 		r.await(briefWait, isRebalanced)
 	}
 	i.Restart()
-	r.await(r.stallTimeout(), func() bool { return r.pace.consumers == 0 || i.IsConnected() && r.hasRecovered() })
-	r.await(briefWait+r.pace.startTime, i.IsConnected) // a service that only produces may connect lazily
+	r.await(r.stallTimeout(), func() bool { return r.pace.consumers == 0 || r.isConnected() && r.hasRecovered() })
+	r.await(briefWait+r.pace.startTime, r.isConnected) // a service that only produces may connect lazily
 	if r.pace.sharesGroup {
 		r.await(r.stallTimeout(), isRebalanced)
 	}

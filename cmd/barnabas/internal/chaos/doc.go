@@ -18,4 +18,7 @@
 //   - acks below all: a leader is partitioned from the other brokers
 //   - no idempotence: a lost response
 //   - uncommitted reads: aborted inputs
+//
+// A zombie and a delayed send need no hazard, because no baseline shows whether a service survives
+// them. They get a run of their own; see stagedTargets.
 package chaos

@@ -49,6 +49,9 @@ func newFeeder(r *seedRun, cluster *client.ClusterFlags) (f *feeder, err error) 
 }
 
 func (f *feeder) newProducer(options ...kgo.Opt) (*kgo.Client, error) {
+	if f.command.run.rehashesInputs() {
+		options = append(options, kgo.RecordPartitioner(rehashingPartitioner()))
+	}
 	return f.cluster.NewClient(append(options,
 		kgo.ClientID("input"), kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.AlwaysRetryEOF(), // a broker that is down resets connections

@@ -22,6 +22,16 @@ var inputFaults = []string{"aborts", "redeliveries"}
 // defaultFaultDuration applies to brokers and instances. A request fault lasts until the end.
 const defaultFaultDuration = 200 * time.Millisecond
 
+func defaultDuration(f fault) time.Duration {
+	switch f.Action {
+	case zombieAction:
+		return defaultTimeout
+	case delayedSendAction:
+		return minSendDelay
+	}
+	return defaultFaultDuration
+}
+
 func isInputFault(f fault) bool { return slices.Contains(inputFaults, f.Action) }
 func isRule(f fault) bool       { return strings.Contains(f.Action, "=") }
 func hasWindow(f fault) bool    { return f.Before+f.After != "" }
@@ -114,7 +124,7 @@ func parseFault(text string) (f fault, err error) {
 		f.Instance = cmp.Or(f.Instance, clustertest.AnyInstance)
 	}
 	if !isRule(f) && !isOwnFault(f) {
-		f.For = cmp.Or(f.For, defaultFaultDuration)
+		f.For = cmp.Or(f.For, defaultDuration(f))
 	}
 	return f, nil
 }
@@ -138,6 +148,8 @@ func (e *experiment) validateFault(f fault) error {
 		return nil
 	case instance > e.instances:
 		return fmt.Errorf("--instances is only %d", e.instances)
+	case isZombie(f) && e.instances < 2:
+		return errors.New("another instance must take over, but --instances is only 1")
 	case f.Broker > e.brokers:
 		return fmt.Errorf("--brokers is only %d", e.brokers)
 	case f.At >= maxDuration || f.For > maxDuration-f.At:
@@ -164,7 +176,7 @@ func formatFault(f fault) string {
 	add(f.After != "", "after", f.After)
 	add(f.Topic != "", "topic", f.Topic)
 	add(f.At > 0, "at", f.At)
-	add(f.For > 0 && (isRule(f) || f.For != defaultFaultDuration), "for", f.For)
+	add(f.For > 0 && (isRule(f) || f.For != defaultDuration(f)), "for", f.For)
 	return strings.Join(words, " ")
 }
 

@@ -17,6 +17,8 @@ func TestAFaultIsPrintedAsItIsGiven(t *testing.T) {
 		"CutOffClients":                            "",
 		"Produce lose=response broker=2 for=200ms": "",
 		"redeliveries":                             "",
+		"PauseAndEvict after=Fetch":                "",
+		"DelayAndKill before=Produce for=200ms":    "",
 
 		"":                            "empty fault",
 		"aborts":                      "needs an --input",
@@ -29,7 +31,9 @@ func TestAFaultIsPrintedAsItIsGiven(t *testing.T) {
 		"Kill broker=1 at=soon":       "invalid duration",
 		"Kill broker=1 at=-1s":        "negative",
 		"Kill broker=1 at=1h for=9s":  "does not end within",
-		"Kill after=Fetch":            "one of Produce",
+		"Kill after=Heartbeat":        "one of Produce",
+		"DelayAndKill instance=1":     "needs the Before Produce",
+		"Evict before=EndTxn":         "needs the Action Kill",
 		"Explode instance=1":          "unknown Action",
 	} {
 		f, err := parseFault(text)

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,9 +13,12 @@ type pace struct {
 	startTime      time.Duration // of the fastest instance; the others have also waited for a rebalance
 	commitInterval time.Duration
 	consumers      int      // the instances that get partitions
+	connected      int      // the instances that send any request; a standby may not
 	requests       []string // the progressRequests that the inputs cause
 	fetchRequest   string   // "" if the service consumes nothing
 	sharesGroup    bool     // a restart of one instance rebalances another
+	sharesInput    bool     // the instances take over each other's input partitions
+	spread         spread
 }
 
 var (
@@ -24,7 +28,8 @@ var (
 
 func (r *seedRun) measurePace() (p pace) {
 	p.consumers = min(r.service.countSenders(fetchRequests...), r.partitions)
-	p.sharesGroup = r.sharesGroup()
+	p.sharesGroup, p.connected = r.sharesGroup(), r.service.countConnected()
+	p.spread = r.measureSpread()
 	activities := r.service.activities()
 	for _, a := range activities {
 		p.commitInterval = max(p.commitInterval, a.CommitInterval)
@@ -43,7 +48,13 @@ func (r *seedRun) measurePace() (p pace) {
 			p.fetchRequest = request
 		}
 	}
+	p.sharesInput = p.fetchRequest == "Fetch" && (p.sharesGroup || r.groups.hasSharedInput)
 	return p
+}
+
+// isConnected reports whether as many instances have sent a request as in the baseline.
+func (r *seedRun) isConnected() bool {
+	return r.service.countConnected() >= cmp.Or(r.pace.connected, r.instances)
 }
 
 func hasAnySince(times map[string]time.Time, since time.Time, requests ...string) bool {
@@ -95,13 +106,29 @@ func (e *experiment) describePace() string {
 	if e.givenFaults != nil {
 		return text
 	}
-	const overhead = 7 * time.Second // a cluster's start, its recovery, and the last rebalance
-	runs, perRun := float64(e.seeds), e.randomPeriod()+2*e.pace.cycle()+overhead
+	return fmt.Sprintf("%s; with %v of faults in each seed, expect about %.0fs in all", text, e.randomPeriod(), e.estimateSeconds())
+}
+
+// estimateSeconds returns the seconds that the runs after the baseline take, if all of them pass.
+func (e *experiment) estimateSeconds() float64 {
+	const (
+		overhead = 7 * time.Second // a cluster's start, its recovery, and the last rebalance
+		handover = 4 * time.Second // of an instance's partitions, and back
+	)
+	longRuns := float64(e.seeds)
 	if len(e.aim()) > 0 {
-		runs++
+		longRuns++
 	}
-	if e.selects("instances") { // the deployment
-		runs++
+	total := longRuns * (e.randomPeriod() + 2*e.pace.cycle() + overhead).Seconds()
+	// These runs end with their last handover. A standby has none in a deployment.
+	addRun := func(handovers int) {
+		total += (overhead + e.pace.cycle() + e.pace.commitInterval + time.Duration(handovers)*handover).Seconds()
 	}
-	return fmt.Sprintf("%s; with %v of faults in each seed, expect about %.0fs in all", text, e.randomPeriod(), runs*perRun.Seconds())
+	if staged := e.stagedTargets(); len(staged) > 0 {
+		addRun(len(staged))
+	}
+	if e.selects("instances") {
+		addRun(e.pace.connected)
+	}
+	return total
 }

@@ -35,6 +35,8 @@ type groupWatcher struct {
 	downstream  []string // the topics whose lag says nothing about the service
 
 	commits map[subscription]bool // whether the group has ever had an offset for the topic
+
+	hasSharedInput bool // a group that reads an input has had members on different hosts
 }
 
 type subscription struct{ group, topic string }
@@ -126,12 +128,21 @@ func (w *groupWatcher) describe(s *client.Session, g kadm.ListedGroup) (map[topi
 	if g.ProtocolType == "consumer" && g.State != "Empty" {
 		// Each request fails for a group of the other protocol.
 		classic, _ := s.Admin.DescribeGroups(s.Ctx, g.Group)
-		assigned := classic.AssignedPartitions()
+		assigned, hosts := classic.AssignedPartitions(), make(map[string]bool)
+		for _, member := range classic[g.Group].Members {
+			hosts[member.ClientHost] = true
+		}
 		if len(assigned) == 0 {
 			described, _ := s.Admin.DescribeConsumerGroups(s.Ctx, g.Group)
 			assigned = described.AssignedPartitions()
+			for _, member := range described[g.Group].Members {
+				hosts[member.ClientHost] = true
+			}
 		}
-		assigned.Each(func(topic string, partition int32) { add(topic, partition, -1) })
+		assigned.Each(func(topic string, partition int32) {
+			add(topic, partition, -1)
+			w.hasSharedInput = w.hasSharedInput || len(hosts) > 1 && slices.Contains(w.inputs, topic)
+		})
 	}
 	fetched, err := s.Admin.FetchOffsets(s.Ctx, g.Group)
 	fetched.Each(func(o kadm.OffsetResponse) { add(o.Topic, o.Partition, o.At) })

@@ -21,7 +21,9 @@ func (e *experiment) report(r *seedRun) (code int) {
 			Faults  map[string]int `json:"faults"`
 			Seconds float64        `json:"seconds"`
 			Windows map[string]int `json:"windows"`
-		}{r.seed, r.result, r.injected, r.took.Seconds(), r.windows}
+
+			Untested []gap `json:"not_tested,omitempty"`
+		}{r.seed, r.result, r.injected, r.took.Seconds(), r.windows, r.untested}
 		details := fmt.Sprintf("; %s in %.0fs", cli.Pluralize(sum(r.injected), "fault"), r.took.Seconds())
 		text := r.name() + ": " + r.result.format(&e.check, details)
 		if r.err == nil {

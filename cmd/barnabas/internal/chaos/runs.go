@@ -29,6 +29,9 @@ func (e *experiment) run() int {
 		if isLast && r.err == nil {
 			r = e.completeCoverage(ctx, r)
 		}
+		if isLast && r.err == nil {
+			r.untested = e.listUntested()
+		}
 		runs, code = append(runs, r), e.report(r)
 		if code != cli.ExitOK || isLast {
 			break
@@ -69,8 +72,10 @@ func (e *experiment) runFirst(ctx context.Context) *seedRun {
 	}
 	e.allStruck = nil // only a run that is compared with the baseline covers anything
 	e.p.Logf("%s", e.describePace())
-	if aimed := e.runAimed(ctx, e.firstSeed, e.aim()); aimed != nil {
-		return aimed
+	for _, targets := range [][]target{e.aim(), e.stagedTargets()} {
+		if aimed := e.runAimed(ctx, e.firstSeed, targets); aimed != nil {
+			return aimed
+		}
 	}
 	return e.runNth(ctx, 0)
 }
@@ -113,6 +118,9 @@ func (e *experiment) conclude(ctx context.Context, runs []*seedRun, code int) in
 	if last.err == nil {
 		if targets := e.targets(); len(targets) > 0 && e.hasWorked {
 			e.p.Logf("tested: %s", describeTargets(targets))
+		}
+		if len(last.untested) > 0 {
+			e.p.Logf("not tested: %s", describeUntested(last.untested))
 		}
 		e.warnOfHazards()
 		if e.sendsWarning != "" {

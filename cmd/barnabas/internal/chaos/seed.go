@@ -66,6 +66,7 @@ type seedRun struct {
 	windows      map[string]int
 	timeline     *page.Page
 	took         time.Duration
+	untested     []gap // of the whole experiment; only in its last run
 
 	firstInputAt, tailAt time.Time
 	exposedIDs           map[string]bool // of the inputs that failedSend may have hit
@@ -183,6 +184,8 @@ func (r *seedRun) testService() error {
 	if r.isBaseline {
 		r.pace = r.measurePace()
 		r.hazards = r.findHazards()
+	} else if r.rehashesInputs() && r.result.Verdict == holds {
+		r.pace.spread = r.measureSpread()
 	}
 	if err := r.checkSetup(r.found); err != nil {
 		return err
@@ -194,8 +197,12 @@ func (r *seedRun) testService() error {
 		r.result.Notes = append(r.result.Notes, note)
 	}
 	if r.result.Verdict == holds && !r.isBaseline {
-		missed := formatFaults(subtract(r.givenFaults, r.struck))
-		r.result.addDoubt("the service never sent the request of a fault, or its target was down", strings.Join(missed, ", "))
+		missed := subtract(r.givenFaults, r.struck)
+		doubt := "the service never sent the request of a fault, or its target was down"
+		if slices.ContainsFunc(missed, isZombie) {
+			doubt = "no other instance took the partitions over, or " + doubt
+		}
+		r.result.addDoubt(doubt, strings.Join(formatFaults(missed), ", "))
 		if r.hasWorked {
 			r.result.addDoubt(hiddenLossDoubt, r.findHiddenLoss())
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sr"
 )
 
@@ -29,6 +30,17 @@ func serve(shape string, arguments []string) {
 	if shape == "lossy-shutdown" || shape == "lossy-revocation" || shape == "buffering" {
 		serveBuffered(shape)
 		return
+	}
+	if shape == "fenced" || shape == "unfenced" {
+		serveTransactions(shape == "fenced")
+		return
+	}
+	if shape == "standby" { // the active instance holds the port
+		lock, err := net.Listen("tcp", os.Getenv("LOCK"))
+		for ; err != nil; lock, err = net.Listen("tcp", os.Getenv("LOCK")) {
+			sleep(context.Background(), pollInterval)
+		}
+		defer lock.Close()
 	}
 	if address := os.Getenv("DATABASE"); address != "" {
 		database, _ := net.Dial("tcp", address)
@@ -85,7 +97,16 @@ func consume(shape, group string, topics []string, route func(*kgo.Record) []str
 		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))...)
 	for err == nil {
 		var outputs []*kgo.Record
+		var workers sync.WaitGroup
 		for r := range client.PollFetches(ctx).RecordsAll() {
+			if shape == "pool" {
+				workers.Add(1)
+				client.Produce(ctx, &kgo.Record{Topic: "invoices", Key: r.Key}, func(*kgo.Record, error) {
+					defer workers.Done()
+					_ = client.CommitRecords(ctx, r) // is repeated below
+				})
+				continue
+			}
 			for n, topic := range route(r) {
 				if topic == heldTopic {
 					time.AfterFunc(8*quietPeriod, func() { client.Produce(ctx, &kgo.Record{Topic: "invoices", Key: r.Key}, nil) })
@@ -94,6 +115,7 @@ func consume(shape, group string, topics []string, route func(*kgo.Record) []str
 				outputs = append(outputs, &kgo.Record{Topic: topic, Key: r.Key, Value: []byte(string(r.Value) + strings.Repeat(" ", n))})
 			}
 		}
+		workers.Wait()
 		if shape == "early" {
 			_ = client.CommitUncommittedOffsets(ctx) // is repeated below
 		}
@@ -167,6 +189,57 @@ func serveBuffered(shape string) {
 		_ = client.CommitRecords(ctx, held...)
 		held = polled
 		mu.Unlock()
+	}
+}
+
+// serveTransactions commits the offsets of each poll in the transaction of its outputs, and exits
+// after any error. Only a fenced service sends its generation with the offsets.
+func serveTransactions(isFenced bool) {
+	ctx, id := context.Background(), os.Getenv("BARNABAS_INSTANCE")
+	check := func(err error) {
+		if err != nil {
+			fmt.Println(err)
+			os.Exit(1)
+		}
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")...),
+		kgo.ConsumeTopics("orders"), kgo.ConsumerGroup("billing"), kgo.TransactionalID(id), kgo.BlockRebalanceOnPoll(),
+		kgo.Balancers(kgo.RangeBalancer()), kgo.HeartbeatInterval(300*time.Millisecond), kgo.SessionTimeout(5*time.Minute),
+		kgo.FetchMaxWait(500*time.Millisecond), kgo.AlwaysRetryEOF())
+	check(err)
+	_, _, err = client.ProducerID(ctx) // aborts the transaction of a predecessor
+	check(err)
+	for ; ; client.AllowRebalance() {
+		fetches := client.PollFetches(ctx)
+		request := kmsg.NewPtrTxnOffsetCommitRequest()
+		request.TransactionalID, request.Group = id, "billing"
+		if isFenced {
+			request.MemberID, request.Generation = client.GroupMetadata()
+		}
+		topic := kmsg.TxnOffsetCommitRequestTopic{Topic: "orders"}
+		var outputs []*kgo.Record
+		fetches.EachTopic(func(t kgo.FetchTopic) { topic.TopicID = t.TopicID })
+		fetches.EachPartition(func(p kgo.FetchTopicPartition) {
+			if n := len(p.Records); n > 0 {
+				topic.Partitions = append(topic.Partitions,
+					kmsg.TxnOffsetCommitRequestTopicPartition{Partition: p.Partition, Offset: p.Records[n-1].Offset + 1, LeaderEpoch: -1})
+			}
+			p.EachRecord(func(r *kgo.Record) { outputs = append(outputs, &kgo.Record{Topic: "invoices", Key: r.Key}) })
+		})
+		if len(outputs) == 0 {
+			continue
+		}
+		check(client.BeginTransaction())
+		check(client.ProduceSync(ctx, outputs...).FirstErr())
+		request.ProducerID, request.ProducerEpoch, err = client.ProducerID(ctx)
+		check(err)
+		request.Topics = append(request.Topics, topic)
+		response, err := request.RequestWith(ctx, client)
+		check(err)
+		for _, p := range response.Topics[0].Partitions {
+			check(kerr.ErrorForCode(p.ErrorCode))
+		}
+		check(client.EndTransaction(ctx, kgo.TryCommit))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/cmd/barnabas/internal/cli/clitest"
@@ -143,6 +144,55 @@ func TestDeploymentsAndAborts(t *testing.T) {
 		"aborted input":           {flags: aborts, shape: "deduplicating", code: cli.ExitViolation, want: "records of aborted transactions"},
 		"aborted input of a file": {flags: aborts + "-K : --file " + file, shape: "deduplicating", code: cli.ExitViolation, want: `0999" at`},
 	})
+}
+
+func TestZombiesAndDelayedSends(t *testing.T) {
+	t.Parallel()
+	const (
+		pair  = bothTopics + "--faults instances --instances 2 --partitions 2 --rate 200 "
+		pools = bothTopics + "--input refunds --output credits --brokers 3 --partitions 4 --rate 400 --max-delay 2s "
+	)
+	runShapeTests(t, map[string]shapeTest{
+		"unfenced": {flags: pair + "--expect exactly-once", shape: "unfenced", code: cli.ExitViolation, want: "had no group generation"},
+		"fenced": {
+			flags: pair + "--expect exactly-once", shape: "fenced",
+			want: "tested: a zombie before TxnOffsetCommit, a zombie after TxnOffsetCommit, ",
+		},
+		"legal duplicates": {flags: pair, shape: "unfenced", want: "duplicates (needs --expect exactly-once)"},
+		"commits in order": {flags: pools + "--faults instances", shape: "none", want: "a delayed send, a kill after Produce"},
+		"commits out of order": {
+			flags: pools + "--seeds 3", shape: "pool",
+			commands: []string{"--inject", "DelayAndKill before=Produce"}, code: cli.ExitViolation, want: "only up to the first unfinished record",
+		},
+	})
+}
+
+func TestAStandbyIsNeitherAwaitedNorTakenForANewOwner(t *testing.T) {
+	t.Parallel()
+	const timeout = 8 * time.Minute
+	for injected, want := range map[string]struct {
+		code int
+		text string
+	}{
+		"deployment":                       {cli.ExitOK, "a zombie, a rebalance (the instances share no consumer group)"},
+		"PauseAndEvict after=Fetch for=2s": {cli.ExitFailure, "no other instance took the partitions over"},
+	} {
+		t.Run(injected, func(t *testing.T) {
+			t.Parallel()
+			lock, err := net.Listen("tcp", "127.0.0.1:0")
+			if err != nil {
+				t.Fatal(err)
+			}
+			lock.Close()
+			h, start := newHarness(), time.Now()
+			h.Environ = append(h.Environ, "LOCK="+lock.Addr().String())
+			flags := append(strings.Fields(bothTopics+"--instances 2 --timeout "+timeout.String()), "--inject", injected)
+			assertResult(t, h, runShape(h, flags, "standby"), want.code, want.text)
+			if took := time.Since(start); took > timeout {
+				t.Errorf("the command took %v, so it has waited for --timeout", took)
+			}
+		})
+	}
 }
 
 func TestOnlyASignOfParkingExcusesAFailedSend(t *testing.T) {

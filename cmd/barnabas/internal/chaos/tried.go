@@ -14,15 +14,20 @@ import (
 func countWindows(faults []clustertest.Fault) map[string]int {
 	counts := make(map[string]int)
 	for _, f := range faults {
-		if f.After != "" {
-			counts[f.Action+" after "+f.After]++
-		} else if f.Before != "" {
-			counts[f.Action+" before "+f.Before]++
+		if hasWindow(f) {
+			counts[f.Action+" "+describeWindow(f)]++
 		} else if faultKind(f) == "instances" {
 			counts[f.Action]++
 		}
 	}
 	return counts
+}
+
+func describeWindow(f fault) string {
+	if f.Before != "" {
+		return "before " + f.Before
+	}
+	return "after " + f.After
 }
 
 // describeTried returns a line for each selected kind of fault, with those that took effect.

@@ -35,7 +35,7 @@ type activity struct {
 	committedInputs int64
 	written         int64 // while outputs are missing, the sum of all end offsets
 	processes       int   // that have started
-	isConnected     bool  // each instance has a process that has sent a request
+	isConnected     bool  // see seedRun.isConnected
 	isBusy          bool
 }
 
@@ -136,7 +136,7 @@ func (r *seedRun) poll() (p *progress, now activity, err error) {
 	}
 	now = activity{
 		digest: r.found.digest, missing: r.result.missing(), committed: p.total, isBusy: r.unfinishedWork(p) != "",
-		processes: int(r.service.processes.Load()), isConnected: r.service.countConnected() == r.instances,
+		processes: int(r.service.processes.Load()), isConnected: r.isConnected(),
 	}
 	for _, offset := range p.committed {
 		now.committedInputs += offset
