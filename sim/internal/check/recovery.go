@@ -143,7 +143,7 @@ func (c *Recovery) checkLog(b *view.Broker, log *storage.Log, onDisk *ledger.Log
 	key, recovered := view.KeyOfLog(log), log.DurableEnd()
 	c.env.Obligations.OpenLog(b, key, uint64(log.Number))
 	promised := c.env.Obligations.Recover(b, key, recovered)
-	if recovered < promised && !(key == view.MetadataKey && hasMetadataSnapshot(b, promised)) {
+	if recovered < promised && !(key == view.MetadataKey && c.hadMetadataSnapshot(b, promised)) {
 		c.env.reportInternalf("RecoveredCoversPromised", "broker %d had %s durable through offset %d, but restarted without offset %d",
 			subject.Node(b.ID), subject.Partition(log.Name), promised-1, subject.Offset(recovered))
 	}
@@ -171,12 +171,15 @@ func (c *Recovery) checkLog(b *view.Broker, log *storage.Log, onDisk *ledger.Log
 	}
 }
 
-// hasMetadataSnapshot reports whether the disk has a metadata snapshot that ends at the offset. A
-// process may die before it journals that the log continues there. The next process then resets the
-// log after loading the snapshot.
-func hasMetadataSnapshot(b *view.Broker, end record.Offset) bool {
+// hadMetadataSnapshot reports whether the disk has a metadata snapshot that ends at the offset, or had
+// one that a fault has damaged. A process may die before it journals that the log continues there. The
+// next process then resets the log after loading the snapshot, or after fetching another one.
+func (c *Recovery) hadMetadataSnapshot(b *view.Broker, end record.Offset) bool {
 	prefix := fmt.Sprintf("%s/%s/%020d-", view.DataDir, view.MetadataLogName, end)
-	return slices.ContainsFunc(b.Disk.Files(), func(path string) bool { return strings.HasPrefix(path, prefix) && view.IsCheckpoint(path) })
+	endsThere := func(path string) bool { return strings.HasPrefix(path, prefix) && view.IsCheckpoint(path) }
+	return slices.ContainsFunc(b.Disk.Files(), endsThere) || c.env.Obligations.HasDamage(func(d *obligation.Damage) bool {
+		return d.Broker == b && d.Snapshot != nil && endsThere(d.Snapshot.Path)
+	})
 }
 
 // checkOfflineRanges checks that no offsets are offline without a fault. Recovery takes offsets
