@@ -13,7 +13,7 @@ type Node struct {
 	IsVoter      bool
 	IsController bool // it is the active controller
 	HasContact   bool // it follows the active controller, and its metadata is not overdue
-	HasEmptyLog  bool // a fault has left it without metadata, so it cannot vote (rule S22)
+	CannotVote   bool // a fault has left it without metadata (rule S22), or with some that only a leader can repair
 }
 
 // node is the history of a node.
@@ -22,7 +22,7 @@ type node struct {
 	lostContactAt                                     task.Instant // when it last lost contact
 	session                                           session
 	withoutController                                 streak // in which its requests to the controller were blocked
-	hasEmptyLog                                       bool
+	cannotVote                                        bool
 }
 
 func (m *Model) node(id int32) *node {
@@ -41,7 +41,7 @@ func (m *Model) SetNode(id int32, is Node) {
 		n.lostContactAt = now
 	}
 	n.outOfContact.set(!is.HasContact, now)
-	n.hasEmptyLog = is.HasEmptyLog
+	n.cannotVote = is.CannotVote
 }
 
 // SetFenced records whether a node is fenced or unregistered in the committed metadata.
@@ -86,7 +86,7 @@ func (m *Model) CanElectWithout(absent int32) bool {
 			continue
 		}
 		voters++
-		if int32(id) != absent && !n.hasEmptyLog {
+		if int32(id) != absent && !n.cannotVote {
 			voting++
 		}
 	}

@@ -217,7 +217,7 @@ func TestNeedsAbsentMember(t *testing.T) {
 
 func TestVoterWithAnEmptyLogDoesNotVote(t *testing.T) {
 	c := newCluster()
-	c.SetNode(6, Node{IsVoter: true, HasEmptyLog: true})
+	c.SetNode(6, Node{IsVoter: true, CannotVote: true})
 	for absent, want := range map[int32]bool{1: true, 5: false, 6: true} {
 		if got := c.CanElectWithout(absent); got != want {
 			t.Errorf("election without node %d: got %t, want %t", absent, got, want)

@@ -70,12 +70,28 @@ func (c *Availability) observe() {
 			*awaited = awaitedMetadata{end, c.env.Now()}
 		}
 		c.env.Model.SetNode(b.ID, availability.Node{
-			IsVoter: c.env.IsVoter(b.ID), IsController: b == active, HasEmptyLog: c.quorum.hasLostMetadata(b),
+			IsVoter: c.env.IsVoter(b.ID), IsController: b == active,
+			CannotVote: c.quorum.hasLostMetadata(b) || c.lacksMetadataDonor(b),
 			HasContact: follows && c.env.Now().Sub(awaited.since) < metadataDelay,
 		})
 	}
 	c.controllerEpoch = epoch
 	c.env.Model.Advance()
+}
+
+// lacksMetadataDonor reports whether a fault has corrupted metadata of a starting node that no running
+// node has in its log. The node cannot vote until a leader has sent it a snapshot.
+func (c *Availability) lacksMetadataDonor(b *view.Broker) bool {
+	log := b.Log(view.MetadataKey)
+	if b.Up || log == nil || !b.MayHaveLostBytes() {
+		return false
+	}
+	return slices.ContainsFunc(log.CorruptRanges(), func(r [2]record.Offset) bool {
+		return !c.env.AnyBroker(func(donor *view.Broker) bool {
+			copied := donor.Log(view.MetadataKey)
+			return donor != b && copied != nil && copied.Start() <= r[0] && r[1] <= copied.End()
+		})
+	})
 }
 
 // Track runs after each metadata commit, with the partitions of the changed topics.
