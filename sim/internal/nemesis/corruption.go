@@ -70,7 +70,12 @@ func (f *CorruptBlock) inject(n *Nemesis, b *machine.Broker) {
 		f.apply(b, target)
 		b.RecoverablyCorrupted = true
 	}
-	if f.Kills {
+	// Recovery drops a corrupt commit that is not declared synced, unless it has read that commit already.
+	// Only a new start has a known outcome (acceptUndeclaredCorruption).
+	isRecovering := b.Alive() && !b.Up
+	if isRecovering && n.IsReplicated() && view.KindOfFile(target.Path) == "journal" {
+		n.Crash(b, Restart{Down: f.Down})
+	} else if f.Kills {
 		n.crashDuringIO(b, Restart{Down: f.Down}, 5)
 	}
 }
