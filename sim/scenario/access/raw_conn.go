@@ -36,7 +36,12 @@ type receivedFrame struct {
 
 // dial connects as the given user, as if authenticated by a certificate. The user "" is ANONYMOUS.
 func dial(r *scenario.Run, address, user string) *rawConn {
-	l := &rawConn{r: r, clientID: "scenario", correlation: int32(r.Below(1<<32) - 1<<31), changed: task.NewSignal(r.Env().Loop)}
+	return dialFrom(r, address, user, int32(r.Below(1<<32)-1<<31))
+}
+
+// dialFrom is dial with a given first correlation ID.
+func dialFrom(r *scenario.Run, address, user string, correlation int32) *rawConn {
+	l := &rawConn{r: r, clientID: "scenario", correlation: correlation, changed: task.NewSignal(r.Env().Loop)}
 	options := env.ConnOptions{FrameBytesMax: 64 << 20, FramesHeldMax: 1}
 	if user != "" {
 		options.Listener = simnet.ListenerForSubject(user)

@@ -61,7 +61,7 @@ type userSession struct {
 	broker     int32
 	isRevoked  bool // the user's credential was deleted
 	// the credential changed while the session's broker was isolated, so the name may belong to a
-	// new user
+	// new user; or that broker has disconnected all clients
 	mayClose bool
 }
 
@@ -85,6 +85,7 @@ func (w *usersRun) disrupt() {
 	r := w.r
 	if r.Calm(); len(r.Nodes()) > 1 && len(w.sessions) > 0 && !r.OneIn(3) {
 		v := scenario.Pick(r, w.sessions...)
+		anonymous := dialFrom(r, r.Address(v.broker), "", 0)
 		withNodeDown(r, v.broker, false, func() {
 			if r.OneIn(2) && v.credential.user != adminUser { // the name is reused for a new user
 				w.send(alteration{credential: v.credential, deletes: true})
@@ -94,6 +95,11 @@ func (w *usersRun) disrupt() {
 				w.alter()
 			}
 		})
+		// A broker that learns that it was fenced disconnects all clients, with or without a user.
+		for _, other := range w.sessions {
+			other.mayClose = other.mayClose || other.broker == v.broker && anonymous.closedAt != 0
+		}
+		anonymous.close()
 		w.checkSessions()
 		return
 	}
