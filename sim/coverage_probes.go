@@ -68,7 +68,7 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	replica-damage-unreadable replica-damage-astray running-damage-unreadable running-damage-astray
 	when-event when-probe requests-released
 	round-completed
-	days-passed loss-awaits-consent
+	days-passed came-to-rest loss-awaits-consent
 	fault-StaleName fault-HungDisk
 	call-site-error call-site-shortage call-site-delay call-site-crash
 	disaster-recovered disaster-took-over disaster-set-aside disaster-power-lost-again disaster-directory-replaced

@@ -52,12 +52,15 @@
 //     alone, it knows the exact responses, metrics and latency bounds. A few more transactions
 //     follow, if the run had any.
 //  7. In a cluster, a reassignment or restart must complete without clients. Liveness rounds
-//     follow, if the plan has any. The records and log start offsets of in-sync replicas must agree.
+//     follow, if the plan has any. Every run must then come to rest: full ISRs, preferred leaders,
+//     no blocked state, stale throttle or unused file (phase_rest.go). The records and log start
+//     offsets of in-sync replicas must agree.
 //  8. If retention checks are frequent and keep records for a week, all wall clocks advance by
 //     almost a week. The disks must then still have every record.
-//  9. If all periodic cleanup is frequent, a year passes, the brokers restart, and all topics are
-//     deleted. After each step, no replica may keep what is expired, superseded or deleted: records,
-//     files, objects, producers, or the state of a coordinator (phase_garbage.go).
+//  9. If the plan sets all intervals of periodic cleanup, a year passes, the brokers restart, and
+//     all topics are deleted. After each step, no replica may keep what is expired, superseded or
+//     deleted: records, files, objects, producers, or the state of a coordinator (phase_garbage.go).
+//     In a cluster, those intervals must be at most two seconds.
 //  10. Scenarios follow, unless --brokers or --clients is given.
 //
 // The checkers in sim/internal/check run throughout. They read the cluster through
@@ -108,35 +111,39 @@
 // seeds, and the named profile gives it to every seed:
 //
 //   - Up to five voters: failover, rolling restarts, voter changes, paused processes that resume
-//     after being replaced, and disks that are lost, restored, cloned or ignore syncs (seeds: half;
-//     profile cluster).
+//     after being replaced, and disks that are lost, restored, cloned or ignore syncs (seeds: three
+//     quarters; profile cluster).
 //   - Damaged replicas (seeds: a third; profile corruption).
 //   - Compound faults (seeds: a sixth; profile compound-faults).
-//   - Classic and consumer groups whose members hang, crash and rejoin (seeds: a third; profile
+//   - Classic and consumer groups whose members hang, crash and rejoin (seeds: over half; profile
 //     groups).
 //   - ACLs that change under load (seeds: a third; profile acls).
 //   - SASL users and re-authentication (seeds: a quarter; profile sasl).
-//   - Share groups with releases, rejections, renewals and resets (seeds: a sixth; profile
+//   - Share groups with releases, rejections, renewals and resets (seeds: a quarter; profile
 //     share-groups).
-//   - Kafka Streams threads (seeds: a sixth, and about half in groups).
+//   - Kafka Streams threads (seeds: a quarter, and about half in groups).
 //   - Injected request faults (docs/FAULTS.md) (seeds: an eighth; profile request-faults).
-//   - Tiered topics, with consumers that start late and configs that change (seeds: an eighth;
+//   - Tiered topics, with consumers that start late and configs that change (seeds: a third;
 //     profile tiered).
 //   - An operator who runs procedures and makes mistakes (seeds: an eighth; profile operator).
-//   - Transactions, with zombie producers and crashes between decision and markers (seeds: some;
+//   - Transactions, with zombie producers and crashes between decision and markers (seeds: half;
 //     profile transactions).
 //   - A topic with one client, checked against an exact model (seeds: some; profile topic-configs).
 //   - An administrator who changes partitions, configs and assignments (seeds: most).
+//
+// A quarter of the default seeds get most workloads at once, so about one in ten is a cluster with
+// transactions, a consumer group, compaction and tiering (internal/swarm/emphasis.go).
 //
 // The profile frozen is no bias, but has a generator of its own, whose plans never change. They have
 // the line lean, which leaves phases 1, 3 and 4 and the comparison of the replicas.
 //
 // Every one or two virtual seconds, an audit recomputes each broker's counters, indexes, caches and
-// timers from its primary state. At random quiet moments and after clean stops, package internal/restart
-// recovers a copy of a node's disk, and compares it with the live node, field by field. Package
-// internal/peerwire checks the fence in each request between nodes. Package internal/precondition checks
-// each vote, commit, metadata change, coordinator's record and acknowledgement at the step itself, against
-// the node's durable state and the messages that it has received.
+// timers from its primary state. At random quiet moments, after clean stops and at the end of each
+// scenario, package internal/restart recovers a copy of a node's disk, and compares it with the live
+// node, field by field. Package internal/peerwire checks the fence in each request between nodes.
+// Package internal/precondition checks each vote, commit, metadata change, coordinator's record and
+// acknowledgement at the step itself, against the node's durable state and the messages that it has
+// received.
 //
 // A third of the default seeds that have faults aim second events at the probes and log events that
 // have been rare in the run ("when rare-probe"): a crash, a power loss, a stop, held requests, leader

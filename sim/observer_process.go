@@ -94,6 +94,7 @@ func (p *process) onMetadataCommitted(batch []byte) {
 		s.checks.History.OnCommitted(b, batch)
 	}
 	s.checks.Leaks.OnCommitted(b, batch)
+	s.checks.Sizes.OnCommitted(batch)
 }
 
 // checkAfterStep runs the checks that follow each step of the broker.

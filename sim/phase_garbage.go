@@ -26,12 +26,13 @@ const garbagePollInterval = 500 * time.Millisecond
 type garbagePhase struct {
 	simulation *simulation
 	garbage    *check.Garbage
+	timeout    time.Duration // of each step
 }
 
-// checkGarbage runs the phase, if the plan makes all periodic cleanup frequent. A plan with a
-// disaster still needs its records.
+// checkGarbage runs the phase, if the plan asks for it.
 func (s *simulation) checkGarbage() {
-	if len(planinfo.SlowCleanupConfigs(s.Plan)) > 0 || s.Plan.Lean || len(s.Plan.Disasters) > 0 {
+	delay, isPlanned := planinfo.CleanupDelay(s.Plan)
+	if !isPlanned {
 		return
 	}
 	isEnforced := !s.shouldStop() && !s.HasCorruption() && !s.hasThrottledDisk()
@@ -40,7 +41,7 @@ func (s *simulation) checkGarbage() {
 		return
 	}
 	s.machines.KillClients()
-	g := garbagePhase{s, s.checks.ReleaseAllRecords()}
+	g := garbagePhase{s, s.checks.ReleaseAllRecords(), check.GarbageTimeout + delay}
 	g.requireNone("the last client left")
 	steps := []func(){g.expireRecords, g.expireState, g.deleteTopics}
 	if s.kernel.Random.OneIn(3, rng.StreamGarbageSteps, 0) {
@@ -122,7 +123,7 @@ func (g garbagePhase) requireNone(after string, remedies ...func()) {
 		switch {
 		case found == "" || g.simulation.shouldStop():
 			return
-		case g.simulation.Now().Sub(began) < check.GarbageTimeout:
+		case g.simulation.Now().Sub(began) < g.timeout:
 		case len(remedies) > 0:
 			remedies[0]()
 			began, remedies = g.simulation.Now(), remedies[1:]
@@ -131,7 +132,7 @@ func (g garbagePhase) requireNone(after string, remedies ...func()) {
 			began, isExtended = g.simulation.Now(), true
 		default:
 			g.simulation.reportInternalViolation("GarbageRetained", g.simulation.subjects.Sprintf("%s, %v after %s",
-				found, check.GarbageTimeout, after))
+				found, g.timeout, after))
 			return
 		}
 	}

@@ -81,7 +81,8 @@ func (s *simulation) awaitRecovery(r recovery) bool {
 // slow recovery from a stuck one.
 func (s *simulation) reportMissedRecovery(r recovery, began task.Instant, allowance time.Duration) {
 	reason, timeout := r.pending()
-	state := s.subjects.Sprintf("%v after all other faults ended, %s%s", s.Now().Sub(began), reason, s.DescribeReplicas())
+	state := s.subjects.Sprintf("%v after all other faults ended, %s%s%s",
+		s.Now().Sub(began), reason, s.describeWaits(), s.DescribeReplicas())
 	for reason != "" && s.Now().Sub(began) < stuckFactor*timeout+allowance && !s.shouldStop() {
 		s.nemesis.SustainOutage()
 		s.runUntil(s.Now().Add(check.Interval))

@@ -18,9 +18,9 @@ import (
 const signatureWords = 14
 
 var (
-	// appendedContext matches what follows the message: a proof, the replicas, unsynced files or a
-	// scenario's step.
-	appendedContext = regexp.MustCompile(`(?s)(\n|; broker \d+[: ]|; that is what would survive | \(last step: ).*`)
+	// appendedContext matches what follows the message: a proof, the faults, the replicas, unsynced files
+	// or a scenario's step.
+	appendedContext = regexp.MustCompile(`(?s)(\n|; faults in effect: |; broker \d+[: ]|; that is what would survive | \(last step: ).*`)
 	// enclosedValue matches a quoted string, or an innermost list or struct.
 	enclosedValue = regexp.MustCompile(`"(\\.|[^"\\])*"|(map)?\[[^][]*\]|&?\{[^{}]*\}`)
 	// fixedWord matches words, identifiers and config names, but no generated name or number.

@@ -42,7 +42,7 @@ func (s *simulation) addViolation(invariant, detail string, build func() Violati
 	}
 	if kept < maxViolationsPerInvariant {
 		v := build()
-		v.Subject = s.subjectOf(invariant, detail)
+		v.Subject, v.Detail = s.subjectOf(invariant, detail), s.withWaits(invariant, v.Detail)
 		s.result.Violations = append(s.result.Violations, v)
 	}
 	s.recordViolation(invariant, detail)

@@ -115,6 +115,7 @@ func (s *simulation) runLaterPhases() {
 		s.checkProgressWhileIdle()
 		s.runRounds()
 	}
+	s.checkRestingState()
 	s.checkAgreement()
 	s.letDaysPass()
 }
@@ -133,9 +134,13 @@ func (s *simulation) finish() {
 	s.causes.Count("LostWrite", !s.result.EndedEarly)
 	if !s.result.EndedEarly {
 		s.checkFinalState()
+	}
+	// Disasters run on copies that need the records, so garbage is collected after them.
+	hasFinalState := !s.result.EndedEarly
+	s.runDisasters()
+	if hasFinalState {
 		s.checkGarbage()
 	}
-	s.runDisasters()
 	s.finalizeResult()
 }
 

@@ -127,4 +127,9 @@ func (c *scenarioCluster) checkFinalState() {
 	s.checks.Quorum.CheckConverged()
 	s.checkLeaks()
 	s.checkAgreement()
+	for _, b := range s.machines.Brokers {
+		if s.restarts != nil && !s.shouldStop() {
+			s.restarts.Check(b)
+		}
+	}
 }

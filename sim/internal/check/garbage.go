@@ -30,6 +30,8 @@ type Garbage struct {
 	// AreTopicsDeleted means that a client is deleting all topics, or has done so.
 	AreTopicsDeleted bool
 
+	sparesDelayed bool // what was renamed for deletion may stay
+
 	leaks      *Leaks
 	wallAtJump int64                         // no clock was later before the last jump; 0 before the first
 	endsAtJump map[view.LogKey]record.Offset // the high watermarks at the last jump

@@ -35,8 +35,9 @@ func (g *Garbage) findFile(b *view.Broker) (found string) {
 	for _, name := range b.Disk.Names(view.DataDir) {
 		item, isSetAside := storage.ParseQuarantineName(name)
 		switch {
+		case g.isDelayed(name):
 		case logs[name] != nil:
-			found = findFileOfLog(b, logs[name])
+			found = g.findFileOfLog(b, logs[name])
 		case isSetAside:
 			if g.isObsolete(b, item) {
 				found = "deleted records that were set aside in " + name
@@ -70,10 +71,15 @@ func (g *Garbage) isObsolete(b *view.Broker, item storage.QuarantineItem) bool {
 	return log != nil && item.End <= log.Start() || slices.Contains(*g.leaks.removedTopics.of(b), protocol.UUID(item.TopicID))
 }
 
+// isDelayed reports whether a file or directory may still await the delay of its deletion.
+func (g *Garbage) isDelayed(name string) bool {
+	return g.sparesDelayed && (strings.HasSuffix(name, ".deleted") || strings.HasSuffix(name, "-delete"))
+}
+
 // findFileOfLog describes a file in the log's directory that belongs to none of its segments.
-func findFileOfLog(b *view.Broker, log *storage.Log) string {
+func (g *Garbage) findFileOfLog(b *view.Broker, log *storage.Log) string {
 	first, _, _, _ := log.FirstSegment()
-	names, counts := b.Disk.Names(view.DataDir+"/"+log.Name), make(map[string]int)
+	names, counts := slices.DeleteFunc(b.Disk.Names(view.DataDir+"/"+log.Name), g.isDelayed), make(map[string]int)
 	for _, name := range names {
 		if match := fileOfSegment.FindStringSubmatch(name); match != nil {
 			base, _ := strconv.ParseInt(match[1], 10, 64)

@@ -168,8 +168,15 @@ var timedFaults = []struct {
 	{excuse.StoreError, "gets errors from the object store"},
 }
 
-func (r *Recorder) sampleFaults() {
-	var all []activeFault
+// DescribeFaults describes the faults that are in effect in a cluster now.
+func DescribeFaults(c *machine.Cluster) (all []string) {
+	for _, f := range (&Recorder{cluster: c}).activeFaults() {
+		all = append(all, f.Text)
+	}
+	return all
+}
+
+func (r *Recorder) activeFaults() (all []activeFault) {
 	for _, b := range r.cluster.Brokers {
 		addIf := func(holds bool, kind, text string, until time.Duration) {
 			if holds {
@@ -191,7 +198,11 @@ func (r *Recorder) sampleFaults() {
 			all = append(all, r.cutLinks(b)...)
 		}
 	}
-	was := r.faults.last()
+	return all
+}
+
+func (r *Recorder) sampleFaults() {
+	all, was := r.activeFaults(), r.faults.last()
 	if slices.Equal(all, was) {
 		return
 	}
