@@ -113,3 +113,39 @@ func TestEachProfileGeneratesItsKindOfPlan(t *testing.T) {
 		}
 	}
 }
+
+// Most rules concern clusters, coordinators, compaction and tiering, and the way that those interact.
+func TestDefaultSeedsCombineTheFeatures(t *testing.T) {
+	isCluster, isTiered := func(p *plan.Plan) bool { return p.Brokers() > 1 }, hasFault(plan.Tier)
+	checksGarbage := func(p *plan.Plan) bool {
+		_, isPlanned := planinfo.CleanupDelay(p)
+		return isPlanned
+	}
+	var plans []*plan.Plan
+	for seed := range uint64(200) {
+		plans = append(plans, Draw(Options{Seed: seed, Virtual: 10 * time.Second}))
+	}
+	for name, c := range map[string]struct {
+		all        []planProperty
+		minPercent int
+	}{
+		"one broker":              {[]planProperty{hasNodes(1)}, 15},
+		"a cluster":               {[]planProperty{isCluster}, 65},
+		"transactions":            {[]planProperty{usesTransactions}, 40},
+		"a consumer group":        {[]planProperty{hasConsumerGroup}, 50},
+		"a compacted topic":       {[]planProperty{planinfo.HasCompactedTopic}, 30},
+		"tiered topics":           {[]planProperty{isTiered}, 25},
+		"the check for garbage":   {[]planProperty{checksGarbage}, 30},
+		"a cluster with them all": {[]planProperty{isCluster, usesTransactions, hasConsumerGroup, planinfo.HasCompactedTopic, isTiered}, 4},
+	} {
+		count := 0
+		for _, p := range plans {
+			if !slices.ContainsFunc(c.all, func(holds planProperty) bool { return !holds(p) }) {
+				count++
+			}
+		}
+		if got := 100 * count / len(plans); got < c.minPercent {
+			t.Errorf("seeds with %s: got %d%%, want at least %d%%", name, got, c.minPercent)
+		}
+	}
+}

@@ -85,6 +85,7 @@ const (
 	StreamScenarioKnobs          = env.StreamSimulator + 364
 	StreamScenarioFaults         = env.StreamSimulator + 366
 	StreamGarbageCheck           = env.StreamSimulator + 367
+	StreamEmphasis               = env.StreamSimulator + 731
 	StreamOpeningFault           = env.StreamSimulator + 369
 	StreamWriteBack              = env.StreamSimulator + 542
 	StreamFaultsAtStates         = env.StreamSimulator + 570

@@ -1,19 +1,31 @@
 package swarm
 
 import (
+	"slices"
 	"strconv"
 
+	"barnabas/core/config"
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/rng"
 )
 
-// genGarbageCheck makes all periodic cleanup frequent in a tenth of the runs, which then end with
-// the check for garbage.
+// genGarbageCheck sets the intervals of all periodic cleanup in some runs, which then end with the
+// check for garbage. A single broker without busy timers is cheap enough to simulate for the default
+// intervals.
 func (g *generator) genGarbageCheck() {
-	if g.profile.fast || !g.sequence(rng.StreamGarbageCheck).oneIn(10) {
+	if g.profile.fast || !g.sequence(rng.StreamGarbageCheck).oneIn(10) && !g.emphasis.checksGarbage {
 		return
 	}
-	for _, name := range planinfo.SlowCleanupConfigs(g.Plan) {
-		g.Set(name, strconv.FormatInt(planinfo.MaxCleanupInterval.Milliseconds()/2, 10))
+	slow := planinfo.SlowCleanupConfigs(g.Plan)
+	isBusy := !slices.Contains(slow, "log.cleaner.backoff.ms") || g.Value("log.retention.check.interval.ms") == "200"
+	keepsDefaults := g.emphasis.checksGarbage && g.Brokers() == 1 && !isBusy
+	for _, name := range slow {
+		interval := planinfo.MaxCleanupInterval / 2
+		if keepsDefaults {
+			interval = defaultConfigs.Duration(name)
+		}
+		g.Set(name, strconv.FormatInt(interval.Milliseconds(), 10))
 	}
 }
+
+var defaultConfigs, _, _ = config.Parse(nil)

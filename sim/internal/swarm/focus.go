@@ -15,7 +15,7 @@ import (
 // focus is a situation that a seed is steered toward. Some bugs need several conditions at once: a
 // power loss during a multi-block commit, a crash while the journal wraps around during a
 // checkpoint, or a power loss after a failed segment sync. Independent choices rarely combine them,
-// so one seed in four gets a focus in addition to everything else.
+// so some seeds with one broker get a focus in addition to everything else.
 type focus uint8
 
 const (
@@ -43,7 +43,7 @@ func (g *generator) chooseFocus(noFaults bool, brokers int) focus {
 	rnd := g.sequence(rng.StreamFocus)
 	f := focus(1 + rnd.below(uint64(numFocuses)-1))
 	switch {
-	case !rnd.oneIn(4), g.profile.fast, brokers > 1, g.profile.smallJournal, noFaults && f != focusColdReads && f != focusFullJournal, g.profile.reliableDisks && f == focusFailedSyncs:
+	case !rnd.oneIn(4) && !g.emphasis.hasFocus, g.profile.fast, brokers > 1, g.profile.smallJournal, noFaults && f != focusColdReads && f != focusFullJournal, g.profile.reliableDisks && f == focusFailedSyncs:
 		return noFocus
 	}
 	return f

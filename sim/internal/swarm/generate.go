@@ -19,6 +19,7 @@ type generator struct {
 	focus     focus
 	scale     scale
 	compound  compound
+	emphasis  emphasis
 	overrides []plan.Setting
 }
 
@@ -81,6 +82,7 @@ func Generate(o Options) *plan.Plan {
 	noFaults := topology.oneIn(10) && !g.profile.reference && !g.profile.operator || g.profile.noFaults
 	several, brokers := topology.oneIn(2) || g.profile.multiBroker, 1
 	isSwarm := o.Profile == "" || o.Profile == "swarm" || g.profile.experimental
+	g.chooseEmphasisOnClusters(isSwarm)
 	if g.chooseCompound(isSwarm && !noFaults); g.profile.compound {
 		noFaults, several = false, several || topology.below(4) > 0
 	}
@@ -93,7 +95,10 @@ func Generate(o Options) *plan.Plan {
 		brokers = g.profile.brokers
 	case several:
 		brokers = g.genTopology()
+	case g.emphasis.isCluster:
+		brokers = 3
 	}
+	g.chooseEmphasis(isSwarm, brokers)
 	g.focus = g.chooseFocus(noFaults, brokers)
 	g.scale = g.chooseScale()
 	g.genDisks(brokers)
@@ -105,6 +110,7 @@ func Generate(o Options) *plan.Plan {
 	g.focusBuggifyPoints()
 	g.genClusterConfigs()
 	g.genCompoundConfigs()
+	g.genEmphasisConfigs()
 	g.genAbsenceConfigs(noFaults)
 	topics := 1
 	if brokers == 1 {

@@ -17,6 +17,8 @@ func (g *generator) genClients(o Options, topology *sequence) {
 		count = 16
 	case g.profile.fast:
 		count = 8
+	case g.emphasis.hasFewClients:
+		count = 2 + count%3
 	}
 	for i := range count {
 		rnd := g.sequenceAt(rng.StreamClients, uint64(i)<<40)

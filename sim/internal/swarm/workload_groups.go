@@ -13,7 +13,8 @@ import (
 
 // hasConsumerGroup reports whether the seed has a consumer group.
 func (g *generator) hasConsumerGroup() bool {
-	return !g.profile.fast && (g.profile.groups || g.compound.hasConsumerGroup || g.random.OneIn(3, rng.StreamGroups, 0))
+	isRequired := g.profile.groups || g.compound.hasConsumerGroup || g.emphasis.consumerGroup
+	return !g.profile.fast && (isRequired || g.random.OneIn(3, rng.StreamGroups, 0))
 }
 
 // genConsumerGroup generates a consumer group whose members join and leave.

@@ -14,7 +14,7 @@ import (
 func (g *generator) genShareGroup(noFaults bool) {
 	rnd := g.sequence(rng.StreamShareGroups)
 	mayLose := g.Brokers() == 1 && g.MayEndDirectory() || g.Value("durability") == "replicated" && !g.profile.shareGroups && !g.Compound
-	if g.profile.fast || mayLose || !g.profile.shareGroups && !rnd.oneIn(6) && !g.compound.hasShareGroup {
+	if g.profile.fast || mayLose || !g.profile.shareGroups && !rnd.oneIn(6) && !g.compound.hasShareGroup && !g.emphasis.shareGroup {
 		return
 	}
 	if g.profile.shareGroups && !g.require(plan.Setting{Name: "durability", Value: "fsync"}) {

@@ -10,7 +10,7 @@ import (
 // genStreamsGroup generates a streams group whose threads share tasks, and join and leave.
 func (g *generator) genStreamsGroup() {
 	rnd := g.sequence(rng.StreamStreamsGroups)
-	if g.profile.fast || !rnd.oneIn(6) && !(g.profile.groups && rnd.oneIn(2)) {
+	if g.profile.fast || !rnd.oneIn(6) && !(g.profile.groups && rnd.oneIn(2)) && !g.emphasis.streamsGroup {
 		return
 	}
 	for _, setting := range []plan.Setting{

@@ -14,11 +14,11 @@ import (
 	"barnabas/sim/simstore"
 )
 
-// genTieredStorage makes the topics of the other workloads tiered, in one of eight seeds of the
-// profile swarm. It runs after those workloads are chosen.
+// genTieredStorage makes the topics of the other workloads tiered, in some seeds of the profile
+// swarm. It runs after those workloads are chosen.
 func (g *generator) genTieredStorage(isSwarm, noFaults bool) {
 	rnd := g.sequence(rng.StreamTiering)
-	chosen := rnd.oneIn(8) && isSwarm || g.compound.isTiered || g.profile.operator && rnd.oneIn(3)
+	chosen := rnd.oneIn(8) && isSwarm || g.compound.isTiered || g.emphasis.tieredTopics || g.profile.operator && rnd.oneIn(3)
 	if !chosen && !g.profile.tiered || strings.Contains(g.Value("log.cleanup.policy"), "compact") {
 		return
 	}

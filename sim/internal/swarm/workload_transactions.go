@@ -14,7 +14,8 @@ import (
 func (g *generator) genTransactions(noFaults bool) {
 	rnd := g.sequence(rng.StreamTransactions)
 	mayLose := g.Brokers() == 1 && g.MayEndDirectory()
-	if g.profile.fast || mayLose || !g.profile.transactions && !rnd.oneIn(4) {
+	isChosen := g.profile.transactions || rnd.oneIn(4)
+	if g.profile.fast || mayLose || !isChosen && !g.emphasis.transactions {
 		return
 	}
 	g.Set("transaction.state.log.num.partitions", "3")
@@ -22,7 +23,8 @@ func (g *generator) genTransactions(noFaults bool) {
 	interval, newer := rnd.between(100*time.Millisecond, 1600*time.Millisecond), rnd.below(3)
 	plain := 1 + rnd.below(3)
 	// A late marker does harm only if it meets an open transaction of a producer that keeps its epoch.
-	delaysMarkers := !noFaults && g.Brokers() > 1 && newer > 0 && rnd.oneIn(3)
+	// Such runs lose most other faults, so the emphasis adds none of them.
+	delaysMarkers := isChosen && !noFaults && g.Brokers() > 1 && newer > 0 && rnd.oneIn(3)
 	if delaysMarkers {
 		g.genLateMarkers(rnd)
 		interval, plain = min(interval, 600*time.Millisecond), plain+4
