@@ -9,7 +9,7 @@ import (
 // A cluster can serve every client and still be left in a worse state than the manual describes. So a
 // run without faults and clients waits until the cluster is at rest, whatever its configs are.
 
-// restPollInterval is the shortest time between two looks at the cluster.
+// restPollInterval is the shortest time between two checks of the cluster.
 const restPollInterval = 250 * time.Millisecond
 
 // checkRestingState runs the idle cluster until check.Rest finds nothing. A protocol variant may elect

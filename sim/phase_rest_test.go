@@ -89,7 +89,7 @@ func TestUnusedFileIsFoundUnderDefaultConfigs(t *testing.T) {
 	requireViolation(t, s.runPhases().Violations, "GarbageRetained", "the unused file or directory quarantine-partial-1")
 }
 
-// The checker is told a lower limit than the broker has.
+// The checker gets a lower limit than the broker.
 func TestOversizedFilesAreFound(t *testing.T) {
 	for name, want := range map[string]string{
 		"internal.log.segment.bytes": "internal.segment.bytes is 12", "log.index.size.max.bytes": "segment.index.bytes is 12",

@@ -38,7 +38,10 @@ func TestSignature(t *testing.T) {
 func TestViolationNamesItsCheck(t *testing.T) {
 	s := newSimulation(&plan.Plan{}, Options{})
 	func() { s.reportInternalViolation("Liveness", "stalled at 5") }()
-	want := Violation{Invariant: "Liveness", Detail: "stalled at 5", Class: Progress, Signature: "Liveness: stalled at *", Check: "sim.TestViolationNamesItsCheck"}
+	want := Violation{
+		Invariant: "Liveness", Detail: "stalled at 5; faults in effect: none", Class: Progress,
+		Signature: "Liveness: stalled at *", Check: "sim.TestViolationNamesItsCheck",
+	}
 	if got := s.result.Violations[0]; got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
