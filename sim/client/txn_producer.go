@@ -9,6 +9,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/linearizability"
+	"barnabas/sim/internal/excuse"
 	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
@@ -230,6 +231,9 @@ func (p *txnInstance) initProducerID(t *task.Task) bool {
 // wall clock (C18).
 func (p *txnInstance) guaranteedTimeout() time.Duration {
 	timeout, o := p.plan.Timeout.Truncate(time.Millisecond), &p.client.options
+	if o.Hooks.Excused(excuse.EarlyExpiry, "", protocol.ErrNone, p.txnStartedAt) {
+		return 0
+	}
 	stayed := func(address string) bool {
 		return o.Hooks.CoordinatorSince(TransactionCoordinator, p.id, address, p.txnStartedAt)
 	}

@@ -44,6 +44,7 @@ const (
 	TieringStall
 	ShutdownTimeout
 	ShutdownError
+	EarlyExpiry
 	NumChecks
 )
 
@@ -194,6 +195,10 @@ var definitions = [NumChecks]definition{
 	ShutdownError: {"ShutdownFailed", []rule{
 		{causes: Corruption},
 		{causes: DiskError | DiskFull, grace: diskRetry},
+	}},
+	// A transaction is aborted before its timeout.
+	EarlyExpiry: {"RefusedWithoutReason/timeout", []rule{
+		{causes: EarlyTimeout, scope: anyBroker},
 	}},
 	// A client without a quota is throttled.
 	Throttled: {"ThrottledWithoutQuota", []rule{
