@@ -19,9 +19,6 @@ func (g *generator) genCallSites(noFaults bool) {
 		variants = append(variants, nemesis.SiteError, nemesis.SiteError, nemesis.SiteError, nemesis.SiteShortage)
 	}
 	f := &nemesis.CallSites{Header: on(0, rnd.upTo(g.Virtual/3+1)), Variant: pick(rnd, variants...), OneIn: 2 << rnd.below(3)}
-	if f.Variant == nemesis.SiteError && g.Experimental {
-		f.Variant = nemesis.SiteAnyError
-	}
 	if rnd.oneIn(8) {
 		f.At = 0 // the first start has sites of its own
 	}
@@ -29,6 +26,9 @@ func (g *generator) genCallSites(noFaults bool) {
 	if f.Variant == nemesis.SiteDelay {
 		f.Delay *= 10
 		g.genChangesDuringDelays(rnd, f.At)
+	}
+	if f.Variant == nemesis.SiteError && rnd.oneIn(2) {
+		f.Variant = nemesis.SiteAnyError
 	}
 	g.insertFault(f)
 }

@@ -1,17 +1,23 @@
 package swarm
 
 import (
+	"slices"
 	"time"
 
 	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/internal/rng"
+	"barnabas/sim/plan"
 )
 
-// genEarlyTimeouts lets the timeouts of brokers expire early, in a fifth of the runs with faults. Half of
+// genEarlyTimeouts lets the timeouts of brokers expire early, in half of the experimental runs. Half of
 // these faults wait for a step of a rare procedure, since most timeouts are set only during one.
 func (g *generator) genEarlyTimeouts(noFaults bool) {
 	rnd := g.sequence(rng.StreamEarlyTimeouts)
-	if noFaults || !g.Experimental {
+	// Two guarantees are stated in real time, and rest on the rate of a broker's monotonic clock: the
+	// duration of a share consumer's lock, and that one wrong wall clock deletes nothing early.
+	hasShareGroup := slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.Workers) > 0 })
+	hasWrongClock := nemesis.Has[*nemesis.ClockJump](g.Plan) || nemesis.Has[*nemesis.Mistake](g.Plan)
+	if noFaults || !g.Experimental || hasShareGroup || hasWrongClock || rnd.oneIn(2) {
 		return
 	}
 	for at := range g.randomTimes(rnd, rnd.between(2*time.Second, 8*time.Second)) {
