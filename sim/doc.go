@@ -145,6 +145,10 @@
 // acknowledgement at the step itself, against the node's durable state and the messages that it has
 // received.
 //
+// Package internal/diskmodel replays the commits and checkpoints that a process writes, and checks each
+// disk operation against what a recovery would need. docs/CHECKS.md says which rules are checked at
+// their own step.
+//
 // A third of the default seeds that have faults aim second events at the probes and log events that
 // have been rare in the run ("when rare-probe"): a crash, a power loss, a stop, held requests, leader
 // elections, a partition, failing requests to other nodes, or the first fault again.

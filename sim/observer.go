@@ -84,15 +84,20 @@ func (s observer) DiskProgressed(b *machine.Broker, p simdisk.Progress) {
 	if checks := s.preconditionsOf(b); checks != nil {
 		checks.OnDiskProgress(p)
 	}
+	s.checks.Storage.OnDiskProgress(b.Broker, p)
 	s.inspector.OnDiskProgress(b, p)
 }
 
 func (s observer) StoreOpened() {
 	store, c := s.machines.World.Store, s.checks
-	store.OnSend = c.Tiering.OnSend
+	store.OnSend = func(r *simstore.Request) {
+		c.Tiering.OnSend(r)
+		c.Objects.OnSend(r)
+	}
 	store.OnPut = func(r *simstore.Request, content []byte) {
 		s.inspector.OnStoreChange(r.Name, true)
 		c.Tiering.OnPut(r, content)
+		c.Objects.OnPut(r)
 		s.sampleStore()
 	}
 	store.OnDelete = func(r *simstore.Request) {

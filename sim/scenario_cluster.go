@@ -40,6 +40,7 @@ func (c *scenarioCluster) Trace(line func() string)         { c.sim.trace(line) 
 
 func (c *scenarioCluster) Disk(id int32) *simdisk.Machine {
 	c.sim.batches.End() // the scenario may change the logs
+	c.sim.checks.Storage.Exempt(c.sim.machines.Broker(id).Broker)
 	if c.sim.restarts != nil {
 		c.sim.restarts.Exempt(c.sim.machines.Broker(id))
 	}

@@ -106,6 +106,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 		Report: s.reportViolation, Trace: s.trace, Probe: s.probe, PollCauses: s.machines.PollCauses, PollPartitions: s.machines.RecordPartitions,
 		Subjects: &s.subjects,
 	}, modelsReplication)
+	s.checks.Storage.IsOff = !checksStorage(p, o)
 	s.nemesis = nemesis.New(s.machines, s.checks)
 	s.nemesis.CrashesWhenIdle, s.nemesis.KeepsPower = weak.crashIdle, weak.noPowerLoss
 	if o.Measure || o.KeepBatches {
@@ -125,6 +126,14 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	}
 	s.budget = newEventBudget(p)
 	return s
+}
+
+// checksStorage reports whether a run checks each disk operation. Runs that test other checks do not,
+// nor do loads and large clusters. Neither does a mutant's plan that expects another violation, which
+// these checks would preempt.
+func checksStorage(p *plan.Plan, o Options) bool {
+	expectsOther := p.Mutant != "" && p.Expect != "" && !slices.Contains(check.StorageInvariants, ReleasedName(p.Expect))
+	return !o.LedgerOff && o.Weakness == "" && !expectsOther && p.Load == nil && !o.skipsReplicationModel
 }
 
 // checksRestarts reports whether a run has the restart check. Runs that test other checks or measure

@@ -1,12 +1,7 @@
 package mutant
 
-// Mutants of compaction. The tests of core/storage detect all of them. All omits two that need
-// conditions that the simulator does not create:
-//   - ReplacedGoesEarly: the journal commit that replaced a segment must become corrupt before the
-//     next checkpoint. No checker can tell which losses such corruption justifies in a compacted
-//     topic.
-//   - CleanAboveCut: a replica must be truncated below its high watermark, which needs an unclean
-//     election.
+// Mutants of compaction. The tests of core/storage detect all of them. All omits CleanAboveCut,
+// for which a replica must be truncated below its high watermark, which needs an unclean election.
 const (
 	TombstoneTooEarly ID = iota + 250
 	ReplacedOutOfOrder
@@ -25,5 +20,6 @@ func compactionMutants() []Entry {
 		{ID: KeysShareHash, Name: "keys-share-hash", Origin: "keys are compared by a four-bit hash, so one replaces another (why Kafka's offset map uses MD5)", Claim: "C12", Invariant: "CompactionLostKey", Package: "core/storage", Profile: "compaction"},
 		{ID: DeletionsStay, Name: "deletions-stay", Origin: "a tombstone's delete horizon is never set, so it is retained forever (KAFKA-8522 class)", Claim: "C12", Invariant: "CompactionUndone", Package: "core/storage", Profile: "compaction"},
 		{ID: ProducersLastRemoved, Name: "producers-last-removed", Origin: "compaction removes a producer's last batch, so a new replica lacks its sequence number (KAFKA-5490)", Claim: "C3", Invariant: "UnlikeModel", Package: "core/storage"},
+		{ID: ReplacedGoesEarly, Name: "replaced-deleted-early", Origin: "a compacted segment's old file is deleted before a checkpoint has the new one (rule J12)", Claim: "C2", Invariant: "NeededDataDestroyed", Package: "core/storage", Profile: "compaction"},
 	}
 }

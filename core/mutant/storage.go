@@ -21,9 +21,9 @@ const (
 	DeferredWritesTrusted
 )
 
-// Mutants of large appends, which are written to partition files before the journal. Most need a
-// power loss between two writes to one file. The exhaustive crash tests of core/storage detect all
-// of them.
+// Mutants of large appends, which are written to partition files before the journal. Most do
+// harm only after a power loss between two writes to one file. The exhaustive crash tests of
+// core/storage detect all of them.
 const (
 	FiledBeforeSync ID = iota + 450
 	OlderNotSynced
@@ -39,6 +39,7 @@ const (
 )
 
 func storageMutants() []Entry {
+	const largeAppendTest = "core/storage TestLargeAppendsWithoutTheirRulesViolateGuarantees"
 	return []Entry{
 		{ID: SyncErrorIgnored, Name: "sync-error-ignored", Origin: "a failed fsync is treated as successful, as in PostgreSQL before 2018", Claim: "C1", Invariant: "RecoveredCoversPromised", Package: "core/storage", Loss: true},
 		{ID: SyncRetried, Name: "sync-retried", Origin: "a failed fsync is retried, and the retry's success is trusted (fsyncgate)", Claim: "C1", Invariant: "RecoveredCoversPromised", Package: "core/storage", Loss: true},
@@ -57,5 +58,16 @@ func storageMutants() []Entry {
 		{ID: FrameUsedAfterRelease, Name: "frame-used-after-release", Origin: "a batch is copied from its pooled frame after the frame was released (rule T6)", Claim: "C5", Invariant: "UnexpectedError", Package: "core/storage"},
 		{ID: DroppedLogRedone, Name: "dropped-log-redone", Origin: "redo looks up logs by name, so entries of a deleted topic reach its successor", Claim: "C2", Invariant: "LogStructure", Package: "core/storage"},
 		{ID: DeferredWritesTrusted, Name: "deferred-writes-trusted", Origin: "a checkpoint relies on small writes without the file system sync that they wait for (rule J18)", Claim: "C1", Invariant: "AckedOnDisk", Package: "core/storage", Loss: true},
+		{ID: FiledBeforeSync, Name: "filed-before-sync", Origin: "a large append is journaled before its file is synced (rule J13)", Claim: "C2", Invariant: "UnsyncedDataTrusted", Package: "core/storage"},
+		{ID: OlderNotSynced, Name: "older-not-synced", Origin: "a large append is journaled although earlier writes to its log are not synced (rule J13)", Claim: "C2", Invariant: "UnsyncedDataTrusted", Package: "core/storage"},
+		{ID: StableBeforeEntered, Name: "durable-before-journaled", Origin: "the durable end passes large appends that the journal does not record yet (rule S1)", Claim: "C2", Invariant: "DurableOffsetAheadOfDisk", Package: "core/storage"},
+		{ID: CutWithoutEntering, Name: "truncation-overtakes-appends", Origin: "a truncation is journaled before the pending large appends of its log (rule S7)", Claim: "C2", Invariant: "JournalInconsistent", Package: "core/storage", Test: largeAppendTest},
+		{ID: CheckpointWithoutEntering, Name: "checkpoint-ahead-of-journal", Origin: "a checkpoint includes large appends that the journal does not record yet (rule J13)", Claim: "C2", Invariant: "JournalInconsistent", Package: "core/storage"},
+		{ID: BlockNotCarried, Name: "last-block-not-journaled", Origin: "the entry of a large append lacks the file's last block, which the next write can tear (rule J10)", Claim: "C2", Invariant: "NeededDataDestroyed", Package: "core/storage"},
+		{ID: TornBlockLeft, Name: "torn-block-left", Origin: "a last block that a power loss has torn is not repaired before its copy is dropped (rule J10)", Claim: "C2", Invariant: "UnsyncedDataTrusted", Package: "core/storage", Test: largeAppendTest},
+		{ID: BlockForgottenAtCut, Name: "truncation-drops-last-block", Origin: "a truncation drops the copy of the block in which the log then ends (rule J10)", Claim: "C2", Invariant: "NeededDataDestroyed", Package: "core/storage", Test: largeAppendTest},
+		{ID: WrittenTrusted, Name: "written-trusted", Origin: "recovery trusts large appends that were journaled before their file was synced (rule J13)", Claim: "C2", Invariant: "UnsyncedDataTrusted", Package: "core/storage", Test: largeAppendTest},
+		{ID: SyncedBeforeSync, Name: "synced-before-sync", Origin: "the journal records a file's sync before it happens (rule J13)", Claim: "C2", Invariant: "UnsyncedDataTrusted", Package: "core/storage"},
+		{ID: WrittenNotJudged, Name: "written-not-verified", Origin: "recovery does not verify unsynced large appends after a power loss (rule S15)", Claim: "C2", Invariant: "UnsyncedDataTrusted", Package: "core/storage", Test: largeAppendTest},
 	}
 }

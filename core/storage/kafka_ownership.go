@@ -6,6 +6,8 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/internal/damage"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
@@ -113,6 +115,9 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 		if err := d.endTakeover(t); err != nil {
 			return err
 		}
+	}
+	if mutant.On(planted.KafkaVersionKept) && !n.leftByKafka() {
+		return d.removeCleanShutdown(t)
 	}
 	if err := writeIdentity(t, d.env, d.options.Dir, d.Identity, exclusiveVersion); err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/ioclass"
+	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -175,7 +176,11 @@ func writeQuarantineFile(
 	if _, err = d.remover().Truncate(removal.Derived, path, file, 0).Wait(t); err == nil {
 		err = fill(t, file, item)
 	}
-	if err == nil {
+	needsSync := err == nil
+	if mutant.On(planted.SetAsideUnsynced) {
+		needsSync = false
+	}
+	if needsSync {
 		err = d.files.sync(t, file)
 	}
 	d.files.release(file)

@@ -7,6 +7,8 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/internal/damage"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
@@ -92,6 +94,9 @@ func (r replayer) VerifyEnd(journalID [16]byte, sequence uint64) error {
 // mark, because the checkpoint may be what ends the shortage.
 func (d *Directory) advanceCommitMark(t *task.Task, sequence uint64) error {
 	if sequence <= d.commitMark.sequence {
+		return nil
+	}
+	if mutant.On(planted.CommitMarkSkipped) {
 		return nil
 	}
 	err := d.writeCommitMark(t, sequence)

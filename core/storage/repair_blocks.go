@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/removal"
@@ -47,6 +49,9 @@ func (d *Directory) writeWithSavedEdges(t *task.Task, file *openFile, name strin
 	defer d.repairBlocks.unlock()
 	if err := d.journal.Failure(); err != nil {
 		return err // recovery may need the blocks that are saved now
+	}
+	if mutant.On(planted.RepairBlocksUnsaved) {
+		return d.writeBlocks(t, file, validBytes, w)
 	}
 	path := d.options.Dir + "/" + repairBlocksFile
 	saved, err := d.env.Disk.Open(path, env.OpenCreate).Wait(t)

@@ -346,6 +346,9 @@ func (d *Directory) canRename(w *trashItem) bool {
 	// No writer has used the name of a stuck file since the first attempt.
 	isInUse := !w.isStuckFile() && d.trash.inUse.At(d.trash.dirKey(w.partitionDir())) > 0
 	isBackingOff := w.isStuck && w.due > d.env.Loop.Now() && !d.closing
+	if mutant.On(planted.RenamedBeforeEntry) {
+		return !w.replaced && w.sequence != pendingSequence && !isInUse && !isBackingOff && !d.mustYieldToClose()
+	}
 	return !w.replaced && w.sequence <= d.journal.Marks().Durable && !isInUse && !isBackingOff && !d.mustYieldToClose()
 }
 

@@ -26,7 +26,7 @@ type unsyncedCommit struct {
 // unsynced commit durable, it returns a description of that.
 func (c *CommitTracker) BeginWrite(number uint64, path string, p []byte) (early string) {
 	be := binary.BigEndian
-	if len(p) < commitHeaderBytes || be.Uint32(p) != commitMagic || !strings.HasSuffix(path, ".segment") {
+	if len(p) < commitHeaderBytes || string(p[:4]) != "JCMT" || !strings.HasSuffix(path, ".segment") {
 		return ""
 	}
 	sequence, durable := be.Uint64(p[32:]), be.Uint64(p[80:])

@@ -10,7 +10,7 @@ func TestRetriedCommitIsSyncedByItsSecondWrite(t *testing.T) {
 		var c CommitTracker
 		write := func(number, sequence uint64) string {
 			p := make([]byte, commitHeaderBytes)
-			binary.BigEndian.PutUint32(p, commitMagic)
+			copy(p, "JCMT")
 			binary.BigEndian.PutUint64(p[32:], sequence)
 			binary.BigEndian.PutUint64(p[80:], sequence-1)
 			return c.BeginWrite(number, "journal-1.segment", p)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"barnabas/sim/internal/diskformat"
 	"barnabas/sim/internal/mismatch"
 	"barnabas/sim/internal/subject"
 )
@@ -118,7 +119,7 @@ func ReadKeyed(p []byte, from int64, visit func(KeyedRecord)) (int64, error) {
 		if length := int(binary.BigEndian.Uint32(p[8:])) + 12; length > len(p) {
 			break
 		}
-		length, err := checkBatch(p)
+		length, err := diskformat.CheckBatch(p)
 		if err != nil {
 			return from, err
 		}
@@ -126,7 +127,7 @@ func ReadKeyed(p []byte, from int64, visit func(KeyedRecord)) (int64, error) {
 		if base > from {
 			return from, fmt.Errorf("batch begins at offset %d, want %d", base, from)
 		}
-		records, err := decompressBatch(p[:length])
+		records, err := diskformat.DecompressBatch(p[:length])
 		if err != nil {
 			return from, err
 		}

@@ -5,6 +5,7 @@ import (
 	"hash/fnv"
 	"slices"
 
+	"barnabas/sim/internal/diskformat"
 	"barnabas/sim/internal/subject"
 )
 
@@ -74,7 +75,7 @@ func (l *CommittedLog) Append(base int64, epoch int32, batch []byte) {
 		r.transaction = int64(binary.BigEndian.Uint64(producerIDOf(batch)))
 	}
 	var records []loggedRecord
-	_ = readKeyedBatch(batch, func(_ int64, key, value []byte) { // the leader has validated it
+	_ = diskformat.ReadRecords(batch, func(_ int64, key, value []byte) { // the leader has validated it
 		r.run = Run{base + int64(len(records)), fingerprint(batch, key, value), 1}
 		r.key, r.isTombstone = string(key), value == nil
 		records = append(records, r)

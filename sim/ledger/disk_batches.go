@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"iter"
+
+	"barnabas/sim/internal/diskformat"
 )
 
 // StoredBatch is a batch with a valid CRC in a file. The CRC covers neither Base nor Epoch.
@@ -25,7 +27,7 @@ func IntactBatches(file []byte) iter.Seq[StoredBatch] {
 			}
 			at += skipped
 			p := file[at:]
-			size, err := checkBatch(p)
+			size, err := diskformat.CheckBatch(p)
 			if err != nil {
 				at++
 				continue

@@ -1,35 +1,18 @@
 package ledger
 
 import (
-	"encoding/binary"
 	"fmt"
-	"hash/crc32"
+	"maps"
 	"slices"
+
+	"barnabas/sim/internal/diskformat"
 )
 
-// checkpointHeaderBytes is the size of a checkpoint's header.
-const checkpointHeaderBytes = 108
-
-// checkpoint is a parsed checkpoint file.
-type checkpoint struct {
-	number          uint64
-	journalID       [16]byte
-	generation      uint64
-	durableSequence uint64 // the highest commit known to be durable at the time
-	// Replay continues after this commit, at the segment and position below.
-	sequence, hash    uint64
-	segment, position uint32
-	state             []byte
-}
-
 // newestCheckpoint returns the newer of the valid checkpoints.
-func newestCheckpoint(image Image) (newest checkpoint, found bool) {
+func newestCheckpoint(image Image) (newest diskformat.Checkpoint, found bool) {
 	for which := range 2 {
-		p, ok := image.Read(fmt.Sprintf("journal-%d.checkpoint", which))
-		if !ok {
-			continue
-		}
-		if c, ok := parseCheckpoint(p); ok && (!found || c.number > newest.number) {
+		p, _ := image.Read(diskformat.CheckpointName(which))
+		if c, ok := diskformat.ParseCheckpoint(p); ok && (!found || c.Number > newest.Number) {
 			newest, found = c, true
 		}
 	}
@@ -39,27 +22,52 @@ func newestCheckpoint(image Image) (newest checkpoint, found bool) {
 // IntactCheckpoints returns copies of the checkpoint files that are valid.
 func IntactCheckpoints(image Image) (whole [][]byte) {
 	for which := range 2 {
-		if p, ok := image.Read(fmt.Sprintf("journal-%d.checkpoint", which)); ok {
-			if _, ok := parseCheckpoint(p); ok {
-				whole = append(whole, slices.Clone(p))
-			}
+		p, _ := image.Read(diskformat.CheckpointName(which))
+		if _, ok := diskformat.ParseCheckpoint(p); ok {
+			whole = append(whole, slices.Clone(p))
 		}
 	}
 	return whole
 }
 
-func parseCheckpoint(p []byte) (c checkpoint, ok bool) {
-	be := binary.BigEndian
-	if len(p) < checkpointHeaderBytes || string(p[:8]) != "BARNJCHK" {
-		return c, false
+// readState loads the logs that the checkpoint describes. For batches that were not yet synced to
+// segment files, the state has rows that locate them in the journal.
+func (r *journalReader) readState() error {
+	state, err := diskformat.ParseState(r.checkpoint.State)
+	if err != nil {
+		return err
 	}
-	end := checkpointHeaderBytes + int(be.Uint32(p[100:]))
-	if end > len(p) || crc32.Update(checksum(p[:104]), castagnoli, p[checkpointHeaderBytes:end]) != be.Uint32(p[104:]) {
-		return c, false
+	r.checkpointedUpTo = state.Moments
+	for _, number := range slices.Sorted(maps.Keys(state.Logs)) {
+		s := state.Logs[number]
+		log := &Log{Topic: s.Topic, Partition: s.Partition, Name: s.Name, Start: s.Start, LocalStart: s.LocalStart, End: s.End}
+		log.addPartialBlockFromState(s)
+		log.addUnsyncedFromState(s)
+		r.logs[number] = log
+		for _, row := range s.Tail {
+			if err := r.readStateRow(log, row); err != nil {
+				return fmt.Errorf("log %d (%s): %w", number, log.Name, err)
+			}
+		}
 	}
-	return checkpoint{
-		number: be.Uint64(p[16:]), journalID: [16]byte(p[28:44]), generation: be.Uint64(p[60:]), durableSequence: be.Uint64(p[68:]),
-		sequence: be.Uint64(p[76:]), hash: be.Uint64(p[84:]), segment: be.Uint32(p[92:]), position: be.Uint32(p[96:]),
-		state: p[checkpointHeaderBytes:end],
-	}, true
+	return nil
+}
+
+// readStateRow reads the batch that a row locates in the journal. A corrupt batch is treated as
+// missing.
+func (r *journalReader) readStateRow(log *Log, row diskformat.Row) error {
+	if row.IsLost {
+		return nil
+	}
+	p, ok := r.segment(row.JournalSegment)
+	if !ok || int(row.JournalPosition)+int(row.Size) > len(p) {
+		return nil
+	}
+	batch := p[row.JournalPosition:][:row.Size]
+	if end, err := checkBatches(batch, row.Base); err != nil || end != row.End {
+		return nil
+	}
+	var err error
+	log.Runs, err = appendRuns(log.Runs, batch)
+	return err
 }

@@ -5,6 +5,8 @@ import (
 	"hash/crc32"
 	"slices"
 	"strings"
+
+	"barnabas/sim/internal/diskformat"
 )
 
 // Image is the raw contents of a log directory: either what a process would read, or what is
@@ -112,7 +114,7 @@ func (r *Reader) scanSegment(image Image, name string) []Run {
 	}
 	from := s.end
 	for s.end+batchHeaderBytes <= len(p) {
-		length, err := checkBatch(p[s.end:])
+		length, err := diskformat.CheckBatch(p[s.end:])
 		if err != nil {
 			break
 		}
@@ -135,7 +137,7 @@ func scanAfterGap(runs []Run, p []byte, at int) []Run {
 
 // appendRuns appends the records of a validated batch. One without a Value gets its fingerprint.
 func appendRuns(runs []Run, batch []byte) ([]Run, error) {
-	err := readKeyedBatch(batch, func(offset int64, key, payload []byte) {
+	err := diskformat.ReadRecords(batch, func(offset int64, key, payload []byte) {
 		v, ok := Decode(payload)
 		if !ok {
 			v = fingerprint(batch, key, payload)

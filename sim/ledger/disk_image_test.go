@@ -9,6 +9,22 @@ import (
 	"testing"
 )
 
+// The journal's format, as journalBuilder writes it.
+const (
+	checkpointHeaderBytes = 108
+	commitMagic           = 0x4a434d54
+	flagClosing           = 1
+	entryHeaderBytes      = 12
+	entryFixedBytes       = 28
+
+	entryCreate   = 1
+	entryAppend   = 2
+	entryTruncate = 3
+	entryReset    = 4
+	entryStart    = 5
+	entryDrop     = 7
+)
+
 // fakeDir is a hand-built log directory. Like the parser under test, it shares no code with core.
 type fakeDir map[string][]byte
 

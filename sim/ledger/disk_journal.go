@@ -4,17 +4,14 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+
+	"barnabas/sim/internal/diskformat"
 )
 
-// The journal's format, deliberately duplicated here. See the documentation of package journal.
 const (
-	blockBytes        = 4096
-	commitHeaderBytes = 128
-	commitMagic       = 0x4a434d54
+	blockBytes        = diskformat.BlockBytes
+	commitHeaderBytes = diskformat.CommitHeaderBytes
 	segmentMagic      = "BARNJSEG"
-	flagClosing       = 1
-	entryHeaderBytes  = 12
-	entryFixedBytes   = 28
 )
 
 // journalReader replays the journal's chain of commits.
@@ -22,28 +19,16 @@ type journalReader struct {
 	image            Image
 	segments         map[uint32][]byte // cache; nil if missing or not of this journal
 	logs             map[uint64]*Log
-	checkpointedUpTo map[uint64]journalPosition // per log, the position that the checkpoint covers
-	checkpoint       checkpoint
+	checkpointedUpTo map[uint64]diskformat.Moment // per log, the position that the checkpoint covers
+	checkpoint       diskformat.Checkpoint
 	sequence         uint64
 	hash             uint64
 	cleanShutdown    bool
-	commits          []commitInfo
+	commits          []diskformat.CommitHeader // those that were replayed
 }
 
 func newJournalReader(image Image) *journalReader {
-	return &journalReader{
-		image: image, segments: make(map[uint32][]byte), logs: make(map[uint64]*Log),
-		checkpointedUpTo: make(map[uint64]journalPosition),
-	}
-}
-
-// commitInfo describes a replayed commit.
-type commitInfo struct {
-	segment                  uint32
-	position                 int
-	payloadBytes, tableBytes int
-	durableSequence          uint64 // the highest commit that it declares durable
-	sequence                 uint64
+	return &journalReader{image: image, segments: make(map[uint32][]byte), logs: make(map[uint64]*Log)}
 }
 
 // read loads the newest checkpoint and replays the commits after it. Without a checkpoint, the
@@ -53,12 +38,12 @@ func (r *journalReader) read() error {
 	if r.checkpoint, found = newestCheckpoint(r.image); !found {
 		return nil
 	}
-	r.sequence, r.hash = r.checkpoint.sequence, r.checkpoint.hash
+	r.sequence, r.hash = r.checkpoint.Sequence, r.checkpoint.Hash
 	if err := r.readState(); err != nil {
-		return fmt.Errorf("checkpoint %d: %w", r.checkpoint.number, err)
+		return fmt.Errorf("checkpoint %d: %w", r.checkpoint.Number, err)
 	}
-	at := r.checkpoint.position
-	for number := r.checkpoint.segment; ; number, at = number+1, blockBytes {
+	at := r.checkpoint.Position
+	for number := r.checkpoint.Segment; ; number, at = number+1, blockBytes {
 		p, ok := r.segment(number)
 		if !ok {
 			return nil
@@ -67,7 +52,7 @@ func (r *journalReader) read() error {
 		if err := r.replaySegment(p, number, int(at)); err != nil {
 			return fmt.Errorf("segment %d, commit %d: %w", number, r.sequence+1, err)
 		}
-		if r.sequence == before && number > r.checkpoint.segment {
+		if r.sequence == before && number > r.checkpoint.Segment {
 			return nil
 		}
 	}
@@ -85,9 +70,9 @@ func (r *journalReader) segment(number uint32) ([]byte, bool) {
 }
 
 func (r *journalReader) loadSegment(number uint32) []byte {
-	p, ok := r.image.Read(fmt.Sprintf("journal-%010d.segment", number))
+	p, ok := r.image.Read(diskformat.SegmentName(number))
 	if !ok || len(p) < blockBytes || string(p[:8]) != segmentMagic || checksum(p[:64]) != binary.BigEndian.Uint32(p[64:]) ||
-		binary.BigEndian.Uint64(p[16:]) != uint64(number) || [16]byte(p[24:40]) != r.checkpoint.journalID {
+		binary.BigEndian.Uint64(p[16:]) != uint64(number) || [16]byte(p[24:40]) != r.checkpoint.JournalID {
 		return nil
 	}
 	return p
@@ -95,12 +80,17 @@ func (r *journalReader) loadSegment(number uint32) []byte {
 
 // replaySegment applies the commits in one segment.
 func (r *journalReader) replaySegment(p []byte, number uint32, at int) error {
-	be := binary.BigEndian
 	for at+blockBytes <= len(p) {
 		c := p[at:]
-		if be.Uint32(c) != commitMagic || checksum(c[:124]) != be.Uint32(c[124:]) ||
-			[16]byte(c[8:24]) != r.checkpoint.journalID || be.Uint64(c[32:]) != r.sequence+1 || be.Uint64(c[72:]) != r.hash ||
-			be.Uint64(c[40:]) != uint64(number) || be.Uint64(c[48:]) != uint64(at) {
+		h, ok := r.headerAt(p, number, at)
+		var table []byte
+		if ok = ok && h.Sequence == r.sequence+1 && h.PreviousHash == r.hash; ok {
+			if r.wasDropped(&h) || h.Size > len(c) || commitHeaderBytes+h.PayloadBytes+h.TableBytes > h.Size || !h.HasPayload(c) {
+				return nil
+			}
+			table, ok = h.Table(c)
+		}
+		if !ok {
 			next, err := r.repairCommit(p, number, at)
 			if next == 0 || err != nil {
 				return err
@@ -108,166 +98,132 @@ func (r *journalReader) replaySegment(p []byte, number uint32, at int) error {
 			at = next
 			continue
 		}
-		// An earlier recovery discarded older-generation commits beyond the checkpoint's durable
-		// sequence.
-		if be.Uint64(c[32:]) > r.checkpoint.durableSequence && be.Uint64(c[24:]) < r.checkpoint.generation {
-			return nil
-		}
-		total, payload, table := int(be.Uint32(c[56:])), int(be.Uint32(c[60:])), int(be.Uint32(c[64:]))
-		if total > len(c) || commitHeaderBytes+payload+table > total {
-			return nil
-		}
-		rows := c[commitHeaderBytes+payload : commitHeaderBytes+payload+table]
-		if checksum(c[commitHeaderBytes:commitHeaderBytes+payload]) != be.Uint32(c[88:]) {
-			return nil
-		}
-		if checksum(rows) != be.Uint32(c[92:]) {
-			next, err := r.repairCommit(p, number, at)
-			if next == 0 || err != nil {
-				return err
-			}
-			at = next
-			continue
-		}
-		if err := r.applyTable(rows, c[:total]); err != nil {
+		if err := r.applyTable(table, c[:h.Size]); err != nil {
 			return err
 		}
-		r.sequence, r.hash = be.Uint64(c[32:]), uint64(be.Uint32(c[124:]))<<32|uint64(be.Uint32(c[88:]))
-		r.cleanShutdown = be.Uint16(c[6:])&flagClosing != 0
-		r.commits = append(r.commits, commitInfo{number, at, payload, table, be.Uint64(c[80:]), r.sequence})
-		at += total
+		r.sequence, r.hash, r.cleanShutdown = h.Sequence, h.Hash, h.IsClosing
+		r.commits = append(r.commits, h)
+		at += h.Size
 	}
 	return nil
+}
+
+// headerAt returns the header of a commit of this journal that was written at this place.
+func (r *journalReader) headerAt(p []byte, number uint32, at int) (diskformat.CommitHeader, bool) {
+	h, ok := diskformat.ParseCommitHeader(p[at:])
+	return h, ok && h.JournalID == r.checkpoint.JournalID && h.Segment == number && h.Position == at
+}
+
+// wasDropped reports whether an earlier recovery has discarded the commit: it has an older generation
+// than the checkpoint, and is beyond its durable sequence.
+func (r *journalReader) wasDropped(h *diskformat.CommitHeader) bool {
+	return h.Sequence > r.checkpoint.DurableSequence && h.Generation < r.checkpoint.Generation
 }
 
 // repairCommit applies a commit with a corrupt header or table, using the copy of its table in the
 // next commit, provided that the next commit declares it durable. It returns the position of the
 // next commit, or 0.
 func (r *journalReader) repairCommit(p []byte, number uint32, at int) (next int, err error) {
-	be := binary.BigEndian
 	for next = at + blockBytes; next+blockBytes <= len(p); next += blockBytes {
-		n := p[next:]
-		if be.Uint32(n) != commitMagic || checksum(n[:124]) != be.Uint32(n[124:]) || [16]byte(n[8:24]) != r.checkpoint.journalID ||
-			be.Uint64(n[32:]) != r.sequence+2 || be.Uint64(n[40:]) != uint64(number) || be.Uint64(n[48:]) != uint64(next) ||
-			be.Uint64(n[80:]) < r.sequence+1 || be.Uint64(n[32:]) > r.checkpoint.durableSequence && be.Uint64(n[24:]) < r.checkpoint.generation {
+		h, ok := r.headerAt(p, number, next)
+		if !ok || h.Sequence != r.sequence+2 || h.DurableSequence < r.sequence+1 || r.wasDropped(&h) {
 			continue
 		}
-		from, size := commitHeaderBytes+int(be.Uint32(n[60:]))+int(be.Uint32(n[64:])), int(be.Uint32(n[68:]))
-		if from+size > len(n) || checksum(n[from:from+size]) != be.Uint32(n[96:]) {
+		table, ok := h.PreviousTable(p[next:])
+		if !ok {
 			return 0, nil
 		}
-		if err := r.applyTable(n[from:from+size], p[at:next]); err != nil {
+		if err := r.applyTable(table, p[at:next]); err != nil {
 			return 0, err
 		}
-		r.sequence, r.hash, r.cleanShutdown = r.sequence+1, be.Uint64(n[72:]), false
+		r.sequence, r.hash, r.cleanShutdown = r.sequence+1, h.PreviousHash, false
 		return next, nil
 	}
 	return 0, nil
 }
 
-// The kinds of entries that the ledger understands.
-const (
-	entryCreate       = 1
-	entryAppend       = 2
-	entryTruncate     = 3
-	entryReset        = 4
-	entryStart        = 5
-	entryDrop         = 7
-	entryFiled        = 14 // the batches were already durable in the segment file
-	entryWritten      = 15 // the batches are in the segment file, possibly unsynced
-	entrySynced       = 16 // the segment files are durable up to an offset
-	entryEvicted      = 17
-	entryBootstrapped = 18
-	entryProgress     = 19 // changes no records, and does not count in a journalPosition
-
-	flagStartsSegment = 2
-)
-
 // applyTable applies a commit's entries.
-func (r *journalReader) applyTable(p, commit []byte) error {
-	now := journalPosition{sequence: r.sequence}
-	for len(p) >= entryHeaderBytes+entryFixedBytes {
-		body := int(binary.BigEndian.Uint16(p[2:]))
-		if body < entryFixedBytes || body > len(p)-entryHeaderBytes {
-			return fmt.Errorf("entry has length %d, with %d bytes available", body, len(p)-entryHeaderBytes)
-		}
-		if p[0] == entryProgress {
-			p = p[entryHeaderBytes+body:]
-			continue
-		}
-		now.entries++
-		if number := binary.BigEndian.Uint64(p[4:]); !r.checkpointedUpTo[number].covers(now) {
-			if err := r.applyEntry(p[:entryHeaderBytes+body], commit); err != nil {
-				return fmt.Errorf("log %d: %w", number, err)
+func (r *journalReader) applyTable(table, commit []byte) error {
+	entries, err := diskformat.ParseTable(table, r.sequence+1)
+	for i := range entries {
+		if e := &entries[i]; e.Log != 0 && !r.checkpointedUpTo[e.Log].Covers(e.Moment) {
+			if err := r.applyEntry(e, commit); err != nil {
+				return fmt.Errorf("log %d: %w", e.Log, err)
 			}
 		}
-		p = p[entryHeaderBytes+body:]
 	}
-	return nil
+	return err
 }
 
 var errUnknownLog = errors.New("entry for a log that was never created")
 
 // applyEntry applies one entry.
-func (r *journalReader) applyEntry(p, commit []byte) error {
-	be := binary.BigEndian
-	kind, number := p[0], be.Uint64(p[4:])
-	base, end := int64(be.Uint64(p[12:])), int64(be.Uint64(p[20:]))
-	if number == 0 {
+func (r *journalReader) applyEntry(e *diskformat.Entry, commit []byte) error {
+	if e.Kind == diskformat.Create {
+		log := &Log{}
+		log.Topic, log.Partition, log.Name = e.Created()
+		r.logs[e.Log] = log
 		return nil
 	}
-	if kind == entryCreate {
-		extra := p[entryHeaderBytes+entryFixedBytes:]
-		r.logs[number] = &Log{Topic: [16]byte(extra), Partition: int32(be.Uint32(extra[16:])), Name: string(extra[20:])}
-		return nil
-	}
-	log := r.logs[number]
+	log := r.logs[e.Log]
 	if log == nil {
 		return errUnknownLog
 	}
-	if p[1]&flagStartsSegment != 0 || len(log.segmentBases) == 0 && (kind == entryAppend || kind == entryFiled || kind == entryWritten) {
-		log.segmentBases = append(log.segmentBases, base)
+	appends := e.Kind == diskformat.Append || e.Kind == diskformat.Filed || e.Kind == diskformat.Written
+	if e.StartsSegment || len(log.segmentBases) == 0 && appends {
+		log.segmentBases = append(log.segmentBases, e.Base)
 	}
-	if kind == entryTruncate || kind == entryReset || kind == entryBootstrapped {
-		log.truncations = append(log.truncations, truncation{r.sequence + 1, end, len(log.Runs)})
+	if e.Kind == diskformat.Truncate || e.Kind == diskformat.Reset || e.Kind == diskformat.Bootstrapped {
+		log.truncations = append(log.truncations, truncation{r.sequence + 1, e.End, len(log.Runs)})
 	}
-	switch kind {
-	case entryAppend:
-		position, size := int(be.Uint32(p[32:])), int(be.Uint32(p[36:]))
-		return log.applyAppend(commit[position:position+size], base, end)
-	case entryFiled:
-		if base != log.End {
-			return fmt.Errorf("log ends at %d, but a large append begins at %d", log.End, base)
+	switch e.Kind {
+	case diskformat.Append:
+		return log.applyAppend(e.Payload(commit), e.Base, e.End)
+	case diskformat.Filed, diskformat.Written:
+		return log.applyLargeAppend(e, commit)
+	case diskformat.Synced:
+		log.markSynced(e.End)
+		log.addPartialBlock(e.Base, e.SyncedSize(), e.Payload(commit))
+	case diskformat.Truncate:
+		log.End = e.End
+		log.truncateTo(e.End)
+	case diskformat.Reset:
+		log.restart(e.End, e.End)
+	case diskformat.Bootstrapped:
+		log.restart(e.Base, e.End)
+	case diskformat.StartMoved:
+		log.Start = e.End
+		log.advanceLocalStart(e.End)
+	case diskformat.Evicted:
+		log.advanceLocalStart(e.End)
+	case diskformat.Drop:
+		delete(r.logs, e.Log)
+	}
+	return nil
+}
+
+// applyLargeAppend applies a Filed or a Written entry.
+func (l *Log) applyLargeAppend(e *diskformat.Entry, commit []byte) error {
+	if e.Base != l.End {
+		return fmt.Errorf("log ends at %d, but a large append begins at %d", l.End, e.Base)
+	}
+	a, err := e.LargeAppend()
+	if err != nil {
+		return err
+	}
+	if l.End = e.End; e.Kind == diskformat.Written {
+		for _, row := range a.Rows {
+			l.addUnsynced(row, a.SegmentBase)
 		}
-		log.End = end
-		log.markSynced(end)
-		position, size := int(be.Uint32(p[32:])), int(be.Uint32(p[36:]))
-		return log.addPartialBlockFromFiled(p[entryHeaderBytes+entryFixedBytes:], commit[position:position+size])
-	case entryWritten:
-		if base != log.End {
-			return fmt.Errorf("log ends at %d, but a large append begins at %d", log.End, base)
-		}
-		log.End = end
-		return log.addUnsyncedFromEntry(p[entryHeaderBytes+entryFixedBytes:])
-	case entrySynced:
-		log.markSynced(end)
-		position, size := int(be.Uint32(p[32:])), int(be.Uint32(p[36:]))
-		log.addPartialBlockFromSynced(base, p[entryHeaderBytes+entryFixedBytes:], commit[position:position+size])
-	case entryTruncate:
-		log.End = end
-		log.truncateTo(end)
-	case entryReset:
-		log.restart(end, end)
-	case entryBootstrapped:
-		log.restart(base, end)
-	case entryStart:
-		log.Start = end
-		log.advanceLocalStart(end)
-	case entryEvicted:
-		log.advanceLocalStart(end)
-	case entryDrop:
-		delete(r.logs, number)
+		return nil
 	}
+	last, block := a.Rows[len(a.Rows)-1], e.Payload(commit)
+	size := last.Position + last.Size
+	if checksum(block) != a.PayloadCRC || int(size%blockBytes) != len(block) {
+		return fmt.Errorf("partial block of %d bytes does not match a file that ends at %d", len(block), size)
+	}
+	l.markSynced(e.End)
+	l.addPartialBlock(a.SegmentBase, size, block)
 	return nil
 }
 

@@ -2,9 +2,9 @@ package ledger
 
 import (
 	"bytes"
-	"encoding/binary"
-	"errors"
 	"fmt"
+
+	"barnabas/sim/internal/diskformat"
 )
 
 // partialBlock is the journal's copy of the partial last block of a segment file. The broker
@@ -16,56 +16,20 @@ type partialBlock struct {
 	bytes       []byte
 }
 
-// The header size of a large-append entry, and field offsets in rows and segment states.
-const (
-	largeAppendHeaderBytes = 12
-	rowFilePositionOffset  = 40
-	segmentEndOffset       = 8
-	segmentSizeOffset      = 16
-)
-
-var errBadLargeAppendEntry = errors.New("large-append entry is too short, or has a partial row")
-
-// addPartialBlockFromFiled records the partial block of an entryFiled.
-func (l *Log) addPartialBlockFromFiled(body, payload []byte) error {
-	if len(body) < largeAppendHeaderBytes+stateRowBytes || (len(body)-largeAppendHeaderBytes)%stateRowBytes != 0 {
-		return errBadLargeAppendEntry
-	}
-	be := binary.BigEndian
-	last := body[len(body)-stateRowBytes:]
-	end := int(be.Uint32(last[rowFilePositionOffset:])) + int(be.Uint32(last[rowSizeOffset:]))
-	if checksum(payload) != be.Uint32(body[8:]) || end%blockBytes != len(payload) {
-		return fmt.Errorf("partial block of %d bytes does not match a file that ends at %d", len(payload), end)
-	}
-	l.partialBlocks = append(l.partialBlocks, partialBlock{int64(be.Uint64(body)), end - len(payload), payload})
-	return nil
-}
-
-// addPartialBlockFromSynced records the partial block of an entrySynced, whose body holds the file
-// size.
-func (l *Log) addPartialBlockFromSynced(segment int64, body, payload []byte) {
-	if len(payload) > 0 {
-		l.partialBlocks = append(l.partialBlocks, partialBlock{segment, int(binary.BigEndian.Uint32(body)) - len(payload), payload})
+// addPartialBlock records the block in which a segment file's first size bytes end.
+func (l *Log) addPartialBlock(segmentBase, size int64, block []byte) {
+	if len(block) > 0 {
+		l.partialBlocks = append(l.partialBlocks, partialBlock{segmentBase, int(size) - len(block), block})
 	}
 }
 
 // addPartialBlockFromState records the partial block of a checkpoint state, which ends at the
-// synced offset saved. Its file position follows from the segment's size, or from the first batch
-// after that offset.
-func (l *Log) addPartialBlockFromState(saved int64, block, segments []byte, size int, rows []byte) {
-	be := binary.BigEndian
-	for ; len(block) > 0 && len(segments) >= size; segments = segments[size:] {
-		base, last := int64(be.Uint64(segments)), int64(be.Uint64(segments[segmentEndOffset:]))
-		if base >= saved || last < saved {
-			continue
+// synced end.
+func (l *Log) addPartialBlockFromState(state *diskformat.LogState) {
+	for _, s := range state.Segments {
+		if s.Base < state.SyncedEnd && state.SyncedEnd <= s.End {
+			l.addPartialBlock(s.Base, state.SyncedSize(&s), state.LastBlock)
 		}
-		end := int(be.Uint32(segments[segmentSizeOffset:]))
-		for at := 0; at+stateRowBytes <= len(rows) && last > saved; at += stateRowBytes {
-			if int64(be.Uint64(rows[at:])) == saved {
-				end = int(be.Uint32(rows[at+rowFilePositionOffset:]))
-			}
-		}
-		l.partialBlocks = append(l.partialBlocks, partialBlock{base, end - len(block), block})
 	}
 }
 

@@ -1,6 +1,6 @@
 package ledger
 
-import "fmt"
+import "barnabas/sim/internal/diskformat"
 
 // Range is a byte range of a file.
 type Range struct {
@@ -12,18 +12,18 @@ type Range struct {
 // commit's header and table, and the copy of that table in the next commit. Corrupting any one of
 // them loses nothing.
 func RedundantRanges(image Image) (all []Range) {
-	j := &journalReader{image: image, segments: make(map[uint32][]byte), logs: make(map[uint64]*Log), checkpointedUpTo: make(map[uint64]journalPosition)}
+	j := newJournalReader(image)
 	if j.read() != nil {
 		return nil
 	}
 	for i := 0; i+1 < len(j.commits); i++ {
 		c, next := &j.commits[i], &j.commits[i+1]
-		if next.segment != c.segment || next.sequence != c.sequence+1 || next.durableSequence < c.sequence || c.tableBytes == 0 {
+		if next.Segment != c.Segment || next.Sequence != c.Sequence+1 || next.DurableSequence < c.Sequence || c.TableBytes == 0 {
 			continue
 		}
-		file := fmt.Sprintf("journal-%010d.segment", c.segment)
-		table, copied := c.position+commitHeaderBytes+c.payloadBytes, next.position+commitHeaderBytes+next.payloadBytes+next.tableBytes
-		all = append(all, Range{file, c.position, c.position + commitHeaderBytes}, Range{file, table, table + c.tableBytes}, Range{file, copied, copied + c.tableBytes})
+		file := diskformat.SegmentName(c.Segment)
+		table, copied := c.Position+commitHeaderBytes+c.PayloadBytes, next.Position+commitHeaderBytes+next.PayloadBytes+next.TableBytes
+		all = append(all, Range{file, c.Position, c.Position + commitHeaderBytes}, Range{file, table, table + c.TableBytes}, Range{file, copied, copied + c.TableBytes})
 	}
 	return all
 }

@@ -10,7 +10,7 @@ func fileUnderRepair(image Image) []byte {
 		return nil
 	}
 	nameBytes, n := binary.Uvarint(p[4:])
-	s := &stateReader{rest: p[4+n:]}
+	s := &fieldReader{rest: p[4+n:]}
 	content, _ := image.Read(string(s.take(int(nameBytes))))
 	file := make([]byte, max(int(s.uint(8)), len(content)))
 	for copy(file, content); len(s.rest) > 0; {

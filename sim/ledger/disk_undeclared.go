@@ -3,6 +3,8 @@ package ledger
 import (
 	"maps"
 	"slices"
+
+	"barnabas/sim/internal/diskformat"
 )
 
 // LostToUndeclaredCorruption compares an image with injected corruption to its intact counterpart.
@@ -11,12 +13,12 @@ import (
 // in the stored image. In any other case it returns nothing.
 func LostToUndeclaredCorruption(stored, intact Image) (shortened []*Log) {
 	got, want := newJournalReader(stored), newJournalReader(intact)
-	if got.read() != nil || want.read() != nil || got.checkpoint.number != want.checkpoint.number {
+	if got.read() != nil || want.read() != nil || got.checkpoint.Number != want.checkpoint.Number {
 		return nil
 	}
 	bad := got.sequence + 1
-	declaresBad := func(c commitInfo) bool { return c.durableSequence >= bad }
-	if want.sequence < bad || want.checkpoint.durableSequence >= bad || slices.ContainsFunc(want.commits, declaresBad) {
+	declaresBad := func(c diskformat.CommitHeader) bool { return c.DurableSequence >= bad }
+	if want.sequence < bad || want.checkpoint.DurableSequence >= bad || slices.ContainsFunc(want.commits, declaresBad) {
 		return nil
 	}
 	for _, number := range slices.Sorted(maps.Keys(got.logs)) {

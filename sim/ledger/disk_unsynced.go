@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+
+	"barnabas/sim/internal/diskformat"
 )
 
 // unsyncedBatch is a batch that exists only in a segment file, possibly unsynced. The journal has
@@ -15,47 +17,29 @@ type unsyncedBatch struct {
 	crc, epoch     uint32 // the CRC does not cover the leader epoch
 }
 
-// addUnsyncedFromEntry records the batches of an entryWritten.
-func (l *Log) addUnsyncedFromEntry(body []byte) error {
-	if len(body) < largeAppendHeaderBytes+stateRowBytes || (len(body)-largeAppendHeaderBytes)%stateRowBytes != 0 {
-		return errBadLargeAppendEntry
-	}
-	segment := int64(binary.BigEndian.Uint64(body))
-	for rows := body[largeAppendHeaderBytes:]; len(rows) > 0; rows = rows[stateRowBytes:] {
-		l.unsyncedBatches = append(l.unsyncedBatches, parseUnsyncedRow(rows, segment))
-	}
-	return nil
-}
-
-func parseUnsyncedRow(row []byte, segment int64) unsyncedBatch {
-	be := binary.BigEndian
-	return unsyncedBatch{
-		base: int64(be.Uint64(row)), end: int64(be.Uint64(row[8:])), segmentBase: segment,
-		position: int(be.Uint32(row[rowFilePositionOffset:])), size: int(be.Uint32(row[rowSizeOffset:])), crc: be.Uint32(row[rowPositionOffset:]),
-		epoch: be.Uint32(row[rowEpochOffset:]),
-	}
+func (l *Log) addUnsynced(row diskformat.Row, segmentBase int64) {
+	l.unsyncedBatches = append(l.unsyncedBatches, unsyncedBatch{
+		base: row.Base, end: row.End, segmentBase: segmentBase, position: int(row.Position), size: int(row.Size),
+		crc: row.JournalPosition, epoch: uint32(row.Epoch),
+	})
 }
 
 // addUnsyncedFromState records the unsynced batches of a checkpoint state: rows beyond the synced
-// offset saved that have no copy in the journal.
-func (l *Log) addUnsyncedFromState(saved int64, segments []byte, size int, rows []byte) {
-	be := binary.BigEndian
-	var bases []int64
-	for ; len(segments) >= size; segments = segments[size:] {
-		bases = append(bases, int64(be.Uint64(segments)))
+// end that have no copy in the journal.
+func (l *Log) addUnsyncedFromState(state *diskformat.LogState) {
+	for _, s := range state.Segments {
+		l.segmentBases = append(l.segmentBases, s.Base)
 	}
-	l.segmentBases = bases
-	for ; len(rows) >= stateRowBytes; rows = rows[stateRowBytes:] {
-		if int64(be.Uint64(rows[8:])) <= saved || be.Uint32(rows[rowSegmentOffset:]) != 0 || rows[rowFlagsOffset]&rowFlagGap != 0 {
+	for _, row := range state.Tail {
+		if row.End <= state.SyncedEnd || row.JournalSegment != 0 || row.IsLost {
 			continue
 		}
-		base := int64(be.Uint64(rows))
-		n, found := slices.BinarySearch(bases, base)
+		n, found := slices.BinarySearch(l.segmentBases, row.Base)
 		if !found {
 			n--
 		}
 		if n >= 0 {
-			l.unsyncedBatches = append(l.unsyncedBatches, parseUnsyncedRow(rows, bases[n]))
+			l.addUnsynced(row, l.segmentBases[n])
 		}
 	}
 }
@@ -115,7 +99,7 @@ func (w unsyncedBatch) isIntact(file []byte) bool {
 		return false
 	}
 	p := file[w.position : w.position+w.size]
-	length, err := checkBatch(p)
+	length, err := diskformat.CheckBatch(p)
 	return err == nil && length == w.size && binary.BigEndian.Uint32(p[17:]) == w.crc && int64(binary.BigEndian.Uint64(p)) == w.base &&
 		binary.BigEndian.Uint32(p[12:]) == w.epoch
 }

@@ -17,7 +17,10 @@ var (
 	markerName    = regexp.MustCompile(`^start/(\d{20})-(\d+)$`)
 )
 
-const trailerVersion = 1
+const (
+	trailerVersion  = 1
+	abortedTxnBytes = 32
+)
 
 // Object is a parsed object with batches, or a start marker.
 type Object struct {
@@ -73,7 +76,7 @@ func ParseObject(name string, content []byte) (*Object, error) {
 	if first := number(f[6], 16); first != 0 && first != int64(binary.BigEndian.Uint32(content[17:])) {
 		return nil, errors.New("its first batch does not have the CRC in its name")
 	}
-	newest, err := o.readContent(content[:size], &stateReader{rest: content[size:]})
+	newest, err := o.readContent(content[:size], &fieldReader{rest: content[size:]})
 	if err == nil && newest >= 0 && newest != number(f[4], 10) {
 		err = fmt.Errorf("its greatest timestamp is %d", newest)
 	}
@@ -91,7 +94,7 @@ type objectChunk struct {
 
 // readContent reads the batches, compares them with the trailer, and returns their greatest
 // timestamp.
-func (o *Object) readContent(batches []byte, trailer *stateReader) (newest int64, err error) {
+func (o *Object) readContent(batches []byte, trailer *fieldReader) (newest int64, err error) {
 	if trailer.uint(2) != trailerVersion || trailer.uuid() != o.Topic || int32(trailer.uint(4)) != o.Partition {
 		return 0, errors.New("its trailer has another version, topic ID or partition")
 	}
@@ -99,7 +102,7 @@ func (o *Object) readContent(batches []byte, trailer *stateReader) (newest int64
 	for n := trailer.uint(4); n > 0 && trailer.err == nil; n-- {
 		chunks = append(chunks, objectChunk{int64(trailer.uint(8)), int64(trailer.uint(8)), int64(trailer.uint(8)), uint32(trailer.uint(4))})
 	}
-	trailer.take(int(trailer.uint(4)) * stateAbortedTxnBytes)
+	trailer.take(int(trailer.uint(4)) * abortedTxnBytes)
 	trailer.take(int(trailer.uint(4))) // the snapshot
 	if trailer.err != nil || len(trailer.rest) > 0 || len(chunks) == 0 || chunks[0].base != o.Base || chunks[0].position != 0 {
 		return 0, errors.New("its trailer is malformed")

@@ -9,4 +9,9 @@ var (
 		Origin: "an uncleanly elected leader reuses the offsets of uploaded records (rule R12)",
 		Claim:  "C23", Invariant: "UnlikeModel", Package: "core/replica", Profile: "tiered",
 	})
+	ClaimReused = declare(mutant.Entry{
+		Name:   "claim-reused",
+		Origin: "a process's first claim covers all its later uploads, so a backup of it cannot tell that it is stale (rule R9)",
+		Claim:  "C23", Invariant: "StoredWithoutClaim", Package: "core/tier", Profile: "tiered",
+	})
 )

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -322,6 +323,9 @@ func (j *Journal) checkpoint(t *task.Task, b Boundary, until uint64, c checkpoin
 		return err
 	}
 	before := j.lastCheckpoint.oldest
+	if mutant.On(planted.OlderCheckpointForgotten) {
+		before = c.oldest
+	}
 	j.startup.limitsDurable = false
 	c.state = nil
 	j.lastCheckpoint = c

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/internal/ioclass"
+	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
@@ -42,6 +43,9 @@ func (j *Journal) scheduleSync() {
 	case len(j.syncer.dirty) > 0 && j.syncer.timer == nil:
 		j.syncer.timer = j.env.Loop.At(j.env.Loop.Now().Add(syncInterval), func() {
 			j.syncer.timer = nil
+			if mutant.On(planted.SyncTimerLost) {
+				return
+			}
 			j.sync()
 		})
 	}

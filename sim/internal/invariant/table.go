@@ -16,6 +16,13 @@ var table = []Entry{
 
 	// Storage.
 	{"LogStructure", "", safety, inCheck, "Recovery finds exactly what is on disk."},
+	{"DurableOffsetAheadOfDisk", "", safety, inCheck, "A log's durable start and end offsets advance only once their journal entries are durable."},
+	{"UnsyncedDataTrusted", "", safety, inCheck, "Whatever a checkpoint, a journal entry or a handover to Kafka relies on is durable when it is written."},
+	{"NeededDataDestroyed", "", safety, inCheck, "No write, truncation, rename or removal touches what a recovery would need."},
+	{"JournalInconsistent", "", safety, inCheck, "Each commit continues the journal, and each checkpoint equals the replay of the previous one."},
+	{"CommitUnprotected", "", safety, inCheck, "A written commit is soon synced, and then declared durable by a successor."},
+	{"TruncatedWithoutCopy", "", safety, inCheck, "Records are durable in a quarantine file before they are truncated."},
+	{"UnjustifiedCompaction", "", safety, inCheck, "Each replica's compaction removes only superseded, aborted and expired records, and changes none."},
 	{"CleanStop", "CleanShutdownDetected", safety, inCheck, "Recovery detects a clean shutdown."},
 	{"BrokerStarts", "", progress, inBroker, "A broker starts after any crash."},
 	{"RefusalNamesPlace", "CorruptionErrorNamesLocation", safety, inCheck, "An error about corrupt data names its location."},
@@ -135,6 +142,9 @@ var table = []Entry{
 	{"TieredLost", "RemoteRecordLost", safety, inCheck, "An evicted record stays in the object store until the log start offset has passed it."},
 	{"TieredUncommitted", "UncommittedRecordUploaded", safety, inCheck, "An object is well-formed, and holds only committed records below the last stable offset."},
 	{"ObjectChanged", "", safety, inCheck, "The bytes under an object's name never change."},
+	{"EvictedWithoutReadBack", "", safety, inCheck, "A broker evicts only records that it has read from the object store."},
+	{"UnjustifiedObjectDeletion", "", safety, inCheck, "An object is deleted only with its topic or generation, or a delay after its start marker."},
+	{"StoredWithoutClaim", "", safety, inCheck, "A broker stores only what it had committed before a claim."},
 	{"TieringStalled", "", progress, inPhase, "With a healthy object store, closed segments are uploaded and due segments evicted."},
 	{"OrphanedObject", "", progress, inPhase, "Objects below the log start offset, and those of deleted topics, are deleted."},
 

@@ -2,6 +2,7 @@ package view
 
 import (
 	"bytes"
+	"io"
 	"path"
 	"regexp"
 	"slices"
@@ -30,6 +31,7 @@ type Disk interface {
 	BytesIn(path string, take func(size int) []byte) ([]byte, bool)
 	DurableBytesIn(path string, take func(size int) []byte) ([]byte, bool)
 	Peek(path string, take func(size int) []byte) ([]byte, bool)
+	PeekFile(path string, durable bool) *io.SectionReader
 	HasArmedFault() bool
 	HeldResources() simdisk.Resources
 }

@@ -1,0 +1,43 @@
+package diskmodel
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"barnabas/sim/internal/diskformat"
+)
+
+// checkSetAside checks that the records which a truncation removes are durable in a quarantine file
+// (rule S26). A full disk excuses the copy, as do large appends that a power loss may have torn.
+func (m *Monitor) checkSetAside(l *Log, end int64) {
+	from := max(end, l.LocalStart)
+	mayBeTorn := slices.ContainsFunc(l.unsynced, func(b unsyncedBatch) bool { return b.Base <= from && from < b.End })
+	if from >= l.End || m.hasLackedSpace || mayBeTorn || m.MayWaiveCopies {
+		return
+	}
+	ofLog := fmt.Sprintf("-%x-%d-", l.Topic, l.Partition)
+	for _, path := range m.Disk.PeekFiles() {
+		name := strings.TrimPrefix(path, m.Dir+"/")
+		if strings.HasPrefix(name, "quarantine-") && strings.Contains(name, ofLog) && m.hasOffsets(name, from, l.End) {
+			return
+		}
+	}
+	m.reportf(NotSetAside, "offsets %d to %d of %s are truncated, but no durable quarantine file has them", from, l.End-1, l.Name)
+}
+
+// hasOffsets reports whether a durable file has intact batches from one offset to another.
+func (m *Monitor) hasOffsets(name string, from, to int64) bool {
+	file := m.open(name, durable)
+	if file == nil {
+		return false
+	}
+	for p := m.read(file, 0, file.Size()); from < to; {
+		size, err := diskformat.CheckBatch(p)
+		if err != nil || diskformat.ParseBatchHeader(p).Base > from {
+			return false
+		}
+		from, p = max(from, diskformat.ParseBatchHeader(p).End), p[size:]
+	}
+	return true
+}
