@@ -3,6 +3,7 @@ package viewer
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"barnabas/sim"
@@ -17,6 +18,8 @@ type outcome struct {
 	Badge     badge           `json:"badge"`
 	Totals    sim.BatchTotals `json:"totals"`
 	Violation *violation      `json:"violation"` // the first, or nil
+
+	firstLost *sim.Batch // nil if no acknowledged batch was lost
 }
 
 // badge is how the page shows a verdict.
@@ -45,6 +48,9 @@ type violation struct {
 func outcomeOf(result *sim.Result) outcome {
 	o := outcome{Digest: fmt.Sprintf("%016x", result.Digest), Verdict: result.Verdict(), Totals: result.BatchTotals()}
 	o.Badge = cmp.Or(badges[o.Verdict], badge{"warning", string(o.Verdict)})
+	if i := slices.IndexFunc(result.Batches, func(b sim.Batch) bool { return b.Fate == sim.BatchLost }); i >= 0 {
+		o.firstLost = new(result.Batches[i])
+	}
 	if len(result.Violations) > 0 {
 		v := result.Violations[0]
 		o.Violation = &violation{

@@ -34,6 +34,7 @@ type summary struct {
 	From       time.Duration  `json:"from"`
 	End        time.Duration  `json:"end"`
 	Start      start          `json:"start"`
+	Loss       *start         `json:"loss"`    // shows the first acknowledged record that was lost, or is nil
 	Choices    []string       `json:"choices"` // the topics and partitions that a frame can show
 	IsLesson   bool           `json:"is_lesson"`
 	Crashable  []uint64       `json:"crashable"` // the IDs of the clients that a branch can crash
@@ -101,7 +102,10 @@ func record(p *plan.Plan, l *lesson, o sim.Options, at time.Duration) (*run, err
 		r.Totals = sim.BatchTotals{}
 	}
 	r.Choices = choicesOf(t, r.End)
-	r.Start = r.chooseStart(at)
+	r.Start, r.Loss = r.chooseStart(at), r.findLoss()
+	if r.Loss != nil && at == 0 && len(r.Captions) == 0 { // there is no violation, which would have set at
+		r.Start = *r.Loss
+	}
 	if p.Mutant != "" || cmp.Or(p.Variant, sim.StandardVariant) != sim.StandardVariant {
 		err = r.compare(o)
 	}

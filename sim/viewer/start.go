@@ -2,6 +2,7 @@ package viewer
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -45,6 +46,31 @@ func (r *run) chooseStart(at time.Duration) start {
 		s.Offset, s.Record = &about.Offset, r.recordAt(s.Show, about.Offset)
 	}
 	return s
+}
+
+// findLoss returns the moment at which the first lost record disappears, or if its replicas were
+// destroyed, at which it is acknowledged. It returns nil if the recording has no such record.
+func (r *run) findLoss() *start {
+	lost := r.firstLost
+	if lost == nil || r.Scenario != "" {
+		return nil
+	}
+	name := fmt.Sprintf("%s-%d", lost.Topic, lost.Partition)
+	for _, b := range slices.Backward(r.timeline.Batches) { // later leaders may have used the offset again
+		if b.Log.Name != name || lost.Offset < b.Base || lost.Offset >= b.End {
+			continue
+		}
+		life := b.Life(lost.Offset)
+		if !slices.ContainsFunc(life, func(s inspect.Stage) bool { return s.Name == "appended" && s.At <= lost.Acked }) {
+			continue
+		}
+		at := lost.Acked
+		if i := slices.IndexFunc(life, func(s inspect.Stage) bool { return s.Name == "lost" }); i >= 0 {
+			at = life[i].At
+		}
+		return &start{At: min(at, r.End), Show: name, Record: &selection{Batch: b.ID, Offset: lost.Offset}, Offset: &lost.Offset}
+	}
+	return nil
 }
 
 // subject returns the subject of the violation. If the check names none, it is that of the response

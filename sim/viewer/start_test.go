@@ -32,6 +32,30 @@ func TestAFailureWithoutASubjectOpensOnTheResponseThatWasChecked(t *testing.T) {
 	}
 }
 
+func TestALossWithoutAViolationOpensOnALostRecord(t *testing.T) {
+	r := mustOpen(t, new(Viewer), `barnabas plan 1
+seed 1
+virtual 4s
+set durability replicated
+set journal.segment.bytes 2097152
+set default.replication.factor 2
+disk ordered
+disk ordered
+voters 1
+topic orders
+load from 3s batches 20 of 1x100 acks all producers 1 groups 0 timeout 5s
+fault 1 at 3900ms power broker 0 down 10ms
+`)
+	if r.Violation != nil || r.Totals.LostRecords == 0 || r.Start.Record == nil || r.Loss == nil {
+		t.Fatalf("got violation %+v, totals %+v and start %+v, want only a loss", r.Violation, r.Totals, r.Start)
+	}
+	i := slices.IndexFunc(r.timeline.Batches, func(b *inspect.Batch) bool { return b.ID == r.Start.Record.Batch })
+	life := r.timeline.Batches[i].Life(r.Start.Record.Offset)
+	if !slices.ContainsFunc(life, func(s inspect.Stage) bool { return s.Name == "lost" && s.At == r.Start.At }) {
+		t.Errorf("the page opens at %v on a record with the stages %+v, want its loss", r.Start.At, life)
+	}
+}
+
 func TestDiskOperationsCanBeSearched(t *testing.T) {
 	r := mustOpen(t, new(Viewer), oneBroker+"lean\nfault 1 at 1s stop broker 1 down 1s\n"+producer)
 	for _, search := range []string{"", "orders-0/00000000000000000000.log", "journal", "write", "sync directory"} {

@@ -4,7 +4,7 @@ import { find, h, patch } from "./dom.js";
 import { readLink } from "./link.js";
 import { eventPanel, faultPanel, lifePanel, statePanels } from "./panels.js";
 import { stage } from "./stage.js";
-import { ask, changes, close, currentLink, fail, isBusy, isLesson, look, open, state, update } from "./store.js";
+import { ask, changes, close, currentLink, fail, isBusy, isLesson, look, open, showLoss, state, update } from "./store.js";
 import { onKey, transport } from "./transport.js";
 import { sentence, verdict } from "./widgets.js";
 
@@ -41,7 +41,7 @@ function header(run) {
     h("a.brand", { href: "#lessons" }, h("img", { src: "icon.svg", alt: "" }), run ? "Lessons" : "Barnabas"),
     run && [
       h("h1.grow", {}, run.title, run.scenario && `, scenario ${run.scenario}`),
-      h("div.row", {}, verdict(run),
+      h("div.row", {}, verdict(run, run.loss && showLoss),
         h("code.digest", { title: "The digest: a checksum of all events, which barnabas sim replay prints too" }, run.digest),
         h("button", { onclick: () => edit(run) }, "Edit plan"),
         h("button", { onclick: () => download(run) }, "Download plan")),

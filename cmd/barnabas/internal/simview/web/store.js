@@ -114,8 +114,17 @@ export function seek(at) {
  */
 export async function jump(direction, kind) {
   state.isPlaying = false;
+  if (kind === "violation" && !state.run?.violation) return showLoss();
   while (loading) await loading; // the stops are those of the latest frame
   return seek(stop(direction, kind));
+}
+
+/** Moves to the first acknowledged record that was lost, if there is one. */
+export function showLoss() {
+  const loss = state.run?.loss;
+  if (!loss) return Promise.resolve();
+  state.isPlaying = false;
+  return look({ at: loss.at, show: loss.show, search: "", record: loss.record, around: loss.offset });
 }
 
 /**

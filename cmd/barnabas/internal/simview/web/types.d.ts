@@ -21,6 +21,7 @@ interface Run extends Outcome {
   from: number;
   end: number;
   start: { at: number; show: string; record: RecordID | null; offset: number | null; group: string; node: number };
+  loss: Run["start"] | null;
   is_lesson: boolean;
   crashable: number[];
   choices: string[];

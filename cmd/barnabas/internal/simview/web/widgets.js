@@ -35,24 +35,31 @@ export function select(label, options, value, choose) {
   }, options.map(([value, text]) => h("option", { value }, text)));
 }
 
-/** @param {Totals} totals */
-function totalBadges({ planned_records, acked_records, lost_records, unverified_records, longest_wait_ns: wait }) {
+/**
+ * @param {Totals} totals
+ * @param {(() => unknown) | null} showLoss
+ */
+function totalBadges({ planned_records, acked_records, lost_records, unverified_records, longest_wait_ns: wait }, showLoss) {
+  const meaning = "Acknowledged records that the final read did not find, whether or not a guarantee covers them";
   const lowerBound = lost_records > 0 ? `at least ${lost_records} lost` : "losses unknown";
   const tone = lost_records > 0 ? "error" : unverified_records > 0 ? "warning" : "neutral";
   return planned_records > 0 && h("span.row.totals", {},
     h("span.badge.neutral", { title: "The records of the plan's producers, in the whole run" },
       `${acked_records} of ${planned_records} acknowledged`),
-    h(`span.badge.${tone}`, { title: "Acknowledged records that the final read did not find, whether or not a guarantee covers them" },
+    h(`${showLoss ? "button" : "span"}.badge.${tone}`, showLoss ? { title: `${meaning}. Show the first.`, onclick: showLoss } : { title: meaning },
       unverified_records > 0 ? lowerBound : `${lost_records} lost`),
     wait > 0 && h("span.badge.neutral", { title: "From a batch's planned time to its acknowledgment, or without one to the end" },
       `longest wait ${wait < 1e9 ? `${Number((wait / 1e6).toPrecision(3))} ms` : seconds(wait, 1)}`));
 }
 
-/** @param {Outcome} outcome */
-export function verdict({ badge, totals }) {
+/**
+ * @param {Outcome} outcome
+ * @param {(() => unknown) | null} [showLoss] what a click on the lost records does
+ */
+export function verdict({ badge, totals }, showLoss = null) {
   return [
     h(`span.badge.verdict.${badge.tone}`, { title: "What the checkers found in the whole run" }, badge.text),
-    totalBadges(totals),
+    totalBadges(totals, showLoss),
   ];
 }
 
