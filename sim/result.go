@@ -160,6 +160,7 @@ type Result struct {
 	Measurements *Measurements
 	// Batches requires Options.KeepBatches. It has the batches that were due before the run ended.
 	Batches []Batch
+	Load    *LoadResult // nil unless the plan has a load
 
 	// Checked counts what the checks of the history have covered.
 	Checked linearizability.Checked

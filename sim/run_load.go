@@ -19,6 +19,10 @@ import (
 // final read may stall for as long.
 const loadDrainTimeout = 30 * time.Second
 
+// LoadResult is what a run with a load has measured besides its batches.
+// "go doc barnabas/sim/internal/load.Result" describes the fields.
+type LoadResult = load.Result
+
 // loadSimulation runs a plan with a load. It omits the checkers, which rely on the fault budget and on
 // the short timeouts of generated plans.
 type loadSimulation struct {
@@ -31,9 +35,10 @@ func runLoad(p *plan.Plan, o Options) Result {
 	s.start()
 	defer s.machines.Release()
 	s.advance(instant(p.Load.From))
-	s.load.CheckReady()
+	s.load.Begin()
 	sentBefore := s.machines.Network.Sent
 	s.advance(instant(p.Virtual))
+	s.load.End()
 	if o.Measure && s.elapsed() >= p.Virtual {
 		s.result.Measurements = &Measurements{BytesSent: s.machines.Network.Sent - sentBefore}
 	}
@@ -41,7 +46,13 @@ func runLoad(p *plan.Plan, o Options) Result {
 		s.advance(s.Now().Add(view.PollInterval))
 	}
 	end := s.elapsed()
+	s.result.Load = s.load.Result()
 	batches := s.batchesOf(s.load.Rows, end, s.readAll())
+	for i, b := range batches {
+		if b.Acked > 0 && s.load.IsDestroyed(b.Partition) {
+			batches[i].Fate = BatchLost
+		}
+	}
 	s.reportBatches(batches)
 	s.checkBatches(batches)
 
@@ -59,7 +70,8 @@ func runLoad(p *plan.Plan, o Options) Result {
 func (s *loadSimulation) start() {
 	s.machines.Events = loadObserver{observer{s.simulation}}
 	s.ledger.Violate = s.reportViolation // clients observe a loss, so it is reported in black-box mode too
-	s.machines.Build(s.brokerConfigs())
+	configs, _ := load.Configs(s.Plan) // checkLoad has validated them
+	s.machines.Build(configs)
 	s.machines.Network.OnDelay = nil // no check needs an excuse
 	s.kernel.Trace = func(kernel.Event, task.Input) {}
 	s.attachEventLog()
@@ -73,6 +85,9 @@ func (s *loadSimulation) start() {
 	// A batch causes a few events on each node that gets it, and a backlog can arrive within a second.
 	l := s.Plan.Load
 	events := 20 * uint64(l.Batches) * uint64(s.Plan.Brokers()+l.Groups+2)
+	if l.Members != nil { // each member fetches from each broker
+		events += 100 * uint64(l.Groups*l.Members.Count*s.Plan.Brokers()) * uint64(s.Plan.Virtual/time.Second)
+	}
 	s.budget.total += events
 	s.budget.perSecond += events
 	s.load = load.Start(s.machines)
@@ -127,8 +142,9 @@ func (s *loadSimulation) checkBatches(batches []Batch) {
 	s.result.Acked = uint64(totals.AckedRecords / s.Plan.Load.Records)
 	mayLose := !s.isDurableAck(s.Plan.Load.Acks) || s.Config().Bool("unclean.leader.election.enable") ||
 		s.IsReplicated() && nemesis.Has[*nemesis.PowerLoss](s.Plan)
-	if totals.LostRecords > 0 && !mayLose {
-		b := batches[slices.IndexFunc(batches, func(b Batch) bool { return b.Fate == BatchLost })]
+	first := slices.IndexFunc(batches, func(b Batch) bool { return b.Fate == BatchLost && !s.load.IsDestroyed(b.Partition) })
+	if first >= 0 && !mayLose {
+		b := batches[first]
 		s.ledger.ReportLostBatch(ledger.Partition{Topic: b.Topic, Index: b.Partition}, b.Offset, b.Acked, totals.LostRecords)
 	}
 }

@@ -12,15 +12,23 @@ import (
 // brokers and records that were lost against the guarantees.
 type Load struct {
 	From                 time.Duration // the batches are due at random times from here to Plan.Virtual
-	Batches              int
-	Records, RecordBytes int   // of each batch
-	Acks                 int16 // -1 or 1
+	Batches              int           // as the application sends them; producers may merge them
+	Records, RecordBytes int           // of each batch
+	Acks                 int16         // -1 or 1
 	Producers            int
 	Groups               int           // each reads all partitions
 	Timeout              time.Duration // of a request
 	BacklogAt            time.Duration // when one more consumer begins at the log start; 0 means never
 
-	Zones          int             // controllers, brokers, producers and groups each take them in turn
+	// By default, each batch has a random key, and so goes to a random partition.
+	HasNoKeys     bool // the producers choose the partitions
+	HotKeyPercent int  // the share of the batches that have the same key, which belongs to partition 0
+
+	Clients *LoadClients
+	Members *LoadMembers
+	Faults  []LoadFault
+
+	Zones          int             // controllers, brokers, producers and consumers each take them in turn
 	LocalRoundTrip time.Duration   // within a zone
 	RoundTrips     []time.Duration // for each pair of zones, in the order 1-2, 1-3, …, 2-3, …
 }
@@ -38,7 +46,13 @@ func (l *Load) clone() *Load {
 		return nil
 	}
 	c := *l
-	c.RoundTrips = slices.Clone(l.RoundTrips)
+	c.RoundTrips, c.Faults = slices.Clone(l.RoundTrips), slices.Clone(l.Faults)
+	if l.Clients != nil {
+		c.Clients = new(*l.Clients)
+	}
+	if l.Members != nil {
+		c.Members = new(*l.Members)
+	}
 	return &c
 }
 
@@ -53,12 +67,17 @@ func (w *writer) load(l *Load) {
 	if l.BacklogAt != 0 {
 		words = append(words, "backlog-at", l.BacklogAt)
 	}
+	words = append(words, flagWord("no-keys", l.HasNoKeys))
+	if l.HotKeyPercent != 0 {
+		words = append(words, "hot-key", l.HotKeyPercent)
+	}
 	w.line(words...)
 	words = []any{"zones", l.Zones, "local-rtt", l.LocalRoundTrip, flagWord("rtt", len(l.RoundTrips) > 0)}
 	for _, roundTrip := range l.RoundTrips {
 		words = append(words, roundTrip)
 	}
 	w.line(words...)
+	w.loadClients(l)
 }
 
 func (l *lineScanner) load() *Load {
@@ -83,6 +102,10 @@ func (l *lineScanner) load() *Load {
 	if l.accept("backlog-at") {
 		load.BacklogAt = l.duration()
 	}
+	load.HasNoKeys = l.accept("no-keys")
+	if !load.HasNoKeys && l.accept("hot-key") {
+		load.HotKeyPercent = int(l.unsigned(100))
+	}
 	switch {
 	case min(load.Batches, load.Records, load.Producers) == 0:
 		l.failf("a load needs at least one batch, record and producer")
@@ -95,10 +118,6 @@ func (l *lineScanner) load() *Load {
 }
 
 func (l *lineScanner) zones(load *Load) {
-	if load == nil {
-		l.failf("zones without a preceding load line")
-		return
-	}
 	load.Zones, load.RoundTrips = int(l.unsigned(maxZones)), nil
 	l.expect("local-rtt")
 	load.LocalRoundTrip = l.duration()

@@ -128,8 +128,8 @@ func (r *parser) parseLine(l *lineScanner) {
 		p.Topics = append(p.Topics, l.name())
 	case "load":
 		p.Load = l.load()
-	case "zones":
-		l.zones(p.Load)
+	case "zones", "load-clients", "load-members", "load-fault":
+		l.loadPart(l.keyword, p.Load)
 	case "fault-slots":
 		p.FaultSlots = int(l.unsigned(1 << 30))
 	case "fault":

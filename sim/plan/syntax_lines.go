@@ -56,13 +56,31 @@ func runLines() []lineSyntax {
 			"After the clients, this fault lasts until the cluster has made progress. Broker 0 is the active controller.",
 		},
 		{
-			"load from TIME batches N of RECORDSxBYTES acks all|-1|1 producers N groups N timeout DURATION [backlog-at TIME]",
+			"load from TIME batches N of RECORDSxBYTES acks all|-1|1 producers N groups N timeout DURATION [backlog-at TIME] " +
+				"[no-keys | hot-key PERCENT]",
 			"load from 5s batches 500 of 10x100 acks all producers 3 groups 1 timeout 5s",
 			"Replaces the clients with the load of sim compare. No fault is skipped, and only lost records and failed brokers are checked.",
 		},
 		{
 			"zones N local-rtt DURATION [rtt DURATION...]", "zones 3 local-rtt 200us rtt 2ms 30ms 30ms",
 			"Spreads the nodes and clients of the load over zones, with a round-trip time for each pair: 1-2, 1-3, 2-3.",
+		},
+		{
+			"load-clients java|librdkafka|franz-go linger DURATION batch-bytes N buffer-bytes N in-flight N delivery-timeout DURATION " +
+				"backoff DURATION to DURATION fetch-wait DURATION fetch-bytes N [idempotent] [transactions DURATION]",
+			"load-clients java linger 5ms batch-bytes 16384 buffer-bytes 33554432 in-flight 5 delivery-timeout 2m " +
+				"backoff 100ms to 1s fetch-wait 500ms fetch-bytes 1 idempotent",
+			"Configures the load's clients. A buffer or a delivery timeout of 0 sets no limit. Without the line, producers merge no batches.",
+		},
+		{
+			"load-members N classic|cooperative|consumer join TIME every DURATION processing DURATION poll-records N " +
+				"commit DURATION heartbeat DURATION session DURATION",
+			"load-members 3 classic join 1s every 100ms processing 1ms poll-records 500 commit 5s heartbeat 3s session 45s",
+			"Gives each group of the load members, which start one after another. The processing time is that of a record.",
+		},
+		{
+			"load-fault at TIME destroy|kill|stop|join N [down DURATION]", "load-fault at 8s stop 2 down 1s",
+			"Destroys node N with its disk, or kills, stops or first starts member N of each group.",
 		},
 		{"disaster SEED", "disaster 1", "Damages a copy of the final cluster beyond the fault budget, and follows the brokers' advice."},
 		{"scenario NAME SEED [all-knobs]", "scenario groups-classic 1", "Runs a scripted test in a cluster of its own."},

@@ -32,12 +32,18 @@ func (m *Machine) SetLimits(l Limits) {
 	m.device.Limits = l
 }
 
+// DeviceTime returns how much time the operations so far have used of the bandwidth and of the IOPS.
+func (m *Machine) DeviceTime() (bandwidth, iops time.Duration) {
+	return m.device.bytesTime, m.device.requestsTime
+}
+
 // device is the queue of a disk with Limits. It determines only when operations complete.
 type device struct {
 	Limits
 	// bytesDoneAt and requestsDoneAt are when each limit will have admitted all queued work.
 	bytesDoneAt, requestsDoneAt task.Instant
 	lastDue                     task.Instant
+	bytesTime, requestsTime     time.Duration
 	cache                       pageCache
 	journal                     fileSystemJournal
 }
@@ -63,21 +69,23 @@ func (d *device) submit(o *operation, now task.Instant) task.Instant {
 	if w.requests == 0 {
 		return now
 	}
-	admit := func(doneAt task.Instant, amount, perSecond int64) task.Instant {
+	admit := func(doneAt task.Instant, used *time.Duration, amount, perSecond int64) task.Instant {
 		if perSecond == 0 {
 			return doneAt
 		}
-		return max(doneAt, now.Add(-burstAllowance)).Add(time.Duration(amount) * time.Second / time.Duration(perSecond))
+		cost := time.Duration(amount) * time.Second / time.Duration(perSecond)
+		*used += cost
+		return max(doneAt, now.Add(-burstAllowance)).Add(cost)
 	}
-	d.bytesDoneAt = admit(d.bytesDoneAt, w.blocks*env.BlockBytes, d.BytesPerSecond)
-	d.requestsDoneAt = admit(d.requestsDoneAt, w.requests, d.IOPS)
+	d.bytesDoneAt = admit(d.bytesDoneAt, &d.bytesTime, w.blocks*env.BlockBytes, d.BytesPerSecond)
+	d.requestsDoneAt = admit(d.requestsDoneAt, &d.requestsTime, w.requests, d.IOPS)
 	d.lastDue = max(d.lastDue, max(now, d.bytesDoneAt, d.requestsDoneAt).Add(d.Latency))
 	return d.lastDue
 }
 
 // crash empties the queue, because a crash decides the outcome of all operations in flight.
 func (d *device) crash(kind Crash) {
-	*d = device{Limits: d.Limits, cache: d.cache}
+	*d = device{Limits: d.Limits, cache: d.cache, bytesTime: d.bytesTime, requestsTime: d.requestsTime}
 	if kind == PowerLoss {
 		d.cache = pageCache{}
 	}

@@ -143,6 +143,9 @@ func (e *connEnd) dequeue(c *chunk, size int) (done int) {
 	e.inFlight += size
 	e.bytesSent += int64(size)
 	e.host.network.Sent += uint64(size)
+	if onSent := e.host.network.OnSent; onSent != nil {
+		onSent(e.host.node, e.peer.host.node, size)
+	}
 	used := 0
 	for used < len(e.sendQueue) {
 		o := &e.sendQueue[used]

@@ -124,6 +124,8 @@ type Network struct {
 	// LinkDelay, if set, returns the mean latency from one node to another, in place of that of Faults. A
 	// twentieth of it is random.
 	LinkDelay func(from, to *kernel.Node) time.Duration
+	// OnSent, if set, is called for all bytes that Sent counts.
+	OnSent func(from, to *kernel.Node, bytes int)
 	// Sent counts the bytes transmitted on all connections.
 	Sent uint64
 	// DialTimeout is how long a dial waits for a reply.

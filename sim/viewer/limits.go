@@ -59,6 +59,10 @@ func parseUntrusted(text string) (*plan.Plan, error) {
 	limit("rounds", len(p.Rounds), maxRounds)
 	if l := p.Load; l != nil {
 		limit("clients", l.Producers+l.Groups, maxClients)
+		if l.Members != nil {
+			limit("clients", l.Producers+l.Groups*l.Members.Count, maxClients)
+		}
+		limit("faults", len(p.Faults)+len(l.Faults), maxFaults)
 		limit("batches", l.Batches, maxOperations)
 		limit("bytes of records", l.Batches*l.Records*(l.RecordBytes+recordOverhead), maxRecordBytes)
 	}

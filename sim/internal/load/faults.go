@@ -2,6 +2,7 @@ package load
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"barnabas/core/task"
@@ -30,7 +31,8 @@ type node struct {
 	downUntil task.Instant
 }
 
-func scheduleFaults(c *machine.Cluster) {
+func (r *Run) scheduleFaults() {
+	c := r.cluster
 	for _, b := range c.Brokers {
 		n := &node{Broker: b, cluster: c}
 		for _, f := range c.Plan.Faults {
@@ -38,7 +40,48 @@ func scheduleFaults(c *machine.Cluster) {
 				c.Kernel.At(task.Instant(f.At), func() { n.inject(nemesis.Decode(f)) })
 			}
 		}
+		for _, f := range r.spec.Faults {
+			if f.Action == "destroy" && f.Target == int(b.ID) {
+				c.Kernel.At(task.Instant(f.At), func() { r.destroy(n) })
+			}
+		}
 	}
+}
+
+// destroy is a power loss from which the machine never recovers.
+func (r *Run) destroy(n *node) {
+	const forever = 10_000 * time.Hour
+	if n.downUntil == task.Never {
+		return
+	}
+	r.cluster.CountFault("P2")
+	r.cluster.TraceFault(n.Lane(), "is destroyed with its disk")
+	n.Partition(n.peers(plan.FromAll, 0), machine.BothWays, forever)
+	n.downUntil, r.isDestroyed[n.ID] = task.Never, true
+	if n.Alive() {
+		n.Kill(true)
+	}
+}
+
+// IsDestroyed reports whether all replicas of a partition were destroyed.
+func (r *Run) IsDestroyed(partition int32) bool {
+	return !slices.ContainsFunc(r.replicas[partition], func(id int32) bool { return !r.isDestroyed[id] })
+}
+
+// firstFaultAt returns the time of the first fault of a node, or the end of the load.
+func (r *Run) firstFaultAt() time.Duration {
+	first := r.cluster.Plan.Virtual
+	for _, f := range r.cluster.Plan.Faults {
+		if isHardware := f.Kind == plan.ThrottleDisk && f.For == 0; !isHardware {
+			first = min(first, f.At)
+		}
+	}
+	for _, f := range r.spec.Faults {
+		if f.Action == "destroy" {
+			first = min(first, f.At)
+		}
+	}
+	return first
 }
 
 // clip shortens a fault that begins now, so that it ends with the load at the latest.
@@ -47,6 +90,9 @@ func (n *node) clip(d time.Duration) time.Duration {
 }
 
 func (n *node) inject(f nemesis.Fault) {
+	if n.downUntil == task.Never {
+		return
+	}
 	c := n.cluster
 	endOf := func(d time.Duration) task.Instant { return c.Now().Add(n.clip(d)) }
 	switch f := f.(type) {

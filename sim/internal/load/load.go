@@ -2,12 +2,16 @@
 // instead of testing it.
 //
 // The clients of package client provoke bugs: they resend early, switch connections and give up. Those
-// of this package behave like production clients. Likewise, package nemesis withholds a fault if the
-// cluster's state makes it too harmful, whereas here each fault happens at its planned time. Plans that
-// differ only in their configs or hardware therefore get the same batches and the same faults.
+// of this package behave like the production clients of library.go. Likewise, package nemesis withholds
+// a fault if the cluster's state makes it too harmful, whereas here each fault happens at its planned
+// time. Plans that differ only in their configs or hardware therefore get the same rows and faults.
+//
+// A row is what the plan calls a batch: the records that the application sends at once. A producer
+// merges rows into record batches, but never splits one.
 package load
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -28,13 +32,19 @@ type Run struct {
 
 	cluster     *machine.Cluster
 	spec        *plan.Load
+	clients     plan.LoadClients
+	library     library
 	topic       string
+	replicas    [][]int32 // by partition
+	isDestroyed map[int32]bool
 	partitions  int
 	zoneOfNode  map[int]int
 	producers   []*producer
-	consumers   []*consumer
+	groups      []*group
+	backlog     *consumer // nil without a backlog reader
 	finalReader *consumer
-	unacked     int
+	unfinished  int // rows that were neither acknowledged nor given up
+	meter       meter
 }
 
 // The first key of each use of rng.StreamLoad.
@@ -43,14 +53,18 @@ const (
 	keyProducer
 	keyPartition
 	keyBackoff
+	keyHot
+	keySticky
 )
 
 // Start starts the brokers and the clients of a cluster that was just built, and schedules the faults.
 func Start(c *machine.Cluster) *Run {
 	r := &Run{
 		cluster: c, spec: c.Plan.Load, topic: c.Plan.Topics[0], partitions: int(planinfo.PartitionsPerTopic(c.Plan)),
-		zoneOfNode: make(map[int]int), unacked: c.Plan.Load.Batches,
+		zoneOfNode: make(map[int]int), unfinished: c.Plan.Load.Batches, isDestroyed: make(map[int32]bool), clients: clientsOf(c.Plan.Load),
 	}
+	r.library = libraries[r.clients.Library]
+	r.replicas = assignReplicas(c.Plan, c.DataBrokerIDs(), r.partitions, int(c.Config().Int(machine.ReplicationFactorConfig)))
 	r.planBatches()
 	c.Network.LinkDelay = r.linkDelay
 	for _, b := range c.Brokers {
@@ -59,10 +73,10 @@ func Start(c *machine.Cluster) *Run {
 		b.Open(b.Start())
 	}
 	for i := range r.spec.Producers {
-		r.producers = append(r.producers, startProducer(r.newClient(i)))
+		r.producers = append(r.producers, startProducer(r.newClient(r.newHost(i))))
 	}
 	r.startConsumers()
-	scheduleFaults(c)
+	r.scheduleFaults()
 	return r
 }
 
@@ -77,10 +91,13 @@ func (r *Run) planBatches() {
 	}
 	slices.Sort(times)
 	for i, due := range times {
+		partition := int(random(int64(r.partitions), keyPartition, i)) // without keys, the producer replaces it
+		if random(100, keyHot, i) < uint64(r.spec.HotKeyPercent) {
+			partition = 0
+		}
 		r.Rows = append(r.Rows, &outcome.Row{
-			Client:    1 + random(int64(r.spec.Producers), keyProducer, i),
-			Partition: r.partition(int(random(int64(r.partitions), keyPartition, i))),
-			Records:   r.spec.Records, Acks: r.spec.Acks, Due: due, Offset: -1, Epoch: -1,
+			Client: 1 + random(int64(r.spec.Producers), keyProducer, i), Partition: r.partition(partition),
+			Records: r.spec.Records, Acks: r.spec.Acks, Due: due, Offset: -1, Epoch: -1,
 		})
 	}
 }
@@ -88,7 +105,7 @@ func (r *Run) planBatches() {
 func (r *Run) startConsumers() {
 	receipts := make([]int, len(r.Rows))
 	for i := range r.spec.Groups {
-		r.consumers = append(r.consumers, startConsumer(r.newClient(i), 0, func(row int) {
+		r.groups = append(r.groups, r.startGroup(i, func(row int) {
 			receipts[row]++
 			if receipts[row] == r.spec.Groups {
 				r.Rows[row].Consumed = r.now()
@@ -96,8 +113,9 @@ func (r *Run) startConsumers() {
 		}))
 	}
 	if r.spec.BacklogAt > 0 {
-		onBatch := func(row int) { r.Rows[row].Replayed = r.now() }
-		r.consumers = append(r.consumers, startConsumer(r.newClient(0), r.spec.BacklogAt, onBatch))
+		r.backlog = startReader(r.newClient(r.newHost(0)), r.spec.BacklogAt, func(row int) {
+			r.Rows[row].Replayed = cmp.Or(r.Rows[row].Replayed, r.now())
+		})
 	}
 }
 
@@ -107,25 +125,30 @@ func (r *Run) partition(index int) ledger.Partition {
 	return ledger.Partition{Topic: r.topic, Index: int32(index)}
 }
 
-// CheckReady sets Err unless all producers can send. The load would measure the first start otherwise.
-func (r *Run) CheckReady() {
-	if r.Err == nil && slices.ContainsFunc(r.producers, func(p *producer) bool { return !p.isReady }) {
-		r.Err = fmt.Errorf("the cluster is not ready when the load begins at %v; it needs a longer warm-up", r.spec.From)
+// Begin starts the measurements. It sets Err unless all clients are ready, because the load would
+// otherwise measure the first start.
+func (r *Run) Begin() {
+	r.startMeter()
+	isReady := !slices.ContainsFunc(r.producers, func(p *producer) bool { return !p.isReady }) &&
+		!slices.ContainsFunc(r.groups, func(g *group) bool { return !g.isBalanced() })
+	if r.Err == nil && !isReady {
+		r.Err = fmt.Errorf("the cluster or a group is not ready when the load begins at %v; it needs a longer warm-up", r.spec.From)
 	}
 }
 
 // EndFunc returns the log end offset of a partition's leader, or -1 if it has no leader.
 type EndFunc func(ledger.Partition) int64
 
-// IsDrained reports whether all batches are acknowledged, and all consumers are at the end.
+// IsDrained reports whether the producers have finished all rows, and all consumers are at the end.
 func (r *Run) IsDrained(endOf EndFunc) bool {
-	return r.unacked == 0 && !slices.ContainsFunc(r.consumers, func(c *consumer) bool { return !c.isAtEnd(endOf) })
+	return r.unfinished == 0 && (r.backlog == nil || r.backlog.isAtEnd(endOf)) &&
+		!slices.ContainsFunc(r.groups, func(g *group) bool { return !g.isAtEnd(endOf) })
 }
 
 // StartFinalRead replaces all clients with one that reads every partition from its start.
 func (r *Run) StartFinalRead() {
 	r.cluster.KillClients()
-	r.finalReader = startConsumer(r.newClient(0), 0, func(row int) { r.Rows[row].IsInFinalRead = true })
+	r.finalReader = startReader(r.newClient(r.newHost(0)), 0, func(row int) { r.Rows[row].IsInFinalRead = true })
 }
 
 // FinalRead returns the positions of the final reader, and whether it is at the end.

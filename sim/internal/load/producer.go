@@ -1,7 +1,9 @@
 package load
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"barnabas/core/protocol"
@@ -9,24 +11,28 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/core/wire"
-	"barnabas/sim/internal/machine"
 	"barnabas/sim/ledger"
 )
 
-// The Java client's max.in.flight.requests.per.connection and max.request.size.
-const (
-	maxInFlight     = 5
-	maxRequestBytes = 1 << 20
-)
+// maxBrokerTimeout bounds the timeout in a Produce request. librdkafka's own timeout is twice as long.
+const maxBrokerTimeout = 30 * time.Second
 
-// producer has one connection to each broker. A request carries one batch of each partition that has
-// any. The producer buffers without limit, never gives up, and is idempotent with acks=all.
+// producer has one connection to each broker. Its task is the application, which appends rows to the
+// accumulator. Callbacks send the batches.
 type producer struct {
 	*client
 	producerID int64
 	isReady    bool
 	queues     []queue // by partition
 	conns      []*producerConn
+	sticky     sticky
+	txn        *transaction // nil without transactions
+
+	bufferedBytes, bufferedRecords int
+	isFlushing                     bool // the application waits, so batches do not linger
+	batchFinished                  *task.Signal
+	timer                          *task.Timer // calls flush at timerAt
+	timerAt                        task.Instant
 }
 
 type producerConn struct {
@@ -34,38 +40,36 @@ type producerConn struct {
 	broker        int32
 	inFlight      int
 	nextPartition int // where the next request begins, so that full requests starve no partition
-}
 
-// queue has the batches of a partition, from the oldest one without an acknowledgment.
-type queue struct {
-	rows     []int // indexes of Run.Rows
-	sent     int   // how many of rows were sent since the last retry
-	inFlight int
-	sentTo   leader
-	epoch    int16
-	sequence int32 // of rows[0]
-
-	isHealthy     bool // the last response was a success; otherwise one batch is sent at a time
-	needsRetry    bool
-	needsNewEpoch bool
-	retryAt       task.Instant
+	needsHandshake bool // the connection has failed
+	handshakes     int  // that have failed since
+	handshakeAt    task.Instant
 }
 
 func startProducer(c *client) *producer {
-	p := &producer{client: c, producerID: record.NoProducer, queues: make([]queue, c.run.partitions)}
+	p := &producer{
+		client: c, producerID: record.NoProducer, queues: make([]queue, c.run.partitions),
+		batchFinished: task.NewSignal(c.env.Loop), timerAt: task.Never,
+	}
 	for _, broker := range c.brokers {
 		p.conns = append(p.conns, &producerConn{Peer: c.connect(broker), broker: broker})
 	}
 	c.onMetadata = func() { c.env.Loop.Later(p.flush) }
+	var rows []int
+	for i, row := range c.run.Rows {
+		if row.Client == c.id {
+			rows = append(rows, i)
+		}
+	}
 	c.env.Loop.Go("produce", func(t *task.Task) {
 		p.prepare(t)
-		for i, row := range c.run.Rows {
-			if row.Client == c.id {
-				t.Sleep(task.Instant(row.Due))
-				q := &p.queues[row.Partition.Index]
-				q.rows = append(q.rows, i)
-				p.flush()
-			}
+		if p.txn != nil {
+			p.transact(t, rows)
+			return
+		}
+		for _, row := range rows {
+			t.Sleep(task.Instant(c.run.Rows[row].Due))
+			p.append(t, row)
 		}
 	})
 	return p
@@ -76,19 +80,24 @@ func (p *producer) prepare(t *task.Task) {
 	if p.id == 1 {
 		p.createTopic(t)
 	}
-	for !p.knowsAllLeaders() {
-		t.Sleep(p.afterBackoff())
-	}
-	if p.run.spec.Acks == -1 {
+	p.poll(t, p.knowsAllLeaders)
+	switch {
+	case p.run.clients.TransactionLength > 0:
+		p.txn = &transaction{coordinator: coordinator{client: p.client, key: fmt.Sprint("load-", p.id), keyType: transactionKey}}
+		p.initTransactions(t)
+	case p.run.clients.IsIdempotent:
 		p.askAny(t, protocoltest.InitProducerID("", time.Minute), 4, func(m protocol.Message) bool {
 			response := m.(*protocol.InitProducerIdResponse)
 			p.producerID = response.ProducerId
 			return response.ErrorCode == protocol.ErrNone
 		})
 	}
+	var handshakes []*task.Pending[*wire.Reply]
 	for _, conn := range p.conns {
-		reply, err := p.send(conn.Peer, &protocol.ApiVersionsRequest{}, 0).Wait(t)
-		if err == nil {
+		handshakes = append(handshakes, p.handshake(conn.Peer))
+	}
+	for _, handshake := range handshakes {
+		if reply, err := handshake.Wait(t); err == nil {
 			reply.Release()
 		}
 	}
@@ -98,87 +107,202 @@ func (p *producer) prepare(t *task.Task) {
 func (p *producer) createTopic(t *task.Task) {
 	c := p.run.cluster
 	for _, b := range c.Brokers { // a broker that is still fenced would not lead its partitions
-		for !b.Up || c.IsCluster() && c.Plan.Keeps(int(b.ID)) && c.IsFenced(b.ID) {
-			t.Sleep(p.afterBackoff())
-		}
+		p.poll(t, func() bool { return b.Up && !(c.IsCluster() && c.Plan.Keeps(int(b.ID)) && c.IsFenced(b.ID)) })
 	}
-	replicas := assignReplicas(c.Plan, p.brokers, p.run.partitions, int(c.Config().Int(machine.ReplicationFactorConfig)))
-	p.askAny(t, protocoltest.CreateAssignedTopic(p.run.topic, replicas), 7, func(m protocol.Message) bool {
+	p.askAny(t, protocoltest.CreateAssignedTopic(p.run.topic, p.run.replicas), 7, func(m protocol.Message) bool {
 		code := m.(*protocol.CreateTopicsResponse).Topics[0].ErrorCode
 		return code == protocol.ErrNone || code == protocol.ErrTopicAlreadyExists
 	})
 }
 
-// flush sends all that the limits allow.
+// flush gives up the batches that have expired, and sends all that the limits allow.
 func (p *producer) flush() {
+	for i := range p.queues {
+		p.expire(&p.queues[i])
+	}
 	for _, conn := range p.conns {
-		for conn.inFlight < maxInFlight {
-			data, rows := p.takeBatches(conn)
-			if len(rows) == 0 {
+		for conn.inFlight < p.run.clients.MaxInFlight && p.hasReadyBatch(conn) {
+			if conn.needsHandshake {
+				p.reconnect(conn)
 				break
 			}
-			p.produce(conn, data, rows)
+			p.produce(conn, p.takeBatches(conn))
 		}
 	}
 }
 
-// canSend reports whether the queue has a batch for the leader. A new leader needs no backoff.
-func (q *queue) canSend(to leader, now task.Instant) bool {
-	switch {
-	case q.sent == len(q.rows):
+// hasPassed reports whether the time has come, and otherwise schedules a flush for it.
+func (p *producer) hasPassed(at task.Instant) bool {
+	if at > p.now() && at < p.timerAt {
+		p.timer.Stop()
+		p.timerAt, p.timer = at, p.env.Loop.At(at, func() {
+			p.timerAt, p.timer = task.Never, nil
+			p.flush()
+		})
+	}
+	return at <= p.now()
+}
+
+func (p *producer) hasExpired(b *batch) bool {
+	timeout := p.run.clients.DeliveryTimeout
+	return timeout > 0 && p.hasPassed(b.createdAt.Add(timeout))
+}
+
+// expire gives up the batches that have expired or belong to a failed transaction. One that is in flight
+// is given up with its response.
+func (p *producer) expire(q *queue) {
+	for b := q.next(); b != nil && (p.hasExpired(b) || p.txn != nil && p.txn.hasFailed); b = q.next() {
+		p.giveUp(q, b)
+	}
+}
+
+func (p *producer) giveUp(q *queue, b *batch) {
+	p.remove(q, b)
+	if p.txn != nil {
+		p.txn.hasFailed = true
+		return
+	}
+	q.needsNewEpoch = q.needsNewEpoch || b.hasSequence // the leader may lack its sequence numbers
+	p.run.unfinished -= len(b.rows)
+	p.run.meter.result.ExpiredRecords += b.records
+}
+
+// canSend reports whether the partition has a batch that the connection may take, lingering or not. A
+// new leader needs no backoff.
+func (p *producer) canSend(partition int, conn *producerConn) bool {
+	q, to := &p.queues[partition], p.leaders[partition]
+	switch limit := p.run.library.maxInFlightRecords; {
+	case to.broker != conn.broker || q.unsent() == 0:
+		return false
+	case p.run.clients.IsIdempotent && limit > 0 && q.inFlightRecords >= limit:
 		return false
 	case q.inFlight > 0:
-		return q.isHealthy && !q.needsRetry && to.broker == q.sentTo.broker
+		return q.isHealthy && !q.needsRetry && !q.needsNewEpoch && to.broker == q.sentTo.broker
 	}
-	return now >= q.retryAt || to != q.sentTo
+	return to != q.sentTo || p.hasPassed(q.retryAt)
 }
 
-// takeBatches returns the content of the connection's next request.
-func (p *producer) takeBatches(conn *producerConn) (data []protocol.PartitionProduceData, rows []int) {
-	maxBatches := max(1, maxRequestBytes/(p.run.spec.Records*p.run.spec.RecordBytes))
-	for tried := 0; tried < len(p.queues) && len(rows) < maxBatches; tried++ {
-		index := conn.nextPartition
-		conn.nextPartition = (index + 1) % len(p.queues)
-		q, to := &p.queues[index], p.leaders[index]
-		if to.broker != conn.broker || !q.canSend(to, p.env.Loop.Now()) {
-			continue
+// isReadyToSend reports whether the partition's next batch is a reason to send a request.
+func (p *producer) isReadyToSend(partition int, conn *producerConn) bool {
+	if !p.canSend(partition, conn) {
+		return false
+	}
+	b := p.queues[partition].next()
+	return b.isClosed || p.isFlushing || p.hasPassed(b.createdAt.Add(p.run.clients.Linger))
+}
+
+func (p *producer) hasReadyBatch(conn *producerConn) bool {
+	for partition := range p.queues {
+		if p.isReadyToSend(partition, conn) {
+			return true
 		}
-		data = append(data, protocol.PartitionProduceData{Index: int32(index), Records: protocol.Records{Bytes: p.encodeNext(q)}})
-		rows = append(rows, q.rows[q.sent])
-		q.sent, q.inFlight, q.sentTo = q.sent+1, q.inFlight+1, to
 	}
-	return data, rows
+	return false
 }
 
-// encodeNext returns the queue's first unsent batch. Each value has the index of the batch's row.
-func (p *producer) encodeNext(q *queue) []byte {
+func (p *producer) reconnect(conn *producerConn) {
+	if !p.hasPassed(conn.handshakeAt) {
+		return
+	}
+	conn.handshakeAt = task.Never
+	p.handshake(conn.Peer).Then(func(reply *wire.Reply, err error) {
+		if err == nil {
+			reply.Release()
+			conn.needsHandshake, conn.handshakes, conn.handshakeAt = false, 0, 0
+		} else {
+			p.onError(conn.broker)
+			conn.handshakes, conn.handshakeAt = conn.handshakes+1, p.afterBackoff(conn.handshakes)
+		}
+		p.flush()
+	})
+}
+
+// sentBatch is a batch in a request.
+type sentBatch struct {
+	*batch
+	partition int32
+}
+
+// takeBatches returns the content of the connection's next request: one batch of each partition. A
+// library that puts several in a request takes those that still linger too.
+func (p *producer) takeBatches(conn *producerConn) (taken []sentBatch) {
+	bytes, maxBytes := 0, p.run.library.maxRequestBytes
+	for range p.queues {
+		partition := conn.nextPartition
+		if q := &p.queues[partition]; p.isReadyToSend(partition, conn) || maxBytes > 0 && p.canSend(partition, conn) {
+			b := q.next()
+			if bytes += b.bytes; bytes > maxBytes && len(taken) > 0 {
+				break
+			}
+			p.markSent(q, b, p.leaders[partition])
+			taken = append(taken, sentBatch{b, int32(partition)})
+		}
+		conn.nextPartition = (partition + 1) % len(p.queues)
+	}
+	return taken
+}
+
+func (p *producer) markSent(q *queue, b *batch, to leader) {
+	if q.needsNewEpoch {
+		q.resetSequences(q.epoch + 1)
+	}
+	if !b.hasSequence {
+		b.hasSequence, b.sequence, q.nextSequence = true, q.nextSequence, record.AddSequence(q.nextSequence, int32(b.records))
+	}
+	b.isClosed, b.isInFlight = true, true
+	q.inFlight, q.inFlightRecords, q.sentTo = q.inFlight+1, q.inFlightRecords+b.records, to
+}
+
+// encode returns a batch in which each value has the index of its row.
+func (p *producer) encode(b sentBatch) []byte {
 	const maxRecordOverhead = 16
 	spec := p.run.spec
-	builder := record.NewBuilder(make([]byte, 0, record.HeaderBytes+spec.Records*(spec.RecordBytes+maxRecordOverhead)), 0, -1)
+	var attributes record.Attributes
+	if p.txn != nil {
+		attributes = record.TransactionalBatch
+	}
+	builder := record.NewBuilder(make([]byte, 0, record.HeaderBytes+b.records*(spec.RecordBytes+maxRecordOverhead)), attributes, -1)
 	if p.producerID != record.NoProducer {
-		builder.SetProducer(p.producerID, q.epoch, record.AddSequence(q.sequence, int32(q.sent*spec.Records)))
+		builder.SetProducer(p.producerID, p.queues[b.partition].epoch, b.sequence)
 	}
 	value, now := make([]byte, spec.RecordBytes), p.run.cluster.WallMillis()
-	ledger.Value{Producer: uint32(p.id), Number: uint32(q.rows[q.sent])}.Encode(value)
-	for range spec.Records {
-		builder.Append(now, nil, value)
+	for _, row := range b.rows {
+		ledger.Value{Producer: uint32(p.id), Number: uint32(row)}.Encode(value)
+		for range spec.Records {
+			builder.Append(now, nil, value)
+		}
 	}
 	return builder.Finish(0)
 }
 
-func (p *producer) produce(conn *producerConn, data []protocol.PartitionProduceData, rows []int) {
-	request := protocoltest.Produce(p.run.topic, 0, nil, p.run.spec.Timeout)
+func (p *producer) produce(conn *producerConn, batches []sentBatch) {
+	var data []protocol.PartitionProduceData
+	for _, b := range batches {
+		data = append(data, protocol.PartitionProduceData{Index: b.partition, Records: protocol.Records{Bytes: p.encode(b)}})
+	}
+	request := protocoltest.Produce(p.run.topic, 0, nil, min(p.run.spec.Timeout, maxBrokerTimeout))
 	request.Acks, request.TopicData[0].PartitionData = p.run.spec.Acks, data
+	if p.txn != nil {
+		request.TransactionalId = protocol.String(p.txn.key)
+	}
 	conn.inFlight++
-	p.send(conn.Peer, request, 11).Then(func(reply *wire.Reply, err error) {
+	p.run.meter.onProduce(batches)
+	sentAt := p.now()
+	p.send(conn.Peer, request, 12).Then(func(reply *wire.Reply, err error) {
 		conn.inFlight--
-		for i, row := range rows {
+		if err != nil {
+			conn.needsHandshake = true
+		}
+		if p.now().Sub(sentAt) >= min(p.run.spec.Timeout, maxBrokerTimeout) {
+			p.run.meter.result.TimedOutRequests++
+		}
+		for i, b := range batches {
 			result := protocol.NewPartitionProduceResponse()
 			result.ErrorCode = protocol.ErrNetworkException
 			if err == nil {
 				result = reply.Message.(*protocol.ProduceResponse).Responses[0].PartitionResponses[i]
 			}
-			p.handleResult(row, &result)
+			p.handleResult(b, &result, sentAt)
 		}
 		if err == nil {
 			reply.Release()
@@ -187,39 +311,59 @@ func (p *producer) produce(conn *producerConn, data []protocol.PartitionProduceD
 	})
 }
 
-func (p *producer) handleResult(index int, result *protocol.PartitionProduceResponse) {
-	row := p.run.Rows[index]
-	q := &p.queues[row.Partition.Index]
-	q.inFlight--
-	q.isHealthy = result.ErrorCode == protocol.ErrNone
-	isOldest := index == q.rows[0]
-	switch result.ErrorCode {
-	case protocol.ErrNone:
-		if isOldest { // a batch that has overtaken a failed one is sent again behind it
-			row.Acked, row.Offset = p.run.now(), result.BaseOffset
-			p.run.unacked--
-			q.rows, q.sent, q.sequence = q.rows[1:], q.sent-1, record.AddSequence(q.sequence, int32(row.Records))
+// rejections are the errors that no retry fixes.
+var rejections = []protocol.Error{
+	protocol.ErrMessageTooLarge, protocol.ErrRecordListTooLarge, protocol.ErrInvalidRecord, protocol.ErrInvalidTimestamp,
+}
+
+func (p *producer) handleResult(b sentBatch, result *protocol.PartitionProduceResponse, sentAt task.Instant) {
+	q, code := &p.queues[b.partition], result.ErrorCode
+	b.isInFlight, q.inFlight, q.inFlightRecords = false, q.inFlight-1, q.inFlightRecords-b.records
+	q.isHealthy = code == protocol.ErrNone
+	switch {
+	case code == protocol.ErrNone && p.hasExpired(b.batch): // the application has already got an error
+		p.giveUp(q, b.batch)
+	case code == protocol.ErrNone:
+		p.acknowledge(b, result.BaseOffset, sentAt)
+	case slices.Contains(rejections, code):
+		p.run.Err = cmp.Or(p.run.Err, fmt.Errorf("the brokers reject the batches: %v %s", code, result.ErrorMessage.Value))
+	case code == protocol.ErrOutOfOrderSequenceNumber || code == protocol.ErrUnknownProducerId:
+		// Behind a batch that has failed, the error is expected. Otherwise the leader has lost
+		// acknowledged batches (KIP-360).
+		if isOldest := q.batches[0] == b.batch; isOldest && p.txn != nil {
+			p.txn.hasFailed = true
+		} else if isOldest {
+			q.needsNewEpoch = true
 		}
-	case protocol.ErrMessageTooLarge, protocol.ErrRecordListTooLarge, protocol.ErrInvalidRecord, protocol.ErrInvalidTimestamp:
-		p.run.Err = fmt.Errorf("the brokers reject the batches: %v %s", result.ErrorCode, result.ErrorMessage.Value)
-	case protocol.ErrOutOfOrderSequenceNumber, protocol.ErrUnknownProducerId:
-		q.needsNewEpoch = q.needsNewEpoch || isOldest // the leader has lost acknowledged batches (KIP-360)
+	case p.txn != nil && abortsTransaction(code):
+		p.txn.hasFailed = true
 	default:
 		p.onError(q.sentTo.broker)
-		p.followHint(row.Partition.Index, leader{result.CurrentLeader.LeaderId, result.CurrentLeader.LeaderEpoch})
+		p.followHint(b.partition, leader{result.CurrentLeader.LeaderId, result.CurrentLeader.LeaderEpoch})
 	}
 	q.needsRetry = q.needsRetry || !q.isHealthy
 	if q.needsRetry && q.inFlight == 0 {
-		p.scheduleRetry(q)
+		q.isHealthy, q.needsRetry = false, false
+		q.retries, q.retryAt = q.retries+1, p.afterBackoff(q.retries)
 	}
 }
 
-// scheduleRetry rewinds a queue that has nothing in flight.
-func (p *producer) scheduleRetry(q *queue) {
-	if q.needsNewEpoch {
-		q.epoch, q.sequence = q.epoch+1, 0
+// acknowledge finishes a batch. In a transaction, its rows are finished only by the commit.
+func (p *producer) acknowledge(b sentBatch, baseOffset int64, sentAt task.Instant) {
+	q := &p.queues[b.partition]
+	p.remove(q, b.batch)
+	q.retries = 0
+	for i, index := range b.rows {
+		row := p.run.Rows[index]
+		row.Offset = baseOffset + int64(i*row.Records)
+		p.run.meter.onAcknowledged(p, b, row.Due, sentAt)
+		if p.txn == nil {
+			p.run.finish(index)
+		}
 	}
-	q.sent, q.isHealthy, q.needsRetry, q.needsNewEpoch = 0, false, false, false
-	q.retryAt = p.afterBackoff()
-	p.env.Loop.At(q.retryAt, p.flush)
+}
+
+func (r *Run) finish(row int) {
+	r.Rows[row].Acked = r.now()
+	r.unfinished--
 }

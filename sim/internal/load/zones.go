@@ -1,9 +1,12 @@
 package load
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
+	"barnabas/core/config"
+	"barnabas/sim/internal/machine"
 	"barnabas/sim/kernel"
 	"barnabas/sim/plan"
 )
@@ -17,9 +20,30 @@ func zoneOf(p *plan.Plan, id int32) int {
 	return index % p.Load.Zones
 }
 
+// rackOf returns the broker.rack or client.rack of a zone, or "" if there is only one.
+func rackOf(p *plan.Plan, zone int) string {
+	if p.Load.Zones == 1 {
+		return ""
+	}
+	return fmt.Sprint("zone-", zone+1)
+}
+
+// Configs returns the config of each node.
+func Configs(p *plan.Plan) ([]*config.Settings, error) {
+	own := make(map[int32][]plan.Setting)
+	for id := int32(1); int(id) <= p.Brokers() && p.Load.Zones > 1; id++ {
+		own[id] = []plan.Setting{{Name: "broker.rack", Value: rackOf(p, zoneOf(p, id))}}
+	}
+	return machine.Layout{Plan: p}.Configs(own)
+}
+
 // linkDelay returns half of the round-trip time between two nodes.
 func (r *Run) linkDelay(from, to *kernel.Node) time.Duration {
-	a, b := r.zoneOfNode[from.ID], r.zoneOfNode[to.ID]
+	return r.zoneDelay(r.zoneOfNode[from.ID], r.zoneOfNode[to.ID])
+}
+
+// zoneDelay returns half of the round-trip time between two zones.
+func (r *Run) zoneDelay(a, b int) time.Duration {
 	if a == b {
 		return r.spec.LocalRoundTrip / 2
 	}

@@ -2,9 +2,12 @@ package compare
 
 import (
 	"fmt"
+	"html"
 	"math"
 	"slices"
 	"strings"
+
+	"barnabas/cmd/barnabas/internal/cli"
 )
 
 // The size of a chart, and the edges of the area within its axes.
@@ -19,6 +22,14 @@ type chart struct {
 	title, xTitle string
 	x, y          axis
 	lines         [][]point
+	marks         []mark
+	level         *tick // a horizontal line, or nil
+}
+
+// mark is a vertical line at a fault.
+type mark struct {
+	tick
+	color string
 }
 
 type point struct{ x, y float64 }
@@ -36,7 +47,7 @@ func (a axis) scale(value, from, to float64) float64 {
 }
 
 // linearAxis returns round ticks from 0 to at least high, which must be positive.
-func linearAxis(high float64) (a axis) {
+func linearAxis(high float64, format func(float64) string) (a axis) {
 	const maxSteps = 6
 	step := math.Pow(10, math.Floor(math.Log10(high/maxSteps)))
 	for _, factor := range []float64{2, 2.5, 2} {
@@ -45,7 +56,7 @@ func linearAxis(high float64) (a axis) {
 		}
 	}
 	for i := range int(math.Ceil(high/step)) + 1 {
-		a = append(a, tick{float64(i) * step, formatNumber(float64(i) * step)})
+		a = append(a, tick{float64(i) * step, format(float64(i) * step)})
 	}
 	return a
 }
@@ -74,19 +85,36 @@ func yRange(lines [][]point) (low, high float64) {
 	return low, high
 }
 
+func escape(text string) string { return html.EscapeString(cli.EscapeControls(text)) }
+
 func (c *chart) draw(b *strings.Builder, left, top int) {
 	linef := func(format string, arguments ...any) { fmt.Fprintf(b, format+"\n", arguments...) }
-	linef(`<g transform="translate(%d %d)"><text x="%d" y="%d" font-weight="bold">%s</text>`, left, top, plotLeft, plotTop-12, c.title)
-	linef(`<text x="%d" y="%d" text-anchor="middle">%s</text>`, (plotLeft+plotRight)/2, plotBottom+34, c.xTitle)
+	linef(`<g transform="translate(%d %d)"><text x="%d" y="%d" font-weight="bold">%s</text>`, left, top, plotLeft, plotTop-16, c.title)
+	linef(`<text x="%d" y="%d" text-anchor="middle">%s</text>`, (plotLeft+plotRight)/2, plotBottom+34, escape(c.xTitle))
 	for _, t := range c.x {
 		x := c.x.scale(t.value, plotLeft, plotRight)
 		linef(`<path d="M%.0f %dV%d" stroke="#ddd"/><text x="%.0f" y="%d" text-anchor="middle">%s</text>`,
-			x, plotTop, plotBottom, x, plotBottom+16, t.label)
+			x, plotTop, plotBottom, x, plotBottom+16, escape(t.label))
 	}
 	for _, t := range c.y {
 		y := c.y.scale(t.value, plotBottom, plotTop)
 		linef(`<path d="M%d %.0fH%d" stroke="#ddd"/><text x="%d" y="%.0f" text-anchor="end">%s</text>`,
 			plotLeft, y, plotRight, plotLeft-6, y+4, t.label)
+	}
+	if c.level != nil {
+		y := c.y.scale(c.level.value, plotBottom, plotTop)
+		linef(`<path d="M%d %.0fH%d" stroke="#555" stroke-dasharray="1 3"/><text x="%d" y="%.0f" fill="#555">%s</text>`,
+			plotLeft, y, plotRight, plotLeft+4, y-4, c.level.label)
+	}
+	const letterWidth = 6
+	labeledTo := 0.0 // a label is omitted if it would overlap the previous one
+	for _, m := range c.marks {
+		x := c.x.scale(m.value, plotLeft, plotRight)
+		linef(`<path class="fault" d="M%.0f %dV%d" stroke="%s" stroke-dasharray="1 3"><title>%s</title></path>`, x, plotTop, plotBottom, m.color, m.label)
+		if x >= labeledTo {
+			linef(`<text x="%.0f" y="%d" font-size="10" fill="%s">%s</text>`, x+2, plotTop-2, m.color, m.label)
+			labeledTo = x + float64(letterWidth*(len(m.label)+1))
+		}
 	}
 	for arm, line := range c.lines {
 		var points []string

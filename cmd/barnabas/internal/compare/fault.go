@@ -15,11 +15,16 @@ import (
 	"barnabas/sim/plan"
 )
 
-// faultActions has the words of "barnabas fault", which has no power loss.
+// faultActions has the words of "barnabas fault", and more. Those without a kind become a plan.LoadFault.
 var faultActions = map[string]plan.Kind{
 	"kill": plan.Crash, "restart": plan.Crash, "stop": plan.Stop, "pause": plan.Pause, "isolate": plan.Split,
-	"disk=slow": plan.ThrottleDisk, "power-loss": plan.Power,
+	"disk=slow": plan.ThrottleDisk, "power-loss": plan.Power, "isolate=peers": plan.Split, "destroy": 0, "join": 0,
 }
+
+// memberActions are the actions that can have a member as their target.
+var memberActions = []string{"kill", "restart", "stop", "join"}
+
+func isMemberFault(text string) bool { return strings.Contains(text, "member=") }
 
 const (
 	maxDiskDelay   = 10 * time.Second
@@ -32,10 +37,12 @@ type fault struct {
 	which                    string    // a number, "random", "each" or "all"
 	targets                  [][]int32 // the nodes of each broker, controller or zone that it may hit
 	at, every, length, delay time.Duration
+	isOfMember               bool // the targets are members of each group, from 1
 	isTimed                  bool // at is given
 }
 
-func parseFault(text string, load *Load, arm *Arm) (*fault, error) {
+func parseFault(text string, arm *Arm) (*fault, error) {
+	load := &arm.Load
 	f := &fault{length: load.Duration}
 	durations := map[string]*time.Duration{"at": &f.at, "every": &f.every, "for": &f.length, "delay": &f.delay}
 	actions := strings.Join(slices.Sorted(maps.Keys(faultActions)), ", ")
@@ -46,12 +53,12 @@ func parseFault(text string, load *Load, arm *Arm) (*fault, error) {
 		switch _, isAction := faultActions[word]; {
 		case isAction:
 			key, f.action = "action", word
-		case key == "broker" || key == "controller" || key == "zone":
+		case key == "broker" || key == "controller" || key == "zone" || key == "member":
 			key, err = "target", f.setTargets(key, value, arm)
 		case durations[key] != nil:
 			*durations[key], err = cli.ParseDuration(value)
 		default:
-			err = fmt.Errorf("want broker=, controller=, zone=, at=, for=, every=, delay= or one of %s", actions)
+			err = fmt.Errorf("want broker=, controller=, zone=, member=, at=, for=, every=, delay= or one of %s", actions)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%q: %w", word, err)
@@ -65,6 +72,10 @@ func parseFault(text string, load *Load, arm *Arm) (*fault, error) {
 	switch {
 	case !given["target"] || !given["action"]:
 		return nil, fmt.Errorf("want a target, such as broker=2, and one of %s", actions)
+	case f.isOfMember && !slices.Contains(memberActions, f.action), !f.isOfMember && f.action == "join":
+		return nil, fmt.Errorf("only a member can join, and its actions are %s", strings.Join(memberActions, ", "))
+	case (f.action == "destroy" || f.action == "join") && (given["for"] || given["every"] || f.which == "each"):
+		return nil, fmt.Errorf("%s happens once and lasts, so it takes no for=, every= or each", f.action)
 	case given["delay"] != (f.action == "disk=slow"):
 		return nil, errors.New("disk=slow needs delay=, which no other action takes")
 	case f.action == "restart" && given["for"]:
@@ -100,11 +111,11 @@ func (f *fault) checkTimes(duration time.Duration) error {
 
 // setTargets numbers the brokers from 1, although their node IDs follow those of dedicated controllers.
 func (f *fault) setTargets(kind, which string, arm *Arm) error {
-	count := map[string]int{"broker": arm.Brokers, "controller": arm.Controllers, "zone": arm.Zones}[kind]
-	if count == 0 {
-		return errors.New("there are no dedicated controllers; set --controllers")
+	count := map[string]int{"broker": arm.Brokers, "controller": arm.Controllers, "zone": arm.Zones, "member": arm.Load.Members}[kind]
+	if count <= 0 {
+		return fmt.Errorf("there are none; set --%ss", kind)
 	}
-	f.which, f.targets = which, make([][]int32, count)
+	f.which, f.targets, f.isOfMember = which, make([][]int32, count), kind == "member"
 	addNodes := func(role string, firstID, nodes int) {
 		for i := 0; i < nodes && (kind == role || kind == "zone"); i++ {
 			f.targets[i%count] = append(f.targets[i%count], int32(firstID+i))
@@ -112,6 +123,9 @@ func (f *fault) setTargets(kind, which string, arm *Arm) error {
 	}
 	addNodes("controller", 1, arm.Controllers)
 	addNodes("broker", 1+arm.Controllers, arm.Brokers)
+	if f.isOfMember {
+		addNodes("member", 1, count)
+	}
 	switch number, _ := strconv.Atoi(which); {
 	case which == "all":
 		f.targets = [][]int32{slices.Concat(f.targets...)}
@@ -123,33 +137,68 @@ func (f *fault) setTargets(kind, which string, arm *Arm) error {
 	return nil
 }
 
-// addTo adds each occurrence to the plan. The random choices depend only on the seed and on the fault's
-// position, so all arms get the same.
-func (f *fault) addTo(p *plan.Plan, arm *Arm, position uint64) {
-	random, duration := rand.New(rand.NewPCG(p.Seed, position)), p.Virtual-p.Load.From
-	upTo := func(limit time.Duration) time.Duration {
-		return time.Duration(random.Int64N(int64(limit))).Truncate(time.Microsecond)
+// occurrence is one time at which a fault happens.
+type occurrence struct {
+	*fault
+	time time.Duration // since the load began
+	hits []int32
+}
+
+// occurrences returns those of all faults, which NewStudy has validated. The random choices depend only
+// on the seed and on a fault's position, so all arms get the same.
+func (a *Arm) occurrences(seed uint64) (all []occurrence) {
+	for position, text := range a.Load.Faults {
+		f, _ := parseFault(text, a)
+		all = append(all, f.occurrences(rand.New(rand.NewPCG(seed, uint64(position))), a.Load.Duration)...)
 	}
+	return all
+}
+
+func (f *fault) occurrences(random *rand.Rand, duration time.Duration) (all []occurrence) {
+	upTo := func(limit time.Duration) time.Duration {
+		return time.Duration(random.Int64N(int64(max(limit, 1)))).Truncate(time.Microsecond)
+	}
+	// The turns of a deployment vary, or all seeds would meet the members' heartbeats at the same phases.
+	isUneven := f.isOfMember && f.which == "each" && !f.isTimed
 	first := f.at
-	if !f.isTimed {
+	if !f.isTimed && !isUneven {
 		first = upTo(cmp.Or(f.every, duration/2))
 	}
 	for at, turn := first, 0; at < duration; turn++ {
-		target := turn % len(f.targets)
+		o := occurrence{f, at, f.targets[turn%len(f.targets)]}
 		if f.which == "random" {
-			target = int(random.Float64() * float64(len(f.targets)))
+			o.hits = f.targets[int(random.Float64()*float64(len(f.targets)))]
 		}
-		for _, node := range f.targets[target] {
-			p.Faults = append(p.Faults, f.encode(plan.Fault{ID: uint64(len(p.Faults)), At: p.Load.From + at, Broker: node}, arm))
+		if isUneven {
+			o.time += upTo(f.every / 2)
 		}
+		all = append(all, o)
 		switch {
 		case f.every == 0, f.which == "each" && turn == len(f.targets)-1:
-			return
+			return all
 		case f.which == "random":
 			at += upTo(2 * f.every)
 		default:
 			at += f.every
 		}
+	}
+	return all
+}
+
+func (o *occurrence) addTo(p *plan.Plan, arm *Arm) {
+	at := p.Load.From + o.time
+	for _, target := range o.hits {
+		own := plan.LoadFault{At: at, Action: o.action, Target: int(target)}
+		switch {
+		case !o.isOfMember && o.action != "destroy":
+			p.Faults = append(p.Faults, o.encode(plan.Fault{ID: uint64(len(p.Faults)), At: at, Broker: target}, arm))
+			continue
+		case o.action == "restart":
+			own.Action = "kill"
+		case o.action == "kill" || o.action == "stop":
+			own.Down = o.length
+		}
+		p.Load.Faults = append(p.Load.Faults, own)
 	}
 }
 
@@ -162,6 +211,8 @@ func (f *fault) encode(encoded plan.Fault, arm *Arm) plan.Fault {
 		encoded.For = f.length
 	case "isolate":
 		encoded.For, encoded.How = f.length, plan.FromAll
+	case "isolate=peers":
+		encoded.For, encoded.How = f.length, plan.FromBrokers
 	case "disk=slow":
 		encoded.For, encoded.Limits = f.length, arm.DiskLimits()
 		encoded.Limits.Latency += f.delay

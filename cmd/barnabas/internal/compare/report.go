@@ -16,10 +16,12 @@ import (
 // Report compares the arms over the seeds that have finished.
 type Report struct {
 	Build        campaign.Build `json:"build"`
-	Load         *Load          `json:"load"`
+	Load         *Load          `json:"load"` // of the first arm
 	Seeds        int            `json:"seeds"`
 	MissingSeeds int            `json:"missing_seeds"`
 	Arms         []ArmReport    `json:"arms"`
+	Sweep        *Sweep         `json:"sweep,omitempty"`
+	Capacities   []Capacity     `json:"capacities,omitempty"` // if the rate is swept
 
 	results []*seedResult
 }
@@ -28,9 +30,12 @@ type Report struct {
 type ArmReport struct {
 	Arm
 	Metrics            map[string]MetricReport `json:"metrics"`
+	LimitedBy          string                  `json:"limited_by"` // in the most seeds
 	SeedsWithLoss      int                     `json:"seeds_with_loss"`
 	SeedsWithViolation int                     `json:"seeds_with_violation"`
 	SeedsBehindAtEnd   int                     `json:"seeds_behind_at_end"`
+	SeedsWithTimeouts  int                     `json:"seeds_with_timeouts"`
+	SeedsWithExpiry    int                     `json:"seeds_with_expired_records"`
 	WorstSeed          uint64                  `json:"worst_seed"`
 	Violation          string                  `json:"violation,omitempty"` // of the worst seed
 	ViewCommand        string                  `json:"view_command"`
@@ -52,7 +57,7 @@ func worstPlanFile(arm int) string { return fmt.Sprintf("worst-%d.plan", arm+1) 
 // Report reads the job's seeds of all shards, and writes the files of their report. It returns nil if no
 // seed has finished. viewCommand is the command that opens a plan.
 func (d *Directory) Report(job *Job, viewCommand string) (*Report, error) {
-	r := &Report{Build: d.Build, Load: &d.Study.Load}
+	r := &Report{Build: d.Build, Load: &d.Study.Arms[0].Load, Sweep: d.Study.Sweep}
 	for i := range job.Seeds {
 		result, err := d.readSeed(job.FirstSeed + i)
 		if err != nil {
@@ -74,6 +79,7 @@ func (d *Directory) Report(job *Job, viewCommand string) (*Report, error) {
 			return nil, err
 		}
 	}
+	r.Capacities = r.capacities()
 	plots := r.plots()
 	page, err := r.page(plots)
 	if err != nil {
@@ -92,11 +98,11 @@ func (r *Report) values(arm int, m Metric) (values []float64) {
 func (r *Report) summarizeArm(arm int) ArmReport {
 	worst := slices.MaxFunc(r.results, func(a, b *seedResult) int { return compareHarm(&a.Arms[arm], &b.Arms[arm]) })
 	a := ArmReport{Metrics: make(map[string]MetricReport), WorstSeed: worst.Seed, worst: &worst.Arms[arm]}
-	a.Violation = a.worst.Violation
+	a.Violation, a.LimitedBy = a.worst.Violation, r.commonestLimit(arm)
 	for _, m := range metrics {
 		summary := MetricReport{Mean: mean(r.values(arm, m))}
-		if arm > 0 {
-			summary.Difference = pairedDifference(r.values(0, m), r.values(arm, m))
+		if baseline := r.baselineOf(arm); baseline != arm {
+			summary.Difference = pairedDifference(r.values(baseline, m), r.values(arm, m))
 		}
 		a.Metrics[m.Name] = summary
 	}
@@ -110,6 +116,12 @@ func (r *Report) summarizeArm(arm int) ArmReport {
 		if result.Arms[arm].Violation != "" {
 			a.SeedsWithViolation++
 		}
+		if result.Arms[arm].HasTimeouts {
+			a.SeedsWithTimeouts++
+		}
+		if result.Arms[arm].HasExpired {
+			a.SeedsWithExpiry++
+		}
 	}
 	return a
 }
@@ -117,6 +129,14 @@ func (r *Report) summarizeArm(arm int) ArmReport {
 // HasViolation reports whether any run has violated a guarantee.
 func (r *Report) HasViolation() bool {
 	return slices.ContainsFunc(r.Arms, func(a ArmReport) bool { return a.SeedsWithViolation > 0 })
+}
+
+func (r *Report) isEverNonzero(m Metric) bool {
+	return slices.ContainsFunc(r.Arms, func(a ArmReport) bool { return a.Metrics[m.Name].Mean != 0 })
+}
+
+func (r *Report) hasMembers() bool {
+	return slices.ContainsFunc(r.Arms, func(a ArmReport) bool { return a.Load.Members > 0 })
 }
 
 // csv returns a row for each seed and arm.

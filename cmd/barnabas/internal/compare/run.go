@@ -90,7 +90,7 @@ func (d *Directory) runSeed(job *Job, seed uint64) (r workerResult) {
 			r.err = fmt.Errorf("arm %q, seed %d: %s", arm.Name, seed, result.Violations[0].Detail)
 			return r
 		}
-		r.Arms = append(r.Arms, d.Study.Load.Summarize(&result))
+		r.Arms = append(r.Arms, arm.Load.Summarize(&result))
 	}
 	return r
 }

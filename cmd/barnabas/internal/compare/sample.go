@@ -26,14 +26,24 @@ var (
 	LongestWait  = Metric{"longest_wait_ms", "longest wait", formatMillis, false}
 	BacklogRate  = Metric{"backlog_bytes_per_second", "backlog read", formatByteRate, true}
 	availability = Metric{"availability_percent", "availability", formatPercent, false}
-	endToEndP99  = Metric{"end_to_end_p99_ms", "end-to-end p99", formatMillis, true}
+	EndToEndP99  = Metric{"end_to_end_p99_ms", "end-to-end p99", formatMillis, true}
 	lost         = Metric{"lost_records", "lost records", formatNumber, false}
-	unacked      = Metric{"unacknowledged_records", "unacknowledged records", formatNumber, true}
+	Unacked      = Metric{"unacknowledged_records", "unacknowledged records", formatNumber, true}
 	unverified   = Metric{"unverified_records", "unverified records", formatNumber, true}
 	traffic      = Metric{"network_bytes_per_second", "network traffic", formatByteRate, false}
 
+	EndToEndP50     = Metric{"end_to_end_p50_ms", "end-to-end p50", formatMillis, true}
+	LongestPause    = Metric{"longest_pause_ms", "longest pause", formatMillis, true}
+	PausedTime      = Metric{"paused_ms", "paused per partition", formatMillis, true}
+	Reprocessed     = Metric{"reprocessed_records", "records processed twice", formatNumber, true}
+	crossZone       = Metric{"cross_zone_bytes_per_second", "traffic across zones", formatByteRate, true}
+	produceRequests = Metric{"produce_requests_per_second", "produce requests/s", formatNumber, false}
+	batchRecords    = Metric{"records_per_batch", "records per batch", formatNumber, false}
+
+	// metrics has the order of the columns of seeds.csv, so new ones go last.
 	metrics = []Metric{
-		Throughput, LatencyP50, LatencyP99, LongestWait, availability, endToEndP99, BacklogRate, lost, unacked, unverified, traffic,
+		Throughput, LatencyP50, LatencyP99, LongestWait, availability, EndToEndP99, BacklogRate, lost, Unacked, unverified, traffic,
+		crossZone, produceRequests, batchRecords, EndToEndP50, LongestPause, PausedTime, Reprocessed,
 	}
 )
 
@@ -70,12 +80,16 @@ const timelineBins = 50
 
 // Sample is the summary of one run.
 type Sample struct {
-	Values    map[string]float64    `json:"values"` // by the name of the metric
-	Violation string                `json:"violation,omitempty"`
-	Latencies histogram             `json:"latencies"`
-	EndToEnd  histogram             `json:"end_to_end"`
-	Acked     [timelineBins]int     `json:"acked"`    // records, by the time of the acknowledgment
-	MaxWait   [timelineBins]float64 `json:"max_wait"` // in milliseconds, by the planned time
+	Values      map[string]float64    `json:"values"` // by the name of the metric
+	Violation   string                `json:"violation,omitempty"`
+	Latencies   histogram             `json:"latencies"`
+	EndToEnd    histogram             `json:"end_to_end"`
+	Acked       [timelineBins]int     `json:"acked"`          // records, by the time of the acknowledgment
+	MaxWait     [timelineBins]float64 `json:"max_wait"`       // in milliseconds, by the planned time
+	MaxEndToEnd [timelineBins]float64 `json:"max_end_to_end"` // likewise
+	LimitedBy   string                `json:"limited_by"`
+	HasTimeouts bool                  `json:"timeouts,omitempty"` // of produce requests
+	HasExpired  bool                  `json:"expired,omitempty"`  // a producer has given records up
 	// IsBehindAtEnd means that the end of the load has cut an outage or an overload short.
 	IsBehindAtEnd bool `json:"behind_at_end,omitempty"`
 }
@@ -113,7 +127,9 @@ func (l *Load) Summarize(r *sim.Result) Sample {
 		waits = append(waits, b.Wait)
 		s.MaxWait[binOf(b.Due)] = max(s.MaxWait[binOf(b.Due)], millis(b.Wait))
 		if l.Groups > 0 {
-			endToEnd = append(endToEnd, cmp.Or(b.Consumed, r.Virtual)-b.Due)
+			latency := cmp.Or(b.Consumed, r.Virtual) - b.Due
+			endToEnd = append(endToEnd, latency)
+			s.MaxEndToEnd[binOf(b.Due)] = max(s.MaxEndToEnd[binOf(b.Due)], millis(latency))
 		}
 		if left := l.WarmUp + l.Duration - b.Due; b.Wait > left && left > max(l.Deadline, time.Second) {
 			s.IsBehindAtEnd = true
@@ -137,19 +153,33 @@ func (l *Load) Summarize(r *sim.Result) Sample {
 		LatencyP99.Name:   percentile(waits, 99),
 		LongestWait.Name:  millis(totals.LongestWait),
 		availability.Name: 100 * float64(onTime) / float64(l.batches()),
-		endToEndP99.Name:  percentile(endToEnd, 99),
+		EndToEndP99.Name:  percentile(endToEnd, 99),
+		EndToEndP50.Name:  percentile(endToEnd, 50),
 		BacklogRate.Name:  l.backlogRate(r),
 		lost.Name:         float64(totals.LostRecords),
-		unacked.Name:      float64(l.batches()*l.BatchRecords - totals.AckedRecords),
+		Unacked.Name:      float64(l.batches()*l.BatchRecords - totals.AckedRecords),
 		unverified.Name:   float64(totals.UnverifiedRecords + deleted),
 	}
 	if r.Measurements != nil {
 		s.Values[traffic.Name] = float64(r.Measurements.BytesSent) / l.Duration.Seconds()
 	}
+	if r.Load != nil {
+		l.addClientResults(&s, r.Load)
+	}
 	if len(r.Violations) > 0 {
 		s.Violation = sim.PreferredName(r.Violations[0].Invariant) + ": " + r.Violations[0].Detail
 	}
 	return s
+}
+
+func (l *Load) addClientResults(s *Sample, r *sim.LoadResult) {
+	s.Values[crossZone.Name] = float64(r.CrossZoneBytes) / l.Duration.Seconds()
+	s.Values[produceRequests.Name] = float64(r.ProduceRequests) / l.Duration.Seconds()
+	s.Values[batchRecords.Name] = float64(r.ProducedRecords) / float64(max(r.ProducedBatches, 1))
+	s.Values[LongestPause.Name], s.Values[PausedTime.Name] = millis(r.LongestPause), millis(r.PausedTime)
+	s.Values[Reprocessed.Name] = float64(r.ReprocessedRecords)
+	s.HasTimeouts, s.HasExpired = r.TimedOutRequests > 0, r.ExpiredRecords > 0
+	s.LimitedBy = l.limitOf(r, time.Duration(s.Values[LatencyP99.Name]*float64(time.Millisecond)))
 }
 
 // backlogRate returns how fast the backlog reader got the records that preceded its start.
@@ -172,5 +202,5 @@ func (l *Load) backlogRate(r *sim.Result) float64 {
 func compareHarm(a, b *Sample) int {
 	by := func(m Metric) int { return cmp.Compare(a.Values[m.Name], b.Values[m.Name]) }
 	byViolation := min(len(a.Violation), 1) - min(len(b.Violation), 1)
-	return cmp.Or(byViolation, by(lost), by(unacked), -by(availability), by(LongestWait))
+	return cmp.Or(byViolation, by(lost), by(Unacked), -by(availability), by(PausedTime), by(LongestWait))
 }

@@ -6,15 +6,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/spf13/pflag"
-
-	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/sim"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
@@ -23,74 +19,8 @@ import (
 
 // Study is everything but the build that determines the results of a seed.
 type Study struct {
-	Load Load  `json:"load"`
-	Arms []Arm `json:"arms"` // the first is the baseline
-}
-
-// Load is what all arms share.
-type Load struct {
-	Rate         int           `json:"rate"` // records per second
-	RecordBytes  int           `json:"record_bytes"`
-	BatchRecords int           `json:"batch_records"`
-	Partitions   int           `json:"partitions"`
-	Producers    int           `json:"producers"`
-	Groups       int           `json:"groups"`
-	BacklogAt    time.Duration `json:"backlog_reader_ns"`
-	WarmUp       time.Duration `json:"warm_up_ns"`
-	Duration     time.Duration `json:"duration_ns"`
-	Deadline     time.Duration `json:"deadline_ns"`
-	Faults       []string      `json:"faults"`
-}
-
-// Register declares the flags of the load.
-func (l *Load) Register(flags *pflag.FlagSet) {
-	flags.IntVar(&l.Rate, "rate", 500, "records per second, of all producers together")
-	flags.IntVar(&l.RecordBytes, "record-bytes", 100, "size of a record's value")
-	flags.IntVar(&l.BatchRecords, "batch-records", 10, "records per batch")
-	flags.IntVar(&l.Partitions, "partitions", 3, "partitions of the topic")
-	flags.IntVar(&l.Producers, "producers", 3, "producers, each of which writes to all partitions")
-	flags.IntVar(&l.Groups, "groups", 1, "consumer groups, each of which reads all partitions")
-	cli.DurationVar(flags, &l.BacklogAt, "backlog-reader", 0, "time at which one more consumer begins at the oldest record")
-	cli.DurationVar(flags, &l.Duration, "duration", 10*time.Second, "virtual time of the load")
-	cli.DurationVar(flags, &l.WarmUp, "warm-up", 5*time.Second, "virtual time for the cluster to start, before the load")
-	cli.DurationVar(flags, &l.Deadline, "deadline", 100*time.Millisecond, "longest wait of a batch that counts as available")
-	flags.StringArrayVar(&l.Faults, "fault", nil, "inject this `fault`, such as 'broker=2 kill for=3s'; may be repeated")
-}
-
-func (l *Load) batches() int {
-	return int(math.Round(float64(l.Rate) * l.Duration.Seconds() / float64(l.BatchRecords)))
-}
-
-func (l *Load) String() string {
-	text := fmt.Sprintf("%d records/s of %d bytes in batches of %d for %v; %s, %s, %s", l.Rate, l.RecordBytes, l.BatchRecords,
-		l.Duration, cli.Pluralize(l.Partitions, "partition"), cli.Pluralize(l.Producers, "producer"), cli.Pluralize(l.Groups, "group"))
-	if l.BacklogAt > 0 {
-		text += fmt.Sprint(", a backlog reader at ", l.BacklogAt)
-	}
-	return text + "; faults: " + cmp.Or(strings.Join(l.Faults, ", "), "none")
-}
-
-func checkRange[T cmp.Ordered](name string, value, low, high T) error {
-	if value < low || value > high {
-		return fmt.Errorf("%s %v is out of range: must be %v to %v", name, value, low, high)
-	}
-	return nil
-}
-
-func (l *Load) check() error {
-	return cmp.Or(
-		checkRange("--rate", l.Rate, 1, 100_000_000),
-		checkRange("--record-bytes", l.RecordBytes, 16, 1<<24),
-		checkRange("--batch-records", l.BatchRecords, 1, min(1<<16, 1<<27/max(l.RecordBytes, 1))),
-		checkRange("--partitions", l.Partitions, 1, 1000),
-		checkRange("--producers", l.Producers, 1, 1000),
-		checkRange("--groups", l.Groups, 0, 1000),
-		checkRange("--duration", l.Duration, 100*time.Millisecond, time.Hour),
-		checkRange("--warm-up", l.WarmUp, time.Second, time.Hour),
-		checkRange("--deadline", l.Deadline, time.Microsecond, time.Hour),
-		checkRange("--backlog-reader", l.BacklogAt, 0, l.Duration-time.Millisecond),
-		checkRange("the number of batches (--rate × --duration / --batch-records)", l.batches(), 1, 2_000_000),
-	)
+	Arms  []Arm  `json:"arms"` // the first is the baseline
+	Sweep *Sweep `json:"sweep,omitempty"`
 }
 
 // maxStoredBytes bounds the records on the disks of all concurrent runs, which are in memory.
@@ -99,28 +29,32 @@ const maxStoredBytes = 2 << 30
 // storedBytes returns the size of the records on all disks of the largest arm.
 func (s *Study) storedBytes() (most int64) {
 	for _, arm := range s.Arms {
-		records := int64(s.Load.batches()) * int64(s.Load.BatchRecords)
-		most = max(most, records*int64(s.Load.RecordBytes)*int64(arm.replicationFactor()))
+		records := int64(arm.Load.batches()) * int64(arm.Load.BatchRecords)
+		most = max(most, records*int64(arm.Load.RecordBytes)*int64(arm.replicationFactor()))
 	}
 	return most
 }
 
-// NewStudy applies the text of each arm to base, and validates the result.
-func NewStudy(load Load, base Arm, arms []string, extensions *sim.Extensions) (*Study, error) {
+// NewStudy applies the text of each arm to base, and validates the result. sweep may be "".
+func NewStudy(base Arm, arms []string, sweep string, extensions *sim.Extensions) (_ *Study, err error) {
 	if len(arms) == 0 {
 		arms = []string{""}
 	}
-	if err := cmp.Or(load.check(), checkRange("the number of arms", len(arms), 1, len(armColors))); err != nil {
+	if err := checkRange("the number of arms", len(arms), 1, len(armColors)); err != nil {
 		return nil, err
 	}
-	load.Faults = cli.NonNil(load.Faults)
-	s := &Study{Load: load}
+	s := new(Study)
+	s.Sweep, err = parseSweep(sweep)
+	if err != nil {
+		return nil, fmt.Errorf("--sweep %q: %w", sweep, err)
+	}
 	for _, text := range arms {
-		err := s.addArm(base, text, extensions)
-		if err != nil && text != "" {
-			err = fmt.Errorf("arm %q: %w", text, err)
+		if err := s.addPoints(base, text, extensions); err != nil {
+			return nil, err
 		}
-		if err != nil {
+	}
+	for _, config := range base.Configs {
+		if err := checkConfigIsUsed(config, s.Arms...); err != nil {
 			return nil, err
 		}
 	}
@@ -131,6 +65,43 @@ func NewStudy(load Load, base Arm, arms []string, extensions *sim.Extensions) (*
 	return s, nil
 }
 
+// addPoints adds an arm, in a sweep once for each value.
+func (s *Study) addPoints(base Arm, text string, extensions *sim.Extensions) error {
+	points := []string{""}
+	if s.Sweep != nil {
+		if slices.ContainsFunc(strings.Fields(text), func(word string) bool { return strings.HasPrefix(word, s.Sweep.Key+"=") }) {
+			return fmt.Errorf("arm %q sets %s, which --sweep varies", text, s.Sweep.Key)
+		}
+		points, s.Sweep.Arms = nil, append(s.Sweep.Arms, cmp.Or(nameOf(text), "default"))
+		for _, value := range s.Sweep.Values {
+			points = append(points, s.Sweep.Key+"="+value)
+		}
+	}
+	for _, point := range points {
+		base.Name = cmp.Or(strings.TrimSpace(nameOf(text)+" "+point), "default")
+		settings := strings.TrimSpace(text + " " + point)
+		err := s.addArm(base, settings, extensions)
+		if err != nil && settings != "" {
+			err = fmt.Errorf("arm %q: %w", settings, err)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// nameOf returns the value of an arm's last name=, or else its text.
+func nameOf(text string) string {
+	words := strings.Fields(text)
+	for _, word := range slices.Backward(words) {
+		if name, isName := strings.CutPrefix(word, "name="); isName {
+			return name
+		}
+	}
+	return strings.Join(words, " ")
+}
+
 func (s *Study) addArm(base Arm, text string, extensions *sim.Extensions) error {
 	arm, err := base.with(text)
 	if err != nil {
@@ -139,13 +110,17 @@ func (s *Study) addArm(base Arm, text string, extensions *sim.Extensions) error 
 	if slices.ContainsFunc(s.Arms, func(other Arm) bool { return other.Name == arm.Name }) {
 		return errors.New("another arm has the same name; add name=NAME")
 	}
-	for _, text := range s.Load.Faults {
-		if _, err := parseFault(text, &s.Load, &arm); err != nil {
+	for _, text := range arm.Load.Faults {
+		if _, err := parseFault(text, &arm); err != nil {
 			return fmt.Errorf("--fault %q: %w", text, err)
 		}
 	}
 	s.Arms = append(s.Arms, arm)
-	return extensions.Check(s.Plan(len(s.Arms)-1, 1))
+	err = extensions.Check(s.Plan(len(s.Arms)-1, 1)) // first, because it knows misspelled configs
+	for _, config := range arm.Configs[len(base.Configs):] {
+		err = cmp.Or(err, checkConfigIsUsed(config, arm))
+	}
+	return err
 }
 
 // Topic is the topic of the load.
@@ -153,7 +128,7 @@ const Topic = "load"
 
 // Plan returns the plan of one arm and seed.
 func (s *Study) Plan(arm int, seed uint64) *plan.Plan {
-	l, a := &s.Load, &s.Arms[arm]
+	l, a := &s.Arms[arm].Load, &s.Arms[arm]
 	// The profile has the speed of the page cache. The limits of the device are a permanent throttle.
 	const systemCall = 5 * time.Microsecond
 	pageCache := simdisk.Profile{
@@ -168,10 +143,11 @@ func (s *Study) Plan(arm int, seed uint64) *plan.Plan {
 		Faults:  []plan.Fault{{Kind: plan.ThrottleDisk, Limits: a.DiskLimits()}},
 		Load: &plan.Load{
 			From: l.WarmUp, Batches: l.batches(), Records: l.BatchRecords, RecordBytes: l.RecordBytes, Acks: acksByName[a.Acks],
-			Producers: l.Producers, Groups: l.Groups, Timeout: a.RequestTimeout,
+			Producers: l.Producers, Groups: l.Groups, Timeout: a.RequestTimeout, HasNoKeys: l.Keys == "none", HotKeyPercent: l.KeySkew,
 			Zones: a.Zones, LocalRoundTrip: a.LocalRoundTrip, RoundTrips: a.roundTripOfEachPair(),
 		},
 	}
+	p.Load.Clients, p.Load.Members, _ = a.clients() // NewStudy has validated the configs and the faults
 	if l.BacklogAt > 0 {
 		p.Load.BacklogAt = l.WarmUp + l.BacklogAt
 	}
@@ -180,11 +156,12 @@ func (s *Study) Plan(arm int, seed uint64) *plan.Plan {
 	p.Set("min.insync.replicas", strconv.Itoa(min(2, a.replicationFactor())))
 	for _, config := range a.Configs {
 		name, value, _ := strings.Cut(config, "=")
-		p.Set(name, strings.TrimSpace(value))
+		if !IsClientConfig(name) {
+			p.Set(name, strings.TrimSpace(value))
+		}
 	}
-	for i, text := range l.Faults {
-		f, _ := parseFault(text, l, a) // NewStudy has validated it
-		f.addTo(p, a, uint64(i))
+	for _, o := range a.occurrences(seed) {
+		o.addTo(p, a)
 	}
 	return p
 }

@@ -1,0 +1,70 @@
+package compare
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"barnabas/sim"
+)
+
+// The values of Sample.LimitedBy.
+const (
+	limitDiskBandwidth = "disk (bandwidth)"
+	limitDiskIOPS      = "disk (IOPS)"
+	limitDiskLatency   = "disk (latency)"
+	limitLink          = "link (bandwidth)"
+	limitRoundTrips    = "round trips"
+	limitLinger        = "clients (producers linger)"
+	limitTransactions  = "clients (transactions)"
+	limitWindow        = "clients (producers' requests in flight)"
+	limitMembers       = "clients (members' processing time)"
+	limitFaults        = "faults"
+)
+
+// saturatedPercent is the utilization from which the queue of a resource dominates its latency.
+const saturatedPercent = 80
+
+// limitOf returns what limited a run: a saturated resource, or else the faults if they have caused the
+// p99, or else the largest part of the latency before the faults.
+func (l *Load) limitOf(r *sim.LoadResult, p99 time.Duration) string {
+	type cause struct {
+		name   string
+		amount int64
+	}
+	largest := func(causes ...cause) cause {
+		return slices.MaxFunc(causes, func(a, b cause) int { return cmp.Compare(a.amount, b.amount) })
+	}
+	busiest := largest(
+		cause{limitLink, int64(r.LinkUtilization)}, cause{limitDiskBandwidth, int64(r.DiskBandwidthUtilization)},
+		cause{limitDiskIOPS, int64(r.DiskIOPSUtilization)}, cause{limitMembers, int64(r.MemberUtilization)},
+	)
+	steady, linger := &r.Steady, limitLinger
+	if l.Transactions > 0 {
+		linger = limitTransactions
+	}
+	hasNodeFault := slices.ContainsFunc(l.Faults, func(text string) bool { return !isMemberFault(text) })
+	switch {
+	case busiest.amount >= saturatedPercent:
+		return busiest.name
+	case hasNodeFault && p99 > 2*(steady.Longest+l.Transactions):
+		return limitFaults
+	}
+	return largest(
+		cause{limitRoundTrips, int64(steady.RoundTrips)}, cause{limitDiskLatency, int64(steady.Disks)}, cause{limitLink, int64(steady.Transfers)},
+		cause{linger, int64(steady.Linger)}, cause{limitWindow, int64(steady.Window)},
+	).name
+}
+
+// commonestLimit returns what limited the arm in the most seeds.
+func (r *Report) commonestLimit(arm int) (commonest string) {
+	seeds := make(map[string]int)
+	for _, result := range r.results {
+		limit := result.Arms[arm].LimitedBy
+		seeds[limit]++
+		if seeds[limit] > seeds[commonest] {
+			commonest = limit
+		}
+	}
+	return commonest
+}
