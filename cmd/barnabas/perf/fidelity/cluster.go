@@ -71,6 +71,9 @@ func (c *cluster) start(binary, parent string, limits simdisk.Limits) (err error
 		for _, s := range c.plan.Settings {
 			node.Set(s.Name + "=" + s.Value)
 		}
+		if zones := c.plan.Load.Zones; zones > 1 { // all links still have the local round-trip time
+			node.Set(fmt.Sprint("broker.rack=zone-", int(node.ID-1)%zones+1))
+		}
 	}
 	c.startedAt = time.Now()
 	return c.nodes.Start(c.ctx, time.Minute)

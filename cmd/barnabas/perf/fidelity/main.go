@@ -1,11 +1,11 @@
 //go:build linux
 
 // Command fidelity runs the same loads in the simulator and on real brokers, and compares the results.
-// The real brokers have emulated volumes and delayed links, and their clients are franz-go. The script
-// run builds everything and rewrites the table in docs/RESEARCH.md.
+// The real brokers have emulated volumes and delayed links, and their clients are franz-go, Java's and
+// librdkafka. The script run builds everything and rewrites the tables in docs/RESEARCH.md.
 //
-//	fidelity measure BINARY RESULTS [PATTERN]   runs the real brokers of the cases that match
-//	fidelity table RESULTS [PAGE]               simulates the cases of RESULTS, and prints the table
+//	fidelity measure BINARY RESULTS [PATTERN]   runs the cases that match, and adds them to RESULTS
+//	fidelity table RESULTS [PAGE]               simulates the cases of RESULTS, and prints the tables
 package main
 
 import (
@@ -13,11 +13,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log"
 	"os"
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"syscall"
 )
 
@@ -31,7 +33,7 @@ func main() {
 	case args[0] == "measure" && (count == 3 || count == 4):
 		err = measure(args[1], args[2], args[3])
 	case args[0] == "table" && (count == 2 || count == 3):
-		err = writeTable(args[1], args[2])
+		err = writeTables(args[1], args[2])
 	}
 	if err != nil {
 		log.Fatal(err)
@@ -45,25 +47,44 @@ func measure(binary, file, pattern string) error {
 	if err != nil {
 		return err
 	}
-	all := make(results)
+	all, err := readResults(file)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	cases := slices.DeleteFunc(slices.Concat(hardwareCases, clientCases), func(c testCase) bool { return !selected.MatchString(c.name) })
+	if len(cases) == 0 {
+		return fmt.Errorf("no case matches %q", pattern)
+	}
+	var failures error // one failed case does not waste the others
 	for _, c := range cases {
-		if !selected.MatchString(c.name) {
+		log.Print(c.name)
+		values, err := c.measure(ctx, binary, filepath.Dir(file))
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err != nil {
+			failures = errors.Join(failures, fmt.Errorf("%s: %w", c.name, err))
 			continue
 		}
-		log.Print(c.name)
-		all[c.name], err = c.measure(ctx, binary, filepath.Dir(file))
-		if err != nil {
-			return fmt.Errorf("%s: %w", c.name, err)
-		}
+		all[c.name] = values
 		content, err := json.Marshal(all)
 		if err := errors.Join(err, os.WriteFile(file, content, 0o644)); err != nil {
 			return err
 		}
 	}
-	if len(all) == 0 {
-		return fmt.Errorf("no case matches %q", pattern)
+	return failures
+}
+
+func readResults(file string) (results, error) {
+	all := make(results)
+	content, err := os.ReadFile(file)
+	if err != nil {
+		return all, err
 	}
-	return nil
+	if err := json.Unmarshal(content, &all); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return all, nil
 }
 
 func (c *testCase) measure(ctx context.Context, binary, parent string) (_ map[string]float64, err error) {
@@ -76,9 +97,9 @@ func (c *testCase) measure(ctx context.Context, binary, parent string) (_ map[st
 	if err := cluster.start(binary, parent, study.Arms[0].DiskLimits()); err != nil {
 		return nil, err
 	}
-	result, err := runLoad(cluster, study.Load.Partitions)
+	result, err := runLoad(cluster, &study.Arms[0], c.isStock())
 	if err != nil {
 		return nil, err
 	}
-	return study.Load.Summarize(result).Values, nil
+	return study.Arms[0].Load.Summarize(result).Values, nil
 }

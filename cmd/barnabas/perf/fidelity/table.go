@@ -3,7 +3,6 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
 	"strings"
@@ -12,10 +11,15 @@ import (
 	"barnabas/sim"
 )
 
-const (
-	tableHeader    = "| Case | Throughput | p50 | p99 | Outage or backlog read |\n|---|---|---|---|---|\n"
-	simulatedSeeds = 3
-)
+const simulatedSeeds = 3
+
+var tables = []struct {
+	header string
+	cases  []testCase
+}{
+	{"| Case | Throughput | p50 | p99 | Outage or backlog read |\n|---|---|---|---|---|\n", hardwareCases},
+	{"| Client and case | Throughput | p50 | p99 | Other |\n|---|---|---|---|---|\n", clientCases},
+}
 
 // target bounds the ratio of the simulated value to the real one.
 type target struct {
@@ -23,12 +27,27 @@ type target struct {
 	low, high float64
 }
 
+// The margins: one for rates and counts, one for medians and outages, and one for tails.
+func rate(m compare.Metric) target     { return target{m, 0.85, 1.15} }
+func duration(m compare.Metric) target { return target{m, 0.75, 1.25} }
+func tail(m compare.Metric) target     { return target{m, 0.5, 2} }
+
+// targets returns those of the first three columns, and then those of the last. The latencies of a case
+// with members are end to end.
 func (c *testCase) targets() []target {
-	last := target{compare.BacklogRate, 0.85, 1.15}
-	if c.fault != "" {
-		last = target{compare.LongestWait, 0.75, 1.25}
+	producers := []target{rate(compare.Throughput), duration(compare.LatencyP50), tail(compare.LatencyP99)}
+	switch {
+	case strings.Contains(c.flags, "--members"):
+		return []target{
+			rate(compare.Throughput), duration(compare.EndToEndP50), tail(compare.EndToEndP99),
+			duration(compare.PausedTime), duration(compare.LongestPause), rate(compare.Reprocessed),
+		}
+	case strings.Contains(c.flags, "delivery.timeout.ms"):
+		return append(producers, rate(compare.Unacked))
+	case c.fault != "":
+		return append(producers, duration(compare.LongestWait))
 	}
-	return []target{{compare.Throughput, 0.85, 1.15}, {compare.LatencyP50, 0.75, 1.25}, {compare.LatencyP99, 0.5, 2}, last}
+	return append(producers, rate(compare.BacklogRate))
 }
 
 // cell shows a miss in bold.
@@ -55,57 +74,73 @@ func (c *testCase) simulate() (map[string]float64, error) {
 		if result.Verdict() != sim.VerdictOK {
 			return nil, fmt.Errorf("seed %d: verdict %s: %v", seed+1, result.Verdict(), result.Violations)
 		}
-		for name, value := range study.Load.Summarize(&result).Values {
+		for name, value := range study.Arms[0].Load.Summarize(&result).Values {
 			means[name] += value / simulatedSeeds
 		}
 	}
 	return means, nil
 }
 
-// writeTable prints the table. If page is not "", it also replaces the table there.
-func writeTable(file, page string) error {
-	content, err := os.ReadFile(file)
+func (c *testCase) row(measured map[string]float64) (string, error) {
+	simulated, err := c.simulate()
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", c.name, err)
+	}
+	const fixedColumns = 3
+	cells, last := []string{c.name}, []string{}
+	for i, t := range c.targets() {
+		switch cell := t.cell(simulated[t.Name], measured[t.Name]); {
+		case i < fixedColumns:
+			cells = append(cells, cell)
+		case cell != "" && c.isStock():
+			last = append(last, t.Title+": "+cell)
+		case cell != "":
+			last = append(last, cell)
+		}
+	}
+	return "| " + strings.Join(append(cells, strings.Join(last, "<br>")), " | ") + " |\n", nil
+}
+
+// writeTables prints the measured cases. If page is not "", it also replaces each complete table there.
+func writeTables(file, page string) error {
+	measured, err := readResults(file)
 	if err != nil {
 		return err
 	}
-	var measured results
-	if err := json.Unmarshal(content, &measured); err != nil {
-		return fmt.Errorf("%s: %w", file, err)
-	}
-	if page != "" && len(measured) != len(cases) {
-		return fmt.Errorf("cases in %s: got %d, want all %d for the page", file, len(measured), len(cases))
-	}
-	table := tableHeader
-	for _, c := range cases {
-		if measured[c.name] == nil {
+	for _, table := range tables {
+		var rows []string
+		for _, c := range table.cases {
+			if measured[c.name] == nil {
+				continue
+			}
+			row, err := c.row(measured[c.name])
+			if err != nil {
+				return err
+			}
+			rows = append(rows, row)
+		}
+		if len(rows) > 0 {
+			fmt.Println(table.header + strings.Join(rows, ""))
+		}
+		if page == "" || len(rows) < len(table.cases) {
 			continue
 		}
-		simulated, err := c.simulate()
-		if err != nil {
-			return fmt.Errorf("%s: %w", c.name, err)
+		if err := replaceTable(page, table.header, strings.Join(rows, "")); err != nil {
+			return err
 		}
-		cells := []string{c.name}
-		for _, t := range c.targets() {
-			cells = append(cells, t.cell(simulated[t.Name], measured[c.name][t.Name]))
-		}
-		table += "| " + strings.Join(cells, " | ") + " |\n"
 	}
-	fmt.Print(table)
-	if page == "" {
-		return nil
-	}
-	return replaceTable(page, table)
+	return nil
 }
 
-func replaceTable(page, table string) error {
+func replaceTable(page, header, rows string) error {
 	content, err := os.ReadFile(page)
 	if err != nil {
 		return err
 	}
-	before, rest, _ := strings.Cut(string(content), strings.TrimSpace(tableHeader))
+	before, rest, _ := strings.Cut(string(content), strings.TrimSpace(header))
 	_, after, isFound := strings.Cut(rest, "\n\n")
 	if !isFound {
 		return fmt.Errorf("%s has no table of the cases", page)
 	}
-	return os.WriteFile(page, []byte(before+table+"\n"+after), 0o644)
+	return os.WriteFile(page, []byte(before+header+rows+"\n"+after), 0o644)
 }
