@@ -90,6 +90,12 @@ func (p *producer) hasRoom(q *queue) bool {
 		isWithin(p.bufferedRecords+p.run.spec.Records, p.run.library.maxBufferRecords)
 }
 
+// fits reports whether the batch, which may be nil, can take that many more records.
+func (p *producer) fits(b *batch, records int) bool {
+	return b != nil && b.bytes+records*(p.run.spec.RecordBytes+recordOverhead) <= p.run.clients.BatchBytes &&
+		isWithin(b.records+records, p.run.library.maxBatchRecords)
+}
+
 // isWithin takes a limit of 0 for none.
 func isWithin(amount, limit int) bool { return limit == 0 || amount <= limit }
 
@@ -100,6 +106,10 @@ func (p *producer) append(t *task.Task, index int) {
 		row.Partition.Index = p.stickyPartition()
 	}
 	q := &p.queues[row.Partition.Index]
+	if b := q.open(); b != nil && !p.fits(b, row.Records) {
+		b.isClosed = true
+		p.flush()
+	}
 	p.flushUntil(t, func() bool { return p.hasRoom(q) })
 	b, size := q.open(), rowBytes(r.spec)
 	if b == nil {
@@ -110,7 +120,7 @@ func (p *producer) append(t *task.Task, index int) {
 	p.bufferedBytes += p.reserved(b.bytes+size) - p.reserved(b.bytes)
 	p.bufferedRecords, q.records, p.sticky.bytes = p.bufferedRecords+row.Records, q.records+row.Records, p.sticky.bytes+size
 	b.rows, b.records, b.bytes = append(b.rows, index), b.records+row.Records, b.bytes+size
-	b.isClosed = b.bytes+size > r.clients.BatchBytes || !isWithin(b.records+row.Records, r.library.maxBatchRecords)
+	b.isClosed = !p.fits(b, 1)
 	if len(b.rows) == 1 || b.isClosed {
 		p.flush()
 	}
@@ -155,7 +165,7 @@ func (p *producer) stickyPartition() int32 {
 	} else {
 		limit := cmp.Or(library.stickyBytes, p.run.clients.BatchBytes)
 		// Java does not leave a partly filled batch behind, unless that takes twice as long.
-		isFilling := library.stickyBytes == 0 && p.queues[s.partition].open() != nil && s.bytes < 2*limit
+		isFilling := library.stickyBytes == 0 && p.fits(p.queues[s.partition].open(), p.run.spec.Records) && s.bytes < 2*limit
 		isOver = s.bytes >= limit && !isFilling
 	}
 	if isOver || s.choices == 0 {

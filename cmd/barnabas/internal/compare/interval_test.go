@@ -73,7 +73,7 @@ func TestIntervalsOfSimulatedArms(t *testing.T) {
 		var values [2][]float64
 		for arm := range values {
 			for i := range uint64(seeds) {
-				values[arm] = append(values[arm], s.Load.Summarize(runArm(s, arm, study*seeds+i)).Values[LatencyP50.Name])
+				values[arm] = append(values[arm], s.Arms[0].Load.Summarize(runArm(s, arm, study*seeds+i)).Values[LatencyP50.Name])
 			}
 		}
 		if d := pairedDifference(values[0], values[1]); d.covers(want) && !d.covers(0.9*want) {
