@@ -12,7 +12,7 @@ import (
 // brokers and records that were lost against the guarantees.
 type Load struct {
 	From                 time.Duration // the batches are due at random times from here to Plan.Virtual
-	Batches              int           // as the application sends them; producers may merge them
+	Batches              int           // as the application sends them; producers may merge and split them
 	Records, RecordBytes int           // of each batch
 	Acks                 int16         // -1 or 1
 	Producers            int

@@ -10,13 +10,27 @@ import (
 	"barnabas/sim/plan"
 )
 
+// sending is a row that a producer has not finished.
+type sending struct {
+	row        int // index of Run.Rows
+	unfinished int // records
+	hasExpired bool
+}
+
+// part is some records of a row.
+type part struct {
+	*sending
+	records int
+	isLast  bool
+}
+
 // batch is a record batch that a producer has not finished.
 type batch struct {
-	rows      []int // indexes of Run.Rows
+	parts     []part
 	records   int
 	bytes     int
 	createdAt task.Instant
-	isClosed  bool // it is full or was sent, so it takes no more rows
+	isClosed  bool // it is full or was sent, so it takes no more records
 
 	isInFlight  bool
 	hasSequence bool
@@ -50,7 +64,7 @@ func (q *queue) next() *batch {
 
 func (q *queue) unsent() int { return len(q.batches) - q.inFlight }
 
-// open returns the batch that takes more rows, or nil.
+// open returns the batch that takes more records, or nil.
 func (q *queue) open() *batch {
 	if last := len(q.batches) - 1; last >= 0 && !q.batches[last].isClosed {
 		return q.batches[last]
@@ -69,7 +83,7 @@ func (q *queue) resetSequences(epoch int16) {
 // recordOverhead is the usual size of a record's length, attributes, deltas and counts.
 const recordOverhead = 9
 
-func rowBytes(l *plan.Load) int { return l.Records * (l.RecordBytes + recordOverhead) }
+func recordBytes(l *plan.Load) int { return l.RecordBytes + recordOverhead }
 
 // reserved returns how much of the buffer a batch of the given size takes.
 func (p *producer) reserved(bytes int) int {
@@ -79,21 +93,28 @@ func (p *producer) reserved(bytes int) int {
 	return bytes
 }
 
-// hasRoom reports whether the buffer can take one more row for the queue.
-func (p *producer) hasRoom(q *queue) bool {
-	size := rowBytes(p.run.spec)
-	needed := p.reserved(record.HeaderBytes + size)
-	if b := q.open(); b != nil {
-		needed = p.reserved(b.bytes+size) - p.reserved(b.bytes)
-	}
-	return p.bufferedRecords == 0 || isWithin(p.bufferedBytes+needed, p.run.clients.BufferBytes) &&
-		isWithin(p.bufferedRecords+p.run.spec.Records, p.run.library.maxBufferRecords)
+// capacity returns the number of records in a full batch.
+func (p *producer) capacity() int {
+	records := max(1, (p.run.clients.BatchBytes-record.HeaderBytes)/recordBytes(p.run.spec))
+	return min(records, cmp.Or(p.run.library.maxBatchRecords, records))
 }
 
-// fits reports whether the batch, which may be nil, can take that many more records.
-func (p *producer) fits(b *batch, records int) bool {
-	return b != nil && b.bytes+records*(p.run.spec.RecordBytes+recordOverhead) <= p.run.clients.BatchBytes &&
-		isWithin(b.records+records, p.run.library.maxBatchRecords)
+// room returns how many of the records the queue's open batch, or else a new one, can take now. It is 0 if
+// the buffer is too full for them.
+func (p *producer) room(q *queue, records int) int {
+	b, reserved := q.open(), 0
+	if b == nil {
+		b = &batch{bytes: record.HeaderBytes}
+	} else {
+		reserved = p.reserved(b.bytes)
+	}
+	records = min(records, p.capacity()-b.records)
+	needed := p.reserved(b.bytes+records*recordBytes(p.run.spec)) - reserved
+	isFull := !isWithin(p.bufferedBytes+needed, p.run.clients.BufferBytes) || !isWithin(p.bufferedRecords+records, p.run.library.maxBufferRecords)
+	if isFull && p.bufferedRecords > 0 {
+		return 0
+	}
+	return records
 }
 
 // isWithin takes a limit of 0 for none.
@@ -101,27 +122,31 @@ func isWithin(amount, limit int) bool { return limit == 0 || amount <= limit }
 
 // append adds a row to the accumulator. While the buffer is full, it blocks the application.
 func (p *producer) append(t *task.Task, index int) {
-	r, row := p.run, p.run.Rows[index]
-	if r.spec.HasNoKeys {
+	row := p.run.Rows[index]
+	if p.run.spec.HasNoKeys {
 		row.Partition.Index = p.stickyPartition()
 	}
-	q := &p.queues[row.Partition.Index]
-	if b := q.open(); b != nil && !p.fits(b, row.Records) {
-		b.isClosed = true
-		p.flush()
+	q, sending := &p.queues[row.Partition.Index], &sending{row: index, unfinished: row.Records}
+	for left := row.Records; left > 0; {
+		p.flushUntil(t, func() bool { return p.room(q, left) > 0 })
+		records := p.room(q, left)
+		left -= records
+		p.appendPart(q, part{sending, records, left == 0})
 	}
-	p.flushUntil(t, func() bool { return p.hasRoom(q) })
-	b, size := q.open(), rowBytes(r.spec)
+}
+
+func (p *producer) appendPart(q *queue, added part) {
+	b, size := q.open(), added.records*recordBytes(p.run.spec)
 	if b == nil {
 		b = &batch{bytes: record.HeaderBytes, createdAt: p.now()}
 		q.batches = append(q.batches, b)
 		p.bufferedBytes += p.reserved(b.bytes)
 	}
 	p.bufferedBytes += p.reserved(b.bytes+size) - p.reserved(b.bytes)
-	p.bufferedRecords, q.records, p.sticky.bytes = p.bufferedRecords+row.Records, q.records+row.Records, p.sticky.bytes+size
-	b.rows, b.records, b.bytes = append(b.rows, index), b.records+row.Records, b.bytes+size
-	b.isClosed = !p.fits(b, 1)
-	if len(b.rows) == 1 || b.isClosed {
+	p.bufferedRecords, q.records, p.sticky.bytes = p.bufferedRecords+added.records, q.records+added.records, p.sticky.bytes+size
+	b.parts, b.records, b.bytes = append(b.parts, added), b.records+added.records, b.bytes+size
+	b.isClosed = b.records == p.capacity()
+	if len(b.parts) == 1 || b.isClosed {
 		p.flush()
 	}
 }
@@ -165,7 +190,7 @@ func (p *producer) stickyPartition() int32 {
 	} else {
 		limit := cmp.Or(library.stickyBytes, p.run.clients.BatchBytes)
 		// Java does not leave a partly filled batch behind, unless that takes twice as long.
-		isFilling := library.stickyBytes == 0 && p.fits(p.queues[s.partition].open(), p.run.spec.Records) && s.bytes < 2*limit
+		isFilling := library.stickyBytes == 0 && p.queues[s.partition].open() != nil && s.bytes < 2*limit
 		isOver = s.bytes >= limit && !isFilling
 	}
 	if isOver || s.choices == 0 {

@@ -63,7 +63,7 @@ func checkClients(l *plan.Load) error {
 		return errors.New("transactions need acks=all and an idempotent producer")
 	case c.TransactionLength > transactionTimeout/2:
 		return fmt.Errorf("a transaction may last at most %v", transactionTimeout/2)
-	case c.BufferBytes > 0 && c.BufferBytes < max(c.BatchBytes, record.HeaderBytes+rowBytes(l)):
+	case c.BufferBytes > 0 && c.BufferBytes < max(c.BatchBytes, record.HeaderBytes+recordBytes(l)):
 		return fmt.Errorf("the producer's buffer of %d bytes cannot hold one batch", c.BufferBytes)
 	case c.DeliveryTimeout > 0 && c.DeliveryTimeout <= c.Linger:
 		return errors.New("the delivery timeout must exceed the linger time")

@@ -28,6 +28,8 @@ type consumer struct {
 	positions []position // by partition
 	fetchers  []*fetcher
 	onRow     func(delivery)
+	// recordCounts, if it is not nil, has the number of records that were received of each row.
+	recordCounts []int
 	// assignments counts the changes of the assignment.
 	assignments int
 }
@@ -310,7 +312,7 @@ func (c *consumer) handleResult(broker int32, asked protocol.FetchPartition, res
 
 // receive advances the position past the complete batches, and delivers their committed rows.
 func (c *consumer) receive(partition int32, batches []byte, aborted []protocol.FetchAbortedTransaction) {
-	p, perRow := &c.positions[partition], int64(c.run.spec.Records)
+	p := &c.positions[partition]
 	for {
 		h, err := record.ParseHeader(batches)
 		if err != nil || h.Length > len(batches) {
@@ -325,8 +327,14 @@ func (c *consumer) receive(partition int32, batches []byte, aborted []protocol.F
 		} else if !slices.ContainsFunc(aborted, isItsTransaction) {
 			// A corrupt batch yields no value, so it counts as lost.
 			_ = ledger.ReadBatches(batches[:h.Length], func(offset int64, value []byte) {
-				endsRow := (offset+1-base)%perRow == 0
-				if v, isValid := ledger.Decode(value); isValid && endsRow && offset >= p.offset {
+				v, isValid := ledger.Decode(value)
+				if !isValid || offset < p.offset {
+					return
+				}
+				if c.recordCounts != nil {
+					c.recordCounts[v.Number]++
+				}
+				if endsRow := v.Producer != 0; endsRow {
 					c.onRow(delivery{int(v.Number), partition, checkpoint{offset + 1, epoch}})
 				}
 			})

@@ -3,6 +3,7 @@ package load
 import (
 	"time"
 
+	"barnabas/core/record"
 	"barnabas/sim/plan"
 )
 
@@ -67,6 +68,6 @@ func clientsOf(l *plan.Load) plan.LoadClients {
 	const backoff = 100 * time.Millisecond
 	return plan.LoadClients{
 		Library: "java", MaxInFlight: 5, Backoff: backoff, MaxBackoff: backoff, FetchWait: 500 * time.Millisecond, FetchMinBytes: 1,
-		IsIdempotent: l.Acks == -1,
+		BatchBytes: record.HeaderBytes + l.Records*recordBytes(l), IsIdempotent: l.Acks == -1,
 	}
 }

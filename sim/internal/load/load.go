@@ -7,7 +7,7 @@
 // time. Plans that differ only in their configs or hardware therefore get the same rows and faults.
 //
 // A row is what the plan calls a batch: the records that the application sends at once. A producer
-// merges rows into record batches, but never splits one.
+// merges and splits rows into record batches. Consumers receive a row with its last record.
 package load
 
 import (
@@ -148,7 +148,10 @@ func (r *Run) IsDrained(endOf EndFunc) bool {
 // StartFinalRead replaces all clients with one that reads every partition from its start.
 func (r *Run) StartFinalRead() {
 	r.cluster.KillClients()
-	r.finalReader = startReader(r.newClient(r.newHost(0)), 0, func(row int) { r.Rows[row].IsInFinalRead = true })
+	r.finalReader = startReader(r.newClient(r.newHost(0)), 0, func(row int) {
+		r.Rows[row].IsInFinalRead = r.finalReader.recordCounts[row] >= r.spec.Records
+	})
+	r.finalReader.recordCounts = make([]int, len(r.Rows))
 }
 
 // FinalRead returns the positions of the final reader, and whether it is at the end.

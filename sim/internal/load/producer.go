@@ -163,7 +163,10 @@ func (p *producer) giveUp(q *queue, b *batch) {
 		return
 	}
 	q.needsNewEpoch = q.needsNewEpoch || b.hasSequence // the leader may lack its sequence numbers
-	p.run.unfinished -= len(b.rows)
+	for _, part := range b.parts {
+		part.hasExpired = true
+		p.finishPart(part)
+	}
 	p.run.meter.result.ExpiredRecords += b.records
 }
 
@@ -253,7 +256,7 @@ func (p *producer) markSent(q *queue, b *batch, to leader) {
 	q.inFlight, q.inFlightRecords, q.sentTo = q.inFlight+1, q.inFlightRecords+b.records, to
 }
 
-// encode returns a batch in which each value has the index of its row.
+// encode returns a batch. Each value has the index of its row, and only a row's last one names the producer.
 func (p *producer) encode(b sentBatch) []byte {
 	const maxRecordOverhead = 16
 	spec := p.run.spec
@@ -266,9 +269,13 @@ func (p *producer) encode(b sentBatch) []byte {
 		builder.SetProducer(p.producerID, p.queues[b.partition].epoch, b.sequence)
 	}
 	value, now := make([]byte, spec.RecordBytes), p.run.cluster.WallMillis()
-	for _, row := range b.rows {
-		ledger.Value{Producer: uint32(p.id), Number: uint32(row)}.Encode(value)
-		for range spec.Records {
+	for _, part := range b.parts {
+		for i := range part.records {
+			identity := ledger.Value{Number: uint32(part.row)}
+			if part.isLast && i == part.records-1 {
+				identity.Producer = uint32(p.id)
+			}
+			identity.Encode(value)
 			builder.Append(now, nil, value)
 		}
 	}
@@ -353,13 +360,28 @@ func (p *producer) acknowledge(b sentBatch, baseOffset int64, sentAt task.Instan
 	q := &p.queues[b.partition]
 	p.remove(q, b.batch)
 	q.retries = 0
-	for i, index := range b.rows {
-		row := p.run.Rows[index]
-		row.Offset = baseOffset + int64(i*row.Records)
-		p.run.meter.onAcknowledged(p, b, row.Due, sentAt)
-		if p.txn == nil {
-			p.run.finish(index)
+	offset := baseOffset
+	for _, part := range b.parts {
+		if row := p.run.Rows[part.row]; part.isLast {
+			row.Offset = offset
+			p.run.meter.onAcknowledged(p, b, row.Due, sentAt)
 		}
+		if p.txn == nil {
+			p.finishPart(part)
+		}
+		offset += int64(part.records)
+	}
+}
+
+// finishPart finishes the row with its last outstanding part. The row is acknowledged only if all were.
+func (p *producer) finishPart(done part) {
+	done.unfinished -= done.records
+	switch {
+	case done.unfinished > 0:
+	case done.hasExpired:
+		p.run.unfinished--
+	default:
+		p.run.finish(done.row)
 	}
 }
 

@@ -45,7 +45,7 @@ func DefaultLoad() Load {
 func (l *Load) Register(flags *pflag.FlagSet) {
 	flags.IntVar(&l.Rate, "rate", l.Rate, "records per second, of all producers together")
 	flags.IntVar(&l.RecordBytes, "record-bytes", l.RecordBytes, "size of a record's value")
-	flags.IntVar(&l.BatchRecords, "batch-records", l.BatchRecords, "records of one send, which have the same key; producers merge sends")
+	flags.IntVar(&l.BatchRecords, "batch-records", l.BatchRecords, "records that the application sends at once, with one key")
 	flags.StringVar(&l.Keys, "keys", l.Keys, "the records' `keys`: random, or none for the client's sticky partitioner")
 	flags.IntVar(&l.KeySkew, "key-skew", l.KeySkew, "`percent` of the sends that have one hot key")
 	cli.DurationVar(flags, &l.Transactions, "transactions", l.Transactions, "producers commit a transaction after this time")
