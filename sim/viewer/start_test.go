@@ -44,7 +44,8 @@ disk ordered
 voters 1
 topic orders
 load from 3s batches 20 of 1x100 acks all producers 1 groups 0 timeout 5s
-fault 1 at 3900ms power broker 0 down 10ms
+fault 1 at 3900ms power broker 1 down 10ms
+fault 2 at 3900ms power broker 2 down 10ms
 `)
 	if r.Violation != nil || r.Totals.LostRecords == 0 || r.Start.Record == nil || r.Loss == nil {
 		t.Fatalf("got violation %+v, totals %+v and start %+v, want only a loss", r.Violation, r.Totals, r.Start)

@@ -268,13 +268,16 @@ func (c *consumer) fetch(t *task.Task, f *fetcher, partitions []protocol.FetchPa
 	request.MinBytes, request.MaxBytes = int32(c.run.clients.FetchMinBytes), maxFetchBytes
 	request.IsolationLevel, request.RackId = readCommitted, rackOf(c.run.cluster.Plan, c.zone)
 	request.Topics = []protocol.FetchTopic{{Topic: c.run.topic, Partitions: partitions}}
-	assignments := c.assignments
+	assignments, sentAt := c.assignments, c.now()
 	f.isFetching = true
 	reply, err := c.send(f.Peer, request, 12).Wait(t)
 	if err != nil && !f.isFetching { // assign has canceled it
 		return
 	}
 	f.isFetching, f.hasFailed = false, err != nil
+	if c.now().Sub(sentAt) >= c.run.spec.Timeout {
+		c.run.meter.result.TimedOutRequests++
+	}
 	var results []protocol.FetchPartitionData
 	if err == nil {
 		defer reply.Release()

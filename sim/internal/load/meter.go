@@ -20,7 +20,7 @@ type Result struct {
 	Steady Latencies
 
 	// These include the time after the load, in which the clients finish.
-	TimedOutRequests   int // of the producers
+	TimedOutRequests   int // Produce and Fetch
 	ExpiredRecords     int // given up at the delivery timeout
 	ReprocessedRecords int // each further time that a group has processed a record
 	// A partition is paused while no member of a group owns it. PausedTime is the mean of the partitions'

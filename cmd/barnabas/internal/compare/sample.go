@@ -88,7 +88,7 @@ type Sample struct {
 	MaxWait     [timelineBins]float64 `json:"max_wait"`       // in milliseconds, by the planned time
 	MaxEndToEnd [timelineBins]float64 `json:"max_end_to_end"` // likewise
 	LimitedBy   string                `json:"limited_by"`
-	HasTimeouts bool                  `json:"timeouts,omitempty"` // of produce requests
+	HasTimeouts bool                  `json:"timeouts,omitempty"` // of Produce or Fetch requests
 	HasExpired  bool                  `json:"expired,omitempty"`  // a producer has given records up
 	// IsBehindAtEnd means that the end of the load has cut an outage or an overload short.
 	IsBehindAtEnd bool `json:"behind_at_end,omitempty"`

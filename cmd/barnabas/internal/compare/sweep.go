@@ -113,7 +113,7 @@ func (r *Report) capacityNotes() (notes []string) {
 // sweepMetrics returns the metrics of the sweep's table and curves.
 func (r *Report) sweepMetrics() []Metric {
 	shown := []Metric{LatencyP50, LatencyP99, Throughput, produceRequests}
-	for _, m := range []Metric{LongestPause, Reprocessed, lost, Unacked} {
+	for _, m := range []Metric{PausedTime, Reprocessed, lost, Unacked} {
 		if r.isEverNonzero(m) {
 			shown = append(shown, m)
 		}
