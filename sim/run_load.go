@@ -70,7 +70,7 @@ func runLoad(p *plan.Plan, o Options) Result {
 func (s *loadSimulation) start() {
 	s.machines.Events = loadObserver{observer{s.simulation}}
 	s.ledger.Violate = s.reportViolation // clients observe a loss, so it is reported in black-box mode too
-	configs, _ := load.Configs(s.Plan) // checkLoad has validated them
+	configs, _ := load.Configs(s.Plan)   // checkLoad has validated them
 	s.machines.Build(configs)
 	s.machines.Network.OnDelay = nil // no check needs an excuse
 	s.kernel.Trace = func(kernel.Event, task.Input) {}

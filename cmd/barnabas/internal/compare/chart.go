@@ -110,7 +110,8 @@ func (c *chart) draw(b *strings.Builder, left, top int) {
 	labeledTo := 0.0 // a label is omitted if it would overlap the previous one
 	for _, m := range c.marks {
 		x := c.x.scale(m.value, plotLeft, plotRight)
-		linef(`<path class="fault" d="M%.0f %dV%d" stroke="%s" stroke-dasharray="1 3"><title>%s</title></path>`, x, plotTop, plotBottom, m.color, m.label)
+		linef(`<path class="fault" d="M%.0f %dV%d" stroke="%s" stroke-dasharray="1 3"><title>%s</title></path>`,
+			x, plotTop, plotBottom, m.color, m.label)
 		if x >= labeledTo {
 			linef(`<text x="%.0f" y="%d" font-size="10" fill="%s">%s</text>`, x+2, plotTop-2, m.color, m.label)
 			labeledTo = x + float64(letterWidth*(len(m.label)+1))

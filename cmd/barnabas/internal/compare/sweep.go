@@ -84,7 +84,7 @@ func (r *Report) capacities() (all []Capacity) {
 	return all
 }
 
-// meetsDeadline also requires that the arm could go on for longer than the load lasts.
+// meetsDeadline also requires that the arm could continue for longer than the load lasts.
 func (a *ArmReport) meetsDeadline() (limit string, isMet bool) {
 	switch {
 	case a.exceedsDisks():
@@ -100,11 +100,14 @@ func (r *Report) capacityNotes() (notes []string) {
 		goal := fmt.Sprint("a p99 of ", r.points(i)[0].Load.Deadline)
 		switch {
 		case c.HighestRate == 0:
-			notes = append(notes, fmt.Sprintf("%q does not sustain even %d records/s with %s. Its limit: %s.", c.Arm, c.NextRate, goal, c.LimitedBy))
+			notes = append(notes, fmt.Sprintf("%q does not sustain even %d records/s with %s. Its limit: %s.",
+				c.Arm, c.NextRate, goal, c.LimitedBy))
 		case c.NextRate == 0:
-			notes = append(notes, fmt.Sprintf("%q sustains at least %d records/s with %s. The sweep has not reached its limit.", c.Arm, c.HighestRate, goal))
+			notes = append(notes, fmt.Sprintf("%q sustains at least %d records/s with %s. The sweep has not reached its limit.",
+				c.Arm, c.HighestRate, goal))
 		default:
-			notes = append(notes, fmt.Sprintf("%q sustains %d records/s with %s, but not %d. Its limit: %s.", c.Arm, c.HighestRate, goal, c.NextRate, c.LimitedBy))
+			notes = append(notes, fmt.Sprintf("%q sustains %d records/s with %s, but not %d. Its limit: %s.",
+				c.Arm, c.HighestRate, goal, c.NextRate, c.LimitedBy))
 		}
 	}
 	return notes

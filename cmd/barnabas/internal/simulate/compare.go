@@ -39,7 +39,7 @@ A fault has a target, an action and optional times:
 
   broker=, controller=, zone= or member=  a number, random, each (in turn) or all
   kill, restart, stop, pause, isolate, disk=slow delay=200ms  as in barnabas fault add
-  isolate=peers  the node is cut off from the other nodes, but not from clients
+  isolate=peers  the node is partitioned from the other nodes, but not from clients
   power-loss     the machine loses unsynced data, and responds to nothing
   destroy        the machine and its disk never return
   join           the member first starts now; its other actions are kill, restart and stop

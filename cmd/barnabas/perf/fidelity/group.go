@@ -35,7 +35,8 @@ func (l *load) startMembers() (members []*member, err error) {
 		configs := []string{"group.id=group-1", "auto.offset.reset=earliest", fmt.Sprint("client.rack=zone-", i%l.arm.Zones+1)}
 		configs = append(configs, protocolConfigs[l.arm.Client+" "+spec.Protocol]...)
 		m := &member{stopped: make(chan struct{}, 1)}
-		m.clientProcess, err = l.startClient("consume", spec.Processing, configs, func(event string, number int) { l.onMemberEvent(m, event, number) })
+		onEvent := func(event string, number int) { l.onMemberEvent(m, event, number) }
+		m.clientProcess, err = l.startClient("consume", spec.Processing, configs, onEvent)
 		if err != nil {
 			return nil, err
 		}
