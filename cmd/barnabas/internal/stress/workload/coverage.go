@@ -52,12 +52,6 @@ func (r *Recorder) reach(check string) {
 	delete(r.recording.Unreached, check)
 }
 
-func (r *Recorder) hasReached(check string) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.recording.Reached[check] > 0
-}
-
 // explainUnreached gives the reason for the trial's checks that no round has reached.
 func (r *Recorder) explainUnreached(t trial, reason error) {
 	r.mu.Lock()
@@ -66,5 +60,18 @@ func (r *Recorder) explainUnreached(t trial, reason error) {
 		if check := checkName(t.scope, anomaly); r.recording.Reached[check] == 0 {
 			r.recording.Unreached[check] = reason.Error()
 		}
+	}
+}
+
+// explainMissed names the checks that no final round has made, even if an earlier round has.
+func (r *Recorder) explainMissed(scope string, reasons map[string]error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for anomaly, reason := range reasons {
+		check, prefix := checkName(scope, anomaly), ""
+		if r.recording.Reached[check] > 0 {
+			prefix = "not in the final round: "
+		}
+		r.recording.Unreached[check] = prefix + reason.Error()
 	}
 }

@@ -24,7 +24,7 @@ func (r *Recorder) startEndQueries(ctx context.Context) {
 		r.load.Go(func() {
 			for r.pause(max(time.Second, r.producerInterval())) {
 				state, call := r.stateOf(p), r.now()
-				end, err := r.queryEnd(ctx, p, state)
+				end, err := r.queryEnd(ctx, p, state, uncommittedLevel)
 				if err != nil {
 					continue
 				}
@@ -39,7 +39,13 @@ func (r *Recorder) startEndQueries(ctx context.Context) {
 	}
 }
 
-func (r *Recorder) queryEnd(ctx context.Context, p *partition, state partitionState) (int64, error) {
+// The isolation levels of a request.
+const (
+	uncommittedLevel int8 = iota
+	committedLevel
+)
+
+func (r *Recorder) queryEnd(ctx context.Context, p *partition, state partitionState, isolationLevel int8) (int64, error) {
 	if state.Leader < 0 {
 		return 0, kerr.LeaderNotAvailable
 	}
@@ -47,6 +53,7 @@ func (r *Recorder) queryEnd(ctx context.Context, p *partition, state partitionSt
 	wanted := kmsg.NewListOffsetsRequestTopicPartition()
 	wanted.Partition, wanted.CurrentLeaderEpoch, wanted.Timestamp = p.index, state.LeaderEpoch, latest
 	request := kmsg.NewPtrListOffsetsRequest()
+	request.IsolationLevel = isolationLevel
 	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: p.topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{wanted}}}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

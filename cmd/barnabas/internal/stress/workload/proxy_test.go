@@ -121,6 +121,7 @@ type exchange struct {
 	requestHeader, responseHeader []byte
 	request                       kmsg.Request
 	response                      kmsg.Response
+	hasStruck                     bool
 }
 
 func (x *exchange) handle() {
@@ -159,6 +160,7 @@ func on[Request kmsg.Request](change func(*exchange, Request) bool) lie {
 	return func(x *exchange) {
 		if request, ok := x.request.(Request); ok && change(x, request) {
 			x.strikes++
+			x.hasStruck = true
 		}
 	}
 }

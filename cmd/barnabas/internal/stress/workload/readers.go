@@ -49,7 +49,7 @@ func (r *Recorder) fetchFrom(ctx context.Context, c *cursor, state partitionStat
 	}
 	options := kgo.ProcessFetchPartitionOpts{Offset: c.offset, Topic: c.topic, Partition: c.index}
 	if !c.isUncommitted {
-		request.IsolationLevel, options.IsolationLevel = 1, kgo.ReadCommitted()
+		request.IsolationLevel, options.IsolationLevel = committedLevel, kgo.ReadCommitted()
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

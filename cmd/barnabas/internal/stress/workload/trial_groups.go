@@ -2,7 +2,9 @@ package workload
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -19,8 +21,8 @@ const (
 	inTransaction = "-in-transaction"
 )
 
-// staleMetadata marks the offsets that a group must never store.
-const staleMetadata = "stale"
+// newStaleMetadata returns the marker of an offset that a group must never store.
+func newStaleMetadata() string { return "stale-" + rand.Text() }
 
 // memberRejections show that a member is fenced.
 var memberRejections = []error{
@@ -47,6 +49,8 @@ type groupProtocol interface {
 	// replace removes the member, and returns a new one with the same instance ID.
 	replace(d *round, m rawMember) rawMember
 	heartbeat(d *round, m rawMember) kmsg.Request
+	// generationRequests returns the requests, besides commits, that need the current generation.
+	generationRequests(d *round, m rawMember) []kmsg.Request
 }
 
 func (r *Recorder) groupTrials() (trials []trial) {
@@ -62,8 +66,8 @@ func (r *Recorder) groupTrials() (trials []trial) {
 	for workload, protocol := range map[string]groupProtocol{ClassicGroups: classicProtocol{}, ConsumerGroups: consumerProtocol{}} {
 		obstacle := r.requireWorkload(workload)
 		trials = append(trials, trial{
-			scope: workload, name: "dynamic", anomalies: anomalies(oldGeneration, removedMember), usesGroup: true,
-			run: func(d *round) { d.fenceMember(protocol) }, obstacle: obstacle,
+			scope: workload, name: "dynamic", anomalies: append(anomalies(oldGeneration, removedMember), removedMember+later),
+			run: func(d *round) { d.fenceMember(protocol) }, obstacle: obstacle, usesGroup: true,
 		}, trial{
 			scope: workload, name: "static", anomalies: anomalies(replacedInstance), usesGroup: true,
 			run: func(d *round) { d.fenceInstance(protocol) }, obstacle: cmp.Or(obstacle, r.requireVersion(kmsg.OffsetCommit, 7)),
@@ -77,38 +81,61 @@ func (d *round) fenceMember(protocol groupProtocol) {
 	d.must(d.try(d.offsetCommitRequest(first, "")))
 	second := protocol.advance(d, first)
 	d.require(second.memberID == first.memberID && second.generation > first.generation, "the generation has not advanced")
-	d.commitWhenFenced(oldGeneration, first, second)
-	d.commitWhenReplaced(removedMember, protocol, second)
+	d.actWhenFenced(oldGeneration, first, second, protocol.generationRequests(d, first)...)
+	d.actWhenReplaced(removedMember, protocol, second)
+	d.testLater(func() { // the cleanup has emptied the group
+		what := fmt.Sprintf("the OffsetCommit request of %v, which an earlier round had removed", second)
+		d.forbidCommit(removedMember+later, second, what)
+	})
 }
 
 func (d *round) fenceInstance(protocol groupProtocol) {
-	d.commitWhenReplaced(replacedInstance, protocol, protocol.join(d, new(rand.Text())))
+	d.actWhenReplaced(replacedInstance, protocol, protocol.join(d, new(rand.Text())))
 }
 
-func (d *round) commitWhenReplaced(anomaly string, protocol groupProtocol, old rawMember) {
+func (d *round) actWhenReplaced(anomaly string, protocol groupProtocol, old rawMember) {
 	successor := protocol.replace(d, old)
 	d.require(successor.memberID != old.memberID, "the successor has the same member ID")
 	d.must(d.try(d.offsetCommitRequest(successor, "")))
-	d.commitWhenFenced(anomaly, old, successor)
-	d.expectRejection(anomaly, d.try(protocol.heartbeat(d, old)), memberRejections, afterSuccessor, "a heartbeat", old, successor)
+	d.actWhenFenced(anomaly, old, successor, protocol.heartbeat(d, old))
 }
 
-const afterSuccessor = "%s of %v, after %v had superseded it"
-
-// commitWhenFenced commits an offset alone, and then in a transaction whose producer is not fenced
-// (KIP-447).
-func (d *round) commitWhenFenced(anomaly string, old, successor rawMember) {
-	marker := staleMetadata + "-" + rand.Text()
-	d.expectRejection(anomaly, d.try(d.offsetCommitRequest(old, marker)), memberRejections,
-		afterSuccessor, "an OffsetCommit request", old, successor)
-	if metadata, _ := d.readOffset(false); metadata == marker {
-		d.report(anomaly, "the group has stored "+afterSuccessor, "the offset", old, successor)
+// actWhenFenced sends the requests. Then it commits an offset alone, and in a transaction whose
+// producer is not fenced (KIP-447). The commits come last, to show if a request has restored the member.
+func (d *round) actWhenFenced(anomaly string, old, successor rawMember, requests ...kmsg.Request) {
+	describe := func(key int16) string {
+		return fmt.Sprintf("the %s request of %v, after %v had superseded it", kmsg.NameForKey(key), old, successor)
 	}
+	for _, request := range requests {
+		d.expectRejection(anomaly, d.try(request), memberRejections, "%s", describe(request.Key()))
+	}
+	d.forbidCommit(anomaly, old, describe(kmsg.OffsetCommit.Int16()))
 	if d.runs(ExactlyOnce) {
 		p := d.initProducer(roundTransactionTimeout)
 		d.addOffsets(p)
-		d.expectRejection(anomaly+inTransaction, d.try(d.txnOffsetCommitRequest(p, old, staleMetadata)), memberRejections,
-			afterSuccessor, "a TxnOffsetCommit request", old, successor)
+		d.forbidInTransaction(anomaly+inTransaction, memberRejections, describe(kmsg.TxnOffsetCommit.Int16()), p, old, p)
+	}
+}
+
+func (d *round) forbidCommit(anomaly string, old rawMember, what string) {
+	marker := newStaleMetadata()
+	d.forbid(anomaly, d.offsetCommitRequest(old, marker), memberRejections, what, func() {
+		d.expectOtherOffset(anomaly, marker, what)
+	})
+}
+
+// expectOtherOffset waits for the markers of any transaction, and reports if the committed offset
+// is that of the stale request.
+func (d *round) expectOtherOffset(anomaly, staleMetadata, what string) {
+	ctx, cancel := context.WithTimeout(d.ctx, stepTimeout)
+	defer cancel()
+	metadata, err := d.readOffset(true)
+	for d.failure == nil && errors.Is(err, kerr.UnstableOffsetCommit) && Sleep(ctx, retryBackoff) {
+		metadata, err = d.readOffset(true)
+	}
+	d.must(err)
+	if metadata == staleMetadata {
+		d.report(anomaly, "the group has stored the offset from %s", what)
 	}
 }
 

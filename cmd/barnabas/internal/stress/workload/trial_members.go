@@ -38,14 +38,31 @@ func (classicProtocol) heartbeat(d *round, m rawMember) kmsg.Request {
 	return &kmsg.HeartbeatRequest{Group: d.id, MemberID: m.memberID, Generation: m.generation, InstanceID: m.instanceID}
 }
 
-func (classicProtocol) rebalance(d *round, m rawMember, userData []byte) (rawMember, *kmsg.JoinGroupResponse) {
+func (c classicProtocol) generationRequests(d *round, m rawMember) []kmsg.Request {
+	return []kmsg.Request{c.heartbeat(d, m), c.syncRequest(d, m)}
+}
+
+// The protocol of the classic members.
+const (
+	classicProtocolType = "consumer"
+	classicAssignor     = "range"
+)
+
+// syncRequest returns a request without assignments.
+func (classicProtocol) syncRequest(d *round, m rawMember) *kmsg.SyncGroupRequest {
+	return &kmsg.SyncGroupRequest{
+		Group: d.id, MemberID: m.memberID, Generation: m.generation, InstanceID: m.instanceID,
+		ProtocolType: new(classicProtocolType), Protocol: new(classicAssignor),
+	}
+}
+
+func (c classicProtocol) rebalance(d *round, m rawMember, userData []byte) (rawMember, *kmsg.JoinGroupResponse) {
 	const rebalanceTimeout = time.Second
-	protocolType, protocol := "consumer", "range"
 	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{d.partition.topic}, UserData: userData}
 	join := &kmsg.JoinGroupRequest{
-		Group: d.id, MemberID: m.memberID, InstanceID: m.instanceID, ProtocolType: protocolType,
+		Group: d.id, MemberID: m.memberID, InstanceID: m.instanceID, ProtocolType: classicProtocolType,
 		SessionTimeoutMillis: int32(sessionTimeout / time.Millisecond), RebalanceTimeoutMillis: int32(rebalanceTimeout / time.Millisecond),
-		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: protocol, Metadata: subscription.AppendTo(nil)}},
+		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: classicAssignor, Metadata: subscription.AppendTo(nil)}},
 	}
 	response, err := d.send(join)
 	if d.failure == nil && errors.Is(err, kerr.MemberIDRequired) {
@@ -65,11 +82,9 @@ func (classicProtocol) rebalance(d *round, m rawMember, userData []byte) (rawMem
 	assignment := kmsg.ConsumerMemberAssignment{
 		Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: d.partition.topic, Partitions: []int32{d.partition.index}}},
 	}
-	d.must(d.try(&kmsg.SyncGroupRequest{
-		Group: d.id, MemberID: m.memberID, Generation: m.generation, InstanceID: m.instanceID,
-		ProtocolType: &protocolType, Protocol: &protocol,
-		GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{{MemberID: m.memberID, MemberAssignment: assignment.AppendTo(nil)}},
-	}))
+	sync := c.syncRequest(d, m)
+	sync.GroupAssignment = []kmsg.SyncGroupRequestGroupAssignment{{MemberID: m.memberID, MemberAssignment: assignment.AppendTo(nil)}}
+	d.must(d.try(sync))
 	return m, joined
 }
 
@@ -112,6 +127,10 @@ func (c consumerProtocol) replace(d *round, old rawMember) rawMember {
 func (c consumerProtocol) heartbeat(d *round, m rawMember) kmsg.Request {
 	return c.request(d, m, m.generation)
 }
+
+// generationRequests returns none, because a coordinator may take a heartbeat with the previous
+// epoch for a retry.
+func (consumerProtocol) generationRequests(*round, rawMember) []kmsg.Request { return nil }
 
 func (consumerProtocol) ownsPartition(d *round, m rawMember) bool {
 	return slices.ContainsFunc(m.owned, func(t kmsg.ConsumerGroupHeartbeatRequestTopic) bool {

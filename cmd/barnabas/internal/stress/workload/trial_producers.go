@@ -28,7 +28,7 @@ func (r *Recorder) producerTrials() []trial {
 	withoutEpochs := cmp.Or(r.requireVersion(kmsg.Fetch, 9), r.requireVersion(kmsg.ListOffsets, monotonicEndVersion))
 	return []trial{
 		{
-			scope: Producers, anomalies: []string{sequenceGap, oldProducerEpoch},
+			scope: Producers, anomalies: []string{sequenceGap, oldProducerEpoch, oldProducerEpoch + later},
 			run: (*round).breakSequence, obstacle: withoutIdempotence,
 		},
 		{
@@ -69,8 +69,12 @@ func (d *round) breakSequence() {
 
 	bumped := rawProducer{id: old.id, epoch: old.epoch + 1}
 	d.write(&bumped, d.partition.newRecord(endID))
-	d.expectRejection(oldProducerEpoch, d.tryWrite(old, oldProducerEpoch), producerRejections,
-		"a record of %v after one with epoch %d, in %s", old, bumped.epoch, d.partition.name)
+	try := func(anomaly string) {
+		d.expectRejection(anomaly, d.tryWrite(old, anomaly), producerRejections,
+			"a record of %v after one with epoch %d, in %s", old, bumped.epoch, d.partition.name)
+	}
+	d.testLater(func() { try(oldProducerEpoch + later) })
+	try(oldProducerEpoch)
 }
 
 // write returns the offset of the record. It first adds the partition to a legacy transaction.
@@ -158,7 +162,7 @@ func (d *round) readAtEpoch(key kmsg.Key, p *partition, state partitionState, ep
 	if key == kmsg.Fetch {
 		_, err = d.fetchFrom(d.ctx, &cursor{partition: p, isUncommitted: true, maxBytes: 1}, state)
 	} else {
-		_, err = d.queryEnd(d.ctx, p, state)
+		_, err = d.queryEnd(d.ctx, p, state, uncommittedLevel)
 	}
 	return err
 }

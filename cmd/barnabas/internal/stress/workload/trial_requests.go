@@ -26,7 +26,7 @@ func destinationOf(request kmsg.Request) destination {
 			return partitionLeader // any broker would do
 		}
 		return transactionCoordinator
-	case *kmsg.AddPartitionsToTxnRequest, *kmsg.AddOffsetsToTxnRequest, *kmsg.EndTxnRequest:
+	case *kmsg.AddPartitionsToTxnRequest, *kmsg.AddOffsetsToTxnRequest, *kmsg.EndTxnRequest, *kmsg.DescribeTransactionsRequest:
 		return transactionCoordinator
 	}
 	return groupCoordinator
@@ -68,6 +68,7 @@ func (d *round) send(request kmsg.Request) (kmsg.Response, error) {
 	for {
 		response, err := d.client.Broker(int(id)).Request(ctx, request)
 		if err != nil {
+			d.noteLost(request)
 			return request.ResponseKind(), fmt.Errorf("%s: %w", name, err)
 		}
 		err = kerr.ErrorForCode(errorCodeOf(response))
@@ -110,6 +111,10 @@ func errorCodeOf(response kmsg.Response) int16 {
 		offsets, code := fetchedOffsets(r)
 		if code != 0 || len(offsets) == 1 {
 			return code
+		}
+	case *kmsg.DescribeTransactionsResponse:
+		if len(r.TransactionStates) == 1 {
+			return r.TransactionStates[0].ErrorCode
 		}
 	case *kmsg.InitProducerIDResponse:
 		return r.ErrorCode

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -17,11 +18,13 @@ const (
 	fencedInit           = "fenced-init"
 	fencedAdd            = "fenced-add"
 	fencedCommit         = "fenced-commit"
+	fencedAbort          = "fenced-abort"
 	fencedOffsets        = "fenced-offsets"
 	lateWrite            = "late-write"
 	abandonedTransaction = "abandoned-transaction"
 	uncommittedOffset    = "uncommitted-offset"
 	unstableOffset       = "unstable-offset"
+	unstableEnd          = "unstable-end"
 )
 
 const (
@@ -46,11 +49,16 @@ func (r *Recorder) transactionTrials() []trial {
 	}
 	for _, scope := range []string{Transactions, legacyTransactions} {
 		trials = append(trials, trial{
-			scope: scope, name: "takeover", anomalies: []string{fencedWrite, fencedCommit},
+			scope: scope, name: "takeover", anomalies: []string{fencedWrite, fencedWrite + later, fencedCommit},
 			run: (*round).writeWhenFenced, obstacle: obstacle,
 		}, trial{
-			scope: scope, name: "init", anomalies: []string{fencedInit},
+			scope: scope, name: "abort", anomalies: []string{fencedAbort}, run: (*round).abortWhenFenced, obstacle: obstacle,
+		}, trial{
+			scope: scope, name: "init", anomalies: []string{fencedInit, fencedInit + later},
 			run: (*round).initWhenFenced, obstacle: cmp.Or(obstacle, r.requireVersion(kmsg.InitProducerID, 3)),
+		}, trial{
+			scope: scope, name: "end", anomalies: []string{unstableEnd},
+			run: (*round).listEndWhenOpen, obstacle: cmp.Or(obstacle, r.requireVersion(kmsg.ListOffsets, monotonicEndVersion)),
 		}, trial{
 			scope: scope, name: "abandoned", anomalies: []string{abandonedTransaction}, run: (*round).abandon, obstacle: obstacle,
 		}, trial{
@@ -82,34 +90,99 @@ func (d *round) takeOver() (old, successor rawProducer) {
 // even a broker that ignores epochs may reject the requests.
 func (d *round) writeWhenFenced() {
 	old, successor := d.takeOver()
-	try := func() {
-		d.expectRejection(fencedWrite, d.tryWrite(old, fencedWrite), producerRejections,
+	tryWrite := func(anomaly string) {
+		d.expectRejection(anomaly, d.tryWrite(old, anomaly), producerRejections,
 			afterTakeover, "a Produce request", old, successor.epoch)
-		d.expectRejection(fencedCommit, d.try(d.commitRequest(old)), producerRejections,
-			afterTakeover, "an EndTxn request", old, successor.epoch)
 	}
-	try()
+	d.testLater(func() { tryWrite(fencedWrite + later) })
+	tryWrite(fencedWrite)
+	d.forbidAtCoordinator(fencedCommit, "a commit", d.commitRequest(old), old, successor)
 	d.write(&successor, d.partition.newRecord(endID))
-	try()
+	tryWrite(fencedWrite)
+	d.forbidAtCoordinator(fencedCommit, "a commit", d.commitRequest(old), old, successor)
 }
 
-// initWhenFenced asks for the next epoch, as a producer does to recover from an error (KIP-360).
+// abortWhenFenced has its own transaction, so that it is not blamed for the effect of a commit.
+func (d *round) abortWhenFenced() {
+	old, successor := d.takeOver()
+	d.write(&successor, d.partition.newRecord(endID))
+	abort := &kmsg.EndTxnRequest{TransactionalID: d.id, ProducerID: old.id, ProducerEpoch: old.epoch}
+	d.forbidAtCoordinator(fencedAbort, "an abort", abort, old, successor)
+}
+
+// initWhenFenced asks for the next epoch, as a producer does to recover from an error (KIP-360). No
+// transaction is open meanwhile, because Kafka aborts one before it compares the epochs.
 func (d *round) initWhenFenced() {
+	const what = "an InitProducerId request"
 	old, successor := d.takeOver()
 	request := d.initRequest(roundTransactionTimeout)
 	request.ProducerID, request.ProducerEpoch = old.id, old.epoch
-	d.expectRejection(fencedInit, d.try(request), producerRejections,
-		afterTakeover, "an InitProducerId request", old, successor.epoch)
+	d.testLater(func() { // the successor has been fenced too, so there is no state to protect
+		d.expectRejection(fencedInit+later, d.try(request), producerRejections, afterTakeover, what, old, successor.epoch)
+	})
+	d.forbidAtCoordinator(fencedInit, what, request, old, successor)
 }
 
 // addWhenFenced sends the requests that only the legacy protocol has.
 func (d *round) addWhenFenced() {
 	old, successor := d.takeOver()
-	d.expectRejection(fencedAdd, d.try(d.addPartitionRequest(old)), producerRejections,
-		afterTakeover, "an AddPartitionsToTxn request", old, successor.epoch)
+	d.forbidAtCoordinator(fencedAdd, "an AddPartitionsToTxn request", d.addPartitionRequest(old), old, successor)
 	if d.runs(ExactlyOnce) { // otherwise, the cluster may deny the group
-		d.expectRejection(fencedAdd, d.try(d.addOffsetsRequest(old)), producerRejections,
-			afterTakeover, "an AddOffsetsToTxn request", old, successor.epoch)
+		d.forbidAtCoordinator(fencedAdd, "an AddOffsetsToTxn request", d.addOffsetsRequest(old), old, successor)
+	}
+}
+
+// forbidAtCoordinator sends a request of the fenced producer, which must neither fence the successor
+// nor begin or end its transaction.
+func (d *round) forbidAtCoordinator(anomaly, name string, request kmsg.Request, old, successor rawProducer) {
+	what := fmt.Sprintf(afterTakeover, name, old, successor.epoch)
+	d.forbid(anomaly, request, producerRejections, what, func() {
+		if err := d.requireVersion(kmsg.DescribeTransactions, 0); err != nil {
+			d.outcomes[anomaly] = fmt.Errorf("the effect of the request is unknown: %w", err)
+			return
+		}
+		response, err := d.send(&kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{d.id}})
+		d.must(err)
+		if err != nil {
+			return
+		}
+		got := response.(*kmsg.DescribeTransactionsResponse).TransactionStates[0]
+		isCurrent := got.ProducerID == successor.id && got.ProducerEpoch >= successor.epoch
+		wasOpen, isOpen := successor.sequence > 0, got.State == "Ongoing"
+		isBegun, isCommitted := !wasOpen && isOpen, wasOpen && strings.HasSuffix(got.State, "Commit")
+		isAbortedOrFenced := got.ProducerEpoch > successor.epoch || wasOpen && strings.HasSuffix(got.State, "Abort")
+		// Half of the timeout is left as a margin for the clock of a new coordinator.
+		hasOtherCause := d.hasLostInit || time.Since(d.began) > roundTransactionTimeout/2
+		switch {
+		case !isCurrent: // a deposed coordinator
+			d.must(errors.New("DescribeTransactions has not returned the successor"))
+		case isBegun || isCommitted || isAbortedOrFenced && !hasOtherCause:
+			d.report(anomaly, "the cluster has applied %s: the state is %s, with epoch %d", what, got.State, got.ProducerEpoch)
+		case isAbortedOrFenced:
+			err := errors.New("the successor was fenced, possibly by a timeout or a late InitProducerId request")
+			d.unexpected, d.outcomes[anomaly] = cmp.Or(d.unexpected, err), err
+		}
+	})
+}
+
+// listEndWhenOpen asks for the end offset of a read_committed consumer during a transaction.
+func (d *round) listEndWhenOpen() {
+	p := d.initProducer(roundTransactionTimeout)
+	offset := d.write(&p, d.partition.newRecord(endID))
+	if d.failure != nil {
+		return
+	}
+	end, err := d.queryEnd(d.ctx, d.partition, d.stateOf(d.partition), committedLevel)
+	d.must(err)
+	// Only the commit proves that the transaction had not expired before the read.
+	d.must(d.try(d.commitRequest(p)))
+	switch {
+	case d.failure != nil:
+	case end > offset:
+		d.report(unstableEnd, "ListOffsets with read_committed has returned %d for %s, while %v had an open transaction at %d",
+			end, d.partition.name, p, offset)
+	default:
+		d.noteChecked(unstableEnd)
 	}
 }
 
@@ -128,46 +201,69 @@ func (d *round) writeLate() {
 		"a record of %v, whose transaction had ended, during that of epoch %d", first, next.epoch)
 }
 
-// commitOffsetsWhenFenced lets the successor add an offset to its transaction. The fenced producer
-// tries the same, and consumers read the offset while it is pending.
+// commitOffsetsWhenFenced lets the successor add an offset to its transaction. Consumers read the
+// offset while it is pending, and the fenced producer tries to overwrite it.
 func (d *round) commitOffsetsWhenFenced() {
 	old, successor := d.takeOver()
 	pending, noMember := rand.Text(), rawMember{membership: membership{generation: -1}}
 	d.addOffsets(successor)
 	d.must(d.try(d.txnOffsetCommitRequest(successor, noMember, pending)))
-	d.expectRejection(fencedOffsets, d.try(d.txnOffsetCommitRequest(old, noMember, staleMetadata)), producerRejections,
-		afterTakeover, "a TxnOffsetCommit request", old, successor.epoch)
 
 	metadata, err := d.readOffset(false)
 	d.must(err)
 	if metadata == pending {
 		d.report(uncommittedOffset, "OffsetFetch has returned the offset of an open transaction of %v", successor)
 	} else if err == nil {
-		d.reach(checkName(d.trial.scope, uncommittedOffset))
+		d.noteChecked(uncommittedOffset)
 	}
+	_, stableErr := d.readOffset(true)
 
+	what := fmt.Sprintf(afterTakeover, "a TxnOffsetCommit request", old, successor.epoch)
+	isCommitted := d.forbidInTransaction(fencedOffsets, producerRejections, what, old, noMember, successor)
 	// Only the commit proves that the transaction had not expired before the read.
-	_, err = d.readOffset(true)
-	d.must(d.try(d.commitRequest(successor)))
-	d.expectRejection(unstableOffset, err, []error{kerr.UnstableOffsetCommit},
+	d.require(isCommitted, "the successor's commit was rejected")
+	d.expectRejection(unstableOffset, stableErr, []error{kerr.UnstableOffsetCommit},
 		"an OffsetFetch request with RequireStable, while %v had a pending offset that it then committed", successor)
+}
+
+// forbidInTransaction sends a stale TxnOffsetCommit request. Its offset would be pending, so the
+// current producer commits before the read. That commit may fail, as when its transaction is empty.
+func (d *round) forbidInTransaction(
+	anomaly string, rejections []error, what string, sender rawProducer, m rawMember, current rawProducer,
+) (isCommitted bool) {
+	marker := newStaleMetadata()
+	d.forbid(anomaly, d.txnOffsetCommitRequest(sender, m, marker), rejections, what, func() {
+		err := d.try(d.commitRequest(current))
+		isCommitted = err == nil
+		if !isAnyOf(err, producerRejections) {
+			d.must(err)
+		}
+		d.expectOtherOffset(anomaly, marker, what)
+	})
+	return isCommitted
 }
 
 // abandon leaves a transaction open until the cluster aborts it, and then tries to commit it.
 func (d *round) abandon() {
-	check := checkName(d.trial.scope, abandonedTransaction)
-	if d.finishing.Err() != nil && d.hasReached(check) { // another round would prolong the run
-		return
-	}
 	p := d.initProducer(abandonedTimeout)
-	offset := d.write(&p, d.partition.newKeyedRecord(abandonedID, check))
+	offset := d.write(&p, d.partition.newKeyedRecord(abandonedID, checkName(d.trial.scope, abandonedTransaction)))
 	if d.failure != nil {
 		return
 	}
 	d.must(d.awaitAbort(p, offset))
 	clear(d.brokers) // a deposed coordinator cannot accept the commit, which needs replication
-	d.expectRejection(abandonedTransaction, d.try(d.commitRequest(p)), producerRejections,
-		"the commit of %v, after the last stable offset of %s had passed its record at %d", p, d.partition.name, offset)
+	what := fmt.Sprintf("the commit of %v, after the last stable offset of %s had passed its record at %d",
+		p, d.partition.name, offset)
+	d.forbid(abandonedTransaction, d.commitRequest(p), producerRejections, what, func() {
+		d.must(d.readAbandoned(&cursor{partition: d.partition, offset: offset}))
+	})
+}
+
+// readAbandoned fetches once, and reports the abandoned records that it receives.
+func (d *round) readAbandoned(c *cursor) error {
+	records, err := d.fetch(d.ctx, c)
+	d.reportRecords(d.partition, records, abandonedID, "has served an abandoned transaction's record to a read_committed consumer")
+	return err
 }
 
 // awaitAbort waits until the last stable offset passes the abandoned record. A fault can delay that
@@ -176,8 +272,7 @@ func (d *round) awaitAbort(p rawProducer, offset int64) error {
 	due := d.now() + int64(d.abortDelay)
 	for Sleep(d.ctx, metadataInterval) {
 		c := cursor{partition: d.partition, offset: offset}
-		records, err := d.fetch(d.ctx, &c)
-		d.reportRecords(d.partition, records, abandonedID, "has served an abandoned transaction's record to a read_committed consumer")
+		err := d.readAbandoned(&c)
 		switch {
 		case err == nil && c.lastStable > offset:
 			return nil
@@ -187,7 +282,7 @@ func (d *round) awaitAbort(p rawProducer, offset int64) error {
 			err = fmt.Errorf("%v has abandoned a transaction with a timeout of %v, which has not been aborted at offset %d of %s: %w",
 				p, abandonedTimeout, offset, d.partition.name, cmp.Or(err, c.explainEmptyFetch()))
 			d.addStall(d.ctx, Transactions, err)
-			d.reach(checkName(d.trial.scope, abandonedTransaction))
+			d.hasStalled = true // each further round would wait as long
 			return err
 		}
 	}

@@ -4,21 +4,18 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"barnabas/linearizability"
 )
 
 // A client library stops once it is fenced, so the workloads never show whether a broker would
 // accept a stale request. A trial sends its own requests instead. Each round of it first has the
-// brokers acknowledge a fence, and then sends what the fence forbids. Any acceptance is a violation.
+// brokers acknowledge a fence, and then sends what the fence forbids. Any acceptance is a violation,
+// and so is any effect, whatever the response was.
 //
 // A round keeps its leader and its coordinators, and fails if one of them moves. So the request
 // that tests a fence reaches a broker that has acknowledged that fence, or needs replication, and a
@@ -35,6 +32,9 @@ const (
 	failedRoundPause = time.Second
 	maxFinalRounds   = 3
 	stepTimeout      = 2 * requestTimeout
+
+	// later ends the anomaly of a request that is repeated in the next round, and so after any fault.
+	later = "-later"
 )
 
 // trial provokes some anomalies of one scope. A check is an anomaly in a scope.
@@ -43,7 +43,7 @@ type trial struct {
 	anomalies   []string
 	run         func(*round)
 	obstacle    error  // why it cannot run, or nil
-	idleReason  string // why a successful round may reach no check
+	idleReason  string // why a successful round may miss a check, unless that tests an earlier fence
 	usesGroup   bool
 }
 
@@ -61,7 +61,10 @@ func (r *Recorder) requireWorkload(workload string) error {
 	return nil
 }
 
-var errNotRunning = errors.New("the workload has not run")
+var (
+	errNotRunning = errors.New("the workload has not run")
+	errEndedFirst = errors.New("the run has ended first")
+)
 
 // prepareTrials creates their topic. Without it, the run can still pass, and names what it missed.
 func (r *Recorder) prepareTrials(ctx context.Context) {
@@ -84,7 +87,7 @@ func (r *Recorder) startTrials(ctx context.Context) {
 		if errors.Is(obstacle, errNotRunning) { // the result names the whole workload
 			continue
 		}
-		r.explainUnreached(t, cmp.Or(obstacle, errors.New("the run has ended first")))
+		r.explainUnreached(t, cmp.Or(obstacle, errEndedFirst))
 		if obstacle != nil {
 			continue
 		}
@@ -124,13 +127,28 @@ func (r *Recorder) trialOptions(t trial) []kgo.Opt {
 }
 
 // repeatTrial runs rounds, until one that began after the last fault succeeds or a few have failed.
+// Only those final rounds show that a check still holds, so the result names each that they miss.
 func (r *Recorder) repeatTrial(ctx context.Context, t trial, client *kgo.Client) {
 	d := &round{Recorder: r, trial: t, ctx: ctx, client: client, id: r.trialID(t)}
-	for finalRounds := 0; finalRounds < maxFinalRounds && ctx.Err() == nil; {
+	idle := errors.New(cmp.Or(t.idleReason, "no earlier round has left a fence"))
+	missed := map[string]error{}
+	for _, anomaly := range t.anomalies {
+		missed[anomaly] = errEndedFirst
+	}
+	defer r.explainMissed(t.scope, missed)
+	for finalRounds := 0; finalRounds < maxFinalRounds && ctx.Err() == nil && !d.hasStalled; {
 		isFinal := r.finishing.Err() != nil
 		err := d.run()
-		if ctx.Err() == nil {
-			r.explainUnreached(t, cmp.Or(err, errors.New(t.idleReason)))
+		if ctx.Err() != nil {
+			return
+		}
+		r.explainUnreached(t, cmp.Or(err, idle))
+		for anomaly := range missed {
+			if isFinal && d.hasChecked(anomaly) {
+				delete(missed, anomaly)
+			} else if isFinal || d.hasStalled {
+				missed[anomaly] = cmp.Or(d.outcomes[anomaly], err, idle)
+			}
 		}
 		switch {
 		case isFinal && err == nil:
@@ -174,81 +192,4 @@ func (r *Recorder) reportRecords(p *partition, records []*kgo.Record, id recordI
 			r.addViolation(anomaly, scope, "%s %s, at offset %d", p.name, what, record.Offset)
 		}
 	}
-}
-
-// round is the current execution of a trial. Once a step has failed, every later request fails
-// unsent, so a trial need not test each step, and no request is checked without its fence.
-type round struct {
-	*Recorder
-	trial     trial
-	ctx       context.Context
-	client    *kgo.Client
-	id        string
-	partition *partition
-	brokers   map[destination]int32
-
-	failure    error          // of a step
-	unexpected error          // of a stale request, if it does not show a fence
-	cleanups   []kmsg.Request // end what the round has begun
-}
-
-// run executes the trial, unless the last round's cleanup still fails. A member that has not left
-// would keep its partitions, and its group, for a whole session timeout.
-func (d *round) run() error {
-	if err := d.cleanUp(); err != nil {
-		return err
-	}
-	d.partition, d.brokers, d.failure, d.unexpected = choose(d.fenced), map[destination]int32{}, nil, nil
-	d.trial.run(d)
-	return cmp.Or(d.failure, d.unexpected, d.cleanUp())
-}
-
-// cleanUp lets the client route its requests, because a coordinator may have moved.
-func (d *round) cleanUp() error {
-	ctx, cancel := context.WithTimeout(d.ctx, requestTimeout)
-	defer cancel()
-	for ; len(d.cleanups) > 0; d.cleanups = d.cleanups[1:] {
-		response, err := cancelable{d.client}.Request(ctx, d.cleanups[0])
-		if err == nil {
-			err = kerr.ErrorForCode(errorCodeOf(response))
-			if !kerr.IsRetriable(err) || isAnyOf(err, markerErrors) {
-				continue
-			}
-		}
-		return fmt.Errorf("%s: %w", kmsg.NameForKey(d.cleanups[0].Key()), err)
-	}
-	return nil
-}
-
-// must fails the round if err is not nil.
-func (d *round) must(err error) { d.failure = cmp.Or(d.failure, err) }
-
-// require fails the round unless the condition holds.
-func (d *round) require(condition bool, otherwise string) {
-	if !condition {
-		d.must(errors.New(otherwise))
-	}
-}
-
-// expectRejection checks the result of a stale request, which the format describes.
-func (d *round) expectRejection(anomaly string, err error, rejections []error, format string, arguments ...any) {
-	var code *kerr.Error
-	switch {
-	case d.failure != nil:
-	case err == nil:
-		d.report(anomaly, "the cluster has accepted "+format, arguments...)
-	case isAnyOf(err, rejections):
-		d.reach(checkName(d.trial.scope, anomaly))
-	case errors.As(err, &code):
-		d.unexpected = cmp.Or(d.unexpected, err)
-	default: // the next request would only wait for the same broker
-		d.must(err)
-	}
-}
-
-func (d *round) report(anomaly, format string, arguments ...any) {
-	d.reach(checkName(d.trial.scope, anomaly))
-	d.update(func(_ *linearizability.History, now int64) {
-		d.addViolation(anomaly, d.trial.scope, "at %.1fs, %s", time.Duration(now).Seconds(), fmt.Sprintf(format, arguments...))
-	})
 }

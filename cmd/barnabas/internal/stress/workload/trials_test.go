@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"reflect"
@@ -15,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/barnabas/internal/client"
 	"barnabas/linearizability"
 )
 
@@ -65,6 +67,86 @@ func storeRejectedCommits() lie {
 		x.response = response
 		return isStored
 	})
+}
+
+// applyRejected repeats a rejected request once correct has made it valid, and still returns the error.
+func applyRejected[Request kmsg.Request](rejections []error, correct func(Request) bool) lie {
+	return on(func(x *exchange, request Request) bool {
+		response := x.forward()
+		if !isAnyOf(kerr.ErrorForCode(errorCodeOf(response)), rejections) || !correct(request) {
+			return false
+		}
+		x.response = nil
+		isApplied := errorCodeOf(x.forward()) == 0
+		x.response = response
+		return isApplied
+	})
+}
+
+// applyFenced repeats a fenced producer's request with the epoch of its successor. The function
+// returns the request's transactional ID and its epoch, or nil to leave the request alone.
+func applyFenced[Request kmsg.Request](fields func(Request) (string, *int16)) lie {
+	epochs := map[string]int16{}
+	return both(applyRejected(producerRejections, func(request Request) bool {
+		id, epoch := fields(request)
+		if epoch == nil || !strings.Contains(id, Transactions+"-") || *epoch >= epochs[id] {
+			return false
+		}
+		*epoch = epochs[id]
+		return true
+	}), on(func(x *exchange, request *kmsg.InitProducerIDRequest) bool {
+		if response := x.forward().(*kmsg.InitProducerIDResponse); request.TransactionalID != nil && response.ErrorCode == 0 {
+			epochs[*request.TransactionalID] = response.ProducerEpoch
+		}
+		return false
+	}))
+}
+
+// applyFencedEnds affects only the trial with the name.
+func applyFencedEnds(trial string) lie {
+	return applyFenced(func(r *kmsg.EndTxnRequest) (string, *int16) {
+		if !strings.HasSuffix(r.TransactionalID, "-"+trial) {
+			return "", nil
+		}
+		return r.TransactionalID, &r.ProducerEpoch
+	})
+}
+
+// afterStrike changes the response of each request that the lie has struck.
+func afterStrike(l lie, change func(*exchange)) lie {
+	return func(x *exchange) {
+		l(x)
+		if x.hasStruck {
+			change(x)
+		}
+	}
+}
+
+func loseResponse(*exchange) { endOnError(io.EOF) }
+
+func timeOutEnd(x *exchange) { x.response.(*kmsg.EndTxnResponse).ErrorCode = kerr.RequestTimedOut.Code }
+
+func commitAsNoMember(request *kmsg.TxnOffsetCommitRequest) bool {
+	request.MemberID, request.Generation, request.InstanceID = "", -1, nil
+	return true
+}
+
+// commitToEmptyGroups accepts any member's commit if the group has no members.
+func commitToEmptyGroups(x *exchange, request *kmsg.OffsetCommitRequest) bool {
+	rejection := x.forward()
+	if errorCodeOf(rejection) == 0 {
+		return false
+	}
+	request.MemberID, request.Generation, request.InstanceID, x.response = "", -1, nil, nil
+	if errorCodeOf(x.forward()) != 0 {
+		x.response = rejection
+	}
+	return x.response != rejection
+}
+
+func listUncommitted(_ *exchange, request *kmsg.ListOffsetsRequest) bool {
+	request.IsolationLevel = uncommittedLevel
+	return true
 }
 
 // ignoreLeaderEpochs also reports a later epoch, because a single broker has only one.
@@ -139,32 +221,55 @@ type missingFence struct {
 func missingFences() map[string]missingFence {
 	producers, groups := []string{Producers}, []string{ClassicGroups, ConsumerGroups}
 	transactions, protocols, offsets := []string{Transactions}, []string{Transactions, legacyTransactions}, []string{ExactlyOnce}
-	staleWrites := slices.Concat(checksOf(producers, oldProducerEpoch), checksOf(protocols, fencedWrite), checksOf(transactions, lateWrite))
+	staleWrites := slices.Concat(checksOf(producers, oldProducerEpoch, oldProducerEpoch+later),
+		checksOf(protocols, fencedWrite, fencedWrite+later), checksOf(transactions, lateWrite))
+	staleOffsets := checksOf(groups, oldGeneration+inTransaction, removedMember+inTransaction, replacedInstance+inTransaction)
 	hideFence := func(key kmsg.Key) lie { return hideErrors(key, producerRejections...) }
 	return map[string]missingFence{
 		"sequences":      {producers, hideErrors(kmsg.Produce, kerr.OutOfOrderSequenceNumber), checksOf(producers, sequenceGap)},
 		"leader-epochs":  {producers, ignoreLeaderEpochs(), checksOf(producers, oldLeaderEpoch, futureLeaderEpoch)},
 		"produce":        {transactions, hideFence(kmsg.Produce), staleWrites},
 		"stored-write":   {transactions, storeRejectedWrites(), staleWrites},
-		"init":           {transactions, hideFence(kmsg.InitProducerID), checksOf(protocols, fencedInit)},
+		"init":           {transactions, hideFence(kmsg.InitProducerID), checksOf(protocols, fencedInit, fencedInit+later)},
 		"add-partitions": {transactions, hideFence(kmsg.AddPartitionsToTxn), checksOf(protocols[1:], fencedAdd)},
 		"add-offsets":    {offsets, hideFence(kmsg.AddOffsetsToTxn), checksOf(protocols[1:], fencedAdd)},
-		"end":            {transactions, hideFence(kmsg.EndTxn), checksOf(protocols, fencedCommit, abandonedTransaction)},
+		"end":            {transactions, hideFence(kmsg.EndTxn), checksOf(protocols, fencedCommit, fencedAbort, abandonedTransaction)},
 		"abandoned-read": {transactions, on(readUncommitted), checksOf(protocols, abandonedTransaction)},
 		"offsets":        {offsets, hideFence(kmsg.TxnOffsetCommit), checksOf(protocols, fencedOffsets)},
 		"require-stable": {offsets, on(ignoreRequireStable), checksOf(protocols, unstableOffset)},
 		"pending-offset": {offsets, servePendingOffsets(), checksOf(protocols, uncommittedOffset)},
 		"members": {
-			groups, hideErrors(kmsg.OffsetCommit, memberRejections...), checksOf(groups, oldGeneration, removedMember, replacedInstance),
+			groups, hideErrors(kmsg.OffsetCommit, memberRejections...),
+			checksOf(groups, oldGeneration, removedMember, removedMember+later, replacedInstance),
 		},
 		"heartbeats": {
 			groups, both(hideErrors(kmsg.Heartbeat, memberRejections...), hideErrors(kmsg.ConsumerGroupHeartbeat, memberRejections...)),
-			checksOf(groups, removedMember, replacedInstance),
+			append(checksOf(groups, removedMember, replacedInstance), checkName(ClassicGroups, oldGeneration)),
 		},
-		"stored-commit": {groups, storeRejectedCommits(), checksOf(groups, removedMember, replacedInstance)},
-		"kip-447": {
-			slices.Concat(groups, offsets), hideErrors(kmsg.TxnOffsetCommit, memberRejections...),
-			checksOf(groups, oldGeneration+inTransaction, removedMember+inTransaction, replacedInstance+inTransaction),
+		"stored-commit":    {groups, storeRejectedCommits(), checksOf(groups, removedMember, replacedInstance)},
+		"kip-447":          {slices.Concat(groups, offsets), hideErrors(kmsg.TxnOffsetCommit, memberRejections...), staleOffsets},
+		"stored-kip-447":   {slices.Concat(groups, offsets), applyRejected(memberRejections, commitAsNoMember), staleOffsets},
+		"sync":             {groups[:1], hideErrors(kmsg.SyncGroup, memberRejections...), checksOf(groups[:1], oldGeneration)},
+		"empty-group":      {groups, on(commitToEmptyGroups), checksOf(groups, removedMember+later)},
+		"list-offsets":     {transactions, on(listUncommitted), checksOf(protocols, unstableEnd)},
+		"applied-abort":    {transactions, applyFencedEnds("abort"), checksOf(protocols, fencedAbort)},
+		"applied-commit":   {transactions, applyFencedEnds("takeover"), checksOf(protocols, fencedCommit)},
+		"timed-out-commit": {transactions, afterStrike(applyFencedEnds("takeover"), timeOutEnd), checksOf(protocols, fencedCommit)},
+		"lost-commit":      {transactions, afterStrike(applyFencedEnds("takeover"), loseResponse), checksOf(protocols, fencedCommit)},
+		"applied-init": {
+			transactions, applyFenced(func(r *kmsg.InitProducerIDRequest) (string, *int16) {
+				return client.StringOrEmpty(r.TransactionalID), &r.ProducerEpoch
+			}), checksOf(protocols, fencedInit),
+		},
+		"applied-add": {
+			transactions, applyFenced(func(r *kmsg.AddPartitionsToTxnRequest) (string, *int16) {
+				return r.TransactionalID, &r.ProducerEpoch
+			}), checksOf(protocols[1:], fencedAdd),
+		},
+		"stored-offsets": {
+			offsets, applyFenced(func(r *kmsg.TxnOffsetCommitRequest) (string, *int16) {
+				return r.TransactionalID, &r.ProducerEpoch
+			}), checksOf(protocols, fencedOffsets),
 		},
 	}
 }
@@ -176,7 +281,9 @@ func TestMissingFencesAreFound(t *testing.T) {
 		p.setLie(c.lie)
 		r.Start(t.Context())
 		awaitState(t, r, "the checks", func() bool {
-			return !slices.ContainsFunc(c.want, func(check string) bool { return r.recording.Reached[check] == 0 })
+			return !slices.ContainsFunc(c.want, func(check string) bool { // the final round tests the earlier fences
+				return r.recording.Reached[strings.TrimSuffix(check, later)] == 0
+			})
 		})
 		recording := r.Finish(t.Context())
 		var got []string
@@ -201,23 +308,71 @@ func TestEachCheckIsPlantedAndDocumented(t *testing.T) {
 			if check := checkName(trial.scope, anomaly); !slices.Contains(planted, check) {
 				t.Errorf("no test plants %s", check)
 			}
-			if !bytes.Contains(manual, []byte("`"+strings.TrimSuffix(anomaly, inTransaction)+"`")) {
+			if !bytes.Contains(manual, []byte("`"+strings.TrimSuffix(strings.TrimSuffix(anomaly, inTransaction), later)+"`")) {
 				t.Errorf("STRESS.md lacks %s", anomaly)
 			}
 		}
 	}
 }
 
-func TestTransactionThatNeverExpiresIsAStall(t *testing.T) {
-	runProxied(t, map[string]lie{"endless": on(ignoreTransactionTimeouts)}, func(t *testing.T, l lie, p *proxy, r *Recorder) {
-		r.Workloads, r.abortDelay = []string{Transactions}, 0
-		must(t, r.Prepare(t.Context()))
-		p.setLie(l)
-		r.Start(t.Context())
-		awaitState(t, r, "progress", func() bool { return r.progressed[Transactions] })
-		r.Timeout = 3 * time.Second
-		assertStall(t, r.Finish(t.Context()), Transactions, "has abandoned a transaction with a timeout of 2s")
+func TestBugsThatBeginAfterTheLastFaultAreFound(t *testing.T) {
+	type bug struct {
+		workload string
+		worked   string // a check that is reached before the bug begins
+		lie      lie
+		assert   func(*testing.T, Recording)
+	}
+	rejectInstances := on(func(x *exchange, request *kmsg.JoinGroupRequest) bool {
+		if request.InstanceID != nil {
+			x.response = &kmsg.JoinGroupResponse{Version: request.Version, ErrorCode: kerr.CoordinatorLoadInProgress.Code}
+		}
+		return x.response != nil
 	})
+	instanceCheck := checkName(ClassicGroups, replacedInstance)
+	runProxied(t, map[string]bug{
+		"endless": {
+			Transactions, checkName(Transactions, abandonedTransaction), on(ignoreTransactionTimeouts),
+			func(t *testing.T, r Recording) {
+				assertStall(t, r, Transactions, "has abandoned a transaction with a timeout of 2s")
+			},
+		},
+		"no-instances": {ClassicGroups, instanceCheck, rejectInstances, func(t *testing.T, r Recording) {
+			if got, want := r.Unreached[instanceCheck], "not in the final round: JoinGroup"; !strings.HasPrefix(got, want) {
+				t.Errorf("%s: got the reason %q, want %q", instanceCheck, got, want)
+			}
+		}},
+		"forgotten": {Transactions, checkName(Transactions, fencedWrite), forgetFences(), func(t *testing.T, r Recording) {
+			if !slices.ContainsFunc(r.Violations, func(v Violation) bool { return v.Kind == fencedWrite+later }) {
+				t.Errorf("violations: got %q, want %s", r.Violations, fencedWrite+later)
+			}
+		}},
+	}, func(t *testing.T, c bug, p *proxy, r *Recorder) {
+		r.Workloads, r.abortDelay = []string{c.workload}, 0
+		must(t, r.Prepare(t.Context()))
+		r.Start(t.Context())
+		awaitState(t, r, c.worked, func() bool { return r.progressed[c.workload] && r.recording.Reached[c.worked] > 0 })
+		p.setLie(c.lie)
+		r.update(func(*linearizability.History, int64) { r.Timeout = 3 * time.Second })
+		c.assert(t, r.Finish(t.Context()))
+	})
+}
+
+// forgetFences accepts the writes of fenced producers that have started before the lie.
+func forgetFences() lie {
+	started := map[rawProducer]bool{}
+	accept := hideErrors(kmsg.Produce, producerRejections...)
+	return both(on(func(x *exchange, _ *kmsg.InitProducerIDRequest) bool {
+		response := x.forward().(*kmsg.InitProducerIDResponse)
+		started[rawProducer{id: response.ProducerID, epoch: response.ProducerEpoch}] = true
+		return false
+	}), onSend(fencing, func(x *exchange, raw *[]byte) bool {
+		var b batch
+		endOnError(b.ReadFrom(*raw))
+		if !started[rawProducer{id: b.ProducerID, epoch: b.ProducerEpoch}] {
+			accept(x)
+		}
+		return false
+	}))
 }
 
 func TestUnreachedChecksAreNamedAndPass(t *testing.T) {
