@@ -42,13 +42,18 @@ func ToleratesLostRecords(p *plan.Plan) bool {
 	})
 }
 
-// StaticConfig returns the value of a config with which every process of the plan starts, or "".
+// StaticConfig returns the value of a config with which every process of the plan starts, or "". Only
+// a name of the form planinfo.NodeConfig takes that node's own value into account.
 func StaticConfig(p *plan.Plan, name string) string {
+	node, name := planinfo.SplitNodeConfig(name)
 	isMistaken := slices.ContainsFunc(All[*Mistake](p), func(f *Mistake) bool {
 		return slices.ContainsFunc(environments[f.Variant].configs, func(c plan.Setting) bool { return c.Name == name })
 	})
 	if isMistaken || name == machine.ReplicationFactorConfig && Has[*Growth](p) {
 		return ""
+	}
+	if node > 0 {
+		p = planinfo.ForNode(p, node)
 	}
 	return p.Value(name)
 }

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/client"
+	"barnabas/sim/internal/planinfo"
 )
 
 // harmlessConfigs lists topic configs that may change at any time. No check depends on their
@@ -79,8 +80,8 @@ func (a *apiChecker) describeConfigs() {
 	request := &protocol.DescribeConfigsRequest{IncludeSynonyms: a.random(2, 3) == 0}
 	resource := protocol.DescribeConfigsResource{ResourceType: client.ResourceTopic, ResourceName: topic}
 	ofBroker := a.random(3, 4) == 0
+	id := slices.Index(a.client.Brokers(), a.address) + 1 + int(a.client.Options().ControllerOnlyNodes)
 	if ofBroker {
-		id := slices.Index(a.client.Brokers(), a.address) + 1 + int(a.client.Options().ControllerOnlyNodes)
 		resource = protocol.DescribeConfigsResource{ResourceType: client.ResourceBroker, ResourceName: strconv.Itoa(id)}
 	}
 	request.Resources = []protocol.DescribeConfigsResource{resource}
@@ -96,7 +97,7 @@ func (a *apiChecker) describeConfigs() {
 		}
 		if ofBroker {
 			for _, row := range config.Rows() {
-				want := a.client.Hooks().BrokerConfig(row.Name)
+				want := a.client.Hooks().BrokerConfig(planinfo.NodeConfig(id, row.Name))
 				if row.Rule.Type.IsSecret() {
 					want = "" // secrets are never returned
 					if got[row.Name] != "" {
