@@ -219,7 +219,9 @@ func (a *Administrator) runCommitJob() {
 		index := a.random(parts)
 		if offset := int64(a.random(1000)); offset > 200 || committed[index] < 0 {
 			committed[index], sentAt[index] = offset, a.client.Now()
-			a.commitOffset(group, to, int32(index), offset)
+			if !a.commitOffset(group, to, int32(index), offset) {
+				break // an attempt from before the recovery may have taken effect
+			}
 		} else {
 			committed[index] = -1
 			m := protocoltest.OffsetDelete(group, a.name(), int32(index))
@@ -242,12 +244,18 @@ func (a *Administrator) runCommitJob() {
 	a.deleteTopic()
 }
 
-func (a *Administrator) commitOffset(group string, to func() string, index int32, offset int64) {
+// commitOffset reports whether the offset was committed. The job's topic is empty, so after a recovery
+// the coordinator may reject any offset but 0 (rule S53).
+func (a *Administrator) commitOffset(group string, to func() string, index int32, offset int64) bool {
 	row := protocol.OffsetCommitRequestPartition{PartitionIndex: index, CommittedOffset: offset, CommittedLeaderEpoch: -1}
 	m := protocoltest.OffsetCommit(group, a.name(), row)
-	a.expect(m, a.send(retriedRequest{message: m, maxVersion: 9, target: to}, func(response protocol.Message) protocol.Error {
+	code := a.send(retriedRequest{message: m, maxVersion: 9, target: to}, func(response protocol.Message) protocol.Error {
 		return response.(*protocol.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode
-	}))
+	})
+	if offset > 0 && a.client.Hooks().hasNewHistory() {
+		return a.expect(m, code, protocol.ErrOffsetOutOfRange)
+	}
+	return a.expect(m, code)
 }
 
 // checkOffsets fetches the group's offsets and compares them with committed. A deposed coordinator

@@ -133,3 +133,6 @@ type Hooks struct {
 	// Batches records what becomes of the planned batches.
 	Batches outcome.Recorder
 }
+
+// hasNewHistory reports whether the cluster has been through a recovery.
+func (h *Hooks) hasNewHistory() bool { return h.FirstProducerID != nil && h.FirstProducerID() > 0 }

@@ -89,7 +89,9 @@ func (o *Operation) commitOffset() error {
 		return err
 	}
 	row := protocol.NewOffsetCommitRequestPartition()
-	row.CommittedOffset = int64(o.attempts)
+	if first := o.client.process.Hooks().FirstProducerID; first == nil || first() == 0 {
+		row.CommittedOffset = int64(o.attempts) // a recovery limits it to the log end offset (rule S53)
+	}
 	_, err = o.send(coordinator, protocoltest.OffsetCommit(Name, Name, row), 8)
 	return err
 }
