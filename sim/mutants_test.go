@@ -81,10 +81,11 @@ func TestOnlyInvariantOutlastsEarlierViolations(t *testing.T) {
 	all := RunPlan(p, Options{}).Violations
 	r := RunPlan(p, Options{OnlyInvariant: "unseen"})
 	isUnseen := func(v Violation) bool { return v.Invariant == "unseen" }
-	if len(all) == 0 || slices.ContainsFunc(all, isUnseen) {
-		t.Fatalf("violations: got %v, want some that preempt unseen", all)
+	isExpected := func(v Violation) bool { return v.Invariant == p.Expect }
+	if !slices.ContainsFunc(all, isExpected) || slices.ContainsFunc(all, isUnseen) {
+		t.Fatalf("violations: got %v, want %s to preempt unseen", all, p.Expect)
 	}
-	if len(r.Violations) == 0 || len(slices.DeleteFunc(slices.Clone(r.Violations), isUnseen)) > 0 || !slices.Contains(r.Ignored, all[0].Invariant) {
-		t.Errorf("got violations %v and ignored %v, want only unseen, and %s ignored", r.Violations, r.Ignored, all[0].Invariant)
+	if len(r.Violations) == 0 || len(slices.DeleteFunc(slices.Clone(r.Violations), isUnseen)) > 0 || !slices.Contains(r.Ignored, p.Expect) {
+		t.Errorf("got violations %v and ignored %v, want only unseen, and %s ignored", r.Violations, r.Ignored, p.Expect)
 	}
 }
