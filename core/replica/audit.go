@@ -110,9 +110,9 @@ func (p *Partition) auditWaiters(a *assert.Audit) {
 		a.Failf("%s: role and fetcher disagree (follower: %t, has fetcher: %t)", name, p.role == roleFollower, f.fetcher != nil)
 	case f.fetcher != nil && f.isDirty && !slices.Contains(f.fetcher.dirty, p):
 		a.Failf("%s is dirty, but is not in its fetcher's dirty list", name)
-	case f.awaitsTurn && !f.fetcher.catchUp.contains(p):
-		a.Failf("%s awaits its turn to catch up, but is not in the queue", name)
-	case f.fetcher != nil && f.isDelayed && !f.isComparing() && !f.awaitsTurn &&
+	case f.catchUp.phase != notQueued && !f.fetcher.catchUp.contains(p):
+		a.Failf("%s takes turns to catch up, but is not in the queue", name)
+	case f.fetcher != nil && f.isDelayed && !f.isComparing() && !f.catchUp.isSuspended() &&
 		!slices.ContainsFunc(f.fetcher.delayed, func(r delayedPartition) bool { return r.partition == p }):
 		a.Failf("%s is delayed, but is not in its fetcher's delayed list", name)
 	case f.fetcher != nil && !f.inSession && !f.isDirty && !f.isDelayed:

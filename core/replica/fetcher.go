@@ -61,8 +61,8 @@ func (m *Manager) fetcherOf(leader int32) *fetcher {
 func (f *fetcher) run(t *task.Task) {
 	for !f.manager.stopped {
 		f.resumeDelayed()
-		if mustWait := f.resumeCatchUp(); mustWait {
-			f.wake.Wait(t, task.Never)
+		if until := f.rotateCatchUp(); until > f.manager.env.Loop.Now() {
+			f.wake.Wait(t, until)
 			continue
 		}
 		peer := f.leaderPeer()

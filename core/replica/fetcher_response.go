@@ -27,13 +27,14 @@ func (f *fetcher) handleResponse(response *protocol.FetchResponse) {
 			if p == nil || !p.expectsResponseFrom(f) {
 				continue
 			}
+			previousEnd := p.Log.End()
 			if p.fetchState.journalBusy = false; p.handleFetchedPartition(row) {
 				f.delay(p, f.manager.after(f.backoffAfter(row.ErrorCode)))
 				f.awaitJournalSpace(p)
 			} else if until, waits := p.throttleFetch(len(row.Records.Bytes)); waits && !p.fetchState.isComparing() {
 				f.delay(p, until)
 			}
-			f.endCatchUpTurn(p, row)
+			f.trackCatchUp(p, row, previousEnd)
 			p.markFetchDirty()
 		}
 	}

@@ -19,8 +19,7 @@ type fetchState struct {
 	isDirty   bool     // the partition's fetch parameters may have changed
 	inSession bool     // the leader's session contains it
 	isDelayed bool     // the partition is temporarily excluded from fetches
-	// the delay ends when the partition has its turn in the catchUpQueue
-	awaitsTurn bool
+	catchUp   catchUpState
 	// the journal was full for the last response; the delay ends when it has space
 	journalBusy bool
 	// the replica fetches below the high watermark to leave the ISR, and ignores the response
@@ -102,8 +101,8 @@ func (f *fetcher) resumeDelayed() {
 	for len(f.delayed) > 0 && f.delayed[0].until <= f.manager.env.Loop.Now() {
 		p := f.delayed[0].partition
 		f.delayed = f.delayed[1:]
-		if p.fetchState.fetcher == f && p.fetchState.isDelayed {
-			p.fetchState.isDelayed, p.fetchState.awaitsTurn = false, false
+		if p.fetchState.fetcher == f && p.fetchState.isDelayed && !p.fetchState.catchUp.isSuspended() {
+			p.fetchState.isDelayed = false
 			p.markFetchDirty()
 		}
 	}
@@ -121,7 +120,7 @@ func (f *fetcher) onJournalSpace() {
 	f.awaitsJournalSpace = false
 	f.delayed = slices.DeleteFunc(f.delayed, func(r delayedPartition) bool {
 		p := r.partition
-		if p.fetchState.fetcher != f || !p.fetchState.journalBusy {
+		if p.fetchState.fetcher != f || !p.fetchState.journalBusy || p.fetchState.catchUp.isSuspended() {
 			return false
 		}
 		p.fetchState.isDelayed = false
