@@ -27,6 +27,9 @@ func (p *Partition) isStoringEpoch() bool {
 
 // maybeStoreEpoch stores the current leader epoch if the log has caught up with it.
 func (p *Partition) maybeStoreEpoch() {
+	if p.fetchState.catchUp.isWriting { // see endBacklogWrite
+		return
+	}
 	if p.epoch > 0 && len(p.replicas) > 1 && p.isWritable() && p.hasCaughtUp() {
 		p.Log.SetCaughtUpEpoch(p.epoch)
 	}

@@ -39,6 +39,7 @@ const (
 type catchUpState struct {
 	phase          catchUpPhase
 	hasReachedEnd  bool
+	isWriting      bool  // the last append was background work, and is not durable yet
 	lag            int64 // in offsets; 0 in the ISR
 	bytesPerOffset int64 // 0 if it is unknown
 }
@@ -92,11 +93,22 @@ func (p *Partition) isBacklog(row *protocol.FetchPartitionData) bool {
 
 // appendFetched appends the records of a response, as background work if they are a backlog.
 func (p *Partition) appendFetched(row *protocol.FetchPartitionData) error {
-	if p.isBacklog(row) {
+	isBacklog := p.isBacklog(row)
+	if isBacklog {
 		defer ioclass.Enter(p.manager.env.Loop, ioclass.CatchUp).Leave()
 	}
 	_, err := p.Log.AppendAsFollower(p.dropFutureEpochs(row.Records.Bytes))
+	p.fetchState.catchUp.isWriting = isBacklog && p.Log.DurableEnd() < p.Log.End()
 	return err
+}
+
+// endBacklogWrite stores the leader epoch once a background append is durable. Any earlier, the epoch's
+// journal entry would make a commit of that whole append.
+func (p *Partition) endBacklogWrite() {
+	if s := &p.fetchState.catchUp; s.isWriting && p.Log.DurableEnd() == p.Log.End() {
+		s.isWriting = false
+		p.maybeStoreEpoch()
+	}
 }
 
 // trackCatchUp follows the handling of a partition's response, before which its log ended at the offset.
@@ -108,6 +120,7 @@ func (f *fetcher) trackCatchUp(p *Partition, row *protocol.FetchPartitionData, p
 	q, s, now := &f.catchUp, &p.fetchState.catchUp, f.manager.env.Loop.Now()
 	bytes, appended := len(row.Records.Bytes), int64(p.Log.End()-previousEnd)
 	isBacklog := p.isBacklog(row) // before the state changes, as for the append
+	p.endBacklogWrite()           // a truncation may have removed what was being written
 	s.lag = 0
 	if row.ErrorCode == protocol.ErrNone {
 		s.hasReachedEnd = int64(p.Log.End()) >= row.HighWatermark

@@ -298,6 +298,7 @@ func (p *Partition) onDurable() {
 		p.completeDeleteWaits()
 	case roleFollower:
 		p.updateFollowerHighWatermark()
+		p.endBacklogWrite()
 		p.markFetchDirty()
 		p.fetchState.fetcher.wake.Raise()
 	case roleNone:
