@@ -154,3 +154,32 @@ func TestACheckpointDuringATruncationLeavesNoTransactionCommitted(t *testing.T) 
 		t.Errorf("got %v and last stable offset %d, want 0", err, l.LastStableOffset(l.End()))
 	}
 }
+
+// A roll closes the truncated segment, so the next sync cuts its file to the new size. Until the
+// truncation is durable, a recovery would take the shorter file for corrupt (rule J10).
+func TestSealingWaitsForTheTruncationsEntry(t *testing.T) {
+	r := newHarness(1, simdisk.Ordered)
+	defer r.kernel.End()
+	r.options.Durability = Replicated
+	d := r.mustOpen()
+	batchAt := func(offset record.Offset) []byte { return newBatch(offset, 1, 0, strings.Repeat("v", 5000)) }
+	var l *Log
+	r.step(func() {
+		l = d.Create(topic, 0, "t-0")
+		for offset := range record.Offset(3) {
+			mustAppendAsFollower(l, batchAt(offset))
+		}
+	})
+	r.checkpoint()
+	isDurable := false
+	r.runTask(func(t *task.Task) {
+		l.Truncate(2)
+		l.Configure(LogConfig{SegmentBytes: 1})
+		mustAppendAsFollower(l, batchAt(2))
+		_ = l.syncer.sync(t, nil)
+		isDurable = d.journal.Marks().Durable >= l.writeback.barrier
+	})
+	if !l.segments[0].sealed || !isDurable {
+		t.Errorf("sealed: %t, with a durable truncation: %t, want both", l.segments[0].sealed, isDurable)
+	}
+}

@@ -257,6 +257,13 @@ func (sy *logSyncer) openForSync(t *task.Task, s *logSegment) (*openFile, error)
 func (sy *logSyncer) openAndTrim(t *task.Task, s *logSegment) (*openFile, error) {
 	l := sy.log
 	d, g := l.directory, l.guard()
+	// If a truncation has shortened the segment, recovery trusts the old size until that is durable (rule
+	// J10). A later truncation makes the guard stale.
+	if barrier := l.writeback.barrier; barrier > d.journal.Marks().Durable && !l.large.verifying {
+		if _, err := d.journal.AwaitDurable(barrier).Wait(t); err != nil {
+			return nil, err
+		}
+	}
 	l.writeback.lockFiles(t)
 	defer l.writeback.unlockAndRequeue()
 	if g.isStale() {
