@@ -72,7 +72,8 @@ func (r *Run) IsDestroyed(partition int32) bool {
 func (r *Run) firstFaultAt() time.Duration {
 	first := r.cluster.Plan.Virtual
 	for _, f := range r.cluster.Plan.Faults {
-		if isHardware := f.Kind == plan.ThrottleDisk && f.For == 0; !isHardware {
+		throttle, isThrottle := nemesis.Decode(f).(*nemesis.ThrottledDisk)
+		if isHardware := isThrottle && throttle.For == 0; !isHardware {
 			first = min(first, f.At)
 		}
 	}
