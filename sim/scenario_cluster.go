@@ -11,6 +11,7 @@ import (
 	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
+	"barnabas/sim/simstore"
 	"barnabas/sim/simworld"
 )
 
@@ -37,6 +38,21 @@ func (c *scenarioCluster) Process(id int32) *core.Broker { return c.sim.machines
 
 func (c *scenarioCluster) Violate(invariant, detail string) { c.sim.reportViolation(invariant, detail) }
 func (c *scenarioCluster) Trace(line func() string)         { c.sim.trace(line) }
+
+// StoreAt implements scenario.OtherStores. The checkers follow the contents of the usual store only.
+// They see what a broker sends to another one and reads back, because that justifies its evictions.
+func (c *scenarioCluster) StoreAt(url string) *simstore.Store {
+	store := c.sim.machines.StoreAt(url)
+	if store != c.Store() {
+		store.OnSend = func(r *simstore.Request) {
+			c.sim.checks.Tiering.OnSend(r)
+			if r.Op == simstore.OpGet {
+				c.sim.checks.Objects.OnSend(r)
+			}
+		}
+	}
+	return store
+}
 
 func (c *scenarioCluster) Disk(id int32) *simdisk.Machine {
 	c.sim.batches.End() // the scenario may change the logs

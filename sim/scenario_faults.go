@@ -26,9 +26,8 @@ func newScenarioFaults(n *nemesis.Nemesis) scenarioFaults {
 	return scenarioFaults{n, make(map[int32]bool), make(map[int32]bool)}
 }
 
-func (f scenarioFaults) Store() *simstore.Store             { return f.nemesis.World.Store }
-func (f scenarioFaults) StoreAt(url string) *simstore.Store { return f.nemesis.StoreAt(url) }
-func (f scenarioFaults) LoseCache(id int32)                 { f.nemesis.LoseCache(f.nemesis.Broker(id)) }
+func (f scenarioFaults) Store() *simstore.Store { return f.nemesis.World.Store }
+func (f scenarioFaults) LoseCache(id int32)     { f.nemesis.LoseCache(f.nemesis.Broker(id)) }
 
 func (f scenarioFaults) Crash(id int32, power bool) {
 	n, b := f.nemesis, f.nemesis.Broker(id)
