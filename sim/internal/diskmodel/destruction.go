@@ -62,10 +62,23 @@ func (m *Monitor) checkRemoval(name string, kind simdisk.Kind) {
 	if replacedAt > 0 && !m.checkpoints.mayLackMark && !m.isDamaged && m.durableMark() < replacedAt { // rule J42
 		m.reportf(Destroyed, "%v of %s, although %s does not reach commit %d, which replaced it", kind, name, commitMarkFile, replacedAt)
 	}
-	if l, s := m.neededFile(name); l != nil && m.open(name, live) != nil && !m.keepsOtherName(l, s, file, kind) {
+	l, s := m.neededFile(name)
+	if l != nil && m.open(name, live) != nil && !m.keepsOtherName(l, s, file, kind) && !m.hasLostNeededBytes(name, l, s) {
 		m.reportf(Destroyed, "%v of %s, although no durable entry has removed its offsets %d to %d from the log", kind, name, s.Base, s.End-1)
 	}
 }
+
+// hasLostNeededBytes reports whether a fault has left only zeros where the file had bytes without
+// another copy. Writeback creates such a file in place of a missing one, and creates it again after a
+// crash.
+func (m *Monitor) hasLostNeededBytes(name string, l *Log, s *segment) bool {
+	if m.isIntact(l.Name) || l.neededSize(s) > s.trusted {
+		return false
+	}
+	return !slices.ContainsFunc(m.read(m.open(name, live), 0, s.trusted-int64(len(l.blockOf(s)))), isNonzero)
+}
+
+func isNonzero(b byte) bool { return b != 0 }
 
 // keepsOtherName reports whether the operation belongs to the export of a rewritten file, which links
 // it to Kafka's name, and removes the first name once that is durable.
@@ -115,7 +128,6 @@ func (m *Monitor) checkOverwrite(name string, at int64, p []byte) {
 // checkRepair checks that the first and the last block of a write into synced bytes are durable in
 // repair-blocks (rule J22), unless the file has nothing there that a tear could destroy.
 func (m *Monitor) checkRepair(name string, at int64, p []byte) {
-	isNonzero := func(b byte) bool { return b != 0 }
 	if !slices.ContainsFunc(m.read(m.open(name, live), at, at+int64(len(p))), isNonzero) || m.HasFalseSyncs() {
 		return
 	}
