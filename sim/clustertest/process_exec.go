@@ -1,6 +1,7 @@
 package clustertest
 
 import (
+	"cmp"
 	"errors"
 	"os/exec"
 	"runtime"
@@ -17,8 +18,10 @@ import (
 //		return p.Exec(cmd)
 //	})
 //
-// The program and its children get SIGKILL, SIGTERM or SIGSTOP when the instance is killed, stopped
-// or paused. On Windows, a stop is Ctrl-Break, and a pause holds only the program's connections.
+// The program and its descendants get SIGKILL, SIGTERM or SIGSTOP when the instance is killed,
+// stopped or paused, and a stop lasts until all of them have exited. On Linux, only a daemon escapes;
+// on macOS, so does any process that leaves the program's process group. On Windows, a stop is
+// Ctrl-Break, and a pause holds only the program's connections.
 func (p *Process) Exec(cmd *exec.Cmd) error {
 	if !p.instance.cluster.isRealTime() {
 		p.instance.cluster.t.Errorf("clustertest: Exec needs real time; use ExploreRealTime")
@@ -29,11 +32,20 @@ func (p *Process) Exec(cmd *exec.Cmd) error {
 	if cmd.WaitDelay == 0 {
 		cmd.WaitDelay = time.Second // a child may hold the output open
 	}
-	tree, err := proctree.Start(cmd)
+	output, err := proctree.CopyOutput(cmd)
 	if err != nil {
 		return err
 	}
-	defer tree.Close()
+	tree, err := proctree.Start(cmd)
+	if err == nil {
+		defer tree.Close()
+		err = p.supervise(cmd, tree)
+	}
+	return cmp.Or(err, output.Close(cmd.WaitDelay))
+}
+
+// supervise passes the faults of the process on to a started program, until that has exited.
+func (p *Process) supervise(cmd *exec.Cmd, tree *proctree.Tree) error {
 	p.host.setPauseHandler(tree.SetPaused)
 	defer p.host.setPauseHandler(nil)
 	exited := make(chan error, 1)
@@ -41,6 +53,9 @@ func (p *Process) Exec(cmd *exec.Cmd) error {
 	for canceled := p.canceled; ; {
 		select {
 		case err := <-exited:
+			if canceled == nil {
+				p.awaitShutdown(tree)
+			}
 			return err
 		case <-p.host.killed:
 			tree.Kill()
@@ -49,6 +64,20 @@ func (p *Process) Exec(cmd *exec.Cmd) error {
 			if canceled = nil; !p.host.isKilled() {
 				tree.Terminate()
 			}
+		}
+	}
+}
+
+// awaitShutdown gives the program's descendants the rest of the grace period. A wrapper script exits
+// on SIGTERM without waiting for the service.
+func (p *Process) awaitShutdown(tree *proctree.Tree) {
+	const pollInterval = 100 * time.Millisecond
+	for tree.IsRunning() {
+		select {
+		case <-time.After(pollInterval):
+		case <-p.host.killed:
+			tree.Kill()
+			return
 		}
 	}
 }

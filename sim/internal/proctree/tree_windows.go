@@ -62,5 +62,18 @@ func (t *Tree) Terminate() {
 // SetPaused does nothing, because Windows has no documented way to suspend a job.
 func (t *Tree) SetPaused(bool) {}
 
+// IsRunning reports whether any process has yet to exit.
+func (t *Tree) IsRunning() bool {
+	var accounting struct { // JOBOBJECT_BASIC_ACCOUNTING_INFORMATION
+		_               [4]int64
+		_               [2]uint32
+		activeProcesses uint32
+		_               uint32
+	}
+	err := windows.QueryInformationJobObject(t.job, windows.JobObjectBasicAccountingInformation,
+		uintptr(unsafe.Pointer(&accounting)), uint32(unsafe.Sizeof(accounting)), nil)
+	return err == nil && accounting.activeProcesses > 0
+}
+
 // Close kills the processes that are left.
 func (t *Tree) Close() { _ = windows.CloseHandle(t.job) }
