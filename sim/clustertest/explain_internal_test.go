@@ -164,8 +164,8 @@ func TestACauseIsNamedOnlyIfTheHistoryShowsIt(t *testing.T) {
 			delivery.Duplicated, "join fetch txn-send offsets pause switch join:unstable fetch txn-send offsets txn-commit switch txn-commit",
 			fixUnstableOffsets, pauseAndEvict,
 		},
-		{delivery.Duplicated, "join fetch pause switch join fetch send commit switch send", "Nothing fences that write", pauseAndEvict},
-		{delivery.Duplicated, "untraced join fetch pause:Fetch switch join fetch", "Nothing fences that write", pauseAndEvict},
+		{delivery.Duplicated, "join fetch pause switch join fetch send commit switch send", "that write. Send the outputs in a transaction", pauseAndEvict},
+		{delivery.Duplicated, "untraced join fetch pause:Fetch switch join fetch", "conditional on the stored offset", pauseAndEvict},
 		{delivery.Duplicated, "join fetch send pause switch join fetch send commit", "between its write and its commit", pauseAndEvict},
 	} {
 		got, _ := explainSteps(row.kind, row.steps)

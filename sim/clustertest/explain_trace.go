@@ -21,6 +21,8 @@ const (
 	fixOutOfOrderCommit  = "A commit covers all earlier offsets, so commit only up to the first unfinished record."
 	fixMissingGeneration = "Send the offsets with the consumer's group metadata (KIP-447)."
 	fixLaterGeneration   = "Use the group metadata from the time of the poll, or abort when partitions are lost."
+	fixUnfencedSend      = "Send the outputs in a transaction with the group metadata (KIP-447), or make the writes idempotent."
+	fixUnfencedStore     = "Make each write conditional on the stored offset or group generation, or make the writes idempotent."
 	fixUnstableOffsets   = "Fetch offsets with RequireStable (KIP-447), which some clients set only for read_committed."
 )
 

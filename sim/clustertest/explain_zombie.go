@@ -69,12 +69,17 @@ func (t *trace) causeInUnfencedWrite(stale, current *exchange) Incident {
 		return Incident{}
 	}
 	wroteLate := func(a attempt) bool { return a.send.process == zombie && a.send.at > current.at && t.isStored(a) }
-	wasPausedFirst := len(t.partitions) == 0 && faults[0].After == "Fetch" // the brokers see no write of a sink
+	isSink := len(t.partitions) == 0
+	wasPausedFirst := isSink && faults[0].After == "Fetch" // the brokers see no write of a sink
 	if !wasPausedFirst && !slices.ContainsFunc(t.attempts, wroteLate) {
 		return Incident{}
 	}
+	fix := fixUnfencedSend
+	if isSink {
+		fix = fixUnfencedStore
+	}
 	return causef(faults, "%s lost the partition to %s during a pause, and wrote the outputs after it had resumed. "+
-		"Nothing fences that write. %s", zombie.name, current.process.name, fixSeparateCommit)
+		"Nothing fences that write. %s", zombie.name, current.process.name, fix)
 }
 
 // txnCommitBy returns the EndTxn by which a process first committed an offset past the input, or nil.

@@ -20,7 +20,8 @@ class Case(NamedTuple):
 
 
 EARLY_COMMIT = "Commit after the writes are acknowledged"
-SEPARATE_COMMIT = "Commit the offsets in the transaction of the outputs, or make the writes idempotent"
+# A kill or a zombie can expose such a bug, and the advice for both ends like this.
+SEPARATE_COMMIT = ", or make the writes idempotent"
 EARLY_RESPONSE = "Respond to the caller, or remove the outbox row, after the send is acknowledged"
 
 TOPICS = ["--input", "orders", "--output", "invoices"]
