@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"barnabas/cmd/barnabas/internal/cli"
 	"barnabas/sim/delivery"
@@ -57,6 +58,11 @@ func (e *experiment) runWithoutFaults(ctx context.Context) *seedRun {
 		if hadCopies {
 			e.p.Logf("warning: some inputs have identical outputs; only --trust-baseline requires all of them")
 		}
+	case r.isChecked() && r.result.Verdict == inconclusive:
+		others := *r.result
+		others.Notes = slices.DeleteFunc(slices.Clone(others.Notes), func(note string) bool { return note == others.doubt })
+		details := strings.TrimSpace(r.result.summary() + "\n" + others.Error())
+		r.err = fmt.Errorf("inconclusive: even without faults, %s\n%s%s", r.result.doubt, indent(details), r.suggestSetup())
 	case r.isChecked():
 		r.err = fmt.Errorf("inconclusive: the service does not meet %s even without faults: %s\n%s%s",
 			e.guarantees(), r.result.summary(), indent(r.result.Error()), r.suggestSetup())

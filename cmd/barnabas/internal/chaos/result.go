@@ -30,7 +30,8 @@ type result struct {
 	Verdict    verdict              `json:"verdict"`
 	Cause      string               `json:"cause,omitempty"` // the likely one, and its usual fix
 
-	pending int // the inputs that lack outputs, but may not be lost
+	pending int    // the inputs that lack outputs, but may not be lost
+	doubt   string // the note that has made the verdict inconclusive
 }
 
 func newResult(found *snapshot) *result {
@@ -53,7 +54,7 @@ func (r *result) addDoubt(doubt, reason string) {
 	}
 	r.Notes = append(r.Notes, doubt+": "+reason)
 	if r.Verdict == holds {
-		r.Verdict = inconclusive
+		r.Verdict, r.doubt = inconclusive, doubt+": "+reason
 	}
 }
 

@@ -95,7 +95,7 @@ func consume(shape, group string, topics []string, route func(*kgo.Record) []str
 		kgo.ConsumeTopics(topics...), kgo.ConsumerGroup(group), kgo.DisableAutoCommit(), kgo.ProducerLinger(0),
 		kgo.MetadataMinAge(50*time.Millisecond), kgo.AllowAutoTopicCreation(), kgo.FetchMaxWait(500*time.Millisecond),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))...)
-	for err == nil {
+	for hasCommitted := false; err == nil; {
 		var outputs []*kgo.Record
 		var workers sync.WaitGroup
 		for r := range client.PollFetches(ctx).RecordsAll() {
@@ -138,6 +138,10 @@ func consume(shape, group string, topics []string, route func(*kgo.Record) []str
 			}
 			err = nil
 		}
+		if shape == "lagging" && hasCommitted {
+			continue
+		}
+		hasCommitted = true
 		if err == nil || shape == "careless" {
 			err = client.CommitUncommittedOffsets(ctx)
 		}
