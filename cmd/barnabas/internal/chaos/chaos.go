@@ -107,6 +107,7 @@ type experiment struct {
 	needsNewIDs   bool                 // the service remembers the IDs of earlier runs
 	pace          pace
 	allStruck     []fault       // of all runs
+	hasRevoked    bool          // a deployment has taken a partition from a live member
 	baselineDelay time.Duration // how long an output took there, after all input was committed
 	initialLines  []string      // of --output-command, before the first baseline
 	sendsWarning  string        // why failed sends were deselected, or ""

@@ -34,7 +34,7 @@ func (r *seedRun) sharesGroup() bool {
 
 func (e *experiment) deploymentTarget() target {
 	name := "a rolling restart"
-	if e.pace.sharesGroup {
+	if e.hasRevoked {
 		name += " with a rebalance of a live member"
 	}
 	return target{name: name, faults: []fault{deployment}}
@@ -82,12 +82,14 @@ func (r *seedRun) restart(i *instance) (hasRebalanced bool) {
 	if wasActive && slices.ContainsFunc(others, isMember) {
 		r.await(briefWait, isRebalanced)
 	}
+	before := listMembers(r.session)
 	i.Restart()
 	r.await(r.stallTimeout(), func() bool { return r.pace.consumers == 0 || r.isConnected() && r.hasRecovered() })
 	r.await(briefWait+r.pace.startTime, r.isConnected) // a service that only produces may connect lazily
 	if r.pace.sharesGroup {
 		r.await(r.stallTimeout(), isRebalanced)
 	}
+	r.hasRevoked = r.hasRevoked || hasRevocation(before, listMembers(r.session))
 	return isRebalanced()
 }
 

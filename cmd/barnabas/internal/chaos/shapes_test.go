@@ -51,6 +51,10 @@ func TestShapesBetweenTopics(t *testing.T) {
 	runShapeTests(t, map[string]shapeTest{
 		"routing": {flags: bothTopics + "--input refunds --output credits", shape: "none", want: "holds: 50 inputs"},
 		"filter":  {flags: bothTopics + "--trust-baseline", shape: "filter", want: "holds: 50 inputs"},
+		"lagging commit": {
+			flags: bothTopics + "--trust-baseline --timeout 15s", shape: "lagging", code: cli.ExitFailure,
+			want: `inconclusive: even without faults, further outputs may follow: group "billing" has not committed offset`,
+		},
 		"unstable filter": {
 			flags: bothTopics + "--trust-baseline", shape: "filter", misbehaves: true,
 			code: cli.ExitFailure, want: "two runs without faults differ",
@@ -140,6 +144,14 @@ func TestDeploymentsAndAborts(t *testing.T) {
 		"correct":    {flags: deploys, shape: "buffering", want: "instances: deployment (1)"},
 		"shutdown":   {flags: deploys + "--seeds 3", shape: "lossy-shutdown", code: cli.ExitViolation, want: "during its shutdown after SIGTERM"},
 		"revocation": {flags: deploys + "--seeds 3", shape: "lossy-revocation", code: cli.ExitViolation, want: " in a rebalance at "},
+
+		"revoked partition": {
+			flags: bothTopics + "--faults instances --instances 2 --partitions 2 --rate 200", shape: "none",
+			want: "a rolling restart with a rebalance of a live member",
+		},
+		"nothing to revoke": {
+			flags: deploys + "--partitions 1", shape: "none", want: "a rebalance (no live member has lost a partition)",
+		},
 
 		"aborted input":           {flags: aborts, shape: "deduplicating", code: cli.ExitViolation, want: "records of aborted transactions"},
 		"aborted input of a file": {flags: aborts + "-K : --file " + file, shape: "deduplicating", code: cli.ExitViolation, want: `0999" at`},

@@ -36,17 +36,18 @@ func (e *experiment) failureModes() []failureMode {
 	isLostResponse := func(f fault) bool {
 		return strings.HasPrefix(f.Action, "Produce ") && (strings.Contains(f.Action, "=response") || strings.Contains(f.Action, "=answer"))
 	}
-	rebalances := func(f fault) bool { return f == deployment && e.pace.sharesGroup || isZombie(f) }
 	checksDuplicates := needsOnce == "" || e.checkCommand != ""
 	noRebalance := e.whyNoZombie()
-	if e.pace.sharesGroup { // also a share group, whose members own no partitions
+	if e.hasRevoked {
 		noRebalance = ""
+	} else if noRebalance == "" && slices.Contains(e.allStruck, deployment) {
+		noRebalance = "no live member has lost a partition"
 	}
 	return []failureMode{
 		{"a crash", true, "instances", isCrash, ""},
 		{"a delayed send", isUnknown || e.commitsBesideSends(), "instances", isDelayedSend, e.whyNoDelayedSend()},
 		{"a zombie", consumes, "instances", isZombie, e.whyNoZombie()},
-		{"a rebalance", consumes, "instances", rebalances, noRebalance},
+		{"a rebalance", consumes, "instances", isDeployment, noRebalance},
 		{"a shutdown", true, "instances", isDeployment, ""},
 		{"a broker failure", true, "brokers", nil, ""},
 		{"a failed send", sends, "sends", nil, ""},

@@ -29,17 +29,23 @@ func TestAPassRequiresWhatTheServiceCanHaveAndNamesTheRest(t *testing.T) {
 		staged, missed string
 	}{
 		"plain": {func(*experiment) {}, "a delayed send, a zombie after Fetch", ""},
+		"nothing revoked": {
+			func(e *experiment) { e.hasRevoked = false },
+			"a delayed send, a zombie after Fetch", "a rebalance (no live member has lost a partition); ",
+		},
 		"transactions": {
 			func(e *experiment) { e.pace.requests = []string{"Produce", "TxnOffsetCommit", "EndTxn"} },
 			"a zombie before TxnOffsetCommit, a zombie after TxnOffsetCommit", "",
 		},
 		"one instance": {
-			func(e *experiment) { e.instances, e.pace.sharesGroup, e.pace.sharesInput = 1, false, false },
+			func(e *experiment) {
+				e.instances, e.pace.sharesGroup, e.pace.sharesInput, e.hasRevoked = 1, false, false, false
+			},
 			"a delayed send", "a zombie, a rebalance (needs --instances 2); ",
 		},
 		"share group": {
-			func(e *experiment) { e.pace.sharesInput = false },
-			"a delayed send", "a zombie (the instances share no consumer group); ",
+			func(e *experiment) { e.pace.sharesInput, e.hasRevoked = false, false },
+			"a delayed send", "a zombie, a rebalance (the instances share no consumer group); ",
 		},
 		"one broker": {
 			func(e *experiment) { e.brokers = 1 }, "a zombie after Fetch", "a delayed send (needs 2 brokers and 2 partitions); ",
@@ -52,6 +58,7 @@ func TestAPassRequiresWhatTheServiceCanHaveAndNamesTheRest(t *testing.T) {
 		e := &experiment{instances: 2, brokers: 3, partitions: 4, faults: defaultFaults, timeout: defaultTimeout, hasWorked: true}
 		e.expected = []delivery.Expectation{delivery.ExactlyOnce, delivery.Ordered}
 		e.pace = pace{requests: []string{"Produce", "OffsetCommit"}, fetchRequest: "Fetch", sharesGroup: true, sharesInput: true}
+		e.hasRevoked = true
 		row.change(e)
 		if got := describeTargets(e.stagedTargets()); got != row.staged {
 			t.Errorf("%s: targets: got %q, want %q", name, got, row.staged)
