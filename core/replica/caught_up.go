@@ -27,9 +27,6 @@ func (p *Partition) isStoringEpoch() bool {
 
 // maybeStoreEpoch stores the current leader epoch if the log has caught up with it.
 func (p *Partition) maybeStoreEpoch() {
-	if p.fetchState.catchUp.isWriting { // see endBacklogWrite
-		return
-	}
 	if p.epoch > 0 && len(p.replicas) > 1 && p.isWritable() && p.hasCaughtUp() {
 		p.Log.SetCaughtUpEpoch(p.epoch)
 	}
@@ -48,6 +45,8 @@ func (p *Partition) hasCaughtUp() bool {
 	switch s := &p.fetchState; {
 	case !s.matchesLeader:
 		return p.role == roleLeader
+	case s.catchUp.isWriting: // see endBacklogWrite
+		return false
 	case s.leaderEpochStart < 0:
 		// A leader of an older release sends no offset. An in-sync replica has all that earlier
 		// leaders committed, which is what the ranking relies on.
