@@ -37,7 +37,10 @@ func runLoad(p *plan.Plan, o Options) Result {
 	s.advance(instant(p.Load.From))
 	s.load.Begin()
 	sentBefore := s.machines.Network.Sent
-	s.advance(instant(p.Virtual))
+	for left := time.Duration(load.BacklogSamples - 1); left >= 0; left-- {
+		s.advance(instant(p.Virtual - (p.Virtual-p.Load.From)/load.BacklogSamples*left))
+		s.load.SampleBacklogs()
+	}
 	s.load.End()
 	if o.Measure && s.elapsed() >= p.Virtual {
 		s.result.Measurements = &Measurements{BytesSent: s.machines.Network.Sent - sentBefore}

@@ -48,8 +48,8 @@ func (r *run) chooseStart(at time.Duration) start {
 	return s
 }
 
-// findLoss returns the moment at which the first lost record disappears, or if its replicas were
-// destroyed, at which it is acknowledged. It returns nil if the recording has no such record.
+// findLoss returns the moment at which the first lost record disappears, or else at which it is
+// acknowledged. It returns nil if the recording has no such record.
 func (r *run) findLoss() *start {
 	lost := r.firstLost
 	if lost == nil || r.Scenario != "" {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"barnabas/sim"
 	"barnabas/sim/internal/inspect"
@@ -54,6 +55,33 @@ fault 2 at 3900ms power broker 2 down 10ms
 	life := r.timeline.Batches[i].Life(r.Start.Record.Offset)
 	if !slices.ContainsFunc(life, func(s inspect.Stage) bool { return s.Name == "lost" && s.At == r.Start.At }) {
 		t.Errorf("the page opens at %v on a record with the stages %+v, want its loss", r.Start.At, life)
+	}
+}
+
+func TestADestroyedRecordIsLostWithItsLastReplica(t *testing.T) {
+	r := mustOpen(t, new(Viewer), `barnabas plan 1
+seed 1
+virtual 4s
+set journal.segment.bytes 2097152
+set default.replication.factor 2
+disk ordered
+disk ordered
+voters 1
+topic orders
+load from 3s batches 20 of 1x100 acks all producers 1 groups 0 timeout 1s
+load-fault at 3800ms destroy 2
+load-fault at 3900ms destroy 1
+`)
+	if r.Loss == nil || r.Loss.At != 3900*time.Millisecond {
+		t.Fatalf("got the loss %+v, want it at 3.9s", r.Loss)
+	}
+	i := slices.IndexFunc(r.timeline.Batches, func(b *inspect.Batch) bool { return b.ID == r.Loss.Record.Batch })
+	var names []string
+	for _, stage := range r.timeline.Batches[i].Life(r.Loss.Record.Offset) {
+		names = append(names, stage.Name)
+	}
+	if got, want := strings.Join(names, " "), "destroyed destroyed lost"; !strings.HasSuffix(got, want) {
+		t.Errorf("got the stages %q, want them to end with %q", got, want)
 	}
 }
 

@@ -159,5 +159,8 @@ func (b *Batch) lifeOn(broker int32, offset int64) (stages []Stage, isDropped bo
 			reached, isDropped = nil, true
 		}
 	}
+	if at, isDestroyed := b.Log.destroyedAt[broker]; isDestroyed && !isDropped && !slices.Contains(reached, "deleted") {
+		return append(stages, Stage{at, "destroyed", fmt.Sprintf("with the disk of broker %d", broker)}), true
+	}
 	return stages, isDropped
 }

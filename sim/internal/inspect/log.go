@@ -30,6 +30,8 @@ type Log struct {
 	brokers  []int32            // the keys of replicas, ascending
 	batches  map[int32][]*Batch // by leader epoch, in the order of their appends and so of their offsets
 
+	destroyedAt map[int32]time.Duration // by broker; all logs share it
+
 	positions    []*positionTrack
 	committed    map[string]*track[optionalOffset] // by group
 	processedEnd map[string]int64                  // by group: the highest position so far

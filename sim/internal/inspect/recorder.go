@@ -11,6 +11,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/view"
+	"barnabas/sim/plan"
 )
 
 // maxEntries bounds the events and state changes of a recording, which take about 500 bytes each.
@@ -26,8 +27,9 @@ type Recorder struct {
 	logs        map[view.LogKey]*Log
 	logsByName  map[string]*Log // the newest of each name
 	brokers     []brokerSample
-	reading     [][]*positionTrack // by client: the positions that it had at the last sample
-	image       *metadata.Image    // the committed metadata, as last sampled
+	destroyedAt map[int32]time.Duration // by broker
+	reading     [][]*positionTrack      // by client: the positions that it had at the last sample
+	image       *metadata.Image         // the committed metadata, as last sampled
 	imageEnd    record.Offset
 	reportedEnd record.Offset // of the metadata batches that have events
 	partitions  int           // network partitions, as last sampled
@@ -47,8 +49,23 @@ func NewRecorder(from, to time.Duration) *Recorder {
 // Attach starts to record a cluster whose machines exist.
 func (r *Recorder) Attach(c *machine.Cluster) {
 	r.cluster, r.brokers, r.nodes = c, make([]brokerSample, len(c.Brokers)), make([]track[Node], len(c.Brokers))
-	r.Seed = c.Plan.Seed
+	r.Seed, r.destroyedAt = c.Plan.Seed, destructionsOf(c.Plan)
 	r.observeMessages()
+}
+
+// destructionsOf returns when a load destroys each broker. No sample shows that, because the disk remains
+// as it was.
+func destructionsOf(p *plan.Plan) map[int32]time.Duration {
+	if p.Load == nil {
+		return nil
+	}
+	times := make(map[int32]time.Duration)
+	for _, f := range p.Load.Faults {
+		if earlier, isKnown := times[int32(f.Target)]; f.Action == "destroy" && (!isKnown || f.At < earlier) {
+			times[int32(f.Target)] = f.At
+		}
+	}
+	return times
 }
 
 // Recording returns the result, once the run has ended.

@@ -23,7 +23,7 @@ func (r *Recorder) log(id protocol.UUID, topic string, index int32) *Log {
 		l := &Log{
 			Name: fmt.Sprintf("%s-%d", topic, index), Topic: topic, CreatedAt: r.now(), key: key, index: index,
 			replicas: make(map[int32]*track[replicaState]), batches: make(map[int32][]*Batch),
-			committed: make(map[string]*track[optionalOffset]), processedEnd: make(map[string]int64),
+			committed: make(map[string]*track[optionalOffset]), processedEnd: make(map[string]int64), destroyedAt: r.destroyedAt,
 		}
 		r.logs[key], r.logsByName[l.Name], r.Logs = l, l, append(r.Logs, l)
 	}

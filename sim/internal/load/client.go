@@ -40,6 +40,7 @@ func (h *host) name() string { return fmt.Sprint("client ", h.id) }
 type client struct {
 	run     *Run
 	id      uint64
+	node    int // its ID
 	zone    int
 	env     env.Env
 	brokers []int32
@@ -58,7 +59,7 @@ type leader struct{ broker, epoch int32 }
 // newClient starts a process.
 func (r *Run) newClient(h *host) *client {
 	c := &client{
-		run: r, id: h.id, zone: r.zoneOfNode[h.Node.ID], env: h.Start(), brokers: r.cluster.DataBrokerIDs(),
+		run: r, id: h.id, node: h.Node.ID, zone: r.zoneOfNode[h.Node.ID], env: h.Start(), brokers: r.cluster.DataBrokerIDs(),
 		leaders: slices.Repeat([]leader{{-1, -1}}, r.partitions), controlConns: make(map[int32]*wire.Peer),
 	}
 	r.cluster.ClientStarting(h.name(), h.Node, &c.env)

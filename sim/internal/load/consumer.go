@@ -264,18 +264,19 @@ func (c *consumer) backOff(broker, partition int32) {
 func (c *consumer) fetch(t *task.Task, f *fetcher, partitions []protocol.FetchPartition) {
 	const readCommitted = 1
 	request := protocol.NewFetchRequest()
-	request.MaxWaitMs = int32(min(c.run.clients.FetchWait, c.run.spec.Timeout/2).Milliseconds())
+	request.MaxWaitMs = int32(c.run.clients.FetchWait.Milliseconds())
 	request.MinBytes, request.MaxBytes = int32(c.run.clients.FetchMinBytes), maxFetchBytes
 	request.IsolationLevel, request.RackId = readCommitted, rackOf(c.run.cluster.Plan, c.zone)
 	request.Topics = []protocol.FetchTopic{{Topic: c.run.topic, Partitions: partitions}}
 	assignments, sentAt := c.assignments, c.now()
 	f.isFetching = true
-	reply, err := c.send(f.Peer, request, 12).Wait(t)
+	timeout := c.run.library.fetchTimeout(c.run.spec.Timeout, c.run.clients.FetchWait)
+	reply, err := c.sendWithin(f.Peer, request, 12, timeout).Wait(t)
 	if err != nil && !f.isFetching { // assign has canceled it
 		return
 	}
 	f.isFetching, f.hasFailed = false, err != nil
-	if c.now().Sub(sentAt) >= c.run.spec.Timeout {
+	if c.now().Sub(sentAt) >= timeout {
 		c.run.meter.result.TimedOutRequests++
 	}
 	var results []protocol.FetchPartitionData

@@ -68,12 +68,17 @@ func (r *Run) IsDestroyed(partition int32) bool {
 	return !slices.ContainsFunc(r.replicas[partition], func(id int32) bool { return !r.isDestroyed[id] })
 }
 
+// isHardware reports whether a fault line only gives a disk its permanent limits.
+func isHardware(f plan.Fault) bool {
+	throttle, isThrottle := nemesis.Decode(f).(*nemesis.ThrottledDisk)
+	return isThrottle && throttle.For == 0
+}
+
 // firstFaultAt returns the time of the first fault of a node, or the end of the load.
 func (r *Run) firstFaultAt() time.Duration {
 	first := r.cluster.Plan.Virtual
 	for _, f := range r.cluster.Plan.Faults {
-		throttle, isThrottle := nemesis.Decode(f).(*nemesis.ThrottledDisk)
-		if isHardware := isThrottle && throttle.For == 0; !isHardware {
+		if !isHardware(f) {
 			first = min(first, f.At)
 		}
 	}

@@ -60,16 +60,28 @@ func (r *Run) startGroup(index int, onFirstRead func(row int)) *group {
 	return g
 }
 
-// startAfter starts a process after the delay, but at the latest when the load ends.
+// startAfter starts a process after the delay. The end of the load does not shorten the delay, because
+// the start would cause a rebalance that the plan does not have. Only a group without any running member
+// gets one back then, so that its records are processed.
 func (s *slot) startAfter(delay time.Duration) {
 	r := s.group.run
-	s.downUntil = max(s.downUntil, min(r.cluster.Now().Add(delay), task.Instant(r.cluster.Plan.Virtual)))
-	r.cluster.Kernel.At(s.downUntil, func() {
-		if s.member == nil && r.cluster.Now() >= s.downUntil && r.finalReader == nil {
-			s.starts++
-			s.member = startMember(s)
-		}
-	})
+	startIf := func(at task.Instant, isDue func() bool) {
+		r.cluster.Kernel.At(at, func() {
+			if s.member == nil && isDue() && r.finalReader == nil {
+				s.starts++
+				s.member = startMember(s)
+			}
+		})
+	}
+	s.downUntil = max(s.downUntil, r.cluster.Now().Add(delay))
+	startIf(s.downUntil, func() bool { return r.cluster.Now() >= s.downUntil })
+	if end := max(r.cluster.Now(), task.Instant(r.cluster.Plan.Virtual)); s.downUntil > end {
+		startIf(end, s.group.isEmpty)
+	}
+}
+
+func (g *group) isEmpty() bool {
+	return !slices.ContainsFunc(g.slots, func(s *slot) bool { return s.member != nil })
 }
 
 func (s *slot) inject(f plan.LoadFault) {

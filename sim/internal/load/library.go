@@ -27,6 +27,8 @@ type library struct {
 
 	prefetches     bool // it fetches although the application has not yet taken the previous records
 	cancelsFetches bool // a new assignment ends the fetches in flight
+	// fetchTimeout returns how long a consumer waits for the response to a fetch that the broker may hold.
+	fetchTimeout func(requestTimeout, fetchWait time.Duration) time.Duration
 	// commitsBeforeJoin means that a classic member commits before each JoinGroup, instead of before it
 	// gives up partitions, and that its commit interval begins again with each generation.
 	commitsBeforeJoin bool
@@ -38,19 +40,23 @@ var libraries = map[string]library{
 	// RecordAccumulator, BuiltInPartitioner and ConsumerCoordinator.
 	"java": {
 		maxRequestBytes: 1 << 20, reservesBatch: true, commitsBeforeJoin: true,
+		fetchTimeout:   func(timeout, _ time.Duration) time.Duration { return timeout },
 		weigh:          func(q *queue, longestQueue int) int { return longestQueue + 1 - q.unsent() },
 		firstHeartbeat: func(m *member) time.Duration { return m.spec.Heartbeat },
 	},
 	// rd_kafka_toppar_producer_serve, rd_kafka_msg_sticky_partition and rd_kafka_cgrp_join_state_serve.
 	"librdkafka": {
 		maxBatchRecords: 10_000, maxBufferRecords: 100_000, maxInFlightRecords: 5, stickyTime: 10 * time.Millisecond, prefetches: true,
+		fetchTimeout:   func(timeout, wait time.Duration) time.Duration { return timeout + wait },
 		weigh:          func(*queue, int) int { return 1 },
 		firstHeartbeat: func(m *member) time.Duration { return m.spec.Heartbeat - m.now().Sub(m.lastHeartbeat) },
 	},
 	// defaultCfg, sink.createReq, uniformBytesTopicPartitioner and groupConsumer.heartbeat.
 	"franz-go": {
 		maxRequestBytes: 100 << 20, maxBufferRecords: 50_000, stickyBytes: 64 << 10, metadataMinAge: 5 * time.Second, cancelsFetches: true,
-		weigh: func(q *queue, _ int) int { return 1 + 1<<20/(q.records+1) },
+		// Half of the request timeout is produceTimeout, which does not apply to a fetch.
+		fetchTimeout: func(timeout, wait time.Duration) time.Duration { return timeout/2 + wait },
+		weigh:        func(q *queue, _ int) int { return 1 + 1<<20/(q.records+1) },
 		firstHeartbeat: func(m *member) time.Duration {
 			if m.isCooperative() {
 				return min(500*time.Millisecond, m.spec.Heartbeat)
@@ -67,7 +73,8 @@ func clientsOf(l *plan.Load) plan.LoadClients {
 	}
 	const backoff = 100 * time.Millisecond
 	return plan.LoadClients{
-		Library: "java", MaxInFlight: 5, Backoff: backoff, MaxBackoff: backoff, FetchWait: 500 * time.Millisecond, FetchMinBytes: 1,
+		Library: "java", MaxInFlight: 5, Backoff: backoff, MaxBackoff: backoff, FetchMinBytes: 1,
+		FetchWait:  min(500*time.Millisecond, l.Timeout/2),
 		BatchBytes: record.HeaderBytes + l.Records*recordBytes(l), IsIdempotent: l.Acks == -1,
 	}
 }

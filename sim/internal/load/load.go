@@ -148,6 +148,7 @@ func (r *Run) IsDrained(endOf EndFunc) bool {
 // StartFinalRead replaces all clients with one that reads every partition from its start.
 func (r *Run) StartFinalRead() {
 	r.cluster.KillClients()
+	r.clients.FetchMinBytes = 1 // no more records will come
 	r.finalReader = startReader(r.newClient(r.newHost(0)), 0, func(row int) {
 		r.Rows[row].IsInFinalRead = r.finalReader.recordCounts[row] >= r.spec.Records
 	})

@@ -116,8 +116,10 @@ func (m *member) process(t *task.Task) {
 		m.wakeFetchers()
 		for _, d := range polled {
 			if m.spec.Processing > 0 {
-				t.Sleep(m.now().Add(time.Duration(perRow) * m.spec.Processing))
-				m.slot.busy += time.Duration(perRow) * m.spec.Processing
+				// The time is counted in advance, because the load may end before the row is processed.
+				length := time.Duration(perRow) * m.spec.Processing
+				m.slot.busy += max(0, min(length, m.run.cluster.Plan.Virtual-m.run.now()))
+				t.Sleep(m.now().Add(length))
 			}
 			m.processed[d.partition] = d.end
 			m.group.onProcessed(d.row)

@@ -1,10 +1,13 @@
 package load
 
 import (
+	"cmp"
 	"time"
 
 	"barnabas/core/task"
+	"barnabas/sim/internal/nemesis"
 	"barnabas/sim/kernel"
+	"barnabas/sim/simdisk"
 )
 
 // Result is what a load has measured besides its rows.
@@ -18,6 +21,11 @@ type Result struct {
 
 	// Steady describes the planned batches that were acknowledged before the first fault of a node.
 	Steady Latencies
+	// SteadyEndToEnd is the longest end-to-end latency before the first fault of a node or a member.
+	SteadyEndToEnd time.Duration
+	// These mean that a backlog has kept growing: that of the producers, or that of the consumers and of the
+	// followers that no fault hits.
+	ProducersFallBehind, ReadersFallBehind bool
 
 	// These include the time after the load, in which the clients finish.
 	TimedOutRequests   int // Produce and Fetch
@@ -28,8 +36,9 @@ type Result struct {
 	LongestPause, PausedTime time.Duration
 }
 
-// Latencies divides the total latency of some planned batches by its causes. Round trips and transfers
-// are computed from the hardware. The disks get the remainder, because nothing else takes time.
+// Latencies divides the total latency of some planned batches by its causes. Round trips are computed
+// from the hardware. Only links and disks take the rest of a request's time, so they share it in
+// proportion to the measured delay of the links and the time of one write.
 type Latencies struct {
 	Count   int
 	Longest time.Duration
@@ -39,6 +48,9 @@ type Latencies struct {
 	RoundTrips time.Duration
 	Transfers  time.Duration
 	Disks      time.Duration
+
+	FetchRoundTrips time.Duration // between the leader and the farthest zone
+	FetchWait       time.Duration // after the acknowledgment, while a fetch waits for fetch.min.bytes
 }
 
 // meter collects the Result.
@@ -46,22 +58,29 @@ type meter struct {
 	result       Result
 	isRunning    bool
 	firstFaultAt time.Duration
-	linkBytes    map[[2]int]int64   // by the IDs of the sender and the receiver
-	busiestLink  int64              // in bytes
+	links        map[[2]int]link    // by the IDs of the sender and the receiver
 	diskTimes    [][2]time.Duration // by node, when the load began
+	diskLimits   []simdisk.Limits
+
+	producerBacklog, readerBacklog backlog
 }
 
 func (r *Run) startMeter() {
 	m := &r.meter
-	m.isRunning, m.firstFaultAt, m.linkBytes = true, r.firstFaultAt(), make(map[[2]int]int64)
+	m.isRunning, m.firstFaultAt, m.links = true, r.firstFaultAt(), make(map[[2]int]link)
 	for _, b := range r.cluster.Brokers {
 		bandwidth, iops := b.Disk.DeviceTime()
 		m.diskTimes = append(m.diskTimes, [2]time.Duration{bandwidth, iops})
 	}
+	for _, f := range r.cluster.Plan.Faults {
+		if isHardware(f) {
+			m.diskLimits = append(m.diskLimits, nemesis.Decode(f).(*nemesis.ThrottledDisk).Limits)
+		}
+	}
 	r.cluster.Network.OnSent = func(from, to *kernel.Node, bytes int) {
-		link := [2]int{from.ID, to.ID}
-		m.linkBytes[link] += int64(bytes)
-		m.busiestLink = max(m.busiestLink, m.linkBytes[link])
+		if ends := [2]int{from.ID, to.ID}; from != to {
+			m.links[ends] = m.links[ends].after(r.now(), r.transferTime(int64(bytes)))
+		}
 		if r.zoneOfNode[from.ID] != r.zoneOfNode[to.ID] {
 			m.result.CrossZoneBytes += int64(bytes)
 		}
@@ -78,10 +97,36 @@ func (r *Run) End() {
 		result.DiskBandwidthUtilization = max(result.DiskBandwidthUtilization, percent(bandwidth-m.diskTimes[i][0]))
 		result.DiskIOPSUtilization = max(result.DiskIOPSUtilization, percent(iops-m.diskTimes[i][1]))
 	}
-	result.LinkUtilization = percent(r.transferTime(m.busiestLink))
+	for _, l := range m.links {
+		result.LinkUtilization = max(result.LinkUtilization, percent(l.busy))
+	}
 	for _, g := range r.groups {
 		for _, s := range g.slots {
 			result.MemberUtilization = max(result.MemberUtilization, percent(s.busy))
+		}
+	}
+	result.ProducersFallBehind, result.ReadersFallBehind = m.producerBacklog.isGrowing(), m.readerBacklog.isGrowing()
+	r.measureConsumers()
+}
+
+// measureConsumers describes the rows that precede the first fault of a node or a member.
+func (r *Run) measureConsumers() {
+	result, firstFaultAt := &r.meter.result, r.meter.firstFaultAt
+	for _, f := range r.spec.Faults {
+		firstFaultAt = min(firstFaultAt, f.At)
+	}
+	waitsForBytes := r.spec.Groups > 0 && r.clients.FetchMinBytes > 1
+	var processing time.Duration
+	if r.spec.Members != nil {
+		processing = time.Duration(r.spec.Records) * r.spec.Members.Processing
+	}
+	for _, row := range r.Rows {
+		if row.Consumed <= firstFaultAt {
+			result.SteadyEndToEnd = max(result.SteadyEndToEnd, row.Consumed-row.Due)
+		}
+		if waitsForBytes && row.Acked > 0 && row.Acked <= firstFaultAt {
+			wait := min(cmp.Or(row.Consumed, firstFaultAt), firstFaultAt) - row.Acked - processing
+			result.Steady.FetchWait += max(0, min(wait, r.clients.FetchWait))
 		}
 	}
 }
@@ -104,7 +149,7 @@ func (r *Run) transferTime(bytes int64) time.Duration {
 	if bandwidth == 0 {
 		return 0
 	}
-	return time.Duration(bytes*1_000_000/bandwidth) * time.Microsecond
+	return time.Duration(bytes) * time.Second / time.Duration(bandwidth)
 }
 
 func (m *meter) onProduce(batches []sentBatch) {
@@ -126,14 +171,16 @@ func (m *meter) onAcknowledged(p *producer, b sentBatch, due time.Duration, sent
 	}
 	replicas := r.replicas[b.partition]
 	leaderZone := zoneOf(r.cluster.Plan, replicas[0])
-	roundTrips, transfers := 2*r.zoneDelay(p.zone, leaderZone), r.transferTime(int64(b.bytes))
+	leaderNode := r.cluster.Broker(replicas[0]).Node.ID
+	roundTrips, transfers := 2*r.zoneDelay(p.zone, leaderZone), m.exchangeTime(p.node, leaderNode)
 	if r.spec.Acks == -1 && len(replicas) > 1 {
-		var farthest time.Duration
+		var farthest, slowest time.Duration
 		for _, follower := range replicas[1:] {
 			farthest = max(farthest, r.zoneDelay(leaderZone, zoneOf(r.cluster.Plan, follower)))
+			slowest = max(slowest, m.exchangeTime(leaderNode, r.cluster.Broker(follower).Node.ID))
 		}
-		// On average, a batch waits half a round trip for the follower's next fetch.
-		roundTrips, transfers = roundTrips+3*farthest, 2*transfers
+		// On average, a batch waits for half of the follower's previous fetch.
+		roundTrips, transfers = roundTrips+3*farthest, transfers+slowest*3/2
 	}
 	queued, inFlight := time.Duration(sentAt)-due, p.now().Sub(sentAt)
 	lingered := min(queued, r.clients.Linger)
@@ -142,6 +189,26 @@ func (m *meter) onAcknowledged(p *producer, b sentBatch, due time.Duration, sent
 	}
 	l.Count, l.Longest = l.Count+1, max(l.Longest, r.now()-due)
 	l.Linger, l.Window = l.Linger+lingered, l.Window+max(0, queued-lingered)
-	l.RoundTrips, l.Transfers = l.RoundTrips+min(roundTrips, inFlight), l.Transfers+transfers
-	l.Disks += max(0, inFlight-roundTrips-transfers)
+	var farthestZone time.Duration
+	for zone := range r.spec.Zones {
+		farthestZone = max(farthestZone, r.zoneDelay(leaderZone, zone))
+	}
+	l.FetchRoundTrips += 2 * farthestZone
+	rest := max(0, inFlight-roundTrips)
+	onLinks := time.Duration(float64(rest) * float64(transfers) / float64(max(1, transfers+r.writeTime(b.bytes))))
+	l.RoundTrips, l.Transfers, l.Disks = l.RoundTrips+inFlight-rest, l.Transfers+onLinks, l.Disks+rest-onLinks
+}
+
+// writeTime returns how long the slowest disk needs for one write, or 0 if no disk has limits.
+func (r *Run) writeTime(bytes int) (longest time.Duration) {
+	timeOf := func(amount int, perSecond int64) time.Duration {
+		if perSecond == 0 {
+			return 0
+		}
+		return time.Duration(amount) * time.Second / time.Duration(perSecond)
+	}
+	for _, limits := range r.meter.diskLimits {
+		longest = max(longest, limits.Latency+max(timeOf(bytes, limits.BytesPerSecond), timeOf(1, limits.IOPS)))
+	}
+	return longest
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -61,6 +62,9 @@ func clientConfigs(c *plan.LoadClients, m *plan.LoadMembers) map[string]any {
 	}
 }
 
+// configsWithZero are the numeric configs of the clients that may be 0.
+var configsWithZero = []string{"linger.ms", "batch.size", "buffer.memory", "delivery.timeout.ms"}
+
 // IsClientConfig reports whether a config is one of the clients, and not of the brokers.
 func IsClientConfig(name string) bool {
 	return clientConfigs(new(plan.LoadClients), new(plan.LoadMembers))[name] != nil
@@ -80,16 +84,27 @@ func (a *Arm) clients() (*plan.LoadClients, *plan.LoadMembers, error) {
 		JoinAt: l.WarmUp / 5, JoinEvery: memberStartSpread / time.Duration(max(l.Members, 1)),
 		CommitInterval: 5 * time.Second, Heartbeat: 3 * time.Second, Session: 45 * time.Second,
 	}
-	fields, hasOwnInFlight := clientConfigs(c, m), false
+	fields, isSet := clientConfigs(c, m), make(map[any]bool)
 	for _, text := range a.Configs {
 		name, value, _ := strings.Cut(text, "=")
-		if err := setField(fields[name], strings.TrimSpace(value)); err != nil {
+		if err := setField(fields[name], strings.TrimSpace(value), slices.Contains(configsWithZero, name)); err != nil {
 			return nil, nil, fmt.Errorf("%s is %q; %w", name, value, err)
 		}
-		hasOwnInFlight = hasOwnInFlight || fields[name] == &c.MaxInFlight
+		isSet[fields[name]] = true
 	}
-	if !c.IsIdempotent && !hasOwnInFlight {
+	if !c.IsIdempotent && !isSet[&c.MaxInFlight] {
 		c.MaxInFlight = preset.inFlightWithoutIdempotence
+	}
+	// Java raises its default delivery timeout to the time of one attempt, and rejects a lower value.
+	if attempt := c.Linger + a.RequestTimeout; a.Client == "java" && c.DeliveryTimeout > 0 && c.DeliveryTimeout < attempt {
+		if isSet[&c.DeliveryTimeout] {
+			return nil, nil, fmt.Errorf("delivery.timeout.ms is %d; Java needs at least %d, which is linger.ms plus --request-timeout",
+				c.DeliveryTimeout.Milliseconds(), attempt.Milliseconds())
+		}
+		c.DeliveryTimeout = attempt
+	}
+	if a.Client == "franz-go" && c.DeliveryTimeout > 0 && c.DeliveryTimeout < time.Second {
+		return nil, nil, fmt.Errorf("delivery.timeout.ms is %d; franz-go needs at least 1000", c.DeliveryTimeout.Milliseconds())
 	}
 	if l.Members == 0 {
 		m = nil
@@ -98,7 +113,7 @@ func (a *Arm) clients() (*plan.LoadClients, *plan.LoadMembers, error) {
 }
 
 // setField parses the value of a client config. It ignores a nil field.
-func setField(field any, value string) error {
+func setField(field any, value string, allowsZero bool) error {
 	number, err := strconv.ParseUint(value, 10, 31)
 	switch field := field.(type) {
 	case *bool:
@@ -114,8 +129,12 @@ func setField(field any, value string) error {
 	default:
 		return nil
 	}
-	if err != nil {
-		return fmt.Errorf("want a number from 0 to %d", math.MaxInt32)
+	lowest := uint64(1)
+	if allowsZero {
+		lowest = 0
+	}
+	if err != nil || number < lowest {
+		return fmt.Errorf("want a number from %d to %d", lowest, math.MaxInt32)
 	}
 	return nil
 }

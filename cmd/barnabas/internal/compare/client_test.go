@@ -88,7 +88,7 @@ func TestClientsRecoverFromFaults(t *testing.T) {
 		"fault=broker=random kill every=5s for=2s; fault=broker=random pause every=9s for=4s; fault=member=random stop every=6s for=1s"
 	for _, arm := range sample.Every(t, 3, []string{
 		"group-protocol=classic", "group-protocol=cooperative client=librdkafka", "group-protocol=consumer", "client=franz-go keys=none",
-		"transactions=100ms transaction.state.log.num.partitions=1 delivery.timeout.ms=1000",
+		"transactions=100ms transaction.state.log.num.partitions=1 request-timeout=900ms delivery.timeout.ms=1000",
 	}) {
 		s := newTestStudy(t, flags, arm)
 		saved, err := plan.Parse(s.Plan(0, 1).String())
@@ -126,6 +126,51 @@ func TestLimits(t *testing.T) {
 	}
 }
 
+// In these cases, the cause is not saturated, or the producers do not notice it.
+func TestLessObviousLimits(t *testing.T) {
+	for _, c := range []struct{ flags, arm, want string }{
+		{"zones=3; record-bytes=1000; rate=1500; duration=3s", "link-bandwidth=1MB/s", limitLink},
+		{"zones=3; record-bytes=1000; rate=1500", "link-bandwidth=5MB/s disk-latency=20ms", limitDiskLatency},
+		{group + "members=1; duration=10s", "processing-time=500ms", limitMembers},
+		{group + "duration=4s", "processing-time=5ms", limitMembers},
+		{group + "duration=4s; fault=member=2 kill at=2s", "session.timeout.ms=6000", limitFaults},
+		{"zones=3; rtt=200ms; record-bytes=1000; partitions=1; producers=1; groups=0; rate=8000", "acks=1", limitRoundTrips},
+		{"brokers=1", "fetch.min.bytes=1000000", limitFetchWait},
+	} {
+		if got := mustSummarize(t, c.flags, c.arm).LimitedBy; got != c.want {
+			t.Errorf("%s, %s: got %q, want %q", c.flags, c.arm, got, c.want)
+		}
+	}
+}
+
+func TestAGrowingBacklogIsNotSustained(t *testing.T) {
+	const flags = "zones=3; record-bytes=1000; link-bandwidth=1MB/s; acks=1; deadline=1s; sweep=rate=1000,4000"
+	for _, arm := range []string{"", "groups=0"} {
+		r := runStudy(t, newTestStudy(t, flags, arm), sim.RunPlan)
+		if got := r.Capacities[0]; got.HighestRate != 1000 || got.NextRate != 4000 || got.LimitedBy != limitLink {
+			t.Errorf("%s: got %+v, want 1000 records/s, limited by a link", arm, got)
+		}
+	}
+}
+
+// The partitions of a killed member, a third of all, are paused until its session expires.
+func TestTheEndOfTheLoadCausesNoRebalance(t *testing.T) {
+	s := mustSummarize(t, group+"duration=3s; fault=member=2 kill at=1s", "session.timeout.ms=15000")
+	if got := s.Values[PausedTime.Name]; got < 4000 || got > 6500 || !s.IsBehindAtEnd {
+		t.Errorf("got a pause of %v ms and IsBehindAtEnd %t, want about 5000 and true", got, s.IsBehindAtEnd)
+	}
+}
+
+func TestAFetchWaitsAsLongAsConfigured(t *testing.T) {
+	const flags = "brokers=1; rate=50; request-timeout=1s; set=fetch.min.bytes=1000000"
+	for arm, wait := range map[string]float64{"fetch.max.wait.ms=900": 900, "fetch.max.wait.ms=1500 client=franz-go": 1500} {
+		s := mustSummarize(t, flags, arm)
+		if got := s.Values[EndToEndP99.Name]; got < 0.7*wait || got > 1.1*wait || s.HasTimeouts {
+			t.Errorf("%s: got a p99 of %v ms and HasTimeouts %t, want about %v and false", arm, got, s.HasTimeouts, wait)
+		}
+	}
+}
+
 func TestArmsDifferInTheirLoads(t *testing.T) {
 	s := newTestStudy(t, "fault=broker=1 kill", "", "rate=50 partitions=7 fault=none", "fault=broker=2,pause,at=1s fault=broker=3,destroy")
 	shared, own, replaced := s.Plan(0, 1), s.Plan(1, 1), s.Plan(2, 1)
@@ -140,11 +185,16 @@ func TestArmsDifferInTheirLoads(t *testing.T) {
 // reportOf runs a study in which a send takes a millisecond for each record per second and broker.
 func reportOf(t *testing.T, s *Study) *Report {
 	t.Helper()
-	job := &Job{FirstSeed: 1, Seeds: 1, Workers: 1, OnProgress: func(int, int, int) {}, RunPlan: func(p *plan.Plan, _ sim.Options) sim.Result {
+	return runStudy(t, s, func(p *plan.Plan, _ sim.Options) sim.Result {
 		wait := time.Duration(p.Load.Batches*p.Load.Records/2/p.Brokers()) * time.Millisecond
 		b := sim.Batch{Records: 10, Due: p.Load.From, Acked: p.Load.From + wait, Wait: wait}
 		return sim.Result{Batches: []sim.Batch{b}, Virtual: p.Virtual, Load: &sim.LoadResult{LinkUtilization: 100}}
-	}}
+	})
+}
+
+func runStudy(t *testing.T, s *Study, runPlan func(*plan.Plan, sim.Options) sim.Result) *Report {
+	t.Helper()
+	job := &Job{FirstSeed: 1, Seeds: 1, Workers: 1, OnProgress: func(int, int, int) {}, RunPlan: runPlan}
 	job.Shard.Count = 1
 	d := &Directory{t.TempDir(), manifest{Study: s}}
 	if err := d.Run(t.Context(), job); err != nil {

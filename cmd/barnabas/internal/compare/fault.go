@@ -29,6 +29,7 @@ func isMemberFault(text string) bool { return strings.Contains(text, "member=") 
 const (
 	maxDiskDelay   = 10 * time.Second
 	maxRepetitions = 1000
+	maxFaultLength = 24 * time.Hour
 )
 
 // fault is a parsed --fault. Its times count from the start of the load.
@@ -69,6 +70,9 @@ func parseFault(text string, arm *Arm) (*fault, error) {
 		given[key] = true
 	}
 	f.isTimed = given["at"]
+	if f.isOfMember && !given["for"] && f.action != "restart" { // its return would cause a rebalance
+		f.length = maxFaultLength
+	}
 	switch {
 	case !given["target"] || !given["action"]:
 		return nil, fmt.Errorf("want a target, such as broker=2, and one of %s", actions)
@@ -105,7 +109,7 @@ func (f *fault) checkTimes(duration time.Duration) error {
 	}
 	return cmp.Or(
 		checkRange("at", f.at, 0, duration-time.Millisecond), checkRange("every", f.every, 0, duration),
-		checkRange("for", f.length, time.Millisecond, 24*time.Hour), checkRange("delay", f.delay, 0, maxDiskDelay),
+		checkRange("for", f.length, time.Millisecond, maxFaultLength), checkRange("delay", f.delay, 0, maxDiskDelay),
 	)
 }
 

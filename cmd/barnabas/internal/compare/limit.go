@@ -19,15 +19,16 @@ const (
 	limitTransactions  = "clients (transactions)"
 	limitWindow        = "clients (producers' requests in flight)"
 	limitMembers       = "clients (members' processing time)"
+	limitFetchWait     = "clients (consumers wait for fetch.min.bytes)"
 	limitFaults        = "faults"
 )
 
 // saturatedPercent is the utilization from which the queue of a resource dominates its latency.
 const saturatedPercent = 80
 
-// limitOf returns what limited a run: a saturated resource, or else the faults if they have caused the
-// p99, or else the largest part of the latency before the faults.
-func (l *Load) limitOf(r *sim.LoadResult, p99 time.Duration) string {
+// limitOf returns what limited a run: a saturated resource, or else the faults if they have caused one of
+// the p99s, or else the largest part of the latency before the faults.
+func (l *Load) limitOf(r *sim.LoadResult, p99, endToEndP99 time.Duration) string {
 	type cause struct {
 		name   string
 		amount int64
@@ -44,16 +45,28 @@ func (l *Load) limitOf(r *sim.LoadResult, p99 time.Duration) string {
 		linger = limitTransactions
 	}
 	hasNodeFault := slices.ContainsFunc(l.Faults, func(text string) bool { return !isMemberFault(text) })
+	usualLatency := steady.Longest + l.Transactions
+	faultsDelayProducers := hasNodeFault && p99 > 2*usualLatency
+	faultsDelayConsumers := len(l.Faults) > 0 && endToEndP99 > 2*max(usualLatency, r.SteadyEndToEnd)
 	switch {
 	case busiest.amount >= saturatedPercent:
 		return busiest.name
-	case hasNodeFault && p99 > 2*(steady.Longest+l.Transactions):
+	case faultsDelayProducers || faultsDelayConsumers:
 		return limitFaults
 	}
-	return largest(
-		cause{limitRoundTrips, int64(steady.RoundTrips)}, cause{limitDiskLatency, int64(steady.Disks)}, cause{limitLink, int64(steady.Transfers)},
-		cause{linger, int64(steady.Linger)}, cause{limitWindow, int64(steady.Window)},
-	).name
+	causes := []cause{
+		{limitRoundTrips, int64(steady.RoundTrips)}, {limitDiskLatency, int64(steady.Disks)}, {limitLink, int64(steady.Transfers)},
+	}
+	if r.ReadersFallBehind && !r.ProducersFallBehind { // a wait in a producer does not slow a reader down
+		causes = append(causes, cause{limitRoundTrips, int64(steady.FetchRoundTrips)})
+	} else {
+		causes = append(causes, cause{linger, int64(steady.Linger)}, cause{limitWindow, int64(steady.Window)})
+	}
+	if p99 <= l.Deadline { // the consumers cannot explain a missed deadline
+		processing := int64(l.Processing) * int64(l.BatchRecords*steady.Count)
+		causes = append(causes, cause{limitMembers, processing}, cause{limitFetchWait, int64(steady.FetchWait)})
+	}
+	return largest(causes...).name
 }
 
 // commonestLimit returns what limited the arm in the most seeds.

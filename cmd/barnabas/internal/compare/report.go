@@ -34,6 +34,7 @@ type ArmReport struct {
 	SeedsWithLoss      int                     `json:"seeds_with_loss"`
 	SeedsWithViolation int                     `json:"seeds_with_violation"`
 	SeedsBehindAtEnd   int                     `json:"seeds_behind_at_end"`
+	SeedsFallingBehind int                     `json:"seeds_falling_behind"`
 	SeedsWithTimeouts  int                     `json:"seeds_with_timeouts"`
 	SeedsWithExpiry    int                     `json:"seeds_with_expired_records"`
 	WorstSeed          uint64                  `json:"worst_seed"`
@@ -112,6 +113,9 @@ func (r *Report) summarizeArm(arm int) ArmReport {
 		}
 		if result.Arms[arm].IsBehindAtEnd {
 			a.SeedsBehindAtEnd++
+		}
+		if result.Arms[arm].FallsBehind {
+			a.SeedsFallingBehind++
 		}
 		if result.Arms[arm].Violation != "" {
 			a.SeedsWithViolation++

@@ -79,7 +79,8 @@ func (a *ArmReport) warnings() (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("%q %s in %s%s", a.Name, what, cli.Pluralize(seeds, "seed"), rest))
 		}
 	}
-	add(a.SeedsBehindAtEnd, "was still behind when the load and its faults ended", ", so its latencies and its availability depend on --duration.")
+	add(a.SeedsBehindAtEnd, "was still behind when the load ended", ", so its latencies, pauses and availability can depend on --duration.")
+	add(a.SeedsFallingBehind, "had producers, followers or consumers whose backlog kept growing", ".")
 	add(a.SeedsWithTimeouts, "had requests that timed out", fmt.Sprintf(", so its outages depend on the request timeout of %v.", a.RequestTimeout))
 	add(a.SeedsWithExpiry, "gave up records at the delivery timeout", ".")
 	add(a.SeedsWithLoss, "lost acknowledged records", ".")

@@ -92,6 +92,8 @@ type Sample struct {
 	HasExpired  bool                  `json:"expired,omitempty"`  // a producer has given records up
 	// IsBehindAtEnd means that the end of the load has cut an outage or an overload short.
 	IsBehindAtEnd bool `json:"behind_at_end,omitempty"`
+	// FallsBehind means that the backlog of the producers, the followers or the consumers has kept growing.
+	FallsBehind bool `json:"falls_behind,omitempty"`
 }
 
 // histogram counts durations in logarithmic buckets.
@@ -126,12 +128,14 @@ func (l *Load) Summarize(r *sim.Result) Sample {
 	for _, b := range r.Batches {
 		waits = append(waits, b.Wait)
 		s.MaxWait[binOf(b.Due)] = max(s.MaxWait[binOf(b.Due)], millis(b.Wait))
+		longest := b.Wait
 		if l.Groups > 0 {
 			latency := cmp.Or(b.Consumed, r.Virtual) - b.Due
+			longest = max(longest, latency)
 			endToEnd = append(endToEnd, latency)
 			s.MaxEndToEnd[binOf(b.Due)] = max(s.MaxEndToEnd[binOf(b.Due)], millis(latency))
 		}
-		if left := l.WarmUp + l.Duration - b.Due; b.Wait > left && left > max(l.Deadline, time.Second) {
+		if left := l.WarmUp + l.Duration - b.Due; longest > left && left > max(l.Deadline, time.Second) {
 			s.IsBehindAtEnd = true
 		}
 		if b.Fate == sim.BatchDeleted { // it may have been lost before retention passed its offset
@@ -179,7 +183,9 @@ func (l *Load) addClientResults(s *Sample, r *sim.LoadResult) {
 	s.Values[LongestPause.Name], s.Values[PausedTime.Name] = millis(r.LongestPause), millis(r.PausedTime)
 	s.Values[Reprocessed.Name] = float64(r.ReprocessedRecords)
 	s.HasTimeouts, s.HasExpired = r.TimedOutRequests > 0, r.ExpiredRecords > 0
-	s.LimitedBy = l.limitOf(r, time.Duration(s.Values[LatencyP99.Name]*float64(time.Millisecond)))
+	s.FallsBehind = r.ProducersFallBehind || r.ReadersFallBehind
+	durationOf := func(m Metric) time.Duration { return time.Duration(s.Values[m.Name] * float64(time.Millisecond)) }
+	s.LimitedBy = l.limitOf(r, durationOf(LatencyP99), durationOf(EndToEndP99))
 }
 
 // backlogRate returns how fast the backlog reader got the records that preceded its start.

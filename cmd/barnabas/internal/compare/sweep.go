@@ -59,7 +59,8 @@ func (r *Report) points(arm int) []ArmReport {
 // Capacity is the result of a sweep of the rate for one arm.
 type Capacity struct {
 	Arm string `json:"arm"`
-	// HighestRate meets the deadline at the p99, as do all lower rates. It is 0 if the lowest does not.
+	// HighestRate meets the deadline at the p99 without a growing backlog, as do all lower rates. It is 0 if
+	// the lowest does not.
 	HighestRate int `json:"highest_rate"`
 	// NextRate is the lowest that does not, or 0 if the sweep has not reached the limit.
 	NextRate  int    `json:"next_rate"`
@@ -73,7 +74,7 @@ func (r *Report) capacities() (all []Capacity) {
 	for i, name := range r.Sweep.Arms {
 		c := Capacity{Arm: name}
 		for _, point := range r.points(i) {
-			if limit, isMet := point.meetsDeadline(); !isMet {
+			if limit, isMet := point.sustainsRate(r.Seeds); !isMet {
 				c.NextRate, c.LimitedBy = point.Load.Rate, limit
 				break
 			}
@@ -84,13 +85,16 @@ func (r *Report) capacities() (all []Capacity) {
 	return all
 }
 
-// meetsDeadline also requires that the arm could continue for longer than the load lasts.
-func (a *ArmReport) meetsDeadline() (limit string, isMet bool) {
+// sustainsRate reports whether the arm meets its deadline, and nothing falls behind without bound. An
+// overload of the disks or of a member is also computed, because the page cache or chance can hide it.
+func (a *ArmReport) sustainsRate(seeds int) (limit string, isMet bool) {
 	switch {
 	case a.exceedsDisks():
 		return limitDiskBandwidth, false
 	case a.exceedsMembers():
 		return limitMembers, false
+	case 2*a.SeedsFallingBehind >= seeds:
+		return a.LimitedBy, false
 	}
 	return a.LimitedBy, a.Metrics[LatencyP99.Name].Mean <= millis(a.Load.Deadline)
 }

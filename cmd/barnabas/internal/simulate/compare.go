@@ -27,7 +27,7 @@ a research program, variant. An arm's fault= has commas for spaces, and replaces
 
   --arm durability=fsync --arm 'name=cheap durability=replicated disk-iops=500'
   --arm fault=none --arm fault=broker=2,kill,for=3s
-  --sweep rate=1000,2000,4000   names the highest rate that meets --deadline at the p99
+  --sweep rate=1000,2000,4000   names the highest rate that keeps up and meets --deadline at the p99
 
 A config is one of the brokers that the load can use, or one of these, by its Java name: linger.ms,
 batch.size, buffer.memory, delivery.timeout.ms, max.in.flight.requests.per.connection,
@@ -44,7 +44,7 @@ A fault has a target, an action and optional times:
   destroy        the machine and its disk never return
   join           the member first starts now; its other actions are kill, restart and stop
   at=2s          since the load began (default: random, in its first half or first interval)
-  for=3s         its length (default: until the load ends)
+  for=3s         its length (default: until the load ends; a member stays away)
   every=5s       repeats it; with a random target, this is the mean interval
 
   --fault 'broker=each stop for=1s'             a rolling restart

@@ -51,7 +51,9 @@ function timestamp(at) {
 }
 
 /** @type {Record<string, string>} */
-const stageTones = { committed: "ok", acknowledged: "ok", dropped: "error", lost: "error", "processed again": "warning" };
+const stageTones = {
+  committed: "ok", acknowledged: "ok", dropped: "error", destroyed: "error", lost: "error", "processed again": "warning",
+};
 
 /** @param {Frame} frame */
 export function lifePanel({ life, at_ns: now }) {
