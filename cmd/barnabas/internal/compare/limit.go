@@ -57,12 +57,14 @@ func (l *Load) limitOf(r *sim.LoadResult, p99, endToEndP99 time.Duration) string
 	causes := []cause{
 		{limitRoundTrips, int64(steady.RoundTrips)}, {limitDiskLatency, int64(steady.Disks)}, {limitLink, int64(steady.Transfers)},
 	}
-	if r.ReadersFallBehind && !r.ProducersFallBehind { // a wait in a producer does not slow a reader down
+	// Readers cannot explain a missed deadline, and a wait in a producer cannot explain their backlog.
+	meetsDeadline := p99 <= l.Deadline
+	if meetsDeadline && r.ReadersFallBehind && !r.ProducersFallBehind {
 		causes = append(causes, cause{limitRoundTrips, int64(steady.FetchRoundTrips)})
 	} else {
 		causes = append(causes, cause{linger, int64(steady.Linger)}, cause{limitWindow, int64(steady.Window)})
 	}
-	if p99 <= l.Deadline { // the consumers cannot explain a missed deadline
+	if meetsDeadline {
 		processing := int64(l.Processing) * int64(l.BatchRecords*steady.Count)
 		causes = append(causes, cause{limitMembers, processing}, cause{limitFetchWait, int64(steady.FetchWait)})
 	}
