@@ -115,8 +115,12 @@ func (m *Manager) visit(s *replicaState) {
 		needsMaintenance = cmp.Or(m.advanceStart(s), m.needsDeletion(s), needsMaintenance)
 	}
 	hasConflict := s.catalog != nil && s.catalog.conflict != nil
-	if s.uploadRetry.intervals == 0 && !hasConflict && (s.IsLeader() && s.needsUpload() || m.needsRepair(s)) {
+	switch {
+	case s.uploadRetry.intervals > 0 || hasConflict:
+	case s.IsLeader() && s.needsUpload() || m.needsRepair(s):
 		m.queueJob(s, jobUpload)
+	case !s.queued[jobUpload] && s.puts == 0: // nothing is left to upload, so an earlier failure stalls nothing
+		s.uploadRetry = jobRetry{}
 	}
 	switch {
 	case s.maintenanceRetry.intervals > 0:

@@ -152,6 +152,23 @@ func TestOutageIsLoggedOnceAndBacksOff(t *testing.T) {
 	b.wantLines("remote.log.storage.url", "available again")
 }
 
+func TestAFailedUploadIsForgottenWithItsRecords(t *testing.T) {
+	b := newTestBroker(t, 1)
+	b.Store.Inject(simstore.Rule{Effect: simstore.Deny})
+	b.produce(5)
+	b.advance(time.Minute)
+	if status, _ := b.tier.Status(b.partition(0)); status.Err == nil {
+		t.Fatal("the outage is not reported")
+	}
+	b.deleteRecords(5)
+	b.advance(time.Minute)
+	b.Store.EndFaults()
+	b.advance(10 * time.Minute)
+	if status, _ := b.tier.Status(b.partition(0)); status.Err != nil {
+		t.Errorf("after the outage, with nothing to upload: got %v", status.Err)
+	}
+}
+
 func TestPartitionsTakeTurnsWithinTheLimits(t *testing.T) {
 	const partitions = 6
 	b := newTestBroker(t, partitions, func(b *testBroker) { b.config.CopyDisabled = true })
