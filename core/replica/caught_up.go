@@ -45,7 +45,7 @@ func (p *Partition) hasCaughtUp() bool {
 	switch s := &p.fetchState; {
 	case !s.matchesLeader:
 		return p.role == roleLeader
-	case s.catchUp.isWriting: // see endBacklogWrite
+	case s.catchUp.writingBytes > 0: // see endBacklogWrite
 		return false
 	case s.leaderEpochStart < 0:
 		// A leader of an older release sends no offset. An in-sync replica has all that earlier

@@ -39,7 +39,7 @@ const (
 type catchUpState struct {
 	phase          catchUpPhase
 	hasReachedEnd  bool
-	isWriting      bool  // the last append was background work, and is not durable yet
+	writingBytes   int   // of the last append, if it was background work and is not durable yet
 	lag            int64 // in offsets; 0 in the ISR
 	bytesPerOffset int64 // 0 if it is unknown
 }
@@ -98,21 +98,24 @@ func (p *Partition) appendFetched(row *protocol.FetchPartitionData) error {
 		defer ioclass.Enter(p.manager.env.Loop, ioclass.CatchUp).Leave()
 	}
 	_, err := p.Log.AppendAsFollower(p.dropFutureEpochs(row.Records.Bytes))
-	p.fetchState.catchUp.isWriting = isBacklog && p.Log.DurableEnd() < p.Log.End()
+	p.fetchState.catchUp.writingBytes = 0
+	if isBacklog && p.Log.DurableEnd() < p.Log.End() {
+		p.fetchState.catchUp.writingBytes = len(row.Records.Bytes)
+	}
 	return err
 }
 
 // endBacklogWrite stores the leader epoch once a background append is durable. Any earlier, the epoch's
 // journal entry would make a commit of that whole append.
 func (p *Partition) endBacklogWrite() {
-	if s := &p.fetchState.catchUp; s.isWriting && p.Log.DurableEnd() == p.Log.End() {
-		s.isWriting = false
+	if s := &p.fetchState.catchUp; s.writingBytes > 0 && p.Log.DurableEnd() == p.Log.End() {
+		s.writingBytes = 0
 		p.maybeStoreEpoch()
 	}
 }
 
 // trackCatchUp follows the handling of a partition's response, before which its log ended at the offset.
-// It suspends the partition if its append would delay the others.
+// It ends the partition's turn.
 func (f *fetcher) trackCatchUp(p *Partition, row *protocol.FetchPartitionData, previousEnd record.Offset) {
 	if p.fetchState.fetcher != f {
 		return
@@ -139,14 +142,10 @@ func (f *fetcher) trackCatchUp(p *Partition, row *protocol.FetchPartitionData, p
 	}
 	s.bytesPerOffset = 1 + int64(bytes)/appended
 	q.bytesPerOffset = s.bytesPerOffset
-	switch {
-	case !isBacklog:
+	if isBacklog {
+		q.appendedAt = now
+	} else {
 		q.busyUntil = now.Add(catchUpTurn)
-	case !p.fetchState.isDelayed:
-		coverage.Hit(f.manager.env.Probe, coverage.CatchUpSuspended)
-		f.suspend(p)
-		s.phase, q.appendedAt = writesBacklog, now
-		q.active = append(q.active, catchUpEntry{partition: p, bytes: bytes})
 	}
 }
 
@@ -162,10 +161,11 @@ func (f *fetcher) phaseOf(p *Partition) catchUpPhase {
 // wait for background appends instead of sending that request.
 func (f *fetcher) rotateCatchUp() (waitUntil task.Instant) {
 	// Partitions that have become durable are dirty again, and then queue behind those that were waiting.
+	q := &f.catchUp
+	f.suspendWriters()
 	used, unwritten := f.endTurns()
 	f.queueDirty()
 	f.startTurns(used)
-	q := &f.catchUp
 	switch {
 	case unwritten > f.manager.options.FetchBytesMax: // the estimates were too low
 		return task.Never
@@ -174,6 +174,21 @@ func (f *fetcher) rotateCatchUp() (waitUntil task.Instant) {
 		return q.appendedAt.Add(shortFetchWaitMs * time.Millisecond)
 	}
 	return 0
+}
+
+// suspendWriters suspends the partitions whose background append would hold up the next request. That
+// includes those whose throttle or backoff has ended before the append.
+func (f *fetcher) suspendWriters() {
+	for _, p := range f.dirty {
+		s := &p.fetchState
+		isWriting := s.catchUp.writingBytes > 0 && p.Log.DurableEnd() < p.Log.End()
+		if s.fetcher == f && s.isDirty && s.catchUp.phase == notQueued && isWriting {
+			coverage.Hit(f.manager.env.Probe, coverage.CatchUpSuspended)
+			f.suspend(p)
+			s.catchUp.phase = writesBacklog
+			f.catchUp.active = append(f.catchUp.active, catchUpEntry{partition: p, bytes: s.catchUp.writingBytes})
+		}
+	}
 }
 
 // endTurns removes the partitions that are durable or have used up their time. It returns the bytes of the
@@ -213,15 +228,27 @@ func (f *fetcher) queueDirty() {
 }
 
 // startTurns resumes waiting partitions for as long as their records fit into one response, beside the
-// bytes that are in use.
+// bytes that are in use. Those of the other fetchers count too, because on a full disk all unwritten appends
+// have to fit into the journal. But each fetcher may have one turn, so that none waits for another.
 func (f *fetcher) startTurns(used int) {
+	if len(f.catchUp.waiting) == 0 {
+		return
+	}
+	elsewhere := 0
+	for _, other := range f.manager.fetchers.All {
+		for _, e := range other.catchUp.active {
+			if other != f {
+				elsewhere += e.bytes
+			}
+		}
+	}
 	for q := &f.catchUp; len(q.waiting) > 0; q.waiting[0], q.waiting = nil, q.waiting[1:] {
 		p := q.waiting[0]
 		if f.phaseOf(p) != awaitsTurn {
 			continue
 		}
 		bytes := f.expectedBytes(p)
-		if used > 0 && used+bytes > f.manager.options.FetchBytesMax {
+		if used > 0 && used+elsewhere+bytes > f.manager.options.FetchBytesMax {
 			return
 		}
 		p.resumeCatchUp(hasTurn)

@@ -50,3 +50,21 @@ func TestTheEpochIsStoredAfterABackgroundAppend(t *testing.T) {
 		t.Errorf("durable caught-up epoch: got %d, want %d", got, p.epoch)
 	}
 }
+
+func TestAThrottledBackgroundAppendHoldsUpNoRequest(t *testing.T) {
+	machine, p := newFollower(t)
+	machine.Do(func() {
+		f := p.fetchState.fetcher
+		p.fetchState.comparedOn, p.throttle.asFollower = f.connection, true
+		p.manager.followerQuota.availableAt = p.manager.after(time.Hour)
+		if respond(p, backlogRow(record.Empty(1, 2, 0)), 1); len(f.delayed) != 1 {
+			t.Fatalf("throttled partitions: got %d, want 1", len(f.delayed))
+		}
+		f.delayed[0].until = 0
+		f.resumeDelayed()
+		f.rotateCatchUp()
+		if _, isDurable := f.buildRequest(); !isDurable {
+			t.Error("the next request waits for the append")
+		}
+	})
+}
