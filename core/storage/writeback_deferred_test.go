@@ -318,3 +318,24 @@ func TestDeferredWritesOfSeveralBlocksAreDirect(t *testing.T) {
 		}
 	}
 }
+
+func TestASyncOfAnEarlierPointLeavesTheSealForTheNext(t *testing.T) {
+	r := newHarness(1, simdisk.Ordered)
+	defer r.kernel.End()
+	d := r.mustOpen()
+	var l *Log
+	var early *syncPoint
+	r.step(func() {
+		l = d.Create(topic, 0, "t-0")
+		early = l.syncer.point()
+		_ = appendBytes(l, 500)
+	})
+	r.checkpoint()
+	r.runTask(func(t *task.Task) {
+		l.syncer.needsSeal = true // as a large append leaves it that has begun a segment
+		_ = l.syncer.sync(t, early)
+	})
+	if !l.syncer.needsSeal {
+		t.Error("no later checkpoint would seal the segment")
+	}
+}

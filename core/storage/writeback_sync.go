@@ -114,7 +114,7 @@ func (sy *logSyncer) sync(t *task.Task, p *syncPoint) error {
 	if !g.isStale() {
 		assert.AtMost(fileEnd, l.End(), l.Name, "a sync stays within the log")
 		sy.onSynced(p)
-		sy.needsSeal = false
+		sy.needsSeal = sy.needsSeal && fileEnd < l.offsets.FileEnd() // a later write may have closed a segment
 	}
 	return nil
 }
