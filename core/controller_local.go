@@ -82,7 +82,7 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 		response.MissedDeletions = &protocol.BrokerHeartbeatDeletions{LogSummaries: metadata.EncodeLogSummaries(missed)}
 	}
 	response.Health = l.b.sessions.healthVerdict(m)
-	response.DifferingConfigs = l.b.sessions.differingConfigs(m.BrokerId)
+	response.DifferingConfigs = strings.Join(l.b.sessions.differingConfigs(m.BrokerId), "\n")
 	isAccepted := response.ErrorCode == protocol.ErrNone
 	if len(records) > 0 {
 		l.b.controller.LogDataLoss(l.b.env.Talk, records)

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"strings"
 	"time"
 
 	"barnabas/core/event"
@@ -111,7 +112,10 @@ func (h *brokerHealth) onHeartbeat(
 	if len(h.differingConfigs) == 0 {
 		h.configsDifferSince = h.now()
 	}
-	h.differingConfigs = response.DifferingConfigs
+	h.differingConfigs = nil
+	if response.DifferingConfigs != "" {
+		h.differingConfigs = strings.Split(strings.Clone(response.DifferingConfigs), "\n")
+	}
 	h.broker.replicas.SetImpairedBrokers(verdict.ImpairedBrokers)
 	h.slowDisk.onHeartbeat(health.Slowness(m.Slowness), verdict.SlowBrokers)
 	h.check()

@@ -10,7 +10,7 @@ type BrokerHeartbeatResponse struct {
 	IsFenced         bool
 	ShouldShutDown   bool
 	Health           *BrokerHeartbeatHealth    // nullable, tag 51
-	DifferingConfigs []string                  // tag 52
+	DifferingConfigs string                    // tag 52
 	MissedDeletions  *BrokerHeartbeatDeletions // nullable, tag 63
 }
 
@@ -60,7 +60,7 @@ func (m *BrokerHeartbeatResponse) code(c *coder, version int16) {
 		if m.Health != nil {
 			sent |= 1 << 51
 		}
-		if len(m.DifferingConfigs) > 0 {
+		if m.DifferingConfigs != "" {
 			sent |= 1 << 52
 		}
 		if m.MissedDeletions != nil {
@@ -76,12 +76,7 @@ func (m *BrokerHeartbeatResponse) code(c *coder, version int16) {
 					m.Health.code(c, version)
 				}
 			case t.tag == 52:
-				if n := c.array(len(m.DifferingConfigs), minStringBytes(c.flexible), 16, "BrokerHeartbeatResponse.DifferingConfigs"); n > 0 {
-					m.DifferingConfigs = make([]string, n)
-				}
-				for i := range m.DifferingConfigs {
-					c.string(&m.DifferingConfigs[i], "BrokerHeartbeatResponse.DifferingConfigs")
-				}
+				c.string(&m.DifferingConfigs, "BrokerHeartbeatResponse.DifferingConfigs")
 			case t.tag == 63:
 				if c.presentTagged(m.MissedDeletions != nil, 24, "BrokerHeartbeatResponse.MissedDeletions") {
 					if m.MissedDeletions == nil {
