@@ -63,7 +63,7 @@ func (l *hangingTxnDetector) maxOpenTime() time.Duration {
 // run scans periodically until the broker stops.
 func (l *hangingTxnDetector) run(t *task.Task) {
 	l.hasOld = l.handlers.firstProducerID() > 0
-	for l.scanNow.Wait(t, l.nextScan()); !l.stopped; l.scanNow.Wait(t, l.nextScan()) {
+	for l.awaitScan(t); !l.stopped; l.awaitScan(t) {
 		l.hasOld = false
 		for piece := range slices.Chunk(l.handlers.replicas.Numbers(), l.handlers.slicer.budget) {
 			for _, number := range piece {
@@ -72,6 +72,16 @@ func (l *hangingTxnDetector) run(t *task.Task) {
 			t.Yield()
 		}
 		l.abortHanging(t)
+	}
+}
+
+// awaitScan waits for the next scan. One that is requested follows after a short delay, so that it covers
+// all leaderships that have changed together.
+func (l *hangingTxnDetector) awaitScan(t *task.Task) {
+	loop, due := l.handlers.env.Loop, l.nextScan()
+	l.scanNow.Wait(t, due)
+	if loop.Now() < due {
+		t.Sleep(min(due, loop.Now().Add(minOldTxnInterval)))
 	}
 }
 
