@@ -7,25 +7,26 @@ import struct
 import sys
 import threading
 import time
+from typing import Any
 
-from confluent_kafka import Consumer, Producer
+from confluent_kafka import Consumer, KafkaError, Message, Producer, TopicPartition
 
 TOPIC = "load"
 HEADER = struct.Struct(">ii")
 
 
-def say(event, number):
+def say(event: str, number: int) -> None:
     os.write(1, f"{event} {number}\n".encode())
 
 
-def produce(configs, records, size):
+def produce(configs: dict[str, Any], records: int, size: int) -> None:
     producer = Producer(configs)
 
-    def serve_callbacks():
+    def serve_callbacks() -> None:
         while True:
             producer.poll(1)
 
-    def report(index, error, _message):
+    def report(index: int, error: KafkaError | None, _message: Message) -> None:
         say("failed" if error else "acked", index)
 
     threading.Thread(target=serve_callbacks, daemon=True).start()
@@ -37,14 +38,14 @@ def produce(configs, records, size):
             producer.produce(TOPIC, value, partition=partition, on_delivery=callback)
 
 
-def consume(configs, seconds_per_send):
-    commands = queue.Queue()
+def consume(configs: dict[str, Any], seconds_per_send: float) -> None:
+    commands: queue.Queue[str] = queue.Queue()
 
-    def read_commands():
+    def read_commands() -> None:
         for line in sys.stdin:
             commands.put(line)
 
-    def report(event, _consumer, partitions):
+    def report(event: str, _consumer: Consumer, partitions: list[TopicPartition]) -> None:
         for p in partitions:
             say(event, p.partition)
 
@@ -59,7 +60,7 @@ def consume(configs, seconds_per_send):
             message = consumer.poll(0.1)
             if message is None or message.error():
                 continue
-            index, left = HEADER.unpack_from(message.value())
+            index, left = HEADER.unpack_from(message.value() or b"")
             if index >= 0 and left == 0:
                 time.sleep(seconds_per_send)
                 say("processed", index)
@@ -67,7 +68,7 @@ def consume(configs, seconds_per_send):
         consumer.close()
 
 
-def main():
+def main() -> None:
     records, size, micros = map(int, sys.argv[2:5])
     configs = dict(pair.split("=", 1) for pair in sys.argv[5:])
     if sys.argv[1] == "produce":
