@@ -228,15 +228,24 @@ func TestADiskIsFullOnCommand(t *testing.T) {
 	c := client(t, broker)
 	send(t, c, "before")
 	full := broker.Fail("disk=full")
-	for i := 0; full() == 0; i++ {
-		if i == 100 {
-			t.Fatal("a full disk accepted 90 MB")
-		}
-		if err := c.ProduceSync(t.Context(), &kgo.Record{Topic: "b", Value: make([]byte, 900_000)}).FirstErr(); err != nil {
-			t.Error(err)
+	// The journal may meet the full disk at any time, and the next record then waits until it is back.
+	acknowledged := make(chan error, 1)
+	acknowledged <- nil
+	for i, tick := 0, time.Tick(time.Millisecond); full() == 0; {
+		select {
+		case <-tick:
+		case err := <-acknowledged:
+			if i++; err != nil || i > 100 {
+				t.Fatalf("record %d of 900 kB: got error %v, want the disk to be full", i, err)
+			}
+			large := &kgo.Record{Topic: "b", Value: make([]byte, 900_000)}
+			c.Produce(t.Context(), large, func(_ *kgo.Record, err error) { acknowledged <- err })
 		}
 	}
 	broker.Fail("back")
+	if err := <-acknowledged; err != nil {
+		t.Error(err)
+	}
 	send(t, c, "after")
 	if got := strings.Join(read(t, broker, 2), " "); got != "before after" {
 		t.Errorf("read %s", got)
