@@ -105,7 +105,7 @@ func (l *Log) appendBatch(p []byte, h *record.Header, arrivingBytes int) []byte 
 func (la *largeAppender) shouldBypassJournal(h *record.Header, arrivingBytes int) bool {
 	l, d := la.log, la.log.directory
 	switch {
-	case d.backpressure.shortage != nil || h.BaseOffset != l.End():
+	case d.backpressure.shortage != nil || h.BaseOffset != l.End() || !d.hasRoomForPending(h.Length):
 		return false
 	case len(la.pending) > 0: // the batch must not overtake the pending batches
 		return true
@@ -141,8 +141,14 @@ func (d *Directory) isDiskBusy() bool {
 	return now < d.large.busyUntil
 }
 
-// maxPendingBytes returns the limit on pending bytes at which producers must wait. On a full disk
-// they all have to fit into the journal's one spare segment.
+// hasRoomForPending reports whether that many more bytes may be pending. On a full disk, all pending
+// batches have to fit into the two segments that the journal has in advance, beside control entries.
+// Producers wait sooner, but followers never do.
+func (d *Directory) hasRoomForPending(bytes int) bool {
+	return d.large.pendingBytes == 0 || 2*(d.large.pendingBytes+bytes) <= 3*d.options.Journal.SegmentBytes
+}
+
+// maxPendingBytes returns the limit on pending bytes at which producers must wait.
 func (d *Directory) maxPendingBytes() int {
 	return min(d.knobs.largePendingBytes, d.options.Journal.SegmentBytes/2)
 }

@@ -132,3 +132,37 @@ func TestCatchUpIsBackgroundWork(t *testing.T) {
 			commits, background, l.DurableEnd(), l.End())
 	}
 }
+
+func TestPendingCatchUpsFitIntoTheJournalOnAFullDisk(t *testing.T) {
+	r := newPaceTest(0)
+	defer r.kernel.End()
+	r.d.options.LargeAppendBytes = 64 << 10
+	room := 2 * r.d.options.Journal.SegmentBytes // the next segment and the spare
+	var logs []*Log
+	r.step(func() {
+		for i := range 6 {
+			logs = append(logs, r.d.Create(topic, int32(i), fmt.Sprint("t-", i)))
+		}
+	})
+	highest := 0
+	for range 2 { // the first round makes a checkpoint allow large appends
+		r.step(func() {
+			defer ioclass.Enter(r.d.env.Loop, ioclass.CatchUp).Leave()
+			for _, l := range logs { // one response from each of six leaders
+				for range 10 {
+					mustAppendAsFollower(l, newBatch(l.End(), 1, 0, strings.Repeat("v", room/50)))
+					highest = max(highest, r.d.large.pendingBytes)
+				}
+			}
+		})
+		r.advance(10 * time.Second)
+	}
+	if highest < room/2 || highest >= room {
+		t.Errorf("most pending bytes: got %d, want between %d and %d", highest, room/2, room)
+	}
+	for _, l := range logs {
+		if l.DurableEnd() != 20 {
+			t.Errorf("%s: durable end offset: got %d, want 20", l.Name, l.DurableEnd())
+		}
+	}
+}
