@@ -221,7 +221,7 @@ func listLoads() (text string) {
 		if l.isExtra {
 			r.id += " *"
 		}
-		text += fmt.Sprintf("  %-22s%s\n", r.id, r.name)
+		text += fmt.Sprintf("  %-25s%s\n", r.id, r.name)
 	}
 	return text
 }
