@@ -35,11 +35,13 @@ func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, 
 		base: first.base, end: last.end, generation: l.compaction.generation, hasGenerationName: true,
 		firstTimestamp: first.firstTimestamp, maxTimestamp: -1, syncedMaxTimestamp: -1,
 	}
-	s.index = newIndex(s.base, &l.config)
 	horizon, now := l.compaction.tombstoneTimes()
+	var bytes int64
 	for _, x := range group {
 		s.replacedTimestamp = max(s.replacedTimestamp, l.retentionTimestamp(x))
+		bytes += int64(x.size)
 	}
+	s.index = newIndexFor(s.base, bytes, &l.config)
 	retainFrom := min(p.cleanEnd, p.offsets.end)
 	if l.compaction.retainTombstonesFrom != nil {
 		retainFrom = min(retainFrom, l.compaction.retainTombstonesFrom())
@@ -125,7 +127,7 @@ func (w *segmentWriter) writeOutput(t *task.Task, file env.File) error {
 	}
 	for i := range w.outBatches {
 		b, s := &w.outBatches[i], w.segment
-		s.index.Append(b.end-1, b.position, b.maxTimestamp)
+		w.pass.log.indexer().addStored(s.index, b.end-1, b.position, b.maxTimestamp)
 		if b.maxTimestamp > s.maxTimestamp && !b.lost {
 			s.maxTimestamp, s.maxTimestampOffset = b.maxTimestamp, b.end-1
 		}

@@ -264,7 +264,7 @@ func (ix logIndexer) truncate(s *logSegment) {
 	}
 	for ; i < len(l.tail); i++ {
 		if b := &l.tail[i]; !b.lost {
-			s.index.Append(b.end-1, b.position, b.maxTimestamp)
+			ix.addStored(s.index, b.end-1, b.position, b.maxTimestamp)
 		}
 	}
 }

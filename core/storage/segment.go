@@ -101,10 +101,7 @@ func newSegment(base record.Offset, c *LogConfig) *logSegment {
 	return s
 }
 
-func newIndex(base record.Offset, c *LogConfig) *segment.Index {
-	x := segment.NewIndex(base, c.IndexIntervalBytes)
-	return &x
-}
+func newIndex(base record.Offset, c *LogConfig) *segment.Index { return newIndexFor(base, 0, c) }
 
 // add appends a batch to the segment's metadata.
 func (s *logSegment) add(b *batchInfo) {
@@ -156,7 +153,7 @@ func (l *Log) shouldRoll(h *record.Header) bool {
 	case s.size > 0 && l.exceedsRollAge(s, h):
 		l.directory.env.Probe.Sometimes(env.ProbeSegmentRolledByTime)
 		return true
-	case s.index != nil && s.index.Full(c.IndexBytesMax):
+	case s.size > 0 && s.mayHaveFullIndex(c):
 		return true
 	}
 	return int64(h.EndOffset()-s.base) > math.MaxInt32

@@ -50,7 +50,7 @@ func (ix logIndexer) load(t *task.Task, s *logSegment, g guard) error {
 	}
 	if ok {
 		l.directory.env.Probe.Sometimes(env.ProbeIndexLoaded)
-	} else if x = newIndex(s.base, &l.config); !s.sealed && s.indexSums != (indexSums{}) {
+	} else if x = newIndexFor(s.base, int64(s.size), &l.config); !s.sealed && s.indexSums != (indexSums{}) {
 		s.indexSums = indexSums{} // the prefix must be written again
 		l.markChanged()
 	}
@@ -105,7 +105,7 @@ func (ix logIndexer) read(t *task.Task, s *logSegment) (x *segment.Index, ok boo
 		parts[0] = parts[0][:min(len(parts[0]), int(want.offsetEntries)*segment.EntryBytes)]
 		parts[1] = parts[1][:min(len(parts[1]), int(want.timeEntries)*segment.TimeEntryBytes)]
 	}
-	parsed, err := segment.ParseIndex(s.base, l.config.IndexIntervalBytes, parts[0], parts[1])
+	parsed, err := segment.ParseIndex(s.base, l.config.indexIntervalFor(int64(s.size)), parts[0], parts[1])
 	if err != nil || indexSumsOf(&parsed) != want {
 		return nil, false, nil //nolint:nilerr // the index is rebuilt
 	}
@@ -135,7 +135,7 @@ func (ix logIndexer) complete(t *task.Task, s *logSegment, x *segment.Index, g g
 		if ix.activeTailBatch(s, h.BaseOffset) != nil {
 			return false // the tail describes the rest, and the file may grow faster than it is read
 		}
-		x.Append(h.LastOffset(), sc.position, h.MaxTimestamp)
+		ix.addStored(x, h.LastOffset(), sc.position, h.MaxTimestamp)
 		return true
 	}, nil)
 	if err != nil {
@@ -146,7 +146,7 @@ func (ix logIndexer) complete(t *task.Task, s *logSegment, x *segment.Index, g g
 	}
 	for i := range l.tail {
 		if b := &l.tail[i]; b.base >= s.base && b.end <= s.end && b.position >= sc.position && !b.lost {
-			x.Append(b.end-1, b.position, b.maxTimestamp)
+			ix.addStored(x, b.end-1, b.position, b.maxTimestamp)
 		}
 	}
 	return nil

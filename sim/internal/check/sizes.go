@@ -3,7 +3,6 @@ package check
 import (
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"barnabas/core/metadata"
@@ -18,10 +17,9 @@ import (
 // Sizes checks the files of each replica against segment.bytes and segment.index.bytes. A file does
 // not say under which config it was written, so topics whose limits have changed are exempt.
 type Sizes struct {
-	env       *Env
-	next      task.Instant
-	changed   map[string]bool // the exempt topics; "" stands for all
-	reindexed map[string]bool // likewise for indexes only, after a change of index.interval.bytes
+	env     *Env
+	next    task.Instant
+	changed map[string]bool // the exempt topics; "" stands for all
 }
 
 // sizeCheckInterval is short enough to see most segments before retention deletes them.
@@ -47,12 +45,8 @@ func (c *Sizes) OnCommitted(batch []byte) {
 			if m.ResourceType == metadata.ResourceTopic {
 				topic = m.ResourceName
 			}
-			switch {
-			case slices.Contains(created, topic):
-			case slices.Contains(sizeConfigs, m.Name):
+			if !slices.Contains(created, topic) && slices.Contains(sizeConfigs, m.Name) {
 				c.changed[topic] = true
-			case strings.HasSuffix(m.Name, "index.interval.bytes"):
-				c.reindexed[topic] = true
 			}
 		}
 	}
@@ -92,7 +86,7 @@ func (c *Sizes) checkFile(b *view.Broker, p *replica.Partition, file string) {
 		config = "internal.segment.bytes"
 	case kind == "segment":
 		config = "segment.bytes"
-	case fileOfSegment.MatchString(path.Base(file)) && c.boundsIndexes(b, p):
+	case fileOfSegment.MatchString(path.Base(file)):
 		config = "segment.index.bytes"
 	}
 	if config == "" || configs.Int(config) > maxReachableBytes {
@@ -107,15 +101,6 @@ func (c *Sizes) checkFile(b *view.Broker, p *replica.Partition, file string) {
 		c.env.reportInternalf("SizeBoundExceeded", "broker %d has a file of %d bytes in %s, but %s is %d: %s",
 			subject.Node(b.ID), size, subject.Partition(p.Log.Name), config, limit, path.Base(file))
 	}
-}
-
-// boundsIndexes reports whether the replica's indexes must be within their limit. A restart, a
-// truncation or a new interval unloads the active segment's index, which then causes no roll.
-// Compaction only estimates the index of the segments that it merges.
-func (c *Sizes) boundsIndexes(b *view.Broker, p *replica.Partition) bool {
-	_, epoch := p.Leader()
-	mayBeUnloaded := b.Starts > 1 || epoch > 0 || c.reindexed[""] || c.reindexed[p.Topic]
-	return !mayBeUnloaded && !p.Log.Config().Compact
 }
 
 // endOfSeveralBatches returns the end of a segment's last batch, which excludes any padding. It returns
