@@ -169,6 +169,41 @@ func TestTransientSnapshotErrorNeedsNoLeader(t *testing.T) {
 	}
 }
 
+// No leader can be elected until the corrupt voter votes.
+func TestTrimmedMetadataIsRepairedWithoutALeader(t *testing.T) {
+	for _, test := range []struct {
+		name          string
+		trimming      []int
+		corrupt       func(*node)
+		restartsDonor bool // it then applies nothing above its newest snapshot
+	}{
+		{"a flipped bit", []int{2, 3}, (*node).flipMetadata, false},
+		{"a flipped bit and a restarted donor", []int{2, 3}, (*node).flipMetadata, true},
+		{"a range that ends above the donor's snapshot", []int{2, 3}, (*node).removeMetadata, true},
+		{"snapshots that the donor lacks", []int{1}, (*node).flipSnapshots, false},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			c := newRepairCluster(t, 3, test.trimming...)
+			victim, donor, absent := c.nodes[0], c.nodes[1], c.nodes[2]
+			c.stop(victim)
+			test.corrupt(victim)
+			absent.crash(true)
+			if test.restartsDonor {
+				donor.crash(true)
+				donor.start()
+			}
+			c.advance(10 * time.Second) // a leader resigns
+			victim.start()
+			c.wait("the corrupt voter starts", func() bool { return victim.ready })
+			if !c.logged("a voter's snapshot replaces") {
+				t.Error("the repair has used no snapshot")
+			}
+			absent.start()
+			c.checkMetadataRepaired()
+		})
+	}
+}
+
 func TestMetadataIsRepairedAtStartup(t *testing.T) {
 	for _, test := range sample.Every(t, 3, []struct {
 		name     string

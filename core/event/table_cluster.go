@@ -96,7 +96,7 @@ var (
 	QuorumRepaired = declare(Info, "quorum.repaired", "partition",
 		"The corrupt ranges of the metadata log were repaired.")
 	QuorumRepairedBySnapshot = declare(Info, "quorum.repaired_by_snapshot", "partition offset",
-		"The leader's snapshot replaced corrupt metadata.")
+		"A voter's snapshot replaced corrupt metadata.")
 
 	ReplicaLeading = declare(Info, "replica.leading", "",
 		"This broker now leads these partitions. The attributes are `count` and the first `partitions`.")

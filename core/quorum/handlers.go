@@ -181,7 +181,8 @@ func (q *Quorum) handleFetch(r *wire.Request, m *protocol.FetchRequest) {
 	}
 	q.noteSender(p.fetch.Replica)
 	a := q.node.HandleFetch(p.fetch)
-	if a.NeedsSnapshot && p.fetch.Offset == snapshotFetchOffset {
+	if p.fetch.Replica == raft.NoVoter && p.fetch.Offset == snapshotFetchOffset {
+		a.NeedsSnapshot = true // also beside an error, since a repair needs no leader
 		q.requestSnapshot(q.applied)
 	} else if a.Error == protocol.ErrNone {
 		q.recordFetch(p.fetch, r.Connection())

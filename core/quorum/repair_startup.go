@@ -16,8 +16,9 @@ import (
 )
 
 // Unreadable metadata may name other voters, so a node neither votes nor fetches until it is
-// repaired. What no voter has in its log any more is replaced by a snapshot of the leader. The
-// records above that snapshot stay, because a majority may depend on them.
+// repaired. What no voter has in its log any more is replaced by the snapshot of any voter, because
+// there may be no leader until this node votes. The records above that snapshot stay, because a
+// majority may depend on them. Before release 0.9, only a leader serves its snapshot.
 
 // unreadableError reports that the metadata below end is incomplete.
 type unreadableError struct {
@@ -27,7 +28,7 @@ type unreadableError struct {
 
 func (e *unreadableError) Unwrap() error { return e.error }
 
-// snapshotFetchOffset precedes every log, so a leader responds to it with a snapshot. It also
+// snapshotFetchOffset precedes every log, so a node responds to it with a snapshot. It also
 // writes a current one, for the next attempt.
 const snapshotFetchOffset = -1
 
@@ -88,15 +89,18 @@ func (q *Quorum) awaitRepair(t *task.Task, unreadable *unreadableError) error {
 	return q.directory.Failure()
 }
 
-// repairOnce tries to repair the ranges, and then to store a snapshot that replaces the log below end.
+// repairOnce tries to repair the ranges, and then to store a snapshot that replaces the log below end,
+// or at least one corrupt record of it.
 func (q *Quorum) repairOnce(t *task.Task, end record.Offset) error {
-	reason := errors.New("no leader has provided a snapshot")
+	reason := errors.New("no voter has provided a snapshot")
 	if q.log.IsCorrupt() {
 		// Ranges that remain below the restored snapshot do not prevent the start.
 		wasCorrupt := q.corruptEnd() > q.applied
 		if reason = q.repairRanges(t); reason == nil || wasCorrupt && q.corruptEnd() <= q.applied {
 			return nil
 		}
+		// Without a leader, a donor may be unable to write a newer snapshot. Its log has the rest.
+		end = min(end, max(q.nextCorruptOffset()+1, q.log.Start()))
 	}
 	for _, address := range q.donorAddresses() {
 		client := q.dialDonor(address)
@@ -121,8 +125,18 @@ func (q *Quorum) corruptEnd() record.Offset {
 	return 0
 }
 
+// nextCorruptOffset returns the first corrupt offset that is not applied, or the log end offset.
+func (q *Quorum) nextCorruptOffset() record.Offset {
+	for _, r := range q.log.CorruptRanges() {
+		if r[1] > q.applied {
+			return max(r[0], q.applied)
+		}
+	}
+	return q.log.End()
+}
+
 // replacesLogBelow reports whether the snapshot makes the records below end unnecessary. It either
-// covers them, or proves that they were never committed. A stale leader's does neither.
+// covers them, or proves that they were never committed. A stale node's does neither.
 func (q *Quorum) replacesLogBelow(name storage.MetadataSnapshot, end record.Offset) bool {
 	if q.isLogBehindSnapshot(name) {
 		return name.End >= q.log.KnownHighWatermark() && name.End > q.applied
@@ -130,8 +144,8 @@ func (q *Quorum) replacesLogBelow(name storage.MetadataSnapshot, end record.Offs
 	return end <= name.End && name.End <= q.log.End() && (name.End == q.log.Start() || q.epochBefore(name.End) == name.Epoch)
 }
 
-// askForSnapshot returns a node's newest snapshot if it is the leader, and otherwise none. The first
-// request learns the epoch. Neither has a replica ID, so that the leader does not count this voter.
+// askForSnapshot returns a node's newest snapshot, if any. The first request learns the epoch, which
+// an older release requires. Neither has a replica ID, so that a leader does not count this voter.
 func (q *Quorum) askForSnapshot(t *task.Task, client *wire.Peer) (f raft.Fetch, name storage.MetadataSnapshot, code protocol.Error) {
 	f = raft.Fetch{Replica: raft.NoVoter, Offset: snapshotFetchOffset}
 	for range 2 {
@@ -180,6 +194,6 @@ func (q *Quorum) storeRepairSnapshot(t *task.Task, client *wire.Peer, f raft.Fet
 		q.log.AdvanceStart(name.End)
 	}
 	event.QuorumRepairedBySnapshot.Logf(q.env.Talk,
-		"REPAIRED: the leader's snapshot replaces %s below offset %d", LogName, name.End)
+		"REPAIRED: a voter's snapshot replaces %s below offset %d", LogName, name.End)
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
+	"barnabas/core/raft"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -21,7 +22,8 @@ type cachedSnapshot struct {
 	timer task.Timer
 }
 
-// handleFetchSnapshot handles FetchSnapshot.
+// handleFetchSnapshot handles FetchSnapshot. A replica's request is for the leader. A repair has no
+// replica ID, and any node serves it, because a snapshot holds only committed state.
 //
 // Key 59, versions 0–1 (flexible).
 func (q *Quorum) handleFetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotRequest) {
@@ -45,7 +47,7 @@ func (q *Quorum) handleFetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotR
 	result := &response.Topics[0].Partitions[0]
 	if m.Topics[0].Name != topicName || partition.Partition != 0 {
 		result.ErrorCode = protocol.ErrUnknownTopicOrPartition
-	} else {
+	} else if m.ReplicaId != raft.NoVoter {
 		result.ErrorCode = q.node.HandleFetchSnapshot(partition.CurrentLeaderEpoch, m.ReplicaId, partition.ReplicaDirectoryId)
 	}
 	if result.ErrorCode != protocol.ErrNone {

@@ -13,7 +13,7 @@ type Node struct {
 	IsVoter      bool
 	IsController bool // it is the active controller
 	HasContact   bool // it follows the active controller, and its metadata is not overdue
-	CannotVote   bool // a fault has left it without metadata (rule S22), or with some that only a leader can repair
+	CannotVote   bool // a fault has left it without metadata (rule S22), or with some that no running node can repair
 }
 
 // node is the history of a node.

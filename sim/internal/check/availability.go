@@ -79,8 +79,8 @@ func (c *Availability) observe() {
 	c.env.Model.Advance()
 }
 
-// lacksMetadataDonor reports whether a fault has corrupted metadata of a starting node that no running
-// node has in its log. The node cannot vote until a leader has sent it a snapshot.
+// lacksMetadataDonor reports whether a fault has corrupted metadata of a starting node that has
+// reached no running node. A node that is down may have committed it, so the starting one cannot vote.
 func (c *Availability) lacksMetadataDonor(b *view.Broker) bool {
 	log := b.Log(view.MetadataKey)
 	if b.Up || log == nil || !b.MayHaveLostBytes() {
@@ -89,7 +89,7 @@ func (c *Availability) lacksMetadataDonor(b *view.Broker) bool {
 	return slices.ContainsFunc(log.CorruptRanges(), func(r [2]record.Offset) bool {
 		return !c.env.AnyBroker(func(donor *view.Broker) bool {
 			copied := donor.Log(view.MetadataKey)
-			return donor != b && copied != nil && copied.Start() <= r[0] && r[1] <= copied.End()
+			return donor != b && copied != nil && r[1] <= copied.End()
 		})
 	})
 }
