@@ -16,14 +16,15 @@ import (
 	"barnabas/fuzz/sample"
 )
 
-// shiftedClock is a wall clock that is wrong by its node's clockShift.
+// shiftedClock is a wall clock that is wrong by its node's clockShift, and by nothing else.
 type shiftedClock struct {
 	env.Clock
 	node *node
 }
 
 func (c shiftedClock) Wall() env.Timestamp {
-	return c.Clock.Wall() + env.Timestamp(c.node.clockShift.Milliseconds())
+	gained := max(c.node.loop.Now().Sub(c.node.cluster.Kernel.Now()), 0) // by a fast monotonic clock
+	return c.Clock.Wall() + env.Timestamp((c.node.clockShift - gained).Milliseconds())
 }
 
 func (n *node) log(topic string) *storage.Log {
@@ -147,6 +148,29 @@ func TestLeaderWithoutFollowersAppliesTheirLastReport(t *testing.T) {
 		t.Fatalf("removed records: %t, logged a warning: %t", removed, warned)
 	}
 	c.wait("the records expire by the follower's clock", func() bool { return hasRemovedRecords(leader) })
+}
+
+// The leader's wall clock has expired the records, and its monotonic clock must not confirm that.
+func TestFastMonotonicClockDoesNotAdvanceTheFollowersClocks(t *testing.T) {
+	for _, isAlone := range []bool{false, true} {
+		t.Run(fmt.Sprint("alone=", isAlone), func(t *testing.T) {
+			c := newCleanupCluster(t, 1, 2)
+			c.alterConfig(brokerResource, "", "log.retention.ms", "1100000") // the records are 1,000 seconds old
+			c.advance(2 * time.Second)
+			leader, follower := c.nodes[0], c.nodes[1]
+			if isAlone {
+				c.stop(follower)
+			}
+			leader.clockShift = time.Hour
+			follower.machine.Node.Pause() // so that no fetch renews its report
+			leader.machine.Node.SpeedUpClock(100_000, 2*time.Millisecond)
+			c.advance(2 * time.Millisecond)
+			follower.machine.Node.Resume()
+			if c.advance(10 * time.Second); hasRemovedRecords(leader) {
+				t.Error("the leader has removed records")
+			}
+		})
+	}
 }
 
 func TestLeaderWithoutAnyReportRemovesRecordsOnlyFromAFullDisk(t *testing.T) {

@@ -31,7 +31,7 @@ func (p *Partition) absentCleanup() (limits storage.CleanupLimits, wall env.Time
 	}
 	if p.lastReport.isKnown {
 		limits, wall = p.lastReport.limits, m.peerClock(p.lastReport.broker)
-	} else if ids := m.cleanup.clocks.Keys(); len(ids) > 0 {
+	} else if ids := m.cleanup.clocks.reports.Keys(); len(ids) > 0 {
 		wall = m.peerClock(ids[0])
 	}
 	isOnTopic := func(name string) bool {
@@ -60,6 +60,7 @@ func (p *Partition) absentFollowersKeepMore() bool {
 	limits.DeleteRetentionMs, limits.StateRetentionMs = 0, 0 // tombstones wait for the followers anyway
 	hasLag := own.CompactionLagMs > 0 && own.CompactionLagMs != storage.KeepForever
 	needsClock := own.RetentionMs != storage.KeepForever || hasLag
-	isBehind := wall == 0 || int64(p.manager.env.Clock.Wall()-wall) > clockSkewMax.Milliseconds()
+	lagMax := clockSkewMax + 2*p.manager.options.RetentionInterval // see peerClock
+	isBehind := wall == 0 || int64(p.manager.env.Clock.Wall()-wall) > lagMax.Milliseconds()
 	return own.Max(limits) != own || needsClock && isBehind
 }

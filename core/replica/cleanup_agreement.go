@@ -10,7 +10,6 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/retention"
-	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage"
@@ -21,11 +20,9 @@ import (
 // (rule S28). Fetch requests and responses carry the sender's cleanup limits and wall clock.
 // Limits cover remote records and coordinator state too, and do not change while a partition is
 // idle. A broker before release 0.5 sends zeros, which restrict nothing. cleanup_retention.go
-// covers the sizes of the logs.
+// covers the sizes of the logs, and cleanup_clocks.go the clocks.
 
 const (
-	clockSkewMax            = time.Minute // a larger difference between clocks is logged
-	clockReportLifetime     = time.Minute // see StampTime
 	disagreementLogDelay    = time.Minute
 	disagreementLogInterval = 30 * time.Minute
 )
@@ -36,57 +33,12 @@ type cleanupReport struct {
 	limits  storage.CleanupLimits
 }
 
-// clockReport is the last reading of another broker's wall clock.
-type clockReport struct {
-	wall       env.Timestamp
-	receivedAt task.Instant
-}
-
 // cleanupAgreement is the manager's state for rule S28.
 type cleanupAgreement struct {
-	clocks    ordered.Map[int32, clockReport]
+	clocks    peerClocks
 	disagrees bool // the last retention check found a disagreement
 	logAt     task.Instant
 	startedAt task.Instant // when the background tasks started
-}
-
-// RecordPeerClock records the wall clock that a broker has sent.
-func (m *Manager) RecordPeerClock(broker int32, wallMs int64) {
-	m.cleanup.clocks.Set(broker, clockReport{env.Timestamp(wallMs), m.env.Loop.Now()})
-}
-
-// StampTime returns the time for timestamps that this broker assigns, and from which ages are
-// measured later. It is the broker's own clock, unless at least half of the recently reported clocks
-// and its own are far ahead of it. Then it is the earliest of those. A slow clock would otherwise
-// make all replicas expire new records.
-func (m *Manager) StampTime() env.Timestamp {
-	own, later := m.env.Clock.Wall(), env.Timestamp(math.MaxInt64)
-	clocks, ahead := 1, 0
-	for id, c := range m.cleanup.clocks.All {
-		if m.env.Loop.Now().Sub(c.receivedAt) > clockReportLifetime {
-			continue
-		}
-		clocks++
-		if wall := m.peerClock(id); int64(wall-own) > clockSkewMax.Milliseconds() {
-			ahead, later = ahead+1, min(later, wall)
-		}
-	}
-	if 2*ahead < clocks {
-		return own
-	}
-	return later
-}
-
-// StampTime is Manager.StampTime.
-func (p *Partition) StampTime() env.Timestamp { return p.manager.StampTime() }
-
-// peerClock estimates a broker's wall clock. Without a report, it returns this broker's.
-func (m *Manager) peerClock(broker int32) env.Timestamp {
-	c, isKnown := m.cleanup.clocks.Get(broker)
-	if !isKnown {
-		return m.env.Clock.Wall()
-	}
-	return c.wall + env.Timestamp(m.env.Loop.Now().Sub(c.receivedAt).Milliseconds())
 }
 
 // ExchangeCleanup records a follower's limits and its start offset by size, and returns the leader's
@@ -195,7 +147,7 @@ func (p *Partition) CleanupDisagreement() (reason string) {
 	}
 	m, own := p.manager, p.Log.Config().CleanupLimits()
 	isComplete := p.visitCleanupPeers(func(id int32, peer storage.CleanupLimits) {
-		skewMs := int64(m.peerClock(id) - m.env.Clock.Wall())
+		skewMs := m.peerClockSkew(id)
 		switch {
 		case peer != own && peer != storage.CleanupLimits{}:
 			reason = fmt.Sprintf("broker %d has %s, but this broker has %s", id, formatLimits(peer), formatLimits(own))
@@ -233,6 +185,7 @@ func formatLimits(c storage.CleanupLimits) string {
 
 // checkRetention enforces retention on all partitions, and logs a lasting disagreement.
 func (m *Manager) checkRetention(t *task.Task) {
+	m.advanceSilentClocks()
 	count, example := 0, ""
 	m.forEachPartition(t, func(p *Partition) {
 		p.enforceRetention()

@@ -141,6 +141,10 @@
 // store a retry twice. Gaps: each replica applies its own producer.id.expiration.ms, and its own
 // clock if a report is missing after the process has run for that long.
 //
+// A reported clock applies as it was sent. It advances only while its broker is silent from one
+// retention check to the next, by the lesser of what the monotonic clock and the wall clock have
+// measured. Gap: it gains the time by which both of them run ahead between the same two checks.
+//
 // The leader applies retention, and followers take over its log start offset. Each follower reports
 // the start offset that retention.bytes would give its own log, and the leader applies the lowest of
 // its own and the maximal ISR's. If a replica is outside that ISR, has evicted records or sends no

@@ -13,11 +13,10 @@ import (
 // these faults wait for a step of a rare procedure, since most timeouts are set only during one.
 func (g *generator) genEarlyTimeouts(noFaults bool) {
 	rnd := g.sequence(rng.StreamEarlyTimeouts)
-	// Two guarantees are stated in real time, and rest on the rate of a broker's monotonic clock: the
-	// duration of a share consumer's lock, and that one wrong wall clock deletes nothing early.
+	// The duration of a share consumer's lock is stated in real time, and rests on the rate of a
+	// broker's monotonic clock.
 	hasShareGroup := slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.Workers) > 0 })
-	hasWrongClock := nemesis.Has[*nemesis.ClockJump](g.Plan) || nemesis.Has[*nemesis.Mistake](g.Plan)
-	if noFaults || !g.Experimental || hasShareGroup || hasWrongClock || rnd.oneIn(2) {
+	if noFaults || !g.Experimental || hasShareGroup || rnd.oneIn(2) {
 		return
 	}
 	for at := range g.randomTimes(rnd, rnd.between(2*time.Second, 8*time.Second)) {
