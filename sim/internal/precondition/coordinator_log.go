@@ -263,7 +263,11 @@ func (p *Process) coordinatorOf(topic protocol.InternalTopic, key string, since 
 	if r == nil || !r.IsLeader() {
 		return nil, window{}
 	}
-	return p.termOf(r, r.Log.End()), window{r.HighWatermark(), since}
+	t, committed := p.termOf(r, r.Log.End()), r.HighWatermark()
+	if t != nil && t == t.log.newest() { // a new leader's high watermark lags behind its predecessor's
+		committed = max(committed, min(t.log.committed(), r.EpochStart()))
+	}
+	return t, window{committed, since}
 }
 
 // anyLog reports whether a log of the topic that has had a leader matches, or has lost records so that
