@@ -114,9 +114,6 @@ func TestEachKindOfFaultIsGeneratedWithEachWorkload(t *testing.T) {
 	const maxSeeds = 20_000
 	for seed := uint64(0); seed < maxSeeds && len(missing) > 0; seed++ {
 		profile := []string{"swarm", "compound-faults"}[seed%2] // the second has the rare pairs sooner
-		if seed%4 == 2 {
-			profile = "experimental" // it adds only EarlyTimeouts to the faults of swarm
-		}
 		p := Draw(Options{Seed: seed, Virtual: 15 * time.Second, Profile: profile})
 		maps.DeleteFunc(missing, func(m pair, _ bool) bool { return p.Has(m.kind, 0) && workloadsToMeet[m.workload](p) })
 	}

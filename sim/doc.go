@@ -208,7 +208,7 @@
 // The fault early-timeouts speeds up the monotonic clock of one process for a moment, so any of its
 // timeouts can expire in the middle of the procedure that it guards. The checks of progress treat that
 // like a pause and a hung disk, and let a controller end any session. Those of safety do not know of it.
-// Only the profile experimental generates it.
+// Few default seeds have it, and more of the profile experimental.
 //
 // # Compound faults
 //

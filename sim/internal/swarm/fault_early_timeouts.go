@@ -9,14 +9,16 @@ import (
 	"barnabas/sim/plan"
 )
 
-// genEarlyTimeouts lets the timeouts of brokers expire early, in half of the experimental runs. Half of
-// these faults wait for a step of a rare procedure, since most timeouts are set only during one.
+// genEarlyTimeouts lets the timeouts of brokers expire early, in an eighth of the default runs and half
+// of the experimental ones. Half of these faults wait for a step of a rare procedure, since most
+// timeouts are set only during one.
 func (g *generator) genEarlyTimeouts(noFaults bool) {
 	rnd := g.sequence(rng.StreamEarlyTimeouts)
 	// The duration of a share consumer's lock is stated in real time, and rests on the rate of a
 	// broker's monotonic clock.
 	hasShareGroup := slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.Workers) > 0 })
-	if noFaults || !g.Experimental || hasShareGroup || rnd.oneIn(2) {
+	isChosen := !rnd.oneIn(2) && (g.Experimental || rnd.oneIn(4))
+	if noFaults || hasShareGroup || !isChosen {
 		return
 	}
 	for at := range g.randomTimes(rnd, rnd.between(2*time.Second, 8*time.Second)) {
