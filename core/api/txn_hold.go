@@ -3,6 +3,8 @@ package api
 import (
 	"time"
 
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
@@ -47,6 +49,9 @@ func (t *txnCoordinator) isCommitting() (isCommitting bool) {
 			continue
 		}
 		shard, err := t.Find(index)
+		if mutant.On(planted.HoldSkipsUnloaded) && err != nil {
+			continue
+		}
 		if err != nil {
 			return true
 		}

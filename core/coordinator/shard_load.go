@@ -7,9 +7,11 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/coverage"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/replica"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -17,6 +19,11 @@ import (
 // loadRetryBackoff is the delay before a failed read of the log is retried. The process may be out
 // of file descriptors, or the disk may be hanging.
 const loadRetryBackoff = 100 * time.Millisecond
+
+// loadObserver is an env.Probe that checks what a broker says about a partition before its replay ends.
+type loadObserver interface {
+	OnCoordinatorLoaded(*replica.Partition)
+}
 
 // load replays the log, up to its end at the time of the election, into the state machine. It keeps
 // only offsets across suspension points, because the shard may have resigned by the time the task
@@ -28,6 +35,9 @@ func (s *Shard[M]) load(t *task.Task) {
 	defer release()
 	logged, retriedAt, rewrites := false, record.Offset(-1), log.Rewrites()
 	at, end := log.Start(), log.End()
+	if at < end && coverage.Chance(s.coordinator.env.Probe, coverage.SlowLoad) {
+		t.Sleep(s.Now().Add(loadRetryBackoff))
+	}
 	for ; at < end && !s.resigned; t.Yield() {
 		next, err := s.replayChunk(t, at, end)
 		if s.resigned {
@@ -73,6 +83,9 @@ func (s *Shard[M]) load(t *task.Task) {
 		assert.AtLeast(at, end, log.Name, "a coordinator must replay its whole log")
 		s.loaded = true
 		event.CoordinatorLoaded.With(log.Name).Logf(s.Events(), "loaded in leader epoch %d", s.Epoch())
+		if o, ok := s.coordinator.env.Probe.(loadObserver); ok {
+			o.OnCoordinatorLoaded(s.partition)
+		}
 		s.machine.Loaded()
 		s.flush()
 	}

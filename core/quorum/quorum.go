@@ -23,6 +23,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/adaptive"
+	"barnabas/core/internal/coverage"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -332,6 +333,7 @@ func (q *Quorum) processNodeOutput() {
 	if isLeader && q.leaderEpoch == 0 && q.failed == nil {
 		q.leaderEpoch = epoch
 		q.resetProgress()
+		coverage.Hit(q.env.Probe, coverage.QuorumLeaderElected)
 		if err := q.appendLeaderChange(); err != nil {
 			q.Fail(err)
 			return
@@ -391,6 +393,7 @@ func (q *Quorum) Append(records []protocol.Record, done func(error)) {
 		}
 		err = q.machine.Appended(batch)
 		assert.That(err == nil, "the controller's own records must apply cleanly")
+		coverage.Hit(q.env.Probe, coverage.MetadataAppended)
 		q.pendingCommits = append(q.pendingCommits, pendingCommit{q.log.End(), done})
 		q.trackDiskWait()
 		q.scheduleFetchCheck()

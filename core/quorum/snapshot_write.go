@@ -8,6 +8,8 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage"
@@ -115,6 +117,9 @@ func (q *Quorum) writeSnapshot(t *task.Task) error {
 		return nil // a leader's snapshot was installed in the meantime
 	}
 	s.retained = append(s.retained, name)
+	if mutant.On(planted.OnlyNewestSnapshotKept) {
+		return q.trimLog(t, 1)
+	}
 	return q.trimLog(t, 2) // so that corruption of the newest loses nothing
 }
 

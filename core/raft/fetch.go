@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"barnabas/core/assert"
+	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -41,6 +42,9 @@ func (n *Node) PeekFetch(f Fetch) FetchResponse {
 		a.NeedsSnapshot = true
 	case f.Offset > 0 && f.LastEpoch >= 0:
 		epoch, end := n.log.EpochEnd(f.LastEpoch)
+		if mutant.On(planted.FetchEpochUnchecked) && epoch >= 0 && end >= f.Offset {
+			break
+		}
 		if epoch < 0 {
 			a.Error = protocol.ErrOffsetOutOfRange // a replica of this log cannot have an epoch that the leader lacks
 		} else if epoch != f.LastEpoch || end < f.Offset {

@@ -10,6 +10,8 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/internal/history"
 	"barnabas/core/internal/leaderrecovery"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/storage"
@@ -122,6 +124,9 @@ func (r *leaderRecovery) attempt(t *task.Task) (err error) {
 
 // isAhead reports whether a history with this last leader epoch and end is newer than the log.
 func isAhead(l *storage.Log, epoch record.LeaderEpoch, end record.Offset) bool {
+	if mutant.On(planted.RecoveryComparesOffsets) {
+		return end > l.End()
+	}
 	own := max(l.Epochs().Latest(), l.Epochs().Before())
 	return end > l.Start() && cmp.Or(cmp.Compare(epoch, own), cmp.Compare(end, l.End())) > 0
 }

@@ -10,6 +10,7 @@ func point(name BuggifyPoint) BuggifyPoint { return catalog.Add(name) }
 // The named buggify points. A new one goes last, because seeds choose points by their position.
 var (
 	PatchEarly = point("patch-early") // write the batches of a repair before enough have been fetched
+	SlowLoad   = point("slow-load")   // a coordinator waits before it replays its log, as after a failed read
 )
 
 // Chance reports whether to take the rare path, if the env.Probe has a method for that.
