@@ -79,6 +79,7 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	restart-compared-metadata restart-compared-groups restart-compared-transactions restart-compared-share-state
 	when-rare-probe
 	fault-EarlyTimeouts call-site-any-error
+	tiered-leader-recovering tiered-leader-diverged
 `), requestProbes(lastMarkedAPI+1, math.MaxInt16))
 
 // MarksMax is the number of coverage probes that Result.Seen has room for.

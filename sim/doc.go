@@ -80,7 +80,8 @@
 // Any fault can wait for a state (plan.ISRChangePending lists them), a coverage probe of
 // core or a log event, and the fault release makes clients' requests wait for one. This plan line
 // isolates the first broker that reaches one: "fault 1 at 5s when voter-change-uncommitted split
-// brokers for 4s ways 0".
+// brokers for 4s ways 0". Half of the clusters isolate several leaders of the metadata quorum in a
+// row, each right after its election or an append, so that their logs end in different epochs.
 //
 // # Liveness rounds
 //
@@ -114,7 +115,7 @@
 //     after being replaced, and disks that are lost, restored, cloned or ignore syncs (seeds: three
 //     quarters; profile cluster).
 //   - Damaged replicas (seeds: a third; profile corruption).
-//   - Compound faults (seeds: a sixth; profile compound-faults).
+//   - Compound faults (seeds: a fifth; profile compound-faults).
 //   - Classic and consumer groups whose members hang, crash and rejoin (seeds: over half; profile
 //     groups).
 //   - ACLs that change under load (seeds: a third; profile acls).
@@ -127,7 +128,7 @@
 //     profile tiered).
 //   - An operator who runs procedures and makes mistakes (seeds: an eighth; profile operator).
 //   - Transactions, with zombie producers and crashes between decision and markers (seeds: half;
-//     profile transactions).
+//     profile transactions). In half of these, a client holds commits as a backup does.
 //   - A topic with one client, checked against an exact model (seeds: some; profile topic-configs).
 //   - An administrator who changes partitions, configs and assignments (seeds: most).
 //
@@ -225,10 +226,12 @@
 //   - A blackout with consumer, Streams or share groups: the offsets and acknowledgements from
 //     before the first unsynced commit.
 //   - unclean: a replica falls behind, the ISR is killed, and the operator elects that replica: the
-//     records that it has. The others must have set the rest aside when they rejoin the ISR.
+//     records that it has. The others must have set the rest aside when they rejoin the ISR. With
+//     deposed, it is a leader that was isolated, so its log diverges.
 //   - downgrade: a node's connections drop the extensions that an earlier release lacks: everything.
 //
-// A third of these plans have tiered topics.
+// Half of these plans have tiered topics. One default seed in sixteen has mainly unclean elections of
+// those, whose leaders then recover from the object store.
 //
 // # The operator
 //

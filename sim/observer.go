@@ -93,6 +93,7 @@ func (s observer) StoreOpened() {
 	store.OnSend = func(r *simstore.Request) {
 		c.Tiering.OnSend(r)
 		c.Objects.OnSend(r)
+		c.Objects.CheckStore(r, store.Names)
 	}
 	store.OnPut = func(r *simstore.Request, content []byte) {
 		s.inspector.OnStoreChange(r.Name, true)
@@ -106,4 +107,8 @@ func (s observer) StoreOpened() {
 		c.Copies.OnDelete(r)
 		s.sampleStore()
 	}
+}
+
+func (s observer) OtherStoreOpened(store *simstore.Store) {
+	store.OnSend = func(r *simstore.Request) { s.checks.Objects.CheckStore(r, store.Names) }
 }

@@ -55,6 +55,7 @@ type Fault struct {
 	//   - Procedure: the operator repeats each step.
 	//   - Readdress: the process shuts down cleanly.
 	//   - ThrottleDisk: the only limit is a latency, which only synced writes and syncs have.
+	//   - Unclean: the replica that falls behind is the leader, which is isolated first.
 	//   - Restore, Remount: dedicated controllers are killed too.
 	//   - Other kinds that end a process: the machine also loses power.
 	Flag bool
@@ -185,7 +186,7 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		Store:         {name: "store", hasBroker: true, mayOmitBroker: true, variants: StoreFaults(), hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
 		Tier:          {name: "tier", variants: TierChanges(), hasTopic: true},
 		DamageReplica: {name: "damage-replica", hasBroker: true, hasDown: true, hasFiles: true, variants: ReplicaDamages(), flagName: "kill", corruptsAtRest: true},
-		Unclean:       {name: "unclean", hasDown: true, hasFor: true, losesData: true},
+		Unclean:       {name: "unclean", hasDown: true, hasFor: true, flagName: "deposed", losesData: true},
 		Downgrade:     {name: "downgrade", hasBroker: true, hasRelease: true, hasDown: true, hasFor: true},
 		Mistake:       {name: "mistake", hasBroker: true, mayOmitBroker: true, variants: Mistakes(), hasFor: true, hasDown: true, flagName: "kill"},
 		Procedure:     {name: "procedure", hasBroker: true, variants: Procedures(), hasFor: true, numberName: "steps", minNumber: 1, maxNumber: MaxProcedureSteps, hasDown: true, flagName: "twice"},

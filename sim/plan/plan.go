@@ -213,7 +213,7 @@ func Questions() []string {
 		"streams-heartbeat", "streams-group", "share-heartbeat", "share-group", "share-offsets", "alter-share-offsets", "delete-share-offsets",
 		"add-voter", "remove-voter", "transactions", "transaction", "partitions-in-nobodys", "offsets-in-nobodys", "end-of-nobodys", "commit-in-nobodys",
 		"markers-without-a-place", "shake-hands", "authenticate", "alter-user", "alter-quotas", "meter", "unregister-broker",
-		"alter-log-dirs", "tokens",
+		"alter-log-dirs", "tokens", "hold-commits",
 	}
 }
 

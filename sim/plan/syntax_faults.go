@@ -44,7 +44,7 @@ var faultMeanings = [numKinds]string{
 	Store:         "Some requests to the object store have this fault; see go doc barnabas/sim/simstore.Effect.",
 	Tier:          "Changes the topic's tiered storage configs.",
 	DamageReplica: "Corrupts, truncates or removes a file of a node in a cluster.",
-	Unclean:       "A replica falls behind, the ISR is killed, and an unclean election follows.",
+	Unclean:       "A replica falls behind, the ISR is killed, and an unclean election follows. With deposed, that replica is an isolated leader, whose log diverges.",
 	Downgrade:     "Restarts the broker without the protocol extensions that the release, by default 0.4, lacks.",
 	Mistake:       "An operator restarts the broker, or all nodes, with this part of the environment wrong.",
 	Procedure:     "An operator runs this many steps of a documented procedure; with twice, each is repeated.",

@@ -31,7 +31,9 @@ type storedMarker struct {
 type storeClient struct {
 	read map[view.LogKey][]offsetRange // the offsets that it has requested
 
-	isAmbiguous bool // a request with its ID may have come from another process
+	isAmbiguous  bool // a request with its ID may have come from another process
+	hasRequested bool
+	firstWriter  string // the writer object that its metadata named at its first request, or ""
 
 	// The high watermarks when the writer object of a claim was sent (rule R9).
 	claiming map[string]map[view.LogKey]int64 // by the name of each one that is not stored yet
@@ -194,4 +196,40 @@ func generationOf(o *ledger.Object) (generation int64) {
 		generation, _ = strconv.ParseInt(fields[7], 10, 64)
 	}
 	return generation
+}
+
+// CheckStore checks that a process writes only to a store that has the writer object which its metadata
+// named at its first request, or a later one of the same broker (rule R10). The metadata may later name
+// one that the process has stored itself. names lists the store of the request.
+func (c *Objects) CheckStore(r *simstore.Request, names func(prefix string) []string) {
+	b := c.senderOf(r)
+	if b == nil || c.env.IsScenario { // scenarios remove writer objects
+		return
+	}
+	p := c.processes.of(b)
+	if !p.hasRequested {
+		p.hasRequested, p.firstWriter = true, b.Process.Image().LastWriter()
+	}
+	if r.Op != simstore.OpPut {
+		return
+	}
+	cluster, _, _ := strings.Cut(r.Name, "/")
+	prefix, named := cluster+"/writers/", p.firstWriter
+	claim, broker := parseWriter(named)
+	isFound := slices.ContainsFunc(names(prefix), func(name string) bool {
+		otherClaim, otherBroker := parseWriter(strings.TrimPrefix(name, prefix))
+		return otherBroker == broker && otherClaim >= claim
+	})
+	if c.env.enforces("StoredWithoutClaim", named != "" && !p.isAmbiguous) && !isFound {
+		c.env.reportInternalf("StoredWithoutClaim", "broker %d uses an object store that lacks the writer object %s, which its metadata has named (%s)",
+			subject.Node(b.ID), named, r.Name)
+	}
+}
+
+// parseWriter returns the first two fields of a writer object's name.
+func parseWriter(name string) (claim int64, broker string) {
+	first, rest, _ := strings.Cut(name, "-")
+	claim, _ = strconv.ParseInt(first, 10, 64)
+	broker, _, _ = strings.Cut(rest, "-")
+	return claim, broker
 }

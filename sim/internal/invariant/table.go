@@ -70,7 +70,7 @@ var table = []Entry{
 
 	// The preconditions of irreversible steps.
 	{"UnjustifiedResponse", "", safety, inPrecondition, "A response confirms only what is committed, and agrees with a state that was current during its request."},
-	{"UnjustifiedQuorumStep", "", safety, inPrecondition, "A vote is synced before it is sent and goes to an up-to-date log, a leader has a majority, and voters change one at a time."},
+	{"UnjustifiedQuorumStep", "", safety, inPrecondition, "A vote is synced before it is sent and goes to an up-to-date log, a leader has a majority and accepts only matching logs, voters change one at a time, and two snapshots are kept."},
 	{"UnjustifiedReplicaStep", "", safety, inPrecondition, "A replica reports only its durable state, and commits, proposes or deletes only what its peers have confirmed."},
 	{"UnjustifiedMetadataChange", "", safety, inPrecondition, "Each registration, election and reassignment follows from the requests that the controller has received."},
 	{"UnjustifiedTransactionStep", "", safety, inPrecondition, "A transaction begins and ends in a partition only as its coordinator has committed, and completes only with all markers."},
@@ -143,8 +143,9 @@ var table = []Entry{
 	{"TieredUncommitted", "UncommittedRecordUploaded", safety, inCheck, "An object is well-formed, and holds only committed records below the last stable offset."},
 	{"ObjectChanged", "", safety, inCheck, "The bytes under an object's name never change."},
 	{"EvictedWithoutReadBack", "", safety, inCheck, "A broker evicts only records that it has read from the object store."},
+	{"UnjustifiedBootstrap", "", safety, inCheck, "A log that restarts from the object store knows its last producer. A recovering leader continues the newer of its log and the store, by leader epoch and then by offset."},
 	{"UnjustifiedObjectDeletion", "", safety, inCheck, "An object is deleted only with its topic or generation, or a delay after its start marker."},
-	{"StoredWithoutClaim", "", safety, inCheck, "A broker stores only what it had committed before a claim."},
+	{"StoredWithoutClaim", "", safety, inCheck, "A broker stores only what it had committed before a claim, and only in the store that its metadata names."},
 	{"TieringStalled", "", progress, inPhase, "With a healthy object store, closed segments are uploaded and due segments evicted."},
 	{"OrphanedObject", "", progress, inPhase, "Objects below the log start offset, and those of deleted topics, are deleted."},
 

@@ -8,6 +8,7 @@ import (
 	"barnabas/sim/kernel"
 	"barnabas/sim/ledger"
 	"barnabas/sim/simdisk"
+	"barnabas/sim/simstore"
 )
 
 // Events records what happens to the machines. It is the only way in which they and the faults call
@@ -44,6 +45,8 @@ type Events interface {
 	ClientStarting(name string, node *kernel.Node, e *env.Env)
 	// StoreOpened is called before the first use of an object store.
 	StoreOpened()
+	// OtherStoreOpened is called before the first use of a store that has another URL than the plan's.
+	OtherStoreOpened(*simstore.Store)
 
 	// UnsyncedLost is called before all machines lose the records that they have not synced.
 	UnsyncedLost()

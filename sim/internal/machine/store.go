@@ -29,6 +29,7 @@ func (c *Cluster) StoreAt(url string) *simstore.Store {
 	}
 	if c.otherStores[url] == nil {
 		c.otherStores[url] = simstore.New(c.Kernel)
+		c.OtherStoreOpened(c.otherStores[url])
 	}
 	return c.otherStores[url]
 }

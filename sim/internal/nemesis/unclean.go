@@ -12,6 +12,7 @@ import (
 	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
+	"barnabas/sim/plan"
 )
 
 // UncleanElection kills a replica of the shared topic, lets the others commit without it, and then kills
@@ -21,6 +22,10 @@ type UncleanElection struct {
 	Header
 	Down time.Duration // of the others, after the election
 	Lag  time.Duration `plan:"For"` // how long the others continue without the replica
+	// IsDeposed makes the leader that replica. It is partitioned from the other nodes before it is killed,
+	// so its log diverges. The lag then ends early if the new leader uploads an object, after which either
+	// history may be the longer one.
+	IsDeposed bool `plan:"Flag"`
 
 	key         view.LogKey
 	requestedAt task.Instant // when the election was last requested, or 0
@@ -44,14 +49,18 @@ type uncleanRequests struct {
 
 // Effect implements Fault.
 func (f *UncleanElection) Effect() Effect {
-	return Effect{
-		Harm:     budget.RisksCommitted | budget.DropsCommitted | budget.EndsProcess,
-		Disrupts: excuse.OtherFault, For: f.Lag, Needs: SeveralBrokers,
+	harm := budget.RisksCommitted | budget.DropsCommitted | budget.EndsProcess
+	if f.IsDeposed {
+		harm |= budget.MayFence
 	}
+	return Effect{Harm: harm, Disrupts: excuse.OtherFault, For: f.Lag, Needs: SeveralBrokers}
 }
 
 func (f *UncleanElection) inject(n *Nemesis, _ *machine.Broker) {
 	name := ledger.Partition{Topic: n.Plan.Topics[0], Index: int32(n.random(int(planinfo.PartitionsPerTopic(n.Plan)), f, 0))}
+	if f.IsDeposed { // as in DeposedLeader
+		name.Index = 0
+	}
 	n.whenAllowed(f, func() budget.Reason {
 		if p := n.PartitionByName(name); p == nil || len(p.ISR) < 2 || p.Leader == metadata.NoLeader {
 			return noTarget
@@ -59,17 +68,46 @@ func (f *UncleanElection) inject(n *Nemesis, _ *machine.Broker) {
 		return n.ask(budget.RisksCommitted, nil)
 	}, func() {
 		p := n.PartitionByName(name)
-		stale := n.Broker(p.ISR[n.random(len(p.ISR), f, 1)])
 		f.key, n.unclean.current = view.KeyOf(p), f
-		n.crashDuringIO(stale, Restart{Down: uncleanStepTimeout + f.Lag}, 0)
-		f.await(n, func(p *metadata.Partition) bool {
-			if p.IsInISROrELR(stale.ID) {
-				return false
+		if f.IsDeposed {
+			f.depose(n, n.Broker(p.Leader), p.LeaderEpoch)
+		} else {
+			f.leaveBehind(n, n.Broker(p.ISR[n.random(len(p.ISR), f, 1)]))
+		}
+	})
+}
+
+// leaveBehind kills the replica, and kills the others once they have continued without it.
+func (f *UncleanElection) leaveBehind(n *Nemesis, stale *machine.Broker) {
+	n.crashDuringIO(stale, Restart{Down: uncleanStepTimeout + f.Lag}, 0)
+	f.await(n, func(p *metadata.Partition) bool {
+		if p.IsInISROrELR(stale.ID) {
+			return false
+		}
+		n.UncleanElectionUntil = n.UncleanElectionUntil.Add(f.Lag)
+		n.After(f.Lag, func() { f.killMembers(n, stale) })
+		return true
+	})
+}
+
+// depose is leaveBehind for the leader of the epoch, which keeps appending until it is replaced.
+func (f *UncleanElection) depose(n *Nemesis, leader *machine.Broker, epoch int32) {
+	untilFenced := n.Config().Duration("broker.session.timeout.ms") + time.Second
+	(&Partition{Peers: plan.FromBrokers, For: untilFenced}).inject(n, leader)
+	f.await(n, func(p *metadata.Partition) bool {
+		if p.IsInISROrELR(leader.ID) {
+			return false
+		}
+		n.crashDuringIO(leader, Restart{Down: uncleanStepTimeout + f.Lag}, 0)
+		lagEnd := n.Now().Add(min(f.Lag, uncleanStepTimeout-time.Second))
+		f.await(n, func(*metadata.Partition) bool {
+			isDue := n.Now() >= lagEnd || n.checks.Tiering.HasObjectAfter(f.key, epoch)
+			if isDue {
+				f.killMembers(n, leader)
 			}
-			n.UncleanElectionUntil = n.UncleanElectionUntil.Add(f.Lag)
-			n.After(f.Lag, func() { f.killMembers(n, stale) })
-			return true
+			return isDue
 		})
+		return true
 	})
 }
 

@@ -4,7 +4,8 @@
 //
 // The checks follow three general rules:
 //
-//   - What a node tells another is true of its durable state (quorum.go, follower.go, reports.go).
+//   - What a node tells another is true of its durable state (quorum.go, follower.go, reports.go,
+//     backup.go).
 //   - What a leader or the controller decides follows from the messages that it has received
 //     (leader.go, metadata*.go, removal.go, fence.go).
 //   - Each record of a coordinator is a legal transition from the records before it in that log, and
@@ -80,15 +81,17 @@ type Process struct {
 	requests        map[*wire.Request]*request // in progress, of the APIs whose checks need their start
 	replicas        map[*replica.Partition]*replicaState
 
-	journal    journalState
-	quorum     quorumState
-	fetches    map[fetchKey][]fetchedBy
-	peers      map[*wire.Peer]*peerConnection
-	removals   removals
-	controller controllerState
-	fence      fenceState
-	inProgress map[*wire.Connection]inProgress
-	txnUses    map[txnConnection]uint64 // when a request of the ID last completed on the connection
+	journal     journalState
+	quorum      quorumState
+	metadataLog metadataLogState
+	backup      backupState
+	fetches     map[fetchKey][]fetchedBy
+	peers       map[*wire.Peer]*peerConnection
+	removals    removals
+	controller  controllerState
+	fence       fenceState
+	inProgress  map[*wire.Connection]inProgress
+	txnUses     map[txnConnection]uint64 // when a request of the ID last completed on the connection
 }
 
 // request is what was true when a request started.
@@ -155,6 +158,7 @@ func (p *Process) AfterStep() {
 	}
 	p.hasBegunToStop = p.hasBegunToStop || p.broker.Stopping
 	p.checkQuorumLeader()
+	p.checkMetadataStart()
 	p.trackRegistration()
 	p.trackFencedRemovals()
 }
@@ -173,6 +177,10 @@ func (p *Process) OnRequestStarted(r *wire.Request) {
 		return
 	case *protocol.VoteRequest:
 		started.metadataLog = p.metadataPosition()
+	case *protocol.DescribeClusterRequest:
+		if m.Backup == nil {
+			return
+		}
 	case *protocol.DeleteRecordsRequest:
 		started.leaderships = p.leadershipsOf(m)
 	case *protocol.WriteTxnMarkersRequest:
@@ -209,6 +217,7 @@ func (p *Process) OnRequestCompleted(r *wire.Request) {
 		p.checkProduce(r, response)
 	case *protocol.FetchResponse:
 		p.checkConfirmation(r.Message.(*protocol.FetchRequest), response)
+		p.checkMetadataFetch(r.Message.(*protocol.FetchRequest), response)
 	case *protocol.ShareFetchResponse:
 		p.checkShareFetch(r.Message.(*protocol.ShareFetchRequest), response)
 	case *protocol.ShareAcknowledgeResponse:
@@ -225,6 +234,8 @@ func (p *Process) checkTrackedResponse(r *wire.Request, started *request) {
 	switch response := r.InterceptedResponse().(type) {
 	case *protocol.VoteResponse:
 		p.checkVote(r.Message.(*protocol.VoteRequest), response, started.metadataLog)
+	case *protocol.DescribeClusterResponse:
+		p.checkBackupState(r.Message.(*protocol.DescribeClusterRequest).Backup, response.Backup, started.since)
 	case *protocol.DeleteRecordsResponse:
 		p.checkDeleteRecords(response, started.leaderships)
 	case *protocol.WriteTxnMarkersResponse:

@@ -21,6 +21,8 @@ type replicaState struct {
 	deletedIn            record.LeaderEpoch
 	deletedBelow         int64 // the highest log start offset that it has confirmed in deletedIn
 	term                 *term // of a coordinator's log
+	hasLoaded            bool  // a coordinator has replayed the log, most recently in loadedIn
+	loadedIn             record.LeaderEpoch
 
 	following
 }

@@ -96,6 +96,9 @@ func (t *term) applyTransaction(b *batch, e entry, p *Process) {
 	if p == nil {
 		return
 	}
+	if next.is(prepareCommit) && !before.is(prepareCommit) {
+		p.backup.recordCommit(b)
+	}
 	if fault := p.faultOfTransition(id, before, next, b); !p.require(unjustifiedTransactionStep, fault == "") {
 		p.reportf(unjustifiedTransactionStep,
 			"changes transactional ID %.100q from %v to %v, although %s", id, before, next, fault)

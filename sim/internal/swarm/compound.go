@@ -21,10 +21,17 @@ type compound struct {
 	isTiered          bool
 	mixesReleases     bool
 	corruptsOneLog    bool // of a single broker
+
+	losesTieredReplicas bool // see genTieredUncleanElections
 }
 
-// chooseCompound makes one in six of the eligible plans compound.
+// chooseCompound makes one in six of the eligible plans compound, and another one in sixteen for
+// unclean elections of tiered partitions.
 func (g *generator) chooseCompound(isEligible bool) {
+	if (isEligible || g.profile.compound) && g.sequenceAt(rng.StreamCompound, 4<<32).oneIn(16) {
+		g.Compound, g.compound = true, compound{hasSoleController: true, isTiered: true, losesTieredReplicas: true}
+		return
+	}
 	rnd := g.sequence(rng.StreamCompound)
 	if g.Compound = rnd.oneIn(6) && isEligible || g.profile.compound; !g.Compound {
 		return
@@ -75,7 +82,7 @@ func (g *generator) genCompoundFaults() {
 		repeat(8*time.Second, 20*time.Second, func(at time.Duration) {
 			g.addFault(&nemesis.UncleanElection{
 				Header: on(0, at), Lag: rnd.between(100*time.Millisecond, 3*time.Second),
-				Down: rnd.upTo(planinfo.MaxDowntime),
+				Down: rnd.upTo(planinfo.MaxDowntime), IsDeposed: rnd.oneIn(3),
 			})
 		})
 	}

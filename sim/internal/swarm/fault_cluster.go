@@ -66,6 +66,7 @@ func (g *generator) genClusterFaults() {
 	g.genHungDisks()
 	g.genDisconnects()
 	g.genFaultsAtStates()
+	g.genInterruptedElections()
 	g.sortAndNumberFaults()
 }
 

@@ -89,7 +89,7 @@ func Generate(o Options) *plan.Plan {
 	switch {
 	case o.Brokers > 0:
 		brokers = o.Brokers
-	case g.compound.hasSoleController && several:
+	case g.compound.hasSoleController && several, g.compound.losesTieredReplicas:
 		g.Voters, g.Apart, brokers = 1, true, 4
 	case g.profile.brokers > 0:
 		brokers = g.profile.brokers
@@ -164,6 +164,7 @@ func Generate(o Options) *plan.Plan {
 	g.genOffsetRetention()
 	g.genAdmins()
 	g.genTieredStorage(isSwarm, noFaults)
+	g.genBackups(noFaults)
 	g.genCompoundFaults()
 	if !noFaults {
 		g.genFaultsAtProbes()
@@ -179,6 +180,7 @@ func Generate(o Options) *plan.Plan {
 	g.genMixedReleases()
 	g.genOperator(isSwarm, noFaults)
 	g.genOpeningFault(noFaults)
+	g.genTieredUncleanElections()
 	if isSwarm {
 		g.genFaultsAtRareProbes(noFaults)
 		g.genEarlyTimeouts(noFaults)

@@ -92,6 +92,8 @@ func GenerateScenario(one plan.Scenario, setup scenario.Setup, timeout time.Dura
 	}
 	if rnd.oneIn(2) && !setup.Steady {
 		g.genBuggifyPoints()
+		// The other points take no time, which the models of scenarios rely on.
+		g.Chances = slices.DeleteFunc(g.Chances, func(name string) bool { return name == slowLoad })
 	}
 	for _, limit := range transparentLimits() {
 		if rnd.oneIn(4) && !slices.Contains(setup.UsualLimits, limit) {

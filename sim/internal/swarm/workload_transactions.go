@@ -60,3 +60,25 @@ func (g *generator) genLateMarkers(rnd *sequence) {
 	g.Set("broker.session.timeout.ms", "9000")
 	g.Faults = slices.DeleteFunc(g.Faults, func(plan.Fault) bool { return !rnd.oneIn(16) })
 }
+
+// genBackups, in half of the runs with transactional producers, adds a client that keeps holding commits
+// as backups do (rule T20). If the run has faults, coordinators sometimes load slowly, so that holds
+// meet their failovers.
+func (g *generator) genBackups(noFaults bool) {
+	rnd := g.sequenceAt(rng.StreamTransactions, 1<<32)
+	hasTransactions := slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.Transactors) > 0 })
+	if !hasTransactions || !rnd.oneIn(2) {
+		return
+	}
+	q := plan.Inquiry{Topic: g.Topics[0]}
+	for at := range g.randomTimes(rnd, rnd.between(150*time.Millisecond, 400*time.Millisecond)) {
+		q.Asks = append(q.Asks, plan.Ask{ID: uint64(len(q.Asks)), At: at, What: "hold-commits"})
+	}
+	g.addClient(plan.Client{Inquiries: []plan.Inquiry{q}})
+	if !noFaults && !slices.Contains(g.Chances, slowLoad) {
+		g.Chances = append(g.Chances, slowLoad)
+	}
+}
+
+// slowLoad is the buggify point that delays the replay of a coordinator's log.
+const slowLoad = "slow-load"

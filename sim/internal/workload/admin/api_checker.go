@@ -73,6 +73,7 @@ func apiChecks() map[string]apiCheck {
 		"remove-voter":            {protocol.KeyRemoveRaftVoter, (*apiChecker).removeVoter},
 		"unregister-broker":       {protocol.KeyUnregisterBroker, (*apiChecker).unregisterNode},
 		"alter-log-dirs":          {protocol.KeyAlterReplicaLogDirs, (*apiChecker).alterReplicaLogDirs},
+		"hold-commits":            {protocol.KeyDescribeCluster, (*apiChecker).holdCommits},
 		"tokens":                  {protocol.KeyCreateDelegationToken, (*apiChecker).delegationTokens},
 	}
 }
@@ -89,13 +90,14 @@ type apiChecker struct {
 	sentAt       task.Instant // when the last request was sent
 	standalone   bool         // there is a single broker, so responses cannot be stale
 	topicConfigs *client.TopicConfigs
+	backupConns  map[string]*backupConn // by address
 }
 
 // StartAPIChecker starts a task that runs the plan's checks in sequence.
 func StartAPIChecker(c *client.Client, p APICheckerPlan) {
 	a := &apiChecker{
 		client: c, plan: &p, standalone: c.IsStandalone(), topicConfigs: c.Hooks().TopicConfigs,
-		reader: c.Hooks().Witness.AddReader(p.Partition),
+		reader: c.Hooks().Witness.AddReader(p.Partition), backupConns: make(map[string]*backupConn),
 	}
 	c.Go("inquire", func(t *task.Task) {
 		a.task = t
