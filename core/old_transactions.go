@@ -6,6 +6,8 @@ import (
 
 	"barnabas/core/event"
 	"barnabas/core/internal/history"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/task"
@@ -31,6 +33,9 @@ type oldTransaction struct {
 func (b *Broker) AwaitOldTransactions(t *task.Task) {
 	firstProducer := history.FirstProducerID.Of(&b.image)
 	if firstProducer == 0 {
+		return
+	}
+	if mutant.On(planted.ReadyBeforeOldTransactions) {
 		return
 	}
 	var open []oldTransaction

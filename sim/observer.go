@@ -51,6 +51,10 @@ func (s observer) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) 
 		o.ReplicaObserver = s.checks.ObserverOf(b.Broker)
 		e.Network = s.peerWire.Watch(*e, func(finding string) {
 			s.reportInternalViolation("StateFits", s.subjects.Sprintf("broker %d: %s", subject.Node(b.ID), finding))
+		}, func(finding string) {
+			if checks := s.preconditionsOf(b); checks != nil {
+				checks.ReportUnnamed(finding)
+			}
 		})
 	}
 	if r := s.checks.Replication; r != nil {

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"barnabas/core"
+	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/replica"
@@ -41,8 +42,11 @@ func (p *process) connectPreconditions(e *env.Env, o *core.Options) {
 	if s.preconditions == nil {
 		return
 	}
-	checks := s.preconditions.Watch(p.Broker.Broker, e.Loop.Now)
-	s.hosts[p.Broker].preconditions, e.Probe = checks, checkedProcess{p, p, checks}
+	host := s.hosts[p.Broker]
+	checks := s.preconditions.Watch(p.Broker.Broker, e.Loop.Now, precondition.Host{
+		Wall: e.Clock.Wall, Config: func() *config.Settings { return host.config },
+	})
+	host.preconditions, e.Probe, e.Network = checks, checkedProcess{p, p, checks}, checks.WatchResponses(e.Network)
 	onAppend, onCommitted := o.OnAppend, o.OnCommitted
 	o.OnAppend = func(r *replica.Partition, base record.Offset, batch []byte) {
 		checks.OnAppend(r, base, batch)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"barnabas/core/internal/clientstate"
+	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -23,6 +24,9 @@ func (p *Partition) checkProducerLimit(h *record.Header) error {
 		return nil
 	}
 	entries, limit := int64(p.manager.directory.ProducerEntries()), limitOf()
+	if mutant.On(planted.ProducerLimitExceeded) {
+		limit++
+	}
 	if entries < limit && !p.manager.options.Budget.MayReject() || protocol.IsInternal(p.Topic) {
 		return nil
 	}

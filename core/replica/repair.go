@@ -10,6 +10,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/internal/adaptive"
 	"barnabas/core/internal/knob"
+	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -103,6 +104,9 @@ func (p *Partition) RepairDelay() string {
 
 // CorruptReplicas returns the corrupt replicas for a heartbeat, as many as fit (rule T7).
 func (m *Manager) CorruptReplicas() (all []metadata.CorruptReplica) {
+	if mutant.On(planted.CorruptionUnreported) {
+		return nil
+	}
 	for _, r := range m.repairs.all.All {
 		p := r.partition
 		if p.needsRepair() && p.corruptEnd() > 0 && len(all)*metadata.CorruptReplicaBytes < m.options.FrameBytesMax/4 {
@@ -145,6 +149,10 @@ func (r *replicaRepair) run(t *task.Task) {
 	p, m := r.partition, r.partition.manager
 	if mutant.On(mutant.CorruptLogCleared) && p.needsRepair() {
 		p.Log.AdvanceStart(p.highWatermark)
+	}
+	if mutant.On(planted.TruncatedAtCorruption) && p.needsRepair() && p.fetchState.fetcher != nil {
+		p.truncate(max(p.Log.CorruptRanges()[0][0], p.Log.LocalStart()))
+		return
 	}
 	if p.needsRepair() {
 		rewrites := p.Log.Rewrites()

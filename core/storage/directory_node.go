@@ -3,6 +3,8 @@ package storage
 import (
 	"barnabas/core/env"
 	"barnabas/core/internal/ioclass"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/storage/journal"
 )
 
@@ -40,6 +42,9 @@ func (d *Directory) SetBrokerEpoch(epoch int64) {
 }
 
 func (d *Directory) appendControl(e journal.Entry, done func()) {
+	if mutant.On(planted.DurabilityUnjournaled) && e.Kind == journal.DurabilityMode && done == nil {
+		return
+	}
 	d.journal.Append(e, nil, true)
 	if done != nil {
 		f := d.currentCommit()

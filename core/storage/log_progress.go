@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"barnabas/core/internal/logmatch"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/journal"
 )
@@ -144,10 +146,17 @@ func (p *logProgress) appendEntry(mustSync bool) {
 	if c := p.copiedCleanEnd; c.Offset > 0 {
 		body = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(body, uint64(c.Offset)), uint32(c.Epoch))
 	}
-	p.log.directory.journal.Append(journal.Entry{
+	e := journal.Entry{
 		Kind: journal.Progress, Log: uint64(p.log.Number), Body: body,
 		Base: int64(p.caughtUpAt), End: int64(p.floor), Epoch: int32(p.epoch),
-	}, nil, mustSync)
+	}
+	if mutant.On(planted.FloorAboveWatermark) {
+		e.End = int64(p.log.large.journaledEnd())
+	}
+	if mutant.On(planted.CaughtUpEpochUnjournaled) {
+		e.Base, e.Epoch = 0, -1
+	}
+	p.log.directory.journal.Append(e, nil, mustSync)
 }
 
 // replayProgress replays a Progress entry. It shares its moment with the preceding entry, so a

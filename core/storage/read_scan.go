@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/internal/knob"
+	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/locate"
@@ -296,6 +297,9 @@ func (sc *scanner) check(p []byte) (record.Header, error) {
 // validatePlacement checks that an intact batch directly follows the previous one, or matches its
 // index entry.
 func (sc *scanner) validatePlacement(base, end record.Offset, epoch record.LeaderEpoch) error {
+	if mutant.On(planted.MisplacedBatchServed) && sc.nextOffset >= 0 {
+		return nil
+	}
 	switch want := sc.expectedOffset(base, end); {
 	case base > want && sc.nextOffset >= 0 && sc.segment.mayHaveGaps:
 		return errAfterGap

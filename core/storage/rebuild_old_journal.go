@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/journal"
@@ -101,6 +103,9 @@ func (o *oldJournal) retire(t *task.Task) error {
 	d, root := o.d, o.d.options.Dir+"/"
 	if err := o.createMarker(t, rebuildMoving); err != nil {
 		return err
+	}
+	if mutant.On(planted.DamagedJournalRemoved) {
+		o.unmoved = nil
 	}
 	for _, name := range o.unmoved {
 		if _, err := d.env.Disk.Link(root+name, root+o.prefix+name).Wait(t); err != nil && !errors.Is(err, env.ErrExist) {

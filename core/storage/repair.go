@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"barnabas/core/internal/ioclass"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/task"
@@ -172,6 +174,9 @@ func (r *repair) run(t *task.Task) error {
 	// The offer of a loss is published last, together with the ranges that it was computed from, so an
 	// operator never consents to the result of half an attempt.
 	lr.withoutCopy, lr.foundWith = withoutCopy, slices.Clone(l.corrupt)
+	if mutant.On(planted.LossWithoutConsent) && !isMetadataTopic(l.TopicID) {
+		lr.accepted, lr.withoutCopy, lr.located = lr.accepted.Union(withoutCopy), nil, nil
+	}
 	return failed
 }
 
@@ -183,6 +188,9 @@ func (r *repair) patchSegment(t *task.Task, s *logSegment) (failed error) {
 	holes, err := r.log.repairer().locateHoles(t, s)
 	if err != nil {
 		return err
+	}
+	if mutant.On(planted.RepairUnwritten) {
+		return r.bringOnline(t, s, holes...)
 	}
 	needsRewrite := false
 	r.patched = nil

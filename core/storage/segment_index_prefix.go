@@ -2,6 +2,8 @@ package storage
 
 import (
 	"barnabas/core/env"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
@@ -63,7 +65,11 @@ func (ix logIndexer) extendPrefix(t *task.Task, s *logSegment) error {
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
 	prefix, old := *s.index, s.indexSums
-	prefix.Truncate(max(min(l.offsets.HighWatermark(), l.offsets.SyncedEnd()), s.base))
+	end := min(l.offsets.HighWatermark(), l.offsets.SyncedEnd())
+	if mutant.On(planted.IndexPrefixUncommitted) {
+		end = l.offsets.SyncedEnd()
+	}
+	prefix.Truncate(max(end, s.base))
 	sums := indexSumsOf(&prefix)
 	if sums.offsetEntries <= old.offsetEntries || sums.timeEntries < old.timeEntries {
 		return nil

@@ -2,6 +2,8 @@ package storage
 
 import (
 	"barnabas/core/internal/knob"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
@@ -24,6 +26,9 @@ const smallStateDivisor = 256
 
 // armBacklogTimer schedules a check, unless one is scheduled.
 func (d *Directory) armBacklogTimer() {
+	if mutant.On(planted.QuietLogUnwritten) {
+		return
+	}
 	b := &d.backlogTimer
 	if b.timer.IsSet() || d.isDone() {
 		return

@@ -7,6 +7,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -264,6 +265,9 @@ func (c *Connection) send() {
 	out := c.out
 	c.out = nil
 	if out != nil {
+		if mutant.On(planted.ResponseReleasedEarly) {
+			defer c.releaseUnsent(out)
+		}
 		out.release, c.release = c.release, out.release
 		out.parts = out.writer.Pieces(out.parts)
 		c.server.traffic.sent(out.parts)

@@ -8,3 +8,9 @@ func (r *Request) releaseFrameEarly() {
 	r.frame.Release()
 	r.frame = &env.Frame{}
 }
+
+// releaseUnsent implements the mutant ResponseReleasedEarly.
+func (*Connection) releaseUnsent(out *sendBuffer) {
+	runAll(out.release)
+	out.release = nil
+}

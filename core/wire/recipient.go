@@ -53,6 +53,9 @@ func (r *Request) CheckRecipient(self int32) bool {
 	if r.Header.Recipient == "" {
 		return true
 	}
+	if mutant.On(planted.WrongRecipientServed) {
+		return true
+	}
 	id := strconv.Itoa(int(self))
 	if r.Header.Recipient == id {
 		return true

@@ -1,6 +1,8 @@
 package check
 
 import (
+	"time"
+
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/sim/internal/diskformat"
@@ -45,10 +47,21 @@ func (c *Storage) onStart(b *view.Broker) {
 	limit := b.Config.Long("quarantine.max.bytes")
 	d.monitor = diskmodel.New(diskmodel.Options{
 		Disk: b.Disk, Dir: view.DataDir, Now: c.env.Now, HasFalseSyncs: b.HasFalseSyncs,
+		IsReplicated: b.RunningConfig.String("durability") == "replicated", BacklogAge: c.backlogAge(),
 		MayWaiveCopies: limit > 0 && limit < minUnwaivedQuarantine,
 		Report:         func(breach diskmodel.Breach, detail string) { c.report(b, breach, detail) },
 		OnEntry:        func(l *diskmodel.Log, e *diskformat.Entry) { c.onEntry(b, l, e) },
 	})
+}
+
+// backlogAge returns the minute of rule J41, unless the plan has shrunk it.
+func (c *Storage) backlogAge() time.Duration {
+	for _, l := range c.env.Plan.Limits {
+		if l.Name == "backlog-age" {
+			return time.Duration(l.Value) * time.Millisecond
+		}
+	}
+	return time.Minute
 }
 
 // monitorOf returns the monitor of the broker's process, or nil.

@@ -173,6 +173,14 @@ func (d *disaster) reportf(invariant, format string, arguments ...any) {
 	d.hasFailed = true
 }
 
+// reportOldHistoryf is reportf for OldHistoryContinued.
+func (d *disaster) reportOldHistoryf(format string, arguments ...any) {
+	if !d.hasFailed {
+		d.origin.Checks.ReportOldHistoryf(format, arguments...)
+	}
+	d.hasFailed = true
+}
+
 func (d *disaster) onPanic(who string) func(cause any, stack string) {
 	return func(cause any, stack string) {
 		d.hasFailed = true

@@ -30,12 +30,14 @@ type node struct {
 	isNew    bool // its directory was empty at some time since the cluster was last whole
 	// undamaged has the records of the segments in each damaged directory, from before the damage.
 	undamaged map[string][]ledger.Run
+	rebuild   *rebuild // the latest one of its journal, or nil
 
 	// The state of the current process.
-	process *core.Broker // nil if there is none
-	isReady bool
-	failure error  // why it exits
-	advice  string // its latest log line that says what to do without a quorum
+	process    *core.Broker // nil if there is none
+	isReady    bool
+	isStopping bool
+	failure    error  // why it exits
+	advice     string // its latest log line that says what to do without a quorum
 }
 
 // copyCluster creates the nodes and the object store, as if all of the origin's processes were killed.
@@ -77,6 +79,7 @@ func (n *node) start() {
 		return
 	}
 	n.tracef("starts")
+	n.rebuild.onStart()
 	e := n.startProcess()
 	e.Loop.KeepTasks(4)
 	n.process = core.Open(e, n.options)
@@ -84,6 +87,8 @@ func (n *node) start() {
 		n.isReady = err == nil
 		if err != nil {
 			n.Fail(err)
+		} else if n.isBroker() && n.firstProducerID() > 0 {
+			e.Loop.Go("await readiness", n.awaitReadiness)
 		}
 	})
 	n.Node.Poke()
@@ -94,7 +99,7 @@ func (n *node) kill(cutsPower bool) {
 		n.tracef("ends (power loss: %t)", cutsPower)
 		n.Crash(cutsPower)
 	}
-	n.process, n.isReady, n.failure, n.advice = nil, false, nil, ""
+	n.process, n.isReady, n.isStopping, n.failure, n.advice = nil, false, false, nil, ""
 }
 
 // shutdownTimeout is how long a clean shutdown may take.
@@ -105,7 +110,7 @@ func (d *disaster) stop(nodes ...*node) {
 	var stopping []*core.Broker
 	for _, n := range nodes {
 		if process := n.process; n.isServing() {
-			stopping = append(stopping, process)
+			stopping, n.isStopping = append(stopping, process), true
 			n.tracef("shuts down")
 			d.do(n.Machine, func(*task.Task) {
 				process.Stop().Then(func(task.Done, error) { stopping[slices.Index(stopping, process)] = nil })
@@ -128,6 +133,7 @@ func (n *node) isServing() bool { return n.isReady && n.failure == nil }
 // Say implements env.Talk.
 func (n *node) Say(line string) {
 	n.tracef("logs: %s", line)
+	n.rebuild.onLogLine(line)
 	if strings.Contains(line, adviceRecoverQuorum) || strings.Contains(line, adviceClusterID) {
 		n.advice = line
 	}

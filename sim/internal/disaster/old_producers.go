@@ -56,7 +56,7 @@ func (d *disaster) initProducer(t *task.Task, at *node, id string) (producer, er
 			old.sharesID = true
 		}
 	case d.apps.issuedIDs[given.ProducerId]:
-		d.reportf("OldHistoryContinued", "producer ID %d is issued again after the recovery", given.ProducerId)
+		d.reportOldHistoryf("producer ID %d is issued again after the recovery", given.ProducerId)
 	}
 	identity := scenario.Producer{ID: given.ProducerId, Epoch: given.ProducerEpoch}
 	return producer{Producer: identity, id: request.TransactionalId, isInitialized: true}, nil
@@ -92,7 +92,7 @@ func (d *disaster) continueApplications() {
 		d.retry("fencing the old transactional producer", d.checkFenced)
 		d.retry("a transaction", func(t *task.Task) error { return d.transact(t, true) })
 		if !d.await(oldTransactionTimeout, func() bool { return d.openTransaction() == "" }) {
-			d.reportf("OldHistoryContinued", "%s", d.openTransaction())
+			d.reportOldHistoryf("%s", d.openTransaction())
 		}
 	} else if d.apps.transactional != nil { // a lost marker may change an outcome, but the ID must work again
 		d.retry("a transaction", func(t *task.Task) error { return d.transact(t, true) })
@@ -116,7 +116,7 @@ func (d *disaster) checkFenced(t *task.Task) error {
 	_, addErr := ask[protocol.Message](t, coordinator, protocoltest.AddPartitionToTxn(transactionalID, p.ID, p.Epoch, plainTopic, 0), 3)
 	for _, err := range []error{addErr, d.produce(t, plainTopic, p), endTransaction(t, coordinator, p, true)} {
 		if err == nil {
-			d.reportf("OldHistoryContinued", "producer %d continues its transactions after the recovery", p.ID)
+			d.reportOldHistoryf("producer %d continues its transactions after the recovery", p.ID)
 		}
 		if !errors.Is(err, protocol.ErrProducerFenced) && !errors.Is(err, protocol.ErrInvalidProducerEpoch) {
 			return err
@@ -153,7 +153,7 @@ func (d *disaster) checkCommitted(r *partitionRead) {
 			return a.Producer == b.Producer.ID && a.First <= b.First && b.First < a.Marker
 		})
 		if !isAborted {
-			d.reportf("OldHistoryContinued", "%s offset %d is committed, but its producer has not requested that", r.name, b.First)
+			d.reportOldHistoryf("%s offset %d is committed, but its producer has not requested that", r.name, b.First)
 		}
 	}
 }

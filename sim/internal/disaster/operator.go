@@ -167,7 +167,8 @@ func (d *disaster) repairDirectory(n *node, message string) {
 func (d *disaster) rebuildJournal(n *node) {
 	d.origin.Probe("disaster-journal-rebuilt")
 	n.tracef("gets its journal rebuilt")
-	_ = n.Disk.Create(view.DataDir+"/rebuild-journal", nil) // otherwise the next start repeats the advice
+	n.watchRebuild()
+	_ = n.Disk.Create(rebuildRequest, nil) // otherwise the next start repeats the advice
 }
 
 // anyClusterID is for a single broker whose ID was destroyed before the disaster began.

@@ -7,6 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/quorum"
 	"barnabas/core/task"
+	"barnabas/sim/internal/check"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/scenario"
@@ -42,7 +43,12 @@ func (d *disaster) recoverQuorum() {
 	n := scenario.Pick(d, controllers...)
 	n.tracef("gets the metadata of node %d below offset %d from recover-quorum", recovery.Source.NodeID, recovery.Source.Image.End)
 	err := n.runTool(func(t *task.Task, e env.Env) error {
-		_, err := machine.WriteRecovery(t, e, n.options.Settings, recovery)
+		clock := &check.ClockReadings{Clock: e.Clock}
+		e.Clock = clock
+		rebuilt, err := machine.WriteRecovery(t, e, n.options.Settings, recovery)
+		if err == nil {
+			d.origin.Checks.CheckNewHistory(recovery.Survivors, rebuilt, clock)
+		}
 		return err
 	})
 	if err != nil {

@@ -86,6 +86,7 @@ const (
 	StartMoved   Kind = 5
 	Drop         Kind = 7 // Base is 1 if the directory is kept as a stray
 	CorruptRange Kind = 8
+	Durability   Kind = 11 // Base is 0 for fsync
 	Replaced     Kind = 13
 	Filed        Kind = 14 // the batches are durable in the segment file
 	Written      Kind = 15 // the batches are in the segment file, possibly unsynced

@@ -20,6 +20,7 @@ type LogState struct {
 
 	Start, LocalStart, End int64
 	SyncedEnd              int64  // the segment files are durable below it
+	Floor                  int64  // a lower bound of the high watermark
 	LastBlock              []byte // the bytes before SyncedEnd in its block, or none
 
 	HasEitherName bool // a clean shutdown may have given rewritten files Kafka's names
@@ -35,6 +36,9 @@ type Segment struct {
 	Generation        uint32
 	HasGenerationName bool
 	MayHaveGaps       bool
+
+	IndexEntries uint32 // of the offset index; only checkpoints have it
+	IndexSum     uint32 // their CRC-32C, inverted if they are only a prefix of the index
 }
 
 // FileName returns the name of the segment's file in its partition directory.
@@ -126,7 +130,7 @@ const (
 	epochBytes          = 12
 	corruptRangeBytes   = 16
 	compactionBytes     = 20 // per log, from versionCompaction on
-	segmentDetailBytes  = 56 // timestamps and index files
+	segmentTimesBytes   = 40
 	producerBatchBytes  = 32
 	producerMarkerBytes = 12 // from versionTransactions on
 	openTxnBytes        = 16
@@ -149,7 +153,7 @@ func (r *reader) log(version uint64, isPacked bool) *LogState {
 		r.take(compactionBytes)
 	}
 	l.LastBlock = r.take(int(r.uint(2)))
-	r.take(int(r.uint(4)) * epochBytes)
+	l.Floor = floorIn(r.take(int(r.uint(4)) * epochBytes))
 	l.IsCorrupt = len(r.take(int(r.uint(4))*corruptRangeBytes)) > 0
 	r.skipProducers(version, isPacked)
 	for n := r.uint(4); n > 0 && r.err == nil; n-- {
@@ -159,12 +163,24 @@ func (r *reader) log(version uint64, isPacked bool) *LogState {
 	return l
 }
 
+// floorIn returns the floor, which is stored among the leader epochs as epoch -1 with a start below -1.
+func floorIn(epochs []byte) int64 {
+	for ; len(epochs) > 0; epochs = epochs[epochBytes:] {
+		if start := int64(be.Uint64(epochs[4:])); int32(be.Uint32(epochs)) == -1 && start < -1 {
+			return -2 - start
+		}
+	}
+	return 0
+}
+
 func (r *reader) segment(version uint64) Segment {
 	const flagGaps, flagGenerationName = 4, 8
 	s := Segment{Base: r.int64(), End: r.int64(), Size: int64(r.uint32())}
 	flags := r.uint(1)
 	s.MayHaveGaps, s.HasGenerationName = flags&flagGaps != 0, flags&flagGenerationName != 0
-	if r.take(segmentDetailBytes); version >= versionCompaction {
+	r.take(segmentTimesBytes)
+	s.IndexEntries, _, s.IndexSum, _ = r.uint32(), r.uint32(), r.uint32(), r.uint32()
+	if version >= versionCompaction {
 		s.Generation = r.uint32()
 		r.take(8)
 	}

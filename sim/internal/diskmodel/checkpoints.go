@@ -135,6 +135,7 @@ func (m *Monitor) checkCheckpoint(c *checkpoint) {
 	}
 	for _, number := range slices.Sorted(maps.Keys(c.state.Logs)) {
 		m.checkTail(c, c.state.Logs[number])
+		m.checkIndexPrefix(who, c.state.Logs[number])
 	}
 	replayed, err := m.replay(c, ^uint64(0))
 	if err != nil {

@@ -28,6 +28,7 @@ type journalState struct {
 	syncedAt      task.Instant // when a sync last ended
 	activeAt      task.Instant // when an operation last ended
 	hasFailed     bool
+	hasDurability bool // see checkDurabilityEntry
 }
 
 // commit is a commit of the process.
@@ -75,6 +76,7 @@ func (m *Monitor) onJournalWrite(p *simdisk.Progress) {
 		j.commits, j.last, m.submitted, m.durable = nil, nil, nil, nil
 		return
 	}
+	m.checkDurabilityEntry(c)
 	if j.last == nil {
 		j.first, j.writtenSequence, j.durableSequence = h.Sequence, h.Sequence-1, h.Sequence-1
 		m.adoptIfCurrent()
@@ -175,6 +177,7 @@ func (m *Monitor) checkAfter(l *Log, e *entry) {
 	switch e.Kind {
 	case diskformat.Append:
 		files.appended[e.Base] = e.batch
+		m.trackBacklog(l, e)
 	case diskformat.Filed, diskformat.Written:
 		for _, row := range e.large.Rows {
 			delete(files.appended, row.Base)
@@ -193,6 +196,7 @@ func (m *Monitor) checkAfter(l *Log, e *entry) {
 		m.verify(l, "the entry of a compaction")
 	case diskformat.Truncate, diskformat.Reset, diskformat.Bootstrapped:
 		clear(files.segments)
+		delete(m.backlogs.oldest, l.Name)
 		m.forgetReplaced(l)
 	case diskformat.Drop:
 		m.forgetReplaced(l)
@@ -261,6 +265,7 @@ func (m *Monitor) CheckDeadlines(since task.Instant) {
 	if !m.IsActive() || j.hasFailed || j.syncsInFlight > 0 || j.last == nil {
 		return
 	}
+	m.checkBacklogs(since)
 	if j.durableSequence < j.writtenSequence {
 		if c := j.at(j.durableSequence + 1); now.Sub(max(since, c.writtenAt, j.syncedAt)) > maxSyncDelay {
 			m.reportf(Overdue, "no sync of journal commit %d has begun within %v", c.Sequence, maxSyncDelay)

@@ -24,6 +24,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/task"
@@ -60,6 +61,10 @@ type Options struct {
 	HasFalseSyncs func() bool
 	// MayWaiveCopies means that quarantine.max.bytes is so low that an operator may have to waive a copy.
 	MayWaiveCopies bool
+	// IsReplicated means that the process has durability=replicated.
+	IsReplicated bool
+	// BacklogAge is the time within which the writeback of a batch must begin.
+	BacklogAge time.Duration
 	// OnEntry is called for each entry of a log when its commit is submitted, before it applies.
 	OnEntry func(l *Log, e *diskformat.Entry)
 }
@@ -69,22 +74,25 @@ type Monitor struct {
 	Options
 	submitted, durable *model // nil until a checkpoint is known to be current
 
-	journal        journalState
-	checkpoints    checkpointState
-	inFlight       map[uint64]bool // by operation number
-	files          map[uint64]*logFiles
-	damagedDirs    map[string]bool // the partition directories whose contents are not checked
-	isDamaged      bool            // no contents are checked
-	hasLackedSpace bool
-	hasChangedLog  bool
-	buffer         []byte
+	journal            journalState
+	checkpoints        checkpointState
+	backlogs           backlogs
+	inFlight           map[uint64]bool // by operation number
+	files              map[uint64]*logFiles
+	damagedDirs        map[string]bool // the partition directories whose contents are not checked
+	isDamaged          bool            // no contents are checked
+	hasLackedSpace     bool
+	hasFailedOperation bool // with an error that may delay writeback
+	hasChangedLog      bool
+	buffer             []byte
 }
 
 // New returns the Monitor of a process that is about to start.
 func New(o Options) *Monitor {
 	return &Monitor{
 		Options: o, inFlight: make(map[uint64]bool), files: make(map[uint64]*logFiles), damagedDirs: make(map[string]bool),
-		journal: journalState{written: make(map[uint64]*writtenLog), replacedAt: make(map[string]uint64)},
+		journal:  journalState{written: make(map[uint64]*writtenLog), replacedAt: make(map[string]uint64)},
+		backlogs: backlogs{oldest: make(map[string]backlog), idleSince: o.Now()},
 	}
 }
 
@@ -98,6 +106,7 @@ func (m *Monitor) reportf(b Breach, format string, arguments ...any) {
 // OnProgress must be called for each stage of each disk operation of the process.
 func (m *Monitor) OnProgress(p simdisk.Progress) {
 	name := strings.TrimPrefix(p.Path, m.Dir+"/")
+	m.backlogs.idleTime, m.backlogs.idleSince = m.idleTime(), m.Now()
 	if p.Stage == simdisk.Submitted {
 		m.inFlight[p.Number] = true
 		m.onSubmitted(name, &p)
@@ -134,6 +143,8 @@ func (m *Monitor) onSubmitted(name string, p *simdisk.Progress) {
 	case isWrite && strings.HasPrefix(name, identityFile):
 		m.checkHandover(p.Memory)
 	case isWrite:
+		dir, _, _ := strings.Cut(name, "/")
+		delete(m.backlogs.oldest, dir)
 		m.checkOverwrite(name, p.Offset, p.Memory)
 	case p.Kind == simdisk.OpTruncate:
 		m.checkTruncation(name, p.Offset)
@@ -145,9 +156,11 @@ func (m *Monitor) onSubmitted(name string, p *simdisk.Progress) {
 // onFailed notes the errors after which the rules allow more.
 func (m *Monitor) onFailed(name string, p *simdisk.Progress) {
 	m.hasLackedSpace = m.hasLackedSpace || errors.Is(p.Err, env.ErrNoSpace)
+	isExpected := errors.Is(p.Err, env.ErrNotExist) || errors.Is(p.Err, env.ErrExist)
+	m.hasFailedOperation = m.hasFailedOperation || !isExpected
 	switch dir, _, isInDir := strings.Cut(name, "/"); {
 	case isJournalSegment(name):
-		m.journal.hasFailed = m.journal.hasFailed || !errors.Is(p.Err, env.ErrNotExist) && !errors.Is(p.Err, env.ErrExist)
+		m.journal.hasFailed = m.journal.hasFailed || !isExpected
 	case errors.Is(p.Err, env.ErrNoSpace) || errors.Is(p.Err, env.ErrTooManyFiles):
 		m.checkpoints.mayLackMark = m.checkpoints.mayLackMark || name == commitMarkFile || name == m.Dir
 	case isInDir && p.Kind == simdisk.OpReadAt:

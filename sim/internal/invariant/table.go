@@ -20,7 +20,7 @@ var table = []Entry{
 	{"UnsyncedDataTrusted", "", safety, inCheck, "Whatever a checkpoint, a journal entry or a handover to Kafka relies on is durable when it is written."},
 	{"NeededDataDestroyed", "", safety, inCheck, "No write, truncation, rename or removal touches what a recovery would need."},
 	{"JournalInconsistent", "", safety, inCheck, "Each commit continues the journal, and each checkpoint equals the replay of the previous one."},
-	{"CommitUnprotected", "", safety, inCheck, "A written commit is soon synced, and then declared durable by a successor."},
+	{"CommitUnprotected", "", safety, inCheck, "A written commit is soon synced, declared durable by a successor, and written back."},
 	{"TruncatedWithoutCopy", "", safety, inCheck, "Records are durable in a quarantine file before they are truncated."},
 	{"UnjustifiedCompaction", "", safety, inCheck, "Each replica's compaction removes only superseded, aborted and expired records, and changes none."},
 	{"CleanStop", "CleanShutdownDetected", safety, inCheck, "Recovery detects a clean shutdown."},
@@ -75,11 +75,11 @@ var table = []Entry{
 	{"UnjustifiedMetadataChange", "", safety, inPrecondition, "Each registration, election and reassignment follows from the requests that the controller has received."},
 	{"UnjustifiedTransactionStep", "", safety, inPrecondition, "A transaction begins and ends in a partition only as its coordinator has committed, and completes only with all markers."},
 	{"UnjustifiedGroupChange", "", safety, inPrecondition, "Each record of a group is a legal transition, and frees only what its owner has released."},
-	{"UnjustifiedRequestStart", "", safety, inPrecondition, "A node starts requests in their connection's order, and none that it knows to be abandoned or meant for an earlier leader."},
+	{"UnjustifiedRequestStart", "", safety, inPrecondition, "A node starts requests in their connection's order, and none that it knows to be abandoned, or meant for an earlier leader or another node."},
 
 	// Liveness and failures.
 	{"RemainingCopyLost", "", safety, inDisaster, "After any damage, an acknowledged record that still had an intact copy is readable or set aside."},
-	{"OldHistoryContinued", "", safety, inDisaster, "After a recovery, no producer ID is issued again, old transactional producers are fenced, their transactions end, and none commits unless its producer requested that."},
+	{"OldHistoryContinued", "", safety, inCheck, "After a recovery, no epoch or producer ID is issued again, old transactional producers are fenced, their transactions end, and none commits unless its producer requested that."},
 	{"RecoveryStalled", "", progress, inDisaster, "After any damage, the nodes' advice leads to a cluster that serves reads and writes."},
 	{"Liveness", "", progress, inPhase, "After all faults end, all pending client work completes."},
 	{"UnsettledAtRest", "", progress, inPhase, "An idle cluster without faults returns to its preferred leaders, and keeps no blocked state or stale throttle."},

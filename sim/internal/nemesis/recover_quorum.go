@@ -12,6 +12,7 @@ import (
 	"barnabas/core/raft"
 	"barnabas/core/task"
 	"barnabas/sim/internal/budget"
+	"barnabas/sim/internal/check"
 	"barnabas/sim/internal/machine"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/plan"
@@ -29,9 +30,6 @@ import (
 
 // maxToolRuntime bounds when the operator interrupts the tool, from when it begins to write.
 const maxToolRuntime = 64 * time.Millisecond
-
-// factsBroker is the ID whose dynamic configs record a new history.
-const factsBroker = "2147483647"
 
 // quorumRecovery is a Procedure that rebuilds the quorum.
 type quorumRecovery struct {
@@ -114,7 +112,7 @@ func (r *quorumRecovery) step(n *Nemesis) string {
 			n.restartAfter(b, n.randomDelay(r.Down, r, uint64(b.ID)))
 		}
 	}
-	if _, isHeld := n.Image.BrokerSetting(factsBroker, "recovery.hold.cleanup"); isHeld {
+	if _, isHeld := n.Image.BrokerSetting(view.FactsBroker, "recovery.hold.cleanup"); isHeld {
 		if n.Now() >= r.confirmAt {
 			r.confirmAt = n.Now().Add(time.Second)
 			n.Admin().AlterConfigs(machine.ConfirmRecovery())
@@ -150,7 +148,12 @@ func (r *quorumRecovery) runTool(n *Nemesis, b *machine.Broker) {
 			r.isInterrupted = false
 			exitAfter(maxToolRuntime>>n.random(8, r, r.runs<<16), func() { n.Probe("procedure-interrupted") })
 		}
+		clock := &check.ClockReadings{Clock: e.Clock}
+		e.Clock = clock
 		rebuilt, err := machine.WriteRecovery(t, e, b.Config, recovery)
+		if err == nil {
+			n.checks.CheckNewHistory(recovery.Survivors, rebuilt, clock)
+		}
 		n.traceOperator("has run recover-quorum on node %d, with the error: %v", b.ID, err)
 		exitAfter(0, func() {
 			if err == nil {
@@ -187,7 +190,7 @@ func (r *quorumRecovery) recordRebuilt(n *Nemesis, b *machine.Broker, rebuilt *q
 		n.Probe("procedure-repeated")
 	}
 	n.Image.End, n.Image.NextProducerID = rebuilt.Image.End, max(n.Image.NextProducerID, rebuilt.Image.NextProducerID)
-	facts := metadata.ResourceOf(metadata.ResourceBroker, factsBroker)
+	facts := metadata.ResourceOf(metadata.ResourceBroker, view.FactsBroker)
 	n.Image.Configs.Set(facts, rebuilt.Image.Configs.At(facts))
 	n.Image.Kept.Controllers = metadata.Kept{}.Controllers
 	for _, registered := range n.Image.Brokers.All {

@@ -1,5 +1,6 @@
 // Package peerwire checks that the requests between nodes carry what their receivers need to fence
-// abandoned ones (rule T11). An omission does harm only in a rare race, but shows on the wire at once.
+// abandoned ones (rule T11), and to reject those for another node (rule T8). An omission does harm only
+// in a rare race, but shows on the wire at once.
 package peerwire
 
 import (
@@ -23,19 +24,21 @@ type sender struct {
 	abandoned map[string]bool // by connection number
 }
 
-// Watch returns the network of a process, which passes each finding to report.
-func (c *Checker) Watch(e env.Env, report func(finding string)) env.Network {
+// Watch returns the network of a process. It passes the findings of rule T11 to report, and those of
+// rule T8 to reportUnnamed.
+func (c *Checker) Watch(e env.Env, report, reportUnnamed func(finding string)) env.Network {
 	if c.senders == nil {
 		c.senders = map[string]*sender{}
 	}
-	return &network{e.Network, e.Loop, c, report}
+	return &network{e.Network, e.Loop, c, report, reportUnnamed}
 }
 
 type network struct {
 	env.Network
 	loop    *task.Loop
 	checker *Checker
-	report  func(finding string)
+
+	report, reportUnnamed func(finding string)
 }
 
 // Dial implements env.Network.
@@ -64,6 +67,7 @@ type conn struct {
 	reported    []string // the open connections according to the last report on this one
 	inFlight    int
 	hasResponse bool // to a request with a report
+	naming      naming
 }
 
 // headerBudget bounds the memory for decoding a header.
@@ -75,6 +79,7 @@ func (c *conn) Send(parts [][]byte, sent func()) {
 	if err != nil {
 		panic(err)
 	}
+	c.checkNaming(&h)
 	if h.Connections != "" {
 		c.recordReport(strings.Fields(strings.Clone(h.Connections)))
 	}
@@ -99,10 +104,9 @@ func (c *conn) recordReport(fields []string) {
 func (c *conn) isOrigin() bool { return c.sender != nil && c.sender.origin == c.network }
 
 func (c *conn) check(h *protocol.RequestHeader) {
-	const firstTaggedHeader = 2
 	api, _ := protocol.APIByKey(h.RequestApiKey)
 	switch {
-	case api.RequestHeaderVersion(h.RequestApiVersion) < firstTaggedHeader:
+	case !isTagged(h):
 	case slices.ContainsFunc(c.reported, func(number string) bool { return c.sender.abandoned[number] }):
 		c.network.report(fmt.Sprintf("%s to %s does not report an abandoned connection", api.Name, c.RemoteAddress()))
 	case h.ExpiresMs <= 0 && h.RequestApiKey != protocol.KeyFetch:

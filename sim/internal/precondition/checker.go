@@ -12,14 +12,20 @@
 //     each response agrees with a committed state that was current during its request
 //     (coordinator_log.go and the files of the three coordinators).
 //
+// The other files check the steps of corrupt replicas, the batches and the memory of responses, a
+// leader's producers, the progress that a log journals, and the recipients of requests.
+//
 // The checks take no excuses. Where a fault has destroyed what a check would compare with, such as
 // the records of a coordinator, that check ends for the affected log.
 package precondition
 
 import (
+	"barnabas/core/config"
+	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
+	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/sim/internal/check"
@@ -47,6 +53,8 @@ type Checker struct {
 	coordinatorLogs map[view.LogKey]*coordinatorLog
 	boundaries      map[producerLog][]boundary
 	foreignMarkers  map[int64]bool // the producers for which a client has sent markers
+	acceptedLosses  map[view.LogKey][]corruptRange
+	placements      map[batchIdentity]placement
 
 	hasForeignShareLeader bool // a scenario reads or writes share state in place of a partition leader
 }
@@ -56,6 +64,7 @@ func New(e *check.Env) *Checker {
 	return &Checker{
 		env: e, registrations: map[registrationKey]*Process{}, coordinatorLogs: map[view.LogKey]*coordinatorLog{},
 		boundaries: map[producerLog][]boundary{}, foreignMarkers: map[int64]bool{},
+		acceptedLosses: map[view.LogKey][]corruptRange{}, placements: map[batchIdentity]placement{},
 	}
 }
 
@@ -71,6 +80,7 @@ type Process struct {
 	run    *Checker
 	broker *view.Broker
 	now    func() task.Instant // its monotonic clock, which a fault may speed up
+	host   Host
 
 	isOpen          bool                       // its data directory has been opened
 	isRegistered    bool                       // see trackRegistration
@@ -92,6 +102,8 @@ type Process struct {
 	fence       fenceState
 	inProgress  map[*wire.Connection]inProgress
 	txnUses     map[txnConnection]uint64 // when a request of the ID last completed on the connection
+	corrupt     map[*storage.Log]*corruptLog
+	producers   producerEntries
 }
 
 // request is what was true when a request started.
@@ -103,11 +115,19 @@ type request struct {
 	predated    []view.LogKey                // for markers: the partitions whose leadership began after it was sent
 }
 
+// Host is what the machine of a process knows about it.
+type Host struct {
+	Wall   func() env.Timestamp
+	Config func() *config.Settings // with the dynamic configs that the process has applied
+}
+
 // Watch returns the checker of a process that is about to start.
-func (c *Checker) Watch(b *view.Broker, now func() task.Instant) *Process {
+func (c *Checker) Watch(b *view.Broker, now func() task.Instant, host Host) *Process {
 	return &Process{
-		run: c, broker: b, now: now,
-		requests: map[*wire.Request]*request{}, replicas: map[*replica.Partition]*replicaState{},
+		run: c, broker: b, now: now, host: host,
+		corrupt:   map[*storage.Log]*corruptLog{},
+		producers: producerEntries{leaders: map[*replica.Partition]*leaderProducers{}},
+		requests:  map[*wire.Request]*request{}, replicas: map[*replica.Partition]*replicaState{},
 		fetches: map[fetchKey][]fetchedBy{}, peers: map[*wire.Peer]*peerConnection{}, txnUses: map[txnConnection]uint64{},
 		inProgress: map[*wire.Connection]inProgress{},
 	}
@@ -152,6 +172,7 @@ func (p *Process) AfterStep() {
 		p.journal.vote = parseVote(p.broker.Process.Directory().QuorumState())
 		p.journal.writtenVote = p.journal.vote
 		p.trackRecoveredLogs()
+		p.trackRecoveredCorruption()
 	}
 	if end := int64(p.image().TopicsEnd); end != p.topicsEnd {
 		p.topicsEnd, p.topicsChangedAt = end, p.now()
@@ -161,6 +182,8 @@ func (p *Process) AfterStep() {
 	p.checkMetadataStart()
 	p.trackRegistration()
 	p.trackFencedRemovals()
+	p.trackCorruption()
+	p.checkEvictions()
 }
 
 // OnRequestStarted implements the observer of package wire.
@@ -183,6 +206,7 @@ func (p *Process) OnRequestStarted(r *wire.Request) {
 		}
 	case *protocol.DeleteRecordsRequest:
 		started.leaderships = p.leadershipsOf(m)
+		p.recordAcceptedLosses(m)
 	case *protocol.WriteTxnMarkersRequest:
 		p.recordMarkerSender(r, m)
 		started.predated = p.predatedPartitions(r, m)
@@ -210,20 +234,24 @@ func (p *Process) OnRequestCompleted(r *wire.Request) {
 		return
 	}
 	p.recordCompletion(r)
+	p.checkRecipient(r)
 	started := p.requests[r]
 	delete(p.requests, r)
 	switch response := r.InterceptedResponse().(type) {
 	case *protocol.ProduceResponse:
 		p.checkProduce(r, response)
+		p.checkLimitRejections(r, response)
 	case *protocol.FetchResponse:
 		p.checkConfirmation(r.Message.(*protocol.FetchRequest), response)
 		p.checkMetadataFetch(r.Message.(*protocol.FetchRequest), response)
+		p.checkPlacements(response)
 	case *protocol.ShareFetchResponse:
 		p.checkShareFetch(r.Message.(*protocol.ShareFetchRequest), response)
 	case *protocol.ShareAcknowledgeResponse:
 		p.checkShareAcknowledge(r.Message.(*protocol.ShareAcknowledgeRequest), response)
 	default:
 		if started != nil {
+			p.checkCoordinatorHistory(r)
 			p.checkTrackedResponse(r, started)
 		}
 	}
@@ -307,6 +335,7 @@ func (p *Process) OnResponseReceived(peer *wire.Peer, m protocol.Message) {
 			connection.spanRequests = append(connection.spanRequests[:0], connection.spanRequests[1:]...)
 		}
 		p.recordMatches(connection, m)
+		p.recordLeaderStarts(m)
 	}
 }
 

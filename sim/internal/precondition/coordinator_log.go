@@ -208,6 +208,11 @@ func (p *Process) OnAppend(r *replica.Partition, base record.Offset, bytes []byt
 	if err != nil {
 		return
 	}
+	p.recordPlacement(r, base, bytes)
+	p.checkAdmission(r, &h)
+	if h.Attributes.IsTransactional() && !h.Attributes.IsControl() {
+		p.checkCurrentHistory(h.ProducerID, "appends a transactional batch of")
+	}
 	var marker *record.Marker
 	if h.Attributes.IsMarker() {
 		parsed, _ := record.ParseMarker(bytes, &h)

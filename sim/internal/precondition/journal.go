@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/sim/simdisk"
 )
@@ -16,7 +17,9 @@ const (
 	entryHeaderBytes  = 12
 	entryFixedBytes   = 28
 	entryDrop         = 7
+	entryCorruptRange = 8
 	entryVote         = 9
+	entryProgress     = 19
 )
 
 // journalState follows the commits that a process writes.
@@ -85,6 +88,11 @@ func (p *Process) readCommit(op simdisk.Progress) {
 			p.checkVoteChange(j.writtenVote, next)
 			j.writtenVote = next
 			j.unsynced = append(j.unsynced, unsyncedVote{vote: next, sequence: sequence, path: op.Path, write: op.Number})
+		case entry[0] == entryCorruptRange:
+			p.beginCorruption(p.broker.Process.Directory().Logs().At(storage.LogNumber(be.Uint64(entry[4:]))))
+		case entry[0] == entryProgress:
+			floor, epoch := record.Offset(be.Uint64(entry[20:])), record.LeaderEpoch(be.Uint32(entry[28:]))
+			p.checkProgressEntry(storage.LogNumber(be.Uint64(entry[4:])), floor, epoch)
 		case entry[0] == entryDrop && !isStray:
 			p.checkRemoval(storage.LogNumber(be.Uint64(entry[4:])))
 		}

@@ -23,6 +23,7 @@ type replicaState struct {
 	term                 *term // of a coordinator's log
 	hasLoaded            bool  // a coordinator has replayed the log, most recently in loadedIn
 	loadedIn             record.LeaderEpoch
+	progress             storedProgress
 
 	following
 }
@@ -31,6 +32,7 @@ func (p *Process) stateOf(r *replica.Partition) *replicaState {
 	s := p.replicas[r]
 	if s == nil {
 		s = &replicaState{highWatermark: r.HighWatermark(), start: r.Log.Start(), following: following{fetchedIn: -1}}
+		s.progress = progressOf(r.Log)
 		p.replicas[r] = s
 		delete(p.removals.logs, r.Log.Number) // the broker learns of the next reassignment in time
 	}
@@ -125,6 +127,7 @@ func (p *Process) ObserveReplicas(next replica.Observer) replica.Observer {
 }
 
 func (o replicaObserver) Observe(r *replica.Partition) {
+	o.process.checkStoredEpoch(r)
 	o.process.checkHighWatermark(r)
 	o.process.checkRetention(r)
 	o.Observer.Observe(r)

@@ -34,6 +34,7 @@ func (p *Process) OnControllerRequest(m protocol.Message) {
 		p.checkRegistrationRequest(m)
 	case *protocol.BrokerHeartbeatRequest:
 		p.checkHeartbeatRequest(m)
+		p.checkCorruptionReported(m)
 	}
 }
 

@@ -22,6 +22,9 @@ import (
 // FirstClientKey is what a client's ID is added to for the key of its node.
 const FirstClientKey = 1000
 
+// FactsBroker is the ID whose dynamic configs record a recovery. No node has it.
+const FactsBroker = "2147483647"
+
 // PollInterval is how often a run samples the state that no event reports.
 const PollInterval = 100 * time.Millisecond
 
