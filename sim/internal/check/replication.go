@@ -138,7 +138,14 @@ type replicaObserver struct {
 }
 
 // Observe records the replica's state, if that has changed.
-func (o replicaObserver) Observe(p *replica.Partition) { o.observe(p) }
+func (o replicaObserver) Observe(p *replica.Partition) {
+	// A recovering leader truncates its log and restarts it at a higher offset in one step, and a crash
+	// may leave only the truncation (rule R12).
+	if p.Recovery() != nil {
+		o.r.env.Obligations.Retract(o.b, view.KeyOfLog(p.Log), p.Log.End())
+	}
+	o.observe(p)
+}
 
 func (o replicaObserver) observe(p *replica.Partition) *recordedReplica {
 	r, log := o.r, p.Log
