@@ -126,6 +126,9 @@ func (c *Tiering) checkRecovery(b *view.Broker, p *replica.Partition, r *tieredR
 		return
 	}
 	own := endBeforeEpoch(log, r.leaderEpoch)
+	if own.end == e.own.end { // the new leader epoch replaces an earlier one that has no records
+		own.epoch = max(own.epoch, e.own.epoch)
+	}
 	if own.end > int64(log.Start()) && own.compare(e.own) < 0 {
 		c.env.reportInternalf("UnjustifiedBootstrap",
 			"broker %d leads %s from offset %d after epoch %d, but its own log was newer: it ended at %d in epoch %d",
