@@ -37,6 +37,10 @@ func (g *generator) chooseEmphasis(isSwarm bool, brokers int) {
 	e, rnd := &g.emphasis, g.sequence(rng.StreamEmphasis)
 	percent, isLarge := pick[uint64](rnd, 0, 45, 45, 85), brokers > maxEmphasizedNodes
 	e.hasFewClients, e.fetchesLess = brokers > 1 && (percent > 0 || isLarge), brokers > 3 || !rnd.oneIn(8)
+	if g.compound.losesTieredReplicas { // few faults slow its clients down, so it would be among the slowest seeds
+		e.hasFewClients = true
+		return
+	}
 	if isLarge {
 		return
 	}

@@ -51,7 +51,7 @@ func (g *generator) genTieredUncleanElections() {
 		})
 	}
 	g.sortAndNumberFaults()
-	g.Set("remote.log.manager.task.interval.ms", "100")
+	g.Set("remote.log.manager.task.interval.ms", "200")
 	if !g.scale.largeBatches {
 		g.Set("internal.log.segment.bytes", "4096")
 		g.avoidTinySegmentsOnSlowDisks()
