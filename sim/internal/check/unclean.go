@@ -17,6 +17,7 @@ import (
 func (c *Checkers) ForgetUnelected(p *metadata.Partition) int64 {
 	key, name := view.KeyOf(p), ledger.Partition{Topic: p.Topic, Index: p.ID}
 	end := min(c.Ledger.AdoptLog(name, c.Recovery.ReadDisk(c.Broker(p.Leader), false)), int64(c.Obligations.Committed(key)))
+	end = c.commonEnd(c.Broker(p.Leader), key, end)
 	c.Obligations.Uncommit(key, record.Offset(end))
 	c.Copies.forgetFrom(key, record.Offset(end))
 	for _, id := range p.Replicas {
@@ -26,6 +27,19 @@ func (c *Checkers) ForgetUnelected(p *metadata.Partition) int64 {
 				runs = c.Ledger.RequiredFrom(name, end, c.Recovery.ReadDisk(b, true))
 			}
 			c.Obligations.SetAside = append(c.Obligations.SetAside, &obligation.SetAside{Broker: b, Key: key, ElectedAt: c.Now(), Runs: runs})
+		}
+	}
+	return end
+}
+
+// commonEnd lowers end to where the broker's log has the committed leader epochs. A deposed leader may
+// have equal records above that, if producers have sent them to its successor again.
+func (c *Checkers) commonEnd(b *view.Broker, key view.LogKey, end int64) int64 {
+	for log := b.Log(key); log != nil && end > int64(log.Start()); end-- {
+		last := record.Offset(end - 1)
+		isUnknown := c.Obligations.IsCommitted(key, last, -1)
+		if isUnknown || c.Obligations.IsCommitted(key, last, log.Epochs().At(last)) {
+			break
 		}
 	}
 	return end
