@@ -48,7 +48,7 @@ func newGroupCoordinator(h *Handlers) *groupCoordinator {
 	o := h.options.Groups.Coordinator
 	o.Topic = offsetsTopic
 	o.New = func(s *coordinator.Shard[*group.Groups]) *group.Groups {
-		return group.New(s, group.Options{
+		return group.New(groupHost{s, h.env.Probe}, group.Options{
 			Config: settings, Topics: g, Work: h.env.Work, NewID: g.newID, Events: s.Events(),
 			Budget:     h.options.Budget.ForPartition(offsetsTopic, s.Partition(), s.Epoch()),
 			FirstEpoch: record.LeaderEpoch(history.FirstEpoch(h.image(), s.Epoch())),
@@ -58,6 +58,14 @@ func newGroupCoordinator(h *Handlers) *groupCoordinator {
 	g.Coordinator = coordinator.New(h.env, o)
 	return g
 }
+
+// groupHost is a group.Host that also gives access to the broker's env.Probe.
+type groupHost struct {
+	*coordinator.Shard[*group.Groups]
+	probe env.Probe
+}
+
+func (h groupHost) Probe() env.Probe { return h.probe }
 
 func (g *groupCoordinator) newID() [16]byte {
 	g.memberIDCount++

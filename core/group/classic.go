@@ -177,6 +177,7 @@ func (c *classicGroup) removePendingMember(id string) {
 
 // removeMember removes a member. The caller must respond to the member's pending requests.
 func (c *classicGroup) removeMember(m *classicMember) {
+	c.groups.observeRemoval(c.group, m.id)
 	c.cachedTotals = nil
 	c.groups.markResized(c.group)
 	m.sessionTimer.stop()

@@ -132,6 +132,9 @@ func (c *consumerGroup) fenceMember(m *consumerMember) { c.removeMembers(m) }
 // removeMembers removes members and releases their partitions immediately. If only classic members
 // remain, the group is converted to a classic group.
 func (c *consumerGroup) removeMembers(members ...*consumerMember) {
+	for _, m := range members {
+		c.groups.observeRemoval(c.group, m.id)
+	}
 	switch {
 	case len(members) == 0:
 		return

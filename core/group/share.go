@@ -100,6 +100,7 @@ func (c *shareGroup) resetSessionTimer(m *shareMember) {
 }
 
 func (c *shareGroup) removeMember(m *shareMember) {
+	c.groups.observeRemoval(c.group, m.id)
 	c.writeMemberTombstones(m.id)
 	c.UpdateGroupEpoch(true)
 }

@@ -132,6 +132,7 @@ func (c *streamsGroup) startRevocationTimer(m *streamsMember) {
 // removeMember removes a member and releases its tasks immediately. As in Kafka, the next heartbeat
 // computes the new target assignment.
 func (c *streamsGroup) removeMember(m *streamsMember) {
+	c.groups.observeRemoval(c.group, m.id)
 	c.writeMemberTombstones(m.id)
 	c.endShutdownIfStopped()
 	if c.members.Len() == 0 {

@@ -3,6 +3,9 @@ package group
 import (
 	"time"
 
+	"barnabas/core/internal/coverage"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
 
@@ -29,6 +32,7 @@ const minDelayFromCommit = 50 * time.Millisecond
 // setFromCommit is like set, but the delay starts when the current decision is committed. Until
 // then, its responses and those of earlier decisions are held back, so clients cannot act on them.
 func (a *timer) setFromCommit(host Host, d time.Duration, f func()) {
+	coverage.Hit(probeOf(host), coverage.RebalanceTimerSet)
 	d = max(d, minDelayFromCommit)
 	poll := min(d, time.Second) // only a decision can wait for a commit again
 	var failure error
@@ -37,6 +41,9 @@ func (a *timer) setFromCommit(host Host, d time.Duration, f func()) {
 	host.Respond(func(err error) { isHeld, failure, deadline = false, err, host.Now().Add(d) })
 	var expire func()
 	expire = func() {
+		if mutant.On(planted.RebalanceTimerEarly) {
+			isHeld = false
+		}
 		switch left := deadline.Sub(host.Now()); {
 		case isHeld:
 			a.set(host, poll, expire)

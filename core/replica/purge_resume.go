@@ -1,7 +1,10 @@
 package replica
 
 import (
+	"barnabas/core/internal/coverage"
 	"barnabas/core/internal/logmatch"
+	"barnabas/core/internal/planted"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage"
@@ -27,6 +30,7 @@ func (p *Partition) DescribeCleanEnd(fetch *protocol.FetchPartition) (c protocol
 	}
 	if log.HasReached(cleanEndOf(fetch.CleanEnd.Offset, fetch.CleanEnd.Epoch)) {
 		c.ConfirmedOffset = fetch.CleanEnd.Offset
+		coverage.Hit(p.manager.env.Probe, coverage.CopyServed)
 	}
 	return c
 }
@@ -57,7 +61,11 @@ func (p *Partition) confirmedCleanEnd(leader protocol.FetchLeaderCleanEnd) logma
 // records. A leader before release 0.8 sends no clean end, which discards the stored one.
 func (p *Partition) storeCleanEnd(leader protocol.FetchLeaderCleanEnd) {
 	log, offered := storage.MatcherOf(p.Log), cleanEndOf(leader.Offset, leader.Epoch)
-	switch confirmed := p.confirmedCleanEnd(leader); {
+	confirmed := p.confirmedCleanEnd(leader)
+	if mutant.On(planted.CleanEndNotLowered) && !p.isBlank() {
+		offered = confirmed
+	}
+	switch {
 	case p.isBlank():
 		log.SetCopiedCleanEnd(offered)
 	case log.CopiedCleanEnd().Offset <= p.Log.End(): // no tombstone below it applies to later records

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/planted"
 	"barnabas/core/internal/retention"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
@@ -60,7 +61,11 @@ func (r logRetention) CommonBytes(wall env.Timestamp) (bytes int64) {
 	isCompacted := c.Compact && l.directory.options.Compaction.Enabled && c.DirtyMillionths < 1_000_000
 	lagMs := c.CompactionLag.Milliseconds()
 	for _, s := range l.segments {
-		if s.end > l.offsets.HighWatermark() {
+		isCommitted := s.end <= l.offsets.HighWatermark()
+		if mutant.On(planted.UncommittedBytesCounted) {
+			isCommitted = true
+		}
+		if !isCommitted {
 			break
 		}
 		isDirty := isCompacted && s.end > l.compaction.cleanEnd

@@ -26,6 +26,9 @@ var (
 
 	LogCopiedAgain  = probe("log-copied-again") // a follower that missed a purge has emptied its log
 	BatchesCompared = probe("batches-compared") // a follower reads batches to compare its log with the leader's
+	CopyServed      = probe("copy-served")      // a leader confirms the clean end of an unfinished copy
+
+	RebalanceTimerSet = probe("rebalance-timer-set") // the time to join, sync or revoke starts with the next commit
 
 	QuorumLeaderElected = probe("quorum-leader-elected") // no other voter has a record of its epoch yet
 	MetadataAppended    = probe("metadata-appended")     // no other voter has the controller's batch yet

@@ -45,6 +45,14 @@ var (
 		Name: "revocation-assumed", Claim: "C13", Invariant: "UnjustifiedGroupChange", Package: "core/group",
 		Profile: "groups", Origin: "a heartbeat that omits the owned partitions counts as their revocation",
 	})
+	RebalanceTimerEarly = declare(mutant.Entry{
+		Name: "rebalance-timer-early", Claim: "C13", Invariant: "UnjustifiedGroupChange", Package: "core/group",
+		Profile: "groups", Origin: "a rebalance timeout expires while the members' responses still wait for a commit",
+	})
+	CleanEndNotLowered = declare(mutant.Entry{
+		Name: "clean-end-not-lowered", Claim: "C12", Invariant: "UnjustifiedReplicaStep", Package: "core/replica",
+		Origin: "a copy keeps its clean end when it continues from a less compacted leader (rule S33)",
+	})
 	ShareAckUnwritten = declare(mutant.Entry{
 		Name: "share-ack-unwritten", Claim: "C19", Invariant: "UnjustifiedResponse", Package: "core/api",
 		Profile: "share-groups", Origin: "an acknowledgement is confirmed together with the write that preceded it",

@@ -19,4 +19,9 @@ var (
 		Profile: "scenarios",
 		Origin:  "a leader whose followers are offline counts segments that await compaction toward retention.bytes",
 	})
+	UncommittedBytesCounted = declare(mutant.Entry{
+		Name: "uncommitted-bytes-counted", Claim: "C10", Invariant: "UnjustifiedReplicaStep", Package: "core/storage",
+		Profile: "cluster",
+		Origin:  "segments with uncommitted records count toward retention.bytes while a replica is out of sync",
+	})
 )

@@ -74,7 +74,7 @@ var table = []Entry{
 	{"UnjustifiedReplicaStep", "", safety, inPrecondition, "A replica reports only its durable state, and commits, proposes or deletes only what its peers have confirmed."},
 	{"UnjustifiedMetadataChange", "", safety, inPrecondition, "Each registration, election and reassignment follows from the requests that the controller has received."},
 	{"UnjustifiedTransactionStep", "", safety, inPrecondition, "A transaction begins and ends in a partition only as its coordinator has committed, and completes only with all markers."},
-	{"UnjustifiedGroupChange", "", safety, inPrecondition, "Each record of a group is a legal transition, and frees only what its owner has released."},
+	{"UnjustifiedGroupChange", "", safety, inPrecondition, "Each record of a group is a legal transition, and frees only what its owner has released. A member is removed only on request or after a timeout."},
 	{"UnjustifiedRequestStart", "", safety, inPrecondition, "A node starts requests in their connection's order, and none that it knows to be abandoned, or meant for an earlier leader or another node."},
 
 	// Liveness and failures.

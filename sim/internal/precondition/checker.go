@@ -4,10 +4,11 @@
 //
 // The checks follow three general rules:
 //
-//   - What a node tells another is true of its durable state (quorum.go, follower.go, reports.go,
+//   - What a node tells another is true of its durable state (quorum.go, follower*.go, reports.go,
 //     backup.go).
 //   - What a leader or the controller decides follows from the messages that it has received
-//     (leader.go, metadata*.go, removal.go, fence.go).
+//     (leader.go, retention.go, metadata*.go, removal.go, fence.go). So does the removal of a group's
+//     member (members.go).
 //   - Each record of a coordinator is a legal transition from the records before it in that log, and
 //     each response agrees with a committed state that was current during its request
 //     (coordinator_log.go and the files of the three coordinators).
@@ -55,6 +56,8 @@ type Checker struct {
 	foreignMarkers  map[int64]bool // the producers for which a client has sent markers
 	acceptedLosses  map[view.LogKey][]corruptRange
 	placements      map[batchIdentity]placement
+	batchTimes      map[view.LogKey][]batchTime
+	memberTimeouts  map[memberKey]timeouts // the shortest that each member has had on any broker
 
 	hasForeignShareLeader bool // a scenario reads or writes share state in place of a partition leader
 }
@@ -65,6 +68,7 @@ func New(e *check.Env) *Checker {
 		env: e, registrations: map[registrationKey]*Process{}, coordinatorLogs: map[view.LogKey]*coordinatorLog{},
 		boundaries: map[producerLog][]boundary{}, foreignMarkers: map[int64]bool{},
 		acceptedLosses: map[view.LogKey][]corruptRange{}, placements: map[batchIdentity]placement{},
+		batchTimes: map[view.LogKey][]batchTime{}, memberTimeouts: map[memberKey]timeouts{},
 	}
 }
 
@@ -90,6 +94,7 @@ type Process struct {
 	topicsChangedAt task.Instant               // when that last changed
 	requests        map[*wire.Request]*request // in progress, of the APIs whose checks need their start
 	replicas        map[*replica.Partition]*replicaState
+	members         map[memberKey]*membership
 
 	journal     journalState
 	quorum      quorumState
@@ -109,6 +114,7 @@ type Process struct {
 // request is what was true when a request started.
 type request struct {
 	since       uint64
+	at          task.Instant
 	metadataLog logPosition                  // for a Vote
 	leaderships map[*replica.Partition]int32 // for DeleteRecords: the leader epoch of each partition
 	predates    bool                         // for the controller: it was sent before the current quorum epoch was known
@@ -129,7 +135,7 @@ func (c *Checker) Watch(b *view.Broker, now func() task.Instant, host Host) *Pro
 		producers: producerEntries{leaders: map[*replica.Partition]*leaderProducers{}},
 		requests:  map[*wire.Request]*request{}, replicas: map[*replica.Partition]*replicaState{},
 		fetches: map[fetchKey][]fetchedBy{}, peers: map[*wire.Peer]*peerConnection{}, txnUses: map[txnConnection]uint64{},
-		inProgress: map[*wire.Connection]inProgress{},
+		inProgress: map[*wire.Connection]inProgress{}, members: map[memberKey]*membership{},
 	}
 }
 
@@ -193,7 +199,7 @@ func (p *Process) OnRequestStarted(r *wire.Request) {
 	}
 	p.checkOrder(r)
 	p.checkConnectionReport(r)
-	started := request{since: p.run.next()}
+	started := request{since: p.run.next(), at: p.now()}
 	switch m := r.Message.(type) {
 	case *protocol.FetchRequest:
 		p.recordFetch(m)
@@ -219,8 +225,12 @@ func (p *Process) OnRequestStarted(r *wire.Request) {
 	case *protocol.InitProducerIdRequest, *protocol.AddPartitionsToTxnRequest, *protocol.AddOffsetsToTxnRequest,
 		*protocol.EndTxnRequest, *protocol.OffsetCommitRequest, *protocol.TxnOffsetCommitRequest,
 		*protocol.OffsetFetchRequest, *protocol.OffsetDeleteRequest, *protocol.DeleteGroupsRequest,
-		*protocol.JoinGroupRequest, *protocol.SyncGroupRequest,
-		*protocol.ConsumerGroupHeartbeatRequest, *protocol.StreamsGroupHeartbeatRequest:
+		*protocol.SyncGroupRequest, *protocol.HeartbeatRequest, *protocol.LeaveGroupRequest:
+	case *protocol.JoinGroupRequest:
+		p.recordJoin(m, m.MemberId, &started)
+	case *protocol.ConsumerGroupHeartbeatRequest, *protocol.StreamsGroupHeartbeatRequest, *protocol.ShareGroupHeartbeatRequest:
+		h, _ := heartbeatOf(m)
+		p.recordTimeouts(h)
 	default:
 		return
 	}
@@ -253,6 +263,7 @@ func (p *Process) OnRequestCompleted(r *wire.Request) {
 		if started != nil {
 			p.checkCoordinatorHistory(r)
 			p.checkTrackedResponse(r, started)
+			p.recordMemberResponse(r, started)
 		}
 	}
 }

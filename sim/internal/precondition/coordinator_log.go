@@ -56,6 +56,7 @@ type term struct {
 	log     *coordinatorLog
 	replica *replica.Partition
 	epoch   record.LeaderEpoch
+	beganAt task.Instant // by the clock of its leader
 	last    *batch
 
 	transactions map[string]*version[*transaction]
@@ -137,7 +138,7 @@ func (p *Process) termOf(r *replica.Partition, end record.Offset) *term {
 	}
 	log.isUnknown = log.isUnknown || r.Log.IsCorrupt() || !p.run.env.IsCluster() && p.broker.MayHaveLostBytes()
 	if !log.isUnknown && (s.term == nil || s.term.epoch != epochOf(r)) {
-		s.term = log.beginTerm(r, end)
+		s.term = log.beginTerm(r, end, p.now())
 	}
 	if log.isUnknown {
 		return nil
@@ -146,13 +147,13 @@ func (p *Process) termOf(r *replica.Partition, end record.Offset) *term {
 }
 
 // beginTerm replays the batches of a new leader's log.
-func (l *coordinatorLog) beginTerm(r *replica.Partition, end record.Offset) *term {
+func (l *coordinatorLog) beginTerm(r *replica.Partition, end record.Offset, now task.Instant) *term {
 	lastEpoch := r.Log.Epochs().Before()
 	if end > r.Log.Start() {
 		lastEpoch = r.Log.Epochs().At(end - 1)
 	}
 	t := &term{
-		log: l, replica: r, epoch: epochOf(r), last: l.batches[logPosition{lastEpoch, end}],
+		log: l, replica: r, epoch: epochOf(r), beganAt: now, last: l.batches[logPosition{lastEpoch, end}],
 		transactions: map[string]*version[*transaction]{}, ids: map[int64]string{}, groups: map[string]*group{},
 		offsets: newOffsetTable(), shares: map[protocol.ShareSnapshotKey]*version[*shareState]{},
 	}
@@ -213,6 +214,7 @@ func (p *Process) OnAppend(r *replica.Partition, base record.Offset, bytes []byt
 	if h.Attributes.IsTransactional() && !h.Attributes.IsControl() {
 		p.checkCurrentHistory(h.ProducerID, "appends a transactional batch of")
 	}
+	p.recordBatchTime(r, base, &h)
 	var marker *record.Marker
 	if h.Attributes.IsMarker() {
 		parsed, _ := record.ParseMarker(bytes, &h)

@@ -10,8 +10,8 @@ import (
 	"barnabas/sim/internal/view"
 )
 
-// This file checks that a fetch acknowledges only what its sender has (rules S1, S2, S27 and S34),
-// and what it was allowed to append (rules S8 and S33).
+// This file checks that a fetch acknowledges only what its sender has (rules S1, S2, S27, S28 and
+// S34), and what it was allowed to append (rules S8 and S33).
 
 // following is what a follower has received in one leader epoch.
 type following struct {
@@ -21,6 +21,7 @@ type following struct {
 	endAtResponse record.Offset   // its log end offset then
 	copyPurges    int64           // the leader's count of purges when its copy began or resumed, or -1
 	missesPurge   bool            // it must not append the records of that response
+	source        copySource      // what that response says about the leader's compaction
 }
 
 // checkFetch checks a fetch that this node sends.
@@ -53,6 +54,7 @@ func (p *Process) falseClaim(connection *peerConnection, r *replica.Partition, r
 		s.following = following{fetchedIn: epoch, endAtResponse: log.End(), copyPurges: -1}
 	}
 	s.fetchedOn = connection
+	p.checkCopiedEnds(r)
 	hasAppended := log.End() > s.endAtResponse && log.LocalStart() < log.End()
 	switch {
 	case hasAppended && log.Epochs().Latest() > epoch:
@@ -61,6 +63,9 @@ func (p *Process) falseClaim(connection *peerConnection, r *replica.Partition, r
 		return fmt.Sprintf("batches from offset %d on, although it may lack what its leader has purged (rule S33)", s.endAtResponse)
 	case row.LogStartOffset > int64(log.DurableStart()):
 		return fmt.Sprintf("log start offset %d, but the durable one is %d (rule S1)", row.LogStartOffset, log.DurableStart())
+	case row.StartBySize > int64(log.LocalStart()) &&
+		log.BytesFrom(record.Offset(row.StartBySize)) < log.Config().CleanupLimits().RetentionBytes:
+		return fmt.Sprintf("a deletion below offset %d, which would leave it less than retention.bytes (rule S28)", row.StartBySize)
 	case row.NeedsEpochStart:
 		return ""
 	case log.LocalStart() < log.End() && s.matchedOn != connection:
@@ -108,7 +113,9 @@ func (p *Process) recordMatches(connection *peerConnection, m *protocol.FetchRes
 			if r == nil || p.stateOf(r).fetchedOn != connection || row.ErrorCode != protocol.ErrNone || row.DivergingEpoch.EndOffset >= 0 {
 				continue
 			}
+			p.checkCopiedEnds(r) // against the previous response
 			s, end, purges := p.stateOf(r), r.Log.End(), row.Purges
+			s.source = copySourceOf(r.Log, row)
 			if r.Log.Start() == end || int64(end) < purges.EndOffset && row.CleanEnd.ConfirmedOffset >= purges.EndOffset {
 				s.copyPurges = purges.Count
 			}

@@ -55,6 +55,7 @@ type assignment struct {
 	epoch           int32
 	assigned, owned units // owned includes those that it must revoke
 	isStreams       bool
+	isRevoking      bool // something, which may be a standby or warm-up task
 }
 
 // group is the state of one group ID.
@@ -150,12 +151,14 @@ func assignmentOf(value protocol.Message) *assignment {
 	a := &assignment{assigned: units{}, owned: units{}}
 	switch v := value.(type) {
 	case *protocol.ConsumerGroupCurrentMemberAssignmentValue:
-		a.epoch = v.MemberEpoch
+		a.epoch, a.isRevoking = v.MemberEpoch, len(v.PartitionsPendingRevocation) > 0
 		for i, row := range slices.Concat(v.AssignedPartitions, v.PartitionsPendingRevocation) {
 			a.add(string(row.TopicId[:]), row.Partitions, row.AssignmentEpochs, i < len(v.AssignedPartitions))
 		}
 	case *protocol.StreamsGroupCurrentMemberAssignmentValue:
 		a.epoch, a.isStreams = v.MemberEpoch, true
+		a.isRevoking = len(v.ActiveTasksPendingRevocation)+len(v.StandbyTasksPendingRevocation)+
+			len(v.WarmupTasksPendingRevocation) > 0
 		for i, row := range slices.Concat(v.ActiveTasks, v.ActiveTasksPendingRevocation) {
 			a.add(row.SubtopologyId, row.Partitions, row.AssignmentEpochs, i < len(v.ActiveTasks))
 		}

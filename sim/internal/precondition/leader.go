@@ -51,6 +51,9 @@ type fetchedBy struct {
 	brokerEpoch    int64
 	start, end     int64
 	hasStoredEpoch bool
+
+	startBySize int64 // the start offset that retention.bytes would give its log
+	omitsSize   bool  // in some fetch
 }
 
 // anyProcess is a broker epoch that matches all processes of a follower.
@@ -88,6 +91,7 @@ func (p *Process) recordFetch(m *protocol.FetchRequest) {
 			f := &all[at]
 			f.start, f.end = max(f.start, row.LogStartOffset), max(f.end, row.FetchOffset)
 			f.hasStoredEpoch = f.hasStoredEpoch || !row.NeedsEpochStart
+			f.startBySize, f.omitsSize = max(f.startBySize, row.StartBySize), f.omitsSize || row.StartBySize < 0
 		}
 	}
 }
@@ -99,6 +103,7 @@ func (p *Process) fetched(r *replica.Partition, follower int32, brokerEpoch int6
 		if brokerEpoch == anyProcess || brokerEpoch == f.brokerEpoch {
 			most.start, most.end = max(most.start, f.start), max(most.end, f.end)
 			most.hasStoredEpoch = most.hasStoredEpoch || f.hasStoredEpoch
+			most.startBySize, most.omitsSize = max(most.startBySize, f.startBySize), most.omitsSize || f.omitsSize
 		}
 	}
 	return most
@@ -161,27 +166,6 @@ func (p *Process) checkHighWatermark(r *replica.Partition) {
 				p.reportf(unjustifiedReplicaStep, "commits %s up to offset %d, but broker %d of its maximal ISR %s",
 					subject.Partition(r.Log.Name), subject.Offset(high), id, shortfall)
 			}
-		}
-	}
-}
-
-// checkRetention checks that a leader applies retention only once it knows the limits of its maximal
-// ISR (rule S28). That does not apply on a full disk, nor to what requests and coordinators delete.
-func (p *Process) checkRetention(r *replica.Partition) {
-	s := p.stateOf(r)
-	hasDeleted := r.IsLeader() && r.Log.Start() > s.start
-	s.start = r.Log.Start()
-	if !hasDeleted || protocol.IsInternal(r.Topic) || p.broker.Process.Directory().IsFull() || p.run.env.HasStore {
-		return
-	}
-	if anyRequest(p, func(*wire.Request, *protocol.DeleteRecordsRequest) bool { return true }) {
-		return
-	}
-	for _, id := range slices.Concat(r.ISR(), r.PendingISR()) {
-		if id != p.broker.ID && !p.require(unjustifiedReplicaStep, p.fetched(r, id, anyProcess).end >= 0) {
-			p.reportf(unjustifiedReplicaStep,
-				"deletes %s below offset %d before broker %d of its maximal ISR has reported its limits (rule S28)",
-				subject.Partition(r.Log.Name), subject.Offset(s.start), id)
 		}
 	}
 }
