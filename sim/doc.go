@@ -202,7 +202,8 @@
 // or delays the operation, or crashes the broker, so rare sites are hit as often as frequent ones.
 // Its variant any-error returns any error that package env documents for the operation, and
 // TestEachDocumentedErrorHasAFault requires a fault for each error of each operation.
-// In an absence, a node misses many leader epochs and snapshots, while records expire.
+// In an absence, a node misses many leader epochs and snapshots, while records expire. Other
+// runs interrupt the copy of a compacted log that follows one, or stall commits during rebalances.
 //
 // # Early timeouts
 //

@@ -186,6 +186,8 @@ func Generate(o Options) *plan.Plan {
 		g.genEarlyTimeouts(noFaults)
 		g.genVariations()
 		g.genNodeConfigs()
+		g.genInterruptedCopies(noFaults)
+		g.genStalledRebalances(noFaults)
 	}
 	// scenarios choose their own brokers, clients and configs
 	if o.Brokers == 0 && o.Clients == 0 && len(o.Overrides) == 0 {

@@ -73,6 +73,26 @@ func (g *generator) genCoordinatorFailovers(rnd *sequence) {
 	g.sortAndNumberFaults()
 }
 
+// genStalledRebalances keeps a coordinator from committing when a rebalance begins, in a third of the
+// runs that have groups and faults. Faults at random times rarely hold back the responses that the
+// members' timeouts depend on.
+func (g *generator) genStalledRebalances(noFaults bool) {
+	rnd := g.sequenceAt(rng.StreamHungDisks, 1<<32)
+	hasGroup := slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.Members) > 0 })
+	if noFaults || !hasGroup || !rnd.oneIn(3) {
+		return
+	}
+	// A fault may wait for ten seconds, and healing cannot recall what a hung disk has delayed.
+	for at := time.Duration(0); at+15*time.Second <= g.Virtual; at += rnd.between(5*time.Second, 20*time.Second) {
+		h, duration := nemesis.Header{At: at, When: "rebalance-timer-set"}, rnd.between(time.Second, 3*time.Second)
+		if g.Brokers() > 1 && rnd.oneIn(2) {
+			g.insertFault(&nemesis.Partition{Header: h, Peers: plan.FromBrokers, For: duration})
+		} else {
+			g.insertFault(&nemesis.HungDisk{Header: h, For: duration})
+		}
+	}
+}
+
 // finalPauseDuration is how long a broker is paused at the end of a run.
 const finalPauseDuration = 8 * time.Second
 
