@@ -65,7 +65,8 @@ func (p *Process) falseClaim(connection *peerConnection, r *replica.Partition, r
 		return fmt.Sprintf("log start offset %d, but the durable one is %d (rule S1)", row.LogStartOffset, log.DurableStart())
 	case row.StartBySize > int64(log.LocalStart()) &&
 		log.BytesFrom(record.Offset(row.StartBySize)) < log.Config().CleanupLimits().RetentionBytes:
-		return fmt.Sprintf("a deletion below offset %d, which would leave it less than retention.bytes (rule S28)", row.StartBySize)
+		return fmt.Sprintf("a deletion below offset %d, which would leave it less than retention.bytes (rule S28)",
+			row.StartBySize)
 	case row.NeedsEpochStart:
 		return ""
 	case log.LocalStart() < log.End() && s.matchedOn != connection:

@@ -246,7 +246,8 @@ func (p *Process) checkTimedOut(key memberKey, removal memberRemoval, rebalancin
 	}
 	if !p.require(unjustifiedGroupChange, hasTimedOut) {
 		p.reportf(unjustifiedGroupChange,
-			"removes member %.100q of group %.100q after at most %v of its session timeout of %v, and its rebalance timeout of %v %s",
+			"removes member %.100q of group %.100q after at most %v of its session timeout of %v, "+
+				"and its rebalance timeout of %v %s",
 			key.member, key.group, idle, limits.session, limits.rebalance, rebalance)
 	}
 }
