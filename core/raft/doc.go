@@ -82,14 +82,15 @@
 // neither replicate nor change an ISR. It exits as soon as it gets the metadata that has them, because
 // that names another incarnation.
 //
-// Rule S50. Coordinators and partitions reject transactional requests with a producer ID of an
-// earlier history, and each transactional ID gets a new one. A coordinator completes what it had
-// decided and aborts the rest. A leader aborts what no coordinator tracks, and a transaction of
-// another epoch than the decided one. Without KIP-890, several transactions share an epoch, so
-// after a lossy rebuild of the journal such a commit is not completed. Gap: other recoveries assume
-// that the logs agree on it. Why: the logs may have returned to different times, so a producer's
-// next commit could include aborted records, and a lost epoch could be issued again. Producer
-// epochs have too few bits for a gap.
+// Rule S50. Coordinators and partitions reject requests that would write or end a transaction with
+// a producer ID of an earlier history, and each transactional ID gets a new one. A retry of an
+// EndTxn that bumped the producer epoch (KIP-890) decides nothing, so it still gets the recorded
+// outcome. A coordinator completes what it had decided and aborts the rest. A leader aborts what no
+// coordinator tracks, and a transaction of another epoch than the decided one. Without KIP-890,
+// several transactions share an epoch, so after a lossy rebuild of the journal such a commit is not
+// completed. Gap: other recoveries assume that the logs agree on it. Why: the logs may have returned
+// to different times, so a producer's next commit could include aborted records, and a lost epoch
+// could be issued again. Producer epochs have too few bits for a gap.
 //
 // Rule S51. A new history holds retention, compaction and the expiry of coordinator state. It also
 // treats the object store as foreign, although it adopts the old history's claims (R9) to read it.
