@@ -357,3 +357,46 @@ func TestAMissingFileDoesNotHideADiskError(t *testing.T) {
 		}
 	})
 }
+
+// A full disk interrupts the replacement of a removed directory, and a checkpoint records that the
+// directory is not durable. The next process restores the last block from its copy. Writeback must not
+// then replace the directory together with that file.
+func TestRestoredBlockSurvivesAnInterruptedReplacement(t *testing.T) {
+	r := newHarness(55, simdisk.PosixMin)
+	defer r.kernel.End()
+	d, batch := r.mustOpen(), func() []byte { return newBatch(0, 1, 0, strings.Repeat("v", 1000)) }
+	var l *Log
+	r.step(func() {
+		l = d.Create(topic, 0, "orders-0")
+		mustAppendAsLeader(l, batch(), 0)
+	})
+	r.checkpoint()
+	r.runTask(r.removePartitionDir)
+	r.machine.Inject(simdisk.Rule{
+		Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "partition.metadata", Times: 1, Error: env.ErrNoSpace,
+	})
+	r.runTask(func(s *task.Task) {
+		l.writeback.lockFiles(s)
+		defer l.writeback.unlockAndRequeue()
+		for _, want := range []error{env.ErrNoSpace, nil} {
+			if _, err := l.dir.handleMissingFiles(s, env.ErrNotExist); !errors.Is(err, want) {
+				t.Errorf("replacement of the directory: got %v, want %v", err, want)
+			}
+		}
+	})
+	r.checkpoint()
+	r.crash(simdisk.ProcessDeath)
+	l = r.mustOpen().Find(topic, 0)
+	r.step(func() {
+		l.Configure(LogConfig{SegmentBytes: 1500})
+		mustAppendAsLeader(l, batch(), 0)
+	})
+	r.checkpoint()
+	r.crash(simdisk.PowerLoss)
+	if got, _ := r.readFile("orders-0/00000000000000000000.log"); len(got) != len(batch()) {
+		t.Errorf("size of the restored file: got %d, want %d", len(got), len(batch()))
+	}
+	if got := r.readableOffsets(r.mustOpen().Find(topic, 0)); got != "01" {
+		t.Errorf("readable offsets: got %q, want 01", got)
+	}
+}

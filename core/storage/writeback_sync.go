@@ -243,6 +243,13 @@ func (sy *logSyncer) sealIfClosed(t *task.Task, s *logSegment, closed bool, g gu
 // missing.
 func (sy *logSyncer) openForSync(t *task.Task, s *logSegment) (*openFile, error) {
 	l, created := sy.log, s.fileExists
+	// The replacement of a removed directory may have failed halfway. It is completed first, or the
+	// next writeback would replace the directory together with the new file.
+	if !created {
+		if err := l.dir.createOnce(t, false); err != nil {
+			return nil, err
+		}
+	}
 	file, err := l.dir.openOrCreate(t, s)
 	if err == nil && !created {
 		s.fileExists, l.dir.hasNewFiles = true, true
