@@ -50,7 +50,11 @@ func (m *Monitor) neededFile(name string) (*Log, *segment) {
 func (m *Monitor) checkRemoval(name string, kind simdisk.Kind) {
 	dir, file, isInDir := strings.Cut(name, "/")
 	for _, l := range m.durable.byName[dir] {
-		if !isInDir && slices.ContainsFunc(l.segments, func(s segment) bool { return l.neededSize(&s) > 0 }) {
+		// A directory whose files a fault has removed may be replaced, repeatedly if the disk is full.
+		isNeeded := func(s segment) bool {
+			return l.neededSize(&s) > 0 && (m.isIntact(dir) || m.openSegment(l, s.Segment, live) != nil)
+		}
+		if !isInDir && slices.ContainsFunc(l.segments, isNeeded) {
 			m.reportf(Destroyed, "%v of the directory %s, although no durable entry has dropped its log", kind, name)
 		}
 		if slices.Contains(l.replaced, file) {
