@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"cmp"
+
 	"barnabas/core"
 	"barnabas/core/config"
 	"barnabas/core/env"
@@ -17,8 +19,9 @@ const preconditionPackage = "sim/internal/precondition"
 
 // checksPreconditions reports whether a run has the checks of package precondition. Runs that test
 // other checks or measure costs do not, nor do variants of the protocol, lean plans and large clusters.
+// Neither does a mutant's plan that expects another violation, which these checks would preempt.
 func checksPreconditions(p *plan.Plan, o Options) bool {
-	only := o.onlyInvariant()
+	only := cmp.Or(o.onlyInvariant(), expectedOfMutant(p))
 	testsOtherChecks := o.LedgerOff || o.Weakness != "" || only != "" && invariant.Find(only).Package != preconditionPackage
 	return !testsOtherChecks && !o.Costs && p.Variant == "" && !p.Lean && !o.skipsReplicationModel
 }

@@ -132,8 +132,18 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 // nor do loads and large clusters. Neither does a mutant's plan that expects another violation, which
 // these checks would preempt.
 func checksStorage(p *plan.Plan, o Options) bool {
-	expectsOther := p.Mutant != "" && p.Expect != "" && !slices.Contains(check.StorageInvariants, ReleasedName(p.Expect))
+	expected := expectedOfMutant(p)
+	expectsOther := expected != "" && !slices.Contains(check.StorageInvariants, expected)
 	return !o.LedgerOff && o.Weakness == "" && !expectsOther && p.Load == nil && !o.skipsReplicationModel
+}
+
+// expectedOfMutant returns the released name of the invariant that the plan expects its mutant to
+// violate, or "".
+func expectedOfMutant(p *plan.Plan) string {
+	if p.Mutant == "" || p.Expect == "" {
+		return ""
+	}
+	return ReleasedName(p.Expect)
 }
 
 // checksRestarts reports whether a run has the restart check. Runs that test other checks or measure
