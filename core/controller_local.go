@@ -94,8 +94,11 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 		})
 	}
 	// A waiter's response starts the next request of its connection. That request may change the
-	// metadata, so the records must be appended first.
+	// metadata, so the records must be appended first. It may also start a reassignment, for which this
+	// heartbeat is too old (rule S16).
+	wasAwaited := false
 	if isAccepted {
+		wasAwaited = l.b.controller.OnHeartbeat(m.BrokerId)
 		if facts := l.b.controller.ReportTiering(m); len(facts) > 0 {
 			l.b.appendRecords(facts, func(error) {})
 		}
@@ -115,7 +118,7 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 				"broker %d has corrupt replicas: moving the leadership of %d partitions", m.BrokerId, len(moves))
 			l.b.appendRecords(moves, func(error) {})
 		}
-		if l.b.controller.OnHeartbeat(m.BrokerId) || mayUnblock {
+		if wasAwaited || mayUnblock {
 			l.b.appendRecords(l.b.controller.CompleteReassignments(), func(error) {})
 		}
 		elections := l.b.controller.CompareLogs(l.b.env.Talk, m.BrokerId, summaries, l.b.env.Loop.Now(), l.b.sessions.timeout())
