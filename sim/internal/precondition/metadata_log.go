@@ -16,12 +16,14 @@ import (
 // metadataLogState is a process's metadata log after its last step.
 type metadataLogState struct {
 	log            *storage.Log // nil until it is opened
-	start, applied record.Offset
+	start, applied record.Offset // applied is at most the log end offset
 	wasCorrupt     bool // at any step
 }
 
 // checkMetadataFetch checks that a leader accepts only a fetch whose last record it has in the same
 // epoch. The follower appends after that record, and counts toward commits with all records up to it.
+// A node that looks for the leader may name the epoch of a later record, which is not durable yet. If the
+// leader has that epoch too, their logs match up to its start.
 func (p *Process) checkMetadataFetch(m *protocol.FetchRequest, response *protocol.FetchResponse) {
 	isOfMetadata := len(m.Topics) == 1 && m.Topics[0].TopicId == protocol.MetadataTopicID()
 	if !isOfMetadata || len(response.Responses) != 1 || len(response.Responses[0].Partitions) != 1 || len(m.Repair) > 0 {
@@ -34,7 +36,9 @@ func (p *Process) checkMetadataFetch(m *protocol.FetchRequest, response *protoco
 		return
 	}
 	epoch := log.Epochs().At(last)
-	if !p.require(unjustifiedQuorumStep, last < log.End() && int32(epoch) == fetch.LastFetchedEpoch) {
+	named, _ := log.Epochs().EndOf(record.LeaderEpoch(fetch.LastFetchedEpoch), log.End())
+	sharesLaterEpoch := named > epoch && int32(named) == fetch.LastFetchedEpoch
+	if !p.require(unjustifiedQuorumStep, last < log.End() && (int32(epoch) == fetch.LastFetchedEpoch || sharesLaterEpoch)) {
 		p.reportf(unjustifiedQuorumStep,
 			"accepts a fetch of node %d, whose metadata has epoch %d at offset %d; its own has epoch %d there, and ends at %d",
 			m.ReplicaState.ReplicaId, fetch.LastFetchedEpoch, last, epoch, log.End())
@@ -53,7 +57,7 @@ func (p *Process) checkMetadataStart() {
 	}
 	start := s.log.Start()
 	deletesApplied := s.start < start && start <= s.applied
-	s.start, s.applied, s.wasCorrupt = start, p.image().End, s.wasCorrupt || s.log.IsCorrupt()
+	s.start, s.applied, s.wasCorrupt = start, min(p.image().End, s.log.End()), s.wasCorrupt || s.log.IsCorrupt()
 	if !deletesApplied || s.wasCorrupt || p.broker.MayHaveLostBytes() {
 		return
 	}
