@@ -28,6 +28,15 @@ type checkpoint struct {
 	state diskformat.State
 }
 
+// covers reports whether the other checkpoint is this one or an older one. If a step after a checkpoint's
+// sync fails, the next attempt has the same number and a later state. The receiver may be nil.
+func (c *checkpoint) covers(other *diskformat.Checkpoint) bool {
+	if c == nil || other.Number != c.Number {
+		return c != nil && other.Number < c.Number
+	}
+	return other.Sequence == c.Sequence && bytes.Equal(other.State, c.State)
+}
+
 // readCheckpoint returns a checkpoint file's contents if they are intact. The next read reuses its State.
 func (m *Monitor) readCheckpoint(name string, v version) (diskformat.Checkpoint, bool) {
 	file := m.open(name, v)
@@ -63,7 +72,7 @@ func (m *Monitor) onCheckpointWritten(name string) {
 	if !isIntact && m.isDamaged { // the models may have missed a checkpoint
 		m.submitted, m.durable = nil, nil
 	}
-	if newest := m.checkpoints.newest; !isIntact || newest != nil && header.Number <= newest.Number {
+	if !isIntact || m.checkpoints.newest.covers(&header) {
 		return // the sync is that of new space, or of an increment before its header
 	}
 	header.State = bytes.Clone(header.State)
