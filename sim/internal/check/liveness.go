@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/metadata"
+	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/storage"
@@ -251,7 +252,7 @@ func (c *Liveness) PendingWritesDuringOutage(affects func(id int32) bool, produc
 // PendingGroupsDuringOutage is PendingGroups, except that groups are exempt if any partition is
 // leaderless or under min ISR, or remote records were unreadable during the last period.
 func (c *Liveness) PendingGroupsDuringOutage(period time.Duration) string {
-	minISR := c.env.Config().Int("min.insync.replicas")
+	minISR := c.env.MinISR(protocol.ConsumerOffsets.String())
 	isUnavailable := func(p *metadata.Partition) bool {
 		return p.Leader == metadata.NoLeader || len(p.ISR) < min(minISR, len(p.Replicas))
 	}
