@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"barnabas/core/task"
-	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
 	"barnabas/sim/ledger"
@@ -185,8 +184,7 @@ func (c *Objects) checkDeletion(b *view.Broker, o *ledger.Object) {
 	case i < 0:
 		c.env.reportInternalf("UnjustifiedObjectDeletion", "broker %d deletes an object that no start marker covers, of a topic that is not deleted (%s)",
 			subject.Node(b.ID), o.Name)
-	case c.env.Causes.Until(excuse.EarlyTimeout, b.Place()) >= markers[i].at: // it has run many times as fast
-	case c.env.Now().Sub(markers[i].at) < delay*9/10:
+	case b.MeasuredSince(markers[i].at, c.env.Now()) < delay*9/10:
 		c.env.reportInternalf("UnjustifiedObjectDeletion", "broker %d deletes an object before its start marker is %v old (%s)",
 			subject.Node(b.ID), delay, o.Name)
 	}

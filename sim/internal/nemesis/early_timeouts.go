@@ -6,6 +6,7 @@ import (
 	"barnabas/sim/internal/budget"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/view"
 )
 
 // EarlyTimeouts speeds up the monotonic clock of a process. To that process, its disk and all other nodes
@@ -42,6 +43,7 @@ func (f *EarlyTimeouts) inject(n *Nemesis, b *machine.Broker) {
 	}
 	n.Disrupted(b, machine.Paused, n.Now().Add(f.For))
 	b.Node.SpeedUpClock(f.Factor, f.For)
+	b.Speedups = append(b.Speedups, view.Speedup{Until: n.Now().Add(f.For), Gain: time.Duration(f.Factor-1) * f.For})
 	// The two ends of an idle connection now disagree on its age, so its next request would count as
 	// expired (rule T11), however much later it is sent.
 	b.IfStillRunning(f.For, func() {

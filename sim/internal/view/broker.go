@@ -2,6 +2,7 @@ package view
 
 import (
 	"slices"
+	"time"
 
 	"barnabas/core/assert"
 	"barnabas/core/config"
@@ -36,6 +37,8 @@ type Broker struct {
 	IsZombie  bool         // another machine has replaced it
 
 	IsHeldAsSlow bool // it has given way because of an injected slow disk, and need not have returned yet
+
+	Speedups []Speedup // of its monotonic clock
 
 	PausedUntil task.Instant         // when the latest pause ends
 	Formatted   bool                 // the broker has been ready before, so its log directory exists
@@ -163,3 +166,21 @@ func (b *Broker) TopicConfig(image *metadata.Image, topic string) config.TopicSe
 
 // Place returns the broker's place in the table of causes.
 func (b *Broker) Place() excuse.Place { return excuse.Place{Broker: b.ID} }
+
+// Speedup is a period in which a monotonic clock runs fast.
+type Speedup struct {
+	Until task.Instant
+	Gain  time.Duration
+}
+
+// MeasuredSince returns the most time that the broker's monotonic clock can have measured between two
+// instants.
+func (b *Broker) MeasuredSince(from, now task.Instant) time.Duration {
+	measured := now.Sub(from)
+	for _, s := range b.Speedups {
+		if s.Until > from {
+			measured += s.Gain
+		}
+	}
+	return measured
+}
