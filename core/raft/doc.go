@@ -129,5 +129,5 @@
 //
 // A node fetches corrupt or missing parts of __cluster_metadata-0 from the voters, even while they
 // have no leader. If they have trimmed those records, or the node has no intact snapshot, it takes
-// a snapshot from the leader. A start waits for this, without voting. A sole voter exits instead.
+// a snapshot from any voter. A start waits for this, without voting. A sole voter exits instead.
 package raft

@@ -18,8 +18,9 @@ import (
 // way.
 //
 // An index is therefore a function of the segment's batches, the interval, and whether it is
-// sealed, and does not depend on broker restarts. Kafka's indexes can differ, because Kafka
-// restarts the interval at each startup and adds a time index entry at each shutdown.
+// sealed. It depends on broker restarts only if a rebuild has to widen the interval to stay within
+// the size limit. Kafka's indexes can differ, because Kafka restarts the interval at each startup
+// and adds a time index entry at each shutdown.
 //
 // Entries are stored in their file format, so they hold no pointers and need no encoding.
 type Index struct {

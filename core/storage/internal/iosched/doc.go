@@ -28,7 +28,8 @@
 //   - A sync cannot be split. Under durability=replicated it flushes a second of a log's appends, and
 //     a transaction's or a vote's sync may wait behind several of those.
 //   - A checkpoint journals the appends of a catch-up that are not written yet, as commits. So does a
-//     directory that has never had a large append, for one fetch response.
+//     directory that has never had a large append, for one fetch response, and one whose pending
+//     large appends exceed one and a half journal segments, as in a catch-up from three leaders.
 //   - From 256 MiB/s on, a large range that is read repeatedly is fetched in whole huge pages. A small
 //     read of such a page can start one read-ahead, which is counted but not scheduled. sendfile can
 //     start one if read_ahead_kb exceeds 8192.
