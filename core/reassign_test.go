@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/core/wire"
 	"barnabas/fuzz/sample"
 )
 
@@ -201,5 +202,35 @@ func TestMovesUnderFaults(t *testing.T) {
 	}
 	if t.Logf("%d records, %d reassignments", total, changed); total < 20*int(seeds) || changed < int(seeds) {
 		t.Errorf("only %d records were acknowledged, and %d reassignments completed", total, changed)
+	}
+}
+
+// A quota change waits for the heartbeats of all brokers, and the next request of its connection starts
+// within the last one. That heartbeat does not show that its sender has survived the request (rule S16).
+func TestReassignmentNeedsALaterHeartbeatThanTheOneThatStartsIt(t *testing.T) {
+	c := newCluster(t, 1, 3)
+	c.awaitAllReady()
+	controller := c.activeController()
+	remaining := c.nodes[controller.id%3]
+	c.createAssigned("t", remaining.id, controller.id)
+	quotas := &protocol.AlterClientQuotasRequest{Entries: []protocol.AlterClientQuotasRequestEntryData{{
+		Entity: []protocol.AlterClientQuotasRequestEntityData{{EntityType: "client-id", EntityName: protocol.String("other")}},
+		Ops:    []protocol.OpData{{Key: "producer_byte_rate", Value: 1000}},
+	}}}
+	peer := wire.NewPeer(c.env, c.Network.HostOf(controller.machine.Node)+":9092", "client", 1<<20)
+	isStarted := false
+	c.advance(time.Second)
+	remaining.machine.Node.Pause() // so that its heartbeat is the last one
+	c.client.Do(func() {
+		peer.Send(quotas, 1, time.Minute).Then(func(*wire.Reply, error) { remaining.machine.Node.Pause() })
+		peer.Send(protocoltest.Reassign("t", 0, []int32{remaining.id}, time.Minute), 0, time.Minute).
+			Then(func(*wire.Reply, error) { isStarted = true })
+	})
+	c.advance(100 * time.Millisecond)
+	remaining.machine.Node.Resume()
+	c.wait("the reassignment starts", func() bool { return isStarted })
+	c.advance(100 * time.Millisecond)
+	if p := controller.partition("t"); !slices.Equal(p.Removing, []int32{controller.id}) {
+		t.Errorf("got replicas %v and removing replicas %v, want broker %d to wait for its removal", p.Replicas, p.Removing, controller.id)
 	}
 }
