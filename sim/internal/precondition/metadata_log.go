@@ -15,9 +15,9 @@ import (
 
 // metadataLogState is a process's metadata log after its last step.
 type metadataLogState struct {
-	log            *storage.Log // nil until it is opened
+	log            *storage.Log  // nil until it is opened
 	start, applied record.Offset // applied is at most the log end offset
-	wasCorrupt     bool // at any step
+	wasCorrupt     bool          // at any step
 }
 
 // checkMetadataFetch checks that a leader accepts only a fetch whose last record it has in the same
