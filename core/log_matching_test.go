@@ -18,7 +18,8 @@ import (
 func newPurgeCluster(t *testing.T) (c *cluster, leader, follower *node) {
 	c = newNodes(t, 1, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"},
 		config.Pair{Name: "log.cleaner.backoff.ms", Value: "100"}, config.Pair{Name: "scrub.bytes.per.second", Value: "0"},
-		config.Pair{Name: "replica.lag.time.max.ms", Value: "2000"}, config.Pair{Name: "min.insync.replicas", Value: "1"})
+		config.Pair{Name: "replica.lag.time.max.ms", Value: "2000"}, config.Pair{Name: "min.insync.replicas", Value: "1"},
+		config.Pair{Name: "log.retention.check.interval.ms", Value: "200"}) // which advances a silent follower's clock
 	for _, n := range c.nodes {
 		if n.id > 1 {
 			n.setConfig("process.roles", "broker")
