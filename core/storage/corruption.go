@@ -73,5 +73,6 @@ func (l *Log) markCorrupt(base, end record.Offset, reason string) {
 // addCorruptRange inserts a range and merges it with those that it overlaps or touches.
 func (l *Log) addCorruptRange(d corrupt.Range) {
 	l.corrupt = l.corrupt.With(d)
+	l.indexer().dropCorruptSamples()
 	l.directory.readCache.invalidate(l.Number)
 }

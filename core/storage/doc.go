@@ -330,7 +330,8 @@
 // below the HW to the index files, and records their checksums. After a restart, only the batches
 // after this prefix are read to rebuild the index. A truncation below the HW discards the prefix.
 // It is never synced, and a failure to write it is ignored. Why: a follower's read, and with it
-// acks=all producers, would wait for a scan of up to 1 GiB.
+// acks=all producers, would wait for a scan of up to 1 GiB. Of this prefix, and of a sealed segment's
+// index, memory holds only a sample, unless the segment is corrupt. Sealing reads the prefix back.
 //
 // Rule J20. A checkpoint costs what has changed. Once the state exceeds a quarter of
 // journal.checkpoint.bytes, a checkpoint appends the changed logs, with only their changed

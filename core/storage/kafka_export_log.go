@@ -190,7 +190,7 @@ func (ex logExporter) exportIndex(t *task.Task, s *logSegment) error {
 		s.index = newIndex(s.base, &l.config)
 		s.index.Append(max(s.maxTimestampOffset, s.base), 0, s.maxTimestamp)
 	}
-	_, err := l.indexer().write(t, s, true)
+	_, err := l.indexer().write(t, s)
 	if errors.Is(err, errStale) {
 		return fmt.Errorf("%w: %s is corrupt", errNotExportable, l.dir.segmentPath(s))
 	}

@@ -137,8 +137,9 @@ func checkSegments(t *testing.T, r *harness, l *Log) {
 			p, at = p[h.Length:], at+h.Length
 		}
 		want.Seal()
-		if indexSumsOf(&x) != indexSumsOf(&want) || at != int(s.size) {
-			t.Errorf("%s: %d bytes of %d, index %+v, want %+v", name, at, s.size, indexSumsOf(&x), indexSumsOf(&want))
+		got, wanted := indexSumsOf(&segmentIndex{Index: x}), indexSumsOf(&segmentIndex{Index: want})
+		if got != wanted || at != int(s.size) {
+			t.Errorf("%s: %d bytes of %d, index %+v, want %+v", name, at, s.size, got, wanted)
 		}
 	}
 }

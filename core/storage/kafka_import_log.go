@@ -212,12 +212,13 @@ func (li logImporter) importIndex(t *task.Task, s *logSegment) error {
 	if err != nil {
 		return nil //nolint:nilerr // indexes are derived data and are rebuilt
 	}
-	if s.index = &x; s.sealed {
+	s.index = &segmentIndex{Index: x, interval: l.config.IndexIntervalBytes}
+	if s.sealed {
 		if err := x.CheckBounds(s.end, s.size); err != nil {
 			s.index = nil
 			return nil //nolint:nilerr // indexes are derived data and are rebuilt
 		}
-		s.indexSums = indexSumsOf(&x)
+		s.indexSums = indexSumsOf(s.index)
 	}
 	return nil
 }

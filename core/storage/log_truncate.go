@@ -246,8 +246,8 @@ func (s *logSegment) truncate(cutoff record.Offset, position uint32) {
 	s.sealed, s.mustRoll, s.indexSums = false, false, indexSums{}
 }
 
-// truncate shortens the segment's index, or drops it if the batches needed to restore its
-// state are not in the tail.
+// truncate shortens the segment's index, or drops it if the truncation reaches its sample or the
+// batches needed to restore its state are not in the tail.
 func (ix logIndexer) truncate(s *logSegment) {
 	l := ix.log
 	if s.size == 0 {
@@ -256,9 +256,9 @@ func (ix logIndexer) truncate(s *logSegment) {
 	if s.index == nil || s.size == 0 {
 		return
 	}
-	s.index.Truncate(s.end)
+	isUsable := s.index.truncate(s.end)
 	i := sort.Search(len(l.tail), func(i int) bool { return l.tail[i].base >= s.base })
-	if i == len(l.tail) || l.tail[i].position > s.index.Resume() {
+	if !isUsable || i == len(l.tail) || l.tail[i].position > s.index.Resume() {
 		s.index = nil
 		return
 	}

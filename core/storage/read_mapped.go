@@ -120,7 +120,7 @@ func (sc *scanner) seekRange(t *task.Task, offset record.Offset, isPositioned bo
 		ends = rangeEnds(x, position, size, spacing)
 	}
 	if s.index != nil {
-		inspect(s.index)
+		inspect(&s.index.Index)
 	} else if !l.indexer().withMapped(t, s, inspect) {
 		return nil
 	}

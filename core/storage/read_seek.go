@@ -63,7 +63,7 @@ func (sc *scanner) seekBatch(t *task.Task, offset record.Offset) error {
 		}
 	}
 	sc.seek(offset)
-	return sc.skipToEntry(t, entryAfter(s.index, offset), offset)
+	return sc.skipToEntry(t, entryAfter(&s.index.Index, offset), offset)
 }
 
 // entryAfter returns the first index entry whose last offset is above the given one, or the zero
@@ -80,7 +80,11 @@ func entryAfter(x *segment.Index, offset record.Offset) segment.Entry {
 // index lacks base offsets, so a lookup usually returns the batch before, which may be large. It
 // returns an I/O error or errStale.
 func (sc *scanner) skipToEntry(t *task.Task, e segment.Entry, offset record.Offset) error {
-	if e.Position <= sc.position+uint32(sc.readSize/wastedReadDivisor) || e.Position >= sc.limit() {
+	near := uint32(sc.readSize / wastedReadDivisor)
+	if x := sc.segment.index; x != nil && x.isSampled() { // the offset is rarely in the batch of a sampled entry
+		near = max(near, sc.log.indexer().sampleSpacing())
+	}
+	if e.Position <= sc.position+near || e.Position >= sc.limit() {
 		return nil
 	}
 	probe := scanner{guard: sc.guard, segment: sc.segment, position: e.Position}

@@ -9,7 +9,6 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
 
@@ -75,13 +74,13 @@ type logSegment struct {
 	mayHaveGaps       bool   // compacted by another program, so there may be offset gaps between batches
 	replacedTimestamp int64  // retentionTimestamp of the segments it replaced, or 0; it expires as they would have
 
-	index            *segment.Index // nil if not loaded
-	indexSums        indexSums      // checksums of the index files, once sealed; before that, of their prefix
-	sealed           bool           // the segment's files are complete, trimmed, indexed and durable
-	mustRoll         bool           // the next append starts a new segment, see RollIfDue
-	fileExists       bool           // the .log file has been created
-	unsynced         bool           // the segment's file has unsynced writes
-	dirtyInPageCache bool           // some of those writes went to the page cache
+	index            *segmentIndex // nil if not loaded
+	indexSums        indexSums     // checksums of the index files, once sealed; before that, of their prefix
+	sealed           bool          // the segment's files are complete, trimmed, indexed and durable
+	mustRoll         bool          // the next append starts a new segment, see RollIfDue
+	fileExists       bool          // the .log file has been created
+	unsynced         bool          // the segment's file has unsynced writes
+	dirtyInPageCache bool          // some of those writes went to the page cache
 
 	viewsInFlight int // ranges of the file that are being mapped, and must not be written meanwhile
 
@@ -101,7 +100,7 @@ func newSegment(base record.Offset, c *LogConfig) *logSegment {
 	return s
 }
 
-func newIndex(base record.Offset, c *LogConfig) *segment.Index { return newIndexFor(base, 0, c) }
+func newIndex(base record.Offset, c *LogConfig) *segmentIndex { return newIndexFor(base, 0, c) }
 
 // add appends a batch to the segment's metadata.
 func (s *logSegment) add(b *batchInfo) {

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"slices"
 
 	"barnabas/core/env"
 	"barnabas/core/record"
@@ -15,7 +16,8 @@ type logIndexer struct{ log *Log }
 func (l *Log) indexer() logIndexer { return logIndexer{l} }
 
 // ensure loads the segment's index from its files if they match their checksums, and builds
-// whatever they lack from the batches, verifying each. It returns an I/O error or errStale.
+// whatever they lack from the batches, verifying each. The index may be sampled (see segmentIndex).
+// It returns an I/O error or errStale.
 func (ix logIndexer) ensure(t *task.Task, s *logSegment) error {
 	g := ix.log.guard()
 	for s.index == nil && s.loadingIndex { // a rebuild reads the whole segment, so concurrent readers share one
@@ -38,16 +40,32 @@ func (ix logIndexer) ensure(t *task.Task, s *logSegment) error {
 	return err
 }
 
-// load reads or rebuilds the index. It returns the same errors as logIndexer.ensure.
+// load builds the index, and keeps a sample of the entries that need not stay in memory. It returns
+// the same errors as logIndexer.ensure.
 func (ix logIndexer) load(t *task.Task, s *logSegment, g guard) error {
-	l := ix.log
-	x, ok, err := ix.read(t, s)
-	if err != nil {
+	x, saved, err := ix.build(t, s, g)
+	if err != nil || s.index != nil {
 		return err
 	}
-	if g.isChanged() {
-		return errStale
+	if s.sealed && saved == (indexSums{}) { // a rebuilt index serves only lookups
+		saved = indexSumsOf(x)
 	}
+	s.index = x
+	ix.sample(s, saved)
+	return nil
+}
+
+// build reads or rebuilds the whole index. saved describes the entries that came from the index
+// files. It returns the same errors as logIndexer.ensure.
+func (ix logIndexer) build(t *task.Task, s *logSegment, g guard) (x *segmentIndex, saved indexSums, err error) {
+	l := ix.log
+	if x, saved, err = ix.read(t, s); err != nil {
+		return nil, saved, err
+	}
+	if g.isChanged() {
+		return nil, saved, errStale
+	}
+	ok := x != nil
 	if ok {
 		l.directory.env.Probe.Sometimes(env.ProbeIndexLoaded)
 	} else if x = newIndexFor(s.base, int64(s.size), &l.config); !s.sealed && s.indexSums != (indexSums{}) {
@@ -59,16 +77,13 @@ func (ix logIndexer) load(t *task.Task, s *logSegment, g guard) error {
 	}
 	if !ok || !s.sealed {
 		if err := ix.complete(t, s, x, g); err != nil {
-			return err
+			return nil, saved, err
 		}
 	}
 	if g.isChanged() || l.segments.withBase(s.base) != s {
-		return errStale
+		return nil, saved, errStale
 	}
-	if s.index == nil {
-		s.index = x
-	}
-	return nil
+	return x, saved, nil
 }
 
 // activeTailBatch returns the tail batch that contains the offset, if s is the active segment and
@@ -82,45 +97,54 @@ func (ix logIndexer) activeTailBatch(s *logSegment, offset record.Offset) *batch
 	return &l.tail[i]
 }
 
-// read reads a segment's index files, or their prefix if it is not sealed. ok is false if they
+// read reads a segment's index files, or their prefix if it is not sealed. The index is nil if they
 // are missing or fail their checksums, which loses nothing because indexes are derived data.
-func (ix logIndexer) read(t *task.Task, s *logSegment) (x *segment.Index, ok bool, err error) {
-	l, want := ix.log, s.indexSums
+func (ix logIndexer) read(t *task.Task, s *logSegment) (*segmentIndex, indexSums, error) {
+	l, want, isPrefix := ix.log, s.indexSums, !s.sealed
 	if want == (indexSums{}) || s.sealed && l.writeback.fileBytes(s) < s.size {
-		return nil, false, nil
+		return nil, indexSums{}, nil
 	}
-	var parts [2][]byte
+	if isPrefix {
+		want = want.asPrefix()
+	}
+	parts, ok, err := ix.readFiles(t, s, want, isPrefix)
+	if !ok {
+		return nil, indexSums{}, err
+	}
+	interval := l.config.indexIntervalFor(int64(s.size))
+	parsed, err := segment.ParseIndex(s.base, interval, parts[0], parts[1])
+	if err != nil {
+		return nil, indexSums{}, nil //nolint:nilerr // the index is rebuilt
+	}
+	return &segmentIndex{Index: parsed, interval: interval}, want, nil
+}
+
+// readFiles returns the contents of the offset and time index files, or only their wanted prefix. ok
+// is false if they are missing or fail their checksums.
+func (ix logIndexer) readFiles(
+	t *task.Task, s *logSegment, want indexSums, isPrefix bool,
+) (parts [2][]byte, ok bool, err error) {
+	l := ix.log
 	for i, kind := range []segment.Kind{segment.OffsetIndex, segment.TimeIndex} {
 		p, err := l.directory.readWholeFile(t, l.dir.filePath(s, kind), l.config.IndexBytesMax+1<<20)
 		if errors.Is(err, env.ErrNotExist) || errors.Is(err, env.ErrIO) || errors.Is(err, errTooLarge) {
-			return nil, false, nil
+			return parts, false, nil
 		}
 		if err != nil {
-			return nil, false, err
+			return parts, false, err
 		}
 		parts[i] = p
 	}
-	if !s.sealed {
-		want = want.asPrefix()
+	if isPrefix {
 		parts[0] = parts[0][:min(len(parts[0]), int(want.offsetEntries)*segment.EntryBytes)]
 		parts[1] = parts[1][:min(len(parts[1]), int(want.timeEntries)*segment.TimeEntryBytes)]
 	}
-	parsed, err := segment.ParseIndex(s.base, l.config.indexIntervalFor(int64(s.size)), parts[0], parts[1])
-	if err != nil || indexSumsOf(&parsed) != want {
-		return nil, false, nil //nolint:nilerr // the index is rebuilt
-	}
-	return &parsed, true, nil
-}
-
-func indexSumsOf(x *segment.Index) indexSums {
-	offsets, times := x.Len()
-	offsetSum, timeSum := x.Sums()
-	return indexSums{uint32(offsets), uint32(times), offsetSum, timeSum}
+	return parts, indexSums{}.extend(parts[0], parts[1]) == want, nil
 }
 
 // complete adds the batches from the index's last entry on, first those in the segment file
 // and then those of the tail.
-func (ix logIndexer) complete(t *task.Task, s *logSegment, x *segment.Index, g guard) error {
+func (ix logIndexer) complete(t *task.Task, s *logSegment, x *segmentIndex, g guard) error {
 	l := ix.log
 	l.directory.env.Probe.Sometimes(env.ProbeIndexRebuilt)
 	sc := &scanner{guard: g, segment: s, readSize: l.scanBytes()}
@@ -152,18 +176,45 @@ func (ix logIndexer) complete(t *task.Task, s *logSegment, x *segment.Index, g g
 	return nil
 }
 
-// write writes the segment's index files, and syncs them unless an export defers that. It
-// returns an I/O error or errStale.
-func (ix logIndexer) write(t *task.Task, s *logSegment, sealed bool) (indexSums, error) {
-	l := ix.log
+// sealedBytes returns the contents of the index files for the segment as it is now. The entries that
+// a sample omits come from the files or, if those fail their checksums, from the batches. It returns
+// an I/O error or errStale.
+func (ix logIndexer) sealedBytes(t *task.Task, s *logSegment) (offsets, times []byte, err error) {
 	if err := ix.ensure(t, s); err != nil {
+		return nil, nil, err
+	}
+	// The entries are copied before the next wait, during which the index may be dropped.
+	x, g := s.index, ix.log.guard()
+	x.Seal()
+	if offsets, times = x.bytesFrom(x.sampled); !x.isSampled() {
+		return offsets, times, nil
+	}
+	parts, ok, err := ix.readFiles(t, s, x.sampled, true)
+	switch {
+	case g.isChanged():
+		return nil, nil, errStale
+	case err != nil:
+		return nil, nil, err
+	case ok:
+		return slices.Concat(parts[0], offsets), slices.Concat(parts[1], times), nil
+	}
+	s.index = nil
+	if x, _, err = ix.build(t, s, g); err != nil {
+		return nil, nil, err
+	}
+	x.Seal()
+	return x.OffsetBytes(0), x.TimeBytes(0), nil
+}
+
+// write seals the segment's index and writes its files, and syncs them unless an export defers that.
+// It returns an I/O error or errStale.
+func (ix logIndexer) write(t *task.Task, s *logSegment) (indexSums, error) {
+	l := ix.log
+	offsets, times, err := ix.sealedBytes(t, s)
+	if err != nil {
 		return indexSums{}, err
 	}
-	if sealed {
-		s.index.Seal()
-	}
-	sums := indexSumsOf(s.index)
-	offsets, times := s.index.OffsetBytes(0), s.index.TimeBytes(0)
+	sums := indexSums{}.extend(offsets, times)
 	write := l.directory.writeWholeFile
 	if l.directory.deferred.exporting && !s.sealed { // the next export would trust the files of a sealed segment
 		write = l.directory.createUnsynced

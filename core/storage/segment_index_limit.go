@@ -33,14 +33,14 @@ func (c *LogConfig) indexIntervalFor(bytes int64) int {
 }
 
 // newIndexFor returns an empty index for that many stored bytes.
-func newIndexFor(base record.Offset, bytes int64, c *LogConfig) *segment.Index {
-	x := segment.NewIndex(base, c.indexIntervalFor(bytes))
-	return &x
+func newIndexFor(base record.Offset, bytes int64, c *LogConfig) *segmentIndex {
+	interval := c.indexIntervalFor(bytes)
+	return &segmentIndex{Index: segment.NewIndex(base, interval), interval: interval}
 }
 
 // addStored indexes a stored batch. In a full index, the batch counts only toward the max timestamp,
 // and lookups scan from the last entry.
-func (ix logIndexer) addStored(x *segment.Index, last record.Offset, position uint32, maxTimestamp int64) {
+func (ix logIndexer) addStored(x *segmentIndex, last record.Offset, position uint32, maxTimestamp int64) {
 	if x.Full(ix.log.config.IndexBytesMax) {
 		position = x.Resume() // within the interval, so there is no new entry
 	}

@@ -35,8 +35,8 @@ func (ix logIndexer) queuePrefix(s *logSegment, b *batchInfo) {
 	w.indexQueue = append(w.indexQueue, l)
 }
 
-// extendIndexPrefixes extends the index prefixes of the queued logs. A prefix only saves time, so a
-// failure to extend it is ignored.
+// extendIndexPrefixes extends the index prefixes of the queued logs. A prefix only saves time and
+// memory, so a failure to extend it is ignored.
 func (d *Directory) extendIndexPrefixes(t *task.Task) {
 	logs := d.writeback.indexQueue
 	d.writeback.indexQueue = nil
@@ -64,17 +64,23 @@ func (ix logIndexer) extendPrefix(t *task.Task, s *logSegment) error {
 	}
 	d.trash.pinDir(l.Name)
 	defer d.trash.unpinDir(l.Name)
-	prefix, old := *s.index, s.indexSums
+	x := s.index
+	prefix, old := *x, s.indexSums
 	end := min(l.offsets.HighWatermark(), l.offsets.SyncedEnd())
 	if mutant.On(planted.IndexPrefixUncommitted) {
 		end = l.offsets.SyncedEnd()
 	}
-	prefix.Truncate(max(end, s.base))
+	if !prefix.truncate(max(end, s.base)) {
+		return nil
+	}
 	sums := indexSumsOf(&prefix)
 	if sums.offsetEntries <= old.offsetEntries || sums.timeEntries < old.timeEntries {
 		return nil
 	}
-	offsets, times := prefix.OffsetBytes(int(old.offsetEntries)), prefix.TimeBytes(int(old.timeEntries))
+	// A truncation may have discarded the prefix, but left the sampled entries in the files.
+	old.offsetEntries = max(old.offsetEntries, x.sampled.offsetEntries)
+	old.timeEntries = max(old.timeEntries, x.sampled.timeEntries)
+	offsets, times := prefix.bytesFrom(old)
 	err := d.writeIndexEntries(t, l.dir.filePath(s, segment.OffsetIndex), offsets, old.offsetEntries*segment.EntryBytes)
 	if err == nil {
 		err = d.writeIndexEntries(t, l.dir.filePath(s, segment.TimeIndex), times, old.timeEntries*segment.TimeEntryBytes)
@@ -82,6 +88,9 @@ func (ix logIndexer) extendPrefix(t *task.Task, s *logSegment) error {
 	if err == nil && !g.isStale() {
 		s.indexSums = sums.asPrefix()
 		l.markChanged()
+		if s.index == x { // not dropped during the writes
+			ix.sample(s, sums)
+		}
 	}
 	return err
 }

@@ -227,7 +227,7 @@ func (sy *logSyncer) sealIfClosed(t *task.Task, s *logSegment, closed bool, g gu
 	if !closed || g.isStale() {
 		return nil
 	}
-	sums, err := l.indexer().write(t, s, true)
+	sums, err := l.indexer().write(t, s)
 	if err != nil {
 		return err
 	}
