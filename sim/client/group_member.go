@@ -334,7 +334,7 @@ func (m *Member) consume(t *task.Task) {
 	if !behind {
 		return
 	}
-	if m.plan.CommitEvery > 0 || m.client.Random(3, streamCommit, m.plan.ID, m.commits) > 0 {
+	if m.plan.CommitEvery > 0 || mustCatchUp || m.client.Random(3, streamCommit, m.plan.ID, m.commits) > 0 {
 		m.commit(t)
 		m.nextCommitAt = m.client.Now().Add(m.plan.CommitEvery)
 		if m.plan.Expires > 0 {
