@@ -9,8 +9,10 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/sim/internal/peek"
+	"barnabas/sim/internal/planinfo"
 	"barnabas/sim/internal/subject"
 	"barnabas/sim/internal/view"
+	"barnabas/sim/plan"
 )
 
 // RestTimeout is how long an idle cluster may take to come to rest. It exceeds the five minutes after
@@ -56,12 +58,14 @@ func (c *Rest) findPartition() string {
 }
 
 // regainsLeaderships reports whether the controller must run the broker's preferred elections within
-// RestTimeout. After a handover that takes an hour (rule S30).
+// RestTimeout. After a handover that takes an hour (rule S30). The active controller's own configs apply,
+// and any node may have had that role.
 func (c *Rest) regainsLeaderships(id int32) bool {
-	configs := c.env.Config()
-	interval := time.Duration(configs.Int("leader.imbalance.check.interval.seconds")) * time.Second
-	isHeld := c.env.AnyBroker(func(b *view.Broker) bool { return slices.Contains(peek.HandoverHolds(b.Process), id) })
-	return configs.Bool("auto.leader.rebalance.enable") && interval < RestTimeout && !isHeld
+	return !c.env.AnyBroker(func(b *view.Broker) bool {
+		interval := time.Duration(b.Config.Int("leader.imbalance.check.interval.seconds")) * time.Second
+		isHeld := slices.Contains(peek.HandoverHolds(b.Process), id)
+		return !b.Config.Bool("auto.leader.rebalance.enable") || interval >= RestTimeout || isHeld
+	})
 }
 
 // findConfig describes configs, such as throttles, that have outlived their topic.
@@ -83,10 +87,22 @@ func (c *Rest) findBlocked(b *view.Broker) string {
 	if registered := c.garbage.image().Brokers.At(b.ID); registered != nil && (registered.Fenced || registered.Stopping) {
 		return c.env.Subjects.Sprintf("broker %d is running, but is fenced or marked as stopping", subject.Node(b.ID))
 	}
-	if all := peek.Blocked(b.Process); len(all) > 0 {
-		return c.env.Subjects.Sprintf("broker %d is in the state %s: %s", subject.Node(b.ID), all[0].State, all[0].Cause)
+	for _, blocked := range peek.Blocked(b.Process) {
+		if blocked.State != "cleanup" || !c.haveDifferentCleanupConfigs() {
+			return c.env.Subjects.Sprintf("broker %d is in the state %s: %s", subject.Node(b.ID), blocked.State, blocked.Cause)
+		}
 	}
 	return ""
+}
+
+// haveDifferentCleanupConfigs reports whether the plan gives a node its own limit of retention or
+// compaction. The brokers then hold back their cleanup for good (rule S28).
+func (c *Rest) haveDifferentCleanupConfigs() bool {
+	return slices.ContainsFunc(c.env.Plan.Settings, func(s plan.Setting) bool {
+		node, name := planinfo.SplitNodeConfig(s.Name)
+		isLimit := strings.Contains(name, "retention") || strings.Contains(name, "compaction.lag") || name == "log.cleanup.policy"
+		return node != 0 && isLimit
+	})
 }
 
 // findThrottle describes a replica whose replication throttle differs from its topic's configs.
