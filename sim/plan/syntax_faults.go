@@ -42,7 +42,7 @@ var faultMeanings = [numKinds]string{
 	Readdress:     "Restarts the broker with another inter-broker address.",
 	Disconnect:    "A client sends fetches, reads no response, and disconnects.",
 	Store:         "Some requests to the object store have this fault; see go doc barnabas/sim/simstore.Effect.",
-	Tier:          "Changes the topic's tiered storage configs.",
+	Tier:          "Changes the topic's tiered storage configs. It has no effect unless the plan sets remote.log.storage.url, and neither has store.",
 	DamageReplica: "Corrupts, truncates or removes a file of a node in a cluster.",
 	Unclean:       "A replica falls behind, the ISR is killed, and an unclean election follows. With deposed, that replica is an isolated leader, whose log diverges.",
 	Downgrade:     "Restarts the broker without the protocol extensions that the release, by default 0.4, lacks.",

@@ -43,10 +43,12 @@ func TestIncompleteRunIsReported(t *testing.T) {
 
 func TestAnImpossiblePlanIsAnError(t *testing.T) {
 	valid := oneBroker + producer + member
+	const transactor = "client 2 fetch-version 13\n transactor 0 timeout 5s\n  deal 1 1s commit\n"
 	for want, text := range map[string]string{
 		"factor=2 exceeds the number of brokers, 1": valid + "set default.replication.factor 2\n",
 		"message.max.bytes is 100":                  valid + "set message.max.bytes 100\n",
 		"compacted topic":                           valid + "set log.cleanup.policy compact\n",
+		"have no keys":                              oneBroker + transactor + "set log.cleanup.policy compact\n",
 		"can crash":                                 valid + " deletion topic orders\n crash at 1s down 1s\n",
 		"Produce version: got 99":                   strings.Replace(valid, " version 9", " version 99", 1),
 		"for zstd":                                  strings.Replace(valid, " version 9", " version 3 codec zstd", 1),

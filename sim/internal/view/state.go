@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/metadata"
+	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
 	"barnabas/core/storage"
@@ -170,8 +171,14 @@ func (s *State) IsRewound(b *Broker) bool { return s.Rewound != nil && s.Rewound
 // HasDamagedDirectory reports whether the node has not recovered from a DirectoryDamage yet.
 func (s *State) HasDamagedDirectory(b *Broker) bool { return s.IsRewound(b) && s.Rewound.Damage != nil }
 
-// DescribeReplicas describes the state of every replica, for the detail of a violation.
-func (s *State) DescribeReplicas() string { return s.describe(func(*storage.Log) bool { return true }) }
+// DescribeReplicas describes the state of the replicas, for the detail of a violation. It omits the many
+// empty ones of internal topics.
+func (s *State) DescribeReplicas() string {
+	return s.describe(func(log *storage.Log) bool {
+		topic := log.Name[:max(strings.LastIndexByte(log.Name, '-'), 0)]
+		return log.End() > 0 || !protocol.IsInternal(topic)
+	})
+}
 
 // DescribePartition is DescribeReplicas for one partition.
 func (s *State) DescribePartition(topic string, index int32) string {
