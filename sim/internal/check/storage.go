@@ -74,6 +74,7 @@ func (c *Storage) monitorOf(b *view.Broker) *diskmodel.Monitor {
 	if d.isDamaged {
 		d.monitor.ExemptAll()
 	}
+	d.monitor.DamagedCopies = b.DamagedCopies
 	return d.monitor
 }
 

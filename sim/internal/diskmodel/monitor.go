@@ -61,6 +61,8 @@ type Options struct {
 	HasFalseSyncs func() bool
 	// MayWaiveCopies means that quarantine.max.bytes is so low that an operator may have to waive a copy.
 	MayWaiveCopies bool
+	// DamagedCopies names the quarantine files that a fault has hit, so that only their names can be checked.
+	DamagedCopies []string
 	// IsReplicated means that the process has durability=replicated.
 	IsReplicated bool
 	// BacklogAge is the time within which the writeback of a batch must begin.

@@ -17,6 +17,9 @@ func (m *Monitor) checkSetAside(l *Log, end int64) {
 		return
 	}
 	ofLog := fmt.Sprintf("-%x-%d-", l.Topic, l.Partition)
+	if slices.ContainsFunc(m.DamagedCopies, func(name string) bool { return namesOffsets(name, ofLog, from, l.End) }) {
+		return
+	}
 	for _, path := range m.Disk.PeekFiles() {
 		name := strings.TrimPrefix(path, m.Dir+"/")
 		if strings.HasPrefix(name, "quarantine-") && strings.Contains(name, ofLog) && m.hasOffsets(name, from, l.End) {
@@ -24,6 +27,14 @@ func (m *Monitor) checkSetAside(l *Log, end int64) {
 		}
 	}
 	m.reportf(NotSetAside, "offsets %d to %d of %s are truncated, but no durable quarantine file has them", from, l.End-1, l.Name)
+}
+
+// namesOffsets reports whether a quarantine file's name has the log, and a range that includes the offsets.
+func namesOffsets(name, ofLog string, from, to int64) bool {
+	_, rest, _ := strings.Cut(name, ofLog)
+	var base, end int64
+	_, err := fmt.Sscanf(rest, "%d-%d", &base, &end)
+	return err == nil && base <= from && to <= end
 }
 
 // hasOffsets reports whether a durable file has intact batches from one offset to another.

@@ -108,6 +108,9 @@ func (f *FileDamage) damageRandomFile(n *Nemesis, b *machine.Broker, choose func
 		return cmp.Or(reason, noTarget)
 	}
 	target.record(n)
+	if view.KindOfFile(target.file) == "quarantine" {
+		b.DamagedCopies = append(b.DamagedCopies, path.Base(target.file))
+	}
 	if damage != nil {
 		n.TraceFault(f.ofDisk("has damage (%s) in offsets %d to %d of %s", f.Damage, damage.From, damage.To-1, damage.Name))
 		n.checks.Repair.Track(damage)

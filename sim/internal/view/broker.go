@@ -61,6 +61,7 @@ type Broker struct {
 	LostSyncedData       bool     // a power loss dropped more than the unsynced tail
 	WasCorrupted         bool     // Corrupted or LostSyncedData was set before a repair, or a replica was damaged
 	DamagedTopicIDs      []string // the partition directories whose partition.metadata was damaged
+	DamagedCopies        []string // the names of the quarantine files that were damaged or removed
 	RemovedFiles         []string // the paths that a fault removed under the current process
 	InjectedDisconnects  int      // connections that request faults have closed
 }
