@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"strings"
 
@@ -22,8 +23,9 @@ break the rule.
 |---|---|---|
 %s
 A figure such as 9/10 after a mutant means that ten runs executed it, and nine of those found it, which is the aim. The runs are the random
-phases of default seeds from %d. A run executes a mutant if its digest differs from that of the same seed without the mutant.
-` + "`just rule-checks`" + ` continues the measurement, which so far covers %d of the %d mutants of safety rules.
+phases of default seeds from %d. A run executes a mutant if its digest differs from that of the same seed without the mutant,
+even if that difference breaks no rule. In all, %d of %d executions were found. So far, %d of the %d mutants of safety rules
+were executed, and each has run in at least %d seeds. ` + "`just rule-checks`" + ` continues the measurement.
 
 | Rule | Level | Invariants | Mutants | Note |
 |---|---|---|---|---|
@@ -49,13 +51,16 @@ func rulesPage(dir string) (string, error) {
 		fmt.Fprintf(&summary, "| %s | %d | %s |\n", l.name, perLevel[l.name], l.meaning)
 	}
 	all, err := safetyMutants(rows, nil)
-	measured := 0
+	found, executions, executed, leastSeeds := 0, 0, 0, math.MaxInt
 	for _, name := range all {
-		if counts[name].seeds > 0 {
-			measured++
+		c := counts[name]
+		found, executions, leastSeeds = found+c.found, executions+c.executed, min(leastSeeds, c.seeds)
+		if c.executed > 0 {
+			executed++
 		}
 	}
-	return fmt.Sprintf(rulesIntroduction, summary.String(), detectionFirstSeed, measured, len(all)) + table.String(), err
+	introduction := fmt.Sprintf(rulesIntroduction, summary.String(), detectionFirstSeed, found, executions, executed, len(all), leastSeeds)
+	return introduction + table.String(), err
 }
 
 func (r *ruleRow) markdown(counts map[string]detectionCount) string {
