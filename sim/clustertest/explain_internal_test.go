@@ -58,6 +58,9 @@ func parseHistory(steps string) *history {
 			p.end(now, "was killed")
 			p.faults = append(p.faults, faultStep{Fault{Action: "Kill"}, now})
 			h.processes = append(h.processes, &processHistory{name: "b"})
+		case "shutdown":
+			p.stoppedAt = now
+			p.end(now, "exited")
 		case "switch":
 			if len(h.processes) == 1 {
 				h.processes = append(h.processes, &processHistory{name: "b"})
@@ -130,6 +133,8 @@ func TestACauseIsNamedOnlyIfTheHistoryShowsIt(t *testing.T) {
 		{delivery.Lost, "fetch send:failed commit other kill", "NOT_ENOUGH_REPLICAS at 2.000s, and was not repeated", ""},
 		{delivery.Lost, "fetch other:rejected commit kill", fixEarlyCommit, "Kill"},
 		{delivery.Lost, "fetch commit", "", ""},
+		{delivery.Lost, "fetch join commit shutdown", "in a rebalance at 3.000s", ""},
+		{delivery.Lost, "fetch join commit kill", "was killed at 4.000s", "Kill"},
 		{delivery.Lost, "chain fetch commit kill", "", ""},
 		{delivery.Lost, "acks=1 isolate fetch send commit kill", fixWeakAcks, "CutOff"},
 		{delivery.Lost, "acks=1 isolate fetch send", "truncated", "CutOff"},

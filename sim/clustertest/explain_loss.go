@@ -140,7 +140,8 @@ func (t *trace) causeInCommit(commit *offsetStep, unstored *sentBatch) Incident 
 func (t *trace) causeInHandover(commit *offsetStep) Incident {
 	p := commit.process
 	fetchedAt := t.fetchBy(p, 0, commit.at).at
-	if p.stoppedAt > 0 && p.stoppedAt <= commit.at && p.ending == "exited" {
+	hasShutDown := p.stoppedAt > 0 && p.ending == "exited"
+	if hasShutDown && p.stoppedAt <= commit.at {
 		return causef(p.lastFault(0, endOfTime),
 			"%s committed offset %d during its shutdown after SIGTERM, and %s without writing the outputs. %s",
 			p.name, commit.end, p.describeEnd(), fixEarlyCommit)
@@ -148,7 +149,9 @@ func (t *trace) causeInHandover(commit *offsetStep) Incident {
 	isInRebalance := slices.ContainsFunc(p.rebalances, func(at time.Duration) bool {
 		return fetchedAt < at && at <= commit.at && commit.at < at+maxWriteDelay
 	})
-	wasInterrupted := p.ending != "" && p.endedAt < commit.at+maxWriteDelay && !t.hasFlushedSince(p, commit.at)
+	// A process that shuts down chooses when it exits, so only a kill or a crash interrupts its writes.
+	endedEarly := p.ending != "" && !hasShutDown && p.endedAt < commit.at+maxWriteDelay
+	wasInterrupted := endedEarly && !t.hasFlushedSince(p, commit.at)
 	if !isInRebalance || wasInterrupted {
 		return Incident{}
 	}
