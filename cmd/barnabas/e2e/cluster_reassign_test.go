@@ -96,6 +96,9 @@ func TestRealBalanceBytes(t *testing.T) {
 	expect("--allow replace", "cluster reassign a -r 2 --yes")
 	expect("already has a replication throttle", "cluster reassign b -r 3 --throttle 1MB/s --yes")
 	expect("a[0]", "cluster reassign --status")
+	expect("", "cluster reassign --cancel --yes")
+	awaitOutput("no reassignment is in progress", "cluster reassign --status")
+	awaitOutput("topic a has a replication throttle, which can slow", "cluster reassign a -r 3 --no-wait --yes")
 	p.await("cluster", "status") // a replica that is being added is not missing
 	expect("topic a has a replication throttle", "cluster reassign --unthrottle --yes")
 	awaitOutput("no reassignment is in progress", "cluster reassign --status")

@@ -22,6 +22,7 @@ type throttlePlan struct {
 // inherited throttle, so removing it affects no other copies.
 func planThrottle(p *cli.Program, s *client.Session, c *clusterSnapshot, plan *reassignmentPlan, rate int64) (throttlePlan, error) {
 	if rate == 0 {
+		warnOfExistingThrottle(p, s, c, plan)
 		return throttlePlan{}, nil
 	}
 	// The user may not be allowed to describe every topic. Those that the plan needs are checked below.
@@ -49,6 +50,16 @@ func planThrottle(p *cli.Program, s *client.Session, c *clusterSnapshot, plan *r
 		}
 	}
 	return throttlePlan{wanted, inherited.except(wanted)}, nil
+}
+
+// warnOfExistingThrottle names a topic of the plan that is throttled although the command sets no
+// throttle, as after a canceled reassignment.
+func warnOfExistingThrottle(p *cli.Program, s *client.Session, c *clusterSnapshot, plan *reassignmentPlan) {
+	copied := newThrottle(c, plan.targets(), 0, nil).only(kmsg.ConfigResourceTypeTopic)
+	if existing, _ := copied.existing(s); len(existing) > 0 {
+		p.Logf("%v has a replication throttle, which can slow its copies; unless that is intended, run %s",
+			existing[0], unthrottleCommand)
+	}
 }
 
 // inheritedThrottle returns the throttle of the reassignments that have ended or that the targets
