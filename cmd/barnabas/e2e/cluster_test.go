@@ -65,14 +65,20 @@ func (c *cluster) configFile(id int32) string { return c.dataDir(id) + ".propert
 // start starts the nodes, and waits until they are ready.
 func (c *cluster) start(ids ...int32) *cluster {
 	c.t.Helper()
-	for _, id := range ids {
-		args := slices.Concat(c.commands[id-1], []string{"start", "--config", c.configFile(id)})
-		c.nodes[id-1] = launch(c.t, exec.Command(args[0], args[1:]...))
-	}
+	c.launch(ids...)
 	for _, id := range ids {
 		c.node(id).waitReady(c.t)
 	}
 	return c
+}
+
+// launch starts the nodes, and does not wait until they are ready.
+func (c *cluster) launch(ids ...int32) {
+	c.t.Helper()
+	for _, id := range ids {
+		args := slices.Concat(c.commands[id-1], []string{"start", "--config", c.configFile(id)})
+		c.nodes[id-1] = launch(c.t, exec.Command(args[0], args[1:]...))
+	}
 }
 
 // stop stops the nodes cleanly, one after the other.

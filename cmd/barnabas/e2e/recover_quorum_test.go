@@ -68,9 +68,16 @@ func TestRecoverQuorumAfterLosingTheMajority(t *testing.T) {
 	c.recoverQuorum(1, "not a data directory", "--yes", c.dataDir(2))
 	c.recoverQuorum(0, "broker 2 was not compared", "--yes")
 	c.start(1)
-	c.start(2, 3)
-	for _, id := range []string{"2", "3"} {
-		requireCLI(t, 0, "", "cluster", "voter", "add", id, "-b", c.node(1).address())
+	c.launch(2, 3)
+	for _, id := range []int32{2, 3} { // a node that fetches the metadata need not be ready yet
+		waitFor(t, c.node(1), "a new voter", func() bool {
+			_, stderr, code := runCLI(t, "cluster", "voter", "add", fmt.Sprint(id), "-b", c.node(1).address())
+			if code != exitOK && !strings.Contains(stderr, "is not fetching") {
+				t.Fatalf("voter add %d: exit %d\n%s", id, code, stderr)
+			}
+			return code == exitOK
+		})
+		c.node(id).waitReady(t)
 	}
 	requireCLI(t, 0, "will now delete", "cluster", "confirm-recovery", "--yes", "-b", c.node(1).address())
 	c.produceAndVerify()

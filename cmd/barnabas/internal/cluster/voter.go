@@ -234,18 +234,35 @@ func (v *quorumAdmin) enableDynamicQuorum() error {
 	return v.refresh()
 }
 
+// awaitBroker waits until the cluster lists a node as a broker. A node that has just started fetches
+// the metadata at once, but may have to wait for the session of its earlier process to expire.
+func (v *quorumAdmin) awaitBroker(id int32) (broker protocol.MetadataResponseBroker, err error) {
+	until := time.Now().Add(client.RetryTimeout)
+	for isFirst := true; time.Now().Before(until); isFirst = false {
+		m, err := v.conn.Metadata([]string{})
+		if err != nil {
+			return broker, err
+		}
+		for _, b := range m.Brokers {
+			if b.NodeId == id {
+				return b, nil
+			}
+		}
+		if isFirst {
+			v.program.Logf("waiting for node %d to be ready as a broker; a dedicated controller needs --listener", id)
+		}
+		time.Sleep(100 * time.Millisecond)
+	}
+	return broker, fmt.Errorf("node %d is not a ready broker, so its controller listener is unknown: add --listener HOST:PORT", id)
+}
+
 // controllerListener reads a broker's controller listener from its configs. A missing or wildcard
 // host is replaced with the broker's advertised host.
 func (v *quorumAdmin) controllerListener(id int32) (name, address string, err error) {
-	m, err := v.conn.Metadata([]string{})
+	broker, err := v.awaitBroker(id)
 	if err != nil {
 		return "", "", err
 	}
-	i := slices.IndexFunc(m.Brokers, func(b protocol.MetadataResponseBroker) bool { return b.NodeId == id })
-	if i < 0 {
-		return "", "", fmt.Errorf("node %d is not a broker, so its controller listener is unknown: add --listener HOST:PORT", id)
-	}
-	broker := m.Brokers[i]
 	a, err := v.flags.ConnectTo(net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port))))
 	if err != nil {
 		return "", "", err
