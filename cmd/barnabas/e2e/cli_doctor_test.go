@@ -235,6 +235,19 @@ func TestRealDoctor(t *testing.T) {
 
 // A data directory that is in use is not reported as corrupt, although a second broker could not
 // start on it.
+func TestRealDoctorKnowsTheFilesOfEmptyLogs(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(t.TempDir(), "data")
+	b := startBroker(t, dir, "--set", smallJournal)
+	createTopic(t, b, "orders", 1, 1)
+	b.stop(t)
+	_, err := os.Stat(filepath.Join(dir, ordersLog))
+	must(t, err)
+	if stdout, stderr, code := runCLI(t, "doctor", "--data", dir); code != exitOK || strings.Contains(stdout, "stranger") {
+		t.Errorf("exit %d\n%s%s", code, stdout, stderr)
+	}
+}
+
 func TestRealDoctorBesideBroker(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

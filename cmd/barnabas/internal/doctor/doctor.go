@@ -31,6 +31,7 @@ kept in memory, so nothing in the directory changes.
 It verifies the metadata and every journal commit that a start would replay, and checks that segment
 files exist and have the expected sizes. --deep also reads and verifies every batch. For a
 directory of Apache Kafka, it runs a takeover's checks and lists the configs that will not apply.
+A line "stranger" names a file that belongs to no log.
 
 With --config or --set, it reads the broker's config as barnabas start does. If that enables tiered
 storage, it also tests the object store, even while the broker runs: it puts, lists, reads and

@@ -12,6 +12,7 @@ import (
 
 	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/storage"
+	"barnabas/core/storage/segment"
 	"barnabas/disk"
 )
 
@@ -113,6 +114,13 @@ type expectedPaths map[string]bool
 // checkSegments checks that a log's segment files exist and have the expected sizes. It returns the
 // number that do not.
 func (d *doctor) checkSegments(l *storage.LogReport, known expectedPaths) (missing int) {
+	if len(l.Segments) == 0 { // a clean stop gives such a log an empty segment, for Apache Kafka
+		for _, kind := range []segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex} {
+			name := l.Name + "/" + segment.FileName{Offset: l.End, Kind: kind}.String()
+			info, err := os.Stat(filepath.Join(d.dir, name))
+			known[name] = err == nil && info.Size() == 0
+		}
+	}
 	for _, s := range l.Segments {
 		name := l.Name + "/" + s.Name
 		known[name] = true
