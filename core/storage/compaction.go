@@ -162,8 +162,8 @@ func (d *Directory) dirtiestLog(t *task.Task) (dirtiest *Log, unsynced bool) {
 				// Checkpoints would then skip the log until its next append.
 				unsynced, l.syncer.needsSeal = true, true
 				l.markChanged()
-			} else if share > 0 && d.hasCompactionFormat() && !d.isDone() {
-				// What an abandoned pass has left dirty may never be due again. The next search retries.
+			} else if l.compaction.mayHaveOrphans() && d.hasCompactionFormat() && !d.isDone() {
+				// The log may never be due again. The next search retries after an error.
 				l.compaction.inPass = true
 				_ = l.compaction.ensureNoOrphans(t)
 				l.compaction.inPass = false

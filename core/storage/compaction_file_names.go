@@ -168,6 +168,14 @@ func (lc *logCompaction) addKafkaNames(t *task.Task, s *logSegment) error {
 	return nil
 }
 
+// mayHaveOrphans reports whether an abandoned pass may have left files that can be removed now. While
+// compaction is paused, such files may be a repair's.
+func (lc *logCompaction) mayHaveOrphans() bool {
+	l := lc.log
+	wasCompacted := l.config.Compact || lc.generation > 0
+	return wasCompacted && !lc.orphansRemoved && !l.alwaysSync && lc.pauses == 0 && l.dir.isKept()
+}
+
 // ensureNoOrphans is removeOrphanedFiles, unless that has succeeded before. Requires: inPass, which keeps
 // a repair from writing such files meanwhile.
 func (lc *logCompaction) ensureNoOrphans(t *task.Task) (err error) {

@@ -298,6 +298,11 @@ func TestCompactedSegmentSurvivesCrashBeforeFirstCheckpoint(t *testing.T) {
 }
 
 func TestOutputOfAnAbandonedPassIsRemovedIfNoPassIsDue(t *testing.T) {
+	t.Run("too little is dirty", func(t *testing.T) { testOrphanRemoval(t, false) })
+	t.Run("all records are deleted", func(t *testing.T) { testOrphanRemoval(t, true) })
+}
+
+func testOrphanRemoval(t *testing.T, deletesRecords bool) {
 	const orphan = "data/orders-0/00000000000000000000.log.9"
 	r, c := newHarness(2, simdisk.PosixMin), compactedConfig()
 	defer r.kernel.End()
@@ -312,9 +317,12 @@ func TestOutputOfAnAbandonedPassIsRemovedIfNoPassIsDue(t *testing.T) {
 	r.step(func() {
 		l.Configure(c)
 		l.AdvanceHighWatermark(l.End())
+		if deletesRecords {
+			l.AdvanceStart(l.End())
+		}
 	})
 	r.advance(5 * time.Second)
-	if _, exists := r.machine.Bytes(orphan); exists || l.CleanEnd() > 0 {
-		t.Errorf("the file exists: %t; clean end: %d; want false and 0", exists, l.CleanEnd())
+	if _, exists := r.machine.Bytes(orphan); exists || l.compaction.lastPassEnd > 0 {
+		t.Errorf("the file exists: %t; end of the last pass: %d; want false and 0", exists, l.compaction.lastPassEnd)
 	}
 }
