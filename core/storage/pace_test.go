@@ -70,6 +70,15 @@ func TestZeroFillingIsSpreadOverTime(t *testing.T) {
 	}
 }
 
+func TestANewJournalGetsItsNextSegmentAtOnce(t *testing.T) {
+	r := newPaceTest(1)
+	defer r.kernel.End()
+	r.run(300*time.Millisecond, 100, ioclass.Preallocation)
+	if p, _ := r.machine.Bytes("data/journal-0000000002.segment"); len(p) != r.options.Journal.SegmentBytes {
+		t.Errorf("size of the next segment: got %d, want %d", len(p), r.options.Journal.SegmentBytes)
+	}
+}
+
 func TestDeletionIsSpreadUntilItIsBehind(t *testing.T) {
 	const size = 64 << 20
 	for _, isBehind := range []bool{false, true} {

@@ -133,13 +133,15 @@ func (j *Journal) zeroFillBytes() int {
 const minZeroFillRate = 16 << 20
 
 // zeroFill writes one chunk of a new segment. That is urgent if the commits would otherwise reach the
-// segment before it is complete. A spare is not paced, because a full disk may be waiting for it.
+// segment before it is complete. The space for a full disk is not paced: a spare, and the second
+// segment of a new journal, without which a disk that fills up early would accept no records.
 func (j *Journal) zeroFill(t *task.Task, s *segment, zeros []byte, at int) error {
 	isBehind := func() bool {
 		return s.number != spareNumber &&
 			(j.position.Segment >= s.number || int(j.position.Position) > (int(s.bytes)+at)/2)
 	}
-	mustHurry := func() bool { return s.number == spareNumber || isBehind() || j.closed || j.Starved() }
+	isReserve := s.number == spareNumber || j.position.Segment == 1
+	mustHurry := func() bool { return isReserve || isBehind() || j.closed || j.Starved() }
 	j.files.pacer.Wait(t, j.env.Disk, iosched.Step{Bytes: len(zeros), MinRate: minZeroFillRate, IsBehind: mustHurry})
 	defer ioclass.Enter(j.env.Loop, ioclass.Preallocation.UrgentIf(isBehind())).Leave()
 	_, err := s.file.WriteSync(zeros, int64(at)).Take(t)
