@@ -60,7 +60,9 @@ func (m *Monitor) checkCheckpointOverwrite(name string, p *simdisk.Progress) {
 	if name == otherName {
 		otherName = diskformat.CheckpointName(1)
 	}
-	if other, ok := m.readCheckpoint(otherName, durable); !ok || other.Number < old.Number {
+	// A checkpoint that a failed write has torn in the page cache is invisible to recovery, which then
+	// continues from the other. That one suffices, because the journal serves both (rule J9).
+	if other, ok := m.readCheckpoint(otherName, durable); !ok || isComplete && other.Number < old.Number {
 		m.reportf(Destroyed, "checkpoint %d overwrites %s, which has the newest durable checkpoint, %d", number, name, old.Number)
 	}
 }
