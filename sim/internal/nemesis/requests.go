@@ -59,6 +59,10 @@ func (i requestFaultInjector) Draw(r *wire.Request, resources func(func(api.Name
 	b.RecordCause(excuse.RequestFault, until)
 	if chosen.Error != protocol.ErrNone {
 		b.RecordCause(excuse.InjectedError, now)
+		if b.RejectedByFault == nil {
+			b.RejectedByFault = make(map[*wire.Request]bool)
+		}
+		b.RejectedByFault[r] = true
 	}
 	if until > now {
 		b.RecordCause(excuse.InjectedDelay, until)

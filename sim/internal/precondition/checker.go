@@ -197,6 +197,7 @@ func (p *Process) OnRequestStarted(r *wire.Request) {
 	if !p.isOpen {
 		return
 	}
+	delete(p.broker.RejectedByFault, r) // a dropped request never completes, and its memory is reused
 	p.checkOrder(r)
 	p.checkConnectionReport(r)
 	started := request{since: p.run.next(), at: p.now()}
@@ -246,7 +247,9 @@ func (p *Process) OnRequestCompleted(r *wire.Request) {
 	p.recordCompletion(r)
 	p.checkRecipient(r)
 	started := p.requests[r]
+	isRejectedByFault := p.broker.RejectedByFault[r]
 	delete(p.requests, r)
+	delete(p.broker.RejectedByFault, r)
 	switch response := r.InterceptedResponse().(type) {
 	case *protocol.ProduceResponse:
 		p.checkProduce(r, response)
@@ -263,6 +266,8 @@ func (p *Process) OnRequestCompleted(r *wire.Request) {
 		if started != nil {
 			p.checkCoordinatorHistory(r)
 			p.checkTrackedResponse(r, started)
+		}
+		if started != nil && !isRejectedByFault { // an injected REBALANCE_IN_PROGRESS renews no session
 			p.recordMemberResponse(r, started)
 		}
 	}

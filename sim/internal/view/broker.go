@@ -13,6 +13,7 @@ import (
 	"barnabas/core/replica"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/core/wire"
 	"barnabas/sim/internal/excuse"
 	"barnabas/sim/simdisk"
 )
@@ -37,6 +38,9 @@ type Broker struct {
 	IsZombie  bool         // another machine has replaced it
 
 	IsHeldAsSlow bool // it has given way because of an injected slow disk, and need not have returned yet
+
+	// RejectedByFault has the requests in progress that get an injected error, and so reach no handler.
+	RejectedByFault map[*wire.Request]bool
 
 	Speedups []Speedup // of its monotonic clock
 
