@@ -242,6 +242,7 @@ def configs_differ(c: Cluster) -> None:
     until(lambda: "log.retention.ms is 604800000 on nodes 1, 2; 3600000 on node 3" in c.cli("cluster status"))
     c.cli("config alter --broker 3 --unset log.retention.ms")
     until(lambda: not c.total("differing_configs"))
+    c.record()
 
 
 @fires("NoController NotReady")
