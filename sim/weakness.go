@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -27,13 +28,14 @@ type Weakness struct {
 	noPowerLoss       bool // processes are killed, but machines keep their power
 	noTopicDeletion   bool
 	ignoredInvariants string // separated by spaces
+	symptom           string // the only invariant that counts, if others detect the canary without that behavior
 }
 
 // Weaknesses returns all weaknesses, those of the generator first.
 func Weaknesses() []Weakness {
 	return []Weakness{
 		{Name: "crash-when-idle", Doc: "never crash while I/O is pending", Canary: "torn-commit-accepted", crashIdle: true},
-		{Name: "never-retry", Doc: "producers never retry", Canary: "producers-forgotten", neverRetry: true, ignoredInvariants: "WrongAnswer"},
+		{Name: "never-retry", Doc: "producers never retry", Canary: "producers-forgotten", neverRetry: true, symptom: "duplicate"},
 		{Name: "no-power-loss", Doc: "machines never lose power", Canary: "folder-not-synced", LedgerOff: true, noPowerLoss: true},
 		{Name: "no-rot", Doc: "the last commits are never corrupted", Canary: "last-commit-unwitnessed", noCorruptCommits: true},
 		{Name: "same-topics", Doc: "topics are never deleted and recreated", Canary: "dropped-log-redone", noTopicDeletion: true},
@@ -54,9 +56,9 @@ func Weaknesses() []Weakness {
 	}
 }
 
-// Class returns the invariants that the weakness ignores, if any. For a generator weakness, any
-// checker that finds the canary counts. For a checker weakness, only these invariants count.
-func (w *Weakness) Class() []string { return strings.Fields(w.ignoredInvariants) }
+// Class returns the invariants that count as finding the canary, or none if all do. For a checker
+// weakness, they are those that it ignores.
+func (w *Weakness) Class() []string { return strings.Fields(cmp.Or(w.symptom, w.ignoredInvariants)) }
 
 // findWeakness returns the named weakness, or the zero Weakness.
 func findWeakness(name string) (w Weakness) {

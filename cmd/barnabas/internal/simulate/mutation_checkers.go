@@ -33,6 +33,9 @@ func (p *runner) testCheckers(m *mutationCampaign) int {
 		inParallel(m.jobs, m.trials, func(i int) {
 			h, weak := &v.baseline[i], *m
 			weak.invariants = w.Class()
+			if len(weak.invariants) == 1 { // an earlier violation of another one would end the run
+				weak.onlyInvariant = weak.invariants[0]
+			}
 			sound := weak
 			h.firstSeed, h.ledgerOff = m.firstSeed+uint64(i)*m.seeds, w.LedgerOff
 			v.weakened[i] = *h
