@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
+	"barnabas/sim/internal/subject"
 )
 
 // This file checks the memberships and assignments of classic, consumer and streams groups.
@@ -103,7 +104,7 @@ func (t *term) applyGroup(b *batch, e entry, p *Process) {
 		id, fault = k.GroupId, t.assign(b, k.GroupId, k.MemberId, assignmentOf(e.value), p)
 	}
 	if p != nil && id != "" && !p.require(unjustifiedGroupChange, fault == "") {
-		p.reportf(unjustifiedGroupChange, "writes a record of group %.100q that %s", id, fault)
+		p.reportf(unjustifiedGroupChange, "writes a record of group %.100q that %s", subject.Group(id), fault)
 	}
 }
 
@@ -256,7 +257,8 @@ func (p *Process) requireAssignment(id, member string, epoch int32, assigned uni
 	matches := func(a *assignment) bool { return a != nil && a.epoch == epoch && a.assigned.equals(assigned) }
 	if !p.require(unjustifiedResponse, t.group(id).members[member].wasCurrent(w, matches)) {
 		p.reportf(unjustifiedResponse,
-			"gives member %s of group %.100q an assignment in epoch %d that no committed record has", member, id, epoch)
+			"gives member %s of group %.100q an assignment in epoch %d that no committed record has",
+			member, subject.Group(id), epoch)
 	}
 }
 
@@ -305,6 +307,6 @@ func (p *Process) checkSyncGroup(m *protocol.SyncGroupRequest, response *protoco
 	if !p.require(unjustifiedResponse, isClassic || isInConsumerGroup) {
 		p.reportf(unjustifiedResponse,
 			"gives member %s of group %.100q an assignment in generation %d that no committed record has",
-			m.MemberId, m.GroupId, m.GenerationId)
+			m.MemberId, subject.Group(m.GroupId), m.GenerationId)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/core/wire"
+	"barnabas/sim/internal/subject"
 )
 
 // This file checks that a coordinator removes a member only at a request, or after its session timeout
@@ -248,6 +249,6 @@ func (p *Process) checkTimedOut(key memberKey, removal memberRemoval, rebalancin
 		p.reportf(unjustifiedGroupChange,
 			"removes member %.100q of group %.100q after at most %v of its session timeout of %v, "+
 				"and its rebalance timeout of %v %s",
-			key.member, key.group, idle, limits.session, limits.rebalance, rebalance)
+			key.member, subject.Group(key.group), idle, limits.session, limits.rebalance, rebalance)
 	}
 }

@@ -122,13 +122,13 @@ func (g *group) mayCommit(w window, by committer, topic protocol.UUID, partition
 func (p *Process) checkCommit(t *term, w window, key protocol.OffsetCommitKey, by *committer, isWritten bool) {
 	if !p.require(unjustifiedResponse, isWritten) {
 		p.reportf(unjustifiedResponse, "confirms an offset of group %.100q for %s-%d whose record is not committed",
-			key.Group, subject.Topic(key.Topic), subject.Index(key.Partition))
+			subject.Group(key.Group), subject.Topic(key.Topic), subject.Index(key.Partition))
 	}
 	topic := p.image().Topics.At(key.Topic)
 	if by != nil && topic != nil && !t.group(key.Group).mayCommit(w, *by, topic.ID, key.Partition) {
 		p.reportf(unjustifiedResponse,
 			"confirms an offset of group %.100q for %s-%d from member %q in generation %d, which its records fence",
-			key.Group, subject.Topic(key.Topic), subject.Index(key.Partition), by.member, by.generation)
+			subject.Group(key.Group), subject.Topic(key.Topic), subject.Index(key.Partition), by.member, by.generation)
 	}
 }
 
@@ -202,12 +202,12 @@ func (p *Process) checkFetchedOffset(t *term, w window, key protocol.OffsetCommi
 	if !p.require(unjustifiedResponse, isCommitted) {
 		p.reportf(unjustifiedResponse,
 			"returns offset %d of group %.100q for %s-%d, which was not its committed one during the request",
-			offset, key.Group, subject.Topic(key.Topic), subject.Index(key.Partition))
+			offset, subject.Group(key.Group), subject.Topic(key.Topic), subject.Index(key.Partition))
 	}
 	if mustBeStable && !t.offsets.open[key].wasCurrent(w, func(open int) bool { return open == 0 }) {
 		p.reportf(unjustifiedResponse,
 			"returns an offset of group %.100q for %s-%d as stable, although an open transaction has another",
-			key.Group, subject.Topic(key.Topic), subject.Index(key.Partition))
+			subject.Group(key.Group), subject.Topic(key.Topic), subject.Index(key.Partition))
 	}
 }
 
@@ -228,7 +228,7 @@ func (p *Process) checkOffsetDelete(m *protocol.OffsetDeleteRequest, response *p
 			if row.ErrorCode == protocol.ErrNone && !p.require(unjustifiedResponse, t.offsets.isDeleted(w, key)) {
 				p.reportf(unjustifiedResponse,
 					"confirms the deletion of the offset of group %.100q for %s-%d without a committed tombstone",
-					key.Group, subject.Topic(key.Topic), subject.Index(key.Partition))
+					subject.Group(key.Group), subject.Topic(key.Topic), subject.Index(key.Partition))
 			}
 		}
 	}
@@ -248,7 +248,8 @@ func (p *Process) checkDeleteGroups(response *protocol.DeleteGroupsResponse, sin
 		}
 		if !p.require(unjustifiedResponse, isDeleted) {
 			p.reportf(unjustifiedResponse,
-				"confirms the deletion of group %.100q, but one of its records has no committed tombstone", result.GroupId)
+				"confirms the deletion of group %.100q, but one of its records has no committed tombstone",
+				subject.Group(result.GroupId))
 		}
 	}
 }

@@ -108,7 +108,7 @@ func (t *term) applyShare(b *batch, e entry, p *Process) {
 	}
 	if fault = cmp.Or(fault, p.faultOfShareState(key, before, next)); !p.require(unjustifiedGroupChange, fault == "") {
 		p.reportf(unjustifiedGroupChange, "writes a state of share group %.100q for partition %d of topic %s that %s",
-			key.GroupId, key.Partition, key.TopicId, fault)
+			subject.Group(key.GroupId), key.Partition, key.TopicId, fault)
 	}
 }
 
@@ -166,7 +166,7 @@ func (p *Process) checkAccepted(key protocol.ShareSnapshotKey, first, last int64
 		if !p.require(unjustifiedResponse, p.run.wasStored(key, func(s *shareState) bool { return s.isComplete(accepted) })) {
 			p.reportf(unjustifiedResponse,
 				"confirms that share group %.100q has accepted offset %d of %s, but no committed state has that",
-				key.GroupId, subject.Offset(accepted.last), subject.Partition(r.Log.Name))
+				subject.Group(key.GroupId), subject.Offset(accepted.last), subject.Partition(r.Log.Name))
 			return
 		}
 	}
@@ -221,6 +221,6 @@ func (p *Process) checkDelivery(key protocol.ShareSnapshotKey) {
 	if !p.require(unjustifiedResponse, p.run.wasStored(key, func(s *shareState) bool { return s.start >= 0 })) {
 		p.reportf(unjustifiedResponse,
 			"delivers records of partition %d of topic %s to share group %.100q before its start offset is committed",
-			key.Partition, key.TopicId, key.GroupId)
+			key.Partition, key.TopicId, subject.Group(key.GroupId))
 	}
 }
