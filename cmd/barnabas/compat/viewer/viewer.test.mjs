@@ -194,12 +194,13 @@ for (const [form, url] of Object.entries({ server: server.url, playground: `http
 }
 
 /**
- * Searches for a failing seed, and opens it with the command that its report prints.
+ * Searches for a failing seed or replays a plan, and opens it with the command that its report prints.
  * @param {import("node:test").TestContext} t
- * @param {string} search the flags of "sim run"
+ * @param {string} search the flags of "sim run", or the path of a plan
  */
 async function openFailure(t, search) {
-  const { stderr } = simulate("run", "--seeds", "100", ...search.split(" "));
+  const args = search.endsWith(".plan") ? ["replay", search] : ["run", "--seeds", "100", ...search.split(" ")];
+  const { stderr } = simulate(...args);
   const [, command, flags] = stderr.match(/^viewer: (.* view (.*))$/m) ?? assert.fail(stderr);
   const viewer = await startViewer(command);
   // The page may still request a frame after a resize, so it is closed before its server.
@@ -209,7 +210,7 @@ async function openFailure(t, search) {
 }
 
 test("server: a lost record is selected, and the unsynced file is named", async (t) => {
-  const { violation, shown } = await openFailure(t, "--first-seed 4 --minutes 0.15 --profile frozen --brokers 1 --mutant folder-not-synced");
+  const { violation, shown } = await openFailure(t, "sim/testdata/regressions/folder-not-synced.plan");
   await checkLayout("subject-record");
   const [, partition, offset] = violation.match(/ of (\S+), but .*offset (\d+)/) ?? assert.fail(violation);
   assert.deepEqual([shown, await text(".life h2")], [partition, `Life of offset ${offset}`]);
@@ -220,7 +221,7 @@ test("server: two owners of a partition open on their group", async (t) => {
   const { violation, shown } = await openFailure(t,
     "--minutes 0.2 --profile groups --brokers 1 --set scrub.bytes.per.second=0 --mutant given-before-released");
   await checkLayout("subject-group");
-  const [, group] = violation.match(/group ([\w-]+)/) ?? assert.fail(violation);
+  const [, group] = violation.match(/group "?([\w-]+)/) ?? assert.fail(violation);
   assert.equal(await text("tr.subject td"), group);
   assert.match(await text(".reader.subject"), new RegExp(`group ${group} `), `${shown} is not a topic of the group`);
   const names = await page.locator("tr.subject td:nth-child(2)").allInnerTexts();
