@@ -253,7 +253,8 @@ func (v *quorumAdmin) awaitBroker(id int32) (broker protocol.MetadataResponseBro
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	return broker, fmt.Errorf("node %d is not a ready broker, so its controller listener is unknown: add --listener HOST:PORT", id)
+	return broker, fmt.Errorf("node %d is not a ready broker, so its controller listener is unknown: "+
+		"add --listener HOST:PORT", id)
 }
 
 // controllerListener reads a broker's controller listener from its configs. A missing or wildcard

@@ -12,7 +12,6 @@ import (
 
 	"barnabas/cmd/barnabas/internal/start"
 	"barnabas/core/storage"
-	"barnabas/core/storage/segment"
 	"barnabas/disk"
 )
 
@@ -115,8 +114,8 @@ type expectedPaths map[string]bool
 // number that do not.
 func (d *doctor) checkSegments(l *storage.LogReport, known expectedPaths) (missing int) {
 	if len(l.Segments) == 0 { // a clean stop gives such a log an empty segment, for Apache Kafka
-		for _, kind := range []segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex} {
-			name := l.Name + "/" + segment.FileName{Offset: l.End, Kind: kind}.String()
+		for _, suffix := range []string{"log", "index", "timeindex"} {
+			name := fmt.Sprintf("%s/%020d.%s", l.Name, l.End, suffix)
 			info, err := os.Stat(filepath.Join(d.dir, name))
 			known[name] = err == nil && info.Size() == 0
 		}
