@@ -33,6 +33,8 @@ type journaledLog struct {
 	// discardedFiles has the paths of the checkpoint's trash that may still have their names, such as
 	// the inputs of a compaction. gapsEnd does not cover them.
 	discardedFiles []string
+	// sizesWithGaps has the sizes of the checkpoint's segments that may have gaps, by base offset.
+	sizesWithGaps map[record.Offset]int64
 
 	start, end  record.Offset
 	knowsStart  bool          // otherwise start is 0
@@ -105,7 +107,7 @@ func journaledLogOf(l *Log) *journaledLog {
 	j := &journaledLog{
 		name: l.Name, topicID: l.TopicID, start: l.LocalStart(), knowsStart: true, end: l.End(), batches: l.tail,
 		epochFloors: slices.Clone(l.epochs.All()), compactedEnd: l.compaction.offsetMapEnd,
-		txns: localTxnsOf(l), txnsEnd: l.End(), isCheckpointed: true,
+		txns: localTxnsOf(l), txnsEnd: l.End(), isCheckpointed: true, sizesWithGaps: map[record.Offset]int64{},
 	}
 	if s, end := l.positionOf(l.offsets.SyncedEnd()); s != nil {
 		block := l.lastBlock.Synced()
@@ -113,7 +115,7 @@ func journaledLogOf(l *Log) *journaledLog {
 	}
 	for _, s := range l.segments {
 		if s.mayHaveGaps {
-			j.gapsEnd = s.end
+			j.gapsEnd, j.sizesWithGaps[s.base] = s.end, int64(s.size)
 		}
 	}
 	return j

@@ -144,3 +144,28 @@ func TestRebuildAcceptsTheGapsOfAReplacedFile(t *testing.T) {
 		}
 	}
 }
+
+// An imported segment may end with a gap, so only its size shows that it was truncated.
+func TestRebuildReportsATruncatedImportedSegment(t *testing.T) {
+	const path = "data/t-2/00000000000000000000.log"
+	batch := func(base record.Offset) []byte { return newBatch(base, 1, 0, "value") }
+	for keptBatches, want := range map[int][]string{3: nil, 2: {"lost: offsets 4 to 9 of t-2"}} {
+		w := newRebuildWorkload(0)
+		defer w.kernel.End()
+		w.step(func() { w.produce(w.logs[compactedPartition], 0, 20) })
+		w.checkpoint()
+		w.crashAndReplaceJournal(nil)
+		w.replaceFile("data/"+segment.CleanerFile, []byte("0\n1\nt 2 10\n"))
+		w.replaceFile(path, slices.Concat(batch(0), batch(3), batch(6)))
+		w.replaceFile("data/t-2/00000000000000000010.log", batch(10))
+		w.mustOpen()
+		w.checkpoint()
+		w.crash(simdisk.PowerLoss)
+		w.machine.Rewrite(path, func(p []byte) []byte { return p[:keptBatches*len(batch(0))] })
+		w.requestRebuild()
+		w.mustOpen()
+		if !slices.Equal(w.losses, want) {
+			t.Errorf("%d of 3 batches: got the losses %q, want %q", keptBatches, w.losses, want)
+		}
+	}
+}

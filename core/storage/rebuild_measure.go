@@ -58,7 +58,9 @@ func (x *logRebuilder) measure(t *task.Task, s *logSegment, later []*logSegment,
 		return err
 	}
 	next := slices.IndexFunc(later, func(o *logSegment) bool { return o.base > s.base && o.base >= s.end })
-	if next >= 0 && int64(s.size) == size && canFollow(later[next].base) {
+	// The offsets that a shortened file lacks at its end are lost, and no gap.
+	isShortened := !x.mayPredateKafka && size < x.journaled.sizesWithGaps[s.base]
+	if next >= 0 && int64(s.size) == size && !isShortened && canFollow(later[next].base) {
 		s.end = later[next].base
 	}
 	if s.hasGenerationName || s.base < x.cleanedEnd() {
