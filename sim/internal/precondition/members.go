@@ -39,6 +39,10 @@ type membership struct {
 	firstJoin     uint64       // the starts of its JoinGroup requests since then, or 0
 	lastJoin      uint64
 
+	// syncedGeneration is that of its latest successful SyncGroup at this process, or 0. A static member
+	// belongs to a later generation without having joined it, and its time to sync then runs.
+	syncedGeneration int32
+
 	removal *memberRemoval // the latest one, of a member of a classic group
 }
 
@@ -126,7 +130,9 @@ func (p *Process) recordMemberResponse(r *wire.Request, started *request) {
 		if response.ErrorCode != protocol.ErrNone {
 			return
 		}
-		if s := p.renew(memberKey{m.GroupId, m.MemberId}, started); s.lastJoin < started.since {
+		s := p.renew(memberKey{m.GroupId, m.MemberId}, started)
+		s.syncedGeneration = m.GenerationId
+		if s.lastJoin < started.since {
 			s.rebalancingAt, s.isRebalancing, s.firstJoin = max(s.rebalancingAt, started.at), false, 0
 		}
 	case *protocol.HeartbeatResponse:
@@ -136,7 +142,9 @@ func (p *Process) recordMemberResponse(r *wire.Request, started *request) {
 			return
 		}
 		s := p.renew(memberKey{m.GroupId, m.MemberId}, started)
-		if s.isRebalancing = s.isRebalancing || mustRejoin; !s.isRebalancing {
+		s.isRebalancing = s.isRebalancing || mustRejoin
+		awaitsSync := s.syncedGeneration != 0 && s.syncedGeneration != m.GenerationId
+		if !s.isRebalancing && !awaitsSync {
 			s.rebalancingAt = max(s.rebalancingAt, started.at)
 		}
 	case *protocol.ConsumerGroupHeartbeatResponse:
