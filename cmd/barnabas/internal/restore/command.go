@@ -56,7 +56,7 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:    "restore",
 		Short:   "rebuild a data directory from a backup or from tiered storage",
-		Usage:   "--from LOCATION [--point ID] [flags]",
+		Usage:   "[--from LOCATION] [--point ID] [flags]",
 		Long:    help,
 		Prepare: prepare,
 	}
