@@ -7,10 +7,16 @@ package replicas
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"barnabas/core/env"
+	"barnabas/core/protocol"
+	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 	"barnabas/sim/scenario/internal/blocked"
+	"barnabas/sim/simdisk"
 )
 
 const (
@@ -19,11 +25,23 @@ const (
 	slowGiveWayTime  = time.Minute
 	slowHoldTime     = time.Minute
 	slowElectionTime = 2 * time.Minute
+	slowWriteLatency = 2 * time.Second
+
+	backlogTopic      = "backlog"
+	backlogBatches    = 60
+	backlogBatchBytes = 8000
 )
 
 func slowDisksSetup(*scenario.Draws) scenario.Setup {
+	setup := scenario.Setup{Brokers: 3, Usual: true}
+	// With small caches and reads, a short backlog keeps the device busy.
+	for _, l := range []env.Limit{env.LimitColdCache, env.LimitColdRetained, env.LimitRead, env.LimitSequentialRead} {
+		setup.Limits = append(setup.Limits, plan.Limit{Name: l.String(), Value: l.Min()})
+	}
 	// A small journal would often wait for a new segment, and then the disk counts as hung.
-	return scenario.Setup{Brokers: 3, Usual: true}.With(
+	return setup.With(
+		"message.max.bytes", "16384", "journal.commit.max.bytes", "65536",
+		"arena.max.bytes", "262144", "arena.chunk.bytes", "65536",
 		"broker.session.timeout.ms", "9000", "broker.heartbeat.interval.ms", "2000", "replica.lag.time.max.ms", "30000",
 		"durability", "fsync", "journal.segment.bytes", "4194304", "journal.max.bytes", "67108864")
 }
@@ -43,9 +61,18 @@ func (m *impairment) isInUse() bool {
 
 func (m *impairment) oneDiskIsSlow() {
 	const lasts = slowGiveWayTime + slowHoldTime
-	m.Step("the disk of broker %d is slow", m.broker)
+	if m.OneIn(2) {
+		m.Step("the disk of broker %d is slow", m.broker)
+		m.Slow(m.broker, slowestFactor, lasts)
+	} else {
+		m.Step("the disk of broker %d writes slowly, and serves a backlog", m.broker)
+		m.startBacklogReader()
+		m.Cluster.(scenario.Injector).Inject(nemesis.Encode(&nemesis.ThrottledDisk{
+			Header: nemesis.Header{Broker: m.broker}, Limits: simdisk.Limits{Latency: slowWriteLatency},
+			For: lasts, SparesReads: true,
+		}))
+	}
 	end := m.Now().Add(lasts)
-	m.Slow(m.broker, slowestFactor, lasts)
 	m.Within(slowGiveWayTime, func() string {
 		if m.isInUse() {
 			return fmt.Sprintf("broker %d has not given way", m.broker)
@@ -60,6 +87,25 @@ func (m *impairment) oneDiskIsSlow() {
 		}
 	}
 	m.Sleep(slowHoldTime + 10*time.Second)
+}
+
+// startBacklogReader rereads a backlog from the broker's device for as long as the broker leads it.
+func (m *impairment) startBacklogReader() {
+	m.MakeTopicOn(backlogTopic, [][]int32{m.Partition(electionTopic, 0).Replicas})
+	for range backlogBatches {
+		m.Write(backlogTopic, 0, m.Values(strings.Repeat("x", backlogBatchBytes)))
+	}
+	m.Go(func(r *scenario.Run) {
+		for offset := int64(0); ; offset = (offset + 1) % backlogBatches {
+			request := r.FetchRequest(backlogTopic, 0, offset)
+			request.Topics[0].Partitions[0].PartitionMaxBytes = 1
+			response, err := r.To(m.broker).Send(request, scenario.Latest).Wait()
+			if err != nil || scenario.Code(response) != protocol.ErrNone {
+				return
+			}
+			r.Sleep(10 * time.Millisecond)
+		}
+	})
 }
 
 func (m *impairment) allDisksAreSlow() {
