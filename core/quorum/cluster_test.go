@@ -34,6 +34,7 @@ type voter struct {
 
 	cluster          *cluster
 	id               int32
+	port             int // of its listener; other nodes' configs always have 9093
 	machine          *simworld.Machine
 	dir              *storage.Directory
 	quorum           *quorum.Quorum
@@ -72,7 +73,7 @@ func newClusterWithSnapshots(t *testing.T, seed uint64, count int, snapshotBytes
 
 // addObserver adds an observer that knows only the first node's address.
 func (w *cluster) addObserver() *voter {
-	v := &voter{cluster: w, id: int32(len(w.voters) + 1), machine: w.Add(simdisk.Plain(simdisk.PosixMin)), observes: true}
+	v := &voter{cluster: w, id: int32(len(w.voters) + 1), port: 9093, machine: w.Add(simdisk.Plain(simdisk.PosixMin)), observes: true}
 	w.voters = append(w.voters, v)
 	return v
 }
@@ -117,7 +118,7 @@ func (v *voter) start() {
 	e := v.machine.Start()
 	e.Talk, e.Limits = v, v.limits
 	o := quorum.Options{Self: v.id, FetchTimeout: 2 * time.Second, ElectionTimeout: time.Second, FrameBytesMax: 1 << 20, SnapshotBytes: v.cluster.snapshotBytes}
-	o.Address, o.Listener = fmt.Sprintf("n%d:9093", v.id-1), "CONTROLLER"
+	o.Address, o.Listener = fmt.Sprintf("n%d:%d", v.id-1, v.port), "CONTROLLER"
 	for _, id := range v.configuredVoters {
 		o.Voters = append(o.Voters, quorum.Voter{ID: id, Address: fmt.Sprintf("n%d:9093", id-1)})
 	}
@@ -147,7 +148,7 @@ func (v *voter) start() {
 			}
 		})
 		options := env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 16, Inspect: wire.NewInspect(e.Work, 1<<20)}
-		if _, err := e.Network.Listen(v.cluster.Network.HostOf(v.machine.Node)+":9093", options, server.Accept).Wait(t); err != nil {
+		if _, err := e.Network.Listen(fmt.Sprint(v.cluster.Network.HostOf(v.machine.Node), ":", v.port), options, server.Accept).Wait(t); err != nil {
 			v.cluster.t.Error(err)
 			return
 		}

@@ -85,7 +85,7 @@ func (q *Quorum) handleProbeResponse(p *peer, isNamed bool, m *protocol.FetchRes
 	for _, e := range m.NodeEndpoints {
 		if address := joinAddress(e.Host, uint16(e.Port)); e.NodeId >= 0 && e.NodeId != q.options.Self {
 			q.setPeerAddress(e.NodeId, address)
-			q.addPeersFromLog() // their addresses may no longer be suspect
+			q.applyLoggedAddresses() // their addresses may no longer be suspect
 		}
 	}
 	if p.voter.ID == leader && q.isRestoredSoleVoter(row.CurrentLeader) {

@@ -44,7 +44,8 @@ func rejectChange(code protocol.Error, format string, values ...any) *changeResu
 //     is sent when the leader has appended it.
 //   - DUPLICATE_VOTER: the node is already a voter. If its directory ID differs, that voter has to
 //     be removed first.
-//   - REQUEST_TIMED_OUT: another change is in progress, or the node has not caught up.
+//   - REQUEST_TIMED_OUT: another change is in progress, the node has not caught up, or its first
+//     listener does not lead to it. Such a voter could fetch, but would receive no Vote request.
 func (q *Quorum) AddVoter(m *protocol.AddRaftVoterRequest, done func(*protocol.AddRaftVoterResponse)) {
 	voter := protocol.VotersRecordVoter{
 		VoterId: m.VoterId, VoterDirectoryId: m.VoterDirectoryId, KRaftVersionFeature: protocol.KRaftVersionFeature{MaxSupportedVersion: maxKRaftVersion},
@@ -56,6 +57,7 @@ func (q *Quorum) AddVoter(m *protocol.AddRaftVoterRequest, done func(*protocol.A
 	if m.TimeoutMs > 0 {
 		timeout = min(timeout, time.Duration(m.TimeoutMs)*time.Millisecond)
 	}
+	var probe listenerProbe
 	q.changeVoters(m.ClusterId, timeout, m.AckWhenCommitted, func() ([]protocol.VotersRecordVoter, *changeResult) {
 		all := q.voterHistory.current().record.Voters
 		switch {
@@ -65,6 +67,11 @@ func (q *Quorum) AddVoter(m *protocol.AddRaftVoterRequest, done func(*protocol.A
 			return nil, rejectChange(protocol.ErrDuplicateVoter, "node %d is already one of the voters %d", m.VoterId, q.voterHistory.current().voterIDs())
 		case !q.isObserverCaughtUp(m.VoterId, m.VoterDirectoryId):
 			return nil, rejectChange(protocol.ErrRequestTimedOut, "node %d with directory ID %s is not a caught-up observer of the metadata log", m.VoterId, m.VoterDirectoryId)
+		}
+		address := joinAddress(voter.Endpoints[0].Host, voter.Endpoints[0].Port)
+		if err := probe.poll(q, m.VoterId, address); err != nil {
+			return nil, rejectChange(protocol.ErrRequestTimedOut,
+				"the controller cannot reach a controller listener of node %d at %s: %v", m.VoterId, address, err)
 		}
 		return append(slices.Clone(all), voter), nil
 	}, func(o changeResult) {

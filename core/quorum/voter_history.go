@@ -228,7 +228,7 @@ func (q *Quorum) votersChanged() {
 		q.registration.wasVoter = q.registration.wasVoter || q.isInVoterSet()
 	}
 	q.node.SetVoters(e.voters(), e.end)
-	q.addPeersFromLog()
+	q.applyLoggedAddresses()
 	q.startNetworking()
 }
 
