@@ -36,9 +36,9 @@ The command cannot list these losses:
 
   - The last records of a partition, if no trace of them is left.
   - A corrupt leader epoch, unless the next batch is intact.
-  - The end of a compacted segment that was truncated between two batches, if the checkpoints or
-    durable-commit are lost or outdated too, or Apache Kafka may have used the directory since.
-    That passes for compaction.
+  - The end of a compacted or newly imported segment that was truncated between two batches, if the
+    checkpoints or durable-commit are lost or outdated too, or Apache Kafka may have used the
+    directory since. That passes for compaction.
   - If a compaction's sync has failed and its input is corrupt too, the rebuild relies on an output
     that a later power loss can damage.
 
