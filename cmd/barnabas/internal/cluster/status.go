@@ -22,7 +22,8 @@ import (
 const statusHelp = `Shows the brokers, whether each is reachable from here at its advertised address, and every
 partition that is leaderless or under-replicated. A fenced broker is listed as gone for as long as
 it has replicas. With several voters, it also shows the controller quorum: each voter's metadata
-offset, and whether it is unresponsive (silent).
+offset, and whether it is unresponsive (silent). It waits up to 5 seconds for the next fetch of each
+dedicated controller, so that one that has just stopped does not pass for healthy.
 
 A cluster that started as a single broker has only that voter, so there is no failover while it is
 down.

@@ -33,11 +33,38 @@ const (
 // voter fetches twice a second.
 const voterFetchTimeout = 5 * time.Second
 
-// describeQuorum fills in the voters and the active controller. Metadata responses name an
+// voterPollInterval separates the DescribeQuorum requests that wait for a fetch.
+const voterPollInterval = 100 * time.Millisecond
+
+// describeQuorum is readQuorum, repeated until each dedicated controller has fetched again or is
+// unresponsive. An earlier fetch may be that of a process which a rolling restart has just stopped.
+func (v *clusterStatus) describeQuorum(a *client.Conn) {
+	started := time.Now()
+	for {
+		elapsed := time.Since(started)
+		v.readQuorum(a)
+		if !v.awaitsFetchWithin(elapsed) {
+			return
+		}
+		time.Sleep(voterPollInterval)
+	}
+}
+
+// awaitsFetchWithin reports whether the last fetch of a dedicated controller that seems to follow is
+// older than age. The state of a broker shows whether its own voter is running.
+func (v *clusterStatus) awaitsFetchWithin(age time.Duration) bool {
+	return slices.ContainsFunc(v.voters, func(x voterStatus) bool {
+		isBroker := slices.ContainsFunc(v.brokers, func(b brokerStatus) bool { return b.Broker == x.Voter })
+		return !isBroker && x.State == voterFollower && x.sinceFetch > age
+	})
+}
+
+// readQuorum fills in the voters and the active controller. Metadata responses name an
 // arbitrary broker as the controller, so only DescribeQuorum identifies it. If the request is
 // unsupported or not authorized, the ID from the metadata is kept. Any other error makes the
 // cluster unhealthy.
-func (v *clusterStatus) describeQuorum(a *client.Conn) {
+func (v *clusterStatus) readQuorum(a *client.Conn) {
+	v.voters = nil
 	if _, served := a.MaxVersions[protocol.KeyDescribeQuorum]; !served {
 		return
 	}

@@ -18,7 +18,7 @@ import (
 
 const voterAddHelp = `Voters elect the controller and store the metadata. The cluster works while a majority of them is
 up: one voter tolerates no failure, and three tolerate one. A node can become a voter if it is
-running, fetches the metadata, and has a controller listener:
+running, fetches the metadata, and has a controller listener that the active controller can reach:
 
   process.roles=broker,controller
   listeners=PLAINTEXT://HOST:9092,CONTROLLER://HOST:9093
@@ -234,37 +234,40 @@ func (v *quorumAdmin) enableDynamicQuorum() error {
 	return v.refresh()
 }
 
-// awaitBroker waits until the cluster lists a node as a broker. A node that has just started fetches
-// the metadata at once, but may have to wait for the session of its earlier process to expire.
-func (v *quorumAdmin) awaitBroker(id int32) (broker protocol.MetadataResponseBroker, err error) {
+// awaitBroker connects to a node once the cluster lists it as a broker, and returns its advertised host.
+// A node that has just started fetches the metadata at once, but may have to wait for the session of its
+// earlier process to expire. The cluster lists that process meanwhile.
+func (v *quorumAdmin) awaitBroker(id int32) (conn *client.Conn, host string, err error) {
 	until := time.Now().Add(client.RetryTimeout)
+	notReady := fmt.Errorf("node %d is not a ready broker, so its controller listener is unknown: "+
+		"add --listener HOST:PORT", id)
 	for isFirst := true; time.Now().Before(until); isFirst = false {
 		m, err := v.conn.Metadata([]string{})
 		if err != nil {
-			return broker, err
+			return nil, "", err
 		}
 		for _, b := range m.Brokers {
-			if b.NodeId == id {
-				return b, nil
+			if b.NodeId != id {
+				continue
 			}
+			conn, err := v.flags.ConnectTo(net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port))))
+			if err == nil {
+				return conn, b.Host, nil
+			}
+			notReady = err
 		}
 		if isFirst {
 			v.program.Logf("waiting for node %d to be ready as a broker; a dedicated controller needs --listener", id)
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	return broker, fmt.Errorf("node %d is not a ready broker, so its controller listener is unknown: "+
-		"add --listener HOST:PORT", id)
+	return nil, "", notReady
 }
 
 // controllerListener reads a broker's controller listener from its configs. A missing or wildcard
 // host is replaced with the broker's advertised host.
 func (v *quorumAdmin) controllerListener(id int32) (name, address string, err error) {
-	broker, err := v.awaitBroker(id)
-	if err != nil {
-		return "", "", err
-	}
-	a, err := v.flags.ConnectTo(net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port))))
+	a, advertisedHost, err := v.awaitBroker(id)
 	if err != nil {
 		return "", "", err
 	}
@@ -278,7 +281,7 @@ func (v *quorumAdmin) controllerListener(id int32) (name, address string, err er
 		if at, found := strings.CutPrefix(strings.TrimSpace(l), name+"://"); found && name != "" && strings.Contains(settings["process.roles"], "controller") {
 			host, port, _ := net.SplitHostPort(at)
 			if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
-				host = broker.Host
+				host = advertisedHost
 			}
 			return name, net.JoinHostPort(host, port), nil
 		}
