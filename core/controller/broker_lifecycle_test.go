@@ -85,6 +85,7 @@ func TestHeartbeats(t *testing.T) {
 		{"other brokers have not seen the new leader", "0 fenced false stop false", 2, second, second, true, false, 3},
 		{"a delayed earlier heartbeat", "0 fenced false stop false", 2, second, second, false, false, 3},
 		{"other brokers have seen the new leader", "0 fenced true stop true", 2, second, second, true, true, 3},
+		{"a delayed heartbeat after the shutdown", "0 fenced true stop false", 2, second, second, false, false, 3},
 	} {
 		if got := r.heartbeat(c.id, c.epoch, c.end, c.stops, c.know); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.when, got, c.want)

@@ -121,7 +121,8 @@ func (c *Controller) BrokerRegistration(
 //
 // In a controlled shutdown the broker first gives up its leaderships, and keeps serving metadata so
 // that clients find the new leaders. Once all other brokers have seen the change, which handedOver
-// reports, it is fenced and may stop.
+// reports, it is fenced and may stop. It then stays fenced until it registers again, because a
+// heartbeat from before the shutdown may still arrive.
 func (c *Controller) BrokerHeartbeat(
 	m *protocol.BrokerHeartbeatRequest, handedOver func() bool,
 ) (records []protocol.Record, response *protocol.BrokerHeartbeatResponse) {
@@ -145,7 +146,7 @@ func (c *Controller) BrokerHeartbeat(
 		records, response.ShouldShutDown = c.Fence(m.BrokerId), true
 	case m.WantFence && !b.Fenced:
 		records = c.Fence(m.BrokerId)
-	case !m.WantFence && b.Fenced && response.IsCaughtUp:
+	case !m.WantFence && b.Fenced && !b.Stopping && response.IsCaughtUp:
 		records, response.IsFenced = c.Unfence(m.BrokerId), false
 	default:
 		response.IsFenced = b.Fenced
