@@ -78,10 +78,12 @@ func rejectionOf(m protocol.Message) (code protocol.Error) {
 	case *protocol.FetchResponse:
 		return fetchRejection(m)
 	case *protocol.VoteResponse:
+		code = m.ErrorCode
 		if len(m.Topics) > 0 && len(m.Topics[0].Partitions) > 0 {
 			code = m.Topics[0].Partitions[0].ErrorCode
 		}
 	case *protocol.BeginQuorumEpochResponse:
+		code = m.ErrorCode
 		if len(m.Topics) > 0 && len(m.Topics[0].Partitions) > 0 {
 			code = m.Topics[0].Partitions[0].ErrorCode
 		}

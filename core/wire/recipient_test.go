@@ -103,6 +103,31 @@ func TestPeerThatKeepsFailingIsLoggedAndRedialed(t *testing.T) {
 	}
 }
 
+// Older releases reject a request for another voter as a whole, and Kafka for its partition.
+func TestVoterOfAnotherIDIsRedialed(t *testing.T) {
+	const rejected = protocol.ErrInvalidVoterKey
+	partition := []protocol.VoteResponseTopicData{{Partitions: []protocol.VoteResponsePartitionData{{ErrorCode: rejected}}}}
+	for _, test := range [][2]protocol.Message{
+		{protocol.NewVoteRequest(), &protocol.VoteResponse{ErrorCode: rejected}},
+		{protocol.NewVoteRequest(), &protocol.VoteResponse{Topics: partition}},
+		{protocol.NewBeginQuorumEpochRequest(), &protocol.BeginQuorumEpochResponse{ErrorCode: rejected}},
+	} {
+		w := newHarness(t)
+		accepted := w.serveWith(func(r *wire.Request) { r.Respond(test[1], nil) })
+		p := w.peer()
+		p.ExpectNode(2)
+		for range 15 {
+			if err := w.pipeline(p, test[0])[0]; err != nil {
+				t.Fatal(err)
+			}
+			w.advance(time.Second)
+		}
+		if *accepted != 2 {
+			t.Errorf("connections after %+v: got %d, want 2", test[1], *accepted)
+		}
+	}
+}
+
 // The node may have been healthy between the requests.
 func TestSeparateFailuresAreNotLogged(t *testing.T) {
 	w, response := newHarness(t), protocol.NewFetchResponse()
