@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"slices"
 
 	"barnabas/core/mutant"
@@ -40,9 +41,20 @@ func (b *Broker) quorumOptions() quorum.Options {
 		}
 	}
 	if o.Address == "" && len(b.controllerListeners) > 0 {
-		if host, _ := splitAddress(b.controllerListeners[0].Address()); host != "" && host != "0.0.0.0" && host != "::" {
-			o.Address = b.controllerListeners[0].Address()
-		}
+		o.Address = controllerAddress(b.controllerListeners[0].Address(), s.ControllerListeners()[0].Advertised)
 	}
 	return o
+}
+
+// controllerAddress returns the address at which other nodes reach a controller listener, or "" if it
+// listens on all interfaces and is not advertised.
+func controllerAddress(bound, advertised string) string {
+	boundHost, boundPort := splitAddress(bound)
+	switch host, port := splitAddress(advertised); {
+	case advertised != "":
+		return joinAddress(host, cmp.Or(port, boundPort))
+	case boundHost == "" || boundHost == "0.0.0.0" || boundHost == "::":
+		return ""
+	}
+	return bound
 }

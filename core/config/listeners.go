@@ -133,6 +133,11 @@ func (s *Settings) readAdvertised() error {
 				l.Advertised, found = address, true
 			}
 		}
+		for i := range s.controllerListeners {
+			if l := &s.controllerListeners[i]; strings.EqualFold(l.Name, name) {
+				l.Advertised = address
+			}
+		}
 		switch {
 		case err != nil:
 		case !found && !containsFold(s.List("controller.listener.names"), name):

@@ -65,7 +65,7 @@ var brokerRows = []Row{
 	{
 		Name: "advertised.listeners", Rule: Rule{Type: List}, Default: "",
 		Meaning: "addresses advertised to clients, NAME://HOST:PORT (port 0: the listener's port); not set: the address that the client connected to, " +
-			"and for other brokers their listen address or host name",
+			"and for other brokers their listen address or host name. A controller listener's entry applies unless controller.quorum.voters lists this node",
 	},
 	{
 		Name: "listener.security.protocol.map", Rule: Rule{Type: List},
