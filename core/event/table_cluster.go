@@ -79,6 +79,8 @@ var (
 		"The stored voter set differs from the config.")
 	QuorumDirectoryDiffers = declare(Warn, "quorum.directory_differs", "voter",
 		"This node is an observer, because the voter with its ID has another data directory.")
+	QuorumJoinDelayed = declare(Warn, "quorum.join_delayed", "error",
+		"This node has a new data directory, and cannot take its place as a voter yet.")
 	QuorumBatchesRejected = declare(Warn, "quorum.batches_rejected", "partition error",
 		"Fetched metadata batches are invalid, and will be fetched again.")
 	QuorumSnapshotFetching = declare(Info, "quorum.snapshot_fetching", "offset leader",

@@ -2,6 +2,7 @@ package quorum_test
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -26,7 +27,8 @@ type cluster struct {
 	t      *testing.T
 	voters []*voter
 
-	snapshotBytes int64
+	snapshotBytes  int64
+	updatesConfigs bool // a node starts with the voters' current ports, instead of 9093
 }
 
 type voter struct {
@@ -34,7 +36,8 @@ type voter struct {
 
 	cluster          *cluster
 	id               int32
-	port             int // of its listener; other nodes' configs always have 9093
+	port             int    // of its listener
+	publishedAddress string // if not that of its listener
 	machine          *simworld.Machine
 	dir              *storage.Directory
 	quorum           *quorum.Quorum
@@ -118,9 +121,13 @@ func (v *voter) start() {
 	e := v.machine.Start()
 	e.Talk, e.Limits = v, v.limits
 	o := quorum.Options{Self: v.id, FetchTimeout: 2 * time.Second, ElectionTimeout: time.Second, FrameBytesMax: 1 << 20, SnapshotBytes: v.cluster.snapshotBytes}
-	o.Address, o.Listener = fmt.Sprintf("n%d:%d", v.id-1, v.port), "CONTROLLER"
+	o.Address, o.Listener = cmp.Or(v.publishedAddress, fmt.Sprintf("n%d:%d", v.id-1, v.port)), "CONTROLLER"
 	for _, id := range v.configuredVoters {
-		o.Voters = append(o.Voters, quorum.Voter{ID: id, Address: fmt.Sprintf("n%d:9093", id-1)})
+		port := 9093
+		if v.cluster.updatesConfigs {
+			port = v.cluster.voters[id-1].port
+		}
+		o.Voters = append(o.Voters, quorum.Voter{ID: id, Address: fmt.Sprintf("n%d:%d", id-1, port)})
 	}
 	if o.IsObserver = v.observes; v.observes {
 		o.Bootstrap = []string{v.cluster.Network.HostOf(v.cluster.voters[0].machine.Node) + ":9093"}

@@ -93,6 +93,11 @@ func (q *Quorum) fetchFrom(t *task.Task, leader int32, f raft.Fetch) (*wire.Repl
 			notify(leader)
 		}
 	}
+	if err == nil && reply.Message.(*protocol.FetchResponse).ErrorCode == protocol.ErrInconsistentClusterId {
+		q.onPeerResult(p, errOtherCluster)
+	} else {
+		q.onPeerResult(p, err)
+	}
 	return reply, err
 }
 

@@ -104,6 +104,9 @@ func (q *Quorum) handleBeginEpoch(r *wire.Request, m *protocol.BeginQuorumEpochR
 	}
 	partition := &m.Topics[0].Partitions[0]
 	a, err := q.node.HandleBeginEpoch(raft.BeginEpoch{Epoch: partition.LeaderEpoch, Leader: partition.LeaderId})
+	if err == nil && len(m.LeaderEndpoints) > 0 {
+		q.offerAddress(partition.LeaderId, joinAddress(m.LeaderEndpoints[0].Host, m.LeaderEndpoints[0].Port))
+	}
 	row := protocol.BeginQuorumEpochResponsePartitionData{ErrorCode: errorCode(err), LeaderId: a.Leader, LeaderEpoch: a.Epoch}
 	response.Topics = []protocol.BeginQuorumEpochResponseTopicData{
 		{TopicName: topicName, Partitions: []protocol.BeginQuorumEpochResponsePartitionData{row}},

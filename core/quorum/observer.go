@@ -64,6 +64,9 @@ func (q *Quorum) probeForLeader(t *task.Task) {
 	if reply != nil {
 		reply.Release()
 	}
+	if p.lastErr != nil { // a success may be another node's
+		q.onPeerResult(p, p.lastErr)
+	}
 	if q.peerOf(q.Leader()) == nil {
 		t.Sleep(q.env.Loop.Now().Add(fetchBackoff))
 	}

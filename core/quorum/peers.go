@@ -23,12 +23,11 @@ type peer struct {
 	isRefusing   bool // it has refused a connection since its last fetch response
 
 	needsNamedProbe bool // only its own node may respond to the next probe for the leader
-	followsLog      bool // the log has named this address for the peer's node
 }
 
 // setID records which node has the peer's address, or raft.NoVoter if that is unknown.
 func (p *peer) setID(node int32) {
-	p.voter.ID, p.followsLog = node, false
+	p.voter.ID = node
 	p.rpcClient.ExpectNode(node)
 	p.fetchClient.ExpectNode(node)
 }
@@ -50,25 +49,22 @@ func (q *Quorum) addConfiguredPeers() {
 	q.applyLoggedAddresses()
 }
 
-// applyLoggedAddresses takes the voters' addresses from the log. An address from another source stays
-// unless the log has agreed with it, because the log may be behind, or the config may name another route.
-// So does the leader's address, which has just delivered the log.
+// applyLoggedAddresses passes on the addresses of the current voter set.
 func (q *Quorum) applyLoggedAddresses() {
-	e := q.voterHistory.current()
-	if e.record == nil {
-		return
-	}
-	for _, v := range e.record.Voters {
-		if v.VoterId == q.options.Self || len(v.Endpoints) == 0 {
-			continue
-		}
-		p, address := q.peerOf(v.VoterId), joinAddress(v.Endpoints[0].Host, v.Endpoints[0].Port)
-		mayChange := p == nil || p.followsLog && v.VoterId != q.Leader()
-		if mayChange && !slices.Contains(q.suspectAddresses, address) {
-			q.setPeerAddress(v.VoterId, address)
-		}
-		if p = q.peerOf(v.VoterId); p != nil && p.voter.Address == address {
-			p.followsLog = true
+	q.addPeersFromLog()
+	q.offerLoggedChanges()
+}
+
+// addPeersFromLog adds the voters whose address is known only from the log.
+func (q *Quorum) addPeersFromLog() {
+	if e := q.voterHistory.current(); e.record != nil {
+		for _, v := range e.record.Voters {
+			if v.VoterId == q.options.Self || q.peerOf(v.VoterId) != nil || len(v.Endpoints) == 0 {
+				continue
+			}
+			if address := joinAddress(v.Endpoints[0].Host, v.Endpoints[0].Port); !slices.Contains(q.suspectAddresses, address) {
+				q.setPeerAddress(v.VoterId, address)
+			}
 		}
 	}
 }

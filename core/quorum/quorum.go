@@ -111,6 +111,7 @@ type Quorum struct {
 	election         electionStore
 	peers            []*peer
 	suspectAddresses []string // of the log, and not dialed; see moved.go
+	addressChanges   addressChanges
 
 	networkStarted   bool // false while this node is the sole voter
 	storedVoters     storedVoters

@@ -111,6 +111,7 @@ func (q *Quorum) send(r raft.Request) {
 	sentAt := q.env.Loop.Now()
 	p.rpcClient.Send(message, version, q.requestTimeout(r)).Then(func(reply *wire.Reply, err error) {
 		p.lastErr = err
+		defer func() { q.onPeerResult(p, p.lastErr) }() // the response may still turn out to be an error
 		if r.Vote != nil {
 			q.observeVote(p, r.Vote, sentAt, err)
 		}
@@ -160,6 +161,11 @@ func (q *Quorum) encodeRequest(r raft.Request) (protocol.Message, int16) {
 				LeaderId: r.Begin.Leader, LeaderEpoch: r.Begin.Epoch,
 			}},
 		}}
+		if q.KRaftVersion() > 0 {
+			for _, e := range q.endpoints(q.options.Address) {
+				m.LeaderEndpoints = append(m.LeaderEndpoints, protocol.BeginQuorumEpochLeaderEndpoint(e))
+			}
+		}
 		return m, beginEpochVersion
 	default:
 		m := protocol.NewEndQuorumEpochRequest()

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/task"
@@ -17,14 +18,16 @@ import (
 // committed by a majority that does not include the lost disk.
 
 const (
-	voterReplaceTimeout  = 5 * time.Second // how long a voter must be unresponsive before a new directory replaces it
-	registrationInterval = time.Second
+	voterReplaceTimeout     = 5 * time.Second // how long a voter must be unresponsive before a new directory replaces it
+	registrationInterval    = time.Second
+	notVoterWarningInterval = time.Minute
 )
 
 // voterRegistration tracks this node's attempts to add or update its own entry in the voter set.
 type voterRegistration struct {
 	inFlight    bool
 	nextAttempt task.Instant
+	nextWarning task.Instant
 	mustRejoin  bool // the former entry was removed, and this directory has to be added
 	wasVoter    bool // this process has led, or has been in the voter set while caught up
 	wasUnlisted bool // this process has been caught up while no voter had its node ID
@@ -78,13 +81,21 @@ func (q *Quorum) maintainRegistration(leader int32) {
 	i := slices.IndexFunc(e.record.Voters, func(v protocol.VotersRecordVoter) bool { return v.VoterId == q.options.Self })
 	endpoints := q.endpoints(q.options.Address)
 	switch {
-	case i < 0 && !q.registration.mustRejoin && !q.options.AutoJoin, len(endpoints) == 0:
+	case i < 0 && !q.registration.mustRejoin && !q.options.AutoJoin:
+	case len(endpoints) == 0:
+		if !q.isInVoterSet() {
+			q.warnNotVoter("its controller listener has no host; add that listener to advertised.listeners")
+		}
 	case i < 0:
 		m := protocol.NewAddRaftVoterRequest()
 		m.ClusterId, m.VoterId, m.VoterDirectoryId = protocol.String(q.directory.Identity.ClusterID), q.options.Self, q.directory.Identity.Directory
 		m.TimeoutMs, m.AckWhenCommitted = int32(voterReplaceTimeout.Milliseconds()), false
 		m.Listeners = []protocol.AddRaftVoterListener{protocol.AddRaftVoterListener(endpoints[0])}
-		q.sendRegistrationRequest(leader, m, addVoterVersion, nil)
+		q.sendRegistrationRequest(leader, m, addVoterVersion, func(answer protocol.Message) {
+			if a := answer.(*protocol.AddRaftVoterResponse); a.ErrorCode == protocol.ErrRequestTimedOut {
+				q.warnNotVoter(a.ErrorMessage.Value)
+			}
+		})
 	case e.record.Voters[i].VoterDirectoryId != q.directory.Identity.Directory && q.registration.wasVoter:
 		// This process stalled and was replaced. If it reclaimed the entry, two nodes would keep
 		// replacing each other.
@@ -105,6 +116,14 @@ func (q *Quorum) maintainRegistration(leader int32) {
 		m.CurrentLeaderEpoch, m.KRaftVersionFeature.MaxSupportedVersion = q.Epoch(), maxKRaftVersion
 		m.Listeners = []protocol.UpdateRaftVoterListener{protocol.UpdateRaftVoterListener(endpoints[0])}
 		q.sendRegistrationRequest(leader, m, updateVoterVersion, nil)
+	}
+}
+
+// warnNotVoter logs why this node has not taken its place among the voters.
+func (q *Quorum) warnNotVoter(reason string) {
+	if now := q.env.Loop.Now(); now >= q.registration.nextWarning {
+		q.registration.nextWarning = now.Add(notVoterWarningInterval)
+		event.QuorumJoinDelayed.Logf(q.env.Talk, "this node cannot become a voter yet: %s", reason)
 	}
 }
 
