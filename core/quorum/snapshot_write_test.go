@@ -178,6 +178,7 @@ func TestAVoterThatIsFarBehindTakesASnapshot(t *testing.T) {
 		if got := recordValues(t, away.committed); away.snapshots == 0 || len(got) != 81 {
 			t.Fatalf("seed %d: after %d snapshots the voter has %d of 81 records; log %q", seed, away.snapshots, len(got), away.logLines)
 		}
+		w.waitUntil("a new disk has replaced the old one", func() bool { return !away.quorum.IsObserver() })
 		// The voter counts toward the majority: it and the third voter continue without the leader.
 		w.awaitLeader().crash(true)
 		w.awaitLeader().append(&told, "last")
