@@ -35,6 +35,10 @@ func serve(shape string, arguments []string) {
 		serveTransactions(shape == "fenced")
 		return
 	}
+	if shape == "latest" {
+		serveFromTheEnd()
+		return
+	}
 	if shape == "standby" { // the active instance holds the port
 		lock, err := net.Listen("tcp", os.Getenv("LOCK"))
 		for ; err != nil; lock, err = net.Listen("tcp", os.Getenv("LOCK")) {
@@ -83,6 +87,25 @@ func serve(shape string, arguments []string) {
 		}
 		return []string{"invoices"}
 	})
+}
+
+// serveFromTheEnd starts at the end of each partition. The second instance joins late, and the first is
+// then slow to find its offsets again.
+func serveFromTheEnd() {
+	const delay = 2 * time.Second
+	isFirst, assignments := os.Getenv("BARNABAS_INSTANCE") == instanceName(1), 0
+	if !isFirst {
+		sleep(context.Background(), delay)
+	}
+	type offsets = map[string]map[int32]kgo.Offset
+	consume("latest", "billing", []string{"orders"}, func(*kgo.Record) []string { return []string{"invoices"} },
+		kgo.Balancers(kgo.RangeBalancer()), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()),
+		kgo.HeartbeatInterval(pollInterval), kgo.AdjustFetchOffsetsFn(func(ctx context.Context, o offsets) (offsets, error) {
+			if assignments++; isFirst && assignments == 2 {
+				sleep(ctx, delay)
+			}
+			return o, nil
+		}))
 }
 
 // heldTopic stands for an invoice that is written long after its commit.

@@ -179,6 +179,14 @@ func TestZombiesAndDelayedSends(t *testing.T) {
 	})
 }
 
+func TestFirstInputAwaitsTheOffsetsAfterARebalance(t *testing.T) {
+	t.Parallel()
+	shapeTest{
+		flags: bothTopics + "--instances 2 --partitions 4", commands: []string{"--inject", "Heartbeat delay=1ms"},
+		shape: "latest", want: "at-least-once holds",
+	}.run(t)
+}
+
 func TestAStandbyIsNeitherAwaitedNorTakenForANewOwner(t *testing.T) {
 	t.Parallel()
 	const timeout = 8 * time.Minute

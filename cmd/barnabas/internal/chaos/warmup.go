@@ -84,12 +84,24 @@ func (r *seedRun) awaitConsumers() {
 	if r.isBaseline || r.fixedFaults != nil || r.failsSend && r.pace.cycle() > 2*quietPeriod {
 		consumers := cmp.Or(r.pace.consumers, r.instances)
 		r.await(briefWait+r.pace.startTime, func() bool {
-			return r.service.countSenders(fetchRequests...) >= consumers || r.service.firstExit() != nil
+			return r.service.countPositioned() >= consumers || r.service.firstExit() != nil
 		})
 	}
 	if r.service.countSenders("ShareFetch") > 0 {
 		r.await(briefWait, r.hasShareStartOffsets)
 	}
+}
+
+// countPositioned counts the instances that have fetched since they last joined their group or looked up
+// offsets. A rebalance before the first commit makes a consumer look for the end of a partition again.
+func (s *service) countPositioned() (count int) {
+	for _, a := range s.activities() {
+		lookups := []time.Time{a.Sent["JoinGroup"], a.Sent["OffsetFetch"], a.Sent["ListOffsets"]}
+		if hasAnySince(a.Sent, slices.MaxFunc(lookups, time.Time.Compare), fetchRequests...) {
+			count++
+		}
+	}
+	return count
 }
 
 // hasShareStartOffsets reports whether a share group has started in every input partition. By
