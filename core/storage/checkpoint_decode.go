@@ -169,6 +169,7 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments, packed bool) (*Log, er
 		stored.Anchor = min(stored.Anchor, l.tail[0].base)
 	}
 	l.offsets.Load(stored)
+	l.dir.durable = l.dir.durable || l.dir.hasSyncedFiles()
 	if err := r.in.Err(); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 	"strings"
@@ -398,5 +399,36 @@ func TestRestoredBlockSurvivesAnInterruptedReplacement(t *testing.T) {
 	}
 	if got := r.readableOffsets(r.mustOpen().Find(topic, 0)); got != "01" {
 		t.Errorf("readable offsets: got %q, want 01", got)
+	}
+}
+
+// A checkpoint is taken while the replacement of a removed directory has failed. A repair then restores
+// the file, and the process dies before its next checkpoint.
+func TestRepairedFileSurvivesAnInterruptedReplacement(t *testing.T) {
+	r, l, all := newQuarantineHarness(1, 40)
+	defer r.kernel.End()
+	r.checkpoint()
+	repaired, _ := r.machine.Bytes(firstFile)
+	r.runTask(r.removePartitionDir)
+	r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "partition.metadata", Times: 1})
+	r.runTask(func(s *task.Task) {
+		l.writeback.lockFiles(s)
+		defer l.writeback.unlockAndRequeue()
+		if _, err := l.dir.handleMissingFiles(s, env.ErrNotExist); !errors.Is(err, env.ErrIO) {
+			t.Errorf("replacement of the directory: got %v, want %v", err, env.ErrIO)
+		}
+	})
+	r.checkpoint()
+	r.crash(simdisk.ProcessDeath)
+	r.replaceFile(firstFile, repaired)
+
+	l = r.mustOpen().Find(topic, 0)
+	r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, "next"), 0) })
+	r.checkpoint()
+	if got := r.directory.Quarantined(); len(got) > 0 {
+		t.Errorf("quarantined: got %v, want nothing", got)
+	}
+	if got, _ := r.machine.DurableBytes(firstFile); !bytes.HasPrefix(got, all) {
+		t.Errorf("the file of %d bytes does not begin with the %d repaired bytes", len(got), len(all))
 	}
 }

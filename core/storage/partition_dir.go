@@ -81,6 +81,14 @@ func (pd *partitionDir) isKept() bool {
 	return pd.durable || l.alwaysSync && l.LocalStart() > 0 || slices.ContainsFunc(l.segments, isCompacted)
 }
 
+// hasSyncedFiles reports whether the log expects synced batches in the directory. A checkpoint that
+// was taken during the replacement of a removed directory has such a log, but not the durable flag.
+// Recovery keeps that directory, because a repair may have restored the files since.
+func (pd *partitionDir) hasSyncedFiles() bool {
+	l := pd.log
+	return slices.ContainsFunc(l.segments, func(s *logSegment) bool { return s.fileExists && s.base < l.offsets.SyncedEnd() })
+}
+
 // recreate replaces whatever has the partition directory's name with an empty directory.
 func (pd *partitionDir) recreate(t *task.Task, deferred bool) error {
 	l, d := pd.log, pd.log.directory
