@@ -30,6 +30,8 @@ const (
 	backlogTopic      = "backlog"
 	backlogBatches    = 60
 	backlogBatchBytes = 8000
+	// backlogReadPause keeps the reads well above the rate at which a disk counts as loaded.
+	backlogReadPause = 3 * time.Millisecond
 )
 
 func slowDisksSetup(*scenario.Draws) scenario.Setup {
@@ -103,7 +105,7 @@ func (m *impairment) startBacklogReader() {
 			if err != nil || scenario.Code(response) != protocol.ErrNone {
 				return
 			}
-			r.Sleep(10 * time.Millisecond)
+			r.Sleep(backlogReadPause)
 		}
 	})
 }
