@@ -41,7 +41,7 @@ Exit codes: 0 removed, 1 failure, 2 usage error.
 func prepareVoterAdd(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f client.ClusterFlags
 	f.Register(p, flags)
-	listener := flags.String("listener", "", "`HOST:PORT` of the node's controller listener (default: from the node's config)")
+	listener := flags.String("listener", "", "`HOST:PORT` of the node's controller listener (default: from a broker's config)")
 	return prepareVoterChange(p, "barnabas cluster voter add", &f, flags, func(v *quorumAdmin, id int32) error { return v.addVoter(id, *listener) })
 }
 
