@@ -42,14 +42,20 @@ func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
 		}
 		sc.guard = l.guard()
 	}
+	last, _ := l.positionOf(l.offsets.FileEnd())
+	scansOnlyFile := last != s || len(l.lastBlock.Written()) == 0
 	if err := sc.scan(t, func(*record.Header, []byte) bool { return !d.stopping }, nil); err != nil {
 		return err
+	}
+	r := &repair{guard: sc.guard}
+	if isIntact := sc.position >= want && !l.corrupt.Overlaps(s.base, s.end); isIntact && scansOnlyFile && !isMissing {
+		r.restoreZeros(t, s, hole{from: uint32(size), to: want})
+		return nil
 	}
 	// The scan takes the last block from memory, so no repair would restore the batches in it.
 	if last, _ := l.positionOf(l.offsets.FileEnd()); last != s || !l.writeback.canWrite() {
 		return nil
 	}
-	r := &repair{guard: sc.guard}
 	return l.dir.recreateIfMissing(t, r.withFiles(t, func(t *task.Task) error {
 		l.writeback.suspectLastBlock()
 		if err := l.writeback.repairTornBlock(t); err != nil {
@@ -57,4 +63,21 @@ func (d *Directory) checkFileSize(t *task.Task, l *Log, s *logSegment) error {
 		}
 		return l.dir.syncNewFileNames(t)
 	}))
+}
+
+// restoreZeros extends a file that has lost only zeros, with which most batches end. Reads supply them,
+// so no batch is corrupt, but Apache Kafka and a rebuild of the journal need the whole file. After
+// a failure, the next pass of the scrub tries again. A failed sync also takes the directory offline.
+func (r *repair) restoreZeros(t *task.Task, s *logSegment, h hole) {
+	l := r.log
+	if !l.writeback.canWrite() {
+		return
+	}
+	_ = r.withFiles(t, func(t *task.Task) error {
+		size, err := fileSize(t, l.directory.env.Disk, l.dir.segmentPath(s))
+		if err != nil || size != int64(h.from) { // the file may have changed during the scan
+			return err
+		}
+		return r.write(t, s, h, &patch{position: h.from, bytes: make([]byte, h.to-h.from)})
+	})
 }

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"math"
+	"slices"
 
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
@@ -36,7 +37,7 @@ func (f *fuzzer) repair(t *task.Task, l *fuzzedLog) {
 	f.waitUntil(t, "a repair", func() bool {
 		isComplete := scrubLog(t, l.Log) // a file that did not open may be damaged
 		if len(l.corrupt) == 0 {
-			return isComplete
+			return isComplete && f.checkClosedFileSizes(t, l.Log)
 		}
 		f.commit(t, l) // a rewrite waits for the high watermark
 		f.logf("repair of %v", l.CorruptRanges())
@@ -47,6 +48,20 @@ func (f *fuzzer) repair(t *task.Task, l *fuzzedLog) {
 		}
 		return false
 	})
+}
+
+// checkClosedFileSizes runs the scrub's check of sizes on the short files of closed segments, and reports
+// whether there were none.
+func (f *fuzzer) checkClosedFileSizes(t *task.Task, l *Log) (areWhole bool) {
+	areWhole = true
+	for _, s := range slices.Clone(l.segments) {
+		content, exists := f.machine.Bytes(l.dir.segmentPath(s))
+		if exists && s.end < l.offsets.SyncedEnd() && len(content) < int(s.size) {
+			areWhole = false
+			_ = l.directory.checkFileSize(t, l, s) // the caller repeats the check
+		}
+	}
+	return areWhole
 }
 
 // donate responds like a replica that has all batches and has never compacted them.

@@ -135,6 +135,27 @@ func TestRemovedSegmentWithinTheLastBlockIsRecreated(t *testing.T) {
 	}
 }
 
+func TestSegmentThatLostOnlyZerosIsExtended(t *testing.T) {
+	batches, config := numberedBatches(6, 3000, 0), defaultConfig()
+	config.SegmentBytes = 7000
+	r := newHarness(1, simdisk.Adversarial)
+	defer r.kernel.End()
+	r.mustOpen()
+	r.addReplica(0, config, batches)
+	r.crash(simdisk.PowerLoss)
+	want := slices.Concat(batches[:2]...)
+	r.machine.Rewrite(firstFile, func(p []byte) []byte { return p[:len(want)-1] }) // a record's header count
+	r.mustOpen()
+	var err error
+	r.runTask(func(t *task.Task) { err = r.directory.checkFileSizes(t) })
+	if got, _ := r.machine.DurableBytes(firstFile); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("got a file of %d bytes and error %v, want the %d bytes of its batches", len(got), err, len(want))
+	}
+	if got := r.replica(0).CorruptRanges(); len(got) > 0 {
+		t.Errorf("corrupt ranges: got %v, want none", got)
+	}
+}
+
 // A failing sync can drop pages before its error is reported.
 func TestUnsyncedBatchThatItsFileLacksIsReadFromTheJournal(t *testing.T) {
 	r, l := recoverThreeJournaledBatches()
