@@ -224,14 +224,9 @@ func (a *Administrator) runCommitJob() {
 			}
 		} else {
 			committed[index] = -1
-			m := protocoltest.OffsetDelete(group, a.name(), int32(index))
-			a.expect(m, a.send(retriedRequest{message: m, target: to}, func(response protocol.Message) protocol.Error {
-				got := response.(*protocol.OffsetDeleteResponse)
-				if got.ErrorCode == protocol.ErrNone {
-					return got.Topics[0].Partitions[0].ErrorCode
-				}
-				return got.ErrorCode
-			}), protocol.ErrGroupIdNotFound) // the group's last offset was deleted
+			if !a.deleteOffset(group, to, int32(index)) {
+				break
+			}
 		}
 		if a.indeterminate { // a delayed request may still change the offsets
 			break
@@ -258,6 +253,31 @@ func (a *Administrator) commitOffset(group string, to func() string, index int32
 	return a.expect(m, code)
 }
 
+// deleteOffset reports whether the offset is known to be gone. GROUP_ID_NOT_FOUND means that an earlier
+// attempt has deleted the group's last offset, unless it is a deposed coordinator's stale read (C14).
+func (a *Administrator) deleteOffset(group string, to func() string, index int32) bool {
+	var term coordinatorTerm
+	m := protocoltest.OffsetDelete(group, a.name(), index)
+	request := retriedRequest{message: m, target: a.trackTerm(group, to, &term)}
+	code := a.send(request, func(response protocol.Message) protocol.Error {
+		got := response.(*protocol.OffsetDeleteResponse)
+		if got.ErrorCode == protocol.ErrNone {
+			return got.Topics[0].Partitions[0].ErrorCode
+		}
+		return got.ErrorCode
+	})
+	return a.expect(m, code, protocol.ErrGroupIdNotFound) || term.isCurrent(a.client)
+}
+
+// trackTerm returns a target that stores the term of each coordinator that it chooses.
+func (a *Administrator) trackTerm(group string, to func() string, term *coordinatorTerm) func() string {
+	return func() string {
+		address := to()
+		*term = a.client.coordinatorTerm(group, address)
+		return address
+	}
+}
+
 // checkOffsets fetches the group's offsets and compares them with committed. A deposed coordinator
 // that is not yet aware of its successor may return older offsets. sentAt is when each commit was
 // first sent: its offset may expire once a broker's wall clock has advanced by the retention.
@@ -266,11 +286,7 @@ func (a *Administrator) checkOffsets(group string, to func() string, committed [
 	m := protocol.NewOffsetFetchRequest()
 	topics := []protocol.OffsetFetchRequestTopics{{Name: a.name(), PartitionIndexes: partitionIndexes(len(committed))}}
 	m.Groups = []protocol.OffsetFetchRequestGroup{{GroupId: group, MemberEpoch: -1, Topics: topics}}
-	coordinator := func() string {
-		address := to()
-		term = a.client.coordinatorTerm(group, address)
-		return address
-	}
+	coordinator := a.trackTerm(group, to, &term)
 	a.expect(m, a.send(retriedRequest{message: m, minVersion: 8, maxVersion: 9, target: coordinator}, func(response protocol.Message) protocol.Error {
 		got := response.(*protocol.OffsetFetchResponse).Groups[0]
 		if got.ErrorCode != protocol.ErrNone {
