@@ -14,7 +14,7 @@ import (
 )
 
 // listenForNodes opens the controller listeners. A failure is only recorded, because a single-node
-// cluster can run without them. See checkControllerListener.
+// cluster can run without them. See checkControllerListener and checkIsSingleNode.
 func (b *Broker) listenForNodes(t *task.Task) error {
 	b.controllerServer = wire.NewServer(b.env, wire.Limits{IdleMax: -1}, b.handleControllerRequest)
 	b.controllerServer.OnRespond(nil, b.auditResponse)
@@ -36,7 +36,7 @@ func (b *Broker) listenForNodes(t *task.Task) error {
 		l, err := b.env.Network.Listen(m.Address, unauthenticated, b.controllerServer.AcceptAt(i)).Wait(t)
 		if err != nil {
 			b.controllerListenErr = fmt.Errorf("cannot open the controller listener %s: %w", m.Address, err)
-			return nil //nolint:nilerr // a single-node cluster needs none; otherwise checkControllerListener fails
+			return nil //nolint:nilerr // a single-node cluster needs none; otherwise the start fails later
 		}
 		b.controllerListeners = append(b.controllerListeners, l)
 	}
@@ -51,15 +51,31 @@ var errNoControllerListener = errors.New("no controller listener is configured: 
 // checkControllerListener returns an error if other voters need to reach this node and cannot.
 func (b *Broker) checkControllerListener() error {
 	switch {
-	case b.quorum.IsSoleVoter() && b.controllerListenErr != nil:
-		event.BrokerControllerListenerUnavailable.Logf(b.env.Talk,
-			"%v; continuing as a single-node cluster that other nodes cannot join", b.controllerListenErr)
 	case b.quorum.IsSoleVoter() || b.quorum.IsObserver() || len(b.controllerListeners) > 0:
 	case b.controllerListenErr != nil:
 		return b.controllerListenErr
 	default:
 		return errNoControllerListener
 	}
+	return nil
+}
+
+// checkIsSingleNode returns an error if the only voter could not open its controller listener, and
+// any broker but itself needs a controller. The metadata must have been replayed.
+func (b *Broker) checkIsSingleNode() error {
+	if b.controllerListenErr == nil || !b.quorum.IsSoleVoter() {
+		return nil
+	}
+	if !b.options.Settings.IsBroker() {
+		return b.controllerListenErr
+	}
+	for id := range b.image.Brokers.All {
+		if id != b.self {
+			return fmt.Errorf("%w; broker %d is registered and could not reach its only controller", b.controllerListenErr, id)
+		}
+	}
+	event.BrokerControllerListenerUnavailable.Logf(b.env.Talk,
+		"%v; continuing as a single-node cluster that other nodes cannot join", b.controllerListenErr)
 	return nil
 }
 

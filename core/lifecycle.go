@@ -62,6 +62,9 @@ func (b *Broker) joinCluster(t *task.Task) error {
 		return err
 	}
 	b.startupBlocker = nil
+	if err := b.checkIsSingleNode(); err != nil {
+		return err
+	}
 	if !b.options.Settings.IsBroker() {
 		return nil // a dedicated controller hosts no partitions and does not register
 	}
