@@ -127,12 +127,15 @@ func (m *controllerModel) reevaluate(which func(*partition) bool) {
 // applyHeartbeat applies the effects that every heartbeat has.
 func (m *controllerModel) applyHeartbeat(b *brokerModel, heartbeat *protocol.BrokerHeartbeatRequest) {
 	b.metadataOffset = heartbeat.CurrentMetadataOffset
+	// The heartbeat has arrived before any of its effects, so a change that the full disk causes may
+	// also complete a reassignment (rule S16).
+	wasAwaited := b.awaitsHeartbeat
+	b.awaitsHeartbeat = false
 	if full := len(heartbeat.OfflineLogDirs) > 0; full != b.diskFull {
 		b.diskFull = full
 		m.reevaluate(func(p *partition) bool { return m.isFull(p.leader) })
 	}
-	if b.awaitsHeartbeat {
-		b.awaitsHeartbeat = false
+	if wasAwaited {
 		m.reevaluate((*partition).isReassigning)
 	}
 }
