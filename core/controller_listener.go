@@ -14,7 +14,7 @@ import (
 )
 
 // listenForNodes opens the controller listeners. A failure is only recorded, because a single-node
-// cluster can run without them. See checkControllerListener and checkIsSingleNode.
+// cluster can run without them. See checkControllerListener and checkSoleVoterListener.
 func (b *Broker) listenForNodes(t *task.Task) error {
 	b.controllerServer = wire.NewServer(b.env, wire.Limits{IdleMax: -1}, b.handleControllerRequest)
 	b.controllerServer.OnRespond(nil, b.auditResponse)
@@ -60,23 +60,47 @@ func (b *Broker) checkControllerListener() error {
 	return nil
 }
 
-// checkIsSingleNode returns an error if the only voter could not open its controller listener, and
+// checkSoleVoterListener returns an error if the only voter could open no controller listener, and
 // any broker but itself needs a controller. The metadata must have been replayed.
-func (b *Broker) checkIsSingleNode() error {
-	if b.controllerListenErr == nil || !b.quorum.IsSoleVoter() {
+func (b *Broker) checkSoleVoterListener() error {
+	if !b.quorum.IsSoleVoter() {
 		return nil
 	}
-	if !b.options.Settings.IsBroker() {
-		return b.controllerListenErr
-	}
+	err, dependent := b.controllerListenErr, ""
 	for id := range b.image.Brokers.All {
 		if id != b.self {
-			return fmt.Errorf("%w; broker %d is registered and could not reach its only controller", b.controllerListenErr, id)
+			dependent = fmt.Sprintf("broker %d is registered and has no other controller", id)
+			break
 		}
 	}
-	event.BrokerControllerListenerUnavailable.Logf(b.env.Talk,
-		"%v; continuing as a single-node cluster that other nodes cannot join", b.controllerListenErr)
+	switch isReachable := len(b.controllerListeners) > 0; {
+	case err == nil && !isReachable && dependent != "":
+		// This config may be deliberate, in a cluster that has shrunk to one node.
+		event.BrokerControllerListenerUnavailable.Logf(b.env.Talk,
+			"%v", fmt.Errorf("%s: %w", dependent, errNoControllerListener))
+	case err == nil:
+	case isReachable:
+		event.BrokerControllerListenerUnavailable.Logf(b.env.Talk,
+			"%v; continuing with the controller listeners before it", err)
+	case !b.options.Settings.IsBroker():
+		return err
+	case dependent != "":
+		return fmt.Errorf("%s: %w", dependent, err)
+	default:
+		event.BrokerControllerListenerUnavailable.Logf(b.env.Talk,
+			"%v; continuing as a single-node cluster that other nodes cannot join", err)
+	}
 	return nil
+}
+
+// abortStart returns err, and first closes a data directory that had been closed cleanly. The next
+// start would otherwise report a crash, and its partitions would wait for the other replicas.
+func (b *Broker) abortStart(t *task.Task, err error) error {
+	if !b.directory.ClosedCleanly() {
+		return err // closing would give up the broker epoch, which proves that the crash lost nothing
+	}
+	_, closeErr := b.Stop().Wait(t)
+	return errors.Join(err, closeErr)
 }
 
 // serveNodes starts serving the controller listeners. This precedes serving clients, because the

@@ -48,7 +48,7 @@ func (b *Broker) joinCluster(t *task.Task) error {
 		b.controller.SetReplicationFactor(1)
 	}
 	if err := b.checkControllerListener(); err != nil {
-		return err
+		return b.abortStart(t, err)
 	}
 	b.serveNodes()
 	switch {
@@ -62,8 +62,8 @@ func (b *Broker) joinCluster(t *task.Task) error {
 		return err
 	}
 	b.startupBlocker = nil
-	if err := b.checkIsSingleNode(); err != nil {
-		return err
+	if err := b.checkSoleVoterListener(); err != nil {
+		return b.abortStart(t, err)
 	}
 	if !b.options.Settings.IsBroker() {
 		return nil // a dedicated controller hosts no partitions and does not register

@@ -74,7 +74,7 @@ var (
 	BrokerDuplicateID = declare(Warn, "broker.duplicate_id", "broker",
 		"Another process is registered with this `node.id`.")
 	BrokerControllerListenerUnavailable = declare(Warn, "broker.controller_listener_unavailable", "error",
-		"The controller listener could not be bound, so no node can join.")
+		"A controller listener is missing or could not be bound, so other nodes may not reach this one.")
 	BrokerMetadataNotApplied = declare(Warn, "broker.metadata_not_applied", "state",
 		"The metadata contains state of another release or of Kafka that has no effect here.")
 	BrokerQuotasConfigured = declare(Info, "broker.quotas_configured", "count",

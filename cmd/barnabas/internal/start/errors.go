@@ -15,6 +15,9 @@ import (
 func explainStartError(err error, settings *config.Settings) error {
 	dir := settings.DataDir()
 	switch {
+	case errors.Is(err, env.ErrAddressInUse) && len(settings.ControllerListeners()) > 0:
+		// --listen would replace the controller listeners too.
+		return fmt.Errorf("%w: another program is listening there; stop it, or change the port in the config listeners", err)
 	case errors.Is(err, env.ErrAddressInUse):
 		return fmt.Errorf("%w: another program is listening there; stop it, or choose another port with --listen (0 for a free one)", err)
 	case errors.Is(err, env.ErrLocked):

@@ -231,6 +231,19 @@ func TestStartThatFails(t *testing.T) {
 	}
 }
 
+// --listen would drop the controller listener, so it is no remedy for a node that has one.
+func TestPortInUseWithAControllerListener(t *testing.T) {
+	p, s := newTestProgram(), BrokerSpec{}
+	p.Serve = fakeServe(&s, true, env.ErrAddressInUse)
+	code := p.Run([]string{
+		"start", "--data", "/d", "--set", "listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093",
+		"--set", "controller.listener.names=CONTROLLER",
+	})
+	if got := p.Err.LastLine(); code != 1 || !strings.Contains(got, "change the port in the config listeners") {
+		t.Errorf("exit %d, last line %q", code, got)
+	}
+}
+
 func TestDataDirectoryBelowAFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
