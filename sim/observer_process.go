@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/protocol"
 	"barnabas/core/replica"
 	"barnabas/sim/internal/check"
 	"barnabas/sim/internal/machine"
@@ -104,6 +105,9 @@ func (s *simulation) checkAfterStep(b *machine.Broker) {
 	}
 	if s.IsCluster() {
 		b.DirectoryID = b.Process.Directory().Identity.Directory
+		if b.DirectoryID == b.LostDirectory { // a rollback has brought it back
+			b.LostDirectory = protocol.UUID{}
+		}
 	}
 	preconditions := s.preconditionsOf(b)
 	if preconditions != nil {
