@@ -29,3 +29,15 @@ func TestABrokerThatBeginsAloneHasAListenerForUsers(t *testing.T) {
 		t.Errorf("the listeners are %v", s.Listeners())
 	}
 }
+
+func TestABrokerThatBeginsAloneHasItsOwnConfigs(t *testing.T) {
+	const name = "open.files.max"
+	p := &plan.Plan{Settings: []plan.Setting{{Name: name, Value: "100"}, {Name: planinfo.NodeConfig(1, name), Value: "200"}}}
+	s, err := machine.StandaloneConfig(p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := s.Int(name); got != 200 {
+		t.Errorf("%s: got %d, want 200", name, got)
+	}
+}

@@ -65,7 +65,8 @@ const ReplicationFactorConfig = "default.replication.factor"
 
 // StandaloneConfig returns the config of a broker that is not part of a cluster.
 func StandaloneConfig(p *plan.Plan) (*config.Settings, error) {
-	pairs := slices.DeleteFunc(planinfo.ConfigPairs(p), func(pair config.Pair) bool { return pair.Name == ReplicationFactorConfig })
+	pairs := planinfo.ConfigPairs(planinfo.ForNode(p, 1))
+	pairs = slices.DeleteFunc(pairs, func(pair config.Pair) bool { return pair.Name == ReplicationFactorConfig })
 	set := func(name, value string) config.Pair {
 		return config.Pair{Name: name, Value: value, Origin: config.Origin{Source: config.FromSimulation}}
 	}
