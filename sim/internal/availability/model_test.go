@@ -224,3 +224,18 @@ func TestVoterWithAnEmptyLogDoesNotVote(t *testing.T) {
 		}
 	}
 }
+
+// A broker measures its session with its own clock, so a fast clock shortens the fault after which
+// it may send its clients away.
+func TestAFastClockShortensTheWaitOfAnIsolatedBroker(t *testing.T) {
+	for _, isFast := range []bool{false, true} {
+		events := []event{between(excuse.Partition, 1, 5)}
+		if isFast {
+			events = append(events, at(excuse.EarlyTimeout, 1))
+		}
+		c := newCluster(events...)
+		if got := c.causes.Until(excuse.Impaired, excuse.Place{Broker: 1}) >= c.time; got != isFast {
+			t.Errorf("fast clock %t: impaired: got %t", isFast, got)
+		}
+	}
+}

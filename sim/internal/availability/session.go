@@ -74,10 +74,12 @@ func (m *Model) Advance() {
 func (m *Model) trackImpairment(id int32, s *session) (threat Blocker) {
 	now, gap := m.now(), m.Heartbeat+2*excuse.MaxJitter
 	lasts := func(s *streak, fault Blocker) bool {
-		if fault.Blocks() {
-			s.extend(now, gap)
+		if !fault.Blocks() {
+			return false
 		}
-		return fault.Blocks() && now.Sub(s.from)+gap+m.Heartbeat >= m.Session
+		s.extend(now, gap)
+		// The broker measures the session timeout with its own clock.
+		return now.Sub(s.from)+gap+m.Heartbeat >= m.Session || m.faultAt(excuse.EarlyTimeout, s.from, id).Blocks()
 	}
 	if m.faultAt(excuse.Down, now, id).Blocks() || len(m.nodes) <= 2 { // a single broker has no other to give way to
 		s.hold = 0
