@@ -122,7 +122,11 @@ func (c *Tiering) isRemoteReadExcused(p ledger.Partition, offset int64) bool {
 	if c.env.IsCluster() {
 		b = c.env.Broker(c.env.PartitionByName(p).Leader)
 	}
-	return b != nil && offset < c.stateAt(p, b.Address).LocalStart &&
+	if b == nil {
+		return false
+	}
+	state := c.stateAt(p, b.Address)
+	return state.WasTiered && offset < state.LocalStart &&
 		(c.env.IsExcused(excuse.RemoteReadStall, protocol.ErrNone, now, b.ID) || c.env.IsExcused(excuse.RemoteReadQueued, protocol.ErrNone, now, b.ID))
 }
 
