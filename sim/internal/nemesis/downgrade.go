@@ -148,13 +148,13 @@ func (c *mixedConn) OnFrame(f *env.Frame) {
 
 // rewriteResponse takes and returns a frame without its length prefix.
 func (q rewrittenRequest) rewriteResponse(frame []byte) []byte {
+	if isWrongNodeResponse(frame) { // only a release that knows this field provokes it
+		return frame
+	}
 	api, _ := protocol.APIByKey(q.key)
 	r, w := protocol.NewReader(frame, rewriteBudget), protocol.NewWriter(nil)
 	var h protocol.ResponseHeader
 	h.Decode(r, api.ResponseHeaderVersion(q.version))
-	if h.WrongNode != "" { // there is no body, and only a release that knows this field provokes it
-		return frame
-	}
 	m := protocol.NewResponse(q.key)
 	m.Decode(r, q.version)
 	q.release.Drop(&h)
@@ -165,6 +165,16 @@ func (q rewrittenRequest) rewriteResponse(frame []byte) []byte {
 		panic(err)
 	}
 	return w.Bytes()
+}
+
+// isWrongNodeResponse reports whether the frame says that the request has reached another node. Such
+// a response has no body, and a header with tagged fields even if its API has none, as ApiVersions.
+func isWrongNodeResponse(frame []byte) bool {
+	const taggedHeaderVersion = 1
+	var h protocol.ResponseHeader
+	r := protocol.NewReader(frame, rewriteBudget)
+	h.Decode(r, taggedHeaderVersion)
+	return h.WrongNode != "" && r.Done() == nil
 }
 
 // OnClose implements env.ConnHandler.
