@@ -34,6 +34,7 @@ type membership struct {
 	renewedAt task.Instant // its session timeout has started then or later
 
 	// These are for the classic protocol.
+	isUnconfirmed bool         // it has only had heartbeats without an error, as while its group is loading
 	rebalancingAt task.Instant // its rebalance timeout has started then or later
 	isRebalancing bool         // it has joined or was told to, and has not synced since
 	firstJoin     uint64       // the starts of its JoinGroup requests since then, or 0
@@ -141,8 +142,10 @@ func (p *Process) recordMemberResponse(r *wire.Request, started *request) {
 		if response.ErrorCode != protocol.ErrNone && !mustRejoin {
 			return
 		}
-		s := p.renew(memberKey{m.GroupId, m.MemberId}, started)
-		s.isRebalancing = s.isRebalancing || mustRejoin
+		key := memberKey{m.GroupId, m.MemberId}
+		wasConfirmed := p.isConfirmedMember(key)
+		s := p.renew(key, started)
+		s.isUnconfirmed, s.isRebalancing = !wasConfirmed && !mustRejoin, s.isRebalancing || mustRejoin
 		awaitsSync := s.syncedGeneration != 0 && s.syncedGeneration != m.GenerationId
 		if !s.isRebalancing && !awaitsSync {
 			s.rebalancingAt = max(s.rebalancingAt, started.at)
@@ -164,8 +167,13 @@ func (p *Process) recordHeartbeat(m protocol.Message, code protocol.Error, start
 
 func (p *Process) renew(key memberKey, started *request) *membership {
 	s := p.membershipOf(key)
-	s.renewedAt = max(s.renewedAt, started.at)
+	s.renewedAt, s.isUnconfirmed = max(s.renewedAt, started.at), false
 	return s
+}
+
+// isConfirmedMember reports whether this process has shown that it knows the member.
+func (p *Process) isConfirmedMember(key memberKey) bool {
+	return p.members[key] != nil && !p.members[key].isUnconfirmed
 }
 
 // recordJoined records that a member has learned its generation.
@@ -189,7 +197,7 @@ func (p *Process) recordJoined(m *protocol.JoinGroupRequest, member string, star
 func (p *Process) OnMemberRemoved(group, member string) {
 	key := memberKey{group, member}
 	t, w := p.coordinatorOf(protocol.ConsumerOffsets, group, 0)
-	isOfEarlierHistory := p.run.env.FirstProducerID != 0 && p.members[key] == nil // rule S54
+	isOfEarlierHistory := p.run.env.FirstProducerID != 0 && !p.isConfirmedMember(key) // rule S54
 	if t == nil || isOfEarlierHistory || p.isRemovalRequested(key) {
 		return
 	}
