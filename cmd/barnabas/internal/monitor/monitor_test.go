@@ -261,11 +261,20 @@ func TestIdleConnectionsDoNotHideHealth(t *testing.T) {
 		_ = response.Body.Close()
 		return r
 	}
-	oldest := probe()
-	for range 2 * httpguard.MaxConnections {
+	oldest, ended := probe(), make(chan error, 1)
+	go func() {
+		_, err := oldest.ReadByte()
+		ended <- err
+	}()
+	// The server sees a connection as idle only some time after its response, and spares it until
+	// then. On a busy machine, it can therefore take many newer connections to evict it.
+	for probes := 1; probes <= 100*httpguard.MaxConnections; probes++ {
 		probe()
+		if probes >= 2*httpguard.MaxConnections && len(ended) > 0 {
+			break
+		}
 	}
-	if _, err := oldest.ReadByte(); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+	if err := <-ended; err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("the oldest idle connection is still open: %v", err)
 	}
 }
