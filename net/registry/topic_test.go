@@ -1,6 +1,7 @@
 package registry_test
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -113,6 +114,29 @@ func TestUnsafeTopicsAreRejected(t *testing.T) {
 		c.setConfig(topic, config[0], config[2])
 	}
 	n.run(`POST /subjects/s/versions {"schema":"\"int\""} => 200 "id":1,`)
+}
+
+// A program that exits when Ready fails must already have logged the warning.
+func TestWarningPrecedesItsError(t *testing.T) {
+	c := startCluster(t)
+	c.createTopic(topic, 2)
+	warnings, resume := make(chan string, 1), make(chan struct{})
+	r, err := registry.Start(registry.Options{Brokers: []string{c.Address()}, Warn: func(message string) {
+		warnings <- message
+		<-resume
+	}})
+	must(t, err)
+	defer r.Close()
+	warning := <-warnings
+	expired, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := r.Ready(expired); err == nil || err.Error() == warning {
+		t.Errorf("Ready during the warning: got %v, want another error", err)
+	}
+	close(resume)
+	if err := r.Ready(testContext(t)); err == nil || err.Error() != warning {
+		t.Errorf("Ready after the warning: got %v, want %s", err, warning)
+	}
 }
 
 // startWithTwoSchemas returns a registry whose topic has the ids 1 and 2, and the offset between them.

@@ -46,9 +46,10 @@ type Log struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 
-	opened  chan struct{} // closed after the first replay
-	problem atomic.Pointer[error]
-	config  atomic.Pointer[topicConfig]
+	opened    chan struct{} // closed after the first replay
+	reporting chan struct{} // holds a token while report runs
+	problem   atomic.Pointer[error]
+	config    atomic.Pointer[topicConfig]
 
 	reader *reader
 	writer *writer
@@ -67,7 +68,7 @@ func Open(o Options) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &Log{options: o, client: client, opened: make(chan struct{})}
+	l := &Log{options: o, client: client, opened: make(chan struct{}), reporting: make(chan struct{}, 1)}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.reader, l.writer = newReader(l), newWriter(l)
 	l.running.Go(l.reader.run)
@@ -168,10 +169,14 @@ func (l *Log) checkConfig(ctx context.Context) error {
 
 // report records the latest problem, or nil, and warns once if it needs an operator.
 func (l *Log) report(err error) {
-	previous := l.problem.Swap(&err)
-	if NeedsOperator(err) && (previous == nil || *previous == nil || (*previous).Error() != err.Error()) {
+	l.reporting <- struct{}{}
+	defer func() { <-l.reporting }()
+	// The warning comes first, because a caller may exit as soon as Ready returns the problem.
+	previous := l.Problem()
+	if NeedsOperator(err) && (previous == nil || previous.Error() != err.Error()) {
 		l.options.Warn(err.Error())
 	}
+	l.problem.Store(&err)
 }
 
 // Problem returns the last error of opening or writing, unless that has succeeded since.
