@@ -10,23 +10,28 @@ import (
 const settleTimeout = 30 * time.Second
 
 // awaitSettled runs the simulation until unsettled returns "". Missing the deadline is a violation,
-// unless readers are still making progress. Throttled disks extend the deadline.
+// unless readers are still making progress. Throttled disks extend the deadline, and a restart by the
+// operator postpones it.
 func (s *simulation) awaitSettled(deadline task.Instant, unsettled func() string) {
 	s.causes.Count("Liveness/settle", !s.shouldStop())
-	deadline = deadline.Add(s.allowForThrottledDisks())
+	began, lastFault, allowance := s.Now(), instant(s.Plan.Virtual), s.allowForThrottledDisks()
 	for !s.shouldStop() {
 		s.runUntil(s.kernel.Now().Add(100 * time.Millisecond))
 		reason := unsettled()
 		if reason == "" {
 			return
 		}
-		if s.kernel.Now() >= deadline && !s.isMakingProgress() && !s.checks.Liveness.AwaitsOnlyStore(settleTimeout) {
+		if restart := s.nemesis.LastOperatorRestart(); restart > began {
+			lastFault, deadline = restart, max(deadline, restart.Add(settleTimeout))
+		}
+		isOverdue := s.Now() >= deadline.Add(allowance)
+		if isOverdue && !s.isMakingProgress() && !s.checks.Liveness.AwaitsOnlyStore(settleTimeout) {
 			invariant := "Liveness"
 			if reason == s.checks.Liveness.PendingStreamsTask() {
 				invariant = "TaskIdle"
 			}
 			s.reportViolation(invariant, s.subjects.Sprintf("%v after the last fault: %s%s",
-				s.elapsed()-s.Plan.Virtual, reason, s.DescribeReplicas()))
+				s.Now().Sub(lastFault), reason, s.DescribeReplicas()))
 			return
 		}
 	}

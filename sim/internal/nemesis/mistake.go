@@ -35,7 +35,12 @@ type mistakenNode struct {
 	correctAt   task.Instant
 	isCorrected bool
 	endedStart  uint64 // the value of Broker.Starts for the last process that the operator has ended
+	restarts    int
 }
+
+// expectedRestarts covers a node's mistake and one return to the wrong directory, each with its
+// correction. Further restarts postpone no deadline, so that they cannot hide a livelock.
+const expectedRestarts = 4
 
 func (f *Mistake) environment() *environment { return environments[f.Variant] }
 
@@ -131,6 +136,10 @@ func (f *Mistake) restart(n *Nemesis, node *mistakenNode) {
 		return
 	}
 	node.endedStart = b.Starts
+	node.restarts++
+	if node.restarts <= expectedRestarts {
+		n.operator.lastRestart = n.Now()
+	}
 	if n.Healed {
 		r.Down = 0
 	}

@@ -1,6 +1,9 @@
 package nemesis
 
-import "barnabas/sim/internal/budget"
+import (
+	"barnabas/core/task"
+	"barnabas/sim/internal/budget"
+)
 
 // The operator makes mistakes and runs procedures, one action at a time, while the other faults
 // continue. It finishes its action even after the faults have ended, and the cluster must then settle
@@ -12,7 +15,8 @@ type operator struct {
 	pending string // describes what the action is waiting for
 	// environments has the wrong environment in which each node's next process starts.
 	environments map[int32]*environment
-	holdsNodes   bool // no node may start
+	holdsNodes   bool         // no node may start
+	lastRestart  task.Instant // the last expected restart of a mistake, or 0
 }
 
 // action is a mistake with its correction, or a procedure.
@@ -55,6 +59,10 @@ func (n *Nemesis) PendingOperator() string {
 	}
 	return "the operator has not finished: " + n.operator.pending
 }
+
+// LastOperatorRestart returns when the operator last ended a process to make or correct a mistake, or 0.
+// That is a fault too, and can follow all others.
+func (n *Nemesis) LastOperatorRestart() task.Instant { return n.operator.lastRestart }
 
 func (n *Nemesis) traceOperator(format string, arguments ...any) {
 	n.Tracef("the operator "+format, arguments...)
