@@ -104,11 +104,7 @@ func (pd *partitionDir) ensureForSnapshot(t *task.Task) error {
 	l, d := pd.log, pd.log.directory
 	for !d.isDone() && !l.isDropped() {
 		l.writeback.lockFiles(t)
-		exists, err := true, pd.create(t)
-		_, listErr := d.env.Disk.List(pd.path()).Wait(t)
-		if ignoreMissing(err) == nil && errors.Is(listErr, env.ErrNotExist) {
-			exists, err = pd.handleMissingFiles(t, listErr)
-		}
+		exists, err := pd.tryEnsureForSnapshot(t)
 		l.writeback.unlockAndRequeue()
 		if err != nil && !d.handleShortage(err) {
 			d.journal.Fail(err) // same as when create fails for the log itself
@@ -116,9 +112,22 @@ func (pd *partitionDir) ensureForSnapshot(t *task.Task) error {
 		if err != nil || exists {
 			return err
 		}
-		t.Sleep(d.env.Loop.Now().Add(checkpointPollInterval)) // the replacement waits for renames of trash
+		t.Sleep(d.env.Loop.Now().Add(checkpointPollInterval))
 	}
 	return ErrStopping
+}
+
+// tryEnsureForSnapshot returns false while trash must be renamed first. The caller has locked the files.
+func (pd *partitionDir) tryEnsureForSnapshot(t *task.Task) (exists bool, err error) {
+	if !pd.isKept() && pd.awaitsTrashRename() {
+		return false, nil // the rename of a dropped predecessor would take the new directory
+	}
+	err = pd.create(t)
+	_, listErr := pd.log.directory.env.Disk.List(pd.path()).Wait(t)
+	if ignoreMissing(err) == nil && errors.Is(listErr, env.ErrNotExist) {
+		return pd.handleMissingFiles(t, listErr)
+	}
+	return true, err
 }
 
 // writeSnapshotFile writes a new file in chunks, so that a shutdown need not wait for all of it. It

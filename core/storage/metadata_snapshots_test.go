@@ -2,6 +2,7 @@ package storage
 
 import (
 	"testing"
+	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
@@ -75,5 +76,33 @@ func TestSnapshotReplacesRemovedDirectoryThatHasTrash(t *testing.T) {
 	})
 	if got, _ := r.machine.DurableBytes("data/orders-0/" + snapshot.String()); string(got) != "metadata" {
 		t.Errorf("durable bytes: got %q, want the snapshot", got)
+	}
+}
+
+// A restore that resumes drops its unfinished metadata log, and creates another of the same name.
+func TestSnapshotSurvivesTheLateRenameOfAPredecessor(t *testing.T) {
+	const name = "__cluster_metadata-0"
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	d, snapshot := r.mustOpen(), MetadataSnapshot{End: 54}
+	format := func(s *task.Task, contents string) *Log {
+		l := d.Create(protocol.MetadataTopicID(), 0, name)
+		if err := l.WriteSnapshot(s, snapshot, []byte(contents)); err != nil {
+			t.Error(err)
+		}
+		return l
+	}
+	r.runTask(func(s *task.Task) {
+		d.Drop(format(s, "old"))
+		d.trash.pinDir(name) // delays the rename, as a slow sync of the journal does
+		r.loop.Go("unpin", func(s *task.Task) {
+			s.Sleep(r.loop.Now().Add(time.Second))
+			d.trash.unpinDir(name)
+		})
+		format(s, "new")
+	})
+	r.advance(2 * time.Second)
+	if got, _ := r.machine.DurableBytes("data/" + name + "/" + snapshot.String()); string(got) != "new" {
+		t.Errorf("durable bytes: got %q, want the new snapshot", got)
 	}
 }
