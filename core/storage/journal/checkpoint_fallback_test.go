@@ -1,9 +1,12 @@
 package journal
 
 import (
+	"bytes"
+	"errors"
 	"testing"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -61,6 +64,27 @@ func TestAStartRemovesNothingThatTheOlderCheckpointNeeds(t *testing.T) {
 	if unproven == 0 {
 		t.Error("no checkpoint was interrupted")
 	}
+}
+
+// The older checkpoint may be the only durable one, until the start has rewritten the newer.
+func TestAStartWithoutSpaceForTheNewerCheckpointKeepsTheOlder(t *testing.T) {
+	r := newHarness(1, simdisk.Adversarial, smallOptions)
+	defer r.kernel.End()
+	for range 2 { // one checkpoint for each file
+		r.mustOpen()
+		r.crash(simdisk.ProcessDeath)
+	}
+	older := r.options.Dir + "/" + checkpointName(0)
+	before, _ := r.machine.DurableBytes(older)
+	fault := r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpWriteAt), Files: checkpointName(1), Error: env.ErrNoSpace})
+	err := r.open()
+	after, _ := r.machine.DurableBytes(older)
+	if isKept := len(before) > 0 && bytes.Equal(before, after); !isKept || !errors.Is(err, env.ErrNoSpace) {
+		t.Errorf("got error %v, older checkpoint kept %t; want a lack of space, and true", err, isKept)
+	}
+	fault.End()
+	r.crash(simdisk.ProcessDeath)
+	r.mustOpen()
 }
 
 // A commit that recovery read from the page cache may never reach the device. Whichever checkpoint

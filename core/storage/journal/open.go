@@ -159,11 +159,7 @@ func (j *Journal) resyncNewestCheckpoint(t *task.Task, found loadedCheckpoints) 
 	if found.intact < 2 {
 		return nil
 	}
-	err := j.checkpointFiles.writeOne(t, &found.newest, j.checkpointFiles.sumOf(t, &found.newest))
-	if errors.Is(err, env.ErrNoSpace) {
-		return nil
-	}
-	return err
+	return j.checkpointFiles.writeOne(t, &found.newest, j.checkpointFiles.sumOf(t, &found.newest))
 }
 
 // writeStartupCheckpoint checkpoints the recovered state. If the disk is too full for that, it
