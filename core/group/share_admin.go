@@ -90,11 +90,11 @@ func (s *Groups) AlterShareOffsets(m *protocol.AlterShareGroupOffsetsRequest, re
 	}
 	c.putGroupEpoch(c.epoch+1, c.metadataHash)
 	initialize := &protocol.InitializeShareGroupStateRequest{GroupId: m.GroupId}
-	names := c.stateMetadata
+	names := make(map[protocol.UUID]string)
 	for i := range m.Topics {
 		topic := &m.Topics[i]
 		id, partitions := s.options.Topics.Topic(topic.TopicName)
-		names = names.withTopicName(id, topic.TopicName)
+		names[id] = topic.TopicName
 		row := protocol.AlterShareGroupOffsetsResponseTopic{TopicName: topic.TopicName, TopicId: id}
 		requested := protocol.InitializeStateData{TopicId: id}
 		for _, p := range topic.Partitions {
@@ -143,7 +143,9 @@ func (c *shareGroup) defaultInitializations(requested []protocol.InitializeShare
 }
 
 // onOffsetsAltered records the partitions that are now initialized.
-func (c *shareGroup) onOffsetsAltered(requested *protocol.InitializeShareGroupStateRequest, result protocol.Message, names statePartitionMetadata) {
+func (c *shareGroup) onOffsetsAltered(
+	requested *protocol.InitializeShareGroupStateRequest, result protocol.Message, names map[protocol.UUID]string,
+) {
 	var all []topicPartition
 	for _, t := range requested.Topics {
 		for _, p := range t.Partitions {
@@ -156,7 +158,7 @@ func (c *shareGroup) onOffsetsAltered(requested *protocol.InitializeShareGroupSt
 	next.initializing = next.initializing.difference(next.initialized)
 	if len(next.initialized) > len(c.stateMetadata.initialized) {
 		for _, t := range requested.Topics {
-			next = next.withTopicName(t.TopicId, names.topicNames[t.TopicId])
+			next = next.withTopicName(t.TopicId, names[t.TopicId])
 		}
 		c.putStateMetadata(next)
 		c.UpdateGroupEpoch(true)

@@ -63,7 +63,8 @@ func (c *shareGroup) putStateMetadata(s statePartitionMetadata) {
 	})
 }
 
-// withTopicName returns a copy that includes the topic's name.
+// withTopicName returns a copy that includes the topic's name. It shares the names with the original, so
+// the caller must put it.
 func (s statePartitionMetadata) withTopicName(topic protocol.UUID, name string) statePartitionMetadata {
 	if s.topicNames == nil {
 		s.topicNames = make(map[protocol.UUID]string)
