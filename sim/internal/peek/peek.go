@@ -31,6 +31,9 @@ func field[T any](of any, path string) (value T) {
 		}
 		v = reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem()
 	}
+	if v.Kind() == reflect.Interface && v.IsNil() {
+		return value
+	}
 	return v.Interface().(T)
 }
 
@@ -48,6 +51,9 @@ func Blocked(process any) []protocol.DescribeLogDirsBlocked {
 func HandoverHolds(process any) []int32 {
 	return field[[]int32](process, "controller.handoverHolds.keys")
 }
+
+// HasQuorumFailed reports whether a *core.Broker has given up its metadata log, and is about to exit.
+func HasQuorumFailed(process any) bool { return field[error](process, "quorum.failed") != nil }
 
 // IsThrottled reports whether the replica applies the replication throttle of a side, which is
 // "leader" or "follower".
