@@ -1,6 +1,7 @@
 package backup_test
 
 import (
+	"encoding/json"
 	"maps"
 	"net/http"
 	"os"
@@ -31,6 +32,7 @@ func TestRestoreResumes(t *testing.T) {
 	for _, key := range []string{"a", "b", "c"} {
 		backUp(key) // into the packs 1, 2 and 3
 	}
+	check(t, os.WriteFile(filepath.Join(data, server.RestoreMarker), nil, 0o600)) // as after a kill before its first write
 	s3.isDown.Store(new(func(r *http.Request) bool { return path.Base(r.URL.Path) == "3" }))
 	restore("--timeout", "1ms").expect(t, 1, "SlowDown", "the same command continues")
 	restore("--topic", "orders").expect(t, 1, "holds an unfinished restore")
@@ -47,7 +49,10 @@ func TestRestoreResumes(t *testing.T) {
 	// A kill just before the marker is removed leaves a directory that already has the metadata.
 	check(t, os.WriteFile(filepath.Join(data, server.RestoreMarker), marker, 0o600))
 	restore().expect(t, 0, "continuing")
-	restore().expect(t, 1, "is not empty")
+	restore().expect(t, 1, "is not empty: it contains") // the latest point is another one
+	var first struct{ Point, Join string }
+	check(t, json.Unmarshal(marker, &first))
+	restore("--point", first.Point).expect(t, 1, "is not empty: an earlier run has completed", "--join "+first.Join)
 	if reread.Load() {
 		t.Error("the restore has read the first packs again")
 	}

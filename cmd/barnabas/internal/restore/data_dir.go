@@ -16,6 +16,9 @@ import (
 	"barnabas/net/server"
 )
 
+// lostAndFound is the directory that a new ext4 volume has.
+const lostAndFound = "lost+found"
+
 // checkEmpty returns an error unless the directory is missing or empty, as a new volume is.
 func checkEmpty(dir string) error {
 	if err := server.CheckRestoreComplete(dir); err != nil {
@@ -26,7 +29,7 @@ func checkEmpty(dir string) error {
 		return fmt.Errorf("%w: choose another directory with --data", err)
 	}
 	for _, entry := range entries {
-		if entry.Name() != "lost+found" {
+		if entry.Name() != lostAndFound {
 			return fmt.Errorf("%s is not empty: it contains %q; choose a new or empty directory with --data", dir, entry.Name())
 		}
 	}

@@ -148,6 +148,9 @@ func (o *options) beginPoint(a *archive.Archive, l layout, settings *config.Sett
 	if err != nil {
 		return nil, err
 	}
+	if err := cmp.Or(plan.checkNotRestored(settings.DataDir()), discardTornAttempt(settings.DataDir())); err != nil {
+		return nil, err
+	}
 	first := attempt{Point: plan.point.ID, Flags: l.flags(plan.point.ID), Join: plan.identity.String(), Node: int32(settings.Int("node.id"))}
 	return plan, beginDataDir(settings, first.encode())
 }

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"barnabas/core/storage/segment"
 	"barnabas/net/server"
 )
 
@@ -41,6 +43,32 @@ func readAttempt(dir string) *attempt {
 		}
 	}
 	return a
+}
+
+// discardTornAttempt removes a marker that a run has created but not filled. Such a run has written
+// nothing else.
+func discardTornAttempt(dir string) error {
+	entries, _ := os.ReadDir(dir) // checkEmpty reports an error
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return e.Name() == lostAndFound })
+	if len(entries) != 1 || entries[0].Name() != server.RestoreMarker || readAttempt(dir) != nil {
+		return nil
+	}
+	return os.Remove(markerPath(dir))
+}
+
+// checkNotRestored returns an error if the directory is the result of this restore. A run can be killed
+// after it has removed its marker, but before it has printed the cluster ID.
+func (p *pointPlan) checkNotRestored(dir string) error {
+	data, _ := os.ReadFile(filepath.Join(dir, segment.MetaPropertiesFile))
+	meta, err := segment.DecodeMetaProperties(data)
+	if err != nil || meta.ClusterID == "" || server.CheckRestoreComplete(dir) != nil {
+		return nil // checkEmpty decides
+	}
+	if _, err := p.newIdentity(p.point.ID, meta.ClusterID); err != nil {
+		return nil // another cluster
+	}
+	return fmt.Errorf("%s is not empty: an earlier run has completed this restore there. Restore any other nodes with %s --join %s; "+
+		"to restore again, choose a new or empty directory with --data", dir, p.flags(p.point.ID), meta.ClusterID)
 }
 
 func (a *attempt) encode() []byte {
