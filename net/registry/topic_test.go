@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	topic = registry.DefaultTopic
-	noop  = `{"keytype":"NOOP","magic":0}`
+	topic   = registry.DefaultTopic
+	witness = topic + "_highest_id"
+	noop    = `{"keytype":"NOOP","magic":0}`
 )
 
 func expectRecords(t *testing.T, got []string, want ...string) {
@@ -108,10 +109,12 @@ func TestUnsafeTopicsAreRejected(t *testing.T) {
 	for _, config := range [][3]string{
 		{"cleanup.policy", "compact,delete", "compact"}, {"unclean.leader.election.enable", "true", "false"},
 	} {
-		c.setConfig(topic, config[0], config[1])
-		c.expectRefusal(registry.Options{}, config[0]+"="+config[1])
-		n.run(`POST /subjects/s/versions {"schema":"\"int\""} => 50001 ` + config[0])
-		c.setConfig(topic, config[0], config[2])
+		for _, name := range []string{topic, witness} {
+			c.setConfig(name, config[0], config[1])
+			c.expectRefusal(registry.Options{}, config[0]+"="+config[1])
+			n.run(`POST /subjects/s/versions {"schema":"\"int\""} => 50001 ` + config[0])
+			c.setConfig(name, config[0], config[2])
+		}
 	}
 	n.run(`POST /subjects/s/versions {"schema":"\"int\""} => 200 "id":1,`)
 }
@@ -201,11 +204,35 @@ func TestTruncatedTopicReusesNoID(t *testing.T) {
 		POST /subjects/a/versions {"schema":"\"int\"","id":1,"version":1} => 200 "id":1,`)
 }
 
+func TestAddedPartitionsStopWritesButNoExport(t *testing.T) {
+	c := startCluster(t)
+	running, _ := startWithTwoSchemas(c)
+	added, err := c.admin.UpdatePartitions(testContext(t), 3, topic)
+	must(t, err)
+	must(t, added.Error())
+	running.run(registerThird + " => 50001 has 3 partitions")
+	running.expectWarnings("has 3 partitions")
+	running.Close()
+
+	_, err = registry.Export(testContext(t), registry.Options{Brokers: []string{c.Address()}}, "exported")
+	must(t, err)
+	c.start(registry.Options{Topic: "exported"}).run(registerThird + ` => 200 "id":3,`)
+}
+
+func TestRunningRegistryReplacesADeletedWitness(t *testing.T) {
+	c := startCluster(t)
+	running, _ := startWithTwoSchemas(c)
+	running.run(`PUT /config {"compatibility":"NONE"} => 200`) // reads the witness to its end
+	c.deleteTopic(witness)
+	running.run(`PUT /config {"compatibility":"FULL"} => 200`)
+	expectRecords(t, c.records(witness), "highest-id 2")
+}
+
 // A registry that has not seen the lost records learns of them from the witness before it writes.
 func TestRunningRegistryChecksTheWitness(t *testing.T) {
 	c := startCluster(t)
 	running, _ := startWithTwoSchemas(c)
-	later := &kgo.Record{Topic: topic + "_highest_id", Key: []byte("highest-id"), Value: []byte("3")}
+	later := &kgo.Record{Topic: witness, Key: []byte("highest-id"), Value: []byte("3")}
 	must(t, c.client.ProduceSync(testContext(t), later).FirstErr())
 	running.run(registerThird + " => 50001 has lost records")
 	running.expectWarnings("has lost records")

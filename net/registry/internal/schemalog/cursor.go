@@ -23,7 +23,8 @@ const (
 type lostError struct{ error }
 
 func lostErrorf(format string, args ...any) error {
-	return SetupError{lostError{fmt.Errorf(format+"; restore the topic, or see --export-to in barnabas help schema-registry", args...)}}
+	const remedy = "; restore the topic and restart the registry, or see --export-to in barnabas help schema-registry"
+	return SetupError{lostError{fmt.Errorf(format+remedy, args...)}}
 }
 
 // truncatedError is for a start offset other than 0, which compaction alone never causes.

@@ -60,6 +60,9 @@ func salvage(ctx context.Context, client *kgo.Client, o Options) (*state.State, 
 	case replicas > 0 && w.highestID() == 0:
 		return nil, fmt.Errorf("topic %s does not exist", o.Topic)
 	case replicas == 0:
+		if m, _, _ := describeTopic(ctx, client, o.Topic); m.partitions > 1 { // the read reports an error
+			o.Warn(fmt.Sprintf("topic %s has %d partitions; only partition 0 is exported", o.Topic, m.partitions))
+		}
 		c := cursor{client: client, topic: o.Topic, skipsDeletion: true}
 		err := c.read(ctx, toHighWatermark, func(r *kgo.Record) {
 			if r.Attrs.IsControl() {

@@ -152,19 +152,25 @@ func (l *Log) prepareTopics() error {
 			return err
 		}
 	}
-	return retry(ctx, func() error {
-		return errors.Join(l.checkConfig(ctx), second(checkConfig(ctx, l.client, witness.topic)))
-	})
+	return retry(ctx, func() error { return l.checkTopics(ctx) })
 }
 
-func second[T any](_ T, err error) error { return err }
-
-func (l *Log) checkConfig(ctx context.Context) error {
-	c, err := checkConfig(ctx, l.client, l.options.Topic)
+// checkTopics runs at the start and before each write, because an operator can change either topic. It
+// replaces a deleted witness, which the next transaction fills.
+func (l *Log) checkTopics(ctx context.Context) error {
+	topic, witness := l.options.Topic, l.writer.witness.topic
+	if err := checkPartitions(ctx, l.client, topic); err != nil {
+		return err
+	}
+	if err := ensureTopic(ctx, l.client, witness); err != nil {
+		return err
+	}
+	c, err := checkConfig(ctx, l.client, topic)
 	if err == nil {
 		l.config.Store(c)
 	}
-	return err
+	_, witnessErr := checkConfig(ctx, l.client, witness)
+	return errors.Join(err, witnessErr)
 }
 
 // report records the latest problem, or nil, and warns once if it needs an operator.

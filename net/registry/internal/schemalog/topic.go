@@ -49,8 +49,9 @@ func NeedsOperator(err error) bool {
 
 // topicMetadata is what the registry needs from a Metadata response.
 type topicMetadata struct {
-	id     [16]byte
-	leader int32
+	id         [16]byte
+	leader     int32 // of partition 0, which has all records
+	partitions int
 }
 
 // describeTopic bypasses the client's metadata cache.
@@ -68,10 +69,22 @@ func describeTopic(ctx context.Context, client *kgo.Client, topic string) (m top
 	if err := kerr.ErrorForCode(row.ErrorCode); err != nil {
 		return m, len(response.Brokers), fmt.Errorf("topic %s: %w", topic, err)
 	}
-	if len(row.Partitions) != 1 {
-		return m, 0, setupErrorf("topic %s has %d partitions, but must have one", topic, len(row.Partitions))
+	m = topicMetadata{id: row.TopicID, leader: -1, partitions: len(row.Partitions)}
+	for _, p := range row.Partitions {
+		if p.Partition == 0 {
+			m.leader = p.Leader
+		}
 	}
-	return topicMetadata{id: row.TopicID, leader: row.Partitions[0].Leader}, len(response.Brokers), nil
+	return m, len(response.Brokers), nil
+}
+
+// checkPartitions rejects a topic on which other kinds of registries could not agree on an order.
+func checkPartitions(ctx context.Context, client *kgo.Client, topic string) error {
+	m, _, err := describeTopic(ctx, client, topic)
+	if err == nil && m.partitions != 1 {
+		return setupErrorf("topic %s has %d partitions, but must have one; --export-to copies its partition 0", topic, m.partitions)
+	}
+	return err
 }
 
 // missingTopic returns the replication factor for a topic that does not exist, or 0 if it exists.

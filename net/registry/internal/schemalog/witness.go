@@ -30,12 +30,20 @@ func newWitness(client *kgo.Client, schemasTopic string) *witness {
 }
 
 func (w *witness) refresh(ctx context.Context) error {
-	return w.read(ctx, toHighWatermark, func(r *kgo.Record) {
+	topicID, found := w.topicID, map[state.Context]int32{}
+	err := w.read(ctx, toHighWatermark, func(r *kgo.Record) {
 		c, number := state.SplitSubject(string(r.Value))
 		if id, err := strconv.ParseInt(number, 10, 32); err == nil && id > 0 && !r.Attrs.IsControl() {
-			w.highestIDs[c] = max(w.highestIDs[c], int32(id))
+			found[c] = max(found[c], int32(id))
 		}
 	})
+	if w.topicID != topicID { // a re-created witness needs all ids again
+		clear(w.highestIDs)
+	}
+	for c, id := range found {
+		w.highestIDs[c] = max(w.highestIDs[c], id)
+	}
+	return err
 }
 
 // highestID returns the highest id of any context, or 0.

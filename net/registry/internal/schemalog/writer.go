@@ -118,7 +118,7 @@ func (w *writer) attempt(writes []*write) error {
 	l := w.log
 	ctx, cancel := context.WithTimeout(l.ctx, transactionTimeout+requestTimeout)
 	defer cancel()
-	if err := l.checkConfig(ctx); err != nil {
+	if err := l.checkTopics(ctx); err != nil {
 		return err
 	}
 	// The witness precedes the state that is compared with it. It is read before fencing, to shorten
