@@ -100,9 +100,12 @@ func readOwnerPID(descriptor int) string {
 	return strings.TrimSpace(string(p[:n]))
 }
 
+// writeOwnerPID needs no space, so that a broker starts on a full disk. It writes before it truncates,
+// which keeps the file's block. If the write fails, the owner stays unnamed, as with Kafka.
 func writeOwnerPID(descriptor int) error {
-	if err := ftruncate(descriptor, 0); err != nil {
-		return err
+	pid := []byte(strconv.Itoa(os.Getpid()) + "\n")
+	if err := writeFull(descriptor, pid, 0); err != nil {
+		pid = nil
 	}
-	return writeFull(descriptor, []byte(strconv.Itoa(os.Getpid())+"\n"), 0)
+	return ftruncate(descriptor, int64(len(pid)))
 }
