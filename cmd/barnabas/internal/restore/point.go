@@ -148,10 +148,14 @@ func (o *options) beginPoint(a *archive.Archive, l layout, settings *config.Sett
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(plan.checkNotRestored(settings.DataDir()), discardTornAttempt(settings.DataDir())); err != nil {
+	dir, node := settings.DataDir(), int32(settings.Int("node.id"))
+	if err := plan.checkNotRestored(dir, node, o.point.join); err != nil {
 		return nil, err
 	}
-	first := attempt{Point: plan.point.ID, Flags: l.flags(plan.point.ID), Join: plan.identity.String(), Node: int32(settings.Int("node.id"))}
+	if err := discardTornAttempt(dir); err != nil {
+		return nil, err
+	}
+	first := attempt{Point: plan.point.ID, Flags: l.flags(plan.point.ID), Join: plan.identity.String(), Node: node}
 	return plan, beginDataDir(settings, first.encode())
 }
 

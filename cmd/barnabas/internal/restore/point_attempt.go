@@ -2,6 +2,7 @@ package restore
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"barnabas/core/protocol"
 	"barnabas/core/storage/segment"
 	"barnabas/net/server"
 )
@@ -58,14 +60,16 @@ func discardTornAttempt(dir string) error {
 
 // checkNotRestored returns an error if the directory is the result of this restore. A run can be killed
 // after it has removed its marker, but before it has printed the cluster ID.
-func (p *pointPlan) checkNotRestored(dir string) error {
+func (p *pointPlan) checkNotRestored(dir string, node int32, join string) error {
 	data, _ := os.ReadFile(filepath.Join(dir, segment.MetaPropertiesFile))
 	meta, err := segment.DecodeMetaProperties(data)
-	if err != nil || meta.ClusterID == "" || server.CheckRestoreComplete(dir) != nil {
+	if err != nil || server.CheckRestoreComplete(dir) != nil {
 		return nil // checkEmpty decides
 	}
-	if _, err := p.newIdentity(p.point.ID, meta.ClusterID); err != nil {
-		return nil // another cluster
+	// Only a restore derives the directory ID from the cluster ID and the node ID.
+	id, err := p.newIdentity(p.point.ID, cmp.Or(join, meta.ClusterID))
+	if err != nil || id.directoriesOf(node)[0] != protocol.UUID(meta.Directory) {
+		return nil
 	}
 	return fmt.Errorf("%s is not empty: an earlier run has completed this restore there. Restore any other nodes with %s --join %s; "+
 		"to restore again, choose a new or empty directory with --data", dir, p.flags(p.point.ID), meta.ClusterID)
