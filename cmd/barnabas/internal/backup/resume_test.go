@@ -13,7 +13,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"barnabas/core/storage/segment"
 	"barnabas/net/brokertest"
 	"barnabas/net/server"
 )
@@ -55,8 +54,8 @@ func TestRestoreResumes(t *testing.T) {
 	check(t, json.Unmarshal(marker, &first))
 	restore("--point", first.Point).expect(t, 1, "is not empty: an earlier run has completed", "--join "+first.Join)
 	joined := t.TempDir() // a node that has joined the restored cluster, but was not restored
-	meta := segment.MetaProperties{Version: 1, ClusterID: first.Join, NodeID: 1, Directory: [16]byte{1}}
-	check(t, os.WriteFile(filepath.Join(joined, segment.MetaPropertiesFile), segment.EncodeMetaProperties(meta), 0o600))
+	meta := "version=1\nnode.id=1\ndirectory.id=AQAAAAAAAAAAAAAAAAAAAA\ncluster.id=" + first.Join
+	check(t, os.WriteFile(filepath.Join(joined, "meta.properties"), []byte(meta), 0o600))
 	restore("--point", first.Point, "--data", joined).expect(t, 1, "is not empty: it contains")
 	if reread.Load() {
 		t.Error("the restore has read the first packs again")

@@ -10,8 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"barnabas/core/protocol"
-	"barnabas/core/storage/segment"
+	"barnabas/core/config"
 	"barnabas/net/server"
 )
 
@@ -61,18 +60,28 @@ func discardTornAttempt(dir string) error {
 // checkNotRestored returns an error if the directory is the result of this restore. A run can be killed
 // after it has removed its marker, but before it has printed the cluster ID.
 func (p *pointPlan) checkNotRestored(dir string, node int32, join string) error {
-	data, _ := os.ReadFile(filepath.Join(dir, segment.MetaPropertiesFile))
-	meta, err := segment.DecodeMetaProperties(data)
-	if err != nil || server.CheckRestoreComplete(dir) != nil {
-		return nil // checkEmpty decides
+	if server.CheckRestoreComplete(dir) != nil {
+		return nil // checkEmpty reports it
 	}
+	meta := readMetaProperties(dir)
 	// Only a restore derives the directory ID from the cluster ID and the node ID.
-	id, err := p.newIdentity(p.point.ID, cmp.Or(join, meta.ClusterID))
-	if err != nil || id.directoriesOf(node)[0] != protocol.UUID(meta.Directory) {
+	id, err := p.newIdentity(p.point.ID, cmp.Or(join, meta["cluster.id"]))
+	if err != nil || id.directoriesOf(node)[0].String() != meta["directory.id"] {
 		return nil
 	}
 	return fmt.Errorf("%s is not empty: an earlier run has completed this restore there. Restore any other nodes with %s --join %s; "+
-		"to restore again, choose a new or empty directory with --data", dir, p.flags(p.point.ID), meta.ClusterID)
+		"to restore again, choose a new or empty directory with --data", dir, p.flags(p.point.ID), id)
+}
+
+// readMetaProperties returns nothing if the directory's meta.properties is missing or malformed.
+func readMetaProperties(dir string) map[string]string {
+	path, values := filepath.Join(dir, "meta.properties"), map[string]string{}
+	text, _ := os.ReadFile(path)
+	pairs, _ := config.Properties(path, string(text))
+	for _, pair := range pairs {
+		values[pair.Name] = pair.Value
+	}
+	return values
 }
 
 func (a *attempt) encode() []byte {
