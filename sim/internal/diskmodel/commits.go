@@ -160,7 +160,7 @@ func (m *Monitor) checkBefore(l *Log, e *entry) {
 	case e.Kind == diskformat.CorruptRange:
 		m.Exempt(l.Name)
 	case !m.isIntact(l.Name):
-	case e.Kind == diskformat.Truncate:
+	case e.Kind == diskformat.Truncate && !deletesUpTo(m.journal.last.entries, e.Log, l.End):
 		m.checkSetAside(l, e.End)
 	case e.Kind == diskformat.Replaced && e.replacement.Replaced > 0:
 		m.checkCompaction(l, &e.replacement)

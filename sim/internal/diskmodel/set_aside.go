@@ -29,6 +29,14 @@ func (m *Monitor) checkSetAside(l *Log, end int64) {
 	m.reportf(NotSetAside, "offsets %d to %d of %s are truncated, but no durable quarantine file has them", from, l.End-1, l.Name)
 }
 
+// deletesUpTo reports whether a commit moves a log's start to at least the offset. That authorizes the
+// removal of all earlier records (rule S26), so the broker may already have deleted their copy.
+func deletesUpTo(entries []entry, log uint64, offset int64) bool {
+	return slices.ContainsFunc(entries, func(e entry) bool {
+		return e.Log == log && e.End >= offset && (e.Kind == diskformat.Reset || e.Kind == diskformat.StartMoved)
+	})
+}
+
 // namesOffsets reports whether a quarantine file's name has the log, and a range that includes the offsets.
 func namesOffsets(name, ofLog string, from, to int64) bool {
 	_, rest, _ := strings.Cut(name, ofLog)
