@@ -4,6 +4,7 @@ package simtest
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -119,6 +120,10 @@ func (in input) decode(response *httptest.ResponseRecorder) (out output) {
 
 var errNotLinearizable = errors.New("the history is not linearizable")
 
+// maxSearchSteps ends a search that would exhaust the memory. A timeout cannot, because virtual time
+// does not pass meanwhile. A usual history needs about a thousand steps.
+const maxSearchSteps = 100_000
+
 // check must not run concurrently with requests.
 func (h *history) check() (err error) {
 	named := map[int]schema{}
@@ -135,7 +140,18 @@ func (h *history) check() (err error) {
 			named[id] = out.schema
 		}
 	}
-	if !porcupine.CheckOperations(model, operations) {
+	bounded, steps := model, 0
+	bounded.StepContext = func(ctx context.Context, state, in, out any) (bool, any) {
+		if steps++; steps > maxSearchSteps {
+			return false, nil
+		}
+		return model.StepContext(ctx, state, in, out)
+	}
+	switch isLinearizable := porcupine.CheckOperations(bounded, operations); {
+	case isLinearizable:
+	case steps > maxSearchSteps:
+		err = errors.Join(fmt.Errorf("the history is undecided after %d steps of the search", maxSearchSteps), err)
+	default:
 		err = errors.Join(errNotLinearizable, err)
 	}
 	return err
