@@ -63,8 +63,8 @@ func (c *shareGroup) putStateMetadata(s statePartitionMetadata) {
 	})
 }
 
-// withTopicName returns a copy that includes the topic's name. It shares the names with the original, so
-// the caller must put it.
+// withTopicName returns a copy that includes the topic's name. The copy shares its map of names with
+// the original, so the caller must pass it to putStateMetadata.
 func (s statePartitionMetadata) withTopicName(topic protocol.UUID, name string) statePartitionMetadata {
 	if s.topicNames == nil {
 		s.topicNames = make(map[protocol.UUID]string)
