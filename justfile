@@ -418,16 +418,6 @@ perf-viewer MOVES='40':
 playground DIR='_playground':
     cmd/barnabas/internal/simview/playground/build {{quote(DIR)}}
 
-# Former names.
-alias transaction-figures := perf-transactions
-alias share-figures := perf-share-groups
-alias cluster-figures := perf-cluster
-alias group-figures := perf-groups
-alias shrink-figures := perf-shrink
-alias figures := perf-broker
-alias requests := perf-allocations
-alias unreached := sim-coverage
-
 # Measure how barnabas chaos finds, names and repeats each bug, and passes its correction; see --help.
 [group('test the checks with planted bugs')]
 chaos-evidence *ARGUMENTS:

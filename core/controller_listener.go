@@ -20,7 +20,7 @@ func (b *Broker) listenForNodes(t *task.Task) error {
 	b.controllerServer.OnRespond(nil, b.auditResponse)
 	options := env.ConnOptions{
 		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: RequestsHeldMax,
-		Inspect: wire.NewInspectWithin(b.env.Work, 0, b.env.Limits), TryInspect: wire.NewTryInspect(b.env.Limits),
+		Inspect: wire.NewInspect(b.env.Work, 0, b.env.Limits), TryInspect: wire.NewTryInspect(b.env.Limits),
 	}
 	for i, m := range b.options.Settings.ControllerListeners() {
 		mapping, err := b.principalMapping(m.Name)

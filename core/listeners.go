@@ -28,7 +28,7 @@ type listener struct {
 func (b *Broker) listen(t *task.Task) error {
 	options := env.ConnOptions{
 		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: RequestsHeldMax,
-		Inspect:    wire.NewInspectWithin(b.env.Work, b.options.Settings.Long("decompressed.max.bytes"), b.env.Limits),
+		Inspect:    wire.NewInspect(b.env.Work, b.options.Settings.Long("decompressed.max.bytes"), b.env.Limits),
 		TryInspect: wire.NewTryInspect(b.env.Limits),
 	}
 	for i, l := range b.options.Listeners {

@@ -65,8 +65,6 @@ type Options struct {
 	// DiskSpace, if not nil, returns the size of the data directory's file system and its usable
 	// space, for DescribeLogDirs. It runs on a worker.
 	DiskSpace func() (total, usable int64)
-	// Deprecated: SpareMemory is never called.
-	SpareMemory func() int
 	// OnCommitted, if not nil, is called on the event loop with each committed metadata batch. It
 	// is a hook for external checkers.
 	OnCommitted func(batch []byte)

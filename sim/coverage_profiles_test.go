@@ -94,14 +94,14 @@ func TestSeedsHaveACompactedTopicWithRetentionBytes(t *testing.T) {
 
 func TestEachProfileGeneratesItsKindOfPlan(t *testing.T) {
 	for _, profile := range Profiles() {
-		promise, ok := profilePromises[profile.PreferredName]
+		promise, ok := profilePromises[profile.Name]
 		if !ok {
-			t.Errorf("profile %s has no row in profilePromises", profile.PreferredName)
+			t.Errorf("profile %s has no row in profilePromises", profile.Name)
 		}
 		for seed := range sample.Size(t, 2, uint64(30)) {
 			check := func(holds planProperty, brokers int) {
 				if holds != nil && !holds(Draw(Options{Seed: seed, Virtual: time.Minute, Profile: profile.Name, Brokers: brokers})) {
-					t.Errorf("profile %s, seed %d, --brokers %d: want %s", profile.PreferredName, seed, brokers, profile.Doc)
+					t.Errorf("profile %s, seed %d, --brokers %d: want %s", profile.Name, seed, brokers, profile.Doc)
 				}
 			}
 			check(promise.always, 0)

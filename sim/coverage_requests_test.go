@@ -42,9 +42,9 @@ func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 		return all
 	}
 	for seed := uint64(900); seed < 950 && len(missing)+len(unsent()) > 0; seed++ {
-		profile := "calm"
+		profile := "no-faults"
 		if seed%2 == 0 {
-			profile = "settings"
+			profile = "topic-configs"
 		}
 		if !slices.ContainsFunc(unsent(), func(request string) bool { return !strings.Contains(request, "Share") }) {
 			profile = "share-groups" // few seeds of the others have one

@@ -13,7 +13,7 @@ func TestCorruptionOfOneOfTwoCopiesLosesNothing(t *testing.T) {
 	sample.Skip(t)
 	met, seeds := uint64(0), sampleSize(1, 5)
 	for seed := range seeds {
-		o := Options{Seed: 40 + seed, Virtual: 12 * time.Second, Profile: "calm", Brokers: 1}
+		o := Options{Seed: 40 + seed, Virtual: 12 * time.Second, Profile: "no-faults", Brokers: 1}
 		p := Draw(o)
 		p.Set("durability", "fsync")
 		for at := time.Second; at < p.Virtual; at += 700 * time.Millisecond {

@@ -1,28 +1,22 @@
 package sim
 
 import (
-	"cmp"
-
 	"barnabas/sim/internal/rng"
 	"barnabas/sim/internal/swarm"
 	"barnabas/sim/plan"
 )
 
-// Profile is a named way to generate plans. Options.Profile accepts both of its names, and they
-// generate the same plans.
+// Profile is a named way to generate plans.
 type Profile struct {
-	Name string // the name that the simulator profile was first released with; it never changes
+	Name string // the value for Options.Profile
 	Doc  string
-	// PreferredName is the name to show in lists and help, such as "no-faults" for "calm". It
-	// equals Name unless the profile has been renamed.
-	PreferredName string
 }
 
 // Profiles returns all simulator profiles. A profile selects the workload and the faults of a run.
 func Profiles() []Profile {
 	var all []Profile
 	for _, p := range swarm.Profiles() {
-		all = append(all, Profile{Name: cmp.Or(p.FormerName, p.Name), Doc: p.Doc, PreferredName: p.Name})
+		all = append(all, Profile{Name: p.Name, Doc: p.Doc})
 	}
 	return all
 }

@@ -14,7 +14,6 @@ import (
 var optionalHooks = map[string]string{
 	"Authorizer":      "it would replace the ACL authorizer, and no production broker sets it",
 	"Log":             "core creates the same filter",
-	"SpareMemory":     "core never calls it",
 	"Faults":          "the nemesis sets it for the brokers that have request faults",
 	"LeaderVariant":   "a plan with a variant sets it",
 	"ElectionVariant": "a plan with a variant sets it",

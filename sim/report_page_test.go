@@ -15,7 +15,7 @@ func TestAPageChangesNothing(t *testing.T) {
 	for _, o := range []Options{
 		{Seed: 11, Virtual: 2 * time.Second, Profile: "replicas"},
 		{Seed: 12, Virtual: 2 * time.Second, Profile: "cluster"},
-		{Seed: 13, Virtual: 2 * time.Second, Profile: "sound", Brokers: 1},
+		{Seed: 13, Virtual: 2 * time.Second, Profile: "healthy-disks", Brokers: 1},
 	} {
 		plain := Run(o)
 		o.Page = true

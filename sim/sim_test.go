@@ -55,7 +55,7 @@ func mustBeClean(t *testing.T, o Options) Result {
 
 // This is a small campaign. CI and `just swarm` run larger ones.
 func TestSwarmIsClean(t *testing.T) {
-	for i, profile := range sample.Every(t, 5, []string{"swarm", "single", "replicas", "full", "tiered"}) {
+	for i, profile := range sample.Every(t, 5, []string{"swarm", "single", "replicas", "full-journal", "tiered"}) {
 		if !isSampled(i, 4) {
 			continue
 		}

@@ -38,8 +38,8 @@ func (b *badOptions) requireOneOf(option, value string, valid []string) {
 func validateOptions(o Options) []Violation {
 	bad := validateRunOptions(o)
 	profiles := Profiles()
-	if o.Profile != "" && !slices.ContainsFunc(profiles, func(p Profile) bool { return o.Profile == p.Name || o.Profile == p.PreferredName }) {
-		names := namesOf(profiles, func(p Profile) string { return p.PreferredName })
+	if o.Profile != "" && !slices.ContainsFunc(profiles, func(p Profile) bool { return o.Profile == p.Name }) {
+		names := namesOf(profiles, func(p Profile) string { return p.Name })
 		bad.addf("unknown profile %q; valid profiles: %s (Options.Profile)", o.Profile, strings.Join(names, ", "))
 	}
 	if len(o.Extensions.scenariosMatching(o.Scenario)) == 0 {

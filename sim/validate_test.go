@@ -1,12 +1,9 @@
 package sim
 
 import (
-	"reflect"
 	"strings"
 	"testing"
 	"time"
-
-	"barnabas/fuzz/sample"
 )
 
 func TestRunRejectsBadOptions(t *testing.T) {
@@ -37,31 +34,5 @@ func TestNoProfileIsSwarm(t *testing.T) {
 	unnamed := mustBeClean(t, Options{Seed: 3, Virtual: time.Second})
 	if named := Run(Options{Seed: 3, Virtual: time.Second, Profile: "swarm"}); named.Digest != unnamed.Digest || unnamed.Acked == 0 {
 		t.Errorf("digest %016x without a profile, %016x with swarm, %d acked", unnamed.Digest, named.Digest, unnamed.Acked)
-	}
-}
-
-// Scripts and saved replay commands use the former names of profiles.
-func TestBothProfileNamesGenerateTheSamePlan(t *testing.T) {
-	taken := map[string]bool{}
-	for _, p := range Profiles() {
-		if taken[p.Name] || taken[p.PreferredName] {
-			t.Errorf("%s (%s) shares a name with another profile", p.PreferredName, p.Name)
-		}
-		taken[p.Name], taken[p.PreferredName] = true, true
-		for seed := range sample.Size(t, 1, uint64(5)) {
-			former := Options{Seed: seed, Virtual: time.Minute, Profile: p.Name}
-			preferred := Options{Seed: seed, Virtual: time.Minute, Profile: p.PreferredName}
-			if v := append(validateOptions(former), validateOptions(preferred)...); len(v) > 0 {
-				t.Fatalf("%s (%s): %v", p.PreferredName, p.Name, v)
-			}
-			if !reflect.DeepEqual(Draw(former), Draw(preferred)) {
-				t.Errorf("seed %d: %s and %s generate different plans", seed, p.Name, p.PreferredName)
-			}
-		}
-	}
-	former := Run(Options{Seed: 3, Virtual: time.Second, Profile: "calm"})
-	preferred := mustBeClean(t, Options{Seed: 3, Virtual: time.Second, Profile: "no-faults"})
-	if former.Digest != preferred.Digest {
-		t.Errorf("digest %016x with calm, %016x with no-faults", former.Digest, preferred.Digest)
 	}
 }

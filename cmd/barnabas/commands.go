@@ -44,7 +44,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 			cli.Section("test a service", chaos.Command(), faults.Command(), chaos.VerifyCommand()),
 			cli.Section("test a broker", simulate.Command(s), stress.Command(), simulate.CheckCommand(s), bench.Command()),
 			cli.Section("other", cli.CompletionCommand(), cli.VersionCommand(),
-				cli.HelpCommand(map[string]func() string{"configs": configs.Help, "settings": configs.Help})),
+				cli.HelpCommand(map[string]func() string{"configs": configs.Help})),
 		),
 	}
 }

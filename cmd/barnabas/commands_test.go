@@ -30,7 +30,7 @@ func newTestProgram() *testProgram {
 	p.Root = commands(&p.Runtime, &simulate.Simulator{
 		RunSeed: func(o sim.Options) sim.Result { return sim.Result{Seed: o.Seed, Virtual: o.Virtual} },
 		Profiles: func() []sim.Profile {
-			return []sim.Profile{{Name: "swarm", PreferredName: "swarm", Doc: "all"}, {Name: "calm", PreferredName: "no-faults", Doc: "none"}}
+			return []sim.Profile{{Name: "swarm", Doc: "all"}, {Name: "no-faults", Doc: "none"}}
 		},
 		EnableMutant: func(mutant.ID) {},
 	})

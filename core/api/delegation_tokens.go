@@ -51,11 +51,6 @@ func commitTokenChange(s ActiveController, records []protocol.Record, rejection 
 	})
 }
 
-// TokenLogLines returns the text of the log line for each changed token.
-func TokenLogLines(records []protocol.Record) (lines []string) {
-	return event.Texts(func(log event.Sink) { logTokenChanges(log, records) })
-}
-
 // logTokenChanges logs each changed token. IDs are not secret.
 func logTokenChanges(log event.Sink, records []protocol.Record) {
 	for _, r := range records {

@@ -208,13 +208,9 @@ func (h *Handlers) TopicsDeleted() {
 	}
 }
 
-// GroupOffsets iterates over the committed offsets of the groups that this broker coordinates.
-func (h *Handlers) GroupOffsets(yield func(group, topic string, partition int32, offset int64) bool) {
-	h.ScanGroupOffsets(func() {}, yield)
-}
-
-// ScanGroupOffsets is GroupOffsets for a scan that spans steps. It calls pause, which may wait,
-// before each group. A shard that resigns meanwhile is reported with its last state.
+// ScanGroupOffsets iterates over the committed offsets of the groups that this broker coordinates.
+// It calls pause, which may wait, before each group.
+// A shard that resigns meanwhile is reported with its last state.
 func (h *Handlers) ScanGroupOffsets(pause func(), yield func(group, topic string, partition int32, offset int64) bool) {
 	var shards []*group.Groups
 	for s := range h.groups.All {

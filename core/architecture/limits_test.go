@@ -91,7 +91,6 @@ func (r *report) collectConstants(u *unit, dir string, d *ast.GenDecl) {
 			at := r.position(u.fset.Position(name.Pos()))
 			switch {
 			case c == nil:
-			case isKnob(c) && strings.HasPrefix(d.Doc.Text(), "Deprecated:"): // an old name of another knob
 			case isKnob(c):
 				r.limits.knobs[name.Name] = at
 			case i < len(spec.Values) && isSize(c, spec.Values[i]), isLongTime(c):

@@ -52,10 +52,7 @@ func (r *report) checkMutantUses(u *unit, file *ast.File, pkg string) {
 			}
 		case *ast.SelectorExpr:
 			at := r.position(u.fset.Position(n.Pos()))
-			switch name := selectedName(n, pkg); {
-			case name == "One":
-				r.add(at, "mutant.One is deprecated: %s", mutantHint)
-			case name == "On" && !guards[n]:
+			if selectedName(n, pkg) == "On" && !guards[n] {
 				r.add(at, "mutant.On is not a statement of its own: %s", mutantHint)
 			}
 		}

@@ -46,11 +46,6 @@ var mutantViolations = []violation{
 	mutantViolation("as a function value", "on := mutant.On\nif on(mutant.A) { a = true }", "4"),
 	mutantViolation("with a variable ID", "if mutant.On(id) { a = true }", "4"),
 	{
-		name: "mutant.One",
-		text: "import \"barnabas/core/mutant\"\nfunc f(n int) int { return n - mutant.One(mutant.A) }",
-		want: []string{"x.go:3: mutant.One is deprecated" + mutantWant},
-	},
-	{
 		name: "mutant under another import name, outside core",
 		path: module + "/disk",
 		text: "import m \"barnabas/core/mutant\"\nfunc f() bool { return m.On(m.A) }",

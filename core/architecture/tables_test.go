@@ -41,7 +41,6 @@ var inner = map[string]string{
 	"storage/segment": "Kafka's files have one user, the log directory, and are checked against Kafka's own programs",
 
 	"storage/internal/epochs":    "a log's leader epochs depend on nothing else in the log",
-	"storage/internal/tailcache": "it only declares two types",
 	"storage/internal/iosched":   "the I/O scheduler knows the device, and nothing about logs",
 	"storage/internal/locate":    "reads, repairs, imports and rebuilds place batches by one table",
 	"storage/internal/offsets":   "only its transitions may change a log's offsets",
@@ -64,7 +63,6 @@ var sameLayer = map[[2]string]string{
 	{"internal/planted", "mutant"}: "it declares mutants outside the frozen API",
 	{"internal/retention", "env"}:  "it names the type of wall-clock times",
 
-	{"storage/journal", "storage/internal/tailcache"}: "deprecated declarations name its types",
 	{"storage/journal", "storage/internal/iosched"}:   "the journal paces the zero-filling of its segments",
 	{"storage/journal", "storage/internal/removal"}:   "the journal removes its unused files",
 	{"storage/internal/producers", "storage/segment"}: "producer state uses the entries of Kafka's snapshots and transaction indexes",
@@ -76,6 +74,7 @@ var outside = map[string]string{
 	"architecture":          "holds only this test",
 	"env/envtest":           "the conformance suite for implementations of core/env; only tests import it",
 	"protocol/generate":     "a program that writes source code",
+	"record/recordtest":     "the tests' reference for compaction",
 	"protocol/protocoltest": "request builders for tests and simulated clients",
 }
 

@@ -41,14 +41,6 @@ type logReport struct {
 	requiredStart record.Offset // if it is the best log, the log start offset that its election needs
 }
 
-// ReportLogs is CompareLogs, and returns the texts of the log lines.
-func (c *Controller) ReportLogs(
-	broker int32, summaries []metadata.LogSummary, now task.Instant, timeout time.Duration,
-) (records []protocol.Record, lines []string) {
-	lines = event.Texts(func(log event.Sink) { records = c.CompareLogs(log, broker, summaries, now, timeout) })
-	return records, lines
-}
-
 // CompareLogs takes the log summaries of an accepted heartbeat, and elects leaders for those of its
 // partitions that can be decided now. An election waits at most timeout for more reports.
 func (c *Controller) CompareLogs(

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/controller"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
@@ -44,9 +45,9 @@ func (r *harness) reportLogs(logs map[int32]metadata.LogSummary, at time.Duratio
 		if s, ok := logs[id]; ok {
 			p := r.partition("t", 0)
 			s.TopicID, s.LeaderEpoch = p.TopicID, p.LeaderEpoch
-			records, said := r.c.ReportLogs(id, []metadata.LogSummary{s}, task.Instant(0).Add(at), comparisonTimeout)
-			r.append(records)
-			lines = append(lines, said...)
+			lines = append(lines, event.Texts(func(log event.Sink) {
+				r.append(r.c.CompareLogs(log, id, []metadata.LogSummary{s}, task.Instant(0).Add(at), comparisonTimeout))
+			})...)
 		}
 	}
 	return lines

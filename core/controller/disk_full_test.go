@@ -20,10 +20,10 @@ func TestFullBrokerLeadsOnlyWithoutAnAlternative(t *testing.T) {
 	}
 	full := func(id int32, is bool) {
 		t.Helper()
-		if !r.c.SetDiskFull(id, is) || r.c.SetDiskFull(id, is) {
-			t.Errorf("broker %d, full %t: SetDiskFull must report a change exactly once", id, is)
+		if !r.c.SetImpaired(id, is) || r.c.SetImpaired(id, is) {
+			t.Errorf("broker %d, full %t: SetImpaired must report a change exactly once", id, is)
 		}
-		r.append(r.c.MoveLeadersOffFullDisks())
+		r.append(r.c.MoveLeadersOffImpaired())
 	}
 	full(1, true)
 	leaders("1 is full", 2, 1)

@@ -48,7 +48,7 @@ func TestHandoverElectsOnlyEligibleReplicas(t *testing.T) {
 	}{
 		"both are in the ELR":    {func(r *harness) { r.alterAsLeader(1) }, 2},
 		"2 missed commits":       {func(r *harness) { r.alterAsLeader(1, 3); r.alterAsLeader(1) }, 3},
-		"2 has a full disk":      {func(r *harness) { r.alterAsLeader(1); r.c.SetDiskFull(2, true) }, 3},
+		"2 has a full disk":      {func(r *harness) { r.alterAsLeader(1); r.c.SetImpaired(2, true) }, 3},
 		"2 has lost records":     {func(r *harness) { r.alterAsLeader(1); r.restartWithLoss(2) }, 3},
 		"the only one is fenced": {func(r *harness) { r.alterAsLeader(1, 3); r.append(r.c.Fence(3)) }, 1},
 	} {

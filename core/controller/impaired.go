@@ -88,11 +88,5 @@ func (c *Controller) countUsable(p *metadata.Partition, replicas []int32, except
 	return n
 }
 
-// SetDiskFull is SetImpaired for a full disk.
-func (c *Controller) SetDiskFull(broker int32, full bool) bool { return c.SetImpaired(broker, full) }
-
 // IsDiskFull reports whether a broker's disk is full, or the broker is otherwise impaired.
 func (c *Controller) IsDiskFull(broker int32) bool { return c.isImpaired(broker) }
-
-// MoveLeadersOffFullDisks is MoveLeadersOffImpaired.
-func (c *Controller) MoveLeadersOffFullDisks() []protocol.Record { return c.MoveLeadersOffImpaired() }

@@ -13,8 +13,3 @@ func AnyOn() bool { return false }
 
 // Switch does nothing without the build tag.
 func Switch(ID) {}
-
-// One returns 0.
-//
-// Deprecated: write the mutant as a statement of its own, if mutant.On(id) { ... }.
-func One(ID) int { return 0 }

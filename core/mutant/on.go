@@ -16,13 +16,3 @@ func AnyOn() bool { return active != None }
 
 // Switch enables id and disables every other mutant. Requires: no broker is running.
 func Switch(id ID) { active = id } //core:variable the active mutant; compiled only with the mutants build tag
-
-// One returns 1 if the mutant is enabled, and 0 otherwise.
-//
-// Deprecated: write the mutant as a statement of its own, if mutant.On(id) { ... }.
-func One(id ID) int {
-	if On(id) {
-		return 1
-	}
-	return 0
-}

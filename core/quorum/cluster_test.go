@@ -154,7 +154,7 @@ func (v *voter) start() {
 				r.CloseConnection(errors.New("no request of a voter"))
 			}
 		})
-		options := env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 16, Inspect: wire.NewInspect(e.Work, 1<<20)}
+		options := env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 16, Inspect: wire.NewInspect(e.Work, 1<<20, nil)}
 		if _, err := e.Network.Listen(fmt.Sprint(v.cluster.Network.HostOf(v.machine.Node), ":", v.port), options, server.Accept).Wait(t); err != nil {
 			v.cluster.t.Error(err)
 			return

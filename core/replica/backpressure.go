@@ -104,9 +104,6 @@ func (p *Partition) AwaitFollowers(deadline task.Instant, resume func()) {
 	b.armPoll()
 }
 
-// HasPausedProducers reports whether backpressure holds back any connection.
-func (m *Manager) HasPausedProducers() bool { return len(m.backpressure.paused) > 0 }
-
 // countsForHighWatermark reports whether the follower is in the maximal ISR.
 func (p *Partition) countsForHighWatermark(id int32) bool {
 	return slices.Contains(p.isr, id) || slices.Contains(p.isrState.joining, id)

@@ -42,7 +42,7 @@ type Options struct {
 	// If it returns "", a random ID is generated. It may block for a long time.
 	FindCluster func(t *task.Task) (string, error)
 	Durability  Durability
-	Journal     JournalOptions // Open sets its Dir, Synced and Tail
+	Journal     JournalOptions // Open sets its Dir and Synced
 	// CheckpointBytes is the journal volume between two checkpoints (journal.checkpoint.bytes).
 	CheckpointBytes  int
 	OpenFilesMax     int // the limit on open segment files (open.files.max)
@@ -58,11 +58,6 @@ type Options struct {
 	LargeAppendBytes int // appends of at least this size may bypass the journal (see large_append.go); 0 disables that
 	// QuarantineBytes limits the committed records that are set aside (quarantine.max.bytes); 0 is no limit.
 	QuarantineBytes int64
-
-	// Deprecated: TailCacheBytes has no effect.
-	TailCacheBytes int
-	// Deprecated: SpareMemory is never called.
-	SpareMemory func() int
 }
 
 // Directory is one open log directory: a journal, the logs that share it, and their background

@@ -335,7 +335,4 @@ func (r *Request) AwaitRoom(bytes int, again func()) bool {
 	return true
 }
 
-// AwaitBacklog is AwaitRoom for a response of unknown size.
-func (r *Request) AwaitBacklog(again func()) bool { return r.AwaitRoom(math.MaxInt, again) }
-
 func isProduce(f *env.Frame) bool { return apiKey(f.Bytes) == protocol.KeyProduce }

@@ -1,6 +1,7 @@
 package wire_test
 
 import (
+	"math"
 	"strconv"
 	"strings"
 	"testing"
@@ -195,16 +196,16 @@ func TestAwaitedResponseWaitsForMemory(t *testing.T) {
 	polls.sendRequests("F")
 	poll, again := w.started[0], 0
 	room := func() { again++ }
-	if poll.AwaitBacklog(room) {
+	if poll.AwaitRoom(math.MaxInt, room) {
 		t.Fatal("the backlog is full at the start")
 	}
 	slow := w.stalledClient(1 << 20)
-	if !poll.AwaitBacklog(room) || again != 0 {
+	if !poll.AwaitRoom(math.MaxInt, room) || again != 0 {
 		t.Fatalf("the backlog is not full, or %d callbacks ran", again)
 	}
 	slow.resume()
 	w.advance(time.Second)
-	if again != 1 || poll.AwaitBacklog(room) {
+	if again != 1 || poll.AwaitRoom(math.MaxInt, room) {
 		t.Fatalf("%d callbacks after the backlog drained", again)
 	}
 }
@@ -221,7 +222,7 @@ func TestResponseResumedByAClosedConnectionIsSent(t *testing.T) {
 	w.on(w.serverNode, func() {
 		connection := closing.Connection()
 		closing.Respond(largeFetchResponse(largest), nil)
-		if !waiting.AwaitBacklog(func() { w.respond(waiting) }) {
+		if !waiting.AwaitRoom(math.MaxInt, func() { w.respond(waiting) }) {
 			t.Error("the backlog is not full")
 		}
 		connection.OnClose(nil)
@@ -242,7 +243,7 @@ func TestFollowerFetchesPassAFullBacklog(t *testing.T) {
 	m.ReplicaState.ReplicaId = 2
 	w.dial().send(request(m, 1))
 	w.dial().sendRequests("F")
-	if w.keys() != "F" || w.started[0].AwaitBacklog(func() {}) {
+	if w.keys() != "F" || w.started[0].AwaitRoom(math.MaxInt, func() {}) {
 		t.Fatalf("%q started; want only the follower's fetch, and that it need not wait", w.keys())
 	}
 }

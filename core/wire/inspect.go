@@ -80,13 +80,8 @@ const decompressionFactor = 32
 // NewInspect returns the function that decodes a request and inspects its record batches. That
 // function touches no broker state, and its result refers to the frame without copying it.
 // Compressed batches are decompressed one at a time in a worker slot, up to openedMax bytes each.
-func NewInspect(work env.Workers, openedMax int64) env.Inspect {
-	return NewInspectWithin(work, openedMax, nil)
-}
-
-// NewInspectWithin returns the function that decodes a request and inspects its record batches,
-// under limits that the simulator may have lowered. See NewInspect.
-func NewInspectWithin(work env.Workers, openedMax int64, limits env.Limits) env.Inspect {
+// The simulator may have lowered the limits.
+func NewInspect(work env.Workers, openedMax int64, limits env.Limits) env.Inspect {
 	nodeElements := limits.Of(env.LimitNodeElements)
 	decoders := make([]batchDecoder, work.Places())
 	return func(frame []byte, last env.Facts) env.Facts {
@@ -96,7 +91,7 @@ func NewInspectWithin(work env.Workers, openedMax int64, limits env.Limits) env.
 	}
 }
 
-// NewTryInspect returns the env.ConnOptions.TryInspect that goes with NewInspectWithin. It declines
+// NewTryInspect returns the env.ConnOptions.TryInspect that goes with NewInspect. It declines
 // requests with compressed batches.
 func NewTryInspect(limits env.Limits) func(frame []byte, last env.Facts) (env.Facts, bool) {
 	nodeElements := limits.Of(env.LimitNodeElements)

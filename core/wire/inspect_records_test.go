@@ -15,16 +15,17 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/wire"
 
-	_ "barnabas/fuzz/seeded"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"pgregory.net/rapid"
+
+	_ "barnabas/fuzz/seeded"
 )
 
 // inspectBatches inspects a Produce request with one partition per batch and returns the facts for
 // each.
 func inspectBatches(t testing.TB, openedMax int64, batches ...[]byte) []record.Facts {
 	frame := produceFrameOf(t, batches...)
-	facts := wire.NewInspect(env.InlineWorkers{}, openedMax)(frame, nil).(*wire.Facts)
+	facts := wire.NewInspect(env.InlineWorkers{}, openedMax, nil)(frame, nil).(*wire.Facts)
 	if facts.Err != nil {
 		t.Fatal(facts.Err)
 	}
@@ -197,7 +198,7 @@ func TestInspectionAllocatesNothingPerRecord(t *testing.T) {
 		}
 		return b.Finish(0)
 	}
-	inspect := wire.NewInspect(env.InlineWorkers{}, 1<<20)
+	inspect := wire.NewInspect(env.InlineWorkers{}, 1<<20, nil)
 	for number, codec := range codecs {
 		taken := func(n int) float64 {
 			batch := batchOf(n)

@@ -64,18 +64,6 @@ func (d *DiskContents) describeUnsynced(p Partition) string {
 	return "; that is what would survive a power loss. Not synced: " + strings.Join(files, ", ")
 }
 
-// HasAllAcked reports whether the image has every record that CheckDisk requires.
-func (l *Ledger) HasAllAcked(held DiskContents) bool {
-	for _, name := range l.Partitions() {
-		p := l.partitions[name]
-		log, end := held.find(name.String(), p.topicID, p.hasTopicID), max(p.ackedEnd, p.readEnd)
-		if end > p.start && (log == nil || log.End < end || p.firstMissing(log.Runs, max(p.start, log.Start)) >= 0) {
-			return false
-		}
-	}
-	return true
-}
-
 // firstMissing returns the first required offset at or after from that is in none of the runs, or
 // -1.
 func (p *partitionState) firstMissing(runs []Run, from int64) int64 {

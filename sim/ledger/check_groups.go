@@ -59,12 +59,6 @@ func (g *Group) Snapshot() GroupSnapshot {
 	return GroupSnapshot{g.persistent, g.syncedGeneration, g.rewinds}
 }
 
-// ForgetGroupGenerations records that a coordinator has skipped corrupt records in the only copy of
-// its log.
-//
-// Deprecated: use RewindGroups.
-func (l *Ledger) ForgetGroupGenerations() { l.RewindGroups() }
-
 // RewindGroups records that coordinators may have lost their latest records. Their groups may repeat
 // the generations and assignments seen so far, but not later ones.
 func (l *Ledger) RewindGroups() {

@@ -25,7 +25,7 @@ func TestCoarseRemovesMostOfAPlanInFewRuns(t *testing.T) {
 }
 
 func TestCandidateCanBeAbandoned(t *testing.T) {
-	r := sim.Run(sim.Options{Seed: 1, Virtual: time.Minute, Profile: "calm", Brokers: 1, StopAt: time.Second})
+	r := sim.Run(sim.Options{Seed: 1, Virtual: time.Minute, Profile: "no-faults", Brokers: 1, StopAt: time.Second})
 	if r.Virtual < time.Second || r.Virtual > 2*time.Second {
 		t.Errorf("the run ended at %v, want about 1s", r.Virtual)
 	}

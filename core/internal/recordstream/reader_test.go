@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/compress"
 	"barnabas/core/record"
+	"barnabas/core/record/recordtest"
 	_ "barnabas/fuzz/seeded"
 )
 
@@ -61,8 +62,8 @@ func TestSpliceAgreesWithRetainAndRebase(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		batch, h := drawBatch(t)
 		kept, shift := rapid.SliceOfN(rapid.Bool(), 6, 6).Draw(t, "kept"), rapid.Int64Range(0, 1<<42).Draw(t, "shift")
-		left, _ := record.Retain(nil, batch[record.HeaderBytes:], &h, func(r *record.Record) bool { return kept[r.OffsetDelta] })
-		want, _ := record.Rebase(nil, left.Records, left.Count, shift)
+		left, _ := recordtest.Retain(nil, batch[record.HeaderBytes:], &h, func(r *record.Record) bool { return kept[r.OffsetDelta] })
+		want, _ := recordtest.Rebase(nil, left.Records, left.Count, shift)
 		splice := func() ([]byte, error) {
 			var r Reader
 			r.Open(new(compress.Decoder), batch, &h)

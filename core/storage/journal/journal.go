@@ -5,7 +5,6 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/metric"
-	"barnabas/core/storage/internal/tailcache"
 )
 
 // Options configures a journal.
@@ -27,9 +26,6 @@ type Options struct {
 	Existing bool
 	// IsExported means that a clean stop has left all records in the partition logs.
 	IsExported bool
-
-	// Deprecated: Tail has no effect.
-	Tail *tailcache.Cache
 }
 
 // Journal timings.

@@ -61,7 +61,7 @@ func TestContexts(t *testing.T) {
 		byID := []byte{magicID, 0, 0, 0, byte(tc.schema.ID)}
 		byGUID, _ := hex.DecodeString("01" + strings.ReplaceAll(tc.schema.GUID, "-", ""))
 		for _, header := range [][]byte{byID, byGUID} {
-			got, err := tc.client.DecodeWith(t.Context(), []byte{2}, header, DecodeOptions{Subject: tc.subject})
+			got, err := tc.client.Decode(t.Context(), []byte{2}, header, DecodeOptions{Subject: tc.subject})
 			if string(got.JSON) != document {
 				t.Errorf("case %d, header %x: got %s and error %v, want %s", i, header, got.JSON, err, document)
 			}
@@ -106,7 +106,7 @@ func TestRejectedSubject(t *testing.T) {
 		}))
 		t.Cleanup(server.Close)
 		c := newClient(t, Config{URL: server.URL})
-		_, err := c.DecodeWith(t.Context(), []byte("\x00\x00\x00\x00\x02\x00"), nil, DecodeOptions{Subject: "t-value"})
+		_, err := c.Decode(t.Context(), []byte("\x00\x00\x00\x00\x02\x00"), nil, DecodeOptions{Subject: "t-value"})
 		if (err == nil) != tc.isDecoded {
 			t.Errorf("%+v: got error %v", tc, err)
 		}

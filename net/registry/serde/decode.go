@@ -42,7 +42,7 @@ type Decoded struct {
 	Message, OtherMessage string
 }
 
-// DecodeOptions control DecodeWith.
+// DecodeOptions control Decode.
 type DecodeOptions struct {
 	// Subject is the record's TOPIC-key or TOPIC-value, which selects the context of its schema. If the
 	// subject is empty or lacks the schema, the context is that of the registry's URL.
@@ -64,12 +64,7 @@ const parsedExpansion = 25
 
 // Decode converts a key or a value to JSON. header is the value of the record's KeyHeader or
 // ValueHeader, or nil if it has none.
-func (c *Client) Decode(ctx context.Context, data, header []byte) (Decoded, error) {
-	return c.DecodeWith(ctx, data, header, DecodeOptions{})
-}
-
-// DecodeWith is Decode with options.
-func (c *Client) DecodeWith(ctx context.Context, data, header []byte, opts DecodeOptions) (Decoded, error) {
+func (c *Client) Decode(ctx context.Context, data, header []byte, opts DecodeOptions) (Decoded, error) {
 	key, data, err := splitPayload(data, header, opts)
 	if err != nil {
 		return Decoded{}, err

@@ -16,7 +16,7 @@ const (
 	contextsTimeout = 5 * time.Second // how long an outage delays records whose schemas are known
 )
 
-// AmbiguityWarning returns a warning if the result of DecodeWith depends on the context that the
+// AmbiguityWarning returns a warning if the result of Decode depends on the context that the
 // registry chooses for the record, or if that cannot be determined. Otherwise it returns "".
 func (c *Client) AmbiguityWarning(ctx context.Context, data, header []byte, opts DecodeOptions) string {
 	key, _, err := splitPayload(data, header, opts)
@@ -35,10 +35,10 @@ func (c *Client) AmbiguityWarning(ctx context.Context, data, header []byte, opts
 	if len(candidates.contexts) < 2 {
 		return ""
 	}
-	shown, _ := c.DecodeWith(ctx, data, header, opts)
+	shown, _ := c.Decode(ctx, data, header, opts)
 	var used, others []string
 	for _, opts.Context = range candidates.contexts {
-		switch reading, err := c.DecodeWith(ctx, data, header, opts); {
+		switch reading, err := c.Decode(ctx, data, header, opts); {
 		case err != nil && !errors.Is(err, ErrUnavailable):
 		case slices.Equal(reading.JSON, shown.JSON):
 			used = append(used, opts.Context)

@@ -96,13 +96,13 @@ func TestRoundTrip(t *testing.T) {
 		if data, err := e.Encode([]byte(tc.document)); string(data) != tc.data {
 			t.Errorf("%+v: got %q and error %v, want %q", tc.sel, data, err, tc.data)
 		}
-		got, err := c.Decode(t.Context(), []byte(tc.data), nil)
+		got, err := c.Decode(t.Context(), []byte(tc.data), nil, DecodeOptions{})
 		if string(got.JSON) != tc.document || got.Type != tc.typ || got.ID != int(tc.data[4]) {
 			t.Errorf("%+v: got %+v and error %v", tc.sel, got, err)
 		}
 	}
 	header := []byte("\x01\x00\x01\x02\x03\x04\x05\x06\x07\x08\x09\x0a\x0b\x0c\x0d\x0e\x0f")
-	if got, err := c.Decode(t.Context(), []byte("\x04hi"), header); string(got.JSON) != `"hi"` || got.GUID != guid {
+	if got, err := c.Decode(t.Context(), []byte("\x04hi"), header, DecodeOptions{}); string(got.JSON) != `"hi"` || got.GUID != guid {
 		t.Errorf("GUID header: got %+v and error %v", got, err)
 	}
 }
@@ -124,7 +124,7 @@ func TestErrors(t *testing.T) {
 		{"\x00\x00\x00\x00\x08ciphertext", "encoding rules", nil},
 		{"\x00\x00\x00\x00\x63", `schema 99: HTTP 404: "Schema not found"`, nil},
 	} {
-		_, err := c.Decode(t.Context(), []byte(tc.data), nil)
+		_, err := c.Decode(t.Context(), []byte(tc.data), nil, DecodeOptions{})
 		if err == nil || !strings.Contains(err.Error(), tc.want) ||
 			errors.Is(err, ErrNotEncoded) != (tc.is == ErrNotEncoded) || errors.Is(err, ErrUnavailable) != (tc.is == ErrUnavailable) {
 			t.Errorf("%q: got error %v, want %q", tc.data, err, tc.want)
@@ -153,10 +153,10 @@ func TestCache(t *testing.T) {
 	known, unknown := []byte("\x00\x00\x00\x00\x01\x00"), []byte("\x00\x00\x00\x00\x63\x00")
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, _ = c.Decode(canceled, known, nil) // this failure must not be remembered
+	_, _ = c.Decode(canceled, known, nil, DecodeOptions{}) // this failure must not be remembered
 	for range 3 {
-		_, errKnown := c.Decode(t.Context(), known, nil)
-		if _, errUnknown := c.Decode(t.Context(), unknown, nil); errKnown != nil || errUnknown == nil {
+		_, errKnown := c.Decode(t.Context(), known, nil, DecodeOptions{})
+		if _, errUnknown := c.Decode(t.Context(), unknown, nil, DecodeOptions{}); errKnown != nil || errUnknown == nil {
 			t.Fatalf("got errors %v and %v", errKnown, errUnknown)
 		}
 	}
@@ -164,7 +164,7 @@ func TestCache(t *testing.T) {
 		t.Errorf("requests: got %d, want 2", n)
 	}
 	c.cache.put(schemaKey{id: 1}, entry{err: ErrUnavailable, expires: time.Now().Add(-time.Second)}, maxCacheBytes)
-	if _, err := c.Decode(t.Context(), known, nil); err != nil {
+	if _, err := c.Decode(t.Context(), known, nil, DecodeOptions{}); err != nil {
 		t.Errorf("after a failure has expired: %v", err)
 	}
 	const capacity = maxCacheBytes / entryBytes
@@ -197,7 +197,7 @@ func TestCredentialsAndTLS(t *testing.T) {
 		{Config{URL: server.URL, TLS: trusted}, "HTTP 401"},
 		{Config{URL: "https://a:secret@" + address}, "certificate"},
 	} {
-		_, err := newClient(t, tc.cfg).Decode(t.Context(), []byte("\x00\x00\x00\x00\x01"), nil)
+		_, err := newClient(t, tc.cfg).Decode(t.Context(), []byte("\x00\x00\x00\x00\x01"), nil, DecodeOptions{})
 		if got := fmt.Sprint(err); !strings.Contains(got, tc.want) || strings.Contains(got, "secret") {
 			t.Errorf("%s: got error %s, want %s", tc.cfg.URL, got, tc.want)
 		}

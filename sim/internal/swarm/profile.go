@@ -2,9 +2,8 @@ package swarm
 
 // Profile is a named bias for generating plans.
 type Profile struct {
-	Name       string
-	FormerName string // the name in earlier releases, if it differs; still accepted
-	Doc        string
+	Name string
+	Doc  string
 
 	brokers               int // 0 lets the seed choose
 	noFaults              bool
@@ -42,45 +41,45 @@ func Profiles() []Profile {
 	return []Profile{
 		{Name: "swarm", Doc: "the seed chooses everything; one seed in ten has no faults"},
 		{
-			Name: "no-faults", FormerName: "calm", noFaults: true,
+			Name: "no-faults", noFaults: true,
 			Doc: "random topology, configs and workload, without faults",
 		},
 		{
-			Name: "healthy-disks", FormerName: "sound", reliableDisks: true,
+			Name: "healthy-disks", reliableDisks: true,
 			Doc: "swarm without disk faults, except that power loss drops unsynced data",
 		},
 		{
-			Name: "disk-faults", scenarioArea: "records", FormerName: "ailing", flakyDisks: true,
+			Name: "disk-faults", scenarioArea: "records", flakyDisks: true,
 			Doc: "swarm with frequent disk errors of every kind that preserve synced data",
 		},
 		{
-			Name: "network-partitions", FormerName: "split", brokers: 3, frequentPartitions: true,
+			Name: "network-partitions", brokers: 3, frequentPartitions: true,
 			Doc: "swarm with three brokers and frequent network partitions",
 		},
 		{Name: "single", scenarioArea: "records", Doc: "swarm with one broker that is its own controller", brokers: 1},
 		{Name: "replicas", scenarioArea: "replicas", Doc: "swarm with three brokers that replicate every partition", brokers: 3},
 		{
-			Name: "full-journal", FormerName: "full", brokers: 1, smallJournal: true,
+			Name: "full-journal", brokers: 1, smallJournal: true,
 			Doc: "swarm with one broker whose small journal is sometimes full",
 		},
 		{Name: "groups", scenarioArea: "groups", Doc: "swarm with a consumer group in every seed", groups: true},
 		{
-			Name: "topic-configs", FormerName: "settings", brokers: 1, reliableDisks: true, topicModel: true,
+			Name: "topic-configs", brokers: 1, reliableDisks: true, topicModel: true,
 			Doc: "one broker with healthy disks; a model checks topic config changes",
 		},
 		{Name: "cluster", scenarioArea: "replicas", Doc: "swarm with several nodes, some of them only brokers or controllers", multiBroker: true},
 		{
-			Name: "coordinator-failover", scenarioArea: "groups", FormerName: "reigns", brokers: 3, groups: true, coordinatorFailovers: true,
+			Name: "coordinator-failover", scenarioArea: "groups", brokers: 3, groups: true, coordinatorFailovers: true,
 			Doc: "groups with three brokers and frequent coordinator changes",
 		},
 		{Name: "compaction", Doc: "one broker with healthy disks that compacts constantly and crashes often", brokers: 1, reliableDisks: true, compaction: true},
 		{Name: "compaction-failover", Doc: "three brokers that compact constantly while leaders change", brokers: 3, reliableDisks: true, compaction: true},
 		{
-			Name: "strict-isr", scenarioArea: "groups", FormerName: "strict", brokers: 3, groups: true, strictMinISR: true,
+			Name: "strict-isr", scenarioArea: "groups", brokers: 3, groups: true, strictMinISR: true,
 			Doc: "groups with three brokers and min.insync.replicas=3",
 		},
 		{
-			Name: "repairable-corruption", FormerName: "mendable", brokers: 1, reliableDisks: true, recoverableCorruption: true,
+			Name: "repairable-corruption", brokers: 1, reliableDisks: true, recoverableCorruption: true,
 			Doc: "one broker with frequent corruption of redundant or rebuildable data",
 		},
 		{
@@ -89,19 +88,19 @@ func Profiles() []Profile {
 		},
 		{Name: "transactions", scenarioArea: "transactions", Doc: "cluster with transactional producers and consume-transform-produce loops", multiBroker: true, transactions: true},
 		{
-			Name: "share-groups", scenarioArea: "queues", FormerName: "queues", multiBroker: true, shareGroups: true,
+			Name: "share-groups", scenarioArea: "queues", multiBroker: true, shareGroups: true,
 			Doc: "cluster with a share group in every seed",
 		},
 		{
-			Name: "acls", scenarioArea: "access", FormerName: "rights", acls: true,
+			Name: "acls", scenarioArea: "access", acls: true,
 			Doc: "swarm with changing ACLs in every seed",
 		},
 		{
-			Name: "request-faults", FormerName: "commands", requestFaults: true,
+			Name: "request-faults", requestFaults: true,
 			Doc: "swarm with faults injected into client requests in every seed",
 		},
 		{
-			Name: "sasl", scenarioArea: "access", FormerName: "users", saslUsers: true,
+			Name: "sasl", scenarioArea: "access", saslUsers: true,
 			Doc: "swarm with SASL authentication, and users that are created and deleted",
 		},
 		{Name: "tiered", scenarioArea: "tiered", Doc: "swarm with tiered topics in every seed, and an object store that fails", tiered: true},
@@ -123,7 +122,7 @@ func Profiles() []Profile {
 
 func findProfile(name string) Profile {
 	for _, p := range Profiles() {
-		if name == p.Name || name != "" && name == p.FormerName {
+		if name == p.Name {
 			return p
 		}
 	}

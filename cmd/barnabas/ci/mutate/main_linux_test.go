@@ -40,10 +40,10 @@ func TestBroken(t *testing.T) { Run(); t.Fail() }
 	"sim/sim.go": `package sim
 import ("time"; "barnabas/core")
 type Options struct { Seed uint64; Virtual time.Duration; Scenario, Profile string; UntilViolation bool }
-type Plan struct { Name, PreferredName string; Scenarios []string }
+type Plan struct { Name string; Scenarios []string }
 type Violation struct { Invariant, Detail string }
 func Scenarios() []Plan { return nil }
-func Profiles() []Plan { return []Plan{{PreferredName: "swarm"}, {PreferredName: "frozen"}} }
+func Profiles() []Plan { return []Plan{{Name: "swarm"}, {Name: "frozen"}} }
 func Draw(Options) *Plan { return new(Plan) }
 func RunPlan(_ *Plan, o Options) (r struct { Digest int; Violations []Violation }) {
 	if o.Profile != "frozen" || o.Seed%2 == 1 { return r } // only the second seed of one profile reaches anything

@@ -44,7 +44,6 @@ func (f *passwordFlags) register(p *cli.Program, flags *pflag.FlagSet) {
 	f.RegisterConnection(p, flags)
 	flags.StringVar(&f.file, "password-file", "", "read the password from the first line of this `file`; - for stdin")
 	flags.BoolVar(&f.prompt, "prompt", false, "prompt for the password")
-	cli.KeepFormerName(flags, "prompt", "ask")
 	flags.StringVar(&f.out, "out", "", "client properties `file` to write (default: NAME.client.properties)")
 }
 

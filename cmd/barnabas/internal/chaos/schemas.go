@@ -91,7 +91,7 @@ func decodeSchemas(ctx context.Context, schemas *serde.Client, topic string, r *
 		if header == serde.KeyHeader {
 			subject = topic + "-key"
 		}
-		decoded, err := schemas.DecodeWith(ctx, *data, lastHeader(r, header), serde.DecodeOptions{Subject: subject})
+		decoded, err := schemas.Decode(ctx, *data, lastHeader(r, header), serde.DecodeOptions{Subject: subject})
 		isBinaryKey := header == serde.KeyHeader && !errors.Is(err, serde.ErrUnavailable) // an integer also starts with a zero
 		switch {
 		case err == nil:

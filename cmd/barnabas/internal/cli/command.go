@@ -15,7 +15,6 @@ import (
 // Command is a node of the command tree. It has either Subcommands or Prepare.
 type Command struct {
 	Name        string
-	FormerName  string // still accepted, but not shown
 	Short       string // one-line summary for the list of commands
 	Usage       string // synopsis after the command's name
 	Long        string // help text after the flags
@@ -88,7 +87,7 @@ func (p *Program) dispatch(args []string) int {
 // Find returns the subcommand with this name, or nil.
 func (c *Command) Find(name string) *Command {
 	for _, sub := range c.Subcommands {
-		if sub.Name == name || name != "" && sub.FormerName == name {
+		if sub.Name == name {
 			return sub
 		}
 	}
@@ -101,14 +100,6 @@ func NewFlagSet(c *Command) *pflag.FlagSet {
 	flags.Usage = func() {}
 	flags.SortFlags = false
 	return flags
-}
-
-// KeepFormerName makes former a hidden synonym of a flag that was renamed. FlagSet.Changed(name)
-// does not report a use of the synonym.
-func KeepFormerName(flags *pflag.FlagSet, name, former string) {
-	synonym := *flags.Lookup(name)
-	synonym.Name, synonym.Shorthand, synonym.Hidden = former, "", true
-	flags.AddFlag(&synonym)
 }
 
 func isHelpFlag(word string) bool { return word == "-h" || word == "--help" }

@@ -77,7 +77,6 @@ func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 	f.Register(p, flags)
 	resources.register(flags)
 	given := flags.Bool("overrides", false, "show only values that are not defaults")
-	cli.KeepFormerName(flags, "overrides", "given")
 	return func() int {
 		if err := errors.Join(f.Load(), resources.validate()); err != nil {
 			return p.FailUsage(path, err)

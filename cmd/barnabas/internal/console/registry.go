@@ -36,7 +36,7 @@ func (b *browser) decode(f *field, subject string, header []byte, bareUnions boo
 		Subject: subject, Context: b.schemaContext,
 		LogicalTypes: b.logicalTypes, BareUnions: bareUnions, MaxMemory: b.console.limits.decodeBytes,
 	}
-	f.decoded, f.decodeErr = registry.DecodeWith(ctx, f.data, header, options)
+	f.decoded, f.decodeErr = registry.Decode(ctx, f.data, header, options)
 	if b.isRegistryDown = errors.Is(f.decodeErr, serde.ErrUnavailable); b.isRegistryDown {
 		b.warnings.addf("records are not decoded: %v", f.decodeErr)
 		return

@@ -48,7 +48,7 @@ func (d *recordDecoder) decode(ctx context.Context, r *kgo.Record, report func(p
 		}
 		options := d.options
 		options.Subject = r.Topic + "-" + f.name
-		result, err := d.registry.DecodeWith(ctx, *f.data, lastHeader(r, f.header), options)
+		result, err := d.registry.Decode(ctx, *f.data, lastHeader(r, f.header), options)
 		if f.mayBePlain && d.classifier.isPlain(ctx, r, result, err) {
 			continue
 		}

@@ -51,7 +51,6 @@ func prepareCheck(p *runner, flags *pflag.FlagSet) func() int {
 	var f checkFlags
 	flags.StringVar(&f.porcupine, "porcupine", "some", "`windows` of each partition for Porcupine to check: all, some or none")
 	flags.StringVar(&f.page, "report", "", pageFlagUsage)
-	cli.KeepFormerName(flags, "report", "picture")
 	flags.StringVar(&f.output, "output", "table", "output `format`: table or json")
 	return func() int {
 		err := errors.Join(cli.OneOf("output", f.output, "table", "json"), cli.OneOf("porcupine", f.porcupine, "all", "some", "none"))

@@ -79,12 +79,11 @@ func Command(s *Simulator) *cli.Command {
 				Prepare: s.bind(prepareMutants),
 			},
 			{
-				Name:       "mutation",
-				FormerName: "museum",
-				Short:      "measure how many seeds it takes to detect each mutant",
-				Usage:      "[flags]",
-				Long:       mutationHelp,
-				Prepare:    s.bind(prepareMutation),
+				Name:    "mutation",
+				Short:   "measure how many seeds it takes to detect each mutant",
+				Usage:   "[flags]",
+				Long:    mutationHelp,
+				Prepare: s.bind(prepareMutation),
 			},
 		},
 	}

@@ -38,7 +38,6 @@ func prepareDiverge(p *runner, flags *pflag.FlagSet) func() int {
 	flags.Float64Var(&f.minutes, "minutes", 1, "virtual minutes to run")
 	flags.StringVar(&c.profile, "profile", defaultProfile, "`name` of the profile that generates the run")
 	flags.StringVar(&c.nondeterminism, "nondeterminism", "", "inject this `kind` of nondeterminism, to test the comparison")
-	cli.KeepFormerName(flags, "nondeterminism", "plant")
 	record := flags.String("record", "", "only write the events to this `file`, as the child process does")
 	return func() int {
 		err := errors.Join(f.parseMinutes(&c), p.validateProfile(c.profile), cli.OneOf("nondeterminism", c.nondeterminism, append([]string{""}, sim.Plants()...)...))

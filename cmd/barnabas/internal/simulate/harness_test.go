@@ -20,7 +20,7 @@ func newTestProgram() *testProgram {
 		RunSeed: func(o sim.Options) sim.Result { return sim.Result{Seed: o.Seed, Virtual: o.Virtual} },
 		runPlan: func(p *plan.Plan, _ sim.Options) sim.Result { return sim.Result{Seed: p.Seed, Virtual: p.Virtual} },
 		Profiles: func() []sim.Profile {
-			return []sim.Profile{{Name: "swarm", PreferredName: "swarm", Doc: "all"}, {Name: "calm", PreferredName: "no-faults", Doc: "none"}}
+			return []sim.Profile{{Name: "swarm", Doc: "all"}, {Name: "no-faults", Doc: "none"}}
 		},
 		EnableMutant: func(id mutant.ID) { p.enabledMutant = id },
 	}

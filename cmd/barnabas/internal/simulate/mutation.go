@@ -65,7 +65,6 @@ func prepareMutation(p *runner, flags *pflag.FlagSet) func() int {
 	f := runFlags{set: flags}
 	flags.IntVar(&m.trials, "trials", 20, "trials per mutant")
 	flags.IntVar(&m.ledgerOffTrials, "black-box-trials", 3, "black-box trials per mutant that loses data")
-	cli.KeepFormerName(flags, "black-box-trials", "off-trials")
 	flags.StringVar(&m.onlyMutant, "mutant", "", "test only the mutant with this `name` (see barnabas sim mutants)")
 	flags.StringVar(&m.onlyInvariant, "invariant", "", "report only the invariant with this `name`")
 	flags.Uint64Var(&m.seeds, "seeds", 1000, "maximum seeds per trial")
@@ -74,7 +73,6 @@ func prepareMutation(p *runner, flags *pflag.FlagSet) func() int {
 	flags.StringVar(&m.profile, "profile", defaultProfile, "`name` of the profile for all mutants; without this flag, some use their own")
 	flags.IntVar(&f.jobs, "jobs", 1, "trials to run in parallel")
 	flags.BoolVar(&m.testCheckers, "checkers", false, "test that a weakened generator or checker misses its canary mutant")
-	cli.KeepFormerName(flags, "checkers", "judges")
 	flags.StringVar(&m.tablePath, "write", "", "update the table in this Markdown `file`")
 	return func() int {
 		m.explicitProfile = flags.Changed("profile")

@@ -158,7 +158,7 @@ func TestMutationTestingUsage(t *testing.T) {
 	}
 	p := newTestProgram()
 	p.HasMutants = false
-	if code := p.Run([]string{"sim", "museum"}); code != 2 || !strings.Contains(p.Err.String(), "go build -tags mutants ./cmd/barnabas") {
+	if code := p.Run([]string{"sim", "mutation"}); code != 2 || !strings.Contains(p.Err.String(), "go build -tags mutants ./cmd/barnabas") {
 		t.Errorf("exit %d, %s", code, p.Err.String())
 	}
 }

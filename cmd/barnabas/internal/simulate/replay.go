@@ -44,7 +44,7 @@ type replayFlags struct {
 	output         string
 	log            logFlags
 	twice          bool
-	blackBox       blackBoxFlag
+	blackBox       bool
 	nondeterminism string
 	history        string
 	page           string // flag value; see pagePath
@@ -55,7 +55,6 @@ func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
 	flags.StringVar(&f.output, "output", "table", "output `format`: table or json")
 	flags.StringVar(&f.history, "history", "", "write the client history to this `FILE`, for barnabas check")
 	flags.StringVar(&f.page, "report", "", pageFlagUsage)
-	cli.KeepFormerName(flags, "report", "picture")
 	f.log.register(flags)
 	cli.DurationVar(flags, &f.at, "at", 0, "print the cluster's state at this virtual time, such as 3.2s")
 	flags.BoolVar(&f.untilViolation, "until-violation", false, "stop at the first violation")
@@ -63,8 +62,7 @@ func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
 	p.registerVariant(flags, &f.variant, "replace the plan's protocol variant with the one of this `name`")
 	flags.BoolVar(&f.twice, "twice", false, "run twice and report different digests as a violation")
 	flags.StringVar(&f.nondeterminism, "nondeterminism", "", "inject this `kind` of nondeterminism ("+strings.Join(sim.Plants(), ", ")+")")
-	cli.KeepFormerName(flags, "nondeterminism", "plant")
-	f.blackBox.register(flags)
+	addBlackBoxFlag(flags, &f.blackBox)
 	return func() int {
 		if f.variant == "help" {
 			return p.listVariants()
@@ -98,7 +96,7 @@ func (f *replayFlags) validateAt() error {
 }
 
 func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
-	o := sim.Options{Twice: f.twice, Plant: f.nondeterminism, LedgerOff: f.blackBox.enabled(), UntilViolation: f.untilViolation, KeepHistory: f.history != ""}
+	o := sim.Options{Twice: f.twice, Plant: f.nondeterminism, LedgerOff: f.blackBox, UntilViolation: f.untilViolation, KeepHistory: f.history != ""}
 	o.Extensions = p.extensions
 	flushLog := f.log.attach(&o, p.Stdout)
 	var out *seedOutcome
@@ -177,7 +175,7 @@ func (f *replayFlags) command(program string) string {
 	if f.withoutMutant {
 		words = append(words, "--without-mutant")
 	}
-	if f.blackBox.enabled() {
+	if f.blackBox {
 		words = append(words, "--black-box")
 	}
 	if f.twice {

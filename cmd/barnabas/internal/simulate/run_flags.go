@@ -98,7 +98,7 @@ type runFlags struct {
 	save, output, nondeterminism string
 	history, page                string
 	twice, missed                bool
-	blackBox                     blackBoxFlag
+	blackBox                     bool
 	overrides                    []string
 	pairs, checks                bool
 }
@@ -115,7 +115,6 @@ func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
 		"write each failing seed's plan and report, and its history if that has anomalies, to the directory `path`; a path that ends in .plan saves the plan of a single seed")
 	flags.StringVar(&f.history, "history", "", "write the client history of a single seed to this `FILE`, for barnabas check")
 	flags.StringVar(&f.page, "report", "", pageFlagUsage)
-	cli.KeepFormerName(flags, "report", "picture")
 	flags.StringVar(&f.output, "output", "table", "output `format`: table or json")
 	flags.BoolVar(&f.missed, "missed", false, "list the coverage probes that no seed hit (always included in JSON)")
 	flags.BoolVar(&f.pairs, "pairs", false, "print how many seeds combined each feature with each fault")
@@ -123,8 +122,7 @@ func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
 	flags.BoolVar(&f.twice, "twice", false, "run every seed twice and report different digests as a violation")
 	flags.StringVar(&f.nondeterminism, "nondeterminism", "",
 		"inject this `kind` of nondeterminism ("+strings.Join(sim.Plants(), ", ")+"), to test the determinism check")
-	cli.KeepFormerName(flags, "nondeterminism", "plant")
-	f.blackBox.register(flags)
+	addBlackBoxFlag(flags, &f.blackBox)
 
 	return func() int {
 		if code, isHelp := f.listChoices(p); isHelp {
@@ -169,7 +167,7 @@ func (f *runFlags) campaign(p *runner) (campaign, error) {
 	c := campaign{
 		firstSeed: f.firstSeed, seeds: f.seeds, brokers: f.brokers, clients: f.clients, profile: f.profile, scenario: f.scenario, jobs: f.jobs,
 		keepGoing: f.keepGoing, save: f.save, history: f.history, page: f.page, json: f.output == "json", showMissed: f.missed, showPairs: f.pairs, showChecks: f.checks,
-		twice: f.twice, nondeterminism: f.nondeterminism, ledgerOff: f.blackBox.enabled(), variant: f.variant, extensions: p.extensions,
+		twice: f.twice, nondeterminism: f.nondeterminism, ledgerOff: f.blackBox, variant: f.variant, extensions: p.extensions,
 	}
 	err := errors.Join(f.parseSeeds(&c), f.parseMinutes(&c), f.validateCounts(), p.validateProfile(f.profile), f.resolveScenario(p, &c),
 		p.validateVariant(f.variant), p.resolveMutant(f.mutant, &c), cli.OneOf("output", f.output, "table", "json"),
@@ -241,10 +239,10 @@ func (f *runFlags) validateCounts() error {
 func (p *runner) validateProfile(name string) error {
 	var names []string
 	for _, known := range p.Profiles() {
-		if name == known.Name || name == known.PreferredName {
+		if name == known.Name {
 			return nil
 		}
-		names = append(names, known.PreferredName)
+		names = append(names, known.Name)
 	}
 	return cli.Usagef("unknown profile %q; did you mean %s? (--profile help lists them)", name, config.Nearest(name, names))
 }
@@ -321,18 +319,11 @@ func formatMinutes(d time.Duration) string {
 func (p *runner) listProfiles() int {
 	var b strings.Builder
 	for _, known := range p.Profiles() {
-		fmt.Fprintf(&b, "%-22s %s\n", known.PreferredName, known.Doc)
+		fmt.Fprintf(&b, "%-22s %s\n", known.Name, known.Doc)
 	}
 	return p.Print(b.String())
 }
 
-// blackBoxFlag is --black-box together with its former spelling, --ledger=false.
-type blackBoxFlag struct{ blackBox, ledger bool }
-
-func (f *blackBoxFlag) register(flags *pflag.FlagSet) {
-	flags.BoolVar(&f.blackBox, "black-box", false, "check only what clients observed, not the state of brokers and disks")
-	flags.BoolVar(&f.ledger, "ledger", true, "")
-	flags.Lookup("ledger").Hidden = true
+func addBlackBoxFlag(flags *pflag.FlagSet, value *bool) {
+	flags.BoolVar(value, "black-box", false, "check only what clients observed, not the state of brokers and disks")
 }
-
-func (f *blackBoxFlag) enabled() bool { return f.blackBox || !f.ledger }

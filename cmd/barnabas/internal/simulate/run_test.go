@@ -86,8 +86,8 @@ func TestExitCodesOfSeeds(t *testing.T) {
 		{"--seed 3 --profile no-faults", "3", 6, "barnabas sim run --seed 3 --minutes 1 --profile no-faults"},
 		{"--first-seed 4 --seeds 9", "4 5", 6, "barnabas sim run --seed 5 --minutes 1 --profile swarm"},
 		{
-			"--seed 3 --brokers 2 --clients 7 --profile calm --mutant ack-before-sync --minutes 0.1", "3", 6,
-			"barnabas sim run --seed 3 --minutes 0.1 --profile calm --brokers 2 --clients 7 --mutant ack-before-sync",
+			"--seed 3 --brokers 2 --clients 7 --profile no-faults --mutant ack-before-sync --minutes 0.1", "3", 6,
+			"barnabas sim run --seed 3 --minutes 0.1 --profile no-faults --brokers 2 --clients 7 --mutant ack-before-sync",
 		},
 	} {
 		p, code := runSim("--output json " + c.words)
@@ -112,7 +112,7 @@ func TestExitCodesOfSeeds(t *testing.T) {
 // TestReplayRunsTheSameOptions runs the printed replay command and compares the options.
 func TestReplayRunsTheSameOptions(t *testing.T) {
 	for _, words := range []string{
-		"--seeds 9 --jobs 2", "--seed 3 --minutes 0.3333333333", "--seed 3 --minutes 123456.7", "--seed 3 --brokers 3 --profile calm",
+		"--seeds 9 --jobs 2", "--seed 3 --minutes 0.3333333333", "--seed 3 --minutes 123456.7", "--seed 3 --brokers 3 --profile no-faults",
 		"--seed 3 --clients 2 --mutant torn-commit-accepted", "--seed 3 --minutes 1e-7",
 	} {
 		run := func(words []string) (options sim.Options, given mutant.ID, last string) {

@@ -14,10 +14,10 @@ func TestScenariosAreListedAndWrongOnesRejected(t *testing.T) {
 		t.Errorf("exit %d:\n%s", code, p.Out.String())
 	}
 	for words, want := range map[string]string{
-		"--scenario costs-leeks":          `unknown scenario "costs-leeks"; did you mean costs-leaks`,
-		"--scenario cost":                 `unknown scenario "cost"`,
-		"--scenario costs --brokers 3":    "--scenario cannot be used with --brokers",
-		"--scenario costs --profile calm": "--scenario cannot be used with --profile",
+		"--scenario costs-leeks":               `unknown scenario "costs-leeks"; did you mean costs-leaks`,
+		"--scenario cost":                      `unknown scenario "cost"`,
+		"--scenario costs --brokers 3":         "--scenario cannot be used with --brokers",
+		"--scenario costs --profile no-faults": "--scenario cannot be used with --profile",
 	} {
 		if p, code := runSim(words); code != 2 || !strings.Contains(p.Err.String(), want) {
 			t.Errorf("%s: exit %d: %s", words, code, p.Err.String())

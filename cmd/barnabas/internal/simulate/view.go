@@ -30,7 +30,7 @@ func prepareView(p *runner, flags *pflag.FlagSet) func() int {
 	f := runFlags{set: flags, output: "table"}
 	flags.Uint64Var(&f.seed, "seed", 0, "show the run of this seed")
 	f.registerGeneration(p, flags)
-	f.blackBox.register(flags)
+	addBlackBoxFlag(flags, &f.blackBox)
 	withoutMutant := flags.Bool("without-mutant", false, "disable the plan's mutant")
 	cli.DurationVar(flags, &v.At, "at", 0, "open at this virtual time, such as 3.2s")
 	port := flags.Uint16("port", 0, "listen on this `port` (default: a free one)")
@@ -59,7 +59,7 @@ func prepareView(p *runner, flags *pflag.FlagSet) func() int {
 			v.Plan, v.Title = sim.Draw(c.options(f.seed)), fmt.Sprint("Seed ", f.seed)
 			v.Plan.Mutant = c.mutant.Name
 		}
-		v.Options = sim.Options{LedgerOff: f.blackBox.enabled(), Extensions: p.extensions}
+		v.Options = sim.Options{LedgerOff: f.blackBox, Extensions: p.extensions}
 		return p.serveViewer(&v, *port)
 	}
 }

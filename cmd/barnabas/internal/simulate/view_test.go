@@ -24,7 +24,7 @@ func TestViewRejectsFlagsWithoutAnEffect(t *testing.T) {
 
 func TestViewCommandsOmitTheFlagsOfTheDeterminismCheck(t *testing.T) {
 	c := campaign{virtual: time.Minute, profile: "swarm", brokers: 3, twice: true, nondeterminism: "map"}
-	f := replayFlags{file: "a b.plan", withoutMutant: true, twice: true, blackBox: blackBoxFlag{ledger: true}}
+	f := replayFlags{file: "a b.plan", withoutMutant: true, twice: true}
 	for got, want := range map[string]string{
 		c.viewCommand("go run . sim", 7): "go run . sim view --seed 7 --minutes 1 --profile swarm --brokers 3",
 		f.viewCommand("mine"):            "mine view 'a b.plan' --without-mutant",

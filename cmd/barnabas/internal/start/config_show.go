@@ -23,7 +23,6 @@ func prepareConfigShow(p *cli.Program, flags *pflag.FlagSet) func() int {
 	f.registerConfigFlags(flags)
 	origin := flags.Bool("origin", false, "show where each value comes from")
 	given := flags.Bool("overrides", false, "show only values that are not defaults")
-	cli.KeepFormerName(flags, "overrides", "given")
 	output := flags.String("output", "table", "output `format`: table or json")
 	return func() int {
 		const path = "barnabas config show"

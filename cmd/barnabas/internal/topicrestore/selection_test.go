@@ -12,6 +12,7 @@ import (
 	"barnabas/cmd/barnabas/internal/backup/archive"
 	"barnabas/core/compress"
 	"barnabas/core/record"
+	"barnabas/core/record/recordtest"
 	_ "barnabas/fuzz/seeded"
 )
 
@@ -45,7 +46,7 @@ func drawBatch(t *rapid.T, base int64) (data []byte, entries []modelEntry) {
 	data = b.Finish(record.Offset(base))
 	h, _ := record.ParseHeader(data)
 	appendTime := cmp.Or(rapid.SampledFrom([]int64{0, 0, 0, base + 1}).Draw(t, "append time"), -1)
-	kept, _ := record.Retain(nil, data[record.HeaderBytes:], &h, func(r *record.Record) bool {
+	kept, _ := recordtest.Retain(nil, data[record.HeaderBytes:], &h, func(r *record.Record) bool {
 		e := modelEntry{offset: base + int64(r.OffsetDelta), timestamp: h.BaseTimestamp + r.TimestampDelta, producer: producer}
 		if appendTime >= 0 {
 			e.timestamp = appendTime

@@ -22,8 +22,8 @@ func main() {
 	if *lists {
 		for _, p := range sim.Profiles() {
 			// The first can fail without a mutant, and the others add nothing.
-			if !slices.Contains([]string{"experimental", "scenarios", "speed", "reference"}, p.PreferredName) {
-				fmt.Println("-profile=" + p.PreferredName)
+			if !slices.Contains([]string{"experimental", "scenarios", "speed", "reference"}, p.Name) {
+				fmt.Println("-profile=" + p.Name)
 			}
 		}
 		for _, s := range sim.Scenarios() {

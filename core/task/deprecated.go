@@ -1,6 +1,0 @@
-package task
-
-// This file keeps former exported names compiling.
-
-// Deprecated: Use Owner.
-type Home = Owner
