@@ -93,17 +93,17 @@ sim-coverage SEEDS='200' PACKAGE='':
     set -euo pipefail
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
-    cmd/barnabas/perf/sim-coverage build "$work/barnabas"
+    cmd/perf/sim-coverage build "$work/barnabas"
     GOCOVERDIR=$work "$work/barnabas" sim run --seeds {{quote(SEEDS)}} --jobs 2 --keep-going | tail -n 1
-    cmd/barnabas/perf/sim-coverage packages "$work"
-    [[ -z {{quote(PACKAGE)}} ]] || cmd/barnabas/perf/sim-coverage branches "$work" {{quote(PACKAGE)}}
+    cmd/perf/sim-coverage packages "$work"
+    [[ -z {{quote(PACKAGE)}} ]] || cmd/perf/sim-coverage branches "$work" {{quote(PACKAGE)}}
 
 # Benchmark a new broker with `barnabas bench`, in a temporary directory in DIR. The disk should be idle.
 [group('measure')]
 bench DIR='bench-data' *FLAGS='':
     #!/usr/bin/env bash
     set -euo pipefail
-    source {{quote(justfile_directory() / 'cmd/barnabas/perf/scratch.bash')}}
+    source {{quote(justfile_directory() / 'cmd/perf/scratch.bash')}}
     create_scratch {{quote(DIR)}}
     work=$(mktemp -d) broker=
     trap '[[ -z $broker ]] || kill "$broker" 2>/dev/null || true; wait; rm -rf "$work"; remove_scratch' EXIT
@@ -117,7 +117,7 @@ bench DIR='bench-data' *FLAGS='':
 # Repeatedly kill a broker under load, and verify every acknowledged record.
 [group('test real processes')]
 kill-loop ROUNDS='200':
-    go test -tags e2e ./cmd/barnabas/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.seed 0 -kill.rounds {{ROUNDS}}
+    go test -tags e2e ./cmd/e2e -run '^TestRealKill$' -count=1 -v -timeout 1h -kill.seed 0 -kill.rounds {{ROUNDS}}
 
 # Run real brokers with default configs at full speed under process faults, and verify every acknowledged record (FLAGS: --help).
 [group('test real processes')]
@@ -138,14 +138,14 @@ ecosystem:
 # Cut the power of a broker's emulated disk under load; then check that a mutant loses data (needs root).
 [group('test real processes')]
 power-cut CUTS='50':
-    go test -tags e2e ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.seed 0 -power.cuts {{CUTS}}
-    go test -tags e2e,mutants ./cmd/barnabas/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.seed 0 -power.cuts {{CUTS}} -power.mutant ack-before-sync
+    go test -tags e2e ./cmd/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.seed 0 -power.cuts {{CUTS}}
+    go test -tags e2e,mutants ./cmd/e2e -run '^TestPowerCut$' -count=1 -v -timeout 2h -power.seed 0 -power.cuts {{CUTS}} -power.mutant ack-before-sync
 
 # Send malformed input to a broker; measure the cost of heavy requests and unauthenticated clients (idle Linux machine).
 [group('test real processes')]
 hostile:
-    go test -tags e2e ./cmd/barnabas/e2e -run '^TestRealCorpus$' -count=1 -v -timeout 30m -hostile.all
-    go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkReal(Hostile|Unauthenticated)$' -benchtime 1x -timeout 30m
+    go test -tags e2e ./cmd/e2e -run '^TestRealCorpus$' -count=1 -v -timeout 30m -hostile.all
+    go test -tags e2e ./cmd/e2e -run '^$' -bench '^BenchmarkReal(Hostile|Unauthenticated)$' -benchtime 1x -timeout 30m
 
 # Measure simulator events per CPU second.
 [group('measure')]
@@ -179,7 +179,7 @@ sim-matrix SEED='0':
 # Measure the CPU time to find the slowest mutants, in runs of 10 and 60 virtual seconds. HALF is tune or holdout.
 [group('test the checks with planted bugs')]
 sim-yardstick HALF='holdout' TRIALS='2':
-    cmd/barnabas/perf/yardstick {{HALF}} {{TRIALS}} 0.17 1
+    cmd/perf/yardstick {{HALF}} {{TRIALS}} 0.17 1
 
 # Record the costs of fault-free simulations as this release's baseline for TestCosts in package sim.
 [group('develop')]
@@ -190,7 +190,7 @@ costs RELEASE:
 [group('measure')]
 perf-shrink BUDGET='5m':
     go build -tags mutants -o barnabas ./cmd/barnabas
-    cmd/barnabas/perf/shrink {{BUDGET}}
+    cmd/perf/shrink {{BUDGET}}
 
 # Detect all mutants, by their plans and in generated seeds.
 [group('test the checks with planted bugs')]
@@ -200,27 +200,27 @@ mutants:
 # Measure the simulator and the unit tests with mechanical mutants (ARGS: packages, -changed COMMIT, or -help; Linux).
 [group('test the checks with planted bugs')]
 mutate *ARGS='':
-    go run ./cmd/barnabas/ci/mutate {{ARGS}}
+    go run ./cmd/ci/mutate {{ARGS}}
 
 # Plant one bug, and print the violations that its plans report (docs/DESIGN.md has examples).
 [group('test the checks with planted bugs')]
 mutant NAME:
-    go run -tags mutants ./cmd/barnabas/ci/mutants -show {{quote(NAME)}}
+    go run -tags mutants ./cmd/ci/mutants -show {{quote(NAME)}}
 
 # Check that plans meet their expectations in 8 of 10 seeds (ARGS: -help, or names of plans or mutants).
 [group('test the checks with planted bugs')]
 mutant-plans *ARGS='':
-    go run -tags mutants ./cmd/barnabas/ci/mutants -seeds 10 -at-least 8 {{ARGS}}
+    go run -tags mutants ./cmd/ci/mutants -seeds 10 -at-least 8 {{ARGS}}
 
 # Measure the seeds that the bugs of docs/TICKETS.md need, and write that page (MUTANTS: names, or none).
 [group('test the checks with planted bugs')]
 tickets *MUTANTS='':
-    go run -tags mutants ./cmd/barnabas/ci/mutants -tickets {{MUTANTS}}
+    go run -tags mutants ./cmd/ci/mutants -tickets {{MUTANTS}}
 
 # Measure how often each rule's mutant is found, and write docs/CHECKS.md (ARGS: -help, rules, mutants, or none).
 [group('test the checks with planted bugs')]
 rule-checks *ARGS='':
-    go run -tags mutants ./cmd/barnabas/ci/mutants -rules {{ARGS}}
+    go run -tags mutants ./cmd/ci/mutants -rules {{ARGS}}
 
 # Fuzz every target.
 [group('simulate')]
@@ -255,7 +255,7 @@ failures:
 [group('measure')]
 perf-allocations DIR='requests-data':
     go build -o barnabas ./cmd/barnabas
-    cmd/barnabas/perf/allocations ./barnabas {{quote(DIR)}}
+    cmd/perf/allocations ./barnabas {{quote(DIR)}}
 
 # Measure the event loop steps of requests that name very many partitions (rule T2).
 [group('measure')]
@@ -265,7 +265,7 @@ turns PARTITIONS='10000':
 # Measure the startup time, memory and lookups of a schema registry with 10,000 schemas. The machine should be idle.
 [group('measure')]
 perf-registry:
-    go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealRegistry$' -benchtime 1x
+    go test -tags e2e ./cmd/e2e -run '^$' -bench '^BenchmarkRealRegistry$' -benchtime 1x
 
 # Check for this long that three schema registries are linearizable under random faults.
 [group('simulate')]
@@ -280,12 +280,12 @@ checker-speed:
 # Measure startup time, write amplification and commit latency. The machine should be idle.
 [group('measure')]
 perf-broker DIR='':
-    go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealFigures$' -benchtime 1x -timeout 1h -figures.folder {{quote(DIR)}}
+    go test -tags e2e ./cmd/e2e -run '^$' -bench '^BenchmarkRealFigures$' -benchtime 1x -timeout 1h -figures.folder {{quote(DIR)}}
 
 # Explore all crash states of small storage models (100,000), up to STATES states of each quorum and partition model, and the replication model.
 [group('simulate')]
 explore STATES='3000000':
-    go test ./core/storage ./core/storage/journal -run '^TestEveryCrashOfASmallModelRecovers' -count=1 -v -timeout 30m -explore.seeds 5
+    go test ./core/storage ./core/storage/internal/journal -run '^TestEveryCrashOfASmallModelRecovers' -count=1 -v -timeout 30m -explore.seeds 5
     go test ./core/raft ./core/controller -run '^TestSmall(Quorums|Partitions)$' -count=1 -v -timeout 2h -explore.most {{STATES}}
     go test ./fuzz/explore -run '^Test.*(Invariants|Ranking)$' -count=1 -v -timeout 1h -explore.large
     TEST_FULL=1 go test ./fuzz/explore -run '^TestStaleISR' -count=1 -v
@@ -324,99 +324,99 @@ kafka-messages:
 # Benchmark Barnabas against Apache Kafka on an idle disk (DIR). WHAT lists loads, such as volume (needs Java; FLAGS: --help).
 [group('measure')]
 compare DIR='compare-data' ROUNDS='3' WHAT='published' *FLAGS='':
-    cmd/barnabas/perf/compare/run {{quote(DIR)}} {{quote(ROUNDS)}} {{quote(WHAT)}} {{FLAGS}}
+    cmd/perf/compare/run {{quote(DIR)}} {{quote(ROUNDS)}} {{quote(WHAT)}} {{FLAGS}}
 
 # Measure a static binary under the loads WHAT, and write the results into docs/PERFORMANCE.md and README.md (idle machine; needs Java).
 [group('measure')]
 compare-publish WHAT='published' *FLAGS='':
-    CGO_ENABLED=0 GOFLAGS="-trimpath ${GOFLAGS-}" cmd/barnabas/perf/compare/run compare-data {{ if WHAT =~ '^(endurance[^,]*,?)+$' { '1' } else { '3' } }} {{quote(WHAT)}} {{ if WHAT =~ 'volume|endurance' { '' } else { '--limit 18m' } }} --rows docs/performance.jsonl --page docs/PERFORMANCE.md --summary README.md {{FLAGS}}
+    CGO_ENABLED=0 GOFLAGS="-trimpath ${GOFLAGS-}" cmd/perf/compare/run compare-data {{ if WHAT =~ '^(endurance[^,]*,?)+$' { '1' } else { '3' } }} {{quote(WHAT)}} {{ if WHAT =~ 'volume|endurance' { '' } else { '--limit 18m' } }} --rows docs/performance.jsonl --page docs/PERFORMANCE.md --summary README.md {{FLAGS}}
 
 # Benchmark the working tree against an earlier binary (BEFORE), in a short form of the loads WHAT (FLAGS: --help).
 [group('measure')]
 compare-change BEFORE WHAT='published' ROUNDS='3' *FLAGS='':
-    cmd/barnabas/perf/compare/run compare-data {{quote(ROUNDS)}} {{quote(WHAT)}} --duration 2s --before {{quote(BEFORE)}} {{FLAGS}}
+    cmd/perf/compare/run compare-data {{quote(ROUNDS)}} {{quote(WHAT)}} --duration 2s --before {{quote(BEFORE)}} {{FLAGS}}
 
 # Measure the time from process start to the first record consumed in a group, also on Apache Kafka (idle machine; needs Java).
 [group('measure')]
 perf-startup ROUNDS='5':
-    cmd/barnabas/perf/startup {{ROUNDS}}
+    cmd/perf/startup {{ROUNDS}}
 
 # Compare transaction rate and latency with Apache Kafka on an idle disk (DIR; needs Java).
 [group('measure')]
 perf-transactions DIR='transaction-data' SECONDS='10':
-    cmd/barnabas/perf/compare/run {{quote(DIR)}} 3 transactions --duration {{SECONDS}}s
+    cmd/perf/compare/run {{quote(DIR)}} 3 transactions --duration {{SECONDS}}s
 
 # Compare ten share consumers with ordinary consumers, also on Apache Kafka, on an idle disk (DIR; needs Java).
 [group('measure')]
 perf-share-groups DIR='share-data' BYTES='500000000':
-    cmd/barnabas/perf/share-groups {{quote(DIR)}} {{BYTES}}
+    cmd/perf/share-groups {{quote(DIR)}} {{BYTES}}
 
 # Measure the event loop's share of a broker's CPU under six loads (DIR; needs perf and openssl).
 [group('measure')]
 perf-event-loop DIR='loop-data' SECONDS='5':
     go build -o barnabas ./cmd/barnabas
-    cmd/barnabas/perf/event-loop ./barnabas {{quote(DIR)}} {{quote(SECONDS)}}
+    cmd/perf/event-loop ./barnabas {{quote(DIR)}} {{quote(SECONDS)}}
 
 # Measure failover time and the cost of thousands of partitions, with three brokers on one machine.
 [group('measure')]
 perf-cluster KILLS='20':
-    go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 1h -cluster.kills {{KILLS}}
+    go test -tags e2e ./cmd/e2e -run '^$' -bench '^BenchmarkRealCluster$' -benchtime 1x -timeout 1h -cluster.kills {{KILLS}}
 
 # Measure the traffic and a consumer's wait for the repair of one batch in a partition of 2 GiB.
 [group('measure')]
 perf-repair:
-    go test -tags e2e ./cmd/barnabas/e2e -run '^$' -bench '^BenchmarkRepair$' -benchtime 1x
+    go test -tags e2e ./cmd/e2e -run '^$' -bench '^BenchmarkRepair$' -benchtime 1x
 
 # Measure real brokers at N and 10 N in DIR. WHAT is partitions, producers, cold-reads, wide-requests or cluster (Linux; ARGS: sizes, or --help).
 [group('measure')]
 perf-scale WHAT='partitions' DIR='scale-data' *ARGS='':
     go build -o barnabas ./cmd/barnabas
-    go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} {{quote(WHAT)}} {{ARGS}}
+    go run ./cmd/perf/scale ./barnabas {{quote(DIR)}} {{quote(WHAT)}} {{ARGS}}
 
 # Saturate a broker with a memory budget of MIB MiB, with small and with large batches, and fail if its resident size exceeds that (Linux).
 [group('measure')]
 perf-memory MIB='256' DIR='memory-data' *ARGS='':
     go build -o barnabas ./cmd/barnabas
-    go run ./cmd/barnabas/perf/scale --phase 20s {{ARGS}} ./barnabas {{quote(DIR)}} memory {{quote(MIB)}}
-    go run ./cmd/barnabas/perf/scale --phase 20s --batch-bytes 1000000 {{ARGS}} ./barnabas {{quote(DIR)}} memory {{quote(MIB)}}
+    go run ./cmd/perf/scale --phase 20s {{ARGS}} ./barnabas {{quote(DIR)}} memory {{quote(MIB)}}
+    go run ./cmd/perf/scale --phase 20s --batch-bytes 1000000 {{ARGS}} ./barnabas {{quote(DIR)}} memory {{quote(MIB)}}
 
 # Measure one client's latencies beside CLIENTS slow, frozen or greedy ones, and fail if the broker exceeds its memory budget (Linux).
 [group('measure')]
 perf-neighbors CLIENTS='200' DIR='neighbors-data' *ARGS='':
     go build -o barnabas ./cmd/barnabas
-    go run ./cmd/barnabas/perf/scale {{ARGS}} ./barnabas {{quote(DIR)}} neighbors {{quote(CLIENTS)}}
-    go run ./cmd/barnabas/perf/scale --batch-bytes 500000 {{ARGS}} ./barnabas {{quote(DIR)}} neighbors {{quote(CLIENTS)}}
+    go run ./cmd/perf/scale {{ARGS}} ./barnabas {{quote(DIR)}} neighbors {{quote(CLIENTS)}}
+    go run ./cmd/perf/scale --batch-bytes 500000 {{ARGS}} ./barnabas {{quote(DIR)}} neighbors {{quote(CLIENTS)}}
 
 # Measure tiered storage against a loopback S3 server in DIR: produce latency, cold reads, memory, and a new replica of MIB MiB (idle Linux machine).
 [group('measure')]
 perf-tiered DIR='tiered-data' MIB='10240':
     go build -o barnabas ./cmd/barnabas
-    go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-latency
-    go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-reads
-    go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-memory
-    go run ./cmd/barnabas/perf/scale ./barnabas {{quote(DIR)}} tiered-replica {{quote(MIB)}}
+    go run ./cmd/perf/scale ./barnabas {{quote(DIR)}} tiered-latency
+    go run ./cmd/perf/scale ./barnabas {{quote(DIR)}} tiered-reads
+    go run ./cmd/perf/scale ./barnabas {{quote(DIR)}} tiered-memory
+    go run ./cmd/perf/scale ./barnabas {{quote(DIR)}} tiered-replica {{quote(MIB)}}
 
 # Measure the cost of consumer groups, parked fetches and compaction on an idle disk (DIR).
 [group('measure')]
 perf-groups DIR='group-data' *FIGURES='':
     go build -o barnabas ./cmd/barnabas
-    go run ./cmd/barnabas/perf/groups ./barnabas {{quote(DIR)}} {{FIGURES}}
-    case {{quote(FIGURES)}} in ''|*parked*) cmd/barnabas/perf/compare/run {{quote(DIR)}} 3 min-bytes --systems fsync --barnabas ./barnabas; esac
+    go run ./cmd/perf/groups ./barnabas {{quote(DIR)}} {{FIGURES}}
+    case {{quote(FIGURES)}} in ''|*parked*) cmd/perf/compare/run {{quote(DIR)}} 3 min-bytes --systems fsync --barnabas ./barnabas; esac
 
 # Measure the load time and CPU cost of each view of the web console, with 10,000 partitions and 1,000 groups (needs Node.js and Chromium).
 [group('measure')]
 perf-console SECONDS='60' BROKERS='1':
-    cmd/barnabas/perf/console/run {{SECONDS}} {{BROKERS}}
+    cmd/perf/console/run {{SECONDS}} {{BROKERS}}
 
 # Measure steps, drags and branches in each lesson of barnabas sim view (idle machine; needs Node.js and Chromium).
 [group('measure')]
 perf-viewer MOVES='40':
-    cmd/barnabas/perf/viewer/run {{quote(MOVES)}}
+    cmd/perf/viewer/run {{quote(MOVES)}}
 
 # Build the page of barnabas sim view as static files in DIR, with the simulator as WebAssembly.
 [group('develop')]
 playground DIR='_playground':
-    cmd/barnabas/internal/simview/playground/build {{quote(DIR)}}
+    cmd/internal/simview/playground/build {{quote(DIR)}}
 
 # Measure how barnabas chaos finds, names and repeats each bug, and passes its correction; see --help.
 [group('test the checks with planted bugs')]

@@ -55,12 +55,12 @@ func (t *aclDryRun) log(r *wire.Request, action api.Action) {
 	d.name = strings.Clone(action.Name) // the name points into the request's frame
 	t.logged[d] = true
 	if len(t.logged) > maxDryRunLogLines {
-		event.SecurityDryRunLimit.Logf(t.broker.env.Talk,
+		event.SecurityDryRunLimit.Logf(t.broker.env.Log,
 			"ACLs would deny more than %d distinct actions; further denials are not "+
 				"logged for an hour", maxDryRunLogLines)
 		return
 	}
 	of := security.ACL{Resource: action.Resource, Name: action.Name}.DescribeResource()
-	event.SecurityDryRunDenial.Logf(t.broker.env.Talk,
+	event.SecurityDryRunDenial.Logf(t.broker.env.Log,
 		"ACLs would deny: %q from %s: %s %s", client.Principal, client.Host, action.Operation, of)
 }

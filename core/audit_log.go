@@ -78,6 +78,6 @@ func (a *auditLog) log(w *auditWindow, source string, write func(event.Sink)) {
 		if len(w.logged) == maxAuditLines || w.perSource[source] == maxAuditLinesPerSource {
 			entry.Text += " limit=reached"
 		}
-		entry.Forward(a.env.Talk)
+		entry.Forward(a.env.Log)
 	}))
 }

@@ -60,7 +60,7 @@ func (a *auditLog) changed(r *wire.Request, m protocol.Message, changes []adminc
 		}
 		switch c.Result {
 		case protocol.ErrNone, protocol.ErrRequestTimedOut: // a change that has timed out may still take effect
-			write(a.env.Talk)
+			write(a.env.Log)
 		case protocol.ErrTopicAuthorizationFailed, protocol.ErrGroupAuthorizationFailed,
 			protocol.ErrClusterAuthorizationFailed, protocol.ErrTransactionalIdAuthorizationFailed:
 			// The denial has been logged.

@@ -94,7 +94,7 @@ func (l *authenticator) decoy(kind security.Scram, name string) security.Credent
 func (l *authenticator) credential(kind security.Scram, name string, found func(security.Credential, func() bool)) {
 	u := l.findStaticUser(name, kind.String())
 	if u == nil {
-		if c, ok := l.broker.image.Kept.Credential(kind, name); ok {
+		if c, ok := l.broker.image.Auxiliary.Credential(kind, name); ok {
 			found(c, l.validityCheck(kind, name))
 		} else {
 			found(l.decoy(kind, name), nil)
@@ -117,8 +117,8 @@ func (l *authenticator) credential(kind security.Scram, name string, found func(
 // validityCheck returns a function that reports whether the credential still exists. A user that
 // was deleted and recreated counts as a different user.
 func (l *authenticator) validityCheck(kind security.Scram, name string) func() bool {
-	life := l.broker.image.Kept.Life(kind, name)
-	return func() bool { return l.broker.image.Kept.Life(kind, name) == life }
+	life := l.broker.image.Auxiliary.Life(kind, name)
+	return func() bool { return l.broker.image.Auxiliary.Life(kind, name) == life }
 }
 
 // scramExchange is the server side of one SCRAM authentication.
@@ -208,7 +208,7 @@ func (c *plainExchange) Next(message []byte, done func([]byte, *wire.Identity, e
 	}
 	var all []stored
 	for _, kind := range security.Scrams() {
-		if found, ok := c.auth.broker.image.Kept.Credential(kind, name); ok {
+		if found, ok := c.auth.broker.image.Auxiliary.Credential(kind, name); ok {
 			if mutant.On(mutant.PlainChecksOneCredential) {
 				all = nil
 			}
@@ -308,7 +308,7 @@ func clientLogin(l *config.Login) *security.Login {
 // closeRevokedConnections closes the connections of deleted users and tokens. It then sends a
 // heartbeat, because the controller waits until all brokers have done this.
 func (b *Broker) closeRevokedConnections() {
-	if b.image.Kept.TakeUsersChanged() {
+	if b.image.Auxiliary.TakeUsersChanged() {
 		if mutant.On(mutant.ConnectionOutlivesUser) {
 			b.heartbeatNow.Raise()
 			return

@@ -24,7 +24,7 @@ var (
 // tokenCredential passes a token's SCRAM credential to found. An unknown ID gets a decoy.
 func (l *authenticator) tokenCredential(kind security.Scram, id string, found func(security.Credential)) {
 	b, c := l.broker, l.decoy(kind, id)
-	if b.image.Kept.Tokens.At(id) == nil {
+	if b.image.Auxiliary.Tokens.At(id) == nil {
 		found(c)
 		return
 	}
@@ -42,7 +42,7 @@ const maxTokenPeriod = 10 * 365 * 24 * time.Hour
 // brought forward.
 func (l *authenticator) tokenIdentity(id string) (*wire.Identity, error) {
 	b := l.broker
-	token := b.image.Kept.Tokens.At(id)
+	token := b.image.Auxiliary.Tokens.At(id)
 	if token == nil {
 		return nil, security.ErrAuthenticationFailed
 	}
@@ -59,7 +59,7 @@ func (l *authenticator) tokenIdentity(id string) (*wire.Identity, error) {
 			if mutant.On(mutant.SessionOutlivesToken) {
 				return true
 			}
-			current := b.image.Kept.Tokens.At(id)
+			current := b.image.Auxiliary.Tokens.At(id)
 			return current != nil && current.ExpirationTimestamp >= token.ExpirationTimestamp
 		},
 	}, nil

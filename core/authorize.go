@@ -36,7 +36,7 @@ func (b *Broker) authorizer(image func() *metadata.Image) api.Authorizer {
 		b.aclDryRun = &aclDryRun{broker: b}
 	}
 	authorize := func(r *wire.Request, action api.Action) bool {
-		client, rules := r.Client(), &image().Kept.Rules
+		client, rules := r.Client(), &image().Auxiliary.Rules
 		if b.image.End == 0 || b.repairsMetadata && b.quorum == nil { // the ACLs are not loaded yet
 			return a.IsSuperUser(client.Principal)
 		}

@@ -174,7 +174,7 @@ func (b *Broker) pollClusterID(t *task.Task, others []*discoveryPeer, isFounder 
 		}
 		if b.env.Loop.Now() >= nextLog {
 			nextLog = b.env.Loop.Now().Add(discoveryLogInterval)
-			event.BrokerDiscovering.Logf(b.env.Talk, "%s", b.startupBlocker())
+			event.BrokerDiscovering.Logf(b.env.Log, "%s", b.startupBlocker())
 		}
 		if err := b.backOffFor(t, discoveryBackoff); err != nil {
 			return "", err

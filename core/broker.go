@@ -111,10 +111,10 @@ type Started struct {
 // Open starts a broker on the event loop and returns immediately. Ready reports the outcome.
 func Open(e env.Env, o Options) *Broker {
 	if o.Log == nil {
-		o.Log = event.NewFilter(e.Talk, nil)
+		o.Log = event.NewFilter(e.Log, nil)
 	}
 	lastErrors := make(map[string]env.Timestamp)
-	e.Talk = &errorRecorder{filteredLogger{o.Log, e.Talk}, e.Clock, lastErrors}
+	e.Log = &errorRecorder{filteredLogger{o.Log, e.Log}, e.Clock, lastErrors}
 	var interBroker config.Listener
 	if len(o.Listeners) > 0 {
 		interBroker = o.Listeners[o.Settings.InterBroker()]
@@ -260,7 +260,7 @@ func (b *Broker) fail(err error) {
 	if b.quorum != nil {
 		b.quorum.Fail(err)
 	}
-	b.env.Talk.Fail(fmt.Errorf("the log directory %s is offline: %w", b.options.Dir, err))
+	b.env.Log.Fail(fmt.Errorf("the log directory %s is offline: %w", b.options.Dir, err))
 }
 
 // Stop shuts the broker down cleanly: it hands over leadership, closes the listeners and makes all

@@ -24,7 +24,7 @@ func (b *Broker) newClientStateBudget() *clientstate.Budget {
 		OnReject: func(err error) {
 			if now := b.env.Loop.Now(); now >= nextLog {
 				nextLog = now.Add(clientStateLogInterval)
-				event.APIClientStateLimit.Logf(b.env.Talk, "rejecting new client state: %v", err)
+				event.APIClientStateLimit.Logf(b.env.Log, "rejecting new client state: %v", err)
 			}
 		},
 		Now: b.env.Loop.Now,

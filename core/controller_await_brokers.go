@@ -50,7 +50,7 @@ func (s *brokerSessions) allCaughtUp(offset int64) bool {
 // heartbeatOnAccessChange sends a heartbeat immediately after ACLs or quotas have changed, because
 // the controller delays its response until this broker has confirmed them.
 func (b *Broker) heartbeatOnAccessChange() {
-	rules, quotas := b.image.Kept.TakeRulesChanged(), b.image.Kept.TakeQuotasChanged()
+	rules, quotas := b.image.Auxiliary.TakeRulesChanged(), b.image.Auxiliary.TakeQuotasChanged()
 	if rules || quotas {
 		b.heartbeatNow.Raise()
 	}

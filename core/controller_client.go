@@ -170,7 +170,7 @@ func (q *controllerCall) send(address string, m protocol.Message, done func(prot
 // onSendError retries or fails a request that got no response.
 func (q *controllerCall) onSendError(address string, err error) {
 	if errors.Is(err, wire.ErrPeerTimeout) {
-		q.broker.retireControllerPeers(address)
+		q.broker.RetireControllerPeers(address)
 	}
 	if !errors.Is(err, wire.ErrUnsent) {
 		q.lastErr = protocol.ErrRequestTimedOut
@@ -256,9 +256,9 @@ type retiredPeer struct {
 	idleAt  task.Instant // all its requests have ended by then
 }
 
-// retireControllerPeers makes future requests to the address use new connections, after one
+// RetireControllerPeers makes future requests to the address use new connections, after one
 // connection has timed out. Requests in flight keep waiting, unless another controller is elected.
-func (b *Broker) retireControllerPeers(address string) {
+func (b *Broker) RetireControllerPeers(address string) {
 	now := b.env.Loop.Now()
 	b.retiredPeers = slices.DeleteFunc(b.retiredPeers, func(p retiredPeer) bool { return p.idleAt < now })
 	for i := range b.controllerPeers {
@@ -270,10 +270,10 @@ func (b *Broker) retireControllerPeers(address string) {
 	}
 }
 
-// closeStaleControllerPeers fails the requests to all controllers except the new leader. A former
+// CloseStaleControllerPeers fails the requests to all controllers except the new leader. A former
 // leader may be stalled or partitioned, and waiting for it would delay the next heartbeat for too
 // long. If it leads again, it gets new peers, because a dial of the old ones may still be hanging.
-func (b *Broker) closeStaleControllerPeers(leader int32) {
+func (b *Broker) CloseStaleControllerPeers(leader int32) {
 	led, _ := b.quorum.AddressOf(leader)
 	for _, p := range slices.Clone(b.retiredPeers) {
 		if p.address != led {

@@ -25,7 +25,7 @@ func (q *controllerCall) forward(address string) {
 	case !known:
 		peer.LearnAPIs(q.timeout(), func(err error) {
 			if errors.Is(err, wire.ErrPeerTimeout) {
-				b.retireControllerPeers(address)
+				b.RetireControllerPeers(address)
 			}
 			if err != nil || b.env.Loop.Now() >= q.deadline {
 				q.retry() // the request itself was not sent

@@ -17,12 +17,3 @@ func TestForwardedRequestsSpreadOverTheirChannels(t *testing.T) {
 		t.Errorf("requests by channel: got %v, want two each", got)
 	}
 }
-
-// LeaveController does to the broker's connections what the election of another controller does.
-func (b *Broker) LeaveController() { b.closeStaleControllerPeers(-1) }
-
-// RetireController does to the broker's connections what the timeout of any request does.
-func (b *Broker) RetireController() {
-	address, _ := b.quorum.AddressOf(b.quorum.Leader())
-	b.retireControllerPeers(address)
-}

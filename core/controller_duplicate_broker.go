@@ -95,7 +95,7 @@ func (b *Broker) awaitDuplicate(waited time.Duration, announced *bool) error {
 	}
 	if !*announced && waited > controllerDiscoveryGrace { // a normal restart can wait about that long
 		*announced = true
-		event.BrokerDuplicateID.Logf(b.env.Talk,
+		event.BrokerDuplicateID.Logf(b.env.Log,
 			"another broker with node.id=%d is registered: waiting for its session to expire", b.self)
 	}
 	return nil

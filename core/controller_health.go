@@ -47,7 +47,7 @@ func (s *brokerSessions) assess(m *protocol.BrokerHeartbeatRequest) (mustFence b
 		h.proofOffset, h.givesWay = 0, false
 	case !h.givesWay && !isRecovering && h.proofOffset > 0 && s.hasHealthyBrokerAt(id, h.proofOffset):
 		h.givesWay = true
-		event.ControllerBrokerStuck.Logf(s.broker.env.Talk,
+		event.ControllerBrokerStuck.Logf(s.broker.env.Log,
 			"broker %d has a hung disk or stale metadata: moving its leaderships to healthy replicas", id)
 	}
 	s.health.Set(id, h)
@@ -162,7 +162,7 @@ func (s *brokerSessions) moveLeaders(m *protocol.BrokerHeartbeatRequest) {
 }
 
 func (s *brokerSessions) logDiskStatus(id int32, led, moved int) {
-	switch talk := s.broker.env.Talk; {
+	switch talk := s.broker.env.Log; {
 	case !s.health.At(id).isDiskFull:
 		event.ControllerDiskAvailable.Logf(talk, "broker %d has free disk space again and is eligible for leadership", id)
 	case led == moved:

@@ -76,18 +76,18 @@ func (b *Broker) checkSoleVoterListener() error {
 	switch isReachable := len(b.controllerListeners) > 0; {
 	case err == nil && !isReachable && dependent != "":
 		// This config may be deliberate, in a cluster that has shrunk to one node.
-		event.BrokerControllerListenerUnavailable.Logf(b.env.Talk,
+		event.BrokerControllerListenerUnavailable.Logf(b.env.Log,
 			"%v", fmt.Errorf("%s: %w", dependent, errNoControllerListener))
 	case err == nil:
 	case isReachable:
-		event.BrokerControllerListenerUnavailable.Logf(b.env.Talk,
+		event.BrokerControllerListenerUnavailable.Logf(b.env.Log,
 			"%v; continuing with the controller listeners before it", err)
 	case !b.options.Settings.IsBroker():
 		return err
 	case dependent != "":
 		return fmt.Errorf("%s: %w", dependent, err)
 	default:
-		event.BrokerControllerListenerUnavailable.Logf(b.env.Talk,
+		event.BrokerControllerListenerUnavailable.Logf(b.env.Log,
 			"%v; continuing as a single-node cluster that other nodes cannot join", err)
 	}
 	return nil

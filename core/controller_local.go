@@ -55,7 +55,7 @@ func (l localController) BrokerRegistration(m *protocol.BrokerRegistrationReques
 	if response.ErrorCode == protocol.ErrNone {
 		l.b.sessions.onRegistered(m.BrokerId)
 	}
-	l.b.controller.LogDataLoss(l.b.env.Talk, records)
+	l.b.controller.LogDataLoss(l.b.env.Log, records)
 	l.b.appendRecords(records, func(err error) {
 		if err != nil {
 			response = errorResponse[*protocol.BrokerRegistrationResponse](l.b, m, api.CommitErrorCode(err))
@@ -85,7 +85,7 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 	response.DifferingConfigs = strings.Join(l.b.sessions.differingConfigs(m.BrokerId), "\n")
 	isAccepted := response.ErrorCode == protocol.ErrNone
 	if len(records) > 0 {
-		l.b.controller.LogDataLoss(l.b.env.Talk, records)
+		l.b.controller.LogDataLoss(l.b.env.Log, records)
 		l.b.appendRecords(records, func(err error) {
 			if err != nil {
 				response = errorResponse[*protocol.BrokerHeartbeatResponse](l.b, m, api.CommitErrorCode(err))
@@ -114,14 +114,14 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 		l.b.sessions.moveLeaders(m)
 		moves, mayUnblock := l.b.controller.ReportCorruption(m.BrokerId, metadata.DecodeCorruptReplicas(m.CorruptReplicas))
 		if len(moves) > 0 {
-			event.ControllerCorruptReplicas.Logf(l.b.env.Talk,
+			event.ControllerCorruptReplicas.Logf(l.b.env.Log,
 				"broker %d has corrupt replicas: moving the leadership of %d partitions", m.BrokerId, len(moves))
 			l.b.appendRecords(moves, func(error) {})
 		}
 		if wasAwaited || mayUnblock {
 			l.b.appendRecords(l.b.controller.CompleteReassignments(), func(error) {})
 		}
-		elections := l.b.controller.CompareLogs(l.b.env.Talk, m.BrokerId, summaries, l.b.env.Loop.Now(), l.b.sessions.timeout())
+		elections := l.b.controller.CompareLogs(l.b.env.Log, m.BrokerId, summaries, l.b.env.Loop.Now(), l.b.sessions.timeout())
 		if len(elections) > 0 {
 			l.b.appendRecords(elections, func(error) {})
 		}
@@ -180,7 +180,7 @@ func appendInBatches(appendBatch func([]protocol.Record, func(error)), records [
 }
 
 func (l localController) LogChanges(lines []string) {
-	log := event.NewBatch(l.b.env.Talk)
+	log := event.NewBatch(l.b.env.Log)
 	for _, line := range lines {
 		event.BrokerMessage.Logf(log, "%s", line)
 	}

@@ -144,7 +144,7 @@ func (s *brokerSessions) electUnclean() {
 	b := s.broker
 	limit := b.env.Limits.Of(env.LimitLeaderChanges)
 	records := b.controller.ElectUnclean(limit)
-	b.controller.LogDataLoss(b.env.Talk, records)
+	b.controller.LogDataLoss(b.env.Log, records)
 	b.appendRecords(records, func(err error) {
 		if err == nil && len(records) >= limit {
 			b.env.Loop.Later(func() {
@@ -201,7 +201,7 @@ func (s *brokerSessions) fenceExpired() {
 			s.touch(id)
 		}
 		if !broker.Fenced && s.isMonitored(id) && !s.isAlive(id) && !s.fencing.At(id) {
-			event.ControllerSessionExpired.Logf(b.env.Talk,
+			event.ControllerSessionExpired.Logf(b.env.Log,
 				"broker %d sent no heartbeat for %v: fencing it and moving its leaderships", id, s.timeout())
 			s.fence(id)
 		}
@@ -230,7 +230,7 @@ func (s *brokerSessions) drainFenceQueue(t *task.Task, term int) {
 	for s.term == term && b.quorum.IsLeader() && !b.isStopped() {
 		id := s.fenceQueue[0]
 		records, all := b.controller.FenceChunk(id, b.env.Limits.Of(env.LimitLeaderChanges))
-		b.controller.LogDataLoss(b.env.Talk, records)
+		b.controller.LogDataLoss(b.env.Log, records)
 		b.appendRecords(records, func(error) {})
 		if all {
 			s.fencing.Delete(id)

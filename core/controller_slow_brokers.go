@@ -74,7 +74,7 @@ func (s *brokerSessions) endTrial(id int32, offset record.Offset) {
 		h.slow.passingSince = now
 	case now.Sub(h.slow.passingSince) >= window && !h.slow.isProven:
 		h.slow.isProven = true
-		event.ControllerBrokerSlow.Logf(b.env.Talk,
+		event.ControllerBrokerSlow.Logf(b.env.Log,
 			"the disk of broker %d is far slower than those of the other brokers: moving its leaderships to them", id)
 	}
 	s.health.Set(id, h)

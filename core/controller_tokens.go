@@ -16,7 +16,7 @@ func (b *Broker) scheduleTokenExpiry() {
 			return
 		}
 		records := b.controller.RemoveExpiredTokens(b.env.Clock.Wall())
-		api.LogCredentialChanges(b.env.Talk, records)
+		api.LogCredentialChanges(b.env.Log, records)
 		b.appendRecords(records, func(error) {})
 		b.scheduleTokenExpiry()
 	})

@@ -19,7 +19,7 @@ func (b *Broker) cordonedLogDirs() []protocol.UUID {
 // warnCordonIgnored logs if the metadata cannot record the static config.
 func (b *Broker) warnCordonIgnored() {
 	if b.cordonedLogDirs() != nil && b.image.Features.At(metadata.FeatureMetadata) < metadata.MetadataVersionCordon {
-		event.ProcessConfigWarning.Logf(b.env.Talk, "warning: %s", config.CordonedLogDirs+
+		event.ProcessConfigWarning.Logf(b.env.Log, "warning: %s", config.CordonedLogDirs+
 			" has no effect as a static config below metadata.version 30: set it with barnabas config alter")
 	}
 }

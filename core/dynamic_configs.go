@@ -19,7 +19,7 @@ func (b *Broker) warnIgnoredRestrictions() {
 		}
 		for name, value := range stored.Values.All {
 			if config.IsIgnoredRestriction(name, value) {
-				event.BrokerRestrictionIgnored.Logf(b.env.Talk,
+				event.BrokerRestrictionIgnored.Logf(b.env.Log,
 					"the dynamic config %q is not enforced: move it to the static configs, "+
 						"and remove it with barnabas config alter --unset", name)
 			}

@@ -92,7 +92,7 @@ func (s *brokerSessions) suspect(id int32) {
 	b.env.Loop.Go("probe a suspected broker", func(t *task.Task) {
 		if s.isDead(t, id, c) {
 			s.verdicts[id] = verdict{b.latestImage().Brokers.At(id).Epoch, b.env.Loop.Now()}
-			event.ControllerBrokerUnreachable.Logf(b.env.Talk,
+			event.ControllerBrokerUnreachable.Logf(b.env.Log,
 				"broker %d refuses connections and sends no heartbeats: fencing it and moving "+
 					"its leaderships", id)
 			s.fence(id)

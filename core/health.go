@@ -209,7 +209,7 @@ func (h *brokerHealth) update() {
 }
 
 func (h *brokerHealth) log() {
-	talk := h.broker.env.Talk
+	talk := h.broker.env.Log
 	if h.state.Cause == health.None {
 		event.BrokerHealthy.Logf(talk, "this broker is no longer impaired")
 		return

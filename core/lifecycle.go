@@ -53,9 +53,9 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	b.serveNodes()
 	switch {
 	case b.quorum.IsObserver():
-		event.BrokerAwaitingController.Logf(b.env.Talk, "looking for the active controller")
+		event.BrokerAwaitingController.Logf(b.env.Log, "looking for the active controller")
 	case !b.quorum.IsSoleVoter():
-		event.BrokerAwaitingVoters.Logf(b.env.Talk, "looking for a majority of the voters")
+		event.BrokerAwaitingVoters.Logf(b.env.Log, "looking for a majority of the voters")
 	}
 	b.startupBlocker = b.quorum.DescribeNoLeader
 	if err := b.quorum.Join(t); err != nil {
@@ -71,14 +71,14 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	if err := b.register(t); err != nil {
 		return err
 	}
-	if kept := b.image.Kept.Idle(b.config.HasAuthorizer(), b.config.DelegationTokenKey() != ""); kept != "" {
-		event.BrokerMetadataNotApplied.Logf(b.env.Talk,
+	if kept := b.image.Auxiliary.Idle(b.config.HasAuthorizer(), b.config.DelegationTokenKey() != ""); kept != "" {
+		event.BrokerMetadataNotApplied.Logf(b.env.Log,
 			"the metadata contains state that this release preserves but does not apply: %s", kept)
 	}
 	b.warnTieredTopics()
 	b.warnCordonIgnored()
-	if n := b.image.Kept.ClientQuotas(); n > 0 {
-		event.BrokerQuotasConfigured.Logf(b.env.Talk, "client quotas configured: %d; see barnabas quota list", n)
+	if n := b.image.Auxiliary.ClientQuotas(); n > 0 {
+		event.BrokerQuotasConfigured.Logf(b.env.Log, "client quotas configured: %d; see barnabas quota list", n)
 	}
 	// The registration is committed and replayed, so leadership may now be applied (rule S6).
 	b.directory.SetBrokerEpoch(b.epoch)
@@ -248,11 +248,11 @@ func (b *Broker) heartbeatLoop(t *task.Task) {
 	for b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)); b.stopped == nil && b.failure == nil; b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)) {
 		response := callController(t, b.sendHeartbeat, b.heartbeatRequest())
 		if response.ErrorCode == protocol.ErrBrokerIdNotRegistered && b.quorum.IsSoleVoter() { // its own controller's response
-			b.env.Talk.Fail(b.unregisteredError())
+			b.env.Log.Fail(b.unregisteredError())
 			return
 		}
 		if code := response.ErrorCode; code == protocol.ErrStaleBrokerEpoch {
-			b.env.Talk.Fail(fmt.Errorf("another broker has registered with node.id=%d: %w", b.self, code))
+			b.env.Log.Fail(fmt.Errorf("another broker has registered with node.id=%d: %w", b.self, code))
 			return
 		}
 	}

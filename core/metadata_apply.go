@@ -99,10 +99,10 @@ func (b *Broker) isReplaced() bool {
 	}
 	b.isRegistered = false
 	if !ok {
-		b.env.Talk.Fail(b.unregisteredError())
+		b.env.Log.Fail(b.unregisteredError())
 		return true
 	}
-	b.env.Talk.Fail(fmt.Errorf("another broker has registered with node.id=%d", b.self))
+	b.env.Log.Fail(fmt.Errorf("another broker has registered with node.id=%d", b.self))
 	return true
 }
 
@@ -153,7 +153,7 @@ func (b *Broker) applyDynamicConfig() {
 
 // applyConnectionQuotas passes changed IP quotas to the network.
 func (b *Broker) applyConnectionQuotas() {
-	rates, isChanged := b.image.Kept.TakeConnectionQuotas()
+	rates, isChanged := b.image.Auxiliary.TakeConnectionQuotas()
 	if isChanged && b.options.OnConnectionQuotas != nil {
 		b.options.OnConnectionQuotas(rates)
 	}

@@ -13,7 +13,7 @@ import (
 const maxConditionRows = 100
 
 // describeConditions returns the harmful conditions that only a broker can see, from the same sources
-// as its metrics. Package cmd/barnabas/internal/condition has their names, and how long each must
+// as its metrics. Package cmd/internal/condition has their names, and how long each must
 // last to be reported.
 func (b *Broker) describeConditions(t *task.Task) []protocol.DescribeLogDirsCondition {
 	if b.replicas == nil || b.handlers == nil {

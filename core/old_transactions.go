@@ -52,7 +52,7 @@ func (b *Broker) AwaitOldTransactions(t *task.Task) {
 		open = slices.DeleteFunc(open, b.hasEnded)
 	}
 	if len(open) > 0 && !b.isStopped() {
-		event.TransactionOldStillOpen.Logf(b.env.Talk,
+		event.TransactionOldStillOpen.Logf(b.env.Log,
 			"transactions from before the recovery are still open: %d; they end once all brokers run", len(open))
 	}
 }

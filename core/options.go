@@ -49,7 +49,7 @@ type Options struct {
 	AcceptGSSAPI func(listener string) security.GSSAPIStep
 	// Faults, if not nil, injects faults into client requests.
 	Faults api.Faults
-	// Log, if not nil, receives the broker's events in place of Env.Talk. Clients can change its
+	// Log, if not nil, receives the broker's events in place of Env.Log. Clients can change its
 	// levels.
 	Log *event.Filter
 	// OnSettings, if not nil, is called on the event loop with the effective config whenever
@@ -57,7 +57,7 @@ type Options struct {
 	// listeners.
 	OnSettings func(*config.Settings)
 	// OnConnectionQuotas, if not nil, is the same for the result of
-	// metadata.Kept.TakeConnectionQuotas, which the network enforces.
+	// metadata.Auxiliary.TakeConnectionQuotas, which the network enforces.
 	OnConnectionQuotas func(rates map[string]int)
 	// VerifySettings, if not nil, reports why the config that AlterConfigs would produce cannot
 	// take effect outside core. It runs on a worker.
@@ -200,9 +200,9 @@ func (b *Broker) checkTopicConfigs(t *metadata.Topic) {
 	}
 	for name, text := range configs.Values.All {
 		if err := config.ValidateTopicConfig(name, text); err != nil {
-			event.BrokerTopicConfigIgnored.Logf(b.env.Talk, "warning: topic %s: %v; the config is ignored", t.Name, err)
+			event.BrokerTopicConfigIgnored.Logf(b.env.Log, "warning: topic %s: %v; the config is ignored", t.Name, err)
 		} else if err := b.options.Settings.ValidateTopicConfig(name, text); err != nil {
-			event.BrokerTopicConfigLimited.Logf(b.env.Talk, "topic %s: %v; larger batches are rejected", t.Name, err)
+			event.BrokerTopicConfigLimited.Logf(b.env.Log, "topic %s: %v; larger batches are rejected", t.Name, err)
 		}
 	}
 }
@@ -212,7 +212,7 @@ func (b *Broker) warnTieredTopics() {
 	if b.env.Store != nil {
 		return
 	}
-	log := event.NewBatch(b.env.Talk)
+	log := event.NewBatch(b.env.Log)
 	for name := range b.image.Topics.All {
 		if text, _ := b.image.Setting(name, "remote.storage.enable"); strings.EqualFold(text, "true") {
 			event.BrokerObjectStoreMissing.Logf(log, "warning: topic %s has remote.storage.enable=true, but this broker "+

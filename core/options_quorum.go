@@ -31,7 +31,7 @@ func (b *Broker) quorumOptions() quorum.Options {
 			b.heartbeatNow.Raise()
 			return
 		}
-		b.env.Loop.Later(func() { b.closeStaleControllerPeers(leader) })
+		b.env.Loop.Later(func() { b.CloseStaleControllerPeers(leader) })
 		b.heartbeatNow.Raise() // a new controller suspects every broker until it gets a heartbeat
 	}
 	for _, v := range s.Voters() {

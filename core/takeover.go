@@ -19,7 +19,7 @@ import (
 // does not apply.
 type Takeover struct {
 	IgnoredConfigs []string // one sentence for each stored config
-	IgnoredState   string   // see metadata.Kept.Idle
+	IgnoredState   string   // see metadata.Auxiliary.Idle
 	StrayLogs      []string // the partitions with records that the metadata lacks
 
 	sharesQuorum bool
@@ -48,7 +48,7 @@ func CheckTakeover(t *task.Task, d *storage.Directory, s *config.Settings) (*Tak
 	return &Takeover{
 		StrayLogs:      strays,
 		IgnoredConfigs: ignoredConfigs(&found.Image, s, d.Identity.NodeID),
-		IgnoredState:   found.Image.Kept.Idle(s.HasAuthorizer(), s.DelegationTokenKey() != ""),
+		IgnoredState:   found.Image.Auxiliary.Idle(s.HasAuthorizer(), s.DelegationTokenKey() != ""),
 		sharesQuorum:   found.SharesQuorum,
 	}, nil
 }
@@ -63,7 +63,7 @@ func (b *Broker) checkTakeover(t *task.Task, d *storage.Directory) error {
 		return cmp.Or(b.controllerListenErr, errNoControllerListener)
 	}
 	for _, ignored := range takeover.IgnoredConfigs {
-		event.BrokerMetadataNotApplied.Logf(b.env.Talk,
+		event.BrokerMetadataNotApplied.Logf(b.env.Log,
 			"the metadata contains state that this release preserves but does not apply: %s", ignored)
 	}
 	return nil

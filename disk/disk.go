@@ -215,8 +215,8 @@ func (d *Disk) List(dir string) *task.Pending[[]string] {
 	})
 }
 
-// MakeFolder creates the directory and its parents.
-func (d *Disk) MakeFolder(dir string) *task.Pending[task.Done] {
+// MkdirAll creates the directory and its parents.
+func (d *Disk) MkdirAll(dir string) *task.Pending[task.Done] {
 	o := d.newRequest("create directory", (*request).mkdir)
 	o.path = orCurrentDir(dir)
 	return o.start(&d.work)

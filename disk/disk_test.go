@@ -164,7 +164,7 @@ func TestNamesAreTakenLiterally(t *testing.T) {
 	w.Run(func(s *task.Task) {
 		for _, name := range names {
 			dir := w.Dir + "/" + name
-			must(t, s, w.Disk.MakeFolder(dir))
+			must(t, s, w.Disk.MkdirAll(dir))
 			must(t, s, w.Disk.Open(dir+"/new", env.OpenNew)).Close()
 			must(t, s, w.Disk.Rename(dir+"/new", dir+"/"+name))
 			must(t, s, w.Disk.SyncDir(dir))

@@ -268,7 +268,7 @@ func readOnly(t *testing.T, dir string) {
 			"create": second(d.Open(dir+"/g", env.OpenCreate).Wait(s)),
 			"rename": second(d.Rename(dir+"/f", dir+"/g").Wait(s)),
 			"remove": second(d.Remove(dir + "/f").Wait(s)),
-			"folder": second(d.MakeFolder(dir + "/d").Wait(s)),
+			"folder": second(d.MkdirAll(dir + "/d").Wait(s)),
 			"lock":   second(d.Lock(dir).Wait(s)),
 		} {
 			if !errors.Is(err, env.ErrReadOnly) {

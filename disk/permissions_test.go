@@ -45,9 +45,9 @@ func TestANewDirectoryIsForItsOwnerAlone(t *testing.T) {
 			}
 			w := openTestDisk(t, data, Options{})
 			w.Run(func(s *task.Task) {
-				must(t, s, w.Disk.MakeFolder(above))
-				must(t, s, w.Disk.MakeFolder(data))
-				must(t, s, w.Disk.MakeFolder(data+"/orders-0"))
+				must(t, s, w.Disk.MkdirAll(above))
+				must(t, s, w.Disk.MkdirAll(data))
+				must(t, s, w.Disk.MkdirAll(data+"/orders-0"))
 				must(t, s, w.Disk.Open(data+"/orders-0/log", env.OpenNew)).Close()
 				must(t, s, w.Disk.Lock(data))
 			})

@@ -211,7 +211,7 @@ func (r *diskRunner) begin(o diskOp) func(*task.Task) string {
 	case "list":
 		return valueOutcome(r.disk.List(path(o.path)), func(names []string) string { return strings.Join(names, " ") })
 	case "mkdir":
-		return doneOutcome(r.disk.MakeFolder(path(o.path)))
+		return doneOutcome(r.disk.MkdirAll(path(o.path)))
 	case "remove":
 		return doneOutcome(r.disk.Remove(path(o.path)))
 	case "rename":

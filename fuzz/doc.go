@@ -18,7 +18,7 @@
 //   - ".ci/run network-contract": the simulated network against real sockets (package netcontract)
 //   - "just differential": transactions and groups against Kafka
 //   - cmd/barnabas/compat/kafka/authorization: authorization of every request against Kafka
-//   - "go test -tags e2e ./cmd/barnabas/e2e": three processes in network namespaces, killed,
+//   - "go test -tags e2e ./cmd/e2e": three processes in network namespaces, killed,
 //     paused and partitioned under load (TestClusterApart)
 //   - "just kafka-and-back DIR": a data directory shared with Kafka
 //   - ".ci/run exactly-once applications security": transactions, share groups, Kafka Streams and

@@ -7,7 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
-	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/checks/excuse"
 	"barnabas/sim/plan"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/checks/view"
+	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/plan"
 )
 

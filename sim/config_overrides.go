@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"barnabas/core/config"
-	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/plan"
 )
 

@@ -10,9 +10,9 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/fuzz/sample"
-	"barnabas/sim/internal/rng"
-	"barnabas/sim/internal/view"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/checks/view"
+	"barnabas/sim/internal/generate/rng"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 )

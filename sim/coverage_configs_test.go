@@ -8,8 +8,8 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/fuzz/sample"
-	"barnabas/sim/client"
-	"barnabas/sim/internal/workload/admin"
+	"barnabas/sim/internal/clients/client"
+	"barnabas/sim/internal/clients/workload"
 	"barnabas/sim/plan"
 )
 
@@ -74,13 +74,13 @@ var configsNotAltered = map[string]string{
 // checker must know its expected effect.
 func TestEverySettingHasAPlaceInTheSwarm(t *testing.T) {
 	sample.Skip(t)
-	altered := admin.AlteredConfigs()
+	altered := workload.AlteredConfigs()
 	for _, s := range client.TieringConfigs(plan.TierEnable) {
 		altered = append(altered, s.Name)
 	}
 	for _, row := range config.TopicRows() {
 		if row.Effect && !slices.Contains(altered, row.Name) && configsNotAltered[row.Name] == "" {
-			t.Errorf("%s: no simulated client alters it; see topicConfigs in sim/internal/workload/admin", row.Name)
+			t.Errorf("%s: no simulated client alters it; see topicConfigs in sim/internal/clients/workload", row.Name)
 		}
 	}
 	values := make(map[string]map[string]bool)

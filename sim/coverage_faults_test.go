@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"barnabas/fuzz/sample"
-	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/generate/planinfo"
 	"barnabas/sim/plan"
 )
 

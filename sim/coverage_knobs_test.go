@@ -9,9 +9,9 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/fuzz/sample"
-	"barnabas/sim/internal/nemesis"
-	"barnabas/sim/internal/planinfo"
-	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/faults/nemesis"
+	"barnabas/sim/internal/generate/planinfo"
+	"barnabas/sim/internal/generate/rng"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 )

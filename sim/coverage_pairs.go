@@ -7,9 +7,9 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/task"
-	"barnabas/sim/internal/check"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/checks/check"
+	"barnabas/sim/internal/checks/view"
+	"barnabas/sim/internal/faults/machine"
 )
 
 // A feature and a fault that never overlap are not tested together, however often each occurs. A

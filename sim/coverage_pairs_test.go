@@ -7,8 +7,8 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/task"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/checks/view"
+	"barnabas/sim/internal/faults/machine"
 )
 
 func TestAFeatureMeetsAFaultAtTheSameTimeOnTheSameBroker(t *testing.T) {

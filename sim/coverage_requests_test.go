@@ -68,7 +68,7 @@ func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 		t.Errorf("no simulated client sends %s, but real clients do", version)
 	}
 	for name := range missing {
-		t.Errorf("%s: no simulated client sends it; see apiChecks in sim/internal/workload/admin", name)
+		t.Errorf("%s: no simulated client sends it; see apiChecks in sim/internal/clients/workload", name)
 	}
 	if len(slices.Compact(slices.Sorted(slices.Values(probes)))) != len(probes) {
 		t.Errorf("%d coverage probes: names are not unique", len(probes))

@@ -3,7 +3,7 @@
 // checkers.
 //
 // A seed first becomes a plan (package plan): topology, configs, timed faults and a script for each
-// client. Package internal/swarm generates plans, and this package runs them. A run is a function
+// client. Package internal/generate/swarm generates plans, and this package runs them. A run is a function
 // of its plan and has the same digest in any process. Plans can be saved, replayed and minimized
 // (package shrink). Those in testdata/regressions once found a bug, and those in testdata/cases
 // were written to reach a rare state or to detect mutants.
@@ -12,29 +12,29 @@
 // controller. runCluster in run.go runs the phases that are described below.
 //
 // Violations come from three sources:
-//   - the internal state of the brokers, which package internal/check reads through
-//     package internal/view;
+//   - the internal state of the brokers, which package internal/checks/check reads through
+//     package internal/checks/view;
 //   - the ledger, which records everything that was sent, acknowledged and read, and reads the
 //     disks with its own parser;
 //   - the history of client operations, which package linearizability checks. It is sufficient on
 //     its own when the ledger is off (rule O5).
 //
-// Package internal/invariant declares each invariant, and the package that checks it.
+// Package internal/checks/violation declares each invariant, and the package that checks it.
 //
-// Faults have four packages under internal. machine has the processes, disks, clocks and links.
-// nemesis has a type for each kind of fault, which declares its effect. budget allows an effect or
-// names the reason why not, and obligation knows what each directory must still hold.
+// Faults are in internal/faults. Package machine has the processes, disks, clocks and links, and
+// nemesis has a type for each kind of fault, which declares its effect. Package budget knows what each
+// directory must still hold, and allows an effect or names the reason why not.
 //
 // The other files are grouped by prefix:
 //
-//	run_load    a plan with a load (package internal/load), which is measured instead of checked
+//	run_load    a plan with a load (package internal/clients/load), which is measured instead of checked
 //	observer*   passing the events of machines and processes to the checkers
 //	workload*   starting the clients of a plan
 //	phase_*     the checks that drive the run once the plan's faults have ended
 //	scenario*   running scenarios (package scenario)
 //	extension*  a program's own scenarios, workloads, invariants and variants
 //	coverage_*  which states, requests and feature-fault pairs a run reached
-//	recording   the state at any instant (package internal/inspect), for tests and package viewer
+//	recording   the state at any instant (package internal/report/inspect), for tests and package viewer
 //	report_*    violations, the event log, the failure page, costs and measurements
 //
 // # Phases of a run
@@ -63,8 +63,8 @@
 //     In a cluster, those intervals must be at most two seconds.
 //  10. Scenarios follow, unless --brokers or --clients is given.
 //
-// The checkers in sim/internal/check run throughout. They read the cluster through
-// sim/internal/view, and cannot inject faults.
+// The checkers in sim/internal/checks/check run throughout. They read the cluster through
+// sim/internal/checks/view, and cannot inject faults.
 //
 // Simulated disks (sim/simdisk) track what was synced, and a power loss keeps any subset of the
 // rest that a file system could. The network (sim/simnet) delays, drops, resets and partitions, and
@@ -104,7 +104,7 @@
 // ends: phases 2 to 4, the rounds and the comparison of the replicas run on those disks, and the rest
 // of phases 5 to 9 is omitted. A round may also throttle one node or all. While a disk is throttled, it
 // excuses delays and failovers as any slow disk does, but no missed deadline. The deadlines, and the
-// minimal client's timeouts, grow by what availability.Disk derives from the limits.
+// minimal client's timeouts, grow by what excuse.Disk derives from the limits.
 //
 // # Profiles
 //
@@ -133,20 +133,20 @@
 //   - An administrator who changes partitions, configs and assignments (seeds: most).
 //
 // A quarter of the default seeds get most workloads at once, so about one in ten is a cluster with
-// transactions, a consumer group, compaction and tiering (internal/swarm/emphasis.go).
+// transactions, a consumer group, compaction and tiering (internal/generate/swarm/emphasis.go).
 //
 // The profile frozen is no bias, but has a generator of its own, whose plans never change. They have
 // the line lean, which leaves phases 1, 3 and 4 and the comparison of the replicas.
 //
 // Every one or two virtual seconds, an audit recomputes each broker's counters, indexes, caches and
 // timers from its primary state. At random quiet moments, after clean stops and at the end of each
-// scenario, package internal/restart recovers a copy of a node's disk, and compares it with the live
-// node, field by field. Package internal/peerwire checks the fence in each request between nodes.
-// Package internal/precondition checks each vote, commit, metadata change, coordinator's record and
+// scenario, package internal/checks/restart recovers a copy of a node's disk, and compares it with the live
+// node, field by field. Package internal/checks/check checks the fence in each request between nodes.
+// Package internal/checks/precondition checks each vote, commit, metadata change, coordinator's record and
 // acknowledgement at the step itself, against the node's durable state and the messages that it has
 // received.
 //
-// Package internal/diskmodel replays the commits and checkpoints that a process writes, and checks each
+// Package internal/checks/diskmodel replays the commits and checkpoints that a process writes, and checks each
 // disk operation against what a recovery would need. docs/CHECKS.md says which rules are checked at
 // their own step.
 //
@@ -278,7 +278,7 @@
 //
 // The fault budget protects the models of the workloads, which cannot forget records. What it vetoes
 // happens in a disaster instead, on a copy of the cluster and after those models have finished.
-// Package internal/disaster has the steps.
+// Package internal/faults/disaster has the steps.
 //
 // # Not simulated yet
 //
@@ -309,9 +309,9 @@
 //
 // Clients retry and replicas rejoin, which hides transient bugs from end-of-run checks. So each
 // fault and late message records a cause, with its broker or link and its time span.
-// Package internal/availability derives from them whether a partition, a coordinator or the
+// Package internal/checks/excuse derives from them whether a partition, a coordinator or the
 // controller must serve, and if not, which fault blocks it. Stalls, timeouts, controller errors,
-// leader changes and removals from an ISR or a group need such a blocker. internal/excuse/rules.go
+// leader changes and removals from an ISR or a group need such a blocker. internal/checks/excuse/rules.go
 // declares which faults of a broker or its object store excuse that broker's other errors. Rule O8
 // governs changes to both.
 //
@@ -331,7 +331,7 @@
 // In those, in 12 of the 18, and in half of the seeds of --scenario, any knob may shrink, except
 // the limits on fetch sessions and on pages of DescribeTopicPartitions.
 //
-// The packages in sim/scenario model these areas:
+// The packages in internal/scenarios model these areas:
 //
 //   - records: every record field through codecs, retention, compaction, crashes and a handover to
 //     Kafka.
@@ -387,25 +387,25 @@
 // # Where to add
 //
 // A fault: its kind in sim/plan/fault.go, its reference entry in sim/plan/syntax_faults.go, a type
-// that declares its effect in sim/internal/nemesis, and a row in that package's encoding.go.
-// Generate it in sim/internal/swarm, from a new stream of sim/internal/rng. If runs count it under
+// that declares its effect in sim/internal/faults/nemesis, and a row in that package's encoding.go.
+// Generate it in sim/internal/generate/swarm, from a new stream of sim/internal/generate/rng. If runs count it under
 // a new code, add that to sim/fault_kinds.go, and its probe to sim/coverage_probes.go. The budget
-// (sim/internal/budget/rules.go) must leave one intact copy of each acknowledged record (rule O3).
+// (sim/internal/faults/budget/rules.go) must leave one intact copy of each acknowledged record (rule O3).
 // The budget needs a new rule only for a new kind of harm.
 //
-// A workload: a plan type and a Start function; "go doc barnabas/sim/internal/workload" has an
+// A workload: a plan type and a Start function; "go doc barnabas/sim/internal/clients/workload" has an
 // example.
 //
 // A scenario: a function listed in its package's All ("go doc barnabas/sim/scenario"). Its model
 // must not call the code that it checks. Show that a few hundred seeds are clean and that it finds
 // a bug.
 //
-// An invariant: a check in sim/internal/check, sim/ledger, linearizability or a package's audit.go.
-// A checker is a type with its own state, and only reads sim/internal/view. A check that must drive
-// the run is a phase, in sim/phase_*.go. Add a row to sim/internal/invariant/table.go, list it in
+// An invariant: a check in sim/internal/checks/check, sim/internal/checks/ledger, linearizability or a package's audit.go.
+// A checker is a type with its own state, and only reads sim/internal/checks/view. A check that must drive
+// the run is a phase, in sim/phase_*.go. Add a row to sim/internal/checks/violation/invariant_table.go, list it in
 // docs/CLAIMS.md, and add a mutant that violates it. Pair a safety invariant with its mutant in
 // sim/testdata/campaign/invariant-mutants.txt. Mark the record, group or node in its message
-// (sim/internal/subject), so that the viewer opens there.
+// (sim/internal/checks/violation), so that the viewer opens there.
 //
 // A coverage probe or a buggify point: one line in core/internal/coverage, and a call of
 // coverage.Hit or coverage.Chance. Plans and generated seeds then use its name.
@@ -416,7 +416,7 @@
 // mutant.On(planted.Name) { … }", which compiles away without the mutants tag. A body of more than
 // a statement and a return goes into the package's mutants.go. "barnabas sim mutation --mutant NAME
 // --trials 3" must find it with a check outside its package. Name it in a plan that detects it. If
-// it models a public ticket, add a row to cmd/barnabas/ci/mutants/tickets.go and run "just tickets
+// it models a public ticket, add a row to cmd/ci/mutants/tickets.go and run "just tickets
 // NAME".
 //
 // # Rules

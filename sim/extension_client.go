@@ -9,8 +9,8 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/core/wire"
-	"barnabas/sim/client"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/clients/client"
 	"barnabas/sim/scenario"
 )
 

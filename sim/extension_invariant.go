@@ -7,8 +7,8 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/linearizability"
-	"barnabas/sim/internal/view"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/checks/view"
 )
 
 // Invariant is a safety property of a program's own. An error from one of its functions is a

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/record"
 	"barnabas/core/replica"
-	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/checks/view"
 )
 
 // Variant changes the replication protocol (docs/DESIGN.md) for one run. Each function must be

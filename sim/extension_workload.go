@@ -7,8 +7,8 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/core/wire"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/generate/rng"
 	"barnabas/sim/scenario"
 )
 

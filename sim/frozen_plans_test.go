@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/sim/internal/swarm"
+	"barnabas/sim/internal/generate/swarm"
 )
 
 // A result of the profile frozen says nothing about other plans. Add a profile instead of updating

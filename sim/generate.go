@@ -1,8 +1,8 @@
 package sim
 
 import (
-	"barnabas/sim/internal/rng"
-	"barnabas/sim/internal/swarm"
+	"barnabas/sim/internal/generate/rng"
+	"barnabas/sim/internal/generate/swarm"
 	"barnabas/sim/plan"
 )
 

@@ -4,34 +4,34 @@ import (
 	"strings"
 
 	"barnabas/linearizability"
-	"barnabas/sim/internal/invariant"
+	"barnabas/sim/internal/checks/violation"
 )
 
 // InvariantInfo describes a built-in invariant, with the string fields Name, PreferredName, Class,
 // Package and Guarantee.
-type InvariantInfo = invariant.Entry
+type InvariantInfo = violation.Invariant
 
 // Invariants returns the built-in invariants, which docs/INVARIANTS.md lists.
-func Invariants() []InvariantInfo { return invariant.All() }
+func Invariants() []InvariantInfo { return violation.Invariants() }
 
 // PreferredName returns the name to show to people for a Violation.Invariant or a CheckCount.Check,
 // such as "ResourceLeak" for "KeptForNobody". Results, signatures and plans have the released name.
-func PreferredName(released string) string { return invariant.Preferred(released) }
+func PreferredName(released string) string { return violation.PreferredName(released) }
 
 // ReleasedName returns the name that results have for an invariant, given either of its names.
-func ReleasedName(name string) string { return invariant.Released(name) }
+func ReleasedName(name string) string { return violation.ReleasedName(name) }
 
 // ClassOf returns the class of the invariant, or "" if there is no such invariant.
 func ClassOf(name string) Class {
 	if name == BadOptions {
 		return Harness
 	}
-	return Class(invariant.Find(name).Class)
+	return Class(violation.FindInvariant(name).Class)
 }
 
 // OracleIn returns the directory of the package that checks the invariant, or "" if there is no
 // such invariant.
-func OracleIn(name string) string { return invariant.Find(name).Package }
+func OracleIn(name string) string { return violation.FindInvariant(name).Package }
 
 // SeenByClients reports whether the invariant is checked from client observations alone: a single
 // response, or the history of all operations.
@@ -40,7 +40,7 @@ func SeenByClients(invariant string) bool {
 		return false
 	}
 	in := OracleIn(invariant)
-	return in == "linearizability" || in == "sim/client" || in == "sim/scenario"
+	return in == "linearizability" || in == "sim/internal/clients/client" || in == "sim/scenario"
 }
 
 // Outside reports whether the invariant is checked outside the package in dir, its ancestors and

@@ -13,7 +13,7 @@ import (
 
 const invariantMutantsFile = "testdata/campaign/invariant-mutants.txt"
 
-// Every safety invariant is paired with a mutant, which cmd/barnabas/ci/mutants runs, or else names a
+// Every safety invariant is paired with a mutant, which cmd/ci/mutants runs, or else names a
 // unit test and is a known gap in docs/CLAIMS.md.
 func TestEverySafetyInvariantHasAMutant(t *testing.T) {
 	listed := make(map[string]bool)

@@ -12,13 +12,16 @@ import (
 	"barnabas/linearizability"
 )
 
-// Every reported invariant is in the table of package invariant, with the package that reports it.
+// Every reported invariant is in the table of package violation, with the package that reports it.
 func TestEveryInvariantHasItsPackage(t *testing.T) {
 	report := regexp.MustCompile(`(?:violate|Violate|wrong|say|Report|reportViolation|report(?:Internal|Quorum)Violation|newViolation|reportf|report(?:Internal|Quorum)f)\((?:\w+, )?"(\w+)"`)
 	named := map[string]bool{ // reported through a variable or a struct literal
 		"LostWrite": true, "InconsistentOffset": true, "DigestMismatch": true, "TaskIdle": true, "TwoActive": true,
 	}
-	for _, dir := range []string{".", "internal/check", "internal/nemesis", "internal/disaster", "internal/restart", "ledger", "client", "internal/workload/admin", "internal/workload/access", "scenario"} {
+	for _, dir := range []string{
+		".", "internal/checks/check", "internal/faults/nemesis", "internal/faults/disaster", "internal/checks/restart",
+		"internal/checks/ledger", "internal/clients/client", "internal/clients/workload", "scenario",
+	} {
 		files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 		if err != nil || len(files) == 0 {
 			t.Fatal(files, err)
@@ -34,8 +37,8 @@ func TestEveryInvariantHasItsPackage(t *testing.T) {
 			for _, m := range report.FindAllStringSubmatch(string(text), -1) {
 				named[m[1]] = true
 				want := filepath.ToSlash(filepath.Join("sim", dir))
-				if strings.HasPrefix(dir, "internal/workload/") { // workloads report through the client
-					want = "sim/client"
+				if dir == "internal/clients/workload" { // workloads report through the client
+					want = "sim/internal/clients/client"
 				}
 				if in := OracleIn(m[1]); in != want && in != "core" {
 					t.Errorf("%s reports %s, which is listed under %q", file, m[1], in)
@@ -44,7 +47,7 @@ func TestEveryInvariantHasItsPackage(t *testing.T) {
 		}
 	}
 	constant := regexp.MustCompile(`= "(Unjustified\w+)"`)
-	for _, m := range constant.FindAllStringSubmatch(readFiles(t, "internal/precondition/checker.go"), -1) {
+	for _, m := range constant.FindAllStringSubmatch(readFiles(t, "internal/checks/precondition/checker.go"), -1) {
 		named[m[1]] = OracleIn(m[1]) == preconditionPackage
 	}
 	for _, a := range linearizability.AllAnomalies() {
@@ -65,7 +68,7 @@ func TestOutside(t *testing.T) {
 		want           bool
 	}{
 		{"AckedOnDisk", "core/storage", true},
-		{"Panic", "core/storage/journal", false},
+		{"Panic", "core/storage/internal/journal", false},
 		{"BrokerStarts", "core/storage", false},
 		{"LogStructure", "sim", false},
 		{"AckedOnDisk", "sim", false},
@@ -124,7 +127,7 @@ func TestOnlyPhasesReportViolations(t *testing.T) {
 		for _, f := range function.FindAllStringSubmatch(readFiles(t, file), -1) {
 			for _, m := range report.FindAllStringSubmatch(f[0], -1) {
 				if OracleIn(m[1]) != "core" && exempt[f[1]] == "" && !strings.Contains(f[0], ".runUntil(") {
-					t.Errorf("%s: %s reports %s, but does not drive the run; move the check to internal/check", file, f[1], m[1])
+					t.Errorf("%s: %s reports %s, but does not drive the run; move the check to internal/checks/check", file, f[1], m[1])
 				}
 			}
 		}

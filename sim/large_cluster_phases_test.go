@@ -7,7 +7,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
-	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/checks/view"
 	"barnabas/sim/scenario"
 )
 

@@ -7,9 +7,9 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
-	"barnabas/sim/client"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/clients/client"
+	"barnabas/sim/internal/faults/machine"
 )
 
 // Some faults lower the guarantees, by exactly the records that docs/CLAIMS.md allows them to lose. The

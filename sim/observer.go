@@ -4,11 +4,11 @@ import (
 	"barnabas/core"
 	"barnabas/core/env"
 	"barnabas/core/task"
-	"barnabas/sim/client"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/subject"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/checks/violation"
+	"barnabas/sim/internal/clients/client"
+	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/kernel"
-	"barnabas/sim/ledger"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simstore"
 )
@@ -45,12 +45,12 @@ func (s observer) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) 
 		s.buggifyCounts[b] = make(buggifyCounts, len(buggifyPoints))
 	}
 	p := &process{s.simulation, b, s.buggifyCounts[b]}
-	e.Probe, e.Talk, o.OnCommitted, o.OnAppend = p, p, p.onMetadataCommitted, s.checks.Copies.OnAppend
+	e.Probe, e.Log, o.OnCommitted, o.OnAppend = p, p, p.onMetadataCommitted, s.checks.Copies.OnAppend
 	p.connectHost(o)
 	if s.IsCluster() {
 		o.ReplicaObserver = s.checks.ObserverOf(b.Broker)
 		e.Network = s.peerWire.Watch(*e, func(finding string) {
-			s.reportInternalViolation("StateFits", s.subjects.Sprintf("broker %d: %s", subject.Node(b.ID), finding))
+			s.reportInternalViolation("StateFits", s.subjects.Sprintf("broker %d: %s", violation.Node(b.ID), finding))
 		}, func(finding string) {
 			if checks := s.preconditionsOf(b); checks != nil {
 				checks.ReportUnnamed(finding)
@@ -69,7 +69,7 @@ func (s observer) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) 
 
 func (s observer) BrokerStarted(b *machine.Broker, err error) {
 	if err != nil && !s.nemesis.OnFatalError(b, err) {
-		s.reportViolation("BrokerStarts", s.subjects.Sprintf("broker %d: %v", subject.Node(b.ID), err))
+		s.reportViolation("BrokerStarts", s.subjects.Sprintf("broker %d: %v", violation.Node(b.ID), err))
 	}
 	if err == nil && !s.IsCluster() { // in a cluster, recovery was checked before replication could change the logs
 		s.checks.Recovery.Check(b.Broker)

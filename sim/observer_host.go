@@ -11,8 +11,8 @@ import (
 	"barnabas/core"
 	"barnabas/core/config"
 	"barnabas/core/security"
-	"barnabas/sim/internal/precondition"
-	"barnabas/sim/internal/subject"
+	"barnabas/sim/internal/checks/precondition"
+	"barnabas/sim/internal/checks/violation"
 )
 
 // This file connects the hooks of core.Options that net/server connects in production.
@@ -67,10 +67,10 @@ func (s *simulation) checkHosts() {
 		)
 		if !reflect.DeepEqual(host.config.All(), current.All()) {
 			s.reportInternalViolation("StateFits", s.subjects.Sprintf("broker %d has not told its host of a config change",
-				subject.Node(b.ID)))
+				violation.Node(b.ID)))
 		}
 		want := map[string]int{}
-		for _, q := range image.Kept.Quotas.All {
+		for _, q := range image.Auxiliary.Quotas.All {
 			if q.Key == "connection_creation_rate" {
 				want[q.Entity[0].EntityName.Value] = int(q.Value)
 			}

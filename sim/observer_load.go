@@ -8,8 +8,8 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/replica"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/subject"
+	"barnabas/sim/internal/checks/violation"
+	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/kernel"
 	"barnabas/sim/simdisk"
 )
@@ -23,7 +23,7 @@ func (s loadObserver) ClientStarting(name string, node *kernel.Node, _ *env.Env)
 
 func (s loadObserver) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) {
 	p := loadProcess{s.simulation, b}
-	e.Talk, o.OnCommitted = p, p.onMetadataCommitted
+	e.Log, o.OnCommitted = p, p.onMetadataCommitted
 	if s.inspector != nil {
 		o.OnAppend = s.inspector.ObserveAppends(b.ID, func(*replica.Partition, record.Offset, []byte) {})
 	}
@@ -32,7 +32,7 @@ func (s loadObserver) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Optio
 
 func (s loadObserver) BrokerStarted(b *machine.Broker, err error) {
 	if err != nil {
-		s.reportViolation("BrokerStarts", s.subjects.Sprintf("broker %d: %v", subject.Node(b.ID), err))
+		s.reportViolation("BrokerStarts", s.subjects.Sprintf("broker %d: %v", violation.Node(b.ID), err))
 	}
 }
 
@@ -55,7 +55,7 @@ func (p loadProcess) Say(line string) {
 // Fail ends the process. No fault of a load justifies a fatal error.
 func (p loadProcess) Fail(reason error) {
 	p.Failure = reason
-	p.sim.reportViolation("BrokerFailed", p.sim.subjects.Sprintf("broker %d: %v", subject.Node(p.ID), reason))
+	p.sim.reportViolation("BrokerFailed", p.sim.subjects.Sprintf("broker %d: %v", violation.Node(p.ID), reason))
 	p.IfStillRunning(0, func() { p.Kill(false) })
 }
 

@@ -7,7 +7,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
-	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/checks/view"
 )
 
 // In a multi-broker run the brokers elect their controller, as in production. The simulator never

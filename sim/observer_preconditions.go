@@ -8,21 +8,21 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/replica"
-	"barnabas/sim/internal/invariant"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/precondition"
+	"barnabas/sim/internal/checks/precondition"
+	"barnabas/sim/internal/checks/violation"
+	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/plan"
 )
 
 // preconditionPackage checks the invariants whose violation has done no harm yet.
-const preconditionPackage = "sim/internal/precondition"
+const preconditionPackage = "sim/internal/checks/precondition"
 
 // checksPreconditions reports whether a run has the checks of package precondition. Runs that test
 // other checks or measure costs do not, nor do variants of the protocol, lean plans and large clusters.
 // Neither does a mutant's plan that expects another violation, which these checks would preempt.
 func checksPreconditions(p *plan.Plan, o Options) bool {
 	only := cmp.Or(o.onlyInvariant(), expectedOfMutant(p))
-	testsOtherChecks := o.LedgerOff || o.Weakness != "" || only != "" && invariant.Find(only).Package != preconditionPackage
+	testsOtherChecks := o.LedgerOff || o.Weakness != "" || only != "" && violation.FindInvariant(only).Package != preconditionPackage
 	return !testsOtherChecks && !o.Costs && p.Variant == "" && !p.Lean && !o.skipsReplicationModel
 }
 

@@ -9,11 +9,11 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
-	"barnabas/sim/internal/check"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/rng"
-	"barnabas/sim/internal/subject"
-	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/checks/check"
+	"barnabas/sim/internal/checks/view"
+	"barnabas/sim/internal/checks/violation"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/generate/rng"
 )
 
 // process observes one process of a broker. It is that process's log, buggify points and probes.
@@ -53,7 +53,7 @@ func (p *process) Fail(reason error) {
 	if p.IsZombie {
 		p.sim.nemesis.TerminateZombie(p.Broker, reason)
 	} else if !p.sim.nemesis.OnFatalError(p.Broker, reason) {
-		p.sim.reportViolation("BrokerFailed", p.sim.subjects.Sprintf("broker %d: %v", subject.Node(p.ID), reason))
+		p.sim.reportViolation("BrokerFailed", p.sim.subjects.Sprintf("broker %d: %v", violation.Node(p.ID), reason))
 	}
 }
 

@@ -8,9 +8,9 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/record"
 	"barnabas/core/task"
-	"barnabas/sim/internal/check"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/checks/check"
+	"barnabas/sim/internal/checks/view"
+	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/kernel"
 )
 

@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/generate/planinfo"
 )
 
 // A wrong retention limit or segment timestamp may cost records only after days. So a run ends by

@@ -1,9 +1,9 @@
 package sim
 
 import (
-	"barnabas/sim/internal/disaster"
-	"barnabas/sim/internal/nemesis"
-	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/faults/disaster"
+	"barnabas/sim/internal/faults/nemesis"
+	"barnabas/sim/internal/generate/rng"
 )
 
 // runDisasters runs each of the plan's disasters from the final state of the run. A disaster also

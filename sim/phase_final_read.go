@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
-	"barnabas/sim/client"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/clients/client"
+	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/plan"
 )
 

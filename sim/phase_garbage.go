@@ -8,12 +8,12 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
-	"barnabas/sim/client"
-	"barnabas/sim/internal/check"
-	"barnabas/sim/internal/nemesis"
-	"barnabas/sim/internal/planinfo"
-	"barnabas/sim/internal/rng"
-	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/checks/check"
+	"barnabas/sim/internal/checks/view"
+	"barnabas/sim/internal/clients/client"
+	"barnabas/sim/internal/faults/nemesis"
+	"barnabas/sim/internal/generate/planinfo"
+	"barnabas/sim/internal/generate/rng"
 )
 
 // A broker that deletes nothing passes every check of durability. So once those checks are done, a run

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/nemesis"
-	"barnabas/sim/internal/rng"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/faults/nemesis"
+	"barnabas/sim/internal/generate/rng"
 )
 
 // Traffic hides lost wakeups, because the next request makes the broker re-examine its state. So

@@ -9,11 +9,11 @@ import (
 	"barnabas/core"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
-	"barnabas/sim/internal/excuse"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/workload/admin"
+	"barnabas/sim/internal/checks/excuse"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/clients/workload"
+	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/kernel"
-	"barnabas/sim/ledger"
 )
 
 // An operation can be correct but needlessly slow or expensive, and faults would mask that. So
@@ -59,8 +59,8 @@ func (s *simulation) runHealthCheck(attempt int) (finished bool) {
 	if retention > time.Minute {
 		retention = 0
 	}
-	var u *admin.HealthCheck
-	u = admin.StartHealthCheck(c, admin.HealthCheckPlan{
+	var u *workload.HealthCheck
+	u = workload.StartHealthCheck(c, workload.HealthCheckPlan{
 		Attempt: attempt, OffsetRetention: retention, OffsetRetentionCheck: configs.Duration("offsets.retention.check.interval.ms"),
 		Groups: s.Plan.Value("offsets.topic.num.partitions") != "", Transactions: usesTransactions(s.Plan), ReadMetrics: s.sumTopicMetrics,
 		RecordLatency: func(round int, what string, span time.Duration) {
@@ -143,8 +143,8 @@ func (s *simulation) diskLatencyAllowance() (allowance time.Duration) {
 }
 
 // sumTopicMetrics sums a topic's metrics over all brokers.
-func (s *simulation) sumTopicMetrics(name string, done func(admin.TopicMetrics)) {
-	var sum admin.TopicMetrics
+func (s *simulation) sumTopicMetrics(name string, done func(workload.TopicMetrics)) {
+	var sum workload.TopicMetrics
 	left := 0
 	for _, b := range s.machines.Brokers {
 		if b.Process == nil {

@@ -7,14 +7,14 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/task"
-	"barnabas/sim/client"
-	"barnabas/sim/internal/check"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/nemesis"
-	"barnabas/sim/internal/outage"
-	"barnabas/sim/internal/planinfo"
-	"barnabas/sim/internal/rng"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/check"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/clients/client"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/faults/nemesis"
+	"barnabas/sim/internal/faults/outage"
+	"barnabas/sim/internal/generate/planinfo"
+	"barnabas/sim/internal/generate/rng"
 	"barnabas/sim/plan"
 )
 

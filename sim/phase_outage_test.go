@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/plan"
 )
 

@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"barnabas/sim/internal/check"
+	"barnabas/sim/internal/checks/check"
 )
 
 // A cluster can serve every client and still be left in a worse state than the manual describes. So a

@@ -8,13 +8,13 @@ import (
 	"barnabas/core/api"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
-	"barnabas/sim/internal/check"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/nemesis"
-	"barnabas/sim/internal/outage"
-	"barnabas/sim/internal/rng"
-	"barnabas/sim/internal/workload/minimal"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/check"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/clients/workload"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/faults/nemesis"
+	"barnabas/sim/internal/faults/outage"
+	"barnabas/sim/internal/generate/rng"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 )
@@ -28,7 +28,7 @@ func (s *simulation) runRounds() {
 	if len(s.Plan.Rounds) == 0 || !s.mayRunWithoutExcuse() {
 		return
 	}
-	c := minimal.Start(s.machines.StartClient(s.clientOptions(machine.MinimalClientID, 12)),
+	c := workload.StartMinimalClient(s.machines.StartClient(s.clientOptions(machine.MinimalClientID, 12)),
 		s.coordinatorPartition(protocol.ConsumerOffsets, "offsets.topic.num.partitions"),
 		s.coordinatorPartition(protocol.TransactionState, "transaction.state.log.num.partitions"))
 	defer s.machines.LastClientHost().Crash(false)
@@ -57,11 +57,11 @@ func (s *simulation) runRounds() {
 }
 
 func (s *simulation) coordinatorPartition(topic protocol.InternalTopic, countConfig string) ledger.Partition {
-	return ledger.Partition{Topic: topic.String(), Index: api.PartitionOf(minimal.Name, s.Config().Int(countConfig))}
+	return ledger.Partition{Topic: topic.String(), Index: api.PartitionOf(workload.MinimalName, s.Config().Int(countConfig))}
 }
 
 // runRound runs one round in a healthy cluster, and heals it again.
-func (s *simulation) runRound(r plan.Round, c *minimal.Client) {
+func (s *simulation) runRound(r plan.Round, c *workload.MinimalClient) {
 	choices := uint64(0)
 	choose := func(n int) int {
 		choices++
@@ -127,7 +127,7 @@ func (s *simulation) throttleDisks(r plan.Round, o outage.Outage) {
 }
 
 // pendingOperation describes a required operation that has not succeeded since the given time.
-func (s *simulation) pendingOperation(c *minimal.Client, since task.Instant) string {
+func (s *simulation) pendingOperation(c *workload.MinimalClient, since task.Instant) string {
 	for _, op := range c.Operations {
 		if op.LastSuccess < since && s.checks.Liveness.MustAcceptWrites(s.nemesis.Outage, op.Writes) {
 			return fmt.Sprintf("%v has not succeeded", op)

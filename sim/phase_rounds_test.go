@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/sim/internal/check"
+	"barnabas/sim/internal/checks/check"
 	"barnabas/sim/plan"
 )
 

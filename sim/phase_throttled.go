@@ -5,13 +5,13 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/sim/internal/availability"
-	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/checks/excuse"
+	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/simdisk"
 )
 
 // A permanently throttled disk stays so to the end of the run. The cluster must finish the same work as
-// on healthy disks, by deadlines that package availability extends.
+// on healthy disks, by deadlines that excuse.Disk extends.
 
 func isThrottled(b *machine.Broker) bool { return b.DiskLimits() != simdisk.Limits{} }
 
@@ -29,11 +29,11 @@ func (s *simulation) runThrottledPhases() {
 }
 
 // throttleAllowance returns the longest of the times that the throttled disks need, or 0.
-func (s *simulation) throttleAllowance(timeOf func(availability.Disk) time.Duration) (allowance time.Duration) {
+func (s *simulation) throttleAllowance(timeOf func(excuse.Disk) time.Duration) (allowance time.Duration) {
 	if !s.hasThrottledDisk() {
 		return 0
 	}
-	var d availability.Disk // any node may have to store as much as the fullest one
+	var d excuse.Disk // any node may have to store as much as the fullest one
 	for _, b := range s.machines.Brokers {
 		segments := slices.DeleteFunc(b.Disk.Files(), func(name string) bool { return !strings.HasSuffix(name, ".log") })
 		d.Segments, d.Bytes = max(d.Segments, int64(len(segments))), max(d.Bytes, b.Disk.Used())
@@ -46,13 +46,13 @@ func (s *simulation) throttleAllowance(timeOf func(availability.Disk) time.Durat
 }
 
 func (s *simulation) requestAllowance() time.Duration {
-	return s.throttleAllowance(availability.Disk.RequestTime)
+	return s.throttleAllowance(excuse.Disk.RequestTime)
 }
 
 // allowForThrottledDisks returns how much longer a recovery may take, and adds that time to the event
 // budget, since heartbeats and fetches continue meanwhile.
 func (s *simulation) allowForThrottledDisks() time.Duration {
-	allowance := s.throttleAllowance(availability.Disk.RecoveryTime)
+	allowance := s.throttleAllowance(excuse.Disk.RecoveryTime)
 	s.budget.total += uint64(allowance/time.Second) * eventBudgetPerSecond
 	return allowance
 }

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
-	"barnabas/sim/internal/check"
-	"barnabas/sim/internal/excuse"
+	"barnabas/sim/internal/checks/check"
+	"barnabas/sim/internal/checks/excuse"
 )
 
 // Tiering that has stopped loses no record, but fills the disks or the store. So once faults and

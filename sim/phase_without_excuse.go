@@ -3,9 +3,9 @@ package sim
 import (
 	"time"
 
-	"barnabas/sim/client"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/clients/client"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/generate/planinfo"
 	"barnabas/sim/plan"
 )
 

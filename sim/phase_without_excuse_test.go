@@ -8,8 +8,8 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/linearizability"
-	"barnabas/sim/internal/excuse"
-	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/internal/checks/excuse"
+	"barnabas/sim/internal/faults/nemesis"
 	"barnabas/sim/plan"
 )
 

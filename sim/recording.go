@@ -3,7 +3,7 @@ package sim
 import (
 	"time"
 
-	"barnabas/sim/internal/inspect"
+	"barnabas/sim/internal/report/inspect"
 	"barnabas/sim/plan"
 )
 
@@ -12,7 +12,7 @@ import (
 type Recording = inspect.Recording
 
 // ClusterState is a cluster at one instant, with the fields Nodes, Faults, Partitions, Members,
-// Transactions and Disagreements. "go doc barnabas/sim/internal/inspect.State" describes them.
+// Transactions and Disagreements. "go doc barnabas/sim/internal/report/inspect.State" describes them.
 type ClusterState = inspect.State
 
 // Record is RunPlan without Options.Twice, and also records the cluster from one virtual time to

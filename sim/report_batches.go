@@ -6,9 +6,8 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/record"
 	"barnabas/core/storage"
-	"barnabas/sim/internal/outcome"
-	"barnabas/sim/internal/view"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/checks/view"
 )
 
 // Batch is what became of one planned batch, whether or not its producer ever sent it. Scenarios and
@@ -102,7 +101,7 @@ func (s *simulation) reportBatches(batches []Batch) {
 }
 
 // batchesOf completes the rows that were due by end. readTo has the positions of the final read.
-func (s *simulation) batchesOf(rows []*outcome.Row, end time.Duration, readTo map[ledger.Partition]int64) []Batch {
+func (s *simulation) batchesOf(rows []*ledger.Outcome, end time.Duration, readTo map[ledger.Partition]int64) []Batch {
 	batches := make([]Batch, 0, len(rows))
 	for _, row := range rows {
 		if row.Due > end {
@@ -126,7 +125,7 @@ func (s *simulation) batchesOf(rows []*outcome.Row, end time.Duration, readTo ma
 
 // fateOf goes by the final read. A violation ends a run before that read, so the leader's log can
 // also show a loss, but not that a batch is readable.
-func (s *simulation) fateOf(row *outcome.Row, readTo int64) BatchFate {
+func (s *simulation) fateOf(row *ledger.Outcome, readTo int64) BatchFate {
 	switch {
 	case row.IsInFinalRead:
 		return BatchSurvived
@@ -167,7 +166,7 @@ func (s *simulation) leaderLog(name ledger.Partition) *storage.Log {
 	return s.LeaderReplica(p).Log
 }
 
-// epochAt is an outcome.EpochFunc.
+// epochAt is an ledger.EpochFunc.
 func (s *simulation) epochAt(address string, name ledger.Partition, offset int64) int32 {
 	p, b := s.committedPartition(name), s.BrokerAt(address)
 	if p == nil || b == nil {

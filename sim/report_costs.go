@@ -6,8 +6,8 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/task"
-	"barnabas/sim/internal/check"
-	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/checks/check"
+	"barnabas/sim/internal/checks/view"
 )
 
 // A broker can keep every guarantee and still be slow or wasteful. No checker of a single run can

@@ -10,8 +10,8 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
 	"barnabas/core/task"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/traffic"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/report/traffic"
 	"barnabas/sim/kernel"
 	"barnabas/sim/page"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/ledger"
 )
 
 // Measurements describe the service that the plan's producers got. They come from a row for each

@@ -7,8 +7,8 @@ import (
 
 	"barnabas/core/replica"
 	"barnabas/linearizability"
+	"barnabas/sim/internal/report/traffic"
 	"barnabas/sim/page"
-	"barnabas/sim/story"
 )
 
 // startRecorder starts recording events for the failure page. Recording does not affect the run.
@@ -16,7 +16,7 @@ func (s *simulation) startRecorder() {
 	if !s.options.Page {
 		return
 	}
-	s.recorder = story.New(s.kernel)
+	s.recorder = traffic.NewTimeline(s.kernel)
 	s.recorder.ResolveTopics(s.topicName)
 	for _, b := range s.machines.Brokers {
 		s.recorder.AddBroker(b.ID, b.Host, func() *replica.Manager {

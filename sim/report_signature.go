@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"barnabas/core/protocol"
-	"barnabas/sim/internal/mismatch"
+	"barnabas/sim/internal/checks/violation"
 )
 
 // A signature identifies a finding across seeds. It keeps the wording of a violation, its request
@@ -48,7 +48,7 @@ func signature(invariant, detail string, names []string) string {
 // normalizedWords returns the words of a message, with one "*" for each sequence of values.
 func normalizedWords(detail string, names []string) (words []string) {
 	text := appendedContext.ReplaceAllString(detail, "")
-	if subject, _, hasFields := strings.Cut(text, mismatch.Prefix); hasFields {
+	if subject, _, hasFields := strings.Cut(text, violation.MismatchPrefix); hasFields {
 		text = subject + "got 0, want 0"
 	}
 	for enclosedValue.MatchString(text) {

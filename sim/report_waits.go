@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/sim/internal/inspect"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/peek"
+	"barnabas/sim/internal/checks/peek"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/report/inspect"
 )
 
 // A missed deadline names only the work that is unfinished, which is the same for many causes. So its

@@ -11,7 +11,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/storage"
 	"barnabas/fuzz/sample"
-	"barnabas/sim/internal/restart"
+	"barnabas/sim/internal/checks/restart"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 )
@@ -44,7 +44,7 @@ func TestRestartCheckReachesEveryRow(t *testing.T) {
 		all.merge(&s.result)
 	}
 	for _, name := range restart.UnusedRows(checkers) {
-		t.Errorf("no comparison reached %s: remove it from internal/restart/volatile.go, or add a plan here", name)
+		t.Errorf("no comparison reached %s: remove it from internal/checks/restart/volatile.go, or add a plan here", name)
 	}
 	for _, probe := range strings.Fields("crash power-loss crash-and-stop metadata groups transactions share-state") {
 		if !all.Hit(slices.Index(Probes(), "restart-compared-"+probe)) {

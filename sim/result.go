@@ -7,7 +7,7 @@ import (
 
 	"barnabas/core/task"
 	"barnabas/linearizability"
-	"barnabas/sim/internal/subject"
+	"barnabas/sim/internal/checks/violation"
 	"barnabas/sim/kernel"
 	"barnabas/sim/page"
 	"barnabas/sim/plan"
@@ -96,8 +96,8 @@ type Violation struct {
 }
 
 // Subject is what a violation is about, with the fields Topic, Partition, Offset, HasOffset, Group and
-// Node. "go doc barnabas/sim/internal/subject.Subject" describes them.
-type Subject = subject.Subject
+// Node. "go doc barnabas/sim/internal/violation.Subject" describes them.
+type Subject = violation.Subject
 
 // CheckCount is how often a check ran, and how often a fault excused what it found.
 type CheckCount struct {

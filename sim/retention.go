@@ -4,9 +4,9 @@ import (
 	"strconv"
 	"strings"
 
-	"barnabas/sim/internal/nemesis"
-	"barnabas/sim/internal/planinfo"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/faults/nemesis"
+	"barnabas/sim/internal/generate/planinfo"
 	"barnabas/sim/plan"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"barnabas/core/task"
-	"barnabas/sim/internal/check"
-	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/checks/check"
+	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/plan"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/task"
-	"barnabas/sim/internal/machine"
+	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/kernel"
 	"barnabas/sim/plan"
 )

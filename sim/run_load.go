@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"barnabas/core/task"
-	"barnabas/sim/internal/load"
-	"barnabas/sim/internal/nemesis"
-	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/checks/view"
+	"barnabas/sim/internal/clients/load"
+	"barnabas/sim/internal/faults/nemesis"
 	"barnabas/sim/kernel"
-	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
 )
 
@@ -20,7 +20,7 @@ import (
 const loadDrainTimeout = 30 * time.Second
 
 // LoadResult is what a run with a load has measured besides its batches.
-// "go doc barnabas/sim/internal/load.Result" describes the fields.
+// "go doc barnabas/sim/internal/clients/load.Result" describes the fields.
 type LoadResult = load.Result
 
 // loadSimulation runs a plan with a load. It omits the checkers, which rely on the fault budget and on

@@ -4,17 +4,17 @@ import (
 	"slices"
 	"strings"
 
+	"barnabas/sim/internal/scenarios/access"
+	"barnabas/sim/internal/scenarios/admin"
+	"barnabas/sim/internal/scenarios/costs"
+	"barnabas/sim/internal/scenarios/groups"
+	"barnabas/sim/internal/scenarios/queues"
+	"barnabas/sim/internal/scenarios/records"
+	"barnabas/sim/internal/scenarios/replicas"
+	"barnabas/sim/internal/scenarios/streams"
+	"barnabas/sim/internal/scenarios/tiered"
+	"barnabas/sim/internal/scenarios/transactions"
 	"barnabas/sim/scenario"
-	"barnabas/sim/scenario/access"
-	"barnabas/sim/scenario/admin"
-	"barnabas/sim/scenario/costs"
-	"barnabas/sim/scenario/groups"
-	"barnabas/sim/scenario/queues"
-	"barnabas/sim/scenario/records"
-	"barnabas/sim/scenario/replicas"
-	"barnabas/sim/scenario/streams"
-	"barnabas/sim/scenario/tiered"
-	"barnabas/sim/scenario/transactions"
 )
 
 // After the main cluster with its randomly timed faults, a run executes some scenarios (package

@@ -8,7 +8,7 @@ import (
 	"barnabas/core"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
-	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/internal/faults/nemesis"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simstore"

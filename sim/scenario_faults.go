@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
-	"barnabas/sim/internal/excuse"
-	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/internal/checks/excuse"
+	"barnabas/sim/internal/faults/nemesis"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simstore"

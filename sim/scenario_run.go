@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"barnabas/core/task"
-	"barnabas/sim/internal/nemesis"
-	"barnabas/sim/internal/rng"
-	"barnabas/sim/internal/swarm"
+	"barnabas/sim/internal/faults/nemesis"
+	"barnabas/sim/internal/generate/rng"
+	"barnabas/sim/internal/generate/swarm"
 	"barnabas/sim/page"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"

@@ -8,26 +8,23 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/core/task"
-	"barnabas/sim/client"
-	"barnabas/sim/internal/check"
-	"barnabas/sim/internal/excuse"
-	"barnabas/sim/internal/inspect"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/nemesis"
-	"barnabas/sim/internal/outcome"
-	"barnabas/sim/internal/peerwire"
-	"barnabas/sim/internal/planinfo"
-	"barnabas/sim/internal/precondition"
-	"barnabas/sim/internal/restart"
-	"barnabas/sim/internal/subject"
-	"barnabas/sim/internal/traffic"
-	"barnabas/sim/internal/view"
-	"barnabas/sim/internal/workload/admin"
+	"barnabas/sim/internal/checks/check"
+	"barnabas/sim/internal/checks/excuse"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/checks/precondition"
+	"barnabas/sim/internal/checks/restart"
+	"barnabas/sim/internal/checks/view"
+	"barnabas/sim/internal/checks/violation"
+	"barnabas/sim/internal/checks/witness"
+	"barnabas/sim/internal/clients/client"
+	"barnabas/sim/internal/clients/workload"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/faults/nemesis"
+	"barnabas/sim/internal/generate/planinfo"
+	"barnabas/sim/internal/report/inspect"
+	"barnabas/sim/internal/report/traffic"
 	"barnabas/sim/kernel"
-	"barnabas/sim/ledger"
 	"barnabas/sim/plan"
-	"barnabas/sim/story"
-	"barnabas/sim/witness"
 )
 
 // simulation drives one run: it starts the clients, runs the phases, and tells the checkers and
@@ -39,25 +36,25 @@ type simulation struct {
 	checks          *check.Checkers
 	restarts        *restart.Checker      // may be nil
 	preconditions   *precondition.Checker // may be nil
-	peerWire        peerwire.Checker
+	peerWire        check.PeerRequests
 	causes          *excuse.Table // machines.Causes
 	ledger          *ledger.Ledger
-	subjects        subject.Table // of the violations
+	subjects        violation.Subjects // of the violations
 	witness         *witness.Witness
 	batches         *traffic.BatchRecorder
-	outcomes        *outcome.Table // may be nil
+	outcomes        *ledger.Outcomes // may be nil
 	options         Options
 	weakness        Weakness // zero if there is none
 	buggifyEnabled  []bool   // indexed like buggifyPoints
 	buggifyCounts   map[*machine.Broker]buggifyCounts
 	hosts           map[*machine.Broker]*hostState
-	retention       ledger.Retention      // the retention of the plan's topics
-	kernel          *kernel.Kernel        // machines.Kernel
-	storeCopy       *storeCopy            // for the rehearsal of a restore; may be nil
-	storeChanges    uint64                // PUTs and DELETEs that took effect
-	topicConfigs    client.TopicConfigs   // as altered by clients
-	compactedTopic  *admin.CompactedTopic // may be nil
-	topicModels     []*admin.TopicModel
+	retention       ledger.Retention         // the retention of the plan's topics
+	kernel          *kernel.Kernel           // machines.Kernel
+	storeCopy       *storeCopy               // for the rehearsal of a restore; may be nil
+	storeChanges    uint64                   // PUTs and DELETEs that took effect
+	topicConfigs    client.TopicConfigs      // as altered by clients
+	compactedTopic  *workload.CompactedTopic // may be nil
+	topicModels     []*workload.TopicModel
 	transactions    *transactionWorkload // may be nil
 	shareGroup      *shareWorkload       // may be nil
 	admins          []*client.Administrator
@@ -68,7 +65,7 @@ type simulation struct {
 	faultCounts     map[string]uint64
 	result          Result
 	eventLog        *eventLog         // may be nil
-	recorder        *story.Recorder   // may be nil
+	recorder        *traffic.Timeline // may be nil
 	inspector       *inspect.Recorder // may be nil
 	recovered       bool              // the cluster has settled after the last fault
 	measuring       bool              // the run continues after a violation, for Options.Measure
@@ -110,7 +107,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s.nemesis = nemesis.New(s.machines, s.checks)
 	s.nemesis.CrashesWhenIdle, s.nemesis.KeepsPower = weak.crashIdle, weak.noPowerLoss
 	if o.Measure || o.KeepBatches {
-		s.outcomes = outcome.NewTable(p, s.elapsed, s.epochAt)
+		s.outcomes = ledger.NewOutcomes(p, s.elapsed, s.epochAt)
 	}
 	if checksRestarts(p, o) {
 		s.restarts = restart.New(s.machines, s.reportViolation)

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"barnabas/core/config"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/generate/planinfo"
 	"barnabas/sim/plan"
 )
 

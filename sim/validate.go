@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"barnabas/core/config"
-	"barnabas/sim/internal/nemesis"
-	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/faults/nemesis"
+	"barnabas/sim/internal/generate/planinfo"
 	"barnabas/sim/plan"
 )
 

@@ -12,8 +12,8 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/sim/internal/planinfo"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/generate/planinfo"
 	"barnabas/sim/plan"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/internal/faults/nemesis"
 	"barnabas/sim/plan"
 )
 

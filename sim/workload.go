@@ -5,14 +5,12 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/sim/client"
-	"barnabas/sim/internal/nemesis"
-	"barnabas/sim/internal/outcome"
-	"barnabas/sim/internal/planinfo"
-	"barnabas/sim/internal/view"
-	"barnabas/sim/internal/workload/access"
-	"barnabas/sim/internal/workload/admin"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/checks/view"
+	"barnabas/sim/internal/clients/client"
+	"barnabas/sim/internal/clients/workload"
+	"barnabas/sim/internal/faults/nemesis"
+	"barnabas/sim/internal/generate/planinfo"
 	"barnabas/sim/plan"
 )
 
@@ -35,7 +33,7 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 	h.ClockSkew = func() time.Duration {
 		return time.Duration(s.MaxClockShift-s.machines.MinClockShift) * time.Millisecond
 	}
-	h.Batches = outcome.Recorder{Table: s.outcomes, Client: id}
+	h.Batches = ledger.OutcomeRecorder{Table: s.outcomes, Client: id}
 	o := client.Options{ID: id, Random: s.kernel.Random, FetchVersion: fetchVersion, Hooks: h, CanReassign: s.IsCluster()}
 	for _, id := range s.DataBrokerIDs() {
 		o.Brokers = append(o.Brokers, s.Broker(id).Address)
@@ -93,17 +91,17 @@ func (s *simulation) plannedClientOptions(p *plan.Client) client.Options {
 func (s *simulation) startWorkloads(c *client.Client, p *plan.Client) {
 	stopAt := instant(s.Plan.Virtual)
 	for _, inquiry := range p.Inquiries {
-		admin.StartAPIChecker(c, admin.APICheckerPlan{
+		workload.StartAPIChecker(c, workload.APICheckerPlan{
 			Inquiry: inquiry, Partition: ledger.Partition{Topic: inquiry.Topic, Index: inquiry.Partition}, StopAt: stopAt,
 		})
 	}
 	for _, rival := range p.Rivals {
-		admin.StartRacingAdmin(c, admin.RacingAdminPlan{
+		workload.StartRacingAdmin(c, workload.RacingAdminPlan{
 			Rival: rival, StopAt: stopAt, Record: s.checks.History.AddRacingAdminRequest,
 		})
 	}
 	for _, guest := range p.Guests {
-		access.StartACLUser(c, access.ACLUserPlan{Guest: guest, StopAt: stopAt})
+		workload.StartACLUser(c, workload.ACLUserPlan{Guest: guest, StopAt: stopAt})
 	}
 }
 

@@ -1,6 +1,6 @@
 package sim
 
-import "barnabas/sim/client"
+import "barnabas/sim/internal/clients/client"
 
 // startAdmins starts the plan's admin workloads.
 func (s *simulation) startAdmins() {

@@ -7,8 +7,8 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/task"
 	"barnabas/linearizability"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/traffic"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/report/traffic"
 	"barnabas/sim/kernel"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"barnabas/fuzz/sample"
 	"barnabas/linearizability"
-	"barnabas/sim/internal/check"
-	"barnabas/sim/internal/planinfo"
-	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/checks/check"
+	"barnabas/sim/internal/generate/planinfo"
+	"barnabas/sim/internal/generate/rng"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 )

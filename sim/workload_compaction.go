@@ -1,11 +1,11 @@
 package sim
 
 import (
-	"barnabas/sim/internal/check"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/nemesis"
-	"barnabas/sim/internal/planinfo"
-	"barnabas/sim/internal/workload/admin"
+	"barnabas/sim/internal/checks/check"
+	"barnabas/sim/internal/clients/workload"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/faults/nemesis"
+	"barnabas/sim/internal/generate/planinfo"
 )
 
 // compactedSegmentBytes is small enough to give the compacted topic work every second.
@@ -21,7 +21,7 @@ func (s *simulation) startCompactedTopic() {
 	if nemesis.Has[*nemesis.ClockJump](s.Plan) { // a clock jump can expire tombstones at any time
 		retention = 0
 	}
-	s.compactedTopic = admin.StartCompactedTopic(s.machines.StartClient(s.clientOptions(machine.CompactedTopicClientID, 11)), admin.CompactedTopicPlan{
+	s.compactedTopic = workload.StartCompactedTopic(s.machines.StartClient(s.clientOptions(machine.CompactedTopicClientID, 11)), workload.CompactedTopicPlan{
 		Topic: check.CompactedTopic, SegmentBytes: compactedSegmentBytes, TombstoneRetention: retention,
 		CompactionEnabled: s.Plan.Value("log.cleaner.enable") != "false", StopAt: instant(s.Plan.Virtual),
 	})
@@ -32,7 +32,7 @@ func (s *simulation) startBoundedTopic() {
 	if !planinfo.HasBoundedTopic(s.Plan) {
 		return
 	}
-	admin.StartBoundedTopic(s.machines.StartClient(s.clientOptions(machine.BoundedTopicClientID, 11)), admin.CompactedTopicPlan{
+	workload.StartBoundedTopic(s.machines.StartClient(s.clientOptions(machine.BoundedTopicClientID, 11)), workload.CompactedTopicPlan{
 		Topic: "bounded-values", SegmentBytes: compactedSegmentBytes, StopAt: instant(s.Plan.Virtual),
 	})
 }

@@ -1,10 +1,10 @@
 package sim
 
 import (
-	"barnabas/sim/client"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/rng"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/clients/client"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/generate/rng"
 )
 
 // startGroupAdmin starts a client that administers consumer groups, in half of the runs that have

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"barnabas/core/task"
-	"barnabas/sim/client"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/clients/client"
+	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/plan"
 )
 

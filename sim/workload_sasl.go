@@ -6,9 +6,9 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/security"
 	"barnabas/core/task"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/planinfo"
-	"barnabas/sim/internal/workload/access"
+	"barnabas/sim/internal/clients/workload"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/generate/planinfo"
 )
 
 // Some runs have SASL users. Their brokers have an additional listener that authenticates clients.
@@ -27,7 +27,7 @@ func (s *simulation) startSASLUsers() {
 			if !machine.HasSASLListener(s.Plan) {
 				continue // shrinking removed the listener
 			}
-			access.StartSASLUser(s.Clients[i], access.SASLUserPlan{
+			workload.StartSASLUser(s.Clients[i], workload.SASLUserPlan{
 				Visitor: g, Listeners: addresses, StopAt: instant(s.Plan.Virtual), MayBeStale: s.wasFencedSince, KeepsConnections: s.keptConnectionsSince, SessionLifetime: planinfo.ParseMillis(s.Plan.Value("connections.max.reauth.ms")),
 				MayHaveRepeated: s.checks.Quorum.MayHaveRepeated,
 				Admin:           security.Login{Mechanism: "SCRAM-SHA-256", User: config.Administrator, Password: s.Plan.Value(planinfo.AdminPasswordConfig)},

@@ -1,11 +1,11 @@
 package sim
 
 import (
-	"barnabas/sim/client"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/planinfo"
-	"barnabas/sim/internal/rng"
-	"barnabas/sim/ledger"
+	"barnabas/sim/internal/checks/ledger"
+	"barnabas/sim/internal/clients/client"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/generate/planinfo"
+	"barnabas/sim/internal/generate/rng"
 )
 
 // Some runs have a share group. Package linearizability checks its delivery guarantees.

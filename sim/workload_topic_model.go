@@ -3,10 +3,10 @@ package sim
 import (
 	"time"
 
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/nemesis"
-	"barnabas/sim/internal/planinfo"
-	"barnabas/sim/internal/workload/admin"
+	"barnabas/sim/internal/clients/workload"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/faults/nemesis"
+	"barnabas/sim/internal/generate/planinfo"
 )
 
 // startTopicModels starts the clients that each check a topic of their own against an exact model.
@@ -23,15 +23,15 @@ func (s *simulation) startTopicModels() {
 			if checks == 0 {
 				checks = 5 * time.Minute
 			}
-			p := admin.TopicModelPlan{
+			p := workload.TopicModelPlan{
 				Solo: solo, StopAt: instant(s.Plan.Virtual), ClocksAccurate: !nemesis.Has[*nemesis.ClockJump](s.Plan), ProducerIDsExpire: planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week, RetentionCheckInterval: checks,
 				OtherTopics: otherTopics,
 			}
-			s.topicModels = append(s.topicModels, admin.StartTopicModel(s.Clients[i], p))
+			s.topicModels = append(s.topicModels, workload.StartTopicModel(s.Clients[i], p))
 		}
 	}
 	if len(otherTopics) > 0 && len(s.topicModels) == 0 {
-		admin.CreateDefaultTopics(s.machines.Helper(machine.TopicCreatorID, 13), otherTopics)
+		workload.CreateDefaultTopics(s.machines.Helper(machine.TopicCreatorID, 13), otherTopics)
 	}
 }
 

@@ -3,10 +3,10 @@ package sim
 import (
 	"slices"
 
-	"barnabas/sim/client"
-	"barnabas/sim/internal/machine"
-	"barnabas/sim/internal/planinfo"
-	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/clients/client"
+	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/generate/planinfo"
+	"barnabas/sim/internal/generate/rng"
 	"barnabas/sim/plan"
 )
 

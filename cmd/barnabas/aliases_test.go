@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/internal/cli"
 )
 
 // TestWordsOfOtherTools checks that flags and commands of other tools get a suggestion for the

@@ -11,10 +11,10 @@ import (
 	"sync"
 	"testing"
 
-	"barnabas/cmd/barnabas/internal/cli"
-	"barnabas/cmd/barnabas/internal/cli/clitest"
-	"barnabas/cmd/barnabas/internal/simulate"
-	"barnabas/cmd/barnabas/internal/start"
+	"barnabas/cmd/internal/cli"
+	"barnabas/cmd/internal/cli/clitest"
+	"barnabas/cmd/internal/simulate"
+	"barnabas/cmd/internal/start"
 	"barnabas/core/mutant"
 	"barnabas/sim"
 )

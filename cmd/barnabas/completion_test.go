@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/internal/cli"
 )
 
 // TestCompletionBash runs the script in bash, if bash is installed. .ci/parts/42-completion does

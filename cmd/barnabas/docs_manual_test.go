@@ -12,7 +12,7 @@ import (
 
 // procedureTests has every section of the pages for operators. If the section has a procedure that
 // touches data, it lists what runs the procedure and then reads all records back: tests in e2e,
-// scenarios in sim/scenario/tiered, or scripts.
+// scenarios in sim/internal/scenarios/tiered, or scripts.
 var procedureTests = map[string]map[string]string{
 	"docs/OPERATING.md": {
 		"Install": "", "Run as a service": "", "Production checklist": "", "Logging": "",
@@ -21,7 +21,7 @@ var procedureTests = map[string]map[string]string{
 		"Run a cluster":       "TestRealCluster TestGrowAndDecommission",
 		"Change the cluster":  "TestGrowAndDecommission TestRealReassign TestRealBalanceBytes",
 		"Monitor":             ".ci/parts/68-monitoring",
-		"Profile a broker":    "cmd/barnabas/internal/monitor/profiles_test.go",
+		"Profile a broker":    "cmd/internal/monitor/profiles_test.go",
 		"Back up and restore": "TestBackUpAndRestore TestRestoreOneNodeOfACluster TestRestoreAWholeCluster TestDumpAndReload",
 		"After a recovery":    "TestBackUpAndRestore TestRecoveredDirectorySkipsSchemaIDs TestTieredRecoverDirectory",
 	},
@@ -100,7 +100,7 @@ var procedureTests = map[string]map[string]string{
 
 // A new section must say which test runs its procedure, and a listed test must not disappear.
 func TestDocsProceduresHaveTests(t *testing.T) {
-	docs, tests, scenarios := readDocs(t), readAll(t, "cmd/barnabas/e2e/*_test.go"), readAll(t, "sim/scenario/tiered/tiered.go")
+	docs, tests, scenarios := readDocs(t), readAll(t, "cmd/e2e/*_test.go"), readAll(t, "sim/internal/scenarios/tiered/tiered.go")
 	for page, listed := range procedureTests {
 		var sections []string
 		for _, m := range heading.FindAllStringSubmatch(prose(docs[page]), -1)[1:] {

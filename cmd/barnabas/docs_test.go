@@ -17,7 +17,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/internal/cli"
 	"barnabas/core/config"
 	"barnabas/sim"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/internal/cli"
 )
 
 // TestHelpIsReadable checks every help page for long lines and for leftovers of the flag library:

@@ -26,7 +26,7 @@
 //
 // Parsing takes linear time. This command measures it at two sizes:
 //
-//	go test -tags e2e ./cmd/barnabas/e2e ./cmd/barnabas/internal/batches -run '^$' -bench 'ReadInput|Decode'
+//	go test -tags e2e ./cmd/e2e ./cmd/internal/batches -run '^$' -bench 'ReadInput|Decode'
 package main
 
 //go:generate go test . -run ^TestReferencesAreFresh$ -count=1 -references.update
@@ -34,9 +34,9 @@ package main
 import (
 	"os"
 
-	"barnabas/cmd/barnabas/internal/cli"
-	"barnabas/cmd/barnabas/internal/simulate"
-	"barnabas/cmd/barnabas/internal/start"
+	"barnabas/cmd/internal/cli"
+	"barnabas/cmd/internal/simulate"
+	"barnabas/cmd/internal/start"
 	"barnabas/core/mutant"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"barnabas/cmd/barnabas/internal/cli"
+	"barnabas/cmd/internal/cli"
 )
 
 // commandsReference generates docs/COMMANDS.md from the help pages.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"barnabas/cmd/barnabas/internal/condition"
-	"barnabas/cmd/barnabas/internal/monitor"
+	"barnabas/cmd/internal/condition"
+	"barnabas/cmd/internal/monitor"
 	"barnabas/core/event"
 )
 

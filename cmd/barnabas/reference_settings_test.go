@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"barnabas/cmd/barnabas/internal/monitor"
+	"barnabas/cmd/internal/monitor"
 	"barnabas/core/config"
 )
 

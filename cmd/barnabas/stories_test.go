@@ -17,9 +17,9 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"barnabas/cmd/barnabas/internal/client"
-	"barnabas/cmd/barnabas/internal/faults"
-	"barnabas/cmd/barnabas/internal/start"
+	"barnabas/cmd/internal/client"
+	"barnabas/cmd/internal/faults"
+	"barnabas/cmd/internal/start"
 	"barnabas/core/config"
 	"barnabas/net/fault"
 )

@@ -26,7 +26,7 @@ func decideAlterClientQuotas(s ActiveController, m *protocol.AlterClientQuotasRe
 			done(rejectAlterClientQuotas(m, CommitErrorCode(err)))
 			return
 		}
-		logQuotaChanges(s.Env().Talk, records)
+		logQuotaChanges(s.Env().Log, records)
 		s.AwaitBrokers(respondOnCommit(m, response, rejectAlterClientQuotas, done))
 	})
 }

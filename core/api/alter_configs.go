@@ -37,7 +37,7 @@ func decideAlterConfigs(s ActiveController, m *protocol.AlterConfigsRequest, don
 	commitResults(s, records, response.Responses, func(row *protocol.AlterConfigsResourceResponse) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(err error) {
-		logConfigChanges(s.Env().Talk, records, err)
+		logConfigChanges(s.Env().Log, records, err)
 		done(response)
 	})
 	s.ElectUnclean()

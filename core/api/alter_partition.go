@@ -10,7 +10,7 @@ import (
 func decideAlterPartition(s ActiveController, m *protocol.AlterPartitionRequest, done func(*protocol.AlterPartitionResponse)) {
 	records, response := s.Controller().AlterPartition(m)
 	if n := controller.CountHandovers(m, response); n > 0 {
-		event.ControllerLeaderUnreachable.Logf(s.Env().Talk,
+		event.ControllerLeaderUnreachable.Logf(s.Env().Log,
 			"the followers of broker %d cannot reach it: moving the leadership of %d partitions", m.BrokerId, n)
 	}
 	s.CommitInBatches(records, respondOnCommit(m, response, rejectAlterPartition, done))

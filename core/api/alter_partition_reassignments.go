@@ -24,7 +24,7 @@ func decideAlterPartitionReassignments(
 	s.Controller().AwaitAllHeartbeats()
 	records, response := s.Controller().AlterPartitionReassignments(m)
 	s.CommitInBatches(records, respondOnCommit(m, response, rejectAlterPartitionReassignments, func(response *protocol.AlterPartitionReassignmentsResponse) {
-		log := event.NewBatch(s.Env().Talk)
+		log := event.NewBatch(s.Env().Log)
 		forEachReassignment(m, response, func(topic string, requested *protocol.ReassignablePartition) bool {
 			name := fmt.Sprintf("%s-%d", topic, requested.PartitionIndex)
 			if requested.Replicas == nil {

@@ -20,7 +20,7 @@ import (
 func (h *Handlers) alterUserScramCredentials(_ *task.Task, r *wire.Request) {
 	m := r.Message.(*protocol.AlterUserScramCredentialsRequest)
 	if len(m.Upsertions) > 0 && h.options.IsRemotePlaintext != nil && h.options.IsRemotePlaintext(r.Connection()) {
-		event.SecurityPlaintextCredential.Logf(h.env.Talk,
+		event.SecurityPlaintextCredential.Logf(h.env.Log,
 			"warning: %s sent a password-equivalent credential for user %q over an "+
 				"unencrypted connection; alter users over TLS or from this machine",
 			r.RemoteAddress(), m.Upsertions[0].Name)
@@ -105,7 +105,7 @@ func decideAlterUserScramCredentials(
 			done(rejectAlterUserScramCredentials(m, CommitErrorCode(err)))
 			return
 		}
-		LogCredentialChanges(s.Env().Talk, records)
+		LogCredentialChanges(s.Env().Log, records)
 		s.AwaitBrokers(respondOnCommit(m, response, rejectAlterUserScramCredentials, done))
 	})
 }

@@ -45,7 +45,7 @@ func (h *Handlers) consumerGroupHeartbeat(r *wire.Request, m *protocol.ConsumerG
 	}
 	from, responded := clientOf(r), false
 	if h.Authorizer != nil {
-		from.CanDescribe, from.ACLVersion = func(topic string) bool { return h.isAllowed(r, OperationDescribe, ResourceTopic, topic) }, h.image().Kept.RulesVersion
+		from.CanDescribe, from.ACLVersion = func(topic string) bool { return h.isAllowed(r, OperationDescribe, ResourceTopic, topic) }, h.image().Auxiliary.RulesVersion
 	}
 	shard.Read(func() { responded = groups.TryFastConsumerHeartbeat(from, m, reply) })
 	if responded {

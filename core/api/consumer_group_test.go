@@ -232,13 +232,13 @@ func TestRegexSubscriptionMatchesOnlyAuthorizedTopics(t *testing.T) {
 		t.Fatal(b.code)
 	}
 	hidden["orders-secret"] = false // a's permissions change
-	r.broker.Image().Kept.RulesVersion++
+	r.broker.Image().Auxiliary.RulesVersion++
 	a.heartbeat()
 	if topics := of(a); len(topics) != 2 {
 		t.Errorf("a member that may now describe both topics is assigned %v", topics)
 	}
 	hidden["orders-secret"] = true
-	r.broker.Image().Kept.RulesVersion++
+	r.broker.Image().Auxiliary.RulesVersion++
 	a.heartbeat()
 	if topics := of(a); slices.Contains(topics, secret) {
 		t.Errorf("a member that lost its permission is assigned %v", topics)

@@ -31,7 +31,7 @@ func decideCreateACLs(s ActiveController, m *protocol.CreateAclsRequest, done fu
 			done(rejectCreateACLs(m, CommitErrorCode(err)))
 			return
 		}
-		logCreatedACLs(s.Env().Talk, records)
+		logCreatedACLs(s.Env().Log, records)
 		s.AwaitBrokers(respondOnCommit(m, response, rejectCreateACLs, done))
 	})
 }

@@ -39,7 +39,7 @@ func decideCreatePartitions(s ActiveController, m *protocol.CreatePartitionsRequ
 	commitResults(s, records, response.Results, func(row *protocol.CreatePartitionsTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(error) {
-		log := event.NewBatch(s.Env().Talk)
+		log := event.NewBatch(s.Env().Log)
 		for i := range response.Results {
 			if row := &response.Results[i]; row.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
 				event.ControllerPartitionsAdded.Logf(log, "topic %s now has %d partitions", row.Name, m.Topics[i].Count)

@@ -63,7 +63,7 @@ func decideCreateTopics(s ActiveController, m *protocol.CreateTopicsRequest, don
 	commitResults(s, records, response.Topics, func(row *protocol.CreatableTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(error) {
-		logCreatedTopics(s.Env().Talk, m, response)
+		logCreatedTopics(s.Env().Log, m, response)
 		done(response)
 	})
 }

@@ -39,7 +39,7 @@ func commitTokenChange(s ActiveController, records []protocol.Record, rejection 
 		case rejection != nil:
 			done(CommitErrorCode(rejection))
 		default:
-			LogCredentialChanges(s.Env().Talk, records)
+			LogCredentialChanges(s.Env().Log, records)
 			s.AwaitBrokers(func(err error) {
 				if err != nil { // not NOT_CONTROLLER, because a retry would repeat the change
 					done(protocol.ErrRequestTimedOut)

@@ -16,7 +16,7 @@ func decideDeleteACLs(s ActiveController, m *protocol.DeleteAclsRequest, done fu
 			done(rejectDeleteACLs(m, CommitErrorCode(err)))
 			return
 		}
-		logDeletedACLs(s.Env().Talk, response)
+		logDeletedACLs(s.Env().Log, response)
 		s.AwaitBrokers(func(err error) {
 			if err != nil { // not NOT_CONTROLLER: a retry would match nothing, hiding which ACLs were deleted
 				response = rejectDeleteACLs(m, protocol.ErrRequestTimedOut)

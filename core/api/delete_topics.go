@@ -75,11 +75,11 @@ func decideDeleteTopics(s ActiveController, m *protocol.DeleteTopicsRequest, don
 	commitResults(s, records, response.Responses, func(row *protocol.DeletableTopicResult) (*protocol.Error, *protocol.NullString) {
 		return &row.ErrorCode, &row.ErrorMessage
 	}, func(error) {
-		log := event.NewBatch(s.Env().Talk)
+		log := event.NewBatch(s.Env().Log)
 		for i := range response.Responses {
 			if row := &response.Responses[i]; row.ErrorCode == protocol.ErrNone {
 				note := ""
-				if orphanedACLs := s.Controller().Image().Kept.Rules.CountLiteral(ResourceTopic, row.Name.Value); orphanedACLs > 0 {
+				if orphanedACLs := s.Controller().Image().Auxiliary.Rules.CountLiteral(ResourceTopic, row.Name.Value); orphanedACLs > 0 {
 					note = fmt.Sprintf("; its ACLs (%d) remain and will apply to a new topic with the same name: "+
 						"see barnabas acl list", orphanedACLs)
 				}

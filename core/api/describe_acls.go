@@ -30,7 +30,7 @@ func (h *Handlers) describeACLs(r *wire.Request, m *protocol.DescribeAclsRequest
 		return
 	}
 	var found []*protocol.AccessControlEntryRecord
-	for _, record := range h.image().Kept.ACLs.All {
+	for _, record := range h.image().Auxiliary.ACLs.All {
 		if rule := security.ACLOf(record); filter.Matches(&rule) {
 			found = append(found, record)
 		}

@@ -20,7 +20,7 @@ func (h *Handlers) describeClientQuotas(r *wire.Request, m *protocol.DescribeCli
 	response := protocol.NewDescribeClientQuotasResponse()
 	response.Entries = []protocol.DescribeClientQuotasEntryData{} // the Java client cannot handle a null list
 	last := ""
-	for _, record := range h.image().Kept.Quotas.All {
+	for _, record := range h.image().Auxiliary.Quotas.All {
 		if !matchesQuotaFilter(m, record.Entity) {
 			continue
 		}

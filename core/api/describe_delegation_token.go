@@ -30,7 +30,7 @@ func (h *Handlers) describeDelegationToken(r *wire.Request, m *protocol.Describe
 		listed[security.Principal{Type: o.PrincipalType, Name: o.PrincipalName}.String()] = true
 	}
 	response := &protocol.DescribeDelegationTokenResponse{}
-	for id, token := range h.image().Kept.Tokens.All {
+	for id, token := range h.image().Auxiliary.Tokens.All {
 		named := append([]string{token.Owner, token.Requester}, token.Renewers...)
 		if m.Owners != nil && !slices.ContainsFunc(named, func(p string) bool { return listed[p] }) {
 			continue

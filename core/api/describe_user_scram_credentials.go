@@ -24,7 +24,7 @@ func (h *Handlers) describeUserScramCredentials(r *wire.Request, m *protocol.Des
 		}
 	}
 	if len(m.Users) == 0 {
-		for _, c := range h.image().Kept.Credentials.All {
+		for _, c := range h.image().Auxiliary.Credentials.All {
 			names = append(names, c.Name)
 		}
 		slices.Sort(names)
@@ -34,7 +34,7 @@ func (h *Handlers) describeUserScramCredentials(r *wire.Request, m *protocol.Des
 		row := protocol.NewDescribeUserScramCredentialsResult()
 		row.User, row.ErrorMessage = name, protocol.NullString{}
 		for _, kind := range security.Scrams() {
-			if c, ok := h.image().Kept.Credential(kind, name); ok {
+			if c, ok := h.image().Auxiliary.Credential(kind, name); ok {
 				row.CredentialInfos = append(row.CredentialInfos, protocol.CredentialInfo{Mechanism: int8(kind), Iterations: int32(c.Iterations)})
 			}
 		}

@@ -143,7 +143,7 @@ func TestColdReadsTakeEachByteFromTheDiskOnce(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := newColdHarness(t, c.coldTopic)
 			read, inflight, peak := 0, 0, 0
-			r.machine.Disk.Told = func(p simdisk.Progress) {
+			r.machine.Disk.OnProgress = func(p simdisk.Progress) {
 				switch {
 				case p.Kind != simdisk.OpReadAt:
 				case p.Stage == simdisk.Submitted:

@@ -9,7 +9,6 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
 	"barnabas/core/task"
 )
 
@@ -46,7 +45,7 @@ func TestAConsumerLeavesAGapAtTheEnd(t *testing.T) {
 		}
 		file(fmt.Sprintf("t-0/%020d.log", 0), int64(len(batch("a", "b"))), nil)
 		file(fmt.Sprintf("t-0/%020d.log", 6), 0, nil)
-		file(segment.CleanShutdownFile, 0, segment.EncodeCleanShutdown(77))
+		file(".kafka_cleanshutdown", 0, []byte(`{"version":0,"brokerEpoch":77}`))
 		_, _ = e.Disk.SyncDir("data/t-0").Wait(s)
 		left = true
 	})

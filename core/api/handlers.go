@@ -117,13 +117,13 @@ type Handlers struct {
 // broker already leads.
 func NewHandlers(e env.Env, o Options, image func() *metadata.Image, replicas *replica.Manager, c Controller) *Handlers {
 	if o.Log == nil {
-		o.Log = event.NewFilter(e.Talk, nil)
+		o.Log = event.NewFilter(e.Log, nil)
 	}
 	h := &Handlers{
 		Guard: o.Guard, env: e, options: o, image: image, replicas: replicas, controller: c,
 		slicer: timeSlicer{env: e, budget: e.Limits.Of(env.LimitPartitionsPerStep)}, maxColdReads: e.Limits.Of(env.LimitColdReads),
 		backpressure: backpressureQueue{directory: replicas.Directory(), probe: e.Probe},
-		scratch:      make([]workerScratch, e.Work.Places()),
+		scratch:      make([]workerScratch, e.Work.Slots()),
 	}
 	h.readGate = batchGate{slicer: &h.slicer, free: h.maxColdReads}
 	h.deadLetterGate = h.readGate
@@ -164,9 +164,9 @@ func (h *Handlers) ProduceErrors() *ordered.Map[protocol.Error, int64] { return 
 
 // Handle serves one request. The response may be sent later.
 func (h *Handlers) Handle(r *wire.Request) {
-	if event.APIRequest.Enabled(h.env.Talk) {
+	if event.APIRequest.Enabled(h.env.Log) {
 		api, _ := protocol.APIByKey(r.Header.RequestApiKey)
-		event.APIRequest.Logf(h.env.Talk, "%s v%d from %s, principal %.256q, client ID %.256q",
+		event.APIRequest.Logf(h.env.Log, "%s v%d from %s, principal %.256q, client ID %.256q",
 			api.Name, r.Header.RequestApiVersion, r.RemoteAddress(), r.Client().Principal.String(), r.Header.ClientId.Value)
 	}
 	if h.options.Faults == nil || !h.injectFault(r) {

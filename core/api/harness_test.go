@@ -83,7 +83,7 @@ func (r *harness) open(t testing.TB, configs []string) {
 func (r *harness) start() {
 	r.t.Helper()
 	e := r.machine.Start()
-	e.Disk, e.Secrets, e.Talk, e.Elapsed = r.wrap(r, e.Disk), countingSecrets{&r.secretCounter}, testLogger{r}, r.elapsed
+	e.Disk, e.Secrets, e.Log, e.Elapsed = r.wrap(r, e.Disk), countingSecrets{&r.secretCounter}, testLogger{r}, r.elapsed
 	if e.Limits = r.limits; r.store != nil {
 		e.Store = r.store.Client(r.machine.Node, 1)
 	}

@@ -61,7 +61,7 @@ func decideIncrementalAlterConfigs(
 		func(row *protocol.IncrementalAlterConfigsResourceResponse) (*protocol.Error, *protocol.NullString) {
 			return &row.ErrorCode, &row.ErrorMessage
 		}, func(err error) {
-			logConfigChanges(s.Env().Talk, records, err)
+			logConfigChanges(s.Env().Log, records, err)
 			done(response)
 		})
 	s.ElectUnclean()

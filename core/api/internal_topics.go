@@ -69,7 +69,7 @@ func (t *internalTopic) ensure(done func()) {
 	request := &protocol.CreateTopicsRequest{Topics: []protocol.CreatableTopic{topic}, TimeoutMs: 30_000}
 	h.controller.Send(request, func(response protocol.Message) {
 		if row := &response.(*protocol.CreateTopicsResponse).Topics[0]; row.ErrorCode != protocol.ErrNone && row.ErrorCode != protocol.ErrTopicAlreadyExists {
-			event.APIInternalTopicUnavailable.Logf(h.env.Talk,
+			event.APIInternalTopicUnavailable.Logf(h.env.Log,
 				"%s are unavailable because %s cannot be created: %s: %s", t.usedBy, t.name, row.ErrorCode, row.ErrorMessage.Value)
 		}
 		creating := t.waiters

@@ -107,7 +107,7 @@ func (r *peerRoute) use(relay int32) {
 		return
 	}
 	if relay != directRoute {
-		event.NetworkPeerRelayed.Logf(r.batcher.handlers.env.Talk,
+		event.NetworkPeerRelayed.Logf(r.batcher.handlers.env.Log,
 			"broker %d at %s is unreachable from here: sending transaction and share group requests through broker %d",
 			r.broker, r.address, relay)
 	}

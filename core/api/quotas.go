@@ -37,12 +37,12 @@ func (h *Handlers) Throttled(kind quota.Kind) ThrottleStats { return h.quotas.th
 
 // isEnabled reports whether any entity has a quota of this kind.
 func (q *quotaManager) isEnabled(kind quota.Kind) bool {
-	return q.handlers.image().Kept.Limits.Has(kind)
+	return q.handlers.image().Auxiliary.Limits.Has(kind)
 }
 
 // record charges n to the request's client and returns the resulting throttle time.
 func (q *quotaManager) record(b *quota.Tracker, r *wire.Request, kind quota.Kind, n quota.Amount) time.Duration {
-	return b.Record(&q.handlers.image().Kept.Limits, q.handlers.env.Loop.Now(), kind, userOf(r), r.Header.ClientId.Value, n)
+	return b.Record(&q.handlers.image().Auxiliary.Limits, q.handlers.env.Loop.Now(), kind, userOf(r), r.Header.ClientId.Value, n)
 }
 
 func userOf(r *wire.Request) string { return r.Connection().Principal().Name }
@@ -69,7 +69,7 @@ func (q *quotaManager) fetchAllowance(r *wire.Request) (bytes int, wait time.Dur
 	if !q.isEnabled(quota.Consume) {
 		return math.MaxInt, 0
 	}
-	left, wait := q.usage.Remaining(&q.handlers.image().Kept.Limits, q.handlers.env.Loop.Now(), quota.Consume, userOf(r), r.Header.ClientId.Value)
+	left, wait := q.usage.Remaining(&q.handlers.image().Auxiliary.Limits, q.handlers.env.Loop.Now(), quota.Consume, userOf(r), r.Header.ClientId.Value)
 	if wait > 0 {
 		return 0, wait
 	}

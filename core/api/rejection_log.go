@@ -20,5 +20,5 @@ func (h *Handlers) logRejection(r *wire.Request, err error) {
 	}
 	h.nextRejectionLog.Set(key, now.Add(rejectionLogInterval))
 	api, _ := protocol.APIByKey(key)
-	event.APIRequestRejected.Logf(h.env.Talk, "%s from %s rejected: %v", api.Name, r.RemoteAddress(), err)
+	event.APIRequestRejected.Logf(h.env.Log, "%s from %s rejected: %v", api.Name, r.RemoteAddress(), err)
 }

@@ -169,7 +169,7 @@ func (l *deadLetterBatch) skipDeleted(end record.Offset) {
 }
 
 func (q *sharePartition) logDeleted(first, last record.Offset) {
-	event.ShareDeadLettersExpired.Logf(q.handlers.env.Talk,
+	event.ShareDeadLettersExpired.Logf(q.handlers.env.Log,
 		"share group %.100q: offsets %d to %d of %s were deleted before their dead letters were written",
 		q.key.Group, first, last, q.partition.Log.Name)
 }
@@ -195,7 +195,7 @@ func (l *deadLetterBatch) shrink(err error) {
 	case l.form < deadLetterReference:
 		l.form++
 	default:
-		event.ShareDeadLetterRejected.Logf(q.handlers.env.Talk,
+		event.ShareDeadLetterRejected.Logf(q.handlers.env.Log,
 			"share group %.100q: offset %d of %s has no dead letter, because %s rejects even its headers: %v",
 			q.key.Group, l.last, q.partition.Log.Name, l.topic, err)
 		l.count = 0
@@ -311,7 +311,7 @@ func (l *deadLetterBatch) complete(err error) {
 	if err != nil {
 		if q.lastDeadLetterError != err.Error() {
 			q.lastDeadLetterError = err.Error()
-			event.ShareDeadLetterDelayed.Logf(q.handlers.env.Talk,
+			event.ShareDeadLetterDelayed.Logf(q.handlers.env.Log,
 				"share group %.100q: the dead letter for offset %d of %s cannot be "+
 					"written to %s yet: %v",
 				q.key.Group, l.first, q.partition.Log.Name, l.topic, err)
@@ -323,7 +323,7 @@ func (l *deadLetterBatch) complete(err error) {
 		return
 	}
 	if l.form == deadLetterReference && l.count > 0 {
-		event.ShareDeadLetterTruncated.Logf(q.handlers.env.Talk,
+		event.ShareDeadLetterTruncated.Logf(q.handlers.env.Log,
 			"share group %.100q: offset %d of %s is too large for %s, so its dead letter only refers to it",
 			q.key.Group, l.last, q.partition.Log.Name, l.topic)
 	}

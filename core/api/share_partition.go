@@ -252,7 +252,7 @@ func (q *sharePartition) findStartOffset(found func(record.Offset)) {
 			case errors.Is(err, protocol.ErrRequestTimedOut), errors.Is(err, protocol.ErrNotLeaderOrFollower):
 				q.handlers.sharePartitions.drop(q) // the next fetch searches again
 			case err != nil:
-				event.ShareStartOffsetUnresolved.Logf(q.handlers.env.Talk,
+				event.ShareStartOffsetUnresolved.Logf(q.handlers.env.Log,
 					"share group %.100q starts at the beginning of %s because its "+
 						"configured start offset cannot be resolved: %v",
 					q.key.Group, log.Name, err)
@@ -297,7 +297,7 @@ func (q *sharePartition) logGaveUp() {
 	if q.state.Exhausted == q.loggedGaveUp || q.now() < q.logQuietUntil {
 		return
 	}
-	event.ShareRecordsArchived.Logf(q.handlers.env.Talk,
+	event.ShareRecordsArchived.Logf(q.handlers.env.Log,
 		"share group %.100q archived %d records of %s after %d delivery attempts "+
 			"each (share.delivery.count.limit)",
 		q.key.Group, q.state.Exhausted-q.loggedGaveUp, q.partition.Log.Name, q.config().DeliveryLimit)

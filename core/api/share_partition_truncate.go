@@ -38,7 +38,7 @@ func (q *sharePartition) truncateState(done func()) {
 			call.LeaderEpoch = q.leaderEpoch
 			write, _ := writeStateAPI{}.newRequest(&call)
 			q.callCoordinator(write, func(stateReply) {
-				event.ShareStateTruncated.Logf(q.handlers.env.Talk,
+				event.ShareStateTruncated.Logf(q.handlers.env.Log,
 					"share group %.100q had reached offset %d of %s, but leader epoch %d ends at offset %d: delivery "+
 						"resumes from there",
 					q.key.Group, stored.End(), log.Name, summary.LeaderEpoch, end)

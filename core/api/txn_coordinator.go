@@ -94,7 +94,7 @@ func (t *txnCoordinator) checkSupported() error {
 func (t *txnCoordinator) logUnsupported(err error) {
 	if !t.loggedUnsupported {
 		t.loggedUnsupported = true
-		event.TransactionUnavailable.Logf(t.handlers.env.Talk, "transactions are unavailable: %v", err)
+		event.TransactionUnavailable.Logf(t.handlers.env.Log, "transactions are unavailable: %v", err)
 	}
 }
 

@@ -160,14 +160,14 @@ func (l *hangingTxnDetector) abortHanging(t *task.Task) {
 			}) {
 				if isLate && !x.logged {
 					l.open.At(number)[i].logged = true
-					event.TransactionHanging.With(p.Log.Name, x.producer, x.firstOffset).Logf(l.handlers.env.Talk,
+					event.TransactionHanging.With(p.Log.Name, x.producer, x.firstOffset).Logf(l.handlers.env.Log,
 						"%s; its state at the coordinator is %s: see barnabas "+
 							"transaction describe %s:%d",
 						what, known.TransactionState, p.Topic, p.ID)
 				}
 				continue
 			}
-			event.TransactionHangingAborted.With(p.Log.Name, x.producer, x.firstOffset).Logf(l.handlers.env.Talk,
+			event.TransactionHangingAborted.With(p.Log.Name, x.producer, x.firstOffset).Logf(l.handlers.env.Log,
 				"%s; aborting it because no coordinator tracks it", what)
 			l.abort(p, x.producer)
 		}

@@ -19,7 +19,7 @@ func decideUnregisterBroker(
 	respond := respondOnCommit(m, response, rejectUnregisterBroker, done)
 	s.CommitInBatches(records, func(err error) {
 		if err == nil && response.ErrorCode == protocol.ErrNone {
-			event.ControllerBrokerUnregistered.Logf(s.Env().Talk, "broker %d was unregistered", m.BrokerId)
+			event.ControllerBrokerUnregistered.Logf(s.Env().Log, "broker %d was unregistered", m.BrokerId)
 		}
 		respond(err)
 	})

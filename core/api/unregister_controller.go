@@ -21,7 +21,7 @@ func decideUnregisterController(
 	respond := respondOnCommit(m, response, rejectUnregisterController, done)
 	s.Commit(records, func(err error) {
 		if err == nil && response.ErrorCode == protocol.ErrNone {
-			event.ControllerUnregistered.Logf(s.Env().Talk, "controller %d was unregistered", m.ControllerId)
+			event.ControllerUnregistered.Logf(s.Env().Log, "controller %d was unregistered", m.ControllerId)
 		}
 		respond(err)
 	})
@@ -36,5 +36,5 @@ func rejectUnregisterController(_ *protocol.UnregisterControllerRequest, err err
 func unregisterControllerApplied(
 	image *metadata.Image, m *protocol.UnregisterControllerRequest, response *protocol.UnregisterControllerResponse,
 ) bool {
-	return response.ErrorCode != protocol.ErrNone || image.Kept.Controllers.At(m.ControllerId) == nil
+	return response.ErrorCode != protocol.ErrNone || image.Auxiliary.Controllers.At(m.ControllerId) == nil
 }

@@ -77,7 +77,7 @@ func commitFeatures(s ActiveController, m *protocol.UpdateFeaturesRequest, done 
 	finish := respondOnCommit(m, response, rejectUpdateFeatures, done)
 	logAndFinish := func(err error) {
 		if err == nil && response.ErrorCode == protocol.ErrNone && !m.ValidateOnly {
-			log := event.NewBatch(s.Env().Talk)
+			log := event.NewBatch(s.Env().Log)
 			for _, u := range m.FeatureUpdates {
 				event.ControllerFeatureSet.Logf(log, "feature %s set to %d", u.Feature, u.MaxVersionLevel)
 			}

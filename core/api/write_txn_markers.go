@@ -154,7 +154,7 @@ func (h *Handlers) completeGroupTxn(m *protocol.WritableTxnMarker, partition int
 			return
 		}
 		if err := shard.Machine().EndTransaction(m.ProducerId, marker.Committed); err != nil {
-			event.GroupOffsetSkipped.Logf(h.env.Talk, "skipping a record with a transactional offset: %v", err)
+			event.GroupOffsetSkipped.Logf(h.env.Log, "skipping a record with a transactional offset: %v", err)
 		}
 		shard.AppendMarker(m.ProducerId, m.ProducerEpoch, marker)
 		h.env.Probe.Sometimes(env.ProbeMarkerAppended)

@@ -282,7 +282,7 @@ func (r *report) checkLimitTest(key limitKey, claim string) string {
 // constant.
 func (r *report) scenarioUses(dir string, key limitKey) bool {
 	isLimit := func(e ast.Expr) bool { return types.ExprString(e) == path.Base(key.dir)+"."+key.name }
-	return strings.HasPrefix(dir, "sim/scenario/") && slices.ContainsFunc(r.parseAll(path.Join(dir, "*.go")),
+	return strings.HasPrefix(dir, "sim/internal/scenarios/") && slices.ContainsFunc(r.parseAll(path.Join(dir, "*.go")),
 		func(file *ast.File) bool { return uses(file, isLimit) })
 }
 

@@ -8,7 +8,7 @@ var importViolations = []violation{
 	_ "maps"
 
 	_ "barnabas/core/env"
-	_ "barnabas/core/storage/journal"
+	_ "barnabas/core/storage/internal/journal"
 	_ "barnabas/core/task"
 )`,
 	},
@@ -40,34 +40,34 @@ var importViolations = []violation{
 	{
 		name: "inner package of another parent",
 		path: "barnabas/core/replica",
-		text: `import _ "barnabas/core/storage/journal"`,
+		text: `import _ "barnabas/core/storage/internal/journal"`,
 		want: []string{
-			"x.go:2: core/replica imports core/storage/journal: only core/storage may, since an inner package is private to its parent",
+			"x.go:2: core/replica imports core/storage/internal/journal: only core/storage may, since an inner package is private to its parent",
 		},
 	},
 	{
 		name: "inner package, from another directory",
 		path: "barnabas/sim",
-		text: `import _ "barnabas/core/storage/journal"`,
+		text: `import _ "barnabas/core/storage/internal/journal"`,
 		want: []string{
-			"x.go:2: sim imports core/storage/journal: only core/storage may, since an inner package is private to its parent",
+			"x.go:2: sim imports core/storage/internal/journal: only core/storage may, since an inner package is private to its parent",
 		},
 	},
 	{
 		name: "inner package imports its parent",
-		path: "barnabas/core/storage/journal",
+		path: "barnabas/core/storage/internal/journal",
 		text: `import _ "barnabas/core/storage"`,
 		want: []string{
-			"x.go:2: core/storage/journal imports core/storage: both are in layer 2; move the shared code down, or add the " +
+			"x.go:2: core/storage/internal/journal imports core/storage: both are in layer 2; move the shared code down, or add the " +
 				"pair to sameLayer in tables_test.go with a reason",
 		},
 	},
 	{
 		name: "inner packages of one parent",
-		path: "barnabas/core/storage/journal",
-		text: `import _ "barnabas/core/storage/segment"`,
+		path: "barnabas/core/storage/internal/journal",
+		text: `import _ "barnabas/core/storage/internal/segment"`,
 		want: []string{
-			"x.go:2: core/storage/journal imports core/storage/segment: inner packages of one parent do not import each other; " +
+			"x.go:2: core/storage/internal/journal imports core/storage/internal/segment: inner packages of one parent do not import each other; " +
 				"move the shared code down, or add the pair to sameLayer in tables_test.go",
 		},
 	},
@@ -286,7 +286,7 @@ func init() { go println() }`,
 	{
 		name: "fuzz targets reach inner packages",
 		path: "barnabas/fuzz",
-		text: `import _ "barnabas/core/storage/journal"`,
+		text: `import _ "barnabas/core/storage/internal/journal"`,
 	},
 	{
 		name: "a new top-level name",

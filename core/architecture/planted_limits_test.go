@@ -83,8 +83,8 @@ var limitViolations = []limitViolation{
 		test: "func TestQueue(t *testing.T) { fill(2<<10 + 1) }", want: []string{unusedInTest},
 	},
 	{
-		name: "missing scenario", code: plantedLimit, rows: "disk queueMax scenario sim/scenario/queues",
-		want: []string{limitsFile + `:1: no scenario in "sim/scenario/queues" uses queueMax`},
+		name: "missing scenario", code: plantedLimit, rows: "disk queueMax scenario sim/internal/scenarios/queues",
+		want: []string{limitsFile + `:1: no scenario in "sim/internal/scenarios/queues" uses queueMax`},
 	},
 	{
 		name: "bad rows", code: "const a, b = 100, 100",

@@ -37,8 +37,8 @@ var layers = map[string]int{
 // inner lists the packages nested in a package of core. They may import only layers below their
 // parent's, and only the parent may import them (apart from tests and fuzz targets).
 var inner = map[string]string{
-	"storage/journal": "the journal has one user, the log directory, and its own exhaustive crash tests",
-	"storage/segment": "Kafka's files have one user, the log directory, and are checked against Kafka's own programs",
+	"storage/internal/journal": "the journal has one user, the log directory, and its own exhaustive crash tests",
+	"storage/internal/segment": "Kafka's files have one user, the log directory, and are checked against Kafka's own programs",
 
 	"storage/internal/epochs":    "a log's leader epochs depend on nothing else in the log",
 	"storage/internal/iosched":   "the I/O scheduler knows the device, and nothing about logs",
@@ -63,9 +63,9 @@ var sameLayer = map[[2]string]string{
 	{"internal/planted", "mutant"}: "it declares mutants outside the frozen API",
 	{"internal/retention", "env"}:  "it names the type of wall-clock times",
 
-	{"storage/journal", "storage/internal/iosched"}:   "the journal paces the zero-filling of its segments",
-	{"storage/journal", "storage/internal/removal"}:   "the journal removes its unused files",
-	{"storage/internal/producers", "storage/segment"}: "producer state uses the entries of Kafka's snapshots and transaction indexes",
+	{"storage/internal/journal", "storage/internal/iosched"}:   "the journal paces the zero-filling of its segments",
+	{"storage/internal/journal", "storage/internal/removal"}:   "the journal removes its unused files",
+	{"storage/internal/producers", "storage/internal/segment"}: "producer state uses the entries of Kafka's snapshots and transaction indexes",
 }
 
 // outside lists the packages under core that are not part of the broker, and so are exempt from
@@ -106,8 +106,8 @@ var top = map[string][]string{
 	"net/registry/internal/simtest": {"sim/clustertest"},
 
 	// The object store that a broker's config selects, and a fake S3 server on a directory store.
-	"net/objectstore": {"core/config", "core/env", "core/task", "disk"},
-	"net/s3/s3test":   {"core/env", "disk"},
+	"net/objectstore":        {"core/config", "core/env", "core/task", "disk"},
+	"net/objectstore/s3test": {"core/env", "disk"},
 
 	// The property tests of the schema formats have a fixed seed.
 	"net/registry/internal/format": {"fuzz/seeded"},

@@ -31,7 +31,7 @@ func (c *Controller) CreateACLs(m *protocol.CreateAclsRequest) (records []protoc
 		switch {
 		case err != nil:
 			row.ErrorCode, row.ErrorMessage = err.code, protocol.String(err.Error())
-		case added[rule], c.image.Kept.Rules.Has(rule):
+		case added[rule], c.image.Auxiliary.Rules.Has(rule):
 		default:
 			added[rule] = true
 			record := versioned(0, rule.Record(c.newACLID(i)))
@@ -98,7 +98,7 @@ func checkACL(m *protocol.AclCreation, a security.ACL) *apiError {
 func (c *Controller) newACLID(index int) protocol.UUID {
 	for try := uint64(0); ; try++ {
 		id := protocol.UUID(c.random.UUID(env.StreamACLID, uint64(c.image.End), uint64(index), try))
-		if _, taken := c.image.Kept.ACLs.Get(id.String()); !taken && !id.IsZero() {
+		if _, taken := c.image.Auxiliary.ACLs.Get(id.String()); !taken && !id.IsZero() {
 			return id
 		}
 	}
@@ -123,7 +123,7 @@ func (c *Controller) DeleteACLs(m *protocol.DeleteAclsRequest) (records []protoc
 			response.FilterResults = append(response.FilterResults, row)
 			continue
 		}
-		for _, record := range c.image.Kept.ACLs.All {
+		for _, record := range c.image.Auxiliary.ACLs.All {
 			rule := security.ACLOf(record)
 			if !filter.Matches(&rule) {
 				continue

@@ -71,7 +71,7 @@ func (c *Controller) findToken(secret []byte) (*protocol.DelegationTokenRecord, 
 	if err := c.checkTokensEnabled(); err != nil {
 		return nil, err
 	}
-	if token := c.image.Kept.TokenByHMAC(c.options.Config.DelegationTokenKey(), secret); token != nil {
+	if token := c.image.Auxiliary.TokenByHMAC(c.options.Config.DelegationTokenKey(), secret); token != nil {
 		return token, nil
 	}
 	return nil, protocol.ErrDelegationTokenNotFound
@@ -140,7 +140,7 @@ func (c *Controller) ExpireToken(m *protocol.ExpireDelegationTokenRequest, reque
 
 // RemoveExpiredTokens returns the records that remove all expired tokens.
 func (c *Controller) RemoveExpiredTokens(now env.Timestamp) (records []protocol.Record) {
-	for id, token := range c.image.Kept.Tokens.All {
+	for id, token := range c.image.Auxiliary.Tokens.All {
 		if isExpired(token, now) {
 			records = append(records, removeToken(id))
 		}
@@ -150,7 +150,7 @@ func (c *Controller) RemoveExpiredTokens(now env.Timestamp) (records []protocol.
 
 // removeTokensOf returns the records that remove the tokens of the given owners.
 func (c *Controller) removeTokensOf(owners map[string]bool) (records []protocol.Record) {
-	for id, token := range c.image.Kept.Tokens.All {
+	for id, token := range c.image.Auxiliary.Tokens.All {
 		if owners[token.Owner] {
 			records = append(records, removeToken(id))
 		}

@@ -58,7 +58,7 @@ func (c *Controller) alterQuotas(request *protocol.AlterClientQuotasRequestEntry
 		return nil, err
 	}
 	// A name that Kafka has stored, such as 10.1, must remain removable.
-	name, isStored := entity[0].EntityName, c.image.Kept.Quota(entity, metadata.QuotaConnectionRate) != nil
+	name, isStored := entity[0].EntityName, c.image.Auxiliary.Quota(entity, metadata.QuotaConnectionRate) != nil
 	if entity[0].EntityType == metadata.QuotaIP && name.Valid && !isStored && !isHost(name.Value) {
 		return nil, apiErrorf(protocol.ErrInvalidRequest, "%.300q is not an IP address or a host name", name.Value)
 	}
@@ -68,7 +68,7 @@ func (c *Controller) alterQuotas(request *protocol.AlterClientQuotasRequestEntry
 			return nil, apiErrorf(protocol.ErrInvalidRequest, "duplicate quota key %q for one entity", o.Key)
 		}
 		seen[o.Key] = true
-		existing := c.image.Kept.Quota(entity, o.Key)
+		existing := c.image.Auxiliary.Quota(entity, o.Key)
 		record := &protocol.ClientQuotaRecord{Entity: entity, Key: strings.Clone(o.Key), Remove: o.Remove}
 		if o.Remove {
 			if existing != nil {

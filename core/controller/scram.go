@@ -72,7 +72,7 @@ func (c *Controller) AlterUserScramCredentials(m *protocol.AlterUserScramCredent
 // deletesUser reports whether a valid alteration leaves the user without credentials.
 func (c *Controller) deletesUser(name string, u *scramAlteration) bool {
 	for _, kind := range security.Scrams() {
-		if _, exists := c.image.Kept.Credential(kind, name); exists && !u.seen[int8(kind)] {
+		if _, exists := c.image.Auxiliary.Credential(kind, name); exists && !u.seen[int8(kind)] {
 			return false
 		}
 	}
@@ -97,7 +97,7 @@ func (c *Controller) checkCredentialDeletion(d *protocol.ScramCredentialDeletion
 	if err := checkUser(d.Name, d.Mechanism); err != nil {
 		return err
 	}
-	if _, ok := c.image.Kept.Credential(security.Scram(d.Mechanism), d.Name); !ok {
+	if _, ok := c.image.Auxiliary.Credential(security.Scram(d.Mechanism), d.Name); !ok {
 		return apiErrorf(protocol.ErrResourceNotFound, "user %q has no credential for %v", d.Name, security.Scram(d.Mechanism))
 	}
 	return nil

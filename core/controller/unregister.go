@@ -44,7 +44,7 @@ func (c *Controller) UnregisterController(
 	case level < unregisterControllerMetadataVersion:
 		err = apiErrorf(protocol.ErrUnsupportedVersion, "unregistering a controller requires metadata.version %d, but the cluster has %d",
 			unregisterControllerMetadataVersion, level)
-	case c.image.Kept.Controllers.At(m.ControllerId) == nil:
+	case c.image.Auxiliary.Controllers.At(m.ControllerId) == nil:
 		err = apiErrorf(protocol.ErrControllerIdNotRegistered, "controller %d is not registered", m.ControllerId)
 	default:
 		record := versioned(0, &protocol.UnregisterControllerRecord{ControllerId: m.ControllerId})

@@ -53,7 +53,7 @@ type Options[M Machine] struct {
 	MaxBatchBytes int                                // the largest batch that the log and its followers accept
 	New           func(host *Shard[M]) M             // creates the state machine for a new leader epoch
 	Name          string                             // what is coordinated, in the plural, for log lines
-	Log           func(partition int32, text string) // if not nil, receives the log lines in place of Env.Talk
+	Log           func(partition int32, text string) // if not nil, receives the log lines in place of Env.Log
 }
 
 // Coordinator holds one broker's shards of an internal topic.

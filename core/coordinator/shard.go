@@ -367,6 +367,6 @@ func (s *Shard[M]) Events() event.Sink {
 	}
 	return event.Handler(func(entry event.Entry) {
 		entry.Text = fmt.Sprintf("%s in %s-%d: %s", c.options.Name, c.options.Topic, id, entry.Text)
-		entry.Forward(c.env.Talk)
+		entry.Forward(c.env.Log)
 	})
 }

@@ -23,8 +23,8 @@ type Disk interface {
 	Open(path string, mode OpenMode) *task.Pending[File]
 	// List returns the sorted names in a directory. Errors: ErrNotExist.
 	List(folder string) *task.Pending[[]string]
-	// MakeFolder creates a directory and its parents. An existing directory is not an error.
-	MakeFolder(folder string) *task.Pending[task.Done]
+	// MkdirAll creates a directory and its parents. An existing directory is not an error.
+	MkdirAll(folder string) *task.Pending[task.Done]
 	// Rename renames a file or directory, replacing an existing file.
 	Rename(from, to string) *task.Pending[task.Done]
 	// Link gives a file a second name. A file system without hard links renames it instead.

@@ -26,7 +26,7 @@ type Env struct {
 	Random  Random
 	Secrets Secrets
 	Probe   Probe
-	Talk    Logger
+	Log     Logger
 	Limits  Limits // empty in production
 	// Elapsed returns the real time spent in the current step. It is for metrics only and must not
 	// influence any decision. Nil means that steps take no time, as in the simulator.

@@ -9,8 +9,8 @@ import "barnabas/core/task"
 // so resources such as a decompressor are kept per slot. A decompressor needs up to 8 MiB, which is
 // too much per connection, and core has no locks with which to pool them itself.
 type Workers interface {
-	// Places returns the number of slots.
-	Places() int
+	// Slots returns the number of slots.
+	Slots() int
 	// Enter blocks for a free slot and returns its index. The caller owns it until Leave. It must
 	// not be called on the loop.
 	Enter() int
@@ -23,8 +23,8 @@ type Workers interface {
 // InlineWorkers is a single-threaded Workers with one slot. Do runs its function before it returns.
 type InlineWorkers struct{ Loop *task.Loop }
 
-// Places returns 1.
-func (InlineWorkers) Places() int { return 1 }
+// Slots returns 1.
+func (InlineWorkers) Slots() int { return 1 }
 
 // Enter returns the only slot.
 func (InlineWorkers) Enter() int { return 0 }

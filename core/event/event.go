@@ -5,7 +5,7 @@
 //
 //	var ReplicaRepaired = declare(Info, "replica.repaired", "partition bytes", "A replica was repaired.")
 //
-//	event.ReplicaRepaired.Logf(e.Talk, "%s is whole again, after fetching %d bytes", name, n)
+//	event.ReplicaRepaired.Logf(e.Log, "%s is whole again, after fetching %d bytes", name, n)
 //
 // The package does not format or write lines; the host does.
 package event

@@ -17,14 +17,14 @@ import (
 const moduleRoot = "../../"
 
 // brokerDirs hold the code that writes the broker's log.
-var brokerDirs = []string{"core", "net", "disk", "cmd/barnabas/internal/start"}
+var brokerDirs = []string{"core", "net", "disk", "cmd/internal/start"}
 
 // writers are the files and directories that may write text without an event.
 var writers = []string{
 	"core/event/",
 	"core/env/envtest/", "net/brokertest/", // write to a test's log
-	"cmd/barnabas/internal/start/log.go",
-	"cmd/barnabas/internal/start/config.go", "cmd/barnabas/internal/start/config_show.go", // for other commands
+	"cmd/internal/start/log.go",
+	"cmd/internal/start/config.go", "cmd/internal/start/config_show.go", // for other commands
 }
 
 func TestDeclarationsAreWellFormed(t *testing.T) {

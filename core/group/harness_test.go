@@ -146,9 +146,9 @@ func (w *harness) decide(requestBytes int, f func()) {
 
 // The following methods implement env.Workers. Background work runs as late as possible.
 
-func (w *harness) Places() int { return 1 }
-func (w *harness) Enter() int  { return 0 }
-func (w *harness) Leave(int)   {}
+func (w *harness) Slots() int { return 1 }
+func (w *harness) Enter() int { return 0 }
+func (w *harness) Leave(int)  {}
 
 func (w *harness) Do(f func(int)) *task.Pending[task.Done] {
 	p := task.NewPending[task.Done](w.loop)

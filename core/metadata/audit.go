@@ -22,7 +22,7 @@ func (i *Image) Audit(a *assert.Audit) {
 			p.audit(a, t, id)
 		}
 	}
-	i.Kept.audit(a)
+	i.Auxiliary.audit(a)
 }
 
 func (p *Partition) audit(a *assert.Audit, t *Topic, id int32) {
@@ -41,7 +41,7 @@ func (p *Partition) audit(a *assert.Audit, t *Topic, id int32) {
 	}
 }
 
-func (k *Kept) audit(a *assert.Audit) {
+func (k *Auxiliary) audit(a *assert.Audit) {
 	if k.ACLs.Len()+k.Rules.Len() > 0 {
 		rules := make([]security.ACL, 0, k.ACLs.Len())
 		for _, m := range k.ACLs.All {

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/security"
 )
 
-// Kept holds the metadata other than brokers, topics, configs and features: ACLs, SCRAM
+// Auxiliary holds the metadata other than brokers, topics, configs and features: ACLs, SCRAM
 // credentials, quotas, delegation tokens and the ZooKeeper migration state.
 //
 // Some of it has no effect: invalid quotas, and, as in Kafka, ACLs without an authorizer and
@@ -18,7 +18,7 @@ import (
 // back to Kafka has the same records, and because rejecting it would make the directory of every
 // secured cluster unreadable. The broker logs it at every start, because an operator may rely on
 // it. Metadata newer than Kafka 4.4 is rejected before anything is modified.
-type Kept struct {
+type Auxiliary struct {
 	ACLs        ordered.Map[string, *protocol.AccessControlEntryRecord] // by ID
 	Credentials ordered.Map[string, *protocol.UserScramCredentialRecord]
 	Quotas      ordered.Map[string, *protocol.ClientQuotaRecord]     // the keys of one entity are adjacent
@@ -44,13 +44,13 @@ type Kept struct {
 }
 
 // TakeRulesChanged reports whether ACLs were added or removed since the last call.
-func (k *Kept) TakeRulesChanged() bool {
+func (k *Auxiliary) TakeRulesChanged() bool {
 	changed := k.rulesChanged
 	k.rulesChanged = false
 	return changed
 }
 
-func (k *Kept) setACL(m *protocol.AccessControlEntryRecord) {
+func (k *Auxiliary) setACL(m *protocol.AccessControlEntryRecord) {
 	k.removeACL(m.Id)
 	k.ACLs.Set(m.Id.String(), m)
 	k.Rules.Add(security.ACLOf(m))
@@ -59,7 +59,7 @@ func (k *Kept) setACL(m *protocol.AccessControlEntryRecord) {
 }
 
 // removeACL removes an ACL and reports whether it existed.
-func (k *Kept) removeACL(id protocol.UUID) bool {
+func (k *Auxiliary) removeACL(id protocol.UUID) bool {
 	m, ok := k.ACLs.Get(id.String())
 	if !ok {
 		return false
@@ -71,8 +71,8 @@ func (k *Kept) removeACL(id protocol.UUID) bool {
 	return true
 }
 
-// apply applies a record if it is of a type that Kept holds, and reports whether it is.
-func (k *Kept) apply(m protocol.Message) (known bool, err error) {
+// apply applies a record if it is of a type that Auxiliary holds, and reports whether it is.
+func (k *Auxiliary) apply(m protocol.Message) (known bool, err error) {
 	switch m := m.(type) {
 	case *protocol.AccessControlEntryRecord:
 		k.setACL(m)
@@ -109,11 +109,11 @@ func (k *Kept) apply(m protocol.Message) (known bool, err error) {
 func credentialKey(mechanism int8, user string) string { return fmt.Sprintf("%d:%s", mechanism, user) }
 
 // String describes the stored metadata that has no effect on a broker without an authorizer.
-func (k *Kept) String() string { return k.Idle(false, false) }
+func (k *Auxiliary) String() string { return k.Idle(false, false) }
 
 // Idle describes the stored metadata that has no effect in Barnabas, or returns "" if there is
 // none. ACLs have an effect if hasAuthorizer is set, and delegation tokens if hasTokenKey is.
-func (k *Kept) Idle(hasAuthorizer, hasTokenKey bool) string {
+func (k *Auxiliary) Idle(hasAuthorizer, hasTokenKey bool) string {
 	acls, tokens := k.ACLs.Len(), k.Tokens.Len()
 	if hasAuthorizer {
 		acls = 0

@@ -119,7 +119,7 @@ func (i *Image) Restore(batches [][]byte, end record.Offset) error {
 		next.markChanged(t.ID, wholeTopic)
 	}
 	next.End, next.TopicsEnd, next.brokersChanged = end, end, next.brokersChanged || i.brokersChanged || i.End > 0
-	next.Kept.inheritFrom(&i.Kept)
+	next.Auxiliary.inheritFrom(&i.Auxiliary)
 	*i = next
 	return nil
 }

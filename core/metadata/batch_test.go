@@ -91,7 +91,7 @@ func TestWhatIsNotServedIsKept(t *testing.T) {
 		t, acl, scram, quota(false, protocol.String("a")), quota(false, protocol.NullString{}), quota(false, protocol.String("default")),
 		token, &protocol.RegisterControllerRecord{ControllerId: 3}, &protocol.ZkMigrationStateRecord{},
 	)
-	if got, want := i.Kept.String(), "ACLs: 1, invalid quotas: 3, delegation tokens: 1"; got != want {
+	if got, want := i.Auxiliary.String(), "ACLs: 1, invalid quotas: 3, delegation tokens: 1"; got != want {
 		t.Errorf("unenforced metadata: got %q, want %q", got, want)
 	}
 	for _, m := range []protocol.Message{
@@ -102,7 +102,7 @@ func TestWhatIsNotServedIsKept(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got, want := i.Kept.String(), "invalid quotas: 1"; got != want {
+	if got, want := i.Auxiliary.String(), "invalid quotas: 1"; got != want {
 		t.Errorf("after the removals: got %q, want %q", got, want)
 	}
 	if err := i.Apply(protocol.Record{Message: &protocol.RemoveAccessControlEntryRecord{Id: acl.Id}}, 9); err == nil {

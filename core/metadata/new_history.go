@@ -110,7 +110,7 @@ func (i *Image) forgetAddresses() {
 	for _, b := range i.Brokers.All {
 		b.EndPoints = nil
 	}
-	i.Kept.Controllers = Kept{}.Controllers
+	i.Auxiliary.Controllers = Auxiliary{}.Controllers
 }
 
 // facts returns the facts of a new history, which include those of tiered storage.

@@ -22,7 +22,7 @@ const QuotaConnectionRate = "connection_creation_rate"
 
 // TakeConnectionQuotas returns all connection rates if one may have changed since the last call. A
 // key is an IP address, a host name, or "" for the default.
-func (k *Kept) TakeConnectionQuotas() (rates map[string]int, isChanged bool) {
+func (k *Auxiliary) TakeConnectionQuotas() (rates map[string]int, isChanged bool) {
 	if !k.ipQuotasChanged {
 		return nil, false
 	}
@@ -41,14 +41,14 @@ func isConnectionQuota(m *protocol.ClientQuotaRecord) bool {
 }
 
 // TakeQuotasChanged reports whether quotas have changed since the last call.
-func (k *Kept) TakeQuotasChanged() bool {
+func (k *Auxiliary) TakeQuotasChanged() bool {
 	changed := k.quotasChanged
 	k.quotasChanged = false
 	return changed
 }
 
 // setQuota applies a record that sets or removes one quota.
-func (k *Kept) setQuota(m *protocol.ClientQuotaRecord) {
+func (k *Auxiliary) setQuota(m *protocol.ClientQuotaRecord) {
 	k.quotasChanged = true
 	k.ipQuotasChanged = k.ipQuotasChanged || m.Key == QuotaConnectionRate
 	kind, isKnown := quota.KindOf(m.Key)
@@ -67,7 +67,7 @@ func (k *Kept) setQuota(m *protocol.ClientQuotaRecord) {
 }
 
 // Quota returns the record of a quota, or nil.
-func (k *Kept) Quota(entity []protocol.QuotaEntity, key string) *protocol.ClientQuotaRecord {
+func (k *Auxiliary) Quota(entity []protocol.QuotaEntity, key string) *protocol.ClientQuotaRecord {
 	return k.Quotas.At(QuotaName(entity) + key)
 }
 
@@ -109,10 +109,10 @@ func ClientEntity(entity []protocol.QuotaEntity) (of quota.Entity, isClient bool
 }
 
 // ClientQuotas returns the number of quotas that are enforced.
-func (k *Kept) ClientQuotas() int { return k.Quotas.Len() - k.unenforcedQuotas() }
+func (k *Auxiliary) ClientQuotas() int { return k.Quotas.Len() - k.unenforcedQuotas() }
 
 // unenforcedQuotas returns the number of stored quotas that have no effect.
-func (k *Kept) unenforcedQuotas() (n int) {
+func (k *Auxiliary) unenforcedQuotas() (n int) {
 	for _, m := range k.Quotas.All {
 		if _, isClient := ClientEntity(m.Entity); !isClient && !isConnectionQuota(m) {
 			n++

@@ -14,7 +14,7 @@ func TestSnapshotRemovesConnectionQuotas(t *testing.T) {
 	})
 	expect := func(want string) {
 		t.Helper()
-		if got := fmt.Sprint(i.Kept.TakeConnectionQuotas()); got != want {
+		if got := fmt.Sprint(i.Auxiliary.TakeConnectionQuotas()); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

@@ -11,13 +11,13 @@ import (
 
 // TakeUsersChanged reports whether SCRAM credentials or delegation tokens have changed since the
 // last call.
-func (k *Kept) TakeUsersChanged() bool {
+func (k *Auxiliary) TakeUsersChanged() bool {
 	changed := k.usersChanged
 	k.usersChanged = false
 	return changed
 }
 
-func (k *Kept) setCredential(m *protocol.UserScramCredentialRecord) {
+func (k *Auxiliary) setCredential(m *protocol.UserScramCredentialRecord) {
 	// The record's byte slices point into the log's buffers, which are reused.
 	salt, storedKey, serverKey := bytes.Clone(m.Salt), bytes.Clone(m.StoredKey), bytes.Clone(m.ServerKey)
 	if mutant.On(mutant.ServerKeyBorrowed) {
@@ -34,20 +34,20 @@ func (k *Kept) setCredential(m *protocol.UserScramCredentialRecord) {
 	k.usersChanged = true
 }
 
-func (k *Kept) newUserGeneration(key string) {
+func (k *Auxiliary) newUserGeneration(key string) {
 	k.lastUserGeneration++
 	k.userGenerations.Set(key, k.lastUserGeneration)
 }
 
 // Life returns a user's generation, or 0 if there is no such user. It survives password changes,
 // but differs for a user that is deleted and created again.
-func (k *Kept) Life(kind security.Scram, user string) int64 {
+func (k *Auxiliary) Life(kind security.Scram, user string) int64 {
 	return k.userGenerations.At(credentialKey(int8(kind), user))
 }
 
 // inheritFrom carries user generations over from the image before a snapshot. A user whose password
 // differs gets a new generation, because it may have been deleted and created again in between.
-func (k *Kept) inheritFrom(before *Kept) {
+func (k *Auxiliary) inheritFrom(before *Auxiliary) {
 	k.userGenerations, k.lastUserGeneration = ordered.Map[string, int64]{}, before.lastUserGeneration
 	for key, m := range k.Credentials.All {
 		if old, had := before.Credentials.Get(key); had && bytes.Equal(old.StoredKey, m.StoredKey) && bytes.Equal(old.Salt, m.Salt) {
@@ -60,14 +60,14 @@ func (k *Kept) inheritFrom(before *Kept) {
 	k.RulesVersion += before.RulesVersion + 1
 }
 
-func (k *Kept) removeCredential(mechanism int8, user string) {
+func (k *Auxiliary) removeCredential(mechanism int8, user string) {
 	k.Credentials.Delete(credentialKey(mechanism, user))
 	k.userGenerations.Delete(credentialKey(mechanism, user))
 	k.usersChanged = true
 }
 
 // Credential returns a user's credential for a SCRAM mechanism, if there is one.
-func (k *Kept) Credential(kind security.Scram, user string) (security.Credential, bool) {
+func (k *Auxiliary) Credential(kind security.Scram, user string) (security.Credential, bool) {
 	m, ok := k.Credentials.Get(credentialKey(int8(kind), user))
 	if !ok {
 		return security.Credential{}, false

@@ -16,7 +16,7 @@ func TestRecreatedUserIsAnotherUser(t *testing.T) {
 	}
 	remove := &protocol.RemoveUserScramCredentialRecord{Name: "alice", Mechanism: 1}
 	i := &Image{}
-	life := func() int64 { return i.Kept.Life(security.ScramSHA256, "alice") }
+	life := func() int64 { return i.Auxiliary.Life(security.ScramSHA256, "alice") }
 	apply := func(messages ...protocol.Message) {
 		t.Helper()
 		if err := i.ApplyBatch(batchOf(t, i.End, messages...)); err != nil {

@@ -27,7 +27,7 @@ func (i *Image) Records() (records []protocol.Record) {
 	for _, b := range i.Brokers.All {
 		add(b.record())
 	}
-	for _, m := range i.Kept.Controllers.All {
+	for _, m := range i.Auxiliary.Controllers.All {
 		add(0, m)
 	}
 	for _, t := range i.Topics.All {
@@ -45,7 +45,7 @@ func (i *Image) Records() (records []protocol.Record) {
 	if i.NextProducerID != 0 {
 		add(0, &protocol.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: i.NextProducerID})
 	}
-	i.Kept.records(add)
+	i.Auxiliary.records(add)
 	return records
 }
 
@@ -98,7 +98,7 @@ func (p *Partition) record() (version int16, m *protocol.PartitionRecord) {
 	return version, m
 }
 
-func (k *Kept) records(add func(int16, protocol.Message)) {
+func (k *Auxiliary) records(add func(int16, protocol.Message)) {
 	for _, m := range k.Quotas.All {
 		add(0, m)
 	}

@@ -25,7 +25,7 @@ func (x *tokenIndex) remove(id string) {
 }
 
 // TokenByHMAC returns the delegation token that has the HMAC under the key, or nil.
-func (k *Kept) TokenByHMAC(key string, hmac []byte) *protocol.DelegationTokenRecord {
+func (k *Auxiliary) TokenByHMAC(key string, hmac []byte) *protocol.DelegationTokenRecord {
 	if k.tokenIndex.ids == nil || k.tokenIndex.key != key {
 		k.tokenIndex = tokenIndex{key: key, ids: make(map[string]string)}
 		for id := range k.Tokens.All {

@@ -70,7 +70,7 @@ func invariantMutants() []Entry {
 		{
 			ID: CleanShutdownMissed, Name: "clean-shutdown-missed", Claim: "C2", Invariant: "CleanStop",
 			Origin:  "recovery treats a clean shutdown as a crash",
-			Package: "core/storage/journal", Profile: "single",
+			Package: "core/storage/internal/journal", Profile: "single",
 		},
 		{
 			ID: StartErrorVague, Name: "start-error-vague", Claim: "C2", Invariant: "RefusalNamesPlace",

@@ -56,11 +56,11 @@ func All() []Entry {
 	return slices.Concat([]Entry{
 		{
 			ID: AckBeforeSync, Name: "ack-before-sync", Origin: "a write is acknowledged before it is synced, as by brokers that rely on a write-back cache",
-			Claim: "C1", Invariant: "RecoveredCoversPromised", Package: "core/storage/journal", Loss: true,
+			Claim: "C1", Invariant: "RecoveredCoversPromised", Package: "core/storage/internal/journal", Loss: true,
 		},
 		{
 			ID: TornCommitAccepted, Name: "torn-commit-accepted", Origin: "recovery trusts a commit's header and skips the payload checksum",
-			Claim: "C2", Invariant: "LogStructure", Package: "core/storage/journal",
+			Claim: "C2", Invariant: "LogStructure", Package: "core/storage/internal/journal",
 		},
 		{
 			ID: LostLongPollWakeup, Name: "lost-long-poll-wakeup", Origin: "a fetch that parks just as the high watermark advances is never woken",

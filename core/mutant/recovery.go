@@ -23,7 +23,7 @@ func recoveryMutants() []Entry {
 		{
 			ID: CheckpointTooLargeToRead, Name: "checkpoint-too-large-to-read",
 			Origin: "a checkpoint's size is limited on read but not on write, so the broker cannot restart",
-			Claim:  "C2", Invariant: "Liveness", Package: "core/storage/journal",
+			Claim:  "C2", Invariant: "Liveness", Package: "core/storage/internal/journal",
 		},
 		{
 			ID: IncrementInOneFile, Name: "increment-in-one-file",

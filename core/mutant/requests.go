@@ -15,7 +15,7 @@ const (
 
 func requestMutants() []Entry {
 	return []Entry{
-		{ID: CopyOfTableIgnored, Name: "copy-of-table-ignored", Origin: "startup fails on a corrupt commit table, although the next commit has a copy of it", Claim: "C2", Invariant: "RefusedRecoverable", Package: "core/storage/journal", Profile: "repairable-corruption"},
+		{ID: CopyOfTableIgnored, Name: "copy-of-table-ignored", Origin: "startup fails on a corrupt commit table, although the next commit has a copy of it", Claim: "C2", Invariant: "RefusedRecoverable", Package: "core/storage/internal/journal", Profile: "repairable-corruption"},
 		{ID: JudgedAsSent, Name: "judged-as-sent", Origin: "a batch that the broker recompressed or timestamped is validated as if the producer had sent it that way (found by this simulator)", Claim: "C15", Invariant: "WrongAnswer", Package: "core/api", Profile: "topic-configs"},
 		{ID: RulesOfOpenLogsStay, Name: "rules-of-open-logs-stay", Origin: "topic config changes do not apply to open logs until a restart", Claim: "C15", Invariant: "WrongAnswer", Package: "core/replica", Profile: "topic-configs"},
 		{ID: ValidatedAndDone, Name: "validated-and-done", Origin: "a validate-only request alters the configs", Claim: "C15", Invariant: "WrongAnswer", Package: "core/controller", Profile: "topic-configs"},

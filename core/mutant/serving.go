@@ -23,6 +23,6 @@ func servingMutants() []Entry {
 		{ID: GreatestIsLast, Name: "greatest-is-last", Origin: "the max timestamp lookup searches only the last segment", Claim: "C5", Invariant: "OffsetOfTimestamp", Package: "core/storage"},
 		{ID: DeletionShortOfEnd, Name: "deletion-short-of-end", Origin: "DeleteRecords rejects an offset equal to the high watermark", Claim: "C10", Invariant: "UnexpectedError", Package: "core/replica"},
 		{ID: DeletedRecordFound, Name: "deleted-record-found", Origin: "a timestamp lookup returns the record just below a log start offset that is inside a batch", Claim: "C5", Invariant: "OffsetOfTimestamp", Package: "core/api"},
-		{ID: OneCheckpointTooFew, Name: "one-checkpoint-too-few", Origin: "startup fails when one of the two checkpoints is unreadable, although the other is sufficient", Claim: "C2", Invariant: "RefusedRecoverable", Package: "core/storage/journal", Profile: "single"},
+		{ID: OneCheckpointTooFew, Name: "one-checkpoint-too-few", Origin: "startup fails when one of the two checkpoints is unreadable, although the other is sufficient", Claim: "C2", Invariant: "RefusedRecoverable", Package: "core/storage/internal/journal", Profile: "single"},
 	}
 }

@@ -12,7 +12,7 @@ func speedMutants() []Entry {
 		{
 			ID: EvictedTailServed, Name: "evicted-tail-served",
 			Origin: "reads still find a chunk whose memory the arena has returned (rule A1)",
-			Claim:  "C5", Invariant: "CorruptBatch", Package: "core/storage/journal",
+			Claim:  "C5", Invariant: "CorruptBatch", Package: "core/storage/internal/journal",
 		},
 		{
 			ID: HotGroupAcknowledged, Name: "hot-group-acknowledged",

@@ -86,7 +86,7 @@ func (q *Quorum) resumeApply(err error) {
 	q.applying = false
 	if err != nil && !q.isApplyBlocked() {
 		q.Fail(err)
-		q.env.Talk.Fail(err)
+		q.env.Log.Fail(err)
 		return
 	}
 	q.applyCommitted()

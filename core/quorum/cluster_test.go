@@ -119,7 +119,7 @@ func (v *voter) Fail(reason error) { v.logLines = append(v.logLines, reason.Erro
 func (v *voter) start() {
 	v.quorum, v.joined, v.leads, v.committed = nil, false, false, nil
 	e := v.machine.Start()
-	e.Talk, e.Limits = v, v.limits
+	e.Log, e.Limits = v, v.limits
 	o := quorum.Options{Self: v.id, FetchTimeout: 2 * time.Second, ElectionTimeout: time.Second, FrameBytesMax: 1 << 20, SnapshotBytes: v.cluster.snapshotBytes}
 	o.Address, o.Listener = cmp.Or(v.publishedAddress, fmt.Sprintf("n%d:%d", v.id-1, v.port)), "CONTROLLER"
 	for _, id := range v.configuredVoters {

@@ -196,7 +196,7 @@ func (q *Quorum) failOnOtherHistory(evidence error) error {
 	err := fmt.Errorf("%w: a majority of the voters have lost their logs or were restored from a backup; %s",
 		evidence, recoveryAdvice)
 	q.Fail(err)
-	q.env.Talk.Fail(err)
+	q.env.Log.Fail(err)
 	return err
 }
 
@@ -220,7 +220,7 @@ func (q *Quorum) appendFetched(batches []byte) error {
 		facts.Err = q.applyVoterRecords(batches)
 	}
 	if facts.Err != nil {
-		event.QuorumBatchesRejected.Logf(q.env.Talk, "rejecting fetched batches of %s: %v", LogName, facts.Err)
+		event.QuorumBatchesRejected.Logf(q.env.Log, "rejecting fetched batches of %s: %v", LogName, facts.Err)
 	}
 	return facts.Err
 }

@@ -29,7 +29,7 @@ type Takeover struct {
 // name several voters. ACLs that would no longer be enforced need explicit consent on the first
 // takeover. Nothing is modified.
 func ReadTakeover(t *task.Task, d *storage.Directory, o Options, ignoreACLs bool) (*Takeover, error) {
-	q := &Quorum{env: env.Env{Talk: silentLogger{}}, options: o, log: d.Find(protocol.MetadataTopicID(), 0), directory: d}
+	q := &Quorum{env: env.Env{Log: silentLogger{}}, options: o, log: d.Find(protocol.MetadataTopicID(), 0), directory: d}
 	x := &takeoverChecker{quorum: q}
 	q.machine = x
 	err := x.read(t)
@@ -42,7 +42,7 @@ func ReadTakeover(t *task.Task, d *storage.Directory, o Options, ignoreACLs bool
 		problems = append(problems, x.checkRebuild()...)
 	} else if err == nil {
 		problems = slices.Concat(problems, x.checkVoters(), x.checkBrokers(), x.checkTieredTopics())
-		if n := x.image.Kept.ACLs.Len(); n > 0 && !x.isEmptyLog && !ignoreACLs && !d.ReturnedFromKafka() {
+		if n := x.image.Auxiliary.ACLs.Len(); n > 0 && !x.isEmptyLog && !ignoreACLs && !d.ReturnedFromKafka() {
 			problems = append(problems, fmt.Sprintf("the cluster has ACLs (%d), but authorizer.class.name is not set, so any "+
 				"client could read, write and delete everything. Start with the Apache Kafka broker's config or, to take "+
 				"over without enforcing the ACLs, start once with --set takeover.ignore.acls=true", n))

@@ -247,7 +247,7 @@ func (q *Quorum) isLogBehindSnapshot(s storage.MetadataSnapshot) bool {
 func (q *Quorum) Join(t *task.Task) error {
 	for pause := noLeaderFirstWarning; q.failed == nil && !q.isActiveLeader && !q.caughtUp; {
 		if !q.joined.Wait(t, q.env.Loop.Now().Add(pause)) && !q.stopped {
-			event.QuorumNoLeader.Logf(q.env.Talk, "%s", q.DescribeNoLeader())
+			event.QuorumNoLeader.Logf(q.env.Log, "%s", q.DescribeNoLeader())
 			pause = noLeaderWarningInterval
 		}
 	}
@@ -324,7 +324,7 @@ func (q *Quorum) processNodeOutput() {
 	}
 	if role := q.node.Role(); role != q.loggedRole {
 		q.loggedRole = role
-		event.QuorumRoleChanged.Logf(q.env.Talk, "this node is now %v in epoch %d of the metadata quorum, whose leader is %d",
+		event.QuorumRoleChanged.Logf(q.env.Log, "this node is now %v in epoch %d of the metadata quorum, whose leader is %d",
 			role, epoch, leader)
 	}
 	isLeader := q.node.Role() == raft.Leader

@@ -90,7 +90,7 @@ func (r *singleVoter) start() {
 	r.appended, r.committed, r.quorum, r.openErr, r.restored = nil, nil, nil, nil, quorum.Snapshot{}
 	e := r.machine.Start()
 	if r.logger != nil {
-		e.Talk = r.logger
+		e.Log = r.logger
 	}
 	e.Loop.Go("start", func(t *task.Task) {
 		d, err := storage.Open(t, e, storage.Options{

@@ -111,7 +111,7 @@ func (q *Quorum) repairRanges(t *task.Task) error {
 	}
 	err := q.log.Repair(t, donors)
 	if err == nil {
-		event.QuorumRepaired.Logf(q.env.Talk, "REPAIRED: %s has no corrupt offsets left", LogName)
+		event.QuorumRepaired.Logf(q.env.Log, "REPAIRED: %s has no corrupt offsets left", LogName)
 	}
 	return err
 }
@@ -153,7 +153,7 @@ func (q *Quorum) bypassCorruption(reason error) {
 		err := fmt.Errorf("offset %d of %s is corrupt, and %w; restart this node, so that it fetches a snapshot",
 			q.applied, LogName, reason)
 		q.Fail(err)
-		q.env.Talk.Fail(err)
+		q.env.Log.Fail(err)
 	case !q.IsSoleVoter(): // a leader could neither apply nor replicate the range
 		q.node.Resign()
 	}

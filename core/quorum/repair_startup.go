@@ -74,7 +74,7 @@ func (q *Quorum) awaitRepair(t *task.Task, unreadable *unreadableError) error {
 			return hopeless
 		case q.env.Loop.Now() >= logAt:
 			logAt = q.env.Loop.Now().Add(noLeaderWarningInterval)
-			event.QuorumAwaitingRepair.Logf(q.env.Talk,
+			event.QuorumAwaitingRepair.Logf(q.env.Log,
 				"waiting for the voters to repair the metadata: %v: %v; if none of them can, %s",
 				unreadable, err, recoveryAdvice)
 		}
@@ -193,7 +193,7 @@ func (q *Quorum) storeRepairSnapshot(t *task.Task, client *wire.Peer, f raft.Fet
 	if !q.isLogBehindSnapshot(name) { // otherwise load resets the log
 		q.log.AdvanceStart(name.End)
 	}
-	event.QuorumRepairedBySnapshot.Logf(q.env.Talk,
+	event.QuorumRepairedBySnapshot.Logf(q.env.Log,
 		"REPAIRED: a voter's snapshot replaces %s below offset %d", LogName, name.End)
 	return nil
 }

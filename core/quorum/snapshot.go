@@ -93,7 +93,7 @@ func (q *Quorum) restoreSnapshot(t *task.Task) (record.Offset, error) {
 		}
 		if err != nil {
 			corruption = fmt.Errorf("%s/%s: %w", LogName, name, err)
-			event.QuorumSnapshotCorrupt.Logf(q.env.Talk, "%v; recovering from older files", corruption)
+			event.QuorumSnapshotCorrupt.Logf(q.env.Log, "%v; recovering from older files", corruption)
 			continue
 		}
 		if err := q.loadSnapshot(s); err != nil {

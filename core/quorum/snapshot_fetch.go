@@ -24,7 +24,7 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 	if name.End < max(q.node.Committed(), q.log.HighWatermarkFloor()) {
 		return q.failOnLostCommits(leader, name.End)
 	}
-	event.QuorumSnapshotFetching.Logf(q.env.Talk,
+	event.QuorumSnapshotFetching.Logf(q.env.Log,
 		"fetching a metadata snapshot up to offset %d from node %d", name.End, leader)
 	p, err := q.downloadSnapshot(t, f, q.peerOf(leader).fetchClient, name)
 	if err != nil {
@@ -32,7 +32,7 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 	}
 	s, err := parseSnapshot(name, p)
 	if err != nil {
-		event.QuorumSnapshotRejected.Logf(q.env.Talk, "rejecting %s from node %d: %v", name, leader, err)
+		event.QuorumSnapshotRejected.Logf(q.env.Log, "rejecting %s from node %d: %v", name, leader, err)
 		return err
 	}
 	if err := q.verifySnapshot(t, leader, s); err != nil {

@@ -99,7 +99,7 @@ func (q *Quorum) snapshotToSend(t *task.Task, name storage.MetadataSnapshot) ([]
 				s.discardedAtStart = name
 			}
 			s.bytesSinceLast = max(s.bytesSinceLast, q.options.SnapshotBytes) // makes a new snapshot due
-			event.QuorumSnapshotUnreadable.Logf(q.env.Talk,
+			event.QuorumSnapshotUnreadable.Logf(q.env.Log,
 				"%s/%s cannot be served to other nodes and will be rewritten: %v", LogName, name, err)
 			q.snapshotIfDue()
 		}

@@ -76,7 +76,7 @@ func TestAReplayBeginsWithTheNewestSnapshot(t *testing.T) {
 			if c.start > 0 {
 				l.Reset(c.start)
 			}
-			if _, err := disk.MakeFolder("data/" + quorum.LogName).Wait(t); err != nil {
+			if _, err := disk.MkdirAll("data/" + quorum.LogName).Wait(t); err != nil {
 				r.t.Fatal(err)
 			}
 			for name, p := range c.files {

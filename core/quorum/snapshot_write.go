@@ -68,7 +68,7 @@ func (q *Quorum) snapshotIfDue() {
 		}
 		if s.lastFailure != err.Error() {
 			s.lastFailure = err.Error()
-			event.QuorumSnapshotNotWritten.Logf(q.env.Talk,
+			event.QuorumSnapshotNotWritten.Logf(q.env.Log,
 				"cannot write a metadata snapshot; keeping the log and retrying later: %s", s.lastFailure)
 		}
 	})

@@ -197,7 +197,7 @@ func (q *Quorum) appendVoters(voters []protocol.VotersRecordVoter, awaitCommit b
 		done(changeResult{errorCode(err), err.Error()})
 		return
 	}
-	event.QuorumVotersChanged.Logf(q.env.Talk,
+	event.QuorumVotersChanged.Logf(q.env.Log,
 		"metadata quorum voters change from %d to %d", before, q.voterHistory.current().voterIDs())
 	if !awaitCommit {
 		done(changeResult{})

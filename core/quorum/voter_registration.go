@@ -51,7 +51,7 @@ func (q *Quorum) failIfReplacementLeads() {
 func (q *Quorum) failAsReplaced() {
 	err := fmt.Errorf("another node with node.id=%d has replaced this one as a voter", q.options.Self)
 	q.Fail(err)
-	q.env.Talk.Fail(err)
+	q.env.Log.Fail(err)
 }
 
 // noteCommittedVoters records this node's place in a committed voter set.
@@ -123,7 +123,7 @@ func (q *Quorum) maintainRegistration(leader int32) {
 func (q *Quorum) warnNotVoter(reason string) {
 	if now := q.env.Loop.Now(); now >= q.registration.nextWarning {
 		q.registration.nextWarning = now.Add(notVoterWarningInterval)
-		event.QuorumJoinDelayed.Logf(q.env.Talk, "this node cannot become a voter yet: %s", reason)
+		event.QuorumJoinDelayed.Logf(q.env.Log, "this node cannot become a voter yet: %s", reason)
 	}
 }
 

@@ -40,14 +40,14 @@ func (q *Quorum) initVoters() error {
 	votes := slices.ContainsFunc(e.voters(), func(v raft.Voter) bool { return v.Is(q.options.Self, q.directory.Identity.Directory) })
 	switch {
 	case votes && len(ids) == 1 && (len(named) > 1 || len(named) == 1 && named[0] != q.options.Self):
-		event.QuorumSoleVoter.Logf(q.env.Talk,
+		event.QuorumSoleVoter.Logf(q.env.Log,
 			"this data directory belongs to a cluster whose only voter is node %d, and stays in that cluster: "+
 				"the voter set is stored in the metadata log, and controller.quorum.voters only provides addresses", q.options.Self)
 	case votes && len(named) > 0 && !slices.Equal(ids, named):
-		event.QuorumVotersDiffer.Logf(q.env.Talk, "the voters of this cluster are nodes %d: "+
+		event.QuorumVotersDiffer.Logf(q.env.Log, "the voters of this cluster are nodes %d: "+
 			"the voter set is stored in the metadata log, and controller.quorum.voters only provides addresses", ids)
 	case slices.Contains(ids, q.options.Self) && !votes:
-		event.QuorumDirectoryDiffers.Logf(q.env.Talk,
+		event.QuorumDirectoryDiffers.Logf(q.env.Log,
 			"node %d is a voter with a different data directory: with this one it is an observer until it is added as a voter again", q.options.Self)
 	}
 	isPlaced := len(q.options.Bootstrap) > 0 || e.record != nil || slices.ContainsFunc(named, func(id int32) bool { return id != q.options.Self })

@@ -76,7 +76,7 @@ func (n *changeLog) addBootstrapped(p *Partition) {
 // logRoleChange queues a log entry for the partition's new role.
 func (p *Partition) logRoleChange() {
 	p.manager.changeLog.add(p).roleChanged = true
-	if talk := p.manager.env.Talk; event.ReplicaRoleChanged.Enabled(talk) {
+	if talk := p.manager.env.Log; event.ReplicaRoleChanged.Enabled(talk) {
 		event.ReplicaRoleChanged.Logf(talk, "%s has leader %d in epoch %d; the log ends at offset %d, and the high watermark is %d",
 			p.Log.Name, p.leader, p.epoch, p.Log.End(), p.highWatermark)
 	}
@@ -116,7 +116,7 @@ func (n *changeLog) flush() {
 		}
 	}
 	n.changed = n.changed[:0]
-	talk := n.manager.env.Talk
+	talk := n.manager.env.Log
 	event.ReplicaLeading.Logf(leads.sink(talk), "partitions now led by this broker")
 	event.ReplicaFollowing.Logf(follows.sink(talk), "partitions now followed by this broker")
 	event.ReplicaLeaderless.Logf(leaderless.sink(talk), "partitions without a leader")

@@ -199,7 +199,7 @@ func (m *Manager) checkRetention(t *task.Task) {
 	}
 	if c.disagrees = count > 0; c.disagrees && m.env.Loop.Now() >= c.logAt {
 		c.logAt = m.after(disagreementLogInterval)
-		event.ReplicaCleanupDisagreement.Logf(m.env.Talk,
+		event.ReplicaCleanupDisagreement.Logf(m.env.Log,
 			"warning: replicas do not agree on retention or compaction, and keep what any "+
 				"of them would keep (partitions: %d); %s", count, example)
 	}

@@ -135,7 +135,7 @@ func (p *Partition) setAsideDifference(c *comparison) {
 	}
 	if !c.isLogged {
 		c.isLogged = true
-		event.ReplicaOtherHistory.Logf(p.manager.env.Talk,
+		event.ReplicaOtherHistory.Logf(p.manager.env.Log,
 			"OTHER HISTORY: offsets %d to %d of %s %s those of the leader, broker %d, although the leader epochs match; "+
 				"the metadata was restored or rebuilt, and these records are set aside; see barnabas quarantine list",
 			from, c.end-1, p.Log.Name, finding, p.leader)
@@ -203,7 +203,7 @@ func (w *comparer) compare(t *task.Task) {
 		s.comparison, s.transactionSearch = nil, nil
 		s.failedComparisons++
 		if s.failedComparisons == 2 { // the leader has responded to a fetch in between
-			event.ReplicaAppendError.Logf(m.env.Talk, "replica of %s: %v", p.Log.Name,
+			event.ReplicaAppendError.Logf(m.env.Log, "replica of %s: %v", p.Log.Name,
 				fmt.Errorf("its comparison with the leader's log has failed, and will be retried: %w", err))
 		}
 		resumeAt = m.after(m.options.FetchBackoff)

@@ -97,7 +97,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 	}
 	if len(row.Records.Bytes) > 0 {
 		if facts := record.Inspect(row.Records.Bytes); facts.Err != nil {
-			event.ReplicaBatchesRejected.Logf(p.manager.env.Talk,
+			event.ReplicaBatchesRejected.Logf(p.manager.env.Log,
 				"rejecting fetched batches of %s: %v", p.Log.Name, facts.Err)
 			return true // rule S8
 		}
@@ -114,7 +114,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 		p.fetchState.journalBusy = errors.Is(err, storage.ErrBusy)
 		if err != nil {
 			if !lacked && !p.fetchState.journalBusy { // a full disk is logged only once
-				event.ReplicaAppendError.Logf(p.manager.env.Talk, "replica of %s: %v", p.Log.Name, err)
+				event.ReplicaAppendError.Logf(p.manager.env.Log, "replica of %s: %v", p.Log.Name, err)
 			}
 			followsStart := p.diskFull // a new log start offset may be what frees the space
 			if mutant.On(mutant.FullFollowerIgnoresTrim) {

@@ -38,7 +38,7 @@ func (p *Partition) clearForBootstrap() {
 		p.afterCopy(copying, p.clearForBootstrap)
 		return
 	}
-	event.ReplicaCorrupt.Logf(m.env.Talk,
+	event.ReplicaCorrupt.Logf(m.env.Log,
 		"replica of %s is corrupt and will be replicated again from its leader", p.Log.Name)
 	p.highWatermark = p.Log.Start()
 }

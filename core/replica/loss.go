@@ -31,7 +31,7 @@ func (p *Partition) AcceptLoss(loss storage.Loss) bool {
 	case loss.End != leaderrecovery.UnknownEnd:
 		return p.manager.directory.AcceptLoss(p.Log, loss)
 	}
-	event.TierRecoveryWaived.Logf(p.manager.env.Talk,
+	event.TierRecoveryWaived.Logf(p.manager.env.Log,
 		"%s continues at offset %d: an operator has given up any later records in the object store", p.Log.Name, loss.Base)
 	p.finishRecovery()
 	return true

@@ -138,7 +138,7 @@ func (p *Partition) followPurges(row *protocol.FetchPartitionData) (mayAppend bo
 		coverage.Hit(p.manager.env.Probe, coverage.LogCopiedAgain)
 	case !c.needsCompleteLog:
 		c.needsCompleteLog = true
-		event.ReplicaMissedPurge.Logf(p.manager.env.Talk,
+		event.ReplicaMissedPurge.Logf(p.manager.env.Log,
 			"%s ends at offset %d, and broker %d has removed tombstones or transaction markers below offset %d; "+
 				"the replica will be copied again once that broker has verified its log", p.Log.Name, p.Log.End(), p.leader, end)
 	}

@@ -61,7 +61,7 @@ func (m *Manager) runReassigned(t *task.Task) {
 		}
 		if backoff == maxRepairBackoff && !isDelayLogged {
 			isDelayLogged = true
-			event.ReplicaRemovalDelayed.Logf(m.env.Talk,
+			event.ReplicaRemovalDelayed.Logf(m.env.Log,
 				"%d reassigned partitions stay on this broker until their replicas are available to confirm the records: %v",
 				m.reassigned.all.Len(), err)
 		}
@@ -125,7 +125,7 @@ func (r *reassignedLog) release(t *task.Task, peers *confirmers) error {
 	case r.confirmedEnd < committed && !slices.Equal(p.Replicas, asked):
 		return errors.New("the partition has been reassigned again")
 	case r.confirmedEnd < committed:
-		event.ReplicaLastCopy.Logf(m.env.Talk,
+		event.ReplicaLastCopy.Logf(m.env.Log,
 			"LAST COPY: %s was reassigned to brokers %d, but none of them has its committed offset %d; see barnabas quarantine list",
 			l.Name, p.Replicas, r.confirmedEnd)
 		m.directory.MarkStray(l)

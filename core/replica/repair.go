@@ -194,7 +194,7 @@ func (r *replicaRepair) attempt(t *task.Task) error {
 
 // report records the result of an attempt, and logs it if it is news.
 func (r *replicaRepair) report(err error) {
-	p, talk := r.partition, r.partition.manager.env.Talk
+	p, talk := r.partition, r.partition.manager.env.Log
 	r.lastError = err
 	switch {
 	case !p.isWritable():

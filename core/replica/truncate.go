@@ -13,7 +13,7 @@ import (
 func (p *Partition) truncate(end record.Offset) {
 	assert.Equal(p.role, roleFollower, p.Log.Name, "only a follower truncates")
 	p.fetchState.leaderHighWatermark = 0 // the old value belonged to the log before it diverged
-	event.ReplicaTruncating.Logf(p.manager.env.Talk, "truncating %s from offset %d to %d", p.Log.Name, p.Log.End(), end)
+	event.ReplicaTruncating.Logf(p.manager.env.Log, "truncating %s from offset %d to %d", p.Log.Name, p.Log.End(), end)
 	committed := max(p.highWatermark, p.Log.KnownHighWatermark())
 	if p.predatesRebuild() { // the lost history may have committed more than this replica has stored
 		storage.MatcherOf(p.Log).MarkOtherHistory()
@@ -51,7 +51,7 @@ func (p *Partition) afterCopy(copying *task.Pending[task.Done], retry func()) {
 // reportDataLoss logs and counts a truncation of committed records (rule S13).
 func (p *Partition) reportDataLoss(end, committed record.Offset) {
 	p.manager.dataLosses++
-	event.ReplicaDataLoss.Logf(p.manager.env.Talk,
+	event.ReplicaDataLoss.Logf(p.manager.env.Log,
 		"DATA LOSS: truncating %s to offset %d, below its high watermark %d: the leader, broker %d in epoch %d, lacks these committed records; see barnabas quarantine list",
 		p.Log.Name, end, committed, p.leader, p.epoch)
 }

@@ -39,7 +39,7 @@ func newFixture(t *testing.T) *fixture {
 
 func (f *fixture) start() {
 	f.env = f.machine.Start()
-	f.env.Store, f.env.Talk = f.store.Client(f.machine.Node, 1), f
+	f.env.Store, f.env.Log = f.store.Client(f.machine.Node, 1), f
 }
 
 func (f *fixture) Say(line string)   { f.logs = append(f.logs, line) }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"barnabas/core/assert"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // auditBookkeeping checks the queues, locks and caches. An error in them loses no record, but stalls

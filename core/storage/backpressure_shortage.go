@@ -7,7 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/ioclass"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
 
@@ -81,7 +81,7 @@ func (d *Directory) beginShortage(want, err error) {
 	if d.IsFull() {
 		d.backpressure.notifyFull()
 	}
-	event.StorageShortage.With(d.options.Dir).Logf(d.env.Talk,
+	event.StorageShortage.With(d.options.Dir).Logf(d.env.Log,
 		"%s; records are accepted until the journal is full: %v", journal.Advice(want), err)
 }
 
@@ -92,9 +92,9 @@ func (d *Directory) endShortage() {
 	case d.backpressure.shortage == nil || d.trash.renameHitShortage || d.trash.deletionHitShortage:
 		return
 	case errors.Is(d.backpressure.shortage, env.ErrTooManyFiles):
-		event.StorageDescriptorsAvailable.With(d.options.Dir).Logf(d.env.Talk, "file descriptors are available again")
+		event.StorageDescriptorsAvailable.With(d.options.Dir).Logf(d.env.Log, "file descriptors are available again")
 	default:
-		event.StorageSpaceAvailable.With(d.options.Dir).Logf(d.env.Talk, "disk space is available again")
+		event.StorageSpaceAvailable.With(d.options.Dir).Logf(d.env.Log, "disk space is available again")
 	}
 	d.backpressure.shortage = nil
 }

@@ -54,7 +54,7 @@ func TestDescriptorShortageIsLoggedOnce(t *testing.T) {
 	defer r.kernel.End()
 	d := r.mustOpen()
 	var lines []string
-	d.env.Talk = sliceLogger{&lines}
+	d.env.Log = sliceLogger{&lines}
 	r.machine.ExhaustDescriptors(r.kernel.Now().Add(5 * time.Second))
 	r.step(func() {
 		mustAppendAsLeader(d.Create(topic, 0, "orders-0"), newBatch(0, 1, 0, "v"), 0)
@@ -95,7 +95,7 @@ func TestFullDiskSeenOnlyByRemovalsIsLoggedOnce(t *testing.T) {
 	defer r.kernel.End()
 	d := r.mustOpen()
 	var lines []string
-	d.env.Talk = sliceLogger{&lines}
+	d.env.Log = sliceLogger{&lines}
 	r.step(func() {
 		_ = appendBytes(d.Create(topic, 0, "orders-0"), 1)
 		_ = appendBytes(d.Create(topic, 1, "orders-1"), 1)

@@ -7,7 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/mutant"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
 

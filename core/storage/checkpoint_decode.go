@@ -7,8 +7,8 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/storage/internal/epochs"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/offsets"
-	"barnabas/core/storage/journal"
 )
 
 // stateReader decodes the state in a checkpoint. The first error is sticky, and later reads return

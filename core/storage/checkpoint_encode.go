@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // The state in a checkpoint (rule J9) describes all logs of the directory, so that replay opens no

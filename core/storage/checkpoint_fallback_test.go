@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )

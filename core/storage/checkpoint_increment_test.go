@@ -9,7 +9,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )

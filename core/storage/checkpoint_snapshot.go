@@ -6,7 +6,7 @@ import (
 
 	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
 

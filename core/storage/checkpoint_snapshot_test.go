@@ -8,7 +8,7 @@ import (
 
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
 
@@ -252,7 +252,7 @@ func (d *Directory) compactLog(t *task.Task, l *Log) error {
 		d.journal.Fail(err) // the failed directory sync also covered other files
 	case !errors.Is(err, errStale) && l.compaction.lastErrorSum != record.Checksum([]byte(err.Error())):
 		l.compaction.lastErrorSum = record.Checksum([]byte(err.Error()))
-		event.StorageCompactionFailed.Logf(d.env.Talk,
+		event.StorageCompactionFailed.Logf(d.env.Log,
 			"compaction of %s was abandoned and will be retried: %v", l.Name, err)
 	}
 	d.env.Probe.Sometimes(env.ProbeCompactionAborted)

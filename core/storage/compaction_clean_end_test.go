@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/internal/logmatch"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/sim/simdisk"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"barnabas/core/mutant"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/journal"
+	"barnabas/core/storage/internal/segment"
 )
 
 // replacement describes a compacted segment and the segments that it replaces. A replacement

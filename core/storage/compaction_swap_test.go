@@ -4,7 +4,7 @@ import (
 	"encoding/hex"
 	"testing"
 
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // The entry is an on-disk format. These bytes must never change.

@@ -4,7 +4,7 @@ import (
 	"sort"
 
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 )
 
 // txnOutcomes tells a compaction pass how transactions ended. Records of aborted transactions are

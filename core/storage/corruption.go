@@ -8,7 +8,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // CorruptRanges returns the corrupt ranges in ascending order, each as its first offset and its
@@ -65,7 +65,7 @@ func (l *Log) markCorrupt(base, end record.Offset, reason string) {
 		}
 	})
 	l.directory.env.Probe.Sometimes(env.ProbeCorruptRangeFound)
-	event.StorageDamaged.Logf(l.directory.env.Talk,
+	event.StorageDamaged.Logf(l.directory.env.Log,
 		"DAMAGED: offsets %d to %d of %s are offline: %s. Nothing was truncated; they are repaired automatically if another replica has them",
 		base, end-1, l.Name, reason)
 }

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 
@@ -38,7 +38,7 @@ func (pd *partitionDir) handleMissingFiles(t *task.Task, err error) (again bool,
 		if !d.isDone() && !l.large.verifying {
 			d.startTask(ioclass.Repair, "find the missing batches", func(t *task.Task) { pd.scanMissing(t, lost) })
 		}
-		event.StorageFilesMissing.With(l.Name).Logf(d.env.Talk,
+		event.StorageFilesMissing.With(l.Name).Logf(d.env.Log,
 			"MISSING: files of %s were removed (%v); the log continues with new files, and records that were only in the removed ones are offline unless another replica has them",
 			pd.path(), err)
 	}

@@ -206,7 +206,7 @@ func TestWhatReplacesRemovedFilesIsDurable(t *testing.T) {
 		defer r.kernel.End()
 		d := r.mustOpen()
 		var lines []string
-		d.env.Talk = sliceLogger{&lines}
+		d.env.Log = sliceLogger{&lines}
 		r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 1) })
 		r.checkpoint()
 		l := d.Find(topic, 0)

@@ -73,10 +73,10 @@ func (wb *logWriteback) quarantine(t *task.Task, b *batchInfo) error {
 	}
 	switch {
 	case err == nil:
-		event.StorageBatchQuarantined.With(l.Name).Logf(d.env.Talk, "the %d corrupt bytes at position %d of %s were copied to %s",
+		event.StorageBatchQuarantined.With(l.Name).Logf(d.env.Log, "the %d corrupt bytes at position %d of %s were copied to %s",
 			b.bytes, b.position, l.dir.segmentPath(s), path)
 	case lacksSpace(err):
-		event.StorageBatchNotQuarantined.With(l.Name).Logf(d.env.Talk, "the %d corrupt bytes at position %d of %s could not be copied: %v",
+		event.StorageBatchNotQuarantined.With(l.Name).Logf(d.env.Log, "the %d corrupt bytes at position %d of %s could not be copied: %v",
 			b.bytes, b.position, l.dir.segmentPath(s), err)
 		return nil
 	}

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
 

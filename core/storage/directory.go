@@ -14,8 +14,8 @@ import (
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/ordered"
 	"barnabas/core/storage/internal/iosched"
-	"barnabas/core/storage/journal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/journal"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 
@@ -227,10 +227,10 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 		}
 	}
 	if d.Recovered.Fallback != "" {
-		event.StorageCheckpointFallback.Logf(e.Talk, "%s: %s", o.Dir, d.Recovered.Fallback)
+		event.StorageCheckpointFallback.Logf(e.Log, "%s: %s", o.Dir, d.Recovered.Fallback)
 	}
 	for _, commit := range d.Recovered.Damaged {
-		event.StorageJournalDamaged.With(o.Dir).Logf(e.Talk, "DAMAGED: %s", commit)
+		event.StorageJournalDamaged.With(o.Dir).Logf(e.Log, "DAMAGED: %s", commit)
 	}
 	// Kafka must be locked out before the first append or change of a segment, or it could start without
 	// what only the journal has (rule K1). The journal exists by now, so no crash leaves an identity without one.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/event"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
 
@@ -54,7 +54,7 @@ func (d *Directory) Close(t *task.Task) error {
 		err = d.releaseOwnership(t)
 	}
 	if err != nil {
-		event.StorageExportFailed.With(d.options.Dir).Logf(d.env.Talk, "%v", err)
+		event.StorageExportFailed.With(d.options.Dir).Logf(d.env.Log, "%v", err)
 	}
 	d.files.closeIdle(true)
 	return nil

@@ -4,7 +4,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // commitTracker advances the durable offsets of logs as the journal's commits complete.

@@ -37,7 +37,7 @@ func createDirDurably(t *task.Task, disk env.Disk, dir string) error {
 	case errors.Is(err, env.ErrNotExist):
 		ours = true
 		if _, err = disk.Rename(dir+renamingSuffix, dir).Wait(t); errors.Is(err, env.ErrNotExist) {
-			_, err = disk.MakeFolder(dir).Wait(t)
+			_, err = disk.MkdirAll(dir).Wait(t)
 		}
 	case err == nil && len(names) == 0:
 		ours, err = relinkDir(t, disk, dir, dir+renamingSuffix)

@@ -37,7 +37,7 @@ func TestParentDirectoryMayHaveAnotherOwner(t *testing.T) {
 	defer r.kernel.End()
 	r.options.Dir = "theirs/data"
 	e := r.startProcess()
-	r.runTask(func(t *task.Task) { mustWait(t, e.Disk.MakeFolder(r.options.Dir)) })
+	r.runTask(func(t *task.Task) { mustWait(t, e.Disk.MkdirAll(r.options.Dir)) })
 	r.crash(simdisk.ProcessDeath)
 	refuse := func(kinds simdisk.Kinds, dir string) *simdisk.Injection {
 		return r.machine.Inject(simdisk.Rule{Kinds: kinds, Files: dir, Effect: simdisk.FailBefore, Error: env.ErrPermission})

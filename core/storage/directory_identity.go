@@ -8,9 +8,9 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/internal/damage"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/removal"
-	"barnabas/core/storage/journal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 

@@ -101,7 +101,7 @@ func TestRecordsWithoutIdentityAreNotWrittenOver(t *testing.T) {
 		e := r.startProcess()
 		r.runTask(func(t *task.Task) {
 			dir, _, _ := strings.Cut(c.file, "/")
-			mustWait(t, e.Disk.MakeFolder("data/"+dir))
+			mustWait(t, e.Disk.MkdirAll("data/"+dir))
 			mustWait(t, mustWait(t, e.Disk.Open("data/"+c.file, env.OpenCreate)).Sync())
 			mustWait(t, e.Disk.SyncDir("data/"+dir))
 			mustWait(t, e.Disk.SyncDir("data"))

@@ -5,7 +5,7 @@ import (
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // nodeState is what a directory stores for the node as a whole.

@@ -2,7 +2,7 @@ package storage
 
 import (
 	"barnabas/core/internal/health"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // Progress samples the writes that acknowledgements wait for. Background syncs do not count, because

@@ -35,7 +35,7 @@ func TestTheLeastRecentlyUsedFileIsClosed(t *testing.T) {
 		}
 	}
 	r.runTask(func(s *task.Task) {
-		mustWait(s, e.Disk.MakeFolder("x"))
+		mustWait(s, e.Disk.MkdirAll("x"))
 		take := func(name string) *openFile {
 			o, err := f.acquire(s, name, env.OpenCreate)
 			if err != nil {

@@ -6,8 +6,8 @@ import (
 	"math"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/removal"
-	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
@@ -55,9 +55,9 @@ func (r *harness) unpack(t *testing.T, archive string) {
 	r.runTask(func(s *task.Task) {
 		for _, name := range names {
 			if dir, _, within := strings.Cut(name, "/"); within {
-				mustWait(s, e.Disk.MakeFolder("data/"+dir))
+				mustWait(s, e.Disk.MkdirAll("data/"+dir))
 			} else {
-				mustWait(s, e.Disk.MakeFolder("data"))
+				mustWait(s, e.Disk.MkdirAll("data"))
 			}
 		}
 	})

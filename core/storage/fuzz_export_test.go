@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )

@@ -38,7 +38,7 @@ type intactBatch struct {
 // cloneMachine returns a copy of the machine, without faults and compaction.
 func (f *fuzzer) cloneMachine() *harness {
 	disk := f.machine.Clone()
-	disk.OnCrash, disk.Intercept, disk.Told = nil, nil, nil
+	disk.OnCrash, disk.Intercept, disk.OnProgress = nil, nil, nil
 	disk.ProcessDied()
 	r := newModelHarnessOn(disk, f.seed, f.options).harness
 	disk.EndFaults()
@@ -69,7 +69,7 @@ func (f *fuzzer) withDamagedCopy(t *task.Task, appended *fuzzedLog, check func(*
 	c.harness = f.cloneMachine()
 	defer c.kernel.End()
 	syncs := newSyncChecker()
-	c.limits, c.machine.Told = f.limits, syncs.observe
+	c.limits, c.machine.OnProgress = f.limits, syncs.observe
 	for _, l := range topics {
 		c.logs = append(c.logs, &fuzzedLog{Log: l.Log, model: l.model, damaged: c.damageBatches(l.Log)})
 	}

@@ -71,7 +71,7 @@ func newFuzzer(r *harness, shape batchShape, configs ...LogConfig) *fuzzer {
 		random: rand.New(rand.NewPCG(r.seed, 1)), chance: rand.New(rand.NewPCG(r.seed, 2)),
 	}
 	f.history.states = []recordedState{{node: nodeModel{brokerEpoch: -1}, logs: make([]recordedLog, len(f.logs))}}
-	r.probe, r.machine.Intercept, r.machine.Told = f, f.injectFault, f.observeDisk
+	r.probe, r.machine.Intercept, r.machine.OnProgress = f, f.injectFault, f.observeDisk
 	r.machine.OnCrash = func(kind simdisk.Crash) {
 		f.wasInterrupted = true
 		f.kill(kind)
@@ -186,7 +186,7 @@ func (f *fuzzer) audit() {
 // start starts a process, which opens the directory unless a fault prevents that.
 func (f *fuzzer) start() {
 	e := f.startProcess()
-	e.Talk, f.process = f, processState{syncs: newSyncChecker()}
+	e.Log, f.process = f, processState{syncs: newSyncChecker()}
 	if f.seed%2 == 0 {
 		e.Work = f.host.Node.Work() // takes time, unlike the harness's workers
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // crashHistory holds the states that a process went through. Recovery must produce one of them, no

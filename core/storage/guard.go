@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"barnabas/core/env"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
 

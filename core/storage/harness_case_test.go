@@ -24,8 +24,8 @@ func (d lowerCaseDisk) List(path string) *task.Pending[[]string] {
 	return d.Disk.List(strings.ToLower(path))
 }
 
-func (d lowerCaseDisk) MakeFolder(path string) *task.Pending[task.Done] {
-	return d.Disk.MakeFolder(strings.ToLower(path))
+func (d lowerCaseDisk) MkdirAll(path string) *task.Pending[task.Done] {
+	return d.Disk.MkdirAll(strings.ToLower(path))
 }
 
 func (d lowerCaseDisk) Rename(from, to string) *task.Pending[task.Done] {

@@ -123,7 +123,7 @@ var (
 // result. The process may keep running.
 func (p *modelHarness) startAndRun(fn func(t *task.Task) error) error {
 	e := p.startProcess()
-	e.Talk, e.Probe = p, p
+	e.Log, e.Probe = p, p
 	p.directory = nil
 	return p.run(func(t *task.Task) error {
 		d, err := Open(t, e, p.options)

@@ -247,7 +247,7 @@ func readLogBytes(r *harness, l *Log) (all []byte) {
 func openWithLog(r *harness) (said string, err error) {
 	e := r.startProcess()
 	heard := &recordingLogger{}
-	e.Talk = heard
+	e.Log = heard
 	r.runTask(func(t *task.Task) { r.directory, err = Open(t, e, r.options) })
 	return strings.Join(heard.lines, "\n"), err
 }

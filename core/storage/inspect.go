@@ -8,8 +8,8 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/journal"
+	"barnabas/core/storage/internal/segment"
 )
 
 // InspectedFile is the input of Inspect, which never writes to it.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 )
 
 // indexInterval is a placeholder for the parser. It has no effect, because nothing is appended to

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // journalSegment reports the header and all commits of a journal segment.

@@ -1,7 +1,7 @@
 package storage
 
 import (
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 )
 
 // decodeFile reads and decodes a whole file. If decoding fails, it reports an item of the given

@@ -11,7 +11,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )

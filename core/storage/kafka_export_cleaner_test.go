@@ -3,7 +3,7 @@ package storage
 import (
 	"testing"
 
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/sim/simdisk"
 )
 

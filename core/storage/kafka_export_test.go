@@ -9,7 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -76,7 +76,7 @@ func TestACleanStopLeavesKafkasFiles(t *testing.T) {
 		r.advance(time.Second)
 		r.step(func() { l.AdvanceHighWatermark(l.DurableEnd()) })
 		r.runTask(func(t *task.Task) {
-			mustWait(t, d.env.Disk.MakeFolder("data/orders-0"))
+			mustWait(t, d.env.Disk.MkdirAll("data/orders-0"))
 			for _, name := range []string{"00000000000000000777.log", "00000000000000000005.snapshot"} {
 				mustWait(t, d.env.Disk.Open("data/orders-0/"+name, env.OpenNew)).Close()
 			}
@@ -288,7 +288,7 @@ func TestCorruptDirectoryIsNotHandedOver(t *testing.T) {
 	r := newHarness(5, simdisk.PosixMin)
 	defer r.kernel.End()
 	populateDirectory(r)
-	r.directory.env.Talk = discardLogger{}
+	r.directory.env.Log = discardLogger{}
 	r.step(func() { r.directory.Find(topic, 0).markCorrupt(20, 22, "a test says so") })
 	if err := r.stop(); err != nil {
 		t.Fatal(err)

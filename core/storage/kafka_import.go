@@ -9,7 +9,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/removal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 
@@ -62,11 +62,11 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 		}
 	}
 	if im.isFormatted {
-		event.StorageImportUnused.Logf(d.env.Talk,
+		event.StorageImportUnused.Logf(d.env.Log,
 			"%s was formatted for Apache Kafka but never used: starting a new cluster", d.options.Dir)
 		return nil
 	}
-	event.StorageImport.Logf(d.env.Talk,
+	event.StorageImport.Logf(d.env.Log,
 		"importing %s from Apache Kafka: %d logs with %d records", d.options.Dir,
 		d.logs.Len(), im.records)
 	return nil
@@ -94,7 +94,7 @@ func (im *importer) read(t *task.Task) error {
 		return im.importFormatted(names)
 	}
 	if !im.cleanShutdown {
-		event.StorageImportUnclean.Logf(d.env.Talk,
+		event.StorageImportUnclean.Logf(d.env.Log,
 			"Apache Kafka did not shut down cleanly on %s: recovering its logs",
 			d.options.Dir)
 	}
@@ -164,7 +164,7 @@ func (im *importer) importDir(t *task.Task, name string, f segment.PartitionDir)
 	case segment.FutureReplica:
 		return Unsupportedf("it is being moved between log directories: let Kafka finish the move first")
 	case segment.StrayPartition:
-		event.StorageImportSkipped.Logf(d.env.Talk,
+		event.StorageImportSkipped.Logf(d.env.Log,
 			"%s is not a partition of this broker and is left unchanged", name)
 	}
 	return nil

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 

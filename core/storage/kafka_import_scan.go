@@ -12,11 +12,11 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/internal/knob"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/locate"
 	"barnabas/core/storage/internal/producers"
 	"barnabas/core/storage/internal/removal"
-	"barnabas/core/storage/journal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 
@@ -86,7 +86,7 @@ func (im *importer) importProducers(t *task.Task, l *Log, snapshots []record.Off
 		}
 		states, err := segment.DecodeProducers(p)
 		if err != nil {
-			event.StorageImportSnapshotInvalid.Logf(im.d.env.Talk,
+			event.StorageImportSnapshotInvalid.Logf(im.d.env.Log,
 				"%s/%s: %v: falling back to an older snapshot", l.Name, name, err)
 			continue
 		}
@@ -337,7 +337,7 @@ func (im *importer) truncateLog(l *Log, i int, position uint32, reason error) {
 	l.bytes -= bytes
 	l.epochs.TruncateEnd(s.end)
 	im.writes = append(im.writes, func(t *task.Task) error {
-		event.StorageImportTruncated.Logf(im.d.env.Talk,
+		event.StorageImportTruncated.Logf(im.d.env.Log,
 			"CUT: %s ends at offset %d: Apache Kafka crashed, and %s is invalid at position %d (%v); %d bytes were truncated",
 			l.Name, s.end, l.dir.segmentPath(s), position, reason, bytes)
 		return im.truncateFiles(t, l, s, removed)

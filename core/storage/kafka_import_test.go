@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -110,7 +110,7 @@ func TestNoCrashOfATakeOverLosesAnything(t *testing.T) {
 		defer r.kernel.End()
 		populateKafkaDirectory(r, true)
 		e := r.startProcess()
-		e.Talk = discardLogger{}
+		e.Log = discardLogger{}
 		r.loop.Go("open", func(s *task.Task) {
 			if _, err := Open(s, e, r.options); err != nil {
 				t.Error(err)

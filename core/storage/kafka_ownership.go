@@ -9,7 +9,7 @@ import (
 	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/storage/internal/removal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/lastblock"
-	"barnabas/core/storage/journal"
 )
 
 // A Filed entry records that the segment files durably hold some batches and everything before

@@ -6,7 +6,7 @@ import (
 
 	"barnabas/core/mutant"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // Under durability=replicated a batch is acknowledged once it would survive a process crash, for

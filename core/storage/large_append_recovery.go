@@ -120,7 +120,7 @@ func (la *largeAppender) truncateLost(b *batchInfo, reason error) {
 	left := l.Truncate(b.base)
 	d.node.sameBoot = false // the page cache did not survive, whatever the boot ID says
 	d.env.Probe.Sometimes(env.ProbeLargeAppendsTruncated)
-	event.StorageUnsyncedLost.Logf(d.env.Talk,
+	event.StorageUnsyncedLost.Logf(d.env.Log,
 		"LOST: %s ends at offset %d, but ended at %d before a power loss or a file system failure; under durability=replicated the latest records may not have reached the device (%v)",
 		l.Name, left, end, reason)
 }

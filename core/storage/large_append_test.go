@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/sim/simdisk"
 )
 

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"barnabas/core/env"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/producers"
-	"barnabas/core/storage/journal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )

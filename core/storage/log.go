@@ -11,10 +11,10 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/storage/internal/epochs"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/lastblock"
 	"barnabas/core/storage/internal/offsets"
 	"barnabas/core/storage/internal/producers"
-	"barnabas/core/storage/journal"
 )
 
 // LogNumber identifies a log within its directory. Numbers are never reused (rule J7). Zero means

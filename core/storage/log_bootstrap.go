@@ -8,7 +8,7 @@ import (
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // A Bootstrapped entry has the log start offset in Base, the local start offset in End, and the

@@ -3,7 +3,7 @@ package storage
 import (
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/producers"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 )
 
 // Producers is the state of a log's idempotent producers and their transactions.

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // logProgress is what a log stores about its replication (rule J21). Progress entries and

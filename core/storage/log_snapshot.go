@@ -10,8 +10,8 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/epochs"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/producers"
-	"barnabas/core/storage/journal"
 )
 
 // Snapshot is the state of a log at an offset that cannot be derived from the later batches: the

@@ -5,8 +5,8 @@ import (
 	"sort"
 
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/producers"
-	"barnabas/core/storage/journal"
 )
 
 // logTail describes the newest batches of a log, in offset order: every batch that is not yet

@@ -4,8 +4,8 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/journal"
+	"barnabas/core/storage/internal/segment"
 )
 
 // A tiered log has two start offsets (rule R7). The records from the log start offset to the local

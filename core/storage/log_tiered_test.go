@@ -10,7 +10,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
@@ -275,7 +275,7 @@ func TestRemoteRecordsPreventTheExport(t *testing.T) {
 		{"version=2", "offsets 0 to 3 of orders-0 are only in the object store"}, {"version=1", ""},
 	} {
 		var lines []string
-		r.directory.env.Talk = sliceLogger{&lines}
+		r.directory.env.Log = sliceLogger{&lines}
 		if err := r.stop(); err != nil {
 			t.Fatal(err)
 		}

@@ -6,7 +6,7 @@ import (
 
 	"barnabas/core/compress"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // This file holds the bodies of deliberate bugs, which run only under mutant.On.

@@ -9,7 +9,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/storage/internal/epochs"
 	"barnabas/core/storage/internal/removal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 
@@ -96,7 +96,7 @@ func (pd *partitionDir) recreate(t *task.Task, deferred bool) error {
 	if err := pd.clearName(t); err != nil {
 		return err
 	}
-	if _, err := d.env.Disk.MakeFolder(pd.path()).Wait(t); err != nil {
+	if _, err := d.env.Disk.MkdirAll(pd.path()).Wait(t); err != nil {
 		return err
 	}
 	path, metadata := pd.path()+"/"+segment.PartitionMetadataFile, segment.EncodePartitionMetadata(l.TopicID)
@@ -187,7 +187,7 @@ func (pd *partitionDir) renameStray(t *task.Task) error {
 		f.ID = fmt.Sprintf("%016x%016x", uint64(l.Number), n)
 		_, err := d.env.Disk.Rename(pd.path(), d.options.Dir+"/"+f.String()).Wait(t)
 		if err == nil {
-			event.StorageStrayDirectory.With(pd.log.Name).Logf(d.env.Talk,
+			event.StorageStrayDirectory.With(pd.log.Name).Logf(d.env.Log,
 				"STRAY: %s held records unknown to this broker; they were moved to %s and are not served",
 				pd.path(), f)
 			d.loadQuarantined(t, f.String())

@@ -8,7 +8,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -31,7 +31,7 @@ func TestUnrelatedDirectoryIsSetAside(t *testing.T) {
 		defer r.kernel.End()
 		d := r.mustOpen()
 		r.runTask(func(t *task.Task) {
-			mustWait(t, d.env.Disk.MakeFolder("data/orders-0"))
+			mustWait(t, d.env.Disk.MkdirAll("data/orders-0"))
 			for file, content := range map[string][]byte{"00000000000000000000.log": []byte("old records"), segment.PartitionMetadataFile: c.metadata} {
 				if content != nil {
 					f := mustWait(t, d.env.Disk.Open("data/orders-0/"+file, env.OpenNew))

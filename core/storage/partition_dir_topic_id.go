@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"barnabas/core/env"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/sim/simdisk"
 )
 

@@ -10,7 +10,7 @@ import (
 	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/storage/internal/removal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 

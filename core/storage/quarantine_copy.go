@@ -114,7 +114,7 @@ func (sa *setAsideCopy) run(t *task.Task) error {
 		sa.isWaived = true
 	}
 	if isAtLimit && !sa.isWaived {
-		event.StorageQuarantineFull.Logf(d.env.Talk,
+		event.StorageQuarantineFull.Logf(d.env.Log,
 			"committed records of %s cannot be set aside, so the replica waits: quarantine.max.bytes=%d "+
 				"is reached; free space with barnabas quarantine discard", l.Name, limit)
 		sa.isBlocked, sa.retryAt = true, d.env.Loop.Now().Add(quarantineCheckInterval)
@@ -134,16 +134,16 @@ func (sa *setAsideCopy) run(t *task.Task) error {
 	switch {
 	case err == nil && kind == QuarantineTail: // routine, and one failover may leave thousands
 	case err == nil:
-		event.StorageCommittedSetAside.Logf(d.env.Talk,
+		event.StorageCommittedSetAside.Logf(d.env.Log,
 			"offsets %d to %d of %s differ from the leader's log and were set aside in %s",
 			item.Base, item.End-1, l.Name, item.Name)
 	case isFull && kind == QuarantineTail:
-		event.StorageTailNotSetAside.Logf(d.env.Talk, "uncommitted offsets %d to %d of %s are truncated without a copy: %v",
+		event.StorageTailNotSetAside.Logf(d.env.Log, "uncommitted offsets %d to %d of %s are truncated without a copy: %v",
 			item.Base, item.End-1, l.Name, err)
 	case isFull && sa.isWaived:
 		logAcceptedLoss(l, max(sa.requested, l.LocalStart()), item.End)
 	case isFull:
-		event.StorageSetAsideBlocked.Logf(d.env.Talk,
+		event.StorageSetAsideBlocked.Logf(d.env.Log,
 			"committed offsets %d to %d of %s cannot be set aside, so the replica waits for disk space: %v",
 			item.Base, item.End-1, l.Name, err)
 		d.expireTails()

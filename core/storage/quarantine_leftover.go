@@ -7,7 +7,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/removal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 
@@ -98,7 +98,7 @@ func (pd *partitionDir) clearLeftover(t *task.Task, path string) error {
 	}
 	d.files.release(file)
 	if err == nil && item.Name != "" {
-		event.StorageLeftoverSetAside.With(l.Name).Logf(d.env.Talk,
+		event.StorageLeftoverSetAside.With(l.Name).Logf(d.env.Log,
 			"%s has records that the log lacks, and is set aside as %s", path, item.Name)
 		err = l.publishQuarantined(t, path, item)
 	}

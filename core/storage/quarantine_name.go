@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 )
 
 // The kinds of QuarantineItem.

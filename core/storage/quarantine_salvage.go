@@ -9,8 +9,8 @@ import (
 	"barnabas/core/ordered"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
-	"barnabas/core/storage/journal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/journal"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 
@@ -173,7 +173,7 @@ func (la *largeAppender) salvageFrom(t *task.Task, from record.Offset) error {
 func (a *abandonedTail) setAside(t *task.Task, kind string) error {
 	l := a.log
 	item, err := a.copyIntact(t, kind)
-	switch talk := l.directory.env.Talk; {
+	switch talk := l.directory.env.Log; {
 	case item.Base < 0: // no batch is intact
 	case err == nil:
 		event.StorageTornTailSetAside.Logf(talk,

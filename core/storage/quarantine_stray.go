@@ -8,7 +8,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/ioclass"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 
@@ -29,7 +29,7 @@ func (d *Directory) MarkStray(l *Log) {
 	default:
 		l.dir.isStray, l.onDurable = true, nil
 		l.config.Compact, l.config.Delete = false, false
-		event.StorageStrayLog.Logf(d.env.Talk,
+		event.StorageStrayLog.Logf(d.env.Log,
 			"STRAY: the metadata does not assign %s to this broker, which has seen no deletion; "+
 				"offsets %d to %d are set aside in %s and are not served", l.Name, l.LocalStart(), l.End()-1, l.dir.strayName())
 		d.startTask(ioclass.Repair, "set a stray log aside", func(t *task.Task) {

@@ -188,7 +188,7 @@ func TestALeftoverDirectoryWithoutATopicIDIsSetAside(t *testing.T) {
 	defer r.kernel.End()
 	leftover := slices.Concat([]byte("damage"), all)
 	r.runTask(func(s *task.Task) {
-		mustWait(s, r.directory.env.Disk.MakeFolder("data/orders-1"))
+		mustWait(s, r.directory.env.Disk.MkdirAll("data/orders-1"))
 		if err := r.directory.overwriteFile(s, removal.Unreferenced, "data/orders-1/00000000000000000000.log", leftover); err != nil {
 			t.Error(err)
 		}
@@ -239,7 +239,7 @@ func TestCopyDoesNotReuseTheNameOfAnEarlierProcess(t *testing.T) {
 	r, l, all := newQuarantineHarness(1, 40)
 	defer r.kernel.End()
 	var temporary string
-	r.machine.Told = func(p simdisk.Progress) {
+	r.machine.OnProgress = func(p simdisk.Progress) {
 		if strings.Contains(p.Path, QuarantinePartialPrefix) {
 			temporary = p.Path
 		}

@@ -32,7 +32,7 @@ type readCounts struct{ reads, bytes, running, peakRunning int }
 
 func (r *harness) countReads() *readCounts {
 	c := &readCounts{}
-	r.machine.Told = func(p simdisk.Progress) {
+	r.machine.OnProgress = func(p simdisk.Progress) {
 		switch {
 		case p.Kind != simdisk.OpReadAt:
 		case p.Stage == simdisk.Submitted:

@@ -6,7 +6,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // In the arena, a log's batches are separated by those of other logs and by commit boundaries, so

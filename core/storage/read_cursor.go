@@ -2,7 +2,7 @@ package storage
 
 import (
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // batchCursor holds the batches after the one that a read has just added. Those that are in the

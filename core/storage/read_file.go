@@ -10,7 +10,7 @@ import (
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/internal/ioclass"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"

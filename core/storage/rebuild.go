@@ -7,8 +7,8 @@ import (
 
 	"barnabas/core/event"
 	"barnabas/core/internal/damage"
-	"barnabas/core/storage/journal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/journal"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 
@@ -78,7 +78,7 @@ func (d *Directory) beginRebuild(t *task.Task, names []string, left ownership) e
 	d.HasUnevenLogs = d.HasUnevenLogs || len(r.losses) > 0 || isRepeated
 	// The losses are logged first, because a repeated rebuild does not see the holes that are filled.
 	for _, loss := range r.losses {
-		event.StorageRebuildLoss.Logf(d.env.Talk, "rebuilding the journal of %s: %s", d.options.Dir, loss)
+		event.StorageRebuildLoss.Logf(d.env.Log, "rebuilding the journal of %s: %s", d.options.Dir, loss)
 	}
 	for _, write := range append([]func(*task.Task) error{r.old.retire}, r.writes...) {
 		if err := write(t); err != nil {
@@ -161,7 +161,7 @@ func (d *Directory) endRebuild(t *task.Task) error {
 	if err := d.options.RebuildMetadata(t, d.env, d); err != nil {
 		return fmt.Errorf("%w of %s: %w", errRebuild, d.options.Dir, err)
 	}
-	event.StorageJournalRebuilt.Logf(d.env.Talk, "DATA LOSS: the journal of %s was rebuilt from its intact commits and its "+
+	event.StorageJournalRebuilt.Logf(d.env.Log, "DATA LOSS: the journal of %s was rebuilt from its intact commits and its "+
 		"partition logs. What only the damaged commits had is lost, so transactions may be partial, and deleted records may "+
 		"return. Check the topics, configs, users and ACLs, and then run barnabas cluster confirm-recovery", d.options.Dir)
 	return old.commit(t)

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/sim/simdisk"
 )
 

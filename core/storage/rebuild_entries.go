@@ -7,7 +7,7 @@ import (
 
 	"barnabas/core/ordered"
 	"barnabas/core/record"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // Replay needs every entry, because each depends on the state that the previous ones have left. A

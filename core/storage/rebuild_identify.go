@@ -7,7 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 

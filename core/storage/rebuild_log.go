@@ -8,8 +8,8 @@ import (
 
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
-	"barnabas/core/storage/journal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/journal"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 

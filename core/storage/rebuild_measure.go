@@ -8,9 +8,9 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/internal/knob"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/locate"
 	"barnabas/core/storage/internal/producers"
-	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
 

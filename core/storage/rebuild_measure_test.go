@@ -7,7 +7,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/locate"
 	"barnabas/core/storage/internal/producers"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 )
 
 // No checksum covers a base offset, and all markers have the same size. The file is intact up to offset

@@ -11,8 +11,8 @@ import (
 	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/removal"
-	"barnabas/core/storage/journal"
 	"barnabas/core/task"
 )
 

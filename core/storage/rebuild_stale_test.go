@@ -8,7 +8,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )

@@ -7,9 +7,9 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/removal"
-	"barnabas/core/storage/journal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 
@@ -185,7 +185,7 @@ func (x *logRebuilder) prepareDir(t *task.Task) error {
 		d.loadQuarantined(t, stray)
 	}
 	if !x.hasDir {
-		if _, err := d.env.Disk.MakeFolder(pd.path()).Wait(t); err != nil {
+		if _, err := d.env.Disk.MkdirAll(pd.path()).Wait(t); err != nil {
 			return err
 		}
 	}

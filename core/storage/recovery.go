@@ -11,7 +11,7 @@ import (
 	"barnabas/core/ordered"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 )
 
 // recoveryState is used only while Open replays the journal.

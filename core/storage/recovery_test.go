@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/storage/journal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/journal"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"

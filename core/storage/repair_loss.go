@@ -151,13 +151,13 @@ func (w *segmentRewrite) setAsideUnplaced(t *task.Task, s *logSegment) error {
 	}
 	item, err := a.copyIntact(t, QuarantineBatch)
 	if err == nil && item.Base >= 0 {
-		event.StorageLeftoverSetAside.With(l.Name).Logf(l.directory.env.Talk,
+		event.StorageLeftoverSetAside.With(l.Name).Logf(l.directory.env.Log,
 			"%s has intact batches within its corrupt offsets, which are set aside as %s", l.dir.segmentPath(s), item.Name)
 	}
 	return cmp.Or(err, w.checkStale())
 }
 
 func logAcceptedLoss(l *Log, base, end record.Offset) {
-	event.StorageLossAccepted.Logf(l.directory.env.Talk,
+	event.StorageLossAccepted.Logf(l.directory.env.Log,
 		"DATA LOSS: offsets %d to %d of %s are discarded without a copy, as an operator has requested", base, end-1, l.Name)
 }

@@ -8,7 +8,7 @@ import (
 	"barnabas/core/ordered"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 )
 
 // A merge writes lost transaction markers again, because consumers and new replicas learn the outcome

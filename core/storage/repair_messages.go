@@ -6,7 +6,7 @@ import (
 	"barnabas/core/internal/logmatch"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 )
 
 // Readers of a repair's messages ignore trailing bytes, so that a later release can add fields.

@@ -7,7 +7,7 @@ import (
 
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 

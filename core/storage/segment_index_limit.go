@@ -2,7 +2,7 @@ package storage
 
 import (
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 )
 
 // An index stays within segment.index.bytes. As in Kafka, a full index rolls its segment. Batches

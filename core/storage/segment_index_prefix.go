@@ -4,7 +4,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 

@@ -4,7 +4,7 @@ import (
 	"hash/crc32"
 
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 )
 
 // Whole indexes would take 5 MB of memory per GB of small batches. So the entries that are in the

@@ -11,7 +11,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -34,7 +34,7 @@ func newSampledLog(t *testing.T) *sampledLog {
 	x.step(func() { x.log = d.Create(topic, 0, "orders-0") })
 	x.setInterval(4096)
 	x.add(1000)
-	x.machine.Told = func(p simdisk.Progress) {
+	x.machine.OnProgress = func(p simdisk.Progress) {
 		if p.Stage == simdisk.Submitted && p.Kind == simdisk.OpReadAt && p.Path == firstSegment {
 			x.bytesRead += len(p.Memory)
 		}

@@ -36,7 +36,7 @@ func crashedWithLargeSegment(t *testing.T) (r *harness, l *Log, bytesRead *int) 
 	r.crash(simdisk.ProcessDeath)
 	l = r.mustOpen().Find(topic, 0)
 	bytesRead = new(int)
-	r.machine.Told = func(p simdisk.Progress) {
+	r.machine.OnProgress = func(p simdisk.Progress) {
 		if p.Stage == simdisk.Submitted && p.Kind == simdisk.OpReadAt && p.Path == firstSegment {
 			*bytesRead += len(p.Memory)
 		}
@@ -90,7 +90,7 @@ func restartedWithIndexPrefix(steps int, stop func(*harness)) (r *harness, l *Lo
 	}
 	stop(r)
 	l, bytesRead = r.mustOpen().Find(topic, 0), new(int)
-	r.machine.Told = func(p simdisk.Progress) {
+	r.machine.OnProgress = func(p simdisk.Progress) {
 		if p.Stage == simdisk.Submitted && p.Kind == simdisk.OpReadAt && p.Path == firstSegment {
 			*bytesRead += len(p.Memory)
 		}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	_ "barnabas/fuzz/seeded"
 	"barnabas/sim/simdisk"
 )

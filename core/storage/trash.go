@@ -14,7 +14,7 @@ import (
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/storage/internal/removal"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
 

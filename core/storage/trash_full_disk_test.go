@@ -73,7 +73,7 @@ func TestRenameWithoutSpaceKeepsTheFilesOfASuccessor(t *testing.T) {
 	const renamed = "data/orders-0.1-delete"
 	r := newReplicaWith(t, numberedBatches(2, 1500, 0))
 	r.runTask(func(s *task.Task) {
-		mustWait(s, r.directory.env.Disk.MakeFolder(renamed))
+		mustWait(s, r.directory.env.Disk.MkdirAll(renamed))
 		if err := r.directory.freeSpaceForRename(s, "data/orders-0", renamed); err != nil {
 			t.Error(err)
 		}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -22,7 +22,7 @@ const (
 func createForeign(t *testing.T, r *harness, path string) {
 	t.Helper()
 	r.runTask(func(s *task.Task) {
-		mustWait(s, r.directory.env.Disk.MakeFolder(path[:strings.LastIndexByte(path, '/')]))
+		mustWait(s, r.directory.env.Disk.MkdirAll(path[:strings.LastIndexByte(path, '/')]))
 	})
 	if err := r.machine.Create(path, []byte("foreign")); err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func checkForeign(t *testing.T, r *harness, paths ...string) {
 // recordLog returns the lines that the running directory logs from now on.
 func recordLog(r *harness) *recordingLogger {
 	log := &recordingLogger{}
-	r.directory.env.Talk = log
+	r.directory.env.Log = log
 	return log
 }
 
@@ -173,7 +173,7 @@ func TestOnlyTheJournalIsRemovedAsJournal(t *testing.T) {
 	foreign := []string{"data/journal-2026.txt", "data/journal-0.checkpoint.bak", "data/journal-backup/file"}
 	create := func(r *harness) {
 		e := r.startProcess()
-		r.runTask(func(s *task.Task) { mustWait(s, e.Disk.MakeFolder("data/journal-backup")) })
+		r.runTask(func(s *task.Task) { mustWait(s, e.Disk.MkdirAll("data/journal-backup")) })
 		for _, path := range foreign {
 			if err := r.machine.Create(path, []byte("foreign")); err != nil {
 				t.Fatal(err)

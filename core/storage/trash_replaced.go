@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"barnabas/core/mutant"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 )
 
 // Files that compaction replaced stay in place until a durable checkpoint lists their successor. If

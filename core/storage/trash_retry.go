@@ -51,7 +51,7 @@ func (d *Directory) warnNotRemoved(path string, err error) {
 		return
 	}
 	w.paths = append(w.paths, path)
-	event.StorageRemovalFailed.Logf(d.env.Talk, "cannot remove %s, and will retry: %v", path, err)
+	event.StorageRemovalFailed.Logf(d.env.Log, "cannot remove %s, and will retry: %v", path, err)
 }
 
 // retryLater schedules the next attempt after a refused rename or deletion.

@@ -35,7 +35,7 @@ func withDeferredSyncs(setUp func(*modelHarness, *task.Task) error) func(*modelH
 // countOperations counts the disk operations on partition directories and on the root by kind.
 func (r *harness) countOperations() map[simdisk.Kind]int {
 	counts := map[simdisk.Kind]int{}
-	r.machine.Told = func(p simdisk.Progress) {
+	r.machine.OnProgress = func(p simdisk.Progress) {
 		if p.Stage == simdisk.Submitted && !strings.Contains(p.Path, "journal-") {
 			counts[p.Kind]++
 		}

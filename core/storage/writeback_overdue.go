@@ -4,7 +4,7 @@ import (
 	"barnabas/core/internal/knob"
 	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
 

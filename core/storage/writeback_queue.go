@@ -1,6 +1,6 @@
 package storage
 
-import "barnabas/core/storage/journal"
+import "barnabas/core/storage/internal/journal"
 
 // ageEntry is an entry of the queue that orders logs with a backlog by the journal location of
 // their oldest unwritten batch.

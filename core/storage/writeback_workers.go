@@ -6,7 +6,7 @@ import (
 
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/ordered"
-	"barnabas/core/storage/journal"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
 

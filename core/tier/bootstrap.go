@@ -61,7 +61,7 @@ func (q *bootstrapper) finish(b *replica.Bootstrap, err error) {
 	b.Finish(err)
 	if now := q.env.Loop.Now(); err != nil && !b.IsObsolete() && b.Failures >= quietBootstrapFailures && now >= q.nextLog {
 		q.nextLog = now.Add(bootstrapLogInterval)
-		event.TierBootstrapDelayed.Logf(q.env.Talk,
+		event.TierBootstrapDelayed.Logf(q.env.Log,
 			"replica of %s cannot bootstrap from the object store and will retry: %v",
 			b.Partition.Log.Name, err)
 	}

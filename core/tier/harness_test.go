@@ -86,7 +86,7 @@ func (b *testBroker) Fail(err error) { b.t.Errorf("the broker failed: %v", err) 
 // start starts a process, which becomes the leader of all partitions.
 func (b *testBroker) start() {
 	b.env = b.Start()
-	b.env.Talk, b.env.Limits, b.env.Store = b, b.limits, b.Store.Client(b.Node, 1)
+	b.env.Log, b.env.Limits, b.env.Store = b, b.limits, b.Store.Client(b.Node, 1)
 	b.run(func(t *task.Task) {
 		d, err := storage.Open(t, b.env, storage.Options{
 			Dir: "data", NodeID: 1, ClusterID: "cluster", CheckpointBytes: 64 << 20, OpenFilesMax: 100,

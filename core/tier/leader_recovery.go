@@ -83,7 +83,7 @@ func (r *leaderRecovery) run(t *task.Task) {
 			r.wait.Finish()
 			return
 		case r.err == nil && !isStoreFailure(err): // the store client logs its own failures
-			event.TierRecoveryDelayed.Logf(m.env.Talk,
+			event.TierRecoveryDelayed.Logf(m.env.Log,
 				"%s is unavailable until it has recovered from the object store: %v; see barnabas cluster status",
 				r.partition.Log.Name, err)
 		}
@@ -152,7 +152,7 @@ func (r *leaderRecovery) extendLog(t *task.Task) error {
 		}
 	}
 	if s != nil || l.End() != formerEnd {
-		event.TierLeaderRecovered.Logf(r.manager.env.Talk,
+		event.TierLeaderRecovered.Logf(r.manager.env.Log,
 			"%s continues at offset %d, the end of the object store; its local log ended at offset %d",
 			l.Name, l.End(), formerEnd)
 	}

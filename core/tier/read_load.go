@@ -218,7 +218,7 @@ func (m *Manager) logReadFailure(p *replica.Partition, err error) bool {
 	}
 	if now := m.env.Loop.Now(); now >= *next {
 		*next = now.Add(interval)
-		event.TierReadError.Logf(m.env.Talk, "cannot read remote records of %s: %v", p.Log.Name, err)
+		event.TierReadError.Logf(m.env.Log, "cannot read remote records of %s: %v", p.Log.Name, err)
 		return true
 	}
 	return false

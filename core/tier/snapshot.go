@@ -32,7 +32,7 @@ func (m *Manager) snapshotAt(t *task.Task, p *replica.Partition, c *catalog, off
 	if err == nil || isStoreFailure(err) || !m.isLive(p) || offset != p.Log.LocalStart() {
 		return s, err
 	}
-	event.TierProducerStateApproximate.Logf(m.env.Talk,
+	event.TierProducerStateApproximate.Logf(m.env.Log,
 		"uploads of %s resume at offset %d with the producer state of the local log: %v",
 		p.Log.Name, offset, err)
 	return p.Log.ApproximateSnapshot(), nil

@@ -33,7 +33,7 @@ func newSnapshotWorld() *snapshotWorld {
 	w := &snapshotWorld{World: simworld.New(env.NewRandom(1, 1)), catalog: catalog{prefix: "p/"}}
 	w.machine = w.Add(simdisk.Plain(simdisk.Ordered))
 	e := w.machine.Start()
-	e.Store, e.Work, e.Talk = w.Store.Client(w.machine.Node, 1), env.InlineWorkers{Loop: e.Loop}, w
+	e.Store, e.Work, e.Log = w.Store.Client(w.machine.Node, 1), env.InlineWorkers{Loop: e.Loop}, w
 	w.manager = &Manager{env: e}
 	w.manager.store = newStoreClient(e, &w.manager.stats)
 	return w

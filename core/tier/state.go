@@ -181,7 +181,7 @@ func (m *Manager) finishJob(s *replicaState, r *jobRetry, err error) {
 	case errors.Is(err, errNotUploaded):
 		err = nil
 	case !s.uploadRetry.isReported() && !s.maintenanceRetry.isReported():
-		event.TierPartitionStalled.Logf(m.env.Talk, "tiered storage of %s is stalled: %v", s.Log.Name, err)
+		event.TierPartitionStalled.Logf(m.env.Log, "tiered storage of %s is stalled: %v", s.Log.Name, err)
 	}
 	*r = jobRetry{err: err, intervals: 1 << r.doublings, doublings: min(r.doublings+1, maxRetryDoublings)}
 }

@@ -67,7 +67,7 @@ func (h *storeHealth) failed(op operation, failuresBefore int, err error) {
 	isNewOutage := !h.isReported || now.Sub(h.failedAt) > outageGap
 	if h.failedAt = now; isNewOutage && (now >= h.quietUntil || b.failures > 1) {
 		h.isReported = true
-		event.TierStoreUnavailable.With(err).Logf(h.env.Talk, "%s", outageLine(err))
+		event.TierStoreUnavailable.With(err).Logf(h.env.Log, "%s", outageLine(err))
 	}
 }
 
@@ -83,7 +83,7 @@ func outageLine(err error) string {
 func (h *storeHealth) succeeded(op operation) {
 	if h.backoffs[op].failures > 0 && h.isReported {
 		h.isReported, h.quietUntil = false, h.env.Loop.Now().Add(outageGap)
-		event.TierStoreAvailable.Logf(h.env.Talk, "tiered storage: the object store is available again")
+		event.TierStoreAvailable.Logf(h.env.Log, "tiered storage: the object store is available again")
 	}
 	h.backoffs[op] = storeBackoff{}
 }

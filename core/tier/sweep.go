@@ -126,7 +126,7 @@ func (w *sweeper) sweepTopic(t *task.Task, name string, a *absentTopic) (isDone 
 	case !isDeleted:
 		if !a.isReported && image.End >= a.object.ImageEnd { // otherwise the image may just be stale
 			a.isReported = true
-			event.TierUnknownTopic.Logf(w.manager.env.Talk,
+			event.TierUnknownTopic.Logf(w.manager.env.Log,
 				"tiered storage: this cluster has neither topic %q (ID %s) nor a record of its deletion, "+
 					"so the objects under %s are kept; recover them with barnabas restore, or remove them and %s",
 				a.object.Name, a.id, TopicPrefix(w.manager.options.ClusterID, a.id), name)
@@ -138,7 +138,7 @@ func (w *sweeper) sweepTopic(t *task.Task, name string, a *absentTopic) (isDone 
 		}
 		a.isDeleted, a.dueAt = true, w.manager.after(w.manager.options.DeleteDelay)
 		a.activeAt = a.dueAt
-		event.TierTopicDeleted.Logf(w.manager.env.Talk,
+		event.TierTopicDeleted.Logf(w.manager.env.Log,
 			"tiered storage: topic %q was deleted; its objects under %s will be deleted in %s",
 			a.object.Name, TopicPrefix(w.manager.options.ClusterID, a.id), w.manager.options.DeleteDelay)
 		return false
@@ -194,7 +194,7 @@ func (w *sweeper) readTopic(t *task.Task, name string, a *absentTopic) error {
 	}
 	if w.postpone(&a.attempts); !a.isReported {
 		a.isReported = true
-		event.TierObjectUnreadable.Logf(w.manager.env.Talk,
+		event.TierObjectUnreadable.Logf(w.manager.env.Log,
 			"tiered storage: cannot read %s, so the objects under %s are kept: %s",
 			name, TopicPrefix(w.manager.options.ClusterID, a.id), err)
 	}

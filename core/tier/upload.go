@@ -186,7 +186,7 @@ func (m *Manager) resumePipeline(t *task.Task, s *replicaState, c *catalog, isDe
 		return nil, errObsolete
 	case err != nil && !isStoreFailure(err) && from > s.Log.LocalStart() && len(unusable) > 0:
 		// The tiered end falls back, so that the records are uploaded again before they are evicted.
-		event.TierUploadingAgain.Logf(m.env.Talk,
+		event.TierUploadingAgain.Logf(m.env.Log,
 			"tiered storage of %s: uploading the records below offset %d again: %v", s.Log.Name, from, err)
 		for _, e := range unusable {
 			c.remove(e.Object)

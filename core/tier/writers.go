@@ -111,7 +111,7 @@ func (m *Manager) reportForeignStore() {
 		w.stalledFor = 0
 	} else if w.stalledFor++; w.stalledFor == 2 {
 		w.advised = w.missing
-		event.TierWriterConflict.Logf(m.env.Talk, "tiered storage is stalled: %v", m.writerError())
+		event.TierWriterConflict.Logf(m.env.Log, "tiered storage is stalled: %v", m.writerError())
 	}
 }
 

@@ -43,7 +43,7 @@ func newHarness(t *testing.T) *harness {
 }
 
 func (w *harness) env(n *kernel.Node) env.Env {
-	return env.Env{Loop: n.Loop(), Work: env.InlineWorkers{Loop: n.Loop()}, Network: w.Network.Endpoint(n), Probe: env.NoProbe{}, Talk: testLogger{w}, Elapsed: w.elapsed}
+	return env.Env{Loop: n.Loop(), Work: env.InlineWorkers{Loop: n.Loop()}, Network: w.Network.Endpoint(n), Probe: env.NoProbe{}, Log: testLogger{w}, Elapsed: w.elapsed}
 }
 
 type testLogger struct{ w *harness }

@@ -83,7 +83,7 @@ const decompressionFactor = 32
 // The simulator may have lowered the limits.
 func NewInspect(work env.Workers, openedMax int64, limits env.Limits) env.Inspect {
 	nodeElements := limits.Of(env.LimitNodeElements)
-	decoders := make([]batchDecoder, work.Places())
+	decoders := make([]batchDecoder, work.Slots())
 	return func(frame []byte, last env.Facts) env.Facts {
 		remainingBytes := openedMax + decompressionFactor*int64(len(frame))
 		records := recordInspector{work: work, decoders: decoders, maxBatchBytes: openedMax, remainingBytes: remainingBytes}

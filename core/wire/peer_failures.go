@@ -47,7 +47,7 @@ func (p *Peer) noteFailure(err error) (keepsFailing bool) {
 	}
 	if now >= s.nextLog {
 		s.nextLog = now.Add(failingLogInterval)
-		event.NetworkPeerFailing.With(p.clientID).Logf(p.env.Talk, "requests to node %d at %s have failed for %v: %v",
+		event.NetworkPeerFailing.With(p.clientID).Logf(p.env.Log, "requests to node %d at %s have failed for %v: %v",
 			p.node, p.address, now.Sub(s.since).Round(time.Second), err)
 	}
 	return true

@@ -66,7 +66,7 @@ type Limits struct {
 // NewServer returns a server that hands requests to handle.
 func NewServer(e env.Env, limits Limits, handle Handler) *Server {
 	s := &Server{
-		loop: e.Loop, work: e.Work, handle: handle, open: make(map[uint64]*Connection), log: e.Talk, probe: e.Probe, maxIdle: limits.IdleMax,
+		loop: e.Loop, work: e.Work, handle: handle, open: make(map[uint64]*Connection), log: e.Log, probe: e.Probe, maxIdle: limits.IdleMax,
 		elapsed: e.Elapsed, maxWaitingBytes: int64(e.Limits.Of(env.LimitQueuedBehindPoll)), maxUnsentBytes: e.Limits.Of(env.LimitUnsent),
 	}
 	s.observer, _ = e.Probe.(observer)

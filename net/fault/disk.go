@@ -111,9 +111,9 @@ func (d *disk) List(folder string) *task.Pending[[]string] {
 	return withDiskFault(d, needsNoSpace, func() *task.Pending[[]string] { return d.Disk.List(folder) })
 }
 
-// MakeFolder implements env.Disk.
-func (d *disk) MakeFolder(folder string) *task.Pending[task.Done] {
-	return withDiskFault(d, needsSpace, func() *task.Pending[task.Done] { return d.Disk.MakeFolder(folder) })
+// MkdirAll implements env.Disk.
+func (d *disk) MkdirAll(folder string) *task.Pending[task.Done] {
+	return withDiskFault(d, needsSpace, func() *task.Pending[task.Done] { return d.Disk.MkdirAll(folder) })
 }
 
 // Rename implements env.Disk.

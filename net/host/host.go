@@ -102,7 +102,7 @@ func (h *Host) Env(disk env.Disk, network env.Network) env.Env {
 	return env.Env{
 		Loop: h.loop, Clock: clock{h}, Disk: disk, Network: network, Work: newWorkerPool(h),
 		Random:  env.NewRandom(binary.NativeEndian.Uint64(seed[:8]), binary.NativeEndian.Uint64(seed[8:])),
-		Secrets: secrets{}, Probe: env.NoProbe{}, Talk: logger{h},
+		Secrets: secrets{}, Probe: env.NoProbe{}, Log: logger{h},
 		Elapsed: func() time.Duration { return time.Since(h.stepStart) },
 	}
 }

@@ -174,9 +174,9 @@ func TestFailEndsTheHostWithTheFirstReason(t *testing.T) {
 	reason := errors.New("the disk is gone")
 	flushed := false
 	h.Post(host.Call(func() {
-		e.Talk.Say("ready")
-		e.Talk.Fail(reason)
-		e.Talk.Fail(errors.New("and more"))
+		e.Log.Say("ready")
+		e.Log.Fail(reason)
+		e.Log.Fail(errors.New("and more"))
 	}), false)
 	h.AfterStep(func() { flushed = true })
 	if err := h.Run(make(chan struct{})); !errors.Is(err, reason) {

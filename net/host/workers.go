@@ -21,7 +21,7 @@ func newWorkerPool(h *Host) *workerPool {
 	return w
 }
 
-func (w *workerPool) Places() int     { return cap(w.slots) }
+func (w *workerPool) Slots() int      { return cap(w.slots) }
 func (w *workerPool) Enter() int      { return <-w.slots }
 func (w *workerPool) Leave(place int) { w.slots <- place }
 

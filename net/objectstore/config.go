@@ -13,7 +13,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/disk"
-	"barnabas/net/s3"
+	"barnabas/net/internal/s3"
 )
 
 const (

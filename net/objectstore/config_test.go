@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"barnabas/net/s3"
+	"barnabas/net/internal/s3"
 )
 
 func TestCheckConfig(t *testing.T) {

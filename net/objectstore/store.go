@@ -12,7 +12,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/task"
 	"barnabas/net/host"
-	"barnabas/net/s3"
+	"barnabas/net/internal/s3"
 )
 
 // backend is what S3 and the directory store have in common.

@@ -19,7 +19,7 @@ import (
 	"barnabas/core/env/envtest"
 	"barnabas/core/task"
 	"barnabas/net/host"
-	"barnabas/net/s3/s3test"
+	"barnabas/net/objectstore/s3test"
 )
 
 // parse takes configs as key=value, with "." for the common prefix of the store's configs.

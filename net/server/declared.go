@@ -132,7 +132,7 @@ func (s *Server) createUser(t *task.Task, user config.User) (canRetry bool, err 
 	if !ok {
 		return false, fmt.Errorf("cannot create the declared user %q: %q is not a SCRAM mechanism", user.Name, user.Mechanism)
 	}
-	if _, exists := s.broker.Image().Kept.Credential(kind, user.Name); exists {
+	if _, exists := s.broker.Image().Auxiliary.Credential(kind, user.Name); exists {
 		return false, nil
 	}
 	salt := []byte(rand.Text())

@@ -98,7 +98,7 @@ const budgetPerWorker = 128 * mib
 
 // limitWorkers permanently occupies the slots that the budget does not allow. It leaves at least two.
 func limitWorkers(workers env.Workers, budget int64) {
-	for n := int64(workers.Places()); budget > 0 && n > max(budget/budgetPerWorker, 2); n-- {
+	for n := int64(workers.Slots()); budget > 0 && n > max(budget/budgetPerWorker, 2); n-- {
 		workers.Enter()
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"barnabas/sim"
-	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/generate/rng"
 	"barnabas/sim/plan"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/sim/internal/traffic"
+	"barnabas/sim/internal/report/traffic"
 )
 
 // Activity is what the brokers have seen of a process.

@@ -44,7 +44,7 @@ func newBroker(c *Cluster, id int) *Broker {
 	b.faults.World = faultTarget{c, b}
 	c.world.Network.Name(b.host.Node, simworld.HostName(id))
 	c.world.Network.Name(b.host.Node, b.advertisedHost())
-	b.host.Disk.Counted = b.onDiskFault
+	b.host.Disk.OnFault = b.onDiskFault
 	b.host.Node.Crashed = func(cause any, stack string) {
 		b.onProcessExit()
 		c.t.Errorf("clustertest: broker %d panicked; this is a bug in Barnabas: %v\n%s", id, cause, stack)
@@ -106,7 +106,7 @@ func (b *Broker) start() {
 	c := b.cluster
 	e := b.host.Start()
 	e.Loop.KeepTasks(4)
-	e.Clock, e.Talk = clock{c.driver.startTime.UnixMilli(), e.Loop}, brokerLogger{b}
+	e.Clock, e.Log = clock{c.driver.startTime.UnixMilli(), e.Loop}, brokerLogger{b}
 	if b.config.HasTieredStorage() {
 		e.Store = b.host.Store.Client(b.host.Node, int32(b.id))
 	}

@@ -12,8 +12,8 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/net/fault"
+	"barnabas/sim/internal/report/traffic"
 	"barnabas/sim/simworld"
-	"barnabas/sim/story"
 )
 
 // Cluster is a cluster of simulated brokers. Its methods fail the test on error, so they must be
@@ -50,7 +50,7 @@ type Cluster struct {
 
 	history  history
 	timeline timeline
-	recorder *story.Recorder // nil except in real time, and in a rerun for a failure page
+	recorder *traffic.Timeline // nil except in real time, and in a rerun for a failure page
 }
 
 // reporter is the part of testing.T that a cluster uses.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/api"
-	"barnabas/sim/internal/traffic"
+	"barnabas/sim/internal/report/traffic"
 )
 
 // delayAndKill holds one Produce request at its broker, while the sends to other brokers succeed.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/protocol"
-	"barnabas/sim/internal/traffic"
+	"barnabas/sim/internal/report/traffic"
 	"barnabas/sim/page"
 )
 

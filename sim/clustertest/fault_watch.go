@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/task"
-	"barnabas/sim/internal/traffic"
+	"barnabas/sim/internal/report/traffic"
 )
 
 // watchedFault is an instance fault that ends when the requests of the instances show that it has

@@ -7,7 +7,7 @@ import (
 
 	"barnabas/core/api"
 	"barnabas/core/protocol"
-	"barnabas/sim/internal/traffic"
+	"barnabas/sim/internal/report/traffic"
 )
 
 // pauseAndEvict stands for a pause that outlasts the session timeout. The process resumes as a

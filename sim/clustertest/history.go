@@ -7,7 +7,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/sim/internal/traffic"
+	"barnabas/sim/internal/report/traffic"
 )
 
 // history is what the instances have fetched, written and committed. All its lists are in the order

@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"time"
 
-	"barnabas/sim/internal/proctree"
+	"barnabas/sim/clustertest/internal/proctree"
 )
 
 // Exec runs a program as this process, and returns when it has exited. It needs real time:

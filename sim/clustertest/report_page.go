@@ -10,14 +10,14 @@ import (
 	"strings"
 
 	"barnabas/core/replica"
+	"barnabas/sim/internal/report/traffic"
 	"barnabas/sim/page"
-	"barnabas/sim/story"
 )
 
 // startRecorder starts recording requests and the brokers' writes. That slows a run down, so in
 // virtual time it is done only in reruns.
 func (c *Cluster) startRecorder() {
-	c.recorder = story.New(c.world.Kernel)
+	c.recorder = traffic.NewTimeline(c.world.Kernel)
 	c.recorder.ResolveTopics(c.topicName)
 	c.nameHost(c.testHost, testLane)
 	for _, b := range c.brokers {

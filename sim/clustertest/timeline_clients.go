@@ -8,7 +8,7 @@ import (
 
 	"barnabas/core/protocol"
 	"barnabas/core/task"
-	"barnabas/sim/internal/traffic"
+	"barnabas/sim/internal/report/traffic"
 	"barnabas/sim/kernel"
 	"barnabas/sim/page"
 )

@@ -13,8 +13,8 @@ func (n *Node) Work() Work { return Work{n} }
 // Work implements env.Work with a single worker.
 type Work struct{ node *Node }
 
-// Places returns 1.
-func (Work) Places() int { return 1 }
+// Slots returns 1.
+func (Work) Slots() int { return 1 }
 
 // Enter returns the index of the only worker.
 func (Work) Enter() int { return 0 }

@@ -9,7 +9,7 @@
 //	p.MarkMentionedEvidence()
 //	err := p.Write(file)
 //
-// Package story records the events of a simulation. FromFinding builds a page from a client
+// A traffic.Timeline records the events of a simulation. FromFinding builds a page from a client
 // history. All text is escaped.
 package page
 
@@ -18,7 +18,7 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/sim/internal/invariant"
+	"barnabas/sim/internal/checks/violation"
 )
 
 // Page describes a failure.
@@ -149,7 +149,7 @@ func (p *Page) guarantee() string { return cmp.Or(p.Promised, Guarantee(p.Invari
 
 // Guarantee returns a one-sentence statement of a simulator invariant or a linearizability anomaly,
 // or "" for an unknown name.
-func Guarantee(name string) string { return invariant.Find(name).Guarantee }
+func Guarantee(name string) string { return violation.FindInvariant(name).Guarantee }
 
 // The evidence includes at most this many of the last faults and leader changes before the
 // violation.

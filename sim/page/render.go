@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/sim/internal/invariant"
+	"barnabas/sim/internal/checks/violation"
 )
 
 // Size limits of a page, so that a browser opens it within a second.
@@ -34,7 +34,7 @@ func (p *Page) Write(w io.Writer) error {
 	p.sortEvents()
 	lanes := p.visibleLanes()
 	v := templateData{
-		Title: cmp.Or(p.Heading, "Invariant violated: "+invariant.Preferred(p.Invariant)), Listings: p.Listings,
+		Title: cmp.Or(p.Heading, "Invariant violated: "+violation.PreferredName(p.Invariant)), Listings: p.Listings,
 		Promised: truncateText(p.guarantee()), Happened: truncateText(p.Happened), Command: p.Command, Facts: p.Facts,
 		Lanes: lanes, Width: len(lanes) + 1, Configs: p.Configs, Comparison: compare(p.Happened), Subject: truncateText(p.subject.String()),
 		Cause: truncateText(p.Cause), Bars: layOutBars(p.Bars),

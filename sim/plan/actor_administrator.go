@@ -9,7 +9,7 @@ type Administrator struct {
 	Jobs []Ask  // What is one of Jobs()
 }
 
-// Jobs returns the kinds of Administrator jobs. Package sim/client defines each and its expected
+// Jobs returns the kinds of Administrator jobs. Package sim/internal/clients/client defines each and its expected
 // result.
 func Jobs() []string {
 	return []string{"grow", "hold", "move", "transact", "commit", "alter"}

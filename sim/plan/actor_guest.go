@@ -10,7 +10,7 @@ type Guest struct {
 	Deeds []Ask // What is one of GuestDeeds()
 }
 
-// GuestDeeds returns the kinds of Guest actions. Package sim/internal/workload/access defines the
+// GuestDeeds returns the kinds of Guest actions. Package sim/internal/clients/workload defines the
 // request and the expected response of each.
 func GuestDeeds() []string {
 	return []string{"allow", "deny", "remove", "write", "read", "wait", "resume", "look", "pair"}

@@ -17,7 +17,7 @@ type Act struct {
 	What string // one of Acts
 }
 
-// Acts returns the kinds of Act. Package sim/internal/workload/admin defines the request of each.
+// Acts returns the kinds of Act. Package sim/internal/clients/workload defines the request of each.
 func Acts() []string {
 	return []string{"make", "delete", "delete-by-id", "grow", "alter", "count", "describe"}
 }

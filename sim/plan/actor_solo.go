@@ -10,7 +10,7 @@ type Solo struct {
 	Steps []Ask // What is one of SoloSteps()
 }
 
-// SoloSteps returns the kinds of Solo steps. Package sim/internal/workload/admin defines each and
+// SoloSteps returns the kinds of Solo steps. Package sim/internal/clients/workload defines each and
 // its expected responses.
 func SoloSteps() []string {
 	return []string{"write", "read", "alter", "settings", "times", "epochs", "delete", "expire", "producers", "size", "metadata"}

@@ -21,7 +21,7 @@ type Transactor struct {
 	Deals []Ask // the transactions to run; What is one of Deals()
 }
 
-// Deals returns the ways in which a transaction can end. Package sim/client defines each.
+// Deals returns the ways in which a transaction can end. Package sim/internal/clients/client defines each.
 func Deals() []string { return []string{"commit", "abort", "forget", "oversleep", "replace"} }
 
 func (w *writer) transactor(t *Transactor) {

@@ -20,7 +20,7 @@ type Visit struct {
 	What string // one of Visits
 }
 
-// Visits returns the kinds of Visit. Package sim/internal/workload/access defines each.
+// Visits returns the kinds of Visit. Package sim/internal/clients/workload defines each.
 func Visits() []string { return []string{"make", "remove", "ask", "guess", "return", "renew"} }
 
 func (w *writer) visitor(g *Visitor) {

@@ -9,7 +9,7 @@ type Worker struct {
 	Shifts []Ask  // the share consumer's actions, in sequence; What is one of Shifts()
 }
 
-// Shifts returns the kinds of Worker actions. Package sim/client defines each.
+// Shifts returns the kinds of Worker actions. Package sim/internal/clients/client defines each.
 func Shifts() []string {
 	return []string{"write", "accept", "differ", "hang", "die", "leave", "stall", "transact"}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // Fault is one injected fault. Its kind determines which fields are used. The others are zero.
-// The simulator decodes it to a type of package internal/nemesis.
+// The simulator decodes it to a type of package internal/faults/nemesis.
 type Fault struct {
 	ID     uint64 // keys its random choices
 	At     time.Duration

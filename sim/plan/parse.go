@@ -10,7 +10,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/net/fault"
-	"barnabas/sim/internal/extension"
+	"barnabas/sim/internal/faults/extension"
 	"barnabas/sim/simdisk"
 )
 

@@ -204,7 +204,7 @@ type Ask struct {
 	What string // for an Inquiry, one of Questions
 }
 
-// Questions returns the kinds of Inquiry requests. Package sim/internal/workload/admin defines the
+// Questions returns the kinds of Inquiry requests. Package sim/internal/clients/workload defines the
 // request and the expected response of each.
 func Questions() []string {
 	return []string{

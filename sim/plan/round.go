@@ -1,7 +1,7 @@
 package plan
 
 import (
-	"barnabas/sim/internal/outage"
+	"barnabas/sim/internal/faults/outage"
 	"barnabas/sim/simdisk"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"barnabas/core/env"
-	"barnabas/sim/internal/outage"
+	"barnabas/sim/internal/faults/outage"
 )
 
 // lineSyntax documents one kind of line, for syntax errors and for docs/PLANS.md.

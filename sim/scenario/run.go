@@ -7,7 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/task"
-	"barnabas/sim/internal/mismatch"
+	"barnabas/sim/internal/checks/violation"
 )
 
 // Run is one task of a running scenario. Only that task may call its blocking methods.
@@ -96,7 +96,7 @@ func (r *Run) withLastStep(text string) string {
 // empty slices or maps are equal.
 func Same[T any](r *Run, what string, got, want T) {
 	if !reflect.DeepEqual(got, want) && fmt.Sprintf("%+v", got) != fmt.Sprintf("%+v", want) {
-		r.Wrong("%s: %s", what, mismatch.Of(got, want))
+		r.Wrong("%s: %s", what, violation.Mismatch(got, want))
 	}
 }
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/sim/internal/nemesis"
+	"barnabas/sim/internal/faults/nemesis"
 	"barnabas/sim/plan"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simnet"

@@ -49,7 +49,7 @@ func (y *sumStore) write(s *task.Task, f env.File, a, b uint64, at int64) error 
 }
 
 func (y *sumStore) open(s *task.Task) error {
-	_, err := y.disk.MakeFolder("d").Wait(s)
+	_, err := y.disk.MkdirAll("d").Wait(s)
 	if err != nil {
 		return err
 	}

@@ -72,8 +72,8 @@ func (d *Disk) List(dir string) *task.Pending[[]string] {
 	return outcome
 }
 
-// MakeFolder creates a directory and any missing parents.
-func (d *Disk) MakeFolder(dir string) *task.Pending[task.Done] {
+// MkdirAll creates a directory and any missing parents.
+func (d *Disk) MkdirAll(dir string) *task.Pending[task.Done] {
 	return d.start(d.newPathOp(OpMakeDir, dir))
 }
 

@@ -23,7 +23,7 @@ func TestBlocksAreThoseThatWereWritten(t *testing.T) {
 		zeros := r.disk.Buffer(4 * env.BlockBytes)
 		clear(zeros)
 		mustWait(t, s, f.WriteSync(zeros, 2*env.BlockBytes))
-		mustWait(t, s, r.disk.MakeFolder("d"))
+		mustWait(t, s, r.disk.MkdirAll("d"))
 		g := mustWait(t, s, r.disk.Open("d/0.log", env.OpenNew))
 		mustWait(t, s, g.WriteSync(filledBlocks(r.disk, 1, 'x'), 3*env.BlockBytes))
 		mustWait(t, s, g.WriteAt([]byte("unsynced"), 0))

@@ -272,7 +272,7 @@ func TestEveryKindFailsBeforeAndAfter(t *testing.T) {
 	kinds := map[Kind]func(d *Disk, f env.File) func(*task.Task) error{
 		OpOpen:    func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.Open("new", env.OpenNew)) },
 		OpList:    func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.List("")) },
-		OpMakeDir: func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.MakeFolder("new")) },
+		OpMakeDir: func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.MkdirAll("new")) },
 		OpRename:  func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.Rename("f", "new")) },
 		OpRemove:  func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.Remove("f")) },
 		OpSyncDir: func(d *Disk, _ env.File) func(*task.Task) error { return errOf(d.SyncDir("")) },
@@ -327,18 +327,18 @@ func errOf[T any](p *task.Pending[T]) func(*task.Task) error {
 func TestAReadOnlyDiskTakesNoChange(t *testing.T) {
 	r, f := newMachineWithFile(t, 1, PosixMin, 1)
 	r.run(func(s *task.Task) {
-		mustWait(t, s, r.disk.MakeFolder("d"))
+		mustWait(t, s, r.disk.MkdirAll("d"))
 		mustWait(t, s, r.disk.SyncDir(""))
 		before := r.machine.Hash()
 		r.machine.MakeReadOnly(r.kernel.Now() + 1e9)
 		mustFail(t, s, r.disk.Open("f", env.OpenExisting), env.ErrReadOnly)
 		mustFail(t, s, r.disk.Rename("f", "g"), env.ErrReadOnly)
 		mustFail(t, s, r.disk.Remove("f"), env.ErrReadOnly)
-		mustFail(t, s, r.disk.MakeFolder("e"), env.ErrReadOnly)
+		mustFail(t, s, r.disk.MkdirAll("e"), env.ErrReadOnly)
 		mustFail(t, s, f.WriteAt([]byte("x"), 0), env.ErrReadOnly)
 		mustFail(t, s, f.WriteSync(filledBlocks(r.disk, 1, 'x'), 0), env.ErrReadOnly)
 		mustFail(t, s, f.Truncate(0), env.ErrReadOnly)
-		mustWait(t, s, r.disk.MakeFolder("d"))
+		mustWait(t, s, r.disk.MkdirAll("d"))
 		mustWait(t, s, r.disk.List(""))
 		mustWait(t, s, f.ReadAt(make([]byte, 5), 0))
 		mustWait(t, s, f.Sync())
@@ -385,9 +385,9 @@ func TestADiskFillsUpAndEmpties(t *testing.T) {
 				t.Errorf("a full disk accepted %d bytes", size)
 			}
 			mustWait(t, s, g.Truncate(0))
-			mustWait(t, s, r.disk.MakeFolder("d"))
+			mustWait(t, s, r.disk.MkdirAll("d"))
 			mustWait(t, s, g.WriteSync(filledBlocks(r.disk, 1, 'x'), 0))
-			mustFail(t, s, r.disk.MakeFolder("e"), env.ErrNoSpace)
+			mustFail(t, s, r.disk.MkdirAll("e"), env.ErrNoSpace)
 			mustFail(t, s, r.disk.Open("e", env.OpenNew), env.ErrNoSpace)
 			mustWait(t, s, f.WriteSync(filledBlocks(r.disk, 2, 'y'), 0))
 			mustWait(t, s, r.disk.Rename("f", "h"))

@@ -29,8 +29,8 @@ func TestRulesApplyToWhatTheyMatch(t *testing.T) {
 		r := newTestMachine(1, Plain(PosixMin))
 		got := ""
 		r.run(func(s *task.Task) {
-			mustWait(t, s, r.disk.MakeFolder("data-1"))
-			mustWait(t, s, r.disk.MakeFolder("data-2"))
+			mustWait(t, s, r.disk.MkdirAll("data-1"))
+			mustWait(t, s, r.disk.MkdirAll("data-2"))
 			var files []env.File
 			for _, path := range []string{"data-1/00.log", "data-1/00.index", "data-2/07.log"} {
 				files = append(files, mustWait(t, s, r.disk.Open(path, env.OpenNew)))

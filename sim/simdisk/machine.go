@@ -13,9 +13,9 @@ import (
 
 // Machine is the disk of one simulated machine. It outlives processes.
 type Machine struct {
-	// Counted, if set, is called when a fault takes effect, with the fault's ID, such as "D1" for a
+	// OnFault, if set, is called when a fault takes effect, with the fault's ID, such as "D1" for a
 	// slow disk.
-	Counted func(kind string)
+	OnFault func(kind string)
 	// DropsFakeSynced, if set, is called when a failed sync is about to drop a block that a fake sync
 	// has reported as durable. If it returns false, the block stays dirty.
 	DropsFakeSynced func() bool
@@ -25,9 +25,9 @@ type Machine struct {
 	// OnCrash, if set, is called when a rule crashes the process or the machine. It must call
 	// ProcessDied or PowerLost and kill the node, which is also the default behavior.
 	OnCrash func(Crash)
-	// Told, if set, is called when an operation is submitted, completes, or is interrupted by a
+	// OnProgress, if set, is called when an operation is submitted, completes, or is interrupted by a
 	// crash.
-	Told func(Progress)
+	OnProgress func(Progress)
 	// Intercept, if set, is called on the stack that submits an operation, and returns its extra
 	// latency. A fault that it injects already applies to that operation.
 	Intercept func(Kind) time.Duration
@@ -165,8 +165,8 @@ func (m *Machine) countFault(kind string) {
 		m.faultCounts = map[string]uint64{}
 	}
 	m.faultCounts[kind]++
-	if m.Counted != nil {
-		m.Counted(kind)
+	if m.OnFault != nil {
+		m.OnFault(kind)
 	}
 }
 

@@ -240,7 +240,7 @@ func TestFaultsAreCounted(t *testing.T) {
 	counts := map[string]int{}
 	for seed := range uint64(60) {
 		r := newTestMachine(seed, RandomProfile(env.NewRandom(seed, 4), 1))
-		r.machine.Counted = func(kind string) { counts[kind]++ }
+		r.machine.OnFault = func(kind string) { counts[kind]++ }
 		r.machine.SlowDown(1<<40, 10)
 		r.run(func(s *task.Task) { startMixedOps(t, s, r.disk) })
 		r.kernel.Run(r.kernel.Now() + task.Instant(r.machine.profile.Sync)*4)

@@ -22,7 +22,7 @@ const (
 )
 
 func (m *Machine) reportProgress(o *operation, stage Stage) {
-	if m.Told != nil {
-		m.Told(Progress{stage, o.number, o.kind, o.name(), o.offset, o.buf, o.err})
+	if m.OnProgress != nil {
+		m.OnProgress(Progress{stage, o.number, o.kind, o.name(), o.offset, o.buf, o.err})
 	}
 }

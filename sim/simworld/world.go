@@ -74,7 +74,7 @@ func (m *Machine) Start() env.Env {
 	return env.Env{
 		Loop: loop, Clock: clock{loop}, Disk: m.Disk.Disk(m.Node.Incarnation()), Network: m.Network.Endpoint(m.Node), Work: m.Node.Work(),
 		Random:  m.Kernel.Random.Sub(streamProcess, m.randomKey(), m.starts),
-		Secrets: secretSource{m}, Probe: env.NoProbe{}, Talk: nopLogger{},
+		Secrets: secretSource{m}, Probe: env.NoProbe{}, Log: nopLogger{},
 	}
 }
 

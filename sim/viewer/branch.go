@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/sim/internal/inspect"
-	"barnabas/sim/internal/rng"
+	"barnabas/sim/internal/generate/rng"
+	"barnabas/sim/internal/report/inspect"
 	"barnabas/sim/plan"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"barnabas/sim/internal/inspect"
-	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/generate/planinfo"
+	"barnabas/sim/internal/report/inspect"
 	"barnabas/sim/plan"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"barnabas/fuzz/sample"
 	"barnabas/sim"
-	"barnabas/sim/internal/inspect"
+	"barnabas/sim/internal/report/inspect"
 	"barnabas/sim/plan"
 )
 

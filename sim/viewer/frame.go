@@ -6,8 +6,8 @@ import (
 	"sort"
 	"time"
 
-	"barnabas/sim/internal/inspect"
-	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/checks/view"
+	"barnabas/sim/internal/report/inspect"
 )
 
 // frameQuery asks for one instant of a run.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/sim/internal/inspect"
-	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/checks/view"
+	"barnabas/sim/internal/report/inspect"
 	"barnabas/sim/page"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"barnabas/core/mutant"
-	"barnabas/sim/internal/inspect"
+	"barnabas/sim/internal/report/inspect"
 	"barnabas/sim/plan"
 )
 

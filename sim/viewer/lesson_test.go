@@ -10,8 +10,8 @@ import (
 
 	"barnabas/fuzz/sample"
 	"barnabas/sim"
-	"barnabas/sim/internal/inspect"
-	"barnabas/sim/internal/planinfo"
+	"barnabas/sim/internal/generate/planinfo"
+	"barnabas/sim/internal/report/inspect"
 )
 
 var lessonDelay = flag.Duration("lessons.delay", 0, "add this to the network delay of the lessons, to try their margins")

@@ -10,7 +10,7 @@ import (
 
 	"barnabas/core/mutant"
 	"barnabas/sim"
-	"barnabas/sim/internal/inspect"
+	"barnabas/sim/internal/report/inspect"
 	"barnabas/sim/plan"
 )
 

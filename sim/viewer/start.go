@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"barnabas/sim"
-	"barnabas/sim/internal/inspect"
-	"barnabas/sim/internal/view"
+	"barnabas/sim/internal/checks/view"
+	"barnabas/sim/internal/report/inspect"
 )
 
 // start is where the page opens a run.

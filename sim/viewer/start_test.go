@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"barnabas/sim"
-	"barnabas/sim/internal/inspect"
+	"barnabas/sim/internal/report/inspect"
 )
 
 func TestAFailureOpensOnItsPartitionAndNotOnTheBusiest(t *testing.T) {

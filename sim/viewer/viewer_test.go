@@ -12,7 +12,7 @@ import (
 	"barnabas/fuzz/sample"
 	_ "barnabas/fuzz/seeded"
 	"barnabas/sim"
-	"barnabas/sim/internal/inspect"
+	"barnabas/sim/internal/report/inspect"
 	"barnabas/sim/plan"
 )
 

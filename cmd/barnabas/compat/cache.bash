@@ -35,8 +35,8 @@ build_barnabas() {
 
 build_e2e() {
 	build_barnabas "$1/barnabas"
-	link_once e2e.test "$1/e2e.test" test -c -tags e2e -vet=off -ldflags=-w ./cmd/barnabas/e2e
-	e2e=(env -C cmd/barnabas/e2e "E2E_BINARY=$1/barnabas" "$1/e2e.test" -test.v)
+	link_once e2e.test "$1/e2e.test" test -c -tags e2e -vet=off -ldflags=-w ./cmd/e2e
+	e2e=(env -C cmd/e2e "E2E_BINARY=$1/barnabas" "$1/e2e.test" -test.v)
 }
 
 cached() {

@@ -1,7 +1,7 @@
 # Sourced by scripts that need a real S3 server. SeaweedFS must be on the PATH.
 # shellcheck shell=bash disable=SC2154 # work is the caller's
 
-# The bucket and the keys are those of net/s3/s3test.
+# The bucket and the keys are those of net/objectstore/s3test.
 s3_bucket=barnabas s3_id=test-access-key s3_secret=test-secret-key
 
 # start_s3 PORT starts the server on eight ports of loopback, and creates the bucket. It sets s3_pid

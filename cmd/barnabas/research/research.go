@@ -39,7 +39,7 @@ package research
 import (
 	"os"
 
-	"barnabas/cmd/barnabas/internal/simulate"
+	"barnabas/cmd/internal/simulate"
 	"barnabas/sim"
 )
 

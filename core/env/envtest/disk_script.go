@@ -107,7 +107,7 @@ func (d *scriptRunner) startOperation(words []string) func(*task.Task) string {
 	case "list":
 		return awaitValue(disk.List(place(1)), func(names []string) string { return strings.Join(names, " ") })
 	case "mkdir":
-		return awaitOK(disk.MakeFolder(place(1)))
+		return awaitOK(disk.MkdirAll(place(1)))
 	case "rename":
 		return awaitOK(disk.Rename(place(1), place(2)))
 	case "link":

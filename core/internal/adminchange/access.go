@@ -24,7 +24,7 @@ func TokenID(request protocol.Message, image *metadata.Image, settings *config.S
 	if secret == nil || settings.DelegationTokenKey() == "" {
 		return ""
 	}
-	if token := image.Kept.TokenByHMAC(settings.DelegationTokenKey(), secret); token != nil {
+	if token := image.Auxiliary.TokenByHMAC(settings.DelegationTokenKey(), secret); token != nil {
 		return token.TokenId
 	}
 	return ""

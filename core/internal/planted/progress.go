@@ -28,6 +28,6 @@ var (
 	BacklogEvicted = declare(mutant.Entry{
 		Name:   "backlog-evicted",
 		Origin: "large appends push batches that await writeback out of the arena (rule A2)",
-		Claim:  "C11", Invariant: "CostsTooMuch", Package: "core/storage/journal", Profile: "scenarios",
+		Claim:  "C11", Invariant: "CostsTooMuch", Package: "core/storage/internal/journal", Profile: "scenarios",
 	})
 )

@@ -27,6 +27,6 @@ var (
 	SlowPeersIgnored = declare(mutant.Entry{
 		Name: "slow-peers-ignored", Claim: "C6", Invariant: "UnlikeModel", Package: "core", Profile: "scenarios",
 		Origin: "a slow broker gives way to brokers that are just as slow",
-		Test:   "core TestUniformlySlowDisksMoveNothing",
+		Test:   "core/blackbox TestUniformlySlowDisksMoveNothing",
 	})
 )

@@ -9,7 +9,7 @@ var (
 		Origin: "a segment's files are renamed before the entry that deletes them is durable (rules J10, J12)",
 	})
 	OlderCheckpointForgotten = declare(mutant.Entry{
-		Name: "older-checkpoint-forgotten", Claim: "C2", Invariant: "NeededDataDestroyed", Package: "core/storage/journal",
+		Name: "older-checkpoint-forgotten", Claim: "C2", Invariant: "NeededDataDestroyed", Package: "core/storage/internal/journal",
 		Origin: "the journal reuses segments that the older checkpoint needs (rule J9)",
 	})
 	CommitMarkSkipped = declare(mutant.Entry{
@@ -25,7 +25,7 @@ var (
 		Origin: "a follower truncates before its quarantine file is synced (rule S26)",
 	})
 	SyncTimerLost = declare(mutant.Entry{
-		Name: "sync-timer-lost", Claim: "C1", Invariant: "CommitUnprotected", Package: "core/storage/journal",
+		Name: "sync-timer-lost", Claim: "C1", Invariant: "CommitUnprotected", Package: "core/storage/internal/journal",
 		Origin: "under durability=replicated, the journal is not synced every second (rule J6)",
 	})
 	KafkaVersionKept = declare(mutant.Entry{

@@ -15,7 +15,7 @@ const minExtensionTag = 50
 const (
 	extensionNamesFile = "extensions.gen_test.go"
 	extensionTableFile = "testdata/extensions.md" // a part of docs/PROTOCOL.md
-	extensionDropFile  = "../../sim/internal/extension/drop.gen.go"
+	extensionDropFile  = "../../sim/internal/faults/extension/drop.gen.go"
 )
 
 // parseRelease returns the major and minor number of a release such as 0.8.

@@ -147,7 +147,7 @@ func (c *cluster) change(leader int32, isr []int32) {
 // start starts and registers a process, which ends the previous process's leadership.
 func (b *broker) start() {
 	e := b.machine.Start()
-	e.Clock, e.Probe, e.Talk = clock{e.Loop}, probe{b}, logger{b}
+	e.Clock, e.Probe, e.Log = clock{e.Loop}, probe{b}, logger{b}
 	b.incarnations++
 	b.process = openNode(e, b.settings, b.address(), b.register)
 }

@@ -26,7 +26,7 @@ type numberWriter struct {
 const numberCount = 6
 
 func (w *numberWriter) write(s *task.Task) error {
-	if _, err := w.disk.MakeFolder("data").Wait(s); err != nil {
+	if _, err := w.disk.MkdirAll("data").Wait(s); err != nil {
 		return err
 	}
 	f, err := w.disk.Open("data/numbers-7", env.OpenCreate).Wait(s)
@@ -126,7 +126,7 @@ func TestASweepFailsEveryOperation(t *testing.T) {
 	if err != nil || len(r.Failures) > 0 {
 		t.Fatalf("%v\n%v", err, r)
 	}
-	// One MakeFolder, one Open, two SyncDirs, six writes and six syncs.
+	// One MkdirAll, one Open, two SyncDirs, six writes and six syncs.
 	if r.Operations != 16 || r.Sites != 16 || r.Fired != r.Tries {
 		t.Errorf("%v", r)
 	}

@@ -5,7 +5,7 @@ import (
 
 	"barnabas/core/mutant"
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 )
 
 // Decoder reads the big-endian integers of a checkpoint. After an error it returns zeros.

@@ -6,7 +6,7 @@ import (
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/record"
-	"barnabas/core/storage/segment"
+	"barnabas/core/storage/internal/segment"
 )
 
 // Transactions is the state of a log's transactions at some offset. A transaction begins with a

@@ -1,0 +1,139 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/cmd/internal/batches"
+)
+
+const (
+	scanFetchBytes = 1 << 20
+	scanBackoff    = 100 * time.Millisecond
+)
+
+// ErrOffsetOutOfRange means that records of a range were deleted before a scan reached them. The scan
+// does not skip them, because its caller would take them for records that never existed.
+var ErrOffsetOutOfRange = errors.New("OFFSET_OUT_OF_RANGE: records were deleted while they were being read")
+
+// ScanCommitted calls visit for each committed record of a partition in a range that ends at or
+// below the last stable offset. It joins no group, and its memory does not depend on the records.
+func (s *Session) ScanCommitted(topic string, partition int32, in OffsetRange, visit func(*batches.Record)) error {
+	err := (&partitionScanner{session: s, topic: topic, partition: partition, readCommitted: true}).scan(in, visit)
+	if errors.Is(err, ErrCannotCount) {
+		return BrokerError(kerr.TopicAuthorizationFailed, "")
+	}
+	return err
+}
+
+// CommittedFetcher returns a function that fetches a partition's batches at an offset below its last
+// stable offset, with read_committed isolation. The function is not safe for concurrent use.
+func (s *Session) CommittedFetcher(topic string, partition int32) func(offset int64) (batches.Fetched, error) {
+	return (&partitionScanner{session: s, topic: topic, partition: partition, readCommitted: true}).fetchWithRetries
+}
+
+// partitionScanner reads the records of one partition.
+type partitionScanner struct {
+	session       *Session
+	topic         string
+	partition     int32
+	readCommitted bool
+
+	topicID [16]byte
+	leader  *kgo.Broker // nil until it is looked up, and after an error
+}
+
+// list returns the offsets of the records in a window, in increasing order.
+func (s *partitionScanner) list(window OffsetRange) (offsets []int64, err error) {
+	err = s.scan(window, func(r *batches.Record) { offsets = append(offsets, r.Offset) })
+	return offsets, err
+}
+
+func (s *partitionScanner) scan(window OffsetRange, visit func(*batches.Record)) error {
+	for offset := window.Start; offset < window.End; {
+		f, err := s.fetchWithRetries(offset)
+		if err != nil {
+			return err
+		}
+		offset, err = f.Scan(time.Now().Add(RetryTimeout), func(r *batches.Record) bool {
+			if r.Offset < window.End {
+				visit(r)
+			}
+			return r.Offset < window.End
+		})
+		if err != nil {
+			return err
+		}
+		if offset == f.Offset {
+			return fmt.Errorf("the leader returned no complete batch at offset %d", offset)
+		}
+	}
+	return nil
+}
+
+// fetchWithRetries fetches until it gets batches, through leader changes and throttling.
+func (s *partitionScanner) fetchWithRetries(offset int64) (batches.Fetched, error) {
+	ctx, cancel := context.WithTimeout(s.session.Ctx, RetryTimeout)
+	defer cancel()
+	for {
+		f, err := s.fetch(ctx, offset)
+		var code *kerr.Error
+		switch {
+		case err == nil && len(f.Batches) > 0:
+			return f, nil
+		case err == nil:
+			err = fmt.Errorf("the leader returned nothing at offset %d", offset)
+		case errors.Is(err, kerr.TopicAuthorizationFailed):
+			return f, ErrCannotCount
+		case errors.Is(err, kerr.OffsetOutOfRange):
+			return f, ErrOffsetOutOfRange
+		case errors.As(err, &code) && !code.Retriable:
+			return f, BrokerError(err, "")
+		}
+		s.leader = nil
+		select {
+		case <-ctx.Done():
+			return f, err
+		case <-time.After(scanBackoff):
+		}
+	}
+}
+
+func (s *partitionScanner) fetch(ctx context.Context, offset int64) (f batches.Fetched, err error) {
+	if s.leader == nil {
+		details, err := s.session.Admin.ListTopics(ctx, s.topic)
+		if err != nil {
+			return f, err
+		}
+		partition, found := details[s.topic].Partitions[s.partition]
+		if !found || partition.Leader < 0 {
+			return f, kerr.LeaderNotAvailable
+		}
+		s.topicID, s.leader = details[s.topic].ID, s.session.Broker(int(partition.Leader))
+	}
+	row := kmsg.NewFetchRequestTopicPartition()
+	row.Partition, row.FetchOffset, row.PartitionMaxBytes = s.partition, offset, scanFetchBytes
+	request := kmsg.NewPtrFetchRequest()
+	request.MinBytes, request.MaxBytes, request.MaxWaitMillis, request.SessionEpoch = 1, scanFetchBytes, 500, -1
+	request.Topics = []kmsg.FetchRequestTopic{
+		{Topic: s.topic, TopicID: s.topicID, Partitions: []kmsg.FetchRequestTopicPartition{row}},
+	}
+	if s.readCommitted {
+		request.IsolationLevel = 1
+	}
+	response, err := request.RequestWith(ctx, s.leader)
+	if err != nil {
+		return f, err
+	}
+	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+		return f, kerr.ErrorForCode(response.ErrorCode)
+	}
+	raw := &response.Topics[0].Partitions[0]
+	return batches.Fetched{Offset: offset, Batches: raw.RecordBatches, Aborted: raw.AbortedTransactions}, kerr.ErrorForCode(raw.ErrorCode)
+}

@@ -1,0 +1,217 @@
+package console
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"barnabas/cmd/internal/cli"
+	"barnabas/cmd/internal/text"
+)
+
+// The scopes of a search.
+const (
+	inAnything = "anything"
+	inKey      = "key"
+	inValue    = "value"
+	inHeader   = "header"
+	inJSON     = "json"
+)
+
+// matcher decides which records a search returns.
+type matcher struct {
+	scope   string
+	name    string // of the header, or the path of the JSON field
+	text    []byte // in lower case, unless isExact
+	isExact bool
+
+	folded, unescaped []byte // scratch space
+}
+
+// newMatcher reads these parameters:
+//
+//	text=TEXT   what to find, in any case; for a named header or field, "" accepts any value
+//	exact=true  the whole key, value, header value or field must equal the text
+//	in=SCOPE    anything (the default), key, value, header or json
+//	field=NAME  the header's name, or a path such as customer.id or items.0.price
+func newMatcher(query url.Values) (*matcher, error) {
+	m := &matcher{
+		scope: cmp.Or(query.Get("in"), inAnything), name: query.Get("field"),
+		text: []byte(query.Get("text")), isExact: query.Get("exact") == "true",
+	}
+	scopes := []string{inAnything, inKey, inValue, inHeader, inJSON}
+	switch {
+	case !slices.Contains(scopes, m.scope):
+		return nil, badRequestf("cannot search in %q; want one of %s", m.scope, strings.Join(scopes, ", "))
+	case m.name != "" && m.scope != inHeader && m.scope != inJSON:
+		return nil, badRequestf("only a search in headers or JSON takes a field")
+	case m.name == "" && len(m.text) == 0:
+		return nil, badRequestf("specify what to search for")
+	}
+	if !m.isExact {
+		m.text = appendFolded(nil, m.text)
+	}
+	return m, nil
+}
+
+// appendFolded appends text in lower case. Unlike bytes.ToLower, it keeps each byte's position.
+func appendFolded(dst, text []byte) []byte {
+	dst = append(dst, text...)
+	for p, i := dst[len(dst)-len(text):], 0; i < len(p); i++ {
+		if c := p[i]; 'A' <= c && c <= 'Z' {
+			p[i] += 'a' - 'A'
+		} else if c >= utf8.RuneSelf {
+			r, size := utf8.DecodeRune(p[i:])
+			if lower := unicode.ToLower(r); utf8.RuneLen(lower) == size {
+				utf8.EncodeRune(p[i:], lower)
+			}
+			i += size - 1
+		}
+	}
+	return dst
+}
+
+// index returns the position of the text in data, or -1.
+func (m *matcher) index(data []byte) int {
+	switch {
+	case !m.isExact:
+		m.folded = appendFolded(m.folded[:0], data)
+		return bytes.Index(m.folded, m.text)
+	case data != nil && bytes.Equal(data, m.text):
+		return 0
+	}
+	return -1
+}
+
+// find is index for a key, value or header. JSON may escape any character, so find also searches it
+// without its escapes. It returns the data that the position refers to.
+func (m *matcher) find(data []byte) (searched []byte, at int) {
+	if at = m.index(data); at >= 0 || bytes.IndexByte(data, '\\') < 0 {
+		return data, at
+	}
+	if start := bytes.TrimSpace(withoutSchemaID(data)); len(start) == 0 || !bytes.ContainsAny(start[:1], `{["`) {
+		return data, -1
+	}
+	m.unescaped, _ = text.AppendUnescapedJSON(m.unescaped[:0], data)
+	return m.unescaped, m.index(m.unescaped)
+}
+
+func (m *matcher) occursIn(data []byte) bool {
+	_, at := m.find(data)
+	return at >= 0
+}
+
+// withoutSchemaID makes a JSON Schema payload readable without its registry.
+func withoutSchemaID(data []byte) []byte {
+	if schemaID(data) > 0 {
+		return data[schemaHeaderBytes:]
+	}
+	return data
+}
+
+// content returns the bytes to search: those that a schema has decoded, or else the stored ones.
+func (f *field) content() []byte {
+	if f.decoded.JSON != nil {
+		return f.decoded.JSON
+	}
+	return f.data
+}
+
+func (m *matcher) matchesKey(key *field) bool {
+	return (m.scope == inAnything || m.scope == inKey) && m.occursIn(key.content())
+}
+
+func (m *matcher) matchesHeader(key, value []byte) bool {
+	switch {
+	case m.scope != inAnything && m.scope != inHeader:
+		return false
+	case m.name != "":
+		return string(key) == m.name && m.occursIn(value)
+	}
+	return m.index(key) >= 0 || m.occursIn(value)
+}
+
+const (
+	// previewBytes is about how much of a value its row shows. A later match gets an excerpt.
+	previewBytes = 40
+	excerptBytes = 200
+)
+
+func (m *matcher) matchesValue(value *field) (isMatch bool, excerpt string) {
+	data := value.content()
+	switch m.scope {
+	case inJSON:
+		decoder := json.NewDecoder(bytes.NewReader(withoutSchemaID(data)))
+		decoder.UseNumber()
+		isMatch, _ = m.matchesJSON(decoder, m.name, 0) // other values do not match
+		return isMatch, ""
+	case inAnything, inValue:
+		data, at := m.find(data)
+		if at <= previewBytes {
+			return at >= 0, ""
+		}
+		start := at - previewBytes/2
+		for start < at && !utf8.RuneStart(data[start]) {
+			start++
+		}
+		return true, cli.EscapeControls(string(trimPartialRune(data[start:min(len(data), start+excerptBytes)])))
+	}
+	return false, ""
+}
+
+const maxJSONDepth = 100
+
+// matchesJSON reads a JSON value, and reports whether a scalar at or below the path matches. The path
+// continues in every element of an array, unless it starts with an index. It may omit the
+// envelope of Kafka Connect's JSON converter, {"schema":...,"payload":...}.
+func (m *matcher) matchesJSON(d *json.Decoder, path string, depth int) (bool, error) {
+	if depth > maxJSONDepth {
+		return false, d.Decode(new(json.RawMessage))
+	}
+	token, err := d.Token()
+	if err != nil {
+		return false, err
+	}
+	open, isContainer := token.(json.Delim)
+	switch {
+	case path == "" && len(m.text) == 0 && !m.isExact:
+		return true, nil
+	case token == nil:
+		return path == "" && m.index([]byte("null")) >= 0, nil
+	case !isContainer:
+		return path == "" && m.index(fmt.Append([]byte{}, token)) >= 0, nil
+	}
+	hasSchema := false
+	for i := 0; d.More(); i++ {
+		step := strconv.Itoa(i)
+		if open == '{' {
+			if token, err = d.Token(); err != nil {
+				return false, err
+			}
+			step, _ = token.(string)
+		}
+		rest, isOnPath := strings.CutPrefix(path+".", step+".")
+		hasSchema = hasSchema || depth == 0 && step == "schema"
+		isMatch := false
+		switch {
+		case isOnPath:
+			isMatch, err = m.matchesJSON(d, strings.TrimSuffix(rest, "."), depth+1)
+		case path == "" || open == '[', hasSchema && step == "payload":
+			isMatch, err = m.matchesJSON(d, path, depth+1)
+		default:
+			err = d.Decode(new(json.RawMessage))
+		}
+		if isMatch || err != nil {
+			return isMatch, err
+		}
+	}
+	_, err = d.Token()
+	return false, err
+}

@@ -1,0 +1,37 @@
+package quarantine
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/pflag"
+
+	"barnabas/cmd/internal/cli"
+)
+
+const discardHelp = `NAME is from barnabas quarantine list. The records may have no other copy, so export them first. A
+running broker notices the deletion within ten seconds.
+
+Exit codes: 0 success, 1 failure, 2 usage error.
+`
+
+func prepareDiscard(p *cli.Program, flags *pflag.FlagSet) func() int {
+	const path = "barnabas quarantine discard"
+	dir := dataFlag(flags)
+	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
+	return func() int {
+		return withItems(p, path, *dir, flags.Args(), func(items []item) int {
+			question := fmt.Sprintf("delete %s, whose records may have no other copy?", cli.Pluralize(len(items), "item"))
+			if err := p.Confirm(*yes, question); err != nil {
+				return p.FailUsage(path, err)
+			}
+			for _, q := range items {
+				if err := os.RemoveAll(filepath.Join(*dir, q.Name)); err != nil {
+					return p.Fail(path, err)
+				}
+			}
+			return p.Print("discarded " + cli.Pluralize(len(items), "item") + "\n")
+		})
+	}
+}

@@ -1,0 +1,139 @@
+package replicas
+
+// In this scenario disks stay slow until the clients have made progress. One slow broker must give way
+// and stay away (rule S20). If all disks are slow, nothing may move, and a controller that crashes must
+// still be replaced (rule T12).
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"barnabas/core/env"
+	"barnabas/core/protocol"
+	"barnabas/sim/internal/faults/nemesis"
+	"barnabas/sim/internal/scenarios/ops"
+	"barnabas/sim/plan"
+	"barnabas/sim/scenario"
+	"barnabas/sim/simdisk"
+)
+
+const (
+	// slowestFactor makes every disk operation take the simulator's maximum of three seconds.
+	slowestFactor    = 1_000_000
+	slowGiveWayTime  = time.Minute
+	slowHoldTime     = time.Minute
+	slowElectionTime = 2 * time.Minute
+	slowWriteLatency = 2 * time.Second
+
+	backlogTopic      = "backlog"
+	backlogBatches    = 60
+	backlogBatchBytes = 8000
+	// backlogReadPause keeps the reads well above the rate at which a disk counts as loaded.
+	backlogReadPause = 3 * time.Millisecond
+)
+
+func slowDisksSetup(*scenario.Draws) scenario.Setup {
+	setup := scenario.Setup{Brokers: 3, Usual: true}
+	// With small caches and reads, a short backlog keeps the device busy.
+	for _, l := range []env.Limit{env.LimitColdCache, env.LimitColdRetained, env.LimitRead, env.LimitSequentialRead} {
+		setup.Limits = append(setup.Limits, plan.Limit{Name: l.String(), Value: l.Min()})
+	}
+	// A small journal would often wait for a new segment, and then the disk counts as hung.
+	return setup.With(
+		"message.max.bytes", "16384", "journal.commit.max.bytes", "65536",
+		"arena.max.bytes", "262144", "arena.chunk.bytes", "65536",
+		"broker.session.timeout.ms", "9000", "broker.heartbeat.interval.ms", "2000", "replica.lag.time.max.ms", "30000",
+		"durability", "fsync", "journal.segment.bytes", "4194304", "journal.max.bytes", "67108864")
+}
+
+func playSlowDisks(r *scenario.Run) {
+	m := newImpairment(r)
+	scenario.Pick(r, m.oneDiskIsSlow, m.allDisksAreSlow)()
+	r.Calm()
+	m.checkRecords()
+}
+
+// isInUse reports whether the broker is the controller or in an ISR.
+func (m *impairment) isInUse() bool {
+	members := slices.Concat(m.Partition(electionTopic, 0).ISR, m.Partition(followedTopic, 0).ISR)
+	return m.Controller() == m.broker || slices.Contains(members, m.broker)
+}
+
+func (m *impairment) oneDiskIsSlow() {
+	const lasts = slowGiveWayTime + slowHoldTime
+	if m.OneIn(2) {
+		m.Step("the disk of broker %d is slow", m.broker)
+		m.Slow(m.broker, slowestFactor, lasts)
+	} else {
+		m.Step("the disk of broker %d writes slowly, and serves a backlog", m.broker)
+		m.startBacklogReader()
+		m.Cluster.(scenario.Injector).Inject(nemesis.Encode(&nemesis.ThrottledDisk{
+			Header: nemesis.Header{Broker: m.broker}, Limits: simdisk.Limits{Latency: slowWriteLatency},
+			For: lasts, SparesReads: true,
+		}))
+	}
+	end := m.Now().Add(lasts)
+	m.Within(slowGiveWayTime, func() string {
+		if m.isInUse() {
+			return fmt.Sprintf("broker %d has not given way", m.broker)
+		}
+		return ""
+	})
+	m.awaitClients()
+	ops.AwaitBlocked(m.Run, m.broker, "disk-slow")
+	for ; m.Now() < end; m.Sleep(time.Second) {
+		if m.isInUse() || !m.Image().Brokers.At(m.broker).Fenced {
+			m.Wrong("broker %d has returned, although its disk is still slow", m.broker)
+		}
+	}
+	m.Sleep(slowHoldTime + 10*time.Second)
+}
+
+// startBacklogReader rereads a backlog from the broker's device for as long as the broker leads it.
+func (m *impairment) startBacklogReader() {
+	m.MakeTopicOn(backlogTopic, [][]int32{m.Partition(electionTopic, 0).Replicas})
+	for range backlogBatches {
+		m.Write(backlogTopic, 0, m.Values(strings.Repeat("x", backlogBatchBytes)))
+	}
+	m.Go(func(r *scenario.Run) {
+		for offset := int64(0); ; offset = (offset + 1) % backlogBatches {
+			request := r.FetchRequest(backlogTopic, 0, offset)
+			request.Topics[0].Partitions[0].PartitionMaxBytes = 1
+			response, err := r.To(m.broker).Send(request, scenario.Latest).Wait()
+			if err != nil || scenario.Code(response) != protocol.ErrNone {
+				return
+			}
+			r.Sleep(backlogReadPause)
+		}
+	})
+}
+
+func (m *impairment) allDisksAreSlow() {
+	m.Step("all disks are slow")
+	for _, id := range m.Brokers() {
+		m.Slow(id, slowestFactor, slowGiveWayTime+2*slowElectionTime)
+	}
+	m.Sleep(slowGiveWayTime)
+	crashed := m.awaitControllerOtherThan(-1)
+	m.expectNoElection(electionTopic, followedTopic)
+	m.Step("controller %d crashes", crashed)
+	m.Crash(crashed, false)
+	m.awaitControllerOtherThan(crashed)
+	for _, id := range m.Brokers() {
+		m.Slow(id, 1, 0)
+	}
+	m.Start(crashed)
+	m.awaitClients()
+}
+
+func (m *impairment) awaitControllerOtherThan(former int32) int32 {
+	m.Within(slowElectionTime, func() string {
+		if id := m.Controller(); id < 0 || id == former {
+			return "no controller is elected"
+		}
+		return ""
+	})
+	return m.Controller()
+}
