@@ -202,7 +202,7 @@ mutants:
 mutate *ARGS='':
     go run ./cmd/ci/mutate {{ARGS}}
 
-# Plant one bug, and print the violations that its plans report (docs/DESIGN.md has examples).
+# Plant one bug, and print the violations that its plans report (docs/internals/DESIGN.md has examples).
 [group('test the checks with planted bugs')]
 mutant NAME:
     go run -tags mutants ./cmd/ci/mutants -show {{quote(NAME)}}
@@ -212,12 +212,12 @@ mutant NAME:
 mutant-plans *ARGS='':
     go run -tags mutants ./cmd/ci/mutants -seeds 10 -at-least 8 {{ARGS}}
 
-# Measure the seeds that the bugs of docs/TICKETS.md need, and write that page (MUTANTS: names, or none).
+# Measure the seeds that the bugs of docs/internals/TICKETS.md need, and write that page (MUTANTS: names, or none).
 [group('test the checks with planted bugs')]
 tickets *MUTANTS='':
     go run -tags mutants ./cmd/ci/mutants -tickets {{MUTANTS}}
 
-# Measure how often each rule's mutant is found, and write docs/CHECKS.md (ARGS: -help, rules, mutants, or none).
+# Measure how often each rule's mutant is found, and write docs/internals/CHECKS.md (ARGS: -help, rules, mutants, or none).
 [group('test the checks with planted bugs')]
 rule-checks *ARGS='':
     go run -tags mutants ./cmd/ci/mutants -rules {{ARGS}}
@@ -290,7 +290,7 @@ explore STATES='3000000':
     go test ./fuzz/explore -run '^Test.*(Invariants|Ranking)$' -count=1 -v -timeout 1h -explore.large
     TEST_FULL=1 go test ./fuzz/explore -run '^TestStaleISR' -count=1 -v
 
-# Print the shortest trace that violates an invariant of a model (docs/DESIGN.md has examples).
+# Print the shortest trace that violates an invariant of a model (docs/internals/DESIGN.md has examples).
 [group('simulate')]
 counterexample NAME:
     TEST_FULL=1 go test ./fuzz/explore -v -skip '^TestReplicationNeedsItsRules$' -run '^Test(.*NeedsItsRules|RemovalLimits|ReplicationRankingNeedsItsConditions)$/^'{{quote(NAME)}}'$'

@@ -147,7 +147,7 @@
 // received.
 //
 // Package internal/checks/diskmodel replays the commits and checkpoints that a process writes, and checks each
-// disk operation against what a recovery would need. docs/CHECKS.md says which rules are checked at
+// disk operation against what a recovery would need. docs/internals/CHECKS.md says which rules are checked at
 // their own step.
 //
 // A third of the default seeds that have faults aim second events at the probes and log events that
@@ -421,7 +421,7 @@
 //
 // # Rules
 //
-// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// docs/internals/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
 // implemented.
 //
 // Rule O1. Checkers accept all legal behavior, including stale metadata and deposed leaders. They

@@ -13,7 +13,7 @@ import (
 	"barnabas/sim/internal/checks/view"
 )
 
-// Variant changes the replication protocol (docs/DESIGN.md) for one run. Each function must be
+// Variant changes the replication protocol (docs/internals/DESIGN.md) for one run. Each function must be
 // pure, and gets the standard decision in its argument. A nil function keeps that decision. A
 // variant applies to all topics, including the internal ones, but not to the metadata quorum.
 //

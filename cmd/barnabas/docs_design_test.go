@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Each failure that docs/DESIGN.md shows is one that CI requires: the part "plans" runs the mutants
+// Each failure that docs/internals/DESIGN.md shows is one that CI requires: the part "plans" runs the mutants
 // that plans name, and the tests of fuzz/explore find the counterexamples. The rules and guarantees
 // that the page cites must exist.
 func TestDocsDesignCitesWhatIsChecked(t *testing.T) {
@@ -15,16 +15,16 @@ func TestDocsDesignCitesWhatIsChecked(t *testing.T) {
 	for _, c := range []struct{ citation, definition, source string }{
 		{"`just mutant ([a-z][^`]*)`", "# Detects %s\n", readAll(t, "sim/testdata/cases/*.plan")},
 		{"`just counterexample ([a-z][^`]*)`", "\t{%q, ", readAll(t, "fuzz/explore/*_test.go")},
-		{`\b([SJR]\d+)\b`, "\n**%s.**", docs["docs/RULES.md"]},
+		{`\b([SJR]\d+)\b`, "\n**%s.**", docs["docs/internals/RULES.md"]},
 		{`\b(C\d+)\b`, "\n| %s |", docs["docs/CLAIMS.md"]},
 	} {
-		citations := regexp.MustCompile(c.citation).FindAllStringSubmatch(docs["docs/DESIGN.md"], -1)
+		citations := regexp.MustCompile(c.citation).FindAllStringSubmatch(docs["docs/internals/DESIGN.md"], -1)
 		if len(citations) == 0 {
-			t.Errorf("docs/DESIGN.md has no match for %s", c.citation)
+			t.Errorf("docs/internals/DESIGN.md has no match for %s", c.citation)
 		}
 		for _, m := range citations {
 			if want := fmt.Sprintf(c.definition, m[1]); !strings.Contains(c.source, want) {
-				t.Errorf("docs/DESIGN.md cites %s, but no file has %q", m[0], want)
+				t.Errorf("docs/internals/DESIGN.md cites %s, but no file has %q", m[0], want)
 			}
 		}
 	}

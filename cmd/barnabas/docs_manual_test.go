@@ -37,7 +37,7 @@ var procedureTests = map[string]map[string]string{
 		"Configs differ between nodes": ".ci/parts/68-monitoring",
 		"Blocked states":               "TestAcceptTheLossOfACorruptBatch",
 		"A hung disk or a failed link": "", // compat/impaired
-		"A slow disk":                  "core/slow_broker_test.go core/slow_disk_timeouts_test.go",
+		"A slow disk":                  "core/blackbox/slow_broker_test.go core/blackbox/slow_disk_timeouts_test.go",
 		"A full disk":                  "TestFreeAFullDisk",
 		"Files that cannot be removed": "core/storage/trash_remove_test.go core/storage/trash_retry_test.go",
 		"A lost disk":                  "TestReplaceEveryDisk TestElectUncleanlyAndRecoverTheRecords",
@@ -120,12 +120,12 @@ func TestDocsProceduresHaveTests(t *testing.T) {
 	}
 }
 
-// Each rule of docs/RULES.md is explained in the comment of the package that its heading names.
+// Each rule of docs/internals/RULES.md is explained in the comment of the package that its heading names.
 func TestDocsRulesHaveOwners(t *testing.T) {
 	owner := regexp.MustCompile("^#.*`([\\w/]+)`\n")
 	stated, explained := regexp.MustCompile(`(?m)^\*\*([A-Z]\d+)\.\*\*`), regexp.MustCompile(`(?m)^// Rule ([A-Z]\d+)\. `)
 	inRules, dir := make(map[string][]string), ""
-	for line := range strings.Lines(readDocs(t)["docs/RULES.md"]) {
+	for line := range strings.Lines(readDocs(t)["docs/internals/RULES.md"]) {
 		if m := owner.FindStringSubmatch(line); m != nil {
 			dir = m[1]
 		} else if m := stated.FindStringSubmatch(line); m != nil {
@@ -141,7 +141,7 @@ func TestDocsRulesHaveOwners(t *testing.T) {
 			got = append(got, m[1])
 		}
 		if !slices.Equal(got, want) {
-			t.Errorf("%s/doc.go explains the rules %v, but docs/RULES.md lists %v", dir, got, want)
+			t.Errorf("%s/doc.go explains the rules %v, but docs/internals/RULES.md lists %v", dir, got, want)
 		}
 	}
 }
@@ -150,8 +150,8 @@ func TestDocsLinkTheRulesThatTheyCite(t *testing.T) {
 	unlinked := regexp.MustCompile(`\b[Rr]ules?\s+[A-Z]\d+\b`)
 	for page, text := range readDocs(t) {
 		isGenerated := strings.Contains(strings.ToLower(strings.Join(strings.SplitN(text, "\n", 6)[:5], " ")), "generated")
-		if found := unlinked.FindString(prose(text)); found != "" && !isGenerated && page != "docs/RULES.md" {
-			t.Errorf("%s cites %q without a link such as [S1](RULES.md#s1)", page, found)
+		if found := unlinked.FindString(prose(text)); found != "" && !isGenerated && page != "docs/internals/RULES.md" {
+			t.Errorf("%s cites %q without a link such as [S1](internals/RULES.md#s1)", page, found)
 		}
 	}
 }
@@ -159,7 +159,7 @@ func TestDocsLinkTheRulesThatTheyCite(t *testing.T) {
 func TestDocsIndexReachesEveryPage(t *testing.T) {
 	pages := readDocs(t)
 	for page := range pages {
-		if name := filepath.Base(page); name != "README.md" && !strings.Contains(pages["docs/README.md"], "]("+name) {
+		if name := strings.TrimPrefix(page, "docs/"); name != "README.md" && !strings.Contains(pages["docs/README.md"], "]("+name) {
 			t.Errorf("docs/README.md does not link to %s", name)
 		}
 	}

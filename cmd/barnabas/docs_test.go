@@ -27,15 +27,19 @@ import (
 
 const repoRoot = "../.."
 
-// readDocs returns README.md and docs/*.md by their paths in the repository.
+// readDocs returns README.md and the pages in docs by their paths in the repository.
 func readDocs(t *testing.T) map[string]string {
 	t.Helper()
 	found, err := filepath.Glob(repoRoot + "/docs/*.md")
 	if err != nil || len(found) < 10 {
 		t.Fatalf("%d pages, %v", len(found), err)
 	}
+	internals, err := filepath.Glob(repoRoot + "/docs/internals/*.md")
+	if err != nil || len(internals) == 0 {
+		t.Fatalf("%d pages in docs/internals, %v", len(internals), err)
+	}
 	all := make(map[string]string)
-	for _, file := range append(found, repoRoot+"/README.md") {
+	for _, file := range slices.Concat(found, internals, []string{repoRoot + "/README.md"}) {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

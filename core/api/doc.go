@@ -30,7 +30,7 @@
 //
 // Rule T20. A backup can hold the commits of transactions, under a lease that cannot be extended. A
 // broker counts the commits that it lets through, so that a cut is verified instead of relying on
-// the lease. Why: the command can be killed or paused at any time. docs/DESIGN.md has the argument.
+// the lease. Why: the command can be killed or paused at any time. docs/internals/DESIGN.md has the argument.
 //
 // # Forwarding
 //

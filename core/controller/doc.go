@@ -10,7 +10,7 @@
 //
 // # Rules
 //
-// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// docs/internals/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
 // implemented.
 //
 // Rule S10. Only a clean shutdown proves that a replica is complete.

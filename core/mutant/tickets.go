@@ -1,6 +1,6 @@
 package mutant
 
-// Mutants that were planted from tickets of Kafka and Redpanda. docs/TICKETS.md links the tickets,
+// Mutants that were planted from tickets of Kafka and Redpanda. docs/internals/TICKETS.md links the tickets,
 // and says which of them the simulator misses.
 const (
 	EmptyEpochUnrecorded ID = iota + 2800

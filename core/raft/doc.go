@@ -18,7 +18,7 @@
 //
 // # Rules
 //
-// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// docs/internals/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
 // implemented. Package quorum, which does the I/O, implements these together with this package.
 //
 // Rule S9. Metadata records and votes are synced before they take effect, regardless of durability.

@@ -52,7 +52,7 @@
 //
 // # Rules
 //
-// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// docs/internals/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
 // implemented.
 //
 // Rule S25. A share partition's state is valid up to the offset at which the state's leader epoch

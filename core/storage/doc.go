@@ -171,7 +171,7 @@
 //
 // # Rules
 //
-// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// docs/internals/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
 // implemented.
 //
 // Rule S7. A log's appends, truncations, epochs and start offsets take effect in journal order: if

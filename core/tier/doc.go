@@ -88,7 +88,7 @@
 //
 // # Rules
 //
-// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// docs/internals/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
 // implemented. A replica's local start offset is the first offset on its disk. Its tiered end is
 // where objects stop covering its log without a gap. To evict is to delete local segments that the
 // object store has.

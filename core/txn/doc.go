@@ -32,7 +32,7 @@
 //
 // # Rules
 //
-// docs/RULES.md lists all rules, and defines their terms.
+// docs/internals/RULES.md lists all rules, and defines their terms.
 //
 // Rule S35. An EndTxn that does not bump the producer epoch ends a transaction only on a connection
 // that was opened, or has had a request of that transaction, since this coordinator began or loaded

@@ -38,7 +38,7 @@
 //
 // # Rules
 //
-// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// docs/internals/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
 // implemented.
 //
 // Rule T4. Consecutive Produce requests on a connection are pipelined. Any other request waits for

@@ -11,7 +11,7 @@ import (
 	"barnabas/fuzz/sample"
 )
 
-// checkInvariants returns the first invariant of docs/DESIGN.md that does not hold.
+// checkInvariants returns the first invariant of docs/internals/DESIGN.md that does not hold.
 func (w *removal) checkInvariants() error {
 	for i := range w.replicas {
 		r := &w.replicas[i]
@@ -171,7 +171,7 @@ func TestStaleISRElectsHistoriesInTurn(t *testing.T) {
 	}
 }
 
-// These counterexamples need no broken rule. They are the limits that docs/DESIGN.md states.
+// These counterexamples need no broken rule. They are the limits that docs/internals/DESIGN.md states.
 func TestRemovalLimits(t *testing.T) {
 	type b = removalBounds
 	for _, c := range []counterexample{

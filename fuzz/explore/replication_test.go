@@ -17,7 +17,7 @@ var large = flag.Bool("explore.large", false, "explore the replication model wit
 // maxStates is above the size of every model here.
 const maxStates = 10_000_000
 
-// checkInvariants returns the first invariant of docs/DESIGN.md that does not hold.
+// checkInvariants returns the first invariant of docs/internals/DESIGN.md that does not hold.
 func (w *cluster) checkInvariants() error {
 	v, copies := w.Current(), 0
 	for i := range w.Replicas {

@@ -1,6 +1,6 @@
 // Package replication is an executable specification of partition replication: leader epochs, the
 // ISR, eligible leader replicas (ELR), the high watermark and truncation. It imports nothing from
-// the broker. docs/DESIGN.md introduces the protocol, and argues its safety.
+// the broker. docs/internals/DESIGN.md introduces the protocol, and argues its safety.
 //
 // Model is the state of one partition, and its methods are the steps. Each step is guarded by rules
 // (see Rule). The same steps serve two checks: Check replays recorded events on them, and the tests

@@ -14,9 +14,9 @@
 //
 // Plans bypass the generator, so -search requires generated seeds to detect the targets too.
 //
-// -tickets measures how many seeds the mutants of public tickets need, and writes docs/TICKETS.md.
+// -tickets measures how many seeds the mutants of public tickets need, and writes docs/internals/TICKETS.md.
 // -rules measures in what share of the runs that execute it each safety rule's mutant is found, and
-// writes docs/CHECKS.md. With either flag, the name "none" only writes the page.
+// writes docs/internals/CHECKS.md. With either flag, the name "none" only writes the page.
 package main
 
 import (

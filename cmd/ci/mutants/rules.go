@@ -34,7 +34,7 @@ var levels = []level{
 	{notSafety, "The rule is about progress, cost or the simulator itself", false, true},
 }
 
-// ruleRow links a rule of docs/RULES.md to its checks and mutants.
+// ruleRow links a rule of docs/internals/RULES.md to its checks and mutants.
 type ruleRow struct {
 	rule, level, note   string
 	invariants, mutants []string

@@ -37,14 +37,14 @@ func loadRepoRules(t *testing.T) []ruleRow {
 
 func TestEveryRuleHasARow(t *testing.T) {
 	var stated []string
-	for _, m := range regexp.MustCompile(`(?m)^\*\*([A-Z]\d+)\.\*\*`).FindAllStringSubmatch(readRepoFile(t, "docs/RULES.md"), -1) {
+	for _, m := range regexp.MustCompile(`(?m)^\*\*([A-Z]\d+)\.\*\*`).FindAllStringSubmatch(readRepoFile(t, "docs/internals/RULES.md"), -1) {
 		stated = append(stated, m[1])
 	}
 	for _, row := range loadRepoRules(t) {
 		if i := slices.Index(stated, row.rule); i >= 0 {
 			stated = slices.Delete(stated, i, i+1)
 		} else {
-			t.Errorf("%s has a row for %s, which docs/RULES.md lacks", rulesFile, row.rule)
+			t.Errorf("%s has a row for %s, which docs/internals/RULES.md lacks", rulesFile, row.rule)
 		}
 	}
 	if len(stated) > 0 {

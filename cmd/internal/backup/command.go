@@ -1,7 +1,7 @@
 // Package backup implements "barnabas backup", which copies a running cluster to an archive.
 //
 // A job (job.go) takes a cut of all partitions (cut.go), decides what is still valid of the earlier
-// copies (partition.go), and fetches the rest (schedule.go, pass.go). docs/DESIGN.md argues why the
+// copies (partition.go), and fetches the rest (schedule.go, pass.go). docs/internals/DESIGN.md argues why the
 // result is consistent, and package archive has the format.
 //
 // # What invalidates a copy

@@ -17,7 +17,7 @@ import (
 const pollInterval = 5 * time.Millisecond
 
 // A cut is a range of offsets for each partition, such that every transaction has all its commit
-// markers below the ends, or none. docs/DESIGN.md has the argument.
+// markers below the ends, or none. docs/internals/DESIGN.md has the argument.
 type cut struct {
 	time       time.Time
 	held       time.Duration // how long commits had to wait, at most

@@ -1,5 +1,5 @@
 // Package history names the facts with which the metadata records a new history, and reads them.
-// metadata.Image.BeginHistory writes them, and docs/RULES.md has the rules S31 and S50 to S56.
+// metadata.Image.BeginHistory writes them, and docs/internals/RULES.md has the rules S31 and S50 to S56.
 package history
 
 import "strconv"

@@ -84,7 +84,7 @@
 //
 // # Rules
 //
-// docs/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
+// docs/internals/RULES.md lists all rules, and defines their terms. A gap is the part of a rule that is not
 // implemented.
 //
 // Rule J1. Each data directory has one journal: segments and two checkpoints, as plain files in its

@@ -13,7 +13,7 @@ import (
 )
 
 // Replication records the steps of a cluster's controller and replicas, which History
-// checks against the replication model (docs/DESIGN.md). It knows nothing of the injected
+// checks against the replication model (docs/internals/DESIGN.md). It knows nothing of the injected
 // faults: what a disk has lost shows when the next process opens its logs.
 type Replication struct {
 	env    *Env

@@ -88,7 +88,7 @@ const (
 	CoordinatorLoadTimeout = 10 * time.Second
 )
 
-// definitions says which cause excuses what. Rule O8 in docs/RULES.md applies to every change that
+// definitions says which cause excuses what. Rule O8 in docs/internals/RULES.md applies to every change that
 // widens a rule.
 var definitions = [NumChecks]definition{
 	// The availability model decides these checks, so they have no rules.

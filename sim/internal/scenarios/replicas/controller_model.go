@@ -2,7 +2,7 @@ package replicas
 
 // The controller model tracks each fake broker (whether it is fenced, in controlled shutdown or out
 // of disk space, and which disk it has), each partition's replicas, leader, ISR and eligible leader
-// replicas (ELR), and min.insync.replicas. It follows rules S10, S16 and S20 of docs/RULES.md.
+// replicas (ELR), and min.insync.replicas. It follows rules S10, S16 and S20 of docs/internals/RULES.md.
 
 import (
 	"cmp"
