@@ -13,9 +13,8 @@ import (
 // Files without a directory are in core/storage.
 var removers = map[string]string{
 	// Each exported method claims an authority. TryTruncate and MarkStray need none.
-	"Log.AdvanceStart": "log_retention.go deprecated.go quorum/snapshot_write.go replica/delete_records.go " +
+	"Log.AdvanceStart": "log_retention.go quorum/snapshot_write.go replica/delete_records.go " +
 		"replica/fetcher_response.go replica/tiered.go quorum/repair_startup.go",
-	"Log.MoveStart": "",
 	"Log.Reset": "quorum/format.go quorum/quorum.go quorum/recovery.go quorum/snapshot_fetch.go " +
 		"replica/fetcher_response.go restore/write.go tier/leader_recovery.go",
 	"Log.ResetAfter": "replica/fetcher_response.go",

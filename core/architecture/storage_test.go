@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// logMethodsMax bounds the methods of storage.Log, not counting those in deprecated.go.
+// logMethodsMax bounds the methods of storage.Log.
 const logMethodsMax = 149
 
 // checkStorage keeps storage.Log divided into parts, and its version private to the guard.
@@ -24,7 +24,7 @@ func (r *report) checkStorage(u *unit) {
 			switch n := n.(type) {
 			case *ast.FuncDecl:
 				method := storageMethod(u.info.Defs[n.Name])
-				if methods[method] = true; strings.HasPrefix(method, "Log.") && name != "deprecated.go" {
+				if methods[method] = true; strings.HasPrefix(method, "Log.") {
 					onLog++
 				}
 			case *ast.Ident:

@@ -283,7 +283,7 @@ func TestMilliseconds(t *testing.T) {
 // TestBlackBox checks that both spellings reach the simulator, and that the replay command has the
 // current one.
 func TestBlackBox(t *testing.T) {
-	for flag, want := range map[string]bool{"": false, "--black-box": true, "--ledger=false": true} {
+	for flag, want := range map[string]bool{"": false, "--black-box": true} {
 		p := newTestProgram()
 		p.RunSeed = func(o sim.Options) sim.Result {
 			if o.LedgerOff != want {

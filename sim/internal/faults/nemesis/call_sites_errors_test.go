@@ -49,7 +49,7 @@ func documentedErrors(t *testing.T) map[string][]string {
 	names, _ := filepath.Glob("../../../../core/env/*.go")
 	byOperation, errorName := make(map[string][]string), regexp.MustCompile(`\bErr[A-Z]\w+`)
 	for _, name := range names {
-		if strings.HasSuffix(name, "_test.go") || strings.HasSuffix(name, "deprecated.go") {
+		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments)
