@@ -132,7 +132,7 @@ const SeriesMax = 1000
 func (b *Broker) EncodeErrors() (n int64) {
 	for _, s := range []*wire.Server{b.server, b.controllerServer} {
 		if s != nil {
-			n += s.Traffic().Unwritten
+			n += s.Traffic().Unencodable
 		}
 	}
 	return n

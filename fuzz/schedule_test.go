@@ -55,7 +55,7 @@ func decodePlan(bytes []byte) *plan.Plan {
 	p.Set("journal.commit.max.bytes", "16384")
 	p.Set("internal.log.segment.bytes", []string{"1048576", "16384"}[d.below(2)])
 	c := plan.Client{FetchVersion: 13, Consumers: []plan.Consumer{{
-		Topic: p.Topics[0], WaitMax: 500 * time.Millisecond, BytesMin: 1, BytesMax: 1 << 20, Rereads: d.below(8),
+		Topic: p.Topics[0], WaitMax: 500 * time.Millisecond, BytesMin: 1, BytesMax: 1 << 20, RewindOneIn: d.below(8),
 	}}}
 	producer := plan.Producer{Topic: p.Topics[0], Idempotent: d.below(2) == 0, Acks: -1, Version: 13}
 	for i := range uint64(20) {
@@ -63,25 +63,25 @@ func decodePlan(bytes []byte) *plan.Plan {
 		send.At += d.upTo(100 * time.Millisecond)
 		send.Records += d.below(4)
 		send.Bytes += 10 * d.next()
-		send.Again = d.upTo(20 * time.Millisecond)
+		send.ResendAfter = d.upTo(20 * time.Millisecond)
 		producer.Sends = append(producer.Sends, send)
 	}
 	c.Producers = []plan.Producer{producer}
 	p.Clients = []plan.Client{c}
-	kinds := []plan.Kind{plan.Crash, plan.Power, plan.Pause, plan.Limp, plan.Lead, plan.Stop, plan.Clock}
+	kinds := []plan.Kind{plan.Crash, plan.Power, plan.Pause, plan.SlowDisk, plan.LeaderTransfer, plan.Stop, plan.Clock}
 	for id := uint64(1); len(p.Faults) < 16; id++ {
 		kind := d.next()
 		if kind == 0 {
 			return p
 		}
 		f := plan.Fault{ID: id, At: d.upTo(fuzzedDuration), Kind: kinds[kind%uint64(len(kinds))]}
-		if f.Kind != plan.Lead {
+		if f.Kind != plan.LeaderTransfer {
 			f.Broker = int32(1 + d.below(uint64(brokers)))
 		}
 		switch f.Kind {
 		case plan.Crash, plan.Power, plan.Stop:
 			f.Down, f.Flag = d.upTo(time.Second), f.Kind != plan.Crash && d.below(2) == 1
-		case plan.Limp:
+		case plan.SlowDisk:
 			f.For, f.Number = d.upTo(time.Second), 1+d.next()
 		case plan.Pause:
 			f.For = d.upTo(time.Second)
@@ -123,7 +123,7 @@ func FuzzSchedule(f *testing.F) {
 // Empty input gives a run without faults that acknowledges all its batches.
 func TestNoDecisionIsBenign(t *testing.T) {
 	p := decodePlan(nil)
-	if len(p.Faults) != 0 || p.Brokers() != 1 || p.Clients[0].Producers[0].Sends[3].Again != 0 {
+	if len(p.Faults) != 0 || p.Brokers() != 1 || p.Clients[0].Producers[0].Sends[3].ResendAfter != 0 {
 		t.Fatalf("%s", p)
 	}
 	if r := sim.RunPlan(p, sim.Options{}); len(r.Violations) != 0 || r.Acked != 20 {

@@ -44,7 +44,7 @@ func trials(t *testing.T, count uint64) (all []trial) {
 			}
 			continue // a corruption made it malformed
 		}
-		v := Judge(h, porcupineTimeout)
+		v := Linearize(h, porcupineTimeout)
 		if v == Undecided {
 			t.Fatalf("seed %d: Porcupine ran out of time", seed)
 		}

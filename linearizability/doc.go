@@ -16,8 +16,8 @@
 // duplicate a batch, a read may be stale (Kafka has no read leases), and expired records are not
 // lost.
 //
-// Porcupine, a general linearizability checker, cross-checks Check. Judge gives it small histories
-// whole, without trusting offsets for the order, and JudgeWindows gives it windows of large
+// Porcupine, a general linearizability checker, cross-checks Check. Linearize gives it small histories
+// whole, without trusting offsets for the order, and LinearizeWindows gives it windows of large
 // histories. Tests require both checkers to agree. Porcupine has a budget of model steps. Running
 // out is not a pass; it is reported as LinearizabilityUnknown.
 //

@@ -154,7 +154,7 @@ func TestReleasedHistoryStillLoads(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if report, err := Examine(h, Windows{}); err != nil || !report.Clean() || report.Checked.Batches == 0 {
+	if report, err := CheckAll(h, Windows{}); err != nil || !report.Clean() || report.Checked.Batches == 0 {
 		t.Errorf("report: %+v, error: %v", report, err)
 	}
 	var again bytes.Buffer

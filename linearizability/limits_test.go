@@ -15,7 +15,7 @@ func examineCounting(t *testing.T, text string) (report *Report, allocated uint6
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	if report, err = Examine(h, Windows{}); err != nil {
+	if report, err = CheckAll(h, Windows{}); err != nil {
 		t.Fatal(err)
 	}
 	runtime.ReadMemStats(&after)

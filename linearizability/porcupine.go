@@ -21,12 +21,12 @@ func (v Verdict) String() string {
 	return [...]string{"linearizable", "illegal", "undecided"}[v]
 }
 
-// Judge checks a small history, of up to a few dozen operations, with Porcupine. It checks the
+// Linearize checks a small history, of up to a few dozen operations, with Porcupine. It checks the
 // whole history, including client positions and the guarantees of each Class, and assumes no order
 // of operations. It gives up after the timeout, which may be StepBudget, or 0 for none.
 //
 // It shares only types with Check. The history must be well-formed, which Check verifies.
-func Judge(h *History, timeout time.Duration) Verdict {
+func Linearize(h *History, timeout time.Duration) Verdict {
 	for p := range h.Partitions {
 		operations, possible := translatePartition(h, uint32(p))
 		if !possible {
@@ -36,7 +36,7 @@ func Judge(h *History, timeout time.Duration) Verdict {
 			return v
 		}
 	}
-	return JudgeRegisters(h, timeout)
+	return LinearizeRegisters(h, timeout)
 }
 
 // translatePartition translates one partition's operations for Porcupine. An observation that no order can

@@ -135,9 +135,9 @@ func readRegister(log *changeList, r *request) []any {
 	return nil
 }
 
-// JudgeRegisters checks the history of each register with Porcupine. A read with a metadata offset
+// LinearizeRegisters checks the history of each register with Porcupine. A read with a metadata offset
 // is checked against that offset. Any other read must be linearizable, like a controller's.
-func JudgeRegisters(h *History, timeout time.Duration) Verdict {
+func LinearizeRegisters(h *History, timeout time.Duration) Verdict {
 	worst := Linearizable
 	for _, v := range registerVerdicts(h, budgetFor(timeout)) {
 		worst = max(worst, v.verdict)

@@ -95,7 +95,7 @@ func registerTrials(t *testing.T, count uint64) (all []trial) {
 	t.Helper()
 	for seed := range count {
 		h := randomRegister(rand.New(rand.NewPCG(seed, 5)), false)
-		v := Judge(h, porcupineTimeout)
+		v := Linearize(h, porcupineTimeout)
 		if v == Undecided {
 			t.Fatalf("seed %d: Porcupine ran out of time", seed)
 		}
@@ -153,7 +153,7 @@ func TestCheckFindsNothingThatIsLegalForARegister(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v := Judge(h, porcupineTimeout)
+		v := Linearize(h, porcupineTimeout)
 		if v == Illegal {
 			illegal++
 		}

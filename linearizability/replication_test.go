@@ -38,7 +38,7 @@ func examineText(text string) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Examine(h, Windows{})
+	return CheckAll(h, Windows{})
 }
 
 func TestReplicationEventsRoundTrip(t *testing.T) {

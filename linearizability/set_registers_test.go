@@ -76,7 +76,7 @@ func TestCheckAgreesWithPorcupineOnPlainRegisters(t *testing.T) {
 	for _, trial := range all {
 		var text bytes.Buffer
 		trial.history.WriteTo(&text)
-		if v := Judge(trial.history, porcupineTimeout); v != trial.verdict {
+		if v := Linearize(trial.history, porcupineTimeout); v != trial.verdict {
 			t.Fatalf("seed %d: Porcupine says it is %v, and %v of all of it, in\n%s", trial.seed, v, trial.verdict, &text)
 		}
 		if trial.disagrees() {

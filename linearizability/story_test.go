@@ -88,7 +88,7 @@ func TestStories(t *testing.T) {
 				if !slices.Contains([]string{"stories.txt", "registers.txt"}, file) {
 					return
 				}
-				if v := Judge(h, porcupineTimeout); (v == Linearizable) != (len(s.want) == 0) {
+				if v := Linearize(h, porcupineTimeout); (v == Linearizable) != (len(s.want) == 0) {
 					t.Errorf("Porcupine says it is %v", v)
 				}
 			})

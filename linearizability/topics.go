@@ -22,36 +22,36 @@ type TopicRequest struct {
 	Client uint32
 	Call   int64
 	Return int64 // Never if there was no definite response
-	What   TopicDeed
-	// Outcome is Conflict if the topic's state did not allow the request. Gone then means that the
+	Kind   TopicRequestKind
+	// Outcome is Conflict if the topic's state did not allow the request. NotFound then means that the
 	// topic did not exist.
-	Outcome Outcome
-	Gone    bool
-	// Told holds the request's arguments or the response's values: the whole state for a creation,
+	Outcome  Outcome
+	NotFound bool
+	// State holds the request's arguments or the response's values: the whole state for a creation,
 	// the ID for a deletion by ID, and so on.
-	Told TopicState
+	State TopicState
 }
 
-// TopicDeed is the kind of a TopicRequest.
-type TopicDeed uint8
+// TopicRequestKind is the kind of a TopicRequest.
+type TopicRequestKind uint8
 
 // The kinds of topic requests.
 const (
-	MakeTopic     TopicDeed = iota
-	DeleteTopic             // by name, or by Told.ID
-	GrowTopic               // to Told.Partitions
-	AlterTopic              // sets the config to Told.Setting
-	CountTopic              // returns the ID and the partition count
-	DescribeTopic           // returns the config
+	CreateTopic   TopicRequestKind = iota
+	DeleteTopic                    // by name, or by State.ID
+	GrowTopic                      // to State.Partitions
+	AlterTopic                     // sets the config to State.Setting
+	CountTopic                     // returns the ID and the partition count
+	DescribeTopic                  // returns the config
 )
 
-func (d TopicDeed) String() string {
+func (d TopicRequestKind) String() string {
 	return [...]string{"make", "delete", "grow", "alter", "count", "describe"}[d]
 }
 
 func (r *TopicRequest) String() string {
-	text := fmt.Sprintf("client %d: %v %+v: %v", r.Client, r.What, r.Told, r.Outcome)
-	if r.Gone {
+	text := fmt.Sprintf("client %d: %v %+v: %v", r.Client, r.Kind, r.State, r.Outcome)
+	if r.NotFound {
 		text += ", topic does not exist"
 	}
 	return text
@@ -85,22 +85,22 @@ func topicModel() porcupine.Model {
 // step returns the state after the request, and whether its outcome is possible in state s.
 func (r *TopicRequest) step(s TopicState) (after TopicState, possible bool) {
 	there := s.ID != ""
-	sameID := r.Told.ID == "" || s.ID == r.Told.ID || s.ID == anyValue
+	sameID := r.State.ID == "" || s.ID == r.State.ID || s.ID == anyValue
 	if r.Outcome == Conflict {
-		switch r.What {
-		case MakeTopic:
+		switch r.Kind {
+		case CreateTopic:
 			return s, there
 		case DeleteTopic:
-			return s, !there || r.Told.ID != "" && s.ID != r.Told.ID
+			return s, !there || r.State.ID != "" && s.ID != r.State.ID
 		case GrowTopic:
-			return s, there != r.Gone && (r.Gone || r.Told.Partitions <= s.Partitions)
+			return s, there != r.NotFound && (r.NotFound || r.State.Partitions <= s.Partitions)
 		default:
 			return s, !there
 		}
 	}
-	switch r.What {
-	case MakeTopic:
-		after = r.Told
+	switch r.Kind {
+	case CreateTopic:
+		after = r.State
 		if after.ID == "" {
 			after.ID = anyValue // no client learned the ID
 		}
@@ -109,24 +109,24 @@ func (r *TopicRequest) step(s TopicState) (after TopicState, possible bool) {
 		return TopicState{}, there && sameID
 	case GrowTopic:
 		after = s
-		after.Partitions = r.Told.Partitions
-		return after, there && r.Told.Partitions > s.Partitions
+		after.Partitions = r.State.Partitions
+		return after, there && r.State.Partitions > s.Partitions
 	case AlterTopic:
 		after = s
-		after.Setting = r.Told.Setting
+		after.Setting = r.State.Setting
 		return after, there
 	case CountTopic:
 		after = s
-		after.ID = r.Told.ID
-		return after, there && sameID && s.Partitions == r.Told.Partitions
+		after.ID = r.State.ID
+		return after, there && sameID && s.Partitions == r.State.Partitions
 	default:
-		return s, there && s.Setting == r.Told.Setting
+		return s, there && s.Setting == r.State.Setting
 	}
 }
 
-// JudgeTopic checks with Porcupine whether the requests about one topic name are linearizable.
-// The timeout is as for Judge.
-func JudgeTopic(requests []TopicRequest, timeout time.Duration) Verdict {
+// LinearizeTopic checks with Porcupine whether the requests about one topic name are linearizable.
+// The timeout is as for Linearize.
+func LinearizeTopic(requests []TopicRequest, timeout time.Duration) Verdict {
 	var operations []porcupine.Operation
 	for i := range requests {
 		r := &requests[i]
@@ -143,7 +143,7 @@ func JudgeTopic(requests []TopicRequest, timeout time.Duration) Verdict {
 // return time.
 func DescribeTopicHistory(requests []TopicRequest, timeout time.Duration) string {
 	end := 1
-	for end < len(requests) && JudgeTopic(prefixAsOf(requests, end), timeout) == Linearizable {
+	for end < len(requests) && LinearizeTopic(prefixAsOf(requests, end), timeout) == Linearizable {
 		end++
 	}
 	var b strings.Builder
@@ -159,10 +159,10 @@ func prefixAsOf(requests []TopicRequest, end int) (known []TopicRequest) {
 	known = append(known, requests[:end]...)
 	now := requests[end-1].Return
 	for _, r := range requests[end:] {
-		if r.Call <= now && r.What != CountTopic && r.What != DescribeTopic {
+		if r.Call <= now && r.Kind != CountTopic && r.Kind != DescribeTopic {
 			r.Outcome, r.Return = Unknown, Never
-			if r.What == MakeTopic {
-				r.Told.ID = ""
+			if r.Kind == CreateTopic {
+				r.State.ID = ""
 			}
 			known = append(known, r)
 		}

@@ -9,14 +9,14 @@ type TransactionHistory struct {
 	// Reads are the records that consumers received while producers were running, in each
 	// consumer's order.
 	Reads []CommittedRead
-	// Left is everything committed, read from the start of each partition after all writes had
-	// ended. Written is everything written, read by a read_uncommitted consumer. Both are complete
-	// only if IsRead is set, and then except for Unread.
-	Left, Written []CommittedRead
-	IsRead        bool
-	Losses        []TransactionLoss
-	// Unread has the final reads that stopped early. Left or Written lacks the records of each one's
-	// partition from the offset From on.
+	// FinalCommitted is everything committed, read from the start of each partition after all writes had
+	// ended. FinalUncommitted is everything written, read by a read_uncommitted consumer. Both are
+	// complete only if IsComplete is set, and then except for Unread.
+	FinalCommitted, FinalUncommitted []CommittedRead
+	IsComplete                       bool
+	Losses                           []TransactionLoss
+	// Unread has the final reads that stopped early. FinalCommitted or FinalUncommitted lacks the
+	// records of each one's partition from the offset From on.
 	Unread []CommittedReader
 }
 

@@ -28,11 +28,11 @@ type transactionChecker struct {
 	found  []TransactionFinding
 	proofs []transactionProof // by finding
 	at     map[partitionOffset]TransactionalValue
-	left   map[TransactionalValue]int64 // the offsets of the records in Left
+	left   map[TransactionalValue]int64 // the offsets of the records in FinalCommitted
 }
 
-// JudgeTransactions checks a history of transactions. Offsets are witnesses, as in Check.
-func JudgeTransactions(h *TransactionHistory) []TransactionFinding { return checkTransactions(h).found }
+// CheckTransactions checks a history of transactions. Offsets are witnesses, as in Check.
+func CheckTransactions(h *TransactionHistory) []TransactionFinding { return checkTransactions(h).found }
 
 func checkTransactions(h *TransactionHistory) *transactionChecker {
 	j := &transactionChecker{TransactionHistory: h, at: make(map[partitionOffset]TransactionalValue), left: make(map[TransactionalValue]int64)}
@@ -46,14 +46,14 @@ func checkTransactions(h *TransactionHistory) *transactionChecker {
 	for i := range h.Reads {
 		j.checkRead(&h.Reads[i])
 	}
-	for i := range h.Left {
-		j.checkRead(&h.Left[i])
+	for i := range h.FinalCommitted {
+		j.checkRead(&h.FinalCommitted[i])
 	}
-	for i := range h.Written {
-		j.checkRead(&h.Written[i])
+	for i := range h.FinalUncommitted {
+		j.checkRead(&h.FinalUncommitted[i])
 	}
 	j.checkReaders()
-	if h.IsRead {
+	if h.IsComplete {
 		j.checkWritten()
 		j.checkCommitted()
 		j.checkAtomic()
@@ -153,8 +153,8 @@ func (j *transactionChecker) checkRead(r *CommittedRead) {
 // transactions.
 func (j *transactionChecker) checkWritten() {
 	there := make(map[TransactionalValue]bool)
-	for i := range j.Written {
-		there[j.Written[i].Value] = true
+	for i := range j.FinalUncommitted {
+		there[j.FinalUncommitted[i].Value] = true
 	}
 	for i := range j.Transactions {
 		for k, w := range j.Transactions[i].Writes {
@@ -171,8 +171,8 @@ func (j *transactionChecker) checkWritten() {
 // offsets on.
 func (j *transactionChecker) checkReaders() {
 	left := make(map[string][]*CommittedRead)
-	for i := range j.Left {
-		if r := &j.Left[i]; j.isChecked(r) {
+	for i := range j.FinalCommitted {
+		if r := &j.FinalCommitted[i]; j.isChecked(r) {
 			left[j.partition(r)] = append(left[j.partition(r)], r)
 		}
 	}
@@ -193,7 +193,7 @@ func (j *transactionChecker) checkReaders() {
 		}
 		all := left[part]
 		at := sort.Search(len(all), func(k int) bool { return all[k].Offset >= next[r.Reader] })
-		if j.IsRead && !j.Readers[r.Reader].Uncommitted && at < len(all) && all[at].Offset < r.Offset {
+		if j.IsComplete && !j.Readers[r.Reader].Uncommitted && at < len(all) && all[at].Offset < r.Offset {
 			j.addFinding(PollSkip, j.readProof(r),
 				"%s: reader %d received offset %d, skipping offset %d: %s", part, r.Reader, r.Offset, all[at].Offset, j.describe(all[at].Value))
 		}
@@ -215,8 +215,8 @@ func (j *transactionChecker) checkCommitted() {
 		partition string
 	}
 	last := make(map[writer]TransactionalValue)
-	for i := range j.Left {
-		r := &j.Left[i]
+	for i := range j.FinalCommitted {
+		r := &j.FinalCommitted[i]
 		if !j.isChecked(r) {
 			continue
 		}
@@ -310,8 +310,8 @@ func (j *transactionChecker) checkExactlyOnce() {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(outputs)) {
-		for i := range j.Left {
-			r := &j.Left[i]
+		for i := range j.FinalCommitted {
+			r := &j.FinalCommitted[i]
 			switch n := outputs[id][r.Value]; {
 			case j.mayBeLost(r.Value):
 			case n > 1:

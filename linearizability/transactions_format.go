@@ -42,7 +42,7 @@ func (h *TransactionHistory) writeTo(out *counter) {
 	for i, r := range h.Readers {
 		emit(fmt.Appendf(line[:0], "txn-reader %d %s %d %s", i, r.Partition, r.From, isolationName(!r.Uncommitted)))
 	}
-	for i, reads := range [][]CommittedRead{h.Reads, h.Left, h.Written} {
+	for i, reads := range [][]CommittedRead{h.Reads, h.FinalCommitted, h.FinalUncommitted} {
 		for _, r := range reads {
 			emit(r.append(line[:0], i > 0))
 		}
@@ -53,7 +53,7 @@ func (h *TransactionHistory) writeTo(out *counter) {
 	for _, u := range h.Unread {
 		emit(fmt.Appendf(line[:0], "txn-unread %s %d %s", u.Partition, u.From, isolationName(!u.Uncommitted)))
 	}
-	if h.IsRead {
+	if h.IsComplete {
 		emit(append(line[:0], "txn-complete"...))
 	}
 }
@@ -126,7 +126,7 @@ func (p *lineReader) readTransactionLine(word []byte) {
 	case "txn-unread":
 		h.Unread = append(h.Unread, CommittedReader{p.name("partition"), p.number(math.MaxInt64), !p.isReadCommitted()})
 	case "txn-complete":
-		h.IsRead = true
+		h.IsComplete = true
 	default:
 		p.fail("unknown transaction line %q", word)
 	}
@@ -176,8 +176,8 @@ func (p *lineReader) readCommittedRead(h *TransactionHistory) {
 	reads, lines := &h.Reads, &p.h.transactionLines.reads
 	if p.isNext("final") {
 		reader := h.Readers[r.Reader]
-		if reads, lines = &h.Left, &p.h.transactionLines.left; reader.Uncommitted {
-			reads, lines = &h.Written, &p.h.transactionLines.written
+		if reads, lines = &h.FinalCommitted, &p.h.transactionLines.left; reader.Uncommitted {
+			reads, lines = &h.FinalUncommitted, &p.h.transactionLines.written
 		}
 		reader.From = 0
 		if other, known := p.finalReaders[reader]; known && other != r.Reader {
@@ -215,7 +215,7 @@ func (h *History) transactionEvidence(e *transactionProof) (all []Evidence) {
 		}
 	}
 	numbers := [][]int32{lines.reads, lines.left, lines.written}
-	for list, reads := range [][]CommittedRead{t.Reads, t.Left, t.Written} {
+	for list, reads := range [][]CommittedRead{t.Reads, t.FinalCommitted, t.FinalUncommitted} {
 		for i := range reads {
 			if &reads[i] == e.read {
 				all = append(all, Evidence{lineAt(numbers[list], i), e.read.Return, string(e.read.append(nil, list > 0))})

@@ -20,11 +20,11 @@ func transactionHistory() *TransactionHistory {
 				{Partition: out, Offset: -1, Input: value(0, 0), HasInput: true}, {Partition: out, Offset: -1, Input: value(0, 1), HasInput: true},
 			}},
 		},
-		Readers: []CommittedReader{{in, 0, false}, {out, 0, false}, {in, 0, false}, {in, 0, true}},
-		Reads:   []CommittedRead{{0, 0, value(0, 0), 6}, {0, 1, value(0, 1), 6}},
-		Left:    []CommittedRead{{2, 0, value(0, 0), 40}, {2, 1, value(0, 1), 40}, {1, 0, value(2, 0), 40}, {1, 1, value(2, 1), 40}},
-		Written: []CommittedRead{{3, 0, value(0, 0), 40}, {3, 1, value(0, 1), 40}, {3, 3, value(1, 0), 40}},
-		IsRead:  true,
+		Readers:          []CommittedReader{{in, 0, false}, {out, 0, false}, {in, 0, false}, {in, 0, true}},
+		Reads:            []CommittedRead{{0, 0, value(0, 0), 6}, {0, 1, value(0, 1), 6}},
+		FinalCommitted:   []CommittedRead{{2, 0, value(0, 0), 40}, {2, 1, value(0, 1), 40}, {1, 0, value(2, 0), 40}, {1, 1, value(2, 1), 40}},
+		FinalUncommitted: []CommittedRead{{3, 0, value(0, 0), 40}, {3, 1, value(0, 1), 40}, {3, 3, value(1, 0), 40}},
+		IsComplete:       true,
 	}
 }
 
@@ -44,13 +44,15 @@ func TestTransactionsAreCheckedByWhatClientsSaw(t *testing.T) {
 		}},
 		{"nonmonotonic-poll", func(h *TransactionHistory) { h.Reads = append(h.Reads, h.Reads[0]) }},
 		{"poll-skip", func(h *TransactionHistory) { h.Reads = h.Reads[1:] }},
-		{"lost-write", func(h *TransactionHistory) { h.Transactions[2].Outcome, h.Left = OK, h.Left[:3] }},
-		{"lost-write", func(h *TransactionHistory) { h.Written = h.Written[:2] }},
-		{"torn-transaction", func(h *TransactionHistory) { h.Left = h.Left[:3] }},
+		{"lost-write", func(h *TransactionHistory) { h.Transactions[2].Outcome, h.FinalCommitted = OK, h.FinalCommitted[:3] }},
+		{"lost-write", func(h *TransactionHistory) { h.FinalUncommitted = h.FinalUncommitted[:2] }},
+		{"torn-transaction", func(h *TransactionHistory) { h.FinalCommitted = h.FinalCommitted[:3] }},
 		{"duplicate", func(h *TransactionHistory) {
-			h.Left = append(h.Left, CommittedRead{1, 2, TransactionalValue{2, 1}, 40})
+			h.FinalCommitted = append(h.FinalCommitted, CommittedRead{1, 2, TransactionalValue{2, 1}, 40})
 		}},
-		{"nonmonotonic-send", func(h *TransactionHistory) { h.Left[2].Value, h.Left[3].Value = h.Left[3].Value, h.Left[2].Value }},
+		{"nonmonotonic-send", func(h *TransactionHistory) {
+			h.FinalCommitted[2].Value, h.FinalCommitted[3].Value = h.FinalCommitted[3].Value, h.FinalCommitted[2].Value
+		}},
 		{"zombie-commit", func(h *TransactionHistory) { h.Producers = append(h.Producers, TransactionalProducer{"b", 29}) }},
 		{"input-twice", func(h *TransactionHistory) { h.Transactions[2].Writes[0].Input = TransactionalValue{0, 1} }},
 		{"input-skipped", func(h *TransactionHistory) { h.Transactions[2].Writes[0].HasInput = false }},
@@ -58,7 +60,7 @@ func TestTransactionsAreCheckedByWhatClientsSaw(t *testing.T) {
 		h := transactionHistory()
 		c.flip(h)
 		var found []string
-		for _, f := range JudgeTransactions(h) {
+		for _, f := range CheckTransactions(h) {
 			found = append(found, f.Anomaly.String())
 		}
 		for _, want := range strings.Fields(c.want) {

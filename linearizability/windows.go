@@ -9,14 +9,14 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Windows configures JudgeWindows. A window is a run of consecutive batches of one partition.
+// Windows configures LinearizeWindows. A window is a run of consecutive batches of one partition.
 type Windows struct {
-	Size int // batches per window; 0 means 64
-	Most int // windows per partition, evenly spaced; 0 means all
-	// Steps limits each Porcupine check to this many steps of its model, and Patience to this much
+	Size            int // batches per window; 0 means 64
+	MaxPerPartition int // windows per partition, evenly spaced; 0 means all
+	// Steps limits each Porcupine check to this many steps of its model, and Timeout to this much
 	// time. If both are 0, the limit is about ten million steps.
-	Steps    int
-	Patience time.Duration
+	Steps   int
+	Timeout time.Duration
 }
 
 const defaultSize = 64
@@ -24,16 +24,16 @@ const defaultSize = 64
 // windowRecordsMax limits the polled records of one window, which the model holds one by one.
 const windowRecordsMax = 1 << 22
 
-func (o Windows) budget() budget { return budget{o.Steps, o.Patience} }
+func (o Windows) budget() budget { return budget{o.Steps, o.Timeout} }
 
-// JudgeWindows checks each partition with Porcupine, one window of batches at a time, together with
+// LinearizeWindows checks each partition with Porcupine, one window of batches at a time, together with
 // the polls and end offset queries that touch the window. Batch offsets come from acknowledgements
 // and polls, as in Check. The log before a window forms its initial state. Two extra operations
 // stand for the batches before the window and for those after it.
 //
 // It reports NotLinearizable, or LinearizabilityUnknown if the budget runs out. Only Check verifies
 // client positions.
-func JudgeWindows(h *History, o Windows) (*Report, error) {
+func LinearizeWindows(h *History, o Windows) (*Report, error) {
 	o.Size = cmp.Or(o.Size, defaultSize)
 	c := &checker{reporter: reporter{h: h}, senders: make([]clientState, len(h.Clients))}
 	starts, places := c.byPartition()
@@ -44,8 +44,8 @@ func JudgeWindows(h *History, o Windows) (*Report, error) {
 		c.report.Checked.Batches += len(c.order)
 		all := (len(c.order) + o.Size - 1) / o.Size
 		step := 1
-		if o.Most > 0 {
-			step = max(1, (all+o.Most-1)/o.Most)
+		if o.MaxPerPartition > 0 {
+			step = max(1, (all+o.MaxPerPartition-1)/o.MaxPerPartition)
 		}
 		w := newWindower(c)
 		for n := 0; n < all; n += step {

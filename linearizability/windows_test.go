@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Check finds every violation that JudgeWindows finds. JudgeWindows finds all violations except
+// Check finds every violation that LinearizeWindows finds. LinearizeWindows finds all violations except
 // those that involve client positions, distant copies or the end of the log.
 func TestCheckAgreesWithWindows(t *testing.T) {
 	if os.Getenv("TEST_FULL") != "1" {
@@ -23,7 +23,7 @@ func TestCheckAgreesWithWindows(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		windows, err := JudgeWindows(trial.history, Windows{Size: 3, Patience: porcupineTimeout})
+		windows, err := LinearizeWindows(trial.history, Windows{Size: 3, Timeout: porcupineTimeout})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +54,7 @@ func TestCheckAgreesWithWindows(t *testing.T) {
 
 func TestWindowsOfALongHistory(t *testing.T) {
 	h := longHistory(20_000)
-	report, err := JudgeWindows(h, Windows{Patience: time.Minute})
+	report, err := LinearizeWindows(h, Windows{Timeout: time.Minute})
 	if err != nil || !report.Clean() {
 		t.Fatal(report, err)
 	}
@@ -65,7 +65,7 @@ func TestWindowsOfALongHistory(t *testing.T) {
 			break
 		}
 	}
-	report, err = JudgeWindows(h, Windows{Patience: time.Minute})
+	report, err = LinearizeWindows(h, Windows{Timeout: time.Minute})
 	if err != nil || report.Counts[NotLinearizable] == 0 || report.Has(LinearizabilityUnknown) {
 		t.Fatal(report, err)
 	}
@@ -75,7 +75,7 @@ func TestWindowsOfALongHistory(t *testing.T) {
 }
 
 func TestExhaustedSearchIsInconclusive(t *testing.T) {
-	report, err := JudgeWindows(longHistory(20_000), Windows{Size: 1 << 20, Patience: 1})
+	report, err := LinearizeWindows(longHistory(20_000), Windows{Size: 1 << 20, Timeout: 1})
 	if err != nil || !report.Has(LinearizabilityUnknown) || report.Has(NotLinearizable) {
 		t.Fatal(report, err)
 	}
@@ -84,11 +84,11 @@ func TestExhaustedSearchIsInconclusive(t *testing.T) {
 // The step budget gives the same verdict on every machine, and only decided windows are counted.
 func TestStepBudget(t *testing.T) {
 	h := longHistory(2_000)
-	report, err := JudgeWindows(h, Windows{})
+	report, err := LinearizeWindows(h, Windows{})
 	if c := report.Checked; err != nil || !report.Clean() || c.Batches == 0 || c.PorcupineBatches != c.Batches {
 		t.Errorf("default budget: %+v, %v", report, err)
 	}
-	report, err = JudgeWindows(h, Windows{Steps: 2})
+	report, err = LinearizeWindows(h, Windows{Steps: 2})
 	if err != nil || !report.Has(LinearizabilityUnknown) || report.Has(NotLinearizable) || report.Checked.PorcupineBatches != 0 {
 		t.Errorf("two steps: %+v, %v", report, err)
 	}

@@ -8,7 +8,7 @@ import (
 // BenchmarkReference runs the reference load of rule O6: 5 brokers, 16 clients, and 40 acks=all
 // batches and 1 fault per second.
 func BenchmarkReference(b *testing.B) {
-	p := Draw(Options{Seed: 1, Virtual: 2 * time.Minute, Profile: "reference"})
+	p := Generate(Options{Seed: 1, Virtual: 2 * time.Minute, Profile: "reference"})
 	for b.Loop() {
 		r := RunPlan(p, Options{})
 		if len(r.Violations) > 0 {

@@ -29,7 +29,7 @@ func TestOnlyProgressAndSuspicionChecksTakeExcuses(t *testing.T) {
 
 // A full disk excuses controller errors while it lasts, but not for the whole run.
 func TestPlannedFaultIsNoExcuseBeforeOrLongAfter(t *testing.T) {
-	p := Draw(Options{Seed: 1, Virtual: time.Minute, Profile: "no-faults", Brokers: 1})
+	p := Generate(Options{Seed: 1, Virtual: time.Minute, Profile: "no-faults", Brokers: 1})
 	p.Clients, p.Faults = nil, []plan.Fault{{ID: 1, At: 5 * time.Second, Kind: plan.Full, Broker: 1, For: time.Second, Number: 1 << 30}}
 	s := newSimulation(p, Options{})
 	s.build()
@@ -48,7 +48,7 @@ func TestPlannedFaultIsNoExcuseBeforeOrLongAfter(t *testing.T) {
 
 // A delay excuses the close of a connection that was open at the time, but not of a later one.
 func TestCloseNeedsACauseDuringTheConnection(t *testing.T) {
-	p := Draw(Options{Seed: 1, Virtual: time.Minute, Profile: "no-faults", Brokers: 1})
+	p := Generate(Options{Seed: 1, Virtual: time.Minute, Profile: "no-faults", Brokers: 1})
 	p.Clients, p.Faults = nil, []plan.Fault{{ID: 1, At: 2 * time.Second, Kind: plan.Pause, Broker: 1, For: time.Second}}
 	s := newSimulation(p, Options{})
 	s.build()

@@ -35,7 +35,7 @@ func TestReplicationEventsRevealMutants(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			report, err := linearizability.Examine(h, linearizability.Windows{})
+			report, err := linearizability.CheckAll(h, linearizability.Windows{})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -44,7 +44,7 @@ func CheckOverrides(o Options) error {
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	p := Draw(o)
+	p := Generate(o)
 	if len(p.Scenarios) > 0 {
 		return errors.New("scenarios choose their own configs, which cannot be overridden")
 	}

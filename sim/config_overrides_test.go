@@ -12,7 +12,7 @@ func TestOverridesReplaceGeneratedConfigs(t *testing.T) {
 	set := []plan.Setting{{Name: "durability", Value: "fsync"}, {Name: "log.cleaner.enable", Value: " False"}, {Name: "durability", Value: "replicated"}}
 	for _, profile := range []string{"swarm", "transactions", "share-groups"} {
 		for seed := range uint64(10) {
-			p := Draw(Options{Seed: seed, Virtual: 10 * time.Second, Profile: profile, Set: set})
+			p := Generate(Options{Seed: seed, Virtual: 10 * time.Second, Profile: profile, Set: set})
 			if p.Value("durability") != "replicated" || p.Value("log.cleaner.enable") != "false" || len(p.Scenarios) > 0 {
 				t.Fatalf("%s seed %d: got configs %v and scenarios %v", profile, seed, p.Settings, p.Scenarios)
 			}
@@ -41,12 +41,12 @@ func TestInvalidOverridesAreNamed(t *testing.T) {
 // With automatic creation disabled, the plan's topics must exist even if no topic model runs.
 func TestOverridesMayDisableTopicCreation(t *testing.T) {
 	for _, brokers := range []int{1, 3} {
-		p := Draw(Options{
+		p := Generate(Options{
 			Seed: 1, Virtual: time.Second, Brokers: brokers, Clients: 2, Profile: "no-faults",
 			Set: []plan.Setting{{Name: "auto.create.topics.enable", Value: "false"}},
 		})
 		for i := range p.Clients {
-			p.Clients[i].Solos = nil
+			p.Clients[i].TopicOwners = nil
 		}
 		if r := RunPlan(p, Options{}); len(r.Violations) > 0 || r.Acked == 0 {
 			t.Errorf("%d brokers: got violations %v and %d acknowledged batches", brokers, r.Violations, r.Acked)
@@ -57,7 +57,7 @@ func TestOverridesMayDisableTopicCreation(t *testing.T) {
 func TestNoTopicChurnIfDeletionIsDisabled(t *testing.T) {
 	set := []plan.Setting{{Name: "delete.topic.enable", Value: "false"}}
 	for seed := range uint64(10) {
-		for _, c := range Draw(Options{Seed: seed, Virtual: time.Second, Brokers: 1, Set: set}).Clients {
+		for _, c := range Generate(Options{Seed: seed, Virtual: time.Second, Brokers: 1, Set: set}).Clients {
 			if len(c.Churns) > 0 {
 				t.Errorf("seed %d: client %d must delete a topic", seed, c.ID)
 			}

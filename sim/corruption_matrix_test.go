@@ -87,7 +87,7 @@ func (p *matrixPartition) hasCopy(offset int) bool {
 func (m *corruptionMatrix) run(t *testing.T, seed uint64) {
 	chosen := scenario.Scenario{Name: "corruption-matrix", Play: m.play, Setup: func(*scenario.Draws) scenario.Setup {
 		// AckedOnDisk requires each batch on each ISR member, so the injected corruption violates it.
-		setup := scenario.Setup{Brokers: matrixReplicas, Usual: true, Unjudged: []string{"AckedOnDisk"}}
+		setup := scenario.Setup{Brokers: matrixReplicas, NoRandomization: true, AllowedViolations: []string{"AckedOnDisk"}}
 		return setup.With("min.insync.replicas", "2", "scrub.bytes.per.second", "10485760")
 	}}
 	draws := scenario.NewDraws(rng.ForSeed(seed))
@@ -156,7 +156,7 @@ func (m *corruptionMatrix) produce(r *scenario.Run) {
 			rows[i].Index, rows[i].Records.Bytes = p.index, r.Values(string(payload)).Bytes()
 		}
 		request.TopicData[0].PartitionData = rows
-		r.Expect(scenario.Ask[*protocol.ProduceResponse](r.To(1), request, r.Version(request, 9, scenario.Latest)))
+		r.Expect(scenario.Call[*protocol.ProduceResponse](r.To(1), request, r.Version(request, 9, scenario.Latest)))
 		for i, p := range m.partitions {
 			if p.hasCopy(offset) {
 				l.Ack(values[i:i+1], int64(offset))
@@ -204,10 +204,10 @@ func (m *corruptionMatrix) pendingRepair(r *scenario.Run) (pending string) {
 func (p *matrixPartition) read(r *scenario.Run) (isWhole bool) {
 	isWhole = true
 	for offset := range p.batches {
-		r.Within(scenario.Patience, func() string {
+		r.Within(scenario.RecoveryTimeout, func() string {
 			request := r.FetchRequest(matrixTopic, p.index, int64(offset))
 			request.MinBytes, request.MaxWaitMs = 1, 100
-			response := scenario.Ask[*protocol.FetchResponse](r.To(r.Leader(matrixTopic, p.index)), request, 12)
+			response := scenario.Call[*protocol.FetchResponse](r.To(r.Leader(matrixTopic, p.index)), request, 12)
 			got, code := response.Responses[0].Partitions[0].Records.Bytes, scenario.Code(response)
 			switch {
 			case !bytes.HasPrefix(bytes.Join(p.batches[offset:], nil), got):

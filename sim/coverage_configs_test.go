@@ -85,7 +85,7 @@ func TestEverySettingHasAPlaceInTheSwarm(t *testing.T) {
 	}
 	values := make(map[string]map[string]bool)
 	for seed := range uint64(300) {
-		p := Draw(Options{Seed: seed, Virtual: time.Second, Profile: "swarm"})
+		p := Generate(Options{Seed: seed, Virtual: time.Second, Profile: "swarm"})
 		if err := Check(p); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}

@@ -23,12 +23,12 @@ import (
 // scenarioFaultKinds has the kind of fault that does in a plan what a scenario does with a method of
 // its cluster, of a disk or of the object store.
 var scenarioFaultKinds = map[string]plan.Kind{
-	"Crash": plan.Crash, "BeginStop": plan.Stop, "Freeze": plan.Pause, "Cut": plan.Split, "Slow": plan.Limp,
+	"Crash": plan.Crash, "BeginStop": plan.Stop, "Freeze": plan.Pause, "Cut": plan.Partition, "Slow": plan.SlowDisk,
 	"Fill": plan.Full, "Wipe": plan.Replace, "Restore": plan.Restore, "LoseCache": plan.Remount, "Clone": plan.Clone,
 	"SetClocksAhead": plan.Clock, "Configure": plan.Mistake, "RebuildQuorum": plan.Procedure,
 	"FailPeerRequests": plan.PeerErrors, "RejectPeerRequests": plan.PeerErrors,
-	"disk.Flip": plan.DamageReplica, "disk.Remove": plan.DamageReplica, "disk.Fail": plan.Fail,
-	"disk.SetCapacity": plan.Full, "disk.Inject": plan.Aim, "store.Inject": plan.Store,
+	"disk.Flip": plan.DamageReplica, "disk.Remove": plan.DamageReplica, "disk.Fail": plan.DiskErrors,
+	"disk.SetCapacity": plan.Full, "disk.Inject": plan.CrashAtOperation, "store.Inject": plan.Store,
 }
 
 // otherScenarioMethods has the remaining methods, by the reason why they need no kind.
@@ -114,7 +114,7 @@ func TestEachKindOfFaultIsGeneratedWithEachWorkload(t *testing.T) {
 	const maxSeeds = 20_000
 	for seed := uint64(0); seed < maxSeeds && len(missing) > 0; seed++ {
 		profile := []string{"swarm", "compound-faults"}[seed%2] // the second has the rare pairs sooner
-		p := Draw(Options{Seed: seed, Virtual: 15 * time.Second, Profile: profile})
+		p := Generate(Options{Seed: seed, Virtual: 15 * time.Second, Profile: profile})
 		maps.DeleteFunc(missing, func(m pair, _ bool) bool { return p.Has(m.kind, 0) && workloadsToMeet[m.workload](p) })
 	}
 	for m := range missing {

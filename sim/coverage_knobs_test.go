@@ -32,7 +32,7 @@ func TestSeedsShrinkEveryKnobAndRetentionTime(t *testing.T) {
 	var configs []plan.Setting
 	var limits []plan.Limit
 	for seed := range uint64(100) {
-		p := Draw(Options{Seed: seed, Virtual: time.Second, Profile: "swarm"})
+		p := Generate(Options{Seed: seed, Virtual: time.Second, Profile: "swarm"})
 		configs, limits = append(configs, p.Settings...), append(limits, p.Limits...)
 		for _, s := range Scenarios() {
 			configs = append(configs, s.Setup(scenario.NewDraws(rng.ForSeed(seed))).Settings...)
@@ -58,7 +58,7 @@ func TestSeedsShrinkEveryKnobAndRetentionTime(t *testing.T) {
 func TestANodeMissesSeveralLeaderChanges(t *testing.T) {
 	const virtual = 8 * time.Second
 	for seed := range uint64(1000) {
-		p := Draw(Options{Seed: seed, Virtual: virtual, Profile: "swarm", Brokers: 3})
+		p := Generate(Options{Seed: seed, Virtual: virtual, Profile: "swarm", Brokers: 3})
 		for _, away := range nemesis.All[*nemesis.Crash](p) {
 			missed := slices.DeleteFunc(nemesis.All[*nemesis.LeaderTransfer](p), func(f *nemesis.LeaderTransfer) bool {
 				return f.At < away.At || f.At > away.At+away.Down

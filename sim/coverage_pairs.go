@@ -16,10 +16,10 @@ import (
 // run therefore records which features were active on a broker when a fault took effect there, or
 // became active while it lasted.
 
-// Meeting is a feature and a fault that overlapped on a broker.
-type Meeting struct {
+// Overlap is a feature and a fault that overlapped on a broker.
+type Overlap struct {
 	Feature string // one of Features
-	Fault   string // one of MeetingFaults
+	Fault   string // one of OverlapFaults
 }
 
 // Named is a name with its description.
@@ -71,8 +71,8 @@ func Features() (all []Named) {
 	return all
 }
 
-// MeetingFaults returns the faults of feature-fault pair coverage.
-func MeetingFaults() []Named {
+// OverlapFaults returns the faults of feature-fault pair coverage.
+func OverlapFaults() []Named {
 	return []Named{
 		machine.Killed: {"kill", "the process was killed"}, machine.PowerLost: {"power", "the machine lost power"}, machine.Stopped: {"stop", "the broker was shut down cleanly"},
 		machine.Paused: {"pause", "the process was paused"}, machine.Partitioned: {"split", "the broker was partitioned"},
@@ -143,12 +143,12 @@ func (m *pairCoverage) markFaultActive(b *view.Broker, fault machine.FaultClass,
 }
 
 // coveredPairs returns the pairs that overlapped.
-func (m *pairCoverage) coveredPairs() (all []Meeting) {
-	faults := MeetingFaults()
+func (m *pairCoverage) coveredPairs() (all []Overlap) {
+	faults := OverlapFaults()
 	for i, f := range m.features {
 		for fault, met := range m.covered[i] {
 			if met {
-				all = append(all, Meeting{f.Name, faults[fault].Name})
+				all = append(all, Overlap{f.Name, faults[fault].Name})
 			}
 		}
 	}

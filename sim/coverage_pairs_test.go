@@ -29,15 +29,15 @@ func TestAFeatureMeetsAFaultAtTheSameTimeOnTheSameBroker(t *testing.T) {
 	m.markFaultActive(one, machine.Killed, now)
 	wait(time.Second)
 	m.markFeatureActive(one, read)
-	want := []Meeting{{"full-journal", "failover"}, {"new-coordinator", "kill"}, {"new-coordinator", "failover"}}
+	want := []Overlap{{"full-journal", "failover"}, {"new-coordinator", "kill"}, {"new-coordinator", "failover"}}
 	if met := m.coveredPairs(); !slices.Equal(met, want) {
 		t.Errorf("got pairs %v, want %v", met, want)
 	}
 }
 
 func TestEachFeatureHasAPlaceAndAMark(t *testing.T) {
-	if n := len(allFeatures()); n > maxFeatures || len(MeetingFaults()) != int(machine.NumFaultClasses) {
-		t.Errorf("%d features (at most %d) and %d faults (want %d)", n, maxFeatures, len(MeetingFaults()), machine.NumFaultClasses)
+	if n := len(allFeatures()); n > maxFeatures || len(OverlapFaults()) != int(machine.NumFaultClasses) {
+		t.Errorf("%d features (at most %d) and %d faults (want %d)", n, maxFeatures, len(OverlapFaults()), machine.NumFaultClasses)
 	}
 	for i, f := range allFeatures() {
 		if f.Name == "" || f.Doc == "" || f.duration == 0 || len(f.probes) == 0 && i > featureSoleISR {

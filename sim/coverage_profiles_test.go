@@ -33,7 +33,7 @@ func hasNodes(n int) planProperty { return func(p *plan.Plan) bool { return p.Br
 
 var (
 	hasConsumerGroup = hasActor(func(c plan.Client) int { return len(c.Members) })
-	hasShareGroup    = hasActor(func(c plan.Client) int { return len(c.Workers) })
+	hasShareGroup    = hasActor(func(c plan.Client) int { return len(c.ShareConsumers) })
 )
 
 // profilePromise is what the description of a profile says of its plans.
@@ -48,33 +48,33 @@ var profilePromises = map[string]profilePromise{
 	"experimental": {},
 	"no-faults":    {always: func(p *plan.Plan) bool { return len(p.Faults) == 0 }},
 	"healthy-disks": {always: func(p *plan.Plan) bool {
-		return !hasFault(plan.Fail, plan.FailSync, plan.Full, plan.Damage, plan.DamageReplica, plan.Lie, plan.Rollback)(p)
+		return !hasFault(plan.DiskErrors, plan.FailSync, plan.Full, plan.Damage, plan.DamageReplica, plan.FalseSyncs, plan.Rollback)(p)
 	}},
 	"disk-faults": {withFaults: func(p *plan.Plan) bool {
-		return hasFault(plan.Fail, plan.FailSync, plan.Full, plan.ReadOnly, plan.NoDescriptors)(p)
+		return hasFault(plan.DiskErrors, plan.FailSync, plan.Full, plan.ReadOnly, plan.NoDescriptors)(p)
 	}},
-	"network-partitions":    {byDefault: hasNodes(3), withFaults: hasFault(plan.Split)},
+	"network-partitions":    {byDefault: hasNodes(3), withFaults: hasFault(plan.Partition)},
 	"single":                {byDefault: hasNodes(1)},
 	"replicas":              {byDefault: hasNodes(3)},
 	"full-journal":          {byDefault: hasConfig("journal.max.bytes", "1048576")},
 	"groups":                {always: hasConsumerGroup},
-	"topic-configs":         {byDefault: hasActor(func(c plan.Client) int { return len(c.Solos) })},
+	"topic-configs":         {byDefault: hasActor(func(c plan.Client) int { return len(c.TopicOwners) })},
 	"cluster":               {byDefault: func(p *plan.Plan) bool { return p.Brokers() > 1 }},
-	"coordinator-failover":  {always: hasConsumerGroup, withFaults: hasFault(plan.Lead)},
+	"coordinator-failover":  {always: hasConsumerGroup, withFaults: hasFault(plan.LeaderTransfer)},
 	"compaction":            {always: planinfo.HasCompactedTopic, byDefault: hasFault(plan.Crash, plan.Power)},
-	"compaction-failover":   {always: planinfo.HasCompactedTopic, byDefault: hasFault(plan.Lead)},
+	"compaction-failover":   {always: planinfo.HasCompactedTopic, byDefault: hasFault(plan.LeaderTransfer)},
 	"strict-isr":            {always: hasConsumerGroup, byDefault: hasConfig("min.insync.replicas", "3")},
 	"repairable-corruption": {withFaults: hasFault(plan.Damage)},
 	"corruption":            {withFaults: hasFault(plan.DamageReplica)},
 	"transactions":          {always: usesTransactions},
 	"share-groups":          {always: hasShareGroup},
-	"acls":                  {always: hasActor(func(c plan.Client) int { return len(c.Guests) })},
-	"request-faults":        {always: hasFault(plan.Command)},
-	"sasl":                  {always: hasActor(func(c plan.Client) int { return len(c.Visitors) })},
+	"acls":                  {always: hasActor(func(c plan.Client) int { return len(c.ACLUsers) })},
+	"request-faults":        {always: hasFault(plan.RequestFault)},
+	"sasl":                  {always: hasActor(func(c plan.Client) int { return len(c.SASLUsers) })},
 	"tiered":                {always: hasFault(plan.Tier)},
 	"compound-faults":       {always: func(p *plan.Plan) bool { return p.Compound }},
 	"operator":              {byDefault: hasFault(plan.Mistake, plan.Procedure)},
-	"frozen":                {always: hasFault(plan.Crash, plan.Power, plan.Split)},
+	"frozen":                {always: hasFault(plan.Crash, plan.Power, plan.Partition)},
 	"scenarios":             {always: (*plan.Plan).HasOnlyScenarios},
 	"speed":                 {always: func(p *plan.Plan) bool { return len(p.Faults) == 0 }},
 	"reference":             {byDefault: hasNodes(5)},
@@ -83,7 +83,7 @@ var profilePromises = map[string]profilePromise{
 func TestSeedsHaveACompactedTopicWithRetentionBytes(t *testing.T) {
 	count := 0
 	for seed := range uint64(100) {
-		if planinfo.HasBoundedTopic(Draw(Options{Seed: seed, Virtual: 10 * time.Second})) {
+		if planinfo.HasBoundedTopic(Generate(Options{Seed: seed, Virtual: 10 * time.Second})) {
 			count++
 		}
 	}
@@ -100,7 +100,7 @@ func TestEachProfileGeneratesItsKindOfPlan(t *testing.T) {
 		}
 		for seed := range sample.Size(t, 2, uint64(30)) {
 			check := func(holds planProperty, brokers int) {
-				if holds != nil && !holds(Draw(Options{Seed: seed, Virtual: time.Minute, Profile: profile.Name, Brokers: brokers})) {
+				if holds != nil && !holds(Generate(Options{Seed: seed, Virtual: time.Minute, Profile: profile.Name, Brokers: brokers})) {
 					t.Errorf("profile %s, seed %d, --brokers %d: want %s", profile.Name, seed, brokers, profile.Doc)
 				}
 			}
@@ -123,7 +123,7 @@ func TestDefaultSeedsCombineTheFeatures(t *testing.T) {
 	}
 	var plans []*plan.Plan
 	for seed := range uint64(200) {
-		plans = append(plans, Draw(Options{Seed: seed, Virtual: 10 * time.Second}))
+		plans = append(plans, Generate(Options{Seed: seed, Virtual: 10 * time.Second}))
 	}
 	for name, c := range map[string]struct {
 		all        []planProperty

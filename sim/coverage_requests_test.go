@@ -49,11 +49,11 @@ func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 		if !slices.ContainsFunc(unsent(), func(request string) bool { return !strings.Contains(request, "Share") }) {
 			profile = "share-groups" // few seeds of the others have one
 		}
-		p := Draw(Options{Seed: seed, Virtual: 10 * time.Second, Profile: profile, Brokers: 1})
+		p := Generate(Options{Seed: seed, Virtual: 10 * time.Second, Profile: profile, Brokers: 1})
 		if seed == 901 { // one client sends what the API checkers of many seeds would
 			q := plan.Inquiry{Topic: p.Topics[0]}
-			for i, what := range slices.Repeat(plan.Questions(), 30) {
-				q.Asks = append(q.Asks, plan.Ask{ID: uint64(i), What: what})
+			for i, what := range slices.Repeat(plan.InquiryRequests(), 30) {
+				q.Requests = append(q.Requests, plan.Action{ID: uint64(i), Kind: what})
 			}
 			p.Clients, p.Virtual = []plan.Client{p.Clients[0], {ID: 1 << 20, FetchVersion: 13, Inquiries: []plan.Inquiry{q}}}, time.Minute
 		}

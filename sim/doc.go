@@ -350,9 +350,10 @@
 // A scenario's fault must also exist in plans, and be generated together with transactions,
 // compaction, groups, tiering and slow readers. coverage_faults_test.go checks that.
 //
-// Broker invariants apply too, unless a scenario breaks them deliberately (Setup.Unjudged). Brokers
-// and simulated clients share one codec, so franz-go also decodes a scenario's traffic as an
-// independent check. shrink isolates the failing scenario but does not shorten it.
+// Broker invariants apply too, unless a scenario breaks them deliberately
+// (Setup.AllowedViolations). Brokers and simulated clients share one codec, so franz-go also
+// decodes a scenario's traffic as an independent check. shrink isolates the failing scenario but
+// does not shorten it.
 //
 // # Coverage
 //

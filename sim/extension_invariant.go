@@ -19,7 +19,7 @@ type Invariant struct {
 
 	// Step is called after each change of a partition's replicas or committed metadata. In the
 	// first call for a partition, before equals after. It must not modify their slices.
-	// Options.LedgerOff disables it.
+	// Options.BlackBox disables it.
 	Step func(before, after PartitionState) error
 	// History is called at the end of a run, with what the built-in clients observed.
 	History func(*linearizability.History) error
@@ -70,7 +70,7 @@ func (s *simulation) replicaStateOf(id int32, key view.LogKey) ReplicaState {
 
 // hasStepInvariants reports whether the run calls any Invariant.Step.
 func (o *Options) hasStepInvariants() bool {
-	return !o.LedgerOff && slices.ContainsFunc(o.Extensions.Invariants, func(v Invariant) bool { return v.Step != nil })
+	return !o.BlackBox && slices.ContainsFunc(o.Extensions.Invariants, func(v Invariant) bool { return v.Step != nil })
 }
 
 // checkOwnInvariantsOfReplica calls the Step functions after a replica on the broker has changed.

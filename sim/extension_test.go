@@ -104,7 +104,7 @@ func TestVariantElects(t *testing.T) {
 // Only a run with a variant may omit the checks of the standard protocol.
 func TestVariantOmitsStandardProtocolInvariants(t *testing.T) {
 	for _, name := range StandardProtocolInvariants() {
-		if OracleIn(name) == "" || SeenByClients(name) {
+		if CheckerPackage(name) == "" || SeenByClients(name) {
 			t.Errorf("%s is not an internal invariant", name)
 		}
 	}
@@ -209,7 +209,7 @@ func TestPlansNameTheirExtensions(t *testing.T) {
 	o.Profile, o.Virtual, o.Variant = "swarm", 10*time.Second, "mine"
 	o.Extensions.Variants = []Variant{{Name: "mine"}}
 	o.Extensions.Invariants = []Invariant{{Name: "True", Step: func(_, _ PartitionState) error { return nil }}}
-	p, err := plan.Parse(Draw(o).String())
+	p, err := plan.Parse(Generate(o).String())
 	if err != nil || o.Extensions.Check(p) != nil || len(p.Scenarios) > 0 {
 		t.Fatalf("error %v, plan:\n%v", err, p)
 	}
@@ -221,7 +221,7 @@ func TestPlansNameTheirExtensions(t *testing.T) {
 	}
 	o.Variant = StandardVariant
 	wantFirstViolation(t, RunPlan(p, o), BadOptions, Harness, `Options.Variant is "standard", but the plan has "mine"`)
-	if p.Variant = StandardVariant; p.String() != Draw(o).String() {
+	if p.Variant = StandardVariant; p.String() != Generate(o).String() {
 		t.Error("the plans of two variants differ in more than the name")
 	}
 }
@@ -233,7 +233,7 @@ func TestInvalidOptionsAreNamed(t *testing.T) {
 		"Options.Profile":          {Profile: "x"},
 		"Options.Scenario":         {Scenario: "x"},
 		"Options.OnlyInvariant":    {OnlyInvariant: "x"},
-		`Options.Plant is "x"`:     {Plant: "x"},
+		`Options.Plant is "x"`:     {Nondeterminism: "x"},
 		`Options.Weakness is "x"`:  {Weakness: "x"},
 		"Options.Set":              {Set: []plan.Setting{{Name: "node.id", Value: "1"}}},
 		"Options.Variant is \"x\"": {Variant: "x"},

@@ -12,7 +12,7 @@ import (
 // producerPlan returns a plan without faults in which one idempotent producer writes a batch every
 // 20 ms under durability=replicated, and one consumer reads them.
 func producerPlan(brokers int, virtual time.Duration) *plan.Plan {
-	p := Draw(Options{Seed: 1, Virtual: virtual, Profile: "speed", Brokers: brokers, Clients: 1})
+	p := Generate(Options{Seed: 1, Virtual: virtual, Profile: "speed", Brokers: brokers, Clients: 1})
 	p.Set("durability", "replicated")
 	producer := &p.Clients[0].Producers[0]
 	producer.Sends = nil
@@ -53,7 +53,7 @@ func TestBlackoutLosesOnlyUnsyncedRecords(t *testing.T) {
 // Under durability=replicated, DeleteRecords was once confirmed before the new log start was synced.
 func TestDeletedRecordsStayDeletedAfterAPowerLoss(t *testing.T) {
 	p := producerPlan(1, 2*time.Second)
-	deletion := plan.Deletion{Topic: p.Clients[0].Producers[0].Topic, Turns: []plan.Turn{{At: 1500 * time.Millisecond}}}
+	deletion := plan.Deletion{Topic: p.Clients[0].Producers[0].Topic, Requests: []plan.DeleteRequest{{At: 1500 * time.Millisecond}}}
 	p.Clients = append(p.Clients, plan.Client{ID: 1, FetchVersion: 13, Deletions: []plan.Deletion{deletion}})
 	p.Faults = []plan.Fault{{ID: 1, At: 1600 * time.Millisecond, Kind: plan.Power, Broker: 1}}
 	requireClean(t, p, "fault-DeleteRecords", "fault-P2")

@@ -14,11 +14,11 @@ func TestCorruptionOfOneOfTwoCopiesLosesNothing(t *testing.T) {
 	met, seeds := uint64(0), sampleSize(1, 5)
 	for seed := range seeds {
 		o := Options{Seed: 40 + seed, Virtual: 12 * time.Second, Profile: "no-faults", Brokers: 1}
-		p := Draw(o)
+		p := Generate(o)
 		p.Set("durability", "fsync")
 		for at := time.Second; at < p.Virtual; at += 700 * time.Millisecond {
 			id := uint64(len(p.Faults)) + 1
-			p.Faults = append(p.Faults, plan.Fault{ID: id, At: at, Kind: plan.Damage, Broker: 1, How: plan.Twice, Down: 50 * time.Millisecond, Flag: id%2 == 0})
+			p.Faults = append(p.Faults, plan.Fault{ID: id, At: at, Kind: plan.Damage, Broker: 1, Variant: plan.BothCopies, Down: 50 * time.Millisecond, Flag: id%2 == 0})
 		}
 		r := RunPlan(p, o)
 		for _, v := range r.Violations {

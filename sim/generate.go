@@ -21,10 +21,10 @@ func Profiles() []Profile {
 	return all
 }
 
-// Draw generates the plan of a run. The plan is a function of the options Seed, Virtual, Profile,
+// Generate generates the plan of a run. The plan is a function of the options Seed, Virtual, Profile,
 // Scenario, Brokers, Clients, Set and Variant, and of the names in Extensions. The plans of two
 // variants differ only in the variant's name.
-func Draw(o Options) *plan.Plan {
+func Generate(o Options) *plan.Plan {
 	e := &o.Extensions
 	scenarios := e.Scenarios
 	if o.Scenario != "" || len(scenarios) == 0 {

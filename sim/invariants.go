@@ -29,9 +29,9 @@ func ClassOf(name string) Class {
 	return Class(violation.FindInvariant(name).Class)
 }
 
-// OracleIn returns the directory of the package that checks the invariant, or "" if there is no
+// CheckerPackage returns the directory of the package that checks the invariant, or "" if there is no
 // such invariant.
-func OracleIn(name string) string { return violation.FindInvariant(name).Package }
+func CheckerPackage(name string) string { return violation.FindInvariant(name).Package }
 
 // SeenByClients reports whether the invariant is checked from client observations alone: a single
 // response, or the history of all operations.
@@ -39,13 +39,13 @@ func SeenByClients(invariant string) bool {
 	if invariant == linearizability.IllegalReplicationStep.String() || invariant == linearizability.ISRNotLinearizable.String() {
 		return false
 	}
-	in := OracleIn(invariant)
+	in := CheckerPackage(invariant)
 	return in == "linearizability" || in == "sim/internal/clients/client" || in == "sim/scenario"
 }
 
-// Outside reports whether the invariant is checked outside the package in dir, its ancestors and
-// its descendants.
-func Outside(invariant, dir string) bool {
-	in := OracleIn(invariant)
+// IsCheckedOutside reports whether the invariant is checked outside the package in dir, its
+// ancestors and its descendants.
+func IsCheckedOutside(invariant, dir string) bool {
+	in := CheckerPackage(invariant)
 	return in != "" && !strings.HasPrefix(dir+"/", in+"/") && !strings.HasPrefix(in+"/", dir+"/")
 }

@@ -40,7 +40,7 @@ func TestEveryInvariantHasItsPackage(t *testing.T) {
 				if dir == "internal/clients/workload" { // workloads report through the client
 					want = "sim/internal/clients/client"
 				}
-				if in := OracleIn(m[1]); in != want && in != "core" {
+				if in := CheckerPackage(m[1]); in != want && in != "core" {
 					t.Errorf("%s reports %s, which is listed under %q", file, m[1], in)
 				}
 			}
@@ -48,11 +48,11 @@ func TestEveryInvariantHasItsPackage(t *testing.T) {
 	}
 	constant := regexp.MustCompile(`= "(Unjustified\w+)"`)
 	for _, m := range constant.FindAllStringSubmatch(readFiles(t, "internal/checks/precondition/checker.go"), -1) {
-		named[m[1]] = OracleIn(m[1]) == preconditionPackage
+		named[m[1]] = CheckerPackage(m[1]) == preconditionPackage
 	}
 	for _, a := range linearizability.AllAnomalies() {
-		if named[a.String()] = true; OracleIn(a.String()) != "linearizability" {
-			t.Errorf("anomaly %v is listed under %q", a, OracleIn(a.String()))
+		if named[a.String()] = true; CheckerPackage(a.String()) != "linearizability" {
+			t.Errorf("anomaly %v is listed under %q", a, CheckerPackage(a.String()))
 		}
 	}
 	for _, v := range Invariants() {
@@ -74,7 +74,7 @@ func TestOutside(t *testing.T) {
 		{"AckedOnDisk", "sim", false},
 		{"NoSuchThing", "core/storage", false},
 	} {
-		if got := Outside(c.invariant, c.dir); got != c.want {
+		if got := IsCheckedOutside(c.invariant, c.dir); got != c.want {
 			t.Errorf("%s of %s: %v", c.invariant, c.dir, got)
 		}
 	}
@@ -84,8 +84,8 @@ func TestOutside(t *testing.T) {
 // package.
 func TestMutantsAreExpectedByInvariantsOutsideThem(t *testing.T) {
 	for _, m := range mutant.All() {
-		if !Outside(m.Invariant, m.Package) {
-			t.Errorf("%s of %s: oracle %q in %q", m.Name, m.Package, m.Invariant, OracleIn(m.Invariant))
+		if !IsCheckedOutside(m.Invariant, m.Package) {
+			t.Errorf("%s of %s: oracle %q in %q", m.Name, m.Package, m.Invariant, CheckerPackage(m.Invariant))
 		}
 	}
 }
@@ -126,7 +126,7 @@ func TestOnlyPhasesReportViolations(t *testing.T) {
 	for _, file := range slices.DeleteFunc(files, func(name string) bool { return strings.HasSuffix(name, "_test.go") }) {
 		for _, f := range function.FindAllStringSubmatch(readFiles(t, file), -1) {
 			for _, m := range report.FindAllStringSubmatch(f[0], -1) {
-				if OracleIn(m[1]) != "core" && exempt[f[1]] == "" && !strings.Contains(f[0], ".runUntil(") {
+				if CheckerPackage(m[1]) != "core" && exempt[f[1]] == "" && !strings.Contains(f[0], ".runUntil(") {
 					t.Errorf("%s: %s reports %s, but does not drive the run; move the check to internal/checks/check", file, f[1], m[1])
 				}
 			}

@@ -53,7 +53,7 @@ func (l *largeRun) createTopics() (replicas int) {
 				l.written = append(l.written, topic.Name)
 			}
 		}
-		l.Expect(scenario.Change[*protocol.CreateTopicsResponse](l.Run, request, 4)) // without the topics' configs
+		l.Expect(scenario.CallController[*protocol.CreateTopicsResponse](l.Run, request, 4)) // without the topics' configs
 	}
 	l.Calm()
 	return topics * largeTopicPartitions * largeRacks
@@ -77,13 +77,13 @@ func (l *largeRun) write() {
 	var sent []*scenario.Sent
 	for _, id := range l.Brokers() {
 		if request := requests[id]; request != nil {
-			c := l.Connect(id, scenario.Who{})
+			c := l.Connect(id, scenario.Identity{})
 			defer c.Close()
 			sent = append(sent, c.Send(request, scenario.Latest))
 		}
 	}
 	for _, s := range sent {
-		l.Expect(scenario.Answer[*protocol.ProduceResponse](s))
+		l.Expect(scenario.Await[*protocol.ProduceResponse](s))
 	}
 	for _, b := range l.sim.machines.Brokers {
 		l.sim.checkAfterStep(b) // sampled checks must see the durable ends before a process exits
@@ -93,7 +93,7 @@ func (l *largeRun) write() {
 func (l *largeRun) electPreferredLeaders() {
 	request := protocol.NewElectLeadersRequest()
 	request.TimeoutMs, request.TopicPartitions = 10_000, nil
-	l.Expect(scenario.Change[*protocol.ElectLeadersResponse](l.Run, request, scenario.Latest))
+	l.Expect(scenario.CallController[*protocol.ElectLeadersResponse](l.Run, request, scenario.Latest))
 	l.Calm()
 }
 
@@ -172,7 +172,7 @@ func (l *largeRun) awaitFailover(partitions []view.LogKey) time.Duration {
 func (l *largeRun) awaitInSync(partitions []view.LogKey, nodes ...int32) time.Duration {
 	began := l.Now()
 	l.await("in sync", partitions, func(p *metadata.Partition) bool { return len(p.ISR) == len(p.Replicas) })
-	l.Within(scenario.Patience, func() string {
+	l.Within(scenario.RecoveryTimeout, func() string {
 		if l.Controller() < 0 || slices.ContainsFunc(nodes, func(id int32) bool { return !l.IsServing(id) }) {
 			return fmt.Sprintf("nodes %d are not all serving, or there is no controller", nodes)
 		}

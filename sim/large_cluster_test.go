@@ -92,10 +92,10 @@ func rackOf(node int32) int32 { return node % largeRacks }
 
 func (l *largeRun) run() Result {
 	p := &plan.Plan{Seed: 1, Virtual: scenarioTimeout, Voters: largeRacks, Apart: true, Topics: []string{"unused"}}
-	setup := scenario.Setup{Own: make(map[int32][]plan.Setting)}
+	setup := scenario.Setup{NodeSettings: make(map[int32][]plan.Setting)}
 	for id := range int32(largeRacks + l.brokers) {
 		p.Disks = append(p.Disks, simdisk.Plain(simdisk.Ordered))
-		setup.Own[id+1] = []plan.Setting{{Name: "broker.rack", Value: fmt.Sprint("rack-", rackOf(id+1))}}
+		setup.NodeSettings[id+1] = []plan.Setting{{Name: "broker.rack", Value: fmt.Sprint("rack-", rackOf(id+1))}}
 	}
 	// All nodes share one machine's memory. The other configs have their defaults.
 	p.Settings = setup.With("journal.segment.bytes", "1048576", "journal.checkpoint.bytes", "2097152", "journal.commit.max.bytes", "262144",

@@ -36,7 +36,7 @@ func firstViolatingSeed(t *testing.T, p plan.Plan, o Options, matches func(Viola
 // The client history alone reveals lost records, which the ledger merely finds earlier.
 func TestClientsNoticeLostRecords(t *testing.T) {
 	p := regressionPlans(t)["testdata/regressions/ack-before-sync.plan"]
-	_, ok := firstViolatingSeed(t, *p, Options{LedgerOff: true}, func(v Violation) bool {
+	_, ok := firstViolatingSeed(t, *p, Options{BlackBox: true}, func(v Violation) bool {
 		if slices.Contains([]string{"AckedOnDisk", "RecoveredCoversPromised", "LostWrite"}, v.Invariant) {
 			t.Fatalf("%s with the ledger off", v.Invariant)
 		}
@@ -59,7 +59,7 @@ func TestPlansFindTheirMutants(t *testing.T) {
 			pages, _ := filepath.Glob("../docs/failures/" + p.Mutant + ".html")
 			hasPage := len(pages) > 0
 			seed, ok := firstViolatingSeed(t, *p, Options{UntilViolation: true}, func(v Violation) bool {
-				return v.Invariant == p.Expect || !hasPage && Outside(v.Invariant, m.Package)
+				return v.Invariant == p.Expect || !hasPage && IsCheckedOutside(v.Invariant, m.Package)
 			})
 			switch {
 			case !ok:

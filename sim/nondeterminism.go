@@ -16,8 +16,9 @@ func nondeterminismSources() map[string]func() uint64 {
 	}
 }
 
-// Plants returns the names of the sources of nondeterminism that Options.Plant accepts.
-func Plants() []string { return []string{"map-range", "pointer-order", "wall-clock"} }
+// NondeterminismSources returns the names of the sources of nondeterminism that
+// Options.Nondeterminism accepts.
+func NondeterminismSources() []string { return []string{"map-range", "pointer-order", "wall-clock"} }
 
 // rangeOverMap returns the first key in a map's iteration order.
 func rangeOverMap() uint64 {

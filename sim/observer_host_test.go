@@ -55,7 +55,7 @@ func TestHostThatMissesAChangeIsReported(t *testing.T) {
 func TestNamedBuggifyPointFiresInTheSeedsThatEnableIt(t *testing.T) {
 	seen := map[bool]bool{}
 	for seed := range uint64(10) {
-		generated := Draw(Options{Seed: seed, Virtual: time.Second, Brokers: 1})
+		generated := Generate(Options{Seed: seed, Virtual: time.Second, Brokers: 1})
 		parsed, err := plan.Parse(generated.String())
 		if err != nil {
 			t.Fatal(err)

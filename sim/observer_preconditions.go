@@ -22,7 +22,7 @@ const preconditionPackage = "sim/internal/checks/precondition"
 // Neither does a mutant's plan that expects another violation, which these checks would preempt.
 func checksPreconditions(p *plan.Plan, o Options) bool {
 	only := cmp.Or(o.onlyInvariant(), expectedOfMutant(p))
-	testsOtherChecks := o.LedgerOff || o.Weakness != "" || only != "" && violation.FindInvariant(only).Package != preconditionPackage
+	testsOtherChecks := o.BlackBox || o.Weakness != "" || only != "" && violation.FindInvariant(only).Package != preconditionPackage
 	return !testsOtherChecks && !o.Costs && p.Variant == "" && !p.Lean && !o.skipsReplicationModel
 }
 

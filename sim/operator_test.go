@@ -105,7 +105,7 @@ func TestCreatePartitionsWhileBrokerIsUnregistered(t *testing.T) {
 	inquiry := plan.Inquiry{Topic: "topic-0"}
 	for id := range uint64(100) {
 		at := time.Second + time.Duration(id)*50*time.Millisecond
-		inquiry.Asks = append(inquiry.Asks, plan.Ask{ID: id, At: at, What: "create-partitions"})
+		inquiry.Requests = append(inquiry.Requests, plan.Action{ID: id, At: at, Kind: "create-partitions"})
 	}
 	p.Clients = append(p.Clients, plan.Client{ID: 2, FetchVersion: 13, Inquiries: []plan.Inquiry{inquiry}})
 	s := newSimulation(p, Options{})

@@ -21,6 +21,6 @@ func (s *simulation) runDisasters() {
 		}
 		s.machines.Tracef("disaster %d begins on a copy of the cluster", seed)
 		s.kernel.Note(disaster.Run(origin, s.kernel.Random.Sub(rng.StreamDisaster, seed)))
-		s.result.EndedEarly = s.result.EndedEarly && o.LedgerOff
+		s.result.EndedEarly = s.result.EndedEarly && o.BlackBox
 	}
 }

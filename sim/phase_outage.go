@@ -191,7 +191,7 @@ func (s *simulation) startOutageWriter(o outage.Outage) *client.Client {
 func (s *simulation) reassignAndRestart(o outage.Outage, choose func(n int, which uint64) int) {
 	var others []*machine.Broker
 	for _, b := range s.machines.Brokers {
-		if !o.Affects(b.ID) && b.Up && s.Plan.Keeps(int(b.ID)) {
+		if !o.Affects(b.ID) && b.Up && s.Plan.IsBroker(int(b.ID)) {
 			others = append(others, b)
 		}
 	}

@@ -56,14 +56,14 @@ func (s *simulation) sampleStore() {
 // rehearseRestore restores the copy of the store, unless the run has failed already.
 func (s *simulation) rehearseRestore() {
 	o := s.options
-	if s.storeCopy == nil || len(s.result.Violations) > 0 || s.shouldStop() || o.LedgerOff || o.Weakness != "" || s.Plan.Variant != "" {
+	if s.storeCopy == nil || len(s.result.Violations) > 0 || s.shouldStop() || o.BlackBox || o.Weakness != "" || s.Plan.Variant != "" {
 		return
 	}
 	rehearsal := scenario.Scenario{
 		Name: "restore-rehearsal",
 		Doc:  fmt.Sprintf("barnabas restore from a copy of the object store at %v", time.Duration(s.storeCopy.at)),
 		Setup: func(*scenario.Draws) scenario.Setup {
-			return scenario.Setup{Brokers: 1, Usual: true, Unjudged: []string{"LedInOldEpoch"}}.With(
+			return scenario.Setup{Brokers: 1, NoRandomization: true, AllowedViolations: []string{"LedInOldEpoch"}}.With(
 				"remote.log.storage.system.enable", "true", machine.StoreURLConfig, "file:///copy",
 				"remote.log.manager.task.interval.ms", "200", "remote.log.delete.delay.ms", "200")
 		},
@@ -214,10 +214,10 @@ func (r *restoreRehearsal) storedBatches() map[uint64]bool {
 func (r *restoreRehearsal) read(key view.LogKey, from, to int64, stored map[uint64]bool) {
 	topic := r.run.Image().Topic(key.Topic).Name
 	for from < to {
-		r.run.Within(scenario.Patience, func() string {
+		r.run.Within(scenario.RecoveryTimeout, func() string {
 			request, was := r.run.FetchRequest(topic, key.Partition, from), from
 			request.IsolationLevel, request.MinBytes, request.MaxWaitMs = 1, 1, 500
-			response := scenario.Ask[*protocol.FetchResponse](r.run.To(1), request, scenario.Latest)
+			response := scenario.Call[*protocol.FetchResponse](r.run.To(1), request, scenario.Latest)
 			r.run.Expect(response)
 			records := response.Responses[0].Partitions[0].Records.Bytes
 			for batch, rest := cutBatch(records); batch != nil && from < to; batch, rest = cutBatch(rest) {

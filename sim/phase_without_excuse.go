@@ -56,11 +56,11 @@ func (s *simulation) runTransactionsWithoutExcuse() {
 	limit := hooks.TxnCompletionLimit()
 	s.runPastLastExcuse(limit + s.checks.Model.FetchBackoff)
 	state := client.NewTxnState(planinfo.TransactionPartitions)
-	run := func(id uint64, steps ...plan.Ask) {
+	run := func(id uint64, steps ...plan.Action) {
 		c := s.machines.StartClient(s.clientOptions(id, 12))
 		defer s.machines.LastClientHost().Crash(false)
 		deadline := s.kernel.Now().Add(limit + settleTimeout)
-		p := plan.Transactor{Newer: s.Plan.Seed%2 == 0, Timeout: 8 * time.Second, Deals: steps}
+		p := plan.Transactor{UsesV2: s.Plan.Seed%2 == 0, Timeout: 8 * time.Second, Transactions: steps}
 		producer := c.StartTxnProducer(state, client.TxnProducerPlan{Transactor: p, StopAt: deadline}, "1048576")
 		s.awaitSettled(deadline, func() string {
 			if !producer.Done() {
@@ -70,5 +70,5 @@ func (s *simulation) runTransactionsWithoutExcuse() {
 		})
 	}
 	run(machine.LastTopicsID) // the coordinator must know a new topic before the first write to it
-	run(machine.LastTransactionsID, plan.Ask{ID: 0, What: "commit"}, plan.Ask{ID: 1, What: "abort"}, plan.Ask{ID: 2, What: "commit"})
+	run(machine.LastTransactionsID, plan.Action{ID: 0, Kind: "commit"}, plan.Action{ID: 1, Kind: "abort"}, plan.Action{ID: 2, Kind: "commit"})
 }

@@ -16,7 +16,7 @@ import (
 // shortPlanWith returns the first short single-broker plan without faults that has the clients.
 func shortPlanWith(t *testing.T, wanted ...func(plan.Client) bool) *plan.Plan {
 	for seed := uint64(1); seed <= 1000; seed++ {
-		p := Draw(Options{Seed: seed, Virtual: 3 * time.Second, Profile: "no-faults", Brokers: 1})
+		p := Generate(Options{Seed: seed, Virtual: 3 * time.Second, Profile: "no-faults", Brokers: 1})
 		isMissing := func(isWanted func(plan.Client) bool) bool { return !slices.ContainsFunc(p.Clients, isWanted) }
 		if !slices.ContainsFunc(wanted, isMissing) {
 			return p
@@ -44,7 +44,7 @@ func TestChecksAreActiveAfterConstantExcuses(t *testing.T) {
 	p := shortPlanWith(t,
 		func(c plan.Client) bool { return len(c.Members) > 0 && c.Members[0].Group == "group" },
 		func(c plan.Client) bool { return len(c.Transactors) > 0 })
-	p.Faults = []plan.Fault{{ID: 1, Kind: plan.Split, Broker: 1, How: plan.FromClients, For: time.Millisecond}}
+	p.Faults = []plan.Fault{{ID: 1, Kind: plan.Partition, Broker: 1, Variant: plan.FromClients, For: time.Millisecond}}
 	r := RunPlan(p, Options{})
 	requireActive(t, &r, excuse.MemberRemoved.String(), excuse.TransactionBusy.String())
 }
@@ -65,7 +65,7 @@ func TestStalledFinalReaderIsReported(t *testing.T) {
 }
 
 func TestPartitionIsNoExcuseAtOtherBrokers(t *testing.T) {
-	p := Draw(Options{Seed: 1, Virtual: time.Second, Profile: "no-faults", Brokers: 3})
+	p := Generate(Options{Seed: 1, Virtual: time.Second, Profile: "no-faults", Brokers: 3})
 	s := newSimulation(p, Options{})
 	s.build()
 	defer s.kernel.End()
@@ -95,7 +95,7 @@ func TestTopicOperationsHaveMetadataOffsets(t *testing.T) {
 	}
 	// With the offset of the first read, the last one is stale, and the deletion out of order.
 	topic[5].Metadata, topic[2].Metadata = topic[1].Metadata, topic[0].Metadata-1
-	report, err := linearizability.Examine(r.History, linearizability.Windows{})
+	report, err := linearizability.CheckAll(r.History, linearizability.Windows{})
 	if err != nil {
 		t.Fatal(err)
 	}

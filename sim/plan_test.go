@@ -17,7 +17,7 @@ func TestARunByItsPlanIsTheRunByItsSeed(t *testing.T) {
 	for i, profile := range Profiles() {
 		for seed := range sample.Size(t, 2, uint64(20)) {
 			o := Options{Seed: 60 + seed, Virtual: 5 * time.Second, Profile: profile.Name}
-			chosen := Draw(o)
+			chosen := Generate(o)
 			read, err := plan.Parse(chosen.String())
 			if err != nil {
 				t.Fatalf("%s, seed %d: %v", profile.Name, o.Seed, err)
@@ -43,7 +43,7 @@ func TestARunWithoutItsLastFaultIsTheSameUntilThen(t *testing.T) {
 	tried := 0
 	for seed := range uint64(6) {
 		o := Options{Seed: seed, Virtual: 10 * time.Second, Profile: "swarm"}
-		p := Draw(o)
+		p := Generate(o)
 		if len(p.Faults) == 0 || tried >= 3 && seed != reorderedSeed && !*full {
 			continue
 		}
@@ -81,7 +81,7 @@ func regressionPlans(t *testing.T) map[string]*plan.Plan {
 		if err != nil {
 			t.Fatalf("%s: %v", file, err)
 		}
-		if p.Expect == "" || OracleIn(p.Expect) == "" {
+		if p.Expect == "" || CheckerPackage(p.Expect) == "" {
 			t.Errorf("%s expects no invariant, or an unknown one: %q", file, p.Expect)
 		}
 		all[file] = p

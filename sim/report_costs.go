@@ -20,13 +20,13 @@ type Cost struct {
 	Written uint64 // bytes that brokers wrote to their disks
 	Calls   uint64 // disk operations
 	Sent    uint64 // bytes that brokers and clients sent
-	// Spread is the mean time from an append on the leader until a replica knows that it is
+	// CommitPropagation is the mean time from an append on the leader until a replica knows that it is
 	// committed. The mean is over all replicas, including the leader, and all appends that were
 	// followed by a pause.
-	Spread time.Duration
+	CommitPropagation time.Duration
 }
 
-// commitLatency accumulates Cost.Spread. It tracks the latest append of each partition.
+// commitLatency accumulates Cost.CommitPropagation. It tracks the latest append of each partition.
 type commitLatency struct {
 	last  map[view.LogKey]lastAppend
 	total time.Duration
@@ -59,7 +59,7 @@ func (s *simulation) cost() (c Cost) {
 		c.Calls += b.Disk.Operations
 	}
 	if c.Sent = s.machines.Network.Sent; s.commitLatency.count > 0 {
-		c.Spread = s.commitLatency.total / time.Duration(s.commitLatency.count)
+		c.CommitPropagation = s.commitLatency.total / time.Duration(s.commitLatency.count)
 	}
 	return c
 }

@@ -32,7 +32,7 @@ func costMetricsOf(r *Result) []float64 {
 	operations, batches := float64(r.Operations), float64(r.Acked)
 	return []float64{
 		float64(r.Events) / operations, float64(r.Cost.Written) / batches, float64(r.Cost.Calls) / batches, float64(r.Cost.Sent) / operations,
-		float64(r.Cost.Spread.Microseconds()),
+		float64(r.Cost.CommitPropagation.Microseconds()),
 	}
 }
 

@@ -16,10 +16,10 @@ import (
 	"barnabas/sim/page"
 )
 
-// LogHead is the header of the event log. Each line has the node that ran a step, the state of its
+// LogHeader is the header of the event log. Each line has the node that ran a step, the state of its
 // partition after the step, and the step's inputs. A request or response has a line of its own,
 // with the node at which it arrives.
-const LogHead = "     SECONDS NODE      PARTITION   ROLE EPOCH  START STABLE    END    HIGH  WHAT"
+const LogHeader = "     SECONDS NODE      PARTITION   ROLE EPOCH  START STABLE    END    HIGH  WHAT"
 
 // eventLog writes a line for every step of a node, request and response.
 type eventLog struct {

@@ -52,8 +52,8 @@ func (s *simulation) addViolation(invariant, detail string, build func() Violati
 	}
 	// LastCopyRemoved says only that a record is gone. A later check may name the broken rule, or show
 	// the harm of the wrong state that RestartChangesState has found, or of an unjustified step.
-	isEarlySign := invariant == "LastCopyRemoved" || invariant == "RestartChangesState" || OracleIn(invariant) == preconditionPackage
-	s.checkerFailed = s.checkerFailed || OracleIn(invariant) != "core" && !isEarlySign
+	isEarlySign := invariant == "LastCopyRemoved" || invariant == "RestartChangesState" || CheckerPackage(invariant) == preconditionPackage
+	s.checkerFailed = s.checkerFailed || CheckerPackage(invariant) != "core" && !isEarlySign
 	if s.options.UntilViolation {
 		s.aborted = true
 		s.kernel.Halt()
@@ -61,9 +61,9 @@ func (s *simulation) addViolation(invariant, detail string, build func() Violati
 }
 
 // reportInternalViolation reports a violation that only a white-box check can see, using the
-// ledger, disk contents or broker internals. It does nothing if Options.LedgerOff is set.
+// ledger, disk contents or broker internals. It does nothing if Options.BlackBox is set.
 func (s *simulation) reportInternalViolation(invariant, detail string) {
-	if !s.options.LedgerOff {
+	if !s.options.BlackBox {
 		s.reportViolation(invariant, detail)
 	}
 }

@@ -88,7 +88,7 @@ func TestRestartCheckAcceptsConvertedGroupWithoutMembers(t *testing.T) {
 	sample.Skip(t)
 	checkGroupsAfter(t, func(r *scenario.Run) {
 		ask := func(request protocol.Message, version int16, want protocol.Error) {
-			r.Expect(scenario.AskCoordinator[protocol.Message](r, scenario.OfGroup, "billing", request, version), want)
+			r.Expect(scenario.CallCoordinator[protocol.Message](r, scenario.GroupCoordinator, "billing", request, version), want)
 		}
 		ask(protocoltest.OffsetCommit("billing", "orders", protocol.OffsetCommitRequestPartition{}), 8, protocol.ErrNone)
 		ask(protocoltest.JoinConsumerGroup("billing", "a", time.Minute, "orders"), 1, protocol.ErrNone)
@@ -105,13 +105,13 @@ func TestRestartCheckAcceptsResubscribedStaticMember(t *testing.T) {
 			subscription := protocol.NewWriter(nil)
 			subscription.Int16(0)
 			(&protocol.ConsumerProtocolSubscription{Topics: []string{topic}}).Encode(subscription, 0)
-			joined := scenario.AskCoordinator[*protocol.JoinGroupResponse](r, scenario.OfGroup, "billing", &protocol.JoinGroupRequest{
+			joined := scenario.CallCoordinator[*protocol.JoinGroupResponse](r, scenario.GroupCoordinator, "billing", &protocol.JoinGroupRequest{
 				GroupId: "billing", GroupInstanceId: protocol.String("east"), ProtocolType: "consumer",
 				SessionTimeoutMs: 600_000, RebalanceTimeoutMs: 10_000,
 				Protocols: []protocol.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription.Buffer()}},
 			}, 7)
 			sync := &protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1, MemberId: joined.MemberId}
-			r.Expect(scenario.AskCoordinator[protocol.Message](r, scenario.OfGroup, "billing", sync, 3), protocol.ErrNone)
+			r.Expect(scenario.CallCoordinator[protocol.Message](r, scenario.GroupCoordinator, "billing", sync, 3), protocol.ErrNone)
 		}
 	})
 }
@@ -123,7 +123,7 @@ func checkGroupsAfter(t *testing.T, script func(*scenario.Run)) {
 		r.MakeTopic("orders", 1)
 		script(r)
 		for range 10_000 { // the checks are some thousand steps apart
-			r.Expect(scenario.Ask[protocol.Message](r.To(1), &protocol.ListGroupsRequest{}, 4), protocol.ErrNone)
+			r.Expect(scenario.Call[protocol.Message](r.To(1), &protocol.ListGroupsRequest{}, 4), protocol.ErrNone)
 		}
 	}
 	setup := func(*scenario.Draws) scenario.Setup { return scenario.Setup{Brokers: 1} }

@@ -35,10 +35,10 @@ type Options struct {
 	Event          func(e kernel.Event, what func() string)
 	UntilViolation bool   // stop at the first violation
 	Twice          bool   // run the seed twice; different digests are a violation
-	Plant          string // one of Plants, to test the determinism check; or ""
-	// LedgerOff restricts checking to what clients observed (black-box mode, rule O5). The run is
+	Nondeterminism string // one of NondeterminismSources, to test the determinism check; or ""
+	// BlackBox restricts checking to what clients observed (black-box mode, rule O5). The run is
 	// the same, except that it continues after a violation.
-	LedgerOff bool
+	BlackBox bool
 	// OnlyInvariant, if set, is either name of the only invariant that is reported. Violations of
 	// others do not stop the run, so they cannot preempt it. Scenarios and panics still end at the
 	// first one.
@@ -51,7 +51,7 @@ type Options struct {
 	// slower.
 	Page     bool
 	Weakness string // the name of one of Weaknesses, or ""
-	Costs    bool   // measure Cost.Spread
+	Costs    bool   // measure Cost.CommitPropagation
 
 	// Extensions are the program's own scenarios, workloads, invariants and protocol variants.
 	// RunPlan needs those that the plan names.
@@ -150,11 +150,11 @@ type Result struct {
 	OnlyScenarios bool         // the plan has no workload of its own, so Acked is 0
 	EndedEarly    bool         // the logs were not compared with the acknowledged records
 
-	// Met lists the feature-fault pairs that overlapped, in the order of Features and
-	// MeetingFaults.
-	Met []Meeting
+	// Overlaps lists the feature-fault pairs that overlapped, in the order of Features and
+	// OverlapFaults.
+	Overlaps []Overlap
 
-	Cost Cost // Spread requires Options.Costs
+	Cost Cost // CommitPropagation requires Options.Costs
 	// Measurements requires Options.Measure. It is nil if the run has only scenarios, or ended
 	// before its virtual time was over.
 	Measurements *Measurements

@@ -16,7 +16,7 @@ func Run(o Options) Result {
 	if violations := validateOptions(o); len(violations) > 0 {
 		return Result{Seed: o.Seed, Wall: 1, Violations: violations}
 	}
-	return RunPlan(Draw(o), o)
+	return RunPlan(Generate(o), o)
 }
 
 // RunPlan runs a plan, twice if Options.Twice is set, and returns the result. It ignores the
@@ -159,7 +159,7 @@ func (s *simulation) finalizeResult() {
 		r.Faults = append(r.Faults, FaultCount{kind, count})
 	}
 	slices.SortFunc(r.Faults, func(a, b FaultCount) int { return strings.Compare(a.Kind, b.Kind) })
-	r.Met, r.Cost = s.pairCoverage.coveredPairs(), s.cost()
+	r.Overlaps, r.Cost = s.pairCoverage.coveredPairs(), s.cost()
 	s.addHistory(s.checks.History.Check())
 	s.checkOwnHistoryInvariants()
 	r.Checks = s.checkCounts()
@@ -173,7 +173,7 @@ func (s *simulation) finalizeResult() {
 // still find the cause. With the ledger off, the run continues to the final read, where clients
 // observe most anomalies.
 func (s *simulation) shouldStop() bool {
-	return s.aborted || s.nemesis.HasGivenUp || !s.options.LedgerOff && !s.measuring && s.checkerFailed
+	return s.aborted || s.nemesis.HasGivenUp || !s.options.BlackBox && !s.measuring && s.checkerFailed
 }
 
 // runUntil runs events until the given time, or until shouldStop.

@@ -80,7 +80,7 @@ func (c *scenarioCluster) writesInternalTopic(request protocol.Message) bool {
 	return false
 }
 
-func (c *scenarioCluster) Asked(request protocol.Message, version int16) {
+func (c *scenarioCluster) OnRequest(request protocol.Message, version int16) {
 	if c.writesInternalTopic(request) {
 		c.sim.restarts = nil
 	}
@@ -125,7 +125,7 @@ func (c *scenarioCluster) IsServing(id int32) bool {
 	return b != nil && b.Up && !b.Stopping && !c.frozen[id] && !c.isolated[id]
 }
 
-func (c *scenarioCluster) Unrest(whole bool) string {
+func (c *scenarioCluster) PendingWork(whole bool) string {
 	for _, id := range c.Nodes() {
 		if reason := c.pendingOnNode(id, whole); reason != "" {
 			return fmt.Sprintf("node %d %s", id, reason)
@@ -152,7 +152,7 @@ func (c *scenarioCluster) pendingOnNode(id int32, whole bool) string {
 		return "is not serving"
 	case !serves && inService:
 		return "is not serving, but is not fenced"
-	case serves && !inService && c.sim.Plan.Keeps(int(id)):
+	case serves && !inService && c.sim.Plan.IsBroker(int(id)):
 		return "is fenced"
 	case serves && c.Process(id).Image().End != c.Image().End:
 		return "has stale metadata"

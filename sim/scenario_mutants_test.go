@@ -57,7 +57,7 @@ func TestTieredScenariosFindMutants(t *testing.T) {
 			continue
 		}
 		t.Run(m.Name, func(t *testing.T) {
-			if !Outside(m.Invariant, m.Package) {
+			if !IsCheckedOutside(m.Invariant, m.Package) {
 				t.Errorf("%s is not checked outside %s", m.Invariant, m.Package)
 			}
 			o := Options{Virtual: time.Minute, Scenario: name}
@@ -67,7 +67,7 @@ func TestTieredScenariosFindMutants(t *testing.T) {
 				want = "EvictedWithoutReadBack" // it ends the scenario before the harm, which the black box run shows
 			}
 			findMutantInScenario(t, m.ID, o, func(v Violation) bool { return v.Invariant == want })
-			if o.LedgerOff = true; m.Loss {
+			if o.BlackBox = true; m.Loss {
 				findMutantInScenario(t, m.ID, o, func(v Violation) bool { return SeenByClients(v.Invariant) })
 			}
 		})
@@ -85,12 +85,12 @@ func findMutantInScenario(t *testing.T, id mutant.ID, o Options, matches func(Vi
 		if i < 0 {
 			continue
 		}
-		t.Logf("seed %d (black box: %t): %s: %s", o.Seed, o.LedgerOff, violations[i].Invariant, violations[i].Detail)
+		t.Logf("seed %d (black box: %t): %s: %s", o.Seed, o.BlackBox, violations[i].Invariant, violations[i].Detail)
 		mutant.Switch(mutant.None)
 		for _, v := range Run(o).Violations {
 			t.Errorf("seed %d also fails without the mutant: %s: %s", o.Seed, v.Invariant, v.Detail)
 		}
 		return
 	}
-	t.Errorf("not found in %d seeds of %s (black box: %t)", maxAttempts, o.Scenario, o.LedgerOff)
+	t.Errorf("not found in %d seeds of %s (black box: %t)", maxAttempts, o.Scenario, o.BlackBox)
 }

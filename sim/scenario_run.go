@@ -37,13 +37,13 @@ func runChosenScenario(chosen scenario.Scenario, one plan.Scenario, variant stri
 // playScenario starts the cluster, runs the scenario and ends the simulation.
 func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup, draws *scenario.Draws) Result {
 	c := &scenarioCluster{sim: s, nodeConfigs: make(map[int32][]plan.Setting), scenarioFaults: newScenarioFaults(s.nemesis)}
-	for id, own := range setup.Own {
+	for id, own := range setup.NodeSettings {
 		c.nodeConfigs[id] = own
 	}
 	if setup.PeerErrors {
 		s.nemesis.InterceptPeerRequests()
 	}
-	s.scenario, s.IsScenario, s.weakness.ignoredInvariants = c, true, strings.Join(setup.Unjudged, " ")
+	s.scenario, s.IsScenario, s.weakness.ignoredInvariants = c, true, strings.Join(setup.AllowedViolations, " ")
 	s.build()
 	if s.inspector != nil {
 		s.inspector.Scenario = chosen.Name
@@ -61,7 +61,7 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 	c.host.Node.Poke()
 	// As in any run, a finding of wrong internal state leaves the checkers time to show its effect.
 	endsRun := func(v Violation) bool {
-		return v.Invariant != "StateFits" && v.Invariant != "RestartChangesState" && OracleIn(v.Invariant) != preconditionPackage
+		return v.Invariant != "StateFits" && v.Invariant != "RestartChangesState" && CheckerPackage(v.Invariant) != preconditionPackage
 	}
 	for !done && !slices.ContainsFunc(s.result.Violations, endsRun) && len(s.result.Ignored) == 0 && !s.shouldStop() {
 		if s.runUntil(s.kernel.Now().Add(50 * time.Millisecond)); s.kernel.Now() > task.Instant(0).Add(scenarioTimeout) {
@@ -108,7 +108,7 @@ func setUpScenario(chosen scenario.Scenario, one plan.Scenario, draws *scenario.
 		return setup, nil, fmt.Sprintf("returned an invalid cluster: Brokers %d, Voters %d, Apart %t", setup.Brokers, setup.Voters, setup.Apart)
 	}
 	p = swarm.GenerateScenario(one, setup, scenarioTimeout)
-	if _, err := nemesis.LayoutOf(p).Configs(setup.Own); err != nil {
+	if _, err := nemesis.LayoutOf(p).Configs(setup.NodeSettings); err != nil {
 		return setup, nil, "returned " + err.Error()
 	}
 	return setup, p, ""

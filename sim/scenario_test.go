@@ -46,7 +46,7 @@ func TestSeedsOfTheSwarmTakeTurnsWithAllScenarios(t *testing.T) {
 	const each, eachTiered, eachOfArea = 18, 18, 12 // scenarios per virtual minute
 	plays, all := make(map[string]int), Scenarios()
 	for seed := range uint64(len(all)) {
-		for _, s := range Draw(Options{Seed: 100 + seed, Virtual: time.Minute, Profile: "swarm"}).Scenarios {
+		for _, s := range Generate(Options{Seed: 100 + seed, Virtual: time.Minute, Profile: "swarm"}).Scenarios {
 			plays[s.Name]++
 		}
 	}
@@ -55,7 +55,7 @@ func TestSeedsOfTheSwarmTakeTurnsWithAllScenarios(t *testing.T) {
 			t.Errorf("%d seeds run %s %d times, want %d", len(all), s.Name, plays[s.Name], each)
 		}
 	}
-	swarm, only := Draw(Options{Seed: 7, Virtual: time.Minute}), Draw(Options{Seed: 7, Virtual: time.Minute, Profile: "scenarios"})
+	swarm, only := Generate(Options{Seed: 7, Virtual: time.Minute}), Generate(Options{Seed: 7, Virtual: time.Minute, Profile: "scenarios"})
 	if !slices.Equal(swarm.Scenarios, only.Scenarios) || swarm.HasOnlyScenarios() || !only.HasOnlyScenarios() {
 		t.Errorf("profile swarm has the scenarios %v, but profile scenarios has %v", swarm.Scenarios, only.Scenarios)
 	}
@@ -63,19 +63,19 @@ func TestSeedsOfTheSwarmTakeTurnsWithAllScenarios(t *testing.T) {
 		profile, prefix string
 		want            int
 	}{{"tiered", "tiered-", eachTiered}, {"cluster", "replicas-", eachOfArea}, {"no-faults", "", 0}} {
-		got := Draw(Options{Seed: 7, Virtual: time.Minute, Profile: c.profile}).Scenarios
+		got := Generate(Options{Seed: 7, Virtual: time.Minute, Profile: c.profile}).Scenarios
 		if len(got) != c.want || slices.ContainsFunc(got, func(s plan.Scenario) bool { return !strings.HasPrefix(s.Name, c.prefix) }) {
 			t.Errorf("scenarios of profile %s: got %v, want %d with the prefix %q", c.profile, got, c.want, c.prefix)
 		}
 	}
-	if p := Draw(Options{Seed: 7, Virtual: time.Minute, Brokers: 1}); len(p.Scenarios) > 0 {
+	if p := Generate(Options{Seed: 7, Virtual: time.Minute, Brokers: 1}); len(p.Scenarios) > 0 {
 		t.Errorf("a run with a fixed broker count has scenarios: %v", p.Scenarios)
 	}
 }
 
 func TestAPlanKeepsItsScenarios(t *testing.T) {
 	o := Options{Seed: 4, Virtual: time.Minute, Scenario: "costs-writes"}
-	read, err := plan.Parse(Draw(o).String())
+	read, err := plan.Parse(Generate(o).String())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -97,7 +97,7 @@ func TestOneSeedHasOneDigest(t *testing.T) {
 				t.Errorf("%s, seed %d: an earlier run has the same digest", profile, seed)
 			}
 			seen[r.Digest] = true
-			o.Twice, o.LedgerOff = false, true
+			o.Twice, o.BlackBox = false, true
 			if without := mustBeClean(t, o); without.Digest != r.Digest {
 				t.Errorf("%s: digest %016x with the ledger, %016x without", profile, r.Digest, without.Digest)
 			}
@@ -108,15 +108,15 @@ func TestOneSeedHasOneDigest(t *testing.T) {
 func TestDisasterHasTheSameDigestInBlackBoxMode(t *testing.T) {
 	p := producerPlan(1, time.Second)
 	p.Disasters = []uint64{1}
-	if got, want := RunPlan(p, Options{LedgerOff: true}), RunPlan(p, Options{}); got.Digest != want.Digest {
+	if got, want := RunPlan(p, Options{BlackBox: true}), RunPlan(p, Options{}); got.Digest != want.Digest {
 		t.Errorf("digest: got %016x, want %016x", got.Digest, want.Digest)
 	}
 }
 
 // The determinism check must itself be able to fail.
 func TestPlantedNondeterminismIsNoticed(t *testing.T) {
-	for _, name := range Plants() {
-		r := Run(Options{Seed: 5, Virtual: 2 * time.Second, Profile: "single", Twice: true, Plant: name})
+	for _, name := range NondeterminismSources() {
+		r := Run(Options{Seed: 5, Virtual: 2 * time.Second, Profile: "single", Twice: true, Nondeterminism: name})
 		noticed := false
 		for _, v := range r.Violations {
 			noticed = noticed || v.Invariant == "DigestMismatch"

@@ -97,9 +97,9 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s.ledger.LogAppendTime, s.ledger.Recompresses = p.Value("log.message.timestamp.type") == "LogAppendTime", !slices.Contains([]string{"", "producer"}, p.Value("compression.type"))
 	s.witness, s.batches = witness.New(s.kernel.Now), traffic.NewBatchRecorder(recordedCluster{s})
 	// The replication model has no variants, and black-box mode needs its steps only for the history.
-	modelsReplication := p.Brokers() > 1 && p.Variant == "" && (!o.LedgerOff || o.KeepHistory) && !o.skipsReplicationModel
+	modelsReplication := p.Brokers() > 1 && p.Variant == "" && (!o.BlackBox || o.KeepHistory) && !o.skipsReplicationModel
 	s.checks = check.New(&check.Env{
-		State: s.State, Causes: s.causes, Ledger: s.ledger, Witness: s.witness, Random: s.kernel.Random, IsBlackBox: o.LedgerOff,
+		State: s.State, Causes: s.causes, Ledger: s.ledger, Witness: s.witness, Random: s.kernel.Random, IsBlackBox: o.BlackBox,
 		Report: s.reportViolation, Trace: s.trace, Probe: s.probe, PollCauses: s.machines.PollCauses, PollPartitions: s.machines.RecordPartitions,
 		Subjects: &s.subjects,
 	}, modelsReplication)
@@ -131,7 +131,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 func checksStorage(p *plan.Plan, o Options) bool {
 	expected := expectedOfMutant(p)
 	expectsOther := expected != "" && !slices.Contains(check.StorageInvariants, expected)
-	return !o.LedgerOff && o.Weakness == "" && !expectsOther && p.Load == nil && !o.skipsReplicationModel
+	return !o.BlackBox && o.Weakness == "" && !expectsOther && p.Load == nil && !o.skipsReplicationModel
 }
 
 // expectedOfMutant returns the released name of the invariant that the plan expects its mutant to
@@ -147,7 +147,7 @@ func expectedOfMutant(p *plan.Plan) string {
 // costs do not, nor do lean plans and large clusters.
 func checksRestarts(p *plan.Plan, o Options) bool {
 	only := o.onlyInvariant()
-	testsOtherChecks := o.LedgerOff || o.Weakness != "" || only != "" && only != restart.Invariant
+	testsOtherChecks := o.BlackBox || o.Weakness != "" || only != "" && only != restart.Invariant
 	return !testsOtherChecks && !o.Costs && !p.Lean && !o.skipsReplicationModel
 }
 
@@ -173,7 +173,7 @@ func (s *simulation) build() {
 			s.result.Seen[env.ProbeStepOfMany] = true
 		}
 	}
-	s.kernel.Perturb = nondeterminismSources()[o.Plant]
+	s.kernel.Perturb = nondeterminismSources()[o.Nondeterminism]
 	s.kernel.AfterStep = func(n *kernel.Node) {
 		if b := s.machines.BrokerOfNode(n.ID); b != nil {
 			s.checkAfterStep(b)

@@ -71,10 +71,10 @@ func validateRunOptions(o Options) (bad badOptions) {
 			bad.addf("Options.%s", strings.TrimSpace(line))
 		}
 	}
-	if only := o.onlyInvariant(); only != "" && OracleIn(only) == "" && !e.defines(only) {
+	if only := o.onlyInvariant(); only != "" && CheckerPackage(only) == "" && !e.defines(only) {
 		bad.addf("unknown invariant %q (Options.OnlyInvariant)", only)
 	}
-	bad.requireOneOf("Plant", o.Plant, Plants())
+	bad.requireOneOf("Plant", o.Nondeterminism, NondeterminismSources())
 	bad.requireOneOf("Weakness", o.Weakness, namesOf(Weaknesses(), func(w Weakness) string { return w.Name }))
 	return bad
 }

@@ -50,7 +50,7 @@ func checkClient(c *plan.Client, configs *config.Settings) (err error) {
 		err = cmp.Or(err, checkMember(&c.Members[i], configs))
 	}
 	for _, t := range c.Transactors {
-		if len(t.Deals) > 0 && slices.Contains(configs.List("log.cleanup.policy"), "compact") {
+		if len(t.Transactions) > 0 && slices.Contains(configs.List("log.cleanup.policy"), "compact") {
 			err = cmp.Or(err, fmt.Errorf("transactor %d cannot write to a compacted topic, because its records have no keys", t.ID))
 		}
 	}

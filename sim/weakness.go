@@ -18,9 +18,9 @@ type Weakness struct {
 	Name   string
 	Doc    string
 	Canary string // the name of a mutant
-	// LedgerOff runs the canary in black-box mode. The ledger knows what a power loss would drop,
+	// BlackBox runs the canary in black-box mode. The ledger knows what a power loss would drop,
 	// so only clients need a real one to see the bug.
-	LedgerOff bool
+	BlackBox bool
 
 	crashIdle         bool // processes crash only while no disk I/O is in flight
 	neverRetry        bool // producers never resend a batch
@@ -36,7 +36,7 @@ func Weaknesses() []Weakness {
 	return []Weakness{
 		{Name: "crash-when-idle", Doc: "never crash while I/O is pending", Canary: "torn-commit-accepted", crashIdle: true},
 		{Name: "never-retry", Doc: "producers never retry", Canary: "producers-forgotten", neverRetry: true, symptom: "duplicate"},
-		{Name: "no-power-loss", Doc: "machines never lose power", Canary: "folder-not-synced", LedgerOff: true, noPowerLoss: true},
+		{Name: "no-power-loss", Doc: "machines never lose power", Canary: "folder-not-synced", BlackBox: true, noPowerLoss: true},
 		{Name: "no-rot", Doc: "the last commits are never corrupted", Canary: "last-commit-unwitnessed", noCorruptCommits: true},
 		{Name: "same-topics", Doc: "topics are never deleted and recreated", Canary: "dropped-log-redone", noTopicDeletion: true},
 		{Name: "blind-to-loss", Canary: "ack-before-sync", ignoredInvariants: "AckedOnDisk LastCopyRemoved LostWrite RecoveredCoversPromised InconsistentOffset HighWatermarkBacked lost-write unseen inconsistent-offsets torn-batch"},
@@ -70,8 +70,8 @@ func findWeakness(name string) (w Weakness) {
 	return w
 }
 
-// Does describes what the weakened simulator no longer does.
-func (w *Weakness) Does() string {
+// Effect describes what the weakened simulator no longer does.
+func (w *Weakness) Effect() string {
 	if w.ignoredInvariants != "" {
 		return "detect " + strings.Join(strings.Fields(w.ignoredInvariants), ", ")
 	}
@@ -116,7 +116,7 @@ func (w *Weakness) weaken(p *plan.Plan) *plan.Plan {
 			for k := range c.Producers {
 				sends := slices.Clone(c.Producers[k].Sends)
 				for s := range sends {
-					sends[s].Again = 0
+					sends[s].ResendAfter = 0
 				}
 				c.Producers[k].Sends = sends
 			}

@@ -19,7 +19,7 @@ func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options
 	h := s.checks.Hooks()
 	h.ProducerIDsExpire = planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week || s.Plan.HasMistake(plan.WrongClock)
 	h.MayResetProducerState = s.mayResetProducerState()
-	h.MayLoseProducerState = h.ProducerIDsExpire || h.MayResetProducerState || s.IsReplicated() || s.Plan.MayEndDirectory() ||
+	h.MayLoseProducerState = h.ProducerIDsExpire || h.MayResetProducerState || s.IsReplicated() || s.Plan.MayFailDirectory() ||
 		nemesis.Has[*nemesis.UncleanElection](s.Plan)
 	h.BrokerConfig = func(name string) string { return nemesis.StaticConfig(s.Plan, name) }
 	h.NeverRetry, h.HasTransactions, h.TopicConfigs = s.weakness.neverRetry, usesTransactions(s.Plan), &s.topicConfigs
@@ -95,13 +95,13 @@ func (s *simulation) startWorkloads(c *client.Client, p *plan.Client) {
 			Inquiry: inquiry, Partition: ledger.Partition{Topic: inquiry.Topic, Index: inquiry.Partition}, StopAt: stopAt,
 		})
 	}
-	for _, rival := range p.Rivals {
+	for _, rival := range p.TopicAdmins {
 		workload.StartRacingAdmin(c, workload.RacingAdminPlan{
-			Rival: rival, StopAt: stopAt, Record: s.checks.History.AddRacingAdminRequest,
+			TopicAdmin: rival, StopAt: stopAt, Record: s.checks.History.AddRacingAdminRequest,
 		})
 	}
-	for _, guest := range p.Guests {
-		workload.StartACLUser(c, workload.ACLUserPlan{Guest: guest, StopAt: stopAt})
+	for _, guest := range p.ACLUsers {
+		workload.StartACLUser(c, workload.ACLUserPlan{ACLUser: guest, StopAt: stopAt})
 	}
 }
 

@@ -83,7 +83,7 @@ func runToEnd(o Options) *simulation {
 		return s
 	}
 	o.Virtual = 4 * time.Second
-	s := newSimulation(Draw(o), o)
+	s := newSimulation(Generate(o), o)
 	s.build()
 	s.runPhases()
 	return s
@@ -91,7 +91,7 @@ func runToEnd(o Options) *simulation {
 
 func checkWithPorcupine(t *testing.T, h *linearizability.History) *linearizability.Report {
 	t.Helper()
-	report, err := linearizability.JudgeWindows(h, linearizability.Windows{})
+	report, err := linearizability.LinearizeWindows(h, linearizability.Windows{})
 	if err != nil {
 		t.Fatal(err)
 	}

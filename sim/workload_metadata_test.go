@@ -16,7 +16,7 @@ import (
 func TestClientAvoidsUnresponsiveBrokers(t *testing.T) {
 	// The responsive broker must not give way, which would close the connection (rule S36).
 	longSession := []plan.Setting{{Name: "broker.session.timeout.ms", Value: "600000"}}
-	p := Draw(Options{Seed: 1, Virtual: time.Minute, Profile: "no-faults", Brokers: 3, Set: longSession})
+	p := Generate(Options{Seed: 1, Virtual: time.Minute, Profile: "no-faults", Brokers: 3, Set: longSession})
 	p.Clients, p.Faults = nil, nil
 	s := newSimulation(p, Options{})
 	s.build()

@@ -18,17 +18,17 @@ import (
 func (s *simulation) startSASLUsers() {
 	var addresses []string
 	for _, b := range s.machines.Brokers {
-		if s.Plan.Keeps(int(b.ID)) {
+		if s.Plan.IsBroker(int(b.ID)) {
 			addresses = append(addresses, b.SASLAddress())
 		}
 	}
 	for i := range s.Plan.Clients {
-		for _, g := range s.Plan.Clients[i].Visitors {
+		for _, g := range s.Plan.Clients[i].SASLUsers {
 			if !machine.HasSASLListener(s.Plan) {
 				continue // shrinking removed the listener
 			}
 			workload.StartSASLUser(s.Clients[i], workload.SASLUserPlan{
-				Visitor: g, Listeners: addresses, StopAt: instant(s.Plan.Virtual), MayBeStale: s.wasFencedSince, KeepsConnections: s.keptConnectionsSince, SessionLifetime: planinfo.ParseMillis(s.Plan.Value("connections.max.reauth.ms")),
+				SASLUser: g, Listeners: addresses, StopAt: instant(s.Plan.Virtual), MayBeStale: s.wasFencedSince, KeepsConnections: s.keptConnectionsSince, SessionLifetime: planinfo.ParseMillis(s.Plan.Value("connections.max.reauth.ms")),
 				MayHaveRepeated: s.checks.Quorum.MayHaveRepeated,
 				Admin:           security.Login{Mechanism: "SCRAM-SHA-256", User: config.Administrator, Password: s.Plan.Value(planinfo.AdminPasswordConfig)},
 			})

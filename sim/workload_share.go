@@ -21,7 +21,7 @@ type shareWorkload struct {
 func (s *simulation) startShareGroup() {
 	stopAt := instant(s.Plan.Virtual)
 	for i := range s.Plan.Clients {
-		for _, p := range s.Plan.Clients[i].Workers {
+		for _, p := range s.Plan.Clients[i].ShareConsumers {
 			if s.shareGroup == nil {
 				s.shareGroup = &shareWorkload{model: client.NewShareGroupModel(s.shareGroupPlan())}
 			}

@@ -18,13 +18,13 @@ func (s *simulation) startTopicModels() {
 		otherTopics = s.Plan.Topics
 	}
 	for i := range s.Plan.Clients {
-		for _, solo := range s.Plan.Clients[i].Solos {
+		for _, solo := range s.Plan.Clients[i].TopicOwners {
 			checks := planinfo.ParseMillis(s.Plan.Value("log.retention.check.interval.ms"))
 			if checks == 0 {
 				checks = 5 * time.Minute
 			}
 			p := workload.TopicModelPlan{
-				Solo: solo, StopAt: instant(s.Plan.Virtual), ClocksAccurate: !nemesis.Has[*nemesis.ClockJump](s.Plan), ProducerIDsExpire: planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week, RetentionCheckInterval: checks,
+				TopicOwner: solo, StopAt: instant(s.Plan.Virtual), ClocksAccurate: !nemesis.Has[*nemesis.ClockJump](s.Plan), ProducerIDsExpire: planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week, RetentionCheckInterval: checks,
 				OtherTopics: otherTopics,
 			}
 			s.topicModels = append(s.topicModels, workload.StartTopicModel(s.Clients[i], p))

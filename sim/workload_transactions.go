@@ -86,5 +86,5 @@ func (s *simulation) pendingTransactionRead() string {
 
 // usesTransactions reports whether any client of the plan may write transactionally.
 func usesTransactions(p *plan.Plan) bool {
-	return slices.ContainsFunc(p.Clients, func(c plan.Client) bool { return len(c.Transactors)+len(c.Workers)+len(c.Administrators) > 0 })
+	return slices.ContainsFunc(p.Clients, func(c plan.Client) bool { return len(c.Transactors)+len(c.ShareConsumers)+len(c.Administrators) > 0 })
 }

@@ -271,7 +271,7 @@ func TestClaimsNameInvariants(t *testing.T) {
 	}
 	for _, row := range rows {
 		for _, name := range regexp.MustCompile(`\b([A-Z][a-z]+){2,}\b`).FindAllString(row[1], -1) {
-			if released := sim.ReleasedName(name); sim.OracleIn(released) == "" || sim.PreferredName(released) != name {
+			if released := sim.ReleasedName(name); sim.CheckerPackage(released) == "" || sim.PreferredName(released) != name {
 				t.Errorf("docs/CLAIMS.md lists %s, which is not the preferred name of an invariant", name)
 			}
 		}

@@ -77,7 +77,7 @@ func startStoryBroker(e *testscript.Env) error {
 	spec := start.BrokerSpec{Settings: settings}
 	e.Setenv("HOME", e.WorkDir)
 	if _, err := os.Stat(filepath.Join(e.WorkDir, "faults")); err == nil {
-		spec.Faults = &fault.Set{World: &fault.Machines{}}
+		spec.Faults = &fault.Set{Target: &fault.Machines{}}
 		spec.Machine = start.FaultMachine(spec.Faults, settings)
 		dir, err := faults.EndpointDir(e.Vars)
 		if err != nil {

@@ -145,7 +145,7 @@ func (h *history) checkLinearizability(t *testing.T) *linearizability.Report {
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
 	start := time.Now()
-	report, err := linearizability.Examine(h.recorder.ops, linearizability.Windows{Most: checkedWindows})
+	report, err := linearizability.CheckAll(h.recorder.ops, linearizability.Windows{MaxPerPartition: checkedWindows})
 	must(t, err)
 	t.Logf("%d client operations checked in %v: %d findings", len(h.recorder.ops.Operations), time.Since(start).Round(time.Millisecond), len(report.Findings))
 	return report

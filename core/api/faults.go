@@ -28,8 +28,8 @@ type Fault struct {
 	Error protocol.Error           // reject the request with this code, unless it is ErrNone
 	Of    func(NamedResource) bool // selects the resources that get Error; nil selects all
 
-	AnswerDelay time.Duration // after the request was processed
-	AnswerLost  bool          // drop the response and close the connection
+	ResponseDelay time.Duration // after the request was processed
+	LoseResponse  bool          // drop the response and close the connection
 
 	// Throttle is how long the connection is muted after the response. Throttled writes that
 	// throttle time into the response.
@@ -50,12 +50,12 @@ func (h *Handlers) injectFault(r *wire.Request) (isHandled bool) {
 	if fault == nil {
 		return false
 	}
-	if fault.AnswerLost || fault.AnswerDelay > 0 || fault.Throttle > 0 {
+	if fault.LoseResponse || fault.ResponseDelay > 0 || fault.Throttle > 0 {
 		r.InterceptResponse(func() {
 			if fault.Throttle > 0 {
 				injectThrottle(fault, r)
 			}
-			h.delayOrDrop(fault.AnswerDelay, fault.AnswerLost, r, r.ReleaseResponse)
+			h.delayOrDrop(fault.ResponseDelay, fault.LoseResponse, r, r.ReleaseResponse)
 		})
 	}
 	if fault.Delay == 0 && !fault.Lost {

@@ -29,8 +29,8 @@ func TestRequestsAndResponsesAreLost(t *testing.T) {
 	}{
 		{"the request", api.Fault{Lost: true}, 0},
 		{"the request, late", api.Fault{Lost: true, Delay: time.Second}, 0},
-		{"the response", api.Fault{AnswerLost: true}, 1},
-		{"the response, late", api.Fault{AnswerLost: true, AnswerDelay: time.Second}, 2},
+		{"the response", api.Fault{LoseResponse: true}, 1},
+		{"the response, late", api.Fault{LoseResponse: true, ResponseDelay: time.Second}, 2},
 	} {
 		faults.fault = &tt.fault
 		began := r.machine.Kernel.Now()
@@ -40,7 +40,7 @@ func TestRequestsAndResponsesAreLost(t *testing.T) {
 		if q.err == nil {
 			t.Errorf("%s is lost, but the client got a response", tt.name)
 		}
-		if took, minimum := r.machine.Kernel.Now().Sub(began), tt.fault.Delay+tt.fault.AnswerDelay; took < minimum {
+		if took, minimum := r.machine.Kernel.Now().Sub(began), tt.fault.Delay+tt.fault.ResponseDelay; took < minimum {
 			t.Errorf("%s is lost after %v, want %v", tt.name, took, minimum)
 		}
 		if end := endOf(r, "led"); end != tt.stored {
@@ -69,7 +69,7 @@ func (f *delayFirst) Any() bool { return f.fault != nil }
 func TestDelaysKeepTheOrder(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)
-	for i, fault := range []api.Fault{{Delay: 2 * time.Second}, {AnswerDelay: 2 * time.Second}, {Delay: time.Second, AnswerDelay: time.Second}} {
+	for i, fault := range []api.Fault{{Delay: 2 * time.Second}, {ResponseDelay: 2 * time.Second}, {Delay: time.Second, ResponseDelay: time.Second}} {
 		faults.fault = &fault
 		began := r.machine.Kernel.Now()
 		all := r.sendOver(r.peer(), 9, produce("led", -1, batch("first"), 9), produce("led", -1, batch("second"), 9), listOffsets("led", -1))
@@ -87,7 +87,7 @@ func TestDelaysKeepTheOrder(t *testing.T) {
 func TestAClientLeavesDuringADelay(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)
-	for i, fault := range []api.Fault{{Delay: time.Second}, {AnswerDelay: time.Second}, {AnswerDelay: time.Second, AnswerLost: true}} {
+	for i, fault := range []api.Fault{{Delay: time.Second}, {ResponseDelay: time.Second}, {ResponseDelay: time.Second, LoseResponse: true}} {
 		faults.fault = &fault
 		peer := r.peer()
 		r.sendOver(peer, 9, produce("led", -1, batch("x"), 9))
@@ -161,7 +161,7 @@ func TestThrottledConnectionsWait(t *testing.T) {
 func TestNoResponseIsLost(t *testing.T) {
 	faults := &delayFirst{}
 	r, _, _ := newResourceHarness(t, faults)
-	faults.fault = &api.Fault{AnswerLost: true}
+	faults.fault = &api.Fault{LoseResponse: true}
 	all := r.sendOver(r.peer(), 9, produce("led", 0, batch("first"), 9), listOffsets("led", -1))
 	r.waitUntil("the connection close", func() bool { return all[1].done })
 	if end := endOf(r, "led"); !errors.Is(all[0].err, env.ErrClosed) || end != 1 {

@@ -22,8 +22,8 @@ type quotaManager struct {
 
 // ThrottleStats counts throttled responses and their total throttle time.
 type ThrottleStats struct {
-	Answers int64
-	Time    time.Duration
+	Responses int64
+	Time      time.Duration
 }
 
 func newQuotaManager(h *Handlers) *quotaManager {
@@ -51,7 +51,7 @@ func userOf(r *wire.Request) string { return r.Connection().Principal().Name }
 func (q *quotaManager) throttle(r *wire.Request, kind quota.Kind, wait time.Duration) {
 	if wait > 0 {
 		r.Throttle(wait)
-		q.throttled[kind].Answers++
+		q.throttled[kind].Responses++
 		q.throttled[kind].Time += wait
 	}
 }

@@ -152,7 +152,7 @@ func exploreCompaction(s simdisk.Strictness, durability Durability, largeBytes, 
 	}
 	w.crash(simdisk.ProcessDeath)
 	var told error
-	done := w.machine.Explore(simdisk.Exploration{CombinationsMax: limit, Promised: func() uint64 { return uint64(w.passes) }, Judge: w.checkCrashState}, func() {
+	done := w.machine.Explore(simdisk.Exploration{CombinationsMax: limit, Guaranteed: func() uint64 { return uint64(w.passes) }, Check: w.checkCrashState}, func() {
 		told = w.startAndRun(func(t *task.Task) error {
 			w.log().Configure(keyedConfig())
 			w.log().AdvanceHighWatermark(w.log().DurableEnd())

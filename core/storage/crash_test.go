@@ -73,8 +73,8 @@ func (x *exploration) crashEverywhere(limit int) *exploration {
 	}
 	done := x.machine.Explore(simdisk.Exploration{
 		CombinationsMax: limit,
-		Promised:        x.promised,
-		Judge:           x.checkCrashState,
+		Guaranteed:      x.promised,
+		Check:           x.checkCrashState,
 	}, func() {
 		if err := x.startAndRun(func(t *task.Task) error { return w.script(x.modelHarness, t) }); err != nil {
 			x.violations = append(x.violations, err)

@@ -16,15 +16,15 @@ type Report struct {
 
 // LogReport describes one log.
 type LogReport struct {
-	Number     uint64
-	Name       string // the name of the log's partition directory
-	Start, End record.Offset
-	LocalStart record.Offset // the records below it are only in the object store
-	Bytes      int64         // total size of the log's batches
-	Unfilled   int64         // the part of Bytes that is only in the journal
-	Folder     bool          // the log's partition directory exists durably
-	Doubts     []CorruptRangeReport
-	Segments   []SegmentReport
+	Number        uint64
+	Name          string // the name of the log's partition directory
+	Start, End    record.Offset
+	LocalStart    record.Offset // the records below it are only in the object store
+	Bytes         int64         // total size of the log's batches
+	Unfilled      int64         // the part of Bytes that is only in the journal
+	HasDirectory  bool          // the log's partition directory exists durably
+	CorruptRanges []CorruptRangeReport
+	Segments      []SegmentReport
 }
 
 // CorruptRangeReport describes a range of offsets that is offline.
@@ -46,8 +46,8 @@ type SegmentReport struct {
 // TrashReport describes a file or directory that awaits deletion, with its names before and after
 // the rename.
 type TrashReport struct {
-	From, To string // relative to the log directory
-	Folder   bool
+	From, To    string // relative to the log directory
+	IsDirectory bool
 }
 
 // Report describes the current state of the directory.
@@ -68,10 +68,10 @@ func (d *Directory) Report() Report {
 func (l *Log) report() LogReport {
 	r := LogReport{
 		Number: uint64(l.Number), Name: l.Name, Start: l.Start(), LocalStart: l.LocalStart(), End: l.End(),
-		Bytes: l.bytes, Folder: l.dir.durable,
+		Bytes: l.bytes, HasDirectory: l.dir.durable,
 	}
 	for _, x := range l.corrupt {
-		r.Doubts = append(r.Doubts, CorruptRangeReport{x.Base, x.End - 1, x.Reason})
+		r.CorruptRanges = append(r.CorruptRanges, CorruptRangeReport{x.Base, x.End - 1, x.Reason})
 	}
 	for _, s := range l.segments {
 		fileEnd := l.writeback.fileBytes(s)

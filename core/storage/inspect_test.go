@@ -367,7 +367,7 @@ func TestReportAndExamine(t *testing.T) {
 	}
 	report, batches, size := examined()
 	got := report.Logs[0]
-	if got.Name != "t-3" || got.Start != 0 || got.End != 80 || got.Unfilled != 0 || len(got.Doubts) > 0 || batches != 40 || size != got.Bytes {
+	if got.Name != "t-3" || got.Start != 0 || got.End != 80 || got.Unfilled != 0 || len(got.CorruptRanges) > 0 || batches != 40 || size != got.Bytes {
 		t.Fatalf("%d batches, %d bytes, %+v", batches, size, report)
 	}
 	total := int64(0)
@@ -391,7 +391,7 @@ func TestReportAndExamine(t *testing.T) {
 	r.crash(simdisk.ProcessDeath)
 	report, batches, _ = examined()
 	base := got.Segments[1].Base
-	if doubts := report.Logs[0].Doubts; batches != 39 || len(doubts) != 1 || doubts[0].Base != base || doubts[0].Last != base+1 || !strings.Contains(doubts[0].Why, path) {
-		t.Errorf("%d batches, %+v", batches, report.Logs[0].Doubts)
+	if doubts := report.Logs[0].CorruptRanges; batches != 39 || len(doubts) != 1 || doubts[0].Base != base || doubts[0].Last != base+1 || !strings.Contains(doubts[0].Why, path) {
+		t.Errorf("%d batches, %+v", batches, report.Logs[0].CorruptRanges)
 	}
 }

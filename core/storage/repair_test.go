@@ -244,7 +244,7 @@ func TestCrashDuringRepairKeepsTheIntactBatches(t *testing.T) {
 		}
 		return next.scrubAndRepair(0, next.donors(new(int), 1))
 	}
-	result := r.machine.Explore(simdisk.Exploration{CombinationsMax: 12, Judge: check}, func() {
+	result := r.machine.Explore(simdisk.Exploration{CombinationsMax: 12, Check: check}, func() {
 		if err := r.scrubAndRepair(0, r.donors(new(int), 1)); err != nil {
 			t.Error(err)
 		}

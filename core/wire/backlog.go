@@ -104,7 +104,7 @@ func (b *backlog) add(c *Connection, bytes int) {
 		b.scheduleCheck()
 	}
 	if !wasFull && b.isFull() {
-		b.server.traffic.Crowded++
+		b.server.traffic.BacklogFull++
 		b.server.probe.Sometimes(env.ProbeResponseMemoryFull)
 	}
 }

@@ -74,7 +74,7 @@ func TestUnreadResponsesAreBoundedTogether(t *testing.T) {
 	if got := w.keys(); got != "FP" && got != "PF" || s.Unsent() != 0 {
 		t.Fatalf("%q in progress when all was read, and %d bytes are unread", got, s.Unsent())
 	}
-	if s.Traffic().Crowded != 1 || s.Traffic().Unread != 0 {
+	if s.Traffic().BacklogFull != 1 || s.Traffic().Unread != 0 {
 		t.Fatalf("%+v", s.Traffic())
 	}
 }

@@ -250,7 +250,7 @@ func (c *Connection) encode(r *Request) bool {
 			c.out.recycle()
 			c.out = nil
 		}
-		c.close(&c.server.traffic.Unwritten, r.encodeErr.Error())
+		c.close(&c.server.traffic.Unencodable, r.encodeErr.Error())
 		return false
 	}
 	bytes := c.out.writer.Len() - before
@@ -287,7 +287,7 @@ func runAll(functions []func()) {
 
 // reject closes the connection because of a bad request, after sending the earlier responses.
 func (c *Connection) reject(reason error) {
-	c.close(&c.server.traffic.Refused, reason.Error())
+	c.close(&c.server.traffic.BadRequests, reason.Error())
 }
 
 // close sends the encoded responses, closes the connection, increments the counter and logs the

@@ -33,8 +33,8 @@ func TestAResponseThatDoesNotFitEndsOneConnection(t *testing.T) {
 		if len(c.got) != 1 || c.got[0] != 1 || !c.closed || released != 3 {
 			t.Errorf("responses %d arrived, closed: %t, %d released", c.got, c.closed, released)
 		}
-		if len(w.logs) != 1 || !strings.Contains(w.logs[0], "Produce request (version 3) cannot be encoded") || s.Traffic().Unwritten != 1 {
-			t.Errorf("log %q, encode errors %d", w.logs, s.Traffic().Unwritten)
+		if len(w.logs) != 1 || !strings.Contains(w.logs[0], "Produce request (version 3) cannot be encoded") || s.Traffic().Unencodable != 1 {
+			t.Errorf("log %q, encode errors %d", w.logs, s.Traffic().Unencodable)
 		}
 		w.started = nil
 		other.sendRequests("M")

@@ -69,7 +69,7 @@ func (l *saslSession) admitRequest() bool {
 
 // recordFailure counts and reports a failed authentication.
 func (l *saslSession) recordFailure(mechanism, user string, err error) {
-	l.connection.server.traffic.Strangers++
+	l.connection.server.traffic.FailedAuthentications++
 	if l.config.OnFailure != nil {
 		l.config.OnFailure(l.connection, mechanism, user, err)
 	}
@@ -231,7 +231,7 @@ func (l *saslSession) complete(identity *Identity) error {
 	if isNew {
 		l.timer.Stop()
 		c.conn.Allow(l.config.AuthenticatedOptions)
-		c.server.traffic.LoggedIn++
+		c.server.traffic.Authenticated++
 	}
 	return nil
 }

@@ -7,18 +7,18 @@ import (
 
 // Traffic holds a server's cumulative counters.
 type Traffic struct {
-	Accepted int64 // connections
-	Idle     int64 // connections closed for being idle
-	Refused  int64 // connections closed because of a bad request
-	Unread   int64 // connections closed for not reading while the response backlog was full
-	// Unwritten counts connections closed because a response could not be encoded in the request's
+	Accepted    int64 // connections
+	Idle        int64 // connections closed for being idle
+	BadRequests int64 // connections closed because of a bad request
+	Unread      int64 // connections closed for not reading while the response backlog was full
+	// Unencodable counts connections closed because a response could not be encoded in the request's
 	// version, which is a bug.
-	Unwritten int64
-	Crowded   int64 // times that the response backlog became full
-	LoggedIn  int64 // successful authentications
-	Strangers int64 // failed authentications
-	BytesIn   int64 // bytes of whole frames
-	BytesOut  int64
+	Unencodable           int64
+	BacklogFull           int64 // times that the response backlog became full
+	Authenticated         int64 // successful authentications
+	FailedAuthentications int64 // failed authentications
+	BytesIn               int64 // bytes of whole frames
+	BytesOut              int64
 	// Requests holds the latency from a request's start to its response, by API key.
 	Requests [apiKeyCount]metric.Histogram
 }

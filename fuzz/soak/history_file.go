@@ -46,7 +46,7 @@ func checkHistoryFile(path string) (linearizability.Checked, error) {
 	h, err := linearizability.Read(file)
 	var report *linearizability.Report
 	if err == nil {
-		report, err = linearizability.Examine(h, linearizability.Windows{})
+		report, err = linearizability.CheckAll(h, linearizability.Windows{})
 	}
 	if err != nil {
 		return linearizability.Checked{}, fmt.Errorf("%s: %w", path, err)

@@ -37,7 +37,7 @@ type Broker struct {
 func Start(t testing.TB, settings ...string) *Broker {
 	t.Helper()
 	b := &Broker{t: t, dataDir: t.TempDir(), overrides: settings, address: "127.0.0.1:0"}
-	b.faults.World = faultTarget{b}
+	b.faults.Target = faultTarget{b}
 	// Registered after TempDir, so that the broker stops before its directory is removed.
 	t.Cleanup(func() {
 		if b.process != nil {
@@ -52,8 +52,8 @@ func Start(t testing.TB, settings ...string) *Broker {
 // restarts.
 func (b *Broker) Address() string { return b.address }
 
-// Folder returns the broker's data directory, which is removed after the test.
-func (b *Broker) Folder() string { return b.dataDir }
+// DataDir returns the broker's data directory, which is removed after the test.
+func (b *Broker) DataDir() string { return b.dataDir }
 
 // Kill stops the broker abruptly, like kill -9. Connections break, and pending requests get no
 // response.
@@ -113,35 +113,35 @@ func (b *Broker) Fail(words string) (happened func() int) {
 	return func() int { return b.faults.Happened(done.Number) }
 }
 
-// faultTarget implements fault.World for a Broker.
+// faultTarget implements fault.Target for a Broker.
 type faultTarget struct{ b *Broker }
 
 // Do kills, stops and starts the broker through its methods, and passes other faults to its machine.
 func (c faultTarget) Do(d *fault.BrokerFault) error {
 	b := c.b
-	if _, err := b.machines.Named(d); err != nil {
+	if _, err := b.machines.SelectBrokers(d); err != nil {
 		return err
 	}
-	if b.process != nil && b.process.alive.Err() != nil && b.machine.EndedOnCommand(b.process.err) {
+	if b.process != nil && b.process.alive.Err() != nil && b.machine.EndedByFault(b.process.err) {
 		b.process = nil // the process exited because of an injected disk failure
 	}
-	switch ends := d.Verb == fault.Kill || d.Verb == fault.Stop; {
+	switch ends := d.Action == fault.Kill || d.Action == fault.Stop; {
 	case ends && d.For > 0:
 		return errors.New("stop and kill do not accept for=… here; call Restart instead")
 	case ends && b.process == nil:
 		return fault.ErrNotRunning
-	case d.Verb == fault.Stop:
+	case d.Action == fault.Stop:
 		b.Stop()
-		d.Took()
+		d.MarkApplied()
 		return nil
-	case d.Verb == fault.Kill:
+	case d.Action == fault.Kill:
 		b.Kill()
-		d.Took()
+		d.MarkApplied()
 		return nil
-	case d.Verb == fault.Back && b.process == nil:
+	case d.Action == fault.Heal && b.process == nil:
 		b.machine.Heal()
 		b.Restart()
-		d.Took()
+		d.MarkApplied()
 		return nil
 	}
 	return b.machines.Do(d)

@@ -13,10 +13,10 @@ import (
 // BrokerFault is a parsed fault of a broker, its disk, a partition leader or a coordinator. Request
 // faults are Rules.
 type BrokerFault struct {
-	Text string // the source text
-	Verb Verb
+	Text   string // the source text
+	Action Action
 	// Broker is the target, or -1 if none was given. That means the only broker, or all brokers for
-	// Back.
+	// Heal.
 	Broker int32
 	Delay  time.Duration // per operation, for SlowDisk
 	For    time.Duration // the fault heals automatically after this time; 0 means never
@@ -26,37 +26,37 @@ type BrokerFault struct {
 	Partition                 int32
 	To                        int32 // the new leader for Move, or -1 for any other replica
 
-	killFirst bool // the action is restart: Kill if the broker is running, then Back
+	killFirst bool // the action is restart: Kill if the broker is running, then Heal
 	effects   *atomic.Int64
 }
 
-// Took counts one effect of the fault. A World calls it once, or once per affected operation.
-func (d *BrokerFault) Took() { d.effects.Add(1) }
+// MarkApplied counts one effect of the fault. A Target calls it once, or once per affected operation.
+func (d *BrokerFault) MarkApplied() { d.effects.Add(1) }
 
-// Verb is the action of a BrokerFault.
-type Verb uint8
+// Action is the action of a BrokerFault.
+type Action uint8
 
 // The actions.
 const (
-	Kill        Verb = iota // kill the process, like kill -9
-	Pause                   // suspend the process, like SIGSTOP
-	Cut                     // isolate the broker from the network in both directions
-	SlowDisk                // delay every disk operation
-	FullDisk                // fail every operation that needs more space
-	FailingDisk             // fail every disk operation
-	Back                    // heal all of the above, starting the broker if it is down
-	Move                    // move the leadership of a partition, or the coordinator of a group or transaction
-	Rebalance               // remove a group member to force a rebalance
-	Stop                    // shut the broker down gracefully, like SIGTERM
+	Kill        Action = iota // kill the process, like kill -9
+	Pause                     // suspend the process, like SIGSTOP
+	Isolate                   // isolate the broker from the network in both directions
+	SlowDisk                  // delay every disk operation
+	FullDisk                  // fail every operation that needs more space
+	FailingDisk               // fail every disk operation
+	Heal                      // heal all of the above, starting the broker if it is down
+	Move                      // move the leadership of a partition, or the coordinator of a group or transaction
+	Rebalance                 // remove a group member to force a rebalance
+	Stop                      // shut the broker down gracefully, like SIGTERM
 )
 
 var (
-	verbs = map[string]Verb{
-		"kill": Kill, "stop": Stop, "pause": Pause, "isolate": Cut, "heal": Back, "restart": Back,
+	verbs = map[string]Action{
+		"kill": Kill, "stop": Stop, "pause": Pause, "isolate": Isolate, "heal": Heal, "restart": Heal,
 		"move": Move, "rebalance": Rebalance,
-		"cut": Cut, "back": Back, "resume": Back, // aliases
+		"cut": Isolate, "back": Heal, "resume": Heal, // aliases
 	}
-	disks = map[string]Verb{
+	disks = map[string]Action{
 		"slow": SlowDisk, "full": FullDisk, "failing": FailingDisk,
 		"fails": FailingDisk, // alias
 	}
@@ -89,7 +89,7 @@ func ParseBrokerFault(text string) (*BrokerFault, error) {
 			if action != "" {
 				return nil, fmt.Errorf("%s and %s are two actions: add each as a separate fault", action, word)
 			}
-			action, d.Verb, d.killFirst = word, verb, word == "restart"
+			action, d.Action, d.killFirst = word, verb, word == "restart"
 		}
 		if !isVerb {
 			if err := parseField(word, brokerFields, given, d.setField); err != nil {
@@ -123,7 +123,7 @@ func (d *BrokerFault) setField(field, value string) (err error) {
 		d.Transaction = value
 	case "disk":
 		var known bool
-		if d.Verb, known = disks[value]; !known {
+		if d.Action, known = disks[value]; !known {
 			return fmt.Errorf("want slow, full or failing%s", config.Hint(value, diskNames))
 		}
 	}
@@ -132,8 +132,8 @@ func (d *BrokerFault) setField(field, value string) (err error) {
 
 // allowedFields returns the fields that are valid with the fault's action.
 func (d *BrokerFault) allowedFields() []string {
-	switch d.Verb {
-	case Back:
+	switch d.Action {
+	case Heal:
 		return []string{"broker"}
 	case SlowDisk:
 		return []string{"broker", "disk", "delay", "for"}
@@ -159,11 +159,11 @@ func (d *BrokerFault) check(action string, given map[string]bool) error {
 		}
 	}
 	switch {
-	case d.Verb == SlowDisk && d.Delay == 0:
+	case d.Action == SlowDisk && d.Delay == 0:
 		return fmt.Errorf("disk=slow requires a delay, such as delay=200ms")
-	case d.Verb == Move && targets != 1:
+	case d.Action == Move && targets != 1:
 		return fmt.Errorf("move requires exactly one of topic=, group= and transaction=")
-	case d.Verb == Rebalance && d.Group == "":
+	case d.Action == Rebalance && d.Group == "":
 		return fmt.Errorf("rebalance requires group=")
 	case given["partition"] && d.Topic == "":
 		return fmt.Errorf("partition= requires topic=")

@@ -39,21 +39,21 @@ func TestInvalidBrokerFaultsAreRejected(t *testing.T) {
 
 func TestParseBrokerFault(t *testing.T) {
 	for text, want := range map[string]BrokerFault{
-		"kill":                                  {Verb: Kill, Broker: -1, To: -1},
-		"broker=2 kill for=10m":                 {Verb: Kill, Broker: 2, To: -1, For: 10 * time.Minute},
-		"isolate":                               {Verb: Cut, Broker: -1, To: -1},
-		"cut":                                   {Verb: Cut, Broker: -1, To: -1},
-		"heal":                                  {Verb: Back, Broker: -1, To: -1},
-		"back":                                  {Verb: Back, Broker: -1, To: -1},
-		"broker=2 restart":                      {Verb: Back, Broker: 2, To: -1, killFirst: true},
-		"disk=failing":                          {Verb: FailingDisk, Broker: -1, To: -1},
-		"disk=fails":                            {Verb: FailingDisk, Broker: -1, To: -1},
-		"disk=slow latency=1s":                  {Verb: SlowDisk, Broker: -1, To: -1, Delay: time.Second},
-		"resume broker=0":                       {Verb: Back, Broker: 0, To: -1},
-		"broker=2 disk=slow delay=200ms for=1s": {Verb: SlowDisk, Broker: 2, To: -1, Delay: 200 * time.Millisecond, For: time.Second},
-		"topic=orders partition=3 move to=1":    {Verb: Move, Broker: -1, To: 1, Topic: "orders", Partition: 3},
-		"transaction=shop move":                 {Verb: Move, Broker: -1, To: -1, Transaction: "shop"},
-		"group=billing rebalance":               {Verb: Rebalance, Broker: -1, To: -1, Group: "billing"},
+		"kill":                                  {Action: Kill, Broker: -1, To: -1},
+		"broker=2 kill for=10m":                 {Action: Kill, Broker: 2, To: -1, For: 10 * time.Minute},
+		"isolate":                               {Action: Isolate, Broker: -1, To: -1},
+		"cut":                                   {Action: Isolate, Broker: -1, To: -1},
+		"heal":                                  {Action: Heal, Broker: -1, To: -1},
+		"back":                                  {Action: Heal, Broker: -1, To: -1},
+		"broker=2 restart":                      {Action: Heal, Broker: 2, To: -1, killFirst: true},
+		"disk=failing":                          {Action: FailingDisk, Broker: -1, To: -1},
+		"disk=fails":                            {Action: FailingDisk, Broker: -1, To: -1},
+		"disk=slow latency=1s":                  {Action: SlowDisk, Broker: -1, To: -1, Delay: time.Second},
+		"resume broker=0":                       {Action: Heal, Broker: 0, To: -1},
+		"broker=2 disk=slow delay=200ms for=1s": {Action: SlowDisk, Broker: 2, To: -1, Delay: 200 * time.Millisecond, For: time.Second},
+		"topic=orders partition=3 move to=1":    {Action: Move, Broker: -1, To: 1, Topic: "orders", Partition: 3},
+		"transaction=shop move":                 {Action: Move, Broker: -1, To: -1, Transaction: "shop"},
+		"group=billing rebalance":               {Action: Rebalance, Broker: -1, To: -1, Group: "billing"},
 	} {
 		got, err := ParseBrokerFault(text)
 		if err != nil {
@@ -69,22 +69,22 @@ func TestParseBrokerFault(t *testing.T) {
 
 // recordingTarget records the actions that it receives.
 type recordingTarget struct {
-	done    []Verb
+	done    []Action
 	killErr error // the result of Kill
 }
 
 func (w *recordingTarget) Do(d *BrokerFault) error {
-	w.done = append(w.done, d.Verb)
-	if d.Verb == Kill && w.killErr != nil {
+	w.done = append(w.done, d.Action)
+	if d.Action == Kill && w.killErr != nil {
 		return w.killErr
 	}
-	d.Took()
+	d.MarkApplied()
 	return nil
 }
 
 // Errors list every action under one of its names.
 func TestActionListIsComplete(t *testing.T) {
-	listed := map[Verb]bool{}
+	listed := map[Action]bool{}
 	for _, name := range actionNames {
 		verb, ok := verbs[name]
 		if disk, isDisk := strings.CutPrefix(name, "disk="); isDisk {
@@ -107,14 +107,14 @@ func TestRestart(t *testing.T) {
 	errStuck := errors.New("stuck")
 	for _, tt := range []struct {
 		killErr, wantErr error
-		want             []Verb
+		want             []Action
 	}{
-		{nil, nil, []Verb{Kill, Back}},
-		{ErrNotRunning, nil, []Verb{Kill, Back}},
-		{errStuck, errStuck, []Verb{Kill}},
+		{nil, nil, []Action{Kill, Heal}},
+		{ErrNotRunning, nil, []Action{Kill, Heal}},
+		{errStuck, errStuck, []Action{Kill}},
 	} {
 		w := &recordingTarget{killErr: tt.killErr}
-		status, err := (&Set{World: w}).Do("broker=2 restart")
+		status, err := (&Set{Target: w}).Do("broker=2 restart")
 		if !errors.Is(err, tt.wantErr) || !slices.Equal(w.done, tt.want) || err == nil && status.Happened != 1 {
 			t.Errorf("kill returns %v: got actions %v, %+v, %v; want %v, %v", tt.killErr, w.done, status, err, tt.want, tt.wantErr)
 		}
@@ -124,7 +124,7 @@ func TestRestart(t *testing.T) {
 // Request faults and broker faults share one list, and End heals the brokers.
 func TestSetAppliesBrokerFaults(t *testing.T) {
 	w := &recordingTarget{}
-	s := &Set{World: w}
+	s := &Set{Target: w}
 	for _, text := range []string{"Produce lose=response", "broker=2 kill"} {
 		if _, err := s.Do(text); err != nil {
 			t.Fatal(err)
@@ -136,7 +136,7 @@ func TestSetAppliesBrokerFaults(t *testing.T) {
 	if !s.Of(1).Any() {
 		t.Error("Any is false with an active request fault")
 	}
-	if n, err := s.End(); n != 2 || err != nil || len(w.done) != 2 || w.done[0] != Kill || w.done[1] != Back || s.Of(1).Any() {
+	if n, err := s.End(); n != 2 || err != nil || len(w.done) != 2 || w.done[0] != Kill || w.done[1] != Heal || s.Of(1).Any() {
 		t.Errorf("End returned %d, %v; actions %v", n, err, w.done)
 	}
 	requests := &Set{}

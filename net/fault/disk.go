@@ -49,13 +49,13 @@ func withDiskFault[T any](d *disk, e spaceUse, begin func() *task.Pending[T]) *t
 	case trouble == nil:
 		return begin()
 	case trouble.fails:
-		trouble.cause.Took()
+		trouble.cause.MarkApplied()
 		return failLater[T](d, errInjectedIO)
 	case trouble.full && e == needsSpace:
-		trouble.cause.Took()
+		trouble.cause.MarkApplied()
 		return failLater[T](d, errInjectedFull)
 	case trouble.delay > 0:
-		trouble.cause.Took()
+		trouble.cause.MarkApplied()
 		late := task.NewPending[T](d.loop)
 		begin().Then(func(value T, err error) {
 			d.loop.At(d.loop.Now().Add(trouble.delay), func() { late.Complete(value, err) })
@@ -87,7 +87,7 @@ func (d *disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 		d.Disk.Open(path, mode).Then(func(f env.File, err error) {
 			switch {
 			case isFull && errors.Is(err, env.ErrNotExist):
-				trouble.cause.Took()
+				trouble.cause.MarkApplied()
 				opened.Complete(nil, errInjectedFull)
 			case err != nil:
 				opened.Complete(nil, err)

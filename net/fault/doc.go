@@ -17,8 +17,8 @@
 // A Set holds the faults of one or more brokers. It is passed to a broker at startup
 // (core.Options.Faults), and selects at most one fault for each client request. Parse and Set.Add
 // handle only request faults. Set.Do accepts both kinds, and passes broker faults to the Set's
-// World. For real brokers that is Machines, which wraps each broker's process, disk and network.
+// Target. For real brokers that is Machines, which wraps each broker's process, disk and network.
 //
 // The package never corrupts data and has no HTTP interface. It does not start brokers either: the
-// code that runs one calls Machine.AwaitBack to learn when to restart it.
+// code that runs one calls Machine.AwaitRestart to learn when to restart it.
 package fault

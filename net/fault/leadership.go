@@ -23,7 +23,7 @@ const (
 func (a *Machines) changeLeadership(d *BrokerFault) (err error) {
 	defer func() {
 		if err == nil {
-			d.Took()
+			d.MarkApplied()
 		}
 	}()
 	at, err := a.anyAddress()
@@ -31,7 +31,7 @@ func (a *Machines) changeLeadership(d *BrokerFault) (err error) {
 		return err
 	}
 	switch {
-	case d.Verb == Rebalance:
+	case d.Action == Rebalance:
 		return rebalance(at, d.Group)
 	case d.Topic != "":
 		return moveLeader(at, d.Topic, func(int) int32 { return d.Partition }, d.To)

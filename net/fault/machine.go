@@ -167,15 +167,15 @@ func (p *Process) await(done <-chan struct{}, what string) error {
 	}
 }
 
-// EndedOnCommand reports whether an injected fault caused a process to exit with this error. If so,
+// EndedByFault reports whether an injected fault caused a process to exit with this error. If so,
 // the broker may be restarted and the others keep running.
-func (m *Machine) EndedOnCommand(err error) bool {
+func (m *Machine) EndedByFault(err error) bool {
 	t := m.disk.Load()
 	return errors.Is(err, ErrKilled) || errors.Is(err, ErrStopped) || err != nil && t != nil && t.fails
 }
 
-// AwaitBack blocks until a restart is requested (true) or stop is closed (false).
-func (m *Machine) AwaitBack(stop <-chan struct{}) bool {
+// AwaitRestart blocks until a restart is requested (true) or stop is closed (false).
+func (m *Machine) AwaitRestart(stop <-chan struct{}) bool {
 	m.mu.Lock()
 	wanted := m.restartRequested
 	m.mu.Unlock()
@@ -227,8 +227,8 @@ func (m *Machine) Heal() {
 	m.Resume()
 }
 
-// Back heals all faults, restarts the broker if it is down, and returns when it is ready.
-func (m *Machine) Back() error {
+// Recover heals all faults, restarts the broker if it is down, and returns when it is ready.
+func (m *Machine) Recover() error {
 	m.Heal()
 	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
 		m.mu.Lock()
@@ -252,20 +252,20 @@ func (m *Machine) inject(d *BrokerFault) (err error) {
 	m.generation++
 	turn := m.generation
 	m.mu.Unlock()
-	switch d.Verb {
+	switch d.Action {
 	case Kill:
 		if err = m.Kill(); err == nil {
-			d.Took()
+			d.MarkApplied()
 		}
 	case Stop:
 		if err = m.end(func(p *Process) { p.requestStop() }); err == nil {
-			d.Took()
+			d.MarkApplied()
 		}
 	case Pause:
 		if err = m.Pause(); err == nil {
-			d.Took()
+			d.MarkApplied()
 		}
-	case Cut:
+	case Isolate:
 		m.setIsolation(d)
 	case SlowDisk:
 		m.disk.Store(&diskFault{cause: d, delay: d.Delay})
@@ -273,9 +273,9 @@ func (m *Machine) inject(d *BrokerFault) (err error) {
 		m.disk.Store(&diskFault{cause: d, full: true})
 	case FailingDisk:
 		m.disk.Store(&diskFault{cause: d, fails: true})
-	case Back:
-		d.Took()
-		return m.Back()
+	case Heal:
+		d.MarkApplied()
+		return m.Recover()
 	}
 	if err == nil && d.For > 0 {
 		time.AfterFunc(d.For, func() {
@@ -283,7 +283,7 @@ func (m *Machine) inject(d *BrokerFault) (err error) {
 			isLast := m.generation == turn
 			m.mu.Unlock()
 			if isLast {
-				_ = m.Back() // the broker logs its own startup error
+				_ = m.Recover() // the broker logs its own startup error
 			}
 		})
 	}

@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// Machines holds the machines of all brokers in one process. It implements World.
+// Machines holds the machines of all brokers in one process. It implements Target.
 type Machines struct {
 	mu  sync.Mutex
 	all map[int32]*Machine
@@ -48,17 +48,17 @@ func (a *Machines) Active() map[int32][]string {
 	return all
 }
 
-// Named returns the brokers that the fault targets.
-func (a *Machines) Named(d *BrokerFault) ([]int32, error) { return d.Among(a.ids()) }
+// SelectBrokers returns the brokers that the fault targets.
+func (a *Machines) SelectBrokers(d *BrokerFault) ([]int32, error) { return d.SelectBrokers(a.ids()) }
 
-// Among returns which of the given brokers the fault targets.
-func (d *BrokerFault) Among(ids []int32) ([]int32, error) {
+// SelectBrokers returns which of the given brokers the fault targets.
+func (d *BrokerFault) SelectBrokers(ids []int32) ([]int32, error) {
 	switch {
 	case d.Broker >= 0 && !slices.Contains(ids, d.Broker):
 		return nil, fmt.Errorf("broker %d does not exist; %s", d.Broker, formatIDs(ids))
 	case d.Broker >= 0:
 		return []int32{d.Broker}, nil
-	case d.Verb != Back && len(ids) != 1:
+	case d.Action != Heal && len(ids) != 1:
 		return nil, fmt.Errorf("specify a broker, such as broker=%d; %s", ids[0], formatIDs(ids))
 	}
 	return ids, nil
@@ -66,10 +66,10 @@ func (d *BrokerFault) Among(ids []int32) ([]int32, error) {
 
 // Do injects a broker fault.
 func (a *Machines) Do(d *BrokerFault) error {
-	if d.Verb == Move || d.Verb == Rebalance {
+	if d.Action == Move || d.Action == Rebalance {
 		return a.changeLeadership(d)
 	}
-	ids, err := a.Named(d)
+	ids, err := a.SelectBrokers(d)
 	if err != nil {
 		return err
 	}

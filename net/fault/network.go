@@ -40,7 +40,7 @@ func (n *network) setIsolation(cut *BrokerFault) {
 // runOrDefer runs f now, or when the isolation ends.
 func (n *network) runOrDefer(f func()) {
 	if n.isolation != nil {
-		n.isolation.Took()
+		n.isolation.MarkApplied()
 		n.deferred = append(n.deferred, f)
 		return
 	}

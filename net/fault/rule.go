@@ -144,7 +144,7 @@ func (r *Rule) setField(field, value string) (err error) {
 		case "request":
 			r.fault.Lost = true
 		case "response", "answer":
-			r.fault.AnswerLost = true
+			r.fault.LoseResponse = true
 		default:
 			return fmt.Errorf("want request or response")
 		}
@@ -196,11 +196,11 @@ func (r *Rule) check(given map[string]bool) error {
 	described, _ := protocol.APIByKey(r.key)
 	f := &r.fault
 	switch {
-	case f.Error == protocol.ErrNone && f.Delay == 0 && !f.Lost && !f.AnswerLost && f.Throttle == 0:
+	case f.Error == protocol.ErrNone && f.Delay == 0 && !f.Lost && !f.LoseResponse && f.Throttle == 0:
 		return fmt.Errorf("the fault has no effect: add error=…, delay=…, lose=… or throttle=…")
 	case f.Error != protocol.ErrNone && f.Lost:
 		return fmt.Errorf("error= cannot be combined with lose=request")
-	case f.Throttle > 0 && (f.Lost || f.AnswerLost):
+	case f.Throttle > 0 && (f.Lost || f.LoseResponse):
 		return fmt.Errorf("throttle= cannot be combined with lose=: the throttle time is sent in the response")
 	case f.Throttle > 0 && !throttleField(protocol.NewResponse(r.key)).IsValid():
 		return fmt.Errorf("%s responses have no throttle time", described.Name)

@@ -52,9 +52,9 @@ func TestParseRejects(t *testing.T) {
 // An alias parses to the same rule as the canonical spelling, and the text is kept as written.
 func TestRuleAliases(t *testing.T) {
 	for text, want := range map[string]api.Fault{
-		"Produce lose=response": {AnswerLost: true},
-		"Produce lose=answer":   {AnswerLost: true},
-		"Produce drop=response": {AnswerLost: true},
+		"Produce lose=response": {LoseResponse: true},
+		"Produce lose=answer":   {LoseResponse: true},
+		"Produce drop=response": {LoseResponse: true},
 		"Produce lose=request":  {Lost: true},
 		"Produce drop=request":  {Lost: true},
 		"Produce delay=2s":      {Delay: 2 * time.Second},
@@ -166,7 +166,7 @@ func TestFaultsHappenSoOften(t *testing.T) {
 		switch fault := (testRequest{key: protocol.KeyProduce}).chooseFault(s); {
 		case fault == nil:
 			got = append(got, 0)
-		case fault.AnswerLost:
+		case fault.LoseResponse:
 			got = append(got, -1)
 		default:
 			got = append(got, fault.Delay)

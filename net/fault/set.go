@@ -17,9 +17,9 @@ import (
 
 // Set holds the active faults. It is safe for concurrent use.
 type Set struct {
-	// World applies broker faults. If it is nil, only request faults are possible. Set it before
+	// Target applies broker faults. If it is nil, only request faults are possible. Set it before
 	// the first use.
-	World World
+	Target Target
 
 	mu         sync.Mutex
 	rules      []*activeFault
@@ -27,8 +27,8 @@ type Set struct {
 	observer   func(began time.Time, fault string)
 }
 
-// World applies broker faults.
-type World interface {
+// Target applies broker faults.
+type Target interface {
 	// Do returns once the fault has been applied. It fails if the broker does not exist or cannot
 	// be affected.
 	Do(d *BrokerFault) error
@@ -100,7 +100,7 @@ func (s *Set) inject(text string) (Status, error) {
 	if err != nil {
 		return Status{}, err
 	}
-	if s.World == nil {
+	if s.Target == nil {
 		return Status{}, errNoWorld
 	}
 	if err := s.apply(d); err != nil {
@@ -114,15 +114,15 @@ func (s *Set) inject(text string) (Status, error) {
 	return done.status(), nil
 }
 
-// apply passes a broker fault to the World, which sees a restart as Kill followed by Back.
+// apply passes a broker fault to the Target, which sees a restart as Kill followed by Heal.
 func (s *Set) apply(d *BrokerFault) error {
 	if d.killFirst {
-		kill := &BrokerFault{Text: d.Text, Verb: Kill, Broker: d.Broker, To: -1, effects: new(atomic.Int64)}
-		if err := s.World.Do(kill); err != nil && !errors.Is(err, ErrNotRunning) {
+		kill := &BrokerFault{Text: d.Text, Action: Kill, Broker: d.Broker, To: -1, effects: new(atomic.Int64)}
+		if err := s.Target.Do(kill); err != nil && !errors.Is(err, ErrNotRunning) {
 			return err
 		}
 	}
-	return s.World.Do(d)
+	return s.Target.Do(d)
 }
 
 var errNoWorld = errors.New("only request faults are supported here, not broker faults")
@@ -141,10 +141,10 @@ func Check(text string) (err error) {
 func (s *Set) End() (int, error) {
 	defer s.notify(time.Now(), "clear")
 	n := s.Clear()
-	if s.World == nil {
+	if s.Target == nil {
 		return n, nil
 	}
-	return n, s.World.Do(&BrokerFault{Verb: Back, Broker: -1, To: -1, effects: new(atomic.Int64)})
+	return n, s.Target.Do(&BrokerFault{Action: Heal, Broker: -1, To: -1, effects: new(atomic.Int64)})
 }
 
 // List returns all faults, including finished ones.

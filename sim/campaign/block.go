@@ -136,7 +136,7 @@ func coverageOf(seed uint64, r *sim.Result) tally {
 			t.Probes[name] = seed
 		}
 	}
-	for _, met := range r.Met {
+	for _, met := range r.Overlaps {
 		t.Pairs[pairName(met)] = seed
 	}
 	for _, f := range r.Faults {

@@ -35,14 +35,14 @@ type manifest struct {
 func newManifest(spec *Spec) *manifest {
 	m := &manifest{Format: manifestFormat, Spec: *spec, Probes: sim.Probes()}
 	for _, feature := range sim.Features() {
-		for _, fault := range sim.MeetingFaults() {
-			m.Pairs = append(m.Pairs, pairName(sim.Meeting{Feature: feature.Name, Fault: fault.Name}))
+		for _, fault := range sim.OverlapFaults() {
+			m.Pairs = append(m.Pairs, pairName(sim.Overlap{Feature: feature.Name, Fault: fault.Name}))
 		}
 	}
 	return m
 }
 
-func pairName(m sim.Meeting) string { return m.Feature + " × " + m.Fault }
+func pairName(m sim.Overlap) string { return m.Feature + " × " + m.Fault }
 
 // shardState is the content of a shard's file.
 type shardState struct {

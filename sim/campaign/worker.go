@@ -17,7 +17,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Simulator generates and runs plans, like sim.Draw and sim.RunPlan.
+// Simulator generates and runs plans, like sim.Generate and sim.RunPlan.
 type Simulator struct {
 	Draw    func(sim.Options) *plan.Plan
 	RunPlan func(*plan.Plan, sim.Options) sim.Result

@@ -41,7 +41,7 @@ type shutdown struct {
 
 func newBroker(c *Cluster, id int) *Broker {
 	b := &Broker{cluster: c, id: id, host: c.world.Add(simdisk.Plain(simdisk.Ordered))}
-	b.faults.World = faultTarget{c, b}
+	b.faults.Target = faultTarget{c, b}
 	c.world.Network.Name(b.host.Node, simworld.HostName(id))
 	c.world.Network.Name(b.host.Node, b.advertisedHost())
 	b.host.Disk.OnFault = b.onDiskFault

@@ -74,7 +74,7 @@ func newCluster(t reporter, l *watchdog, seed uint64, brokers int, settings []st
 	if c.isRealTime() {
 		c.pace = &realPace
 	}
-	c.faults.World = faultTarget{cluster: c}
+	c.faults.Target = faultTarget{cluster: c}
 	c.nemesis.sent, c.timeline.repeated = requestTimes{}, make(map[string]map[string]int)
 	c.nemesis.triggered = make(map[strike]int)
 	for id := 1; id <= brokers; id++ {

@@ -72,22 +72,22 @@ func (c *Cluster) injectFault(at *fault.Set, lane, words string) (happened func(
 }
 
 // SlowDisk makes each sync take the given time, and slows other disk operations by the same factor,
-// until MendDisk.
+// until RepairDisk.
 func (b *Broker) SlowDisk(sync time.Duration) {
 	b.injectDiskFault(page.Fault, "SlowDisk", func() { b.slowDisk(sync) })
 }
 
-// FillDisk makes the disk full until MendDisk.
+// FillDisk makes the disk full until RepairDisk.
 func (b *Broker) FillDisk() {
 	b.injectDiskFault(page.Fault, "FillDisk", func() { b.host.Disk.Fill(task.Never, 0) })
 }
 
-// FailDisk makes every disk operation fail until MendDisk. The broker then exits, and Restart
+// FailDisk makes every disk operation fail until RepairDisk. The broker then exits, and Restart
 // starts it again.
 func (b *Broker) FailDisk() { b.injectDiskFault(page.Fault, "FailDisk", b.failDisk) }
 
-// MendDisk ends SlowDisk, FillDisk and FailDisk.
-func (b *Broker) MendDisk() {
+// RepairDisk ends SlowDisk, FillDisk and FailDisk.
+func (b *Broker) RepairDisk() {
 	b.injectDiskFault(page.Healed, "has its disk repaired", b.host.Disk.EndFaults)
 }
 
@@ -112,7 +112,7 @@ func (b *Broker) onDiskFault(kind string) {
 		return // normal disk behavior
 	}
 	if b.injectedDiskFault != nil {
-		b.injectedDiskFault.Took()
+		b.injectedDiskFault.MarkApplied()
 	} else {
 		b.cluster.faultCounts[kind]++
 	}

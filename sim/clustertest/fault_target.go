@@ -19,7 +19,7 @@ type faultTarget struct {
 
 // Do applies a broker fault. It is called from the test's goroutine.
 func (w faultTarget) Do(d *fault.BrokerFault) error {
-	if d.Verb == fault.Move || d.Verb == fault.Rebalance {
+	if d.Action == fault.Move || d.Action == fault.Rebalance {
 		return errors.New("simulated brokers do not support this action yet; Stop moves a broker's leaderships")
 	}
 	named, err := w.selectBrokers(d)
@@ -34,7 +34,7 @@ func (w faultTarget) Do(d *fault.BrokerFault) error {
 			}
 		}
 	})
-	if err == nil && d.Verb == fault.Back {
+	if err == nil && d.Action == fault.Heal {
 		w.cluster.await("the brokers did not restart", w.cluster.unreadyReason)
 	}
 	return err
@@ -50,30 +50,30 @@ func (w faultTarget) selectBrokers(d *fault.BrokerFault) ([]*Broker, error) {
 	for i, b := range all {
 		ids[i] = int32(b.id)
 	}
-	ids, err := d.Among(ids)
+	ids, err := d.SelectBrokers(ids)
 	return slices.DeleteFunc(slices.Clone(all), func(b *Broker) bool { return !slices.Contains(ids, int32(b.id)) }), err
 }
 
 // inject applies the fault to the broker. It runs between simulation steps.
 func (b *Broker) inject(d *fault.BrokerFault) error {
-	if b.process == nil && d.Verb != fault.Back {
+	if b.process == nil && d.Action != fault.Heal {
 		return fmt.Errorf("broker %d: %w", b.id, fault.ErrNotRunning)
 	}
 	b.cluster.logFault(b.lane(), d.Text)
-	switch d.Verb {
+	switch d.Action {
 	case fault.SlowDisk, fault.FullDisk, fault.FailingDisk:
 		b.injectedDiskFault = d // counted when the disk reports that it took effect
 	default:
-		d.Took()
+		d.MarkApplied()
 	}
-	switch d.Verb {
+	switch d.Action {
 	case fault.Kill:
 		b.crash(false)
 	case fault.Stop:
 		b.stop()
 	case fault.Pause:
 		b.pause()
-	case fault.Cut:
+	case fault.Isolate:
 		b.setPartitioned(true)
 	case fault.SlowDisk:
 		b.slowDisk(d.Delay)
@@ -81,7 +81,7 @@ func (b *Broker) inject(d *fault.BrokerFault) error {
 		b.host.Disk.Fill(task.Never, 0)
 	case fault.FailingDisk:
 		b.failDisk()
-	case fault.Back:
+	case fault.Heal:
 		b.heal()
 	}
 	return nil

@@ -37,14 +37,14 @@ func TestEachFaultTakesEffect(t *testing.T) {
 			{"Stop", (*clustertest.Broker).Stop, (*clustertest.Broker).Restart},
 			{"Pause", (*clustertest.Broker).Pause, (*clustertest.Broker).Resume},
 			{"CutOff", (*clustertest.Broker).CutOff, (*clustertest.Broker).Reconnect},
-			{"SlowDisk", func(b *clustertest.Broker) { b.SlowDisk(20 * time.Millisecond) }, (*clustertest.Broker).MendDisk},
+			{"SlowDisk", func(b *clustertest.Broker) { b.SlowDisk(20 * time.Millisecond) }, (*clustertest.Broker).RepairDisk},
 			{"FillDisk", func(b *clustertest.Broker) {
 				b.FillDisk()
 				for range 20 { // exceed the space that the broker has preallocated
 					send()
 				}
-			}, (*clustertest.Broker).MendDisk},
-			{"FailDisk", (*clustertest.Broker).FailDisk, func(b *clustertest.Broker) { b.MendDisk(); b.Restart() }},
+			}, (*clustertest.Broker).RepairDisk},
+			{"FailDisk", (*clustertest.Broker).FailDisk, func(b *clustertest.Broker) { b.RepairDisk(); b.Restart() }},
 			{"CutOffClients", func(*clustertest.Broker) {
 				c.CutOffClients()
 				time.AfterFunc(time.Minute, c.ReconnectClients)

@@ -14,40 +14,40 @@ type actorSyntax struct {
 var actorSyntaxes = []actorSyntax{
 	{"deletion", "turn", func(c *Client, l *lineScanner, p *Plan) func(*lineScanner) {
 		l.expect("topic")
-		return appendActor(&c.Deletions, Deletion{Topic: l.topic(p)}, func(d *Deletion) *[]Turn { return &d.Turns }, (*lineScanner).turn)
+		return appendActor(&c.Deletions, Deletion{Topic: l.topic(p)}, func(d *Deletion) *[]DeleteRequest { return &d.Requests }, (*lineScanner).turn)
 	}},
 	{"member", "deed", func(c *Client, l *lineScanner, _ *Plan) func(*lineScanner) {
-		return appendActor(&c.Members, l.member(), func(m *Member) *[]Deed { return &m.Deeds }, (*lineScanner).deed)
+		return appendActor(&c.Members, l.member(), func(m *Member) *[]MemberFault { return &m.Faults }, (*lineScanner).deed)
 	}},
 	{"inquiry", "ask", func(c *Client, l *lineScanner, p *Plan) func(*lineScanner) {
 		q := Inquiry{ID: l.unsigned(1 << 32)}
 		l.expect("topic")
 		q.Topic, q.Partition = l.topic(p), l.partition()
-		return appendActor(&c.Inquiries, q, func(q *Inquiry) *[]Ask { return &q.Asks }, (*lineScanner).ask)
+		return appendActor(&c.Inquiries, q, func(q *Inquiry) *[]Action { return &q.Requests }, (*lineScanner).ask)
 	}},
 	{"solo", "step", func(c *Client, l *lineScanner, p *Plan) func(*lineScanner) {
 		if p.Brokers() > 1 {
 			l.failf("\"solo\" requires a single broker")
 		}
-		return appendActor(&c.Solos, l.solo(), func(s *Solo) *[]Ask { return &s.Steps }, (*lineScanner).step)
+		return appendActor(&c.TopicOwners, l.solo(), func(s *TopicOwner) *[]Action { return &s.Steps }, (*lineScanner).step)
 	}},
 	{"rival", "act", func(c *Client, l *lineScanner, _ *Plan) func(*lineScanner) {
-		return appendActor(&c.Rivals, l.rival(), func(r *Rival) *[]Act { return &r.Acts }, (*lineScanner).act)
+		return appendActor(&c.TopicAdmins, l.rival(), func(r *TopicAdmin) *[]TopicRequest { return &r.Requests }, (*lineScanner).act)
 	}},
 	{"guest", "does", func(c *Client, l *lineScanner, _ *Plan) func(*lineScanner) {
-		return appendActor(&c.Guests, l.guest(), func(g *Guest) *[]Ask { return &g.Deeds }, (*lineScanner).guestAction)
+		return appendActor(&c.ACLUsers, l.guest(), func(g *ACLUser) *[]Action { return &g.Actions }, (*lineScanner).guestAction)
 	}},
 	{"transactor", "deal", func(c *Client, l *lineScanner, _ *Plan) func(*lineScanner) {
-		return appendActor(&c.Transactors, l.transactor(), func(t *Transactor) *[]Ask { return &t.Deals }, (*lineScanner).deal)
+		return appendActor(&c.Transactors, l.transactor(), func(t *Transactor) *[]Action { return &t.Transactions }, (*lineScanner).deal)
 	}},
 	{"worker", "shift", func(c *Client, l *lineScanner, _ *Plan) func(*lineScanner) {
-		return appendActor(&c.Workers, Worker{ID: l.unsigned(1 << 32)}, func(w *Worker) *[]Ask { return &w.Shifts }, (*lineScanner).shift)
+		return appendActor(&c.ShareConsumers, ShareConsumer{ID: l.unsigned(1 << 32)}, func(w *ShareConsumer) *[]Action { return &w.Actions }, (*lineScanner).shift)
 	}},
 	{"visitor", "visit", func(c *Client, l *lineScanner, _ *Plan) func(*lineScanner) {
-		return appendActor(&c.Visitors, l.visitor(), func(v *Visitor) *[]Visit { return &v.Visits }, (*lineScanner).visit)
+		return appendActor(&c.SASLUsers, l.visitor(), func(v *SASLUser) *[]SASLUserAction { return &v.Actions }, (*lineScanner).visit)
 	}},
 	{"administrator", "job", func(c *Client, l *lineScanner, _ *Plan) func(*lineScanner) {
-		return appendActor(&c.Administrators, Administrator{ID: l.unsigned(1 << 32)}, func(a *Administrator) *[]Ask { return &a.Jobs }, (*lineScanner).job)
+		return appendActor(&c.Administrators, Administrator{ID: l.unsigned(1 << 32)}, func(a *Administrator) *[]Action { return &a.Jobs }, (*lineScanner).job)
 	}},
 }
 
@@ -80,8 +80,10 @@ func (r *parser) parseActorLine(l *lineScanner, a *actorSyntax, keyword string) 
 	}
 }
 
-func (l *lineScanner) turn() Turn { return Turn{ID: l.unsigned(1 << 32), At: l.duration()} }
+func (l *lineScanner) turn() DeleteRequest {
+	return DeleteRequest{ID: l.unsigned(1 << 32), At: l.duration()}
+}
 
-func (l *lineScanner) ask() Ask {
-	return Ask{ID: l.unsigned(1 << 32), At: l.duration(), What: l.oneOf("question", Questions())}
+func (l *lineScanner) ask() Action {
+	return Action{ID: l.unsigned(1 << 32), At: l.duration(), Kind: l.oneOf("question", InquiryRequests())}
 }

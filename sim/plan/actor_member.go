@@ -15,22 +15,23 @@ type Member struct {
 	Session   time.Duration
 	Rebalance time.Duration // the rebalance timeout
 	Expires   time.Duration // retention of its offsets once the group is empty; 0 uses the broker's
-	Deeds     []Deed        // sorted by time
+	Faults    []MemberFault // sorted by time
 	// CommitEvery, unless 0, is the minimum time between two commits outside a rebalance. Otherwise the
 	// member commits after random polls.
 	CommitEvery time.Duration
 }
 
-// Deed is an action of a member other than consuming.
-type Deed struct {
+// MemberFault is an action of a member other than consuming.
+// Its plan line is "deed".
+type MemberFault struct {
 	ID      uint64 // keys its random choices within the member
 	At      time.Duration
-	Kind    string        // one of Deeds
+	Kind    string        // one of MemberFaults
 	For     time.Duration // time until the member returns
 	Syncing bool          // wait until the member has joined a generation but has no assignment yet
 }
 
-// The kinds of Deed.
+// The kinds of MemberFault.
 const (
 	Leave = "leave" // leaves the group, and later joins as a new member
 	Die   = "die"   // dies without leaving; its next process joins later
@@ -38,8 +39,8 @@ const (
 	Idle  = "idle"  // only heartbeats, until the time is up or the coordinator removes it
 )
 
-// Deeds returns all kinds of Deed.
-func Deeds() []string { return []string{Leave, Die, Hang, Idle} }
+// MemberFaults returns all kinds of MemberFault.
+func MemberFaults() []string { return []string{Leave, Die, Hang, Idle} }
 
 // GroupProtocols returns the group protocols: the classic protocol with the API versions of old,
 // intermediate and recent clients, and the consumer protocol (KIP-848).
@@ -63,7 +64,7 @@ func (w *writer) member(m *Member) {
 		words = append(words, "commit-every", m.CommitEvery)
 	}
 	w.line(words...)
-	for _, d := range m.Deeds {
+	for _, d := range m.Faults {
 		w.line("  deed", d.ID, d.At, d.Kind, "for", d.For, flagWord("syncing", d.Syncing))
 	}
 }
@@ -91,8 +92,8 @@ func (l *lineScanner) member() (m Member) {
 	return m
 }
 
-func (l *lineScanner) deed() Deed {
-	d := Deed{ID: l.unsigned(1 << 32), At: l.duration(), Kind: l.oneOf("deed", Deeds())}
+func (l *lineScanner) deed() MemberFault {
+	d := MemberFault{ID: l.unsigned(1 << 32), At: l.duration(), Kind: l.oneOf("deed", MemberFaults())}
 	l.expect("for")
 	d.For = l.duration()
 	d.Syncing = l.accept("syncing")
@@ -103,7 +104,7 @@ func (l *lineScanner) deed() Deed {
 func cloneMembers(members []Member) []Member {
 	members = slices.Clone(members)
 	for i := range members {
-		members[i].Deeds = slices.Clone(members[i].Deeds)
+		members[i].Faults = slices.Clone(members[i].Faults)
 	}
 	return members
 }

@@ -20,31 +20,31 @@ type Fault struct {
 	//   - Clock: the clock error.
 	//   - Disconnect: the delay between the requests and the disconnect.
 	//   - CrashTopic, CrashWithin: the delay between the trigger and the crash.
-	//   - Succeed: the delay until the zombie wakes, once its replacement is up.
+	//   - Zombie: the delay until the zombie wakes, once its replacement is up.
 	//   - Restore, Remount: how much later than the others the broker starts.
 	//   - Unclean: how long the others continue without the replica.
 	//   - Procedure: how long the operator waits for each step.
 	For time.Duration
 	// Number is a parameter that depends on the kind:
-	//   - Limp, EarlyTimeouts: the factor.
+	//   - SlowDisk, EarlyTimeouts: the factor.
 	//   - CallSites: one in this many sites is affected.
-	//   - Fail, Lie, Store, PeerErrors: one in this many operations is affected.
+	//   - DiskErrors, FalseSyncs, Store, PeerErrors: one in this many operations is affected.
 	//   - Full: the free bytes that remain.
 	//   - Rollback, Restore: the snapshot, counted from the newest.
-	//   - Aim: the operation and the point within it; see Instant.
+	//   - CrashAtOperation: the operation and the point within it; see Instant.
 	//   - Depose: the delay of a crash in microseconds, or 0 for none. If it is even, the new
 	//     leader crashes after its election. If it is odd, the old leader crashes after it
 	//     truncates.
-	//   - RotLast: the commit, counted from the newest.
-	//   - Split: the blocked directions.
+	//   - CorruptCommit: the commit, counted from the newest.
+	//   - Partition: the blocked directions.
 	//   - FailLoad: the number of operations that fail.
 	//   - Disconnect: the number of requests.
 	//   - Rack: the number of nodes.
 	//   - Procedure: the number of steps after which the operator abandons it. With fewer than
 	//     MaxProcedureSteps, it interrupts recover-quorum once.
-	Number uint64
-	Files  string // a pattern of the affected files
-	How    string // Split: the peers; Damage, RotLast: the corruption; Aim: a Sight; Downgrade: a release
+	Number  uint64
+	Files   string // a pattern of the affected files
+	Variant string // Partition: the peers; Damage, CorruptCommit: the corruption; CrashAtOperation: a CrashTarget; Downgrade: a release
 	// Flag is an option that depends on the kind:
 	//   - Power: other brokers lose power at the same time.
 	//   - Damage: the process is also killed.
@@ -59,8 +59,8 @@ type Fault struct {
 	//   - Restore, Remount: dedicated controllers are killed too.
 	//   - Other kinds that end a process: the machine also loses power.
 	Flag bool
-	// Says is the rule of a Command, in the syntax of package fault.
-	Says string
+	// Rule is the rule of a RequestFault, in the syntax of package fault.
+	Rule string
 	// When is one of States, a coverage probe of core, the name of a log event, or "". If it is set, the
 	// fault waits from At, for up to ten seconds, until its broker is in that state, hits that probe or
 	// logs that event. A Broker of 0 then means the first broker that does. The value "rare-probe"
@@ -80,55 +80,55 @@ type Kind uint8
 // The kinds of fault. Codes such as P1 are the IDs under which a run counts its faults;
 // sim.FaultKinds describes them.
 const (
-	Crash         Kind = iota // the process is killed during disk I/O (P1)
-	Power                     // the machine loses power during disk I/O (P2)
-	Pause                     // the process is paused (P3)
-	Limp                      // the disk is slow (D1)
-	Lead                      // leadership moves without a failure
-	Stop                      // the process shuts down cleanly (P5)
-	Clock                     // the wall clock jumps (T1)
-	FailSync                  // the next sync fails (D5)
-	Fail                      // some disk operations fail (D6)
-	Full                      // the disk is full (D7)
-	ReadOnly                  // the disk is read-only (D7)
-	NoDescriptors             // no file can be opened (D7)
-	Damage                    // a stored block is corrupted (D8, D9, D10)
-	Lie                       // syncs report success without syncing (D4)
-	Rollback                  // the disk reverts to an earlier snapshot (D13)
-	Aim                       // a crash at a specific kind of disk operation (P1, P2)
-	Depose                    // a leader is partitioned from its followers and replaced
-	RotLast                   // a recent commit is corrupted while idle, and the process is killed (D9)
-	CrashTopic                // a crash soon after the next topic is created (P1, P2)
-	Split                     // a network partition (N5, N6)
-	Roll                      // a rolling restart (P5)
-	Replace                   // the machine is replaced by one with an empty disk (D13)
-	FailLoad                  // loading state from disk fails at first (D6)
-	CrashWithin               // a crash after the next hit of a coverage probe (P1, P2)
-	Grow                      // broker 1 starts standalone, and the others join it
-	Succeed                   // the process is paused and replaced, and wakes as a zombie (P3)
-	ChangeVoter               // the broker is added to or removed from the voters
-	Command                   // faults are injected into requests
-	Restore                   // all brokers are killed, and this one returns with an older copy of its directory (D13)
-	Remount                   // all brokers are killed, and this one loses its page cache without a reboot (D2)
-	Clone                     // a copy of the broker's directory starts beside it
-	Blackout                  // all machines lose power at once, and restart within Down (P2)
-	Readdress                 // the broker restarts with another inter-broker address
-	Disconnect                // a client sends fetches, stops reading the responses, and disconnects
-	Store                     // requests to the object store fail; a Broker of 0 means all
-	Tier                      // a client changes a topic's tiered storage configs
-	DamageReplica             // any file of a node in a cluster is corrupted, truncated or removed (D9, FileRemoved)
-	Unclean                   // a replica falls behind, the ISR is killed, and an unclean election follows (P1)
-	Downgrade                 // the broker restarts without the inter-broker fields that an earlier release lacks (P5)
-	Mistake                   // an operator restarts the broker, or without one all nodes, in a wrong environment
-	Procedure                 // an operator runs a documented procedure on the broker
-	Rack                      // the broker and the next nodes lose power at once, and restart within Down (P2)
-	Release                   // clients hold back requests that change state, and send them at When or after For
-	StaleName                 // the broker is killed, and its name leads the other nodes to another one for a while
-	HungDisk                  // the disk completes no operation for a while
-	CallSites                 // disk operations from some places in the code fail, are slow, or precede a crash
-	PeerErrors                // the broker's requests to other nodes fail with retriable errors
-	ThrottleDisk              // the disk, or without a broker every disk, has a queue with limits; a For of 0 never ends (D1)
-	EarlyTimeouts             // the monotonic clock of the process runs fast, so its timeouts expire early
+	Crash            Kind = iota // the process is killed during disk I/O (P1)
+	Power                        // the machine loses power during disk I/O (P2)
+	Pause                        // the process is paused (P3)
+	SlowDisk                     // the disk is slow (D1)
+	LeaderTransfer               // leadership moves without a failure
+	Stop                         // the process shuts down cleanly (P5)
+	Clock                        // the wall clock jumps (T1)
+	FailSync                     // the next sync fails (D5)
+	DiskErrors                   // some disk operations fail (D6)
+	Full                         // the disk is full (D7)
+	ReadOnly                     // the disk is read-only (D7)
+	NoDescriptors                // no file can be opened (D7)
+	Damage                       // a stored block is corrupted (D8, D9, D10)
+	FalseSyncs                   // syncs report success without syncing (D4)
+	Rollback                     // the disk reverts to an earlier snapshot (D13)
+	CrashAtOperation             // a crash at a specific kind of disk operation (P1, P2)
+	Depose                       // a leader is partitioned from its followers and replaced
+	CorruptCommit                // a recent commit is corrupted while idle, and the process is killed (D9)
+	CrashTopic                   // a crash soon after the next topic is created (P1, P2)
+	Partition                    // a network partition (N5, N6)
+	RollingRestart               // a rolling restart (P5)
+	Replace                      // the machine is replaced by one with an empty disk (D13)
+	FailLoad                     // loading state from disk fails at first (D6)
+	CrashWithin                  // a crash after the next hit of a coverage probe (P1, P2)
+	Grow                         // broker 1 starts standalone, and the others join it
+	Zombie                       // the process is paused and replaced, and wakes as a zombie (P3)
+	ChangeVoter                  // the broker is added to or removed from the voters
+	RequestFault                 // faults are injected into requests
+	Restore                      // all brokers are killed, and this one returns with an older copy of its directory (D13)
+	Remount                      // all brokers are killed, and this one loses its page cache without a reboot (D2)
+	Clone                        // a copy of the broker's directory starts beside it
+	Blackout                     // all machines lose power at once, and restart within Down (P2)
+	Readdress                    // the broker restarts with another inter-broker address
+	Disconnect                   // a client sends fetches, stops reading the responses, and disconnects
+	Store                        // requests to the object store fail; a Broker of 0 means all
+	Tier                         // a client changes a topic's tiered storage configs
+	DamageReplica                // any file of a node in a cluster is corrupted, truncated or removed (D9, FileRemoved)
+	Unclean                      // a replica falls behind, the ISR is killed, and an unclean election follows (P1)
+	Downgrade                    // the broker restarts without the inter-broker fields that an earlier release lacks (P5)
+	Mistake                      // an operator restarts the broker, or without one all nodes, in a wrong environment
+	Procedure                    // an operator runs a documented procedure on the broker
+	Rack                         // the broker and the next nodes lose power at once, and restart within Down (P2)
+	HeldRequests                 // clients hold back requests that change state, and send them at When or after For
+	StaleName                    // the broker is killed, and its name leads the other nodes to another one for a while
+	HungDisk                     // the disk completes no operation for a while
+	CallSites                    // disk operations from some places in the code fail, are slow, or precede a crash
+	PeerErrors                   // the broker's requests to other nodes fail with retriable errors
+	ThrottleDisk                 // the disk, or without a broker every disk, has a queue with limits; a For of 0 never ends (D1)
+	EarlyTimeouts                // the monotonic clock of the process runs fast, so its timeouts expire early
 	numKinds
 )
 
@@ -136,10 +136,10 @@ const (
 type kindSyntax struct {
 	name                                        string
 	hasBroker, hasDown, hasFor, hasFiles        bool
-	variants                                    []string // the valid values of How, or nil
+	variants                                    []string // the valid values of Variant, or nil
 	hasShift                                    bool     // For is a signed offset
 	hasRule, hasTopic, hasDelay                 bool
-	hasRelease                                  bool // How is a release, and optional
+	hasRelease                                  bool // Variant is a release, and optional
 	hasLimits                                   bool // followed by an optional For
 	mayOmitBroker                               bool
 	numberName, flagName                        string // keywords of Number and Flag; "" if unused
@@ -149,55 +149,55 @@ type kindSyntax struct {
 
 func kindSyntaxes() [numKinds]kindSyntax {
 	return [numKinds]kindSyntax{
-		Crash:         {name: "crash", hasBroker: true, hasDown: true},
-		Power:         {name: "power", hasBroker: true, hasDown: true, flagName: "together"},
-		Pause:         {name: "pause", hasBroker: true, hasFor: true},
-		Limp:          {name: "limp", hasBroker: true, hasFor: true, numberName: "factor", minNumber: 1, maxNumber: 1 << 20},
-		Lead:          {name: "lead"},
-		Stop:          {name: "stop", hasBroker: true, hasDown: true, flagName: "cut"},
-		Clock:         {name: "clock", hasBroker: true, hasShift: true},
-		FailSync:      {name: "fail-sync", hasBroker: true, hasFiles: true, mayFailDirectory: true},
-		Fail:          {name: "fail", hasBroker: true, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, mayFailDirectory: true},
-		Full:          {name: "full", hasBroker: true, hasFor: true, numberName: "free", maxNumber: 1 << 40},
-		ReadOnly:      {name: "read-only", hasBroker: true, hasFor: true, mayFailDirectory: true},
-		NoDescriptors: {name: "no-descriptors", hasBroker: true, hasFor: true, mayFailDirectory: true},
-		Damage:        {name: "damage", hasBroker: true, hasDown: true, hasFiles: true, variants: corruptionVariants(), flagName: "kill", mayFailDirectory: true, corruptsAtRest: true},
-		Lie:           {name: "lie", hasBroker: true, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, mayFailDirectory: true, losesData: true},
-		Rollback:      {name: "rollback", hasBroker: true, hasDown: true, numberName: "back", minNumber: 1, maxNumber: 1 << 20, mayFailDirectory: true, losesData: true},
-		Aim:           {name: "aim", hasBroker: true, hasDown: true, hasFor: true, variants: sightNames(), numberName: "instant", minNumber: 1, maxNumber: 2 * numCrashInstants, flagName: "cut"},
-		Depose:        {name: "depose", hasDown: true, hasFor: true, numberName: "crash-us", maxNumber: 1 << 30, flagName: "cut"},
-		RotLast:       {name: "rot-last", hasBroker: true, hasDown: true, variants: rotNames(), numberName: "back", minNumber: 1, maxNumber: 4, flagName: "cut", mayFailDirectory: true, corruptsAtRest: true},
-		CrashTopic:    {name: "crash-topic", hasBroker: true, hasDown: true, hasFor: true, flagName: "cut"},
-		Split:         {name: "split", hasBroker: true, hasFor: true, variants: splitVariants(), numberName: "ways", maxNumber: OnlyIn},
-		Roll:          {name: "roll", hasDown: true, flagName: "cut"},
-		Replace:       {name: "replace", hasBroker: true, hasDown: true, flagName: "in-sync", losesData: true},
-		FailLoad:      {name: "fail-load", hasBroker: true, hasFor: true, variants: Loads(), numberName: "times", minNumber: 1, maxNumber: 1 << 20, flagName: "open", mayFailDirectory: true},
-		CrashWithin:   {name: "crash-within", hasDown: true, hasFor: true, variants: slices.Concat(Moments(), QueueMoments(), TierMoments()), flagName: "cut"},
-		Grow:          {name: "grow", hasDown: true, flagName: "cut"},
-		Succeed:       {name: "succeed", hasBroker: true, hasDown: true, hasFor: true},
-		ChangeVoter:   {name: "voter", hasBroker: true, variants: []string{AddVoter, RemoveVoter}},
-		Command:       {name: "command", hasBroker: true, hasRule: true},
-		Restore:       {name: "restore", hasBroker: true, hasDown: true, hasFor: true, numberName: "back", minNumber: 1, maxNumber: 1 << 20, flagName: "controllers", losesData: true},
-		Remount:       {name: "remount", hasBroker: true, hasDown: true, hasFor: true, flagName: "controllers", losesData: true},
-		Clone:         {name: "clone", hasBroker: true, hasFor: true},
-		Blackout:      {name: "blackout", hasDown: true},
-		Readdress:     {name: "readdress", hasBroker: true, hasDown: true, flagName: "clean"},
-		Disconnect:    {name: "disconnect", hasBroker: true, hasFor: true, numberName: "requests", minNumber: 1, maxNumber: 100},
-		Store:         {name: "store", hasBroker: true, mayOmitBroker: true, variants: StoreFaults(), hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
-		Tier:          {name: "tier", variants: TierChanges(), hasTopic: true},
-		DamageReplica: {name: "damage-replica", hasBroker: true, hasDown: true, hasFiles: true, variants: ReplicaDamages(), flagName: "kill", corruptsAtRest: true},
-		Unclean:       {name: "unclean", hasDown: true, hasFor: true, flagName: "deposed", losesData: true},
-		Downgrade:     {name: "downgrade", hasBroker: true, hasRelease: true, hasDown: true, hasFor: true},
-		Mistake:       {name: "mistake", hasBroker: true, mayOmitBroker: true, variants: Mistakes(), hasFor: true, hasDown: true, flagName: "kill"},
-		Procedure:     {name: "procedure", hasBroker: true, variants: Procedures(), hasFor: true, numberName: "steps", minNumber: 1, maxNumber: MaxProcedureSteps, hasDown: true, flagName: "twice"},
-		Rack:          {name: "rack", hasBroker: true, hasDown: true, numberName: "nodes", minNumber: 2, maxNumber: maxBrokers},
-		Release:       {name: "release", hasBroker: true, hasFor: true},
-		StaleName:     {name: "stale-name", hasBroker: true, hasDown: true, hasFor: true},
-		HungDisk:      {name: "hung-disk", hasBroker: true, hasFor: true},
-		CallSites:     {name: "call-sites", variants: []string{"error", "shortage", "delay", "crash", "any-error"}, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
-		ThrottleDisk:  {name: "throttle-disk", hasBroker: true, mayOmitBroker: true, hasLimits: true, flagName: "writes-only"},
-		EarlyTimeouts: {name: "early-timeouts", hasBroker: true, hasFor: true, numberName: "factor", minNumber: 2, maxNumber: 1 << 16},
-		PeerErrors:    {name: "peer-errors", hasBroker: true, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20},
+		Crash:            {name: "crash", hasBroker: true, hasDown: true},
+		Power:            {name: "power", hasBroker: true, hasDown: true, flagName: "together"},
+		Pause:            {name: "pause", hasBroker: true, hasFor: true},
+		SlowDisk:         {name: "limp", hasBroker: true, hasFor: true, numberName: "factor", minNumber: 1, maxNumber: 1 << 20},
+		LeaderTransfer:   {name: "lead"},
+		Stop:             {name: "stop", hasBroker: true, hasDown: true, flagName: "cut"},
+		Clock:            {name: "clock", hasBroker: true, hasShift: true},
+		FailSync:         {name: "fail-sync", hasBroker: true, hasFiles: true, mayFailDirectory: true},
+		DiskErrors:       {name: "fail", hasBroker: true, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, mayFailDirectory: true},
+		Full:             {name: "full", hasBroker: true, hasFor: true, numberName: "free", maxNumber: 1 << 40},
+		ReadOnly:         {name: "read-only", hasBroker: true, hasFor: true, mayFailDirectory: true},
+		NoDescriptors:    {name: "no-descriptors", hasBroker: true, hasFor: true, mayFailDirectory: true},
+		Damage:           {name: "damage", hasBroker: true, hasDown: true, hasFiles: true, variants: corruptionVariants(), flagName: "kill", mayFailDirectory: true, corruptsAtRest: true},
+		FalseSyncs:       {name: "lie", hasBroker: true, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, mayFailDirectory: true, losesData: true},
+		Rollback:         {name: "rollback", hasBroker: true, hasDown: true, numberName: "back", minNumber: 1, maxNumber: 1 << 20, mayFailDirectory: true, losesData: true},
+		CrashAtOperation: {name: "aim", hasBroker: true, hasDown: true, hasFor: true, variants: sightNames(), numberName: "instant", minNumber: 1, maxNumber: 2 * numCrashInstants, flagName: "cut"},
+		Depose:           {name: "depose", hasDown: true, hasFor: true, numberName: "crash-us", maxNumber: 1 << 30, flagName: "cut"},
+		CorruptCommit:    {name: "rot-last", hasBroker: true, hasDown: true, variants: rotNames(), numberName: "back", minNumber: 1, maxNumber: 4, flagName: "cut", mayFailDirectory: true, corruptsAtRest: true},
+		CrashTopic:       {name: "crash-topic", hasBroker: true, hasDown: true, hasFor: true, flagName: "cut"},
+		Partition:        {name: "split", hasBroker: true, hasFor: true, variants: splitVariants(), numberName: "ways", maxNumber: OnlyIn},
+		RollingRestart:   {name: "roll", hasDown: true, flagName: "cut"},
+		Replace:          {name: "replace", hasBroker: true, hasDown: true, flagName: "in-sync", losesData: true},
+		FailLoad:         {name: "fail-load", hasBroker: true, hasFor: true, variants: Loads(), numberName: "times", minNumber: 1, maxNumber: 1 << 20, flagName: "open", mayFailDirectory: true},
+		CrashWithin:      {name: "crash-within", hasDown: true, hasFor: true, variants: slices.Concat(TransactionCrashPoints(), ShareCrashPoints(), TierCrashPoints()), flagName: "cut"},
+		Grow:             {name: "grow", hasDown: true, flagName: "cut"},
+		Zombie:           {name: "succeed", hasBroker: true, hasDown: true, hasFor: true},
+		ChangeVoter:      {name: "voter", hasBroker: true, variants: []string{AddVoter, RemoveVoter}},
+		RequestFault:     {name: "command", hasBroker: true, hasRule: true},
+		Restore:          {name: "restore", hasBroker: true, hasDown: true, hasFor: true, numberName: "back", minNumber: 1, maxNumber: 1 << 20, flagName: "controllers", losesData: true},
+		Remount:          {name: "remount", hasBroker: true, hasDown: true, hasFor: true, flagName: "controllers", losesData: true},
+		Clone:            {name: "clone", hasBroker: true, hasFor: true},
+		Blackout:         {name: "blackout", hasDown: true},
+		Readdress:        {name: "readdress", hasBroker: true, hasDown: true, flagName: "clean"},
+		Disconnect:       {name: "disconnect", hasBroker: true, hasFor: true, numberName: "requests", minNumber: 1, maxNumber: 100},
+		Store:            {name: "store", hasBroker: true, mayOmitBroker: true, variants: StoreFaults(), hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
+		Tier:             {name: "tier", variants: TierChanges(), hasTopic: true},
+		DamageReplica:    {name: "damage-replica", hasBroker: true, hasDown: true, hasFiles: true, variants: ReplicaDamages(), flagName: "kill", corruptsAtRest: true},
+		Unclean:          {name: "unclean", hasDown: true, hasFor: true, flagName: "deposed", losesData: true},
+		Downgrade:        {name: "downgrade", hasBroker: true, hasRelease: true, hasDown: true, hasFor: true},
+		Mistake:          {name: "mistake", hasBroker: true, mayOmitBroker: true, variants: Mistakes(), hasFor: true, hasDown: true, flagName: "kill"},
+		Procedure:        {name: "procedure", hasBroker: true, variants: Procedures(), hasFor: true, numberName: "steps", minNumber: 1, maxNumber: MaxProcedureSteps, hasDown: true, flagName: "twice"},
+		Rack:             {name: "rack", hasBroker: true, hasDown: true, numberName: "nodes", minNumber: 2, maxNumber: maxBrokers},
+		HeldRequests:     {name: "release", hasBroker: true, hasFor: true},
+		StaleName:        {name: "stale-name", hasBroker: true, hasDown: true, hasFor: true},
+		HungDisk:         {name: "hung-disk", hasBroker: true, hasFor: true},
+		CallSites:        {name: "call-sites", variants: []string{"error", "shortage", "delay", "crash", "any-error"}, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
+		ThrottleDisk:     {name: "throttle-disk", hasBroker: true, mayOmitBroker: true, hasLimits: true, flagName: "writes-only"},
+		EarlyTimeouts:    {name: "early-timeouts", hasBroker: true, hasFor: true, numberName: "factor", minNumber: 2, maxNumber: 1 << 16},
+		PeerErrors:       {name: "peer-errors", hasBroker: true, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20},
 	}
 }
 
@@ -212,24 +212,26 @@ func Kinds() (all []Kind) {
 	return all
 }
 
-// The kinds of corruption other than Rots.
+// The kinds of corruption other than BitRotKinds.
 const (
-	Unreadable = "unreadable"
-	Astray     = "astray" // the next write is misdirected to another block
-	Twice      = "twice"  // redundant journal data is corrupted, regardless of Files
+	Unreadable       = "unreadable"
+	MisdirectedWrite = "astray" // the next write is misdirected to another block
+	BothCopies       = "twice"  // redundant journal data is corrupted, regardless of Files
 )
 
-// Rots returns the kinds of bit rot, in the order of package simdisk.
-func Rots() [4]string { return [...]string{"bit", "sector", "block", "noise"} }
+// BitRotKinds returns the kinds of bit rot, in the order of package simdisk.
+func BitRotKinds() [4]string { return [...]string{"bit", "sector", "block", "noise"} }
 
 func rotNames() []string {
-	rots := Rots()
+	rots := BitRotKinds()
 	return rots[:]
 }
 
-func corruptionVariants() []string { return append([]string{Unreadable, Astray, Twice}, rotNames()...) }
+func corruptionVariants() []string {
+	return append([]string{Unreadable, MisdirectedWrite, BothCopies}, rotNames()...)
+}
 
-// The variants of DamageReplica, besides Unreadable and Astray.
+// The variants of DamageReplica, besides Unreadable and MisdirectedWrite.
 const (
 	FlipBit         = "bit"
 	TruncateFile    = "truncate"
@@ -239,7 +241,7 @@ const (
 
 // ReplicaDamages returns all variants of DamageReplica.
 func ReplicaDamages() []string {
-	return []string{FlipBit, TruncateFile, RemoveFile, RemoveDirectory, Unreadable, Astray}
+	return []string{FlipBit, TruncateFile, RemoveFile, RemoveDirectory, Unreadable, MisdirectedWrite}
 }
 
 // The variants of ChangeVoter.
@@ -248,7 +250,7 @@ const (
 	RemoveVoter = "remove"
 )
 
-// The peers from which Split partitions a broker.
+// The peers from which a Partition isolates a broker.
 const (
 	FromAll        = "all"
 	FromBrokers    = "brokers"
@@ -261,7 +263,7 @@ func splitVariants() []string {
 	return []string{FromAll, FromBrokers, FromOne, FromController, FromClients}
 }
 
-// The directions that Split blocks.
+// The directions that Partition blocks.
 const (
 	BothWays uint64 = iota
 	OnlyOut         // messages from the broker
@@ -278,14 +280,15 @@ const (
 // Loads returns all variants of FailLoad.
 func Loads() []string { return []string{LoadGroups, LoadIndexes, LoadSnapshots} }
 
-// Moments returns the names of the transaction coverage probes at which CrashWithin can fire.
-func Moments() []string {
+// TransactionCrashPoints returns the names of the transaction coverage probes at which CrashWithin
+// can fire.
+func TransactionCrashPoints() []string {
 	return probeNames(env.ProbeTransactionEnding, env.ProbeMarkersSent, env.ProbeMarkersPartlyWritten, env.ProbeMarkersWritten, env.ProbeMarkerAppended, env.ProbeTransactionVerified,
 		env.ProbeOffsetsStaged)
 }
 
-// QueueMoments returns the names of the share group coverage probes at which CrashWithin can fire.
-func QueueMoments() []string {
+// ShareCrashPoints returns the names of the share group coverage probes at which CrashWithin can fire.
+func ShareCrashPoints() []string {
 	return probeNames(env.ProbeShareAcquired, env.ProbeShareStateWriting, env.ProbeShareStateWritten, env.ProbeShareStateInitialized)
 }
 
@@ -297,8 +300,8 @@ func probeNames(probes ...env.CoverageProbe) []string {
 	return names
 }
 
-// Sight selects the disk operations that a targeted crash waits for, by file pattern and kind.
-type Sight struct {
+// CrashTarget selects the disk operations that a targeted crash waits for, by file pattern and kind.
+type CrashTarget struct {
 	Name  string
 	Files string
 	Kinds simdisk.Kinds
@@ -308,9 +311,9 @@ type Sight struct {
 	Longer time.Duration
 }
 
-// Sights returns the kinds of operations whose interruption recovery must handle.
-func Sights() []Sight {
-	return []Sight{
+// CrashTargets returns the kinds of operations whose interruption recovery must handle.
+func CrashTargets() []CrashTarget {
+	return []CrashTarget{
 		{Name: "checkpoint-write", Files: "journal-*.checkpoint", Kinds: simdisk.Of(simdisk.OpWriteAt)},
 		{Name: "checkpoint-sync", Files: "journal-*.checkpoint", Kinds: simdisk.Of(simdisk.OpSync)},
 		{Name: "segment-name", Files: "journal-*.segment", Kinds: simdisk.Of(simdisk.OpRename, simdisk.OpSyncDir)},
@@ -327,7 +330,7 @@ func Sights() []Sight {
 }
 
 func sightNames() (names []string) {
-	for _, s := range Sights() {
+	for _, s := range CrashTargets() {
 		names = append(names, s.Name)
 	}
 	return names
@@ -352,9 +355,9 @@ func (f *Fault) Second() *Fault {
 	return &again
 }
 
-// MayEndDirectory reports whether any fault may take a log directory offline. A full disk does not.
+// MayFailDirectory reports whether any fault may take a log directory offline. A full disk does not.
 // CallSites is not counted, because every workload must tolerate it.
-func (p *Plan) MayEndDirectory() bool {
+func (p *Plan) MayFailDirectory() bool {
 	all := kindSyntaxes()
 	for _, f := range p.Faults {
 		if all[f.Kind].mayFailDirectory {

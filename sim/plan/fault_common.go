@@ -15,7 +15,7 @@ const commonForm = "broker=N kill|stop|pause|isolate|disk=full|disk=failing|disk
 // simulator's own syntax, only a command has an equals sign in its first two words.
 func (l *lineScanner) hasCommonFault() bool {
 	hasField := slices.ContainsFunc(l.words[:min(2, len(l.words))], func(word string) bool { return strings.Contains(word, "=") })
-	return hasField && l.words[0] != Command.String()
+	return hasField && l.words[0] != RequestFault.String()
 }
 
 // commonFault translates the rest of the line into the simulator's own kinds.
@@ -33,7 +33,7 @@ func (l *lineScanner) commonFault(f *Fault, brokers int) {
 	isRestart := slices.Contains(l.words, "restart")
 	l.words, l.form = nil, faultPrefix+commonForm
 	if isRequest {
-		f.Kind, f.Says = Command, text
+		f.Kind, f.Rule = RequestFault, text
 		if _, err := fault.Parse(text); err != nil {
 			l.failf("%w", err)
 		}
@@ -51,19 +51,19 @@ func (l *lineScanner) commonBrokerFault(f *Fault, text string, isRestart bool) {
 		l.failf("%w", err)
 		return
 	}
-	switch verb := parsed.Verb; {
+	switch verb := parsed.Action; {
 	case verb == fault.Kill, isRestart:
 		f.Kind, f.Down = Crash, parsed.For
 	case verb == fault.Stop:
 		f.Kind, f.Down = Stop, parsed.For
 	case verb == fault.Pause:
 		f.Kind, f.For = Pause, parsed.For
-	case verb == fault.Cut:
-		f.Kind, f.For, f.How = Split, parsed.For, FromAll
+	case verb == fault.Isolate:
+		f.Kind, f.For, f.Variant = Partition, parsed.For, FromAll
 	case verb == fault.FullDisk:
 		f.Kind, f.For = Full, parsed.For
 	case verb == fault.FailingDisk:
-		f.Kind, f.For, f.Number = Fail, parsed.For, 1
+		f.Kind, f.For, f.Number = DiskErrors, parsed.For, 1
 	case verb == fault.SlowDisk && parsed.Delay > maxDiskLatency:
 		f.Kind, f.For = HungDisk, parsed.For
 	case verb == fault.SlowDisk:

@@ -18,8 +18,8 @@ const (
 // TierChanges returns all variants of Tier.
 func TierChanges() []string { return []string{TierEnable, TierEvict, TierPause, TierDisable} }
 
-// TierMoments returns the names of the tiered storage probes at which CrashWithin can fire.
-func TierMoments() []string {
+// TierCrashPoints returns the names of the tiered storage probes at which CrashWithin can fire.
+func TierCrashPoints() []string {
 	return probeNames(env.ProbeObjectUploaded, env.ProbeSegmentEvicted, env.ProbeRemoteRead, env.ProbeFollowerBootstrapped,
 		env.ProbeStartMarkerWritten, env.ProbeObjectDeleted)
 }
@@ -57,5 +57,5 @@ func StoreFaults() (names []string) {
 
 // StoreEffect returns the effect of a Store fault.
 func (f *Fault) StoreEffect() simstore.Effect {
-	return storeFaults[slices.Index(StoreFaults(), f.How)].effect
+	return storeFaults[slices.Index(StoreFaults(), f.Variant)].effect
 }

@@ -173,10 +173,10 @@ func (w *writer) fault(f *Fault) {
 		words = append(words, "broker", f.Broker)
 	}
 	if r.variants != nil {
-		words = append(words, f.How)
+		words = append(words, f.Variant)
 	}
-	if r.hasRelease && f.How != "" {
-		words = append(words, "release", f.How)
+	if r.hasRelease && f.Variant != "" {
+		words = append(words, "release", f.Variant)
 	}
 	if r.hasFiles {
 		words = append(words, "files", quotable(f.Files))
@@ -203,7 +203,7 @@ func (w *writer) fault(f *Fault) {
 		words = append(words, "topic", f.Topic)
 	}
 	if r.hasRule {
-		words = append(words, quotable(f.Says))
+		words = append(words, quotable(f.Rule))
 	}
 	w.line(append(words, flagWord(r.flagName, f.Flag))...)
 }
@@ -229,9 +229,9 @@ func (w *writer) client(c *Client) {
 		for _, s := range churn.Settings {
 			w.line("  with", s.Name, quotable(s.Value))
 		}
-		for k := range churn.Lives {
-			w.line("  life", churn.Lives[k].Partitions)
-			for _, s := range churn.Lives[k].Settings {
+		for k := range churn.Incarnations {
+			w.line("  life", churn.Incarnations[k].Partitions)
+			for _, s := range churn.Incarnations[k].Settings {
 				w.line("   with", s.Name, quotable(s.Value))
 			}
 		}
@@ -246,7 +246,7 @@ func (w *writer) client(c *Client) {
 	}
 	for i := range c.Deletions {
 		w.line(" deletion", "topic", c.Deletions[i].Topic)
-		for _, t := range c.Deletions[i].Turns {
+		for _, t := range c.Deletions[i].Requests {
 			w.line("  turn", t.ID, t.At)
 		}
 	}
@@ -256,27 +256,27 @@ func (w *writer) client(c *Client) {
 	for i := range c.Inquiries {
 		q := &c.Inquiries[i]
 		w.line(append([]any{" inquiry", q.ID, "topic", q.Topic}, partitionWords(q.Partition)...)...)
-		for _, a := range q.Asks {
-			w.line("  ask", a.ID, a.At, a.What)
+		for _, a := range q.Requests {
+			w.line("  ask", a.ID, a.At, a.Kind)
 		}
 	}
-	for i := range c.Solos {
-		w.solo(&c.Solos[i])
+	for i := range c.TopicOwners {
+		w.solo(&c.TopicOwners[i])
 	}
-	for i := range c.Rivals {
-		w.rival(&c.Rivals[i])
+	for i := range c.TopicAdmins {
+		w.rival(&c.TopicAdmins[i])
 	}
-	for i := range c.Guests {
-		w.guest(&c.Guests[i])
+	for i := range c.ACLUsers {
+		w.guest(&c.ACLUsers[i])
 	}
 	for i := range c.Transactors {
 		w.transactor(&c.Transactors[i])
 	}
-	for i := range c.Workers {
-		w.worker(&c.Workers[i])
+	for i := range c.ShareConsumers {
+		w.worker(&c.ShareConsumers[i])
 	}
-	for i := range c.Visitors {
-		w.visitor(&c.Visitors[i])
+	for i := range c.SASLUsers {
+		w.visitor(&c.SASLUsers[i])
 	}
 	for i := range c.Administrators {
 		w.administrator(&c.Administrators[i])
@@ -309,8 +309,8 @@ func (w *writer) producer(keyword string, p *Producer) {
 	w.line(words...)
 	for _, s := range p.Sends {
 		words := []any{"   send", s.ID, s.At, fmt.Sprintf("%dx%d", s.Records, s.Bytes)}
-		if s.Again != 0 {
-			words = append(words, "again", s.Again)
+		if s.ResendAfter != 0 {
+			words = append(words, "again", s.ResendAfter)
 		}
 		w.line(words...)
 	}
@@ -318,13 +318,13 @@ func (w *writer) producer(keyword string, p *Producer) {
 
 func (w *writer) consumer(keyword string, c *Consumer) {
 	words := append([]any{keyword, c.ID, "topic", c.Topic}, partitionWords(c.Partition)...)
-	words = append(words, "wait", c.WaitMax, "least", c.BytesMin, "most", c.BytesMax, "rereads", c.Rereads)
-	if c.Wanders != 0 {
-		words = append(words, "wanders", c.Wanders)
+	words = append(words, "wait", c.WaitMax, "least", c.BytesMin, "most", c.BytesMax, "rereads", c.RewindOneIn)
+	if c.SeekOneIn != 0 {
+		words = append(words, "wanders", c.SeekOneIn)
 	}
 	words = append(words, flagWord("session", c.Session))
-	if c.Ends != 0 {
-		words = append(words, "ends", c.Ends)
+	if c.QueryEndOneIn != 0 {
+		words = append(words, "ends", c.QueryEndOneIn)
 	}
 	if c.StartAt != 0 {
 		words = append(words, "start-at", c.StartAt)

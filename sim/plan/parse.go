@@ -177,14 +177,14 @@ func (r *parser) parseClientLine(l *lineScanner, keyword string) {
 	case r.churn == nil:
 		l.failf("%s without a preceding churn line", keyword)
 	case keyword == "life":
-		r.churn.Lives = append(r.churn.Lives, Life{Partitions: int32(l.unsigned(maxPartitions))})
-		if r.churn.Lives[len(r.churn.Lives)-1].Partitions == 0 {
+		r.churn.Incarnations = append(r.churn.Incarnations, Incarnation{Partitions: int32(l.unsigned(maxPartitions))})
+		if r.churn.Incarnations[len(r.churn.Incarnations)-1].Partitions == 0 {
 			l.failf("a topic needs at least one partition")
 		}
 	case keyword == "with":
 		settings := &r.churn.Settings
-		if last := len(r.churn.Lives) - 1; last >= 0 {
-			settings = &r.churn.Lives[last].Settings
+		if last := len(r.churn.Incarnations) - 1; last >= 0 {
+			settings = &r.churn.Incarnations[last].Settings
 		}
 		*settings = append(*settings, l.setting(*settings))
 	case keyword == "idle":
@@ -217,7 +217,7 @@ func (r *parser) parseSend(l *lineScanner) {
 		l.failf("a batch has %d bytes; the maximum is %d", s.Records*s.Bytes, maxBatchBytes)
 	}
 	if l.accept("again") {
-		s.Again = l.duration()
+		s.ResendAfter = l.duration()
 	}
 	r.producer.Sends = append(r.producer.Sends, s)
 }
@@ -405,12 +405,12 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 // faultFields parses what follows a fault's broker.
 func (l *lineScanner) faultFields(f *Fault, row *kindSyntax) {
 	if row.variants != nil {
-		f.How = l.oneOf("variant of "+row.name, row.variants)
+		f.Variant = l.oneOf("variant of "+row.name, row.variants)
 	}
 	if row.hasRelease && l.accept("release") {
-		f.How = l.word()
-		if _, ok := extension.ParseRelease(f.How); !ok {
-			l.failf("got the release %q, want one such as 0.7", f.How)
+		f.Variant = l.word()
+		if _, ok := extension.ParseRelease(f.Variant); !ok {
+			l.failf("got the release %q, want one such as 0.7", f.Variant)
 		}
 	}
 	if row.hasFiles {
@@ -453,8 +453,8 @@ func (l *lineScanner) faultFields(f *Fault, row *kindSyntax) {
 		f.Topic = l.name()
 	}
 	if row.hasRule {
-		f.Says = l.word()
-		if _, err := fault.Parse(f.Says); err != nil && l.err == nil {
+		f.Rule = l.word()
+		if _, err := fault.Parse(f.Rule); err != nil && l.err == nil {
 			l.failf("%s: %v", row.name, err)
 		}
 	}
@@ -534,13 +534,13 @@ func (l *lineScanner) consumer(p *Plan) (c Consumer) {
 	c.BytesMin = int32(min(l.namedNumber("least", 0), 1<<31-1))
 	c.BytesMax = int32(min(l.namedNumber("most", 1), 1<<31-1))
 	l.expect("rereads")
-	c.Rereads = l.unsigned(1 << 32)
+	c.RewindOneIn = l.unsigned(1 << 32)
 	if l.accept("wanders") {
-		c.Wanders = l.unsigned(1 << 32)
+		c.SeekOneIn = l.unsigned(1 << 32)
 	}
 	c.Session = l.accept("session")
 	if l.accept("ends") {
-		c.Ends = l.unsigned(1 << 32)
+		c.QueryEndOneIn = l.unsigned(1 << 32)
 	}
 	if l.accept("start-at") {
 		c.StartAt = l.duration()

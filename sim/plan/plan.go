@@ -77,32 +77,32 @@ type Plan struct {
 // Brokers returns the number of nodes, which is the number of disks.
 func (p *Plan) Brokers() int { return len(p.Disks) }
 
-// Votes reports whether the node is a voter of the metadata quorum.
-func (p *Plan) Votes(id int) bool { return p.Voters == 0 || id <= p.Voters }
+// IsVoter reports whether the node is a voter of the metadata quorum.
+func (p *Plan) IsVoter(id int) bool { return p.Voters == 0 || id <= p.Voters }
 
-// Keeps reports whether the node has the broker role: it stores records and serves clients.
-func (p *Plan) Keeps(id int) bool { return !p.Apart || !p.Votes(id) }
+// IsBroker reports whether the node has the broker role: it stores records and serves clients.
+func (p *Plan) IsBroker(id int) bool { return !p.Apart || !p.IsVoter(id) }
 
 // Setting is a broker or topic config.
 type Setting struct{ Name, Value string }
 
 // Client is one client's script.
 type Client struct {
-	ID           uint64 // keys its random choices
-	FetchVersion int16
-	Linger       time.Duration // how long batches wait to share a request; 0 sends each alone
-	Producers    []Producer
-	Consumers    []Consumer
-	Churns       []Churn
-	Deletions    []Deletion
-	Members      []Member // consumer group members
-	Inquiries    []Inquiry
-	Solos        []Solo
-	Rivals       []Rival
-	Guests       []Guest
-	Transactors  []Transactor
-	Workers      []Worker // share consumers
-	Visitors     []Visitor
+	ID             uint64 // keys its random choices
+	FetchVersion   int16
+	Linger         time.Duration // how long batches wait to share a request; 0 sends each alone
+	Producers      []Producer
+	Consumers      []Consumer
+	Churns         []Churn
+	Deletions      []Deletion
+	Members        []Member // consumer group members
+	Inquiries      []Inquiry
+	TopicOwners    []TopicOwner
+	TopicAdmins    []TopicAdmin
+	ACLUsers       []ACLUser
+	Transactors    []Transactor
+	ShareConsumers []ShareConsumer // share consumers
+	SASLUsers      []SASLUser
 	// Administrators are admin workloads with their own topics.
 	Administrators []Administrator
 	// Crashes need a client that has only producers, consumers and members of consumer groups.
@@ -136,55 +136,55 @@ type Producer struct {
 
 // Send is one batch of a producer.
 type Send struct {
-	ID      uint64 // keys its random choices within the producer
-	At      time.Duration
-	Records uint64        // the number of records
-	Bytes   uint64        // maximum size of a value, excluding its identifying prefix
-	Again   time.Duration // resend on another connection after this long; 0 means only on failure
+	ID          uint64 // keys its random choices within the producer
+	At          time.Duration
+	Records     uint64        // the number of records
+	Bytes       uint64        // maximum size of a value, excluding its identifying prefix
+	ResendAfter time.Duration // resend on another connection after this long; 0 means only on failure
 }
 
 // Consumer reads a partition from its start, indefinitely.
 type Consumer struct {
-	ID        uint64 // keys its random choices within the client
-	Topic     string
-	Partition int32
-	WaitMax   time.Duration
-	BytesMin  int32
-	BytesMax  int32
-	Rereads   uint64 // at the log end, rewind after one in this many responses; 0 means never
-	Wanders   uint64 // at the log end, fetch a random offset after one in this many; 0 means never
-	Session   bool   // use a fetch session if the version supports it
-	Ends      uint64 // track leader epochs, and query the log end after one in this many; 0 means never
+	ID            uint64 // keys its random choices within the client
+	Topic         string
+	Partition     int32
+	WaitMax       time.Duration
+	BytesMin      int32
+	BytesMax      int32
+	RewindOneIn   uint64 // at the log end, rewind after one in this many responses; 0 means never
+	SeekOneIn     uint64 // at the log end, fetch a random offset after one in this many; 0 means never
+	Session       bool   // use a fetch session if the version supports it
+	QueryEndOneIn uint64 // track leader epochs, and query the log end after one in this many; 0 means never
 
 	StartAt time.Duration // when it sends its first request
 }
 
 // Churn is a topic that is repeatedly created, used, deleted and recreated under the same name. It
-// has one partition, unless Lives specifies otherwise.
+// has one partition, unless Incarnations specifies otherwise.
 type Churn struct {
-	Topic    string
-	Settings []Setting       // topic configs
-	Lives    []Life          // later incarnations; after the last, the cycle restarts with the original
-	Idle     time.Duration   // how long each incarnation stays empty
-	Deletes  []time.Duration // when it is deleted and recreated, ascending
-	Producer Producer
-	Consumer Consumer
+	Topic        string
+	Settings     []Setting       // topic configs
+	Incarnations []Incarnation   // later incarnations; after the last, the cycle restarts with the original
+	Idle         time.Duration   // how long each incarnation stays empty
+	Deletes      []time.Duration // when it is deleted and recreated, ascending
+	Producer     Producer
+	Consumer     Consumer
 }
 
-// Life is the partition count and configs of a recreated topic.
-type Life struct {
+// Incarnation is the partition count and configs of a recreated topic.
+type Incarnation struct {
 	Partitions int32
 	Settings   []Setting
 }
 
 // Deletion is an admin client that deletes the oldest records of a topic.
 type Deletion struct {
-	Topic string
-	Turns []Turn
+	Topic    string
+	Requests []DeleteRequest
 }
 
-// Turn is one DeleteRecords request.
-type Turn struct {
+// DeleteRequest is one DeleteRecords request.
+type DeleteRequest struct {
 	ID uint64 // keys its random choice within the deletion
 	At time.Duration
 }
@@ -194,19 +194,19 @@ type Inquiry struct {
 	ID        uint64 // keys its random choices within the client
 	Topic     string
 	Partition int32
-	Asks      []Ask
+	Requests  []Action
 }
 
-// Ask is one timed request of an Inquiry. Other actors use it for their actions too.
-type Ask struct {
+// Action is one timed request of an Inquiry. Other actors use it for their actions too.
+type Action struct {
 	ID   uint64 // keys its random choices within the actor
 	At   time.Duration
-	What string // for an Inquiry, one of Questions
+	Kind string // for an Inquiry, one of InquiryRequests
 }
 
-// Questions returns the kinds of Inquiry requests. Package sim/internal/clients/workload defines the
-// request and the expected response of each.
-func Questions() []string {
+// InquiryRequests returns the kinds of Inquiry requests. Package sim/internal/clients/workload
+// defines the request and the expected response of each.
+func InquiryRequests() []string {
 	return []string{
 		"versions", "offsets", "end-of-epoch", "acls", "configs", "alter-configs", "alter-config", "log-dirs", "create-partitions", "elect-leaders",
 		"reassign", "reassignments", "quotas", "scram", "quorum", "cluster", "producers", "resources", "partitions-of-topics", "update-features",
@@ -250,31 +250,31 @@ func (p *Plan) Operations() (n int) {
 			n += 1 + len(c.Churns[k].Deletes) + len(c.Churns[k].Producer.Sends)
 		}
 		for k := range c.Deletions {
-			n += len(c.Deletions[k].Turns)
+			n += len(c.Deletions[k].Requests)
 		}
 		for k := range c.Members {
-			n += 1 + len(c.Members[k].Deeds)
+			n += 1 + len(c.Members[k].Faults)
 		}
 		for k := range c.Inquiries {
-			n += len(c.Inquiries[k].Asks)
+			n += len(c.Inquiries[k].Requests)
 		}
-		for k := range c.Solos {
-			n += len(c.Solos[k].Steps)
+		for k := range c.TopicOwners {
+			n += len(c.TopicOwners[k].Steps)
 		}
-		for k := range c.Rivals {
-			n += len(c.Rivals[k].Acts)
+		for k := range c.TopicAdmins {
+			n += len(c.TopicAdmins[k].Requests)
 		}
-		for k := range c.Guests {
-			n += len(c.Guests[k].Deeds)
+		for k := range c.ACLUsers {
+			n += len(c.ACLUsers[k].Actions)
 		}
 		for k := range c.Transactors {
-			n += len(c.Transactors[k].Deals)
+			n += len(c.Transactors[k].Transactions)
 		}
-		for k := range c.Workers {
-			n += len(c.Workers[k].Shifts)
+		for k := range c.ShareConsumers {
+			n += len(c.ShareConsumers[k].Actions)
 		}
-		for k := range c.Visitors {
-			n += len(c.Visitors[k].Visits)
+		for k := range c.SASLUsers {
+			n += len(c.SASLUsers[k].Actions)
 		}
 		for k := range c.Administrators {
 			n += len(c.Administrators[k].Jobs)
@@ -297,15 +297,15 @@ func (p *Plan) Clone() *Plan {
 		k := &c.Clients[i]
 		k.Inquiries = slices.Clone(k.Inquiries)
 		for n := range k.Inquiries {
-			k.Inquiries[n].Asks = slices.Clone(k.Inquiries[n].Asks)
+			k.Inquiries[n].Requests = slices.Clone(k.Inquiries[n].Requests)
 		}
-		k.Solos, k.Transactors, k.Workers = cloneSolos(k.Solos), cloneTransactors(k.Transactors), cloneWorkers(k.Workers)
-		k.Visitors = cloneVisitors(k.Visitors)
+		k.TopicOwners, k.Transactors, k.ShareConsumers = cloneSolos(k.TopicOwners), cloneTransactors(k.Transactors), cloneWorkers(k.ShareConsumers)
+		k.SASLUsers = cloneVisitors(k.SASLUsers)
 		k.Administrators = cloneAdministrators(k.Administrators)
-		k.Guests, k.Crashes = cloneGuests(k.Guests), slices.Clone(k.Crashes)
-		k.Rivals = slices.Clone(k.Rivals)
-		for n := range k.Rivals {
-			k.Rivals[n].Acts = slices.Clone(k.Rivals[n].Acts)
+		k.ACLUsers, k.Crashes = cloneGuests(k.ACLUsers), slices.Clone(k.Crashes)
+		k.TopicAdmins = slices.Clone(k.TopicAdmins)
+		for n := range k.TopicAdmins {
+			k.TopicAdmins[n].Requests = slices.Clone(k.TopicAdmins[n].Requests)
 		}
 		k.Producers, k.Consumers = slices.Clone(k.Producers), slices.Clone(k.Consumers)
 		k.Churns, k.Deletions, k.Members = slices.Clone(k.Churns), slices.Clone(k.Deletions), cloneMembers(k.Members)
@@ -315,13 +315,13 @@ func (p *Plan) Clone() *Plan {
 		for n := range k.Churns {
 			churn := &k.Churns[n]
 			churn.Settings, churn.Deletes = slices.Clone(churn.Settings), slices.Clone(churn.Deletes)
-			churn.Producer.Sends, churn.Lives = slices.Clone(churn.Producer.Sends), slices.Clone(churn.Lives)
-			for l := range churn.Lives {
-				churn.Lives[l].Settings = slices.Clone(churn.Lives[l].Settings)
+			churn.Producer.Sends, churn.Incarnations = slices.Clone(churn.Producer.Sends), slices.Clone(churn.Incarnations)
+			for l := range churn.Incarnations {
+				churn.Incarnations[l].Settings = slices.Clone(churn.Incarnations[l].Settings)
 			}
 		}
 		for n := range k.Deletions {
-			k.Deletions[n].Turns = slices.Clone(k.Deletions[n].Turns)
+			k.Deletions[n].Requests = slices.Clone(k.Deletions[n].Requests)
 		}
 	}
 	return &c

@@ -8,8 +8,9 @@ import (
 	"testing"
 	"time"
 
-	_ "barnabas/fuzz/seeded"
 	"pgregory.net/rapid"
+
+	_ "barnabas/fuzz/seeded"
 
 	"barnabas/core/env"
 	"barnabas/sim/simdisk"
@@ -73,7 +74,7 @@ func randomPlan(t *rapid.T) *Plan {
 			records := rapid.Uint64Range(1, maxBatchRecords).Draw(t, "records")
 			made.Sends = append(made.Sends, Send{
 				ID: id.Draw(t, "id"), At: times.Draw(t, "at"), Records: records,
-				Bytes: rapid.Uint64Range(1, min(maxValueBytes, maxBatchBytes/records)).Draw(t, "bytes"), Again: times.Draw(t, "again"),
+				Bytes: rapid.Uint64Range(1, min(maxValueBytes, maxBatchBytes/records)).Draw(t, "bytes"), ResendAfter: times.Draw(t, "again"),
 			})
 		}
 		return made
@@ -81,8 +82,8 @@ func randomPlan(t *rapid.T) *Plan {
 	consumer := func() Consumer {
 		return Consumer{
 			ID: id.Draw(t, "id"), Topic: p.Topics[0], Partition: rapid.Int32Range(0, 3).Draw(t, "partition"), WaitMax: times.Draw(t, "wait"), BytesMin: rapid.Int32Range(0, 9).Draw(t, "least"),
-			BytesMax: rapid.Int32Range(1, 1<<31-1).Draw(t, "most"), Rereads: id.Draw(t, "rereads"), Wanders: id.Draw(t, "wanders"),
-			Ends: id.Draw(t, "ends"), StartAt: times.Draw(t, "start"), Session: rapid.Bool().Draw(t, "session"),
+			BytesMax: rapid.Int32Range(1, 1<<31-1).Draw(t, "most"), RewindOneIn: id.Draw(t, "rereads"), SeekOneIn: id.Draw(t, "wanders"),
+			QueryEndOneIn: id.Draw(t, "ends"), StartAt: times.Draw(t, "start"), Session: rapid.Bool().Draw(t, "session"),
 		}
 	}
 	for range rapid.IntRange(0, 3).Draw(t, "clients") {
@@ -97,26 +98,26 @@ func randomPlan(t *rapid.T) *Plan {
 			for range rapid.IntRange(0, 2).Draw(t, "churns") {
 				c.Churns = append(c.Churns, Churn{
 					Topic: p.Topics[0], Settings: settings(), Producer: producer(), Consumer: consumer(), Idle: times.Draw(t, "idle"),
-					Deletes: rapid.SliceOfN(times, 1, 3).Draw(t, "deletes"), Lives: []Life{{2, settings()}, {1, nil}},
+					Deletes: rapid.SliceOfN(times, 1, 3).Draw(t, "deletes"), Incarnations: []Incarnation{{2, settings()}, {1, nil}},
 				})
 			}
 			for range rapid.IntRange(0, 1).Draw(t, "rivals") {
-				act := Act{id.Draw(t, "id"), times.Draw(t, "at"), rapid.SampledFrom(Acts()).Draw(t, "act")}
-				c.Rivals = append(c.Rivals, Rival{ID: id.Draw(t, "id"), Topic: "contested", Acts: []Act{act}})
+				act := TopicRequest{id.Draw(t, "id"), times.Draw(t, "at"), rapid.SampledFrom(TopicRequests()).Draw(t, "act")}
+				c.TopicAdmins = append(c.TopicAdmins, TopicAdmin{ID: id.Draw(t, "id"), Topic: "contested", Requests: []TopicRequest{act}})
 			}
 		}
 		for range rapid.IntRange(0, 1).Draw(t, "transactors") {
-			deal := Ask{id.Draw(t, "id"), times.Draw(t, "at"), rapid.SampledFrom(Deals()).Draw(t, "deal")}
+			deal := Action{id.Draw(t, "id"), times.Draw(t, "at"), rapid.SampledFrom(TransactionEndings()).Draw(t, "deal")}
 			c.Transactors = append(c.Transactors, Transactor{
-				ID: id.Draw(t, "id"), Newer: rapid.Bool().Draw(t, "newer"), Timeout: times.Draw(t, "timeout"), Chain: true, Reads: 2, Deals: []Ask{deal},
+				ID: id.Draw(t, "id"), UsesV2: rapid.Bool().Draw(t, "newer"), Timeout: times.Draw(t, "timeout"), Chain: true, Reads: 2, Transactions: []Action{deal},
 			})
 		}
 		for range rapid.IntRange(0, 1).Draw(t, "administrators") {
-			job := Ask{id.Draw(t, "id"), times.Draw(t, "at"), rapid.SampledFrom(Jobs()).Draw(t, "job")}
-			c.Administrators = append(c.Administrators, Administrator{ID: id.Draw(t, "id"), Jobs: []Ask{job}})
+			job := Action{id.Draw(t, "id"), times.Draw(t, "at"), rapid.SampledFrom(Jobs()).Draw(t, "job")}
+			c.Administrators = append(c.Administrators, Administrator{ID: id.Draw(t, "id"), Jobs: []Action{job}})
 		}
 		for range rapid.IntRange(0, 1).Draw(t, "deletions") {
-			c.Deletions = append(c.Deletions, Deletion{Topic: p.Topics[0], Turns: []Turn{{id.Draw(t, "id"), times.Draw(t, "at")}}})
+			c.Deletions = append(c.Deletions, Deletion{Topic: p.Topics[0], Requests: []DeleteRequest{{id.Draw(t, "id"), times.Draw(t, "at")}}})
 		}
 		for range rapid.IntRange(0, 2).Draw(t, "members") {
 			m := Member{
@@ -125,20 +126,20 @@ func randomPlan(t *rapid.T) *Plan {
 				Rebalance: times.Draw(t, "rebalance"), Expires: times.Draw(t, "expires"),
 			}
 			for range rapid.IntRange(0, 2).Draw(t, "deeds") {
-				m.Deeds = append(m.Deeds, Deed{
-					ID: id.Draw(t, "id"), At: times.Draw(t, "at"), Kind: rapid.SampledFrom(Deeds()).Draw(t, "deed"),
+				m.Faults = append(m.Faults, MemberFault{
+					ID: id.Draw(t, "id"), At: times.Draw(t, "at"), Kind: rapid.SampledFrom(MemberFaults()).Draw(t, "deed"),
 					For: times.Draw(t, "for"), Syncing: rapid.Bool().Draw(t, "syncing"),
 				})
 			}
 			c.Members = append(c.Members, m)
 		}
 		for range rapid.IntRange(0, 1).Draw(t, "inquiries") {
-			ask := Ask{id.Draw(t, "id"), times.Draw(t, "at"), rapid.SampledFrom(Questions()).Draw(t, "question")}
-			c.Inquiries = append(c.Inquiries, Inquiry{ID: id.Draw(t, "id"), Topic: p.Topics[0], Partition: 2, Asks: []Ask{ask}})
+			ask := Action{id.Draw(t, "id"), times.Draw(t, "at"), rapid.SampledFrom(InquiryRequests()).Draw(t, "question")}
+			c.Inquiries = append(c.Inquiries, Inquiry{ID: id.Draw(t, "id"), Topic: p.Topics[0], Partition: 2, Requests: []Action{ask}})
 		}
 		if p.Brokers() == 1 {
-			step := Ask{id.Draw(t, "id"), times.Draw(t, "at"), rapid.SampledFrom(SoloSteps()).Draw(t, "step")}
-			c.Solos = append(c.Solos, Solo{ID: id.Draw(t, "id"), Topic: "alone", Steps: []Ask{step}})
+			step := Action{id.Draw(t, "id"), times.Draw(t, "at"), rapid.SampledFrom(TopicOwnerSteps()).Draw(t, "step")}
+			c.TopicOwners = append(c.TopicOwners, TopicOwner{ID: id.Draw(t, "id"), Topic: "alone", Steps: []Action{step}})
 		}
 		p.Clients = append(p.Clients, c)
 	}
@@ -171,7 +172,7 @@ func randomFault(t *rapid.T, p *Plan, times *rapid.Generator[time.Duration], id 
 		f.Files = rapid.SampledFrom([]string{"", "*.log", "a b"}).Draw(t, "files")
 	}
 	if r.variants != nil {
-		f.How = rapid.SampledFrom(r.variants).Draw(t, "how")
+		f.Variant = rapid.SampledFrom(r.variants).Draw(t, "how")
 	}
 	if r.numberName != "" {
 		f.Number = rapid.Uint64Range(r.minNumber, r.maxNumber).Draw(t, "number")
@@ -183,7 +184,7 @@ func randomFault(t *rapid.T, p *Plan, times *rapid.Generator[time.Duration], id 
 		f.Topic = p.Topics[0]
 	}
 	if r.hasRule {
-		f.Says = rapid.SampledFrom([]string{"Produce lose=answer", "Fetch delay=2s times=3"}).Draw(t, "says")
+		f.Rule = rapid.SampledFrom([]string{"Produce lose=answer", "Fetch delay=2s times=3"}).Draw(t, "says")
 	}
 	f.Flag = r.flagName != "" && rapid.Bool().Draw(t, "flag")
 	return f

@@ -35,12 +35,12 @@ type Batch struct {
 	Transactional bool
 
 	// The remaining fields are set only on batches that were read.
-	First, Last int64 // offsets; compaction preserves them
-	LeaderEpoch int32
-	MaxTime     int64
-	ByBroker    bool // LogAppendTime: all records have MaxTime
-	Control     bool // the batch's only record is a transaction marker
-	Size        int  // in bytes
+	First, Last   int64 // offsets; compaction preserves them
+	LeaderEpoch   int32
+	MaxTime       int64
+	LogAppendTime bool // LogAppendTime: all records have MaxTime
+	Control       bool // the batch's only record is a transaction marker
+	Size          int  // in bytes
 }
 
 // Attribute bits and field offsets of a batch header.
@@ -114,7 +114,7 @@ func parseBatch(p []byte) (Batch, error) {
 	}
 	b := Batch{
 		Codec: Codec(k.Attributes & codecBits), Transactional: k.Attributes&transactionalBit != 0, Control: k.Attributes&controlBit != 0,
-		ByBroker: k.Attributes&logAppendTimeBit != 0, First: k.FirstOffset, Last: k.FirstOffset + int64(k.LastOffsetDelta),
+		LogAppendTime: k.Attributes&logAppendTimeBit != 0, First: k.FirstOffset, Last: k.FirstOffset + int64(k.LastOffsetDelta),
 		LeaderEpoch: k.PartitionLeaderEpoch, MaxTime: k.MaxTimestamp, Size: len(p),
 	}
 	if k.ProducerID >= 0 {
@@ -131,7 +131,7 @@ func parseBatch(p []byte) (Batch, error) {
 			return b, fmt.Errorf("cannot decode record %d", len(b.Records))
 		}
 		r := Record{Offset: b.First + int64(one.OffsetDelta), Time: k.FirstTimestamp + one.TimestampDelta64, Key: one.Key, Value: one.Value, Headers: one.Headers}
-		if b.ByBroker {
+		if b.LogAppendTime {
 			r.Time = b.MaxTime
 		}
 		b.Records, rest = append(b.Records, r), rest[n+int(length):]

@@ -46,9 +46,9 @@ type Cluster interface {
 	// IsServing reports whether the node is ready, and neither paused nor partitioned from all
 	// other nodes.
 	IsServing(id int32) bool
-	// Unrest describes what the serving nodes have not finished yet, or returns "". If whole is
+	// PendingWork describes what the serving nodes have not finished yet, or returns "". If whole is
 	// set, every node must be serving and every replica in sync.
-	Unrest(whole bool) string
+	PendingWork(whole bool) string
 
 	// Crash kills a node's process. If power is set, its machine also loses unsynced data.
 	Crash(id int32, power bool)
@@ -75,8 +75,8 @@ type Cluster interface {
 	// Violate reports a violated invariant. Trace writes a line to the trace and the failure page.
 	Violate(invariant, detail string)
 	Trace(line func() string)
-	// Asked must be called for each request that is sent.
-	Asked(request protocol.Message, version int16)
+	// OnRequest must be called for each request that is sent.
+	OnRequest(request protocol.Message, version int16)
 }
 
 // Copies are the faults that involve copies of a data directory. The Cluster of a simulation run

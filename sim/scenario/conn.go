@@ -13,11 +13,11 @@ import (
 	"barnabas/sim/simnet"
 )
 
-// Who is the identity of a connection.
-type Who struct {
+// Identity is the identity of a connection.
+type Identity struct {
 	User     string // the TLS principal, if brokers have an authorizer; "" means ANONYMOUS
 	ClientID string // "" means "scenario"
-	LogsIn   bool   // connect to the SASL listener
+	UsesSASL bool   // connect to the SASL listener
 }
 
 // Conn is a connection to a broker. It connects and reconnects on demand. Responses arrive in
@@ -32,13 +32,13 @@ type Conn struct {
 const maxFrameBytes = 64 << 20
 
 // Connect returns a new connection for r's task. If Leader found no broker, it reports a violation.
-func (r *Run) Connect(broker int32, who Who) *Conn {
+func (r *Run) Connect(broker int32, who Identity) *Conn {
 	if broker == metadata.NoLeader {
 		r.Missing("the partition has no leader")
 	}
 	e, address := r.env, r.Address(broker)
 	e.Network = userNetwork{e.Network, who.User}
-	if who.LogsIn {
+	if who.UsesSASL {
 		address = r.UsersAddress(broker)
 	}
 	if who.ClientID == "" {
@@ -56,7 +56,7 @@ func (r *Run) To(broker int32) *Conn {
 			return c
 		}
 	}
-	c := r.Connect(broker, Who{})
+	c := r.Connect(broker, Identity{})
 	r.defaultConns = append(r.defaultConns, c)
 	return c
 }
@@ -125,7 +125,7 @@ func (c *Conn) Send(request protocol.Message, version int16) *Sent {
 	r := c.run
 	api, _ := protocol.APIByKey(request.APIKey())
 	s := &Sent{run: r, api: api.Name, version: min(version, api.Max), arrived: task.NewSignal(r.env.Loop), At: r.Now()}
-	r.Asked(request, s.version)
+	r.OnRequest(request, s.version)
 	c.Peer.Send(request, s.version, time.Hour).Then(func(reply *wire.Reply, err error) {
 		if s.Ended, s.err = r.Now(), err; err == nil {
 			s.response = reply.Message
@@ -149,8 +149,8 @@ func (s *Sent) Wait() (protocol.Message, error) {
 	return s.response, s.err
 }
 
-// Answer waits for the response, and reports a violation if there is none.
-func Answer[T protocol.Message](s *Sent) T {
+// Await waits for the response, and reports a violation if there is none.
+func Await[T protocol.Message](s *Sent) T {
 	response, err := s.Wait()
 	if err != nil {
 		s.run.Wrong("no response to %s v%d: %v", s.api, s.version, err)
@@ -158,7 +158,7 @@ func Answer[T protocol.Message](s *Sent) T {
 	return response.(T)
 }
 
-// Ask sends a request and returns its response.
-func Ask[T protocol.Message](c *Conn, request protocol.Message, version int16) T {
-	return Answer[T](c.Send(request, version))
+// Call sends a request and returns its response.
+func Call[T protocol.Message](c *Conn, request protocol.Message, version int16) T {
+	return Await[T](c.Send(request, version))
 }

@@ -8,20 +8,20 @@ import (
 	"barnabas/core/metadata"
 )
 
-// Patience is how long a cluster may take to recover from a fault.
-const Patience = 20 * time.Second
+// RecoveryTimeout is how long a cluster may take to recover from a fault.
+const RecoveryTimeout = 20 * time.Second
 
 // Calm waits until every node is serving and has all metadata, and every replica is in sync.
-func (r *Run) Calm() { r.Within(Patience, func() string { return r.Unrest(true) }) }
+func (r *Run) Calm() { r.Within(RecoveryTimeout, func() string { return r.PendingWork(true) }) }
 
 // Settle waits until the cluster has failed over from the nodes that are not serving: those are
 // fenced and lead no partition.
-func (r *Run) Settle() { r.Within(Patience, func() string { return r.Unrest(false) }) }
+func (r *Run) Settle() { r.Within(RecoveryTimeout, func() string { return r.PendingWork(false) }) }
 
-// Agree waits until all serving nodes have the metadata that is committed now.
-func (r *Run) Agree() {
+// AwaitMetadata waits until all serving nodes have the metadata that is committed now.
+func (r *Run) AwaitMetadata() {
 	end := r.Image().End
-	r.Within(Patience, func() string {
+	r.Within(RecoveryTimeout, func() string {
 		for _, id := range r.Nodes() {
 			if r.IsServing(id) && r.Process(id).Image().End < end {
 				return fmt.Sprintf("node %d does not have metadata up to %d", id, end)
@@ -41,7 +41,7 @@ func (r *Run) Kill(id int32) {
 // Stop shuts a node down cleanly and waits for it to exit.
 func (r *Run) Stop(id int32) {
 	r.BeginStop(id)
-	r.Within(Patience, func() string {
+	r.Within(RecoveryTimeout, func() string {
 		if r.Process(id) != nil {
 			return fmt.Sprintf("node %d has not stopped", id)
 		}
@@ -64,7 +64,7 @@ func (r *Run) Start(ids ...int32) {
 	for _, id := range ids {
 		r.BeginStart(id)
 	}
-	r.Within(Patience, func() string {
+	r.Within(RecoveryTimeout, func() string {
 		for _, id := range ids {
 			if !r.IsServing(id) {
 				return fmt.Sprintf("node %d is not ready", id)
@@ -88,10 +88,10 @@ func (r *Run) Restart(ids ...int32) {
 	r.Calm()
 }
 
-// Shake discards a node's in-memory state, and waits as Calm does. Usually it restarts the node.
+// DiscardState discards a node's in-memory state, and waits as Calm does. Usually it restarts the node.
 // Sometimes it restarts all nodes, or pauses the node until the others have taken over. That takes
 // 3 s, so shorter sessions expire. All nodes must be serving.
-func (r *Run) Shake(id int32) {
+func (r *Run) DiscardState(id int32) {
 	switch n := len(r.Nodes()); {
 	case n > 1 && r.OneIn(6):
 		r.Restart(r.Nodes()...)

@@ -12,12 +12,12 @@ import (
 // written again, and take another offset.
 func (r *Run) AwaitMarkersRecorded(transactionalID string) {
 	request := &protocol.DescribeTransactionsRequest{TransactionalIds: []string{transactionalID}}
-	r.Within(Patience, func() string {
-		response := AskCoordinator[*protocol.DescribeTransactionsResponse](r, OfTransaction, transactionalID, request, 0)
+	r.Within(RecoveryTimeout, func() string {
+		response := CallCoordinator[*protocol.DescribeTransactionsResponse](r, TransactionCoordinator, transactionalID, request, 0)
 		if state := response.TransactionStates[0].TransactionState; strings.HasPrefix(state, "Prepare") {
 			return "the transaction is in state " + state
 		}
-		for p := range r.Process(r.Coordinator(OfTransaction, transactionalID)).Replicas().All {
+		for p := range r.Process(r.Coordinator(TransactionCoordinator, transactionalID)).Replicas().All {
 			if p.Topic == protocol.TransactionState.String() && p.IsLeader() && p.HighWatermark() < p.Log.End() {
 				return fmt.Sprintf("%s has uncommitted records", p.Log.Name)
 			}

@@ -31,7 +31,7 @@ const minProduceVersionForZstd = 7
 // Write produces a batch to the leader and returns its base offset. Any error is a violation.
 func (r *Run) Write(topic string, index int32, b *Batch) int64 {
 	request := r.ProduceRequest(topic, index, b.Bytes())
-	response := Ask[*protocol.ProduceResponse](r.To(r.Leader(topic, index)), request, r.Version(request, minProduceVersionForZstd, Latest))
+	response := Call[*protocol.ProduceResponse](r.To(r.Leader(topic, index)), request, r.Version(request, minProduceVersionForZstd, Latest))
 	r.Expect(response)
 	return response.Responses[0].PartitionResponses[0].BaseOffset
 }
@@ -70,7 +70,7 @@ func (r *Run) ReadBatches(topic string, index int32, from int64, committed bool)
 		if request.Topics[0].Partitions[0].PartitionMaxBytes = bytesMax; committed {
 			request.IsolationLevel = 1
 		}
-		response := AskAgain[*protocol.FetchResponse](func() *Conn { return r.To(r.Leader(topic, index)) }, request,
+		response := CallWithRetry[*protocol.FetchResponse](func() *Conn { return r.To(r.Leader(topic, index)) }, request,
 			r.Version(request, minFetchVersionForZstd, Latest), protocol.ErrOffsetNotAvailable)
 		r.Expect(response)
 		row := &response.Responses[0].Partitions[0]
@@ -91,7 +91,7 @@ func (r *Run) ReadBatches(topic string, index int32, from int64, committed bool)
 		if all = append(all, WithoutAborted(batches, row)...); from >= end {
 			return all
 		}
-		if r.Now().Sub(moved) > Patience {
+		if r.Now().Sub(moved) > RecoveryTimeout {
 			r.Missing("%s-%d ends at %d, but fetches from %d return no records", topic, index, end, from)
 		}
 		if len(batches) == 0 { // the broker is loading them from disk
@@ -130,7 +130,7 @@ func (r *Run) Offset(topic string, index int32, at int64, committed bool) int64 
 	if committed {
 		request.IsolationLevel = 1
 	}
-	response := AskAgain[*protocol.ListOffsetsResponse](func() *Conn { return r.To(r.Leader(topic, index)) }, request,
+	response := CallWithRetry[*protocol.ListOffsetsResponse](func() *Conn { return r.To(r.Leader(topic, index)) }, request,
 		r.Version(request, 5, Latest), protocol.ErrOffsetNotAvailable)
 	r.Expect(response)
 	return response.Topics[0].Partitions[0].Offset

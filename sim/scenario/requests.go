@@ -9,11 +9,11 @@ import (
 	"barnabas/core/protocol"
 )
 
-// Change sends a controller request to any broker, and waits until all serving nodes have the
+// CallController sends a controller request to any broker, and waits until all serving nodes have the
 // resulting metadata.
-func Change[T protocol.Message](r *Run, request protocol.Message, version int16) T {
-	response := Ask[T](r.Any(), request, version)
-	r.Agree()
+func CallController[T protocol.Message](r *Run, request protocol.Message, version int16) T {
+	response := Call[T](r.Any(), request, version)
+	r.AwaitMetadata()
 	return response
 }
 
@@ -22,16 +22,16 @@ type Kind int8
 
 // The coordinator types, as FindCoordinator numbers them.
 const (
-	OfGroup Kind = iota
-	OfTransaction
-	OfShare
+	GroupCoordinator Kind = iota
+	TransactionCoordinator
+	ShareCoordinator
 )
 
 // Coordinator sends FindCoordinator to random brokers until the response names a serving broker.
 func (r *Run) Coordinator(kind Kind, key string) (broker int32) {
 	request := &protocol.FindCoordinatorRequest{KeyType: int8(kind), CoordinatorKeys: []string{key}}
-	r.Within(Patience, func() string {
-		row := Ask[*protocol.FindCoordinatorResponse](r.Any(), request, Latest).Coordinators[0]
+	r.Within(RecoveryTimeout, func() string {
+		row := Call[*protocol.FindCoordinatorResponse](r.Any(), request, Latest).Coordinators[0]
 		if broker = row.NodeId; row.ErrorCode != protocol.ErrNone || !r.IsServing(broker) {
 			return fmt.Sprintf("coordinator of %s: broker %d, error %v", key, broker, row.ErrorCode)
 		}
@@ -40,22 +40,22 @@ func (r *Run) Coordinator(kind Kind, key string) (broker int32) {
 	return broker
 }
 
-// AskCoordinator sends a request to the coordinator. It retries while the coordinator is moving,
+// CallCoordinator sends a request to the coordinator. It retries while the coordinator is moving,
 // loading or completing a transaction.
-func AskCoordinator[T protocol.Message](r *Run, kind Kind, key string, request protocol.Message, version int16) T {
-	return AskAgain[T](func() *Conn { return r.To(r.Coordinator(kind, key)) }, request, version,
+func CallCoordinator[T protocol.Message](r *Run, kind Kind, key string, request protocol.Message, version int16) T {
+	return CallWithRetry[T](func() *Conn { return r.To(r.Coordinator(kind, key)) }, request, version,
 		protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress, protocol.ErrConcurrentTransactions)
 }
 
-// AskAgain retries a request until its response has none of the given error codes.
-func AskAgain[T protocol.Message](to func() *Conn, request protocol.Message, version int16, passing ...protocol.Error) (response T) {
+// CallWithRetry retries a request until its response has none of the given error codes.
+func CallWithRetry[T protocol.Message](to func() *Conn, request protocol.Message, version int16, passing ...protocol.Error) (response T) {
 	c := to()
-	c.run.Within(Patience, func() string {
+	c.run.Within(RecoveryTimeout, func() string {
 		if c == nil {
 			c = to()
 		}
 		sent := c.Send(request, version)
-		c, response = nil, Answer[T](sent)
+		c, response = nil, Await[T](sent)
 		for _, code := range Codes(response) {
 			if slices.Contains(passing, code) {
 				return fmt.Sprintf("%s still fails with %v", sent.api, code)

@@ -35,15 +35,15 @@ type Setup struct {
 	Voters   int            // this many nodes, from ID 1, are voters; 0 means all
 	Apart    bool           // voters are dedicated controllers
 	Settings []plan.Setting // configs of all nodes
-	// Own holds per-node configs, such as broker.rack, by node ID.
-	Own map[int32][]plan.Setting
-	// Usual disables buggify points and randomized knobs, both of which add cost.
-	Usual bool
-	// Unjudged lists invariants that the scenario violates on purpose, for example with an unclean
-	// election.
-	Unjudged []string
-	// Steady disables buggify points, such as dropping batches from memory.
-	Steady bool
+	// NodeSettings holds per-node configs, such as broker.rack, by node ID.
+	NodeSettings map[int32][]plan.Setting
+	// NoRandomization disables buggify points and randomized knobs, both of which add cost.
+	NoRandomization bool
+	// AllowedViolations lists invariants that the scenario violates on purpose, for example with an
+	// unclean election.
+	AllowedViolations []string
+	// NoBuggify disables buggify points, such as dropping batches from memory.
+	NoBuggify bool
 	// UsualLimits are knobs of core that keep their default values.
 	UsualLimits []env.Limit
 	// Limits are knobs of core that the scenario sets explicitly.

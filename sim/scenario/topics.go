@@ -23,7 +23,7 @@ func (r *Run) MakeTopicOn(name string, replicas [][]int32, settings ...string) p
 }
 
 func (r *Run) createTopic(topic protocol.CreatableTopic) protocol.UUID {
-	response := Change[*protocol.CreateTopicsResponse](r, protocoltest.CreateTopics(changeTimeout, topic), Latest)
+	response := CallController[*protocol.CreateTopicsResponse](r, protocoltest.CreateTopics(changeTimeout, topic), Latest)
 	r.Expect(response)
 	r.Settle()
 	return response.Topics[0].TopicId
@@ -35,14 +35,14 @@ func (r *Run) TopicID(name string) protocol.UUID { return r.Image().Topics.At(na
 // GrowTopic raises a topic's partition count to the given total.
 func (r *Run) GrowTopic(name string, partitions int32) {
 	request := protocoltest.CreatePartitions(name, partitions, changeTimeout)
-	r.Expect(Change[*protocol.CreatePartitionsResponse](r, request, r.Version(request, 0, Latest)))
+	r.Expect(CallController[*protocol.CreatePartitionsResponse](r, request, r.Version(request, 0, Latest)))
 	r.Settle()
 }
 
 // DeleteTopic deletes a topic.
 func (r *Run) DeleteTopic(name string) {
 	request := &protocol.DeleteTopicsRequest{TopicNames: []string{name}, TimeoutMs: int32(changeTimeout.Milliseconds())}
-	r.Expect(Change[*protocol.DeleteTopicsResponse](r, request, r.Version(request, 0, 5)))
+	r.Expect(CallController[*protocol.DeleteTopicsResponse](r, request, r.Version(request, 0, 5)))
 }
 
 // The config resource types, as Kafka numbers them.
@@ -55,26 +55,26 @@ const (
 // Set changes one config of a topic, broker or group. The value "" deletes it.
 func (r *Run) Set(kind int8, name, setting, value string) {
 	request := protocoltest.IncrementalAlterConfigs(kind, name, setting, value)
-	r.Expect(Change[*protocol.IncrementalAlterConfigsResponse](r, request, r.Version(request, 0, Latest)))
+	r.Expect(CallController[*protocol.IncrementalAlterConfigsResponse](r, request, r.Version(request, 0, Latest)))
 }
 
-// BeginMove starts to reassign a partition to the replicas.
-func (r *Run) BeginMove(topic string, index int32, replicas []int32) {
+// BeginReassignment starts to reassign a partition to the replicas.
+func (r *Run) BeginReassignment(topic string, index int32, replicas []int32) {
 	request := protocoltest.Reassign(topic, index, replicas, changeTimeout)
-	r.Expect(Change[*protocol.AlterPartitionReassignmentsResponse](r, request, r.Version(request, 0, Latest)))
+	r.Expect(CallController[*protocol.AlterPartitionReassignmentsResponse](r, request, r.Version(request, 0, Latest)))
 }
 
-// Lead makes an in-sync replica the partition's leader, through a preferred election.
-func (r *Run) Lead(topic string, index, broker int32) {
+// ElectLeader makes an in-sync replica the partition's leader, through a preferred election.
+func (r *Run) ElectLeader(topic string, index, broker int32) {
 	order := []int32{broker}
 	for _, id := range r.Partition(topic, index).Replicas {
 		if id != broker {
 			order = append(order, id)
 		}
 	}
-	r.BeginMove(topic, index, order)
+	r.BeginReassignment(topic, index, order)
 	request := protocoltest.ElectLeader(protocoltest.Preferred, topic, index, changeTimeout)
-	r.Expect(Change[*protocol.ElectLeadersResponse](r, request, Latest), protocol.ErrNone, protocol.ErrElectionNotNeeded)
+	r.Expect(CallController[*protocol.ElectLeadersResponse](r, request, Latest), protocol.ErrNone, protocol.ErrElectionNotNeeded)
 	r.Settle()
 	Same(r, "leader after a preferred election", r.Leader(topic, index), broker)
 }

@@ -84,12 +84,12 @@ var (
 			visitList(&c.Members, each)
 			visitList(&c.Crashes, each)
 			visitList(&c.Inquiries, each)
-			visitList(&c.Solos, each)
-			visitList(&c.Rivals, each)
-			visitList(&c.Guests, each)
+			visitList(&c.TopicOwners, each)
+			visitList(&c.TopicAdmins, each)
+			visitList(&c.ACLUsers, each)
 			visitList(&c.Transactors, each)
-			visitList(&c.Workers, each)
-			visitList(&c.Visitors, each)
+			visitList(&c.ShareConsumers, each)
+			visitList(&c.SASLUsers, each)
 			visitList(&c.Administrators, each)
 		}
 	})
@@ -110,28 +110,28 @@ var (
 		for i := range p.Clients {
 			c := &p.Clients[i]
 			for k := range c.Deletions {
-				visitList(&c.Deletions[k].Turns, each)
+				visitList(&c.Deletions[k].Requests, each)
 			}
 			for k := range c.Inquiries {
-				visitList(&c.Inquiries[k].Asks, each)
+				visitList(&c.Inquiries[k].Requests, each)
 			}
-			for k := range c.Solos {
-				visitList(&c.Solos[k].Steps, each)
+			for k := range c.TopicOwners {
+				visitList(&c.TopicOwners[k].Steps, each)
 			}
-			for k := range c.Rivals {
-				visitList(&c.Rivals[k].Acts, each)
+			for k := range c.TopicAdmins {
+				visitList(&c.TopicAdmins[k].Requests, each)
 			}
-			for k := range c.Guests {
-				visitList(&c.Guests[k].Deeds, each)
+			for k := range c.ACLUsers {
+				visitList(&c.ACLUsers[k].Actions, each)
 			}
 			for k := range c.Transactors {
-				visitList(&c.Transactors[k].Deals, each)
+				visitList(&c.Transactors[k].Transactions, each)
 			}
-			for k := range c.Workers {
-				visitList(&c.Workers[k].Shifts, each)
+			for k := range c.ShareConsumers {
+				visitList(&c.ShareConsumers[k].Actions, each)
 			}
-			for k := range c.Visitors {
-				visitList(&c.Visitors[k].Visits, each)
+			for k := range c.SASLUsers {
+				visitList(&c.SASLUsers[k].Actions, each)
 			}
 			for k := range c.Administrators {
 				visitList(&c.Administrators[k].Jobs, each)
@@ -139,10 +139,10 @@ var (
 			for k := range c.Churns {
 				visitList(&c.Churns[k].Deletes, each)
 				visitList(&c.Churns[k].Settings, each)
-				visitList(&c.Churns[k].Lives, each)
+				visitList(&c.Churns[k].Incarnations, each)
 			}
 			for k := range c.Members {
-				visitList(&c.Members[k].Deeds, each)
+				visitList(&c.Members[k].Faults, each)
 			}
 		}
 	})

@@ -35,7 +35,7 @@ func hasPlantedFailure(p *plan.Plan) bool {
 // largeFailingPlan returns a large plan with the planted failure.
 func largeFailingPlan(t *testing.T) *plan.Plan {
 	for seed := uint64(1); ; seed++ {
-		p := sim.Draw(sim.Options{Seed: seed, Virtual: time.Minute, Profile: "swarm"})
+		p := sim.Generate(sim.Options{Seed: seed, Virtual: time.Minute, Profile: "swarm"})
 		if len(p.Faults) > 30 && p.Brokers() == 3 && hasPlantedFailure(p) {
 			t.Logf("seed %d: %d faults, %d operations", seed, len(p.Faults), p.Operations())
 			return p

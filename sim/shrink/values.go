@@ -36,39 +36,39 @@ func truncatePlan(p *plan.Plan, end time.Duration) {
 		}
 		for k := range c.Deletions {
 			d := &c.Deletions[k]
-			d.Turns = slices.DeleteFunc(d.Turns, func(t plan.Turn) bool { return t.At >= end })
+			d.Requests = slices.DeleteFunc(d.Requests, func(t plan.DeleteRequest) bool { return t.At >= end })
 		}
 		for k := range c.Members {
 			m := &c.Members[k]
-			m.Deeds = slices.DeleteFunc(m.Deeds, func(d plan.Deed) bool { return d.At >= end })
+			m.Faults = slices.DeleteFunc(m.Faults, func(d plan.MemberFault) bool { return d.At >= end })
 		}
 		for k := range c.Inquiries {
 			q := &c.Inquiries[k]
-			q.Asks = slices.DeleteFunc(q.Asks, func(a plan.Ask) bool { return a.At >= end })
+			q.Requests = slices.DeleteFunc(q.Requests, func(a plan.Action) bool { return a.At >= end })
 		}
-		for k := range c.Solos {
-			s := &c.Solos[k]
-			s.Steps = slices.DeleteFunc(s.Steps, func(a plan.Ask) bool { return a.At >= end })
+		for k := range c.TopicOwners {
+			s := &c.TopicOwners[k]
+			s.Steps = slices.DeleteFunc(s.Steps, func(a plan.Action) bool { return a.At >= end })
 		}
-		for k := range c.Rivals {
-			r := &c.Rivals[k]
-			r.Acts = slices.DeleteFunc(r.Acts, func(a plan.Act) bool { return a.At >= end })
+		for k := range c.TopicAdmins {
+			r := &c.TopicAdmins[k]
+			r.Requests = slices.DeleteFunc(r.Requests, func(a plan.TopicRequest) bool { return a.At >= end })
 		}
-		for k := range c.Guests {
-			g := &c.Guests[k]
-			g.Deeds = slices.DeleteFunc(g.Deeds, func(a plan.Ask) bool { return a.At >= end })
+		for k := range c.ACLUsers {
+			g := &c.ACLUsers[k]
+			g.Actions = slices.DeleteFunc(g.Actions, func(a plan.Action) bool { return a.At >= end })
 		}
 		for k := range c.Transactors {
 			t := &c.Transactors[k]
-			t.Deals = slices.DeleteFunc(t.Deals, func(a plan.Ask) bool { return a.At >= end })
+			t.Transactions = slices.DeleteFunc(t.Transactions, func(a plan.Action) bool { return a.At >= end })
 		}
-		for k := range c.Workers {
-			o := &c.Workers[k]
-			o.Shifts = slices.DeleteFunc(o.Shifts, func(a plan.Ask) bool { return a.At >= end })
+		for k := range c.ShareConsumers {
+			o := &c.ShareConsumers[k]
+			o.Actions = slices.DeleteFunc(o.Actions, func(a plan.Action) bool { return a.At >= end })
 		}
 		for k := range c.Administrators {
 			a := &c.Administrators[k]
-			a.Jobs = slices.DeleteFunc(a.Jobs, func(a plan.Ask) bool { return a.At >= end })
+			a.Jobs = slices.DeleteFunc(a.Jobs, func(a plan.Action) bool { return a.At >= end })
 		}
 	}
 }
@@ -143,38 +143,38 @@ func forEachTime(p *plan.Plan, visit func(at *time.Duration)) {
 			}
 		}
 		for k := range c.Deletions {
-			for t := range c.Deletions[k].Turns {
-				visit(&c.Deletions[k].Turns[t].At)
+			for t := range c.Deletions[k].Requests {
+				visit(&c.Deletions[k].Requests[t].At)
 			}
 		}
 		for k := range c.Members {
-			for d := range c.Members[k].Deeds {
-				visit(&c.Members[k].Deeds[d].At)
+			for d := range c.Members[k].Faults {
+				visit(&c.Members[k].Faults[d].At)
 			}
 		}
 		for k := range c.Inquiries {
-			for a := range c.Inquiries[k].Asks {
-				visit(&c.Inquiries[k].Asks[a].At)
+			for a := range c.Inquiries[k].Requests {
+				visit(&c.Inquiries[k].Requests[a].At)
 			}
 		}
-		for k := range c.Solos {
-			for a := range c.Solos[k].Steps {
-				visit(&c.Solos[k].Steps[a].At)
+		for k := range c.TopicOwners {
+			for a := range c.TopicOwners[k].Steps {
+				visit(&c.TopicOwners[k].Steps[a].At)
 			}
 		}
-		for k := range c.Rivals {
-			for a := range c.Rivals[k].Acts {
-				visit(&c.Rivals[k].Acts[a].At)
+		for k := range c.TopicAdmins {
+			for a := range c.TopicAdmins[k].Requests {
+				visit(&c.TopicAdmins[k].Requests[a].At)
 			}
 		}
-		for k := range c.Guests {
-			for a := range c.Guests[k].Deeds {
-				visit(&c.Guests[k].Deeds[a].At)
+		for k := range c.ACLUsers {
+			for a := range c.ACLUsers[k].Actions {
+				visit(&c.ACLUsers[k].Actions[a].At)
 			}
 		}
 		for k := range c.Transactors {
-			for a := range c.Transactors[k].Deals {
-				visit(&c.Transactors[k].Deals[a].At)
+			for a := range c.Transactors[k].Transactions {
+				visit(&c.Transactors[k].Transactions[a].At)
 			}
 		}
 		for k := range c.Administrators {
@@ -262,7 +262,7 @@ func (s *shrinker) simplifyValues() {
 	s.try(func(p *plan.Plan) {
 		forEachProducer(p, func(one *plan.Producer) {
 			for i := range one.Sends {
-				one.Sends[i].Records, one.Sends[i].Bytes, one.Sends[i].Again = 1, 1, 0
+				one.Sends[i].Records, one.Sends[i].Bytes, one.Sends[i].ResendAfter = 1, 1, 0
 			}
 		})
 	})
@@ -297,7 +297,7 @@ func forEachProducer(p *plan.Plan, visit func(one *plan.Producer)) {
 
 func setEarlyRetry(p *plan.Producer, after time.Duration) {
 	for i := range p.Sends {
-		p.Sends[i].Again = after
+		p.Sends[i].ResendAfter = after
 	}
 }
 

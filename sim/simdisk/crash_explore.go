@@ -14,13 +14,13 @@ type Exploration struct {
 	// CombinationsMax limits the combinations of choices enumerated per crash point and kind. If
 	// there are more, the same number of random samples is tried as well. Zero means 1<<16.
 	CombinationsMax int
-	// Promised, if set, returns a number that changes whenever the program guarantees that more
+	// Guaranteed, if set, returns a number that changes whenever the program guarantees that more
 	// data survives. A state is checked again for each value.
-	Promised func() uint64
-	// Judge checks one crash state. It receives a private clone that no process uses yet and that
+	Guaranteed func() uint64
+	// Check checks one crash state. It receives a private clone that no process uses yet and that
 	// is still attached to the original kernel. It may call Explore on the clone to crash the
 	// recovery too.
-	Judge func(left *Machine, kind Crash) error
+	Check func(left *Machine, kind Crash) error
 	// Seen is the set of states already checked. Explorations that share it check no state twice.
 	// Nil means a new set.
 	Seen map[uint64]bool
@@ -86,8 +86,8 @@ type stateKey struct {
 func (x *explorer) checkMoment() {
 	m := x.machine
 	now := stateKey{clock: m.clock, issued: m.issued, inFlight: m.inFlight()}
-	if x.Promised != nil {
-		now.promised = x.Promised()
+	if x.Guaranteed != nil {
+		now.promised = x.Guaranteed()
 	}
 	if now == x.last || len(x.result.Wrong) > 0 {
 		return
@@ -135,7 +135,7 @@ func (x *explorer) checkState(kind Crash, c crashChooser) {
 	x.Seen[h] = true
 	x.result.States++
 	left.exhaustive = false
-	if err := x.Judge(left, kind); err != nil {
+	if err := x.Check(left, kind); err != nil {
 		x.result.Wrong = append(x.result.Wrong, err)
 	}
 }

@@ -208,15 +208,15 @@ func exploreSumStore(s Strictness, bugs sumStoreBugs) (done, again ExplorationRe
 		return r.store.check(acked, w.store.added)
 	}
 	done = w.machine.Explore(Exploration{
-		Promised: func() uint64 { return w.acked },
-		Judge: func(left *Machine, _ Crash) error {
+		Guaranteed: func() uint64 { return w.acked },
+		Check: func(left *Machine, _ Crash) error {
 			acked := w.acked
 			var bad []error
 			err := recovered(left, acked, func(r *sumStoreRun) {
 				inner := r.machine.Explore(Exploration{
-					Promised: func() uint64 { return acked<<32 | w.store.added },
-					Judge:    func(left *Machine, _ Crash) error { return recovered(left, acked, nil) },
-					Seen:     seen,
+					Guaranteed: func() uint64 { return acked<<32 | w.store.added },
+					Check:      func(left *Machine, _ Crash) error { return recovered(left, acked, nil) },
+					Seen:       seen,
 				}, func() { r.runStore(0) })
 				again.States += inner.States
 				again.Combinations += inner.Combinations
@@ -309,7 +309,7 @@ func TestEveryStateIsVisited(t *testing.T) {
 				clear(seen)
 				return r.machine.Explore(Exploration{
 					Kinds: []Crash{c.kind},
-					Judge: func(left *Machine, _ Crash) error { seen[render(left)] = true; return nil },
+					Check: func(left *Machine, _ Crash) error { seen[render(left)] = true; return nil },
 				}, run)
 			}
 			explore(func() { r.run(func(s *task.Task) { c.run(s, r.disk, f) }) })
@@ -328,7 +328,7 @@ func TestAnExplorationThatIsTooLargeSamples(t *testing.T) {
 		seen := map[string]bool{}
 		return r.machine.Explore(Exploration{
 			Kinds: []Crash{PowerLoss}, CombinationsMax: limit,
-			Judge: func(left *Machine, _ Crash) error { seen[render(left)] = true; return nil },
+			Check: func(left *Machine, _ Crash) error { seen[render(left)] = true; return nil },
 		}, func() {}), seen
 	}
 	if done, seen := explore(16); done.Incomplete != 0 || len(seen) != 16 {
@@ -349,7 +349,7 @@ func TestAnExplorationThatIsTooLargeSamples(t *testing.T) {
 func TestEveryCompletionIsAMoment(t *testing.T) {
 	r, f := newMachineWithFile(t, 1, PosixMin, 3)
 	done := r.machine.Explore(Exploration{
-		Kinds: []Crash{ProcessDeath}, Judge: func(*Machine, Crash) error { return nil },
+		Kinds: []Crash{ProcessDeath}, Check: func(*Machine, Crash) error { return nil },
 	}, func() {
 		r.run(func(*task.Task) {
 			for i := range int64(3) {

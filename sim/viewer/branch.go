@@ -92,23 +92,23 @@ func (f *addedFault) addTo(p *plan.Plan) error {
 	case "power":
 		added.Kind, added.Down, added.Flag = plan.Power, f.For, true // the flag makes it immediate
 	case "slow":
-		added.Kind, added.For, added.Number = plan.Limp, f.For, slowDiskFactor
+		added.Kind, added.For, added.Number = plan.SlowDisk, f.For, slowDiskFactor
 	case "cut":
-		added.Kind, added.For = plan.Split, f.For
+		added.Kind, added.For = plan.Partition, f.For
 		switch {
 		case f.Peer == allClients:
-			added.How = plan.FromClients
+			added.Variant = plan.FromClients
 		case nodes == 1 || f.Peer == f.Node || f.Peer < 0 || f.Peer > nodes:
 			return fmt.Errorf("node %d has no such link", f.Node)
 		case f.Peer == allNodes:
-			added.How = plan.FromBrokers
+			added.Variant = plan.FromBrokers
 		default:
-			added.How = plan.FromOne
+			added.Variant = plan.FromOne
 		}
 	default:
 		return fmt.Errorf("its kind is %.20q; want crash, power, slow, cut or client", f.Kind)
 	}
-	for isTaken() || added.How == plan.FromOne && randomPeer(p, &added) != f.Peer {
+	for isTaken() || added.Variant == plan.FromOne && randomPeer(p, &added) != f.Peer {
 		added.ID++
 	}
 	p.Faults = append(p.Faults, added)

@@ -81,7 +81,7 @@ func parseUntrusted(text string) (*plan.Plan, error) {
 		for _, churn := range c.Churns {
 			topics++
 			addSends(&churn.Producer)
-			for _, life := range churn.Lives {
+			for _, life := range churn.Incarnations {
 				limit("partitions", int(life.Partitions), maxPartitions)
 			}
 		}

@@ -31,7 +31,7 @@ import (
 )
 
 func main() {
-	s := suite{out: os.Stdout, draw: sim.Draw, runPlan: sim.RunPlan, enable: mutant.Switch}
+	s := suite{out: os.Stdout, draw: sim.Generate, runPlan: sim.RunPlan, enable: mutant.Switch}
 	flag.StringVar(&s.dir, "dir", defaultDir, "`directory` of the lists of mutants, beside those of the plans")
 	flag.IntVar(&s.jobs, "jobs", 2, "runs in parallel")
 	flag.IntVar(&s.seeds, "seeds", 5, "seeds per plan")

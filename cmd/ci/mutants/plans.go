@@ -89,7 +89,7 @@ func loadPlan(path string) (*planFile, error) {
 		}
 		name, invariant, _ := strings.Cut(rest, " by ")
 		e, exists := mutant.Find(name)
-		if !exists || invariant != "" && sim.OracleIn(invariant) == "" {
+		if !exists || invariant != "" && sim.CheckerPackage(invariant) == "" {
 			return nil, fmt.Errorf("unknown mutant or invariant in %q", rest)
 		}
 		f.targets = append(f.targets, &target{mutant: e, invariant: invariant})

@@ -67,7 +67,7 @@ func parseRuleRow(line string) (ruleRow, error) {
 
 func (r *ruleRow) validate() error {
 	for _, name := range r.invariants {
-		if sim.OracleIn(sim.ReleasedName(name)) == "" {
+		if sim.CheckerPackage(sim.ReleasedName(name)) == "" {
 			return fmt.Errorf("unknown invariant %q", name)
 		}
 	}

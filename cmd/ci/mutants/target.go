@@ -40,7 +40,7 @@ func (t *target) String() string {
 // detection returns the first violation that counts as a detection of the mutant.
 func (t *target) detection(r *sim.Result) (sim.Violation, bool) {
 	for _, v := range r.Violations {
-		if v.Invariant == t.invariant && v.Class != sim.Harness || sim.Outside(v.Invariant, t.mutant.Package) {
+		if v.Invariant == t.invariant && v.Class != sim.Harness || sim.IsCheckedOutside(v.Invariant, t.mutant.Package) {
 			return v, true
 		}
 	}
@@ -58,7 +58,7 @@ func loadTargets(dir string, names []string) ([]*target, error) {
 			return fmt.Errorf("got %d columns, want 5", len(row))
 		}
 		e, ok := mutant.Find(row[1])
-		if !ok || sim.OracleIn(row[0]) == "" {
+		if !ok || sim.CheckerPackage(row[0]) == "" {
 			return fmt.Errorf("unknown invariant or mutant")
 		}
 		t := &target{mutant: e, invariant: row[0], profile: row[2]}

@@ -32,7 +32,7 @@ func TestClusterReturnsFromADiskSnapshot(t *testing.T) {
 			target, snapshot, b := t.TempDir(), t.TempDir(), brokertest.Start(t)
 			produce(t, connect(t, b, kgo.AllowAutoTopicCreation()), "a", "b")
 			b.Stop()
-			check(t, os.CopyFS(snapshot, os.DirFS(b.Folder())))
+			check(t, os.CopyFS(snapshot, os.DirFS(b.DataDir())))
 			b.Restart()
 			test.lost(t, connect(t, b))
 			run("backup", "--to", target, "-b", b.Address()).expect(t, 0)

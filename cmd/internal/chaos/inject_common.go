@@ -9,8 +9,8 @@ import (
 )
 
 // commonActions translates the actions of barnabas fault into those of a schedule.
-var commonActions = map[faultsyntax.Verb]string{
-	faultsyntax.Kill: "Kill", faultsyntax.Stop: "Stop", faultsyntax.Pause: "Pause", faultsyntax.Cut: "CutOff",
+var commonActions = map[faultsyntax.Action]string{
+	faultsyntax.Kill: "Kill", faultsyntax.Stop: "Stop", faultsyntax.Pause: "Pause", faultsyntax.Isolate: "CutOff",
 	faultsyntax.SlowDisk: "SlowDisk", faultsyntax.FullDisk: "FillDisk", faultsyntax.FailingDisk: "FailDisk",
 }
 
@@ -26,10 +26,10 @@ func translateAction(f *fault) error {
 		return err
 	case slices.Contains(strings.Fields(f.Action), "restart"):
 		f.Action = "Kill"
-	case commonActions[parsed.Verb] == "":
+	case commonActions[parsed.Action] == "":
 		return errors.New("heal, move and rebalance are only for barnabas fault; use for=, stop or Evict")
 	default:
-		f.Action, f.Delay = commonActions[parsed.Verb], parsed.Delay
+		f.Action, f.Delay = commonActions[parsed.Action], parsed.Delay
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ func (c *console) activeFaults() map[int32][]string {
 	if c.options.Faults == nil {
 		return nil
 	}
-	return c.options.Faults.World.(*fault.Machines).Active()
+	return c.options.Faults.Target.(*fault.Machines).Active()
 }
 
 func (c *console) injectFault(r *http.Request) (view, error) {

@@ -164,7 +164,7 @@ func TestCorruption(t *testing.T) {
 		f.must(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "rotten", Partition: int32(i / 3), Value: []byte(value)}).FirstErr())
 	}
 	b.Stop()
-	file := filepath.Join(b.Folder(), "rotten-0", "00000000000000000000.log")
+	file := filepath.Join(b.DataDir(), "rotten-0", "00000000000000000000.log")
 	data, err := os.ReadFile(file)
 	f.must(err)
 	f.must(os.WriteFile(file, bytes.Replace(data, []byte("second"), []byte("Second"), 1), 0o600))

@@ -41,7 +41,7 @@ func TestAccess(t *testing.T) {
 	address := startBroker(t).Address()
 	const kill, create = `{"broker": 7, "action": "kill"}`, `{"name": "new"}`
 	plain := func(*Options) {}
-	withFaults := func(o *Options) { o.Faults = &fault.Set{World: &fault.Machines{}} }
+	withFaults := func(o *Options) { o.Faults = &fault.Set{Target: &fault.Machines{}} }
 	wildcard := func(o *Options) { o.Listen = "0.0.0.0:0" }
 	for _, c := range []struct {
 		name       string

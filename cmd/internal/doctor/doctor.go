@@ -273,7 +273,7 @@ func (d *doctor) dryRunRecovery() (*recoveryResult, error) {
 			}
 			found.metadata = s
 			for i, l := range found.directory.Report().Logs { // the read may have found or repaired ranges
-				found.report.Logs[i].Doubts = l.Doubts
+				found.report.Logs[i].CorruptRanges = l.CorruptRanges
 			}
 		}
 		return nil

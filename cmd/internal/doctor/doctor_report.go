@@ -17,7 +17,7 @@ func (d *doctor) reportRecovery(found *recoveryResult) error {
 	for _, w := range found.report.Wastes {
 		d.addItem("deleted", "", field("name", w.From), field("as", w.To), field("is", "removed from its log and pending deletion"))
 		known[w.From], known[w.To] = true, true
-		if w.Folder {
+		if w.IsDirectory {
 			known[w.From+"/*"], known[w.To+"/*"] = true, true
 		}
 	}
@@ -66,7 +66,7 @@ func (d *doctor) reportLog(l *storage.LogReport, found *recoveryResult, known ex
 		d.addItem("remote", "", field("log", l.Name), field("base", l.Start), field("last", l.LocalStart-1))
 	}
 	found.segmentsMissing += d.checkSegments(l, known)
-	for _, x := range l.Doubts {
+	for _, x := range l.CorruptRanges {
 		reason := x.Why
 		if reason == "" {
 			reason = "detected earlier"
@@ -109,7 +109,7 @@ func (d *doctor) conclude(found *recoveryResult) {
 	action := fmt.Sprintf("replay %d commits (%d bytes) after %s", r.Commits, r.Bytes, stop)
 	corruptRanges := 0
 	for i := range found.report.Logs {
-		corruptRanges += len(found.report.Logs[i].Doubts)
+		corruptRanges += len(found.report.Logs[i].CorruptRanges)
 	}
 	var problems []string
 	if corruptRanges > 0 {

@@ -215,7 +215,7 @@ func handler(set *fault.Set) http.Handler {
 		}
 		respondError(w, http.StatusNotFound, fmt.Sprintf("fault %s does not exist or was cleared", number))
 	})
-	if machines, ok := set.World.(*fault.Machines); ok {
+	if machines, ok := set.Target.(*fault.Machines); ok {
 		handleTopics(mux, machines)
 	}
 	return mux

@@ -56,7 +56,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	c.collectDisk(s, &m)
 	c.collectTiered(s, &m)
 	for kind, t := range m.Throttled {
-		s.value(metricThrottledResponses, float64(t.Answers), quota.Kind(kind).String())
+		s.value(metricThrottledResponses, float64(t.Responses), quota.Kind(kind).String())
 		s.value(metricThrottleTime, t.Time.Seconds(), quota.Kind(kind).String())
 	}
 	for _, p := range m.ByPartition {
@@ -110,17 +110,17 @@ func (c *collector) collectNetwork(s emitter, m *core.Metrics) {
 	s.value(metricConnectionsLimited, float64(counts.Rejected), "refused")
 	s.value(metricConnectionsLimited, float64(counts.Delayed), "delayed")
 	s.value(metricConnectionsClosed, float64(m.Traffic.Idle), "idle")
-	s.value(metricConnectionsClosed, float64(m.Traffic.Refused), "refused")
+	s.value(metricConnectionsClosed, float64(m.Traffic.BadRequests), "refused")
 	s.value(metricConnectionsClosed, float64(m.Traffic.Unread), "unread")
-	s.value(metricAuthentications, float64(m.Traffic.LoggedIn), "succeeded")
-	s.value(metricAuthentications, float64(m.Traffic.Strangers), "failed")
+	s.value(metricAuthentications, float64(m.Traffic.Authenticated), "succeeded")
+	s.value(metricAuthentications, float64(m.Traffic.FailedAuthentications), "failed")
 	for _, certificate := range c.broker.Certificates() {
 		s.value(metricCertificateDaysLeft, time.Until(certificate.Expires).Hours()/24, certificate.Listener)
 	}
 	s.value(metricReceivedBytes, float64(m.Traffic.BytesIn))
 	s.value(metricSentBytes, float64(m.Traffic.BytesOut))
 	s.value(metricUnsentBytes, float64(m.Unsent))
-	s.value(metricUnsentLimitHits, float64(m.Traffic.Crowded))
+	s.value(metricUnsentLimitHits, float64(m.Traffic.BacklogFull))
 	for key := range m.Traffic.Requests {
 		if h := &m.Traffic.Requests[key]; h.Count() > 0 {
 			api, _ := protocol.APIByKey(int16(key))

@@ -144,7 +144,7 @@ func TestEveryFamilyIsListedAndThere(t *testing.T) {
 	b.metrics.Node = core.NodeMetrics{ClusterID: "C", ID: 1, IsBroker: true, MissingBrokers: []int32{2}, MissingVoters: []int32{2}}
 	b.metrics.Blocked = map[string]int{"disk-full": 1}
 	b.metrics.LastBackup = 2500
-	b.metrics.Throttled[quota.Consume] = api.ThrottleStats{Answers: 2, Time: 3 * time.Second}
+	b.metrics.Throttled[quota.Consume] = api.ThrottleStats{Responses: 2, Time: 3 * time.Second}
 	b.metrics.ByPartition = []core.PartitionMetrics{{Topic: "orders", Partition: 1, Start: 2, End: 9, Late: time.Hour}}
 	b.metrics.ByPartition = append(b.metrics.ByPartition,
 		core.PartitionMetrics{Topic: "tiered", LocalBytes: 10, Tiered: &tier.Status{RemoteBytes: 70, LagBytes: 6}},

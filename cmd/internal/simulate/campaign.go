@@ -74,7 +74,7 @@ func prepareCampaign(p *runner, flags *pflag.FlagSet) func() int {
 	return func() int {
 		switch {
 		case f.isWorker:
-			engine.Serve(engine.Simulator{Draw: sim.Draw, RunPlan: sim.RunPlan, Extensions: p.extensions})
+			engine.Serve(engine.Simulator{Draw: sim.Generate, RunPlan: sim.RunPlan, Extensions: p.extensions})
 		case f.run.profile == "help":
 			return p.listProfiles()
 		case f.run.scenario == "help":

@@ -17,7 +17,7 @@ import (
 // TestMain makes the test binary a campaign's worker, in which seed 2 has a violation.
 func TestMain(m *testing.M) {
 	if slices.Contains(os.Args, "--worker") {
-		engine.Serve(engine.Simulator{Draw: sim.Draw, RunPlan: func(p *plan.Plan, _ sim.Options) (r sim.Result) {
+		engine.Serve(engine.Simulator{Draw: sim.Generate, RunPlan: func(p *plan.Plan, _ sim.Options) (r sim.Result) {
 			if p.Seed == 2 {
 				r.Violations = []sim.Violation{{Invariant: "LostWrite", Class: sim.Safety, Signature: "LostWrite: lost"}}
 			}

@@ -138,9 +138,9 @@ func checkHistory(h *linearizability.History, porcupine string) (*linearizabilit
 	case "none":
 		return linearizability.Check(h)
 	case "all":
-		return linearizability.Examine(h, linearizability.Windows{})
+		return linearizability.CheckAll(h, linearizability.Windows{})
 	default:
-		return linearizability.Examine(h, linearizability.Windows{Most: sampledWindows})
+		return linearizability.CheckAll(h, linearizability.Windows{MaxPerPartition: sampledWindows})
 	}
 }
 

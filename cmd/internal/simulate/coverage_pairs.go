@@ -8,7 +8,7 @@ import (
 )
 
 // pairCoverage counts the seeds in which each feature was active during each kind of fault.
-type pairCoverage map[sim.Meeting]uint64
+type pairCoverage map[sim.Overlap]uint64
 
 // jsonPair is one feature and fault pair in a campaign's summary. Uncovered pairs are included with 0.
 type jsonPair struct {
@@ -19,8 +19,8 @@ type jsonPair struct {
 
 func (all pairCoverage) json() (rows []jsonPair) {
 	for _, feature := range sim.Features() {
-		for _, fault := range sim.MeetingFaults() {
-			rows = append(rows, jsonPair{feature.Name, fault.Name, all[sim.Meeting{Feature: feature.Name, Fault: fault.Name}]})
+		for _, fault := range sim.OverlapFaults() {
+			rows = append(rows, jsonPair{feature.Name, fault.Name, all[sim.Overlap{Feature: feature.Name, Fault: fault.Name}]})
 		}
 	}
 	return rows
@@ -29,7 +29,7 @@ func (all pairCoverage) json() (rows []jsonPair) {
 // table returns a matrix with a row per feature and a column per fault.
 func (all pairCoverage) table() string {
 	var b strings.Builder
-	faults, width := sim.MeetingFaults(), 0
+	faults, width := sim.OverlapFaults(), 0
 	for _, feature := range sim.Features() {
 		width = max(width, len(feature.Name))
 	}
@@ -41,7 +41,7 @@ func (all pairCoverage) table() string {
 	for _, feature := range sim.Features() {
 		fmt.Fprintf(&b, "%-*s", width, feature.Name)
 		for _, fault := range faults {
-			fmt.Fprintf(&b, "  %*d", len(fault.Name), all[sim.Meeting{Feature: feature.Name, Fault: fault.Name}])
+			fmt.Fprintf(&b, "  %*d", len(fault.Name), all[sim.Overlap{Feature: feature.Name, Fault: fault.Name}])
 		}
 		b.WriteString("\n")
 	}

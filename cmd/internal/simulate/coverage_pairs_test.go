@@ -11,12 +11,12 @@ import (
 
 // TestPairsCountSeeds covers one pair in two of three seeds.
 func TestPairsCountSeeds(t *testing.T) {
-	meeting := sim.Meeting{Feature: "full-journal", Fault: "kill"}
+	meeting := sim.Overlap{Feature: "full-journal", Fault: "kill"}
 	run := func(words string) *testProgram {
 		p := newTestProgram()
 		p.RunSeed = func(o sim.Options) (r sim.Result) {
 			if r.Seed = o.Seed; o.Seed != 2 {
-				r.Met = []sim.Meeting{meeting}
+				r.Overlaps = []sim.Overlap{meeting}
 			}
 			return r
 		}
@@ -35,7 +35,7 @@ func TestPairsCountSeeds(t *testing.T) {
 	if err := json.Unmarshal([]byte(p.Out.LastLine()), &end); err != nil {
 		t.Fatal(err)
 	}
-	if got, all := len(end.Summary.Pairs), len(sim.Features())*len(sim.MeetingFaults()); got != all {
+	if got, all := len(end.Summary.Pairs), len(sim.Features())*len(sim.OverlapFaults()); got != all {
 		t.Errorf("%d pairs, of %d", got, all)
 	}
 	met := slices.DeleteFunc(end.Summary.Pairs, func(pair jsonPair) bool { return pair.Seeds == 0 })
@@ -47,7 +47,7 @@ func TestPairsCountSeeds(t *testing.T) {
 	for line := range strings.Lines(run("--pairs").Out.String()) {
 		switch fields := strings.Fields(line); {
 		case len(fields) == 0:
-		case fields[0] == sim.MeetingFaults()[0].Name && columns == nil:
+		case fields[0] == sim.OverlapFaults()[0].Name && columns == nil:
 			columns = fields
 		case fields[0] == meeting.Feature && len(fields) == len(columns)+1:
 			if got := fields[1+slices.Index(columns, meeting.Fault)]; got != "2" {

@@ -40,7 +40,7 @@ func prepareDiverge(p *runner, flags *pflag.FlagSet) func() int {
 	flags.StringVar(&c.nondeterminism, "nondeterminism", "", "inject this `kind` of nondeterminism, to test the comparison")
 	record := flags.String("record", "", "only write the events to this `file`, as the child process does")
 	return func() int {
-		err := errors.Join(f.parseMinutes(&c), p.validateProfile(c.profile), cli.OneOf("nondeterminism", c.nondeterminism, append([]string{""}, sim.Plants()...)...))
+		err := errors.Join(f.parseMinutes(&c), p.validateProfile(c.profile), cli.OneOf("nondeterminism", c.nondeterminism, append([]string{""}, sim.NondeterminismSources()...)...))
 		if err != nil {
 			return p.FailUsage(divergePath, err)
 		}
@@ -71,7 +71,7 @@ type divergeRun struct {
 
 func newDivergeRun(c *campaign) divergeRun {
 	return divergeRun{
-		plan: sim.Draw(c.options(c.firstSeed)), nondeterminism: c.nondeterminism,
+		plan: sim.Generate(c.options(c.firstSeed)), nondeterminism: c.nondeterminism,
 		args: []string{"--seed", strconv.FormatUint(c.firstSeed, 10), "--minutes", formatMinutes(c.virtual), "--profile", c.profile},
 	}
 }
@@ -100,7 +100,7 @@ func (p *runner) recordDeliveries(run divergeRun, path string) int {
 		return p.Fail(divergePath, err)
 	}
 	w := bufio.NewWriterSize(file, 1<<20)
-	r := p.runPlan(run.plan, sim.Options{Plant: run.nondeterminism, Event: func(e kernel.Event, _ func() string) {
+	r := p.runPlan(run.plan, sim.Options{Nondeterminism: run.nondeterminism, Event: func(e kernel.Event, _ func() string) {
 		row := encodeDelivery(e)
 		_, _ = w.Write(row[:]) // Flush returns the error
 	}})
@@ -129,7 +129,7 @@ func (p *runner) diverge(run divergeRun) int {
 	}
 	defer file.Close()
 	c := deliveryComparer{record: bufio.NewReaderSize(file, 1<<20)}
-	r := p.runPlan(run.plan, sim.Options{Plant: run.nondeterminism, Event: c.compare})
+	r := p.runPlan(run.plan, sim.Options{Nondeterminism: run.nondeterminism, Event: c.compare})
 	c.end(r.Digest)
 	if c.difference == "" {
 		return p.Print(fmt.Sprintf("seed %d: %d identical events, digest %016x in both processes\n", run.plan.Seed, c.count, r.Digest))

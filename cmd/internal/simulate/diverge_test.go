@@ -32,7 +32,7 @@ func TestDiverge(t *testing.T) {
 	if code != 0 || !regexp.MustCompile(`^seed 3: \d{3,} identical events, digest [0-9a-f]{16} in both processes\n$`).MatchString(p.Out.String()) {
 		t.Errorf("exit %d: %s%s", code, p.Out.String(), p.Err.String())
 	}
-	for _, plant := range sim.Plants() {
+	for _, plant := range sim.NondeterminismSources() {
 		p, code := diverge("--seed 3 --minutes 0.02 --profile single --nondeterminism " + plant)
 		if code != 6 || !regexp.MustCompile(`(?s)^(\d+ events are identical; .*|the first event differs)\nthis process:  at .*\nchild process: at .*\n$`).MatchString(p.Out.String()) {
 			t.Errorf("%s: exit %d: %s%s", plant, code, p.Out.String(), p.Err.String())
@@ -42,7 +42,7 @@ func TestDiverge(t *testing.T) {
 		}
 	}
 	path := filepath.Join(t.TempDir(), "kept.plan")
-	if err := writePlan(path, sim.Draw(sim.Options{Seed: 4, Virtual: 1e9, Profile: "single"}), nil); err != nil {
+	if err := writePlan(path, sim.Generate(sim.Options{Seed: 4, Virtual: 1e9, Profile: "single"}), nil); err != nil {
 		t.Fatal(err)
 	}
 	if p, code := diverge(path); code != 0 || !strings.HasPrefix(p.Out.String(), "seed 4: ") {

@@ -94,7 +94,7 @@ func (m *mutationCampaign) validate(p *runner, f *runFlags) error {
 		return err
 	case !p.HasMutants:
 		return cli.Usagef("this binary has no mutants; build it with: go build -tags mutants ./cmd/barnabas")
-	case m.onlyInvariant != "" && sim.OracleIn(m.onlyInvariant) == "":
+	case m.onlyInvariant != "" && sim.CheckerPackage(m.onlyInvariant) == "":
 		return cli.Usagef("unknown invariant %q; docs/INVARIANTS.md lists them", m.onlyInvariant)
 	case m.onlyInvariant != "" && (m.onlyMutant == "" || m.testCheckers || m.tablePath != ""):
 		return cli.Usagef("--invariant needs --mutant, and cannot be combined with --checkers or --write")
@@ -175,7 +175,7 @@ func (m *mutationCampaign) planTrials(e mutant.Entry) []mutationTrial {
 func (p *runner) runTrial(m *mutationCampaign, e mutant.Entry, h *mutationTrial) {
 	for h.seeds < m.seeds {
 		o := m.optionsFor(e, h.firstSeed+h.seeds)
-		o.LedgerOff = h.ledgerOff
+		o.BlackBox = h.ledgerOff
 		h.seeds++
 		out := p.runSeedGuarded(o)
 		if h.crash = out.crash; h.crash != "" {
@@ -189,9 +189,9 @@ func (p *runner) runTrial(m *mutationCampaign, e mutant.Entry, h *mutationTrial)
 			if len(m.invariants) > 0 && !slices.Contains(m.invariants, v.Invariant) {
 				continue
 			}
-			if h.ledgerOff && sim.SeenByClients(v.Invariant) || !h.ledgerOff && sim.Outside(v.Invariant, e.Package) {
+			if h.ledgerOff && sim.SeenByClients(v.Invariant) || !h.ledgerOff && sim.IsCheckedOutside(v.Invariant, e.Package) {
 				h.foundBy = v.Invariant
-				if !h.ledgerOff || sim.OracleIn(h.foundBy) == "linearizability" {
+				if !h.ledgerOff || sim.CheckerPackage(h.foundBy) == "linearizability" {
 					return
 				}
 			}

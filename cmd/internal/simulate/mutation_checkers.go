@@ -37,7 +37,7 @@ func (p *runner) testCheckers(m *mutationCampaign) int {
 				weak.onlyInvariant = weak.invariants[0]
 			}
 			sound := weak
-			h.firstSeed, h.ledgerOff = m.firstSeed+uint64(i)*m.seeds, w.LedgerOff
+			h.firstSeed, h.ledgerOff = m.firstSeed+uint64(i)*m.seeds, w.BlackBox
 			v.weakened[i] = *h
 			p.runTrial(&sound, e, h)
 			if h.foundBy == "" || h.crash != "" {
@@ -121,7 +121,7 @@ func updateWeaknessTable(text string, measured []weaknessResult) (string, error)
 	rows := make(map[string]string)
 	for _, v := range measured {
 		rows[v.weakness.Name] = "| " + strings.Join([]string{
-			v.weakness.Name, v.weakness.Does(), v.weakness.Canary, formatSeedCounts(v.baseline), formatSeedCounts(v.weakened), v.formatDetected(), v.commit,
+			v.weakness.Name, v.weakness.Effect(), v.weakness.Canary, formatSeedCounts(v.baseline), formatSeedCounts(v.weakened), v.formatDetected(), v.commit,
 		}, " | ") + " |\n"
 	}
 	return markdownTable{"<!-- judges -->", "<!-- /judges -->", weaknessTableHeader}.update(text, order, rows)

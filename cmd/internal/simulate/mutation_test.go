@@ -33,9 +33,9 @@ func everySixthSeed(id mutant.ID, o sim.Options) string {
 	switch {
 	case id == mutant.None:
 		return ""
-	case o.LedgerOff && o.Seed%4 == 0:
+	case o.BlackBox && o.Seed%4 == 0:
 		return "lost-write"
-	case o.LedgerOff:
+	case o.BlackBox:
 		return ""
 	case o.Seed%6 == 0:
 		return "AckedOnDisk"

@@ -43,7 +43,7 @@ func (p *runner) saveRun(c *campaign, r *sim.Result, failurePage *page.Page) err
 	if c.save == "" || !failed && !c.savesSinglePlan() {
 		return nil
 	}
-	generated := sim.Draw(c.options(r.Seed))
+	generated := sim.Generate(c.options(r.Seed))
 	generated.Mutant = c.mutant.Name
 	if len(r.Violations) > 0 {
 		generated.Expect = r.Violations[0].Invariant

@@ -35,7 +35,7 @@ func TestASavedRunReplays(t *testing.T) {
 	}
 	logged, code := runRealSim("replay --log table " + path)
 	lines := strings.Split(logged.Out.String(), "\n")
-	if code != 0 || lines[0] != sim.LogHead || len(lines) < 100 || !strings.Contains(logged.Out.String(), "topic-0-0   lead") {
+	if code != 0 || lines[0] != sim.LogHeader || len(lines) < 100 || !strings.Contains(logged.Out.String(), "topic-0-0   lead") {
 		t.Errorf("exit %d, %d lines:\n%.2000s", code, len(lines), logged.Out.String())
 	}
 	// Logging must not change the digest.
@@ -91,7 +91,7 @@ func TestShrink(t *testing.T) {
 	path := filepath.Join(dir, "seed.plan")
 	var name string
 	for seed := uint64(1); ; seed++ {
-		if drawn := sim.Draw(sim.Options{Seed: seed, Virtual: 60e9, Profile: "single"}); drawn.Has(plan.Pause, 0) && len(drawn.Faults) > 20 {
+		if drawn := sim.Generate(sim.Options{Seed: seed, Virtual: 60e9, Profile: "single"}); drawn.Has(plan.Pause, 0) && len(drawn.Faults) > 20 {
 			if err := writePlan(path, drawn, nil); err != nil {
 				t.Fatal(err)
 			}

@@ -61,7 +61,7 @@ func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
 	flags.BoolVar(&f.withoutMutant, "without-mutant", false, "disable the plan's mutant")
 	p.registerVariant(flags, &f.variant, "replace the plan's protocol variant with the one of this `name`")
 	flags.BoolVar(&f.twice, "twice", false, "run twice and report different digests as a violation")
-	flags.StringVar(&f.nondeterminism, "nondeterminism", "", "inject this `kind` of nondeterminism ("+strings.Join(sim.Plants(), ", ")+")")
+	flags.StringVar(&f.nondeterminism, "nondeterminism", "", "inject this `kind` of nondeterminism ("+strings.Join(sim.NondeterminismSources(), ", ")+")")
 	addBlackBoxFlag(flags, &f.blackBox)
 	return func() int {
 		if f.variant == "help" {
@@ -70,7 +70,7 @@ func prepareReplay(p *runner, flags *pflag.FlagSet) func() int {
 		f.printsState = flags.Changed("at")
 		for _, err := range []error{
 			cli.OneOf("output", f.output, "table", "json"), f.log.validate(), f.validateAt(), p.validateVariant(f.variant),
-			cli.OneOf("nondeterminism", f.nondeterminism, append([]string{""}, sim.Plants()...)...),
+			cli.OneOf("nondeterminism", f.nondeterminism, append([]string{""}, sim.NondeterminismSources()...)...),
 		} {
 			if err != nil {
 				return p.FailUsage(p.path("replay"), err)
@@ -96,7 +96,7 @@ func (f *replayFlags) validateAt() error {
 }
 
 func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
-	o := sim.Options{Twice: f.twice, Plant: f.nondeterminism, LedgerOff: f.blackBox, UntilViolation: f.untilViolation, KeepHistory: f.history != ""}
+	o := sim.Options{Twice: f.twice, Nondeterminism: f.nondeterminism, BlackBox: f.blackBox, UntilViolation: f.untilViolation, KeepHistory: f.history != ""}
 	o.Extensions = p.extensions
 	flushLog := f.log.attach(&o, p.Stdout)
 	var out *seedOutcome

@@ -73,7 +73,7 @@ func (f *logFlags) attach(o *sim.Options, stdout io.Writer) (flush func() error)
 				_, _ = out.WriteString(cli.EscapeControls(line) + "\n") // Flush returns the error
 			}
 		}
-		o.Log(sim.LogHead)
+		o.Log(sim.LogHeader)
 	}
 	return out.Flush
 }

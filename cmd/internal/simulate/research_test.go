@@ -21,7 +21,7 @@ func newResearchTestProgram() *testProgram {
 		}
 		return r
 	}
-	p.RunSeed = func(o sim.Options) sim.Result { return p.runPlan(sim.Draw(o), o) }
+	p.RunSeed = func(o sim.Options) sim.Result { return p.runPlan(sim.Generate(o), o) }
 	return p
 }
 

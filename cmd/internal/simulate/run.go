@@ -74,7 +74,7 @@ func (t *totals) add(r *sim.Result) {
 		}
 	}
 	if t.pairs != nil {
-		for _, met := range r.Met {
+		for _, met := range r.Overlaps {
 			t.pairs[met]++
 		}
 	}

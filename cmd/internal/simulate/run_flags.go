@@ -121,7 +121,7 @@ func prepareRun(p *runner, flags *pflag.FlagSet) func() int {
 	flags.BoolVar(&f.checks, "checks", false, "print how often each check was active and excused (always included in JSON)")
 	flags.BoolVar(&f.twice, "twice", false, "run every seed twice and report different digests as a violation")
 	flags.StringVar(&f.nondeterminism, "nondeterminism", "",
-		"inject this `kind` of nondeterminism ("+strings.Join(sim.Plants(), ", ")+"), to test the determinism check")
+		"inject this `kind` of nondeterminism ("+strings.Join(sim.NondeterminismSources(), ", ")+"), to test the determinism check")
 	addBlackBoxFlag(flags, &f.blackBox)
 
 	return func() int {
@@ -171,7 +171,7 @@ func (f *runFlags) campaign(p *runner) (campaign, error) {
 	}
 	err := errors.Join(f.parseSeeds(&c), f.parseMinutes(&c), f.validateCounts(), p.validateProfile(f.profile), f.resolveScenario(p, &c),
 		p.validateVariant(f.variant), p.resolveMutant(f.mutant, &c), cli.OneOf("output", f.output, "table", "json"),
-		cli.OneOf("nondeterminism", f.nondeterminism, append([]string{""}, sim.Plants()...)...))
+		cli.OneOf("nondeterminism", f.nondeterminism, append([]string{""}, sim.NondeterminismSources()...)...))
 	if err == nil {
 		err = f.parseOverrides(&c)
 	}
@@ -270,7 +270,7 @@ func (p *runner) resolveMutant(name string, c *campaign) error {
 func (c *campaign) options(seed uint64) sim.Options {
 	return sim.Options{
 		Seed: seed, Virtual: c.virtual, Brokers: c.brokers, Clients: c.clients, Profile: c.profile, Scenario: c.scenario,
-		Twice: c.twice, Plant: c.nondeterminism, LedgerOff: c.ledgerOff, KeepHistory: c.history != "", Weakness: c.weakness,
+		Twice: c.twice, Nondeterminism: c.nondeterminism, BlackBox: c.ledgerOff, KeepHistory: c.history != "", Weakness: c.weakness,
 		Set: c.overrides, Variant: c.variant, Extensions: c.extensions,
 	}
 }

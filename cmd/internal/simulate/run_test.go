@@ -286,8 +286,8 @@ func TestBlackBox(t *testing.T) {
 	for flag, want := range map[string]bool{"": false, "--black-box": true} {
 		p := newTestProgram()
 		p.RunSeed = func(o sim.Options) sim.Result {
-			if o.LedgerOff != want {
-				t.Errorf("%q: LedgerOff: got %t, want %t", flag, o.LedgerOff, want)
+			if o.BlackBox != want {
+				t.Errorf("%q: BlackBox: got %t, want %t", flag, o.BlackBox, want)
 			}
 			return fakeRun(o)
 		}

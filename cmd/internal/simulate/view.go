@@ -56,10 +56,10 @@ func prepareView(p *runner, flags *pflag.FlagSet) func() int {
 			if err != nil {
 				return p.FailUsage(path, err)
 			}
-			v.Plan, v.Title = sim.Draw(c.options(f.seed)), fmt.Sprint("Seed ", f.seed)
+			v.Plan, v.Title = sim.Generate(c.options(f.seed)), fmt.Sprint("Seed ", f.seed)
 			v.Plan.Mutant = c.mutant.Name
 		}
-		v.Options = sim.Options{LedgerOff: f.blackBox, Extensions: p.extensions}
+		v.Options = sim.Options{BlackBox: f.blackBox, Extensions: p.extensions}
 		return p.serveViewer(&v, *port)
 	}
 }

@@ -36,7 +36,7 @@ func (p *launcher) startFaultServer(f startFlags, log *logger) (*fault.Set, *fau
 	if f.faultsAddress == "" {
 		return nil, nil, nil
 	}
-	set := &fault.Set{World: &fault.Machines{}}
+	set := &fault.Set{Target: &fault.Machines{}}
 	control, err := faults.Listen(f.faultsAddress, f.faultsToken, set)
 	if err != nil {
 		return nil, nil, fmt.Errorf("--faults: %w", err)
@@ -79,5 +79,5 @@ func FaultMachine(faults *fault.Set, settings *config.Settings) *fault.Machine {
 	if faults == nil {
 		return nil
 	}
-	return faults.World.(*fault.Machines).Of(int32(settings.Int("node.id")))
+	return faults.Target.(*fault.Machines).Of(int32(settings.Int("node.id")))
 }

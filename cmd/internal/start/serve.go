@@ -66,12 +66,12 @@ func Serve(s BrokerSpec, stop <-chan struct{}) error {
 	}
 	for {
 		err := s.serveOnce(stop)
-		if !s.Machine.EndedOnCommand(err) {
+		if !s.Machine.EndedByFault(err) {
 			return err
 		}
 		event.ProcessBrokerKilled.Logf(s.Log,
 			"%v; barnabas fault add 'broker=%d restart' restarts this broker", err, s.Settings.Int("node.id"))
-		if !s.Machine.AwaitBack(stop) {
+		if !s.Machine.AwaitRestart(stop) {
 			return nil
 		}
 		s.OnReady = func(BrokerInfo) error {

@@ -156,7 +156,7 @@ func (r *result) check(path string) error {
 	if r.hasExpired {
 		return nil
 	}
-	report, err := linearizability.Examine(h, linearizability.Windows{})
+	report, err := linearizability.CheckAll(h, linearizability.Windows{})
 	if err == nil {
 		r.addFindings(h, report)
 	}

@@ -91,10 +91,10 @@ func (c *cluster) connect(node *harness.Broker, brokerAddress, controllerAddress
 		listeners, advertised = append(listeners, listener+"://"+address), append(advertised, listener+"://"+delayed)
 		return delayed
 	}
-	if c.plan.Keeps(int(node.ID)) {
+	if c.plan.IsBroker(int(node.ID)) {
 		c.brokers, c.addresses = append(c.brokers, node.ID), append(c.addresses, listen("broker", "PLAINTEXT", brokerAddress))
 	}
-	if c.plan.Votes(int(node.ID)) {
+	if c.plan.IsVoter(int(node.ID)) {
 		c.voters = append(c.voters, fmt.Sprintf("%d@%s", node.ID, listen("controller", "CONTROLLER", controllerAddress)))
 	}
 	node.Set(fmt.Sprint("node.id=", node.ID), "process.roles="+strings.Join(roles, ","), "controller.listener.names=CONTROLLER",

@@ -31,7 +31,7 @@ func main() {
 		}
 		return
 	}
-	p := sim.Draw(o)
+	p := sim.Generate(o)
 	if o.Scenario == "" {
 		p.Scenarios = nil
 	}

@@ -37,7 +37,7 @@ func (r *Recorder) readAll(ctx context.Context) (complete []finalRead) {
 			complete = append(complete, read)
 		}
 	}
-	r.update(func(h *linearizability.History, _ int64) { h.Transactions.IsRead = true })
+	r.update(func(h *linearizability.History, _ int64) { h.Transactions.IsComplete = true })
 	return complete
 }
 

@@ -185,9 +185,9 @@ func (r *reader) record(records []*kgo.Record) {
 		reads := &h.Transactions.Reads
 		switch {
 		case r.isFinal && r.isUncommitted:
-			reads = &h.Transactions.Written
+			reads = &h.Transactions.FinalUncommitted
 		case r.isFinal:
-			reads = &h.Transactions.Left
+			reads = &h.Transactions.FinalCommitted
 		}
 		for _, record := range records {
 			if id := idOf(record); !isRegister(record) {

@@ -63,7 +63,7 @@ func startRecorder(t *testing.T, workloads ...string) (*Recorder, *brokertest.Br
 }
 
 func findings(t *testing.T, h *linearizability.History) string {
-	report, err := linearizability.Examine(h, linearizability.Windows{})
+	report, err := linearizability.CheckAll(h, linearizability.Windows{})
 	must(t, err)
 	var text strings.Builder
 	for i := range report.Findings {

@@ -38,7 +38,7 @@ func (c *History) Check() (h *linearizability.History, report *linearizability.R
 			requests = append(requests, *r)
 		}
 		slices.SortStableFunc(requests, func(a, b linearizability.TopicRequest) int { return cmp.Compare(a.Return, b.Return) })
-		switch linearizability.JudgeTopic(requests, linearizability.StepBudget) {
+		switch linearizability.LinearizeTopic(requests, linearizability.StepBudget) {
 		case linearizability.Linearizable:
 		case linearizability.Illegal:
 			c.env.Report(linearizability.NotLinearizable.String(), "concurrent admin requests on one topic are not linearizable; no order explains the last of these responses:"+
@@ -50,7 +50,7 @@ func (c *History) Check() (h *linearizability.History, report *linearizability.R
 	transactions := 0
 	if c.Transactions != nil && c.env.enforces(linearizability.TornTransaction.String(), !c.env.HasUnconfinedCorruption()) {
 		transactions = len(c.Transactions.Transactions)
-		for _, f := range linearizability.JudgeTransactions(c.Transactions) {
+		for _, f := range linearizability.CheckTransactions(c.Transactions) {
 			c.env.Report(f.Anomaly.String(), c.env.Subjects.About(subjectOfFinding(f.Anomaly, f.Where, f.Offset), f.Detail))
 		}
 	}
@@ -65,7 +65,7 @@ func (c *History) Check() (h *linearizability.History, report *linearizability.R
 
 // Examine checks one history that the simulator has recorded, and reports its anomalies.
 func (c *History) Examine(h *linearizability.History) *linearizability.Report {
-	report, err := linearizability.Examine(h, linearizability.Windows{})
+	report, err := linearizability.CheckAll(h, linearizability.Windows{})
 	if err != nil {
 		panic(err) // the simulator recorded an invalid history
 	}

@@ -97,7 +97,7 @@ func (c *Liveness) PendingBrokers() string {
 			return c.env.Subjects.Sprintf("broker %d is not up", violation.Node(b.ID))
 		}
 		// a controller-only zombie may continue with its own directory
-		if c.env.ZombieOf(b.ID) != nil && c.env.Plan.Keeps(int(b.ID)) {
+		if c.env.ZombieOf(b.ID) != nil && c.env.Plan.IsBroker(int(b.ID)) {
 			return c.env.Subjects.Sprintf("a zombie process of broker %d has not exited", violation.Node(b.ID))
 		}
 	}

@@ -128,7 +128,7 @@ func (s *State) IsLedAt(p *metadata.Partition, address string) bool {
 // ID, or is one of the plan's voters before a set is committed.
 func (s *State) IsVoter(id int32) bool {
 	if len(s.VoterSet) == 0 {
-		return s.Plan.Votes(int(id))
+		return s.Plan.IsVoter(int(id))
 	}
 	return slices.ContainsFunc(s.VoterSet, func(v raft.Voter) bool { return v.ID == id })
 }

@@ -120,7 +120,7 @@ func (s *State) BrokerIDs() (all []int32) {
 
 // DataBrokerIDs returns the IDs of the brokers that are not only controllers.
 func (s *State) DataBrokerIDs() []int32 {
-	return slices.DeleteFunc(s.BrokerIDs(), func(id int32) bool { return !s.Plan.Keeps(int(id)) })
+	return slices.DeleteFunc(s.BrokerIDs(), func(id int32) bool { return !s.Plan.IsBroker(int(id)) })
 }
 
 // BrokerAt returns the broker with the given client address.

@@ -31,7 +31,7 @@ type Administrator struct {
 	client               *Client
 	plan                 AdministratorPlan
 	task                 *task.Task
-	job                  plan.Ask
+	job                  plan.Action
 	randomCount          uint64           // random choices made in this job
 	conns                map[string]*Conn // for requests that block on other group members
 	attempts             int              // attempts of the last request
@@ -56,8 +56,8 @@ func (c *Client) StartAdministrator(p AdministratorPlan) *Administrator {
 				break
 			}
 			a.job, a.randomCount = job, 0
-			jobs[job.What](a)
-			c.Hooks().Probe("administrator-" + job.What)
+			jobs[job.Kind](a)
+			c.Hooks().Probe("administrator-" + job.Kind)
 		}
 		a.done = true
 	})
@@ -69,7 +69,7 @@ func (a *Administrator) Done() bool { return a.done }
 
 // Pending describes the current job and the condition that it waits for.
 func (a *Administrator) Pending() string {
-	return fmt.Sprintf("administrator is at job %d (%s), waiting for: %s", a.job.ID, a.job.What, a.waitingFor)
+	return fmt.Sprintf("administrator is at job %d (%s), waiting for: %s", a.job.ID, a.job.Kind, a.waitingFor)
 }
 
 func (a *Administrator) now() task.Instant { return a.client.Now() }
@@ -77,7 +77,7 @@ func (a *Administrator) now() task.Instant { return a.client.Now() }
 // random returns a random number in [0, n), keyed by the current job.
 func (a *Administrator) random(n int) int {
 	a.randomCount++
-	return int(a.client.Random(uint64(n), streamAdministrator, a.plan.ID, a.job.ID, kernel.HashBytes([]byte(a.job.What)), a.randomCount))
+	return int(a.client.Random(uint64(n), streamAdministrator, a.plan.ID, a.job.ID, kernel.HashBytes([]byte(a.job.Kind)), a.randomCount))
 }
 
 func (a *Administrator) oneIn(n int) bool { return a.random(n) == 0 }
@@ -90,7 +90,7 @@ func (a *Administrator) sleepUpTo(limit time.Duration) {
 // reportViolation reports a violation of an invariant in the current job.
 func (a *Administrator) reportViolation(invariant, format string, args ...any) {
 	hooks := a.client.Hooks()
-	hooks.reportf(invariant, "%s, job %d (%s): %s", a.name(), a.job.ID, a.job.What, hooks.Subjects.Sprintf(format, args...))
+	hooks.reportf(invariant, "%s, job %d (%s): %s", a.name(), a.job.ID, a.job.Kind, hooks.Subjects.Sprintf(format, args...))
 }
 
 // jobPrefix is the prefix of every topic, group and transactional ID that an administrator creates.

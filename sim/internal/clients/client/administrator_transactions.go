@@ -23,7 +23,7 @@ func (a *Administrator) runTxnJob() {
 	}
 	if a.oneIn(2) {
 		dies := a.newTxnProducer(s, len(producers), time.Duration(1000+a.random(3000))*time.Millisecond)
-		dies.plan.Newer = false
+		dies.plan.UsesV2 = false
 		if p := dies.startInstance(a.task); p.beginAndWrite(a.task) {
 			p.writeBatches(a.task, 2)
 		}
@@ -55,14 +55,14 @@ func (a *Administrator) runTxnJob() {
 	}
 	a.waitingFor = "all transactions of " + a.name() + " to end"
 	for _, part := range s.AllPartitions() {
-		a.client.newTxnReader(s, part, 0, false).readAll(a.task, &s.History.Left)
-		a.client.newTxnReader(s, part, 0, true).readAll(a.task, &s.History.Written)
+		a.client.newTxnReader(s, part, 0, false).readAll(a.task, &s.History.FinalCommitted)
+		a.client.newTxnReader(s, part, 0, true).readAll(a.task, &s.History.FinalUncommitted)
 	}
-	s.History.IsRead = true
+	s.History.IsComplete = true
 	for range 3 {
 		a.readFromRandomOffset(s)
 	}
-	for _, f := range linearizability.JudgeTransactions(&s.History) {
+	for _, f := range linearizability.CheckTransactions(&s.History) {
 		a.reportViolation(f.Anomaly.String(), "%s", f.Detail)
 	}
 	a.waitingFor = ""
@@ -72,7 +72,7 @@ func (a *Administrator) runTxnJob() {
 func (a *Administrator) newTxnProducer(s *TxnState, number int, timeout time.Duration) *TxnProducer {
 	id := a.job.ID<<8 | uint64(number)
 	t := &TxnProducer{client: a.client, state: s, id: a.name() + string(rune('a'+number)), step: a.job}
-	t.plan = TxnProducerPlan{Transactor: plan.Transactor{ID: id, Newer: a.oneIn(2), Timeout: timeout}}
+	t.plan = TxnProducerPlan{Transactor: plan.Transactor{ID: id, UsesV2: a.oneIn(2), Timeout: timeout}}
 	return t
 }
 

@@ -51,7 +51,7 @@ func (c *Client) startConsumer(plan ConsumerPlan) *Consumer {
 	consumer := &Consumer{
 		client: c, plan: plan, leaderEpoch: -1, conns: make(map[string]*Conn), reader: c.Hooks().Witness.AddReader(plan.Partition),
 	}
-	if plan.Wanders > 0 || plan.FinalFetches > 0 {
+	if plan.SeekOneIn > 0 || plan.FinalFetches > 0 {
 		consumer.randomReader = c.Hooks().Witness.AddReader(plan.Partition)
 	}
 	c.Go("consume", consumer.run)
@@ -126,7 +126,7 @@ func (c *Consumer) expireLeader(address string, leads bool) {
 func (c *Consumer) poll(t *task.Task) {
 	address, topicID := c.client.Leader(t, c.plan.Partition)
 	version := c.client.options.FetchVersion
-	if c.plan.Ends > 0 && version >= minFetchVersionWithEpoch {
+	if c.plan.QueryEndOneIn > 0 && version >= minFetchVersionWithEpoch {
 		c.leaderEpoch = c.client.LeaderEpoch(c.plan.Partition)
 	}
 	c.client.Hooks().Witness.Poll(c.reader)

@@ -10,11 +10,11 @@ const minFetchVersionWithEpoch = 9
 // against the records served in that epoch or earlier. To know in which epoch a record was served,
 // such a consumer sends its leader epoch in every fetch.
 func (c *Consumer) maybeListEndOffset(t *task.Task, address string) {
-	if c.plan.Ends == 0 || c.stopped || c.client.Now() >= c.plan.StopAt {
+	if c.plan.QueryEndOneIn == 0 || c.stopped || c.client.Now() >= c.plan.StopAt {
 		return
 	}
 	c.endOffsetRolls++
-	if c.client.Random(c.plan.Ends, streamEndOffset, uint64(c.reader), c.endOffsetRolls) != 0 {
+	if c.client.Random(c.plan.QueryEndOneIn, streamEndOffset, uint64(c.reader), c.endOffsetRolls) != 0 {
 		return
 	}
 	if brokers := c.client.Brokers(); c.client.Random(2, streamEndOffset, uint64(c.reader), c.endOffsetRolls, 1) == 0 {

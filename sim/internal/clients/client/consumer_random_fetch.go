@@ -11,11 +11,11 @@ import (
 // read. Fetches that start in the middle of old segments use the offset index, which sequential
 // reads never do.
 func (c *Consumer) maybeFetchRandomOffset(t *task.Task, address string, topicID protocol.UUID) {
-	if c.plan.Wanders == 0 || c.client.Now() >= c.plan.StopAt {
+	if c.plan.SeekOneIn == 0 || c.client.Now() >= c.plan.StopAt {
 		return
 	}
 	c.randomFetchRolls++
-	if c.client.Random(c.plan.Wanders, streamRandomFetch, uint64(c.reader), c.randomFetchRolls) == 0 {
+	if c.client.Random(c.plan.SeekOneIn, streamRandomFetch, uint64(c.reader), c.randomFetchRolls) == 0 {
 		c.fetchRandomOffset(t, address, topicID, c.randomFetchRolls<<1)
 	}
 }

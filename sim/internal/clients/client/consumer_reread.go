@@ -14,11 +14,11 @@ const minRereadInterval = 100 * time.Millisecond
 // through different paths.
 func (c *Consumer) maybeReread() {
 	now := c.client.Now()
-	if c.plan.Rereads == 0 || c.position <= c.firstOffset || now >= c.plan.StopAt || now < c.nextRereadAt {
+	if c.plan.RewindOneIn == 0 || c.position <= c.firstOffset || now >= c.plan.StopAt || now < c.nextRereadAt {
 		return
 	}
 	c.rereadRolls++
-	if c.client.Random(c.plan.Rereads, streamReread, uint64(c.reader), c.rereadRolls) == 0 {
+	if c.client.Random(c.plan.RewindOneIn, streamReread, uint64(c.reader), c.rereadRolls) == 0 {
 		c.client.Hooks().Probe("consumer-read-again")
 		c.nextRereadAt = now.Add(minRereadInterval)
 		c.position = c.client.RandomOffset(c.plan.Partition, c.firstOffset, c.position, streamReread, uint64(c.reader), c.rereadRolls, 1)

@@ -22,7 +22,7 @@ type DeletionPlan struct {
 func (c *Client) startDeletion(plan DeletionPlan) {
 	c.Hooks().Witness.MarkExpiring(plan.Partition)
 	c.Go("delete records", func(t *task.Task) {
-		for _, turn := range plan.Turns {
+		for _, turn := range plan.Requests {
 			t.Sleep(task.Instant(0).Add(turn.At))
 			if c.Now() >= plan.StopAt {
 				return

@@ -70,8 +70,8 @@ type Member struct {
 	needsAssignmentAck bool
 	heartbeatStreak    int // consecutive successful heartbeats
 
-	actions             []plan.Deed // remaining planned actions
-	subscriptionVersion uint32      // incremented to force a rebalance
+	actions             []plan.MemberFault // remaining planned actions
+	subscriptionVersion uint32             // incremented to force a rebalance
 	commits             uint64
 	// nextCommitAt is the earliest time of the next commit. The pause lets offsets with a retention
 	// time grow old.
@@ -102,7 +102,7 @@ func (c *Client) newMember(plan MemberPlan) *Member {
 	m := &Member{
 		client: c, plan: plan, group: c.Hooks().Ledger.Group(plan.Group), witnessID: c.Hooks().Witness.AddClient(),
 		versions: groupVersionsFor(plan.Protocol), coordinatorConns: make(map[string]*Conn),
-		fetchConns: make(map[string]*Conn), generation: NoGeneration, actions: slices.Clone(plan.Deeds), churn: c.churnOf(plan.Topic),
+		fetchConns: make(map[string]*Conn), generation: NoGeneration, actions: slices.Clone(plan.Faults), churn: c.churnOf(plan.Topic),
 	}
 	if m.churn != nil {
 		m.plan.Partitions = 1
@@ -231,7 +231,7 @@ func (m *Member) commitAndRevoke(t *task.Task) {
 // whether the member restarted.
 func (m *Member) runDueAction(t *task.Task, syncing bool) bool {
 	now := m.client.Now()
-	at := slices.IndexFunc(m.actions, func(d plan.Deed) bool { return task.Instant(0).Add(d.At) <= now })
+	at := slices.IndexFunc(m.actions, func(d plan.MemberFault) bool { return task.Instant(0).Add(d.At) <= now })
 	if at < 0 || now >= m.plan.StopAt {
 		return false
 	}

@@ -348,7 +348,7 @@ func (p *Producer) complete(b *producerBatch) {
 // deliver retries the batch until it is acknowledged or the producer is allowed to give it up.
 func (p *Producer) deliver(t *task.Task, b *producerBatch) {
 	c := p.client
-	if timeout := b.plan.Again; timeout > 0 {
+	if timeout := b.plan.ResendAfter; timeout > 0 {
 		if !b.responded.Wait(t, c.Now().Add(timeout)) && !b.done {
 			p.resend(t, b, true)
 		}

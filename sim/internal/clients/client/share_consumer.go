@@ -18,9 +18,9 @@ const streamShareConsumer env.Stream = env.StreamSimulator + 295
 type ShareConsumer struct {
 	client      *Client
 	model       *ShareGroupModel
-	plan        plan.Worker
+	plan        plan.ShareConsumer
 	stopAt      task.Instant
-	step        plan.Ask // the current step
+	step        plan.Action // the current step
 	randomCount uint64
 
 	membership       shareMembership
@@ -35,7 +35,7 @@ type ShareConsumer struct {
 }
 
 // StartShareConsumer starts a member of the share group q.
-func (c *Client) StartShareConsumer(q *ShareGroupModel, p plan.Worker, stopAt task.Instant) *ShareConsumer {
+func (c *Client) StartShareConsumer(q *ShareGroupModel, p plan.ShareConsumer, stopAt task.Instant) *ShareConsumer {
 	w := &ShareConsumer{client: c, model: q, plan: p, stopAt: stopAt}
 	q.activeWriters, q.activeConsumers = q.activeWriters+1, q.activeConsumers+1
 	w.membership.restart(w)
@@ -71,7 +71,7 @@ func (w *ShareConsumer) run(t *task.Task) {
 		w.sleep(t, 50*time.Millisecond)
 	}
 	w.membership.inactive = false
-	for _, step := range w.plan.Shifts {
+	for _, step := range w.plan.Actions {
 		t.Sleep(task.Instant(0).Add(step.At))
 		if w.now() >= w.stopAt {
 			break
@@ -140,7 +140,7 @@ const (
 func (w *ShareConsumer) runStep(t *task.Task) {
 	wait := func() time.Duration { return time.Duration(w.random(uint64(time.Second))) }
 	accept := func(*delivery) int8 { return ackAccept }
-	switch w.step.What {
+	switch w.step.Kind {
 	case "write":
 		w.produce(t)
 	case "transact":

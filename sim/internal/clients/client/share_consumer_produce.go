@@ -42,7 +42,7 @@ func (w *ShareConsumer) produce(t *task.Task) {
 // it open until it times out or the next one begins.
 func (w *ShareConsumer) produceInTransaction(t *task.Task) {
 	if w.txnProducer == nil {
-		p := plan.Transactor{ID: w.plan.ID, Newer: w.random(2) == 0, Timeout: time.Second + time.Duration(w.random(uint64(4*time.Second)))}
+		p := plan.Transactor{ID: w.plan.ID, UsesV2: w.random(2) == 0, Timeout: time.Second + time.Duration(w.random(uint64(4*time.Second)))}
 		w.txnProducer = &TxnProducer{client: w.client, state: w.model.writes, plan: TxnProducerPlan{Transactor: p}, id: w.name()}
 	}
 	w.txnProducer.step, w.txnProducer.randomCount = w.step, 0

@@ -12,16 +12,16 @@ import (
 )
 
 // topicSpec returns the partition count and configs of the current incarnation.
-func (c *Churn) topicSpec() plan.Life {
-	if at := (c.incarnation - 1) % (len(c.plan.Lives) + 1); at > 0 {
-		return c.plan.Lives[at-1]
+func (c *Churn) topicSpec() plan.Incarnation {
+	if at := (c.incarnation - 1) % (len(c.plan.Incarnations) + 1); at > 0 {
+		return c.plan.Incarnations[at-1]
 	}
-	return plan.Life{Partitions: 1, Settings: c.plan.Settings}
+	return plan.Incarnation{Partitions: 1, Settings: c.plan.Settings}
 }
 
 // partitions returns the partitions of the current incarnation. The churn's own clients use one of
 // them; other clients may read all.
-func (c *Churn) partitions(spec plan.Life) (all []ledger.Partition) {
+func (c *Churn) partitions(spec plan.Incarnation) (all []ledger.Partition) {
 	for i := range spec.Partitions {
 		all = append(all, ledger.Partition{Topic: c.plan.Topic, Incarnation: c.incarnation, Index: i})
 	}
@@ -30,8 +30,8 @@ func (c *Churn) partitions(spec plan.Life) (all []ledger.Partition) {
 
 // checkConfigs checks that a newly created topic has the requested configs and has inherited none
 // from earlier incarnations.
-func (c *Churn) checkConfigs(t *task.Task, spec plan.Life) {
-	if len(c.plan.Lives) == 0 {
+func (c *Churn) checkConfigs(t *task.Task, spec plan.Incarnation) {
+	if len(c.plan.Incarnations) == 0 {
 		return
 	}
 	hooks := c.client.Hooks()

@@ -28,9 +28,9 @@ type TxnProducer struct {
 	state           *TxnState
 	plan            TxnProducerPlan
 	id              string
-	step            plan.Ask // the current step
-	randomCount     uint64   // random choices made in this step
-	initCount       int      // number of InitProducerId calls by all instances
+	step            plan.Action // the current step
+	randomCount     uint64      // random choices made in this step
+	initCount       int         // number of InitProducerId calls by all instances
 	input           *txnReader
 	idle            bool         // the last transform found no input
 	lastError       string       // the last error, for Pending
@@ -59,7 +59,7 @@ func (a *TxnProducer) Done() bool { return a.done }
 
 // Pending describes the current step and the last error.
 func (a *TxnProducer) Pending() string {
-	text := fmt.Sprintf("%s is at step %d (%s)", a.id, a.step.ID, a.step.What)
+	text := fmt.Sprintf("%s is at step %d (%s)", a.id, a.step.ID, a.step.Kind)
 	if a.lastError != "" {
 		text += ", last error: " + a.lastError
 	}
@@ -79,7 +79,7 @@ func (a *TxnProducer) now() task.Instant { return a.client.Now() }
 func (a *TxnProducer) run(t *task.Task) {
 	a.client.awaitTxnTopics(t, a.state)
 	p := a.startInstance(t)
-	for _, step := range a.plan.Deals {
+	for _, step := range a.plan.Transactions {
 		t.Sleep(task.Instant(0).Add(step.At))
 		if a.now() >= a.plan.StopAt {
 			break
@@ -93,7 +93,7 @@ func (a *TxnProducer) run(t *task.Task) {
 		return
 	}
 	for !a.done { // transform the remaining input
-		a.step, a.randomCount = plan.Ask{ID: a.step.ID + 1, What: "commit"}, 0
+		a.step, a.randomCount = plan.Action{ID: a.step.ID + 1, Kind: "commit"}, 0
 		writersDone := a.state.activeWriters == 0
 		p = a.runTransaction(t, p)
 		a.done = writersDone && a.idle && a.input.atEnd()
@@ -110,10 +110,10 @@ func (a *TxnProducer) runTransaction(t *task.Task, p *txnInstance) *txnInstance 
 	if !p.beginAndWrite(t) {
 		return a.abortIfOpen(t, p)
 	}
-	switch a.step.What {
+	switch a.step.Kind {
 	case "commit", "abort":
 		a.linger(t)
-		p.endTransaction(t, a.step.What == "commit")
+		p.endTransaction(t, a.step.Kind == "commit")
 	case "forget": // a new instance aborts the open transaction
 		hooks.Probe("transaction-forgotten")
 		return a.startInstance(t)
@@ -137,10 +137,10 @@ func (a *TxnProducer) runTransaction(t *task.Task, p *txnInstance) *txnInstance 
 
 // linger keeps the transaction open. A producer that is behind its plan at the end does not wait.
 func (a *TxnProducer) linger(t *task.Task) {
-	if len(a.plan.Deals) == 0 { // it only transforms its input
+	if len(a.plan.Transactions) == 0 { // it only transforms its input
 		return
 	}
-	lastDeal := task.Instant(0).Add(a.plan.Deals[len(a.plan.Deals)-1].At)
+	lastDeal := task.Instant(0).Add(a.plan.Transactions[len(a.plan.Transactions)-1].At)
 	if until := min(a.now().Add(a.plan.Linger), lastDeal); until > a.now() {
 		t.Sleep(until)
 	}

@@ -167,10 +167,10 @@ func (c *Client) ReadFinalState(s *TxnState, done func()) {
 	c.Go("read what transactions have left", func(t *task.Task) {
 		c.awaitTxnTopics(t, s)
 		for _, part := range s.AllPartitions() {
-			c.newTxnReader(s, part, 0, false).readAll(t, &s.History.Left)
-			c.newTxnReader(s, part, 0, true).readAll(t, &s.History.Written)
+			c.newTxnReader(s, part, 0, false).readAll(t, &s.History.FinalCommitted)
+			c.newTxnReader(s, part, 0, true).readAll(t, &s.History.FinalUncommitted)
 		}
-		s.History.IsRead = true
+		s.History.IsComplete = true
 		done()
 	})
 }

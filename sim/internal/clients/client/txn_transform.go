@@ -72,7 +72,7 @@ func (p *txnInstance) fetchInputOffset(t *task.Task, from ledger.Partition) bool
 // commitInputOffset adds the chain's input offset to the open transaction.
 func (p *txnInstance) commitInputOffset(t *task.Task, from ledger.Partition, offset int64) bool {
 	version := int16(5)
-	if !p.plan.Newer {
+	if !p.plan.UsesV2 {
 		version = int16(p.random(5))
 		request := &protocol.AddOffsetsToTxnRequest{TransactionalId: p.id, ProducerId: p.producerID, ProducerEpoch: p.epoch, GroupId: p.id}
 		code, indeterminate := p.sendToCoordinator(t, TransactionCoordinator, p.id, request, int16(p.random(5)), func(m protocol.Message) protocol.Error {

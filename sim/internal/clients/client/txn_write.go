@@ -47,7 +47,7 @@ func (p *txnInstance) writeBatches(t *task.Task, batches uint64) bool {
 // produce writes one batch and reports whether it was acknowledged. If it was not, the transaction
 // must not be committed.
 func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []linearizability.TransactionalWrite) bool {
-	if p.sentInTxn = true; !p.plan.Newer && !p.addPartition(t, part) {
+	if p.sentInTxn = true; !p.plan.UsesV2 && !p.addPartition(t, part) {
 		return false
 	}
 	c, all := p.client, &p.state.History.Transactions[p.txnID].Writes
@@ -62,7 +62,7 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 	request := protocoltest.Produce(part.Topic, part.Index, b.Finish(0), time.Second)
 	request.TransactionalId = protocol.String(p.id)
 	version := 3 + int16(p.random(9))
-	if p.plan.Newer {
+	if p.plan.UsesV2 {
 		version = 12 + int16(p.random(2))
 	}
 	for indeterminate := false; ; c.BackOff(t) {
@@ -143,13 +143,13 @@ func (p *txnInstance) addPartition(t *task.Task, part ledger.Partition) bool {
 func (p *txnInstance) endTransaction(t *task.Task, commits bool) {
 	present := &p.state.History.Transactions[p.txnID]
 	present.Commits, present.Ends = commits, int64(p.now())
-	if !p.sentInTxn || !p.plan.Newer && len(p.addedPartitions) == 0 { // the coordinator knows of no transaction
+	if !p.sentInTxn || !p.plan.UsesV2 && len(p.addedPartitions) == 0 { // the coordinator knows of no transaction
 		p.inTxn, p.indeterminate, present.Outcome = false, p.indeterminate || p.sentInTxn, linearizability.Failed
 		return
 	}
 	request := &protocol.EndTxnRequest{TransactionalId: p.id, ProducerId: p.producerID, ProducerEpoch: p.epoch, Committed: commits}
 	version := int16(p.random(5))
-	if p.plan.Newer {
+	if p.plan.UsesV2 {
 		version = 5
 	}
 	producer, epoch := p.producerID, p.epoch
@@ -184,7 +184,7 @@ func (p *txnInstance) endTransaction(t *task.Task, commits bool) {
 	if p.inTxn = false; !commits || code != protocol.ErrNone {
 		p.inputOffset = -1
 	}
-	if !p.plan.Newer {
+	if !p.plan.UsesV2 {
 		p.indeterminate = p.indeterminate || indeterminate
 		return
 	}

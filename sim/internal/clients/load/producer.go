@@ -107,7 +107,7 @@ func (p *producer) prepare(t *task.Task) {
 func (p *producer) createTopic(t *task.Task) {
 	c := p.run.cluster
 	for _, b := range c.Brokers { // a broker that is still fenced would not lead its partitions
-		p.poll(t, func() bool { return b.Up && !(c.IsCluster() && c.Plan.Keeps(int(b.ID)) && c.IsFenced(b.ID)) })
+		p.poll(t, func() bool { return b.Up && !(c.IsCluster() && c.Plan.IsBroker(int(b.ID)) && c.IsFenced(b.ID)) })
 	}
 	p.askAny(t, protocoltest.CreateAssignedTopic(p.run.topic, p.run.replicas), 7, func(m protocol.Message) bool {
 		code := m.(*protocol.CreateTopicsResponse).Topics[0].ErrorCode

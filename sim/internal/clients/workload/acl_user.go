@@ -15,7 +15,7 @@ import (
 
 // ACLUserPlan configures a user who is subject to ACLs, and the administrator who changes them.
 type ACLUserPlan struct {
-	plan.Guest
+	plan.ACLUser
 	StopAt task.Instant
 }
 
@@ -32,7 +32,7 @@ type aclUser struct {
 	partition    ledger.Partition
 	userNumber   int // incremented for each new user
 	acls         []security.ACL
-	step         plan.Ask
+	step         plan.Action
 	randomCount  uint64
 	userConns    map[string]*client.Conn // by address
 	adminConns   map[string]*client.Conn // unshared, because ACL changes block until all brokers have them
@@ -48,20 +48,20 @@ func StartACLUser(c *client.Client, p ACLUserPlan) {
 			"allow": (*aclUser).allow, "deny": (*aclUser).deny, "remove": (*aclUser).deleteACLs, "write": (*aclUser).write, "read": (*aclUser).read,
 			"wait": (*aclUser).revokeDuringFetch, "resume": (*aclUser).resumeForeignSession, "look": (*aclUser).describe, "pair": (*aclUser).deleteOneOfTwoACLs,
 		}
-		for _, d := range p.Deeds {
+		for _, d := range p.Actions {
 			t.Sleep(task.Instant(0).Add(d.At))
 			if c.Now() >= p.StopAt {
 				return
 			}
 			g.step, g.randomCount = d, 0
-			actions[d.What](g)
+			actions[d.Kind](g)
 		}
 	})
 }
 
 func (g *aclUser) random(n uint64) uint64 {
 	g.randomCount++
-	return g.client.Random(n, StreamACLUser, g.plan.ID, g.step.ID, kernel.HashBytes([]byte(g.step.What)), g.randomCount)
+	return g.client.Random(n, StreamACLUser, g.plan.ID, g.step.ID, kernel.HashBytes([]byte(g.step.Kind)), g.randomCount)
 }
 
 func (g *aclUser) principal() security.Principal {
@@ -69,7 +69,7 @@ func (g *aclUser) principal() security.Principal {
 }
 
 func (g *aclUser) reportViolation(invariant, format string, args ...any) {
-	g.client.Hooks().Violate(invariant, fmt.Sprintf("%s on topic %s, step %d (%s), ACLs %v: ", g.principal(), g.plan.Topic, g.step.ID, g.step.What, g.acls)+
+	g.client.Hooks().Violate(invariant, fmt.Sprintf("%s on topic %s, step %d (%s), ACLs %v: ", g.principal(), g.plan.Topic, g.step.ID, g.step.Kind, g.acls)+
 		fmt.Sprintf(format, args...))
 }
 

@@ -101,7 +101,7 @@ func StartAPIChecker(c *client.Client, p APICheckerPlan) {
 	c.Go("inquire", func(t *task.Task) {
 		a.task = t
 		all := apiChecks()
-		for _, one := range p.Asks {
+		for _, one := range p.Requests {
 			t.Sleep(task.Instant(0).Add(one.At))
 			a.address, a.topicID = c.Leader(t, p.Partition)
 			if c.Now() >= p.StopAt {
@@ -110,7 +110,7 @@ func StartAPIChecker(c *client.Client, p APICheckerPlan) {
 			if a.stepID = one.ID; !a.standalone && a.random(4, 0) == 0 {
 				a.address = c.Brokers()[a.random(uint64(len(c.Brokers())), 1)]
 			}
-			all[one.What].run(a)
+			all[one.Kind].run(a)
 		}
 	})
 }
@@ -154,9 +154,9 @@ func (a *apiChecker) failf(format string, args ...any) {
 }
 
 func (a *apiChecker) stepName() string {
-	for _, one := range a.plan.Asks {
+	for _, one := range a.plan.Requests {
 		if one.ID == a.stepID {
-			return one.What
+			return one.Kind
 		}
 	}
 	return ""

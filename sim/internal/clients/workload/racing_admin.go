@@ -14,7 +14,7 @@ import (
 
 // RacingAdminPlan configures one of several administrators that change the same topic concurrently.
 type RacingAdminPlan struct {
-	plan.Rival
+	plan.TopicAdmin
 	StopAt task.Instant
 	// Record is called with each completed read, and before each change, because the client may be killed
 	// while it waits. The outcome of a change is filled in later.
@@ -44,13 +44,13 @@ func StartRacingAdmin(c *client.Client, p RacingAdminPlan) {
 	r := &racingAdmin{client: c, plan: p, witnessID: c.Hooks().Witness.AddClient()}
 	c.Go("rival", func(t *task.Task) {
 		r.task = t
-		for _, act := range p.Acts {
+		for _, act := range p.Requests {
 			t.Sleep(task.Instant(0).Add(act.At))
 			if c.Now() >= p.StopAt || r.indeterminate >= maxIndeterminate {
 				return
 			}
 			r.stepID = act.ID
-			r.runStep(act.What)
+			r.runStep(act.Kind)
 		}
 	})
 }
@@ -95,11 +95,11 @@ func (r *racingAdmin) runStep(what string) {
 // send sends a request once and records it in the history. read extracts the error code and the
 // observed state from the response. conflicts lists the codes that mean that the topic's state does
 // not allow the request.
-func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, version int16, state linearizability.TopicState,
+func (r *racingAdmin) send(what linearizability.TopicRequestKind, m protocol.Message, version int16, state linearizability.TopicState,
 	read func(response protocol.Message, state *linearizability.TopicState) protocol.Error, conflicts ...protocol.Error,
 ) {
 	hooks := r.client.Hooks()
-	request := linearizability.TopicRequest{Client: r.witnessID, Call: int64(r.client.Now()), Return: linearizability.Never, What: what, Told: state}
+	request := linearizability.TopicRequest{Client: r.witnessID, Call: int64(r.client.Now()), Return: linearizability.Never, Kind: what, State: state}
 	brokers := r.client.Brokers()
 	r.address = brokers[r.random(uint64(len(brokers)), 3)]
 	isRead := what == linearizability.CountTopic || what == linearizability.DescribeTopic
@@ -115,7 +115,7 @@ func (r *racingAdmin) send(what linearizability.TopicDeed, m protocol.Message, v
 	reply, err := r.client.SharedConn(r.address, true).Send(m, version, client.RequestTimeout).Wait(r.task)
 	hooks.CountOperation()
 	if err == nil {
-		code := read(reply.Message, &request.Told)
+		code := read(reply.Message, &request.State)
 		reply.Release()
 		hooks.CountResponse("rival-"+what.String(), code)
 		request.Outcome = r.outcome(&request, code, conflicts)
@@ -138,7 +138,7 @@ func (r *racingAdmin) outcome(request *linearizability.TopicRequest, code protoc
 	case protocol.ErrNone:
 		return linearizability.OK
 	case protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId:
-		request.Gone = true
+		request.NotFound = true
 		return linearizability.Conflict
 	case protocol.ErrRequestTimedOut, protocol.ErrKafkaStorageError:
 		return linearizability.Unknown
@@ -164,7 +164,7 @@ func (r *racingAdmin) outcome(request *linearizability.TopicRequest, code protoc
 		}
 	}
 	r.client.Hooks().Violate("UnexpectedError", r.client.Hooks().Subjects.Sprintf("%v topic %s: %v",
-		request.What, violation.Topic(r.plan.Topic), code))
+		request.Kind, violation.Topic(r.plan.Topic), code))
 	return linearizability.Failed
 }
 
@@ -175,7 +175,7 @@ func (r *racingAdmin) createTopic() {
 		topic.Configs = []protocol.CreatableTopicConfig{{Name: contestedConfig, Value: protocol.String(value)}}
 	}
 	request := protocoltest.CreateTopics(time.Second, topic)
-	r.send(linearizability.MakeTopic, request, 7, linearizability.TopicState{Partitions: count, Setting: value},
+	r.send(linearizability.CreateTopic, request, 7, linearizability.TopicState{Partitions: count, Setting: value},
 		func(response protocol.Message, state *linearizability.TopicState) protocol.Error {
 			row := &response.(*protocol.CreateTopicsResponse).Topics[0]
 			if row.ErrorCode == protocol.ErrNone {

@@ -16,7 +16,7 @@ import (
 
 // SASLUserPlan configures a user whose SCRAM credentials are created and deleted during the run.
 type SASLUserPlan struct {
-	plan.Visitor
+	plan.SASLUser
 	Listeners []string // addresses of the brokers' SASL listeners
 	Admin     security.Login
 	StopAt    task.Instant
@@ -39,7 +39,7 @@ type saslUser struct {
 	client      *client.Client
 	plan        *SASLUserPlan
 	task        *task.Task
-	step        plan.Visit
+	step        plan.SASLUserAction
 	userNumber  int
 	credentials *security.Login // nil if the user was never created
 	exists      bool
@@ -53,12 +53,12 @@ func StartSASLUser(c *client.Client, p SASLUserPlan) {
 	g := &saslUser{client: c, plan: &p, adminConns: make([]*wire.Peer, len(p.Listeners)), userConns: make([]*wire.Peer, len(p.Listeners))}
 	c.Go("visit as "+p.User, func(t *task.Task) {
 		g.task = t
-		for _, v := range p.Visits {
+		for _, v := range p.Actions {
 			t.Sleep(task.Instant(0).Add(v.At))
 			if c.Now() >= p.StopAt {
 				break
 			}
-			switch g.step = v; v.What {
+			switch g.step = v; v.Kind {
 			case "make":
 				g.upsertUser()
 			case "remove":

@@ -17,7 +17,7 @@ import (
 
 // TopicModelPlan configures a TopicModel.
 type TopicModelPlan struct {
-	plan.Solo
+	plan.TopicOwner
 	StopAt                 task.Instant
 	ClocksAccurate         bool          // the run has no clock faults
 	ProducerIDsExpire      bool          // producer IDs may expire during the run
@@ -46,8 +46,8 @@ type TopicModel struct {
 	mayBeCompacted     bool // compaction may have rewritten the log
 	listed             []*listedTopic
 
-	step          plan.Ask // the current step
-	randomCount   uint64   // random choices made in this step
+	step          plan.Action // the current step
+	randomCount   uint64      // random choices made in this step
 	encoder       compress.Encoder
 	finishing     bool // Finish was called
 	indeterminate bool // the log's contents can no longer be predicted
@@ -70,7 +70,7 @@ func (s *TopicModel) Done() bool { return s.done }
 // Pending describes the current step.
 func (s *TopicModel) Pending() string {
 	return fmt.Sprintf("the only client of %s is waiting for a response at step %d (%s)",
-		s.plan.Topic, s.step.ID, s.step.What)
+		s.plan.Topic, s.step.ID, s.step.Kind)
 }
 
 // topicModelSteps returns the steps, by their names in plans.
@@ -84,7 +84,7 @@ func topicModelSteps() map[string]func(s *TopicModel, t *task.Task) {
 
 func (s *TopicModel) run(t *task.Task) {
 	now := s.client.Now
-	s.beginStep(plan.Ask{What: "create"})
+	s.beginStep(plan.Action{Kind: "create"})
 	for _, name := range s.plan.OtherTopics {
 		s.createDefaultTopic(t, name)
 	}
@@ -97,7 +97,7 @@ func (s *TopicModel) run(t *task.Task) {
 			break
 		}
 		s.beginStep(step)
-		steps[step.What](s, t)
+		steps[step.Kind](s, t)
 	}
 	for !s.finishing {
 		t.Sleep(now().Add(100 * time.Millisecond))
@@ -106,20 +106,20 @@ func (s *TopicModel) run(t *task.Task) {
 		if s.indeterminate {
 			break
 		}
-		s.beginStep(plan.Ask{ID: 1 << 32, What: last})
+		s.beginStep(plan.Action{ID: 1 << 32, Kind: last})
 		steps[last](s, t)
 	}
-	s.beginStep(plan.Ask{What: "remove"})
+	s.beginStep(plan.Action{Kind: "remove"})
 	s.deleteTopic(t)
 	s.done = true
 }
 
-func (s *TopicModel) beginStep(step plan.Ask) { s.step, s.randomCount = step, 0 }
+func (s *TopicModel) beginStep(step plan.Action) { s.step, s.randomCount = step, 0 }
 
 // random returns a random number in [0, n), keyed by the current step.
 func (s *TopicModel) random(n uint64) uint64 {
 	s.randomCount++
-	return s.client.Random(n, StreamTopicModel, s.plan.ID, s.step.ID, kernel.HashBytes([]byte(s.step.What)), s.randomCount)
+	return s.client.Random(n, StreamTopicModel, s.plan.ID, s.step.ID, kernel.HashBytes([]byte(s.step.Kind)), s.randomCount)
 }
 
 func (s *TopicModel) oneIn(n uint64) bool { return s.random(n) == 0 }
@@ -139,7 +139,7 @@ func (s *TopicModel) randomOffset() int64 {
 
 // failf reports an incorrect response.
 func (s *TopicModel) failf(format string, args ...any) {
-	s.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s, step %d (%s), log [%d, %d): ", s.plan.Topic, s.step.ID, s.step.What, s.start, s.end)+
+	s.client.Hooks().Violate("WrongAnswer", fmt.Sprintf("%s, step %d (%s), log [%d, %d): ", s.plan.Topic, s.step.ID, s.step.Kind, s.start, s.end)+
 		fmt.Sprintf(format, args...))
 }
 

@@ -90,7 +90,7 @@ func (s *TopicModel) listOffset(t *task.Task, time int64) (found int64) {
 			return rows[1].ErrorCode
 		}
 		offset, timestamp, b := s.expectedOffset(time)
-		if s.step.What == "expire" {
+		if s.step.Kind == "expire" {
 			return protocol.ErrNone // retention is moving the log start offset
 		}
 		if found != offset || rows[1].Timestamp != timestamp || a.version >= 4 && b != nil && b.leaderEpoch >= 0 && rows[1].LeaderEpoch != b.leaderEpoch {
@@ -106,7 +106,7 @@ func (s *TopicModel) listOffset(t *task.Task, time int64) (found int64) {
 // request.
 func (s *TopicModel) checkMetadata(t *task.Task) {
 	s.leaderEpoch(t)
-	if s.step.What == "metadata" {
+	if s.step.Kind == "metadata" {
 		s.checkMultiTopicRequest(t)
 	}
 }
@@ -116,14 +116,14 @@ func (s *TopicModel) checkMetadata(t *task.Task) {
 func (s *TopicModel) leaderEpoch(t *task.Task) (epoch int32) {
 	request, minVersion := protocol.NewMetadataRequest(), int16(0)
 	topic := protocol.MetadataRequestTopic{Name: protocol.String(s.plan.Topic)}
-	if s.step.What != "metadata" && s.step.What != "create" {
+	if s.step.Kind != "metadata" && s.step.Kind != "create" {
 		minVersion = 7 // the first version with leader epochs
 	}
 	if s.topicID != (protocol.UUID{}) && s.oneIn(3) {
 		topic, minVersion = protocol.MetadataRequestTopic{TopicId: s.topicID}, 12
 	}
 	request.Topics = []protocol.MetadataRequestTopic{topic}
-	if s.step.What == "create" {
+	if s.step.Kind == "create" {
 		minVersion = 10
 	}
 	sendAndCheck(s, t, request, minVersion, latestVersion, func(m *protocol.MetadataResponse, a *attempt) protocol.Error {
@@ -136,7 +136,7 @@ func (s *TopicModel) leaderEpoch(t *task.Task) (epoch int32) {
 		if row.ErrorCode != protocol.ErrNone {
 			return row.ErrorCode
 		}
-		if s.step.What == "create" {
+		if s.step.Kind == "create" {
 			s.topicID = row.TopicId
 		}
 		self := []int32{m.Brokers[0].NodeId}

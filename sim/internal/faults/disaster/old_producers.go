@@ -109,7 +109,7 @@ func (d *disaster) continueApplications() {
 // checkFenced requires that the old transactional producer can neither write nor commit.
 func (d *disaster) checkFenced(t *task.Task) error {
 	p := d.apps.transactional
-	coordinator, err := d.findCoordinator(t, scenario.OfTransaction, transactionalID)
+	coordinator, err := d.findCoordinator(t, scenario.TransactionCoordinator, transactionalID)
 	if err != nil {
 		return err
 	}

@@ -192,7 +192,7 @@ func (d *disaster) findCoordinator(t *task.Task, kind scenario.Kind, key string)
 // transact runs a transaction over both topics, in a new producer epoch. With a single broker it may keep
 // the epoch; in a cluster, the damage would reach the gap of rule S50.
 func (d *disaster) transact(t *task.Task, commits bool) error {
-	coordinator, err := d.findCoordinator(t, scenario.OfTransaction, transactionalID)
+	coordinator, err := d.findCoordinator(t, scenario.TransactionCoordinator, transactionalID)
 	if err != nil {
 		return err
 	}
@@ -248,7 +248,7 @@ func (d *disaster) checkWrites() {
 }
 
 func (d *disaster) commitOffset(t *task.Task) error {
-	coordinator, err := d.findCoordinator(t, scenario.OfGroup, "disaster")
+	coordinator, err := d.findCoordinator(t, scenario.GroupCoordinator, "disaster")
 	if err == nil {
 		request := protocoltest.OffsetCommit("disaster", plainTopic, protocol.OffsetCommitRequestPartition{CommittedLeaderEpoch: -1})
 		_, err = ask[protocol.Message](t, coordinator, request, 8)

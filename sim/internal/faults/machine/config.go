@@ -87,11 +87,11 @@ func (l Layout) clusterConfigs(id int) []config.Pair {
 	}
 	var voters []int
 	for i := range p.Brokers() {
-		if p.Votes(i + 1) {
+		if p.IsVoter(i + 1) {
 			voters = append(voters, i+1)
 		}
 	}
-	pairs := withSASLListener(p, id, simworld.ClusterConfigs(id, voters, p.Keeps(id)))
+	pairs := withSASLListener(p, id, simworld.ClusterConfigs(id, voters, p.IsBroker(id)))
 	if l.HasInternalListener {
 		return withInternalListener(p, id, pairs)
 	}
@@ -103,7 +103,7 @@ func withInternalListener(p *plan.Plan, id int, pairs []config.Pair) []config.Pa
 	for i := range pairs {
 		switch pairs[i].Name {
 		case "listeners":
-			if p.Keeps(id) {
+			if p.IsBroker(id) {
 				pairs[i].Value += fmt.Sprintf(",%s://%s:%d", internalListener, simworld.HostName(id), internalPort)
 			}
 		case "listener.security.protocol.map":
@@ -127,7 +127,7 @@ func withSASLListener(p *plan.Plan, id int, place []config.Pair) []config.Pair {
 	for i := range place {
 		switch place[i].Name {
 		case "listeners":
-			if p.Keeps(id) {
+			if p.IsBroker(id) {
 				place[i].Value += fmt.Sprintf(",%s://%s:%d", planinfo.SASLListener, simworld.HostName(id), SASLPort)
 			}
 		case "listener.security.protocol.map":

@@ -27,8 +27,8 @@ const journalRetryDelay = 100 * time.Millisecond
 type CorruptCommit struct {
 	Header
 	Restart
-	Rot  string `plan:"How"`    // one of plan.Rots
-	Back int    `plan:"Number"` // the commit, counted from the newest
+	Rot  string `plan:"Variant"` // one of plan.BitRotKinds
+	Back int    `plan:"Number"`  // the commit, counted from the newest
 }
 
 // Effect implements Fault.

@@ -30,8 +30,9 @@ type CorruptBlock struct {
 	Header
 	Down       time.Duration
 	Files      string
-	Corruption string `plan:"How"` // one of plan.Rots, or plan.Unreadable, plan.Astray or plan.Twice
-	// Kills makes recovery detect the corruption. With plan.Twice, which always kills, it cuts the power.
+	Corruption string `plan:"Variant"` // one of plan.BitRotKinds, or plan.Unreadable, plan.MisdirectedWrite or plan.BothCopies
+	// Kills makes recovery detect the corruption. With plan.BothCopies, which always kills, it cuts
+	// the power.
 	Kills bool `plan:"Flag"`
 }
 
@@ -46,7 +47,7 @@ func (f *CorruptBlock) inject(n *Nemesis, b *machine.Broker) {
 	if n.IsCluster() {
 		return
 	}
-	if f.Corruption == plan.Twice {
+	if f.Corruption == plan.BothCopies {
 		f.corruptRedundantRange(n, b)
 		return
 	}
@@ -61,7 +62,7 @@ func (f *CorruptBlock) inject(n *Nemesis, b *machine.Broker) {
 	n.Tracef("corruption of %s, block %d", target.Path, target.Block)
 	isRedundant := strings.HasSuffix(target.Path, "index") || view.IsCheckpoint(target.Path)
 	switch {
-	case !isRedundant || f.Corruption == plan.Astray || f.Files == "":
+	case !isRedundant || f.Corruption == plan.MisdirectedWrite || f.Files == "":
 		f.corruptData(n, b, target)
 	case strings.HasPrefix(path.Base(target.Path), "journal-"): // also if f.Files has matched nothing
 		f.corruptCheckpoint(n, b, target)
@@ -85,7 +86,7 @@ func (f *CorruptBlock) inject(n *Nemesis, b *machine.Broker) {
 func (f *CorruptBlock) corruptData(n *Nemesis, b *machine.Broker, target simdisk.Target) {
 	before, _ := b.Disk.Bytes(target.Path)
 	f.apply(b, target)
-	log, rots := path.Base(path.Dir(target.Path)), plan.Rots()
+	log, rots := path.Base(path.Dir(target.Path)), plan.BitRotKinds()
 	isShared := slices.ContainsFunc(n.checks.Ledger.Partitions(), func(p ledger.Partition) bool {
 		return p.String() == log && slices.Contains(n.Plan.Topics, p.Topic)
 	})
@@ -138,7 +139,7 @@ func (f *CorruptBlock) apply(b *machine.Broker, target simdisk.Target) {
 	switch f.Corruption {
 	case plan.Unreadable:
 		b.Disk.Unreadable(target)
-	case plan.Astray:
+	case plan.MisdirectedWrite:
 		// A misdirected commit is detected through the commits that follow it. The last commits of
 		// a process have none, so recovery cannot distinguish them from writes that never happened.
 		// No journal can detect that (rule S13), so Witnessed excludes it.
@@ -150,6 +151,6 @@ func (f *CorruptBlock) apply(b *machine.Broker, target simdisk.Target) {
 }
 
 func rotNamed(name string) simdisk.Rot {
-	rots := plan.Rots()
+	rots := plan.BitRotKinds()
 	return simdisk.Rot(slices.Index(rots[:], name))
 }

@@ -18,7 +18,7 @@ func TestEncodingRoundTrip(t *testing.T) {
 		for number := range uint64(NumInstants) {
 			f := plan.Fault{
 				ID: 1, At: time.Second, Kind: kind, Broker: 2, Down: 3 * time.Second, For: 4 * time.Second, Number: number + 1,
-				Files: "files", How: "how", Flag: true, Says: "rule", When: "state", Topic: "topic", Delay: 5 * time.Second,
+				Files: "files", Variant: "how", Flag: true, Rule: "rule", When: "state", Topic: "topic", Delay: 5 * time.Second,
 			}
 			f.Limits.IOPS = 6
 			if got, want := text(Encode(Decode(f))), text(f); got != want {

@@ -26,8 +26,8 @@ type FileDamage struct {
 	Header
 	Down   time.Duration
 	Files  string
-	Damage string `plan:"How"`  // one of plan.ReplicaDamages
-	Kills  bool   `plan:"Flag"` // the process is killed first; otherwise it stops cleanly, unless Down is 0
+	Damage string `plan:"Variant"` // one of plan.ReplicaDamages
+	Kills  bool   `plan:"Flag"`    // the process is killed first; otherwise it stops cleanly, unless Down is 0
 }
 
 // A fault that the budget does not allow is retried with another target.

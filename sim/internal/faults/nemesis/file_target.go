@@ -46,7 +46,7 @@ func chooseTarget(b *machine.Broker, how string, byDir map[string][]string, choo
 		t.end = t.position + 1
 	case plan.Unreadable:
 		return t, t.extendToBlocks(1, used)
-	case plan.Astray:
+	case plan.MisdirectedWrite:
 		return t, t.extendToBlocks(2, used)
 	default:
 		t.end = math.MaxInt
@@ -179,7 +179,7 @@ func (t *fileTarget) apply(n *Nemesis) bool {
 	case plan.Unreadable: // the block is also zeroed, so that no checker takes it for a copy
 		block := simdisk.Target{Path: file, Block: t.position / env.BlockBytes}
 		return b.Disk.Flip(file, int64(t.position)) && b.Disk.Rot(block, simdisk.ZeroBlock) && b.Disk.Unreadable(block)
-	case plan.Astray: // the write of the second block has gone to the first
+	case plan.MisdirectedWrite: // the write of the second block has gone to the first
 		return b.Disk.Rewrite(file, func(p []byte) []byte {
 			copy(p[t.position:], p[t.position+env.BlockBytes:t.end])
 			clear(p[t.position+env.BlockBytes : t.end])

@@ -96,7 +96,7 @@ func (f *Growth) step(n *Nemesis) string {
 // addNextVoter adds the next broker that the plan designates as a voter.
 func (n *Nemesis) addNextVoter() string {
 	for _, b := range n.Brokers {
-		if n.Plan.Votes(int(b.ID)) && !n.IsVoter(b.ID) {
+		if n.Plan.IsVoter(int(b.ID)) && !n.IsVoter(b.ID) {
 			n.changeVoter(b, true)
 			return fmt.Sprintf("broker %d is not a voter yet", b.ID)
 		}

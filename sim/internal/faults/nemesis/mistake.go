@@ -21,7 +21,7 @@ import (
 type Mistake struct {
 	Header
 	Down, For time.Duration
-	Variant   string `plan:"How"`  // one of plan.Mistakes
+	Variant   string // one of plan.Mistakes
 	Kills     bool   `plan:"Flag"` // the operator kills processes instead of stopping them
 
 	nodes []*mistakenNode

@@ -17,7 +17,7 @@ import (
 type Partition struct {
 	Header
 	For        time.Duration
-	Peers      string             `plan:"How"` // such as plan.FromBrokers
+	Peers      string             `plan:"Variant"` // such as plan.FromBrokers
 	Directions machine.Directions `plan:"Number"`
 	Peer       int32              `plan:"-"` // for plan.FromOne; 0 chooses one at random
 }
@@ -97,7 +97,7 @@ type Disconnect struct {
 func (f *Disconnect) Effect() Effect { return Effect{Disrupts: excuse.OtherFault, For: f.Delay} }
 
 func (f *Disconnect) inject(n *Nemesis, b *machine.Broker) {
-	if !b.Up || !n.Plan.Keeps(int(b.ID)) {
+	if !b.Up || !n.Plan.IsBroker(int(b.ID)) {
 		return
 	}
 	var partitions []ledger.Partition

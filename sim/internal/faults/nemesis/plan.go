@@ -38,7 +38,7 @@ func CorruptsOnlyCopy(p *plan.Plan) bool {
 // in compound plans. Nor is it known what a corrupt disk has synced.
 func ToleratesLostRecords(p *plan.Plan) bool {
 	return !CorruptsOnlyCopy(p) && !planinfo.HasCompactedTopic(p) && !slices.ContainsFunc(p.Clients, func(c plan.Client) bool {
-		return len(c.Solos)+len(c.Administrators) > 0 || len(c.Members)+len(c.Workers) > 0 && !p.Compound
+		return len(c.TopicOwners)+len(c.Administrators) > 0 || len(c.Members)+len(c.ShareConsumers) > 0 && !p.Compound
 	})
 }
 

@@ -70,7 +70,7 @@ func (r *quorumRecovery) isLost(n *Nemesis, b *machine.Broker) bool {
 func (r *quorumRecovery) losesOnlyCopies(n *Nemesis) bool {
 	return n.IsVoter(r.Broker) && n.ask(budget.NeedsDirectories, nil) == "" && !slices.ContainsFunc(n.Brokers, func(b *machine.Broker) bool {
 		log := b.Log(view.MetadataKey)
-		return log.End() != n.Image.End || log.DurableEnd() != n.Image.End || r.isLost(n, b) && n.Plan.Keeps(int(b.ID))
+		return log.End() != n.Image.End || log.DurableEnd() != n.Image.End || r.isLost(n, b) && n.Plan.IsBroker(int(b.ID))
 	})
 }
 

@@ -17,7 +17,7 @@ import (
 // checkers stay active.
 type RequestFault struct {
 	Header
-	Rule string `plan:"Says"` // in the syntax of package fault
+	Rule string // in the syntax of package fault
 }
 
 // Effect implements Fault.
@@ -52,7 +52,7 @@ func (i requestFaultInjector) Draw(r *wire.Request, resources func(func(api.Name
 	b, now := i.broker, i.cluster.Now()
 	i.cluster.CountFault("Command")
 	i.cluster.TraceFault(b.Lane(), describeRequestFault(&r.Header, chosen))
-	if chosen.Lost || chosen.AnswerLost {
+	if chosen.Lost || chosen.LoseResponse {
 		b.InjectedDisconnects, b.DisconnectedAt = b.InjectedDisconnects+1, now
 	}
 	until := now.Add(chosen.Delay + chosen.Throttle)
@@ -80,8 +80,8 @@ func describeRequestFault(h *protocol.RequestHeader, f *api.Fault) string {
 	add(f.Delay > 0, "request delayed by %v", f.Delay)
 	add(f.Lost, "request dropped")
 	add(f.Error != protocol.ErrNone, "error %s", f.Error.Name())
-	add(f.AnswerDelay > 0, "response delayed by %v", f.AnswerDelay)
-	add(f.AnswerLost, "response dropped")
+	add(f.ResponseDelay > 0, "response delayed by %v", f.ResponseDelay)
+	add(f.LoseResponse, "response dropped")
 	add(f.Throttle > 0, "throttled for %v", f.Throttle)
 	request, _ := protocol.APIByKey(h.RequestApiKey)
 	return fmt.Sprintf("injects a fault into %s v%d #%d (client ID %s): %s",

@@ -27,7 +27,7 @@ type Rewind struct {
 // restartAll kills the brokers, and calls lose before the rewound one restarts.
 func (r Rewind) restartAll(n *Nemesis, rewound *machine.Broker, lose func()) {
 	for _, b := range n.Brokers {
-		if r.KillsControllers || n.Plan.Keeps(int(b.ID)) {
+		if r.KillsControllers || n.Plan.IsBroker(int(b.ID)) {
 			n.CountFault("P1")
 			n.Kill(b, false)
 			if b != rewound {
@@ -63,7 +63,7 @@ func (f *Restore) inject(n *Nemesis, b *machine.Broker) {
 	n.whenAllowed(f, func() budget.Reason {
 		b = n.Broker(f.Broker) // another machine may have replaced it
 		for _, s := range n.states[b].lastSnapshots(f.Back) {
-			if s.wasReady && !s.lostSyncedData && s.directoryID == b.DirectoryID && n.Plan.Keeps(int(b.ID)) {
+			if s.wasReady && !s.lostSyncedData && s.directoryID == b.DirectoryID && n.Plan.IsBroker(int(b.ID)) {
 				backup = s.Snapshot
 				return n.ask(f.Effect().Harm, b)
 			}
@@ -101,7 +101,7 @@ func (f *Remount) describe() (lane, text string) {
 func (f *Remount) inject(n *Nemesis, b *machine.Broker) {
 	n.whenAllowed(f, func() budget.Reason {
 		b = n.Broker(f.Broker) // another machine may have replaced it
-		if !n.Plan.Keeps(int(b.ID)) {
+		if !n.Plan.IsBroker(int(b.ID)) {
 			return noTarget
 		}
 		return n.ask(f.Effect().Harm, b)

@@ -18,7 +18,7 @@ import (
 type CrashAtOperation struct {
 	Header
 	Restart
-	Operation string        `plan:"How"` // the name of one of plan.Sights
+	Operation string        `plan:"Variant"` // the name of one of plan.CrashTargets
 	Timeout   time.Duration `plan:"For"`
 	Skips     uint64        `plan:"-"` // matching operations that pass first; below MaxOperations
 	Point     Point         `plan:"-"`
@@ -59,8 +59,8 @@ func (f *CrashAtOperation) inject(n *Nemesis, b *machine.Broker) {
 }
 
 func (f *CrashAtOperation) arm(n *Nemesis, b *machine.Broker) {
-	sights := plan.Sights()
-	sight := sights[slices.IndexFunc(sights, func(s plan.Sight) bool { return s.Name == f.Operation })]
+	sights := plan.CrashTargets()
+	sight := sights[slices.IndexFunc(sights, func(s plan.CrashTarget) bool { return s.Name == f.Operation })]
 	crash := simdisk.ProcessDeath
 	if f.CutsPower {
 		crash = simdisk.PowerLoss
@@ -90,7 +90,7 @@ func (f *CrashAtOperation) fire(n *Nemesis, b *machine.Broker, cutsPower bool) {
 type CrashAtProbe struct {
 	Header
 	Restart
-	Probe string        `plan:"How"`
+	Probe string        `plan:"Variant"`
 	Delay time.Duration `plan:"For"`
 }
 
@@ -103,9 +103,9 @@ func (f *CrashAtProbe) inject(n *Nemesis, _ *machine.Broker) { n.crashAtProbe = 
 
 func (f *CrashAtProbe) coverageProbe() string {
 	switch {
-	case slices.Contains(plan.QueueMoments(), f.Probe):
+	case slices.Contains(plan.ShareCrashPoints(), f.Probe):
 		return "crashed-within-queue"
-	case slices.Contains(plan.TierMoments(), f.Probe):
+	case slices.Contains(plan.TierCrashPoints(), f.Probe):
 		return "crashed-within-tiering"
 	}
 	return "crashed-within-transaction"

@@ -17,7 +17,7 @@ import (
 // VoterChange adds the broker to the voters or removes it, as `barnabas cluster voter` does.
 type VoterChange struct {
 	Header
-	Change string `plan:"How"` // plan.AddVoter or plan.RemoveVoter
+	Change string `plan:"Variant"` // plan.AddVoter or plan.RemoveVoter
 }
 
 // Effect implements Fault.
@@ -42,7 +42,7 @@ func (n *Nemesis) changeVoter(b *machine.Broker, add bool) budget.Reason {
 	if add {
 		harm, probe, timeout, minVoters = budget.AddsVoter, "voter-added", 2*addVoterTimeout, 1
 	}
-	isCandidate := b.Up && n.Plan.Votes(int(b.ID)) && !b.DirectoryID.IsZero()
+	isCandidate := b.Up && n.Plan.IsVoter(int(b.ID)) && !b.DirectoryID.IsZero()
 	if !isCandidate || n.IsVoter(b.ID) == add || len(n.VoterSet) < minVoters {
 		return ""
 	}

@@ -89,7 +89,7 @@ func (n *Nemesis) healZombies() {
 	for _, b := range n.Zombies {
 		switch {
 		case !b.Alive():
-		case n.Broker(b.ID).Up || !n.Plan.Keeps(int(b.ID)):
+		case n.Broker(b.ID).Up || !n.Plan.IsBroker(int(b.ID)):
 			b.HealDisk()
 			b.Node.Resume()
 		default:

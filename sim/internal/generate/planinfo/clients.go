@@ -11,8 +11,8 @@ import (
 // CanCrash reports whether all of the client's actors can continue in a new process. The others
 // keep their models in their tasks.
 func CanCrash(c *plan.Client) bool {
-	others := len(c.Churns) + len(c.Deletions) + len(c.Inquiries) + len(c.Solos) + len(c.Rivals) + len(c.Guests) +
-		len(c.Transactors) + len(c.Workers) + len(c.Visitors) + len(c.Administrators)
+	others := len(c.Churns) + len(c.Deletions) + len(c.Inquiries) + len(c.TopicOwners) + len(c.TopicAdmins) + len(c.ACLUsers) +
+		len(c.Transactors) + len(c.ShareConsumers) + len(c.SASLUsers) + len(c.Administrators)
 	isThread := func(m plan.Member) bool { return m.Protocol == plan.StreamsProtocol }
 	return others == 0 && !slices.ContainsFunc(c.Members, isThread)
 }

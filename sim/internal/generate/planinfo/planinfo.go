@@ -90,7 +90,7 @@ func HasCompactedTopic(p *plan.Plan) bool {
 	if backoff != "50" && backoff != "500" || p.Value("durability") == "replicated" && !p.Compound || ProducerIDExpiration(p) != Week {
 		return false
 	}
-	return p.Brokers() > 1 || !p.MayEndDirectory()
+	return p.Brokers() > 1 || !p.MayFailDirectory()
 }
 
 // HasBoundedTopic reports whether the run also has a replicated compact,delete topic with

@@ -70,7 +70,7 @@ func (g *generator) genCompoundFaults() {
 	if g.Brokers() == 1 && g.compound.corruptsOneLog {
 		repeat(2*time.Second, 10*time.Second, func(at time.Duration) {
 			g.addFault(&nemesis.CorruptBlock{
-				Header: on(1, at), Files: "data/" + g.Topics[0] + "-0/*.log", Corruption: plan.Rots()[rnd.below(4)],
+				Header: on(1, at), Files: "data/" + g.Topics[0] + "-0/*.log", Corruption: plan.BitRotKinds()[rnd.below(4)],
 				Kills: rnd.oneIn(2), Down: rnd.upTo(planinfo.MaxDowntime),
 			})
 		})

@@ -135,7 +135,7 @@ func (g *generator) genClusterConfigs() {
 // genOffsetRetention lets the offsets of empty groups expire, in some runs whose workloads do not
 // depend on them.
 func (g *generator) genOffsetRetention() {
-	needs := func(c plan.Client) bool { return len(c.Members)+len(c.Transactors)+len(c.Workers) > 0 }
+	needs := func(c plan.Client) bool { return len(c.Members)+len(c.Transactors)+len(c.ShareConsumers) > 0 }
 	if !g.profile.fast && g.random.OneIn(4, rng.StreamOffsetRetention) && !slices.ContainsFunc(g.Clients, needs) {
 		g.Set("offsets.retention.minutes", "1")
 		g.Set("offsets.retention.check.interval.ms", "2000")

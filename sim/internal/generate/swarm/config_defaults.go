@@ -43,7 +43,7 @@ func (g *generator) genBrokerDefaults() {
 	}
 	alone, churned := false, false
 	for i := range g.Clients {
-		alone, churned = alone || len(g.Clients[i].Solos) > 0, churned || len(g.Clients[i].Churns) > 0
+		alone, churned = alone || len(g.Clients[i].TopicOwners) > 0, churned || len(g.Clients[i].Churns) > 0
 	}
 	set(3, alone, "auto.create.topics.enable", "false") // the topic model client then creates the other topics too
 	set(2, alone && !churned, "delete.topic.enable", "false")

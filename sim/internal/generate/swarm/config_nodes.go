@@ -25,7 +25,7 @@ func (g *generator) genNodeConfigs() {
 	for _, row := range config.Rows() {
 		for id := 1; id <= g.Brokers() && g.Value(row.Name) != ""; id++ {
 			isLocal := slices.Contains(localConfigs, row.Name)
-			isControllersMinISR := row.Name == "min.insync.replicas" && !g.Keeps(id)
+			isControllersMinISR := row.Name == "min.insync.replicas" && !g.IsBroker(id)
 			if isLocal && rnd.oneIn(3) || isControllersMinISR && !rnd.oneIn(4) {
 				g.Set(planinfo.NodeConfig(id, row.Name), row.Default)
 			}

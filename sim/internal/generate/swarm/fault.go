@@ -196,7 +196,7 @@ func (g *generator) fitFaultsToProfile() {
 		return
 	}
 	g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool {
-		return (&plan.Plan{Faults: []plan.Fault{f}}).MayEndDirectory()
+		return (&plan.Plan{Faults: []plan.Fault{f}}).MayFailDirectory()
 	})
 }
 

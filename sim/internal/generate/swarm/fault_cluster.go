@@ -105,7 +105,7 @@ func (g *generator) genRestartsAndReplacements() {
 	if rnd.oneIn(5) {
 		for i := range g.Brokers() {
 			repeatFault(g, replaces*time.Duration(g.Brokers()), int32(i+1), func(rnd *sequence, f *nemesis.CorruptCommit) {
-				f.Rot, f.Back, f.Down = plan.Rots()[rnd.below(4)], 1+int(rnd.below(4)), rnd.upTo(planinfo.MaxDowntime)
+				f.Rot, f.Back, f.Down = plan.BitRotKinds()[rnd.below(4)], 1+int(rnd.below(4)), rnd.upTo(planinfo.MaxDowntime)
 				g.addFault(f)
 			})
 		}
@@ -138,7 +138,7 @@ func (g *generator) genGrowthAndVoterChanges() {
 		return
 	}
 	for i := range g.Brokers() {
-		if g.Votes(i + 1) {
+		if g.IsVoter(i + 1) {
 			repeatFault(g, interval*time.Duration(g.Brokers()), int32(i+1), func(rnd *sequence, f *nemesis.VoterChange) {
 				if f.Change = plan.AddVoter; rnd.oneIn(2) {
 					f.Change = plan.RemoveVoter
@@ -177,7 +177,7 @@ func (g *generator) genRestoresAndClones() {
 	rewinds := rnd.oneIn(3) && !g.profile.reliableDisks && !g.profile.fast
 	for i := range g.Brokers() {
 		switch {
-		case !rewinds || !g.Keeps(i+1):
+		case !rewinds || !g.IsBroker(i+1):
 		case remounts:
 			repeatFault(g, interval, int32(i+1), func(rnd *sequence, f *nemesis.Remount) {
 				f.Rewind = randomRewind(rnd)
@@ -189,7 +189,7 @@ func (g *generator) genRestoresAndClones() {
 				g.addFault(f)
 			})
 		}
-		if !g.Votes(i+1) && planinfo.IsReliable(&g.Network) && !g.profile.fast {
+		if !g.IsVoter(i+1) && planinfo.IsReliable(&g.Network) && !g.profile.fast {
 			// Few runs qualify, and any other fault vetoes or ends a clone, so these runs plan many.
 			repeatFault(g, interval/8, int32(i+1), func(rnd *sequence, f *nemesis.Clone) {
 				f.For = rnd.between(time.Second, 5*time.Second)

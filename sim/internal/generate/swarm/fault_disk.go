@@ -131,9 +131,9 @@ func (g *generator) genCorruption(rnd *sequence, f *nemesis.CorruptBlock) {
 	case 0:
 		f.Corruption = plan.Unreadable
 	case 1:
-		f.Corruption = plan.Astray
+		f.Corruption = plan.MisdirectedWrite
 	default:
-		f.Corruption = plan.Rots()[rnd.below(4)]
+		f.Corruption = plan.BitRotKinds()[rnd.below(4)]
 	}
 	f.Kills, f.Down = rnd.oneIn(2), rnd.upTo(planinfo.MaxDowntime)
 	g.addFault(f)
@@ -160,14 +160,14 @@ func (g *generator) genFrequentRecoverableCorruption() {
 // corruption use it exclusively, because any other corruption in the same run would excuse more
 // failures.
 func (g *generator) genRecoverableCorruption(rnd *sequence, f *nemesis.CorruptBlock) {
-	rots := plan.Rots()
+	rots := plan.BitRotKinds()
 	f.Files, f.Corruption = recoverableTargets[rnd.below(uint64(len(recoverableTargets)))], plan.Unreadable
 	if rnd.oneIn(2) {
 		f.Corruption = rots[rnd.below(4)]
 	}
 	f.Kills, f.Down = rnd.oneIn(2), rnd.upTo(planinfo.MaxDowntime)
 	if g.sequenceAt(rng.StreamRedundantCorruption, uint64(f.At)).oneIn(2) {
-		f.Files, f.Corruption = "", plan.Twice
+		f.Files, f.Corruption = "", plan.BothCopies
 	}
 	g.addFault(f)
 }

@@ -16,7 +16,7 @@ func (g *generator) genEarlyTimeouts(noFaults bool) {
 	rnd := g.sequence(rng.StreamEarlyTimeouts)
 	// The duration of a share consumer's lock is stated in real time, and rests on the rate of a
 	// broker's monotonic clock.
-	hasShareGroup := slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.Workers) > 0 })
+	hasShareGroup := slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.ShareConsumers) > 0 })
 	isChosen := !rnd.oneIn(2) && (g.Experimental || rnd.oneIn(4))
 	if noFaults || hasShareGroup || !isChosen {
 		return

@@ -14,7 +14,7 @@ import (
 // different epochs, and a later leader may have an older one than its followers.
 func (g *generator) genInterruptedElections() {
 	rnd := g.sequenceAt(rng.StreamFaultsAtStates, 2<<32)
-	if g.Brokers() < 3 || !g.Votes(3) || g.profile.fast || !rnd.oneIn(2) {
+	if g.Brokers() < 3 || !g.IsVoter(3) || g.profile.fast || !rnd.oneIn(2) {
 		return
 	}
 	for at := range g.randomTimes(rnd, rnd.between(10*time.Second, 20*time.Second)) {
@@ -41,7 +41,7 @@ func (g *generator) genTieredUncleanElections() {
 	for i := range g.Clients {
 		for k := range g.Clients[i].Inquiries {
 			q := &g.Clients[i].Inquiries[k]
-			q.Asks = slices.DeleteFunc(q.Asks, func(a plan.Ask) bool { return a.What == "reassign" })
+			q.Requests = slices.DeleteFunc(q.Requests, func(a plan.Action) bool { return a.Kind == "reassign" })
 		}
 	}
 	for at := 2*time.Second + rnd.upTo(2*time.Second); at < g.Virtual; at += rnd.between(8*time.Second, 12*time.Second) {

@@ -55,7 +55,7 @@ func (g *generator) genReaddressing() {
 	}
 	interval := rnd.between(8*time.Second, 30*time.Second) * time.Duration(g.Brokers())
 	for i := range g.Brokers() {
-		if g.Keeps(i + 1) {
+		if g.IsBroker(i + 1) {
 			repeatFault(g, interval, int32(i+1), func(rnd *sequence, f *nemesis.AddressChange) {
 				f.Down, f.StopsCleanly = rnd.upTo(planinfo.MaxDowntime), rnd.oneIn(2)
 				g.addFault(f)
@@ -90,7 +90,7 @@ func (g *generator) genDisconnects() {
 	}
 	interval := rnd.between(2*time.Second, 12*time.Second) * time.Duration(g.Brokers())
 	for i := range g.Brokers() {
-		if g.Keeps(i + 1) {
+		if g.IsBroker(i + 1) {
 			repeatFault(g, interval, int32(i+1), func(rnd *sequence, f *nemesis.Disconnect) {
 				f.Delay, f.Requests = rnd.upTo(10*time.Microsecond<<rnd.below(16)), 1+int(rnd.below(8))
 				g.addFault(f)

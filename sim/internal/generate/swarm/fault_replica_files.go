@@ -52,7 +52,7 @@ func (g *generator) genSegmentDamage(rnd *sequence, add func(*nemesis.FileDamage
 		interval /= 4
 	}
 	for i := range g.Brokers() {
-		if !g.Keeps(i + 1) {
+		if !g.IsBroker(i + 1) {
 			continue
 		}
 		repeatFault(g, interval, int32(i+1), func(rnd *sequence, f *nemesis.FileDamage) {

@@ -34,12 +34,12 @@ func (g *generator) genRequestFaults(noFaults bool) {
 	}
 	all := requestFaultRules()
 	// the topic model does not tolerate injected errors
-	if slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.Solos) > 0 }) {
+	if slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.TopicOwners) > 0 }) {
 		all = slices.DeleteFunc(all, func(rule string) bool { return strings.Contains(rule, " error=") })
 	}
 	for i := range g.Brokers() {
 		id := int32(i + 1)
-		if !g.Keeps(int(id)) {
+		if !g.IsBroker(int(id)) {
 			continue
 		}
 		interval := rnd.between(500*time.Millisecond, 8*time.Second)

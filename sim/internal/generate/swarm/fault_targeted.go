@@ -42,7 +42,7 @@ func (g *generator) genTargetedFaultIntervals(disk *diskFaultIntervals) (r targe
 }
 
 func (g *generator) genTargetedFaults(r targetedFaultIntervals) {
-	sights, rots := plan.Sights(), plan.Rots()
+	sights, rots := plan.CrashTargets(), plan.BitRotKinds()
 	for i := range g.Brokers() {
 		repeatFault(g, r.crashAtOperation, int32(i+1), func(rnd *sequence, f *nemesis.CrashAtOperation) {
 			f.Operation = sights[rnd.below(uint64(len(sights)))].Name

@@ -177,11 +177,11 @@ func (g *generator) focusClients() {
 	case focusColdReads:
 		for i := range g.Clients {
 			for k := range g.Clients[i].Consumers {
-				g.Clients[i].Consumers[k].Wanders = 1 + rnd.below(3)
+				g.Clients[i].Consumers[k].SeekOneIn = 1 + rnd.below(3)
 			}
 		}
 		reader := g.genConsumer(rnd)
-		reader.Wanders, reader.WaitMax, reader.BytesMin = 1+rnd.below(2), 200*time.Millisecond, 1
+		reader.SeekOneIn, reader.WaitMax, reader.BytesMin = 1+rnd.below(2), 200*time.Millisecond, 1
 		c.Consumers = append(c.Consumers, reader)
 	case focusFullJournal:
 		g.genJournalFillingClients(rnd)

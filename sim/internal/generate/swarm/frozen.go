@@ -115,10 +115,10 @@ func (g frozenGenerator) genClient() {
 }
 
 func (g frozenGenerator) genTransactionalProducer() {
-	t := plan.Transactor{Newer: g.rnd.oneIn(2), Timeout: 3 * time.Second}
+	t := plan.Transactor{UsesV2: g.rnd.oneIn(2), Timeout: 3 * time.Second}
 	for i, at := range g.times(time.Second) {
 		outcome := pick(g.rnd, "commit", "commit", "commit", "abort", "replace")
-		t.Deals = append(t.Deals, plan.Ask{ID: uint64(i), At: at, What: outcome})
+		t.Transactions = append(t.Transactions, plan.Action{ID: uint64(i), At: at, Kind: outcome})
 	}
 	g.Clients = append(g.Clients, plan.Client{
 		ID: uint64(len(g.Clients)), FetchVersion: 13, Transactors: []plan.Transactor{t},

@@ -52,7 +52,7 @@ func (g *generator) genOperator(isSwarm, noFaults bool) {
 	for i := range g.Clients {
 		for k := range g.Clients[i].Administrators {
 			a := &g.Clients[i].Administrators[k]
-			a.Jobs = slices.DeleteFunc(a.Jobs, func(job plan.Ask) bool { return job.What == "move" && nemesis.Has[*nemesis.Mistake](g.Plan) })
+			a.Jobs = slices.DeleteFunc(a.Jobs, func(job plan.Action) bool { return job.Kind == "move" && nemesis.Has[*nemesis.Mistake](g.Plan) })
 			if len(a.Jobs) == 0 {
 				a.Jobs = nil // as in a parsed plan
 			}
@@ -103,7 +103,7 @@ func (g *generator) operatorVariants() []string {
 // dataBrokers returns the IDs of the nodes that are not only controllers.
 func (g *generator) dataBrokers() (ids []int32) {
 	for id := 1; id <= g.Brokers(); id++ {
-		if g.Keeps(id) {
+		if g.IsBroker(id) {
 			ids = append(ids, int32(id))
 		}
 	}

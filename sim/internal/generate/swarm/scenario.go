@@ -87,10 +87,10 @@ func GenerateScenario(one plan.Scenario, setup scenario.Setup, timeout time.Dura
 	}
 	g.clampConfigs()
 	g.Limits = append(g.Limits, setup.Limits...)
-	if setup.Usual {
+	if setup.NoRandomization {
 		return g.Plan
 	}
-	if rnd.oneIn(2) && !setup.Steady {
+	if rnd.oneIn(2) && !setup.NoBuggify {
 		g.genBuggifyPoints()
 		// The other points take no time, which the models of scenarios rely on.
 		g.Chances = slices.DeleteFunc(g.Chances, func(name string) bool { return name == slowLoad })

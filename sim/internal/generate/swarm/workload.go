@@ -74,7 +74,7 @@ func (g *generator) genSends(rnd *sequence, p *plan.Producer, w producerLoad, en
 	for at := rnd.upTo(2 * w.interval); at < end; at += time.Microsecond + rnd.upTo(2*w.interval) {
 		send := plan.Send{ID: uint64(len(p.Sends)), At: at, Records: 1 + rnd.below(w.maxRecords), Bytes: w.maxValueBytes}
 		if w.earlyRetryOneIn > 0 && rnd.oneIn(w.earlyRetryOneIn) {
-			send.Again = time.Microsecond + rnd.upTo(20*time.Millisecond)
+			send.ResendAfter = time.Microsecond + rnd.upTo(20*time.Millisecond)
 		}
 		p.Sends = append(p.Sends, send)
 	}
@@ -137,7 +137,7 @@ func (g *generator) genRereadsAndDeleteRecords() {
 	for i := range g.Clients {
 		for k := range g.Clients[i].Consumers {
 			if rnd.oneIn(3) {
-				g.Clients[i].Consumers[k].Rereads = 1 + rnd.below(20)
+				g.Clients[i].Consumers[k].RewindOneIn = 1 + rnd.below(20)
 			}
 		}
 	}
@@ -147,7 +147,7 @@ func (g *generator) genRereadsAndDeleteRecords() {
 	deletion := plan.Deletion{Topic: g.Topics[rnd.below(uint64(len(g.Topics)))]}
 	interval := rnd.between(500*time.Millisecond, 16*time.Second)
 	for at := range g.randomTimes(rnd, interval) {
-		deletion.Turns = append(deletion.Turns, plan.Turn{ID: uint64(len(deletion.Turns)), At: at})
+		deletion.Requests = append(deletion.Requests, plan.DeleteRequest{ID: uint64(len(deletion.Requests)), At: at})
 	}
 	g.Clients = append(g.Clients, plan.Client{ID: uint64(len(g.Clients)), FetchVersion: 13, Deletions: []plan.Deletion{deletion}})
 }
@@ -168,7 +168,7 @@ func (g *generator) genRandomSeeks() {
 		rnd := g.sequenceAt(rng.StreamRandomSeeks, uint64(i)<<32)
 		for k := range g.Clients[i].Consumers {
 			if rnd.oneIn(3) {
-				g.Clients[i].Consumers[k].Wanders = 1 + rnd.below(20)
+				g.Clients[i].Consumers[k].SeekOneIn = 1 + rnd.below(20)
 			}
 		}
 		for k := range g.Clients[i].Churns {
@@ -199,14 +199,14 @@ func (g *generator) genTopicIncarnations() {
 				continue
 			}
 			for range 1 + rnd.below(2) {
-				life := plan.Life{Partitions: int32(1 + rnd.below(4))}
+				life := plan.Incarnation{Partitions: int32(1 + rnd.below(4))}
 				if rnd.oneIn(2) {
 					life.Settings = append(life.Settings, plan.Setting{Name: "retention.ms", Value: strconv.Itoa(1000 << rnd.below(6))})
 				}
 				if rnd.oneIn(2) {
 					life.Settings = append(life.Settings, plan.Setting{Name: "segment.ms", Value: strconv.Itoa(100 << rnd.below(8))})
 				}
-				g.Clients[i].Churns[k].Lives = append(g.Clients[i].Churns[k].Lives, life)
+				g.Clients[i].Churns[k].Incarnations = append(g.Clients[i].Churns[k].Incarnations, life)
 			}
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // genAdmins adds an admin workload to every run in which no acknowledged record can be lost.
 func (g *generator) genAdmins() {
 	rnd := g.sequence(rng.StreamAdmins)
-	mayLose := g.Brokers() == 1 && (g.MayEndDirectory() || nemesis.CorruptsOnlyCopy(g.Plan)) || g.Value("durability") == "replicated"
+	mayLose := g.Brokers() == 1 && (g.MayFailDirectory() || nemesis.CorruptsOnlyCopy(g.Plan)) || g.Value("durability") == "replicated"
 	if g.profile.fast || mayLose || planinfo.ProducerIDExpiration(g.Plan) < planinfo.Week {
 		return
 	}
@@ -22,7 +22,7 @@ func (g *generator) genAdmins() {
 	jobs, interval := plan.Jobs(), rnd.between(2*time.Second, 8*time.Second)
 	a := plan.Administrator{}
 	for at := range g.randomTimes(rnd, interval) {
-		a.Jobs = append(a.Jobs, plan.Ask{ID: uint64(len(a.Jobs)), At: at, What: jobs[rnd.below(uint64(len(jobs)))]})
+		a.Jobs = append(a.Jobs, plan.Action{ID: uint64(len(a.Jobs)), At: at, Kind: jobs[rnd.below(uint64(len(jobs)))]})
 	}
 	g.addClient(plan.Client{Administrators: []plan.Administrator{a}})
 }
@@ -33,14 +33,14 @@ func (g *generator) genInquiries() {
 	if g.profile.fast || !rnd.oneIn(2) {
 		return
 	}
-	all, interval := plan.Questions(), rnd.between(100*time.Millisecond, 3*time.Second)
+	all, interval := plan.InquiryRequests(), rnd.between(100*time.Millisecond, 3*time.Second)
 	q := plan.Inquiry{Topic: g.Topics[rnd.below(uint64(len(g.Topics)))]}
 	for at := range g.randomTimes(rnd, interval) {
 		kind := all[rnd.below(uint64(len(all)))]
 		if rnd.oneIn(3) {
 			kind = "offsets" // ListOffsets has the most cases to get wrong
 		}
-		q.Asks = append(q.Asks, plan.Ask{ID: uint64(len(q.Asks)), At: at, What: kind})
+		q.Requests = append(q.Requests, plan.Action{ID: uint64(len(q.Requests)), At: at, Kind: kind})
 	}
 	g.addClient(plan.Client{Inquiries: []plan.Inquiry{q}})
 }
@@ -56,9 +56,9 @@ func (g *generator) genReassignments() {
 	for _, topic := range g.Topics {
 		q := plan.Inquiry{Topic: topic}
 		for at := range g.randomTimes(rnd, interval) {
-			q.Asks = append(q.Asks, plan.Ask{ID: uint64(len(q.Asks)), At: at, What: "reassign"})
+			q.Requests = append(q.Requests, plan.Action{ID: uint64(len(q.Requests)), At: at, Kind: "reassign"})
 		}
-		if len(q.Asks) > 0 {
+		if len(q.Requests) > 0 {
 			g.addClient(plan.Client{Inquiries: []plan.Inquiry{q}})
 		}
 	}
@@ -71,20 +71,20 @@ func (g *generator) genRacingAdmins() {
 	if g.profile.fast || !rnd.oneIn(2) {
 		return
 	}
-	interval, acts := rnd.between(500*time.Millisecond, 4*time.Second), plan.Acts()
-	rivals := []plan.Rival{{ID: 0, Topic: "contested"}, {ID: 1, Topic: "contested"}}
+	interval, acts := rnd.between(500*time.Millisecond, 4*time.Second), plan.TopicRequests()
+	rivals := []plan.TopicAdmin{{ID: 0, Topic: "contested"}, {ID: 1, Topic: "contested"}}
 	for at := range g.randomTimes(rnd, interval) {
 		for i := range rivals {
 			r := &rivals[i]
-			act := plan.Act{ID: uint64(len(r.Acts)), At: at, What: acts[rnd.below(uint64(len(acts)))]}
+			act := plan.TopicRequest{ID: uint64(len(r.Requests)), At: at, Kind: acts[rnd.below(uint64(len(acts)))]}
 			if rnd.oneIn(2) {
 				act.At += rnd.upTo(20 * time.Millisecond)
 			}
-			r.Acts = append(r.Acts, act)
+			r.Requests = append(r.Requests, act)
 		}
 	}
 	for _, r := range rivals {
-		g.addClient(plan.Client{Rivals: []plan.Rival{r}})
+		g.addClient(plan.Client{TopicAdmins: []plan.TopicAdmin{r}})
 	}
 }
 
@@ -96,14 +96,14 @@ func (g *generator) genTopicModel() {
 		!g.profile.topicModel && rnd.oneIn(4) {
 		return
 	}
-	steps, interval := plan.SoloSteps(), rnd.between(50*time.Millisecond, 800*time.Millisecond)
-	solo := plan.Solo{Topic: "alone"}
+	steps, interval := plan.TopicOwnerSteps(), rnd.between(50*time.Millisecond, 800*time.Millisecond)
+	solo := plan.TopicOwner{Topic: "alone"}
 	for at := range g.randomTimes(rnd, interval) {
 		kind := steps[rnd.below(uint64(len(steps)))]
 		if rnd.oneIn(3) {
 			kind = "write"
 		}
-		solo.Steps = append(solo.Steps, plan.Ask{ID: uint64(len(solo.Steps)), At: at, What: kind})
+		solo.Steps = append(solo.Steps, plan.Action{ID: uint64(len(solo.Steps)), At: at, Kind: kind})
 	}
-	g.addClient(plan.Client{Solos: []plan.Solo{solo}})
+	g.addClient(plan.Client{TopicOwners: []plan.TopicOwner{solo}})
 }

@@ -108,8 +108,8 @@ func (g *generator) genFinalPause(rnd *sequence, members []plan.Member) {
 	g.sortAndNumberFaults()
 	for i := range members {
 		m := &members[i]
-		m.Deeds = slices.DeleteFunc(m.Deeds, func(action plan.Deed) bool { return action.At > begins })
-		m.Deeds = append(m.Deeds, plan.Deed{ID: uint64(len(m.Deeds)), At: begins + 2*time.Second + rnd.upTo(2*time.Second), Kind: plan.Die, For: rnd.upTo(m.Session)})
+		m.Faults = slices.DeleteFunc(m.Faults, func(action plan.MemberFault) bool { return action.At > begins })
+		m.Faults = append(m.Faults, plan.MemberFault{ID: uint64(len(m.Faults)), At: begins + 2*time.Second + rnd.upTo(2*time.Second), Kind: plan.Die, For: rnd.upTo(m.Session)})
 	}
 }
 
@@ -160,12 +160,12 @@ func (g *generator) genRecreatedTopicGroup() {
 
 // genMemberActions generates what a member does besides consuming, until the end of the run.
 func (g *generator) genMemberActions(rnd *sequence, m *plan.Member, interval time.Duration) {
-	kinds := plan.Deeds()
+	kinds := plan.MemberFaults()
 	for at := range g.randomTimes(rnd, interval) {
-		action := plan.Deed{ID: uint64(len(m.Deeds)), At: at, Kind: kinds[rnd.below(uint64(len(kinds)))], For: rnd.upTo(2 * m.Session), Syncing: rnd.oneIn(3)}
+		action := plan.MemberFault{ID: uint64(len(m.Faults)), At: at, Kind: kinds[rnd.below(uint64(len(kinds)))], For: rnd.upTo(2 * m.Session), Syncing: rnd.oneIn(3)}
 		if action.Kind == plan.Idle {
 			action.For, action.Syncing = time.Minute, true
 		}
-		m.Deeds = append(m.Deeds, action)
+		m.Faults = append(m.Faults, action)
 	}
 }

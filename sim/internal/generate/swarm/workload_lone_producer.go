@@ -31,7 +31,7 @@ func (g *generator) genLoneProducer(noFaults bool) {
 	rnd := g.sequence(rng.StreamLoneProducer)
 	var dataBrokers []int32
 	for i := range g.Brokers() {
-		if id := int32(i + 1); g.Keeps(int(id)) {
+		if id := int32(i + 1); g.IsBroker(int(id)) {
 			dataBrokers = append(dataBrokers, id)
 		}
 	}

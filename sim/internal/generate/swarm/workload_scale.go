@@ -102,7 +102,7 @@ func (g *generator) genEndOffsetQueries() {
 		rnd := g.sequenceAt(rng.StreamEndOffsetQueries, uint64(i)<<32)
 		for k := range g.Clients[i].Consumers {
 			if rnd.oneIn(3) {
-				g.Clients[i].Consumers[k].Ends = 1 + rnd.below(40)
+				g.Clients[i].Consumers[k].QueryEndOneIn = 1 + rnd.below(40)
 			}
 		}
 	}

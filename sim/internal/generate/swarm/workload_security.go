@@ -19,12 +19,12 @@ func (g *generator) genACLUsers() {
 	}
 	g.Set("authorizer.class.name", config.StandardAuthorizer)
 	g.Set("super.users", "User:ANONYMOUS")
-	interval, actions := rnd.between(100*time.Millisecond, time.Second), plan.GuestDeeds()
+	interval, actions := rnd.between(100*time.Millisecond, time.Second), plan.ACLUserActions()
 	if !g.profile.acls {
 		interval *= 2
 	}
 	actions = actions[:len(actions)-1]
-	user := plan.Guest{Topic: "guarded"}
+	user := plan.ACLUser{Topic: "guarded"}
 	for at := range g.randomTimes(rnd, interval) {
 		kind := actions[rnd.below(uint64(len(actions)))]
 		if rnd.oneIn(4) {
@@ -33,9 +33,9 @@ func (g *generator) genACLUsers() {
 		if rules.oneIn(8) {
 			kind = "pair"
 		}
-		user.Deeds = append(user.Deeds, plan.Ask{ID: uint64(len(user.Deeds)), At: at, What: kind})
+		user.Actions = append(user.Actions, plan.Action{ID: uint64(len(user.Actions)), At: at, Kind: kind})
 	}
-	g.addClient(plan.Client{Guests: []plan.Guest{user}})
+	g.addClient(plan.Client{ACLUsers: []plan.ACLUser{user}})
 }
 
 // hasACLs reports whether the plan enables the authorizer.
@@ -69,9 +69,9 @@ func (g *generator) genSASLUsers() {
 			g.Set(config.ControllerMechanism, "SCRAM-SHA-512")
 		}
 	}
-	actions, interval := plan.Visits()[:4], rnd.between(200*time.Millisecond, 2*time.Second)
+	actions, interval := plan.SASLUserActions()[:4], rnd.between(200*time.Millisecond, 2*time.Second)
 	for i := range 1 + rnd.below(2) {
-		user := plan.Visitor{ID: i, User: fmt.Sprint("visitor-", i)}
+		user := plan.SASLUser{ID: i, User: fmt.Sprint("visitor-", i)}
 		for at := range g.randomTimes(rnd, interval) {
 			kind := actions[rnd.below(uint64(len(actions)))]
 			if rnd.oneIn(3) {
@@ -80,8 +80,8 @@ func (g *generator) genSASLUsers() {
 			if more.oneIn(4) {
 				kind = []string{"return", "return", "renew"}[more.below(3)]
 			}
-			user.Visits = append(user.Visits, plan.Visit{ID: uint64(len(user.Visits)), At: at, What: kind})
+			user.Actions = append(user.Actions, plan.SASLUserAction{ID: uint64(len(user.Actions)), At: at, Kind: kind})
 		}
-		g.addClient(plan.Client{Visitors: []plan.Visitor{user}})
+		g.addClient(plan.Client{SASLUsers: []plan.SASLUser{user}})
 	}
 }

@@ -13,7 +13,7 @@ import (
 // genShareGroup adds share consumers to some runs. Only a compound plan may lose their records.
 func (g *generator) genShareGroup(noFaults bool) {
 	rnd := g.sequence(rng.StreamShareGroups)
-	mayLose := g.Brokers() == 1 && g.MayEndDirectory() || g.Value("durability") == "replicated" && !g.profile.shareGroups && !g.Compound
+	mayLose := g.Brokers() == 1 && g.MayFailDirectory() || g.Value("durability") == "replicated" && !g.profile.shareGroups && !g.Compound
 	if g.profile.fast || mayLose || !g.profile.shareGroups && !rnd.oneIn(6) && !g.compound.hasShareGroup && !g.emphasis.shareGroup {
 		return
 	}
@@ -36,15 +36,15 @@ func (g *generator) genShareGroup(noFaults bool) {
 	g.genShareConfigs(rnd)
 	interval := rnd.between(50*time.Millisecond, 800*time.Millisecond)
 	for i := range 2 + rnd.below(4) {
-		w, all := plan.Worker{ID: i}, plan.Shifts()
+		w, all := plan.ShareConsumer{ID: i}, plan.ShareConsumerActions()
 		for at := range g.randomTimes(rnd, interval) {
 			kind := all[rnd.below(uint64(len(all)))]
 			if rnd.oneIn(3) {
 				kind = "accept"
 			}
-			w.Shifts = append(w.Shifts, plan.Ask{ID: uint64(len(w.Shifts)), At: at, What: kind})
+			w.Actions = append(w.Actions, plan.Action{ID: uint64(len(w.Actions)), At: at, Kind: kind})
 		}
-		g.addClient(plan.Client{Workers: []plan.Worker{w}})
+		g.addClient(plan.Client{ShareConsumers: []plan.ShareConsumer{w}})
 	}
 	if !noFaults && g.Brokers() > 1 {
 		g.genShareGroupFaults(rnd)
@@ -67,7 +67,7 @@ func (g *generator) genShareGroupFaults(rnd *sequence) {
 		}
 	}
 	if rnd.oneIn(2) {
-		g.genCrashesAtProbes(rnd, plan.QueueMoments())
+		g.genCrashesAtProbes(rnd, plan.ShareCrashPoints())
 	}
 	g.sortAndNumberFaults()
 }

@@ -32,7 +32,7 @@ func (g *generator) genTieredStorage(isSwarm, noFaults bool) {
 	if rnd := g.sequenceAt(rng.StreamTiering, 3<<32); !noFaults {
 		g.genStoreFaults(rnd)
 		if rnd.oneIn(2) {
-			g.genCrashesAtProbes(rnd, plan.TierMoments())
+			g.genCrashesAtProbes(rnd, plan.TierCrashPoints())
 		}
 	}
 	g.sortAndNumberFaults()
@@ -87,7 +87,7 @@ func (g *generator) genTieredTopics(rnd *sequence) {
 	if slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.Transactors) > 0 }) {
 		topics = append(topics, planinfo.PaymentsTopic, planinfo.TotalsTopic)
 	}
-	if slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.Workers) > 0 }) {
+	if slices.ContainsFunc(g.Clients, func(c plan.Client) bool { return len(c.ShareConsumers) > 0 }) {
 		topics = append(topics, planinfo.ShareTopic)
 	}
 	for _, topic := range topics {
@@ -113,9 +113,9 @@ func (g *generator) genTieredTopics(rnd *sequence) {
 	for i := range g.Clients {
 		for k := range g.Clients[i].Churns {
 			churn := &g.Clients[i].Churns[k]
-			churn.Settings, churn.Consumer.Rereads = append(churn.Settings, tiered...), 1+rnd.below(20)
-			for n := range churn.Lives {
-				churn.Lives[n].Settings = append(churn.Lives[n].Settings, tiered...)
+			churn.Settings, churn.Consumer.RewindOneIn = append(churn.Settings, tiered...), 1+rnd.below(20)
+			for n := range churn.Incarnations {
+				churn.Incarnations[n].Settings = append(churn.Incarnations[n].Settings, tiered...)
 			}
 		}
 	}
@@ -129,13 +129,13 @@ func (g *generator) genRemoteReaders(rnd *sequence) {
 		reader := g.genConsumer(rnd)
 		reader.ID, reader.Partition = id, int32(rnd.below(uint64(max(g.scale.partitions, 1))))
 		reader.WaitMax, reader.Session = min(reader.WaitMax, 5*time.Second), rnd.oneIn(2)
-		reader.StartAt, reader.Rereads, reader.Wanders = rnd.upTo(g.Virtual), 20+rnd.below(60), 1+rnd.below(10)
+		reader.StartAt, reader.RewindOneIn, reader.SeekOneIn = rnd.upTo(g.Virtual), 20+rnd.below(60), 1+rnd.below(10)
 		c.Consumers = append(c.Consumers, reader)
 	}
 	g.addClient(c)
 	q := plan.Inquiry{Topic: g.Topics[rnd.below(uint64(len(g.Topics)))]}
 	for at := rnd.upTo(time.Second); at < g.Virtual; at += time.Microsecond + rnd.upTo(time.Second) {
-		q.Asks = append(q.Asks, plan.Ask{ID: uint64(len(q.Asks)), At: at, What: "offsets"})
+		q.Requests = append(q.Requests, plan.Action{ID: uint64(len(q.Requests)), At: at, Kind: "offsets"})
 	}
 	g.addClient(plan.Client{Inquiries: []plan.Inquiry{q}})
 }

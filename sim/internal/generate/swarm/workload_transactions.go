@@ -13,7 +13,7 @@ import (
 // which no transactional record can be lost. They are synced under either durability (rule S24).
 func (g *generator) genTransactions(noFaults bool) {
 	rnd := g.sequence(rng.StreamTransactions)
-	mayLose := g.Brokers() == 1 && g.MayEndDirectory()
+	mayLose := g.Brokers() == 1 && g.MayFailDirectory()
 	isChosen := g.profile.transactions || rnd.oneIn(4)
 	if g.profile.fast || mayLose || !isChosen && !g.emphasis.transactions {
 		return
@@ -30,11 +30,11 @@ func (g *generator) genTransactions(noFaults bool) {
 		interval, plain = min(interval, 600*time.Millisecond), plain+4
 	}
 	for i := range plain + rnd.below(3) {
-		a := plan.Transactor{ID: i, Newer: newer == 0 || newer == 1 && rnd.oneIn(2), Timeout: rnd.between(time.Second, 8*time.Second)}
+		a := plan.Transactor{ID: i, UsesV2: newer == 0 || newer == 1 && rnd.oneIn(2), Timeout: rnd.between(time.Second, 8*time.Second)}
 		if a.Chain = i >= plain; a.Chain {
 			a.Reads = int32(rnd.below(planinfo.TransactionPartitions))
 		}
-		outcomes := plan.Deals()
+		outcomes := plan.TransactionEndings()
 		if delaysMarkers {
 			a.Timeout += 10 * time.Second
 			a.Linger, outcomes = interval, append(outcomes, "abort", "abort", "abort")
@@ -44,12 +44,12 @@ func (g *generator) genTransactions(noFaults bool) {
 			if rnd.oneIn(2) {
 				kind = outcomes[rnd.below(uint64(len(outcomes)))]
 			}
-			a.Deals = append(a.Deals, plan.Ask{ID: uint64(len(a.Deals)), At: at, What: kind})
+			a.Transactions = append(a.Transactions, plan.Action{ID: uint64(len(a.Transactions)), At: at, Kind: kind})
 		}
 		g.addClient(plan.Client{Transactors: []plan.Transactor{a}})
 	}
 	if !noFaults && !delaysMarkers && rnd.oneIn(2) {
-		g.genCrashesAtProbes(rnd, plan.Moments())
+		g.genCrashesAtProbes(rnd, plan.TransactionCrashPoints())
 	}
 }
 
@@ -72,7 +72,7 @@ func (g *generator) genBackups(noFaults bool) {
 	}
 	q := plan.Inquiry{Topic: g.Topics[0]}
 	for at := range g.randomTimes(rnd, rnd.between(150*time.Millisecond, 400*time.Millisecond)) {
-		q.Asks = append(q.Asks, plan.Ask{ID: uint64(len(q.Asks)), At: at, What: "hold-commits"})
+		q.Requests = append(q.Requests, plan.Action{ID: uint64(len(q.Requests)), At: at, Kind: "hold-commits"})
 	}
 	g.addClient(plan.Client{Inquiries: []plan.Inquiry{q}})
 	if !noFaults && !slices.Contains(g.Chances, slowLoad) {

@@ -65,7 +65,7 @@ func TestRecordingDoesNotChangeTheResult(t *testing.T) {
 	}
 	for i, profile := range sample.Every(t, 7, []string{"single", "compaction", "groups", "transactions", "tiered", "corruption", "operator"}) {
 		for seed := range seeds {
-			p := sim.Draw(sim.Options{Seed: 10*seed + uint64(i), Profile: profile, Virtual: virtual, Clients: 2})
+			p := sim.Generate(sim.Options{Seed: 10*seed + uint64(i), Profile: profile, Virtual: virtual, Clients: 2})
 			want := sim.RunPlan(p, sim.Options{})
 			recording, got := sim.Record(p, sim.Options{}, 0, math.MaxInt64)
 			got.Wall = want.Wall

@@ -112,7 +112,7 @@ func (r *Recorder) addOfRecord(l *Log, kind Kind, b *Batch, offset int64, text s
 func (r *Recorder) sampleNode(history *track[Node], b *machine.Broker) bool {
 	c, was := r.cluster, history.last()
 	n := Node{
-		ID: b.ID, Status: r.statusOf(b), IsBroker: c.Plan.Keeps(int(b.ID)), IsVoter: c.IsVoter(b.ID),
+		ID: b.ID, Status: r.statusOf(b), IsBroker: c.Plan.IsBroker(int(b.ID)), IsVoter: c.IsVoter(b.ID),
 		QuorumLeader: -1, QuorumEpoch: -1, MetadataEnd: -1, MetadataCommitted: -1,
 	}
 	n.IsFenced = n.IsBroker && c.IsCluster() && c.IsFenced(b.ID)

@@ -91,7 +91,7 @@ func TestHistoryOfBatches(t *testing.T) {
 		c := &fakeCluster{topic: Topic{Name: "t", ID: protocol.UUID{1}}}
 		c.BatchRecorder = NewBatchRecorder(c)
 		test.play(c)
-		report, err := linearizability.Examine(c.History(true), linearizability.Windows{})
+		report, err := linearizability.CheckAll(c.History(true), linearizability.Windows{})
 		if err != nil {
 			t.Fatalf("%s: %v", test.name, err)
 		}

@@ -255,7 +255,7 @@ func (m *aclModel) delete(filters ...aclFilter) {
 // describe sends DescribeAcls to a broker and compares the result with the model.
 func (m *aclModel) describe(broker int32, f aclFilter) {
 	request := protocol.DescribeAclsRequest(f)
-	response := scenario.Ask[*protocol.DescribeAclsResponse](m.r.To(broker), &request, m.r.Version(&request, 0, scenario.Latest))
+	response := scenario.Call[*protocol.DescribeAclsResponse](m.r.To(broker), &request, m.r.Version(&request, 0, scenario.Latest))
 	var found []acl
 	for _, of := range response.Resources {
 		for _, a := range of.Acls {

@@ -28,7 +28,7 @@ func playACLs(r *scenario.Run) {
 	request := &protocol.CreateTopicsRequest{TimeoutMs: timeoutMs, Topics: mapSlice(nestedNames(), func(name string) protocol.CreatableTopic {
 		return protocol.CreatableTopic{Name: name, NumPartitions: 1, ReplicationFactor: 1}
 	})}
-	r.Expect(scenario.Change[*protocol.CreateTopicsResponse](r, request, scenario.Latest))
+	r.Expect(scenario.CallController[*protocol.CreateTopicsResponse](r, request, scenario.Latest))
 	for range r.Between(20, 35) {
 		if r.OneIn(14) {
 			disruptNode(r, w.change)
@@ -169,14 +169,14 @@ func (m *aclModel) checkAuthorizedOperations(c *scenario.Conn, user string, topi
 	}
 	cluster := protocol.NewDescribeClusterRequest()
 	cluster.IncludeClusterAuthorizedOperations = true
-	described := scenario.Ask[*protocol.DescribeClusterResponse](c, cluster, r.Version(cluster, 0, scenario.Latest))
+	described := scenario.Call[*protocol.DescribeClusterResponse](c, cluster, r.Version(cluster, 0, scenario.Latest))
 	scenario.Same(r, "authorized operations in DescribeCluster", described.ClusterAuthorizedOperations, overall)
 
 	const lastWithCluster = 10
 	request := &protocol.MetadataRequest{IncludeTopicAuthorizedOperations: true}
 	version := r.Version(request, 8, scenario.Latest)
 	request.IncludeClusterAuthorizedOperations = version <= lastWithCluster
-	response := scenario.Ask[*protocol.MetadataResponse](c, request, version)
+	response := scenario.Call[*protocol.MetadataResponse](c, request, version)
 	if version <= lastWithCluster {
 		scenario.Same(r, "cluster authorized operations in Metadata", response.ClusterAuthorizedOperations, overall)
 	}

@@ -29,7 +29,7 @@ func (c *userConns) connOf(user string, broker int32) *scenario.Conn {
 		c.open = make(map[string]*scenario.Conn)
 	}
 	if c.open[key] == nil {
-		c.open[key] = c.run.Connect(broker, scenario.Who{User: user})
+		c.open[key] = c.run.Connect(broker, scenario.Identity{User: user})
 	}
 	return c.open[key]
 }
@@ -56,7 +56,7 @@ func (m *aclModel) checkCase(c *scenario.Conn, user string, q authCase) {
 	api, _ := protocol.APIByKey(q.request.APIKey())
 	what := fmt.Sprintf("%s from %s in version %d", api.Name, user, version)
 	before, ids, end := q.states(), topicNames(r), r.Image().End
-	response := scenario.Ask[protocol.Message](c, q.request, version)
+	response := scenario.Call[protocol.Message](c, q.request, version)
 	facts, missing := flattenResponse(response, ids), slices.IndexFunc(q.required, func(n action) bool { return !m.isServed(user, n) })
 	if missing >= 0 {
 		q.checkDenied(r, what, q.required[missing], facts)

@@ -41,7 +41,7 @@ func changeOnAllBrokers[T protocol.Message](r *scenario.Run, request protocol.Me
 	to, version := r.Any(), r.Version(request, 0, scenario.Latest)
 	slow := scenario.Pick(r, r.Serving()...)
 	if !changes || len(r.Serving()) < 3 || slow == to.Broker || slow == r.Controller() || r.OneIn(2) {
-		return scenario.Ask[T](to, request, version)
+		return scenario.Call[T](to, request, version)
 	}
 	r.Freeze(slow)
 	sent := to.Send(request, version)
@@ -49,7 +49,7 @@ func changeOnAllBrokers[T protocol.Message](r *scenario.Run, request protocol.Me
 		r.Wrong("a change was acknowledged before live broker %d applied it", slow)
 	}
 	r.Thaw(slow)
-	return scenario.Answer[T](sent)
+	return scenario.Await[T](sent)
 }
 
 // withNodeDown takes one of three nodes out of the cluster while a change is made. The node catches
@@ -75,7 +75,7 @@ func disruptNode(r *scenario.Run, change func()) {
 	id := scenario.Pick(r, r.Nodes()...)
 	if r.Calm(); len(r.Nodes()) == 1 || r.OneIn(3) {
 		r.Step("disrupt node %d", id)
-		r.Shake(id)
+		r.DiscardState(id)
 		return
 	}
 	withNodeDown(r, id, r.OneIn(3), func() {

@@ -214,7 +214,7 @@ func (w *connectionsRun) duplicatePartitions() {
 	request.Topics = append(request.Topics, last)
 	r.Step("fetch %v, with the first of them repeated", named)
 	var reported []string
-	for _, t := range scenario.Ask[*protocol.FetchResponse](r.To(1), request, r.Version(request, 0, fetchIDsSince-1)).Responses {
+	for _, t := range scenario.Call[*protocol.FetchResponse](r.To(1), request, r.Version(request, 0, fetchIDsSince-1)).Responses {
 		for _, p := range t.Partitions {
 			reported = append(reported, fmt.Sprint(t.Topic, "-", p.PartitionIndex))
 			scenario.Same(r, "whether "+reported[len(reported)-1]+" can be read", p.ErrorCode == protocol.ErrNone, reported[len(reported)-1] == named[0])

@@ -29,14 +29,14 @@ func playForwarded(r *scenario.Run) {
 
 	r.Step("%s is authorized, and broker %d forwards its request", user, stale)
 	grow := protocoltest.CreatePartitions(old, 2, requestTimeout)
-	r.Expect(scenario.Ask[protocol.Message](r.Connect(stale, scenario.Who{User: user}), grow, r.Version(grow, 0, scenario.Latest)))
+	r.Expect(scenario.Call[protocol.Message](r.Connect(stale, scenario.Identity{User: user}), grow, r.Version(grow, 0, scenario.Latest)))
 	r.Calm()
 
 	byID := &protocol.DeleteTopicsRequest{TimeoutMs: timeoutMs}
 	requests := append(revokedRequests(r, user, old), byID)
 	conns := mapSlice(requests, func(protocol.Message) *scenario.Conn {
-		c := r.Connect(stale, scenario.Who{User: user})
-		r.Expect(scenario.Ask[protocol.Message](c, protocol.NewApiVersionsRequest(), 0))
+		c := r.Connect(stale, scenario.Identity{User: user})
+		r.Expect(scenario.Call[protocol.Message](c, protocol.NewApiVersionsRequest(), 0))
 		return c
 	})
 
@@ -55,7 +55,7 @@ func playForwarded(r *scenario.Run) {
 	r.Thaw(stale)
 	for i, s := range sent {
 		// The broker may have to rediscover the controller, and may lose a request in the meantime.
-		if code := scenario.Code(scenario.Answer[protocol.Message](s)); !isAuthorizationError(code) && code != protocol.ErrRequestTimedOut {
+		if code := scenario.Code(scenario.Await[protocol.Message](s)); !isAuthorizationError(code) && code != protocol.ErrRequestTimedOut {
 			r.Unauthorized("%T from %s, which has no ACL, got %v", requests[i], user, code)
 		}
 	}

@@ -60,8 +60,8 @@ func reservedTickets(r *scenario.Run) {
 func emptySubject(r *scenario.Run) {
 	r.Step("a client presents a certificate without a subject")
 	request := &protocol.CreateAclsRequest{Creations: []acl{aclFor(nobody, allow, onCluster(opAll))}}
-	c := r.Connect(scenario.Pick(r, r.Serving()...), scenario.Who{User: env.EmptySubject})
-	if code := scenario.Code(scenario.Ask[protocol.Message](c, request, scenario.Latest)); code != protocol.ErrClusterAuthorizationFailed {
+	c := r.Connect(scenario.Pick(r, r.Serving()...), scenario.Identity{User: env.EmptySubject})
+	if code := scenario.Code(scenario.Call[protocol.Message](c, request, scenario.Latest)); code != protocol.ErrClusterAuthorizationFailed {
 		r.Misidentified("CreateAcls from a client without a subject got %v", code)
 	}
 }
@@ -96,7 +96,7 @@ func nodeJAAS(r *scenario.Run) {
 	r.Expect(upsert(r, randomCredential(r, nodeUser, scramSHA256).withPassword(nodePassword)))
 	deletion := &protocol.AlterUserScramCredentialsRequest{Deletions: []protocol.ScramCredentialDeletion{{Name: nodeUser, Mechanism: scramSHA256}}}
 	for _, response := range []protocol.Message{
-		upsert(r, randomCredential(r, nodeUser, scramSHA256)), scenario.Change[protocol.Message](r, deletion, scenario.Latest),
+		upsert(r, randomCredential(r, nodeUser, scramSHA256)), scenario.CallController[protocol.Message](r, deletion, scenario.Latest),
 	} {
 		if code := scenario.Code(response); code != protocol.ErrUnacceptableCredential {
 			r.Misidentified("altering %s got %v, but its configured password remains valid", nodeUser, code)
@@ -116,7 +116,7 @@ func replacedPassword(r *scenario.Run) {
 
 func upsert(r *scenario.Run, credentials ...*credential) protocol.Message {
 	request := &protocol.AlterUserScramCredentialsRequest{Upsertions: mapSlice(credentials, (*credential).upsertion)}
-	return scenario.Change[protocol.Message](r, request, scenario.Latest)
+	return scenario.CallController[protocol.Message](r, request, scenario.Latest)
 }
 
 func expectLogin(r *scenario.Run, c *credential, isPlain, want bool) {

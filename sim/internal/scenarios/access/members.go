@@ -69,7 +69,7 @@ const regexGroup = "matchers"
 func (w *membersRun) regexSubscriptions() {
 	r, all := w.r, []*consumer{{user: "ann"}, {user: "bob"}}
 	all = all[:r.Between(1, 2)]
-	r.Coordinator(scenario.OfGroup, regexGroup)
+	r.Coordinator(scenario.GroupCoordinator, regexGroup)
 	for _, c := range all {
 		w.setPermission(c.user, on(opRead, resourceGroup, regexGroup), true)
 	}
@@ -77,7 +77,7 @@ func (w *membersRun) regexSubscriptions() {
 		w.reconcile(all) // so that the next change is the only one between two heartbeats
 		user, n := scenario.Pick(r, all...).user, on(opDescribe, resourceTopic, scenario.Pick(r, permanentTopics()...))
 		if w.setPermission(user, n, !slices.Contains(w.acls, aclFor(user, allow, n))); r.OneIn(8) {
-			r.Shake(1)
+			r.DiscardState(1)
 		}
 		r.Within(5*time.Second, func() string { return w.reconcile(all) })
 		var seen []string
@@ -145,7 +145,7 @@ func (w *membersRun) heartbeat(c *consumer) {
 
 // requestWhenLoaded retries the request while the coordinator is loading.
 func requestWhenLoaded[T protocol.Message](c *scenario.Conn, request protocol.Message) T {
-	return scenario.AskAgain[T](func() *scenario.Conn { return c }, request, scenario.Latest, protocol.ErrCoordinatorLoadInProgress, protocol.ErrNotCoordinator)
+	return scenario.CallWithRetry[T](func() *scenario.Conn { return c }, request, scenario.Latest, protocol.ErrCoordinatorLoadInProgress, protocol.ErrNotCoordinator)
 }
 
 // checkGroupDescribe has eve describe a group with random permissions. The group is visible only if
@@ -178,7 +178,7 @@ func reportedOperations(response protocol.Message) int32 {
 func (w *membersRun) streams() {
 	const group, changelog = "counters", "counters-changelog"
 	r, sources := w.r, scenario.Some(w.r, permanentTopics())
-	r.Coordinator(scenario.OfGroup, group)
+	r.Coordinator(scenario.GroupCoordinator, group)
 	for _, n := range append(onEach(opDescribe, resourceTopic, sources), on(opRead, resourceGroup, group), on(opWrite, resourceTopic, changelog)) {
 		w.setPermission("sam", n, true)
 	}

@@ -39,7 +39,7 @@ func (w *membersRun) parkedFetch() {
 	r.Sleep(100 * time.Millisecond)
 	w.revoke("fay", reads)
 	r.Write(reads.name, 1, r.Values("secret"))
-	w.checkFetch(scenario.Answer[protocol.Message](sent), false)
+	w.checkFetch(scenario.Await[protocol.Message](sent), false)
 }
 
 // fetchSession revokes and restores Read while the partition is in a fetch session.
@@ -49,25 +49,25 @@ func (w *membersRun) fetchSession() {
 	version := r.Version(request, 7, scenario.Latest)
 	r.Write(reads.name, 1, r.Values("open"))
 	request.SessionEpoch = 0
-	first := scenario.Ask[*protocol.FetchResponse](c, request, version)
+	first := scenario.Call[*protocol.FetchResponse](c, request, version)
 	w.checkFetch(first, true)
 	request.SessionId, request.Topics = first.SessionId, nil
 	undo := w.revoke("sue", reads)
 	r.Write(reads.name, 1, r.Values("secret"))
 	request.SessionEpoch++
-	w.checkFetch(scenario.Ask[protocol.Message](c, request, version), false)
+	w.checkFetch(scenario.Call[protocol.Message](c, request, version), false)
 	undo()
 	request.SessionEpoch++
-	w.checkFetch(scenario.Ask[protocol.Message](c, request, version), true)
+	w.checkFetch(scenario.Call[protocol.Message](c, request, version), true)
 }
 
 // joinShareGroup joins a share group that reads from the earliest offset, and waits for an
 // assignment.
 func joinShareGroup(r *scenario.Run, c *scenario.Conn, member, topic string) {
 	r.Set(scenario.GroupSettings, shareGroup, "share.auto.offset.reset", "earliest")
-	r.Coordinator(scenario.OfGroup, shareGroup)
+	r.Coordinator(scenario.GroupCoordinator, shareGroup)
 	request := &protocol.ShareGroupHeartbeatRequest{GroupId: shareGroup, MemberId: member, SubscribedTopicNames: []string{topic}}
-	r.Within(scenario.Patience, func() string {
+	r.Within(scenario.RecoveryTimeout, func() string {
 		response := requestWhenLoaded[*protocol.ShareGroupHeartbeatResponse](c, request)
 		r.Expect(response)
 		if request.MemberEpoch = response.MemberEpoch; response.Assignment == nil || len(response.Assignment.TopicPartitions) == 0 {
@@ -87,7 +87,7 @@ func (w *membersRun) shareGroup() {
 	fetch := func(names ...string) protocol.Message {
 		request := shareFetchRequest(r, shareGroup, user, next(), names...)
 		request.MinBytes, request.MaxWaitMs = 1, 2000
-		return scenario.Ask[protocol.Message](c, request, r.Version(request, 0, scenario.Latest))
+		return scenario.Call[protocol.Message](c, request, r.Version(request, 0, scenario.Latest))
 	}
 	w.setPermission(user, reads, true)
 	w.setPermission(user, on(opRead, resourceGroup, shareGroup), true)
@@ -96,9 +96,9 @@ func (w *membersRun) shareGroup() {
 	held := r.Write(name, 0, r.Values("open"))
 	w.checkFetch(fetch(name), true)
 	undo := w.revoke(user, reads)
-	r.Expect(scenario.Ask[protocol.Message](c, acceptRequest(r, shareGroup, user, next(), held, name), scenario.Latest), protocol.ErrTopicAuthorizationFailed)
+	r.Expect(scenario.Call[protocol.Message](c, acceptRequest(r, shareGroup, user, next(), held, name), scenario.Latest), protocol.ErrTopicAuthorizationFailed)
 	undo()
-	r.Expect(scenario.Ask[protocol.Message](c, acceptRequest(r, shareGroup, user, next(), held, name), scenario.Latest))
+	r.Expect(scenario.Call[protocol.Message](c, acceptRequest(r, shareGroup, user, next(), held, name), scenario.Latest))
 	undo = w.revoke(user, reads)
 	r.Write(name, 0, r.Values("secret"))
 	w.checkFetch(fetch(), false)

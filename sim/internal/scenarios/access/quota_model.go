@@ -208,7 +208,7 @@ func (m *quotaModel) describe() {
 		found = nil
 	}
 	r.Step("describe quotas: %+v", request)
-	response := scenario.Ask[*protocol.DescribeClientQuotasResponse](r.Any(), request, r.Version(request, 0, scenario.Latest))
+	response := scenario.Call[*protocol.DescribeClientQuotasResponse](r.Any(), request, r.Version(request, 0, scenario.Latest))
 	r.Expect(response, code)
 	sameSet(r, "quotas", m.quotasIn(response), found)
 }

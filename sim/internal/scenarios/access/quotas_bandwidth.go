@@ -51,7 +51,7 @@ func playQuotas(r *scenario.Run) {
 		w.manyClients()
 	}
 	r.Step("set an IP quota, which each broker must pass to its host")
-	r.Expect(scenario.Change[protocol.Message](r, &protocol.AlterClientQuotasRequest{Entries: []quotaChange{{
+	r.Expect(scenario.CallController[protocol.Message](r, &protocol.AlterClientQuotasRequest{Entries: []quotaChange{{
 		Entity: []protocol.AlterClientQuotasRequestEntityData{{EntityType: "ip"}},
 		Ops:    []protocol.OpData{{Key: "connection_creation_rate", Value: 1000}},
 	}}}, scenario.Latest))

@@ -37,7 +37,7 @@ func playMutationQuotas(r *scenario.Run) {
 	for range r.Between(20, 30) {
 		switch r.Below(16) {
 		case 0:
-			r.Shake(1)
+			r.DiscardState(1)
 		case 1, 2, 3:
 			w.alter()
 		case 4, 5:

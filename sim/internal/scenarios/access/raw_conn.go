@@ -102,7 +102,7 @@ func (l *rawConn) prepare(request protocol.Message, version int16) *call {
 	if err := protocol.EncodeRequest(w, c.header, request); err != nil {
 		l.r.Wrong("cannot encode %s: %v", api.Name, err)
 	}
-	l.r.Asked(request, c.header.RequestApiVersion)
+	l.r.OnRequest(request, c.header.RequestApiVersion)
 	c.bytes = slices.Concat(w.Pieces(nil)...)[4:]
 	return c
 }

@@ -53,7 +53,7 @@ func playRequests(r *scenario.Run) {
 	users := []string{"ann", "bob", "eve"}
 	w.create(slices.Concat(mapSlice(users, w.randomACLs)...)...)
 	if r.OneIn(4) {
-		r.Shake(1)
+		r.DiscardState(1)
 		w.awaitCoordinators()
 	}
 	for _, w.user = range users {
@@ -96,7 +96,7 @@ func (w *requestsRun) randomACLs(user string) (all []acl) {
 // awaitCoordinators waits until the coordinators have loaded their partitions.
 func (w *requestsRun) awaitCoordinators() {
 	for _, request := range []protocol.Message{protocol.NewListGroupsRequest(), protocol.NewListTransactionsRequest()} {
-		scenario.AskAgain[protocol.Message](w.r.Any, request, scenario.Latest, protocol.ErrCoordinatorLoadInProgress)
+		scenario.CallWithRetry[protocol.Message](w.r.Any, request, scenario.Latest, protocol.ErrCoordinatorLoadInProgress)
 	}
 }
 

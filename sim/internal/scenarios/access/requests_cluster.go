@@ -116,6 +116,6 @@ func (w *requestsRun) addAsBroker() authCase {
 
 func (w *requestsRun) findShareCoordinator() authCase {
 	key := fmt.Sprintf("%s:%v:0", shareGroup, w.topicID(permanentTopics()[0]))
-	request := &protocol.FindCoordinatorRequest{KeyType: int8(scenario.OfShare), CoordinatorKeys: []string{key}}
+	request := &protocol.FindCoordinatorRequest{KeyType: int8(scenario.ShareCoordinator), CoordinatorKeys: []string{key}}
 	return authCase{request: request, version: w.chooseVersion(request, scenario.Latest, scenario.Latest), required: []action{onCluster(opClusterAction)}}
 }

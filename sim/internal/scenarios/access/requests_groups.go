@@ -76,7 +76,7 @@ func (w *requestsRun) commitRequest(names []string) *protocol.OffsetCommitReques
 
 // commitAll commits an offset for the group in each permanent topic.
 func (w *requestsRun) commitAll() {
-	w.r.Expect(scenario.AskCoordinator[protocol.Message](w.r, scenario.OfGroup, w.group, w.commitRequest(permanentTopics()), scenario.Latest))
+	w.r.Expect(scenario.CallCoordinator[protocol.Message](w.r, scenario.GroupCoordinator, w.group, w.commitRequest(permanentTopics()), scenario.Latest))
 }
 
 // offsetFetchRequest returns an OffsetFetch request in the format before version 8. Without names
@@ -94,7 +94,7 @@ const offsetGroupsSince = 8
 func (w *requestsRun) committed(group, name string) string {
 	request := offsetFetchRequest(group, name)
 	request.RequireStable = true
-	return fmt.Sprint(scenario.Ask[*protocol.OffsetFetchResponse](w.r.Any(), request, offsetGroupsSince-1).Topics)
+	return fmt.Sprint(scenario.Call[*protocol.OffsetFetchResponse](w.r.Any(), request, offsetGroupsSince-1).Topics)
 }
 
 func (w *requestsRun) committedOffset(name string) string { return w.committed(w.group, name) }
@@ -162,9 +162,9 @@ func (w *requestsRun) deleteGroups() authCase {
 
 func (w *requestsRun) findCoordinator() authCase {
 	const listSince = 4
-	kind, actions := scenario.OfGroup, onEach(opDescribe, resourceGroup, scenario.Shuffled(w.r, offsetGroups()))
+	kind, actions := scenario.GroupCoordinator, onEach(opDescribe, resourceGroup, scenario.Shuffled(w.r, offsetGroups()))
 	if w.r.OneIn(2) {
-		kind, actions = scenario.OfTransaction, onEach(opDescribe, resourceTxnID, scenario.Shuffled(w.r, transactionIDs()))
+		kind, actions = scenario.TransactionCoordinator, onEach(opDescribe, resourceTxnID, scenario.Shuffled(w.r, transactionIDs()))
 	}
 	request := &protocol.FindCoordinatorRequest{KeyType: int8(kind)}
 	version := w.chooseVersion(request, int16(kind), scenario.Latest)
@@ -189,7 +189,7 @@ func (w *requestsRun) alterShareOffsetsRequest(names []string) *protocol.AlterSh
 
 // initShareOffsets gives the share group a start offset in each permanent topic.
 func (w *requestsRun) initShareOffsets() {
-	w.r.Expect(scenario.AskCoordinator[protocol.Message](w.r, scenario.OfGroup, shareGroup, w.alterShareOffsetsRequest(permanentTopics()), scenario.Latest))
+	w.r.Expect(scenario.CallCoordinator[protocol.Message](w.r, scenario.GroupCoordinator, shareGroup, w.alterShareOffsetsRequest(permanentTopics()), scenario.Latest))
 }
 
 // describeShareOffsetsRequest returns a request for the share group's offsets. Without names it
@@ -204,7 +204,7 @@ func describeShareOffsetsRequest(names ...string) protocol.Message {
 // shareStartOffset describes the share group's start offset in a topic. It is an authCase.state
 // function.
 func (w *requestsRun) shareStartOffset(name string) string {
-	response := scenario.AskCoordinator[*protocol.DescribeShareGroupOffsetsResponse](w.r, scenario.OfGroup, shareGroup, describeShareOffsetsRequest(name), scenario.Latest)
+	response := scenario.CallCoordinator[*protocol.DescribeShareGroupOffsetsResponse](w.r, scenario.GroupCoordinator, shareGroup, describeShareOffsetsRequest(name), scenario.Latest)
 	w.r.Expect(response)
 	return fmt.Sprint(response.Groups[0].Topics[0].Partitions[0].StartOffset)
 }

@@ -34,7 +34,7 @@ func (w *requestsRun) checkListings() {
 // checkListing checks which of the actions' resources appear in a listing. All of them exist.
 func (w *requestsRun) checkListing(request protocol.Message, version int16, actions []action, gates ...action) {
 	api, _ := protocol.APIByKey(request.APIKey())
-	listed := flattenResponse(scenario.Ask[protocol.Message](w.conn(), request, version), topicNames(w.r))
+	listed := flattenResponse(scenario.Call[protocol.Message](w.conn(), request, version), topicNames(w.r))
 	for _, n := range actions {
 		isShown := w.isServed(w.user, n) && (len(gates) == 0 || w.isServed(w.user, gates[0]))
 		scenario.Same(w.r, fmt.Sprintf("whether %s in version %d lists %s", api.Name, version, n.name), len(listed.forResource(n.name)) > 0, isShown)
@@ -45,12 +45,12 @@ func (w *requestsRun) checkListing(request protocol.Message, version int16, acti
 // DescribeTopicPartitions responses.
 func (w *requestsRun) checkReportedOperations() {
 	r, request := w.r, &protocol.DescribeGroupsRequest{Groups: offsetGroups(), IncludeAuthorizedOperations: true}
-	for _, row := range scenario.Ask[*protocol.DescribeGroupsResponse](w.conn(), request, r.Version(request, 3, scenario.Latest)).Groups {
+	for _, row := range scenario.Call[*protocol.DescribeGroupsResponse](w.conn(), request, r.Version(request, 3, scenario.Latest)).Groups {
 		if row.ErrorCode == protocol.ErrNone {
 			scenario.Same(r, "authorized operations of group "+row.GroupId, row.AuthorizedOperations, w.authorizedOperations(w.user, resourceGroup, row.GroupId))
 		}
 	}
-	for _, row := range scenario.Ask[*protocol.DescribeTopicPartitionsResponse](w.conn(), w.describePartitions().request, scenario.Latest).Topics {
+	for _, row := range scenario.Call[*protocol.DescribeTopicPartitionsResponse](w.conn(), w.describePartitions().request, scenario.Latest).Topics {
 		if name := row.Name.Value; row.ErrorCode == protocol.ErrNone {
 			scenario.Same(r, "authorized operations of topic "+name, row.TopicAuthorizedOperations, w.authorizedOperations(w.user, resourceTopic, name))
 		}
@@ -62,7 +62,7 @@ func (w *requestsRun) checkReportedOperations() {
 func (w *requestsRun) checkHiddenTopicName() {
 	for _, name := range permanentTopics() {
 		request := &protocol.MetadataRequest{Topics: []protocol.MetadataRequestTopic{{TopicId: w.topicID(name)}}}
-		reported := scenario.Ask[*protocol.MetadataResponse](w.conn(), request, scenario.Latest).Topics[0].Name.Value
+		reported := scenario.Call[*protocol.MetadataResponse](w.conn(), request, scenario.Latest).Topics[0].Name.Value
 		scenario.Same(w.r, "whether Metadata reveals the name for the ID of "+name, reported == name, w.isServed(w.user, on(opDescribe, resourceTopic, name)))
 	}
 }
@@ -77,7 +77,7 @@ func (w *requestsRun) checkAutoCreation() {
 		}
 		return protocol.MetadataRequestTopic{Name: protocol.String(name)}
 	})}
-	scenario.Ask[protocol.Message](w.conn(), request, r.Version(request, 0, scenario.Latest))
+	scenario.Call[protocol.Message](w.conn(), request, r.Version(request, 0, scenario.Latest))
 	r.Settle()
 	for _, n := range orOnCluster(opCreate, onEach(opCreate, resourceTopic, names)) {
 		isWanted := w.isServed(w.user, n) && w.isServed(w.user, on(opDescribe, resourceTopic, n.name))

@@ -205,7 +205,7 @@ func (w *requestsRun) newValue() protocol.NullString {
 func (w *requestsRun) configValue(kind int8) func(string) string {
 	return func(name string) string {
 		q := describeConfigs(kind, []action{{name: name}})
-		return fmt.Sprint(scenario.Ask[*protocol.DescribeConfigsResponse](w.r.Any(), q.request, scenario.Latest).Results[0].Configs)
+		return fmt.Sprint(scenario.Call[*protocol.DescribeConfigsResponse](w.r.Any(), q.request, scenario.Latest).Results[0].Configs)
 	}
 }
 

@@ -23,7 +23,7 @@ func (w *requestsRun) newProducer() {
 func (w *requestsRun) txnWriteAction() action { return on(opWrite, resourceTxnID, w.txnID) }
 
 func (w *requestsRun) transaction() protocol.Message {
-	return scenario.Ask[protocol.Message](w.r.Any(), &protocol.DescribeTransactionsRequest{TransactionalIds: []string{w.txnID}}, scenario.Latest)
+	return scenario.Call[protocol.Message](w.r.Any(), &protocol.DescribeTransactionsRequest{TransactionalIds: []string{w.txnID}}, scenario.Latest)
 }
 
 // isInTransaction describes whether a topic is part of the transaction. It is an authCase.state
@@ -60,7 +60,7 @@ func (w *requestsRun) addRequest(names []string) protocol.Message {
 
 // addAll begins a transaction that includes all permanent topics.
 func (w *requestsRun) addAll() {
-	w.r.Expect(scenario.Ask[protocol.Message](w.r.Any(), w.addRequest(permanentTopics()), addedByBrokersSince-1))
+	w.r.Expect(scenario.Call[protocol.Message](w.r.Any(), w.addRequest(permanentTopics()), addedByBrokersSince-1))
 }
 
 func (w *requestsRun) addPartitions() authCase {
@@ -81,7 +81,7 @@ func (w *requestsRun) addOffsets() authCase {
 func (w *requestsRun) txnOffsetCommit() authCase {
 	const topicIDsSince = 6
 	q, p := w.addOffsets(), w.producers[w.txnID]
-	w.r.Expect(scenario.Ask[protocol.Message](w.r.Any(), q.request, scenario.Latest))
+	w.r.Expect(scenario.Call[protocol.Message](w.r.Any(), q.request, scenario.Latest))
 	request := protocol.NewTxnOffsetCommitRequest()
 	q.version = w.chooseVersion(request, 0, scenario.Latest)
 	names := w.chooseTopics(*q.version >= topicIDsSince)

@@ -42,7 +42,7 @@ func playSASL(r *scenario.Run) {
 
 func (w *saslRun) store(c *credential) {
 	request := &protocol.AlterUserScramCredentialsRequest{Upsertions: []protocol.ScramCredentialUpsertion{c.upsertion()}}
-	w.r.Expect(scenario.Change[protocol.Message](w.r, request, scenario.Latest))
+	w.r.Expect(scenario.CallController[protocol.Message](w.r, request, scenario.Latest))
 }
 
 // dialUnauthenticated connects and sometimes sends ApiVersions first.
@@ -229,7 +229,7 @@ func (w *saslRun) deletedDuringExchange() {
 	e := l.startScram(c)
 	r.Step("a user is deleted during authentication")
 	request := &protocol.AlterUserScramCredentialsRequest{Deletions: []protocol.ScramCredentialDeletion{{Name: c.user, Mechanism: c.kind}}}
-	if r.Expect(scenario.Change[protocol.Message](r, request, scenario.Latest)); r.OneIn(2) {
+	if r.Expect(scenario.CallController[protocol.Message](r, request, scenario.Latest)); r.OneIn(2) {
 		w.store(randomCredential(r, c.user, c.kind))
 	}
 	scenario.Same(r, "whether the user is authenticated", l.finishScram(e), false)

@@ -16,7 +16,7 @@ const (
 )
 
 func slowConsumersSetup(*scenario.Draws) scenario.Setup {
-	return scenario.Setup{Brokers: 1, Usual: true}.With("queued.max.response.bytes", fmt.Sprint(responseLimitBytes),
+	return scenario.Setup{Brokers: 1, NoRandomization: true}.With("queued.max.response.bytes", fmt.Sprint(responseLimitBytes),
 		"message.max.bytes", "400000", "journal.max.bytes", "67108864", "journal.segment.bytes", "1048576",
 		"journal.commit.max.bytes", "1048576", "arena.max.bytes", "4194304")
 }

@@ -132,9 +132,9 @@ func (w *tokensRun) ask(user string, request protocol.Message, version int16) (p
 	if user == anonymous {
 		user = ""
 	}
-	c, from := r.Connect(scenario.Pick(r, r.Serving()...), scenario.Who{User: user}), r.Wall()
+	c, from := r.Connect(scenario.Pick(r, r.Serving()...), scenario.Identity{User: user}), r.Wall()
 	defer c.Close()
-	response := scenario.Ask[protocol.Message](c, request, version)
+	response := scenario.Call[protocol.Message](c, request, version)
 	return response, window{from, r.Wall()}
 }
 

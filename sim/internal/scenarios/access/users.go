@@ -267,7 +267,7 @@ func (w *usersRun) describe() {
 		}
 		wanted = append(wanted, row)
 	}
-	reported := scenario.Ask[*protocol.DescribeUserScramCredentialsResponse](r.Any(), request, scenario.Latest).Results
+	reported := scenario.Call[*protocol.DescribeUserScramCredentialsResponse](r.Any(), request, scenario.Latest).Results
 	for i := range reported {
 		reported[i].ErrorMessage = protocol.NullString{}
 	}

@@ -29,7 +29,7 @@ func (a *outage) disrupt(r *scenario.Run) {
 	case len(r.Nodes()) == 1 || r.OneIn(2):
 		id := scenario.Pick(r, r.Controller(), scenario.Pick(r, r.Nodes()...))
 		r.Step("disrupt node %d", id)
-		r.Shake(id)
+		r.DiscardState(id)
 	default:
 		a.begin(r, scenario.Pick(r, r.Brokers()...))
 	}

@@ -257,7 +257,7 @@ func (l *configModel) compare(broker int32, requested []resource, rejection func
 	if r.OneIn(8) { // a duplicate resource gets a single result
 		request.Resources = append(request.Resources, request.Resources[0])
 	}
-	response := scenario.Ask[*protocol.DescribeConfigsResponse](r.To(broker), request, version)
+	response := scenario.Call[*protocol.DescribeConfigsResponse](r.To(broker), request, version)
 	scenario.Same(r, "number of DescribeConfigs results", len(response.Results), len(requested))
 	for i, row := range response.Results {
 		of, errs := requested[i], rejection(requested[i])

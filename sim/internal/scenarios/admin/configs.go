@@ -240,7 +240,7 @@ func (w *configsWalk) checkList(broker int32) {
 			want = append(want, of.String())
 		}
 	}
-	response := scenario.Ask[*protocol.ListConfigResourcesResponse](r.To(broker), request, version)
+	response := scenario.Call[*protocol.ListConfigResourcesResponse](r.To(broker), request, version)
 	r.Expect(response)
 	for _, row := range response.ConfigResources {
 		if !protocol.IsInternal(row.ResourceName) {
@@ -254,7 +254,7 @@ func (w *configsWalk) checkList(broker int32) {
 // make it lose records.
 func (w *configsWalk) checkShareStateTopicProtected() {
 	r := w.r
-	r.Coordinator(scenario.OfShare, fmt.Sprintf("a:%v:0", r.TopicID("a")))
+	r.Coordinator(scenario.ShareCoordinator, fmt.Sprintf("a:%v:0", r.TopicID("a")))
 	r.Settle()
 	for _, one := range []alteration{
 		{Name: "cleanup.policy", Value: protocol.String("compact")},

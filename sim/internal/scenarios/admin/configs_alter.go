@@ -175,10 +175,10 @@ func sendIncremental(r *scenario.Run, via *scenario.Conn, requested []configChan
 		request.Resources = append(request.Resources,
 			protocol.IncrementalAlterConfigsResource{ResourceType: c.resource.kind, ResourceName: c.resource.name, Configs: c.alterations})
 	}
-	for _, row := range scenario.Ask[*protocol.IncrementalAlterConfigsResponse](via, request, r.Version(request, 0, scenario.Latest)).Responses {
+	for _, row := range scenario.Call[*protocol.IncrementalAlterConfigsResponse](via, request, r.Version(request, 0, scenario.Latest)).Responses {
 		all = append(all, alterResult(row))
 	}
-	r.Agree()
+	r.AwaitMetadata()
 	return all
 }
 
@@ -191,7 +191,7 @@ func sendAlterConfigs(r *scenario.Run, via *scenario.Conn, requested []configCha
 		}
 		request.Resources = append(request.Resources, row)
 	}
-	response := scenario.Ask[*protocol.AlterConfigsResponse](via, request, r.Version(request, 0, scenario.Latest))
-	r.Agree()
+	response := scenario.Call[*protocol.AlterConfigsResponse](via, request, r.Version(request, 0, scenario.Latest))
+	r.AwaitMetadata()
 	return response.Responses
 }

@@ -127,7 +127,7 @@ func (w *configsWalk) probeTopic(topic string) {
 		stored := r.ReadBatches(topic, 0, row.BaseOffset, false)
 		scenario.Same(r, "number of stored batches", len(stored), 1)
 		scenario.Same(r, "codec of the stored batch", stored[0].Codec, scenario.Codec(specs.Codec))
-		scenario.Same(r, "whether the stored batch has LogAppendTime", stored[0].ByBroker, specs.LogAppendTime)
+		scenario.Same(r, "whether the stored batch has LogAppendTime", stored[0].LogAppendTime, specs.LogAppendTime)
 	}
 }
 
@@ -141,7 +141,7 @@ func batchOfSize(record scenario.Record, size int) []byte {
 
 // produce sends a Produce request for a single partition.
 func produce(r *scenario.Run, broker int32, request *protocol.ProduceRequest) protocol.PartitionProduceResponse {
-	return scenario.Ask[*protocol.ProduceResponse](r.To(broker), request, scenario.Latest).Responses[0].PartitionResponses[0]
+	return scenario.Call[*protocol.ProduceResponse](r.To(broker), request, scenario.Latest).Responses[0].PartitionResponses[0]
 }
 
 // kindOf returns a group's type: "a" is a consumer group, and all others are share groups.
@@ -171,7 +171,7 @@ func (w *configsWalk) probeGroup(group string) {
 // heartbeat interval.
 func joinConsumerGroup(r *scenario.Run, group string) (protocol.Error, int32) {
 	request := protocoltest.JoinConsumerGroup(group, "member", time.Minute, "unknown")
-	response := scenario.AskCoordinator[*protocol.ConsumerGroupHeartbeatResponse](r, scenario.OfGroup, group, request, scenario.Latest)
+	response := scenario.CallCoordinator[*protocol.ConsumerGroupHeartbeatResponse](r, scenario.GroupCoordinator, group, request, scenario.Latest)
 	return response.ErrorCode, response.HeartbeatIntervalMs
 }
 
@@ -179,6 +179,6 @@ func joinConsumerGroup(r *scenario.Run, group string) (protocol.Error, int32) {
 // code and heartbeat interval.
 func joinShareGroup(r *scenario.Run, group string) (protocol.Error, int32) {
 	request := protocoltest.ShareGroupHeartbeat(group, "member", 0, "unknown")
-	response := scenario.AskCoordinator[*protocol.ShareGroupHeartbeatResponse](r, scenario.OfGroup, group, request, scenario.Latest)
+	response := scenario.CallCoordinator[*protocol.ShareGroupHeartbeatResponse](r, scenario.GroupCoordinator, group, request, scenario.Latest)
 	return response.ErrorCode, response.HeartbeatIntervalMs
 }

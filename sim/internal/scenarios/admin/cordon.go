@@ -40,14 +40,14 @@ func playCordon(r *scenario.Run) {
 			protocoltest.CreateAssignedTopic("new", [][]int32{{1, broker}}),
 			protocoltest.CreateAssignedTopic("new", [][]int32{{1}, {1, 2}}),
 			protocoltest.Reassign("elsewhere", 0, []int32{1, broker}, time.Second))
-		r.Lead("everywhere", 0, broker)
+		r.ElectLeader("everywhere", 0, broker)
 	}
 	cordon("")
 	r.MakeTopic("new", 1)
 
 	r.Step("kill broker %d, and unregister it before it is fenced", broker)
 	r.Kill(broker)
-	r.Expect(scenario.Change[protocol.Message](r, &protocol.UnregisterBrokerRequest{BrokerId: broker}, scenario.Latest))
+	r.Expect(scenario.CallController[protocol.Message](r, &protocol.UnregisterBrokerRequest{BrokerId: broker}, scenario.Latest))
 	if p := r.Partition("everywhere", 0); slices.Contains(slices.Concat(p.ISR, p.ELR), broker) || p.Leader < 0 {
 		r.Wrong("after broker %d was unregistered: leader %d, ISR %d, ELR %d", broker, p.Leader, p.ISR, p.ELR)
 	}

@@ -56,7 +56,7 @@ func playFeatures(r *scenario.Run) {
 	}
 	// depends on how the cluster was bootstrapped
 	w.levels[featureKRaft] = r.Process(r.Controller()).Quorum().KRaftVersion()
-	r.Coordinator(scenario.OfGroup, "consumers")
+	r.Coordinator(scenario.GroupCoordinator, "consumers")
 	for range 30 {
 		if w.isDue(r) {
 			w.disrupt(r)
@@ -88,7 +88,7 @@ func (w *featuresWalk) update() {
 		request.FeatureUpdates, named, after[u.Feature] = append(request.FeatureUpdates, u), append(named, u.Feature), u.MaxVersionLevel
 	}
 	r.Step("update %+v in version %d", *request, version)
-	response := scenario.Ask[*protocol.UpdateFeaturesResponse](to, request, version)
+	response := scenario.Call[*protocol.UpdateFeaturesResponse](to, request, version)
 	if !errs.check(r, "UpdateFeatures", scenario.Code(response)) {
 		return
 	}
@@ -142,7 +142,7 @@ func (w *featuresWalk) randomUpdate(version int16, errs *expectedErrors) protoco
 func (w *featuresWalk) checkLevels(to *scenario.Conn, allKnow bool) {
 	r, request := w.r, &protocol.ApiVersionsRequest{ClientSoftwareName: "scenario", ClientSoftwareVersion: "1", NodeId: -1}
 	version := r.Version(request, 3, scenario.Latest)
-	response := scenario.Ask[*protocol.ApiVersionsResponse](to, request, version)
+	response := scenario.Call[*protocol.ApiVersionsResponse](to, request, version)
 	r.Expect(response)
 	got, want := map[string][2]int16{}, map[string][2]int16{}
 	for _, f := range response.FinalizedFeatures {
@@ -175,7 +175,7 @@ func (w *featuresWalk) probeGroups() {
 	code, _ = joinShareGroup(r, "sharers")
 	check(featureShare, code)
 	request := &protocol.StreamsGroupDescribeRequest{GroupIds: []string{"streams"}}
-	check(featureStreams, scenario.Code(scenario.Ask[*protocol.StreamsGroupDescribeResponse](r.Any(), request, scenario.Latest)))
+	check(featureStreams, scenario.Code(scenario.Call[*protocol.StreamsGroupDescribeResponse](r.Any(), request, scenario.Latest)))
 }
 
 // probeMinISR checks a broker's configs and then tries to override its min.insync.replicas.
@@ -203,7 +203,7 @@ func (w *featuresWalk) probeSoftware() {
 	var errs expectedErrors
 	errs.addIf(slices.Contains(bad, request.ClientSoftwareName) || slices.Contains(bad, request.ClientSoftwareVersion), protocol.ErrInvalidRequest)
 	r.Step("send %+v", *request)
-	c := r.Connect(r.Any().Broker, scenario.Who{})
+	c := r.Connect(r.Any().Broker, scenario.Identity{})
 	defer c.Close()
-	errs.check(r, "ApiVersions", scenario.Ask[*protocol.ApiVersionsResponse](c, request, r.Version(request, 3, scenario.Latest)).ErrorCode)
+	errs.check(r, "ApiVersions", scenario.Call[*protocol.ApiVersionsResponse](c, request, r.Version(request, 3, scenario.Latest)).ErrorCode)
 }

@@ -26,7 +26,7 @@ func playInterrupted(r *scenario.Run) {
 		sent := requested.Send(request, r.Version(request, 4, 5))
 		r.Sleep(time.Duration(r.Below(800)) * time.Microsecond)
 		r.Kill(controller)
-		response := scenario.Answer[protocol.Message](sent)
+		response := scenario.Await[protocol.Message](sent)
 		r.Expect(response, protocol.ErrNone, protocol.ErrRequestTimedOut, protocol.ErrNotController)
 		r.Start(controller)
 		r.Calm()

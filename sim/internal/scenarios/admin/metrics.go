@@ -68,7 +68,7 @@ func playMetrics(r *scenario.Run) {
 		w.createTopic(topic)
 	}
 	request := protocoltest.InitProducerID("", 0)
-	response := scenario.AskAgain[*protocol.InitProducerIdResponse](r.Any, request, scenario.Latest, protocol.ErrCoordinatorLoadInProgress)
+	response := scenario.CallWithRetry[*protocol.InitProducerIdResponse](r.Any, request, scenario.Latest, protocol.ErrCoordinatorLoadInProgress)
 	r.Expect(response)
 	w.producer = response.ProducerId
 	for range 50 {
@@ -120,7 +120,7 @@ func (w *metricsWalk) step(at topicPartition) {
 		w.recreateTopic(at.topic)
 	case w.downBroker == 0 && r.OneIn(20):
 		r.Step("change the leader of %v", at)
-		r.Lead(at.topic, at.index, scenario.Pick(r, r.Partition(at.topic, at.index).ISR...))
+		r.ElectLeader(at.topic, at.index, scenario.Pick(r, r.Partition(at.topic, at.index).ISR...))
 	case r.Leader(at.topic, at.index) > 0:
 		scenario.Pick(r, w.write, w.write, w.write, w.write, w.read, w.read, w.commit, w.commit, w.deleteRecords)(at)
 	}
@@ -193,7 +193,7 @@ func (w *metricsWalk) read(at topicPartition) {
 	request := r.FetchRequest(at.topic, at.index, int64(r.Between(int(log.start), int(log.highWatermark))))
 	request.Topics[0].Partitions[0].PartitionMaxBytes = scenario.Pick[int32](r, 100, 1<<20)
 	r.Step("fetch %v", at)
-	response := scenario.Ask[*protocol.FetchResponse](r.To(leader), request, r.Version(request, 0, scenario.Latest))
+	response := scenario.Call[*protocol.FetchResponse](r.To(leader), request, r.Version(request, 0, scenario.Latest))
 	r.Expect(response, protocol.ErrNone, protocol.ErrOffsetNotAvailable)
 	w.counters(leader).traffic(at.topic).FetchedBytes += int64(len(response.Responses[0].Partitions[0].Records.Bytes))
 }
@@ -206,7 +206,7 @@ func (w *metricsWalk) commit(at topicPartition) {
 	request := protocoltest.OffsetCommit(group, at.topic, row)
 	request.Topics[0].TopicId = r.TopicID(at.topic)
 	r.Step("group %s commits %d in %v", group, offset, at)
-	r.Expect(scenario.AskCoordinator[*protocol.OffsetCommitResponse](r, scenario.OfGroup, group, request, scenario.Latest))
+	r.Expect(scenario.CallCoordinator[*protocol.OffsetCommitResponse](r, scenario.GroupCoordinator, group, request, scenario.Latest))
 	w.committed[group][at] = offset
 }
 

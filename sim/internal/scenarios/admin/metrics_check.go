@@ -16,7 +16,7 @@ import (
 func metricsOf(r *scenario.Run, broker int32) core.Metrics {
 	var got *core.Metrics
 	r.Count(broker, func(m core.Metrics) { got = &m })
-	r.Within(scenario.Patience, func() string {
+	r.Within(scenario.RecoveryTimeout, func() string {
 		if got == nil {
 			return fmt.Sprintf("broker %d does not report its metrics", broker)
 		}
@@ -120,7 +120,7 @@ func (w *metricsWalk) expected(broker int32) series {
 		}
 	}
 	for _, group := range sortedKeys(w.committed) {
-		if len(w.committed[group]) == 0 || r.Coordinator(scenario.OfGroup, group) != broker {
+		if len(w.committed[group]) == 0 || r.Coordinator(scenario.GroupCoordinator, group) != broker {
 			continue
 		}
 		for _, at := range w.partitions {
@@ -185,8 +185,8 @@ func checkConnections(r *scenario.Run) {
 	before, conns, sent := metricsOf(r, 1), make([]*scenario.Conn, r.Between(1, 3)), 0
 	r.Step("open %d connections", len(conns))
 	for i := range conns {
-		conns[i] = r.Connect(1, scenario.Who{ClientID: "c"})
-		apis := scenario.Ask[*protocol.ApiVersionsResponse](conns[i], &protocol.ApiVersionsRequest{}, 0).ApiKeys
+		conns[i] = r.Connect(1, scenario.Identity{ClientID: "c"})
+		apis := scenario.Call[*protocol.ApiVersionsResponse](conns[i], &protocol.ApiVersionsRequest{}, 0).ApiKeys
 		sent += 4 + 4 + 2 + 4 + 6*len(apis) // size, correlation ID, error code, array
 	}
 	// The client can have its response before the broker sees the send complete.

@@ -25,9 +25,9 @@ var redundancyConfigs = []struct{ topic, factor, minISR string }{
 func rackOfBroker(id int32) string { return []string{"east", "west"}[id/3] }
 
 func redundancySetup(d *scenario.Draws) scenario.Setup {
-	setup := scenario.Setup{Brokers: 3, Own: make(map[int32][]plan.Setting)}.With("delete.topic.enable", "false")
+	setup := scenario.Setup{Brokers: 3, NodeSettings: make(map[int32][]plan.Setting)}.With("delete.topic.enable", "false")
 	for id := int32(1); id <= 3; id++ {
-		setup.Own[id] = []plan.Setting{{Name: "broker.rack", Value: rackOfBroker(id)}}
+		setup.NodeSettings[id] = []plan.Setting{{Name: "broker.rack", Value: rackOfBroker(id)}}
 	}
 	for _, c := range redundancyConfigs {
 		factor := d.Between(2, 3)
@@ -41,13 +41,13 @@ func redundancySetup(d *scenario.Draws) scenario.Setup {
 
 func playRedundancy(r *scenario.Run) {
 	id := r.MakeTopic(topicWithDefaults, 6)
-	r.Coordinator(scenario.OfGroup, "group")
-	r.Coordinator(scenario.OfTransaction, "producer")
-	r.Coordinator(scenario.OfShare, "group:"+id.String()+":0")
+	r.Coordinator(scenario.GroupCoordinator, "group")
+	r.Coordinator(scenario.TransactionCoordinator, "producer")
+	r.Coordinator(scenario.ShareCoordinator, "group:"+id.String()+":0")
 	deletion := &protocol.DeleteTopicsRequest{
 		Topics: []protocol.DeleteTopicState{{TopicId: id}}, TimeoutMs: int32(time.Minute.Milliseconds()),
 	}
-	r.Expect(scenario.Change[protocol.Message](r, deletion, scenario.Latest), protocol.ErrTopicDeletionDisabled)
+	r.Expect(scenario.CallController[protocol.Message](r, deletion, scenario.Latest), protocol.ErrTopicDeletionDisabled)
 	for _, c := range redundancyConfigs {
 		for _, p := range r.Image().Topics.At(c.topic).Partitions.All {
 			racks := make(map[string]bool)

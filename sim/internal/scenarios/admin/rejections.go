@@ -17,7 +17,7 @@ import (
 // scenarios rarely produce a given defect alone, so one check could stand in for another.
 
 func rejectionsSetup(*scenario.Draws) scenario.Setup {
-	return scenario.Setup{Brokers: 1, Usual: true}.With(
+	return scenario.Setup{Brokers: 1, NoRandomization: true}.With(
 		"authorizer.class.name", config.StandardAuthorizer, "super.users", "User:ANONYMOUS",
 		"journal.segment.bytes", "1048576", "journal.max.bytes", "67108864") // for the longest config
 }
@@ -29,8 +29,8 @@ const maxNewPartitions = 10_000
 
 func playRejections(r *scenario.Run) {
 	r.MakeTopic(existingTopic, 1)
-	r.Coordinator(scenario.OfGroup, "group")
-	r.Coordinator(scenario.OfShare, fmt.Sprintf("group:%v:0", r.TopicID(existingTopic)))
+	r.Coordinator(scenario.GroupCoordinator, "group")
+	r.Coordinator(scenario.ShareCoordinator, fmt.Sprintf("group:%v:0", r.TopicID(existingTopic)))
 	for _, check := range scenario.Shuffled(r, []func(*scenario.Run){
 		checkBadTopics, checkBadPartitions, checkBadConfigs, checkBadQuotas, checkBadACLs, checkBadClusterChanges,
 	}) {
@@ -43,7 +43,7 @@ func expectNoChange(r *scenario.Run, code protocol.Error, requests ...protocol.M
 	for i, request := range requests {
 		r.Step("send %T, case %d of those that must return %v", request, i, code)
 		end := r.Image().End
-		r.Expect(scenario.Change[protocol.Message](r, request, scenario.Latest), code)
+		r.Expect(scenario.CallController[protocol.Message](r, request, scenario.Latest), code)
 		scenario.Same(r, "end offset of the metadata", r.Image().End, end)
 	}
 }
@@ -193,7 +193,7 @@ func checkBadClusterChanges(r *scenario.Run) {
 		update := protocol.FeatureUpdateKey{Feature: "transaction.version", MaxVersionLevel: 1, UpgradeType: 1}
 		update.AllowDowngrade = code == protocol.ErrNone
 		request := &protocol.UpdateFeaturesRequest{TimeoutMs: timeoutMs, FeatureUpdates: []protocol.FeatureUpdateKey{update}}
-		r.Expect(scenario.Change[protocol.Message](r, request, 0), code)
+		r.Expect(scenario.CallController[protocol.Message](r, request, 0), code)
 	}
 	expectNoChange(r, protocol.ErrBrokerIdNotRegistered, &protocol.UnregisterBrokerRequest{BrokerId: 9})
 	expectNoChange(r, protocol.ErrInvalidRequest, &protocol.UnregisterControllerRequest{ControllerId: r.Controller()})

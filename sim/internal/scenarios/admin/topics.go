@@ -21,9 +21,9 @@ func topicsSetup(d *scenario.Draws) scenario.Setup {
 	if s.Brokers > 1 {
 		s = s.With("default.replication.factor", scenario.Pick(d, "1", "2", "3"))
 	}
-	s.Own = make(map[int32][]plan.Setting)
+	s.NodeSettings = make(map[int32][]plan.Setting)
 	for id := int32(1); id <= int32(s.Brokers); id++ {
-		s.Own[id] = []plan.Setting{{Name: "broker.rack", Value: firstRack(s.Brokers, id)}}
+		s.NodeSettings[id] = []plan.Setting{{Name: "broker.rack", Value: firstRack(s.Brokers, id)}}
 	}
 	return s
 }
@@ -190,13 +190,13 @@ func (w *topicsWalk) brokerLoads() (all []brokerLoad) {
 func (w *topicsWalk) createOffsetsTopic() {
 	r := w.r
 	r.Step("send FindCoordinator")
-	r.Coordinator(scenario.OfGroup, "group")
-	r.Agree()
+	r.Coordinator(scenario.GroupCoordinator, "group")
+	r.AwaitMetadata()
 	w.adopt(offsetsTopic)
 	w.adoptPartitions(offsetsTopic, growth{count: 2, factor: min(3, len(r.Brokers())), isOnlyItem: true})
 	w.dynamic[resource{resourceTopic, offsetsTopic}] = configValues{"cleanup.policy": "compact", "compression.type": "producer", "segment.bytes": "104857600"}
 	request := &protocol.CreatePartitionsRequest{Topics: []protocol.CreatePartitionsTopic{{Name: offsetsTopic, Count: 3}}, TimeoutMs: timeoutMs}
-	r.Expect(scenario.Change[*protocol.CreatePartitionsResponse](r, request, scenario.Latest), protocol.ErrInvalidPartitions)
+	r.Expect(scenario.CallController[*protocol.CreatePartitionsResponse](r, request, scenario.Latest), protocol.ErrInvalidPartitions)
 }
 
 // write produces to some partitions. The offsets show that a recreated topic inherits no records
@@ -230,7 +230,7 @@ func (w *topicsWalk) checkRequestLimits() {
 		request := &protocol.CreateTopicsRequest{TimeoutMs: timeoutMs, ValidateOnly: true, Topics: []protocol.CreatableTopic{
 			{Name: "first", NumPartitions: first, ReplicationFactor: 1}, {Name: "second", NumPartitions: second, ReplicationFactor: 1},
 		}}
-		errs.check(r, "CreateTopics", scenario.Code(scenario.Change[*protocol.CreateTopicsResponse](r, request, scenario.Latest)))
+		errs.check(r, "CreateTopics", scenario.Code(scenario.CallController[*protocol.CreateTopicsResponse](r, request, scenario.Latest)))
 		return
 	}
 	for _, name := range []string{"first", "second"} {
@@ -241,5 +241,5 @@ func (w *topicsWalk) checkRequestLimits() {
 	request := &protocol.CreatePartitionsRequest{TimeoutMs: timeoutMs, ValidateOnly: true, Topics: []protocol.CreatePartitionsTopic{
 		{Name: "first", Count: 1 + first}, {Name: "second", Count: 1 + second},
 	}}
-	errs.check(r, "CreatePartitions", scenario.Code(scenario.Change[*protocol.CreatePartitionsResponse](r, request, scenario.Latest)))
+	errs.check(r, "CreatePartitions", scenario.Code(scenario.CallController[*protocol.CreatePartitionsResponse](r, request, scenario.Latest)))
 }

@@ -26,9 +26,9 @@ func (w *topicsWalk) create() {
 	}
 	to, version := r.Any(), r.Version(request, 0, scenario.Latest)
 	r.Step("create %+v in version %d", *request, version)
-	response := scenario.Ask[*protocol.CreateTopicsResponse](to, request, version)
+	response := scenario.Call[*protocol.CreateTopicsResponse](to, request, version)
 	listed := w.listTopics(to)
-	r.Agree()
+	r.AwaitMetadata()
 	scenario.Same(r, "number of results", len(response.Topics), len(expected))
 	for i, row := range response.Topics {
 		name, c := request.Topics[i].Name, expected[i]
@@ -53,7 +53,7 @@ func (w *topicsWalk) create() {
 func (w *topicsWalk) listTopics(to *scenario.Conn) (names []string) {
 	request := protocol.NewMetadataRequest()
 	request.Topics = nil
-	for _, row := range scenario.Ask[*protocol.MetadataResponse](to, request, scenario.Latest).Topics {
+	for _, row := range scenario.Call[*protocol.MetadataResponse](to, request, scenario.Latest).Topics {
 		names = append(names, row.Name.Value)
 	}
 	slices.Sort(names)
@@ -177,7 +177,7 @@ func (w *topicsWalk) grow() {
 		request.Topics, expected = append(request.Topics, requested), append(expected, c)
 	}
 	r.Step("create partitions %+v", *request)
-	response := scenario.Change[*protocol.CreatePartitionsResponse](r, request, r.Version(request, 0, scenario.Latest))
+	response := scenario.CallController[*protocol.CreatePartitionsResponse](r, request, r.Version(request, 0, scenario.Latest))
 	scenario.Same(r, "number of results", len(response.Results), len(expected))
 	for i, row := range response.Results {
 		name, c := request.Topics[i].Name, expected[i]
@@ -225,9 +225,9 @@ func (w *topicsWalk) remove() {
 		}
 	}
 	r.Step("delete %+v in version %d", requested, version)
-	responses := scenario.Ask[*protocol.DeleteTopicsResponse](to, request, version).Responses
+	responses := scenario.Call[*protocol.DeleteTopicsResponse](to, request, version).Responses
 	listed := w.listTopics(to)
-	r.Agree()
+	r.AwaitMetadata()
 	if r.Setting("delete.topic.enable") == "false" {
 		scenario.Same(r, "results with TOPIC_DELETION_DISABLED", len(requested),
 			count(responses, func(row protocol.DeletableTopicResult) bool {

@@ -50,7 +50,7 @@ func (w *topicsWalk) checkMetadata(broker int32) {
 		}
 	}
 	r.Step("send broker %d the request %+v in version %d", broker, *request, version)
-	response := scenario.Ask[*protocol.MetadataResponse](r.To(broker), request, version)
+	response := scenario.Call[*protocol.MetadataResponse](r.To(broker), request, version)
 	rejected := w.adoptAutoCreated(request)
 	w.checkBrokers(response, version)
 	scenario.Same(r, "cluster authorized operations", response.ClusterAuthorizedOperations, operations(request.IncludeClusterAuthorizedOperations, clusterOperations))
@@ -184,7 +184,7 @@ func (w *topicsWalk) checkCluster(broker int32) {
 		request.EndpointType = scenario.Pick[int8](r, 0, ofControllers, 3)
 	}
 	r.Step("send broker %d the request %+v in version %d", broker, *request, version)
-	response := scenario.Ask[*protocol.DescribeClusterResponse](r.To(broker), request, version)
+	response := scenario.Call[*protocol.DescribeClusterResponse](r.To(broker), request, version)
 	var errs expectedErrors
 	errs.addIf(request.EndpointType == ofControllers, protocol.ErrMismatchedEndpointType)
 	errs.addIf(request.EndpointType != ofControllers && request.EndpointType != ofBrokers, protocol.ErrUnsupportedEndpointType)
@@ -221,7 +221,7 @@ func (w *topicsWalk) checkPages(broker int32) {
 	for {
 		request.ResponsePartitionLimit = scenario.Pick[int32](r, 0, 1, 2, 3, 5, 8, 3000)
 		r.Step("ask broker %d for %d partitions of %v from cursor %v", broker, request.ResponsePartitionLimit, request.Topics, request.Cursor)
-		response := scenario.Ask[*protocol.DescribeTopicPartitionsResponse](r.To(broker), request, scenario.Latest)
+		response := scenario.Call[*protocol.DescribeTopicPartitionsResponse](r.To(broker), request, scenario.Latest)
 		topics, next := w.page(names, request.Cursor, max(request.ResponsePartitionLimit, 1))
 		scenario.Same(r, "topics of the page", response.Topics, topics)
 		if scenario.Same(r, "next cursor", (*cursor)(response.NextCursor), next); next == nil {
@@ -290,7 +290,7 @@ func (w *topicsWalk) checkLogDirs(broker int32) {
 // logSizes returns the size of each log in DescribeLogDirs, by directory name. It requires that no
 // replica lags.
 func logSizes(r *scenario.Run, broker int32, request *protocol.DescribeLogDirsRequest) map[string]int64 {
-	response := scenario.Ask[*protocol.DescribeLogDirsResponse](r.To(broker), request, r.Version(request, 0, scenario.Latest))
+	response := scenario.Call[*protocol.DescribeLogDirsResponse](r.To(broker), request, r.Version(request, 0, scenario.Latest))
 	r.Expect(response)
 	if len(response.Results) != 1 || response.Results[0].LogDir != "data" {
 		r.Wrong("log directories: got %s, want only data", violation.Outline(response.Results))

@@ -19,7 +19,7 @@ func playUncommitted(r *scenario.Run) {
 		request, isApplied := randomTopicChange(r, name)
 		controller := r.Controller()
 		countPartitions := func() int {
-			response := scenario.Ask[*protocol.MetadataResponse](r.To(controller), protocoltest.MetadataWithoutAutoCreate(name), scenario.Latest)
+			response := scenario.Call[*protocol.MetadataResponse](r.To(controller), protocoltest.MetadataWithoutAutoCreate(name), scenario.Latest)
 			return len(response.Topics[0].Partitions)
 		}
 		before := countPartitions()
@@ -28,11 +28,11 @@ func playUncommitted(r *scenario.Run) {
 		var pending []*scenario.Sent
 		for range 2 {
 			r.Sleep(settleTime)
-			pending = append(pending, r.Connect(controller, scenario.Who{}).Send(request, r.Version(request, 4, 5)))
+			pending = append(pending, r.Connect(controller, scenario.Identity{}).Send(request, r.Version(request, 4, 5)))
 		}
 		scenario.Same(r, "partitions while the change is pending", countPartitions(), before)
 		for _, sent := range pending {
-			r.Expect(scenario.Answer[protocol.Message](sent), protocol.ErrRequestTimedOut, protocol.ErrNotController)
+			r.Expect(scenario.Await[protocol.Message](sent), protocol.ErrRequestTimedOut, protocol.ErrNotController)
 		}
 		r.Settle()
 		r.Mend()

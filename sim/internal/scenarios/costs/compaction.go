@@ -48,7 +48,7 @@ func playCompaction(r *scenario.Run) {
 	r.Set(scenario.TopicSettings, compactedTopic, "cleanup.policy", "compact")
 	checkAtMost(r, "bytes in one write", largestWrite(r, 900_000), 3*outputBytes)
 	var first scenario.Record
-	r.Within(scenario.Patience, func() string {
+	r.Within(scenario.RecoveryTimeout, func() string {
 		r.Sleep(time.Second)
 		first = r.Read(compactedTopic, 0, 0, false)[0]
 		if first.Offset == 0 {
@@ -65,7 +65,7 @@ func playCompaction(r *scenario.Run) {
 // largestWrite waits until the broker has written that many bytes, and returns a lower bound on the
 // size of its largest write.
 func largestWrite(r *scenario.Run, total uint64) (largest uint64) {
-	deadline := r.Now().Add(scenario.Patience)
+	deadline := r.Now().Add(scenario.RecoveryTimeout)
 	for written := uint64(0); written < total; {
 		if r.Now() > deadline {
 			r.Missing("compaction has written %d of %d bytes", written, total)

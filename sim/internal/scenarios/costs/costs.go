@@ -27,7 +27,7 @@ func defaultSetup(d *scenario.Draws) scenario.Setup {
 	s := scenario.OneOrThree(d).With("durability", scenario.Pick(d, "fsync", "fsync", "replicated"), "large.append.bytes", scenario.Pick(d, "0", "65536"),
 		"journal.max.bytes", "67108864", "journal.segment.bytes", "1048576", "journal.checkpoint.bytes", "4194304", "journal.commit.max.bytes", "1048576",
 		"arena.max.bytes", "4194304", "scrub.bytes.per.second", "0", "open.files.max", "1024", "log.index.interval.bytes", "4096")
-	s.Usual = true
+	s.NoRandomization = true
 	return s
 }
 

@@ -22,7 +22,7 @@ func playIdle(r *scenario.Run) {
 	r.MakeTopic("many", 45)
 	r.Write("many", 0, batchOfSize(r, 100))
 	if r.OneIn(2) {
-		r.Shake(scenario.Pick(r, r.Nodes()...))
+		r.DiscardState(scenario.Pick(r, r.Nodes()...))
 	}
 	many := rest()
 	checkAtMost(r, "events with many idle partitions", many.events, few.events*3/2)

@@ -34,28 +34,28 @@ func playRound(r *scenario.Run, number int) {
 	r.DeleteTopic(w.name)
 	for _, group := range []string{"classic", "consumer", "share"} {
 		request := &protocol.DeleteGroupsRequest{GroupsNames: []string{w.name + group}}
-		r.Expect(scenario.AskCoordinator[*protocol.DeleteGroupsResponse](r, scenario.OfGroup, w.name+group, request, scenario.Latest),
+		r.Expect(scenario.CallCoordinator[*protocol.DeleteGroupsResponse](r, scenario.GroupCoordinator, w.name+group, request, scenario.Latest),
 			protocol.ErrNone, protocol.ErrGroupIdNotFound)
 	}
 }
 
 // fetchInSession lets a fetch time out in a fetch session, and then closes the session.
 func (w *round) fetchInSession() {
-	c := w.run.Connect(w.run.Leader(sharedTopic, 0), scenario.Who{ClientID: w.name})
+	c := w.run.Connect(w.run.Leader(sharedTopic, 0), scenario.Identity{ClientID: w.name})
 	defer c.Close()
 	request := w.run.FetchRequest(sharedTopic, 0, 0)
 	request.MinBytes, request.MaxWaitMs, request.SessionEpoch = 1, 5, 0
-	response := scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest)
+	response := scenario.Call[*protocol.FetchResponse](c, request, scenario.Latest)
 	request.SessionId, request.SessionEpoch = response.SessionId, 1
-	w.run.Expect(scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest))
+	w.run.Expect(scenario.Call[*protocol.FetchResponse](c, request, scenario.Latest))
 	request.SessionEpoch = -1
-	w.run.Expect(scenario.Ask[*protocol.FetchResponse](c, request, scenario.Latest))
+	w.run.Expect(scenario.Call[*protocol.FetchResponse](c, request, scenario.Latest))
 }
 
 // disconnectMidRequest closes a connection while one request is waiting and others are queued
 // behind it.
 func (w *round) disconnectMidRequest() {
-	c := w.run.Connect(w.run.Leader(sharedTopic, 0), scenario.Who{})
+	c := w.run.Connect(w.run.Leader(sharedTopic, 0), scenario.Identity{})
 	request := w.run.FetchRequest(sharedTopic, 0, 0)
 	request.MinBytes, request.MaxWaitMs = 1, 600_000
 	for range 3 {
@@ -74,7 +74,7 @@ func (w *round) transact() {
 		b.Transactional, b.Producer = true, &producer
 		write := w.run.ProduceRequest(w.name, 1, b.Bytes())
 		write.TransactionalId = protocol.String(sharedTopic)
-		w.run.Expect(scenario.AskAgain[*protocol.ProduceResponse](func() *scenario.Conn { return w.run.To(w.run.Leader(w.name, 1)) }, write, scenario.Latest,
+		w.run.Expect(scenario.CallWithRetry[*protocol.ProduceResponse](func() *scenario.Conn { return w.run.To(w.run.Leader(w.name, 1)) }, write, scenario.Latest,
 			protocol.ErrConcurrentTransactions))
 		producer.Epoch = ops.EndTransaction(w.run, sharedTopic, producer, commits, scenario.Latest).ProducerEpoch
 	}
@@ -82,7 +82,7 @@ func (w *round) transact() {
 
 // sendToGroupCoordinator sends a request to a group's coordinator and expects success.
 func sendToGroupCoordinator[T protocol.Message](w *round, group string, request protocol.Message, version int16) T {
-	response := scenario.AskCoordinator[T](w.run, scenario.OfGroup, group, request, version)
+	response := scenario.CallCoordinator[T](w.run, scenario.GroupCoordinator, group, request, version)
 	w.run.Expect(response)
 	return response
 }
@@ -117,9 +117,9 @@ func (w *round) useShareGroup() {
 	sendToGroupCoordinator[*protocol.ShareGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)
 	fetch := protocoltest.ShareFetch(beat.GroupId, beat.MemberId, w.topicID, 0, 10, 200*time.Millisecond)
 	fetch.BatchSize = 10
-	c := w.run.Connect(w.run.Leader(w.name, 0), scenario.Who{})
+	c := w.run.Connect(w.run.Leader(w.name, 0), scenario.Identity{})
 	// may fail while the group's state is initializing
-	scenario.Ask[*protocol.ShareFetchResponse](c, fetch, scenario.Latest)
+	scenario.Call[*protocol.ShareFetchResponse](c, fetch, scenario.Latest)
 	c.Close()
 	beat.MemberEpoch = leaveEpoch
 	sendToGroupCoordinator[*protocol.ShareGroupHeartbeatResponse](w, beat.GroupId, beat, scenario.Latest)

@@ -74,7 +74,7 @@ func playReads(r *scenario.Run) {
 func fetch(r *scenario.Run, topic string, from int64, bytesMax int32) int64 {
 	request := r.FetchRequest(topic, 0, from)
 	request.MinBytes, request.MaxWaitMs, request.Topics[0].Partitions[0].PartitionMaxBytes = 1, 5000, bytesMax
-	response := scenario.Ask[*protocol.FetchResponse](r.To(1), request, scenario.Latest)
+	response := scenario.Call[*protocol.FetchResponse](r.To(1), request, scenario.Latest)
 	r.Expect(response)
 	batches, err := scenario.ParseBatches(response.Responses[0].Partitions[0].Records.Bytes)
 	if err != nil || len(batches) == 0 {

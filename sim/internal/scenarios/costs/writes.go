@@ -19,7 +19,7 @@ func playWrites(r *scenario.Run) {
 	r.Step("sequential writes")
 	const singles = 21
 	var times, heard []time.Duration
-	consumer := r.Connect(r.Leader(topic, 0), scenario.Who{})
+	consumer := r.Connect(r.Leader(topic, 0), scenario.Identity{})
 	cost := measure(r, func() {
 		for i := range int64(singles) {
 			fetch := r.FetchRequest(topic, 0, 1+i)
@@ -27,7 +27,7 @@ func playWrites(r *scenario.Run) {
 			waiting, began := consumer.Send(fetch, scenario.Latest), r.Now()
 			r.Write(topic, 0, batchOfSize(r, 100))
 			times = append(times, r.Now().Sub(began))
-			r.Expect(scenario.Answer[*protocol.FetchResponse](waiting))
+			r.Expect(scenario.Await[*protocol.FetchResponse](waiting))
 			heard = append(heard, waiting.Ended.Sub(began))
 		}
 	})
@@ -88,7 +88,7 @@ func writePipelined(r *scenario.Run, topic string, batches, bytes int) {
 		all = append(all, r.To(r.Leader(topic, 0)).Send(r.ProduceRequest(topic, 0, batchOfSize(r, bytes).Bytes()), scenario.Latest))
 	}
 	for _, sent := range all {
-		r.Expect(scenario.Answer[*protocol.ProduceResponse](sent))
+		r.Expect(scenario.Await[*protocol.ProduceResponse](sent))
 	}
 }
 

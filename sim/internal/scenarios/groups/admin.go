@@ -94,7 +94,7 @@ func (g *group) listGroups() {
 		}
 		g.Step("ListGroups v%d: %+v", version, *r)
 		for _, broker := range g.Brokers() {
-			g.checkList(broker, r, version, scenario.Ask[*protocol.ListGroupsResponse](g.To(broker), r, version))
+			g.checkList(broker, r, version, scenario.Call[*protocol.ListGroupsResponse](g.To(broker), r, version))
 		}
 	})
 }
@@ -132,7 +132,7 @@ func (g *group) sendToWrongCoordinator() {
 		g.Step("%s: send requests to a broker that is not the coordinator", g.id)
 		broker := g.randomFollower()
 		for _, r := range g.mutatingRequests(t) {
-			g.Expect(scenario.Ask[protocol.Message](g.To(broker), r, g.Version(r, 0, scenario.Latest)), protocol.ErrNotCoordinator)
+			g.Expect(scenario.Call[protocol.Message](g.To(broker), r, g.Version(r, 0, scenario.Latest)), protocol.ErrNotCoordinator)
 		}
 		g.fetch(broker)
 	})

@@ -55,9 +55,9 @@ func (g *group) reload() {
 		case len(g.Brokers()) == 1:
 			g.restartOnlyBroker(id)
 		case g.OneIn(3):
-			g.Shake(id)
+			g.DiscardState(id)
 		default:
-			g.Lead(offsetsTopic, g.partition(), g.randomFollower())
+			g.ElectLeader(offsetsTopic, g.partition(), g.randomFollower())
 		}
 	})
 }
@@ -67,7 +67,7 @@ func (g *group) reload() {
 func (s *harness) restartOnlyBroker(id int32) {
 	s.End(id)
 	s.BeginStart(id)
-	for deadline := s.now() + time.Second; s.Unrest(true) != "" && s.now() < deadline; {
+	for deadline := s.now() + time.Second; s.PendingWork(true) != "" && s.now() < deadline; {
 		s.Sleep(time.Millisecond)
 	}
 	s.Calm()
@@ -113,10 +113,10 @@ func (g *group) restore() {
 // ListGroups response.
 func (s *harness) awaitLoad() (lists []*protocol.ListGroupsResponse) {
 	for _, broker := range s.Brokers() {
-		s.Within(scenario.Patience, func() string {
+		s.Within(scenario.RecoveryTimeout, func() string {
 			sent := s.send(broker, anyClient, &protocol.ListGroupsRequest{}, scenario.Latest)
 			s.fetchWhileLoading(broker)
-			list := scenario.Answer[*protocol.ListGroupsResponse](sent.Sent)
+			list := scenario.Await[*protocol.ListGroupsResponse](sent.Sent)
 			if list.ErrorCode == protocol.ErrCoordinatorLoadInProgress {
 				return "a coordinator is still loading"
 			}

@@ -44,13 +44,13 @@ func (g *group) pendingCalls() (calls []*call) {
 }
 
 func (s *harness) describeClassic(broker int32, version int16, ids ...string) []protocol.DescribeGroupsDescribedGroup {
-	rows := scenario.Ask[*protocol.DescribeGroupsResponse](s.To(broker), &protocol.DescribeGroupsRequest{Groups: ids}, version).Groups
+	rows := scenario.Call[*protocol.DescribeGroupsResponse](s.To(broker), &protocol.DescribeGroupsRequest{Groups: ids}, version).Groups
 	scenario.Same(s.Run, "number of described groups", len(rows), len(ids))
 	return rows
 }
 
 func (s *harness) describeConsumer(broker int32, version int16, ids ...string) []description {
-	rows := scenario.Ask[*protocol.ConsumerGroupDescribeResponse](s.To(broker), &protocol.ConsumerGroupDescribeRequest{GroupIds: ids}, version).Groups
+	rows := scenario.Call[*protocol.ConsumerGroupDescribeResponse](s.To(broker), &protocol.ConsumerGroupDescribeRequest{GroupIds: ids}, version).Groups
 	scenario.Same(s.Run, "number of described groups", len(rows), len(ids))
 	return rows
 }

@@ -68,21 +68,21 @@ func (g *group) isolateCoordinator() {
 		g.Cut(old)
 		g.Sleep(decisionTime)
 		for _, c := range g.sendUncommitted(change) {
-			g.Expect(scenario.Answer[protocol.Message](c.Sent), protocol.ErrCoordinatorNotAvailable, protocol.ErrNotCoordinator)
+			g.Expect(scenario.Await[protocol.Message](c.Sent), protocol.ErrCoordinatorNotAvailable, protocol.ErrNotCoordinator)
 		}
 		g.Settle()
 		g.Mend()
 		g.Calm()
 	})
 	g.commitSome()
-	g.withFailover(func() { g.Lead(offsetsTopic, g.partition(), old) })
+	g.withFailover(func() { g.ElectLeader(offsetsTopic, g.partition(), old) })
 }
 
 // recreateTopicDuringFailover deletes and recreates a topic while the group has no coordinator. The
 // offsets in the log must not apply to the new topic.
 func (g *group) recreateTopicDuringFailover() {
 	if g.coordinator() == g.Controller() {
-		g.withFailover(func() { g.Lead(offsetsTopic, g.partition(), g.randomFollower()) })
+		g.withFailover(func() { g.ElectLeader(offsetsTopic, g.partition(), g.randomFollower()) })
 	}
 	t, other := g.topics[1], g.topics[2]
 	g.step(func() { g.commit(g.adminCommit(other, 1), scenario.Latest) }) // keeps the group from being deleted

@@ -20,12 +20,12 @@ func fullJournalSetup(*scenario.Draws) scenario.Setup {
 
 func fullJournal(r *scenario.Run) {
 	const topic, id = "filler", "blocked"
-	coordinator := r.Coordinator(scenario.OfGroup, id)
+	coordinator := r.Coordinator(scenario.GroupCoordinator, id)
 	r.MakeTopicOn(topic, [][]int32{{coordinator}})
 	commit := protocoltest.OffsetCommit(id, topic, protocol.OffsetCommitRequestPartition{
 		CommittedLeaderEpoch: -1, CommittedMetadata: protocol.String(strings.Repeat("m", 4000)),
 	})
-	r.Expect(scenario.AskCoordinator[protocol.Message](r, scenario.OfGroup, id, commit, lastCommitVersionByName))
+	r.Expect(scenario.CallCoordinator[protocol.Message](r, scenario.GroupCoordinator, id, commit, lastCommitVersionByName))
 
 	r.Step("the checkpoints of coordinator %d hang, and its journal fills up", coordinator)
 	r.Disk(coordinator).Inject(simdisk.Rule{Files: "journal-*.checkpoint", Longer: time.Hour})
@@ -35,14 +35,14 @@ func fullJournal(r *scenario.Run) {
 		protocoltest.JoinConsumerGroup("other", "member", time.Minute, topic), protocoltest.OffsetDelete(id, topic, 0),
 		&protocol.DeleteGroupsRequest{GroupsNames: []string{id}},
 	}) {
-		blocked = append(blocked, r.Connect(coordinator, scenario.Who{}).Send(request, scenario.Latest))
+		blocked = append(blocked, r.Connect(coordinator, scenario.Identity{}).Send(request, scenario.Latest))
 	}
 
 	successor := r.Brokers()[0] + r.Brokers()[1] - coordinator
 	r.Step("move the coordinator to broker %d", successor)
-	r.Lead(offsetsTopic, 0, successor)
+	r.ElectLeader(offsetsTopic, 0, successor)
 	for _, sent := range blocked {
-		r.Expect(scenario.Answer[protocol.Message](sent), protocol.ErrNotCoordinator)
+		r.Expect(scenario.Await[protocol.Message](sent), protocol.ErrNotCoordinator)
 	}
 	r.Crash(coordinator, true) // its disk never recovers
 }
@@ -53,7 +53,7 @@ const lastCommitVersionByName = 9
 // sendUntilBlocked repeats a request until one gets no prompt response, and returns that one.
 func sendUntilBlocked(r *scenario.Run, broker int32, request protocol.Message, version int16) *scenario.Sent {
 	const attempts, promptly = 200, 200 * time.Millisecond
-	conn := r.Connect(broker, scenario.Who{})
+	conn := r.Connect(broker, scenario.Identity{})
 	for range attempts {
 		sent := conn.Send(request, version)
 		for sent.Ended == 0 {
@@ -61,7 +61,7 @@ func sendUntilBlocked(r *scenario.Run, broker int32, request protocol.Message, v
 				return sent
 			}
 		}
-		r.Expect(scenario.Answer[protocol.Message](sent))
+		r.Expect(scenario.Await[protocol.Message](sent))
 	}
 	r.Wrong("the journal is not full after %d requests of type %T", attempts, request)
 	return nil

@@ -39,7 +39,7 @@ func newHarness(r *scenario.Run, groups int) *harness {
 		names = append(names, "")
 	}
 	for _, id := range scenario.Shuffled(r, names)[:groups] {
-		found := r.Coordinator(scenario.OfGroup, id)
+		found := r.Coordinator(scenario.GroupCoordinator, id)
 		g := newGroup(s, id)
 		r.Calm()
 		scenario.Same(r, "coordinator of "+id, found, g.coordinator())
@@ -102,7 +102,7 @@ func (s *harness) randomClientID() string { return scenario.Pick(s, anyClient, "
 func (s *harness) send(broker int32, client string, request protocol.Message, version int16) *call {
 	at := slices.IndexFunc(s.conns, func(l *clientConn) bool { return l.conn.Broker == broker && l.client == client && l.last.Ended != 0 })
 	if at < 0 {
-		at, s.conns = len(s.conns), append(s.conns, &clientConn{conn: s.Connect(broker, scenario.Who{ClientID: client}), client: client})
+		at, s.conns = len(s.conns), append(s.conns, &clientConn{conn: s.Connect(broker, scenario.Identity{ClientID: client}), client: client})
 	}
 	l := s.conns[at]
 	l.last = l.conn.Send(request, version)
@@ -127,7 +127,7 @@ func (g *group) sendDeferred(client string, request protocol.Message, version in
 // roundTrip sends a request to the coordinator and returns the response.
 func roundTrip[T protocol.Message](g *group, client string, request protocol.Message, version int16) T {
 	from := g.now()
-	response := scenario.Answer[T](g.send(g.coordinator(), client, request, version).Sent)
+	response := scenario.Await[T](g.send(g.coordinator(), client, request, version).Sent)
 	g.recordDecision(from)
 	return response
 }
@@ -145,7 +145,7 @@ func responseOf[T protocol.Message](s *harness, c *call) T {
 		}
 		return ""
 	})
-	return scenario.Answer[T](c.Sent)
+	return scenario.Await[T](c.Sent)
 }
 
 // expectError checks that a request, if there is one, has completed with this error code.

@@ -58,7 +58,7 @@ func (s *harness) sendOffsetFetch(broker int32, version int16, queries ...offset
 	r := &protocol.OffsetFetchRequest{RequireStable: ifVersion(version, requireStableVersion, s.OneIn(2))}
 	if version >= multiGroupVersion {
 		r.Groups = queries
-		rows := scenario.Ask[*protocol.OffsetFetchResponse](s.To(broker), r, version).Groups
+		rows := scenario.Call[*protocol.OffsetFetchResponse](s.To(broker), r, version).Groups
 		scenario.Same(s.Run, "number of groups in the OffsetFetch response", len(rows), len(queries))
 		return rows
 	}
@@ -68,7 +68,7 @@ func (s *harness) sendOffsetFetch(broker int32, version int16, queries ...offset
 	for _, t := range queries[0].Topics {
 		r.Topics = append(r.Topics, protocol.OffsetFetchRequestTopic{Name: t.Name, PartitionIndexes: t.PartitionIndexes})
 	}
-	response := scenario.Ask[*protocol.OffsetFetchResponse](s.To(broker), r, version)
+	response := scenario.Call[*protocol.OffsetFetchResponse](s.To(broker), r, version)
 	one := offsetResult{GroupId: r.GroupId, ErrorCode: response.ErrorCode}
 	if version < fetchAllVersion { // each partition has the group's error
 		one.ErrorCode = scenario.Code(response)

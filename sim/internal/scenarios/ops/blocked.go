@@ -14,14 +14,14 @@ import (
 
 func find(r *scenario.Run, broker int32, state string) []protocol.DescribeLogDirsBlocked {
 	request := &protocol.DescribeLogDirsRequest{Topics: []protocol.DescribableLogDirTopic{}}
-	response := scenario.Ask[*protocol.DescribeLogDirsResponse](r.To(broker), request, scenario.Latest)
+	response := scenario.Call[*protocol.DescribeLogDirsResponse](r.To(broker), request, scenario.Latest)
 	r.Expect(response)
 	return slices.DeleteFunc(response.Results[0].Blocked, func(b protocol.DescribeLogDirsBlocked) bool { return b.State != state })
 }
 
 // AwaitBlocked waits until the broker reports the state, and returns its occurrences.
 func AwaitBlocked(r *scenario.Run, broker int32, state string) (rows []protocol.DescribeLogDirsBlocked) {
-	r.Within(scenario.Patience, func() string {
+	r.Within(scenario.RecoveryTimeout, func() string {
 		if rows = find(r, broker, state); len(rows) == 0 {
 			return fmt.Sprintf("broker %d does not report the state %s", broker, state)
 		}
@@ -32,7 +32,7 @@ func AwaitBlocked(r *scenario.Run, broker int32, state string) (rows []protocol.
 
 // AwaitUnblocked waits until the broker no longer reports the state.
 func AwaitUnblocked(r *scenario.Run, broker int32, state string) {
-	r.Within(2*scenario.Patience, func() string {
+	r.Within(2*scenario.RecoveryTimeout, func() string {
 		if rows := find(r, broker, state); len(rows) > 0 {
 			return fmt.Sprintf("broker %d stays in the state %s: %s", broker, state, rows[0].Cause)
 		}
@@ -44,5 +44,5 @@ func AwaitUnblocked(r *scenario.Run, broker int32, state string) {
 func AcceptLoss(r *scenario.Run, broker int32, row protocol.DescribeLogDirsBlocked) {
 	request := protocoltest.DeleteRecords(row.Topic, row.Partition, -2, time.Second)
 	request.Topics[0].Partitions[0].Loss = (*protocol.DeleteRecordsLoss)(row.Loss)
-	r.Expect(scenario.Ask[protocol.Message](r.To(broker), request, scenario.Latest))
+	r.Expect(scenario.Call[protocol.Message](r.To(broker), request, scenario.Latest))
 }

@@ -20,9 +20,9 @@ func NewProducer(r *scenario.Run, id string) scenario.Producer {
 	request, to := protocoltest.InitProducerID("", 0), r.Any
 	if id != "" {
 		request = protocoltest.InitProducerID(id, 15*time.Minute)
-		to = func() *scenario.Conn { return r.To(r.Coordinator(scenario.OfTransaction, id)) }
+		to = func() *scenario.Conn { return r.To(r.Coordinator(scenario.TransactionCoordinator, id)) }
 	}
-	response := scenario.AskAgain[*protocol.InitProducerIdResponse](to, request, ExplicitTxnVersion,
+	response := scenario.CallWithRetry[*protocol.InitProducerIdResponse](to, request, ExplicitTxnVersion,
 		protocol.ErrCoordinatorLoadInProgress, protocol.ErrCoordinatorNotAvailable, protocol.ErrNotCoordinator)
 	r.Expect(response)
 	return scenario.Producer{ID: response.ProducerId, Epoch: response.ProducerEpoch}
@@ -49,7 +49,7 @@ func EndTransaction(r *scenario.Run, id string, p scenario.Producer, commits boo
 }
 
 func askTxnCoordinator[T protocol.Message](r *scenario.Run, id string, request protocol.Message, version int16) T {
-	response := scenario.AskCoordinator[T](r, scenario.OfTransaction, id, request, version)
+	response := scenario.CallCoordinator[T](r, scenario.TransactionCoordinator, id, request, version)
 	r.Expect(response)
 	return response
 }
@@ -57,7 +57,7 @@ func askTxnCoordinator[T protocol.Message](r *scenario.Run, id string, request p
 // DeleteRecords deletes a partition's records below an offset.
 func DeleteRecords(r *scenario.Run, topic string, index int32, below int64) {
 	request := protocoltest.DeleteRecords(topic, index, below, 10*time.Second)
-	r.Expect(scenario.Ask[*protocol.DeleteRecordsResponse](r.To(r.Leader(topic, index)), request, scenario.Latest))
+	r.Expect(scenario.Call[*protocol.DeleteRecordsResponse](r.To(r.Leader(topic, index)), request, scenario.Latest))
 }
 
 // ActiveProducers returns the producers that a partition's leader knows.
@@ -65,7 +65,7 @@ func ActiveProducers(r *scenario.Run, topic string, index int32) []protocol.Prod
 	request := &protocol.DescribeProducersRequest{
 		Topics: []protocol.DescribeProducersTopicRequest{{Name: topic, PartitionIndexes: []int32{index}}},
 	}
-	response := scenario.Ask[*protocol.DescribeProducersResponse](r.To(r.Leader(topic, index)), request, 0)
+	response := scenario.Call[*protocol.DescribeProducersResponse](r.To(r.Leader(topic, index)), request, 0)
 	r.Expect(response)
 	return response.Topics[0].Partitions[0].ActiveProducers
 }

@@ -134,7 +134,7 @@ func (w *harness) acknowledge(s *session, all []partitionAcks, closes bool) {
 	}
 	w.Step("%v acknowledges in epoch %d: %v", s, request.ShareSessionEpoch, all)
 	sent := w.send(s, request, request.IsRenewAck)
-	response, when := scenario.Answer[*protocol.ShareAcknowledgeResponse](sent), window{sent.At, sent.Ended}
+	response, when := scenario.Await[*protocol.ShareAcknowledgeResponse](sent), window{sent.At, sent.Ended}
 	scenario.Same(w.Run, "ShareAcknowledge error", response.ErrorCode, protocol.ErrNone)
 	if request.IsRenewAck {
 		scenario.Same(w.Run, "acquisition lock timeout", int64(response.AcquisitionLockTimeoutMs), s.group.lockDuration.Milliseconds())

@@ -63,7 +63,7 @@ func (c *membershipModel) existing(all []topicPartition) []topicPartition {
 // is assigned.
 func (c *membershipModel) converge() {
 	c.Step("all members send heartbeats")
-	c.Within(scenario.Patience/2, func() string {
+	c.Within(scenario.RecoveryTimeout/2, func() string {
 		c.heartbeatAll(nil, 0)
 		for _, m := range c.members {
 			if m.epoch != c.members[0].epoch {

@@ -43,7 +43,7 @@ func compactedLog(l *fixture) {
 // acceptNext fetches, accepts the records that it receives, and acknowledges the other acquired
 // offsets as gaps. It returns the records.
 func (l *fixture) acceptNext(s *session) (records []delivery) {
-	response := scenario.Answer[*protocol.ShareFetchResponse](l.poll(s, l.Between(1, 4), responseTime))
+	response := scenario.Await[*protocol.ShareFetchResponse](l.poll(s, l.Between(1, 4), responseTime))
 	l.Expect(response)
 	row := rowOf(response, l.sharePartition)
 	batches, err := scenario.ParseBatches(row.Records.Bytes)

@@ -39,10 +39,10 @@ func (w *harness) injectFault() {
 	}
 	if changesLeader {
 		w.Step("change the leader of %v", q.partition)
-		w.Lead(q.topic, q.index, scenario.Pick(w, w.Partition(q.topic, q.index).ISR...))
+		w.ElectLeader(q.topic, q.index, scenario.Pick(w, w.Partition(q.topic, q.index).ISR...))
 	} else {
-		w.disruptBroker(scenario.Pick(w, q.leader(w.Run), w.Coordinator(scenario.OfShare, stateKey(q.group.name, q.partition)),
-			w.Coordinator(scenario.OfGroup, q.group.name)))
+		w.disruptBroker(scenario.Pick(w, q.leader(w.Run), w.Coordinator(scenario.ShareCoordinator, stateKey(q.group.name, q.partition)),
+			w.Coordinator(scenario.GroupCoordinator, q.group.name)))
 	}
 	for i, q := range w.sharePartitions {
 		if w.leaderTermOf(q) != before[i] {
@@ -72,7 +72,7 @@ func (w *harness) disruptBroker(id int32) {
 		before = append(before, w.Process(s.conn.Broker))
 	}
 	w.Step("disrupt broker %d", id)
-	w.Shake(id)
+	w.DiscardState(id)
 	for i, s := range slices.Clone(w.sessions) {
 		if s.conn.Broker == id || w.Process(s.conn.Broker) != before[i] {
 			w.sessions = slices.DeleteFunc(w.sessions, func(other *session) bool { return other == s })

@@ -27,7 +27,7 @@ func (w *harness) fetch(s *session, f fetchSpec) {
 	w.Step("%v fetches %d records in epoch %d, max wait %d ms: adds %v, forgets %v, acknowledges %v", s, f.maxRecords, request.ShareSessionEpoch, request.MaxWaitMs,
 		f.adds, f.forgets, f.acks)
 	sent := w.send(s, request, request.IsRenewAck)
-	response, when := scenario.Answer[*protocol.ShareFetchResponse](sent), window{sent.At, sent.Ended}
+	response, when := scenario.Await[*protocol.ShareFetchResponse](sent), window{sent.At, sent.Ended}
 	scenario.Same(w.Run, "ShareFetch error", response.ErrorCode, protocol.ErrNone)
 	scenario.Same(w.Run, "acquisition lock timeout", int64(response.AcquisitionLockTimeoutMs), s.group.lockDuration.Milliseconds())
 	if sent.Ended.Sub(sent.At) >= longWait {

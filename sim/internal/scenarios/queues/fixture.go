@@ -39,7 +39,7 @@ func (l *fixture) poll(s *session, maxRecords int, wait time.Duration) *scenario
 
 // deliveries returns the records that a fetch acquired.
 func (l *fixture) deliveries(sent *scenario.Sent) []delivery {
-	response := scenario.Answer[*protocol.ShareFetchResponse](sent)
+	response := scenario.Await[*protocol.ShareFetchResponse](sent)
 	l.Expect(response)
 	if row := rowOf(response, l.sharePartition); row != nil {
 		return deliveriesIn(row)
@@ -66,7 +66,7 @@ func (l *fixture) fetchRange(s *session, first, last int64, count int16) window 
 // acknowledgeRange acknowledges a range, requires success, and returns when it took effect.
 func (l *fixture) acknowledgeRange(s *session, first, last int64, kind int8) window {
 	sent := s.sendAcks(acksOf(l.sharePartition, first, last, kind))
-	l.Expect(scenario.Answer[*protocol.ShareAcknowledgeResponse](sent))
+	l.Expect(scenario.Await[*protocol.ShareAcknowledgeResponse](sent))
 	return window{sent.At, sent.Ended}
 }
 
@@ -89,7 +89,7 @@ func (l *fixture) timed(do func()) window {
 
 // awaitStart waits until the persisted start offset is start.
 func (l *fixture) awaitStart(start int64) {
-	l.Within(scenario.Patience, func() string {
+	l.Within(scenario.RecoveryTimeout, func() string {
 		return diff("persisted start offset", readPersisted(l.Run, l.sharePartition).StartOffset, start)
 	})
 }

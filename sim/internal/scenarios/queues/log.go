@@ -111,7 +111,7 @@ func (p *partition) writeTransactional(r *scenario.Run, count int) {
 	b.Producer, b.Transactional = p.producer, true
 	request := r.ProduceRequest(p.topic, p.index, b.Bytes())
 	request.TransactionalId = protocol.String(id)
-	r.Expect(scenario.AskAgain[*protocol.ProduceResponse](func() *scenario.Conn { return r.To(p.leader(r)) }, request, produceVersion,
+	r.Expect(scenario.CallWithRetry[*protocol.ProduceResponse](func() *scenario.Conn { return r.To(p.leader(r)) }, request, produceVersion,
 		protocol.ErrNotEnoughReplicas))
 	p.producer.Sequence += int32(count)
 }
@@ -131,7 +131,7 @@ func (p *partition) endTransaction(r *scenario.Run, commits bool) {
 		}
 	}
 	p.entries = append(p.entries, entry{batch: p.end(), kind: markerEntry})
-	r.Within(scenario.Patience, func() string {
+	r.Within(scenario.RecoveryTimeout, func() string {
 		return diff("last stable offset", r.Offset(p.topic, p.index, scenario.End, true), p.end())
 	})
 }

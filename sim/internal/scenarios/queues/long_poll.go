@@ -15,7 +15,7 @@ import (
 const maxSessions = 4
 
 func longPollSetup(d *scenario.Draws) scenario.Setup {
-	return withLockBounds(scenario.Setup{Brokers: 1, Steady: true}).With("group.share.max.share.sessions", strconv.Itoa(maxSessions), "log.cleaner.backoff.ms", "100",
+	return withLockBounds(scenario.Setup{Brokers: 1, NoBuggify: true}).With("group.share.max.share.sessions", strconv.Itoa(maxSessions), "log.cleaner.backoff.ms", "100",
 		"share.retry.backoff.ms", scenario.Pick(d, "0", "700"), "share.retry.backoff.max.ms", "2000")
 }
 
@@ -139,7 +139,7 @@ func partitionFairness(l *fixture) {
 	for range 3 * count {
 		request := s.fetchRequest(s.nextEpoch(), unserved, nil)
 		request.MaxRecords, request.MaxWaitMs = 1, int32(longWait.Milliseconds())
-		response := scenario.Ask[*protocol.ShareFetchResponse](s.conn, request, scenario.Latest)
+		response := scenario.Call[*protocol.ShareFetchResponse](s.conn, request, scenario.Latest)
 		unserved = slices.DeleteFunc(unserved, func(q *sharePartition) bool {
 			return rowOf(response, q) != nil && len(rowOf(response, q).AcquiredRecords) > 0
 		})
@@ -172,7 +172,7 @@ func sessionLimit(l *fixture) {
 	for i := range maxSessions {
 		l.deliveries(l.poll(l.newSession(fmt.Sprint("one", i)), 1, 0))
 	}
-	l.Expect(scenario.Answer[*protocol.ShareFetchResponse](l.poll(l.newSession("more"), 1, 0)), protocol.ErrShareSessionLimitReached)
+	l.Expect(scenario.Await[*protocol.ShareFetchResponse](l.poll(l.newSession("more"), 1, 0)), protocol.ErrShareSessionLimitReached)
 	l.deliveries(l.poll(l.newSession("one0"), 1, 0))
 	l.sessions[0].conn.Close() // this connection's session was replaced by one on another connection
 	l.sessions[1].conn.Close()

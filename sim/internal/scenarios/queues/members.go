@@ -252,7 +252,7 @@ func (c *membershipModel) disruptCoordinator() {
 	}
 	start := c.Now()
 	c.Step("disrupt the coordinator")
-	c.Shake(c.Coordinator(scenario.OfGroup, groupName))
+	c.DiscardState(c.Coordinator(scenario.GroupCoordinator, groupName))
 	after := c.describe()
 	for _, m := range c.members {
 		m.lastHeartbeat = window{start, c.Now()}

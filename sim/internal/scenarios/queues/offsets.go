@@ -53,7 +53,7 @@ func (w *harness) changeAutoOffsetReset(g *group) {
 // returns a function that makes the member leave.
 func joinGroup(r *scenario.Run, group string, topics []string, partitions int) (leave func()) {
 	request := protocoltest.ShareGroupHeartbeat(group, "visitor", 0, topics...)
-	r.Within(scenario.Patience, func() string {
+	r.Within(scenario.RecoveryTimeout, func() string {
 		response := sendToGroupCoordinator[*protocol.ShareGroupHeartbeatResponse](r, group, request)
 		r.Expect(response)
 		request.MemberEpoch = response.MemberEpoch

@@ -19,7 +19,7 @@ func outagesSetup(*scenario.Draws) scenario.Setup {
 	// brokers assume a longer session than the controller grants.
 	longSession := []plan.Setting{{Name: "broker.session.timeout.ms", Value: "30000"}}
 	own := map[int32][]plan.Setting{2: longSession, 3: longSession, 4: longSession}
-	return withLockBounds(scenario.Setup{Brokers: 4, Voters: 1, Apart: true, Own: own}).With(deadLetterConfig, deadLetterPrefix, "min.insync.replicas", "1",
+	return withLockBounds(scenario.Setup{Brokers: 4, Voters: 1, Apart: true, NodeSettings: own}).With(deadLetterConfig, deadLetterPrefix, "min.insync.replicas", "1",
 		"share.coordinator.state.topic.num.partitions", "1", "share.coordinator.state.topic.replication.factor", "1",
 		"share.coordinator.state.topic.min.isr", "1", "offsets.topic.num.partitions", "1")
 }
@@ -35,7 +35,7 @@ func outages(r *scenario.Run) {
 	testCases := []func(*outage){coordinatorDown, deposedLeader, deadLetterTopicDown, delayedInitialization, leaderChangeDuringFetch}
 	for i, testCase := range scenario.Shuffled(r, testCases)[:3] {
 		p := &partition{topic: "line" + string(rune('a'+i))}
-		o := &outage{coordinator: r.Coordinator(scenario.OfShare, stateKey("any", p))}
+		o := &outage{coordinator: r.Coordinator(scenario.ShareCoordinator, stateKey("any", p))}
 		others := scenario.Shuffled(r, slices.DeleteFunc(r.Brokers(), func(id int32) bool { return id == o.coordinator }))
 		o.first, o.second, p.id = others[0], others[1], r.MakeTopicOn(p.topic, [][]int32{others})
 		o.fixture = newFixture(r, p.topic, p)
@@ -70,15 +70,15 @@ func coordinatorDown(o *outage) {
 		o.Wrong("an acknowledgement completed while the share coordinator was down")
 	}
 	if o.OneIn(3) {
-		o.Lead(o.topic, 0, o.second)
-		o.Expect(scenario.Answer[*protocol.ShareAcknowledgeResponse](sent), protocol.ErrNotLeaderOrFollower)
-		next := o.poll(o.newSession("three"), 6, scenario.Patience)
+		o.ElectLeader(o.topic, 0, o.second)
+		o.Expect(scenario.Await[*protocol.ShareAcknowledgeResponse](sent), protocol.ErrNotLeaderOrFollower)
+		next := o.poll(o.newSession("three"), 6, scenario.RecoveryTimeout)
 		o.restartBroker(o.coordinator)
 		o.expect(next, 0, 5, 1)
 		return
 	}
 	o.restartBroker(o.coordinator)
-	o.Expect(scenario.Answer[*protocol.ShareAcknowledgeResponse](sent))
+	o.Expect(scenario.Await[*protocol.ShareAcknowledgeResponse](sent))
 	o.awaitStart(2)
 	o.fetchRange(s, 3, 5, 1)
 	o.checkLag(4)
@@ -87,7 +87,7 @@ func coordinatorDown(o *outage) {
 // checkLag waits for the expected lag. The group coordinator may have no replica of the partition.
 func (o *outage) checkLag(want int64) {
 	request := &protocol.DescribeShareGroupOffsetsRequest{Groups: []protocol.DescribeShareGroupOffsetsRequestGroup{{GroupId: o.group.name}}}
-	o.Within(scenario.Patience, func() string {
+	o.Within(scenario.RecoveryTimeout, func() string {
 		response := sendToGroupCoordinator[*protocol.DescribeShareGroupOffsetsResponse](o.Run, o.group.name, request)
 		o.Expect(response)
 		scenario.Same(o.Run, "number of described topics", len(response.Groups[0].Topics), 1)
@@ -104,16 +104,16 @@ func deposedLeader(o *outage) {
 	o.acknowledgeRange(old, 1, 1, accept)
 	o.Step("isolate the leader")
 	o.Cut(o.first, o.Controller(), o.second)
-	o.Within(scenario.Patience, func() string { return diff("leader", o.leader(o.Run), o.second) })
+	o.Within(scenario.RecoveryTimeout, func() string { return diff("leader", o.leader(o.Run), o.second) })
 	o.Sleep(maxWakeDelay)
 	next := o.newSession("two")
 	o.fetchRange(next, 0, 0, 1)
-	o.Expect(scenario.Answer[*protocol.ShareAcknowledgeResponse](old.sendAcks(acksOf(o.sharePartition, 2, 3, accept))), protocol.ErrNotLeaderOrFollower)
-	o.Expect(scenario.Answer[*protocol.ShareFetchResponse](o.poll(old, 5, longWait)), protocol.ErrNotLeaderOrFollower)
+	o.Expect(scenario.Await[*protocol.ShareAcknowledgeResponse](old.sendAcks(acksOf(o.sharePartition, 2, 3, accept))), protocol.ErrNotLeaderOrFollower)
+	o.Expect(scenario.Await[*protocol.ShareFetchResponse](o.poll(old, 5, longWait)), protocol.ErrNotLeaderOrFollower)
 	o.Mend()
 	o.Calm()
 	o.acknowledgeRange(next, 0, 0, accept)
-	o.Lead(o.topic, 0, o.first)
+	o.ElectLeader(o.topic, 0, o.first)
 	o.fetchRange(old, 2, 5, 1)
 	o.checkLag(4)
 }
@@ -162,8 +162,8 @@ func delayedInitialization(o *outage) {
 	change := scenario.Pick[protocol.Message](o, alter, &protocol.DeleteGroupsRequest{GroupsNames: []string{o.group.name}},
 		&protocol.DeleteShareGroupOffsetsRequest{GroupId: o.group.name, Topics: []protocol.DeleteShareGroupOffsetsRequestTopic{{TopicName: o.topic}}})
 	joinGroup(o.Run, "late"+o.topic, []string{o.topic}, 0)
-	coordinator := o.Coordinator(scenario.OfGroup, o.group.name)
-	o.Expect(scenario.Ask[protocol.Message](o.To(coordinator), change, scenario.Latest), protocol.ErrCoordinatorNotAvailable)
+	coordinator := o.Coordinator(scenario.GroupCoordinator, o.group.name)
+	o.Expect(scenario.Call[protocol.Message](o.To(coordinator), change, scenario.Latest), protocol.ErrCoordinatorNotAvailable)
 	if o.OneIn(2) {
 		o.End(coordinator)
 		o.Start(coordinator)
@@ -174,7 +174,7 @@ func delayedInitialization(o *outage) {
 		want = protocol.ErrNone
 	}
 	late := &sharePartition{partition: o.partition, group: &group{name: "late" + o.topic}}
-	o.Within(scenario.Patience, func() string {
+	o.Within(scenario.RecoveryTimeout, func() string {
 		return diff("error for the old share state", readPersisted(o.Run, o.sharePartition).ErrorCode, want) +
 			diff("error for the new share state", readPersisted(o.Run, late).ErrorCode, protocol.ErrNone)
 	})
@@ -188,11 +188,11 @@ func leaderChangeDuringFetch(o *outage) {
 	o.fetchRange(s, 0, 5, 1)
 	sent := o.poll(s, 5, longWait)
 	o.Sleep(responseTime)
-	change, code := func() { o.Lead(o.topic, 0, o.second) }, protocol.ErrNotLeaderOrFollower
+	change, code := func() { o.ElectLeader(o.topic, 0, o.second) }, protocol.ErrNotLeaderOrFollower
 	if o.OneIn(3) {
 		change, code = func() { o.DeleteTopic(o.topic) }, protocol.ErrUnknownTopicId
 	}
 	changed := o.timed(change)
-	o.Expect(scenario.Answer[*protocol.ShareFetchResponse](sent), code, protocol.ErrNotLeaderOrFollower)
+	o.Expect(scenario.Await[*protocol.ShareFetchResponse](sent), code, protocol.ErrNotLeaderOrFollower)
 	o.expectWithin("response after the leader change", sent.Ended, changed)
 }

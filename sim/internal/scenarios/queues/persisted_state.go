@@ -32,7 +32,7 @@ func readPersisted(r *scenario.Run, q *sharePartition) *persistedState {
 	request := &protocol.ReadShareGroupStateRequest{GroupId: q.group.name, Topics: []protocol.ReadStateData{{
 		TopicId: q.id, Partitions: []protocol.ReadShareGroupStatePartitionData{{Partition: q.index, LeaderEpoch: -1}},
 	}}}
-	response := scenario.AskCoordinator[*protocol.ReadShareGroupStateResponse](r, scenario.OfShare, stateKey(q.group.name, q.partition), request, 0)
+	response := scenario.CallCoordinator[*protocol.ReadShareGroupStateResponse](r, scenario.ShareCoordinator, stateKey(q.group.name, q.partition), request, 0)
 	return (*persistedState)(&response.Results[0].Partitions[0])
 }
 
@@ -87,7 +87,7 @@ func (s *persistedState) lag(q *sharePartition) (n int64) {
 // awaitPersisted waits until a share partition's persisted state and described offsets match the
 // model.
 func (w *harness) awaitPersisted(q *sharePartition) {
-	w.Within(scenario.Patience/2, func() string {
+	w.Within(scenario.RecoveryTimeout/2, func() string {
 		w.avoidDeadlines()
 		if reason := w.diffPersisted(q); reason != "" && !w.isAmbiguous {
 			return fmt.Sprintf("%v: %s", q, reason)
@@ -150,5 +150,5 @@ func (w *harness) describeOffsets(q *sharePartition) protocol.DescribeShareGroup
 
 // sendToGroupCoordinator sends the latest version of a request to the coordinator of a group.
 func sendToGroupCoordinator[T protocol.Message](r *scenario.Run, group string, request protocol.Message) T {
-	return scenario.AskCoordinator[T](r, scenario.OfGroup, group, request, scenario.Latest)
+	return scenario.CallCoordinator[T](r, scenario.GroupCoordinator, group, request, scenario.Latest)
 }

@@ -169,7 +169,7 @@ func (w *harness) drain(q *sharePartition) {
 		}
 	}
 	q.resetTo(q.end())
-	w.Within(scenario.Patience/2, func() string {
+	w.Within(scenario.RecoveryTimeout/2, func() string {
 		if w.isAmbiguous {
 			return ""
 		}

@@ -61,7 +61,7 @@ func hasRenew(all []partitionAcks) bool {
 }
 
 func newSession(r *scenario.Run, g *group, member string, broker int32) *session {
-	return &session{group: g, member: member, conn: r.Connect(broker, scenario.Who{})}
+	return &session{group: g, member: member, conn: r.Connect(broker, scenario.Identity{})}
 }
 
 func (s *session) String() string {

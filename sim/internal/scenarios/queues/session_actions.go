@@ -115,7 +115,7 @@ func (w *harness) endSession() {
 		s.conn.Close()
 	}
 	w.Within(time.Second, func() string {
-		response := scenario.Ask[*protocol.ShareAcknowledgeResponse](w.To(s.conn.Broker), s.acknowledgeRequest(s.epoch+1), scenario.Latest)
+		response := scenario.Call[*protocol.ShareAcknowledgeResponse](w.To(s.conn.Broker), s.acknowledgeRequest(s.epoch+1), scenario.Latest)
 		return diff("error for a closed session", response.ErrorCode, protocol.ErrShareSessionNotFound)
 	})
 	if !w.checkAmbiguous(s.sharePartitions()) {
@@ -145,5 +145,5 @@ func (w *harness) sendInvalidSessionRequest() {
 		}
 	}
 	w.Step("%v sends epoch %d instead of %d", &s, epoch, s.epoch)
-	w.Expect(scenario.Ask[protocol.Message](s.conn, request, scenario.Latest), code)
+	w.Expect(scenario.Call[protocol.Message](s.conn, request, scenario.Latest), code)
 }

@@ -66,7 +66,7 @@ func shareCoordinator(r *scenario.Run) {
 }
 
 func sendToShareCoordinator[T protocol.Message](k *coordinatorModel, request protocol.Message) T {
-	return scenario.AskCoordinator[T](k.Run, scenario.OfShare, stateKey("a", k.states[0].partition), request, scenario.Latest)
+	return scenario.CallCoordinator[T](k.Run, scenario.ShareCoordinator, stateKey("a", k.states[0].partition), request, scenario.Latest)
 }
 
 // randomStates returns random share partitions of one group.
@@ -261,7 +261,7 @@ func (k *coordinatorModel) disruptCoordinator() {
 		return
 	}
 	k.Step("disrupt the share coordinator")
-	k.Shake(k.Leader(shareStateTopic, 0))
+	k.DiscardState(k.Leader(shareStateTopic, 0))
 	for i := range k.states {
 		k.summarizeAll(k.states[i : i+1])
 		k.readAs(k.states[i:i+1], func(int32) int32 { return -1 })

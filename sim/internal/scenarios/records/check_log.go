@@ -44,7 +44,7 @@ func (w *harness) failIf(p *partition, bad string) {
 
 // awaitEnd waits until a partition's high watermark equals end.
 func (w *harness) awaitEnd(p *partition, end int64) {
-	w.Within(scenario.Patience, func() string {
+	w.Within(scenario.RecoveryTimeout, func() string {
 		if got := w.Offset(p.name, p.index, scenario.End, false); got != end {
 			return fmt.Sprintf("%v ends at %d, want %d", p, got, end)
 		}
@@ -56,7 +56,7 @@ func (w *harness) awaitEnd(p *partition, end int64) {
 func (w *harness) logSize(p *partition) int64 {
 	request := protocol.NewDescribeLogDirsRequest()
 	request.Topics = []protocol.DescribableLogDirTopic{{Topic: p.name, Partitions: []int32{p.index}}}
-	response := scenario.Ask[*protocol.DescribeLogDirsResponse](w.To(w.leader(p)), request, scenario.Latest)
+	response := scenario.Call[*protocol.DescribeLogDirsResponse](w.To(w.leader(p)), request, scenario.Latest)
 	w.Expect(response)
 	return response.Results[0].Topics[0].Partitions[0].PartitionSize
 }

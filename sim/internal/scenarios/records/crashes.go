@@ -45,7 +45,7 @@ func playCrashes(r *scenario.Run) {
 	for index := range int32(partitions) {
 		writers = append(writers, &crashWriter{Run: r, index: index, producer: ops.NewProducer(r, "")})
 	}
-	for _, target := range scenario.Shuffled(r, plan.Sights())[:5] {
+	for _, target := range scenario.Shuffled(r, plan.CrashTargets())[:5] {
 		r.Step("crash at %s", target.Name)
 		crash := &nemesis.CrashAtOperation{Header: nemesis.Header{Broker: 1}, Operation: target.Name, Timeout: crashWindow}
 		crash.SetInstant(uint64(r.Below(nemesis.NumInstants)))
@@ -84,14 +84,14 @@ func (w *crashWriter) trySend(requests []*protocol.ProduceRequest, first int64) 
 	if !w.IsServing(1) {
 		return false
 	}
-	process, conn := w.Process(1), w.Connect(1, scenario.Who{})
+	process, conn := w.Process(1), w.Connect(1, scenario.Identity{})
 	defer conn.Close()
 	var all []*scenario.Sent
 	for _, request := range requests {
 		all = append(all, conn.Send(request, scenario.Latest))
 	}
 	for i, sent := range all {
-		w.Within(scenario.Patience, func() string { // a power loss does not end the connection
+		w.Within(scenario.RecoveryTimeout, func() string { // a power loss does not end the connection
 			if sent.Ended == 0 && w.Process(1) == process {
 				return "no response to Produce"
 			}
@@ -100,7 +100,7 @@ func (w *crashWriter) trySend(requests []*protocol.ProduceRequest, first int64) 
 		if w.Process(1) != process {
 			return false
 		}
-		response := scenario.Answer[*protocol.ProduceResponse](sent)
+		response := scenario.Await[*protocol.ProduceResponse](sent)
 		w.Expect(response)
 		scenario.Same(w.Run, "base offset", response.Responses[0].PartitionResponses[0].BaseOffset, first+int64(i))
 	}
@@ -120,7 +120,7 @@ func (w *crashWriter) checkLog() {
 // corruptRecentCommit corrupts one of the last journal commits. The run ends if the broker refuses
 // to start, which the simulator checks.
 func corruptRecentCommit(r *scenario.Run, writers []*crashWriter) {
-	rots, process := plan.Rots(), r.Process(1)
+	rots, process := plan.BitRotKinds(), r.Process(1)
 	for range 2 {
 		scenario.Pick(r, writers...).writeBurst()
 	}
@@ -135,7 +135,7 @@ func corruptRecentCommit(r *scenario.Run, writers []*crashWriter) {
 	r.Calm()
 	for _, w := range writers {
 		request := protocoltest.ListOffsets(crashTopic, w.index, scenario.End)
-		response := scenario.Ask[*protocol.ListOffsetsResponse](r.Connect(1, scenario.Who{}), request, scenario.Latest)
+		response := scenario.Call[*protocol.ListOffsetsResponse](r.Connect(1, scenario.Identity{}), request, scenario.Latest)
 		r.Expect(response)
 		scenario.Same(r, "latest offset after the corruption", response.Topics[0].Partitions[0].Offset, int64(len(w.values)))
 	}

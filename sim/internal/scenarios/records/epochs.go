@@ -68,7 +68,7 @@ func (w *harness) checkEpochEnds() {
 	})
 	type ended = protocol.OffsetForLeaderEpochEpochEndOffset
 	broker := w.brokerFor(partitions)
-	response := scenario.Ask[*protocol.OffsetForLeaderEpochResponse](w.To(broker), request, w.Version(request, 0, scenario.Latest))
+	response := scenario.Call[*protocol.OffsetForLeaderEpochResponse](w.To(broker), request, w.Version(request, 0, scenario.Latest))
 	for i, got := range flattenRows(w, response.Topics, len(rows), func(t protocol.OffsetForLeaderTopicResult) []ended { return t.Partitions }) {
 		p := partitions[i]
 		want := ended{Partition: p.index, ErrorCode: w.routingError(p, broker, rows[i].CurrentLeaderEpoch, false), LeaderEpoch: -1, EndOffset: -1}
@@ -88,7 +88,7 @@ func (w *harness) checkDivergingEpoch() {
 	from := max(p.start, end+int64(w.Between(-1, 1)))
 	request := w.FetchRequest(p.name, p.index, from)
 	request.Topics[0].Partitions[0].LastFetchedEpoch = last
-	response := scenario.Ask[*protocol.FetchResponse](w.To(w.leader(p)), request, w.Version(request, minFetchVersionWithLeader, scenario.Latest))
+	response := scenario.Call[*protocol.FetchResponse](w.To(w.leader(p)), request, w.Version(request, minFetchVersionWithLeader, scenario.Latest))
 	w.Expect(response)
 	row, want := response.Responses[0].Partitions[0], protocol.FetchEpochEndOffset{Epoch: -1, EndOffset: -1}
 	diverges := epoch != last || end < from

@@ -18,7 +18,7 @@ const warmArenaBytes = "8392704"
 // clusters are warm.
 func withFetchConfigs(d *scenario.Draws, s scenario.Setup) scenario.Setup {
 	s = s.With("fetch.max.bytes", itoa(maxFetchBytes))
-	if s.Steady = !d.OneIn(4); !s.Steady {
+	if s.NoBuggify = !d.OneIn(4); !s.NoBuggify {
 		return s
 	}
 	// One journal segment holds the whole run, because the batches of a recycled segment leave memory.
@@ -81,7 +81,7 @@ func (f *fetchHarness) fetchOnce() {
 		c.targets = append(c.targets, c.randomTarget(p))
 	}
 	c.chooseMaxBytes()
-	results := c.checkResponse(scenario.Ask[*protocol.FetchResponse](c.conn, c.fullRequest(), c.version), false)
+	results := c.checkResponse(scenario.Call[*protocol.FetchResponse](c.conn, c.fullRequest(), c.version), false)
 	for _, s := range results {
 		if len(c.available(s.fetchTarget)) > 0 {
 			if f.warm && len(s.batches) == 0 {
@@ -130,7 +130,7 @@ func (c *consumer) longPoll(request *protocol.FetchRequest) *protocol.FetchRespo
 				c.targets, request.MinBytes, c.readCommitted, isDue, !isDue)
 		}
 		if isDue {
-			return scenario.Answer[*protocol.FetchResponse](sent)
+			return scenario.Await[*protocol.FetchResponse](sent)
 		}
 		if step >= 5 || c.Now().Sub(sent.At) >= longest/3 {
 			break
@@ -142,7 +142,7 @@ func (c *consumer) longPoll(request *protocol.FetchRequest) *protocol.FetchRespo
 			c.changePartition(scenario.Pick(c, c.targets...).p)
 		}
 	}
-	response := scenario.Answer[*protocol.FetchResponse](sent)
+	response := scenario.Await[*protocol.FetchResponse](sent)
 	if took := sent.Ended.Sub(sent.At); !c.isDue(request.MinBytes) && !mayBeDue() && (took < longest || took > longest+maxResponseDelay) {
 		c.Wrong("fetch with max wait %v and unreached min bytes %d completed after %v", longest, request.MinBytes, took)
 	}

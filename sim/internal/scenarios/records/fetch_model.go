@@ -49,7 +49,7 @@ type fetchHarness struct {
 
 func (f *fetchHarness) newConsumer(broker int32) *consumer {
 	version := f.Version(protocol.NewFetchRequest(), minFetchVersionWithZstd, scenario.Latest)
-	return &consumer{fetchHarness: f, conn: f.Connect(broker, scenario.Who{}), version: version, readCommitted: f.OneIn(2), maxBytes: largeFetchBytes}
+	return &consumer{fetchHarness: f, conn: f.Connect(broker, scenario.Identity{}), version: version, readCommitted: f.OneIn(2), maxBytes: largeFetchBytes}
 }
 
 func (c *consumer) usesTopicIDs() bool { return c.version >= minFetchVersionWithTopicID }

@@ -132,7 +132,7 @@ func (m *sessionConsumer) incrementalRequest() *protocol.FetchRequest {
 }
 
 func (m *sessionConsumer) send(request *protocol.FetchRequest) *protocol.FetchResponse {
-	return scenario.Ask[*protocol.FetchResponse](m.conn, request, m.version)
+	return scenario.Call[*protocol.FetchResponse](m.conn, request, m.version)
 }
 
 // openSession sends a full fetch, which closes the consumer's session and requests a new one.
@@ -226,7 +226,7 @@ func (m *sessionConsumer) sendInvalidRequest() {
 			version--
 		}
 	}
-	m.Expect(scenario.Ask[*protocol.FetchResponse](m.conn, request, version), code)
+	m.Expect(scenario.Call[*protocol.FetchResponse](m.conn, request, version), code)
 }
 
 // closeSession closes the session with a final full fetch or by removing all its partitions. The

@@ -12,7 +12,7 @@ import (
 const maxSyncTime = 150 * time.Millisecond
 
 func flushSetup(*scenario.Draws) scenario.Setup {
-	return scenario.Setup{Brokers: 1, Steady: true}.WithPageCache()
+	return scenario.Setup{Brokers: 1, NoBuggify: true}.WithPageCache()
 }
 
 // playFlush cuts the power as soon as a topic's config must have synced all of its records.

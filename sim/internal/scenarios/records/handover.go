@@ -36,7 +36,7 @@ func playHandover(r *scenario.Run) {
 			)
 		}
 		if w.handOver(); w.OneIn(3) {
-			w.Shake(1)
+			w.DiscardState(1)
 		}
 		for _, p := range w.partitions() {
 			w.resendLastBatch(p)

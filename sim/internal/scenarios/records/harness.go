@@ -147,10 +147,10 @@ func (w *harness) disruptLeader() {
 		w.handOver()
 	case single || w.OneIn(3):
 		w.Step("restart the leader of %v", p)
-		w.Shake(w.leader(p))
+		w.DiscardState(w.leader(p))
 	default:
 		w.Step("move the leadership of %v", p)
-		w.Lead(p.name, p.index, w.leader(p)%int32(len(w.Brokers()))+1)
+		w.ElectLeader(p.name, p.index, w.leader(p)%int32(len(w.Brokers()))+1)
 		w.Calm()
 	}
 }

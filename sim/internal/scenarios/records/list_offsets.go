@@ -101,7 +101,7 @@ func (w *harness) checkListOffsets() {
 		return protocol.ListOffsetsTopic{Name: t.name, Partitions: rows}
 	})
 	broker := w.brokerFor(partitions)
-	response := scenario.Ask[*protocol.ListOffsetsResponse](w.To(broker), request, version)
+	response := scenario.Call[*protocol.ListOffsetsResponse](w.To(broker), request, version)
 	for i, got := range flattenRows(w, response.Topics, len(rows), func(t protocol.ListOffsetsTopicResponse) []listedOffset { return t.Partitions }) {
 		p, requested := partitions[i], rows[i]
 		want := listedOffset{PartitionIndex: p.index, ErrorCode: w.routingError(p, broker, requested.CurrentLeaderEpoch, false), Offset: -1, Timestamp: noTimestamp, LeaderEpoch: -1}

@@ -87,7 +87,7 @@ func (w *harness) writeRandom() {
 }
 
 func (w *harness) awaitProduceResponse(q *pendingProduce) []protocol.PartitionProduceResponse {
-	response := scenario.Answer[*protocol.ProduceResponse](q.sent)
+	response := scenario.Await[*protocol.ProduceResponse](q.sent)
 	return flattenRows(w, response.Responses, len(q.rows), func(t protocol.TopicProduceResponse) []protocol.PartitionProduceResponse { return t.PartitionResponses })
 }
 
@@ -179,13 +179,13 @@ func (w *harness) checkAppended(q *pendingProduce, o produceRow, row *protocol.P
 	if q.version >= minProduceVersionWithLogStart && row.LogStartOffset != p.start {
 		w.Wrong("log start offset of %v in Produce: got %d, want %d", p, row.LogStartOffset, p.start)
 	}
-	b.Codec, b.Size, b.LeaderEpoch, b.ByBroker = p.codecFor(b.Codec), int(o.storedSize()), w.leaderEpoch(p), p.usesLogAppendTime()
-	if at := row.LogAppendTimeMs; b.ByBroker && (at < q.sentAtMillis || at > w.Wall()) || !b.ByBroker && at != noTimestamp {
+	b.Codec, b.Size, b.LeaderEpoch, b.LogAppendTime = p.codecFor(b.Codec), int(o.storedSize()), w.leaderEpoch(p), p.usesLogAppendTime()
+	if at := row.LogAppendTimeMs; b.LogAppendTime && (at < q.sentAtMillis || at > w.Wall()) || !b.LogAppendTime && at != noTimestamp {
 		w.Wrong("%v with %v: unexpected log append time %d for a request in flight from %d to %d",
 			p, p.configs, at, q.sentAtMillis, w.Wall())
 	}
 	b.Records = slices.Clone(b.Records)
-	for i := 0; b.ByBroker && i < len(b.Records); i++ {
+	for i := 0; b.LogAppendTime && i < len(b.Records); i++ {
 		b.Records[i].Time = row.LogAppendTimeMs
 	}
 	p.appendBatch(b)

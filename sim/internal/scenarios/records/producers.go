@@ -70,7 +70,7 @@ func (w *harness) resendLastBatch(p *partition) {
 	row := w.awaitProduceResponse(q)[0]
 	scenario.Same(w.Run, "error and offset of a duplicate batch",
 		[]any{row.ErrorCode, row.BaseOffset}, []any{protocol.ErrNone, x.lastStored.First})
-	if p.usesLogAppendTime() && x.lastStored.ByBroker {
+	if p.usesLogAppendTime() && x.lastStored.LogAppendTime {
 		scenario.Same(w.Run, "log append time of a duplicate batch", row.LogAppendTimeMs, x.lastStored.MaxTime)
 	}
 }

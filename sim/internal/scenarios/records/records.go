@@ -29,7 +29,7 @@ func All() []scenario.Scenario {
 // two invariants that compare the state after startup with the journal, because a handover
 // invalidates the journal.
 func singleBrokerSetup(*scenario.Draws) scenario.Setup {
-	return scenario.Setup{Brokers: 1, Unjudged: []string{"CleanStop", "LogStructure"}}
+	return scenario.Setup{Brokers: 1, AllowedViolations: []string{"CleanStop", "LogStructure"}}
 }
 
 func usuallySingleBrokerSetup(d *scenario.Draws) scenario.Setup {

@@ -105,7 +105,7 @@ func (w *harness) writeWithoutAcks() {
 		o.bytes[len(o.bytes)-1]++
 	}
 	w.Step("write to %v with acks=0 (invalid batch: %t)", p, isBad)
-	conn := w.Connect(w.leader(p), scenario.Who{})
+	conn := w.Connect(w.leader(p), scenario.Identity{})
 	defer conn.Close()
 	sent := conn.Send(produceRequest([]produceRow{o}, 0), scenario.Latest)
 	if isBad {

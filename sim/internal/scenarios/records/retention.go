@@ -116,7 +116,7 @@ func (w *harness) checkRetention() {
 // pending at a restart wait for the default file.delete.delay.ms, which is a minute.
 func (w *harness) awaitPendingRemovals() {
 	for _, p := range w.partitions() {
-		w.Within(time.Minute+scenario.Patience, func() string { return w.findDeletedSegment(p) })
+		w.Within(time.Minute+scenario.RecoveryTimeout, func() string { return w.findDeletedSegment(p) })
 	}
 }
 
@@ -125,7 +125,7 @@ func (w *harness) awaitRemoval(p *partition) {
 	w.setConfig(p.topic, "cleanup.policy", "delete")
 	w.checkRetention()
 	w.deleteUpTo([]*partition{p}, func(*partition) int64 { return scenario.End })
-	w.Within(scenario.Patience, func() string { return w.findDeletedSegment(p) })
+	w.Within(scenario.RecoveryTimeout, func() string { return w.findDeletedSegment(p) })
 }
 
 // findDeletedSegment describes a file of the leader that has records of a deleted segment, or

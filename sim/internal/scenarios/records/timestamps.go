@@ -72,7 +72,7 @@ func (w *harness) deleteUpTo(partitions []*partition, start func(*partition) int
 	})
 	w.Step("delete records: %+v", request.Topics)
 	broker := w.brokerFor(partitions)
-	response := scenario.Ask[*protocol.DeleteRecordsResponse](w.To(broker), request, w.Version(request, 0, scenario.Latest))
+	response := scenario.Call[*protocol.DeleteRecordsResponse](w.To(broker), request, w.Version(request, 0, scenario.Latest))
 	for i, got := range flattenRows(w, response.Topics, len(rows), func(t protocol.DeleteRecordsTopicResult) []protocol.DeleteRecordsPartitionResult { return t.Partitions }) {
 		scenario.Same(w.Run, "DeleteRecords result for "+partitions[i].String(), got, w.applyDeletion(partitions[i], broker, rows[i].Offset))
 	}

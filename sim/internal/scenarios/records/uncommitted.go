@@ -36,7 +36,7 @@ func playUncommitted(r *scenario.Run) {
 	for range 16 {
 		request := r.ProduceRequest(topic, 0, batch("uncommitted").Bytes())
 		request.Acks = 1
-		r.Expect(scenario.Ask[*protocol.ProduceResponse](r.To(leader), request, scenario.Latest))
+		r.Expect(scenario.Call[*protocol.ProduceResponse](r.To(leader), request, scenario.Latest))
 		r.Sleep(cleanerBackoff)
 		scenario.Same(r, "latest offset", r.Offset(topic, 0, scenario.End, false), end)
 		scenario.Same(r, "log start offset", r.Offset(topic, 0, scenario.Earliest, false), 0)

@@ -23,7 +23,7 @@ const (
 )
 
 func backpressureSetup(d *scenario.Draws) scenario.Setup {
-	return scenario.Setup{Brokers: 3, Voters: 1, Steady: true}.With("replica.lag.time.max.ms", millis(busyMaxLag),
+	return scenario.Setup{Brokers: 3, Voters: 1, NoBuggify: true}.With("replica.lag.time.max.ms", millis(busyMaxLag),
 		"replica.fetch.wait.max.ms", "100", "replica.fetch.max.bytes", scenario.Pick(d, "1", "1", "1", "400"))
 }
 
@@ -70,7 +70,7 @@ func playBackpressure(r *scenario.Run) {
 	}
 	r.Step("broker %d catches up under load", lagging)
 	l.expectProgress(busyMaxLag)
-	r.Within(2*scenario.Patience, func() string {
+	r.Within(2*scenario.RecoveryTimeout, func() string {
 		if p := r.Partition(busyTopic, 0); !p.IsInISR(lagging) {
 			return fmt.Sprintf("the ISR is %d", p.ISR)
 		}
@@ -78,7 +78,7 @@ func playBackpressure(r *scenario.Run) {
 	})
 
 	l.stopping = true
-	r.Within(scenario.Patience, func() string {
+	r.Within(scenario.RecoveryTimeout, func() string {
 		if l.running > 0 {
 			return fmt.Sprintf("%d producers still wait for responses", l.running)
 		}
@@ -96,7 +96,7 @@ func (l *busyLoad) produce(r *scenario.Run, producer int) {
 			batch := r.Values(strings.Repeat("x", 100)).Bytes()
 			sent = append(sent, conn.Send(r.ProduceRequest(busyTopic, 0, batch), scenario.Latest))
 		}
-		response := scenario.Answer[*protocol.ProduceResponse](sent[0])
+		response := scenario.Await[*protocol.ProduceResponse](sent[0])
 		r.Expect(response)
 		offset := response.Responses[0].PartitionResponses[0].BaseOffset
 		if offset <= last {
@@ -128,7 +128,7 @@ func (l *busyLoad) expectProgress(span time.Duration) {
 
 func (l *busyLoad) awaitAcks(count int) {
 	want := l.total() + count
-	l.r.Within(scenario.Patience, func() string {
+	l.r.Within(scenario.RecoveryTimeout, func() string {
 		if got := l.total(); got < want {
 			return fmt.Sprintf("acknowledged batches: got %d, want %d", got, want)
 		}

@@ -16,7 +16,7 @@ const heartbeatInterval = 100 * time.Millisecond
 
 func controllerSetup(d *scenario.Draws) scenario.Setup {
 	voters := scenario.Pick(d, 1, 1, 1, 3)
-	return scenario.Setup{Brokers: voters + 4, Voters: voters, Unjudged: []string{"LostWithoutReason"}}.
+	return scenario.Setup{Brokers: voters + 4, Voters: voters, AllowedViolations: []string{"LostWithoutReason"}}.
 		With("broker.session.timeout.ms", neverMillis, "broker.heartbeat.interval.ms", millis(heartbeatInterval))
 }
 
@@ -54,7 +54,7 @@ func (m *controllerModel) disableELR() {
 	const safeDowngrade = 2
 	request := protocol.NewUpdateFeaturesRequest()
 	request.FeatureUpdates = []protocol.FeatureUpdateKey{{Feature: "eligible.leader.replicas.version", UpgradeType: safeDowngrade}}
-	m.r.Expect(scenario.Change[protocol.Message](m.r, request, scenario.Latest))
+	m.r.Expect(scenario.CallController[protocol.Message](m.r, request, scenario.Latest))
 	m.elrEnabled = false
 }
 

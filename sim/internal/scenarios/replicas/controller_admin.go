@@ -27,7 +27,7 @@ func (m *controllerModel) requestReassignments() {
 	}
 	m.r.Step("reassign %v", request.Topics)
 	var got []protocol.Error
-	for _, topic := range scenario.Change[*protocol.AlterPartitionReassignmentsResponse](m.r, request, version).Responses {
+	for _, topic := range scenario.CallController[*protocol.AlterPartitionReassignmentsResponse](m.r, request, version).Responses {
 		for _, row := range topic.Partitions {
 			got = append(got, row.ErrorCode)
 		}
@@ -95,7 +95,7 @@ func (m *controllerModel) requestElections() {
 		}
 	}
 	m.r.Step("elections of type %d in %v", request.ElectionType, request.TopicPartitions)
-	for _, topic := range scenario.Change[*protocol.ElectLeadersResponse](m.r, request, version).ReplicaElectionResults {
+	for _, topic := range scenario.CallController[*protocol.ElectLeadersResponse](m.r, request, version).ReplicaElectionResults {
 		for _, row := range topic.PartitionResult {
 			got = append(got, fmt.Sprintf("%s-%d: %d", topic.Topic, row.PartitionId, row.ErrorCode))
 		}

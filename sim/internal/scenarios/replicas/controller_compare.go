@@ -36,7 +36,7 @@ func (m *controllerModel) diff() string {
 
 // compare compares the metadata with the model, and sometimes also a broker's responses to clients.
 func (m *controllerModel) compare() {
-	m.r.Agree()
+	m.r.AwaitMetadata()
 	if why := m.diff(); why != "" {
 		m.r.Wrong("%s", why)
 	}
@@ -77,7 +77,7 @@ func (m *controllerModel) compareRow(p *partition, row protocol.MetadataResponse
 func (m *controllerModel) compareDescription() {
 	p := scenario.Pick(m.r, m.partitions...)
 	request := protocoltest.DescribeTopicPartitions(p.topic)
-	row := scenario.Ask[*protocol.DescribeTopicPartitionsResponse](m.r.Any(), request, 0).Topics[0].Partitions[p.index]
+	row := scenario.Call[*protocol.DescribeTopicPartitionsResponse](m.r.Any(), request, 0).Topics[0].Partitions[p.index]
 	m.compareRow(p, protocol.MetadataResponsePartition{
 		ErrorCode: row.ErrorCode, LeaderId: row.LeaderId, LeaderEpoch: row.LeaderEpoch, ReplicaNodes: row.ReplicaNodes, IsrNodes: row.IsrNodes,
 		OfflineReplicas: row.OfflineReplicas,
@@ -92,7 +92,7 @@ func (m *controllerModel) compareMetadata() {
 	const withEpochs = 7
 	p := scenario.Pick(m.r, m.partitions...)
 	request := protocoltest.Metadata(p.topic)
-	response := scenario.Ask[*protocol.MetadataResponse](m.r.Any(), request, m.r.Version(request, withEpochs, scenario.Latest))
+	response := scenario.Call[*protocol.MetadataResponse](m.r.Any(), request, m.r.Version(request, withEpochs, scenario.Latest))
 	m.compareRow(p, response.Topics[0].Partitions[p.index])
 	for _, id := range m.ids {
 		listed := slices.ContainsFunc(response.Brokers, func(b protocol.MetadataResponseBroker) bool { return b.NodeId == id })
@@ -109,7 +109,7 @@ func (m *controllerModel) compareReassignments() {
 		}
 	}
 	moving, rows := filter(requested, (*partition).isReassigning), 0
-	for _, topic := range scenario.Ask[*protocol.ListPartitionReassignmentsResponse](m.r.Any(), request, 0).Topics {
+	for _, topic := range scenario.Call[*protocol.ListPartitionReassignmentsResponse](m.r.Any(), request, 0).Topics {
 		for _, row := range topic.Partitions {
 			rows++
 			p := m.findPartition(topic.Name, row.PartitionIndex)

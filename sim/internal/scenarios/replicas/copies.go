@@ -64,7 +64,7 @@ func (m *copyModel) playAbsence() {
 	for _, step := range []func(){m.compact, m.purge} {
 		step()
 		if r.OneIn(4) {
-			r.Lead(purgeTopic, 0, scenario.Pick(r, m.others...))
+			r.ElectLeader(purgeTopic, 0, scenario.Pick(r, m.others...))
 		}
 		if isWiped != r.OneIn(4) {
 			m.copyFewBatches()
@@ -104,7 +104,7 @@ func (m *copyModel) writePlain(key string, value []byte) {
 // compact writes until the running replicas have compacted all that they have now.
 func (m *copyModel) compact() {
 	end := m.r.Offset(purgeTopic, 0, scenario.End, false)
-	m.r.Within(scenario.Patience, func() string {
+	m.r.Within(scenario.RecoveryTimeout, func() string {
 		m.writePlain("filler", make([]byte, 600))
 		m.r.Sleep(300 * time.Millisecond)
 		for _, id := range m.others {
@@ -128,7 +128,7 @@ func (m *copyModel) copyFewBatches() {
 	left, end := r.Between(3, 6), int64(-1)
 	r.Step("broker %d copies about %d batches", m.replica, left)
 	r.BeginStart(m.replica)
-	for deadline := r.Now().Add(scenario.Patience); left > 0 && !r.Partition(purgeTopic, 0).IsInISR(m.replica); r.Sleep(time.Millisecond) {
+	for deadline := r.Now().Add(scenario.RecoveryTimeout); left > 0 && !r.Partition(purgeTopic, 0).IsInISR(m.replica); r.Sleep(time.Millisecond) {
 		if l := m.logOf(m.replica); l != nil && int64(l.DurableEnd()) != end {
 			left, end = left-1, int64(l.DurableEnd())
 		}
@@ -149,7 +149,7 @@ func (m *copyModel) logOf(id int32) *storage.Log {
 }
 
 func (m *copyModel) check() {
-	m.r.Lead(purgeTopic, 0, m.replica)
+	m.r.ElectLeader(purgeTopic, 0, m.replica)
 	m.r.Calm()
 	table := map[string]string{}
 	for _, one := range m.r.Read(purgeTopic, 0, 0, true) {
@@ -157,6 +157,6 @@ func (m *copyModel) check() {
 	}
 	maps.DeleteFunc(table, func(key, value string) bool { return key == "filler" || value == "" })
 	scenario.Same(m.r, "the table", table, m.table)
-	m.r.Lead(purgeTopic, 0, m.others[0])
+	m.r.ElectLeader(purgeTopic, 0, m.others[0])
 	m.r.Calm()
 }

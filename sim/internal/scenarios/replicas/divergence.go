@@ -20,7 +20,7 @@ const divergenceTopic = "history"
 func divergenceSetup(d *scenario.Draws) scenario.Setup {
 	// the model checks these itself, allowing for unclean elections
 	unchecked := []string{"InSyncHasCommitted", "LeaderHasCommitted"}
-	return scenario.Setup{Brokers: 4, Voters: 1, Apart: true, Unjudged: unchecked}.With("replica.selector.class", rackAwareSelector,
+	return scenario.Setup{Brokers: 4, Voters: 1, Apart: true, AllowedViolations: unchecked}.With("replica.selector.class", rackAwareSelector,
 		"broker.session.timeout.ms", "1000", "broker.heartbeat.interval.ms", "300", "replica.fetch.max.bytes", scenario.Pick(d, "1", "200", "1048576"))
 }
 
@@ -49,7 +49,7 @@ func playDivergence(r *scenario.Run) {
 			h.deletedBelow = max(h.deletedBelow, below)
 			r.Step("delete the records below %d", below)
 			request := protocoltest.DeleteRecords(divergenceTopic, 0, below, time.Hour)
-			r.Expect(scenario.Ask[protocol.Message](r.To(h.leader()), request, scenario.Latest))
+			r.Expect(scenario.Call[protocol.Message](r.To(h.leader()), request, scenario.Latest))
 		}
 	}
 	h.runRound(r.Brokers())
@@ -116,7 +116,7 @@ func (h *divergenceModel) write() {
 		}
 		request := h.r.ProduceRequest(divergenceTopic, 0, h.r.Values(values...).Bytes())
 		request.Acks = 1
-		response := scenario.Ask[*protocol.ProduceResponse](h.r.To(h.leader()), request, scenario.Latest)
+		response := scenario.Call[*protocol.ProduceResponse](h.r.To(h.leader()), request, scenario.Latest)
 		h.r.Expect(response)
 		scenario.Same(h.r, "the offset of a batch", response.Responses[0].PartitionResponses[0].BaseOffset, int64(len(log)))
 		for _, value := range values {
@@ -133,7 +133,7 @@ func formatEntry(epoch int32, value []byte) string { return fmt.Sprintf("%d/%s",
 func (h *divergenceModel) awaitReplication(log []string) {
 	for _, id := range h.r.Serving() {
 		h.logs[id] = log
-		h.r.Within(scenario.Patience, func() string {
+		h.r.Within(scenario.RecoveryTimeout, func() string {
 			_, got := replicaAt(h.r, h.leader(), divergenceTopic, 0).FollowerOffsets(id)
 			if end := replicaAt(h.r, id, divergenceTopic, 0).Log.DurableEnd(); int(end) != len(log) || id != h.leader() && got != end {
 				return fmt.Sprintf("the log of broker %d ends at %d (%d as seen by the leader), want %d",
@@ -167,7 +167,7 @@ func (h *divergenceModel) compare() {
 
 func (h *divergenceModel) read(id int32, from int64) (log []string) {
 	for from < int64(len(h.committed)) {
-		response := scenario.Ask[*protocol.FetchResponse](h.r.To(id), h.r.FetchRequest(divergenceTopic, 0, from), scenario.Latest)
+		response := scenario.Call[*protocol.FetchResponse](h.r.To(id), h.r.FetchRequest(divergenceTopic, 0, from), scenario.Latest)
 		h.r.Expect(response)
 		batches, err := scenario.ParseBatches(response.Responses[0].Partitions[0].Records.Bytes)
 		if err != nil || len(batches) == 0 || batches[0].Last < from {

@@ -23,7 +23,7 @@ func electionsSetup(*scenario.Draws) scenario.Setup {
 // emptyFollowerSetup allows for an unclean election.
 func emptyFollowerSetup(d *scenario.Draws) scenario.Setup {
 	setup := electionsSetup(d)
-	setup.Unjudged = []string{"InSyncHasCommitted", "LeaderHasCommitted"}
+	setup.AllowedViolations = []string{"InSyncHasCommitted", "LeaderHasCommitted"}
 	return setup
 }
 
@@ -54,7 +54,7 @@ func playEmptyFollower(r *scenario.Run) {
 	r.Step("broker %d writes and deletes records, and broker %d restarts its log after them", a, b)
 	r.Write(electionTopic, 0, r.Values("a", "b", "c"))
 	trim := protocoltest.DeleteRecords(electionTopic, 0, 3, time.Minute)
-	r.Expect(scenario.Ask[protocol.Message](r.To(a), trim, scenario.Latest))
+	r.Expect(scenario.Call[protocol.Message](r.To(a), trim, scenario.Latest))
 	r.Start(b)
 	r.Settle()
 	r.Kill(b)
@@ -72,7 +72,7 @@ func playEmptyFollower(r *scenario.Run) {
 	}
 	r.Start(a, b)
 	expectValues(r, values...)
-	r.Lead(electionTopic, 0, b)
+	r.ElectLeader(electionTopic, 0, b)
 	expectValues(r, values...)
 }
 
@@ -166,12 +166,12 @@ func playMissedDeletion(r *scenario.Run) {
 	for range uncommitted {
 		request := r.ProduceRequest(electionTopic, 0, r.Values("kept").Bytes())
 		request.Acks = 1
-		r.Expect(scenario.Ask[protocol.Message](r.To(a), request, scenario.Latest))
+		r.Expect(scenario.Call[protocol.Message](r.To(a), request, scenario.Latest))
 	}
 	backup := r.Disk(a).Snapshot()
 	r.Mend()
 	trim := protocoltest.DeleteRecords(electionTopic, 0, 1, time.Minute)
-	r.Expect(scenario.Ask[protocol.Message](r.To(a), trim, scenario.Latest))
+	r.Expect(scenario.Call[protocol.Message](r.To(a), trim, scenario.Latest))
 	r.Step("both ISR members crash, and broker %d is restored", a)
 	r.Kill(a)
 	r.Kill(b)
@@ -184,7 +184,7 @@ func playMissedDeletion(r *scenario.Run) {
 // appendAndCrash waits until the broker leads, appends a record that cannot commit, and kills it.
 func appendAndCrash(r *scenario.Run, id int32, value string) {
 	r.Step("broker %d appends %q and crashes", id, value)
-	r.Within(scenario.Patience, func() string {
+	r.Within(scenario.RecoveryTimeout, func() string {
 		if !replicaAt(r, id, electionTopic, 0).IsLeader() {
 			return fmt.Sprintf("broker %d does not lead", id)
 		}
@@ -192,6 +192,6 @@ func appendAndCrash(r *scenario.Run, id int32, value string) {
 	})
 	request := r.ProduceRequest(electionTopic, 0, r.Values(value).Bytes())
 	request.TimeoutMs = 1000
-	r.Expect(scenario.Ask[protocol.Message](r.To(id), request, scenario.Latest), protocol.ErrRequestTimedOut)
+	r.Expect(scenario.Call[protocol.Message](r.To(id), request, scenario.Latest), protocol.ErrRequestTimedOut)
 	r.Kill(id)
 }

@@ -22,7 +22,7 @@ func (controllerListeners) Address(id int32) string {
 func dialControllerListener(r *scenario.Run, voter int32) *scenario.Conn {
 	view := *r
 	view.Cluster = controllerListeners{r.Cluster}
-	return view.Connect(voter, scenario.Who{})
+	return view.Connect(voter, scenario.Identity{})
 }
 
 func clusterID(r *scenario.Run) string {
@@ -52,7 +52,7 @@ func startFakeBrokers(r *scenario.Run, ids ...int32) (all []*fakeBroker) {
 		r.Expect(s.send(s.heartbeat()))
 		all = append(all, s)
 	}
-	r.Agree()
+	r.AwaitMetadata()
 	return all
 }
 
@@ -62,8 +62,8 @@ func (s *fakeBroker) send(request protocol.Message) protocol.Message {
 	if to := s.r.Controller(); s.conn == nil || s.conn.Broker != to {
 		s.conn = dialControllerListener(s.r, to)
 	}
-	response := scenario.Ask[protocol.Message](s.conn, request, scenario.Latest)
-	s.r.Within(scenario.Patience, func() string {
+	response := scenario.Call[protocol.Message](s.conn, request, scenario.Latest)
+	s.r.Within(scenario.RecoveryTimeout, func() string {
 		if s.r.Image().End < s.r.Process(s.conn.Broker).Quorum().End() {
 			return "the controller has not committed its appended records"
 		}
@@ -109,13 +109,13 @@ func (s *fakeBroker) setFenced(fenced bool) {
 	m := s.heartbeat()
 	m.WantFence = fenced
 	s.r.Expect(s.send(m))
-	s.r.Agree()
+	s.r.AwaitMetadata()
 }
 
 // createTopic creates a topic on fake brokers. Run.MakeTopicOn would wait for their processes to
 // serve it.
 func createTopic(r *scenario.Run, name string, replicas [][]int32) {
-	r.Expect(scenario.Change[protocol.Message](r, protocoltest.CreateAssignedTopic(name, replicas), scenario.Latest))
+	r.Expect(scenario.CallController[protocol.Message](r, protocoltest.CreateAssignedTopic(name, replicas), scenario.Latest))
 }
 
 // The election types of ElectLeaders.
@@ -126,5 +126,5 @@ const (
 
 // elect requests an election for partition 0 of a topic and expects success.
 func elect(r *scenario.Run, topic string, kind int8) {
-	r.Expect(scenario.Change[protocol.Message](r, protocoltest.ElectLeader(kind, topic, 0, time.Minute), scenario.Latest))
+	r.Expect(scenario.CallController[protocol.Message](r, protocoltest.ElectLeader(kind, topic, 0, time.Minute), scenario.Latest))
 }

@@ -22,7 +22,7 @@ const (
 
 // smallDiskSetup has a journal that hides a full disk for only a few records.
 func smallDiskSetup(*scenario.Draws) scenario.Setup {
-	return scenario.Setup{Brokers: 3, Voters: 1, Apart: true, Usual: true}.With(
+	return scenario.Setup{Brokers: 3, Voters: 1, Apart: true, NoRandomization: true}.With(
 		"journal.segment.bytes", "131072", "journal.max.bytes", "1048576", "journal.checkpoint.bytes", "131072",
 		"journal.commit.max.bytes", "32768", "message.max.bytes", "32768", "internal.log.segment.bytes", "100000",
 		"log.cleaner.backoff.ms", "200", "log.retention.check.interval.ms", "200", "min.insync.replicas", "1")
@@ -49,7 +49,7 @@ func tableValue(offset int) string {
 func (t *table) tryWrite() bool {
 	b := t.run.Values(tableValue(t.written))
 	b.Records[0].Key = fmt.Append(nil, t.written%tableKeys)
-	response := scenario.Ask[protocol.Message](t.run.To(t.leader), t.run.ProduceRequest(tableTopic, 0, b.Bytes()), scenario.Latest)
+	response := scenario.Call[protocol.Message](t.run.To(t.leader), t.run.ProduceRequest(tableTopic, 0, b.Bytes()), scenario.Latest)
 	t.run.Expect(response, protocol.ErrNone, protocol.ErrKafkaStorageError)
 	if scenario.Code(response) != protocol.ErrNone {
 		return false
@@ -65,7 +65,7 @@ func (t *table) write(records int) {
 }
 
 func (t *table) await(failure string, condition func() bool) {
-	t.run.Within(2*scenario.Patience, func() string {
+	t.run.Within(2*scenario.RecoveryTimeout, func() string {
 		if condition() {
 			return ""
 		}
@@ -143,7 +143,7 @@ func playFullFollower(r *scenario.Run) {
 	end := int64(replicaAt(r, t.other, tableTopic, 0).Log.End())
 	r.Step("trim the topic within the follower's log")
 	trim := protocoltest.DeleteRecords(tableTopic, 0, end-1, time.Second)
-	r.Expect(scenario.Ask[protocol.Message](r.To(t.leader), trim, scenario.Latest), protocol.ErrNone, protocol.ErrRequestTimedOut)
+	r.Expect(scenario.Call[protocol.Message](r.To(t.leader), trim, scenario.Latest), protocol.ErrNone, protocol.ErrRequestTimedOut)
 	ops.AwaitUnblocked(r, t.other, "disk-full")
 	r.Calm()
 	t.check()

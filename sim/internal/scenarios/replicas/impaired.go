@@ -124,7 +124,7 @@ func (m *impairment) allDisksHang() {
 	}
 	m.Sleep(hangTime)
 	m.awaitClients()
-	m.Sleep(scenario.Patience)
+	m.Sleep(scenario.RecoveryTimeout)
 	m.expectNoElection(electionTopic, followedTopic)
 }
 
@@ -133,7 +133,7 @@ func (m *impairment) quorumIsLost() {
 	m.Step("the only controller is unreachable")
 	m.Cut(controller)
 	ops.AwaitBlocked(m.Run, m.broker, "no-session")
-	m.Sleep(scenario.Patience)
+	m.Sleep(scenario.RecoveryTimeout)
 	m.awaitClients()
 	for _, p := range m.producers {
 		if failed := int(p.offset) - len(p.values); failed > 1 { // one may be in flight
@@ -153,7 +153,7 @@ func (m *impairment) expectNoElection(topics ...string) {
 func (m *impairment) checkRecords() {
 	for i, producer := range m.producers {
 		producer.isStopped = true
-		m.Within(scenario.Patience, func() string {
+		m.Within(scenario.RecoveryTimeout, func() string {
 			for _, value := range producer.values {
 				if !slices.Contains(m.consumers[i].values, value) {
 					return fmt.Sprintf("%q of %s was acknowledged, and is not read", value, producer.topic)

@@ -17,7 +17,7 @@ import (
 // fetchUntilOffline fetches an offset until the leader has taken records offline.
 func (t *table) fetchUntilOffline(offset int) {
 	t.await("no records go offline", func() bool {
-		scenario.Ask[protocol.Message](t.run.To(t.leader), t.run.FetchRequest(tableTopic, 0, int64(offset)), scenario.Latest)
+		scenario.Call[protocol.Message](t.run.To(t.leader), t.run.FetchRequest(tableTopic, 0, int64(offset)), scenario.Latest)
 		return replicaAt(t.run, t.leader, tableTopic, 0).Log.IsCorrupt()
 	})
 }
@@ -51,14 +51,14 @@ func (t *table) corrupt(broker int32, offset int) {
 // withOwnDamage is for a scenario that damages a disk itself. The checker of corruption reports
 // knows only the faults of plans.
 func withOwnDamage(setup scenario.Setup) scenario.Setup {
-	setup.Unjudged = []string{"FalseCorruption"}
+	setup.AllowedViolations = []string{"FalseCorruption"}
 	return setup
 }
 
 func lostBatchSetup(d *scenario.Draws) scenario.Setup { return withOwnDamage(smallDiskSetup(d)) }
 
 func readErrorsSetup(*scenario.Draws) scenario.Setup {
-	return withOwnDamage(scenario.Setup{Brokers: 3, Voters: 1, Apart: true, Usual: true}).With(
+	return withOwnDamage(scenario.Setup{Brokers: 3, Voters: 1, Apart: true, NoRandomization: true}).With(
 		"journal.segment.bytes", "1048576", "journal.max.bytes", "16777216", "journal.checkpoint.bytes", "4194304",
 		"large.append.bytes", "0", "arena.max.bytes", "67108864")
 }
@@ -103,7 +103,7 @@ func playLostBatch(r *scenario.Run) {
 	t.corrupt(t.leader, lost)
 	t.fetchUntilOffline(lost)
 	t.write(r.Between(2, 30))
-	r.BeginMove(tableTopic, 0, []int32{t.leader, t.other})
+	r.BeginReassignment(tableTopic, 0, []int32{t.leader, t.other})
 	r.Sleep(time.Duration(r.Below(4)) * time.Second)
 	row := t.awaitLoss([]int32{t.leader}, lost)
 	r.Step("accept the loss")
@@ -111,7 +111,7 @@ func playLostBatch(r *scenario.Run) {
 	ops.AwaitUnblocked(r, t.leader, "no-copy")
 	r.Calm()
 	r.Restart(t.leader)
-	r.Lead(tableTopic, 0, scenario.Pick(r, t.leader, t.other))
+	r.ElectLeader(tableTopic, 0, scenario.Pick(r, t.leader, t.other))
 	offsets := t.check()
 	if slices.Contains(offsets, lost) || policy == "delete" && len(offsets) != t.written-1 {
 		r.Wrong("offsets: got %d, want all of %d but %d", offsets, t.written, lost)
@@ -160,7 +160,7 @@ func playSharedLoss(r *scenario.Run) {
 	r.Sleep(5 * time.Second) // the controller learns of the repairs from heartbeats
 	for _, id := range replicas {
 		r.Calm()
-		r.Lead(tableTopic, 0, id)
+		r.ElectLeader(tableTopic, 0, id)
 		if offsets := t.check(); slices.Contains(offsets, lost) || len(offsets) != t.written-1 {
 			r.Wrong("offsets on broker %d: got %d, want all of %d but %d", id, offsets, t.written, lost)
 		}

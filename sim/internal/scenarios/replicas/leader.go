@@ -210,7 +210,7 @@ func (l *leaderModel) bounceLeadership() {
 	}
 	l.r.Step("move leadership to follower %d and back", f.id)
 	for _, id := range []int32{f.id, realLeader} {
-		l.r.BeginMove(leaderTopic, 0, append([]int32{id}, without(l.r.Brokers(), id)...))
+		l.r.BeginReassignment(leaderTopic, 0, append([]int32{id}, without(l.r.Brokers(), id)...))
 		elect(l.r, leaderTopic, preferredElection)
 		if l.epoch++; id == f.id {
 			l.expectDeposed(f)
@@ -245,8 +245,8 @@ func (l *leaderModel) joinWhilePartitioned() {
 	l.r.Step("the leader reconnects to the controller (follower %d fenced: %t)", f.id, heartbeat.WantFence)
 	l.r.Expect(f.send(heartbeat))
 	l.r.Mend()
-	l.r.Agree()
-	l.r.Within(scenario.Patience, func() string {
+	l.r.AwaitMetadata()
+	l.r.Within(scenario.RecoveryTimeout, func() string {
 		if l.r.Process(realLeader).Replicas().HasPendingISRChanges() {
 			return "the leader still has a pending ISR change"
 		}

@@ -22,7 +22,7 @@ type delayedRequest struct {
 }
 
 func (l *leaderModel) sendOnNewConn(request protocol.Message) *scenario.Sent {
-	return l.r.Connect(realLeader, scenario.Who{}).Send(request, scenario.Latest)
+	return l.r.Connect(realLeader, scenario.Identity{}).Send(request, scenario.Latest)
 }
 
 // produce appends a record with acks=all. Sometimes the request times out, and the record stays in
@@ -35,14 +35,14 @@ func (l *leaderModel) produce() {
 	}
 	sent := l.sendOnNewConn(l.produceRequest(-1, timeout))
 	if !l.hasMinISR() {
-		l.r.Expect(scenario.Answer[protocol.Message](sent), protocol.ErrNotEnoughReplicas)
+		l.r.Expect(scenario.Await[protocol.Message](sent), protocol.ErrNotEnoughReplicas)
 		return
 	}
 	if l.epochs = append(l.epochs, l.epoch); !timesOut {
 		l.waiting = append(l.waiting, delayedRequest{sent: sent, offset: l.logEnd() - 1})
 		return
 	}
-	l.r.Expect(scenario.Answer[protocol.Message](sent), protocol.ErrRequestTimedOut)
+	l.r.Expect(scenario.Await[protocol.Message](sent), protocol.ErrRequestTimedOut)
 	if took := sent.Ended.Sub(sent.At); took < timeout || took > timeout+slack {
 		l.r.Wrong("a Produce with a timeout of %v timed out after %v", timeout, took)
 	}
@@ -52,7 +52,7 @@ func (l *leaderModel) deleteRecords() {
 	to := min(l.logStart+int64(l.r.Between(1, 3)), l.highWatermark+1)
 	l.r.Step("delete the records below %d", to)
 	if sent := l.sendOnNewConn(protocoltest.DeleteRecords(leaderTopic, 0, to, time.Hour)); to > l.highWatermark {
-		l.r.Expect(scenario.Answer[protocol.Message](sent), protocol.ErrOffsetOutOfRange)
+		l.r.Expect(scenario.Await[protocol.Message](sent), protocol.ErrOffsetOutOfRange)
 	} else {
 		l.logStart, l.waiting = to, append(l.waiting, delayedRequest{sent, to, true})
 	}
@@ -75,7 +75,7 @@ func (l *leaderModel) compareWaiting() {
 		if !l.isDue(w) {
 			if w.sent.Ended != 0 {
 				l.r.Wrong("the request for offset %d completed too early: %s",
-					w.offset, violation.Outline(scenario.Answer[protocol.Message](w.sent)))
+					w.offset, violation.Outline(scenario.Await[protocol.Message](w.sent)))
 			}
 			return false
 		}
@@ -95,7 +95,7 @@ func (l *leaderModel) awaitResponse(w delayedRequest) protocol.Message {
 		}
 		return ""
 	})
-	return scenario.Answer[protocol.Message](w.sent)
+	return scenario.Await[protocol.Message](w.sent)
 }
 
 // expectDeposed checks a broker that has lost leadership: it must fail its delayed requests and
@@ -105,7 +105,7 @@ func (l *leaderModel) expectDeposed(by *follower) {
 		l.r.Expect(l.awaitResponse(w), protocol.ErrNotLeaderOrFollower)
 	}
 	l.waiting = nil
-	response := scenario.Ask[*protocol.ProduceResponse](l.r.To(realLeader), l.produceRequest(1, time.Minute), scenario.Latest)
+	response := scenario.Call[*protocol.ProduceResponse](l.r.To(realLeader), l.produceRequest(1, time.Minute), scenario.Latest)
 	l.r.Expect(response, protocol.ErrNotLeaderOrFollower)
 	scenario.Same(l.r, "current leader in the error response", response.Responses[0].PartitionResponses[0].CurrentLeader,
 		protocol.ProduceLeaderIdAndEpoch{LeaderId: by.id, LeaderEpoch: l.epoch})
@@ -156,7 +156,7 @@ func (l *leaderModel) checkEpochEnd() {
 	requested := int32(l.r.Below(int(l.epoch) + 2))
 	epoch, code := l.randomClientEpoch()
 	request := protocoltest.OffsetForLeaderEpoch(leaderTopic, 0, epoch, requested)
-	response := scenario.Ask[*protocol.OffsetForLeaderEpochResponse](l.r.To(realLeader), request, l.r.Version(request, 0, scenario.Latest))
+	response := scenario.Call[*protocol.OffsetForLeaderEpochResponse](l.r.To(realLeader), request, l.r.Version(request, 0, scenario.Latest))
 	l.r.Expect(response, code)
 	if row := response.Topics[0].Partitions[0]; code == protocol.ErrNone && requested <= l.epoch {
 		l.compareEpochEnd(requested, row.LeaderEpoch, row.EndOffset)
@@ -175,7 +175,7 @@ func (l *leaderModel) checkLatestOffset() {
 	}
 	request := protocoltest.ListOffsets(leaderTopic, 0, scenario.End)
 	request.Topics[0].Partitions[0].CurrentLeaderEpoch = epoch
-	response := scenario.Ask[*protocol.ListOffsetsResponse](l.r.To(realLeader), request, scenario.Latest)
+	response := scenario.Call[*protocol.ListOffsetsResponse](l.r.To(realLeader), request, scenario.Latest)
 	if l.r.Expect(response, code); code == protocol.ErrNone {
 		scenario.Same(l.r, "the latest offset", response.Topics[0].Partitions[0].Offset, l.highWatermark)
 	}

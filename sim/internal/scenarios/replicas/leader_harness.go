@@ -21,7 +21,7 @@ const (
 // leaderHarnessSetup returns a cluster with the given number of followers. Fake followers do not
 // store what they claim to have, so the invariants about their disks are disabled.
 func leaderHarnessSetup(followers int) scenario.Setup {
-	return scenario.Setup{Brokers: 2 + followers, Voters: 1, Apart: true, Unjudged: []string{"InSyncHasCommitted", "LostWithoutReason"}}.
+	return scenario.Setup{Brokers: 2 + followers, Voters: 1, Apart: true, AllowedViolations: []string{"InSyncHasCommitted", "LostWithoutReason"}}.
 		With("broker.session.timeout.ms", neverMillis, "broker.heartbeat.interval.ms", "2000")
 }
 
@@ -70,7 +70,7 @@ func (l *leaderHarness) produceRequest(acks int16, timeout time.Duration) *proto
 
 // write appends a record with acks=1.
 func (l *leaderHarness) write() {
-	response := scenario.Ask[*protocol.ProduceResponse](l.r.To(realLeader), l.produceRequest(1, time.Minute), scenario.Latest)
+	response := scenario.Call[*protocol.ProduceResponse](l.r.To(realLeader), l.produceRequest(1, time.Minute), scenario.Latest)
 	l.r.Expect(response)
 	scenario.Same(l.r, "the offset of a record", response.Responses[0].PartitionResponses[0].BaseOffset, l.logEnd())
 	l.epochs = append(l.epochs, l.epoch)
@@ -88,7 +88,7 @@ func (l *leaderHarness) fetchRequest(f *follower, offset int64) *protocol.FetchR
 }
 
 func (l *leaderHarness) sendFetch(request *protocol.FetchRequest) *protocol.FetchResponse {
-	return scenario.Ask[*protocol.FetchResponse](l.r.To(realLeader), request, scenario.Latest)
+	return scenario.Call[*protocol.FetchResponse](l.r.To(realLeader), request, scenario.Latest)
 }
 
 // compareRecords checks that the records in a response start at from and stay below limit. The

@@ -59,12 +59,12 @@ func commitEverywhere(r *scenario.Run, partitions int32) {
 				topic.PartitionData = append(topic.PartitionData, row)
 			}
 		}
-		r.Expect(scenario.Ask[*protocol.ProduceResponse](r.To(broker), request, scenario.Latest))
+		r.Expect(scenario.Call[*protocol.ProduceResponse](r.To(broker), request, scenario.Latest))
 	}
 
 	ops.EndTransaction(r, id, producer, true, scenario.Latest)
 	for index := range partitions {
-		r.Within(scenario.Patience, func() string {
+		r.Within(scenario.RecoveryTimeout, func() string {
 			const want = 2 // the record and its marker
 			if got := r.Offset(wideTopic, index, scenario.End, true); got != want {
 				return fmt.Sprintf("last stable offset of partition %d: got %d, want %d", index, got, want)
@@ -83,13 +83,13 @@ func acknowledgeAlternately(r *scenario.Run) {
 	topic := r.MakeTopic(name, 3)
 	r.Set(scenario.GroupSettings, name, "share.auto.offset.reset", "earliest")
 	join := protocoltest.ShareGroupHeartbeat(name, name, 0, name)
-	r.Expect(scenario.AskCoordinator[*protocol.ShareGroupHeartbeatResponse](r, scenario.OfGroup, name, join, scenario.Latest))
+	r.Expect(scenario.CallCoordinator[*protocol.ShareGroupHeartbeatResponse](r, scenario.GroupCoordinator, name, join, scenario.Latest))
 	for index := range int32(3) {
 		r.Write(name, index, r.Values(make([]string, records)...))
-		conn := r.Connect(r.Leader(name, index), scenario.Who{})
+		conn := r.Connect(r.Leader(name, index), scenario.Identity{})
 		fetch := protocoltest.ShareFetch(name, fmt.Sprint("member-", index), topic, index, int32(records), 500*time.Millisecond)
-		r.Within(scenario.Patience, func() string {
-			response := scenario.Ask[*protocol.ShareFetchResponse](conn, fetch, scenario.Latest)
+		r.Within(scenario.RecoveryTimeout, func() string {
+			response := scenario.Call[*protocol.ShareFetchResponse](conn, fetch, scenario.Latest)
 			if len(response.Responses) == 0 || len(response.Responses[0].Partitions[0].AcquiredRecords) == 0 {
 				return fmt.Sprintf("partition %d delivers no records: %v", index, scenario.Codes(response))
 			}
@@ -102,6 +102,6 @@ func acknowledgeAlternately(r *scenario.Run) {
 		row.AcknowledgementBatches = append(row.AcknowledgementBatches, batch)
 		ack := &protocol.ShareAcknowledgeRequest{GroupId: fetch.GroupId, MemberId: fetch.MemberId, ShareSessionEpoch: 1}
 		ack.Topics = []protocol.AcknowledgeTopic{{TopicId: topic, Partitions: []protocol.AcknowledgePartition{row}}}
-		r.Expect(scenario.Ask[*protocol.ShareAcknowledgeResponse](conn, ack, scenario.Latest))
+		r.Expect(scenario.Call[*protocol.ShareAcknowledgeResponse](conn, ack, scenario.Latest))
 	}
 }

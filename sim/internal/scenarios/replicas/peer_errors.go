@@ -27,7 +27,7 @@ func playPeerErrors(r *scenario.Run) {
 	const id = "writer"
 	injector := r.Cluster.(scenario.Injector)
 	r.MakeTopic(peerTopic, peerPartitions)
-	r.Coordinator(scenario.OfTransaction, id)
+	r.Coordinator(scenario.TransactionCoordinator, id)
 	r.Calm()
 
 	injector.FailPeerRequests(r.Between(4, 8))
@@ -55,7 +55,7 @@ func newRetryingWriter(r *scenario.Run, id string) *retryingWriter {
 }
 
 func (w *retryingWriter) askCoordinator(r *scenario.Run, request protocol.Message) protocol.Message {
-	toCoordinator := func() *scenario.Conn { return r.To(r.Coordinator(scenario.OfTransaction, w.id)) }
+	toCoordinator := func() *scenario.Conn { return r.To(r.Coordinator(scenario.TransactionCoordinator, w.id)) }
 	return retry[protocol.Message](r, toCoordinator, request, ops.ExplicitTxnVersion)
 }
 
@@ -120,13 +120,13 @@ func causePeerRequests(r *scenario.Run, topic string, index int32) {
 
 func setShareOffset(r *scenario.Run, topic string, index int32) {
 	r.Step("set the offset of a share group")
-	toGroup := func() *scenario.Conn { return r.To(r.Coordinator(scenario.OfGroup, "workers")) }
+	toGroup := func() *scenario.Conn { return r.To(r.Coordinator(scenario.GroupCoordinator, "workers")) }
 	retry[protocol.Message](r, toGroup, protocoltest.AlterShareGroupOffset("workers", topic, index, 0), scenario.Latest)
 }
 
 // toLeader waits until the partition has a serving leader, and returns the connection to it.
 func toLeader(r *scenario.Run, topic string, index int32) *scenario.Conn {
-	r.Within(scenario.Patience, func() string {
+	r.Within(scenario.RecoveryTimeout, func() string {
 		if !r.IsServing(r.Leader(topic, index)) {
 			return fmt.Sprintf("%s-%d has no leader", topic, index)
 		}
@@ -137,7 +137,7 @@ func toLeader(r *scenario.Run, topic string, index int32) *scenario.Conn {
 
 // retry repeats a request after every retriable error. It must succeed in the end.
 func retry[T protocol.Message](r *scenario.Run, to func() *scenario.Conn, request protocol.Message, version int16) T {
-	response := scenario.AskAgain[T](to, request, version, scenario.RetriableErrors()...)
+	response := scenario.CallWithRetry[T](to, request, version, scenario.RetriableErrors()...)
 	r.Expect(response)
 	return response
 }

@@ -24,9 +24,9 @@ const (
 func producerLimitOf(broker int32) int { return 30 + 5*int(broker) }
 
 func producerLimitSetup(d *scenario.Draws) scenario.Setup {
-	s := scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3), Own: map[int32][]plan.Setting{}}
+	s := scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3), NodeSettings: map[int32][]plan.Setting{}}
 	for id := int32(1); id <= int32(s.Brokers); id++ {
-		s.Own[id] = []plan.Setting{{Name: producerLimitConfig, Value: strconv.Itoa(producerLimitOf(id))}}
+		s.NodeSettings[id] = []plan.Setting{{Name: producerLimitConfig, Value: strconv.Itoa(producerLimitOf(id))}}
 	}
 	return s.With("journal.checkpoint.bytes", "16384")
 }
@@ -107,7 +107,7 @@ func (m *producerLimitModel) addProducer() {
 		return
 	}
 	request := m.run.ProduceRequest(limitedTopic, e.partition, e.last.Bytes())
-	m.run.Expect(scenario.Ask[*protocol.ProduceResponse](m.run.To(leader), request, scenario.Latest), protocol.ErrPolicyViolation)
+	m.run.Expect(scenario.Call[*protocol.ProduceResponse](m.run.To(leader), request, scenario.Latest), protocol.ErrPolicyViolation)
 	m.run.Write(limitedTopic, e.partition, m.run.Values("no producer ID"))
 }
 
@@ -127,20 +127,20 @@ func (m *producerLimitModel) beginTransaction(topic string) (commit func()) {
 	batch.Producer, batch.Transactional = &producer, true
 	request := m.run.ProduceRequest(topic, 0, batch.Bytes())
 	request.TransactionalId = protocol.String(id)
-	m.run.Expect(scenario.Ask[*protocol.ProduceResponse](m.run.To(m.run.Leader(topic, 0)), request, scenario.Latest))
+	m.run.Expect(scenario.Call[*protocol.ProduceResponse](m.run.To(m.run.Leader(topic, 0)), request, scenario.Latest))
 	m.others++
 
 	return func() {
 		// FindCoordinator creates __consumer_offsets, and the transaction coordinator rejects the
 		// topic until it has learned of it.
-		m.run.Coordinator(scenario.OfGroup, id)
+		m.run.Coordinator(scenario.GroupCoordinator, id)
 		m.run.Calm()
 		offsets := protocol.NewTxnOffsetCommitRequest()
 		offsets.TransactionalId, offsets.GroupId = id, id
 		offsets.ProducerId, offsets.ProducerEpoch = producer.ID, producer.Epoch
 		offsets.Topics = []protocol.TxnOffsetCommitRequestTopic{{Name: topic, Partitions: []protocol.TxnOffsetCommitRequestPartition{{}}}}
 		const addsPartitionVersion = 5
-		m.run.Expect(scenario.AskCoordinator[*protocol.TxnOffsetCommitResponse](m.run, scenario.OfGroup, id, offsets, addsPartitionVersion))
+		m.run.Expect(scenario.CallCoordinator[*protocol.TxnOffsetCommitResponse](m.run, scenario.GroupCoordinator, id, offsets, addsPartitionVersion))
 		m.others++
 		ops.EndTransaction(m.run, id, producer, true, scenario.Latest)
 		m.run.AwaitMarkersRecorded(id)

@@ -52,11 +52,11 @@ func playPurges(r *scenario.Run) {
 		r.Configure(other, plan.Setting{Name: "log.cleaner.backoff.ms", Value: neverMillis}) // it purges nothing itself
 	}
 	r.Start(other)
-	r.Within(scenario.Patience, func() string {
+	r.Within(scenario.RecoveryTimeout, func() string {
 		if p := r.Partition(purgeTopic, 0); !p.IsInISR(other) || len(p.Unverified()) > 0 {
 			return fmt.Sprintf("broker %d is not in sync", other)
 		}
-		return r.Unrest(false)
+		return r.PendingWork(false)
 	})
 	r.Stop(ids[2])
 	r.Settle()
@@ -64,7 +64,7 @@ func playPurges(r *scenario.Run) {
 	r.Start(away, ids[2])
 	r.Calm()
 	// The simulator compares the replicas at the end, whichever of them leads.
-	r.Lead(purgeTopic, 0, scenario.Pick(r, ids...))
+	r.ElectLeader(purgeTopic, 0, scenario.Pick(r, ids...))
 	var values []string
 	for _, one := range r.Read(purgeTopic, 0, 0, true) {
 		if string(one.Key) != "filler" && one.Value != nil {
@@ -83,7 +83,7 @@ func (m *purgeModel) write(key string, value []byte) {
 	request := m.r.ProduceRequest(purgeTopic, 0, b.Bytes())
 	request.TransactionalId = protocol.String(purgeTopic)
 	leader := func() *scenario.Conn { return m.r.To(m.r.Leader(purgeTopic, 0)) }
-	m.r.Expect(scenario.AskAgain[*protocol.ProduceResponse](leader, request, 9, protocol.ErrConcurrentTransactions))
+	m.r.Expect(scenario.CallWithRetry[*protocol.ProduceResponse](leader, request, 9, protocol.ErrConcurrentTransactions))
 	m.producer.Sequence++
 }
 
@@ -97,7 +97,7 @@ func (m *purgeModel) awaitPurge() {
 	awaitsPurge := func(b scenario.Batch) bool {
 		return len(b.Records) > 0 && (b.Control && !b.Commits() || string(b.Records[0].Key) == "deleted")
 	}
-	m.r.Within(scenario.Patience, func() string {
+	m.r.Within(scenario.RecoveryTimeout, func() string {
 		for range 4 {
 			m.write("filler", make([]byte, 600))
 			m.end(true)

@@ -65,7 +65,7 @@ const metadataTopic = "__cluster_metadata"
 
 // diff describes how DescribeQuorum differs from a fully caught-up quorum, or returns "".
 func (q *quorumModel) diff() string {
-	response := scenario.Ask[*protocol.DescribeQuorumResponse](q.r.Any(), protocoltest.DescribeQuorum(), scenario.Latest)
+	response := scenario.Call[*protocol.DescribeQuorumResponse](q.r.Any(), protocoltest.DescribeQuorum(), scenario.Latest)
 	if code := scenario.Code(response); code != protocol.ErrNone {
 		return fmt.Sprintf("DescribeQuorum returned %v", code)
 	}
@@ -88,8 +88,8 @@ func (q *quorumModel) diff() string {
 }
 
 func (q *quorumModel) compare() {
-	q.r.Within(scenario.Patience, q.diff)
-	q.r.Agree()
+	q.r.Within(scenario.RecoveryTimeout, q.diff)
+	q.r.AwaitMetadata()
 	for _, id := range q.r.Nodes() {
 		value, _ := q.r.Process(id).Image().Setting(quorumTopic, "retention.bytes")
 		scenario.Same(q.r, fmt.Sprintf("the last change at node %d", id), value, strconv.Itoa(q.changes))
@@ -128,7 +128,7 @@ func (q *quorumModel) isolateLeader() {
 		r.Sleep(slack / 2)
 		dialControllerListener(r, old).Send(q.removeVoterRequest(q.randomVoterExcept(old)), scenario.Latest)
 	}
-	r.Expect(scenario.Answer[protocol.Message](sent), protocol.ErrRequestTimedOut)
+	r.Expect(scenario.Await[protocol.Message](sent), protocol.ErrRequestTimedOut)
 	if took := sent.Ended.Sub(sent.At); took < fetchTimeout*3/4 || took > fetchTimeout*3/2+2*slack {
 		r.Wrong("the isolated controller resigned after %v", took)
 	}

@@ -19,7 +19,7 @@ const (
 )
 
 func successionSetup(*scenario.Draws) scenario.Setup {
-	return scenario.Setup{Brokers: 4, Voters: 3, Apart: true, Usual: true}.With(
+	return scenario.Setup{Brokers: 4, Voters: 3, Apart: true, NoRandomization: true}.With(
 		"controller.quorum.fetch.timeout.ms", millis(longFetchTimeout), "broker.session.timeout.ms", neverMillis,
 		"controller.quorum.election.timeout.ms", millis(longElectionTimeout),
 		"metadata.log.max.record.bytes.between.snapshots", "20000000")
@@ -81,11 +81,11 @@ func (s *succession) remove() {
 		s.r.Sleep(3 * slack)
 		scenario.Same(s.r, "a leader stays until its removal commits", s.r.Process(id).Quorum().IsLeader(), true)
 		s.r.Thaw(other)
-		s.r.Expect(scenario.Answer[protocol.Message](sent))
+		s.r.Expect(scenario.Await[protocol.Message](sent))
 	})
 	scenario.Same(s.r, "elections after a removal", elections, 1)
 	s.r.Calm()
-	s.expect(s.addVoterRequest(old, scenario.Patience), protocol.ErrNone)
+	s.expect(s.addVoterRequest(old, scenario.RecoveryTimeout), protocol.ErrNone)
 }
 
 // sendChange sends a change to the leader, and does not wait for it.
@@ -113,7 +113,7 @@ func (s *succession) stayBusy() {
 	for range 8 {
 		fault := &nemesis.HungDisk{Header: nemesis.Header{Broker: leader}, For: longFetchTimeout / 4}
 		s.r.Cluster.(scenario.Injector).Inject(nemesis.Encode(fault))
-		s.r.Expect(scenario.Answer[protocol.Message](s.sendChange(leader)))
+		s.r.Expect(scenario.Await[protocol.Message](s.sendChange(leader)))
 	}
 	scenario.Same(s.r, "the epoch of a slow controller", s.r.Process(leader).Quorum().Epoch(), epoch)
 }
@@ -129,7 +129,7 @@ func (s *succession) sendMisdirectedRequests() {
 		r.Step("fetch from voter %d at offset %d after epoch %d", to, offset, lastEpoch)
 		request := v.fetchRequest(observer, offset)
 		request.Topics[0].Partitions[0].LastFetchedEpoch = lastEpoch
-		return scenario.Ask[*protocol.FetchResponse](dialControllerListener(r, to), request, scenario.Latest)
+		return scenario.Call[*protocol.FetchResponse](dialControllerListener(r, to), request, scenario.Latest)
 	}
 	r.Expect(fetch(follower, end, epoch), protocol.ErrNotLeaderOrFollower)
 	r.Expect(fetch(leader, end+1000, -1), protocol.ErrOffsetOutOfRange)
@@ -142,7 +142,7 @@ func (s *succession) sendMisdirectedRequests() {
 		request.Topics = []protocol.FetchSnapshotRequestTopicSnapshot{{
 			Name: metadataTopic, Partitions: []protocol.FetchSnapshotRequestPartitionSnapshot{{CurrentLeaderEpoch: epoch}},
 		}}
-		return scenario.Ask[protocol.Message](dialControllerListener(r, to), request, scenario.Latest)
+		return scenario.Call[protocol.Message](dialControllerListener(r, to), request, scenario.Latest)
 	}
 	r.Expect(fetchSnapshot(leader, epoch-1), protocol.ErrFencedLeaderEpoch)
 	r.Expect(fetchSnapshot(leader, epoch+1), protocol.ErrUnknownLeaderEpoch)
@@ -154,7 +154,7 @@ func (s *succession) sendMisdirectedRequests() {
 		request.Topics = []protocol.EndQuorumEpochRequestTopicData{{
 			TopicName: metadataTopic, Partitions: []protocol.EndQuorumEpochRequestPartitionData{{LeaderId: c.resigning, LeaderEpoch: epoch}},
 		}}
-		response := scenario.Ask[*protocol.EndQuorumEpochResponse](dialControllerListener(r, c.to), request, scenario.Latest)
+		response := scenario.Call[*protocol.EndQuorumEpochResponse](dialControllerListener(r, c.to), request, scenario.Latest)
 		scenario.Same(r, "the leader after a false resignation", response.Topics[0].Partitions[0].LeaderId, leader)
 	}
 }
@@ -164,7 +164,7 @@ func (s *succession) sendUnknownBrokerRequests() {
 	const unknown = 99
 	r, broker := s.r, s.r.Brokers()[0]
 	expect := func(request protocol.Message, code protocol.Error) {
-		r.Expect(scenario.Ask[protocol.Message](dialControllerListener(r, r.Controller()), request, scenario.Latest), code)
+		r.Expect(scenario.Call[protocol.Message](dialControllerListener(r, r.Controller()), request, scenario.Latest), code)
 	}
 	alter := func(from int32, topic protocol.UUID) protocol.Message {
 		request := &protocol.AlterPartitionRequest{BrokerId: from, BrokerEpoch: r.Image().Brokers.At(broker).Epoch}

@@ -24,7 +24,7 @@ func (q *quorumModel) addVoterRequest(id int32, timeout time.Duration) *protocol
 }
 
 func (q *quorumModel) expect(request protocol.Message, code protocol.Error) {
-	q.r.Expect(scenario.Change[protocol.Message](q.r, request, scenario.Latest), code)
+	q.r.Expect(scenario.CallController[protocol.Message](q.r, request, scenario.Latest), code)
 }
 
 // removeAndAdd removes a voter, possibly the leader, and adds it again. Requests with the wrong
@@ -51,7 +51,7 @@ func (q *quorumModel) removeAndAdd() {
 	q.compare()
 	r.Step("voter %d is added", id)
 	q.expect(addition, protocol.ErrRequestTimedOut)
-	q.expect(q.addVoterRequest(id, scenario.Patience), protocol.ErrNone)
+	q.expect(q.addVoterRequest(id, scenario.RecoveryTimeout), protocol.ErrNone)
 	q.voters = append(q.voters, id)
 }
 
@@ -66,10 +66,10 @@ func (q *quorumModel) removeWithoutMajority(id int32) {
 	r.Sleep(slack / 2)
 	second := q.addVoterRequest(id, slack)
 	second.AckWhenCommitted = false
-	r.Expect(scenario.Ask[protocol.Message](dialControllerListener(r, leader), second, scenario.Latest), protocol.ErrRequestTimedOut)
+	r.Expect(scenario.Call[protocol.Message](dialControllerListener(r, leader), second, scenario.Latest), protocol.ErrRequestTimedOut)
 	scenario.Same(r, "the removal completed without a majority", sent.Ended != 0, false)
 	r.Thaw(other)
-	r.Expect(scenario.Answer[protocol.Message](sent))
+	r.Expect(scenario.Await[protocol.Message](sent))
 }
 
 // replaceDisk gives a voter an empty disk. Its new directory ID must replace the old one in the

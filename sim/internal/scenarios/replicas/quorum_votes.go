@@ -15,7 +15,7 @@ import (
 
 func votesSetup(d *scenario.Draws) scenario.Setup {
 	voters := scenario.Pick(d, 3, 3, 4, 5)
-	return scenario.Setup{Brokers: voters + 1, Voters: voters, Apart: true, Unjudged: []string{"CommittedByMajority"}}.With(
+	return scenario.Setup{Brokers: voters + 1, Voters: voters, Apart: true, AllowedViolations: []string{"CommittedByMajority"}}.With(
 		"controller.quorum.fetch.timeout.ms", neverMillis, "broker.session.timeout.ms", neverMillis, "metadata.log.max.record.bytes.between.snapshots", "20000000")
 }
 
@@ -106,7 +106,7 @@ func (v *voterModel) fetch() {
 	id := scenario.Pick(v.r, v.others...)
 	v.replicated[id] = v.r.Between(v.replicated[id], len(v.changes))
 	v.r.Step("voter %d fetches at %d", id, v.logEnds[v.replicated[id]])
-	response := scenario.Ask[*protocol.FetchResponse](v.conn, v.fetchRequest(id, v.logEnds[v.replicated[id]]), scenario.Latest)
+	response := scenario.Call[*protocol.FetchResponse](v.conn, v.fetchRequest(id, v.logEnds[v.replicated[id]]), scenario.Latest)
 	v.r.Expect(response)
 	scenario.Same(v.r, "the high watermark of the metadata", response.Responses[0].Partitions[0].HighWatermark, v.logEnds[v.committed()])
 	v.compareCommitted()
@@ -129,7 +129,7 @@ func (v *voterModel) sendInvalidFetch() {
 	case 4:
 		request.ClusterId, code = protocol.String("another"), protocol.ErrInconsistentClusterId
 	}
-	response := scenario.Ask[*protocol.FetchResponse](v.conn, request, scenario.Latest)
+	response := scenario.Call[*protocol.FetchResponse](v.conn, request, scenario.Latest)
 	if v.r.Expect(response, code); code == protocol.ErrNone {
 		scenario.Same(v.r, "diverging end offset",
 			response.Responses[0].Partitions[0].DivergingEpoch.EndOffset, divergesAt)
@@ -142,7 +142,7 @@ func (v *voterModel) crash() {
 	v.r.Step("the voter crashes")
 	v.r.Kill(v.self)
 	v.r.BeginStart(v.self)
-	v.r.Within(scenario.Patience, func() string {
+	v.r.Within(scenario.RecoveryTimeout, func() string {
 		if _, err := v.conn.Send(protocoltest.DescribeQuorum(), scenario.Latest).Wait(); err != nil {
 			return "the voter does not respond: " + err.Error()
 		}
@@ -189,7 +189,7 @@ func (v *voterModel) vote() {
 		id, row.ReplicaEpoch, row.LastOffsetEpoch, row.LastOffset, row.PreVote)
 	request := &protocol.VoteRequest{ClusterId: v.clusterID, VoterId: v.self}
 	request.Topics = []protocol.VoteRequestTopicData{{TopicName: metadataTopic, Partitions: []protocol.VoteRequestPartitionData{row}}}
-	response, granted := scenario.Ask[*protocol.VoteResponse](v.conn, request, scenario.Latest), v.grants(&row)
+	response, granted := scenario.Call[*protocol.VoteResponse](v.conn, request, scenario.Latest), v.grants(&row)
 	got := response.Topics[0].Partitions[0]
 	v.compare(response, row.ReplicaEpoch, got.LeaderEpoch, got.LeaderId)
 	scenario.Same(v.r, "the vote is granted", got.VoteGranted, granted)
@@ -231,7 +231,7 @@ func (v *voterModel) beginEpoch() {
 	request.Topics = []protocol.BeginQuorumEpochRequestTopicData{{
 		TopicName: metadataTopic, Partitions: []protocol.BeginQuorumEpochRequestPartitionData{{LeaderId: leader, LeaderEpoch: epoch}},
 	}}
-	response := scenario.Ask[*protocol.BeginQuorumEpochResponse](v.conn, request, scenario.Latest)
+	response := scenario.Call[*protocol.BeginQuorumEpochResponse](v.conn, request, scenario.Latest)
 	v.observeEpoch(epoch, leader)
 	v.compare(response, epoch, response.Topics[0].Partitions[0].LeaderEpoch, response.Topics[0].Partitions[0].LeaderId)
 }
@@ -243,7 +243,7 @@ func (v *voterModel) endEpoch() {
 	request.Topics = []protocol.EndQuorumEpochRequestTopicData{{
 		TopicName: metadataTopic, Partitions: []protocol.EndQuorumEpochRequestPartitionData{{LeaderId: leader, LeaderEpoch: epoch}},
 	}}
-	response := scenario.Ask[*protocol.EndQuorumEpochResponse](v.conn, request, scenario.Latest)
+	response := scenario.Call[*protocol.EndQuorumEpochResponse](v.conn, request, scenario.Latest)
 	if v.observeEpoch(epoch, leader); epoch == v.epoch {
 		v.leader = noBrokerID
 	}

@@ -20,21 +20,21 @@ type quorumRebuilder interface {
 // committed metadata, which the replication model excludes.
 func rebuiltQuorumSetup(*scenario.Draws) scenario.Setup {
 	violated := []string{"InSyncHasCommitted", "LeaderHasCommitted", "IllegalReplicationStep", "ISRNotLinearizable"}
-	return scenario.Setup{Brokers: 3, Voters: 1, Apart: true, Unjudged: violated}.
+	return scenario.Setup{Brokers: 3, Voters: 1, Apart: true, AllowedViolations: violated}.
 		With("metadata.log.max.record.bytes.between.snapshots", "1000")
 }
 
 // forkedMetadataSetup also allows for epochs that are used twice.
 func forkedMetadataSetup(d *scenario.Draws) scenario.Setup {
 	setup := rebuiltQuorumSetup(d)
-	setup.Unjudged = append(setup.Unjudged, "OneLeader", "OneController")
+	setup.AllowedViolations = append(setup.AllowedViolations, "OneLeader", "OneController")
 	return setup
 }
 
 // playRebuiltQuorum separates the two histories by recover-quorum (rule S31).
 func playRebuiltQuorum(r *scenario.Run) {
 	absent := writeTwoHistories(r, r.OneIn(2), rebuildQuorum)
-	r.Lead(electionTopic, 0, absent)
+	r.ElectLeader(electionTopic, 0, absent)
 	expectValues(r, "base", "kept")
 }
 
@@ -106,7 +106,7 @@ func awaitRestore(r *scenario.Run, id int32, backup simdisk.Snapshot, restore fu
 			pending = "the restore has failed: " + err.Error()
 		}
 	})
-	r.Within(scenario.Patience, func() string { return pending })
+	r.Within(scenario.RecoveryTimeout, func() string { return pending })
 }
 
 // writeAlone starts a broker, elects it and writes a record.

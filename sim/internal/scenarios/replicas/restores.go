@@ -84,7 +84,7 @@ func (s *restoreModel) restore() {
 		r.Calm()
 	}
 	for range r.Below(3) {
-		r.Lead(restoreTopic, int32(r.Below(restorePartitions)), scenario.Pick(r, r.Brokers()...))
+		r.ElectLeader(restoreTopic, int32(r.Below(restorePartitions)), scenario.Pick(r, r.Brokers()...))
 		s.write()
 	}
 	s.write()
@@ -141,7 +141,7 @@ func (s *restoreModel) compare(absent int32) {
 			continue
 		}
 		var got []string
-		s.r.Within(scenario.Patience, func() string {
+		s.r.Within(scenario.RecoveryTimeout, func() string {
 			p := replicaAt(s.r, s.r.Leader(restoreTopic, int32(i)), restoreTopic, int32(i))
 			if p.HighWatermark() < p.Log.End() {
 				return fmt.Sprintf("the high watermark of partition %d does not reach the log end", i)

@@ -24,7 +24,7 @@ const (
 )
 
 func retentionSetup(*scenario.Draws) scenario.Setup {
-	return scenario.Setup{Brokers: 4, Voters: 1, Apart: true, Usual: true}.With("min.insync.replicas", "1",
+	return scenario.Setup{Brokers: 4, Voters: 1, Apart: true, NoRandomization: true}.With("min.insync.replicas", "1",
 		"log.cleaner.backoff.ms", cleanupIntervalMs, "log.retention.check.interval.ms", cleanupIntervalMs,
 		"log.initial.task.delay.ms", "0", "replica.fetch.wait.max.ms", "50")
 }
@@ -54,7 +54,7 @@ func playRetention(r *scenario.Run) {
 	t.expectNoDeletion()
 
 	r.Step("broker %d leads", large)
-	r.Lead(boundedTopic, 0, large)
+	r.ElectLeader(boundedTopic, 0, large)
 	t.expectNoDeletion()
 
 	r.Step("the other replicas stop")
@@ -97,7 +97,7 @@ func (t *boundedTable) write(group string, keys int, maxBytes int64) {
 		key, b := fmt.Sprint(group, i), t.run.Values(strings.Repeat("x", boundedValueBytes))
 		b.Records[0].Key, b.Codec = []byte(key), 0
 		t.newest[key] = t.run.Write(boundedTopic, 0, b)
-		t.run.Within(scenario.Patience, func() string {
+		t.run.Within(scenario.RecoveryTimeout, func() string {
 			for _, id := range t.running() {
 				if bytes := replicaAt(t.run, id, boundedTopic, 0).Log.Bytes(); bytes >= maxBytes {
 					return fmt.Sprintf("bytes on broker %d: got %d, want less than %d", id, bytes, maxBytes)

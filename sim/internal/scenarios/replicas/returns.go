@@ -33,7 +33,7 @@ func growsDuringReassignment(r *scenario.Run) {
 	r.End(ids[2])
 	r.Settle()
 	r.Step("add a partition while the first one is reassigned to broker %d", ids[2])
-	r.BeginMove(topic, 0, ids[2:])
+	r.BeginReassignment(topic, 0, ids[2:])
 	r.GrowTopic(topic, 2)
 	r.Start(ids[2])
 	r.Calm()

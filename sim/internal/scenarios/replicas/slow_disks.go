@@ -35,7 +35,7 @@ const (
 )
 
 func slowDisksSetup(*scenario.Draws) scenario.Setup {
-	setup := scenario.Setup{Brokers: 3, Usual: true}
+	setup := scenario.Setup{Brokers: 3, NoRandomization: true}
 	// With small caches and reads, a short backlog keeps the device busy.
 	for _, l := range []env.Limit{env.LimitColdCache, env.LimitColdRetained, env.LimitRead, env.LimitSequentialRead} {
 		setup.Limits = append(setup.Limits, plan.Limit{Name: l.String(), Value: l.Min()})

@@ -57,7 +57,7 @@ func playThrottles(r *scenario.Run) {
 		scenario.Pick(r, t.cancel, t.removeThrottle, t.restartBroker, t.missCompletion)()
 	}
 	for _, index := range throttledPartitions {
-		r.Lead(throttledTopic, index, without(r.Partition(throttledTopic, index).Replicas, t.leader)[0])
+		r.ElectLeader(throttledTopic, index, without(r.Partition(throttledTopic, index).Replicas, t.leader)[0])
 		scenario.Same(r, "records after the reassignment",
 			len(r.Read(throttledTopic, index, 0, false)), batchesPerPartition)
 	}
@@ -96,7 +96,7 @@ func (t *throttleModel) fill() {
 func (t *throttleModel) reassign(replicas []int32) {
 	t.r.Step("reassign the partitions to %d", replicas)
 	for _, index := range throttledPartitions {
-		t.r.BeginMove(throttledTopic, index, replicas)
+		t.r.BeginReassignment(throttledTopic, index, replicas)
 	}
 }
 
@@ -150,7 +150,7 @@ func (t *throttleModel) restartBroker() {
 func (t *throttleModel) missCompletion() {
 	t.r.Step("broker %d is down until the reassignment completes", t.from)
 	t.r.End(t.from)
-	t.await(scenario.Patience, t.to)
+	t.await(scenario.RecoveryTimeout, t.to)
 	t.r.Start(t.from)
 	t.await(time.Second, t.to)
 }

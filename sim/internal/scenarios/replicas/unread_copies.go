@@ -27,7 +27,7 @@ func playScrub(r *scenario.Run) {
 // quarantineSetup has room for one file of committed records, and allows for unclean elections.
 func quarantineSetup(d *scenario.Draws) scenario.Setup {
 	setup := smallDiskSetup(d).With("quarantine.max.bytes", "1")
-	setup.Unjudged = []string{"InSyncHasCommitted", "LeaderHasCommitted", "HighWatermarkMonotone"}
+	setup.AllowedViolations = []string{"InSyncHasCommitted", "LeaderHasCommitted", "HighWatermarkMonotone"}
 	return setup
 }
 
@@ -43,7 +43,7 @@ func playQuarantine(r *scenario.Run) {
 	t.write(r.Between(1, 3))
 	first := t.loseInUncleanElection()
 	r.Calm()
-	r.Lead(tableTopic, 0, t.leader)
+	r.ElectLeader(tableTopic, 0, t.leader)
 	r.Calm()
 	r.Step("the disk of broker %d fills up", t.leader)
 	r.Stop(t.other)

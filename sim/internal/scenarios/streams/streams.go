@@ -47,7 +47,7 @@ func millis(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(),
 
 // sendToCoordinator sends the latest version of a request to the coordinator of a group.
 func sendToCoordinator[T protocol.Message](r *scenario.Run, group string, request protocol.Message) T {
-	return scenario.AskCoordinator[T](r, scenario.OfGroup, group, request, scenario.Latest)
+	return scenario.CallCoordinator[T](r, scenario.GroupCoordinator, group, request, scenario.Latest)
 }
 
 func describeGroup(r *scenario.Run, group string) protocol.StreamsGroupDescribeDescribedGroup {

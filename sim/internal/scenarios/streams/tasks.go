@@ -227,7 +227,7 @@ func (g *group) restartApplication() {
 	if g.OneIn(2) {
 		g.Expect(sendToCoordinator[*protocol.DeleteGroupsResponse](g.Run, applicationID, deletion))
 		if g.OneIn(3) {
-			g.Shake(g.Coordinator(scenario.OfGroup, applicationID))
+			g.DiscardState(g.Coordinator(scenario.GroupCoordinator, applicationID))
 		}
 		scenario.Same(g.Run, "error for a deleted group", describeGroup(g.Run, applicationID).ErrorCode, protocol.ErrGroupIdNotFound)
 	}
@@ -289,7 +289,7 @@ func (g *group) disruptCoordinator() {
 	}
 	start := g.Now()
 	g.Step("disrupt the coordinator")
-	g.Shake(g.Coordinator(scenario.OfGroup, applicationID))
+	g.DiscardState(g.Coordinator(scenario.GroupCoordinator, applicationID))
 	g.checkDescription(describeGroup(g.Run, applicationID))
 	for _, m := range g.members {
 		m.lastHeartbeat, m.revokedAt = window{start, g.Now()}, window{start, g.Now()}

@@ -44,7 +44,7 @@ func topologies(r *scenario.Run) {
 			r.GrowTopic(name, partitionsOf(r, name)+1)
 		}
 		if r.OneIn(3) {
-			r.Shake(r.Coordinator(scenario.OfGroup, applicationID))
+			r.DiscardState(r.Coordinator(scenario.GroupCoordinator, applicationID))
 		}
 		a.runUntilStable()
 	}

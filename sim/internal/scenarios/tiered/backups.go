@@ -9,7 +9,7 @@ import (
 
 // backupsSetup disables the invariant that no leader epoch is used twice.
 func backupsSetup(d *scenario.Draws) scenario.Setup {
-	return withStore(d, scenario.Setup{Brokers: 1, Unjudged: []string{"LedInOldEpoch"}})
+	return withStore(d, scenario.Setup{Brokers: 1, AllowedViolations: []string{"LedInOldEpoch"}})
 }
 
 // playBackups restores the only disk of a cluster. The broker then uses offsets and leader epochs a
@@ -114,7 +114,7 @@ func (h *harness) restoreAfterBackup(stalled, future *partition) {
 	const broker = 1
 	h.Step("the broker must advise a restore")
 	h.writeSegments(stalled, 1)
-	h.Within(scenario.Patience, func() string {
+	h.Within(scenario.RecoveryTimeout, func() string {
 		reason := h.stallReason(broker, stalled)
 		return unless(strings.Contains(reason, "run barnabas restore"), "the broker's advice: got %q, want a restore", reason)
 	})

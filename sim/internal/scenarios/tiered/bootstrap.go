@@ -45,7 +45,7 @@ func playBootstrap(r *scenario.Run) {
 	reads := h.hold(func(r *simstore.Request) bool { return r.Broker == newcomer && r.Op == simstore.OpGet })
 	if isAdded {
 		h.Step("add a replica on broker %d", newcomer)
-		h.BeginMove(p.topic, p.index, ids)
+		h.BeginReassignment(p.topic, p.index, ids)
 	} else {
 		h.bringBack(newcomer)
 	}
@@ -79,7 +79,7 @@ func (h *harness) interruptBootstrap(p *partition, newcomer int32, reads *heldRe
 	end := h.logAt(newcomer, p).End()
 	losePowerWhen := func(isReached func() bool) {
 		reads.release()
-		for deadline := h.Now().Add(scenario.Patience); !isReached(); h.Sleep(20 * time.Microsecond) {
+		for deadline := h.Now().Add(scenario.RecoveryTimeout); !isReached(); h.Sleep(20 * time.Microsecond) {
 			if h.Now() > deadline {
 				h.Missing("broker %d has not bootstrapped %v", newcomer, p)
 			}

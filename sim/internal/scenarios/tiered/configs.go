@@ -54,7 +54,7 @@ func (h *harness) disableAndEnable(p *partition) {
 	h.setConfig(p, tieredConfig, "false")
 	p.start = h.localStart(p)
 	h.write(p, h.Below(6))
-	h.Within(scenario.Patience, func() string { return unless(h.logStart(p) >= p.start, "%v still has remote records", p) })
+	h.Within(scenario.RecoveryTimeout, func() string { return unless(h.logStart(p) >= p.start, "%v still has remote records", p) })
 	h.runOneOf(func() {}, func() { h.Sleep(2 * taskInterval) }, func() { h.awaitDeleted(p, p.start) })
 	h.checkLog(p)
 	h.setConfig(p, tieredConfig, "true")
@@ -80,7 +80,7 @@ func (h *harness) changeRandomConfigs() {
 		next[name] = scenario.Pick(h, choices[name]...)
 		h.Step("set %s=%s for a topic with configs %v", name, next[name], configs)
 		request := protocoltest.IncrementalAlterConfigs(scenario.TopicSettings, p.topic, name, next[name])
-		response := scenario.Change[*protocol.IncrementalAlterConfigsResponse](h.Run, request, scenario.Latest)
+		response := scenario.CallController[*protocol.IncrementalAlterConfigsResponse](h.Run, request, scenario.Latest)
 		if !isValidChange(configs, next) {
 			h.Expect(response, protocol.ErrInvalidConfig)
 			continue

@@ -12,7 +12,7 @@ import (
 
 // costsSetup has a cache with room for a few chunks.
 func costsSetup(d *scenario.Draws) scenario.Setup {
-	s := scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3), Usual: true}
+	s := scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3), NoRandomization: true}
 	s = withLimit(s, env.LimitRemoteCache, env.LimitRemoteCache.Min())
 	s = withLimit(s, env.LimitChunkBytes, 2*segmentBytes)
 	return withStore(d, withLimit(s, env.LimitObjectBytes, 4*segmentBytes))
@@ -89,7 +89,7 @@ func (h *harness) countBootstrapBytes() {
 		return int(sent + h.store.BytesGot)
 	}
 	before := transferred()
-	h.BeginMove(p.topic, p.index, h.Brokers()[:2])
+	h.BeginReassignment(p.topic, p.index, h.Brokers()[:2])
 	h.Calm()
 	h.checkAtMost("bytes transferred for a new replica", transferred()-before, p.bytesIn(0, p.end)/3)
 }

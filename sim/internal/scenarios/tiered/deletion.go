@@ -24,7 +24,7 @@ func (h *harness) createFilledTopic(name string, replicas ...int32) *partition {
 
 // awaitSwept waits until a deleted partition has neither objects nor start markers.
 func (h *harness) awaitSwept(p *partition) {
-	h.Within(scenario.Patience, func() string {
+	h.Within(scenario.RecoveryTimeout, func() string {
 		names := slices.DeleteFunc(h.store.Names(""), func(name string) bool { return !p.owns(name) })
 		return unless(len(names) == 0, "%v is deleted, but the store has %v", p, names)
 	})
@@ -88,7 +88,7 @@ func (h *harness) reassignAway() {
 	p := h.createFilledTopic("moved", ids[0])
 	for _, replicas := range [][]int32{ids[h.Between(1, 2):], ids[:1]} {
 		h.Step("reassign %v to brokers %d", p, replicas)
-		h.BeginMove(p.topic, p.index, replicas)
+		h.BeginReassignment(p.topic, p.index, replicas)
 		h.Calm()
 		h.Sleep(settleTime)
 		h.checkLog(p)

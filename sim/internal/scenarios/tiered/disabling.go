@@ -19,7 +19,7 @@ func playDisabling(r *scenario.Run) {
 	h.awaitStored(p)
 	h.Sleep(taskInterval) // until the leader has the responses
 	h.Step("add a replica on broker %d, which starts at the tiered end", newcomer)
-	h.BeginMove(p.topic, p.index, ids)
+	h.BeginReassignment(p.topic, p.index, ids)
 	h.Calm()
 
 	h.setConfig(p, tieredConfig, "false")
@@ -35,7 +35,7 @@ func playDisabling(r *scenario.Run) {
 		o, isObject := parseObject(r.Name)
 		return r.Op == simstore.OpDelete && isObject && o.end > p.start
 	})
-	h.BeginMove(p.topic, p.index, ids[:2])
+	h.BeginReassignment(p.topic, p.index, ids[:2])
 	h.Calm()
 	h.awaitHeld(deletions, "a DELETE for records that are on disk")
 	if h.OneIn(2) {

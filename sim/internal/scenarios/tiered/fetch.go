@@ -51,7 +51,7 @@ func (h *harness) fetchRequest(c *consumer) *protocol.FetchRequest {
 func (h *harness) fetch(c *consumer) protocol.Error {
 	request := h.fetchRequest(c)
 	version := h.Version(request, minFetchVersion, scenario.Latest)
-	response := scenario.Ask[*protocol.FetchResponse](h.To(c.broker), request, version)
+	response := scenario.Call[*protocol.FetchResponse](h.To(c.broker), request, version)
 	h.consume(c, &response.Responses[0].Partitions[0])
 	return scenario.Code(response)
 }

@@ -125,7 +125,7 @@ func (h *harness) produce(p *partition, broker int32, b *scenario.Batch, transac
 	if b.Size = len(encoded); transactionalID != "" {
 		request.TransactionalId = protocol.String(transactionalID)
 	}
-	response := scenario.Ask[*protocol.ProduceResponse](h.To(broker), request, lastVersionWithExplicitTransactions)
+	response := scenario.Call[*protocol.ProduceResponse](h.To(broker), request, lastVersionWithExplicitTransactions)
 	h.Expect(response)
 	return response.Responses[0].PartitionResponses[0].BaseOffset
 }
@@ -183,16 +183,16 @@ func (h *harness) patience() time.Duration {
 	if h.isStoreUnreliable {
 		return 5 * recoveryTime
 	}
-	return scenario.Patience
+	return scenario.RecoveryTimeout
 }
 
 // deleteRecords first waits for a new leader's high watermark, above which the request must fail.
 func (h *harness) deleteRecords(p *partition, below int64) {
-	h.Within(scenario.Patience, func() string {
+	h.Within(scenario.RecoveryTimeout, func() string {
 		committed := h.Process(h.leader(p)).Replicas().Find(p.topicID, p.index).HighWatermark()
 		return unless(int64(committed) >= below, "the high watermark of %v is %d", p, committed)
 	})
-	h.Expect(h.deleteRecordsAt(p, h.leader(p), below, scenario.Patience))
+	h.Expect(h.deleteRecordsAt(p, h.leader(p), below, scenario.RecoveryTimeout))
 }
 
 // deleteRecordsAt sends DeleteRecords to a broker that considers itself the leader.
@@ -200,7 +200,7 @@ func (h *harness) deleteRecordsAt(p *partition, broker int32, below int64, timeo
 	h.Step("broker %d deletes the records of %v below offset %d", broker, p, below)
 	request := protocoltest.DeleteRecords(p.topic, p.index, below, timeout)
 	p.start = max(p.start, below)
-	return scenario.Ask[*protocol.DeleteRecordsResponse](h.To(broker), request, scenario.Latest)
+	return scenario.Call[*protocol.DeleteRecordsResponse](h.To(broker), request, scenario.Latest)
 }
 
 // randomOffset returns an offset in [from, to].
@@ -220,7 +220,7 @@ func (h *harness) changeLeader(p *partition) {
 
 func (h *harness) lead(p *partition, broker int32) {
 	h.Step("make broker %d the leader of %v", broker, p)
-	h.Lead(p.topic, p.index, broker)
+	h.ElectLeader(p.topic, p.index, broker)
 }
 
 // electUnclean requests an unclean election if the partition has no leader. Listings fail meanwhile,
@@ -246,7 +246,7 @@ func (h *harness) electUnclean(p *partition) {
 
 // awaitFailedRecovery waits until the elected leader offers to give up the uploaded records.
 func (h *harness) awaitFailedRecovery(p *partition) (row protocol.DescribeLogDirsBlocked) {
-	h.Within(scenario.Patience, func() string {
+	h.Within(scenario.RecoveryTimeout, func() string {
 		if h.leader(p) < 0 {
 			return fmt.Sprintf("%v has no leader", p)
 		}
@@ -259,7 +259,7 @@ func (h *harness) awaitFailedRecovery(p *partition) (row protocol.DescribeLogDir
 func (h *harness) requestUncleanElection(p *partition) {
 	h.Step("an unclean election for %v among brokers %d", p, h.Serving())
 	request := protocoltest.ElectLeader(protocoltest.Unclean, p.topic, p.index, time.Minute)
-	h.Expect(scenario.Change[*protocol.ElectLeadersResponse](h.Run, request, scenario.Latest))
+	h.Expect(scenario.CallController[*protocol.ElectLeadersResponse](h.Run, request, scenario.Latest))
 }
 
 // runOneOf runs one of the actions at random.

@@ -13,7 +13,7 @@ import (
 
 // unclean disables the invariants that unclean elections violate.
 func unclean(s scenario.Setup) scenario.Setup {
-	s.Unjudged = []string{"InSyncHasCommitted", "LeaderHasCommitted"}
+	s.AllowedViolations = []string{"InSyncHasCommitted", "LeaderHasCommitted"}
 	return s
 }
 
@@ -139,7 +139,7 @@ func (h *histories) checkHistory() {
 	p := h.current
 	c := &consumer{partition: p, broker: h.leader(p), maxBytes: 1 << 20}
 	for c.offset < p.start {
-		h.Within(scenario.Patience, func() string {
+		h.Within(scenario.RecoveryTimeout, func() string {
 			start := h.logStart(p)
 			if start > p.start {
 				h.Wrong("log start offset of %v: got %d, want at most %d", p, start, p.start)

@@ -25,14 +25,14 @@ func playLosses(r *scenario.Run) {
 	h.awaitStorageError(h.newConsumer(p, unreadable))
 	if timestamp := p.batchesFrom(unreadable)[0].MaxTime; p.search(timestamp).Offset >= p.batchesFrom(unreadable)[0].First {
 		search := protocoltest.ListOffsets(p.topic, p.index, timestamp)
-		h.Expect(scenario.Ask[protocol.Message](h.To(h.leader(p)), search, scenario.Latest), protocol.ErrKafkaStorageError)
+		h.Expect(scenario.Call[protocol.Message](h.To(h.leader(p)), search, scenario.Latest), protocol.ErrKafkaStorageError)
 	}
 	for c := h.newConsumer(p, 0); c.offset < lost.base; {
 		h.advance(c)
 	}
 	h.readToEnd(h.newConsumer(p, lost.end))
 	h.writeSegments(p, 2)
-	h.Within(scenario.Patience, func() string {
+	h.Within(scenario.RecoveryTimeout, func() string {
 		return unless(p.bytesIn(h.localStart(p), p.end) <= segmentBytes, "%v is no longer evicted", p)
 	})
 	scenario.Same(h.Run, "log start offset", h.logStart(p), 0)

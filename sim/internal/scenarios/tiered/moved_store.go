@@ -11,7 +11,7 @@ import (
 // movedStoreSetup disables the invariant that knows only one store.
 func movedStoreSetup(d *scenario.Draws) scenario.Setup {
 	s := separateControllerSetup(d)
-	s.Unjudged = []string{"TieredLost"}
+	s.AllowedViolations = []string{"TieredLost"}
 	return s
 }
 

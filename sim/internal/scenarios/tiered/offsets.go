@@ -26,7 +26,7 @@ type position struct {
 var notFound = position{-1, -1, -1}
 
 func (h *harness) listOffset(p *partition, timestamp int64) position {
-	response := scenario.AskAgain[*protocol.ListOffsetsResponse](func() *scenario.Conn { return h.To(h.leader(p)) },
+	response := scenario.CallWithRetry[*protocol.ListOffsetsResponse](func() *scenario.Conn { return h.To(h.leader(p)) },
 		protocoltest.ListOffsets(p.topic, p.index, timestamp), scenario.Latest, protocol.ErrOffsetNotAvailable)
 	h.Expect(response)
 	row := response.Topics[0].Partitions[0]
@@ -75,7 +75,7 @@ func (h *harness) checkTierBoundaries(p *partition) {
 		}
 		return position{offset, -1, p.epochAt(offset)}
 	}
-	h.Within(scenario.Patience, func() string {
+	h.Within(scenario.RecoveryTimeout, func() string {
 		local, last := h.listOffset(p, earliestLocal), h.listOffset(p, latestTiered)
 		pending, stored := h.listOffset(p, earliestPending), h.storedEnd(p, p.start)
 		if local.Offset < p.start || local.Offset > pending.Offset ||
@@ -96,7 +96,7 @@ func (h *harness) checkEpochs(p *partition) {
 	for offset := p.start; offset < p.end; offset = p.epochEnd(p.epochAt(offset)) {
 		epoch := p.epochAt(offset)
 		request := protocoltest.OffsetForLeaderEpoch(p.topic, p.index, -1, epoch)
-		response := scenario.Ask[*protocol.OffsetForLeaderEpochResponse](h.To(h.leader(p)), request, scenario.Latest)
+		response := scenario.Call[*protocol.OffsetForLeaderEpochResponse](h.To(h.leader(p)), request, scenario.Latest)
 		h.Expect(response)
 		got := response.Topics[0].Partitions[0]
 		scenario.Same(h.Run, "a leader epoch of "+p.String()+" and its end offset",

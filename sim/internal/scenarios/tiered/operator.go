@@ -35,7 +35,7 @@ func (h *harness) disturb(partitions ...*partition) {
 		func() {},
 		func() { h.Sleep(settleTime) },
 		func() { h.changeLeader(scenario.Pick(h, partitions...)) },
-		func() { h.Calm(); h.Shake(scenario.Pick(h, h.Nodes()...)) },
+		func() { h.Calm(); h.DiscardState(scenario.Pick(h, h.Nodes()...)) },
 	)
 }
 

@@ -56,7 +56,7 @@ func (h *harness) surviveOutage(p *partition) {
 
 	search := protocoltest.ListOffsets(p.topic, p.index, 0)
 	search.TimeoutMs = int32(fetchWait.Milliseconds())
-	h.Expect(scenario.Ask[protocol.Message](h.To(h.leader(p)), search, scenario.Latest), protocol.ErrRequestTimedOut)
+	h.Expect(scenario.Call[protocol.Message](h.To(h.leader(p)), search, scenario.Latest), protocol.ErrRequestTimedOut)
 
 	began, requests := h.Now(), h.requestCount()
 	h.awaitStorageError(&consumer{partition: p, broker: h.leader(p), maxBytes: 1 << 20})
@@ -80,7 +80,7 @@ func (h *harness) checkMixedFetch(remote, local *partition) {
 		h.Wrong("a fetch of %v and %v is still waiting after %v, although the second has local records",
 			remote, local, promptly)
 	}
-	row := &scenario.Answer[*protocol.FetchResponse](sent).Responses[1].Partitions[0]
+	row := &scenario.Await[*protocol.FetchResponse](sent).Responses[1].Partitions[0]
 	if h.consume(c, row); c.offset == 0 {
 		h.Wrong("%v beside a remote partition: got %v, want records", c, row.ErrorCode)
 	}

@@ -75,12 +75,12 @@ func (h *harness) checkShareGroup(p *partition) {
 			}
 		}
 	}
-	conn := h.Connect(h.leader(p), scenario.Who{})
+	conn := h.Connect(h.leader(p), scenario.Identity{})
 	request := protocoltest.ShareFetch(shareGroup, shareMember, p.topicID, p.index, 500, fetchWait)
-	h.Within(scenario.Patience, func() string {
+	h.Within(scenario.RecoveryTimeout, func() string {
 		next := *request
 		request.ShareSessionEpoch++
-		got = append(got, h.acquiredRecords(scenario.Ask[*protocol.ShareFetchResponse](conn, &next, scenario.Latest))...)
+		got = append(got, h.acquiredRecords(scenario.Call[*protocol.ShareFetchResponse](conn, &next, scenario.Latest))...)
 		if len(got) > len(want) || !slices.EqualFunc(got, want[:len(got)], isSameRecord) {
 			h.Wrong("offsets that a share group acquired: got %d, want %d with the written values",
 				offsetsOf(got), offsetsOf(want))
@@ -94,13 +94,13 @@ func (h *harness) checkShareGroup(p *partition) {
 func (h *harness) joinShareGroup(p *partition) (leave func()) {
 	request := protocoltest.ShareGroupHeartbeat(shareGroup, shareMember, 0, p.topic)
 	heartbeat := func() *protocol.ShareGroupHeartbeatResponse {
-		response := scenario.AskCoordinator[*protocol.ShareGroupHeartbeatResponse](h.Run, scenario.OfGroup, shareGroup,
+		response := scenario.CallCoordinator[*protocol.ShareGroupHeartbeatResponse](h.Run, scenario.GroupCoordinator, shareGroup,
 			request, scenario.Latest)
 		h.Expect(response)
 		request.MemberEpoch = response.MemberEpoch
 		return response
 	}
-	h.Within(scenario.Patience, func() string {
+	h.Within(scenario.RecoveryTimeout, func() string {
 		assignment := heartbeat().Assignment
 		return unless(assignment != nil && len(assignment.TopicPartitions) > 0, "the share group member has no assignment")
 	})

@@ -66,7 +66,7 @@ func (p *partition) expiredEnd(size int, age, now int64) int64 {
 func (h *harness) checkRetention(p *partition, size int, age int64) {
 	expired := p.expiredEnd(size, age, h.Wall())
 	h.Sleep(3 * taskInterval)
-	h.Within(scenario.Patience, func() string {
+	h.Within(scenario.RecoveryTimeout, func() string {
 		start := h.logStart(p)
 		if start > expired || start < p.start {
 			h.Wrong("log start offset of %v: got %d, want %d to %d", p, start, p.start, expired)

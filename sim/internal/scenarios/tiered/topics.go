@@ -45,7 +45,7 @@ func (h *harness) tierCompactedTopic() {
 			h.changeLeader(p)
 		}
 	}
-	h.Within(scenario.Patience, func() string {
+	h.Within(scenario.RecoveryTimeout, func() string {
 		return unless(len(h.Read(p.topic, p.index, 0, false)) < int(p.end), "%v is not compacted", p)
 	})
 	h.setConfig(p, "cleanup.policy", "delete")
@@ -94,7 +94,7 @@ func (h *harness) tierIdleTopic() {
 		if h.OneIn(3) {
 			h.changeLeader(p)
 		}
-		h.Within(scenario.Patience, func() string {
+		h.Within(scenario.RecoveryTimeout, func() string {
 			hasRecords := func(id int32) bool { return int64(h.logAt(id, p).LocalStart()) < p.end }
 			return unless(!slices.ContainsFunc(h.Brokers(), hasRecords), "a replica of idle %v still has local records", p)
 		})

@@ -13,7 +13,7 @@ import (
 // unclean election demands of it.
 func truncationSetup(d *scenario.Draws) scenario.Setup {
 	s := unclean(separateController())
-	s.Unjudged = append(s.Unjudged, "HighWatermarkMonotone")
+	s.AllowedViolations = append(s.AllowedViolations, "HighWatermarkMonotone")
 	return withStore(d, withLimit(s, env.LimitObjectBytes, env.LimitObjectBytes.Default()))
 }
 
@@ -51,7 +51,7 @@ func (t *truncation) truncateWithinObject() {
 	kept := scenario.Pick(t, 0, t.long.bytesIn(t.short.end, t.long.end)+segmentBytes)
 	t.setConfig(t.long, localBytesConfig, itoa(kept))
 	t.setConfig(t.long, tieredConfig, "true")
-	t.Within(scenario.Patience, func() string { return unless(t.localStart(t.long) > 0, "%v is not evicted", t.long) })
+	t.Within(scenario.RecoveryTimeout, func() string { return unless(t.localStart(t.long) > 0, "%v is not evicted", t.long) })
 	t.Sleep(taskInterval)
 	uploads := t.hold(isUpload)
 	t.End(t.ahead)

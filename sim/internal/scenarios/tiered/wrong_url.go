@@ -31,7 +31,7 @@ func playWrongURL(r *scenario.Run) {
 	h.checkLog(p)
 	stalled := -1
 	h.Count(mistyped, func(m core.Metrics) { stalled = m.Tiered.Stalled })
-	h.Within(scenario.Patience, func() string { return unless(stalled >= 0, "the metrics are not collected") })
+	h.Within(scenario.RecoveryTimeout, func() string { return unless(stalled >= 0, "the metrics are not collected") })
 
 	restartWith(h.Setting(urlConfig))
 	for _, p := range []*partition{p, old} {

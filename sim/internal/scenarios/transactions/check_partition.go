@@ -32,7 +32,7 @@ func (w *harness) checkTimestampLookup(p *partition) {
 	at, want := max(recent.MaxTime, 0), int64(-1) // a batch may have no timestamp
 	for _, b := range slices.Backward(p.batches) {
 		for _, one := range slices.Backward(b.Records) {
-			if b.ByBroker {
+			if b.LogAppendTime {
 				one.Time = b.MaxTime
 			}
 			if one.Time >= at && p.start <= one.Offset && one.Offset < p.lastStableOffset() {
@@ -53,8 +53,8 @@ func (w *harness) checkFetch(p *partition) {
 	requested := &request.Topics[0].Partitions[0]
 	requested.FetchOffset, requested.PartitionMaxBytes = from, scenario.Pick[int32](w, 1, 200, 400, 1000, 1<<20)
 	what := fmt.Sprintf("fetch of %v from %d with isolation level %d", p, from, request.IsolationLevel)
-	w.Within(scenario.Patience, func() string {
-		response := scenario.AskAgain[*protocol.FetchResponse](w.toLeader(p.topicPartition), request, w.Version(request, 5, scenario.Latest), protocol.ErrOffsetNotAvailable)
+	w.Within(scenario.RecoveryTimeout, func() string {
+		response := scenario.CallWithRetry[*protocol.FetchResponse](w.toLeader(p.topicPartition), request, w.Version(request, 5, scenario.Latest), protocol.ErrOffsetNotAvailable)
 		w.Expect(response)
 		row := &response.Responses[0].Partitions[0]
 		scenario.Same(w.Run, what+": log start offset, last stable offset and high watermark",
@@ -127,7 +127,7 @@ func (p *partition) producers() (all []protocol.ProducerState) {
 func (w *harness) describeProducers(p *partition) []protocol.ProducerState {
 	const missing = 99
 	request := &protocol.DescribeProducersRequest{Topics: []protocol.DescribeProducersTopicRequest{{Name: p.topic, PartitionIndexes: []int32{missing, p.index}}}}
-	response := scenario.Ask[*protocol.DescribeProducersResponse](w.To(scenario.Pick(w, w.Partition(p.topic, p.index).ISR...)), request, 0)
+	response := scenario.Call[*protocol.DescribeProducersResponse](w.To(scenario.Pick(w, w.Partition(p.topic, p.index).ISR...)), request, 0)
 	scenario.Same(w.Run, "DescribeProducers errors", scenario.Codes(response), []protocol.Error{protocol.ErrUnknownTopicOrPartition})
 	row := response.Topics[0].Partitions[1]
 	scenario.Same(w.Run, "partition in DescribeProducers", topicPartition{response.Topics[0].Name, row.PartitionIndex}, p.topicPartition)

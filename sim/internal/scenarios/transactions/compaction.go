@@ -71,7 +71,7 @@ func (w *harness) awaitCompaction(p *partition) {
 	w.produce(nil, w.randomNewProduceVersion(), w.randomBatch(p, noProducer, false))
 	w.Step("compact %v", p)
 	w.Sleep(250 * time.Millisecond)
-	w.Within(scenario.Patience, func() string {
+	w.Within(scenario.RecoveryTimeout, func() string {
 		if p.lastStableOffset() < p.end {
 			return ""
 		}
@@ -98,7 +98,7 @@ func (w *harness) reassignCompacted(p *partition) {
 		w.awaitCompaction(p)
 	}
 	w.Step("reassign %v to broker 2", p)
-	w.BeginMove(p.topic, p.index, []int32{2})
+	w.BeginReassignment(p.topic, p.index, []int32{2})
 	w.Calm()
 	w.checkCompacted(p)
 	w.checkFetch(p)

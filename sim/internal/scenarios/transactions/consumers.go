@@ -34,7 +34,7 @@ var noMember = member{generation: -1}
 func (w *harness) createGroup(k groupType) *group {
 	g := &group{name: fmt.Sprint(k, w.Below(2)), groupType: k, member: noMember, committed: make(map[topicPartition]position)}
 	w.groups = append(w.groups, g)
-	w.Coordinator(scenario.OfGroup, g.name)
+	w.Coordinator(scenario.GroupCoordinator, g.name)
 	w.Calm()
 	w.join(g)
 	return g

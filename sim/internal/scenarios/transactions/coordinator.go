@@ -137,7 +137,7 @@ func (w *harness) sendInvalidRequests() {
 
 	w.Step("%s sends invalid requests", t.name)
 	expectError := func(broker int32, request protocol.Message, code protocol.Error) {
-		w.Expect(scenario.Ask[protocol.Message](w.To(broker), request, scenario.Latest), code)
+		w.Expect(scenario.Call[protocol.Message](w.To(broker), request, scenario.Latest), code)
 	}
 	// as after a loss of the coordinator's records
 	home, ahead := w.leader(t.coordinatorPartition()), identity{producer.id, producer.epoch + 1}

@@ -95,7 +95,7 @@ func (w *harness) checkList() {
 	w.Step("ListTransactions v%d: %+v", version, *request)
 	start, listed := w.Wall(), make(map[string][]string)
 	for _, broker := range w.Serving() {
-		response := scenario.AskAgain[*protocol.ListTransactionsResponse](func() *scenario.Conn { return w.To(broker) }, request, version,
+		response := scenario.CallWithRetry[*protocol.ListTransactionsResponse](func() *scenario.Conn { return w.To(broker) }, request, version,
 			protocol.ErrCoordinatorLoadInProgress)
 		w.Expect(response)
 		scenario.Same(w.Run, "unknown state filters", response.UnknownStateFilters,

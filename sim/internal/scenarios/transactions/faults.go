@@ -93,13 +93,13 @@ func (w *harness) isolateCoordinator(t *txnModel) {
 	w.Cut(coordinator)
 	var sent []*scenario.Sent
 	for range 2 {
-		sent = append(sent, w.Connect(coordinator, scenario.Who{}).Send(request, version))
+		sent = append(sent, w.Connect(coordinator, scenario.Identity{}).Send(request, version))
 		w.Sleep(markerTime)
 	}
 	w.checkPartition(w.partitionOnlyOn(coordinator))
 	w.healIsolatedBroker(coordinator, sent)
 	if w.OneIn(2) {
-		w.Lead(stateTopic, t.coordinatorPartition().index, coordinator)
+		w.ElectLeader(stateTopic, t.coordinatorPartition().index, coordinator)
 		w.Calm()
 	}
 	w.checkAfterRecovery()
@@ -141,7 +141,7 @@ func (w *harness) rejectMarkers(t *txnModel) {
 
 // awaitMarker waits until the partition's last stable offset is past the transaction.
 func (w *harness) awaitMarker(p *partition) {
-	w.Within(scenario.Patience, func() string {
+	w.Within(scenario.RecoveryTimeout, func() string {
 		if w.Offset(p.topic, p.index, scenario.End, true) <= p.end {
 			return fmt.Sprintf("%v has no marker", p)
 		}
@@ -176,7 +176,7 @@ func (w *harness) writeTooEarly(t *txnModel, p *partition) {
 	}
 	w.Step("%s writes to %v in version %d", t.name, p, version)
 	write := w.randomBatch(p, t.current, true)
-	w.Expect(scenario.Ask[*protocol.ProduceResponse](w.To(w.leader(p.topicPartition)), w.produceRequest(t, write), version), want...)
+	w.Expect(scenario.Call[*protocol.ProduceResponse](w.To(w.leader(p.topicPartition)), w.produceRequest(t, write), version), want...)
 	// The leader expects a retry of this batch. With sequence 0, the next one is always acceptable.
 	p.attempts[identityOf(write.batch)] = firstSequenceAttempt{ever: 0, recent: math.MaxInt32}
 }
@@ -187,7 +187,7 @@ func (w *harness) delayMarkerCommit(t *txnModel) {
 	p, coordinator := w.partitions[0], w.leader(t.coordinatorPartition())
 	others := w.otherBrokers(coordinator)
 	leader, follower := others[0], others[1]
-	w.Lead(p.topic, p.index, leader)
+	w.ElectLeader(p.topic, p.index, leader)
 	w.Calm()
 	w.writeTransactional(t, p)
 	w.Step("block traffic between leader %d and follower %d", leader, follower)
@@ -212,7 +212,7 @@ func (w *harness) crashWhileEnding(t *txnModel) {
 	w.Step("broker %d crashes while %s ends its transaction: %+v", lost, t.name, e)
 	sent := w.To(coordinator).Send(e.request(t), e.version)
 	if w.OneIn(2) {
-		scenario.Answer[*protocol.EndTxnResponse](sent)
+		scenario.Await[*protocol.EndTxnResponse](sent)
 	}
 	w.Sleep(time.Duration(w.Below(1<<w.Between(6, 13))) * time.Microsecond)
 	w.Kill(lost)
@@ -228,7 +228,7 @@ func (w *harness) delayPrepareCommit(t *txnModel) {
 	w.Step("block traffic between coordinator %d and follower %d, and end the transaction of %s: %+v", coordinator, follower, t.name, e)
 	w.Cut(coordinator, follower)
 	sent := w.To(coordinator).Send(e.request(t), e.version)
-	w.Expect(scenario.Answer[*protocol.EndTxnResponse](sent), protocol.ErrCoordinatorNotAvailable)
+	w.Expect(scenario.Await[*protocol.EndTxnResponse](sent), protocol.ErrCoordinatorNotAvailable)
 	w.checkPartition(w.partitionOnlyOn(coordinator))
 	w.Mend()
 	w.retryEnd(t, e, epoch, sent)
@@ -239,7 +239,7 @@ func (w *harness) retryEnd(t *txnModel, e endTxn, epoch int32, sent *scenario.Se
 	w.Calm()
 	response, err := sent.Wait()
 	if err != nil || scenario.Code(response) != protocol.ErrNone {
-		response = scenario.AskCoordinator[*protocol.EndTxnResponse](w.Run, scenario.OfTransaction, t.name, e.request(t), e.version)
+		response = scenario.CallCoordinator[*protocol.EndTxnResponse](w.Run, scenario.TransactionCoordinator, t.name, e.request(t), e.version)
 	}
 	w.checkEndResponse(t, e, epoch, response.(*protocol.EndTxnResponse))
 	w.awaitComplete(t)

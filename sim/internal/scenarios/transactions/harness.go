@@ -91,7 +91,7 @@ func (w *harness) toLeader(p topicPartition) func() *scenario.Conn {
 // sendToCoordinator sends a request to the leader of an internal partition, and retries until it
 // has loaded.
 func sendToCoordinator[T protocol.Message](w *harness, at topicPartition, request protocol.Message, version int16) T {
-	return scenario.AskAgain[T](w.toLeader(at), request, version,
+	return scenario.CallWithRetry[T](w.toLeader(at), request, version,
 		protocol.ErrNotCoordinator, protocol.ErrCoordinatorNotAvailable, protocol.ErrCoordinatorLoadInProgress)
 }
 
@@ -128,10 +128,10 @@ func (w *harness) disruptLeader(p topicPartition) {
 	w.Step("disrupt the leader of %v", p)
 	w.Calm() // markers would be rewritten if their transaction's Complete record were lost
 	if replicas := w.Partition(p.topic, p.index).ISR; len(replicas) > 1 && w.OneIn(2) {
-		w.Lead(p.topic, p.index, scenario.Pick(w, replicas...))
+		w.ElectLeader(p.topic, p.index, scenario.Pick(w, replicas...))
 		w.Calm()
 	} else {
-		w.Shake(w.leader(p))
+		w.DiscardState(w.leader(p))
 	}
 	w.checkAfterRecovery()
 }

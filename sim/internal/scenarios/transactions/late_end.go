@@ -17,24 +17,24 @@ func lateEnd(r *scenario.Run) {
 	coordinator := w.leader(at)
 	abandoned, pooled := []*scenario.Conn{w.connectAsClient(coordinator), w.connectAsClient(coordinator)}, w.connectAsClient(coordinator)
 	add := addRequest(t, t.current, true, []topicPartition{p.topicPartition}, 0)
-	w.Expect(scenario.Ask[*protocol.AddPartitionsToTxnResponse](abandoned[0], add, 0))
+	w.Expect(scenario.Call[*protocol.AddPartitionsToTxnResponse](abandoned[0], add, 0))
 	e := endTxn{t.current, w.OneIn(2), int16(w.Below(epochBumpVersion))}
 	w.endTransaction(t, e)
 	w.awaitComplete(t)
 
 	w.writeTransactional(t, p)
-	w.Expect(scenario.Ask[*protocol.AddPartitionsToTxnResponse](w.To(coordinator), add, 0))
+	w.Expect(scenario.Call[*protocol.AddPartitionsToTxnResponse](w.To(coordinator), add, 0))
 	if others := w.otherBrokers(coordinator); len(others) > 0 {
 		w.Step("the coordinator moves to broker %d and back", others[0])
 		for _, id := range []int32{others[0], coordinator} {
 			w.Calm()
-			w.Lead(at.topic, at.index, id)
+			w.ElectLeader(at.topic, at.index, id)
 		}
 		w.Calm()
 		w.checkAfterRecovery()
 	}
 	end := func(c *scenario.Conn) *protocol.EndTxnResponse {
-		return scenario.Ask[*protocol.EndTxnResponse](c, e.request(t), e.version)
+		return scenario.Call[*protocol.EndTxnResponse](c, e.request(t), e.version)
 	}
 	for _, c := range abandoned {
 		w.Step("a copy of the first EndTxn arrives: %+v", e)
@@ -56,9 +56,9 @@ func lateEnd(r *scenario.Run) {
 
 // connectAsClient opens a connection whose client names its software (KIP-511).
 func (w *harness) connectAsClient(broker int32) *scenario.Conn {
-	c := w.Connect(broker, scenario.Who{})
+	c := w.Connect(broker, scenario.Identity{})
 	handshake := protocol.NewApiVersionsRequest()
 	handshake.ClientSoftwareName, handshake.ClientSoftwareVersion = "scenario", "1"
-	w.Expect(scenario.Ask[*protocol.ApiVersionsResponse](c, handshake, 3))
+	w.Expect(scenario.Call[*protocol.ApiVersionsResponse](c, handshake, 3))
 	return c
 }

@@ -17,7 +17,7 @@ func singleBroker(*scenario.Draws) scenario.Setup { return scenario.Setup{Broker
 func exhaustion(r *scenario.Run) {
 	w := newHarness(r)
 	w.createTopic("orders", 1)
-	w.Coordinator(scenario.OfTransaction, "any")
+	w.Coordinator(scenario.TransactionCoordinator, "any")
 	for i, producer := range w.newProducers(16) {
 		w.txnModels = append(w.txnModels, newTxnModel(fmt.Sprintf("pay-%02d", i)))
 		w.injectTxnRecord(w.txnModels[i], identity{producer.id, maxProducerEpoch})
@@ -65,8 +65,8 @@ func (w *harness) injectInvalidRecords(t *txnModel) {
 		{Time: w.Wall(), Key: key, Value: (&kmsg.TxnMetadataValue{State: 99}).AppendTo(nil)},
 	}}
 	at := t.coordinatorPartition()
-	tool := w.Connect(w.leader(at), scenario.Who{ClientID: "__admin_client"})
-	w.Expect(scenario.Ask[protocol.Message](tool, w.ProduceRequest(at.topic, at.index, b.Bytes()), scenario.Latest))
+	tool := w.Connect(w.leader(at), scenario.Identity{ClientID: "__admin_client"})
+	w.Expect(scenario.Call[protocol.Message](tool, w.ProduceRequest(at.topic, at.index, b.Bytes()), scenario.Latest))
 }
 
 // endFromConnectionPool retries an EndTxn without KIP-890 on another old connection each time. The
@@ -88,9 +88,9 @@ func (w *harness) endFromConnectionPool(t *txnModel) {
 		e := endTxn{t.current, w.OneIn(2), epochBumpVersion - 1}
 		w.Step("%s ends its transaction after %d rejections", t.name, rejections)
 		for _, c := range pool[:rejections] {
-			w.Expect(scenario.Ask[protocol.Message](c, e.request(t), e.version), protocol.ErrCoordinatorLoadInProgress)
+			w.Expect(scenario.Call[protocol.Message](c, e.request(t), e.version), protocol.ErrCoordinatorLoadInProgress)
 		}
-		response := scenario.Ask[*protocol.EndTxnResponse](pool[rejections], e.request(t), e.version)
+		response := scenario.Call[*protocol.EndTxnResponse](pool[rejections], e.request(t), e.version)
 		w.checkEndResponse(t, e, w.coordinatorEpoch(t), response)
 		w.awaitComplete(t)
 	}

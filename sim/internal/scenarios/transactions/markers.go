@@ -136,7 +136,7 @@ func markersRequest(all ...marker) *protocol.WriteTxnMarkersRequest {
 // one marker.
 func (w *harness) writeMarkers(all ...marker) {
 	w.Step("write markers %+v", markersRequest(all...).Markers)
-	response := scenario.Ask[*protocol.WriteTxnMarkersResponse](w.To(w.leader(all[0].partitions[0].topicPartition)), markersRequest(all...), scenario.Latest)
+	response := scenario.Call[*protocol.WriteTxnMarkersResponse](w.To(w.leader(all[0].partitions[0].topicPartition)), markersRequest(all...), scenario.Latest)
 	for i, m := range all {
 		for k, p := range m.partitions {
 			topic, code := response.Markers[i].Topics[k], p.validateMarker(m)

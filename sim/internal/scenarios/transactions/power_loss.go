@@ -31,7 +31,7 @@ const (
 // be lost.
 func powerLoss(r *scenario.Run) {
 	r.MakeTopic(pipelineName, pipelinePartitions)
-	r.Coordinator(scenario.OfGroup, pipelineName)
+	r.Coordinator(scenario.GroupCoordinator, pipelineName)
 	p := &pipeline{run: r, producer: ops.InitTransactions(r, pipelineName, defaultMaxTimeout*time.Millisecond)}
 	for round, syncs := range scenario.Shuffled(r, []bool{true, true, false, false}) {
 		p.writePlain() // the first large append of a process only enables the next ones
@@ -70,7 +70,7 @@ func (p *pipeline) writeTransaction(round int) {
 			request := p.run.ProduceRequest(pipelineName, index, b.Bytes())
 			request.TransactionalId = protocol.String(pipelineName)
 			toLeader := func() *scenario.Conn { return p.run.To(p.run.Leader(pipelineName, index)) }
-			p.run.Expect(scenario.AskAgain[*protocol.ProduceResponse](toLeader, request, produceImplicitAddVersion,
+			p.run.Expect(scenario.CallWithRetry[*protocol.ProduceResponse](toLeader, request, produceImplicitAddVersion,
 				protocol.ErrNotEnoughReplicas, protocol.ErrConcurrentTransactions))
 			p.committed[index] = append(p.committed[index], value)
 		}
@@ -80,7 +80,7 @@ func (p *pipeline) writeTransaction(round int) {
 	input.rows = []pendingOffset{{p.producer.ID, topicPartition{pipelineName, 0}, position{offset: p.offset}}}
 	request := input.request(&txnModel{name: pipelineName}, &group{name: pipelineName})
 	request.Topics[0].TopicId = p.run.TopicID(pipelineName)
-	p.run.Expect(scenario.AskCoordinator[protocol.Message](p.run, scenario.OfGroup, pipelineName, request, scenario.Latest))
+	p.run.Expect(scenario.CallCoordinator[protocol.Message](p.run, scenario.GroupCoordinator, pipelineName, request, scenario.Latest))
 }
 
 func (p *pipeline) commit() {
@@ -92,7 +92,7 @@ func (p *pipeline) commit() {
 // check requires that no transaction stays open, and that all committed records and offsets exist.
 func (p *pipeline) check() {
 	for index := range int32(pipelinePartitions) {
-		p.run.Within(scenario.Patience, func() string {
+		p.run.Within(scenario.RecoveryTimeout, func() string {
 			stable, end := p.run.Offset(pipelineName, index, scenario.End, true), p.run.Offset(pipelineName, index, scenario.End, false)
 			if stable < end {
 				p.requireRecords(index, false) // names the cause if records are missing
@@ -106,9 +106,9 @@ func (p *pipeline) check() {
 		GroupId: pipelineName, MemberEpoch: -1,
 		Topics: []protocol.OffsetFetchRequestTopics{{Name: pipelineName, PartitionIndexes: []int32{0}}},
 	}}}
-	toCoordinator := func() *scenario.Conn { return p.run.To(p.run.Coordinator(scenario.OfGroup, pipelineName)) }
+	toCoordinator := func() *scenario.Conn { return p.run.To(p.run.Coordinator(scenario.GroupCoordinator, pipelineName)) }
 	const lastTopicNameVersion = 9
-	response := scenario.AskAgain[*protocol.OffsetFetchResponse](toCoordinator, request, lastTopicNameVersion,
+	response := scenario.CallWithRetry[*protocol.OffsetFetchResponse](toCoordinator, request, lastTopicNameVersion,
 		protocol.ErrUnstableOffsetCommit, protocol.ErrCoordinatorLoadInProgress, protocol.ErrNotCoordinator)
 	p.run.Expect(response)
 	scenario.Same(p.run, "committed input offset", response.Groups[0].Topics[0].Partitions[0].CommittedOffset, p.offset)

@@ -89,7 +89,7 @@ func (w *harness) produce(t *txnModel, version int16, writes ...partitionBatch) 
 		w.Step("%+v writes %d records to %v in version %d", one.batch.Producer, len(one.batch.Records), one.partition, version)
 	}
 	w.stepStart = w.Wall()
-	response := scenario.AskAgain[*protocol.ProduceResponse](w.toLeader(writes[0].partition.topicPartition), w.produceRequest(t, writes...), version,
+	response := scenario.CallWithRetry[*protocol.ProduceResponse](w.toLeader(writes[0].partition.topicPartition), w.produceRequest(t, writes...), version,
 		protocol.ErrNotEnoughReplicas, protocol.ErrConcurrentTransactions)
 	if t != nil && t.isPrepared() { // the batch has waited for the transaction to complete
 		w.awaitComplete(t)
@@ -118,12 +118,12 @@ func (w *harness) checkProduceResponse(t *txnModel, version int16, response *pro
 		}
 		if stored == nil {
 			if stored = one.batch; rows[i].LogAppendTimeMs >= 0 {
-				stored.ByBroker, stored.MaxTime = true, rows[i].LogAppendTimeMs
+				stored.LogAppendTime, stored.MaxTime = true, rows[i].LogAppendTimeMs
 			}
 			one.partition.append(stored)
 		}
 		scenario.Same(w.Run, "base offset of the "+what, rows[i].BaseOffset, stored.First)
-		if stored.ByBroker {
+		if stored.LogAppendTime {
 			scenario.Same(w.Run, "log append time of the "+what, rows[i].LogAppendTimeMs, stored.MaxTime)
 		}
 	}
@@ -173,12 +173,12 @@ func (w *harness) writeToIsolatedLeader(p *partition, requests []protocol.Messag
 	w.Cut(leader)
 	var sent []*scenario.Sent
 	for _, request := range requests {
-		sent = append(sent, w.Connect(leader, scenario.Who{}).Send(request, produceAbortableVersion))
+		sent = append(sent, w.Connect(leader, scenario.Identity{}).Send(request, produceAbortableVersion))
 		w.Sleep(appendTime)
 	}
 	w.checkFetch(p)
 	w.healIsolatedBroker(leader, sent)
-	w.Lead(p.topic, p.index, leader)
+	w.ElectLeader(p.topic, p.index, leader)
 	w.Calm()
 	w.checkAfterRecovery()
 }

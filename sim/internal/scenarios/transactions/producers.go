@@ -20,16 +20,16 @@ const appendTime = 20 * time.Millisecond
 func (w *harness) newProducers(count int) (all []identity) {
 	w.Step("%d producers request IDs", count)
 	broker := scenario.Pick(w, w.Serving()...)
-	conns := []*scenario.Conn{w.To(broker), w.Connect(broker, scenario.Who{})}
+	conns := []*scenario.Conn{w.To(broker), w.Connect(broker, scenario.Identity{})}
 	request := protocoltest.InitProducerID("", 0)
 	var sent []*scenario.Sent
 	for i := range count {
 		sent = append(sent, conns[i%len(conns)].Send(request, w.Version(request, 0, scenario.Latest)))
 	}
 	for _, s := range sent {
-		response := scenario.Answer[*protocol.InitProducerIdResponse](s)
+		response := scenario.Await[*protocol.InitProducerIdResponse](s)
 		if response.ErrorCode == protocol.ErrCoordinatorLoadInProgress {
-			response = scenario.AskAgain[*protocol.InitProducerIdResponse](w.Any, request, scenario.Latest, protocol.ErrCoordinatorLoadInProgress)
+			response = scenario.CallWithRetry[*protocol.InitProducerIdResponse](w.Any, request, scenario.Latest, protocol.ErrCoordinatorLoadInProgress)
 		}
 		w.Expect(response)
 		all = append(all, w.checkNewProducerID(identity{response.ProducerId, response.ProducerEpoch}))
@@ -44,7 +44,7 @@ func (w *harness) createTxnIDs(count int) {
 	for _, name := range scenario.Shuffled(w, []string{"pay", "pay-1", "pay-2", "repay", "ship"})[:count] {
 		w.txnModels = append(w.txnModels, newTxnModel(name))
 	}
-	w.Coordinator(scenario.OfTransaction, w.txnModels[0].name)
+	w.Coordinator(scenario.TransactionCoordinator, w.txnModels[0].name)
 	w.Calm()
 	if w.OneIn(2) {
 		return
@@ -65,8 +65,8 @@ func (w *harness) injectTxnRecord(t *txnModel, producer identity) {
 	key := kmsg.TxnMetadataKey{TransactionalID: t.name}
 	value := kmsg.TxnMetadataValue{ProducerID: producer.id, ProducerEpoch: producer.epoch, TimeoutMillis: t.timeoutMs, LastUpdateTimestamp: w.Wall(), StartTimestamp: -1}
 	b := scenario.Batch{Records: []scenario.Record{{Time: w.Wall(), Key: key.AppendTo(nil), Value: value.AppendTo(nil)}}}
-	tool := w.Connect(w.leader(t.coordinatorPartition()), scenario.Who{ClientID: "__admin_client"})
-	w.Expect(scenario.Ask[*protocol.ProduceResponse](tool, w.ProduceRequest(stateTopic, t.coordinatorPartition().index, b.Bytes()), scenario.Latest))
+	tool := w.Connect(w.leader(t.coordinatorPartition()), scenario.Identity{ClientID: "__admin_client"})
+	w.Expect(scenario.Call[*protocol.ProduceResponse](tool, w.ProduceRequest(stateTopic, t.coordinatorPartition().index, b.Bytes()), scenario.Latest))
 }
 
 // randomTimeout returns a timeout that no walk reaches, up to the maximum allowed.

@@ -234,7 +234,7 @@ func (w *harness) awaitComplete(t *txnModel) {
 	if !t.isPrepared() {
 		return
 	}
-	w.Within(scenario.Patience, func() string {
+	w.Within(scenario.RecoveryTimeout, func() string {
 		if state := w.describe(t).TransactionState; state == t.state {
 			return fmt.Sprintf("%s is still in state %s", t.name, state)
 		}

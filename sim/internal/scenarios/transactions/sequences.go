@@ -78,7 +78,7 @@ func (w *harness) writeInFlight(p *partition, producer identity) {
 		sent = append(sent, w.To(w.leader(p.topicPartition)).Send(w.produceRequest(nil, one), version))
 	}
 	for i, s := range sent {
-		w.checkProduceResponse(nil, version, scenario.Answer[*protocol.ProduceResponse](s), run[i])
+		w.checkProduceResponse(nil, version, scenario.Await[*protocol.ProduceResponse](s), run[i])
 	}
 }
 

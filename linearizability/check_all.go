@@ -2,15 +2,15 @@ package linearizability
 
 import "fmt"
 
-// Examine runs Check, and then Porcupine on windows of each partition, on each register and on each
+// CheckAll runs Check, and then Porcupine on windows of each partition, on each register and on each
 // ISR. If Check passes, a finding from Porcupine means that the two disagree or that Porcupine ran
 // out of its budget; neither is a pass.
-func Examine(h *History, w Windows) (*Report, error) {
+func CheckAll(h *History, w Windows) (*Report, error) {
 	report, err := Check(h)
 	if err != nil {
 		return nil, err
 	}
-	windows, err := JudgeWindows(h, w)
+	windows, err := LinearizeWindows(h, w)
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Examine reports the findings of Check first, and then Porcupine's.
+// CheckAll reports the findings of Check first, and then Porcupine's.
 func TestExamineAsksBoth(t *testing.T) {
 	for _, c := range []struct {
 		text string
@@ -20,7 +20,7 @@ func TestExamineAsksBoth(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		report, err := Examine(h, Windows{})
+		report, err := CheckAll(h, Windows{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -40,7 +40,7 @@ func TestExamineAsksBoth(t *testing.T) {
 }
 
 func TestUndecidedIsNoPass(t *testing.T) {
-	report, err := Examine(longHistory(20_000), Windows{Size: 1 << 20, Patience: 1})
+	report, err := CheckAll(longHistory(20_000), Windows{Size: 1 << 20, Timeout: 1})
 	if err != nil || report.Clean() || !report.Has(LinearizabilityUnknown) {
 		t.Fatal(report, err)
 	}
