@@ -23,7 +23,7 @@ import (
 // scenarioFaultKinds has the kind of fault that does in a plan what a scenario does with a method of
 // its cluster, of a disk or of the object store.
 var scenarioFaultKinds = map[string]plan.Kind{
-	"Crash": plan.Crash, "BeginStop": plan.Stop, "Freeze": plan.Pause, "Cut": plan.Partition, "Slow": plan.SlowDisk,
+	"Crash": plan.Crash, "BeginStop": plan.Stop, "Freeze": plan.Pause, "Cut": plan.NetworkPartition, "Slow": plan.SlowDisk,
 	"Fill": plan.Full, "Wipe": plan.Replace, "Restore": plan.Restore, "LoseCache": plan.Remount, "Clone": plan.Clone,
 	"SetClocksAhead": plan.Clock, "Configure": plan.Mistake, "RebuildQuorum": plan.Procedure,
 	"FailPeerRequests": plan.PeerErrors, "RejectPeerRequests": plan.PeerErrors,

@@ -53,7 +53,7 @@ var profilePromises = map[string]profilePromise{
 	"disk-faults": {withFaults: func(p *plan.Plan) bool {
 		return hasFault(plan.DiskErrors, plan.FailSync, plan.Full, plan.ReadOnly, plan.NoDescriptors)(p)
 	}},
-	"network-partitions":    {byDefault: hasNodes(3), withFaults: hasFault(plan.Partition)},
+	"network-partitions":    {byDefault: hasNodes(3), withFaults: hasFault(plan.NetworkPartition)},
 	"single":                {byDefault: hasNodes(1)},
 	"replicas":              {byDefault: hasNodes(3)},
 	"full-journal":          {byDefault: hasConfig("journal.max.bytes", "1048576")},
@@ -74,7 +74,7 @@ var profilePromises = map[string]profilePromise{
 	"tiered":                {always: hasFault(plan.Tier)},
 	"compound-faults":       {always: func(p *plan.Plan) bool { return p.Compound }},
 	"operator":              {byDefault: hasFault(plan.Mistake, plan.Procedure)},
-	"frozen":                {always: hasFault(plan.Crash, plan.Power, plan.Partition)},
+	"frozen":                {always: hasFault(plan.Crash, plan.Power, plan.NetworkPartition)},
 	"scenarios":             {always: (*plan.Plan).HasOnlyScenarios},
 	"speed":                 {always: func(p *plan.Plan) bool { return len(p.Faults) == 0 }},
 	"reference":             {byDefault: hasNodes(5)},

@@ -18,7 +18,7 @@ func TestCorruptionOfOneOfTwoCopiesLosesNothing(t *testing.T) {
 		p.Set("durability", "fsync")
 		for at := time.Second; at < p.Virtual; at += 700 * time.Millisecond {
 			id := uint64(len(p.Faults)) + 1
-			p.Faults = append(p.Faults, plan.Fault{ID: id, At: at, Kind: plan.Damage, Broker: 1, Variant: plan.BothCopies, Down: 50 * time.Millisecond, Flag: id%2 == 0})
+			p.Faults = append(p.Faults, plan.Fault{ID: id, At: at, Kind: plan.Damage, Broker: 1, Subkind: plan.BothCopies, Down: 50 * time.Millisecond, Flag: id%2 == 0})
 		}
 		r := RunPlan(p, o)
 		for _, v := range r.Violations {

@@ -13,8 +13,8 @@ import (
 func TestAFaultAtAStateTruncatesAVoterChange(t *testing.T) {
 	p := producerPlan(3, 12*time.Second)
 	p.Faults = []plan.Fault{
-		{ID: 1, At: time.Second, When: plan.VoterChangeUncommitted, Kind: plan.Partition, Variant: plan.FromBrokers, For: 6 * time.Second},
-		{ID: 2, At: 4 * time.Second, Kind: plan.ChangeVoter, Broker: 3, Variant: plan.RemoveVoter},
+		{ID: 1, At: time.Second, When: plan.VoterChangeUncommitted, Kind: plan.NetworkPartition, Subkind: plan.FromBrokers, For: 6 * time.Second},
+		{ID: 2, At: 4 * time.Second, Kind: plan.ChangeVoter, Broker: 3, Subkind: plan.RemoveVoter},
 	}
 	requireClean(t, p, "when-voter-change-uncommitted", "voter-change-truncated")
 }

@@ -44,7 +44,7 @@ func TestChecksAreActiveAfterConstantExcuses(t *testing.T) {
 	p := shortPlanWith(t,
 		func(c plan.Client) bool { return len(c.Members) > 0 && c.Members[0].Group == "group" },
 		func(c plan.Client) bool { return len(c.Transactors) > 0 })
-	p.Faults = []plan.Fault{{ID: 1, Kind: plan.Partition, Broker: 1, Variant: plan.FromClients, For: time.Millisecond}}
+	p.Faults = []plan.Fault{{ID: 1, Kind: plan.NetworkPartition, Broker: 1, Subkind: plan.FromClients, For: time.Millisecond}}
 	r := RunPlan(p, Options{})
 	requireActive(t, &r, excuse.MemberRemoved.String(), excuse.TransactionBusy.String())
 }

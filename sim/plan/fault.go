@@ -36,15 +36,17 @@ type Fault struct {
 	//     leader crashes after its election. If it is odd, the old leader crashes after it
 	//     truncates.
 	//   - CorruptCommit: the commit, counted from the newest.
-	//   - Partition: the blocked directions.
+	//   - NetworkPartition: the blocked directions.
 	//   - FailLoad: the number of operations that fail.
 	//   - Disconnect: the number of requests.
 	//   - Rack: the number of nodes.
 	//   - Procedure: the number of steps after which the operator abandons it. With fewer than
 	//     MaxProcedureSteps, it interrupts recover-quorum once.
-	Number  uint64
-	Files   string // a pattern of the affected files
-	Variant string // Partition: the peers; Damage, CorruptCommit: the corruption; CrashAtOperation: a CrashTarget; Downgrade: a release
+	Number uint64
+	Files  string // a pattern of the affected files
+	// Subkind is the variant of the kind: the peers of a NetworkPartition, the corruption of a Damage
+	// or a CorruptCommit, the CrashTarget of a CrashAtOperation, or the release of a Downgrade.
+	Subkind string
 	// Flag is an option that depends on the kind:
 	//   - Power: other brokers lose power at the same time.
 	//   - Damage: the process is also killed.
@@ -99,7 +101,7 @@ const (
 	Depose                       // a leader is partitioned from its followers and replaced
 	CorruptCommit                // a recent commit is corrupted while idle, and the process is killed (D9)
 	CrashTopic                   // a crash soon after the next topic is created (P1, P2)
-	Partition                    // a network partition (N5, N6)
+	NetworkPartition             // a network partition (N5, N6)
 	RollingRestart               // a rolling restart (P5)
 	Replace                      // the machine is replaced by one with an empty disk (D13)
 	FailLoad                     // loading state from disk fails at first (D6)
@@ -136,10 +138,10 @@ const (
 type kindSyntax struct {
 	name                                        string
 	hasBroker, hasDown, hasFor, hasFiles        bool
-	variants                                    []string // the valid values of Variant, or nil
+	variants                                    []string // the valid values of Subkind, or nil
 	hasShift                                    bool     // For is a signed offset
 	hasRule, hasTopic, hasDelay                 bool
-	hasRelease                                  bool // Variant is a release, and optional
+	hasRelease                                  bool // Subkind is a release, and optional
 	hasLimits                                   bool // followed by an optional For
 	mayOmitBroker                               bool
 	numberName, flagName                        string // keywords of Number and Flag; "" if unused
@@ -168,7 +170,7 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		Depose:           {name: "depose", hasDown: true, hasFor: true, numberName: "crash-us", maxNumber: 1 << 30, flagName: "cut"},
 		CorruptCommit:    {name: "rot-last", hasBroker: true, hasDown: true, variants: rotNames(), numberName: "back", minNumber: 1, maxNumber: 4, flagName: "cut", mayFailDirectory: true, corruptsAtRest: true},
 		CrashTopic:       {name: "crash-topic", hasBroker: true, hasDown: true, hasFor: true, flagName: "cut"},
-		Partition:        {name: "split", hasBroker: true, hasFor: true, variants: splitVariants(), numberName: "ways", maxNumber: OnlyIn},
+		NetworkPartition: {name: "split", hasBroker: true, hasFor: true, variants: splitVariants(), numberName: "ways", maxNumber: OnlyIn},
 		RollingRestart:   {name: "roll", hasDown: true, flagName: "cut"},
 		Replace:          {name: "replace", hasBroker: true, hasDown: true, flagName: "in-sync", losesData: true},
 		FailLoad:         {name: "fail-load", hasBroker: true, hasFor: true, variants: Loads(), numberName: "times", minNumber: 1, maxNumber: 1 << 20, flagName: "open", mayFailDirectory: true},
@@ -250,7 +252,7 @@ const (
 	RemoveVoter = "remove"
 )
 
-// The peers from which a Partition isolates a broker.
+// The peers from which a NetworkPartition isolates a broker.
 const (
 	FromAll        = "all"
 	FromBrokers    = "brokers"
@@ -263,7 +265,7 @@ func splitVariants() []string {
 	return []string{FromAll, FromBrokers, FromOne, FromController, FromClients}
 }
 
-// The directions that Partition blocks.
+// The directions that NetworkPartition blocks.
 const (
 	BothWays uint64 = iota
 	OnlyOut         // messages from the broker

@@ -59,7 +59,7 @@ func (l *lineScanner) commonBrokerFault(f *Fault, text string, isRestart bool) {
 	case verb == fault.Pause:
 		f.Kind, f.For = Pause, parsed.For
 	case verb == fault.Isolate:
-		f.Kind, f.For, f.Variant = Partition, parsed.For, FromAll
+		f.Kind, f.For, f.Subkind = NetworkPartition, parsed.For, FromAll
 	case verb == fault.FullDisk:
 		f.Kind, f.For = Full, parsed.For
 	case verb == fault.FailingDisk:

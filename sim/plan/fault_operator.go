@@ -39,7 +39,7 @@ const MaxProcedureSteps = 4
 // HasMistake reports whether the plan has a Mistake of the variant.
 func (p *Plan) HasMistake(variant string) bool {
 	for _, f := range p.Faults {
-		if f.Kind == Mistake && f.Variant == variant {
+		if f.Kind == Mistake && f.Subkind == variant {
 			return true
 		}
 	}

@@ -57,5 +57,5 @@ func StoreFaults() (names []string) {
 
 // StoreEffect returns the effect of a Store fault.
 func (f *Fault) StoreEffect() simstore.Effect {
-	return storeFaults[slices.Index(StoreFaults(), f.Variant)].effect
+	return storeFaults[slices.Index(StoreFaults(), f.Subkind)].effect
 }

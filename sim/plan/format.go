@@ -173,10 +173,10 @@ func (w *writer) fault(f *Fault) {
 		words = append(words, "broker", f.Broker)
 	}
 	if r.variants != nil {
-		words = append(words, f.Variant)
+		words = append(words, f.Subkind)
 	}
-	if r.hasRelease && f.Variant != "" {
-		words = append(words, "release", f.Variant)
+	if r.hasRelease && f.Subkind != "" {
+		words = append(words, "release", f.Subkind)
 	}
 	if r.hasFiles {
 		words = append(words, "files", quotable(f.Files))

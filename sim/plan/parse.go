@@ -405,12 +405,12 @@ func (l *lineScanner) fault(brokers int) (f Fault) {
 // faultFields parses what follows a fault's broker.
 func (l *lineScanner) faultFields(f *Fault, row *kindSyntax) {
 	if row.variants != nil {
-		f.Variant = l.oneOf("variant of "+row.name, row.variants)
+		f.Subkind = l.oneOf("variant of "+row.name, row.variants)
 	}
 	if row.hasRelease && l.accept("release") {
-		f.Variant = l.word()
-		if _, ok := extension.ParseRelease(f.Variant); !ok {
-			l.failf("got the release %q, want one such as 0.7", f.Variant)
+		f.Subkind = l.word()
+		if _, ok := extension.ParseRelease(f.Subkind); !ok {
+			l.failf("got the release %q, want one such as 0.7", f.Subkind)
 		}
 	}
 	if row.hasFiles {

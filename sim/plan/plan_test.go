@@ -172,7 +172,7 @@ func randomFault(t *rapid.T, p *Plan, times *rapid.Generator[time.Duration], id 
 		f.Files = rapid.SampledFrom([]string{"", "*.log", "a b"}).Draw(t, "files")
 	}
 	if r.variants != nil {
-		f.Variant = rapid.SampledFrom(r.variants).Draw(t, "how")
+		f.Subkind = rapid.SampledFrom(r.variants).Draw(t, "how")
 	}
 	if r.numberName != "" {
 		f.Number = rapid.Uint64Range(r.minNumber, r.maxNumber).Draw(t, "number")

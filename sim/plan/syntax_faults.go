@@ -26,7 +26,7 @@ var faultMeanings = [numKinds]string{
 	Depose:           "Isolates a leader from its followers until it is replaced. Unless crash-us is 0, the new (even) or old (odd) leader then crashes.",
 	CorruptCommit:    "Corrupts a recent journal commit, counted from the newest, and kills the process.",
 	CrashTopic:       "Kills the process this long after the next topic is created.",
-	Partition:        "Partitions the broker from these peers: both ways (0), only outbound (1) or only inbound (2).",
+	NetworkPartition: "Partitions the broker from these peers: both ways (0), only outbound (1) or only inbound (2).",
 	RollingRestart:   "Restarts all brokers in turn.",
 	Replace:          "Replaces the machine by one with an empty disk; with in-sync, even while it is in an ISR.",
 	FailLoad:         "The first reads of this state fail; with open, opening its files does.",
@@ -88,7 +88,7 @@ func (k Kind) syntax() lineSyntax {
 	}
 	example.Limits.IOPS = 3000
 	if row.variants != nil {
-		example.Variant = row.variants[0]
+		example.Subkind = row.variants[0]
 	}
 	var w writer
 	w.fault(&example)

@@ -94,21 +94,21 @@ func (f *addedFault) addTo(p *plan.Plan) error {
 	case "slow":
 		added.Kind, added.For, added.Number = plan.SlowDisk, f.For, slowDiskFactor
 	case "cut":
-		added.Kind, added.For = plan.Partition, f.For
+		added.Kind, added.For = plan.NetworkPartition, f.For
 		switch {
 		case f.Peer == allClients:
-			added.Variant = plan.FromClients
+			added.Subkind = plan.FromClients
 		case nodes == 1 || f.Peer == f.Node || f.Peer < 0 || f.Peer > nodes:
 			return fmt.Errorf("node %d has no such link", f.Node)
 		case f.Peer == allNodes:
-			added.Variant = plan.FromBrokers
+			added.Subkind = plan.FromBrokers
 		default:
-			added.Variant = plan.FromOne
+			added.Subkind = plan.FromOne
 		}
 	default:
 		return fmt.Errorf("its kind is %.20q; want crash, power, slow, cut or client", f.Kind)
 	}
-	for isTaken() || added.Variant == plan.FromOne && randomPeer(p, &added) != f.Peer {
+	for isTaken() || added.Subkind == plan.FromOne && randomPeer(p, &added) != f.Peer {
 		added.ID++
 	}
 	p.Faults = append(p.Faults, added)

@@ -17,8 +17,8 @@ import (
 
 // faultActions has the words of "barnabas fault", and more. Those without a kind become a plan.LoadFault.
 var faultActions = map[string]plan.Kind{
-	"kill": plan.Crash, "restart": plan.Crash, "stop": plan.Stop, "pause": plan.Pause, "isolate": plan.Partition,
-	"disk=slow": plan.ThrottleDisk, "power-loss": plan.Power, "isolate=peers": plan.Partition, "destroy": 0, "join": 0,
+	"kill": plan.Crash, "restart": plan.Crash, "stop": plan.Stop, "pause": plan.Pause, "isolate": plan.NetworkPartition,
+	"disk=slow": plan.ThrottleDisk, "power-loss": plan.Power, "isolate=peers": plan.NetworkPartition, "destroy": 0, "join": 0,
 }
 
 // memberActions are the actions that can have a member as their target.
@@ -214,9 +214,9 @@ func (f *fault) encode(encoded plan.Fault, arm *Arm) plan.Fault {
 	case "pause":
 		encoded.For = f.length
 	case "isolate":
-		encoded.For, encoded.Variant = f.length, plan.FromAll
+		encoded.For, encoded.Subkind = f.length, plan.FromAll
 	case "isolate=peers":
-		encoded.For, encoded.Variant = f.length, plan.FromBrokers
+		encoded.For, encoded.Subkind = f.length, plan.FromBrokers
 	case "disk=slow":
 		encoded.For, encoded.Limits = f.length, arm.DiskLimits()
 		encoded.Limits.Latency += f.delay

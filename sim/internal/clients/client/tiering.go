@@ -22,7 +22,7 @@ type TieringState struct {
 	UploadedEnd       int64 // the highest end offset of any object that has reached the store
 }
 
-// TieringConfigs returns the topic configs that a variant of plan.Tier sets. An empty value deletes
+// TieringConfigs returns the topic configs that one of plan.TierChanges sets. An empty value deletes
 // the override.
 func TieringConfigs(change string) []plan.Setting {
 	enable, noCopy, deletes, age, bytes := "true", "", "", "", ""
@@ -43,7 +43,7 @@ func TieringConfigs(change string) []plan.Setting {
 	}
 }
 
-// ChangeTiering starts a task that applies a variant of plan.Tier to the topic. It retries until
+// ChangeTiering starts a task that applies one of plan.TierChanges to the topic. It retries until
 // the topic exists, or until stopAt.
 func (c *Client) ChangeTiering(topic, change string, stopAt task.Instant) {
 	var configs []string

@@ -29,7 +29,7 @@ const SiteDelayed = "call-site-" + SiteDelay
 // the rename that ends a repair is just as likely. A later CallSites replaces an earlier one.
 type CallSites struct {
 	Header
-	Variant string
+	Variant string `plan:"Subkind"`
 	For     time.Duration
 	OneIn   int           `plan:"Number"`
 	Delay   time.Duration // bounds each delay, shortage and downtime

@@ -27,7 +27,7 @@ const journalRetryDelay = 100 * time.Millisecond
 type CorruptCommit struct {
 	Header
 	Restart
-	Rot  string `plan:"Variant"` // one of plan.BitRotKinds
+	Rot  string `plan:"Subkind"` // one of plan.BitRotKinds
 	Back int    `plan:"Number"`  // the commit, counted from the newest
 }
 

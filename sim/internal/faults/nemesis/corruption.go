@@ -30,7 +30,7 @@ type CorruptBlock struct {
 	Header
 	Down       time.Duration
 	Files      string
-	Corruption string `plan:"Variant"` // one of plan.BitRotKinds, or plan.Unreadable, plan.MisdirectedWrite or plan.BothCopies
+	Corruption string `plan:"Subkind"` // one of plan.BitRotKinds, or plan.Unreadable, plan.MisdirectedWrite or plan.BothCopies
 	// Kills makes recovery detect the corruption. With plan.BothCopies, which always kills, it cuts
 	// the power.
 	Kills bool `plan:"Flag"`

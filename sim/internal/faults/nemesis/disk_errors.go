@@ -161,7 +161,7 @@ func (f *NoDescriptors) inject(n *Nemesis, b *machine.Broker) {
 type FailedLoad struct {
 	Header
 	For        time.Duration
-	State      string `plan:"Variant"` // one of plan.Loads
+	State      string `plan:"Subkind"` // one of plan.Loads
 	Times      uint64 `plan:"Number"`
 	FailsOpens bool   `plan:"Flag"` // instead of reads
 }

@@ -26,7 +26,7 @@ import (
 type Downgrade struct {
 	Header
 	Down, For time.Duration
-	Release   string `plan:"Variant"` // "" means 0.4
+	Release   string `plan:"Subkind"` // "" means 0.4
 }
 
 // Effect implements Fault.

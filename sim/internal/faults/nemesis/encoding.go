@@ -29,7 +29,7 @@ var kinds = [...]Fault{
 	plan.Depose:           new(DeposedLeader),
 	plan.CorruptCommit:    new(CorruptCommit),
 	plan.CrashTopic:       new(CrashAfterCreateTopic),
-	plan.Partition:        new(Partition),
+	plan.NetworkPartition: new(Partition),
 	plan.RollingRestart:   new(RollingRestart),
 	plan.Replace:          new(DiskLoss),
 	plan.FailLoad:         new(FailedLoad),

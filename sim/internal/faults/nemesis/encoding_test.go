@@ -18,7 +18,7 @@ func TestEncodingRoundTrip(t *testing.T) {
 		for number := range uint64(NumInstants) {
 			f := plan.Fault{
 				ID: 1, At: time.Second, Kind: kind, Broker: 2, Down: 3 * time.Second, For: 4 * time.Second, Number: number + 1,
-				Files: "files", Variant: "how", Flag: true, Rule: "rule", When: "state", Topic: "topic", Delay: 5 * time.Second,
+				Files: "files", Subkind: "how", Flag: true, Rule: "rule", When: "state", Topic: "topic", Delay: 5 * time.Second,
 			}
 			f.Limits.IOPS = 6
 			if got, want := text(Encode(Decode(f))), text(f); got != want {
@@ -38,7 +38,7 @@ func TestOnlyTheEncodingNamesKinds(t *testing.T) {
 	if len(names) != len(plan.Kinds()) {
 		t.Fatalf("kinds with a type: got %d, want %d", len(names), len(plan.Kinds()))
 	}
-	use := regexp.MustCompile(strings.ReplaceAll(strings.Join(names, "|"), ":", `\b`) + `|plan\.Kind\b|\.(Flag|How)\b|\bf\.Number\b`)
+	use := regexp.MustCompile(strings.ReplaceAll(strings.Join(names, "|"), ":", `\b`) + `|plan\.Kind\b|\.(Flag|Subkind)\b|\bf\.Number\b`)
 	for _, pattern := range []string{"../../../*.go", "../../*/*/*.go", "../../../shrink/*.go"} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {

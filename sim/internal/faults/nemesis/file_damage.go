@@ -26,7 +26,7 @@ type FileDamage struct {
 	Header
 	Down   time.Duration
 	Files  string
-	Damage string `plan:"Variant"` // one of plan.ReplicaDamages
+	Damage string `plan:"Subkind"` // one of plan.ReplicaDamages
 	Kills  bool   `plan:"Flag"`    // the process is killed first; otherwise it stops cleanly, unless Down is 0
 }
 

@@ -21,8 +21,8 @@ import (
 type Mistake struct {
 	Header
 	Down, For time.Duration
-	Variant   string // one of plan.Mistakes
-	Kills     bool   `plan:"Flag"` // the operator kills processes instead of stopping them
+	Variant   string `plan:"Subkind"` // one of plan.Mistakes
+	Kills     bool   `plan:"Flag"`    // the operator kills processes instead of stopping them
 
 	nodes []*mistakenNode
 }

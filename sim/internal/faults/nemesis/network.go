@@ -17,7 +17,7 @@ import (
 type Partition struct {
 	Header
 	For        time.Duration
-	Peers      string             `plan:"Variant"` // such as plan.FromBrokers
+	Peers      string             `plan:"Subkind"` // such as plan.FromBrokers
 	Directions machine.Directions `plan:"Number"`
 	Peer       int32              `plan:"-"` // for plan.FromOne; 0 chooses one at random
 }

@@ -22,7 +22,7 @@ import (
 type Procedure struct {
 	Header
 	Down     time.Duration
-	Name     string        `plan:"Variant"` // one of plan.Procedures
+	Name     string        `plan:"Subkind"` // one of plan.Procedures
 	Patience time.Duration `plan:"For"`
 	// Steps is after how many steps the operator abandons the procedure. With fewer than
 	// plan.MaxProcedureSteps, it interrupts recover-quorum once.

@@ -17,7 +17,7 @@ import (
 type StoreFault struct {
 	Header
 	For     time.Duration
-	Variant string        // one of plan.StoreFaults
+	Variant string        `plan:"Subkind"` // one of plan.StoreFaults
 	OneIn   uint64        `plan:"Number"`
 	Delay   time.Duration // as in simstore.Rule
 }
@@ -49,7 +49,7 @@ func (f *StoreFault) inject(n *Nemesis, _ *machine.Broker) {
 type TieringChange struct {
 	Header
 	Topic  string
-	Change string `plan:"Variant"` // one of plan.TierChanges
+	Change string `plan:"Subkind"` // one of plan.TierChanges
 }
 
 // Effect implements Fault.

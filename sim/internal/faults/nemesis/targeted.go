@@ -18,7 +18,7 @@ import (
 type CrashAtOperation struct {
 	Header
 	Restart
-	Operation string        `plan:"Variant"` // the name of one of plan.CrashTargets
+	Operation string        `plan:"Subkind"` // the name of one of plan.CrashTargets
 	Timeout   time.Duration `plan:"For"`
 	Skips     uint64        `plan:"-"` // matching operations that pass first; below MaxOperations
 	Point     Point         `plan:"-"`
@@ -90,7 +90,7 @@ func (f *CrashAtOperation) fire(n *Nemesis, b *machine.Broker, cutsPower bool) {
 type CrashAtProbe struct {
 	Header
 	Restart
-	Probe string        `plan:"Variant"`
+	Probe string        `plan:"Subkind"`
 	Delay time.Duration `plan:"For"`
 }
 

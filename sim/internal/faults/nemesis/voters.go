@@ -17,7 +17,7 @@ import (
 // VoterChange adds the broker to the voters or removes it, as `barnabas cluster voter` does.
 type VoterChange struct {
 	Header
-	Change string `plan:"Variant"` // plan.AddVoter or plan.RemoveVoter
+	Change string `plan:"Subkind"` // plan.AddVoter or plan.RemoveVoter
 }
 
 // Effect implements Fault.
