@@ -15,11 +15,6 @@ check: lint test
 test:
     go test ./...
 
-# Run the fast Go tests: no crash explorations, sweeps or real processes.
-[group('develop')]
-quick:
-    go test -short ./...
-
 # Run each property test with N new random cases. `go test` uses a fixed seed.
 [group('develop')]
 properties N='3000':
@@ -39,24 +34,10 @@ lint:
 fmt:
     go run mvdan.cc/gofumpt@v0.12.0 -w .
 
-# Regenerate generated code.
-[group('develop')]
-generate:
-    go generate ./...
-
-# Run CI's gate, which every change must pass.
-[group('develop')]
-ready:
-    .ci/run
-
 # Run the searches and slow tests on fresh seeds (ARGS: the seed of a run to resume, and names of parts).
 [group('develop')]
 nightly *ARGS='':
     .ci/nightly {{ARGS}}
-
-# Run the gate and the nightly parts.
-[group('develop')]
-ready-all: ready nightly
 
 # Build the release artifacts: Linux binaries, Debian packages, archives for macOS and Windows, and checksums.
 [group('develop')]
@@ -67,11 +48,6 @@ package DIR='dist' *PLATFORMS='':
 [group('develop')]
 wine:
     .ci/run wine
-
-# Simulate one seed.
-[group('simulate')]
-sim SEED='1':
-    go run ./cmd/barnabas sim run --seed {{SEED}}
 
 # Simulate N seeds with one broker, and N with a replicated partition.
 [group('simulate')]
@@ -147,12 +123,6 @@ hostile:
     go test -tags e2e ./cmd/e2e -run '^TestRealCorpus$' -count=1 -v -timeout 30m -hostile.all
     go test -tags e2e ./cmd/e2e -run '^$' -bench '^BenchmarkReal(Hostile|Unauthenticated)$' -benchtime 1x -timeout 30m
 
-# Measure simulator events per CPU second.
-[group('measure')]
-sim-speed:
-    go build -o barnabas ./cmd/barnabas
-    GOMAXPROCS=1 ./barnabas sim run --profile speed --brokers 1 --clients 8 --minutes 10
-
 # Measure the simulator at the reference load (rule O6) on one core with 5, 3 and 1 brokers, and profile it with 5.
 [group('measure')]
 sim-reference MINUTES='10':
@@ -166,36 +136,15 @@ sim-reference MINUTES='10':
 sim-scale BROKERS='10,100' RESTARTS='100':
     GOGC=400 GOMEMLIMIT=13GiB go test ./sim -run '^TestLargeCluster$' -count=1 -v -timeout 2h -large.brokers {{BROKERS}} -large.restarts {{RESTARTS}} -large.replicas 2000 -large.sampled
 
-# Run all cases of the tests of package sim, of which go test runs a sample.
-[group('simulate')]
-sim-tests:
-    go test ./sim -count=1 -timeout 1h -full -matrix.all
-
 # Run all 4,096 patterns of corruption of four batches on three replicas. SEED varies the flipped bits.
 [group('simulate')]
 sim-matrix SEED='0':
     GOGC=400 go test ./sim -run '^TestCorruptionMatrix$' -count=1 -v -matrix.all -matrix.seed {{SEED}}
 
-# Measure the CPU time to find the slowest mutants, in runs of 10 and 60 virtual seconds. HALF is tune or holdout.
-[group('test the checks with planted bugs')]
-sim-yardstick HALF='holdout' TRIALS='2':
-    cmd/perf/yardstick {{HALF}} {{TRIALS}} 0.17 1
-
 # Record the costs of fault-free simulations as this release's baseline for TestCosts in package sim.
 [group('develop')]
 costs RELEASE:
     go test ./sim -run '^TestCosts$' -count=1 -costs.write {{RELEASE}}
-
-# Shrink a failing plan of each mutant, within BUDGET each, and report the sizes.
-[group('measure')]
-perf-shrink BUDGET='5m':
-    go build -tags mutants -o barnabas ./cmd/barnabas
-    cmd/perf/shrink {{BUDGET}}
-
-# Detect all mutants, by their plans and in generated seeds.
-[group('test the checks with planted bugs')]
-mutants:
-    .ci/nightly plans mutants mutant-search generator
 
 # Measure the simulator and the unit tests with mechanical mutants (ARGS: packages, -changed COMMIT, or -help; Linux).
 [group('test the checks with planted bugs')]
@@ -222,11 +171,6 @@ tickets *MUTANTS='':
 rule-checks *ARGS='':
     go run -tags mutants ./cmd/ci/mutants -rules {{ARGS}}
 
-# Fuzz every target.
-[group('simulate')]
-fuzz:
-    .ci/run fuzz
-
 # Record the shrunk plan of a mutant again, once TestPlansFindTheirMutants asks for that. New regressions are written plans.
 [group('test the checks with planted bugs')]
 regression MUTANT FIRST='50001':
@@ -251,36 +195,15 @@ failures:
         ((code == 6)) || { echo "$name: exit code $code, want 6"; exit 1; }
     done
 
-# Measure heap allocations and journal commits per produce request.
-[group('measure')]
-perf-allocations DIR='requests-data':
-    go build -o barnabas ./cmd/barnabas
-    cmd/perf/allocations ./barnabas {{quote(DIR)}}
-
 # Measure the event loop steps of requests that name very many partitions (rule T2).
 [group('measure')]
 turns PARTITIONS='10000':
     go test ./core/api -run '^$' -bench '^BenchmarkTurns$' -benchtime 1x -turns.figures {{PARTITIONS}}
 
-# Measure the startup time, memory and lookups of a schema registry with 10,000 schemas. The machine should be idle.
-[group('measure')]
-perf-registry:
-    go test -tags e2e ./cmd/e2e -run '^$' -bench '^BenchmarkRealRegistry$' -benchtime 1x
-
 # Check for this long that three schema registries are linearizable under random faults.
 [group('simulate')]
 sim-registry TIME='10m':
     CLUSTERTEST_SEEDS=random CLUSTERTEST_TIME={{TIME}} go test -tags synctests ./net/registry/internal/simtest -run '^TestLinearizable' -count=1 -timeout 0
-
-# Measure how fast histories are checked and parsed.
-[group('measure')]
-checker-speed:
-    go test ./linearizability -run '^$' -bench . -benchtime 5x
-
-# Measure startup time, write amplification and commit latency. The machine should be idle.
-[group('measure')]
-perf-broker DIR='':
-    go test -tags e2e ./cmd/e2e -run '^$' -bench '^BenchmarkRealFigures$' -benchtime 1x -timeout 1h -figures.folder {{quote(DIR)}}
 
 # Explore all crash states of small storage models (100,000), up to STATES states of each quorum and partition model, and the replication model.
 [group('simulate')]
@@ -295,11 +218,6 @@ explore STATES='3000000':
 counterexample NAME:
     TEST_FULL=1 go test ./fuzz/explore -v -skip '^TestReplicationNeedsItsRules$' -run '^Test(.*NeedsItsRules|RemovalLimits|ReplicationRankingNeedsItsConditions)$/^'{{quote(NAME)}}'$'
 
-# Run all cases of the tests of package storage, of which go test runs a sample.
-[group('simulate')]
-storage-tests:
-    go test ./core/storage -count=1 -timeout 1h -full
-
 # Inject every kind of failure into every disk operation of a data directory.
 [group('simulate')]
 sweep:
@@ -310,11 +228,6 @@ sweep:
 kafka-and-back DIR:
     cmd/barnabas/compat/kafka/create-data-dir {{quote(DIR)}}
     cmd/barnabas/compat/kafka/round-trip {{quote(DIR)}}
-
-# Migrate from three Apache Kafka nodes under load with MirrorMaker 2, as docs/MIGRATION.md describes (needs Java and kcat).
-[group('test real processes')]
-migration:
-    cmd/barnabas/compat/migration/run
 
 # Regenerate the Apache Kafka message fixtures of core/protocol (needs a JDK).
 [group('develop')]
@@ -340,16 +253,6 @@ compare-change BEFORE WHAT='published' ROUNDS='3' *FLAGS='':
 [group('measure')]
 perf-startup ROUNDS='5':
     cmd/perf/startup {{ROUNDS}}
-
-# Compare transaction rate and latency with Apache Kafka on an idle disk (DIR; needs Java).
-[group('measure')]
-perf-transactions DIR='transaction-data' SECONDS='10':
-    cmd/perf/compare/run {{quote(DIR)}} 3 transactions --duration {{SECONDS}}s
-
-# Compare ten share consumers with ordinary consumers, also on Apache Kafka, on an idle disk (DIR; needs Java).
-[group('measure')]
-perf-share-groups DIR='share-data' BYTES='500000000':
-    cmd/perf/share-groups {{quote(DIR)}} {{BYTES}}
 
 # Measure the event loop's share of a broker's CPU under six loads (DIR; needs perf and openssl).
 [group('measure')]
@@ -396,18 +299,6 @@ perf-tiered DIR='tiered-data' MIB='10240':
     go run ./cmd/perf/scale ./barnabas {{quote(DIR)}} tiered-memory
     go run ./cmd/perf/scale ./barnabas {{quote(DIR)}} tiered-replica {{quote(MIB)}}
 
-# Measure the cost of consumer groups, parked fetches and compaction on an idle disk (DIR).
-[group('measure')]
-perf-groups DIR='group-data' *FIGURES='':
-    go build -o barnabas ./cmd/barnabas
-    go run ./cmd/perf/groups ./barnabas {{quote(DIR)}} {{FIGURES}}
-    case {{quote(FIGURES)}} in ''|*parked*) cmd/perf/compare/run {{quote(DIR)}} 3 min-bytes --systems fsync --barnabas ./barnabas; esac
-
-# Measure the load time and CPU cost of each view of the web console, with 10,000 partitions and 1,000 groups (needs Node.js and Chromium).
-[group('measure')]
-perf-console SECONDS='60' BROKERS='1':
-    cmd/perf/console/run {{SECONDS}} {{BROKERS}}
-
 # Measure steps, drags and branches in each lesson of barnabas sim view (idle machine; needs Node.js and Chromium).
 [group('measure')]
 perf-viewer MOVES='40':
@@ -417,8 +308,3 @@ perf-viewer MOVES='40':
 [group('develop')]
 playground DIR='_playground':
     cmd/internal/simview/playground/build {{quote(DIR)}}
-
-# Measure how barnabas chaos finds, names and repeats each bug, and passes its correction; see --help.
-[group('test the checks with planted bugs')]
-chaos-evidence *ARGUMENTS:
-    cmd/barnabas/compat/chaos/run {{ARGUMENTS}}

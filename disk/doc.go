@@ -56,7 +56,7 @@
 // containers often do not. It saves CPU on small direct reads (BenchmarkDirectRead in net/server),
 // and makes no difference for large writes.
 //
-// read.cache.bytes is 0, because the page cache serves repeated reads (BenchmarkRealReadCache).
+// read.cache.bytes is 0, because the page cache serves repeated reads.
 //
 // Partition logs are not preallocated, and have one write in flight. Consecutive writes share a
 // block, so waiting batches are merged instead.

@@ -51,7 +51,7 @@ func scenarioMethods(t *testing.T) map[string]bool {
 		methods[method.Name] = true
 	}
 	call := regexp.MustCompile(`\b([dD]isk|[sS]tore)(?:\([^()]*\))?\.([A-Z]\w*)\(`)
-	err := filepath.WalkDir("scenario", func(path string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir("internal/scenarios", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}

@@ -14,7 +14,7 @@ import (
 )
 
 var (
-	full         = flag.Bool("full", os.Getenv("TEST_FULL") == "1", "run all cases of the tests that otherwise run a sample (just sim-tests)")
+	full         = flag.Bool("full", os.Getenv("TEST_FULL") == "1", "run all cases of the tests that otherwise run a sample")
 	sampleOffset = flag.Uint("sample", 0, "selects the sample of profiles, faults and scenarios; consecutive values cover all")
 )
 

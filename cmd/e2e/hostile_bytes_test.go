@@ -68,13 +68,13 @@ func TestRealHostileBytes(t *testing.T) {
 	fmt.Fprint(slow, whole[:half])
 	produce()
 	fmt.Fprint(slow, whole[half:])
-	slow.correlationID = 1
+	slow.CorrelationID = 1
 	slow.receive(metadata)
 
 	// A client that disconnects in the middle of a frame does not affect others.
 	gone := dialRaw(t, b)
 	fmt.Fprint(gone, whole[:half])
-	must(t, gone.Conn.(*net.TCPConn).CloseWrite())
+	must(t, gone.Conn.Conn.(*net.TCPConn).CloseWrite())
 	gone.expectClosed()
 	produce()
 

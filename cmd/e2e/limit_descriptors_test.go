@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 // startWithFDLimit starts a broker that may open at most limit file descriptors, and waits until it
@@ -33,7 +35,7 @@ func TestRealIdleConnectionsLeaveRoomForFiles(t *testing.T) {
 	for range limit + 20 {
 		dialRaw(t, b)
 	}
-	records := encodeBatch(noProducer, strings.Repeat("x", 400_000))
+	records := encodeBatch(harness.NoProducer, strings.Repeat("x", 400_000))
 	for i := range 40 {
 		response := r.roundTrip(13, produceRequest("", id, records)).(*kmsg.ProduceResponse).Topics[0].Partitions[0]
 		if response.ErrorCode != 0 {
@@ -53,7 +55,7 @@ func TestRealManyTopicsNeedFewDescriptors(t *testing.T) {
 	const topics = 100
 	b := startWithFDLimit(t, 64, "--set", "journal.checkpoint.bytes=1048576")
 	r := dialRaw(t, b)
-	records := encodeBatch(noProducer, strings.Repeat("x", 20_000))
+	records := encodeBatch(harness.NoProducer, strings.Repeat("x", 20_000))
 	var ids [topics][16]byte
 	for i := range ids {
 		ids[i] = r.ensureTopic(fmt.Sprint("topic", i)).TopicID

@@ -74,7 +74,7 @@ func TestRealBatchThatExpandsIsRejected(t *testing.T) {
 	r := dialRaw(t, b)
 	id := r.ensureTopic("orders").TopicID
 	h := record.Header{Attributes: record.Attributes(compress.Gzip), Count: 1, ProducerID: -1, ProducerEpoch: -1, BaseSequence: -1}
-	for _, batch := range [][]byte{encodeBatch(noProducer, "first"), h.Append(nil, packed.Bytes())} {
+	for _, batch := range [][]byte{encodeBatch(harness.NoProducer, "first"), h.Append(nil, packed.Bytes())} {
 		if code := r.roundTrip(9, produceRequest("orders", id, batch)).(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode; code != 0 {
 			t.Fatalf("produce: error code %d", code)
 		}
@@ -96,7 +96,7 @@ func TestRealConsumeDecodesAFetchInParts(t *testing.T) {
 	b := startBroker(t, t.TempDir())
 	r := dialRaw(t, b)
 	id := r.ensureTopic("orders").TopicID
-	plain := encodeBatch(noProducer, string(make([]byte, 8<<20)))[record.HeaderBytes:]
+	plain := encodeBatch(harness.NoProducer, string(make([]byte, 8<<20)))[record.HeaderBytes:]
 	compressor, err := kgo.DefaultCompressor(kgo.ZstdCompression())
 	must(t, err)
 	packed, codec := compressor.Compress(new(bytes.Buffer), plain)

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 var overloadMB = flag.Int("overload.megabytes", 192, "how much TestRealOverload sends")
@@ -27,7 +29,7 @@ func TestRealOverload(t *testing.T) {
 	b := startBroker(t, t.TempDir(), "--set", "journal.max.bytes=33554432", "--set", "journal.segment.bytes=4194304",
 		"--set", "journal.checkpoint.bytes=4194304")
 	id := dialRaw(t, b).ensureTopic("overload").TopicID
-	records := encodeBatch(noProducer, strings.Repeat("x", batchBytes))
+	records := encodeBatch(harness.NoProducer, strings.Repeat("x", batchBytes))
 	rounds := *overloadMB << 20 / batchBytes / connections
 	var held time.Duration
 	var mutex sync.Mutex

@@ -39,7 +39,7 @@ func TestRealUnreadResponses(t *testing.T) {
 	id := dialRaw(t, b).ensureTopic("topic").TopicID
 	for range 6 {
 		r := dialRaw(t, b)
-		_ = r.Conn.(*net.TCPConn).SetReadBuffer(4096)
+		_ = r.Conn.Conn.(*net.TCPConn).SetReadBuffer(4096)
 		request := fetchRequest("", id, 0, 0)
 		request.SetVersion(18)
 		request.MaxBytes = 8_000_000

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 // TestRealLongPoll checks that a fetch at the end of a partition waits until enough data arrives or
@@ -24,22 +26,22 @@ func TestRealLongPoll(t *testing.T) {
 	if !consumer.staysSilent(50 * time.Millisecond) {
 		t.Fatal("a fetch from an empty topic returned immediately")
 	}
-	producer.roundTrip(13, produceRequest("", id, encodeBatch(noProducer, "first")))
+	producer.roundTrip(13, produceRequest("", id, encodeBatch(harness.NoProducer, "first")))
 	if got := fetchedRecords(t, consumer.receive(waiting)); len(got) == 0 {
 		t.Error("the fetch woke up with nothing")
 	}
 
 	// MinBytes exceeds one batch, so the fetch waits for the second.
 	waiting = fetchRequest("", id, 1, forever)
-	size := len(encodeBatch(noProducer, "again"))
+	size := len(encodeBatch(harness.NoProducer, "again"))
 	waiting.MinBytes = int32(size + 1)
 	waiting.SetVersion(18)
 	consumer.send(waiting)
-	producer.roundTrip(13, produceRequest("", id, encodeBatch(noProducer, "again")))
+	producer.roundTrip(13, produceRequest("", id, encodeBatch(harness.NoProducer, "again")))
 	if !consumer.staysSilent(50 * time.Millisecond) {
 		t.Fatal("a fetch returned less than its MinBytes")
 	}
-	producer.roundTrip(13, produceRequest("", id, encodeBatch(noProducer, "again")))
+	producer.roundTrip(13, produceRequest("", id, encodeBatch(harness.NoProducer, "again")))
 	if got := fetchedRecords(t, consumer.receive(waiting)); len(got) != 2*size {
 		t.Errorf("%d bytes, want two batches of %d", len(got), size)
 	}

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"barnabas/fuzz/harness"
 )
 
 // TestRealProduceCreatesNoGarbage allows at most two heap allocations per single-record produce
@@ -22,7 +24,7 @@ func TestRealProduceCreatesNoGarbage(t *testing.T) {
 		b := startBroker(t, t.TempDir(), "--metrics-listen", "localhost:0", "--set", "durability="+durability)
 		r := dialRaw(t, b)
 		id := r.ensureTopic("small").TopicID
-		request := produceRequest("small", id, encodeBatch(noProducer, "a record"))
+		request := produceRequest("small", id, encodeBatch(harness.NoProducer, "a record"))
 		const warm, counted = 200, 6000 // the runtime's counter may be off by a few thousand
 		for range warm {
 			r.roundTrip(13, request)

@@ -32,7 +32,7 @@ type benchCluster struct {
 func startBenchCluster(b *testing.B) *benchCluster {
 	addresses, err := harness.Addresses(6)
 	must(b, err)
-	c := &benchCluster{cluster: newClusterAt(b, benchDir(b), addresses[:3], addresses[3:]).start(1, 2, 3)}
+	c := &benchCluster{cluster: newClusterAt(b, b.TempDir(), addresses[:3], addresses[3:]).start(1, 2, 3)}
 	c.timeout = 4 * waitTimeout
 	manual := kgo.RecordPartitioner(kgo.ManualPartitioner())
 	c.eager = c.client(manual, kgo.ProducerLinger(0), kgo.RetryBackoffFn(backoff))

@@ -3,24 +3,23 @@
 package e2e
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
-	"io"
 	"net"
 	"os"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 // rawConn is a connection that sends requests at explicit versions, without a client library.
 type rawConn struct {
 	t *testing.T
-	net.Conn
-	correlationID int32 // correlation ID of the last request
+	harness.Conn
 }
 
 // dialRaw connects to the broker. The connection is closed when the test ends.
@@ -29,7 +28,7 @@ func dialRaw(t *testing.T, b *broker) *rawConn {
 	conn, err := net.Dial("tcp", b.address())
 	must(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
-	return &rawConn{t: t, Conn: conn}
+	return &rawConn{t: t, Conn: harness.Conn{Conn: conn, ClientID: "raw", Timeout: waitTimeout}}
 }
 
 func hasIPv6() bool {
@@ -44,32 +43,17 @@ func hasIPv6() bool {
 // send writes a request and does not wait.
 func (r *rawConn) send(request kmsg.Request) {
 	r.t.Helper()
-	r.correlationID++
-	frame := kmsg.NewRequestFormatter(kmsg.FormatterClientID("raw")).AppendRequest(nil, request, r.correlationID)
-	if _, err := r.Write(frame); err != nil {
-		r.t.Fatal(err)
-	}
+	must(r.t, r.Send(request))
 }
 
 // receive reads the response to the last request, and checks that kmsg re-encodes it to the same
 // bytes.
 func (r *rawConn) receive(request kmsg.Request) kmsg.Response {
 	r.t.Helper()
-	body := r.readFrame()
-	if id := int32(binary.BigEndian.Uint32(body)); id != r.correlationID {
-		r.t.Fatalf("correlation id %d, want %d", id, r.correlationID)
-	}
-	body = body[4:]
-	response := request.ResponseKind()
-	if response.IsFlexible() && response.Key() != 18 { // ApiVersions always has header version 0
-		if body[0] != 0 {
-			r.t.Fatalf("%d tagged fields in the response header", body[0])
-		}
-		body = body[1:]
-	}
+	response, body, err := r.Receive(request)
 	name := fmt.Sprintf("%s v%d", kmsg.NameForKey(request.Key()), request.GetVersion())
-	if err := response.ReadFrom(body); err != nil {
-		r.t.Fatalf("%s: kmsg cannot parse the response: %v\n%x", name, err, body)
+	if err != nil {
+		r.t.Fatalf("%s: %v\n%x", name, err, body)
 	}
 	if again := response.AppendTo(nil); string(again) != string(body) {
 		r.t.Errorf("%s: the response differs from kmsg's encoding\n got %x\nwant %x", name, body, again)
@@ -80,16 +64,9 @@ func (r *rawConn) receive(request kmsg.Request) kmsg.Response {
 // readFrame reads one length-prefixed frame.
 func (r *rawConn) readFrame() []byte {
 	r.t.Helper()
-	must(r.t, r.SetReadDeadline(time.Now().Add(waitTimeout)))
-	var size [4]byte
-	if _, err := io.ReadFull(r, size[:]); err != nil {
-		r.t.Fatalf("no response: %v", err)
-	}
-	body := make([]byte, binary.BigEndian.Uint32(size[:]))
-	if _, err := io.ReadFull(r, body); err != nil {
-		r.t.Fatalf("truncated response: %v", err)
-	}
-	return body
+	frame, err := r.ReadFrame()
+	must(r.t, err)
+	return frame
 }
 
 // roundTrip sends a request at a version and returns the response.
@@ -118,35 +95,13 @@ func (r *rawConn) expectClosed() {
 	}
 }
 
-// producerState is the producer ID, epoch and first sequence number of a batch.
-type producerState struct {
-	id       int64
-	epoch    int16
-	sequence int32
-}
-
-// noProducer marks a batch as non-idempotent.
-var noProducer = producerState{-1, -1, -1}
-
 // encodeBatch encodes one record batch, uncompressed.
-func encodeBatch(from producerState, texts ...string) []byte {
-	var records []byte
-	for i, text := range texts {
-		record := kmsg.Record{OffsetDelta: int32(i), Value: []byte(text)}
-		record.Length = int32(len(record.AppendTo(nil))) - 1 // excludes the length field, whose placeholder is one byte
-		records = record.AppendTo(records)
+func encodeBatch(from harness.Producer, texts ...string) []byte {
+	var records []kmsg.Record
+	for _, text := range texts {
+		records = append(records, kmsg.Record{Value: []byte(text)})
 	}
-	b := kmsg.RecordBatch{
-		PartitionLeaderEpoch: -1, Magic: 2, LastOffsetDelta: int32(len(texts) - 1),
-		FirstTimestamp: 1_700_000_000_000, MaxTimestamp: 1_700_000_000_000,
-		ProducerID: from.id, ProducerEpoch: from.epoch, FirstSequence: from.sequence,
-		NumRecords: int32(len(texts)), Records: records,
-	}
-	encoded := b.AppendTo(nil)
-	const length, crc, attributes = 8, 17, 21 // offsets in the batch header
-	binary.BigEndian.PutUint32(encoded[length:], uint32(len(encoded)-12))
-	binary.BigEndian.PutUint32(encoded[crc:], crc32.Checksum(encoded[attributes:], crc32.MakeTable(crc32.Castagnoli)))
-	return encoded
+	return harness.EncodeBatch(from, 1_700_000_000_000, kgo.NoCompression(), records...)
 }
 
 // produceRequest returns a request with one batch for partition 0.

@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 // TestRealRestart stops and kills a broker, and checks that all state survives: records, topic IDs
@@ -32,11 +34,11 @@ func TestRealRestart(t *testing.T) {
 	cluster := clusterID(t, b)
 	r := dialRaw(t, b)
 	id := r.ensureTopic("idempotent").TopicID
-	from := producerState{id: initProducer(r), sequence: 0}
+	from := harness.Producer{ID: initProducer(r)}
 	if at := produceOnce(t, r, id, from); at != 0 {
 		t.Fatalf("the first batch is at %d", at)
 	}
-	given := map[int64]bool{from.id: true}
+	given := map[int64]bool{from.ID: true}
 
 	for round, end := range []func(testing.TB){b.stop, nil, nil} {
 		if end == nil {
@@ -66,7 +68,7 @@ func TestRealRestart(t *testing.T) {
 		if at := produceOnce(t, r, id, from); at != int64(round) {
 			t.Errorf("the last batch, sent again, is at %d, was at %d", at, round)
 		}
-		from.sequence++
+		from.Sequence++
 		if at := produceOnce(t, r, id, from); at != int64(round)+1 {
 			t.Errorf("the next batch is at %d, want %d", at, round+1)
 		}
@@ -93,7 +95,7 @@ func initProducer(r *rawConn) int64 {
 }
 
 // produceOnce sends one batch of one record and returns its offset.
-func produceOnce(t *testing.T, r *rawConn, topic [16]byte, from producerState) int64 {
+func produceOnce(t *testing.T, r *rawConn, topic [16]byte, from harness.Producer) int64 {
 	t.Helper()
 	response := r.roundTrip(13, produceRequest("", topic, encodeBatch(from, "value"))).(*kmsg.ProduceResponse)
 	partition := response.Topics[0].Partitions[0]

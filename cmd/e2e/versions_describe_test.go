@@ -5,6 +5,8 @@ package e2e
 import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 // testDescribeAPI tests a describe, list or security API, and checks the response against the test
@@ -29,7 +31,7 @@ func (v *versionTester) testDescribeAPI(key, version int16) {
 			v.t.Errorf("%d of %d bytes are usable", dir.UsableBytes, dir.TotalBytes)
 		}
 		for _, topic := range response.Dirs[0].Topics {
-			if topic.Topic == v.topic && topic.Partitions[0].Size == int64(len(encodeBatch(noProducer, "value")))*v.produced {
+			if topic.Topic == v.topic && topic.Partitions[0].Size == int64(len(encodeBatch(harness.NoProducer, "value")))*v.produced {
 				return
 			}
 		}

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 const (
@@ -205,7 +207,7 @@ func (v *versionTester) checkCode(got, want int16, response kmsg.Response) {
 
 func (v *versionTester) produce(version int16) {
 	name, id := v.topicRef(version >= 13)
-	response := v.rawConn.roundTrip(version, produceRequest(name, id, encodeBatch(noProducer, "value"))).(*kmsg.ProduceResponse)
+	response := v.rawConn.roundTrip(version, produceRequest(name, id, encodeBatch(harness.NoProducer, "value"))).(*kmsg.ProduceResponse)
 	partition := response.Topics[0].Partitions[0]
 	v.checkCode(partition.ErrorCode, errorNone, response)
 	if partition.BaseOffset != v.produced {
@@ -217,7 +219,7 @@ func (v *versionTester) produce(version int16) {
 func (v *versionTester) fetch(version int16) {
 	name, id := v.topicRef(version >= 13)
 	response := v.rawConn.roundTrip(version, fetchRequest(name, id, 0, 0))
-	if got, want := len(fetchedRecords(v.t, response)), len(encodeBatch(noProducer, "value"))*int(v.produced); got != want {
+	if got, want := len(fetchedRecords(v.t, response)), len(encodeBatch(harness.NoProducer, "value"))*int(v.produced); got != want {
 		v.t.Errorf("%d bytes, want %d", got, want)
 	}
 }

@@ -22,10 +22,11 @@ func (s *session) start(version int16, req kmsg.Request) *pendingCall {
 		session: s, name: fmt.Sprintf("%s v%d", kmsg.NameForKey(req.Key()), version), finished: make(chan struct{}),
 	}
 	conn := s.conn(s.label("pending", p))
+	conn.Timeout *= 2
 	go func() {
 		defer close(p.finished)
 		defer conn.Close()
-		p.resp, p.err = roundTrip(conn, req, 2*s.broker.timeout)
+		p.resp, p.err = conn.RoundTrip(req)
 	}()
 	return p
 }

@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 // A session is one execution of a sequence on one broker. Its methods return no errors: they end
@@ -16,13 +18,13 @@ import (
 type session struct {
 	broker *broker
 	prefix string // prefix of all names; unique to the execution and equal on both brokers
-	conns  map[string]net.Conn
+	conns  map[string]*harness.Conn
 	labels map[string][]any
 	topics []string // deleted when the session closes
 }
 
 func newSession(b *broker, prefix string) *session {
-	return &session{broker: b, prefix: prefix, conns: map[string]net.Conn{}, labels: map[string][]any{}}
+	return &session{broker: b, prefix: prefix, conns: map[string]*harness.Conn{}, labels: map[string][]any{}}
 }
 
 // stepFailure is the panic value of failf.
@@ -63,13 +65,13 @@ func (s *session) label(kind string, id any) string {
 }
 
 // conn returns the named connection, and opens it on first use.
-func (s *session) conn(name string) net.Conn {
+func (s *session) conn(name string) *harness.Conn {
 	if s.conns[name] == nil {
 		conn, err := net.DialTimeout("tcp", s.broker.address, s.broker.timeout)
 		if err != nil {
 			s.failf("%v", err)
 		}
-		s.conns[name] = conn
+		s.conns[name] = &harness.Conn{Conn: conn, ClientID: "differential", Timeout: s.broker.timeout}
 	}
 	return s.conns[name]
 }
@@ -92,7 +94,7 @@ func call[R kmsg.Response](s *session, version int16, req kmsg.Request) R {
 // callOn is call on the named connection, for state that a broker ties to a connection.
 func callOn[R kmsg.Response](s *session, conn string, version int16, req kmsg.Request) R {
 	req.SetVersion(version)
-	resp, err := roundTrip(s.conn(conn), req, s.broker.timeout)
+	resp, err := s.conn(conn).RoundTrip(req)
 	if err != nil {
 		s.disconnect(conn)
 		s.failf("%s v%d: %v", kmsg.NameForKey(req.Key()), version, err)

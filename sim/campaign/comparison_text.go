@@ -7,6 +7,8 @@ import (
 	"math"
 	"strings"
 	"text/tabwriter"
+
+	"barnabas/sim/page"
 )
 
 const comparisonNote = "A seed diverged if the variant changed its run. Availability is a mean, and the rest are medians."
@@ -90,9 +92,9 @@ func (c *Comparison) WriteJSON(w io.Writer) error { return writeJSONLine(w, c) }
 
 // WriteJUnit writes a JUnit XML file with a suite for each variant.
 func (c *Comparison) WriteJUnit(w io.Writer) error {
-	var suites []junitSuite
+	var suites []page.JUnitSuite
 	for _, v := range c.Variants {
 		suites = append(suites, v.Report.junitSuite())
 	}
-	return writeJUnit(w, suites...)
+	return page.WriteJUnit(w, suites...)
 }

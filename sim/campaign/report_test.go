@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"barnabas/sim/page"
 )
 
 func render(t *testing.T, write func(io.Writer) error) string {
@@ -29,7 +31,7 @@ func TestReportFormats(t *testing.T) {
 	}
 	for wantFailures, r := range []*Report{mustLoad(t, Known{lostSignature: true}, c.Dir), r} {
 		var parsed struct {
-			Suite junitSuite `xml:"testsuite"`
+			Suite page.JUnitSuite `xml:"testsuite"`
 		}
 		err := xml.Unmarshal([]byte(render(t, r.WriteJUnit)), &parsed)
 		if s := parsed.Suite; err != nil || len(s.Cases) != 2 || s.Failures != wantFailures || (s.Cases[1].Skipped == nil) != (wantFailures == 1) {

@@ -38,7 +38,6 @@ func main() {
 
 func parseOptions(args []string) (*options, error) {
 	o, f := new(options), flag.NewFlagSet("mutate [flags] [PACKAGE...]", flag.ExitOnError)
-	f.StringVar(&o.checkout, "checkout", ".", "root `directory` of the code to mutate")
 	f.StringVar(&o.out, "out", "_mutate", "`directory` for the lists and the binaries")
 	f.StringVar(&o.changedSince, "changed", "", "run every mutant in the lines of core that differ from this `commit`")
 	f.Uint64Var(&o.seed, "seed", 1, "chooses the sample, and is the first seed of the simulations")
@@ -73,7 +72,7 @@ func parseOptions(args []string) (*options, error) {
 		}
 	}
 	var checkoutErr, outErr error
-	o.checkout, checkoutErr = filepath.Abs(o.checkout)
+	o.checkout, checkoutErr = os.Getwd()
 	o.out, outErr = filepath.Abs(o.out)
 	return o, errors.Join(checkoutErr, outErr)
 }

@@ -55,7 +55,7 @@ func RunPlan(_ *Plan, o Options) (r struct { Digest int; Violations []Violation 
 `,
 }
 
-func TestOutcomesInAnotherCheckout(t *testing.T) {
+func TestOutcomesInASmallCheckout(t *testing.T) {
 	sample.Skip(t)
 	checkout, out := t.TempDir(), t.TempDir()
 	for name, text := range smallCheckout {
@@ -63,7 +63,8 @@ func TestOutcomesInAnotherCheckout(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	o, err := parseOptions([]string{"-checkout", checkout, "-out", out, "-seeds=2", "-memory=512", "core"})
+	t.Chdir(checkout)
+	o, err := parseOptions([]string{"-out", out, "-seeds=2", "-memory=512", "core"})
 	if err != nil {
 		t.Fatal(err)
 	}

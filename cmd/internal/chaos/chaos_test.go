@@ -15,7 +15,7 @@ import (
 
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/cli/clitest"
-	"barnabas/cmd/internal/junit"
+	"barnabas/sim/page"
 )
 
 // TestMain makes the test binary the service under test if it is started with "service MODE".
@@ -122,7 +122,7 @@ func TestALostRecordIsNamedInEveryReport(t *testing.T) {
 		t.Errorf("the page lacks the record or its range: %v", err)
 	}
 	var report struct {
-		Suite junit.Suite `xml:"testsuite"`
+		Suite page.JUnitSuite `xml:"testsuite"`
 	}
 	encoded, _ := os.ReadFile(junitFile)
 	err := xml.Unmarshal(encoded, &report)

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"barnabas/cmd/internal/cli"
-	"barnabas/cmd/internal/junit"
 	"barnabas/sim/page"
 )
 
@@ -93,23 +92,23 @@ func (r *seedRun) writeTimeline() error {
 
 // writeJUnit writes one test for each seed that has run.
 func (e *experiment) writeJUnit(runs []*seedRun) error {
-	suite := junit.Suite{Name: chaosPath, Tests: len(runs)}
+	suite := page.JUnitSuite{Name: chaosPath}
 	for _, r := range runs {
-		test := junit.Case{Class: "chaos." + e.guarantees(), Name: r.name(), Seconds: fmt.Sprintf("%.3f", r.took.Seconds())}
+		test := page.JUnitCase{Class: "chaos." + e.guarantees(), Name: r.name(), Seconds: fmt.Sprintf("%.3f", r.took.Seconds())}
 		if r.err != nil {
 			first, _, _ := strings.Cut(r.err.Error(), "\n")
-			message := &junit.Message{Message: first, Text: fmt.Sprintf("%v\n%s", r.err, r.repeatCommand())}
+			message := &page.JUnitMessage{Message: first, Text: fmt.Sprintf("%v\n%s", r.err, r.repeatCommand())}
 			if r.isViolated() {
 				if r.result.Cause != "" {
 					message.Message = r.result.Cause
 					message.Text = "likely cause: " + r.result.Cause + "\n" + message.Text
 				}
-				test.Failure, suite.Failures = message, suite.Failures+1
+				test.Failure = message
 			} else {
-				test.Error, suite.Errors = message, suite.Errors+1
+				test.Error = message
 			}
 		}
-		suite.Cases = append(suite.Cases, test)
+		suite.Add(test)
 	}
 	return suite.WriteFile(e.junitFile)
 }

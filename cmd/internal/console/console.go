@@ -58,7 +58,7 @@ func newConsole(o Options) *console {
 }
 
 // pace returns the lifetime of a sample with this many items, such that no more than perInterval
-// of them are requested in each interval. `just perf-console` measures the resulting load.
+// of them are requested in each interval.
 func (c *console) pace(items, perInterval int) time.Duration {
 	return max(c.interval, c.interval*time.Duration(items)/time.Duration(perInterval))
 }

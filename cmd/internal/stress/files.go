@@ -7,8 +7,8 @@ import (
 	"io/fs"
 	"os"
 
-	"barnabas/cmd/internal/junit"
 	"barnabas/linearizability"
+	"barnabas/sim/page"
 )
 
 // checkFiles fails before a long run if its results could not be written. It changes no file.
@@ -60,16 +60,16 @@ func (v *invocation) writeJUnit(r *result) error {
 	if err != nil && r.Verdict == holds && !v.flags.Changed("junit") {
 		return nil
 	}
-	suite := junit.Suite{Name: commandPath, Tests: 1}
-	test := junit.Case{Class: "stress", Name: "guarantees", Seconds: fmt.Sprintf("%.3f", r.Seconds)}
+	suite := page.JUnitSuite{Name: commandPath}
+	test := page.JUnitCase{Class: "stress", Name: "guarantees", Seconds: fmt.Sprintf("%.3f", r.Seconds)}
 	switch r.Verdict {
 	case violated:
-		test.Failure, suite.Failures = &junit.Message{Message: cmp.Or(r.Cause, r.Violations[0].Message), Text: r.Details()}, 1
+		test.Failure = &page.JUnitMessage{Message: cmp.Or(r.Cause, r.Violations[0].Message), Text: r.Details()}
 	case stalled:
-		test.Failure, suite.Failures = &junit.Message{Message: r.Stalls[0].Workload + " has stalled", Text: r.Details()}, 1
+		test.Failure = &page.JUnitMessage{Message: r.Stalls[0].Workload + " has stalled", Text: r.Details()}
 	case inconclusive:
-		test.Error, suite.Errors = &junit.Message{Message: r.Notes[0], Text: r.Details()}, 1
+		test.Error = &page.JUnitMessage{Message: r.Notes[0], Text: r.Details()}
 	}
-	suite.Cases = []junit.Case{test}
+	suite.Add(test)
 	return suite.WriteFile(v.junitFile)
 }

@@ -18,15 +18,6 @@ import (
 // The raw generator costs a fraction of a real client's CPU, so that the broker is the limit. Each
 // producer patches one idempotent request, and consumers parse only batch headers.
 
-// The positions of a record batch's fields.
-const (
-	lengthAt, checksumAt, attributesAt, lastDeltaAt = 8, 17, 21, 23
-	producerAt, sequenceAt                          = 43, 53
-	lengthEnd, batchHeaderBytes                     = 12, 61
-	// stampFromEnd locates the time stamp: it ends the last value, which a count of headers follows.
-	stampFromEnd = 9
-)
-
 // assignment is some partitions of one leader.
 type assignment struct {
 	address    string

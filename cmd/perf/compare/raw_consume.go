@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 // rawConsumer reads fetch responses of version 11 as a stream, and checks their offsets.
@@ -96,10 +98,10 @@ func (c *rawConsumer) readResponse() (order []int32, isBehind bool) {
 // readBatches reads a partition's records, and counts the whole batches. Kafka may end with a partial one.
 func (c *rawConsumer) readBatches(partition int32, left int) (batches int64) {
 	size := 0
-	for left >= batchHeaderBytes && c.err == nil {
-		header := c.take(batchHeaderBytes)
-		left -= batchHeaderBytes
-		base, rest := int64(be.Uint64(header)), lengthEnd+int(be.Uint32(header[lengthAt:]))-batchHeaderBytes
+	for left >= harness.RecordsAt && c.err == nil {
+		header := c.take(harness.RecordsAt)
+		left -= harness.RecordsAt
+		base, rest := int64(be.Uint64(header)), harness.LengthEnd+int(be.Uint32(header[harness.LengthAt:]))-harness.RecordsAt
 		if c.err != nil || rest > left {
 			break
 		}
@@ -107,11 +109,11 @@ func (c *rawConsumer) readBatches(partition int32, left int) (batches int64) {
 			c.err = fmt.Errorf("fetch: partition %d: got offset %d, want %d", partition, base, c.offsets[partition])
 			break
 		}
-		c.offsets[partition] = base + int64(be.Uint32(header[lastDeltaAt:])) + 1
-		left, size, batches = left-rest, size+batchHeaderBytes+rest, batches+1
+		c.offsets[partition] = base + int64(be.Uint32(header[harness.LastDeltaAt:])) + 1
+		left, size, batches = left-rest, size+harness.RecordsAt+rest, batches+1
 		if c.follows {
-			c.skip(rest - stampFromEnd)
-			c.delivery.recordSince(time.Duration(be.Uint64(c.take(stampFromEnd))))
+			c.skip(rest - harness.StampFromEnd)
+			c.delivery.recordSince(time.Duration(be.Uint64(c.take(harness.StampFromEnd))))
 		} else {
 			c.skip(rest)
 		}

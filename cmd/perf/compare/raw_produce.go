@@ -4,11 +4,9 @@ package main
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"math/rand/v2"
 	"net"
@@ -25,10 +23,7 @@ import (
 // maxInFlight is the most requests that an idempotent producer may have in flight.
 const maxInFlight = 5
 
-var (
-	be         = binary.BigEndian
-	castagnoli = crc32.MakeTable(crc32.Castagnoli)
-)
+var be = binary.BigEndian
 
 // requestShape describes a produce request. Each batch goes to another partition.
 type requestShape struct {
@@ -45,30 +40,25 @@ func eventText(size int) (p []byte) {
 }
 
 func (s requestShape) newBatch() []byte {
-	n, millis := int32(s.records), time.Now().UnixMilli()
-	b := kmsg.RecordBatch{Magic: 2, LastOffsetDelta: n - 1, FirstTimestamp: millis, MaxTimestamp: millis, NumRecords: n}
-	for i := range n {
-		r := kmsg.Record{OffsetDelta: i, Key: fmt.Append(nil, "key", i), Value: eventText(s.valueBytes)}
-		r.Length = int32(len(r.AppendTo(nil)) - 1)
-		b.Records = r.AppendTo(b.Records)
+	records := make([]kmsg.Record, s.records)
+	for i := range records {
+		records[i] = kmsg.Record{Key: fmt.Append(nil, "key", i), Value: eventText(s.valueBytes)}
 	}
+	codec := kgo.NoCompression()
 	if s.isCompressed {
-		compressor, _ := kgo.DefaultCompressor(kgo.ZstdCompression()) // the codec is valid
-		compressed, codec := compressor.Compress(new(bytes.Buffer), b.Records)
-		b.Records, b.Attributes = compressed, int16(codec)
+		codec = kgo.ZstdCompression()
 	}
-	b.Length = int32(batchHeaderBytes - lengthEnd + len(b.Records))
-	return b.AppendTo(nil)
+	return harness.EncodeBatch(harness.Producer{}, time.Now().UnixMilli(), codec, records...)
 }
 
 // patch makes a batch the next one of a producer.
 func (s requestShape) patch(batch []byte, producerID int64, sequence uint32, stamp time.Duration) {
-	be.PutUint64(batch[producerAt:], uint64(producerID))
-	be.PutUint32(batch[sequenceAt:], sequence)
+	be.PutUint64(batch[harness.ProducerAt:], uint64(producerID))
+	be.PutUint32(batch[harness.SequenceAt:], sequence)
 	if !s.isCompressed {
-		be.PutUint64(batch[len(batch)-stampFromEnd:], uint64(stamp))
+		harness.Stamp(batch, uint64(stamp))
 	}
-	be.PutUint32(batch[checksumAt:], crc32.Checksum(batch[attributesAt:], castagnoli))
+	harness.Seal(batch)
 }
 
 func (r *rawClients) initProducers(ctx context.Context) error {

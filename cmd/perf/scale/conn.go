@@ -3,16 +3,15 @@
 package main
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"net"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 // conn sends one request at a time, and reconnects after an error. It reuses its buffers, so a
@@ -20,8 +19,7 @@ import (
 type conn struct {
 	address string
 	timeout time.Duration
-	socket  net.Conn
-	buffer  []byte
+	socket  *harness.Conn // nil while disconnected
 }
 
 // client has a connection for each broker. It is not safe for concurrent use.
@@ -47,39 +45,26 @@ func (c *conn) close() {
 	}
 }
 
-// call sends a request, whose version must be a flexible one.
-func call[Response kmsg.Response](c *conn, request kmsg.Request, version int16) (Response, error) {
-	request.SetVersion(version)
-	response := request.ResponseKind().(Response)
-	c.buffer = kmsg.NewRequestFormatter(kmsg.FormatterClientID("scale")).AppendRequest(c.buffer[:0], request, 1)
-	if err := c.exchange(); err != nil {
-		c.close()
-		return response, fmt.Errorf("%s: %w", kmsg.NameForKey(request.Key()), err)
-	}
-	const headerBytes = 5 // the correlation ID and an empty list of tagged fields
-	return response, response.ReadFrom(c.buffer[min(headerBytes, len(c.buffer)):])
+func (c *conn) attach(socket net.Conn) {
+	c.socket = &harness.Conn{Conn: socket, ClientID: "scale", Timeout: c.timeout, ReusesBuffer: true}
 }
 
-// exchange sends the buffer, and replaces it with the response.
-func (c *conn) exchange() (err error) {
+// call sends a request in a version, and connects first if necessary.
+func call[Response kmsg.Response](c *conn, request kmsg.Request, version int16) (Response, error) {
 	if c.socket == nil {
-		if c.socket, err = net.Dial("tcp", c.address); err != nil {
-			return err
+		socket, err := net.Dial("tcp", c.address)
+		if err != nil {
+			return request.ResponseKind().(Response), err
 		}
+		c.attach(socket)
 	}
-	if err := c.socket.SetDeadline(time.Now().Add(c.timeout)); err != nil {
-		return err
+	request.SetVersion(version)
+	response, err := c.socket.RoundTrip(request)
+	if err != nil {
+		c.close()
+		return request.ResponseKind().(Response), fmt.Errorf("%s: %w", kmsg.NameForKey(request.Key()), err)
 	}
-	if _, err := c.socket.Write(c.buffer); err != nil {
-		return err
-	}
-	if _, err := io.ReadFull(c.socket, c.buffer[:4]); err != nil {
-		return err
-	}
-	size := int(binary.BigEndian.Uint32(c.buffer))
-	c.buffer = slices.Grow(c.buffer[:0], size)[:size]
-	_, err = io.ReadFull(c.socket, c.buffer)
-	return err
+	return response.(Response), nil
 }
 
 // codeError returns the error of a Kafka error code, as permanent unless it is retriable.

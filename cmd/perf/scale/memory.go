@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 const (
@@ -87,7 +89,7 @@ func (s *saturation) runClients() error {
 
 // runProducer writes to all partitions in turn, starting with next.
 func (s *saturation) runProducer(next int) error {
-	c, batch := s.newClient(), newBatch(notIdempotent, s.batchBytes)
+	c, batch := s.newClient(), newBatch(harness.NoProducer, s.batchBytes)
 	defer c.close()
 	var batches []byte
 	for time.Now().Before(s.until) {

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 const (
@@ -102,7 +104,7 @@ func newProbes(live, written *topics, heartbeat *kmsg.ConsumerGroupHeartbeatRequ
 		_, err := live.fetchOne(c, 0, 0)
 		return err
 	}
-	batch := appendStamped(nil, newBatch(notIdempotent, written.batchBytes), 0, 0)
+	batch := appendStamped(nil, newBatch(harness.NoProducer, written.batchBytes), 0, 0)
 	return []probe{
 		{"fetch", fetch},
 		{"first fetch", func(c *conn) error { // of a new connection

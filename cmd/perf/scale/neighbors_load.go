@@ -9,6 +9,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"barnabas/fuzz/harness"
 )
 
 // neighborKind is a behavior of the clients that compete with the measured one.
@@ -30,7 +32,7 @@ var neighborKinds = []neighborKind{
 // start runs one neighbor for each partition, until stop is called.
 func (k neighborKind) start(t *topics) (stop func() error) {
 	ctx, cancel := context.WithCancel(t.ctx)
-	batch, errs := appendStamped(nil, newBatch(notIdempotent, t.batchBytes), 0, 0), make([]error, len(t.leaders))
+	batch, errs := appendStamped(nil, newBatch(harness.NoProducer, t.batchBytes), 0, 0), make([]error, len(t.leaders))
 	var running sync.WaitGroup
 	for index := range errs {
 		running.Go(func() {
@@ -57,7 +59,7 @@ func (k neighborKind) run(ctx context.Context, t *topics, index int, batch []byt
 		return err
 	}
 	context.AfterFunc(ctx, func() { socket.Close() })
-	c.socket = &pacedConn{socket, ctx, k}
+	c.attach(&pacedConn{socket, ctx, k})
 	for read := int64(0); err == nil; {
 		var batches int64
 		if k.produces {

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 // sender is a client with a buffer for batches.
@@ -55,14 +57,14 @@ func (t *topics) produceRound(round int) func() error {
 	return func() (err error) {
 		s := &sender{client: t.newClient()}
 		defer s.close()
-		t.offsets[round], err = t.produce(s, round, newBatch(notIdempotent, t.batchBytes))
+		t.offsets[round], err = t.produce(s, round, newBatch(harness.NoProducer, t.batchBytes))
 		return err
 	}
 }
 
 // produceAll returns an action that sends all rounds without idempotence to a single broker.
 func (t *topics) produceAll(connections int) func() error {
-	batch := newBatch(notIdempotent, t.batchBytes)
+	batch := newBatch(harness.NoProducer, t.batchBytes)
 	return t.forEachRound(connections, func(s *sender, round int) (err error) {
 		t.offsets[round], err = t.produce(s, round, batch)
 		return err

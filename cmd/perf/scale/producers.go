@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 const (
@@ -56,13 +58,13 @@ func measureProducers(r *run, producers int) {
 	r.step("read", t.verify, steady.verify)
 }
 
-func initProducer(r *run, c *conn) (p producer, err error) {
+func initProducer(r *run, c *conn) (p harness.Producer, err error) {
 	err = r.retry(50*time.Millisecond, func() error {
 		response, err := call[*kmsg.InitProducerIDResponse](c, &kmsg.InitProducerIDRequest{ProducerID: -1, ProducerEpoch: -1}, 4)
 		if err != nil {
 			return err
 		}
-		p = producer{id: response.ProducerID, epoch: response.ProducerEpoch}
+		p = harness.Producer{ID: response.ProducerID, Epoch: response.ProducerEpoch}
 		return codeError(response.ErrorCode)
 	})
 	return p, err

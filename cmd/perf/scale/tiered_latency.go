@@ -7,6 +7,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"barnabas/fuzz/harness"
 )
 
 const (
@@ -56,7 +58,7 @@ func measureTieredLatency(r *run, megabytesPerSecond int) {
 func (t *topics) produceAtRate(interval time.Duration, latencies *[]time.Duration) func() error {
 	return func() error {
 		const senders = 32
-		batch, began := newBatch(notIdempotent, t.batchBytes), time.Now()
+		batch, began := newBatch(harness.NoProducer, t.batchBytes), time.Now()
 		measured := make([]time.Duration, len(t.offsets))
 		err := t.forEachRound(senders, func(s *sender, round int) error {
 			start := began.Add(time.Duration(round) * interval)

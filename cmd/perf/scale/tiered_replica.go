@@ -7,6 +7,8 @@ import (
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 // measureTieredReplica moves a partition to another broker, which then serves all its records. The
@@ -19,7 +21,7 @@ func measureTieredReplica(r *run, mebibytes int) {
 	t := r.newTopics("events", 1, mebibytes/segmentMiB*segmentMiB+activeMiB, mebibyte)
 	t.replicas = 1
 	t.configs = []string{"remote.storage.enable=true", fmt.Sprint("segment.bytes=", segmentMiB*mebibyte), "local.retention.bytes=1"}
-	batch := newBatch(notIdempotent, t.batchBytes)
+	batch := newBatch(harness.NoProducer, t.batchBytes)
 	// The load pauses for the uploads, so that the disk holds little more than one copy.
 	produce := t.forEachRound(1, func(s *sender, round int) (err error) {
 		if round%(4*segmentMiB) == 0 {

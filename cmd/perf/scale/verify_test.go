@@ -9,16 +9,18 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/fuzz/harness"
 )
 
 func TestVerifierFindsLostRecords(t *testing.T) {
 	batch := func(offset uint64, round, index int) []byte {
-		b := appendStamped(nil, newBatch(notIdempotent, minBatchBytes), round, index)
+		b := appendStamped(nil, newBatch(harness.NoProducer, minBatchBytes), round, index)
 		binary.BigEndian.PutUint64(b, offset)
 		return b
 	}
 	corrupt := batch(1, 1, 0)
-	corrupt[recordsAt+10] ^= 1
+	corrupt[harness.RecordsAt+10] ^= 1
 	for _, c := range []struct {
 		name string
 		log  [][]byte

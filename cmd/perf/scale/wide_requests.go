@@ -14,6 +14,7 @@ import (
 
 	"barnabas/core/compress"
 	"barnabas/core/record"
+	"barnabas/fuzz/harness"
 )
 
 const expandedValueBytes = 1_000_000
@@ -34,8 +35,8 @@ func (t *topics) produceCompressed() error {
 	b.Append(time.Now().UnixMilli(), nil, make([]byte, expandedValueBytes))
 	plain := b.Finish(0)
 	h, headerErr := record.ParseHeader(plain)
-	batch, err := new(compress.Encoder).Append(slices.Clone(plain[:recordsAt]), compress.Gzip, 1,
-		bytes.NewReader(plain[recordsAt:]), expandedValueBytes, expandedValueBytes)
+	batch, err := new(compress.Encoder).Append(slices.Clone(plain[:harness.RecordsAt]), compress.Gzip, 1,
+		bytes.NewReader(plain[harness.RecordsAt:]), expandedValueBytes, expandedValueBytes)
 	if err := errors.Join(headerErr, err); err != nil {
 		return err
 	}

@@ -1,5 +1,4 @@
-// Command driver runs one simulation for mutate, and prints its digest or its first violation. It is
-// also compiled in older checkouts, so it may use only the API of release 0.6.
+// Command driver runs one simulation for mutate, and prints its digest or its first violation.
 package main
 
 import (

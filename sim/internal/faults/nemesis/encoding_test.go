@@ -43,7 +43,9 @@ func TestOnlyTheEncodingNamesKinds(t *testing.T) {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {
 			text, _ := os.ReadFile(file)
-			if found := use.Find(text); found != nil && filepath.Base(file) != "encoding.go" && !strings.HasSuffix(file, "_test.go") {
+			// The clients take the variants of plan.Tier as they are.
+			isExempt := filepath.Base(file) == "encoding.go" || filepath.Base(filepath.Dir(file)) == "client"
+			if found := use.Find(text); found != nil && !isExempt && !strings.HasSuffix(file, "_test.go") {
 				t.Errorf("%s uses %s", file, found)
 			}
 		}
