@@ -75,6 +75,7 @@ var outside = map[string]string{
 	"env/envtest":           "the conformance suite for implementations of core/env; only tests import it",
 	"protocol/generate":     "a program that writes source code",
 	"record/recordtest":     "the tests' reference for compaction",
+	"storage/inspect":       "it decodes files for offline tools",
 	"protocol/protocoltest": "request builders for tests and simulated clients",
 }
 
@@ -235,7 +236,7 @@ var platformSuffixes = []string{
 
 // untestedLimits is the number of limits in testdata/limits.txt that predate the rule and have
 // neither a knob nor a test. It may only decrease.
-const untestedLimits = 42
+const untestedLimits = 41
 
 // linesMax is the maximum length of a handwritten file.
 const linesMax = 800

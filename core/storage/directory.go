@@ -290,7 +290,7 @@ func (d *Directory) openJournal(t *task.Task, o JournalOptions, left *ownership,
 	}
 	o.Existing, o.IsExported = !isNew && !left.leftByKafka() && !d.IsRebuilt, left.signature != ""
 	left.hasLeftover = !left.shared && slices.Contains(names, segment.CleanShutdownFile)
-	if slices.Contains(names, commitMarkFile) {
+	if slices.Contains(names, CommitMarkFile) {
 		if err := d.loadCommitMark(t, o.Existing); err != nil {
 			return err
 		}

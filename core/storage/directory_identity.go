@@ -32,6 +32,9 @@ const (
 	maxSmallFileBytes = 64 << 10
 )
 
+// MetadataDir is the partition directory of the metadata log.
+const MetadataDir = "__cluster_metadata-0"
+
 var uuidEncoding = base64.RawURLEncoding
 
 // openIdentity reads the identity and version of the directory, or generates an identity for a new
@@ -141,7 +144,7 @@ func missingIdentityError(t *task.Task, disk env.Disk, dir, contents string, nam
 func findDirWithRecords(t *task.Task, disk env.Disk, dir string, names []string) string {
 	for _, name := range names {
 		f, err := segment.ParsePartitionDir(name)
-		if err != nil || f.State != segment.Live || name == metadataDir {
+		if err != nil || f.State != segment.Live || name == MetadataDir {
 			continue // an interrupted first start may have left a metadata log
 		}
 		files, err := disk.List(dir + "/" + name).Wait(t)

@@ -91,7 +91,11 @@
 //	loss                ranges that an operator may give up
 //	kafka_*             importing and exporting Apache Kafka's log directories
 //	rebuild*            replacing a journal that cannot be replayed
-//	inspect*            decoding files for tools
+//	report, describe    the state of a directory and of its files, for tools
+//
+// Package inspect decodes files for offline tools. The import, the export and the rebuild stay here,
+// although they run only at a start or a stop: they construct and read the private state of logs,
+// segments and the directory, and the import with the export, like the rebuild, uses over 120 such names.
 //
 // Kafka's file formats are in package segment. The packages in internal own state that this package
 // changes through their methods. None of them imports it:

@@ -40,7 +40,7 @@ func TestCommitMarkSampleOpens(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	defer r.kernel.End()
 	r.unpack(t, commitMarkSample)
-	blocks, _ := r.machine.Bytes("data/" + commitMarkFile)
+	blocks, _ := r.machine.Bytes("data/" + CommitMarkFile)
 	blocks = slices.Clone(blocks)
 	id := r.mustOpen().journal.ID()
 	for _, want := range []commitMark{{journalID: id, sequence: 21, nextBlock: 1}, {journalID: id, sequence: 10}} {

@@ -231,7 +231,7 @@ func (f *fuzzer) createMissing() {
 		f.topics++
 		id, partition, name := [16]byte{7, byte(f.topics), byte(f.topics >> 8)}, int32(i), fmt.Sprint("orders-", i)
 		if i == len(f.logs)-1 {
-			id, partition, name = [16]byte{15: 1}, 0, metadataDir
+			id, partition, name = [16]byte{15: 1}, 0, MetadataDir
 		}
 		f.logs[i] = &fuzzedLog{Log: f.directory.Create(id, partition, name), model: logModel{config: f.configs[i]}}
 		f.logs[i].configure()

@@ -81,7 +81,7 @@ func (im *importer) read(t *task.Task) error {
 	}
 	d.returnedFromKafka = wasOwned(names)
 	// Kafka's first start creates the offset checkpoints, even if it has no partitions.
-	if !slices.Contains(names, metadataDir) && slices.Contains(names, segment.RecoveryPointFile) && !d.returnedFromKafka {
+	if !slices.Contains(names, MetadataDir) && slices.Contains(names, segment.RecoveryPointFile) && !d.returnedFromKafka {
 		return errNoMetadataLog()
 	}
 	if err := im.readOffsets(t); err != nil {
@@ -196,7 +196,7 @@ func (d *Directory) importQuorumState(t *task.Task) error {
 
 func errNoMetadataLog() error {
 	return Unsupportedf("it has no metadata log (%s), and a node with a separate metadata.log.dir is not supported: "+
-		"copy its topics with MirrorMaker instead", metadataDir)
+		"copy its topics with MirrorMaker instead", MetadataDir)
 }
 
 // ScanImported calls visit with each batch that has offsets in [from, to). It reads Kafka's segment

@@ -47,7 +47,7 @@ func (im *importer) importFormatted(names []string) error {
 		if err != nil || f.State != segment.Live {
 			continue
 		}
-		if name != metadataDir {
+		if name != MetadataDir {
 			return fmt.Errorf("it has an empty directory %s of a topic that is not in its metadata: remove it", name)
 		}
 		path := d.options.Dir + "/" + name

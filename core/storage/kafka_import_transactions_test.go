@@ -18,7 +18,7 @@ func TestTruncationAfterAnImportKeepsNoUndecidedRecordsStable(t *testing.T) {
 		d := r.mustOpen()
 		r.step(func() {
 			d.Vote([]byte("a vote"), nil)
-			mustAppendAsLeader(d.Create([16]byte{15: 1}, 0, metadataDir), newBatch(0, 1, 0, "metadata"), 0)
+			mustAppendAsLeader(d.Create([16]byte{15: 1}, 0, MetadataDir), newBatch(0, 1, 0, "metadata"), 0)
 			_ = d.Create(topic, 0, "orders-0").CheckTransactionFormat() // it requests the format
 		})
 		r.advance(time.Second)

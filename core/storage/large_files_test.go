@@ -32,16 +32,11 @@ func (f zeroPadded) ReadAt(p []byte, at int64) (int, error) {
 	return len(p), nil
 }
 
-// checkInspects fails unless Inspect finds the file intact.
+// checkInspects fails unless package inspect finds the file intact.
 func checkInspects(t *testing.T, name string, file io.ReaderAt, size int64) {
 	t.Helper()
-	items := 0
-	got, err := Inspect(InspectedFile{Name: name, Bytes: file, Size: size}, InspectOptions{}, func(Item) error {
-		items++
-		return nil
-	})
-	if err != nil || got.Corrupt > 0 || items == 0 {
-		t.Errorf("inspect %s: %d items, %d corrupt, error %v", name, items, got.Corrupt, err)
+	if got := DumpReader(name, file, size, nil); got.Err != nil || got.Corrupt > 0 || got.Text == "" {
+		t.Errorf("inspect %s: %d bytes of items, %d corrupt, error %v", name, len(got.Text), got.Corrupt, got.Err)
 	}
 }
 
@@ -84,7 +79,7 @@ func TestStateIsReadInSeveralChunks(t *testing.T) {
 	}
 }
 
-// A clean shutdown writes producer snapshots of any size, so Inspect must be able to read them.
+// A clean shutdown writes producer snapshots of any size, so package inspect must be able to read them.
 func TestLargeProducerSnapshotIsInspected(t *testing.T) {
 	states := make([]segment.ProducerState, 400_000) // 18 MB
 	for i := range states {

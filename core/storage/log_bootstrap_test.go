@@ -273,7 +273,7 @@ func TestDirectoryOfFormat5Opens(t *testing.T) {
 	for _, path := range r.machine.Files() {
 		if name := strings.TrimPrefix(path, "data/"); strings.HasPrefix(name, "journal-") {
 			p, _ := r.machine.Bytes(path)
-			dump += inspect("data", name, map[string][]byte{name: p}, InspectOptions{Entries: true}).String() + "\n"
+			dump += dumpFile(name, map[string][]byte{name: p}).Text
 		}
 	}
 	for _, want := range []string{"kind=evicted log=1 to=6", "kind=bootstrapped log=2 start=1 local start=3 epoch=3", " local start=4\n"} {

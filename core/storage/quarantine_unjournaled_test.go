@@ -28,7 +28,7 @@ func newRolledBackHarness() (r *harness, lost [][]byte) {
 	for path, p := range journal {
 		r.replaceFile(path, p)
 	}
-	r.replaceFile("data/"+commitMarkFile, nil) // otherwise the start is rejected (rule J42)
+	r.replaceFile("data/"+CommitMarkFile, nil) // otherwise the start is rejected (rule J42)
 	lost = append(lost, newBatch(44, 1, 0, "compacted"))
 	if err := r.machine.Create("data/orders-0/00000000000000000044.log.1", lost[2]); err != nil {
 		panic(err)

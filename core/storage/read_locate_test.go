@@ -36,7 +36,7 @@ func newImportedLog(t *testing.T, end record.Offset, batches ...[2]int) *importe
 	d := r.mustOpen()
 	r.step(func() {
 		d.Vote([]byte("a vote"), nil)
-		mustAppendAsLeader(d.Create([16]byte{15: 1}, 0, metadataDir), newBatch(0, 1, 0, "metadata"), 0)
+		mustAppendAsLeader(d.Create([16]byte{15: 1}, 0, MetadataDir), newBatch(0, 1, 0, "metadata"), 0)
 		mustAppendAsLeader(d.Create(topic, 0, "orders-0"), newBatch(0, 1, 1, "replaced"), 1)
 	})
 	if err := r.stop(); err != nil {

@@ -71,7 +71,7 @@ func (r *rebuilder) identifyLog(t *task.Task, name string, hasDir bool, j *journ
 }
 
 func (r *rebuilder) topicIDOf(t *task.Task, dir string) (id [16]byte, ok bool, err error) {
-	if dir == metadataDir {
+	if dir == MetadataDir {
 		return protocol.MetadataTopicID(), true, nil
 	}
 	return r.d.readTopicID(t, dir)

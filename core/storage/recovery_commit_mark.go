@@ -18,16 +18,16 @@ import (
 // partition files for leftovers, and repeat deletions under names that are in use again. So each
 // checkpoint is followed by a mark outside the journal, and recovery must reach that mark (rule J42).
 
-// commitMarkFile has two blocks, which are written alternately, so that a torn write leaves the
+// CommitMarkFile has two blocks, which are written alternately, so that a torn write leaves the
 // previous mark. Each begins with:
 //
 //	journal ID 16 bytes, sequence of a durable commit uint64, CRC of both uint32
 const (
-	commitMarkFile  = "durable-commit"
+	CommitMarkFile  = "durable-commit"
 	commitMarkBytes = 24 // without the CRC
 )
 
-// commitMark is the newest intact mark in commitMarkFile. Its sequence is 0 if there is none.
+// commitMark is the newest intact mark in CommitMarkFile. Its sequence is 0 if there is none.
 type commitMark struct {
 	journalID     [16]byte
 	sequence      uint64
@@ -38,7 +38,7 @@ type commitMark struct {
 // loadCommitMark reads the mark of an existing journal. Before a new journal is created, it durably
 // removes the mark instead.
 func (d *Directory) loadCommitMark(t *task.Task, hasJournal bool) (err error) {
-	path := d.options.Dir + "/" + commitMarkFile
+	path := d.options.Dir + "/" + CommitMarkFile
 	if !hasJournal {
 		if err := d.unlink(t, removal.Derived, path); err != nil {
 			return err
@@ -50,7 +50,7 @@ func (d *Directory) loadCommitMark(t *task.Task, hasJournal bool) (err error) {
 }
 
 func (d *Directory) readCommitMark(t *task.Task) (commitMark, error) {
-	file, err := d.env.Disk.Open(d.options.Dir+"/"+commitMarkFile, env.OpenExisting).Wait(t)
+	file, err := d.env.Disk.Open(d.options.Dir+"/"+CommitMarkFile, env.OpenExisting).Wait(t)
 	if err != nil {
 		return commitMark{}, ignoreMissing(err)
 	}
@@ -76,12 +76,12 @@ func decodeCommitMark(blocks []byte) (m commitMark) {
 
 // VerifyEnd rejects a journal that ends before the mark.
 func (r replayer) VerifyEnd(journalID [16]byte, sequence uint64) error {
-	m, path := &r.d.commitMark, r.d.options.Dir+"/"+commitMarkFile
+	m, path := &r.d.commitMark, r.d.options.Dir+"/"+CommitMarkFile
 	switch {
 	case m.sequence > 0 && m.journalID != journalID:
 		return fmt.Errorf("%s belongs to another journal than journal-0.checkpoint and journal-1.checkpoint. Nothing was "+
 			"changed. If a release before 0.8 has created this journal since, remove %s. Otherwise the journal was "+
-			"restored without the partition logs: %w", path, commitMarkFile, damage.ErrRestore)
+			"restored without the partition logs: %w", path, CommitMarkFile, damage.ErrRestore)
 	case sequence < m.sequence:
 		return fmt.Errorf("the journal ends with commit %d, but %s records commit %d: journal-0.checkpoint, "+
 			"journal-1.checkpoint and their segments are older than the partition logs. Nothing was changed; %w",
@@ -109,7 +109,7 @@ func (d *Directory) advanceCommitMark(t *task.Task, sequence uint64) error {
 
 func (d *Directory) writeCommitMark(t *task.Task, sequence uint64) error {
 	m, id := &d.commitMark, d.journal.ID()
-	file, err := d.env.Disk.Open(d.options.Dir+"/"+commitMarkFile, env.OpenCreate).Take(t)
+	file, err := d.env.Disk.Open(d.options.Dir+"/"+CommitMarkFile, env.OpenCreate).Take(t)
 	if err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func TestRestoredJournalIsRejectedUntilItIsRebuilt(t *testing.T) {
 					_ = w.machine.Create(path, content) // the name is free
 				}
 				restored := w.contentsOf("")
-				if err := fmt.Sprint(w.open()); !strings.Contains(err, commitMarkFile) || !strings.Contains(err, "rebuild-journal") {
+				if err := fmt.Sprint(w.open()); !strings.Contains(err, CommitMarkFile) || !strings.Contains(err, "rebuild-journal") {
 					t.Fatalf("start: got %s, want an error that names the mark and the way out", err)
 				}
 				w.crash(simdisk.ProcessDeath)
@@ -73,8 +73,8 @@ func TestRestoredJournalIsRejectedUntilItIsRebuilt(t *testing.T) {
 
 func TestDamagedCommitMarkIsReplaced(t *testing.T) {
 	w := crashedWorkload(0)
-	w.machine.Unreadable(simdisk.Target{Path: "data/" + commitMarkFile})
-	w.machine.Rot(simdisk.Target{Path: "data/" + commitMarkFile, Block: 1}, simdisk.Noise)
+	w.machine.Unreadable(simdisk.Target{Path: "data/" + CommitMarkFile})
+	w.machine.Rot(simdisk.Target{Path: "data/" + CommitMarkFile, Block: 1}, simdisk.Noise)
 	w.mustOpen()
 	w.checkpoint()
 	want := w.directory.journal.LastSequence()

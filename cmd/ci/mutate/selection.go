@@ -17,7 +17,7 @@ var (
 	// These directories of core hold tools, tests and hooks.
 	skippedDir = regexp.MustCompile(`/(architecture|envtest|generate|protocoltest|testdata|mutant|planted)(/|$)`)
 	// These files hold checks, aliases, and code for offline tools and Kafka, which are not simulated.
-	skippedFile = regexp.MustCompile(`_test\.go$|^(audit|assertions|mutants|inspect|kafka_|change_log)`)
+	skippedFile = regexp.MustCompile(`_test\.go$|^(audit|assertions|mutants|describe|report|kafka_|change_log)`)
 	hunkHeader  = regexp.MustCompile(`^@@ \S+ \+(\d+)(?:,(\d+))? @@`)
 )
 

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"barnabas/core/storage/inspect"
+
 	"barnabas/cmd/internal/start"
 	"barnabas/core/storage"
 	"barnabas/disk"
@@ -23,7 +25,7 @@ func (d *doctor) inspectFile(name, kind string) ([]storage.Item, error) {
 	}
 	defer file.close()
 	var items []storage.Item
-	_, err = storage.Inspect(file.InspectedFile, storage.InspectOptions{}, func(i storage.Item) error {
+	_, err = inspect.Decode(file.File, inspect.Options{}, func(i storage.Item) error {
 		if i.Kind == kind {
 			items = append(items, i)
 		}

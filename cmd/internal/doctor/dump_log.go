@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"barnabas/core/storage/inspect"
+
 	"github.com/spf13/pflag"
 
 	"barnabas/cmd/internal/cli"
@@ -34,7 +36,7 @@ was found.
 
 // dumpLogFlags are the flags of "barnabas dump-log".
 type dumpLogFlags struct {
-	storage.InspectOptions
+	inspect.Options
 	output string
 }
 
@@ -60,7 +62,7 @@ const dumpLogPath = "barnabas dump-log"
 func dumpLog(p *cli.Program, f dumpLogFlags, paths []string) int {
 	code := cli.ExitOK
 	for _, path := range paths {
-		var found storage.InspectResult
+		var found inspect.Result
 		var skipped int64
 		var err error
 		if f.output == "records" {
@@ -92,7 +94,7 @@ type outputError struct{ cause error }
 
 func (e outputError) Error() string { return e.cause.Error() }
 
-func dumpFile(p *cli.Program, f dumpLogFlags, path string) (found storage.InspectResult, err error) {
+func dumpFile(p *cli.Program, f dumpLogFlags, path string) (found inspect.Result, err error) {
 	file, err := openInspected(path)
 	if err != nil {
 		return found, err
@@ -104,7 +106,7 @@ func dumpFile(p *cli.Program, f dumpLogFlags, path string) (found storage.Inspec
 		show = writeItemJSON
 	}
 	_ = show(out, storage.Item{Kind: "file", Fields: []storage.Field{{Name: "path", Value: path}, {Name: "bytes", Value: file.Size}}})
-	found, err = storage.Inspect(file.InspectedFile, f.InspectOptions, func(i storage.Item) error {
+	found, err = inspect.Decode(file.File, f.Options, func(i storage.Item) error {
 		if err := show(out, i); err != nil {
 			return outputError{err}
 		}
@@ -121,7 +123,7 @@ func dumpFile(p *cli.Program, f dumpLogFlags, path string) (found storage.Inspec
 
 // inspectedFile is a file opened for reading, with the sibling files that the inspection opened.
 type inspectedFile struct {
-	storage.InspectedFile
+	inspect.File
 	opened []*os.File
 }
 

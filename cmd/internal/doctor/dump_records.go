@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strconv"
 
+	"barnabas/core/storage/inspect"
+
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/internal/batches"
@@ -40,7 +42,7 @@ func dumpRecords(p *cli.Program, path string) (skipped int64, err error) {
 	}
 	defer inspected.close()
 	// The inspection tells padding from the remains of a batch.
-	found, err := storage.Inspect(inspected.InspectedFile, storage.InspectOptions{}, func(storage.Item) error { return nil })
+	found, err := inspect.Decode(inspected.File, inspect.Options{}, func(storage.Item) error { return nil })
 	file.MayBePadded = err == nil && found.Corrupt == 0
 	out := bufio.NewWriter(p.Stdout)
 	skipped, err = file.Read(func(r *kgo.Record) error {

@@ -1,29 +1,28 @@
-package storage
+package inspect
 
 import (
 	"fmt"
 	"strings"
+
+	"barnabas/core/storage"
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 )
 
-// metadataDir is the partition directory of the metadata log.
-const metadataDir = "__cluster_metadata-0"
-
 // records reports the records of an uncompressed batch, decoded if their schema is known. Metadata
 // records are always decoded, because one that fails to decode is corrupt.
 func (in *inspector) records(h *record.Header, p []byte) error {
-	control, metadata := h.Attributes.IsControl(), in.file.Dir == metadataDir
+	control, metadata := h.Attributes.IsControl(), in.file.Dir == storage.MetadataDir
 	if !in.options.Records && !metadata {
 		return nil
 	}
 	return record.Walk(p, h.Count, func(r *record.Record) error {
-		fields := []Field{
-			{"offset", h.BaseOffset + record.Offset(r.OffsetDelta)}, {"timestamp", h.BaseTimestamp + r.TimestampDelta},
+		fields := []storage.Field{
+			field("offset", h.BaseOffset+record.Offset(r.OffsetDelta)), field("timestamp", h.BaseTimestamp+r.TimestampDelta),
 		}
-		var more []Field
+		var more []storage.Field
 		var err error
 		switch {
 		case control:
@@ -46,30 +45,30 @@ func (in *inspector) records(h *record.Header, p []byte) error {
 // controlNames names the control record types that are not Raft messages.
 var controlNames = [...]string{0: "abort", 1: "commit"}
 
-func controlFields(r *record.Record) ([]Field, error) {
+func controlFields(r *record.Record) ([]storage.Field, error) {
 	number, err := protocol.ControlType(r.Key)
 	if err != nil {
 		return nil, err
 	}
 	if 0 <= number && int(number) < len(controlNames) {
-		return []Field{{"control", controlNames[number]}}, nil
+		return []storage.Field{field("control", controlNames[number])}, nil
 	}
 	m, err := protocol.DecodeControl(number, r.Value, 0)
 	if err != nil {
 		return nil, err
 	}
-	return []Field{{"control", messageName(m)}, {"value", m}}, nil
+	return []storage.Field{field("control", messageName(m)), field("value", m)}, nil
 }
 
-func metadataFields(r *record.Record) ([]Field, error) {
+func metadataFields(r *record.Record) ([]storage.Field, error) {
 	decoded, err := protocol.DecodeRecord(r.Value)
 	if err != nil {
 		return nil, err
 	}
-	fields := []Field{{"metadata", messageName(decoded.Message)}, {"version", decoded.Version}}
+	fields := []storage.Field{field("metadata", messageName(decoded.Message)), field("version", decoded.Version)}
 	value, hidden := redactSecrets(decoded.Message)
-	if fields = append(fields, Field{"value", value}); hidden != "" {
-		fields = append(fields, Field{"hidden", hidden})
+	if fields = append(fields, field("value", value)); hidden != "" {
+		fields = append(fields, field("hidden", hidden))
 	}
 	return fields, nil
 }
@@ -98,10 +97,10 @@ func messageName(m protocol.Message) string {
 }
 
 // dataFields returns the raw key, value and headers, with nil for null. The caller formats them.
-func dataFields(r *record.Record) []Field {
-	fields := []Field{{"key", r.Key}, {"value", r.Value}}
+func dataFields(r *record.Record) []storage.Field {
+	fields := []storage.Field{field("key", r.Key), field("value", r.Value)}
 	for _, h := range r.Headers {
-		fields = append(fields, Field{"header " + h.Key, h.Value})
+		fields = append(fields, field("header "+h.Key, h.Value))
 	}
 	return fields
 }

@@ -1,4 +1,4 @@
-package storage
+package inspect
 
 import (
 	"fmt"
@@ -24,7 +24,7 @@ func (in *inspector) openLogFile(base record.Offset) (w *fileWindow, ok bool) {
 
 // reportUnverified reports that the index has no .log file to be checked against.
 func (in *inspector) reportUnverified(entries int) error {
-	return in.report("verified", "", Field{"entries", entries}, Field{"is", "not verified: no .log file next to it"})
+	return in.report("verified", "", field("entries", entries), field("is", "not verified: no .log file next to it"))
 }
 
 // offsetIndex reports the entries of an offset index, and checks each against the batch at its
@@ -36,7 +36,7 @@ func (in *inspector) offsetIndex(base record.Offset) error {
 	}
 	x, err := segment.ParseKafkaIndex(base, indexInterval, p, nil)
 	if err != nil {
-		return in.report("index", err.Error(), Field{"base", base})
+		return in.report("index", err.Error(), field("base", base))
 	}
 	w, hasLog := in.openLogFile(base)
 	entries, _ := x.Len()
@@ -51,7 +51,7 @@ func (in *inspector) offsetIndex(base record.Offset) error {
 				problem = fmt.Sprintf("at position %d of its .log: %v", e.Position, err)
 			}
 		}
-		if err := in.report("entry", problem, Field{"last", e.Last}, Field{"position", e.Position}); err != nil {
+		if err := in.report("entry", problem, field("last", e.Last), field("position", e.Position)); err != nil {
 			return err
 		}
 	}
@@ -70,7 +70,7 @@ func (in *inspector) timeIndex(base record.Offset) error {
 	}
 	x, err := segment.ParseKafkaIndex(base, indexInterval, nil, p)
 	if err != nil {
-		return in.report("index", err.Error(), Field{"base", base})
+		return in.report("index", err.Error(), field("base", base))
 	}
 	w, hasLog := in.openLogFile(base)
 	_, entries := x.Len()
@@ -92,7 +92,7 @@ func (in *inspector) timeIndex(base record.Offset) error {
 				}
 			}
 		}
-		if err := in.report("entry", problem, Field{"timestamp", e.Timestamp}, Field{"last", e.Last}); err != nil {
+		if err := in.report("entry", problem, field("timestamp", e.Timestamp), field("last", e.Last)); err != nil {
 			return err
 		}
 	}

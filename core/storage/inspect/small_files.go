@@ -1,6 +1,8 @@
-package storage
+package inspect
 
 import (
+	"barnabas/core/protocol"
+	"barnabas/core/storage"
 	"barnabas/core/storage/internal/segment"
 )
 
@@ -23,11 +25,7 @@ func (in *inspector) commitMark() error {
 	if err != nil {
 		return err
 	}
-	m := decodeCommitMark(p)
-	if m.sequence == 0 && len(p) > 0 {
-		return in.report("mark", "no block passes its checksum")
-	}
-	return in.report("mark", "", Field{"journal", uuidEncoding.EncodeToString(m.journalID[:])}, Field{"sequence", m.sequence})
+	return in.emit(storage.DescribeCommitMark(p))
 }
 
 func (in *inspector) producers() error {
@@ -36,9 +34,9 @@ func (in *inspector) producers() error {
 		return err
 	}
 	for _, s := range producers {
-		err := in.report("producer", "", Field{"id", s.ID}, Field{"epoch", s.Epoch}, Field{"last sequence", s.LastSequence},
-			Field{"last", s.LastOffset}, Field{"offset delta", s.OffsetDelta}, Field{"timestamp", s.Timestamp},
-			Field{"coordinator epoch", s.CoordinatorEpoch}, Field{"transaction from", s.TxnFirstOffset})
+		err := in.report("producer", "", field("id", s.ID), field("epoch", s.Epoch), field("last sequence", s.LastSequence),
+			field("last", s.LastOffset), field("offset delta", s.OffsetDelta), field("timestamp", s.Timestamp),
+			field("coordinator epoch", s.CoordinatorEpoch), field("transaction from", s.TxnFirstOffset))
 		if err != nil {
 			return err
 		}
@@ -52,7 +50,7 @@ func (in *inspector) epochs() error {
 		return err
 	}
 	for _, e := range epochs {
-		if err := in.report("epoch", "", Field{"epoch", e.Epoch}, Field{"start", e.Start}); err != nil {
+		if err := in.report("epoch", "", field("epoch", e.Epoch), field("start", e.Start)); err != nil {
 			return err
 		}
 	}
@@ -64,7 +62,7 @@ func (in *inspector) partitionMetadata() error {
 	if !ok {
 		return err
 	}
-	return in.report("topic", "", Field{"id", uuidEncoding.EncodeToString(id[:])})
+	return in.report("topic", "", field("id", protocol.UUID(id).String()))
 }
 
 func (in *inspector) metaProperties() error {
@@ -72,19 +70,8 @@ func (in *inspector) metaProperties() error {
 	if !ok {
 		return err
 	}
-	return in.report("properties", "", Field{"version", m.Version}, Field{"cluster", m.ClusterID}, Field{"node", m.NodeID},
-		Field{"directory", uuidEncoding.EncodeToString(m.Directory[:])}, Field{"is", versionText(m.Version)})
-}
-
-// versionText explains a version of meta.properties.
-func versionText(version int) string {
-	switch version {
-	case exclusiveVersion:
-		return "a directory in this broker's own format"
-	case sharedVersion:
-		return "a directory that Apache Kafka can open: written by Kafka, or by this broker at a clean shutdown"
-	}
-	return "an unknown version"
+	return in.report("properties", "", field("version", m.Version), field("cluster", m.ClusterID), field("node", m.NodeID),
+		field("directory", protocol.UUID(m.Directory).String()), field("is", storage.DescribeVersion(m.Version)))
 }
 
 func (in *inspector) quorumState() error {
@@ -92,8 +79,8 @@ func (in *inspector) quorumState() error {
 	if !ok {
 		return err
 	}
-	return in.report("quorum", "", Field{"leader", s.LeaderID}, Field{"epoch", s.LeaderEpoch}, Field{"voted", s.VotedID},
-		Field{"voted directory", uuidEncoding.EncodeToString(s.VotedDirectory[:])})
+	return in.report("quorum", "", field("leader", s.LeaderID), field("epoch", s.LeaderEpoch), field("voted", s.VotedID),
+		field("voted directory", protocol.UUID(s.VotedDirectory).String()))
 }
 
 func (in *inspector) offsets() error {
@@ -104,8 +91,8 @@ func (in *inspector) offsets() error {
 		return err
 	}
 	for _, o := range offsets {
-		err := in.report("partition", "", Field{"topic", o.Topic}, Field{"partition", o.Partition},
-			Field{"offset", o.Offset})
+		err := in.report("partition", "", field("topic", o.Topic), field("partition", o.Partition),
+			field("offset", o.Offset))
 		if err != nil {
 			return err
 		}
@@ -118,5 +105,5 @@ func (in *inspector) cleanShutdown() error {
 	if !ok {
 		return err
 	}
-	return in.report("shutdown", "", Field{"broker epoch", epoch})
+	return in.report("shutdown", "", field("broker epoch", epoch))
 }

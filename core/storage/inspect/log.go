@@ -1,4 +1,4 @@
-package storage
+package inspect
 
 import (
 	"encoding/binary"
@@ -6,13 +6,15 @@ import (
 	"fmt"
 	"math"
 
+	"barnabas/core/storage"
+
 	"barnabas/core/env"
 	"barnabas/core/record"
 )
 
 // fileWindow is a read buffer that slides over a file.
 type fileWindow struct {
-	file       InspectedFile
+	file       File
 	memory     []byte
 	base       int64 // the file position of memory[0]
 	validBytes int   // how much of memory holds file contents
@@ -83,10 +85,10 @@ func (in *inspector) logSegment(base record.Offset) error {
 			return err
 		}
 		if padding, err := in.isPadding(at, good); err != nil || padding {
-			return errors.Join(err, in.report("zeros", "", Field{"position", at}, Field{"bytes", good - at}))
+			return errors.Join(err, in.report("zeros", "", field("position", at), field("bytes", good-at)))
 		}
-		if err := in.report("damage", reason.Error(), Field{"position", at}, Field{"bytes", good - at},
-			Field{"expected", next}); err != nil {
+		if err := in.report("damage", reason.Error(), field("position", at), field("bytes", good-at),
+			field("expected", next)); err != nil {
 			return err
 		}
 		at = good
@@ -151,25 +153,25 @@ func (in *inspector) batch(h *record.Header, at int64, p []byte, expected record
 			problem = err.Error()
 		}
 	}
-	fields := []Field{
-		{"base", h.BaseOffset},
-		{"last", h.LastOffset()},
-		{"position", at},
-		{"bytes", h.Length},
-		{"epoch", h.LeaderEpoch},
-		{"records", h.Count},
-		{"codec", codecText(h.Attributes)},
-		{"crc", fmt.Sprintf("%08x", h.CRC)},
-		{"valid", problem == ""},
-		{"base timestamp", h.BaseTimestamp},
-		{"max timestamp", h.MaxTimestamp},
-		{"producer", h.ProducerID},
-		{"producer epoch", h.ProducerEpoch},
-		{"sequence", h.BaseSequence},
-		{"kind", batchKind(h.Attributes)},
+	fields := []storage.Field{
+		field("base", h.BaseOffset),
+		field("last", h.LastOffset()),
+		field("position", at),
+		field("bytes", h.Length),
+		field("epoch", h.LeaderEpoch),
+		field("records", h.Count),
+		field("codec", storage.DescribeCodec(h.Attributes)),
+		field("crc", fmt.Sprintf("%08x", h.CRC)),
+		field("valid", problem == ""),
+		field("base timestamp", h.BaseTimestamp),
+		field("max timestamp", h.MaxTimestamp),
+		field("producer", h.ProducerID),
+		field("producer epoch", h.ProducerEpoch),
+		field("sequence", h.BaseSequence),
+		field("kind", batchKind(h.Attributes)),
 	}
 	if h.BaseOffset > expected {
-		fields = append(fields, Field{"missing from", expected})
+		fields = append(fields, field("missing from", expected))
 	}
 	if err := in.report("batch", problem, fields...); err != nil || problem != "" || h.Attributes.Codec() != 0 {
 		return err

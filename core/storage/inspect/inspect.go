@@ -1,10 +1,15 @@
-package storage
+// Package inspect decodes any single file of a data directory, for offline tools. It is not part of a
+// running broker.
+package inspect
 
 import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"strings"
+
+	"barnabas/core/storage"
 
 	"barnabas/core/env"
 	"barnabas/core/record"
@@ -12,8 +17,8 @@ import (
 	"barnabas/core/storage/internal/segment"
 )
 
-// InspectedFile is the input of Inspect, which never writes to it.
-type InspectedFile struct {
+// File is the input of Decode, which never writes to it.
+type File struct {
 	Name  string // the base name
 	Dir   string // the base name of its directory, or "" if unknown
 	Bytes io.ReaderAt
@@ -22,28 +27,14 @@ type InspectedFile struct {
 	OpenSibling func(name string) (io.ReaderAt, int64, error)
 }
 
-// InspectOptions select the level of detail.
-type InspectOptions struct {
+// Options select the level of detail.
+type Options struct {
 	Entries bool // list the entries of each commit
 	Records bool // list the records of each batch
 }
 
-// Item describes one structure in a file.
-type Item struct {
-	Kind    string
-	Nested  bool   // this item is part of the last item that is not nested
-	Problem string // describes the corruption, or is ""
-	Fields  []Field
-}
-
-// Field is a named value: a number, a string, a bool or a protocol.Message.
-type Field struct {
-	Name  string
-	Value any
-}
-
-// InspectResult summarizes an inspected file.
-type InspectResult struct {
+// Result summarizes an inspected file.
+type Result struct {
 	Kind    string // the kind of file
 	Corrupt int    // the number of corrupt items
 }
@@ -54,23 +45,28 @@ var ErrUnknownFile = errors.New("unknown file type: neither its name nor its fir
 // quarantinedCommitPrefix is the name prefix of files that hold a corrupt commit.
 const quarantinedCommitPrefix = "quarantine-commit-"
 
-// Inspect decodes any single file of a log directory and calls visit for each item in order. It
+// maxWholeFileBytes is the size of the largest file that is read into memory.
+const maxWholeFileBytes = math.MaxInt32
+
+func field(name string, value any) storage.Field { return storage.Field{Name: name, Value: value} }
+
+// Decode decodes any single file of a log directory and calls visit for each item in order. It
 // holds only one batch or commit in memory at a time. Corruption is reported in the items and is
 // not an error. Errors: ErrUnknownFile, and those of the reader and of visit.
-func Inspect(file InspectedFile, o InspectOptions, visit func(Item) error) (InspectResult, error) {
+func Decode(file File, o Options, visit func(storage.Item) error) (Result, error) {
 	in := &inspector{file: file, options: o, visit: visit}
 	what, inspect, err := in.recognize()
 	if err == nil {
 		err = inspect()
 	}
-	return InspectResult{what, in.corrupt}, err
+	return Result{what, in.corrupt}, err
 }
 
-// inspector holds the state of one call of Inspect.
+// inspector holds the state of one call of Decode.
 type inspector struct {
-	file    InspectedFile
-	options InspectOptions
-	visit   func(Item) error
+	file    File
+	options Options
+	visit   func(storage.Item) error
 	corrupt int
 }
 
@@ -122,7 +118,7 @@ func (in *inspector) recognize() (what string, inspect func() error, err error) 
 		return "offsets of partitions", in.offsets, nil
 	case segment.CleanShutdownFile:
 		return "clean shutdown", in.cleanShutdown, nil
-	case commitMarkFile:
+	case storage.CommitMarkFile:
 		return "commit mark", in.commitMark, nil
 	}
 	if strings.HasSuffix(name, ".log") || n == len(head) && head[16] == 2 {
@@ -140,16 +136,16 @@ func (in *inspector) batchAt(position int64) (record.Header, error) {
 }
 
 // report emits an item. problem describes its corruption, or is "".
-func (in *inspector) report(kind, problem string, fields ...Field) error {
-	return in.emit(Item{Kind: kind, Problem: problem, Fields: fields})
+func (in *inspector) report(kind, problem string, fields ...storage.Field) error {
+	return in.emit(storage.Item{Kind: kind, Problem: problem, Fields: fields})
 }
 
 // reportNested emits an item that is part of the previous one.
-func (in *inspector) reportNested(kind, problem string, fields ...Field) error {
-	return in.emit(Item{Kind: kind, Nested: true, Problem: problem, Fields: fields})
+func (in *inspector) reportNested(kind, problem string, fields ...storage.Field) error {
+	return in.emit(storage.Item{Kind: kind, Nested: true, Problem: problem, Fields: fields})
 }
 
-func (in *inspector) emit(i Item) error {
+func (in *inspector) emit(i storage.Item) error {
 	if i.Problem != "" {
 		in.corrupt++
 	}
@@ -157,7 +153,7 @@ func (in *inspector) emit(i Item) error {
 }
 
 // read fills p up to the end of the file and returns the number of bytes read.
-func (f *InspectedFile) read(p []byte, at int64) (int, error) {
+func (f *File) read(p []byte, at int64) (int, error) {
 	if at >= f.Size {
 		return 0, nil
 	}
@@ -168,10 +164,10 @@ func (f *InspectedFile) read(p []byte, at int64) (int, error) {
 	return n, err
 }
 
-// readAll reads the file into memory. Errors: errTooLarge, and those of the reader.
-func (f *InspectedFile) readAll() ([]byte, error) {
+// readAll reads the file into memory. It fails if the file is too large.
+func (f *File) readAll() ([]byte, error) {
 	if f.Size > maxWholeFileBytes {
-		return nil, fmt.Errorf("%w: %d bytes", errTooLarge, f.Size)
+		return nil, fmt.Errorf("the file is too large: %d bytes", f.Size)
 	}
 	p := make([]byte, f.Size)
 	n, err := f.read(p, 0)
@@ -179,7 +175,7 @@ func (f *InspectedFile) readAll() ([]byte, error) {
 }
 
 // readCheckpoint reads a checkpoint file up to the length that its header gives.
-func (f *InspectedFile) readCheckpoint() ([]byte, error) {
+func (f *File) readCheckpoint() ([]byte, error) {
 	p := make([]byte, env.BlockBytes)
 	n, err := f.read(p, 0)
 	if length := journal.CheckpointLength(p[:n]); err == nil && length > int64(n) && length <= f.Size {
@@ -190,10 +186,10 @@ func (f *InspectedFile) readCheckpoint() ([]byte, error) {
 }
 
 // openSibling opens another file in the same directory.
-func (f *InspectedFile) openSibling(name string) (InspectedFile, error) {
+func (f *File) openSibling(name string) (File, error) {
 	if f.OpenSibling == nil {
-		return InspectedFile{}, errors.New("the file's directory is unknown")
+		return File{}, errors.New("the file's directory is unknown")
 	}
 	r, size, err := f.OpenSibling(name)
-	return InspectedFile{Name: name, Dir: f.Dir, Bytes: r, Size: size, OpenSibling: f.OpenSibling}, err
+	return File{Name: name, Dir: f.Dir, Bytes: r, Size: size, OpenSibling: f.OpenSibling}, err
 }
