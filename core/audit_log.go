@@ -39,7 +39,7 @@ type auditWindow struct {
 // denied logs a denied request. Its source is the principal.
 func (a *auditLog) denied(r *wire.Request, action api.Action) {
 	client := r.Client()
-	a.log(&a.denials, client.Principal.Name, func(log event.Sink) {
+	a.log(&a.denials, client.Principal.Name, func(log event.Logger) {
 		request, _ := protocol.APIByKey(r.Header.RequestApiKey)
 		event.SecurityRequestDenied.Logf(log,
 			"audit: request denied: principal=%.256q address=%.64q operation=%q resource=%q name=%.256q request=%q",
@@ -50,13 +50,13 @@ func (a *auditLog) denied(r *wire.Request, action api.Action) {
 // loginFailed logs a failed authentication. Its source is the address, since the name is unproven.
 func (a *auditLog) loginFailed(c *wire.Connection, mechanism, user string, err error) {
 	host := c.Client().Host
-	a.log(&a.logins, host, func(log event.Sink) {
+	a.log(&a.logins, host, func(log event.Logger) {
 		event.SecurityLoginFailed.Logf(log, "audit: login failed: user=%.256q address=%.64q mechanism=%.64q reason=%.256q",
 			user, host, mechanism, err.Error())
 	})
 }
 
-func (a *auditLog) log(w *auditWindow, source string, write func(event.Sink)) {
+func (a *auditLog) log(w *auditWindow, source string, write func(event.Logger)) {
 	if now := a.env.Loop.Now(); w.logged == nil || now >= w.until {
 		w.until, w.logged, w.perSource = now.Add(auditInterval), make(map[string]bool), make(map[string]int)
 	}

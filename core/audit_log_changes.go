@@ -52,7 +52,7 @@ func (b *Broker) auditReset(r *wire.Request, m *protocol.OffsetCommitRequest, re
 func (a *auditLog) changed(r *wire.Request, m protocol.Message, changes []adminchange.Change) {
 	for _, c := range changes {
 		client := r.Client()
-		write := func(log event.Sink) {
+		write := func(log event.Logger) {
 			request, _ := protocol.APIByKey(m.APIKey())
 			event.SecurityAdminChange.Logf(log,
 				"audit: change: principal=%.256q address=%.64q request=%q resource=%q name=%.256q change=%.4096q result=%q",

@@ -7,11 +7,11 @@ import (
 	"barnabas/core/internal/clientstate"
 	"barnabas/core/internal/health"
 	"barnabas/core/internal/history"
-	"barnabas/core/internal/knob"
 	"barnabas/core/internal/leaderrecovery"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -139,7 +139,7 @@ func (b *Broker) visitBlockages(t *task.Task, visit func(blockage)) {
 		if p := b.replicas.ByNumber(number); p != nil {
 			b.visitReplicaBlockages(p, visit)
 		}
-		if t != nil && (i+1)%knob.MetricsChunk.Of(b.env.Limits) == 0 {
+		if t != nil && (i+1)%b.env.Knobs.Of(simhook.KnobMetricsChunk) == 0 {
 			t.Yield()
 		}
 	}
@@ -159,7 +159,7 @@ func (b *Broker) visitLeaderless(t *task.Task, visit func(blockage)) {
 			}
 		}
 		visited += topic.Partitions.Len()
-		if t != nil && visited >= knob.MetricsChunk.Of(b.env.Limits) {
+		if t != nil && visited >= b.env.Knobs.Of(simhook.KnobMetricsChunk) {
 			visited = 0
 			t.Yield()
 		}

@@ -22,7 +22,6 @@ import (
 	"barnabas/core/internal/adaptive"
 	"barnabas/core/internal/backlog"
 	"barnabas/core/internal/clientstate"
-	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -110,11 +109,11 @@ type Started struct {
 
 // Open starts a broker on the event loop and returns immediately. Ready reports the outcome.
 func Open(e env.Env, o Options) *Broker {
-	if o.Log == nil {
-		o.Log = event.NewFilter(e.Log, nil)
+	if o.LogLevels == nil {
+		o.LogLevels = event.NewLevels(nil)
 	}
 	lastErrors := make(map[string]env.Timestamp)
-	e.Log = &errorRecorder{filteredLogger{o.Log, e.Log}, e.Clock, lastErrors}
+	e.Log = &errorRecorder{event.Filter{Levels: o.LogLevels, To: e.Log}, e.Clock, lastErrors}
 	var interBroker config.Listener
 	if len(o.Listeners) > 0 {
 		interBroker = o.Listeners[o.Settings.InterBroker()]
@@ -145,14 +144,6 @@ func Open(e env.Env, o Options) *Broker {
 	})
 	return b
 }
-
-// filteredLogger sends events through a filter, and fatal errors to the host.
-type filteredLogger struct {
-	*event.Filter
-	host env.Logger
-}
-
-func (l filteredLogger) Fail(reason error) { l.host.Fail(reason) }
 
 // Ready completes when the broker accepts produce requests, or with the error that prevented its
 // start.
@@ -260,7 +251,7 @@ func (b *Broker) fail(err error) {
 	if b.quorum != nil {
 		b.quorum.Fail(err)
 	}
-	b.env.Log.Fail(fmt.Errorf("the log directory %s is offline: %w", b.options.Dir, err))
+	b.env.Fail(fmt.Errorf("the log directory %s is offline: %w", b.options.Dir, err))
 }
 
 // Stop shuts the broker down cleanly: it hands over leadership, closes the listeners and makes all
@@ -294,7 +285,7 @@ func (b *Broker) Stop() *task.Pending[task.Done] {
 		if b.directory != nil {
 			err = b.directory.Close(t)
 		}
-		if mutant.On(planted.ShutdownHangs) {
+		if mutant.On(mutant.ShutdownHangs) {
 			return
 		}
 		done.Complete(task.Done{}, err)

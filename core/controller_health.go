@@ -5,7 +5,6 @@ import (
 
 	"barnabas/core/event"
 	"barnabas/core/internal/health"
-	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -70,7 +69,7 @@ func (s *brokerSessions) isDispensable(id int32) bool {
 	if !c.IsDispensable(id) {
 		return false
 	}
-	if mutant.On(planted.LeaderMinISRIgnored) {
+	if mutant.On(mutant.LeaderMinISRIgnored) {
 		return true
 	}
 	for name, topic := range c.Image().Topics.All {

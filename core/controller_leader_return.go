@@ -3,9 +3,9 @@ package core
 import (
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/internal/health"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -78,7 +78,7 @@ func (s *brokerSessions) returnLeaderships(m *protocol.BrokerHeartbeatRequest) {
 	}
 	var records []protocol.Record
 	if p.isHealthy && now.Sub(p.healthySince) >= wait && m.CurrentMetadataOffset >= p.returnOffset {
-		records = b.controller.ReturnLeaderships(id, b.env.Limits.Of(env.LimitLeaderChanges), now)
+		records = b.controller.ReturnLeaderships(id, b.env.Knobs.Of(simhook.KnobLeaderChanges), now)
 	}
 	if len(records) > 0 {
 		p.returnedAt, p.returnOffset = now, int64(b.quorum.End())+int64(len(records))-1

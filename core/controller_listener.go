@@ -20,7 +20,7 @@ func (b *Broker) listenForNodes(t *task.Task) error {
 	b.controllerServer.OnRespond(nil, b.auditResponse)
 	options := env.ConnOptions{
 		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: RequestsHeldMax,
-		Inspect: wire.NewInspect(b.env.Work, 0, b.env.Limits), TryInspect: wire.NewTryInspect(b.env.Limits),
+		Inspect: wire.NewInspect(b.env.Work, 0, b.env.Knobs), TryInspect: wire.NewTryInspect(b.env.Knobs),
 	}
 	for i, m := range b.options.Settings.ControllerListeners() {
 		mapping, err := b.principalMapping(m.Name)
@@ -147,7 +147,7 @@ func (b *Broker) handleControllerRequest(r *wire.Request) {
 		b.earlyRequests = append(b.earlyRequests, r)
 		return
 	}
-	if api.ServeControllerLoggers(b.options.Log, b.self, b.guard, r) {
+	if api.ServeControllerLoggers(b.options.LogLevels, b.env.Log, b.self, b.guard, r) {
 		return
 	}
 	predatesEpoch := r.Predates(int64(b.quorum.Epoch())) // unwrapping replaces the header

@@ -9,7 +9,6 @@ import (
 	"barnabas/core/controller"
 	"barnabas/core/env"
 	"barnabas/core/event"
-	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -30,7 +29,7 @@ func (l localController) Commit(records []protocol.Record, done func(error)) {
 }
 
 func (l localController) CommitInBatches(records []protocol.Record, done func(error)) {
-	if mutant.On(planted.MetadataAcknowledgedEarly) {
+	if mutant.On(mutant.MetadataAcknowledgedEarly) {
 		l.b.confirmUncommitted(records, done)
 		return
 	}

@@ -3,11 +3,11 @@ package core
 import (
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 )
@@ -142,7 +142,7 @@ func (s *brokerSessions) checkPartitions() {
 // more than one step may change, it continues once those are committed.
 func (s *brokerSessions) electUnclean() {
 	b := s.broker
-	limit := b.env.Limits.Of(env.LimitLeaderChanges)
+	limit := b.env.Knobs.Of(simhook.KnobLeaderChanges)
 	records := b.controller.ElectUnclean(limit)
 	b.controller.LogDataLoss(b.env.Log, records)
 	b.appendRecords(records, func(err error) {
@@ -229,7 +229,7 @@ func (s *brokerSessions) drainFenceQueue(t *task.Task, term int) {
 	b := s.broker
 	for s.term == term && b.quorum.IsLeader() && !b.isStopped() {
 		id := s.fenceQueue[0]
-		records, all := b.controller.FenceChunk(id, b.env.Limits.Of(env.LimitLeaderChanges))
+		records, all := b.controller.FenceChunk(id, b.env.Knobs.Of(simhook.KnobLeaderChanges))
 		b.controller.LogDataLoss(b.env.Log, records)
 		b.appendRecords(records, func(error) {})
 		if all {

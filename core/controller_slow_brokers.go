@@ -5,7 +5,6 @@ import (
 
 	"barnabas/core/event"
 	"barnabas/core/internal/health"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -40,7 +39,7 @@ func (t slowTrials) givesWay() bool { return t.reported == health.SlowConfirmed 
 // the trials until it finds voters to take over.
 func (s *brokerSessions) maybeBeginTrial(id int32) {
 	b, h, now := s.broker, s.health.At(id), s.broker.env.Loop.Now()
-	if mutant.On(planted.SlowBrokerKept) {
+	if mutant.On(mutant.SlowBrokerKept) {
 		return
 	}
 	isSuspect := h.slow.reported == health.SlowSuspected && !h.report.IsStuck() && !h.givesWay
@@ -85,7 +84,7 @@ func (s *brokerSessions) endTrial(id int32, offset record.Offset) {
 
 // areMostPeersFast reports whether most of the other working brokers are healthy and among the prompt nodes.
 func (s *brokerSessions) areMostPeersFast(except int32, prompt []int32) bool {
-	if mutant.On(planted.SlowPeersIgnored) {
+	if mutant.On(mutant.SlowPeersIgnored) {
 		return true
 	}
 	peers, fast := 0, 0

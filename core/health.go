@@ -6,7 +6,6 @@ import (
 
 	"barnabas/core/event"
 	"barnabas/core/internal/health"
-	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -150,7 +149,7 @@ func (h *brokerHealth) sample() {
 	b, before := h.broker, h.monitor.Report()
 	writes, isReading := b.directory.Progress()
 	lacksMetadata := h.hasSession() && int64(b.image.End) < h.committedEnd && !h.isDiskFull()
-	if mutant.On(planted.HungDiskUnnoticed) {
+	if mutant.On(mutant.HungDiskUnnoticed) {
 		return
 	}
 	h.monitor.Observe(h.now(), writes, health.Progress{Position: uint64(b.image.End), IsWaiting: lacksMetadata})

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
@@ -39,7 +38,7 @@ const surveyVersion = 12
 // advance begins, repeats or ends the survey.
 func (s *peerSurvey) advance(h *brokerHealth) {
 	b := h.broker
-	if mutant.On(planted.FencedLeaderKeepsClients) {
+	if mutant.On(mutant.FencedLeaderKeepsClients) {
 		return
 	}
 	if h.hasSession() {

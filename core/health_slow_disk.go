@@ -5,7 +5,6 @@ import (
 
 	"barnabas/core/internal/health"
 	"barnabas/core/internal/ioclass"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
@@ -43,7 +42,7 @@ func (w *slowDiskWatch) sample() {
 	if b.isStopped() || !b.isServing || b.image.Brokers.Len() < 2 {
 		return
 	}
-	if mutant.On(planted.HungDiskUnnoticed) {
+	if mutant.On(mutant.HungDiskUnnoticed) {
 		return
 	}
 	if w.slowness() == health.SlowConfirmed {
@@ -62,7 +61,7 @@ func (w *slowDiskWatch) sample() {
 func (b *Broker) diskWork() (sum health.Work) {
 	for _, class := range b.directory.IOCounts().ByClass {
 		explainsStall := isOnWritePath(class.Class)
-		if mutant.On(planted.ReadsExcuseStall) {
+		if mutant.On(mutant.ReadsExcuseStall) {
 			explainsStall = true
 		}
 		if explainsStall {

@@ -8,7 +8,6 @@ import (
 
 	"barnabas/core/controller"
 	"barnabas/core/event"
-	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -112,7 +111,7 @@ func (b *Broker) registrationRequest() *protocol.BrokerRegistrationRequest {
 	if m.Shutdown = metadata.ShutdownUnclean; b.directory.ClosedCleanly() {
 		m.Shutdown = metadata.ShutdownClean
 	}
-	if mutant.On(planted.CrashReportedClean) && b.directory.NoLossDetected() {
+	if mutant.On(mutant.CrashReportedClean) && b.directory.NoLossDetected() {
 		m.Shutdown = metadata.ShutdownClean
 	}
 	for i := range b.listeners {
@@ -248,11 +247,11 @@ func (b *Broker) heartbeatLoop(t *task.Task) {
 	for b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)); b.stopped == nil && b.failure == nil; b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)) {
 		response := callController(t, b.sendHeartbeat, b.heartbeatRequest())
 		if response.ErrorCode == protocol.ErrBrokerIdNotRegistered && b.quorum.IsSoleVoter() { // its own controller's response
-			b.env.Log.Fail(b.unregisteredError())
+			b.env.Fail(b.unregisteredError())
 			return
 		}
 		if code := response.ErrorCode; code == protocol.ErrStaleBrokerEpoch {
-			b.env.Log.Fail(fmt.Errorf("another broker has registered with node.id=%d: %w", b.self, code))
+			b.env.Fail(fmt.Errorf("another broker has registered with node.id=%d: %w", b.self, code))
 			return
 		}
 	}

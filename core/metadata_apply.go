@@ -99,10 +99,10 @@ func (b *Broker) isReplaced() bool {
 	}
 	b.isRegistered = false
 	if !ok {
-		b.env.Log.Fail(b.unregisteredError())
+		b.env.Fail(b.unregisteredError())
 		return true
 	}
-	b.env.Log.Fail(fmt.Errorf("another broker has registered with node.id=%d", b.self))
+	b.env.Fail(fmt.Errorf("another broker has registered with node.id=%d", b.self))
 	return true
 }
 

@@ -10,10 +10,10 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/internal/history"
 	"barnabas/core/internal/ioclass"
-	"barnabas/core/internal/knob"
 	"barnabas/core/protocol"
 	"barnabas/core/quota"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/tier"
@@ -220,13 +220,13 @@ func (b *Broker) Metrics(t *task.Task) Metrics {
 		m.ByTopic = append(m.ByTopic, TopicMetrics{name, *traffic})
 	}
 	worst := worstRows[PartitionMetrics]{compare: comparePartitions}
-	for piece := range slices.Chunk(b.replicas.Numbers(), knob.MetricsChunk.Of(b.env.Limits)) {
+	for piece := range slices.Chunk(b.replicas.Numbers(), b.env.Knobs.Of(simhook.KnobMetricsChunk)) {
 		for _, number := range piece {
 			if p := b.replicas.ByNumber(number); p != nil {
 				m.addReplica(b, number, p, &worst)
 			}
 		}
-		if len(piece) == knob.MetricsChunk.Of(b.env.Limits) {
+		if len(piece) == b.env.Knobs.Of(simhook.KnobMetricsChunk) {
 			t.Yield()
 		}
 	}

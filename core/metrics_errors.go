@@ -27,18 +27,18 @@ func (b *Broker) countErrors(r *wire.Request) {
 
 // errorRecorder notes when each event of level Error last occurred, whatever the log levels are.
 type errorRecorder struct {
-	filteredLogger
-	clock env.Clock
-	last  map[string]env.Timestamp
+	filter event.Filter
+	clock  env.Clock
+	last   map[string]env.Timestamp
 }
 
 func (l *errorRecorder) Enabled(e *event.Event) bool {
-	return e.Level == event.Error || l.Filter.Enabled(e)
+	return e.Level == event.Error || l.filter.Enabled(e)
 }
 
 func (l *errorRecorder) Log(entry event.Entry) {
 	if entry.Event.Level == event.Error {
 		l.last[entry.Event.Name] = l.clock.Wall()
 	}
-	entry.Forward(l.Filter)
+	entry.Forward(&l.filter)
 }

@@ -5,7 +5,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/internal/backlog"
-	"barnabas/core/internal/knob"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -73,7 +73,7 @@ func (b *Broker) scanPositions(t *task.Task, visit func(backlog.Position)) {
 	visited := 0
 	//core:task ScanPositions calls it before it returns
 	pause := func() {
-		if visited >= knob.MetricsChunk.Of(b.env.Limits) {
+		if visited >= b.env.Knobs.Of(simhook.KnobMetricsChunk) {
 			visited = 0
 			t.Yield()
 		}

@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"barnabas/core/internal/backlog"
-	"barnabas/core/internal/knob"
 	"barnabas/core/metadata"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 )
@@ -86,7 +86,7 @@ func (l *logRanges) of(p backlog.Position) backlog.Log {
 // query looks up the wanted partitions. It may span several steps (rule T2).
 func (l *logRanges) query(t *task.Task) {
 	b := l.broker
-	chunk := knob.MetricsChunk.Of(b.env.Limits)
+	chunk := b.env.Knobs.Of(simhook.KnobMetricsChunk)
 	scanDeadline := b.env.Loop.Now().Add(backlog.ScanTime)
 	// Most positions that have just moved will move again, so few of them are worth a scan.
 	scansOfMoved := maxScansOfMovedPositions
@@ -167,7 +167,7 @@ func (l *logRanges) queryLeader(t *task.Task, leader int32, partitions []*logRan
 	peer.ExpectNode(leader)
 	defer peer.Close()
 	// Each partition has a topic entry of its own, so it takes two elements.
-	for part := range slices.Chunk(partitions, wire.ElementsMax(b.env.Limits, protocol.KeyListOffsets, frameBytesMax)/2) {
+	for part := range slices.Chunk(partitions, wire.ElementsMax(b.env.Knobs, protocol.KeyListOffsets, frameBytesMax)/2) {
 		for _, timestamp := range [...]int64{timestampEarliest, timestampLatest} {
 			reply, err := peer.Send(newListOffsets(part, timestamp), listOffsetsVersion, listOffsetsTimeout).Wait(t)
 			if err != nil {

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/core/internal/knob"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -69,7 +69,7 @@ func (b *Broker) findMissingBrokers(t *task.Task) (missing []int32) {
 			}
 		}
 		visited += topic.Partitions.Len()
-		if visited >= knob.MetricsChunk.Of(b.env.Limits) {
+		if visited >= b.env.Knobs.Of(simhook.KnobMetricsChunk) {
 			visited = 0
 			t.Yield()
 		}

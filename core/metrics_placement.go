@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -60,7 +60,7 @@ func (b *Broker) checkPlacement(t *task.Task) (report placementReport) {
 	var reassigning []storage.LogNumber
 	remaining := make(map[storage.LogNumber]int64)
 	for i, number := range b.replicas.Numbers() {
-		if (i+1)%knob.MetricsChunk.Of(b.env.Limits) == 0 {
+		if (i+1)%b.env.Knobs.Of(simhook.KnobMetricsChunk) == 0 {
 			t.Yield()
 		}
 		p := b.replicas.ByNumber(number)

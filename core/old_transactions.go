@@ -6,7 +6,6 @@ import (
 
 	"barnabas/core/event"
 	"barnabas/core/internal/history"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage"
@@ -35,7 +34,7 @@ func (b *Broker) AwaitOldTransactions(t *task.Task) {
 	if firstProducer == 0 {
 		return
 	}
-	if mutant.On(planted.ReadyBeforeOldTransactions) {
+	if mutant.On(mutant.ReadyBeforeOldTransactions) {
 		return
 	}
 	var open []oldTransaction

@@ -21,6 +21,7 @@ import (
 	"barnabas/core/quota"
 	"barnabas/core/replica"
 	"barnabas/core/security"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -49,9 +50,9 @@ type Options struct {
 	AcceptGSSAPI func(listener string) security.GSSAPIStep
 	// Faults, if not nil, injects faults into client requests.
 	Faults api.Faults
-	// Log, if not nil, receives the broker's events in place of Env.Log. Clients can change its
-	// levels.
-	Log *event.Filter
+	// LogLevels decide which events Env.Log receives, and clients can change them. A host sets them
+	// to filter its own events too. Nil starts all loggers at Info.
+	LogLevels *event.Levels
 	// OnSettings, if not nil, is called on the event loop with the effective config whenever
 	// dynamic configs change. It serves configs that apply outside core, such as those of
 	// listeners.
@@ -272,7 +273,7 @@ func (b *Broker) replicaOptions() replica.Options {
 	s := b.options.Settings
 	return replica.Options{
 		// Fetch responses are usually no larger than requests, which bounds the memory for frames.
-		Self: b.self, FetchBytesMax: min(b.env.Limits.Of(env.LimitReplicaFetch), s.Int("socket.request.max.bytes")/2),
+		Self: b.self, FetchBytesMax: min(b.env.Knobs.Of(simhook.KnobReplicaFetch), s.Int("socket.request.max.bytes")/2),
 		PartitionBytesMax: s.Int("replica.fetch.max.bytes"), FetchWaitMax: s.Duration("replica.fetch.wait.max.ms"),
 		FetchBackoff: s.Duration("replica.fetch.backoff.ms"), RequestTimeout: s.Duration("replica.fetch.wait.max.ms") + replicaFetchGrace,
 		FrameBytesMax: s.Int("socket.request.max.bytes"),
@@ -309,7 +310,7 @@ func (b *Broker) replicaOptions() replica.Options {
 func apiOptions(b *Broker) api.Options {
 	s := b.options.Settings
 	return api.Options{
-		Log: b.options.Log, KRaftVersion: b.kraftVersion, MayBeFenced: b.health.mayBeFenced, Health: &b.health.state,
+		LogLevels: b.options.LogLevels, KRaftVersion: b.kraftVersion, MayBeFenced: b.health.mayBeFenced, Health: &b.health.state,
 		Self: b.self, Guard: b.guard, HasACLs: b.options.Settings.HasAuthorizer(), Faults: b.options.Faults, Epoch: func() int64 { return b.epoch }, ClusterID: b.directory.Identity.ClusterID, AutoCreateTopics: s.Bool("auto.create.topics.enable"),
 		NumPartitions:    int32(s.Int("num.partitions")),
 		FetchSessionsMax: s.Int("max.incremental.fetch.session.cache.slots"),

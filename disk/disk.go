@@ -38,9 +38,8 @@ type Options struct {
 	Ring bool
 	// TryRing is Ring without the log line, and only on Linux 6.1 or later.
 	TryRing bool
-	// Events receives the log lines. If it is nil, Say receives their texts.
-	Events event.Sink
-	Say    func(line string)
+	// Log receives the log lines. It may be nil.
+	Log event.Logger
 }
 
 // Poller is a thread that waits for io_uring together with other descriptors, and runs steps of the
@@ -116,7 +115,7 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 	}
 	if options.Ring || options.TryRing && isRingMature() {
 		if err := d.openRing(options.Poller, post); err != nil && options.Ring {
-			event.BrokerIOUringUnavailable.Logf(event.Either(options.Events, options.Say), "not using io_uring: %v", err)
+			event.BrokerIOUringUnavailable.Logf(options.Log, "not using io_uring: %v", err)
 		}
 	}
 	return d

@@ -15,6 +15,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/env/envtest"
+	"barnabas/core/event"
 	"barnabas/core/task"
 )
 
@@ -86,7 +87,7 @@ func must[T any](t *testing.T, s *task.Task, p *task.Pending[T]) T {
 func requireRing(t testing.TB) {
 	t.Helper()
 	var said string
-	d := New(nil, nil, Options{Dir: tempDir(t), Ring: true, Say: func(line string) { said = line }})
+	d := New(nil, nil, Options{Dir: tempDir(t), Ring: true, Log: event.Func(func(line string) { said = line })})
 	defer d.Stop()
 	if d.Describe().Backend != "io_uring" {
 		t.Skip("io_uring is required but unavailable: " + said)

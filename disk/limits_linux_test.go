@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/task"
 )
 
@@ -206,7 +207,7 @@ func denyRingCall(t *testing.T, dir string, call uint32, name string) {
 		t.Skip(number)
 	}
 	var said []string
-	w := openTestDisk(t, dir, Options{Ring: true, Say: func(line string) { said = append(said, line) }})
+	w := openTestDisk(t, dir, Options{Ring: true, Log: event.Func(func(line string) { said = append(said, line) })})
 	if w.Disk.Describe().Backend != "posix" || len(said) != 1 || !strings.Contains(said[0], name+": operation not permitted") {
 		t.Errorf("%+v; said %q", w.Disk.Describe(), said)
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/net"
 )
 
@@ -70,7 +71,7 @@ func TestConnectionsOfOneAddressAreBounded(t *testing.T) {
 	said := make(chan string, 10)
 	w := newHarness(t, net.Options{
 		Limits: net.Limits{ConnectionsPerIPMax: 2, OverridesPerIP: map[string]int{"127.0.0.2": 1}},
-		Log:    func(line string) { said <- line },
+		Log:    event.Func(func(line string) { said <- line }),
 	})
 	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	one, two := connect(t, address), connect(t, address)
@@ -101,7 +102,7 @@ func TestConnectionsOfOneAddressAreBounded(t *testing.T) {
 // Connections never exceed the available file descriptors, whatever the limits allow.
 func TestConnectionsAreNoMoreThanThereIsRoomFor(t *testing.T) {
 	said := make(chan string, 10)
-	w := newHarness(t, net.Options{Limits: net.Limits{ConnectionsMax: 5}, MaxConnectionDescriptors: 2, Log: func(line string) { said <- line }})
+	w := newHarness(t, net.Options{Limits: net.Limits{ConnectionsMax: 5}, MaxConnectionDescriptors: 2, Log: event.Func(func(line string) { said <- line })})
 	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	for range 2 {
 		exchange(t, connect(t, address), []byte("x"))
@@ -118,7 +119,7 @@ func TestConnectionsAreNoMoreThanThereIsRoomFor(t *testing.T) {
 func TestConnectionsOfASecondAreBounded(t *testing.T) {
 	const perSecond, count = 40, 60
 	said := make(chan string, 10)
-	w := newHarness(t, net.Options{Limits: net.Limits{ConnectionsPerSecond: perSecond}, Log: func(line string) { said <- line }})
+	w := newHarness(t, net.Options{Limits: net.Limits{ConnectionsPerSecond: perSecond}, Log: event.Func(func(line string) { said <- line })})
 	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	begun := time.Now()
 	for range count {
@@ -197,7 +198,7 @@ func (holdingHandler) OnClose(error)          {}
 // Stalled partial frames are dropped for readers that need their memory.
 func TestAStalledFrameGivesWay(t *testing.T) {
 	said := make(chan string, 10)
-	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: testStalledTimeout, Log: func(line string) { said <- line }})
+	w := newHarness(t, net.Options{FrameMemoryMax: 1 << 20, StalledTimeout: testStalledTimeout, Log: event.Func(func(line string) { said <- line })})
 	address := w.listenEcho(t, "127.0.0.1:0").Address()
 	p := frame(make([]byte, 600<<10))
 	for range 3 {

@@ -296,8 +296,8 @@ type rateLimitedLog struct {
 const logInterval = 10 * time.Second
 
 // sink returns the sink for one line, or nil if the line is suppressed. Requires: n.mu is held.
-func (r *rateLimitedLog) sink(n *Network) event.Sink {
-	now, to := time.Now(), event.Either(n.options.Events, n.options.Log)
+func (r *rateLimitedLog) sink(n *Network) event.Logger {
+	now, to := time.Now(), n.options.Log
 	if to == nil || now.Before(r.quietUntil) {
 		r.suppressed++
 		return nil

@@ -67,11 +67,9 @@ type Options struct {
 	TLS map[string]TLS
 	// Reserved are addresses that are already bound. Listen adopts their sockets.
 	Reserved []*Reserved
-	// Events receives messages for the operator, at most one of each kind per ten seconds. It is
+	// Log receives messages for the operator, at most one of each kind per ten seconds. It is
 	// called on the loop.
-	Events event.Sink
-	// Log receives their texts if Events is nil.
-	Log func(line string)
+	Log event.Logger
 	// DialTimeout bounds a dial. The default is ten seconds.
 	DialTimeout time.Duration
 	// Congestion selects the TCP congestion control algorithm on Linux. Empty means the system

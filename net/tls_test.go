@@ -13,6 +13,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/env/envtest"
+	"barnabas/core/event"
 	"barnabas/core/task"
 	"barnabas/net"
 	"barnabas/net/secure"
@@ -134,7 +135,7 @@ func TestPeerMayPauseWithinTLS(t *testing.T) {
 // A client with the wrong protocol is disconnected, and the log explains the remedy.
 func TestWrongProtocolOnATLSListener(t *testing.T) {
 	var said atomic.Value
-	w, k := newTLSHarness(t, "required", net.Options{Log: func(line string) { said.Store(line) }})
+	w, k := newTLSHarness(t, "required", net.Options{Log: event.Func(func(line string) { said.Store(line) })})
 	listener := w.listenTLS(t, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })
 	expect := func(what string) {
 		t.Helper()
@@ -204,7 +205,7 @@ func TestRecordsOfOneByte(t *testing.T) {
 // A certificate chain is buffered before it is verified, so its length is bounded.
 func TestLongHandshakeIsRejected(t *testing.T) {
 	var said atomic.Value
-	w, k := newTLSHarness(t, "required", net.Options{Log: func(line string) { said.Store(line) }})
+	w, k := newTLSHarness(t, "required", net.Options{Log: event.Func(func(line string) { said.Store(line) })})
 	listener := w.listenTLS(t, func(c env.Conn) env.ConnHandler { return &handler{conn: c} })
 	config := k.Client("localhost")
 	long := config.Certificates[0]

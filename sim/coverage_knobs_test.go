@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/internal/faults/nemesis"
 	"barnabas/sim/internal/generate/planinfo"
@@ -38,7 +38,7 @@ func TestSeedsShrinkEveryKnobAndRetentionTime(t *testing.T) {
 			configs = append(configs, s.Setup(scenario.NewDraws(rng.ForSeed(seed))).Settings...)
 		}
 	}
-	for _, knob := range env.AllLimits() {
+	for _, knob := range simhook.AllKnobs() {
 		if !slices.ContainsFunc(limits, func(l plan.Limit) bool { return l.Name == knob.String() && l.Value < knob.Default() }) {
 			t.Errorf("no seed shrinks the knob %v", knob)
 		}

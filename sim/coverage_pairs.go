@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/metadata"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/internal/checks/check"
 	"barnabas/sim/internal/checks/view"
@@ -30,7 +30,7 @@ type Named struct{ Name, Doc string }
 type feature struct {
 	Named
 	duration time.Duration
-	probes   []env.CoverageProbe
+	probes   []simhook.Probe
 }
 
 // The indexes of the features that have no coverage probe in core.
@@ -45,21 +45,21 @@ func allFeatures() []feature {
 	return []feature{
 		featureReassignment: {Named: Named{"move", "a partition is being reassigned"}, duration: time.Second},
 		featureSoleISR:      {Named: Named{"lone-leader", "the leader is the only in-sync replica"}, duration: time.Second},
-		{Named{"full-journal", "producers wait for space in the journal"}, 100 * time.Millisecond, []env.CoverageProbe{env.ProbeProduceHeld, env.ProbeLogsLag, env.ProbeJournalFull}},
-		{Named{"large-batch", "multi-block batches are being written"}, 5 * time.Millisecond, []env.CoverageProbe{env.ProbeBatchChecksumReused, env.ProbeWrittenBackInPlace, env.ProbeLargeAppendsWritten}},
-		{Named{"checkpoint", "a checkpoint is written and journal segments are recycled"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeCheckpointWritten, env.ProbeJournalRecycled}},
-		{Named{"compaction", "a log is being compacted"}, 50 * time.Millisecond, []env.CoverageProbe{env.ProbeCompacted, env.ProbeCompactionAborted}},
-		{Named{"deletion", "old records are being deleted"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeLogStartMoved, env.ProbeSegmentDeleted}},
-		{Named{"truncation", "a follower truncates divergent records"}, 100 * time.Millisecond, []env.CoverageProbe{env.ProbeFollowerTruncated}},
-		{Named{"old-records", "a consumer reads records that are no longer in memory"}, 5 * time.Millisecond, []env.CoverageProbe{env.ProbeColdRead, env.ProbeFileRead}},
-		{Named{"waiting-producer", "a batch waits for replication"}, 5 * time.Millisecond, []env.CoverageProbe{env.ProbeProduceParked}},
-		{Named{"repeated-batch", "a batch is retried before its first attempt is acknowledged"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeProduceDuplicateParked}},
-		{Named{"new-coordinator", "a new coordinator loads its groups"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeGroupsLoaded}},
-		{Named{"transaction-end", "transaction markers are being written"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeTransactionEnding, env.ProbeMarkersSent, env.ProbeMarkersPartlyWritten}},
-		{Named{"transaction-offsets", "transactional offsets are pending"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeOffsetsStaged}},
-		{Named{"tiering", "records are uploaded and evicted"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeObjectUploaded, env.ProbeSegmentEvicted}},
-		{Named{"remote-read", "a consumer reads from the object store"}, 20 * time.Millisecond, []env.CoverageProbe{env.ProbeRemoteRead}},
-		{Named{"bootstrap", "a follower restarts from the object store"}, 100 * time.Millisecond, []env.CoverageProbe{env.ProbeFollowerBootstrapped}},
+		{Named{"full-journal", "producers wait for space in the journal"}, 100 * time.Millisecond, []simhook.Probe{simhook.ProbeProduceHeld, simhook.ProbeLogsLag, simhook.ProbeJournalFull}},
+		{Named{"large-batch", "multi-block batches are being written"}, 5 * time.Millisecond, []simhook.Probe{simhook.ProbeBatchChecksumReused, simhook.ProbeWrittenBackInPlace, simhook.ProbeLargeAppendsWritten}},
+		{Named{"checkpoint", "a checkpoint is written and journal segments are recycled"}, 20 * time.Millisecond, []simhook.Probe{simhook.ProbeCheckpointWritten, simhook.ProbeJournalRecycled}},
+		{Named{"compaction", "a log is being compacted"}, 50 * time.Millisecond, []simhook.Probe{simhook.ProbeCompacted, simhook.ProbeCompactionAborted}},
+		{Named{"deletion", "old records are being deleted"}, 20 * time.Millisecond, []simhook.Probe{simhook.ProbeLogStartMoved, simhook.ProbeSegmentDeleted}},
+		{Named{"truncation", "a follower truncates divergent records"}, 100 * time.Millisecond, []simhook.Probe{simhook.ProbeFollowerTruncated}},
+		{Named{"old-records", "a consumer reads records that are no longer in memory"}, 5 * time.Millisecond, []simhook.Probe{simhook.ProbeColdRead, simhook.ProbeFileRead}},
+		{Named{"waiting-producer", "a batch waits for replication"}, 5 * time.Millisecond, []simhook.Probe{simhook.ProbeProduceParked}},
+		{Named{"repeated-batch", "a batch is retried before its first attempt is acknowledged"}, 20 * time.Millisecond, []simhook.Probe{simhook.ProbeProduceDuplicateParked}},
+		{Named{"new-coordinator", "a new coordinator loads its groups"}, 20 * time.Millisecond, []simhook.Probe{simhook.ProbeGroupsLoaded}},
+		{Named{"transaction-end", "transaction markers are being written"}, 20 * time.Millisecond, []simhook.Probe{simhook.ProbeTransactionEnding, simhook.ProbeMarkersSent, simhook.ProbeMarkersPartlyWritten}},
+		{Named{"transaction-offsets", "transactional offsets are pending"}, 20 * time.Millisecond, []simhook.Probe{simhook.ProbeOffsetsStaged}},
+		{Named{"tiering", "records are uploaded and evicted"}, 20 * time.Millisecond, []simhook.Probe{simhook.ProbeObjectUploaded, simhook.ProbeSegmentEvicted}},
+		{Named{"remote-read", "a consumer reads from the object store"}, 20 * time.Millisecond, []simhook.Probe{simhook.ProbeRemoteRead}},
+		{Named{"bootstrap", "a follower restarts from the object store"}, 100 * time.Millisecond, []simhook.Probe{simhook.ProbeFollowerBootstrapped}},
 	}
 }
 
@@ -82,10 +82,8 @@ func OverlapFaults() []Named {
 }
 
 // featuresByProbe maps each coverage probe to the index of its feature, or to -1.
-func featuresByProbe() (all [env.NumCoverageProbes]int8) {
-	for probe := range all {
-		all[probe] = -1
-	}
+func featuresByProbe() []int8 {
+	all := slices.Repeat([]int8{-1}, len(simhook.ProbeNames()))
 	for i, f := range allFeatures() {
 		for _, probe := range f.probes {
 			all[probe] = int8(i)
@@ -99,7 +97,7 @@ type pairCoverage struct {
 	now            func() task.Instant
 	activity       map[*view.Broker]*brokerActivity
 	features       []feature
-	featureOfProbe [env.NumCoverageProbes]int8
+	featureOfProbe []int8
 	covered        [maxFeatures][machine.NumFaultClasses]bool
 }
 

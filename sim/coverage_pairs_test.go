@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/internal/checks/view"
 	"barnabas/sim/internal/faults/machine"
@@ -15,7 +15,7 @@ func TestAFeatureMeetsAFaultAtTheSameTimeOnTheSameBroker(t *testing.T) {
 	var now task.Instant
 	m := newPairCoverage(func() task.Instant { return now })
 	one, other := new(view.Broker), new(view.Broker)
-	held, read := int(m.featureOfProbe[env.ProbeProduceHeld]), int(m.featureOfProbe[env.ProbeGroupsLoaded])
+	held, read := int(m.featureOfProbe[simhook.ProbeProduceHeld]), int(m.featureOfProbe[simhook.ProbeGroupsLoaded])
 	wait := func(d time.Duration) { now = now.Add(d) }
 	wait(time.Second)
 	m.markFeatureActive(one, held)

@@ -1,21 +1,19 @@
 package sim
 
 import (
-	"math"
 	"slices"
 	"strings"
 
-	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 )
 
-// A coverage probe (a "mark" in the API) names a state that a campaign should reach. Some are in
-// core, and others are observed by the simulator.
+// A coverage probe names a state that a campaign should reach. Some are declared in core/simhook,
+// and others are observed by the simulator.
 
 // simulatorProbes are the probes that the simulator observes itself: one per served API, one per
-// fault kind that takes effect, broker lifecycle events, and errors returned to clients. New
-// ones go last, so that Marks keeps the names that it has.
-var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fields(`
+// fault kind that takes effect, broker lifecycle events, and errors returned to clients.
+var simulatorProbes = slices.Concat(requestProbes(), strings.Fields(`
 	fault-N1 fault-N2 fault-N5 fault-N6 fault-N8
 	fault-D1 fault-D2 fault-D3 fault-D4 fault-D5 fault-D6 fault-D7 fault-D8 fault-D9 fault-D10 fault-D11 fault-D13
 	fault-P1 fault-P2 fault-P3 fault-P5 fault-T1 fault-C2 fault-DeleteRecords fault-Command fault-Readdress fault-Disconnect
@@ -80,54 +78,44 @@ var simulatorProbes = slices.Concat(requestProbes(0, lastMarkedAPI), strings.Fie
 	when-rare-probe
 	fault-EarlyTimeouts call-site-any-error
 	tiered-leader-recovering tiered-leader-diverged
-`), requestProbes(lastMarkedAPI+1, math.MaxInt16))
+`))
 
-// MarksMax is the number of coverage probes that Result.Seen has room for.
-const MarksMax = 320
+var allProbes = slices.Concat(simhook.ProbeNames(), simulatorProbes)
 
-// Marks returns the first MarksMax of Probes, indexed like Result.Seen.
-func Marks() []string {
-	all := Probes()
-	return all[:min(len(all), MarksMax)]
-}
+// Probes returns the names of all coverage probes. Those of core come first.
+func Probes() []string { return slices.Clone(allProbes) }
 
-// Probes returns the names of all coverage probes. The numbered ones of core come first.
-func Probes() []string {
-	return slices.Concat(env.CoverageProbeNames()[:env.NumCoverageProbes], namedProbes)
-}
-
-// namedProbes are the probes that are not values of env.CoverageProbe.
-var namedProbes = slices.Concat(simulatorProbes, env.CoverageProbeNames()[env.NumCoverageProbes:])
-
-// probe records that one of namedProbes was hit. It ignores other names.
+// probe records that one of simulatorProbes was hit. It ignores other names.
 func (s *simulation) probe(name string) {
-	if at := slices.Index(namedProbes, name); at >= 0 {
-		s.result.SetHit(env.NumCoverageProbes + at)
+	if !s.result.Hit(name) && slices.Contains(simulatorProbes, name) {
+		s.result.addHit(name)
 	}
 }
 
-// Hit reports whether the run hit the probe with this index in Probes.
-func (r *Result) Hit(probe int) bool {
-	if probe < MarksMax {
-		return r.Seen[probe]
+// hitCoreProbe records that a probe of core was hit, which happens in nearly every step.
+func (s *simulation) hitCoreProbe(probe simhook.Probe) {
+	if !s.coreProbesHit[probe] {
+		s.coreProbesHit[probe] = true
+		s.result.addHit(probe.String())
 	}
-	return slices.Contains(r.MoreSeen, probe)
 }
 
-// SetHit records a hit of the probe with this index in Probes.
-func (r *Result) SetHit(probe int) {
-	if probe < MarksMax {
-		r.Seen[probe] = true
-	} else if !r.Hit(probe) {
-		r.MoreSeen = append(r.MoreSeen, probe)
-		slices.Sort(r.MoreSeen) // some probes are hit while a map is iterated
+// Hit reports whether the run hit the coverage probe, which is one of Probes.
+func (r *Result) Hit(probe string) bool {
+	_, isHit := slices.BinarySearch(r.ProbesHit, probe)
+	return isHit
+}
+
+func (r *Result) addHit(probe string) {
+	if at, isHit := slices.BinarySearch(r.ProbesHit, probe); !isHit {
+		r.ProbesHit = slices.Insert(r.ProbesHit, at, probe)
 	}
 }
 
 // requireProbes makes the result inconclusive unless the run has hit all the named probes.
 func (r *Result) requireProbes(names []string) {
 	for _, name := range names {
-		if probe := slices.Index(Probes(), name); probe < 0 || !r.Hit(probe) {
+		if !r.Hit(name) {
 			r.Unreached = append(r.Unreached, name)
 			r.Unknown++
 		}

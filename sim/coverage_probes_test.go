@@ -27,10 +27,10 @@ func TestRunThatMissesARequiredProbeIsInconclusive(t *testing.T) {
 
 func TestResultIgnoresTheOrderOfHits(t *testing.T) {
 	var r Result
-	for _, probe := range []int{MarksMax + 2, MarksMax, MarksMax + 2} {
-		r.SetHit(probe)
+	for _, probe := range []string{"scrubbed", "compacted", "scrubbed"} {
+		r.addHit(probe)
 	}
-	if want := []int{MarksMax, MarksMax + 2}; !slices.Equal(r.MoreSeen, want) {
-		t.Errorf("hits: got %v, want %v", r.MoreSeen, want)
+	if want := []string{"compacted", "scrubbed"}; !slices.Equal(r.ProbesHit, want) {
+		t.Errorf("hits: got %v, want %v", r.ProbesHit, want)
 	}
 }

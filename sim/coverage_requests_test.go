@@ -58,10 +58,8 @@ func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 			p.Clients, p.Virtual = []plan.Client{p.Clients[0], {ID: 1 << 20, FetchVersion: 13, Inquiries: []plan.Inquiry{q}}}, time.Minute
 		}
 		r := RunPlan(p, Options{sentVersions: sent})
-		for at, name := range probes {
-			if r.Hit(at) {
-				delete(missing, name)
-			}
+		for _, name := range r.ProbesHit {
+			delete(missing, name)
 		}
 	}
 	for _, version := range unsent() {
@@ -72,8 +70,5 @@ func TestEveryServedRequestIsSentInTheSwarm(t *testing.T) {
 	}
 	if len(slices.Compact(slices.Sorted(slices.Values(probes)))) != len(probes) {
 		t.Errorf("%d coverage probes: names are not unique", len(probes))
-	}
-	if last := "rival-count-UNKNOWN_TOPIC_OR_PARTITION"; !slices.Contains(Marks(), last) {
-		t.Errorf("Marks has lost the released probe %s", last)
 	}
 }

@@ -361,9 +361,9 @@
 // that package's missed branches. The nightly run fails if a package falls below its value in
 // sim/testdata/campaign/min-coverage.txt. Three mechanisms in core/env reach rare states:
 //
-//   - knob (env.Limit): a size limit that half of the seeds shrink.
+//   - knob (simhook.Knob): a size limit that half of the seeds shrink.
 //   - buggify point (Probe.Chance): a rare path that only the simulator takes.
-//   - coverage probe (Probe.Sometimes): a state that some seed must reach.
+//   - coverage probe (simhook.Probe): a state that some seed must reach.
 //
 // "barnabas sim mutation --checkers" tests the simulator itself: with one checker or fault
 // disabled, the mutant that depends on it must go undetected. fuzz/explore exhaustively explores
@@ -408,13 +408,13 @@
 // sim/testdata/campaign/invariant-mutants.txt. Mark the record, group or node in its message
 // (sim/internal/checks/violation), so that the viewer opens there.
 //
-// A coverage probe or a buggify point: one line in core/internal/coverage, and a call of
-// coverage.Hit or coverage.Chance. Plans and generated seeds then use its name.
+// A coverage probe, a buggify point or a knob: a declaration at the end of its list in core/simhook,
+// and a call of Env.Probe or Env.Knobs. Plans and generated seeds then use its name.
 //
 // A hook in core.Options: connect it in sim/observer_host.go, whose test fails until then.
 //
-// A mutant: a declaration in core/internal/planted and a separate statement, "if
-// mutant.On(planted.Name) { … }", which compiles away without the mutants tag. A body of more than
+// A mutant: a declaration in core/mutant and a separate statement, "if
+// mutant.On(mutant.Name) { … }", which compiles away without the mutants tag. A body of more than
 // a statement and a return goes into the package's mutants.go. "barnabas sim mutation --mutant NAME
 // --trials 3" must find it with a check outside its package. Name it in a plan that detects it. If
 // it models a public ticket, add a row to cmd/ci/mutants/tickets.go and run "just tickets

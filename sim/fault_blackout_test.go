@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"slices"
 	"testing"
 	"time"
 
@@ -33,7 +32,7 @@ func requireClean(t *testing.T, p *plan.Plan, probes ...string) {
 		t.Errorf("vetoes: got %v, want none", r.Vetoes)
 	}
 	for _, probe := range probes {
-		if !r.Hit(slices.Index(Probes(), probe)) {
+		if !r.Hit(probe) {
 			t.Errorf("probe %s was not hit", probe)
 		}
 	}

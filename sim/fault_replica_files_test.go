@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -70,7 +69,7 @@ func TestClustersSurviveDamageToSharedFiles(t *testing.T) {
 				for _, v := range r.Violations {
 					t.Errorf("%s: %s: %s", arguments, v.Invariant, v.Detail)
 				}
-				if !r.Hit(slices.Index(Probes(), c.probe)) {
+				if !r.Hit(c.probe) {
 					t.Errorf("%s: the probe %s was not hit", arguments, c.probe)
 				}
 			}
@@ -84,7 +83,7 @@ func TestTheOperatorRebuildsAMissingIdentity(t *testing.T) {
 		for _, v := range r.Violations {
 			t.Errorf("%s: %s: %s", process, v.Invariant, v.Detail)
 		}
-		if !r.Hit(slices.Index(Probes(), "identity-rebuilt")) || r.Hit(slices.Index(Probes(), "disk-replaced")) {
+		if !r.Hit("identity-rebuilt") || r.Hit("disk-replaced") {
 			t.Errorf("%s: the node did not keep its directory", process)
 		}
 	}

@@ -37,7 +37,7 @@ func TestFaultAtARareProbeIgnoresTheSteadyLoad(t *testing.T) {
 		}
 	}})
 	t.Log(triggers)
-	if len(triggers) == 0 || !r.Hit(slices.Index(Probes(), "when-rare-probe")) || len(r.Violations) > 0 {
+	if len(triggers) == 0 || !r.Hit("when-rare-probe") || len(r.Violations) > 0 {
 		t.Errorf("got triggers %q and violations %v, want some triggers and no violation", triggers, r.Violations)
 	}
 	for _, frequent := range []string{"commit-stable", "follower-fetched", "fetch-parked", "fetch-woken", "produce-parked"} {

@@ -45,7 +45,8 @@ func (s observer) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) 
 		s.buggifyCounts[b] = make(buggifyCounts, len(buggifyPoints))
 	}
 	p := &process{s.simulation, b, s.buggifyCounts[b]}
-	e.Probe, e.Log, o.OnCommitted, o.OnAppend = p, p, p.onMetadataCommitted, s.checks.Copies.OnAppend
+	e.Probe, e.Log, e.Fail = p, p, p.Fail
+	o.OnCommitted, o.OnAppend = p.onMetadataCommitted, s.checks.Copies.OnAppend
 	p.connectHost(o)
 	if s.IsCluster() {
 		o.ReplicaObserver = s.checks.ObserverOf(b.Broker)

@@ -7,13 +7,14 @@ import (
 	"time"
 
 	"barnabas/core"
+	"barnabas/core/simhook"
 	"barnabas/sim/plan"
 )
 
 // optionalHooks are the hooks that a cluster of the standard protocol runs without.
 var optionalHooks = map[string]string{
 	"Authorizer":      "it would replace the ACL authorizer, and no production broker sets it",
-	"Log":             "core creates the same filter",
+	"LogLevels":       "core creates the same levels",
 	"Faults":          "the nemesis sets it for the brokers that have request faults",
 	"LeaderVariant":   "a plan with a variant sets it",
 	"ElectionVariant": "a plan with a variant sets it",
@@ -52,7 +53,7 @@ func TestHostThatMissesAChangeIsReported(t *testing.T) {
 	}
 }
 
-func TestNamedBuggifyPointFiresInTheSeedsThatEnableIt(t *testing.T) {
+func TestBuggifyPointFiresInTheSeedsThatEnableIt(t *testing.T) {
 	seen := map[bool]bool{}
 	for seed := range uint64(10) {
 		generated := Generate(Options{Seed: seed, Virtual: time.Second, Brokers: 1})
@@ -64,7 +65,7 @@ func TestNamedBuggifyPointFiresInTheSeedsThatEnableIt(t *testing.T) {
 		s.build()
 		b, hasFired := s.machines.Brokers[0], false
 		for range 200 {
-			hasFired = hasFired || (&process{s, b, s.buggifyCounts[b]}).ChanceNamed("patch-early")
+			hasFired = hasFired || (&process{s, b, s.buggifyCounts[b]}).Chance(simhook.BuggifyPatchEarly)
 		}
 		if want := slices.Contains(generated.Chances, "patch-early"); hasFired != want {
 			t.Errorf("seed %d: has fired: got %t, want %t", seed, hasFired, want)

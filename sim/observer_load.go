@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/sim/internal/checks/violation"
@@ -23,7 +24,8 @@ func (s loadObserver) ClientStarting(name string, node *kernel.Node, _ *env.Env)
 
 func (s loadObserver) BrokerOpening(b *machine.Broker, e *env.Env, o *core.Options) {
 	p := loadProcess{s.simulation, b}
-	e.Log, o.OnCommitted = p, p.onMetadataCommitted
+	o.OnCommitted = p.onMetadataCommitted
+	e.Log, e.Fail = event.Func(p.logLine), p.Fail
 	if s.inspector != nil {
 		o.OnAppend = s.inspector.ObserveAppends(b.ID, func(*replica.Partition, record.Offset, []byte) {})
 	}
@@ -48,7 +50,7 @@ type loadProcess struct {
 	*machine.Broker
 }
 
-func (p loadProcess) Say(line string) {
+func (p loadProcess) logLine(line string) {
 	p.sim.trace(func() string { return fmt.Sprintf("broker %d log: %s", p.ID, line) })
 }
 

@@ -29,14 +29,7 @@ func checksPreconditions(p *plan.Plan, o Options) bool {
 // checkedProcess is an env.Probe that also observes the messages and decisions of its process.
 type checkedProcess struct {
 	env.Probe
-	coverageProbes
 	*precondition.Process
-}
-
-// coverageProbes has the methods that core looks for in an env.Probe to report named probes.
-type coverageProbes interface {
-	HitNamed(name string)
-	ChanceNamed(name string) bool
 }
 
 // connectPreconditions adds the checks of package precondition to the hooks of the process.
@@ -49,7 +42,7 @@ func (p *process) connectPreconditions(e *env.Env, o *core.Options) {
 	checks := s.preconditions.Watch(p.Broker.Broker, e.Loop.Now, precondition.Host{
 		Wall: e.Clock.Wall, Config: func() *config.Settings { return host.config },
 	})
-	host.preconditions, e.Probe, e.Network = checks, checkedProcess{p, p, checks}, checks.WatchResponses(e.Network)
+	host.preconditions, e.Probe, e.Network = checks, checkedProcess{p, checks}, checks.WatchResponses(e.Network)
 	onAppend, onCommitted := o.OnAppend, o.OnCommitted
 	o.OnAppend = func(r *replica.Partition, base record.Offset, batch []byte) {
 		checks.OnAppend(r, base, batch)

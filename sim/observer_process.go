@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/sim/internal/checks/check"
 	"barnabas/sim/internal/checks/view"
 	"barnabas/sim/internal/checks/violation"
@@ -26,12 +26,12 @@ type process struct {
 // buggifyCounts counts how often the processes of a machine have passed each buggify point.
 type buggifyCounts []uint64
 
-var buggifyPoints = env.BuggifyPointNames()
+var buggifyPoints = simhook.BuggifyPointNames()
 
 func (p *process) Enabled(e *event.Event) bool { return e.Level >= event.Info }
 
 func (p *process) Log(entry event.Entry) {
-	p.Say(entry.Text)
+	p.logLine(entry.Text)
 	if entry.Event == event.BrokerImpaired || entry.Event == event.BrokerHealthy {
 		p.sim.hosts[p.Broker].lacksSession = slices.Contains(entry.Values, any("no-session"))
 		p.SetGivesWay(strings.Contains(entry.Text, "have taken over"))
@@ -39,7 +39,7 @@ func (p *process) Log(entry event.Entry) {
 	p.sim.nemesis.OnEvent(p.Broker, entry.Event.Name)
 }
 
-func (p *process) Say(line string) {
+func (p *process) logLine(line string) {
 	p.sim.trace(func() string { return fmt.Sprintf("broker %d log: %s", p.ID, line) })
 	p.sim.checks.Corruption.CheckLogLine(p.Broker.Broker, line)
 	p.TrackSlowHold(line)
@@ -58,32 +58,21 @@ func (p *process) Fail(reason error) {
 }
 
 // Chance fires each buggify point that the plan enables one time in eight.
-func (p *process) Chance(site env.BuggifyPoint) bool {
-	if !p.sim.buggifyEnabled[site] || p.sim.Healed {
+func (p *process) Chance(point simhook.BuggifyPoint) bool {
+	if !p.sim.buggifyEnabled[point] || p.sim.Healed {
 		return false
 	}
-	p.buggifyCounts[site]++
-	return p.sim.kernel.Random.OneIn(8, rng.StreamBuggify, uint64(p.ID), uint64(site), p.buggifyCounts[site])
+	p.buggifyCounts[point]++
+	return p.sim.kernel.Random.OneIn(8, rng.StreamBuggify, uint64(p.ID), uint64(point), p.buggifyCounts[point])
 }
 
-// ChanceNamed is Chance for a buggify point that has no constant.
-func (p *process) ChanceNamed(name string) bool {
-	return p.Chance(env.BuggifyPoint(slices.Index(buggifyPoints, name)))
-}
-
-func (p *process) Sometimes(probe env.CoverageProbe) {
+func (p *process) Hit(probe simhook.Probe) {
 	s := p.sim
-	s.result.Seen[probe] = true
+	s.hitCoreProbe(probe)
 	if feature := s.pairCoverage.featureOfProbe[probe]; feature >= 0 {
 		s.pairCoverage.markFeatureActive(p.Broker.Broker, int(feature))
 	}
 	s.nemesis.OnProbe(p.Broker, probe)
-}
-
-// HitNamed records a probe of core that has no number.
-func (p *process) HitNamed(name string) {
-	p.sim.probe(name)
-	p.sim.nemesis.OnNamedProbe(p.Broker, name)
 }
 
 func (p *process) onMetadataCommitted(batch []byte) {

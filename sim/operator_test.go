@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -92,7 +91,7 @@ func TestOperatorLosesNoRecord(t *testing.T) {
 		for _, v := range r.Violations {
 			t.Errorf("%q: %s: %s", c.faults, v.Invariant, v.Detail)
 		}
-		if !r.Hit(slices.Index(Probes(), c.probe)) {
+		if !r.Hit(c.probe) {
 			t.Errorf("%q: the probe %s was not hit", c.faults, c.probe)
 		}
 	}

@@ -47,7 +47,7 @@ func TestRestartCheckReachesEveryRow(t *testing.T) {
 		t.Errorf("no comparison reached %s: remove it from internal/checks/restart/volatile.go, or add a plan here", name)
 	}
 	for _, probe := range strings.Fields("crash power-loss crash-and-stop metadata groups transactions share-state") {
-		if !all.Hit(slices.Index(Probes(), "restart-compared-"+probe)) {
+		if !all.Hit("restart-compared-" + probe) {
 			t.Errorf("probe restart-compared-%s was not hit", probe)
 		}
 	}
@@ -57,7 +57,7 @@ func TestRestartCheckLeavesTheRunUnchanged(t *testing.T) {
 	sample.Skip(t)
 	p := parseCase(t, "interrupted-transaction", "fault 99 at 4500ms stop broker 1 down 10ms\n")
 	with := RunPlan(p, Options{})
-	if !with.Hit(slices.Index(Probes(), "restart-compared-stop")) {
+	if !with.Hit("restart-compared-stop") {
 		t.Error("the clean stop was not checked")
 	}
 	if without := RunPlan(p, Options{OnlyInvariant: "LostWrite"}); with.Digest != without.Digest {
@@ -129,7 +129,7 @@ func checkGroupsAfter(t *testing.T, script func(*scenario.Run)) {
 	setup := func(*scenario.Draws) scenario.Setup { return scenario.Setup{Brokers: 1} }
 	extensions := Extensions{Scenarios: []scenario.Scenario{{Name: "scripted-group", Setup: setup, Play: play}}}
 	result := Run(Options{Seed: 1, Virtual: time.Second, Scenario: "scripted-group", Extensions: extensions})
-	isCompared := result.Hit(slices.Index(Probes(), "restart-compared-groups"))
+	isCompared := result.Hit("restart-compared-groups")
 	if len(result.Violations) > 0 || !isCompared {
 		t.Errorf("got violations %v and compared groups %t, want none and true", result.Violations, isCompared)
 	}

@@ -136,10 +136,9 @@ type Result struct {
 	Acked      uint64       // batches acknowledged
 	Faults     []FaultCount // by kind, ascending
 	Violations []Violation
-	Ignored    []string       // the violated invariants that Options.OnlyInvariant suppressed
-	Unknown    uint64         // checks that were inconclusive
-	Seen       [MarksMax]bool // coverage probes that were hit, indexed like Marks
-	MoreSeen   []int          // the indexes in Probes of the other probes that were hit; see Hit
+	Ignored    []string // the violated invariants that Options.OnlyInvariant suppressed
+	Unknown    uint64   // checks that were inconclusive
+	ProbesHit  []string // the coverage probes that were hit, sorted
 
 	// Unreached lists the probes of Plan.Reach that a run without violations has missed. Each counts
 	// as an inconclusive check.
@@ -189,11 +188,8 @@ func (r *Result) merge(of *Result) {
 	if r.History == nil || len(of.Findings) > 0 {
 		r.History, r.Findings = of.History, of.Findings
 	}
-	for probe, seen := range of.Seen {
-		r.Seen[probe] = r.Seen[probe] || seen
-	}
-	for _, probe := range of.MoreSeen {
-		r.SetHit(probe)
+	for _, probe := range of.ProbesHit {
+		r.addHit(probe)
 	}
 	r.Faults, r.Vetoes = addFaultCounts(r.Faults, of.Faults...), addFaultCounts(r.Vetoes, of.Vetoes...)
 }

@@ -56,7 +56,7 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 	s.recorder.NameNode(c.host.Node, scenarioLane)
 	done, e := false, c.host.Start()
 	e.Store = s.machines.World.Store.Client(c.host.Node, 0) // for the operator's tools
-	e.Limits = s.Plan.EnvLimits()                           // for models whose expectations depend on a knob
+	e.Knobs = s.Plan.Knobs()                                // for models whose expectations depend on a knob
 	scenario.Start(chosen, e, c, draws, func() { done = true })
 	c.host.Node.Poke()
 	// As in any run, a finding of wrong internal state leaves the checkers time to show its effect.

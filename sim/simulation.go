@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/internal/checks/check"
 	"barnabas/sim/internal/checks/excuse"
@@ -46,6 +46,7 @@ type simulation struct {
 	options         Options
 	weakness        Weakness // zero if there is none
 	buggifyEnabled  []bool   // indexed like buggifyPoints
+	coreProbesHit   []bool   // indexed by simhook.Probe
 	buggifyCounts   map[*machine.Broker]buggifyCounts
 	hosts           map[*machine.Broker]*hostState
 	retention       ledger.Retention         // the retention of the plan's topics
@@ -154,6 +155,7 @@ func checksRestarts(p *plan.Plan, o Options) bool {
 // build creates the nodes, starts their processes and schedules the faults.
 func (s *simulation) build() {
 	o := s.options
+	s.coreProbesHit = make([]bool, len(simhook.ProbeNames()))
 	for _, name := range buggifyPoints {
 		s.buggifyEnabled = append(s.buggifyEnabled, slices.Contains(s.Plan.Chances, name))
 	}
@@ -170,7 +172,7 @@ func (s *simulation) build() {
 	}
 	s.kernel.OnList = func(n *kernel.Node) {
 		if s.machines.BrokerOfNode(n.ID) != nil {
-			s.result.Seen[env.ProbeStepOfMany] = true
+			s.hitCoreProbe(simhook.ProbeStepOfMany)
 		}
 	}
 	s.kernel.Perturb = nondeterminismSources()[o.Nondeterminism]

@@ -45,7 +45,7 @@ func rejectAlterClientQuotas(m *protocol.AlterClientQuotasRequest, err error) *p
 }
 
 // logQuotaChanges logs each changed quota.
-func logQuotaChanges(to event.Sink, records []protocol.Record) {
+func logQuotaChanges(to event.Logger, records []protocol.Record) {
 	log := event.NewBatch(to)
 	for _, r := range records {
 		m, ok := r.Message.(*protocol.ClientQuotaRecord)

@@ -55,7 +55,7 @@ func rejectAlterConfigs(m *protocol.AlterConfigsRequest, err error) *protocol.Al
 }
 
 // logConfigChanges logs each changed config, or none if the commit failed.
-func logConfigChanges(to event.Sink, records []protocol.Record, err error) {
+func logConfigChanges(to event.Logger, records []protocol.Record, err error) {
 	log := event.NewBatch(to)
 	for _, r := range records {
 		m, ok := r.Message.(*protocol.ConfigRecord)

@@ -133,7 +133,7 @@ func rejectAlterUserScramCredentials(m *protocol.AlterUserScramCredentialsReques
 }
 
 // LogCredentialChanges logs each changed SCRAM credential and delegation token.
-func LogCredentialChanges(to event.Sink, records []protocol.Record) {
+func LogCredentialChanges(to event.Logger, records []protocol.Record) {
 	log := event.NewBatch(to)
 	for _, r := range records {
 		switch m := r.Message.(type) {

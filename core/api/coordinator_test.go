@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/coordinator"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 )
 
@@ -30,8 +31,10 @@ func TestALogIsLoadedForTwoEpochsAtOnce(t *testing.T) {
 	r.crash(false)
 	r.start() // none of the log is in memory now
 	var all []*countingMachine
-	c := coordinator.New(r.env, coordinator.Options[*countingMachine]{
-		Topic: "kept", CommitTimeout: time.Second, MaxBatchBytes: 1 << 20, Log: func(_ int32, text string) { t.Error(text) },
+	e := r.env
+	e.Log = event.Func(func(line string) { t.Error(line) })
+	c := coordinator.New(e, coordinator.Options[*countingMachine]{
+		Topic: "kept", CommitTimeout: time.Second, MaxBatchBytes: 1 << 20,
 		New: func(*coordinator.Shard[*countingMachine]) *countingMachine {
 			all = append(all, &countingMachine{})
 			return all[len(all)-1]

@@ -47,7 +47,7 @@ func rejectCreateACLs(m *protocol.CreateAclsRequest, err error) *protocol.Create
 }
 
 // logCreatedACLs logs each created ACL.
-func logCreatedACLs(to event.Sink, records []protocol.Record) {
+func logCreatedACLs(to event.Logger, records []protocol.Record) {
 	log := event.NewBatch(to)
 	for _, r := range records {
 		if m, ok := r.Message.(*protocol.AccessControlEntryRecord); ok {

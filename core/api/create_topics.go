@@ -69,7 +69,7 @@ func decideCreateTopics(s ActiveController, m *protocol.CreateTopicsRequest, don
 }
 
 // logCreatedTopics logs each topic that the request has created.
-func logCreatedTopics(to event.Sink, m *protocol.CreateTopicsRequest, response *protocol.CreateTopicsResponse) {
+func logCreatedTopics(to event.Logger, m *protocol.CreateTopicsRequest, response *protocol.CreateTopicsResponse) {
 	log := event.NewBatch(to)
 	for i := range response.Topics {
 		if row := &response.Topics[i]; row.ErrorCode == protocol.ErrNone && !m.ValidateOnly {

@@ -52,7 +52,7 @@ func commitTokenChange(s ActiveController, records []protocol.Record, rejection 
 }
 
 // logTokenChanges logs each changed token. IDs are not secret.
-func logTokenChanges(log event.Sink, records []protocol.Record) {
+func logTokenChanges(log event.Logger, records []protocol.Record) {
 	for _, r := range records {
 		switch m := r.Message.(type) {
 		case *protocol.DelegationTokenRecord:

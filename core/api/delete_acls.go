@@ -37,7 +37,7 @@ func rejectDeleteACLs(m *protocol.DeleteAclsRequest, err error) *protocol.Delete
 }
 
 // logDeletedACLs logs each deleted ACL.
-func logDeletedACLs(to event.Sink, response *protocol.DeleteAclsResponse) {
+func logDeletedACLs(to event.Logger, response *protocol.DeleteAclsResponse) {
 	log := event.NewBatch(to)
 	for _, found := range response.FilterResults {
 		for i := range found.MatchingAcls {

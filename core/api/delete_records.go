@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -94,7 +94,7 @@ func (d *deleteRecordsOp) deletePartition(topic string, to record.Offset, row *p
 	}
 	row.LowWatermark = int64(p.LowWatermark())
 	probe := d.handlers.env.Probe
-	probe.Sometimes(env.ProbeDeletionParked)
+	probe.Hit(simhook.ProbeDeletionParked)
 	slot := len(d.waits)
 	d.waits = append(d.waits, pendingDeletion{result: row})
 	d.pending++
@@ -105,7 +105,7 @@ func (d *deleteRecordsOp) deletePartition(topic string, to record.Offset, row *p
 			row.ErrorCode, _ = errorCode(err)
 			row.LowWatermark = -1
 		} else {
-			probe.Sometimes(env.ProbeDeletionCompleted)
+			probe.Hit(simhook.ProbeDeletionCompleted)
 			row.LowWatermark = int64(p.LowWatermark())
 		}
 		if d.pending == 0 && d.allStarted {
@@ -134,7 +134,7 @@ func (d *deleteRecordsOp) acceptLoss(topic string, index int32, m *protocol.Dele
 func (d *deleteRecordsOp) expire() {
 	for _, w := range d.waits {
 		if w.result != nil {
-			d.handlers.env.Probe.Sometimes(env.ProbeDeletionTimedOut)
+			d.handlers.env.Probe.Hit(simhook.ProbeDeletionTimedOut)
 			w.wait.Cancel()
 			w.result.ErrorCode = protocol.ErrRequestTimedOut
 		}

@@ -3,10 +3,10 @@ package api
 import (
 	"slices"
 
-	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 	"barnabas/core/wire"
 )
 
@@ -27,7 +27,7 @@ func (h *Handlers) describeTopicPartitions(r *wire.Request, m *protocol.Describe
 	}
 	page := partitionPage{
 		handlers: h, request: r, image: h.image(), view: h.listenerView(r), response: response,
-		remaining: min(max(int(m.ResponsePartitionLimit), 1), h.env.Limits.Of(env.LimitDescribePage)),
+		remaining: min(max(int(m.ResponsePartitionLimit), 1), h.env.Knobs.Of(simhook.KnobDescribePage)),
 	}
 	for _, name := range page.topicNames(m) {
 		first := int32(0)

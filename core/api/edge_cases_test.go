@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/coordinator"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/sim/simdisk"
@@ -30,8 +31,10 @@ func wantCode(what string, response protocol.Message, want protocol.Error) error
 }
 
 func newCountingCoordinator(r *harness, topic string) *coordinator.Coordinator[*countingMachine] {
-	return coordinator.New(r.env, coordinator.Options[*countingMachine]{
-		Topic: topic, CommitTimeout: time.Second, MaxBatchBytes: 1 << 20, Log: func(_ int32, text string) { r.t.Error(text) },
+	e := r.env
+	e.Log = event.Func(func(line string) { r.t.Error(line) })
+	return coordinator.New(e, coordinator.Options[*countingMachine]{
+		Topic: topic, CommitTimeout: time.Second, MaxBatchBytes: 1 << 20,
 		New: func(*coordinator.Shard[*countingMachine]) *countingMachine { return &countingMachine{} },
 	})
 }

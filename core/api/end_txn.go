@@ -3,8 +3,8 @@ package api
 import (
 	"fmt"
 
-	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 	"barnabas/core/txn"
 	"barnabas/core/wire"
 )
@@ -43,7 +43,7 @@ func (h *Handlers) decideEndTxn(r *wire.Request, m *protocol.EndTxnRequest) {
 				h.transactions.commits++
 			}
 			t.EndTxn(m, bumpsEpoch, unused, reply)
-			h.env.Probe.Sometimes(env.ProbeTransactionEnding)
+			h.env.Probe.Hit(simhook.ProbeTransactionEnding)
 		}, func(err error) { reply(-1, -1, err) })
 	}, func(producer int64, epoch int16, err error) {
 		response := protocol.NewEndTxnResponse()

@@ -4,10 +4,10 @@ import (
 	"math"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -73,7 +73,7 @@ func (h *Handlers) fetch(t *task.Task, r *wire.Request, m *protocol.FetchRequest
 
 // rejectFetchSession responds with a session error, which makes the client start a new session.
 func (h *Handlers) rejectFetchSession(r *wire.Request, err error) {
-	h.env.Probe.Sometimes(env.ProbeFetchFailed)
+	h.env.Probe.Hit(simhook.ProbeFetchFailed)
 	response := &protocol.FetchResponse{}
 	response.ErrorCode, _ = errorCode(err)
 	r.Respond(response, nil)
@@ -192,7 +192,7 @@ func (f *fetchOp) readAndDecide(t *task.Task) {
 	switch {
 	case f.found.mustRespond, hasEnough, len(f.found.cold) == 0 && !mayPark:
 		if late && f.found.bytes == 0 {
-			f.handlers.env.Probe.Sometimes(env.ProbeFetchTimedOut)
+			f.handlers.env.Probe.Hit(simhook.ProbeFetchTimedOut)
 		}
 		f.respondIfRoom(t)
 	case len(f.found.cold) > 0 && f.found.bytes == 0:
@@ -311,7 +311,7 @@ func (f *fetchOp) recordMetrics(t *task.Task) {
 
 // abandon completes a fetch whose connection has closed.
 func (f *fetchOp) abandon() {
-	f.handlers.env.Probe.Sometimes(env.ProbeFetchAbandoned)
+	f.handlers.env.Probe.Hit(simhook.ProbeFetchAbandoned)
 	f.complete(nil)
 }
 
@@ -355,7 +355,7 @@ func (f *fetchOp) park() {
 // awaitWakeup sets the timer of a fetch whose partitions are watched.
 func (f *fetchOp) awaitWakeup() {
 	probe := f.handlers.env.Probe
-	probe.Sometimes(env.ProbeFetchParked)
+	probe.Hit(simhook.ProbeFetchParked)
 	if mutant.On(mutant.ExpiredFetchSpins) {
 		f.timer = nil
 	}
@@ -363,14 +363,14 @@ func (f *fetchOp) awaitWakeup() {
 		f.timer = f.handlers.env.Loop.At(f.deadline, f.retry)
 		f.request.OnPressure(f.expireNow)
 	}
-	if probe.Chance(env.BuggifyFetchSpurious) {
+	if probe.Chance(simhook.BuggifyFetchSpurious) {
 		f.handlers.env.Loop.Later(f.retry)
 	}
 }
 
 func (f *fetchOp) newWatcher() *replica.Watcher {
 	return &replica.Watcher{Notify: func() {
-		f.handlers.env.Probe.Sometimes(env.ProbeFetchWoken)
+		f.handlers.env.Probe.Hit(simhook.ProbeFetchWoken)
 		f.retry()
 	}}
 }
@@ -391,7 +391,7 @@ func (f *fetchOp) retry() {
 
 // wake retries the fetch after a change that its session or its tally has recorded.
 func (f *fetchOp) wake() {
-	f.handlers.env.Probe.Sometimes(env.ProbeFetchWoken)
+	f.handlers.env.Probe.Hit(simhook.ProbeFetchWoken)
 	f.tryComplete()
 }
 

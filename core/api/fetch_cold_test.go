@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 )
@@ -29,11 +29,11 @@ type coldTopic struct {
 // newColdHarness writes the topic "cold", with one record per batch, and restarts the broker after
 // a crash, so that active segments have no index.
 func newColdHarness(t *testing.T, c coldTopic) *harness {
-	r := &harness{wrap: plainDisk, limits: make(env.Limits, len(env.AllLimits()))}
-	r.limits[env.LimitColdCache], r.limits[env.LimitColdRetained] = coldCacheBytes, coldCacheBytes/4
-	r.limits[env.LimitRead], r.limits[env.LimitSequentialRead] = coldFetchBytes/4, coldFetchBytes
-	r.limits[env.LimitPartitionsPerStep], r.limits[env.LimitColdReads] = 32, 8
-	r.limits[slices.IndexFunc(env.AllLimits(), func(l env.Limit) bool { return l.String() == "io-window" })] = coldCacheBytes / 8
+	r := &harness{wrap: plainDisk, limits: make(simhook.Knobs, len(simhook.AllKnobs()))}
+	r.limits[simhook.KnobColdCache], r.limits[simhook.KnobColdRetained] = coldCacheBytes, coldCacheBytes/4
+	r.limits[simhook.KnobRead], r.limits[simhook.KnobSequentialRead] = coldFetchBytes/4, coldFetchBytes
+	r.limits[simhook.KnobPartitionsPerStep], r.limits[simhook.KnobColdReads] = 32, 8
+	r.limits[simhook.KnobIOWindow] = coldCacheBytes / 8
 	r.open(t, []string{
 		"message.max.bytes", "200000", "journal.commit.max.bytes", "262144", "journal.segment.bytes", "1048576",
 		"journal.checkpoint.bytes", "1048576", "arena.max.bytes", "4194304", "arena.chunk.bytes", "524288",

@@ -3,11 +3,11 @@ package api
 import (
 	"errors"
 
-	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -46,7 +46,7 @@ func (f *fetchOp) read(t *task.Task) {
 				f.tally.current = f.tally.add(topic, requested, f.sessionPartition)
 			}
 			if err := f.readPartition(topic, requested, row, left-f.found.bytes); err != nil {
-				f.handlers.env.Probe.Sometimes(env.ProbeFetchFailed)
+				f.handlers.env.Probe.Hit(simhook.ProbeFetchFailed)
 				row.ErrorCode, _ = errorCode(err)
 				f.found.mustRespond = true
 			}

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"barnabas/core/config"
-	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/tier"
 	"barnabas/sim/simstore"
 )
@@ -84,7 +84,7 @@ func TestTheRemoteCacheBoundsItsEntries(t *testing.T) {
 	const maxEntries = 1024
 	const objects, recent = maxEntries + 50, 100
 	r := newTieredHarness(t, 1, 1<<30)
-	r.limits[env.LimitObjectBytes] = tieredChunkBytes / batchesPerChunk
+	r.limits[simhook.KnobObjectBytes] = tieredChunkBytes / batchesPerChunk
 	r.fill(objects)
 	r.consume(objects, tieredChunkBytes)
 	r.gets = nil

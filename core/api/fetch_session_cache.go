@@ -11,6 +11,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
 	"barnabas/core/security"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -45,8 +46,8 @@ type fetchSessionCache struct {
 
 func newFetchSessionCache(e env.Env, turns *timeSlicer, replicas *replica.Manager, maxSessions int) *fetchSessionCache {
 	return &fetchSessionCache{
-		env: e, slicer: turns, replicas: replicas, maxSessions: maxSessions, maxPartitions: e.Limits.Of(env.LimitSessions),
-		evictAfter: time.Duration(e.Limits.Of(env.LimitSessionIdle)) * time.Millisecond, byID: make(map[int32]*fetchSession), byFollower: make(map[int32]*fetchSession),
+		env: e, slicer: turns, replicas: replicas, maxSessions: maxSessions, maxPartitions: e.Knobs.Of(simhook.KnobSessions),
+		evictAfter: time.Duration(e.Knobs.Of(simhook.KnobSessionIdle)) * time.Millisecond, byID: make(map[int32]*fetchSession), byFollower: make(map[int32]*fetchSession),
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/internal/history"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/wire"
 )
 
@@ -41,7 +42,7 @@ func newGroupCoordinator(h *Handlers) *groupCoordinator {
 	settings := h.options.Groups.Groups
 	settings.Share.SendStateRequest = func(m protocol.Message, done func(protocol.Message)) {
 		h.shareCoordinator.Send(m, func(response protocol.Message) {
-			h.env.Probe.Sometimes(env.ProbeShareStateInitialized)
+			h.env.Probe.Hit(simhook.ProbeShareStateInitialized)
 			done(response)
 		})
 	}
@@ -49,7 +50,7 @@ func newGroupCoordinator(h *Handlers) *groupCoordinator {
 	o.Topic = offsetsTopic
 	o.New = func(s *coordinator.Shard[*group.Groups]) *group.Groups {
 		return group.New(groupHost{s, h.env.Probe}, group.Options{
-			Config: settings, Topics: g, Work: h.env.Work, NewID: g.newID, Events: s.Events(),
+			Config: settings, Topics: g, Work: h.env.Work, NewID: g.newID, Log: s.Logger(),
 			Budget:     h.options.Budget.ForPartition(offsetsTopic, s.Partition(), s.Epoch()),
 			FirstEpoch: record.LeaderEpoch(history.FirstEpoch(h.image(), s.Epoch())),
 		})

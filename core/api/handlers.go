@@ -14,6 +14,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/quota"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/core/tier"
 	"barnabas/core/wire"
@@ -21,8 +22,8 @@ import (
 
 // Options configures the Handlers.
 type Options struct {
-	// Log holds the levels of the broker's loggers. If it is nil, changing them has no effect.
-	Log *event.Filter
+	// LogLevels holds the levels of the broker's loggers. If it is nil, changing them has no effect.
+	LogLevels *event.Levels
 	// MayBeFenced reports whether other brokers may have taken over this broker's partitions, because
 	// its session was not renewed. It may be nil.
 	MayBeFenced func() bool
@@ -116,12 +117,12 @@ type Handlers struct {
 // NewHandlers creates the handlers, and starts coordinators for the internal partitions that the
 // broker already leads.
 func NewHandlers(e env.Env, o Options, image func() *metadata.Image, replicas *replica.Manager, c Controller) *Handlers {
-	if o.Log == nil {
-		o.Log = event.NewFilter(e.Log, nil)
+	if o.LogLevels == nil {
+		o.LogLevels = event.NewLevels(nil)
 	}
 	h := &Handlers{
 		Guard: o.Guard, env: e, options: o, image: image, replicas: replicas, controller: c,
-		slicer: timeSlicer{env: e, budget: e.Limits.Of(env.LimitPartitionsPerStep)}, maxColdReads: e.Limits.Of(env.LimitColdReads),
+		slicer: timeSlicer{env: e, budget: e.Knobs.Of(simhook.KnobPartitionsPerStep)}, maxColdReads: e.Knobs.Of(simhook.KnobColdReads),
 		backpressure: backpressureQueue{directory: replicas.Directory(), probe: e.Probe},
 		scratch:      make([]workerScratch, e.Work.Slots()),
 	}

@@ -11,10 +11,12 @@ import (
 	"barnabas/core/api"
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/sim/simdisk"
@@ -37,7 +39,7 @@ type harness struct {
 	offline       bool // the log directory may go offline
 	authorizer    api.Authorizer
 	faults        api.Faults
-	limits        env.Limits
+	limits        simhook.Knobs
 	store         *simstore.Store      // nil for a broker without an object store
 	elapsed       func() time.Duration // the time spent in the current step; nil for none
 }
@@ -83,8 +85,9 @@ func (r *harness) open(t testing.TB, configs []string) {
 func (r *harness) start() {
 	r.t.Helper()
 	e := r.machine.Start()
-	e.Disk, e.Secrets, e.Log, e.Elapsed = r.wrap(r, e.Disk), countingSecrets{&r.secretCounter}, testLogger{r}, r.elapsed
-	if e.Limits = r.limits; r.store != nil {
+	e.Disk, e.Secrets, e.Elapsed = r.wrap(r, e.Disk), countingSecrets{&r.secretCounter}, r.elapsed
+	e.Log, e.Fail = event.Func(testLogger{r}.logLine), testLogger{r}.Fail
+	if e.Knobs = r.limits; r.store != nil {
 		e.Store = r.store.Client(r.machine.Node, 1)
 	}
 	r.env = e
@@ -302,7 +305,7 @@ func (s countingSecrets) Fill(p []byte) {
 
 type testLogger struct{ r *harness }
 
-func (t testLogger) Say(line string) { t.r.logs = append(t.r.logs, line) }
+func (t testLogger) logLine(line string) { t.r.logs = append(t.r.logs, line) }
 
 func (t testLogger) Fail(reason error) {
 	if !t.r.offline {

@@ -16,14 +16,15 @@ import (
 // loggers serves the BROKER_LOGGER config resource of one node (KIP-412). Its configs are the levels
 // of the loggers. They are not in the metadata, so a change applies to this node until it restarts.
 type loggers struct {
-	filter *event.Filter
+	levels *event.Levels
+	log    event.Logger
 	self   int32
 }
 
 // sourceBrokerLogger is Kafka's DYNAMIC_BROKER_LOGGER_CONFIG.
 const sourceBrokerLogger = 6
 
-func (h *Handlers) loggers() loggers { return loggers{h.options.Log, h.options.Self} }
+func (h *Handlers) loggers() loggers { return loggers{h.options.LogLevels, h.env.Log, h.options.Self} }
 
 func (l loggers) checkNode(name string) error {
 	if name != strconv.Itoa(int(l.self)) {
@@ -45,7 +46,7 @@ func (l loggers) describe(g *Guard, r *wire.Request, m *protocol.DescribeConfigs
 	for _, name := range event.Loggers() {
 		if len(m.ConfigurationKeys) == 0 || slices.Contains(m.ConfigurationKeys, name) {
 			row.Configs = append(row.Configs, protocol.DescribeConfigsResourceResult{
-				Name: name, Value: protocol.String(l.filter.Level(name).String()), ConfigSource: sourceBrokerLogger,
+				Name: name, Value: protocol.String(l.levels.Level(name).String()), ConfigSource: sourceBrokerLogger,
 			})
 		}
 	}
@@ -114,12 +115,12 @@ func (l loggers) apply(r *wire.Request, changes []protocol.IncrementalAlterableC
 	for _, c := range changes {
 		name := strings.Clone(c.Name) // the name points into the request's frame
 		if level, _ := event.ParseLevel(c.Value.Value); c.ConfigOperation == configSet {
-			l.filter.Set(name, level)
+			l.levels.Set(name, level)
 		} else {
-			l.filter.Unset(name)
+			l.levels.Unset(name)
 		}
-		event.ProcessLogLevelChanged.Logf(l.filter, "%.256q changed the level of logger %s to %v",
-			r.Client().Principal.String(), name, l.filter.Level(name))
+		event.ProcessLogLevelChanged.Logf(l.log, "%.256q changed the level of logger %s to %v",
+			r.Client().Principal.String(), name, l.levels.Level(name))
 	}
 }
 
@@ -127,8 +128,8 @@ func (l loggers) apply(r *wire.Request, changes []protocol.IncrementalAlterableC
 // BROKER_LOGGER, and reports whether it did. Every node serves these, not only the active
 // controller. As in Kafka, a change requires ClusterAction here, and AlterConfigs on a client
 // listener.
-func ServeControllerLoggers(filter *event.Filter, self int32, g *Guard, r *wire.Request) bool {
-	l := loggers{filter, self}
+func ServeControllerLoggers(levels *event.Levels, log event.Logger, self int32, g *Guard, r *wire.Request) bool {
+	l := loggers{levels, log, self}
 	switch m := r.Message.(type) {
 	case *protocol.DescribeConfigsRequest:
 		if len(m.Resources) != 1 || m.Resources[0].ResourceType != metadata.ResourceBrokerLogger {

@@ -1,11 +1,11 @@
 package api
 
 import (
-	"barnabas/core/internal/coverage"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 )
 
 // metadataCache holds the partitions of the topics that were described since the metadata image last
@@ -34,7 +34,7 @@ func (h *Handlers) describeTopic(image *metadata.Image, near listenerView, t *me
 	if c.partitions[t] == nil {
 		c.partitions[t] = near.describePartitions(image, t)
 	} else {
-		coverage.Hit(h.env.Probe, coverage.MetadataCached)
+		h.env.Probe.Hit(simhook.ProbeMetadataCached)
 	}
 	row.Partitions = c.partitions[t]
 	return row

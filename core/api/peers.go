@@ -15,7 +15,7 @@ type peerPool struct {
 // maxRequestElements returns the maximum number of array elements in one inter-broker request (rule
 // T7).
 func (h *Handlers) maxRequestElements(key int16) int {
-	return wire.ElementsMax(h.env.Limits, key, h.options.FrameBytesMax)
+	return wire.ElementsMax(h.env.Knobs, key, h.options.FrameBytesMax)
 }
 
 // get returns the peer for a broker, or nil if its address is unknown.

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -120,7 +120,7 @@ func (p *produceOp) appendRemaining() {
 				p.suspendAt(i, k, p.handlers.slicer.enqueue)
 				return
 			}
-			if p.nextBatch > 0 && !p.isSuspended && p.handlers.env.Probe.Chance(env.BuggifyYieldInRequest) {
+			if p.nextBatch > 0 && !p.isSuspended && p.handlers.env.Probe.Chance(simhook.BuggifyYieldInRequest) {
 				p.suspendAt(i, k, p.handlers.slicer.enqueueDelayed)
 				return
 			}
@@ -323,7 +323,7 @@ func (p *produceOp) expire() {
 		p.expiredWhileSuspended = true
 		return
 	}
-	p.handlers.env.Probe.Sometimes(env.ProbeProduceTimedOut)
+	p.handlers.env.Probe.Hit(simhook.ProbeProduceTimedOut)
 	p.retained = true // a canceled wait may still be in its partition's queue
 	if !p.appended {
 		p.failRemaining()

@@ -4,6 +4,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 )
 
@@ -31,7 +32,7 @@ func (h *backpressureQueue) isFirst(p *produceOp) bool {
 func (h *backpressureQueue) isEmpty() bool { return h.requests.Len() == 0 }
 
 func (h *backpressureQueue) add(p *produceOp) {
-	h.probe.Sometimes(env.ProbeProduceHeld)
+	h.probe.Hit(simhook.ProbeProduceHeld)
 	h.requests.Push(p)
 	h.awaitSpace()
 }

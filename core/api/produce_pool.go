@@ -1,9 +1,9 @@
 package api
 
 import (
-	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 )
 
 // producePool recycles produceOps. Each takes about a dozen allocations, and a broker serves
@@ -73,7 +73,7 @@ func (w *partitionWait) complete(err error) {
 		p.fail(row, err)
 		p.setLeaderHint("", w.partition.Log.TopicID, row)
 	} else if p.appended && p.acks == replica.AcksAll {
-		p.handlers.env.Probe.Sometimes(env.ProbeProduceCompletedAtHW)
+		p.handlers.env.Probe.Hit(simhook.ProbeProduceCompletedAtHW)
 	}
 	if p.pending == 0 && p.appended {
 		p.finish()

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 )
 
 // A partition accepts the first batch of a transaction only after the coordinator confirms that the
@@ -86,7 +86,7 @@ func (p *produceOp) verifyTxn(part *replica.Partition, facts *record.Facts, at i
 			p.verifications[first+i].err = produceVerificationError(code, version)
 		}
 		p.verifications = slices.DeleteFunc(p.verifications, func(e txnVerification) bool { return errors.Is(e.err, protocol.ErrOperationNotAttempted) })
-		p.handlers.env.Probe.Sometimes(env.ProbeTransactionVerified)
+		p.handlers.env.Probe.Hit(simhook.ProbeTransactionVerified)
 		p.resume()
 	})
 	return nil

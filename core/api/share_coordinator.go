@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"barnabas/core/coordinator"
-	"barnabas/core/env"
 	"barnabas/core/internal/adaptive"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/share"
+	"barnabas/core/simhook"
 	"barnabas/core/wire"
 )
 
@@ -236,7 +236,7 @@ func (s *shareCoordinator) execute(form stateAPI, c *stateCall, reply func(state
 	}
 	shard.Decide(share.RequestBytes(c.key, len(c.Batches)), func() {
 		form.execute(shard.Machine(), c, func(got stateReply) {
-			s.handlers.env.Probe.Sometimes(env.ProbeShareStateWritten)
+			s.handlers.env.Probe.Hit(simhook.ProbeShareStateWritten)
 			got.err = coordinatorError(got.err)
 			reply(got)
 		})

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -16,6 +14,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/share"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/tier"
@@ -133,7 +132,7 @@ type shareFetchOp struct {
 	scanCount     int         // completed scans
 	tally         *shareTally // nil until readsBeforeTally scans have completed
 
-	hasMoreToSkip bool // a partition reached knob.SkippedReads in this step
+	hasMoreToSkip bool // a partition reached simhook.KnobSkippedReads in this step
 	isCutShort    bool // a size limit cut a read short in this step, so waiting could not enlarge it
 	nodes         []protocol.ShareFetchNodeEndpoint
 }
@@ -245,7 +244,7 @@ func (f *shareFetchOp) read(bytesMax int) (reads []shareRead, cold []coldRead) {
 	partitions, rotation := f.window()
 	count := len(partitions)
 	left := min(int(f.message.MaxBytes), f.handlers.options.FetchBytesMax, bytesMax)
-	partitionBytes, bytes, wanted := f.handlers.env.Limits.Of(env.LimitSharePartition), new(int), int(f.message.MaxRecords)
+	partitionBytes, bytes, wanted := f.handlers.env.Knobs.Of(simhook.KnobSharePartition), new(int), int(f.message.MaxRecords)
 	for i := range count {
 		entry := partitions[(rotation+i)%count]
 		one := shareRead{partition: entry}
@@ -291,7 +290,7 @@ func (f *shareFetchOp) readPartition(one *shareRead, bytesMax, wanted int, whole
 	}
 	q.followLogStart()
 	for passed := 0; q.isReady(); passed++ {
-		if passed == knob.SkippedReads.Of(h.env.Limits) {
+		if passed == h.env.Knobs.Of(simhook.KnobSkippedReads) {
 			f.hasMoreToSkip = true
 			break
 		}
@@ -456,7 +455,7 @@ func (f *shareFetchOp) respond(reads []shareRead) {
 			acquired := q.state.Acquire(f.session.holder, q.now(), &f.config.Config, one.from, piecesOf(one.batches), maxRecords, len(q.waiting))
 			q.onStateChanged()
 			if len(acquired) > 0 {
-				h.env.Probe.Sometimes(env.ProbeShareAcquired)
+				h.env.Probe.Hit(simhook.ProbeShareAcquired)
 				one.source.remote.Consume(acquired[len(acquired)-1].Last + 1)
 			}
 			for _, g := range acquired {

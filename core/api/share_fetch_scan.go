@@ -1,7 +1,7 @@
 package api
 
 // shareScan is one pass of a share fetch over the partitions of its session. A step reads one
-// window of at most LimitPartitionsPerStep partitions (rule T2). Each window is watched from the
+// window of at most KnobPartitionsPerStep partitions (rule T2). Each window is watched from the
 // step that read it, so no wake-up is lost while the later windows are read.
 type shareScan struct {
 	rotation   int  // the session's rotation when the scan began

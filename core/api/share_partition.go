@@ -5,15 +5,14 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/event"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/share"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/tier"
@@ -310,7 +309,7 @@ func (q *sharePartition) writeState(w *share.Write) {
 	call := stateCall{key: q.key, State: w.State}
 	call.Epoch, call.LeaderEpoch = q.stateEpoch, q.leaderEpoch
 	m, _ := writeStateAPI{}.newRequest(&call)
-	q.handlers.env.Probe.Sometimes(env.ProbeShareStateWriting)
+	q.handlers.env.Probe.Hit(simhook.ProbeShareStateWriting)
 	q.callCoordinator(m, func(stateReply) {
 		q.state.WriteDone()
 		n := 0
@@ -353,7 +352,7 @@ func (q *sharePartition) awaitWritten(changes uint64, done func(error)) {
 		done(nil)
 		return
 	}
-	if mutant.On(planted.ShareAckUnwritten) {
+	if mutant.On(mutant.ShareAckUnwritten) {
 		changes = 0
 	}
 	q.pendingAcks = append(q.pendingAcks, pendingAck{changes, done})

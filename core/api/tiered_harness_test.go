@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"barnabas/core/assert"
-	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/tier"
 	"barnabas/sim/simstore"
@@ -39,9 +39,9 @@ type tieredHarness struct {
 }
 
 func newTieredHarness(t *testing.T, partitions int32, cacheBytes int, configs ...string) *tieredHarness {
-	r := &tieredHarness{harness: &harness{wrap: plainDisk, limits: make(env.Limits, len(env.AllLimits()))}, partitions: partitions}
-	r.limits[env.LimitChunkBytes], r.limits[env.LimitObjectBytes] = tieredChunkBytes, tieredObjectBytes
-	r.limits[env.LimitRemoteCache], r.limits[env.LimitPartitionsPerStep] = cacheBytes, 128
+	r := &tieredHarness{harness: &harness{wrap: plainDisk, limits: make(simhook.Knobs, len(simhook.AllKnobs()))}, partitions: partitions}
+	r.limits[simhook.KnobChunkBytes], r.limits[simhook.KnobObjectBytes] = tieredChunkBytes, tieredObjectBytes
+	r.limits[simhook.KnobRemoteCache], r.limits[simhook.KnobPartitionsPerStep] = cacheBytes, 128
 	r.open(t, slices.Concat(largeMemoryConfigs, configs, []string{
 		"remote.log.storage.system.enable", "true", "remote.log.storage.url", "file:///store",
 		"remote.log.manager.task.interval.ms", "1000", "scrub.bytes.per.second", "0",

@@ -6,6 +6,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 )
@@ -63,7 +64,7 @@ func (q *timeSlicer) charge(t *task.Task, rows int) {
 	if t == nil {
 		return
 	}
-	if q.env.Probe.Chance(env.BuggifyYieldInRequest) {
+	if q.env.Probe.Chance(simhook.BuggifyYieldInRequest) {
 		t.Sleep(q.env.Loop.Now().Add(injectedSliceDelay))
 	}
 	if q.used += rows; q.used >= q.budget {
@@ -101,5 +102,5 @@ func (h *Handlers) needsSlicing(r *wire.Request) bool {
 	case *protocol.DescribeConfigsRequest:
 		rows *= configResourceCost
 	}
-	return rows > h.slicer.budget || h.env.Probe.Chance(env.BuggifyYieldInRequest)
+	return rows > h.slicer.budget || h.env.Probe.Chance(simhook.BuggifyYieldInRequest)
 }

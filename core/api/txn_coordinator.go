@@ -9,7 +9,6 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/internal/adaptive"
 	"barnabas/core/internal/history"
-	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -71,7 +70,7 @@ func newTxnCoordinator(h *Handlers) *txnCoordinator {
 
 // firstProducerID returns the lowest producer ID that may write a transaction (rule S50).
 func (h *Handlers) firstProducerID() int64 {
-	if mutant.On(planted.RecoveryKeepsProducers) {
+	if mutant.On(mutant.RecoveryKeepsProducers) {
 		return 0
 	}
 	return history.FirstProducerID.Of(h.image())

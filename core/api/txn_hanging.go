@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"barnabas/core/event"
-	"barnabas/core/internal/knob"
 	"barnabas/core/metadata"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/txn"
@@ -104,7 +104,7 @@ func (l *hangingTxnDetector) nextScan() task.Instant {
 		l.oldInterval = min(max(2*l.oldInterval, minOldTxnInterval), maxOldTxnInterval)
 		return e.Loop.Now().Add(l.oldInterval)
 	}
-	return e.Loop.Now().Add(knob.HangingTxnInterval.Of(e.Limits))
+	return e.Loop.Now().Add(e.Knobs.Duration(simhook.KnobHangingTxnInterval))
 }
 
 func (l *hangingTxnDetector) isOld(producer int64) bool {

@@ -3,7 +3,6 @@ package api
 import (
 	"time"
 
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -49,7 +48,7 @@ func (t *txnCoordinator) isCommitting() (isCommitting bool) {
 			continue
 		}
 		shard, err := t.Find(index)
-		if mutant.On(planted.HoldSkipsUnloaded) && err != nil {
+		if mutant.On(mutant.HoldSkipsUnloaded) && err != nil {
 			continue
 		}
 		if err != nil {

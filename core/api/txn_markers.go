@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"barnabas/core/coordinator"
-	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 	"barnabas/core/txn"
 )
 
@@ -39,7 +39,7 @@ type pendingMarkers struct {
 // write calls done when every partition of the transaction has its marker. It retries indefinitely,
 // unless this broker stops being the transaction's coordinator.
 func (m *markerSender) write(s *coordinator.Shard[*txn.Transactions], end txn.Marker, done func()) {
-	m.handlers.env.Probe.Sometimes(env.ProbeMarkersSent)
+	m.handlers.env.Probe.Hit(simhook.ProbeMarkersSent)
 	e := &pendingMarkers{sender: m, shard: s, done: done, marker: protocol.WritableTxnMarker{
 		ProducerId: end.Producer, ProducerEpoch: end.Epoch, TransactionResult: end.Committed,
 		CoordinatorEpoch: s.Epoch(), TransactionVersion: int8(end.Version),
@@ -103,7 +103,7 @@ func (e *pendingMarkers) onResult(to awaitedPartition, code protocol.Error) {
 		e.isFenced = true
 	case protocol.ErrNone, protocol.ErrInvalidProducerEpoch:
 		if e.remaining > 1 {
-			h.env.Probe.Sometimes(env.ProbeMarkersPartlyWritten)
+			h.env.Probe.Hit(simhook.ProbeMarkersPartlyWritten)
 		}
 		e.countDown()
 	default:
@@ -131,7 +131,7 @@ func (e *pendingMarkers) countDown() {
 }
 
 func (e *pendingMarkers) finish() {
-	e.sender.handlers.env.Probe.Sometimes(env.ProbeMarkersWritten)
+	e.sender.handlers.env.Probe.Hit(simhook.ProbeMarkersWritten)
 	if mutant.On(mutant.EndedNotedLate) {
 		e.finishLate()
 		return

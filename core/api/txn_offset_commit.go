@@ -2,9 +2,9 @@ package api
 
 import (
 	"barnabas/core/coordinator"
-	"barnabas/core/env"
 	"barnabas/core/group"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 	"barnabas/core/wire"
 )
 
@@ -107,7 +107,7 @@ func (h *Handlers) stageOffsets(
 			response.Topics = append(response.Topics, missing.Topics...)
 			r.Respond(response, nil)
 		})
-		h.env.Probe.Sometimes(env.ProbeOffsetsStaged)
+		h.env.Probe.Hit(simhook.ProbeOffsetsStaged)
 	}, func(err error) { fail(coordinatorError(err)) })
 }
 

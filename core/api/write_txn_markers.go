@@ -3,15 +3,14 @@ package api
 import (
 	"errors"
 
-	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/history"
-	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/wire"
 )
@@ -114,8 +113,8 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 	case err != nil:
 		done(err)
 	default:
-		h.env.Probe.Sometimes(env.ProbeMarkerAppended)
-		if mutant.On(planted.MarkerConfirmedEarly) {
+		h.env.Probe.Hit(simhook.ProbeMarkerAppended)
+		if mutant.On(mutant.MarkerConfirmedEarly) {
 			p.Await(at, replica.AcksLeader, replica.NewWait(done))
 			return
 		}
@@ -157,7 +156,7 @@ func (h *Handlers) completeGroupTxn(m *protocol.WritableTxnMarker, partition int
 			event.GroupOffsetSkipped.Logf(h.env.Log, "skipping a record with a transactional offset: %v", err)
 		}
 		shard.AppendMarker(m.ProducerId, m.ProducerEpoch, marker)
-		h.env.Probe.Sometimes(env.ProbeMarkerAppended)
+		h.env.Probe.Hit(simhook.ProbeMarkerAppended)
 		shard.Respond(done)
 	}, done)
 }

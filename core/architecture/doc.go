@@ -45,7 +45,7 @@
 // count constant in core and disk to be a knob or have a row in
 // core/architecture/testdata/limits.txt:
 //
-//   - knob (preferred): a declaration in core/internal/knob that code reads, with a minimum at which
+//   - knob (preferred): a declaration in core/simhook that code reads, with a minimum at which
 //     brokers still make progress
 //   - test row: the named test uses the constant; a test in another package may repeat its exact
 //     value instead

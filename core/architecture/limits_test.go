@@ -16,7 +16,7 @@ import (
 )
 
 // Code beyond a size or count limit runs only in production unless a test crosses the limit on
-// purpose. So each such limit in core and disk must either be a randomized knob (env.Limit) or have
+// purpose. So each such limit in core and disk must either be a randomized knob (simhook.Knob) or have
 // a row in limitsFile. doc.go describes the rows.
 
 const limitsFile = "core/architecture/testdata/limits.txt"
@@ -27,7 +27,7 @@ const minLimit = 8
 // maxShortTime is the longest time that ordinary runs and their outages outlast.
 const maxShortTime = 10 * time.Second
 
-const knobDir = "core/internal/knob"
+const knobDir = "core/simhook"
 
 // exemptions are the kinds of rows that need a reason instead of a test.
 var exemptions = []string{"format", "pool", "message", "factor", "timeout", "untested"}
@@ -43,8 +43,8 @@ type size struct {
 // limitFacts is what the packages of all build variants declare and use.
 type limitFacts struct {
 	sizes     map[limitKey]size
-	knobs     map[string]position // the constants of type env.Limit, and the variables of knobDir
-	usedKnobs map[string]bool     // the knobs that code outside core/env refers to
+	knobs     map[string]position // the variables of knobDir whose names start with Knob
+	usedKnobs map[string]bool     // the knobs that code refers to
 }
 
 func newLimitFacts() limitFacts {
@@ -60,13 +60,13 @@ func (r *report) collectLimits(u *unit) {
 		}
 		name := filepath.Base(u.fset.Position(file.Package).Filename)
 		// These tables give the values of configs and knobs, which the simulator already varies.
-		isTable := dir == "core/config" || dir == knobDir || dir == "core/env" && name == "limit.go"
+		isTable := dir == "core/config" || dir == knobDir
 		ast.Inspect(file, func(n ast.Node) bool {
 			if d, ok := n.(*ast.GenDecl); ok && d.Tok == token.CONST {
 				r.collectConstants(u, dir, d)
 				return false
 			}
-			if id, ok := n.(*ast.Ident); ok && dir != "core/env" && isKnob(u.info.Uses[id]) {
+			if id, ok := n.(*ast.Ident); ok && isKnob(u.info.Uses[id]) {
 				r.limits.usedKnobs[id.Name] = true
 			}
 			if id, ok := n.(*ast.Ident); ok && isKnob(u.info.Defs[id]) {
@@ -91,8 +91,6 @@ func (r *report) collectConstants(u *unit, dir string, d *ast.GenDecl) {
 			at := r.position(u.fset.Position(name.Pos()))
 			switch {
 			case c == nil:
-			case isKnob(c):
-				r.limits.knobs[name.Name] = at
 			case i < len(spec.Values) && isSize(c, spec.Values[i]), isLongTime(c):
 				r.limits.sizes[limitKey{dir, name.Name}] = size{at, constant.ToInt(c.Val())}
 			}
@@ -101,11 +99,8 @@ func (r *report) collectConstants(u *unit, dir string, d *ast.GenDecl) {
 }
 
 func isKnob(o types.Object) bool {
-	if v, ok := o.(*types.Var); ok {
-		return v.Exported() && !v.IsField() && v.Pkg().Path() == module+"/"+knobDir
-	}
-	c, ok := o.(*types.Const)
-	return ok && c.Exported() && c.Type().String() == module+"/core/env.Limit"
+	v, ok := o.(*types.Var)
+	return ok && strings.HasPrefix(v.Name(), "Knob") && !v.IsField() && v.Pkg().Path() == module+"/"+knobDir
 }
 
 // isSize reports whether a constant may be a size or count: a plain integer that is written with a

@@ -47,7 +47,7 @@ func (r *report) checkMutantUses(u *unit, file *ast.File, pkg string) {
 				break
 			}
 			call, ok := firstConjunct(n.Cond).(*ast.CallExpr)
-			if ok && len(call.Args) == 1 && isMutantName(call.Args[0], pkg) {
+			if ok && len(call.Args) == 1 && selectedName(call.Args[0], pkg) != "" {
 				guards[call.Fun] = true
 			}
 		case *ast.SelectorExpr:
@@ -58,11 +58,6 @@ func (r *report) checkMutantUses(u *unit, file *ast.File, pkg string) {
 		}
 		return true
 	})
-}
-
-// isMutantName reports whether the expression is a name in core/mutant or core/internal/planted.
-func isMutantName(e ast.Expr, pkg string) bool {
-	return selectedName(e, pkg) != "" || selectedName(e, "planted") != ""
 }
 
 const mutantHint = "write if mutant.On(mutant.X) { ... } or if mutant.On(mutant.X) && more { ... }, " +

@@ -111,12 +111,8 @@ var limitViolations = []limitViolation{
 		want: []string{notCrossed("disk/x.go:3", "retention")},
 	},
 	{
-		name: "unread internal knob", dir: knobDir, code: "var Queue = 1 << 20",
-		want: []string{knobDir + "/x.go:2: no code reads the knob Queue, so randomizing it tests nothing"},
-	},
-	{
-		name: "unread knob", dir: "core/env", code: "type Limit uint8\nconst LimitQueue Limit = 0\nvar all = LimitQueue",
-		want: []string{"core/env/x.go:3: no code reads the knob LimitQueue, so randomizing it tests nothing"},
+		name: "unread knob", dir: knobDir, code: "var KnobQueue = 1 << 20",
+		want: []string{knobDir + "/x.go:2: no code reads the knob KnobQueue, so randomizing it tests nothing"},
 	},
 }
 

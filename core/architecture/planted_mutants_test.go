@@ -5,11 +5,9 @@ const mutantText = `package mutant
 
 type ID uint16
 
-const A, B ID = 1, 2
+var A, B ID = 1, 2
 
 func On(ID) bool { return false }
-
-func One(ID) int { return 0 }
 `
 
 const (

@@ -28,10 +28,7 @@ var layers = map[string]int{
 	"internal/ioclass": 1, "internal/errorcodes": 1, "internal/history": 1,
 
 	"assert": 0, "ordered": 0, "task": 0, "record": 0, "protocol": 0, "compress": 0, "metric": 0, "mutant": 0,
-	"event": 0, "internal/coverage": 0, "internal/strict": 0, "internal/planted": 0, "internal/knob": 0,
-	"internal/damage": 0,
-
-	"internal/catalog": -1,
+	"event": 0, "simhook": 0, "internal/strict": 0, "internal/damage": 0,
 }
 
 // inner lists the packages nested in a package of core. They may import only layers below their
@@ -59,9 +56,8 @@ var sameLayer = map[[2]string]string{
 	{"compress", "assert"}: "every package may assert",
 	{"assert", "mutant"}:   "assertions with values are off while a mutant is enabled",
 
-	{"assert", "internal/strict"}:  "the test of the assertions turns them on for mutants",
-	{"internal/planted", "mutant"}: "it declares mutants outside the frozen API",
-	{"internal/retention", "env"}:  "it names the type of wall-clock times",
+	{"assert", "internal/strict"}: "the test of the assertions turns them on for mutants",
+	{"internal/retention", "env"}: "it names the type of wall-clock times",
 
 	{"storage/internal/journal", "storage/internal/iosched"}:   "the journal paces the zero-filling of its segments",
 	{"storage/internal/journal", "storage/internal/removal"}:   "the journal removes its unused files",

@@ -10,6 +10,7 @@ import (
 	"barnabas/core"
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simworld"
 )
@@ -68,7 +69,8 @@ func (m *machine) config(more ...config.Pair) *config.Settings {
 // handle, and therefore its own file locks.
 func (m *machine) env() env.Env {
 	e := m.process
-	e.Disk, e.Log = m.Disk.Disk(m.Node.Incarnation()), testLogger{m}
+	e.Disk = m.Disk.Disk(m.Node.Incarnation())
+	e.Log, e.Fail = event.Func(testLogger{m}.logLine), testLogger{m}.Fail
 	return e
 }
 
@@ -90,8 +92,8 @@ func (m *machine) restart(power bool) {
 
 type testLogger struct{ m *machine }
 
-func (t testLogger) Say(line string)   { t.m.logs = append(t.m.logs, line) }
-func (t testLogger) Fail(reason error) { t.m.failures = append(t.m.failures, reason.Error()) }
+func (t testLogger) logLine(line string) { t.m.logs = append(t.m.logs, line) }
+func (t testLogger) Fail(reason error)   { t.m.failures = append(t.m.failures, reason.Error()) }
 
 func TestStartLogsWhatItRecovered(t *testing.T) {
 	m := newMachine(t)

@@ -11,11 +11,13 @@ import (
 	"barnabas/core/api"
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/sim/simdisk"
@@ -53,7 +55,7 @@ type node struct {
 	configs    []config.Pair                 // configs of this broker only
 	authorizer api.Authorizer                // nil to use the configured authorizer
 	observer   replica.Observer              // for its next process; may be nil
-	limits     env.Limits                    // of its next process
+	limits     simhook.Knobs                 // of its next process
 	network    func(env.Network) env.Network // wraps the network of its next process; may be nil
 	device     *slowDevice                   // delays the disk of its next process; may be nil
 }
@@ -78,8 +80,8 @@ func newNodes(t *testing.T, seed uint64, count int, configs ...config.Pair) *clu
 	return c
 }
 
-func (n *node) Say(line string)   { n.logs = append(n.logs, line) }
-func (n *node) Fail(reason error) { n.failures = append(n.failures, reason.Error()) }
+func (n *node) logLine(line string) { n.logs = append(n.logs, line) }
+func (n *node) Fail(reason error)   { n.failures = append(n.failures, reason.Error()) }
 
 func (n *node) start() {
 	c := n.cluster
@@ -105,8 +107,9 @@ func (n *node) start() {
 		c.t.Fatal(err)
 	}
 	e := n.machine.Start()
-	e.Log, e.Clock = n, shiftedClock{e.Clock, n}
-	n.loop, e.Limits = e.Loop, n.limits
+	e.Clock = shiftedClock{e.Clock, n}
+	e.Log, e.Fail = event.Func(n.logLine), n.Fail
+	n.loop, e.Knobs = e.Loop, n.limits
 	if s.HasTieredStorage() {
 		e.Store = c.Store.Client(n.machine.Node, n.id)
 	}

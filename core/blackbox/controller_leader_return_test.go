@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"barnabas/core/config"
-	"barnabas/core/env"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/core/simhook"
 )
 
 var noLeaderReturn = config.Pair{Name: "auto.leader.rebalance.enable", Value: "false"}
@@ -108,8 +108,8 @@ func TestLeadershipsReturnInChunks(t *testing.T) {
 	const chunk, preferred = 4, 10
 	c := newNodes(t, 1, 3)
 	for _, n := range c.nodes {
-		n.limits = make(env.Limits, len(env.AllLimits()))
-		n.limits[env.LimitLeaderChanges] = chunk
+		n.limits = make(simhook.Knobs, len(simhook.AllKnobs()))
+		n.limits[simhook.KnobLeaderChanges] = chunk
 		n.start()
 	}
 	r := newLeaderReturn(c, 3*preferred)

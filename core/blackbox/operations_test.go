@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"barnabas/core/config"
-	"barnabas/core/env"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/core/simhook"
 )
 
 // newDedicatedCluster starts three dedicated controllers and two brokers. The first listener of
@@ -220,7 +220,7 @@ func TestUnregisterBroker(t *testing.T) {
 }
 
 // widePartitions is more partitions than two steps of leader changes cover.
-var widePartitions = 2*env.LimitLeaderChanges.Default() + 1
+var widePartitions = 2*simhook.KnobLeaderChanges.Default() + 1
 
 // newClusterWithWideTopic starts a dedicated controller and two brokers, with a topic "t" of
 // widePartitions partitions on both.

@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core"
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/quorum"
 	"barnabas/core/storage"
@@ -36,7 +37,7 @@ func (n *node) recoverQuorum() (survivor *quorum.Survivor) {
 		n.cluster.t.Fatal(err)
 	}
 	e, isDone := n.machine.Start(), false
-	e.Log = n
+	e.Log, e.Fail = event.Func(n.logLine), n.Fail
 	run := func(t *task.Task) error {
 		o := core.StorageOptions(core.Options{Settings: settings, Dir: "data"})
 		o.Journal.SegmentBytes = 65536

@@ -9,11 +9,10 @@ import (
 	"time"
 
 	"barnabas/core/config"
-	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/wire"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
@@ -298,9 +297,8 @@ func TestFollowerFetchesDuringItsRepair(t *testing.T) {
 }
 
 func (c *cluster) expectFetchDuringRepair(damage func(*node), hasTail bool) {
-	limits := make(env.Limits, knob.First+len(knob.Rows()))
-	limits[env.LimitWritebackBytes], limits[env.LimitSequentialRead] = 4096, 4096 // one batch per patch
-	limits[knob.First+slices.IndexFunc(knob.Rows(), func(r knob.Row) bool { return r.Name == "scan" })] = 32 << 10
+	limits := simhook.Knobs{}.With(simhook.KnobScanBytes, 32<<10)
+	limits[simhook.KnobWritebackBytes], limits[simhook.KnobSequentialRead] = 4096, 4096 // one batch per patch
 	for _, n := range c.nodes {
 		n.limits = limits
 		n.start()

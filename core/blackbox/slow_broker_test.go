@@ -8,10 +8,9 @@ import (
 	"time"
 
 	"barnabas/core/config"
-	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/fuzz/sample"
 )
 
@@ -203,12 +202,7 @@ func TestScrubDoesNotHideASlowDisk(t *testing.T) {
 		c.produce("history", strings.Repeat("x", 4000))
 	}
 	c.stop(slow) // so that a pass of over a minute begins
-	slow.limits = make(env.Limits, len(env.AllLimits()))
-	for i, row := range knob.Rows() {
-		if row.Name == "scan" {
-			slow.limits[knob.First+i] = row.Minimum
-		}
-	}
+	slow.limits = simhook.Knobs{}.With(simhook.KnobScanBytes, simhook.KnobScanBytes.Min())
 	slow.start()
 	c.wait("the broker returns", func() bool { return len(c.nodesExcept(slow)[0].partition(ledTopic(slow)).ISR) == 3 })
 	c.advance(12 * time.Second)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"barnabas/core/event"
-	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -44,7 +43,7 @@ type logReport struct {
 // CompareLogs takes the log summaries of an accepted heartbeat, and elects leaders for those of its
 // partitions that can be decided now. An election waits at most timeout for more reports.
 func (c *Controller) CompareLogs(
-	log event.Sink, broker int32, summaries []metadata.LogSummary, now task.Instant, timeout time.Duration,
+	log event.Logger, broker int32, summaries []metadata.LogSummary, now task.Instant, timeout time.Duration,
 ) (records []protocol.Record) {
 	from := c.reporters[broker]
 	if from == nil || from.brokerEpoch != c.brokerEpoch(broker) {
@@ -157,7 +156,7 @@ func (c *Controller) decideComparison(p *metadata.Partition, reports []*logRepor
 	})
 	// Any absent replica may have the copy that such a member needs.
 	needsAbsentReplica := hasAbsentMember(p, reports) || len(confirming) < len(members)
-	if mutant.On(planted.LoneMemberElected) {
+	if mutant.On(mutant.LoneMemberElected) {
 		needsAbsentReplica = false
 	}
 	switch member := bestReport(members); {

@@ -45,7 +45,7 @@ func (r *harness) reportLogs(logs map[int32]metadata.LogSummary, at time.Duratio
 		if s, ok := logs[id]; ok {
 			p := r.partition("t", 0)
 			s.TopicID, s.LeaderEpoch = p.TopicID, p.LeaderEpoch
-			lines = append(lines, event.Texts(func(log event.Sink) {
+			lines = append(lines, event.Texts(func(log event.Logger) {
 				r.append(r.c.CompareLogs(log, id, []metadata.LogSummary{s}, task.Instant(0).Add(at), comparisonTimeout))
 			})...)
 		}

@@ -3,7 +3,6 @@ package controller
 import (
 	"slices"
 
-	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
@@ -158,7 +157,7 @@ func (t *partitionChange) hasCompleteLog(id int32) bool {
 // a while. It must be called when reassignments are requested, and when the controller becomes
 // active.
 func (c *Controller) AwaitAllHeartbeats() {
-	if mutant.On(planted.ReassignedWithoutHeartbeats) {
+	if mutant.On(mutant.ReassignedWithoutHeartbeats) {
 		return
 	}
 	for id := range c.image.Brokers.All {

@@ -48,12 +48,11 @@ type GapObserver interface {
 
 // Options configures a Coordinator.
 type Options[M Machine] struct {
-	Topic         string                             // the internal topic
-	CommitTimeout time.Duration                      // how long a decision waits for journal space, and then at least for its commit
-	MaxBatchBytes int                                // the largest batch that the log and its followers accept
-	New           func(host *Shard[M]) M             // creates the state machine for a new leader epoch
-	Name          string                             // what is coordinated, in the plural, for log lines
-	Log           func(partition int32, text string) // if not nil, receives the log lines in place of Env.Log
+	Topic         string                 // the internal topic
+	CommitTimeout time.Duration          // how long a decision waits for journal space, and then at least for its commit
+	MaxBatchBytes int                    // the largest batch that the log and its followers accept
+	New           func(host *Shard[M]) M // creates the state machine for a new leader epoch
+	Name          string                 // what is coordinated, in the plural, for log lines
 }
 
 // Coordinator holds one broker's shards of an internal topic.

@@ -189,7 +189,7 @@ func (s *Shard[M]) flush() {
 	if batch != nil {
 		if err := s.append(batch); err != nil {
 			// The machine's state is now ahead of the log, so it must be rebuilt.
-			event.CoordinatorReloading.With(s.partition.Log.Name).Logf(s.Events(),
+			event.CoordinatorReloading.With(s.partition.Log.Name).Logf(s.Logger(),
 				"reloading the coordinator state, because an append failed: %v", err)
 			for _, f := range responses {
 				f(err)
@@ -359,12 +359,9 @@ func (s *Shard[M]) arm(timer *task.Timer, when task.Instant, decide func()) {
 	})
 }
 
-// Events returns a sink that logs lines as being about this shard.
-func (s *Shard[M]) Events() event.Sink {
+// Logger returns a logger whose lines name this shard.
+func (s *Shard[M]) Logger() event.Logger {
 	c, id := s.coordinator, s.partition.ID
-	if c.options.Log != nil {
-		return event.Func(func(text string) { c.options.Log(id, text) })
-	}
 	return event.Handler(func(entry event.Entry) {
 		entry.Text = fmt.Sprintf("%s in %s-%d: %s", c.options.Name, c.options.Topic, id, entry.Text)
 		entry.Forward(c.env.Log)

@@ -5,13 +5,12 @@ import (
 	"time"
 
 	"barnabas/core/assert"
-	"barnabas/core/env"
 	"barnabas/core/event"
-	"barnabas/core/internal/coverage"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -35,7 +34,7 @@ func (s *Shard[M]) load(t *task.Task) {
 	defer release()
 	logged, retriedAt, rewrites := false, record.Offset(-1), log.Rewrites()
 	at, end := log.Start(), log.End()
-	if at < end && coverage.Chance(s.coordinator.env.Probe, coverage.SlowLoad) {
+	if at < end && s.coordinator.env.Probe.Chance(simhook.BuggifySlowLoad) {
 		t.Sleep(s.Now().Add(loadRetryBackoff))
 	}
 	for ; at < end && !s.resigned; t.Yield() {
@@ -53,7 +52,7 @@ func (s *Shard[M]) load(t *task.Task) {
 		}
 		if err != nil {
 			if !logged {
-				event.CoordinatorReplayError.With(s.partition.Log.Name).Logf(s.Events(),
+				event.CoordinatorReplayError.With(s.partition.Log.Name).Logf(s.Logger(),
 					"cannot replay offset %d: %v", at, err)
 			}
 			// A corrupt range is skipped once no replica has it. Any other error may be transient, and
@@ -63,7 +62,7 @@ func (s *Shard[M]) load(t *task.Task) {
 				t.Sleep(s.Now().Add(loadRetryBackoff))
 				continue
 			}
-			event.CoordinatorOffsetsSkipped.With(s.partition.Log.Name).Logf(s.Events(),
+			event.CoordinatorOffsetsSkipped.With(s.partition.Log.Name).Logf(s.Logger(),
 				"skipping offsets %d to %d, which no replica has", at, next-1)
 			s.reloadWhenOnline(at)
 			if m, ok := any(s.machine).(GapObserver); ok {
@@ -82,7 +81,7 @@ func (s *Shard[M]) load(t *task.Task) {
 	if !s.resigned {
 		assert.AtLeast(at, end, log.Name, "a coordinator must replay its whole log")
 		s.loaded = true
-		event.CoordinatorLoaded.With(log.Name).Logf(s.Events(), "loaded in leader epoch %d", s.Epoch())
+		event.CoordinatorLoaded.With(log.Name).Logf(s.Logger(), "loaded in leader epoch %d", s.Epoch())
 		if o, ok := s.coordinator.env.Probe.(loadObserver); ok {
 			o.OnCoordinatorLoaded(s.partition)
 		}
@@ -94,10 +93,10 @@ func (s *Shard[M]) load(t *task.Task) {
 // replayChunk replays one chunk of the log and returns the offset of the next. Chunks are small, so
 // that loading a long log does not block the event loop.
 func (s *Shard[M]) replayChunk(t *task.Task, at, end record.Offset) (record.Offset, error) {
-	slice, loadBytes := &storage.Slice{}, s.coordinator.env.Limits.Of(env.LimitGroupLoad)
+	slice, loadBytes := &storage.Slice{}, s.coordinator.env.Knobs.Of(simhook.KnobGroupLoad)
 	err := s.partition.Log.Read(slice, at, end, loadBytes, true)
 	if errors.Is(err, storage.ErrNotInMemory) {
-		s.coordinator.env.Probe.Sometimes(env.ProbeGroupsLoaded)
+		s.coordinator.env.Probe.Hit(simhook.ProbeGroupsLoaded)
 		// The load of an earlier leader epoch may wait for the same read.
 		read := task.NewPending[task.Done](s.coordinator.env.Loop)
 		s.partition.Log.Load(at).Then(read.Complete)
@@ -121,7 +120,7 @@ func (s *Shard[M]) replayChunk(t *task.Task, at, end record.Offset) (record.Offs
 	defer slice.Release()
 	for batch := range slice.Batches {
 		if err := s.machine.Replay(batch); err != nil {
-			event.CoordinatorRecordSkipped.With(s.partition.Log.Name).Logf(s.Events(), "skipping a record: %v", err)
+			event.CoordinatorRecordSkipped.With(s.partition.Log.Name).Logf(s.Logger(), "skipping a record: %v", err)
 		}
 	}
 	return slice.End, nil

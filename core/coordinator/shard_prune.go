@@ -12,6 +12,6 @@ func (s *Shard[M]) Prune(before record.Offset) {
 		return
 	}
 	if _, err := s.partition.DeleteRecords(min(before, s.partition.HighWatermark())); err != nil {
-		event.CoordinatorPruneError.With(s.partition.Log.Name).Logf(s.Events(), "cannot prune old records: %v", err)
+		event.CoordinatorPruneError.With(s.partition.Log.Name).Logf(s.Logger(), "cannot prune old records: %v", err)
 	}
 }

@@ -12,6 +12,8 @@ package env
 import (
 	"time"
 
+	"barnabas/core/event"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -26,8 +28,11 @@ type Env struct {
 	Random  Random
 	Secrets Secrets
 	Probe   Probe
-	Log     Logger
-	Limits  Limits // empty in production
+	Knobs   simhook.Knobs // overrides of the defaults
+	// Log is the broker's log for operators, with one line per state change. Nil discards the lines.
+	Log event.Logger
+	// Fail reports a fatal error and asks the host to end the process. It returns to the caller.
+	Fail func(reason error)
 	// Elapsed returns the real time spent in the current step. It is for metrics only and must not
 	// influence any decision. Nil means that steps take no time, as in the simulator.
 	Elapsed func() time.Duration
@@ -51,23 +56,4 @@ type Clock interface {
 type Secrets interface {
 	// Fill overwrites p.
 	Fill(p []byte)
-}
-
-// Probe is core's instrumentation for the simulator: buggify points and coverage probes. In
-// production, Chance is always false and Sometimes does nothing.
-type Probe interface {
-	// Chance reports whether to take the rare path at a buggify point.
-	Chance(site BuggifyPoint) bool
-	// Sometimes records that a coverage probe was hit. A campaign lists the probes that it never
-	// hit.
-	Sometimes(mark CoverageProbe)
-}
-
-// Logger is the broker's log for operators, with one line per state change. The broker logs only
-// through core/event. A Logger that is also an event.Logger receives levels and attributes.
-type Logger interface {
-	// Say logs one line, given without a newline.
-	Say(line string)
-	// Fail reports a fatal error and asks the host to end the process. It returns to the caller.
-	Fail(reason error)
 }

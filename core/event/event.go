@@ -47,30 +47,22 @@ func (e *Event) Component() string {
 	return component
 }
 
-// Sink receives log lines as text. Every env.Logger is a Sink.
-type Sink interface{ Say(line string) }
-
-// Logger is a Sink that receives entries instead of text. A Sink that is not a Logger receives the
-// text of the events at Info and above.
+// Logger receives the lines of a log. A nil Logger discards them.
 type Logger interface {
-	Sink
 	// Enabled reports whether the event is logged.
 	Enabled(e *Event) bool
 	// Log logs an entry of an enabled event.
 	Log(entry Entry)
 }
 
-// Enabled reports whether the sink logs the event. A frequent call site checks it first, because
+// Enabled reports whether the logger logs the event. A frequent call site checks it first, because
 // passing arguments to Logf allocates.
-func (e *Event) Enabled(to Sink) bool {
-	if logger, ok := to.(Logger); ok {
-		return logger.Enabled(e)
-	}
-	return to != nil && e.Level >= Info
-}
+func (e *Event) Enabled(to Logger) bool { return to != nil && to.Enabled(e) }
 
-// Logf logs one line. A nil sink discards it.
-func (e *Event) Logf(to Sink, format string, args ...any) { Entry{Event: e}.Logf(to, format, args...) }
+// Logf logs one line.
+func (e *Event) Logf(to Logger, format string, args ...any) {
+	Entry{Event: e}.Logf(to, format, args...)
+}
 
 // With returns an entry that has attributes which are not arguments of the text.
 func (e *Event) With(values ...any) Entry { return Entry{Event: e, Values: values} }
@@ -89,27 +81,19 @@ type attribute struct {
 	value any
 }
 
-// Logf logs the entry with the given text. A nil sink discards it.
-func (e Entry) Logf(to Sink, format string, args ...any) {
+// Logf logs the entry with the given text.
+func (e Entry) Logf(to Logger, format string, args ...any) {
 	if !e.Event.Enabled(to) {
 		return
 	}
 	e.Text, e.Values = fmt.Sprintf(format, args...), slices.Concat(e.Values, args)
-	e.deliver(to)
+	to.Log(e)
 }
 
-// Forward passes a complete entry to a sink, if that logs its event.
-func (e Entry) Forward(to Sink) {
+// Forward passes a complete entry to a logger, if that logs its event.
+func (e Entry) Forward(to Logger) {
 	if e.Event.Enabled(to) {
-		e.deliver(to)
-	}
-}
-
-func (e Entry) deliver(to Sink) {
-	if logger, ok := to.(Logger); ok {
-		logger.Log(e)
-	} else if to != nil {
-		to.Say(e.Text)
+		to.Log(e)
 	}
 }
 

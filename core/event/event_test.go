@@ -7,7 +7,8 @@ import (
 
 func TestFilterAppliesTheLevelOfEachComponent(t *testing.T) {
 	var got []string
-	f := NewFilter(Func(func(line string) { got = append(got, line) }), nil)
+	levels := NewLevels(nil)
+	f := &Filter{levels, Func(func(line string) { got = append(got, line) })}
 	check := func(want ...string) {
 		t.Helper()
 		got = nil
@@ -20,19 +21,19 @@ func TestFilterAppliesTheLevelOfEachComponent(t *testing.T) {
 		}
 	}
 	check("replica info", "replica error")
-	f.Set("api", Debug)
+	levels.Set("api", Debug)
 	check("api debug", "replica info", "replica error")
-	f.Set(Root, Error)
+	levels.Set(Root, Error)
 	check("api debug", "replica error")
-	f.Unset("api")
+	levels.Unset("api")
 	check("replica error")
-	f.Set(Root, Trace)
-	f.Set("replica", Fatal)
+	levels.Set(Root, Trace)
+	levels.Set("replica", Fatal)
 	check("api debug")
 }
 
-func TestPlainSinkReceivesNoDebugLines(t *testing.T) {
-	got := Texts(func(log Sink) {
+func TestFuncReceivesNoDebugLines(t *testing.T) {
+	got := Texts(func(log Logger) {
 		APIRequest.Logf(log, "debug")
 		ReplicaRepaired.Logf(log, "%s: %d", "t-0", 1)
 		ReplicaRepaired.Logf(nil, "discarded")
@@ -43,14 +44,14 @@ func TestPlainSinkReceivesNoDebugLines(t *testing.T) {
 }
 
 func TestDisabledDebugEventDoesNotAllocate(t *testing.T) {
-	var log Sink = NewFilter(nil, nil)
+	var log Logger = &Filter{Levels: NewLevels(nil)}
 	if n := testing.AllocsPerRun(10, func() { _ = APIRequest.Enabled(log) }); n != 0 {
 		t.Errorf("allocations: got %v, want 0", n)
 	}
 }
 
 func TestBatchCountsTheOmittedLines(t *testing.T) {
-	got := Texts(func(to Sink) {
+	got := Texts(func(to Logger) {
 		log := NewBatch(to)
 		for range maxBatchLines + 7 {
 			ControllerACLAdded.Logf(log, "added")

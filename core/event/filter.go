@@ -35,52 +35,58 @@ func CheckLogger(name string) error {
 	return nil
 }
 
-// Filter is a Logger that drops the events below the level of their component. It belongs to the
-// event loop of one broker.
-type Filter struct {
-	to     Sink
-	levels map[string]Level // by logger
-	lowest Level            // the lowest level of any logger, or Info
+// Levels holds the level of each logger. It belongs to the event loop of one broker.
+type Levels struct {
+	byLogger map[string]Level
+	lowest   Level // the lowest level of any logger, or Info
 }
 
-// NewFilter returns a filter with the given levels by logger. The default of Root is Info.
-func NewFilter(to Sink, levels map[string]Level) *Filter {
-	f := &Filter{to: to, levels: map[string]Level{Root: Info}}
-	for _, logger := range slices.Sorted(maps.Keys(levels)) {
-		f.Set(logger, levels[logger])
+// NewLevels returns the given levels by logger. The default of Root is Info.
+func NewLevels(initial map[string]Level) *Levels {
+	l := &Levels{byLogger: map[string]Level{Root: Info}}
+	for _, logger := range slices.Sorted(maps.Keys(initial)) {
+		l.Set(logger, initial[logger])
 	}
-	return f
+	return l
 }
 
 // Level returns the effective level of a logger.
-func (f *Filter) Level(logger string) Level {
-	if level, ok := f.levels[logger]; ok {
+func (l *Levels) Level(logger string) Level {
+	if level, ok := l.byLogger[logger]; ok {
 		return level
 	}
-	return f.levels[Root]
+	return l.byLogger[Root]
 }
 
 // Set sets the level of a logger.
-func (f *Filter) Set(logger string, level Level) {
-	f.levels[logger] = level
-	f.updateLowest()
+func (l *Levels) Set(logger string, level Level) {
+	l.byLogger[logger] = level
+	l.updateLowest()
 }
 
 // Unset makes a component follow Root again.
-func (f *Filter) Unset(component string) {
-	delete(f.levels, component)
-	f.updateLowest()
+func (l *Levels) Unset(component string) {
+	delete(l.byLogger, component)
+	l.updateLowest()
 }
 
-func (f *Filter) updateLowest() { f.lowest = min(Info, slices.Sorted(maps.Values(f.levels))[0]) }
+func (l *Levels) updateLowest() { l.lowest = min(Info, slices.Sorted(maps.Values(l.byLogger))[0]) }
+
+// Filter is a Logger that drops the events below the level of their component. The levels alone
+// decide: To receives the other events even if it has not enabled them.
+type Filter struct {
+	Levels *Levels
+	To     Logger // may be nil
+}
 
 // Enabled implements Logger. While no logger is at Debug, a Debug event costs one comparison.
 func (f *Filter) Enabled(e *Event) bool {
-	return e.Level >= f.lowest && (e.Level >= f.Level(e.Component()) || e.Component() == process)
+	return e.Level >= f.Levels.lowest && (e.Level >= f.Levels.Level(e.Component()) || e.Component() == process)
 }
 
 // Log implements Logger.
-func (f *Filter) Log(entry Entry) { entry.deliver(f.to) }
-
-// Say implements Sink.
-func (f *Filter) Say(line string) { BrokerMessage.Logf(f, "%s", line) }
+func (f *Filter) Log(entry Entry) {
+	if f.To != nil {
+		f.To.Log(entry)
+	}
+}

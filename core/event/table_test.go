@@ -69,7 +69,7 @@ func TestNoLineBypassesTheTable(t *testing.T) {
 					t.Errorf("%v: %d values for the keys %q of %s", at, values, e.Keys, e.Name)
 				}
 			case slices.ContainsFunc(writers, func(prefix string) bool { return strings.HasPrefix(path, prefix) }):
-			case method.Sel.Name == "Say" || method.Sel.Name == "Logf" || method.Sel.Name == "Log" && len(call.Args) == 1:
+			case method.Sel.Name == "Logf" || method.Sel.Name == "Log" && len(call.Args) == 1:
 				t.Errorf("%v: %s bypasses the table: declare an event in core/event", at, types.ExprString(method))
 			}
 		})

@@ -2,7 +2,6 @@ package group
 
 import (
 	"barnabas/core/assert"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 )
 
@@ -26,7 +25,7 @@ func (c *consumerGroup) reconcile(m *consumerMember, r ownedPartitions) {
 	next := m.currentAssignment
 	kept, toRevoke := m.assigned.split(c.effectiveTarget(m))
 	awaitsRevocation := m.state == memberUnrevoked && !r.hasRevoked(m.revoking)
-	if mutant.On(planted.RevocationAssumed) && m.state == memberUnrevoked && !r.isReported {
+	if mutant.On(mutant.RevocationAssumed) && m.state == memberUnrevoked && !r.isReported {
 		awaitsRevocation = false
 	}
 	switch {

@@ -152,7 +152,7 @@ func (c *consumerGroup) refreshRegexes() (changed, complete bool) {
 		} else if !known || !slices.Equal(before, now) {
 			bytes := c.regexBytes(regex, now)
 			if bytes > limit {
-				event.GroupRegexTooLarge.Logf(event.Either(s.options.Events, s.options.Log),
+				event.GroupRegexTooLarge.Logf(s.options.Log,
 					"group %.100q: not updating the topics of regex %.100q: its matches take %d bytes, and the limit is %d",
 					c.group.id, regex, bytes, limit)
 				continue

@@ -72,8 +72,7 @@ type Options struct {
 	Topics Topics
 	Work   env.Workers         // runs slow computations off the event loop
 	NewID  func() [16]byte     // returns a unique ID for a member
-	Events event.Sink          // the broker's log
-	Log    func(string)        // receives the texts of the log lines if Events is nil
+	Log    event.Logger        // the broker's log
 	Budget *clientstate.Budget // the broker's memory for client state; may be nil
 	// FirstEpoch is the log's first leader epoch in the cluster's current history. The members that
 	// earlier batches record are removed (rule S54).

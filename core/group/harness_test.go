@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -68,7 +69,7 @@ func (w *harness) load(log [][]byte, change ...func(*Config)) *Groups {
 	for _, f := range change {
 		f(&s)
 	}
-	g := New(w, Options{Config: s, Topics: w, Work: w, Log: func(text string) { w.logLines = append(w.logLines, text) }, NewID: func() [16]byte {
+	g := New(w, Options{Config: s, Topics: w, Work: w, Log: event.Func(func(text string) { w.logLines = append(w.logLines, text) }), NewID: func() [16]byte {
 		w.ids++
 		return [16]byte{15: w.ids}
 	}})

@@ -37,7 +37,7 @@ func (s *Groups) reserveBytes(bytes int) {
 // Joins are checked, but topics can gain partitions at any time.
 func (s *Groups) assignmentFits(id string, bytes int) bool {
 	if bytes > s.maxGroupBytes() {
-		event.GroupAssignmentTooLarge.Logf(event.Either(s.options.Events, s.options.Log),
+		event.GroupAssignmentTooLarge.Logf(s.options.Log,
 			"group %.100q: not updating the assignment: it would take up to %d bytes, and the limit is %d",
 			id, bytes, s.maxGroupBytes())
 	}

@@ -3,9 +3,8 @@ package group
 import (
 	"time"
 
-	"barnabas/core/internal/coverage"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -32,7 +31,9 @@ const minDelayFromCommit = 50 * time.Millisecond
 // setFromCommit is like set, but the delay starts when the current decision is committed. Until
 // then, its responses and those of earlier decisions are held back, so clients cannot act on them.
 func (a *timer) setFromCommit(host Host, d time.Duration, f func()) {
-	coverage.Hit(probeOf(host), coverage.RebalanceTimerSet)
+	if probe := probeOf(host); probe != nil {
+		probe.Hit(simhook.ProbeRebalanceTimerSet)
+	}
 	d = max(d, minDelayFromCommit)
 	poll := min(d, time.Second) // only a decision can wait for a commit again
 	var failure error
@@ -41,7 +42,7 @@ func (a *timer) setFromCommit(host Host, d time.Duration, f func()) {
 	host.Respond(func(err error) { isHeld, failure, deadline = false, err, host.Now().Add(d) })
 	var expire func()
 	expire = func() {
-		if mutant.On(planted.RebalanceTimerEarly) {
+		if mutant.On(mutant.RebalanceTimerEarly) {
 			isHeld = false
 		}
 		switch left := deadline.Sub(host.Now()); {

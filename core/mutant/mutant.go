@@ -7,28 +7,18 @@
 //
 // Without the build tag `mutants`, On is constant false and the compiler removes every mutant. With
 // the tag, the simulator can enable one mutant for the whole process before any broker runs. All
-// returns the catalog, and docs/CLAIMS.md shows what each mutant breaks and how it is detected. New
-// mutants are declared in core/internal/planted.
+// returns the catalog, and docs/CLAIMS.md shows what each mutant breaks and how it is detected.
+//
+// A mutant is declared once, in the file that is named after the area of the mutated package.
 package mutant
 
-import (
-	"slices"
+import "slices"
 
-	"barnabas/core/internal/catalog"
-)
-
-// ID identifies a mutant. Each file's constants start at a different multiple of 50.
+// ID identifies a mutant within one build. Only names are stable between builds.
 type ID uint16
 
-// The first mutants. None means that no mutant is enabled.
-const (
-	None ID = iota
-	AckBeforeSync
-	TornCommitAccepted
-	LostLongPollWakeup
-	DuplicateAnsweredEarly
-	FollowerReportsWrittenEnd
-)
+// None means that no mutant is enabled.
+const None ID = 0
 
 // Entry describes one mutant.
 type Entry struct {
@@ -51,36 +41,28 @@ type Entry struct {
 	Profile string
 }
 
-// All returns all mutants in the order in which they were added.
+// declared is indexed by ID-1. The entries of unlisted mutants have no name.
+var declared []Entry //core:variable written only while the package is initialized
+
+// declare adds a mutant to the catalog, and assigns its ID.
+func declare(e Entry) ID {
+	e.ID = ID(len(declared) + 1)
+	declared = append(declared, e)
+	return e.ID
+}
+
+// declareUnlisted assigns an ID to a mutant that only tests can enable.
+func declareUnlisted() ID { return declare(Entry{}) }
+
+// All returns the catalog, by area and then in the order of declaration.
 func All() []Entry {
-	return slices.Concat([]Entry{
-		{
-			ID: AckBeforeSync, Name: "ack-before-sync", Origin: "a write is acknowledged before it is synced, as by brokers that rely on a write-back cache",
-			Claim: "C1", Invariant: "RecoveredCoversPromised", Package: "core/storage/internal/journal", Loss: true,
-		},
-		{
-			ID: TornCommitAccepted, Name: "torn-commit-accepted", Origin: "recovery trusts a commit's header and skips the payload checksum",
-			Claim: "C2", Invariant: "LogStructure", Package: "core/storage/internal/journal",
-		},
-		{
-			ID: LostLongPollWakeup, Name: "lost-long-poll-wakeup", Origin: "a fetch that parks just as the high watermark advances is never woken",
-			Claim: "C6", Invariant: "Liveness", Package: "core/replica",
-		},
-		{
-			ID: DuplicateAnsweredEarly, Name: "duplicate-answered-early", Origin: "a duplicate in the five-batch window is acknowledged before the original is durable",
-			Claim: "C3", Invariant: "AckedOnDisk", Package: "core/replica", Loss: true,
-		},
-		{
-			ID: FollowerReportsWrittenEnd, Name: "follower-reports-written-end", Origin: "a follower fetches at its log end offset instead of its durable end offset",
-			Claim: "C4", Invariant: "InSyncHasCommitted", Package: "core/replica", Loss: true,
-		},
-	}, storageMutants(), recoveryMutants(), speedMutants(), restoreMutants(), staleStateMutants(), guaranteeMutants(), servingMutants(), groupMutants(), compactionMutants(), clusterMutants(), requestMutants(), stallMutants(), budgetMutants(), transactionMutants(), membershipMutants(), maskedMutants(), shareGroupMutants(), aclMutants(), authenticationMutants(), rejectionMutants(), latencyMutants(), quotaMutants(), administrationMutants(), scenarioMutants(), replicationMutants(), authorizationMutants(), edgeCaseMutants(), invariantMutants(), tieredMutants(), ticketMutants(), pendingMutants(), configMutants(), catalog.All[Entry]())
+	return slices.DeleteFunc(slices.Clone(declared), func(e Entry) bool { return e.Name == "" })
 }
 
 // Find returns the mutant with the given name.
 func Find(name string) (Entry, bool) {
-	for _, e := range All() {
-		if e.Name == name {
+	for _, e := range declared {
+		if e.Name == name && name != "" {
 			return e, true
 		}
 	}

@@ -18,19 +18,16 @@ func TestMutantTableIsComplete(t *testing.T) {
 			t.Errorf("%s is not found", e.Name)
 		}
 	}
-	for id := range ids {
-		if id%50 != 0 && !ids[id-1] {
-			t.Errorf("mutant %d is not registered", id-1)
+	for _, unknown := range []string{"no-such-mutant", ""} {
+		if _, ok := Find(unknown); ok {
+			t.Errorf("Find(%q) returned a mutant", unknown)
 		}
-	}
-	if _, ok := Find("no-such-mutant"); ok {
-		t.Error("Find returned an unknown mutant")
 	}
 }
 
 func TestMutantsAreOffUnlessSwitchedOn(t *testing.T) {
 	defer Switch(None)
-	for id := range ID(len(All()) + 1) {
+	for id := range ID(len(declared) + 1) {
 		if On(id) {
 			t.Errorf("mutant %d is on from the start", id)
 		}

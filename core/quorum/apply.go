@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -30,11 +31,11 @@ func (q *Quorum) replayBelow(t *task.Task, limit record.Offset) error {
 }
 
 // applyNextBatches applies the next batches below limit to the state machine, at most
-// LimitCommitted bytes of them. Errors: storage.ErrNotInMemory, disk errors, and batches that fail
+// KnobCommitted bytes of them. Errors: storage.ErrNotInMemory, disk errors, and batches that fail
 // to apply.
 func (q *Quorum) applyNextBatches(limit record.Offset) error {
 	slice := &storage.Slice{}
-	if err := q.log.Read(slice, max(q.applied, q.log.Start()), limit, q.env.Limits.Of(env.LimitCommitted), true); err != nil {
+	if err := q.log.Read(slice, max(q.applied, q.log.Start()), limit, q.env.Knobs.Of(simhook.KnobCommitted), true); err != nil {
 		return err
 	}
 	defer slice.Release()
@@ -86,7 +87,7 @@ func (q *Quorum) resumeApply(err error) {
 	q.applying = false
 	if err != nil && !q.isApplyBlocked() {
 		q.Fail(err)
-		q.env.Log.Fail(err)
+		q.env.Fail(err)
 		return
 	}
 	q.applyCommitted()

@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -48,7 +50,7 @@ type voter struct {
 	snapshots        int     // number of snapshots restored
 	configuredVoters []int32 // controller.quorum.voters
 	observes         bool
-	limits           env.Limits
+	limits           simhook.Knobs
 	openErr          error
 }
 
@@ -113,13 +115,14 @@ func (v *voter) Committed(batch []byte) error {
 	return nil
 }
 
-func (v *voter) Say(line string)   { v.logLines = append(v.logLines, line) }
-func (v *voter) Fail(reason error) { v.logLines = append(v.logLines, reason.Error()) }
+func (v *voter) logLine(line string) { v.logLines = append(v.logLines, line) }
+func (v *voter) Fail(reason error)   { v.logLines = append(v.logLines, reason.Error()) }
 
 func (v *voter) start() {
 	v.quorum, v.joined, v.leads, v.committed = nil, false, false, nil
 	e := v.machine.Start()
-	e.Log, e.Limits = v, v.limits
+	e.Knobs = v.limits
+	e.Log, e.Fail = event.Func(v.logLine), v.Fail
 	o := quorum.Options{Self: v.id, FetchTimeout: 2 * time.Second, ElectionTimeout: time.Second, FrameBytesMax: 1 << 20, SnapshotBytes: v.cluster.snapshotBytes}
 	o.Address, o.Listener = cmp.Or(v.publishedAddress, fmt.Sprintf("n%d:%d", v.id-1, v.port)), "CONTROLLER"
 	for _, id := range v.configuredVoters {

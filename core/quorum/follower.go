@@ -13,6 +13,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -26,7 +27,7 @@ const (
 // fetchWait is how long the leader may delay a fetch. It stays well below the fetch timeout.
 func (q *Quorum) fetchWait() time.Duration { return min(fetchWaitMax, q.options.FetchTimeout/2) }
 
-func (q *Quorum) fetchBytes() int { return q.env.Limits.Of(env.LimitMetadataFetch) }
+func (q *Quorum) fetchBytes() int { return q.env.Knobs.Of(simhook.KnobMetadataFetch) }
 
 // runFetchLoop fetches the log from the current leader until shutdown.
 func (q *Quorum) runFetchLoop(t *task.Task) {
@@ -196,7 +197,7 @@ func (q *Quorum) failOnOtherHistory(evidence error) error {
 	err := fmt.Errorf("%w: a majority of the voters have lost their logs or were restored from a backup; %s",
 		evidence, recoveryAdvice)
 	q.Fail(err)
-	q.env.Log.Fail(err)
+	q.env.Fail(err)
 	return err
 }
 

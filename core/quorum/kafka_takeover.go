@@ -29,7 +29,7 @@ type Takeover struct {
 // name several voters. ACLs that would no longer be enforced need explicit consent on the first
 // takeover. Nothing is modified.
 func ReadTakeover(t *task.Task, d *storage.Directory, o Options, ignoreACLs bool) (*Takeover, error) {
-	q := &Quorum{env: env.Env{Log: silentLogger{}}, options: o, log: d.Find(protocol.MetadataTopicID(), 0), directory: d}
+	q := &Quorum{env: env.Env{Fail: func(error) {}}, options: o, log: d.Find(protocol.MetadataTopicID(), 0), directory: d}
 	x := &takeoverChecker{quorum: q}
 	q.machine = x
 	err := x.read(t)
@@ -54,12 +54,6 @@ func ReadTakeover(t *task.Task, d *storage.Directory, o Options, ignoreACLs bool
 	isVoter := slices.Contains(q.voterHistory.current().voterIDs(), o.Self)
 	return &Takeover{Image: x.image, SharesQuorum: isVoter && !q.IsSoleVoter()}, nil
 }
-
-// silentLogger drops the log lines of the checks, which the start that follows repeats.
-type silentLogger struct{}
-
-func (silentLogger) Say(string) {}
-func (silentLogger) Fail(error) {}
 
 // takeoverChecker is a throwaway state machine that validates the log.
 type takeoverChecker struct {

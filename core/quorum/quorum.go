@@ -23,13 +23,13 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/adaptive"
-	"barnabas/core/internal/coverage"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -334,7 +334,7 @@ func (q *Quorum) processNodeOutput() {
 	if isLeader && q.leaderEpoch == 0 && q.failed == nil {
 		q.leaderEpoch = epoch
 		q.resetProgress()
-		coverage.Hit(q.env.Probe, coverage.QuorumLeaderElected)
+		q.env.Probe.Hit(simhook.ProbeQuorumLeaderElected)
 		if err := q.appendLeaderChange(); err != nil {
 			q.Fail(err)
 			return
@@ -394,7 +394,7 @@ func (q *Quorum) Append(records []protocol.Record, done func(error)) {
 		}
 		err = q.machine.Appended(batch)
 		assert.That(err == nil, "the controller's own records must apply cleanly")
-		coverage.Hit(q.env.Probe, coverage.MetadataAppended)
+		q.env.Probe.Hit(simhook.ProbeMetadataAppended)
 		q.pendingCommits = append(q.pendingCommits, pendingCommit{q.log.End(), done})
 		q.trackDiskWait()
 		q.scheduleFetchCheck()

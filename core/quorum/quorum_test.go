@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
 	"barnabas/core/record"
@@ -29,7 +30,7 @@ type singleVoter struct {
 	options    quorum.Options
 
 	checkpointBytes     int // journal checkpoint interval; 0: as often as possible
-	logger              env.Logger
+	logger              *logLines
 	allowOpenError      bool
 	openErr             error
 	restored            quorum.Snapshot
@@ -90,7 +91,7 @@ func (r *singleVoter) start() {
 	r.appended, r.committed, r.quorum, r.openErr, r.restored = nil, nil, nil, nil, quorum.Snapshot{}
 	e := r.machine.Start()
 	if r.logger != nil {
-		e.Log = r.logger
+		e.Log, e.Fail = event.Func(r.logger.logLine), r.logger.Fail
 	}
 	e.Loop.Go("start", func(t *task.Task) {
 		d, err := storage.Open(t, e, storage.Options{

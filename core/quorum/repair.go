@@ -153,7 +153,7 @@ func (q *Quorum) bypassCorruption(reason error) {
 		err := fmt.Errorf("offset %d of %s is corrupt, and %w; restart this node, so that it fetches a snapshot",
 			q.applied, LogName, reason)
 		q.Fail(err)
-		q.env.Log.Fail(err)
+		q.env.Fail(err)
 	case !q.IsSoleVoter(): // a leader could neither apply nor replicate the range
 		q.node.Resign()
 	}

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -72,7 +73,7 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 func (q *Quorum) downloadSnapshot(t *task.Task, f raft.Fetch, leader *wire.Peer, name storage.MetadataSnapshot) (p []byte, err error) {
 	for size := int64(1); int64(len(p)) < size; {
 		m := protocol.NewFetchSnapshotRequest()
-		m.ClusterId, m.ReplicaId, m.MaxBytes = protocol.String(q.directory.Identity.ClusterID), f.Replica, int32(q.env.Limits.Of(env.LimitSnapshotPart))
+		m.ClusterId, m.ReplicaId, m.MaxBytes = protocol.String(q.directory.Identity.ClusterID), f.Replica, int32(q.env.Knobs.Of(simhook.KnobSnapshotPart))
 		m.Topics = []protocol.FetchSnapshotRequestTopicSnapshot{{
 			Name: topicName, Partitions: []protocol.FetchSnapshotRequestPartitionSnapshot{{
 				CurrentLeaderEpoch: f.Epoch, Position: int64(len(p)), ReplicaDirectoryId: q.directory.Identity.Directory,

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/simnet"
 )
 
@@ -21,8 +21,8 @@ func losesLeaderDuringDownload(t *testing.T) (lost bool) {
 	}
 	w.Network.SetFaults(simnet.Faults{DelayMin: 50 * time.Millisecond})
 	observer := w.addObserver()
-	observer.limits = make(env.Limits, env.LimitSnapshotPart+1)
-	observer.limits[env.LimitSnapshotPart] = 10
+	observer.limits = make(simhook.Knobs, simhook.KnobSnapshotPart+1)
+	observer.limits[simhook.KnobSnapshotPart] = 10
 	observer.start()
 	hasLeader := func() bool { return observer.quorum != nil && observer.quorum.Leader() == leader.id }
 	w.waitUntil("the observer has a leader", hasLeader)

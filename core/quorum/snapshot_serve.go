@@ -3,12 +3,11 @@ package quorum
 import (
 	"slices"
 
-	"barnabas/core/env"
 	"barnabas/core/event"
-	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -62,7 +61,7 @@ func (q *Quorum) handleFetchSnapshot(r *wire.Request, m *protocol.FetchSnapshotR
 			code = protocol.ErrPositionOutOfRange
 		}
 		if result.ErrorCode = code; code == protocol.ErrNone {
-			end := min(int64(len(p)), partition.Position+int64(min(max(int(m.MaxBytes), 1), q.env.Limits.Of(env.LimitSnapshotPart))))
+			end := min(int64(len(p)), partition.Position+int64(min(max(int(m.MaxBytes), 1), q.env.Knobs.Of(simhook.KnobSnapshotPart))))
 			result.Size, result.Position = int64(len(p)), partition.Position
 			if mutant.On(mutant.PartsFromStart) {
 				p, end = p[:end-partition.Position], end-partition.Position
@@ -114,6 +113,6 @@ func (q *Quorum) snapshotToSend(t *task.Task, name storage.MetadataSnapshot) ([]
 func (q *Quorum) postponeEviction() {
 	s := &q.snapshots
 	s.cached.timer.Stop()
-	evictAt := q.env.Loop.Now().Add(knob.SnapshotCacheTime.Of(q.env.Limits))
+	evictAt := q.env.Loop.Now().Add(q.env.Knobs.Duration(simhook.KnobSnapshotCacheTime))
 	q.env.Loop.Arm(&s.cached.timer, evictAt, func() { s.cached.name, s.cached.bytes = storage.MetadataSnapshot{}, nil })
 }

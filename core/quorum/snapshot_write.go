@@ -8,10 +8,10 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -117,7 +117,7 @@ func (q *Quorum) writeSnapshot(t *task.Task) error {
 		return nil // a leader's snapshot was installed in the meantime
 	}
 	s.retained = append(s.retained, name)
-	if mutant.On(planted.OnlyNewestSnapshotKept) {
+	if mutant.On(mutant.OnlyNewestSnapshotKept) {
 		return q.trimLog(t, 1)
 	}
 	return q.trimLog(t, 2) // so that corruption of the newest loses nothing
@@ -163,7 +163,7 @@ func (q *Quorum) encodeSnapshot(t *task.Task, name storage.MetadataSnapshot, rec
 	if err != nil {
 		return nil, err
 	}
-	for batchBytes := q.env.Limits.Of(env.LimitSnapshotBatch); len(records) > 0; {
+	for batchBytes := q.env.Knobs.Of(simhook.KnobSnapshotBatch); len(records) > 0; {
 		b, count, size := record.NewBuilder(p, 0, name.Epoch), 0, 0
 		for ; count < len(records) && size < batchBytes; count++ {
 			value, err := protocol.AppendRecord(nil, records[count])

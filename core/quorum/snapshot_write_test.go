@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"barnabas/core/assert"
-	"barnabas/core/internal/knob"
 	"barnabas/core/quorum"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
@@ -142,8 +142,8 @@ func corruptFile(t *testing.T, m *simdisk.Machine, path string) {
 
 type logLines []string
 
-func (l *logLines) Say(line string) { *l = append(*l, line) }
-func (l *logLines) Fail(err error)  { *l = append(*l, err.Error()) }
+func (l *logLines) logLine(line string) { *l = append(*l, line) }
+func (l *logLines) Fail(err error)      { *l = append(*l, err.Error()) }
 
 // A voter that has fallen behind the others' log start installs a snapshot, and so does a voter
 // with a new disk.
@@ -201,7 +201,7 @@ func TestSnapshotThatWasReadSlowlyIsEvicted(t *testing.T) {
 		leader.append(new([]string), fmt.Sprint("v", i))
 		w.advance(50 * time.Millisecond)
 	}
-	delay, isReading := 2*knob.SnapshotCacheTime.Of(nil), false
+	delay, isReading := 2*simhook.KnobSnapshotCacheTime.DefaultDuration(), false
 	leader.machine.Disk.Intercept = func(kind simdisk.Kind) time.Duration {
 		if kind != simdisk.OpReadAt {
 			return 0

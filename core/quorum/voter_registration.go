@@ -51,7 +51,7 @@ func (q *Quorum) failIfReplacementLeads() {
 func (q *Quorum) failAsReplaced() {
 	err := fmt.Errorf("another node with node.id=%d has replaced this one as a voter", q.options.Self)
 	q.Fail(err)
-	q.env.Log.Fail(err)
+	q.env.Fail(err)
 }
 
 // noteCommittedVoters records this node's place in a committed voter set.

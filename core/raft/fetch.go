@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"barnabas/core/assert"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -42,7 +41,7 @@ func (n *Node) PeekFetch(f Fetch) FetchResponse {
 		a.NeedsSnapshot = true
 	case f.Offset > 0 && f.LastEpoch >= 0:
 		epoch, end := n.log.EpochEnd(f.LastEpoch)
-		if mutant.On(planted.FetchEpochUnchecked) && epoch >= 0 && end >= f.Offset {
+		if mutant.On(mutant.FetchEpochUnchecked) && epoch >= 0 && end >= f.Offset {
 			break
 		}
 		if epoch < 0 {

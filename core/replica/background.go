@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -39,7 +39,7 @@ func (m *Manager) runPeriodically(t *task.Task, delay, interval time.Duration, d
 // forEachPartition calls do for a few partitions per step (rule T2). It iterates by log number,
 // because partitions may be added or removed between steps.
 func (m *Manager) forEachPartition(t *task.Task, do func(*Partition)) {
-	atOnce := m.env.Limits.Of(env.LimitBackgroundPartitions)
+	atOnce := m.env.Knobs.Of(simhook.KnobBackgroundPartitions)
 	for next := storage.LogNumber(0); ; t.Yield() {
 		numbers := m.byNumber.Keys()
 		from, _ := slices.BinarySearch(numbers, next)
@@ -67,7 +67,7 @@ func (p *Partition) expireProducers() {
 // their own start.
 func (p *Partition) onLogStartAdvanced() {
 	p.observe()
-	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, env.ProbeFetchWokenByStart)
+	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, simhook.ProbeFetchWokenByStart)
 }
 
 // Stop ends the background tasks and fetchers, because a closing log directory accepts no more

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -89,7 +89,7 @@ func (b *Bootstrap) Restart(s *storage.Snapshot) error {
 	p.markFetchDirty()
 	state.fetcher.wake.Raise()
 	p.manager.changeLog.addBootstrapped(p)
-	p.manager.env.Probe.Sometimes(env.ProbeFollowerBootstrapped)
+	p.manager.env.Probe.Hit(simhook.ProbeFollowerBootstrapped)
 	return nil
 }
 

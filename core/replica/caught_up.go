@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -39,7 +38,7 @@ func (p *Partition) matchLeader(row *protocol.FetchPartitionData) {
 }
 
 func (p *Partition) hasCaughtUp() bool {
-	if mutant.On(planted.EpochStoredEarly) && p.fetchState.matchesLeader {
+	if mutant.On(mutant.EpochStoredEarly) && p.fetchState.matchesLeader {
 		return true
 	}
 	switch s := &p.fetchState; {
@@ -59,7 +58,7 @@ func (p *Partition) hasCaughtUp() bool {
 // SetNeedsEpochStart records whether a follower has yet to store this leader's epoch. Call it before
 // FollowerFetched. A delayed fetch does not undo what an in-sync follower has confirmed.
 func (p *Partition) SetNeedsEpochStart(id int32, needs bool) {
-	if mutant.On(planted.CommitsBeforeEpochStored) {
+	if mutant.On(mutant.CommitsBeforeEpochStored) {
 		return
 	}
 	if f := p.followers.At(id); f != nil && (!needs || f.durableEnd < 0 || !p.isVerifiedInSync(id)) {

@@ -143,7 +143,7 @@ func (l *changeLine) add(p *Partition, format string, values ...any) {
 }
 
 // sink returns a sink that appends the partitions to a line, or nil if there are none.
-func (l *changeLine) sink(to event.Sink) event.Sink {
+func (l *changeLine) sink(to event.Logger) event.Logger {
 	if len(l.partitions) == 0 {
 		return nil
 	}

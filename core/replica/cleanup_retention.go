@@ -3,7 +3,6 @@ package replica
 import (
 	"slices"
 
-	"barnabas/core/internal/planted"
 	"barnabas/core/internal/retention"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
@@ -22,7 +21,7 @@ func (p *Partition) enforceRetention() {
 		return
 	}
 	followsLeader := p.role == roleFollower
-	if mutant.On(planted.EachReplicaAppliesRetention) {
+	if mutant.On(mutant.EachReplicaAppliesRetention) {
 		followsLeader = false
 	}
 	if followsLeader {
@@ -58,10 +57,10 @@ func (p *Partition) agreedStartBySize() record.Offset {
 	log, wall := storage.RetentionOf(p.Log), p.manager.env.Clock.Wall()
 	limits, _ := p.Log.AgreedCleanup(wall)
 	start := log.StartBySize(p.Log.Bytes() - limits.RetentionBytes)
-	if mutant.On(planted.EachReplicaAppliesRetention) {
+	if mutant.On(mutant.EachReplicaAppliesRetention) {
 		return start
 	}
-	if mutant.On(planted.LeadersSizeDecides) {
+	if mutant.On(mutant.LeadersSizeDecides) {
 		return start
 	}
 	if mutant.On(mutant.RetentionAboveWatermark) { // the followers' reports would hide that mutant
@@ -71,7 +70,7 @@ func (p *Partition) agreedStartBySize() record.Offset {
 		return start
 	}
 	reported, isComplete := p.lowestReportedStart()
-	if mutant.On(planted.AbsentReplicasSizeIgnored) {
+	if mutant.On(mutant.AbsentReplicasSizeIgnored) {
 		isComplete = true
 	}
 	// A replica without a report may have compacted more, and may lack the uncommitted records. A full

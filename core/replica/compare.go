@@ -5,15 +5,14 @@ import (
 	"fmt"
 
 	"barnabas/core/event"
-	"barnabas/core/internal/coverage"
 	"barnabas/core/internal/logmatch"
-	"barnabas/core/internal/planted"
 	"barnabas/core/internal/recordstream"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -58,7 +57,7 @@ func (s *fetchState) isComparing() bool {
 
 // needsComparison reports whether the follower has records that it has yet to compare.
 func (p *Partition) needsComparison() bool {
-	if mutant.On(planted.EqualEpochsTrusted) {
+	if mutant.On(mutant.EqualEpochsTrusted) {
 		return false
 	}
 	s := &p.fetchState
@@ -77,7 +76,7 @@ func (p *Partition) matchContent(row *protocol.FetchPartitionData) (matches bool
 	case row.LastChecksum >= 0 && row.LastChecksum == storage.MatcherOf(p.Log).Checksum(end):
 	case row.LastChecksum == logmatch.AbsentChecksum && !p.predatesRebuild(): // reads would slow every failover
 	case c == nil || c.end != end || c.isStale(s.fetcher):
-		coverage.Hit(p.manager.env.Probe, coverage.BatchesCompared)
+		p.manager.env.Probe.Hit(simhook.ProbeBatchesCompared)
 		s.comparison = p.newComparison()
 		s.fetcher.startComparison(s.comparison)
 		return false

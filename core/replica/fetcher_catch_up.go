@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/core/internal/coverage"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -183,7 +183,7 @@ func (f *fetcher) suspendWriters() {
 		s := &p.fetchState
 		isWriting := s.catchUp.writingBytes > 0 && p.Log.DurableEnd() < p.Log.End()
 		if s.fetcher == f && s.isDirty && s.catchUp.phase == notQueued && isWriting {
-			coverage.Hit(f.manager.env.Probe, coverage.CatchUpSuspended)
+			f.manager.env.Probe.Hit(simhook.ProbeCatchUpSuspended)
 			f.suspend(p)
 			s.catchUp.phase = writesBacklog
 			f.catchUp.active = append(f.catchUp.active, catchUpEntry{partition: p, bytes: s.catchUp.writingBytes})

@@ -4,11 +4,11 @@ import (
 	"errors"
 
 	"barnabas/core/assert"
-	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 )
 
@@ -77,7 +77,7 @@ func (p *Partition) handleFetchedPartition(row *protocol.FetchPartitionData) (ba
 			end = p.Log.Start()
 		}
 		p.truncate(min(end, record.Offset(row.DivergingEpoch.EndOffset)))
-		probe.Sometimes(env.ProbeFollowerTruncated)
+		probe.Hit(simhook.ProbeFollowerTruncated)
 		return false
 	case !hasMatched && p.mayDivergeInDeletedRecords(row):
 		p.fetchState.leaderHighWatermark = 0

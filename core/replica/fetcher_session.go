@@ -195,7 +195,7 @@ const shortFetchWaitMs = 20
 // partitions take turns.
 func (f *fetcher) addSessionChanges(request *protocol.FetchRequest) (isComplete bool) {
 	const rowMax = 2 // elements: a topic and a partition
-	room := wire.ElementsMax(f.manager.env.Limits, protocol.KeyFetch, f.manager.options.FrameBytesMax)
+	room := wire.ElementsMax(f.manager.env.Knobs, protocol.KeyFetch, f.manager.options.FrameBytesMax)
 	if mutant.On(mutant.FetchUnsplit) {
 		room = math.MaxInt
 	}

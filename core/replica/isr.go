@@ -193,7 +193,7 @@ func (c *isrChanges) sendNext() bool {
 	m := c.manager
 	request := protocol.NewAlterPartitionRequest()
 	request.BrokerId, request.BrokerEpoch = m.self, m.options.BrokerEpochOf(m.self)
-	room := wire.ElementsMax(m.env.Limits, protocol.KeyAlterPartition, m.options.FrameBytesMax)
+	room := wire.ElementsMax(m.env.Knobs, protocol.KeyAlterPartition, m.options.FrameBytesMax)
 	for ; c.sent < len(c.round) && !m.stopped; c.sent++ {
 		p := c.round[c.sent]
 		if p.role != roleLeader || m.byNumber.At(p.Log.Number) != p || !p.needsISRChange() && !p.wantsHandover() {

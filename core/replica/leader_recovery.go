@@ -2,7 +2,6 @@ package replica
 
 import (
 	"barnabas/core/internal/leaderrecovery"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 )
 
@@ -23,7 +22,7 @@ func (p *Partition) Recovery() *leaderrecovery.Recovery {
 
 // mayLackUploadedRecords reports whether a leader must consult the object store.
 func (p *Partition) mayLackUploadedRecords() bool {
-	if mutant.On(planted.StoreIgnoredAtElection) {
+	if mutant.On(mutant.StoreIgnoredAtElection) {
 		return false
 	}
 	return p.isRecovering && p.Log.Config().Tiered && p.manager.onRecovery != nil

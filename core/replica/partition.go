@@ -6,14 +6,13 @@ import (
 	"slices"
 
 	"barnabas/core/assert"
-	"barnabas/core/env"
 	"barnabas/core/internal/leaderrecovery"
-	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -132,7 +131,7 @@ func (p *Partition) LeaderSince() record.Offset { return p.leaderSince }
 // NOT_LEADER_OR_FOLLOWER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH.
 func (p *Partition) CheckLeader(epoch int32) error {
 	if epoch >= 0 && record.LeaderEpoch(epoch) < p.epoch {
-		p.manager.env.Probe.Sometimes(env.ProbeEpochFenced)
+		p.manager.env.Probe.Hit(simhook.ProbeEpochFenced)
 		return protocol.ErrFencedLeaderEpoch
 	}
 	if epoch >= 0 && record.LeaderEpoch(epoch) > p.epoch {
@@ -185,7 +184,7 @@ func (p *Partition) Append(batch []byte, h record.Header, acks Acks) (Appended, 
 		if err := p.checkRetryInTransaction(&h, duplicate); err != nil {
 			return Appended{}, err
 		}
-		p.manager.env.Probe.Sometimes(env.ProbeProduceDuplicate)
+		p.manager.env.Probe.Hit(simhook.ProbeProduceDuplicate)
 		return Appended{duplicate.Base, duplicate.End, true, duplicate.Timestamp}, nil
 	}
 	if err := p.checkProducerLimit(&h); err != nil {
@@ -254,7 +253,7 @@ func (p *Partition) Await(a Appended, acks Acks, w *Wait) {
 	if mutant.On(mutant.DuplicateAnsweredEarly) && a.Duplicate {
 		reached = a.End
 	}
-	if mutant.On(planted.AcknowledgedByLeaderAlone) && a.Duplicate {
+	if mutant.On(mutant.AcknowledgedByLeaderAlone) && a.Duplicate {
 		reached = p.Log.DurableEnd()
 	}
 	if reached >= a.End {
@@ -263,9 +262,9 @@ func (p *Partition) Await(a Appended, acks Acks, w *Wait) {
 		return
 	}
 	if a.Duplicate {
-		p.manager.env.Probe.Sometimes(env.ProbeProduceDuplicateParked)
+		p.manager.env.Probe.Hit(simhook.ProbeProduceDuplicateParked)
 	}
-	p.manager.env.Probe.Sometimes(env.ProbeProduceParked)
+	p.manager.env.Probe.Hit(simhook.ProbeProduceParked)
 	queue.add(w, a.End)
 }
 
@@ -292,7 +291,7 @@ func (p *Partition) onDurable() {
 	switch p.role {
 	case roleLeader:
 		if p.durableWaits.completeUpTo(p.Log.DurableEnd()) {
-			p.manager.env.Probe.Sometimes(env.ProbeProduceCompletedAtDurableEnd)
+			p.manager.env.Probe.Hit(simhook.ProbeProduceCompletedAtDurableEnd)
 		}
 		p.advanceHighWatermark()
 		p.completeDeleteWaits()
@@ -361,7 +360,7 @@ func (p *Partition) setHighWatermark(to record.Offset) {
 	if p.role == roleLeader {
 		p.commitWaits.completeUpTo(to)
 	}
-	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, env.ProbeFetchWokenByHighWatermark)
+	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, simhook.ProbeFetchWokenByHighWatermark)
 }
 
 // FollowerFetched records a follower's fetch offset and log start offset, both of which are durable
@@ -371,7 +370,7 @@ func (p *Partition) FollowerFetched(id int32, durableEnd, durableStart record.Of
 	if f == nil || durableEnd > p.Log.End() {
 		return
 	}
-	p.manager.env.Probe.Sometimes(env.ProbeFollowerFetched)
+	p.manager.env.Probe.Hit(simhook.ProbeFollowerFetched)
 	advanced, committed := durableEnd > f.durableEnd, p.highWatermark
 	if durableEnd != f.durableEnd {
 		f.movedAt = p.manager.env.Loop.Now()
@@ -447,7 +446,7 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	assert.That(epoch >= p.epoch, "leader epochs must not decrease") // also while a mutant is enabled
 	p.stopFollowing()
 	p.epoch, p.leader, p.diskFull, p.recovery = epoch, m.Leader, false, nil
-	p.manager.env.Probe.Sometimes(env.ProbeLeaderChanged)
+	p.manager.env.Probe.Hit(simhook.ProbeLeaderChanged)
 	logEnd := p.Log.End()
 	switch {
 	case m.Leader == p.manager.self && p.mayLackUploadedRecords():
@@ -470,10 +469,10 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	assert.AtLeast(p.Log.End(), logEnd, p.Log.Name, "a change of role must not truncate the log")
 	if was == roleLeader && p.role != roleLeader {
 		if p.durableWaits.hasWaits() || p.commitWaits.hasWaits() {
-			p.manager.env.Probe.Sometimes(env.ProbeProduceLostLeader)
+			p.manager.env.Probe.Hit(simhook.ProbeProduceLostLeader)
 		}
 		if p.deleteWaits.hasWaits() {
-			p.manager.env.Probe.Sometimes(env.ProbeDeletionLostLeader)
+			p.manager.env.Probe.Hit(simhook.ProbeDeletionLostLeader)
 		}
 		if mutant.On(mutant.DeposedLeaderAcknowledges) {
 			p.commitWaits.failAll(nil)
@@ -484,7 +483,7 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 	}
 	p.logRoleChange()
 	p.logISRChange(before)
-	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, env.ProbeFetchWokenByLeader)
+	p.visibilityWatchers.wakeWithProbe(p.manager.env.Probe, simhook.ProbeFetchWokenByLeader)
 	p.appendWatchers.wake()
 	p.manager.notifyLeaderChange(p)
 }

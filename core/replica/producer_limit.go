@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"barnabas/core/internal/clientstate"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -24,7 +23,7 @@ func (p *Partition) checkProducerLimit(h *record.Header) error {
 		return nil
 	}
 	entries, limit := int64(p.manager.directory.ProducerEntries()), limitOf()
-	if mutant.On(planted.ProducerLimitExceeded) {
+	if mutant.On(mutant.ProducerLimitExceeded) {
 		limit++
 	}
 	if entries < limit && !p.manager.options.Budget.MayReject() || protocol.IsInternal(p.Topic) {

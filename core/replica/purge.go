@@ -4,11 +4,10 @@ import (
 	"math"
 
 	"barnabas/core/event"
-	"barnabas/core/internal/coverage"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -127,7 +126,7 @@ func (p *Partition) followPurges(row *protocol.FetchPartitionData) (mayAppend bo
 		c.needsCompleteLog = false
 		return true
 	case *c == current:
-		if mutant.On(planted.PurgeNotInherited) {
+		if mutant.On(mutant.PurgeNotInherited) {
 			return true
 		}
 		storage.MatcherOf(p.Log).InheritPurged(end)
@@ -135,7 +134,7 @@ func (p *Partition) followPurges(row *protocol.FetchPartitionData) (mayAppend bo
 	case purges.IsComplete:
 		storage.MatcherOf(p.Log).ClearForCopy()
 		p.highWatermark, p.fetchState.leaderHighWatermark, *c = p.Log.Start(), 0, current
-		coverage.Hit(p.manager.env.Probe, coverage.LogCopiedAgain)
+		p.manager.env.Probe.Hit(simhook.ProbeLogCopiedAgain)
 	case !c.needsCompleteLog:
 		c.needsCompleteLog = true
 		event.ReplicaMissedPurge.Logf(p.manager.env.Log,

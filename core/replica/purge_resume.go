@@ -1,12 +1,11 @@
 package replica
 
 import (
-	"barnabas/core/internal/coverage"
 	"barnabas/core/internal/logmatch"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -30,7 +29,7 @@ func (p *Partition) DescribeCleanEnd(fetch *protocol.FetchPartition) (c protocol
 	}
 	if log.HasReached(cleanEndOf(fetch.CleanEnd.Offset, fetch.CleanEnd.Epoch)) {
 		c.ConfirmedOffset = fetch.CleanEnd.Offset
-		coverage.Hit(p.manager.env.Probe, coverage.CopyServed)
+		p.manager.env.Probe.Hit(simhook.ProbeCopyServed)
 	}
 	return c
 }
@@ -62,7 +61,7 @@ func (p *Partition) confirmedCleanEnd(leader protocol.FetchLeaderCleanEnd) logma
 func (p *Partition) storeCleanEnd(leader protocol.FetchLeaderCleanEnd) {
 	log, offered := storage.MatcherOf(p.Log), cleanEndOf(leader.Offset, leader.Epoch)
 	confirmed := p.confirmedCleanEnd(leader)
-	if mutant.On(planted.CleanEndNotLowered) && !p.isBlank() {
+	if mutant.On(mutant.CleanEndNotLowered) && !p.isBlank() {
 		offered = confirmed
 	}
 	switch {

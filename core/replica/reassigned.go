@@ -7,7 +7,6 @@ import (
 
 	"barnabas/core/event"
 	"barnabas/core/internal/logmatch"
-	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -138,7 +137,7 @@ func (r *reassignedLog) release(t *task.Task, peers *confirmers) error {
 
 // confirmBelow advances confirmedEnd to end, or to the first record that none of the brokers has.
 func (r *reassignedLog) confirmBelow(t *task.Task, end record.Offset, peers *confirmers, brokers []int32) (err error) {
-	if mutant.On(planted.ReassignedLogUnconfirmed) {
+	if mutant.On(mutant.ReassignedLogUnconfirmed) {
 		r.confirmedEnd = max(r.confirmedEnd, end)
 	}
 	if r.confirmedEnd >= end {

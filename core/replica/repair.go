@@ -9,13 +9,12 @@ import (
 
 	"barnabas/core/event"
 	"barnabas/core/internal/adaptive"
-	"barnabas/core/internal/knob"
-	"barnabas/core/internal/planted"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/core/wire"
@@ -104,7 +103,7 @@ func (p *Partition) RepairDelay() string {
 
 // CorruptReplicas returns the corrupt replicas for a heartbeat, as many as fit (rule T7).
 func (m *Manager) CorruptReplicas() (all []metadata.CorruptReplica) {
-	if mutant.On(planted.CorruptionUnreported) {
+	if mutant.On(mutant.CorruptionUnreported) {
 		return nil
 	}
 	for _, r := range m.repairs.all.All {
@@ -132,7 +131,7 @@ func (r *replicaRepair) blocksFollowers() bool {
 
 func (r *replicaRepair) enqueue() {
 	m := r.partition.manager
-	if m.repairs.due.Push(r); m.repairs.workers == knob.Repairs.Of(m.env.Limits) {
+	if m.repairs.due.Push(r); m.repairs.workers == m.env.Knobs.Of(simhook.KnobRepairs) {
 		return
 	}
 	m.repairs.workers++
@@ -150,7 +149,7 @@ func (r *replicaRepair) run(t *task.Task) {
 	if mutant.On(mutant.CorruptLogCleared) && p.needsRepair() {
 		p.Log.AdvanceStart(p.highWatermark)
 	}
-	if mutant.On(planted.TruncatedAtCorruption) && p.needsRepair() && p.fetchState.fetcher != nil {
+	if mutant.On(mutant.TruncatedAtCorruption) && p.needsRepair() && p.fetchState.fetcher != nil {
 		p.truncate(max(p.Log.CorruptRanges()[0][0], p.Log.LocalStart()))
 		return
 	}

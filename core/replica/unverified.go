@@ -3,9 +3,9 @@ package replica
 import (
 	"slices"
 
-	"barnabas/core/internal/knob"
 	"barnabas/core/metadata"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 )
 
 // A partition with unverified replicas (rule S10) needs one of two things from its brokers. If it
@@ -127,7 +127,7 @@ func (m *Manager) TakeSummaries() (summaries []metadata.LogSummary) {
 			p.setSummaryDue(p.verification.awaitsComparison)
 		}
 	}
-	for len(summaries) < knob.LogSummaries.Of(m.env.Limits) && m.HasSummariesDue() {
+	for len(summaries) < m.env.Knobs.Of(simhook.KnobLogSummaries) && m.HasSummariesDue() {
 		p := m.summariesDue.Pop()
 		p.verification.summaryDue = false
 		hasDurableOffsets := p.Log.DurableStart() == p.Log.Start() && p.Log.DurableEnd() == p.Log.End()

@@ -7,6 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 )
 
 // Wait is a request that waits for an offset: a produce for an end offset, or a DeleteRecords for a
@@ -131,9 +132,9 @@ func (w *watcherList) add(x *Watcher) {
 }
 
 // wakeWithProbe is wake, and also hits a coverage probe if the list is nonempty.
-func (w *watcherList) wakeWithProbe(probe env.Probe, reason env.CoverageProbe) {
+func (w *watcherList) wakeWithProbe(probe env.Probe, reason simhook.Probe) {
 	if len(w.list) > 0 {
-		probe.Sometimes(reason)
+		probe.Hit(reason)
 		w.wake()
 	}
 }

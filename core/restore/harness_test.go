@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/restore"
@@ -39,11 +40,12 @@ func newFixture(t *testing.T) *fixture {
 
 func (f *fixture) start() {
 	f.env = f.machine.Start()
-	f.env.Store, f.env.Log = f.store.Client(f.machine.Node, 1), f
+	f.env.Store = f.store.Client(f.machine.Node, 1)
+	f.env.Log, f.env.Fail = event.Func(f.logLine), f.Fail
 }
 
-func (f *fixture) Say(line string)   { f.logs = append(f.logs, line) }
-func (f *fixture) Fail(reason error) { f.Errorf("the process failed: %v", reason) }
+func (f *fixture) logLine(line string) { f.logs = append(f.logs, line) }
+func (f *fixture) Fail(reason error)   { f.Errorf("the process failed: %v", reason) }
 
 func (f *fixture) wait(what string, until func() bool) {
 	f.Helper()

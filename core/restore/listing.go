@@ -10,6 +10,7 @@ import (
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/core/tier"
 )
@@ -61,7 +62,7 @@ type listedTopic struct {
 func (s storeReader) listCluster(t *task.Task, cluster string) (*clusterListing, error) {
 	c := &clusterListing{cluster: cluster, byID: make(map[protocol.UUID]*listedTopic)}
 	for after := ""; ; {
-		page, err := s.list(t, cluster+"/", after, s.env.Limits.Of(env.LimitListPage))
+		page, err := s.list(t, cluster+"/", after, s.env.Knobs.Of(simhook.KnobListPage))
 		if err != nil {
 			return nil, err
 		}

@@ -12,6 +12,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/restore"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/core/tier"
 	"barnabas/sim/simstore"
@@ -202,7 +203,7 @@ func TestTwoHistories(t *testing.T) {
 
 func TestTopicsToRestore(t *testing.T) {
 	f := newFixture(t)
-	f.env.Limits = env.Limits{env.LimitListPage: 2}
+	f.env.Knobs = simhook.Knobs{}.With(simhook.KnobListPage, 2)
 	upload := func(id byte, partition int32) {
 		h := f.history().add(0, 1)
 		h.topic, h.partition = protocol.UUID{id}, partition

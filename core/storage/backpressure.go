@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
@@ -81,7 +81,7 @@ func (l *Log) checkLeaderCapacity(size int, isControl bool) error {
 		return err
 	}
 	if d := l.directory; d.isLagging() {
-		d.env.Probe.Sometimes(env.ProbeLogsLag)
+		d.env.Probe.Hit(simhook.ProbeLogsLag)
 		d.backpressure.lagError = lagError{
 			bytes: d.writeback.lagBytes + d.large.pendingBytes,
 			logs:  d.writeback.ageQueue.Len(),

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/simdisk"
 )
 
@@ -51,7 +51,7 @@ func TestManyQuietLogsAreWrittenBackInTime(t *testing.T) {
 	d := r.mustOpen()
 	var logs []*Log
 	r.step(func() {
-		for i := range 2 * env.LimitManyLogs.Default() {
+		for i := range 2 * simhook.KnobManyLogs.Default() {
 			logs = append(logs, d.Create(topic, int32(i), fmt.Sprintf("orders-%d", i)))
 		}
 	})

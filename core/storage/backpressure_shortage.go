@@ -7,6 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/ioclass"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
@@ -23,7 +24,7 @@ func (d *Directory) handleShortage(err error) bool {
 	case errors.Is(err, errSync):
 		return false
 	case errors.Is(err, env.ErrNoSpace):
-		d.env.Probe.Sometimes(env.ProbeDiskFull)
+		d.env.Probe.Hit(simhook.ProbeDiskFull)
 		d.expireTails()
 		d.beginShortage(env.ErrNoSpace, err)
 		return true

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -54,7 +55,7 @@ func TestDescriptorShortageIsLoggedOnce(t *testing.T) {
 	defer r.kernel.End()
 	d := r.mustOpen()
 	var lines []string
-	d.env.Log = sliceLogger{&lines}
+	d.env.Log, d.env.Fail = event.Func(sliceLogger{&lines}.logLine), sliceLogger{&lines}.Fail
 	r.machine.ExhaustDescriptors(r.kernel.Now().Add(5 * time.Second))
 	r.step(func() {
 		mustAppendAsLeader(d.Create(topic, 0, "orders-0"), newBatch(0, 1, 0, "v"), 0)
@@ -95,7 +96,7 @@ func TestFullDiskSeenOnlyByRemovalsIsLoggedOnce(t *testing.T) {
 	defer r.kernel.End()
 	d := r.mustOpen()
 	var lines []string
-	d.env.Log = sliceLogger{&lines}
+	d.env.Log, d.env.Fail = event.Func(sliceLogger{&lines}.logLine), sliceLogger{&lines}.Fail
 	r.step(func() {
 		_ = appendBytes(d.Create(topic, 0, "orders-0"), 1)
 		_ = appendBytes(d.Create(topic, 1, "orders-1"), 1)

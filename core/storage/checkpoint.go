@@ -7,6 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/mutant"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
@@ -99,7 +100,7 @@ func (d *Directory) runCheckpointer(t *task.Task) {
 // wakeWorkers wakes the background tasks that have work: the checkpointer, the writeback workers,
 // the large append writers and the trash collector.
 func (d *Directory) wakeWorkers() {
-	if d.env.Probe.Chance(env.BuggifyCheckpoint) {
+	if d.env.Probe.Chance(simhook.BuggifyCheckpoint) {
 		d.checkpointer.forced = true
 	}
 	if d.checkpointDue() || d.checkpointer.forced {
@@ -282,7 +283,7 @@ func (d *Directory) writeCheckpoint(t *task.Task) error {
 		return err
 	}
 	d.releaseReplaced(boundary.Sequence())
-	d.env.Probe.Sometimes(env.ProbeCheckpointWritten)
+	d.env.Probe.Hit(simhook.ProbeCheckpointWritten)
 	d.trimChangedLogs(t)
 	return nil
 }

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
@@ -76,7 +76,7 @@ const minSharedBytes = 256
 // currentChunk returns the chunk to append to. The pointer is valid until the next call of
 // currentChunk or share.
 func (s *stateSnapshot) currentChunk() *[]byte {
-	last, size := s.chunks[len(s.chunks)-1], knob.StateChunkBytes.Of(s.d.env.Limits)
+	last, size := s.chunks[len(s.chunks)-1], s.d.env.Knobs.Of(simhook.KnobStateChunkBytes)
 	if len(last) >= size || len(s.chunks) > 1 && cap(last)-len(last) < size/16 {
 		s.chunks = append(s.chunks, make([]byte, 0, size+size/8))
 	}

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
@@ -246,7 +247,7 @@ func (d *Directory) compactLog(t *task.Task, l *Log) error {
 	}
 	switch {
 	case err == nil:
-		d.env.Probe.Sometimes(env.ProbeCompacted)
+		d.env.Probe.Hit(simhook.ProbeCompacted)
 		return nil
 	case errors.Is(err, errSync):
 		d.journal.Fail(err) // the failed directory sync also covered other files
@@ -255,7 +256,7 @@ func (d *Directory) compactLog(t *task.Task, l *Log) error {
 		event.StorageCompactionFailed.Logf(d.env.Log,
 			"compaction of %s was abandoned and will be retried: %v", l.Name, err)
 	}
-	d.env.Probe.Sometimes(env.ProbeCompactionAborted)
+	d.env.Probe.Hit(simhook.ProbeCompactionAborted)
 	return err
 }
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
@@ -135,7 +135,7 @@ func (w *compactionScenario) check(t *task.Task) error {
 // exploreCompaction runs the scenario and crashes it at every point. Appends of at least largeBytes
 // bypass the journal; 0 disables that.
 func exploreCompaction(s simdisk.Strictness, durability Durability, largeBytes, limit int) (*compactionScenario, error) {
-	w := &compactionScenario{modelHarness: &modelHarness{harness: newHarness(3, s), probesHit: map[env.CoverageProbe]bool{}}}
+	w := &compactionScenario{modelHarness: &modelHarness{harness: newHarness(3, s), probesHit: map[simhook.Probe]bool{}}}
 	w.options.Durability, w.options.LargeAppendBytes, w.options.Compaction.Backoff = durability, largeBytes, 2*time.Millisecond
 	defer w.kernel.End()
 	err := w.startAndRun(func(t *task.Task) error {
@@ -181,7 +181,7 @@ func TestEveryCrashOfACompactionRecovers(t *testing.T) {
 				if err != nil {
 					t.Errorf("%.3000v", err)
 				}
-				if t.Logf("%d crash states, %d passes", w.crashStates, w.passes); w.crashStates < 250 || w.passes < 2 || w.probesHit[env.ProbeLargeAppendsWritten] != (largeBytes > 0) {
+				if t.Logf("%d crash states, %d passes", w.crashStates, w.passes); w.crashStates < 250 || w.passes < 2 || w.probesHit[simhook.ProbeLargeAppendsWritten] != (largeBytes > 0) {
 					t.Error("too few crash states or compaction passes")
 				}
 			})

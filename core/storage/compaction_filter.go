@@ -18,7 +18,7 @@ type batchFilter struct {
 	now, deleteHorizon   int64                   // see logCompaction.tombstoneTimes
 	retainTombstonesFrom record.Offset           // tombstones and markers from this offset on are always kept
 	txns                 *txnOutcomes
-	maxRemovedAborts     int // env.LimitForgottenAborts
+	maxRemovedAborts     int // simhook.KnobForgottenAborts
 
 	out        []byte // output that has not been written yet
 	outBatches []batchInfo

@@ -12,6 +12,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -86,7 +87,7 @@ func (p *compactionPass) buildOffsetMap(t *task.Task) error {
 	from := max(l.compaction.cleanEnd, l.LocalStart())
 	id := l.directory.env.Random.UUID(env.StreamKeySecret, uint64(l.Number), uint64(p.started))
 	p.offsets = newOffsetMap(sipKeyOf(id), int(min(p.end-from, math.MaxInt32)),
-		min(o.KeyBytes, l.directory.env.Limits.Of(env.LimitKeyTable)))
+		min(o.KeyBytes, l.directory.env.Knobs.Of(simhook.KnobKeyTable)))
 	p.offsets.end, p.txns = from, l.compaction.txnOutcomesBelow(p.end)
 	for _, s := range l.segments {
 		if s.end <= from || s.end > p.end || l.corrupt.Overlaps(s.base, s.end) {
@@ -103,7 +104,7 @@ func (p *compactionPass) buildOffsetMap(t *task.Task) error {
 		case errRead != nil || err != nil:
 			return errors.Join(errRead, err)
 		case !room:
-			l.directory.env.Probe.Sometimes(env.ProbeOffsetMapFull)
+			l.directory.env.Probe.Hit(simhook.ProbeOffsetMapFull)
 			if mutant.On(mutant.FullTableIsClean) {
 				p.offsets.end = max(p.offsets.end, p.end)
 			}
@@ -198,7 +199,7 @@ func (p *compactionPass) groupSegments() (groups [][]*logSegment) {
 	l := p.log
 	var group []*logSegment
 	bytes, entries := 0, uint32(0)
-	segmentsMax := l.directory.env.Limits.Of(env.LimitReplacedSegments)
+	segmentsMax := l.directory.env.Knobs.Of(simhook.KnobReplacedSegments)
 	for _, s := range l.segments {
 		if s.end > p.end || s.base >= p.offsets.end {
 			break
@@ -249,7 +250,7 @@ func (p *compactionPass) rewrite(t *task.Task, group []*logSegment) error {
 	w.removeFiles(t)
 	if errors.Is(err, errCorruptSegment) || errors.Is(err, errUnreadable) {
 		p.cleanEnd = min(p.cleanEnd, group[0].base)
-		d.env.Probe.Sometimes(env.ProbeCompactionSkipped)
+		d.env.Probe.Hit(simhook.ProbeCompactionSkipped)
 		return p.checkStale()
 	}
 	if err != nil && !errors.Is(err, errStale) {

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 )
@@ -35,7 +34,7 @@ func (lc *logCompaction) storePurgedEnd(end record.Offset) {
 
 // recordPurge precedes a swap of segments that purges below end.
 func (lc *logCompaction) recordPurge(end record.Offset) {
-	if mutant.On(planted.PurgeUnrecorded) {
+	if mutant.On(mutant.PurgeUnrecorded) {
 		return
 	}
 	lc.purges++

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
@@ -53,7 +54,7 @@ func (p *compactionPass) newSegmentWriter(group []*logSegment) (*segmentWriter, 
 		offsets: p.offsets, epochs: l.epochs.Clone(), producerLastOffsets: l.producers.LastOffsets(last.end),
 		now: now, deleteHorizon: horizon, retainTombstonesFrom: retainFrom, txns: p.txns,
 		nextOffset: first.base, changed: len(group) > 1,
-		maxRemovedAborts: l.directory.env.Limits.Of(env.LimitForgottenAborts),
+		maxRemovedAborts: l.directory.env.Knobs.Of(simhook.KnobForgottenAborts),
 	}}
 	return w, nil
 }

@@ -3,10 +3,10 @@ package storage
 import (
 	"fmt"
 
-	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/storage/internal/journal"
 )
@@ -40,7 +40,7 @@ func (l *Log) SkipCorruption(offset record.Offset) record.Offset {
 
 // corruptionError returns the error for a read in a corrupt range.
 func (l *Log) corruptionError(d *corrupt.Range) error {
-	l.directory.env.Probe.Sometimes(env.ProbeCorruptRangeRejected)
+	l.directory.env.Probe.Hit(simhook.ProbeCorruptRangeRejected)
 	reason := d.Reason
 	if reason == "" {
 		reason = "found corrupt before the last restart"
@@ -64,7 +64,7 @@ func (l *Log) markCorrupt(base, end record.Offset, reason string) {
 			l.onDurable()
 		}
 	})
-	l.directory.env.Probe.Sometimes(env.ProbeCorruptRangeFound)
+	l.directory.env.Probe.Hit(simhook.ProbeCorruptRangeFound)
 	event.StorageDamaged.Logf(l.directory.env.Log,
 		"DAMAGED: offsets %d to %d of %s are offline: %s. Nothing was truncated; they are repaired automatically if another replica has them",
 		base, end-1, l.Name, reason)

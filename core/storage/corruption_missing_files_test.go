@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/task"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
@@ -206,7 +207,7 @@ func TestWhatReplacesRemovedFilesIsDurable(t *testing.T) {
 		defer r.kernel.End()
 		d := r.mustOpen()
 		var lines []string
-		d.env.Log = sliceLogger{&lines}
+		d.env.Log, d.env.Fail = event.Func(sliceLogger{&lines}.logLine), sliceLogger{&lines}.Fail
 		r.step(func() { _ = appendBytes(d.Create(topic, 0, "orders-0"), 1) })
 		r.checkpoint()
 		l := d.Find(topic, 0)

@@ -4,10 +4,9 @@ import (
 	"errors"
 	"time"
 
-	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -40,7 +39,7 @@ func (d *Directory) scrub(t *task.Task) {
 		if err != nil && !errors.Is(err, errStale) && !d.handleShortage(err) {
 			d.journal.Fail(err)
 		}
-		if !d.isDone() && at > 0 && d.env.Loop.Now().Sub(savedAt) >= knob.ScrubSaveInterval.Of(d.env.Limits) {
+		if !d.isDone() && at > 0 && d.env.Loop.Now().Sub(savedAt) >= d.env.Knobs.Duration(simhook.KnobScrubSaveInterval) {
 			savedAt = d.env.Loop.Now()
 			d.writeScrubPosition(t, at, base)
 		}
@@ -67,7 +66,7 @@ func (d *Directory) nextSegmentToScrub(t *task.Task, at LogNumber, base record.O
 
 // scrubSegment verifies the batches in a segment's file.
 func (d *Directory) scrubSegment(t *task.Task, l *Log, s *logSegment) error {
-	d.env.Probe.Sometimes(env.ProbeScrubbed)
+	d.env.Probe.Hit(simhook.ProbeScrubbed)
 	sc := &scanner{guard: l.guard(), segment: s, readSize: l.scanBytes(), bypassCache: true, nextOffset: s.base}
 	read, since := 0, d.env.Loop.Now()
 	isConsecutive := true

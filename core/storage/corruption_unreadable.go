@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
@@ -24,7 +24,7 @@ func (wb *logWriteback) readFromJournal(t *task.Task, b *batchInfo, g guard) (pi
 	d := wb.log.directory
 	for try := 0; ; try++ {
 		err = g.wait(t, func(t *task.Task) (err error) {
-			if int(b.bytes) >= knob.UncachedReadBytes.Of(d.env.Limits) {
+			if int(b.bytes) >= d.env.Knobs.Of(simhook.KnobUncachedReadBytes) {
 				pinned, err = d.journal.LoadDetached(b.location, b.bytes).Wait(t)
 			} else {
 				_, err = d.journal.Load(b.location, b.bytes).Wait(t)
@@ -39,7 +39,7 @@ func (wb *logWriteback) readFromJournal(t *task.Task, b *batchInfo, g guard) (pi
 			return pinned, err
 		}
 		if try == maxReadRetries {
-			d.failingSegments.Set(b.location.Segment, d.env.Loop.Now().Add(knob.HoleRescanInterval.Of(d.env.Limits)))
+			d.failingSegments.Set(b.location.Segment, d.env.Loop.Now().Add(d.env.Knobs.Duration(simhook.KnobHoleRescanInterval)))
 			wb.markUnreadable(b, err)
 			return nil, errStale
 		}

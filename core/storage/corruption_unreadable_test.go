@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -166,14 +167,14 @@ func TestAFileWhoseEndCannotBeReadIsReplacedAndRemoved(t *testing.T) {
 			mustWait(s, d.env.Disk.SyncDir("data"))
 			spoil("data/small", 1)
 		}
-		step := int64(env.LimitRemoveStep.Default())
+		step := int64(simhook.KnobRemoveStep.Default())
 		file := mustWait(s, d.env.Disk.Open("data/large", env.OpenNew))
 		mustWait(s, file.WriteAt(make([]byte, 100), 2*step+env.BlockBytes))
 		mustWait(s, file.WriteAt(make([]byte, env.BlockBytes), step))
 		mustWait(s, file.Sync())
 		mustWait(s, d.env.Disk.SyncDir("data"))
 		file.Close()
-		spoil("data/large", env.LimitRemoveStep.Default()/env.BlockBytes+1)
+		spoil("data/large", simhook.KnobRemoveStep.Default()/env.BlockBytes+1)
 		if err := d.removeFile(s, removal.Derived, "data/large", neverAbort); err != nil {
 			t.Errorf("removal failed: %v", err)
 		}

@@ -13,6 +13,7 @@ import (
 	"barnabas/core/internal/damage"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/ordered"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/iosched"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/segment"
@@ -151,7 +152,7 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	scheduler := iosched.New(e)
 	e.Disk = scheduler
 	d := &Directory{env: e, scheduler: scheduler, options: o, node: nodeState{brokerEpoch: -1}}
-	d.writeback.writeBytes = e.Limits.Of(env.LimitWritebackBytes)
+	d.writeback.writeBytes = e.Knobs.Of(simhook.KnobWritebackBytes)
 	if err := createDataDir(t, e.Disk, o.Dir); err != nil {
 		return nil, err
 	}
@@ -175,7 +176,7 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	o.Journal.Dir, o.Journal.Synced = o.Dir, o.Durability == Fsync
 	d.files = fileCache{disk: e.Disk, maxOpen: max(o.OpenFilesMax, minOpenFiles)}
 	d.readCache = newReadCache(e)
-	d.knobs, d.repairTimeout.Base = newKnobs(e.Limits), repairWaitMax
+	d.knobs, d.repairTimeout.Base = newKnobs(e.Knobs), repairWaitMax
 	d.checkpointer.wake, d.tasks.idle, d.trash.wake = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)
 	d.large.wakeSyncer = task.NewSignal(e.Loop)
 	d.tasks.wakeScrubber, d.tasks.wakeDirWatcher = task.NewSignal(e.Loop), task.NewSignal(e.Loop)

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -37,7 +37,7 @@ func (w *logIterator) next() *Log {
 	if w.logs == w.d.knobs.logsPerStep || w.batches > w.d.knobs.batchesPerStep {
 		w.yield()
 	}
-	if w.t != nil && w.d.env.Probe.Chance(env.BuggifyYieldInLogScan) {
+	if w.t != nil && w.d.env.Probe.Chance(simhook.BuggifyYieldInLogScan) {
 		w.yield()
 		w.t.Sleep(w.d.env.Loop.Now().Add(buggifyYieldDelay))
 	}

@@ -3,7 +3,6 @@ package storage
 import (
 	"barnabas/core/env"
 	"barnabas/core/internal/ioclass"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/storage/internal/journal"
 )
@@ -42,7 +41,7 @@ func (d *Directory) SetBrokerEpoch(epoch int64) {
 }
 
 func (d *Directory) appendControl(e journal.Entry, done func()) {
-	if mutant.On(planted.DurabilityUnjournaled) && e.Kind == journal.DurabilityMode && done == nil {
+	if mutant.On(mutant.DurabilityUnjournaled) && e.Kind == journal.DurabilityMode && done == nil {
 		return
 	}
 	d.journal.Append(e, nil, true)

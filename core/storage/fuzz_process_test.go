@@ -10,8 +10,9 @@ import (
 	"time"
 
 	"barnabas/core/assert"
-	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -79,15 +80,15 @@ func newFuzzer(r *harness, shape batchShape, configs ...LogConfig) *fuzzer {
 	return f
 }
 
-func (f *fuzzer) Chance(p env.BuggifyPoint) bool {
-	return f.buggify>>(p%64)&1 == 1 && (p == env.BuggifyDirectWrite || f.chance.IntN(2) == 0)
+func (f *fuzzer) Chance(p simhook.BuggifyPoint) bool {
+	return f.buggify>>(p%64)&1 == 1 && (p == simhook.BuggifyDirectWrite || f.chance.IntN(2) == 0)
 }
 
-func (f *fuzzer) Sometimes(p env.CoverageProbe) { f.reached[p.String()]++ }
+func (f *fuzzer) Hit(p simhook.Probe) { f.reached[p.String()]++ }
 
-func (f *fuzzer) Fail(err error) { f.Say(err.Error()) }
+func (f *fuzzer) Fail(err error) { f.logLine(err.Error()) }
 
-func (f *fuzzer) Say(line string) {
+func (f *fuzzer) logLine(line string) {
 	f.logf("log: %s", line)
 	f.process.lines, f.process.unreportedSync = append(f.process.lines, line), nil
 }
@@ -186,7 +187,8 @@ func (f *fuzzer) audit() {
 // start starts a process, which opens the directory unless a fault prevents that.
 func (f *fuzzer) start() {
 	e := f.startProcess()
-	e.Log, f.process = f, processState{syncs: newSyncChecker()}
+	f.process = processState{syncs: newSyncChecker()}
+	e.Log, e.Fail = event.Func(f.logLine), f.Fail
 	if f.seed%2 == 0 {
 		e.Work = f.host.Node.Work() // takes time, unlike the harness's workers
 	}

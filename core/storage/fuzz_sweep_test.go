@@ -4,7 +4,7 @@ import (
 	"flag"
 	"testing"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simdisk/sweep"
@@ -18,7 +18,7 @@ type sweptProgram struct {
 	setUp, script string
 	configure     func(*fuzzer)           // may be nil
 	keep          func(simdisk.Site) bool // omits sites that other programs have too; may be nil
-	reaches       []env.CoverageProbe
+	reaches       []simhook.Probe
 	hasFewSites   bool // so all of them get faults
 }
 
@@ -31,25 +31,25 @@ const (
 var sweptPrograms = []sweptProgram{
 	{
 		name: "mixed", setUp: sweptSetUp, script: mixedScript,
-		reaches: []env.CoverageProbe{env.ProbeSegmentSealed, env.ProbeSegmentExpired, env.ProbeTruncatedBelowFileEnd},
+		reaches: []simhook.Probe{simhook.ProbeSegmentSealed, simhook.ProbeSegmentExpired, simhook.ProbeTruncatedBelowFileEnd},
 	},
 	{name: "first start", script: "append append/1 flush stop"},
 	{
 		name: "large appends", setUp: sweptSetUp,
 		script: "append sleep append sleep append discard append sleep append flush commit expire append verify stop verify append stop",
 		configure: func(f *fuzzer) {
-			f.options.LargeAppendBytes, f.buggify = largeAppendThreshold, 1<<(env.BuggifyDirectWrite%64)
+			f.options.LargeAppendBytes, f.buggify = largeAppendThreshold, 1<<(simhook.BuggifyDirectWrite%64)
 		},
 		keep: func(s simdisk.Site) bool {
 			return *sweepPerClass == 0 || s.Class == "#.log" || s.Class == "journal-#.segment"
 		},
-		reaches: []env.CoverageProbe{env.ProbeLargeAppendsWritten, env.ProbeLargeAppendsJournaled},
+		reaches: []simhook.Probe{simhook.ProbeLargeAppendsWritten, simhook.ProbeLargeAppendsJournaled},
 	},
 	{
 		name: "deferred syncs", setUp: sweptSetUp, script: mixedScript, hasFewSites: true,
 		configure: func(f *fuzzer) { f.deferSyncsFrom(1) },
 		keep:      func(s simdisk.Site) bool { return s.Kind == simdisk.OpSyncAll },
-		reaches:   []env.CoverageProbe{env.ProbeSyncedAll},
+		reaches:   []simhook.Probe{simhook.ProbeSyncedAll},
 	},
 }
 

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"barnabas/core/compress"
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/fuzz/sample"
 	_ "barnabas/fuzz/seeded"
 	"barnabas/sim/simdisk"
@@ -50,7 +50,7 @@ func newRandomFuzzer(seed uint64) *fuzzer {
 		Enabled: true, Backoff: oneOf(r, 5*time.Millisecond, 30*time.Millisecond),
 		KeyBytes: oneOf(r, 2, 8, 1000) * offsetMapSlotBytes,
 	}
-	for _, limit := range env.AllLimits() {
+	for _, limit := range simhook.AllKnobs() {
 		h.limits = append(h.limits, oneOf(r, 0, 0, limit.Min()<<r.IntN(3)))
 	}
 	shape := batchShape{valueBytes: []int{0, oneOf(r, 10, 300), oneOf(r, 100, 900, 6000)}, hasTransactions: r.IntN(3) > 0}
@@ -62,7 +62,7 @@ func newRandomFuzzer(seed uint64) *fuzzer {
 		configs = append(configs, randomLogConfig(r))
 	}
 	f := newFuzzer(h, shape, configs...)
-	f.buggify = r.Uint64() | oneOf[uint64](r, 0, 1<<(env.BuggifyDirectWrite%64))
+	f.buggify = r.Uint64() | oneOf[uint64](r, 0, 1<<(simhook.BuggifyDirectWrite%64))
 	return f
 }
 
@@ -137,14 +137,14 @@ func TestDirectoryMatchesItsModel(t *testing.T) {
 	}
 	for _, what := range []any{
 		"repair", "import", "unread imported segment", "bootstrap", "failed directory", "accepted loss", "rebuilt hole",
-		env.ProbeCompacted, env.ProbeOffsetMapFull, env.ProbeDiskFull,
-		env.ProbeSegmentExpired, env.ProbeSegmentEvicted, env.ProbeLargeAppendsWritten, env.ProbeTruncatedBelowFileEnd,
+		simhook.ProbeCompacted, simhook.ProbeOffsetMapFull, simhook.ProbeDiskFull,
+		simhook.ProbeSegmentExpired, simhook.ProbeSegmentEvicted, simhook.ProbeLargeAppendsWritten, simhook.ProbeTruncatedBelowFileEnd,
 	} {
 		if reached[fmt.Sprint(what)] == 0 {
 			t.Errorf("no run has reached %q", what)
 		}
 	}
-	if passes := reached[env.ProbeCompacted.String()]; passes < 20 {
+	if passes := reached[simhook.ProbeCompacted.String()]; passes < 20 {
 		t.Errorf("compaction passes: got %d, want at least 20", passes)
 	}
 	t.Log(reached)

@@ -9,8 +9,10 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simworld"
@@ -26,7 +28,7 @@ type modelHarness struct {
 	number    uint32
 	logLines  []string // the broker's log output
 	floor     int      // index of the oldest state that the last crash may have left
-	probesHit map[env.CoverageProbe]bool
+	probesHit map[simhook.Probe]bool
 }
 
 // modelLog is the expected contents of a log. Each batch is identified by the number in its value.
@@ -89,7 +91,7 @@ func (s directoryState) String() string {
 
 // newModelHarness returns a machine whose directories have short timers and low thresholds.
 func newModelHarness(seed uint64, s simdisk.Strictness) *modelHarness {
-	p := &modelHarness{harness: newHarness(seed, s), probesHit: map[env.CoverageProbe]bool{}}
+	p := &modelHarness{harness: newHarness(seed, s), probesHit: map[simhook.Probe]bool{}}
 	p.options.CheckpointBytes = 24 << 10
 	p.options.Journal.BytesMax = 512 << 10
 	p.recordState()
@@ -100,17 +102,17 @@ func newModelHarness(seed uint64, s simdisk.Strictness) *modelHarness {
 func newModelHarnessOn(left *simdisk.Machine, seed uint64, o Options) *modelHarness {
 	r := newHarnessOn(simworld.New(env.NewRandom(seed, 21)).AddWith(left), seed)
 	r.options = o
-	return &modelHarness{harness: r, probesHit: map[env.CoverageProbe]bool{}}
+	return &modelHarness{harness: r, probesHit: map[simhook.Probe]bool{}}
 }
 
-// Say records a log line.
-func (p *modelHarness) Say(line string) { p.logLines = append(p.logLines, line) }
+// logLine records a log line.
+func (p *modelHarness) logLine(line string) { p.logLines = append(p.logLines, line) }
 
 // Fail records the reason why the process exits.
-func (p *modelHarness) Fail(reason error) { p.Say(reason.Error()) }
+func (p *modelHarness) Fail(reason error) { p.logLine(reason.Error()) }
 
-// Sometimes records a coverage probe.
-func (p *modelHarness) Sometimes(m env.CoverageProbe) { p.probesHit[m] = true }
+// Hit records a coverage probe.
+func (p *modelHarness) Hit(m simhook.Probe) { p.probesHit[m] = true }
 
 // errKilled means that the process died before its script ended. errHangs means that the script is
 // blocked forever.
@@ -123,7 +125,8 @@ var (
 // result. The process may keep running.
 func (p *modelHarness) startAndRun(fn func(t *task.Task) error) error {
 	e := p.startProcess()
-	e.Log, e.Probe = p, p
+	e.Probe = p
+	e.Log, e.Fail = event.Func(p.logLine), p.Fail
 	p.directory = nil
 	return p.run(func(t *task.Task) error {
 		d, err := Open(t, e, p.options)

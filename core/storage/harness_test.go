@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/kernel"
 	"barnabas/sim/simdisk"
@@ -26,7 +28,7 @@ type harness struct {
 	starts  uint64
 	options Options
 	probe   env.Probe
-	limits  env.Limits
+	limits  simhook.Knobs
 
 	isCaseInsensitive bool
 
@@ -53,7 +55,7 @@ func newHarnessOn(host *simworld.Machine, seed uint64) *harness {
 func (r *harness) startProcess() env.Env {
 	r.starts++
 	e := r.host.Start()
-	r.loop, r.clock, e.Limits = e.Loop, e.Clock, r.limits
+	r.loop, r.clock, e.Knobs = e.Loop, e.Clock, r.limits
 	e.Random, e.Probe, e.Work = env.NewRandom(r.seed, r.starts), r.probe, env.InlineWorkers{Loop: e.Loop}
 	if r.isCaseInsensitive {
 		e.Disk = lowerCaseDisk{e.Disk}
@@ -247,27 +249,20 @@ func readLogBytes(r *harness, l *Log) (all []byte) {
 func openWithLog(r *harness) (said string, err error) {
 	e := r.startProcess()
 	heard := &recordingLogger{}
-	e.Log = heard
+	e.Log, e.Fail = event.Func(heard.logLine), heard.Fail
 	r.runTask(func(t *task.Task) { r.directory, err = Open(t, e, r.options) })
 	return strings.Join(heard.lines, "\n"), err
 }
 
 type recordingLogger struct{ lines []string }
 
-func (h *recordingLogger) Say(line string) { h.lines = append(h.lines, line) }
+func (h *recordingLogger) logLine(line string) { h.lines = append(h.lines, line) }
 
 func (h *recordingLogger) Fail(err error) { h.lines = append(h.lines, err.Error()) }
-
-// discardLogger discards log output.
-type discardLogger struct{}
-
-func (discardLogger) Say(string) {}
-
-func (discardLogger) Fail(error) {}
 
 // sliceLogger collects log output as lines.
 type sliceLogger struct{ lines *[]string }
 
-func (h sliceLogger) Say(line string) { *h.lines = append(*h.lines, line) }
+func (h sliceLogger) logLine(line string) { *h.lines = append(*h.lines, line) }
 
 func (sliceLogger) Fail(error) {}

@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/locate"
 	"barnabas/core/task"
 )
@@ -13,7 +13,7 @@ import (
 // EachIntactBatch calls visit for each batch with a valid CRC in a file of the given size, and skips
 // all other bytes. read must fill its buffer from the position. The first error ends the iteration.
 func EachIntactBatch(size int64, read func(p []byte, at int64) error, visit func(*record.Header, []byte) error) error {
-	f := locate.File{Read: read, ReadBytes: knob.ScanBytes.Of(nil), Size: size}
+	f := locate.File{Read: read, ReadBytes: simhook.KnobScanBytes.Default(), Size: size}
 	return f.EachIntact(func(s *locate.Span) error {
 		h := s.Header // visit may keep it
 		return visit(&h, s.Bytes)
@@ -34,7 +34,7 @@ func eachIntactBatchIn(t *task.Task, file env.File, from, to int64, visit func(*
 func fileWithZeros(t *task.Task, file env.File, size int64) *locate.File {
 	//core:task package locate calls it before it returns
 	read := func(p []byte, at int64) error { return readOrZero(t, file, p, at) }
-	return &locate.File{Read: read, ReadBytes: knob.ScanBytes.Of(nil), Size: size}
+	return &locate.File{Read: read, ReadBytes: simhook.KnobScanBytes.Default(), Size: size}
 }
 
 // placeBatches calls visit for each confirmed batch of a segment's file, and returns the unconfirmed

@@ -288,7 +288,7 @@ func TestCorruptDirectoryIsNotHandedOver(t *testing.T) {
 	r := newHarness(5, simdisk.PosixMin)
 	defer r.kernel.End()
 	populateDirectory(r)
-	r.directory.env.Log = discardLogger{}
+	r.directory.env.Log, r.directory.env.Fail = nil, func(error) {}
 	r.step(func() { r.directory.Find(topic, 0).markCorrupt(20, 22, "a test says so") })
 	if err := r.stop(); err != nil {
 		t.Fatal(err)

@@ -10,8 +10,8 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
-	"barnabas/core/internal/knob"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/locate"
 	"barnabas/core/storage/internal/producers"
@@ -232,7 +232,7 @@ func (im *importer) scanBatches(t *task.Task, l *Log, s *logSegment, scan batchS
 			_, err := file.ReadAt(p, at).Wait(t)
 			return err
 		},
-		ReadBytes: knob.ScanBytes.Of(nil), Size: int64(s.size), End: scan.end, GapsEnd: scan.end,
+		ReadBytes: simhook.KnobScanBytes.Default(), Size: int64(s.size), End: scan.end, GapsEnd: scan.end,
 	}
 	at, s.end = scan.from, s.base
 	isPreviousKnown := at == 0

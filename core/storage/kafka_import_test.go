@@ -110,7 +110,7 @@ func TestNoCrashOfATakeOverLosesAnything(t *testing.T) {
 		defer r.kernel.End()
 		populateKafkaDirectory(r, true)
 		e := r.startProcess()
-		e.Log = discardLogger{}
+		e.Log, e.Fail = nil, func(error) {}
 		r.loop.Go("open", func(s *task.Task) {
 			if _, err := Open(s, e, r.options); err != nil {
 				t.Error(err)

@@ -6,7 +6,6 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/internal/damage"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/internal/segment"
@@ -116,7 +115,7 @@ func (d *Directory) takeOwnership(t *task.Task, n ownership) error {
 			return err
 		}
 	}
-	if mutant.On(planted.KafkaVersionKept) && !n.leftByKafka() {
+	if mutant.On(mutant.KafkaVersionKept) && !n.leftByKafka() {
 		return d.removeCleanShutdown(t)
 	}
 	if err := writeIdentity(t, d.env, d.options.Dir, d.Identity, exclusiveVersion); err != nil {

@@ -1,11 +1,10 @@
 package storage
 
 import (
-	"barnabas/core/env"
-	"barnabas/core/internal/knob"
+	"barnabas/core/simhook"
 )
 
-// knobs caches the limits that hot paths read. Each is documented at its env.Limit.
+// knobs caches the limits that hot paths read. Each is documented at its simhook.Knob.
 type knobs struct {
 	readBytes, sequentialReadBytes                        int
 	largeWriteBytes, largeWriteBatches, largePendingBytes int
@@ -14,16 +13,16 @@ type knobs struct {
 	logsPerStep, batchesPerStep                           int
 }
 
-func newKnobs(l env.Limits) knobs {
+func newKnobs(l simhook.Knobs) knobs {
 	return knobs{
-		readBytes: l.Of(env.LimitRead), sequentialReadBytes: l.Of(env.LimitSequentialRead),
-		largeWriteBytes: l.Of(env.LimitDirectWrite), largeWriteBatches: l.Of(env.LimitDirectRows),
-		largePendingBytes: l.Of(env.LimitDirectPending),
-		manyLogs:          l.Of(env.LimitManyLogs), ageQueueScan: l.Of(env.LimitAgingScan),
-		syncAllLogs:     l.Of(env.LimitSyncAllLogs),
-		largeStateBytes: l.Of(env.LimitLargeState), indexPrefixBytes: l.Of(env.LimitIndexPrefix),
-		logsPerStep: l.Of(env.LimitWalkLogs), batchesPerStep: l.Of(env.LimitWalkRows),
+		readBytes: l.Of(simhook.KnobRead), sequentialReadBytes: l.Of(simhook.KnobSequentialRead),
+		largeWriteBytes: l.Of(simhook.KnobDirectWrite), largeWriteBatches: l.Of(simhook.KnobDirectRows),
+		largePendingBytes: l.Of(simhook.KnobDirectPending),
+		manyLogs:          l.Of(simhook.KnobManyLogs), ageQueueScan: l.Of(simhook.KnobAgingScan),
+		syncAllLogs:     l.Of(simhook.KnobSyncAllLogs),
+		largeStateBytes: l.Of(simhook.KnobLargeState), indexPrefixBytes: l.Of(simhook.KnobIndexPrefix),
+		logsPerStep: l.Of(simhook.KnobWalkLogs), batchesPerStep: l.Of(simhook.KnobWalkRows),
 	}
 }
 
-func (l *Log) scanBytes() int { return knob.ScanBytes.Of(l.directory.env.Limits) }
+func (l *Log) scanBytes() int { return l.directory.env.Knobs.Of(simhook.KnobScanBytes) }

@@ -4,10 +4,10 @@ import (
 	"time"
 
 	"barnabas/core/assert"
-	"barnabas/core/env"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
@@ -118,7 +118,7 @@ func (la *largeAppender) shouldBypassJournal(h *record.Header, arrivingBytes int
 	// If acknowledgements wait only for the page cache, bypassing always pays, because the write to
 	// the file returns immediately. A catch-up would make the commits of all other logs larger.
 	pays := d.acksFromPageCache() || la.isCatchUp || la.heat.isHot() || d.isDiskBusy() ||
-		d.env.Probe.Chance(env.BuggifyDirectWrite)
+		d.env.Probe.Chance(simhook.BuggifyDirectWrite)
 	return pays && la.canBypassJournal() && d.enableLargeAppendFormat()
 }
 
@@ -243,7 +243,7 @@ func (la *largeAppender) journalPending() {
 		}
 		la.releaseGroup(g)
 	}
-	l.directory.env.Probe.Sometimes(env.ProbeLargeAppendsJournaled)
+	l.directory.env.Probe.Hit(simhook.ProbeLargeAppendsJournaled)
 }
 
 func (la *largeAppender) journalPendingBatch(b *batchInfo, g *appendGroup, startsSegment bool) {

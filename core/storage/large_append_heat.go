@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/knob"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -59,7 +59,7 @@ func (la *largeAppender) warmUp() {
 		return
 	}
 	waiting := l.tail[l.tail.search(l.offsets.HighWatermark()):]
-	hasManyProducers := len(waiting) > knob.HotBatches.Of(l.directory.env.Limits)
+	hasManyProducers := len(waiting) > l.directory.env.Knobs.Of(simhook.KnobHotBatches)
 	if hasManyProducers && int(waiting[len(waiting)-1].position)-int(waiting[0].position) >= want {
 		if la.heat == nil {
 			la.heat = new(logHeat)

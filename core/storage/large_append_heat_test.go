@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/internal/knob"
+	"barnabas/core/simhook"
 	"barnabas/sim/simdisk"
 )
 
@@ -21,7 +21,7 @@ func TestOnlyAQueueOfSmallBatchesBypassesTheJournal(t *testing.T) {
 	for _, phase := range []struct {
 		rounds, batches, bytes int
 		bypasses               bool
-	}{{3, knob.HotBatches.Of(nil), 60 << 10, false}, {20, 20, 16 << 10, true}, {60, 1, 1 << 10, false}} {
+	}{{3, simhook.KnobHotBatches.Default(), 60 << 10, false}, {20, 20, 16 << 10, true}, {60, 1, 1 << 10, false}} {
 		for range phase.rounds {
 			r.commitBatches(l, phase.batches, phase.bytes)
 		}

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -119,7 +120,7 @@ func (la *largeAppender) truncateLost(b *batchInfo, reason error) {
 	d, end := l.directory, l.End()
 	left := l.Truncate(b.base)
 	d.node.sameBoot = false // the page cache did not survive, whatever the boot ID says
-	d.env.Probe.Sometimes(env.ProbeLargeAppendsTruncated)
+	d.env.Probe.Hit(simhook.ProbeLargeAppendsTruncated)
 	event.StorageUnsyncedLost.Logf(d.env.Log,
 		"LOST: %s ends at offset %d, but ended at %d before a power loss or a file system failure; under durability=replicated the latest records may not have reached the device (%v)",
 		l.Name, left, end, reason)

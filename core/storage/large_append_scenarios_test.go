@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -13,8 +13,8 @@ import (
 const largeAppendThreshold = 1000
 
 // Chance takes no buggify path except that of large appends, if they are enabled.
-func (p *modelHarness) Chance(site env.BuggifyPoint) bool {
-	return site == env.BuggifyDirectWrite && p.options.LargeAppendBytes > 0
+func (p *modelHarness) Chance(site simhook.BuggifyPoint) bool {
+	return site == simhook.BuggifyDirectWrite && p.options.LargeAppendBytes > 0
 }
 
 // withLargeAppends enables large appends for the next process.

@@ -3,7 +3,7 @@ package storage
 import (
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -59,7 +59,7 @@ func (la *largeAppender) measureRate(batchBytes, arrivingBytes int) {
 		return
 	}
 	isWorthAWrite := int64(arrivingBytes)*referenceBandwidth/int64(large) >= d.scheduler.BytesIn(time.Second)
-	if !isWorthAWrite && !d.env.Probe.Chance(env.BuggifyDirectWrite) {
+	if !isWorthAWrite && !d.env.Probe.Chance(simhook.BuggifyDirectWrite) {
 		return
 	}
 	if la.heat == nil {

@@ -3,8 +3,8 @@ package storage
 import (
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/mutant"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -77,7 +77,7 @@ func (la *largeAppender) sync(t *task.Task) error {
 	}
 	if l.offsets.SyncedEnd() > syncedEnd {
 		la.journalSynced()
-		d.env.Probe.Sometimes(env.ProbeLargeAppendsSynced)
+		d.env.Probe.Hit(simhook.ProbeLargeAppendsSynced)
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/sim/simdisk"
 )
@@ -13,8 +14,8 @@ import (
 // largeAppendProbe makes large appends bypass the journal.
 type largeAppendProbe struct{ env.Probe }
 
-func (p largeAppendProbe) Chance(s env.BuggifyPoint) bool {
-	return s == env.BuggifyDirectWrite || p.Probe.Chance(s)
+func (p largeAppendProbe) Chance(s simhook.BuggifyPoint) bool {
+	return s == simhook.BuggifyDirectWrite || p.Probe.Chance(s)
 }
 
 // Pending batches are journaled before a writer takes them, and the disk goes idle. The next large

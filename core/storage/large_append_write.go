@@ -3,12 +3,10 @@ package storage
 import (
 	"slices"
 
-	"barnabas/core/env"
-	"barnabas/core/internal/coverage"
 	"barnabas/core/internal/ioclass"
-	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
@@ -84,7 +82,7 @@ func (la *largeAppender) writeInClass(t *task.Task) error {
 	la.writing = true
 	defer func() { la.writing = false }()
 	if la.hasOnlyCatchUp() {
-		coverage.Hit(d.env.Probe, coverage.CatchUpWrite)
+		d.env.Probe.Hit(simhook.ProbeCatchUpWrite)
 		d.large.catchUpWriters++
 		defer func() { d.large.catchUpWriters-- }()
 		defer ioclass.Enter(d.env.Loop, ioclass.CatchUp).Leave()
@@ -127,7 +125,7 @@ func (la *largeAppender) canWritePending() bool {
 	if len(la.pending) == 0 || la.writing || la.log.DurableEnd() < la.journaledEnd() {
 		return false
 	}
-	return 2*d.large.catchUpWriters < knob.LargeAppendWriters.Of(d.env.Limits) || !la.hasOnlyCatchUp()
+	return 2*d.large.catchUpWriters < d.env.Knobs.Of(simhook.KnobLargeAppendWriters) || !la.hasOnlyCatchUp()
 }
 
 // wakeLargeAppendWriters wakes one writer per log that has work, or all writers on shutdown.
@@ -147,7 +145,7 @@ func (d *Directory) wakeLargeAppendWriters() {
 			n--
 		}
 	}
-	for ; n > 0 && len(d.large.writers) < knob.LargeAppendWriters.Of(d.env.Limits) && !d.stopping; n-- {
+	for ; n > 0 && len(d.large.writers) < d.env.Knobs.Of(simhook.KnobLargeAppendWriters) && !d.stopping; n-- {
 		f := &worker{wake: task.NewSignal(d.env.Loop)}
 		d.large.writers = append(d.large.writers, f)
 		d.startTask(ioclass.Commit, "write large appends to partition logs", func(t *task.Task) { d.runLargeAppendWriter(t, f) })
@@ -159,7 +157,7 @@ func (d *Directory) wakeLargeAppendWriters() {
 func (la *largeAppender) writePending(t *task.Task) error {
 	l, bytes := la.log, 0
 	if la.heat.isHot() {
-		coverage.Hit(l.directory.env.Probe, coverage.HotGroup)
+		l.directory.env.Probe.Hit(simhook.ProbeHotGroup)
 		if mutant.On(mutant.HotGroupAcknowledged) {
 			l.offsets.MarkDurable(0, l.End())
 			l.onDurable()
@@ -178,7 +176,7 @@ func (la *largeAppender) writePending(t *task.Task) error {
 		return nil
 	}
 	if la.isSteady() {
-		coverage.Hit(l.directory.env.Probe, coverage.SteadyAppend)
+		l.directory.env.Probe.Hit(simhook.ProbeSteadyAppend)
 	}
 	if la.preparedEnd() < la.journaledEnd() {
 		if err := la.prepare(t); err != nil {
@@ -320,5 +318,5 @@ func (la *largeAppender) journalGroup(s *logSegment, g *appendGroup) {
 	if g.startsSegment {
 		d.large.bytesSinceCheckpoint += largeAppendCheckpointDivisor * d.options.CheckpointBytes / maxUnsealedSegments
 	}
-	d.env.Probe.Sometimes(env.ProbeLargeAppendsWritten)
+	d.env.Probe.Hit(simhook.ProbeLargeAppendsWritten)
 }

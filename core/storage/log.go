@@ -9,6 +9,7 @@ import (
 	"barnabas/core/internal/logmatch"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/storage/internal/epochs"
 	"barnabas/core/storage/internal/journal"
@@ -265,7 +266,7 @@ func (l *Log) journalBatch(
 		e.Flags |= journal.FlagStartsSegment
 	}
 	needsSync := l.applyFlushPolicy(h) || l.txnSync.needsSync(h)
-	if len(p) < minAlignedBatchBytes && (len(p) < minZeroCopyBytes || !d.env.Probe.Chance(env.BuggifyAlignBatch)) {
+	if len(p) < minAlignedBatchBytes && (len(p) < minZeroCopyBytes || !d.env.Probe.Chance(simhook.BuggifyAlignBatch)) {
 		at, memory = d.journal.Append(e, p, needsSync)
 	} else {
 		at, memory = d.journal.AppendAligned(e, p, needsSync, int(position%env.BlockBytes))
@@ -397,7 +398,7 @@ func (l *Log) AdvanceStart(start record.Offset) {
 	l.advanceStart(start)
 	l.journalStart(start)
 	l.directory.assignTrashSequence(l)
-	l.directory.env.Probe.Sometimes(env.ProbeLogStartMoved)
+	l.directory.env.Probe.Hit(simhook.ProbeLogStartMoved)
 }
 
 // journalStart records a new log start offset in the journal.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"barnabas/core/internal/logmatch"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/journal"
@@ -150,10 +149,10 @@ func (p *logProgress) appendEntry(mustSync bool) {
 		Kind: journal.Progress, Log: uint64(p.log.Number), Body: body,
 		Base: int64(p.caughtUpAt), End: int64(p.floor), Epoch: int32(p.epoch),
 	}
-	if mutant.On(planted.FloorAboveWatermark) {
+	if mutant.On(mutant.FloorAboveWatermark) {
 		e.End = int64(p.log.large.journaledEnd())
 	}
-	if mutant.On(planted.CaughtUpEpochUnjournaled) {
+	if mutant.On(mutant.CaughtUpEpochUnjournaled) {
 		e.Base, e.Epoch = 0, -1
 	}
 	p.log.directory.journal.Append(e, nil, mustSync)

@@ -4,10 +4,10 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/planted"
 	"barnabas/core/internal/retention"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 )
 
 // ApplyRetention advances the log start offset past the expired segments, oldest first, and returns
@@ -62,7 +62,7 @@ func (r logRetention) CommonBytes(wall env.Timestamp) (bytes int64) {
 	lagMs := c.CompactionLag.Milliseconds()
 	for _, s := range l.segments {
 		isCommitted := s.end <= l.offsets.HighWatermark()
-		if mutant.On(planted.UncommittedBytesCounted) {
+		if mutant.On(mutant.UncommittedBytesCounted) {
 			isCommitted = true
 		}
 		if !isCommitted {
@@ -96,7 +96,7 @@ func (r logRetention) Apply(wall env.Timestamp, startBySize, limit record.Offset
 	if start <= l.Start() {
 		return false
 	}
-	l.directory.env.Probe.Sometimes(env.ProbeSegmentExpired)
+	l.directory.env.Probe.Hit(simhook.ProbeSegmentExpired)
 	l.AdvanceStart(start)
 	return true
 }
@@ -113,7 +113,7 @@ func (l *Log) ExpireProducers(wall env.Timestamp, age time.Duration) int {
 	}
 	l.countProducers()
 	if n > 0 {
-		l.directory.env.Probe.Sometimes(env.ProbeProducerExpired)
+		l.directory.env.Probe.Hit(simhook.ProbeProducerExpired)
 	}
 	return n
 }

@@ -4,6 +4,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/segment"
 )
@@ -118,7 +119,7 @@ func (l *Log) Evict(to record.Offset) bool {
 	l.evict(to)
 	l.appendEntry(journal.Entry{Kind: journal.Evicted, End: int64(to)})
 	d.assignTrashSequence(l)
-	d.env.Probe.Sometimes(env.ProbeSegmentEvicted)
+	d.env.Probe.Hit(simhook.ProbeSegmentEvicted)
 	return true
 }
 

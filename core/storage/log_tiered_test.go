@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/journal"
@@ -275,7 +276,7 @@ func TestRemoteRecordsPreventTheExport(t *testing.T) {
 		{"version=2", "offsets 0 to 3 of orders-0 are only in the object store"}, {"version=1", ""},
 	} {
 		var lines []string
-		r.directory.env.Log = sliceLogger{&lines}
+		r.directory.env.Log, r.directory.env.Fail = event.Func(sliceLogger{&lines}.logLine), sliceLogger{&lines}.Fail
 		if err := r.stop(); err != nil {
 			t.Fatal(err)
 		}

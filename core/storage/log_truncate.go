@@ -4,9 +4,9 @@ import (
 	"math"
 	"sort"
 
-	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
@@ -167,7 +167,7 @@ func (l *Log) truncate(cutoff record.Offset, position uint32) {
 	l.epochs.TruncateEnd(cutoff)
 	l.corrupt = l.corrupt.Without(cutoff, math.MaxInt64)
 	if cutoff < before.FileEnd() {
-		l.directory.env.Probe.Sometimes(env.ProbeTruncatedBelowFileEnd)
+		l.directory.env.Probe.Hit(simhook.ProbeTruncatedBelowFileEnd)
 		l.lastBlock.TruncateWritten(writtenBytes)
 	}
 	truncatesSynced := cutoff < before.SyncedEnd()

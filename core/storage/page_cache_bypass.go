@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/internal/ioclass"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -75,7 +76,7 @@ func (p *cachePolicy) advance(now task.Instant, probe env.Probe) (beganDraining 
 		p.mode, p.retryAt = useCache, now.Add(p.backoff)
 	case p.mode == bypassCache: // the load has dropped
 		p.mode, p.backoff = useCache, p.backoff/2
-	case 4*busy >= elapsed && rate > 0 && now >= p.retryAt, probe.Chance(env.BuggifyDirectWrite):
+	case 4*busy >= elapsed && rate > 0 && now >= p.retryAt, probe.Chance(simhook.BuggifyDirectWrite):
 		p.mode, p.cachedRate = drainCache, rate
 	default:
 		p.mode = useCache
@@ -139,7 +140,7 @@ func (wb *logWriteback) writeUnsynced(t *task.Task, s *logSegment, file *openFil
 		}
 	}
 	if d.acksFromPageCache() {
-		d.env.Probe.Sometimes(env.ProbePageCacheBypassed)
+		d.env.Probe.Hit(simhook.ProbePageCacheBypassed)
 	}
 	_, err := file.WriteParts(parts, position).Take(t)
 	return err

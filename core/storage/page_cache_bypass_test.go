@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simworld"
 )
@@ -18,8 +19,8 @@ func newSlowCacheLog(sync time.Duration) (*harness, *Log) {
 	r.options = newHarness(1, simdisk.Ordered).options
 	r.options.Journal.SegmentBytes, r.options.Journal.BytesMax = 1<<20, 64<<20
 	r.options.CheckpointBytes = 16 << 20
-	r.limits = make(env.Limits, env.LimitDirectPending+1)
-	r.limits[env.LimitDirectPending] = 32 << 10
+	r.limits = make(simhook.Knobs, simhook.KnobDirectPending+1)
+	r.limits[simhook.KnobDirectPending] = 32 << 10
 	l := r.openPageCacheLog()
 	r.advance(20 * time.Second)
 	return r, l

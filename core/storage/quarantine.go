@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
@@ -165,7 +165,7 @@ func (d *Directory) markObsolete() {
 			q.isObsolete = true
 		}
 		if q.Kind == QuarantineTail && !q.isObsolete {
-			isExpired := d.env.Loop.Now().Sub(q.since) >= knob.TailRetention.Of(d.env.Limits)
+			isExpired := d.env.Loop.Now().Sub(q.since) >= d.env.Knobs.Duration(simhook.KnobTailRetention)
 			q.isObsolete = newerBytes >= d.options.Journal.BytesMax || isExpired
 			newerBytes += roundUp(int(q.Bytes))
 		}

@@ -9,7 +9,6 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/ioclass"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -177,7 +176,7 @@ func writeQuarantineFile(
 		err = fill(t, file, item)
 	}
 	needsSync := err == nil
-	if mutant.On(planted.SetAsideUnsynced) {
+	if mutant.On(mutant.SetAsideUnsynced) {
 		needsSync = false
 	}
 	if needsSync {

@@ -210,7 +210,7 @@ func (a *abandonedTail) copyIntact(t *task.Task, kind string) (QuarantineItem, e
 	return item, err
 }
 
-// nextChunk consumes batches until it has about knob.ScanBytes of intact ones, and returns those. It
+// nextChunk consumes batches until it has about simhook.KnobScanBytes of intact ones, and returns those. It
 // extends the item's range to cover them.
 func (a *abandonedTail) nextChunk(t *task.Task, item *QuarantineItem) (chunk []byte, err error) {
 	for ; len(a.batches) > 0 && len(chunk) < a.log.scanBytes(); a.batches = a.batches[1:] {

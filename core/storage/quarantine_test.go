@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -137,7 +137,7 @@ func TestQuarantinedRecordsAreReleased(t *testing.T) {
 		"operator":        {func(d *Directory, _ *Log) { d.env.Disk.Remove("data/" + d.Quarantined()[0].Name) }, 2},
 		"a day": {func(d *Directory, _ *Log) {
 			for _, q := range d.quarantine.items {
-				q.since = q.since.Add(-knob.TailRetention.Of(nil))
+				q.since = q.since.Add(-simhook.KnobTailRetention.DefaultDuration())
 			}
 		}, 1},
 	} {

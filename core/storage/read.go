@@ -7,10 +7,9 @@ import (
 	"fmt"
 	"math"
 
-	"barnabas/core/env"
-	"barnabas/core/internal/coverage"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 )
 
 // Slice is a sequence of whole batches of a log, pinned in memory until Release. Batches that are
@@ -125,7 +124,7 @@ func (l *Log) Read(s *Slice, from, limit record.Offset, bytesMax int, whole bool
 	if len(l.reads.loaded) > 0 {
 		l.directory.readCache.touch(l.Number, from, max(from, s.End))
 	}
-	s.poison = !s.ToSend && l.directory.env.Probe.Chance(env.BuggifyPoisonRead)
+	s.poison = !s.ToSend && l.directory.env.Probe.Chance(simhook.BuggifyPoisonRead)
 	s.Flush()
 	return err
 }
@@ -249,7 +248,7 @@ func (rd *logReader) viewBatch(at record.Offset, toSend bool, cursor *batchCurso
 		return v, ok, nil
 	}
 	if b.end <= l.offsets.SyncedEnd() {
-		coverage.Hit(l.directory.env.Probe, coverage.TailCacheRead)
+		l.directory.env.Probe.Hit(simhook.ProbeTailCacheRead)
 	}
 	cursor.log, cursor.chunk, cursor.tail = l, pinned, l.tail[i+1:]
 	return batchView{b.base, b.end, p, from, pinned}, true, nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -172,7 +173,7 @@ func TestRequiredLoadsWaitForMemory(t *testing.T) {
 	d := r.mustOpen()
 	r.advance(time.Second)
 	buffers := &bufferCounter{Disk: d.env.Disk}
-	d.env.Disk, d.env.Limits = buffers, env.Limits{env.LimitColdCache: cacheBytes}
+	d.env.Disk, d.env.Knobs = buffers, simhook.Knobs{}.With(simhook.KnobColdCache, cacheBytes)
 	d.readCache = newReadCache(d.env)
 	r.runTask(func(tk *task.Task) {
 		for _, done := range r.loadFirstBatches(LoadRequired) {

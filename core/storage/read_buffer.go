@@ -6,6 +6,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -89,7 +90,7 @@ func (sc *scanner) verifyBuffered(t *task.Task) error {
 		}
 	}).Wait(t)
 	if verified > 0 && !sc.segment.sealed {
-		d.env.Probe.Sometimes(env.ProbeVerifiedOffLoop)
+		d.env.Probe.Hit(simhook.ProbeVerifiedOffLoop)
 	}
 	sc.verifiedEnd = sc.position + uint32(verified)
 	return sc.checkStale()

@@ -7,9 +7,9 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/internal/ioclass"
-	"barnabas/core/internal/knob"
 	"barnabas/core/ordered"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -100,15 +100,15 @@ type readCache struct {
 }
 
 func newReadCache(e env.Env) readCache {
-	perFetch := e.Limits.Of(env.LimitColdReads)
+	perFetch := e.Knobs.Of(simhook.KnobColdReads)
 	return readCache{
 		slots:     perFetch * perFetch, // for as many fetches as each has loads
-		softLimit: e.Limits.Of(env.LimitColdRetained), hardLimit: e.Limits.Of(env.LimitColdCache),
+		softLimit: e.Knobs.Of(simhook.KnobColdRetained), hardLimit: e.Knobs.Of(simhook.KnobColdCache),
 		disk: e.Disk, loop: e.Loop, byLog: make(map[LogNumber][]*cachedRange),
 		coalesced: runCache{byLog: make(map[LogNumber][]*coalescedRun)},
-		buffers:   readGate{limit: e.Limits.Of(env.LimitColdCache)},
+		buffers:   readGate{limit: e.Knobs.Of(simhook.KnobColdCache)},
 
-		mappingIdleTime: knob.MappingIdleTime.Of(e.Limits),
+		mappingIdleTime: e.Knobs.Duration(simhook.KnobMappingIdleTime),
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
@@ -197,7 +198,7 @@ func (rd *logReader) readAhead(r *cachedRange) {
 	next := last.end()
 	if r.sequential && unread < readAheadRanges && next < l.offsets.FileEnd() && !rd.isInArena(next) &&
 		rd.loadRange(rangeLoad{offset: next, toSend: r.toSend, priority: loadReadAhead, class: r.class}) != nil {
-		l.directory.env.Probe.Sometimes(env.ProbeReadAhead)
+		l.directory.env.Probe.Hit(simhook.ProbeReadAhead)
 	}
 }
 
@@ -212,7 +213,7 @@ func (rd *logReader) isInArena(offset record.Offset) bool {
 // I/O error, KAFKA_STORAGE_ERROR for corruption, or errStale.
 func (rd *logReader) loadFile(t *task.Task, offset record.Offset, readSize int, toSend bool) (*cachedRange, error) {
 	l, d := rd.log, rd.log.directory
-	d.env.Probe.Sometimes(env.ProbeFileRead)
+	d.env.Probe.Hit(simhook.ProbeFileRead)
 	s := l.segments.containing(offset)
 	if s == nil && (offset < l.LocalStart() || offset >= l.End()) { // deleted or truncated since the load was requested
 		return nil, errStale

@@ -3,8 +3,8 @@ package storage
 import (
 	"slices"
 
-	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 )
 
 // A log that Apache Kafka compacted may have offset gaps anywhere except at its end. A fetch for a
@@ -14,7 +14,7 @@ import (
 // offsetGap is a range of offsets that no batch of the log contains.
 type offsetGap struct{ from, end record.Offset }
 
-// offsetGaps holds the gaps that reads have found most recently, at most env.LimitHoles of them.
+// offsetGaps holds the gaps that reads have found most recently, at most simhook.KnobHoles of them.
 type offsetGaps []offsetGap
 
 // skip returns the end of the gaps that cover the offset, or the offset itself if none does.
@@ -38,7 +38,7 @@ func (rd *logReader) addGap(from, end record.Offset) {
 		from = rd.gaps[i].from
 		rd.gaps = slices.Delete(rd.gaps, i, i+1)
 	}
-	if len(rd.gaps) == rd.log.directory.env.Limits.Of(env.LimitHoles) {
+	if len(rd.gaps) == rd.log.directory.env.Knobs.Of(simhook.KnobHoles) {
 		rd.gaps = append(rd.gaps[:0], rd.gaps[1:]...)
 	}
 	rd.gaps = append(rd.gaps, offsetGap{from, end})

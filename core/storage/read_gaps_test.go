@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -140,7 +140,7 @@ func checkReadsAcrossGaps(t *testing.T, r *harness, when string, left [][]byte) 
 // reader would start over forever.
 func TestAdjacentGapsDoNotEvictEachOther(t *testing.T) {
 	l := newLog(&Directory{}, 1, topic, 0, "orders-0")
-	gaps := 2 * record.Offset(env.LimitHoles.Default())
+	gaps := 2 * record.Offset(simhook.KnobHoles.Default())
 	for range gaps {
 		at := l.reads.gaps.skip(0)
 		l.reads.addGap(at, at+10)

@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
@@ -188,7 +189,7 @@ func (ix logIndexer) withMapped(t *task.Task, s *logSegment, inspect func(x *seg
 		return false
 	}
 	v.Release()
-	d.env.Probe.Sometimes(env.ProbeIndexLoaded)
+	d.env.Probe.Hit(simhook.ProbeIndexLoaded)
 	return true
 }
 

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/internal/knob"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -194,6 +194,6 @@ func TestIdleMappingIsVerifiedAgain(t *testing.T) {
 				t.Errorf("read: got %v, want %v", err, want)
 			}
 		})
-		r.advance(knob.MappingIdleTime.Of(nil) + time.Second)
+		r.advance(simhook.KnobMappingIdleTime.DefaultDuration() + time.Second)
 	}
 }

@@ -8,10 +8,9 @@ import (
 	"slices"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/knob"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/locate"
 	"barnabas/core/task"
 )
@@ -254,7 +253,7 @@ func (sc *scanner) retryBlock(t *task.Task, file env.File, block []byte, positio
 	n, err := d.readWithRetry(t, file, block, position)
 	// A repair or a truncation may have replaced the block during the retries.
 	if errors.Is(err, env.ErrIO) && sc.checkStale() == nil {
-		expires := d.env.Loop.Now().Add(knob.HoleRescanInterval.Of(d.env.Limits))
+		expires := d.env.Loop.Now().Add(d.env.Knobs.Duration(simhook.KnobHoleRescanInterval))
 		files.unreadable = append(files.unreadable, unreadableBlock{sc.log.guard(), sc.segment, position, expires})
 	}
 	return n, err
@@ -297,7 +296,7 @@ func (sc *scanner) check(p []byte) (record.Header, error) {
 // validatePlacement checks that an intact batch directly follows the previous one, or matches its
 // index entry.
 func (sc *scanner) validatePlacement(base, end record.Offset, epoch record.LeaderEpoch) error {
-	if mutant.On(planted.MisplacedBatchServed) && sc.nextOffset >= 0 {
+	if mutant.On(mutant.MisplacedBatchServed) && sc.nextOffset >= 0 {
 		return nil
 	}
 	switch want := sc.expectedOffset(base, end); {

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -134,7 +134,7 @@ func TestScansWaitOnceForAnUnreadableBlock(t *testing.T) {
 	r.machine.Unreadable(simdisk.Target{Path: firstFile, Block: 5})
 	check("the first scan", true, scan)
 	check("the second scan", false, scan)
-	r.advance(knob.HoleRescanInterval.Of(l.directory.env.Limits))
+	r.advance(l.directory.env.Knobs.Duration(simhook.KnobHoleRescanInterval))
 	check("a scan after the interval", true, scan)
 	r.machine.Unreadable(simdisk.Target{Path: firstFile, Block: 2})
 	check("a scan with another unreadable block", true, scan)

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/locate"
 	"barnabas/core/storage/internal/producers"
@@ -151,7 +151,7 @@ func (x *logRebuilder) readTornBlock(t *task.Task, s *logSegment, torn *locate.F
 
 // readablePrefix returns the position of a file's first unreadable block, or its size.
 func readablePrefix(t *task.Task, file env.File, size int64) (int64, error) {
-	p := make([]byte, min(size, int64(knob.ScanBytes.Of(nil))))
+	p := make([]byte, min(size, int64(simhook.KnobScanBytes.Default())))
 	for at := int64(0); at < size; {
 		_, err := file.ReadAt(p, at).Wait(t)
 		switch {

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/storage/internal/journal"
@@ -104,7 +103,7 @@ func (o *oldJournal) retire(t *task.Task) error {
 	if err := o.createMarker(t, rebuildMoving); err != nil {
 		return err
 	}
-	if mutant.On(planted.DamagedJournalRemoved) {
+	if mutant.On(mutant.DamagedJournalRemoved) {
 		o.unmoved = nil
 	}
 	for _, name := range o.unmoved {

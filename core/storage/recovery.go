@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/storage/internal/journal"
 )
@@ -36,7 +36,7 @@ type replayer struct{ d *Directory }
 func (r replayer) State(p []byte) error {
 	err := r.d.decode(p)
 	if r.d.recovery.appliedIncrement {
-		r.d.env.Probe.Sometimes(env.ProbeIncrementRecovered)
+		r.d.env.Probe.Hit(simhook.ProbeIncrementRecovered)
 	}
 	return err
 }

@@ -7,7 +7,6 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/internal/damage"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/removal"
@@ -96,7 +95,7 @@ func (d *Directory) advanceCommitMark(t *task.Task, sequence uint64) error {
 	if sequence <= d.commitMark.sequence {
 		return nil
 	}
-	if mutant.On(planted.CommitMarkSkipped) {
+	if mutant.On(mutant.CommitMarkSkipped) {
 		return nil
 	}
 	err := d.writeCommitMark(t, sequence)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
@@ -91,8 +92,8 @@ func TestKillsDuringRecoveryLoseNothing(t *testing.T) {
 	for seed := range uint64(6) {
 		r := newHarness(seed, simdisk.Strictness(seed%3))
 		defer r.kernel.End()
-		r.limits = make(env.Limits, env.LimitWritebackBytes+1)
-		r.limits[env.LimitWritebackBytes] = 1 << (9 + seed)
+		r.limits = make(simhook.Knobs, simhook.KnobWritebackBytes+1)
+		r.limits[simhook.KnobWritebackBytes] = 1 << (9 + seed)
 		batches := r.appendUnsynced(t, 5000, 10, 1200, 1200, 9000, 300, 300, 4096, 7000, 1500)
 		want := slices.Concat(batches...)
 		r.crash(simdisk.ProcessDeath)

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"barnabas/core/internal/ioclass"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
@@ -174,7 +173,7 @@ func (r *repair) run(t *task.Task) error {
 	// The offer of a loss is published last, together with the ranges that it was computed from, so an
 	// operator never consents to the result of half an attempt.
 	lr.withoutCopy, lr.foundWith = withoutCopy, slices.Clone(l.corrupt)
-	if mutant.On(planted.LossWithoutConsent) && !isMetadataTopic(l.TopicID) {
+	if mutant.On(mutant.LossWithoutConsent) && !isMetadataTopic(l.TopicID) {
 		lr.accepted, lr.withoutCopy, lr.located = lr.accepted.Union(withoutCopy), nil, nil
 	}
 	return failed
@@ -189,7 +188,7 @@ func (r *repair) patchSegment(t *task.Task, s *logSegment) (failed error) {
 	if err != nil {
 		return err
 	}
-	if mutant.On(planted.RepairUnwritten) {
+	if mutant.On(mutant.RepairUnwritten) {
 		return r.bringOnline(t, s, holes...)
 	}
 	needsRewrite := false

@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -50,7 +49,7 @@ func (d *Directory) writeWithSavedEdges(t *task.Task, file *openFile, name strin
 	if err := d.journal.Failure(); err != nil {
 		return err // recovery may need the blocks that are saved now
 	}
-	if mutant.On(planted.RepairBlocksUnsaved) {
+	if mutant.On(mutant.RepairBlocksUnsaved) {
 		return d.writeBlocks(t, file, validBytes, w)
 	}
 	path := d.options.Dir + "/" + repairBlocksFile

@@ -3,8 +3,8 @@ package storage
 import (
 	"slices"
 
-	"barnabas/core/internal/knob"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/corrupt"
 	"barnabas/core/task"
 )
@@ -93,7 +93,7 @@ func (lr *logRepairer) locateHoles(t *task.Task, s *logSegment) ([]hole, error) 
 	if next.base < last {
 		endAt(sc.nextOffset, sc.position)
 	}
-	expires := t.Loop().Now().Add(knob.HoleRescanInterval.Of(l.directory.env.Limits))
+	expires := t.Loop().Now().Add(l.directory.env.Knobs.Duration(simhook.KnobHoleRescanInterval))
 	lr.located = append(lr.located, locatedHoles{s, sc.guard, before, expires, holes})
 	return holes, nil
 }

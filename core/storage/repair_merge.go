@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
@@ -71,7 +70,7 @@ type choice struct {
 
 // isBetter reports whether a merge prefers e to another extent at the same offset.
 func (e *extent) isBetter(other *extent) bool {
-	if mutant.On(planted.LossDecidedPerReplica) && other.kind == extentMissing && e.source.state.isCorrupt {
+	if mutant.On(mutant.LossDecidedPerReplica) && other.kind == extentMissing && e.source.state.isCorrupt {
 		return false
 	}
 	switch {

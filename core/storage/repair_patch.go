@@ -4,9 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"barnabas/core/internal/coverage"
-	"barnabas/core/internal/knob"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -103,7 +102,7 @@ func (p *holePatcher) add(t *task.Task, m *donation) error {
 		return errOtherLayout
 	case !p.isCompacted && len(next.bytes) >= patchWritesFactor*p.log.directory.writeback.writeBytes:
 		return p.flush(t)
-	case !p.isCompacted && coverage.Chance(p.log.directory.env.Probe, coverage.PatchEarly):
+	case !p.isCompacted && p.log.directory.env.Probe.Chance(simhook.BuggifyPatchEarly):
 		return p.flush(t)
 	}
 	return nil
@@ -197,5 +196,5 @@ func (r *repair) markRepaired(s *logSegment, base, end record.Offset, newest new
 // maxCompactedBytes limits a hole in a compacted log that is patched. Only its total size shows
 // whether the donors' batches fit, so it is collected in memory first.
 func (p *holePatcher) maxCompactedBytes() uint32 {
-	return uint32(knob.CompactedPatchBytes.Of(p.log.directory.env.Limits))
+	return uint32(p.log.directory.env.Knobs.Of(simhook.KnobCompactedPatchBytes))
 }

@@ -13,8 +13,8 @@ import (
 	"pgregory.net/rapid"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
@@ -360,7 +360,7 @@ func TestLargeHoleOfCompactedLogIsRewritten(t *testing.T) {
 	r.useDefaultSizes()
 	r.mustOpen()
 	c.Compact = true
-	batches := numberedBatches(18, knob.CompactedPatchBytes.Of(nil)/16, 0)
+	batches := numberedBatches(18, simhook.KnobCompactedPatchBytes.Default()/16, 0)
 	r.addReplica(0, c, batches)
 	r.addReplica(1, c, batches)
 	r.crash(simdisk.PowerLoss)

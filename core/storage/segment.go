@@ -6,9 +6,9 @@ import (
 	"sort"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -150,7 +150,7 @@ func (l *Log) shouldRoll(h *record.Header) bool {
 	case int64(s.size)+int64(h.Length) > int64(min(c.SegmentBytes, math.MaxInt32)):
 		return s.size > 0
 	case s.size > 0 && l.exceedsRollAge(s, h):
-		l.directory.env.Probe.Sometimes(env.ProbeSegmentRolledByTime)
+		l.directory.env.Probe.Hit(simhook.ProbeSegmentRolledByTime)
 		return true
 	case s.size > 0 && s.mayHaveFullIndex(c):
 		return true
@@ -167,7 +167,7 @@ func isOlderThan(now, then int64, age time.Duration) bool {
 // slightly below it (see canFollow).
 func (l *Log) roll(base record.Offset) {
 	if len(l.segments) > 0 {
-		l.directory.env.Probe.Sometimes(env.ProbeSegmentRolled)
+		l.directory.env.Probe.Hit(simhook.ProbeSegmentRolled)
 	}
 	if base < l.End() {
 		l.offsets.RestartFiles(base)

@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
@@ -67,13 +68,13 @@ func (ix logIndexer) build(t *task.Task, s *logSegment, g guard) (x *segmentInde
 	}
 	ok := x != nil
 	if ok {
-		l.directory.env.Probe.Sometimes(env.ProbeIndexLoaded)
+		l.directory.env.Probe.Hit(simhook.ProbeIndexLoaded)
 	} else if x = newIndexFor(s.base, int64(s.size), &l.config); !s.sealed && s.indexSums != (indexSums{}) {
 		s.indexSums = indexSums{} // the prefix must be written again
 		l.markChanged()
 	}
 	if ok && !s.sealed {
-		l.directory.env.Probe.Sometimes(env.ProbeIndexPrefixLoaded)
+		l.directory.env.Probe.Hit(simhook.ProbeIndexPrefixLoaded)
 	}
 	if !ok || !s.sealed {
 		if err := ix.complete(t, s, x, g); err != nil {
@@ -146,7 +147,7 @@ func (ix logIndexer) readFiles(
 // and then those of the tail.
 func (ix logIndexer) complete(t *task.Task, s *logSegment, x *segmentIndex, g guard) error {
 	l := ix.log
-	l.directory.env.Probe.Sometimes(env.ProbeIndexRebuilt)
+	l.directory.env.Probe.Hit(simhook.ProbeIndexRebuilt)
 	sc := &scanner{guard: g, segment: s, readSize: l.scanBytes()}
 	// Reads of intact offsets wait for the index, and commits may wait for those (rule S34). A corrupt
 	// segment needs no retries here, because its repair reads the marked ranges again (rule S12).

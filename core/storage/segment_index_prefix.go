@@ -2,7 +2,6 @@ package storage
 
 import (
 	"barnabas/core/env"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
@@ -67,7 +66,7 @@ func (ix logIndexer) extendPrefix(t *task.Task, s *logSegment) error {
 	x := s.index
 	prefix, old := *x, s.indexSums
 	end := min(l.offsets.HighWatermark(), l.offsets.SyncedEnd())
-	if mutant.On(planted.IndexPrefixUncommitted) {
+	if mutant.On(mutant.IndexPrefixUncommitted) {
 		end = l.offsets.SyncedEnd()
 	}
 	if !prefix.truncate(max(end, s.base)) {

@@ -11,6 +11,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -27,8 +28,8 @@ func newSampledLog(t *testing.T) *sampledLog {
 	x := &sampledLog{smallIndexLog: smallIndexLog{harness: newHarness(1, simdisk.Ordered), config: defaultConfig()}}
 	t.Cleanup(x.kernel.End)
 	x.useDefaultSizes()
-	x.limits = make(env.Limits, len(env.AllLimits()))
-	x.limits[env.LimitIndexPrefix] = indexStepBytes
+	x.limits = make(simhook.Knobs, len(simhook.AllKnobs()))
+	x.limits[simhook.KnobIndexPrefix] = indexStepBytes
 	x.options.CheckpointBytes, x.config.SegmentBytes = indexStepBytes, 4_500_000
 	d := x.mustOpen()
 	x.step(func() { x.log = d.Create(topic, 0, "orders-0") })

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -77,8 +77,8 @@ func TestConcurrentReadersShareOneIndexRebuild(t *testing.T) {
 // by the given number of steps of its index prefix, and a counter of the bytes that are read from it.
 func restartedWithIndexPrefix(steps int, stop func(*harness)) (r *harness, l *Log, bytesRead *int) {
 	r = newHarness(1, simdisk.Adversarial)
-	r.limits = make(env.Limits, len(env.AllLimits()))
-	r.limits[env.LimitIndexPrefix] = indexStepBytes
+	r.limits = make(simhook.Knobs, len(simhook.AllKnobs()))
+	r.limits[simhook.KnobIndexPrefix] = indexStepBytes
 	d := r.mustOpen()
 	r.step(func() { l = d.Create(topic, 0, "orders-0") })
 	for l.Bytes() < int64(steps*indexStepBytes) {

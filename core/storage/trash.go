@@ -10,9 +10,9 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/internal/ioclass"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
@@ -346,7 +346,7 @@ func (d *Directory) canRename(w *trashItem) bool {
 	// No writer has used the name of a stuck file since the first attempt.
 	isInUse := !w.isStuckFile() && d.trash.inUse.At(d.trash.dirKey(w.partitionDir())) > 0
 	isBackingOff := w.isStuck && w.due > d.env.Loop.Now() && !d.closing
-	if mutant.On(planted.RenamedBeforeEntry) {
+	if mutant.On(mutant.RenamedBeforeEntry) {
 		return !w.replaced && w.sequence != pendingSequence && !isInUse && !isBackingOff && !d.mustYieldToClose()
 	}
 	return !w.replaced && w.sequence <= d.journal.Marks().Durable && !isInUse && !isBackingOff && !d.mustYieldToClose()
@@ -488,11 +488,11 @@ func (d *Directory) deleteTrashItem(t *task.Task, w *trashItem) error {
 	}
 	path := d.options.Dir + "/" + w.to
 	if !w.isDir {
-		d.env.Probe.Sometimes(env.ProbeSegmentDeleted)
+		d.env.Probe.Hit(simhook.ProbeSegmentDeleted)
 		return d.removeFile(t, removal.Trashed, path, d.mustYieldToClose)
 	}
-	d.env.Probe.Sometimes(env.ProbeLogDropped)
-	if mutant.On(planted.DeletedDirectoryKept) {
+	d.env.Probe.Hit(simhook.ProbeLogDropped)
+	if mutant.On(mutant.DeletedDirectoryKept) {
 		return nil
 	}
 	return d.removeDir(t, removal.Trashed, path, d.mustYieldToClose)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
@@ -107,7 +108,7 @@ func (d *Directory) truncateInSteps(
 	t *task.Task, a removal.Authority, path string, file env.File, shouldAbort func() bool,
 ) error {
 	size, err := file.Size().Wait(t)
-	step := int64(roundUp(d.env.Limits.Of(env.LimitRemoveStep)))
+	step := int64(roundUp(d.env.Knobs.Of(simhook.KnobRemoveStep)))
 	for err == nil && !shouldAbort() {
 		// Other callers than the trash may hold a lock that appends need.
 		isPaced := a == removal.Trashed && d.paceDeletion(t, min(size, step))

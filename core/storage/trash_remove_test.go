@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -41,7 +43,7 @@ func checkForeign(t *testing.T, r *harness, paths ...string) {
 // recordLog returns the lines that the running directory logs from now on.
 func recordLog(r *harness) *recordingLogger {
 	log := &recordingLogger{}
-	r.directory.env.Log = log
+	r.directory.env.Log, r.directory.env.Fail = event.Func(log.logLine), log.Fail
 	return log
 }
 
@@ -79,8 +81,8 @@ func TestHardLinkToDeletedSegmentStaysWhole(t *testing.T) {
 			r := newHarness(1, simdisk.PosixMin)
 			defer r.kernel.End()
 			enableFastCompaction(&r.options)
-			r.limits = make(env.Limits, env.LimitRemoveStep+1)
-			r.limits[env.LimitRemoveStep] = env.BlockBytes
+			r.limits = make(simhook.Knobs, simhook.KnobRemoveStep+1)
+			r.limits[simhook.KnobRemoveStep] = env.BlockBytes
 			d := r.mustOpen()
 			var l *Log
 			r.step(func() {

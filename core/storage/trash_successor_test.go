@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -15,7 +16,9 @@ import (
 // largeAppendOnlyProbe makes large appends bypass the journal.
 type largeAppendOnlyProbe struct{ env.NoProbe }
 
-func (largeAppendOnlyProbe) Chance(site env.BuggifyPoint) bool { return site == env.BuggifyDirectWrite }
+func (largeAppendOnlyProbe) Chance(site simhook.BuggifyPoint) bool {
+	return site == simhook.BuggifyDirectWrite
+}
 
 // A log is dropped, before or long after it has files, and a new log with the same name writes
 // files. Recovery replays the drop and must not delete the new log's files, which hold the only

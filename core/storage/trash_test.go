@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/simdisk"
 )
 
@@ -66,8 +67,8 @@ func TestDeletedFilesStayDeletedAfterPowerLoss(t *testing.T) {
 func TestCloseFinishesInterruptedDeletion(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	defer r.kernel.End()
-	r.limits = make(env.Limits, env.LimitRemoveStep+1)
-	r.limits[env.LimitRemoveStep] = env.BlockBytes
+	r.limits = make(simhook.Knobs, simhook.KnobRemoveStep+1)
+	r.limits[simhook.KnobRemoveStep] = env.BlockBytes
 	l := openWithSegments(r)
 	r.step(func() { r.directory.Drop(l) })
 	isTruncated := func(name string) bool {

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
@@ -119,7 +120,7 @@ func (wb *logWriteback) writeOnce(t *task.Task) (more bool, err error) {
 	if isTrimmed {
 		l.lastBlock.MarkTrimmed()
 	}
-	d.env.Probe.Sometimes(env.ProbeLogWrittenBack)
+	d.env.Probe.Hit(simhook.ProbeLogWrittenBack)
 	return true, nil
 }
 
@@ -194,7 +195,7 @@ func (wb *logWriteback) gatherBatches(t *task.Task, w *writeBuffer, g guard) err
 		}
 		if b.bytes >= minZeroCopyBytes && b.location.Position%env.BlockBytes == b.position%env.BlockBytes {
 			w.addInPlace(p, pinned)
-			wb.log.directory.env.Probe.Sometimes(env.ProbeWrittenBackInPlace)
+			wb.log.directory.env.Probe.Hit(simhook.ProbeWrittenBackInPlace)
 			continue
 		}
 		w.add(p)

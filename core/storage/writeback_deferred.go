@@ -3,8 +3,8 @@ package storage
 import (
 	"fmt"
 
-	"barnabas/core/env"
 	"barnabas/core/mutant"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
@@ -94,7 +94,7 @@ func (wb *logWriteback) writeDeferred(
 	}
 	defer l.directory.files.release(file)
 	defer l.syncer.deferSync()
-	l.directory.env.Probe.Sometimes(env.ProbeWriteDeferred)
+	l.directory.env.Probe.Hit(simhook.ProbeWriteDeferred)
 	last := &w.batches[len(w.batches)-1]
 	size := last.position + last.bytes
 	mayRelease := func() bool { return !g.isStale() && last.end == l.End() && l.directory.releasesIdleBlocks() }
@@ -149,6 +149,6 @@ func (d *Directory) syncAll(t *task.Task, n uint64) error {
 		return d.files.failure
 	}
 	s.completed = s.begun
-	d.env.Probe.Sometimes(env.ProbeSyncedAll)
+	d.env.Probe.Hit(simhook.ProbeSyncedAll)
 	return nil
 }

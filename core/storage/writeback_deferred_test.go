@@ -10,6 +10,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
@@ -17,8 +18,8 @@ import (
 
 // deferSyncsFrom makes the next processes defer their syncs from the given number of logs on.
 func (r *harness) deferSyncsFrom(logs int) {
-	r.limits = make(env.Limits, len(env.AllLimits()))
-	r.limits[env.LimitSyncAllLogs] = logs
+	r.limits = make(simhook.Knobs, len(simhook.AllKnobs()))
+	r.limits[simhook.KnobSyncAllLogs] = logs
 }
 
 // withDeferredSyncs returns a setup after which every small write is deferred.
@@ -78,7 +79,7 @@ func costOfManyLogs(t *testing.T, n int) (syncs, operations int) {
 
 func TestSyncsDoNotGrowWithTheNumberOfLogs(t *testing.T) {
 	sample.Skip(t)
-	n := env.LimitSyncAllLogs.Default()
+	n := simhook.KnobSyncAllLogs.Default()
 	few, _ := costOfManyLogs(t, n)
 	many, operations := costOfManyLogs(t, 10*n)
 	if many > 2*few {
@@ -287,7 +288,7 @@ func TestEveryCrashWithDeferredSyncsRecovers(t *testing.T) {
 		if err := errors.Join(x.violations...); err != nil {
 			t.Errorf("%s: %v", w.name, err)
 		}
-		if i == 0 && !x.probesHit[env.ProbeSyncedAll] {
+		if i == 0 && !x.probesHit[simhook.ProbeSyncedAll] {
 			t.Errorf("%s did not sync the file system", w.name)
 		}
 	}

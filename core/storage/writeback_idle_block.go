@@ -1,8 +1,8 @@
 package storage
 
 import (
-	"barnabas/core/env"
 	"barnabas/core/mutant"
+	"barnabas/core/simhook"
 )
 
 // The copy of a log's last block takes up to 4 KiB of memory and of each checkpoint file, which
@@ -29,7 +29,7 @@ func (wb *logWriteback) releaseIdleBlock() {
 		l.lastBlock.Reset()
 	}
 	l.markChanged()
-	l.directory.env.Probe.Sometimes(env.ProbeLastBlockReleased)
+	l.directory.env.Probe.Hit(simhook.ProbeLastBlockReleased)
 }
 
 // restoreIdleBlock makes writeback wait for a checkpoint of the block that was just read from the
@@ -40,6 +40,6 @@ func (wb *logWriteback) restoreIdleBlock() {
 		l.lastBlock.Reclaim()
 		l.markChanged()
 		l.directory.countAwaitingLog()
-		l.directory.env.Probe.Sometimes(env.ProbeLastBlockReloaded)
+		l.directory.env.Probe.Hit(simhook.ProbeLastBlockReloaded)
 	}
 }

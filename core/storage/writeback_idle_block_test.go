@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/fuzz/sample"
 	"barnabas/sim/simdisk"
@@ -17,7 +17,7 @@ import (
 // checkpoints, and release every idle block.
 func (r *harness) releaseAllIdleBlocks() {
 	r.deferSyncsFrom(1)
-	r.limits[env.LimitLargeState] = env.LimitLargeState.Min()
+	r.limits[simhook.KnobLargeState] = simhook.KnobLargeState.Min()
 }
 
 // releasedBlockScenario releases a last block, and then extends it with a large append and
@@ -45,7 +45,7 @@ func TestEveryCrashWithReleasedBlocksRecovers(t *testing.T) {
 	if err := errors.Join(x.violations...); err != nil {
 		t.Error(err)
 	}
-	if !x.probesHit[env.ProbeLastBlockReloaded] {
+	if !x.probesHit[simhook.ProbeLastBlockReloaded] {
 		t.Error("no released block was reloaded")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -140,7 +141,7 @@ func (wb *logWriteback) repairTornBlock(t *task.Task) error {
 		return errStale
 	}
 	l.lastBlock.MarkIntact()
-	d.env.Probe.Sometimes(env.ProbeBlockRepaired)
+	d.env.Probe.Hit(simhook.ProbeBlockRepaired)
 	return nil
 }
 

@@ -1,16 +1,15 @@
 package storage
 
 import (
-	"barnabas/core/internal/knob"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 )
 
 // Writeback and checkpoints follow the journal's volume, so a quiet broker would keep its records
 // only in the journal for days. While any log has a backlog, the checkpointer therefore checks twice
-// per knob.BacklogAge, and writes back the logs that already had theirs at the previous check (rule
+// per simhook.KnobBacklogAge, and writes back the logs that already had theirs at the previous check (rule
 // J41). On a busy broker, checkpoints come first, and the checks find nothing.
 
 // backlogTimer schedules those checks.
@@ -26,14 +25,14 @@ const smallStateDivisor = 256
 
 // armBacklogTimer schedules a check, unless one is scheduled.
 func (d *Directory) armBacklogTimer() {
-	if mutant.On(planted.QuietLogUnwritten) {
+	if mutant.On(mutant.QuietLogUnwritten) {
 		return
 	}
 	b := &d.backlogTimer
 	if b.timer.IsSet() || d.isDone() {
 		return
 	}
-	d.env.Loop.Arm(&b.timer, d.env.Loop.Now().Add(knob.BacklogAge.Of(d.env.Limits)/2), func() {
+	d.env.Loop.Arm(&b.timer, d.env.Loop.Now().Add(d.env.Knobs.Duration(simhook.KnobBacklogAge)/2), func() {
 		b.isDue = true
 		d.checkpointer.wake.Raise()
 	})

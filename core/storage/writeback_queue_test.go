@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/simdisk"
 )
 
@@ -15,11 +15,11 @@ type writebackCounter struct {
 	writes, readBacks int
 }
 
-func (c *writebackCounter) Sometimes(p env.CoverageProbe) {
+func (c *writebackCounter) Hit(p simhook.Probe) {
 	switch p {
-	case env.ProbeLogWrittenBack:
+	case simhook.ProbeLogWrittenBack:
 		c.writes++
-	case env.ProbeColdRead:
+	case simhook.ProbeColdRead:
 		c.readBacks++
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/lastblock"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
@@ -234,7 +235,7 @@ func (sy *logSyncer) sealIfClosed(t *task.Task, s *logSegment, closed bool, g gu
 	if !g.isStale() {
 		s.indexSums, s.sealed, s.index = sums, true, nil
 		l.markChanged()
-		l.directory.env.Probe.Sometimes(env.ProbeSegmentSealed)
+		l.directory.env.Probe.Hit(simhook.ProbeSegmentSealed)
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ const writebackWorkers = 16
 //
 // Invariant: a log is in each queue at most once, as its logWriteback records.
 type writebackScheduler struct {
-	writeBytes  int                    // the size of the largest write, env.LimitWritebackBytes
+	writeBytes  int                    // the size of the largest write, simhook.KnobWritebackBytes
 	fullQueue   []*Log                 // logs with a backlog of at least fullWriteBytes that no task is writing
 	ageQueue    ordered.Heap[ageEntry] // logs with any backlog, oldest first
 	indexQueue  []*Log                 // logs whose index prefix the next checkpoint extends

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"barnabas/core/assert"
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 )
 
 // Audit checks the derived state of the background work. It must be called between two steps.
@@ -30,7 +30,7 @@ func (m *Manager) Audit(a *assert.Audit) {
 			s.catalog.audit(a)
 		}
 	}
-	if want := bufferedObjects * m.env.Limits.Of(env.LimitObjectBytes); !isUploading && m.uploader.memory.free != want {
+	if want := bufferedObjects * m.env.Knobs.Of(simhook.KnobObjectBytes); !isUploading && m.uploader.memory.free != want {
 		a.Failf("free upload memory without uploads: got %d, want %d", m.uploader.memory.free, want)
 	}
 }

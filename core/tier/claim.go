@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"barnabas/core/internal/history"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -64,7 +63,7 @@ func (m *Manager) planOf(s *replicaState) storePlan {
 // later one is granted.
 func (m *Manager) claimStore(t *task.Task, claim record.Offset) error {
 	c, attempts := &m.claims, m.claims.attempts
-	if mutant.On(planted.ClaimReused) {
+	if mutant.On(mutant.ClaimReused) {
 		claim = 1
 	}
 	if err := m.checkWriters(t); err != nil || c.granted >= claim {

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"barnabas/core/assert"
-	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -124,13 +124,13 @@ func (m *Manager) writeMarker(t *task.Task, s *replicaState, c *catalog, epoch r
 		return err
 	}
 	c.addMarker(k, m.after(m.options.DeleteDelay))
-	m.env.Probe.Sometimes(env.ProbeStartMarkerWritten)
+	m.env.Probe.Hit(simhook.ProbeStartMarkerWritten)
 	return nil
 }
 
 // deleteCovered deletes the objects and markers that are due, or as many as one job may.
 func (m *Manager) deleteCovered(t *task.Task, s *replicaState, c *catalog, epoch record.LeaderEpoch) error {
-	for range m.env.Limits.Of(env.LimitBackgroundPartitions) {
+	for range m.env.Knobs.Of(simhook.KnobBackgroundPartitions) {
 		k := c.nextMarker()
 		if k.dueAt > m.env.Loop.Now() || c.conflict != nil || m.isForeignStore() || !m.isLeaderIn(s.Partition, epoch) {
 			break
@@ -160,7 +160,7 @@ func (m *Manager) deleteName(t *task.Task, name string) error {
 	m.store.health.awaitRetry(t, opDelete, maxBackoff) // without a slot, which listings need
 	err := m.store.inBackground(t, opDelete, func(t *task.Task) error { return m.store.delete(t, name) })
 	if err == nil {
-		m.env.Probe.Sometimes(env.ProbeObjectDeleted)
+		m.env.Probe.Hit(simhook.ProbeObjectDeleted)
 	}
 	return err
 }

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/internal/knob"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/simstore"
 )
@@ -121,7 +121,7 @@ func TestRetentionStopsAtAMissingObject(t *testing.T) {
 	b.Store.Remove(testPrefix(0) + objects[1].Name())
 	b.restart()
 	b.run(func(*task.Task) { b.tier.LoadStatus(b.partition(0)) })
-	b.advance(2 * knob.CatalogIdleTime.Of(nil))
+	b.advance(2 * simhook.KnobCatalogIdleTime.DefaultDuration())
 	b.reportFollowerLimits(0)
 	b.config.RetentionAge = time.Second
 	b.publish()
@@ -350,7 +350,7 @@ func TestObjectsAreDeletedDespiteLeaderChanges(t *testing.T) {
 			for range maxUnlistedIntervals {
 				b.advance(leads)
 				b.elect(2)
-				b.advance(2 * knob.CatalogIdleTime.Of(nil))
+				b.advance(2 * simhook.KnobCatalogIdleTime.DefaultDuration())
 				b.elect(1)
 			}
 			b.wantObjects(16, 24)

@@ -10,10 +10,12 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/controller"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -34,7 +36,7 @@ var testTopicID = protocol.UUID{1, 2, 3}
 type testBroker struct {
 	*simworld.Machine
 	t        *testing.T
-	limits   env.Limits
+	limits   simhook.Knobs
 	config   storage.LogConfig
 	copyRate int64
 	image    metadata.Image
@@ -56,13 +58,13 @@ func newTestBroker(t *testing.T, partitions int, adjust ...func(*testBroker)) *t
 func newTestBrokerIn(t *testing.T, w *simworld.World, partitions int, adjust ...func(*testBroker)) *testBroker {
 	t.Cleanup(w.Kernel.End)
 	b := &testBroker{
-		Machine: w.Add(simdisk.Plain(simdisk.Ordered)), t: t, limits: make(env.Limits, len(env.AllLimits())), copyRate: 1 << 62,
+		Machine: w.Add(simdisk.Plain(simdisk.Ordered)), t: t, limits: make(simhook.Knobs, len(simhook.AllKnobs())), copyRate: 1 << 62,
 		config: storage.LogConfig{
 			SegmentBytes: 4 * testBatchBytes, SegmentAge: 1000 * time.Hour, IndexIntervalBytes: 4096, IndexBytesMax: 1 << 20,
 			Delete: true, RetentionAge: -1, RetentionBytes: -1, Tiered: true, LocalRetentionAge: -1, LocalRetentionBytes: 1,
 		},
 	}
-	b.limits[env.LimitObjectBytes], b.limits[env.LimitChunkBytes] = 8*testBatchBytes, 3*testBatchBytes
+	b.limits[simhook.KnobObjectBytes], b.limits[simhook.KnobChunkBytes] = 8*testBatchBytes, 3*testBatchBytes
 	b.controller = controller.New(env.NewRandom(1, 2), controller.Options{})
 	for _, f := range adjust {
 		f(b)
@@ -75,7 +77,7 @@ func newTestBrokerIn(t *testing.T, w *simworld.World, partitions int, adjust ...
 	return b
 }
 
-func (b *testBroker) Say(line string) {
+func (b *testBroker) logLine(line string) {
 	if strings.HasPrefix(line, "tiered storage") {
 		b.lines = append(b.lines, line)
 	}
@@ -86,7 +88,8 @@ func (b *testBroker) Fail(err error) { b.t.Errorf("the broker failed: %v", err) 
 // start starts a process, which becomes the leader of all partitions.
 func (b *testBroker) start() {
 	b.env = b.Start()
-	b.env.Log, b.env.Limits, b.env.Store = b, b.limits, b.Store.Client(b.Node, 1)
+	b.env.Knobs, b.env.Store = b.limits, b.Store.Client(b.Node, 1)
+	b.env.Log, b.env.Fail = event.Func(b.logLine), b.Fail
 	b.run(func(t *task.Task) {
 		d, err := storage.Open(t, b.env, storage.Options{
 			Dir: "data", NodeID: 1, ClusterID: "cluster", CheckpointBytes: 64 << 20, OpenFilesMax: 100,

@@ -10,7 +10,6 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/internal/history"
 	"barnabas/core/internal/leaderrecovery"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/replica"
@@ -124,7 +123,7 @@ func (r *leaderRecovery) attempt(t *task.Task) (err error) {
 
 // isAhead reports whether a history with this last leader epoch and end is newer than the log.
 func isAhead(l *storage.Log, epoch record.LeaderEpoch, end record.Offset) bool {
-	if mutant.On(planted.RecoveryComparesOffsets) {
+	if mutant.On(mutant.RecoveryComparesOffsets) {
 		return end > l.End()
 	}
 	own := max(l.Epochs().Latest(), l.Epochs().Before())

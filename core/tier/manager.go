@@ -8,6 +8,7 @@ import (
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -51,9 +52,9 @@ type Manager struct {
 
 // NewManager returns a manager for the replicas.
 func NewManager(e env.Env, replicas *replica.Manager, o Options) *Manager {
-	m := &Manager{env: e, options: o, replicas: replicas, reads: newReadCache(e.Limits)}
+	m := &Manager{env: e, options: o, replicas: replicas, reads: newReadCache(e.Knobs)}
 	m.store = newStoreClient(e, &m.stats)
-	m.uploader.memory.free, m.uploader.quota.turn.free = bufferedObjects*e.Limits.Of(env.LimitObjectBytes), 1
+	m.uploader.memory.free, m.uploader.quota.turn.free = bufferedObjects*e.Knobs.Of(simhook.KnobObjectBytes), 1
 	m.claims.turn.free = 1
 	m.registerBootstrap()
 	m.recoveries.free = maxBootstraps

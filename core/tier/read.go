@@ -6,9 +6,9 @@ import (
 	"math"
 	"sort"
 
-	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 )
 
@@ -72,7 +72,7 @@ func (m *Manager) ReadFor(
 		}
 		return r, nil
 	}
-	m.env.Probe.Sometimes(env.ProbeRemoteRead)
+	m.env.Probe.Hit(simhook.ProbeRemoteRead)
 	s.More = s.More || s.End < limit
 	for _, a := range o.aborted {
 		if a.First < s.End && a.Marker >= from {

@@ -3,9 +3,9 @@ package tier
 import (
 	"slices"
 
-	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 )
 
 // A reader that finishes a chunk gets the next one, and the window ahead of it doubles with each
@@ -45,7 +45,7 @@ func (m *Manager) readAhead(at location, last *cacheEntry, next record.Offset) {
 		if o.trailer.state == entryCached {
 			left = m.readChunksAhead(o, next, min(x.validEnd, p.Log.LocalStart()), left, window)
 		} else {
-			left -= 1 + int(o.BatchBytes)/m.env.Limits.Of(env.LimitChunkBytes)
+			left -= 1 + int(o.BatchBytes)/m.env.Knobs.Of(simhook.KnobChunkBytes)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -35,7 +36,7 @@ func (c *catalog) readBackEnd() record.Offset {
 func (m *Manager) readBack(t *task.Task, s *replicaState, c *catalog) error {
 	epoch := s.epoch
 	due := m.evictableEnd(s, min(c.tieredEnd(s.Partition), c.verifiedEnd(s.Partition)))
-	for range m.env.Limits.Of(env.LimitBackgroundPartitions) {
+	for range m.env.Knobs.Of(simhook.KnobBackgroundPartitions) {
 		from := max(c.readBackEnd(), s.Log.LocalStart())
 		extents := slices.DeleteFunc(c.covering(s.Partition, from), func(e extent) bool { return c.isDamaged(e.Object) })
 		if from >= due || len(extents) == 0 {
@@ -84,7 +85,7 @@ func (m *Manager) readObject(t *task.Task, c *catalog, o Object, from, to record
 	chunks := slices.DeleteFunc(trailer.Chunks, func(k Chunk) bool { return k.End <= from || k.Base >= to })
 	for err == nil && len(chunks) > 0 {
 		n, size := 1, chunks[0].Bytes
-		for ; n < len(chunks) && size+chunks[n].Bytes <= int64(m.env.Limits.Of(env.LimitObjectBytes)/readBackParts); n++ {
+		for ; n < len(chunks) && size+chunks[n].Bytes <= int64(m.env.Knobs.Of(simhook.KnobObjectBytes)/readBackParts); n++ {
 			size += chunks[n].Bytes
 		}
 		part := chunks[:n]

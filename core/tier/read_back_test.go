@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/internal/knob"
+	"barnabas/core/simhook"
 	"barnabas/sim/simstore"
 )
 
@@ -53,7 +53,7 @@ func TestFollowerUploadsADamagedObjectAgain(t *testing.T) {
 	eachDamage(t, func(t *testing.T, damage func(*simstore.Store, Object)) {
 		b, objects := newUploadedBroker(t)
 		b.elect(2)
-		b.advance(2 * knob.CatalogIdleTime.Of(nil))
+		b.advance(2 * simhook.KnobCatalogIdleTime.DefaultDuration())
 		damage(b.Store, objects[1])
 		b.config.LocalRetentionBytes = 1
 		b.publish()

@@ -4,10 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -44,8 +43,8 @@ type readCache struct {
 	nextFailureLog   task.Instant
 }
 
-func newReadCache(limits env.Limits) readCache {
-	capacity := limits.Of(env.LimitRemoteCache)
+func newReadCache(limits simhook.Knobs) readCache {
+	capacity := limits.Of(simhook.KnobRemoteCache)
 	return readCache{chunks: cachePool{capacity: capacity}, trailers: cachePool{capacity: capacity / trailerPoolDivisor}}
 }
 
@@ -327,7 +326,7 @@ func (m *Manager) sweepCache() {
 		case e.state == entryQueued && idle >= readerGrace, e.state == entryFailed && idle >= failureGrace:
 			m.dropEntry(e)
 			m.env.Loop.Later(e.partition.WakeWatchers) // the reader may be parked, if the process was paused
-		case e.state == entryCached && idle >= knob.RemoteCacheIdleTime.Of(m.env.Limits) && !e.isHeld(now):
+		case e.state == entryCached && idle >= m.env.Knobs.Duration(simhook.KnobRemoteCacheIdleTime) && !e.isHeld(now):
 			m.dropEntry(e)
 		case e.state == entryLoading && e.pool != nil && e.isOverdue(now):
 			c.stall = e.failure()

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -46,7 +46,7 @@ func (m *Manager) usesStore(l *storage.Log) bool {
 
 // visitAll visits a few replicas per step, and fewer if their catalogs are large (rule T2).
 func (m *Manager) visitAll(t *task.Task) {
-	perStep := m.env.Limits.Of(env.LimitBackgroundPartitions)
+	perStep := m.env.Knobs.Of(simhook.KnobBackgroundPartitions)
 	for number, work := storage.LogNumber(0), 0; !m.stopped; {
 		p := m.replicas.Next(number)
 		if p == nil {
@@ -73,7 +73,7 @@ func (m *Manager) visitAll(t *task.Task) {
 
 // forgetUnused drops idle catalogs, and the state of replicas that are gone or no longer tiered.
 func (m *Manager) forgetUnused(t *task.Task) {
-	perStep := m.env.Limits.Of(env.LimitBackgroundPartitions)
+	perStep := m.env.Knobs.Of(simhook.KnobBackgroundPartitions)
 	for i, number := range slices.Clone(m.states.Keys()) {
 		if (i+1)%perStep == 0 {
 			t.Yield()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -33,14 +34,15 @@ func newSnapshotWorld() *snapshotWorld {
 	w := &snapshotWorld{World: simworld.New(env.NewRandom(1, 1)), catalog: catalog{prefix: "p/"}}
 	w.machine = w.Add(simdisk.Plain(simdisk.Ordered))
 	e := w.machine.Start()
-	e.Store, e.Work, e.Log = w.Store.Client(w.machine.Node, 1), env.InlineWorkers{Loop: e.Loop}, w
+	e.Store, e.Work = w.Store.Client(w.machine.Node, 1), env.InlineWorkers{Loop: e.Loop}
+	e.Log, e.Fail = event.Func(w.logLine), w.Fail
 	w.manager = &Manager{env: e}
 	w.manager.store = newStoreClient(e, &w.manager.stats)
 	return w
 }
 
-func (w *snapshotWorld) Say(line string) { w.lines = append(w.lines, line) }
-func (w *snapshotWorld) Fail(err error)  { panic(err) }
+func (w *snapshotWorld) logLine(line string) { w.lines = append(w.lines, line) }
+func (w *snapshotWorld) Fail(err error)      { panic(err) }
 
 func (w *snapshotWorld) run(f func(*task.Task)) {
 	w.machine.Do(func() { w.manager.env.Loop.Go("test", f) })

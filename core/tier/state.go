@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"barnabas/core/event"
-	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -25,7 +25,7 @@ const (
 	// lateWriteWindow is how long a PUT that failed, or that a former leader sent, is expected to
 	// take effect at most. An object that appears even later is found by the next listing.
 	lateWriteWindow = 2 * time.Minute
-	// A catalog is dropped after it was unused for idleIntervals and at least knob.CatalogIdleTime.
+	// A catalog is dropped after it was unused for idleIntervals and at least simhook.KnobCatalogIdleTime.
 	idleIntervals = 7
 	// maxRetryDoublings caps the delay of a replica's failing job at 2^n task intervals.
 	maxRetryDoublings = 3
@@ -136,7 +136,7 @@ func (m *Manager) releaseMemory(s *replicaState) {
 		return
 	}
 	idle := m.env.Loop.Now().Sub(c.usedAt)
-	isIdle := idle >= knob.CatalogIdleTime.Of(m.env.Limits) && idle/idleIntervals >= m.options.Interval
+	isIdle := idle >= m.env.Knobs.Duration(simhook.KnobCatalogIdleTime) && idle/idleIntervals >= m.options.Interval
 	switch {
 	case isIdle && c.conflict == nil && c.deleteAt == task.Never:
 		s.catalog, s.pipeline = nil, nil

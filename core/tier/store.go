@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -81,7 +82,7 @@ func (s *storeClient) get(t *task.Task, name string, offset int64, p []byte, mod
 func (s *storeClient) list(t *task.Task, prefix, after string) (env.Listing, error) {
 	page, err := sendRequest(t, s, opList, prefix, &s.other, func() *task.Pending[env.Listing] {
 		s.stats.Lists++
-		return s.env.Store.List(prefix, after, s.env.Limits.Of(env.LimitListPage))
+		return s.env.Store.List(prefix, after, s.env.Knobs.Of(simhook.KnobListPage))
 	})
 	if n := len(page.Objects); err == nil && page.More && (n == 0 || page.Objects[n-1].Name <= after) {
 		return env.Listing{}, fmt.Errorf("list %s: the listing does not advance past %q", prefix, after)

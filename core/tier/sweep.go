@@ -9,11 +9,11 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
-	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -102,7 +102,7 @@ func (w *sweeper) listTopics(t *task.Task) error {
 	if err != nil {
 		return err
 	}
-	if w.listAt = began.Add(knob.SweepInterval.Of(w.manager.env.Limits)); began < w.lateUntil {
+	if w.listAt = began.Add(w.manager.env.Knobs.Duration(simhook.KnobSweepInterval)); began < w.lateUntil {
 		w.listAt = w.lateUntil
 	}
 	return nil

@@ -6,13 +6,12 @@ import (
 	"slices"
 
 	"barnabas/core/assert"
-	"barnabas/core/env"
 	"barnabas/core/event"
-	"barnabas/core/internal/knob"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -131,7 +130,7 @@ func (m *Manager) upload(t *task.Task, s *replicaState) error {
 		return err
 	}
 	// A minimum weight bounds the number of small objects that wait for a PUT.
-	objectBytes := m.env.Limits.Of(env.LimitObjectBytes)
+	objectBytes := m.env.Knobs.Of(simhook.KnobObjectBytes)
 	size := int(min(int64(objectBytes), closedBytesFrom(s.Log, pipeline.end)))
 	weight := max(size, objectBytes/maxPuts)
 	m.uploader.memory.acquire(t, weight)
@@ -218,7 +217,7 @@ func (m *Manager) buildObject(
 	assert.AtMost(b.limit, epochEnd, l.Name, "an object holds records of one leader epoch")
 	assert.AtMost(b.limit, s.LastStableOffset(), l.Name, "an object holds only records below the last stable offset")
 	for !b.isDone() {
-		slice, err := m.readBatches(t, l, b.object.End, m.env.Limits.Of(env.LimitRead), isObsolete)
+		slice, err := m.readBatches(t, l, b.object.End, m.env.Knobs.Of(simhook.KnobRead), isObsolete)
 		if b.err = err; err != nil {
 			break
 		}
@@ -257,7 +256,7 @@ func (m *Manager) newBuilder(s *replicaState, pipeline *uploadPipeline, limit re
 		object:   Object{Base: from, End: from, Epoch: epoch, Generation: s.generation},
 		trailer:  Trailer{TopicID: s.Log.TopicID, Partition: s.ID},
 		snapshot: pipeline.snapshot, limit: min(epochEnd, limit, uploadLimit(s.Partition)),
-		objectBytes: m.env.Limits.Of(env.LimitObjectBytes), chunkBytes: m.env.Limits.Of(env.LimitChunkBytes),
+		objectBytes: m.env.Knobs.Of(simhook.KnobObjectBytes), chunkBytes: m.env.Knobs.Of(simhook.KnobChunkBytes),
 	}
 	if mutant.On(mutant.UploadBufferReused) {
 		b.data, m.uploader.reused = m.uploader.reused[:0], nil
@@ -293,7 +292,7 @@ func (m *Manager) sendObject(t *task.Task, c *catalog, o Object, data []byte, is
 		if err == nil {
 			c.insert(o)
 			c.damaged = slices.DeleteFunc(c.damaged, func(other Object) bool { return compareObjects(o, other) == 0 })
-			m.env.Probe.Sometimes(env.ProbeObjectUploaded)
+			m.env.Probe.Hit(simhook.ProbeObjectUploaded)
 		}
 		if err == nil || attempt == putAttempts {
 			return err
@@ -326,7 +325,7 @@ func (m *Manager) writeTopic(t *task.Task, id protocol.UUID) error {
 	undated := topic
 	undated.ImageEnd = 0
 	written := writtenTopic{id, undated.Encode(), m.env.Loop.Now()}
-	maxAge := knob.TopicObjectTrust.Of(m.env.Limits)
+	maxAge := m.env.Knobs.Duration(simhook.KnobTopicObjectTrust)
 	byID := func(a, b writtenTopic) int { return bytes.Compare(a.id[:], b.id[:]) }
 	if i, found := slices.BinarySearchFunc(u.topics, written, byID); found &&
 		bytes.Equal(u.topics[i].content, written.content) && written.at.Sub(u.topics[i].at) < maxAge {

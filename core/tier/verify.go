@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -59,7 +59,7 @@ func (c *catalog) pruneUnverified(l *storage.Log) {
 // verifyObjects compares the objects that overlap [from, to), or as many as one job may. It returns
 // an error if the catalog has a conflict.
 func (m *Manager) verifyObjects(t *task.Task, s *replicaState, c *catalog, from, to record.Offset) error {
-	for range m.env.Limits.Of(env.LimitBackgroundPartitions) {
+	for range m.env.Knobs.Of(simhook.KnobBackgroundPartitions) {
 		i := slices.IndexFunc(c.unverified, func(o Object) bool {
 			return o.End > from && o.Base < to && isComparable(s.Partition, o)
 		})

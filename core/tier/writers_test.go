@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/internal/knob"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/simstore"
 )
@@ -150,7 +150,7 @@ func TestLostTopicObjectIsStoredAgain(t *testing.T) {
 	b := newClaimingBroker(t)
 	name := TopicsPrefix("cluster") + testTopicID.String()
 	b.Store.Remove(name)
-	b.advance(knob.TopicObjectTrust.Of(nil))
+	b.advance(simhook.KnobTopicObjectTrust.DefaultDuration())
 	b.produce(8)
 	b.advance(10 * testInterval)
 	if _, found := b.Store.Read(name); !found {

@@ -3,7 +3,6 @@ package txn
 import (
 	"slices"
 
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
@@ -52,7 +51,7 @@ func (s *Transactions) TrackConnection(id string, producer int64, epoch int16, c
 // transaction of the same producer epoch. If so, it records the connection, so that a retry passes.
 // handshake is when the client opened the connection with ApiVersions.
 func (s *Transactions) RequireRetry(m *protocol.EndTxnRequest, connection uint64, handshake task.Instant) bool {
-	if mutant.On(planted.LateEndAccepted) {
+	if mutant.On(mutant.LateEndAccepted) {
 		return false
 	}
 	t := s.ongoingOf(m.TransactionalId, m.ProducerId, m.ProducerEpoch)

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -105,7 +106,7 @@ func (b *backlog) add(c *Connection, bytes int) {
 	}
 	if !wasFull && b.isFull() {
 		b.server.traffic.BacklogFull++
-		b.server.probe.Sometimes(env.ProbeResponseMemoryFull)
+		b.server.probe.Hit(simhook.ProbeResponseMemoryFull)
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -265,7 +264,7 @@ func (c *Connection) send() {
 	out := c.out
 	c.out = nil
 	if out != nil {
-		if mutant.On(planted.ResponseReleasedEarly) {
+		if mutant.On(mutant.ResponseReleasedEarly) {
 			defer c.releaseUnsent(out)
 		}
 		out.release, c.release = c.release, out.release

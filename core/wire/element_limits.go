@@ -1,8 +1,8 @@
 package wire
 
 import (
-	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 )
 
 // The client IDs of connections on which nodes send each other requests of unbounded size.
@@ -21,13 +21,13 @@ const maxElementBytes = 320
 // ElementsMax returns how many array elements, at all levels together, a node may put into one
 // request to another node (rule T7). frameBytesMax is socket.request.max.bytes, which is assumed to
 // be the same on both nodes.
-func ElementsMax(limits env.Limits, key int16, frameBytesMax int) int {
-	fit := max(frameBytesMax/maxElementBytes, env.LimitNodeElements.Min())
-	return min(maxElementsOf(key), limits.Of(env.LimitNodeElements), fit)
+func ElementsMax(limits simhook.Knobs, key int16, frameBytesMax int) int {
+	fit := max(frameBytesMax/maxElementBytes, simhook.KnobNodeElements.Min())
+	return min(maxElementsOf(key), limits.Of(simhook.KnobNodeElements), fit)
 }
 
 // elementLimit returns how many elements a receiver accepts in a request. nodeElements is the value
-// of env.LimitNodeElements, which lowers the limit only in the simulator. It applies to the
+// of simhook.KnobNodeElements, which lowers the limit only in the simulator. It applies to the
 // requests that nodes split, and not to those that a broker forwards for a client.
 func elementLimit(h *protocol.RequestHeader, nodeElements int) int {
 	limit := maxElementsOf(h.RequestApiKey)

@@ -6,11 +6,10 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/coverage"
 	"barnabas/core/internal/fence"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -21,7 +20,7 @@ import (
 // returns a position in the history of the leaderships that the requests are for, or 0 if it is
 // unknown; see Request.Predates. Only WithClusterID may wrap the network afterwards.
 func WithFencing(e env.Env, id string, leadership func() int64) env.Env {
-	if mutant.On(planted.AbandonedRequestDelivered) {
+	if mutant.On(mutant.AbandonedRequestDelivered) {
 		return e
 	}
 	n := nodeNetworkOf(e)
@@ -106,7 +105,7 @@ func (f *peerFence) onDisconnect(abandonsRequests bool) {
 // Closing them first keeps their queued requests from starting, and makes Closed true for those that
 // are in progress. If r is abandoned itself, admit completes it.
 func (s *Server) admit(r *Request) bool {
-	if mutant.On(planted.AbandonedRequestUnfenced) {
+	if mutant.On(mutant.AbandonedRequestUnfenced) {
 		return true
 	}
 	c, expiry := r.connection, r.Header.ExpiresMs
@@ -120,13 +119,13 @@ func (s *Server) admit(r *Request) bool {
 			if closed == c {
 				isAbandoned = true
 			} else {
-				coverage.Hit(s.probe, coverage.AbandonedConnectionClosed)
+				s.probe.Hit(simhook.ProbeAbandonedConnectionClosed)
 				closed.disconnect()
 			}
 		}
 	}
 	if isAbandoned {
-		coverage.Hit(s.probe, coverage.AbandonedRequestFenced)
+		s.probe.Hit(simhook.ProbeAbandonedRequestFenced)
 		r.CloseConnection(fmt.Errorf("a request of the node at %s has arrived too late to take effect", r.RemoteAddress()))
 	}
 	return !isAbandoned
@@ -137,7 +136,7 @@ func (s *Server) admit(r *Request) bool {
 // its sender may have abandoned it, and an intermediate leader may have executed its retry. It is false
 // for clients and older releases.
 func (r *Request) Predates(leadership int64) bool {
-	if mutant.On(planted.AbandonedRequestUnfenced) {
+	if mutant.On(mutant.AbandonedRequestUnfenced) {
 		return false
 	}
 	return r.Header.Leadership > 0 && r.Header.Leadership < leadership

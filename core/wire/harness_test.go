@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
 	"barnabas/sim/kernel"
@@ -43,13 +44,16 @@ func newHarness(t *testing.T) *harness {
 }
 
 func (w *harness) env(n *kernel.Node) env.Env {
-	return env.Env{Loop: n.Loop(), Work: env.InlineWorkers{Loop: n.Loop()}, Network: w.Network.Endpoint(n), Probe: env.NoProbe{}, Log: testLogger{w}, Elapsed: w.elapsed}
+	return env.Env{
+		Loop: n.Loop(), Work: env.InlineWorkers{Loop: n.Loop()}, Network: w.Network.Endpoint(n), Probe: env.NoProbe{},
+		Log: event.Func(testLogger{w}.logLine), Fail: testLogger{w}.Fail, Elapsed: w.elapsed,
+	}
 }
 
 type testLogger struct{ w *harness }
 
-func (t testLogger) Say(line string)   { t.w.logs = append(t.w.logs, line) }
-func (t testLogger) Fail(reason error) { t.w.t.Error(reason) }
+func (t testLogger) logLine(line string) { t.w.logs = append(t.w.logs, line) }
+func (t testLogger) Fail(reason error)   { t.w.t.Error(reason) }
 
 // on runs f in one step of the node and lets its effects propagate.
 func (w *harness) on(n *kernel.Node, f func()) {

@@ -7,6 +7,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -81,8 +82,8 @@ const decompressionFactor = 32
 // function touches no broker state, and its result refers to the frame without copying it.
 // Compressed batches are decompressed one at a time in a worker slot, up to openedMax bytes each.
 // The simulator may have lowered the limits.
-func NewInspect(work env.Workers, openedMax int64, limits env.Limits) env.Inspect {
-	nodeElements := limits.Of(env.LimitNodeElements)
+func NewInspect(work env.Workers, openedMax int64, limits simhook.Knobs) env.Inspect {
+	nodeElements := limits.Of(simhook.KnobNodeElements)
 	decoders := make([]batchDecoder, work.Slots())
 	return func(frame []byte, last env.Facts) env.Facts {
 		remainingBytes := openedMax + decompressionFactor*int64(len(frame))
@@ -93,8 +94,8 @@ func NewInspect(work env.Workers, openedMax int64, limits env.Limits) env.Inspec
 
 // NewTryInspect returns the env.ConnOptions.TryInspect that goes with NewInspect. It declines
 // requests with compressed batches.
-func NewTryInspect(limits env.Limits) func(frame []byte, last env.Facts) (env.Facts, bool) {
-	nodeElements := limits.Of(env.LimitNodeElements)
+func NewTryInspect(limits simhook.Knobs) func(frame []byte, last env.Facts) (env.Facts, bool) {
+	nodeElements := limits.Of(simhook.KnobNodeElements)
 	return func(frame []byte, last env.Facts) (env.Facts, bool) {
 		f := inspect(frame, last, nodeElements, &recordInspector{})
 		return f, !f.records.hasSkipped
@@ -113,10 +114,10 @@ func inspect(frame []byte, last env.Facts, nodeElements int, records *recordInsp
 }
 
 // decode sets Header and Message, or Err.
-func (f *Facts) decode(frame []byte) { f.decodeWithin(frame, env.LimitNodeElements.Default()) }
+func (f *Facts) decode(frame []byte) { f.decodeWithin(frame, simhook.KnobNodeElements.Default()) }
 
 // decodeWithin decodes a frame and sets Header and Message, or Err. nodeElements is the value of
-// env.LimitNodeElements.
+// simhook.KnobNodeElements.
 func (f *Facts) decodeWithin(frame []byte, nodeElements int) {
 	r := &f.reader
 	r.Reset(frame, decodeBudget(frame))

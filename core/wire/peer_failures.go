@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"barnabas/core/event"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/task"
@@ -56,7 +55,7 @@ func (p *Peer) noteFailure(err error) (keepsFailing bool) {
 // noteResponse closes the connection to a node that keeps rejecting requests, so that the address is
 // resolved again. It may be the wrong node, of a release that does not check the recipient.
 func (p *Peer) noteResponse(m protocol.Message) {
-	if mutant.On(planted.WrongNodeKept) {
+	if mutant.On(mutant.WrongNodeKept) {
 		return
 	}
 	code := rejectionOf(m)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strconv"
 
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 )
@@ -32,7 +31,7 @@ func (p *Peer) recipientFor(m protocol.Message, version int16) string {
 	if p.isRelayed {
 		return relayPrefix + strconv.Itoa(int(p.node))
 	}
-	if mutant.On(planted.WrongNodeKept) {
+	if mutant.On(mutant.WrongNodeKept) {
 		return ""
 	}
 	if p.node == anyNode || p.hasNamedNode || !hasTaggedHeader(m, version) {
@@ -53,7 +52,7 @@ func (r *Request) CheckRecipient(self int32) bool {
 	if r.Header.Recipient == "" {
 		return true
 	}
-	if mutant.On(planted.WrongRecipientServed) {
+	if mutant.On(mutant.WrongRecipientServed) {
 		return true
 	}
 	id := strconv.Itoa(int(self))

@@ -13,6 +13,7 @@ import (
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/security"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -29,7 +30,7 @@ type Server struct {
 	handle         Handler
 	open           map[uint64]*Connection
 	pending        []*Connection // connections with responses to send at the end of the step
-	log            event.Sink
+	log            event.Logger
 	serving        bool
 	suppressedLogs int          // log lines that rateLimitedLog has dropped
 	quietUntil     task.Instant // log lines are suppressed until then
@@ -67,7 +68,7 @@ type Limits struct {
 func NewServer(e env.Env, limits Limits, handle Handler) *Server {
 	s := &Server{
 		loop: e.Loop, work: e.Work, handle: handle, open: make(map[uint64]*Connection), log: e.Log, probe: e.Probe, maxIdle: limits.IdleMax,
-		elapsed: e.Elapsed, maxWaitingBytes: int64(e.Limits.Of(env.LimitQueuedBehindPoll)), maxUnsentBytes: e.Limits.Of(env.LimitUnsent),
+		elapsed: e.Elapsed, maxWaitingBytes: int64(e.Knobs.Of(simhook.KnobQueuedBehindPoll)), maxUnsentBytes: e.Knobs.Of(simhook.KnobUnsent),
 	}
 	s.observer, _ = e.Probe.(observer)
 	s.backlog.server, s.backlog.maxBytes = s, max(0, limits.UnsentBytesMax)
@@ -134,7 +135,7 @@ func (s *Server) UnsentBytes() int64 { return s.backlog.bytes }
 
 // rateLimitedLog returns the sink for a line about a misbehaving client. It is nil if such a line
 // was logged within logInterval.
-func (s *Server) rateLimitedLog() event.Sink {
+func (s *Server) rateLimitedLog() event.Logger {
 	now := s.loop.Now()
 	if now < s.quietUntil {
 		s.suppressedLogs++

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/net/fault"
 	"barnabas/net/server"
 )
@@ -90,7 +91,7 @@ func (b *Broker) Restart() {
 		b.t.Fatalf("brokertest: %v", err)
 	}
 	b.machine = b.machines.Of(int32(settings.Int("node.id")))
-	life, address, err := startProcess(server.Options{Settings: settings, Faults: &b.faults, Machine: b.machine, Log: func(line string) { b.t.Logf("barnabas: %s", line) }})
+	life, address, err := startProcess(server.Options{Settings: settings, Faults: &b.faults, Machine: b.machine, Log: event.Func(func(line string) { b.t.Logf("barnabas: %s", line) })})
 	if err != nil {
 		b.t.Fatalf("brokertest: the broker failed to start: %v", err)
 	}

@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/task"
 )
 
@@ -30,13 +31,13 @@ import (
 type Options struct {
 	// Log receives the broker's log lines. It is called on the loop and must not block for long.
 	// Nil discards them.
-	Log func(line string)
+	Log event.Logger
 }
 
 // Host runs one loop. Create one with New.
 type Host struct {
 	loop      *task.Loop
-	log       func(string)
+	log       event.Logger
 	start     time.Time
 	wall      env.Timestamp // wall clock time of the current step
 	stepStart time.Time
@@ -102,7 +103,7 @@ func (h *Host) Env(disk env.Disk, network env.Network) env.Env {
 	return env.Env{
 		Loop: h.loop, Clock: clock{h}, Disk: disk, Network: network, Work: newWorkerPool(h),
 		Random:  env.NewRandom(binary.NativeEndian.Uint64(seed[:8]), binary.NativeEndian.Uint64(seed[8:])),
-		Secrets: secrets{}, Probe: env.NoProbe{}, Log: logger{h},
+		Secrets: secrets{}, Probe: env.NoProbe{}, Log: h.log, Fail: h.Fail,
 		Elapsed: func() time.Duration { return time.Since(h.stepStart) },
 	}
 }
@@ -153,13 +154,3 @@ func (c clock) Wall() env.Timestamp { return c.h.wall }
 type secrets struct{}
 
 func (secrets) Fill(p []byte) { _, _ = rand.Read(p) }
-
-type logger struct{ h *Host }
-
-func (t logger) Say(line string) {
-	if t.h.log != nil {
-		t.h.log(line)
-	}
-}
-
-func (t logger) Fail(reason error) { t.h.Fail(reason) }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/task"
 	"barnabas/net/host"
 )
@@ -169,14 +170,14 @@ func TestStopWaitsForWhatIsRegistered(t *testing.T) {
 
 func TestFailEndsTheHostWithTheFirstReason(t *testing.T) {
 	var said []string
-	h := host.New(host.Options{Log: func(line string) { said = append(said, line) }})
+	h := host.New(host.Options{Log: event.Func(func(line string) { said = append(said, line) })})
 	e := h.Env(nil, nil)
 	reason := errors.New("the disk is gone")
 	flushed := false
 	h.Post(host.Call(func() {
-		e.Log.Say("ready")
-		e.Log.Fail(reason)
-		e.Log.Fail(errors.New("and more"))
+		event.BrokerDiscovering.Logf(e.Log, "%s", "ready")
+		e.Fail(reason)
+		e.Fail(errors.New("and more"))
 	}), false)
 	h.AfterStep(func() { flushed = true })
 	if err := h.Run(make(chan struct{})); !errors.Is(err, reason) {

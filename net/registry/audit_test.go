@@ -6,18 +6,19 @@ import (
 	"strings"
 	"testing"
 
+	"barnabas/core/event"
 	"barnabas/net/registry"
 )
 
 type auditLines []string
 
-func (l *auditLines) Say(line string) { *l = append(*l, line) }
+func (l *auditLines) logLine(line string) { *l = append(*l, line) }
 
 // The cluster has no ACLs, so only the audit log needs to know the user.
 func TestEveryChangeIsAudited(t *testing.T) {
 	c := startSASLCluster(t)
 	var lines auditLines
-	n := c.start(registry.Options{SASL: identity("admin"), AuditLog: &lines})
+	n := c.start(registry.Options{SASL: identity("admin"), AuditLog: event.Func(lines.logLine)})
 	const schema, subject = `{"schema": "\"string\""}`, `resource="subject" name="orders-value" `
 	for _, step := range []struct{ request, body, want string }{
 		{"POST /subjects/orders-value/versions", schema, `"POST /subjects/{subject}/versions" ` + subject + `change="register version 1 with id 1"`},
@@ -43,7 +44,7 @@ func TestEveryChangeIsAudited(t *testing.T) {
 		n.ServeHTTP(response, request)
 		var want auditLines
 		if step.want != "" {
-			want.Say(`audit: change: principal="User:admin" address="192.0.2.1" request=` + step.want + ` result="NONE"`)
+			want.logLine(`audit: change: principal="User:admin" address="192.0.2.1" request=` + step.want + ` result="NONE"`)
 		}
 		if !slices.Equal(lines, want) {
 			t.Errorf("%s, with response %s\ngot  %s\nwant %s", step.request, response.Body, lines, want)

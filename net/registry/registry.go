@@ -43,7 +43,7 @@ type Options struct {
 	Warn func(message string)
 	// AuditLog, if not nil, gets the event security.admin_change for each change that a client makes.
 	// It is called concurrently.
-	AuditLog event.Sink
+	AuditLog event.Logger
 }
 
 // logOptions applies the defaults.

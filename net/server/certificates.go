@@ -131,7 +131,7 @@ const (
 
 // reloadInBackground applies changed configs. Reading the stores may block, so new connections wait
 // for it instead of the event loop. None of them gets the previous configs.
-func (k *listenerCertificates) reloadInBackground(to event.Sink) {
+func (k *listenerCertificates) reloadInBackground(to event.Logger) {
 	reloaded := make(chan struct{})
 	k.reloaded.Store(&reloaded)
 	go func() {
@@ -159,7 +159,7 @@ func (k *listenerCertificates) Client(host string) *tls.Config {
 }
 
 // reload reloads the stores and logs the outcome if it changed.
-func (k *listenerCertificates) reload(to event.Sink) {
+func (k *listenerCertificates) reload(to event.Logger) {
 	var entries []event.Entry
 	log, name := event.Handler(func(entry event.Entry) { entries = append(entries, entry) }), k.listener.Name
 	k.mu.Lock()
@@ -188,7 +188,7 @@ func (k *listenerCertificates) reload(to event.Sink) {
 }
 
 // reloadAndCheckExpiry reloads the certificate and warns if it expires soon.
-func (k *listenerCertificates) reloadAndCheckExpiry(now time.Time, log event.Sink) {
+func (k *listenerCertificates) reloadAndCheckExpiry(now time.Time, log event.Logger) {
 	k.reload(log)
 	expires := k.Expires()
 	left := expires.Sub(now)

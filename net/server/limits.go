@@ -20,7 +20,7 @@ func (s *Server) networkOptions(share descriptorBudget) net.Options {
 	limits, _ := s.hosts.limits(settings)
 	return net.Options{
 		Limits: limits, MaxConnectionDescriptors: share.connections, Listeners: listenerOptions(settings),
-		FrameMemoryMax: max(0, settings.Long("queued.max.request.bytes")), Events: s.log, Reserved: s.options.Reserved,
+		FrameMemoryMax: max(0, settings.Long("queued.max.request.bytes")), Log: s.log, Reserved: s.options.Reserved,
 		FramePoolBytes: idleBufferBytes(s.brokerBudget()) / 2,
 		AwaitHostNames: len(settings.Voters()) > 0 || expectsOtherNodes(settings),
 	}

@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 )
 
 // memory.max.bytes is the budget for the resident size of the process. Each buffer and cache gets a
@@ -38,9 +39,9 @@ var configShares = []struct {
 }
 
 // knobShares is the same for the sizes that have no config.
-var knobShares = map[env.Limit]int64{
-	env.LimitColdCache: 16, env.LimitColdRetained: 64, env.LimitDirectPending: 32, env.LimitReplicaFetch: 64,
-	env.LimitPrewrite: 128, env.LimitRemoteCache: 16, env.LimitObjectBytes: 64,
+var knobShares = map[simhook.Knob]int64{
+	simhook.KnobColdCache: 16, simhook.KnobColdRetained: 64, simhook.KnobDirectPending: 32, simhook.KnobReplicaFetch: 64,
+	simhook.KnobPrewrite: 128, simhook.KnobRemoteCache: 16, simhook.KnobObjectBytes: 64,
 }
 
 // budgetShare returns a fraction of the budget in whole MiB.
@@ -82,9 +83,9 @@ func (s *Server) brokerBudget() int64 {
 }
 
 // budgetKnobs returns the knobs of core for a budget, or nil without one.
-func budgetKnobs(budget int64) (knobs env.Limits) {
+func budgetKnobs(budget int64) (knobs simhook.Knobs) {
 	if budget > 0 {
-		knobs = make(env.Limits, len(env.AllLimits()))
+		knobs = make(simhook.Knobs, len(simhook.AllKnobs()))
 		for knob, divisor := range knobShares {
 			knobs[knob] = int(min(int64(knob.Default()), budgetShare(budget, divisor)))
 		}
@@ -125,7 +126,7 @@ func HeapLimit(s *config.Settings, brokers int) int64 {
 // offHeapBytes estimates a broker's disk buffers and mapped segments. Half is added to their limits,
 // because buffers are rounded up, and a response pins whole buffers.
 func offHeapBytes(s *config.Settings, budget int64) int64 {
-	limits := s.Long("arena.max.bytes") + max(s.Long("queued.max.response.bytes"), 0) + int64(budgetKnobs(budget).Of(env.LimitColdCache))
+	limits := s.Long("arena.max.bytes") + max(s.Long("queued.max.response.bytes"), 0) + int64(budgetKnobs(budget).Of(simhook.KnobColdCache))
 	return limits + limits/2 + idleBufferBytes(budget) + s.Long("read.cache.bytes")
 }
 

@@ -22,7 +22,7 @@ func (s *Server) openDisk(pollers *poll.Group) *disk.Disk {
 	backend := settings.String("disk.backend")
 	options := disk.Options{
 		Dir: settings.DataDir(), CacheBytes: settings.Long("read.cache.bytes"), IdleBufferBytes: idleBufferBytes(s.brokerBudget()),
-		Ring: backend == "io_uring", Events: s.log, NoSync: s.options.NoSync,
+		Ring: backend == "io_uring", Log: s.log, NoSync: s.options.NoSync,
 	}
 	if pollers != nil {
 		options = withPollers(options, s.host, pollers)

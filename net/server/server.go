@@ -32,11 +32,9 @@ import (
 // Options configure a Server.
 type Options struct {
 	Settings *config.Settings
-	// Events receives the broker's log lines, one at a time. The event loop waits for it, so it
+	// Log receives the broker's log lines, one at a time. The event loop waits for it, so it
 	// should not block.
-	Events event.Sink
-	// Log receives their texts if Events is nil.
-	Log func(line string)
+	Log event.Logger
 	// OnPanic, if not nil, is called when the event loop panics, for example to flush the log. The
 	// panic then continues.
 	OnPanic func()
@@ -107,8 +105,8 @@ type Server struct {
 // New returns a server. It touches neither disk nor network until Run.
 func New(options Options) *Server {
 	options.Settings = WithMemoryBudget(options.Settings, 0)
-	s := &Server{options: options, host: host.New(host.Options{})}
-	s.log = event.NewFilter(event.Either(options.Events, options.Log), options.LogLevels)
+	s := &Server{options: options, host: host.New(host.Options{Log: options.Log})}
+	s.log = &event.Filter{Levels: event.NewLevels(options.LogLevels), To: options.Log}
 	s.settings.Store(options.Settings)
 	s.host.AtPanic(options.OnPanic)
 	return s
@@ -165,7 +163,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		faults = s.options.Faults.Of(int32(settings.Int("node.id")))
 	}
 	world, isReady := s.host.Env(files, s.network), func(string) {}
-	world.Subjects, world.Limits = certificates.subjects, budgetKnobs(s.brokerBudget())
+	world.Subjects, world.Knobs = certificates.subjects, budgetKnobs(s.brokerBudget())
 	limitWorkers(world.Work, s.brokerBudget())
 	if s.store != nil {
 		world.Store = s.store.OnLoop(s.host)
@@ -177,7 +175,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		isReady = process.Ready
 	}
 	s.broker = core.Open(world, core.Options{
-		Log: s.log, Faults: faults, CheckToken: s.tokens.check, AcceptGSSAPI: acceptGSSAPI,
+		LogLevels: s.log.Levels, Faults: faults, CheckToken: s.tokens.check, AcceptGSSAPI: acceptGSSAPI,
 		Settings: settings, Listeners: s.listeners(), Host: hostName(),
 		Dir: absolutePath(settings.DataDir()), OpenFilesMax: share.files, ClusterID: s.options.ClusterID, SkipControlledShutdown: s.options.Brokers > 1,
 		DiskSpace:      func() (total, usable int64) { return disk.Space(settings.DataDir()) },
@@ -235,7 +233,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 }
 
 // postedLog returns the sink for goroutines other than the loop's.
-func (s *Server) postedLog() event.Sink {
+func (s *Server) postedLog() event.Logger {
 	return event.Handler(func(entry event.Entry) { s.host.Post(host.Call(func() { entry.Forward(s.log) }), false) })
 }
 

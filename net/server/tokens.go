@@ -61,9 +61,9 @@ func (k tokenValidators) check(listener, token string) (user string, lasts time.
 }
 
 // watch refreshes the keys in the background until ctx ends.
-func (k tokenValidators) watch(ctx context.Context, log event.Sink) {
+func (k tokenValidators) watch(ctx context.Context, log event.Logger) {
 	for listener, keeper := range k {
-		go keeper.WatchEvents(ctx, event.Handler(func(entry event.Entry) {
+		go keeper.Watch(ctx, event.Handler(func(entry event.Entry) {
 			entry.Text = fmt.Sprintf("listener %s: %s", listener, entry.Text)
 			entry.Add("listener", listener).Forward(log)
 		}))

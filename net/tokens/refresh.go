@@ -48,10 +48,7 @@ func (k *Validator) Reload(ctx context.Context) (changed bool, err error) {
 func (k *Validator) Warnings() []string { return k.keys.Load().skipped }
 
 // Watch reloads the keys periodically and on demand until ctx ends, and logs each change of state.
-func (k *Validator) Watch(ctx context.Context, log func(string)) { k.WatchEvents(ctx, event.Func(log)) }
-
-// WatchEvents is Watch for a sink of events.
-func (k *Validator) WatchEvents(ctx context.Context, log event.Sink) {
+func (k *Validator) Watch(ctx context.Context, log event.Logger) {
 	failure := ""
 	for {
 		interval := pollInterval

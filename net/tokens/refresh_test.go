@@ -19,6 +19,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
+	"barnabas/core/event"
 	"barnabas/net/tokens"
 )
 
@@ -57,7 +58,7 @@ func (e *endpoint) watched(t *testing.T) (*tokens.Validator, <-chan string) {
 		t.Fatal(err)
 	}
 	lines := make(chan string, 100)
-	go k.Watch(t.Context(), func(line string) { lines <- line })
+	go k.Watch(t.Context(), event.Func(func(line string) { lines <- line }))
 	return k, lines
 }
 

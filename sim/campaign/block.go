@@ -131,10 +131,8 @@ func addCounts(sum, other map[string]uint64) map[string]uint64 {
 // coverageOf returns the tally of what a run reached, without its seed record and finding.
 func coverageOf(seed uint64, r *sim.Result) tally {
 	t := newTally()
-	for probe, name := range sim.Probes() {
-		if r.Hit(probe) {
-			t.Probes[name] = seed
-		}
+	for _, name := range r.ProbesHit {
+		t.Probes[name] = seed
 	}
 	for _, met := range r.Overlaps {
 		t.Pairs[pairName(met)] = seed

@@ -51,7 +51,7 @@ func fakeRun(behavior string, p *plan.Plan, o sim.Options) sim.Result {
 			Excused: 1 + p.Seed%2, ByCause: []sim.CauseCount{{Cause: "kill", Count: 1 + p.Seed%2}},
 		},
 	}}
-	r.Seen[p.Seed%5], r.Measurements = true, fakeMeasurements(o)
+	r.ProbesHit, r.Measurements = []string{sim.Probes()[p.Seed%5]}, fakeMeasurements(o)
 	if o.Variant == "fast" && p.Seed == 7 {
 		r.Digest++
 	}

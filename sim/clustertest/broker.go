@@ -7,6 +7,7 @@ import (
 	"barnabas/core"
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/task"
 	"barnabas/net/fault"
 	"barnabas/sim/kernel"
@@ -106,7 +107,8 @@ func (b *Broker) start() {
 	c := b.cluster
 	e := b.host.Start()
 	e.Loop.KeepTasks(4)
-	e.Clock, e.Log = clock{c.driver.startTime.UnixMilli(), e.Loop}, brokerLogger{b}
+	e.Clock = clock{c.driver.startTime.UnixMilli(), e.Loop}
+	e.Log, e.Fail = event.Func(brokerLogger{b}.logLine), brokerLogger{b}.Fail
 	if b.config.HasTieredStorage() {
 		e.Store = b.host.Store.Client(b.host.Node, int32(b.id))
 	}
@@ -188,8 +190,8 @@ func (c clock) Wall() env.Timestamp { return env.Timestamp(c.began + int64(c.loo
 // brokerLogger receives a broker's log output and fatal errors.
 type brokerLogger struct{ b *Broker }
 
-// Say writes a line to the test log if the test is verbose.
-func (t brokerLogger) Say(line string) {
+// logLine writes a line to the test log if the test is verbose.
+func (t brokerLogger) logLine(line string) {
 	if t.b.cluster.logsBrokers {
 		t.b.logf("log: %s", line)
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/simdisk"
 )
 
@@ -285,16 +286,16 @@ func Loads() []string { return []string{LoadGroups, LoadIndexes, LoadSnapshots} 
 // TransactionCrashPoints returns the names of the transaction coverage probes at which CrashWithin
 // can fire.
 func TransactionCrashPoints() []string {
-	return probeNames(env.ProbeTransactionEnding, env.ProbeMarkersSent, env.ProbeMarkersPartlyWritten, env.ProbeMarkersWritten, env.ProbeMarkerAppended, env.ProbeTransactionVerified,
-		env.ProbeOffsetsStaged)
+	return probeNames(simhook.ProbeTransactionEnding, simhook.ProbeMarkersSent, simhook.ProbeMarkersPartlyWritten, simhook.ProbeMarkersWritten, simhook.ProbeMarkerAppended, simhook.ProbeTransactionVerified,
+		simhook.ProbeOffsetsStaged)
 }
 
 // ShareCrashPoints returns the names of the share group coverage probes at which CrashWithin can fire.
 func ShareCrashPoints() []string {
-	return probeNames(env.ProbeShareAcquired, env.ProbeShareStateWriting, env.ProbeShareStateWritten, env.ProbeShareStateInitialized)
+	return probeNames(simhook.ProbeShareAcquired, simhook.ProbeShareStateWriting, simhook.ProbeShareStateWritten, simhook.ProbeShareStateInitialized)
 }
 
-func probeNames(probes ...env.CoverageProbe) []string {
+func probeNames(probes ...simhook.Probe) []string {
 	names := make([]string, len(probes))
 	for i, m := range probes {
 		names[i] = m.String()

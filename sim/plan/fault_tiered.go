@@ -3,7 +3,7 @@ package plan
 import (
 	"slices"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/simstore"
 )
 
@@ -20,8 +20,8 @@ func TierChanges() []string { return []string{TierEnable, TierEvict, TierPause, 
 
 // TierCrashPoints returns the names of the tiered storage probes at which CrashWithin can fire.
 func TierCrashPoints() []string {
-	return probeNames(env.ProbeObjectUploaded, env.ProbeSegmentEvicted, env.ProbeRemoteRead, env.ProbeFollowerBootstrapped,
-		env.ProbeStartMarkerWritten, env.ProbeObjectDeleted)
+	return probeNames(simhook.ProbeObjectUploaded, simhook.ProbeSegmentEvicted, simhook.ProbeRemoteRead, simhook.ProbeFollowerBootstrapped,
+		simhook.ProbeStartMarkerWritten, simhook.ProbeObjectDeleted)
 }
 
 // storeFault is a variant of Store.

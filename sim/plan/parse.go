@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/net/fault"
 	"barnabas/sim/internal/faults/extension"
 	"barnabas/sim/simdisk"
@@ -109,7 +109,7 @@ func (r *parser) parseLine(l *lineScanner) {
 	case "network":
 		l.network(p)
 	case "chance":
-		p.Chances = append(p.Chances, l.oneOf("site", env.BuggifyPointNames()))
+		p.Chances = append(p.Chances, l.oneOf("site", simhook.BuggifyPointNames()))
 	case "limit":
 		p.Limits = append(p.Limits, l.limit(p.Limits))
 	case "voters":

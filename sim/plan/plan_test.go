@@ -13,6 +13,7 @@ import (
 	_ "barnabas/fuzz/seeded"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simnet"
 )
@@ -41,12 +42,12 @@ func randomPlan(t *rapid.T) *Plan {
 		p.Network.IdleLossPercent, p.Network.ProxyPercent = p.Network.LossIn%3, p.Network.LossIn%2*100
 		p.Network.BytesPerSecond = int64(p.Network.LossIn%5) << 20
 	}
-	for site := range env.NumBuggifyPoints {
+	for site := range simhook.BuggifyPointNames() {
 		if rapid.Bool().Draw(t, "site") {
-			p.Chances = append(p.Chances, env.BuggifyPoint(site).String())
+			p.Chances = append(p.Chances, simhook.BuggifyPoint(site).String())
 		}
 	}
-	for _, l := range env.AllLimits() {
+	for _, l := range simhook.AllKnobs() {
 		if rapid.Bool().Draw(t, "limit") {
 			p.Limits = append(p.Limits, Limit{l.String(), rapid.IntRange(1, 99).Draw(t, "value")})
 		}

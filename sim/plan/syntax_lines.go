@@ -3,7 +3,7 @@ package plan
 import (
 	"strings"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/internal/faults/outage"
 )
 
@@ -88,7 +88,7 @@ func runLines() []lineSyntax {
 		{"expect INVARIANT", "expect AckedOnDisk", "Names the violation that the plan is known to cause."},
 		{"mutant NAME", "mutant ack-before-sync", "Plants a bug. It needs a build with the tag mutants."},
 		{"limit KNOB N", "limit io-window 65536", "Overrides an internal limit of the broker."},
-		{"chance SITE", "chance " + env.BuggifyPointNames()[0], "Enables a buggify point, at which the broker sometimes takes a rare path."},
+		{"chance SITE", "chance " + simhook.BuggifyPointNames()[0], "Enables a buggify point, at which the broker sometimes takes a rare path."},
 		{"lean", "lean", "Omits the phases after the faults, except the final read and the comparison of replicas."},
 		{"compound", "compound", "Allows combinations of faults that the fault budget would otherwise veto."},
 		{"experimental", "experimental", "Enables faults and checks that are not in the default profile."},

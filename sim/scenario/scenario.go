@@ -12,6 +12,7 @@ package scenario
 
 import (
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/plan"
 )
 
@@ -45,7 +46,7 @@ type Setup struct {
 	// NoBuggify disables buggify points, such as dropping batches from memory.
 	NoBuggify bool
 	// UsualLimits are knobs of core that keep their default values.
-	UsualLimits []env.Limit
+	UsualLimits []simhook.Knob
 	// Limits are knobs of core that the scenario sets explicitly.
 	Limits []plan.Limit
 	// PeerErrors enables Injector.FailPeerRequests.

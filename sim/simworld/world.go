@@ -74,7 +74,7 @@ func (m *Machine) Start() env.Env {
 	return env.Env{
 		Loop: loop, Clock: clock{loop}, Disk: m.Disk.Disk(m.Node.Incarnation()), Network: m.Network.Endpoint(m.Node), Work: m.Node.Work(),
 		Random:  m.Kernel.Random.Sub(streamProcess, m.randomKey(), m.starts),
-		Secrets: secretSource{m}, Probe: env.NoProbe{}, Log: nopLogger{},
+		Secrets: secretSource{m}, Probe: env.NoProbe{}, Fail: func(error) {},
 	}
 }
 
@@ -119,8 +119,3 @@ func (s secretSource) Fill(p []byte) {
 		p[i] = byte(s.m.Kernel.Random.Uint64(kernel.StreamSecret, s.m.randomKey(), s.m.secretBytes))
 	}
 }
-
-type nopLogger struct{}
-
-func (nopLogger) Say(string) {}
-func (nopLogger) Fail(error) {}

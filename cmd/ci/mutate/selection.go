@@ -15,7 +15,7 @@ import (
 
 var (
 	// These directories of core hold tools, tests and hooks.
-	skippedDir = regexp.MustCompile(`/(architecture|envtest|generate|protocoltest|testdata|mutant|planted)(/|$)`)
+	skippedDir = regexp.MustCompile(`/(architecture|envtest|generate|protocoltest|testdata|mutant|simhook)(/|$)`)
 	// These files hold checks, aliases, and code for offline tools and Kafka, which are not simulated.
 	skippedFile = regexp.MustCompile(`_test\.go$|^(audit|assertions|mutants|describe|report|kafka_|change_log)`)
 	hunkHeader  = regexp.MustCompile(`^@@ \S+ \+(\d+)(?:,(\d+))? @@`)

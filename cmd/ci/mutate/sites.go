@@ -23,7 +23,7 @@ func (s site) String() string {
 }
 
 // Logging, probes, assertions and written mutants are not behavior.
-var skippedCode = regexp.MustCompile(`^(assert|event|coverage)\.|mutant\.|\.(Sometimes|Chance|Logf)\(|^panic\(`)
+var skippedCode = regexp.MustCompile(`^(assert|event)\.|mutant\.|\.(Hit|Chance|Logf)\(|^panic\(`)
 
 // Nor are the audits and assertions that have no file of their own.
 var skippedFunction = regexp.MustCompile(`^([aA]udit|assert[A-Z].*)$`)

@@ -16,7 +16,7 @@ func TestSites(t *testing.T) {
 		"switch x { case a: }":               "",
 		"g(func() { h() })":                  "drop g(func() { h() }), drop h()",
 		"if a { event.X.Logf(b) }; panic(a)": "",
-		"if mutant.On(planted.X) { g() }":    "",
+		"if mutant.On(mutant.X) { g() }":     "",
 	} {
 		text, sites, err := instrument("x.go", []byte("package p\nfunc f() { "+body+" }\n"), wholeFile, nil)
 		var got []string

@@ -15,6 +15,7 @@ import (
 	"barnabas/cmd/internal/start"
 	"barnabas/core"
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
 	"barnabas/core/storage"
@@ -291,7 +292,7 @@ func (d *doctor) withRecovered(inspect func(*task.Task, *recoveryResult) error) 
 		return nil, err
 	}
 	found := &recoveryResult{}
-	h := host.New(host.Options{Log: func(line string) { found.logLines = append(found.logLines, line) }})
+	h := host.New(host.Options{Log: event.Func(func(line string) { found.logLines = append(found.logLines, line) })})
 	overlay, hasPlannedRebuild := newOverlayDisk(h), false
 	if d.assumesRebuild {
 		overlay.files[filepath.Join(d.dir, rebuildFile)] = &overlayInode{}

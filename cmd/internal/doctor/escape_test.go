@@ -6,6 +6,7 @@ import (
 
 	"barnabas/cmd/internal/cli/clitest"
 	"barnabas/cmd/internal/start"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
 	"barnabas/core/storage"
@@ -20,7 +21,7 @@ func TestClientTextIsEscaped(t *testing.T) {
 	var rt start.Runtime
 	p := clitest.New(start.Command(&rt))
 	rt.Serve = func(s start.BrokerSpec, _ <-chan struct{}) error {
-		s.Log.Say(hostileText)
+		event.BrokerDiscovering.Logf(s.Log, "%s", hostileText)
 		return nil
 	}
 	p.Run([]string{"start"})

@@ -44,8 +44,8 @@ func (plan *recoveryPlan) write() error {
 	if err != nil {
 		return err
 	}
-	h := host.New(host.Options{Log: func(string) {}})
-	files := disk.New(h.Loop(), func(in task.Input) { h.Post(in, true) }, disk.Options{Dir: dir, Say: func(string) {}})
+	h := host.New(host.Options{})
+	files := disk.New(h.Loop(), func(in task.Input) { h.Post(in, true) }, disk.Options{Dir: dir})
 	h.AtEnd(files.Stop)
 	e := h.Env(files, nil)
 	return runTask(h, func(t *task.Task) error {

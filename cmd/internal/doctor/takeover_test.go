@@ -11,6 +11,7 @@ import (
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/cli/clitest"
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/net/server"
@@ -113,7 +114,7 @@ func (d *kafkaDir) start(configs ...string) (string, error) {
 	var log strings.Builder
 	stop := make(chan struct{})
 	err = server.New(server.Options{
-		Settings: settings, NoSync: true, Log: func(line string) { log.WriteString(line + "\n") },
+		Settings: settings, NoSync: true, Log: event.Func(func(line string) { log.WriteString(line + "\n") }),
 		Ready: func(server.Started) error { close(stop); return nil },
 	}).Run(stop)
 	return log.String(), err

@@ -9,14 +9,14 @@ import (
 
 // WarningCounter is an event.Logger that counts the events of level WARN on their way to another.
 type WarningCounter struct {
-	to event.Sink // may be nil
+	to event.Logger // may be nil
 
 	mu     sync.Mutex
 	counts map[string]int64
 }
 
 // NewWarningCounter returns a counter that passes all events on.
-func NewWarningCounter(to event.Sink) *WarningCounter {
+func NewWarningCounter(to event.Logger) *WarningCounter {
 	return &WarningCounter{to: to, counts: make(map[string]int64)}
 }
 
@@ -32,9 +32,6 @@ func (w *WarningCounter) Log(entry event.Entry) {
 	}
 	entry.Forward(w.to)
 }
-
-// Say implements event.Sink.
-func (w *WarningCounter) Say(line string) { event.BrokerMessage.Logf(w.to, "%s", line) }
 
 // Warnings implements part of Broker.
 func (w *WarningCounter) Warnings() map[string]int64 {

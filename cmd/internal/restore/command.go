@@ -205,7 +205,7 @@ func (o *options) startCommand(p *cli.Program) string {
 
 // readPlan selects the cluster, and reads what the store has of it.
 func (o *options) readPlan(p *cli.Program, store *objectstore.Store, ids *schemaIDs) (plan *restore.Plan, err error) {
-	h := host.New(host.Options{Log: func(string) {}})
+	h := host.New(host.Options{})
 	e := env.Env{Loop: h.Loop(), Store: store.OnLoop(h)}
 	reading := restore.Options{SkipVerification: o.noVerify, OnBatches: ids.scan, OnVerify: func(objects int, bytes int64) {
 		if bytes >= slowVerificationBytes {

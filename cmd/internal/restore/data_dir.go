@@ -60,8 +60,8 @@ func writeDataDir(plan directoryWriter, settings *config.Settings) error {
 	if err != nil {
 		return err
 	}
-	h := host.New(host.Options{Log: func(string) {}})
-	files := disk.New(h.Loop(), func(in task.Input) { h.Post(in, true) }, disk.Options{Dir: dir, Say: func(string) {}})
+	h := host.New(host.Options{})
+	files := disk.New(h.Loop(), func(in task.Input) { h.Post(in, true) }, disk.Options{Dir: dir})
 	h.AtEnd(files.Stop)
 	e := h.Env(files, nil)
 	o := core.StorageOptions(core.Options{Settings: settings, Dir: filepath.ToSlash(dir), OpenFilesMax: disk.DescriptorsMax() / 2})

@@ -37,7 +37,7 @@ type totals struct {
 	classes                            map[sim.Class]uint64 // violations by class
 	failures                           map[sim.Class]uint64 // seeds by the class of their first violation
 	virtual, wall                      time.Duration
-	probesHit                          sim.Result   // only its probes are set
+	probesHit                          map[string]bool
 	pairs                              pairCoverage // nil without --pairs
 	checks                             checkTotals
 	showChecks                         bool // the table ends with checks
@@ -46,6 +46,7 @@ type totals struct {
 func (t *totals) add(r *sim.Result) {
 	if t.classes == nil {
 		t.classes, t.failures = make(map[sim.Class]uint64), make(map[sim.Class]uint64)
+		t.probesHit = make(map[string]bool)
 	}
 	t.seeds++
 	t.checks.add(r)
@@ -68,10 +69,8 @@ func (t *totals) add(r *sim.Result) {
 	t.unknown += r.Unknown
 	t.checked.Add(r.Checked)
 	t.virtual += r.Virtual
-	for probe := range sim.Probes() {
-		if r.Hit(probe) {
-			t.probesHit.SetHit(probe)
-		}
+	for _, name := range r.ProbesHit {
+		t.probesHit[name] = true
 	}
 	if t.pairs != nil {
 		for _, met := range r.Overlaps {
@@ -83,8 +82,8 @@ func (t *totals) add(r *sim.Result) {
 // missedProbes returns the names of the coverage probes that no seed hit.
 func (t *totals) missedProbes() []string {
 	names := []string{}
-	for probe, name := range sim.Probes() {
-		if !t.probesHit.Hit(probe) {
+	for _, name := range sim.Probes() {
+		if !t.probesHit[name] {
 			names = append(names, name)
 		}
 	}

@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/mutant"
+	"barnabas/core/simhook"
 	"barnabas/sim"
 )
 
@@ -20,9 +21,9 @@ func fakeRun(o sim.Options) sim.Result {
 		Seed: o.Seed, Digest: 0xab0 + o.Seed, Virtual: o.Virtual, Wall: 1500 * time.Microsecond, Events: 1000, Operations: 20, Acked: 10,
 		Faults: []sim.FaultCount{{Kind: "D1", Count: 2}, {Kind: "N10", Count: 1}},
 	}
-	for probe := range sim.Probes() {
-		if probe != int(env.ProbeColdRead) && (probe != int(env.ProbeStepOfMany) || o.Seed == 4) {
-			r.SetHit(probe)
+	for _, probe := range slices.Sorted(slices.Values(sim.Probes())) {
+		if probe != simhook.ProbeColdRead.String() && (probe != simhook.ProbeStepOfMany.String() || o.Seed == 4) {
+			r.ProbesHit = append(r.ProbesHit, probe)
 		}
 	}
 	switch o.Seed {
@@ -260,8 +261,8 @@ func TestMutants(t *testing.T) {
 	p = newTestProgram()
 	code := p.Run(strings.Fields("sim mutants --output json"))
 	lines := strings.Split(strings.TrimSuffix(p.Out.String(), "\n"), "\n")
-	first := `{"name":"ack-before-sync","origin":"a write is acknowledged before it is synced, as by brokers that rely on a write-back cache","claim":"C1","oracle":"RecoveredCoversPromised","available":true,"package":"core/storage/internal/journal"}`
-	if code != 0 || len(lines) != len(mutant.All()) || lines[0] != first {
+	one := `{"name":"ack-before-sync","origin":"a write is acknowledged before it is synced, as by brokers that rely on a write-back cache","claim":"C1","oracle":"RecoveredCoversPromised","available":true,"package":"core/storage/internal/journal"}`
+	if code != 0 || len(lines) != len(mutant.All()) || !slices.Contains(lines, one) {
 		t.Errorf("exit %d: %s", code, p.Out.String())
 	}
 	p = newTestProgram()

@@ -25,7 +25,7 @@ type BrokerSpec struct {
 	logQueue      *logQueue // may be nil
 	auditInterval time.Duration
 	pollers       int
-	Log           event.Sink // may be nil
+	Log           event.Logger // may be nil
 	// OnReady is called once, when the broker accepts produce requests. An error stops the broker.
 	OnReady func(BrokerInfo) error
 
@@ -90,7 +90,7 @@ func Serve(s BrokerSpec, stop <-chan struct{}) error {
 func (s *BrokerSpec) serveOnce(stop <-chan struct{}) error {
 	var metrics *monitor.Server
 	warnings := monitor.NewWarningCounter(s.Log)
-	options := server.Options{Settings: s.Settings, Events: warnings, Faults: s.Faults, Machine: s.Machine, Addresses: s.previousAddresses, Ready: func(b server.Started) error {
+	options := server.Options{Settings: s.Settings, Log: warnings, Faults: s.Faults, Machine: s.Machine, Addresses: s.previousAddresses, Ready: func(b server.Started) error {
 		return s.OnReady(BrokerInfo{
 			authenticated: append(s.authenticatedAddresses(s.Settings.Listeners(), b.Addresses), s.authenticatedAddresses(s.Settings.ControllerListeners(), b.Controllers)...),
 			Addresses:     b.Addresses, controllerAddresses: b.Controllers, MetricsAddress: metrics.Address(), metricsURL: metrics.URL(), recovery: b.Recovery, durability: b.Durability, disk: b.Disk,

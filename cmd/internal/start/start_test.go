@@ -126,7 +126,7 @@ func TestStartInJSON(t *testing.T) {
 	p, s := newTestProgram(), BrokerSpec{}
 	serve := fakeServe(&s, true, errors.New("the disk is gone"))
 	p.Serve = func(s BrokerSpec, stop <-chan struct{}) error {
-		s.Log.Say("topic orders created")
+		event.BrokerDiscovering.Logf(s.Log, "%s", "topic orders created")
 		return serve(s, stop)
 	}
 	p.Run(strings.Fields("start --log-format json --set background.threads=3"))

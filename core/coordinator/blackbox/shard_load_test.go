@@ -8,10 +8,12 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/coordinator"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
@@ -54,12 +56,13 @@ func (n *node) start() {
 		n.t.Fatal(err)
 	}
 	n.env = n.machine.Start()
-	n.env.Limits = make(env.Limits, env.LimitColdCache+1)
-	n.env.Limits[env.LimitColdCache] = 1
-	n.coordinator = coordinator.New(n.env, coordinator.Options[*batchCounter]{
+	n.env.Knobs = make(simhook.Knobs, simhook.KnobColdCache+1)
+	n.env.Knobs[simhook.KnobColdCache] = 1
+	e := n.env
+	e.Log = event.Func(func(line string) { n.t.Errorf("the coordinator logged: %s", line) })
+	n.coordinator = coordinator.New(e, coordinator.Options[*batchCounter]{
 		Topic: "t", CommitTimeout: time.Second, MaxBatchBytes: 16384,
 		New: func(*coordinator.Shard[*batchCounter]) *batchCounter { return &batchCounter{} },
-		Log: func(partition int32, text string) { n.t.Errorf("partition %d logged: %s", partition, text) },
 	})
 	n.env.Loop.Go("open", func(t *task.Task) {
 		directory, err := storage.Open(t, n.env, core.StorageOptions(core.Options{Settings: settings, Dir: "data"}))

@@ -3,7 +3,6 @@ package adaptive
 import (
 	"time"
 
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
@@ -30,7 +29,7 @@ func (t *Timeout) Duration() time.Duration { return max(t.Base, t.grown) }
 // Observe records a wait that has just completed or expired. One wait at most doubles the timeout,
 // so a single long stall has little effect. Waits that expire together double it only once.
 func (t *Timeout) Observe(now task.Instant, waited time.Duration) {
-	if mutant.On(planted.TimeoutsNeverGrow) {
+	if mutant.On(mutant.TimeoutsNeverGrow) {
 		return
 	}
 	current := t.Duration()

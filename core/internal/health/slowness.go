@@ -3,7 +3,6 @@ package health
 import (
 	"time"
 
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
@@ -103,7 +102,7 @@ func (d *SlowDetector) Observe(now task.Instant, writes Progress, work Work) {
 		d.hasResumed = d.score > 0
 	}
 	d.last, d.work = writes, work
-	if mutant.On(planted.SlowBrokerReturns) {
+	if mutant.On(mutant.SlowBrokerReturns) {
 		return
 	}
 	if isHeld && d.keepsStalling(now) {

@@ -9,10 +9,12 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/sim/kernel"
@@ -147,7 +149,8 @@ func (c *cluster) change(leader int32, isr []int32) {
 // start starts and registers a process, which ends the previous process's leadership.
 func (b *broker) start() {
 	e := b.machine.Start()
-	e.Clock, e.Probe, e.Log = clock{e.Loop}, probe{b}, logger{b}
+	e.Clock, e.Probe = clock{e.Loop}, probe{b}
+	e.Log, e.Fail = event.Func(logger{b}.logLine), logger{b}.Fail
 	b.incarnations++
 	b.process = openNode(e, b.settings, b.address(), b.register)
 }
@@ -240,17 +243,17 @@ func (c *cluster) send(to int32, m protocol.Message, version int16, done func(pr
 // probe reports truncations, which some scripts expect in their output.
 type probe struct{ b *broker }
 
-func (p probe) Chance(env.BuggifyPoint) bool { return false }
+func (p probe) Chance(simhook.BuggifyPoint) bool { return false }
 
-func (p probe) Sometimes(m env.CoverageProbe) {
-	if m == env.ProbeFollowerTruncated {
+func (p probe) Hit(m simhook.Probe) {
+	if m == simhook.ProbeFollowerTruncated {
 		p.b.cluster.logEvent("%d cuts its log", p.b.id)
 	}
 }
 
 type logger struct{ b *broker }
 
-func (t logger) Say(line string) {
+func (t logger) logLine(line string) {
 	if strings.HasPrefix(line, "partitions ") && !t.b.cluster.verbose {
 		return
 	}

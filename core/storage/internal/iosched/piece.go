@@ -2,7 +2,7 @@ package iosched
 
 import (
 	"barnabas/core/env"
-	"barnabas/core/internal/coverage"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -39,7 +39,7 @@ func (p *piece) issue() {
 	o := p.operation
 	at, isWhole := o.offset+int64(p.from), p.size == o.size
 	if !isWhole {
-		coverage.Hit(o.scheduler.host.Probe, coverage.IOSplit)
+		o.scheduler.host.Probe.Hit(simhook.ProbeIOSplit)
 	}
 	switch {
 	case o.kind == syncDir:

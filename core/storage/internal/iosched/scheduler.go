@@ -5,12 +5,10 @@ import (
 	"time"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/coverage"
 	"barnabas/core/internal/ioclass"
-	"barnabas/core/internal/knob"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -81,7 +79,7 @@ type lane struct {
 
 // New returns a scheduler for the environment's disk.
 func New(e env.Env) *Scheduler {
-	s := &Scheduler{Disk: e.Disk, host: e, windowSize: knob.IOWindow.Of(e.Limits), drainedAt: e.Loop.Now()}
+	s := &Scheduler{Disk: e.Disk, host: e, windowSize: e.Knobs.Of(simhook.KnobIOWindow), drainedAt: e.Loop.Now()}
 	s.device.bandwidth, s.onTimer = initialBandwidth, s.dispatch
 	for c := range ioclass.NumClasses {
 		s.counts[c].Class = c
@@ -152,7 +150,7 @@ func (s *Scheduler) submit(o *operation) {
 	if o.kind.isWrite() {
 		l.writeBytes += o.size
 	}
-	if mutant.On(planted.IOUnscheduled) {
+	if mutant.On(mutant.IOUnscheduled) {
 		o.class = o.class.UrgentIf(true)
 	}
 	switch {
@@ -183,7 +181,7 @@ func (s *Scheduler) dispatch() {
 	if !hasQueue {
 		s.timer.Stop()
 	} else if !s.timer.IsSet() {
-		coverage.Hit(s.host.Probe, coverage.IOQueued)
+		s.host.Probe.Hit(simhook.ProbeIOQueued)
 		s.host.Loop.Arm(&s.timer, now.Add(overdue), s.onTimer)
 	}
 }

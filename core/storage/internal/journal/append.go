@@ -3,8 +3,8 @@ package journal
 import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
-	"barnabas/core/internal/knob"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 )
 
 // Append adds an entry to the open commit. It returns the location of the payload and its copy in
@@ -32,9 +32,9 @@ func (j *Journal) append(e Entry, payload []byte, mustSync bool, c *commit) (Loc
 	memory := c.chunk.memory[at : at+len(payload)]
 	copy(memory, payload)
 	e.Position, e.Bytes = uint32(HeaderBytes+c.payload), uint32(len(payload))
-	if e.Kind == Append && len(payload) >= knob.ChecksumReuseBytes.Of(j.env.Limits) {
+	if e.Kind == Append && len(payload) >= j.env.Knobs.Of(simhook.KnobChecksumReuseBytes) {
 		c.checksummed = append(c.checksummed, span{c.payload, c.payload + len(payload)})
-		j.env.Probe.Sometimes(env.ProbeBatchChecksumReused)
+		j.env.Probe.Hit(simhook.ProbeBatchChecksumReused)
 	}
 	c.payload += len(payload)
 	c.table = e.append(c.table)
@@ -52,7 +52,7 @@ func (j *Journal) append(e Entry, payload []byte, mustSync bool, c *commit) (Loc
 func (j *Journal) openFor(entry, payload int) *commit {
 	if c := j.commits.open; c != nil {
 		if j.fits(c, entry+payload) && !j.tableTooLong(c, entry) &&
-			!(c.entries > 0 && j.env.Probe.Chance(env.BuggifyCommitTiny)) {
+			!(c.entries > 0 && j.env.Probe.Chance(simhook.BuggifyCommitTiny)) {
 			return c
 		}
 		j.seal()
@@ -69,7 +69,7 @@ func (j *Journal) openFor(entry, payload int) *commit {
 			need = roundUp(HeaderBytes + payload + entry + len(j.sealed.table) + env.BlockBytes)
 		}
 		j.position = Location{j.position.Segment + 1, segmentHeaderBytes}
-		j.env.Probe.Sometimes(env.ProbeJournalRolled)
+		j.env.Probe.Hit(simhook.ProbeJournalRolled)
 	}
 	j.sequence++
 	c := j.newCommit()
@@ -140,7 +140,7 @@ func (j *Journal) seal() {
 	}
 	j.position.Position += uint32(total)
 	if c.entries > 1 {
-		j.env.Probe.Sometimes(env.ProbeCommitGrouped)
+		j.env.Probe.Hit(simhook.ProbeCommitGrouped)
 	}
 	j.commits.queue.Push(c)
 }

@@ -5,7 +5,6 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 )
 
@@ -138,7 +137,7 @@ func (j *Journal) RetainFrom(at Location) { j.arena.retainedFrom = at }
 // awaitsWriteback reports whether writeback may still need the chunk. A large append is pinned
 // until it is written.
 func (c *chunk) awaitsWriteback() bool {
-	if mutant.On(planted.BacklogEvicted) {
+	if mutant.On(mutant.BacklogEvicted) {
 		return false
 	}
 	end := Location{c.segment, c.base + c.used}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 )
 
 // BytesMax returns the journal's size limit.
@@ -56,7 +57,7 @@ func (j *Journal) checkCapacity(size, kept int, fitsSpare bool) error {
 		return fmt.Errorf("%w: %w", ErrOffline, j.failure)
 	}
 	if j.files.starved != nil && !fitsSpare {
-		j.env.Probe.Sometimes(env.ProbeJournalFull)
+		j.env.Probe.Hit(simhook.ProbeJournalFull)
 		return fmt.Errorf("%w: cannot create the next segment: %s: %w", ErrFull, Advice(j.files.starved), j.files.starved)
 	}
 	if !j.FitsSegment(size) {
@@ -65,7 +66,7 @@ func (j *Journal) checkCapacity(size, kept int, fitsSpare bool) error {
 	limit := j.options.BytesMax - kept
 	// A large entry may leave the rest of its segment unused.
 	if j.BytesUsed()+2*(size+j.reservedBytes)+env.BlockBytes > limit {
-		j.env.Probe.Sometimes(env.ProbeJournalFull)
+		j.env.Probe.Hit(simhook.ProbeJournalFull)
 		return fmt.Errorf("%w: %d of journal.max.bytes=%d are in use and await writeback; is the disk slow?",
 			ErrBusy, j.BytesUsed(), j.options.BytesMax)
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/task"
@@ -323,7 +322,7 @@ func (j *Journal) checkpoint(t *task.Task, b Boundary, until uint64, c checkpoin
 		return err
 	}
 	before := j.lastCheckpoint.oldest
-	if mutant.On(planted.OlderCheckpointForgotten) {
+	if mutant.On(mutant.OlderCheckpointForgotten) {
 		before = c.oldest
 	}
 	j.startup.limitsDurable = false

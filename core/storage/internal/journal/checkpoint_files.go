@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/mutant"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -14,7 +15,7 @@ import (
 type checkpointFiles struct {
 	disk       env.Disk
 	dir        string
-	chunkBytes int      // env.LimitCheckpointChunk
+	chunkBytes int      // simhook.KnobCheckpointChunk
 	sizes      [2]int64 // file sizes, where known
 	contents   [2]checkpointContents
 	written    int64 // bytes
@@ -29,7 +30,7 @@ type checkpointContents struct {
 }
 
 func newCheckpointFiles(e env.Env, dir string) checkpointFiles {
-	return checkpointFiles{disk: e.Disk, dir: dir, chunkBytes: e.Limits.Of(env.LimitCheckpointChunk)}
+	return checkpointFiles{disk: e.Disk, dir: dir, chunkBytes: e.Knobs.Of(simhook.KnobCheckpointChunk)}
 }
 
 // read returns a checkpoint file's header and state, and whether the file holds only zeros. It also

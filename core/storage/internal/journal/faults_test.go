@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -223,7 +224,9 @@ func TestAfterAFailureAFullDeviceIsNotTriedAgain(t *testing.T) {
 // earlyCommitProbe seals commits while others are in flight.
 type earlyCommitProbe struct{ env.NoProbe }
 
-func (earlyCommitProbe) Chance(site env.BuggifyPoint) bool { return site == env.BuggifyCommitEarly }
+func (earlyCommitProbe) Chance(site simhook.BuggifyPoint) bool {
+	return site == simhook.BuggifyCommitEarly
+}
 
 func TestAFullDiskDelaysTheNextSegment(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin, smallOptions)

@@ -50,7 +50,7 @@ type Journal struct {
 	env              env.Env
 	options          Options
 	id               identity
-	eagerCommitBytes int // env.LimitEagerCommit
+	eagerCommitBytes int // simhook.KnobEagerCommit
 
 	format     uint16 // format version of the next checkpoint
 	generation uint64

@@ -14,6 +14,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"barnabas/core/simhook"
 	_ "barnabas/fuzz/seeded"
 )
 
@@ -21,15 +22,20 @@ import (
 type seededProbe struct {
 	random env.Random
 	calls  uint64
-	seen   [env.NumCoverageProbes]int
+	seen   map[simhook.Probe]int
 }
 
-func (p *seededProbe) Chance(site env.BuggifyPoint) bool {
+func (p *seededProbe) Chance(site simhook.BuggifyPoint) bool {
 	p.calls++
 	return p.random.OneIn(6, 1, uint64(site), p.calls)
 }
 
-func (p *seededProbe) Sometimes(m env.CoverageProbe) { p.seen[m]++ }
+func (p *seededProbe) Hit(m simhook.Probe) {
+	if p.seen == nil {
+		p.seen = map[simhook.Probe]int{}
+	}
+	p.seen[m]++
+}
 
 // model pairs a journal with its expected contents.
 type model struct {
@@ -187,7 +193,7 @@ func readBack(t rapid.TB, s *task.Task, j *Journal, it *historyEntry) {
 }
 
 func TestEveryCrashKeepsWhatWasAcknowledged(t *testing.T) {
-	var seen [env.NumCoverageProbes]int
+	seen := map[simhook.Probe]int{}
 	for _, strictness := range []simdisk.Strictness{simdisk.Ordered, simdisk.PosixMin, simdisk.Adversarial} {
 		t.Run(strictness.String(), func(t *testing.T) {
 			rapid.Check(t, func(rt *rapid.T) {
@@ -208,9 +214,9 @@ func TestEveryCrashKeepsWhatWasAcknowledged(t *testing.T) {
 			})
 		})
 	}
-	for _, mark := range []env.CoverageProbe{
-		env.ProbeCommitGrouped, env.ProbeJournalRolled, env.ProbeRecoveredTornTail, env.ProbeRecoveredClean,
-		env.ProbeColdRead, env.ProbeJournalFull,
+	for _, mark := range []simhook.Probe{
+		simhook.ProbeCommitGrouped, simhook.ProbeJournalRolled, simhook.ProbeRecoveredTornTail, simhook.ProbeRecoveredClean,
+		simhook.ProbeColdRead, simhook.ProbeJournalFull,
 	} {
 		if seen[mark] == 0 {
 			t.Errorf("no run reached %v", mark)

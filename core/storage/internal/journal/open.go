@@ -9,6 +9,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/internal/damage"
 	"barnabas/core/mutant"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
@@ -70,7 +71,7 @@ func open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer)
 		env: e, options: o, arena: newArena(e.Disk, o.ArenaBytesMax),
 		checkpointFiles: newCheckpointFiles(e, o.Dir), files: segmentFiles{first: 1},
 	}
-	j.syncer.thresholdBytes, j.eagerCommitBytes = e.Limits.Of(env.LimitUnsyncedJournal), e.Limits.Of(env.LimitEagerCommit)
+	j.syncer.thresholdBytes, j.eagerCommitBytes = e.Knobs.Of(simhook.KnobUnsyncedJournal), e.Knobs.Of(simhook.KnobEagerCommit)
 	j.witness.onDue, j.files.onPrepare = j.writeWitness, j.runPrepareSegment
 	j.files.spareAdded = task.NewSignal(j.env.Loop)
 	j.id.directory = directory
@@ -98,7 +99,7 @@ func open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer)
 		return nil, Recovered{}, errOtherDirectory
 	}
 	if found.fallbackMessage() != "" {
-		e.Probe.Sometimes(env.ProbeCheckpointFallback)
+		e.Probe.Hit(simhook.ProbeCheckpointFallback)
 	}
 	if err := redo.State(last.joinedState()); err != nil {
 		return nil, Recovered{}, err

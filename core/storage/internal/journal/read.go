@@ -7,6 +7,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -115,7 +116,7 @@ func (j *Journal) load(at Location, length, want uint32, done func(*chunk, error
 		done(nil, ErrRecycled)
 		return
 	}
-	j.env.Probe.Sometimes(env.ProbeColdRead)
+	j.env.Probe.Hit(simhook.ProbeColdRead)
 	base := at.Position &^ (env.BlockBytes - 1)
 	end := min(int(s.bytes), roundUp(int(at.Position+want)))
 	if at.Segment == j.writtenEnd.Segment {

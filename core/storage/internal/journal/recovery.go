@@ -7,6 +7,7 @@ import (
 	"barnabas/core/internal/damage"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -225,9 +226,9 @@ func (c *recovery) finish() error {
 		c.result.Clean = false
 	}
 	if c.result.TornTail {
-		j.env.Probe.Sometimes(env.ProbeRecoveredTornTail)
+		j.env.Probe.Hit(simhook.ProbeRecoveredTornTail)
 	} else {
-		j.env.Probe.Sometimes(env.ProbeRecoveredClean)
+		j.env.Probe.Hit(simhook.ProbeRecoveredClean)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"barnabas/core/internal/damage"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -41,7 +42,7 @@ func (c *recovery) repairCommit(t *task.Task) error {
 			return err
 		}
 		c.result.Damaged = append(c.result.Damaged, reason)
-		j.env.Probe.Sometimes(env.ProbeCommitCorrupt)
+		j.env.Probe.Hit(simhook.ProbeCommitCorrupt)
 		c.lastIntact = false
 		j.sequence, j.sealed.table, j.sealed.hasEntries = bad, append([]byte(nil), table...), len(table) > 0
 		switch {

@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
@@ -67,7 +68,7 @@ func (c *recovery) dropDurable() {
 
 // rewriteWindowBytes is the read size for the batches being rewritten, and the amount written
 // between flushes.
-func (j *Journal) rewriteWindowBytes() int { return j.env.Limits.Of(env.LimitCarryWindow) }
+func (j *Journal) rewriteWindowBytes() int { return j.env.Knobs.Of(simhook.KnobCarryWindow) }
 
 // rewriteUnsynced rewrites the batches at or after a location. If there is no space for that and
 // none can be freed, it syncs them in place instead, which is effective only if no earlier sync
@@ -83,7 +84,7 @@ func (j *Journal) rewriteUnsynced(t *task.Task, from Location, redo Replayer) er
 		}
 		return err
 	}
-	j.env.Probe.Sometimes(env.ProbeCommitCarried)
+	j.env.Probe.Hit(simhook.ProbeCommitCarried)
 	var window rewriteWindow
 	bytes, rewritten := 0, false
 	for _, p := range pieces {

@@ -10,6 +10,7 @@ import (
 	"barnabas/core/internal/damage"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/iosched"
 	"barnabas/core/task"
 )
@@ -122,7 +123,7 @@ const prewriteBytes = 1 << 20
 
 // zeroFillBytes returns the chunk size for zero-filling a segment.
 func (j *Journal) zeroFillBytes() int {
-	bytes := roundUp(j.env.Limits.Of(env.LimitPrewrite))
+	bytes := roundUp(j.env.Knobs.Of(simhook.KnobPrewrite))
 	if j.options.Synced {
 		return min(bytes, prewriteBytes)
 	}

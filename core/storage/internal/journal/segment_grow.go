@@ -9,6 +9,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/ioclass"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
@@ -130,7 +131,7 @@ func (j *Journal) grow(t *task.Task, bytes int) {
 		j.growth.lastOldSegment = max(made, j.position.Segment, j.files.preparing)
 		j.growth.oldSegmentBytes = j.options.SegmentBytes
 		j.options.SegmentBytes = bytes
-		j.env.Probe.Sometimes(env.ProbeSegmentsGrown)
+		j.env.Probe.Hit(simhook.ProbeSegmentsGrown)
 	case retryable(err):
 		j.growth.shortage = err
 	default:

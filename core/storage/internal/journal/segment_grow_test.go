@@ -10,6 +10,8 @@ import (
 	"barnabas/sim/simdisk"
 
 	"pgregory.net/rapid"
+
+	"barnabas/core/simhook"
 )
 
 // growableOptions allow segments to grow to four times their size.
@@ -164,7 +166,7 @@ func TestEveryCrashKeepsLargeBatches(t *testing.T) {
 			m.act(rt)
 		}
 		m.closeAndReopen()
-		grown += probe.seen[env.ProbeSegmentsGrown]
+		grown += probe.seen[simhook.ProbeSegmentsGrown]
 	})
 	if grown == 0 {
 		t.Error("segments never grew")

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
 )
@@ -15,7 +16,7 @@ func (j *Journal) recycle(number uint32) {
 		j.retire(j.files.segments[0])
 		j.files.segments = j.files.segments[1:]
 		j.files.first++
-		j.env.Probe.Sometimes(env.ProbeJournalRecycled)
+		j.env.Probe.Hit(simhook.ProbeJournalRecycled)
 	}
 	j.removeExcessSpares()
 	j.submit()

@@ -7,7 +7,6 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/internal/ioclass"
-	"barnabas/core/internal/planted"
 	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
@@ -25,7 +24,7 @@ type syncer struct {
 	running        bool
 	timer          *task.Timer
 	unsyncedBytes  int    // written since the last sync began
-	thresholdBytes int    // env.LimitUnsyncedJournal
+	thresholdBytes int    // simhook.KnobUnsyncedJournal
 	target         uint64 // the last commit that must be synced without delay (rule S9)
 	waiters        []durableWaiter
 }
@@ -43,7 +42,7 @@ func (j *Journal) scheduleSync() {
 	case len(j.syncer.dirty) > 0 && j.syncer.timer == nil:
 		j.syncer.timer = j.env.Loop.At(j.env.Loop.Now().Add(syncInterval), func() {
 			j.syncer.timer = nil
-			if mutant.On(planted.SyncTimerLost) {
+			if mutant.On(mutant.SyncTimerLost) {
 				return
 			}
 			j.sync()

@@ -1,9 +1,9 @@
 package journal
 
 import (
-	"barnabas/core/env"
 	"barnabas/core/internal/ioclass"
 	"barnabas/core/mutant"
+	"barnabas/core/simhook"
 )
 
 // Flush submits the appended entries at the end of an event loop step. It starts a commit if none
@@ -13,13 +13,13 @@ func (j *Journal) Flush() {
 	if j.failure != nil || j.closed {
 		return
 	}
-	if j.env.Probe.Chance(env.BuggifyArenaDrop) {
+	if j.env.Probe.Chance(simhook.BuggifyArenaDrop) {
 		j.arena.shrink(0)
 	}
 	if c := j.commits.open; c != nil {
 		busy := j.commits.inFlight.Len() + j.commits.queue.Len()
 		large := busy == 1 && c.payload >= j.eagerCommitBytes
-		if busy == 0 || large || j.env.Probe.Chance(env.BuggifyCommitEarly) {
+		if busy == 0 || large || j.env.Probe.Chance(simhook.BuggifyCommitEarly) {
 			j.seal()
 		}
 	}
@@ -114,7 +114,7 @@ func (j *Journal) advanceMarks(m Marks) {
 		return
 	}
 	j.marks, j.witness.progressAt = m, j.env.Loop.Now()
-	j.env.Probe.Sometimes(env.ProbeCommitDurable)
+	j.env.Probe.Hit(simhook.ProbeCommitDurable)
 	j.scheduleWitness()
 	j.wakeDurableWaiters()
 	if j.callbacks.onMarks != nil {

@@ -60,14 +60,14 @@ type server struct {
 	log                *schemalog.Log
 	guard              *access.Guard
 	transfers, parsing pool
-	auditLog           event.Sink // may be nil
+	auditLog           event.Logger // may be nil
 }
 
 // contextPath may precede every route, and selects the context of the subjects that name none.
 const contextPath = "/contexts/{context}"
 
 // New returns the API's handler. A nil guard admits everyone.
-func New(log *schemalog.Log, guard *access.Guard, budget state.Budget, auditLog event.Sink) http.Handler {
+func New(log *schemalog.Log, guard *access.Guard, budget state.Budget, auditLog event.Logger) http.Handler {
 	s := &server{log, guard, newPool(budget.Transfers()), newPool(budget.Parsing()), auditLog}
 	mux := http.NewServeMux() // it matches escaped paths, so a subject may contain slashes
 	handle := func(pattern string, methods map[string]endpoint) {

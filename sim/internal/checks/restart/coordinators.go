@@ -34,7 +34,7 @@ func (n *nodeCopy) compareCoordinators(t *task.Task) error {
 		switch live.(type) {
 		case *group.Groups:
 			o := fieldAs[group.Options](live, "options")
-			recovered = group.New(host, group.Options{Config: o.Config, Topics: o.Topics, Budget: view, Log: func(string) {}})
+			recovered = group.New(host, group.Options{Config: o.Config, Topics: o.Topics, Budget: view})
 			probe = "restart-compared-groups"
 		case *txn.Transactions:
 			o := fieldAs[txn.Options](live, "options")

@@ -53,7 +53,7 @@ func (n *nodeCopy) run(next func(*task.Task) error) (err error) {
 	}
 	n.env = n.host.Start()
 	defer n.host.Crash(false)
-	n.env.Clock, n.env.Limits = fixedClock(n.cluster.WallMillis()), n.cluster.Plan.EnvLimits()
+	n.env.Clock, n.env.Knobs = fixedClock(n.cluster.WallMillis()), n.cluster.Plan.Knobs()
 	n.env.Loop.Go("restart check", func(t *task.Task) {
 		if err = n.compareDirectory(t); err == nil {
 			err = next(t)

@@ -10,6 +10,7 @@ import (
 	"barnabas/core"
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/task"
 	"barnabas/sim/internal/checks/ledger"
@@ -66,7 +67,8 @@ func (d *disaster) copyCluster() {
 
 func (n *node) startProcess() env.Env {
 	e := n.Start()
-	e.Clock, e.Log, e.Limits = n.disaster, n, n.disaster.knobs.EnvLimits()
+	e.Clock, e.Knobs = n.disaster, n.disaster.knobs.Knobs()
+	e.Log, e.Fail = event.Func(n.logLine), n.Fail
 	if n.options.Settings.HasTieredStorage() {
 		e.Store = n.Store.Client(n.Node, n.id)
 	}
@@ -130,8 +132,7 @@ func (d *disaster) stop(nodes ...*node) {
 
 func (n *node) isServing() bool { return n.isReady && n.failure == nil }
 
-// Say implements env.Logger.
-func (n *node) Say(line string) {
+func (n *node) logLine(line string) {
 	n.tracef("logs: %s", line)
 	n.rebuild.onLogLine(line)
 	if strings.Contains(line, adviceRecoverQuorum) || strings.Contains(line, adviceClusterID) {
@@ -139,7 +140,7 @@ func (n *node) Say(line string) {
 	}
 }
 
-// Fail implements env.Logger.
+// Fail handles a fatal error of the process.
 func (n *node) Fail(err error) {
 	n.tracef("fails: %v", err)
 	n.failure = cmp.Or(n.failure, err)

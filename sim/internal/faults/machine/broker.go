@@ -67,7 +67,7 @@ func (b *Broker) Lane() string { return fmt.Sprintf("broker %d", b.ID) }
 // StartTool starts a process that is not a broker, and returns its environment.
 func (b *Broker) StartTool() env.Env {
 	e := b.Host.Start()
-	e.Clock, e.Limits = clock{b}, b.cluster.Plan.EnvLimits()
+	e.Clock, e.Knobs = clock{b}, b.cluster.Plan.Knobs()
 	return e
 }
 

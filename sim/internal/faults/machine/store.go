@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/internal/checks/excuse"
 	"barnabas/sim/internal/generate/rng"
@@ -40,7 +41,7 @@ func (c *Cluster) openStore() {
 	c.HasStore = true
 	store.OnFault, store.OnFaultReceived = c.onStoreFault, c.onStoreFaultReceived
 	// With short pages, a slow store would not list a partition within any deadline.
-	if !c.IsScenario && c.Plan.EnvLimits().Of(env.LimitListPage) == env.LimitListPage.Default() {
+	if !c.IsScenario && c.Plan.Knobs().Of(simhook.KnobListPage) == simhook.KnobListPage.Default() {
 		store.Latency = time.Millisecond << c.Kernel.Random.Below(6, rng.StreamStoreLatency)
 	}
 	c.StoreOpened()

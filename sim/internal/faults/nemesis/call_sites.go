@@ -116,7 +116,9 @@ func (f *CallSites) onOperation(n *Nemesis, b *machine.Broker, kind simdisk.Kind
 	switch effect := random(6, keyEffect); {
 	case f.Variant == SiteDelay:
 		n.CountFault("D1")
-		n.OnNamedProbe(b, SiteDelayed)
+		if n.watchesProbes() {
+			n.OnEvent(b, SiteDelayed)
+		}
 		b.RecordCause(excuse.SlowDisk, n.Now().Add(duration))
 		return duration
 	case f.Variant == SiteCrash:

@@ -7,6 +7,7 @@ import (
 
 	"barnabas/core"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/sim/internal/checks/view"
@@ -146,7 +147,8 @@ func openInOtherCluster(e env.Env, o core.Options, logger otherClusterLogger) {
 			l.Address, l.Advertised = strings.Replace(l.Address, ":9", ":19", 1), strings.Replace(l.Advertised, ":9", ":19", 1)
 		}
 	}
-	e.Probe, e.Log = env.NoProbe{}, logger
+	e.Probe = env.NoProbe{}
+	e.Log, e.Fail = event.Func(logger.logLine), logger.Fail
 	core.Open(e, core.Options{Settings: o.Settings, Dir: o.Dir, ClusterID: otherClusterID, Listeners: listeners})
 }
 
@@ -155,9 +157,9 @@ type otherClusterLogger struct {
 	id      int32
 }
 
-func (l otherClusterLogger) Say(line string) {
+func (l otherClusterLogger) logLine(line string) {
 	l.cluster.Tracef("broker %d log, in the other cluster: %s", l.id, line)
 }
 
 // Fail leaves the process to the operator's correction.
-func (l otherClusterLogger) Fail(reason error) { l.Say(reason.Error()) }
+func (l otherClusterLogger) Fail(reason error) { l.logLine(reason.Error()) }

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/plan"
 )
@@ -84,7 +84,7 @@ func (n *Nemesis) isInState(b *machine.Broker, state string) bool {
 			return known != nil && known.IsMoving()
 		})
 	case plan.TransactionDecided:
-		state = env.ProbeTransactionEnding.String()
+		state = simhook.ProbeTransactionEnding.String()
 	case plan.VoterChangeUncommitted:
 		return b.Process.Quorum().IsLeader() && b.Process.Quorum().HasUncommittedVoters()
 	}
@@ -98,16 +98,9 @@ func (n *Nemesis) OnEvent(b *machine.Broker, name string) {
 
 func (n *Nemesis) watchesProbes() bool { return len(n.waiting) > 0 || n.probeSteps != nil && !n.Healed }
 
-// OnNamedProbe is OnProbe for a probe that has no number.
-func (n *Nemesis) OnNamedProbe(b *machine.Broker, name string) {
-	if n.watchesProbes() {
-		n.OnEvent(b, name)
-	}
-}
-
 // OnProbe must be called for each coverage probe that a broker hits. It fires the faults that wait
 // for one.
-func (n *Nemesis) OnProbe(b *machine.Broker, probe env.CoverageProbe) {
+func (n *Nemesis) OnProbe(b *machine.Broker, probe simhook.Probe) {
 	state := n.states[b]
 	if n.watchesProbes() {
 		n.OnEvent(b, probe.String())
@@ -116,11 +109,11 @@ func (n *Nemesis) OnProbe(b *machine.Broker, probe env.CoverageProbe) {
 		n.crashAtProbe = nil
 		n.crashLater(b, f.Delay, f.Restart, f.coverageProbe())
 	}
-	if f := state.failGroupLoad; f != nil && probe == env.ProbeGroupsLoaded {
+	if f := state.failGroupLoad; f != nil && probe == simhook.ProbeGroupsLoaded {
 		state.failGroupLoad = nil
 		f.failReads(n, b, "")
 	}
-	if f := state.crashAfterTruncation; f != nil && probe == env.ProbeTruncatedBelowFileEnd {
+	if f := state.crashAfterTruncation; f != nil && probe == simhook.ProbeTruncatedBelowFileEnd {
 		state.crashAfterTruncation = nil
 		n.crashLater(b, f.crashDelay(), f.Restart, "crashed-after-cut")
 	}

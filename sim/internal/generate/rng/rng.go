@@ -99,7 +99,7 @@ const (
 	StreamHungDisks              = env.StreamSimulator + 579
 	StreamCallSites              = env.StreamSimulator + 830
 	StreamAbsence                = env.StreamSimulator + 831
-	StreamInternalKnobs          = env.StreamSimulator + 832
+	StreamNarrowRangeKnobs       = env.StreamSimulator + 832
 	StreamCompound               = env.StreamSimulator + 577
 	StreamDisasterChoice         = env.StreamSimulator + 770
 	StreamTiering                = env.StreamSimulator + 601

@@ -3,7 +3,7 @@ package swarm
 import (
 	"slices"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/internal/generate/rng"
 	"barnabas/sim/plan"
 )
@@ -17,14 +17,14 @@ func (g *generator) genWriteBack() {
 		return
 	}
 	g.Set("large.append.bytes", "1")
-	g.shrinkLimit(env.LimitWritebackBytes, env.LimitWritebackBytes.Min()<<rnd.below(3))
+	g.shrinkLimit(simhook.KnobWritebackBytes, simhook.KnobWritebackBytes.Min()<<rnd.below(3))
 }
 
 // genManyLogs makes some runs resemble a broker with very many partitions: writes are deferred,
 // checkpoints are incremental, idle logs release their last blocks, and index prefixes are saved.
 // These paths depend on each other, and their knobs would rarely be chosen together.
 func (g *generator) genManyLogs() {
-	limits := []env.Limit{env.LimitSyncAllLogs, env.LimitLargeState, env.LimitIndexPrefix}
+	limits := []simhook.Knob{simhook.KnobSyncAllLogs, simhook.KnobLargeState, simhook.KnobIndexPrefix}
 	rnd := g.sequenceAt(rng.StreamLimits, 1<<48)
 	if g.profile.fast || g.profile.reference || !rnd.oneIn(4) {
 		return
@@ -35,7 +35,7 @@ func (g *generator) genManyLogs() {
 }
 
 // shrinkLimit sets a knob, unless the plan already has a value for it.
-func (g *generator) shrinkLimit(limit env.Limit, value int) {
+func (g *generator) shrinkLimit(limit simhook.Knob, value int) {
 	name := limit.String()
 	if !slices.ContainsFunc(g.Limits, func(l plan.Limit) bool { return l.Name == name }) {
 		g.Limits = append(g.Limits, plan.Limit{Name: name, Value: value})
@@ -44,7 +44,7 @@ func (g *generator) shrinkLimit(limit env.Limit, value int) {
 
 // genBuggifyPoints enables each buggify point with probability 1/2.
 func (g *generator) genBuggifyPoints() {
-	for site, name := range env.BuggifyPointNames() {
+	for site, name := range simhook.BuggifyPointNames() {
 		if g.random.OneIn(2, rng.StreamBuggifyPoints, uint64(site)) {
 			g.Chances = append(g.Chances, name)
 		}
@@ -58,7 +58,7 @@ func (g *generator) genLimits() {
 	if g.profile.fast || !rnd.oneIn(2) {
 		return
 	}
-	for _, limit := range exportedLimits() {
+	for _, limit := range wideRangeKnobs() {
 		rnd := g.sequenceAt(rng.StreamLimits, uint64(limit+1)<<32)
 		if !rnd.oneIn(2) {
 			continue
@@ -75,16 +75,17 @@ func (g *generator) genLimits() {
 	}
 }
 
-// exportedLimits returns the knobs that are constants of package env.
-func exportedLimits() []env.Limit { return env.AllLimits()[:env.LimitListPage+1] }
+// wideRangeKnobs returns the knobs for which genLimits chooses among many magnitudes. The others
+// stay near their minimum.
+func wideRangeKnobs() []simhook.Knob { return simhook.AllKnobs()[:simhook.KnobListPage+1] }
 
-// genInternalKnobs is genLimits for the other knobs.
-func (g *generator) genInternalKnobs() {
-	rnd := g.sequence(rng.StreamInternalKnobs)
+// genNarrowRangeKnobs is genLimits for the knobs that wideRangeKnobs omits.
+func (g *generator) genNarrowRangeKnobs() {
+	rnd := g.sequence(rng.StreamNarrowRangeKnobs)
 	if g.profile.fast || !rnd.oneIn(2) {
 		return
 	}
-	for _, limit := range env.AllLimits()[len(exportedLimits()):] {
+	for _, limit := range simhook.AllKnobs()[len(wideRangeKnobs()):] {
 		if rnd.oneIn(2) {
 			g.shrinkLimit(limit, limit.Min()<<rnd.below(2))
 		}

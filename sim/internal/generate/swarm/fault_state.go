@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/simhook"
 	"barnabas/sim/internal/faults/nemesis"
 	"barnabas/sim/internal/generate/planinfo"
 	"barnabas/sim/internal/generate/rng"
@@ -43,10 +43,10 @@ func (g *generator) genDisruption(rnd *sequence, h nemesis.Header) {
 
 // backgroundWork has the probes and log events that mark a step of work that no request waits for.
 var backgroundWork = []string{
-	env.ProbeCheckpointWritten.String(), env.ProbeJournalRecycled.String(), env.ProbeLogWrittenBack.String(),
-	env.ProbeSegmentRolled.String(), env.ProbeSegmentDeleted.String(), env.ProbeLogStartMoved.String(),
-	env.ProbeCompacted.String(), env.ProbeScrubbed.String(), env.ProbeCorruptRangeFound.String(),
-	env.ProbeGroupsLoaded.String(), env.ProbeObjectUploaded.String(), env.ProbeSegmentEvicted.String(),
+	simhook.ProbeCheckpointWritten.String(), simhook.ProbeJournalRecycled.String(), simhook.ProbeLogWrittenBack.String(),
+	simhook.ProbeSegmentRolled.String(), simhook.ProbeSegmentDeleted.String(), simhook.ProbeLogStartMoved.String(),
+	simhook.ProbeCompacted.String(), simhook.ProbeScrubbed.String(), simhook.ProbeCorruptRangeFound.String(),
+	simhook.ProbeGroupsLoaded.String(), simhook.ProbeObjectUploaded.String(), simhook.ProbeSegmentEvicted.String(),
 	event.ReplicaCorrupt.Name, event.ReplicaRepaired.Name, event.StorageBatchQuarantined.Name,
 	event.ControllerCorruptReplicas.Name, event.ControllerLogsCompared.Name, event.QuorumSnapshotFetching.Name,
 }
@@ -63,7 +63,7 @@ func (g *generator) genFaultsAtProbes() {
 		id++
 		h := nemesis.Header{ID: id, At: at, When: pick(rnd, backgroundWork...)}
 		if rnd.oneIn(3) {
-			h.When = pick(rnd, env.CoverageProbeNames()...)
+			h.When = pick(rnd, simhook.ProbeNames()...)
 		}
 		if rnd.oneIn(2) {
 			g.addFault(&nemesis.HeldRequests{Header: h, Timeout: time.Second})

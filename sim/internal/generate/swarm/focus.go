@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/internal/faults/nemesis"
 	"barnabas/sim/internal/generate/planinfo"
 	"barnabas/sim/internal/generate/rng"
@@ -94,14 +94,14 @@ func (g *generator) focusDisks() {
 
 // focusBuggifyPoints enables the buggify points that the focus needs.
 func (g *generator) focusBuggifyPoints() {
-	var sites []env.BuggifyPoint
+	var sites []simhook.BuggifyPoint
 	switch g.focus {
 	case focusJournalWraparound:
-		sites = []env.BuggifyPoint{env.BuggifyCheckpoint, env.BuggifyYieldInLogScan}
+		sites = []simhook.BuggifyPoint{simhook.BuggifyCheckpoint, simhook.BuggifyYieldInLogScan}
 	case focusColdReads:
-		sites = []env.BuggifyPoint{env.BuggifyArenaDrop, env.BuggifyColdDrop}
+		sites = []simhook.BuggifyPoint{simhook.BuggifyArenaDrop, simhook.BuggifyColdDrop}
 	case focusFullJournal:
-		sites = []env.BuggifyPoint{env.BuggifyYieldInRequest}
+		sites = []simhook.BuggifyPoint{simhook.BuggifyYieldInRequest}
 	case noFocus, focusTornCommits, focusSlowCheckpoints, focusFailedSyncs:
 	}
 	for _, site := range sites {

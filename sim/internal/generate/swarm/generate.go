@@ -143,7 +143,7 @@ func Generate(o Options) *plan.Plan {
 	g.genLimits()
 	g.genWriteBack()
 	g.genManyLogs()
-	g.genInternalKnobs()
+	g.genNarrowRangeKnobs()
 	g.genLongOutage(noFaults)
 	g.genAbsence(noFaults)
 	g.focusClients()

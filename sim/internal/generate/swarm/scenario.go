@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/internal/generate/rng"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
@@ -59,11 +60,11 @@ const transparentConfigs = `journal.segment.bytes journal.max.bytes journal.chec
 	share.coordinator.state.topic.prune.interval.ms`
 
 // transparentLimits returns the randomized knobs that do not affect any response.
-func transparentLimits() []env.Limit {
-	return []env.Limit{
-		env.LimitPartitionsPerStep, env.LimitBackgroundPartitions, env.LimitGroupLoad, env.LimitCommitted, env.LimitSnapshotPart, env.LimitSnapshotBatch,
-		env.LimitColdRetained, env.LimitDirectWrite, env.LimitDirectRows, env.LimitManyLogs, env.LimitAgingScan,
-		env.LimitWalkLogs, env.LimitWalkRows, env.LimitHoles, env.LimitEagerCommit,
+func transparentLimits() []simhook.Knob {
+	return []simhook.Knob{
+		simhook.KnobPartitionsPerStep, simhook.KnobBackgroundPartitions, simhook.KnobGroupLoad, simhook.KnobCommitted, simhook.KnobSnapshotPart, simhook.KnobSnapshotBatch,
+		simhook.KnobColdRetained, simhook.KnobDirectWrite, simhook.KnobDirectRows, simhook.KnobManyLogs, simhook.KnobAgingScan,
+		simhook.KnobWalkLogs, simhook.KnobWalkRows, simhook.KnobHoles, simhook.KnobEagerCommit,
 	}
 }
 
@@ -108,10 +109,10 @@ func GenerateScenario(one plan.Scenario, setup scenario.Setup, timeout time.Dura
 
 // shrinkOtherLimits shrinks a third of the knobs that are neither set nor reserved. A scenario has
 // little data, so the values are near their minimum.
-func (g *generator) shrinkOtherLimits(reserved []env.Limit) {
+func (g *generator) shrinkOtherLimits(reserved []simhook.Knob) {
 	// These decide which responses are correct, so every model would have to know them.
-	reserved = slices.Concat(reserved, []env.Limit{env.LimitDescribePage, env.LimitSessions, env.LimitSessionIdle})
-	for _, limit := range exportedLimits() {
+	reserved = slices.Concat(reserved, []simhook.Knob{simhook.KnobDescribePage, simhook.KnobSessions, simhook.KnobSessionIdle})
+	for _, limit := range wideRangeKnobs() {
 		rnd := g.sequenceAt(rng.StreamScenarioKnobs, uint64(limit+1)<<32)
 		isSet := slices.ContainsFunc(g.Limits, func(l plan.Limit) bool { return l.Name == limit.String() })
 		if !isSet && !slices.Contains(reserved, limit) && rnd.oneIn(3) {

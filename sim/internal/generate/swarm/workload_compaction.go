@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/internal/faults/nemesis"
 	"barnabas/sim/internal/generate/rng"
 	"barnabas/sim/plan"
@@ -45,7 +45,7 @@ func (g *generator) genCompaction() {
 // unthrottleCleanerIfMapIsSmall lifts the compaction throttle if the offset map is small, because
 // compaction then needs many passes.
 func (g *generator) unthrottleCleanerIfMapIsSmall() {
-	if slices.ContainsFunc(g.Limits, func(l plan.Limit) bool { return l.Name == env.LimitKeyTable.String() }) {
+	if slices.ContainsFunc(g.Limits, func(l plan.Limit) bool { return l.Name == simhook.KnobKeyTable.String() }) {
 		g.Set("log.cleaner.io.max.bytes.per.second", "20000000")
 	}
 }

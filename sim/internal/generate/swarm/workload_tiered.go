@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/internal/faults/nemesis"
 	"barnabas/sim/internal/generate/planinfo"
 	"barnabas/sim/internal/generate/rng"
@@ -72,7 +72,7 @@ func (g *generator) genTieredConfigs(rnd *sequence) {
 
 // genTieredLimits shrinks each knob of tiered storage in most runs.
 func (g *generator) genTieredLimits(rnd *sequence) {
-	for _, limit := range []env.Limit{env.LimitObjectBytes, env.LimitChunkBytes, env.LimitRemoteCache, env.LimitListPage} {
+	for _, limit := range []simhook.Knob{simhook.KnobObjectBytes, simhook.KnobChunkBytes, simhook.KnobRemoteCache, simhook.KnobListPage} {
 		if value := limit.Min() << rnd.below(5); !rnd.oneIn(3) {
 			g.shrinkLimit(limit, value)
 		}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 )
@@ -22,7 +22,7 @@ const (
 
 func compactionSetup(d *scenario.Draws) scenario.Setup {
 	s := singleBrokerSetup(d).With("log.cleaner.backoff.ms", "100", "message.max.bytes", "200000")
-	s.Limits = []plan.Limit{{Name: env.LimitSequentialRead.String(), Value: outputBytes}}
+	s.Limits = []plan.Limit{{Name: simhook.KnobSequentialRead.String(), Value: outputBytes}}
 	return s
 }
 

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/sim/scenario"
 )
@@ -126,7 +126,7 @@ func (s *sessionModel) expectFenced(ids []int32, from, by task.Instant) {
 // elections that follow a fencing are sliced into steps (rule T2). The first step precedes the next
 // broker's fencing, and the others may follow it. So there is only one outcome if one step suffices.
 func (s *sessionModel) fencingOutcomes(ids []int32) (outcomes []*controllerModel) {
-	perStep := s.r.Env().Limits.Of(env.LimitLeaderChanges)
+	perStep := s.r.Env().Knobs.Of(simhook.KnobLeaderChanges)
 	for limit := perStep; ; limit += perStep {
 		next := sessionModel{controllerModel: s.clone(), unclean: s.unclean}
 		mostElected := 0

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/core/simhook"
 	"barnabas/sim/internal/scenarios/ops"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
@@ -19,13 +19,13 @@ import (
 const wideTopic = "wide"
 
 func limitsSetup(d *scenario.Draws) scenario.Setup {
-	limit := plan.Limit{Name: env.LimitNodeElements.String(), Value: env.LimitNodeElements.Min() + d.Below(3)}
+	limit := plan.Limit{Name: simhook.KnobNodeElements.String(), Value: simhook.KnobNodeElements.Min() + d.Below(3)}
 	return scenario.Setup{Brokers: 3, Limits: []plan.Limit{limit}}.With(
 		"max.incremental.fetch.session.cache.slots", scenario.Pick(d, "0", "1000", "1000"))
 }
 
 func playLimits(r *scenario.Run) {
-	partitions := int32(3 * (env.LimitNodeElements.Min() + 3))
+	partitions := int32(3 * (simhook.KnobNodeElements.Min() + 3))
 	r.MakeTopic(wideTopic, partitions)
 	r.Step("a transaction writes to all %d partitions", partitions)
 	commitEverywhere(r, partitions)
@@ -79,7 +79,7 @@ func commitEverywhere(r *scenario.Run, partitions int32) {
 // state is stored on a broker other than the leader.
 func acknowledgeAlternately(r *scenario.Run) {
 	const name, accept, release = "shared", 1, 2
-	records := 2 * env.LimitNodeElements.Min()
+	records := 2 * simhook.KnobNodeElements.Min()
 	topic := r.MakeTopic(name, 3)
 	r.Set(scenario.GroupSettings, name, "share.auto.offset.reset", "earliest")
 	join := protocoltest.ShareGroupHeartbeat(name, name, 0, name)

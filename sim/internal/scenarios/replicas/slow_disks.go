@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/protocol"
+	"barnabas/core/simhook"
 	"barnabas/sim/internal/faults/nemesis"
 	"barnabas/sim/internal/scenarios/ops"
 	"barnabas/sim/plan"
@@ -37,7 +37,7 @@ const (
 func slowDisksSetup(*scenario.Draws) scenario.Setup {
 	setup := scenario.Setup{Brokers: 3, NoRandomization: true}
 	// With small caches and reads, a short backlog keeps the device busy.
-	for _, l := range []env.Limit{env.LimitColdCache, env.LimitColdRetained, env.LimitRead, env.LimitSequentialRead} {
+	for _, l := range []simhook.Knob{simhook.KnobColdCache, simhook.KnobColdRetained, simhook.KnobRead, simhook.KnobSequentialRead} {
 		setup.Limits = append(setup.Limits, plan.Limit{Name: l.String(), Value: l.Min()})
 	}
 	// A small journal would often wait for a new segment, and then the disk counts as hung.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simstore"
 )
@@ -13,9 +13,9 @@ import (
 // costsSetup has a cache with room for a few chunks.
 func costsSetup(d *scenario.Draws) scenario.Setup {
 	s := scenario.Setup{Brokers: scenario.Pick(d, 1, 1, 3), NoRandomization: true}
-	s = withLimit(s, env.LimitRemoteCache, env.LimitRemoteCache.Min())
-	s = withLimit(s, env.LimitChunkBytes, 2*segmentBytes)
-	return withStore(d, withLimit(s, env.LimitObjectBytes, 4*segmentBytes))
+	s = withLimit(s, simhook.KnobRemoteCache, simhook.KnobRemoteCache.Min())
+	s = withLimit(s, simhook.KnobChunkBytes, 2*segmentBytes)
+	return withStore(d, withLimit(s, simhook.KnobObjectBytes, 4*segmentBytes))
 }
 
 func playCosts(r *scenario.Run) {

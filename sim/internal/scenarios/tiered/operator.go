@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"slices"
 
-	"barnabas/core/env"
 	"barnabas/core/restore"
+	"barnabas/core/simhook"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simstore"
 )
@@ -103,7 +103,7 @@ func (h *harness) checkRestorable(p *partition) {
 	h.Step("barnabas restore --dry-run")
 	evictedEnd := h.localStart(p)
 	e := h.Env()
-	e.Limits = env.Limits{} // the check lists the store in pages of the default size
+	e.Knobs = simhook.Knobs{} // the check lists the store in pages of the default size
 	plan, err := restore.Read(h.Task(), e, h.Process(h.leader(p)).Directory().Identity.ClusterID)
 	if err != nil {
 		h.Wrong("barnabas restore has failed: %v", err)

@@ -3,9 +3,9 @@ package tiered
 import (
 	"slices"
 
-	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/core/simhook"
 	"barnabas/sim/scenario"
 )
 
@@ -13,7 +13,7 @@ import (
 func readsSetup(d *scenario.Draws) scenario.Setup {
 	s := oneOrThreeSetup(d)
 	if d.OneIn(4) {
-		s = withLimit(s, env.LimitRemoteCache, env.LimitRemoteCache.Min())
+		s = withLimit(s, simhook.KnobRemoteCache, simhook.KnobRemoteCache.Min())
 	}
 	if d.OneIn(2) {
 		s = s.With("remote.log.delete.delay.ms", "3600000")

@@ -3,7 +3,7 @@ package tiered
 import (
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/scenario"
 )
 
@@ -16,7 +16,7 @@ const (
 )
 
 func retentionSetup(d *scenario.Draws) scenario.Setup {
-	return withStore(d, withLimit(usuallyOneBroker(d), env.LimitObjectBytes, retentionObjectBytes)).
+	return withStore(d, withLimit(usuallyOneBroker(d), simhook.KnobObjectBytes, retentionObjectBytes)).
 		With("log.retention.check.interval.ms", itoa(taskInterval.Milliseconds()), "log.initial.task.delay.ms", "0")
 }
 

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/plan"
 	"barnabas/sim/scenario"
 )
@@ -124,7 +124,7 @@ func itoa[N int | int64](n N) string { return strconv.FormatInt(int64(n), 10) }
 // withStore enables tiered storage and follower fetching. The seed chooses the limits that are not
 // set yet.
 func withStore(d *scenario.Draws, s scenario.Setup) scenario.Setup {
-	choose := func(limit env.Limit, values ...int) {
+	choose := func(limit simhook.Knob, values ...int) {
 		for _, set := range s.Limits {
 			if set.Name == limit.String() {
 				return
@@ -132,16 +132,16 @@ func withStore(d *scenario.Draws, s scenario.Setup) scenario.Setup {
 		}
 		s = withLimit(s, limit, scenario.Pick(d, values...))
 	}
-	choose(env.LimitObjectBytes, env.LimitObjectBytes.Min(), 5000, env.LimitObjectBytes.Default())
-	choose(env.LimitChunkBytes, env.LimitChunkBytes.Min(), 700, env.LimitChunkBytes.Default())
-	choose(env.LimitListPage, env.LimitListPage.Min(), 7, env.LimitListPage.Default())
+	choose(simhook.KnobObjectBytes, simhook.KnobObjectBytes.Min(), 5000, simhook.KnobObjectBytes.Default())
+	choose(simhook.KnobChunkBytes, simhook.KnobChunkBytes.Min(), 700, simhook.KnobChunkBytes.Default())
+	choose(simhook.KnobListPage, simhook.KnobListPage.Min(), 7, simhook.KnobListPage.Default())
 	return s.With("remote.log.storage.system.enable", "true", "remote.log.storage.url", "file:///store",
 		"remote.log.manager.task.interval.ms", itoa(taskInterval.Milliseconds()),
 		"remote.log.delete.delay.ms", itoa(deleteDelay.Milliseconds()),
 		"replica.selector.class", "org.apache.kafka.common.replica.RackAwareReplicaSelector")
 }
 
-func withLimit(s scenario.Setup, limit env.Limit, value int) scenario.Setup {
+func withLimit(s scenario.Setup, limit simhook.Knob, value int) scenario.Setup {
 	s.Limits = append(s.Limits, plan.Limit{Name: limit.String(), Value: value})
 	return s
 }

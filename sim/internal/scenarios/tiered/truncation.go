@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/core/env"
+	"barnabas/core/simhook"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simstore"
 )
@@ -14,7 +14,7 @@ import (
 func truncationSetup(d *scenario.Draws) scenario.Setup {
 	s := unclean(separateController())
 	s.AllowedViolations = append(s.AllowedViolations, "HighWatermarkMonotone")
-	return withStore(d, withLimit(s, env.LimitObjectBytes, env.LimitObjectBytes.Default()))
+	return withStore(d, withLimit(s, simhook.KnobObjectBytes, simhook.KnobObjectBytes.Default()))
 }
 
 // playTruncation makes a replica with a short log the leader, so that the other replica must
