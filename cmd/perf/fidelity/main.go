@@ -2,7 +2,7 @@
 
 // Command fidelity runs the same loads in the simulator and on real brokers, and compares the results.
 // The real brokers have emulated volumes and delayed links, and their clients are franz-go, Java's and
-// librdkafka. The script run builds everything and rewrites the tables in docs/RESEARCH.md.
+// librdkafka. The script run builds everything and rewrites the tables in docs/internals/ACCURACY.md.
 //
 //	fidelity measure BINARY RESULTS [PATTERN]   runs the cases that match, and adds them to RESULTS
 //	fidelity table RESULTS [PAGE]               simulates the cases of RESULTS, and prints the tables
