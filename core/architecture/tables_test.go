@@ -109,7 +109,7 @@ var top = map[string][]string{
 	// The property tests of the schema formats have a fixed seed.
 	"net/registry/internal/format": {"fuzz/seeded"},
 
-	// Campaigns read their files through the size limits of textfile.
+	// Campaigns read and check their files with textfile.
 	"sim/campaign": {"core/...", "linearizability/...", "fuzz/...", "net/fault", "net/textfile"},
 
 	// A simulated cluster for users' Go tests. One of its tests also runs against a real broker.
@@ -146,6 +146,8 @@ var stdlib = map[string][]string{
 	"strings":         nil,
 	"time":            nil, // restricted further below
 	"unicode/utf8":    nil,
+
+	"unicode/utf16": {"config"}, // the escapes of properties files
 
 	"net/netip": {"security"}, // parses and compares addresses; does no I/O
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // loginModule is a parsed JAAS entry, such as
@@ -75,8 +76,8 @@ func (w jaasToken) is(mark string) bool { return w.isPunctuation && w.text == ma
 // A word may be quoted, with backslash escapes.
 func tokenizeJAAS(text, marks string) (words []jaasToken, err error) {
 	const space = " \t\f\r\n"
-	for text != "" {
-		end := 1
+	for whole := text; text != ""; {
+		end, count := 1, len(words)
 		switch c := text[:1]; {
 		case strings.Contains(space, c):
 		case strings.HasPrefix(text, "//"):
@@ -110,6 +111,10 @@ func tokenizeJAAS(text, marks string) (words []jaasToken, err error) {
 				word, _, _ = strings.Cut(word, "//")
 			}
 			words, end = append(words, jaasToken{text: word}), len(word)
+		}
+		if len(words) > count && !utf8.ValidString(text[:end]) {
+			line := 1 + strings.Count(whole[:len(whole)-len(text)], "\n")
+			return nil, fmt.Errorf("has a word in its line %d that is not UTF-8; save the file as UTF-8", line)
 		}
 		text = text[end:]
 	}

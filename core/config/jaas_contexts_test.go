@@ -40,6 +40,8 @@ KafkaClient { com.example.Other required; };`
 
 func TestInvalidJAASFiles(t *testing.T) {
 	for text, want := range map[string]string{
+		"// \xE4\n/* \xE4 */ KafkaServer {\n" + plainModule + " required user_a=\"hush\xE4\"; };": "line 3 that is not UTF-8",
+
 		`KafkaServer { com.example.Ldap required a="hush"; };`:                  "com.example.Ldap",
 		`KafkaServer { ` + plainModule + ` required user_a="${hush}"; };`:       "not expanded",
 		`KafkaServer { ` + plainModule + ` required user_a="hush" };`:           "semicolon",

@@ -5,16 +5,17 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode/utf16"
 	"unicode/utf8"
 )
 
 // Properties parses a Java properties file. Each line is `key=value`, `key: value` or `key value`;
 // lines that start with # or ! are comments; and a trailing backslash continues the line. The
 // escapes are \t, \n, \r, \f and \uXXXX, and a backslash before any other character yields that
-// character. file is the name used in errors and origins.
+// character. The text has no byte-order mark, and must be UTF-8 outside of comments. file is the name
+// used in errors and origins.
 func Properties(file, text string) ([]Pair, error) {
 	var pairs []Pair
-	text = strings.TrimPrefix(text, "\uFEFF") // byte-order mark
 	lines := strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n")
 	for i := 0; i < len(lines); i++ {
 		line := trimLeft(lines[i])
@@ -58,6 +59,9 @@ func hasContinuation(line string) bool {
 }
 
 func readProperty(line string, at Origin) (Pair, error) {
+	if !utf8.ValidString(line) {
+		return Pair{}, errors.New("the property is not UTF-8; save the file as UTF-8")
+	}
 	end := keyEnd(line)
 	key, err := unescape(line[:end])
 	if err != nil {
@@ -102,14 +106,38 @@ func unescape(s string) (string, error) {
 			b.WriteByte(unescapeByte(s[i]))
 			continue
 		}
-		code, err := strconv.ParseUint(s[i+1:min(i+5, len(s))], 16, 16)
-		if err != nil || i+5 > len(s) {
-			return "", errors.New(`\u takes four hexadecimal digits`)
+		r, size, err := readUnicodeEscape(s[i-1:])
+		if err != nil {
+			return "", err
 		}
-		b.Write(utf8.AppendRune(nil, rune(code)))
-		i += 4
+		b.WriteRune(r)
+		i += size - len(`\u`)
 	}
 	return b.String(), nil
+}
+
+// readUnicodeEscape reads the \uXXXX at the start of s, or the two that form a surrogate pair.
+func readUnicodeEscape(s string) (r rune, size int, err error) {
+	const unitBytes = len(`\uXXXX`)
+	unitAt := func(at int) (unit rune, ok bool) {
+		if len(s) < at+unitBytes || !strings.HasPrefix(s[at:], `\u`) {
+			return 0, false
+		}
+		code, err := strconv.ParseUint(s[at+len(`\u`):at+unitBytes], 16, 16)
+		return rune(code), err == nil
+	}
+	first, ok := unitAt(0)
+	switch {
+	case !ok:
+		return 0, 0, errors.New(`\u takes four hexadecimal digits`)
+	case !utf16.IsSurrogate(first):
+		return first, unitBytes, nil
+	}
+	second, _ := unitAt(unitBytes)
+	if r = utf16.DecodeRune(first, second); r == utf8.RuneError {
+		return 0, 0, errors.New(`a \u escape is half of a surrogate pair; add the other half`)
+	}
+	return r, 2 * unitBytes, nil
 }
 
 func unescapeByte(c byte) byte {

@@ -25,7 +25,14 @@ func TestProperties(t *testing.T) {
 		{"\\\n\\\n\n a=b", "4 a=b"},
 		{"a=b\\\n# c", "1 a=b# c"}, // a comment can't continue a line
 		{`a=\t\n\r\f\u00e9\x\ y`, "1 a=\t\n\r\fé" + "x y"},
-		{"\uFEFFa=b", "1 a=b"},
+		{`\uD83C\uDF75=\ud83d\ude00x\uFFFD`, "1 🍵=😀x\uFFFD"},
+		{"a=\\ud83d\\\n  \\ude00", "1 a=😀"},
+		{`a=\ud83dx`, `f line 1: a \u escape is half of a surrogate pair; add the other half`},
+		{`a=\ude00\ud83d`, `f line 1: a \u escape is half of a surrogate pair; add the other half`},
+		{"# \xE4\n! \xE4\na=ä", "3 a=ä"},
+		{"a=b\nc=p\xE4ss", "f line 2: the property is not UTF-8; save the file as UTF-8"},
+		{"\xE4=b", "f line 1: the property is not UTF-8; save the file as UTF-8"},
+		{"a=b\\\n# \xE4", "f line 1: the property is not UTF-8; save the file as UTF-8"},
 		{`a=\u00`, `f line 1: \u takes four hexadecimal digits`},
 		{"\n=b", `f line 2: missing name before "="; want name=value`},
 	} {

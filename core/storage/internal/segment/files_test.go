@@ -264,9 +264,10 @@ func TestMetaProperties(t *testing.T) {
 		{"version=1\ncluster.id=c\nnode.id=2147483648\n", "node.id"},
 		{"version=1\nnode.id=1\n", `cluster.id is ""`},
 		{"version=1\ncluster.id=c\nnode.id=1\ndirectory.id=" + id[1:], "directory.id"},
-		{"version=1\ncluster.id=c\nnode.id=1\nwhat", `line 4, "what": invalid format: missing '='`},
-		{"version=1\ncluster.id=c\\\nnode.id=1", `line 2`},
-		{"version=1\ncluster.id=\\u0041\nnode.id=1", `line 2`},
+		{"version=1\ncluster.id=c\nnode.id=1\n=", "line 4"},
+		{"version=1\ncluster.id=c\\\nnode.id=1", `node.id is ""`},
+		{"version=1\ncluster.id=\\u00e9\nnode.id=1", "not a cluster ID"},
+		{"version=1\ncluster.id=a\\nb\nnode.id=1", "not a cluster ID"},
 	})
 	rapid.Check(t, func(t *rapid.T) {
 		m := MetaProperties{

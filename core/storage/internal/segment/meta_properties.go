@@ -1,9 +1,12 @@
 package segment
 
 import (
+	"bytes"
 	"fmt"
 	"strconv"
 	"strings"
+
+	"barnabas/core/config"
 )
 
 // MetaProperties identifies the cluster and node that own a log directory.
@@ -28,9 +31,13 @@ func EncodeMetaProperties(m MetaProperties) []byte {
 // version. Errors: ErrInvalid, ErrVersion.
 func DecodeMetaProperties(p []byte) (MetaProperties, error) {
 	var m MetaProperties
-	values, err := parseProperties(string(p))
+	pairs, err := config.Properties(MetaPropertiesFile, string(p))
 	if err != nil {
-		return m, err
+		return m, fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	values := make(map[string]string)
+	for _, pair := range pairs {
+		values[pair.Name] = strings.TrimRight(pair.Value, " \t\f")
 	}
 	m.Version, err = strconv.Atoi(values["version"])
 	if err != nil {
@@ -44,7 +51,9 @@ func DecodeMetaProperties(p []byte) (MetaProperties, error) {
 		return m, propertyError(values, "node.id", "not a node ID")
 	}
 	m.NodeID, m.ClusterID = int32(node), values["cluster.id"]
-	if m.ClusterID == "" {
+	// EncodeMetaProperties could not write a line end or a \u escape back.
+	needsEscape := func(r rune) bool { return r == '\r' || r == '\n' || r > '~' && !bytes.ContainsRune(p, r) }
+	if m.ClusterID == "" || strings.ContainsFunc(m.ClusterID, needsEscape) {
 		return m, propertyError(values, "cluster.id", "not a cluster ID")
 	}
 	if text, ok := values["directory.id"]; ok {
@@ -59,54 +68,14 @@ func propertyError(values map[string]string, name, problem string) error {
 	return fmt.Errorf("%s: %w: %s is %q, %s", MetaPropertiesFile, ErrInvalid, name, values[name], problem)
 }
 
-// parseProperties parses NAME=VALUE lines as Java writes them, with backslash escapes and '#'
-// comments. Continuation lines, which Java reads but never writes, are errors.
-func parseProperties(text string) (map[string]string, error) {
-	values := make(map[string]string)
-	number := 0
-	for line := range strings.Lines(text) {
-		number++
-		line = strings.TrimSpace(line)
-		if line == "" || line[0] == '#' || line[0] == '!' {
-			continue
-		}
-		name, value, ok := strings.Cut(line, "=")
-		if !ok {
-			return nil, lineError(MetaPropertiesFile, number, line, "missing '='")
-		}
-		value, ok = unescapeProperty(strings.TrimSpace(value))
-		if !ok {
-			return nil, lineError(MetaPropertiesFile, number, line, "unsupported escape sequence")
-		}
-		values[strings.TrimSpace(name)] = value
-	}
-	return values, nil
-}
-
 // escapeProperty escapes the characters that are special in Java properties.
 func escapeProperty(value string) string {
 	var text strings.Builder
 	for i := range len(value) {
-		if strings.IndexByte(`\:=#! `, value[i]) >= 0 {
+		if strings.IndexByte("\\:=#! \t\f", value[i]) >= 0 {
 			text.WriteByte('\\')
 		}
 		text.WriteByte(value[i])
 	}
 	return text.String()
-}
-
-// unescapeProperty removes backslash escapes. It does not support escapes for characters other than
-// printable ASCII.
-func unescapeProperty(text string) (string, bool) {
-	var value strings.Builder
-	for i := 0; i < len(text); i++ {
-		if text[i] == '\\' {
-			i++
-			if i == len(text) || strings.IndexByte("utnrf", text[i]) >= 0 {
-				return "", false
-			}
-		}
-		value.WriteByte(text[i])
-	}
-	return value.String(), true
 }

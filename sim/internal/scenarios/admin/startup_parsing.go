@@ -44,7 +44,7 @@ func checkProperties(r *scenario.Run) {
 		lines, want = append(lines, line), append(want, p)
 	}
 	end := scenario.Pick(r, "\n", "\r\n", "\r")
-	text := scenario.Pick(r, "", "\uFEFF") + strings.Join(lines, end) + scenario.Pick(r, "", end)
+	text := strings.Join(lines, end) + scenario.Pick(r, "", end+"# ISO 8859-1: \xE4") + scenario.Pick(r, "", end)
 	r.Step("parse the properties %q", text)
 	got, err := config.Properties("file", text)
 	scenario.Same(r, "error", err, nil)
