@@ -173,6 +173,13 @@ func TestAHistoryMayBeginWithAByteOrderMark(t *testing.T) {
 	if _, err := Read(strings.NewReader("\uFEFF" + header + "\r\n")); err != nil {
 		t.Error(err)
 	}
+	wide := strings.Join(strings.Split(header+"\r\n", ""), "\x00") + "\x00"
+	if _, err := Read(strings.NewReader("\xFF\xFE" + wide)); err != nil {
+		t.Errorf("UTF-16: %v", err)
+	}
+	if _, err := Read(strings.NewReader(wide)); err == nil || !strings.Contains(err.Error(), "UTF-16 without a byte-order mark") {
+		t.Errorf("UTF-16 without a mark: got %v", err)
+	}
 }
 
 func TestFilesFail(t *testing.T) {

@@ -9,6 +9,9 @@ import (
 	"math"
 	"slices"
 
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+
 	"barnabas/linearizability/replication"
 )
 
@@ -69,17 +72,20 @@ const quotedBytesMax = 80
 //	share-drained TIME PARTITION OFFSET COUNT
 //	share-loss TIME PARTITION SINCE
 //
-// A malformed history yields an *InvalidError with the line number.
+// The text is UTF-8, or UTF-16 with a byte-order mark. A malformed history yields an
+// *InvalidError with the line number.
 func Read(r io.Reader) (*History, error) {
-	in := bufio.NewScanner(r)
+	in := bufio.NewScanner(transform.NewReader(bufio.NewReaderSize(r, 64<<10), unicode.BOMOverride(transform.Nop)))
 	in.Buffer(make([]byte, 64<<10), lineBytesMax)
 	p := lineReader{h: &History{}}
 	for in.Scan() {
 		p.line++
 		line := bytes.TrimRight(in.Bytes(), " \r")
 		switch {
+		case p.line == 1 && bytes.IndexByte(line, 0) >= 0:
+			p.fail("the header has a zero byte, as in UTF-32, or in UTF-16 without a byte-order mark; save the file as UTF-8")
 		case p.line == 1:
-			if line = bytes.TrimPrefix(line, []byte("\uFEFF")); string(line) != header { // a byte order mark
+			if string(line) != header {
 				p.fail("invalid header: want %q, got %q", header, line[:min(len(line), 40)])
 			}
 		case len(line) > 0 && line[0] != '#':

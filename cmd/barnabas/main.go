@@ -15,7 +15,7 @@
 //   - Password, JAAS file, key store, trust store, other small files: 16 MiB.
 //   - JWKS, OAuth token file: 1 MiB.
 //   - Simulator plan, file of a campaign directory: 256 MiB.
-//   - History for "barnabas check": 4 GiB, or 256 MiB in UTF-16; 64 MiB per line.
+//   - History for "barnabas check": 4 GiB; 64 MiB per line.
 //   - File of a metadata log, for recover-quorum: 2 GiB.
 //   - Line for "barnabas produce": --batch-bytes; 12 times that with "--input json".
 //   - Compressed batch in a Produce request: decompressed.max.bytes.

@@ -121,6 +121,8 @@ func TestStoreErrorsNameTheCause(t *testing.T) {
 		want string
 	}{
 		{utf16, "<nil>"},
+		{utf16[2:], "UTF-16 with a byte-order mark"},
+		{append([]byte("friendlyName: \xE4\n"), text...), "<nil>"},
 		{[]byte(strings.ReplaceAll(string(text), "\n", `\n`)), "<nil>"},
 		{p12, "PASSWORD is not set"},
 		{p12[:len(p12)/2], "truncated"},

@@ -8,6 +8,7 @@ import (
 	"encoding/asn1"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -46,7 +47,7 @@ type certificateEntry struct {
 
 // read detects the format by content and lists the entries.
 func (s store) read() (e entries, err error) {
-	text, _ := textfile.Decode(s.bytes) // a binary format yields no PEM
+	text, _ := io.ReadAll(textfile.NewReader(bytes.NewReader(s.bytes))) // a binary format yields no PEM
 	var fields []asn1.RawValue
 	isDER := parses(s.bytes, &fields)
 	switch {
@@ -58,14 +59,14 @@ func (s store) read() (e entries, err error) {
 		e, err = s.readPKCS12()
 	case isDER && len(fields) == 3 && fields[0].Tag == asn1.TagSequence:
 		e.certificates = []certificateEntry{{name: "the DER certificate", der: s.bytes, isTrusted: true}}
-	case strings.Contains(text, "-----BEGIN "):
-		e, err = readPEM(text, s.keyPassword)
+	case bytes.Contains(text, []byte("-----BEGIN ")):
+		e, err = readPEM(string(text), s.keyPassword)
 	case isDER:
 		err = errors.New("it is DER, but neither a PKCS12 store nor a certificate; convert it to PEM with openssl")
 	case len(s.bytes) > 1 && s.bytes[0] == 0x30 && s.bytes[1] >= 0x80:
 		err = errCorruptPKCS12
 	default:
-		err = errors.New("it is not in PEM, PKCS12 or JKS format")
+		err = errors.New("it is not in PEM, PKCS12 or JKS format; PEM must be UTF-8, or UTF-16 with a byte-order mark")
 	}
 	switch {
 	case errors.Is(err, errWrongPassword) && s.password == "":

@@ -20,7 +20,7 @@ func lockFile(dir string) string { return filepath.Join(dir, ".lock") }
 // holds a POSIX record lock, which on Linux does not conflict with this broker's flock. Without
 // this check, a takeover would recover Kafka's logs as after a crash while Kafka writes them.
 func CheckKafkaStopped(dir string) error {
-	identity, _ := textfile.Read(filepath.Join(dir, "meta.properties")) // storage.Open reports errors
+	identity, _ := textfile.ReadWithComments(filepath.Join(dir, "meta.properties")) // storage.Open reports errors
 	// Where the two kinds of locks are one, a lock on version 2 is that of another Barnabas broker.
 	if slices.Contains(strings.Fields(identity), "version=1") && hasRecordLock(lockFile(dir)) {
 		return fmt.Errorf("in use by Apache Kafka: %w", env.ErrLocked)

@@ -1,113 +1,121 @@
-// Package textfile decodes the text files that users save: configs, passwords, tokens, PEM, JWKS,
-// plans and histories. It accepts UTF-8 and UTF-16, with or without a byte-order mark, and ISO
-// 8859-1. Its readers also enforce the size limits of input files.
+// Package textfile decodes the text files that users save: configs, passwords, tokens, PEM, JWKS and
+// plans. A byte-order mark selects UTF-8 or UTF-16, and all other text is UTF-8. Its readers also
+// enforce the size limits of input files.
 package textfile
 
 import (
-	"bufio"
-	"encoding/binary"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
-const byteOrderMark = "\uFEFF"
-
-// utf16Order returns the byte order of UTF-16 text, or nil for other text. Without a byte-order
-// mark, a first character with exactly one zero byte identifies it.
-func utf16Order(file []byte) binary.ByteOrder {
-	switch {
-	case len(file) < 2:
-	case file[0] == 0xFF && file[1] == 0xFE, file[0] != 0 && file[1] == 0:
-		return binary.LittleEndian
-	case file[0] == 0xFE && file[1] == 0xFF, file[0] == 0 && file[1] != 0:
-		return binary.BigEndian
-	}
-	return nil
+// NewReader streams r without its byte-order mark, and converts it to UTF-8 if the mark is that of
+// UTF-16. Input without a mark passes unchanged, so it may be binary.
+func NewReader(r io.Reader) io.Reader {
+	return transform.NewReader(r, &decoder{Transformer: unicode.BOMOverride(transform.Nop)})
 }
 
-// Decode returns the text as UTF-8 without a byte-order mark. Bytes that are not valid UTF-8 are
-// read as ISO 8859-1, the encoding of Java's properties files.
+// decoder changes two reactions of BOMOverride to incomplete input. It does not wait for a third
+// byte after a shorter first line, which may come from a terminal, and it reports a truncated last
+// character instead of replacing it.
+type decoder struct {
+	transform.Transformer
+	hasBegun bool // the encoding is chosen
+}
+
+func (d *decoder) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
+	isComplete := atEOF || bytes.HasSuffix(src, []byte("\n"))
+	isShortStart := !d.hasBegun && len(src) < len("\uFEFF") && isComplete
+	nDst, nSrc, err = d.Transformer.Transform(dst, src, isShortStart)
+	d.hasBegun = d.hasBegun || nSrc > 0
+	if atEOF && errors.Is(err, transform.ErrShortSrc) {
+		err = errors.New("the UTF-16 text ends in the middle of a character")
+	}
+	return nDst, nSrc, err
+}
+
+// Decode returns the text of a file, all of which must be valid. Errors never quote the text, which
+// may be a password.
 func Decode(file []byte) (string, error) {
-	order := utf16Order(file)
-	if order == nil {
-		return strings.TrimPrefix(decodeBytes(file), byteOrderMark), nil
-	}
-	if len(file)%2 != 0 {
-		return "", errors.New("it is truncated UTF-16; save it as UTF-8")
-	}
-	units := make([]uint16, len(file)/2)
-	for i := range units {
-		units[i] = order.Uint16(file[2*i:])
-	}
-	text := string(utf16.Decode(units))
-	if strings.ContainsRune(text, 0) {
-		return "", errors.New("it is neither UTF-8 nor UTF-16; save it as UTF-8")
-	}
-	return strings.TrimPrefix(text, byteOrderMark), nil
-}
-
-func decodeBytes(file []byte) string {
-	if utf8.Valid(file) {
-		return string(file)
-	}
-	var b strings.Builder
-	for len(file) > 0 {
-		r, size := utf8.DecodeRune(file)
-		if r == utf8.RuneError && size == 1 {
-			r = rune(file[0])
-		}
-		b.WriteRune(r)
-		file = file[size:]
-	}
-	return b.String()
-}
-
-// maxUTF16Bytes limits a UTF-16 stream, which is decoded in memory.
-const maxUTF16Bytes = 256 << 20
-
-// Read reads and decodes a file of at most MaxBytes.
-func Read(path string) (string, error) {
-	file, err := ReadBytes(path, MaxBytes)
+	text, err := DecodeWithComments(file)
 	if err != nil {
 		return "", err
 	}
-	text, err := Decode(file)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", path, err)
+	number := 0
+	for line := range strings.Lines(text) {
+		number++
+		if err := CheckLine(number, line); err != nil {
+			return "", err
+		}
 	}
 	return text, nil
 }
 
-// FirstLine returns the first line of a file, without its line ending.
-func FirstLine(path string) (string, error) {
-	text, err := Read(path)
+// DecodeWithComments is Decode for a format whose comments may be in any encoding. It keeps the bytes
+// that are not UTF-8, and the parser must reject those outside of comments.
+func DecodeWithComments(file []byte) (string, error) {
+	var decoded strings.Builder
+	decoded.Grow(len(file))
+	if _, err := io.Copy(&decoded, NewReader(bytes.NewReader(file))); err != nil {
+		return "", err
+	}
+	text := decoded.String()
+	lineAt := func(index int) int { return 1 + strings.Count(text[:index], "\n") }
+	if at := strings.IndexByte(text, 0); at >= 0 {
+		return "", fmt.Errorf("line %d has a zero byte, as in UTF-32, or in UTF-16 without a byte-order mark; %s", lineAt(at), remedy)
+	}
+	const replacement = "\uFFFD" // the decoder's substitute for half of a surrogate pair
+	if at := strings.Index(text, replacement); at >= 0 && !bytes.Contains(file, []byte(replacement)) {
+		return "", fmt.Errorf("line %d has a damaged UTF-16 character; type it again, or %s", lineAt(at), remedy)
+	}
+	return text, nil
+}
+
+const remedy = "save the file as UTF-8"
+
+// CheckLine returns an error if text, which is a line or a part of it, is not UTF-8.
+func CheckLine(number int, text string) error {
+	if !utf8.ValidString(text) {
+		return fmt.Errorf("line %d is not UTF-8; %s", number, remedy)
+	}
+	return nil
+}
+
+// Read reads a file of at most MaxBytes, and applies Decode.
+func Read(path string) (string, error) { return read(path, Decode) }
+
+// ReadWithComments reads a file of at most MaxBytes, and applies DecodeWithComments.
+func ReadWithComments(path string) (string, error) { return read(path, DecodeWithComments) }
+
+// FirstLine returns the first line of a file, without its line ending. Other lines are comments.
+func FirstLine(path string) (string, error) { return read(path, DecodeFirstLine) }
+
+// DecodeFirstLine is FirstLine for the content of a file.
+func DecodeFirstLine(file []byte) (string, error) {
+	text, err := DecodeWithComments(file)
+	if err != nil {
+		return "", err
+	}
 	if end := strings.IndexAny(text, "\r\n"); end >= 0 {
 		text = text[:end]
 	}
-	return text, err
+	return text, CheckLine(1, text)
 }
 
-// NewReader is Decode for input that may be large or interactive. UTF-16 is read to its end; any
-// other text is streamed unchanged after its byte-order mark.
-func NewReader(r io.Reader) (*bufio.Reader, error) {
-	in := bufio.NewReader(r)
-	start, _ := in.Peek(2) // a read error is returned by the caller's next read
-	if utf16Order(start) != nil {
-		file, err := io.ReadAll(Limit(in, "the UTF-16 text", maxUTF16Bytes))
-		if err != nil {
-			return nil, err
-		}
-		text, err := Decode(file)
-		return bufio.NewReader(strings.NewReader(text)), err
+func read(path string, decode func([]byte) (string, error)) (string, error) {
+	file, err := ReadBytes(path, MaxBytes)
+	if err != nil {
+		return "", err
 	}
-	if string(start) == byteOrderMark[:2] {
-		if start, _ = in.Peek(len(byteOrderMark)); string(start) == byteOrderMark {
-			_, _ = in.Discard(len(byteOrderMark))
-		}
+	text, err := decode(file)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
 	}
-	return in, nil
+	return text, nil
 }

@@ -1,14 +1,17 @@
 package textfile
 
 import (
+	"bufio"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/iotest"
 )
 
 func TestDecode(t *testing.T) {
+	const zeroByte = "error: line 1 has a zero byte, as in UTF-32, or in UTF-16 without a byte-order mark; save the file as UTF-8"
 	for _, c := range []struct{ file, want string }{
 		{"", ""},
 		{"a", "a"},
@@ -16,11 +19,17 @@ func TestDecode(t *testing.T) {
 		{"\xEF\xBB\xBFa=b", "a=b"},
 		{"\xFF\xFEa\x00=\x00\xFC\x00=\xD8\x00\xDE", "a=ü\U0001F600"},
 		{"\xFE\xFF\x00a\x00=\x00\xFC", "a=ü"},
-		{"a=\xFC\xC3\xBC", "a=üü"}, // ISO 8859-1, then UTF-8
-		{"a\x00=\x00", "a="},
-		{"\x00a\x00=", "a="},
-		{"\xFF\xFEa", "error: it is truncated UTF-16; save it as UTF-8"},
-		{"\xFF\xFE\x00\x00a\x00\x00\x00", "error: it is neither UTF-8 nor UTF-16; save it as UTF-8"}, // UTF-32
+		{"\n", "\n"},
+		{"\xFF\xFE", ""},
+		{"a=\uFFFD", "a=\uFFFD"},
+		{"a=b\nc=\xFC", "error: line 2 is not UTF-8; save the file as UTF-8"},
+		{"\xEF\xBB\xBFc=\xFC", "error: line 1 is not UTF-8; save the file as UTF-8"},
+		{"a\x00=\x00", zeroByte},
+		{"\x00a\x00=", zeroByte},
+		{"\xFF\xFE\x00\x00a\x00\x00\x00", zeroByte}, // UTF-32
+		{"\xFF\xFEa", "error: the UTF-16 text ends in the middle of a character"},
+		{"\xFF\xFEa\x00=\xD8", "error: the UTF-16 text ends in the middle of a character"},
+		{"\xFF\xFE\n\x00=\xD8a\x00", "error: line 2 has a damaged UTF-16 character; type it again, or save the file as UTF-8"},
 	} {
 		got, err := Decode([]byte(c.file))
 		if err != nil {
@@ -32,22 +41,40 @@ func TestDecode(t *testing.T) {
 	}
 }
 
-func TestFirstLineAndReader(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "password")
-	for _, file := range []string{"t\u00e9\n", "\xEF\xBB\xBFt\u00e9\r\n", "\xFF\xFEt\x00\xE9\x00\r\x00\n\x00", "t\u00e9\rx"} {
-		if err := os.WriteFile(path, []byte(file), 0o600); err != nil {
-			t.Fatal(err)
+func TestFirstLine(t *testing.T) {
+	for _, file := range []string{"té\n", "\xEF\xBB\xBFté\r\n", "\xFF\xFEt\x00\xE9\x00\r\x00\n\x00", "té\r\xE9"} {
+		if got, err := DecodeFirstLine([]byte(file)); got != "té" || err != nil {
+			t.Errorf("%q: got %q, %v", file, got, err)
 		}
-		if got, err := FirstLine(path); got != "t\u00e9" || err != nil {
-			t.Errorf("FirstLine of %q: got %q, %v", file, got, err)
+	}
+	if _, err := DecodeFirstLine([]byte("t\xE9\n")); err == nil {
+		t.Error("a line in ISO 8859-1 is accepted")
+	}
+}
+
+func TestReaderOfSingleBytes(t *testing.T) {
+	for input, want := range map[string]string{
+		"\xFF\n\x00\xFE\xFF":                  "\xFF\n\x00\xFE\xFF",
+		"\n\xEF\xBB\xBF":                      "\n\uFEFF",
+		"\xEF\xBB":                            "\xEF\xBB",
+		"\xEF\xBB\xBF\xE9":                    "\xE9",
+		"\xFF\xFE\n\x00\x41\x01=\xD8\x0A\xDE": "\nŁ😊",
+		"\xFE\xFF\x00\n\x01\x41\xD8=\xDE\x0A": "\nŁ😊",
+	} {
+		got, err := io.ReadAll(NewReader(iotest.OneByteReader(strings.NewReader(input))))
+		if string(got) != want || err != nil {
+			t.Errorf("%q: got %q, %v; want %q", input, got, err, want)
 		}
-		r, err := NewReader(strings.NewReader(file))
-		if err != nil {
-			t.Fatal(err)
-		}
-		got, err := io.ReadAll(r)
-		if want, _ := Decode([]byte(file)); string(got) != want || err != nil {
-			t.Errorf("NewReader of %q: got %q, %v; want %q", file, got, err, want)
+	}
+}
+
+// A terminal blocks the read that follows a line.
+func TestShortFirstLineNeedsNoMoreInput(t *testing.T) {
+	for _, line := range []string{"\n", "a\n", "\xFF\n", "ab\n"} {
+		rest := strings.NewReader("more")
+		got, err := bufio.NewReader(NewReader(io.MultiReader(strings.NewReader(line), rest))).ReadString('\n')
+		if got != line || err != nil || rest.Len() == 0 {
+			t.Errorf("%q: got %q, %v, with %d later bytes unread", line, got, err, rest.Len())
 		}
 	}
 }

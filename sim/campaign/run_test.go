@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -23,7 +24,14 @@ func TestFindingsAreGroupedByFirstViolation(t *testing.T) {
 		t.Errorf("finding %+v, example %+v", f, f.Example)
 	}
 	wantText(t, r.Checks["Causes"], "{30 15 60 15 45 map[kill:45]}")
-	known := mustLoad(t, ParseKnown("# a comment\r\n\r\n "+lostSignature+" # why\r\nGone: fixed"), c.Dir)
+	if _, err := ParseKnown("a\nb\xE4"); err == nil || !strings.HasPrefix(err.Error(), "line 2 is not UTF-8") {
+		t.Errorf("a signature in ISO 8859-1: got %v", err)
+	}
+	signatures, err := ParseKnown("# \xE4\r\n\r\n " + lostSignature + " # why\r\nGone: fixed")
+	if err != nil {
+		t.Fatal(err)
+	}
+	known := mustLoad(t, signatures, c.Dir)
 	if known.Outcome != OutcomeNothingNew || len(known.KnownUnseen) != 1 {
 		t.Errorf("with --known: %s, unseen %q", known.Outcome, known.KnownUnseen)
 	}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 )
 
 // lineScanner reads one line word by word. It keeps the first error, and its results are
@@ -24,11 +25,14 @@ func (l *lineScanner) failf(format string, arguments ...any) {
 }
 
 // tokenize splits a line into words. Quoted words use Go syntax, and # starts a comment.
-func (l *lineScanner) tokenize(s string) {
-	for {
+func (l *lineScanner) tokenize(line string) {
+	for s := line; ; {
 		s = strings.TrimLeft(s, " \t\r\n")
 		switch {
 		case s == "" || s[0] == '#':
+			if !utf8.ValidString(line[:len(line)-len(s)]) {
+				l.failf("the line is not UTF-8; save the file as UTF-8")
+			}
 			return
 		case s[0] == '"':
 			quoted, err := strconv.QuotedPrefix(s)

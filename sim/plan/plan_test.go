@@ -220,7 +220,7 @@ consumer 0 topic t wait 500ms least 1 most 1048576 rereads 0
 `
 
 func TestInvalidPlanIsRejectedWithItsLine(t *testing.T) {
-	if _, err := Parse(smallPlan); err != nil {
+	if _, err := Parse(strings.Replace(smallPlan, "seed 7", "seed 7 # ISO 8859-1: \xE4", 1)); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ old, to, want string }{
@@ -232,6 +232,7 @@ func TestInvalidPlanIsRejectedWithItsLine(t *testing.T) {
 		{"10s", "-10s", `line 3: negative duration -10s`},
 		{"10s", "9999999h", `line 3: invalid duration "9999999h"; use a form such as 1.5s, 20ms or 100us`},
 		{`"compact,delete"`, `"compact`, `line 4: unterminated quoted string`},
+		{`"compact,delete"`, "\"\xE4\"", `line 4: the line is not UTF-8; save the file as UTF-8`},
 		{"ordered", "sloppy", `line 5: unknown strictness "sloppy"; valid values: ordered, posix-min, adversarial`},
 		{"slow-in 200", "slow-in 0", `line 5: slow-in must be at least 1`},
 		{"read 60us", "60us", `line 5: got "60us", want "read"`},

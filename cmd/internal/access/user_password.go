@@ -141,13 +141,7 @@ func (f *passwordFlags) readPassword(p *cli.Program) (string, error) {
 	case f.prompt:
 		text, err = promptPassword(p)
 	case f.file == "-":
-		var in *bufio.Reader
-		if in, err = textfile.NewReader(textfile.Limit(p.Stdin, "stdin", textfile.MaxBytes)); err == nil {
-			text, err = in.ReadString('\n')
-		}
-		if errors.Is(err, io.EOF) {
-			err = nil
-		}
+		text, err = readFirstLine(p.Stdin)
 	case f.file != "":
 		text, err = textfile.FirstLine(f.file)
 	default:
@@ -156,8 +150,6 @@ func (f *passwordFlags) readPassword(p *cli.Program) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("could not read the password: %w", err)
 	}
-	text, _, _ = strings.Cut(text, "\n")
-	text = strings.TrimSuffix(text, "\r")
 	if text == "" {
 		return "", errors.New("the password is empty")
 	}
@@ -165,6 +157,16 @@ func (f *passwordFlags) readPassword(p *cli.Program) (string, error) {
 		p.Logf("warning: the password contains non-ASCII characters, which some clients encode differently")
 	}
 	return text, nil
+}
+
+// readFirstLine does not wait for the end of stdin, which may be a terminal.
+func readFirstLine(stdin io.Reader) (string, error) {
+	text := textfile.NewReader(textfile.Limit(stdin, "stdin", textfile.MaxBytes))
+	line, err := bufio.NewReader(text).ReadBytes('\n')
+	if err != nil && !errors.Is(err, io.EOF) {
+		return "", err
+	}
+	return textfile.DecodeFirstLine(line)
 }
 
 // promptPassword reads a password from the terminal without echo.

@@ -5,7 +5,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
+
+	"barnabas/net/textfile"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -44,8 +47,12 @@ func (r *seedRun) listOutputs() (all []*kgo.Record, err error) {
 	if err := r.runShell(shellCall{flag: "output-command", command: r.outputCommand, stdout: &listing}); err != nil {
 		return nil, cmp.Or(listing.err, err)
 	}
+	text, err := io.ReadAll(textfile.NewReader(bytes.NewReader(listing.text)))
+	if err != nil {
+		return nil, fmt.Errorf("--output-command: %w", err)
+	}
 	number := int64(0)
-	for line := range bytes.Lines(bytes.TrimPrefix(listing.text, []byte("\uFEFF"))) {
+	for line := range bytes.Lines(text) {
 		number++
 		if len(bytes.TrimSpace(line)) > 0 {
 			key, value, _ := bytes.Cut(bytes.TrimRight(line, "\r\n"), []byte("\t"))

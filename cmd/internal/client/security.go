@@ -53,7 +53,7 @@ func LoadSecurity(file string, environ []string) (s Security, err error) {
 	if err != nil {
 		return s, fmt.Errorf("--command-config: %w", err)
 	}
-	properties, err := textfile.Decode(content)
+	properties, err := textfile.DecodeWithComments(content)
 	if err != nil {
 		return s, cli.Usagef("--command-config %s: %v", file, err)
 	}

@@ -47,14 +47,18 @@ func Load(pairs []config.Pair, environ []string) ([]config.Pair, error) {
 	if path == "" {
 		return pairs, nil
 	}
-	text, err := textfile.Read(path)
+	file, err := textfile.ReadBytes(path, textfile.MaxBytes)
 	switch {
-	case err == nil:
-		return append(slices.Clip(pairs), named, config.Pair{Name: config.JAASFileContent, Value: text, Origin: named.Origin}), nil
-	case isExplicit:
+	case err != nil && isExplicit:
 		return nil, fmt.Errorf("%s (%v): %w", named.Name, named.Origin, err)
+	case err != nil:
+		return pairs, nil
 	}
-	return pairs, nil
+	text, err := textfile.DecodeWithComments(file)
+	if err != nil {
+		return nil, fmt.Errorf("%s (%v): %s: %w", named.Name, named.Origin, path, err)
+	}
+	return append(slices.Clip(pairs), named, config.Pair{Name: config.JAASFileContent, Value: text, Origin: named.Origin}), nil
 }
 
 // Warnings reports a JAAS file in KAFKA_OPTS that Load could not read.
@@ -63,6 +67,6 @@ func Warnings(settings *config.Settings, environ []string) []config.Warning {
 	if path == "" || settings.Origin(config.JAASFileConfig).Source != config.FromTable {
 		return nil
 	}
-	_, err := textfile.Read(path)
+	_, err := textfile.ReadBytes(path, textfile.MaxBytes)
 	return []config.Warning{config.Warning(fmt.Sprintf("the JAAS file in %s is ignored: %v", javaOptionsEnv, err))}
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"barnabas/core/config"
 	"barnabas/net/textfile"
@@ -149,6 +150,9 @@ func unescape(value string) string {
 func (r *reader) take(variable string) string {
 	value := r.unread[variable]
 	delete(r.unread, variable)
+	if !utf8.ValidString(value) {
+		r.errs = append(r.errs, fmt.Errorf("%s is not UTF-8; convert its value to UTF-8", variable))
+	}
 	return value
 }
 

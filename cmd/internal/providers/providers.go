@@ -110,7 +110,7 @@ func (r *resolver) fromEnvironment(p config.Placeholder) (string, error) {
 }
 
 func (r *resolver) fromFile(p config.Placeholder) (string, error) {
-	text, err := r.read(p, p.Path)
+	text, err := r.read(p, p.Path, textfile.ReadWithComments)
 	if err != nil {
 		return "", err
 	}
@@ -131,12 +131,12 @@ func (r *resolver) fromDirectory(p config.Placeholder) (string, error) {
 	if p.Key != filepath.Base(p.Key) || p.Key == ".." {
 		return "", fmt.Errorf("%q is not the name of a file in %s", p.Key, p.Path)
 	}
-	text, err := r.read(p, filepath.Join(p.Path, p.Key))
+	text, err := r.read(p, filepath.Join(p.Path, p.Key), textfile.Read)
 	return strings.TrimRight(text, "\r\n"), err
 }
 
 // read reads a file if the provider's allowed.paths permits it.
-func (r *resolver) read(p config.Placeholder, path string) (string, error) {
+func (r *resolver) read(p config.Placeholder, path string, readFile func(path string) (string, error)) (string, error) {
 	if p.Path == "" {
 		return "", fmt.Errorf("config provider %q needs a path; write ${%s:PATH:KEY}", p.Provider, p.Provider)
 	}
@@ -149,5 +149,5 @@ func (r *resolver) read(p config.Placeholder, path string) (string, error) {
 	if allowed := r.configs[allowedPaths]; allowed != "" && !slices.ContainsFunc(strings.Split(allowed, ","), contains) {
 		return "", fmt.Errorf("%s is outside %s", path, allowedPaths)
 	}
-	return textfile.Read(path)
+	return readFile(path)
 }

@@ -12,6 +12,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/net/server"
+	"barnabas/net/textfile"
 )
 
 // A restore from a backup resumes where its logs end. What the logs do not show is in the marker file:
@@ -76,8 +77,8 @@ func (p *pointPlan) checkNotRestored(dir string, node int32, join string) error 
 // readMetaProperties returns nothing if the directory's meta.properties is missing or malformed.
 func readMetaProperties(dir string) map[string]string {
 	path, values := filepath.Join(dir, "meta.properties"), map[string]string{}
-	text, _ := os.ReadFile(path)
-	pairs, _ := config.Properties(path, string(text))
+	text, _ := textfile.ReadWithComments(path)
+	pairs, _ := config.Properties(path, text)
 	for _, pair := range pairs {
 		values[pair.Name] = pair.Value
 	}

@@ -39,11 +39,15 @@ func (f *reportFlags) readKnown() (engine.Known, error) {
 	if err != nil {
 		return nil, fmt.Errorf("could not read --known: %w", err)
 	}
-	text, err := textfile.Decode(file)
+	text, err := textfile.DecodeWithComments(file)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.known, err)
 	}
-	return engine.ParseKnown(text), nil
+	known, err := engine.ParseKnown(text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", f.known, err)
+	}
+	return known, nil
 }
 
 func prepareReport(p *runner, flags *pflag.FlagSet) func() int {

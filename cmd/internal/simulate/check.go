@@ -124,11 +124,7 @@ func (p *runner) readHistory(path string) (*linearizability.History, error) {
 const maxHistoryBytes = 4 << 30
 
 func decodeHistory(r io.Reader) (*linearizability.History, error) {
-	text, err := textfile.NewReader(textfile.Limit(r, "the history", maxHistoryBytes))
-	if err != nil {
-		return nil, err
-	}
-	return linearizability.Read(text)
+	return linearizability.Read(textfile.Limit(r, "the history", maxHistoryBytes))
 }
 
 // checkHistory runs the offset-based checker on a client history, and Porcupine on all, some or

@@ -95,7 +95,7 @@ func (s *Simulator) readPlan(path string) (*plan.Plan, error) {
 		return nil, fmt.Errorf("could not read the plan: %w", err)
 	}
 	var parsed *plan.Plan
-	written, err := textfile.Decode(file)
+	written, err := textfile.DecodeWithComments(file)
 	if err == nil {
 		parsed, err = plan.Parse(written)
 	}

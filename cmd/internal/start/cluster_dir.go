@@ -58,11 +58,11 @@ func openClusterDir(dir string, brokers int) (ClusterDir, error) {
 func ReadClusterDir(dir string) (ClusterDir, error) {
 	c := ClusterDir{path: dir}
 	name := filepath.Join(dir, clusterFileName)
-	text, err := textfile.ReadBytes(name, textfile.MaxBytes)
+	text, err := textfile.ReadWithComments(name)
 	if err != nil {
 		return c, err
 	}
-	pairs, err := config.Properties(name, string(text))
+	pairs, err := config.Properties(name, text)
 	for _, pair := range pairs {
 		switch pair.Name {
 		case "brokers":

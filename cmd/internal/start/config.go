@@ -24,7 +24,7 @@ func (f startFlags) configPairs(environ []string) ([]config.Pair, error) {
 		if err != nil {
 			return nil, fmt.Errorf("could not read the config file: %w", err)
 		}
-		properties, err := textfile.Decode(file)
+		properties, err := textfile.DecodeWithComments(file)
 		if err != nil {
 			return nil, cli.Usagef("%s: %v", f.configFile, err)
 		}

@@ -3,20 +3,21 @@ package text
 import (
 	"bufio"
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/net/textfile"
 )
 
 // LineReader reads one record per line.
 type LineReader struct {
 	// Separator splits a line into key and value. If it is "", the whole line is the value.
 	Separator string
-	// Null,, if not nil, is the text that denotes a null key or value.
+	// Null, if not nil, is the text that denotes a null key or value.
 	Null *string
 	// MaxBytes limits the length of a line, and so its memory.
 	MaxBytes int
@@ -41,7 +42,7 @@ func NewLineReader(r io.Reader) *LineReader {
 func (l *LineReader) Next() (r *kgo.Record, number int, err error) {
 	l.number++
 	if l.number == 1 && l.Text {
-		l.detectEncoding()
+		l.reader = bufio.NewReaderSize(textfile.NewReader(l.reader), l.reader.Size())
 	}
 	const endMax = len("\r\n")
 	var line []byte
@@ -69,28 +70,6 @@ func (l *LineReader) Next() (r *kgo.Record, number int, err error) {
 		return nil, l.number, fmt.Errorf("%w: more than %d bytes", ErrTooLong, l.MaxBytes)
 	}
 	return l.parseRecord(line), l.number, nil
-}
-
-// detectEncoding skips a byte-order mark, and switches to UTF-16 if the mark is for that.
-func (l *LineReader) detectEncoding() {
-	if first, _ := l.reader.Peek(1); len(first) == 0 || first[0] < 0xEF {
-		return // peeking further would block on a short first line from a terminal
-	}
-	first, _ := l.reader.Peek(4)
-	switch {
-	case bytes.HasPrefix(first, []byte(byteOrderMark)):
-		_, _ = l.reader.Discard(len(byteOrderMark))
-	case len(first) < 4: // too short to tell UTF-16 from binary data
-	case first[0] == 0xFF && first[1] == 0xFE && first[3] == 0:
-		l.useUTF16(binary.LittleEndian)
-	case first[0] == 0xFE && first[1] == 0xFF && first[2] == 0:
-		l.useUTF16(binary.BigEndian)
-	}
-}
-
-func (l *LineReader) useUTF16(order binary.ByteOrder) {
-	_, _ = l.reader.Discard(2) // the byte-order mark
-	l.reader = bufio.NewReaderSize(&utf16Reader{source: l.reader, order: order}, 1<<16)
 }
 
 func (l *LineReader) parseRecord(line []byte) *kgo.Record {
@@ -127,5 +106,3 @@ func ParseHeaders(words []string) ([]kgo.RecordHeader, error) {
 	}
 	return headers, nil
 }
-
-const byteOrderMark = "\uFEFF"

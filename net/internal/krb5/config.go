@@ -84,17 +84,22 @@ func (p profile) read(path string, includedBy []string) error {
 	if slices.Contains(includedBy, path) {
 		return fmt.Errorf("%s includes itself", path)
 	}
-	text, err := textfile.Read(path)
+	text, err := textfile.ReadWithComments(path)
 	if err != nil {
 		return err
 	}
 	var section string
 	var nesting []string
-	for line := range strings.Lines(text) {
+	for i, line := range strings.Split(text, "\n") {
 		name, value, isRelation := strings.Cut(line, "=")
 		name, value = strings.TrimSpace(name), strings.TrimSpace(value)
+		if name == "" || name[0] == '#' || name[0] == ';' {
+			continue
+		}
+		if err := textfile.CheckLine(i+1, line); err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
 		switch {
-		case name == "" || name[0] == '#' || name[0] == ';':
 		case name[0] == '[':
 			section, _, _ = strings.Cut(name[1:], "]")
 			nesting = nil

@@ -38,6 +38,7 @@ func TestConfigFiles(t *testing.T) {
 	for text, want := range map[string]string{
 		"include " + path:                              "includes itself",
 		"include " + path + ".missing":                 "cannot read krb5.conf",
+		"# \xE4\n[libdefaults]\ndefault_realm = \xC4":  "line 3 is not UTF-8",
 		"[libdefaults]\nclockskew = soon":              "clockskew",
 		"[libdefaults]\npermitted_enctypes = rc4-hmac": "no AES",
 	} {

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
 )
 
 // object is a JSON object that keeps the order of its keys, which is part of a schema's text. The
@@ -98,7 +100,8 @@ func readJSON(dec *json.Decoder, depthLeft int) (any, error) {
 // parseSchemaJSON parses the text of an Avro or JSON schema. One level of types takes up to four
 // levels of JSON: a record, its fields, a field and a union.
 func parseSchemaJSON(text string, lim limits) (any, error) {
-	value, err := parseJSON(strings.TrimPrefix(text, "\ufeff"), 4*(lim.depth+1))
+	text, _ = unicode.UTF8BOM.NewDecoder().String(text) // drops the mark of a schema file, and never fails
+	value, err := parseJSON(text, 4*(lim.depth+1))
 	if errors.Is(err, errJSONDepth) {
 		return nil, lim.tooDeep()
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"barnabas/net/registry/internal/state"
+	"barnabas/net/textfile"
 )
 
 const (
@@ -42,10 +43,18 @@ func (r *request) decode(target any) error {
 	if err != nil {
 		return err
 	}
+	if len(body) > maxBodyBytes {
+		return errBodyTooLarge
+	}
+	text, err := textfile.Decode(body)
+	if err != nil {
+		return invalidBody(err)
+	}
+	body = append(body[:0], text...)
 	if len(body) > maxBodyBytes || countValues(body) > maxBodyValues {
 		return errBodyTooLarge
 	}
-	if err := json.Unmarshal(bytes.TrimPrefix(body, []byte("\ufeff")), target); err != nil {
+	if err := json.Unmarshal(body, target); err != nil {
 		return invalidBody(err)
 	}
 	return nil
