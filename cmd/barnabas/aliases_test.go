@@ -50,11 +50,9 @@ func TestWordsOfOtherTools(t *testing.T) {
 // collides with a real command.
 func TestWordsNameWhatIsThere(t *testing.T) {
 	existing := make(map[string]bool)
-	for _, x := range cli.CompletionNodes(newTestProgram().Root, "") {
+	for _, x := range allCommands() {
 		existing[x.Path] = true
-		for _, flag := range x.Flags {
-			existing[flag] = true
-		}
+		x.Flags.VisitAll(func(f *pflag.Flag) { existing["--"+f.Name] = true })
 	}
 	for _, row := range cli.FlagAliases {
 		if write, _, _ := strings.Cut(strings.TrimRight(strings.Fields(row.Suggestion)[0], ","), " "); !existing["--"+row.Flag] || write != "--"+row.Flag {

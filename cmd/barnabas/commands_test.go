@@ -11,6 +11,8 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/spf13/pflag"
+
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/cli/clitest"
 	"barnabas/cmd/internal/simulate"
@@ -37,6 +39,30 @@ func newTestProgram() *testProgram {
 	return p
 }
 
+// commandNode is a command with its place in the tree.
+type commandNode struct {
+	Command *cli.Command
+	Path    string // the command's words after the program name
+	Flags   *pflag.FlagSet
+}
+
+// allCommands returns the root and its descendants, in the order of help.
+func allCommands() (all []commandNode) {
+	var visit func(c *cli.Command, path string)
+	visit = func(c *cli.Command, path string) {
+		flags := cli.NewFlagSet(c)
+		if c.Prepare != nil {
+			c.Prepare(&cli.Program{}, flags)
+		}
+		all = append(all, commandNode{c, path, flags})
+		for _, sub := range c.Subcommands {
+			visit(sub, strings.TrimSpace(path+" "+sub.Name))
+		}
+	}
+	visit(newTestProgram().Root, "")
+	return all
+}
+
 // TestUsage checks the exit code and the first line of output for invalid and unusual command
 // lines.
 func TestUsage(t *testing.T) {
@@ -56,6 +82,11 @@ func TestUsage(t *testing.T) {
 		{"strat", 2, `barnabas: unknown command "strat"; did you mean barnabas start`},
 		{"sim", 2, "barnabas sim: run deterministic simulations of a cluster"},
 		{"sim rnu", 2, `barnabas sim: unknown command "rnu"; did you mean barnabas sim run`},
+		{"topic --yes list delete a", 2, `barnabas topic: flag "--yes" must come after the command`},
+		{"backup --help", 0, "barnabas backup: "},
+		{"backup --bogus list", 2, "barnabas backup create: unknown flag --bogus"},
+		{"help --help", 0, "barnabas help: "},
+		{"start --hepl", 2, "barnabas start: unknown flag --hepl; did you mean --help?"},
 		{"version", 0, "barnabas "},
 		{"--version", 0, "barnabas "},
 		{"version now", 2, `barnabas version: unexpected argument "now"`},

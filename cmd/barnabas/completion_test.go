@@ -1,63 +1,56 @@
 package main
 
 import (
-	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
-	"barnabas/cmd/internal/cli"
+	"github.com/spf13/pflag"
 )
 
-// TestCompletionBash runs the script in bash, if bash is installed. .ci/parts/42-completion does
-// the same for zsh and fish.
-func TestCompletionBash(t *testing.T) {
-	bash, err := exec.LookPath("bash")
-	if err != nil {
-		t.Skip("this machine has no bash")
-	}
+// candidates returns the completions of a command line, as a shell's script requests them.
+// .ci/parts/42-completion runs the scripts, and the story completion.txt covers topics.
+func candidates(line string) []string {
 	p := newTestProgram()
-	p.Run([]string{"completion", "bash"})
-	script := p.Out.String() + `
-enable -n mapfile readarray 2>/dev/null # as in the bash 3.2 of macOS
-barnabas() { printf 'TOPIC ID\norders x\nother y\n'; }
-try() { COMP_WORDS=("$@"); COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _barnabas; echo "${COMPREPLY[*]}"; }
-try barnabas ''
-try barnabas to
-try barnabas topic de
-try barnabas topic describe o
-try barnabas topic describe --output json orders --o
-try barnabas topic list --output ''
-try barnabas -x produce
-`
-	command := exec.Command(bash, "--norc", "-c", script)
-	out, err := command.CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	want := []string{
-		strings.Join(cli.CompletionNodes(newTestProgram().Root, "")[0].Candidates(), " "), "topic", "describe delete", "orders other", "--output", "table json", "produce",
-	}
-	if got := strings.Split(strings.TrimSpace(string(out)), "\n"); strings.Join(got, "\n") != strings.Join(want, "\n") {
-		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	p.Run(append([]string{"__completeNoDesc"}, strings.Split(line, " ")...))
+	words := strings.Fields(p.Out.String())
+	return words[:len(words)-1] // the last is a directive for the script
+}
+
+func TestCompletion(t *testing.T) {
+	for line, want := range map[string]string{
+		"to":                           "topic",
+		"he":                           "health help",
+		"topic de":                     "delete describe",
+		"topic describe orders --o":    "--output",
+		"topic list --output ":         "table json",
+		"dump-log --output ":           "table json records",
+		"chaos --output ":              "",
+		"produce orders -z ":           "none gzip snappy lz4 zstd",
+		"produce orders --acks ":       "all 1 0",
+		"topic describe o":             "", // no broker is reachable
+		"frobnicate --output ":         "",
+		"--output json topic list --x": "",
+	} {
+		if got := strings.Join(candidates(line), " "); got != want {
+			t.Errorf("%q: got %q, want %q", line, got, want)
+		}
 	}
 }
 
-// TestCompletionKnowsEveryCommand checks that all three scripts contain every command and flag.
 func TestCompletionKnowsEveryCommand(t *testing.T) {
-	all := cli.CompletionNodes(newTestProgram().Root, "")
-	for _, name := range []string{"bash", "zsh", "fish"} {
-		p := newTestProgram()
-		p.Run([]string{"completion", name})
-		script := p.Out.String()
-		for _, x := range all {
-			if x.Path != "" && !strings.Contains(script, x.Path) {
-				t.Errorf("%s does not know %s", name, x.Path)
-			}
-			for _, flag := range x.Flags {
-				if long, found := strings.CutPrefix(flag, "--"); found && !strings.Contains(script, long) {
-					t.Errorf("%s does not know %s of %s", name, flag, x.Path)
-				}
-			}
+	for _, node := range allCommands() {
+		if node.Path == "" {
+			continue
 		}
+		if !slices.Contains(candidates(node.Path), node.Command.Name) {
+			t.Errorf("%s is not completed", node.Path)
+		}
+		flags := candidates(node.Path + " --")
+		node.Flags.VisitAll(func(f *pflag.Flag) {
+			if slices.Contains(flags, "--"+f.Name) == f.Hidden {
+				t.Errorf("%s --%s: hidden is %t, and the candidates are %q", node.Path, f.Name, f.Hidden, flags)
+			}
+		})
 	}
 }

@@ -221,12 +221,8 @@ func TestDocsNameDefaults(t *testing.T) {
 	for _, r := range config.TopicRows() {
 		rows[r.Name] = r.Default
 	}
-	for _, at := range cli.CompletionNodes(newTestProgram().Root, "") {
-		if c := at.Command; c.Prepare != nil {
-			flags := cli.NewFlagSet(c)
-			c.Prepare(&cli.Program{}, flags)
-			flags.VisitAll(func(f *pflag.Flag) { rows[at.Path+" --"+f.Name] = f.DefValue })
-		}
+	for _, at := range allCommands() {
+		at.Flags.VisitAll(func(f *pflag.Flag) { rows[at.Path+" --"+f.Name] = f.DefValue })
 	}
 	compared := 0
 	for page, text := range readDocs(t) {

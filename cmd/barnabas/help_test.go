@@ -14,7 +14,7 @@ import (
 func TestHelpIsReadable(t *testing.T) {
 	leftover := regexp.MustCompile(`\(default [^:]|\(default: (\[|-1\))|\(default:[^)]*\)\s+\(default:|\[="|` +
 		`(?m:^ +(-\w, )?--[\w-]+ (?i:(strings?|stringArray|u?int\w*|float\w*|long)) )`)
-	for _, node := range cli.CompletionNodes(newTestProgram().Root, "") {
+	for _, node := range allCommands() {
 		p := newTestProgram()
 		if code := p.Run(strings.Fields("help " + node.Path)); code != cli.ExitOK {
 			t.Errorf("help %s: exit %d: %s", node.Path, code, p.Err.String())

@@ -3,14 +3,12 @@ package main
 import (
 	"fmt"
 	"strings"
-
-	"barnabas/cmd/internal/cli"
 )
 
 // commandsReference generates docs/COMMANDS.md from the help pages.
 func commandsReference() string {
 	var index, pages strings.Builder
-	for _, node := range cli.CompletionNodes(newTestProgram().Root, "") {
+	for _, node := range allCommands() {
 		words := strings.Fields(node.Path)
 		if len(words) == 0 {
 			continue

@@ -45,45 +45,6 @@ func Usagef(format string, args ...any) error {
 	return UsageError{fmt.Sprintf(format, args...)}
 }
 
-// dispatch finds the command, parses its flags and runs it.
-func (p *Program) dispatch(args []string) int {
-	c, path := p.Root, p.Root.Name
-	if slices.Equal(args, []string{"--version"}) { // the conventional spelling
-		args = []string{"version"}
-	}
-	for len(c.Subcommands) > 0 {
-		if len(args) == 0 {
-			fmt.Fprint(p.Stderr, helpText(c, path, nil))
-			return ExitUsage
-		}
-		if isHelpFlag(args[0]) {
-			return p.Print(helpText(c, path, nil))
-		}
-		if c.Default != "" && strings.HasPrefix(args[0], "-") {
-			args = append([]string{c.Default}, args...)
-		}
-		next := c.Find(args[0])
-		if next == nil {
-			return p.FailUsage(path, unknownCommandError(p.Root, c, path, args[0]))
-		}
-		c, path, args = next, path+" "+next.Name, args[1:]
-	}
-	flags := NewFlagSet(c)
-	do := c.Prepare(p, flags)
-	if c.AcceptsNegativeArgs {
-		args = moveNegativeNumbersLast(args)
-	}
-	switch err := flags.Parse(args); {
-	case errors.Is(err, pflag.ErrHelp):
-		return p.Print(helpText(c, path, flags))
-	case err != nil:
-		return p.FailUsage(path, explainFlagError(err, flags, c, path))
-	case flags.NArg() > 0 && !c.AcceptsArgs:
-		return p.FailUsage(path, Usagef("unexpected argument %q", flags.Arg(0)))
-	}
-	return do()
-}
-
 // Find returns the subcommand with this name, or nil.
 func (c *Command) Find(name string) *Command {
 	for _, sub := range c.Subcommands {
@@ -101,8 +62,6 @@ func NewFlagSet(c *Command) *pflag.FlagSet {
 	flags.SortFlags = false
 	return flags
 }
-
-func isHelpFlag(word string) bool { return word == "-h" || word == "--help" }
 
 // FailUsage prints a usage error and returns ExitUsage.
 func (p *Program) FailUsage(path string, err error) int {
@@ -148,7 +107,7 @@ func explainFlagError(err error, flags *pflag.FlagSet, c *Command, path string) 
 	if !errors.As(err, &missing) {
 		return Usagef("%v", err)
 	}
-	names := []string{"help"}
+	var names []string
 	flags.VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden {
 			names = append(names, f.Name)

@@ -13,8 +13,8 @@ func Section(heading string, commands ...*Command) []*Command {
 	return commands
 }
 
-// helpText returns a command's help page. flags may be nil.
-func helpText(c *Command, path string, flags *pflag.FlagSet) string {
+// helpText returns a command's help page.
+func helpText(p *Program, c *Command, path string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s\n\n", path, c.Short)
 	if len(c.Subcommands) > 0 {
@@ -35,7 +35,9 @@ func helpText(c *Command, path string, flags *pflag.FlagSet) string {
 		return b.String()
 	}
 	fmt.Fprintf(&b, "usage: %s\n", strings.TrimSpace(path+" "+c.Usage))
-	if flags != nil && flags.HasFlags() {
+	flags := NewFlagSet(c)
+	c.Prepare(p, flags)
+	if flags.HasFlags() {
 		fmt.Fprintf(&b, "\nflags:\n%s", flagsHelp(flags))
 	}
 	if c.Long != "" {
@@ -61,12 +63,7 @@ func prepareHelp(p *Program, flags *pflag.FlagSet, topics map[string]func() stri
 			}
 			c, path = next, path+" "+next.Name
 		}
-		if c.Prepare == nil {
-			return p.Print(helpText(c, path, nil))
-		}
-		own := NewFlagSet(c)
-		c.Prepare(p, own)
-		return p.Print(helpText(c, path, own))
+		return p.Print(helpText(p, c, path))
 	}
 }
 
