@@ -26,7 +26,8 @@ const produceHelp = `  echo 'two teapots' | barnabas produce orders     produce 
 
 Each line of stdin or --file becomes the value of a record. With -K, the text before the first
 separator is the key, and a line without the separator has no key. A trailing \r is removed unless
---raw is given.
+--raw is given. A leading byte-order mark is removed too, and UTF-16 with a mark is converted to
+UTF-8. All other bytes are sent unchanged.
 
 With --input json, each line is an object such as {"key":"teapot","value":"10"}. It needs value or
 value_base64, and may have key or key_base64, headers and timestamp. Its partition is used only with
