@@ -30,7 +30,7 @@ func TestAnIdentityIsParsed(t *testing.T) {
 		{"no directory", "directory.id=" + directoryID, "", "directory.id"},
 		{"directory too short", directoryID, "AAAA", "directory.id"},
 		{"directory is no base64", directoryID, "!!", "directory.id"},
-		{"no key", "cluster.id=c", "what is this", "missing '='"},
+		{"no key", "cluster.id=c", "what is this", "not a cluster ID"},
 	}
 	for _, c := range cases {
 		if _, _, err := parseIdentity([]byte(strings.Replace(good, c.old, c.change, 1))); err == nil || !strings.Contains(err.Error(), c.want) {

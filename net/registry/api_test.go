@@ -247,6 +247,8 @@ func TestBadRequests(t *testing.T) {
 		GET /schemas/ids/1?format=xml => 42205`, strings.Repeat("s", 256),
 		schema(strings.Repeat(`{"type":"array","items":`, 5000)+`"int"`+strings.Repeat("}", 5000)),
 		documented(1<<20), documented(5<<20), documented(1<<20-1000))
+	n.run("POST /subjects/s/versions {\"schema\":\"\xE4\"} => 400 not UTF-8")
+	n.run("POST /subjects/marked/versions \uFEFF%s => 200", schema(`"int"`))
 	for name, value := range map[string]string{"Origin": "http://other.example", "Sec-Fetch-Site": "cross-site"} {
 		n.with(func(r *http.Request) { r.Header.Set(name, value) }).run("GET /subjects => 403")
 	}

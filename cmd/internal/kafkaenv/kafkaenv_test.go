@@ -119,6 +119,7 @@ func TestReadRejects(t *testing.T) {
 		"KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1 KAFKA_CLIENT_USERS=a KAFKA_CLIENT_PASSWORDS=${vault:a}": "placeholder",
 
 		"KAFKA_CONTROLLER_PASSWORD=x": "set both KAFKA_CONTROLLER_USER and",
+		"CLUSTER_ID=\xE4":             "CLUSTER_ID is not UTF-8",
 	} {
 		_, err := Read(Machine{Environ: strings.Fields(variables), Root: t.TempDir()}, nil)
 		if err == nil || !strings.Contains(err.Error(), want) {
