@@ -11,5 +11,10 @@ func Space(dir string) (total, usable int64) {
 	if err := retryOnEINTR(func() error { return unix.Statfs(dir, &status) }); err != nil {
 		return -1, -1
 	}
-	return int64(status.Blocks) * int64(status.Bsize), int64(status.Bavail) * int64(status.Bsize)
+	return spaceOf(&status)
+}
+
+func spaceOf(status *unix.Statfs_t) (total, usable int64) {
+	unit := blockUnit(status)
+	return int64(status.Blocks) * unit, max(int64(status.Bavail), 0) * unit // FreeBSD's count can be negative
 }

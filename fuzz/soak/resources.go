@@ -9,6 +9,8 @@ import (
 	"runtime/metrics"
 	"sync/atomic"
 	"syscall"
+
+	"barnabas/disk"
 )
 
 // memoryLimit bounds the memory of this program. The garbage collector aims at half of it.
@@ -23,11 +25,11 @@ type resources struct {
 }
 
 func defaultDiskLimit(dir string) (int64, error) {
-	var stat syscall.Statfs_t
-	if err := syscall.Statfs(dir, &stat); err != nil {
-		return 0, fmt.Errorf("%s: %w", dir, err)
+	free := disk.FreeBytes(dir)
+	if free < 0 {
+		return 0, fmt.Errorf("the free space of %s is unknown", dir)
 	}
-	return min(int64(stat.Bavail)*int64(stat.Bsize)/2, 64<<30), nil
+	return min(free/2, 64<<30), nil
 }
 
 func (r *resources) check() error { return r.record(diskUse(r.dir), memoryUse()) }

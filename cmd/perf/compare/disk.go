@@ -14,6 +14,8 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"golang.org/x/sys/unix"
+
+	"barnabas/disk"
 )
 
 // reservedGB is the space that a run leaves free.
@@ -88,9 +90,7 @@ func measureSyncs(ctx context.Context, dir string, duration time.Duration) (*hdr
 
 // freeGB returns the free space on the file system of dir, or 0 if it is unknown.
 func freeGB(dir string) float64 {
-	var s unix.Statfs_t
-	_ = unix.Statfs(dir, &s)
-	return float64(s.Bavail) * float64(s.Bsize) / 1e9
+	return float64(max(disk.FreeBytes(dir), 0)) / 1e9
 }
 
 // topicFiles returns the matching paths in the brokers' data directories.
