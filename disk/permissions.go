@@ -7,16 +7,20 @@ import (
 	"strings"
 )
 
-// DirMode returns the permissions of a data directory, which its subdirectories inherit. A new
-// directory is owner-only. An existing one keeps its mode, so that an operator who granted access
-// to others need not repeat that for each file. Only the owner ever gets write permission.
+// DirMode returns the permissions for the subdirectories of a directory with records. They give access
+// only to the owner, and to the group if the operator has opened the directory to just that group,
+// as for a backup agent. In a directory that is open to all, the group's access is no decision but
+// the result of a umask. Only the owner ever gets write permission.
 func DirMode(dir string) fs.FileMode {
 	info, err := os.Stat(dir)
-	if err != nil {
+	if err != nil || isPublic(info) {
 		return 0o700
 	}
-	return info.Mode()&0o755 | 0o700
+	return info.Mode()&0o750 | 0o700
 }
+
+// isPublic reports whether every user has some access to a file or directory.
+func isPublic(info fs.FileInfo) bool { return info.Mode()&0o007 != 0 }
 
 // permissions holds the modes of the files and directories that a disk creates.
 type permissions struct {

@@ -23,9 +23,10 @@ func TestANewDirectoryIsForItsOwnerAlone(t *testing.T) {
 		dir, file os.FileMode
 	}{
 		{"new", 0, 0o700, 0o600},
-		{"open", 0o755, 0o755, 0o644},
+		{"open", 0o755, 0o700, 0o600},
 		{"for a group", 0o750, 0o750, 0o640},
-		{"for all to write", 0o777, 0o755, 0o644},
+		{"for a group to write", 0o770, 0o750, 0o640},
+		{"for all to write", 0o777, 0o700, 0o600},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			above := filepath.Join(t.TempDir(), "above")

@@ -48,15 +48,16 @@ type StoreOptions struct {
 // Store is an object store in a directory, with one file per object. Several processes may share
 // it. Its methods block, may be called concurrently, and otherwise behave like those of env.Store.
 type Store struct {
-	options     StoreOptions
-	calls       chan struct{} // has an element for each running operation
-	buffers     sync.Pool     // of *[]byte
-	sawMarker   atomic.Bool   // this process has seen storeMarkerFile
-	recording   sync.Mutex    // held while StoreRecordFile is written
-	isRecorded  atomic.Bool   // the data directory is known to name the root
-	lastCleanup atomic.Int64  // Unix time of the last search for stale temporary files
-	cursors     listCursors
-	readDir     func(name string) ([]fs.DirEntry, error) // os.ReadDir, except in tests
+	options      StoreOptions
+	calls        chan struct{} // has an element for each running operation
+	buffers      sync.Pool     // of *[]byte
+	sawMarker    atomic.Bool   // this process has seen storeMarkerFile
+	recording    sync.Mutex    // held while StoreRecordFile is written
+	isRecorded   atomic.Bool   // the data directory is known to name the root
+	isRestricted atomic.Bool   // this process has called Restrict on the root
+	lastCleanup  atomic.Int64  // Unix time of the last search for stale temporary files
+	cursors      listCursors
+	readDir      func(name string) ([]fs.DirEntry, error) // os.ReadDir, except in tests
 }
 
 // NewStore returns a store. It does no I/O.

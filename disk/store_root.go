@@ -42,6 +42,7 @@ func (s *Store) openRoot(create bool) (*os.Root, error) {
 	if err == nil {
 		if _, err = root.Lstat(storeMarkerFile); err == nil {
 			s.recordUse()
+			s.restrictRoot()
 		} else if !wasUsed && errors.Is(err, fs.ErrNotExist) {
 			err = nil // a new directory, or a copy of a bucket
 		}
@@ -95,6 +96,14 @@ func (s *Store) recordUse() {
 	defer s.recording.Unlock()
 	if !s.isRecorded.Load() && s.options.MayCreate && s.options.DataDir != "" {
 		s.isRecorded.Store(s.createFile(s.options.DataDir, StoreRecordFile, s.options.Root+"\n") == nil)
+	}
+}
+
+// restrictRoot closes the root to other users, once. A failure is no error of the operation, because
+// some network file systems have no modes, and new objects are private wherever that is possible.
+func (s *Store) restrictRoot() {
+	if s.options.MayCreate && !s.isRestricted.Swap(true) {
+		_ = Restrict(s.options.Root, storeMarkerFile)
 	}
 }
 

@@ -192,6 +192,7 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		started, err := s.broker.Ready().Wait(t)
 		restoreLockFile(err) // while the lock is still held
 		if err == nil {
+			s.restrictDataDir() // only now, because a refused start changes nothing
 			err = s.createDeclared(t, admitClients)
 			if s.isStopping {
 				return
@@ -230,6 +231,15 @@ func (s *Server) Run(stop <-chan struct{}) error {
 		return fault.ErrStopped
 	}
 	return err
+}
+
+// restrictDataDir closes the data directory to the other users of the machine.
+func (s *Server) restrictDataDir() {
+	dir := absolutePath(s.options.Settings.DataDir())
+	if err := disk.Restrict(dir, "meta.properties", "__cluster_metadata-0"); err != nil {
+		event.ProcessConfigWarning.Logf(s.log,
+			"other users of this machine can read the data directory: %v; as its owner, run chmod 700 %s", err, dir)
+	}
 }
 
 // postedLog returns the sink for goroutines other than the loop's.

@@ -9,11 +9,16 @@ import (
 	"barnabas/cmd/internal/start"
 )
 
-// checkPermissions warns if the directory is world-readable. Group access is assumed to be
-// deliberate. Windows has ACLs instead of modes, and they are not checked.
+// checkPermissions warns if the directory's files are world-readable, which they can be until a
+// broker has started in it. Group access is assumed to be deliberate. Windows has ACLs instead of
+// modes, and they are not checked.
 func (d *doctor) checkPermissions() {
 	path, err := filepath.EvalSymlinks(start.AbsPath(d.dir))
-	if err == nil && runtime.GOOS != "windows" && isWorldReadable(path, "/") {
+	if err != nil || runtime.GOOS == "windows" {
+		return
+	}
+	identity, err := os.Stat(filepath.Join(path, "meta.properties"))
+	if err == nil && identity.Mode()&0o004 != 0 && isWorldReadable(path, "/") {
 		d.addItem("rights", "", field("is", "every user of this machine can read the records"), field("to close it", "chmod 700 "+cli.ShellQuote(path)))
 	}
 }
