@@ -8,6 +8,10 @@ import "errors"
 
 func supportsDirectIO(string) bool { return false }
 
+func honorsSyncFlag(string) bool { return false }
+
+func deviceOf(string) (uint64, bool) { return 0, false }
+
 func reopen(int, ioMode) (int, error) { return noDescriptor, errors.ErrUnsupported }
 
 func writeDirectly(int, [][]byte, int64, bool) (int, error) { return 0, errors.ErrUnsupported }

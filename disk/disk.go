@@ -13,8 +13,7 @@ import (
 // Options configures a Disk.
 type Options struct {
 	// Dir is the data directory, whose file system the disk probes and describes. "" means the
-	// current directory. If Dir does not exist, it and its contents are created with owner-only
-	// permissions.
+	// current directory. DirMode determines the permissions of whatever is created in it.
 	Dir string
 	// Workers limits concurrent operations; 0 means 16. WriteSync has a separate pool of the same
 	// size, and so do file and directory syncs.
@@ -68,7 +67,7 @@ type Disk struct {
 	freeReads    freeList[readRequest]
 	ring         *ring           // nil without io_uring
 	blocking     blockingThreads // nil without io_uring
-	direct       bool
+	direct       directIO
 	noSync       bool
 	description  env.DiskDescription
 	permissions  permissions
@@ -123,7 +122,7 @@ func New(loop *task.Loop, post func(task.Input), options Options) *Disk {
 
 // openRing enables io_uring, or returns the reason why it is unavailable.
 func (d *Disk) openRing(poller Poller, post func(task.Input)) (err error) {
-	if !d.direct {
+	if !d.direct.isSupported {
 		return fmt.Errorf("the data directory is on %s, which does not support direct I/O", d.description.FileSystem)
 	}
 	blocking := startBlockingThreads(d.work.limit + d.syncs.limit)

@@ -222,7 +222,7 @@ func TestDescribe(t *testing.T) {
 		t.Errorf("%+v", d)
 	}
 	again, direct := describe(tempDir(t), true)
-	if direct || again.Write != bufferedWrite || (again.Boot == "") != isGeneric || again.Boot != d.Boot {
+	if direct.isSupported || again.Write != bufferedWrite || (again.Boot == "") != isGeneric || again.Boot != d.Boot {
 		t.Errorf("%+v after %+v", again, d)
 	}
 	if d, _ := describe("/dev/shm", false); d.FileSystem == "tmpfs" && d.Durable {

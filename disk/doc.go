@@ -6,8 +6,8 @@
 // long flush cannot delay a read.
 //
 // With Options.Ring, WriteSync and ReadAt use io_uring on Linux whenever the file is open for direct
-// I/O and has no dirty pages in the page cache. Otherwise a pool performs the operation. A pool also
-// continues any that the ring left incomplete.
+// I/O and has no dirty pages in the page cache. Otherwise a pool performs the operation, as it does
+// a WriteSync that needs fdatasync. A pool also continues any that the ring left incomplete.
 //
 // A directory lock is released only when none of its owner's writes can still reach the disk. A
 // pool's writes end before the process does, but io_uring writes may land later. The ring therefore
@@ -17,7 +17,8 @@
 // from Buffer, uses O_DIRECT. Every other transfer goes through the page cache, as do all transfers
 // on a file system without O_DIRECT. The paths differ only in speed:
 //
-//	WriteSync              O_DIRECT with O_DSYNC; otherwise pwrite and fdatasync (F_FULLFSYNC on macOS)
+//	WriteSync              O_DIRECT with O_DSYNC on ext4, XFS and Btrfs, which are known to honor it;
+//	                       otherwise a write and fdatasync (F_FULLFSYNC on macOS)
 //	WriteAt, whole blocks  O_DIRECT: on completion at the device, possibly in its cache until Sync
 //	WriteAt, other         on completion in the page cache, until Sync
 //	WriteCached            the page cache, unless a socket may hold those pages (lend_linux.go)

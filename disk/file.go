@@ -46,7 +46,7 @@ func (d *Disk) open(path string, mode env.OpenMode) (*file, error) {
 		return nil, err
 	}
 	disableReadAhead(descriptor)
-	f := &file{disk: d, path: path, descriptors: newDescriptors(descriptor, !d.direct), gate: newWriteGate()}
+	f := &file{disk: d, path: path, descriptors: newDescriptors(descriptor, !d.direct.isSupported), gate: newWriteGate()}
 	f.refs.Store(1)
 	status, err := f.stat()
 	if err == nil && mode == env.OpenUnshared && status.links > 1 {

@@ -17,7 +17,7 @@ import (
 func openDirect(t *testing.T, fn func(s *task.Task, d *Disk, f *file)) {
 	t.Helper()
 	w := openTestDisk(t, t.TempDir(), Options{})
-	if w.Disk.Describe().Write != directWrite {
+	if w.Disk.Describe().Write == bufferedWrite {
 		t.Skip("direct I/O is not supported here")
 	}
 	w.Run(func(s *task.Task) {

@@ -105,11 +105,18 @@ func (f *file) WriteSync(p []byte, offset int64) *task.Pending[task.Done] {
 	return o.start(&f.disk.commits)
 }
 
+// hasSyncFlag reports whether a direct write with O_DSYNC is known to be durable in this file.
+func (f *file) hasSyncFlag() bool {
+	return f.disk.direct.hasSyncFlag && f.inode.device == f.disk.direct.device
+}
+
 func (f *file) writeDurably(parts [][]byte, offset int64) error {
-	if err := f.writeDirect(parts, offset, true); err != errNotDirect {
-		return err
+	isSynced := f.hasSyncFlag()
+	err := f.writeDirect(parts, offset, isSynced)
+	if err == errNotDirect {
+		isSynced, err = false, f.writeCached(parts, offset)
 	}
-	if err := f.writeCached(parts, offset); err != nil {
+	if err != nil || isSynced {
 		return err
 	}
 	return f.sync()

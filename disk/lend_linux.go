@@ -50,7 +50,7 @@ func blockStart(offset int64) int64 { return max(offset, 0) &^ (env.BlockBytes -
 
 // initLending assumes that an earlier user of a segment file has lent all that it could.
 func (f *file) initLending(size int64) {
-	if f.disk.direct && !f.disk.mappings.unsupported && strings.HasSuffix(f.path, ".log") {
+	if f.disk.direct.isSupported && !f.disk.mappings.unsupported && strings.HasSuffix(f.path, ".log") {
 		f.lending.end, f.lending.isSupported = blockStart(size-1), sync.OnceValue(f.directWritesReplacePages)
 	}
 }

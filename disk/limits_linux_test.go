@@ -155,7 +155,7 @@ func noDescriptors(t *testing.T, dir string) {
 		must(t, s, used.WriteSync(p, 0))
 		must(t, s, used.ReadAt(p, 0))
 		must(t, s, used.Truncate(5))
-		if d.direct {
+		if d.direct.isSupported {
 			if _, err := used.WriteAt([]byte("text"), 0).Wait(s); !errors.Is(err, env.ErrTooManyFiles) {
 				t.Errorf("switching I/O mode without a free descriptor: %v", err)
 			}
@@ -164,7 +164,7 @@ func noDescriptors(t *testing.T, dir string) {
 			f.Close()
 		}
 		must(t, s, used.WriteAt([]byte("text"), 0))
-		if d.direct {
+		if d.direct.isSupported {
 			must(t, s, fresh.WriteAt(p, 0))
 			if got := openModes(t, dir+"/fresh"); len(got) != 1 || got[0] != direct {
 				t.Errorf("the want of descriptors is over, and the file still does without direct access: %v", got)

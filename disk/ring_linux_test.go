@@ -18,6 +18,7 @@ func TestTheRingWrites(t *testing.T) {
 	requireRing(t)
 	w := openTestDisk(t, t.TempDir(), Options{Ring: true})
 	d := w.Disk.(*Disk)
+	d.direct.device, d.direct.hasSyncFlag = deviceOf(w.Dir) // whatever the file system is
 	w.Run(func(s *task.Task) {
 		f := must(t, s, d.Open(w.Dir+"/f", env.OpenNew))
 		defer f.Close()

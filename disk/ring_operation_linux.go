@@ -31,10 +31,10 @@ func newSubmission(operation uint8, descriptor int, p []byte, offset int64) subm
 	return s
 }
 
-// tryWrite queues a write, unless it would have to wait for its file.
+// tryWrite queues a write, unless it would have to wait for its file, or needs a separate sync.
 func (r *ring) tryWrite(o *request) bool {
 	f, p := o.file, o.parts[0]
-	if len(p) == 0 || f.disk.mappings.isMappedFrom(f.inode, o.offset) {
+	if len(p) == 0 || !f.hasSyncFlag() || f.disk.mappings.isMappedFrom(f.inode, o.offset) {
 		return false
 	}
 	descriptor, ok := f.descriptors.tryAcquireDirect()

@@ -51,8 +51,22 @@ func reopen(descriptor int, a ioMode) (int, error) {
 	return openDescriptor("/proc/self/fd/"+strconv.Itoa(descriptor), flags)
 }
 
-// writeDirectly writes whole blocks with direct I/O. If durable is set, it also makes the data and
-// the file size durable, as O_DSYNC does.
+// honorsSyncFlag reports whether a file system is known to make a direct write with RWF_DSYNC durable.
+// Others may accept the flag and ignore it: FUSE sends no sync for a file that it does not cache, and
+// overlayfs passes the write on to a file system of unknown type.
+func honorsSyncFlag(fileSystem string) bool {
+	return fileSystem == "ext4" || fileSystem == "xfs" || fileSystem == "btrfs" || isInMemoryFS(fileSystem)
+}
+
+// deviceOf returns the device of a directory.
+func deviceOf(dir string) (device uint64, ok bool) {
+	var status unix.Stat_t
+	err := retryOnEINTR(func() error { return unix.Stat(dir, &status) })
+	return uint64(status.Dev), err == nil
+}
+
+// writeDirectly writes whole blocks with direct I/O. If durable is set, it adds RWF_DSYNC, which makes
+// the data and the file size durable if the file system honors it.
 func writeDirectly(descriptor int, parts [][]byte, offset int64, durable bool) (int, error) {
 	if !durable {
 		return unix.Pwritev(descriptor, parts, offset)
