@@ -42,6 +42,9 @@ type Program struct {
 
 	Interactive  bool // stdin and stderr are terminals, so the user can be prompted
 	showProgress bool // stderr is a terminal
+	// ShowsSecrets is set if stdout and stderr are terminals, and so no log. A container engine logs
+	// even the terminal of its first process.
+	ShowsSecrets bool
 	// ScreenSize returns the size of the terminal, or zeros if it is unknown. It is nil unless
 	// stdout is a terminal.
 	ScreenSize func() (columns, rows int)
@@ -59,6 +62,8 @@ func NewProgram(root *Command, hasMutants bool) *Program {
 		Root: root, Invocation: invocationName(os.Args[0], hasMutants), HasMutants: hasMutants,
 		Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Environ: os.Environ(),
 		Interactive: isTerminal(os.Stdin) && isTerminal(os.Stderr), showProgress: isTerminal(os.Stderr),
+		ShowsSecrets: isTerminal(os.Stdout) && isTerminal(os.Stderr) && os.Getpid() != 1,
+
 		Now: time.Now, Dial: DialTCP, NotifyStop: notifyOnSignal,
 		MemoryLimit: func() int64 { return cgroup.MemoryLimit(os.DirFS("/")) },
 	}

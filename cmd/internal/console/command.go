@@ -15,8 +15,9 @@ const help = `Serves a web page with the brokers, topics, records, groups, trans
 Barnabas or Apache Kafka cluster. It prints the page's URL and runs until it is interrupted.
 
 The console is an ordinary client with the identity in --command-config, so ACLs apply. If it has
-credentials, or listens on another address than loopback, the page requires a token. The token is
-part of the printed URL, unless you choose one with ` + TokenEnv + `.
+credentials, or listens on another address than loopback, the page requires a token. On a terminal,
+the token is part of the printed URL. Otherwise it is in a file that only you can read, whose name is
+printed. A script can choose the token with ` + TokenEnv + `.
 
 --schema-registry takes its credentials from the same file: basic.auth.user.info, bearer.auth.token,
 or basic.auth.credentials.source=SASL_INHERIT.
@@ -35,7 +36,7 @@ func Command() *cli.Command {
 
 func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas console"
-	o := Options{Cluster: &client.ClusterFlags{}, Token: p.Getenv(TokenEnv), WritesFlag: "--writes"}
+	o := Options{Cluster: &client.ClusterFlags{}, Token: p.Getenv(TokenEnv), ShowsToken: p.ShowsSecrets, WritesFlag: "--writes"}
 	o.Cluster.RegisterConnection(p, flags)
 	flags.StringVar(&o.Listen, "listen", "",
 		"`HOST:PORT` to serve the page on (default: "+DefaultAddress+", or a free port if that is in use)")
@@ -63,8 +64,11 @@ func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.Fail(path, err)
 		}
 		defer s.Close()
-		if s.Warning != "" {
-			p.Logf("warning: %s", s.Warning)
+		for _, warning := range s.Warnings {
+			p.Logf("warning: %s", warning)
+		}
+		if s.TokenFile != "" {
+			p.Logf("token file %s", s.TokenFile)
 		}
 		if code := p.Print(s.URL + "\n"); code != cli.ExitOK {
 			return code

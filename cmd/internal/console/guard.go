@@ -19,7 +19,7 @@ type guard struct {
 var (
 	errCrossOrigin = statusError{http.StatusForbidden, errors.New("requests from other web pages are not allowed")}
 	errNoToken     = statusError{http.StatusUnauthorized, errors.New(
-		"the console's token is missing or wrong: open the URL that it printed at startup, or enter the token")}
+		"the console's token is missing or wrong: open the URL that it printed at startup, or enter the token from the file that it named")}
 )
 
 // check returns the reason to reject an API request, or nil.

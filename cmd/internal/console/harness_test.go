@@ -36,7 +36,7 @@ func testOptions(t *testing.T, address string) Options {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Options{Cluster: flags, AllowsWrites: true, WritesFlag: "--writes", WaitsForVisitor: true}
+	return Options{Cluster: flags, AllowsWrites: true, WritesFlag: "--writes", WaitsForVisitor: true, ShowsToken: true}
 }
 
 func startBroker(t *testing.T) *brokertest.Broker {

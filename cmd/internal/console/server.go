@@ -7,12 +7,15 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
 	"time"
 
 	"barnabas/cmd/internal/client"
 	"barnabas/cmd/internal/httpguard"
 	"barnabas/net/fault"
 	"barnabas/net/registry/serde"
+	"barnabas/net/secure"
 )
 
 const (
@@ -27,6 +30,10 @@ type Options struct {
 	Cluster *client.ClusterFlags
 	Listen  string // "" for DefaultAddress, or else a free loopback port
 	Token   string // "" to generate one if it is needed
+	// ShowsToken puts a generated token into the URL. Otherwise it is written to TokenFile, or to a
+	// temporary file if that is "", because the URL may end up in a log.
+	ShowsToken bool
+	TokenFile  string
 
 	AllowsWrites bool
 	WritesFlag   string     // the flag that sets AllowsWrites, for messages
@@ -44,8 +51,9 @@ type Options struct {
 
 // Server serves the console until it is closed.
 type Server struct {
-	URL     string // includes a generated token
-	Warning string // about the exposure of the listener; may be empty
+	URL       string
+	TokenFile string   // has the generated token until Close; "" if none is needed, or the URL has it
+	Warnings  []string // about the exposure of the listener, or a token that could not be stored
 
 	console *console
 	server  http.Server
@@ -73,15 +81,18 @@ func serve(l net.Listener, o Options) *Server {
 			o.Registry != nil && o.Cluster.Security.HasRegistryIdentity(),
 	}
 	if !bound.IP.IsLoopback() {
-		s.Warning = "the console at " + bound.String() + " is reachable from other machines over plain HTTP, " +
-			"which exposes its token and records to the network; use a TLS proxy or an SSH tunnel"
+		s.Warnings = append(s.Warnings, "the console at "+bound.String()+" is reachable from other machines over plain HTTP, "+
+			"which exposes its token and records to the network; use a TLS proxy or an SSH tunnel")
 	}
 	if bound.IP.IsUnspecified() {
 		bound.IP = net.IPv4(127, 0, 0, 1)
 	}
 	page := url.URL{Scheme: "http", Host: bound.String(), Path: "/"}
-	if o.Token == "" && (g.protectsViews || o.Faults != nil) {
+	switch isGenerated := o.Token == "" && (g.protectsViews || o.Faults != nil); {
+	case isGenerated && o.ShowsToken:
 		page.Fragment = "token=" + g.token // browsers do not send a fragment, so no proxy logs it
+	case isGenerated:
+		s.storeToken(g.token, o.TokenFile)
 	}
 	s.URL = page.String()
 	s.server = http.Server{
@@ -100,6 +111,17 @@ func serve(l net.Listener, o Options) *Server {
 	return s
 }
 
+// storeToken writes the token to an owner-only file. A failure is only a warning, because a broker
+// must start on a full disk.
+func (s *Server) storeToken(token, file string) {
+	file = cmp.Or(file, filepath.Join(os.TempDir(), "barnabas-console-token-"+rand.Text()[:16]))
+	if err := secure.WriteSecret(file, []byte(token+"\n")); err != nil {
+		s.Warnings = append(s.Warnings, fmt.Sprintf("cannot store the console's token: %v; choose one with %s", err, TokenEnv))
+		return
+	}
+	s.TokenFile = file
+}
+
 // Close stops the server and its requests to the cluster. It is a no-op on a nil Server.
 func (s *Server) Close() {
 	if s == nil {
@@ -107,6 +129,9 @@ func (s *Server) Close() {
 	}
 	_ = s.server.Close()
 	<-s.done
+	if s.TokenFile != "" {
+		_ = os.Remove(s.TokenFile) // the token is useless by now
+	}
 	s.console.brokers.close()
 	if registry := s.console.options.Registry; registry != nil {
 		registry.Close()

@@ -106,7 +106,7 @@ func run(p *cli.Program, rt *start.Runtime, listen string, isVerbose bool) (coun
 		counts = d.Counts()
 	}()
 	page, err := console.Start(console.Options{
-		Cluster: flags, Listen: listen, Token: p.Getenv(console.TokenEnv), AllowsWrites: true,
+		Cluster: flags, Listen: listen, Token: p.Getenv(console.TokenEnv), ShowsToken: p.ShowsSecrets, AllowsWrites: true,
 		Faults: d.faults.Load(), Registry: schemas, Demo: d,
 	})
 	if err != nil {
@@ -114,10 +114,13 @@ func run(p *cli.Program, rt *start.Runtime, listen string, isVerbose bool) (coun
 	}
 	defer page.Close()
 	d.console.Store(page)
-	if page.Warning != "" {
-		p.Logf("warning: %s", page.Warning)
+	for _, warning := range page.Warnings {
+		p.Logf("warning: %s", warning)
 	}
 	p.Logf("  %-12s %s\n  %-12s %s", "listeners", strings.Join(addresses, ", "), "console", page.URL)
+	if page.TokenFile != "" {
+		p.Logf("  %-12s %s", "token file", page.TokenFile)
+	}
 	p.Logf("ready in %v; open the console, and press Ctrl-C to stop", time.Since(began).Round(time.Millisecond))
 	progress := p.NewProgress("")
 	defer progress.Clear()

@@ -134,8 +134,10 @@ func TestDemo(t *testing.T) {
 	interrupt := sync.OnceFunc(func() { close(stopped); running.Wait() })
 	defer interrupt()
 	poll(t, "the demo", func() (bool, any) { return strings.Contains(h.Err.String(), "ready in"), h.Err.String() })
-	summary := regexp.MustCompile(`listeners +(\S+),.*\n +console +(\S+)#token=(\S+)`).FindStringSubmatch(h.Err.String())
-	v := visitor{t, summary[2], summary[3]}
+	summary := regexp.MustCompile(`listeners +(\S+),.*\n +console +(\S+/)\n +token file +(.+)`).FindStringSubmatch(h.Err.String())
+	token, err := os.ReadFile(summary[3])
+	v := visitor{t, summary[2], strings.TrimSpace(string(token))}
+	v.must(err)
 	cluster, err := client.NewClusterFlags(&h.Program, summary[1:2], "") // broker 1
 	v.must(err)
 	awaitHealth := func() {

@@ -3,6 +3,7 @@ package start
 import (
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 
@@ -22,6 +23,9 @@ const (
 	consoleLoopback = "loopback"
 	consoleOff      = "off"
 )
+
+// ConsoleTokenFile is the file in the data directory with the generated token of a running console.
+const ConsoleTokenFile = "console-token"
 
 // embeddedConsole is the web console of this process.
 type embeddedConsole struct {
@@ -66,30 +70,31 @@ func (c *embeddedConsole) resolve(isDev bool, settings *config.Settings) error {
 	return nil
 }
 
-// start serves the console and returns its URL, or "" if it is off. It runs when the brokers are
+// start serves the console and returns it, or nil if it is off. It runs when the brokers are
 // ready, so that it cannot take one of their ports and --tls has written its client file.
 func (c *embeddedConsole) start(
 	p *cli.Program, log *logger, isDev bool, settings *config.Settings, brokers []BrokerInfo, registry *schemaregistry.Server,
-) (string, error) {
+) (*console.Server, error) {
 	if c.address == consoleOff {
-		return "", nil
+		return nil, nil
 	}
 	quiet := *p // the page shows the client's warnings, so they stay out of the broker's log
 	quiet.Stderr = io.Discard
 	cluster, err := client.NewClusterFlags(&quiet, localAddresses(brokers, 0), c.clientFile)
 	if err != nil {
-		return "", fmt.Errorf("--console-config: %s", strings.TrimLeft(strings.TrimPrefix(err.Error(), "--command-config"), ": "))
+		return nil, fmt.Errorf("--console-config: %s", strings.TrimLeft(strings.TrimPrefix(err.Error(), "--command-config"), ": "))
 	}
 	isImplied := c.address == ""
 	options := console.Options{
 		Cluster: cluster, Token: p.Getenv(console.TokenEnv), Faults: c.faults,
+		ShowsToken: p.ShowsSecrets, TokenFile: filepath.Join(AbsPath(settings.DataDir()), ConsoleTokenFile),
 		AllowsWrites: c.allowsWrites || isDev, WritesFlag: "--console-writes",
 		MemoryBudget:    settings.Long("memory.max.bytes"),
 		WaitsForVisitor: isImplied, // a test's broker gets no requests but the test's
 	}
 	if registry != nil {
 		if options.Registry, err = cluster.OpenEmbeddedSchemaRegistry(registry); err != nil {
-			return "", fmt.Errorf("--console-config: %w", err)
+			return nil, fmt.Errorf("--console-config: %w", err)
 		}
 	}
 	if c.address != consoleLoopback {
@@ -99,13 +104,14 @@ func (c *embeddedConsole) start(
 	switch c.server.Store(server); {
 	case err != nil && isImplied:
 		event.ProcessConsoleUnavailable.Logf(log.summary, "the console is off: %v", err)
-		return "", nil
+		return nil, nil
 	case err != nil:
-		return "", fmt.Errorf("--console: %w", err)
-	case server.Warning != "":
-		event.ProcessConsoleWarning.Logf(log.summary, "%s", server.Warning)
+		return nil, fmt.Errorf("--console: %w", err)
 	}
-	return server.URL, nil
+	for _, warning := range server.Warnings {
+		event.ProcessConsoleWarning.Logf(log.summary, "%s", warning)
+	}
+	return server, nil
 }
 
 // observe returns a log that also passes its entries to the console.

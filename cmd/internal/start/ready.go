@@ -63,12 +63,15 @@ func (p *launcher) announceReady(log *logger, all []BrokerInfo, settings *config
 	if registryURL != "" {
 		fields = append(fields, [2]string{"registry", registryURL})
 	}
-	consoleURL, err := f.console.start(p.Program, log, f.dev, settings, all, f.registry.server)
+	page, err := f.console.start(p.Program, log, f.dev, settings, all, f.registry.server)
 	if err != nil {
 		return err
 	}
-	if consoleURL != "" {
-		fields = append(fields, [2]string{"console", consoleURL})
+	if page != nil {
+		fields = append(fields, [2]string{"console", page.URL})
+		if page.TokenFile != "" {
+			fields = append(fields, [2]string{"token file", page.TokenFile})
+		}
 	}
 	event.ProcessReady.Logf(log.summaryWith(fields), "ready in %v", elapsed.Round(100*time.Microsecond))
 	log.ready = true

@@ -31,6 +31,13 @@ function background(args, pattern) {
   });
 }
 
+// withToken adds the token from the file that the log names, as the URL on a terminal has it.
+function withToken(url, log) {
+  const file = log.match(/token file +(.+)/)?.[1];
+  return file ? `${url}#token=${readFileSync(file, "utf8").trim()}` : url;
+}
+const consoleURL = (log) => withToken(log.match(/^ +console +(\S+)/m)[1], log);
+
 async function startBroker(...flags) {
   const log = await background(["start", "--dev", "--listen", "127.0.0.1:0", "--console=127.0.0.1:0", ...flags], /^ready in/m);
   const address = log.match(/^ +listeners +(.*)/m)[1].replaceAll(" ", "");
@@ -39,7 +46,7 @@ async function startBroker(...flags) {
     done.child.stdin.end(input);
     return done;
   };
-  return { address, run, log, url: log.match(/^ +console +(\S+)/m)[1], registry: log.match(/^ +registry +(\S+)/m)?.[1] };
+  return { address, run, log, url: consoleURL(log), registry: log.match(/^ +registry +(\S+)/m)?.[1] };
 }
 
 // register returns the header of a record with this Avro schema.
@@ -324,7 +331,7 @@ test("the demo shows a lost quorum as an outage, repairs a flipped bit, and clea
   const before = dataDirs();
   const log = await background(["demo", "--listen", "127.0.0.1:0"], /^ready in/m);
   const demo = children.at(-1);
-  const page = await open(t, log.match(/^ +console +(\S+)/m)[1]);
+  const page = await open(t, consoleURL(log));
   const stat = (name, value) => page.locator(".stats > div", { hasText: new RegExp(`^${name}${value}$`) }).waitFor();
   await stat("Read back intact", "(?!2,0)\\d+,\\d+");
   for (let status; status !== 200;) { // a flip needs the first checkpoint
@@ -384,7 +391,8 @@ test("a console with credentials needs its token, and ACLs apply to it", async (
     "--schema-registry=127.0.0.1:0", "--schema-registry-config", admin);
   await secured.run(["user", "create", "viewer", "--command-config", admin]);
   await secured.run(["acl", "allow", "viewer", "produce", "visible", "--command-config", admin]);
-  const url = await background(["console", "--listen", "127.0.0.1:0", "--command-config", "viewer.client.properties"], /^http.*\n/);
+  const output = await background(["console", "--listen", "127.0.0.1:0", "--command-config", "viewer.client.properties"], /^.+\n.+\n/);
+  const url = withToken(output.match(/^http.*/m)[0], output);
   const page = await open(t, url.split("#")[0]);
   await shows(page.getByRole("alert"), "token is missing");
   await page.goto(url.trim());
