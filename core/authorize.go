@@ -10,7 +10,10 @@ import (
 
 // newGuard returns a guard that authorizes against the given metadata.
 func (b *Broker) newGuard(image func() *metadata.Image) *api.Guard {
-	return &api.Guard{Authorizer: b.authorizer(image), OnDenied: b.auditLog.denied, OnDryRun: b.dryRunLogger(), Image: image}
+	return &api.Guard{
+		Authorizer: b.authorizer(image), IsGranted: b.grants(image),
+		OnDenied: b.auditLog.denied, OnDryRun: b.dryRunLogger(), Image: image,
+	}
 }
 
 // latestImage returns the metadata that a controller decides on, which includes uncommitted
@@ -28,16 +31,35 @@ func (b *Broker) authorizer(image func() *metadata.Image) api.Authorizer {
 	if b.options.Authorizer != nil || !settings.HasAuthorizer() {
 		return b.options.Authorizer
 	}
-	a := security.Authorizer{AllowIfNoACL: settings.Bool("allow.everyone.if.no.acl.found")}
-	for _, user := range settings.SuperUsers() {
-		a.SuperUsers = append(a.SuperUsers, security.PrincipalOf(user))
-	}
 	if settings.Bool("authorizer.trial") && b.aclDryRun == nil {
 		b.aclDryRun = &aclDryRun{broker: b}
 	}
-	authorize := func(r *wire.Request, action api.Action) bool {
+	authorize := b.evaluateACLs(image, settings.Bool("allow.everyone.if.no.acl.found"))
+	if mutant.On(mutant.DecisionOutlivesRules) {
+		return cacheDecisions(authorize)
+	}
+	return authorize
+}
+
+// grants returns api.Guard.IsGranted.
+func (b *Broker) grants(image func() *metadata.Image) api.Authorizer {
+	if b.options.Authorizer != nil {
+		return b.options.Authorizer
+	}
+	return b.evaluateACLs(image, false)
+}
+
+// evaluateACLs returns the decisions of the standard authorizer. If none is configured, the ACLs have
+// no effect, and only super users are allowed.
+func (b *Broker) evaluateACLs(image func() *metadata.Image, allowIfNoACL bool) api.Authorizer {
+	a, hasAuthorizer := security.Authorizer{AllowIfNoACL: allowIfNoACL}, b.options.Settings.HasAuthorizer()
+	for _, user := range b.options.Settings.SuperUsers() {
+		a.SuperUsers = append(a.SuperUsers, security.PrincipalOf(user))
+	}
+	return func(r *wire.Request, action api.Action) bool {
 		client, rules := r.Client(), &image().Auxiliary.Rules
-		if b.image.End == 0 || b.repairsMetadata && b.quorum == nil { // the ACLs are not loaded yet
+		isLoading := b.image.End == 0 || b.repairsMetadata && b.quorum == nil
+		if isLoading || !hasAuthorizer {
 			return a.IsSuperUser(client.Principal)
 		}
 		if action.Resource == api.ResourceAnyTopic {
@@ -45,8 +67,4 @@ func (b *Broker) authorizer(image func() *metadata.Image) api.Authorizer {
 		}
 		return a.Authorize(rules, &client, action.Operation, action.Resource, action.Name).Allowed
 	}
-	if mutant.On(mutant.DecisionOutlivesRules) {
-		return cacheDecisions(authorize)
-	}
-	return authorize
 }

@@ -1,9 +1,13 @@
 package core
 
 import (
+	"slices"
+
 	"barnabas/core/api"
+	"barnabas/core/config"
 	"barnabas/core/internal/adminchange"
 	"barnabas/core/protocol"
+	"barnabas/core/security"
 	"barnabas/core/wire"
 )
 
@@ -34,7 +38,12 @@ func (b *Broker) unwrapEnvelope(r *wire.Request) bool {
 // authorizeAtController checks the cluster operation that a request requires. If that is denied, it
 // responds and returns false. row may be nil.
 func (b *Broker) authorizeAtController(r *wire.Request, row *api.Spec) bool {
-	if operation := row.ClusterOperation(); operation == 0 || b.guardOf(row).AllowsCluster(r, operation) {
+	operation := row.ClusterOperation()
+	isAllowed := operation == 0 || b.guardOf(row).AllowsCluster(r, operation)
+	if key := r.Message.APIKey(); isAllowed && (key == protocol.KeyFetch || key == protocol.KeyFetchSnapshot) {
+		isAllowed = b.mayBeNode(r) || b.guard.AllowsCredentials(r) // the metadata log has the credentials
+	}
+	if isAllowed {
 		return true
 	}
 	const denied = protocol.ErrClusterAuthorizationFailed
@@ -62,6 +71,21 @@ func (b *Broker) authorizeAtController(r *wire.Request, row *api.Spec) bool {
 		}
 	}
 	return false
+}
+
+// mayBeNode reports whether the config of a controller listener admits the client as a node. Without
+// SASL that is every client, since each node may have a certificate of its own. With SASL it is the
+// users that the config defines, but not those of the metadata, an identity provider or Kerberos.
+func (b *Broker) mayBeNode(r *wire.Request) bool {
+	settings, client := b.options.Settings, r.Client()
+	listener := settings.ControllerListeners()[r.Connection().Listener()]
+	if !listener.Protocol.HasSASL() {
+		return true
+	}
+	isClient := func(u config.User) bool { return u.Name == client.Principal.Name }
+	isDefined := slices.ContainsFunc(settings.Users(listener.Name), isClient)
+	isOwnUser := client.Principal != security.Anonymous && settings.IsNodeIdentity(client.Principal.Name)
+	return !client.HasToken && (isDefined || isOwnUser)
 }
 
 // decideAuthorized executes, on the local controller, the part of m that the client of r is

@@ -57,6 +57,10 @@ type Authorizer func(r *wire.Request, action Action) bool
 // Guard authorizes requests against one view of the metadata.
 type Guard struct {
 	Authorizer Authorizer // nil: everything is allowed
+	// IsGranted reports whether the client is a super user, or an ACL allows the action. It guards other
+	// users' credentials, which the lack of an authorizer or of ACLs, or a dry run, must not expose.
+	// If it is nil, nothing is granted.
+	IsGranted Authorizer
 	// OnDenied is called for each denial that fails a request or a part of it.
 	OnDenied func(r *wire.Request, action Action)
 	// OnDryRun, if not nil, is called for each action that Authorizer denies, and the action is
@@ -102,6 +106,22 @@ func (g *Guard) authorize(r *wire.Request, o Operation, kind Resource, name stri
 // AllowsCluster authorizes an operation on the cluster.
 func (g *Guard) AllowsCluster(r *wire.Request, o Operation) bool {
 	return g.authorize(r, o, ResourceCluster, ClusterName)
+}
+
+// isGranted returns the decision of IsGranted. A delegation token grants nothing, because without an
+// authorizer any user can create one for a super user.
+func (g *Guard) isGranted(r *wire.Request, o Operation, kind Resource, name string) bool {
+	return g.IsGranted != nil && !r.Client().HasToken && g.IsGranted(r, Action{o, kind, name})
+}
+
+// AllowsCredentials authorizes a read of the metadata with the credentials of all users, which needs
+// a grant of ClusterAction.
+func (g *Guard) AllowsCredentials(r *wire.Request) bool {
+	if g.isGranted(r, OperationClusterAction, ResourceCluster, ClusterName) {
+		return true
+	}
+	g.OnDenied(r, Action{OperationClusterAction, ResourceCluster, ClusterName})
+	return false
 }
 
 // MayReplicate reports whether the client would be granted ClusterAction, without logging a denial.

@@ -19,10 +19,16 @@ import (
 
 // serveBackup provides what a backup cannot get from Kafka's requests: the metadata, a hold of
 // commits, the progress of compaction, and a record of completed backups. It requires ClusterAction, as a
-// fetch of the metadata log does.
+// fetch of the metadata log does. An export that would have credentials the client may not read is
+// denied as a whole, so that no backup lacks them.
 func (h *Handlers) serveBackup(t *task.Task, r *wire.Request, q *protocol.BackupQuery) (*protocol.BackupState, error) {
 	if !h.AllowsCluster(r, OperationClusterAction) {
 		return nil, protocol.ErrClusterAuthorizationFailed
+	}
+	hasCredentials := q.ExportsMetadata && h.image().Auxiliary.Credentials.Len() > 0
+	if hasCredentials && !h.AllowsCredentials(r) {
+		return nil, fmt.Errorf("%w: a backup has the credentials of all users, so %s must be in super.users, "+
+			"or have an ACL for ClusterAction on the cluster", protocol.ErrClusterAuthorizationFailed, r.Client().Principal)
 	}
 	// The commits are read before the hold ends, because that decides the waiting ones.
 	state := &protocol.BackupState{MetadataEnd: int64(h.image().End), Commits: h.transactions.commits}

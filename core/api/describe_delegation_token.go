@@ -15,7 +15,8 @@ import (
 //   - A null list of owners selects all tokens. Otherwise a token is selected if its owner, its
 //     requester or one of its renewers is listed.
 //   - A client sees the tokens that name it in one of these roles. Others require Describe on the
-//     token, or DescribeTokens on its owner.
+//     token, or DescribeTokens on its owner. Unlike in Kafka, the lack of an authorizer or of ACLs does
+//     not grant that, because an HMAC is a password.
 func (h *Handlers) describeDelegationToken(r *wire.Request, m *protocol.DescribeDelegationTokenRequest) {
 	key, err := h.options.Settings().DelegationTokenKey(), authorizeTokenRequest(h.Guard, r, m)
 	if err == nil && key == "" {
@@ -29,14 +30,17 @@ func (h *Handlers) describeDelegationToken(r *wire.Request, m *protocol.Describe
 	for _, o := range m.Owners {
 		listed[security.Principal{Type: o.PrincipalType, Name: o.PrincipalName}.String()] = true
 	}
+	maySee := func(o Operation, kind Resource, name string) bool {
+		return h.isAllowed(r, o, kind, name) && h.isGranted(r, o, kind, name) // isAllowed logs for a dry run
+	}
 	response := &protocol.DescribeDelegationTokenResponse{}
 	for id, token := range h.image().Auxiliary.Tokens.All {
 		named := append([]string{token.Owner, token.Requester}, token.Renewers...)
 		if m.Owners != nil && !slices.ContainsFunc(named, func(p string) bool { return listed[p] }) {
 			continue
 		}
-		if slices.Contains(named, client) || h.isAllowed(r, OperationDescribe, security.ResourceDelegationToken, id) ||
-			h.isAllowed(r, security.OperationDescribeTokens, security.ResourceUser, token.Owner) {
+		if slices.Contains(named, client) || maySee(OperationDescribe, security.ResourceDelegationToken, id) ||
+			maySee(security.OperationDescribeTokens, security.ResourceUser, token.Owner) {
 			response.Tokens = append(response.Tokens, describeToken(token, key, r.Header.RequestApiVersion))
 		}
 	}

@@ -232,6 +232,7 @@ func (h *Handlers) table() []Spec {
 		},
 		{
 			Key: protocol.KeyDescribeDelegationToken, DecidedBy: ByBroker, serve: serves(h.describeDelegationToken),
+			Notes:  "other users' tokens need an ACL or a super user, even without an authorizer",
 			reject: rejectsWithCode(func(a *protocol.DescribeDelegationTokenResponse) *protocol.Error { return &a.ErrorCode }),
 		},
 		{

@@ -19,6 +19,10 @@ type permanentError struct{ error }
 var errDenied = permanentError{errors.New(
 	"CLUSTER_AUTHORIZATION_FAILED: a backup needs ClusterAction and Describe on the cluster, and Read on all topics")}
 
+var errCredentialsDenied = permanentError{errors.New(
+	"CLUSTER_AUTHORIZATION_FAILED: a backup has the credentials of all users, so run it as admin or another of the " +
+		"brokers' super.users, or as a user with an ACL for ClusterAction; without authentication, the user is User:ANONYMOUS")}
+
 // cluster locates the brokers. The backup uses plain connections instead of a routing client,
 // because a hold belongs to a connection, and a cut is valid only for the leaders that reported it.
 type cluster struct {
@@ -111,6 +115,8 @@ func (b *broker) describe(q protocol.BackupQuery) (*protocol.DescribeClusterResp
 		return nil, err
 	}
 	switch response := m.(*protocol.DescribeClusterResponse); {
+	case response.ErrorCode == protocol.ErrClusterAuthorizationFailed && q.ExportsMetadata:
+		return nil, errCredentialsDenied
 	case response.ErrorCode == protocol.ErrClusterAuthorizationFailed:
 		return nil, errDenied
 	case response.ErrorCode != protocol.ErrNone:

@@ -26,7 +26,8 @@ barnabas_last_backup_timestamp_seconds. If its location is empty later, as an un
 is, the command fails.
 
 The command needs ClusterAction and Describe on the cluster, and Read on all topics. The backup
-contains password hashes and is not encrypted. To use it, see barnabas restore.
+contains password hashes and is not encrypted. So if the cluster has SCRAM users, only a super user
+or an ACL gives ClusterAction, also without an authorizer. To use the backup, see barnabas restore.
 
 Exit codes: 0 the restore point exists, 1 failure, 2 usage error.
 `

@@ -160,7 +160,7 @@ func (f startFlags) brokerConfig(
 			set("listener.name.controller.ssl.client.auth", "required") // nodes use mutual TLS
 		}
 	}
-	if f.tls && shared.HasAuthorizer() {
+	if f.tls {
 		nodes = clients // nodes authenticate as admin, the super user
 	}
 	name := shared.Listeners()[0].Name // kept, so that configs with its prefix apply
