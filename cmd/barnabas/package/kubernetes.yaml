@@ -1,5 +1,6 @@
 # Three brokers, each also a controller. Clients in the namespace use barnabas:9092. There is no
-# authentication. Push the small image to your registry, and put its name below.
+# authentication, so a network policy keeps other namespaces out. Push the small image to your
+# registry, and put its name below.
 #
 #   kubectl apply -f cmd/barnabas/package/kubernetes.yaml
 apiVersion: v1
@@ -14,6 +15,20 @@ spec:
     - {name: kafka, port: 9092}
     - {name: controller, port: 9093}
     - {name: metrics, port: 9644}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: barnabas
+spec:
+  podSelector:
+    matchLabels: {app: barnabas}
+  ingress:
+    - from: [{podSelector: {}}] # this namespace
+      ports: [{port: 9092}]
+    - from: [{podSelector: {matchLabels: {app: barnabas}}}]
+      ports: [{port: 9093}]
+    - ports: [{port: 9644}]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
