@@ -121,6 +121,13 @@ func UserCommand() *cli.Command {
 				AcceptsArgs: true,
 				Prepare:     prepareUserDelete,
 			},
+			{
+				Name:    "apply",
+				Short:   "declare users and their ACLs, and remove those that are no longer declared",
+				Usage:   "[flags]",
+				Long:    userApplyHelp,
+				Prepare: prepareUserApply,
+			},
 		},
 	}
 }

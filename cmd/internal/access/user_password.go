@@ -185,6 +185,14 @@ func promptPassword(p *cli.Program) (string, error) {
 // an unauthenticated client cannot tell them apart.
 const scramIterations = 4096
 
+// upsertsFor returns a user's credentials for both SCRAM mechanisms.
+func upsertsFor(name, password string) (upserts []kadm.UpsertSCRAM) {
+	for _, m := range []kadm.ScramMechanism{kadm.ScramSha256, kadm.ScramSha512} {
+		upserts = append(upserts, kadm.UpsertSCRAM{User: name, Mechanism: m, Iterations: scramIterations, Password: password})
+	}
+	return upserts
+}
+
 // setPassword writes the client properties before it changes the credentials, so that the new
 // password cannot be lost. An existing file is replaced only after the broker has accepted the
 // change.
@@ -200,11 +208,7 @@ func setPassword(p *cli.Program, s *client.Session, f *passwordFlags, name, pass
 	} else if err != nil {
 		return err
 	}
-	var upserts []kadm.UpsertSCRAM
-	for _, m := range []kadm.ScramMechanism{kadm.ScramSha256, kadm.ScramSha512} {
-		upserts = append(upserts, kadm.UpsertSCRAM{User: name, Mechanism: m, Iterations: scramIterations, Password: password})
-	}
-	if err := alterUser(p, s, name, nil, upserts); err != nil {
+	if err := alterUser(p, s, name, nil, upsertsFor(name, password)); err != nil {
 		if errors.As(err, new(unknownOutcomeError)) {
 			return fmt.Errorf("user %s: the new password may or may not be in effect; it is saved in %s: %w", cli.SafeName(name), next, err)
 		}

@@ -108,7 +108,10 @@ scenario_features() {
 
 	renew renewed 2
 	put_secret billing --from-literal=password=kettle
+	admin user create ann --out /dev/shm/ann.properties &>/dev/null
 	upgrade --set registry.enabled=false,console.enabled=false --wait --wait-for-jobs
+	expect users "$(admin user list --output json | jq -r .user | sort | xargs)" 'ann billing'
+	fails_with 'no ACL allows' admin acl explain console read orders
 	fails_with authentication kcat_as billing -v -L -m 2
 	login billing kettle
 	kcat_as billing -L >/dev/null

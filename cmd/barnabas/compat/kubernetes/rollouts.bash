@@ -1,24 +1,17 @@
 # The scenarios in which brokers are replaced. Each runs under load, and verifies every record.
 # shellcheck shell=bash disable=SC2154,SC2034 # the variables belong to run and steps.bash
 
-scenario_from_0.6() {
-	use_release 0.6
+scenario_from_0.9() {
+	use_release 0.9
 	install_under_load
 	use_release current
-	if [[ $kubernetes == 1.37 ]]; then
-		fails_with updateStrategy=OnDelete upgrade
-		manual 'Replace the pods yourself'
-	else
-		upgrade --reuse-values
-	fi
+	manual 'Replace the pods yourself'
 	await_rollout
 	expect_stops '2 1 0'
-	admin cluster check-rollout --brokers 3 --voters 3 >/dev/null # release 0.6 lacks this command
-	hook_rejects 'unknown command' --set image.name=barnabas:0.6
 	helm rollback barnabas 1 >/dev/null
 	await_rollout
 	expect_stops '2 1 0'
-	verify_records "an upgrade from release 0.6, and its rollback"
+	verify_records "an upgrade from release 0.9, and its rollback"
 }
 
 # restart_with_slow_replica COMMAND… checks that the rolling restart which the command begins, and

@@ -1,7 +1,7 @@
 # The steps and checks of which the scenarios consist.
 # shellcheck shell=bash disable=SC2154,SC2016 # run and the manual set the variables; sed matches backquotes
 
-use_release() { # 0.6|current
+use_release() { # 0.9|current
 	package=cmd/barnabas/package image=barnabas:$1
 	[[ $1 == current ]] || package=$work/$1/$package
 }

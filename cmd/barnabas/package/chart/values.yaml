@@ -44,7 +44,8 @@ auth:
   enabled: true
   # Denies whatever no ACL allows, except to admin.
   acls: true
-  # Each entry of allow has the arguments of "barnabas acl allow USER".
+  # Each entry of allow has the arguments of "barnabas acl allow USER". A user or an entry that you
+  # remove here is removed from the cluster.
   users: []
   # - name: billing
   #   secret: billing

@@ -3,8 +3,6 @@
 {{- define "barnabas.domain" }}{{ .Release.Name }}.{{ .Release.Namespace }}.svc{{ end }}
 {{- define "barnabas.secret" }}{{ .Values.secret | default .Release.Name | quote }}{{ end }}
 {{- define "barnabas.tlsSecret" }}{{ .Values.tls.secret | default (print .Release.Name "-tls") | quote }}{{ end }}
-{{/* With --reuse-values, a value that the previous chart lacked has no default. */}}
-{{- define "barnabas.updateStrategy" }}{{ .Values.updateStrategy | default "RollingUpdate" }}{{ end }}
 
 {{/* Takes (list $ COMPONENT). */}}
 {{- define "barnabas.labels" -}}

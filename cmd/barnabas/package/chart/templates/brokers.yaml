@@ -30,7 +30,7 @@ spec:
   serviceName: {{ .Release.Name }}
   replicas: {{ .Values.replicas }}
   podManagementPolicy: Parallel # the first start needs all voters
-  {{- if eq (include "barnabas.updateStrategy" .) "OnDelete" }}
+  {{- if eq .Values.updateStrategy "OnDelete" }}
   updateStrategy: {type: OnDelete, rollingUpdate: null}
   {{- else }}
   # Without rollingUpdate, a pod that is deleted during a stalled update returns with its old template.

@@ -1,12 +1,8 @@
 {{- if .Values.checkBeforeUpgrade }}
 {{- $live := include "barnabas.live" . | fromJson }}
 {{- $kubernetes := .Capabilities.KubeVersion.Version }}
-{{- $isRolling := eq (include "barnabas.updateStrategy" .) "RollingUpdate" }}
+{{- $isRolling := eq .Values.updateStrategy "RollingUpdate" }}
 {{- $replacesUnreadyPods := semverCompare ">=1.37.0-0" $kubernetes }}
-{{- if and $isRolling $replacesUnreadyPods $live.legacyPods (gt (int $live.replicas) 1) }}
-  {{- fail (print "Kubernetes would stop these pods of release 0.6 together with other brokers: " (join ", " $live.legacyPods)
-    ". Upgrade with --set updateStrategy=OnDelete, and delete them one at a time; see docs/KUBERNETES.md") }}
-{{- end }}
 
 {{- /* The state of the cluster must not prevent a reversal, or the repair of a cluster that is down. */}}
 {{- $isReversal := eq $live.checksum (include "barnabas.brokerChecksum" .) }}
@@ -58,7 +54,7 @@ spec:
           resources: {{ (include "barnabas.jobContainer" . | fromYaml).resources | toJson }}
         - name: check
           {{- if and $keepsBrokers (or $isReversal $live.isDown) }}
-          args: [help, cluster, check-rollout] # fails only if the image is older than the chart
+          args: [version] # only checks that the image runs
           {{- else }}
           args: [cluster, check-rollout, --brokers={{ .Values.replicas }}, --voters={{ .Values.voters }}, --restart={{ $restart }},
             "--bootstrap-server={{ join "," $servers }}"]

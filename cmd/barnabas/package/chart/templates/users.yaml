@@ -11,7 +11,8 @@
   {{- end }}
   {{- $users = append $users (dict "name" "console" "secret" $secret "key" "console-password" "allow" $allow) }}
 {{- end }}
-{{- if and .Values.auth.enabled $users -}}
+{{- if .Values.auth.enabled -}}
+# The Job also runs without users, to remove the last one.
 # This is no hook, because with --wait a hook would wait for the registry, which needs its user.
 apiVersion: batch/v1
 kind: Job
@@ -27,20 +28,21 @@ spec:
     spec:
       {{- include "barnabas.pod" . | nindent 6 }}
       restartPolicy: Never
-      initContainers: # one for each command, because the image has no shell
-        {{- range $i, $user := $users }}
-        {{- range $j, $rule := ternary .allow list $.Values.auth.acls }}
-        - name: user-{{ $i }}-acl-{{ $j }}
-          args: {{ print "acl allow " $user.name " " $rule | replace "$" "$$" | splitList " " | compact | toJson }}
-          {{- include "barnabas.jobContainer" $ | nindent 10 }}
-        {{- end }}
-        - name: user-{{ $i }}
-          args: [user, password, {{ quote .name }}, --create, --password-file, /etc/barnabas/user-{{ $i }}, --out, /dev/shm/unused]
-          {{- include "barnabas.jobContainer" $ | nindent 10 }}
-        {{- end }}
       containers:
-        - name: list
-          args: [user, list]
+        - name: apply
+          args:
+            - user
+            - apply
+            - --yes
+            {{- if not .Values.auth.acls }}
+            - --no-acls
+            {{- end }}
+            {{- range $i, $user := $users }}
+            - --user={{ .name }}=/etc/barnabas/user-{{ $i }}
+            {{- range ternary .allow list $.Values.auth.acls }}
+            - {{ print "--allow=" $user.name " " . | replace "$" "$$" | toJson }}
+            {{- end }}
+            {{- end }}
           {{- include "barnabas.jobContainer" . | nindent 10 }}
       volumes:
         {{- include "barnabas.configVolume" (dict "root" . "user" "admin") | nindent 8 }}
