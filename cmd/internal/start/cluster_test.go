@@ -106,13 +106,13 @@ func TestStartClusterContinuesWithoutOneBroker(t *testing.T) {
 	}
 }
 
-func TestNodesAuthenticateAsAdminUnderAnyAuthorizer(t *testing.T) {
+func TestNodesAuthenticateAsAdminEvenWithoutAnAuthorizer(t *testing.T) {
 	t.Chdir(t.TempDir()) // --tls writes a client config
 	protocols := make(chan string, 3)
 	p, _, _ := runFakeCluster(t, func(_ int, s BrokerSpec, _ <-chan struct{}) error {
 		protocols <- fmt.Sprint(s.Settings.List("listener.security.protocol.map"))
 		return nil
-	}, "--tls", "--set", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer")
+	}, "--tls")
 	if len(protocols) == 0 {
 		t.Fatalf("no broker was started: %s", p.Stderr)
 	}
