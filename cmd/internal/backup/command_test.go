@@ -57,7 +57,8 @@ func writeSample(t *testing.T, target string) {
 	b := brokertest.Start(t, authorizer...)
 	run("acl", "allow", "ann", "read", "orders", "--yes", "-b", b.Address()).expect(t, 0)
 	b.Stop()
-	b = brokertest.Start(t, "log.dirs="+b.DataDir(), "offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1")
+	b = brokertest.Start(t, "log.dirs="+b.DataDir(), "offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1",
+		"super.users=User:ANONYMOUS")
 	client, ctx := connect(t, b), t.Context()
 	admin := kadm.NewClient(client)
 	_, err := admin.CreateTopic(ctx, 1, 1, map[string]*string{"retention.ms": new("123456789")}, "orders")

@@ -84,7 +84,8 @@ func (j *job) begin(ctx context.Context, a *archive.Archive) (err error) {
 		return err
 	}
 	wasUsed, err := j.cluster.hasBackedUpTo(a)
-	for deadline := time.Now().Add(j.timeout); err != nil && time.Now().Before(deadline) && sleep(ctx, time.Second) == nil; {
+	isTransient := func() bool { return err != nil && !errors.As(err, new(permanentError)) }
+	for deadline := time.Now().Add(j.timeout); isTransient() && time.Now().Before(deadline) && sleep(ctx, time.Second) == nil; {
 		wasUsed, err = j.cluster.hasBackedUpTo(a)
 	}
 	if err != nil {

@@ -63,7 +63,7 @@ func (c *cluster) queryAny(q protocol.BackupQuery) (state *protocol.BackupState,
 		}
 		state, err = b.query(q)
 		b.Close()
-		if err == nil {
+		if err == nil || errors.As(err, new(permanentError)) {
 			break
 		}
 	}
