@@ -23,7 +23,7 @@ func TestAnOpenDataDirectoryIsClosed(t *testing.T) {
 		close(stop)
 		return nil
 	}
-	if err := New(Options{Settings: settings, Log: func(string) {}, NoSync: true, Ready: stopWhenReady}).Run(stop); err != nil {
+	if err := New(Options{Settings: settings, NoSync: true, Ready: stopWhenReady}).Run(stop); err != nil {
 		t.Fatal(err)
 	}
 	info, err := os.Stat(dir)
