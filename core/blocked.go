@@ -123,7 +123,7 @@ func (b *Broker) visitBlockages(t *task.Task, visit func(blockage)) {
 		visit(blockage{state: blockedUnconfirmed, cause: "a recovery may have restored older configs, so retention and compaction wait"})
 	}
 	if history.StoreHold.IsSet(&b.image) && b.env.Store != nil {
-		visit(blockage{state: blockedStoreReadOnly, cause: "after a recovery, nothing is uploaded, evicted or deleted remotely"})
+		visit(blockage{state: blockedStoreReadOnly, cause: "a recovered or copied cluster uploads, evicts and deletes nothing"})
 	}
 	if b.replicas == nil || b.handlers == nil {
 		return

@@ -61,6 +61,9 @@ func (b *Broker) joinCluster(t *task.Task) error {
 		return err
 	}
 	b.startupBlocker = nil
+	if !b.quorum.IsLeader() {
+		b.directory.AdoptLocation() // it continues the active controller's history (rule R13)
+	}
 	if err := b.checkSoleVoterListener(); err != nil {
 		return b.abortStart(t, err)
 	}

@@ -42,6 +42,7 @@ func (m metadataListener) BecameLeader() {
 		formatted = m.b.bootstrapRecords
 	}
 	m.b.quorum.Append(m.b.controller.Bootstrap(formatted...), func(error) {})
+	m.b.holdStoreIfCopy()
 	m.b.sessions.activate()
 	m.b.scheduleTokenExpiry()
 }

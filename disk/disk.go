@@ -74,7 +74,8 @@ type Disk struct {
 	fileSystems  fileSystems
 	stopping     chan struct{} // closed by Stop
 
-	isCaseInsensitive atomic.Bool // set by Lock
+	isCaseInsensitive atomic.Bool  // set by Lock
+	location          atomic.Value // a string; set by the first Lock
 
 	mutex sync.Mutex
 	locks []int // descriptors of lock files, open until Stop or process exit
@@ -273,6 +274,7 @@ func (d *Disk) FreeBuffer(p []byte) { d.buffers.release(p) }
 func (d *Disk) Describe() env.DiskDescription {
 	description := d.description
 	description.IsCaseInsensitive = d.isCaseInsensitive.Load()
+	description.Location, _ = d.location.Load().(string)
 	return description
 }
 

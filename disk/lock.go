@@ -41,6 +41,14 @@ func lock(path string, mode uint32, stopping <-chan struct{}) (descriptor int, e
 	return descriptor, err
 }
 
+// lockedDir returns the directory that the path of a lock stands for.
+func lockedDir(path string) string {
+	if isDir(path) {
+		return path
+	}
+	return filepath.Dir(path)
+}
+
 // hasUpperCaseAlias reports whether the lock file at path is also found under its name in upper
 // case. It does not compare inodes, which some shared file systems derive from the name.
 func hasUpperCaseAlias(path string) bool {

@@ -129,6 +129,7 @@ func (o *request) lock() error {
 	if err != nil {
 		return err
 	}
+	d.location.CompareAndSwap(nil, locationOf(lockedDir(o.path)))
 	if hasUpperCaseAlias(o.path) {
 		d.isCaseInsensitive.Store(true)
 	}

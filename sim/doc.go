@@ -298,8 +298,8 @@
 //   - In a compound plan: the mistakes data-path, retention and clock. In any plan: a wrong retention
 //     or clock on some but not all of several brokers at once, and wrong configs that are not listed
 //     above.
-//   - Address changes in a plan that sets inter.broker.listener.name, and clients that reach another
-//     cluster.
+//   - Address changes in a plan that sets inter.broker.listener.name, and clients other than
+//     idempotent producers that reach another cluster.
 //   - A broker's replacement by another machine that has a copy of its disk.
 //   - A removed file that returns after a power loss with another file's data, as on ext4 with
 //     data=writeback. "just power-cut" mounts that.

@@ -35,8 +35,8 @@ func TestReleasedDirectoryKeepsSchemasAndSetAsideRecords(t *testing.T) {
 		requireLines([]string{`{"cents":100}`, `{"cents":250,"currency":"CHF"}`},
 			"consume", "payments", "-e", "-b", b.address(), "--schema-registry", url)
 		added, err := registryClient(t, url).CreateSchema(testContext(t), "new-value", numberedSchema(1))
-		if err != nil || added.ID != 4 {
-			t.Errorf("ID of a new schema: got %d, %v, want 4", added.ID, err)
+		if err != nil || added.ID <= 3 {
+			t.Errorf("ID of a new schema: got %d, %v, want one above 3", added.ID, err)
 		}
 
 		var item struct{ Name string }

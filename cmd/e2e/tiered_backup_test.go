@@ -62,6 +62,12 @@ func (s *tieredSite) wantStalled(b *broker, remedy string) {
 	})
 }
 
+// takeOverStore requires that the broker only reads the store, and ends that.
+func (s *tieredSite) takeOverStore(b *broker) {
+	s.Helper()
+	s.run(exitOK, "will now take over", "cluster", "confirm-recovery", "--take-over-store", "--yes", "-b", b.address())
+}
+
 // A drill runs beside the original, which is then lost and restored from the same backup.
 func TestTieredRecoverDirectory(t *testing.T) {
 	t.Parallel()
@@ -101,6 +107,7 @@ func TestTieredRestartFromBackup(t *testing.T) {
 
 	s.run(exitViolation, "history FAILED.*"+wayOut+".*would upload, evict and delete nothing", "doctor", "--data", s.backup)
 	stalled := s.start(s.backup)
+	s.takeOverStore(stalled)
 	local := s.produce(stalled, "new", 20)
 	s.wantStalled(stalled, wayOut)
 	s.wantRecords(stalled, slices.Concat(s.records, local))
@@ -124,6 +131,7 @@ func TestTieredCopyWithItsOwnStore(t *testing.T) {
 	s := newBackedUpSite(t)
 	other := newTieredSite(t, copyDir(s, s.store))
 	original, copied := s.start(s.data), other.start(s.backup)
+	other.takeOverStore(copied)
 	want, wantCopied := s.produceEvicted(original, s.records, "original"), other.produceEvicted(copied, s.records, "copy")
 	s.wantRecords(original, want)
 	other.wantRecords(copied, wantCopied)

@@ -6,7 +6,7 @@ import "barnabas/core/protocol"
 // twice after a crash.
 func decideAllocateProducerIDs(s ActiveController, m *protocol.AllocateProducerIdsRequest, done func(*protocol.AllocateProducerIdsResponse)) {
 	response := protocol.NewAllocateProducerIdsResponse()
-	records, first, end := s.Controller().AllocateProducerIDs(m.BrokerId)
+	records, first, end := s.Controller().AllocateProducerIDs(m.BrokerId, s.Env().Clock.Wall())
 	response.ProducerIdStart, response.ProducerIdLen = first, int32(end-first)
 	s.Commit(records, func(err error) {
 		response.ErrorCode = CommitErrorCode(err)

@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 
 	"barnabas/core/internal/recordstream"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
@@ -17,9 +18,10 @@ import (
 
 // A transaction coordinator that has lost records issues producer epochs again. If the epoch's earlier
 // transaction is still open in a partition, the new producer's batches have the sequence numbers of
-// stored ones. A transactional batch therefore counts as a retry only if it has the keys and values of
-// the stored batch. Timestamps, headers and compression may differ, because a client may build its
-// retry again.
+// stored ones. So have those of a producer whose ID was issued twice, by a machine that was rolled back
+// with its memory or its clock (rule S57). A batch therefore counts as a retry only if it has the keys
+// and values of the stored batch. Timestamps, headers and compression may differ, because a client may
+// build its retry again.
 
 // retryComparison compares one batch of a suspended request with the stored batch that it repeats.
 type retryComparison struct {
@@ -33,16 +35,22 @@ type retryComparison struct {
 	isDone  bool        // the request has resumed, so batch and facts may be reused
 }
 
-// compareRetry suspends the request if the batch has the sequence numbers of one in its open
-// transaction, and must be compared with it. The resumed request rejects a batch that differs.
+// compareRetry suspends the request if the batch has the sequence numbers of a stored one, and must be
+// compared with it. The resumed request rejects a batch that differs.
 func (p *produceOp) compareRetry(part *replica.Partition, batch []byte, facts *record.Facts) {
-	if !facts.Attributes.IsTransactional() || p.compared == facts {
+	if facts.ProducerID < 0 || p.compared == facts {
+		return
+	}
+	if mutant.On(mutant.IdempotentRetryNotCompared) && !facts.Attributes.IsTransactional() {
 		return
 	}
 	original, _ := part.Log.CheckProducer(&facts.Header) // the append reports the error
-	start := part.Log.TransactionStart(facts.ProducerID)
-	if original == nil || start < 0 || original.End <= start {
+	if original == nil {
 		return
+	}
+	start := part.Log.TransactionStart(facts.ProducerID)
+	if facts.Attributes.IsTransactional() && (start < 0 || original.End <= start) {
+		return // the append rejects it
 	}
 	c := &retryComparison{produce: p, partition: part, batch: batch, facts: facts, original: original}
 	if stored, err := c.readOriginal(); err == nil {
@@ -58,14 +66,21 @@ func (p *produceOp) compareRetry(part *replica.Partition, batch []byte, facts *r
 	loop.Later(func() { p.handlers.readGate.enter(&gateLine{}, c.loadAndCompare) })
 }
 
-// readOriginal returns the stored batch as the only part of a slice. Errors: those of Log.Read.
+// readOriginal returns the stored batch as the only part of a slice. Errors: those of Log.Read;
+// OFFSET_OUT_OF_RANGE also if compaction has removed any of its records.
 func (c *retryComparison) readOriginal() (*storage.Slice, error) {
 	stored := &storage.Slice{}
 	err := c.partition.Log.Read(stored, c.original.End-1, c.original.End, 0, true)
-	if err == nil && len(stored.Parts) == 0 {
+	if err == nil && (len(stored.Parts) == 0 || !c.isWholeOriginal(stored.Parts[0])) {
+		stored.Release()
 		err = protocol.ErrOffsetOutOfRange
 	}
 	return stored, err
+}
+
+func (c *retryComparison) isWholeOriginal(stored []byte) bool {
+	h, err := record.ParseHeader(stored)
+	return err == nil && h.EndOffset() == c.original.End && record.Offset(h.Count) == c.original.End-c.original.Base
 }
 
 // loadAndCompare loads the original if necessary, compares it off the event loop, and calls leave. If

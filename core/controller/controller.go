@@ -161,9 +161,12 @@ func (c *Controller) Bootstrap(formatted ...protocol.Record) (records []protocol
 	return append(records, c.clusterMinISRRecords()...)
 }
 
-// AllocateProducerIDs allocates the next block of producer IDs to a broker.
-func (c *Controller) AllocateProducerIDs(broker int32) (records []protocol.Record, first, end int64) {
-	first = c.image.NextProducerID
+// AllocateProducerIDs allocates the next block of producer IDs to a broker (rule S57).
+func (c *Controller) AllocateProducerIDs(broker int32, now env.Timestamp) (records []protocol.Record, first, end int64) {
+	first = c.image.ProducerIDAt(int64(now))
+	if mutant.On(mutant.ProducerIDsIgnoreClock) {
+		first = c.image.NextProducerID
+	}
 	end = first + producerIDBlockSize
 	epoch := int64(-1)
 	if b, ok := c.image.Brokers.Get(broker); ok {

@@ -8,12 +8,14 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/controller"
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/fuzz/sample"
 
-	_ "barnabas/fuzz/seeded"
 	"pgregory.net/rapid"
+
+	_ "barnabas/fuzz/seeded"
 )
 
 // After any sequence of operations, replaying the log yields the same image. No producer ID is
@@ -74,7 +76,7 @@ func TestReplayingTheLogGivesTheSameImage(t *testing.T) {
 				r.alterISRAt(p, isr)
 			},
 			"ids": func(rt *rapid.T) {
-				records, first, end := r.c.AllocateProducerIDs(broker.Draw(rt, "broker"))
+				records, first, end := r.c.AllocateProducerIDs(broker.Draw(rt, "broker"), env.Timestamp(rapid.Int64Range(0, 1<<42).Draw(rt, "clock")))
 				r.append(records)
 				if first < given || end <= first {
 					rt.Fatalf("allocated IDs %d to %d, but those below %d were already allocated", first, end, given)

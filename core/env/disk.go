@@ -120,6 +120,10 @@ type DiskDescription struct {
 	// Boot identifies the current boot of the machine, or is "" if unknown. Unsynced writes remain
 	// visible as long as it is unchanged.
 	Boot string
+	// Location identifies the locked directory apart from its contents, or is "" if unknown. It has no
+	// spaces. A copy of the files has another one, whereas a renamed directory and a snapshot of the
+	// device keep it.
+	Location string
 }
 
 // Disk errors, to be tested with errors.Is. Treat any other error as ErrIO.

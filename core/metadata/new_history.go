@@ -24,6 +24,9 @@ const (
 	claimsPerSecond      = 1 << 20
 )
 
+// clockOrigin is the start of 2025, in seconds.
+const clockOrigin = 1_735_689_600
+
 // StoreUse says what a new history does with the object store of the old one.
 type StoreUse int8
 
@@ -53,8 +56,7 @@ func (h NewHistory) clock() int32 {
 	if mutant.On(mutant.RecoveryIgnoresClock) {
 		return 0
 	}
-	const origin = 1_735_689_600
-	return int32((h.Now/1000 - origin) & (math.MaxInt32 / 2))
+	return int32((h.Now/1000 - clockOrigin) & (math.MaxInt32 / 2))
 }
 
 // EpochAfter returns the epoch at which the new history continues, given the highest known one.
@@ -66,7 +68,7 @@ func (i *Image) BeginHistory(h NewHistory) []protocol.Record {
 	next := i.Copy()
 	next.openTxn = nil // no controller will complete it
 
-	next.NextProducerID += producerIDGap + int64(h.clock())*producerIDsPerSecond
+	next.NextProducerID = i.ProducerIDAt(h.Now) + producerIDGap + int64(h.clock())*producerIDsPerSecond
 	next.setFact(history.FirstProducerID, next.NextProducerID)
 	if h.HasUnevenLogs {
 		next.setFact(history.UnevenBelow, next.NextProducerID)
@@ -139,6 +141,12 @@ func (i *Image) holdStore(clock int32) {
 	i.setFact(horizonName, firstClaim)
 	i.setFact(history.ClaimShift, firstClaim-int64(i.End))
 	i.setFact(history.StoreHold, 1)
+}
+
+// StoreHoldRecords returns the records after which the cluster only reads its object store, until the
+// operator takes it over.
+func StoreHoldRecords() []protocol.Record {
+	return []protocol.Record{historyRecord(string(history.StoreHold), 1)}
 }
 
 func (i *Image) forgetStore() {

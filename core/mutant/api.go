@@ -293,6 +293,10 @@ var (
 		Name: "recovery-keeps-producers", Claim: "C18", Invariant: "OldHistoryContinued", Package: "core/api",
 		Origin: "a transactional ID keeps its producer ID after a recovery, and commits aborted records (rule S50)",
 	})
+	IdempotentRetryNotCompared = declare(Entry{
+		Name: "idempotent-retry-not-compared", Claim: "C8", Invariant: "UnlikeModel", Package: "core/api", Profile: "scenarios",
+		Origin: "other records with the producer ID and sequence of a stored batch are acknowledged, but not stored (rule S57)",
+	})
 	MarkerConfirmedEarly = declare(Entry{
 		Name: "marker-confirmed-early", Claim: "C18", Invariant: "UnjustifiedTransactionStep",
 		Package: "core/api", Profile: "transactions",

@@ -15,6 +15,10 @@ var (
 		Name: "producer-block-reused", Claim: "C8", Invariant: "ProducerIDReused", Package: "core/controller",
 		Origin: "a producer ID block is allocated before it is durable, and allocated again after a restart (KIP-730)",
 	})
+	ProducerIDsIgnoreClock = declare(Entry{
+		Name: "producer-ids-ignore-clock", Claim: "C8", Invariant: "ProducerIDReused", Package: "core/controller", Profile: "scenarios",
+		Origin: "producer IDs are consecutive, so a directory that was rolled back issues them again (rule S57)",
+	})
 	DeletionNotWritten = declare(Entry{
 		Name: "deletion-not-written", Claim: "C10", Invariant: "DeletedTopicServes", Package: "core/controller",
 		Origin: "a topic deletion is acknowledged but never written",

@@ -167,6 +167,10 @@ var (
 		Name: "any-claim-is-known", Claim: "C23", Invariant: "UnlikeModel", Package: "core/tier", Loss: true,
 		Origin: "a backup of a running cluster takes what its processes stored later for its own",
 	})
+	CopyUsesStore = declare(Entry{
+		Name: "copy-uses-store", Claim: "C23", Invariant: "UnlikeModel", Package: "core", Profile: "scenarios",
+		Origin: "a copy of a stopped cluster deletes the objects of the original (rule R13)",
+	})
 	AnyStoreWillDo = declare(Entry{
 		Name: "any-store-will-do", Claim: "C23", Invariant: "TieredLost",
 		Package: "core/tier", Loss: true, Profile: "tiered",

@@ -125,6 +125,13 @@
 // most, because the nodes may be started one after the other. Why: a script that reads up to the
 // last stable offset would miss committed records.
 //
+// Rule S57. A block of producer IDs begins where the clock says (metadata.Image.ProducerIDAt), and so
+// does the first new schema ID in each leader epoch of the registry's topic. A leader compares each
+// retry with the stored batch. Gap: a controller or registry of release 0.9 continues at the next ID.
+// A machine that is rolled back with its memory continues its block. Only a recovery fences producer
+// epochs (S50). Why: a rollback in place looks like a restart, and an empty directory like a new
+// cluster, but their clients keep their IDs.
+//
 // # Corrupt metadata
 //
 // A node fetches corrupt or missing parts of __cluster_metadata-0 from the voters, even while they

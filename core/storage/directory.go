@@ -215,6 +215,7 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	})
 	d.recovery.active = false
 	d.readBootFile(t)
+	d.readLocationFile(t)
 	d.recovery.droppedLogs = ordered.Map[LogNumber, bool]{}
 	for _, l := range d.logs.All {
 		l.markChanged()

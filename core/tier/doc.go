@@ -174,4 +174,9 @@
 // A store that is held after a recovery (S51) extends a log with committed local records only if it
 // has the last of them. Otherwise the operator chooses between the log and the store. Gap: a copy of
 // the cluster that has continued the log passes for the old history.
+//
+// Rule R13. Each directory records its identity in the file system. A node whose directory has another
+// one holds the store (S51) if it becomes the active controller before it has followed one. Why: rule
+// R9 needs a running original, whereas one node that was moved continues its cluster's history. Gap: a
+// clone of the device keeps the identity, and some FUSE file systems have none.
 package tier

@@ -51,7 +51,7 @@ func (c *txnClient) produce(p producerEpoch, b txnBatch) string {
 	if b.sequence == "gap" {
 		sequence += 3
 	}
-	// Barnabas rejects a transactional retry with other values, and Kafka does not.
+	// Barnabas rejects a retry with other values, and Kafka does not.
 	identity := batchIdentity{p, sequence, b.records}
 	if value, isStored := part.values[identity]; isStored {
 		b.value = value

@@ -280,7 +280,7 @@ func TestKnownIDsAreServedDuringAnOutage(t *testing.T) {
 	n.run("GET /schemas/ids/1 => 200")
 	n.with(withShortDeadline(t)).run("GET /schemas/ids/2 => 50002")
 	c.Restart()
-	n.run(`POST /subjects/s/versions {"schema":"\"long\""} => 200 "id":2,`)
+	n.run(`POST /subjects/s/versions {"schema":"\"long\""} => 200 "version":2,`)
 }
 
 func TestBrokertestServesARegistry(t *testing.T) {

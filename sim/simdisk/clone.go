@@ -12,7 +12,7 @@ func (m *Machine) Clone() *Machine {
 	m.ownsMaps = false
 	c := &Machine{
 		kernel: m.kernel, node: m.node, id: m.id, profile: m.profile,
-		createCounts: m.createCounts, pathSeqs: m.pathSeqs, visitGeneration: m.visitGeneration, boots: m.boots, corruptionCount: m.corruptionCount, hasCleanChanges: m.hasCleanChanges, exhaustive: m.exhaustive,
+		createCounts: m.createCounts, pathSeqs: m.pathSeqs, visitGeneration: m.visitGeneration, boots: m.boots, location: m.location, corruptionCount: m.corruptionCount, hasCleanChanges: m.hasCleanChanges, exhaustive: m.exhaustive,
 		clock: m.clock, usedBytes: m.usedBytes, issued: m.issued, maxCompleted: m.maxCompleted, fullUntil: m.fullUntil, fullBytes: m.fullBytes,
 	}
 	a := copier{}

@@ -119,7 +119,7 @@ func (d *Disk) FreeBuffer(p []byte) {
 func (d *Disk) Describe() env.DiskDescription {
 	return env.DiskDescription{
 		FileSystem: "simulated", Backend: "simulated", Write: "simulated", Durable: true, CanSyncAll: true,
-		Boot: strconv.Itoa(d.machine.boots),
+		Boot: strconv.Itoa(d.machine.boots), Location: d.machine.location,
 	}
 }
 

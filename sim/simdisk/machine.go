@@ -43,12 +43,13 @@ type Machine struct {
 	// Wall, if set, is the clock for file modification times.
 	Wall func() env.Timestamp
 
-	kernel  *kernel.Kernel
-	node    *kernel.Node
-	id      uint64
-	profile Profile
-	device  device
-	boots   int // number of power losses
+	kernel   *kernel.Kernel
+	node     *kernel.Node
+	id       uint64
+	profile  Profile
+	device   device
+	boots    int    // number of power losses
+	location string // see SetLocation
 
 	root         *inode
 	createCounts map[string]uint64 // creations per path; keeps a file's key independent of other files

@@ -37,6 +37,13 @@ func (m *Machine) Restore(s Snapshot) {
 	m.countFault("D13")
 }
 
+// SetLocation sets env.DiskDescription.Location, which is unknown until then. A change makes the
+// files a copy, whereas Restore is a snapshot of the device. No process may be using the machine.
+func (m *Machine) SetLocation(location string) {
+	assert.That(len(m.disks) == 0, "no process uses the machine during SetLocation")
+	m.location = location
+}
+
 // durableCopy recursively copies the durable state of an inode, as left by a power loss that loses
 // all unsynced data. Each inode is copied once.
 func (f *inode) durableCopy(copies map[*inode]*inode) *inode {

@@ -26,9 +26,9 @@ The command first lists what the current configs will delete at once. The amount
 because retention deletes whole segments. The list has only the topics that you may describe.
 
 A recovered cluster with tiered storage also only reads the object store, and reports the state
-store-read-only. --take-over-store ends that. The old cluster must be gone for good, because this
-one then deletes objects by its own retention. Never pass the flag to a test copy that shares the
-original's store.
+store-read-only. So does one that has started on copies of its directories. --take-over-store ends
+that. The old cluster must be gone for good, because this one then deletes objects by its own
+retention. Never pass the flag to a test copy that shares the original's store.
 
 The command asks for confirmation; without a terminal it needs --yes. It needs Describe and
 AlterConfigs on the cluster, and for the list DescribeConfigs on the topics.

@@ -32,4 +32,7 @@
 //
 // A recovery of the cluster takes both topics back. The brokers describe it as a topic config, and the
 // next write first skips the ids that may have been assigned.
+//
+// A directory that is copied back or rolled back shows nothing but a new leader epoch. So ids are
+// consecutive only within one, and the first new id of a later epoch depends on the clock (rule S57).
 package schemalog

@@ -41,7 +41,14 @@ type snapshot struct {
 	// outcomes has all transaction markers from the offset outcomesFrom on.
 	outcomes     []outcome
 	outcomesFrom int64
+	// epoch is the leader epoch of the last record, and runEpoch that of the record with which the
+	// current run of consecutive ids began.
+	epoch, runEpoch int32
 }
+
+// mayHaveLostIDs reports whether the topic may have been rolled back since the ids last skipped. A
+// rollback restarts the brokers, and so begins a leader epoch.
+func (s *snapshot) mayHaveLostIDs() bool { return s.state.LastSkip() >= 0 && s.runEpoch != s.epoch }
 
 // outcome is a transaction marker.
 type outcome struct {
@@ -244,6 +251,7 @@ func (r *reader) readTo(target int64) (*snapshot, error) {
 		*next, isShared = *previous, true
 	}
 	err := r.cursor.read(r.log.ctx, target, func(record *kgo.Record) {
+		next.epoch = record.LeaderEpoch
 		switch {
 		case record.Attrs.IsControl():
 			isCommit := len(record.Key) >= 4 && record.Key[3] == 1 // the key is a version and a type
@@ -255,7 +263,11 @@ func (r *reader) readTo(target int64) (*snapshot, error) {
 			if isShared {
 				next.state, isShared = next.state.Clone(), false
 			}
+			lastSkip := next.state.LastSkip()
 			r.warn(record, start, next.state.Apply(state.Record{Key: record.Key, Value: record.Value}, record.Offset))
+			if next.state.LastSkip() != lastSkip {
+				next.runEpoch = record.LeaderEpoch
+			}
 		}
 	})
 	if err == nil && previous != nil && replays {

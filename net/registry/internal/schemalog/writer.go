@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -139,10 +140,17 @@ func (w *writer) attempt(writes []*write) error {
 	if err := w.witness.check(l.options.Topic, s); err != nil {
 		return err
 	}
-	if latest := l.reader.latest.Load(); latest != nil && latest.start > 0 {
+	latest := l.reader.latest.Load() // that of s, or a later one
+	if latest.start > 0 {
 		return truncatedError(l.options.Topic, latest.start) // reads continue, so that the state can be saved
 	}
-	records := w.decide(s, writes, int(batchBytes)-batchOverhead)
+	maxRecordBytes := int(batchBytes) - batchOverhead
+	skip := w.skipAfterRecovery(s)
+	records, assignsID := w.decide(s, skip, writes, maxRecordBytes)
+	if assignsID && skip == nil && latest.mayHaveLostIDs() {
+		// Only a new id is worth a skip, so restarts alone use up none.
+		records, _ = w.decide(s, s.SkipByClock(time.Now()), writes, maxRecordBytes)
+	}
 	if len(records) == 0 {
 		return nil
 	}
@@ -163,9 +171,19 @@ func (w *writer) fenceAndRead(ctx context.Context, t *transaction) (*state.State
 	return w.log.reader.barrier(ctx)
 }
 
-// decide calls the decisions in order, each with the effects of the earlier ones. It returns their
-// records, followed by those of the witness.
-func (w *writer) decide(s *state.State, writes []*write, maxRecordBytes int) (all []*kgo.Record) {
+func (w *writer) skipAfterRecovery(s *state.State) []state.Record {
+	if c := w.log.config.Load(); c.isRecovered {
+		return s.SkipLostIDs(c.recoveryClock)
+	}
+	return nil
+}
+
+// decide applies skip, and then calls the decisions in order, each with the effects of the earlier
+// ones. It returns all those records, followed by those of the witness.
+func (w *writer) decide(
+	s *state.State, skip []state.Record, writes []*write, maxRecordBytes int,
+) (all []*kgo.Record, assignsID bool) {
+	before := maps.Collect(s.HighestIDs)
 	s = s.Clone()
 	apply := func(records []state.Record) {
 		for _, r := range records {
@@ -173,9 +191,7 @@ func (w *writer) decide(s *state.State, writes []*write, maxRecordBytes int) (al
 			all = append(all, &kgo.Record{Topic: w.log.options.Topic, Key: r.Key, Value: r.Value})
 		}
 	}
-	if c := w.log.config.Load(); c.isRecovered { // before any decision assigns an id
-		apply(s.SkipLostIDs(c.recoveryClock))
-	}
+	apply(skip)
 	for _, write := range writes {
 		var records []state.Record
 		select {
@@ -198,7 +214,7 @@ func (w *writer) decide(s *state.State, writes []*write, maxRecordBytes int) (al
 		}
 		apply(records)
 	}
-	return append(all, w.witness.updates(s)...)
+	return append(all, w.witness.updates(s)...), !maps.Equal(before, maps.Collect(s.HighestIDs))
 }
 
 // resolve reads past a transaction whose first record is at the offset, and returns its outcome.

@@ -124,8 +124,8 @@ var errNotLinearizable = errors.New("the history is not linearizable")
 // does not pass meanwhile. A usual history needs about a thousand steps.
 const maxSearchSteps = 100_000
 
-// check must not run concurrently with requests.
-func (h *history) check() (err error) {
+// checkWith must not run concurrently with requests. skips are as for newModel.
+func (h *history) checkWith(skips []int) (err error) {
 	named := map[int]schema{}
 	operations := slices.Clone(h.operations)
 	for i, o := range operations {
@@ -140,6 +140,7 @@ func (h *history) check() (err error) {
 			named[id] = out.schema
 		}
 	}
+	model := newModel(skips)
 	bounded, steps := model, 0
 	bounded.StepContext = func(ctx context.Context, state, in, out any) (bool, any) {
 		if steps++; steps > maxSearchSteps {

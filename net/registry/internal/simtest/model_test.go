@@ -68,6 +68,7 @@ type registry struct {
 	versions  []version // in the order of registration
 	levels    [subjects]string
 	highestID int
+	nextID    int // of the next new schema; chosen anew for each step
 }
 
 func (r registry) selected(keep func(version) bool) []version {
@@ -154,7 +155,7 @@ func (r registry) register(in input, all, live []version) (registry, output) {
 	if same := r.selected(func(v version) bool { return v.schema == in.schema }); len(same) > 0 {
 		added.id = same[0].id
 	} else {
-		r.highestID++
+		r.highestID = r.nextID
 		added.id = r.highestID
 	}
 	r.versions = append(slices.Clone(r.versions), added)
@@ -179,24 +180,39 @@ func (r registry) delete(in input, targets []version, remaining int) (registry, 
 	return r, output{text: numbers(targets)}
 }
 
-var model = (&porcupine.NondeterministicModel{
-	Init: func() []any { return []any{registry{}} },
-	Step: func(state, in, out any) []any {
-		before, request, got := state.(registry), in.(input), out.(output)
-		after, want := before.step(request)
-		switch {
-		case got.isUnknown():
-			return []any{before, after}
-		case got == want:
-			return []any{after}
-		case request.kind == getByID && got.code == 0 && want.code != 0 && request.number <= before.highestID:
-			// A registry may serve a permanently deleted id from memory. Another check compares the schema.
-			return []any{before}
-		}
-		return nil
-	},
-	Equal: func(a, b any) bool {
-		x, y := a.(registry), b.(registry)
-		return x.highestID == y.highestID && x.levels == y.levels && slices.Equal(x.versions, y.versions)
-	},
-}).ToModel()
+// newModel returns the model of a history in which the ids have skipped to each of the ascending skips. A new
+// schema gets the next id, or the one after the next skip.
+func newModel(skips []int) porcupine.Model {
+	return (&porcupine.NondeterministicModel{
+		Init: func() []any { return []any{registry{}} },
+		Step: func(state, in, out any) []any {
+			before, request, got := state.(registry), in.(input), out.(output)
+			before.nextID = before.highestID + 1
+			states := before.successors(request, got)
+			if i, _ := slices.BinarySearch(skips, before.nextID); request.kind == register && i < len(skips) {
+				before.nextID = skips[i] + 1
+				states = append(states, before.successors(request, got)...)
+			}
+			return states
+		},
+		Equal: func(a, b any) bool {
+			x, y := a.(registry), b.(registry)
+			return x.highestID == y.highestID && x.levels == y.levels && slices.Equal(x.versions, y.versions)
+		},
+	}).ToModel()
+}
+
+// successors returns the states that may follow an operation with this response.
+func (r registry) successors(request input, got output) []any {
+	after, want := r.step(request)
+	switch {
+	case got.isUnknown():
+		return []any{r, after}
+	case got == want:
+		return []any{after}
+	case request.kind == getByID && got.code == 0 && want.code != 0 && request.number <= r.highestID:
+		// A registry may serve a permanently deleted id from memory. Another check compares the schema.
+		return []any{r}
+	}
+	return nil
+}

@@ -148,14 +148,38 @@ func (d *deployment) runWorkload(meanwhile func()) {
 	meanwhile()
 }
 
+// skips returns the ids to which the registries have skipped in new leader epochs, in ascending order.
+func (d *deployment) skips() (ids []int) {
+	s := state.New(0)
+	for _, r := range d.cluster.Records(topic) {
+		last := s.LastSkip()
+		_ = s.Apply(state.Record{Key: r.Key, Value: r.Value}, r.Offset) // the registries report problems
+		if s.LastSkip() > max(last, 0) {
+			ids = append(ids, int(s.LastSkip()))
+		}
+	}
+	return ids
+}
+
+func (d *deployment) check() error { return d.checkWith(d.skips()) }
+
 // readEverything adds the whole state to the history, so that a lost registration is not linearizable.
 func (d *deployment) readEverything(handler http.Handler) {
 	var all []input
 	for subject := range subjects {
 		all = append(all, input{kind: listVersions, subject: subject}, input{kind: getLevel, subject: subject})
 	}
-	for id := range int(d.highestID.Load()) + 2 {
-		all = append(all, input{kind: getByID, number: id + 1})
+	runs := append([]int{0}, d.skips()...)
+	for i, start := range runs {
+		last := start // the highest id of the run that a client has seen
+		for _, o := range d.operations {
+			if id := o.Output.(output).id; i+1 == len(runs) || id <= runs[i+1] {
+				last = max(last, id)
+			}
+		}
+		for id := start + 1; id <= last+2; id++ {
+			all = append(all, input{kind: getByID, number: id})
+		}
 	}
 	all = append(all, input{kind: register, subject: 1, schema: schema{serial: 1 << 20}}) // shows the next id
 	for _, in := range all {

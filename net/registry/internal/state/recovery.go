@@ -1,30 +1,81 @@
 package state
 
-import "math"
+import (
+	"math"
+	"time"
+)
 
-// lostIDGap exceeds the ids that a registry has assigned in the lost part of a cluster's history.
-const lostIDGap = 1_000_000
+const (
+	// lostIDGap exceeds how far the lost part of a cluster's history has run ahead of the known ids and
+	// of the clock.
+	lostIDGap = 1_000_000
+	// maxSkippedID keeps a context that has nearly run out of ids from exhausting the others.
+	maxSkippedID = math.MaxInt32 - 3*lostIDGap
+
+	// skipOrigin is the start of 2025, in seconds. A clock beyond maxSkipSeconds after it is ignored.
+	skipOrigin     = 1_735_689_600
+	maxSkipSeconds = 1 << 30
+	// skipPeriod bounds what one skip costs. The clock passes through it in steps of skipTick.
+	skipPeriod = 1 << 16
+	skipTick   = 16 * time.Millisecond
+)
 
 // SkipLostIDs returns the record that retires an id far above all others, for all contexts, unless
 // the state already has it. clock is the time of the cluster's latest recovery in seconds. The id is
 // the clock plus whole gaps. That identifies the record, and makes two recoveries from one backup
 // differ (rule S31).
 func (s *State) SkipLostIDs(clock int32) []Record {
-	skipped := s.HighestID(globalContext)
-	if skipped >= lostIDGap && skipped%lostIDGap == clock%lostIDGap {
-		return nil
-	}
-	id := clock
-	for id < lostIDGap {
-		id += lostIDGap
-	}
-	for _, highest := range s.HighestIDs {
-		// A context that has nearly run out of ids must not exhaust the others.
-		for highest < math.MaxInt32-3*lostIDGap && id < highest+lostIDGap {
-			id += lostIDGap
+	for skipped := range s.retired.from(ID{globalContext, lostIDGap}) {
+		if skipped.Context != globalContext {
+			break
+		}
+		if skipped.Number%lostIDGap == clock%lostIDGap {
+			return nil
 		}
 	}
-	if id <= skipped {
+	id := clock
+	for above := max(s.highestSkippable(), clock) + lostIDGap; id < above; {
+		id += lostIDGap
+	}
+	return s.skipTo(id)
+}
+
+// SkipByClock returns the record that retires the ids that may have been assigned before an unnoticed
+// rollback, for all contexts (rule S57).
+//
+// The id is at least the seconds since 2025, which exceeds all that a registry had assigned a day
+// earlier. Its low bits come from a faster clock, which separates two skips that are closer together,
+// or whose clock is wrong.
+func (s *State) SkipByClock(now time.Time) []Record {
+	lowest := int64(s.highestSkippable()) + 1
+	if seconds := now.Unix() - skipOrigin; seconds < maxSkipSeconds {
+		lowest = max(lowest, seconds)
+	}
+	ticks := now.UnixMilli() / skipTick.Milliseconds()
+	return s.skipTo(int32(lowest + (ticks-lowest)&(skipPeriod-1)))
+}
+
+// LastSkip returns the id after which the current run of consecutive ids began, or -1 if no id was
+// ever assigned.
+func (s *State) LastSkip() int32 {
+	for range s.HighestIDs {
+		return s.HighestID(globalContext)
+	}
+	return -1
+}
+
+// highestSkippable returns the highest id of the contexts that have room for a skip.
+func (s *State) highestSkippable() (id int32) {
+	for _, highest := range s.HighestIDs {
+		if highest < maxSkippedID {
+			id = max(id, highest)
+		}
+	}
+	return id
+}
+
+func (s *State) skipTo(id int32) []Record {
+	if id <= s.HighestID(globalContext) {
 		return nil
 	}
 	return []Record{retirement{ID: id}.record(globalContext)}

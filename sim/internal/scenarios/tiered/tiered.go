@@ -79,6 +79,10 @@ func All() []scenario.Scenario {
 			Doc: "a cluster gets its store back from a test copy, even if it is started between the steps",
 		},
 		{
+			Name: "tiered-copied-files", Setup: backupsSetup, Play: playCopiedFiles,
+			Doc: "a copy of a stopped broker's files changes no object until it takes the store over",
+		},
+		{
 			Name: "tiered-disabling", Setup: separateControllerSetup, Play: playDisabling,
 			Doc: "turning tiering off deletes all objects once no replica needs them, and no local record",
 		},
