@@ -74,7 +74,9 @@ func (c *scenarioCluster) restoreController(
 		b.Disk.Restore(backup)
 		s.checks.Obligations.ReleasePromises(b.Broker)
 		c.runTool(b, tool, func() {
-			if err == nil {
+			if s.Image == nil { // a single broker, whose disk also has the records
+				s.checks.Obligations.LoseRecords(b.Broker)
+			} else if err == nil {
 				*s.Image = rebuilt.Image
 				s.checks.ForgetLostMetadata()
 			}

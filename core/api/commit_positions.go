@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"barnabas/core/internal/history"
+	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -19,6 +20,9 @@ import (
 // A position is an offset and the leader epoch of the record before it. Some clients commit a
 // constant epoch, or repeat the one that they fetched at their start. So that they can commit again,
 // the epoch is compared only until the recovery is confirmed. The log's end remains a limit.
+//
+// Until then, a position without an epoch counts as one of an earlier history, unless its client has
+// begun in this one: as a member, as a transactional producer, or by fetching the group's offsets.
 
 const (
 	positionQueryTimeout        = time.Second // for a leader's response
@@ -55,27 +59,42 @@ type positionCheck struct {
 // hasRecovered reports whether the cluster continues an earlier state of itself.
 func (h *Handlers) hasRecovered() bool { return history.Clock.IsSet(h.image()) }
 
+// committer is what a request shows about the client that commits.
+type committer struct {
+	isMember bool
+	// beganInThisHistory is set if the client has joined, got its producer ID, or fetched the committed
+	// offsets since the recovery.
+	beganInThisHistory bool
+}
+
 // checkPositions calls done with the positions that must not be committed. Requires: their
 // partitions exist.
 //
 // Errors: lostError for a position that the log lacks; COORDINATOR_LOAD_IN_PROGRESS if the leader
 // does not respond and the recovery is unconfirmed.
 func (h *Handlers) checkPositions(
-	r *wire.Request, positions []position, isMember bool, lostError protocol.Error, done func(positionErrors),
+	r *wire.Request, positions []position, by committer, lostError protocol.Error, done func(positionErrors),
 ) {
 	c := &positionCheck{h, r, history.CleanupHold.IsSet(h.image()), lostError, positionErrors{}}
 	var byLeader ordered.Map[int32, []positionQuery]
 	for _, at := range positions {
 		p := h.image().Topics.At(at.topic).Partitions.At(at.partition)
 		// Without an epoch, the position of a member is trusted, because it joined in this history.
-		isOfThisHistory := at.epoch < 0 && isMember ||
-			history.FirstEpoch(h.image(), p.LeaderEpoch) <= at.epoch && at.epoch <= p.LeaderEpoch
+		firstEpoch := history.FirstEpoch(h.image(), p.LeaderEpoch)
+		isOfThisHistory := at.epoch < 0 && by.isMember || firstEpoch <= at.epoch && at.epoch <= p.LeaderEpoch
 		if at.offset <= 0 || isOfThisHistory && !c.isUnconfirmed {
 			continue
 		}
 		q := positionQuery{position: at, leaderEpoch: p.LeaderEpoch, endOfEpoch: p.LeaderEpoch}
-		if c.isUnconfirmed && at.epoch >= 0 {
+		switch {
+		case !c.isUnconfirmed:
+		case at.epoch >= 0:
 			q.endOfEpoch = at.epoch
+		case !by.beganInThisHistory:
+			q.endOfEpoch = firstEpoch - 1 // -1 has no end: a topic that is newer than the recovery has no old position
+		}
+		if mutant.On(mutant.LostPositionNeedsEpoch) && at.epoch < 0 {
+			q.endOfEpoch = p.LeaderEpoch
 		}
 		byLeader.Set(p.Leader, append(byLeader.At(p.Leader), q))
 	}
@@ -150,7 +169,7 @@ func (c *positionCheck) evaluate(q positionQuery, end protocol.OffsetForLeaderEp
 			c.rejected[q.position] = protocol.ErrCoordinatorLoadInProgress
 		}
 	case q.offset == end.EndOffset: // also in an epoch without records, which a restored log does not list
-	case q.offset < end.EndOffset && end.LeaderEpoch == q.endOfEpoch:
+	case q.offset < end.EndOffset && (q.epoch < 0 || end.LeaderEpoch == q.endOfEpoch):
 	default:
 		c.rejected[q.position] = c.lostError
 		c.handlers.logRejection(c.request, q.lostReason())
@@ -161,6 +180,10 @@ func (q positionQuery) lostReason() error {
 	if q.endOfEpoch == q.leaderEpoch {
 		return fmt.Errorf("offset %d is beyond the end of %s-%d, and may be from before the cluster's recovery; "+
 			"restart the application", q.offset, q.topic, q.partition)
+	}
+	if q.epoch < 0 {
+		return fmt.Errorf("offset %d of %s-%d may be from before the cluster's recovery; restart the application or, "+
+			"if it does not fetch its committed offsets, run barnabas cluster confirm-recovery", q.offset, q.topic, q.partition)
 	}
 	return fmt.Errorf("%s-%d has no offset %d in leader epoch %d since the cluster's recovery; restart the application "+
 		"or, if its client commits wrong epochs, run barnabas cluster confirm-recovery", q.topic, q.partition, q.offset, q.epoch)
@@ -182,7 +205,8 @@ func (h *Handlers) removeLostCommits(r *wire.Request, m *protocol.OffsetCommitRe
 	if isMember {
 		lostError = protocol.ErrUnknownMemberId
 	}
-	h.checkPositions(r, positions, isMember, lostError, func(codes positionErrors) {
+	by := committer{isMember: isMember, beganInThisHistory: isMember || r.Connection().HasFetchedOffsets}
+	h.checkPositions(r, positions, by, lostError, func(codes positionErrors) {
 		topics := m.Topics[:0:0]
 		for _, topic := range m.Topics {
 			good, bad := topic.Partitions[:0:0], protocol.OffsetCommitResponseTopic{Name: topic.Name, TopicId: topic.TopicId}
@@ -218,7 +242,8 @@ func (h *Handlers) checkTxnPositions(r *wire.Request, m *protocol.TxnOffsetCommi
 			positions = append(positions, position{topic.Name, p.PartitionIndex, p.CommittedOffset, p.CommittedLeaderEpoch})
 		}
 	}
-	h.checkPositions(r, positions, m.GenerationId >= 0, protocol.ErrUnknownMemberId, func(codes positionErrors) {
+	by := committer{isMember: m.GenerationId >= 0, beganInThisHistory: true} // older producers are fenced (rule S50)
+	h.checkPositions(r, positions, by, protocol.ErrUnknownMemberId, func(codes positionErrors) {
 		for _, at := range positions {
 			if code := codes[at]; code != protocol.ErrNone {
 				done(code)

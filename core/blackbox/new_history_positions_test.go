@@ -73,7 +73,10 @@ func TestNoPositionOfALostHistoryIsCommitted(t *testing.T) {
 				{3, old, true, true},
 				{3, old + 1, true, true}, // an epoch without records
 				{8, current, true, true},
-				{8, none, true, true},
+				{2, none, true, true},
+				{3, none, true, true},
+				{4, none, false, true},
+				{8, none, false, true},
 				{4, old, false, true},
 				{2, current - 1000, false, true}, // of another recovery
 				{4, current + 1000, false, true},
@@ -83,6 +86,9 @@ func TestNoPositionOfALostHistoryIsCommitted(t *testing.T) {
 				want, wantInTxn := protocol.ErrOffsetOutOfRange, protocol.ErrUnknownMemberId
 				if test.isAccepted || isConfirmed && test.isAcceptedIfConfirmed {
 					want, wantInTxn = protocol.ErrNone, protocol.ErrNone
+				}
+				if test.epoch == none && test.offset <= 8 { // the producer is of the new history
+					wantInTxn = protocol.ErrNone
 				}
 				if got := c.commitPosition(topic, test.offset, test.epoch); got != want {
 					t.Errorf("%s, confirmed %t, %+v: got %v, want %v", topic, isConfirmed, test, got, want)

@@ -293,6 +293,10 @@ var (
 		Name: "recovery-keeps-producers", Claim: "C18", Invariant: "OldHistoryContinued", Package: "core/api",
 		Origin: "a transactional ID keeps its producer ID after a recovery, and commits aborted records (rule S50)",
 	})
+	LostPositionNeedsEpoch = declare(Entry{
+		Name: "lost-position-needs-epoch", Claim: "C18", Invariant: "UnlikeModel", Package: "core/api", Profile: "scenarios",
+		Origin: "a lost position without a leader epoch is committed, and the group skips new records (rule S53)",
+	})
 	IdempotentRetryNotCompared = declare(Entry{
 		Name: "idempotent-retry-not-compared", Claim: "C8", Invariant: "UnlikeModel", Package: "core/api", Profile: "scenarios",
 		Origin: "other records with the producer ID and sequence of a stored batch are acknowledged, but not stored (rule S57)",

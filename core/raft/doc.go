@@ -107,9 +107,10 @@
 // as a clone (S18).
 //
 // Rule S53. After a recovery, the group coordinator asks a partition's leader before it commits a
-// position (core/api/commit_positions.go). Gap: a lost position below the log end passes if it has
-// no leader epoch, or once the recovery is confirmed. Why: new records reuse the offsets of lost
-// ones, and the group would skip them. Some clients always commit a wrong epoch.
+// position (core/api/commit_positions.go). Gap: a lost position below the log end passes once the
+// recovery is confirmed, or if it has no leader epoch and its client has since joined, got a producer
+// ID or fetched offsets. Why: new records reuse the offsets of lost ones, and the group would skip
+// them. Some clients always commit a wrong epoch.
 //
 // Rule S54. A coordinator removes the members that its log records from before the first leader
 // epoch of the history, and counts as loading until then. Why: a client without leader epochs would

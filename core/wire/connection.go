@@ -51,6 +51,9 @@ type Connection struct {
 	handshake    task.Instant // see Handshake
 	hasHandshake bool
 
+	// HasFetchedOffsets is set by the first OffsetFetch, with which a consumer begins (rule S53).
+	HasFetchedOffsets bool
+
 	isDisconnectDue bool  // see DisconnectAfter
 	relay           *Peer // to the broker that its requests are relayed to, or nil
 }

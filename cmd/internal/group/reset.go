@@ -164,7 +164,7 @@ func (r *Reset) Apply(s *client.Session) error {
 		offsets.AddOffset(c.Topic, c.Partition, c.New, -1)
 	}
 	if r.group.Protocol != "share" {
-		return client.BrokerError(s.Admin.CommitAllOffsets(s.Ctx, r.group.Group, offsets), "")
+		return client.BrokerError(s.CommitOffsets(s.Ctx, r.group.Group, offsets), "")
 	}
 	all, err := s.Admin.AlterShareGroupOffsets(s.Ctx, r.group.Group, offsets)
 	return client.BrokerError(cmp.Or(err, all.Error()), "")

@@ -102,7 +102,7 @@ func (t *target) readPositions(ctx context.Context, group groupKey) (map[int32]i
 
 func (t *target) writePositions(ctx context.Context, group groupKey, offsets kadm.Offsets) error {
 	if !group.isShare {
-		return t.session.Admin.CommitAllOffsets(ctx, group.name, offsets)
+		return t.session.CommitOffsets(ctx, group.name, offsets)
 	}
 	response, err := t.session.Admin.AlterShareGroupOffsets(ctx, group.name, offsets)
 	return cmp.Or(err, response.Error())

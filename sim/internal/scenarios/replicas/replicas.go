@@ -26,6 +26,7 @@ func All() []scenario.Scenario {
 		{Name: "replicas-rebuilt-quorum", Doc: "a broker returns with records of a history that recover-quorum has replaced", Setup: rebuiltQuorumSetup, Play: playRebuiltQuorum},
 		{Name: "replicas-forked-metadata", Doc: "a restored controller gives one leader epoch to two leaders, whose logs must converge", Setup: forkedMetadataSetup, Play: playForkedMetadata},
 		{Name: "replicas-rollbacks", Doc: "producers outlive a disk that is rolled back or emptied, and none gets the ID of another", Setup: rollbackSetup, Play: playRollbacks},
+		{Name: "replicas-lost-positions", Doc: "a consumer outlives a recovery, and its group skips no record, with or without an epoch", Setup: rollbackSetup, Play: playLostPositions},
 		{Name: "replicas-purges", Doc: "a replica returns after the others have removed a tombstone and an abort marker that it lacks", Setup: purgesSetup, Play: playPurges},
 		{Name: "replicas-interrupted-copy", Doc: "the copy of a compacted log is interrupted at random, while keys are deleted and purged", Setup: copiesSetup, Play: playCopies},
 		{Name: "replicas-empty-follower", Doc: "an empty follower copies the offsets that an unclean election has reused", Setup: emptyFollowerSetup, Play: playEmptyFollower},
