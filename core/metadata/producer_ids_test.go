@@ -73,3 +73,17 @@ func TestRecoveryFencesProducerIDsThatFollowedTheClock(t *testing.T) {
 		}
 	}
 }
+
+func TestProducerIDsAheadOfTheClock(t *testing.T) {
+	id := (&Image{}).ProducerIDAt(today)
+	for lead, want := range map[int64]int64{
+		-1:                                    0,
+		producerIDLead:                        producerIDLead,
+		producerIDLead + 1:                    producerIDPeriod,
+		producerIDPeriod + producerIDLead + 1: 2 * producerIDPeriod,
+	} {
+		if got := (&Image{NextProducerID: id + lead}).ProducerIDAt(today) - id; got != want {
+			t.Errorf("%d IDs ahead: the next block begins %d ahead, want %d", lead, got, want)
+		}
+	}
+}
