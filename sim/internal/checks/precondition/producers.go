@@ -21,9 +21,10 @@ const producerLimitConfig = "producer.state.max.entries"
 
 // producerEntries tracks the producers of the partitions that a process leads, except internal ones.
 type producerEntries struct {
-	leaders     map[*replica.Partition]*leaderProducers
-	count       int  // the directory's entries after the last step
-	hasAdmitted bool // since then
+	leaders             map[*replica.Partition]*leaderProducers
+	count               int   // the directory's entries after the last step
+	hasAdmitted         bool  // since then
+	lastWall, setBackMs int64 // see steadyWall
 }
 
 // leaderProducers are the producers of a partition, from the first append of a leader epoch on.
@@ -34,7 +35,14 @@ type leaderProducers struct {
 
 type producerEntry struct {
 	knownSince task.Instant
-	timestamp  int64 // of its last batch or marker
+	activeAt   int64 // the steadyWall of its last batch or marker, or earlier
+}
+
+// steadyWall returns the broker's wall clock as if it had never been set back.
+func (p *Process) steadyWall() int64 {
+	e, wall := &p.producers, int64(p.host.Wall())
+	e.lastWall, e.setBackMs = wall, e.setBackMs+max(0, e.lastWall-wall)
+	return wall + e.setBackMs
 }
 
 // producersOf returns nil unless the replica still leads in the epoch in which it was tracked.
@@ -54,7 +62,11 @@ func (p *Process) checkAdmission(r *replica.Partition, h *record.Header) {
 	if l == nil {
 		l = &leaderProducers{epochOf(r), map[int64]producerEntry{}}
 		for known := range r.Log.ActiveProducers {
-			l.byID[known.ID] = producerEntry{p.now(), known.LastTimestamp}
+			entry := producerEntry{knownSince: p.now()}
+			if known.LastTimestamp <= int64(p.host.Wall()) {
+				entry.activeAt = known.LastTimestamp
+			}
+			l.byID[known.ID] = entry
 		}
 		p.producers.leaders[r] = l
 		return
@@ -63,7 +75,7 @@ func (p *Process) checkAdmission(r *replica.Partition, h *record.Header) {
 	if !isKnown {
 		entry.knownSince, p.producers.hasAdmitted = p.now(), true
 	}
-	entry.timestamp = h.MaxTimestamp
+	entry.activeAt = p.steadyWall()
 	l.byID[h.ProducerID] = entry
 	if isKnown || h.Attributes.IsControl() {
 		return
@@ -78,7 +90,7 @@ func (p *Process) checkAdmission(r *replica.Partition, h *record.Header) {
 // checkEvictions checks that the producers which the last step has removed from a leader were expired.
 // An admission may hide a removal from the count.
 func (p *Process) checkEvictions() {
-	count := p.broker.Process.Directory().ProducerEntries()
+	count, now := p.broker.Process.Directory().ProducerEntries(), p.steadyWall()
 	mayHaveEvicted := count < p.producers.count || p.producers.hasAdmitted
 	p.producers.count, p.producers.hasAdmitted = count, false
 	if !mayHaveEvicted {
@@ -97,14 +109,14 @@ func (p *Process) checkEvictions() {
 		}
 		slices.Sort(evicted)
 		for _, id := range evicted {
-			p.checkEviction(r, id, l.byID[id].timestamp)
+			p.checkEviction(r, id, now-l.byID[id].activeAt)
 			delete(l.byID, id)
 		}
 	}
 }
 
-func (p *Process) checkEviction(r *replica.Partition, id, timestamp int64) {
-	age, expiration := int64(p.host.Wall())-timestamp, p.host.Config().Duration("producer.id.expiration.ms").Milliseconds()
+func (p *Process) checkEviction(r *replica.Partition, id, age int64) {
+	expiration := p.host.Config().Duration("producer.id.expiration.ms").Milliseconds()
 	if !p.require(unjustifiedReplicaStep, age >= expiration) {
 		p.reportf(unjustifiedReplicaStep, "forgets producer %d of %s after %d ms, but producer.id.expiration.ms is %d (rule A6)",
 			id, violation.Partition(r.Log.Name), age, expiration)

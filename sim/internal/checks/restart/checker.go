@@ -175,6 +175,7 @@ type moment struct {
 	isCheckpointed bool  // the live process has stopped, and its last checkpoint has all of its state
 	mayBeDamaged   bool  // a fault has damaged files, which the live process need not have noticed
 	expiredBefore  int64 // a producer may have expired after a batch with an earlier timestamp
+	futureAfter    int64 // or with a later one, which says nothing about when the batch arrived
 }
 
 func (c *Checker) momentOf(b *machine.Broker) moment {
@@ -183,6 +184,7 @@ func (c *Checker) momentOf(b *machine.Broker) moment {
 		isCheckpointed: b.Stopping && slices.Contains(b.Disk.Files(), b.Process.Directory().Path()+"/.kafka_cleanshutdown"),
 		mayBeDamaged:   b.WasCorrupted || b.RecoverablyCorrupted || len(b.RemovedFiles) > 0,
 		expiredBefore:  c.cluster.WallMillis() + c.cluster.MaxClockShift - c.minExpiration.Milliseconds(),
+		futureAfter:    c.cluster.WallMillis() + c.cluster.MaxClockShift,
 	}
 }
 

@@ -93,7 +93,7 @@ func unexpiredProducers(p pair, state value) any {
 		producer := value{copied}.addressable()
 		window, first, end := producer.at("window"), 0, int(producer.at("batches").Int())
 		for i := range end {
-			if (value{window.Index(i)}).at("MaxTimestamp").Int() < p.expiredBefore {
+			if at := (value{window.Index(i)}).at("MaxTimestamp").Int(); at < p.expiredBefore || at > p.futureAfter {
 				first = i + 1
 			}
 		}
