@@ -135,11 +135,15 @@ func (g *Garbage) findSegment(b *view.Broker, p *replica.Partition) string {
 }
 
 // exceedsOnAllReplicas reports whether each replica has maxBytes without its first segment. One that has
-// evicted records does not know its size.
+// evicted records does not know its size, and what awaits compaction does not count (rule S28).
 func (g *Garbage) exceedsOnAllReplicas(key view.LogKey, maxBytes int64) bool {
 	for _, b := range g.env.Brokers {
 		if log := b.Log(key); log != nil && !log.HasRemote() {
-			if _, _, bytes, _ := log.FirstSegment(); bytes == 0 || log.Bytes()-int64(bytes) < maxBytes {
+			size := log.Bytes()
+			if log.Config().Compact && b.RunningConfig.Bool("log.cleaner.enable") {
+				size -= log.BytesFrom(log.CleanEnd())
+			}
+			if _, _, bytes, _ := log.FirstSegment(); bytes == 0 || size-int64(bytes) < maxBytes {
 				return false
 			}
 		}
