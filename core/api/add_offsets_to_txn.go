@@ -9,6 +9,8 @@ import (
 // addOffsetsToTxn adds the group's partition of __consumer_offsets to a producer's transaction.
 //
 // Key 25, versions 0–4 (flexible from 3).
+//
+//   - A request that may belong to an earlier transaction must be retried (rule S35).
 func (h *Handlers) addOffsetsToTxn(r *wire.Request, m *protocol.AddOffsetsToTxnRequest) {
 	done := func(err error) {
 		r.Respond(&protocol.AddOffsetsToTxnResponse{ErrorCode: txnErrorCode(err, r.Header.RequestApiVersion, producerFencedSince)}, nil)
@@ -29,8 +31,11 @@ func (h *Handlers) addOffsetsToTxn(r *wire.Request, m *protocol.AddOffsetsToTxnR
 		}
 		added := []protocol.AddPartitionsToTxnTopic{{Name: offsetsTopic, Partitions: []int32{PartitionOf(m.GroupId, topic.Partitions.Len())}}}
 		h.transactions.decide(r, OperationWrite, m.TransactionalId, partitionRecordBytes+len(offsetsTopic), func(t *txn.Transactions) {
+			if err := h.admitAtCoordinator(r, t, m.TransactionalId, m.ProducerId, m.ProducerEpoch); err != nil {
+				done(err)
+				return
+			}
 			t.AddPartitions(m.TransactionalId, m.ProducerId, m.ProducerEpoch, added, done)
-			t.TrackConnection(m.TransactionalId, m.ProducerId, m.ProducerEpoch, r.Connection().ID())
 		}, done)
 	})
 }

@@ -23,6 +23,7 @@ const partitionRecordBytes = 16
 //     and TxnOffsetCommit.
 //   - If any partition is unknown or not writable, none is added, and the others get
 //     OPERATION_NOT_ATTEMPTED.
+//   - A client's request that may belong to an earlier transaction must be retried (rule S35).
 func (h *Handlers) addPartitionsToTxn(r *wire.Request, m *protocol.AddPartitionsToTxnRequest) {
 	version := r.Header.RequestApiVersion
 	if version >= 4 {
@@ -115,11 +116,14 @@ func (h *Handlers) addPartitions(
 		return
 	}
 	h.transactions.decide(r, OperationWrite, m.TransactionalId, bytes, func(t *txn.Transactions) {
+		if r != nil {
+			if err := h.admitAtCoordinator(r, t, m.TransactionalId, m.ProducerId, m.ProducerEpoch); err != nil {
+				fail(err)
+				return
+			}
+		}
 		if !m.VerifyOnly {
 			t.AddPartitions(m.TransactionalId, m.ProducerId, m.ProducerEpoch, m.Topics, fail)
-			if r != nil {
-				t.TrackConnection(m.TransactionalId, m.ProducerId, m.ProducerEpoch, r.Connection().ID())
-			}
 			return
 		}
 		if t.RejectAhead(m.TransactionalId, m.ProducerId, m.ProducerEpoch, fail) {

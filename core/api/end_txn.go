@@ -1,8 +1,6 @@
 package api
 
 import (
-	"fmt"
-
 	"barnabas/core/protocol"
 	"barnabas/core/simhook"
 	"barnabas/core/txn"
@@ -31,13 +29,11 @@ func (h *Handlers) decideEndTxn(r *wire.Request, m *protocol.EndTxnRequest) {
 	bumpsEpoch := version >= 5
 	h.withProducerID(func(unused int64, reply func(int64, int16, error)) {
 		h.transactions.decide(r, OperationWrite, m.TransactionalId, 0, func(t *txn.Transactions) {
-			handshake, hasHandshake := r.Connection().Handshake()
-			mayBeLate := !bumpsEpoch && hasHandshake && t.RequireRetry(m, r.Connection().ID(), handshake)
-			if mayBeLate {
-				h.logRejection(r, fmt.Errorf("transactional ID %.256q has not used this connection in its open "+
-					"transaction, so the request may be a late one; a retry is accepted", m.TransactionalId))
-				reply(-1, -1, protocol.ErrCoordinatorLoadInProgress) // clients retry it on the same connection
-				return
+			if !bumpsEpoch {
+				if err := h.admitAtCoordinator(r, t, m.TransactionalId, m.ProducerId, m.ProducerEpoch); err != nil {
+					reply(-1, -1, err)
+					return
+				}
 			}
 			if m.Committed {
 				h.transactions.commits++

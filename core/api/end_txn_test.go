@@ -36,7 +36,7 @@ func TestEndTxnOnAConnectionFromBeforeTheTransaction(t *testing.T) {
 		{"used for partitions", 3, 4, false, true, protocol.ErrNone},
 		{"used for offsets", 3, 4, true, true, protocol.ErrNone},
 		{"KIP-890", 3, 5, false, false, protocol.ErrNone},
-		{"without KIP-511", 2, 4, false, false, protocol.ErrNone},
+		{"without KIP-511", 2, 4, false, false, protocol.ErrCoordinatorLoadInProgress},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			r := newTxnHarness(t)
@@ -46,6 +46,7 @@ func TestEndTxnOnAConnectionFromBeforeTheTransaction(t *testing.T) {
 			}
 			r.expect("first request", add, 3, protocol.ErrNone)
 			if test.isUsed {
+				r.expectOver(peer, add, 3, protocol.ErrCoordinatorLoadInProgress)
 				r.expectOver(peer, add, 3, protocol.ErrNone)
 			}
 			r.handshake(peer, test.handshakeVersion) // may have been delayed together with the EndTxn
@@ -61,7 +62,7 @@ func TestEndTxnOfALargePoolSucceeds(t *testing.T) {
 		pool[i] = r.handshake(r.peer(), 3)
 	}
 	r.expect("AddPartitionsToTxn", r.addRequest(), 3, protocol.ErrNone)
-	for _, peer := range pool[1:] {
+	for _, peer := range pool {
 		r.expectOver(peer, r.commitRequest(), 3, protocol.ErrCoordinatorLoadInProgress)
 	}
 	r.expectOver(pool[0], r.commitRequest(), 3, protocol.ErrNone)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"barnabas/core/internal/txnfence"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -29,6 +30,7 @@ import (
 //     (KIP-951).
 //   - A producer that is new to the partition gets POLICY_VIOLATION if the broker is at
 //     producer.state.max.entries (rule A6).
+//   - Before version 12, a batch that may belong to an earlier transaction must be retried (rule S35).
 //   - acks=0 has no response. An error closes the connection, as in Kafka.
 //   - If the journal is full only because writeback to the partition logs lags, this and later
 //     requests are queued in order, and their connections are not read. This is backpressure, not
@@ -249,6 +251,18 @@ func (p *produceOp) append(topic *protocol.TopicProduceData, data *protocol.Part
 	if err := p.verifyTxn(part, facts, p.nextBatch); err != nil || p.isSuspended {
 		return replica.Appended{}, part, err
 	}
+	// The request may have waited, so the fence is asked again each time that it gets here.
+	isFenced := facts.Attributes.IsTransactional() && p.request.Header.RequestApiVersion < produceAddsPartitionsSince
+	if mutant.On(mutant.LateBatchAccepted) {
+		isFenced = false
+	}
+	var fenced txnfence.Request
+	if isFenced {
+		fenced = fenceRequest(p.request, facts.ProducerEpoch, facts.BaseSequence)
+		if !part.AdmitRequest(facts.ProducerID, &fenced) {
+			return replica.Appended{}, part, h.rejectAsLate(p.request, facts.ProducerID)
+		}
+	}
 	p.compareRetry(part, data.Records.Bytes, facts)
 	if p.isSuspended {
 		return replica.Appended{}, part, nil
@@ -272,6 +286,9 @@ func (p *produceOp) append(topic *protocol.TopicProduceData, data *protocol.Part
 		facts.Changed = false
 	}
 	at, err := part.Append(data.Records.Bytes, facts.Header, p.acks)
+	if err == nil && isFenced {
+		part.AcceptRequest(facts.ProducerID, &fenced)
+	}
 	if errors.Is(err, protocol.ErrPolicyViolation) {
 		h.logRejection(p.request, err)
 	}

@@ -3,6 +3,7 @@ package api
 import (
 	"barnabas/core/coordinator"
 	"barnabas/core/group"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/simhook"
 	"barnabas/core/wire"
@@ -15,6 +16,8 @@ const txnCommitTopicIDSince = 6
 // transaction commits.
 //
 // Key 28, versions 0–6 (flexible from 3). From version 6, topics are identified by ID (KIP-1319).
+//
+//   - Before version 5, a request that may belong to an earlier transaction must be retried (rule S35).
 func (h *Handlers) txnOffsetCommit(r *wire.Request, m *protocol.TxnOffsetCommitRequest) {
 	missing := &protocol.TxnOffsetCommitResponse{} // collects unknown and unauthorized partitions
 	fail := func(err error) {
@@ -98,6 +101,17 @@ func (h *Handlers) stageOffsets(
 		if r.Header.RequestApiVersion < commitAddsPartitionsSince && shard.CompletedTransactions(m.ProducerId) != ended {
 			fail(protocol.ErrInvalidTxnState)
 			return
+		}
+		if r.Header.RequestApiVersion < commitAddsPartitionsSince {
+			fenced := fenceRequest(r, m.ProducerEpoch, 0)
+			isAdmitted := shard.AdmitRequest(m.ProducerId, &fenced)
+			if mutant.On(mutant.LateOffsetsAccepted) {
+				isAdmitted = true
+			}
+			if !isAdmitted {
+				fail(h.rejectAsLate(r, m.ProducerId))
+				return
+			}
 		}
 		shard.Machine().CommitOffsetsInTxn(r.Header.RequestApiVersion, m, func(response *protocol.TxnOffsetCommitResponse, err error) {
 			if err != nil {

@@ -87,7 +87,7 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 	}
 	marker := record.Marker{Committed: m.TransactionResult && h.mayCommit(p.Log, m), CoordinatorEpoch: m.CoordinatorEpoch}
 	if topic == offsetsTopic {
-		h.completeGroupTxn(m, index, marker, done)
+		h.completeGroupTxn(m, p, marker, done)
 		return
 	}
 	if err := p.Log.CheckMarker(m.ProducerId, m.ProducerEpoch, m.CoordinatorEpoch, int16(m.TransactionVersion)); err != nil {
@@ -113,12 +113,21 @@ func (h *Handlers) writeMarker(m *protocol.WritableTxnMarker, topic string, inde
 	case err != nil:
 		done(err)
 	default:
+		fenceAborted(p, m, marker)
 		h.env.Probe.Hit(simhook.ProbeMarkerAppended)
 		if mutant.On(mutant.MarkerConfirmedEarly) {
 			p.Await(at, replica.AcksLeader, replica.NewWait(done))
 			return
 		}
 		p.Await(at, replica.AcksAll, replica.NewWait(done))
+	}
+}
+
+// fenceAborted keeps the requests of an aborted transaction out of the next one, unless the marker has
+// bumped the producer epoch (rule S35).
+func fenceAborted(p *replica.Partition, m *protocol.WritableTxnMarker, marker record.Marker) {
+	if !marker.Committed && m.TransactionVersion < 2 {
+		p.SuspectConnections(m.ProducerId, m.ProducerEpoch)
 	}
 }
 
@@ -141,8 +150,8 @@ func (h *Handlers) mayCommit(log *storage.Log, m *protocol.WritableTxnMarker) bo
 
 // completeGroupTxn writes a marker to a partition of __consumer_offsets, whose groups then apply or
 // discard the transaction's pending offsets.
-func (h *Handlers) completeGroupTxn(m *protocol.WritableTxnMarker, partition int32, marker record.Marker, done func(error)) {
-	shard, err := h.groups.Find(partition)
+func (h *Handlers) completeGroupTxn(m *protocol.WritableTxnMarker, p *replica.Partition, marker record.Marker, done func(error)) {
+	shard, err := h.groups.Find(p.ID)
 	if err != nil {
 		done(protocol.ErrNotLeaderOrFollower) // as in Kafka, also while the groups are loading
 		return
@@ -156,6 +165,7 @@ func (h *Handlers) completeGroupTxn(m *protocol.WritableTxnMarker, partition int
 			event.GroupOffsetSkipped.Logf(h.env.Log, "skipping a record with a transactional offset: %v", err)
 		}
 		shard.AppendMarker(m.ProducerId, m.ProducerEpoch, marker)
+		fenceAborted(p, m, marker)
 		h.env.Probe.Hit(simhook.ProbeMarkerAppended)
 		shard.Respond(done)
 	}, done)

@@ -1,6 +1,7 @@
 package coordinator
 
 import (
+	"barnabas/core/internal/txnfence"
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/replica"
@@ -77,6 +78,16 @@ func (s *Shard[M]) CheckMarker(producer int64, epoch int16, coordinator int32, v
 // CheckProducer checks that records may be appended for a producer. Errors: INVALID_PRODUCER_EPOCH.
 func (s *Shard[M]) CheckProducer(producer int64, epoch int16) error {
 	return s.partition.Log.CheckProducerEpoch(producer, epoch)
+}
+
+// AdmitRequest reports whether a producer's request may take effect in this decision (rule S35), and
+// if so records that it does.
+func (s *Shard[M]) AdmitRequest(producer int64, r *txnfence.Request) bool {
+	if !s.partition.AdmitRequest(producer, r) {
+		return false
+	}
+	s.partition.AcceptRequest(producer, r)
+	return true
 }
 
 // CompletedTransactions returns a number that changes with each transaction marker of the producer

@@ -31,7 +31,37 @@ var (
 	})
 	LateEndAccepted = declare(Entry{
 		Name: "late-end-accepted", Claim: "C18", Invariant: "UnlikeModel",
-		Package: "core/txn", Profile: "scenarios",
+		Package: "core/api", Profile: "scenarios",
 		Origin: "a delayed EndTxn ends the producer's next transaction (KAFKA-17754)",
+	})
+	LateAddAccepted = declare(Entry{
+		Name: "late-add-accepted", Claim: "C18", Invariant: "UnlikeModel",
+		Package: "core/api", Profile: "scenarios",
+		Origin: "a delayed AddPartitionsToTxn or AddOffsetsToTxn begins a transaction that nothing ends",
+	})
+	LateBatchAccepted = declare(Entry{
+		Name: "late-batch-accepted", Claim: "C18", Invariant: "UnlikeModel",
+		Package: "core/api", Profile: "scenarios",
+		Origin: "a delayed batch of an aborted transaction joins the producer's next one",
+	})
+	LateOffsetsAccepted = declare(Entry{
+		Name: "late-offsets-accepted", Claim: "C18", Invariant: "UnlikeModel",
+		Package: "core/api", Profile: "scenarios",
+		Origin: "a delayed TxnOffsetCommit joins the producer's next transaction",
+	})
+	AbortTrustsConnections = declare(Entry{
+		Name: "abort-trusts-connections", Claim: "C18", Invariant: "UnlikeModel",
+		Package: "core/replica", Profile: "scenarios",
+		Origin: "a request that its producer has given up on joins the transaction after the abort",
+	})
+	NewLeaderTrustsConnections = declare(Entry{
+		Name: "new-leader-trusts-connections", Claim: "C18", Invariant: "UnlikeModel",
+		Package: "core/replica", Profile: "scenarios",
+		Origin: "a request from before a leader change joins a later transaction",
+	})
+	PipelinedBatchPassesAsRetry = declare(Entry{
+		Name: "pipelined-batch-passes-as-retry", Claim: "C18", Invariant: "UnlikeModel",
+		Package: "core/internal/txnfence", Profile: "scenarios",
+		Origin: "the second of two delayed batches counts as the retry of the first",
 	})
 )

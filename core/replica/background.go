@@ -61,6 +61,7 @@ func (p *Partition) expireProducers() {
 	if wall, isComplete := p.expiryTime(); isComplete || m.env.Loop.Now().Sub(m.cleanup.startedAt) >= age {
 		p.Log.ExpireProducers(wall, age)
 	}
+	p.pruneFences()
 }
 
 // onLogStartAdvanced wakes fetches: those below the new start must fail, and followers advance

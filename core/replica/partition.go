@@ -87,6 +87,7 @@ type Partition struct {
 	isrState           isrState
 	handover           handover
 	throttle           replicaThrottle
+	fences producerFences
 	producerPacing
 
 	verification verification
@@ -495,6 +496,7 @@ func (p *Partition) becomeLeader() {
 		p.highWatermark = p.Log.Truncate(p.highWatermark)
 	}
 	p.role, p.leaderSince = roleLeader, p.manager.metadataEnd
+	p.fences = producerFences{ledSince: p.manager.env.Loop.Now()}
 	p.epochStart, p.deletedBelow, p.chargedEnd = p.Log.End(), p.Log.Start(), 0
 	isNewEpoch := p.epoch > p.Log.Epochs().Latest()
 	if mutant.On(mutant.EmptyEpochUnrecorded) {

@@ -34,13 +34,14 @@
 //
 // docs/internals/RULES.md lists all rules, and defines their terms.
 //
-// Rule S35. An EndTxn that does not bump the producer epoch ends a transaction only on a connection
-// that was opened, or has had a request of that transaction, since this coordinator began or loaded
-// the transaction. Any other gets a retriable error, and counts as such a request. Why: a client
-// that times out retries on another connection, and the first copy could end its next transaction
-// (KAFKA-17754). Only a client that still uses the connection sees the error and retries.
+// Rule S35. Without KIP-890, a coordinator or a partition accepts a producer's request only on the
+// connection of the last one that it has accepted, on a connection that was opened since, or as the
+// retry of a request that it has rejected for this reason. A new leadership, and in a partition an abort
+// marker, count as a request on no connection. The error is retriable. Why: a client that times out
+// continues on another connection, and its request could take effect in its next transaction
+// (KAFKA-17754). Only a client that still uses a connection sees the error and retries.
 //
-// The rule applies to clients that name their software in ApiVersions (KIP-511). That leaves out
-// kafka-go, which picks connections from a pool and passes every error to the application. It also
-// stops applying to a transaction that has used 16 connections.
+// Gap: except for TxnOffsetCommit, a client that does not name its software in ApiVersions (KIP-511) is
+// rejected only on a connection that is older than one it has used there, because KafkaJS does not
+// retry safely. Package internal/txnfence implements the rule.
 package txn

@@ -2,7 +2,7 @@ package txn
 
 // Estimates in bytes, without strings (rule A11).
 const (
-	idMemory    = 230
+	idMemory    = 262
 	openMemory  = 500 // the timer and the map of a transaction that has partitions
 	topicMemory = 80
 )

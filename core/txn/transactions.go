@@ -7,6 +7,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/internal/clientstate"
+	"barnabas/core/internal/txnfence"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -119,7 +120,7 @@ type transaction struct {
 
 	transitions int // counts state transitions, to invalidate callbacks from earlier states
 	timer       *task.Timer
-	connections *currentConnections // nil unless ongoing, and while only brokers have added partitions
+	fence txnfence.Fence
 
 	measuredBytes int
 }
@@ -159,11 +160,13 @@ func (s *Transactions) Resigned(error) { s.releaseBudget() }
 func (s *Transactions) Loaded() {
 	s.options.Budget.Loaded()
 	for _, t := range s.byID.All {
+		if t.state != empty { // otherwise its producer epoch has had no transaction
+			t.fence.SuspectAll(t.epoch, s.host.Now())
+		}
 		switch {
 		case t.state == ongoing && s.isOfOldHistory(t.producerID):
 			s.startTimeout(t, 0)
 		case t.state == ongoing:
-			t.connections = &currentConnections{since: s.host.Now()}
 			s.startTimeout(t, t.remainingTimeout(s.host.Wall()))
 		case t.state.isPrepared():
 			if mutant.On(mutant.DecisionForgotten) {
@@ -193,7 +196,6 @@ func (s *Transactions) transitionTo(t *transaction, to state) {
 		return
 	}
 	t.transitions++
-	t.connections = nil
 	t.timer.Stop()
 	t.timer = nil
 	if to == ongoing {

@@ -48,8 +48,8 @@ type Connection struct {
 	idleTimer    *task.Timer
 	onClose      func() // called when the connection closes; set by OnDisconnect
 
-	handshake    task.Instant // see Handshake
-	hasHandshake bool
+	opened        task.Instant
+	namesSoftware bool
 
 	// HasFetchedOffsets is set by the first OffsetFetch, with which a consumer begins (rule S53).
 	HasFetchedOffsets bool
@@ -61,8 +61,11 @@ type Connection struct {
 // softwareNameSince is the first ApiVersions version in which a client names its software (KIP-511).
 const softwareNameSince = 3
 
-// Handshake returns when the client first sent an ApiVersions request that names its software.
-func (c *Connection) Handshake() (at task.Instant, ok bool) { return c.handshake, c.hasHandshake }
+// NamesSoftware reports whether the client has named its software in an ApiVersions request.
+func (c *Connection) NamesSoftware() bool { return c.namesSoftware }
+
+// Opened returns when the server accepted the connection.
+func (c *Connection) Opened() task.Instant { return c.opened }
 
 // OnDisconnect sets the function to call when the connection closes, replacing any earlier one.
 // A request that yields can outlive its connection. If that has already closed, f is called after the
@@ -191,8 +194,8 @@ func (c *Connection) dispatch() {
 			Header: facts.Header, Message: facts.Message, Facts: facts, Arrived: c.server.loop.Now(),
 			connection: c, frame: f,
 		}
-		if r.Header.RequestApiKey == protocol.KeyApiVersions && r.Header.RequestApiVersion >= softwareNameSince && !c.hasHandshake {
-			c.handshake, c.hasHandshake = r.Arrived, true
+		if r.Header.RequestApiKey == protocol.KeyApiVersions && r.Header.RequestApiVersion >= softwareNameSince {
+			c.namesSoftware = true
 		}
 		c.active.Push(r)
 		c.server.startRequest(r)

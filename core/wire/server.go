@@ -96,7 +96,7 @@ func (s *Server) accept(c env.Conn, listener int) env.ConnHandler {
 			"closing a connection from %s: %v", c.RemoteAddress(), err)
 		return nil
 	}
-	connection := &Connection{server: s, conn: c, listener: listener, principal: principal}
+	connection := &Connection{server: s, conn: c, listener: listener, principal: principal, opened: s.loop.Now()}
 	s.open[c.ID()] = connection
 	s.traffic.Accepted++
 	connection.lastActive = s.loop.Now()

@@ -246,14 +246,20 @@ func (c *txnClient) addOffsets(version int16, p producerEpoch) string {
 }
 
 func (c *txnClient) commitOffset(version int16, p producerEpoch, partition int32, offset int64) string {
-	resp := call[*kmsg.TxnOffsetCommitResponse](c.session, version, &kmsg.TxnOffsetCommitRequest{
-		TransactionalID: c.id, ProducerID: p.id, ProducerEpoch: p.epoch, Group: c.group, Generation: -1,
-		Topics: []kmsg.TxnOffsetCommitRequestTopic{{
-			Topic: c.topic.name, TopicID: c.topic.id,
-			Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Partition: partition, Offset: offset}},
-		}},
-	})
-	return writeErrorName(resp.Topics[0].Partitions[0].ErrorCode)
+	send := func() int16 {
+		return call[*kmsg.TxnOffsetCommitResponse](c.session, version, &kmsg.TxnOffsetCommitRequest{
+			TransactionalID: c.id, ProducerID: p.id, ProducerEpoch: p.epoch, Group: c.group, Generation: -1,
+			Topics: []kmsg.TxnOffsetCommitRequestTopic{{
+				Topic: c.topic.name, TopicID: c.topic.id,
+				Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Partition: partition, Offset: offset}},
+			}},
+		}).Topics[0].Partitions[0].ErrorCode
+	}
+	code := send()
+	if code == kerr.CoordinatorLoadInProgress.Code || code == kerr.UnknownTopicOrPartition.Code {
+		code = send() // Barnabas requires one retry after an abort (rule S35)
+	}
+	return writeErrorName(code)
 }
 
 // writeErrorName is errorName for a transactional write. Kafka chooses between two of the codes by

@@ -52,7 +52,7 @@
 // # Late EndTxn
 //
 // TestLateEndInvariants explores rule S35 with three transactions of one producer epoch, four
-// connections, and any number of coordinator reloads. No EndTxn may end a later transaction, or be
+// connections, and any number of coordinator reloads. No request may join a later transaction, or be
 // rejected twice on one connection. Decisions commit at once, so no coordinator is stale.
 //
 // # Loss

@@ -13,7 +13,7 @@ const (
 	followsS35 lateEndFlaw = iota
 	endsOnAnyConnection
 	trustsAfterFailover
-	trustsEarlierTransactions
+	trustsEarlierConnections
 	forgetsRejection
 )
 
@@ -38,8 +38,8 @@ type txnConnection struct {
 	isAwaited           bool
 	inFlight            txnRequest
 	hasSucceeded        bool // the response that the producer has yet to read
-	isCurrent           bool // the coordinator accepts an EndTxn on it
-	wasRejected         bool // since the transaction began or was loaded
+	isCurrent           bool // the coordinator accepts a request on it
+	wasRejected         bool // since the coordinator last accepted a request or was loaded
 }
 
 // lateEnd is a coordinator and a producer whose epoch never changes. The producer may use any open
@@ -110,18 +110,23 @@ func (w *lateEnd) resetConnections(areCurrent bool) {
 func (w *lateEnd) deliver(c *txnConnection) error {
 	r := c.inFlight
 	c.inFlight, c.hasSucceeded = 0, c.isAwaited
-	switch {
-	case !r.isEnd():
-		if w.ongoing == 0 && w.flaw != trustsEarlierTransactions {
-			w.resetConnections(false)
-		}
-		w.ongoing, c.isCurrent = max(w.ongoing, r.transaction()), true
-	case w.ongoing == 0: // the retry of a commit
-	case !c.isCurrent && w.flaw != endsOnAnyConnection:
+	if !c.isCurrent && w.flaw != endsOnAnyConnection {
 		if c.wasRejected {
 			return fmt.Errorf("%v is rejected twice on one connection", r)
 		}
 		c.hasSucceeded, c.wasRejected, c.isCurrent = false, true, w.flaw != forgetsRejection
+		return nil
+	}
+	if w.flaw != trustsEarlierConnections {
+		w.resetConnections(false)
+	}
+	c.isCurrent = true
+	switch {
+	case r.transaction() < w.next.transaction() && !r.isEnd():
+		return fmt.Errorf("%v takes effect after its transaction", r)
+	case !r.isEnd():
+		w.ongoing = r.transaction()
+	case w.ongoing == 0: // the retry of a commit
 	case r.transaction() < w.ongoing:
 		return fmt.Errorf("%v ends transaction %d", r, w.ongoing)
 	default:
@@ -153,7 +158,7 @@ func (w lateEnd) Tell(m explore.Move) string {
 	}[m%txnMoveKinds]
 }
 
-// No EndTxn ends a later transaction, and a retry on the same connection is accepted (rule S35).
+// No request takes effect in a later transaction, and a retry on the same connection is accepted (rule S35).
 func TestLateEndInvariants(t *testing.T) {
 	r := explore.Walk(lateEnd{flaw: followsS35, next: 1}, maxStates)
 	if t.Log(r); !r.Complete {
@@ -168,7 +173,7 @@ func TestLateEndNeedsItsRules(t *testing.T) {
 	}{
 		{"end-on-any-connection", endsOnAnyConnection},
 		{"trust-connections-after-failover", trustsAfterFailover},
-		{"trust-earlier-transactions", trustsEarlierTransactions},
+		{"trust-earlier-connections", trustsEarlierConnections},
 		{"reject-end-again", forgetsRejection},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -178,25 +178,20 @@ type txnConnection struct {
 	connection *wire.Connection
 }
 
-// maxTrackedConnections is the number of a transaction's connections at which rule S35 ends.
-const maxTrackedConnections = 16
-
 // mayBeLate reports whether an EndTxn could belong to a transaction before the ongoing one (rule S35).
 func (p *Process) mayBeLate(r *wire.Request, id string, open *transaction, b *batch) bool {
-	handshake, namesSoftware := r.Connection().Handshake()
-	if !namesSoftware || handshake >= open.entered.at || open.entered.epoch != b.epoch {
+	if c := r.Connection(); !c.NamesSoftware() || c.Opened() >= open.entered.at || open.entered.epoch != b.epoch {
 		return false
 	}
 	if p.txnUses[txnConnection{id, r.Connection()}] > open.entered.sequence {
 		return false
 	}
-	used := 0
 	for key, at := range p.txnUses {
 		if key.id == id && at > open.entered.sequence {
-			used++
+			return true
 		}
 	}
-	return used > 0 && used < maxTrackedConnections
+	return false
 }
 
 func (p *Process) recordUse(r *wire.Request, id string) {

@@ -160,7 +160,7 @@ var volatile = []row{
 	// The transaction coordinator.
 	{of: "txn.Transactions", fields: "host options", why: dependency},
 	{of: "txn.transaction", fields: "lastEpoch", why: notInRecords, when: hasNoEpochBumpInRecord},
-	{of: "txn.transaction", fields: "transitions connections", why: ofProcess},
+	{of: "txn.transaction", fields: "transitions fence", why: ofProcess},
 
 	// The share coordinator.
 	{of: "share.Coordinator", fields: "host options", why: dependency},

@@ -70,8 +70,8 @@ func (w *harness) injectInvalidRecords(t *txnModel) {
 }
 
 // endFromConnectionPool retries an EndTxn without KIP-890 on another old connection each time. The
-// coordinator rejects only a limited number of those (rule S35), and none if only brokers have added
-// the transaction's partitions.
+// coordinator rejects each connection only once (rule S35), and none if only brokers have added the
+// transaction's partitions.
 func (w *harness) endFromConnectionPool(t *txnModel) {
 	const trackedConnections = 16
 	p := w.partitions[0]
@@ -79,7 +79,7 @@ func (w *harness) endFromConnectionPool(t *txnModel) {
 	for range trackedConnections {
 		pool = append(pool, w.connectAsClient(w.leader(t.coordinatorPartition())))
 	}
-	for _, rejections := range []int{0, trackedConnections - 1} {
+	for _, rejections := range []int{0, trackedConnections} {
 		w.replaceProducer(t)
 		w.produce(t, w.randomNewProduceVersion(), w.firstBatch(p, t.current))
 		if rejections > 0 {
@@ -90,7 +90,7 @@ func (w *harness) endFromConnectionPool(t *txnModel) {
 		for _, c := range pool[:rejections] {
 			w.Expect(scenario.Call[protocol.Message](c, e.request(t), e.version), protocol.ErrCoordinatorLoadInProgress)
 		}
-		response := scenario.Call[*protocol.EndTxnResponse](pool[rejections], e.request(t), e.version)
+		response := scenario.Call[*protocol.EndTxnResponse](pool[0], e.request(t), e.version)
 		w.checkEndResponse(t, e, w.coordinatorEpoch(t), response)
 		w.awaitComplete(t)
 	}

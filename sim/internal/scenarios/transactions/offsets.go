@@ -133,6 +133,10 @@ const (
 // TRANSACTION_ABORTABLE.
 const txnCommitAbortableVersion = 4
 
+// txnCommitLoadingVersion is the first version of TxnOffsetCommit in which a request that may be late gets
+// COORDINATOR_LOAD_IN_PROGRESS. Earlier ones get UNKNOWN_TOPIC_OR_PARTITION (rule S35).
+const txnCommitLoadingVersion = 2
+
 // txnOffsetCommit describes a TxnOffsetCommit request.
 type txnOffsetCommit struct {
 	who     identity
@@ -192,12 +196,23 @@ func (s txnOffsetCommit) request(t *txnModel, g *group) *protocol.TxnOffsetCommi
 func (w *harness) txnCommit(t *txnModel, g *group, s txnOffsetCommit) {
 	w.Step("%s commits offsets of %s: %+v", t.name, g.name, s)
 	w.stepStart = w.Wall()
-	codes := make(map[topicPartition][]protocol.Error)
-	for _, topic := range sendToCoordinator[*protocol.TxnOffsetCommitResponse](w, g.coordinatorPartition(), s.request(t, g), s.version).Topics {
-		for _, row := range topic.Partitions {
-			p := topicPartition{topic.Name, row.PartitionIndex}
-			codes[p] = append(codes[p], row.ErrorCode)
+	send := func() map[topicPartition][]protocol.Error {
+		codes := make(map[topicPartition][]protocol.Error)
+		for _, topic := range sendToCoordinator[*protocol.TxnOffsetCommitResponse](w, g.coordinatorPartition(), s.request(t, g), s.version).Topics {
+			for _, row := range topic.Partitions {
+				p := topicPartition{topic.Name, row.PartitionIndex}
+				codes[p] = append(codes[p], row.ErrorCode)
+			}
 		}
+		return codes
+	}
+	codes := send()
+	isRejectedAsLate := func(row pendingOffset) bool {
+		return w.Partition(row.place.topic, row.place.index) != nil &&
+			slices.Contains(codes[row.place], protocol.ErrUnknownTopicOrPartition)
+	}
+	if s.version < txnCommitLoadingVersion && slices.ContainsFunc(s.rows, isRejectedAsLate) {
+		codes = send()
 	}
 	for _, row := range s.rows {
 		what := "TxnOffsetCommit for " + row.place.String()

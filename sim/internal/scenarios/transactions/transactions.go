@@ -27,6 +27,10 @@ func All() []scenario.Scenario {
 		{Name: "transactions-expiry", Doc: "hundreds of transactional IDs expire at once, and stay expired", Setup: expirySetup, Play: expiry},
 		{Name: "transactions-exhaustion", Doc: "a producer's last epoch ends in every way, and the producer retries", Setup: singleBroker, Play: exhaustion},
 		{Name: "transactions-late-end", Doc: "an EndTxn without KIP-890 arrives during the next transaction", Setup: baseSetup, Play: lateEnd},
+		{
+			Name: "transactions-late-writes", Doc: "batches, offsets and partitions of a producer without KIP-890 arrive after their transaction",
+			Setup: baseSetup, Play: lateWrites,
+		},
 	}
 }
 
