@@ -24,7 +24,7 @@ var simulatorProbes = slices.Concat(requestProbes(), strings.Fields(`
 	all-brokers-down start-after-power-loss start-after-kill leader-moved-without-need
 	produce-NOT_ENOUGH_REPLICAS
 	consumer-wandered consumer-told-end consumer-met-former-leader
-	transaction-committed transaction-aborted transaction-forgotten transactor-renewed chain-committed
+	transaction-committed transaction-aborted transaction-forgotten transactor-renewed transactor-kept-epoch chain-committed
 	transaction-CONCURRENT_TRANSACTIONS transaction-PRODUCER_FENCED transaction-NOT_COORDINATOR transaction-COORDINATOR_LOAD_IN_PROGRESS
 	queue-begun-again queue-grown queue-held-by-transaction crashed-within-queue share-heartbeat-UNKNOWN_MEMBER_ID acknowledge-INVALID_RECORD_STATE share-SHARE_SESSION_NOT_FOUND share-NOT_LEADER_OR_FOLLOWER
 	batch-sent-again batch-given-up producer-began-anew consumer-read-again consumer-passed-over consumer-followed-start

@@ -18,7 +18,7 @@ func (p *txnInstance) sendToCoordinator(
 			continue
 		}
 		at, sentAt := c.coordinatorRef(kind, key, address), p.now()
-		reply, err := c.SharedConn(address, true).Send(request, version, RequestTimeout).Wait(t)
+		reply, err := p.send(t, address, true, request, version)
 		c.Hooks().CountOperation()
 		if err != nil {
 			indeterminate = true
@@ -31,7 +31,8 @@ func (p *txnInstance) sendToCoordinator(
 		// epoch. For TxnOffsetCommit, the group coordinator relays the transaction coordinator's
 		// errors.
 		api, _ := protocol.APIByKey(request.APIKey())
-		if !p.mayBeFenced() && api.Key != protocol.KeyTxnOffsetCommit {
+		isLate := p.isRejectedAsLate(api.Key, at, code, sentAt)
+		if !isLate && !p.mayBeFenced() && api.Key != protocol.KeyTxnOffsetCommit {
 			c.checkCoordinatorError(api.Name, at, code, sentAt)
 		}
 		p.checkConcurrentTransactions(api.Name, code)

@@ -32,9 +32,10 @@ type TxnProducer struct {
 	randomCount     uint64      // random choices made in this step
 	initCount       int         // number of InitProducerId calls by all instances
 	input           *txnReader
-	idle            bool         // the last transform found no input
-	lastError       string       // the last error, for Pending
-	concurrentSince task.Instant // start of the current run of CONCURRENT_TRANSACTIONS errors; 0 if there is none
+	conns           map[string]*txnConn // by address; empty with KIP-890
+	idle            bool                // the last transform found no input
+	lastError       string              // the last error, for Pending
+	concurrentSince task.Instant        // start of the current run of CONCURRENT_TRANSACTIONS errors; 0 if there is none
 	done            bool
 }
 
@@ -104,6 +105,10 @@ func (a *TxnProducer) run(t *task.Task) {
 // runTransaction runs one transaction and returns the instance to use for the next.
 func (a *TxnProducer) runTransaction(t *task.Task, p *txnInstance) *txnInstance {
 	hooks := a.client.Hooks()
+	if p.indeterminate && !p.plan.UsesV2 && !p.needsEpoch && !p.oneIn(3) {
+		hooks.Probe("transactor-kept-epoch") // as librdkafka does after a timeout
+		p.indeterminate = false
+	}
 	if p.fenced || p.indeterminate && !p.bumpEpoch(t) {
 		p = a.startInstance(t)
 	}
@@ -167,13 +172,14 @@ type txnInstance struct {
 	inTxn           bool                              // a transaction is open
 	sentInTxn       bool                              // a request was sent for the open transaction
 	txnStartedAt    task.Instant
-	txnID           uint32 // index of the transaction in the transaction history
-	inputOffset     int64  // next input offset to transform; -1 if it must be fetched
-	// a delayed request may still arrive and become part of the next transaction
-	indeterminate bool
-	timedOut      bool // a transaction exceeded its timeout
-	fenced        bool // the instance was fenced, or must assume so
-	initNumber    int  // initCount at this instance's last InitProducerId
+	txnID           uint32                    // index of the transaction in the transaction history
+	inputOffset     int64                     // next input offset to transform; -1 if it must be fetched
+	mayHaveGap      map[ledger.Partition]bool // the partition may lack, or already have, the sequences before the next
+	indeterminate   bool                      // a delayed request may still arrive
+	needsEpoch      bool                      // with indeterminate: a request has failed, so the producer cannot keep its epoch
+	timedOut        bool                      // a transaction exceeded its timeout
+	fenced          bool                      // the instance was fenced, or must assume so
+	initNumber      int                       // initCount at this instance's last InitProducerId
 }
 
 // startInstance starts a new instance, which fences all earlier ones.
@@ -222,6 +228,7 @@ func (p *txnInstance) initProducerID(t *task.Task) bool {
 		return false
 	}
 	p.lastBatchAt = make(map[ledger.Partition]task.Instant)
+	p.mayHaveGap, p.needsEpoch = make(map[ledger.Partition]bool), false
 	p.sequences, p.addedPartitions, p.inTxn, p.indeterminate, p.inputOffset = make(map[ledger.Partition]int32), make(map[ledger.Partition]bool), false, false, -1
 	return true
 }
@@ -259,7 +266,7 @@ func (p *txnInstance) isOfOldHistory() bool {
 func (p *txnInstance) checkFatalError(request string, code protocol.Error) {
 	hooks := p.client.Hooks()
 	hooks.CountResponse("transaction", code)
-	p.lastError = fmt.Sprintf("%s: %v", request, code)
+	p.lastError, p.needsEpoch = fmt.Sprintf("%s: %v", request, code), true
 	if age := p.now().Sub(p.txnStartedAt); !p.mayBeFenced() && !p.timedOut && (!p.inTxn || age < p.guaranteedTimeout()) {
 		hooks.Violate("RefusedWithoutReason", fmt.Sprintf("%s of %s, producer %d in epoch %d: %v, although it is neither fenced nor timed out (transaction open: %t, age %v, timeout %v)",
 			request, p.id, p.producerID, p.epoch, code, p.inTxn, age, p.plan.Timeout))

@@ -71,11 +71,15 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 			request.TopicData[0].Name, request.TopicData[0].TopicId = "", id
 		}
 		was, sentAt := c.Leadership(part, address), p.now()
-		reply, err := c.SharedConn(address, p.oneIn(2)).Send(request, version, RequestTimeout).Wait(t)
+		reply, err := p.send(t, address, p.oneIn(2), request, version)
 		c.Hooks().CountOperation()
 		if err != nil {
 			indeterminate, p.indeterminate = true, true
 			c.ForgetLeader(part, address)
+			if !p.plan.UsesV2 && p.oneIn(3) {
+				p.abandonBatch(part, len(writes))
+				return false
+			}
 			continue
 		}
 		row := reply.Message.(*protocol.ProduceResponse).Responses[0].PartitionResponses[0]
@@ -89,7 +93,7 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 				p.state.observeOffset(part, row.BaseOffset+int64(i))
 			}
 			p.sequences[part] += int32(len(writes))
-			p.lastBatchAt[part] = builtAt
+			p.lastBatchAt[part], p.mayHaveGap[part] = builtAt, false
 			c.Hooks().Acked()
 			return true
 		case protocol.ErrNotLeaderOrFollower, protocol.ErrRequestTimedOut, protocol.ErrUnknownTopicOrPartition, protocol.ErrUnknownTopicId,
@@ -99,14 +103,23 @@ func (p *txnInstance) produce(t *task.Task, part ledger.Partition, writes []line
 			p.indeterminate = p.indeterminate || indeterminate
 			c.ForgetLeader(part, address)
 		default:
-			if code == protocol.ErrOutOfOrderSequenceNumber && p.sequenceMayHaveExpired(part) {
-				p.indeterminate = true // bump the epoch, as Kafka's clients do
+			if code == protocol.ErrOutOfOrderSequenceNumber && (p.mayHaveGap[part] || p.sequenceMayHaveExpired(part)) {
+				p.indeterminate, p.needsEpoch = true, true // bump the epoch, as Kafka's clients do
 			} else {
 				p.checkFatalError("Produce", code)
 			}
 			p.indeterminate = p.indeterminate || indeterminate
 			return false
 		}
+	}
+}
+
+// abandonBatch gives up on a batch that may still arrive. The producer then aborts. Its next batch
+// reuses the sequences, as in librdkafka, or follows them, as in Sarama.
+func (p *txnInstance) abandonBatch(part ledger.Partition, records int) {
+	p.mayHaveGap[part] = true
+	if p.oneIn(2) {
+		p.sequences[part] += int32(records)
 	}
 }
 
