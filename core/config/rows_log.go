@@ -107,7 +107,7 @@ var logRows = []Row{
 	},
 	{
 		Name: "producer.id.expiration.ms", Rule: between(Duration, 1, intMax), Default: "86400000", Dynamic: true,
-		Meaning:    "how long an idempotent producer's state is retained after its last record",
+		Meaning:    "how long an idempotent producer's state is retained after its last batch has arrived",
 		Simulation: []string{"20000", "86400000"},
 	},
 	{

@@ -253,6 +253,11 @@ var (
 		Package: "core/replica", Profile: "scenarios",
 		Origin: "a leader whose followers are offline counts segments that await compaction toward retention.bytes",
 	})
+	UncompactedBytesCounted = declare(Entry{
+		Name: "uncompacted-bytes-counted", Claim: "C10", Invariant: "UnlikeModel",
+		Package: "core/replica", Profile: "scenarios",
+		Origin: "segments that await compaction count toward retention.bytes, so live keys are deleted",
+	})
 	CorruptionUnreported = declare(Entry{
 		Name: "corruption-unreported", Claim: "C4", Invariant: "UnjustifiedReplicaStep",
 		Package: "core/replica", Profile: "corruption",

@@ -296,6 +296,11 @@ var (
 		Package: "core/storage/internal/producers",
 		Origin:  "producer state expires by its last batch alone, despite a later marker (KAFKA-9144)",
 	})
+	ProducersAgeByTimestamp = declare(Entry{
+		Name: "producers-age-by-timestamp", Claim: "C3", Invariant: "UnlikeModel",
+		Package: "core/storage/internal/producers", Profile: "scenarios",
+		Origin: "a producer whose records have old timestamps expires at once, so its retry is stored again",
+	})
 	DuplicateRejected = declare(Entry{
 		Name: "duplicate-rejected", Claim: "C3", Invariant: "UnlikeModel",
 		Package: "core/storage/internal/producers",

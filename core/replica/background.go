@@ -59,7 +59,7 @@ func (m *Manager) forEachPartition(t *task.Task, do func(*Partition)) {
 func (p *Partition) expireProducers() {
 	m, age := p.manager, p.manager.options.ProducerExpiration()
 	if wall, isComplete := p.expiryTime(); isComplete || m.env.Loop.Now().Sub(m.cleanup.startedAt) >= age {
-		p.Log.ExpireProducers(wall, age)
+		p.Log.ExpireProducers(p.StampTime(), wall, age)
 	}
 	p.pruneFences()
 }

@@ -159,8 +159,7 @@ func (p *Partition) CleanupDisagreement() (reason string) {
 		return "its followers are offline, and their configs or clocks are unknown or keep more"
 	}
 	if reason == "" && p.awaitsCompactionWhenFull() {
-		return "the disk is full, but segments that await compaction do not count toward retention.bytes " +
-			"while a replica is out of sync or does not report its size"
+		return "the disk is full, but segments that await compaction do not count toward retention.bytes"
 	}
 	return reason
 }

@@ -70,27 +70,32 @@ func (p *Partition) agreedStartBySize() record.Offset {
 		return start
 	}
 	reported, isComplete := p.lowestReportedStart()
-	if mutant.On(mutant.AbsentReplicasSizeIgnored) {
-		isComplete = true
+	// Compaction may make room, here or on a replica without a report, which may also lack the uncommitted
+	// records. A full disk is no exception: compaction has reserved space (rule A9), and a deletion cannot
+	// be undone.
+	countsAllBytes := isComplete && !p.Log.Config().Compact
+	if mutant.On(mutant.AbsentReplicasSizeIgnored) && !isComplete {
+		countsAllBytes = true
 	}
-	// A replica without a report may have compacted more, and may lack the uncommitted records. A full
-	// disk is no exception: compaction has reserved space (rule A9), and a deletion cannot be undone.
-	if !isComplete {
+	if mutant.On(mutant.UncompactedBytesCounted) {
+		countsAllBytes = isComplete
+	}
+	if !countsAllBytes {
 		start = log.StartBySize(log.CommonBytes(wall) - limits.RetentionBytes)
 	}
 	return min(start, reported)
 }
 
 // awaitsCompactionWhenFull reports whether a leader with a full disk keeps more than retention.bytes
-// of a compacted log, only because it does not know the size of another replica.
+// of a compacted log, only because compaction may make room.
 func (p *Partition) awaitsCompactionWhenFull() bool {
 	if !p.manager.directory.IsFull() || !p.Log.Config().Compact || p.Log.HasRemote() {
 		return false
 	}
 	limits, _ := p.Log.AgreedCleanup(p.manager.env.Clock.Wall())
 	own := storage.RetentionOf(p.Log).StartBySize(p.Log.Bytes() - limits.RetentionBytes)
-	reported, isComplete := p.lowestReportedStart()
-	return !isComplete && min(own, reported, p.highWatermark) > max(p.agreedStartBySize(), p.Log.Start())
+	reported, _ := p.lowestReportedStart()
+	return min(own, reported, p.highWatermark) > max(p.agreedStartBySize(), p.Log.Start())
 }
 
 // lowestReportedStart returns the lowest StartBySize of the maximal ISR, or the log end offset, and

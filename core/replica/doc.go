@@ -147,9 +147,11 @@
 //
 // The leader applies retention, and followers take over its log start offset. Each follower reports
 // the start offset that retention.bytes would give its own log, and the leader applies the lowest of
-// its own and the maximal ISR's. If a replica is outside that ISR, has evicted records or sends no
-// offset, the leader counts only committed segments that do not await compaction, even on a full
-// disk. Remote retention always counts that way. Why: a replica that has not compacted, or that has an
+// its own and the maximal ISR's. If the log is compacted, or if a replica is outside that ISR, has evicted
+// records or sends no offset, the leader counts only committed segments that do not await compaction, even
+// on a full disk. Remote retention always counts that way. To bound the log, it is compacted early while
+// it exceeds the limit, and what min.compaction.lag.ms keeps from compaction counts beyond another
+// retention.bytes. Why: a replica that has not compacted would delete live keys, and one that has an
 // uncommitted tail, would delete records that the others keep. Waiting for an absent replica would
 // fill the disk. Age needs no report, because a segment expires only when all of its records have.
 // Gaps: a leader of release 0.7 or earlier applies its own size. A follower of release 0.5 to 0.7 is

@@ -50,6 +50,7 @@ func (d *Directory) decode(state []byte) error {
 		v := r.Int16()
 		packed := v == stateVersionIncremental
 		if packed {
+			d.changes.hasProducerAges = true
 			v = r.Int16()
 		}
 		if v < 1 || v > stateVersionTransactions {

@@ -26,6 +26,9 @@ type changeTracker struct {
 	dropped         []LogNumber // since the last snapshot began
 	previousDropped []LogNumber // in the interval before
 	size            stateSize   // the sum over all logs
+	// hasProducerAges is set if a log may know since when a producer is idle. Only a packed checkpoint
+	// stores that, and without it, frequent restarts would keep producers from expiring.
+	hasProducerAges bool
 
 	// The last extensibleFiles checkpoints succeeded and were packed, with this version.
 	extensibleFiles int
@@ -128,8 +131,9 @@ func (d *Directory) stateScale() int { return min(d.options.CheckpointBytes, d.k
 // nextEncoding returns how the next checkpoint is encoded.
 func (d *Directory) nextEncoding() stateEncoding {
 	c := &d.changes
-	e := stateEncoding{packed: c.size.plain > d.stateScale()/largeStateDivisor}
-	if !e.packed || c.extensibleFiles < checkpointFiles || c.version != d.stateVersion() {
+	isLarge := c.size.plain > d.stateScale()/largeStateDivisor
+	e := stateEncoding{packed: isLarge || c.hasProducerAges && d.producerEntries > 0}
+	if !isLarge || c.extensibleFiles < checkpointFiles || c.version != d.stateVersion() {
 		return e
 	}
 	bytes, increments := d.journal.Extensible()

@@ -119,7 +119,7 @@ func TestEitherExtendedCheckpointRecovers(t *testing.T) {
 			d.Drop(d.Find(topic, 3))
 			_ = appendBytes(d.Create([16]byte{1}, 3, "orders-3"), 10)
 			d.Drop(d.Find(topic, 4))
-			busy.ExpireProducers(1<<40, time.Millisecond)
+			busy.ExpireProducers(1, 1<<40, time.Millisecond)
 		})
 		for i := range int64(4) {
 			r.appendAndCheckpoint(busy, 1, 1000+i)
@@ -202,4 +202,29 @@ func TestPackedSnapshotSharesLargeValues(t *testing.T) {
 			t.Errorf("%d bytes: shared is %t, want %t", size, got, wantShared)
 		}
 	}
+}
+
+// A small state is otherwise checkpointed in a format without the ages of its producers.
+func TestProducerAgesSurviveRestarts(t *testing.T) {
+	r, busy := newHarnessWithIdleState(0, 0)
+	defer r.kernel.End()
+	const day = 86_400_000
+	want := 0
+	r.step(func() {
+		busy.ExpireProducers(day, day, 24*time.Hour)
+		want = busy.producers.Len()
+	})
+	for range 2 {
+		if err := r.stop(); err != nil {
+			t.Fatal(err)
+		}
+		r.crash(simdisk.PowerLoss)
+		busy = r.mustOpen().Find(topic, 0)
+		r.step(func() { _ = appendBytes(busy, 10) })
+	}
+	r.step(func() {
+		if got := busy.ExpireProducers(2*day+1, 2*day+1, 24*time.Hour); got == 0 || got < want-1 { // the last may follow the anchor
+			t.Errorf("expired producers: got %d, want %d", got, want)
+		}
+	})
 }

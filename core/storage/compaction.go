@@ -203,8 +203,17 @@ func (lc *logCompaction) dirtyRatio(wall int64, durable bool) (share int64, due 
 	}
 	high, low := bits.Mul64(uint64(dirty), 1_000_000)
 	millionths, _ := bits.Div64(high, low, uint64(all))
-	return int64(millionths), due || int64(millionths) > c.DirtyMillionths
+	threshold := c.DirtyMillionths
+	if l.bytes > c.CleanupLimits().RetentionBytes {
+		threshold = min(threshold, oversizedDirtyMillionths)
+	}
+	return int64(millionths), due || int64(millionths) > threshold
 }
+
+// oversizedDirtyMillionths is the highest dirty ratio that a log above retention.bytes waits for. Only
+// compacted segments count toward that limit (rule S28), so the log can exceed it by a quarter. A lower
+// ratio would rewrite a log whose live keys fill the limit more often than once per quarter of its size.
+const oversizedDirtyMillionths = 200_000
 
 // cleanableEnd returns the offset below which the log may be compacted now. The segments below it
 // are closed and synced, cannot be truncated any more, hold no open transaction, and are older than

@@ -203,9 +203,11 @@ func TestSnapshotTrim(t *testing.T) {
 	for epoch, p := range [][]byte{newIdempotentBatch(1, 0, 0, 2), newTransactionalBatch(2, 0), newBatch(0, 1, 0, "v")} {
 		applyAt(s, p, record.LeaderEpoch(epoch))
 	}
-	for range 2 {
-		s.Trim(3, 10_000, time.Second)
+	s.Trim(3, 10_000, time.Second)
+	if got := s.producerCount(); got != 2 {
+		t.Errorf("producers with old timestamps after the first trim: got %d, want 2", got)
 	}
+	s.Trim(3, 11_001, time.Second)
 	s, err := DecodeSnapshot(s.AppendTo(nil))
 	if err != nil {
 		t.Fatal(err)

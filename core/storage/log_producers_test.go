@@ -43,7 +43,7 @@ func TestExpectedSequenceExpires(t *testing.T) {
 		now  int64
 		want error
 	}{{1000, protocol.ErrOutOfOrderSequenceNumber}, {1100, protocol.ErrOutOfOrderSequenceNumber}, {1101, nil}} {
-		l.producers.Expire(c.now, 100)
+		l.producers.Expire(c.now, c.now, 100)
 		if _, err := l.CheckProducer(&record.Header{ProducerID: 7, BaseSequence: 4}); !errors.Is(err, c.want) {
 			t.Errorf("at %d ms: got %v, want %v", c.now, err, c.want)
 		}

@@ -58,8 +58,9 @@ func (r logRetention) StartBySize(excess int64) record.Offset {
 func (r logRetention) CommonBytes(wall env.Timestamp) (bytes int64) {
 	l, c := r.log, &r.log.config
 	// Segments must not wait for a compaction that never starts, or nothing would bound the log.
-	isCompacted := c.Compact && l.directory.options.Compaction.Enabled && c.DirtyMillionths < 1_000_000
-	lagMs := c.CompactionLag.Milliseconds()
+	isCompacted := c.Compact && l.directory.options.Compaction.Enabled
+	compactedEnd := max(l.compaction.cleanEnd, l.compaction.lastPassEnd)
+	lagMs, heldBytes := c.CompactionLag.Milliseconds(), int64(0)
 	for _, s := range l.segments {
 		isCommitted := s.end <= l.offsets.HighWatermark()
 		if mutant.On(mutant.UncommittedBytesCounted) {
@@ -68,12 +69,15 @@ func (r logRetention) CommonBytes(wall env.Timestamp) (bytes int64) {
 		if !isCommitted {
 			break
 		}
-		isDirty := isCompacted && s.end > l.compaction.cleanEnd
-		if !isDirty || lagMs > 0 && int64(wall)-l.retentionTimestamp(s) <= lagMs {
+		switch {
+		case !isCompacted || s.end <= compactedEnd:
 			bytes += int64(s.size)
+		case heldBytes > 0 || lagMs > 0 && int64(wall)-l.retentionTimestamp(s) <= lagMs:
+			heldBytes += int64(s.size)
 		}
 	}
-	return bytes
+	// The lag may be long, so the segments that it keeps from compaction need a limit of their own.
+	return bytes + max(0, heldBytes-max(0, c.RetentionBytes))
 }
 
 func (r logRetention) Apply(wall env.Timestamp, startBySize, limit record.Offset) bool {
@@ -101,15 +105,16 @@ func (r logRetention) Apply(wall env.Timestamp, startBySize, limit record.Offset
 	return true
 }
 
-// ExpireProducers removes the producers whose newest batch is older than age
-// (producer.id.expiration.ms) and returns their number.
-func (l *Log) ExpireProducers(wall env.Timestamp, age time.Duration) int {
+// ExpireProducers removes the producers that have been idle for age (producer.id.expiration.ms) at the
+// time wall, and returns their number. Those that have written since the last call are idle from seen on.
+func (l *Log) ExpireProducers(seen, wall env.Timestamp, age time.Duration) int {
 	if mutant.On(mutant.ProducersExpireEarly) {
 		age /= 2
 	}
-	n, anchorChanged := l.producers.Expire(int64(wall), age.Milliseconds())
+	n, anchorChanged := l.producers.Expire(int64(seen), int64(wall), age.Milliseconds())
 	if anchorChanged {
 		l.markChanged()
+		l.directory.changes.hasProducerAges = true
 	}
 	l.countProducers()
 	if n > 0 {

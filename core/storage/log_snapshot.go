@@ -117,7 +117,7 @@ func (s *Snapshot) Apply(batch []byte, h *record.Header) {
 func (s *Snapshot) Trim(start record.Offset, wall env.Timestamp, age time.Duration) {
 	s.advanceStart(min(start, s.end))
 	s.producers.Rewind()
-	s.producers.Expire(int64(wall), age.Milliseconds())
+	s.producers.Expire(int64(wall), int64(wall), age.Milliseconds())
 }
 
 func (s *Snapshot) advanceStart(start record.Offset) {

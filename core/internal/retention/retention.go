@@ -14,7 +14,8 @@ type Log interface {
 	// local start offset if there are none.
 	StartBySize(excess int64) record.Offset
 	// CommonBytes returns the size of the segments that do not depend on this replica's progress. It
-	// omits those with uncommitted records, and those that another replica may have compacted already.
+	// omits those with uncommitted records, and those that await compaction. What min.compaction.lag.ms
+	// keeps from compaction is omitted only up to retention.bytes.
 	CommonBytes(wall env.Timestamp) int64
 	// Apply advances the log start offset to startBySize, and from there past the segments that have
 	// expired by age. It deletes nothing at or above limit, and reports whether the offset has advanced.

@@ -105,3 +105,51 @@ func TestEarlierReleaseGetsNoSizeLimitForACompactedLog(t *testing.T) {
 		}
 	})
 }
+
+// Seven live keys and updates of one other key exceed retention.bytes, which has room for ten records.
+func TestSizeLimitDeletesOnlyWhatCompactionCannotMakeRoomFor(t *testing.T) {
+	const recordBytes, maxBytes = 1100, 11_000
+	for name, c := range map[string]struct {
+		keys, updates int
+		lag           time.Duration
+		deletes       bool
+		wantBytes     int64
+	}{
+		"updates":                   {keys: 7, updates: 40, wantBytes: maxBytes*5/4 + 2*recordBytes},
+		"new keys":                  {keys: 40, deletes: true, wantBytes: maxBytes*5/4 + 2*recordBytes},
+		"updates within the lag":    {keys: 7, updates: 8, lag: 1000 * time.Hour, wantBytes: 2 * maxBytes},
+		"the lag exceeds the limit": {keys: 7, updates: 40, lag: 1000 * time.Hour, deletes: true, wantBytes: 2*maxBytes + recordBytes},
+	} {
+		l := newLeader(t)
+		log := l.partition.Log
+		l.inStep(func() {
+			log.Configure(storage.LogConfig{
+				SegmentBytes: 1, Compact: true, Delete: true, RetentionAge: -1, RetentionBytes: maxBytes,
+				DirtyMillionths: 1_000_000, CompactionLag: c.lag,
+			})
+		})
+		for i := range c.keys + c.updates {
+			b := record.NewBuilder(nil, 0, 0)
+			b.Append(record.NoTimestamp, []byte{byte(min(i, c.keys))}, make([]byte, 1000))
+			batch := b.Finish(0)
+			h, _ := record.Check(batch)
+			l.inStep(func() {
+				if _, err := l.partition.Append(batch, h, replica.AcksLeader); err != nil {
+					t.Error(err)
+				}
+			})
+			l.inStep(func() {
+				l.partition.ExchangeCleanup(2, &protocol.FetchPartition{StartBySize: int64(log.End())})
+				l.partition.FollowerFetched(2, log.End(), 0)
+			})
+			if i%8 == 7 {
+				l.machine.Kernel.Run(l.machine.Kernel.Now().Add(time.Minute))
+			}
+		}
+		l.machine.Kernel.Run(l.machine.Kernel.Now().Add(time.Minute))
+		if (log.Start() > 0) != c.deletes || log.Bytes() > c.wantBytes {
+			t.Errorf("%s: got log start offset %d and %d bytes, want deletion %t and at most %d bytes",
+				name, log.Start(), log.Bytes(), c.deletes, c.wantBytes)
+		}
+	}
+}

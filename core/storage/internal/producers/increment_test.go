@@ -106,9 +106,9 @@ func TestStateMatchesModel(t *testing.T) {
 		switch aborted := p.AnchorTxns.aborted; random.IntN(12) {
 		case 0, 1:
 			now, age := int64(round), random.Int64N(10)
-			p.Expire(now, age)
-			end.filter(p.Txns.unexpired(now, age))
-			anchor.filter(p.AnchorTxns.unexpired(now, age))
+			p.Expire(now, now, age)
+			end.filter(p.Txns.unexpired(now, now, age))
+			anchor.filter(p.AnchorTxns.unexpired(now, now, age))
 		case 2:
 			tail, next = nil, max(0, next-record.Offset(random.IntN(500)))
 			p.TruncateAnchor(next)
@@ -182,7 +182,7 @@ func TestSharedPagesDoNotChange(t *testing.T) {
 	})
 	want := slices.Concat(shared...)
 	p.AdvanceAnchor(Batch{ProducerID: 50, Base: 1 << 20, End: 1<<20 + 1})
-	p.Expire(math.MaxInt64, 0)
+	p.Expire(1, math.MaxInt64, 0)
 	if !slices.Equal(slices.Concat(shared...), want) {
 		t.Error("a shared page has changed")
 	}

@@ -24,7 +24,7 @@ type Producer struct {
 	CoordinatorEpoch int32 // coordinator epoch of the marker that ended the last transaction, or -1
 	MarkerTimestamp  int64 // timestamp of the marker that ended the last transaction, or -1
 
-	firstSeen int64 // when Expire first saw the newest batch, if that has no timestamp
+	firstSeen int64 // when Expire first saw the newest batch or marker, or 0
 	completed int   // transactions that have ended
 	window    [maxWindowBatches]RecentBatch
 	batches   int // in window
@@ -51,6 +51,7 @@ func (p *Producer) apply(b Batch) {
 	if b.ProducerEpoch != p.Epoch {
 		p.Epoch, p.batches = b.ProducerEpoch, 0
 	}
+	p.firstSeen = 0
 	switch {
 	case b.Attributes.IsMarker():
 		p.CoordinatorEpoch, p.MarkerTimestamp = b.Sequence, b.MaxTimestamp
@@ -58,7 +59,6 @@ func (p *Producer) apply(b Batch) {
 	case b.Sequence < 0: // the batch has no sequence number; see checkSequence
 		p.MarkerTimestamp = max(p.MarkerTimestamp, b.MaxTimestamp)
 	default:
-		p.firstSeen = 0
 		p.push(RecentBatch{
 			FirstSequence: b.Sequence, LastSequence: record.AddSequence(b.Sequence, int32(b.End-b.Base-1)),
 			Base: b.Base, End: b.End, MaxTimestamp: b.MaxTimestamp,

@@ -133,14 +133,16 @@ type Description struct {
 	OpenSince     record.Offset // first offset of its open transaction, or -1
 }
 
-// Expire removes the producers whose newest batch or marker is older than the given number of
-// milliseconds. It returns their number, and whether the state at the anchor has changed. A batch
-// without a timestamp ages from the first call that saw it. Producers with an open transaction
+// Expire removes the producers that have been idle for age milliseconds at the time now. It returns
+// their number, and whether the state at the anchor has changed. Producers with an open transaction
 // never expire.
-func (p *State) Expire(now, age int64) (removed int, anchorChanged bool) {
+//
+// Clients choose the timestamps of their records, so a producer ages from the first call that saw its
+// newest batch or marker. That call passes its time as seen, which is at least now.
+func (p *State) Expire(seen, now, age int64) (removed int, anchorChanged bool) {
 	for _, key := range slices.Clone(p.expected.Keys()) {
 		f := p.expected.At(key)
-		f.firstSeen = cmp.Or(f.firstSeen, now)
+		f.firstSeen = cmp.Or(f.firstSeen, seen)
 		if p.expected.Set(key, f); f.firstSeen < now-age {
 			p.expected.Delete(key)
 		}
@@ -148,14 +150,14 @@ func (p *State) Expire(now, age int64) (removed int, anchorChanged bool) {
 	if p.anchor.entries+p.ahead.entries == 0 {
 		return 0, false
 	}
-	_, removed = update(p.entriesAtEnd, p.setEnd, p.Txns.unexpired(now, age))
+	_, removed = update(p.entriesAtEnd, p.setEnd, p.Txns.unexpired(seen, now, age))
 	p.count -= removed
-	changed, _ := update(p.anchor.all, p.setAnchor, p.AnchorTxns.unexpired(now, age))
+	changed, _ := update(p.anchor.all, p.setAnchor, p.AnchorTxns.unexpired(seen, now, age))
 	return removed, changed > 0
 }
 
 // unexpired returns the function that tells Expire which producers to keep.
-func (t *Transactions) unexpired(now, age int64) func(int64, *Producer) bool {
+func (t *Transactions) unexpired(seen, now, age int64) func(int64, *Producer) bool {
 	return func(id int64, known *Producer) bool {
 		if _, open := t.open.Get(id); open {
 			return true
@@ -163,10 +165,15 @@ func (t *Transactions) unexpired(now, age int64) func(int64, *Producer) bool {
 		last, _ := known.LastBatch()
 		newest := max(last.MaxTimestamp, known.MarkerTimestamp)
 		if mutant.On(mutant.MarkerTimestampIgnored) && known.MarkerTimestamp > 0 {
-			newest = max(last.MaxTimestamp, 0)
+			return max(last.MaxTimestamp, 0) >= now-age
 		}
-		if newest < 0 {
-			known.firstSeen = cmp.Or(known.firstSeen, now)
+		if mutant.On(mutant.ProducersAgeByTimestamp) && newest >= 0 {
+			return newest >= now-age
+		}
+		// A later timestamp applies in case the clock was behind at firstSeen. One in the future does
+		// not, or it could keep the producer forever.
+		known.firstSeen = cmp.Or(known.firstSeen, seen)
+		if newest < known.firstSeen || newest > seen {
 			newest = known.firstSeen
 		}
 		return newest >= now-age

@@ -99,23 +99,38 @@ func TestPlainBatchDuringTransaction(t *testing.T) {
 	}
 }
 
-// An idempotent producer whose records have no timestamps expires no sooner than any other.
-func TestAProducerWithoutTimestampsIsNotForgottenAtOnce(t *testing.T) {
-	b := Batch{ProducerID: 7, End: 1, MaxTimestamp: record.NoTimestamp}
-	p := &State{}
-	p.Apply(b)
-	for _, c := range []struct {
-		now  int64
-		gone int
-	}{{5000, 0}, {6000, 0}, {6001, 1}} {
-		if gone, _ := p.Expire(c.now, 1000); gone != c.gone {
-			t.Errorf("at %d: %d are forgotten, want %d", c.now, gone, c.gone)
+func TestProducerAgesFromTheFirstCheckWhateverItsTimestamps(t *testing.T) {
+	for _, timestamp := range []int64{record.NoTimestamp, 0, 100, 4999, 1 << 50} {
+		p := &State{}
+		p.Apply(Batch{ProducerID: 7, End: 1, MaxTimestamp: timestamp})
+		for _, c := range []struct {
+			now  int64
+			gone int
+		}{{5000, 0}, {6000, 0}, {6001, 1}} {
+			if gone, _ := p.Expire(c.now, c.now, 1000); gone != c.gone {
+				t.Errorf("timestamp %d, expired at %d: got %d, want %d", timestamp, c.now, gone, c.gone)
+			}
 		}
 	}
+}
+
+func TestSlowClockDoesNotAgeAProducer(t *testing.T) {
+	for name, c := range map[string]struct{ timestamp, seen int64 }{"another replica's": {100, 9000}, "own": {9000, 200}} {
+		p := &State{}
+		p.Apply(Batch{ProducerID: 7, End: 1, MaxTimestamp: c.timestamp})
+		p.Expire(c.seen, 200, 1000)
+		if gone, _ := p.Expire(9500, 9500, 1000); gone != 0 {
+			t.Errorf("%s clock: the producer expired when the clock was corrected", name)
+		}
+	}
+}
+
+func TestNewBatchPostponesExpiry(t *testing.T) {
+	p, b := &State{}, Batch{ProducerID: 7, End: 1, MaxTimestamp: 100}
 	p.Apply(b)
-	p.Expire(5000, 1000)
+	p.Expire(5000, 5000, 1000)
 	p.Apply(b)
-	if gone, _ := p.Expire(9000, 1000); gone != 0 {
+	if gone, _ := p.Expire(9000, 9000, 1000); gone != 0 {
 		t.Error("a new batch did not postpone expiry")
 	}
 }

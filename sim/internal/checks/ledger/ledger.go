@@ -51,7 +51,11 @@ type producerState struct {
 	retried    []bool  // resent records may be duplicated if the producer is not idempotent
 	timestamps []int64 // in milliseconds
 	batchSizes []int32 // in bytes, at the first record of each batch that was sent
+	eventAgeMs int64   // how long after their timestamps the records are issued
 }
+
+// SetEventAge declares that a producer's records are issued that many milliseconds after their timestamps.
+func (l *Ledger) SetEventAge(producer uint32, ms int64) { l.producers[producer].eventAgeMs = ms }
 
 // offsetState is what is known about one offset.
 type offsetState struct {
@@ -71,8 +75,8 @@ type Ledger struct {
 	Wall func() int64
 	// RetentionWall is Wall without the clocks that no other replica shares (rule S28).
 	RetentionWall func() int64
-	// ProducerIDExpiration is producer.id.expiration.ms, which brokers compare with their wall
-	// clock and record timestamps. Retries of an expired producer are not deduplicated.
+	// ProducerIDExpiration is producer.id.expiration.ms, which brokers measure by their wall
+	// clock. Retries of an expired producer are not deduplicated.
 	ProducerIDExpiration time.Duration
 	// LogAppendTime means that brokers assign the timestamps, so the ledger does not know them.
 	LogAppendTime bool
@@ -273,7 +277,8 @@ func (l *Ledger) recordValue(part Partition, offset int64, v Value, how string) 
 	s.value, s.known = v, true
 	of := l.producers[v.Producer]
 	before := of.offsets[v.Number]
-	protected := of.Idempotent && l.Wall()-of.timestamps[v.Number]+l.MaxClockLag <= l.ProducerIDExpiration.Milliseconds()
+	issuedAt := of.timestamps[v.Number] + of.eventAgeMs
+	protected := of.Idempotent && l.Wall()-issuedAt+l.MaxClockLag <= l.ProducerIDExpiration.Milliseconds()
 	if before >= 0 && before != offset && (protected || !of.retried[v.Number]) {
 		l.reportf("Duplicate", "%s: record %s is at offset %d and again at offset %d",
 			part, v, before, violation.Offset(offset))

@@ -77,8 +77,8 @@ func (p *Process) checkLimitsKnown(r *replica.Partition, followers []int32) {
 }
 
 // checkRetainedBytes checks a deletion for retention.bytes. Each follower in the maximal ISR that
-// reports its size must have agreed. If that leaves a replica out, the leader must retain enough of what
-// every replica would have.
+// reports its size must have agreed. If that leaves a replica out, or if the log is compacted, the leader
+// must retain enough of what every replica would have after its compaction.
 func (p *Process) checkRetainedBytes(r *replica.Partition, followers []int32) {
 	log, agreeing := r.Log, 1
 	for _, id := range followers {
@@ -94,6 +94,8 @@ func (p *Process) checkRetainedBytes(r *replica.Partition, followers []int32) {
 	bytes, what := log.Bytes(), "its log has"
 	if _, replicas, _ := r.ReplicaCounts(); agreeing < replicas {
 		bytes, what = log.Bytes()-log.BytesFrom(p.commonEnd(r)), "a replica has not agreed, and the segments common to all have"
+	} else if log.Config().Compact {
+		bytes, what = log.Bytes()-log.BytesFrom(p.commonEnd(r)), "the segments that do not await compaction have"
 	}
 	if limit := log.Config().CleanupLimits().RetentionBytes; !p.require(unjustifiedReplicaStep, bytes >= limit) {
 		p.reportf(unjustifiedReplicaStep, "deletes %s below offset %d, but %s only %d of %d bytes (rule S28)",
@@ -105,7 +107,7 @@ func (p *Process) checkRetainedBytes(r *replica.Partition, followers []int32) {
 // lacks the uncommitted records or has compacted more.
 func (p *Process) commonEnd(r *replica.Partition) record.Offset {
 	c := r.Log.Config()
-	isCleanerOn := p.broker.RunningConfig.Bool("log.cleaner.enable") && c.DirtyMillionths < 1_000_000
+	isCleanerOn := p.broker.RunningConfig.Bool("log.cleaner.enable")
 	if c.Compact && isCleanerOn && c.CompactionLag == 0 {
 		return min(r.HighWatermark(), r.Log.CleanEnd())
 	}

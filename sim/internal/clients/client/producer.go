@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"time"
 
 	"barnabas/core/protocol"
@@ -10,6 +11,7 @@ import (
 	"barnabas/linearizability"
 	"barnabas/sim/internal/checks/ledger"
 	"barnabas/sim/internal/checks/witness"
+	"barnabas/sim/internal/generate/planinfo"
 	"barnabas/sim/plan"
 )
 
@@ -237,7 +239,8 @@ func (p *Producer) newBatch(send *plan.Send) *producerBatch {
 	if p.plan.Key != "" {
 		key = []byte(p.plan.Key)
 	}
-	now := c.Hooks().WallClock()
+	now := c.Hooks().WallClock() - p.eventAgeMs()
+	c.Hooks().Ledger.SetEventAge(p.ledgerID, p.eventAgeMs())
 	for i := range send.Records {
 		at := now - int64(c.Random(4, streamTimestamp, p.plan.ID, p.incarnation, send.ID, i))
 		v := c.Hooks().Ledger.Issue(p.ledgerID, at)
@@ -256,6 +259,20 @@ func (p *Producer) newBatch(send *plan.Send) *producerBatch {
 	b.sent = c.Hooks().Witness.Send(b.values)
 	c.Hooks().Batches.Built(p.plan.ID, send, b.values[0])
 	return b
+}
+
+// eventAgeMs returns how old the timestamps of the producer's records are. Where brokers look for expired
+// producers often, some idempotent producers replay events from before the expiration.
+func (p *Producer) eventAgeMs() int64 {
+	config := p.client.Hooks().BrokerConfig
+	if !p.plan.Idempotent || p.client.Random(4, streamTimestamp, p.plan.ID) != 0 {
+		return 0
+	}
+	interval := planinfo.ParseMillis(config("producer.id.expiration.check.interval.ms"))
+	if interval == 0 || interval > 10*time.Second {
+		return 0
+	}
+	return 2 * cmp.Or(planinfo.ParseMillis(config("producer.id.expiration.ms")), 24*time.Hour).Milliseconds()
 }
 
 // produceRequest returns the request that carries the batch.

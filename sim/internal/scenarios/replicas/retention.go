@@ -1,7 +1,8 @@
 package replicas
 
 // A replica of a compact,delete topic returns with the old and the new value of each key, and alone
-// exceeds retention.bytes. It must delete nothing, whatever its role (rule S28).
+// exceeds retention.bytes. It must delete nothing, whatever its role, nor may all replicas together while
+// they have yet to compact (rule S28).
 
 import (
 	"fmt"
@@ -43,6 +44,18 @@ func playRetention(r *scenario.Run) {
 	large, others := t.replicas[0], t.replicas[1:]
 	t.write("cold", coldKeys, boundedBytes)
 	t.write("hot", hotKeys, boundedBytes)
+
+	r.Step("no replica compacts an update of each key")
+	for _, id := range t.replicas {
+		t.setCleanerBackoff(id, neverMillis)
+	}
+	r.Sleep(200 * time.Millisecond)
+	t.write("hot", hotKeys, 2*boundedBytes)
+	t.expectNoDeletion()
+	for _, id := range t.replicas {
+		t.setCleanerBackoff(id, cleanupIntervalMs)
+	}
+	t.write("hot", 1, boundedBytes)
 
 	r.Step("broker %d misses an update of each key, and returns without compacting", large)
 	r.Stop(large)

@@ -114,24 +114,36 @@ func (w *harness) truncateBatches(p *partition, producer identity) {
 }
 
 // expireProducers leaves producers idle. A partition must expire each one on time after its last
-// batch or marker, unless it has an open transaction.
+// batch or marker has arrived, whatever the timestamps, unless it has an open transaction.
 func (w *harness) expireProducers(p *partition) {
-	more, ageMs := w.newProducers(4), int64(w.Between(1500, 3000))
-	open, ended, busy, timeless := more[0], more[1], more[2], w.randomBatch(p, more[3], false)
+	more, ageMs := w.newProducers(6), int64(w.Between(1500, 3000))
+	open, ended, busy := more[0], more[1], more[2]
 	w.writeUncoordinated(p, open)
 	w.writeUncoordinated(p, ended)
 	w.produce(nil, w.randomNewProduceVersion(), w.randomBatch(p, busy, false))
+	restartedBy := w.Wall()
 	w.Sleep(time.Second)
 	w.endUncoordinated(p, ended)
 	w.produce(nil, w.randomNewProduceVersion(), w.randomBatch(p, busy, false))
 	w.Step("producers expire after %d ms", ageMs)
 	w.Set(scenario.BrokerSettings, "", "producer.id.expiration.ms", fmt.Sprint(ageMs))
 	since := w.Wall()
-	timeless.batch.Records, timeless.batch.MaxTime = []scenario.Record{{Time: -1}}, -1
-	w.produce(nil, w.randomNewProduceVersion(), timeless)
+	const day, maxAheadMs = 86_400_000, 3_000_000 // within message.timestamp.after.max.ms
+	var replayed []partitionBatch
+	for i, at := range []int64{-1, since - 2*day, since + maxAheadMs} {
+		one := w.randomBatch(p, more[3+i], false)
+		one.batch.Records, one.batch.MaxTime = []scenario.Record{{Time: at}}, at
+		w.produce(nil, w.randomNewProduceVersion(), one)
+		replayed = append(replayed, one)
+	}
+	w.Sleep(2 * expiryInterval)
+	for _, one := range replayed {
+		w.produce(nil, w.randomNewProduceVersion(), one)
+	}
+	w.checkExpiry(p, restartedBy, since, ageMs)
 	for len(p.producerStates) > 1 {
 		w.Sleep(expiryInterval)
-		w.checkExpiry(p, since, ageMs)
+		w.checkExpiry(p, restartedBy, since, ageMs)
 	}
 	w.Sleep(2 * expiryInterval)
 	w.checkPartition(p)
@@ -139,12 +151,12 @@ func (w *harness) expireProducers(p *partition) {
 }
 
 // checkExpiry removes the producers that a replica has expired from the model. since is when the
-// config took effect.
-func (w *harness) checkExpiry(p *partition, since, ageMs int64) {
+// config took effect. A producer whose batches a restart has replayed ages from that restart.
+func (w *harness) checkExpiry(p *partition, restartedBy, since, ageMs int64) {
 	start, known := w.Wall(), w.describeProducers(p)
 	for _, id := range slices.Sorted(maps.Keys(p.producerStates)) {
 		_, last := p.producerStates[id].last()
-		if last < 0 { // a batch without a timestamp ages from its append time
+		if last < since-time.Hour.Milliseconds() || last > w.Wall() { // one of the replayed batches
 			last = since
 		}
 		isOpen, isKnown := p.producerStates[id].openTxnOffset >= 0, slices.ContainsFunc(known, func(s protocol.ProducerState) bool { return s.ProducerId == id })
@@ -153,7 +165,7 @@ func (w *harness) checkExpiry(p *partition, since, ageMs int64) {
 			w.Wrong("producer %d expired early, after %d ms; open transaction: %t", id, w.Wall()-last, isOpen)
 		case !isKnown:
 			delete(p.producerStates, id)
-		case !isOpen && start > max(since, last+ageMs)+3*expiryInterval.Milliseconds():
+		case !isOpen && start > max(since, max(last, restartedBy)+ageMs)+4*expiryInterval.Milliseconds():
 			w.Missing("producer %d has not expired after %d ms", id, start-last)
 		}
 	}
