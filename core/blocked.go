@@ -201,8 +201,12 @@ func (b *Broker) visitReplicaBlockages(p *replica.Partition, visit func(blockage
 	}
 }
 
-// describeBlocked returns the blockages for DescribeLogDirs, at most SeriesMax of each state.
-func (b *Broker) describeBlocked(t *task.Task) (rows []protocol.DescribeLogDirsBlocked) {
+// Blocked returns the states in which the broker waits to protect data, at most SeriesMax of each.
+// If t is nil, it does not yield. There are none before the broker handles requests.
+func (b *Broker) Blocked(t *task.Task) (rows []protocol.DescribeLogDirsBlocked) {
+	if b.handlers == nil {
+		return nil
+	}
 	var counts [numBlockedStates]int
 	b.visitBlockages(t, func(x blockage) {
 		counts[x.state]++

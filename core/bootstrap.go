@@ -49,7 +49,7 @@ func (b *Broker) discoverClusterID(t *task.Task) (string, error) {
 	name := "greeting"
 	add := func(address string) {
 		if !slices.ContainsFunc(others, func(g *discoveryPeer) bool { return g.address == address }) {
-			others = append(others, &discoveryPeer{address: address, peer: wire.NewPeer(b.controllerEnv, address, name, s.Int("socket.request.max.bytes"))})
+			others = append(others, &discoveryPeer{address: address, peer: wire.NewPeer(b.controllerEnv, address, name, s.Int("socket.request.max.bytes"), b.options.WireObserver)})
 		}
 	}
 	for i, v := range voters {

@@ -161,6 +161,12 @@ func (b *Broker) Tier() *tier.Manager { return b.tier }
 // Directory returns the data directory, or nil before it is open.
 func (b *Broker) Directory() *storage.Directory { return b.directory }
 
+// IsHeldAfterHandover reports whether this node's controller returns no leaderships to the broker,
+// because the broker has handed some over (rule S30).
+func (b *Broker) IsHeldAfterHandover(broker int32) bool {
+	return b.controller != nil && b.controller.IsHeldAfterHandover(broker)
+}
+
 // Quorum returns this node's member of the metadata quorum, or nil before it is open.
 func (b *Broker) Quorum() *quorum.Quorum { return b.quorum }
 
@@ -179,7 +185,7 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 	b.server = wire.NewServer(b.env, wire.Limits{
 		IdleMax:        b.options.Settings.Duration("connections.max.idle.ms"),
 		UnsentBytesMax: b.options.Settings.Long("queued.max.response.bytes"),
-	}, func(r *wire.Request) {
+	}, b.options.WireObserver, func(r *wire.Request) {
 		if b.admitCluster(r) && !r.Relay(b.env, b.interBrokerAddress) && r.CheckRecipient(b.self) {
 			b.handlers.Handle(r)
 		}

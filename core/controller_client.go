@@ -199,7 +199,7 @@ func (q *controllerCall) retry() {
 // controllerSender returns a typed wrapper of controllerClient.Send.
 func controllerSender[Q, R protocol.Message](b *Broker) func(Q, func(R)) {
 	return func(m Q, done func(R)) {
-		if o, isObserved := b.env.Probe.(controllerObserver); isObserved {
+		if o := b.options.ControllerObserver; o != nil {
 			o.OnControllerRequest(m)
 		}
 		controllerClient{b}.Send(m, func(response protocol.Message) { done(response.(R)) })
@@ -240,7 +240,7 @@ func (b *Broker) controllerPeer(address string, channel int) *wire.Peer {
 	if p, ok := peers.Get(address); ok {
 		return p
 	}
-	p := wire.NewPeer(b.controllerEnv, address, wire.ClientBroker, b.options.Settings.Int("socket.request.max.bytes"))
+	p := wire.NewPeer(b.controllerEnv, address, wire.ClientBroker, b.options.Settings.Int("socket.request.max.bytes"), b.options.WireObserver)
 	if channel == channelHeartbeat {
 		p.OnLost(b.heartbeatNow.Raise)
 	}

@@ -16,7 +16,7 @@ import (
 // listenForNodes opens the controller listeners. A failure is only recorded, because a single-node
 // cluster can run without them. See checkControllerListener and checkSoleVoterListener.
 func (b *Broker) listenForNodes(t *task.Task) error {
-	b.controllerServer = wire.NewServer(b.env, wire.Limits{IdleMax: -1}, b.handleControllerRequest)
+	b.controllerServer = wire.NewServer(b.env, wire.Limits{IdleMax: -1}, b.options.WireObserver, b.handleControllerRequest)
 	b.controllerServer.OnRespond(nil, b.auditResponse)
 	options := env.ConnOptions{
 		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: RequestsHeldMax,
@@ -33,7 +33,7 @@ func (b *Broker) listenForNodes(t *task.Task) error {
 		options.Listener = m.Name
 		unauthenticated, gate := b.saslConfig(m, options)
 		b.controllerServer.SetSASL(i, gate)
-		l, err := b.env.Network.Listen(m.Address, unauthenticated, b.controllerServer.AcceptAt(i)).Wait(t)
+		l, err := b.env.Network.Listen(m.Address, unauthenticated, b.controllerServer.Accept(i)).Wait(t)
 		if err != nil {
 			b.controllerListenErr = fmt.Errorf("cannot open the controller listener %s: %w", m.Address, err)
 			return nil //nolint:nilerr // a single-node cluster needs none; otherwise the start fails later

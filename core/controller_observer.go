@@ -7,9 +7,9 @@ import (
 	"barnabas/core/security"
 )
 
-// controllerObserver is implemented by the simulator's env.Probe, which checks the controller's
-// decisions. It also sees the requests that cross no connection, and must not change its arguments.
-type controllerObserver interface {
+// ControllerObserver lets the simulator check the controller's decisions. It also sees the requests
+// that cross no connection, and must not change its arguments.
+type ControllerObserver interface {
 	// OnControllerRequest is called once for each request that this node makes on its own behalf.
 	OnControllerRequest(protocol.Message)
 	// OnDecision is called before the active controller handles a request. It returns the functions
@@ -22,8 +22,8 @@ type controllerObserver interface {
 
 // decide handles a request on the local controller.
 func (b *Broker) decide(row *api.Spec, client security.Principal, m protocol.Message, done func(protocol.Message)) {
-	o, isObserved := b.env.Probe.(controllerObserver)
-	if !isObserved {
+	o := b.options.ControllerObserver
+	if o == nil {
 		row.Decide(localController{b}, client, m, done)
 		return
 	}
@@ -37,8 +37,8 @@ func (b *Broker) decide(row *api.Spec, client security.Principal, m protocol.Mes
 
 // replayAppended applies a batch that this node has appended to the controller's image.
 func (b *Broker) replayAppended(batch []byte) error {
-	o, isObserved := b.env.Probe.(controllerObserver)
-	if !isObserved {
+	o := b.options.ControllerObserver
+	if o == nil {
 		return b.controller.Replay(batch)
 	}
 	applied := o.OnMetadataAppend(b.controller.Image(), batch)

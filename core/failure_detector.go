@@ -165,3 +165,5 @@ type discardHandler struct{}
 
 func (discardHandler) OnFrame(f *env.Frame) { f.Release() }
 func (discardHandler) OnClose(error)        {}
+
+func (discardHandler) OnMemoryPressure() {}

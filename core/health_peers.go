@@ -78,7 +78,7 @@ func (s *peerSurvey) begin(b *Broker) {
 		if id == b.self || other.Fenced || !isKnown {
 			continue
 		}
-		connection := wire.NewPeer(b.env, address, wire.ClientBroker, b.options.Settings.Int("socket.request.max.bytes"))
+		connection := wire.NewPeer(b.env, address, wire.ClientBroker, b.options.Settings.Int("socket.request.max.bytes"), b.options.WireObserver)
 		connection.ExpectNode(id)
 		*s = append(*s, &surveyedPeer{id: id, connection: connection, isRival: rivals[id]})
 	}

@@ -42,7 +42,7 @@ func (b *Broker) listen(t *task.Task) error {
 		options.Listener = l.Name
 		unauthenticated, gate := b.saslConfig(l, options)
 		b.server.SetSASL(i, gate)
-		open, err := b.env.Network.Listen(l.Address, unauthenticated, b.server.AcceptAt(i)).Wait(t)
+		open, err := b.env.Network.Listen(l.Address, unauthenticated, b.server.Accept(i)).Wait(t)
 		if err != nil {
 			return err
 		}

@@ -163,7 +163,7 @@ func (l *logRanges) queryLeader(t *task.Task, leader int32, partitions []*logRan
 		return
 	}
 	frameBytesMax := b.options.Settings.Int("socket.request.max.bytes")
-	peer := wire.NewPeer(b.env, address, wire.ClientMetrics, frameBytesMax)
+	peer := wire.NewPeer(b.env, address, wire.ClientMetrics, frameBytesMax, b.options.WireObserver)
 	peer.ExpectNode(leader)
 	defer peer.Close()
 	// Each partition has a topic entry of its own, so it takes two elements.

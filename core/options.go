@@ -24,6 +24,7 @@ import (
 	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/core/wire"
 )
 
 // Options configures a Broker.
@@ -75,6 +76,14 @@ type Options struct {
 	OnAppend replica.AppendObserver
 	// OnLogComparison, if not nil, is the same for the log comparisons of the controller.
 	OnLogComparison controller.ComparisonObserver
+	// ControllerObserver, if not nil, is the same for the controller's requests and decisions.
+	ControllerObserver ControllerObserver
+	// WireObserver, if not nil, is the same for the messages on all connections.
+	WireObserver wire.Observer
+	// OnCoordinatorLoaded, if not nil, is the same for the end of each replay of a coordinator's log.
+	OnCoordinatorLoaded func(*replica.Partition)
+	// OnMemberRemoved, if not nil, is the same for the members that groups are about to remove.
+	OnMemberRemoved func(group, member string)
 	// LeaderVariant and ElectionVariant change the replication protocol. Only the simulator sets
 	// them.
 	LeaderVariant   replica.Variant
@@ -302,6 +311,7 @@ func (b *Broker) replicaOptions() replica.Options {
 		HasSessionLapsed: b.health.hasSessionLapsed,
 		Observer:         b.options.ReplicaObserver,
 		OnAppend:         b.options.OnAppend,
+		WireObserver:     b.options.WireObserver,
 		Variant:          b.options.LeaderVariant,
 		AlterPartition:   controllerSender[*protocol.AlterPartitionRequest, *protocol.AlterPartitionResponse](b),
 	}
@@ -319,8 +329,10 @@ func apiOptions(b *Broker) api.Options {
 		FollowerFetching: s.String("replica.selector.class") == config.RackAwareSelector,
 		Groups:           groupOptions(b), Transactions: transactionOptions(b), Shares: shareOptions(b),
 		AddressOf: b.interBrokerAddress, FrameBytesMax: s.Int("socket.request.max.bytes"),
-		Tier: b.tier, VerifySettings: b.options.VerifySettings, DiskSpace: b.options.DiskSpace, Blocked: b.describeBlocked,
-		Budget: b.clientState, Conditions: b.describeConditions,
+		Tier: b.tier, VerifySettings: b.options.VerifySettings, DiskSpace: b.options.DiskSpace, Blocked: b.Blocked,
+		WireObserver: b.options.WireObserver, OnCoordinatorLoaded: b.options.OnCoordinatorLoaded,
+		OnMemberRemoved: b.options.OnMemberRemoved,
+		Budget:          b.clientState, Conditions: b.describeConditions,
 		Settings: func() *config.Settings { return b.config }, DurabilityGuarantee: durabilityGuarantee(durability(s), b.env.Disk.Describe()),
 	}
 }

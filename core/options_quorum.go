@@ -11,7 +11,8 @@ import (
 func (b *Broker) quorumOptions() quorum.Options {
 	s := b.options.Settings
 	o := quorum.Options{
-		Self: b.self, Image: &b.image, FrameBytesMax: s.Int("socket.request.max.bytes"),
+		WireObserver: b.options.WireObserver,
+		Self:         b.self, Image: &b.image, FrameBytesMax: s.Int("socket.request.max.bytes"),
 		FetchTimeout:    s.Duration("controller.quorum.fetch.timeout.ms"),
 		ElectionTimeout: s.Duration("controller.quorum.election.timeout.ms"),
 		Bootstrap:       s.List("controller.quorum.bootstrap.servers"), IsObserver: !s.IsVoter(), Formatted: len(b.bootstrapRecords) > 0,

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/event"
 )
 
@@ -74,7 +73,7 @@ func (c *conn) isStalled() bool {
 type pressureEvent conn
 
 func (h *pressureEvent) Happen() {
-	if handler, ok := h.handler.(env.PressureHandler); ok && !h.closing && !h.dead {
-		handler.OnMemoryPressure()
+	if !h.closing && !h.dead {
+		h.handler.OnMemoryPressure()
 	}
 }

@@ -14,6 +14,8 @@ type discardHandler struct{ onClose func() }
 func (discardHandler) OnFrame(f *env.Frame) { f.Release() }
 func (n discardHandler) OnClose(error)      { n.onClose() }
 
+func (discardHandler) OnMemoryPressure() {}
+
 // Closed connections leak no state.
 func TestEndedConnectionsAreForgotten(t *testing.T) {
 	h := host.New(host.Options{})

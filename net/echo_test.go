@@ -32,6 +32,8 @@ func (h *handler) OnFrame(f *env.Frame) {
 
 func (h *handler) OnClose(err error) { h.closed, h.err = h.closed+1, err }
 
+func (*handler) OnMemoryPressure() {}
+
 func frame(payload []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(payload))), payload...)
 }

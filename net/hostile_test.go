@@ -195,6 +195,8 @@ type holdingHandler struct{ take func(*env.Frame) }
 func (h holdingHandler) OnFrame(f *env.Frame) { h.take(f) }
 func (holdingHandler) OnClose(error)          {}
 
+func (holdingHandler) OnMemoryPressure() {}
+
 // Stalled partial frames are dropped for readers that need their memory.
 func TestAStalledFrameGivesWay(t *testing.T) {
 	said := make(chan string, 10)

@@ -359,10 +359,10 @@
 //
 // "just sim-coverage 200 core/raft" reports statement coverage of core over 200 seeds, and lists
 // that package's missed branches. The nightly run fails if a package falls below its value in
-// sim/testdata/campaign/min-coverage.txt. Three mechanisms in core/env reach rare states:
+// sim/testdata/campaign/min-coverage.txt. Three mechanisms in core/simhook reach rare states:
 //
 //   - knob (simhook.Knob): a size limit that half of the seeds shrink.
-//   - buggify point (Probe.Chance): a rare path that only the simulator takes.
+//   - buggify point (simhook.BuggifyPoint): a rare path that only the simulator takes.
 //   - coverage probe (simhook.Probe): a state that some seed must reach.
 //
 // "barnabas sim mutation --checkers" tests the simulator itself: with one checker or fault
@@ -411,9 +411,13 @@
 // A coverage probe, a buggify point or a knob: a declaration at the end of its list in core/simhook,
 // and a call of Env.Probe or Env.Knobs. Plans and generated seeds then use its name.
 //
-// A hook in core.Options: connect it in sim/observer_host.go, whose test fails until then.
+// A hook or an observer: a typed field of core.Options. Connect it in sim/observer*.go; the test of
+// observer_host.go fails until then. If a checker needs state that core does not export, add an
+// accessor, and list it in view.Process if it belongs to core.Broker.
 //
-// A mutant: a declaration in core/mutant and a separate statement, "if
+// A fault of scenarios: a method of scenario.Cluster, implemented in sim/scenario_*.go.
+//
+// A mutant: a declaration in the file of its area in core/mutant, and a separate statement, "if
 // mutant.On(mutant.Name) { … }", which compiles away without the mutants tag. A body of more than
 // a statement and a return goes into the package's mutants.go. "barnabas sim mutation --mutant NAME
 // --trials 3" must find it with a check outside its package. Name it in a plan that detects it. If

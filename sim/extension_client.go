@@ -79,7 +79,7 @@ func (c *Client) Send(broker int32, request protocol.Message, version int16) (pr
 	if c.peers[broker] == nil {
 		e := c.process.Env()
 		e.Network = copyingNetwork{e.Network}
-		c.peers[broker] = wire.NewPeer(e, c.sim.Broker(broker).Address, c.name, client.MaxFrameBytes)
+		c.peers[broker] = wire.NewPeer(e, c.sim.Broker(broker).Address, c.name, client.MaxFrameBytes, nil)
 	}
 	reply, err := c.peers[broker].Send(request, version, client.RequestTimeout).Wait(c.task)
 	if c.sim.result.Operations++; err != nil {

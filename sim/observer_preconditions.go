@@ -26,12 +26,6 @@ func checksPreconditions(p *plan.Plan, o Options) bool {
 	return !testsOtherChecks && !o.Costs && p.Variant == "" && !p.Lean && !o.skipsReplicationModel
 }
 
-// checkedProcess is an env.Probe that also observes the messages and decisions of its process.
-type checkedProcess struct {
-	env.Probe
-	*precondition.Process
-}
-
 // connectPreconditions adds the checks of package precondition to the hooks of the process.
 func (p *process) connectPreconditions(e *env.Env, o *core.Options) {
 	s := p.sim
@@ -42,7 +36,9 @@ func (p *process) connectPreconditions(e *env.Env, o *core.Options) {
 	checks := s.preconditions.Watch(p.Broker.Broker, e.Loop.Now, precondition.Host{
 		Wall: e.Clock.Wall, Config: func() *config.Settings { return host.config },
 	})
-	host.preconditions, e.Probe, e.Network = checks, checkedProcess{p, checks}, checks.WatchResponses(e.Network)
+	host.preconditions, e.Network = checks, checks.WatchResponses(e.Network)
+	o.ControllerObserver, o.WireObserver = checks, checks
+	o.OnCoordinatorLoaded, o.OnMemberRemoved = checks.OnCoordinatorLoaded, checks.OnMemberRemoved
 	onAppend, onCommitted := o.OnAppend, o.OnCommitted
 	o.OnAppend = func(r *replica.Partition, base record.Offset, batch []byte) {
 		checks.OnAppend(r, base, batch)

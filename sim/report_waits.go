@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"barnabas/sim/internal/checks/peek"
 	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/internal/report/inspect"
 )
@@ -59,7 +58,7 @@ func blockedStatesOf(b *machine.Broker) (all []string) {
 		return []string{"in its startup (" + waits + ")"}
 	}
 	var seen []string
-	for _, x := range peek.Blocked(b.Process) {
+	for _, x := range b.Process.Blocked(nil) {
 		if slices.Contains(seen, x.State) {
 			continue
 		}
@@ -76,11 +75,12 @@ func blockedStatesOf(b *machine.Broker) (all []string) {
 // taskWaitsOf describes the oldest task of each name that has long been waiting for an operation.
 func (s *simulation) taskWaitsOf(b *machine.Broker) (all []string) {
 	var seen []string
-	for _, t := range peek.Tasks(b.Node.Loop()) {
-		waited := s.Now().Sub(t.Since)
-		if t.IsAwaiting && waited >= minReportedWait && !slices.Contains(seen, t.Name) {
-			seen = append(seen, t.Name)
-			all = append(all, fmt.Sprintf("in the task %q for %v", t.Name, waited.Round(time.Millisecond)))
+	for _, t := range b.Node.Loop().Tasks() {
+		since, isAwaiting := t.Awaiting()
+		waited := s.Now().Sub(since)
+		if isAwaiting && waited >= minReportedWait && !slices.Contains(seen, t.Name()) {
+			seen = append(seen, t.Name())
+			all = append(all, fmt.Sprintf("in the task %q for %v", t.Name(), waited.Round(time.Millisecond)))
 		}
 	}
 	return all

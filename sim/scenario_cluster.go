@@ -39,7 +39,7 @@ func (c *scenarioCluster) Process(id int32) *core.Broker { return c.sim.machines
 func (c *scenarioCluster) Violate(invariant, detail string) { c.sim.reportViolation(invariant, detail) }
 func (c *scenarioCluster) Trace(line func() string)         { c.sim.trace(line) }
 
-// StoreAt implements scenario.OtherStores. The checkers follow the contents of the usual store only.
+// StoreAt implements scenario.Stores. The checkers follow the contents of the usual store only.
 // They see what a broker sends to another one and reads back, because that justifies its evictions.
 func (c *scenarioCluster) StoreAt(url string) *simstore.Store {
 	store := c.sim.machines.StoreAt(url)

@@ -39,8 +39,7 @@ func (c *scenarioCluster) runTool(b *machine.Broker, tool func(*task.Task, env.E
 	b.Node.Poke()
 }
 
-// RebuildQuorum restores a controller, and runs recover-quorum on its directory alone. The metadata
-// that was committed after the backup is lost. No node may be running.
+// RebuildQuorum implements scenario.Tools.
 func (c *scenarioCluster) RebuildQuorum(id int32, backup simdisk.Snapshot, done func(error)) {
 	rebuild := func(t *task.Task, e env.Env, d *storage.Directory) (*quorum.Survivor, error) {
 		c.sim.VoterSet = []raft.Voter{{ID: id, Directory: d.Identity.Directory}}
@@ -49,7 +48,7 @@ func (c *scenarioCluster) RebuildQuorum(id int32, backup simdisk.Snapshot, done 
 	c.restoreController(id, backup, rebuild, done)
 }
 
-// RestoreController is RebuildQuorum without recover-quorum, so the controller repeats its epochs.
+// RestoreController implements scenario.Tools.
 func (c *scenarioCluster) RestoreController(id int32, backup simdisk.Snapshot, done func(error)) {
 	read := func(t *task.Task, _ env.Env, d *storage.Directory) (*quorum.Survivor, error) {
 		return quorum.ReadSurvivor(t, d)

@@ -19,7 +19,7 @@ var offsetsTopic = protocol.ConsumerOffsets.String()
 
 // GroupOptions configures the group coordinator.
 type GroupOptions struct {
-	Coordinator    coordinator.Options[*group.Groups] // New and Log are set by this package
+	Coordinator    coordinator.Options[*group.Groups] // this package sets Topic, Name and the functions
 	Groups         group.Config
 	Topic          InternalTopic
 	CommitBytesMax int // limit on the records of one OffsetCommit
@@ -47,26 +47,20 @@ func newGroupCoordinator(h *Handlers) *groupCoordinator {
 		})
 	}
 	o := h.options.Groups.Coordinator
-	o.Topic = offsetsTopic
+	o.Topic, o.OnLoaded = offsetsTopic, h.options.OnCoordinatorLoaded
+	o.Audit, o.OnRecordsSkipped = (*group.Groups).Audit, (*group.Groups).RecordsSkipped
 	o.New = func(s *coordinator.Shard[*group.Groups]) *group.Groups {
-		return group.New(groupHost{s, h.env.Probe}, group.Options{
+		return group.New(s, group.Options{
 			Config: settings, Topics: g, Work: h.env.Work, NewID: g.newID, Log: s.Logger(),
-			Budget:     h.options.Budget.ForPartition(offsetsTopic, s.Partition(), s.Epoch()),
-			FirstEpoch: record.LeaderEpoch(history.FirstEpoch(h.image(), s.Epoch())),
+			OnMemberRemoved: h.options.OnMemberRemoved,
+			Budget:          h.options.Budget.ForPartition(offsetsTopic, s.Partition(), s.Epoch()),
+			FirstEpoch:      record.LeaderEpoch(history.FirstEpoch(h.image(), s.Epoch())),
 		})
 	}
 	o.Name = "groups"
 	g.Coordinator = coordinator.New(h.env, o)
 	return g
 }
-
-// groupHost is a group.Host that also gives access to the broker's env.Probe.
-type groupHost struct {
-	*coordinator.Shard[*group.Groups]
-	probe env.Probe
-}
-
-func (h groupHost) Probe() env.Probe { return h.probe }
 
 func (g *groupCoordinator) newID() [16]byte {
 	g.memberIDCount++

@@ -82,6 +82,11 @@ type Options struct {
 	// Conditions, if not nil, returns what else an operator should know of.
 	Conditions func(*task.Task) []protocol.DescribeLogDirsCondition
 	Budget     *clientstate.Budget // the broker's memory for client state; may be nil
+
+	// The observers are those of core.Options. Each may be nil.
+	WireObserver        wire.Observer
+	OnCoordinatorLoaded func(*replica.Partition)
+	OnMemberRemoved     func(group, member string)
 }
 
 // Handlers serves the client requests of one broker.

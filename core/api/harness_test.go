@@ -127,7 +127,7 @@ type call struct {
 }
 
 // peer returns a connection to the broker.
-func (r *harness) peer() *wire.Peer { return wire.NewPeer(r.client, "n0:9092", "test", 8<<20) }
+func (r *harness) peer() *wire.Peer { return wire.NewPeer(r.client, "n0:9092", "test", 8<<20, nil) }
 
 // send sends a request on a new connection without waiting for the response.
 func (r *harness) send(m protocol.Message, version int16) *call {

@@ -42,7 +42,7 @@ func (r *harness) requestAll(version int16, requests []protocol.Message) (all []
 	r.t.Helper()
 	var calls []*call
 	for _, m := range requests {
-		calls = append(calls, r.sendOver(wire.NewPeer(r.client, "n0:9092", "test", 100<<20), version, m)...)
+		calls = append(calls, r.sendOver(wire.NewPeer(r.client, "n0:9092", "test", 100<<20, nil), version, m)...)
 	}
 	for _, q := range calls {
 		if r.waitUntil("a response", func() bool { return q.done }); q.err != nil {

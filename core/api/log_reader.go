@@ -40,7 +40,7 @@ func (r logReader) read(s *storage.Slice, from, limit record.Offset, bytesMax in
 		return read, read.log.Read(s, from, limit, bytesMax, whole)
 	}
 	var err error
-	read.remote, err = r.handlers.options.Tier.Read(r.partition, s, from, limit, bytesMax, whole)
+	read.remote, err = r.handlers.options.Tier.Read(tier.NoClient, r.partition, s, from, limit, bytesMax, whole)
 	return read, err
 }
 
@@ -51,7 +51,7 @@ func (r logReader) readFor(
 	if !r.isRemote(from) {
 		return r.read(s, from, limit, bytesMax, whole)
 	}
-	remote, err := r.handlers.options.Tier.ReadFor(request.Connection().ID(), r.partition, s, from, limit, bytesMax, whole)
+	remote, err := r.handlers.options.Tier.Read(request.Connection().ID(), r.partition, s, from, limit, bytesMax, whole)
 	return logRead{log: r.partition.Log, from: from, isRemote: true, remote: remote}, err
 }
 

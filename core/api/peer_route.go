@@ -34,7 +34,7 @@ type peerRoute struct {
 // connect returns a peer that takes the given route.
 func (r *peerRoute) connect(relay int32) *wire.Peer {
 	h := r.batcher.handlers
-	peer := wire.NewPeer(h.env, r.address, r.batcher.clientID, h.options.FrameBytesMax)
+	peer := wire.NewPeer(h.env, r.address, r.batcher.clientID, h.options.FrameBytesMax, h.options.WireObserver)
 	peer.ExpectNode(r.broker)
 	if address, isKnown := h.options.AddressOf(relay); isKnown {
 		peer.RelayThrough(address)

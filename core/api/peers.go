@@ -27,7 +27,7 @@ func (p *peerPool) get(broker int32) *wire.Peer {
 	}
 	peer := p.byAddress.At(address)
 	if peer == nil {
-		peer = wire.NewPeer(h.env, address, p.clientID, h.options.FrameBytesMax)
+		peer = wire.NewPeer(h.env, address, p.clientID, h.options.FrameBytesMax, h.options.WireObserver)
 		p.byAddress.Set(address, peer)
 	}
 	peer.ExpectNode(broker)

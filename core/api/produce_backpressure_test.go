@@ -25,7 +25,7 @@ func (r *harness) flood(n int, timeout time.Duration) []*floodResult {
 		all = append(all, &floodResult{})
 	}
 	r.clientMachine.Do(func() {
-		peer := wire.NewPeer(r.client, "n0:9092", "test", 8<<20)
+		peer := wire.NewPeer(r.client, "n0:9092", "test", 8<<20, nil)
 		for i, q := range all {
 			m := produce("led", -1, batch(fmt.Sprintf("%d %s", i, strings.Repeat("x", 12_000))), 12)
 			m.TimeoutMs = int32(timeout.Milliseconds())
@@ -95,7 +95,7 @@ func TestHeldRequestsThatTakeTurnsKeepTheirOrder(t *testing.T) {
 			}
 			messages = append(messages, m)
 		}
-		all = append(all, r.sendOver(wire.NewPeer(r.client, "n0:9092", "test", 8<<20), 9, messages...)...)
+		all = append(all, r.sendOver(wire.NewPeer(r.client, "n0:9092", "test", 8<<20, nil), 9, messages...)...)
 	}
 	busy := false
 	r.waitUntil("the last response", func() bool {

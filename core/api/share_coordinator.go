@@ -21,7 +21,7 @@ var shareStateTopic = protocol.ShareGroupState.String()
 
 // ShareOptions configures the share coordinator and the share partitions.
 type ShareOptions struct {
-	Coordinator coordinator.Options[*share.Coordinator] // New and Log are set by this package
+	Coordinator coordinator.Options[*share.Coordinator] // this package sets Topic, Name and the functions
 	States      share.Options                           // TopicExists and LeaderEpoch are set by this package
 	Topic       InternalTopic
 	SessionsMax int // group.share.max.share.sessions
@@ -54,7 +54,7 @@ func newShareCoordinator(h *Handlers) *shareCoordinator {
 	s.remoteCalls = make(map[remoteState][]remoteStateCall)
 	s.topic = internalTopic{handlers: h, options: &h.options.Shares.Topic, name: shareStateTopic, usedBy: "share groups", retainsAll: true}
 	o := h.options.Shares.Coordinator
-	o.Topic = shareStateTopic
+	o.Topic, o.OnLoaded = shareStateTopic, h.options.OnCoordinatorLoaded
 	o.New = func(shard *coordinator.Shard[*share.Coordinator]) *share.Coordinator {
 		options := h.options.Shares.States
 		options.Budget = h.options.Budget.ForPartition(shareStateTopic, shard.Partition(), shard.Epoch())

@@ -101,7 +101,7 @@ func TestOtherClientsAreServedBetweenTimeSlices(t *testing.T) {
 	const partitions = 3000
 	r := newManyPartitionHarness(t, partitions, largeMemoryConfigs...)
 	r.machine.Node.CostBase = time.Millisecond // per step
-	large, small := wire.NewPeer(r.client, "n0:9092", "large", 128<<20), r.peer()
+	large, small := wire.NewPeer(r.client, "n0:9092", "large", 128<<20, nil), r.peer()
 	for _, peer := range []*wire.Peer{large, small} { // connect first
 		q := r.sendOver(peer, 3, protocol.NewApiVersionsRequest())[0]
 		r.waitUntil("a connection", func() bool { return q.done })
@@ -182,7 +182,7 @@ func TestTimeSlicedLongPollMissesNothing(t *testing.T) {
 	const partitions = 3000
 	r := newManyPartitionHarness(t, partitions)
 	r.machine.Node.CostBase = time.Millisecond
-	large, small := wire.NewPeer(r.client, "n0:9092", "large", 128<<20), r.peer()
+	large, small := wire.NewPeer(r.client, "n0:9092", "large", 128<<20, nil), r.peer()
 	offset := int64(0)
 	for delay := range 15 { // a peer holds at most 16 unreleased responses
 		fetch := largeRequests(partitions)["Fetch"].message.(*protocol.FetchRequest)
@@ -232,7 +232,7 @@ func BenchmarkTurns(b *testing.B) {
 		}
 		took = nil
 		for range 5 {
-			q := r.sendOver(wire.NewPeer(r.client, "n0:9092", "test", 128<<20), requests[name].version, requests[name].message)[0]
+			q := r.sendOver(wire.NewPeer(r.client, "n0:9092", "test", 128<<20, nil), requests[name].version, requests[name].message)[0]
 			r.waitUntil(name, func() bool { return q.done })
 			if q.err != nil {
 				b.Fatal(name, q.err)

@@ -22,7 +22,7 @@ var transactionsTopic = protocol.TransactionState.String()
 
 // TransactionOptions configures the transaction coordinator.
 type TransactionOptions struct {
-	Coordinator  coordinator.Options[*txn.Transactions] // New and Log are set by this package
+	Coordinator  coordinator.Options[*txn.Transactions] // this package sets Topic, Name and the functions
 	Transactions txn.Options                            // Version and WriteMarkers are set by this package
 	Topic        InternalTopic
 }
@@ -52,7 +52,7 @@ func newTxnCoordinator(h *Handlers) *txnCoordinator {
 	t.verifications = h.newPeerBatcher(wire.ClientTransactions, protocol.KeyAddPartitionsToTxn, verifyTxnTimeout)
 	t.topic = internalTopic{handlers: h, options: &h.options.Transactions.Topic, name: transactionsTopic, usedBy: "transactions"}
 	o := h.options.Transactions.Coordinator
-	o.Topic = transactionsTopic
+	o.Topic, o.OnLoaded, o.Audit = transactionsTopic, h.options.OnCoordinatorLoaded, (*txn.Transactions).Audit
 	o.New = func(s *coordinator.Shard[*txn.Transactions]) *txn.Transactions {
 		options := h.options.Transactions.Transactions
 		options.Budget = h.options.Budget.ForPartition(transactionsTopic, s.Partition(), s.Epoch())

@@ -20,6 +20,7 @@ func (r *report) checkConstructs(u *unit) {
 			if message := forbiddenSyntax(u, n); message != "" {
 				r.add(r.position(u.fset.Position(n.Pos())), "%s", message)
 			}
+			r.checkOptionalInterfaces(u, n)
 			if id, ok := n.(*ast.Ident); ok {
 				r.checkName(u, pkgName, id)
 			}

@@ -12,7 +12,7 @@
 //     changes are one row there.
 //   - imports_test.go, constructs_test.go, floats_test.go, variables_test.go, tasks_test.go,
 //     mutants_test.go, layout_test.go, limits_test.go, removals_test.go, storage_test.go,
-//     error_texts_test.go: the rules.
+//     error_texts_test.go, interfaces_test.go: the rules.
 //   - violations_test.go and planted_*_test.go: for every rule, source that breaks it and the exact
 //     expected message. Start a new rule there.
 //   - testdata/exceptions.txt: the number of waivers in each package.

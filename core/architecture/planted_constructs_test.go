@@ -7,9 +7,18 @@ const (
 	timeWant     = ": only time.Duration and its constants; ask the Clock of core/env for time, the loop for timers"
 	variableWant = ": keep state in a struct, or say //core:variable and why here or where it is declared"
 	firstWant    = ": *task.Task must be the first parameter, and the only task: a function that may wait takes t *task.Task first"
+	optionalWant = ": assertion to an interface: add the method to the value's own interface, or pass a typed field of the options"
 )
 
 var constructViolations = []violation{
+	{
+		name: "optional interfaces",
+		text: `type closer interface{ Close() }
+func A(v any) bool { _, ok := v.(closer); return ok }
+func B(v any) { switch v.(type) { case nil, int: case interface{ Flush() }: } }
+func C[T any](v any) T { return v.(T) }`,
+		want: []string{"x.go:3" + optionalWant, "x.go:4" + optionalWant},
+	},
 	{
 		name: "search in an error's text",
 		text: `import "strings"; func IsFull(err error) bool { return strings.Contains(err.Error(), "full") }`,

@@ -62,7 +62,7 @@ func TestAuditLogHasEveryResetButNotEveryCommit(t *testing.T) {
 	c.request(n, createTopic("orders", 1))
 	c.request(n, createTopic("refunds", 1))
 	c.takeChanges()
-	peer := wire.NewPeer(c.env, c.Network.HostOf(n.machine.Node)+":9092", "client", 1<<20)
+	peer := wire.NewPeer(c.env, c.Network.HostOf(n.machine.Node)+":9092", "client", 1<<20, nil)
 	expect := func(topic string, offset int64, lines int) {
 		t.Helper()
 		m := resetRequest("billing", topic, 1)

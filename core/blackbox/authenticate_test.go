@@ -66,7 +66,7 @@ func TestNodesAuthenticateToEachOther(t *testing.T) {
 // returns the connection that it used.
 func (c *cluster) requestAs(user *security.Login, to *node, over *wire.Peer, m protocol.Message) (*wire.Peer, protocol.Message, error) {
 	if over == nil {
-		over = wire.NewPeer(wire.WithSASL(c.env, user), fmt.Sprint(c.Network.HostOf(to.machine.Node), ":", insidePort), "client", 1<<20)
+		over = wire.NewPeer(wire.WithSASL(c.env, user), fmt.Sprint(c.Network.HostOf(to.machine.Node), ":", insidePort), "client", 1<<20, nil)
 	}
 	var response protocol.Message
 	var failed error

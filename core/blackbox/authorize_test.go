@@ -72,7 +72,7 @@ func TestACLChangeWaitsForAnIsolatedBroker(t *testing.T) {
 	absent := c.nodes[controller.id%3]
 	c.isolate(absent)
 	responded := false
-	p := wire.NewPeer(c.env, c.Network.HostOf(controller.machine.Node)+":9092", "client", 1<<20)
+	p := wire.NewPeer(c.env, c.Network.HostOf(controller.machine.Node)+":9092", "client", 1<<20, nil)
 	c.client.Do(func() {
 		p.Send(denyACL("orders"), 3, time.Minute).Then(func(_ *wire.Reply, err error) { responded = err == nil })
 	})

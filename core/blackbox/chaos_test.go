@@ -32,7 +32,7 @@ func (c *cluster) tryProduce(to *node, topic protocol.UUID, value string, acked 
 
 // send sends a request to a broker without waiting. It calls responded if a response arrives.
 func (c *cluster) send(to *node, m protocol.Message, responded func(protocol.Message)) {
-	p := wire.NewPeer(c.env, c.Network.HostOf(to.machine.Node)+":9092", "client", 1<<20)
+	p := wire.NewPeer(c.env, c.Network.HostOf(to.machine.Node)+":9092", "client", 1<<20, nil)
 	c.client.Do(func() {
 		api, _ := protocol.APIByKey(m.APIKey())
 		p.Send(m, api.Max, 3*time.Second).Then(func(reply *wire.Reply, err error) {

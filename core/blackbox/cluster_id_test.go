@@ -45,7 +45,7 @@ func TestBrokerListenerRejectsAnotherCluster(t *testing.T) {
 	c := newClusterOfOneVoter(t, 1)
 	for _, id := range []string{"", c.nodes[0].broker.Directory().Identity.ClusterID, "other"} {
 		isServed := false
-		p := wire.NewPeer(wire.WithClusterID(c.env, func() string { return id }), "n0:9092", "node", 1<<20)
+		p := wire.NewPeer(wire.WithClusterID(c.env, func() string { return id }), "n0:9092", "node", 1<<20, nil)
 		c.client.Do(func() {
 			p.Send(protocoltest.Metadata(), 12, time.Second).Then(func(_ *wire.Reply, err error) { isServed = err == nil })
 		})

@@ -168,7 +168,7 @@ func (c *cluster) requestAt(to *node, port int, m protocol.Message) protocol.Mes
 }
 
 func (c *cluster) requestVersion(to *node, port int, m protocol.Message, version int16) protocol.Message {
-	p := wire.NewPeer(c.env, fmt.Sprint(c.Network.HostOf(to.machine.Node), ":", port), "client", 1<<20)
+	p := wire.NewPeer(c.env, fmt.Sprint(c.Network.HostOf(to.machine.Node), ":", port), "client", 1<<20, nil)
 	var response protocol.Message
 	done := false
 	c.client.Do(func() {

@@ -119,7 +119,7 @@ func TestStaleBrokerDoesNotGrantRevokedAccess(t *testing.T) {
 				allowCluster("ANONYMOUS", security.OperationAll),
 				protocoltest.DeleteTopic(id, 0),
 			} {
-				p := wire.NewPeer(c.env, c.Network.HostOf(stale.machine.Node)+":9092", "client", 1<<20)
+				p := wire.NewPeer(c.env, c.Network.HostOf(stale.machine.Node)+":9092", "client", 1<<20, nil)
 				api, _ := protocol.APIByKey(m.APIKey())
 				c.client.Do(func() {
 					p.Send(m, api.Max, time.Minute).Then(func(reply *wire.Reply, err error) {
@@ -198,7 +198,7 @@ func TestControllerListenerAuthorizesLikeABroker(t *testing.T) {
 		{"copier", noPrincipal, protocol.ErrPrincipalDeserializationFailure},
 	} {
 		address := c.Network.HostOf(c.activeController().machine.Node) + ":9093"
-		peer := wire.NewPeer(wire.WithSASL(c.env, scramLogin(try.user, "x")), address, "client", 1<<20)
+		peer := wire.NewPeer(wire.WithSASL(c.env, scramLogin(try.user, "x")), address, "client", 1<<20, nil)
 		_, response, err := c.requestAs(nil, nil, peer, try.request)
 		if m, ok := response.(*protocol.EnvelopeResponse); ok && m.ErrorCode == protocol.ErrNone {
 			response, err = wire.UnwrapResponse(m, protocol.KeyCreateAcls, 3)

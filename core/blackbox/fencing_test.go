@@ -63,7 +63,7 @@ func TestRequestFromBeforeALeadershipIsRejected(t *testing.T) {
 	} {
 		for i, position := range []int64{1, test.position} {
 			e := wire.WithFencing(c.env, fmt.Sprint(test.request.APIKey(), "/", position), func() int64 { return position })
-			peer := wire.NewPeer(e, fmt.Sprint(c.Network.HostOf(test.to.machine.Node), ":", test.port), "node", 1<<20)
+			peer := wire.NewPeer(e, fmt.Sprint(c.Network.HostOf(test.to.machine.Node), ":", test.port), "node", 1<<20, nil)
 			api, _ := protocol.APIByKey(test.request.APIKey())
 			got := protocol.ErrRequestTimedOut
 			c.client.Do(func() {
@@ -157,7 +157,7 @@ func TestLateForwardedDeletionSparesTheNextTopic(t *testing.T) {
 			if !test.hasProxy {
 				c.Network.Block(forwarder.machine.Node, controller.machine.Node)
 			}
-			client := wire.NewPeer(c.env, c.Network.HostOf(forwarder.machine.Node)+":9092", "client", 1<<20)
+			client := wire.NewPeer(c.env, c.Network.HostOf(forwarder.machine.Node)+":9092", "client", 1<<20, nil)
 			var outcome error
 			c.client.Do(func() {
 				client.Send(deletion, 6, test.patience).Then(func(_ *wire.Reply, err error) { outcome = err })

@@ -60,7 +60,7 @@ func TestAConsumerReadsInItsRack(t *testing.T) {
 	}
 
 	// A fetch that is parked at the follower receives the next record immediately.
-	peer := wire.NewPeer(c.env, fmt.Sprint(c.Network.HostOf(follower.machine.Node), ":9092"), "client", 1<<20)
+	peer := wire.NewPeer(c.env, fmt.Sprint(c.Network.HostOf(follower.machine.Node), ":9092"), "client", 1<<20, nil)
 	var respondedAt task.Instant
 	c.client.Do(func() {
 		api, _ := protocol.APIByKey(protocol.KeyFetch)

@@ -217,7 +217,7 @@ func TestReassignmentNeedsALaterHeartbeatThanTheOneThatStartsIt(t *testing.T) {
 		Entity: []protocol.AlterClientQuotasRequestEntityData{{EntityType: "client-id", EntityName: protocol.String("other")}},
 		Ops:    []protocol.OpData{{Key: "producer_byte_rate", Value: 1000}},
 	}}}
-	peer := wire.NewPeer(c.env, c.Network.HostOf(controller.machine.Node)+":9092", "client", 1<<20)
+	peer := wire.NewPeer(c.env, c.Network.HostOf(controller.machine.Node)+":9092", "client", 1<<20, nil)
 	isStarted := false
 	c.advance(time.Second)
 	remaining.machine.Node.Pause() // so that its heartbeat is the last one

@@ -80,7 +80,7 @@ func TestHeartbeatAppendsItsRecordsBeforeItCompletesOtherRequests(t *testing.T) 
 		Entity: []protocol.AlterClientQuotasRequestEntityData{{EntityType: "user", EntityName: protocol.String("u")}},
 		Ops:    []protocol.OpData{{Key: "producer_byte_rate", Value: 1000}},
 	}}}
-	admin := wire.NewPeer(c.env, "n0:9092", "admin", 1<<20)
+	admin := wire.NewPeer(c.env, "n0:9092", "admin", 1<<20, nil)
 	c.client.Do(func() {
 		admin.Send(quota, 1, time.Minute)
 		admin.Send(protocoltest.DeleteTopic("t", time.Minute), 6, time.Minute)

@@ -29,7 +29,7 @@ func TestFrozenConsumersDelayNoOtherClient(t *testing.T) {
 	var peers []*wire.Peer
 	frozen.Do(func() {
 		for range 40 {
-			p := wire.NewPeer(e, "n0:9092", "frozen", 1<<20)
+			p := wire.NewPeer(e, "n0:9092", "frozen", 1<<20, nil)
 			p.LearnAPIs(time.Minute, func(error) {})
 			peers = append(peers, p)
 		}

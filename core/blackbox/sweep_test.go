@@ -175,7 +175,7 @@ func (c *cluster) newLoadClients(count int) (all []*loadClient) {
 	for i := range count {
 		k := &loadClient{cluster: c, index: i, name: fmt.Sprint("c", i)}
 		for _, n := range c.nodes {
-			k.peers = append(k.peers, wire.NewPeer(c.env, c.Network.HostOf(n.machine.Node)+":9092", "client", 1<<24))
+			k.peers = append(k.peers, wire.NewPeer(c.env, c.Network.HostOf(n.machine.Node)+":9092", "client", 1<<24, nil))
 		}
 		all = append(all, k)
 	}

@@ -83,7 +83,7 @@ func (c *cluster) sendEveryRequest(to *node, port int, isServed func(key int16) 
 				if p, ok := m.(*protocol.ProduceRequest); ok {
 					p.Acks = -1
 				}
-				p := wire.NewPeer(c.env, fmt.Sprintf("%s:%d", c.Network.HostOf(to.machine.Node), port), "client", 1<<20)
+				p := wire.NewPeer(c.env, fmt.Sprintf("%s:%d", c.Network.HostOf(to.machine.Node), port), "client", 1<<20, nil)
 				left++
 				c.client.Do(func() {
 					p.Send(m, version, 50*time.Second).Then(func(_ *wire.Reply, err error) {

@@ -97,3 +97,9 @@ func (c *Controller) RebalanceLeaders() []protocol.Record {
 	}
 	return records
 }
+
+// IsHeldAfterHandover reports whether the controller remembers a handover by the broker (rule S30).
+func (c *Controller) IsHeldAfterHandover(broker int32) bool {
+	_, isHeld := c.handoverHolds.Get(broker)
+	return isHeld
+}

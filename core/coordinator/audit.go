@@ -3,7 +3,7 @@ package coordinator
 import "barnabas/core/assert"
 
 // Audit checks that each partition that this broker leads has one shard, and that no pending
-// response is stuck. It also audits the state machines that have an Audit method.
+// response is stuck. It also applies Options.Audit to the state machines.
 func (c *Coordinator[M]) Audit(a *assert.Audit, isLed func(partition int32) bool) {
 	for id, s := range c.shards.All {
 		name := s.partition.Log.Name
@@ -24,8 +24,8 @@ func (c *Coordinator[M]) Audit(a *assert.Audit, isLed func(partition int32) bool
 		}
 		// A timer that has fired may be waiting for journal space, in which case the machine's
 		// timers are out of date.
-		if m, is := any(s.machine).(interface{ Audit(*assert.Audit) }); is && s.loaded && s.blocked.Len() == 0 {
-			m.Audit(a)
+		if c.options.Audit != nil && s.loaded && s.blocked.Len() == 0 {
+			c.options.Audit(s.machine, a)
 		}
 	}
 }

@@ -16,6 +16,7 @@ package coordinator
 import (
 	"time"
 
+	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
@@ -40,12 +41,6 @@ type Machine interface {
 	Resigned(err error)
 }
 
-// GapObserver is a Machine that must know if its replay was incomplete.
-type GapObserver interface {
-	// RecordsSkipped is called before Loaded, in place of Replay, for each corrupt range of the log.
-	RecordsSkipped()
-}
-
 // Options configures a Coordinator.
 type Options[M Machine] struct {
 	Topic         string                 // the internal topic
@@ -53,6 +48,13 @@ type Options[M Machine] struct {
 	MaxBatchBytes int                    // the largest batch that the log and its followers accept
 	New           func(host *Shard[M]) M // creates the state machine for a new leader epoch
 	Name          string                 // what is coordinated, in the plural, for log lines
+
+	// OnRecordsSkipped, if not nil, is called in place of Replay for each corrupt range of the log.
+	OnRecordsSkipped func(M)
+	// OnLoaded, if not nil, is called when the replay of a partition has ended, before Machine.Loaded.
+	OnLoaded func(*replica.Partition)
+	// Audit, if not nil, checks a state machine that is loaded.
+	Audit func(M, *assert.Audit)
 }
 
 // Coordinator holds one broker's shards of an internal topic.

@@ -14,6 +14,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
@@ -310,7 +311,7 @@ func (s *Shard[M]) Now() task.Instant { return s.coordinator.env.Loop.Now() }
 // Wall returns the wall-clock time, for the timestamps in the state (rule S28).
 func (s *Shard[M]) Wall() env.Timestamp { return s.partition.StampTime() }
 
-// LimitExpiry implements env.ExpiryLimiter. It applies the earliest clock and the longest retention
+// LimitExpiry implements env.ExpiryHost. It applies the earliest clock and the longest retention
 // of the replicas, because the tombstones would delete the state on all of them (rule S28).
 func (s *Shard[M]) LimitExpiry(now env.Timestamp) env.Timestamp {
 	log := s.partition.Log
@@ -358,6 +359,9 @@ func (s *Shard[M]) arm(timer *task.Timer, when task.Instant, decide func()) {
 		})
 	})
 }
+
+// Hit records that the state machine has hit a coverage probe.
+func (s *Shard[M]) Hit(probe simhook.Probe) { s.coordinator.env.Probe.Hit(probe) }
 
 // Logger returns a logger whose lines name this shard.
 func (s *Shard[M]) Logger() event.Logger {

@@ -9,7 +9,6 @@ import (
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/core/replica"
 	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
@@ -18,11 +17,6 @@ import (
 // loadRetryBackoff is the delay before a failed read of the log is retried. The process may be out
 // of file descriptors, or the disk may be hanging.
 const loadRetryBackoff = 100 * time.Millisecond
-
-// loadObserver is an env.Probe that checks what a broker says about a partition before its replay ends.
-type loadObserver interface {
-	OnCoordinatorLoaded(*replica.Partition)
-}
 
 // load replays the log, up to its end at the time of the election, into the state machine. It keeps
 // only offsets across suspension points, because the shard may have resigned by the time the task
@@ -65,8 +59,8 @@ func (s *Shard[M]) load(t *task.Task) {
 			event.CoordinatorOffsetsSkipped.With(s.partition.Log.Name).Logf(s.Logger(),
 				"skipping offsets %d to %d, which no replica has", at, next-1)
 			s.reloadWhenOnline(at)
-			if m, ok := any(s.machine).(GapObserver); ok {
-				m.RecordsSkipped()
+			if onSkipped := s.coordinator.options.OnRecordsSkipped; onSkipped != nil {
+				onSkipped(s.machine)
 			}
 		}
 		if next <= at { // a gap extends to the end
@@ -82,8 +76,8 @@ func (s *Shard[M]) load(t *task.Task) {
 		assert.AtLeast(at, end, log.Name, "a coordinator must replay its whole log")
 		s.loaded = true
 		event.CoordinatorLoaded.With(log.Name).Logf(s.Logger(), "loaded in leader epoch %d", s.Epoch())
-		if o, ok := s.coordinator.env.Probe.(loadObserver); ok {
-			o.OnCoordinatorLoaded(s.partition)
+		if onLoaded := s.coordinator.options.OnLoaded; onLoaded != nil {
+			onLoaded(s.partition)
 		}
 		s.machine.Loaded()
 		s.flush()

@@ -80,6 +80,11 @@ type File interface {
 	// file. inspect runs on them first, off the loop; it must be pure and must not retain them. The
 	// range must not be written before View completes. Errors: disk errors and that of inspect.
 	View(offset int64, size int, inspect ViewInspector) *task.Pending[View]
+	// InPageCache reports, without waiting, whether a read of the range is known not to need the device.
+	InPageCache(offset int64, size int) bool
+	// TakeDeviceReads returns the bytes that the file's reads have requested from the device since the
+	// last call, if the host can count them.
+	TakeDeviceReads() (bytes int64, isKnown bool)
 	// WriteAt writes p at offset, growing the file as needed. Once completed, it survives a process
 	// crash but not a power loss. Whole blocks from Buffer may bypass the page cache, so it suits
 	// bulk data that is rarely read soon.

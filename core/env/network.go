@@ -97,12 +97,8 @@ type ConnHandler interface {
 	OnFrame(f *Frame)
 	// OnClose is called exactly once, last. err is nil after a local Close.
 	OnClose(err error)
-}
-
-// PressureHandler is implemented by a ConnHandler whose long polls can hold frame memory.
-type PressureHandler interface {
 	// OnMemoryPressure is called periodically while other connections wait for memory that this
-	// connection's frames hold.
+	// connection's frames hold. A handler with long polls completes them early.
 	OnMemoryPressure()
 }
 

@@ -39,24 +39,16 @@ func (a *RetentionClock) Now(now task.Instant, wall Timestamp, kept time.Duratio
 	return wall - Timestamp(a.jumpMs)
 }
 
-// ExpiryLimiter is implemented by the host of state that other nodes have too.
-type ExpiryLimiter interface {
+// ExpiryHost is the host of state that expires, and that other nodes have too.
+type ExpiryHost interface {
+	Now() task.Instant
+	Wall() Timestamp
 	// LimitExpiry moves the time at which ages are measured back, so that only state expires that the
 	// other nodes would expire too.
 	LimitExpiry(now Timestamp) Timestamp
 }
 
-// ClockHost has a monotonic clock and a wall clock.
-type ClockHost interface {
-	Now() task.Instant
-	Wall() Timestamp
-}
-
-// ExpiryTime is Now with the host's clocks, and within its limit if it is an ExpiryLimiter.
-func (a *RetentionClock) ExpiryTime(host ClockHost, kept time.Duration) Timestamp {
-	now := a.Now(host.Now(), host.Wall(), kept)
-	if limiter, ok := host.(ExpiryLimiter); ok {
-		return limiter.LimitExpiry(now)
-	}
-	return now
+// ExpiryTime is Now with the host's clocks, and within its limit.
+func (a *RetentionClock) ExpiryTime(host ExpiryHost, kept time.Duration) Timestamp {
+	return host.LimitExpiry(a.Now(host.Now(), host.Wall(), kept))
 }

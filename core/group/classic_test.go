@@ -11,6 +11,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -62,8 +63,12 @@ func (d *fakeHost) options() Options {
 	}
 }
 
-func (d *fakeHost) Now() task.Instant   { return d.now }
-func (d *fakeHost) Epoch() int32        { return 1 }
+func (d *fakeHost) Now() task.Instant                         { return d.now }
+func (d *fakeHost) Epoch() int32                              { return 1 }
+func (*fakeHost) LimitExpiry(now env.Timestamp) env.Timestamp { return now }
+
+func (*fakeHost) Hit(simhook.Probe) {}
+
 func (d *fakeHost) Wall() env.Timestamp { return d.wall }
 
 func (d *fakeHost) At(when task.Instant, decide func()) *task.Timer {

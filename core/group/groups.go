@@ -10,6 +10,7 @@ import (
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -17,8 +18,7 @@ import (
 // call into Groups form one decision: the records are appended atomically, and the responses are
 // sent when they are committed.
 type Host interface {
-	Now() task.Instant
-	Wall() env.Timestamp
+	env.ExpiryHost
 	// Epoch returns the coordinator epoch, which is the leader epoch of the partition.
 	Epoch() int32
 	// At schedules decide to run as a separate decision.
@@ -32,6 +32,8 @@ type Host interface {
 	SetProducer(producer int64, epoch int16)
 	// Respond calls f when the decision is committed, or with an error if the outcome is unknown.
 	Respond(f func(error))
+	// Hit records that a coverage probe was hit.
+	Hit(probe simhook.Probe)
 }
 
 // Config holds the broker configs for groups. The comments give Kafka's names.
@@ -77,6 +79,9 @@ type Options struct {
 	// FirstEpoch is the log's first leader epoch in the cluster's current history. The members that
 	// earlier batches record are removed (rule S54).
 	FirstEpoch record.LeaderEpoch
+	// OnMemberRemoved, if not nil, is called before a member is removed, unless another one takes its
+	// place. The simulator needs it, because the log does not show when a classic group removes one.
+	OnMemberRemoved func(group, member string)
 }
 
 // Groups holds the groups of one partition of __consumer_offsets.
@@ -126,7 +131,7 @@ func New(host Host, o Options) *Groups {
 	return s
 }
 
-// RecordsSkipped implements coordinator.GapObserver. The target assignments may now be a mix of old
+// RecordsSkipped replaces Replay for a corrupt range. The target assignments may now be a mix of old
 // and new ones, so each group computes a new one at its next heartbeat.
 //
 // A classic group may repeat the generations that the gap held. Its members could pass for members
@@ -246,4 +251,10 @@ func (s *Groups) Replay(batch []byte) error {
 		return err
 	}
 	return failed
+}
+
+func (s *Groups) observeRemoval(g *group, member string) {
+	if s.options.OnMemberRemoved != nil {
+		s.options.OnMemberRemoved(g.id, member)
+	}
 }

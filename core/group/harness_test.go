@@ -11,6 +11,7 @@ import (
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 )
 
@@ -84,6 +85,10 @@ func (w *harness) load(log [][]byte, change ...func(*Config)) *Groups {
 // The following methods implement Host.
 
 func (w *harness) Now() task.Instant { return w.loop.Now() }
+
+func (*harness) LimitExpiry(now env.Timestamp) env.Timestamp { return now }
+
+func (*harness) Hit(simhook.Probe) {}
 
 func (w *harness) Wall() env.Timestamp {
 	return env.Timestamp(w.loop.Now() / task.Instant(time.Millisecond))

@@ -31,9 +31,7 @@ const minDelayFromCommit = 50 * time.Millisecond
 // setFromCommit is like set, but the delay starts when the current decision is committed. Until
 // then, its responses and those of earlier decisions are held back, so clients cannot act on them.
 func (a *timer) setFromCommit(host Host, d time.Duration, f func()) {
-	if probe := probeOf(host); probe != nil {
-		probe.Hit(simhook.ProbeRebalanceTimerSet)
-	}
+	host.Hit(simhook.ProbeRebalanceTimerSet)
 	d = max(d, minDelayFromCommit)
 	poll := min(d, time.Second) // only a decision can wait for a commit again
 	var failure error

@@ -147,7 +147,7 @@ func (v *voter) start() {
 			return
 		}
 		v.dir = d
-		server := wire.NewServer(e, wire.Limits{IdleMax: -1}, func(r *wire.Request) {
+		server := wire.NewServer(e, wire.Limits{IdleMax: -1}, nil, func(r *wire.Request) {
 			if !r.CheckRecipient(v.id) {
 				return
 			}
@@ -158,7 +158,7 @@ func (v *voter) start() {
 			}
 		})
 		options := env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 16, Inspect: wire.NewInspect(e.Work, 1<<20, nil)}
-		if _, err := e.Network.Listen(fmt.Sprint(v.cluster.Network.HostOf(v.machine.Node), ":", v.port), options, server.Accept).Wait(t); err != nil {
+		if _, err := e.Network.Listen(fmt.Sprint(v.cluster.Network.HostOf(v.machine.Node), ":", v.port), options, server.Accept(0)).Wait(t); err != nil {
 			v.cluster.t.Error(err)
 			return
 		}

@@ -10,15 +10,10 @@ import (
 )
 
 // Format gives a new directory a metadata log that starts at the offset end, after a snapshot of
-// the records, and makes its node the only voter. The snapshot has epoch 0, which precedes every
-// election. All of it is durable once the directory is closed. Errors: disk errors.
-func Format(t *task.Task, e env.Env, d *storage.Directory, end record.Offset, records []protocol.Record) error {
-	return FormatWithVoters(t, e, d, end, records, []int32{d.Identity.NodeID})
-}
-
-// FormatWithVoters is Format for one node of a cluster. All its nodes must get the same end, records
-// and sorted voters.
-func FormatWithVoters(
+// the records. All nodes of a cluster must get the same end, records and sorted voters. The snapshot
+// has epoch 0, which precedes every election. All of it is durable once the directory is closed.
+// Errors: disk errors.
+func Format(
 	t *task.Task, e env.Env, d *storage.Directory, end record.Offset, records []protocol.Record, voters []int32,
 ) error {
 	q := &Quorum{env: e, directory: d, log: d.Create(protocol.MetadataTopicID(), 0, LogName)}

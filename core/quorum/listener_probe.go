@@ -30,7 +30,7 @@ func (l *listenerProbe) poll(q *Quorum, node int32, address string) error {
 	}
 	if q.env.Loop.Now() >= l.nextAttempt {
 		l.nextAttempt = task.Never
-		p := wire.NewPeer(q.env, address, "raft-probe", q.options.FrameBytesMax)
+		p := wire.NewPeer(q.env, address, "raft-probe", q.options.FrameBytesMax, q.options.WireObserver)
 		p.ExpectNode(node)
 		p.Send(DescribeRequest(), describeVersion, voterChangeTimeout).Then(func(reply *wire.Reply, err error) {
 			if err == nil {

@@ -74,8 +74,8 @@ func (q *Quorum) addPeer(v Voter) {
 		q.suspectAddresses = nil
 	}
 	p := &peer{
-		voter: v, rpcClient: wire.NewPeer(q.env, v.Address, "raft", q.options.FrameBytesMax),
-		fetchClient: wire.NewPeer(q.env, v.Address, "raft-fetch", wire.FetchResponseBytesMax),
+		voter: v, rpcClient: wire.NewPeer(q.env, v.Address, "raft", q.options.FrameBytesMax, q.options.WireObserver),
+		fetchClient: wire.NewPeer(q.env, v.Address, "raft-fetch", wire.FetchResponseBytesMax, q.options.WireObserver),
 	}
 	p.setID(v.ID)
 	p.rpcClient.RedialAfterTimeout()

@@ -32,6 +32,7 @@ import (
 	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
+	"barnabas/core/wire"
 )
 
 // StateMachine receives the contents of the log in order.
@@ -98,6 +99,7 @@ type Options struct {
 	// Kafka's defaults.
 	SegmentBytes int
 	SegmentAge   time.Duration
+	WireObserver wire.Observer // may be nil
 }
 
 // Quorum is one node's replica of the metadata log, as a voter or an observer.
@@ -509,6 +511,9 @@ func (q *Quorum) Stop() {
 	q.stopped = true
 	q.stateChanged.Raise()
 }
+
+// Failure returns the error for which the node has given up its metadata log, or nil.
+func (q *Quorum) Failure() error { return q.failed }
 
 // isShutDown reports whether the node has stopped or failed. A closed or offline log directory
 // cannot persist votes.

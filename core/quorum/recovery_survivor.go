@@ -65,7 +65,7 @@ func (s *Survivor) readLog(t *task.Task, q *Quorum) error {
 	// As at a start, a range that is marked as corrupt may be intact by now (rule S12). An attempt can time
 	// out on a slow disk. The replay reports the ranges that remain.
 	for range 3 {
-		if q.corruptEnd() <= min(q.applied, q.votersOffset()) || errors.Is(q.log.Repair(t, nil), storage.ErrNoCopy) {
+		if q.corruptEnd() <= min(q.applied, q.votersOffset()) || errors.Is(q.log.Repair(t, nil, nil), storage.ErrNoCopy) {
 			break
 		}
 	}

@@ -64,7 +64,7 @@ func (q *Quorum) donorAddresses() []string {
 
 // dialDonor returns a connection of its own, on which no vote or long poll delays a repair.
 func (q *Quorum) dialDonor(address string) *wire.Peer {
-	client := wire.NewPeer(q.env, address, "raft-repair", wire.FetchResponseBytesMax)
+	client := wire.NewPeer(q.env, address, "raft-repair", wire.FetchResponseBytesMax, q.options.WireObserver)
 	for _, v := range q.otherVoters() {
 		if v.Address == address {
 			client.ExpectNode(v.ID)
@@ -109,7 +109,7 @@ func (q *Quorum) repairRanges(t *task.Task) error {
 			return q.directory.ServeRepair(t, request), nil
 		})
 	}
-	err := q.log.Repair(t, donors)
+	err := q.log.Repair(t, donors, nil)
 	if err == nil {
 		event.QuorumRepaired.Logf(q.env.Log, "REPAIRED: %s has no corrupt offsets left", LogName)
 	}

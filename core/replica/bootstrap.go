@@ -140,7 +140,7 @@ func (f *fetcher) listOffset(
 		return row, protocol.ErrBrokerNotAvailable
 	}
 	if c.inFlight++; c.inFlight == 1 {
-		c.peer = wire.NewPeer(f.manager.env, address, wire.ClientFetcher, o.FrameBytesMax)
+		c.peer = wire.NewPeer(f.manager.env, address, wire.ClientFetcher, o.FrameBytesMax, f.manager.options.WireObserver)
 		c.peer.ExpectNode(f.leader)
 	}
 	reply, err := c.peer.Send(request, listOffsetsVersion, o.RequestTimeout).Wait(t)

@@ -230,7 +230,7 @@ func (w *comparer) send(t *task.Task, request []byte) ([]byte, error) {
 		return nil, errors.New("the replica no longer follows this leader")
 	}
 	if w.donor == nil {
-		w.donor = wire.NewPeer(m.env, w.address, wire.ClientFetcher, wire.FetchResponseBytesMax)
+		w.donor = wire.NewPeer(m.env, w.address, wire.ClientFetcher, wire.FetchResponseBytesMax, m.options.WireObserver)
 		w.donor.ExpectNode(w.leader)
 	}
 	response, err := m.fetchForRepair(t, w.donor, request, m.options.RequestTimeout)

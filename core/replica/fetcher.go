@@ -129,7 +129,7 @@ func (f *fetcher) leaderPeer() *wire.Peer {
 	}
 	if f.peer == nil {
 		f.address = address
-		f.peer = wire.NewPeer(f.manager.env, address, wire.ClientFetcher, wire.FetchResponseBytesMax)
+		f.peer = wire.NewPeer(f.manager.env, address, wire.ClientFetcher, wire.FetchResponseBytesMax, f.manager.options.WireObserver)
 		f.peer.ExpectNode(f.leader)
 		f.peer.RedialAfterTimeout()
 		f.peer.OnLost(func() { f.isClosed = true })

@@ -198,7 +198,7 @@ func (c *confirmers) send(t *task.Task, broker int32, request []byte) ([]byte, e
 	case c.failures.At(broker) != nil:
 		return nil, c.failures.At(broker)
 	case c.peers.At(broker) == nil:
-		peer := wire.NewPeer(m.env, address, wire.ClientFetcher, wire.FetchResponseBytesMax)
+		peer := wire.NewPeer(m.env, address, wire.ClientFetcher, wire.FetchResponseBytesMax, m.options.WireObserver)
 		peer.ExpectNode(broker)
 		c.peers.Set(broker, peer)
 	}

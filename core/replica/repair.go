@@ -182,9 +182,9 @@ func (r *replicaRepair) attempt(t *task.Task) error {
 	}
 	read := p.manager.repairs.readStored
 	if read == nil {
-		return p.Log.Repair(t, donors)
+		return p.Log.Repair(t, donors, nil)
 	}
-	return p.Log.RepairWithStore(t, donors, func(t *task.Task, from record.Offset) ([]byte, error) {
+	return p.Log.Repair(t, donors, func(t *task.Task, from record.Offset) ([]byte, error) {
 		batches, err := read(t, p, from)
 		r.fetchedBytes += int64(len(batches))
 		return batches, err
@@ -233,7 +233,7 @@ func (c *donorConnection) send(t *task.Task, request []byte) ([]byte, error) {
 		return nil, fmt.Errorf("broker %d is not available", c.broker)
 	}
 	if c.peer == nil {
-		c.peer = wire.NewPeer(m.env, address, wire.ClientFetcher, wire.FetchResponseBytesMax)
+		c.peer = wire.NewPeer(m.env, address, wire.ClientFetcher, wire.FetchResponseBytesMax, m.options.WireObserver)
 		c.peer.ExpectNode(c.broker)
 	}
 	sentAt := m.env.Loop.Now()

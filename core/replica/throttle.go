@@ -166,3 +166,8 @@ func (p *Partition) CountReplicated(follower int32, bytes int) {
 		p.manager.leaderQuota.record(p.manager.env.Loop.Now(), bytes)
 	}
 }
+
+// Throttled reports whether the replica applies the replication throttles of leaders and of followers.
+func (p *Partition) Throttled() (asLeader, asFollower bool) {
+	return p.throttle.asLeader, p.throttle.asFollower
+}

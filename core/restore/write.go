@@ -67,7 +67,7 @@ func (p *Plan) writeLogsAndMetadata(t *task.Task, e env.Env, d *storage.Director
 			return err
 		}
 	}
-	return quorum.Format(t, e, d, image.End, image.BeginHistory(history))
+	return quorum.Format(t, e, d, image.End, image.BeginHistory(history), []int32{d.Identity.NodeID})
 }
 
 // writeLog starts the empty log at the tiered end, and ends the transactions that are open there.

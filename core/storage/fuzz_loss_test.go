@@ -234,7 +234,7 @@ func (c *diskCopy) repair(t *task.Task, l *Log, want *fuzzedLog) {
 	}
 	for attempt := 0; len(l.corrupt) > 0; attempt++ {
 		f.logf("copy: repair of %v of %s from a replica that ends at %d", l.CorruptRanges(), l.Name, donor.end)
-		err := l.Repair(t, donors)
+		err := l.Repair(t, donors, nil)
 		mustHold(attempt < 5, "%s: the repair does not end: %v", l.Name, err)
 		for _, loss := range c.directory.PendingLosses(l) {
 			f.logf("copy: loss of %+v", loss)

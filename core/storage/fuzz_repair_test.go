@@ -41,7 +41,7 @@ func (f *fuzzer) repair(t *task.Task, l *fuzzedLog) {
 		}
 		f.commit(t, l) // a rewrite waits for the high watermark
 		f.logf("repair of %v", l.CorruptRanges())
-		if err := l.Repair(t, []Donor{l.model.donate}); err != nil {
+		if err := l.Repair(t, []Donor{l.model.donate}, nil); err != nil {
 			f.logf("repair: %v", err)
 		} else {
 			f.reached["repair"]++

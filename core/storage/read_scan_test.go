@@ -139,7 +139,7 @@ func TestScansWaitOnceForAnUnreadableBlock(t *testing.T) {
 	r.machine.Unreadable(simdisk.Target{Path: firstFile, Block: 2})
 	check("a scan with another unreadable block", true, scan)
 	check("the repair", false, func(s *task.Task) {
-		if err := l.Repair(s, r.donors(new(int), 1)); err != nil {
+		if err := l.Repair(s, r.donors(new(int), 1), nil); err != nil {
 			t.Errorf("the repair failed: %v", err)
 		}
 	})

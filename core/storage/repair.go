@@ -73,17 +73,14 @@ type repair struct {
 	trustsSizes    bool // a patch needs no matching checksums
 }
 
-// Repair makes one attempt to repair the log's corrupt ranges, and returns nil if none is left.
-// Any other result, even ErrNoCopy, may change when the attempt is repeated. Requires: no other
-// attempt for this log is in progress.
-func (l *Log) Repair(t *task.Task, donors []Donor) error { return l.RepairWithStore(t, donors, nil) }
-
 // StoreReader returns batches of a log from the object store, from the one that contains the offset.
 type StoreReader func(t *task.Task, from record.Offset) (batches []byte, err error)
 
-// RepairWithStore is Repair, but takes the batches that a donor has evicted from read, unless that
-// is nil.
-func (l *Log) RepairWithStore(t *task.Task, donors []Donor, read StoreReader) error {
+// Repair makes one attempt to repair the log's corrupt ranges, and returns nil if none is left.
+// Any other result, even ErrNoCopy, may change when the attempt is repeated. The batches that a
+// donor has evicted come from read, unless that is nil. Requires: no other attempt for this log is in
+// progress.
+func (l *Log) Repair(t *task.Task, donors []Donor, read StoreReader) error {
 	defer ioclass.Enter(l.directory.env.Loop, ioclass.Repair).Leave()
 	d, r := l.directory, &repair{guard: l.guard(), store: storeDonor(read)}
 	if err := r.checkStale(); err != nil {

@@ -392,7 +392,7 @@ func TestMergeFailsWithItsDonor(t *testing.T) {
 					return nil, errDown
 				}
 				return donor(t, request)
-			}})
+			}}, nil)
 		})
 		if requests < failing {
 			if err != nil || l.Rewrites() != 1 {

@@ -63,7 +63,7 @@ func (r *harness) scrubAndRepair(id int32, donors []Donor) (err error) {
 		l := r.replica(id)
 		for range 4 {
 			scrubLog(t, l)
-			err = l.Repair(t, donors)
+			err = l.Repair(t, donors, nil)
 		}
 	})
 	return err
@@ -404,7 +404,7 @@ func TestRepairSkipsIntactAndReplacedSegments(t *testing.T) {
 		_ = l.Repair(t, []Donor{func(t *task.Task, request []byte) ([]byte, error) {
 			l.segments[1] = &replacement
 			return donor(t, request)
-		}})
+		}}, nil)
 	})
 	if len(l.corrupt) != 1 || l.corrupt.At(3) == nil || intact.Met > 0 {
 		t.Errorf("got the corrupt ranges %v and %d reads of an intact segment, want offset 3 and none", l.corrupt, intact.Met)
@@ -459,7 +459,7 @@ func TestRepairStopsIfTheNameOfANewFileCannotBeSynced(t *testing.T) {
 	r.runTask(func(s *task.Task) {
 		mustWait(s, r.directory.env.Disk.Remove(firstFile))
 		r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpSyncDir), Files: "data/orders-0", Times: 1})
-		if err := r.replica(0).Repair(s, r.donors(new(int), 1)); !errors.Is(err, errSync) {
+		if err := r.replica(0).Repair(s, r.donors(new(int), 1), nil); !errors.Is(err, errSync) {
 			t.Errorf("Repair: got %v, want a failed sync", err)
 		}
 	})

@@ -98,6 +98,12 @@ func (t *Task) Loop() *Loop { return t.loop }
 // Name returns the name the task was started under.
 func (t *Task) Name() string { return t.name }
 
+// Awaiting reports whether the task waits for a Pending, and since when.
+func (t *Task) Awaiting() (since Instant, isAwaiting bool) { return t.awaitedAt, t.isAwaiting }
+
+// Tasks returns the live tasks, oldest first. The caller must not keep or change the slice.
+func (l *Loop) Tasks() []*Task { return l.tasks }
+
 func (l *Loop) makeReady(t *Task) {
 	if l.dead || t.queued {
 		return

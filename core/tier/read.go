@@ -40,12 +40,9 @@ type location struct {
 // Errors: ErrPending; KAFKA_STORAGE_ERROR if the load has been failing for failureGrace or there is
 // no object store. That error also wraps ErrPending unless the records are missing or corrupt. A load
 // is retried after any error, as long as the read is repeated.
-func (m *Manager) Read(p *replica.Partition, s *storage.Slice, from, limit record.Offset, bytesMax int, whole bool) (Read, error) {
-	return m.ReadFor(noClient, p, s, from, limit, bytesMax, whole)
-}
-
-// ReadFor is Read for the connection with that ID, whose load may overtake those of slow clients.
-func (m *Manager) ReadFor(
+//
+// client is the ID of the connection, whose load may overtake those of slow clients, or NoClient.
+func (m *Manager) Read(
 	client uint64, p *replica.Partition, s *storage.Slice, from, limit record.Offset, bytesMax int, whole bool,
 ) (Read, error) {
 	at, err := m.locate(p, from, needsChunk, client)

@@ -120,7 +120,7 @@ func (m *Manager) newEntry(p *replica.Partition, pool *cachePool, o *cachedObjec
 	c, now := &m.reads, m.env.Loop.Now()
 	e := &cacheEntry{
 		partition: p, pool: pool, object: o, first: first, end: end, isAwaited: true, window: 1, usedAt: now,
-		client: noClient, loadFailure: loadFailure{since: task.Never},
+		client: NoClient, loadFailure: loadFailure{since: task.Never},
 	}
 	if pool != nil {
 		_, size := e.byteRange()

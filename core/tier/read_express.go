@@ -19,8 +19,8 @@ const (
 	expressDivisor = 4
 	expressHold    = 500 * time.Millisecond
 	expressBarTime = time.Minute
-	// noClient is the client of the broker's own reads.
-	noClient = math.MaxUint64
+	// NoClient is the client of the broker's own reads.
+	NoClient = math.MaxUint64
 )
 
 // expressLane records until when each client is barred.
@@ -30,7 +30,7 @@ type expressLane struct {
 
 func (l *expressLane) admits(client uint64) bool {
 	_, isBarred := l.barred.Get(client)
-	return client != noClient && !isBarred
+	return client != NoClient && !isBarred
 }
 
 func (l *expressLane) sweep(now task.Instant) {
@@ -66,7 +66,7 @@ func (m *Manager) offerExpress(e *cacheEntry, client uint64) {
 func (m *Manager) settleExpress(e *cacheEntry) {
 	if e.isExpress && !e.isAwaited && m.env.Loop.Now() < e.loadedAt.Add(expressHold) {
 		m.reads.express.barred.Delete(e.client)
-		e.client = noClient
+		e.client = NoClient
 	}
 }
 

@@ -46,7 +46,7 @@ func (m *Manager) await(t *task.Task, p *replica.Partition, limit WaitLimit, att
 func (m *Manager) Load(t *task.Task, p *replica.Partition, offset record.Offset, limit WaitLimit) error {
 	return m.await(t, p, limit, func() (err error) {
 		if p.Log.Start() <= offset && offset < p.Log.LocalStart() {
-			_, err = m.locate(p, offset, needsChunkForSearch, noClient)
+			_, err = m.locate(p, offset, needsChunkForSearch, NoClient)
 		}
 		return err
 	})
@@ -168,7 +168,7 @@ func (s *remoteSearch) refine(span searchSpan) error {
 	if span.level == spanChunk {
 		need = needsChunkForSearch
 	}
-	at, err := m.locate(p, span.from, need, noClient)
+	at, err := m.locate(p, span.from, need, NoClient)
 	if err != nil {
 		return err
 	}

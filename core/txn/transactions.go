@@ -18,8 +18,7 @@ import (
 // OnCommit during one call into Transactions form one decision: the records are appended
 // atomically, and the responses are sent when they are committed.
 type Host interface {
-	Now() task.Instant
-	Wall() env.Timestamp
+	env.ExpiryHost
 	// At schedules decide to run as a separate decision.
 	At(when task.Instant, decide func()) *task.Timer
 	// Append adds a record to the decision. A nil value is a tombstone.

@@ -54,7 +54,9 @@ func (d *fakeHost) start() {
 	d.decide(d.machine.Loaded)
 }
 
-func (d *fakeHost) Now() task.Instant { return d.now }
+func (d *fakeHost) Now() task.Instant                         { return d.now }
+func (*fakeHost) LimitExpiry(now env.Timestamp) env.Timestamp { return now }
+
 func (d *fakeHost) Wall() env.Timestamp {
 	return env.Timestamp(d.now.Add(d.skew) / task.Instant(time.Millisecond))
 }

@@ -66,7 +66,7 @@ func newFenceTest(t *testing.T) *fenceTest {
 	p := &proxy{Network: e.Network, loop: e.Loop}
 	e.Network = p
 	e = wire.WithFencing(e, "node", func() int64 { return 7 })
-	return &fenceTest{w, p, wire.NewPeer(e, address, "", 1<<20), wire.NewPeer(e, address, "", 1<<20)}
+	return &fenceTest{w, p, wire.NewPeer(e, address, "", 1<<20, nil), wire.NewPeer(e, address, "", 1<<20, nil)}
 }
 
 // send sends the request of a letter with a timeout of a second.

@@ -77,7 +77,7 @@ func connOptions() env.ConnOptions {
 // serve returns a server that appends requests to w.started. It calls Serve if atOnce is set.
 func (w *harness) serve(idleMax time.Duration, atOnce bool) *wire.Server {
 	e := w.env(w.serverNode)
-	s := wire.NewServer(e, wire.Limits{IdleMax: idleMax, UnsentBytesMax: w.maxUnsentBytes}, func(r *wire.Request) {
+	s := wire.NewServer(e, wire.Limits{IdleMax: idleMax, UnsentBytesMax: w.maxUnsentBytes}, nil, func(r *wire.Request) {
 		w.started = append(w.started, r)
 		if w.respondsImmediately {
 			w.respond(r)
@@ -89,7 +89,7 @@ func (w *harness) serve(idleMax time.Duration, atOnce bool) *wire.Server {
 	s.SetReplicaCheck(w.mayReplicate)
 	w.on(w.serverNode, func() {
 		e.Network.Listen(address, connOptions(), func(c env.Conn) env.ConnHandler {
-			w.lastAccepted = s.Accept(c)
+			w.lastAccepted = s.Accept(0)(c)
 			return w.lastAccepted
 		})
 		if atOnce {
@@ -175,6 +175,8 @@ func (c *conn) OnFrame(f *env.Frame) {
 
 // OnClose records that the connection closed.
 func (c *conn) OnClose(error) { c.closed = true }
+
+func (*conn) OnMemoryPressure() {}
 
 // send sends raw bytes.
 func (c *conn) send(p []byte) {

@@ -2,9 +2,9 @@ package wire
 
 import "barnabas/core/protocol"
 
-// observer is implemented by the simulator's env.Probe, which checks each message at the moment
-// when the node decides on it. It must not change its arguments.
-type observer interface {
+// Observer sees each message at the moment when the node decides on it, so that the simulator can
+// check it. It must not change its arguments.
+type Observer interface {
 	// OnRequestStarted precedes the handler, and OnRequestCompleted the encoding of the response.
 	OnRequestStarted(*Request)
 	OnRequestCompleted(*Request)

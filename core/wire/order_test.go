@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"barnabas/core/env"
 	"barnabas/core/protocol"
 )
 
@@ -221,7 +220,7 @@ func TestLongPollIsNotifiedToStopWaiting(t *testing.T) {
 	if urgent != 0 {
 		t.Error("small queued requests triggered the pressure callback")
 	}
-	hurry := func() { w.on(w.serverNode, w.lastAccepted.(env.PressureHandler).OnMemoryPressure) }
+	hurry := func() { w.on(w.serverNode, w.lastAccepted.OnMemoryPressure) }
 	hurry()
 	hurry()
 	if urgent != 1 {

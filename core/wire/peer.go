@@ -46,7 +46,7 @@ type Peer struct {
 	env      env.Env
 	address  string
 	clientID string
-	observer observer // nil outside the simulator
+	observer Observer // nil outside the simulator
 	options  env.ConnOptions
 
 	conn          env.Conn
@@ -87,11 +87,13 @@ type inFlightRequest struct {
 // one whole batch, which may have been stored under a higher socket.request.max.bytes.
 const FetchResponseBytesMax = math.MaxInt32
 
-// NewPeer returns a peer that is not connected yet.
-func NewPeer(e env.Env, address, clientID string, frameBytesMax int) *Peer {
-	p := &Peer{env: e, address: address, clientID: clientID, node: anyNode, fence: newPeerFence(e.Network, address)}
+// NewPeer returns a peer that is not connected yet. The observer may be nil.
+func NewPeer(e env.Env, address, clientID string, frameBytesMax int, observer Observer) *Peer {
+	p := &Peer{
+		env: e, address: address, clientID: clientID, node: anyNode, fence: newPeerFence(e.Network, address),
+		observer: observer,
+	}
 	p.options = env.ConnOptions{FrameBytesMax: frameBytesMax, FramesHeldMax: 16, ResetOnClose: p.fence.fencing != nil}
-	p.observer, _ = e.Probe.(observer)
 	p.onTimeout = func() {
 		p.isDialOverdue = true
 		p.fail(ErrPeerTimeout)
@@ -296,3 +298,5 @@ func (h *peerHandler) OnClose(err error) {
 		}
 	}
 }
+
+func (*peerHandler) OnMemoryPressure() {}

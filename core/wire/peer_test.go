@@ -32,6 +32,8 @@ func (c *fakeServerConn) OnFrame(f *env.Frame) {
 
 func (c *fakeServerConn) OnClose(error) { c.closed = true }
 
+func (*fakeServerConn) OnMemoryPressure() {}
+
 // respond sends a version 0 Metadata response with the given correlation ID.
 func (c *fakeServerConn) respond(correlation int32) {
 	c.o.w.t.Helper()
@@ -84,7 +86,9 @@ func (w *harness) sendFromPeer(p *wire.Peer, all *outcomes, count int, timeout t
 	})
 }
 
-func (w *harness) peer() *wire.Peer { return wire.NewPeer(w.env(w.clientNode), address, "peer", 1<<20) }
+func (w *harness) peer() *wire.Peer {
+	return wire.NewPeer(w.env(w.clientNode), address, "peer", 1<<20, nil)
+}
 
 func (w *harness) want(got outcomes, want ...string) {
 	w.t.Helper()

@@ -14,11 +14,11 @@ import (
 // serveWith runs a server, and returns the number of connections that it has accepted.
 func (w *harness) serveWith(handle func(*wire.Request)) (accepted *int) {
 	e, accepted := w.env(w.serverNode), new(int)
-	s := wire.NewServer(e, wire.Limits{IdleMax: -1}, handle)
+	s := wire.NewServer(e, wire.Limits{IdleMax: -1}, nil, handle)
 	w.on(w.serverNode, func() {
 		e.Network.Listen(address, connOptions(), func(c env.Conn) env.ConnHandler {
 			*accepted++
-			return s.Accept(c)
+			return s.Accept(0)(c)
 		})
 		s.Serve()
 	})

@@ -57,7 +57,7 @@ func (r *Request) Relay(e env.Env, addressOf func(broker int32) (string, bool)) 
 	}
 	// The two connections begin and end together, because the sender's fence describes them as one.
 	if c.relay == nil {
-		c.relay = NewPeer(e, address, strings.Clone(r.Header.ClientId.Value), FetchResponseBytesMax)
+		c.relay = NewPeer(e, address, strings.Clone(r.Header.ClientId.Value), FetchResponseBytesMax, c.server.observer)
 		c.relay.ExpectNode(int32(id))
 		c.relay.OnLost(c.endRelay)
 	}

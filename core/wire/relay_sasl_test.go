@@ -13,17 +13,17 @@ func TestUnauthenticatedProbeIsNotRelayed(t *testing.T) {
 	g := newSASLHarness(t, 0, true)
 	const relayAddress = "n0:9093"
 	e := g.env(g.serverNode)
-	relay := wire.NewServer(e, wire.Limits{IdleMax: -1}, func(r *wire.Request) {
+	relay := wire.NewServer(e, wire.Limits{IdleMax: -1}, nil, func(r *wire.Request) {
 		r.Relay(e, func(int32) (string, bool) { return address, true })
 	})
 	relay.SetSASL(0, g.config)
 	relay.SetReplicaCheck(func(*wire.Request) bool { return true })
 	g.on(g.serverNode, func() {
-		e.Network.Listen(relayAddress, connOptions(), relay.AcceptAt(0))
+		e.Network.Listen(relayAddress, connOptions(), relay.Accept(0))
 		relay.Serve()
 	})
 	g.on(g.clientNode, func() {
-		peer := wire.NewPeer(g.env(g.clientNode), address, "client", 1<<20)
+		peer := wire.NewPeer(g.env(g.clientNode), address, "client", 1<<20, nil)
 		peer.ExpectNode(1)
 		peer.RelayThrough(relayAddress)
 		peer.Send(&protocol.ApiVersionsRequest{}, 3, time.Second)

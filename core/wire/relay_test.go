@@ -26,14 +26,14 @@ func newRelayTest(t *testing.T, isAuthorized bool) *relayTest {
 	p := &proxy{Network: e.Network, loop: e.Loop}
 	e.Network = p
 	e = wire.WithFencing(e, "relay", func() int64 { return 99 })
-	s := wire.NewServer(e, wire.Limits{IdleMax: -1}, func(r *wire.Request) {
+	s := wire.NewServer(e, wire.Limits{IdleMax: -1}, nil, func(r *wire.Request) {
 		if !r.Relay(e, func(id int32) (string, bool) { return address, id == 1 }) {
 			t.Error("the relay has got a request for itself")
 		}
 	})
 	s.SetReplicaCheck(func(*wire.Request) bool { return isAuthorized })
 	w.on(node, func() {
-		e.Network.Listen(relayAddress, connOptions(), s.Accept)
+		e.Network.Listen(relayAddress, connOptions(), s.Accept(0))
 		s.Serve()
 	})
 	w.respondsImmediately = false

@@ -184,9 +184,7 @@ func (h *saslClientConn) OnFrame(f *env.Frame) {
 
 // OnMemoryPressure forwards the event to the handler.
 func (h *saslClientConn) OnMemoryPressure() {
-	if urgent, ok := h.handler.(env.PressureHandler); ok {
-		urgent.OnMemoryPressure()
-	}
+	h.handler.OnMemoryPressure()
 }
 
 // OnClose fails the authentication, or forwards the event after it.

@@ -52,7 +52,7 @@ type Identity struct {
 // saslServerTimeout is how long a client may take to authenticate.
 const saslServerTimeout = 10 * time.Second
 
-// SetSASL enables SASL on the listener with the given AcceptAt index. Call it before opening the
+// SetSASL enables SASL on the listener with the given Accept index. Call it before opening the
 // listener.
 func (s *Server) SetSASL(listener int, g *SASLConfig) {
 	for len(s.saslConfigs) <= listener {

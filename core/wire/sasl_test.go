@@ -36,14 +36,14 @@ func newSASLHarness(t *testing.T, session time.Duration, atOnce bool) *saslHarne
 	}
 	g.respondsImmediately = true
 	e := g.env(g.serverNode)
-	g.server = wire.NewServer(e, wire.Limits{IdleMax: -1}, func(r *wire.Request) {
+	g.server = wire.NewServer(e, wire.Limits{IdleMax: -1}, nil, func(r *wire.Request) {
 		g.started = append(g.started, r)
 		g.respond(r)
 	})
 	g.server.SetSASL(0, g.config)
 	options := env.ConnOptions{FrameBytesMax: maxUnauthenticatedBytes, FramesHeldMax: wire.MaxUnauthenticatedFrames, Inspect: wire.InspectUnauthenticated}
 	g.on(g.serverNode, func() {
-		e.Network.Listen(address, options, g.server.AcceptAt(0))
+		e.Network.Listen(address, options, g.server.Accept(0))
 		if atOnce {
 			g.server.Serve()
 		}
@@ -300,7 +300,7 @@ func TestPeersAuthenticate(t *testing.T) {
 		var got error
 		responded := false
 		g.on(g.clientNode, func() {
-			p := wire.NewPeer(wire.WithSASL(e, &security.Login{Mechanism: "PLAIN", User: "node", Password: password}), address, "peer", 1<<20)
+			p := wire.NewPeer(wire.WithSASL(e, &security.Login{Mechanism: "PLAIN", User: "node", Password: password}), address, "peer", 1<<20, nil)
 			p.Send(protocol.NewMetadataRequest(), 12, time.Second).Then(func(_ *wire.Reply, err error) { got, responded = err, true })
 		})
 		g.advance(2 * failureDelay)

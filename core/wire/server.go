@@ -23,7 +23,7 @@ type Handler func(*Request)
 
 // Server manages the connections of one or more listeners.
 type Server struct {
-	observer observer // nil outside the simulator
+	observer Observer // nil outside the simulator
 
 	loop           *task.Loop
 	work           env.Workers
@@ -64,13 +64,13 @@ type Limits struct {
 	UnsentBytesMax int64
 }
 
-// NewServer returns a server that hands requests to handle.
-func NewServer(e env.Env, limits Limits, handle Handler) *Server {
+// NewServer returns a server that hands requests to handle. The observer may be nil.
+func NewServer(e env.Env, limits Limits, observer Observer, handle Handler) *Server {
 	s := &Server{
 		loop: e.Loop, work: e.Work, handle: handle, open: make(map[uint64]*Connection), log: e.Log, probe: e.Probe, maxIdle: limits.IdleMax,
 		elapsed: e.Elapsed, maxWaitingBytes: int64(e.Knobs.Of(simhook.KnobQueuedBehindPoll)), maxUnsentBytes: e.Knobs.Of(simhook.KnobUnsent),
+		observer: observer,
 	}
-	s.observer, _ = e.Probe.(observer)
 	s.backlog.server, s.backlog.maxBytes = s, max(0, limits.UnsentBytesMax)
 	return s
 }
@@ -81,11 +81,8 @@ func (s *Server) SetReplicaCheck(mayReplicate func(*Request) bool) {
 	s.backlog.mayReplicate = mayReplicate
 }
 
-// Accept handles a new connection of listener 0. Pass it to env.Network.Listen.
-func (s *Server) Accept(c env.Conn) env.ConnHandler { return s.accept(c, 0) }
-
-// AcceptAt returns the accept function for the listener with the given index.
-func (s *Server) AcceptAt(listener int) func(env.Conn) env.ConnHandler {
+// Accept returns the accept function for the listener with the given index.
+func (s *Server) Accept(listener int) func(env.Conn) env.ConnHandler {
 	return func(c env.Conn) env.ConnHandler { return s.accept(c, listener) }
 }
 

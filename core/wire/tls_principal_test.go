@@ -28,10 +28,10 @@ func TestClientsAreNamedAfterTheirCertificates(t *testing.T) {
 		var principals []string
 		w.on(w.serverNode, func() {
 			e := w.env(w.serverNode)
-			server := wire.NewServer(e, wire.Limits{IdleMax: -1}, func(*wire.Request) {})
+			server := wire.NewServer(e, wire.Limits{IdleMax: -1}, nil, func(*wire.Request) {})
 			server.SetPrincipalMapping(0, mapping)
 			for i := range 2 {
-				accept := server.AcceptAt(i)
+				accept := server.Accept(i)
 				e.Network.Listen(fmt.Sprintf("n1:%d", 9092+i), env.ConnOptions{FrameBytesMax: 1, FramesHeldMax: 1}, func(c env.Conn) env.ConnHandler {
 					h := accept(c)
 					if h == nil {

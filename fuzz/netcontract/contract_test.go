@@ -67,6 +67,8 @@ func (e *contractEnd) OnFrame(f *env.Frame) {
 
 func (e *contractEnd) OnClose(error) { e.isClosed = true }
 
+func (*contractEnd) OnMemoryPressure() {}
+
 type contractScenario struct {
 	name  string
 	run   func(r *contractRun)

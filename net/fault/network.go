@@ -130,11 +130,9 @@ func (c *conn) OnClose(err error) {
 	c.network.runOrDefer(func() { c.handler.OnClose(err) })
 }
 
-// OnMemoryPressure implements env.PressureHandler.
+// OnMemoryPressure implements env.ConnHandler.
 func (c *conn) OnMemoryPressure() {
-	if h, ok := c.handler.(env.PressureHandler); ok {
-		h.OnMemoryPressure()
-	}
+	c.handler.OnMemoryPressure()
 }
 
 // discardHandler handles a rejected connection.
@@ -142,3 +140,5 @@ type discardHandler struct{}
 
 func (discardHandler) OnFrame(f *env.Frame) { f.Release() }
 func (discardHandler) OnClose(error)        {}
+
+func (discardHandler) OnMemoryPressure() {}

@@ -119,6 +119,9 @@ func (c *conn) OnClose(err error) {
 	signal(c.writable)
 }
 
+// OnMemoryPressure implements env.ConnHandler.
+func (*conn) OnMemoryPressure() {}
+
 // Read blocks until data from the broker is available.
 func (c *conn) Read(p []byte) (int, error) {
 	defer c.host.awaitResume()

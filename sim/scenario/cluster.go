@@ -72,6 +72,11 @@ type Cluster interface {
 	// SetClocksAhead advances the wall clocks of all nodes. Timers are unaffected.
 	SetClocksAhead(by time.Duration)
 
+	Injector
+	Copies
+	Stores
+	Tools
+
 	// Violate reports a violated invariant. Trace writes a line to the trace and the failure page.
 	Violate(invariant, detail string)
 	Trace(line func() string)
@@ -79,8 +84,7 @@ type Cluster interface {
 	OnRequest(request protocol.Message, version int16)
 }
 
-// Copies are the faults that involve copies of a data directory. The Cluster of a simulation run
-// implements them.
+// Copies are the faults that involve copies of a data directory.
 type Copies interface {
 	// Restore gives a broker that is not running an older state of its disk.
 	Restore(id int32, backup simdisk.Snapshot)
@@ -91,7 +95,7 @@ type Copies interface {
 	Clone(id int32, lasts time.Duration)
 }
 
-// Injector injects further faults. The Cluster of a simulation run implements it.
+// Injector injects further faults.
 type Injector interface {
 	// Inject injects a fault as if it were in a plan. A process that it ends is restarted automatically.
 	Inject(f plan.Fault)
@@ -104,22 +108,23 @@ type Injector interface {
 }
 
 // Stores gives access to the object store, which brokers use if their configs enable tiered
-// storage. The Cluster of a simulation run implements it.
+// storage.
 type Stores interface {
 	Store() *simstore.Store
-}
-
-// OtherStores gives access to the stores of nodes that are configured with another URL than the
-// cluster's. The Cluster of a simulation run implements it.
-type OtherStores interface {
+	// StoreAt returns the store of the nodes that are configured with another URL than the cluster's.
 	StoreAt(url string) *simstore.Store
 }
 
-// Tools runs offline tools. The Cluster of a simulation run implements it.
+// Tools runs offline tools.
 type Tools interface {
 	// Reformat gives the only broker, which must not be running, an empty disk. It runs the tool on
 	// that machine, with the broker's options and object store, and calls done when it has ended.
 	Reformat(tool func(*task.Task, env.Env, core.Options), done func())
+	// RebuildQuorum restores a controller, and runs recover-quorum on its directory alone. The metadata
+	// that was committed after the backup is lost. No node may be running.
+	RebuildQuorum(id int32, backup simdisk.Snapshot, done func(error))
+	// RestoreController is RebuildQuorum without recover-quorum, so the controller repeats its epochs.
+	RestoreController(id int32, backup simdisk.Snapshot, done func(error))
 }
 
 // Start runs the scenario in a task of the process with the given env, and calls done when it

@@ -44,7 +44,7 @@ func (r *Run) Connect(broker int32, who Identity) *Conn {
 	if who.ClientID == "" {
 		who.ClientID = "scenario"
 	}
-	c := &Conn{Peer: wire.NewPeer(e, address, who.ClientID, maxFrameBytes), Broker: broker, run: r}
+	c := &Conn{Peer: wire.NewPeer(e, address, who.ClientID, maxFrameBytes, nil), Broker: broker, run: r}
 	r.conns = append(r.conns, c)
 	return c
 }

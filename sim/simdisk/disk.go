@@ -261,3 +261,9 @@ func (f *File) Close() {
 	f.disk.removeOpenFile(f)
 	f.disk.machine.releaseIfUnused(f.inode)
 }
+
+// InPageCache implements env.File. Like a host that cannot tell, it reports false.
+func (*File) InPageCache(int64, int) bool { return false }
+
+// TakeDeviceReads implements env.File. Like a host that does not count them, it knows none.
+func (*File) TakeDeviceReads() (bytes int64, isKnown bool) { return 0, false }

@@ -26,6 +26,8 @@ func (p *echoHandler) OnFrame(f *env.Frame) {
 
 func (p *echoHandler) OnClose(error) {}
 
+func (*echoHandler) OnMemoryPressure() {}
+
 // BenchmarkChunk measures one chunk from Send to the frame handler, including the kernel's share.
 func BenchmarkChunk(b *testing.B) {
 	for _, c := range []struct {

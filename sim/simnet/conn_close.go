@@ -80,9 +80,7 @@ func (e *connEnd) onFIN() {
 	}
 	e.isHalfClosed = true
 	e.scheduleClose(n.now().Add(lingerTimeout), env.ErrClosed)
-	if h, ok := e.handler.(env.PressureHandler); ok {
-		h.OnMemoryPressure()
-	}
+	e.handler.OnMemoryPressure()
 }
 
 // scheduleClose schedules the delivery of the close to the process.

@@ -13,6 +13,8 @@ type discardHandler struct{}
 func (discardHandler) OnFrame(f *env.Frame) { f.Release() }
 func (discardHandler) OnClose(error)        {}
 
+func (discardHandler) OnMemoryPressure() {}
+
 // Closed connections must not leak state.
 func TestEndedConnectionsAreForgotten(t *testing.T) {
 	k := kernel.New(env.NewRandom(1, 2))

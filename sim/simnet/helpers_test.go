@@ -37,6 +37,8 @@ func (p *recordingConn) OnFrame(f *env.Frame) {
 
 func (p *recordingConn) OnClose(err error) { p.closed, p.err = p.closed+1, err }
 
+func (*recordingConn) OnMemoryPressure() {}
+
 func frame(payload []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(len(payload))), payload...)
 }

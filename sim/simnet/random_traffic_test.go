@@ -160,6 +160,8 @@ func (tr *checkedConn) OnClose(error) {
 	}
 }
 
+func (*checkedConn) OnMemoryPressure() {}
+
 func TestWhateverHappensStreamsAreWhole(t *testing.T) {
 	total := map[string]int{}
 	for seed := range uint64(40) {

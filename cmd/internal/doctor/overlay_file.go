@@ -163,3 +163,7 @@ func (f *overlayFile) Close() {
 		_ = f.real.Close()
 	}
 }
+
+func (*overlayFile) InPageCache(int64, int) bool { return false }
+
+func (*overlayFile) TakeDeviceReads() (bytes int64, isKnown bool) { return 0, false }

@@ -73,7 +73,7 @@ func (p *pointPlan) beginHistory(t *task.Task, e env.Env, d *storage.Directory) 
 			t.Yield()
 		}
 	}
-	if err := quorum.FormatWithVoters(t, e, d, p.image.End, p.image.BeginHistory(history), p.voters); err != nil {
+	if err := quorum.Format(t, e, d, p.image.End, p.image.BeginHistory(history), p.voters); err != nil {
 		return err
 	}
 	if p.image.Brokers.At(self) != nil {

@@ -72,6 +72,8 @@ func (p *peer) OnClose(err error) {
 	}
 }
 
+func (*peer) OnMemoryPressure() {}
+
 // releaseOne releases the oldest held frame.
 func (p *peer) releaseOne() {
 	p.held[0].Release()

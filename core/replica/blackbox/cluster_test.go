@@ -227,7 +227,7 @@ func (c *cluster) checkInvariants(n *kernel.Node) {
 func (c *cluster) send(to int32, m protocol.Message, version int16, done func(protocol.Message, error)) {
 	address := c.brokers[to-1].address()
 	c.client.Node.Deliver(c.Kernel.Now(), kernel.KindControl, false, 0, kernel.Call(func() {
-		peer := wire.NewPeer(c.env, address, "story", 1<<20)
+		peer := wire.NewPeer(c.env, address, "story", 1<<20, nil)
 		peer.Send(m, version, time.Minute).Then(func(r *wire.Reply, err error) {
 			if err != nil {
 				done(nil, err)

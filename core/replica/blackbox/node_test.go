@@ -40,9 +40,9 @@ func openNode(e env.Env, s *config.Settings, address string, ready func()) *node
 }
 
 func (n *node) start(t *task.Task, address string) error {
-	server := wire.NewServer(n.env, wire.Limits{IdleMax: time.Hour, UnsentBytesMax: 1 << 20}, func(r *wire.Request) { n.handlers.Handle(r) })
+	server := wire.NewServer(n.env, wire.Limits{IdleMax: time.Hour, UnsentBytesMax: 1 << 20}, nil, func(r *wire.Request) { n.handlers.Handle(r) })
 	connections := env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 64, Inspect: wire.NewInspect(n.env.Work, 1<<20, nil)}
-	if _, err := n.env.Network.Listen(address, connections, server.AcceptAt(0)).Wait(t); err != nil {
+	if _, err := n.env.Network.Listen(address, connections, server.Accept(0)).Wait(t); err != nil {
 		return err
 	}
 	directory, err := storage.Open(t, n.env, core.StorageOptions(core.Options{Settings: n.settings, Dir: "data", ClusterID: "story"}))

@@ -21,17 +21,6 @@ type file struct {
 	unclaimedBytes int64
 }
 
-// readMeter is implemented by the files of a host that counts what their reads request from the device.
-type readMeter interface {
-	TakeDeviceReads() (bytes int64, isKnown bool)
-}
-
-// pageCache is implemented by the files of a host that can tell, without waiting, whether a read needs
-// the device.
-type pageCache interface {
-	InPageCache(offset int64, size int) bool
-}
-
 // Open implements env.Disk.
 func (s *Scheduler) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 	opened := task.NewPending[env.File](s.host.Loop)
@@ -65,11 +54,11 @@ func (o *operation) submit() *task.Pending[task.Done] {
 func (f *file) ReadAt(p []byte, offset int64) *task.Pending[int] {
 	// The host reads directly only if it can, and if the file has no dirty pages.
 	mayUseCache := f.dirtyBytes > 0 || !isWholeBlocks(offset, len(p))
-	return f.read(readAt, p, offset, mayUseCache && f.isInPageCache(offset, len(p)))
+	return f.read(readAt, p, offset, mayUseCache && f.InPageCache(offset, len(p)))
 }
 
 func (f *file) ReadCached(p []byte, offset int64) *task.Pending[int] {
-	return f.read(readCached, p, offset, f.isInPageCache(offset, len(p)))
+	return f.read(readCached, p, offset, f.InPageCache(offset, len(p)))
 }
 
 func (f *file) read(k kind, p []byte, offset int64, isCached bool) *task.Pending[int] {
@@ -80,19 +69,11 @@ func (f *file) read(k kind, p []byte, offset int64, isCached bool) *task.Pending
 	return &o.read
 }
 
-func (f *file) isInPageCache(offset int64, size int) bool {
-	cache, ok := f.File.(pageCache)
-	return ok && cache.InPageCache(offset, size)
-}
-
 // deviceBytes returns the bytes to count for a read piece that has returned the given bytes, and how many
 // of those came from the device. The host counts by file, so a piece may count the bytes of a concurrent
 // one, or of the rest of a huge page.
 func (f *file) deviceBytes(returned int, isCached bool) (counted int64, own int) {
-	isKnown := false
-	if meter, ok := f.File.(readMeter); ok {
-		counted, isKnown = meter.TakeDeviceReads()
-	}
+	counted, isKnown := f.TakeDeviceReads()
 	if !isKnown && isCached {
 		return 0, 0
 	}

@@ -48,6 +48,10 @@ func (f *queueFile) ReadAt(p []byte, offset int64) *task.Pending[int] {
 	return complete(f, len(p), len(p))
 }
 
+func (*queueFile) InPageCache(int64, int) bool { return false }
+
+func (*queueFile) TakeDeviceReads() (bytes int64, isKnown bool) { return 0, false }
+
 func (f *queueFile) WriteAt(p []byte, _ int64) *task.Pending[task.Done] {
 	return complete(f, len(p), task.Done{})
 }

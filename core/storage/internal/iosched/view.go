@@ -20,7 +20,7 @@ type viewRequest struct {
 func (f *file) View(offset int64, size int, inspect env.ViewInspector) *task.Pending[env.View] {
 	v := &viewRequest{skip: int(offset % env.BlockBytes), size: size, inspect: inspect}
 	o := f.scheduler.newOperation(view, f, offset-int64(v.skip), (v.skip+size+env.BlockBytes-1)&^(env.BlockBytes-1))
-	o.view, o.isCached = v, f.isInPageCache(offset, size)
+	o.view, o.isCached = v, f.InPageCache(offset, size)
 	v.result.Begin(f.scheduler.host.Loop, nil)
 	f.scheduler.submit(o)
 	return &v.result

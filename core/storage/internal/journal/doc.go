@@ -58,8 +58,8 @@
 //
 // Recovery follows the commit chain from the newest valid checkpoint. The first invalid commit is
 // corrupt if and only if some valid commit of this journal declares it, or a later commit, durable.
-// Otherwise it is taken for a torn write: it and all later commits are dropped permanently, after a
-// Salvager has copied their intact batches. A commit counts as dropped if it is beyond the newest
+// Otherwise it is taken for a torn write: it and all later commits are dropped permanently, after the
+// Replayer has copied their intact batches. A commit counts as dropped if it is beyond the newest
 // checkpoint's durable sequence and has an older generation than that checkpoint, even if later
 // writes make it intact again.
 //

@@ -291,6 +291,10 @@ func (k *entryRecorder) Entry(e Entry, _ Moment, _ Location, _ []byte) error {
 func (k *entryRecorder) State([]byte) error           { return nil }
 func (k *entryRecorder) Unsynced(Location) []BatchRef { return nil }
 
+func (*entryRecorder) VerifyEnd([16]byte, uint64) error { return nil }
+
+func (*entryRecorder) Salvage(*task.Task, *Journal, []DroppedEntry) error { return nil }
+
 func (k *entryRecorder) Relocated(BatchRef, Location) {}
 
 func (k *entryRecorder) Snapshot(Moment, Location) ([][]byte, uint32)               { return nil, 1 }

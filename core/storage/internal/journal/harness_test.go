@@ -197,6 +197,10 @@ func (s *history) Unsynced(from Location) (pieces []BatchRef) {
 	return pieces
 }
 
+func (*history) VerifyEnd([16]byte, uint64) error { return nil }
+
+func (*history) Salvage(*task.Task, *Journal, []DroppedEntry) error { return nil }
+
 // Relocated updates an entry's location.
 func (s *history) Relocated(p BatchRef, at Location) {
 	for _, it := range s.items {

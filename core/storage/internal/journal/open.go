@@ -31,15 +31,17 @@ type Replayer interface {
 	// in a segment file. Relocated reports that one of them has been copied to a new location.
 	Unsynced(from Location) []BatchRef
 	Relocated(p BatchRef, at Location)
+	// VerifyEnd checks the last commit against how far the journal has once reached. It is called
+	// after the replay, and before the journal is changed.
+	VerifyEnd(journalID [16]byte, sequence uint64) error
+	// Salvage copies what is intact in the commits that recovery drops. A corrupt commit that nothing
+	// declares durable looks like a torn write, so they may have been acknowledged (rule J3). It is
+	// called after VerifyEnd, and before those commits are overwritten. The entries are in journal
+	// order. Their payloads may hold anything, and j serves only reads.
+	Salvage(t *task.Task, j *Journal, entries []DroppedEntry) error
 	// Snapshot returns the current state, which is as of the given moment, and the oldest segment
 	// that it refers to.
 	Snapshot(now Moment, position Location) (state [][]byte, oldest uint32)
-}
-
-// endVerifier is a Replayer that knows how far the journal has once reached. VerifyEnd is called after
-// the replay, with the last commit, and before the journal is changed.
-type endVerifier interface {
-	VerifyEnd(journalID [16]byte, sequence uint64) error
 }
 
 // Recovered describes what Open found.
@@ -108,8 +110,8 @@ func open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer)
 	j.generation, j.sequence, j.sealed.hash, j.position = last.generation+1, last.sequence, last.hash, last.next
 	c, err := j.replay(t, last, redo)
 	c.result.Fallback = found.fallbackMessage()
-	if verifier, ok := redo.(endVerifier); ok && err == nil {
-		err = verifier.VerifyEnd(j.id.journal, j.sequence)
+	if err == nil {
+		err = redo.VerifyEnd(j.id.journal, j.sequence)
 	}
 	if err == nil {
 		err = c.salvage(t, redo)

@@ -6,15 +6,6 @@ import (
 	"barnabas/core/task"
 )
 
-// Salvager is a Replayer that copies what is intact in the commits that recovery drops. A corrupt
-// commit that nothing declares durable looks like a torn write, so they may have been acknowledged
-// (rule J3).
-type Salvager interface {
-	// Salvage is called after the replay, and before the dropped commits are overwritten. The
-	// entries are in journal order. Their payloads may hold anything, and j serves only reads.
-	Salvage(t *task.Task, j *Journal, entries []DroppedEntry) error
-}
-
 // DroppedEntry is an entry of a commit that recovery drops.
 type DroppedEntry struct {
 	Entry
@@ -32,10 +23,6 @@ func (j *Journal) File(at Location) env.File {
 // salvage passes the entries of the commits beyond the end of the chain to redo. Each table is taken
 // from its own commit, or from the copy in the next one (rule J5).
 func (c *recovery) salvage(t *task.Task, redo Replayer) error {
-	salvager, ok := redo.(Salvager)
-	if !ok {
-		return nil
-	}
 	var entries []DroppedEntry
 	listed, end := c.j.sequence, c.j.position // the last commit whose table was intact, and its end
 	add := func(sequence uint64, at Location, table []byte, sum uint32) {
@@ -64,5 +51,5 @@ func (c *recovery) salvage(t *task.Task, redo Replayer) error {
 	if len(entries) == 0 {
 		return nil
 	}
-	return salvager.Salvage(t, c.j, entries)
+	return redo.Salvage(t, c.j, entries)
 }

@@ -138,3 +138,5 @@ func (c *conn) OnClose(err error) {
 	c.end()
 	c.handler.OnClose(err)
 }
+
+func (c *conn) OnMemoryPressure() { c.handler.OnMemoryPressure() }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"barnabas/core/metadata"
-	"barnabas/sim/internal/checks/peek"
 	"barnabas/sim/internal/checks/view"
 	"barnabas/sim/internal/checks/violation"
 	"barnabas/sim/internal/generate/planinfo"
@@ -63,7 +62,7 @@ func (c *Rest) findPartition() string {
 func (c *Rest) regainsLeaderships(id int32) bool {
 	return !c.env.AnyBroker(func(b *view.Broker) bool {
 		interval := time.Duration(b.Config.Int("leader.imbalance.check.interval.seconds")) * time.Second
-		isHeld := slices.Contains(peek.HandoverHolds(b.Process), id)
+		isHeld := b.Process != nil && b.Process.IsHeldAfterHandover(id)
 		return !b.Config.Bool("auto.leader.rebalance.enable") || interval >= RestTimeout || isHeld
 	})
 }
@@ -87,7 +86,7 @@ func (c *Rest) findBlocked(b *view.Broker) string {
 	if registered := c.garbage.image().Brokers.At(b.ID); registered != nil && (registered.Fenced || registered.Stopping) {
 		return c.env.Subjects.Sprintf("broker %d is running, but is fenced or marked as stopping", violation.Node(b.ID))
 	}
-	for _, blocked := range peek.Blocked(b.Process) {
+	for _, blocked := range b.Process.Blocked(nil) {
 		if blocked.State != "cleanup" || !c.haveDifferentCleanupConfigs() {
 			return c.env.Subjects.Sprintf("broker %d is in the state %s: %s", violation.Node(b.ID), blocked.State, blocked.Cause)
 		}
@@ -112,9 +111,11 @@ func (c *Rest) findThrottle(b *view.Broker) string {
 			item = strings.TrimSpace(item)
 			return item == "*" || item == fmt.Sprintf("%d:%d", p.ID, b.ID)
 		}
+		asLeader, asFollower := p.Throttled()
 		for _, side := range []string{"leader", "follower"} {
 			list, _ := b.Process.Image().Setting(p.Topic, side+".replication.throttled.replicas")
-			if got := peek.IsThrottled(p, side); got != slices.ContainsFunc(strings.Split(list, ","), isListed) {
+			got := side == "leader" && asLeader || side == "follower" && asFollower
+			if got != slices.ContainsFunc(strings.Split(list, ","), isListed) {
 				return c.env.Subjects.Sprintf("broker %d throttles %s as %s: %t, but the topic lists the replicas %q",
 					violation.Node(b.ID), violation.Partition(p.Log.Name), side, got, list)
 			}

@@ -78,8 +78,7 @@ func (c *Checker) next() uint64 {
 	return c.sequence
 }
 
-// Process checks one process of a broker. It implements the observers that package core and package
-// wire look for in the process's env.Probe.
+// Process checks one process of a broker. It implements core.ControllerObserver and wire.Observer.
 type Process struct {
 	run    *Checker
 	broker *view.Broker

@@ -6,7 +6,6 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
-	"barnabas/sim/internal/checks/peek"
 	"barnabas/sim/internal/checks/view"
 )
 
@@ -67,7 +66,7 @@ func (p *Process) OnDecision(image *metadata.Image, m protocol.Message) (returne
 func (p *Process) checkDecisionCommitted(d *decision, key int16, epoch int32) {
 	q := p.broker.Quorum()
 	isActive := q.Epoch() == epoch && q.Leader() == p.broker.ID && !p.broker.Stopping &&
-		p.broker.Process.Directory().Failure() == nil && !peek.HasQuorumFailed(p.broker.Process)
+		p.broker.Process.Directory().Failure() == nil && q.Failure() == nil
 	if committed, _ := q.Committed(); isActive && d.end > 0 && !p.require(unjustifiedResponse, committed >= d.end) {
 		api, _ := protocol.APIByKey(key)
 		p.reportf(unjustifiedResponse,

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/share"
+	"barnabas/core/simhook"
 	"barnabas/core/task"
 	"barnabas/core/txn"
 )
@@ -87,5 +88,8 @@ func (idleHost) Append(_, _ []byte)                  {}
 func (idleHost) NextOffset() record.Offset           { return 0 }
 func (idleHost) SetProducer(int64, int16)            {}
 func (idleHost) Respond(func(error))                 {}
+func (idleHost) Hit(simhook.Probe)                   {}
 func (idleHost) OnCommit(func())                     {}
 func (idleHost) Prune(record.Offset)                 {}
+
+func (idleHost) LimitExpiry(now env.Timestamp) env.Timestamp { return now }

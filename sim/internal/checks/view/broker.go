@@ -79,6 +79,8 @@ type Process interface {
 	Audit(*assert.Audit)
 	Abandoned() int
 	UnsentBytes() int64
+	Blocked(*task.Task) []protocol.DescribeLogDirsBlocked
+	IsHeldAfterHandover(broker int32) bool
 }
 
 // HasIntactDisk reports whether the disk has all data that it has synced.

@@ -14,7 +14,7 @@ import (
 // A message inherits the subject of the texts that are among its arguments. No text is parsed.
 
 // Subject is what a violation is about. Fields that do not apply are zero. Package sim exports the
-// type, so its fields are frozen once they are released.
+// type.
 type Subject struct {
 	Topic     string // only if no single partition is concerned
 	Partition string // such as "orders-0"; "__cluster_metadata-0" for the metadata quorum

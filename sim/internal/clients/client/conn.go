@@ -58,7 +58,7 @@ func (c *Client) NewConnAs(address, name, user string) *Conn {
 	}
 	l := &Conn{client: c, address: address, mayBlock: name == MemberClientID}
 	e.Network = dialCounter{e.Network, &l.dials}
-	l.peer = wire.NewPeer(e, address, name, MaxFrameBytes)
+	l.peer = wire.NewPeer(e, address, name, MaxFrameBytes, nil)
 	l.peer.SetCorrelationID(math.MaxInt32 - 20) // so that correlation IDs wrap around in every run
 	return l
 }

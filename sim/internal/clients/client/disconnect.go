@@ -58,6 +58,8 @@ func (r *stalledReader) OnClose(error) {
 	}
 }
 
+func (*stalledReader) OnMemoryPressure() {}
+
 // MayBeRefused is a marker method. The broker may close the connection of a client that does not
 // read.
 func (r *stalledReader) MayBeRefused() {}

@@ -94,3 +94,5 @@ func (u *noAcksConn) OnClose(error) {
 		u.onLost()
 	}
 }
+
+func (*noAcksConn) OnMemoryPressure() {}

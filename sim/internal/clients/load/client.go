@@ -75,7 +75,7 @@ func (r *Run) newClient(h *host) *client {
 func (c *client) now() task.Instant { return c.env.Loop.Now() }
 
 func (c *client) connect(broker int32) *wire.Peer {
-	peer := wire.NewPeer(c.env, c.run.cluster.Broker(broker).Address, "load", math.MaxInt32)
+	peer := wire.NewPeer(c.env, c.run.cluster.Broker(broker).Address, "load", math.MaxInt32, nil)
 	peer.RedialAfterTimeout()
 	return peer
 }

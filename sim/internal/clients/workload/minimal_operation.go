@@ -67,7 +67,7 @@ func (o *MinimalOperation) send(address string, request protocol.Message, versio
 		o.reply = nil
 	}
 	if o.peers[address] == nil {
-		o.peers[address] = wire.NewPeer(o.client.process.Env(), address, MinimalName, client.MaxFrameBytes)
+		o.peers[address] = wire.NewPeer(o.client.process.Env(), address, MinimalName, client.MaxFrameBytes, nil)
 	}
 	api, _ := protocol.APIByKey(request.APIKey())
 	reply, err := o.peers[address].Send(request, version, o.timeout()).Wait(o.task)

@@ -37,7 +37,7 @@ const (
 // startQuotaClient starts a quotaClient in its own task.
 func (a *apiChecker) startQuotaClient() {
 	m := &quotaClient{checker: a, address: a.address, clientID: fmt.Sprintf("meter-%d-%d-%d", a.client.Options().ID, a.plan.ID, a.stepID)}
-	m.peer = wire.NewPeer(a.client.Env(), a.address, m.clientID, client.MaxFrameBytes)
+	m.peer = wire.NewPeer(a.client.Env(), a.address, m.clientID, client.MaxFrameBytes, nil)
 	m.peer.OnLost(func() { m.disconnected = true })
 	m.burstWindow = max(m.numericConfig("quota.window.num", 11)-1, 1) * m.numericConfig("quota.window.size.seconds", 1) * time.Second
 	sizes := make([]int, 4)

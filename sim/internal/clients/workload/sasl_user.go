@@ -98,7 +98,7 @@ func (g *saslUser) name() string { return fmt.Sprintf("%s-%d", g.plan.User, g.us
 // connection after an error.
 func (g *saslUser) send(listener int, conn **wire.Peer, as *security.Login, m protocol.Message) (protocol.Message, error) {
 	if *conn == nil {
-		*conn = wire.NewPeer(wire.WithSASL(g.client.Env(), as), g.plan.Listeners[listener], "visitor", client.MaxFrameBytes)
+		*conn = wire.NewPeer(wire.WithSASL(g.client.Env(), as), g.plan.Listeners[listener], "visitor", client.MaxFrameBytes, nil)
 	}
 	api, _ := protocol.APIByKey(m.APIKey())
 	g.client.Hooks().CountRequest(api.Key, api.Max)

@@ -30,7 +30,7 @@ const requestTimeout = 5 * time.Second
 
 // ask sends a request on a new connection. It returns the first error code in the response as an error.
 func ask[T protocol.Message](t *task.Task, n *node, request protocol.Message, version int16) (response T, err error) {
-	peer := wire.NewPeer(n.disaster.clientEnv, n.address, "disaster", client.MaxFrameBytes)
+	peer := wire.NewPeer(n.disaster.clientEnv, n.address, "disaster", client.MaxFrameBytes, nil)
 	defer peer.Close()
 	reply, err := peer.Send(request, version, 2*requestTimeout).Wait(t)
 	if err != nil {

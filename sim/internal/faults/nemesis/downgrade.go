@@ -179,3 +179,5 @@ func isWrongNodeResponse(frame []byte) bool {
 
 // OnClose implements env.ConnHandler.
 func (c *mixedConn) OnClose(err error) { c.handler.OnClose(err) }
+
+func (c *mixedConn) OnMemoryPressure() { c.handler.OnMemoryPressure() }

@@ -3,7 +3,7 @@ package inspect
 import "time"
 
 // State is a cluster at one instant. Package sim exports it and "sim replay --at" prints it, so the
-// fields of the types in this file are frozen once they are released.
+// JSON names of the fields in this file never change.
 type State struct {
 	At           time.Duration `json:"at_ns"`
 	Scenario     string        `json:"scenario,omitempty"` // the scenario that owns the cluster, if any

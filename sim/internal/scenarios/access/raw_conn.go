@@ -68,6 +68,8 @@ func (l *rawConn) OnClose(error) {
 	l.changed.Raise()
 }
 
+func (*rawConn) OnMemoryPressure() {}
+
 // resumeReading clears isPaused and releases the unread frames.
 func (l *rawConn) resumeReading() {
 	unread := l.unread

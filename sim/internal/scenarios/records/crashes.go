@@ -39,7 +39,7 @@ type crashWriter struct {
 }
 
 func playCrashes(r *scenario.Run) {
-	injector, partitions := r.Cluster.(scenario.Injector), r.Between(1, 3)
+	partitions := r.Between(1, 3)
 	r.MakeTopic(crashTopic, int32(partitions), "internal.segment.bytes", scenario.Pick(r, "32768", "1048576"))
 	var writers []*crashWriter
 	for index := range int32(partitions) {
@@ -50,7 +50,7 @@ func playCrashes(r *scenario.Run) {
 		crash := &nemesis.CrashAtOperation{Header: nemesis.Header{Broker: 1}, Operation: target.Name, Timeout: crashWindow}
 		crash.SetInstant(uint64(r.Below(nemesis.NumInstants)))
 		crash.Down, crash.CutsPower = time.Millisecond, r.OneIn(2)
-		injector.Inject(nemesis.Encode(crash))
+		r.Inject(nemesis.Encode(crash))
 		for range r.Between(4, 12) {
 			scenario.Pick(r, writers...).writeBurst()
 		}
@@ -125,7 +125,7 @@ func corruptRecentCommit(r *scenario.Run, writers []*crashWriter) {
 		scenario.Pick(r, writers...).writeBurst()
 	}
 	r.Step("corrupt a recent journal commit")
-	r.Cluster.(scenario.Injector).Inject(nemesis.Encode(&nemesis.CorruptCommit{
+	r.Inject(nemesis.Encode(&nemesis.CorruptCommit{
 		Header: nemesis.Header{Broker: 1}, Rot: scenario.Pick(r, rots[:]...), Back: r.Between(1, 4),
 		Restart: nemesis.Restart{Down: time.Millisecond, CutsPower: r.OneIn(2)},
 	}))

@@ -97,7 +97,7 @@ func playWrongDisks(r *scenario.Run) {
 	for _, id := range scenario.Shuffled(r, r.Brokers()) {
 		r.Step("broker %d gets its disk back", id)
 		r.Stop(id)
-		r.Cluster.(scenario.Copies).Restore(id, disks[id])
+		r.Restore(id, disks[id])
 		r.Start(id)
 		r.Sleep(time.Second)
 		r.Settle()
@@ -140,7 +140,7 @@ func restoreBesideStaleReplica(r *scenario.Run, values ...string) {
 	r.Step("both ISR members crash, broker %d is restored, and broker %d stays down", restored, intact)
 	r.Kill(restored)
 	r.Kill(intact)
-	r.Cluster.(scenario.Copies).Restore(restored, backup)
+	r.Restore(restored, backup)
 	r.Start(stale, restored)
 	r.Sleep(12 * time.Second) // longer than broker.session.timeout.ms
 	r.Settle()
@@ -175,7 +175,7 @@ func playMissedDeletion(r *scenario.Run) {
 	r.Step("both ISR members crash, and broker %d is restored", a)
 	r.Kill(a)
 	r.Kill(b)
-	r.Cluster.(scenario.Copies).Restore(a, backup)
+	r.Restore(a, backup)
 	r.Start(a, b, c)
 	r.Calm()
 	scenario.Same(r, "the log start offset", r.Offset(electionTopic, 0, scenario.Earliest, false), 1)

@@ -62,7 +62,7 @@ func playImpaired(r *scenario.Run) {
 func (m *impairment) hang(broker int32) {
 	m.Step("the disk of broker %d hangs", broker)
 	fault := &nemesis.HungDisk{Header: nemesis.Header{Broker: broker}, For: hangTime}
-	m.Cluster.(scenario.Injector).Inject(nemesis.Encode(fault))
+	m.Inject(nemesis.Encode(fault))
 }
 
 // awaitClients waits until all clients have made progress under the fault that begins now.

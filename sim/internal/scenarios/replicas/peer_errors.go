@@ -25,18 +25,17 @@ const (
 
 func playPeerErrors(r *scenario.Run) {
 	const id = "writer"
-	injector := r.Cluster.(scenario.Injector)
 	r.MakeTopic(peerTopic, peerPartitions)
 	r.Coordinator(scenario.TransactionCoordinator, id)
 	r.Calm()
 
-	injector.FailPeerRequests(r.Between(4, 8))
+	r.FailPeerRequests(r.Between(4, 8))
 	w := newRetryingWriter(r, id)
 	for range 8 {
 		w.transact(r, 0)
 		causePeerRequests(r, peerTopic, int32(r.Below(peerPartitions)))
 	}
-	injector.FailPeerRequests(0)
+	r.FailPeerRequests(0)
 	checkWriters(r, w)
 }
 

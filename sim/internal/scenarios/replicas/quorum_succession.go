@@ -100,7 +100,7 @@ func (s *succession) hang() {
 	const duration = 4 * longFetchTimeout
 	end := s.r.Now().Add(duration)
 	s.replace("has a hung disk", duration-slack, func(id int32) {
-		s.r.Cluster.(scenario.Injector).Inject(nemesis.Encode(&nemesis.HungDisk{Header: nemesis.Header{Broker: id}, For: duration}))
+		s.r.Inject(nemesis.Encode(&nemesis.HungDisk{Header: nemesis.Header{Broker: id}, For: duration}))
 		s.sendChange(id)
 	})
 	s.r.Task().Sleep(end.Add(slack))
@@ -112,7 +112,7 @@ func (s *succession) stayBusy() {
 	s.r.Step("controller %d has a slow disk", leader)
 	for range 8 {
 		fault := &nemesis.HungDisk{Header: nemesis.Header{Broker: leader}, For: longFetchTimeout / 4}
-		s.r.Cluster.(scenario.Injector).Inject(nemesis.Encode(fault))
+		s.r.Inject(nemesis.Encode(fault))
 		s.r.Expect(scenario.Await[protocol.Message](s.sendChange(leader)))
 	}
 	scenario.Same(s.r, "the epoch of a slow controller", s.r.Process(leader).Quorum().Epoch(), epoch)

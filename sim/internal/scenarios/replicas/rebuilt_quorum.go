@@ -10,12 +10,6 @@ import (
 	"barnabas/sim/simdisk"
 )
 
-// quorumRebuilder is implemented by the Cluster of a simulation run.
-type quorumRebuilder interface {
-	RebuildQuorum(id int32, backup simdisk.Snapshot, done func(error))
-	RestoreController(id int32, backup simdisk.Snapshot, done func(error))
-}
-
 // rebuiltQuorumSetup allows for the loss of the records that only the absent broker has, and of
 // committed metadata, which the replication model excludes.
 func rebuiltQuorumSetup(*scenario.Draws) scenario.Setup {
@@ -90,12 +84,12 @@ func writeTwoHistories(r *scenario.Run, restoresTwice bool, restore func(*scenar
 
 func rebuildQuorum(r *scenario.Run, id int32, backup simdisk.Snapshot) {
 	r.Step("restore controller %d from the backup, and rebuild the quorum", id)
-	awaitRestore(r, id, backup, r.Cluster.(quorumRebuilder).RebuildQuorum)
+	awaitRestore(r, id, backup, r.RebuildQuorum)
 }
 
 func restoreController(r *scenario.Run, id int32, backup simdisk.Snapshot) {
 	r.Step("restore controller %d from the backup", id)
-	awaitRestore(r, id, backup, r.Cluster.(quorumRebuilder).RestoreController)
+	awaitRestore(r, id, backup, r.RestoreController)
 }
 
 func awaitRestore(r *scenario.Run, id int32, backup simdisk.Snapshot, restore func(int32, simdisk.Snapshot, func(error))) {

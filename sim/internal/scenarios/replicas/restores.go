@@ -23,13 +23,12 @@ func restoresSetup(d *scenario.Draws) scenario.Setup {
 
 type restoreModel struct {
 	r       *scenario.Run
-	copies  scenario.Copies
 	victim  int32
 	written [restorePartitions][]string
 }
 
 func playRestores(r *scenario.Run) {
-	s := &restoreModel{r: r, copies: r.Cluster.(scenario.Copies), victim: scenario.Pick(r, r.Brokers()...)}
+	s := &restoreModel{r: r, victim: scenario.Pick(r, r.Brokers()...)}
 	var replicas [][]int32
 	for range restorePartitions {
 		replicas = append(replicas, scenario.Shuffled(r, r.Brokers()))
@@ -38,7 +37,7 @@ func playRestores(r *scenario.Run) {
 	s.write()
 	if s.hasDedicatedController() {
 		r.Step("a copy of broker %d starts beside it", s.victim)
-		s.copies.Clone(s.victim, time.Second)
+		s.r.Clone(s.victim, time.Second)
 		s.write()
 		r.Sleep(time.Second + slack)
 	}
@@ -66,7 +65,7 @@ func (s *restoreModel) remount() {
 	s.write()
 	s.r.Step("all brokers are killed, and broker %d loses its page cache", s.victim)
 	s.killAll()
-	s.copies.LoseCache(s.victim)
+	s.r.LoseCache(s.victim)
 }
 
 // restore takes a backup of the running or stopped victim, and restores it after more records and
@@ -100,7 +99,7 @@ func (s *restoreModel) restore() {
 		r.Step("all brokers are killed")
 		s.killAll()
 	}
-	s.copies.Restore(s.victim, backup)
+	s.r.Restore(s.victim, backup)
 }
 
 func (s *restoreModel) killAll() {

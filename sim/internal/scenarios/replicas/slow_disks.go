@@ -69,7 +69,7 @@ func (m *impairment) oneDiskIsSlow() {
 	} else {
 		m.Step("the disk of broker %d writes slowly, and serves a backlog", m.broker)
 		m.startBacklogReader()
-		m.Cluster.(scenario.Injector).Inject(nemesis.Encode(&nemesis.ThrottledDisk{
+		m.Inject(nemesis.Encode(&nemesis.ThrottledDisk{
 			Header: nemesis.Header{Broker: m.broker}, Limits: simdisk.Limits{Latency: slowWriteLatency},
 			For: lasts, SparesReads: true,
 		}))

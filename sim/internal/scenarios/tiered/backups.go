@@ -31,7 +31,7 @@ func playBackups(r *scenario.Run) {
 		h.writeSegments(future, 3)
 		h.awaitEvicted(future)
 		h.End(broker)
-		h.Cluster.(scenario.Copies).Restore(broker, backup)
+		h.Restore(broker, backup)
 		h.checkStoreIsLeftAlone(p, broker)
 		h.restoreAfterBackup(p, future)
 		return
@@ -47,7 +47,7 @@ func playBackups(r *scenario.Run) {
 
 	h.Step("restore the backup")
 	h.End(broker)
-	h.Cluster.(scenario.Copies).Restore(broker, backup)
+	h.Restore(broker, backup)
 	if h.OneIn(4) {
 		h.checkStoreIsLeftAlone(p, broker)
 		h.restoreAfterBackup(p, future)

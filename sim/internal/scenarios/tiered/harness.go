@@ -25,7 +25,7 @@ type harness struct {
 }
 
 func newHarness(r *scenario.Run) *harness {
-	return &harness{Run: r, store: r.Cluster.(scenario.Stores).Store(), timestamp: r.Wall}
+	return &harness{Run: r, store: r.Store(), timestamp: r.Wall}
 }
 
 // unless returns "" if the condition holds, and otherwise the reason, as Run.Within expects.

@@ -31,7 +31,7 @@ func playMovedStore(r *scenario.Run) {
 
 	h.Step("stop the brokers and copy the store")
 	h.stopBrokers()
-	old := h.Cluster.(scenario.OtherStores).StoreAt(oldURL)
+	old := h.StoreAt(oldURL)
 	copyObjects(h.store, old, h.store.Names(""))
 	if h.OneIn(3) {
 		h.resumeInterruptedCopy(old, partitions)

@@ -64,7 +64,7 @@ func (h *harness) restoreCluster(cluster string, p *partition) {
 func (h *harness) reformat(tool func(*task.Task, env.Env, core.Options) error) {
 	var err error
 	isDone := false
-	h.Cluster.(scenario.Tools).Reformat(func(t *task.Task, e env.Env, o core.Options) { err = tool(t, e, o) }, func() { isDone = true })
+	h.Reformat(func(t *task.Task, e env.Env, o core.Options) { err = tool(t, e, o) }, func() { isDone = true })
 	if h.Within(recoveryTime, func() string { return unless(isDone, "the tool has not ended") }); err != nil {
 		h.Wrong("the tool has failed: %v", err)
 	}

@@ -34,7 +34,7 @@ func playTestCopy(r *scenario.Run) {
 	}
 	h.disturb(other)
 	h.stopBrokers()
-	h.Cluster.(scenario.Copies).Restore(broker, original)
+	h.Restore(broker, original)
 
 	startTooEarly := func() {
 		if h.OneIn(2) {

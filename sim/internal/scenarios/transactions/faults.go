@@ -135,7 +135,7 @@ func (w *harness) stopPartitionLeader(t *txnModel) {
 // must still complete.
 func (w *harness) rejectMarkers(t *txnModel) {
 	w.Step("reject the markers of %s with each retriable error", t.name)
-	w.Cluster.(scenario.Injector).RejectPeerRequests(protocol.KeyWriteTxnMarkers, scenario.Shuffled(w, scenario.RetriableErrors()))
+	w.RejectPeerRequests(protocol.KeyWriteTxnMarkers, scenario.Shuffled(w, scenario.RetriableErrors()))
 	w.endOrFence(t)
 }
 
