@@ -177,11 +177,3 @@ func appendInBatches(appendBatch func([]protocol.Record, func(error)), records [
 	}
 	appendBatch(records, done)
 }
-
-func (l localController) LogChanges(lines []string) {
-	log := event.NewBatch(l.b.env.Log)
-	for _, line := range lines {
-		event.BrokerMessage.Logf(log, "%s", line)
-	}
-	log.End()
-}

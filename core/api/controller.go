@@ -41,8 +41,6 @@ type ActiveController interface {
 	AwaitBrokers(done func(error))
 	// ElectUnclean runs the unclean leader elections that the current configs allow.
 	ElectUnclean()
-	// LogChanges logs lines without an event of their own. The decide functions use event.Batch.
-	LogChanges(lines []string)
 
 	// BrokerRegistration and BrokerHeartbeat are methods because they also depend on the brokers'
 	// sessions, which are not in the metadata.

@@ -17,7 +17,7 @@ import (
 //   - The response is sent once the new leaders are committed.
 func decideElectLeaders(s ActiveController, m *protocol.ElectLeadersRequest, done func(*protocol.ElectLeadersResponse)) {
 	records, response := s.Controller().ElectLeaders(m)
-	s.LogChanges(s.Controller().DescribeDataLoss(records))
+	s.Controller().LogDataLoss(s.Env().Log, records)
 	var rows []*protocol.ElectLeadersPartitionResult
 	for i := range response.ReplicaElectionResults {
 		for k := range response.ReplicaElectionResults[i].PartitionResult {

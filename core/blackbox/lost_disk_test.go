@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/core/event"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 )
@@ -58,6 +59,10 @@ func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 		if waits {
 			if code := c.electUnclean("t"); code != protocol.ErrNone || !c.logged("t-0 continues with the log of broker 2") {
 				t.Errorf("min.insync.replicas=%s: an unclean election: %v", minISR, code)
+			}
+			// Alerts and log filters depend on the event's name and level.
+			if errors := c.controller().metrics().LastErrors; errors[event.ControllerUncleanElection.Name] == 0 {
+				t.Errorf("errors after an operator's unclean election: got %v, want one for the election", errors)
 			}
 		}
 		c.wait("all replicas are in sync again", func() bool { return len(c.nodes[0].partition("t").ISR) == 3 })

@@ -8,20 +8,11 @@ import (
 	"barnabas/core/protocol"
 )
 
-// DescribeDataLoss returns the texts that LogDataLoss logs.
-func (c *Controller) DescribeDataLoss(records []protocol.Record) (lines []string) {
-	return event.Texts(func(log event.Logger) { c.logDataLoss(log, records) })
-}
-
 // LogDataLoss logs the data loss implied by records that are about to be appended: partitions that
 // wait for a lost disk, and partitions that continue with records missing.
 func (c *Controller) LogDataLoss(to event.Logger, records []protocol.Record) {
 	log := event.NewBatch(to)
-	c.logDataLoss(log, records)
-	log.End()
-}
-
-func (c *Controller) logDataLoss(log event.Logger, records []protocol.Record) {
+	defer log.End()
 	for _, r := range records {
 		m, ok := r.Message.(*protocol.PartitionChangeRecord)
 		if !ok {

@@ -55,8 +55,6 @@ var (
 	ProcessStopped = declare(Info, "process.stopped", "",
 		"The process exits after a clean stop.")
 
-	BrokerMessage = declare(Info, "broker.message", "_",
-		"A program that embeds the broker logged text without an event.")
 	BrokerDescriptorsLow = declare(Warn, "broker.descriptors_low", "_",
 		"The open file limit is too low for the configs.")
 	BrokerIOUringUnavailable = declare(Warn, "broker.io_uring_unavailable", "error",

@@ -21,7 +21,7 @@ func TestStalledLogDropsOldestLinesAndDeliversLast(t *testing.T) {
 	p.Stderr = writer
 	p.Serve = func(s BrokerSpec, _ <-chan struct{}) error {
 		for i := range lines {
-			event.BrokerMessage.Logf(s.Log, "%s", fmt.Sprintf("%*d.", lineBytes, i))
+			event.BrokerDiscovering.Logf(s.Log, "%s", fmt.Sprintf("%*d.", lineBytes, i))
 		}
 		dropped = s.logQueue.droppedLines()
 		go func() {

@@ -278,7 +278,7 @@ def unclean_election(c: Cluster) -> None:
     until(lambda: c.total("blocked", "no-leader"))
     c.record()
     c.cli("cluster elect orders:0 --unclean --yes")
-    c.expect("Down RecordsLost", after=1)  # even if the old leader never returns
+    c.expect("Down RecordsLost ErrorLogged", after=1)  # even if the old leader never returns
     c.start(1)
     c.await_healthy()
     c.expect("RecordsLost RecordsSetAside ErrorLogged", after=1)
