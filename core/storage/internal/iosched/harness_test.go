@@ -73,7 +73,7 @@ type loadTest struct {
 
 func newLoadTest(h hardware) *loadTest {
 	r := &loadTest{loop: task.NewLoop(0, nil)}
-	r.scheduler, r.device = New(env.Env{Loop: r.loop}), &queueFile{hardware: h, loop: r.loop}
+	r.scheduler, r.device = New(env.Env{Loop: r.loop, Probe: env.NoProbe{}}), &queueFile{hardware: h, loop: r.loop}
 	r.file = &file{File: r.device, scheduler: r.scheduler}
 	return r
 }
