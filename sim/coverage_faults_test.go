@@ -34,7 +34,7 @@ var scenarioFaultKinds = map[string]plan.Kind{
 // otherScenarioMethods has the remaining methods, by the reason why they need no kind.
 var otherScenarioMethods = map[string]string{
 	"observes or reports": `Nodes Brokers Address UsersAddress ClientHost Setting Wall Image Controller Process Count
-		Disk Store StoreAt Traffic IsServing Unrest Violate Trace Asked disk.Bytes disk.Names disk.Files disk.Used
+		Disk Store StoreAt Traffic IsServing PendingWork Violate Trace OnRequest disk.Bytes disk.Names disk.Files disk.Used
 		disk.Snapshot disk.LiveSnapshot disk.HeldResources store.Names store.Read`,
 	"ends a fault":                            "BeginStart Thaw Mend store.EndFaults",
 	"takes a fault of a plan":                 "Inject",

@@ -24,7 +24,7 @@ func (c *cluster) credentialReads(user string) map[string]bool {
 	const controllerPort = 9093
 	login, n := scramLogin(user, "secret"), c.activeController()
 	send := func(port int, m protocol.Message) protocol.Message {
-		peer := wire.NewPeer(wire.WithSASL(c.env, login), fmt.Sprint(c.Network.HostOf(n.machine.Node), ":", port), "client", 1<<20)
+		peer := wire.NewPeer(wire.WithSASL(c.env, login), fmt.Sprint(c.Network.HostOf(n.machine.Node), ":", port), "client", 1<<20, nil)
 		_, response, err := c.requestAs(login, n, peer, m)
 		if err != nil {
 			c.t.Fatalf("%T as %s: %v", m, user, err)
