@@ -1,14 +1,3 @@
-// Package core assembles a broker or controller node from the packages below it, and runs it.
-//
-// A Broker holds the state of one process and runs on a single event loop. It starts in this order:
-// open the listeners, open and recover the data directory, join the metadata quorum and replay the
-// committed metadata, register with the controller, and only then lead partitions. All I/O, time
-// and randomness come through package env, so the same code runs in production and in the
-// simulator.
-//
-// Startup and shutdown are in broker.go, bootstrap.go and lifecycle.go. metadata_apply.go applies
-// the metadata log. The controller_ files host the controller and talk to it, and the options files
-// translate configs for the other packages. Client requests are handled in package api.
 package core
 
 import (
@@ -89,6 +78,9 @@ type Broker struct {
 	health            brokerHealth
 	startupBlocker    func() string // describes what startup is waiting for; nil if nothing
 	startedAt         task.Instant
+	lastRun           *lastRun      // nil if the data directory has no record of the previous run
+	ranUntil          env.Timestamp // see newestTimestamp
+	uptime            *env.UptimeClock
 	imageWaiters      []*imageWaiter // callbacks that wait for a condition on the metadata image; see whenImage
 	isRegistered      bool           // leadership is applied only after registration (rule S6)
 	incarnation       protocol.UUID
@@ -134,7 +126,6 @@ func Open(e env.Env, o Options) *Broker {
 	b.auditLog = &auditLog{env: e}
 	b.health.broker, b.health.monitor.Timeout = b, b.sessions.timeout()
 	b.health.slowDisk.broker, b.health.slowDisk.detector.SessionTimeout = b, b.sessions.timeout()
-	b.guard, b.controllerGuard = b.newGuard(b.Image), b.newGuard(b.latestImage)
 	e.Loop.Go("start", func(t *task.Task) {
 		started, err := b.start(t)
 		if mutant.On(mutant.StartErrorVague) && err != nil {
@@ -154,6 +145,9 @@ func (b *Broker) Image() *metadata.Image { return &b.image }
 
 // Replicas returns the replica manager, or nil before the data directory is open.
 func (b *Broker) Replicas() *replica.Manager { return b.replicas }
+
+// Settings returns the effective config.
+func (b *Broker) Settings() *config.Settings { return b.config }
 
 // Tier returns the tiered storage manager, or nil before the data directory is open.
 func (b *Broker) Tier() *tier.Manager { return b.tier }
@@ -182,6 +176,11 @@ func (b *Broker) ControllerVisits() uint64 {
 func (b *Broker) Failure() error { return b.failure }
 
 func (b *Broker) start(t *task.Task) (Started, error) {
+	// This comes first, because everything else reads the configs.
+	if err := b.loadLastRun(t); err != nil {
+		return Started{}, err
+	}
+	b.guard, b.controllerGuard = b.newGuard(b.Image), b.newGuard(b.latestImage)
 	b.server = wire.NewServer(b.env, wire.Limits{
 		IdleMax:        b.options.Settings.Duration("connections.max.idle.ms"),
 		UnsentBytesMax: b.options.Settings.Long("queued.max.response.bytes"),
@@ -203,6 +202,7 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 	if b.directory, err = storage.Open(t, b.env, options); err != nil {
 		return Started{}, err
 	}
+	b.startUptimeClock()
 	b.directory.OnFailure(b.fail)
 	b.directory.OnFull(b.health.onDiskFull)
 	b.replicas = replica.NewManager(b.env, b.directory, b.replicaOptions())

@@ -67,6 +67,15 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	if err := b.checkSoleVoterListener(); err != nil {
 		return b.abortStart(t, err)
 	}
+	// The registration and the record of this run replace the evidence of the previous run, so a
+	// rejected start must not get that far.
+	if err := b.checkUnrecordedRun(); err != nil {
+		return b.abortStart(t, err)
+	}
+	b.recordRun(t)
+	if b.failure != nil {
+		return b.failure
+	}
 	if !b.options.Settings.IsBroker() {
 		return nil // a dedicated controller hosts no partitions and does not register
 	}

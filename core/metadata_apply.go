@@ -142,14 +142,19 @@ func (b *Broker) applyImage() {
 
 // applyDynamicConfig recomputes the effective config from the dynamic configs in the image.
 func (b *Broker) applyDynamicConfig() {
-	self := strconv.Itoa(int(b.self))
-	b.config = b.options.Settings.With(
-		func(name string) (string, bool) { return b.image.BrokerSetting(self, name) },
-		func(name string) (string, bool) { return b.image.BrokerSetting("", name) },
-	)
+	b.config = b.effectiveSettings()
 	if b.options.OnSettings != nil {
 		b.options.OnSettings(b.config)
 	}
+}
+
+// effectiveSettings returns the static configs with the dynamic ones of the image applied.
+func (b *Broker) effectiveSettings() *config.Settings {
+	self := strconv.Itoa(int(b.self))
+	return b.options.Settings.With(
+		func(name string) (string, bool) { return b.image.BrokerSetting(self, name) },
+		func(name string) (string, bool) { return b.image.BrokerSetting("", name) },
+	)
 }
 
 // applyConnectionQuotas passes changed IP quotas to the network.

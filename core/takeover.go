@@ -34,7 +34,7 @@ func CheckTakeover(t *task.Task, d *storage.Directory, s *config.Settings) (*Tak
 		return nil, storage.Unsupportedf("a separate metadata.log.dir is not supported: remove that config and format again")
 	}
 	offline := &Broker{options: Options{Settings: s}, self: d.Identity.NodeID}
-	found, err := quorum.ReadTakeover(t, d, offline.quorumOptions(), s.Bool("takeover.ignore.acls") || s.HasAuthorizer())
+	found, err := quorum.ReadTakeover(t, d, offline.quorumOptions(), s.MayIgnoreACLs() || s.HasAuthorizer())
 	if err != nil {
 		return nil, err
 	}

@@ -41,6 +41,8 @@ var configsNotGenerated = map[string]string{
 		sasl.kerberos.service.name sasl.kerberos.principal.to.local.rules memory.max.bytes`,
 	"it applies only to data directories of Apache Kafka": `
 		takeover.ignore.acls`,
+	"it only consents to a start that is otherwise rejected; core/blackbox tests that": `
+		security.downgrade`,
 	"it changes nothing, or only a warning": `
 		tail.cache.bytes group.streams.assignors group.streams.rack.aware.assignment.tags`,
 	"a plan gives all brokers the same value; scenarios set it for single brokers": `

@@ -248,10 +248,13 @@
 //   - voters: controller.quorum.voters lists only the node. No second quorum forms.
 //   - retention, clock: on one broker, 168 ms and 1 byte, or a clock that is 30 days ahead. Nothing
 //     is deleted early (rule S28).
+//     A single broker gets only the clock (rule S61).
+//   - no-retention: without the configs that keep more than the defaults. They stay in effect (rule S60).
+//   - no-authorizer: without the authorizer. The node refuses to start.
 //   - store-url: an empty object store. Only that broker's remote reads and tiering fail.
 //
-// A single broker gets node-id and store-url. While a procedure runs or a node has a wrong
-// directory, ID or voter list, no fault destroys data. The procedures of docs/OPERATING.md and
+// A single broker also gets node-id and the last three. While a procedure runs or a node has a wrong
+// directory, ID or voter list or lacks a config, no fault destroys data. The procedures of docs/OPERATING.md and
 // docs/TIERED.md run as follows:
 //
 //   - Decommission a broker, or unregister a running one: the procedure of that name, which may be
@@ -296,8 +299,8 @@
 //   - Outside scenarios: an unclean election that loses records while the former leader runs, a moved
 //     store, and a test copy of a tiered cluster.
 //   - In a compound plan: the mistakes data-path, retention and clock. In any plan: a wrong retention
-//     or clock on some but not all of several brokers at once, and wrong configs that are not listed
-//     above.
+//     or clock on some but not all of several brokers at once, a wrong clock on an only replica in a
+//     cluster, forgotten authentication, and wrong configs that are not listed above.
 //   - Address changes in a plan that sets inter.broker.listener.name, and clients other than
 //     idempotent producers that reach another cluster.
 //   - A broker's replacement by another machine that has a copy of its disk.

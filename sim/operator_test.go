@@ -84,6 +84,7 @@ func TestOperatorLosesNoRecord(t *testing.T) {
 			"2s procedure broker 1 recover-quorum-restored for 4s steps 4 down 1s", "3s stop broker 2 down 100ms",
 		}},
 		{"mistake-refused", 1, "", []string{"3s mistake broker 1 node-id for 3s down 100ms kill"}},
+		{"mistake-no-retention", 1, "set log.retention.ms -1", []string{"3s mistake broker 1 no-retention for 3s down 100ms kill"}},
 		{"mistake-store-url", 1, tieredHeader, []string{"0s tier evict topic topic-0", "4s mistake store-url for 3s down 100ms"}},
 		{"unregistered-broker-exited", 3, "", []string{"3s procedure broker 1 unregister for 1s steps 1 down 100ms"}},
 	}) {

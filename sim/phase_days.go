@@ -31,7 +31,7 @@ func (s *simulation) letDaysPass() {
 	s.probe("days-passed")
 	s.machines.Tracef("all wall clocks advance by %v", ahead)
 	for _, b := range s.machines.Brokers {
-		b.ShiftClock(ahead)
+		b.SkipTime(ahead)
 	}
 	s.runUntil(s.Now().Add(wait + 200*time.Millisecond))
 }

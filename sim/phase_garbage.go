@@ -69,7 +69,7 @@ func (g garbagePhase) advanceClocks() {
 	g.garbage.OnClockJump(g.simulation.maxWallMillis())
 	shift := time.Duration(g.simulation.MaxClockShift)*time.Millisecond + check.ExpiryJump
 	for _, b := range g.simulation.machines.Brokers {
-		b.ShiftClock(shift)
+		b.SkipTime(shift)
 	}
 }
 

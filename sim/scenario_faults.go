@@ -100,6 +100,7 @@ func (f scenarioFaults) Fill(id int32, duration time.Duration) {
 func (f scenarioFaults) SetClocksAhead(by time.Duration) {
 	by += time.Duration(f.nemesis.MaxClockShift) * time.Millisecond
 	for _, id := range f.nemesis.BrokerIDs() {
+		f.nemesis.Broker(id).SkipTime(by)
 		f.nemesis.Force(&nemesis.ClockJump{Header: nemesis.Header{Broker: id}, Error: by})
 	}
 }

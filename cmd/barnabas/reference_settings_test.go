@@ -27,11 +27,12 @@ Configs have the same names as in Kafka. These are the sources of a value, in in
 
 The broker warns once about a Kafka config that has no effect here. It rejects an unknown config and suggests the closest name.
 In a file, an unknown config is only a warning, because such files may contain the configs of vendors and plug-ins.
-The exception is a name that resembles a security config. A file may have 16 MiB and 10,000 entries.
+The exception is a name that misspells a config. A file may have 16 MiB and 10,000 entries.
 
 Values are parsed as Kafka parses them, with two exceptions. Unicode spaces around a value are removed too, and a number needs
 ASCII decimal digits, which excludes hexadecimal fractions and NaN.
 
+A config that protects records [keeps its value](OPERATING.md#absent-configs) if a start lacks it.
 A config that restricts access in Kafka takes effect or is rejected; see [SECURITY](SECURITY.md#kafkas-security-configs).
 
 Passwords and the values of unknown configs never appear in DescribeConfigs responses, logs or command output.

@@ -186,9 +186,15 @@ func TestLeaderWithoutAnyReportRemovesRecordsOnlyFromAFullDisk(t *testing.T) {
 			if c.advance(5 * time.Second); hasRemovedRecords(leader) {
 				t.Fatal("the leader has removed records")
 			}
-			if cause.name == "clock" {
+			switch cause.name {
+			case "age":
 				c.fillDisk("t", leader)
 				c.wait("retention frees the disk", func() bool { return hasRemovedRecords(leader) && c.produce("t", "last") })
+			case "clock": // no other clock confirms it (rule S61)
+				c.fillDisk("t", leader)
+				if c.advance(5 * time.Second); hasRemovedRecords(leader) {
+					t.Fatal("the leader's clock has removed records from the full disk")
+				}
 			}
 		})
 	}

@@ -7,9 +7,10 @@
 //
 //	supported   a row of the table; an invalid value is rejected
 //	ignored     known to Kafka but without effect here; listed together in one warning
-//	unknown     rejected with a spelling suggestion; in a file, only a warning
+//	unknown     rejected with a spelling suggestion; in a file, only a warning unless it is a near miss
 //
-// A Kafka config that restricts access is never ignored: it takes effect or is rejected.
+// A Kafka config that restricts access is never ignored: it takes effect or is rejected. The
+// absence of a config weakens no protection of the previous start (kept.go, access_controls.go).
 //
 // Parsing has two pure steps. Properties and Environment turn text into pairs, and Parse turns
 // pairs into Settings. A later pair overrides an earlier one. The package itself reads no files and

@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -60,6 +61,31 @@ func WarnKafkaVariables(variables []string) Warning {
 	slices.Sort(names)
 	return Warning("ignored environment variables: " + strings.Join(names, ", ") +
 		"; use the prefix " + environmentPrefix + "... instead of " + kafkaPrefix + "...")
+}
+
+// CheckKafkaVariables rejects the variables of Kafka's container images that would protect records or
+// enforce ACLs, if the settings were parsed without them and do not set those configs otherwise.
+func (s *Settings) CheckKafkaVariables(variables []string) error {
+	for _, variable := range variables {
+		name, value, _ := strings.Cut(variable, "=")
+		rest, isKafkas := strings.CutPrefix(name, kafkaPrefix)
+		meant := configNameOf(strings.TrimPrefix(rest, "CFG_"))
+		if isKafkas && value != "" && s.lacksProtection(meant) {
+			return fmt.Errorf("%s would be ignored, and %s is not set otherwise: add --kafka-env, or rename or unset the variable", name, meant)
+		}
+	}
+	return nil
+}
+
+// lacksProtection reports whether the config protects records or enforces ACLs, and neither it nor a
+// synonym is set.
+func (s *Settings) lacksProtection(name string) bool {
+	if name == authorizerConfig {
+		return !s.IsExplicit(name)
+	}
+	return slices.ContainsFunc(protections, func(p protection) bool {
+		return slices.Contains(p.names, name) && !slices.ContainsFunc(p.names, s.IsExplicit)
+	})
 }
 
 // configNameOf converts a variable name without its prefix to a config name.

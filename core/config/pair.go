@@ -12,6 +12,7 @@ const (
 	FromEnvironment
 	FromFlag
 	FromSimulation
+	FromEarlierStart // see Settings.Keep
 )
 
 // Origin records where a value came from.
@@ -35,6 +36,8 @@ func (o Origin) String() string {
 		return "flag " + o.Name
 	case FromSimulation:
 		return "simulation"
+	case FromEarlierStart:
+		return "kept from an earlier start"
 	default:
 		return "default"
 	}

@@ -8,7 +8,7 @@ import (
 
 // Parse validates the pairs and returns the settings. The last pair with a given name wins. The
 // error lists every problem on its own line, with its remedy. An unknown name in a file is only a
-// warning, because files also hold vendor and plugin configs, unless it resembles a restriction.
+// warning, because files also hold vendor and plugin configs, unless it misspells a config.
 func Parse(pairs []Pair) (*Settings, []Warning, error) {
 	given := make(map[string]Pair, len(pairs))
 	var ignored []string    // in input order
@@ -24,6 +24,9 @@ func Parse(pairs []Pair) (*Settings, []Warning, error) {
 		switch {
 		case findRow(p.Name) >= 0, p.Name == JAASFileContent:
 			given[p.Name] = p
+			if IsProtective(p.Name) {
+				s.protective = append(s.protective, p)
+			}
 		case isOfListener:
 			errs = append(errs, s.parseListenerOverride(p))
 		case isJAAS:
@@ -34,7 +37,7 @@ func Parse(pairs []Pair) (*Settings, []Warning, error) {
 			if !slices.Contains(ignored, p.Name) {
 				ignored = append(ignored, p.Name)
 			}
-		case p.Origin.Source == FromFile && !isLegacyListenAddress(p.Name, pairs) && !isMisspelledRestriction(p):
+		case p.Origin.Source == FromFile && !isLegacyListenAddress(p.Name, pairs) && !isMisspelled(p):
 			unknownPairs = append(unknownPairs, p)
 		default:
 			errs = append(errs, unknownConfigError(p))

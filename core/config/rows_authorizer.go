@@ -18,4 +18,8 @@ var authorizerRows = []Row{
 		Name: "allow.everyone.if.no.acl.found", Rule: Rule{Type: Bool}, Default: "false",
 		Meaning: "whether a resource without any ACL is open to all; the first ACL for it denies all other principals",
 	},
+	{
+		Name: downgradeConfig, Rule: listOf(authentication, authorization), Default: "",
+		Meaning: "allows a start without the authentication or the authorization that was in effect before; needed only for that start",
+	},
 }

@@ -21,6 +21,7 @@ type Settings struct {
 	overrides           []listenerOverride
 	jaas                []jaasConfig
 	ignored             []Pair // the static values of Kafka configs that have no effect
+	protective          []Pair // see Protective
 
 	// The following are set by With.
 	static                    []entry // values at startup

@@ -164,7 +164,7 @@ num.partitions=3
 confluent.support.metrics.enable=true
 my.reporter.interval=5
 my.reporter.interval=6
-log.segmnet.bytes=1
+num.io.thread=1
 odd\nname=1
 `)
 	if err != nil {
@@ -172,7 +172,7 @@ odd\nname=1
 	}
 	s, warnings, err := Parse(given)
 	want := []Warning{"unknown configs in server.properties that have no effect: confluent.support.metrics.enable, my.reporter.interval, " +
-		`log.segmnet.bytes (line 6: did you mean log.segment.bytes?), line 7`}
+		`num.io.thread (line 6: did you mean num.io.threads?), line 7`}
 	if err != nil || !slices.Equal(warnings, want) || s.Int("num.partitions") != 3 {
 		t.Errorf("%v\n got %q\nwant %q", err, warnings, want)
 	}

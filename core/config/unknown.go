@@ -37,6 +37,32 @@ func isMisspelledRestriction(p Pair) bool {
 	return found && strings.TrimSpace(p.Value) != ""
 }
 
+// maxTypoDistance is the largest edit distance at which any supported config counts as misspelled.
+// Names of vendors and plugins differ from those of Kafka by whole words.
+const maxTypoDistance = 2
+
+// NearMiss returns the supported config that an unknown name was certainly meant to be. Configs that
+// protect records or restrict access match more loosely, and also by the name of their topic config.
+func NearMiss(name string) (meant string, found bool) {
+	if meant, found = NearRestriction(name); found {
+		return meant, true
+	}
+	name = strings.NewReplacer("_", ".", "-", ".").Replace(strings.ToLower(name))
+	if row, ok := FindTopic(name); ok && len(row.Broker) > 0 && IsProtective(row.Broker[0].Name) {
+		return row.Broker[0].Name, true
+	}
+	meant, found = Near(name, knownNames())
+	if !found || findRow(meant) < 0 || !strings.Contains(name, ".") {
+		return "", false
+	}
+	return meant, IsProtective(meant) || editDistance(name, meant) <= maxTypoDistance
+}
+
+func isMisspelled(p Pair) bool {
+	_, found := NearMiss(p.Name)
+	return found && strings.TrimSpace(p.Value) != ""
+}
+
 // isMisspelledOverride reports whether a listener prefix is followed by a misspelled restriction.
 // Other unknown names with that prefix are ignored.
 func isMisspelledOverride(p Pair) bool {
@@ -50,7 +76,7 @@ func unknownConfigError(p Pair) error {
 		return fmt.Errorf("%s (%v): this config was removed; use listeners=PLAINTEXT://HOST:PORT", p.Name, p.Origin)
 	}
 	hint := Hint(p.Name, knownNames())
-	if nearest, found := NearRestriction(p.Name); found {
+	if nearest, found := NearMiss(p.Name); found {
 		hint = "; the nearest is " + nearest
 	}
 	return fmt.Errorf("%s (%v): unknown config%s", printable(p.Name), p.Origin, hint)

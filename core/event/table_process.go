@@ -75,6 +75,12 @@ var (
 		"A controller listener is missing or could not be bound, so other nodes may not reach this one.")
 	BrokerMetadataNotApplied = declare(Warn, "broker.metadata_not_applied", "state",
 		"The metadata contains state of another release or of Kafka that has no effect here.")
+	BrokerConfigKept = declare(Warn, "broker.config_kept", "warning",
+		"A config that protects records is no longer set, and keeps its earlier value.")
+	BrokerLastRunCorrupt = declare(Warn, "broker.last_run_corrupt", "path",
+		"The record of the previous run is corrupt, and is replaced.")
+	BrokerOutageDiscounted = declare(Info, "broker.outage_discounted", "duration",
+		"The time since the previous run does not yet count toward the retention of partitions with one replica.")
 	BrokerQuotasConfigured = declare(Info, "broker.quotas_configured", "count",
 		"Client quotas apply.")
 	BrokerRestrictionIgnored = declare(Warn, "broker.restriction_ignored", "config",

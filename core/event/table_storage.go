@@ -8,6 +8,8 @@ var (
 		"Recovery found a corrupt journal commit that had been durable.")
 	StorageCheckpointFallback = declare(Warn, "storage.checkpoint_fallback", "path error",
 		"A checkpoint is invalid, and recovery used the other one.")
+	StorageLastRunNotSaved = declare(Warn, "storage.last_run_not_saved", "error",
+		"The configs and the uptime could not be saved for the next start.")
 	StorageFilesMissing = declare(Error, "storage.files_missing", "partition path error",
 		"Segment files were removed by another program, and their records are offline until they are repaired.")
 	StorageUnsyncedLost = declare(Error, "storage.unsynced_lost", "partition end_offset previous_end_offset error",

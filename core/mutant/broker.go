@@ -197,3 +197,19 @@ var (
 		Test:   "core/blackbox TestUniformlySlowDisksMoveNothing",
 	})
 )
+
+// Mutants that ignore what the previous run has recorded.
+var (
+	AbsentConfigApplies = declare(Entry{
+		Name: "absent-config-applies", Claim: "C10", Invariant: "ProtectionWeakened", Package: "core", Profile: "operator",
+		Origin: "a start without the config file applies the default retention (rule S60)",
+	})
+	AbsentAuthorizerAccepted = declare(Entry{
+		Name: "absent-authorizer-accepted", Claim: "C20", Invariant: "ProtectionWeakened", Package: "core", Profile: "operator",
+		Origin: "a start without the earlier authorizer serves every client (rule S60)",
+	})
+	OutageTrusted = declare(Entry{
+		Name: "outage-trusted", Claim: "C10", Invariant: "StartWithoutReason", Package: "core", Profile: "operator",
+		Origin: "a single broker applies retention by a clock that has jumped (rule S61)",
+	})
+)

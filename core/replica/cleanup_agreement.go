@@ -2,7 +2,6 @@ package replica
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -110,7 +109,7 @@ func (p *Partition) visitCleanupPeers(visit func(id int32, limits storage.Cleanu
 // missing report suspends cleanup, unless a leader is alone. On a full disk, a replica that has no
 // leader to follow and no report at all applies its own. Nothing overrides the hold of a recovery.
 func (p *Partition) peerCleanup() (limits storage.CleanupLimits, wall env.Timestamp) {
-	wall = math.MaxInt64
+	wall = storage.NoPeerClock
 	if isHeld := p.manager.options.IsCleanupHeld; isHeld != nil && isHeld() {
 		return storage.NoCleanup(), wall
 	}

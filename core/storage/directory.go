@@ -78,6 +78,7 @@ type Directory struct {
 	scheduler *iosched.Scheduler // also env.Disk
 
 	stampClock func() env.Timestamp // see StampWith; may be nil
+	uptime     *env.UptimeClock     // see MeasureUptimeWith; may be nil
 
 	logs            ordered.Map[LogNumber, *Log]
 	byPartition     map[partitionKey]*Log  // the logs, indexed by partition
@@ -134,6 +135,7 @@ type taskGroup struct {
 	idle           *task.Signal // raised when running drops to zero
 	wakeScrubber   *task.Signal
 	wakeDirWatcher *task.Signal
+	wakeRunSaver   *task.Signal
 }
 
 // Open opens or creates a log directory and recovers its logs. It may take a long time.
@@ -180,7 +182,7 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	d.checkpointer.wake, d.tasks.idle, d.trash.wake = task.NewSignal(e.Loop), task.NewSignal(e.Loop), task.NewSignal(e.Loop)
 	d.large.wakeSyncer = task.NewSignal(e.Loop)
 	d.tasks.wakeScrubber, d.tasks.wakeDirWatcher = task.NewSignal(e.Loop), task.NewSignal(e.Loop)
-	d.compactor.wake = task.NewSignal(e.Loop)
+	d.compactor.wake, d.tasks.wakeRunSaver = task.NewSignal(e.Loop), task.NewSignal(e.Loop)
 	d.quarantine.wake = task.NewSignal(e.Loop)
 	// An interrupted repair is completed before anything reads a segment. An import or a rebuild would take
 	// its torn blocks for lost batches.

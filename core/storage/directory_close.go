@@ -30,6 +30,7 @@ func (d *Directory) Close(t *task.Task) error {
 	d.trash.wake.Raise()
 	d.tasks.wakeScrubber.Raise()
 	d.tasks.wakeDirWatcher.Raise()
+	d.tasks.wakeRunSaver.Raise()
 	d.compactor.wake.Raise()
 	for d.tasks.running > 0 {
 		d.tasks.idle.Wait(t, task.Never)

@@ -163,7 +163,10 @@ func writeIdentity(t *task.Task, e env.Env, dir string, id Identity, version int
 	text := segment.EncodeMetaProperties(segment.MetaProperties{
 		Version: version, ClusterID: id.ClusterID, NodeID: id.NodeID, Directory: id.Directory,
 	})
-	err := replaceIdentity(t, e, dir, text)
+	err := replaceRootFile(t, e, dir, identityFile, text)
+	if err == nil {
+		_, err = e.Disk.SyncDir(dir).Wait(t)
+	}
 	if errors.Is(err, env.ErrNoSpace) {
 		// A restart on a full disk must not need space, and the two versions differ in one byte.
 		// Only a first start needs space. If the temporary file remains, the next write removes it.
@@ -196,11 +199,11 @@ func overwriteIdentity(t *task.Task, e env.Env, dir string, text []byte) error {
 	return err
 }
 
-// replaceIdentity writes a temporary file and renames it to meta.properties.
-func replaceIdentity(t *task.Task, e env.Env, dir string, text []byte) error {
-	name := dir + "/" + identityFile
+// replaceRootFile writes a temporary file and renames it to base. It does not sync the directory.
+func replaceRootFile(t *task.Task, e env.Env, dir, base string, text []byte) error {
+	name := dir + "/" + base
 	// A power loss during an earlier rename may have left both names, in which case the temporary
-	// name is a link to meta.properties itself.
+	// name is a link to the file itself.
 	if _, err := removal.In(&e, dir).Remove(removal.Derived, name+".tmp").Wait(t); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
@@ -215,9 +218,6 @@ func replaceIdentity(t *task.Task, e env.Env, dir string, text []byte) error {
 	if _, err := file.Sync().Wait(t); err != nil {
 		return err
 	}
-	if _, err := e.Disk.Rename(name+".tmp", name).Wait(t); err != nil {
-		return err
-	}
-	_, err = e.Disk.SyncDir(dir).Wait(t)
+	_, err = e.Disk.Rename(name+".tmp", name).Wait(t)
 	return err
 }

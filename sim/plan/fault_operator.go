@@ -9,11 +9,16 @@ const (
 	WrongRetention = "retention"
 	WrongClock     = "clock"
 	WrongStoreURL  = "store-url"
+	NoRetention    = "no-retention"
+	NoAuthorizer   = "no-authorizer"
 )
 
 // Mistakes returns all variants of Mistake.
 func Mistakes() []string {
-	return []string{WrongDataPath, WrongCluster, WrongNodeID, WrongVoters, WrongRetention, WrongClock, WrongStoreURL}
+	return []string{
+		WrongDataPath, WrongCluster, WrongNodeID, WrongVoters, WrongRetention, WrongClock, WrongStoreURL,
+		NoRetention, NoAuthorizer,
+	}
 }
 
 // The variants of Procedure.

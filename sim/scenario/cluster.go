@@ -69,7 +69,7 @@ type Cluster interface {
 	// Slow slows a node's disk by a factor, and Fill makes it full, each for the given duration.
 	Slow(id int32, factor int64, lasts time.Duration)
 	Fill(id int32, lasts time.Duration)
-	// SetClocksAhead advances the wall clocks of all nodes. Timers are unaffected.
+	// SetClocksAhead advances the wall clocks of all nodes, and their uptimes. Timers are unaffected.
 	SetClocksAhead(by time.Duration)
 
 	Injector

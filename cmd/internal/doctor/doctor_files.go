@@ -191,6 +191,7 @@ var metadataFiles = []string{
 	"partition.metadata", "leader-epoch-checkpoint", "quorum-state", "recovery-point-offset-checkpoint",
 	"log-start-offset-checkpoint", "replication-offset-checkpoint", ".kafka_cleanshutdown", "last-boot", "repair-blocks", "scrub-position", "takeover-begun", "tls.pem", "tls-authority.pem", "tls-authority-key.pem", "metrics-token", start.AdminPasswordFile, propertiesFile, propertiesFile + ".tmp",
 	disk.StoreRecordFile, start.ConsoleTokenFile, "compaction-reserve", "durable-commit", "last-location",
+	storage.LastRunFile, storage.LastRunFile + ".tmp",
 }
 
 // has reports whether a path belongs in the directory.

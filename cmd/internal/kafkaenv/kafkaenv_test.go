@@ -63,9 +63,9 @@ func TestRead(t *testing.T) {
 			"listeners=PLAINTEXT://:1\nadvertised.listeners=PLAINTEXT://:2\nadvertised.listeners=PLAINTEXT://box:2",
 		},
 		{
-			"unknown", "KAFKA_NUM_PARTITION=1 KAFKA_CONFLUENT_METRICS_REPORTER_SSL_KEY=a KAFKA_SECURITY_PROTOCOL=SSL",
+			"unknown", "KAFKA_NUM_OF_PARTITIONS=1 KAFKA_CONFLUENT_METRICS_REPORTER_SSL_KEY=a KAFKA_SECURITY_PROTOCOL=SSL",
 			"unknown environment variables that have no effect: KAFKA_CONFLUENT_METRICS_REPORTER_SSL_KEY, " +
-				"KAFKA_NUM_PARTITION (did you mean num.partitions?), KAFKA_SECURITY_PROTOCOL",
+				"KAFKA_NUM_OF_PARTITIONS (did you mean num.partitions?), KAFKA_SECURITY_PROTOCOL",
 		},
 		{
 			"ZooKeeper", "KAFKA_ZOOKEEPER_CONNECT=a:1",
@@ -106,6 +106,7 @@ func TestRead(t *testing.T) {
 func TestReadRejects(t *testing.T) {
 	for variables, want := range map[string]string{
 		"KAFKA_CONFLUENT_AUTHORIZER_ACCESS_RULE_PROVIDERS=x":               "may be meant to restrict access",
+		"KAFKA_LOG_RETENTION_HOUR=-1":                                      "(did you mean log.retention.hours?) is unknown",
 		"KAFKA_CFG_SSL_CLIENT_AUHT=x":                                      "(did you mean ssl.client.auth?) is unknown",
 		"KAFKA_LISTENERS=SSL://:1 KAFKA_TLS_CLIENT_AUTH=x":                 "KAFKA_TLS_CLIENT_AUTH",
 		"KAFKA_LISTENERS=SSL://:1 KAFKA_SSL_KEY_CREDENTIALS=missing":       "KAFKA_SSL_KEY_CREDENTIALS: ",

@@ -37,8 +37,8 @@ func mayRestrictAccess(name, nearest string) bool {
 	return !hasAnyPrefix(name, clientPrefixes) && (isNearRestriction || slices.ContainsFunc(words, isAccessWord))
 }
 
-// reportUnread warns of the remaining variables, and rejects those whose loss would leave the
-// broker open.
+// reportUnread warns of the remaining variables, and rejects those that misspell a config or whose
+// loss would leave the broker open.
 func (r *reader) reportUnread() {
 	var known, ignored []string
 	for _, row := range config.Rows() {
@@ -47,6 +47,10 @@ func (r *reader) reportUnread() {
 	for _, variable := range slices.Sorted(maps.Keys(r.unread)) {
 		name, shown := configName(variable), cli.EscapeControls(variable)
 		nearest, found := config.Near(name, known)
+		meant, isMisspelled := config.NearMiss(name)
+		if isMisspelled {
+			nearest, found = meant, true
+		}
 		if found {
 			shown += " (did you mean " + nearest + "?)"
 		} else {
@@ -56,6 +60,8 @@ func (r *reader) reportUnread() {
 		case r.unread[variable] == "":
 		case mayRestrictAccess(name, nearest):
 			r.errs = append(r.errs, fmt.Errorf("%s is unknown and may be meant to restrict access; correct or remove it", shown))
+		case isMisspelled:
+			r.errs = append(r.errs, fmt.Errorf("%s is unknown; correct or remove it", shown))
 		default:
 			ignored = append(ignored, shown)
 		}

@@ -127,6 +127,9 @@ func loadConfig(p *cli.Program, path string, f startFlags) (*config.Settings, []
 	if err == nil {
 		err = objectstore.CheckConfig(settings, p.Getenv)
 	}
+	if err == nil && !f.kafkaEnv && !f.dev {
+		err = settings.CheckKafkaVariables(p.Environ)
+	}
 	if err != nil {
 		return nil, nil, p.FailUsage(path, err)
 	}

@@ -1,19 +1,25 @@
 package start
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/pflag"
 
 	"barnabas/cmd/internal/cli"
+	"barnabas/core"
 	"barnabas/core/config"
+	"barnabas/core/storage"
+	"barnabas/net/textfile"
 )
 
 const configShowHelp = `Prints the config that barnabas start would use with the same flags, file and environment, without
 starting anything. It rejects the same configs as start, so it can validate a file before
-deployment.
+deployment. The result includes the values that the data directory keeps from an earlier start.
 
 Exit codes: 0 success, 1 the file could not be read, 2 usage error or invalid config.
 `
@@ -33,7 +39,15 @@ func prepareConfigShow(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if settings == nil {
 			return code
 		}
-		for _, w := range warnings {
+		lastRun, err := textfile.ReadBytes(filepath.Join(settings.DataDir(), storage.LastRunFile), textfile.MaxBytes)
+		if errors.Is(err, os.ErrPermission) {
+			warnings = append(warnings, config.Warning("the values that are kept from an earlier start are not shown: "+err.Error()))
+		}
+		settings, kept, err := core.SettingsAfter(lastRun, settings)
+		if err != nil {
+			return p.FailUsage(path, err)
+		}
+		for _, w := range append(warnings, kept...) {
 			p.Logf("warning: %s", w)
 		}
 		settings = settings.WithVoterCount(len(settings.Voters()))

@@ -44,9 +44,7 @@ func (r *embeddedRegistry) register(p *cli.Program, flags *pflag.FlagSet) {
 
 // isSecured reports whether any client must authenticate, or is subject to ACLs.
 func isSecured(settings *config.Settings) bool {
-	return settings.HasAuthorizer() || slices.ContainsFunc(settings.Listeners(), func(l config.Listener) bool {
-		return l.Protocol.HasSASL() || l.Protocol.HasTLS() && settings.ListenerValue(l.Name, "ssl.client.auth") == "required"
-	})
+	return settings.HasAuthorizer() || slices.ContainsFunc(settings.Listeners(), settings.Authenticates)
 }
 
 // resolve validates the flags. Like the console, the registry never borrows the broker's identity.

@@ -19,6 +19,11 @@ const startHelp = `Config sources, in increasing order of precedence: the defaul
 --config file (key=value lines, like Kafka's server.properties), the environment
 (BARNABAS_NUM_PARTITIONS sets num.partitions), --set, and the dedicated flags.
 
+A start that lacks a config of the previous one deletes and exposes nothing more: the data directory
+keeps the earlier retention, cleanup policy and offset retention until another value is set. Without
+the earlier authorizer or authentication the broker refuses to start, unless security.downgrade
+names them.
+
 --dev is for tests and experiments. It uses a temporary data directory, whatever log.dirs says, and
 never syncs. Groups rebalance without delay and internal topics have one partition, unless set.
 
@@ -38,6 +43,7 @@ are voters waits up to a minute for enough brokers.
 --kafka-env also reads the variables of Kafka's container images (KAFKA_*, KAFKA_CFG_*, CLUSTER_ID),
 which BARNABAS_* overrides, and logs the lines by which tools recognize that Kafka is ready.
 Without the flag, the broker reads only KAFKA_OPTS, and warns that the others have no effect.
+It refuses to start if that would ignore a retention or the authorizer.
 
   - KAFKA_ADVERTISED_LISTENERS: without listeners, the broker also listens on the advertised ports,
     on all interfaces.
@@ -51,8 +57,8 @@ Without the flag, the broker reads only KAFKA_OPTS, and warns that the others ha
     /bitnami/kafka/config/certs. Client certificates are required by default.
   - Bitnami's client, inter-broker and controller users are SASL users without default passwords.
     Every start creates the missing SCRAM users, and existing users keep their passwords.
-  - An unknown KAFKA_* variable causes a warning, or fails the start if its name suggests an access
-    restriction.
+  - An unknown KAFKA_* variable causes a warning, or fails the start if it misspells a config or
+    suggests an access restriction.
 
 --brokers 3 runs a whole cluster in this process, on consecutive ports, with one subdirectory of
 --data per broker. New topics get three replicas, and the cluster survives a broker failure. The
@@ -68,7 +74,7 @@ attributes. --log-level WARN,replica=DEBUG sets the level of all loggers and of 
 alter --loggers changes the levels of a running broker.
 
 Exit codes: 0 after SIGINT or SIGTERM, 1 could not start or failed, 2 usage error or unknown config
-(in a file, that is only a warning).
+(in a file, a name that resembles no config is only a warning).
 `
 
 // startFlags are the flags of "barnabas start".

@@ -235,6 +235,9 @@ func (c *Checkers) Periodic(isStopping bool) {
 	c.Copies.checkIfDue()
 	c.Sizes.checkIfDue()
 	c.Storage.checkDeadlines()
+	for _, b := range c.Brokers {
+		c.checkProtection(b)
+	}
 	if c.IsCluster() && !c.IsScenario { // scenarios have an exact model of the ISR instead
 		c.ISRChanges.sampleFollowers()
 	}

@@ -16,7 +16,7 @@ import (
 // Every name in a data directory needs a reason to exist.
 var (
 	// permanentFile matches the files of which a directory has a fixed number.
-	permanentFile = regexp.MustCompile(`^(meta\.properties|\.lock|\.kafka_cleanshutdown|last-boot|last-location|scrub-position|durable-commit|` +
+	permanentFile = regexp.MustCompile(`^(meta\.properties|\.lock|\.kafka_cleanshutdown|last-boot|last-location|last-run|scrub-position|durable-commit|` +
 		`compaction-reserve|repair-blocks|journal-\w\.checkpoint|[a-z-]+-checkpoint|partition\.metadata|quorum-state)$`)
 	// fileOfSegment matches the base offset, the kind and the generation.
 	fileOfSegment = regexp.MustCompile(`^(\d{20})\.(log|index|timeindex)(\.\d+)?$`)

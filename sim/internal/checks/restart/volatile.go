@@ -48,7 +48,7 @@ var volatile = []row{
 
 	// Storage.
 	{of: "storage.taskMutex", why: inProgress},
-	{of: "storage.Directory", fields: "env options scheduler", why: dependency},
+	{of: "storage.Directory", fields: "env options scheduler uptime", why: dependency},
 	{of: "storage.Directory", fields: "journal", why: "recovery starts a new generation; the logs show its contents"},
 	{of: "storage.Directory", fields: "Recovered IsRebuilt HasUnevenLogs recovery returnedFromKafka stopping closing", why: ofProcess},
 	{of: "storage.Directory", fields: "journalRechecks changedFloors commits backpressure writeback pacers deferred", why: inProgress},

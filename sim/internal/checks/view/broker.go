@@ -24,11 +24,14 @@ type Broker struct {
 	Address       string // of its listener for clients
 	Config        *config.Settings
 	RunningConfig *config.Settings // the config of the current process
-	Process       Process          // nil unless one is running
-	Disk          Disk
-	Buffer        *ImageBuffer // shared by the brokers of a run
-	Alive         func() bool  // reports whether a process or a tool is running
-	HeldFrames    func() int   // counts the frames of closed connections that it has not released
+	// IncompleteConfig, if not nil, is what that process was given instead. It lacks configs that the
+	// process must keep.
+	IncompleteConfig *config.Settings
+	Process          Process // nil unless one is running
+	Disk             Disk
+	Buffer           *ImageBuffer // shared by the brokers of a run
+	Alive            func() bool  // reports whether a process or a tool is running
+	HeldFrames       func() int   // counts the frames of closed connections that it has not released
 
 	Starts    uint64       // processes started so far
 	Up        bool         // the current process is ready
@@ -73,6 +76,7 @@ type Broker struct {
 // Process has the methods of core.Broker that only read.
 type Process interface {
 	Image() *metadata.Image
+	Settings() *config.Settings
 	Replicas() *replica.Manager
 	Directory() *storage.Directory
 	Quorum() *quorum.Quorum

@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -34,6 +35,7 @@ type Broker struct {
 	cluster       *Cluster
 	listeners     []config.Listener // of the current process
 	clockShift    int64             // wall clock error, in milliseconds
+	skippedMs     int64             // see SkipTime
 	polledStarts  uint64            // Starts, when causes were last polled
 	slowHold      slowHold
 	givesWay      bool             // according to the log of the current process
@@ -95,7 +97,7 @@ func (b *Broker) Start() (env.Env, core.Options) {
 // Options returns the options of the next process.
 func (b *Broker) Options() core.Options {
 	return core.Options{
-		Settings: b.RunningConfig, Dir: view.DataDir, Listeners: b.nextListeners(),
+		Settings: cmp.Or(b.IncompleteConfig, b.RunningConfig), Dir: view.DataDir, Listeners: b.nextListeners(),
 		// A simulated token is the name of its user, and is always valid.
 		CheckToken: func(_, token string) (string, time.Duration, error) { return token, time.Hour, nil },
 	}

@@ -20,6 +20,15 @@ func (c clock) Wall() env.Timestamp {
 	return env.Timestamp(c.broker.cluster.WallMillis() + skew)
 }
 
+// SkippedMs implements env.SkippingClock.
+func (c clock) SkippedMs() int64 { return c.broker.skippedMs }
+
+// SkipTime is ShiftClock for time that has really passed, and so counts as uptime (rule S61).
+func (b *Broker) SkipTime(shift time.Duration) {
+	b.skippedMs += max(shift.Milliseconds()-b.clockShift, 0)
+	b.ShiftClock(shift)
+}
+
 // ShiftClock sets the error of the wall clock, which may be 0. The monotonic clock is unaffected.
 func (b *Broker) ShiftClock(by time.Duration) {
 	c := b.cluster

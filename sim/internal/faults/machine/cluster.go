@@ -99,6 +99,7 @@ func (c *Cluster) Replace(b *Broker) *Broker {
 	next := c.newBroker(b.ID, b.Config)
 	next.Node.Key = uint64(firstReplacementKey + len(c.Zombies))
 	next.Address, next.Starts, next.HasNewDisk, next.clockShift = b.Address, b.Starts, true, b.clockShift
+	next.skippedMs = b.skippedMs
 	c.Network.TransferNames(b.Node, next.Node)
 	b.IsZombie = true
 	c.Zombies, c.Brokers[b.ID-1] = append(c.Zombies, b), next

@@ -60,6 +60,14 @@ func (l Layout) ConfigWith(id int, changes []plan.Setting) (*config.Settings, er
 	return configs, err
 }
 
+// ConfigWithout returns a node's config without the plan's configs that match.
+func (l Layout) ConfigWithout(id int, isOmitted func(plan.Setting) bool) (*config.Settings, error) {
+	reduced := *l.Plan
+	reduced.Settings = slices.DeleteFunc(planinfo.ForNode(l.Plan, id).Settings, isOmitted)
+	l.Plan = &reduced
+	return l.ConfigWith(id, nil)
+}
+
 // ReplicationFactorConfig is the config that a standalone first broker starts without.
 const ReplicationFactorConfig = "default.replication.factor"
 

@@ -1,18 +1,22 @@
 package nemesis
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"barnabas/sim/internal/checks/excuse"
 	"barnabas/sim/internal/faults/budget"
 	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/generate/planinfo"
 	"barnabas/sim/plan"
 )
 
 // environment is how the environment of a node's process differs from the correct one.
 type environment struct {
-	configs       []plan.Setting // see machine.Layout.ConfigWith
+	configs       []plan.Setting          // see machine.Layout.ConfigWith
+	omits         func(plan.Setting) bool // the configs that the operator forgets
 	clockError    time.Duration
 	hasOtherPath  bool   // see data_path.go
 	foundsCluster bool   // the node has another cluster ID, as when all voters have empty directories
@@ -58,7 +62,17 @@ var environments = map[string]*environment{
 		{Name: "log.local.retention.bytes", Value: "-2"},
 		{Name: "log.retention.check.interval.ms", Value: "200"},
 	}},
-	plan.WrongClock: {needs: budget.NeedsPeers, appliesTo: hasDiskSpace, clockError: wrongClockError},
+	plan.WrongClock: {
+		needs: budget.NeedsPeers, appliesAlone: true, clockError: wrongClockError,
+		appliesTo: func(c *machine.Cluster, b *machine.Broker) bool {
+			return hasDiskSpace(c, b) && (c.IsCluster() || outlastsMistakes(c.Plan))
+		},
+	},
+	plan.NoRetention: {omits: keepsMoreThanDefault, appliesAlone: true, needs: budget.NeedsDirectories, appliesTo: hasRecordedRun},
+	plan.NoAuthorizer: {
+		omits: isAuthorizer, refusal: "security.downgrade=authorization",
+		appliesAlone: true, needs: budget.NeedsDirectories, appliesTo: hasRecordedRun,
+	},
 	plan.WrongStoreURL: {
 		configs: []plan.Setting{{Name: machine.StoreURLConfig, Value: "file:///typo"}}, appliesAlone: true,
 		// The first store that a cluster writes to is its own (rule R10).
@@ -71,6 +85,33 @@ var environments = map[string]*environment{
 	},
 }
 
+// needsIn returns what the environment needs in a run. A single broker measures ages by its uptime
+// instead of asking other replicas (rule S61).
+func (e *environment) needsIn(n *Nemesis) budget.Harm {
+	if e.appliesAlone && !n.IsCluster() {
+		return e.needs &^ budget.NeedsPeers
+	}
+	return e.needs
+}
+
+// outlastsMistakes reports whether every retention that the ledger checks is longer than a run. A single
+// broker trusts a clock that has been ahead for a whole retention (rule S61).
+func outlastsMistakes(p *plan.Plan) bool {
+	all := []plan.Setting{{Name: "retention.ms", Value: cmp.Or(p.Value("log.retention.ms"), "-1")}}
+	for _, c := range p.Clients {
+		for _, churn := range c.Churns {
+			all = append(all, churn.Settings...)
+			for _, incarnation := range churn.Incarnations {
+				all = append(all, incarnation.Settings...)
+			}
+		}
+	}
+	return !slices.ContainsFunc(all, func(c plan.Setting) bool {
+		age := planinfo.ParseMillis(c.Value)
+		return c.Name == "retention.ms" && age >= 0 && age < planinfo.Week
+	})
+}
+
 // hasDiskSpace reports whether no fault fills the disk. A replica with a full disk does not wait for
 // the others to agree on retention (rule S28).
 func hasDiskSpace(c *machine.Cluster, b *machine.Broker) bool {
@@ -81,6 +122,7 @@ func hasDiskSpace(c *machine.Cluster, b *machine.Broker) bool {
 func (n *Nemesis) applyEnvironment(b *machine.Broker) {
 	was, next := n.states[b].environment, n.operator.environments[b.ID]
 	n.states[b].environment, b.RunningConfig, b.ClockMistake = next, b.Config, 0
+	b.IncompleteConfig = nil
 	if (was != nil && was.hasOtherPath) != (next != nil && next.hasOtherPath) {
 		n.obligations.SwapDirectories(b.Broker)
 		b.SwapDirectories()
@@ -90,6 +132,9 @@ func (n *Nemesis) applyEnvironment(b *machine.Broker) {
 	}
 	n.Probe("mistake-" + n.operator.action.(*Mistake).Variant)
 	configs, err := LayoutOf(n.Plan).ConfigWith(int(b.ID), next.configs)
+	if err == nil && next.omits != nil {
+		b.IncompleteConfig, err = LayoutOf(n.Plan).ConfigWithout(int(b.ID), next.omits)
+	}
 	if err != nil {
 		panic(fmt.Sprintf("the configs of a mistake are invalid: %v", err))
 	}

@@ -61,7 +61,7 @@ func (f *Mistake) inject(n *Nemesis, _ *machine.Broker) {
 
 func (f *Mistake) begin(n *Nemesis) budget.Reason {
 	e := f.environment()
-	if reason := n.ask(e.needs, nil); reason != "" || !n.IsCluster() && !e.appliesAlone {
+	if reason := n.ask(e.needsIn(n), nil); reason != "" || !n.IsCluster() && !e.appliesAlone {
 		return cmp.Or(reason, noTarget)
 	}
 	nodes := f.chooseNodes(n)

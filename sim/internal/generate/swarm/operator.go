@@ -43,6 +43,9 @@ func (g *generator) genOperator(isSwarm, noFaults bool) {
 		}
 		at += f.For + 2*f.Down + rnd.upTo(4*time.Second)
 	}
+	if g.HasMistake(plan.NoRetention) {
+		g.raiseRetention()
+	}
 	if len(g.Faults) == 0 {
 		g.Faults = nil // as in a parsed plan
 	}
@@ -58,6 +61,21 @@ func (g *generator) genOperator(isSwarm, noFaults bool) {
 			}
 		}
 	}
+}
+
+// raiseRetention replaces default retentions with longer ones, which an operator can then forget.
+func (g *generator) raiseRetention() {
+	if g.hasDefaultRetention() {
+		g.Set("log.retention.ms", "1209600000")
+	}
+	if g.Value("offsets.retention.minutes") == "" {
+		g.Set("offsets.retention.minutes", "20160")
+	}
+}
+
+func (g *generator) hasDefaultRetention() bool {
+	ms := g.Value("log.retention.ms")
+	return ms == "" || planinfo.ParseMillis(ms) == planinfo.Week
 }
 
 // genProcedure completes a procedure, and adds it.
@@ -78,13 +96,21 @@ func (g *generator) operatorVariants() []string {
 	if g.Value("remote.log.storage.url") != "" {
 		wrongStore = slices.Repeat([]string{plan.WrongStoreURL}, 4)
 	}
+	forgotten := []string{plan.NoRetention}
+	if g.hasACLs() {
+		forgotten = append(forgotten, plan.NoAuthorizer)
+	}
 	if g.Brokers() == 1 { // the other mistakes lose records there, and so may corruption
 		if len(wrongStore) == 0 && !g.profile.operator || nemesis.CorruptsOnlyCopy(g.Plan) {
 			return nil
 		}
-		return append(wrongStore, plan.WrongNodeID)
+		if g.hasDefaultRetention() { // a clock is trusted once it has been ahead for the retention (rule S61)
+			forgotten = append(forgotten, plan.WrongClock, plan.WrongClock)
+		}
+		return slices.Concat(wrongStore, forgotten, []string{plan.WrongNodeID})
 	}
 	all := []string{plan.WrongCluster, plan.WrongNodeID, plan.WrongVoters, plan.Decommission, plan.Decommission, plan.Unregister}
+	all = append(all, forgotten...)
 	if g.Compound { // its faults need the directories that the other actions take away
 		return append(all, wrongStore...)
 	}

@@ -66,6 +66,8 @@ metrics.token.file=/etc/barnabas/metrics-token
 admin.password.file=/etc/barnabas/password
 {{- if .auth.acls }}
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+{{- else }}
+security.downgrade=authorization
 {{- end }}
 {{- end }}
 {{- if and .racks.enabled .racks.byBroker }}

@@ -1,0 +1,48 @@
+package env
+
+import (
+	"testing"
+
+	"barnabas/core/task"
+)
+
+// handClock is a wall clock whose uptime passes only by hand.
+type handClock struct{ wall, skipped int64 }
+
+func (c *handClock) Wall() Timestamp  { return Timestamp(c.wall) }
+func (c *handClock) SkippedMs() int64 { return c.skipped }
+
+// A broker that runs for an hour each day must neither expire a record before the retention has
+// passed in uptime, nor keep it much longer, although it has more outages than the state holds.
+func TestUptimeClockAcrossManyOutages(t *testing.T) {
+	const hour, retention = 3_600_000, 100 * 3_600_000
+	clock, loop := new(handClock), new(task.Loop)
+	state := NewUptimeState(clock, 0)
+	var written []int64 // the timestamp of a record from the start of each run
+	for run := range 300 {
+		c := ResumeUptime(loop, clock, state)
+		written = append(written, clock.wall)
+		clock.wall, clock.skipped = clock.wall+hour, clock.skipped+hour
+		cutoff := clock.wall - retention - c.UnconfirmedMs(retention)
+		for earlier, timestamp := range written {
+			age, isExpired := int64(run+1-earlier)*hour, timestamp < cutoff
+			if isExpired && age < retention || !isExpired && age > retention+retention/4 {
+				t.Fatalf("run %d: a record with %d hours of uptime: expired is %t", run, age/hour, isExpired)
+			}
+		}
+		if state = c.State(); len(state.Steps) > maxClockSteps {
+			t.Fatalf("steps: got %d, want at most %d", len(state.Steps), maxClockSteps)
+		}
+		clock.wall += 23 * hour
+	}
+}
+
+func TestCorrectedClockDelaysNothing(t *testing.T) {
+	clock := new(handClock)
+	c := ResumeUptime(new(task.Loop), clock, UptimeState{})
+	for _, wall := range []int64{MaxClockStepMs + 1, 0} {
+		if clock.wall = wall; c.UnconfirmedMs(1e6) != wall {
+			t.Errorf("unconfirmed time: got %d, want %d", c.UnconfirmedMs(1e6), wall)
+		}
+	}
+}

@@ -1,0 +1,107 @@
+package storage
+
+import (
+	"errors"
+	"time"
+
+	"barnabas/core/env"
+	"barnabas/core/event"
+	"barnabas/core/internal/ioclass"
+	"barnabas/core/task"
+)
+
+// LastRunFile is where a node leaves its protective configs and its uptime for its next start (rules
+// S60, S61). Package core defines the contents. Apache Kafka and release 0.9 ignore the file.
+const LastRunFile = "last-run"
+
+const (
+	maxLastRunBytes = 1 << 20
+	// lastRunInterval is the time between two saves, so that a crash does not look like an outage.
+	lastRunInterval = env.MaxClockStepMs * time.Millisecond / 2
+	// lastRunRetry is the time after which a failed save is repeated.
+	lastRunRetry = 5 * time.Second
+	// lastRunMinUptime is the unsaved uptime from which Close saves the file.
+	lastRunMinUptime = lastRunInterval / 5
+)
+
+// ReadLastRun returns the contents of a directory's LastRunFile. They are nil if it does not exist,
+// and empty if it is unreadable. The directory need not be open, because the file is replaced
+// atomically.
+func ReadLastRun(t *task.Task, disk env.Disk, dir string) ([]byte, error) {
+	for try := 0; ; try++ {
+		p, err := readFile(t, disk, dir+"/"+LastRunFile, maxLastRunBytes)
+		switch {
+		case errors.Is(err, env.ErrNotExist):
+			return nil, nil
+		case errors.Is(err, env.ErrIO) && try < maxReadRetries:
+			t.Sleep(t.Loop().Now().Add(retryDelay << try))
+		case errors.Is(err, env.ErrIO), errors.Is(err, errTooLarge):
+			return []byte{}, nil
+		default:
+			return p, err
+		}
+	}
+}
+
+// SaveLastRun keeps LastRunFile up to date until the directory closes. If isDue is set, it makes the
+// first attempt before it returns. A failed write does not stop the node, because a restart on a full disk
+// must not need space.
+func (d *Directory) SaveLastRun(t *task.Task, isDue bool, encode func() []byte) {
+	if d.isDone() {
+		return
+	}
+	savedAt, hasFailed := d.env.Loop.Now(), false
+	save := func(t *task.Task) {
+		began := d.env.Loop.Now()
+		err := d.files.retryWithEviction(t, func(t *task.Task) error {
+			return replaceRootFile(t, d.env, d.options.Dir, LastRunFile, encode())
+		})
+		if err == nil {
+			err = d.syncDir(t, d.options.Dir)
+		}
+		switch {
+		case err == nil:
+			savedAt = began
+		case errors.Is(err, errSync): // the names of journal segments may be affected too
+			d.journal.Fail(err)
+		case !hasFailed:
+			event.StorageLastRunNotSaved.Logf(d.env.Log, "could not save the configs and the uptime for the next start, and will retry: %v", err)
+		}
+		hasFailed = err != nil
+	}
+	attempted := task.NewPending[task.Done](d.env.Loop)
+	d.startTask(ioclass.Checkpoint, "save the last run", func(t *task.Task) {
+		defer d.tasks.done()
+		if isDue {
+			save(t)
+		}
+		attempted.Complete(task.Done{}, nil)
+		for !d.isDone() {
+			pause := lastRunInterval
+			if hasFailed {
+				pause = lastRunRetry
+			}
+			d.tasks.wakeRunSaver.Wait(t, d.env.Loop.Now().Add(pause))
+			if d.Failure() == nil && (hasFailed || d.env.Loop.Now().Sub(savedAt) >= lastRunMinUptime) {
+				save(t)
+			}
+		}
+	})
+	_, _ = attempted.Wait(t)
+}
+
+// TimestampRange returns the largest timestamp of the log's first local segment and that of all its
+// local segments. Each is negative if there is none.
+func TimestampRange(l *Log) (first, newest env.Timestamp) {
+	first, newest = -1, -1
+	for i, s := range l.segments {
+		if s.size == 0 {
+			continue
+		}
+		newest = max(newest, env.Timestamp(s.maxTimestamp))
+		if i == 0 {
+			first = newest
+		}
+	}
+	return first, newest
+}
