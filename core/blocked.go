@@ -65,7 +65,7 @@ func (s blockedState) describe() (name, remedy string) {
 			"and then run barnabas cluster confirm-recovery"},
 		blockedStoreReadOnly: {"store-read-only", "only if the old cluster is gone for good, " +
 			"run barnabas cluster confirm-recovery --take-over-store"},
-		blockedNoLeader: {"no-leader", "start the other replicas on their own disks, or give up what the running ones lack: " +
+		blockedNoLeader: {"no-leader", "start the replicas on their own disks, or give up what the running ones lack: " +
 			"barnabas cluster elect --unclean TOPIC:PARTITION"},
 		blockedUnderMinISR: {"under-min-isr", "start or unblock the other replicas, or lower min.insync.replicas"},
 		blockedCleanup: {"cleanup", "start the followers and correct their configs and clocks, or set cleanup.policy " +
@@ -154,9 +154,14 @@ func (b *Broker) visitLeaderless(t *task.Task, visit func(blockage)) {
 			continue
 		}
 		for index, p := range topic.Partitions.All {
-			if p.Leader == metadata.NoLeader {
-				visit(blockage{blockedNoLeader, "no running replica is known to have all committed records", name, index, nil})
+			if p.Leader != metadata.NoLeader {
+				continue
 			}
+			cause := "no running replica is known to have all committed records"
+			if len(p.Replicas) == 1 && len(p.ISR)+len(p.ELR) == 0 && !b.image.HasOnlyReplicaDisk(p) {
+				cause = "the broker of the only replica has started on another data directory, and waits for its own"
+			}
+			visit(blockage{blockedNoLeader, cause, name, index, nil})
 		}
 		visited += topic.Partitions.Len()
 		if t != nil && visited >= b.env.Knobs.Of(simhook.KnobMetricsChunk) {

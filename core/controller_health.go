@@ -59,7 +59,7 @@ func (s *brokerSessions) assess(m *protocol.BrokerHeartbeatRequest) (mustFence b
 	return (h.givesWay && h.report.IsStuck() || h.slow.givesWay()) && s.isDispensable(id)
 }
 
-const minISRConfig = "min.insync.replicas"
+const minISRConfig = metadata.MinISRConfig
 
 // isDispensable reports whether every partition can commit records without the broker. A leader takes
 // min.insync.replicas from its own config unless the topic has one, and may thus need more replicas

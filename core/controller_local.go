@@ -61,6 +61,7 @@ func (l localController) BrokerRegistration(m *protocol.BrokerRegistrationReques
 		}
 		done(response)
 	})
+	l.b.sessions.enableSafeMinISR() // before a topic can get a replica on this broker
 }
 
 // BrokerHeartbeat renews a broker's session, and responds once any resulting changes are committed.
@@ -84,6 +85,7 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 	response.DifferingConfigs = strings.Join(l.b.sessions.differingConfigs(m.BrokerId), "\n")
 	isAccepted := response.ErrorCode == protocol.ErrNone
 	if len(records) > 0 {
+		l.b.sessions.isReplicationCheckDue = true // the broker may be able to take replicas now
 		l.b.controller.LogDataLoss(l.b.env.Log, records)
 		l.b.appendRecords(records, func(err error) {
 			if err != nil {

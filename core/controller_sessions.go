@@ -40,6 +40,8 @@ type brokerSessions struct {
 
 	lastRebalance      task.Instant // time of the last preferred leader election
 	lastPartitionCheck task.Instant // when reassignments and unclean elections were last checked
+
+	isReplicationCheckDue bool // see checkReplication
 }
 
 func (s *brokerSessions) init(b *Broker) {
@@ -92,6 +94,7 @@ func (s *brokerSessions) activate() {
 	s.fenceQueue, s.health = nil, ordered.Map[int32, reportedHealth]{}
 	s.probations = ordered.Map[int32, probation]{}
 	s.term++
+	s.isReplicationCheckDue = true
 	s.broker.controller.AwaitAllHeartbeats()
 	for id := range s.broker.controller.Image().Brokers.All {
 		s.touch(id)
@@ -121,6 +124,7 @@ func (s *brokerSessions) scheduleCheck() {
 		s.fenceExpired()
 		s.rebalanceLeaders()
 		s.checkPartitions()
+		s.checkReplication()
 		s.isChecking = false
 		s.scheduleCheck()
 	})
@@ -132,7 +136,7 @@ const partitionCheckInterval = 10 * time.Second
 
 func (s *brokerSessions) checkPartitions() {
 	if now := s.broker.env.Loop.Now(); now.Sub(s.lastPartitionCheck) >= partitionCheckInterval {
-		s.lastPartitionCheck = now
+		s.lastPartitionCheck, s.isReplicationCheckDue = now, true
 		s.broker.appendRecords(s.broker.controller.CompleteReassignments(), func(error) {})
 		s.electUnclean()
 	}

@@ -84,7 +84,7 @@ func (h *brokerHealth) hasSession() bool {
 func (h *brokerHealth) report(m *protocol.BrokerHeartbeatRequest) {
 	m.Health, m.WantFence = int8(h.monitor.Report()), h.lacksSpaceForMetadata()
 	m.Slowness, m.SafetyConfigs = int8(h.slowDisk.slowness()), safetyValues(h.broker.config)
-	if minISR := h.broker.topicConfig("").Int(minISRConfig); minISR > 1 {
+	if minISR := h.broker.minISROf("", 1); minISR > 1 {
 		m.MinIsr = int32(minISR)
 	}
 	if h.isDiskFull() { // a failed directory ends the process, so a listed one is always full

@@ -29,11 +29,17 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	if b.quorum, err = quorum.Open(t, b.controllerEnv, b.directory, b.quorumOptions(), metadataListener{b}); err != nil {
 		return err
 	}
-	b.options.Settings = b.options.Settings.WithVoterCount(b.quorum.VoterCount())
 	b.config = b.options.Settings
+	var factor int16
+	if b.config.IsExplicit("default.replication.factor") {
+		factor = int16(b.config.Int("default.replication.factor"))
+	}
+	if mutant.On(mutant.DefaultReplicasIgnored) {
+		factor = 1
+	}
 	b.controller = controller.New(b.env.Random, controller.Options{
 		NumPartitions:     int32(b.options.Settings.Int("num.partitions")),
-		ReplicationFactor: int16(b.options.Settings.Int("default.replication.factor")),
+		ReplicationFactor: factor,
 		ValidateConfig:    b.options.Settings.ValidateTopicConfig,
 		Config:            b.options.Settings,
 		ElectionVariant:   b.options.ElectionVariant,
@@ -42,10 +48,9 @@ func (b *Broker) joinCluster(t *task.Task) error {
 		IsController: func(node int32) bool {
 			return slices.ContainsFunc(b.quorum.Controllers(), func(v quorum.Voter) bool { return v.ID == node })
 		},
+		IsStandalone: func() bool { return b.quorum.IsSoleVoter() && b.options.Settings.IsBroker() },
 	})
-	if mutant.On(mutant.DefaultReplicasIgnored) {
-		b.controller.SetReplicationFactor(1)
-	}
+	b.updateReplicationDefaults()
 	if err := b.checkControllerListener(); err != nil {
 		return b.abortStart(t, err)
 	}
@@ -116,7 +121,7 @@ func (b *Broker) registrationRequest() *protocol.BrokerRegistrationRequest {
 	if mutant.On(mutant.RackNotRegistered) {
 		m.Rack = protocol.NullString{}
 	}
-	m.Features = supportedFeatures()
+	m.Features = append(supportedFeatures(), b.replicationConfigs()...)
 	if b.directory.NoLossDetected() {
 		m.PreviousBrokerEpoch = b.directory.BrokerEpoch()
 	}

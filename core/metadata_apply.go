@@ -55,7 +55,7 @@ func (b *Broker) applyCommitted(batch []byte) error {
 	}
 	b.closeRevokedConnections()
 	b.applyConnectionQuotas()
-	b.updateDefaultReplication()
+	b.updateReplicationDefaults()
 	b.sessions.probeBrokers()
 	if b.isRegistered && !b.isReplaced() {
 		b.applyImage()
@@ -79,7 +79,7 @@ func (b *Broker) restoreSnapshot(s quorum.Snapshot) error {
 	}
 	b.closeRevokedConnections()
 	b.applyConnectionQuotas()
-	b.updateDefaultReplication()
+	b.updateReplicationDefaults()
 	b.sessions.probeBrokers()
 	if b.isRegistered && !b.isReplaced() {
 		b.replicas.DropStrays(&b.image)
@@ -180,18 +180,4 @@ func (b *Broker) applyControllerConfig() {
 // topicConfig returns the effective config of a topic.
 func (b *Broker) topicConfig(topic string) config.TopicSettings {
 	return b.config.OfTopic(func(name string) (string, bool) { return b.image.Setting(topic, name) })
-}
-
-// updateDefaultReplication keeps the default of default.replication.factor in step with the number
-// of voters.
-func (b *Broker) updateDefaultReplication() {
-	if b.controller == nil { // the quorum is still opening, and joinCluster applies the first value
-		return
-	}
-	settings := b.options.Settings.WithVoterCount(b.quorum.VoterCount())
-	if settings == b.options.Settings {
-		return
-	}
-	b.options.Settings, b.config = settings, b.config.WithVoterCount(b.quorum.VoterCount())
-	b.controller.SetReplicationFactor(int16(settings.Int("default.replication.factor")))
 }

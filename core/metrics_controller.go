@@ -28,7 +28,7 @@ func (m *ControllerMetrics) count(image *metadata.Image, records []protocol.Reco
 		}
 		switch {
 		case change.Leader <= metadata.NoLeader:
-		case change.LeaderRecoveryState > 0:
+		case change.LeaderRecoveryState > 0 && !image.HasOnlyReplicaDisk(p):
 			m.Elections++
 			m.UncleanElections++
 		case change.Leader != p.Leader:

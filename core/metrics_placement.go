@@ -5,21 +5,16 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/metadata"
-	"barnabas/core/protocol"
 	"barnabas/core/replica"
 	"barnabas/core/simhook"
 	"barnabas/core/storage"
 	"barnabas/core/task"
 )
 
-// coordinatorReplicas is the replication factor that the coordinators' topics should have, given
-// enough brokers.
-const coordinatorReplicas = 3
-
 // placementReport describes the replicas of the partitions that this broker leads.
 type placementReport struct {
 	fewRacks       []topicPartition // those that span fewer racks than they could
-	lowReplication []topicPartition // those of coordinators that have too few replicas
+	lowReplication []topicPartition // those that have yet to grow to their goal (rule S40)
 }
 
 // reassignmentProgress tracks whether the reassignments of the led partitions approach their end.
@@ -79,17 +74,12 @@ func (b *Broker) checkPlacement(t *task.Task) (report placementReport) {
 		if racks > 1 && b.countRacks(target) < min(len(target), racks) {
 			report.fewRacks = append(report.fewRacks, topicPartition{p.Topic, p.ID})
 		}
-		if isCoordinatorTopic(p.Topic) && len(target) < min(coordinatorReplicas, brokers) {
+		if n := len(state.Before()); n < brokers && n < b.image.Goal(b.image.Topic(state.TopicID)) {
 			report.lowReplication = append(report.lowReplication, topicPartition{p.Topic, p.ID})
 		}
 	}
 	b.reassignments.update(reassigning, remaining, b.env.Clock.Wall())
 	return report
-}
-
-func isCoordinatorTopic(name string) bool {
-	return name == protocol.ConsumerOffsets.String() || name == protocol.TransactionState.String() ||
-		name == protocol.ShareGroupState.String()
 }
 
 func offsetsToCopy(p *replica.Partition, adding []int32) (offsets int64) {

@@ -295,7 +295,7 @@ func (b *Broker) replicaOptions() replica.Options {
 			_, isSet := b.image.Setting(topic, name)
 			return isSet
 		},
-		MinISROf:            func(topic string) int { return b.topicConfig(topic).Int("min.insync.replicas") },
+		MinISROf:            b.minISROf,
 		LogConfigOf:         b.replicaLogConfig,
 		ProduceConfigOf:     func(topic string) replica.ProduceConfig { return batchRules(b.topicConfig(topic)) },
 		ThrottledReplicasOf: func(topic string) replica.ThrottledReplicas { return throttledReplicas(b.topicConfig(topic)) },

@@ -49,7 +49,7 @@ func hasLeader(p kadm.PartitionDetail) bool { return p.Leader >= 0 }
 // Node 3 is first absent, then runs on an empty directory, and at last on its restored one.
 func TestOnlyRestoredReplicasLead(t *testing.T) {
 	t.Parallel()
-	expectAlarms(t, `single-0 (has no leader|continues with the log of broker 3)`)
+	expectAlarms(t, `single-0 has no leader`)
 	c, p := restoreToThreeNodes(t)
 	restored := c.dataDir(3) + ".restored"
 	must(t, os.Rename(c.dataDir(3), restored))

@@ -82,7 +82,8 @@ func (h *Handlers) resourceConfigs(r *wire.Request, requested *protocol.Describe
 		if _, known := h.image().Topics.Get(requested.ResourceName); !known {
 			return nil, unknownTopicError(requested.ResourceName)
 		}
-		return append(h.topicConfig(requested.ResourceName).Describe(), h.recoveryClock(requested)...), nil
+		minISR := h.image().DefaultMinISR(h.image().Topics.At(requested.ResourceName).ReplicationFactor())
+		return append(h.topicConfig(requested.ResourceName).WithDefaultMinISR(minISR).Describe(), h.recoveryClock(requested)...), nil
 	case metadata.ResourceBroker:
 		switch requested.ResourceName {
 		case self:

@@ -4,12 +4,10 @@ import (
 	"strconv"
 
 	"barnabas/core/event"
+	"barnabas/core/metadata"
 	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 )
-
-// defaultInternalReplicas is the replication factor of an internal topic if none is configured.
-const defaultInternalReplicas = 3
 
 // InternalTopic is the config with which an internal topic is created.
 type InternalTopic struct {
@@ -42,10 +40,9 @@ func (t *internalTopic) ensure(done func()) {
 	}
 	replicas := int(t.options.ReplicationFactor)
 	if replicas == 0 {
-		replicas = defaultInternalReplicas
+		replicas = metadata.DefaultReplicas
 	}
-	// do not wait for more brokers to register; fenced ones will return
-	replicas = max(1, min(replicas, image.Brokers.Len()))
+	replicas = image.CapReplicas(replicas) // the controller adds the others as brokers join (rule S40)
 	topicConfig := func(name, value string) protocol.CreatableTopicConfig {
 		return protocol.CreatableTopicConfig{Name: name, Value: protocol.String(value)}
 	}

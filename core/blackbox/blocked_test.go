@@ -189,7 +189,7 @@ var waysOut = map[string]func(c *cluster, a, b *node){
 	"no-leader/start the replicas": func(c *cluster, a, b *node) {
 		a.crash(true)
 		b.crash(true)
-		c.nodes[0].awaitBlocked("no-leader", "start the other replicas")
+		c.nodes[0].awaitBlocked("no-leader", "start the replicas")
 		a.start()
 		b.start()
 	},

@@ -37,6 +37,7 @@ func TestDifferingSafetyConfigsAreReported(t *testing.T) {
 		n.setConfig("log.retention.hours", "1") // a controller does not need it
 	}
 	c.nodes[3].setConfig("process.roles", "controller")
+	c.nodes[3].setConfig("min.insync.replicas", "1")
 	c.nodes[3].setConfig("listeners", "CONTROLLER://n3:9093")
 	brokers[1].setConfig("log.retention.ms", "3600000")
 	brokers[2].setConfig("log.retention.hours", "2")

@@ -72,8 +72,7 @@ func TestTheLastReplicaComesBackWithAnEmptyDisk(t *testing.T) {
 	}
 }
 
-// A partition whose only replica has a new disk has nothing to wait for: it restarts empty and logs
-// the loss.
+// A partition whose only replica has a new disk waits, and restarts empty after an unclean election.
 func TestTheOnlyReplicaHasANewDisk(t *testing.T) {
 	c := newCluster(t, 1, 3)
 	c.awaitAllReady()
@@ -86,6 +85,12 @@ func TestTheOnlyReplicaHasANewDisk(t *testing.T) {
 	n.machine.ReplaceDisk(disk)
 	n.start()
 	c.awaitAllReady()
+	if p := c.nodes[0].partition("t"); p.Leader >= 0 || !c.logged("t-0 has no leader") {
+		t.Fatalf("the partition does not wait: %+v", *p)
+	}
+	if code := c.electUnclean("t"); code != protocol.ErrNone {
+		t.Fatalf("unclean election: %v", code)
+	}
 	if !c.produce("t", "kept") || !slices.Equal(c.consume("t"), []string{"kept"}) || !c.logged("t-0 restarts empty") {
 		t.Errorf("the partition is %+v", *c.nodes[0].partition("t"))
 	}

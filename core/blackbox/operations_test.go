@@ -125,19 +125,15 @@ func TestVoterRemovalNeedsLiveMajority(t *testing.T) {
 	}
 }
 
-func TestDefaultReplicationFactorFollowsVoters(t *testing.T) {
+func TestDefaultReplicationFactorFollowsBrokers(t *testing.T) {
 	c := newNodes(t, 1, 3, config.Pair{Name: "controller.quorum.voters", Value: ""},
 		config.Pair{Name: "controller.quorum.bootstrap.servers", Value: "n0:9093"})
-	for _, n := range c.nodes {
-		n.start()
-	}
-	c.awaitAllReady()
-	first, round := c.nodes[0], 0
-	check := func(want int) {
+	round := 0
+	check := func(want int, via []*node) {
 		t.Helper()
-		c.advance(time.Second)
+		c.advance(5 * time.Second)
 		round++
-		for _, n := range c.nodes {
+		for _, n := range via {
 			created, automatic := fmt.Sprint("created-", round, "-", n.id), fmt.Sprint("automatic-", round, "-", n.id)
 			c.createReplicatedTopic(created, n, -1)
 			c.request(n, protocoltest.Metadata(automatic))
@@ -148,20 +144,14 @@ func TestDefaultReplicationFactorFollowsVoters(t *testing.T) {
 			}
 		}
 	}
-	check(1)
-	upgrade := protocol.NewUpdateFeaturesRequest()
-	upgrade.FeatureUpdates = []protocol.FeatureUpdateKey{{Feature: "kraft.version", MaxVersionLevel: 1, UpgradeType: 1}}
-	c.request(first, upgrade)
-	for _, n := range c.nodes[1:] {
-		m := protocol.NewAddRaftVoterRequest()
-		m.VoterId, m.VoterDirectoryId = n.id, n.directoryID()
-		m.Listeners = []protocol.AddRaftVoterListener{{Name: "CONTROLLER", Host: c.Network.HostOf(n.machine.Node), Port: 9093}}
-		c.request(first, m)
-		check(int(n.id))
+	for i, n := range c.nodes {
+		n.start()
+		check(i+1, c.nodes[:i+1])
 	}
-	for i, n := range c.nodes[1:] {
-		c.removeVoter(first, n.id, n.directoryID())
-		check(2 - i)
+	c.stop(c.nodes[2])
+	check(3, c.nodes[:2])
+	if got := len(c.nodes[0].partition("created-2-1").Replicas); got != 3 {
+		t.Errorf("a topic that was created on two brokers has %d replicas, want 3", got)
 	}
 }
 

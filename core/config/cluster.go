@@ -90,10 +90,9 @@ func (s *Settings) IsVoter() bool {
 // regardless of process.roles.
 func (s *Settings) IsBroker() bool { return len(s.listeners) > 0 }
 
-// WithVoterCount returns the settings with default.replication.factor defaulting to the number of
-// voters, up to three.
-func (s *Settings) WithVoterCount(voters int) *Settings {
-	return s.WithDefault("default.replication.factor", int64(max(1, min(maxDefaultReplicas, voters))))
+// WithReplicationDefaults returns the settings with the defaults that follow the brokers.
+func (s *Settings) WithReplicationDefaults(factor, minISR int) *Settings {
+	return s.WithDefault("default.replication.factor", int64(factor)).WithDefault(minISRConfig, int64(minISR))
 }
 
 // ControllerListeners returns the controller listeners that this node opens.
@@ -141,9 +140,6 @@ func splitHostPort(address string) (host, port string) {
 	}
 	return strings.Trim(address[:colon], "[]"), address[colon+1:]
 }
-
-// maxDefaultReplicas caps the default replication factor that WithVoterCount derives.
-const maxDefaultReplicas = 3
 
 // readVoters parses controller.quorum.voters. Once the metadata log exists, it decides whether this
 // node votes.

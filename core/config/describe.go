@@ -1,6 +1,9 @@
 package config
 
-import "slices"
+import (
+	"slices"
+	"strconv"
+)
 
 // Description is one config in a DescribeConfigs response.
 type Description struct {
@@ -49,6 +52,8 @@ func (s *Settings) Describe() []Description {
 		}
 		if e.isExplicit {
 			all[i].Source = all[i].Synonyms[0].Source
+		} else if row.Name == minISRConfig {
+			all[i].Synonyms[0].Value = e.text
 		}
 		if alias := all[i]; row.Alias != "" {
 			alias.Name = row.Alias
@@ -80,6 +85,9 @@ func (t TopicSettings) Describe() []Description {
 		}
 		if len(d.Synonyms) > 0 {
 			d.Source = d.Synonyms[0].Source
+		}
+		if row.Name == minISRConfig && t.defaultMinISR > 0 {
+			d.Synonyms[len(d.Synonyms)-1].Value = strconv.Itoa(t.defaultMinISR)
 		}
 		all = append(all, d)
 	}

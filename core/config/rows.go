@@ -164,11 +164,11 @@ var brokerRows = []Row{
 	},
 	{
 		Name: "default.replication.factor", Rule: between(Int, 1, 1<<15-1), Default: "1",
-		Meaning: "default replication factor of a new topic; not set, with several voters: the number of voters, at most 3",
+		Meaning: "default replication factor of a new topic; not set: the number of brokers, including those that are down, and at most 3",
 	},
 	{
 		Name: "min.insync.replicas", Rule: atLeast(Int, 1), Default: "1",
-		Meaning: "minimum number of in-sync replicas for a write with acks=all",
+		Meaning: "minimum number of in-sync replicas for a write with acks=all; not set: 2 for a partition with three or more replicas",
 	},
 	{
 		Name: "unclean.leader.election.enable", Rule: Rule{Type: Bool}, Default: "false",

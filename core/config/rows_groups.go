@@ -93,7 +93,7 @@ var groupRows = []Row{
 	},
 	{
 		Name: "offsets.topic.replication.factor", Rule: between(Int, 1, 1<<15-1), Default: "3",
-		Meaning: "replication factor of __consumer_offsets at creation, capped at the number of brokers",
+		Meaning: "replication factor of __consumer_offsets, which grows to it as brokers join",
 	},
 	{
 		Name: "offsets.topic.segment.bytes", Rule: atLeast(Int, mib), Default: "104857600",

@@ -52,11 +52,11 @@ var shareStateRows = []Row{
 	},
 	{
 		Name: "share.coordinator.state.topic.replication.factor", Rule: between(Int, 1, 1<<15-1), Default: "3",
-		Meaning: "replication factor of __share_group_state at creation, capped at the number of brokers",
+		Meaning: "replication factor of __share_group_state, which grows to it as brokers join",
 	},
 	{
 		Name: "share.coordinator.state.topic.min.isr", Rule: atLeast(Int, 1), Default: "2",
-		Meaning: "min.insync.replicas of __share_group_state at creation, capped at its replication factor",
+		Meaning: "min.insync.replicas of __share_group_state at creation and as it grows, capped at its replication factor",
 	},
 	{
 		Name: "share.coordinator.state.topic.segment.bytes", Rule: atLeast(Int, mib), Default: "104857600",

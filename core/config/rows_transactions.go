@@ -24,11 +24,11 @@ var transactionRows = []Row{
 	},
 	{
 		Name: "transaction.state.log.replication.factor", Rule: between(Int, 1, 1<<15-1), Default: "3",
-		Meaning: "replication factor of __transaction_state at creation, capped at the number of brokers",
+		Meaning: "replication factor of __transaction_state, which grows to it as brokers join",
 	},
 	{
 		Name: "transaction.state.log.min.isr", Rule: atLeast(Int, 1), Default: "2",
-		Meaning: "min.insync.replicas of __transaction_state at creation, capped at its replication factor",
+		Meaning: "min.insync.replicas of __transaction_state at creation and as it grows, capped at its replication factor",
 	},
 	{
 		Name: "transaction.state.log.segment.bytes", Rule: atLeast(Int, mib), Default: "104857600",

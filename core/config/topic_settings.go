@@ -15,12 +15,23 @@ import (
 type TopicSettings struct {
 	broker    *Settings
 	overrides func(name string) (string, bool)
+
+	defaultMinISR int // 0 for the broker's default
 }
+
+const minISRConfig = "min.insync.replicas"
 
 // OfTopic returns the settings of a topic whose overrides are looked up with own. An invalid
 // override is skipped, because a more permissive controller may have accepted it.
 func (s *Settings) OfTopic(own func(name string) (string, bool)) TopicSettings {
-	return TopicSettings{s, own}
+	return TopicSettings{broker: s, overrides: own}
+}
+
+// WithDefaultMinISR returns the settings with the value that an unset min.insync.replicas has for
+// the topic's number of replicas.
+func (t TopicSettings) WithDefaultMinISR(n int) TopicSettings {
+	t.defaultMinISR = n
+	return t
 }
 
 // Has reports whether the config has a value. Only optional numbers can lack one.
@@ -67,6 +78,9 @@ func (t TopicSettings) get(name string, types ...Type) value {
 func (t TopicSettings) effective(row TopicRow) entry {
 	if v, ok := t.explicitValue(row); ok {
 		return entry{value: v}
+	}
+	if t.defaultMinISR > 0 && row.Name == minISRConfig && !t.broker.IsExplicit(minISRConfig) {
+		return entry{value: value{number: int64(t.defaultMinISR), text: strconv.Itoa(t.defaultMinISR)}}
 	}
 	for _, synonym := range row.Broker {
 		if e := t.broker.values[rowIndex(synonym.Name)]; !e.unset {

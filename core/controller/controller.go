@@ -29,7 +29,7 @@ import (
 // Options holds the defaults for new topics and the controller's other configuration.
 type Options struct {
 	NumPartitions     int32
-	ReplicationFactor int16
+	ReplicationFactor int16 // 0 follows the number of brokers
 	// ValidateConfig validates a topic config.
 	ValidateConfig func(name, value string) error
 	// Config is the static broker configuration, which dynamic configs override.
@@ -37,6 +37,8 @@ type Options struct {
 	// IsController reports whether a node is a controller, which can have dynamic configs too. If
 	// it is nil, only brokers can.
 	IsController func(node int32) bool
+	// IsStandalone reports whether this node is a broker and the only voter. It may be nil.
+	IsStandalone func() bool
 	// IsCaseInsensitive rejects a topic whose name differs from another's only in case, because the
 	// two would share their partition directories.
 	IsCaseInsensitive bool
@@ -93,9 +95,6 @@ func New(random env.Random, o Options) *Controller {
 		unretired:       make(map[int32][]*metadata.Partition),
 	}
 }
-
-// SetReplicationFactor changes the default replication factor of new topics.
-func (c *Controller) SetReplicationFactor(factor int16) { c.options.ReplicationFactor = factor }
 
 // Replay applies a batch from the log.
 func (c *Controller) Replay(batch []byte) error {

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -139,9 +140,13 @@ func (c *Controller) createTopic(request *protocol.CreatableTopic, isDuplicate b
 	for i, replicas := range assignments {
 		records = append(records, versioned(partitionRecordVersion, c.newPartition(id, int32(i), replicas)))
 	}
-	row.TopicId, row.NumPartitions, row.ReplicationFactor = id, int32(len(assignments)), int16(len(assignments[0]))
+	factor := len(assignments[0])
+	if goal := c.creationGoal(request, factor, given); goal > 0 {
+		records = append(records, metadata.GoalRecord(id, goal))
+	}
+	row.TopicId, row.NumPartitions, row.ReplicationFactor = id, int32(len(assignments)), int16(factor)
 	if row.Configs = []protocol.CreatableTopicConfigs{}; index < maxTopicsWithConfigs {
-		row.Configs = describeConfigs(settings)
+		row.Configs = describeConfigs(settings.WithDefaultMinISR(c.image.DefaultMinISR(factor)))
 	}
 	return records, nil
 }
@@ -245,7 +250,7 @@ func (c *Controller) assignReplicas(request *protocol.CreatableTopic, brokers []
 		partitions = c.options.NumPartitions
 	}
 	if factor == -1 {
-		factor = c.options.ReplicationFactor
+		factor = cmp.Or(c.options.ReplicationFactor, int16(c.image.CapReplicas(metadata.DefaultReplicas)))
 	}
 	if partitions < 1 || partitions > maxPartitionsPerRequest {
 		return nil, apiErrorf(protocol.ErrInvalidPartitions, "invalid partition count %d: must be 1 to %d, or -1 for the default", request.NumPartitions, maxPartitionsPerRequest)

@@ -26,6 +26,7 @@ func (c *Controller) LogDataLoss(to event.Logger, records []protocol.Record) {
 			event.ControllerAwaitingDisk.Logf(log,
 				"%s has no leader: broker %d had the last complete replica, and returned with a new disk. The partition waits for the old disk, "+
 					"or for an unclean election (barnabas cluster elect --unclean)", partitionName(p), last[len(last)-1])
+		case m.Leader > metadata.NoLeader && c.image.HasOnlyReplicaDisk(p):
 		case m.Leader > metadata.NoLeader && m.LeaderRecoveryState == leaderRecovering && c.newPartitionChange(p).allReplicasEmpty():
 			event.ControllerPartitionEmptied.Logf(log, "%s restarts empty: all of its replicas have new disks", partitionName(p))
 		case m.Leader > metadata.NoLeader && m.LeaderRecoveryState == leaderRecovering:

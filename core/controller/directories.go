@@ -3,7 +3,6 @@ package controller
 import (
 	"slices"
 
-	"barnabas/core/internal/history"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 )
@@ -81,13 +80,6 @@ func (t *partitionChange) directoryOf(id int32) protocol.UUID {
 func (t *partitionChange) hasOriginalDirectory(id int32) bool {
 	b, ok := t.controller.image.Brokers.Get(id)
 	return ok && slices.Contains(b.LogDirs, t.directoryOf(id))
-}
-
-// awaitsRestoredDirectory reports whether the partition has had no leader since a recovery, and the
-// replica's broker runs on another directory than the one that the recovery recorded (rule S55).
-func (t *partitionChange) awaitsRestoredDirectory(id int32) bool {
-	epoch := t.current.LeaderEpoch
-	return epoch > 0 && epoch == history.FirstEpoch(t.controller.Image(), epoch) && !t.mayHaveRecords(id)
 }
 
 // mayHaveRecords reports whether the replica still has the disk on which it was in sync, or whether

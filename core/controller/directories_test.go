@@ -53,7 +53,7 @@ func TestBrokerReturnsWithAnotherDisk(t *testing.T) {
 		"all disks are new":                                       {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{3, 9, false}, {1, 8, false}, {2, 7, false}}, "-1[] -1[] -1[]"},
 		"all disks are new, and the last ISR member returns last": {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 8, false}, {2, 7, false}, {3, 9, false}}, "-1[3] -1[3] -1[]"},
 		"all disks are new, and one broker gets its own back":     {[]int32{1, 2, 3}, []int32{1, 2, 3}, []back{{1, 8, false}, {1, 1, false}, {2, 7, false}, {3, 9, false}}, "-1[3] -1[3] -1[3] -1[]"},
-		"the only replica has a new disk":                         {[]int32{1}, []int32{1}, []back{{1, 9, false}}, "1[1]"},
+		"the only replica has a new disk":                         {[]int32{1}, []int32{1}, []back{{1, 9, false}, {1, 8, false}, {1, 1, false}}, "-1[] -1[] 1[1]"},
 		"other replicas are in the ISR":                           {[]int32{1, 2, 3}, []int32{1}, []back{{1, 9, false}}, "2[2 3]"},
 	} {
 		r := newHarness(t, 3)

@@ -59,8 +59,8 @@
 //  2. The winner of a log comparison, in which the members are those that left after the partition
 //     lost its leader, and have their original disks. A broker before release 0.5 reports no log in
 //     this state.
-//  3. None, until such a disk returns or an unclean election occurs. Only a partition with one
-//     replica restarts empty.
+//  3. None, until such a disk returns or an unclean election occurs. That includes a partition
+//     with one replica, whose volume may only be unmounted.
 //
 // An empty log without leader epochs restarts at its leader's log start offset before it may join
 // the ISR, because an unclean election may have reused the offsets below its own.
@@ -131,4 +131,25 @@
 // Why: a leader commits records of earlier epochs without writing in its own, so a stale replica's
 // last record can have a later epoch than the last committed one. No follower could fetch past a
 // record that cannot be repaired.
+//
+// Rule S40. The default replication factor is the number of registered brokers that are not
+// cordoned, up to three. The controller adds replicas to a topic until it has its goal, or as many
+// as there are such brokers (core/controller/growth.go):
+//
+//   - An internal topic's goal is the lowest factor that any broker has configured for it, and that
+//     of the schema registry's topics is three.
+//   - A topic that got fewer than three replicas by default has the goal three, unless it was created
+//     on a single broker that is its own controller. It waits until no reassignment is running.
+//   - A factor that an operator has chosen, although the brokers allowed more, replaces the goal.
+//
+// Only partitions with an intact leader grow, and only onto active brokers, across as many racks as
+// possible. Gap: a topic that an earlier release created with its default factor has no goal. Why:
+// clients connect while a cluster's brokers are still starting.
+//
+// Rule S41. An unset min.insync.replicas means 2 for a partition with three or more replicas, from
+// the metadata record that enables it (core/controller/min_isr.go). The controller writes that record
+// once three brokers are registered, all report their static min.insync.replicas, which release 0.9
+// does not, and each such partition has three replicas in sync. The ELR relies on 2 only under a
+// leader that has reported at least 2. Why: the record must reject no write, and a leader that is
+// rolled back or configured with 1 commits records that the ELR would lack.
 package controller

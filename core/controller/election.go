@@ -32,8 +32,13 @@ func (t *partitionChange) electStandard() int32 {
 			return t.electClean(id)
 		}
 	}
-	// A partition's only replica has nothing to be compared with, and no other log to truncate.
-	if id := t.replicas[0]; len(t.replicas) == 1 && len(t.isr)+len(t.elr) == 0 && t.isActive(id) && !t.awaitsRestoredDirectory(id) {
+	// A partition's only replica has nothing to be compared with, so it leads once its disk is back.
+	id := t.replicas[0]
+	hasDisk := t.mayHaveRecords(id)
+	if mutant.On(mutant.OnlyReplicaRestartsEmpty) {
+		hasDisk = true
+	}
+	if len(t.replicas) == 1 && len(t.isr)+len(t.elr) == 0 && t.isActive(id) && hasDisk {
 		return t.electUnclean(id)
 	}
 	return metadata.NoLeader

@@ -15,8 +15,6 @@ import (
 // requires the controller and the leaders to agree on min.insync.replicas, so its value is stored
 // in the metadata, and the batch that changes it also clears the ELRs.
 
-const minISRConfig = "min.insync.replicas"
-
 // isELREnabled reports whether the cluster tracks eligible leader replicas.
 func (c *Controller) isELREnabled() bool { return c.image.Features.At(metadata.FeatureELR) > 0 }
 
@@ -40,7 +38,7 @@ func (t *partitionChange) pruneELR(leader int32) {
 	t.elr = metadata.Except(t.elr, append(metadata.Except(t.elr, t.replicas), t.isr...))
 	// as on the leader, adding replicas count only once the reassignment completes
 	settled := len(metadata.Except(t.replicas, t.adding))
-	commits := len(t.isr) >= min(t.controller.guaranteedMinISR(t.current.Topic), settled)
+	commits := len(t.isr) >= min(t.controller.guaranteedMinISR(t.current.Topic, settled, leader), settled)
 	if mutant.On(mutant.EligibleForEver) {
 		commits = false
 	}
@@ -56,31 +54,6 @@ func (t *partitionChange) pruneELR(leader int32) {
 	}
 }
 
-// minISR returns a topic's min.insync.replicas. It resolves only this config, because thousands of
-// partitions may change at once.
-func (c *Controller) minISR(topic string) int {
-	if n := c.dynamicMinISR(topic); n > 0 {
-		return n
-	}
-	return c.options.Config.Int(minISRConfig)
-}
-
-// guaranteedMinISR returns a lower bound on the min.insync.replicas that leaders use. That is the
-// dynamic config, or 1 if there is none, because static configs may differ between brokers.
-func (c *Controller) guaranteedMinISR(topic string) int { return max(c.dynamicMinISR(topic), 1) }
-
-// dynamicMinISR returns the value in the metadata, or 0.
-func (c *Controller) dynamicMinISR(topic string) int {
-	text, given := c.image.Setting(topic, minISRConfig)
-	if !given {
-		text, given = c.image.BrokerSetting("", minISRConfig)
-	}
-	if n, err := strconv.Atoi(text); given && err == nil {
-		return n
-	}
-	return 0
-}
-
 // clusterMinISRRecords returns the records that make min.insync.replicas a cluster-wide dynamic
 // config, if it is above 1. Without them each broker would use its static config.
 func (c *Controller) clusterMinISRRecords() (records []protocol.Record) {
@@ -89,7 +62,8 @@ func (c *Controller) clusterMinISRRecords() (records []protocol.Record) {
 			ResourceType: metadata.ResourceBroker, ResourceName: broker, Name: minISRConfig, Value: value,
 		}))
 	}
-	if _, given := c.image.BrokerSetting("", minISRConfig); !given && c.options.Config.Int(minISRConfig) > 1 {
+	_, isDynamic := c.image.BrokerSetting("", minISRConfig)
+	if !isDynamic && c.options.Config.IsExplicit(minISRConfig) && c.options.Config.Int(minISRConfig) > 1 {
 		set("", protocol.String(strconv.Itoa(c.options.Config.Int(minISRConfig))))
 	}
 	for id := range c.image.Brokers.All {

@@ -74,7 +74,7 @@ func (c *Controller) YieldToELR(broker int32) (records []protocol.Record) {
 // IsDispensable reports whether every partition of the broker can commit records without it.
 func (c *Controller) IsDispensable(broker int32) bool {
 	return !slices.ContainsFunc(c.partitionsOf(broker), func(p *metadata.Partition) bool {
-		return c.countUsable(p, p.ISR, broker) < min(c.minISR(p.Topic), len(p.Before()))
+		return c.countUsable(p, p.ISR, broker) < c.minISR(p.Topic, len(p.Before()))
 	})
 }
 

@@ -114,7 +114,7 @@ func (t *partitionChange) assertElection(leader int32, proposedISR []int32) {
 	if !slices.Contains(t.isr, leader) {
 		assert.Failf("%s: leader %d must be in the ISR %d", partitionName(p), leader, t.isr)
 	}
-	if len(t.elr) > 0 && len(t.isr) >= t.controller.guaranteedMinISR(p.Topic) {
+	if len(t.elr) > 0 && len(t.isr) >= t.controller.guaranteedMinISR(p.Topic, len(t.replicas)-len(t.adding), leader) {
 		assert.Failf("%s: the ELR must be empty while the ISR %d can commit: got %d", partitionName(p), t.isr, t.elr)
 	}
 }

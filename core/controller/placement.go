@@ -91,6 +91,40 @@ func (p *Placement) Assign(factor int) []int32 {
 	return replicas
 }
 
+// Extend returns the brokers to add to a partition's replicas, so that it has up to factor of them.
+// None of those is Away.
+func (p *Placement) Extend(replicas []int32, factor int) (added []int32) {
+	var chosen []int
+	for _, id := range replicas {
+		if at, ok := p.indexOf[id]; ok {
+			chosen = append(chosen, at)
+		}
+	}
+	for len(replicas)+len(added) < factor {
+		best := p.cheapestAvailable(chosen)
+		if best < 0 {
+			break
+		}
+		chosen, added = append(chosen, best), append(added, p.brokers[best].Broker)
+	}
+	p.replace(replicas, slices.Concat(replicas, added))
+	return added
+}
+
+// cheapestAvailable returns the index of the best broker that is neither chosen nor Away, or -1.
+func (p *Placement) cheapestAvailable(chosen []int) int {
+	best, lowest := -1, placementCost{}
+	for i := range p.brokers {
+		if slices.Contains(chosen, i) || p.brokers[i].Away {
+			continue
+		}
+		if c := p.cost(i, chosen); best < 0 || c.less(lowest) {
+			best, lowest = i, c
+		}
+	}
+	return best
+}
+
 // placementCost is the cost of a choice, compared lexicographically.
 type placementCost [6]int
 

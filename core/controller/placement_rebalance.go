@@ -59,15 +59,7 @@ func (p *Placement) resize(now []int32, count int) []int32 {
 		chosen = slices.Delete(chosen, worst, worst+1)
 	}
 	for len(chosen) < count {
-		best, lowest := -1, placementCost{}
-		for i := range p.brokers {
-			if slices.Contains(chosen, i) || p.brokers[i].Away {
-				continue
-			}
-			if c := p.cost(i, chosen); best < 0 || c.less(lowest) {
-				best, lowest = i, c
-			}
-		}
+		best := p.cheapestAvailable(chosen)
 		if best < 0 {
 			return nil
 		}

@@ -27,6 +27,7 @@ func (c *Controller) AlterPartitionReassignments(
 	named := make(map[*metadata.Partition]bool)
 	for _, request := range m.Topics {
 		topic := protocol.ReassignableTopicResponse{Name: request.Name}
+		first, factor := len(records), 0 // the lowest that the request changes a partition to
 		for _, wanted := range request.Partitions {
 			row := protocol.ReassignablePartitionResponse{PartitionIndex: wanted.PartitionIndex}
 			p, t, err := c.planReassignment(request.Name, &wanted, m.AllowReplicationFactorChange)
@@ -39,8 +40,14 @@ func (c *Controller) AlterPartitionReassignments(
 				named[p] = true
 				change, _ := t.build()
 				records = append(records, change...)
+				if n := len(wanted.Replicas); n > 0 && n != len(p.Target()) && (factor == 0 || n < factor) {
+					factor = n
+				}
 			}
 			topic.Partitions = append(topic.Partitions, row)
+		}
+		if factor > 0 { // the goal comes first, so that no prefix of the records lets the topic grow again
+			records = slices.Insert(records, first, c.reassignmentGoalRecords(c.image.Topics.At(request.Name), factor)...)
 		}
 		response.Responses = append(response.Responses, topic)
 	}
@@ -132,7 +139,7 @@ func (t *partitionChange) maybeCompleteReassignment() {
 	if len(isr) == 0 || !containsAll(isr, metadata.Except(t.adding, t.removing)) || len(t.adding) < len(t.removing) && !containsAll(isr, stay) {
 		return
 	}
-	if len(isr) < len(t.isr) && len(isr) < min(t.controller.minISR(t.current.Topic), len(stay)) {
+	if len(isr) < len(t.isr) && len(isr) < t.controller.minISR(t.current.Topic, len(stay)) {
 		return
 	}
 	if slices.ContainsFunc(t.removing, t.hasCompleteLog) && slices.ContainsFunc(isr, t.controller.awaitedBrokers.At) {

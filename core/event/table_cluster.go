@@ -62,6 +62,10 @@ var (
 		"Partitions have no leader until more replicas return after an unclean shutdown.")
 	ControllerAwaitingDisk = declare(Error, "controller.awaiting_disk", "partition broker",
 		"A partition has no leader, because its last complete replica lost its disk.")
+	ControllerTopicGrowing = declare(Info, "controller.topic_growing", "topic partitions replicas",
+		"A topic that was created on fewer brokers gets more replicas.")
+	ControllerSafeMinISR = declare(Info, "controller.safe_min_isr", "",
+		"An unset min.insync.replicas means 2 for three or more replicas from now on.")
 	ControllerPartitionEmptied = declare(Error, "controller.partition_emptied", "partition",
 		"All replicas of a partition lost their disks, so its records are lost.")
 	ControllerUncleanElection = declare(Error, "controller.unclean_election", "partition broker",

@@ -39,6 +39,16 @@ func (p *Partition) AwaitsLogComparison() bool {
 	return p.Leader == NoLeader && (len(p.Unverified()) > 0 || len(p.ISR)+len(p.ELR) == 0 && len(p.Replicas) > 1)
 }
 
+// HasOnlyReplicaDisk reports whether the partition has one replica, whose broker is registered with
+// the directory that the metadata records for it. Electing that replica loses nothing.
+func (i *Image) HasOnlyReplicaDisk(p *Partition) bool {
+	if len(p.Replicas) != 1 || len(p.Directories) != 1 {
+		return false
+	}
+	b := i.Brokers.At(p.Replicas[0])
+	return b != nil && slices.Contains(b.LogDirs, p.Directories[0])
+}
+
 // The values of BrokerRegistrationRequest.Shutdown: how the broker's previous process ended.
 const (
 	ShutdownUnreported int8 = iota // the broker's release does not report its logs

@@ -116,3 +116,35 @@ var (
 		Origin: "a log comparison does not wait for a second member (rule S10)",
 	})
 )
+
+// Mutants of the defaults that follow the brokers (rules S10, S40 and S41).
+var (
+	TopicsNeverGrow = declare(Entry{
+		Name: "topics-never-grow", Claim: "C15", Invariant: "NotInTime", Package: "core/controller", Profile: "scenarios",
+		Origin: "a topic keeps the replication factor that the brokers allowed at its creation",
+	})
+	GrowthUndoesChoice = declare(Entry{
+		Name: "growth-undoes-choice", Claim: "C15", Invariant: "UnlikeModel", Package: "core/controller", Profile: "scenarios",
+		Origin: "an internal topic grows again after an operator has lowered its replication factor",
+	})
+	GrownTopicKeepsMinISR = declare(Entry{
+		Name: "grown-topic-keeps-min-isr", Claim: "C15", Invariant: "UnlikeModel", Package: "core/controller", Profile: "scenarios",
+		Origin: "a topic that has grown keeps the min.insync.replicas of its single replica",
+	})
+	DownBrokersNotCounted = declare(Entry{
+		Name: "down-brokers-not-counted", Claim: "C15", Invariant: "UnlikeModel", Package: "core/metadata", Profile: "scenarios",
+		Origin: "a topic that is created while a broker is down gets fewer replicas",
+	})
+	DefaultMinISROne = declare(Entry{
+		Name: "default-min-isr-one", Claim: "C4", Invariant: "UnlikeModel", Package: "core/controller", Profile: "scenarios",
+		Origin: "without min.insync.replicas, the last of three replicas acknowledges records alone",
+	})
+	LeaderStaticMinISRIgnored = declare(Entry{
+		Name: "leader-static-min-isr-ignored", Claim: "C4", Invariant: "IllegalReplicationStep", Package: "core/controller", Profile: "scenarios",
+		Origin: "replicas stay eligible although their leader commits alone, by its static config or its release",
+	})
+	OnlyReplicaRestartsEmpty = declare(Entry{
+		Name: "only-replica-restarts-empty", Claim: "C4", Invariant: "UnjustifiedMetadataChange", Package: "core/controller", Profile: "scenarios",
+		Origin: "an only replica is elected on an empty directory, as in Kafka",
+	})
+)

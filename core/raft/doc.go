@@ -118,8 +118,7 @@
 //
 // Rule S55. A restore registers each broker, with a directory ID that follows from the cluster's
 // ID, and stores the broker epoch in that directory. Rule S10 then tells restored replicas from
-// empty ones. Until a partition's first election after any recovery, not even its only replica
-// restarts empty. Why: a forgotten node or an unmounted volume is likely at that time.
+// empty ones. Why: a forgotten node or an unmounted volume is likely at that time.
 //
 // Rule S56. A restore appends the same abort markers to every replica. Other recoveries leave the
 // transactions to rule S50, and the host delays its readiness. Gap: it waits for ten seconds at

@@ -129,7 +129,7 @@ func (m *Manager) auditConfigs(a *assert.Audit, t *metadata.Topic) {
 		if p == nil {
 			continue
 		}
-		if p.Rules != m.options.ProduceConfigOf(t.Name) || p.minISR != m.options.MinISROf(t.Name) || !p.Log.HasConfig(m.options.LogConfigOf(t.Name)) {
+		if p.Rules != m.options.ProduceConfigOf(t.Name) || p.minISR != m.options.MinISROf(t.Name, p.replicationFactor) || !p.Log.HasConfig(m.options.LogConfigOf(t.Name)) {
 			a.Failf("%s does not use its topic's current config", p.Log.Name)
 		}
 		return // all partitions of a topic get the same configs

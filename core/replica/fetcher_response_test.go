@@ -46,7 +46,7 @@ func openFollower(t *testing.T, machine *simworld.Machine) *Partition {
 		}
 		m := NewManager(e, directory, Options{
 			Self: 1, LagMax: time.Hour, RetentionInterval: time.Hour, RetentionDelay: time.Hour, ProducerInterval: time.Hour, FetchBackoff: time.Hour,
-			MinISROf:        func(string) int { return 1 },
+			MinISROf:        func(string, int) int { return 1 },
 			LogConfigOf:     func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1 << 20} },
 			ProduceConfigOf: func(string) ProduceConfig { return ProduceConfig{} },
 			AddressOf:       func(int32) (string, bool) { return "", false },

@@ -51,5 +51,11 @@ func (p *Partition) finishRecovery() {
 // canClearRecoveryMark reports whether the mark is still set, although the whole ISR has the
 // recovered log. Any accepted AlterPartition request clears it.
 func (p *Partition) canClearRecoveryMark() bool {
-	return p.mayLackUploadedRecords() && (len(p.isr) == 1 || p.committableEnd() >= p.epochStart)
+	return p.isMarkedOnlyReplica() || p.mayLackUploadedRecords() && (len(p.isr) == 1 || p.committableEnd() >= p.epochStart)
+}
+
+// isMarkedOnlyReplica reports whether the mark would stay forever, because no follower joins the ISR
+// and no store is consulted.
+func (p *Partition) isMarkedOnlyReplica() bool {
+	return p.isRecovering && len(p.replicas) == 1 && !p.Log.Config().Tiered
 }

@@ -454,6 +454,9 @@ func (p *Partition) applyMetadata(m *metadata.Partition, minISR int) {
 		p.beginRecovery()
 	case m.Leader == p.manager.self:
 		p.becomeLeader()
+		if p.isMarkedOnlyReplica() {
+			p.maybeAlterISR()
+		}
 	case m.Leader == metadata.NoLeader:
 		p.role = roleNone
 		if mutant.On(mutant.LeaderlessEpochReset) {

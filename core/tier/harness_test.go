@@ -105,7 +105,7 @@ func (b *testBroker) start() {
 		b.replicas = replica.NewManager(b.env, d, replica.Options{
 			Self: 1, FetchBackoff: time.Hour, AddressOf: func(int32) (string, bool) { return "", false },
 			IsAlive: func(id int32) bool { return b.image.Brokers.At(id) != nil }, BrokerEpochOf: func(int32) int64 { return 0 },
-			MinISROf: func(string) int { return 1 }, LogConfigOf: func(string) storage.LogConfig { return b.config },
+			MinISROf: func(string, int) int { return 1 }, LogConfigOf: func(string) storage.LogConfig { return b.config },
 			ProduceConfigOf:   func(string) replica.ProduceConfig { return replica.ProduceConfig{} },
 			RetentionInterval: time.Minute, RetentionDelay: time.Minute, ProducerInterval: time.Hour, ProducerExpiration: expiration,
 		})

@@ -161,7 +161,7 @@ func (w *snapshotWorld) openEvictedReplica(t *testing.T) (p *replica.Partition) 
 		}
 		w.manager.replicas = replica.NewManager(e, d, replica.Options{
 			Self: 1, RetentionInterval: time.Hour, RetentionDelay: time.Hour, ProducerInterval: time.Hour,
-			MinISROf:        func(string) int { return 1 },
+			MinISROf:        func(string, int) int { return 1 },
 			LogConfigOf:     func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1} },
 			ProduceConfigOf: func(string) replica.ProduceConfig { return replica.ProduceConfig{} },
 		})

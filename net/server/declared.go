@@ -9,6 +9,7 @@ import (
 
 	"barnabas/core/config"
 	"barnabas/core/event"
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/security"
 	"barnabas/core/task"
@@ -36,6 +37,8 @@ const (
 	// brokerWaitTimeout bounds the wait for more brokers than the cluster has voters. Voters are
 	// known to exist, so there is no bound for those.
 	brokerWaitTimeout = time.Minute
+	// voterWaitTimeout bounds the wait for voters to register, because they may be dedicated controllers.
+	voterWaitTimeout = 5 * time.Second
 )
 
 // createDeclared returns when everything declared is in this broker's metadata, or with the reason
@@ -94,6 +97,12 @@ func (s *Server) createTopic(t *task.Task, topic Topic, waited time.Duration) (c
 		return -1 // the controller's default
 	}
 	replicas := count(int(topic.Replicas), "default.replication.factor")
+	// The voters of a new cluster start together. The topic would grow, but all its leaders would be here.
+	isVoter := slices.ContainsFunc(settings.Voters(), func(v config.Voter) bool { return int(v.ID) == settings.Int("node.id") })
+	expected := min(len(settings.Voters()), metadata.DefaultReplicas)
+	if replicas == -1 && isVoter && s.broker.Image().Brokers.Len() < expected && waited < voterWaitTimeout {
+		return true, errors.New("the other voters have not registered as brokers")
+	}
 	request := protocol.NewCreateTopicsRequest()
 	request.Topics = []protocol.CreatableTopic{{
 		Name: topic.Name, NumPartitions: int32(count(int(topic.Partitions), "num.partitions")), ReplicationFactor: int16(replicas),

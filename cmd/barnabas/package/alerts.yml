@@ -232,7 +232,7 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} partitions of internal topics led by {{ $labels.instance }} have too few replicas: barnabas cluster status"
+          summary: "{{ $value }} partitions led by {{ $labels.instance }} have too few replicas: barnabas cluster status"
           runbook_url: "file:///usr/share/doc/barnabas/docs/TROUBLESHOOTING.md#replicas-are-badly-placed"
       - alert: BarnabasConfigsDiffer
         expr: barnabas_differing_configs > 0

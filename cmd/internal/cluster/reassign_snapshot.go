@@ -23,6 +23,8 @@ type clusterSnapshot struct {
 	topics  map[string][]*partitionSnapshot // by partition index
 	sizes   replicaSizes                    // of the brokers with hasSizes
 	minISR  map[string]int                  // by topic; see describeMinISR
+
+	hasDefaultMinISR map[string]bool // by topic
 }
 
 type brokerSnapshot struct {
@@ -211,15 +213,41 @@ func (c *clusterSnapshot) describeMinISR(s *client.Session, plan *reassignmentPl
 	for _, m := range plan.partitions {
 		topics = append(topics, m.Topic)
 	}
-	c.minISR = make(map[string]int)
-	for topic, values := range describeNumbers(s, kmsg.ConfigResourceTypeTopic, slices.Compact(topics), key) {
-		c.minISR[topic] = int(values[key])
+	c.minISR, c.hasDefaultMinISR = make(map[string]int), make(map[string]bool)
+	visitConfigs(s, kmsg.ConfigResourceTypeTopic, slices.Compact(topics), []string{key},
+		func(topic string, configs []kmsg.DescribeConfigsResponseResourceConfig) {
+			for _, config := range configs {
+				c.minISR[topic], _ = strconv.Atoi(client.StringOrEmpty(config.Value))
+				c.hasDefaultMinISR[topic] = config.Source == kmsg.ConfigSourceDefaultConfig
+			}
+		})
+}
+
+// minISRAt returns the min.insync.replicas that a topic has with that many replicas, or 0 if it is
+// unknown.
+func (c *clusterSnapshot) minISRAt(topic string, replicas int) int {
+	if c.hasDefaultMinISR[topic] && replicas < recommendedReplicas {
+		return 1
 	}
+	return c.minISR[topic]
 }
 
 // describeNumbers returns numeric configs by resource and key. It omits the resources that fail.
 func describeNumbers(s *client.Session, kind kmsg.ConfigResourceType, names []string, keys ...string) map[string]map[string]int64 {
 	found := make(map[string]map[string]int64)
+	visitConfigs(s, kind, names, keys, func(name string, configs []kmsg.DescribeConfigsResponseResourceConfig) {
+		found[name] = make(map[string]int64)
+		for _, config := range configs {
+			found[name][config.Name], _ = strconv.ParseInt(client.StringOrEmpty(config.Value), 10, 64)
+		}
+	})
+	return found
+}
+
+// visitConfigs calls visit for each of the resources that can be described.
+func visitConfigs(s *client.Session, kind kmsg.ConfigResourceType, names, keys []string,
+	visit func(name string, configs []kmsg.DescribeConfigsResponseResourceConfig),
+) {
 	for part := range slices.Chunk(names, maxResourcesPerRequest) {
 		request := kmsg.NewPtrDescribeConfigsRequest()
 		for _, name := range part {
@@ -232,14 +260,9 @@ func describeNumbers(s *client.Session, kind kmsg.ConfigResourceType, names []st
 			break
 		}
 		for _, row := range response.Resources {
-			if row.ErrorCode != 0 {
-				continue
-			}
-			found[row.ResourceName] = make(map[string]int64)
-			for _, config := range row.Configs {
-				found[row.ResourceName][config.Name], _ = strconv.ParseInt(client.StringOrEmpty(config.Value), 10, 64)
+			if row.ErrorCode == 0 {
+				visit(row.ResourceName, row.Configs)
 			}
 		}
 	}
-	return found
 }

@@ -110,7 +110,7 @@ func (c *clusterSnapshot) checkMinISR(p *partitionSnapshot, target []int32) stri
 	} else if len(target) >= len(p.replicas) {
 		return ""
 	}
-	switch minISR := c.minISR[p.topic]; {
+	switch minISR := c.minISRAt(p.topic, len(target)); {
 	case minISR == 0:
 		return fmt.Sprintf("would keep %s, and its min.insync.replicas cannot be read", cli.Pluralize(left, noun))
 	case left < minISR:
@@ -142,7 +142,7 @@ func (c *clusterSnapshot) checkCompletion(p *partitionSnapshot, target []int32) 
 	if len(offline) == 0 || !slices.ContainsFunc(leaving, isLive) {
 		return ""
 	}
-	switch minISR := c.minISR[p.topic]; {
+	switch minISR := c.minISRAt(p.topic, len(target)); {
 	case minISR == 0:
 		return fmt.Sprintf("may wait for broker %d, which is offline, and its min.insync.replicas cannot be read", offline[0])
 	case len(target)-len(offline) < minISR:

@@ -31,17 +31,19 @@ down.
 Leaders and ISRs are as the controller sees them. A broker that is unreachable from here is marked,
 but stays in sync until the controller removes it. With several brokers, topics that have a single
 replica are listed; they do not affect the exit code. Nor does a replica that a reassignment is
-still adding.
+still adding. But a topic that was created on fewer brokers, and that the controller has yet to give
+its replicas (low-replication), is unhealthy.
 
 Each broker's corrupt ranges are listed, and so are the records that it has set aside (see barnabas
 quarantine). A line that begins with "blocked" says why a broker waits or rejects requests to protect
 data, and the next names the way out. A fenced broker that still runs is asked too. Of these, only
 corrupt ranges and a hung or slow disk affect the exit code.
 
-A line that begins with "warning" names a harm that does not affect the exit code: lost rack
-diversity, a reassignment or a group that makes no progress, a committed offset beyond the end of its
-log, records that expired unread, or requests that keep failing. A lack of progress is timed from the
-first scrape or status that has seen it. The console and the sample alerts report the same conditions.
+A line that begins with "warning" names such a topic, or a harm that does not affect the exit code:
+lost rack diversity, a reassignment or a group that makes no progress, a committed offset beyond the
+end of its log, records that expired unread, or requests that keep failing. A lack of progress is
+timed from the first scrape or status that has seen it. The console and the sample alerts report the
+same conditions.
 
 --output json prints one object per line: the cluster, the brokers, the unhealthy partitions, and
 the voters.

@@ -66,9 +66,6 @@ func (v *clusterStatus) writeWarnings(b *strings.Builder) {
 	for _, m := range v.brokers {
 		for _, w := range m.Warnings {
 			name := w.Condition.Name
-			if name == "low-replication" {
-				continue // see writeLowReplication
-			}
 			if lines[name] == nil {
 				conditions = append(conditions, w.Condition)
 			}

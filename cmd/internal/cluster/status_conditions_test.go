@@ -25,3 +25,12 @@ warning (of-a-later-release) on broker 2: new\x1b[2J
 		t.Errorf("got\n%s", got)
 	}
 }
+
+func TestTopicThatHasYetToGrowIsUnhealthy(t *testing.T) {
+	v := clusterStatus{brokers: []brokerStatus{{Broker: 2, Warnings: condition.FromBroker([]protocol.DescribeLogDirsCondition{
+		{Name: "low-replication", Detail: "thin"},
+	})}}}
+	if got := v.format(false); !strings.Contains(got, "warning (low-replication) on broker 2: thin\n  way out: ") || v.isHealthy() {
+		t.Errorf("got healthy %t and\n%s", v.isHealthy(), got)
+	}
+}

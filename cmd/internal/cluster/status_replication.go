@@ -11,8 +11,8 @@ import (
 	"barnabas/cmd/internal/cli"
 )
 
-// lowReplicationTopic is an internal topic with too few replicas, because it was created when the
-// cluster had fewer brokers.
+// lowReplicationTopic is an internal topic with fewer replicas than is recommended. It has yet to
+// grow, which the brokers report as a condition, or an operator has chosen its factor.
 type lowReplicationTopic struct {
 	Topic    string `json:"topic"`
 	Replicas int    `json:"replicas"`

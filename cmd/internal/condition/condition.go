@@ -57,8 +57,8 @@ var (
 		Remedy: "barnabas cluster reassign TOPIC",
 	})
 	_ = add(Condition{
-		Name: "low-replication", Metric: "barnabas_low_replication_partitions", Alert: "BarnabasLowReplication",
-		Remedy: "barnabas cluster reassign TOPIC -r 3, or -r 2 with two brokers",
+		Name: "low-replication", Impact: Degraded, Metric: "barnabas_low_replication_partitions", Alert: "BarnabasLowReplication",
+		Remedy: "wait for the controller to add replicas, which barnabas cluster reassign --status shows, or run barnabas cluster reassign TOPIC -r N",
 	})
 	_ = add(Condition{
 		Name: "configs-differ", Metric: "barnabas_differing_configs", Alert: "BarnabasConfigsDiffer",

@@ -88,7 +88,7 @@ var (
 		"Unix time at which one of those reassignments was last seen to begin, end, or gain on its producers; absent if there is none")
 	metricRackDiversity  = newFamily("rack_diversity_lost_partitions", gauge, "partitions led by this broker whose replicas span fewer racks than the running brokers allow")
 	metricLowReplication = newFamily("low_replication_partitions", gauge,
-		"partitions of the group, transaction and share coordinators' topics, led by this broker, that have fewer than three replicas although more brokers run")
+		"partitions led by this broker that were created on fewer brokers, and have yet to get the replicas that the running brokers allow")
 	metricDifferingConfigs = newFamily("differing_configs", gauge,
 		"configs that protect records and differ between the brokers or from the active controller's; only the running broker with the lowest ID counts them")
 	metricNotPreferred  = newFamily("not_preferred_leader_partitions", gauge, "partitions led by this broker whose preferred leader is another broker")

@@ -191,7 +191,7 @@ func (f startFlags) brokerConfig(
 	if err != nil {
 		return nil, nil, err
 	}
-	return settings.WithVoterCount(len(ports)), warnings, nil
+	return withExpectedBrokers(settings, len(ports)), warnings, nil
 }
 
 // offsetPort adds offset to the address's port. Port 0, which means any free port, is unchanged.

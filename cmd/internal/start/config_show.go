@@ -13,6 +13,7 @@ import (
 	"barnabas/cmd/internal/cli"
 	"barnabas/core"
 	"barnabas/core/config"
+	"barnabas/core/metadata"
 	"barnabas/core/storage"
 	"barnabas/net/textfile"
 )
@@ -50,9 +51,18 @@ func prepareConfigShow(p *cli.Program, flags *pflag.FlagSet) func() int {
 		for _, w := range append(warnings, kept...) {
 			p.Logf("warning: %s", w)
 		}
-		settings = settings.WithVoterCount(len(settings.Voters()))
+		settings = withExpectedBrokers(settings, len(settings.Voters()))
 		return p.Print(formatConfig(settings.All(), *origin, *given, *output == "json"))
 	}
+}
+
+// withExpectedBrokers returns the settings with the defaults of a cluster of that many brokers. A
+// running node takes their number from the metadata.
+func withExpectedBrokers(settings *config.Settings, brokers int) *config.Settings {
+	if brokers >= metadata.DefaultReplicas {
+		return settings.WithReplicationDefaults(metadata.DefaultReplicas, metadata.SafeMinISR)
+	}
+	return settings.WithReplicationDefaults(max(brokers, 1), 1)
 }
 
 func formatConfig(all []config.Setting, origin, given, asJSON bool) string {

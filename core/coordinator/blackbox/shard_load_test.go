@@ -73,7 +73,7 @@ func (n *node) start() {
 		n.replicas = replica.NewManager(n.env, directory, replica.Options{
 			Self: 1, LagMax: time.Hour, RetentionInterval: time.Hour, RetentionDelay: time.Hour, ProducerInterval: time.Hour,
 			BrokerEpochOf: func(int32) int64 { return 7 }, IsAlive: func(int32) bool { return true },
-			MinISROf:            func(string) int { return 1 },
+			MinISROf:            func(string, int) int { return 1 },
 			LogConfigOf:         func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1 << 20} },
 			ProduceConfigOf:     func(string) replica.ProduceConfig { return replica.ProduceConfig{} },
 			ThrottledReplicasOf: func(string) replica.ThrottledReplicas { return replica.ThrottledReplicas{} },

@@ -37,6 +37,9 @@ const (
 	BackupLocations Fact = "backup.locations"
 )
 
+// SafeMinISR is set once an unset min.insync.replicas means 2 for three replicas (rule S41).
+const SafeMinISR Fact = "replication.min.isr"
+
 // Image is the part of a metadata image that has the facts.
 type Image interface {
 	BrokerSetting(broker, name string) (string, bool)

@@ -50,7 +50,7 @@ func newWideLeader(t *testing.T, partitions int32, isr []int32, slowed replica.T
 			Self: 1, LagMax: lagMax, RetentionInterval: time.Hour, RetentionDelay: time.Hour, ProducerInterval: time.Hour,
 			PartitionBytesMax: fetchBytes, FetchBytesMax: 10 << 20, FrameBytesMax: 100 << 20,
 			BrokerEpochOf: func(int32) int64 { return 7 }, IsAlive: func(int32) bool { return true },
-			MinISROf:            func(string) int { return 1 },
+			MinISROf:            func(string, int) int { return 1 },
 			LogConfigOf:         func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1 << 20} },
 			ProduceConfigOf:     func(string) replica.ProduceConfig { return replica.ProduceConfig{} },
 			ThrottledReplicasOf: func(string) replica.ThrottledReplicas { return slowed },

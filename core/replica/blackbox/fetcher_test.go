@@ -33,7 +33,7 @@ func TestAPartitionThatLeavesDoesNotStopTheOthers(t *testing.T) {
 		}
 		replicas = replica.NewManager(e, directory, replica.Options{
 			Self: 1, LagMax: time.Hour, RetentionInterval: time.Hour, RetentionDelay: time.Hour, ProducerInterval: time.Hour, FetchBackoff: time.Second,
-			MinISROf:        func(string) int { return 1 },
+			MinISROf:        func(string, int) int { return 1 },
 			LogConfigOf:     func(string) storage.LogConfig { return storage.LogConfig{SegmentBytes: 1 << 20} },
 			ProduceConfigOf: func(string) replica.ProduceConfig { return replica.ProduceConfig{} },
 			AddressOf: func(int32) (string, bool) {

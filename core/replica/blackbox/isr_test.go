@@ -42,7 +42,7 @@ func newLeader(t *testing.T) *leader {
 		}
 		l.replicas = replica.NewManager(e, directory, replica.Options{
 			Self: 1, LagMax: time.Hour, RetentionInterval: 24 * time.Hour, RetentionDelay: 24 * time.Hour, ProducerInterval: 24 * time.Hour,
-			BrokerEpochOf: func(int32) int64 { return 7 + l.restarts }, MinISROf: func(string) int { return 1 },
+			BrokerEpochOf: func(int32) int64 { return 7 + l.restarts }, MinISROf: func(string, int) int { return 1 },
 			IsAlive: func(int32) bool {
 				l.livenessChecks++
 				return !l.fenced

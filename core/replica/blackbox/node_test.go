@@ -70,7 +70,7 @@ func (n *node) replicaOptions(self int32) replica.Options {
 		FetchWaitMax: s.Duration("replica.fetch.wait.max.ms"), FetchBackoff: s.Duration("replica.fetch.backoff.ms"),
 		RequestTimeout: s.Duration("replica.fetch.wait.max.ms") + 5*time.Second,
 		AddressOf:      n.addressOf, IsAlive: func(id int32) bool { b, ok := n.image.Brokers.Get(id); return ok && !b.Fenced },
-		MinISROf: func(topic string) int { return n.settingsOf(topic).Int("min.insync.replicas") },
+		MinISROf: func(topic string, _ int) int { return n.settingsOf(topic).Int("min.insync.replicas") },
 		LogConfigOf: func(topic string) storage.LogConfig {
 			t := n.settingsOf(topic)
 			c := storage.LogConfig{

@@ -221,15 +221,19 @@ def placement(c: Cluster) -> None:
     c.create("orders", [[1, 2]])
     c.produce("orders", 30, 200_000)
     c.commit("billing", "orders", offset=30)
-    c.expect("RackDiversityLost LowReplication", after=31)
+    c.expect("RackDiversityLost", after=31)
     assert "orders[0] is in fewer racks" in c.cli("cluster status")
-    c.cli("cluster reassign __consumer_offsets -r 3 --yes")
+    c.cli("config alter --broker 2 --set cordoned.log.dirs=*")
+    c.cli("topic create early")  # gets two replicas, and grows only after the reassignment
     c.cli("cluster reassign orders --throttle 1kB/s --no-wait --yes")
     until(lambda: c.total("reassigning_partitions"))
     c.expect("ReassignmentStalled", after=17)
     assert "under-replicated 0" in c.cli("cluster status")
+    c.cli("config alter --broker 2 --unset cordoned.log.dirs")
+    until(lambda: c.total("low_replication_partitions"))
+    c.expect("ReassignmentStalled LowReplication", after=31)
     c.cli("cluster reassign --unthrottle --yes")
-    until(lambda: not c.total("reassigning_partitions"))
+    until(lambda: not c.total("reassigning_partitions") and not c.total("low_replication_partitions"))
     c.record(31)
 
 

@@ -57,7 +57,7 @@ func salvage(ctx context.Context, client *kgo.Client, o Options) (*state.State, 
 	switch replicas, err := missingTopic(ctx, client, o.Topic); {
 	case err != nil:
 		return nil, err
-	case replicas > 0 && w.highestID() == 0:
+	case replicas != 0 && w.highestID() == 0:
 		return nil, fmt.Errorf("topic %s does not exist", o.Topic)
 	case replicas == 0:
 		if m, _, _ := describeTopic(ctx, client, o.Topic); m.partitions > 1 { // the read reports an error

@@ -144,10 +144,10 @@ func (l *Log) prepareTopics() error {
 	switch replicas, err := missingTopic(ctx, l.client, topic); {
 	case err != nil:
 		return err
-	case replicas > 0 && witness.highestID() > 0:
+	case replicas != 0 && witness.highestID() > 0:
 		return lostErrorf("topic %s was deleted: schema ids up to %d were assigned according to topic %s",
 			topic, witness.highestID(), witness.topic)
-	case replicas > 0:
+	case replicas != 0:
 		if err := createTopic(ctx, l.client, topic, replicas); err != nil {
 			return err
 		}

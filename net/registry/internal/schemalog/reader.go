@@ -228,7 +228,7 @@ func (r *reader) diagnose() error {
 	case NeedsOperator(err):
 		return err
 	case errors.Is(err, kerr.UnknownTopicOrPartition):
-		if replicas, _ := missingTopic(ctx, r.log.client, r.cursor.topic); replicas > 0 {
+		if replicas, _ := missingTopic(ctx, r.log.client, r.cursor.topic); replicas != 0 {
 			return lostErrorf("topic %s was deleted", r.cursor.topic)
 		}
 	}

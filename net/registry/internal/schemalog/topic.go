@@ -17,6 +17,8 @@ import (
 
 const (
 	maxReplicas = 3
+	// defaultReplicas requests the default factor, with which Barnabas adds replicas as brokers join.
+	defaultReplicas = -1
 	// segmentBytes is Kafka's minimum. Only closed segments are compacted, and barriers keep adding
 	// records.
 	segmentBytes = 1 << 20
@@ -95,7 +97,7 @@ func missingTopic(ctx context.Context, client *kgo.Client, topic string) (replic
 		return 0, err
 	}
 	// While a cluster starts, its default says better than its live brokers how large it is.
-	replicas = -1
+	replicas = defaultReplicas
 	if brokers >= maxReplicas {
 		replicas = maxReplicas
 	}
@@ -109,17 +111,24 @@ func missingTopic(ctx context.Context, client *kgo.Client, topic string) (replic
 	case err != nil:
 		return 0, fmt.Errorf("create topic %s: %w", topic, err)
 	}
-	return min(maxReplicas, max(results[topic].ReplicationFactor, int16(min(brokers, maxReplicas)), 1)), nil
+	factor := results[topic].ReplicationFactor
+	if factor < maxReplicas && int(factor) >= brokers {
+		return defaultReplicas, nil
+	}
+	return min(maxReplicas, max(factor, int16(min(brokers, maxReplicas)), 1)), nil
 }
 
 // createTopic succeeds also if another registry has just created the topic.
 func createTopic(ctx context.Context, client *kgo.Client, topic string, replicas int16) error {
-	_, err := kadm.NewClient(client).CreateTopic(ctx, 1, replicas, map[string]*string{
+	configs := map[string]*string{
 		"cleanup.policy":                 new("compact"),
 		"unclean.leader.election.enable": new("false"),
-		"min.insync.replicas":            new(strconv.Itoa(int(replicas)/2 + int(replicas)%2)),
 		"segment.bytes":                  new(strconv.Itoa(segmentBytes)),
-	}, topic)
+	}
+	if replicas == maxReplicas { // a smaller topic keeps the default, which rises when the topic grows
+		configs["min.insync.replicas"] = new("2")
+	}
+	_, err := kadm.NewClient(client).CreateTopic(ctx, 1, replicas, configs, topic)
 	if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
 		return fmt.Errorf("create topic %s: %w", topic, err)
 	}

@@ -241,7 +241,7 @@ func (c *Liveness) PendingWritesDuringOutage(affects func(id int32) bool, produc
 	for _, producer := range producers {
 		p := c.env.PartitionByName(producer.Partition())
 		healthy := slices.DeleteFunc(slices.Clone(p.ISR), affects)
-		if p.Leader != metadata.NoLeader && len(healthy) >= min(c.env.MinISR(p.Topic), len(p.Replicas)) && !producer.Settled() {
+		if p.Leader != metadata.NoLeader && len(healthy) >= c.env.MinISR(p.Topic, len(p.Replicas)) && !producer.Settled() {
 			return producer.Pending()
 		}
 	}
@@ -251,9 +251,8 @@ func (c *Liveness) PendingWritesDuringOutage(affects func(id int32) bool, produc
 // PendingGroupsDuringOutage is PendingGroups, except that groups are exempt if any partition is
 // leaderless or under min ISR, or remote records were unreadable during the last period.
 func (c *Liveness) PendingGroupsDuringOutage(period time.Duration) string {
-	minISR := c.env.MinISR(protocol.ConsumerOffsets.String())
 	isUnavailable := func(p *metadata.Partition) bool {
-		return p.Leader == metadata.NoLeader || len(p.ISR) < min(minISR, len(p.Replicas))
+		return p.Leader == metadata.NoLeader || len(p.ISR) < c.env.MinISR(protocol.ConsumerOffsets.String(), len(p.Replicas))
 	}
 	if c.env.AnyPartition(isUnavailable) || c.tiering.hasExcusedRemoteReads(period) {
 		return ""

@@ -281,13 +281,7 @@ func (c *Replicas) checkMinISR(b *view.Broker, p *replica.Partition) {
 	if known == nil {
 		return
 	}
-	configs := b.Config.OfTopic(func(name string) (string, bool) {
-		if value, ok := image.Setting(p.Topic, name); ok { // internal topics override it
-			return value, true
-		}
-		return image.BrokerSetting("", name) // the dynamic cluster default overrides the static config
-	})
-	if n, minISR := len(p.ISR()), min(configs.Int("min.insync.replicas"), len(known.Before())); n < minISR {
+	if n, minISR := len(p.ISR()), view.MinISR(image, b.Config, p.Topic, len(known.Before())); n < minISR {
 		c.env.reportInternalf("HighWatermarkBacked", "%s: broker %d advanced the high watermark to %d with %d replicas in sync; the minimum is %d",
 			violation.Partition(p.Log.Name), violation.Node(b.ID), p.HighWatermark(), n, minISR)
 	}

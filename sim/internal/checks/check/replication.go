@@ -63,6 +63,7 @@ func (r *Replication) RecordMetadata(batch []byte) {
 		switch m := decoded.Message.(type) {
 		case *protocol.RegisterBrokerRecord:
 			r.add("-", &replication.Registration{Broker: m.BrokerId, BrokerEpoch: m.BrokerEpoch})
+			err = r.image.Apply(decoded, 0)
 		case *protocol.TopicRecord, *protocol.RemoveTopicRecord, *protocol.ConfigRecord, *protocol.ClearElrRecord:
 			err = r.image.Apply(decoded, 0)
 		case *protocol.PartitionRecord:
@@ -94,7 +95,7 @@ func (r *Replication) recordPartition(p *metadata.Partition) {
 	if p == nil {
 		return
 	}
-	key, minISR := view.KeyOf(p), r.minISR(p.Topic)
+	key, minISR := view.KeyOf(p), r.minISR(p)
 	last := r.partitions[key]
 	if last == nil {
 		last = &recordedPartition{name: fmt.Sprintf("%s-%d/%s", p.Topic, p.ID, p.TopicID)}
@@ -121,14 +122,19 @@ func (r *Replication) RecordComparison(after *metadata.Partition, members []int3
 	r.compared[key] = members
 }
 
-// minISR returns the min.insync.replicas in the metadata, or 1: static configs may differ.
-func (r *Replication) minISR(topic string) int32 {
-	text, given := r.image.Setting(topic, "min.insync.replicas")
+// minISR returns a lower bound on the leader's min.insync.replicas: the value in the metadata, or
+// else the default, unless the leader has registered with less (rule S41).
+func (r *Replication) minISR(p *metadata.Partition) int32 {
+	const name = "min.insync.replicas"
+	text, given := r.image.Setting(p.Topic, name)
 	if !given {
-		text, _ = r.image.BrokerSetting("", "min.insync.replicas")
+		text, given = r.image.BrokerSetting("", name)
 	}
-	n, _ := strconv.ParseInt(text, 10, 32)
-	return max(int32(n), 1)
+	n, _ := strconv.Atoi(text)
+	if leader := r.image.Brokers.At(p.Leader); !given && leader != nil {
+		n = min(leader.StaticConfig(name), view.UnsetMinISR(&r.image, len(p.Before())))
+	}
+	return int32(max(n, 1))
 }
 
 // replicaObserver records the steps of a broker's replicas.

@@ -162,7 +162,7 @@ func (p *Process) checkRetired(image *metadata.Image, id int32, change string) {
 func (p *Process) checkDispensable(image *metadata.Image, id int32) {
 	const name = "min.insync.replicas"
 	p.checkPartitionsOf(image, id, "fences impaired", func(partition *metadata.Partition) string {
-		least := p.controllerConfig(image, partition.Topic).Int(name)
+		least := view.MinISR(image, p.broker.RunningConfig, partition.Topic, len(partition.Before()))
 		if _, hasOwn := image.Setting(partition.Topic, name); !hasOwn {
 			least = max(least, p.controller.minISRs[partition.Leader])
 		}

@@ -71,7 +71,7 @@ func (p *Process) faultOfElection(image *metadata.Image, before, after *metadata
 	wasComplete := before.IsInISROrELR(leader) && !before.IsUnverified(leader)
 	// The request that completes a reassignment may add the next leader to the ISR.
 	isProposed := decidingOn[*protocol.AlterPartitionRequest](c) != nil
-	if leader == metadata.NoLeader || wasComplete || isProposed || len(before.Replicas) == 1 {
+	if leader == metadata.NoLeader || wasComplete || isProposed || isOnlyReplicaOnItsDisk(image, before) {
 		return ""
 	}
 	mayLose := p.controllerConfig(image, after.Topic).Bool("unclean.leader.election.enable")
@@ -83,6 +83,13 @@ func (p *Process) faultOfElection(image *metadata.Image, before, after *metadata
 		return ""
 	}
 	return "neither a request nor a config allows an unclean election"
+}
+
+// isOnlyReplicaOnItsDisk reports whether the partition has one replica, whose broker is registered
+// with the directory that holds it.
+func isOnlyReplicaOnItsDisk(image *metadata.Image, p *metadata.Partition) bool {
+	b := image.Brokers.At(p.Replicas[0])
+	return len(p.Replicas) == 1 && b != nil && len(p.Directories) == 1 && slices.Contains(b.LogDirs, p.Directories[0])
 }
 
 // logReports are the logs that one process has reported for comparisons.
@@ -182,7 +189,7 @@ func (p *Process) faultOfRemoval(image *metadata.Image, before, after *metadata.
 			return fmt.Sprintf("broker %d has sent no heartbeat since the reassignment was requested (rule S16)", id)
 		}
 	}
-	least := min(p.controllerConfig(image, after.Topic).Int("min.insync.replicas"), len(after.Replicas))
+	least := view.MinISR(image, p.broker.RunningConfig, after.Topic, len(after.Replicas))
 	if len(after.ISR) < least && slices.ContainsFunc(removed, func(id int32) bool { return c.wouldStayInSync(before, id) }) {
 		return fmt.Sprintf("that shrinks its ISR below %d members (rule S16)", least)
 	}

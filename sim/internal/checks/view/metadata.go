@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"barnabas/core/config"
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/raft"
@@ -91,16 +92,35 @@ func (s *State) IsInSync(id int32, key LogKey) bool {
 	return !s.IsCluster() || s.Partition(key) != nil && s.Partition(key).IsInISR(id)
 }
 
-// MinISR returns a topic's min.insync.replicas in a cluster.
-func (s *State) MinISR(topic string) int {
-	text, given := s.Image.Setting(topic, "min.insync.replicas")
+// MinISR returns a topic's min.insync.replicas in a cluster, for a partition with that many replicas.
+func (s *State) MinISR(topic string, replicas int) int {
+	static := s.Broker(s.DataBrokerIDs()[0]).Config // a dedicated controller leads nothing
+	return MinISR(s.Image, static, topic, replicas)
+}
+
+// MinISR returns the min.insync.replicas that a node with that image and static config applies to a
+// partition with that many replicas (rules S3 and S41).
+func MinISR(image *metadata.Image, static *config.Settings, topic string, replicas int) int {
+	const name = "min.insync.replicas"
+	text, given := image.Setting(topic, name)
 	if !given {
-		text, given = s.Image.BrokerSetting("", "min.insync.replicas")
+		text, given = image.BrokerSetting("", name)
 	}
 	if n, err := strconv.Atoi(text); given && err == nil {
-		return n
+		return min(n, replicas)
 	}
-	return s.Broker(s.DataBrokerIDs()[0]).Config.Int("min.insync.replicas") // a dedicated controller leads nothing
+	if static.IsExplicit(name) {
+		return min(static.Int(name), replicas)
+	}
+	return UnsetMinISR(image, replicas)
+}
+
+// UnsetMinISR returns what an unset min.insync.replicas means for that many replicas.
+func UnsetMinISR(image *metadata.Image, replicas int) int {
+	if _, isRaised := image.BrokerSetting("2147483647", "replication.min.isr"); isRaised && replicas >= 3 {
+		return 2
+	}
+	return 1
 }
 
 // LeaderReplica returns the partition's replica on its leader, or nil if that broker does not know

@@ -36,10 +36,12 @@ const wrongClockError = 30 * 24 * time.Hour
 // environments has the variants of Mistake.
 var environments = map[string]*environment{
 	plan.WrongDataPath: {
-		hasOtherPath: true, needs: budget.NeedsDirectories | budget.NeedsPeers,
+		hasOtherPath: true, needs: budget.NeedsDirectories,
 		// Below kraft.version=1, a voter with an empty directory may vote twice (CLAIMS, Votes).
 		appliesTo: func(c *machine.Cluster, b *machine.Broker) bool {
-			return !c.IsVoter(b.ID) || c.VotersHaveDirectoryIDs()
+			// A partition that is created on the wrong directory needs another broker to move to.
+			hasPeer := len(c.DataBrokerIDs()) > 1 && !Has[*Growth](c.Plan)
+			return hasPeer && (!c.IsVoter(b.ID) || c.VotersHaveDirectoryIDs())
 		},
 	},
 	plan.WrongCluster: {hasOtherPath: true, foundsCluster: true, needs: budget.NeedsDirectories},

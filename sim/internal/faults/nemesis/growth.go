@@ -15,7 +15,7 @@ import (
 
 // Growth makes the cluster begin as a single broker, as most real ones do. An operator then restarts it
 // with a cluster config, starts the other brokers, adds them as voters one at a time, and raises the
-// replication factor of all partitions.
+// replication factor of the partitions that the controller does not grow.
 type Growth struct {
 	Header
 	Restart
@@ -112,11 +112,21 @@ func (n *Nemesis) raiseReplicationFactor() (pending string) {
 			continue
 		}
 		pending = fmt.Sprintf("%s-%d has only the replicas %d", p.Topic, p.ID, p.Replicas)
-		if !p.IsMoving() {
+		if !p.IsMoving() && !n.growsAutomatically(p.Topic) {
 			n.Admin().Reassign(partitionName(p), extendReplicas(p, dataBrokers))
 		}
 	}
 	return pending
+}
+
+// growsAutomatically reports whether the controller must add the topic's replicas (rule S40).
+func (n *Nemesis) growsAutomatically(topic string) bool {
+	factorConfig, isInternal := map[string]string{
+		"__consumer_offsets":  "offsets.topic.replication.factor",
+		"__transaction_state": "transaction.state.log.replication.factor",
+		"__share_group_state": "share.coordinator.state.topic.replication.factor",
+	}[topic]
+	return isInternal && n.Plan.Value(factorConfig) == ""
 }
 
 // extendReplicas returns the partition's replicas, followed by additional brokers.

@@ -185,6 +185,7 @@ func Generate(o Options) *plan.Plan {
 		g.genFaultsAtRareProbes(noFaults)
 		g.genEarlyTimeouts(noFaults)
 		g.genVariations()
+		g.genUnsetMinISR()
 		g.genNodeConfigs()
 		g.genInterruptedCopies(noFaults)
 		g.genStalledRebalances(noFaults)

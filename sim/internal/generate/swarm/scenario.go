@@ -86,6 +86,9 @@ func GenerateScenario(one plan.Scenario, setup scenario.Setup, timeout time.Dura
 	for _, one := range setup.Settings {
 		g.Set(one.Name, one.Value)
 	}
+	if g.Value("default.replication.factor") == "" {
+		g.unset("default.replication.factor")
+	}
 	g.clampConfigs()
 	g.Limits = append(g.Limits, setup.Limits...)
 	if setup.NoRandomization {

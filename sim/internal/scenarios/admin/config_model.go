@@ -127,17 +127,33 @@ type configView struct {
 	resource resource
 	own      configValues
 	broker   string
+	replicas int // of a topic
 }
 
 func (l *configModel) view(of resource, broker string) configView {
-	return configView{l, of, l.dynamic[of], broker}
+	v := configView{l, of, l.dynamic[of], broker, 0}
+	if of.kind == resourceTopic && l.r.Partition(of.name, 0) != nil {
+		v.replicas = len(l.r.Partition(of.name, 0).Replicas)
+	}
+	return v
 }
 
 func brokerName(broker int32) string { return strconv.Itoa(int(broker)) }
 
 // synonyms returns the sources of a config's value in order of precedence. The first one is in
 // effect.
-func (v configView) synonyms(u configSpec) (all []synonym) {
+func (v configView) synonyms(u configSpec) []synonym {
+	all := v.sources(u)
+	// An unset min.insync.replicas means 2 for three replicas, which three brokers give by default.
+	isUnsetOnThreeBrokers := v.resource.kind == resourceBroker && len(all) == 1 && len(v.r.Brokers()) >= 3
+	if u.name == "min.insync.replicas" && (v.replicas >= 3 || isUnsetOnThreeBrokers) {
+		all[len(all)-1].Value = protocol.String("2")
+	}
+	return all
+}
+
+// sources is synonyms with the defaults of a single broker.
+func (v configView) sources(u configSpec) (all []synonym) {
 	if v.resource.kind == resourceBroker {
 		return v.brokerSynonyms(v.resource.name, u.name)
 	}

@@ -122,11 +122,11 @@ func checkPrecedence(r *scenario.Run) {
 	if _, _, err := config.Parse([]config.Pair{{Name: "log.segment.byte", Origin: config.Origin{Source: config.FromFlag}}}); err == nil {
 		r.Wrong("an unknown config in a flag was accepted")
 	}
-	voters := r.Between(1, 5)
+	brokers := r.Between(1, 5)
 	factor := func(texts ...string) int {
-		return parse(r, true, texts...).WithVoterCount(voters).Int("default.replication.factor")
+		return parse(r, true, texts...).WithReplicationDefaults(min(3, brokers), 1).Int("default.replication.factor")
 	}
-	scenario.Same(r, "default replication factor", []int{factor(), factor("default.replication.factor", "1")}, []int{min(3, voters), 1})
+	scenario.Same(r, "default replication factor", []int{factor(), factor("default.replication.factor", "1")}, []int{min(3, brokers), 1})
 }
 
 func checkListeners(r *scenario.Run) {

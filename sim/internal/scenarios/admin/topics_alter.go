@@ -64,7 +64,7 @@ func (w *topicsWalk) listTopics(to *scenario.Conn) (names []string) {
 func (w *topicsWalk) checkCreated(row protocol.CreatableTopicResult, c creation) {
 	scenario.Same(w.r, "partition count and replication factor of "+row.Name, []int{int(row.NumPartitions), int(row.ReplicationFactor)}, []int{c.count, c.factor})
 	var want []protocol.CreatableTopicConfigs
-	for _, d := range (configView{w.configModel, resource{resourceTopic, row.Name}, c.configs, ""}).describe() {
+	for _, d := range (configView{w.configModel, resource{resourceTopic, row.Name}, c.configs, "", c.factor}).describe() {
 		want = append(want, protocol.CreatableTopicConfigs{Name: d.Name, Value: d.Value, ConfigSource: d.ConfigSource})
 	}
 	scenario.Same(w.r, "configs of "+row.Name, row.Configs, want)
@@ -166,7 +166,7 @@ func (w *topicsWalk) addConfigs(requested *protocol.CreatableTopic, c *creation)
 		c.errors.addIf(one.Name != name || !u.accepts(one.Value.Value), protocol.ErrInvalidConfig)
 		requested.Configs, c.configs[name] = append(requested.Configs, one), one.Value.Value
 	}
-	c.errors.addIf(configView{w.configModel, resource{resourceTopic, requested.Name}, c.configs, ""}.hasCrossedLags(), protocol.ErrInvalidConfig)
+	c.errors.addIf(configView{w.configModel, resource{resourceTopic, requested.Name}, c.configs, "", c.factor}.hasCrossedLags(), protocol.ErrInvalidConfig)
 }
 
 func (w *topicsWalk) grow() {

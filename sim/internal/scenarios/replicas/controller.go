@@ -17,7 +17,7 @@ const heartbeatInterval = 100 * time.Millisecond
 func controllerSetup(d *scenario.Draws) scenario.Setup {
 	voters := scenario.Pick(d, 1, 1, 1, 3)
 	return scenario.Setup{Brokers: voters + 4, Voters: voters, AllowedViolations: []string{"LostWithoutReason"}}.
-		With("broker.session.timeout.ms", neverMillis, "broker.heartbeat.interval.ms", millis(heartbeatInterval))
+		With(minISRConfig, "1", "broker.session.timeout.ms", neverMillis, "broker.heartbeat.interval.ms", millis(heartbeatInterval))
 }
 
 func millis(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }

@@ -95,11 +95,12 @@ func (d *partitionChange) maybeCompleteReassignment() {
 }
 
 // elect keeps the current leader if possible. Otherwise it elects the first replica that has all
-// committed records, or the only replica (rule S10). Fake brokers report no logs to compare.
+// committed records, or the only replica if it has its disk (rule S10). Fake brokers report no logs
+// to compare.
 func (d *partitionChange) elect() {
 	mayLead := func(id int32) bool { return id != noBrokerID && id != d.excluded && d.m.isActive(id) }
 	candidates := d.m.fullDisksLast(filter(filter(append([]int32{d.leader}, d.replicas...), mayLead), d.isEligible))
-	if len(d.isr)+len(d.elr) == 0 && len(d.replicas) == 1 {
+	if len(d.isr)+len(d.elr) == 0 && len(d.replicas) == 1 && d.mayHaveRecords(d.replicas[0]) {
 		candidates = filter(d.replicas, mayLead)
 	}
 	if slices.Contains(d.replicas, d.forcedLeader) {

@@ -26,6 +26,7 @@ const (
 
 func sessionsSetup(d *scenario.Draws) scenario.Setup {
 	return scenario.Setup{Brokers: 4, Voters: 1, AllowedViolations: []string{"LostWithoutReason"}}.With(
+		minISRConfig, "1",
 		"broker.session.timeout.ms", millis(sessionTimeout), "auto.leader.rebalance.enable", strconv.FormatBool(d.OneIn(2)),
 		// room for a batch that changes 500 partitions
 		"journal.segment.bytes", "262144", "journal.max.bytes", "67108864",

@@ -6,6 +6,7 @@ package replicas
 // requested, and its followers must end up with exactly its log.
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -58,7 +59,7 @@ func playDivergence(r *scenario.Run) {
 
 func (h *divergenceModel) leader() int32 { return h.r.Leader(divergenceTopic, 0) }
 
-func (h *divergenceModel) canCommit() bool { return len(h.r.Serving()) >= h.minISR }
+func (h *divergenceModel) canCommit() bool { return len(h.r.Serving()) >= cmp.Or(h.minISR, 2) }
 
 // runRound makes exactly the brokers in next run. Followers stop first, so that only the leader has
 // its last records.

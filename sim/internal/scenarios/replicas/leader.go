@@ -49,7 +49,9 @@ func (l *leaderModel) randomFollower() *follower { return scenario.Pick(l.r, l.f
 
 func (l *leaderModel) isInSync(f *follower) bool { return slices.Contains(l.isr, f.id) }
 
-func (l *leaderModel) hasMinISR() bool { return len(l.isr) >= min(l.minISR, len(l.followers)+1) }
+func (l *leaderModel) hasMinISR() bool {
+	return len(l.isr) >= min(cmp.Or(l.minISR, 2), len(l.followers)+1) // there are at least three replicas
+}
 
 // advanceHighWatermark advances the high watermark to the smallest log end offset in the ISR,
 // including pending additions.

@@ -18,7 +18,7 @@ func unclean(s scenario.Setup) scenario.Setup {
 }
 
 func uncleanSetup(d *scenario.Draws) scenario.Setup {
-	return withStore(d, unclean(separateController()))
+	return withStore(d, unclean(separateController())).With("min.insync.replicas", "1")
 }
 
 type histories struct {

@@ -69,10 +69,8 @@ func (h *harness) loseLastReplica(p *partition, last int32, others []int32) {
 		h.store.Intercept = func(r *simstore.Request) { r.Effect = simstore.Down }
 	}
 	h.Start(last)
-	if len(others) > 0 { // an only replica is elected automatically
-		h.Settle()
-		h.requestUncleanElection(p)
-	}
+	h.Settle()
+	h.requestUncleanElection(p)
 	if isStoreDown {
 		h.awaitFailedRecovery(p)
 		if h.OneIn(2) {

@@ -88,7 +88,7 @@ remote.log.storage.s3.credentials={{ ternary "role" "keys" .tieredStorage.useRol
 {{- $values := (first .).Values }}
 {{- include "barnabas.validate" (first .) }}
 {{- $managed := include "barnabas.managedProperties" . }}
-{{- $defaults := dict "min.insync.replicas" (min 2 $values.voters) }}
+{{- $defaults := dict }}
 {{- if $values.racks.enabled }}
 {{- $_ := set $defaults "replica.selector.class" "org.apache.kafka.common.replica.RackAwareReplicaSelector" }}
 {{- end }}
