@@ -108,9 +108,6 @@ const (
 	anomalies
 )
 
-// firstAnomalies is the length of Report.Counts, which is part of the released API and cannot grow.
-const firstAnomalies = LinearizabilityUnknown + 1
-
 var anomalyNames = [anomalies]string{
 	"inconsistent-offsets", "duplicate", "lost-write", "unseen", "G1a", "unwritten", "nonmonotonic-poll", "poll-skip",
 	"int-nonmonotonic-poll", "int-poll-skip", "nonmonotonic-send", "int-nonmonotonic-send", "int-send-skip", "torn-batch",
@@ -123,11 +120,8 @@ var anomalyNames = [anomalies]string{
 
 func (a Anomaly) String() string { return anomalyNames[a] }
 
-// Anomalies returns the anomalies that are indexes of Report.Counts.
-func Anomalies() []Anomaly { return AllAnomalies()[:firstAnomalies] }
-
-// AllAnomalies returns all anomalies, including those of replication and share groups.
-func AllAnomalies() []Anomaly {
+// Anomalies returns all anomalies.
+func Anomalies() []Anomaly {
 	all := make([]Anomaly, anomalies)
 	for i := range all {
 		all[i] = Anomaly(i)
@@ -170,27 +164,18 @@ func (f *Finding) Proof() (all []int) {
 
 // Report is the result of a check.
 type Report struct {
-	Findings []Finding           // the first few per anomaly and partition
-	Counts   [firstAnomalies]int // see Count for the other anomalies
+	Findings []Finding      // the first few per anomaly and partition
+	Counts   [anomalies]int // by Anomaly
 	Checked  Checked
-
-	otherCounts [anomalies - firstAnomalies]int
 }
 
 // Count returns how often the anomaly was found.
-func (r *Report) Count(a Anomaly) int { return *r.counter(a) }
+func (r *Report) Count(a Anomaly) int { return r.Counts[a] }
 
-func (r *Report) addCount(a Anomaly, n int) { *r.counter(a) += n }
-
-func (r *Report) counter(a Anomaly) *int {
-	if a < firstAnomalies {
-		return &r.Counts[a]
-	}
-	return &r.otherCounts[a-firstAnomalies]
-}
+func (r *Report) addCount(a Anomaly, n int) { r.Counts[a] += n }
 
 // Clean reports whether no anomaly was found.
-func (r *Report) Clean() bool { return !slices.ContainsFunc(AllAnomalies(), r.Has) }
+func (r *Report) Clean() bool { return !slices.ContainsFunc(Anomalies(), r.Has) }
 
 // Has reports whether the anomaly was found.
 func (r *Report) Has(a Anomaly) bool { return r.Count(a) > 0 }

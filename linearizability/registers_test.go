@@ -109,7 +109,7 @@ func registerTrials(t *testing.T, count uint64) (all []trial) {
 func (r *Report) cleanBut(a Anomaly) bool {
 	rest := r.Counts
 	rest[a] = 0
-	return rest == [firstAnomalies]int{}
+	return rest == [anomalies]int{}
 }
 
 func TestCheckAgreesWithPorcupineOnRegisters(t *testing.T) {

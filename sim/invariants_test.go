@@ -50,7 +50,7 @@ func TestEveryInvariantHasItsPackage(t *testing.T) {
 	for _, m := range constant.FindAllStringSubmatch(readFiles(t, "internal/checks/precondition/checker.go"), -1) {
 		named[m[1]] = CheckerPackage(m[1]) == preconditionPackage
 	}
-	for _, a := range linearizability.AllAnomalies() {
+	for _, a := range linearizability.Anomalies() {
 		if named[a.String()] = true; CheckerPackage(a.String()) != "linearizability" {
 			t.Errorf("anomaly %v is listed under %q", a, CheckerPackage(a.String()))
 		}

@@ -26,7 +26,7 @@ type Broker struct {
 	stopping          *shutdown    // nil unless it is shutting down
 	paused            bool
 	diskFailed        bool // a disk fault has hit this process, so it may fail
-	hitByNemesis      bool // RandomFaults or Trouble has injected a fault into it
+	hitByNemesis      bool // RandomFaults has injected a fault into it
 	partitioned       bool // from all other nodes
 	partitionCounted  bool // the current partition has blocked a message
 	faults            fault.Set

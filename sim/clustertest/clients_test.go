@@ -48,7 +48,7 @@ func TestTransactionsCountEachInputOnce(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 		}()
-		c.Trouble(inputs * time.Second)
+		c.RandomFaults(inputs * time.Second)
 		time.Sleep(2 * time.Minute)
 		stop()
 		workers.Wait()

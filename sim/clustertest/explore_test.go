@@ -19,20 +19,20 @@ func TestFailurePrintsHowToReproduceIt(t *testing.T) {
 		"go test -tags synctests barnabas/sim/clustertest -run '^TestOnPurposeFails$/^seed=1$'")
 }
 
-func TestOnPurposeMeetsTrouble(t *testing.T) {
+func TestOnPurposeMeetsFaults(t *testing.T) {
 	skipUnlessSubprocess(t)
 	clustertest.Explore(t, 1, 3, func(t *testing.T, c *clustertest.Cluster) {
 		time.Sleep(time.Duration(os.Getpid()%1000) * time.Millisecond)
-		c.Trouble(5 * time.Minute)
+		c.RandomFaults(5 * time.Minute)
 		t.Error("so that the log is shown")
 	})
 }
 
-// A seed repeats its faults, even if the test calls Trouble slightly later.
+// A seed repeats its faults, even if the test calls RandomFaults slightly later.
 func TestASeedRepeatsItsFaults(t *testing.T) {
 	var runs [2]string
 	for i := range runs {
-		for line := range strings.Lines(runFailingTest(t, "TestOnPurposeMeetsTrouble")) {
+		for line := range strings.Lines(runFailingTest(t, "TestOnPurposeMeetsFaults")) {
 			if _, fault, found := strings.Cut(line, "fault injected"); found {
 				runs[i] += fault
 			}

@@ -29,7 +29,7 @@ const (
 	RejectedSends
 )
 
-// nemesis is the state of Trouble and RandomFaults.
+// nemesis is the state of RandomFaults.
 type nemesis struct {
 	replay   *Schedule // if set, its faults replace the random ones
 	rounds   int       // the number of calls so far
@@ -64,18 +64,6 @@ func (c *Cluster) RandomFaults(lasts time.Duration, kinds ...FaultKind) {
 		}
 	}
 	c.runNemesis(lasts, func() []plannedFault { return c.planRandomFaults(lasts, kinds) })
-}
-
-// Trouble injects random faults, one at a time, for the given duration: BrokerFaults, and lost
-// responses to four fixed request types. It returns like RandomFaults. If the test has started an
-// instance, Trouble is RandomFaults.
-func (c *Cluster) Trouble(lasts time.Duration) {
-	c.t.Helper()
-	if len(c.instances) > 0 {
-		c.RandomFaults(lasts)
-		return
-	}
-	c.runNemesis(lasts, func() []plannedFault { return c.planBrokerFaults(lasts, troubleRules) })
 }
 
 // InjectedFaults returns the random or scheduled faults that have begun so far, in that order. It

@@ -27,21 +27,16 @@ type plannedFault struct {
 }
 
 // The actions to choose from. Repeated entries are more likely.
-var (
-	brokerChoices = []string{
-		"Kill", "Kill", "PowerCut", "Stop", "CutOff", cutOffClients, "Pause", "SlowDisk", "FillDisk", "FailDisk",
-	}
-	troubleRules = []string{
-		"Produce lose=answer times=2", "OffsetCommit lose=answer times=1", "SyncGroup lose=answer times=1", "EndTxn lose=answer times=1",
-	}
-)
+var brokerChoices = []string{
+	"Kill", "Kill", "PowerCut", "Stop", "CutOff", cutOffClients, "Pause", "SlowDisk", "FillDisk", "FailDisk",
+}
 
 // planRandomFaults plans independent sequences of faults: one for the brokers, and two for each
 // instance.
 func (c *Cluster) planRandomFaults(lasts time.Duration, kinds []FaultKind) (all []plannedFault) {
 	isWanted := func(kind FaultKind) bool { return len(kinds) == 0 || slices.Contains(kinds, kind) }
 	if isWanted(BrokerFaults) {
-		all = c.planBrokerFaults(lasts, nil)
+		all = c.planBrokerFaults(lasts)
 	}
 	for _, i := range c.instances {
 		if isWanted(InstanceFaults) {
@@ -83,9 +78,8 @@ func (c *Cluster) planRejectedSends(lasts time.Duration) (all []plannedFault) {
 	return all
 }
 
-// planBrokerFaults plans faults that do not overlap, chosen from brokerChoices and the rules.
-func (c *Cluster) planBrokerFaults(lasts time.Duration, rules []string) (all []plannedFault) {
-	actions := slices.Concat(brokerChoices, rules)
+// planBrokerFaults plans faults that do not overlap, chosen from brokerChoices.
+func (c *Cluster) planBrokerFaults(lasts time.Duration) (all []plannedFault) {
 	for at, n := time.Duration(0), uint64(0); at < lasts; n++ {
 		choose := func(bound time.Duration, what uint64) time.Duration {
 			return time.Duration(c.world.Kernel.Random.Below(uint64(bound), streamBrokerFaults, uint64(c.nemesis.rounds+1), n, what))
@@ -93,12 +87,10 @@ func (c *Cluster) planBrokerFaults(lasts time.Duration, rules []string) (all []p
 		at += choose(min(c.pace.brokerGap, lasts/4+1), 0)
 		duration := min(c.pace.minFault+choose(c.pace.brokerFault, 3), lasts-at)
 		f := plannedFault{
-			Fault: Fault{At: at, For: duration, Action: actions[choose(time.Duration(len(actions)), 1)]},
+			Fault: Fault{At: at, For: duration, Action: brokerChoices[choose(time.Duration(len(brokerChoices)), 1)]},
 			guard: c.brokers[choose(time.Duration(len(c.brokers)), 2)],
 		}
-		if slices.Contains(rules, f.Action) {
-			f.For = 0
-		} else if f.Action != cutOffClients {
+		if f.Action != cutOffClients {
 			f.Broker = f.guard.id
 		}
 		if duration > 0 {

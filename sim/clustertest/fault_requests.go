@@ -85,8 +85,8 @@ func (r *activeRule) appliesTo(sender *Instance) bool {
 	return r.Instance == "" || sender != nil && (r.instance == nil || r.instance == sender)
 }
 
-// disablesSessions reports whether fetch sessions are off while the rule can fire. For the rules of
-// Trouble, which have no duration, that is part of what a seed means.
+// disablesSessions reports whether fetch sessions are off while the rule can fire. They are off for
+// every rule without a duration.
 func (r *activeRule) disablesSessions() bool {
 	return r.For == 0 || strings.Contains(r.Action, "topic=")
 }

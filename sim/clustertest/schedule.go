@@ -25,7 +25,7 @@ type Schedule struct {
 
 // Fault is a fault of a Schedule.
 type Fault struct {
-	Round int           // which call of RandomFaults or Trouble injects it, starting at 0
+	Round int           // which call of RandomFaults injects it, starting at 0
 	At    time.Duration // since the start of that call
 	For   time.Duration // 0 is valid only for a request fault, which then lasts for the whole call
 
@@ -69,7 +69,7 @@ type Fault struct {
 //		clustertest.Replay(t, TestLedger, clustertest.Schedule{Seed: 7, Faults: faults})
 //	}
 //
-// RandomFaults and Trouble then inject the schedule's faults. Faults that the test injects itself
+// RandomFaults then injects the schedule's faults. Faults that the test injects itself
 // are unchanged.
 func Replay(t *testing.T, test func(t *testing.T), schedule Schedule) {
 	t.Helper()
@@ -177,7 +177,7 @@ func (c *Cluster) checkReplayed() {
 		return
 	}
 	if at := slices.IndexFunc(n.replay.Faults, func(f Fault) bool { return f.Round >= n.rounds }); at >= 0 {
-		c.t.Errorf("clustertest: Replay: Faults[%d]: Round is %d; want less than %d, the number of calls of RandomFaults or Trouble",
+		c.t.Errorf("clustertest: Replay: Faults[%d]: Round is %d; want less than %d, the number of calls of RandomFaults",
 			at, n.replay.Faults[at].Round, n.rounds)
 	}
 }

@@ -148,7 +148,7 @@ func writeCheckTable(out io.Writer, h *linearizability.History, report *lineariz
 	}
 	status := "clean"
 	var counts []string
-	for _, a := range linearizability.AllAnomalies() {
+	for _, a := range linearizability.Anomalies() {
 		if n := report.Count(a); n > 0 {
 			counts = append(counts, fmt.Sprintf("%s %d", a, n))
 		}
@@ -202,7 +202,7 @@ func writeCheckJSON(out io.Writer, h *linearizability.History, report *lineariza
 		Operations: len(h.Operations), Clients: len(h.Clients), Partitions: len(h.Partitions), CheckedMs: wallMs(elapsed),
 		Anomalies: make(map[string]int), Checked: report.Checked,
 	}
-	for _, a := range linearizability.AllAnomalies() {
+	for _, a := range linearizability.Anomalies() {
 		if n := report.Count(a); n > 0 {
 			sum.Anomalies[a.String()] = n
 		}
