@@ -1,6 +1,9 @@
 // Package linearizability checks what the clients of a Kafka-compatible broker observed, with no
 // access to the broker's state. Its input is a history of client operations, recorded by the
-// simulator or by real clients, which has a text format of one operation per line (see Read).
+// simulator or by real clients, which has a text format of one operation per line.
+//
+// [Read] parses a [History], and [Check] returns a [Report] with a [Finding] for each [Anomaly].
+// [CheckAll] also cross-checks the result with Porcupine.
 //
 // # The model
 //

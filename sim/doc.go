@@ -2,6 +2,21 @@
 // simulated clocks, networks and disks, clients that speak the Kafka protocol, injected faults, and
 // checkers.
 //
+//	result := sim.Run(sim.Options{Seed: 1, Virtual: 10 * time.Second})
+//	fmt.Println(result.Verdict(), result.Violations)
+//
+// Most programs need only these names:
+//
+//   - [Run] runs the seed of its [Options], and [RunPlan] a saved or written plan.
+//   - [Result] has the [Verdict], each [Violation] and, on request, a [Batch] for each planned send.
+//   - [Record] also keeps the state of the cluster at every instant.
+//   - [Extensions] adds a program's own [Workload], [Invariant], [Variant] or scenario.
+//
+// To test a service against a simulated cluster, use package clustertest instead. docs/SIMULATOR.md and
+// docs/RESEARCH.md are the guides. The rest of this text is for contributors.
+//
+// # Structure
+//
 // A seed first becomes a plan (package plan): topology, configs, timed faults and a script for each
 // client. Package internal/generate/swarm generates plans, and this package runs them. A run is a function
 // of its plan and has the same digest in any process. Plans can be saved, replayed and minimized

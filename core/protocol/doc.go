@@ -3,6 +3,9 @@
 // values of the internal topics for groups, transactions and share groups. A message defined here
 // is not necessarily served; package api advertises those that are.
 //
+// A constructor such as [NewFetchRequest] returns a [Message] with Kafka's defaults, and the codes in a
+// response are of the type [Error]. Scenarios and workloads need little else.
+//
 // The *.gen.go files are generated from the definitions directory by the command in the generate
 // directory. The bounds-checked [Reader], the [Writer] and a few field types are hand-written. Run
 // `go generate` here after changing a definition; a test fails if the generated files are stale.

@@ -1,5 +1,8 @@
 // Package fault injects faults into brokers. Each fault is described by one line of text.
 //
+// [Set.Do] injects a fault, [Set.List] tells how often each has happened, and [Check] validates a line. A
+// test usually calls the method Fail of package brokertest or clustertest, which takes the same lines.
+//
 // A request fault is a Rule: an API name, filters, an effect and a frequency.
 //
 //	OffsetCommit group=billing error=REBALANCE_IN_PROGRESS times=1

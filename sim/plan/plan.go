@@ -1,6 +1,9 @@
 // Package plan describes a simulator run as data: topology, configs, disks and network, a list of
 // timed faults, and a script of operations for each client.
 //
+// [Parse] reads a [Plan], [Plan.String] writes it, and sim.RunPlan runs it. To change one, start from
+// [Plan.Set], [Fault] and [Client].
+//
 // A plan is generated from a seed, and a run is a function of the plan. Details too small to
 // record, such as delays, where a write tears and backoff times, are derived from the plan's seed
 // with independent keys. Removing one fault or operation therefore leaves all other random choices
@@ -17,7 +20,7 @@
 //	repeat 6 every 2s fault 1 at 3s crash broker 1|2|3 down 1s
 //	repeat 4 scenario groups-classic 1
 //
-// This package neither generates plans (package swarm) nor runs them (package sim).
+// This package neither generates plans (sim.Generate) nor runs them.
 package plan
 
 import (

@@ -2,12 +2,16 @@
 // of the broker in a small cluster of its own, and compares the responses with a model. The seed
 // chooses the cluster, the requests, and the faults between them.
 //
+// A [Scenario] chooses a [Setup] with [Draws], and then plays on a [Run]. [Run.MakeTopicOn], [Run.Write]
+// and [Run.Read] use the cluster, [Call] sends any request, and [Run.Kill] and the methods of [Cluster]
+// inject faults. [Same] and [Run.Wrong] report violations. sim.Extensions adds the scenario to a run.
+//
 // In the rest of a run, faults occur at arbitrary times, so clients often cannot know the outcome
 // of a request and their checks must be lenient. A scenario injects each fault itself. It therefore
 // knows the exact expected response, and can reach a rare state in a few steps.
 //
-// The scenarios are in subpackages. Package sim provides their clusters, and checks the brokers'
-// invariants there too.
+// The built-in scenarios are in sim/internal/scenarios. Package sim provides their clusters, and checks
+// the brokers' invariants there too.
 package scenario
 
 import (

@@ -1,5 +1,5 @@
 // Package research gives a program with its own simulator extensions the commands of "barnabas
-// sim". docs/RESEARCH.md is the guide, and the directory majority is a complete program.
+// sim", through [Main]. docs/RESEARCH.md is the guide, and the directory majority is a complete program.
 //
 // Runs with a variant omit the invariants that assume the standard protocol:
 //
