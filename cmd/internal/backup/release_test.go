@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+
 	"barnabas/net/brokertest"
 )
 
@@ -57,4 +59,35 @@ func TestBackupOfRelease08IsExtended(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(target, "barnabas-backup", "data")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the chunks of format 1: got %v, want them pruned", err)
 	}
+}
+
+// Release 0.9 has written the sample: a broker's directory after a restart and kill -9, and a backup of
+// format 2 from before each. The topic payments has two committed and two aborted transactions, and the
+// group billing has read the first order.
+func TestDirectoryAndBackupOfRelease09Open(t *testing.T) {
+	t.Parallel()
+	dir := unpack(t, "testdata/release-0.9.tar.gz")
+	target := filepath.Join(dir, "backups")
+	expect := func(b *brokertest.Broker, orders table) {
+		t.Helper()
+		for topic, want := range map[string]table{"orders": orders, "payments": {"first": "v@0", "second": "v@6"}} {
+			if got := readTable(t, b, topic); !maps.Equal(got, want) {
+				t.Errorf("records of %s: got %v, want %v", topic, got, want)
+			}
+		}
+		offsets, err := kadm.NewClient(connect(t, b)).FetchOffsets(t.Context(), "billing")
+		if got := offsets["orders"][0].At; err != nil || got != 1 {
+			t.Errorf("committed offset: got %d, %v, want 1", got, err)
+		}
+	}
+	run("backup", "verify", "--from", target).expect(t, 0)
+	expect(startRestored(t, target, "latest"), table{"a": "v@0", "b": "v@1"})
+
+	b, extended := brokertest.Start(t, "log.dirs="+filepath.Join(dir, "data")), table{"a": "v@0", "b": "v@1", "c": "v@2"}
+	produce(t, connect(t, b), "c")
+	expect(b, extended)
+	if r := run("backup", "--to", target, "-b", b.Address(), "--output", "json").expect(t, 0); r.CopiedBytes >= r.Bytes {
+		t.Errorf("copied bytes: got %d of %d, want some shared with the earlier backups", r.CopiedBytes, r.Bytes)
+	}
+	expect(startRestored(t, target, "latest"), extended)
 }
