@@ -19,7 +19,7 @@ func (b *Broker) clusterID() string {
 }
 
 // admitCluster closes the connection and returns false if the request is from a node of another
-// cluster. The sender then treats this node as unreachable. Clients and older releases name no cluster.
+// cluster. The sender then treats this node as unreachable. Clients name no cluster.
 func (b *Broker) admitCluster(r *wire.Request) bool {
 	sender := r.Header.ClusterId
 	if sender == "" || sender == b.clusterID() {

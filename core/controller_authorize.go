@@ -19,7 +19,7 @@ import (
 //
 // Key 58, version 0 (flexible). Only a principal with ClusterAction may forward requests for
 // others. A controller that has started on a wrong directory leads another cluster at the same
-// address, and must not execute or acknowledge them. Older brokers name no cluster.
+// address, and must not execute or acknowledge them.
 func (b *Broker) unwrapEnvelope(r *wire.Request) bool {
 	code, cluster := protocol.ErrNotController, r.Message.(*protocol.EnvelopeRequest).ClusterId
 	switch {

@@ -22,8 +22,8 @@ type reportedHealth struct {
 	proofOffset  int64 // the record that another broker must apply, or 0 if none was appended
 	givesWay     bool  // it is or was stuck, and another broker has applied that record
 	slow         slowTrials
-	minISR       int    // the default that it applies as a leader, or 0 for 1 and for releases before 0.9
-	safetyValues string // "" for releases before 0.9
+	minISR       int    // the default that it applies as a leader, or 0 for 1
+	safetyValues string // "" before its first heartbeat
 }
 
 func (h reportedHealth) isImpaired() bool { return h.isDiskFull || h.givesWay || h.slow.givesWay() }

@@ -66,14 +66,15 @@ func (l localController) BrokerRegistration(m *protocol.BrokerRegistrationReques
 
 // BrokerHeartbeat renews a broker's session, and responds once any resulting changes are committed.
 func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*protocol.BrokerHeartbeatResponse)) {
+	if l.b.sessions.rejectsRelease(m) {
+		done(errorResponse[*protocol.BrokerHeartbeatResponse](l.b, m, protocol.ErrUnsupportedVersion))
+		return
+	}
 	m = cloneHeartbeat(m)
 	summaries, err := metadata.DecodeLogSummaries(m.LogSummaries)
 	if err != nil || metadata.DecodeLogRanks(m.LogRanks, summaries) != nil {
 		done(errorResponse[*protocol.BrokerHeartbeatResponse](l.b, m, protocol.ErrInvalidRequest))
 		return
-	}
-	for i := range summaries {
-		summaries[i].AppliesDeletions = m.AppliesDeletions
 	}
 	mustFence := l.b.sessions.assess(m)
 	m.WantFence = m.WantFence || mustFence

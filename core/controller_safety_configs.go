@@ -54,7 +54,7 @@ type nodeValues struct {
 }
 
 // differingConfigs returns the differences if the broker is to report them, which the unfenced one with
-// the lowest ID does. Brokers of releases before 0.9 take no part.
+// the lowest ID does.
 func (s *brokerSessions) differingConfigs(reporter int32) []string {
 	b := s.broker
 	var nodes []nodeValues

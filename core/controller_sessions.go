@@ -38,6 +38,8 @@ type brokerSessions struct {
 
 	reconnectBy ordered.Map[int32, task.Instant] // each broker's deadline for opening a heartbeat connection
 
+	nextOldBrokerLog ordered.Map[int32, task.Instant] // see rejectsRelease
+
 	lastRebalance      task.Instant // time of the last preferred leader election
 	lastPartitionCheck task.Instant // when reassignments and unclean elections were last checked
 

@@ -13,7 +13,7 @@ import (
 
 // The active controller decides whether a broker with a slow disk gives way (rule S20). On each of that
 // broker's heartbeats it runs a trial: it appends a record, and checks that most other brokers store it
-// promptly. That also tests idle brokers and older releases, which report nothing, and needs no commit,
+// promptly. That also tests idle brokers, which report nothing, and needs no commit,
 // which the controller's own disk may delay. The broker gives way once all trials of a window have
 // passed. From then on its heartbeats say so, and the next controller needs no trial.
 

@@ -216,12 +216,12 @@ func (b *Broker) sendHeartbeat(m *protocol.BrokerHeartbeatRequest, done func(*pr
 func (b *Broker) heartbeatRequest() *protocol.BrokerHeartbeatRequest {
 	m := protocol.NewBrokerHeartbeatRequest()
 	m.BrokerId, m.BrokerEpoch, m.CurrentMetadataOffset = b.self, b.epoch, int64(b.image.End)-1
-	m.CordonedLogDirs = b.cordonedLogDirs()
+	m.Release, m.CordonedLogDirs = heartbeatRelease, b.cordonedLogDirs()
 	m.CorruptReplicas = metadata.EncodeCorruptReplicas(b.replicas.CorruptReplicas())
 	b.health.report(m)
 	summaries := b.replicas.TakeSummaries()
 	m.LogSummaries, m.LogRanks = metadata.EncodeLogSummaries(summaries), metadata.EncodeLogRanks(summaries)
-	m.AppliesDeletions = len(summaries) > 0
+	m.AppliesDeletions = len(summaries) > 0 // a controller of release 0.9 reads it
 	b.tier.Report(m)
 	if b.replicas.HasSummariesDue() {
 		b.heartbeatNow.Raise()
@@ -257,8 +257,8 @@ func (b *Broker) unfence(t *task.Task) error {
 // heartbeatLoop sends periodic heartbeats, which also report its health. A broker that is the only
 // voter sends them too, because other brokers may take over its partitions.
 //
-// Only the metadata proves that this broker was unregistered. A controller of an older release
-// that has restarted on an empty directory responds that it does not know the broker.
+// Only the metadata proves that this broker was unregistered. A controller that has started on a
+// wrong directory may respond that it does not know the broker.
 func (b *Broker) heartbeatLoop(t *task.Task) {
 	interval := b.options.Settings.Duration("broker.heartbeat.interval.ms")
 	for b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)); b.stopped == nil && b.failure == nil; b.heartbeatNow.Wait(t, b.env.Loop.Now().Add(interval)) {

@@ -93,7 +93,7 @@ var workloadsToMeet = map[string]planProperty{
 
 // neverMeet has the pairs that "Never generated" in SIMULATOR.md explains.
 var neverMeet = map[plan.Kind][]string{
-	plan.Downgrade: {"tiering"}, plan.Blackout: {"compaction"}, plan.Damage: {"compaction"},
+	plan.Blackout: {"compaction"}, plan.Damage: {"compaction"},
 	plan.EarlyTimeouts: {"share groups"},
 }
 

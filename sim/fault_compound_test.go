@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -59,4 +60,17 @@ func TestFailoverBetweenReleases(t *testing.T) {
 		plan.Fault{At: 4 * time.Second, Kind: plan.Crash, Broker: 3, Down: 2 * time.Second},
 		plan.Fault{At: 7 * time.Second, Kind: plan.Crash, Broker: 4, Down: 2 * time.Second})
 	requireClean(t, p, "previous-release-fields-dropped")
+}
+
+func TestPlanWithAnObsoleteReleaseIsInconclusive(t *testing.T) {
+	saved := compoundPlan(3, "fsync", "2",
+		plan.Fault{At: time.Second, Kind: plan.Downgrade, Broker: 2, For: time.Minute, Subkind: "0.6"})
+	p, err := plan.Parse(saved.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := RunPlan(p, Options{})
+	if r.Verdict() != VerdictUnknown || len(r.Obsolete) != 1 || !strings.Contains(r.Obsolete[0], "release 0.6") {
+		t.Errorf("got the verdict %s with %q and %v, want it unknown because of release 0.6", r.Verdict(), r.Obsolete, r.Violations)
+	}
 }

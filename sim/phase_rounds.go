@@ -165,9 +165,6 @@ func (s *simulation) tolerates(o outage.Outage) bool {
 	if !leavesBroker || slices.ContainsFunc(s.machines.Brokers, isNeeded) || s.IsVoterChangePending() {
 		return false
 	}
-	if s.MixesReleases && slices.ContainsFunc(o, func(f outage.Fault) bool { return f.Kind == outage.HungDisk }) {
-		return false // earlier releases neither report a hung disk nor act on the report
-	}
 	return o.Spares(func(isAbsent func(id int32) bool) bool {
 		voters, voting := s.Voters(), 0
 		for _, v := range voters {

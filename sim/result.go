@@ -143,6 +143,9 @@ type Result struct {
 	// Unreached lists the probes of Plan.Reach that a run without violations has missed. Each counts
 	// as an inconclusive check.
 	Unreached []string
+	// Obsolete describes the faults of a saved plan that this release runs in another form. In a run
+	// without violations, each counts as an inconclusive check.
+	Obsolete []string
 
 	Checks        []CheckCount // the checks that a fault or a config can disable, by name; without scenarios
 	Vetoes        []FaultCount // planned faults that were withheld or weakened; by kind, ascending

@@ -8,6 +8,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/sim/internal/checks/check"
 	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/faults/nemesis"
 	"barnabas/sim/plan"
 )
 
@@ -52,6 +53,8 @@ func run(p *plan.Plan, o Options) Result {
 	}
 	if len(r.Violations) == 0 {
 		r.requireProbes(p.Reach)
+		r.Obsolete = nemesis.DescribeObsolete(p)
+		r.Unknown += uint64(len(r.Obsolete))
 	}
 	r.completePage()
 	r.Wall = max(wallClock().Sub(began), 1)

@@ -59,7 +59,7 @@ const (
 )
 
 // recordBackup stores the time and the location of a completed backup in the metadata, and tells
-// done whether that has succeeded. A controller of release 0.8 rejects it.
+// done whether that has succeeded.
 func (h *Handlers) recordBackup(location string, done func(isRecorded bool)) {
 	if len(location) > maxLocationKeyBytes || strings.Contains(location, ",") {
 		done(false)

@@ -37,8 +37,4 @@
 // core/controller_client.go sends requests to the controller, in an Envelope if they come from a
 // client. It retries a request that certainly had no effect. After a lost response, it retries only
 // idempotent requests.
-//
-// Release 0.3 and earlier have no Envelope, so only the broker authorizes a forwarded request. An
-// old broker uses the metadata that it has, and forwards under its own principal. A new broker
-// first catches up with the old controller's metadata, and returns NOT_CONTROLLER if it cannot.
 package api

@@ -1,7 +1,6 @@
 package blackbox
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,7 +12,6 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/security"
-	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/sim/scenario"
 )
@@ -65,92 +63,56 @@ func createTopic(name string, broker int32) *protocol.CreateTopicsRequest {
 	return protocoltest.CreateTopics(0, protocoltest.AssignedTopic(name, [][]int32{{broker}}))
 }
 
-// withoutEnvelope makes every controller appear to run a release that does not advertise Envelope.
-type withoutEnvelope struct {
-	env.Network
-	hidden *int
-}
-
-func (n withoutEnvelope) Dial(address string, o env.ConnOptions, h env.ConnHandler) *task.Pending[env.Conn] {
-	return n.Network.Dial(address, o, hidingEnvelope{h, n.hidden})
-}
-
-type hidingEnvelope struct {
-	env.ConnHandler
-	hidden *int
-}
-
-func (h hidingEnvelope) OnFrame(f *env.Frame) {
-	// In ApiVersions version 0: UpdateFeatures 0 to 2, then Envelope 0 to 0.
-	if at := bytes.Index(f.Bytes, []byte{0, 57, 0, 0, 0, 2, 0, 58, 0, 0, 0, 0}); at >= 0 {
-		f.Bytes[at+7] = 127
-		*h.hidden++
-	}
-	h.ConnHandler.OnFrame(f)
-}
-
-// A broker with stale metadata lets a request through. The request is still denied: by the
-// controller, or by the broker after catching up if the controller does not support Envelope.
+// A broker with stale metadata lets a request through, but the controller denies it.
 func TestStaleBrokerDoesNotGrantRevokedAccess(t *testing.T) {
-	hidden := 0
-	for name, network := range map[string]func(env.Network) env.Network{
-		"envelope":       nil,
-		"old controller": func(n env.Network) env.Network { return withoutEnvelope{n, &hidden} },
-	} {
-		t.Run(name, func(t *testing.T) {
-			c := withACLs(t, network)
-			controller := c.activeController()
-			stale := c.nodes[controller.id%3]
-			c.asAdmin(allowCluster("ANONYMOUS", security.OperationAlter))
-			if code := scenario.Code(c.request(stale, denyACL("orders"))); code != protocol.ErrNone {
-				t.Fatalf("an authorized request: %v", code)
-			}
-			others := slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return n == stale })
-			for _, n := range others {
-				c.Network.Block(stale.machine.Node, n.machine.Node)
-				c.Network.Block(n.machine.Node, stale.machine.Node)
-			}
-			c.wait("the broker is fenced", func() bool { return controller.broker.Image().Brokers.At(stale.id).Fenced })
-			c.asAdmin(deleteAllACLs())
-			id := c.asAdmin(createTopic("payroll", controller.id)).(*protocol.CreateTopicsResponse).Topics[0].TopicId
+	c := withACLs(t, nil)
+	controller := c.activeController()
+	stale := c.nodes[controller.id%3]
+	c.asAdmin(allowCluster("ANONYMOUS", security.OperationAlter))
+	if code := scenario.Code(c.request(stale, denyACL("orders"))); code != protocol.ErrNone {
+		t.Fatalf("an authorized request: %v", code)
+	}
+	others := slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return n == stale })
+	for _, n := range others {
+		c.Network.Block(stale.machine.Node, n.machine.Node)
+		c.Network.Block(n.machine.Node, stale.machine.Node)
+	}
+	c.wait("the broker is fenced", func() bool { return controller.broker.Image().Brokers.At(stale.id).Fenced })
+	c.asAdmin(deleteAllACLs())
+	id := c.asAdmin(createTopic("payroll", controller.id)).(*protocol.CreateTopicsResponse).Topics[0].TopicId
 
-			var codes []protocol.Error
-			for _, m := range []protocol.Message{
-				allowCluster("ANONYMOUS", security.OperationAll),
-				protocoltest.DeleteTopic(id, 0),
-			} {
-				p := wire.NewPeer(c.env, c.Network.HostOf(stale.machine.Node)+":9092", "client", 1<<20, nil)
-				api, _ := protocol.APIByKey(m.APIKey())
-				c.client.Do(func() {
-					p.Send(m, api.Max, time.Minute).Then(func(reply *wire.Reply, err error) {
-						if err != nil {
-							t.Errorf("%T: %v", m, err)
-							return
-						}
-						codes = append(codes, scenario.Code(reply.Message))
-					})
-				})
-			}
-			c.advance(100 * time.Millisecond)
-			if len(codes) > 0 {
-				t.Fatalf("the broker is not stale: it responded with %v", codes)
-			}
-			for _, n := range others {
-				c.Network.Unblock(stale.machine.Node, n.machine.Node)
-				c.Network.Unblock(n.machine.Node, stale.machine.Node)
-			}
-			c.wait("both responses", func() bool { return len(codes) == 2 })
-			slices.Sort(codes)
-			if want := []protocol.Error{protocol.ErrTopicAuthorizationFailed, protocol.ErrClusterAuthorizationFailed}; !slices.Equal(codes, want) {
-				t.Errorf("codes: got %v, want %v", codes, want)
-			}
-			if controller.aclCount() != 0 || controller.broker.Image().Topic(id) == nil {
-				t.Errorf("%d ACLs, and the topic is %v", controller.aclCount(), controller.broker.Image().Topic(id))
-			}
+	var codes []protocol.Error
+	for _, m := range []protocol.Message{
+		allowCluster("ANONYMOUS", security.OperationAll),
+		protocoltest.DeleteTopic(id, 0),
+	} {
+		p := wire.NewPeer(c.env, c.Network.HostOf(stale.machine.Node)+":9092", "client", 1<<20, nil)
+		api, _ := protocol.APIByKey(m.APIKey())
+		c.client.Do(func() {
+			p.Send(m, api.Max, time.Minute).Then(func(reply *wire.Reply, err error) {
+				if err != nil {
+					t.Errorf("%T: %v", m, err)
+					return
+				}
+				codes = append(codes, scenario.Code(reply.Message))
+			})
 		})
 	}
-	if hidden == 0 {
-		t.Error("Envelope was never hidden")
+	c.advance(100 * time.Millisecond)
+	if len(codes) > 0 {
+		t.Fatalf("the broker is not stale: it responded with %v", codes)
+	}
+	for _, n := range others {
+		c.Network.Unblock(stale.machine.Node, n.machine.Node)
+		c.Network.Unblock(n.machine.Node, stale.machine.Node)
+	}
+	c.wait("both responses", func() bool { return len(codes) == 2 })
+	slices.Sort(codes)
+	if want := []protocol.Error{protocol.ErrTopicAuthorizationFailed, protocol.ErrClusterAuthorizationFailed}; !slices.Equal(codes, want) {
+		t.Errorf("codes: got %v, want %v", codes, want)
+	}
+	if controller.aclCount() != 0 || controller.broker.Image().Topic(id) == nil {
+		t.Errorf("%d ACLs, and the topic is %v", controller.aclCount(), controller.broker.Image().Topic(id))
 	}
 }
 

@@ -91,7 +91,7 @@ func TestHeartbeatAppendsItsRecordsBeforeItCompletesOtherRequests(t *testing.T) 
 	}
 	image, m := controller.broker.Image(), protocol.NewBrokerHeartbeatRequest()
 	m.BrokerId, m.BrokerEpoch = leader.id, image.Brokers.At(leader.id).Epoch
-	m.CurrentMetadataOffset, m.WantShutDown = int64(image.End)-1, true
+	m.CurrentMetadataOffset, m.WantShutDown, m.Release = int64(image.End)-1, true, 10
 	c.requestAt(controller, 9093, m)
 	c.advance(500 * time.Millisecond)
 	if p := controller.partition("t"); p != nil || len(controller.failures) > 0 {

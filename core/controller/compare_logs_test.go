@@ -34,7 +34,7 @@ func logOf(end record.Offset, epochs ...int) metadata.LogSummary {
 	for i := 0; i < len(epochs); i += 2 {
 		s.Epochs = append(s.Epochs, metadata.EpochStart{Epoch: record.LeaderEpoch(epochs[i]), Start: record.Offset(epochs[i+1])})
 	}
-	s.HasRank, s.CaughtUpEpoch = true, s.LatestEpoch()
+	s.CaughtUpEpoch = s.LatestEpoch()
 	return s
 }
 
@@ -65,7 +65,6 @@ func TestLogComparison(t *testing.T) {
 		return s
 	}
 	caughtUp := func(e record.LeaderEpoch, s metadata.LogSummary) metadata.LogSummary { s.CaughtUpEpoch = e; return s }
-	older := func(s metadata.LogSummary) metadata.LogSummary { s.HasRank, s.CaughtUpEpoch = false, 0; return s }
 	stale := logOf(30, 0, 0, 1, 10)
 	from := func(start record.Offset, s metadata.LogSummary) metadata.LogSummary { s.Start = start; return s }
 	full, old := logOf(100, 0, 0), logOf(10, 0, 0)
@@ -106,14 +105,10 @@ func TestLogComparison(t *testing.T) {
 		{"a shorter log loses to one without epochs", "1", logs{1: old, 2: full, 3: from(150, logOf(150))}, "3[3]", ""},
 		{"so does one that missed its epoch", "1", logs{1: old, 2: full, 3: caughtUp(1, from(50, logOf(50)))}, "3[3]", ""},
 		{"one that continues it wins", "1", logs{1: old, 2: from(50, logOf(99, 0, 50)), 3: from(50, logOf(50))}, "2[2]", ""},
-		{"an emptied log is extended", "1", logs{1: old, 2: full, 3: from(50, logOf(50, 0, 49))}, "2[2]", ""},
+		{"an emptied log is extended", "1", logs{1: old, 2: from(50, full), 3: from(50, logOf(50, 0, 49))}, "2[2]", ""},
 		{"a stale log loses to a follower of a later leader", "1", logs{1: old, 2: stale, 3: caughtUp(2, full)}, "3[3]", ""},
 		{"also as a restored member", "2", logs{2: stale, 3: caughtUp(2, full)}, "3[3]", ""},
 		{"it beats a member that missed its epoch", "1", logs{2: stale, 3: full}, "-1[]", "2[2]"},
-		{"older release: a divergent non-member loses", "1", logs{1: caughtUp(1, old), 2: stale, 3: older(full)}, "3[3]", ""},
-		{"older release: an extension wins", "1", logs{1: old, 2: full, 3: older(old)}, "2[2]", ""},
-		{"older release: last records rank members", "2", logs{2: caughtUp(1, old), 3: older(full)}, "3[3]", ""},
-		{"older release: a corrupt member loses", "2", logs{1: old, 2: old, 3: older(corrupt(0, full))}, "2[2]", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := newHarness(t, 3)

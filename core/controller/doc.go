@@ -48,8 +48,7 @@
 // unclean.leader.election.enable ends these waits after the session timeout; a manual unclean
 // election ends any wait at once. The metadata marks an unverified replica with a reserved
 // directory id. Registrations and heartbeats carry the shutdown state and the log summaries in
-// tagged fields. A broker before release 0.4 sends neither and is trusted after a crash, so this
-// rule holds only once every node is upgraded.
+// tagged fields.
 //
 // The last ISR member stays in the ISR as long as its broker has its disk. If the broker returns
 // with another disk, the partition gets the first of these leaders that exists:
@@ -57,8 +56,7 @@
 //  1. An ELR member, which left while the ISR was too small to commit anything. A change of
 //     min.insync.replicas clears the ELR in the same metadata batch.
 //  2. The winner of a log comparison, in which the members are those that left after the partition
-//     lost its leader, and have their original disks. A broker before release 0.5 reports no log in
-//     this state.
+//     lost its leader, and have their original disks.
 //  3. None, until such a disk returns or an unclean election occurs. That includes a partition
 //     with one replica, whose volume may only be unmounted.
 //
@@ -119,14 +117,9 @@
 //
 // A log comparison ranks all logs by caught-up epoch, then by end offset
 // (core/controller/rank_logs.go). Ties go to a log without corruption, then to a member, then to
-// the higher log start offset. There are two exceptions:
-//
-//   - If a member without corruption has reported, a log cannot win whose last corrupt record no
-//     other reported log has. It does win if the best other log lacks records below its high
-//     watermark, and the members that lack them leave the ELR.
-//   - If a member runs a release before 0.5, members are ranked by the epoch of their last record,
-//     and another log wins only if it extends the best of theirs. A leader counts such a follower
-//     at once.
+// the higher log start offset. There is one exception. If a member without corruption has reported,
+// a log cannot win whose last corrupt record no other reported log has. It does win if the best other
+// log lacks records below its high watermark, and the members that lack them leave the ELR.
 //
 // Why: a leader commits records of earlier epochs without writing in its own, so a stale replica's
 // last record can have a later epoch than the last committed one. No follower could fetch past a

@@ -28,12 +28,12 @@ func (c *Candidate) RequiredStart(other *Candidate) record.Offset {
 	return c.Start
 }
 
-// requireDeletions sets the log start offset that the best log needs, if its broker can apply it.
+// requireDeletions sets the log start offset that the best log needs.
 func requireDeletions(best *logReport, reports []*logReport) {
 	for _, r := range reports {
 		r.requiredStart = 0
 	}
-	if best == nil || !best.AppliesDeletions {
+	if best == nil {
 		return
 	}
 	for _, r := range reports {

@@ -18,36 +18,24 @@ type Candidate struct {
 // BestLog returns the index of the candidate to elect, or -1 if there is none. It ranks logs by
 // caught-up epoch and then by end offset. A log that ranks at least as high as a member that has
 // lost nothing has every committed record (rule S27). Of equal candidates the first wins.
+//
+// A log that cannot be repaired yields to a member without corruption, because no follower could fetch
+// past the damage. It does not yield if the winner would lack records that it knows to be committed.
 func BestLog(candidates []Candidate) int {
-	compare, mayWin := compareLogs, func(*Candidate) bool { return true }
-	if slices.ContainsFunc(candidates, func(c Candidate) bool { return c.IsMember && !c.HasRank }) {
-		// A member runs an older release. The epoch of the last record ranks only members correctly,
-		// so any other log must extend the best of theirs.
-		compare = compareLastRecords
-		member := &candidates[bestOf(candidates, compare, func(c *Candidate) bool { return c.IsMember })]
-		mayWin = func(c *Candidate) bool { return c == member || c.Covers(&member.LogSummary) }
-	}
-	return bestOf(candidates, compare, mayWin)
-}
-
-// bestOf returns the index of the greatest candidate that may win, or -1. A log that cannot be
-// repaired yields to a member without corruption, because no follower could fetch past the damage.
-// It does not yield if the winner would lack records that it knows to be committed.
-func bestOf(candidates []Candidate, compare func(a, b *Candidate) int, mayWin func(*Candidate) bool) int {
 	hasIntactMember := slices.ContainsFunc(candidates, func(c Candidate) bool { return c.IsMember && !c.Corrupt })
 	best := -1
 	for i := range candidates {
 		c := &candidates[i]
-		if !mayWin(c) || c.Corrupt && hasIntactMember && !isRepairable(c, candidates) {
+		if c.Corrupt && hasIntactMember && !isRepairable(c, candidates) {
 			continue
 		}
-		if best < 0 || compare(c, &candidates[best]) > 0 {
+		if best < 0 || compareLogs(c, &candidates[best]) > 0 {
 			best = i
 		}
 	}
 	for i := range candidates {
 		c := &candidates[i]
-		if best >= 0 && mayWin(c) && compare(c, &candidates[best]) > 0 && candidates[best].lacksCommitted(c) {
+		if best >= 0 && compareLogs(c, &candidates[best]) > 0 && candidates[best].lacksCommitted(c) {
 			best = i
 		}
 	}
@@ -66,9 +54,9 @@ func (c *Candidate) mayShare(other *Candidate, end record.Offset) bool {
 }
 
 // isRepairable reports whether another log may share a corrupt log's records up to the last corrupt
-// one. Older releases do not repair ranges.
+// one.
 func isRepairable(c *Candidate, candidates []Candidate) bool {
-	return c.HasRank && slices.ContainsFunc(candidates, func(other Candidate) bool {
+	return slices.ContainsFunc(candidates, func(other Candidate) bool {
 		return other.CorruptEnd != c.CorruptEnd && other.mayShare(c, c.CorruptEnd)
 	})
 }

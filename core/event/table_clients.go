@@ -10,6 +10,8 @@ var (
 		"The link to a broker has failed, and another broker relays requests to it.")
 	NetworkPeerFailing = declare(Warn, "network.peer_failing", "client_id broker address _ error",
 		"Requests to another node have failed for ten seconds or more. Its address is resolved and dialed again.")
+	NetworkPeerTooOld = declare(Error, "network.peer_too_old", "broker error",
+		"Another node runs a release before 0.9. This node does not follow it, or the controller keeps it fenced.")
 	NetworkAcceptError = declare(Warn, "network.accept_error", "address error",
 		"A listener cannot accept connections.")
 	NetworkAddressLimitReached = declare(Warn, "network.address_limit_reached", "limit address",

@@ -12,7 +12,7 @@ type CorruptReplica struct {
 	BlocksFollowers bool
 }
 
-// The encoded states of a repair. Release 0.5 reads the byte as the boolean AwaitsRepair.
+// The encoded states of a repair.
 const (
 	repairHasNoCopy int8 = iota
 	repairIsAwaited

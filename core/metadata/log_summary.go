@@ -18,16 +18,11 @@ type LogSummary struct {
 	// back to the log start, the first is the epoch of the last deleted record, if that is known.
 	Epochs []EpochStart
 
-	// HasRank is set if the broker's release reports the fields below.
-	HasRank bool
 	// CaughtUpEpoch is the newest leader epoch whose start offset the log has reached, or -1.
 	CaughtUpEpoch record.LeaderEpoch
 	CorruptEnd    record.Offset // the end of the last corrupt range, or 0
-	// HighWatermark is a lower bound of the committed end offset. Release 0.5 reports 0.
+	// HighWatermark is a lower bound of the committed end offset.
 	HighWatermark record.Offset
-
-	// AppliesDeletions is the heartbeat's field of that name.
-	AppliesDeletions bool
 }
 
 // EpochStart is the offset at which a leader epoch begins.
@@ -58,22 +53,6 @@ func (s *LogSummary) EpochAt(offset record.Offset) record.LeaderEpoch {
 
 // LastEpoch returns the leader epoch of the last record, or -1.
 func (s *LogSummary) LastEpoch() record.LeaderEpoch { return s.EpochAt(s.End - 1) }
-
-// Covers reports whether the log loses nothing of the other one: the other log is a prefix of it,
-// or has only records that it has already deleted.
-func (s *LogSummary) Covers(other *LogSummary) bool {
-	switch {
-	case other.End > s.End:
-		return false
-	case other.End <= s.Start:
-		return true
-	case other.End == other.Start && other.LastEpoch() < 0:
-		// Without any epoch, the other log was restarted at its leader's log start offset. This log
-		// starts earlier, so it has not followed that leader since.
-		return len(other.Epochs) > 0
-	}
-	return other.LastEpoch() >= 0 && s.EpochAt(other.End-1) == other.LastEpoch()
-}
 
 // EncodeLogSummaries returns the value of BrokerHeartbeatRequest.LogSummaries.
 func EncodeLogSummaries(summaries []LogSummary) []byte {
@@ -115,34 +94,29 @@ func DecodeLogSummaries(p []byte) (summaries []LogSummary, err error) {
 }
 
 // EncodeLogRanks returns the value of BrokerHeartbeatRequest.LogRanks: the fields of each summary
-// that older releases do not know.
+// that LogSummaries lacks.
 func EncodeLogRanks(summaries []LogSummary) []byte {
 	w := protocol.NewWriter(nil)
 	for _, s := range summaries {
 		w.Int32(int32(s.CaughtUpEpoch))
 		w.Int64(int64(s.CorruptEnd))
 	}
-	for _, s := range summaries { // release 0.5 ignores these
+	for _, s := range summaries {
 		w.Int64(int64(s.HighWatermark))
 	}
 	return w.Buffer()
 }
 
-// DecodeLogRanks adds those fields to the summaries of the same heartbeat, unless p is empty.
+// DecodeLogRanks adds those fields to the summaries of the same heartbeat.
 func DecodeLogRanks(p []byte, summaries []LogSummary) error {
 	const field = "BrokerHeartbeatRequest.LogRanks"
-	if len(p) == 0 {
-		return nil
-	}
 	r := protocol.NewReader(p, 0)
 	for i := range summaries {
 		s := &summaries[i]
-		s.HasRank, s.CaughtUpEpoch, s.CorruptEnd = true, record.LeaderEpoch(r.Int32(field)), record.Offset(r.Int64(field))
+		s.CaughtUpEpoch, s.CorruptEnd = record.LeaderEpoch(r.Int32(field)), record.Offset(r.Int64(field))
 	}
-	if r.Remaining() > 0 {
-		for i := range summaries {
-			summaries[i].HighWatermark = record.Offset(r.Int64(field))
-		}
+	for i := range summaries {
+		summaries[i].HighWatermark = record.Offset(r.Int64(field))
 	}
 	return r.Err()
 }

@@ -23,16 +23,10 @@ func TestLogSummariesRoundTripAndRejectTruncatedInput(t *testing.T) {
 	}
 }
 
-func TestLogRanksAreOptional(t *testing.T) {
-	want := []LogSummary{{HasRank: true, CaughtUpEpoch: -1}, {HasRank: true, CaughtUpEpoch: 7, CorruptEnd: 1 << 40}}
+func TestLogRanksRoundTrip(t *testing.T) {
+	want := []LogSummary{{CaughtUpEpoch: -1}, {CaughtUpEpoch: 7, CorruptEnd: 1 << 40}}
 	want[1].HighWatermark = 9
 	p, got := EncodeLogRanks(want), make([]LogSummary, 2)
-	if err := DecodeLogRanks(nil, got); err != nil || got[0].HasRank {
-		t.Errorf("without ranks: got %+v, %v", got, err)
-	}
-	if err := DecodeLogRanks(p[:2*12], got); err != nil || got[1].CaughtUpEpoch != 7 || got[1].HighWatermark != 0 {
-		t.Errorf("ranks of release 0.5: got %+v, %v", got, err)
-	}
 	if err := DecodeLogRanks(p, got); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}

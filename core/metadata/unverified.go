@@ -51,7 +51,7 @@ func (i *Image) HasOnlyReplicaDisk(p *Partition) bool {
 
 // The values of BrokerRegistrationRequest.Shutdown: how the broker's previous process ended.
 const (
-	ShutdownUnreported int8 = iota // the broker's release does not report its logs
+	ShutdownUnreported int8 = iota // the request has Kafka's form, in which only PreviousBrokerEpoch tells
 	ShutdownClean
 	ShutdownUnclean
 )

@@ -20,6 +20,7 @@ type BrokerHeartbeatRequest struct {
 	StoredWriter          string // tag 56
 	ReplacedWriter        string // tag 57
 	ReleasedTopics        []byte // tag 58
+	Release               int16  // tag 60
 	AppliesDeletions      bool   // tag 61
 	LogRanks              []byte // tag 62
 	LogSummaries          []byte // tag 63
@@ -104,6 +105,9 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 		if len(m.ReleasedTopics) > 0 {
 			sent |= 1 << 58
 		}
+		if m.Release != 0 {
+			sent |= 1 << 60
+		}
 		if m.AppliesDeletions {
 			sent |= 1 << 61
 		}
@@ -147,6 +151,8 @@ func (m *BrokerHeartbeatRequest) code(c *coder, version int16) {
 				c.string(&m.ReplacedWriter, "BrokerHeartbeatRequest.ReplacedWriter")
 			case t.tag == 58:
 				c.bytes(&m.ReleasedTopics, false, "BrokerHeartbeatRequest.ReleasedTopics")
+			case t.tag == 60:
+				c.int16(&m.Release, "BrokerHeartbeatRequest.Release")
 			case t.tag == 61:
 				c.bool(&m.AppliesDeletions, "BrokerHeartbeatRequest.AppliesDeletions")
 			case t.tag == 62:

@@ -13,6 +13,7 @@ var extensions = map[string]bool{
 	"BrokerHeartbeatRequest.LogRanks":          true,
 	"BrokerHeartbeatRequest.LogSummaries":      true,
 	"BrokerHeartbeatRequest.MinIsr":            true,
+	"BrokerHeartbeatRequest.Release":           true,
 	"BrokerHeartbeatRequest.ReleasedTopics":    true,
 	"BrokerHeartbeatRequest.ReplacedWriter":    true,
 	"BrokerHeartbeatRequest.SafetyConfigs":     true,

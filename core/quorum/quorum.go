@@ -127,6 +127,7 @@ type Quorum struct {
 	journalStall     metadataStall
 	diskWaits        diskWaits
 	repairTimeout    adaptive.Timeout // for a donor's response
+	oldPeer          oldPeer
 
 	applied             record.Offset // all records below have been applied to the state machine
 	applying            bool

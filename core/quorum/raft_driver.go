@@ -230,6 +230,9 @@ const (
 
 // DescribeNoLeader explains why this node has not found a leader.
 func (q *Quorum) DescribeNoLeader() string {
+	if err := q.oldPeerError(); err != nil {
+		return err.Error()
+	}
 	text := "no leader of the metadata quorum found yet"
 	isRejected, isDenied, isMisdirected := false, false, false
 	for _, p := range q.peers {

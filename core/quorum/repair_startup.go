@@ -18,7 +18,7 @@ import (
 // Unreadable metadata may name other voters, so a node neither votes nor fetches until it is
 // repaired. What no voter has in its log any more is replaced by the snapshot of any voter, because
 // there may be no leader until this node votes. The records above that snapshot stay, because a
-// majority may depend on them. Before release 0.9, only a leader serves its snapshot.
+// majority may depend on them.
 
 // unreadableError reports that the metadata below end is incomplete.
 type unreadableError struct {
@@ -144,26 +144,21 @@ func (q *Quorum) replacesLogBelow(name storage.MetadataSnapshot, end record.Offs
 	return end <= name.End && name.End <= q.log.End() && (name.End == q.log.Start() || q.epochBefore(name.End) == name.Epoch)
 }
 
-// askForSnapshot returns a node's newest snapshot, if any. The first request learns the epoch, which
-// an older release requires. Neither has a replica ID, so that a leader does not count this voter.
+// askForSnapshot returns a node's newest snapshot, if any. The request has no replica ID, so that a
+// leader does not count this voter.
 func (q *Quorum) askForSnapshot(t *task.Task, client *wire.Peer) (f raft.Fetch, name storage.MetadataSnapshot, code protocol.Error) {
 	f = raft.Fetch{Replica: raft.NoVoter, Offset: snapshotFetchOffset}
-	for range 2 {
-		m := q.fetchRequest(f, 0)
-		reply, err := client.Send(m, fetchVersion, q.options.FetchTimeout).Wait(t)
-		if err != nil {
-			break
-		}
-		response := reply.Message.(*protocol.FetchResponse)
-		code = response.ErrorCode
-		if topics := response.Responses; len(topics) == 1 && len(topics[0].Partitions) == 1 {
-			row := &topics[0].Partitions[0]
-			f.Epoch = row.CurrentLeader.LeaderEpoch
-			name = storage.MetadataSnapshot{End: offsetOf(row.SnapshotId.EndOffset), Epoch: epochOf(row.SnapshotId.Epoch)}
-		}
-		reply.Release()
+	reply, err := client.Send(q.fetchRequest(f, 0), fetchVersion, q.options.FetchTimeout).Wait(t)
+	if err != nil {
+		return f, name, code
 	}
-	return f, name, code
+	defer reply.Release()
+	response := reply.Message.(*protocol.FetchResponse)
+	if topics := response.Responses; len(topics) == 1 && len(topics[0].Partitions) == 1 {
+		id := topics[0].Partitions[0].SnapshotId
+		name = storage.MetadataSnapshot{End: offsetOf(id.EndOffset), Epoch: epochOf(id.Epoch)}
+	}
+	return f, name, response.ErrorCode
 }
 
 // storeRepairSnapshot downloads and stores a snapshot, and trims the log to it.

@@ -48,6 +48,9 @@ func (q *Quorum) recordFetch(f raft.Fetch, c *wire.Connection) {
 	if seen == nil {
 		return
 	}
+	if p := q.peerOf(f.Replica); all == &q.voterProgress && p != nil && seen.connection != c {
+		q.probeRelease(p.rpcClient, f.Replica) // only for its log line: an old voter's acknowledgments are valid
+	}
 	seen.directory, seen.connection = f.Directory, c
 	now := q.env.Loop.Now()
 	switch {

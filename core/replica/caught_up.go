@@ -11,7 +11,7 @@ import (
 // no replica to the ISR until the replicas concerned have stored its epoch (rule S27).
 //
 // A follower sets NeedsEpochStart in its fetches until it has stored the epoch, and the leader
-// responds with EpochStartOffset. A follower of an older release never sets it, and counts at once.
+// responds with EpochStartOffset.
 
 // hasStoredEpoch reports whether the current leader epoch is the durable caught-up epoch. Epoch 0
 // starts with an empty log, and a partition's only replica is never ranked, so neither needs that.
@@ -46,10 +46,8 @@ func (p *Partition) hasCaughtUp() bool {
 		return p.role == roleLeader
 	case s.catchUp.writingBytes > 0: // see endBacklogWrite
 		return false
-	case s.leaderEpochStart < 0:
-		// A leader of an older release sends no offset. An in-sync replica has all that earlier
-		// leaders committed, which is what the ranking relies on.
-		return p.isVerifiedInSync(p.manager.self)
+	case s.leaderEpochStart < 0: // the fetch has not asked for it
+		return false
 	default:
 		return p.Log.End() >= s.leaderEpochStart
 	}

@@ -14,10 +14,9 @@ func TestFollowerStoresEpochOnceCaughtUp(t *testing.T) {
 		isr        []int32
 		want       bool
 	}{
-		"at the epoch start":            {1, []int32{2}, true},
-		"below it":                      {2, []int32{1, 2}, false},
-		"older leader, in the ISR":      {-1, []int32{1, 2}, true},
-		"older leader, outside the ISR": {-1, []int32{2}, false},
+		"at the epoch start":      {1, []int32{2}, true},
+		"below it":                {2, []int32{1, 2}, false},
+		"without the epoch start": {-1, []int32{1, 2}, false},
 	} {
 		machine, p := newFollower(t)
 		row := protocol.NewFetchPartitionData()

@@ -8,7 +8,6 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/event"
-	"barnabas/core/internal/retention"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/storage"
@@ -18,8 +17,7 @@ import (
 // Retention and compaction remove only what the config and the clock of other replicas allow too
 // (rule S28). Fetch requests and responses carry the sender's cleanup limits and wall clock.
 // Limits cover remote records and coordinator state too, and do not change while a partition is
-// idle. A broker before release 0.5 sends zeros, which restrict nothing. cleanup_retention.go
-// covers the sizes of the logs, and cleanup_clocks.go the clocks.
+// idle. cleanup_retention.go covers the sizes of the logs, and cleanup_clocks.go the clocks.
 
 const (
 	disagreementLogDelay    = time.Minute
@@ -46,11 +44,6 @@ func (p *Partition) ExchangeCleanup(id int32, fetch *protocol.FetchPartition) pr
 	f, limits := p.followers.At(id), p.Log.Config().CleanupLimits()
 	f.cleanup, f.startBySize = cleanupReport{true, storage.CleanupLimits(fetch.Cleanup)}, record.Offset(fetch.StartBySize)
 	p.lastReport = peerReport{f.cleanup, id}
-	if fetch.StartBySize == retention.AbsentStart && p.Log.Config().Compact {
-		// A follower of release 0.5 to 0.7 would apply the limit to its own log, however little of it
-		// is compacted. Without the limit, it takes over this leader's log start offset.
-		limits.RetentionBytes = storage.KeepForever
-	}
 	return protocol.FetchLeaderCleanup(limits)
 }
 

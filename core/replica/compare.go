@@ -74,7 +74,6 @@ func (p *Partition) matchContent(row *protocol.FetchPartitionData) (matches bool
 		return false
 	case !p.needsComparison():
 	case row.LastChecksum >= 0 && row.LastChecksum == storage.MatcherOf(p.Log).Checksum(end):
-	case row.LastChecksum == logmatch.AbsentChecksum && !p.predatesRebuild(): // reads would slow every failover
 	case c == nil || c.end != end || c.isStale(s.fetcher):
 		p.manager.env.Probe.Hit(simhook.ProbeBatchesCompared)
 		s.comparison = p.newComparison()

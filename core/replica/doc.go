@@ -132,14 +132,13 @@
 // from the full disk of a replica that follows no leader. A leader without live followers applies
 // the last report of any replica, also on a full disk, and forgets it when its own limits change. It
 // needs no report for limits that the topic sets along with cleanup.policy. Gap: without a report,
-// it compacts such a topic with its own min.compaction.lag.ms. A broker
-// before release 0.5 restricts nothing. A broker whose clock is more than a minute behind at least
-// half of the clocks that it knows, its own included, takes the earliest of those for the
-// timestamps that it assigns. Gap: until it has heard from another replica, it uses its own. Why: a
-// replica with a wrong config or clock would delete records, stay in sync, and spread its log start
-// offset as leader. Producer state follows these clocks too, because a replica without it would
-// store a retry twice. Gaps: each replica applies its own producer.id.expiration.ms, and its own
-// clock if a report is missing after the process has run for that long.
+// it compacts such a topic with its own min.compaction.lag.ms. A broker whose clock is more than a
+// minute behind at least half of the clocks that it knows, its own included, takes the earliest of
+// those for the timestamps that it assigns. Gap: until it has heard from another replica, it uses its
+// own. Why: a replica with a wrong config or clock would delete records, stay in sync, and spread its
+// log start offset as leader. Producer state follows these clocks too, because a replica without it
+// would store a retry twice. Gaps: each replica applies its own producer.id.expiration.ms, and its
+// own clock if a report is missing after the process has run for that long.
 //
 // A reported clock applies as it was sent. It advances only while its broker is silent from one
 // retention check to the next, by the lesser of what the monotonic clock and the wall clock have
@@ -154,21 +153,18 @@
 // retention.bytes. Why: a replica that has not compacted would delete live keys, and one that has an
 // uncommitted tail, would delete records that the others keep. Waiting for an absent replica would
 // fill the disk. Age needs no report, because a segment expires only when all of its records have.
-// Gaps: a leader of release 0.7 or earlier applies its own size. A follower of release 0.5 to 0.7 is
-// told that a compacted log has no size limit, but still applies the other limits itself. A leader
-// that was elected before it learned of a deletion keeps those records until its own retention
-// covers them.
+// Gap: a leader that was elected before it learned of a deletion keeps those records until its own
+// retention covers them.
 //
 // Rule S30. A leader hands over if its ISR is below min.insync.replicas only because at least two
 // unfenced followers have sent it no fetch, for any partition, within replica.lag.time.max.ms. Two
 // consecutive ISR checks must find that. The controller moves the leader to the ELR, and elects the
-// next replica that is eligible (S10) and has disk space. Without one, or if the controller runs an
-// earlier release, the leader stays. Each attempt doubles the wait, until the ISR has recovered.
-// That controller's automatic preferred elections skip the broker for an hour, or for twelve
-// intervals if leader.imbalance.check.interval.seconds is set, unless the broker restarts. Why: a
-// broker that reaches the controller is never fenced, and would reject acks=all writes
-// indefinitely. A handover discards uncommitted records, so slow followers cause none. Neither does
-// a single silent follower, which may be the one at fault.
+// next replica that is eligible (S10) and has disk space. Without one, the leader stays. Each attempt
+// doubles the wait, until the ISR has recovered. That controller's automatic preferred elections skip
+// the broker for an hour, or for twelve intervals if leader.imbalance.check.interval.seconds is set,
+// unless the broker restarts. Why: a broker that reaches the controller is never fenced, and would
+// reject acks=all writes indefinitely. A handover discards uncommitted records, so slow followers
+// cause none. Neither does a single silent follower, which may be the one at fault.
 //
 // Rule S33. Each replica purges tombstones and markers on its own, after delete.retention.ms, and
 // stores the offset below which it has. A follower that ends below its leader's purged end appends
@@ -183,9 +179,8 @@
 // no corrupt range. A leader postpones purging for unfenced followers, unless they have made no
 // progress for 100 times replica.lag.time.max.ms. Why: the follower would keep deleted keys, and
 // take a later marker for the outcome of a transaction. Waiting for all replicas fails with a
-// restored disk, and would let an absent replica fill the others' disks. Gaps: both brokers must
-// run release 0.7 or later, and the second case needs 0.8. That case trusts leader epochs, so it
-// can miss a tombstone of a forked history (S34).
+// restored disk, and would let an absent replica fill the others' disks. Gap: the second case trusts
+// leader epochs, so it can miss a tombstone of a forked history (S34).
 //
 // Rule S34. In each leader epoch and on each connection, a follower compares its last batch with the
 // leader's before it appends or its fetches count. If they differ or cannot be compared, it searches
@@ -195,7 +190,6 @@
 // epoch to a second leader. Batches that compaction has changed are compared by the records that both
 // have, so that the search ends early. Its reads count against both replication quotas. Gaps: an equal
 // last batch is taken for proof. Records that are compacted away, evicted or corrupt show no difference.
-// A leader before release 0.7 is compared only after a rebuild.
 //
 // Rule S37. A leader proposes a follower for the ISR, or verifies a member (S10), only if all of these
 // hold (see canJoinISR):

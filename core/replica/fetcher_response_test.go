@@ -68,6 +68,9 @@ func openFollower(t *testing.T, machine *simworld.Machine) *Partition {
 
 // respond sends a fetch for the partition and applies the response the given number of times.
 func respond(p *Partition, row protocol.FetchPartitionData, times int) {
+	if row.LastChecksum == protocol.NewFetchPartitionData().LastChecksum { // the leader has the same last batch
+		row.LastChecksum = storage.MatcherOf(p.Log).Checksum(p.Log.End())
+	}
 	topic := protocol.FetchableTopicResponse{TopicId: p.Log.TopicID, Partitions: []protocol.FetchPartitionData{row}}
 	f := p.fetchState.fetcher
 	f.addPartition(f.newRequest(), p)

@@ -57,7 +57,7 @@ func (p *Partition) confirmedCleanEnd(leader protocol.FetchLeaderCleanEnd) logma
 }
 
 // storeCleanEnd precedes an append of the response's records, so that a crash cannot keep only the
-// records. A leader before release 0.8 sends no clean end, which discards the stored one.
+// records. A response without a clean end discards the stored one.
 func (p *Partition) storeCleanEnd(leader protocol.FetchLeaderCleanEnd) {
 	log, offered := storage.MatcherOf(p.Log), cleanEndOf(leader.Offset, leader.Epoch)
 	confirmed := p.confirmedCleanEnd(leader)

@@ -25,8 +25,8 @@ func TestCopyResumesOnlyWithinItsConfirmedCleanEnd(t *testing.T) {
 		{"compacted less", 20, leader{Offset: 30, Epoch: 1, ConfirmedOffset: 50}, true, logmatch.CleanEnd{Offset: 30, Epoch: 1}},
 		{"another history", 20, leader{Offset: 80, Epoch: 3}, false, stored},
 		{"another history without purges", 0, leader{Offset: 80, Epoch: 3}, true, logmatch.CleanEnd{}},
-		{"release 0.7", 20, leader{}, false, stored},
-		{"release 0.7 without purges", 0, leader{}, true, logmatch.CleanEnd{}},
+		{"no clean end", 20, leader{}, false, stored},
+		{"no clean end and no purges", 0, leader{}, true, logmatch.CleanEnd{}},
 	} {
 		machine, p := newFollower(t)
 		row := protocol.NewFetchPartitionData()

@@ -157,9 +157,6 @@ func (r *reassignedLog) confirmBelow(t *task.Task, end record.Offset, peers *con
 		}))
 	}
 	r.confirmedEnd, err = logmatch.FirstUnconfirmed(own, others, r.confirmedEnd, end)
-	if errors.Is(err, logmatch.ErrNoSpans) { // during an upgrade, the reassignment must suffice
-		r.confirmedEnd, err = end, nil
-	}
 	return err
 }
 

@@ -142,7 +142,7 @@ func (p *Partition) summary() metadata.LogSummary {
 	s := metadata.LogSummary{
 		TopicID: p.Log.TopicID, Partition: p.ID, LeaderEpoch: int32(p.epoch),
 		Start: p.Log.Start(), End: p.Log.End(), Corrupt: p.corruptEnd() > 0, CorruptEnd: p.corruptEnd(),
-		HasRank: true, CaughtUpEpoch: p.Log.CaughtUpEpoch(),
+		CaughtUpEpoch: p.Log.CaughtUpEpoch(),
 		HighWatermark: max(p.highWatermark, p.Log.HighWatermarkFloor()),
 	}
 	epochs := p.Log.Epochs().All()

@@ -22,9 +22,6 @@ func (m logMatcher) SpansOf(t *task.Task, send func(*task.Task, []byte) ([]byte,
 		if err != nil {
 			return nil, err
 		}
-		if len(encoded) == 0 { // a release without repair responds with nothing
-			return nil, logmatch.ErrNoSpans
-		}
 		response, err := decodeRepairResponse(encoded)
 		switch {
 		case err != nil:

@@ -46,7 +46,6 @@ func TestOlderReleasesRespondWithoutSpans(t *testing.T) {
 	r, l := recoverThreeJournaledBatches()
 	defer r.kernel.End()
 	for release, send := range map[string]Donor{
-		"without repair": func(*task.Task, []byte) ([]byte, error) { return nil, nil },
 		"0.7": func(t *task.Task, request []byte) ([]byte, error) {
 			return r.directory.ServeRepair(t, request[:len(request)-1]), nil
 		},

@@ -2,7 +2,6 @@ package storage
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 
 	"barnabas/core/record"
@@ -108,14 +107,8 @@ func (r *repair) ask(t *task.Task, d *donor, q repairRequest) (m donation, err e
 	if d.failure != nil {
 		return m, d.failure
 	}
-	if len(response) == 0 {
-		return m, errors.New("another replica runs a release without repair")
-	}
 	if m.repairResponse, err = decodeRepairResponse(response); err != nil {
 		return m, err
-	}
-	if m.failure == errIncomplete.Error() {
-		return m, errIncomplete
 	}
 	if m.failure != "" {
 		return m, fmt.Errorf("another replica cannot serve offset %d: %s", q.from, m.failure)

@@ -346,18 +346,6 @@ func TestMergeKeepsTheSaferBatch(t *testing.T) {
 	}
 }
 
-func TestOlderReleaseIsNotSentALoss(t *testing.T) {
-	r := newCorruptReplicas(t, numberedBatches(12, 1500, 0))
-	for from, want := range map[record.Offset]string{3: errDecidesLoss.Error(), 4: ""} {
-		request := (&repairRequest{partitionKey: partitionKey{topic, 0}, from: from, end: 12}).encode()
-		var response []byte
-		r.runTask(func(t *task.Task) { response = r.directory.ServeRepair(t, request[:len(request)-2]) })
-		if m, err := decodeRepairResponse(response); err != nil || m.failure != want {
-			t.Errorf("offset %d: got the failure %q and %v, want %q", from, m.failure, err, want)
-		}
-	}
-}
-
 // The deletion changes neither the segments nor the corrupt ranges, but nothing is lost after it.
 func TestDeletingTheLostOffsetsEndsTheWaitForConsent(t *testing.T) {
 	batches := numberedBatches(12, 1500, 0)

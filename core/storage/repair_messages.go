@@ -1,8 +1,6 @@
 package storage
 
 import (
-	"math"
-
 	"barnabas/core/internal/logmatch"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -17,12 +15,12 @@ type repairRequest struct {
 	from, end record.Offset
 	// isWhole means that the requester reads the whole log, so the donor pauses compaction.
 	isWhole bool
-	// isLegacy means that the request ends before this field, as those of release 0.6 and of
-	// "barnabas cluster verify" do. With isWhole, the donor must then have reached end.
-	isLegacy bool
+	// isVerification means that the request ends before this field, as those of "barnabas cluster
+	// verify" do. With isWhole, the donor must then have reached end.
+	isVerification bool
 	// isComparison means that the requester needs no holeBytes, which cost a scan of the hole.
 	isComparison bool
-	// wantsSpans asks for spans instead of batches. Release 0.7 ignores it.
+	// wantsSpans asks for spans instead of batches.
 	wantsSpans bool
 }
 
@@ -33,7 +31,7 @@ func (q *repairRequest) encode() []byte {
 	w.Int64(int64(q.from))
 	w.Int64(int64(q.end))
 	w.Bool(q.isWhole)
-	w.Bool(q.isLegacy)
+	w.Bool(q.isVerification)
 	w.Bool(q.isComparison)
 	if q.wantsSpans {
 		w.Bool(true)
@@ -46,7 +44,7 @@ func decodeRepairRequest(p []byte) (q repairRequest, err error) {
 	r := protocol.NewReader(p, 0)
 	q.partitionKey = partitionKey{r.UUID(field), r.Int32(field)}
 	q.from, q.end, q.isWhole = record.Offset(r.Int64(field)), record.Offset(r.Int64(field)), r.Bool(field)
-	q.isLegacy = r.Remaining() == 0 || r.Bool(field)
+	q.isVerification = r.Remaining() == 0 || r.Bool(field)
 	q.isComparison = r.Remaining() > 0 && r.Bool(field)
 	q.wantsSpans = r.Remaining() > 0 && r.Bool(field)
 	return q, r.Err()
@@ -120,11 +118,8 @@ func decodeRepairResponse(p []byte) (m repairResponse, err error) {
 	}
 	m.batches = r.Raw(int(r.Uvarint(field)), field)
 	m.cleanEnd, m.isCorrupt = record.Offset(r.Int64(field)), r.Bool(field)
-	m.compactedEnd, m.purgedEnd, m.stableEnd = m.cleanEnd, m.cleanEnd, math.MaxInt64 // the responses of release 0.6 end here
-	if r.Remaining() > 0 {
-		m.compactedEnd, m.purgedEnd = record.Offset(r.Int64(field)), record.Offset(r.Int64(field))
-		m.stableEnd = record.Offset(r.Int64(field))
-	}
+	m.compactedEnd, m.purgedEnd = record.Offset(r.Int64(field)), record.Offset(r.Int64(field))
+	m.stableEnd = record.Offset(r.Int64(field))
 	m.hasSpans = r.Remaining() > 0 && r.Bool(field)
 	if m.hasSpans {
 		m.spans = decodeSpans(r, field)

@@ -19,13 +19,8 @@ var errEvicted = errors.New("its copy is in the object store")
 // errRepairing is the failure of a donor whose corrupt range has become readable again.
 var errRepairing = errors.New("it is repairing its own copy")
 
-// errIncomplete is the failure of a donor whose log ends before that of a request for a whole log, if
-// either side uses the messages of release 0.6. The requester recognizes its text.
+// errIncomplete is the failure of a verification whose range ends beyond the log.
 var errIncomplete = errors.New("its log is incomplete")
-
-// errDecidesLoss keeps release 0.6 from reporting a loss in a compacted log. That release would give up
-// its whole corrupt range, including the batches that this replica has.
-var errDecidesLoss = errors.New("its log has a corrupt range; see barnabas cluster status")
 
 // ServeRepair responds to a request of another node's Log.Repair. It serves all durable batches,
 // committed or not, so the caller must have authorized the requester as a node of the cluster.
@@ -65,7 +60,7 @@ func (d *Directory) readForRepair(t *task.Task, q repairRequest) (m repairRespon
 		if l != nil && q.isWhole {
 			d.env.Loop.At(d.env.Loop.Now().Add(donorPause), l.PauseCompaction())
 		}
-		if l != nil && q.isWhole && !q.isLegacy && !d.isDone() {
+		if l != nil && q.isWhole && !q.isVerification && !d.isDone() {
 			logMatcher{l}.forgetCopiedCleanEnd()
 		}
 		switch {
@@ -73,14 +68,12 @@ func (d *Directory) readForRepair(t *task.Task, q repairRequest) (m repairRespon
 			return m, ErrStopping
 		case l == nil || q.from >= min(l.End(), q.end):
 			return repairResponse{next: q.end}, nil
-		case q.isLegacy && q.isWhole && l.DurableEnd() < q.end:
+		case q.isVerification && q.isWhole && l.DurableEnd() < q.end:
 			return m, errIncomplete
 		case q.from < l.Start():
 			return repairResponse{next: l.Start()}, nil
 		case q.from < l.LocalStart():
 			return m, errEvicted
-		case l.corrupt.At(q.from) != nil && q.isLegacy && l.config.Compact:
-			return m, errDecidesLoss
 		case l.corrupt.At(q.from) != nil && q.isComparison:
 			return repairResponse{next: l.SkipCorruption(q.from)}, nil
 		case l.corrupt.At(q.from) != nil:

@@ -14,8 +14,7 @@ import (
 // mergeSource reads one replica for a merge, in offset order. It may be the log itself.
 type mergeSource struct {
 	*donor
-	state    donorState // when the merge began
-	isBehind bool       // it runs release 0.6 or earlier, and has rejected a request beyond its log end
+	state donorState // when the merge began
 
 	response          donation      // the last one, which later passes use again
 	readBase, readEnd record.Offset // the offsets that it describes
@@ -107,7 +106,7 @@ func (m *merge) refill(t *task.Task, s *mergeSource, at, end record.Offset) (err
 		end = min(end, c.End)
 	}
 	q := repairRequest{from: at, end: end}
-	if m.isCompacted && !s.isBehind {
+	if m.isCompacted {
 		q.end, q.isWhole = max(end, m.logEnd), true
 	}
 	if s.response, err = m.fetch(t, []*donor{s.donor}, q); err != nil {
@@ -121,9 +120,6 @@ func (m *merge) refill(t *task.Task, s *mergeSource, at, end record.Offset) (err
 		s.readEnd = s.response.next
 	case s == m.sources[0]:
 		return s.response.unknown
-	case q.isWhole && errors.Is(s.response.unknown, errIncomplete):
-		s.isBehind = true
-		return m.refill(t, s, at, end)
 	}
 	return nil
 }
@@ -181,7 +177,7 @@ func (m *merge) countTombstones(t *task.Task, e *extent) error {
 
 // knowsOutcome reports whether the response would list the batch's transaction if that was aborted.
 func (s *mergeSource) knowsOutcome(h *record.Header) bool {
-	return !s.isBehind && h.BaseOffset < s.response.stableEnd
+	return h.BaseOffset < s.response.stableEnd
 }
 
 func (m *repairResponse) listsAsAborted(h *record.Header) bool {

@@ -19,7 +19,7 @@ import (
 const claimHeartbeats = 3
 
 var errNotRecorded = errors.New("the controller has not recorded this broker's claim on the object store; " +
-	"the controller is unavailable or runs an older release, or the store does not list new objects")
+	"the controller is unavailable, or the store does not list new objects")
 
 // storeClaims is the state of this process's claims. They are identified by ascending offsets.
 type storeClaims struct {
@@ -90,7 +90,7 @@ func (m *Manager) makeClaim(t *task.Task) error {
 	switch b := image.Brokers.At(m.options.Self); {
 	case b == nil || b.Incarnation != m.options.Incarnation():
 		return errObsolete
-	case !image.HasRegistered(b.Incarnation, 0): // a controller of an older release records no claims
+	case !image.HasRegistered(b.Incarnation, 0): // a controller without tiered storage records no claims
 		c.requested = max(c.requested, record.Offset(b.Epoch))
 		return nil
 	case image.LastWriter() == "":

@@ -58,10 +58,10 @@
 // Rule T8. A node names its cluster and the node that it means to reach on each connection, in tagged
 // fields of the first request header that can carry them. Any other node closes the connection, so the
 // sender resolves the address again. Envelopes and the quorum's requests have the cluster ID in their
-// bodies instead, and get an error. The search for the cluster or its leader accepts any node. Gap:
-// releases up to 0.5 know neither field, and 0.6 only the cluster. A connection to such a node is
-// redialed when replication, elections or requests to the controller keep failing (peer_failures.go).
-// Why: addresses are reused, names are stale, and a handshake would add a round trip to each failover.
+// bodies instead, and get an error. The search for the cluster or its leader accepts any node. A
+// connection is also redialed when replication, elections or requests to the controller keep
+// failing (peer_failures.go). Why: addresses are reused, names are stale, and a handshake would add
+// a round trip to each failover.
 //
 // Rule T9. Slow clients queue for the memory of responses, requests and remote reads, and a reserve of
 // each serves the other clients (backlog.go, net/budget_uploads.go, tier/read_express.go). Fetches also
@@ -74,9 +74,8 @@
 // Rule T10. Markers, verifications and share state go to another broker in batches, each on a
 // connection of its own (core/api/peer_batch.go). The receiver responds without the partitions that
 // commit much later than the others, and the sender repeats those apart from all other work. Gap: a
-// partition that stalls delays the work in its first batches by about 125 ms, or until the timeout if
-// the receiver runs release 0.6 or earlier. Why: under rule T4, one connection carries one commit at
-// a time.
+// partition that stalls delays the work in its first batches by about 125 ms. Why: under rule T4, one
+// connection carries one commit at a time.
 //
 // Rule T11. A request that a node has abandoned never takes effect after its retry (fence.go). The
 // sender resets the connection, which stops TCP's retransmissions but neither a proxy nor data that has
@@ -95,16 +94,16 @@
 //
 // A broker forwards no request for a client that has disconnected, and abandons the forwarded ones when
 // it disconnects its clients (rule S36). Why: without KIP-890, a late marker ends the producer's next
-// transaction, and a late DeleteTopics deletes a topic that was created again. Gaps: releases before 0.8
-// neither send nor check the fields. A client that retries at another broker within those 5 seconds can
-// overtake its first request, as it can on its own connection. Expiry is late by the round-trip time of
-// the previous request, and does not apply to a connection's first request, which is never an Envelope.
+// transaction, and a late DeleteTopics deletes a topic that was created again. Gaps: a client that
+// retries at another broker within those 5 seconds can overtake its first request, as it can on its
+// own connection. Expiry is late by the round-trip time of the previous request, and does not apply
+// to a connection's first request, which is never an Envelope.
 //
 // Rule T13. After a request of rule T10 has failed, its sender probes the receiver through another
 // broker, and then directly. While only the first works, that broker relays the requests (relay.go), on
 // one connection for each of the sender's. It passes the fields of T11 on, so the receiver fences them
 // as behind any proxy. Only a principal with ClusterAction is relayed, and only to a registered broker.
 // Why: the controller reaches both ends of a failed link, so no election would end the wait. Gaps: the
-// relay must be a third broker, of release 0.8 or later. Dead letters are not relayed, because
-// ClusterAction does not allow a Produce.
+// relay must be a third broker. Dead letters are not relayed, because ClusterAction does not allow a
+// Produce.
 package wire

@@ -134,7 +134,7 @@ func (s *Server) admit(r *Request) bool {
 // Predates reports whether another node sent the request before it knew of a leadership of this node,
 // which began at the given position. The request must then be rejected as by a node that does not lead:
 // its sender may have abandoned it, and an intermediate leader may have executed its retry. It is false
-// for clients and older releases.
+// for clients.
 func (r *Request) Predates(leadership int64) bool {
 	if mutant.On(mutant.AbandonedRequestUnfenced) {
 		return false

@@ -53,7 +53,7 @@ func (p *Peer) noteFailure(err error) (keepsFailing bool) {
 }
 
 // noteResponse closes the connection to a node that keeps rejecting requests, so that the address is
-// resolved again. It may be the wrong node, of a release that does not check the recipient.
+// resolved again. The name may lead to a later process of that node by now.
 func (p *Peer) noteResponse(m protocol.Message) {
 	if mutant.On(mutant.WrongNodeKept) {
 		return

@@ -1,12 +1,17 @@
 package wire
 
 import (
+	"errors"
 	"slices"
 	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/protocol"
 )
+
+// ErrOldRelease continues a sentence that begins with a node.
+var ErrOldRelease = errors.New("runs a release before 0.9, which cannot run beside this one: upgrade all nodes " +
+	"to 0.9 first, or stop all nodes and start them with this release")
 
 // announcedAPIs holds the API keys that a peer announced on one connection. The next connection may
 // reach another release.

@@ -47,7 +47,7 @@ func hasTaggedHeader(m protocol.Message, version int16) bool {
 
 // CheckRecipient reports whether the node self may handle the request. If the request is for another
 // node, it tells the sender and closes the connection, so that no later request takes effect either.
-// Clients and older releases name no recipient.
+// Clients name no recipient.
 func (r *Request) CheckRecipient(self int32) bool {
 	if r.Header.Recipient == "" {
 		return true

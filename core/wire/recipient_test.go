@@ -71,7 +71,7 @@ func TestWrongNodeHandlesNoRequestAndIsRedialed(t *testing.T) {
 	}
 }
 
-// The server ignores the recipient, as older releases do.
+// The server ignores the recipient, so only its rejections show that it is the wrong one.
 func TestPeerThatKeepsFailingIsLoggedAndRedialed(t *testing.T) {
 	const rejected = protocol.ErrNotLeaderOrFollower
 	for _, test := range []struct {

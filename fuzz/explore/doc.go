@@ -15,7 +15,7 @@
 // unlimited. "just explore" runs the large bounds, which give between 175,000 and 1,150,000 states
 // each. Each of 18 rules is also removed in turn, which must give a counterexample.
 //
-// Those runs compare logs as release 0.4 reports them. TestReplicationRanking explores caught-up
+// Those runs compare logs by their last records. TestReplicationRanking explores caught-up
 // epochs with coarser steps, in which appends are durable at once and only the current leader
 // commits. No log that the controller's BestLog can prefer to an intact member may lack a committed
 // record. Three records, three elections and any number of ISR changes give 1,815,125 states. Each

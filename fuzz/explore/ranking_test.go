@@ -157,7 +157,7 @@ func (w *ranking) beats(r, member *rankedReplica) bool {
 }
 
 func (w *ranking) candidate(r *rankedReplica) controller.Candidate {
-	s := metadata.LogSummary{End: record.Offset(len(r.log)), HasRank: true}
+	s := metadata.LogSummary{End: record.Offset(len(r.log))}
 	if w.flaw != ranksByLastRecord {
 		s.CaughtUpEpoch = record.LeaderEpoch(r.caughtUp)
 	}

@@ -88,7 +88,7 @@ func (l *replicaLog) readable() (ids recordSet) {
 // candidate returns the log as a heartbeat reports it.
 func (l *replicaLog) candidate(isMember bool) controller.Candidate {
 	s := metadata.LogSummary{
-		Start: record.Offset(l.start), End: record.Offset(l.end), HasRank: true, CaughtUpEpoch: record.LeaderEpoch(l.caughtUp),
+		Start: record.Offset(l.start), End: record.Offset(l.end), CaughtUpEpoch: record.LeaderEpoch(l.caughtUp),
 	}
 	if l.restartedAfter > 0 && !l.knowsEpochBefore(l.start) {
 		s.Epochs = []metadata.EpochStart{{Epoch: record.LeaderEpoch(l.restartedAfter - 1), Start: s.Start - 1}}

@@ -1,13 +1,11 @@
 package explore_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
-	"barnabas/core/controller"
-	"barnabas/core/metadata"
-	"barnabas/core/record"
 	"barnabas/fuzz/explore"
 	"barnabas/linearizability/replication"
 )
@@ -258,19 +256,13 @@ func (w *cluster) winsComparison(i, n int) bool {
 	if v.Leader != 0 || v.Unverified == 0 || !(v.Members() &^ w.lossy).Has(member.Broker) {
 		return false
 	}
-	return controller.BestLog([]controller.Candidate{w.candidate(i), w.candidate(n)}) == 0
-}
-
-// candidate returns a log as an older release reports it. ranking_test.go has the caught-up epochs.
-func (w *cluster) candidate(i int) controller.Candidate {
-	r := &w.Replicas[i]
-	s := metadata.LogSummary{End: record.Offset(r.Log.End)}
-	for offset := range r.Log.End {
-		if epoch := record.LeaderEpoch(w.Prefix(r.Log, offset+1).Epoch); epoch > s.LatestEpoch() {
-			s.Epochs = append(s.Epochs, metadata.EpochStart{Epoch: epoch, Start: record.Offset(offset)})
-		}
+	// This model has no caught-up epochs, which ranking_test.go explores. The epoch of the last record
+	// ranks only members correctly, so any other log must extend the member's.
+	ours, theirs := w.Prefix(winner.Log, winner.Log.End), w.Prefix(member.Log, member.Log.End)
+	if v.Members().Has(winner.Broker) {
+		return theirs.End == 0 || ours.End > 0 && cmp.Or(cmp.Compare(ours.Epoch, theirs.Epoch), cmp.Compare(ours.End, theirs.End)) >= 0
 	}
-	return controller.Candidate{LogSummary: s, IsMember: w.Current().Members().Has(r.Broker)}
+	return ours.End > theirs.End && (theirs.End == 0 || w.Prefix(ours, theirs.End) == theirs)
 }
 
 // After returns the cluster itself if a rule forbids the move.
@@ -289,7 +281,7 @@ func (w *cluster) After(encoded explore.Move) (*cluster, error) {
 		rule = next.replicaStep(m)
 	}
 	if rule == replication.ElectComplete && m.kind == electsByComparison {
-		return w, fmt.Errorf("BestLog breaks the rule that %s", rule)
+		return w, fmt.Errorf("the log comparison breaks the rule that %s", rule)
 	}
 	if rule != replication.Legal {
 		return w, nil

@@ -410,7 +410,7 @@ func (l *lineScanner) faultFields(f *Fault, row *kindSyntax) {
 	if row.hasRelease && l.accept("release") {
 		f.Subkind = l.word()
 		if _, ok := extension.ParseRelease(f.Subkind); !ok {
-			l.failf("got the release %q, want one such as 0.7", f.Subkind)
+			l.failf("got the release %q, want one such as 0.9", f.Subkind)
 		}
 	}
 	if row.hasFiles {

@@ -45,7 +45,7 @@ var faultMeanings = [numKinds]string{
 	Tier:             "Changes the topic's tiered storage configs. It has no effect unless the plan sets remote.log.storage.url, and neither has store.",
 	DamageReplica:    "Corrupts, truncates or removes a file of a node in a cluster.",
 	Unclean:          "A replica falls behind, the ISR is killed, and an unclean election follows. With deposed, that replica is an isolated leader, whose log diverges.",
-	Downgrade:        "Restarts the broker without the protocol extensions that the release, by default 0.4, lacks.",
+	Downgrade:        "Restarts the broker without the protocol extensions that the release, by default 0.9, lacks. An older release runs as 0.9, and makes the run inconclusive.",
 	Mistake:          "An operator restarts the broker, or all nodes, with this part of the environment wrong.",
 	Procedure:        "An operator runs this many steps of a documented procedure; with twice, each is repeated.",
 	Rack:             "This node and the next ones lose power at once.",

@@ -190,7 +190,7 @@ func fetchStatus(ctx context.Context, s *client.Session, f *client.ClusterFlags)
 	return status, nil
 }
 
-// markStale sets IsStale. A missing controller alone does not: that of release 0.2 cannot be described.
+// markStale sets IsStale. A missing controller alone does not, since an election may be under way.
 func (v *clusterStatus) markStale() {
 	isLost := func(b brokerStatus) bool { return b.Error != "" && b.Error != stateFenced }
 	v.IsStale = v.quorumError != "" && slices.ContainsFunc(v.brokers, isLost)

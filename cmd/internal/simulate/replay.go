@@ -138,6 +138,9 @@ func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
 		}
 		return cli.ExitOK
 	}
+	for _, sentence := range out.result.Obsolete {
+		p.Logf("%s: %s", p.path("replay"), sentence)
+	}
 	for _, probe := range out.result.Unreached {
 		p.Logf("%s: the run did not reach %s, which the plan requires", p.path("replay"), probe)
 	}

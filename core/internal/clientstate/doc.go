@@ -26,9 +26,8 @@
 // that is taken, a new one replaces one that has been idle for two minutes, or the consumer sends
 // full requests.
 //
-// Gap: sizes take up to replica.fetch.wait.max.ms to reach another broker, and releases before 0.8
-// send none. After a full restart, a size is unknown until its coordinator has loaded. The
-// subscriptions, assignments and transactions of admitted clients are not limited. Neither is a
-// reassignment, or what an out-of-sync replica has yet to copy. A producer is looked up in at most
-// 4,096 replicas.
+// Gap: sizes take up to replica.fetch.wait.max.ms to reach another broker. After a full restart, a
+// size is unknown until its coordinator has loaded. The subscriptions, assignments and transactions
+// of admitted clients are not limited. Neither is a reassignment, or what an out-of-sync replica has
+// yet to copy. A producer is looked up in at most 4,096 replicas.
 package clientstate

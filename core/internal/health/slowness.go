@@ -8,7 +8,7 @@ import (
 )
 
 // Slowness is what a heartbeat says about a disk that works, but slowly. The values are part of the
-// protocol. Releases before 0.8 neither send nor read it.
+// protocol.
 type Slowness int8
 
 // The degrees of slowness.

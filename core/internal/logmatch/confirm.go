@@ -53,7 +53,7 @@ func (s Span) replaces(other Span) bool {
 type SpanReader func(from record.Offset) ([]Span, error)
 
 // ErrNoSpans is the error of a SpanReader whose broker runs release 0.7 or earlier.
-var ErrNoSpans = errors.New("the broker's release cannot confirm records")
+var ErrNoSpans = errors.New("the broker runs a release before 0.9, which cannot confirm records: upgrade it")
 
 // FirstUnconfirmed returns the first offset in [from, end) at which the own log has records that
 // none of the others has, or end. It asks a later log only for what the earlier ones lack. With an

@@ -51,8 +51,5 @@ type Log interface {
 	MarkOtherHistory()
 }
 
-// Checksums that identify no batch.
-const (
-	UnknownChecksum = -1
-	AbsentChecksum  = -2 // the leader runs release 0.6 or earlier
-)
+// UnknownChecksum identifies no batch.
+const UnknownChecksum = -1

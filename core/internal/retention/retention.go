@@ -26,6 +26,6 @@ type Log interface {
 const (
 	// UnknownStart means that the follower has evicted records, and so does not know the log's size.
 	UnknownStart = -1
-	// AbsentStart means that the follower has no retention.bytes, or runs release 0.7 or earlier.
+	// AbsentStart means that the follower has no retention.bytes.
 	AbsentStart = -2
 )

@@ -127,21 +127,35 @@ func emitDrop(messages []*structure, all []extension) ([]byte, error) {
 	e.p("// Drop resets the fields of a message or a header that were added after the release.")
 	e.p("func (r Release) Drop(m protocol.Message) {\nswitch m := m.(type) {")
 	for _, m := range messages {
-		e.p("case *protocol.%s:", m.name)
-		e.dropExtensions(m, "m", 'i')
+		if hasDroppedFields(m) {
+			e.p("case *protocol.%s:", m.name)
+			e.dropExtensions(m, "m", 'i')
+		}
 	}
 	e.p("}\n}")
 	return format.Source(e.Bytes())
 }
 
+// isDropped reports whether a release that runs beside the current one lacks the field.
+func isDropped(f *field) bool {
+	oldest := []int{0, 9} // as in extension.Oldest
+	r, isExtension := parseRelease(f.release)
+	return isExtension && slices.Compare(r[:], oldest) > 0
+}
+
+func hasDroppedFields(s *structure) bool {
+	return slices.ContainsFunc(extensionsOf(s, ""), func(x extension) bool { return isDropped(x.field) })
+}
+
 func (e *emitter) dropExtensions(s *structure, path string, index rune) {
 	for _, f := range s.fields {
 		field := path + "." + f.name
-		if r, isExtension := parseRelease(f.release); isExtension {
+		if isDropped(f) {
+			r, _ := parseRelease(f.release)
 			e.p("if r.Before(Release{%d, %d}) {\n%s = protocol.New%s().%s\n}", r[0], r[1], field, s.name, f.name)
 		}
 		switch {
-		case f.structure == nil || len(extensionsOf(f.structure, "")) == 0:
+		case f.structure == nil || !hasDroppedFields(f.structure):
 		case f.array:
 			e.p("for %c := range %s {", index, field)
 			e.dropExtensions(f.structure, fmt.Sprintf("%s[%c]", field, index), index+1)

@@ -20,7 +20,7 @@ func TestRetentionBySizeFollowsTheSmallestReplica(t *testing.T) {
 	}{
 		"smaller follower":                 {report: 1, committed: 6, want: 1},
 		"larger follower":                  {report: 5, committed: 6, want: 4},
-		"follower of an earlier release":   {report: retention.AbsentStart, committed: 6, want: 4},
+		"follower without retention.bytes": {report: retention.AbsentStart, committed: 6, want: 4},
 		"uncommitted records do not count": {report: retention.UnknownStart, committed: 4, want: 2},
 	} {
 		l, b := newLeader(t), record.NewBuilder(nil, 0, 0)
@@ -90,20 +90,6 @@ func TestFullLeaderKeepsKeysThatAwaitCompaction(t *testing.T) {
 	if log.Start() != 0 || log.Bytes() > 40_000 {
 		t.Errorf("after compaction: got log start offset %d and %d bytes, want 0 and at most 40000", log.Start(), log.Bytes())
 	}
-}
-
-// A follower of release 0.7 applies the larger of its own and its leader's limit to its own size.
-func TestEarlierReleaseGetsNoSizeLimitForACompactedLog(t *testing.T) {
-	const maxBytes = 1000
-	l := newLeader(t)
-	l.inStep(func() {
-		l.partition.Log.Configure(storage.LogConfig{SegmentBytes: 1 << 20, Compact: true, Delete: true, RetentionBytes: maxBytes})
-		for report, want := range map[int64]int64{retention.AbsentStart: storage.KeepForever, retention.UnknownStart: maxBytes, 0: maxBytes} {
-			if got := l.partition.ExchangeCleanup(2, &protocol.FetchPartition{StartBySize: report}).RetentionBytes; got != want {
-				t.Errorf("retention.bytes after report %d: got %d, want %d", report, got, want)
-			}
-		}
-	})
 }
 
 // Seven live keys and updates of one other key exceed retention.bytes, which has room for ten records.

@@ -31,9 +31,9 @@ func (c *Clocks) onPartitionChange(p *metadata.Partition) {
 }
 
 // AgreedError returns the largest clock error that two brokers have reached. There is no bound if a
-// replica may have decided alone: as the only one, on a full disk, or beside an older release.
+// replica may have decided alone: as the only one, or on a full disk.
 func (c *Clocks) AgreedError() int64 {
-	if !c.env.IsCluster() || c.hadSoleReplica || c.env.Causes.Last(excuse.DiskFull) > 0 || c.env.MixesReleases {
+	if !c.env.IsCluster() || c.hadSoleReplica || c.env.Causes.Last(excuse.DiskFull) > 0 {
 		return math.MaxInt64
 	}
 	if len(c.maxErrors) < 2 {

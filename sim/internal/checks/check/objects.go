@@ -157,10 +157,9 @@ func (c *Objects) trackClaim(b *view.Broker, r *simstore.Request) {
 }
 
 // checkClaim checks that an object or a start marker was planned before a completed claim (rule R9).
-// A controller of an earlier release records no claims.
 func (c *Objects) checkClaim(b *view.Broker, o *ledger.Object) {
 	granted := c.processes.of(b).granted[keyOfObject(o)]
-	isEnforced := !c.env.MixesReleases && !c.processes.of(b).isAmbiguous
+	isEnforced := !c.processes.of(b).isAmbiguous
 	if c.env.enforces("StoredWithoutClaim", isEnforced) && o.End > granted {
 		c.env.reportInternalf("StoredWithoutClaim", "broker %d stores offsets up to %d, but its high watermark was %d at its last completed claim (%s)",
 			violation.Node(b.ID), o.End, granted, o.Name)

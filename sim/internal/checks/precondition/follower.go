@@ -76,9 +76,8 @@ func (p *Process) falseClaim(connection *peerConnection, r *replica.Partition, r
 	case log.DurableCaughtUpEpoch() < epoch:
 		return fmt.Sprintf("leader epoch %d, but has stored only %d (rule S27)", epoch, log.DurableCaughtUpEpoch())
 	}
-	// The leader of an earlier release does not say where its epoch starts.
 	leaderID, _ := r.Leader()
-	if leader := p.run.leaderIn(leaderID, view.KeyOfLog(log), epoch); leader != nil && !p.run.env.MixesReleases {
+	if leader := p.run.leaderIn(leaderID, view.KeyOfLog(log), epoch); leader != nil {
 		if log.DurableEnd() < leader.EpochStart() {
 			return fmt.Sprintf("leader epoch %d, which starts at offset %d, but its durable end is %d (rule S27)",
 				epoch, leader.EpochStart(), log.DurableEnd())

@@ -141,7 +141,7 @@ func (c *controllerState) faultOfComparison(image *metadata.Image, before, after
 	if len(members) == 0 {
 		members = before.LastKnownELR
 	}
-	reported, allHaveRanks, better := 0, true, int32(-1)
+	reported, better := 0, int32(-1)
 	for _, id := range before.Replicas {
 		s, ok := c.reportOf(image, before, id)
 		if after.IsInISR(id) && !after.IsUnverified(id) && (!ok || compareRanks(&s, &best) != 0) {
@@ -153,18 +153,17 @@ func (c *controllerState) faultOfComparison(image *metadata.Image, before, after
 		if slices.Contains(members, id) {
 			reported++
 		}
-		allHaveRanks = allHaveRanks && s.HasRank
 		if !s.Corrupt && compareRanks(&s, &best) > 0 {
 			better = id
 		}
 		missesDeletion := s.Start > best.Start && s.Start <= best.End && s.EpochAt(s.Start-1) >= 0 &&
 			s.EpochAt(s.Start-1) == best.EpochAt(s.Start-1)
-		if before.IsInISROrELR(id) && best.AppliesDeletions && missesDeletion && id != after.Leader && len(after.ISR) == 1 {
+		if before.IsInISROrELR(id) && missesDeletion && id != after.Leader && len(after.ISR) == 1 {
 			return fmt.Sprintf("the winner has not applied the deletion below offset %d that broker %d has reported", s.Start, id)
 		}
 	}
 	switch {
-	case allHaveRanks && better >= 0 && !best.Corrupt:
+	case better >= 0 && !best.Corrupt:
 		return fmt.Sprintf("broker %d has reported a better log (rule S27)", better)
 	case reported == 0 || reported < min(2, len(members)) && !mayLose:
 		return fmt.Sprintf("only %d of the members %d have reported their logs (rule S10)", reported, members)

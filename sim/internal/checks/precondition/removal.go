@@ -84,15 +84,12 @@ func (p *Process) recordConfirmation(key view.LogKey, response []byte) {
 	if key == (view.LogKey{}) {
 		return
 	}
-	end, hasSpans := parseConfirmedEnd(response)
+	end := parseConfirmedEnd(response)
 	for _, l := range p.removals.logs {
 		if view.KeyOfLog(l.log) != key {
 			continue
 		}
 		l.confirmed = max(l.confirmed, end)
-		if !hasSpans { // an earlier release cannot confirm, so the reassignment must suffice
-			l.confirmed = l.committed
-		}
 	}
 }
 
@@ -102,7 +99,7 @@ func (p *Process) checkConfirmation(m *protocol.FetchRequest, response *protocol
 	if !wantsSpans {
 		return
 	}
-	confirmed, _ := parseConfirmedEnd(response.Repair)
+	confirmed := parseConfirmedEnd(response.Repair)
 	durable := record.Offset(0)
 	if log := p.broker.Log(key); log != nil {
 		durable = log.DurableEnd()
@@ -125,7 +122,7 @@ func parseSpanRequest(request []byte) (key view.LogKey, wantsSpans bool) {
 }
 
 // parseConfirmedEnd returns the end of the last span in a FetchResponse.Repair that its sender has.
-func parseConfirmedEnd(response []byte) (end record.Offset, hasSpans bool) {
+func parseConfirmedEnd(response []byte) (end record.Offset) {
 	const spanMissing = 0
 	r := protocol.NewReader(response, 0)
 	r.Raw(int(r.Uvarint("")), "")     // the failure
@@ -135,7 +132,7 @@ func parseConfirmedEnd(response []byte) (end record.Offset, hasSpans bool) {
 	r.Raw(int(r.Uvarint("")), "")     // batches
 	r.Raw(4*8+1, "")                  // the state of compaction and corruption
 	if r.Err() != nil || r.Remaining() == 0 || !r.Bool("") {
-		return 0, false
+		return 0
 	}
 	for n := r.Uvarint(""); n > 0 && r.Err() == nil; n-- {
 		kind, _, spanEnd := r.Int8(""), r.Int64(""), r.Int64("")
@@ -144,5 +141,5 @@ func parseConfirmedEnd(response []byte) (end record.Offset, hasSpans bool) {
 			end = record.Offset(spanEnd)
 		}
 	}
-	return end, true
+	return end
 }

@@ -96,8 +96,5 @@ func summariesOf(m *protocol.BrokerHeartbeatRequest) []metadata.LogSummary {
 	if err != nil || metadata.DecodeLogRanks(m.LogRanks, summaries) != nil {
 		return nil
 	}
-	for i := range summaries {
-		summaries[i].AppliesDeletions = m.AppliesDeletions
-	}
 	return summaries
 }

@@ -51,7 +51,7 @@ const ChangesVoters = AddsVoter | RemovesVoter
 
 // TakesDirectory is every harm that may destroy a part of a data directory, or change which
 // directories the cluster relies on. DropsUnsynced is missing because it usually destroys nothing.
-const TakesDirectory = DuplicatesNode | MixesReleases | ChangesVoters | DropsAllUnsynced | RisksSynced | RisksDisk |
+const TakesDirectory = DuplicatesNode | ChangesVoters | DropsAllUnsynced | RisksSynced | RisksDisk |
 	RewindsLogs | DamagesDirectory | DamagesBatches | RisksCommitted
 
 // Effect is what one step of a fault does, and where.

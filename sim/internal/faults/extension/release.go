@@ -23,5 +23,11 @@ func (r Release) Before(other Release) bool {
 	return r.Major < other.Major || r.Major == other.Major && r.Minor < other.Minor
 }
 
-// EarlierReleases returns the releases that have added extensions, but lack others, oldest first.
-func EarlierReleases() []Release { return slices.Clone(releases[:len(releases)-1]) }
+// Oldest returns the oldest release that runs beside the current one.
+func Oldest() Release { return Release{0, 9} }
+
+// EarlierReleases returns the releases that run beside the current one and lack extensions, oldest
+// first.
+func EarlierReleases() []Release {
+	return slices.DeleteFunc(slices.Clone(releases[:len(releases)-1]), func(r Release) bool { return r.Before(Oldest()) })
+}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"barnabas/sim/internal/faults/budget"
 	"barnabas/sim/internal/faults/extension"
 	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/plan"
 	"barnabas/sim/simworld"
 )
 
@@ -26,7 +28,7 @@ import (
 type Downgrade struct {
 	Header
 	Down, For time.Duration
-	Release   string `plan:"Subkind"` // "" means 0.4
+	Release   string `plan:"Subkind"` // "" means the oldest that runs beside the current one
 }
 
 // Effect implements Fault.
@@ -38,9 +40,28 @@ func (f *Downgrade) Effect() Effect {
 }
 
 func (f *Downgrade) inject(n *Nemesis, _ *machine.Broker) {
-	release, _ := extension.ParseRelease(cmp.Or(f.Release, "0.4"))
+	release, _ := extension.ParseRelease(f.Release)
+	if release.Before(extension.Oldest()) {
+		release = extension.Oldest()
+	}
 	f.restart(n, &release)
 	n.After(f.For, func() { f.restart(n, nil) })
+}
+
+// DescribeObsolete returns a sentence for each fault that does not run as the plan says, because it
+// names a release that no longer runs beside the current one.
+func DescribeObsolete(p *plan.Plan) (sentences []string) {
+	for _, encoded := range p.Faults {
+		f, isDowngrade := Decode(encoded).(*Downgrade)
+		if !isDowngrade {
+			continue
+		}
+		if r, ok := extension.ParseRelease(f.Release); ok && r.Before(extension.Oldest()) {
+			sentences = append(sentences, fmt.Sprintf("fault %d names release %v, which no longer runs beside this one, "+
+				"so it has imitated %v; name that release in the plan", f.ID, r, extension.Oldest()))
+		}
+	}
+	return sentences
 }
 
 func (f *Downgrade) restart(n *Nemesis, release *extension.Release) {

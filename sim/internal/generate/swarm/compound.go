@@ -1,7 +1,6 @@
 package swarm
 
 import (
-	"slices"
 	"time"
 
 	"barnabas/sim/internal/faults/extension"
@@ -120,20 +119,11 @@ func (g *generator) genLossWithFailures(rnd *sequence, at time.Duration) {
 	}
 }
 
-// genMixedReleases downgrades and upgrades nodes. It leaves out what docs/UPGRADING.md does not
-// guarantee meanwhile: tiered storage, repairs, restores, and outages that outlast tombstones.
+// genMixedReleases downgrades and upgrades nodes.
 func (g *generator) genMixedReleases() {
-	if !g.compound.mixesReleases || g.Brokers() == 1 || nemesis.Has[*nemesis.TieringChange](g.Plan) {
+	if !g.compound.mixesReleases || g.Brokers() == 1 {
 		return
 	}
-	g.Faults = slices.DeleteFunc(g.Faults, func(f plan.Fault) bool {
-		switch nemesis.Decode(f).(type) {
-		case *nemesis.FileDamage, *nemesis.CorruptCommit, *nemesis.FalseSyncs, *nemesis.Restore, *nemesis.Remount:
-			return true
-		}
-		return false
-	})
-	g.Set("log.cleaner.delete.retention.ms", "86400000")
 	rnd := g.sequenceAt(rng.StreamCompound, 2<<32)
 	release := pick(g.sequenceAt(rng.StreamCompound, 9<<32), extension.EarlierReleases()...)
 	for id := range int32(g.Brokers()) {

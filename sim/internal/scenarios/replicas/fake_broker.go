@@ -101,6 +101,7 @@ func (s *fakeBroker) register(previous int64) {
 func (s *fakeBroker) heartbeat() *protocol.BrokerHeartbeatRequest {
 	m := protocol.NewBrokerHeartbeatRequest()
 	m.BrokerId, m.BrokerEpoch, m.CurrentMetadataOffset = s.id, s.epoch, int64(s.r.Image().End)-1
+	m.Release = 10
 	return m
 }
 
