@@ -6,9 +6,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"maps"
 	"os/exec"
-	"regexp"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -19,15 +17,12 @@ import (
 	"barnabas/fuzz/harness"
 )
 
-var (
-	upgradeFrom    = flag.String("upgrade.from", "", "the binary of a released version, which TestUpgrade upgrades from and downgrades to")
-	upgradeRelease = flag.String("upgrade.release", "0.4", "the number of that release")
-)
+var upgradeFrom = flag.String("upgrade.from", "", "the binary of the release that the upgrade tests start from")
 
 func skipWithoutRelease(t *testing.T) {
 	t.Helper()
 	if *upgradeFrom == "" {
-		t.Skip("-upgrade.from is not set; .ci/parts/53-upgrade runs this test")
+		t.Skip("-upgrade.from is not set; the parts upgrade and upgrade-older run this test")
 	}
 }
 
@@ -79,19 +74,13 @@ func TestUpgrade(t *testing.T) {
 			}
 			c.commands[id-1] = []string{to.binary}
 			c.start(id)
-			if *upgradeRelease > "0.2" { // under an older controller, only the ISRs tell
-				newProcedure(t, c.node(id)).await("cluster", "status")
-			}
+			newProcedure(t, c.node(id)).await("cluster", "status")
 			waitFor(t, c, fmt.Sprintf("progress of the clients when broker %d runs %s", id, to.what), func() bool {
 				return load.acked.Load() >= ackedBefore+100 && read.Load() >= readBefore+100
 			})
 		}
 		c.await("full ISRs", isInSync)
 		t.Logf("all brokers run %s", to.what)
-	}
-	for id := int32(1); id <= 3 && *upgradeRelease <= "0.2"; id++ { // its controller recorded no features
-		c.stop(id)
-		c.start(id).await("full ISRs", isInSync)
 	}
 	requireCLI(t, exitOK, "", "cluster", "feature", "upgrade", "-b", c.node(1).address())
 	stop()
@@ -103,8 +92,7 @@ func TestUpgrade(t *testing.T) {
 }
 
 // TestRollBackOneBroker returns to the release three times: after plain writes, after incremental
-// checkpoints, and after a transaction. A release that cannot read the directory must leave it
-// unchanged, and docs/UPGRADING.md says what to do then.
+// checkpoints, and after a transaction.
 func TestRollBackOneBroker(t *testing.T) {
 	skipWithoutRelease(t)
 	dir := t.TempDir()
@@ -112,15 +100,6 @@ func TestRollBackOneBroker(t *testing.T) {
 	released := func() *broker { return launch(t, exec.Command(*upgradeFrom, releasedArgs...)).waitReady(t) }
 	current := func(configs ...string) *broker {
 		return startBroker(t, dir, setFlags(append(configs, smallJournal)...)...)
-	}
-	snapshot := func() string { return regexp.MustCompile(`\.lock .*`).ReplaceAllString(snapshotDir(t, dir), "") }
-	requireRejected := func() {
-		t.Helper()
-		before := snapshot()
-		_, stderr, code := startProcess(t, exec.Command(*upgradeFrom, releasedArgs...), harness.Options{}).result(t)
-		if isChanged := snapshot() != before; code != exitFailed || isChanged {
-			t.Fatalf("the release: got exit code %d, want %d; changed the directory: %t\n%s", code, exitFailed, isChanged, stderr)
-		}
 	}
 	p := newProcedure(t, nil)
 	use := func(b *broker, topics ...string) {
@@ -133,15 +112,10 @@ func TestRollBackOneBroker(t *testing.T) {
 		b.stop(t)
 	}
 	use(released(), "orders")
-	backup, backedUp := copyDir(t, dir), maps.Clone(p.acked)
 	use(current(), "orders")
 	use(released(), "orders")
 
 	use(current("journal.checkpoint.bytes=4096"), numbered("topic", 0, 8)...)
-	if *upgradeRelease <= "0.3" {
-		requireRejected()
-		use(current())
-	}
 	use(released(), "orders")
 
 	b := current("transaction.state.log.num.partitions=1")
@@ -153,10 +127,5 @@ func TestRollBackOneBroker(t *testing.T) {
 	must(t, producer.EndTransaction(testContext(t), kgo.TryCommit))
 	p.acked["orders"] = append(p.acked["orders"], "transactional")
 	use(b)
-	if *upgradeRelease <= "0.2" {
-		requireRejected()
-		replaceDir(t, dir, backup)
-		p.acked = backedUp
-	}
 	use(released(), "orders")
 }
