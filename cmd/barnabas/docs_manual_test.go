@@ -67,10 +67,11 @@ var procedureTests = map[string]map[string]string{
 			"TestTieredCopyWithItsOwnStore TestTieredCopyUsedTheStoreFirst tiered-restore",
 	},
 	"docs/UPGRADING.md": {
-		"Required actions": "", "Releases": "", "While releases are mixed": "",
-		"From 0.8": "", "From 0.7": "", "From 0.6": "", "From 0.5": "", "From earlier releases": "",
+		"Releases": "", "Before the upgrade": "", "After the upgrade": "",
 
-		"Steps":     "TestUpgrade TestTieredReleasedSampleOpens TestReleasedDirectoryKeepsSchemasAndSetAsideRecords",
+		"From 0.9": "TestUpgrade TestDirectoryAndBackupOfRelease09Open",
+		"From 0.8 or earlier": "TestUpgradeStoppedCluster TestOldPeerIsReported TestTieredReleasedSampleOpens " +
+			"TestReleasedDirectoryKeepsSchemasAndSetAsideRecords",
 		"Roll back": "TestUpgrade TestRollBackOneBroker",
 	},
 	"docs/KUBERNETES.md": {

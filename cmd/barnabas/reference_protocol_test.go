@@ -66,7 +66,7 @@ request sent to it directly, as a broker would. See [SECURITY](SECURITY.md#reque
 ## Extensions
 
 Barnabas adds these tagged fields to Kafka's messages. Apache Kafka, its clients and earlier releases skip them.
-[UPGRADING](UPGRADING.md#while-releases-are-mixed) lists what a cluster lacks while one of its nodes does.
+A node [runs beside](UPGRADING.md#from-08-or-earlier) release 0.9 and later only.
 
 ` + extensionsTable())
 	b.WriteString(`
