@@ -268,7 +268,7 @@ func TestMutants(t *testing.T) {
 	p = newTestProgram()
 	p.HasMutants = false
 	p.Run(strings.Fields("sim mutants"))
-	if !strings.HasPrefix(p.Out.String(), "ack-before-sync\n  breaks C1, found by DurableRecordsRecovered\n") || !strings.HasSuffix(p.Out.String(), "-tags mutants ./cmd/barnabas\n") {
+	if !strings.Contains(p.Out.String(), "\nack-before-sync\n  breaks C1, found by DurableRecordsRecovered\n") || !strings.HasSuffix(p.Out.String(), "-tags mutants ./cmd/barnabas\n") {
 		t.Error(p.Out.String())
 	}
 }
