@@ -61,11 +61,11 @@ func (b *Broker) loadLastRun(t *task.Task) error {
 // startUptimeClock must precede the first cleanup of a log, and the first append of this run.
 func (b *Broker) startUptimeClock() {
 	b.ranUntil = b.newestTimestamp()
-	state := env.NewUptimeState(b.env.Clock, b.ranUntil)
+	state := env.NewUptimeState(&b.env, b.ranUntil)
 	if b.lastRun != nil {
 		state = b.lastRun.uptime
 	}
-	b.uptime = env.ResumeUptime(b.env.Loop, b.env.Clock, state)
+	b.uptime = env.ResumeUptime(&b.env, state)
 	if mutant.On(mutant.OutageTrusted) {
 		return
 	}

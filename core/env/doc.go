@@ -36,6 +36,9 @@ type Env struct {
 	// Elapsed returns the real time spent in the current step. It is for metrics only and must not
 	// influence any decision. Nil means that steps take no time, as in the simulator.
 	Elapsed func() time.Duration
+	// SkippedMs returns the time that the simulator has let pass without expiring any timer, which
+	// counts as uptime. It is nil in production.
+	SkippedMs func() int64
 	// Subjects returns the subjects of this node's own certificates for a listener, in the format of
 	// Conn.Peer. It is nil if the node has no certificates.
 	Subjects func(listener string) []string

@@ -13,8 +13,7 @@ import (
 // period since the step. The data has then expired by either clock. Nothing is appended during an
 // outage, so a log still holds only the records of one period of uptime.
 type UptimeClock struct {
-	loop      *task.Loop
-	clock     Clock
+	env       *Env
 	startedAt task.Instant
 	state     UptimeState // with the uptime at startedAt
 }
@@ -41,18 +40,12 @@ const (
 	maxClockSteps = 64
 )
 
-// SkippingClock is a simulated clock that can let a long time pass without expiring any timer.
-type SkippingClock interface {
-	// SkippedMs returns the sum of those times, which count as uptime.
-	SkippedMs() int64
-}
-
 // ResumeUptime returns a clock that continues from the state of the previous run. A short outage
 // counts as uptime.
-func ResumeUptime(loop *task.Loop, clock Clock, saved UptimeState) *UptimeClock {
-	c := &UptimeClock{loop: loop, clock: clock, startedAt: loop.Now(), state: saved}
+func ResumeUptime(e *Env, saved UptimeState) *UptimeClock {
+	c := &UptimeClock{env: e, startedAt: e.Loop.Now(), state: saved}
 	c.state.Steps = slices.Clone(saved.Steps)
-	if gap := int64(clock.Wall()) - c.uptime() - saved.Offset; gap > 0 && gap <= MaxClockStepMs {
+	if gap := int64(e.Clock.Wall()) - c.uptime() - saved.Offset; gap > 0 && gap <= MaxClockStepMs {
 		c.state.Uptime += gap
 	}
 	c.observe()
@@ -60,25 +53,25 @@ func ResumeUptime(loop *task.Loop, clock Clock, saved UptimeState) *UptimeClock 
 }
 
 // NewUptimeState returns the state of a node that is known to have run until the given time.
-func NewUptimeState(clock Clock, until Timestamp) UptimeState {
-	return UptimeState{Offset: int64(until) - skippedMs(clock)}
+func NewUptimeState(e *Env, until Timestamp) UptimeState {
+	return UptimeState{Offset: int64(until) - e.skippedMs()}
 }
 
-func skippedMs(clock Clock) int64 {
-	if skipping, ok := clock.(SkippingClock); ok {
-		return skipping.SkippedMs()
+func (e *Env) skippedMs() int64 {
+	if e.SkippedMs == nil {
+		return 0
 	}
-	return 0
+	return e.SkippedMs()
 }
 
 func (c *UptimeClock) uptime() int64 {
-	return c.state.Uptime + c.loop.Now().Sub(c.startedAt).Milliseconds() + skippedMs(c.clock)
+	return c.state.Uptime + c.env.Loop.Now().Sub(c.startedAt).Milliseconds() + c.env.skippedMs()
 }
 
 // observe records a step of the wall clock, and returns the uptime.
 func (c *UptimeClock) observe() (uptime int64) {
 	s, uptime := &c.state, c.uptime()
-	offset := int64(c.clock.Wall()) - uptime
+	offset := int64(c.env.Clock.Wall()) - uptime
 	switch {
 	case offset > s.Offset+MaxClockStepMs:
 		s.Steps, s.Offset = append(s.Steps, ClockStep{uptime, s.Offset}), offset
@@ -113,7 +106,7 @@ func (c *UptimeClock) UnconfirmedMs(periodMs int64) int64 {
 	uptime := c.observe()
 	for _, step := range c.state.Steps {
 		if uptime-step.Uptime < periodMs {
-			return max(int64(c.clock.Wall())-uptime-step.Offset, 0)
+			return max(int64(c.env.Clock.Wall())-uptime-step.Offset, 0)
 		}
 	}
 	return 0
@@ -122,5 +115,5 @@ func (c *UptimeClock) UnconfirmedMs(periodMs int64) int64 {
 // State returns the state for the next run.
 func (c *UptimeClock) State() UptimeState {
 	uptime := c.observe()
-	return UptimeState{Uptime: uptime - skippedMs(c.clock), Offset: c.state.Offset, Steps: slices.Clone(c.state.Steps)}
+	return UptimeState{Uptime: uptime - c.env.skippedMs(), Offset: c.state.Offset, Steps: slices.Clone(c.state.Steps)}
 }

@@ -9,18 +9,21 @@ import (
 // handClock is a wall clock whose uptime passes only by hand.
 type handClock struct{ wall, skipped int64 }
 
-func (c *handClock) Wall() Timestamp  { return Timestamp(c.wall) }
-func (c *handClock) SkippedMs() int64 { return c.skipped }
+func (c *handClock) Wall() Timestamp { return Timestamp(c.wall) }
+
+func (c *handClock) env() *Env {
+	return &Env{Loop: new(task.Loop), Clock: c, SkippedMs: func() int64 { return c.skipped }}
+}
 
 // A broker that runs for an hour each day must neither expire a record before the retention has
 // passed in uptime, nor keep it much longer, although it has more outages than the state holds.
 func TestUptimeClockAcrossManyOutages(t *testing.T) {
 	const hour, retention = 3_600_000, 100 * 3_600_000
-	clock, loop := new(handClock), new(task.Loop)
-	state := NewUptimeState(clock, 0)
+	clock := new(handClock)
+	state := NewUptimeState(clock.env(), 0)
 	var written []int64 // the timestamp of a record from the start of each run
 	for run := range 300 {
-		c := ResumeUptime(loop, clock, state)
+		c := ResumeUptime(clock.env(), state)
 		written = append(written, clock.wall)
 		clock.wall, clock.skipped = clock.wall+hour, clock.skipped+hour
 		cutoff := clock.wall - retention - c.UnconfirmedMs(retention)
@@ -39,7 +42,7 @@ func TestUptimeClockAcrossManyOutages(t *testing.T) {
 
 func TestCorrectedClockDelaysNothing(t *testing.T) {
 	clock := new(handClock)
-	c := ResumeUptime(new(task.Loop), clock, UptimeState{})
+	c := ResumeUptime(clock.env(), UptimeState{})
 	for _, wall := range []int64{MaxClockStepMs + 1, 0} {
 		if clock.wall = wall; c.UnconfirmedMs(1e6) != wall {
 			t.Errorf("unconfirmed time: got %d, want %d", c.UnconfirmedMs(1e6), wall)

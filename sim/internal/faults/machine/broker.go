@@ -69,7 +69,7 @@ func (b *Broker) Lane() string { return fmt.Sprintf("broker %d", b.ID) }
 // StartTool starts a process that is not a broker, and returns its environment.
 func (b *Broker) StartTool() env.Env {
 	e := b.Host.Start()
-	e.Clock, e.Knobs = clock{b}, b.cluster.Plan.Knobs()
+	e.Clock, e.SkippedMs, e.Knobs = clock{b}, b.skippedTime, b.cluster.Plan.Knobs()
 	return e
 }
 

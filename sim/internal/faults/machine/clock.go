@@ -20,8 +20,8 @@ func (c clock) Wall() env.Timestamp {
 	return env.Timestamp(c.broker.cluster.WallMillis() + skew)
 }
 
-// SkippedMs implements env.SkippingClock.
-func (c clock) SkippedMs() int64 { return c.broker.skippedMs }
+// skippedTime is the broker's env.Env.SkippedMs.
+func (b *Broker) skippedTime() int64 { return b.skippedMs }
 
 // SkipTime is ShiftClock for time that has really passed, and so counts as uptime (rule S61).
 func (b *Broker) SkipTime(shift time.Duration) {

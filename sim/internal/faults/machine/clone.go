@@ -28,7 +28,7 @@ func (b *Broker) StartClone(duration time.Duration) {
 		l.Advertised = strings.Replace(l.Advertised, simworld.HostName(int(b.ID)), host, 1)
 	}
 	e := clone.Start()
-	e.Clock, e.Knobs = clock{b}, c.Plan.Knobs()
+	e.Clock, e.SkippedMs, e.Knobs = clock{b}, b.skippedTime, c.Plan.Knobs()
 	if b.RunningConfig.HasTieredStorage() {
 		e.Store = c.StoreClient(clone.Node, b.ID)
 	}
