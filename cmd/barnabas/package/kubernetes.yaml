@@ -90,8 +90,6 @@ spec:
               value: PLAINTEXT://:9092,CONTROLLER://:9093
             - name: BARNABAS_ADVERTISED_LISTENERS
               value: PLAINTEXT://$(POD).$(DOMAIN):9092
-            - name: BARNABAS_MIN_INSYNC_REPLICAS
-              value: "2"
             - name: BARNABAS_METRICS_LISTEN
               value: ":9644"
             - name: BARNABAS_LOG_DIRS # below the volume's root, which may hold lost+found

@@ -19,7 +19,6 @@ const brokers = 3
 
 var startArgs = []string{
 	"--dev", "--brokers", fmt.Sprint(brokers), "--faults", "--console=off", "--listen", "127.0.0.1:0",
-	"--set", "min.insync.replicas=2",
 	// Frequent checkpoints move records to segment files, where a bit can be flipped.
 	"--set", "journal.checkpoint.bytes=131072",
 	// Retention bounds the disk use, and keeps more than the ledger does.
