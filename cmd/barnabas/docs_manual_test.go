@@ -69,7 +69,7 @@ var procedureTests = map[string]map[string]string{
 	"docs/UPGRADING.md": {
 		"Releases": "", "Before the upgrade": "", "After the upgrade": "",
 
-		"From 0.9": "TestUpgrade TestDirectoryAndBackupOfRelease09Open",
+		"From 0.9": "TestUpgrade cmd/internal/backup/release_test.go",
 		"From 0.8 or earlier": "TestUpgradeStoppedCluster TestOldPeerIsReported TestTieredReleasedSampleOpens " +
 			"TestReleasedDirectoryKeepsSchemasAndSetAsideRecords",
 		"Roll back": "TestUpgrade TestRollBackOneBroker",
