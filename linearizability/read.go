@@ -77,6 +77,16 @@ const quotedBytesMax = 80
 func Read(r io.Reader) (*History, error) {
 	in := bufio.NewScanner(transform.NewReader(bufio.NewReaderSize(r, 64<<10), unicode.BOMOverride(transform.Nop)))
 	in.Buffer(make([]byte, 64<<10), lineBytesMax)
+	// The decoder returns 4 KiB at a time. Searching a long line from its start after each would be quadratic.
+	searched := 0
+	in.Split(func(data []byte, atEOF bool) (int, []byte, error) {
+		if !atEOF && bytes.IndexByte(data[searched:], '\n') < 0 {
+			searched = len(data)
+			return 0, nil, nil
+		}
+		searched = 0
+		return bufio.ScanLines(data, atEOF)
+	})
 	p := lineReader{h: &History{}}
 	for in.Scan() {
 		p.line++

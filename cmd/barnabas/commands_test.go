@@ -83,6 +83,7 @@ func TestUsage(t *testing.T) {
 		{"sim", 2, "barnabas sim: run deterministic simulations of a cluster"},
 		{"sim rnu", 2, `barnabas sim: unknown command "rnu"; did you mean barnabas sim run`},
 		{"topic --yes list delete a", 2, `barnabas topic: flag "--yes" must come after the command`},
+		{"topic create a --help --bogus", 0, "barnabas topic create: "},
 		{"backup --help", 0, "barnabas backup: "},
 		{"backup --bogus list", 2, "barnabas backup create: unknown flag --bogus"},
 		{"help --help", 0, "barnabas help: "},

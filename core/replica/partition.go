@@ -87,7 +87,7 @@ type Partition struct {
 	isrState           isrState
 	handover           handover
 	throttle           replicaThrottle
-	fences producerFences
+	fences             producerFences
 	producerPacing
 
 	verification verification

@@ -15,8 +15,8 @@ import (
 //
 // Without an intact file, the directory counts as the original.
 
-// locationFile holds one line: env.DiskDescription.Location, and its checksum.
-const locationFile = "last-location"
+// LocationFile holds one line: env.DiskDescription.Location, and its checksum.
+const LocationFile = "last-location"
 
 func locationLine(location string) string {
 	return fmt.Sprintf("%s %08x\n", location, crc32.ChecksumIEEE([]byte(location)))
@@ -35,7 +35,7 @@ func (d *Directory) readLocationFile(t *task.Task) {
 	if d.env.Disk.Describe().Location == "" {
 		return
 	}
-	if p, err := readFile(t, d.env.Disk, d.options.Dir+"/"+locationFile, maxSmallFileBytes); err == nil {
+	if p, err := readFile(t, d.env.Disk, d.options.Dir+"/"+LocationFile, maxSmallFileBytes); err == nil {
 		d.node.location = parseLocation(string(p))
 	}
 }
@@ -56,7 +56,7 @@ func (d *Directory) AdoptLocation() {
 	d.node.location = location
 	d.startTask(ioclass.Commit, "note the directory's location", func(t *task.Task) {
 		defer d.tasks.done()
-		file, err := d.env.Disk.Open(d.options.Dir+"/"+locationFile, env.OpenCreate).Wait(t)
+		file, err := d.env.Disk.Open(d.options.Dir+"/"+LocationFile, env.OpenCreate).Wait(t)
 		if err != nil {
 			return
 		}

@@ -19,7 +19,7 @@ type nodeState struct {
 	pastDurability []Durability // the configs under which the recovered journal was written, in order (rule J17)
 	bootFile       env.File     // records the boot ID for the current broker epoch, or nil
 	sameBoot       bool         // the machine has not rebooted since the newest broker epoch began
-	location       string       // as in locationFile, or ""
+	location       string       // as in LocationFile, or ""
 }
 
 // QuorumState returns the newest quorum state that was passed to Vote, or nil.

@@ -119,7 +119,7 @@ type transaction struct {
 
 	transitions int // counts state transitions, to invalidate callbacks from earlier states
 	timer       *task.Timer
-	fence txnfence.Fence
+	fence       txnfence.Fence
 
 	measuredBytes int
 }

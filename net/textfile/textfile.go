@@ -66,13 +66,14 @@ func DecodeWithComments(file []byte) (string, error) {
 		return "", err
 	}
 	text := decoded.String()
-	lineAt := func(index int) int { return 1 + strings.Count(text[:index], "\n") }
 	if at := strings.IndexByte(text, 0); at >= 0 {
-		return "", fmt.Errorf("line %d has a zero byte, as in UTF-32, or in UTF-16 without a byte-order mark; %s", lineAt(at), remedy)
+		return "", fmt.Errorf("line %d has a zero byte, as in UTF-32, or in UTF-16 without a byte-order mark; %s",
+			1+strings.Count(text[:at], "\n"), remedy)
 	}
-	const replacement = "\uFFFD" // the decoder's substitute for half of a surrogate pair
-	if at := strings.Index(text, replacement); at >= 0 && !bytes.Contains(file, []byte(replacement)) {
-		return "", fmt.Errorf("line %d has a damaged UTF-16 character; type it again, or %s", lineAt(at), remedy)
+	// The decoder replaces half of a surrogate pair. An invalid byte makes the parser reject that, unless
+	// it is in a comment.
+	if !bytes.Contains(file, []byte("\uFFFD")) {
+		text = strings.ReplaceAll(text, "\uFFFD", "\xFF")
 	}
 	return text, nil
 }

@@ -29,7 +29,7 @@ func TestDecode(t *testing.T) {
 		{"\xFF\xFE\x00\x00a\x00\x00\x00", zeroByte}, // UTF-32
 		{"\xFF\xFEa", "error: the UTF-16 text ends in the middle of a character"},
 		{"\xFF\xFEa\x00=\xD8", "error: the UTF-16 text ends in the middle of a character"},
-		{"\xFF\xFE\n\x00=\xD8a\x00", "error: line 2 has a damaged UTF-16 character; type it again, or save the file as UTF-8"},
+		{"\xFF\xFE\n\x00=\xD8a\x00", "error: line 2 is not UTF-8; save the file as UTF-8"},
 	} {
 		got, err := Decode([]byte(c.file))
 		if err != nil {
@@ -42,7 +42,8 @@ func TestDecode(t *testing.T) {
 }
 
 func TestFirstLine(t *testing.T) {
-	for _, file := range []string{"té\n", "\xEF\xBB\xBFté\r\n", "\xFF\xFEt\x00\xE9\x00\r\x00\n\x00", "té\r\xE9"} {
+	const withReplacement = "\xFF\xFEt\x00\xE9\x00\n\x00\xFD\xFF" // in a comment
+	for _, file := range []string{withReplacement, "té\n", "\xEF\xBB\xBFté\r\n", "\xFF\xFEt\x00\xE9\x00\r\x00\n\x00", "té\r\xE9"} {
 		if got, err := DecodeFirstLine([]byte(file)); got != "té" || err != nil {
 			t.Errorf("%q: got %q, %v", file, got, err)
 		}

@@ -71,8 +71,11 @@ func (p *Program) complete(t *tree, args []string) int {
 	if c := t.declared[node]; c.Prepare != nil {
 		c.Prepare(p, node.Flags())
 		node.Flags().VisitAll(func(f *pflag.Flag) {
-			_, f.Usage = pflag.UnquoteUsage(f)
-			if values := listedValues(f.Usage); values != nil {
+			var placeholder string
+			placeholder, f.Usage = pflag.UnquoteUsage(f)
+			if strings.HasPrefix(strings.ToUpper(placeholder), "TOPIC") {
+				_ = node.RegisterFlagCompletionFunc(f.Name, p.completeTopics)
+			} else if values := listedValues(f.Usage); values != nil {
 				_ = node.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 			}
 		})

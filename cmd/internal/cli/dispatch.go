@@ -83,6 +83,9 @@ func (p *Program) dispatch(args []string) (code int) {
 	}
 	t.root.SetArgs(append(append([]string{}, words...), rest...)) // nil would select os.Args
 	if err := t.root.Execute(); err != nil {
+		if flags.Changed("help") { // it preceded the mistake
+			return p.Print(helpText(p, c, path))
+		}
 		return p.FailUsage(path, explainFlagError(err, flags, c, path))
 	}
 	return code

@@ -190,7 +190,7 @@ func (d *doctor) reportUnknownFiles(known expectedPaths) error {
 var metadataFiles = []string{
 	"partition.metadata", "leader-epoch-checkpoint", "quorum-state", "recovery-point-offset-checkpoint",
 	"log-start-offset-checkpoint", "replication-offset-checkpoint", ".kafka_cleanshutdown", "last-boot", "repair-blocks", "scrub-position", "takeover-begun", "tls.pem", "tls-authority.pem", "tls-authority-key.pem", "metrics-token", start.AdminPasswordFile, propertiesFile, propertiesFile + ".tmp",
-	disk.StoreRecordFile, start.ConsoleTokenFile, "compaction-reserve", "durable-commit", "last-location",
+	disk.StoreRecordFile, start.ConsoleTokenFile, "compaction-reserve", storage.CommitMarkFile, storage.LocationFile,
 	storage.LastRunFile, storage.LastRunFile + ".tmp",
 }
 

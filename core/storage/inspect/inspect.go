@@ -118,6 +118,8 @@ func (in *inspector) recognize() (what string, inspect func() error, err error) 
 		return "offsets of partitions", in.offsets, nil
 	case segment.CleanShutdownFile:
 		return "clean shutdown", in.cleanShutdown, nil
+	case storage.LastRunFile, storage.LocationFile:
+		return "text", in.lines, nil
 	case storage.CommitMarkFile:
 		return "commit mark", in.commitMark, nil
 	}

@@ -1,6 +1,8 @@
 package inspect
 
 import (
+	"strings"
+
 	"barnabas/core/protocol"
 	"barnabas/core/storage"
 	"barnabas/core/storage/internal/segment"
@@ -18,6 +20,17 @@ func decodeFile[T any](in *inspector, kind string, decode func([]byte) (T, error
 		return value, false, in.report(kind, problem.Error())
 	}
 	return value, true, nil
+}
+
+// lines reports the lines of a text file, without verifying them.
+func (in *inspector) lines() error {
+	p, err := in.file.readAll()
+	for line := range strings.Lines(string(p)) {
+		if err == nil {
+			err = in.report("line", "", field("text", strings.TrimSuffix(line, "\n")))
+		}
+	}
+	return err
 }
 
 func (in *inspector) commitMark() error {
