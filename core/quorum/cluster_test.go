@@ -260,6 +260,8 @@ func TestThreeVotersSurviveTheirLeader(t *testing.T) {
 		w.advance(time.Second)
 		w.checkAgreement(told)
 		for _, v := range w.voters {
+			// A power loss may tear one write and keep the next, which is then set aside (rule J3).
+			v.logLines = slices.DeleteFunc(v.logLines, func(line string) bool { return strings.Contains(line, "ends at a torn write") })
 			if len(v.committed) != len(w.voters[0].committed) || len(v.logLines) > 0 {
 				t.Errorf("seed %d: voter %d has %d batches, voter 1 has %d; log %q", seed, v.id, len(v.committed), len(w.voters[0].committed), v.logLines)
 			}
