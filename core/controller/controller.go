@@ -166,6 +166,9 @@ func (c *Controller) AllocateProducerIDs(broker int32, now env.Timestamp) (recor
 	if mutant.On(mutant.ProducerIDsIgnoreClock) {
 		first = c.image.NextProducerID
 	}
+	if mutant.On(mutant.ProducerBlockReused) && c.image.NextProducerID > 0 {
+		first = c.image.NextProducerID // the clock would hide that the previous block was not recorded
+	}
 	end = first + producerIDBlockSize
 	epoch := int64(-1)
 	if b, ok := c.image.Brokers.Get(broker); ok {
