@@ -69,6 +69,7 @@ func (p *Program) dispatch(args []string) (code int) {
 		return p.runParent(c, path, words, rest)
 	}
 	flags := node.Flags()
+	flags.SortFlags = false // commands that repeat their flags do so in the typed order
 	do := c.Prepare(p, flags)
 	node.SetHelpFunc(func(*cobra.Command, []string) { code = p.Print(helpText(p, c, path)) })
 	node.Run = func(_ *cobra.Command, positional []string) {
