@@ -58,7 +58,7 @@ func (s *simulation) checkGarbage() {
 func (g garbagePhase) expireRecords() {
 	// A producer ages from the first check after its last batch, which must therefore precede the jump.
 	s := g.simulation
-	s.runUntil(s.Now().Add(s.Config().Duration("producer.id.expiration.check.interval.ms") + garbagePollInterval))
+	s.runUntil(s.Now().Add(planinfo.ParseMillis(s.Plan.Value("producer.id.expiration.check.interval.ms")) + garbagePollInterval))
 	g.advanceClocks()
 	g.requireNone("all records expired")
 	g.simulation.probe("all-records-expired")

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"barnabas/core/task"
+	"barnabas/sim/internal/checks/excuse"
 	"barnabas/sim/internal/checks/ledger"
 	"barnabas/sim/internal/clients/client"
 	"barnabas/sim/internal/faults/machine"
@@ -32,6 +33,7 @@ func TestClientAvoidsUnresponsiveBrokers(t *testing.T) {
 				lookup.Sleep(c.Now().Add(time.Second)) // all brokers learn of the topic
 				for _, b := range s.machines.Brokers[1:] {
 					b.Node.Pause()
+					b.RecordCause(excuse.Paused, c.Now().Add(time.Minute)) // or the first timeout would end the run
 				}
 			}
 		}

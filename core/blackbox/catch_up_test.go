@@ -177,10 +177,11 @@ func (c *table) fork() {
 			n.crash(false)
 			change(i, n.machine.Disk)
 		}
+		// The order of the registrations decides the leader epoch, which must be the same both times.
 		for _, n := range c.nodes {
 			n.start()
+			c.wait("the node is ready", func() bool { return n.ready })
 		}
-		c.awaitAllReady()
 		c.awaitVerifiedISR("t")
 	}
 	restartAll(func(i int, disk *simdisk.Machine) { backups[i] = disk.Snapshot() })

@@ -237,8 +237,8 @@ func (s *Server) Run(stop <-chan struct{}) error {
 func (s *Server) restrictDataDir() {
 	dir := absolutePath(s.options.Settings.DataDir())
 	if err := disk.Restrict(dir, "meta.properties", "__cluster_metadata-0"); err != nil {
-		event.ProcessConfigWarning.Logf(s.log,
-			"other users of this machine can read the data directory: %v; as its owner, run chmod 700 %s", err, dir)
+		warning := fmt.Sprintf("other users of this machine can read the data directory: %v; as its owner, run chmod 700 %s", err, dir)
+		event.ProcessConfigWarning.Logf(s.log, "%s", warning)
 	}
 }
 

@@ -44,7 +44,7 @@ type Plan struct { Name string; Scenarios []string }
 type Violation struct { Invariant, Detail string }
 func Scenarios() []Plan { return nil }
 func Profiles() []Plan { return []Plan{{Name: "swarm"}, {Name: "frozen"}} }
-func Draw(Options) *Plan { return new(Plan) }
+func Generate(Options) *Plan { return new(Plan) }
 func RunPlan(_ *Plan, o Options) (r struct { Digest int; Violations []Violation }) {
 	if o.Profile != "frozen" || o.Seed%2 == 1 { return r } // only the second seed of one profile reaches anything
 	simulated, _, unchecked := core.Run()

@@ -38,6 +38,9 @@ func produce(t *testing.T, client *kgo.Client, keys ...string) {
 	}
 }
 
+// withoutAccessControls lets a broker serve anonymous clients, although the sample has a user and an ACL.
+const withoutAccessControls = "security.downgrade=authentication,authorization"
+
 // register returns the registry's response to a schema.
 func register(t *testing.T, b *brokertest.Broker, avroType string) string {
 	t.Helper()
@@ -58,7 +61,7 @@ func writeSample(t *testing.T, target string) {
 	run("acl", "allow", "ann", "read", "orders", "--yes", "-b", b.Address()).expect(t, 0)
 	b.Stop()
 	b = brokertest.Start(t, "log.dirs="+b.DataDir(), "offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1",
-		"super.users=User:ANONYMOUS")
+		"super.users=User:ANONYMOUS", withoutAccessControls)
 	client, ctx := connect(t, b), t.Context()
 	admin := kadm.NewClient(client)
 	_, err := admin.CreateTopic(ctx, 1, 1, map[string]*string{"retention.ms": new("123456789")}, "orders")
@@ -83,7 +86,7 @@ func writeSample(t *testing.T, target string) {
 
 func checkSample(t *testing.T, target string) {
 	run("backup", "verify", "--from", target).expect(t, 0, "is intact")
-	b := startRestored(t, target, "latest")
+	b := startRestored(t, target, "latest", withoutAccessControls)
 	if got, want := readTable(t, b, "orders"), (table{"a": "v@0", "b": "v@1", "c": "v@2", "d": "v@4"}); !maps.Equal(got, want) {
 		t.Errorf("records: got %v, want %v", got, want)
 	}
@@ -94,7 +97,7 @@ func checkSample(t *testing.T, target string) {
 	}
 	run("topic", "describe", "orders", "-b", b.Address()).expect(t, 0, "123456789")
 	run("user", "list", "-b", b.Address()).expect(t, 0, "ann")
-	run("acl", "list", "-b", startRestored(t, target, "latest", authorizer...).Address()).expect(t, 0, "ann", "orders")
+	run("acl", "list", "-b", startRestored(t, target, "latest", append(authorizer, withoutAccessControls)...).Address()).expect(t, 0, "ann", "orders")
 	run("quota", "list", "-b", b.Address()).expect(t, 0, "ann", "4321")
 	added, old := register(t, b, "long"), register(t, b, "string")
 	if !regexp.MustCompile(`"id":1\b`).MatchString(old) || !regexp.MustCompile(`"id":\d{3}`).MatchString(added) {
