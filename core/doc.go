@@ -14,7 +14,8 @@
 // policy, compaction delays and offset retention until a new value is given, and is rejected if it
 // drops the authorizer or authentication without consent. Why: a forgotten file, variable or flag
 // would otherwise delete or expose records within seconds. Gap: without the record of the previous
-// run, only ACLs, registered SASL listeners and overdue records are evidence.
+// run, only ACLs, registered SASL listeners and overdue records are evidence. Overdue records in a
+// recently modified file are only kept for one more retention period.
 //
 // Rule S61. A log whose cleanup no other replica's clock confirms measures ages in uptime, summed
 // over all runs. Why: a broker cannot tell an outage from a clock that was set ahead. Gap: steps of

@@ -34,7 +34,7 @@ func (r *lastRun) protect(s *config.Settings) (*config.Settings, []config.Warnin
 	if mutant.On(mutant.AbsentAuthorizerAccepted) {
 		return kept, warnings, nil
 	}
-	return kept, warnings, s.CheckAccessControls(r.access)
+	return kept, warnings, s.CheckAccessControls(r.access, r.configs)
 }
 
 // loadLastRun reads the record of the previous run, and applies it to the configs.
@@ -77,10 +77,20 @@ func (b *Broker) startUptimeClock() {
 	}
 }
 
-// recordRun replaces the record of the previous run.
-func (b *Broker) recordRun(t *task.Task) {
+// hasUnenforcedACLs reports whether the metadata has ACLs, and this node has no authorizer.
+func (b *Broker) hasUnenforcedACLs() bool {
+	return b.image.Auxiliary.ACLs.Len() > 0 && !b.options.Settings.HasAuthorizer()
+}
+
+// mayIgnoreACLs reports whether the operator has consented to that, at this start or an earlier one.
+func (b *Broker) mayIgnoreACLs() bool {
+	return b.options.Settings.MayIgnoreACLs() || b.lastRun != nil && b.lastRun.ignoresACLs
+}
+
+// recordRun replaces the record of the previous run. checkEvidence must have accepted the start.
+func (b *Broker) recordRun(t *task.Task, sparedAt env.Timestamp) {
 	s := b.options.Settings
-	run := &lastRun{configs: s.Protective(), access: s.AccessControls()}
+	run := &lastRun{configs: s.Protective(), access: s.AccessControls(), ignoresACLs: b.hasUnenforcedACLs(), sparedAt: sparedAt}
 	// An unchanged record needs no write yet: the next start would measure the same outage again.
 	isDue := b.lastRun == nil || !bytes.Equal(run.encodeProtection(), b.lastRun.encodeProtection())
 	b.directory.SaveLastRun(t, isDue, func() []byte {

@@ -3,35 +3,48 @@ package core
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"barnabas/core/config"
 	"barnabas/core/env"
+	"barnabas/core/event"
 	"barnabas/core/internal/history"
+	"barnabas/core/mutant"
 	"barnabas/core/storage"
+	"barnabas/core/task"
 )
 
 // A data directory has no record of its previous run if it is new or was restored, or if Apache Kafka
 // or release 0.9 used it last. The metadata and the logs then show what has protected the records.
 
-// checkUnrecordedRun returns an error if such a start would weaken that protection (rule S60). The
-// image must have caught up, and this process must not have registered.
-func (b *Broker) checkUnrecordedRun() error {
-	if b.lastRun != nil {
-		return nil
+// checkEvidence returns an error if such a start would weaken that protection, or if any start would
+// ignore ACLs without consent (rule S60). The image must have caught up, and this process must not
+// have registered. See checkOverdueRecords for sparedAt.
+func (b *Broker) checkEvidence(t *task.Task) (sparedAt env.Timestamp, err error) {
+	var earlier config.AccessControls
+	if b.lastRun == nil {
+		earlier.Authenticated, earlier.Open = b.earlierListeners()
 	}
-	earlier := config.AccessControls{HasAuthorizer: b.image.Auxiliary.ACLs.Len() > 0, Authenticated: b.earlierSASLListeners()}
-	if err := b.options.Settings.CheckAccessControls(earlier); err != nil {
-		return fmt.Errorf("the cluster's metadata shows that it was more secure: %w", err)
+	// The ACLs may have been created through another node while this one ran without an authorizer.
+	earlier.HasAuthorizer = b.hasUnenforcedACLs() && !b.mayIgnoreACLs()
+	if mutant.On(mutant.AbsentAuthorizerAccepted) {
+		earlier.HasAuthorizer = false
 	}
-	return b.checkDefaultRetention()
+	if err := b.options.Settings.CheckAccessControls(earlier, nil); err != nil {
+		return 0, fmt.Errorf("the cluster's metadata shows that it was more secure: %w", err)
+	}
+	return b.checkOverdueRecords(t)
 }
 
-// earlierSASLListeners returns the SASL listeners of this broker's last registration or, without
-// one, those of another broker.
-func (b *Broker) earlierSASLListeners() (names []string) {
-	if !b.options.Settings.IsBroker() {
-		return nil
+// earlierListeners returns the listeners with SASL and the others, of this broker's last
+// registration or, without one, of another broker. A listener that no registration would show
+// counts among the others.
+func (b *Broker) earlierListeners() (sasl, others []string) {
+	settings := b.options.Settings
+	if !settings.IsBroker() {
+		return nil, nil
 	}
 	registered := b.image.Brokers.At(b.self)
 	for _, other := range b.image.Brokers.All {
@@ -41,33 +54,91 @@ func (b *Broker) earlierSASLListeners() (names []string) {
 	}
 	if registered == nil || len(registered.EndPoints) == 0 { // a recovery has forgotten the listeners
 		if history.Clock.IsSet(&b.image) && b.image.Auxiliary.Credentials.Len() > 0 {
-			return []string{string(config.SASLTLS)}
+			return []string{string(config.SASLTLS)}, settings.AccessControls().Open
 		}
-		return nil
+		return nil, nil
+	}
+	others = slices.Clone(settings.List("controller.listener.names"))
+	for i, name := range others {
+		others[i] = strings.ToUpper(name)
 	}
 	for _, e := range registered.EndPoints {
 		if e.SecurityProtocol == config.SASLPlaintext.Number() || e.SecurityProtocol == config.SASLTLS.Number() {
-			names = append(names, e.Name)
+			sasl = append(sasl, e.Name)
+		} else {
+			others = append(others, e.Name)
 		}
 	}
-	return names
+	return sasl, others
 }
 
-// overdueSlack is how long after its expiry a segment may still exist under the default retention.
+// overdueSlack is how long after the retention check was due an expired segment may still exist.
 const overdueSlack = time.Hour
 
-// checkDefaultRetention returns an error if the default retention would delete records that the
-// previous run must have kept on purpose. After a recovery, the operator sees and confirms what
-// retention deletes instead (rule S51).
-func (b *Broker) checkDefaultRetention() error {
-	settings := b.effectiveSettings()
-	isSet := slices.ContainsFunc([]string{"log.retention.ms", "log.retention.minutes", "log.retention.hours"}, settings.IsExplicit)
-	if isSet || history.CleanupHold.IsSet(&b.image) {
-		return nil
+// checkOverdueRecords returns an error if the broker's retention would delete a segment that the
+// previous run must have kept on purpose: it was overdue, and had been on the disk for longer than
+// a retention check takes to come.
+//
+// An overdue segment in a younger file proves nothing, because a producer may just have sent old
+// timestamps, or the file was copied. Its records are spared: their age counts from sparedAt, the
+// time of the first start, which later starts take from the record.
+func (b *Broker) checkOverdueRecords(t *task.Task) (sparedAt env.Timestamp, err error) {
+	until, sparedAt := b.ranUntil, b.env.Clock.Wall()
+	if b.lastRun != nil {
+		until, sparedAt = b.lastRun.sparedAt, b.lastRun.sparedAt
 	}
+	// After a recovery, the operator sees and confirms what retention deletes instead (rule S51).
+	if sparedAt == 0 || b.isRetentionDeliberate() || history.CleanupHold.IsSet(&b.image) {
+		return 0, nil
+	}
+	settings := b.effectiveSettings()
+	checkedAt := until - env.Timestamp(overdueSlack.Milliseconds()+settings.Duration("log.retention.check.interval.ms").Milliseconds())
+	overdue := b.overdueLogs(settings, checkedAt)
+	if len(overdue) == 0 {
+		return 0, nil
+	}
+	if b.lastRun == nil {
+		name := retentionConfigs[slices.IndexFunc(retentionConfigs, settings.Has)]
+		value := settings.All()[slices.IndexFunc(settings.All(), func(s config.Setting) bool { return s.Name == name })].Value
+		for _, l := range overdue {
+			first := storage.FirstSegmentTimestamp(l)
+			if written, isKnown := storage.FirstSegmentModified(t, l); isKnown && written < checkedAt {
+				return 0, fmt.Errorf("the retention would delete records of %s that the previous run had kept for %d days; "+
+					"restore the earlier config or, to delete them, start once with --set %s=%s",
+					l.Name, int64(until-first)/(24*time.Hour).Milliseconds(), name, value)
+			}
+		}
+		event.BrokerConfigKept.Logf(b.env.Log, "%s", fmt.Sprintf("partitions with records that are older than %s=%s: %d, such as %s; "+
+			"in case a longer retention is missing from the config, they expire only once that time has passed again",
+			name, value, len(overdue), overdue[0].Name))
+	}
+	for _, l := range overdue {
+		storage.SpareFirstSegment(l, sparedAt)
+	}
+	return sparedAt, nil
+}
+
+// retentionConfigs set the broker's retention, in order of precedence.
+var retentionConfigs = []string{"log.retention.ms", "log.retention.minutes", "log.retention.hours"}
+
+// isRetentionDeliberate reports whether a flag or the metadata sets the retention. A value in a file
+// or a variable may be one that a missing config had overridden.
+func (b *Broker) isRetentionDeliberate() bool {
+	for _, broker := range []string{"", strconv.Itoa(int(b.self))} {
+		if _, isSet := b.image.BrokerSetting(broker, "log.retention.ms"); isSet {
+			return true
+		}
+	}
+	return slices.ContainsFunc(retentionConfigs, func(name string) bool {
+		source := b.options.Settings.Origin(name).Source
+		return b.options.Settings.IsExplicit(name) && source != config.FromFile && source != config.FromEnvironment
+	})
+}
+
+// overdueLogs returns the logs whose first segment had outlived the broker's retention at that time.
+func (b *Broker) overdueLogs(settings *config.Settings, at env.Timestamp) (logs []*storage.Log) {
 	for _, l := range b.directory.Logs().All {
-		first, _ := storage.TimestampRange(l)
-		topic := b.image.Topic(l.TopicID)
+		first, topic := storage.FirstSegmentTimestamp(l), b.image.Topic(l.TopicID)
 		if topic == nil || first < 0 {
 			continue
 		}
@@ -76,13 +147,11 @@ func (b *Broker) checkDefaultRetention() error {
 			continue
 		}
 		c := logConfig(topic.Name, settings.OfTopic(override))
-		if ageMs := int64(b.ranUntil - first); c.Delete && ageMs > (c.RetentionAge+overdueSlack).Milliseconds() {
-			return fmt.Errorf("no retention is configured, and the default would delete records of %s that the previous "+
-				"run had kept for %d days; restore the earlier config or, to delete them, start once with --set log.retention.hours=%d",
-				l.Name, ageMs/(24*time.Hour).Milliseconds(), c.RetentionAge/time.Hour)
+		if int64(at-first) > c.CleanupLimits().RetentionMs {
+			logs = append(logs, l)
 		}
 	}
-	return nil
+	return logs
 }
 
 // newestTimestamp returns a time until which the previous run has lasted, or the present time for an
@@ -90,8 +159,7 @@ func (b *Broker) checkDefaultRetention() error {
 func (b *Broker) newestTimestamp() env.Timestamp {
 	until, wall := env.Timestamp(-1), b.env.Clock.Wall()
 	for _, l := range b.directory.Logs().All {
-		_, newest := storage.TimestampRange(l)
-		until = max(until, newest)
+		until = max(until, storage.NewestTimestamp(l))
 	}
 	if until < 0 {
 		return wall

@@ -17,6 +17,9 @@ import (
 //	config file "log.retention.hours" "-1"
 //	authorizer
 //	authenticated "SASL_SSL"
+//	open "CONTROLLER"
+//	ignores-acls
+//	spared TIMESTAMP
 //	clock UPTIME OFFSET
 //	step UPTIME OFFSET
 //	crc 1a2b3c4d
@@ -24,6 +27,9 @@ type lastRun struct {
 	configs []config.Pair
 	access  config.AccessControls
 	uptime  env.UptimeState
+	// ignoresACLs records the consent to run without an authorizer although the metadata has ACLs.
+	ignoresACLs bool
+	sparedAt    env.Timestamp // see checkOverdueRecords; 0 if no records are spared
 }
 
 // sourceWords are the stored names of the sources of configs.
@@ -50,6 +56,15 @@ func (r *lastRun) encodeProtection() (p []byte) {
 	}
 	for _, name := range r.access.Authenticated {
 		p = fmt.Appendf(p, "authenticated %q\n", name)
+	}
+	for _, name := range r.access.Open {
+		p = fmt.Appendf(p, "open %q\n", name)
+	}
+	if r.ignoresACLs {
+		p = append(p, "ignores-acls\n"...)
+	}
+	if r.sparedAt != 0 {
+		p = fmt.Appendf(p, "spared %d\n", r.sparedAt)
 	}
 	return p
 }
@@ -78,6 +93,14 @@ func decodeLastRun(file []byte) *lastRun {
 			var name string
 			_, err = fmt.Sscanf(rest, "%q", &name)
 			r.access.Authenticated = append(r.access.Authenticated, name)
+		case "open":
+			var name string
+			_, err = fmt.Sscanf(rest, "%q", &name)
+			r.access.Open = append(r.access.Open, name)
+		case "ignores-acls":
+			r.ignoresACLs = true
+		case "spared":
+			_, err = fmt.Sscanf(rest, "%d", &r.sparedAt)
 		case "clock":
 			_, err = fmt.Sscanf(rest, "%d %d", &r.uptime.Uptime, &r.uptime.Offset)
 		case "step":

@@ -74,10 +74,11 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	}
 	// The registration and the record of this run replace the evidence of the previous run, so a
 	// rejected start must not get that far.
-	if err := b.checkUnrecordedRun(); err != nil {
+	sparedAt, err := b.checkEvidence(t)
+	if err != nil {
 		return b.abortStart(t, err)
 	}
-	b.recordRun(t)
+	b.recordRun(t, sparedAt)
 	if b.failure != nil {
 		return b.failure
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/config"
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
@@ -126,19 +127,82 @@ func TestReplacedDiskWithoutTheRetentionDeletesNothing(t *testing.T) {
 }
 
 func TestFirstStartWithoutARecordKeepsOverdueRecords(t *testing.T) {
-	c := newLedgerCluster(t, 1, config.Pair{Name: "log.retention.hours", Value: "-1"})
+	sample := config.Pair{Name: "log.retention.hours", Value: "168", Origin: config.Origin{Source: config.FromFile}}
+	for _, left := range [][]config.Pair{nil, {sample}} {
+		c := newLedgerCluster(t, 1, config.Pair{Name: "log.retention.ms", Value: "-1"})
+		n := c.nodes[0]
+		c.stop(n)
+		n.removeLastRun()
+		n.configs = left
+		n.requireRejectedStart("had kept for 30 days; restore the earlier config or, to delete them, start once with --set log.retention.hours=168")
+		n.configs = append(n.configs, config.Pair{Name: sample.Name, Value: sample.Value, Origin: config.Origin{Source: config.FromFlag}})
+		n.start()
+		c.awaitExpiry()
+	}
+}
+
+func TestFirstStartWithoutARecordSparesABackfill(t *testing.T) {
+	c := newLedgerCluster(t, 1, config.Pair{Name: "log.retention.ms", Value: "-1"})
 	n := c.nodes[0]
+	n.machine.Disk.Wall = func() env.Timestamp { return env.Timestamp(month.Milliseconds()) } // dates the files
+	if !c.produce("t", "entry") {
+		t.Fatal("the record was rejected")
+	}
 	c.stop(n)
 	n.removeLastRun()
-	n.configs = nil
-	n.requireRejectedStart("had kept for 30 days; restore the earlier config or, to delete them, start once with --set log.retention.hours=168")
-	n.setConfig("log.retention.hours", "168")
+	const retention = 10 * time.Minute
+	n.configs = []config.Pair{{Name: "log.retention.minutes", Value: "10", Origin: config.Origin{Source: config.FromFile}}}
 	n.start()
+	for range 2 {
+		c.awaitAllReady()
+		if c.advance(retention / 4); len(c.consume("t")) != 2 {
+			t.Fatal("the records have expired")
+		}
+		c.restartWith(n, func(*node) {})
+	}
+	c.advance(retention / 2)
 	c.awaitExpiry()
 }
 
 var authorizerConfigs = []config.Pair{
 	{Name: "authorizer.class.name", Value: config.StandardAuthorizer}, {Name: "super.users", Value: "User:ANONYMOUS"},
+}
+
+func (c *cluster) allowAnnToRead(at *node) {
+	c.request(at, &protocol.CreateAclsRequest{Creations: []protocol.AclCreation{{
+		ResourceType: 2, ResourceName: "t", ResourcePatternType: 3, Principal: "User:ann", Host: "*", Operation: 3, PermissionType: 3,
+	}}})
+}
+
+func TestBrokerThatNeverHadTheAuthorizerIsReportedAndRejected(t *testing.T) {
+	c := newNodes(t, 1, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
+	n := c.nodes[2]
+	for _, other := range c.nodes {
+		if other != n {
+			other.configs = slices.Clone(authorizerConfigs)
+		}
+		if other != c.nodes[0] {
+			other.setConfig("process.roles", "broker")
+		}
+		other.start()
+	}
+	c.awaitAllReady()
+	c.allowAnnToRead(c.nodes[0])
+	if got := c.differingConfigs(c.nodes...); len(got) != 1 || !strings.Contains(got[0], "ignores the cluster's ACLs") {
+		t.Errorf("differing configs: got %q, want the authorizer", got)
+	}
+	c.stop(n)
+	n.requireRejectedStart("start once with --set security.downgrade=authorization")
+	without := slices.Clone(n.configs)
+	n.setConfig("security.downgrade", "authorization")
+	n.start()
+	c.awaitAllReady()
+	for range 2 {
+		c.restartWith(n, func(n *node) { n.configs = without })
+	}
+	if got := c.differingConfigs(c.nodes...); len(got) > 0 {
+		t.Errorf("differing configs after the consent: got %q", got)
+	}
 }
 
 func TestAbsentAuthorizerRejectsTheStart(t *testing.T) {
@@ -152,9 +216,7 @@ func TestAbsentAuthorizerRejectsTheStart(t *testing.T) {
 			c.awaitAllReady()
 			n := c.nodes[2]
 			if name != "no ACL yet" {
-				c.request(n, &protocol.CreateAclsRequest{Creations: []protocol.AclCreation{{
-					ResourceType: 2, ResourceName: "t", ResourcePatternType: 3, Principal: "User:ann", Host: "*", Operation: 3, PermissionType: 3,
-				}}})
+				c.allowAnnToRead(n)
 			}
 			c.stop(n)
 			n.configs = nil

@@ -8,7 +8,8 @@ import (
 
 // A start that lacks the earlier authorizer or authentication is rejected (rule S60). Keeping them
 // would not help, because super users, key stores and the like are usually missing too. An empty
-// value is no consent, since that is what a template makes of an unset variable.
+// value is no consent, since that is what a template makes of an unset variable. Nor is a value that
+// the previous start had too, since one that was left in a file would disable the check for good.
 
 // downgradeConfig lists the access controls that a start may drop.
 const (
@@ -17,20 +18,28 @@ const (
 	authorization   = "authorization"
 )
 
+const ignoreACLsConfig = "takeover.ignore.acls"
+
 // AccessControls are the ways in which a node restricts its clients.
 type AccessControls struct {
 	HasAuthorizer bool
-	// Authenticated has the names of the listeners that require SASL or a client certificate.
-	Authenticated []string
+	// Authenticated has the names of the listeners that require SASL or a client certificate, and
+	// Open those of the other listeners. Open is empty if no listener authenticates.
+	Authenticated, Open []string
 }
 
 // AccessControls returns the access controls of the static configs.
 func (s *Settings) AccessControls() AccessControls {
 	a := AccessControls{HasAuthorizer: s.HasAuthorizer()}
 	for _, l := range s.AllListeners() {
-		if s.Authenticates(l) && !slices.Contains(a.Authenticated, l.Name) {
+		if s.Authenticates(l) {
 			a.Authenticated = append(a.Authenticated, l.Name)
+		} else {
+			a.Open = append(a.Open, l.Name)
 		}
+	}
+	if len(a.Authenticated) == 0 {
+		a.Open = nil
 	}
 	return a
 }
@@ -42,18 +51,34 @@ func (s *Settings) Authenticates(l Listener) bool {
 
 // MayIgnoreACLs reports whether the operator consents to a start without an authorizer.
 func (s *Settings) MayIgnoreACLs() bool {
-	return s.Bool("takeover.ignore.acls") || slices.Contains(s.List(downgradeConfig), authorization)
+	return s.Bool(ignoreACLsConfig) || slices.Contains(s.List(downgradeConfig), authorization)
+}
+
+// newConsent returns the access controls that this start may drop, given the previous start's pairs.
+func (s *Settings) newConsent(earlier []Pair) (consent []string) {
+	isNew := func(name string) bool {
+		return hasNewPair(slices.DeleteFunc(s.Protective(), func(p Pair) bool { return p.Name != name }), earlier)
+	}
+	if isNew(downgradeConfig) {
+		consent = slices.Clone(s.List(downgradeConfig))
+	}
+	if s.Bool(ignoreACLsConfig) && isNew(ignoreACLsConfig) && !slices.Contains(consent, authorization) {
+		consent = append(consent, authorization)
+	}
+	return consent
 }
 
 // CheckAccessControls returns an error if the settings drop an earlier access control without consent.
-func (s *Settings) CheckAccessControls(earlier AccessControls) error {
+// A consent does not count if it only repeats earlierPairs.
+func (s *Settings) CheckAccessControls(earlier AccessControls, earlierPairs []Pair) error {
+	consent := s.newConsent(earlierPairs)
 	var problems, dropped []string
-	if !s.keepsAuthentication(earlier.Authenticated) && !slices.Contains(s.List(downgradeConfig), authentication) {
+	if !s.keepsAuthentication(earlier) && !slices.Contains(consent, authentication) {
 		problems = append(problems, "clients had to authenticate, but this start would admit them without SASL or a "+
 			"certificate (--tls, listeners or ssl.client.auth is missing)")
 		dropped = append(dropped, authentication)
 	}
-	if earlier.HasAuthorizer && !s.HasAuthorizer() && !s.MayIgnoreACLs() {
+	if earlier.HasAuthorizer && !s.HasAuthorizer() && !slices.Contains(consent, authorization) {
 		problems = append(problems, "ACLs applied, but this start would allow every client everything (--acls or "+
 			authorizerConfig+" is missing)")
 		dropped = append(dropped, authorization)
@@ -62,24 +87,23 @@ func (s *Settings) CheckAccessControls(earlier AccessControls) error {
 		return nil
 	}
 	// A consent that was already given must stay in the advice.
-	consent := strings.Join(append(s.List(downgradeConfig), dropped...), ",")
-	return fmt.Errorf("%s; restore the earlier config or, to give that up, start once with --set %s=%s",
-		strings.Join(problems, "; "), downgradeConfig, consent)
+	flags := newFlags(downgradeConfig, strings.Join(append(consent, dropped...), ","), earlierPairs)
+	return fmt.Errorf("%s; restore the earlier config or, to give that up, start once with %s", strings.Join(problems, "; "), flags)
 }
 
-// keepsAuthentication reports whether each of the named listeners still authenticates or, if it is
-// gone, whether another one for the same peers does.
-func (s *Settings) keepsAuthentication(names []string) bool {
+// keepsAuthentication reports whether each listener that authenticated still does. One may be gone
+// if another listener for the same peers authenticates, and no listener is newly open: that one
+// could be the same listener under another name.
+func (s *Settings) keepsAuthentication(earlier AccessControls) bool {
 	all, successors := s.AllListeners(), s.listeners
 	if len(successors) == 0 {
 		successors = s.controllerListeners
 	}
-	for _, name := range names {
-		candidates := successors
-		if i := slices.IndexFunc(all, func(l Listener) bool { return l.Name == name }); i >= 0 {
-			candidates = all[i : i+1]
-		}
-		if !slices.ContainsFunc(candidates, s.Authenticates) {
+	isNewlyOpen := func(l Listener) bool { return !s.Authenticates(l) && !slices.Contains(earlier.Open, l.Name) }
+	mayBeGone := slices.ContainsFunc(successors, s.Authenticates) && !slices.ContainsFunc(all, isNewlyOpen)
+	for _, name := range earlier.Authenticated {
+		i := slices.IndexFunc(all, func(l Listener) bool { return l.Name == name })
+		if i < 0 && !mayBeGone || i >= 0 && !s.Authenticates(all[i]) {
 			return false
 		}
 	}

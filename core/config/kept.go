@@ -34,6 +34,11 @@ var protections = []protection{
 	{[]string{"offsets.retention.minutes"}, func(now, earlier *Settings) bool {
 		return now.Int("offsets.retention.minutes") < earlier.Int("offsets.retention.minutes")
 	}},
+	// Retention takes a producer's timestamp for the age of a record.
+	{[]string{"log.message.timestamp.type"}, func(now, earlier *Settings) bool {
+		isAppendTime := func(s *Settings) bool { return s.String("log.message.timestamp.type") == "LogAppendTime" }
+		return isAppendTime(earlier) && !isAppendTime(now)
+	}},
 	saferIfFalse("log.cleaner.enable"),
 	saferIfFalse("allow.everyone.if.no.acl.found"),
 	saferIfFalse("authorizer.trial"),
@@ -65,7 +70,8 @@ func IsProtective(name string) bool {
 	return slices.ContainsFunc(protections, func(p protection) bool { return slices.Contains(p.names, name) })
 }
 
-// Protective returns the pairs that the next start must pass to Keep, including overridden ones.
+// Protective returns the pairs that the next start must pass to Keep and CheckAccessControls,
+// including overridden ones.
 func (s *Settings) Protective() []Pair { return slices.Clone(s.protective) }
 
 // Keep returns the static settings with those values of the previous start that their absence would
@@ -79,23 +85,38 @@ func (s *Settings) Keep(earlier []Pair) (*Settings, []Warning) {
 			continue
 		}
 		if kept, isValid := s.withKept(p.names, was); isValid && p.isWeaker(s, kept) {
-			warnings, s = append(warnings, keptWarning(p.names, s, kept)), kept
+			warnings, s = append(warnings, keptWarning(p.names, s, kept, was)), kept
 		}
 	}
 	return s, warnings
 }
 
-// hasNewPair reports whether now is more than earlier with some pairs left out. A flag always counts
-// as new, so that it is a way out whatever the earlier pairs were.
+// hasNewPair reports whether now is more than earlier with some pairs left out.
 func hasNewPair(now, earlier []Pair) bool {
 	for _, pair := range now {
 		i := slices.IndexFunc(earlier, pair.isRepetitionOf)
-		if i < 0 || pair.Origin.Source == FromFlag {
+		if i < 0 {
 			return true
 		}
 		earlier = earlier[i+1:]
 	}
 	return false
+}
+
+// newFlags returns flags that set the config, and that count as new whatever the earlier pairs were.
+// If those had the same flag, it must be given once more than then.
+func newFlags(name, value string, earlier []Pair) string {
+	flag, one := Pair{name, value, Origin{Source: FromFlag}}, "--set "+name+"="+value
+	flags := one
+	for _, pair := range earlier {
+		if flag.isRepetitionOf(pair) {
+			flags += " " + one
+		}
+	}
+	if flags != one {
+		flags += " (repeated, because an unchanged flag does not count)"
+	}
+	return flags
 }
 
 func (p Pair) isRepetitionOf(other Pair) bool {
@@ -126,11 +147,13 @@ func (s *Settings) withKept(names []string, pairs []Pair) (_ *Settings, isValid 
 	return &kept, true
 }
 
-func keptWarning(names []string, without, kept *Settings) Warning {
-	inEffect := func(s *Settings) string {
-		name := names[slices.IndexFunc(names, s.Has)]
-		return name + "=" + s.values[rowIndex(name)].text
+func keptWarning(names []string, without, kept *Settings, earlier []Pair) Warning {
+	inEffect := func(s *Settings) (name, value string) {
+		name = names[slices.IndexFunc(names, s.Has)]
+		return name, s.values[rowIndex(name)].text
 	}
-	return Warning(fmt.Sprintf("%s is no longer set, and is kept from an earlier start; set it again or, "+
-		"to give it up, start once with --set %s", inEffect(kept), inEffect(without)))
+	keptName, keptValue := inEffect(kept)
+	name, value := inEffect(without)
+	return Warning(fmt.Sprintf("%s=%s is no longer set, and is kept from an earlier start; set it again or, "+
+		"to give it up, start once with %s", keptName, keptValue, newFlags(name, value, earlier)))
 }

@@ -31,6 +31,14 @@ func mustParseWords(t *testing.T, words string) *Settings {
 	return s
 }
 
+// advisedFlags returns the flags that a message names, as words for parseWords.
+func advisedFlags(message string) (words string) {
+	for _, rest := range strings.Split(message, "--set ")[1:] {
+		words += " flag:" + strings.Fields(rest)[0]
+	}
+	return words
+}
+
 func TestOnlyANewValueWeakensProtection(t *testing.T) {
 	for _, c := range []struct{ earlier, now, kept string }{
 		{"log.retention.hours=-1", "", "log.retention.hours=-1"},
@@ -41,6 +49,11 @@ func TestOnlyANewValueWeakensProtection(t *testing.T) {
 		{"log.retention.hours=168 env:log.retention.hours=-1", "log.retention.hours=168", "log.retention.hours=-1"},
 		{"log.retention.hours=168 env:log.retention.ms=-1", "log.retention.hours=168", "log.retention.ms=-1"},
 		{"log.retention.hours=168 flag:log.retention.ms=-1", "log.retention.hours=168 flag:log.retention.hours=168", ""},
+		{"env:log.retention.ms=-1 flag:log.retention.hours=168", "flag:log.retention.hours=168", "log.retention.ms=-1"},
+		{"flag:log.retention.ms=5 flag:log.retention.ms=-1", "flag:log.retention.ms=5", "log.retention.ms=-1"},
+		{"log.retention.ms=5 flag:log.retention.ms=5 flag:log.retention.ms=-1", "log.retention.ms=5", "log.retention.ms=-1"},
+		{"log.message.timestamp.type=LogAppendTime", "", "log.message.timestamp.type=LogAppendTime"},
+		{"log.message.timestamp.type=LogAppendTime", "log.message.timestamp.type=CreateTime", ""},
 		{"log.retention.bytes=100", "", ""},
 		{"log.retention.bytes=100 env:log.retention.bytes=-1", "log.retention.bytes=100", "log.retention.bytes=-1"},
 		{"log.local.retention.ms=1 env:log.local.retention.ms=9", "log.local.retention.ms=1", "log.local.retention.ms=9"},
@@ -67,17 +80,19 @@ func TestOnlyANewValueWeakensProtection(t *testing.T) {
 				t.Fatalf("%q, then %q, start %d: kept %q with warnings %q, want %q", c.earlier, c.now, start, kept, warnings, c.kept)
 			}
 			if previous = s; kept != "" {
-				_, advice, _ := strings.Cut(string(warnings[0]), "--set ")
-				if _, left := mustParseWords(t, c.now+" flag:"+advice).Keep(s.Protective()); len(left) > 0 {
-					t.Errorf("%q, then %q: --set %s is no way out", c.earlier, c.now, advice)
+				advice := advisedFlags(string(warnings[0]))
+				if _, left := mustParseWords(t, c.now+advice).Keep(s.Protective()); len(left) > 0 {
+					t.Errorf("%q, then %q:%s is no way out", c.earlier, c.now, advice)
 				}
 			}
 		}
 	}
 }
 
-func TestDroppedAuthenticationIsRejected(t *testing.T) {
+func TestDroppedAccessControlIsRejected(t *testing.T) {
 	const sasl, tls = "listeners=SASL_PLAINTEXT://:1 admin.password=0123456789abcdef ", "listeners=SSL://:1 ssl.keystore.location=k ssl.truststore.location=t "
+	const named = sasl + "listener.security.protocol.map=A:SASL_PLAINTEXT,B:SASL_PLAINTEXT,OPEN:PLAINTEXT inter.broker.listener.name=B listeners="
+	const acls = "authorizer.class.name=" + StandardAuthorizer + " "
 	for _, c := range []struct {
 		earlier, now string
 		isRejected   bool
@@ -89,8 +104,25 @@ func TestDroppedAuthenticationIsRejected(t *testing.T) {
 		{sasl, tls + "ssl.client.auth=required", false},
 		{tls + "ssl.client.auth=required", tls, true},
 		{"", "", false},
+		{named + "A://:1,B://:2", named + "OPEN://:1,B://:2", true},
+		{named + "A://:1,B://:2", named + "B://:2", false},
+		{named + "A://:1,B://:2,OPEN://:3", named + "B://:2,OPEN://:3", false},
+		{acls, "security.downgrade=authorization", false},
+		{acls, "takeover.ignore.acls=true", false},
+		{acls + "security.downgrade=authorization", "security.downgrade=authorization", true},
+		{acls + "flag:security.downgrade=authorization", "flag:security.downgrade=authorization", true},
+		{acls + "takeover.ignore.acls=true", "takeover.ignore.acls=true", true},
+		{sasl + "env:security.downgrade=authentication", "env:security.downgrade=authentication", true},
+		{"security.downgrade=authorization", "security.downgrade=authorization", false},
 	} {
-		err := mustParseWords(t, c.now).CheckAccessControls(mustParseWords(t, c.earlier).AccessControls())
+		earlier := mustParseWords(t, c.earlier)
+		check := func(now string) error {
+			return mustParseWords(t, now).CheckAccessControls(earlier.AccessControls(), earlier.Protective())
+		}
+		err := check(c.now)
+		if err != nil && check(c.now+advisedFlags(err.Error())) != nil {
+			t.Errorf("%q, then %q: no way out in %q", c.earlier, c.now, err)
+		}
 		if (err != nil) != c.isRejected {
 			t.Errorf("%q, then %q: got %v, want rejected: %t", c.earlier, c.now, err, c.isRejected)
 		}
@@ -103,6 +135,7 @@ func TestNearMissesAreRejected(t *testing.T) {
 		"retention.ms": "log.retention.ms", "cleanup.policy": "log.cleanup.policy", "log.clean.policy": "log.cleanup.policy",
 		"offset.retention.minutes": "offsets.retention.minutes", "offsets.retention.hours": "offsets.retention.minutes",
 		"min.insync.replica": "min.insync.replicas", "log.segmnet.bytes": "log.segment.bytes",
+		"authorizer": "authorizer.class.name", "authoriser": "authorizer.class.name",
 	} {
 		if _, err := parseWords(name + "=1"); err == nil || !strings.HasSuffix(err.Error(), "the nearest is "+meant) {
 			t.Errorf("%s: got %v, want an error that names %s", name, err, meant)

@@ -24,7 +24,7 @@ func Parse(pairs []Pair) (*Settings, []Warning, error) {
 		switch {
 		case findRow(p.Name) >= 0, p.Name == JAASFileContent:
 			given[p.Name] = p
-			if IsProtective(p.Name) {
+			if IsProtective(p.Name) || p.Name == downgradeConfig || p.Name == ignoreACLsConfig {
 				s.protective = append(s.protective, p)
 			}
 		case isOfListener:

@@ -28,6 +28,9 @@ func NearRestriction(name string) (nearest string, found bool) {
 		_, name, _ = strings.Cut(rest, ".")
 	}
 	name = strings.ReplaceAll(name, "_", ".")
+	if editDistance(name, "authorizer") <= 1 { // the nearest name would be authorizer.trial
+		return authorizerConfig, true
+	}
 	nearest, found = Near(name, openByDefault)
 	return nearest, found && len(name) > len(nearest)/2 && Nearest(name, knownNames()) == nearest
 }

@@ -90,18 +90,44 @@ func (d *Directory) SaveLastRun(t *task.Task, isDue bool, encode func() []byte) 
 	_, _ = attempted.Wait(t)
 }
 
-// TimestampRange returns the largest timestamp of the log's first local segment and that of all its
-// local segments. Each is negative if there is none.
-func TimestampRange(l *Log) (first, newest env.Timestamp) {
-	first, newest = -1, -1
-	for i, s := range l.segments {
-		if s.size == 0 {
-			continue
-		}
-		newest = max(newest, env.Timestamp(s.maxTimestamp))
-		if i == 0 {
-			first = newest
+// NewestTimestamp returns the largest timestamp of the log's local segments, or a negative one.
+func NewestTimestamp(l *Log) env.Timestamp {
+	newest := env.Timestamp(-1)
+	for _, s := range l.segments {
+		if s.size > 0 {
+			newest = max(newest, env.Timestamp(s.maxTimestamp))
 		}
 	}
-	return first, newest
+	return newest
+}
+
+// FirstSegmentTimestamp returns the time from which retention measures the age of the log's first
+// local segment. It is negative if that segment has no record with a timestamp.
+func FirstSegmentTimestamp(l *Log) env.Timestamp {
+	if len(l.segments) == 0 || l.segments[0].size == 0 || l.segments[0].maxTimestamp < 0 {
+		return -1
+	}
+	return env.Timestamp(l.retentionTimestamp(l.segments[0]))
+}
+
+// FirstSegmentModified returns the modification time of the file of the log's first local segment.
+func FirstSegmentModified(t *task.Task, l *Log) (_ env.Timestamp, isKnown bool) {
+	if len(l.segments) == 0 {
+		return 0, false
+	}
+	file, err := l.directory.env.Disk.Open(l.dir.segmentPath(l.segments[0]), env.OpenExisting).Wait(t)
+	if err != nil {
+		return 0, false
+	}
+	defer file.Close()
+	modified, err := file.Modified().Wait(t)
+	return modified, err == nil
+}
+
+// SpareFirstSegment makes retention measure the age of the log's first local segment from the given
+// time at the earliest. That may not outlast a restart.
+func SpareFirstSegment(l *Log, from env.Timestamp) {
+	if len(l.segments) > 0 {
+		l.segments[0].replacedTimestamp = max(l.segments[0].replacedTimestamp, int64(from))
+	}
 }

@@ -72,7 +72,7 @@ type logSegment struct {
 	generation        uint32 // unique within the log if compaction wrote the segment, otherwise 0
 	hasGenerationName bool   // the segment's file names include the generation, unlike Kafka's
 	mayHaveGaps       bool   // compacted by another program, so there may be offset gaps between batches
-	replacedTimestamp int64  // retentionTimestamp of the segments it replaced, or 0; it expires as they would have
+	replacedTimestamp int64  // retentionTimestamp of the segments it replaced, or 0; it expires as they would have. See also SpareFirstSegment
 
 	index            *segmentIndex // nil if not loaded
 	indexSums        indexSums     // checksums of the index files, once sealed; before that, of their prefix
