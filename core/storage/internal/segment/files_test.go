@@ -279,3 +279,10 @@ func TestMetaProperties(t *testing.T) {
 		}
 	})
 }
+
+func TestCorruptMetaPropertiesGetNoAdviceOnEncodings(t *testing.T) {
+	_, err := DecodeMetaProperties([]byte("version=1\nnode.id=1\ncluster.id=\xE1bc\n"))
+	if !errors.Is(err, ErrInvalid) || strings.Contains(err.Error(), "save") {
+		t.Errorf("got %v, want ErrInvalid without advice", err)
+	}
+}

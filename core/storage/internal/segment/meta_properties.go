@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"barnabas/core/config"
 )
@@ -32,6 +33,9 @@ func EncodeMetaProperties(m MetaProperties) []byte {
 func DecodeMetaProperties(p []byte) (MetaProperties, error) {
 	var m MetaProperties
 	pairs, err := config.Properties(MetaPropertiesFile, string(p))
+	if err != nil && !utf8.Valid(p) { // no user has saved this file, so another encoding is no remedy
+		return m, fmt.Errorf("%s: %w: it has bytes that are not UTF-8", MetaPropertiesFile, ErrInvalid)
+	}
 	if err != nil {
 		return m, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
