@@ -75,22 +75,30 @@ const ReplicationFactorConfig = "default.replication.factor"
 func StandaloneConfig(p *plan.Plan) (*config.Settings, error) {
 	pairs := planinfo.ConfigPairs(planinfo.ForNode(p, 1))
 	pairs = slices.DeleteFunc(pairs, func(pair config.Pair) bool { return pair.Name == ReplicationFactorConfig })
-	set := func(name, value string) config.Pair {
-		return config.Pair{Name: name, Value: value, Origin: config.Origin{Source: config.FromSimulation}}
-	}
-	pairs = append(pairs, set("node.id", "1"))
-	pairs = append(pairs, withSASLListener(p, 1, []config.Pair{
-		set("listeners", fmt.Sprintf("PLAINTEXT://%s:%d", simworld.HostName(1), simworld.BrokerPort)),
-		set("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT"),
-	})...)
+	pairs = append(append(pairs, simulatedPair("node.id", "1")), standaloneListeners(p)...)
 	s, _, err := config.Parse(pairs)
 	return s, err
 }
 
-// clusterConfigs returns a broker's roles, voters and listeners, or nil in a single-broker run.
+func simulatedPair(name, value string) config.Pair {
+	return config.Pair{Name: name, Value: value, Origin: config.Origin{Source: config.FromSimulation}}
+}
+
+func standaloneListeners(p *plan.Plan) []config.Pair {
+	return withSASLListener(p, 1, []config.Pair{
+		simulatedPair("listeners", fmt.Sprintf("PLAINTEXT://%s:%d", simworld.HostName(1), simworld.BrokerPort)),
+		simulatedPair("listener.security.protocol.map", "PLAINTEXT:PLAINTEXT"),
+	})
+}
+
+// clusterConfigs returns a broker's roles, voters and listeners. A single broker needs none of them,
+// except that its config must name the SASL listener that it registers (rule S60).
 func (l Layout) clusterConfigs(id int) []config.Pair {
 	p := l.Plan
 	if p.Brokers() == 1 {
+		if HasSASLListener(p) {
+			return standaloneListeners(p)
+		}
 		return nil
 	}
 	var voters []int
