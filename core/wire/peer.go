@@ -55,7 +55,7 @@ type Peer struct {
 	unsent        [][][]byte // requests encoded while dialing
 	inFlight      ordered.Queue[*inFlightRequest]
 	onTimeout     func() // the callback of request timers, bound once
-	onLost        func() // called when the other side closes the connection
+	onLost        func() // see OnLost
 
 	announced       announcedAPIs // the APIs that the peer serves on the current connection
 	hasNamedCluster bool          // a request on the current connection has carried the cluster ID
@@ -192,8 +192,15 @@ func (p *Peer) dial() {
 // the first dial to succeed is used.
 func (p *Peer) RedialAfterTimeout() { p.redials = true }
 
-// OnLost sets a function to call whenever the other side closes the connection.
+// OnLost sets a function to call when the other side closes the connection, or the peer replaces it.
+// The owner thus learns of every disconnect: it causes the others itself, or they fail its requests.
 func (p *Peer) OnLost(f func()) { p.onLost = f }
+
+func (p *Peer) reportLost() {
+	if p.onLost != nil {
+		p.onLost()
+	}
+}
 
 // Retire closes the connection once all requests in flight have completed. Send must not be called
 // afterwards.
@@ -293,9 +300,7 @@ func (h *peerHandler) OnClose(err error) {
 		}
 		h.peer.conn = nil
 		h.peer.fail(err)
-		if h.peer.onLost != nil {
-			h.peer.onLost()
-		}
+		h.peer.reportLost()
 	}
 }
 

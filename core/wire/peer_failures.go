@@ -67,6 +67,7 @@ func (p *Peer) noteResponse(m protocol.Message) {
 	if keepsFailing && now >= p.failures.nextRedial && p.inFlight.Len() == 0 {
 		p.failures.nextRedial = now.Add(failingTime)
 		p.Close()
+		p.reportLost()
 	}
 }
 
