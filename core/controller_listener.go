@@ -127,6 +127,9 @@ func (b *Broker) handleControllerRequest(r *wire.Request) {
 	if !r.CheckRecipient(b.self) {
 		return
 	}
+	if b.directory != nil && !b.admitCluster(r) { // an early request is checked when it is handled again
+		return
+	}
 	switch m := r.Message.(type) {
 	case *protocol.DescribeClusterRequest:
 		b.reachedSelf = b.reachedSelf || r.Header.ClientId.Value == b.discoveryClientID()
@@ -134,9 +137,6 @@ func (b *Broker) handleControllerRequest(r *wire.Request) {
 		return
 	case *protocol.ApiVersionsRequest:
 		b.controllerAPIVersions(r, m)
-		return
-	}
-	if b.directory != nil && !b.admitCluster(r) { // an early request is checked when it is handled again
 		return
 	}
 	if b.quorum == nil && b.repairsMetadata {
