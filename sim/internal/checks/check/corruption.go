@@ -59,9 +59,10 @@ func (c *Corruption) CheckRefusal(b *view.Broker, refusal error) {
 }
 
 // checkNamesLocation checks that the error tells the operator where the corruption is, unless the
-// last start failed on a full or read-only disk.
+// last start failed on a full or read-only disk, or on a port in use.
 func (c *Corruption) checkNamesLocation(b *view.Broker, reason error) {
-	if !errors.Is(reason, env.ErrReadOnly) && !errors.Is(reason, env.ErrNoSpace) && !corruptionLocation.MatchString(reason.Error()) {
+	hasOtherCause := errors.Is(reason, env.ErrReadOnly) || errors.Is(reason, env.ErrNoSpace) || errors.Is(reason, env.ErrAddressInUse)
+	if !hasOtherCause && !corruptionLocation.MatchString(reason.Error()) {
 		c.env.reportf("RefusalNamesPlace", "broker %d failed without naming the corrupt location: %v",
 			violation.Node(b.ID), reason)
 	}
