@@ -1,8 +1,8 @@
 package precondition
 
 import (
-	"strconv"
-	"strings"
+	"fmt"
+	"slices"
 
 	"barnabas/core/protocol"
 	"barnabas/core/record"
@@ -17,7 +17,8 @@ import (
 type metadataLogState struct {
 	log            *storage.Log  // nil until it is opened
 	start, applied record.Offset // applied is at most the log end offset
-	wasCorrupt     bool          // at any step
+	lastEpoch      record.LeaderEpoch
+	wasCorrupt     bool // at any step
 }
 
 // checkMetadataFetch checks that a leader accepts only a fetch whose last record it has in the same
@@ -46,7 +47,7 @@ func (p *Process) checkMetadataFetch(m *protocol.FetchRequest, response *protoco
 }
 
 // checkMetadataStart checks that a node which deletes applied metadata keeps two snapshots from which the
-// log continues. A leader's snapshot may replace a log that is behind it or corrupt.
+// log continues. A leader's snapshot may replace a log that is corrupt, or behind it by offset or epoch.
 func (p *Process) checkMetadataStart() {
 	s := &p.metadataLog
 	if s.log == nil {
@@ -56,8 +57,9 @@ func (p *Process) checkMetadataStart() {
 		return
 	}
 	start := s.log.Start()
-	deletesApplied := s.start < start && start <= s.applied
+	deletesApplied := s.start < start && start <= s.applied && !p.hasSnapshotAfterEpoch(start, s.lastEpoch)
 	s.start, s.applied, s.wasCorrupt = start, min(p.image().End, s.log.End()), s.wasCorrupt || s.log.IsCorrupt()
+	s.lastEpoch = s.log.Epochs().At(s.log.End() - 1)
 	if !deletesApplied || s.wasCorrupt || p.broker.MayHaveLostBytes() {
 		return
 	}
@@ -67,12 +69,27 @@ func (p *Process) checkMetadataStart() {
 	}
 }
 
-// countSnapshotsFrom counts the snapshot files on the disk that end at the offset or later.
-func (p *Process) countSnapshotsFrom(offset record.Offset) (count int) {
+// snapshots returns the names of the snapshot files on the disk.
+func (p *Process) snapshots() (found []storage.MetadataSnapshot) {
 	for _, name := range p.broker.Disk.Names(view.DataDir + "/" + view.MetadataLogName) {
-		digits, _, _ := strings.Cut(name, "-")
-		end, err := strconv.ParseInt(digits, 10, 64)
-		if err == nil && view.IsCheckpoint(name) && end >= int64(offset) {
+		var s storage.MetadataSnapshot
+		if _, err := fmt.Sscanf(name, "%d-%d", &s.End, &s.Epoch); err == nil && view.IsCheckpoint(name) {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// hasSnapshotAfterEpoch reports whether a snapshot ends at the offset with a record of a later epoch. A log
+// that ends in that epoch has diverged, so the image came from the snapshot and not from the log.
+func (p *Process) hasSnapshotAfterEpoch(end record.Offset, epoch record.LeaderEpoch) bool {
+	return slices.ContainsFunc(p.snapshots(), func(s storage.MetadataSnapshot) bool { return s.End == end && s.Epoch > epoch })
+}
+
+// countSnapshotsFrom counts the snapshots that end at the offset or later.
+func (p *Process) countSnapshotsFrom(offset record.Offset) (count int) {
+	for _, s := range p.snapshots() {
+		if s.End >= offset {
 			count++
 		}
 	}
