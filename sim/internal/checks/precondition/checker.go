@@ -230,7 +230,7 @@ func (p *Process) OnRequestStarted(r *wire.Request) {
 		p.recordJoin(m, m.MemberId, &started)
 	case *protocol.ConsumerGroupHeartbeatRequest, *protocol.StreamsGroupHeartbeatRequest, *protocol.ShareGroupHeartbeatRequest:
 		h, _ := heartbeatOf(m)
-		p.recordTimeouts(h)
+		p.recordTimeouts(h, false)
 	default:
 		return
 	}

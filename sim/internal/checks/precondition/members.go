@@ -80,13 +80,17 @@ func heartbeatOf(m protocol.Message) (_ heartbeat, isHeartbeat bool) {
 }
 
 // recordTimeouts records the timeouts that apply to a heartbeat. It may omit an unchanged rebalance
-// timeout.
-func (p *Process) recordTimeouts(h heartbeat) {
+// timeout. A classic member stays one until a response shows that the heartbeat was accepted.
+func (p *Process) recordTimeouts(h heartbeat, isAccepted bool) {
 	rebalance := time.Duration(h.rebalanceMs) * time.Millisecond
 	if h.rebalanceMs < 0 {
 		rebalance = p.run.memberTimeouts[h.memberKey].rebalance
 	}
-	p.run.lowerTimeouts(h.memberKey, timeouts{p.sessionTimeout(h.group, h.groupType), rebalance, h.groupType})
+	next := timeouts{p.sessionTimeout(h.group, h.groupType), rebalance, h.groupType}
+	if known, isKnown := p.run.memberTimeouts[h.memberKey]; isKnown && known.groupType == "" && !isAccepted {
+		next.groupType = ""
+	}
+	p.run.lowerTimeouts(h.memberKey, next)
 }
 
 func (p *Process) sessionTimeout(group, groupType string) time.Duration {
@@ -161,6 +165,7 @@ func (p *Process) recordMemberResponse(r *wire.Request, started *request) {
 
 func (p *Process) recordHeartbeat(m protocol.Message, code protocol.Error, started *request) {
 	if h, _ := heartbeatOf(m); code == protocol.ErrNone && h.epoch >= 0 {
+		p.recordTimeouts(h, true)
 		p.renew(h.memberKey, started)
 	}
 }
