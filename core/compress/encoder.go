@@ -10,12 +10,28 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// Encoder compresses one batch at a time. The zero value is ready to use. Codec state is created
-// per batch, because few topics set compression.type and their levels differ.
+// Encoder compresses one batch at a time. The zero value is ready to use. Its output does not
+// depend on earlier batches.
 type Encoder struct {
 	chunk  []byte // copy buffer
 	snappy snappyWriter
+	// kept holds each codec's last writer for small batches, because creating one costs far more than
+	// compressing such a batch.
+	kept [Zstd + 1]keptWriter
 }
+
+type keptWriter struct {
+	writer resettableWriter
+	level  int
+}
+
+type resettableWriter interface {
+	io.WriteCloser
+	Reset(io.Writer)
+}
+
+// keptWindowBytes is the size up to which batches share a writer. It is one zstd block.
+const keptWindowBytes = 128 << 10
 
 // chunkBytes is the size of the copy buffer.
 const chunkBytes = 32 << 10
@@ -50,7 +66,8 @@ func (e *Encoder) Append(dst []byte, codec Codec, level int, from io.Reader, siz
 	if out.full { // however the codec reported it
 		err = ErrOutput
 	}
-	return out.buf, err
+	dst, out.buf = out.buf, nil // a kept writer still refers to out
+	return dst, err
 }
 
 // ErrOutput is returned if the compressed records exceed the limit.
@@ -78,24 +95,43 @@ func (e *Encoder) writer(out *limitedWriter, codec Codec, level int, size int64)
 	switch codec {
 	case None:
 		return out, nil
-	case Gzip:
-		return gzip.NewWriterLevel(out, level)
 	case Snappy:
 		e.snappy = snappyWriter{out: out, block: e.snappy.block[:0], compressed: e.snappy.compressed}
 		return &e.snappy, nil
-	case LZ4:
-		return lz4Writer(out, level)
-	case Zstd:
-		return zstd.NewWriter(out, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.EncoderLevelFromZstd(level)),
-			zstd.WithWindowSize(zstdWindow(size)), zstd.WithLowerEncoderMem(true), zstd.WithZeroFrames(true))
+	case Gzip, LZ4, Zstd:
 	default:
 		return nil, ErrCodec
+	}
+	if size > keptWindowBytes {
+		return newWriter(out, codec, level, size)
+	}
+	kept := &e.kept[codec]
+	if kept.writer != nil && kept.level == level {
+		kept.writer.Reset(out)
+		return kept.writer, nil
+	}
+	w, err := newWriter(out, codec, level, keptWindowBytes)
+	if err == nil {
+		*kept = keptWriter{w, level}
+	}
+	return w, err
+}
+
+func newWriter(out io.Writer, codec Codec, level int, size int64) (resettableWriter, error) {
+	switch codec {
+	case Gzip:
+		return gzip.NewWriterLevel(out, level)
+	case LZ4:
+		return lz4Writer(out, level)
+	default:
+		return zstd.NewWriter(out, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.EncoderLevelFromZstd(level)),
+			zstd.WithWindowSize(zstdWindow(size)), zstd.WithLowerEncoderMem(true), zstd.WithZeroFrames(true))
 	}
 }
 
 // lz4Writer writes frames as Kafka's clients do: independent 64 KiB blocks without content
 // checksums.
-func lz4Writer(out io.Writer, level int) (io.WriteCloser, error) {
+func lz4Writer(out io.Writer, level int) (resettableWriter, error) {
 	// Kafka's levels go up to 17, but this library's only to 9.
 	levels := [...]lz4.CompressionLevel{
 		lz4.Level1, lz4.Level2, lz4.Level3, lz4.Level4, lz4.Level5, lz4.Level6, lz4.Level7, lz4.Level8, lz4.Level9,
