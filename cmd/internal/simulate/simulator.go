@@ -2,12 +2,13 @@ package simulate
 
 import (
 	"os"
-	"runtime/debug"
 	"sync"
+	"sync/atomic"
 
 	"github.com/spf13/pflag"
 
 	"barnabas/cmd/internal/cli"
+	"barnabas/cmd/internal/gctune"
 	"barnabas/core/mutant"
 	"barnabas/sim"
 	"barnabas/sim/plan"
@@ -55,13 +56,22 @@ func (s *Simulator) bind(prepare func(*runner, *pflag.FlagSet) func() int) cli.P
 
 func runSimulation(o sim.Options) sim.Result {
 	tuneGC()
+	runningSimulations.Add(1)
+	defer runningSimulations.Add(-1)
 	return sim.Run(o)
 }
 
-// tuneGC trades memory for less garbage collection, unless GOGC is set. A simulation has a small
-// live heap and lasts about a second.
+// tuneGC trades memory for less garbage collection, unless GOGC is set. Most simulations have a
+// small live heap and last about a second. A long one gets a fixed headroom instead.
 var tuneGC = sync.OnceFunc(func() {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(400)
+		gctune.Follow(func(liveBytes, _ uint64) int {
+			headroom := uint64(max(runningSimulations.Load(), 1)) * heapHeadroomBytes
+			return int(min(max(headroom*5/max(liveBytes, 1)*20, 40), 400))
+		})
 	}
 })
+
+const heapHeadroomBytes = 256 << 20 // for each simulation
+
+var runningSimulations atomic.Int32

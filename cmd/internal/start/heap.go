@@ -2,10 +2,9 @@ package start
 
 import (
 	"os"
-	"runtime"
 	"runtime/debug"
-	"runtime/metrics"
 
+	"barnabas/cmd/internal/gctune"
 	"barnabas/net/server"
 )
 
@@ -27,8 +26,12 @@ const (
 // limitHeapHeadroom adjusts GOGC after each collection, unless the operator has set GOGC or
 // GOMEMLIMIT.
 func limitHeapHeadroom(isTiered bool) {
-	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
-		adjustGCPercent(gcPercent(0), isTiered)
+	switch {
+	case os.Getenv("GOGC") != "" || os.Getenv("GOMEMLIMIT") != "":
+	case isTiered:
+		gctune.Follow(tieredGCPercent)
+	default:
+		gctune.Follow(func(liveBytes, _ uint64) int { return gcPercent(liveBytes) })
 	}
 }
 
@@ -38,21 +41,6 @@ func limitHeap(s BrokerSpec, brokers int) {
 	if limit := server.HeapLimit(s.Settings, brokers); limit > 0 && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetMemoryLimit(limit)
 	}
-}
-
-// adjustGCPercent replaces the current GOGC if the live heap calls for another, and runs again
-// after the next collection.
-func adjustGCPercent(current int, isTiered bool) {
-	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/heap:bytes"}}
-	metrics.Read(heap)
-	percent := gcPercent(heap[0].Value.Uint64())
-	if isTiered {
-		percent = tieredGCPercent(heap[0].Value.Uint64(), heap[1].Value.Uint64())
-	}
-	if percent != current {
-		debug.SetGCPercent(percent)
-	}
-	runtime.AddCleanup(new(*byte), func(current int) { adjustGCPercent(current, isTiered) }, percent)
 }
 
 // gcPercent returns the GOGC for a live heap. It is a multiple of 10, because each change briefly
