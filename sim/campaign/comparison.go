@@ -96,7 +96,7 @@ func Compare(paths []string, known Known) (*Comparison, error) {
 		c.Variants = append(c.Variants, VariantResult{Name: r.Spec.Variant, Violations: map[string]uint64{}, Report: r})
 		outcomes = append(outcomes, r.Outcome)
 	}
-	byPriority := []string{OutcomeNewFinding, OutcomeHarnessFailure, OutcomeIncomplete, OutcomeNothingNew}
+	byPriority := []string{OutcomeNewFinding, OutcomeHarnessFailure, OutcomeIncomplete, OutcomeTooFewSeeds, OutcomeNothingNew}
 	c.Outcome = byPriority[slices.IndexFunc(byPriority, func(o string) bool { return slices.Contains(outcomes, o) })]
 	c.compare(c.commonSeeds())
 	return c, nil

@@ -45,8 +45,12 @@ const (
 	OutcomeNewFinding     = "new finding"
 	OutcomeHarnessFailure = "harness failure" // all new findings have the class sim.Harness
 	OutcomeIncomplete     = "incomplete"
+	OutcomeTooFewSeeds    = "too few seeds" // the time ended before minSeeds had run
 	OutcomeNothingNew     = "nothing new"
 )
+
+// minSeeds is how many clean seeds it takes to make a bug unlikely that fails one seed in seven.
+const minSeeds = 20
 
 // Finding is the seeds whose first violations have the same signature: one variant of a Group.
 type Finding struct {
@@ -219,6 +223,8 @@ func (r *Report) outcome() string {
 	outcome := OutcomeNothingNew
 	if len(r.Incomplete) > 0 {
 		outcome = OutcomeIncomplete
+	} else if r.Seeds < minSeeds && (r.Spec.Seeds == 0 || r.Seeds < r.Spec.Seeds && r.Shard == nil) {
+		outcome = OutcomeTooFewSeeds
 	}
 	for _, f := range r.Findings {
 		if !f.Known && f.Class != sim.Harness {

@@ -107,7 +107,7 @@ func TestTimeLimitCountsAllInvocations(t *testing.T) {
 	if err := writeJSON(path, state); err != nil {
 		t.Fatal(err)
 	}
-	if r := mustRun(t, c); r.Seeds != stopped.Seeds || r.Outcome != OutcomeNothingNew {
+	if r := mustRun(t, c); r.Seeds != stopped.Seeds || r.Outcome != OutcomeTooFewSeeds {
 		t.Errorf("after %d seeds and all of the time: %s", stopped.Seeds, results(r))
 	}
 	state.NextBlock, state.Finished = 2, true

@@ -12,8 +12,9 @@ import (
 	engine "barnabas/sim/campaign"
 )
 
-const reportExitHelp = `Exit codes: 0 nothing new, 6 a new finding, 1 seeds or shards are missing, only the simulator itself
-failed, or another failure, 2 usage error, including a DIR of another build or with other flags.
+const reportExitHelp = `Exit codes: 0 nothing new, or too few seeds to say so (the time ended before 20), 6 a new finding,
+1 seeds or shards are missing, only the simulator itself failed, or another failure, 2 usage error,
+including a DIR of another build or with other flags.
 `
 
 const reportHelp = `Merges the directories of a campaign's shards, and prints the findings, the coverage and any missing
@@ -115,7 +116,7 @@ func (p *runner) writeReport(path string, report reportWriter, f *reportFlags) i
 
 func outcomeExitCode(outcome string) int {
 	switch outcome {
-	case engine.OutcomeNothingNew:
+	case engine.OutcomeNothingNew, engine.OutcomeTooFewSeeds:
 		return cli.ExitOK
 	case engine.OutcomeNewFinding:
 		return cli.ExitViolation
