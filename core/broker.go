@@ -213,9 +213,9 @@ func (b *Broker) start(t *task.Task) (Started, error) {
 	b.warnIgnoredRestrictions()
 	b.handlers = api.NewHandlers(b.env, apiOptions(b), b.Image, b.replicas, controllerClient{b})
 	b.server.OnRespond(b.handlers.HasRequestQuotas, func(r *wire.Request) {
-		b.countErrors(r)
+		rejection := b.countErrors(r)
 		b.auditResponse(r)
-		b.handlers.OnRespond(r)
+		b.handlers.OnRespond(r, rejection)
 	})
 	b.server.Serve()
 	b.isServing = true

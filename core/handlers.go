@@ -22,7 +22,7 @@ import (
 // instead of methods.
 type requestHandlers interface {
 	Handle(*wire.Request)
-	OnRespond(*wire.Request)
+	OnRespond(*wire.Request, protocol.Error)
 	HasRequestQuotas() bool
 	TopicsDeleted()
 	Stop()

@@ -14,15 +14,18 @@ type RequestError struct {
 	Error  protocol.Error
 }
 
-// countErrors counts the error codes in the response to a completed request.
-func (b *Broker) countErrors(r *wire.Request) {
+// countErrors counts the error codes in the response to a completed request. It returns the last one that
+// is not routine, or ErrNone.
+func (b *Broker) countErrors(r *wire.Request) (rejection protocol.Error) {
 	errorcodes.Visit(r.InterceptedResponse(), func(code protocol.Error) {
 		key := RequestError{r.Header.RequestApiKey, code}
 		b.requestErrors[key]++
 		if !key.isRoutine() {
 			b.recordRejection(key)
+			rejection = code
 		}
 	})
+	return rejection
 }
 
 // errorRecorder notes when each event of level Error last occurred, whatever the log levels are.

@@ -8,6 +8,7 @@ import (
 	"barnabas/cmd/internal/bench"
 	"barnabas/cmd/internal/chaos"
 	"barnabas/cmd/internal/cli"
+	"barnabas/cmd/internal/clients"
 	"barnabas/cmd/internal/cluster"
 	"barnabas/cmd/internal/codes"
 	"barnabas/cmd/internal/configs"
@@ -36,7 +37,7 @@ func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 		Subcommands: slices.Concat(
 			cli.Section("run", start.Command(rt), demo.Command(rt), console.Command(), schemaregistry.Command()),
 			cli.Section("use", topic.Command(), records.ProduceCommand(), records.ConsumeCommand(), group.Command(),
-				transaction.Command(), codes.Command()),
+				transaction.Command(), clients.Command(), codes.Command()),
 			cli.Section("administer", cluster.Command(), configs.Command(start.ShowConfigCommand()), access.UserCommand(),
 				access.ACLCommand(), access.QuotaCommand(), migrate.Command(), start.HealthCommand()),
 			cli.Section("back up and recover", backup.Command(), restore.Command(), doctor.Command(), doctor.DumpLogCommand(),

@@ -23,14 +23,19 @@ const (
 //   - Fenced brokers are omitted unless a version 2 request includes them.
 //   - A request for controller endpoints fails with MISMATCHED_ENDPOINT_TYPE on a broker listener
 //     (KIP-919).
-//   - A tagged field that Kafka does not have serves barnabas backup (backup.go).
+//   - Tagged fields that Kafka does not have serve barnabas backup (backup.go) and barnabas client
+//     list (clients.go).
 func (h *Handlers) describeCluster(t *task.Task, r *wire.Request, m *protocol.DescribeClusterRequest) {
 	response := protocol.NewDescribeClusterResponse()
 	response.EndpointType = m.EndpointType
 	switch m.EndpointType {
 	case endpointBrokers:
 		h.fillClusterResponse(r, m, response)
-		if m.Backup != nil {
+		if m.IncludesClients {
+			clients, err := h.describeClients(t, r)
+			response.Clients = clients
+			response.ErrorCode, response.ErrorMessage = errorCode(err)
+		} else if m.Backup != nil {
 			state, err := h.serveBackup(t, r, m.Backup)
 			response.Backup = state
 			response.ErrorCode, response.ErrorMessage = errorCode(err)

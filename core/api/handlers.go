@@ -8,6 +8,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/clientstate"
+	"barnabas/core/internal/clienttable"
 	"barnabas/core/internal/health"
 	"barnabas/core/metadata"
 	"barnabas/core/ordered"
@@ -115,6 +116,7 @@ type Handlers struct {
 	sharePartitions  sharePartitionManager
 	shareSessions    shareSessionCache
 	quotas           *quotaManager
+	clients          clienttable.Table
 	scratch          []workerScratch                  // one per worker
 	nextRejectionLog ordered.Map[int16, task.Instant] // by API key; see logRejection
 }
@@ -133,6 +135,7 @@ func NewHandlers(e env.Env, o Options, image func() *metadata.Image, replicas *r
 	}
 	h.readGate = batchGate{slicer: &h.slicer, free: h.maxColdReads}
 	h.deadLetterGate = h.readGate
+	h.clients.HasTopic = func(name string) bool { return image().Topics.At(name) != nil }
 	h.specs, h.quotas = newSpecs(h), newQuotaManager(h)
 	h.fetchSessions = newFetchSessionCache(e, &h.slicer, replicas, o.FetchSessionsMax)
 	h.groups, h.transactions, h.shareCoordinator = newGroupCoordinator(h), newTxnCoordinator(h), newShareCoordinator(h)
@@ -178,6 +181,13 @@ func (h *Handlers) Handle(r *wire.Request) {
 	if h.options.Faults == nil || !h.injectFault(r) {
 		h.dispatch(r)
 	}
+}
+
+// OnRespond accounts for a completed request before its response is sent. rejection is an error of the
+// response that healthy clients do not get, or ErrNone.
+func (h *Handlers) OnRespond(r *wire.Request, rejection protocol.Error) {
+	h.chargeRequestQuota(r) // first, because the table counts the throttle time
+	h.recordClient(r, rejection)
 }
 
 // dispatch runs the request's handler, time-sliced if the request is large.

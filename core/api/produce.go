@@ -42,6 +42,7 @@ import (
 //     with a new CRC, in three cases: LogAppendTime, a max timestamp or timestamp type that
 //     contradicts the records, and a topic with its own compression.type.
 func (h *Handlers) produce(r *wire.Request, m *protocol.ProduceRequest) {
+	h.recordWrites(r, m)
 	p := h.producePool.get(h)
 	p.request, p.message, p.acks = r, m, replica.Acks(m.Acks)
 	if r.Facts.Named > h.slicer.budget {

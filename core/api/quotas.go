@@ -133,9 +133,9 @@ func (q *quotaManager) admitMutation(r *wire.Request, partitions int) (time.Dura
 // handlers.
 func (h *Handlers) HasRequestQuotas() bool { return h.quotas.isEnabled(quota.Requests) }
 
-// OnRespond charges the handler's time to the request quota. As in Kafka, the throttle time is
-// capped at one window.
-func (h *Handlers) OnRespond(r *wire.Request) {
+// chargeRequestQuota charges the handler's time to the request quota. As in Kafka, the throttle time
+// is capped at one window.
+func (h *Handlers) chargeRequestQuota(r *wire.Request) {
 	q := h.quotas
 	if !q.isEnabled(quota.Requests) || r.Facts.Err != nil || isInterBroker(r) {
 		return

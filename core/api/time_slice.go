@@ -94,6 +94,9 @@ func (h *Handlers) needsSlicing(r *wire.Request) bool {
 			return true // it may wait for the disk
 		}
 	case *protocol.DescribeClusterRequest:
+		if m.IncludesClients {
+			return true
+		}
 		if m.Backup != nil {
 			return m.Backup.ExportsMetadata || len(m.Backup.Logs) > h.slicer.budget
 		}

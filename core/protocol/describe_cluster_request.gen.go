@@ -7,6 +7,7 @@ type DescribeClusterRequest struct {
 	IncludeClusterAuthorizedOperations bool
 	EndpointType                       int8         // 1+
 	IncludeFencedBrokers               bool         // 2+
+	IncludesClients                    bool         // 2+, tag 62
 	Backup                             *BackupQuery // 2+, nullable, tag 63
 }
 
@@ -56,11 +57,16 @@ func (m *DescribeClusterRequest) code(c *coder, version int16) {
 	}
 	if c.flexible {
 		sent := uint64(0)
+		if version >= 2 && m.IncludesClients {
+			sent |= 1 << 62
+		}
 		if version >= 2 && m.Backup != nil {
 			sent |= 1 << 63
 		}
 		for t := c.tags(sent, "DescribeClusterRequest"); t.next(c); {
 			switch {
+			case t.tag == 62 && version >= 2:
+				c.bool(&m.IncludesClients, "DescribeClusterRequest.IncludesClients")
 			case t.tag == 63 && version >= 2:
 				if c.presentTagged(m.Backup != nil, 56, "DescribeClusterRequest.Backup") {
 					if m.Backup == nil {

@@ -12,6 +12,7 @@ type DescribeClusterResponse struct {
 	ControllerId                int32
 	Brokers                     []DescribeClusterBroker
 	ClusterAuthorizedOperations int32
+	Clients                     *ClientTable // 2+, nullable, tag 62
 	Backup                      *BackupState // 2+, nullable, tag 63
 }
 
@@ -74,11 +75,21 @@ func (m *DescribeClusterResponse) code(c *coder, version int16) {
 	c.int32(&m.ClusterAuthorizedOperations, "DescribeClusterResponse.ClusterAuthorizedOperations")
 	if c.flexible {
 		sent := uint64(0)
+		if version >= 2 && m.Clients != nil {
+			sent |= 1 << 62
+		}
 		if version >= 2 && m.Backup != nil {
 			sent |= 1 << 63
 		}
 		for t := c.tags(sent, "DescribeClusterResponse"); t.next(c); {
 			switch {
+			case t.tag == 62 && version >= 2:
+				if c.presentTagged(m.Clients != nil, 32, "DescribeClusterResponse.Clients") {
+					if m.Clients == nil {
+						m.Clients = new(ClientTable)
+					}
+					m.Clients.code(c, version)
+				}
 			case t.tag == 63 && version >= 2:
 				if c.presentTagged(m.Backup != nil, 80, "DescribeClusterResponse.Backup") {
 					if m.Backup == nil {
@@ -126,6 +137,28 @@ func leastDescribeClusterBroker(version int16) int {
 	return 11
 }
 
+// ClientTable is nested in [DescribeClusterResponse].
+type ClientTable struct {
+	IsFull  bool
+	Entries []ClientEntry
+}
+
+// NewClientTable returns a value with Kafka's defaults, which are all zero.
+func NewClientTable() (m ClientTable) { return m }
+
+func (m *ClientTable) code(c *coder, version int16) {
+	c.bool(&m.IsFull, "ClientTable.IsFull")
+	if n := c.array(len(m.Entries), 124, 224, "ClientTable.Entries"); n > 0 {
+		m.Entries = make([]ClientEntry, n)
+	}
+	for i := range m.Entries {
+		if m.Entries[i].code(c, version); c.failed() {
+			return
+		}
+	}
+	c.noTags("ClientTable")
+}
+
 // BackupState is nested in [DescribeClusterResponse].
 type BackupState struct {
 	MetadataEnd  int64
@@ -168,6 +201,58 @@ func (m *BackupState) code(c *coder, version int16) {
 	}
 }
 
+// ClientEntry is nested in [DescribeClusterResponse].
+type ClientEntry struct {
+	Address         string
+	User            string
+	ClientId        string
+	Software        string
+	SoftwareVersion string
+	IsBroker        bool
+	IsClosed        bool
+	Connections     int32
+	AgeMs           int64
+	IdleMs          int64
+	Total           ClientCounts
+	Recent          ClientCounts
+	RecentMs        int64
+	LastErrorApiKey int16
+	LastError       int16
+	OmitsUses       bool
+	Uses            []ClientUse
+}
+
+// NewClientEntry returns a value with Kafka's defaults, which are all zero.
+func NewClientEntry() (m ClientEntry) { return m }
+
+func (m *ClientEntry) code(c *coder, version int16) {
+	c.string(&m.Address, "ClientEntry.Address")
+	c.string(&m.User, "ClientEntry.User")
+	c.string(&m.ClientId, "ClientEntry.ClientId")
+	c.string(&m.Software, "ClientEntry.Software")
+	c.string(&m.SoftwareVersion, "ClientEntry.SoftwareVersion")
+	c.bool(&m.IsBroker, "ClientEntry.IsBroker")
+	c.bool(&m.IsClosed, "ClientEntry.IsClosed")
+	c.int32(&m.Connections, "ClientEntry.Connections")
+	c.int64(&m.AgeMs, "ClientEntry.AgeMs")
+	c.int64(&m.IdleMs, "ClientEntry.IdleMs")
+	m.Total.code(c, version)
+	m.Recent.code(c, version)
+	c.int64(&m.RecentMs, "ClientEntry.RecentMs")
+	c.int16(&m.LastErrorApiKey, "ClientEntry.LastErrorApiKey")
+	c.int16(&m.LastError, "ClientEntry.LastError")
+	c.bool(&m.OmitsUses, "ClientEntry.OmitsUses")
+	if n := c.array(len(m.Uses), 19, 40, "ClientEntry.Uses"); n > 0 {
+		m.Uses = make([]ClientUse, n)
+	}
+	for i := range m.Uses {
+		if m.Uses[i].code(c, version); c.failed() {
+			return
+		}
+	}
+	c.noTags("ClientEntry")
+}
+
 // BackupLogState is nested in [DescribeClusterResponse].
 type BackupLogState struct {
 	ErrorCode        Error
@@ -199,4 +284,48 @@ func (m *BackupLogState) code(c *coder, _ int16) {
 	c.int64(&m.PurgedEnd, "BackupLogState.PurgedEnd")
 	c.int64(&m.Purges, "BackupLogState.Purges")
 	c.noTags("BackupLogState")
+}
+
+// ClientCounts is nested in [DescribeClusterResponse].
+type ClientCounts struct {
+	Requests   int64
+	BytesIn    int64
+	BytesOut   int64
+	Errors     int64
+	ThrottleMs int64
+}
+
+// NewClientCounts returns a value with Kafka's defaults, which are all zero.
+func NewClientCounts() (m ClientCounts) { return m }
+
+func (m *ClientCounts) code(c *coder, _ int16) {
+	c.int64(&m.Requests, "ClientCounts.Requests")
+	c.int64(&m.BytesIn, "ClientCounts.BytesIn")
+	c.int64(&m.BytesOut, "ClientCounts.BytesOut")
+	c.int64(&m.Errors, "ClientCounts.Errors")
+	c.int64(&m.ThrottleMs, "ClientCounts.ThrottleMs")
+	c.noTags("ClientCounts")
+}
+
+func (m *ClientCounts) isDefault() bool {
+	return !(m.Requests != 0 || m.BytesIn != 0 || m.BytesOut != 0 || m.Errors != 0 || m.ThrottleMs != 0)
+}
+
+// ClientUse is nested in [DescribeClusterResponse].
+type ClientUse struct {
+	Kind   int8
+	Name   string
+	Bytes  int64
+	IdleMs int64
+}
+
+// NewClientUse returns a value with Kafka's defaults, which are all zero.
+func NewClientUse() (m ClientUse) { return m }
+
+func (m *ClientUse) code(c *coder, _ int16) {
+	c.int8(&m.Kind, "ClientUse.Kind")
+	c.string(&m.Name, "ClientUse.Name")
+	c.int64(&m.Bytes, "ClientUse.Bytes")
+	c.int64(&m.IdleMs, "ClientUse.IdleMs")
+	c.noTags("ClientUse")
 }

@@ -7,6 +7,7 @@ import (
 	"barnabas/core/assert"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/internal/clienttable"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -50,6 +51,7 @@ type Connection struct {
 
 	opened        task.Instant
 	namesSoftware bool
+	entry         *clienttable.Entry // see Entry
 
 	// HasFetchedOffsets is set by the first OffsetFetch, with which a consumer begins (rule S53).
 	HasFetchedOffsets bool
@@ -261,6 +263,9 @@ func (c *Connection) encode(r *Request) bool {
 	bytes := c.out.writer.Len() - before
 	c.out.bytes += bytes
 	c.server.backlog.add(c, bytes)
+	if c.entry != nil {
+		c.entry.Count(c.lastResponse, protocol.ClientCounts{BytesOut: int64(bytes)})
+	}
 	return true
 }
 
@@ -327,6 +332,10 @@ func (c *Connection) cleanUp() {
 	c.closed = true
 	c.server.backlog.endAdmission(c)
 	c.server.fence.Remove(c)
+	if c.entry != nil {
+		c.entry.Close(c.server.loop.Now())
+		c.entry = nil
+	}
 	if c.relay != nil { // later, because that completes a request that is still active
 		c.server.loop.Later(c.relay.Close)
 	}

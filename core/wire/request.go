@@ -104,6 +104,9 @@ func (r *Request) applyThrottle() {
 // request completes. If it is called several times, the longest time applies.
 func (r *Request) Throttle(wait time.Duration) { r.throttleTime = max(r.throttleTime, wait) }
 
+// ThrottleTime returns the time that Throttle has set.
+func (r *Request) ThrottleTime() time.Duration { return r.throttleTime }
+
 // InterceptResponse holds the response back and calls f instead when the request completes, with or
 // without a response. Afterwards ReleaseResponse sends it, or CloseConnection drops it.
 func (r *Request) InterceptResponse(f func()) { r.interceptor = f }

@@ -27,7 +27,7 @@ func AtBroker(request, response protocol.Message, image *metadata.Image) []Chang
 			c.add("transactional id", m.TransactionalId.Value, response.(*protocol.InitProducerIdResponse).ErrorCode, "fence")
 		}
 	case *protocol.DescribeClusterRequest: // changes nothing, but discloses secrets
-		if m.Backup != nil && m.Backup.ExportsMetadata {
+		if m.Backup != nil && m.Backup.ExportsMetadata && !m.IncludesClients {
 			c.add("cluster", security.ClusterName, response.(*protocol.DescribeClusterResponse).ErrorCode,
 				"export the metadata, with all SCRAM credentials")
 		}

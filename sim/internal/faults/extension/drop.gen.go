@@ -22,5 +22,13 @@ func (r Release) Drop(m protocol.Message) {
 		if r.Before(Release{0, 10}) {
 			m.Release = protocol.NewBrokerHeartbeatRequest().Release
 		}
+	case *protocol.DescribeClusterRequest:
+		if r.Before(Release{0, 10}) {
+			m.IncludesClients = protocol.NewDescribeClusterRequest().IncludesClients
+		}
+	case *protocol.DescribeClusterResponse:
+		if r.Before(Release{0, 10}) {
+			m.Clients = protocol.NewDescribeClusterResponse().Clients
+		}
 	}
 }
