@@ -105,6 +105,17 @@ func (s *Store) List(prefix, after string, limit int) (env.Listing, error) {
 	return s.backend.List(s.ctx, prefix, after, limit)
 }
 
+// ErrArchived is the env.ErrStoreDenied for an object whose storage class does not allow reads.
+var ErrArchived = s3.ErrArchived
+
+// ListWithClasses is like List, and adds each object's storage class to classes if the store is S3.
+func (s *Store) ListWithClasses(prefix, after string, limit int, classes map[string]string) (env.Listing, error) {
+	if client, isS3 := s.backend.(*s3.Client); isS3 && limit > 0 {
+		return client.ListWithClasses(s.ctx, prefix, after, limit, classes)
+	}
+	return s.List(prefix, after, limit)
+}
+
 // Delete removes an object. A missing object is not an error.
 func (s *Store) Delete(name string) error {
 	defer s.cache.invalidate(name)

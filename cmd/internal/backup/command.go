@@ -92,7 +92,7 @@ func withArchive(
 			return p.FailUsage(path, err)
 		}
 		defer a.Store.Close()
-		a.Timeout, a.Progress = timeout, archive.NewProgress(p, "verified") // only verify reads records
+		a.Timeout, a.Progress = timeout, archive.NewProgress(p, "verified") // verify and prune read records
 		var out strings.Builder
 		err = run(a, &out, *output == "json")
 		a.Progress.Finish()

@@ -153,7 +153,7 @@ func TestDamageIsFound(t *testing.T) {
 			run("backup", "verify", "--from", target).expect(t, 1, test.want)
 			run("restore", "--from", target, "--point", "latest", "--data", t.TempDir(), "--set", smallJournal).
 				expect(t, 1, test.want)
-			if test.name != "chunk" { // prune reads no chunks
+			if test.name != "chunk" { // see TestPruneKeepsTheLastIntactPoint
 				run("backup", "prune", "--from", target, "--keep", "1", "--yes").expect(t, 1, "nothing was deleted")
 			}
 		})

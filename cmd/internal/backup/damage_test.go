@@ -104,7 +104,8 @@ func TestEmptiedLocationIsNoticed(t *testing.T) {
 	if r := backUp().expect(t, 0); r.stderr != "" {
 		t.Errorf("stderr: got %q, want nothing", r.stderr)
 	}
-	run("backup", "prune", "--from", target, "--point", "latest", "--yes").expect(t, 0)
+	run("backup", "prune", "--from", target, "--point", "latest", "--yes").expect(t, 1, "no intact restore point")
+	run("backup", "prune", "--from", target, "--point", "latest", "--yes", "--allow-none").expect(t, 0)
 	backUp().expect(t, 0)
 	run("backup", "--to", t.TempDir(), "-b", b.Address()).expect(t, 0)
 

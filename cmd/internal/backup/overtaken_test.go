@@ -257,7 +257,7 @@ func TestSimSecondBackupResumesTheFirst(t *testing.T) {
 		if r := s.backup(); r.CopiedBytes > r.Bytes/2 {
 			s.t.Errorf("the second backup copied %d of %d bytes, want less than half", r.CopiedBytes, r.Bytes)
 		}
-		run("backup", "prune", "--from", s.target, "--point", "latest", "--yes").expect(s.t, 0)
+		run("backup", "prune", "--from", s.target, "--point", "latest", "--yes", "--allow-none").expect(s.t, 0)
 		finish().expect(s.t, 0, "KiB/s")
 	})
 }

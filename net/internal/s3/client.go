@@ -196,7 +196,14 @@ func rangeLength(contentRange string, contentLength, offset, length int64) (int6
 }
 
 // List returns up to limit objects under the prefix whose names sort after the name after.
-func (c *Client) List(ctx context.Context, prefix, after string, limit int) (page env.Listing, err error) {
+func (c *Client) List(ctx context.Context, prefix, after string, limit int) (env.Listing, error) {
+	return c.ListWithClasses(ctx, prefix, after, limit, nil)
+}
+
+// ListWithClasses is like List. Unless classes is nil, it adds each object's storage class to it.
+func (c *Client) ListWithClasses(
+	ctx context.Context, prefix, after string, limit int, classes map[string]string,
+) (page env.Listing, err error) {
 	// One name more than the limit shows whether the listing continues, within the same request.
 	limit = min(limit, maxKeys-1)
 	options := minio.ListObjectsOptions{
@@ -221,6 +228,9 @@ func (c *Client) List(ctx context.Context, prefix, after string, limit int) (pag
 			}
 			previous = o.Key
 			page.Objects = append(page.Objects, env.ListedObject{Name: o.Key[len(c.options.Prefix):], Bytes: o.Size})
+			if classes != nil {
+				classes[o.Key[len(c.options.Prefix):]] = o.StorageClass
+			}
 		}
 		return ctx.Err() // a canceled iterator ends like a complete one
 	})

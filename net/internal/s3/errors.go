@@ -24,6 +24,9 @@ const (
 	maxMessageRunes = 300
 )
 
+// ErrArchived is the env.ErrStoreDenied for an object whose storage class does not allow reads.
+var ErrArchived = fmt.Errorf("%w", env.ErrStoreDenied)
+
 // denials maps the error codes that an operator has to fix to their remedies.
 var denials = map[string]string{
 	"AccessDenied": "; the credentials need s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject " +
@@ -81,6 +84,9 @@ func (c *Client) classify(err error) error {
 	}
 	if response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusForbidden {
 		class = env.ErrStoreDenied
+	}
+	if serverCode(err) == "InvalidObjectState" {
+		class = ErrArchived
 	}
 	text = strings.Map(func(r rune) rune {
 		if !unicode.IsPrint(r) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/net/objectstore"
 )
 
 const (
@@ -61,6 +62,8 @@ type Archive struct {
 	Timeout   time.Duration   // how long a request is retried while the store is unavailable
 	Stop      <-chan struct{} // ends all retries once it is closed; may be nil
 	Progress  *Progress       // gets the warnings; may be nil
+
+	bucket *objectstore.Store // the Store if it is on S3, or else nil
 
 	warnedAt atomic.Int64 // Unix nanoseconds of the last warning of an unavailable store
 }
@@ -116,11 +119,16 @@ func (a *Archive) get(name string, offset, limit int64) ([]byte, error) {
 	return p[:n], nil
 }
 
-func (a *Archive) list(prefix string, visit func(env.ListedObject)) error {
+// list also adds the objects' storage classes to classes, unless that is nil.
+func (a *Archive) list(prefix string, classes storageClasses, visit func(env.ListedObject)) error {
 	for after := ""; ; {
 		var page env.Listing
 		err := a.retry(func() (err error) {
-			page, err = a.Store.List(prefix, after, listPageSize)
+			if a.bucket != nil && classes != nil {
+				page, err = a.bucket.ListWithClasses(prefix, after, listPageSize, classes)
+			} else {
+				page, err = a.Store.List(prefix, after, listPageSize)
+			}
 			return err
 		})
 		for _, o := range page.Objects {
@@ -148,10 +156,10 @@ func runOf(name string) string {
 // objectSizes maps the names of the stored data objects to their sizes.
 type objectSizes map[string]int64
 
-func (a *Archive) listData() (objectSizes, error) {
+func (a *Archive) listData(classes storageClasses) (objectSizes, error) {
 	sizes := objectSizes{}
 	for _, prefix := range []string{format1DataPrefix, dataPrefix} {
-		err := a.list(prefix, func(o env.ListedObject) {
+		err := a.list(prefix, classes, func(o env.ListedObject) {
 			if runOf(o.Name) != "" {
 				sizes[o.Name] = o.Bytes
 			}
@@ -167,7 +175,7 @@ func (a *Archive) listData() (objectSizes, error) {
 func (sizes objectSizes) check(l *Log) error {
 	for _, c := range l.Chunks {
 		if sizes[c.pack.Name] != c.pack.Bytes {
-			return fmt.Errorf("object %s is missing or has the wrong size", c.pack.Name)
+			return fmt.Errorf("object %s is missing, is archived or has the wrong size", c.pack.Name)
 		}
 	}
 	return nil
@@ -193,7 +201,7 @@ var (
 func (a *Archive) listManifests(prefixes []string) (entries []Entry, guards int, err error) {
 	isListed := map[string]bool{}
 	for _, prefix := range prefixes {
-		err := a.list(prefix, func(o env.ListedObject) {
+		err := a.list(prefix, nil, func(o env.ListedObject) {
 			id := strings.TrimPrefix(o.Name, prefix)
 			if prefix == receiptsPrefix { // it stands for the first copy, in case that is missing
 				o = env.ListedObject{Name: pointsPrefix + id}

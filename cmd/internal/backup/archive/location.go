@@ -103,7 +103,7 @@ func (l *Location) openS3(getenv func(string) string) (*Archive, error) {
 	if err != nil {
 		return nil, withFlagNames(err)
 	}
-	return &Archive{Name: l.Path, Addresses: []string{store.String()}, Store: store, Timeout: DefaultTimeout}, nil
+	return &Archive{Name: l.Path, Addresses: []string{store.String()}, Store: store, bucket: store, Timeout: DefaultTimeout}, nil
 }
 
 // withFlagNames replaces the broker configs that the errors of a store refer to.

@@ -58,7 +58,7 @@ func (a *Archive) Prune(points []Entry) (freed int64, err error) {
 // unusedData returns the data objects that no manifest protects. They are listed first, so the run
 // that stored one has a manifest by the time the manifests are listed.
 func (a *Archive) unusedData() (objectSizes, error) {
-	unused, err := a.listData()
+	unused, err := a.listData(nil)
 	if err != nil {
 		return nil, err
 	}
@@ -113,13 +113,13 @@ func (s *scanner) removeProtected(objects objectSizes, e Entry) error {
 }
 
 // CheckComplete returns an error unless the restore point's manifest is intact and all its packs
-// exist. It reads none of them.
+// exist and are readable. It verifies none of them.
 func (a *Archive) CheckComplete(e Entry) error {
 	p, err := a.ReadPoint(e)
 	if err != nil {
 		return err
 	}
-	stored, err := a.listData()
+	stored, err := a.listReadable()
 	for i := 0; i < len(p.Logs) && err == nil; i++ {
 		err = stored.check(&p.Logs[i])
 	}

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"barnabas/core/env"
+	"barnabas/net/objectstore"
 )
 
 // ErrEmpty means that a location which was expected to hold backups has none.
@@ -90,7 +91,7 @@ func (w *Writer) readNewest(entries []Entry) ([]Log, error) {
 			continue // it is named after a later time than its restore point, but has fewer chunks
 		}
 		switch m, err := w.archive.newScanner().scan(e); {
-		case errors.Is(err, ErrCorrupt):
+		case errors.Is(err, ErrCorrupt), errors.Is(err, objectstore.ErrArchived):
 			w.archive.warnf("%v", err)
 		case err != nil:
 			return nil, err
@@ -121,9 +122,9 @@ func (w *Writer) continueFrom(e Entry, m *storedManifest) {
 	}
 }
 
-// dropDamaged returns the logs whose packs exist, and gives up the indexes if one lacks a copy.
+// dropDamaged returns the logs whose packs are readable, and gives up the indexes if one lacks a copy.
 func (w *Writer) dropDamaged(logs []Log) ([]Log, error) {
-	stored, err := w.archive.listData()
+	stored, err := w.archive.listReadable()
 	if err != nil {
 		return nil, err
 	}
