@@ -5,7 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // This file decides whether a run may write to the topic, and prepares the topic for that.
@@ -20,6 +24,9 @@ func (j *job) checkEarly(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := j.resolveSkippedGroups(ctx); err != nil {
+		return err
+	}
 	if index := found.firstWithRecords(); index >= 0 && found.stamp() == noStamp {
 		// Only a finished restore is acceptable here, and its groups may be active again.
 		p := &partition{target: j.target, topicID: found.id, index: int32(index), isStale: true}
@@ -32,17 +39,90 @@ func (j *job) checkEarly(ctx context.Context) error {
 		if err == nil && !isRestoreProducer(producer) {
 			return j.hasRecordsError()
 		}
+		j.maxBatchBytes = math.MaxInt32
 		return err
 	}
-	if !found.exists() {
-		err = j.target.create(ctx, len(j.plan.logs), j.replicas(), j.finalConfigs(), true)
-	} else if err = j.checkLayout(found.layout); err == nil {
-		err = j.target.setConfigs(ctx, j.finalConfigs(), true)
+	err = found.checkAllowed(j.target.name, kmsg.ACLOperationWrite, kmsg.ACLOperationRead, kmsg.ACLOperationAlterConfigs)
+	if err == nil && found.exists() {
+		err = j.checkLayout(found.layout)
+	}
+	if err == nil && found.exists() && len(found.leaders) < len(j.plan.logs) {
+		err = j.target.growTo(ctx, len(j.plan.logs), true)
 	}
 	if err != nil {
 		return err
 	}
+	if j.described, err = j.validateConfigs(ctx, found, j.finalConfigs()); err != nil {
+		return err
+	}
+	if _, isSet := j.finalConfigs()[policyConfig]; !isSet && j.described.compacts(nil) {
+		// A restore point lacks the brokers' static configs, so it cannot show that the topic was compacted.
+		return permanentf("the brokers' default %[1]s would compact the restored records; "+
+			"add --config %[1]s=delete to keep all of them, or --config %[1]s=compact", policyConfig)
+	}
+	if err := j.findMaxBatchBytes(ctx, found); err != nil {
+		return err
+	}
 	return j.checkGroups(ctx)
+}
+
+// validateConfigs changes nothing, and returns what tells the effective values of the topic's configs.
+func (j *job) validateConfigs(ctx context.Context, found *targetState, configs map[string]string) (describedConfigs, error) {
+	if found.exists() {
+		return found.configs, j.target.setConfigs(ctx, configs, true)
+	}
+	return j.target.create(ctx, len(j.plan.logs), j.replicas(), configs, true)
+}
+
+// findMaxBatchBytes validates the configs of the copy, with the highest max.message.bytes that the cluster
+// accepts. That limit follows from the brokers' journals, and no request returns it.
+func (j *job) findMaxBatchBytes(ctx context.Context, found *targetState) error {
+	validate := func(bytes int) error {
+		_, err := j.validateConfigs(ctx, found, merged(j.finalConfigs(), copyConfigs(owner{stampPrefix, int64(stampPrefix)}, bytes)))
+		return err
+	}
+	j.maxBatchBytes = math.MaxInt32
+	err := validate(j.maxBatchBytes)
+	if !errors.Is(err, kerr.InvalidConfig) {
+		return err
+	}
+	valid, invalid := 0, j.maxBatchBytes
+	for invalid-valid > 1 {
+		middle := valid + (invalid-valid)/2
+		switch err = validate(middle); {
+		case err == nil:
+			valid = middle
+		case errors.Is(err, kerr.InvalidConfig):
+			invalid = middle
+		default:
+			return err
+		}
+	}
+	j.maxBatchBytes = valid
+	if valid == 0 { // another config is invalid
+		return err
+	}
+	return nil
+}
+
+// checkFits returns an error if the cluster cannot store the records that the topic still lacks.
+func (j *job) checkFits(ctx context.Context, found *targetState) error {
+	missing := make([]int64, len(j.plan.selections))
+	for i, s := range j.plan.selections {
+		if s.largest > j.maxBatchBytes {
+			return permanentf("partition %s has a record of %d bytes, but this cluster accepts at most %d; "+
+				"raise journal.max.bytes on its brokers", s.name, s.largest, j.maxBatchBytes)
+		}
+		records := s.records
+		if found.exists() && i < len(j.partitions) {
+			records = j.partitions[i].restored.end - j.partitions[i].stored
+		}
+		missing[i] = int64(float64(s.bytes()) * float64(records) / float64(max(s.records, 1)))
+	}
+	if j.ignoresSpace {
+		return nil
+	}
+	return j.target.checkSpace(ctx, found.layout, max(found.replicas, j.replicas()), missing, j.logf)
 }
 
 // checkLayout accepts an existing topic that can get the source's partitions, and has its durability.
@@ -64,20 +144,31 @@ var errChanged = errors.New("the brokers have not yet applied the change of the 
 // it has. Each step follows a new inspection, since another run or client may have acted meanwhile.
 func (j *job) claim(ctx context.Context) error {
 	found, err := j.inspect(ctx)
-	if err != nil || j.wasComplete || j.isDryRun {
+	if err != nil || j.wasComplete {
 		return err
 	}
-	configs := merged(j.finalConfigs(), copyConfigs(j.owner))
+	if !j.hasChecked {
+		if err := j.checkFits(ctx, found); err != nil {
+			return err
+		}
+		j.mayHaveSetPositions = found.stamp() != noStamp && j.hasAllRecords()
+		j.hasChecked = true
+	}
+	if j.isDryRun {
+		j.suspended = j.configsToSuspend(j.described)
+		return nil
+	}
+	configs := merged(j.finalConfigs(), copyConfigs(j.owner, j.maxBatchBytes))
 	switch {
 	case !found.exists():
-		err = j.target.create(ctx, len(j.plan.logs), j.replicas(), configs, false)
+		_, err = j.target.create(ctx, len(j.plan.logs), j.replicas(), configs, false)
 	case found.stamp() == noStamp || !j.hasSetCopyConfigs:
 		if !j.hasClaimed {
 			j.warnOfReplacedConfigs(found.configs.overrides())
 		}
 		err = j.target.setConfigs(ctx, configs, false)
 	case len(found.leaders) < len(j.plan.logs):
-		err = j.target.growTo(ctx, len(j.plan.logs))
+		err = j.target.growTo(ctx, len(j.plan.logs), false)
 	default:
 		return nil
 	}
@@ -120,10 +211,8 @@ func (j *job) inspect(ctx context.Context) (*targetState, error) {
 	if err != nil {
 		return nil, err
 	}
-	isComplete := len(j.partitions) == len(j.plan.logs)
-	hasOtherRecords := false
+	isComplete, hasOtherRecords := j.hasAllRecords(), false
 	for i, p := range j.partitions {
-		isComplete = isComplete && p.isComplete()
 		hasOtherRecords = hasOtherRecords || found.offsets[i].end > p.stored
 	}
 	switch {
@@ -133,8 +222,9 @@ func (j *job) inspect(ctx context.Context) (*targetState, error) {
 	case isUnfinished:
 	case isComplete && j.plan.total().records > 0:
 		j.wasComplete = true
-		j.suspendsRetention = found.configs.overrides()[retentionConfig] == "-1" &&
-			found.configs.wouldExpire(j.plan.total().oldest, j.finalConfigs())
+		j.suspended = slices.DeleteFunc(j.configsToSuspend(found.configs), func(name string) bool {
+			return found.configs.overrides()[name] != "-1"
+		})
 		return found, nil
 	default:
 		// The records may be those of a concurrent run that has finished since the offsets were read.
@@ -146,6 +236,11 @@ func (j *job) inspect(ctx context.Context) (*targetState, error) {
 		return nil, j.hasRecordsError()
 	}
 	return found, j.checkLayout(found.layout)
+}
+
+func (j *job) hasAllRecords() bool {
+	isIncomplete := func(p *partition) bool { return !p.isComplete() }
+	return len(j.partitions) == len(j.plan.logs) && !slices.ContainsFunc(j.partitions, isIncomplete)
 }
 
 // findStored sets j.partitions. The restored records begin at the log start offset, which is above 0 if

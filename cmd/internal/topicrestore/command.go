@@ -23,9 +23,10 @@ The topic must be missing or empty. After a failure or kill -9, repeat the comma
 stored once. Of two runs at once, the newer takes over. If a producer writes during the restore, the
 command fails, and you must delete the topic and begin again. ACLs and schemas are not changed.
 
-Until a run finishes, the topic has temporary configs. If retention.ms would then delete restored
-records at once, it stays at -1 and a warning says so, unless --config sets it. Records of a topic
-with LogAppendTime keep their times, but with the type CreateTime.
+The command first checks the configs, the permissions and the brokers' free space. Until a run
+finishes, the topic has temporary configs. If retention.ms or retention.bytes would then delete
+restored records at once, it stays at -1 and a warning says so, unless --config sets it. Records of
+a topic with LogAppendTime keep their times, but with the type CreateTime.
 
 A group's offsets from before the restore refer to records that are gone, so those of the restore
 point replace them. If it has none, the group starts at the first restored record, with a warning.
@@ -35,16 +36,17 @@ oldest unfinished record.
 If the restore point is damaged, the command lists the lost offsets before it changes anything.
 --partial restores the intact batches, except those of a transaction whose marker may be lost.
 
---point latest is the newest restore point in which the topic has committed records. --until ends
-each partition before its first record or transaction marker at or after that time, and leaves out
-the transactions that are open there. One that commits at that very time can be split between
-partitions. The time is 2006-01-02T15:04:05Z, 2006-01-02 (UTC) or Unix milliseconds.
+--point latest is the newest restore point in which the topic has committed records, or with --until
+the one that has the records of that time. --until ends each partition before its first record or
+transaction marker at or after that time, and leaves out the transactions that are open there. One
+that commits at that very time can be split between partitions. Warnings say what is missing.
+The time is 2006-01-02T15:04:05Z, 2006-01-02 (UTC) or Unix milliseconds.
 
   barnabas topic restore orders --from backups
   barnabas topic restore orders --from backups --as orders-noon --until 2026-05-04T12:00:00Z
 
 The command needs Create, Write, Read, DescribeConfigs and AlterConfigs on the topic, Alter if the
-topic exists with fewer partitions, and Read on the groups.
+topic exists with fewer partitions, Read on the groups, and Describe on the cluster to check space.
 
 Exit codes: 0 the topic is restored, 1 failure, 2 usage error.
 `
@@ -67,7 +69,10 @@ type options struct {
 	until             int64
 	replicationFactor int16 // 0 for the source's
 	configs           map[string]string
-	skippedGroups     []string
+	skipValues        []string // of --skip-group
+	skippedGroups     []string // see resolveSkippedGroups
+	rewindsGroups     bool
+	ignoresSpace      bool
 	skipsGroups       bool
 	acceptsDamage     bool
 	isDryRun          bool
@@ -83,7 +88,9 @@ func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	until := flags.String("until", "", "restore only the records before this `time`")
 	flags.Int16VarP(&o.replicationFactor, "replication-factor", "r", 0, "replicas per partition (default: as in the restore point)")
 	overrides := flags.StringArrayP("config", "c", nil, "override a topic config with `key=value` (repeatable)")
-	flags.StringArrayVar(&o.skippedGroups, "skip-group", nil, "do not set the offsets of this `group` (repeatable)")
+	flags.StringArrayVar(&o.skipValues, "skip-group", nil, "do not set the offsets of these comma-separated `groups` (repeatable)")
+	flags.BoolVar(&o.rewindsGroups, "rewind-groups", false, "move groups back that have committed offsets in the unfinished topic")
+	flags.BoolVar(&o.ignoresSpace, "ignore-space", false, ignoreSpaceUsage)
 	flags.BoolVar(&o.skipsGroups, "no-groups", false, "do not set the offsets of any group")
 	flags.BoolVar(&o.acceptsDamage, "partial", false, "restore what is intact of a damaged restore point")
 	flags.BoolVar(&o.isDryRun, "dry-run", false, "read and check everything, but change nothing")
@@ -110,9 +117,7 @@ func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err := j.run(s.Ctx); err != nil {
 			return p.Fail(path, j.explain(err))
 		}
-		if j.suspendsRetention {
-			p.Logf("%s", j.retentionWarning())
-		}
+		j.warnOfRemoval()
 		return p.Print(j.result().format(f.JSON()))
 	}
 }

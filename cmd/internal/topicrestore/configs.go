@@ -14,22 +14,24 @@ import (
 
 const (
 	retentionConfig = "retention.ms"
+	sizeConfig      = "retention.bytes"
 	policyConfig    = "cleanup.policy"
+	maxBatchConfig  = "max.message.bytes"
 )
 
 // copyConfigs returns the configs that apply during the copy. Under them, a topic accepts whatever
 // its source has accepted under any earlier configs, stores it unchanged, and removes nothing.
-func copyConfigs(o owner) map[string]string {
+func copyConfigs(o owner, maxBatchBytes int) map[string]string {
 	return map[string]string{
 		stampConfig:                      o.stamp.String(),
 		runConfig:                        strconv.FormatInt(o.run, 10),
 		"message.timestamp.type":         "CreateTime",
-		"max.message.bytes":              strconv.Itoa(math.MaxInt32),
+		maxBatchConfig:                   strconv.Itoa(maxBatchBytes),
 		"max.decompressed.message.bytes": strconv.Itoa(math.MaxInt32 - 8), // the highest valid value
 		"compression.type":               "producer",
 		policyConfig:                     "delete",
 		retentionConfig:                  "-1",
-		"retention.bytes":                "-1",
+		sizeConfig:                       "-1",
 	}
 }
 
@@ -50,7 +52,7 @@ func merged(configs, overrides map[string]string) map[string]string {
 
 // alterations returns the changes that set the configs, and remove the other configs of the copy.
 func alterations(configs map[string]string) (changes []kadm.AlterConfig) {
-	for _, name := range slices.Sorted(maps.Keys(merged(copyConfigs(owner{}), configs))) {
+	for _, name := range slices.Sorted(maps.Keys(merged(copyConfigs(owner{}, 0), configs))) {
 		change := kadm.AlterConfig{Op: kadm.DeleteConfig, Name: name}
 		if value, isSet := configs[name]; isSet {
 			change.Op, change.Value = kadm.SetConfig, &value
@@ -81,6 +83,9 @@ func (d describedConfigs) effective(name string, overrides map[string]string) (d
 		return name, value
 	}
 	for _, c := range d {
+		if c.Key == name && len(c.Synonyms) == 0 && c.Source != kmsg.ConfigSourceDynamicTopicConfig {
+			return name, c.MaybeValue() // the response to CreateTopics has no synonyms
+		}
 		for _, s := range c.Synonyms {
 			if c.Key == name && s.Source != kmsg.ConfigSourceDynamicTopicConfig && s.Value != nil {
 				return s.Key, *s.Value
@@ -93,7 +98,7 @@ func (d describedConfigs) effective(name string, overrides map[string]string) (d
 // wouldExpire reports whether retention would delete a record with this timestamp now, if the topic
 // had these overrides. A retention time that cannot be determined counts as too short.
 func (d describedConfigs) wouldExpire(timestamp int64, overrides map[string]string) bool {
-	if _, policy := d.effective(policyConfig, overrides); timestamp == noLimit || policy != "" && !strings.Contains(policy, "delete") {
+	if timestamp == noLimit || !d.mayDelete(overrides) {
 		return false
 	}
 	decider, value := d.effective(retentionConfig, overrides)
@@ -105,4 +110,30 @@ func (d describedConfigs) wouldExpire(timestamp int64, overrides map[string]stri
 		retention *= time.Minute.Milliseconds()
 	}
 	return err != nil || retention >= 0 && timestamp < time.Now().UnixMilli()-retention
+}
+
+// wouldExceed reports whether retention would delete records of a partition with this size, if the topic
+// had these overrides.
+func (d describedConfigs) wouldExceed(bytes int64, overrides map[string]string) bool {
+	limit := d.number(sizeConfig, overrides, -1)
+	return d.mayDelete(overrides) && limit >= 0 && bytes > limit
+}
+
+func (d describedConfigs) mayDelete(overrides map[string]string) bool {
+	_, policy := d.effective(policyConfig, overrides)
+	return policy == "" || strings.Contains(policy, "delete")
+}
+
+func (d describedConfigs) compacts(overrides map[string]string) bool {
+	_, policy := d.effective(policyConfig, overrides)
+	return strings.Contains(policy, "compact")
+}
+
+// number returns the effective value of a config, or fallback if that is unknown.
+func (d describedConfigs) number(name string, overrides map[string]string, fallback int64) int64 {
+	_, value := d.effective(name, overrides)
+	if n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64); err == nil {
+		return n
+	}
+	return fallback
 }

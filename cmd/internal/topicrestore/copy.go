@@ -33,7 +33,8 @@ type worker struct {
 // copier writes the selected records of one partition.
 type copier struct {
 	*worker
-	to *partition
+	to       *partition
+	maxBytes int // batchBytes, unless the cluster accepts less
 	// store returns once the batch is stored at these offsets.
 	store func(at offsetRange, data []byte) error
 
@@ -68,11 +69,8 @@ func (c *copier) copy(ctx context.Context, from *selection, positions []*positio
 }
 
 func (c *copier) add(r sourceRecord) error {
-	size := recordOverhead + len(r.Key) + len(r.Value)
-	for _, h := range r.Headers {
-		size += recordOverhead + len(h.Key) + len(h.Value)
-	}
-	if c.bytes+size > batchBytes {
+	size := r.size()
+	if c.bytes+size > c.maxBytes {
 		if err := c.flush(); err != nil {
 			return err
 		}

@@ -65,6 +65,6 @@ func TestDamageBetweenThePassesStopsTheCopy(t *testing.T) {
 	}
 	s.lose()
 	flip := func() { s.damage("the damaged record") }
-	s.before(kmsg.CreateTopics, 2, flip, "--partial").expect(1, "orders-0, offsets 1 to 1", "unfinished")
+	s.before(kmsg.CreateTopics, 3, flip, "--partial").expect(1, "orders-0, offsets 1 to 1", "unfinished")
 	s.expectValues("orders")
 }

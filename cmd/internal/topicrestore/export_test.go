@@ -32,7 +32,7 @@ func CountReads(t *testing.T, directory, topic string) (records, requests int64)
 	defer b.Store.Close()
 	store := &countingStore{Store: b.Store}
 	b.Store = store
-	s, err := findSource(t.Context(), b, latest, topic, noStamp)
+	s, err := findSource(t.Context(), b, latest, topic, noLimit, noStamp)
 	if err != nil {
 		t.Fatal(err)
 	}

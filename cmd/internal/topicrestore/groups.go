@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -46,21 +48,121 @@ func (t *target) checkInactive(ctx context.Context, groups []groupKey) error {
 	return nil
 }
 
-// commitPositions moves a group forward to its translated positions. It never moves a group back,
-// because the group may have resumed after a concurrent or an interrupted run had set them. Stale
-// positions have been reset by now (stale.go).
-func (t *target) commitPositions(ctx context.Context, group groupKey, positions map[int32]*position) error {
-	current, err := t.readPositions(ctx, group)
-	offsets := kadm.Offsets{}
-	for partition, p := range positions {
-		if at, exists := current[partition]; !exists || at <= p.translated {
-			offsets.Add(kadm.Offset{Topic: t.name, Partition: partition, At: p.translated, LeaderEpoch: -1, Metadata: p.metadata})
+// resolveSkippedGroups splits the values of --skip-group at commas, unless a group has the whole value as
+// its name, and removes those groups from the plan. Each must have offsets in the plan, or exist now.
+func (j *job) resolveSkippedGroups(ctx context.Context) error {
+	if j.skipsGroups || len(j.skipValues) == 0 || j.skippedGroups != nil {
+		return nil
+	}
+	known := j.plan.positions.names()
+	isUnknown := func(name string) bool { return !slices.Contains(known, name) }
+	if slices.ContainsFunc(j.skipValues, isUnknown) {
+		listed, err := j.target.session.Admin.ListGroups(ctx)
+		if err != nil {
+			return err
+		}
+		known = append(known, listed.Groups()...)
+	}
+	var skipped []string
+	for _, value := range j.skipValues {
+		if !isUnknown(value) {
+			skipped = append(skipped, value)
+			continue
+		}
+		for name := range strings.SplitSeq(value, ",") {
+			if name = strings.TrimSpace(name); isUnknown(name) {
+				return permanentf("--skip-group: group %q does not exist, and has no offsets of the topic in the restore point, "+
+					"whose groups are: %s", name, cmp.Or(cli.SafeNames(j.plan.positions.names()), "none"))
+			}
+			skipped = append(skipped, name)
 		}
 	}
-	if err == nil && len(offsets) > 0 {
-		err = t.writePositions(ctx, group, offsets)
+	j.skippedGroups = skipped
+	maps.DeleteFunc(j.plan.positions, func(group groupKey, _ map[int32]*position) bool { return j.skips(group) })
+	return nil
+}
+
+// checkPositions returns an error if a group is beyond an offset that an earlier run may have set. The
+// group has either continued from there, or started at the end of the unfinished topic and skipped
+// records, and nothing tells which.
+func (j *job) checkPositions(ctx context.Context) error {
+	if !j.mayHaveSetPositions || j.rewindsGroups || len(j.plan.positions) == 0 {
+		return nil
 	}
-	return groupError(group, err)
+	var ahead []string
+	for group, positions := range j.plan.positions {
+		current, err := j.target.readPositions(ctx, group)
+		if err != nil {
+			return groupError(group, err)
+		}
+		ahead = append(ahead, j.describeAhead(group, current, positions)...)
+	}
+	if len(ahead) == 0 {
+		return nil
+	}
+	slices.Sort(ahead)
+	return permanentf("groups have committed offsets during the restore, and may have skipped records:\n  %s\n"+
+		"add --rewind-groups to set the restored offsets, or --skip-group for a group that has continued from them",
+		strings.Join(ahead, "\n  "))
+}
+
+// describeAhead describes a group's offsets that are among the restored records, after the translated ones.
+func (j *job) describeAhead(group groupKey, current map[int32]int64, positions map[int32]*position) (lines []string) {
+	for partition, p := range positions {
+		if at := current[partition]; at > p.translated && at <= j.partitions[partition].restored.end {
+			lines = append(lines, fmt.Sprintf("group %s is at offset %d of %s-%d instead of %d",
+				cli.SafeName(group.name), at, j.target.name, partition, p.translated))
+		}
+	}
+	slices.Sort(lines)
+	return lines
+}
+
+// commitPositions sets all groups to their translated offsets, whatever they have committed during the
+// copy. It tries all groups, so that one active group does not keep the others from resuming.
+func (j *job) commitPositions(ctx context.Context) error {
+	groups := slices.Collect(maps.Keys(j.plan.positions))
+	if len(groups) == 0 {
+		return nil
+	}
+	var found *targetState
+	err := j.retry(ctx, func(ctx context.Context) (err error) {
+		found, err = j.target.describe(ctx)
+		return err
+	})
+	if err != nil || found.exists() && found.stamp() == noStamp { // a concurrent run has finished, so groups may have resumed
+		return err
+	}
+	rejections := make([]error, len(groups))
+	err = forEachIndex(ctx, len(groups), func(ctx context.Context, _ *worker, i int) error {
+		err := j.retry(ctx, func(ctx context.Context) error { return j.commitGroup(ctx, groups[i]) })
+		if err != nil && !isRetriable(err) {
+			rejections[i], err = err, nil
+		}
+		return err
+	})
+	return cmp.Or(err, errors.Join(rejections...))
+}
+
+func (j *job) commitGroup(ctx context.Context, group groupKey) error {
+	positions := j.plan.positions[group]
+	current, err := j.target.readPositions(ctx, group)
+	if err != nil {
+		return groupError(group, err)
+	}
+	offsets := kadm.Offsets{}
+	for partition, p := range positions {
+		offsets.Add(kadm.Offset{Topic: j.target.name, Partition: partition, At: p.translated, LeaderEpoch: -1, Metadata: p.metadata})
+	}
+	err = groupError(group, j.target.writePositions(ctx, group, offsets))
+	switch ahead := strings.Join(j.describeAhead(group, current, positions), "\n  "); {
+	case ahead == "":
+	case err != nil:
+		return fmt.Errorf("%w\nit may have skipped records, so stop it and add --rewind-groups:\n  %s", err, ahead)
+	default:
+		j.program.Logf("warning: moved a group back that has committed offsets during the restore:\n  %s", ahead)
+	}
+	return err
 }
 
 func isDenied(err error) bool { return errors.Is(err, kerr.GroupAuthorizationFailed) }

@@ -33,9 +33,13 @@ type site struct {
 
 func newSite(t *testing.T, partitions int32, configs ...string) *site {
 	t.Parallel()
-	s := &site{t: t, backups: t.TempDir(), Broker: brokertest.Start(t,
+	return startSite(t, nil, partitions, configs...)
+}
+
+func startSite(t *testing.T, brokerConfigs []string, partitions int32, configs ...string) *site {
+	s := &site{t: t, backups: t.TempDir(), Broker: brokertest.Start(t, append(brokerConfigs,
 		"offsets.topic.num.partitions=2", "transaction.state.log.num.partitions=1", "share.coordinator.state.topic.num.partitions=1",
-		"group.initial.rebalance.delay.ms=0", "log.retention.check.interval.ms=10", "log.initial.task.delay.ms=0")}
+		"group.initial.rebalance.delay.ms=0", "log.retention.check.interval.ms=10", "log.initial.task.delay.ms=0")...)}
 	s.client = s.connect()
 	s.admin = kadm.NewClient(s.client)
 	s.create("orders", partitions, configs...)

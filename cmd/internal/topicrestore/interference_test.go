@@ -16,6 +16,7 @@ var changes = map[kmsg.Key]bool{kmsg.CreateTopics: true, kmsg.Produce: true, kms
 // killedAfter runs a restore of which no request arrives after a number of changes.
 func (s *site) killedAfter(allowed int64, flags ...string) result {
 	var sent atomic.Int64
+	sent.Store(-1) // the two validations of the configs count as one step
 	stopped, stop := make(chan struct{}), sync.Once{}
 	h := s.intercepted(func(key kmsg.Key) bool {
 		if changes[key] && sent.Add(1) > allowed {
@@ -122,7 +123,7 @@ func TestConcurrentRuns(t *testing.T) {
 		s.expectConfigs(name)
 	}
 	var other result
-	s.before(kmsg.CreateTopics, 2, func() { other = s.restore() }).expect(0, "already restored")
+	s.before(kmsg.CreateTopics, 3, func() { other = s.restore() }).expect(0, "already restored")
 	other.expect(0)
 	s.expectRecords("orders", want)
 }

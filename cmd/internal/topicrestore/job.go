@@ -3,9 +3,7 @@ package topicrestore
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"barnabas/cmd/internal/cli"
@@ -22,13 +20,18 @@ type job struct {
 	plan    plan
 	owner   owner
 
-	partitions         []*partition
-	warnedGroups       []groupKey // see noteStale
-	hasClaimed         bool       // the topic has the stamp of this restore
-	hasSetCopyConfigs  bool
-	hasSetFinalConfigs bool
-	wasComplete        bool // an earlier run has finished
-	suspendsRetention  bool // retention.ms stays at -1, because it would delete restored records
+	described     describedConfigs // of the topic before the run, or as it would be created
+	maxBatchBytes int              // the highest max.message.bytes that the cluster accepts
+
+	partitions          []*partition
+	warnedGroups        []groupKey // see noteStale
+	hasChecked          bool       // the checks that need the selected records have passed
+	hasClaimed          bool       // the topic has the stamp of this restore
+	hasSetCopyConfigs   bool
+	hasSetFinalConfigs  bool
+	mayHaveSetPositions bool     // an earlier run has stored all records, so it may have set groups' offsets
+	wasComplete         bool     // an earlier run has finished
+	suspended           []string // the retention configs that stay at -1, because they would delete restored records
 }
 
 // run restores the topic. All checks precede the first change, and the quick ones precede the first
@@ -38,14 +41,28 @@ func (j *job) run(ctx context.Context) error {
 	if err := j.prepare(ctx); err != nil {
 		return err
 	}
-	if err := j.retry(ctx, j.claim); err != nil || j.wasComplete || j.isDryRun {
+	if err := j.retry(ctx, j.claim); err != nil || j.wasComplete {
 		return err
+	}
+	if j.mayHaveSetPositions {
+		// All records are stored, so this pass only translates the positions.
+		if err := j.copyRecords(ctx); err != nil {
+			return err
+		}
+		if err := j.retry(ctx, j.checkPositions); err != nil {
+			return err
+		}
+	}
+	if j.isDryRun {
+		return nil
 	}
 	if err := j.retry(ctx, j.resetStale); err != nil {
 		return err
 	}
-	if err := j.copyRecords(ctx); err != nil {
-		return err
+	if !j.mayHaveSetPositions {
+		if err := j.copyRecords(ctx); err != nil {
+			return err
+		}
 	}
 	// A consumer that is no member of its group passes the checks, and may have committed meanwhile.
 	if err := j.retry(ctx, j.resetStale); err != nil {
@@ -77,7 +94,7 @@ func (j *job) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	p := &j.plan
-	p.source, err = findSource(ctx, j.backup, j.point, j.topic, found.stamp())
+	p.source, err = findSource(ctx, j.backup, j.point, j.topic, j.until, found.stamp())
 	if err != nil {
 		return err
 	}
@@ -86,12 +103,15 @@ func (j *job) prepare(ctx context.Context) (err error) {
 		j.program.Logf("warning: the topic was deleted and created again before that restore point; "+
 			"for an earlier topic, add --point %s", cli.SafeName(point))
 	}
+	for _, gap := range p.gaps {
+		j.logf("warning: %s", gap)
+	}
 	p.positions = groupPositions{}
 	if !j.skipsGroups {
-		if err := p.readPositions(ctx, protocol.ConsumerOffsets, p.offsetLogs, j.skippedGroups, shown); err != nil {
+		if err := p.readPositions(ctx, protocol.ConsumerOffsets, p.offsetLogs, shown); err != nil {
 			return err
 		}
-		if err := p.readPositions(ctx, protocol.ShareGroupState, p.shareLogs, j.skippedGroups, shown); err != nil {
+		if err := p.readPositions(ctx, protocol.ShareGroupState, p.shareLogs, shown); err != nil {
 			return err
 		}
 	}
@@ -105,8 +125,33 @@ func (j *job) prepare(ctx context.Context) (err error) {
 	if len(p.lost) > 0 && !j.acceptsDamage {
 		return p.damageError()
 	}
-	p.stamp = newStamp(p.source, p.selections)
-	return nil
+	// Half of the limit leaves room for a codec that expands the records.
+	p.batchBytes = min(batchBytes, j.maxBatchBytes/2)
+	p.stamp = newStamp(p.source, p.selections, p.batchBytes)
+	return j.warnOfEarlyRecords(ctx)
+}
+
+// warnOfEarlyRecords counts the records that --until leaves out only because they follow a later one.
+func (j *job) warnOfEarlyRecords(ctx context.Context) error {
+	if j.until == noLimit {
+		return nil
+	}
+	p := &j.plan
+	counts := make([]int64, len(p.selections))
+	err := forEachIndex(ctx, len(counts), func(ctx context.Context, w *worker, i int) (err error) {
+		counts[i], err = p.selections[i].countEarlyAfterEnd(ctx, j.until, &w.decoder)
+		return err
+	})
+	for _, count := range counts {
+		p.earlyRecords += count
+	}
+	if err == nil && p.earlyRecords > 0 {
+		worst := slices.Index(counts, slices.Max(counts))
+		j.logf("warning: --until leaves out %s with an earlier timestamp, because they follow a later record, as after offset %d of %s; "+
+			"to end at an offset, restore all records under another name, and use barnabas topic copy",
+			cli.Pluralize(int(p.earlyRecords), "record"), p.selections[worst].end, p.selections[worst].name)
+	}
+	return err
 }
 
 func (j *job) replicas() int16 { return cmp.Or(j.replicationFactor, j.plan.replicas) }
@@ -128,27 +173,11 @@ func (j *job) copyRecords(ctx context.Context) error {
 			shown.Add(from.bytes(), 0)
 			return nil
 		}
-		c := &copier{worker: w, to: p, store: func(at offsetRange, data []byte) error {
+		c := &copier{worker: w, to: p, maxBytes: j.plan.batchBytes, store: func(at offsetRange, data []byte) error {
 			return j.retry(ctx, func(ctx context.Context) error { return p.store(ctx, at, data) })
 		}}
 		return c.copy(ctx, from, positions, func(bytes int64) { shown.Add(bytes, bytes) })
 	})
-}
-
-// commitPositions tries all groups, so that one active group does not keep the others from resuming.
-func (j *job) commitPositions(ctx context.Context) error {
-	groups := slices.Collect(maps.Keys(j.plan.positions))
-	rejections := make([]error, len(groups))
-	err := forEachIndex(ctx, len(groups), func(ctx context.Context, _ *worker, i int) error {
-		err := j.retry(ctx, func(ctx context.Context) error {
-			return j.target.commitPositions(ctx, groups[i], j.plan.positions[groups[i]])
-		})
-		if err != nil && !isRetriable(err) {
-			rejections[i], err = err, nil
-		}
-		return err
-	})
-	return cmp.Or(err, errors.Join(rejections...))
 }
 
 // finish checks that the topic still has all records, and then replaces the configs of the copy.
@@ -175,10 +204,9 @@ func (j *job) finish(ctx context.Context) error {
 		}
 	}
 	configs := j.finalConfigs()
-	_, isExplicit := j.configs[retentionConfig]
-	j.suspendsRetention = !isExplicit && found.configs.wouldExpire(j.plan.total().oldest, configs)
-	if j.suspendsRetention {
-		configs[retentionConfig] = "-1"
+	j.suspended = j.configsToSuspend(found.configs)
+	for _, name := range j.suspended {
+		configs[name] = "-1"
 	}
 	if err := j.target.setConfigs(ctx, configs, false); err != nil {
 		return err
@@ -186,4 +214,17 @@ func (j *job) finish(ctx context.Context) error {
 	// The next attempt confirms the change, so that a command that follows finds the final configs.
 	j.hasSetFinalConfigs = true
 	return errChanged
+}
+
+// configsToSuspend returns the retention configs that would delete restored records at once, except
+// those that --config sets.
+func (j *job) configsToSuspend(d describedConfigs) (names []string) {
+	configs := j.finalConfigs()
+	if d.wouldExpire(j.plan.total().oldest, configs) {
+		names = append(names, retentionConfig)
+	}
+	if slices.ContainsFunc(j.plan.selections, func(s *selection) bool { return s.records > 0 && d.wouldExceed(s.bytes(), configs) }) {
+		names = append(names, sizeConfig)
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return j.configs[name] != "" })
 }

@@ -3,8 +3,6 @@ package topicrestore
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -35,13 +33,16 @@ func forEachIndex(ctx context.Context, n int, do func(ctx context.Context, w *wo
 	return workers.Wait()
 }
 
-// plan is what a run restores. It depends only on the restore point and the flags.
+// plan is what a run restores. It depends only on the restore point, the flags and the cluster's limits.
 type plan struct {
 	*source
 	positions  groupPositions
 	selections []*selection // by partition
 	stamp      stamp
 	lost       []string // the damaged ranges
+
+	batchBytes   int   // see copier.maxBytes
+	earlyRecords int64 // see selection.countEarlyAfterEnd
 }
 
 // selectAll reads logs for the first time, and notes their damage.
@@ -73,14 +74,14 @@ func (p *plan) selectAll(ctx context.Context, logs []sourceLog, until int64, sho
 	return selections, nil
 }
 
-// readPositions adds the positions from an internal topic, except those of the skipped groups.
-func (p *plan) readPositions(ctx context.Context, topic protocol.InternalTopic, logs []sourceLog, skipped []string, shown *progress) error {
+// readPositions adds the positions from an internal topic.
+func (p *plan) readPositions(ctx context.Context, topic protocol.InternalTopic, logs []sourceLog, shown *progress) error {
 	selections, err := p.selectAll(ctx, logs, noLimit, shown)
 	if err != nil {
 		return err
 	}
 	var mu sync.Mutex
-	err = forEachIndex(ctx, len(logs), func(ctx context.Context, w *worker, i int) error {
+	return forEachIndex(ctx, len(logs), func(ctx context.Context, w *worker, i int) error {
 		// All records of a position are in one partition, so the order between partitions is irrelevant.
 		err := selections[i].forEach(ctx, &w.decoder, func(int64) {}, func(r sourceRecord) error {
 			mu.Lock()
@@ -92,8 +93,6 @@ func (p *plan) readPositions(ctx context.Context, topic protocol.InternalTopic, 
 		}
 		return nil
 	})
-	maps.DeleteFunc(p.positions, func(g groupKey, _ map[int32]*position) bool { return slices.Contains(skipped, g.name) })
-	return err
 }
 
 func (p *plan) damageError() error {

@@ -12,7 +12,7 @@ import (
 	"barnabas/core/protocol"
 )
 
-// This file and chunks.go have all uses of package archive.
+// This file, point_until.go and chunks.go have all uses of package archive.
 
 type (
 	location = archive.Location
@@ -39,7 +39,7 @@ type catalog struct {
 
 // findSource returns a topic of the restore point with this ID. For latest, that is the point of the
 // unfinished restore, if there is one.
-func findSource(ctx context.Context, b *backup, id, topic string, unfinished stamp) (*source, error) {
+func findSource(ctx context.Context, b *backup, id, topic string, until int64, unfinished stamp) (*source, error) {
 	entries, err := b.Points()
 	if err != nil {
 		return nil, err
@@ -47,7 +47,9 @@ func findSource(ctx context.Context, b *backup, id, topic string, unfinished sta
 	c := catalog{b, topic, entries}
 	i := slices.IndexFunc(entries, func(e archive.Entry) bool { return e.ID == id || id == latest && unfinished.isOfPoint(e.ID) })
 	isNewest := i < 0 && id == latest
-	if isNewest {
+	if isNewest && until != noLimit {
+		i, err = c.findAt(ctx, until)
+	} else if isNewest {
 		i, err = c.findNewest(ctx)
 	} else if i < 0 {
 		err = fmt.Errorf("%s has no restore point %q; see barnabas backup list", b.Name, id)
@@ -65,6 +67,9 @@ func findSource(ctx context.Context, b *backup, id, topic string, unfinished sta
 		return nil, fmt.Errorf("topic %q was itself being restored at restore point %s; choose an earlier one", topic, s.point)
 	case isNewest:
 		s.predecessorPoints = c.findPredecessors(ctx, i, s.topicID)
+	}
+	if until != noLimit {
+		s.gaps = c.findGaps(ctx, i, s, until)
 	}
 	return s, nil
 }
@@ -100,7 +105,7 @@ func (c catalog) findWithRecords(ctx context.Context, before int, except protoco
 			return i, err
 		case s == nil || s.topicID == except || s.isUnfinishedRestore() || !s.hasOffsets() || s.hasSameOffsets(rejected):
 		default:
-			if found, err := c.mayHaveRecords(ctx, i); found || err != nil {
+			if found, err := c.mayHaveRecords(ctx, i, noLimit); found || err != nil {
 				return i, err
 			}
 			rejected = s
@@ -111,14 +116,14 @@ func (c catalog) findWithRecords(ctx context.Context, before int, except protoco
 
 // mayHaveRecords reads records, because offsets may belong to markers, or to aborted or open
 // transactions. Damage counts as records, so that it is reported instead of passed over.
-func (c catalog) mayHaveRecords(ctx context.Context, i int) (bool, error) {
+func (c catalog) mayHaveRecords(ctx context.Context, i int, until int64) (bool, error) {
 	s, err := c.read(c.ReadPoint, i)
 	if err != nil || s == nil {
 		return false, err
 	}
 	d := &decoder{}
 	for _, l := range s.logs {
-		if found, err := mayHaveRecords(ctx, l, d); found || err != nil {
+		if found, err := mayHaveRecords(ctx, l, until, d); found || err != nil {
 			return found, err
 		}
 	}

@@ -20,6 +20,8 @@ type resultView struct {
 	Records           int64    `json:"records"`
 	Uncommitted       int64    `json:"uncommitted_records"`
 	LateOffsets       int64    `json:"offsets_after_until"`
+	EarlyRecords      int64    `json:"earlier_records_left_out"`
+	Gaps              []string `json:"gaps"`
 	Groups            []string `json:"groups"`
 	Damaged           []string `json:"damaged"`
 	SuspendsRetention bool     `json:"retention_suspended"`
@@ -30,7 +32,7 @@ func (j *job) result() resultView {
 	v := resultView{
 		Topic: j.target.name, Source: p.topic, Point: p.point, IsDryRun: j.isDryRun, WasComplete: j.wasComplete,
 		Partitions: len(p.logs), Records: p.total().records, Groups: cli.NonNil(p.positions.names()), Damaged: cli.NonNil(p.lost),
-		SuspendsRetention: j.suspendsRetention,
+		SuspendsRetention: len(j.suspended) > 0, EarlyRecords: p.earlyRecords, Gaps: cli.NonNil(p.gaps),
 	}
 	for i, s := range p.selections {
 		v.Uncommitted, v.LateOffsets = v.Uncommitted+s.uncommitted, v.LateOffsets+p.logs[i].end-s.end
@@ -62,20 +64,29 @@ func (v resultView) format(asJSON bool) string {
 	if v.LateOffsets > 0 {
 		fmt.Fprintf(&b, "left out: %s from --until on\n", cli.Pluralize(int(v.LateOffsets), "offset"))
 	}
+	if v.EarlyRecords > 0 {
+		fmt.Fprintf(&b, "among them: %s with an earlier timestamp\n", cli.Pluralize(int(v.EarlyRecords), "record"))
+	}
 	for _, lost := range v.Damaged {
 		fmt.Fprintf(&b, "lost: %s\n", cli.EscapeControls(lost))
 	}
 	return b.String()
 }
 
-// retentionWarning says how to end the suspension of retention.
-func (j *job) retentionWarning() string {
-	change := "--unset " + retentionConfig
-	if value, isSet := j.finalConfigs()[retentionConfig]; isSet {
-		change = "--set " + retentionConfig + "=" + cli.ShellQuoteIfNeeded(value)
+// warnOfRemoval names the configs that would remove restored records, and says how to end a suspension.
+func (j *job) warnOfRemoval() {
+	verb := "is"
+	if j.isDryRun {
+		verb = "would be"
 	}
-	return fmt.Sprintf("warning: %s is -1, because retention would delete restored records at once. When they may expire, run:\n"+
-		"  %s topic alter %s %s", retentionConfig, j.program.Invocation, j.target.name, change)
+	for _, name := range j.suspended {
+		change := "--unset " + name
+		if value, isSet := j.finalConfigs()[name]; isSet {
+			change = "--set " + name + "=" + cli.ShellQuoteIfNeeded(value)
+		}
+		j.program.Logf("warning: %s %s -1, because retention would delete restored records at once. When they may expire, run:\n"+
+			"  %s topic alter %s %s", name, verb, j.program.Invocation, j.target.name, change)
+	}
 }
 
 // explain adds to an error in which state it leaves the topic, and what to do.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"sort"
 
 	"barnabas/core/record"
@@ -25,6 +26,7 @@ type selection struct {
 
 	tally
 	uncommitted int64 // records before end that are not restored
+	largest     int   // about the size of a batch with only the largest record; 0 if all records are small
 }
 
 // tally summarizes records.
@@ -74,10 +76,10 @@ func selectRecords(ctx context.Context, l sourceLog, until int64, d *decoder, on
 	return s.selection, nil
 }
 
-// mayHaveRecords reads a log up to its first committed record or its first damage, and reports whether
+// mayHaveRecords reads a log up to its first selected record or its first damage, and reports whether
 // it has found either.
-func mayHaveRecords(ctx context.Context, l sourceLog, d *decoder) (bool, error) {
-	s := newSelector(l, noLimit, d)
+func mayHaveRecords(ctx context.Context, l sourceLog, until int64, d *decoder) (bool, error) {
+	s := newSelector(l, until, d)
 	isFound := func() bool { return s.records > 0 || len(s.damage) > 0 }
 	err := l.forEachPart(ctx, &s.end, func(int64) {}, func(p part) error {
 		err := s.addPart(p)
@@ -115,6 +117,9 @@ func (s *selector) addBatch(b *batch, from int64) error {
 	if b.Attributes.IsControl() {
 		return s.addMarker(b)
 	}
+	if err := s.measure(b, from); err != nil {
+		return err
+	}
 	added := tally{count, noLimit}
 	if count > 0 && b.MaxTimestamp != record.NoTimestamp {
 		added.oldest = b.MaxTimestamp
@@ -128,6 +133,20 @@ func (s *selector) addBatch(b *batch, from int64) error {
 	}
 	s.open[b.ProducerID].add(added)
 	return nil
+}
+
+// measure raises s.largest. It decodes only the batches that may have a record which fills a batch.
+func (s *selector) measure(b *batch, from int64) error {
+	if b.Count == 1 {
+		s.largest = max(s.largest, b.Length)
+	}
+	if b.Count == 1 || b.Length <= max(batchBytes, s.largest) {
+		return nil
+	}
+	return s.forEachRecord(b, offsetRange{from, s.end}, func(r sourceRecord) error {
+		s.largest = max(s.largest, min(b.Length, record.HeaderBytes+r.size()))
+		return nil
+	})
 }
 
 // countSelected returns the number of the batch's records from an offset on and before the time
@@ -189,6 +208,29 @@ func (s *selection) includes(b *batch) bool {
 	ranges, base := s.excluded[b.ProducerID], int64(b.BaseOffset)
 	i := sort.Search(len(ranges), func(i int) bool { return ranges[i].end > base })
 	return i == len(ranges) || !ranges[i].contains(base)
+}
+
+// countEarlyAfterEnd returns the number of intact records from s.end on whose timestamps are before until.
+func (s *selection) countEarlyAfterEnd(ctx context.Context, until int64, d *decoder) (count int64, err error) {
+	rest := s.log
+	rest.chunks = slices.Clone(rest.chunks)
+	for i := range rest.chunks {
+		rest.chunks[i].start = max(rest.chunks[i].start, s.end)
+	}
+	err = rest.forEachPart(ctx, &rest.end, func(int64) {}, func(p part) error {
+		return forEachBatch(p.batches, p.offsetRange, func(b *batch) error {
+			if b.Attributes.IsControl() {
+				return nil
+			}
+			return d.forEachRecord(b, p.offsetRange, func(r sourceRecord) error {
+				if r.timestamp < until {
+					count++
+				}
+				return nil
+			})
+		})
+	})
+	return count, err
 }
 
 func (s *selection) bytes() (sum int64) {

@@ -130,7 +130,7 @@ func TestCopyMatchesItsModel(t *testing.T) {
 		}
 		base := rapid.Int64Range(0, 5).Draw(t, "base")
 		var got, want []string
-		c := &copier{worker: w, to: &partition{restored: offsetRange{base, base + selected.records}, stored: base}}
+		c := &copier{worker: w, maxBytes: batchBytes, to: &partition{restored: offsetRange{base, base + selected.records}, stored: base}}
 		c.store = func(at offsetRange, data []byte) error {
 			record.Patch(data, record.Offset(at.start), 0)
 			return forEachBatch(data, at, func(b *batch) error {

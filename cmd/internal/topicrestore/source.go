@@ -20,6 +20,7 @@ type source struct {
 	logs     []sourceLog // by partition
 
 	predecessorPoints []string // one for each earlier topic of this name, which the user may mean; newest first
+	gaps              []string // what the topic may have had at the time of --until, and this point lacks
 
 	offsetLogs, shareLogs []sourceLog // of the internal topics with the groups' positions
 }
@@ -77,6 +78,9 @@ func (l sourceLog) forEachPart(ctx context.Context, end *int64, onRead func(byte
 		if err := ctx.Err(); err != nil || c.start >= *end {
 			return err
 		}
+		if c.start >= c.end {
+			continue
+		}
 		parts, err := read(i)
 		if err != nil {
 			return err
@@ -123,6 +127,15 @@ type sourceRecord struct {
 	*record.Record
 	offset, timestamp int64
 	codec             compress.Codec
+}
+
+// size returns an upper bound of the record's uncompressed size in a batch.
+func (r sourceRecord) size() int {
+	size := recordOverhead + len(r.Key) + len(r.Value)
+	for _, h := range r.Headers {
+		size += recordOverhead + len(h.Key) + len(h.Value)
+	}
+	return size
 }
 
 // decoder reads the records of batches, and reuses its memory.

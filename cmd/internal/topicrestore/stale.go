@@ -18,8 +18,8 @@ import (
 // the group would skip the records that get those offsets next.
 //
 // The topic is empty when the copy begins, so the rule then covers every position but the start. No
-// record is written until those are reset. A position that is found within the restored records is
-// therefore real progress, which a repetition must keep.
+// record is written until those are reset. groups.go decides on the positions that are found
+// within the restored records.
 
 // stalePositions are the offsets to which the stale positions are reset, by group.
 type stalePositions map[groupKey]kadm.Offsets

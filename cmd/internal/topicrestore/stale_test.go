@@ -62,20 +62,50 @@ func TestStaleOffsetsAreResetAfterEachStep(t *testing.T) {
 	}
 }
 
-func TestRepetitionKeepsRealProgress(t *testing.T) {
+func TestRepetitionAsksAboutGroupsThatAreAhead(t *testing.T) {
 	s := newSite(t, 1)
 	s.write(s.client, "a", "b", "c")
 	s.commit("billing", 0, 1)
+	s.commit("audit", 0, 1)
 	s.recreate(1)
-	s.killedAfter(4).expect(1, "interrupted") // only the final configs are missing
+	s.killedAfter(5).expect(1, "interrupted") // only the final configs are missing
 	s.expectOffsets("billing", "orders", map[int32]int64{0: 1})
 	s.commit("billing", 0, 3)
+	s.commit("audit", 0, 2)
 	s.commit("newer", 0, 2)
+	for _, flags := range [][]string{{"--dry-run"}, nil} {
+		s.restore(flags...).expect(1, "group billing is at offset 3 of orders-0 instead of 1", "group audit is at", "--rewind-groups")
+	}
 	for _, outcome := range []string{"restored topic", "already restored"} {
-		s.restore().expect(0, outcome)
+		s.restore("--skip-group", "billing", "--rewind-groups").expect(0, outcome)
 		s.expectOffsets("billing", "orders", map[int32]int64{0: 3})
+		s.expectOffsets("audit", "orders", map[int32]int64{0: 1})
 		s.expectOffsets("newer", "orders", map[int32]int64{0: 2})
 	}
+}
+
+// A consumer that starts during the copy finds no offsets, and commits the end of the unfinished topic.
+func TestCommitAmongTheRestoredRecordsIsNoProgress(t *testing.T) {
+	s := newSite(t, 1)
+	s.writeBatches(1, 3)
+	s.commit("billing", 0, 1)
+	s.recreate(1)
+	s.before(kmsg.Produce, 3, func() { s.commit("billing", 0, 2) }).expect(0, "group billing is at offset 2 of orders-0 instead of 1")
+	s.expectOffsets("billing", "orders", map[int32]int64{0: 1})
+}
+
+func TestSkippedGroupsMustExist(t *testing.T) {
+	s := newSite(t, 1)
+	s.write(s.client, "a")
+	for _, group := range []string{"billing", "audit", "a,b", "mail"} {
+		s.commit(group, 0, 1)
+	}
+	s.lose()
+	for _, value := range []string{"biling", "billing,", "billing,a"} {
+		s.restore("--skip-group", value).expect(1, "--skip-group: group", "does not exist")
+	}
+	s.expectNoTopic("orders")
+	s.restore("--skip-group", "billing, audit", "--skip-group", "a,b").expect(0, "group offsets: mail\n")
 }
 
 func TestStaleCommitDuringTheCopy(t *testing.T) {

@@ -29,7 +29,7 @@ func hashOf(parts ...any) uint64 {
 func pointStamp(point string) stamp { return stampPrefix | stamp(hashOf(point)>>35<<32) }
 
 // newStamp covers whatever determines the batches.
-func newStamp(s *source, selections []*selection) stamp {
+func newStamp(s *source, selections []*selection, batchBytes int) stamp {
 	hash := hashOf(s.topicID, batchBytes, recordOverhead)
 	for _, selected := range selections {
 		hash = hashOf(hash, selected.end, selected.records)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -19,7 +20,8 @@ import (
 // leadersMinAge keeps many failing partitions from each requesting the metadata of all.
 const leadersMinAge = 50 * time.Millisecond
 
-// target is the topic in the running cluster. Its methods make one attempt, and may be called
+// target is a topic in a running cluster; topic copy also reads its source through one.
+// Its methods make one attempt, and may be called
 // concurrently.
 type target struct {
 	session *client.Session
@@ -35,6 +37,19 @@ type layout struct {
 	id       [16]byte
 	leaders  []int32 // by partition
 	replicas int16
+
+	assignments [][]int32 // the replicas, by partition
+	operations  int32     // what the client may do with the topic, as in Metadata
+}
+
+// checkAllowed returns an error if the broker has said that the client lacks one of these permissions.
+func (l layout) checkAllowed(topic string, operations ...kmsg.ACLOperation) error {
+	for _, operation := range operations {
+		if l.operations > 0 && l.operations&(1<<operation) == 0 {
+			return fmt.Errorf("topic %q: %w", topic, withMessage(kerr.TopicAuthorizationFailed, "the command needs "+operation.String()))
+		}
+	}
+	return nil
 }
 
 func (l layout) exists() bool { return len(l.leaders) > 0 }
@@ -56,18 +71,22 @@ func (s *targetState) firstWithRecords() int {
 func (t *target) readLayout(ctx context.Context) (l layout, err error) {
 	request := kmsg.NewPtrMetadataRequest()
 	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &t.name}}
+	request.IncludeTopicAuthorizedOperations = true
 	response, err := request.RequestWith(ctx, t.session)
 	if err != nil {
 		return l, err
 	}
 	for _, topic := range response.Topics {
+		l.operations = topic.AuthorizedOperations
 		if topic.ErrorCode == kerr.UnknownTopicOrPartition.Code {
 			return l, nil
 		}
 		l.id, l.leaders = topic.TopicID, make([]int32, len(topic.Partitions))
+		l.assignments = make([][]int32, len(topic.Partitions))
 		for _, p := range topic.Partitions {
 			if p.Partition >= 0 && int(p.Partition) < len(l.leaders) {
 				l.leaders[p.Partition], l.replicas = p.Leader, max(l.replicas, int16(len(p.Replicas)))
+				l.assignments[p.Partition] = p.Replicas
 			}
 		}
 		err = withMessage(kerr.ErrorForCode(topic.ErrorCode), "")
@@ -111,8 +130,10 @@ func (t *target) describe(ctx context.Context) (*targetState, error) {
 	return s, withMessage(cmp.Or(err, topic.Err), topic.ErrMessage)
 }
 
-// create creates the topic, or with isDryRun only validates the request.
-func (t *target) create(ctx context.Context, partitions int, replicas int16, configs map[string]string, isDryRun bool) error {
+// create creates the topic, or with isDryRun only validates the request. It returns the topic's configs.
+func (t *target) create(
+	ctx context.Context, partitions int, replicas int16, configs map[string]string, isDryRun bool,
+) (describedConfigs, error) {
 	create, values := t.session.Admin.CreateTopics, map[string]*string{}
 	if isDryRun {
 		create = t.session.Admin.ValidateCreateTopics
@@ -122,15 +143,15 @@ func (t *target) create(ctx context.Context, partitions int, replicas int16, con
 	}
 	response, err := create(ctx, int32(partitions), replicas, values, t.name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	switch row := response[t.name]; {
 	case errors.Is(row.Err, kerr.TopicAlreadyExists):
-		return fmt.Errorf("topic %q was just created", t.name) // the retry finds out by whom
+		return nil, fmt.Errorf("topic %q was just created", t.name) // the retry finds out by whom
 	case errors.Is(row.Err, kerr.InvalidReplicationFactor):
-		return fmt.Errorf("%w; choose another with --replication-factor", withMessage(row.Err, row.ErrMessage))
+		return nil, fmt.Errorf("%w; choose another with --replication-factor", withMessage(row.Err, row.ErrMessage))
 	default:
-		return explainConfigError(row.Err, row.ErrMessage)
+		return slices.Collect(maps.Values(row.Configs)), explainConfigError(row.Err, row.ErrMessage)
 	}
 }
 
@@ -155,8 +176,12 @@ func explainConfigError(code error, message string) error {
 	return withMessage(code, message)
 }
 
-func (t *target) growTo(ctx context.Context, partitions int) error {
-	response, err := t.session.Admin.UpdatePartitions(ctx, partitions, t.name)
+func (t *target) growTo(ctx context.Context, partitions int, isDryRun bool) error {
+	update := t.session.Admin.UpdatePartitions
+	if isDryRun {
+		update = t.session.Admin.ValidateUpdatePartitions
+	}
+	response, err := update(ctx, partitions, t.name)
 	row := response[t.name]
 	if errors.Is(row.Err, kerr.InvalidPartitions) { // a concurrent run was first
 		return err
@@ -185,6 +210,6 @@ func (t *target) leaderOf(ctx context.Context, id [16]byte, partition int32, isS
 }
 
 // errDeleted is retriable, because the metadata may be from before the topic was created.
-var errDeleted = errors.New("the topic was deleted during the restore")
+var errDeleted = errors.New("the topic was deleted meanwhile")
 
 func (t *target) broker(id int32) *kgo.Broker { return t.session.Broker(int(id)) }
