@@ -11,7 +11,7 @@ import (
 func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "topic",
-		Short: "create, describe, alter, delete and restore topics",
+		Short: "create, describe, alter, delete, copy and restore topics",
 		Subcommands: []*cli.Command{
 			{
 				Name:        "create",
@@ -68,6 +68,7 @@ func Command() *cli.Command {
 				AcceptsArgs: true,
 				Prepare:     prepareDelete,
 			},
+			topicrestore.CopyCommand(),
 			topicrestore.Command(),
 		},
 	}

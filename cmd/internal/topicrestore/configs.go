@@ -98,8 +98,13 @@ func (d describedConfigs) effective(name string, overrides map[string]string) (d
 // wouldExpire reports whether retention would delete a record with this timestamp now, if the topic
 // had these overrides. A retention time that cannot be determined counts as too short.
 func (d describedConfigs) wouldExpire(timestamp int64, overrides map[string]string) bool {
-	if timestamp == noLimit || !d.mayDelete(overrides) {
-		return false
+	return timestamp < d.expiredBefore(overrides)
+}
+
+// expiredBefore returns the oldest timestamp that retention would keep now.
+func (d describedConfigs) expiredBefore(overrides map[string]string) int64 {
+	if !d.mayDelete(overrides) {
+		return math.MinInt64
 	}
 	decider, value := d.effective(retentionConfig, overrides)
 	retention, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
@@ -109,7 +114,13 @@ func (d describedConfigs) wouldExpire(timestamp int64, overrides map[string]stri
 	case "log.retention.minutes":
 		retention *= time.Minute.Milliseconds()
 	}
-	return err != nil || retention >= 0 && timestamp < time.Now().UnixMilli()-retention
+	switch {
+	case err != nil:
+		return noLimit
+	case retention < 0:
+		return math.MinInt64
+	}
+	return time.Now().UnixMilli() - retention
 }
 
 // wouldExceed reports whether retention would delete records of a partition with this size, if the topic

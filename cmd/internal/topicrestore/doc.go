@@ -1,5 +1,10 @@
 // Package topicrestore implements "barnabas topic restore", which writes a topic from a restore point
-// to a running cluster. It is an ordinary Kafka client, and keeps no state outside the topic.
+// to a running cluster, and "barnabas topic copy" (replay*.go), which writes a range of a running topic to
+// another. Both are ordinary Kafka clients, and share their requests, retries and checks.
+//
+// # Restore
+//
+// A restore keeps no state outside the topic.
 //
 // A run (job.go) reads the topic twice. The first pass (selection.go) finds the committed records and
 // any damage, and changes nothing. The second (copy.go) produces those records and translates the
@@ -29,4 +34,19 @@
 //
 // Transactions would not do: the aborted records of a killed run would stay in the log, where
 // consumers read them by default.
+//
+// # Copy
+//
+// Others may write to the target of a copy, so offsets and configs prove nothing there. The copy proceeds
+// in rounds instead, each with at most one batch for each partition of the target.
+//
+//   - A round's source offsets are committed to a group (replay_state.go) before any of its batches is
+//     sent, and the next round is committed only once all are stored. So only the last round is in doubt.
+//   - A record's partition depends only on the record and the state, so every run builds the same batches
+//     for a round, except for the records that the source has removed since.
+//   - A round's batches have sequence 0, and a producer ID and epoch that no other round has. A batch is
+//     repeated only if the log lacks that pair (replay_round.go). The broker's idempotence rejects one that
+//     is still in flight, or that arrives late.
+//   - Only the newest run can commit (replay_lease.go). An older one can at most send the batches of a
+//     round that it has committed, which the newer one then knows.
 package topicrestore

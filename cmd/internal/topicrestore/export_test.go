@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"barnabas/cmd/internal/backup/archive"
+	"barnabas/cmd/internal/client"
 	"barnabas/core/env"
 )
 
@@ -49,4 +50,9 @@ func CountReads(t *testing.T, directory, topic string) (records, requests int64)
 		t.Fatal(err)
 	}
 	return sum.Load(), store.gets.Load()
+}
+
+// CheckSpace checks the room for a new topic with one replica and partitions of these sizes.
+func CheckSpace(t *testing.T, s *client.Session, bytes ...int64) error {
+	return (&target{session: s}).checkSpace(t.Context(), layout{}, 1, bytes, t.Errorf)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"barnabas/cmd/internal/cli"
 )
@@ -32,18 +33,31 @@ func (t *target) checkInactive(ctx context.Context, groups []groupKey) error {
 	}
 	var active []string
 	for _, group := range groups {
-		switch g, isListed := listed[group.name]; {
-		case !isListed: // it no longer exists, or the client may not describe it
-			if _, err := t.readPositions(ctx, group); err != nil {
-				return groupError(group, err)
-			}
-		case g.State != "Empty" && g.State != "Dead":
+		if err := t.checkMayCommit(ctx, group.name); err != nil {
+			return groupError(group, err)
+		}
+		if g, isListed := listed[group.name]; isListed && g.State != "Empty" && g.State != "Dead" {
 			active = append(active, group.name)
 		}
 	}
 	if len(active) > 0 {
 		slices.Sort(active)
 		return activeGroupsError(slices.Compact(active))
+	}
+	return nil
+}
+
+// checkMayCommit returns an error if the client lacks Read on a group, or its coordinator is unavailable.
+// The heartbeat of an unknown member needs that permission too, and changes nothing.
+func (t *target) checkMayCommit(ctx context.Context, group string) error {
+	request := kmsg.NewPtrHeartbeatRequest()
+	request.Group, request.MemberID = group, "barnabas-permission-check"
+	response, err := request.RequestWith(ctx, t.session)
+	if err != nil {
+		return err
+	}
+	if err := kerr.ErrorForCode(response.ErrorCode); isDenied(err) || kerr.IsRetriable(err) {
+		return err
 	}
 	return nil
 }

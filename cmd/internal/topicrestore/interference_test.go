@@ -9,14 +9,15 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/cmd/internal/cli/clitest"
 )
 
 var changes = map[kmsg.Key]bool{kmsg.CreateTopics: true, kmsg.Produce: true, kmsg.OffsetCommit: true, kmsg.IncrementalAlterConfigs: true}
 
-// killedAfter runs a restore of which no request arrives after a number of changes.
-func (s *site) killedAfter(allowed int64, flags ...string) result {
+// killer returns a program of which no request arrives after a number of changes.
+func (s *site) killer(allowed int64) *clitest.Harness {
 	var sent atomic.Int64
-	sent.Store(-1) // the two validations of the configs count as one step
 	stopped, stop := make(chan struct{}), sync.Once{}
 	h := s.intercepted(func(key kmsg.Key) bool {
 		if changes[key] && sent.Add(1) > allowed {
@@ -26,18 +27,28 @@ func (s *site) killedAfter(allowed int64, flags ...string) result {
 		return sent.Load() <= allowed
 	})
 	h.NotifyStop = func() (<-chan struct{}, func()) { return stopped, func() {} }
-	return s.restoreIn(h, flags...)
+	return h
 }
 
-// before runs a restore, and calls do once before it sends the nth request of a kind.
-func (s *site) before(key kmsg.Key, n int64, do func(), flags ...string) result {
+// killedAfter runs a restore with a killer. The two validations of the configs count as one change.
+func (s *site) killedAfter(allowed int64, flags ...string) result {
+	return s.restoreIn(s.killer(allowed+1), flags...)
+}
+
+// interrupter returns a program that calls do once before it sends the nth request of a kind.
+func (s *site) interrupter(key kmsg.Key, n int64, do func()) *clitest.Harness {
 	var sent atomic.Int64
-	return s.restoreIn(s.intercepted(func(k kmsg.Key) bool {
+	return s.intercepted(func(k kmsg.Key) bool {
 		if k == key && sent.Add(1) == n {
 			do()
 		}
 		return true
-	}), flags...)
+	})
+}
+
+// before runs a restore with an interrupter.
+func (s *site) before(key kmsg.Key, n int64, do func(), flags ...string) result {
+	return s.restoreIn(s.interrupter(key, n, do), flags...)
 }
 
 func TestRepetitionAfterEachStep(t *testing.T) {

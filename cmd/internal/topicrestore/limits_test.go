@@ -1,9 +1,13 @@
 package topicrestore_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/cmd/internal/client"
+	"barnabas/cmd/internal/topicrestore"
 )
 
 func TestClusterWithASmallJournal(t *testing.T) {
@@ -40,4 +44,17 @@ func TestBrokerDefaultsRemoveNoRestoredRecords(t *testing.T) {
 	compacting.backups = s.backups
 	compacting.restore("--as", "copy").expect(1, "would compact the restored records")
 	compacting.restore("--as", "copy", "-c", "cleanup.policy=delete").expect(0)
+}
+
+func TestSpaceIsChecked(t *testing.T) {
+	s := newSite(t, 1)
+	flags, err := client.NewClusterFlags(&s.harness().Program, []string{s.Address()}, "")
+	s.check(err)
+	session, err := flags.OpenSession()
+	s.check(err)
+	defer session.Close()
+	s.check(topicrestore.CheckSpace(t, session, 1000, 0))
+	if err := topicrestore.CheckSpace(t, session, 1000, 1<<55); err == nil || !strings.Contains(err.Error(), "--ignore-space") {
+		t.Errorf("got %v, want a lack of space", err)
+	}
 }

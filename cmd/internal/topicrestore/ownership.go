@@ -18,7 +18,7 @@ import (
 // runConfig stores the number of the newest run, in the way that stampConfig stores the stamp.
 const runConfig = "message.timestamp.after.max.ms"
 
-var errSuperseded = permanentError{errors.New("a newer run of the same restore has taken over")}
+var errSuperseded = permanentError{errors.New("a newer run of the same command has taken over")}
 
 // owner identifies the run that may write to a topic.
 type owner struct {

@@ -9,31 +9,36 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/internal/batches"
 	"barnabas/cmd/internal/client"
 	"barnabas/core/record"
 )
 
 const (
-	latestTimestamp = -1  // for ListOffsets
-	fetchWaitMs     = 500 // for a broker to read its disk or its object store
+	latestTimestamp, earliestTimestamp = -1, -2 // for ListOffsets
+
+	fetchWaitMs = 500 // for a broker to read its disk or its object store
 )
 
 var (
 	// errOtherRecords means that a partition has records that this restore did not write.
 	errOtherRecords = permanentError{errors.New("it has records that are not from this restore")}
 	errNoResponse   = errors.New("the broker's response lacks the partition")
+	// errOutOfRange means that records were deleted or lost since the offset was listed.
+	errOutOfRange = errors.New("out of range")
 )
 
-// partition is a partition of the target. Only one goroutine uses it at a time.
+// partition is a partition in a running cluster. Only one goroutine uses it at a time.
 type partition struct {
 	*target
 	topicID [16]byte
 	index   int32
-	owner
+	isStale bool // the last request has failed, so the leader may have changed
 
+	// Only a restore uses the other fields.
+	owner
 	restored offsetRange // the offsets of the selected records
 	stored   int64       // the offsets from restored.start up to here are known to have them
-	isStale  bool        // the last request has failed, so the leader may have changed
 }
 
 func (p *partition) isComplete() bool { return p.stored >= p.restored.end }
@@ -74,7 +79,7 @@ func (p *partition) advance(ctx context.Context, leader int32, end int64) error 
 // store makes one attempt to have a batch at its offsets, unless another run has stored it.
 func (p *partition) store(ctx context.Context, at offsetRange, data []byte) error {
 	return p.onLeader(ctx, func(leader int32) error {
-		end, err := p.listEnd(ctx, leader)
+		end, err := p.listOffset(ctx, leader, latestTimestamp)
 		if err == nil {
 			err = p.advance(ctx, leader, end)
 		}
@@ -101,9 +106,9 @@ func (p *partition) store(ctx context.Context, at offsetRange, data []byte) erro
 	})
 }
 
-func (p *partition) listEnd(ctx context.Context, leader int32) (int64, error) {
+func (p *partition) listOffset(ctx context.Context, leader int32, timestamp int64) (int64, error) {
 	row := kmsg.NewListOffsetsRequestTopicPartition()
-	row.Partition, row.Timestamp = p.index, latestTimestamp
+	row.Partition, row.Timestamp = p.index, timestamp
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: p.name, Partitions: []kmsg.ListOffsetsRequestTopicPartition{row}}}
 	response, err := request.RequestWith(ctx, p.broker(leader))
@@ -119,26 +124,36 @@ func (p *partition) listEnd(ctx context.Context, leader int32) (int64, error) {
 
 // fetchHeader returns the header of the first batch at or after an offset.
 func (p *partition) fetchHeader(ctx context.Context, leader int32, offset int64) (record.Header, error) {
-	row := kmsg.NewFetchRequestTopicPartition()
-	row.Partition, row.FetchOffset, row.PartitionMaxBytes = p.index, offset, 1
-	request := kmsg.NewPtrFetchRequest()
-	request.MinBytes, request.MaxBytes, request.MaxWaitMillis, request.SessionEpoch = 1, 1, fetchWaitMs, -1
-	request.Topics = []kmsg.FetchRequestTopic{{Topic: p.name, TopicID: p.topicID, Partitions: []kmsg.FetchRequestTopicPartition{row}}}
-	response, err := request.RequestWith(ctx, p.broker(leader))
+	fetched, err := p.fetch(ctx, leader, offset, 1, false)
 	if err != nil {
 		return record.Header{}, err
 	}
+	return record.Check(fetched.Batches)
+}
+
+// fetch returns the batches from an offset on. The first one may exceed maxBytes.
+func (p *partition) fetch(ctx context.Context, leader int32, offset int64, maxBytes int32, isCommitted bool) (f batches.Fetched, err error) {
+	row := kmsg.NewFetchRequestTopicPartition()
+	row.Partition, row.FetchOffset, row.PartitionMaxBytes = p.index, offset, maxBytes
+	request := kmsg.NewPtrFetchRequest()
+	request.MinBytes, request.MaxBytes, request.MaxWaitMillis, request.SessionEpoch = 1, maxBytes, fetchWaitMs, -1
+	request.Topics = []kmsg.FetchRequestTopic{{Topic: p.name, TopicID: p.topicID, Partitions: []kmsg.FetchRequestTopicPartition{row}}}
+	if isCommitted {
+		request.IsolationLevel = 1
+	}
+	response, err := request.RequestWith(ctx, p.broker(leader))
+	if err != nil {
+		return f, err
+	}
 	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		return record.Header{}, errNoResponse
+		return f, errNoResponse
 	}
 	result := response.Topics[0].Partitions[0]
-	if result.ErrorCode == kerr.OffsetOutOfRange.Code { // records were deleted or lost since the offset was listed
-		return record.Header{}, fmt.Errorf("offset %d is out of range", offset)
+	if result.ErrorCode == kerr.OffsetOutOfRange.Code {
+		return f, fmt.Errorf("offset %d is %w", offset, errOutOfRange)
 	}
-	if err := kerr.ErrorForCode(result.ErrorCode); err != nil {
-		return record.Header{}, withMessage(err, "")
-	}
-	return record.Check(result.RecordBatches)
+	f = batches.Fetched{Offset: offset, Batches: result.RecordBatches, Aborted: result.AbortedTransactions}
+	return f, withMessage(kerr.ErrorForCode(result.ErrorCode), "")
 }
 
 // produce sends a batch with acks=all, and returns its base offset.

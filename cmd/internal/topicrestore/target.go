@@ -34,6 +34,7 @@ type target struct {
 
 // layout is a topic's metadata. It is zero if the topic does not exist.
 type layout struct {
+	cluster  string
 	id       [16]byte
 	leaders  []int32 // by partition
 	replicas int16
@@ -76,6 +77,7 @@ func (t *target) readLayout(ctx context.Context) (l layout, err error) {
 	if err != nil {
 		return l, err
 	}
+	l.cluster = client.StringOrEmpty(response.ClusterID)
 	for _, topic := range response.Topics {
 		l.operations = topic.AuthorizedOperations
 		if topic.ErrorCode == kerr.UnknownTopicOrPartition.Code {

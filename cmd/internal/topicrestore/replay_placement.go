@@ -1,0 +1,142 @@
+package topicrestore
+
+import (
+	"context"
+	"hash/crc32"
+	"hash/fnv"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// keepPartition is the partitioner that keeps each record's partition number, modulo the target's count.
+const keepPartition = "source"
+
+// The sample of a topic's keys is the last sampleOffsets of up to samplePartitions that have records.
+const (
+	sampleOffsets    = 50
+	samplePartitions = 32
+)
+
+// keyHash is how one family of clients places a key.
+type keyHash struct {
+	name        string
+	partitionOf func(key []byte, partitions int) int
+}
+
+// keyHashes are the defaults of Java and franz-go, of librdkafka, and of Sarama.
+var keyHashes = []keyHash{
+	{"murmur2", func(key []byte, n int) int { return javaPartitioner.Partition(&kgo.Record{Key: key}, n) }},
+	{"crc32", func(key []byte, n int) int { return int(crc32.ChecksumIEEE(key) % uint32(n)) }},
+	{"fnv1a", func(key []byte, n int) int {
+		h := fnv.New32a()
+		_, _ = h.Write(key)
+		p := int(int32(h.Sum32())) % n
+		return max(p, -p)
+	}},
+}
+
+var javaPartitioner = kgo.StickyKeyPartitioner(nil).ForTopic("") // stateless for records with keys
+
+func partitionerNames() (names []string) {
+	for _, h := range keyHashes {
+		names = append(names, h.name)
+	}
+	return append(names, keepPartition)
+}
+
+// placement chooses the partition of the target for each record, the same in every run.
+type placement struct {
+	partitions int
+	keeps      bool      // see keepPartition; it always applies to records without a key
+	hashes     []keyHash // those that the target's producers may use
+}
+
+func newPlacement(partitions int, partitioner string) placement {
+	hashes := slices.DeleteFunc(slices.Clone(keyHashes), func(h keyHash) bool { return h.name != partitioner })
+	return placement{partitions, partitioner == keepPartition, hashes}
+}
+
+// name returns a partitioner that places all records as partitionOf does, unless that fails for one.
+func (p placement) name() string {
+	if len(p.hashes) == 0 {
+		return keepPartition
+	}
+	return p.hashes[0].name
+}
+
+func (p placement) partitionOf(r *fetchedRecord) (int32, error) {
+	if r.Key == nil || p.keeps {
+		return r.partition % int32(p.partitions), nil
+	}
+	if len(p.hashes) > 0 {
+		partition := p.hashes[0].partitionOf(r.Key, p.partitions)
+		differs := func(h keyHash) bool { return h.partitionOf(r.Key, p.partitions) != partition }
+		if !slices.ContainsFunc(p.hashes[1:], differs) {
+			return int32(partition), nil
+		}
+	}
+	return 0, permanentf("the target's latest records do not show how its producers place keys; add --partitioner with one of %s",
+		strings.Join(partitionerNames(), ", "))
+}
+
+// choosePlacement sets r.placement for a target with this many partitions.
+func (r *replay) choosePlacement(ctx context.Context, partitions int) error {
+	switch {
+	case r.isStored && r.partitioner != "" && r.partitioner != r.state.partitioner:
+		return permanentf("this copy has begun with --partitioner %s, so another would reorder keys", r.state.partitioner)
+	case r.isStored:
+		r.placement = newPlacement(partitions, r.state.partitioner)
+		return nil
+	case r.partitioner != "":
+		r.placement = newPlacement(partitions, r.partitioner)
+		return nil
+	case partitions == 1:
+		r.placement = newPlacement(partitions, keepPartition)
+		return nil
+	}
+	hashes, hasKeys, err := r.findHashes(ctx, r.target, r.targetState)
+	if hasKeys || err != nil {
+		r.placement = placement{partitions: partitions, hashes: hashes}
+		return err
+	}
+	if partitions == len(r.sourceState.leaders) {
+		r.placement = newPlacement(partitions, keepPartition)
+		return nil
+	}
+	hashes, hasKeys, err = r.findHashes(ctx, r.source, r.sourceState)
+	if len(hashes) != 1 {
+		hashes = append(hashes, keyHashes[0])
+		if hasKeys {
+			r.logf("warning: neither topic shows how producers place keys, so the copy uses %s; --partitioner chooses another", hashes[0].name)
+		}
+	}
+	r.placement = newPlacement(partitions, hashes[0].name)
+	return err
+}
+
+// findHashes returns the hashes that agree with the partitions of a topic's latest keys.
+func (r *replay) findHashes(ctx context.Context, t *target, found *targetState) (hashes []keyHash, hasKeys bool, err error) {
+	m := &merger{}
+	for i, offsets := range found.offsets {
+		if offsets.end > offsets.start && len(m.readers) < samplePartitions {
+			sample := r.newReader(t, found.layout, int32(i), offsetRange{max(offsets.start, offsets.end-sampleOffsets), offsets.end})
+			sample.maxBytes, sample.readsUncommitted = mergeBytes/samplePartitions, true
+			sample.onDeleted = func(*partition, offsetRange) error { return nil }
+			m.readers = append(m.readers, sample)
+		}
+	}
+	for hashes = slices.Clone(keyHashes); ; m.pop() {
+		record, err := m.peek(ctx)
+		if record == nil || err != nil {
+			return hashes, hasKeys, err
+		}
+		if len(record.Key) > 0 { // librdkafka places an empty key at random
+			hasKeys = true
+			hashes = slices.DeleteFunc(hashes, func(h keyHash) bool {
+				return h.partitionOf(record.Key, len(found.leaders)) != int(record.partition)
+			})
+		}
+	}
+}
