@@ -81,7 +81,11 @@ func (l *lease) release(ctx context.Context) {
 	if l.member == "" {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), client.BriefTimeout)
+	timeout := client.BriefTimeout
+	if ctx.Err() != nil { // the user has interrupted the command
+		timeout /= 10
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
 	leave := kmsg.NewPtrLeaveGroupRequest()
 	leave.Group, leave.Members = l.group, []kmsg.LeaveGroupRequestMember{{MemberID: l.member, InstanceID: new(leaseProtocol)}}
