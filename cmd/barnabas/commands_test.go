@@ -102,7 +102,7 @@ func TestUsage(t *testing.T) {
 		{"start --faults=localhost", 2, `barnabas start: --faults: "localhost" has no port; want HOST:PORT, with port 0 for a free one`},
 		{"start data", 2, `barnabas start: unexpected argument "data"`},
 		{"start --config /does/not/exist", 1, "barnabas start: could not read the config file: open /does/not/exist:"},
-		{"topic", 2, "barnabas topic: create, describe, alter, delete and restore topics"},
+		{"topic", 2, "barnabas topic: create, describe, alter, delete, copy and restore topics"},
 		{"topic lst", 2, `barnabas topic: unknown command "lst"; did you mean barnabas topic list`},
 		{"topic list orders", 2, `barnabas topic list: unexpected argument "orders"`},
 		{"topic list -b localhost", 1, "barnabas topic list: cannot reach localhost:9092: nobody there"},

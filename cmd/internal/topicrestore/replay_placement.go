@@ -27,9 +27,9 @@ type keyHash struct {
 
 // keyHashes are the defaults of Java and franz-go, of librdkafka, and of Sarama.
 var keyHashes = []keyHash{
-	{"murmur2", func(key []byte, n int) int { return javaPartitioner.Partition(&kgo.Record{Key: key}, n) }},
-	{"crc32", func(key []byte, n int) int { return int(crc32.ChecksumIEEE(key) % uint32(n)) }},
-	{"fnv1a", func(key []byte, n int) int {
+	{"java", func(key []byte, n int) int { return javaPartitioner.Partition(&kgo.Record{Key: key}, n) }},
+	{"librdkafka", func(key []byte, n int) int { return int(crc32.ChecksumIEEE(key) % uint32(n)) }},
+	{"sarama", func(key []byte, n int) int {
 		h := fnv.New32a()
 		_, _ = h.Write(key)
 		p := int(int32(h.Sum32())) % n

@@ -164,9 +164,9 @@ func TestCopyNamesWhatTheSourceHasDeleted(t *testing.T) {
 func TestCopyPlacesKeysAsTheProducersDo(t *testing.T) {
 	s := newSite(t, 2)
 	partitioners := map[string]kgo.Partitioner{
-		"murmur2": kgo.StickyKeyPartitioner(nil),
-		"crc32":   kgo.StickyKeyPartitioner(func(key []byte, n int) int { return int(crc32.ChecksumIEEE(key) % uint32(n)) }),
-		"fnv1a": kgo.StickyKeyPartitioner(kgo.SaramaCompatHasher(func(key []byte) uint32 {
+		"java":       kgo.StickyKeyPartitioner(nil),
+		"librdkafka": kgo.StickyKeyPartitioner(func(key []byte, n int) int { return int(crc32.ChecksumIEEE(key) % uint32(n)) }),
+		"sarama": kgo.StickyKeyPartitioner(kgo.SaramaCompatHasher(func(key []byte) uint32 {
 			h := fnv.New32a()
 			_, _ = h.Write(key)
 			return h.Sum32()
@@ -208,8 +208,8 @@ func TestCopyPlacesKeysAsTheProducersDo(t *testing.T) {
 		write(producer, name+"-wide", "3", 0, time.Now())
 		expect(name+"-wide", "0123")
 	}
-	s.run("topic", "copy", "crc32", "orders").expect(1, "do not show how its producers place keys", "--partitioner")
-	s.run("topic", "copy", "crc32", "orders", "--partitioner", "crc32").expect(0)
+	s.run("topic", "copy", "librdkafka", "orders").expect(1, "do not show how its producers place keys", "--partitioner")
+	s.run("topic", "copy", "librdkafka", "orders", "--partitioner", "librdkafka").expect(0)
 }
 
 func TestCopyChecksTheTargetFirst(t *testing.T) {
