@@ -129,13 +129,30 @@ func scanQuoted(text string, begin int) (word string, end int) {
 		case text[i] == text[begin]:
 			return b.String(), i + 1
 		case text[i] == '\\' && i+1 < len(text):
-			i++
-			b.WriteByte(unescapeByte(text[i]))
+			value, size := readQuotedEscape(text[i+1:])
+			b.WriteString(value)
+			i += size
 		default:
 			b.WriteByte(text[i])
 		}
 	}
 	return "", -1
+}
+
+// readQuotedEscape reads what follows a backslash in a quoted word, as Java's StreamTokenizer does:
+// an octal character code up to 377, one of C's control characters, or the character itself.
+func readQuotedEscape(text string) (value string, size int) {
+	code := 0
+	for ; size < min(len(text), 3) && '0' <= text[size] && text[size] <= '7' && code < 0o40; size++ {
+		code = code*8 + int(text[size]-'0')
+	}
+	if size > 0 {
+		return string(rune(code)), size
+	}
+	if i := strings.IndexByte("abfnrtv", text[0]); i >= 0 {
+		return "\a\b\f\n\r\t\v"[i : i+1], 1
+	}
+	return text[:1], 1
 }
 
 // loginModules maps each supported SASL mechanism to Kafka's login module class.

@@ -167,9 +167,12 @@ func (s *Settings) findLoginModule(file jaasFile, listener, mechanism string) (j
 // clientModule returns a client's login module, from sasl.jaas.config or else from the JAAS file.
 func clientModule(settings map[string]string, mechanism string) (m loginModule, source string, err error) {
 	content, hasFile := settings[JAASFileContent]
-	if text := settings["sasl.jaas.config"]; text != "" || !hasFile {
+	switch text := settings["sasl.jaas.config"]; {
+	case text != "":
 		m, err = readJAAS(text)
 		return m, "sasl.jaas.config", err
+	case !hasFile:
+		return m, "sasl.jaas.config", fmt.Errorf("is missing; %s needs it in the form '%s required OPTIONS;'", mechanism, loginModules[mechanism])
 	}
 	source = settings[JAASFileConfig]
 	file, err := readJAASFile(content)

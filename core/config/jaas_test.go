@@ -56,3 +56,16 @@ func FuzzJAAS(f *testing.F) {
 		_, _ = readJAASFile(text)
 	})
 }
+
+func TestQuotedEscapesAreJavas(t *testing.T) {
+	for quoted, want := range map[string]string{
+		`\101\1011`: "AA1", `\344`: "ä", `\400`: " 0", `\0\18`: "\x00\x018", `\a\b\f\n\r\t\v`: "\a\b\f\n\r\t\v", `\"\\\x\ä`: `"\xä`,
+	} {
+		login, err := ClientLogin(map[string]string{
+			"sasl.mechanism": "PLAIN", "sasl.jaas.config": plainModule + ` required username="a" password="` + quoted + `";`,
+		})
+		if err != nil || login.Password != want {
+			t.Errorf("%s: got %+v and error %v, want the password %q", quoted, login, err, want)
+		}
+	}
+}
