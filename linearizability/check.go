@@ -35,6 +35,7 @@ type checker struct {
 	order          []offsetEntry    // instances, sorted by offset
 	observedEnds   []observedOffset // observed end offsets
 	observedStarts []observedOffset // observed start offsets
+	skips          []skip           // those that passed over records
 	bound          []int32          // scratch space for bounds
 	unwritten      map[Run]int32    // instances of records that no client sent, by offset and value
 }

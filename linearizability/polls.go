@@ -1,7 +1,10 @@
 package linearizability
 
+import "slices"
+
 // checkPolls follows each client's position, and collects the observed start and end offsets.
 func (c *checker) checkPolls() error {
+	c.skips = c.skips[:0]
 	for _, at := range c.opIndexes {
 		switch o := &c.h.Operations[at]; {
 		case o.Outcome != OK:
@@ -19,6 +22,7 @@ func (c *checker) checkPolls() error {
 			c.addStart(at, o.Offset)
 		}
 	}
+	c.reportSkippedWrites()
 	return nil
 }
 
@@ -63,31 +67,58 @@ func (c *checker) checkRun(at int32, o *Operation, n int, s *clientState) {
 		}
 		c.reporter.addFinding(anomaly, r.Offset, []int32{at}, "a poll returned offset %d instead of %d", r.Offset, s.position)
 	case r.Offset > s.position:
-		if i := c.lastInstanceIn(s.position, r.Offset); i != nil {
-			c.reportSkip(at, n, s.position, r.Offset, i)
-		}
+		c.checkSkip(skip{from: s.position, to: r.Offset, op: at}, n)
 	}
 }
 
-// lastInstanceIn returns the last instance that has a record in [from, to), or nil.
-func (c *checker) lastInstanceIn(from, to int64) *instance {
-	n := c.below(to) - 1
-	if n < 0 || c.sorted(n).end() <= from {
-		return nil
-	}
-	return c.sorted(n)
+// skip is a range of offsets that a poll has passed over.
+type skip struct {
+	from, to int64
+	op       int32
 }
 
-func (c *checker) reportSkip(at int32, n int, from, to int64, i *instance) {
+// firstEndingAfter returns the position in offset order of the batch that contains the offset, or
+// else of the next batch.
+func (c *checker) firstEndingAfter(offset int64) int {
+	n := c.below(offset)
+	if n > 0 && c.sorted(n-1).end() > offset {
+		return n - 1
+	}
+	return n
+}
+
+// checkSkip reports the first record that a poll has skipped before its run with the given index.
+func (c *checker) checkSkip(s skip, run int) {
+	n := c.firstEndingAfter(s.from)
+	if n == len(c.order) || c.sorted(n).base >= s.to {
+		return
+	}
 	anomaly := IntPollSkip
-	if n == 0 {
+	if run == 0 {
 		anomaly = PollSkip
 	}
-	c.reporter.addFinding(anomaly, from, []int32{at, i.op, i.by}, "a poll returned offset %d instead of %d, skipping value %v at offset %d",
-		to, from, i.first, i.base)
-	if i.acked && i.read < 0 {
-		c.reporter.addFinding(LostWrite, i.base, []int32{i.op, at}, "value %v was acknowledged at offset %d, but a poll skipped it and continued at offset %d",
-			i.first, i.base, to)
+	i := c.sorted(n)
+	offset, value := max(s.from, i.base), i.first
+	if value != Refused {
+		value += Value(offset - i.base)
+	}
+	c.reporter.addFinding(anomaly, s.from, []int32{s.op, i.op, i.by},
+		"a poll returned offset %d instead of %d, skipping value %v at offset %d", s.to, s.from, value, offset)
+	c.skips = append(c.skips, s)
+}
+
+// reportSkippedWrites reports each acknowledged batch that was skipped and never read, once however
+// many polls have skipped it.
+func (c *checker) reportSkippedWrites() {
+	slices.SortStableFunc(c.skips, func(a, b skip) int { return compare(a.from, b.from) })
+	next := 0
+	for _, s := range c.skips {
+		for next = max(next, c.firstEndingAfter(s.from)); next < len(c.order) && c.sorted(next).base < s.to; next++ {
+			if i := c.sorted(next); i.acked && i.read < 0 {
+				c.reporter.addFinding(LostWrite, i.base, []int32{i.op, s.op},
+					"value %v was acknowledged at offset %d, but a poll skipped it and continued at offset %d", i.first, i.base, s.to)
+			}
+		}
 	}
 }
 
