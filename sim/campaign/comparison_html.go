@@ -37,7 +37,7 @@ func (c *Comparison) WriteHTML(w io.Writer) error {
 			plots = append(plots, c.scatterPlot(k))
 		}
 	}
-	return reportTemplate.ExecuteTemplate(w, "comparison", map[string]any{
+	return reportTemplate().ExecuteTemplate(w, "comparison", map[string]any{
 		"Comparison": c, "Baseline": c.Variants[0].Name, "Variants": variants, "Plots": plots,
 		"Note": comparisonNote, "Summary": c.summaryTable(), "Paired": c.pairedTable(),
 	})

@@ -8,7 +8,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-var regressionTemplate = template.Must(template.New("test").Parse(`{{if .Mutant}}//go:build mutants
+const regressionTemplate = `{{if .Mutant}}//go:build mutants
 
 {{end}}package sim_test
 
@@ -45,7 +45,7 @@ func TestRegression_{{.Name}}(t *testing.T) {
 }
 
 const plan_{{.Name}} = {{.Plan}}
-`))
+`
 
 // regressionTest returns a self-contained Go test that fails for as long as the plan does.
 func regressionTest(spec *Spec, e *Example, p *plan.Plan) (string, error) {
@@ -58,7 +58,7 @@ func regressionTest(spec *Spec, e *Example, p *plan.Plan) (string, error) {
 		literal = strconv.Quote(p.String())
 	}
 	var source strings.Builder
-	err := regressionTemplate.Execute(&source, map[string]string{
+	err := template.Must(template.New("test").Parse(regressionTemplate)).Execute(&source, map[string]string{
 		"Name": e.Violation.name(), "Signature": printable(e.Violation.Signature), "Command": spec.seedCommand(e.Seed),
 		"Build": spec.Build.String(), "Mutant": spec.Mutant, "Options": options, "Plan": literal,
 	})

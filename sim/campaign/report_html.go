@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"barnabas/net/textfile"
@@ -22,9 +23,11 @@ var reportSource string
 //go:embed comparison.html
 var comparisonSource string
 
-var reportTemplate = template.Must(template.New("report").Funcs(template.FuncMap{
-	"percent": percent, "byCount": byCount, "preferred": sim.PreferredName,
-}).Parse(reportSource + comparisonSource))
+var reportTemplate = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("report").Funcs(template.FuncMap{
+		"percent": percent, "byCount": byCount, "preferred": sim.PreferredName,
+	}).Parse(reportSource + comparisonSource))
+})
 
 // Limits on the examples' files that the HTML report embeds, so that a browser opens it quickly.
 const (
@@ -79,7 +82,7 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		foundAt = append(foundAt, first.FoundAt)
 	}
 	slices.Sort(foundAt)
-	return reportTemplate.Execute(w, map[string]any{
+	return reportTemplate().Execute(w, map[string]any{
 		"Report": r, "Facts": r.facts(), "Findings": r.htmlFindings(maxEmbeddedTotalBytes), "Plots": []plot{
 			newPlot("Coverage probes", r.Probes.ReachedAt, r.Probes.Total, r.CPU),
 			newPlot("Feature-fault pairs", r.Pairs.ReachedAt, r.Pairs.Total, r.CPU),

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"barnabas/sim/internal/checks/violation"
@@ -27,7 +28,9 @@ const (
 //go:embed page.html
 var templateSource string
 
-var pageTemplate = template.Must(template.New("page").Parse(templateSource))
+var pageTemplate = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("page").Parse(templateSource))
+})
 
 // Write writes the page as one HTML file.
 func (p *Page) Write(w io.Writer) error {
@@ -47,7 +50,7 @@ func (p *Page) Write(w io.Writer) error {
 	subjects := subjectTable{indexes: make(map[string]int)}
 	v.Items = groupRows(shown, lanes, &subjects)
 	v.Subjects = subjects.String()
-	return pageTemplate.Execute(w, v)
+	return pageTemplate().Execute(w, v)
 }
 
 // templateData is the input of page.html.
