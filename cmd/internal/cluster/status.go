@@ -72,6 +72,9 @@ type clusterStatus struct {
 	copying   []unhealthyPartition // healthy, because they lack only replicas that are being added
 	voters    []voterStatus
 
+	observers  []int32 // the nodes that fetch the metadata without a vote
+	candidates []voterCandidate
+
 	suggestedReplicas int    // the replication factor to suggest
 	quorumError       string // why DescribeQuorum failed
 }
@@ -184,6 +187,7 @@ func fetchStatus(ctx context.Context, s *client.Session, f *client.ClusterFlags)
 	}
 	defer reachable.Close()
 	status.describeQuorum(reachable)
+	status.findVoterCandidates(f)
 	status.describeReassignments(reachable)
 	status.markStale()
 	status.askFencedBrokers(reachable, *f)
@@ -268,12 +272,13 @@ func (v *clusterStatus) format(asJSON bool) string {
 		}
 		return b.String()
 	}
-	fmt.Fprintf(&b, "cluster %s  controller %s  topics %d  partitions %d\n\n", v.Cluster, cli.NumberOr(int64(v.Controller), "none"),
-		v.Topics, v.Partitions)
+	fmt.Fprintf(&b, "cluster %s  controller %s  topics %d  partitions %d\n\n", cli.SafeName(v.Cluster),
+		cli.NumberOr(int64(v.Controller), "none"), v.Topics, v.Partitions)
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "BROKER\tADDRESS\tRACK\tLEADS\tREPLICAS\tIN SYNC\tSTATE")
 	for _, m := range v.brokers {
-		fmt.Fprintf(table, "%d\t%s\t%s\t%d\t%d\t%d\t%s\n", m.Broker, cmp.Or(m.Address, "-"), cmp.Or(m.Rack, "-"), m.Leaders, m.Replicas, m.InSync, m.state())
+		fmt.Fprintf(table, "%d\t%s\t%s\t%d\t%d\t%d\t%s\n", m.Broker, cli.SafeName(cmp.Or(m.Address, "-")), cli.SafeName(cmp.Or(m.Rack, "-")),
+			m.Leaders, m.Replicas, m.InSync, m.state())
 	}
 	_ = table.Flush()
 	v.writeVoters(&b)

@@ -83,6 +83,7 @@ func (v *clusterStatus) readQuorum(a *client.Conn) {
 		row := &response.Topics[0].Partitions[0]
 		if code = row.ErrorCode; code == protocol.ErrNone {
 			v.Controller, v.voters = row.LeaderId, newVoterStatuses(row)
+			v.observers = activeObservers(row)
 			v.recordFencedBrokers(row)
 		}
 	}
@@ -121,40 +122,6 @@ func newVoterStatuses(row *protocol.DescribeQuorumResponsePartitionData) (all []
 
 // dependsOnSingleVoter reports whether several brokers depend on one voter.
 func (v *clusterStatus) dependsOnSingleVoter() bool { return len(v.voters) == 1 && len(v.brokers) > 1 }
-
-// recommendedVoters is the smallest quorum that tolerates one failure.
-const recommendedVoters = 3
-
-// suggestedVoters returns the brokers to add as voters to reach recommendedVoters.
-func (v *clusterStatus) suggestedVoters() (ids []int32) {
-	for _, b := range v.brokers {
-		votes := slices.ContainsFunc(v.voters, func(x voterStatus) bool { return x.Voter == b.Broker })
-		if !votes && b.Error == "" && len(v.voters)+len(ids) < recommendedVoters {
-			ids = append(ids, b.Broker)
-		}
-	}
-	return ids
-}
-
-// writeQuorumAdvice warns if the quorum tolerates no failure, and lists the commands that add
-// voters.
-func (v *clusterStatus) writeQuorumAdvice(b *strings.Builder) {
-	if len(v.brokers) < 2 || len(v.voters) == 0 || len(v.voters) >= recommendedVoters {
-		return
-	}
-	if len(v.voters) == 1 {
-		fmt.Fprintf(b, "\nnode %d is the only voter: while it is down, there is no leader failover and no metadata change\n", v.voters[0].Voter)
-	} else {
-		fmt.Fprintf(b, "\nthere are only 2 voters: while either is down, there is no leader failover and no metadata change\n")
-	}
-	next := v.suggestedVoters()
-	for _, id := range next {
-		fmt.Fprintf(b, "  add node %d as a voter: barnabas cluster voter add %d\n", id, id)
-	}
-	if len(v.voters)+len(next) < recommendedVoters {
-		fmt.Fprintf(b, "  %d voters tolerate one failure: start another node\n", recommendedVoters)
-	}
-}
 
 // writeVoters writes the quorum's warnings, and a table of voters if there are several.
 func (v *clusterStatus) writeVoters(b *strings.Builder) {

@@ -37,3 +37,32 @@ func TestCountsAreUnknownWithoutAQuorum(t *testing.T) {
 		}
 	}
 }
+
+// Node 1 is the only voter. Broker 2 lacks the controller role, and node 8 has stopped.
+func TestVoterAdviceFitsTheRoles(t *testing.T) {
+	v := &clusterStatus{brokers: []brokerStatus{{Broker: 2}, {Broker: 3}}, voters: []voterStatus{{Voter: 1}}}
+	v.observers = activeObservers(&protocol.DescribeQuorumResponsePartitionData{
+		LeaderId: 1, CurrentVoters: []protocol.DescribeQuorumReplicaState{{ReplicaId: 1, LastFetchTimestamp: 9000}},
+		Observers: []protocol.DescribeQuorumReplicaState{
+			{ReplicaId: 2, LastFetchTimestamp: 8900},
+			{ReplicaId: 3, LastFetchTimestamp: 8900},
+			{ReplicaId: 8, LastFetchTimestamp: 1000},
+			{ReplicaId: 9, LastFetchTimestamp: 8900},
+		},
+	})
+	v.candidates = v.voterCandidates(map[int32]map[string]string{
+		2: {"process.roles": "broker", "controller.quorum.voters": "1@a:1, 8@b:1, 9@c:1"},
+		3: {"process.roles": "broker,controller"},
+	})
+	got := v.format(false)
+	if strings.Count(got, "voter add") != 2 || !strings.Contains(got, "voter add 3\n") || !strings.Contains(got, "voter add 9 --listener c:1\n") {
+		t.Errorf("got\n%s", got)
+	}
+}
+
+func TestRackIsQuoted(t *testing.T) {
+	v := &clusterStatus{brokers: []brokerStatus{{Rack: "north\x1b[2J\n"}}}
+	if got := v.format(false); !strings.Contains(got, `"north\x1b[2J\n"`) {
+		t.Errorf("got %q", got)
+	}
+}
