@@ -29,11 +29,20 @@ import (
 	"barnabas/cmd/internal/transaction"
 )
 
+const rootHelp = `A flag overrides the environment. The cluster is the first of: --bootstrap-server, bootstrap.servers
+in the --command-config file, BARNABAS_BOOTSTRAP_SERVER, the BARNABAS_COMMAND_CONFIG file, and
+localhost:9092. A command that deletes or resets names the cluster and its parsed values on stderr.
+
+Numbers are decimal. Sizes and rates take units: 10MB, 512KiB/s, 1Gbit/s. A time of day needs its
+zone, as in 2006-01-02T15:04:05Z or '2006-01-02 16:04 +01:00'.
+`
+
 // commands returns the command tree, in the order that help lists it.
 func commands(rt *start.Runtime, s *simulate.Simulator) *cli.Command {
 	return &cli.Command{
 		Name:  "barnabas",
 		Short: "a Kafka-compatible broker with a deterministic simulator",
+		Long:  rootHelp,
 		Subcommands: slices.Concat(
 			cli.Section("run", start.Command(rt), demo.Command(rt), console.Command(), schemaregistry.Command()),
 			cli.Section("use", topic.Command(), records.ProduceCommand(), records.ConsumeCommand(), group.Command(),

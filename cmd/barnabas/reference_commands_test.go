@@ -28,6 +28,7 @@ func commandsReference() string {
 ` + "`barnabas help COMMAND`" + ` prints the same pages. Data goes to stdout, and diagnostics to stderr. The exit code is 0 for success,
 1 for a failure, 2 for a usage error, and 6 if a check found a violation.
 
+` + rootHelp + `
 | Command | Purpose |
 |---|---|
 ` + index.String() + pages.String()

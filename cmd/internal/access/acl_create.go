@@ -71,7 +71,7 @@ func prepareACL(p *cli.Program, flags *pflag.FlagSet, path string, permission se
 			}
 			if len(unprotected) > 0 {
 				question := fmt.Sprintf("lock all users without an ACL out of %s, which is open to everyone now?", strings.Join(unprotected, ", "))
-				if err := p.Confirm(*yes, question); err != nil {
+				if err := s.Confirm(*yes, question); err != nil {
 					return p.FailUsage(path, err)
 				}
 			}

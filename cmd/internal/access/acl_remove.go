@@ -45,7 +45,7 @@ func prepareACLRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 			if printCode := p.Print(formatACLs(found, f.JSON())); printCode != cli.ExitOK {
 				return printCode
 			}
-			if err := p.Confirm(*yes, "remove these ACLs?"); err != nil {
+			if err := s.Confirm(*yes, "remove these ACLs?"); err != nil {
 				return p.FailUsage(path, err)
 			}
 			if err := deleteACLs(s, found); err != nil {

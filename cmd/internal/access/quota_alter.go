@@ -128,20 +128,36 @@ func prepareQuotaRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 				return p.Fail(path, err)
 			}
 			var removals []kmsg.AlterClientQuotasRequestEntryOp
+			var keys []string
 			for _, q := range existing {
 				if kind := findQuotaType(q.Key); flags.NArg() == 0 || kind != nil && slices.Contains(flags.Args(), kind.flag) {
 					removals = append(removals, kmsg.AlterClientQuotasRequestEntryOp{Key: q.Key, Remove: true})
+					keys = append(keys, q.Key)
 				}
 			}
 			if len(removals) == 0 {
 				return p.Fail(path, errors.New("no quota matches; see barnabas quota list"))
 			}
+			s.Announce("remove " + strings.Join(keys, ", ") + " of " + describeEntity(entity))
 			if err := alterQuotas(s, entity, removals); err != nil {
 				return p.Fail(path, err)
 			}
 			return cli.ExitOK
 		})
 	}
+}
+
+// describeEntity returns text such as "user alice, default client-id".
+func describeEntity(entity []kmsg.AlterClientQuotasRequestEntryEntity) string {
+	var parts []string
+	for _, e := range entity {
+		if e.Name == nil {
+			parts = append(parts, "default "+e.Type)
+		} else {
+			parts = append(parts, e.Type+" "+cli.SafeName(*e.Name))
+		}
+	}
+	return strings.Join(parts, ", ")
 }
 
 func alterQuotas(s *client.Session, entity []kmsg.AlterClientQuotasRequestEntryEntity, changes []kmsg.AlterClientQuotasRequestEntryOp) error {

@@ -45,8 +45,8 @@ func findQuotaType(key string) *quotaType {
 }
 
 func parsePositive(text, want string) (float64, error) {
-	value, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
-	if err != nil || !(value > 0) || math.IsInf(value, 0) {
+	value, err := cli.ParseFloat(text)
+	if err != nil || value <= 0 {
 		return 0, errors.New(want)
 	}
 	return value, nil
@@ -63,8 +63,8 @@ func parseMutationRate(text string) (float64, error) {
 }
 
 func parseConnectionRate(text string) (float64, error) {
-	value, err := strconv.ParseInt(strings.TrimSuffix(text, "/s"), 10, 32)
-	if err != nil || value < 1 {
+	value, err := cli.ParseInt(strings.TrimSuffix(text, "/s"), 1, math.MaxInt32)
+	if err != nil {
 		return 0, errors.New("want a whole number of connections per second, such as 20")
 	}
 	return float64(value), nil

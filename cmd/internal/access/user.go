@@ -65,14 +65,14 @@ func prepareUserDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err := errors.Join(f.Load(), requireUsers(names)); err != nil {
 			return p.FailUsage(path, err)
 		}
-		if err := p.Confirm(*yes, "delete "+cli.SafeNames(names)+"?"); err != nil {
-			return p.FailUsage(path, err)
-		}
 		s, err := f.OpenSession()
 		if err != nil {
 			return p.Fail(path, err)
 		}
 		defer s.Close()
+		if err := s.Confirm(*yes, "delete "+cli.SafeNames(names)+"?"); err != nil {
+			return p.FailUsage(path, err)
+		}
 		code := cli.ExitOK
 		for _, name := range names {
 			if err := deleteUser(p, s, name); err != nil {

@@ -54,8 +54,10 @@ func prepareUserApply(p *cli.Program, flags *pflag.FlagSet) func() int {
 			for _, old := range removed {
 				p.Logf("no longer declared: %s", old)
 			}
-			if err := p.Confirm(*yes || len(removed) == 0, "remove these users and ACLs?"); err != nil {
-				return p.FailUsage(path, err)
+			if len(removed) > 0 {
+				if err := s.Confirm(*yes, "remove these users and ACLs?"); err != nil {
+					return p.FailUsage(path, err)
+				}
 			}
 			if err := d.apply(p, s, added, removed); err != nil {
 				return p.Fail(path, err)

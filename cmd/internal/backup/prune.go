@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -89,8 +90,8 @@ func (o *pruning) run(p *cli.Program, a *archive.Archive) (prunedView, error) {
 		return v, err
 	}
 	a.Progress.Finish()
-	question := fmt.Sprintf("delete %s from %s?", cli.Pluralize(len(points), "restore point"), a.Name)
-	if err := p.Confirm(o.yes || len(points) == 0, question); err != nil {
+	question := fmt.Sprintf("delete %s%s?", cli.Pluralize(len(points), "restore point"), o.describe())
+	if err := p.ConfirmOn(context.Background(), "backup "+a.Name, o.yes || len(points) == 0, question); err != nil {
 		return v, err
 	}
 	freed, err := a.Prune(points)

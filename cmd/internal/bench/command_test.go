@@ -37,7 +37,7 @@ func TestBenchUsage(t *testing.T) {
 		"bench produce consume":    "barnabas bench: specify at most one mode",
 		"bench --record-bytes 1":   "barnabas bench: --record-bytes 1 is out of range: must be 8 to 1000000",
 		"bench --rate -1":          "barnabas bench: --duration and --prefill-bytes must be positive",
-		"bench --rate NaN":         "barnabas bench: --duration and --prefill-bytes must be positive",
+		"bench --rate NaN":         `barnabas bench: invalid argument "NaN" for "--rate" flag`,
 		"bench --payload zeros":    `barnabas bench: --payload "zeros" is not one of random, text`,
 		"bench --acks most":        `barnabas bench: --acks "most" is not one of all, 1, 0`,
 		"bench --server-pid -3":    "barnabas bench: --server-pid -3 is out of range",

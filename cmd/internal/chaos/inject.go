@@ -84,9 +84,9 @@ func parseFault(text string) (f fault, err error) {
 		name, value, _ := strings.Cut(word, "=")
 		switch name {
 		case "at":
-			f.At, err = time.ParseDuration(value)
+			f.At, err = cli.ParseDuration(value)
 		case "for":
-			f.For, err = time.ParseDuration(value)
+			f.For, err = cli.ParseDuration(value)
 		case "before":
 			f.Before = value
 		case "after":
@@ -130,11 +130,11 @@ func parseFault(text string) (f fault, err error) {
 }
 
 func parsePositive(text string) (int, error) {
-	n, err := strconv.Atoi(text)
+	n, err := cli.ParseID(text)
 	if err != nil || n < 1 {
 		return 0, fmt.Errorf("got %q, want a number of at least 1", text)
 	}
-	return n, nil
+	return int(n), nil
 }
 
 func (e *experiment) validateFault(f fault) error {

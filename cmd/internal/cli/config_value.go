@@ -14,10 +14,15 @@ var configTimeUnits = []struct {
 	unit   time.Duration
 }{{".ms", time.Millisecond}, {".seconds", time.Second}, {".minutes", time.Minute}, {".hours", time.Hour}}
 
-// NormalizeConfigValue converts a duration such as 7d to a number in the config's unit, as Kafka
-// expects. Any other value is returned unchanged for the config parser to validate.
+// NormalizeConfigValue converts a duration such as 7d, or a size such as 1GiB, to a number in the
+// config's unit, as Kafka expects. Any other value is returned unchanged for the config parser to
+// validate.
 func NormalizeConfigValue(name, value string) string {
-	d, err := ParseDuration(strings.TrimSpace(value))
+	hasUnit := strings.HasSuffix(strings.TrimSpace(value), "B")
+	if size, err := ParseSize(value); err == nil && hasUnit && strings.HasSuffix(name, ".bytes") {
+		return strconv.FormatInt(size, 10)
+	}
+	d, err := ParseDuration(value)
 	for _, u := range configTimeUnits {
 		if err == nil && d > 0 && strings.HasSuffix(name, u.suffix) && d%u.unit == 0 {
 			return strconv.FormatInt(int64(d/u.unit), 10)

@@ -71,6 +71,7 @@ func (p *Program) dispatch(args []string) (code int) {
 	flags := node.Flags()
 	flags.SortFlags = false // commands that repeat their flags do so in the typed order
 	do := c.Prepare(p, flags)
+	UseOwnParsers(flags)
 	node.SetHelpFunc(func(*cobra.Command, []string) { code = p.Print(helpText(p, c, path)) })
 	node.Run = func(_ *cobra.Command, positional []string) {
 		if len(positional) > 0 && !c.AcceptsArgs {

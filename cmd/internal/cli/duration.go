@@ -1,38 +1,30 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/pflag"
 )
 
-// ParseTime returns the Unix time in milliseconds for that number itself, an RFC 3339 time, a date
-// in UTC, or a negative duration from now such as -1h.
-func ParseTime(text string, now time.Time) (int64, error) {
-	if ms, err := strconv.ParseInt(text, 10, 64); err == nil {
-		return ms, nil
-	}
-	if ago, err := ParseDuration(text); err == nil && strings.HasPrefix(text, "-") {
-		return now.Add(ago).UnixMilli(), nil
-	}
-	if day, err := time.Parse(time.DateOnly, text); err == nil {
-		return day.UnixMilli(), nil
-	}
-	t, err := time.Parse(time.RFC3339Nano, text)
-	return t.UnixMilli(), err
-}
-
 // daysPattern captures the sign, the days and the remainder of a duration.
-var daysPattern = regexp.MustCompile(`^(-?)([0-9]{1,5})d(.*)$`)
+var daysPattern = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^(-?)([0-9]{1,5})d([0-9].*[a-z])?$`)
+})
+
+const day = 24 * time.Hour
 
 // ParseDuration extends time.ParseDuration with leading days: 7d, 1d12h, -2d.
 func ParseDuration(text string) (time.Duration, error) {
 	invalid := errors.New("want a number with a unit, such as 500ms, 10s, 5m, 2h or 7d")
-	parts := daysPattern.FindStringSubmatch(text)
+	text = strings.TrimSpace(text)
+	parts := daysPattern().FindStringSubmatch(text)
 	if parts == nil {
 		d, err := time.ParseDuration(text)
 		if err != nil {
@@ -40,20 +32,27 @@ func ParseDuration(text string) (time.Duration, error) {
 		}
 		return d, nil
 	}
-	var rest time.Duration
-	var err error
-	if parts[3] != "" {
-		rest, err = time.ParseDuration(parts[3])
-	}
+	rest, err := time.ParseDuration(cmp.Or(parts[3], "0"))
 	days, _ := strconv.Atoi(parts[2])
-	d := time.Duration(days)*24*time.Hour + rest
-	if err != nil || rest < 0 || d < rest {
+	d := time.Duration(days)*day + rest
+	if err != nil || d < rest {
 		return 0, invalid
 	}
 	if parts[1] != "" {
 		d = -d
 	}
 	return d, nil
+}
+
+// FormatDuration formats a duration that is not negative with days, as in 7d or 1d12h0m0s.
+func FormatDuration(d time.Duration) string {
+	switch {
+	case d < day:
+		return d.String()
+	case d%day == 0:
+		return fmt.Sprintf("%dd", d/day)
+	}
+	return fmt.Sprintf("%dd%v", d/day, d%day)
 }
 
 // durationValue is a pflag.Value for ParseDuration.

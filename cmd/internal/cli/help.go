@@ -32,6 +32,9 @@ func helpText(p *Program, c *Command, path string) string {
 			}
 			fmt.Fprintf(&b, "  %-*s %s\n", width, sub.Name, sub.Short)
 		}
+		if c == p.Root && c.Long != "" {
+			fmt.Fprintf(&b, "\n%s", wrapLongLines(c.Long))
+		}
 		return b.String()
 	}
 	fmt.Fprintf(&b, "usage: %s\n", strings.TrimSpace(path+" "+c.Usage))

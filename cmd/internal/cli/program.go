@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"bufio"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -17,7 +15,6 @@ import (
 	"golang.org/x/term"
 
 	"barnabas/cmd/internal/cgroup"
-	"barnabas/net/textfile"
 )
 
 // Exit codes.
@@ -104,26 +101,6 @@ func (p *Program) Getenv(name string) string {
 		}
 	}
 	return value
-}
-
-// Confirm prompts the user unless yes is set. It returns an error if there is no terminal or the
-// reply is not "yes".
-func (p *Program) Confirm(yes bool, question string) error {
-	if yes {
-		return nil
-	}
-	if !p.Interactive {
-		return Usagef("cannot ask for confirmation without a terminal; add --yes to %s", strings.TrimSuffix(question, "?"))
-	}
-	fmt.Fprintf(p.Stderr, "%s type yes: ", question)
-	line, err := bufio.NewReader(textfile.Limit(p.Stdin, "stdin", textfile.MaxBytes)).ReadString('\n')
-	if err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
-	if strings.TrimSpace(line) != "yes" {
-		return Usagef("not confirmed; nothing was changed")
-	}
-	return nil
 }
 
 // notifyOnSignal closes stopped on the first SIGINT or SIGTERM. A second signal has its default

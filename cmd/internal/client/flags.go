@@ -28,7 +28,7 @@ type ClusterFlags struct {
 	p                  *cli.Program
 	Security           Security      // loaded from --command-config by Load
 	ConnTimeout        time.Duration // replaces RequestTimeout for a Conn, if set
-	hasExplicitServers func() bool   // set by the flag or the environment
+	hasExplicitServers func() bool   // set by a source that overrides the properties file
 	usesRegistry       bool          // set by OpenSchemaRegistry
 }
 
@@ -51,15 +51,15 @@ func (f *ClusterFlags) Register(p *cli.Program, flags *pflag.FlagSet) {
 // RegisterConnection declares --bootstrap-server and --command-config.
 func (f *ClusterFlags) RegisterConnection(p *cli.Program, flags *pflag.FlagSet) {
 	f.output = "table"
-	defaultServers := defaultBootstrapServer
-	if fromEnv := p.Getenv(BootstrapServerEnv); fromEnv != "" {
-		defaultServers = fromEnv
-	}
-	flags.StringVarP(&f.bootstrapServers, "bootstrap-server", "b", defaultServers,
+	fromEnv := p.Getenv(BootstrapServerEnv)
+	flags.StringVarP(&f.bootstrapServers, "bootstrap-server", "b", cmp.Or(fromEnv, defaultBootstrapServer),
 		"comma-separated `HOST:PORT` of brokers (env "+BootstrapServerEnv+")")
 	flags.StringVar(&f.commandConfig, "command-config", p.Getenv(CommandConfigEnv),
 		"client properties `file` with the TLS and SASL configs (env "+CommandConfigEnv+")")
-	f.p, f.hasExplicitServers = p, func() bool { return defaultServers != defaultBootstrapServer || flags.Changed("bootstrap-server") }
+	f.p = p
+	f.hasExplicitServers = func() bool { // a file that a flag names overrides the environment, as the flag does
+		return flags.Changed("bootstrap-server") || fromEnv != "" && !flags.Changed("command-config")
+	}
 }
 
 // RegisterNamed declares --NAME and --NAME-config, for a command that uses several clusters. They

@@ -1,8 +1,9 @@
 package client
 
 import (
-	"slices"
-	"strconv"
+	"fmt"
+	"math"
+	"strings"
 	"time"
 
 	"barnabas/cmd/internal/cli"
@@ -28,51 +29,70 @@ const (
 	AtTime
 )
 
-// ParsePosition parses the value of --offset or --to.
+// ParsePosition parses the value of --offset.
 func ParsePosition(word string) (Position, error) {
-	switch word {
+	text := strings.TrimSpace(word)
+	switch text {
 	case "start", "beginning", "earliest":
 		return Position{Kind: AtStart}, nil
 	case "end", "latest":
 		return Position{Kind: AtEnd}, nil
 	}
-	invalid := cli.Usagef("invalid --offset %q: use start, end, N, -N, @MS, or a time such as -1h or @2006-01-02T15:04:05Z", word)
-	if word == "" {
-		return Position{}, invalid
+	n, err := cli.ParseInt(text, -math.MaxInt64, math.MaxInt64)
+	switch {
+	case err != nil:
+	case text[0] == '-':
+		return Position{Kind: BeforeEnd, Value: -n}, nil
+	case text[0] != '+': // Kafka's tools shift an offset by +N
+		return Position{Kind: AtOffset, Value: n}, nil
 	}
-	if word[0] == '@' {
-		ms, err := cli.ParseTime(word[1:], time.Now())
+	// Only a time in Unix milliseconds needs the @ to differ from an offset.
+	timeText, isTime := strings.CutPrefix(text, "@")
+	if isTime || strings.ContainsAny(text, "-:Z") {
+		ms, err := cli.ParseTime(timeText, time.Now())
 		if err != nil {
-			return Position{}, cli.Usagef("invalid time in --offset %q: use Unix milliseconds, @2006-01-02T15:04:05Z, or -1h for an hour ago", word)
-		}
-		if _, err := strconv.ParseInt(word[1:], 10, 64); err != nil {
-			ms = max(ms, 0) // ListOffsets gives negative times other meanings
-		} else if isTimeInAnotherUnit(ms) {
-			return Position{}, cli.Usagef("--offset %s is %s, because the unit is Unix milliseconds; "+
-				"append 000 to seconds, or use the form @2006-01-02T15:04:05Z", word, time.UnixMilli(ms).UTC().Format(time.DateOnly))
+			return Position{}, cli.Usagef("invalid time in --offset %q: %v", word, err)
 		}
 		return Position{Kind: AtTime, Value: ms}, nil
 	}
-	n, err := strconv.ParseInt(word, 10, 64)
-	ago, errAgo := cli.ParseDuration(word)
-	switch {
-	case err != nil && errAgo == nil && word[0] == '-':
-		return Position{Kind: AtTime, Value: time.Now().Add(ago).UnixMilli()}, nil
-	case err != nil:
-		return Position{}, invalid
-	case word[0] == '-':
-		return Position{Kind: BeforeEnd, Value: -n}, nil
-	}
-	return Position{Kind: AtOffset, Value: n}, nil
+	return Position{}, cli.Usagef("invalid --offset %q: use start, end, N, -N, @MS, or a time such as -1h or @2006-01-02T15:04:05Z", word)
 }
 
-// isTimeInAnotherUnit reports whether n is a time from 2010 to 2099 in Unix seconds, microseconds or
-// nanoseconds, or a date such as 20240131. Other numbers may be deliberate: tests use small ones.
-func isTimeInAnotherUnit(n int64) bool {
-	date, _ := time.Parse("20060102", strconv.FormatInt(n, 10))
-	return slices.ContainsFunc([]time.Time{date, time.Unix(n, 0), time.UnixMicro(n), time.Unix(0, n)}, func(t time.Time) bool {
-		return t.UTC().Year() >= 2010 && t.UTC().Year() < 2100
-	})
+// maxClockSkew is how far the clock that gave a time may be ahead of this one.
+const maxClockSkew = time.Minute
+
+// ParseTarget parses the value of --to, the position of a trim or a reset. It rejects a time in the
+// future: that would delete or skip all records, and usually has the wrong zone or year.
+func ParseTarget(word string) (Position, error) {
+	to, err := ParsePosition(word)
+	switch {
+	case word == "":
+		return Position{}, cli.Usagef("specify a position: --to start, end, N, -N or @TIME")
+	case err != nil:
+		return Position{}, cli.Usagef("%s", strings.Replace(err.Error(), "--offset", "--to", 1))
+	case to.Kind == AtTime && to.Value > time.Now().Add(maxClockSkew).UnixMilli():
+		return Position{}, cli.Usagef("--to %q is in the future: %s; check its zone, or use end", word, cli.FormatTime(to.Value))
+	}
+	return to, nil
+}
+
+// String describes the position for a user. A time comes with its age, which shows a wrong unit or
+// zone.
+func (b Position) String() string {
+	switch b.Kind {
+	case AtEnd:
+		return "the end"
+	case AtOffset:
+		return fmt.Sprintf("offset %d", b.Value)
+	case BeforeEnd:
+		return cli.Pluralize(int(b.Value), "record") + " before the end"
+	case AtTime:
+		if age := time.Since(time.UnixMilli(b.Value)).Round(time.Second); age > 0 {
+			return fmt.Sprintf("%s (%s ago)", cli.FormatTime(b.Value), cli.FormatDuration(age))
+		}
+		return cli.FormatTime(b.Value)
+	}
+	return "the start"
 }
 
 // Resolve returns the offset in a partition with the range [start, end). timed is the first offset

@@ -1,6 +1,8 @@
 package client
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 )
@@ -19,14 +21,19 @@ func TestBeginAtATime(t *testing.T) {
 	}
 }
 
-func TestTimeInAnotherUnitIsRejected(t *testing.T) {
-	for word, isValid := range map[string]bool{
-		"@0": true, "@1500": true, "@1700000000000": true, "@1971-01-01": true,
-		"@1700000000": false, "@1700000000000000": false, "@1700000000000000000": false, "@20240131": false,
-		"@-1": true, "@20000000": true, "@86400000": true, "@1000000000": true, "@99999999999999": true, "@9223372036854775807": true,
+func TestParseTarget(t *testing.T) {
+	const at = "2024-01-04T14:59:20Z ("
+	soon := time.Now().Add(time.Hour)
+	for word, want := range map[string]string{
+		"010": "offset 10", "-010": "10 records before the end", "1704380360000": "offset 1704380360000", "latest": "the end",
+		"@1704380360000": at, "@2024-01-04T14:59:20Z": at, "2024-01-04 15:59:20.000+01:00": at, "20240104T145920Z": at,
+		"@0": "1970-01-01T00:00:00Z (", "@" + time.Now().Format(time.RFC3339): "20",
+		"": "", "@": "", "+5": "", "@-1": "", "@1500": "", "@1704380360": "", "@20240104145920": "", "-9223372036854775808": "",
+		"1h": "", "2024-01-04 15:59": "", "@" + soon.Format(time.RFC3339): "", fmt.Sprint("@", soon.UnixMilli()): "",
 	} {
-		if got, err := ParsePosition(word); (err == nil) != isValid {
-			t.Errorf("%s: got %v and error %v, want valid: %t", word, got, err, isValid)
+		got, err := ParseTarget(word)
+		if (err == nil) != (want != "") || !strings.HasPrefix(got.String(), want) {
+			t.Errorf("%q: got %v and error %v, want %q", word, got, err, want)
 		}
 	}
 }

@@ -86,6 +86,9 @@ func LoadSecurity(file string, environ []string) (s Security, err error) {
 	}
 	if err == nil && protocol.HasSASL() {
 		s.credentials, err = jaas.ClientLogin(s.Properties)
+		if err != nil && s.Properties["sasl.jaas.config"]+s.Properties[config.JAASFileConfig] == "" {
+			err = errors.Join(err, jaas.CheckEnvironment(environ))
+		}
 	}
 	if err != nil {
 		return s, fmt.Errorf("--command-config %s: %w", file, err)

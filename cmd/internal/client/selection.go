@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -202,12 +201,12 @@ func ParsePartitions(words []string) (map[string][]int32, error) {
 			all[topic] = nil
 			continue
 		}
-		n, err := strconv.ParseInt(number, 10, 32)
-		if err != nil || n < 0 {
+		n, err := cli.ParseID(number)
+		if err != nil {
 			return nil, cli.Usagef("--topic %q: %q is not a partition number", word, number)
 		}
 		if partitions, seen := all[topic]; !seen || partitions != nil {
-			all[topic] = append(all[topic], int32(n))
+			all[topic] = append(all[topic], n)
 		}
 	}
 	return all, nil

@@ -15,7 +15,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/internal/cli"
-	"barnabas/core/protocol"
 )
 
 // Session is a franz-go client that lasts for one command. Ctx is canceled on SIGINT or SIGTERM.
@@ -25,6 +24,8 @@ type Session struct {
 	Ctx     context.Context
 	release func()
 	current atomic.Pointer[kgo.Client] // Client, for a Close that is concurrent with Reconnect
+	program *cli.Program
+	cluster string // the result of Conn.Identify
 }
 
 // Close cancels the context and closes the client.
@@ -66,9 +67,7 @@ func (f *ClusterFlags) OpenSession(options ...kgo.Opt) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	request := protocol.NewMetadataRequest()
-	request.Topics, request.AllowAutoTopicCreation = []protocol.MetadataRequestTopic{}, false
-	_, err = probe.Request(request) // ApiVersions succeeds even without authentication
+	cluster, err := probe.Identify() // ApiVersions succeeds even without authentication
 	probe.Close()
 	if err != nil {
 		return nil, err
@@ -86,7 +85,7 @@ func (f *ClusterFlags) OpenSession(options ...kgo.Opt) (*Session, error) {
 		case <-ctx.Done():
 		}
 	}()
-	s := &Session{Ctx: ctx}
+	s := &Session{Ctx: ctx, program: f.p, cluster: cluster}
 	s.setClient(c)
 	s.release = func() {
 		cancel()

@@ -85,7 +85,7 @@ func prepareAcceptLoss(p *cli.Program, flags *pflag.FlagSet) func() int {
 			}
 			code := p.Print(formatLosses(losses, f.JSON()))
 			if !*dryRun && code == cli.ExitOK {
-				if err := p.Confirm(*yes, "give up these records for good?"); err != nil {
+				if err := s.Confirm(*yes, "give up these records for good?"); err != nil {
 					return p.FailUsage(acceptLossPath, err)
 				}
 				for _, err := range acceptAll(losses, func(l pendingLoss) error { return l.accept(&f) }) {

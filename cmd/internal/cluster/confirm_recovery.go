@@ -86,7 +86,7 @@ func prepareConfirmRecovery(p *cli.Program, flags *pflag.FlagSet) func() int {
 			case isBlocked[cleanupHold.state]:
 				fmt.Fprint(p.Stderr, formatDeletions(deletions))
 			}
-			return confirmHolds(p, &f, holds, *yes)
+			return confirmHolds(p, s, &f, holds, *yes)
 		})
 	}
 }
@@ -134,7 +134,7 @@ func fetchBlockedStates(s *client.Session, f *client.ClusterFlags) (map[string]b
 }
 
 // confirmHolds asks the operator, releases the holds, and returns the exit code.
-func confirmHolds(p *cli.Program, f *client.ClusterFlags, holds []recoveryHold, yes bool) int {
+func confirmHolds(p *cli.Program, s *client.Session, f *client.ClusterFlags, holds []recoveryHold, yes bool) int {
 	var states, effects []string
 	for _, h := range holds {
 		states, effects = append(states, h.state), append(effects, h.effect)
@@ -142,7 +142,7 @@ func confirmHolds(p *cli.Program, f *client.ClusterFlags, holds []recoveryHold, 
 	result := "nothing to confirm\n"
 	if len(holds) > 0 {
 		effect := strings.Join(effects, ", and ")
-		if err := p.Confirm(yes, "let the cluster "+effect+"?"); err != nil {
+		if err := s.Confirm(yes, "let the cluster "+effect+"?"); err != nil {
 			return p.FailUsage(confirmRecoveryPath, err)
 		}
 		if err := releaseHolds(f, holds); err != nil {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -45,19 +44,19 @@ func prepareElect(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err != nil {
 			return p.FailUsage(electPath, err)
 		}
-		if *unclean {
-			if err := showUncleanLosses(p, &f, wanted); err != nil {
-				return p.Fail(electPath, err)
-			}
-			if err := p.Confirm(*yes, "elect out-of-sync leaders and lose the records that they lack?"); err != nil {
-				return p.FailUsage(electPath, err)
-			}
-		}
 		s, err := f.OpenSession()
 		if err != nil {
 			return p.Fail(electPath, err)
 		}
 		defer s.Close()
+		if *unclean {
+			if err := showUncleanLosses(p, s, wanted); err != nil {
+				return p.Fail(electPath, err)
+			}
+			if err := s.Confirm(*yes, "elect out-of-sync leaders and lose the records that they lack?"); err != nil {
+				return p.FailUsage(electPath, err)
+			}
+		}
 		if err := electLeaders(p, s, wanted, *unclean, f.JSON()); err != nil {
 			return p.Fail(electPath, err)
 		}
@@ -78,11 +77,11 @@ func parseTopicsSet(words []string) (kadm.TopicsSet, error) {
 			wanted.Add(topic)
 			continue
 		}
-		partition, err := strconv.ParseInt(number, 10, 32)
-		if err != nil || partition < 0 {
+		partition, err := cli.ParseID(number)
+		if err != nil {
 			return nil, cli.Usagef("%q: the partition must be a number, as in orders:3", word)
 		}
-		wanted.Add(topic, int32(partition))
+		wanted.Add(topic, partition)
 	}
 	return wanted, nil
 }

@@ -15,12 +15,7 @@ import (
 
 // showUncleanLosses logs what an unclean election would give up in each partition without a leader.
 // Only the absent replicas know where the loss ends.
-func showUncleanLosses(p *cli.Program, f *client.ClusterFlags, wanted kadm.TopicsSet) error {
-	s, err := f.OpenSession()
-	if err != nil {
-		return err
-	}
-	defer s.Close()
+func showUncleanLosses(p *cli.Program, s *client.Session, wanted kadm.TopicsSet) error {
 	cluster, err := s.Admin.Metadata(s.Ctx, wanted.Topics()...)
 	if err != nil {
 		return err

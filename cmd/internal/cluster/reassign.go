@@ -202,7 +202,7 @@ func reassign(p *cli.Program, s *client.Session, f *reassignFlags) error {
 	if err != nil {
 		return err
 	}
-	if err := f.confirm(p, s, c, plan); err != nil {
+	if err := f.confirm(s, c, plan); err != nil {
 		return err
 	}
 	return f.execute(p, s, plan, throttle)
@@ -210,14 +210,19 @@ func reassign(p *cli.Program, s *client.Session, f *reassignFlags) error {
 
 // confirm asks for confirmation, unless the command only waits. The prompt may stay open for hours,
 // so the plan is validated again afterward.
-func (f *reassignFlags) confirm(p *cli.Program, s *client.Session, planned *clusterSnapshot, plan *reassignmentPlan) error {
-	if f.yes || len(plan.partitions) == 0 && f.throttleRate == 0 {
+func (f *reassignFlags) confirm(s *client.Session, planned *clusterSnapshot, plan *reassignmentPlan) error {
+	if len(plan.partitions) == 0 && f.throttleRate == 0 {
 		return nil
 	}
+	rate := cli.FormatByteRate(float64(f.throttleRate))
 	if len(plan.partitions) == 0 {
-		return p.Confirm(false, "throttle the running reassignments?")
+		return s.Confirm(f.yes, "throttle the running reassignments to "+rate+"?")
 	}
-	if err := p.Confirm(false, fmt.Sprintf("reassign %s as shown?", cli.Pluralize(len(plan.partitions), "partition"))); err != nil {
+	action := fmt.Sprintf("reassign %s as shown", cli.Pluralize(len(plan.partitions), "partition"))
+	if f.throttleRate > 0 {
+		action += ", at " + rate
+	}
+	if err := s.Confirm(f.yes, action+"?"); err != nil || f.yes {
 		return err
 	}
 	c, err := describeCluster(s)

@@ -184,7 +184,7 @@ func (f *reassignFlags) candidateBrokers(c *clusterSnapshot, logf func(string, .
 	}
 	for _, id := range f.drain {
 		if c.brokers[id] == nil {
-			logf("warning: broker %d is unknown; barnabas cluster status lists the brokers", id)
+			return nil, fmt.Errorf("broker %d is unknown, and has no replicas to drain; barnabas cluster status lists the brokers", id)
 		}
 	}
 	replicas, leads := make(map[int32]int), make(map[int32]int)

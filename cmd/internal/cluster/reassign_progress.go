@@ -144,7 +144,7 @@ func cancelReassignments(p *cli.Program, s *client.Session, f *reassignFlags) er
 	if f.dryRun {
 		return nil
 	}
-	if err := p.Confirm(f.yes, fmt.Sprintf("cancel the reassignment of %s?", cli.Pluralize(len(all), "partition"))); err != nil {
+	if err := s.Confirm(f.yes, fmt.Sprintf("cancel the reassignment of %s?", cli.Pluralize(len(all), "partition"))); err != nil {
 		return err
 	}
 	if err := alterAssignments(p, s, wanted); err != nil {

@@ -201,7 +201,7 @@ func unthrottle(p *cli.Program, s *client.Session, f *reassignFlags) error {
 	if f.dryRun {
 		return nil
 	}
-	if err := p.Confirm(f.yes, "remove these throttles?"); err != nil {
+	if err := s.Confirm(f.yes, "remove these throttles?"); err != nil {
 		return err
 	}
 	return existing.remove(s)

@@ -123,7 +123,7 @@ func (f *reassignFlags) removeObsoleteThrottle(p *cli.Program, s *client.Session
 		warnOfThrottles(p, s, c)
 		return nil
 	}
-	if err := p.Confirm(f.yes, "remove the throttle of the reassignments that have ended?"); err != nil {
+	if err := s.Confirm(f.yes, "remove the throttle of the reassignments that have ended?"); err != nil {
 		return err
 	}
 	if err := t.obsolete.remove(s); err != nil {

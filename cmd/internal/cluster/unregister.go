@@ -44,6 +44,9 @@ func unregister(p *cli.Program, f *client.ClusterFlags, a *client.Conn, id int32
 	if err := voters.refresh(); err != nil {
 		return err
 	}
+	if err := voters.announce(fmt.Sprintf("unregister broker %d", id)); err != nil {
+		return err
+	}
 	message, err := a.Request(&protocol.UnregisterBrokerRequest{BrokerId: id})
 	if err != nil {
 		return err

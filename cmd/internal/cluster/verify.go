@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"context"
+	"errors"
+	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -57,13 +59,11 @@ type verifier struct {
 func prepareVerify(p *cli.Program, flags *pflag.FlagSet) func() int {
 	v := &verifier{p: p, verdicts: make(map[agreement.Verdict]int)}
 	v.Register(p, flags)
-	flags.Float64Var(&v.rate, "rate", 50, "read at most this many `MiB` per second from all brokers together; 0 for no limit")
+	rate := flags.String("rate", "50MiB/s", "read at most this `rate` from all brokers together; a plain number is MiB/s, and 0 is no limit")
 	flags.UintVar(&v.retries, "retries", 3, "retry an inconclusive partition `N` times, at least 2s apart")
 	return func() int {
 		wanted, err := parsePartitionArgs(flags.Args())
-		if isValid := v.rate == 0 || v.rate >= 0.001; !isValid {
-			err = cli.Usagef("--rate: got %v, want 0 or at least 0.001", v.rate)
-		}
+		err = errors.Join(err, v.setRate(*rate))
 		return v.WithSession(verifyPath, err, func(s *client.Session) int {
 			partitions, err := listPartitions(s, wanted)
 			if err != nil {
@@ -72,6 +72,19 @@ func prepareVerify(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return v.run(s.Ctx, partitions)
 		})
 	}
+}
+
+func (v *verifier) setRate(text string) (err error) {
+	if v.rate, err = cli.ParseFloat(text); err != nil { // it has a unit
+		if v.rate, err = cli.ParseByteRate(text); err != nil {
+			return cli.Usagef("--rate: %v", strings.TrimSuffix(err.Error(), " or 1000000"))
+		}
+		v.rate /= 1 << 20
+	}
+	if isValid := v.rate == 0 || v.rate >= 0.001; !isValid {
+		return cli.Usagef("--rate: got %s, want 0 or at least 0.001 MiB/s", text)
+	}
+	return nil
 }
 
 // run verifies the partitions in rounds, so that all inconclusive ones share one delay.

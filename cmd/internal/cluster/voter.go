@@ -76,9 +76,9 @@ func prepareNodeCommand(p *cli.Program, path string, f *client.ClusterFlags, fla
 		if err == nil && flags.NArg() != 1 {
 			err = cli.Usagef("specify exactly one NODE by its node.id")
 		}
-		id := int64(0)
+		var id int32
 		if err == nil {
-			if id, err = strconv.ParseInt(flags.Arg(0), 10, 32); err != nil || id < 0 {
+			if id, err = cli.ParseID(flags.Arg(0)); err != nil {
 				err = cli.Usagef("%q is not a valid node.id", flags.Arg(0))
 			}
 		}
@@ -90,7 +90,7 @@ func prepareNodeCommand(p *cli.Program, path string, f *client.ClusterFlags, fla
 			return p.Fail(path, err)
 		}
 		defer a.Close()
-		if err := run(a, int32(id)); err != nil {
+		if err := run(a, id); err != nil {
 			return p.Fail(path, err)
 		}
 		return cli.ExitOK
@@ -109,6 +109,15 @@ type quorumAdmin struct {
 // refresh reloads the voters and observers.
 func (v *quorumAdmin) refresh() (err error) {
 	v.state, err = fetchQuorum(v.conn)
+	return err
+}
+
+// announce names the cluster and an action.
+func (v *quorumAdmin) announce(action string) error {
+	cluster, err := v.conn.Identify()
+	if err == nil {
+		v.program.Announce(cluster, action)
+	}
 	return err
 }
 
@@ -192,6 +201,9 @@ func (v *quorumAdmin) removeVoter(id int32) error {
 	}
 	if len(v.state.CurrentVoters) == 1 {
 		return fmt.Errorf("node %d is the only voter: add another one first", id)
+	}
+	if err := v.announce(fmt.Sprintf("remove node %d from the voters", id)); err != nil {
+		return err
 	}
 	if err := v.enableDynamicQuorum(); err != nil {
 		return err

@@ -76,6 +76,7 @@ func (a Arm) with(text string) (Arm, error) {
 	a.Register(flags)
 	flags.String("name", "", "")
 	flags.StringVar(&a.Variant, "variant", a.Variant, "")
+	cli.UseOwnParsers(flags)
 	for _, word := range strings.Fields(text) {
 		key, value, _ := strings.Cut(word, "=")
 		if key == "fault" { // the first replaces the shared faults
@@ -84,6 +85,8 @@ func (a Arm) with(text string) (Arm, error) {
 		switch {
 		case key == "" || value == "":
 			return a, fmt.Errorf("%q is not KEY=VALUE, such as durability=fsync, disk-iops=500 or variant=NAME", word)
+		case key == "name" && strings.Contains(value, ",") && strings.Contains(value, "="):
+			return a, fmt.Errorf("the name %q includes a setting; separate settings with spaces, and quote the arm", value)
 		case flags.Lookup(key) != nil:
 			if err := flags.Set(key, value); err != nil {
 				return a, err

@@ -110,6 +110,9 @@ func (s *Study) addArm(base Arm, text string, extensions *sim.Extensions) error 
 	if slices.ContainsFunc(s.Arms, func(other Arm) bool { return other.Name == arm.Name }) {
 		return errors.New("another arm has the same name; add name=NAME")
 	}
+	if i := slices.IndexFunc(s.Arms, func(other Arm) bool { return other.Settings() == arm.Settings() }); i >= 0 {
+		return fmt.Errorf("it has the same settings as arm %q, so their results would be identical", s.Arms[i].Name)
+	}
 	for _, text := range arm.Load.Faults {
 		if _, err := parseFault(text, &arm); err != nil {
 			return fmt.Errorf("--fault %q: %w", text, err)

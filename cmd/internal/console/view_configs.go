@@ -7,10 +7,10 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 	"barnabas/core/config"
 )
@@ -36,7 +36,7 @@ func (c *console) configsView(t *topology, query url.Values) (view, error) {
 }
 
 func (c *console) brokerConfigsView(t *topology, query url.Values) (view, error) {
-	id, err := strconv.ParseInt(query.Get("id"), 10, 32)
+	id, err := cli.ParseID(query.Get("id"))
 	if err != nil || t.broker(int32(id)) == nil {
 		return view{}, statusError{http.StatusNotFound, fmt.Errorf("broker %q does not exist", query.Get("id"))}
 	}

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"strconv"
 	"strings"
 
+	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 )
 
@@ -74,8 +74,8 @@ func (c *console) selectPartitions(t *topology, query url.Values) (*topic, []par
 	}
 	ids := x.partitionIDs()
 	if word := query.Get("partition"); word != "" {
-		n, err := strconv.Atoi(word)
-		if err != nil || n < 0 || n >= len(ids) {
+		n, err := cli.ParseID(word)
+		if err != nil || int(n) >= len(ids) {
 			return nil, nil, badRequestf("topic %s has no partition %s; its partitions are 0 to %d", x.name, word, len(ids)-1)
 		}
 		ids = ids[n : n+1]
@@ -103,7 +103,7 @@ func (b *browser) seek(ids []partitionID, query url.Values) error {
 		}
 		switch from.Kind {
 		case client.AtTime:
-			timed = list(offsetQuery{max(from.Value, 0), limit.isolation})
+			timed = list(offsetQuery{from.Value, limit.isolation})
 		case client.BeforeEnd:
 			b.lastRecords = from.Value
 		}

@@ -43,8 +43,8 @@ func (c *console) resetOffsets(r *http.Request) (v view, err error) {
 		return view{}, err
 	}
 	withoutFlags := strings.NewReplacer(
-		"--offset", "position", "; choose another with --to", "", " with --topic", "", "--topic", "topic")
-	to, err := client.ParsePosition(request.To)
+		"; choose another with --to", "", " with --topic", "", "--topic", "topic", ": --to ", ": ", "--to", "position")
+	to, err := client.ParseTarget(request.To)
 	wanted, errTopics := client.ParsePartitions(request.Topics)
 	if err = errors.Join(err, errTopics); err != nil {
 		return view{}, badRequestf("%s", withoutFlags.Replace(err.Error()))

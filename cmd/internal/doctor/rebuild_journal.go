@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -78,7 +79,7 @@ func prepareRebuild(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if code := p.Print(describeRebuild(losses)); code != cli.ExitOK || *dryRun {
 			return code
 		}
-		if err := p.Confirm(*yes, "rebuild the journal?"); err != nil {
+		if err := p.ConfirmOn(context.Background(), cli.DataDirTarget(d.dir), *yes, "rebuild the journal?"); err != nil {
 			return p.FailUsage(rebuildPath, err)
 		}
 		if err := errors.Join(os.WriteFile(filepath.Join(d.dir, rebuildFile), nil, 0o600), disk.SyncDir(d.dir)); err != nil {

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -98,7 +99,7 @@ func (c recoverCommand) prepare(p *cli.Program, flags *pflag.FlagSet) func() int
 		if err := plan.checkOneQuorum(); err != nil && f.from == "" {
 			return p.FailUsage(c.path, err)
 		}
-		if err := p.Confirm(f.yes, c.question); err != nil {
+		if err := p.ConfirmOn(context.Background(), cli.DataDirTarget(settings.DataDir()), f.yes, c.question); err != nil {
 			return p.FailUsage(c.path, err)
 		}
 		if err := plan.write(); err != nil {

@@ -36,14 +36,14 @@ func prepareDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 }
 
 func deleteGroups(p *cli.Program, f *client.ClusterFlags, groups []string, yes bool) int {
-	if err := p.Confirm(yes, "delete "+strings.Join(groups, ", ")+" and the committed offsets?"); err != nil {
-		return p.FailUsage(deletePath, err)
-	}
 	s, err := f.OpenSession()
 	if err != nil {
 		return p.Fail(deletePath, err)
 	}
 	defer s.Close()
+	if err := s.Confirm(yes, "delete "+cli.SafeNames(groups)+" and the committed offsets?"); err != nil {
+		return p.FailUsage(deletePath, err)
+	}
 	code := cli.ExitOK
 	for _, name := range groups {
 		if _, err := s.Admin.DeleteGroup(s.Ctx, name); err != nil {
@@ -84,7 +84,7 @@ func deleteOffsets(p *cli.Program, f *client.ClusterFlags, groups []string, want
 	if printCode := p.Print(formatCommitted(rows, f.JSON())); printCode != cli.ExitOK {
 		return printCode
 	}
-	if err := p.Confirm(yes, "delete these offsets?"); err != nil {
+	if err := s.Confirm(yes, "delete these offsets of "+cli.SafeNames(groups)+"?"); err != nil {
 		return p.FailUsage(deletePath, err)
 	}
 	for _, group := range groups {

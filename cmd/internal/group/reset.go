@@ -25,7 +25,7 @@ to each partition:
   N        offset N
   -N       N records before the end
   @TIME    the first record at or after TIME: -1h (an hour ago; the @ is optional),
-           2006-01-02 (UTC), 2006-01-02T15:04:05Z, or Unix milliseconds
+           2006-01-02 (UTC), 2006-01-02T15:04:05Z, or Unix milliseconds; not in the future
 
 With --topic, a group that does not exist is created as a classic group. Consumers and Kafka Streams
 applications of any protocol can join it, but share consumers cannot: for those, add --share.
@@ -47,16 +47,13 @@ func prepareReset(p *cli.Program, flags *pflag.FlagSet) func() int {
 	dryRun := flags.Bool("dry-run", false, "print the changes without applying them")
 	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
 	return func() int {
-		position, err := client.ParsePosition(*to)
-		if *to == "" {
-			err = cli.Usagef("specify a position: --to start, end, N, -N or @TIME")
-		}
+		position, err := client.ParseTarget(*to)
 		wanted, errTopics := client.ParsePartitions(*topics)
 		if err = errors.Join(f.Load(), requireGroups(flags), err, errTopics); err == nil && flags.NArg() > 1 {
 			err = cli.Usagef("specify exactly one group")
 		}
 		if err != nil {
-			return p.FailUsage(resetPath, cli.Usagef("%s", strings.ReplaceAll(err.Error(), "--offset", "--to")))
+			return p.FailUsage(resetPath, err)
 		}
 		return resetGroup(p, &f, flags.Arg(0), position, wanted, *share, *dryRun, *yes)
 	}
@@ -78,10 +75,14 @@ func resetGroup(
 	if err != nil {
 		return p.Fail(resetPath, err)
 	}
+	action := fmt.Sprintf("reset %s to %v", cli.SafeName(group), to)
+	if dryRun {
+		s.Announce("dry run: would " + action)
+	}
 	if code := p.Print(formatReset(r.Changes)); dryRun || code != cli.ExitOK {
 		return code
 	}
-	if err := p.Confirm(yes, "reset "+group+" as shown?"); err != nil {
+	if err := s.Confirm(yes, action+"?"); err != nil {
 		return p.FailUsage(resetPath, err)
 	}
 	if err := r.Apply(s); err != nil {

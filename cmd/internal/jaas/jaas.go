@@ -61,12 +61,25 @@ func Load(pairs []config.Pair, environ []string) ([]config.Pair, error) {
 	return append(slices.Clip(pairs), named, config.Pair{Name: config.JAASFileContent, Value: text, Origin: named.Origin}), nil
 }
 
-// Warnings reports a JAAS file in KAFKA_OPTS that Load could not read.
-func Warnings(settings *config.Settings, environ []string) []config.Warning {
+// CheckEnvironment returns an error if KAFKA_OPTS names a JAAS file that cannot be read.
+func CheckEnvironment(environ []string) error {
 	path := pathFromEnv(environ)
-	if path == "" || settings.Origin(config.JAASFileConfig).Source != config.FromTable {
+	if path == "" {
 		return nil
 	}
-	_, err := textfile.ReadBytes(path, textfile.MaxBytes)
-	return []config.Warning{config.Warning(fmt.Sprintf("the JAAS file in %s is ignored: %v", javaOptionsEnv, err))}
+	if _, err := textfile.ReadBytes(path, textfile.MaxBytes); err != nil {
+		return fmt.Errorf("the JAAS file in %s is ignored: %w", javaOptionsEnv, err)
+	}
+	return nil
+}
+
+// Warnings reports a JAAS file in KAFKA_OPTS that Load could not read.
+func Warnings(settings *config.Settings, environ []string) []config.Warning {
+	if settings.Origin(config.JAASFileConfig).Source != config.FromTable {
+		return nil
+	}
+	if err := CheckEnvironment(environ); err != nil {
+		return []config.Warning{config.Warning(err.Error())}
+	}
+	return nil
 }

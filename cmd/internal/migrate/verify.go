@@ -91,9 +91,9 @@ func prepareVerify(p *cli.Program, flags *pflag.FlagSet) func() int {
 	target.RegisterNamed(p, flags, "target")
 	v := &verifier{maxKeys: defaultMaxKeys}
 	flags.StringVar(&v.topics.include, "topics", ".*", "`REGEX` of the topics to compare")
-	flags.StringVar(&v.topics.exclude, "exclude-topics", `__.*|mm2-.*\.internal`, "`REGEX` of the topics to skip")
+	flags.StringVar(&v.topics.exclude, "exclude-topics", defaultExcludedTopics, "`REGEX` of the topics to skip")
 	flags.StringVar(&v.groups.include, "groups", ".*", "`REGEX` of the groups to compare")
-	flags.StringVar(&v.groups.exclude, "exclude-groups", `__.*|console-consumer-.*`, "`REGEX` of the groups to skip")
+	flags.StringVar(&v.groups.exclude, "exclude-groups", defaultExcludedGroups, "`REGEX` of the groups to skip")
 	flags.StringSliceVar(&v.ignoredConfigs, "ignore-config", nil, "topic config `NAME` that may differ (repeatable)")
 	flags.StringSliceVar(&v.accepted, "accept", nil, "`KIND` of finding that is only a warning (repeatable)")
 	output := flags.String("output", "table", "output `format`: table or json")
@@ -147,6 +147,7 @@ func (v *verifier) run(progress *cli.Progress, isTopic, isGroup func(string) boo
 	}) {
 		return errors.New("--source and --target are the same cluster")
 	}
+	v.reportUnmatched("topic", v.topics, source.Topics.Names())
 	topics, err := v.compareTopics(source.Topics, target.Topics, isTopic)
 	if err != nil {
 		return err

@@ -130,13 +130,17 @@ func (v *verifier) findHiddenTopics(acls map[acl]bool, isSelected func(string) b
 	return err
 }
 
+// alternativesOf splits a pattern at its bars, unless one of them might be nested or escaped.
+func alternativesOf(pattern string) []string {
+	if strings.ContainsAny(strings.ReplaceAll(pattern, `\.`, ""), `([\`) {
+		return []string{pattern}
+	}
+	return strings.Split(pattern, "|")
+}
+
 // literalsOf returns names and prefixes that together cover all matches of a valid pattern.
 func literalsOf(pattern string) (names, prefixes []string) {
-	alternatives := []string{pattern}
-	if !strings.ContainsAny(strings.ReplaceAll(pattern, `\.`, ""), `([\`) {
-		alternatives = strings.Split(pattern, "|")
-	}
-	for _, alternative := range alternatives {
+	for _, alternative := range alternativesOf(pattern) {
 		if literal, isWhole := regexp.MustCompile(alternative).LiteralPrefix(); isWhole {
 			names = append(names, literal)
 		} else {

@@ -55,6 +55,7 @@ func (v *verifier) loadGroups(isSelected func(string) bool) error {
 	}
 	all := maps.Clone(target)
 	maps.Copy(all, source)
+	v.reportUnmatched("group", v.groups, all.Groups())
 	for _, g := range all.Sorted() {
 		if !isSelected(g.Group) {
 			v.warnf("group", g.Group, "excluded, and not compared")

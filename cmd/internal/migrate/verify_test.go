@@ -228,6 +228,9 @@ func TestVerifyHiddenTopics(t *testing.T) {
 	expect(t, verifyArgs(source, target, "--topics", "orders|hr-pay"), cli.ExitFailure, "hr-pay")
 	expect(t, verifyArgs(source, target, "--topics", ".*rs"), cli.ExitFailure, "hr-*")
 	expect(t, verifyArgs(source, target, "--topics", "ord.*"), cli.ExitOK)
+	expect(t, verifyArgs(source, target, "--topics", "orders|odrers"), cli.ExitFailure, "odrers", "matches nothing")
+	expect(t, verifyArgs(source, target, "--topics", "orders", "--groups", "a,b"), cli.ExitFailure, "a,b", "matches nothing")
+	expect(t, verifyArgs(source, target, "--topics", "orders", "--exclude-groups", "a"), cli.ExitOK, "--exclude-groups, but matches nothing")
 	expect(t, verifyArgs(source, target, "--exclude-topics", "hr-.*|payments"), cli.ExitOK)
 	expect(t, verifyArgs(source, target, "--accept", "hidden-topics"), cli.ExitOK, "payments")
 	for _, c := range []*testCluster{source, target} {

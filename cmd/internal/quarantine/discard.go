@@ -1,6 +1,7 @@
 package quarantine
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -23,7 +24,7 @@ func prepareDiscard(p *cli.Program, flags *pflag.FlagSet) func() int {
 	return func() int {
 		return withItems(p, path, *dir, flags.Args(), func(items []item) int {
 			question := fmt.Sprintf("delete %s, whose records may have no other copy?", cli.Pluralize(len(items), "item"))
-			if err := p.Confirm(*yes, question); err != nil {
+			if err := p.ConfirmOn(context.Background(), cli.DataDirTarget(*dir), *yes, question); err != nil {
 				return p.FailUsage(path, err)
 			}
 			for _, q := range items {

@@ -196,6 +196,7 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 		client.FlagConfig{Name: "compression.type", Flag: "--compression", Value: f.Codec},
 		client.FlagConfig{Name: "linger.ms", Flag: "--linger", Value: fmt.Sprint(f.Linger.Milliseconds())},
 		client.FlagConfig{Name: "batch.size", Flag: "--batch-bytes", Value: fmt.Sprint(f.BatchBytes)})
+	warnOfHeaderLists(p, f.headers)
 	headers, err := text.ParseHeaders(f.headers)
 	if err != nil {
 		return p.FailUsage(producePath, cli.Usagef("--header: %v", err))

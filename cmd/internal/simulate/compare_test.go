@@ -3,6 +3,7 @@ package simulate
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,7 +31,7 @@ func fakeLoadRun(p *plan.Plan) (r sim.Result) {
 func TestCompareShardsAndResumes(t *testing.T) {
 	sample.Skip(t)
 	dir := t.TempDir()
-	const study = "--rate 1 --jobs 1 --seeds 6 --arm name=a --arm name=<script> --arm variant=fast "
+	study := []string{"compare", dir, "--arm", "name=a", "--arm", "name=<script> disk-iops=9", "--arm", "variant=fast"}
 	for _, step := range []struct {
 		flags       string
 		seeds, code int
@@ -44,7 +45,7 @@ func TestCompareShardsAndResumes(t *testing.T) {
 	} {
 		p, runs := newResearchTestProgram(), 0
 		p.runPlan = func(loaded *plan.Plan, _ sim.Options) sim.Result { runs++; return fakeLoadRun(loaded) }
-		code := p.Run(append([]string{"compare", dir}, strings.Fields(study+step.flags)...))
+		code := p.Run(slices.Concat(study, strings.Fields("--rate 1 --jobs 1 --seeds 6 "+step.flags)))
 		if code != step.code || runs != 3*step.seeds || !strings.Contains(p.Out.String()+p.Err.String(), step.want) {
 			t.Fatalf("%+v: got exit code %d after %d runs:\n%s%s", step, code, runs, &p.Out, &p.Err)
 		}

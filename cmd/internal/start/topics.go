@@ -15,6 +15,7 @@ import (
 
 // declaredTopics parses the values of --topic and of topicsEnv. Each may list several topics.
 func declaredTopics(flags []string, variable string) (all []server.Topic, err error) {
+	declaredBy := make(map[string]string)
 	for _, source := range [][2]string{{topicsEnv, variable}, {"--topic", strings.Join(flags, ",")}} {
 		for word := range strings.FieldsSeq(strings.ReplaceAll(source[1], ",", " ")) {
 			topic, err := parseTopic(word)
@@ -23,9 +24,12 @@ func declaredTopics(flags []string, variable string) (all []server.Topic, err er
 				return nil, cli.Usagef("%s %q: %v", source[0], word, err)
 			case i < 0:
 				all = append(all, topic)
+			case declaredBy[topic.Name] != source[0]: // the flag overrides the variable
+				all[i] = topic
 			case all[i] != topic:
 				return nil, cli.Usagef("%s %q: the topic is already declared with other counts", source[0], word)
 			}
+			declaredBy[topic.Name] = source[0]
 		}
 	}
 	if slices.Contains(flags, "") { // probably an unset shell variable

@@ -71,7 +71,7 @@ const (
 	maxRecords    = 3_600_000 // the history is kept and checked in memory
 )
 
-var validPrefix = regexp.MustCompile(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,149}$`)
+const validPrefix = `^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,149}$`
 
 // invocation is the command line of one run.
 type invocation struct {
@@ -165,7 +165,7 @@ func (v *invocation) validate() error {
 		return cli.Usagef("--timeout: got %v, want at least 1s", o.Timeout)
 	case v.faultDuration < 0 || v.faultInterval < 0:
 		return cli.Usagef("--fault-duration and --fault-interval cannot be negative")
-	case !validPrefix.MatchString(o.Prefix):
+	case !regexp.MustCompile(validPrefix).MatchString(o.Prefix):
 		return cli.Usagef("--prefix: got %q, want the start of a topic name, with at most 150 characters", o.Prefix)
 	case len(v.faultCommands) != len(v.healCommands):
 		return cli.Usagef("each --fault needs one --heal: got %d and %d", len(v.faultCommands), len(v.healCommands))

@@ -29,14 +29,17 @@ func prepareDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.FailUsage(path, err)
 		}
 		topics := slices.Compact(slices.Sorted(slices.Values(flags.Args())))
-		if err := p.Confirm(*yes, "delete "+strings.Join(topics, ", ")+" and all their records?"); err != nil {
-			return p.FailUsage(path, err)
+		if i := slices.IndexFunc(topics, func(name string) bool { return strings.Contains(name, ",") }); i >= 0 {
+			return p.FailUsage(path, cli.Usagef("%q is not a topic name; separate topics with spaces", topics[i]))
 		}
 		s, err := f.OpenSession()
 		if err != nil {
 			return p.Fail(path, err)
 		}
 		defer s.Close()
+		if err := s.Confirm(*yes, "delete "+cli.SafeNames(topics)+" and all their records?"); err != nil {
+			return p.FailUsage(path, err)
+		}
 		response, err := s.Admin.DeleteTopics(s.Ctx, topics...)
 		if err != nil {
 			return p.Fail(path, err)

@@ -23,7 +23,7 @@ partition:
   N        offset N
   -N       keep the last N committed records
   @TIME    the first record at or after TIME: -1h (an hour ago; the @ is optional),
-           2006-01-02 (UTC), 2006-01-02T15:04:05Z, or Unix milliseconds
+           2006-01-02 (UTC), 2006-01-02T15:04:05Z, or Unix milliseconds; not in the future
 
 Counting records needs the Read permission. --count-offsets keeps N offsets instead, and needs none.
 Transaction markers, aborted records and compacted ones have offsets too, so it may keep no record.
@@ -48,13 +48,10 @@ func prepareTrim(p *cli.Program, flags *pflag.FlagSet) func() int {
 	dryRun := flags.Bool("dry-run", false, "print the changes without applying them")
 	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
 	return func() int {
-		position, err := client.ParsePosition(*to)
-		if *to == "" {
-			err = cli.Usagef("specify a position: --to end, N, -N or @TIME")
-		}
+		position, err := client.ParseTarget(*to)
 		wanted, errTopics := client.ParsePartitions(flags.Args())
 		if err = errors.Join(f.Load(), requireTopics(flags), err, errTopics); err != nil {
-			return p.FailUsage(trimPath, cli.Usagef("%s", strings.NewReplacer("--offset", "--to", "--topic ", "").Replace(err.Error())))
+			return p.FailUsage(trimPath, cli.Usagef("%s", strings.NewReplacer("--to start, ", "--to ", "--topic ", "").Replace(err.Error())))
 		}
 		s, err := f.OpenSession()
 		if err != nil {
@@ -65,19 +62,24 @@ func prepareTrim(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err != nil {
 			return p.Fail(trimPath, err)
 		}
-		if !*dryRun {
-			if err := awaitEarlierTrims(s, earlier); err != nil {
-				return p.Fail(trimPath, err)
-			}
+		limit := position.String()
+		if *countsOffsets {
+			limit = strings.Replace(limit, "record", "offset", 1)
+		}
+		action := fmt.Sprintf("delete the records of %s up to %s", cli.SafeNames(flags.Args()), limit)
+		if *dryRun {
+			s.Announce("dry run: would " + action)
+		} else if err := awaitEarlierTrims(s, earlier); err != nil {
+			return p.Fail(trimPath, err)
 		}
 		if len(trims) == 0 {
-			p.Logf("nothing to delete: there are no records before that position")
+			p.Logf("nothing to delete: there are no records before that position, %s", limit)
 			return cli.ExitOK
 		}
 		if code := p.Print(formatTrims(trims, f.JSON())); *dryRun || code != cli.ExitOK {
 			return code
 		}
-		if err := p.Confirm(*yes, "delete the records before NEW?"); err != nil {
+		if err := s.Confirm(*yes, action+"?"); err != nil {
 			return p.FailUsage(trimPath, err)
 		}
 		return deleteRecords(p, s, trims)

@@ -2,6 +2,8 @@ package topicrestore
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -113,6 +115,9 @@ func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.Fail(path, err)
 		}
 		defer s.Close()
+		if o.until != noLimit {
+			s.Announce(fmt.Sprintf("restore %s up to %v", o.topic, client.Position{Kind: client.AtTime, Value: o.until}))
+		}
 		j.backup, j.target = b, &target{session: s, name: cmp.Or(o.newName, o.topic)}
 		if err := j.run(s.Ctx); err != nil {
 			return p.Fail(path, j.explain(err))
@@ -160,9 +165,12 @@ func (o *options) parse(flags *pflag.FlagSet, until string, overrides []string) 
 // parseUntil accepts no relative time, because a repetition would then select other records.
 func parseUntil(text string) (int64, error) {
 	text = strings.TrimPrefix(text, "@")
-	position, err := client.ParsePosition("@" + text) // it also rejects Unix times in other units
-	if err != nil || strings.HasPrefix(text, "-") {
-		return 0, cli.Usagef("invalid --until %q: use 2006-01-02T15:04:05Z, 2006-01-02 (UTC) or Unix milliseconds", text)
+	ms, err := cli.ParseTime(text, time.Now())
+	if strings.HasPrefix(strings.TrimSpace(text), "-") {
+		err = errors.New("use 2006-01-02T15:04:05Z, 2006-01-02 (UTC) or Unix milliseconds")
 	}
-	return position.Value, nil
+	if err != nil {
+		return 0, cli.Usagef("invalid --until %q: %s", text, strings.TrimSuffix(err.Error(), ", or -1h for an hour ago"))
+	}
+	return ms, nil
 }

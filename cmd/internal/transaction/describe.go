@@ -3,7 +3,6 @@ package transaction
 import (
 	"cmp"
 	"fmt"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -218,6 +217,6 @@ func parseTopicPartition(word string) (topic string, partition int32, is bool) {
 	if at <= 0 {
 		return "", 0, false
 	}
-	n, err := strconv.ParseInt(word[at+1:], 10, 32)
-	return word[:at], int32(n), err == nil && n >= 0
+	n, err := cli.ParseID(word[at+1:])
+	return word[:at], n, err == nil
 }

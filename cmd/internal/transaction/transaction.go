@@ -137,18 +137,18 @@ func prepareAbort(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err != nil {
 			return p.FailUsage(path, err)
 		}
-		what := strings.Join(flags.Args(), ", ")
+		what := cli.SafeNames(flags.Args())
 		if isPartition {
-			what = fmt.Sprintf("the transaction of producer %d in %s", *producer, *partition)
-		}
-		if err := p.Confirm(*yes, "abort "+what+"?"); err != nil {
-			return p.FailUsage(path, err)
+			what = fmt.Sprintf("the transaction of producer %d in %s:%d", *producer, topic, number)
 		}
 		s, err := f.OpenSession()
 		if err != nil {
 			return p.Fail(path, err)
 		}
 		defer s.Close()
+		if err := s.Confirm(*yes, "abort "+what+"?"); err != nil {
+			return p.FailUsage(path, err)
+		}
 		if isPartition {
 			if err := abortHanging(s, topic, number, *producer); err != nil {
 				return p.Fail(path, fmt.Errorf("partition %s: %w", *partition, client.BrokerError(err, "")))

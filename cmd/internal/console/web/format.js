@@ -51,12 +51,15 @@ export function clock(ms) {
 }
 
 /**
- * Returns a local date and time, or the number itself if it is no plausible time.
+ * Returns a local date and time with its UTC offset, which the commands accept, or the number itself if it is no plausible time.
  * @param {number} ms
  */
 export function timestamp(ms) {
-  const local = new Date(ms - new Date(ms).getTimezoneOffset() * 60000);
-  return ms >= 0 && local.getUTCFullYear() < 10000 ? local.toISOString().slice(0, 23).replace("T", " ") : String(ms);
+  const offset = -Math.round(new Date(ms).getTimezoneOffset());
+  const local = new Date(ms + offset * 60000);
+  const digits = [Math.floor(Math.abs(offset) / 60), Math.abs(offset) % 60].map((n) => String(n).padStart(2, "0"));
+  const zone = offset === 0 ? "Z" : (offset < 0 ? "-" : "+") + digits.join(":");
+  return ms >= 0 && local.getUTCFullYear() < 10000 ? local.toISOString().slice(0, 23).replace("T", " ") + zone : String(ms);
 }
 
 /**

@@ -104,7 +104,7 @@ function position(form) {
     case "offset":
       return { from: String(form.get("offset")) };
     case "time":
-      return { from: "@" + new Date(String(form.get("time"))).getTime() };
+      return { from: "@" + new Date(String(form.get("time"))).toISOString() };
     default:
       return {};
   }

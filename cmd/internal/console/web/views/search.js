@@ -106,7 +106,7 @@ export function searchView(name) {
     search?.cancel();
     search = new Search({
       name, in: scope, text: value("text"), field: value("field").trim(), partition: value("partition"),
-      from: value("since") && "@" + new Date(value("since")).getTime(), context: value("context").trim(),
+      from: value("since") && "@" + new Date(value("since")).toISOString(), context: value("context").trim(),
       exact: String(form.has("exact")), committed: String(form.has("committed")), logical: form.has("logical") ? "text" : "raw",
     });
     search.run();
