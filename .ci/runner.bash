@@ -32,6 +32,8 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export CI_BUILDS=$work/builds
 mkdir "$CI_BUILDS"
+# Brokers record their ports nowhere, so that no part depends on another or writes to the home directory.
+export XDG_STATE_HOME=/dev/null
 
 declare -A file_of
 mapfile -t gate < <(sed '/^#/d; /^$/d' .ci/gate)

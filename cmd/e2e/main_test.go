@@ -56,6 +56,9 @@ func TestMain(m *testing.M) {
 	}
 	defer os.RemoveAll(dir)
 	binaryDir = dir
+	if err := os.Setenv("XDG_STATE_HOME", dir); err != nil { // brokers record their ports there
+		panic(err)
+	}
 	m.Run()
 }
 

@@ -40,6 +40,7 @@ func (b *Broker) Start() (err error) {
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
 		return strings.HasPrefix(v, "BARNABAS_") || strings.HasPrefix(v, "GOGC=") || strings.HasPrefix(v, "GOMEMLIMIT=")
 	})
+	cmd.Env = append(cmd.Env, "XDG_STATE_HOME="+os.DevNull) // a broker would record its port in the user's home
 	b.Process, err = Start(cmd, b.Options)
 	return err
 }

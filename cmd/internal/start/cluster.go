@@ -51,6 +51,7 @@ func (p *launcher) startCluster(f startFlags) int {
 			for _, s := range all {
 				addresses = append(addresses, s.Addresses...)
 			}
+			newPortOwners(p.Program).record(f, shared)
 			certificate.writeClientFile(log, addresses)
 			return p.announceReady(log, all, shared, f, time.Since(startTime))
 		}}

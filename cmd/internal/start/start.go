@@ -22,7 +22,8 @@ const startHelp = `Config sources, in increasing order of precedence: the defaul
 A start that lacks a config of the previous one deletes and exposes nothing more: the data directory
 keeps the earlier retention, cleanup policy and offset retention until another value is set. Without
 the earlier authorizer or authentication the broker refuses to start, unless security.downgrade
-names them.
+names them. Nor does a new cluster take the port of an existing one, unless --data or an absolute
+log.dirs names its directory: $XDG_STATE_HOME/barnabas (~/.local/state) records what served each port.
 
 --dev is for tests and experiments. It uses a temporary data directory, whatever log.dirs says, and
 never syncs. Groups rebalance without delay and internal topics have one partition, unless set.
@@ -184,6 +185,7 @@ func (p *launcher) startBroker(f startFlags) int {
 		defer certificate.startRenewal(log)()
 		s.Settings, s.Log, s.Machine = settings, log.events, FaultMachine(s.Faults, settings)
 		s.OnReady = func(now BrokerInfo) error {
+			newPortOwners(p.Program).record(f, settings)
 			certificate.writeClientFile(log, now.Addresses)
 			return p.announceReady(log, []BrokerInfo{now}, settings, f, time.Since(startTime))
 		}
@@ -205,6 +207,9 @@ func (p *launcher) runProcess(
 		return p.FailUsage(startPath, err)
 	}
 	if err := f.registry.resolve(settings); err != nil {
+		return p.FailUsage(startPath, err)
+	}
+	if err := newPortOwners(p.Program).check(f, settings); err != nil {
 		return p.FailUsage(startPath, err)
 	}
 	signal.Ignore(syscall.SIGPIPE) // survive the exit of the log's reader, such as a journald restart

@@ -185,7 +185,7 @@ func TestStartSettings(t *testing.T) {
 	}
 	p, s := newTestProgram(), BrokerSpec{}
 	p.Serve = fakeServe(&s, true, nil)
-	p.Environ = []string{"HOME=/", "BARNABAS_NUM_PARTITIONS=6", "BARNABAS_DEFAULT_REPLICATION_FACTOR=6"}
+	p.Environ = []string{"TERM=dumb", "BARNABAS_NUM_PARTITIONS=6", "BARNABAS_DEFAULT_REPLICATION_FACTOR=6"}
 	code := p.Run(strings.Fields("start --listen localhost:0 --listen [::1]:7 --data /flag " +
 		"--set log.dirs=/set --set default.replication.factor=7 --config " + file))
 	if code != 0 {
