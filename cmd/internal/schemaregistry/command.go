@@ -51,6 +51,7 @@ func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.StringVar(&o.Listen, "listen", DefaultAddress, "`HOST:PORT` to serve the API on")
 	flags.StringVar(&o.Registry.Topic, "topic", registry.DefaultTopic, "`name` of the topic that stores the schemas")
 	tlsFile := flags.String("tls-config", "", "properties `file` with the certificate for HTTPS")
+	flags.BoolVar(&o.AllowsPlainHTTP, "plain-http", false, "accept credentials without HTTPS beyond loopback, although the cluster uses TLS")
 	flags.StringArrayVar(&o.Registry.SuperUsers, "super-user", nil,
 		"`User:NAME` that bypasses ACLs, for Apache Kafka, which hides super.users (repeatable)")
 	flags.StringVar(&o.Registry.TokenClaim, "token-claim", "", "accept bearer tokens, whose user the brokers take from this `claim`, such as sub")

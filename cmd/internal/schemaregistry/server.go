@@ -29,6 +29,8 @@ type Options struct {
 	Cluster *client.ClusterFlags
 	Listen  string
 	TLS     *secure.Reloader // nil for plain HTTP
+	// AllowsPlainHTTP lets the clients of a cluster with TLS send their passwords without it.
+	AllowsPlainHTTP bool
 	// Registry needs no connection options, which come from Cluster. Its Warn must be set.
 	Registry registry.Options
 }
@@ -61,12 +63,17 @@ func Start(o Options) (*Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w; choose another address for the schema registry (port 0 for a free one)", err)
 	}
+	bound := *l.Addr().(*net.TCPAddr)
+	if o.dropsTLS(&bound) {
+		_ = l.Close()
+		return nil, fmt.Errorf("the cluster uses TLS, but clients would send their Kafka credentials to %s in clear text; "+
+			"add --tls-config or, behind a proxy that terminates TLS, --plain-http", o.Listen)
+	}
 	s := &Server{done: make(chan struct{})}
 	if s.Registry, err = registry.Start(options); err != nil {
 		_ = l.Close()
 		return nil, err
 	}
-	bound := *l.Addr().(*net.TCPAddr)
 	if warning := exposure(&bound, options.SASL != nil, o.TLS != nil); warning != "" {
 		options.Warn(warning)
 	}
@@ -91,6 +98,12 @@ func Start(o Options) (*Server, error) {
 		_ = s.server.Serve(l) // returns on Close
 	}()
 	return s, nil
+}
+
+// dropsTLS reports whether credentials that the cluster protects would cross the network unprotected.
+func (o *Options) dropsTLS(address *net.TCPAddr) bool {
+	security := o.Cluster.Security
+	return security.Mechanism() != nil && security.TLS != nil && o.TLS == nil && !o.AllowsPlainHTTP && !address.IP.IsLoopback()
 }
 
 // exposure returns a warning if other machines can reach the address without protection.
