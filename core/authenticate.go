@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"barnabas/core/api"
 	"barnabas/core/config"
 	"barnabas/core/env"
 	"barnabas/core/mutant"
@@ -148,6 +149,11 @@ func (c *scramExchange) Next(message []byte, done func([]byte, *wire.Identity, e
 		identity := &wire.Identity{Principal: security.User(c.server.User), IsValid: c.isValid}
 		if c.server.IsToken {
 			identity, err = c.auth.tokenIdentity(c.server.User)
+		} else if isStored := c.isValid != nil; isStored {
+			err = c.auth.broker.checkRestoredUser(c.server.User)
+		}
+		if err != nil {
+			identity = nil
 		}
 		done(response, identity, err)
 		return
@@ -228,6 +234,10 @@ func (c *plainExchange) Next(message []byte, done func([]byte, *wire.Identity, e
 			done(nil, nil, security.ErrAuthenticationFailed)
 			return
 		}
+		if err := c.auth.broker.checkRestoredUser(name); err != nil {
+			done(nil, nil, err)
+			return
+		}
 		isValid := func() bool { return !slices.ContainsFunc(all, func(s stored) bool { return !s.isValid() }) }
 		done(nil, &wire.Identity{Principal: security.User(name), IsValid: isValid}, nil)
 	})
@@ -272,10 +282,9 @@ func (c *bearerExchange) Next(message []byte, done func([]byte, *wire.Identity, 
 	})
 }
 
-// isReserved reports whether a token must not name the user: a static user of any listener, the
-// user as which this node authenticates, or ANONYMOUS, which nodes are on a listener without
-// authentication. These are often super users, and an identity provider may let people choose their
-// names.
+// isReserved reports whether a token must not name the user: a static user of any listener, an
+// identity that nodes may have, or a super user that stands for a certificate. An identity provider
+// may let people choose their names.
 func (l *authenticator) isReserved(name string) bool {
 	o := &l.broker.options
 	isNamed := func(u config.User) bool { return u.Name == name }
@@ -287,6 +296,9 @@ func (l *authenticator) isReserved(name string) bool {
 		if slices.ContainsFunc(o.Settings.Users(listener.Name), isNamed) {
 			return true
 		}
+	}
+	if api.IsNodeIdentity(&l.broker.env, o.Settings, name) || o.Settings.IsCertificateSuperUser(name) {
+		return true
 	}
 	own := []*config.Login{o.Settings.Login(controllers, config.ControllerMechanism)}
 	if len(o.Listeners) > 0 {

@@ -52,6 +52,8 @@ func (l *authenticator) tokenIdentity(id string) (*wire.Identity, error) {
 		return nil, errTokenExpired
 	case owner.Type != security.UserType || api.IsNodeIdentity(&b.env, b.options.Settings, owner.Name): // Kafka may have created it
 		return nil, errTokenOwner
+	case b.isAccessHeld():
+		return nil, errAccessHeld
 	}
 	return &wire.Identity{
 		Principal: owner, HasToken: true, Lifetime: time.Duration(min(leftMs, maxTokenPeriod.Milliseconds())) * time.Millisecond,

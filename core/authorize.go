@@ -59,8 +59,15 @@ func (b *Broker) evaluateACLs(image func() *metadata.Image, allowIfNoACL bool) a
 	return func(r *wire.Request, action api.Action) bool {
 		client, rules := r.Client(), &image().Auxiliary.Rules
 		isLoading := b.image.End == 0 || b.repairsMetadata && b.quorum == nil
-		if isLoading || !hasAuthorizer {
+		if isLoading || !hasAuthorizer || b.isAccessHeld() {
 			return a.IsSuperUser(client.Principal)
+		}
+		// A starting node may lack the ACLs that deny a client. Nodes need ClusterAction to elect the
+		// leader from which it catches up.
+		if isBehind := !b.hasCaughtUp && (b.quorum == nil || !b.quorum.IsLeader()); isBehind {
+			explicit := security.Authorizer{SuperUsers: a.SuperUsers}
+			return a.IsSuperUser(client.Principal) || action.Operation == api.OperationClusterAction &&
+				explicit.Authorize(rules, &client, action.Operation, action.Resource, action.Name).Allowed
 		}
 		if action.Resource == api.ResourceAnyTopic {
 			return a.AuthorizeByResourceType(rules, &client, action.Operation, api.ResourceTopic)

@@ -120,7 +120,11 @@ func (b *Broker) visitBlockages(t *task.Task, visit func(blockage)) {
 		visit(blockage{state: blockedClientState, cause: "new client state is rejected: " + u.String()})
 	}
 	if history.CleanupHold.IsSet(&b.image) {
-		visit(blockage{state: blockedUnconfirmed, cause: "a recovery may have restored older configs, so retention and compaction wait"})
+		cause := "a recovery may have restored older configs, so retention and compaction wait"
+		if b.isAccessHeld() {
+			cause += ", and only super users are served"
+		}
+		visit(blockage{state: blockedUnconfirmed, cause: cause})
 	}
 	if history.StoreHold.IsSet(&b.image) && b.env.Store != nil {
 		visit(blockage{state: blockedStoreReadOnly, cause: "a recovered or copied cluster uploads, evicts and deletes nothing"})

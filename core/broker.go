@@ -79,6 +79,8 @@ type Broker struct {
 	startupBlocker    func() string // describes what startup is waiting for; nil if nothing
 	startedAt         task.Instant
 	lastRun           *lastRun      // nil if the data directory has no record of the previous run
+	stopsOnACLs       bool          // the start was accepted without a consent to ignore ACLs
+	hasCaughtUp       bool          // the image has reached what was committed when this node joined the quorum
 	ranUntil          env.Timestamp // see newestTimestamp
 	uptime            *env.UptimeClock
 	imageWaiters      []*imageWaiter // callbacks that wait for a condition on the metadata image; see whenImage

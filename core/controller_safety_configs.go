@@ -34,9 +34,6 @@ var safetyConfigs = [...]safetyConfig{
 	{"transaction.partition.verification.enable", false},
 }
 
-// unenforcedACLs is a difference that each broker finds by itself: another node has accepted ACLs.
-const unenforcedACLs = "authorizer.class.name is not set on this broker, so it ignores the cluster's ACLs and serves every client"
-
 // safetyValues returns the effective values of the safetyConfigs, separated by spaces. Topic defaults are
 // resolved, so that log.retention.hours=1 equals log.retention.ms=3600000.
 func safetyValues(s *config.Settings) string {

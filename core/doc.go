@@ -13,9 +13,11 @@
 // Rule S60. An absent config weakens no protection. A start keeps the earlier retention, cleanup
 // policy, compaction delays and offset retention until a new value is given, and is rejected if it
 // drops the authorizer or authentication without consent. Why: a forgotten file, variable or flag
-// would otherwise delete or expose records within seconds. Gap: without the record of the previous
-// run, only ACLs, registered SASL listeners and overdue records are evidence. Overdue records in a
-// recently modified file are only kept for one more retention period.
+// would otherwise delete or expose records within seconds. A directory without the record of the
+// previous run takes it from the registrations, or from the active controller. No node without an
+// authorizer runs beside ACLs without consent. Gap: if release 0.9 or Kafka ran last and no other
+// node is running, only ACLs, registered SASL listeners and overdue records are evidence. Overdue
+// records in a recently modified file are only kept for one more retention period.
 //
 // Rule S61. A log whose cleanup no other replica's clock confirms measures ages in uptime, summed
 // over all runs. Why: a broker cannot tell an outage from a clock that was set ahead. Gap: steps of

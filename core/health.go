@@ -115,9 +115,6 @@ func (h *brokerHealth) onHeartbeat(
 	if response.DifferingConfigs != "" {
 		h.differingConfigs = strings.Split(strings.Clone(response.DifferingConfigs), "\n")
 	}
-	if h.broker.hasUnenforcedACLs() && !h.broker.mayIgnoreACLs() {
-		h.differingConfigs = append(h.differingConfigs, unenforcedACLs)
-	}
 	h.broker.replicas.SetImpairedBrokers(verdict.ImpairedBrokers)
 	h.slowDisk.onHeartbeat(health.Slowness(m.Slowness), verdict.SlowBrokers)
 	h.check()

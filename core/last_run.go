@@ -2,6 +2,7 @@ package core
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"time"
 
@@ -14,7 +15,7 @@ import (
 )
 
 // Each run records its protective configs and its uptime in the data directory, for the rules S60 and
-// S61. last_run_evidence.go covers a directory without that record.
+// S61. last_run_evidence.go and last_run_cluster.go cover a directory without that record.
 
 // SettingsAfter returns the settings that a start would use on a directory whose storage.LastRunFile
 // has the given contents, or why that start would be rejected.
@@ -27,14 +28,19 @@ func (r *lastRun) protect(s *config.Settings) (*config.Settings, []config.Warnin
 	if r == nil {
 		return s, nil, nil
 	}
-	kept, warnings := s.Keep(r.configs)
-	if mutant.On(mutant.AbsentConfigApplies) {
-		kept = s
-	}
+	kept, warnings := r.keep(s)
 	if mutant.On(mutant.AbsentAuthorizerAccepted) {
 		return kept, warnings, nil
 	}
 	return kept, warnings, s.CheckAccessControls(r.access, r.configs)
+}
+
+// keep returns the settings with the run's configs that their absence would weaken.
+func (r *lastRun) keep(s *config.Settings) (*config.Settings, []config.Warning) {
+	if mutant.On(mutant.AbsentConfigApplies) {
+		return s, nil
+	}
+	return s.Keep(r.configs)
 }
 
 // loadLastRun reads the record of the previous run, and applies it to the configs.
@@ -51,11 +57,15 @@ func (b *Broker) loadLastRun(t *task.Task) error {
 	if err != nil {
 		return fmt.Errorf("the previous start on this data directory was more secure: %w", err)
 	}
+	b.useKeptConfigs(settings, warnings)
+	return nil
+}
+
+func (b *Broker) useKeptConfigs(settings *config.Settings, warnings []config.Warning) {
 	b.options.Settings, b.config = settings, settings
 	for _, w := range warnings {
 		event.BrokerConfigKept.Logf(b.env.Log, "%s", w)
 	}
-	return nil
 }
 
 // startUptimeClock must precede the first cleanup of a log, and the first append of this run.
@@ -82,9 +92,13 @@ func (b *Broker) hasUnenforcedACLs() bool {
 	return b.image.Auxiliary.ACLs.Len() > 0 && !b.options.Settings.HasAuthorizer()
 }
 
-// mayIgnoreACLs reports whether the operator has consented to that, at this start or an earlier one.
-func (b *Broker) mayIgnoreACLs() bool {
-	return b.options.Settings.MayIgnoreACLs() || b.lastRun != nil && b.lastRun.ignoresACLs
+// stopIfACLsAreUnenforced fails a node that would ignore the cluster's first ACL. The controller
+// rejects ACLs while it knows of such a node, but it knows no fenced broker or standby controller.
+func (b *Broker) stopIfACLsAreUnenforced() {
+	if b.stopsOnACLs && b.hasUnenforcedACLs() {
+		b.stopsOnACLs = false
+		b.env.Fail(errors.New("the cluster now has ACLs, which this node would ignore: set authorizer.class.name, and restart it"))
+	}
 }
 
 // recordRun replaces the record of the previous run. checkEvidence must have accepted the start.

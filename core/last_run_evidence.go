@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"barnabas/core/config"
@@ -17,59 +16,46 @@ import (
 )
 
 // A data directory has no record of its previous run if it is new or was restored, or if Apache Kafka
-// or release 0.9 used it last. The metadata and the logs then show what has protected the records.
+// or release 0.9 used it last. The cluster and the logs then show what has protected the records.
 
-// checkEvidence returns an error if such a start would weaken that protection, or if any start would
-// ignore ACLs without consent (rule S60). The image must have caught up, and this process must not
-// have registered. See checkOverdueRecords for sparedAt.
+// checkEvidence keeps or demands that protection, and returns an error if any start would ignore
+// ACLs without consent (rule S60). The image must have caught up, and this process must not have
+// registered. See checkOverdueRecords for sparedAt.
 func (b *Broker) checkEvidence(t *task.Task) (sparedAt env.Timestamp, err error) {
 	var earlier config.AccessControls
-	if b.lastRun == nil {
-		earlier.Authenticated, earlier.Open = b.earlierListeners()
+	var earlierPairs []config.Pair
+	run := b.lastRun
+	if run != nil {
+		earlierPairs = run.configs
+	} else {
+		run = b.runFromCluster(t)
+		earlier = run.access
+		b.keepConfigsFromCluster(run)
 	}
-	// The ACLs may have been created through another node while this one ran without an authorizer.
-	earlier.HasAuthorizer = b.hasUnenforcedACLs() && !b.mayIgnoreACLs()
+	// The ACLs may have been created while this node was down, so each start looks for them.
+	earlier.HasAuthorizer = earlier.HasAuthorizer || b.hasUnenforcedACLs() && !run.ignoresACLs
 	if mutant.On(mutant.AbsentAuthorizerAccepted) {
 		earlier.HasAuthorizer = false
 	}
-	if err := b.options.Settings.CheckAccessControls(earlier, nil); err != nil {
-		return 0, fmt.Errorf("the cluster's metadata shows that it was more secure: %w", err)
+	if err := b.options.Settings.CheckAccessControls(earlier, earlierPairs); err != nil {
+		return 0, fmt.Errorf("the cluster shows that it was more secure: %w", err)
 	}
+	b.stopsOnACLs = !b.hasUnenforcedACLs()
 	return b.checkOverdueRecords(t)
 }
 
-// earlierListeners returns the listeners with SASL and the others, of this broker's last
-// registration or, without one, of another broker. A listener that no registration would show
-// counts among the others.
-func (b *Broker) earlierListeners() (sasl, others []string) {
-	settings := b.options.Settings
-	if !settings.IsBroker() {
-		return nil, nil
+// keepConfigsFromCluster applies the run's protective configs. It replaces what was already derived
+// from the settings; no partition is cleaned and no client is served before the registration.
+func (b *Broker) keepConfigsFromCluster(run *lastRun) {
+	kept, warnings := run.keep(b.options.Settings)
+	if len(warnings) == 0 {
+		return
 	}
-	registered := b.image.Brokers.At(b.self)
-	for _, other := range b.image.Brokers.All {
-		if registered == nil || len(registered.EndPoints) == 0 {
-			registered = other
-		}
-	}
-	if registered == nil || len(registered.EndPoints) == 0 { // a recovery has forgotten the listeners
-		if history.Clock.IsSet(&b.image) && b.image.Auxiliary.Credentials.Len() > 0 {
-			return []string{string(config.SASLTLS)}, settings.AccessControls().Open
-		}
-		return nil, nil
-	}
-	others = slices.Clone(settings.List("controller.listener.names"))
-	for i, name := range others {
-		others[i] = strings.ToUpper(name)
-	}
-	for _, e := range registered.EndPoints {
-		if e.SecurityProtocol == config.SASLPlaintext.Number() || e.SecurityProtocol == config.SASLTLS.Number() {
-			sasl = append(sasl, e.Name)
-		} else {
-			others = append(others, e.Name)
-		}
-	}
-	return sasl, others
+	b.useKeptConfigs(kept, warnings)
+	b.applyDynamicConfig()
+	b.directory.ConfigureCompaction(compactionOptions(b.config))
+	b.aclDryRun = nil
+	*b.guard, *b.controllerGuard = *b.newGuard(b.Image), *b.newGuard(b.latestImage)
 }
 
 // overdueSlack is how long after the retention check was due an expired segment may still exist.

@@ -18,6 +18,7 @@ import (
 //	authorizer
 //	authenticated "SASL_SSL"
 //	open "CONTROLLER"
+//	loopback "CONTROLLER"
 //	ignores-acls
 //	spared TIMESTAMP
 //	clock UPTIME OFFSET
@@ -60,6 +61,9 @@ func (r *lastRun) encodeProtection() (p []byte) {
 	for _, name := range r.access.Open {
 		p = fmt.Appendf(p, "open %q\n", name)
 	}
+	for _, name := range r.access.Loopback {
+		p = fmt.Appendf(p, "loopback %q\n", name)
+	}
 	if r.ignoresACLs {
 		p = append(p, "ignores-acls\n"...)
 	}
@@ -97,6 +101,10 @@ func decodeLastRun(file []byte) *lastRun {
 			var name string
 			_, err = fmt.Sscanf(rest, "%q", &name)
 			r.access.Open = append(r.access.Open, name)
+		case "loopback":
+			var name string
+			_, err = fmt.Sscanf(rest, "%q", &name)
+			r.access.Loopback = append(r.access.Loopback, name)
 		case "ignores-acls":
 			r.ignoresACLs = true
 		case "spared":

@@ -65,7 +65,7 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	if err := b.quorum.Join(t); err != nil {
 		return err
 	}
-	b.startupBlocker = nil
+	b.startupBlocker, b.hasCaughtUp = nil, true
 	if !b.quorum.IsLeader() {
 		b.directory.AdoptLocation() // it continues the active controller's history (rule R13)
 	}
@@ -122,7 +122,7 @@ func (b *Broker) registrationRequest() *protocol.BrokerRegistrationRequest {
 	if mutant.On(mutant.RackNotRegistered) {
 		m.Rack = protocol.NullString{}
 	}
-	m.Features = append(supportedFeatures(), b.replicationConfigs()...)
+	m.Features = slices.Concat(supportedFeatures(), b.replicationConfigs(), b.protectionFeatures())
 	if b.directory.NoLossDetected() {
 		m.PreviousBrokerEpoch = b.directory.BrokerEpoch()
 	}

@@ -53,6 +53,7 @@ func (b *Broker) applyCommitted(batch []byte) error {
 	if err := b.image.ApplyBatch(batch); err != nil {
 		return err
 	}
+	b.stopIfACLsAreUnenforced()
 	b.closeRevokedConnections()
 	b.applyConnectionQuotas()
 	b.updateReplicationDefaults()
@@ -77,6 +78,7 @@ func (b *Broker) restoreSnapshot(s quorum.Snapshot) error {
 	if err := b.image.Restore(s.Batches, s.End); err != nil {
 		return err
 	}
+	b.stopIfACLsAreUnenforced()
 	b.closeRevokedConnections()
 	b.applyConnectionQuotas()
 	b.updateReplicationDefaults()

@@ -257,7 +257,8 @@
 // 1s kill". The mistakes, and what is required after each:
 //
 //   - data-path: an empty directory; one voter keeps its own. If a partition then waits for the
-//     wrong directory, the operator returns to it until another replica has caught up.
+//     wrong directory, the operator returns to it until another replica has caught up. A registered
+//     broker also lacks the configs of no-retention.
 //   - other-cluster: an empty directory with another cluster ID. The other nodes keep running.
 //   - node-id: another node.id. The node refuses to start, and says what to set.
 //   - voters: controller.quorum.voters lists only the node. No second quorum forms.

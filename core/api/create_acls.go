@@ -24,7 +24,12 @@ func (h *Handlers) serveACLChange(t *task.Task, r *wire.Request) {
 //
 //   - Creating an existing ACL is not an error. Its response waits too, because the request may be
 //     a retry whose first response was lost.
+//   - SECURITY_DISABLED if any running broker has no authorizer. Kafka checks only the controller.
 func decideCreateACLs(s ActiveController, m *protocol.CreateAclsRequest, done func(*protocol.CreateAclsResponse)) {
+	if err := s.Controller().CheckAuthorizers(); err != nil {
+		done(rejectCreateACLs(m, err))
+		return
+	}
 	records, response := s.Controller().CreateACLs(m)
 	s.CommitInBatches(records, func(err error) {
 		if err != nil {

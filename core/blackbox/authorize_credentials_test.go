@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"testing"
+	"time"
 
 	"barnabas/core/config"
 	"barnabas/core/protocol"
@@ -114,5 +115,36 @@ func TestNodesThatAreNoSuperUsersReplicateCredentials(t *testing.T) {
 		if got := n.broker.Image().Auxiliary.Credentials.Len(); got != 1 {
 			t.Errorf("credentials of node %d: got %d, want 1", n.id, got)
 		}
+	}
+}
+
+func TestStartingNodeIsNotOpenForLackOfACLs(t *testing.T) {
+	c := newSASLCluster(t, 1)
+	for _, n := range c.nodes {
+		n.setConfig("authorizer.class.name", config.StandardAuthorizer)
+		n.setConfig("allow.everyone.if.no.acl.found", "true")
+		n.setConfig("metadata.log.max.record.bytes.between.snapshots", "1")
+		n.start()
+	}
+	c.awaitAllReady()
+	c.asAdmin(createUser("shop"))
+	c.advance(10 * time.Second) // the snapshot gets the user
+	n, login := c.nodes[0], scramLogin("shop", "secret")
+	mayVote := func() bool {
+		peer := wire.NewPeer(wire.WithSASL(c.env, login), c.Network.HostOf(n.machine.Node)+":9093", "client", 1<<20, nil)
+		_, response, err := c.requestAs(login, n, peer, protocol.NewVoteRequest())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return response.(*protocol.VoteResponse).ErrorCode != protocol.ErrClusterAuthorizationFailed
+	}
+	if !mayVote() {
+		t.Fatal("a running node denies what no ACL covers")
+	}
+	c.stop(c.nodes...)
+	n.start()
+	c.wait("the node has loaded its older metadata", func() bool { return n.broker.Image().End > 0 })
+	if mayVote() {
+		t.Error("a starting node allows what an ACL that it lacks may deny")
 	}
 }

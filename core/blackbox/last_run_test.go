@@ -126,11 +126,40 @@ func TestReplacedDiskWithoutTheRetentionDeletesNothing(t *testing.T) {
 	c.requireEntry()
 }
 
+// startAsOldRelease starts a dedicated controller, and a broker with the configs whose registrations
+// have no record of its run, like those of release 0.9.
+func startAsOldRelease(t *testing.T, configs ...config.Pair) (*cluster, *node) {
+	c := newNodes(t, 1, 2, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"},
+		config.Pair{Name: "process.roles", Value: "broker"}, config.Pair{Name: "log.retention.check.interval.ms", Value: "1000"})
+	voter, n := c.nodes[0], c.nodes[1]
+	voter.setConfig("process.roles", "controller")
+	voter.setConfig("listeners", "CONTROLLER://n0:9093")
+	n.configs, n.clockShift, voter.clockShift = configs, month, month
+	n.network = func(network env.Network) env.Network { return rewritingNetwork{network, n, dropRegisteredRun} }
+	voter.start()
+	n.start()
+	c.awaitAllReady()
+	return c, n
+}
+
+func TestFirstStartAfterAnOldReleaseKeepsItsSASLListener(t *testing.T) {
+	c, n := startAsOldRelease(t, config.Pair{Name: "admin.password", Value: "long enough to be a password"},
+		config.Pair{Name: "listener.security.protocol.map", Value: "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT"})
+	c.restartWith(n, (*node).removeLastRun)
+	c.stop(n)
+	n.removeLastRun()
+	n.configs = nil
+	n.requireRejectedStart("start once with --set security.downgrade=authentication")
+}
+
 func TestFirstStartWithoutARecordKeepsOverdueRecords(t *testing.T) {
 	sample := config.Pair{Name: "log.retention.hours", Value: "168", Origin: config.Origin{Source: config.FromFile}}
 	for _, left := range [][]config.Pair{nil, {sample}} {
-		c := newLedgerCluster(t, 1, config.Pair{Name: "log.retention.ms", Value: "-1"})
-		n := c.nodes[0]
+		c, n := startAsOldRelease(t, config.Pair{Name: "log.retention.ms", Value: "-1"})
+		c.createReplicatedTopic("t", n, 1)
+		if !c.produce("t", "entry") {
+			t.Fatal("the record was rejected")
+		}
 		c.stop(n)
 		n.removeLastRun()
 		n.configs = left
@@ -168,40 +197,138 @@ var authorizerConfigs = []config.Pair{
 	{Name: "authorizer.class.name", Value: config.StandardAuthorizer}, {Name: "super.users", Value: "User:ANONYMOUS"},
 }
 
-func (c *cluster) allowAnnToRead(at *node) {
-	c.request(at, &protocol.CreateAclsRequest{Creations: []protocol.AclCreation{{
+func (c *cluster) allowAnnToRead(at *node) protocol.AclCreationResult {
+	return c.request(at, &protocol.CreateAclsRequest{Creations: []protocol.AclCreation{{
 		ResourceType: 2, ResourceName: "t", ResourcePatternType: 3, Principal: "User:ann", Host: "*", Operation: 3, PermissionType: 3,
-	}}})
+	}}}).(*protocol.CreateAclsResponse).Results[0]
 }
 
-func TestBrokerThatNeverHadTheAuthorizerIsReportedAndRejected(t *testing.T) {
-	c := newNodes(t, 1, 3, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
-	n := c.nodes[2]
-	for _, other := range c.nodes {
-		if other != n {
-			other.configs = slices.Clone(authorizerConfigs)
-		}
-		if other != c.nodes[0] {
-			other.setConfig("process.roles", "broker")
-		}
-		other.start()
+// newPartlyAuthorizingCluster returns three running nodes, and the last of them, which has the
+// roles and lacks the authorizer that the others have gained.
+func newPartlyAuthorizingCluster(t *testing.T, roles string) (*cluster, *node) {
+	c := newNodes(t, 1, 3)
+	lacking := c.nodes[2]
+	if lacking.setConfig("process.roles", roles); roles == "controller" {
+		lacking.setConfig("listeners", "CONTROLLER://n2:9093")
+	}
+	for _, n := range c.nodes {
+		n.start()
 	}
 	c.awaitAllReady()
-	c.allowAnnToRead(c.nodes[0])
-	if got := c.differingConfigs(c.nodes...); len(got) != 1 || !strings.Contains(got[0], "ignores the cluster's ACLs") {
-		t.Errorf("differing configs: got %q, want the authorizer", got)
+	for _, n := range c.nodes[:2] {
+		c.restartWith(n, func(n *node) { n.configs = authorizerConfigs })
 	}
-	c.stop(n)
-	n.requireRejectedStart("start once with --set security.downgrade=authorization")
+	return c, lacking
+}
+
+func TestACLsAreRejectedWhileABrokerLacksTheAuthorizer(t *testing.T) {
+	c, n := newPartlyAuthorizingCluster(t, "broker,controller")
+	if got := c.allowAnnToRead(c.nodes[0]); got.ErrorCode != protocol.ErrSecurityDisabled ||
+		!strings.Contains(got.ErrorMessage.Value, "broker 3 has no authorizer") {
+		t.Fatalf("got %+v, want an error that names broker 3", got)
+	}
+	// A consent that is given before there are ACLs does not cover them.
 	without := slices.Clone(n.configs)
-	n.setConfig("security.downgrade", "authorization")
+	c.restartWith(n, func(n *node) { n.setConfig("security.downgrade", "authorization") })
+	c.stop(n)
+	c.wait("the ACL is accepted", func() bool { return c.allowAnnToRead(c.nodes[0]).ErrorCode == protocol.ErrNone })
+	n.requireRejectedStart("start once with --set security.downgrade=authorization")
+	n.configs = append(n.configs, config.Pair{Name: "security.downgrade", Value: "authorization", Origin: config.Origin{Source: config.FromFlag}})
 	n.start()
 	c.awaitAllReady()
 	for range 2 {
 		c.restartWith(n, func(n *node) { n.configs = without })
 	}
-	if got := c.differingConfigs(c.nodes...); len(got) > 0 {
-		t.Errorf("differing configs after the consent: got %q", got)
+}
+
+func TestControllerWithoutTheAuthorizerNeverRunsBesideACLs(t *testing.T) {
+	c, n := newPartlyAuthorizingCluster(t, "controller")
+	isActive := func() bool { return c.activeController() == n }
+	for i := 0; !isActive(); i++ {
+		if i == 20 {
+			t.Fatal("the controller was never elected")
+		}
+		c.restartWith(c.activeController(), func(*node) {})
+	}
+	if got := c.allowAnnToRead(c.nodes[0]); !strings.Contains(got.ErrorMessage.Value, "the active controller has no authorizer") {
+		t.Fatalf("got %+v, want an error that names the controller", got)
+	}
+	c.restartWith(n, func(*node) {})
+	if got := c.allowAnnToRead(c.nodes[0]); got.ErrorCode != protocol.ErrNone {
+		t.Fatalf("with a standby controller: got %+v", got)
+	}
+	c.wait("the standby stops", func() bool { return len(n.failures) > 0 })
+	if !strings.Contains(n.failures[0], "set authorizer.class.name") {
+		t.Errorf("failure: got %q, want the authorizer", n.failures)
+	}
+}
+
+func TestDirectoryWithoutARecordTakesItFromTheCluster(t *testing.T) {
+	configs := []config.Pair{{Name: "log.cleanup.policy", Value: "compact"}, {Name: "offsets.retention.minutes", Value: "99999"}}
+	for _, name := range []string{"replaced disk", "new broker", "release 0.9"} {
+		t.Run(name, func(t *testing.T) {
+			c := newNodes(t, 1, 2, config.Pair{Name: "controller.quorum.voters", Value: "1@n0:9093"})
+			voter, n := c.nodes[0], c.nodes[1]
+			voter.configs = slices.Concat(configs, authorizerConfigs)
+			if name == "release 0.9" { // its registrations have no record, and that of a voter cannot be rewritten
+				voter.setConfig("process.roles", "controller")
+				voter.setConfig("listeners", "CONTROLLER://n0:9093")
+				n.network = func(network env.Network) env.Network { return rewritingNetwork{network, n, dropRegisteredRun} }
+			}
+			voter.start()
+			c.wait("the voter is ready", func() bool { return voter.ready })
+			role := []config.Pair{{Name: "process.roles", Value: "broker"}}
+			if name != "new broker" {
+				n.configs = slices.Concat(role, configs, authorizerConfigs)
+				n.start()
+				c.awaitAllReady()
+				c.stop(n)
+				n.removeLastRun()
+			}
+			if name == "replaced disk" {
+				n.machine.ReplaceDisk(disk)
+			}
+			n.configs = role
+			n.requireRejectedStart("start once with --set security.downgrade=authorization")
+			n.configs = slices.Concat(role, authorizerConfigs)
+			n.start()
+			c.awaitAllReady()
+			for range 2 {
+				s := n.broker.Settings()
+				if got := fmt.Sprint(s.List("log.cleanup.policy"), s.Int("offsets.retention.minutes")); got != "[compact] 99999" {
+					t.Errorf("cleanup policy and offset retention: got %s, want those of the cluster", got)
+				}
+				c.restartWith(n, func(*node) {})
+			}
+		})
+	}
+}
+
+func dropRegisteredRun(_ string, m protocol.Message) {
+	if m, ok := m.(*protocol.BrokerRegistrationRequest); ok {
+		m.Features = slices.DeleteFunc(m.Features, func(f protocol.BrokerRegistrationFeature) bool {
+			return f.Name == "authorizer.class.name" || strings.HasPrefix(f.Name, "last-run")
+		})
+	}
+}
+
+func TestAddedOpenListenerRejectsTheStart(t *testing.T) {
+	for _, hasRecord := range []bool{true, false} {
+		c := newNodes(t, 1, 1,
+			config.Pair{Name: "listener.security.protocol.map", Value: "PLAINTEXT:SASL_PLAINTEXT,OPEN:PLAINTEXT,CONTROLLER:PLAINTEXT"},
+			config.Pair{Name: "admin.password", Value: "long enough to be a password"})
+		n := c.nodes[0]
+		n.start()
+		c.awaitAllReady()
+		c.stop(n)
+		if !hasRecord {
+			n.removeLastRun()
+		}
+		n.setConfig("listeners", "PLAINTEXT://n0:9092,OPEN://n0:9094,CONTROLLER://n0:9093")
+		n.requireRejectedStart("on the listener OPEN://n0:9094")
+		n.setConfig("security.downgrade", "authentication")
+		n.start()
+		c.awaitAllReady()
 	}
 }
 

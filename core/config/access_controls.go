@@ -26,22 +26,38 @@ type AccessControls struct {
 	// Authenticated has the names of the listeners that require SASL or a client certificate, and
 	// Open those of the other listeners. Open is empty if no listener authenticates.
 	Authenticated, Open []string
+	Loopback            []string // those of Open that only this machine can reach
 }
 
 // AccessControls returns the access controls of the static configs.
-func (s *Settings) AccessControls() AccessControls {
+func (s *Settings) AccessControls() AccessControls { return s.accessControlsOf(s.AllListeners()) }
+
+// ClientAccessControls is AccessControls without the controller listeners.
+func (s *Settings) ClientAccessControls() AccessControls { return s.accessControlsOf(s.listeners) }
+
+func (s *Settings) accessControlsOf(listeners []Listener) AccessControls {
 	a := AccessControls{HasAuthorizer: s.HasAuthorizer()}
-	for _, l := range s.AllListeners() {
+	for _, l := range listeners {
 		if s.Authenticates(l) {
 			a.Authenticated = append(a.Authenticated, l.Name)
-		} else {
-			a.Open = append(a.Open, l.Name)
+			continue
+		}
+		a.Open = append(a.Open, l.Name)
+		isRemote := func(other Listener) bool { return other.Name == l.Name && other.isRemote() }
+		if l.Address != "" && !slices.ContainsFunc(listeners, isRemote) {
+			a.Loopback = append(a.Loopback, l.Name)
 		}
 	}
 	if len(a.Authenticated) == 0 {
-		a.Open = nil
+		a.Open, a.Loopback = nil, nil
 	}
 	return a
+}
+
+// isRemote reports whether this node listens on an address that other machines can reach.
+func (l Listener) isRemote() bool {
+	host := strings.Trim(l.Address[:max(strings.LastIndexByte(l.Address, ':'), 0)], "[]")
+	return l.Address != "" && !isLoopback(host) && !strings.HasPrefix(host, "127.")
 }
 
 // Authenticates reports whether the listener requires SASL or a client certificate.
@@ -73,9 +89,8 @@ func (s *Settings) newConsent(earlier []Pair) (consent []string) {
 func (s *Settings) CheckAccessControls(earlier AccessControls, earlierPairs []Pair) error {
 	consent := s.newConsent(earlierPairs)
 	var problems, dropped []string
-	if !s.keepsAuthentication(earlier) && !slices.Contains(consent, authentication) {
-		problems = append(problems, "clients had to authenticate, but this start would admit them without SASL or a "+
-			"certificate (--tls, listeners or ssl.client.auth is missing)")
+	if problem := s.droppedAuthentication(earlier); problem != "" && !slices.Contains(consent, authentication) {
+		problems = append(problems, problem)
 		dropped = append(dropped, authentication)
 	}
 	if earlier.HasAuthorizer && !s.HasAuthorizer() && !slices.Contains(consent, authorization) {
@@ -91,21 +106,35 @@ func (s *Settings) CheckAccessControls(earlier AccessControls, earlierPairs []Pa
 	return fmt.Errorf("%s; restore the earlier config or, to give that up, start once with %s", strings.Join(problems, "; "), flags)
 }
 
-// keepsAuthentication reports whether each listener that authenticated still does. One may be gone
-// if another listener for the same peers authenticates, and no listener is newly open: that one
-// could be the same listener under another name.
-func (s *Settings) keepsAuthentication(earlier AccessControls) bool {
+// droppedAuthentication describes how the settings admit clients that had to authenticate, or returns
+// "". A listener that authenticated may be gone if another one for the same peers authenticates.
+func (s *Settings) droppedAuthentication(earlier AccessControls) string {
 	all, successors := s.AllListeners(), s.listeners
 	if len(successors) == 0 {
 		successors = s.controllerListeners
 	}
-	isNewlyOpen := func(l Listener) bool { return !s.Authenticates(l) && !slices.Contains(earlier.Open, l.Name) }
-	mayBeGone := slices.ContainsFunc(successors, s.Authenticates) && !slices.ContainsFunc(all, isNewlyOpen)
+	mayBeGone := slices.ContainsFunc(successors, s.Authenticates)
 	for _, name := range earlier.Authenticated {
 		i := slices.IndexFunc(all, func(l Listener) bool { return l.Name == name })
 		if i < 0 && !mayBeGone || i >= 0 && !s.Authenticates(all[i]) {
-			return false
+			return "clients had to authenticate, but this start would admit them without SASL or a " +
+				"certificate (--tls, listeners or ssl.client.auth is missing)"
 		}
 	}
-	return true
+	for _, l := range all {
+		if len(earlier.Authenticated) > 0 && !s.Authenticates(l) && !s.wasOpen(l, earlier) {
+			return fmt.Sprintf("clients had to authenticate, but this start would newly admit them without SASL or a "+
+				"certificate on the listener %s", strings.TrimSuffix(l.Name+"://"+l.Address, "://"))
+		}
+	}
+	return ""
+}
+
+// wasOpen reports whether the listener's peers were already admitted without authentication. A node
+// that has an open listener may add an open controller listener, as it does to become a voter.
+func (s *Settings) wasOpen(l Listener, earlier AccessControls) bool {
+	if slices.Contains(earlier.Open, l.Name) {
+		return !l.isRemote() || !slices.Contains(earlier.Loopback, l.Name)
+	}
+	return len(earlier.Open) > 0 && containsFold(s.List("controller.listener.names"), l.Name)
 }

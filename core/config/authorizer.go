@@ -38,6 +38,16 @@ func (s *Settings) SuperUsers() (all []string) {
 	return all
 }
 
+// IsCertificateSuperUser reports whether the user is a super user whose name is a certificate's
+// subject, as that of another node is, and whether a listener accepts certificates.
+func (s *Settings) IsCertificateSuperUser(name string) bool {
+	acceptsCertificates := func(l Listener) bool {
+		return l.Protocol == TLS && s.ListenerValue(l.Name, "ssl.client.auth") != "none"
+	}
+	return strings.Contains(name, "CN=") && slices.Contains(s.SuperUsers(), "User:"+name) &&
+		slices.ContainsFunc(append(s.AllListeners(), s.ControllerListener()), acceptsCertificates)
+}
+
 // checkAuthorizer rejects any other authorizer class. Ignoring it would admit the clients that it
 // denies.
 func (s *Settings) checkAuthorizer() error {

@@ -91,6 +91,18 @@ func (s *Settings) Keep(earlier []Pair) (*Settings, []Warning) {
 	return s, warnings
 }
 
+// CompletedBy returns pairs for Keep that add another node's configs to this one's. A config that
+// this node sets stays as it is, since the nodes may differ on purpose.
+func (s *Settings) CompletedBy(other []Pair) []Pair {
+	pairs := slices.DeleteFunc(s.Protective(), func(p Pair) bool { return p.Origin.Source == FromFlag })
+	for _, p := range other {
+		if !slices.ContainsFunc(s.protective, func(own Pair) bool { return own.Name == p.Name }) {
+			pairs = append(pairs, p)
+		}
+	}
+	return pairs
+}
+
 // hasNewPair reports whether now is more than earlier with some pairs left out.
 func hasNewPair(now, earlier []Pair) bool {
 	for _, pair := range now {

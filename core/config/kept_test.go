@@ -100,7 +100,12 @@ func TestDroppedAccessControlIsRejected(t *testing.T) {
 		{sasl, "", true},
 		{sasl, "security.downgrade=authorization", true},
 		{sasl, "security.downgrade=authentication", false},
-		{sasl, sasl + "listeners=SASL_PLAINTEXT://:1,PLAINTEXT://:2", false},
+		{sasl, sasl + "listeners=SASL_PLAINTEXT://:1,PLAINTEXT://:2", true},
+		{named + "B://:2", named + "OPEN://:1,B://:2", true},
+		{named + "B://:2,OPEN://localhost:3", named + "B://:2,OPEN://:3", true},
+		{named + "B://:2,OPEN://:3", named + "B://:2,OPEN://localhost:4", false},
+		{named + "B://:2", named + "B://:2,OPEN://:3 controller.listener.names=OPEN", true},
+		{sasl + "listeners=SASL_PLAINTEXT://:1,PLAINTEXT://:2", sasl + "listeners=SASL_PLAINTEXT://:1,PLAINTEXT://:2,C://:3 controller.listener.names=C", false},
 		{sasl, tls + "ssl.client.auth=required", false},
 		{tls + "ssl.client.auth=required", tls, true},
 		{"", "", false},
@@ -126,6 +131,19 @@ func TestDroppedAccessControlIsRejected(t *testing.T) {
 		if (err != nil) != c.isRejected {
 			t.Errorf("%q, then %q: got %v, want rejected: %t", c.earlier, c.now, err, c.isRejected)
 		}
+	}
+}
+
+func TestCertificateSuperUser(t *testing.T) {
+	const users = "super.users=User:CN=broker2;User:ann listeners=SSL://:1 ssl.keystore.location=k ssl.truststore.location=t "
+	s := mustParseWords(t, users+"ssl.client.auth=required")
+	for name, want := range map[string]bool{"CN=broker2": true, "CN=shop": false, "ann": false} {
+		if got := s.IsCertificateSuperUser(name); got != want {
+			t.Errorf("%s: got %t, want %t", name, got, want)
+		}
+	}
+	if mustParseWords(t, users).IsCertificateSuperUser("CN=broker2") {
+		t.Error("a name is reserved although no listener accepts certificates")
 	}
 }
 

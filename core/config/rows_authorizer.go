@@ -20,6 +20,6 @@ var authorizerRows = []Row{
 	},
 	{
 		Name: downgradeConfig, Rule: listOf(authentication, authorization), Default: "",
-		Meaning: "allows a start without the authentication or the authorization that was in effect before; counts only at the first start that has it",
+		Meaning: "allows a start without the authentication or the authorization that was in effect before, or with a new listener that lacks it; counts only at the first start that has it",
 	},
 }

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"fmt"
 	"strings"
 
 	"barnabas/core/env"
@@ -44,6 +45,21 @@ func (c *Controller) CreateACLs(m *protocol.CreateAclsRequest) (records []protoc
 		response.Results = append(response.Results, row)
 	}
 	return append(records, allows...), response
+}
+
+// CheckAuthorizers returns an error if this controller or an unfenced broker would ignore new ACLs
+// (rule S60).
+func (c *Controller) CheckAuthorizers() error {
+	const advice = "has no authorizer, and would ignore the ACLs; set authorizer.class.name on all nodes first"
+	for id, b := range c.image.Brokers.All {
+		if !b.Fenced && b.StaticConfig(metadata.AuthorizerConfig) == metadata.AuthorizerAbsent {
+			return fmt.Errorf("%w: broker %d %s", protocol.ErrSecurityDisabled, id, advice)
+		}
+	}
+	if !c.options.Config.HasAuthorizer() {
+		return fmt.Errorf("%w: the active controller %s", protocol.ErrSecurityDisabled, advice)
+	}
+	return nil
 }
 
 // addressRangeMetadataVersion is the first metadata.version at which every node enforces ACLs whose

@@ -18,5 +18,9 @@ func (c *Controller) releaseRecords(hold string) []protocol.Record {
 		return nil
 	}
 	release := &protocol.ConfigRecord{ResourceType: metadata.ResourceBroker, ResourceName: history.Broker, Name: hold}
-	return []protocol.Record{versioned(0, release)}
+	records := []protocol.Record{versioned(0, release)}
+	if history.Fact(hold) == history.CleanupHold {
+		records = append(records, c.releaseRecords(string(history.AccessHold))...)
+	}
+	return records
 }

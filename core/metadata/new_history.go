@@ -46,6 +46,8 @@ type NewHistory struct {
 	Store StoreUse
 	// HasUnevenLogs is set if each log may have returned to another time.
 	HasUnevenLogs bool
+	// HoldsAccess is set if the image's users and ACLs may have been revoked since.
+	HoldsAccess bool
 	// KnownEpoch, if not nil, returns a partition's highest leader epoch outside the image.
 	KnownEpoch func(topic protocol.UUID, partition int32) int32
 }
@@ -75,6 +77,9 @@ func (i *Image) BeginHistory(h NewHistory) []protocol.Record {
 	}
 	next.setFact(history.Clock, int64(h.clock()))
 	next.setFact(history.CleanupHold, 1)
+	if a := &i.Auxiliary; h.HoldsAccess && a.Credentials.Len()+a.Tokens.Len()+a.ACLs.Len() > 0 {
+		next.setFact(history.AccessHold, 1)
+	}
 	next.skipEpochs(h)
 	next.forgetAddresses()
 	switch h.Store {

@@ -68,6 +68,13 @@ func (b *Broker) StaticConfig(name string) int {
 	return 0
 }
 
+// AuthorizerConfig is a StaticConfig, with one of the two values after it.
+const (
+	AuthorizerConfig  = "authorizer.class.name"
+	AuthorizerAbsent  = 1
+	AuthorizerPresent = 2
+)
+
 // LowestStaticConfig returns the lowest value that any broker has registered with, or 0.
 func (i *Image) LowestStaticConfig(name string) (lowest int) {
 	for _, b := range i.Brokers.All {

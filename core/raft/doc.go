@@ -96,7 +96,8 @@
 // treats the object store as foreign, although it adopts the old history's claims (R9) to read it.
 // The operator releases each hold separately; a restore from the store takes it over at once. Why:
 // a lost change may have raised a retention, and only the operator knows whether the old cluster
-// still runs.
+// still runs. A restored backup also serves only super users until its cleanup is released, because
+// it may have users and ACLs that were revoked.
 //
 // Rule S52. A broker with new endpoints registers only when each other broker is fenced or has sent
 // this controller a heartbeat. A voter with a new address dials the log's voters only once its

@@ -16,6 +16,7 @@ import (
 	"barnabas/cmd/internal/backup"
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/cli/clitest"
+	"barnabas/cmd/internal/cluster"
 	"barnabas/cmd/internal/doctor"
 	"barnabas/cmd/internal/restore"
 	"barnabas/cmd/internal/topic"
@@ -38,7 +39,7 @@ type result struct {
 
 func runWith(dial dialer, args ...string) result {
 	h := clitest.New(backup.Command(), restore.Command(), topic.Command(), doctor.RecoverDirectoryCommand(),
-		access.UserCommand(), access.ACLCommand(), access.QuotaCommand())
+		access.UserCommand(), access.ACLCommand(), access.QuotaCommand(), cluster.Command())
 	h.Dial, h.Environ = dial, s3Keys
 	r := result{code: h.Run(args), stdout: h.Out.String(), stderr: h.Err.String()}
 	_ = json.Unmarshal([]byte(r.stdout), &r) // only some commands print JSON

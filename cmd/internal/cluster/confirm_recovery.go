@@ -21,6 +21,8 @@ expiry of group offsets wait, and barnabas cluster status reports the state unco
 the retention and cleanup.policy of the topics and brokers, and repeat the changes that were lost.
 Restart the applications too: until the confirmation, the brokers reject the commit of any position
 that the recovery has lost, and afterward only of one beyond the end of its partition.
+After restore --point, only super users are served until then, so first revoke again the users, tokens
+and ACLs that you revoked after the backup.
 
 The command first lists what the current configs will delete at once. The amounts are upper bounds,
 because retention deletes whole segments. The list has only the topics that you may describe.

@@ -90,7 +90,7 @@ var (
 	metricLowReplication = newFamily("low_replication_partitions", gauge,
 		"partitions led by this broker that were created on fewer brokers, and have yet to get the replicas that the running brokers allow")
 	metricDifferingConfigs = newFamily("differing_configs", gauge,
-		"configs that protect records and differ between the brokers or from the active controller's; only the running broker with the lowest ID counts them, but each counts its own missing authorizer")
+		"configs that protect records and differ between the brokers or from the active controller's; only the running broker with the lowest ID counts them")
 	metricNotPreferred  = newFamily("not_preferred_leader_partitions", gauge, "partitions led by this broker whose preferred leader is another broker")
 	metricOfflineRanges = newFamily("offline_ranges", gauge, "offset ranges that are not served because their data is corrupt")
 	metricBlocked       = newFamily("blocked", gauge, "occurrences of each state in which the broker waits or rejects requests to protect data; barnabas cluster status names the way out", "state")

@@ -60,7 +60,7 @@ func (p *pointPlan) beginHistory(t *task.Task, e env.Env, d *storage.Directory) 
 	if got, want := protocol.UUID(d.Identity.Directory), p.identity.directoriesOf(self)[0]; got != want {
 		return fmt.Errorf("directory ID: got %s, want %s", got, want)
 	}
-	history := metadata.NewHistory{Now: p.identity.unixMilli(), Store: metadata.StoreUnused}
+	history := metadata.NewHistory{Now: p.identity.unixMilli(), Store: metadata.StoreUnused, HoldsAccess: true}
 	for _, topic := range p.image.Topics.All {
 		for index, partition := range topic.Partitions.All {
 			if !isReplica(partition, self) {

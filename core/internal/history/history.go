@@ -27,6 +27,8 @@ const (
 	// config of its name. It is not stored there, because AlterConfigs would delete it implicitly.
 	CleanupHold Fact = "recovery.hold.cleanup"
 	StoreHold   Fact = "recovery.hold.store"
+	// AccessHold admits only super users, and is released together with CleanupHold.
+	AccessHold Fact = "recovery.hold.access"
 )
 
 // The facts of barnabas backup. A broker sets them with IncrementalAlterConfigs for Broker.

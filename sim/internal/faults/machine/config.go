@@ -126,6 +126,9 @@ func withInternalListener(p *plan.Plan, id int, pairs []config.Pair) []config.Pa
 			pairs[i].Value += "," + internalListener + ":PLAINTEXT"
 		}
 	}
+	if HasSASLListener(p) { // a standalone broker that joins a cluster adds an open listener (rule S60)
+		pairs = append(pairs, simulatedPair("security.downgrade", "authentication"))
+	}
 	return append(pairs, config.Pair{Name: "inter.broker.listener.name", Value: internalListener, Origin: pairs[0].Origin})
 }
 

@@ -36,7 +36,7 @@ const wrongClockError = 30 * 24 * time.Hour
 // environments has the variants of Mistake.
 var environments = map[string]*environment{
 	plan.WrongDataPath: {
-		hasOtherPath: true, needs: budget.NeedsDirectories,
+		hasOtherPath: true, omits: keepsMoreThanDefault, needs: budget.NeedsDirectories,
 		// Below kraft.version=1, a voter with an empty directory may vote twice (CLAIMS, Votes).
 		appliesTo: func(c *machine.Cluster, b *machine.Broker) bool {
 			// A partition that is created on the wrong directory needs another broker to move to.
@@ -134,7 +134,7 @@ func (n *Nemesis) applyEnvironment(b *machine.Broker) {
 	}
 	n.Probe("mistake-" + n.operator.action.(*Mistake).Variant)
 	configs, err := LayoutOf(n.Plan).ConfigWith(int(b.ID), next.configs)
-	if err == nil && next.omits != nil {
+	if err == nil && next.omits != nil && (!next.hasOtherPath || hasRegisteredRun(n.Cluster, b)) {
 		b.IncompleteConfig, err = LayoutOf(n.Plan).ConfigWithout(int(b.ID), next.omits)
 	}
 	if err != nil {

@@ -33,3 +33,9 @@ func hasRecordedRun(_ *machine.Cluster, b *machine.Broker) bool {
 	record := b.Disk.PeekFile(view.DataDir+"/last-run", true)
 	return b.Up && record != nil && record.Size() > 0
 }
+
+// hasRegisteredRun reports whether the metadata has the node's correct configs, for a directory without
+// the record of a run. The last registration may have been made with a wrong retention.
+func hasRegisteredRun(c *machine.Cluster, b *machine.Broker) bool {
+	return c.Image.Brokers.At(b.ID) != nil && !c.Plan.HasMistake(plan.WrongRetention)
+}
