@@ -147,7 +147,7 @@ func (r *restoreRehearsal) restore() *restore.Plan {
 // runTool does what `barnabas restore --no-retention` does. It fails on a problem that is not accepted.
 func (r *restoreRehearsal) runTool(isAccepted func(restore.Problem) bool) (restored *restore.Plan, err error) {
 	tool := func(t *task.Task, e env.Env, o core.Options) (*restore.Plan, error) {
-		clusters, err := restore.Clusters(t, e)
+		clusters, err := restore.Options{}.Clusters(t, e)
 		if err != nil || len(clusters) == 0 {
 			return nil, err
 		}

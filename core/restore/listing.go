@@ -17,8 +17,8 @@ import (
 
 // Clusters returns the IDs of the clusters that have a topic object in the store. The store must
 // accept the empty prefix.
-func Clusters(t *task.Task, e env.Env) (ids []string, err error) {
-	s := storeReader{e}
+func (o Options) Clusters(t *task.Task, e env.Env) (ids []string, err error) {
+	s := storeReader{e, o}
 	for after := ""; ; {
 		page, err := s.list(t, "", after, 1)
 		if err != nil || len(page.Objects) == 0 {

@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"barnabas/core/env"
 	"barnabas/core/metadata"
@@ -56,6 +57,11 @@ type Options struct {
 	// SkipVerification reads only the newest trailers and the ends of overlaps, so that the plan
 	// misses most corruption.
 	SkipVerification bool
+	// Timeout is how long a request is retried while the store is unavailable. Each gets a few attempts
+	// even if it is zero.
+	Timeout time.Duration
+	// OnRetry, if set, is called with the error of a request that has failed repeatedly.
+	OnRetry func(error)
 	// OnVerify, if set, is called with the amount of data before it is verified.
 	OnVerify func(objects int, bytes int64)
 	// OnBatches, if set, is called with the verified batches of each chunk. It must not retain them.
@@ -70,7 +76,7 @@ func Read(t *task.Task, e env.Env, cluster string) (*Plan, error) {
 // Read makes the plan for a cluster. It fails only if the store does; what is wrong with the
 // objects themselves is in Problems.
 func (o Options) Read(t *task.Task, e env.Env, cluster string) (*Plan, error) {
-	s := storeReader{e}
+	s := storeReader{e, o}
 	found, err := s.listCluster(t, cluster)
 	if err != nil {
 		return nil, err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"barnabas/core/config"
 	"barnabas/core/env"
@@ -255,7 +256,7 @@ func TestClusters(t *testing.T) {
 	}
 	var ids []string
 	err := f.run(func(t *task.Task) (err error) {
-		ids, err = restore.Clusters(t, f.env)
+		ids, err = restore.Options{}.Clusters(t, f.env)
 		return err
 	})
 	if lists := f.store.Requests[simstore.OpList]; err != nil || !slices.Equal(ids, []string{"lost-2", "lost", "lost0"}) || lists != 10 {
@@ -268,8 +269,16 @@ func TestStoreFailures(t *testing.T) {
 	for _, c := range []struct {
 		effect   simstore.Effect
 		failures int
+		timeout  time.Duration
 		want     error
-	}{{simstore.Down, 3, nil}, {simstore.Down, 4, env.ErrStoreUnavailable}, {simstore.Deny, 1, env.ErrStoreDenied}, {simstore.FlipBit, 1, nil}} {
+	}{
+		{simstore.Down, 3, 0, nil},
+		{simstore.Down, 4, 0, env.ErrStoreUnavailable},
+		{simstore.Down, 10, 10 * time.Minute, nil},
+		{simstore.Down, 100, time.Minute, env.ErrStoreUnavailable},
+		{simstore.Deny, 1, time.Minute, env.ErrStoreDenied},
+		{simstore.FlipBit, 1, 0, nil},
+	} {
 		f := newFixture(t)
 		name := f.history().add(1, 8).upload(0, 8)[0]
 		f.store.Intercept = func(r *simstore.Request) {
@@ -278,7 +287,7 @@ func TestStoreFailures(t *testing.T) {
 			}
 		}
 		err := f.run(func(task *task.Task) error {
-			plan, err := restore.Read(task, f.env, cluster)
+			plan, err := restore.Options{Timeout: c.timeout}.Read(task, f.env, cluster)
 			if err == nil && (len(plan.Problems) > 0 || c.failures > 0) {
 				t.Errorf("%+v: got problems %v", c, plan.Problems)
 			}

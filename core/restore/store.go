@@ -10,29 +10,40 @@ import (
 )
 
 const (
-	storeAttempts = 4
-	storeBackoff  = 250 * time.Millisecond // doubles with each attempt
+	storeAttempts   = 4                      // whatever the timeout
+	storeBackoff    = 250 * time.Millisecond // doubles with each attempt
+	maxStoreBackoff = 4 * time.Second
 )
 
 // StoreWorkers is how many objects are read at once.
 const StoreWorkers = 16
 
 // storeReader reads from the object store, and retries while it is unavailable.
-type storeReader struct{ env env.Env }
+type storeReader struct {
+	env     env.Env
+	options Options
+}
 
-// retry repeats a request until it succeeds, fails permanently or has used up its attempts.
-func retry[T any](t *task.Task, request func() *task.Pending[T]) (T, error) {
-	for attempt := 1; ; attempt++ {
+// retry repeats a request until it succeeds, fails permanently, or has failed for the timeout.
+func retry[T any](t *task.Task, o Options, request func() *task.Pending[T]) (T, error) {
+	began := t.Loop().Now()
+	for attempt, backoff := 1, storeBackoff; ; attempt, backoff = attempt+1, min(2*backoff, maxStoreBackoff) {
 		result, err := request().Wait(t)
-		if err == nil || attempt == storeAttempts || errors.Is(err, env.ErrStoreDenied) || errors.Is(err, env.ErrNotExist) {
+		if err == nil || errors.Is(err, env.ErrStoreDenied) || errors.Is(err, env.ErrNotExist) {
 			return result, err
 		}
-		t.Sleep(t.Loop().Now().Add(storeBackoff << (attempt - 1)))
+		if attempt >= storeAttempts && t.Loop().Now().Sub(began) >= o.Timeout {
+			return result, err
+		}
+		if attempt > 1 && o.OnRetry != nil {
+			o.OnRetry(err)
+		}
+		t.Sleep(t.Loop().Now().Add(backoff))
 	}
 }
 
 func (s storeReader) list(t *task.Task, prefix, after string, limit int) (env.Listing, error) {
-	page, err := retry(t, func() *task.Pending[env.Listing] { return s.env.Store.List(prefix, after, limit) })
+	page, err := retry(t, s.options, func() *task.Pending[env.Listing] { return s.env.Store.List(prefix, after, limit) })
 	if err != nil {
 		err = fmt.Errorf("cannot list the object store: %w", err)
 	}
@@ -44,7 +55,7 @@ func (s storeReader) list(t *task.Task, prefix, after string, limit int) (env.Li
 func (s storeReader) read(t *task.Task, o env.ListedObject, from int64, decode func([]byte) error) (problem, err error) {
 	for _, mode := range []env.GetMode{env.GetCached, env.GetFresh} {
 		p := make([]byte, max(o.Bytes-from, 0))
-		n, err := retry(t, func() *task.Pending[int] { return s.env.Store.Get(o.Name, from, p, mode) })
+		n, err := retry(t, s.options, func() *task.Pending[int] { return s.env.Store.Get(o.Name, from, p, mode) })
 		if errors.Is(err, env.ErrNotExist) {
 			return fmt.Errorf("object %s was listed, but is gone", o.Name), nil
 		}

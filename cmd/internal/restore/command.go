@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
@@ -87,6 +88,9 @@ func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.StringVar(&o.output, "output", "table", "output `format`: table or json")
 	o.point.register(flags)
 	return func() int {
+		if o.point.timeout <= 0 {
+			return p.FailUsage(path, cli.Usagef("--timeout must be positive"))
+		}
 		if o.usesPoint(flags) {
 			return o.runPoint(p, flags)
 		}
@@ -212,8 +216,15 @@ func (o *options) readPlan(p *cli.Program, store *objectstore.Store, ids *schema
 			p.Logf("%s: verifying %d MiB in %s; --no-verify skips this", path, bytes>>20, cli.Pluralize(objects, "object"))
 		}
 	}}
+	var warnedAt time.Time
+	reading.Timeout, reading.OnRetry = o.point.timeout, func(err error) {
+		if time.Since(warnedAt) >= time.Minute {
+			p.Logf("warning: retrying for up to %v: %v", o.point.timeout, err)
+			warnedAt = time.Now()
+		}
+	}
 	err = runTask(h, func(t *task.Task) error {
-		clusters, err := restore.Clusters(t, e)
+		clusters, err := reading.Clusters(t, e)
 		if err != nil {
 			return err
 		}

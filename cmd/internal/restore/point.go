@@ -38,7 +38,7 @@ type pointOptions struct {
 }
 
 var (
-	pointFlags  = []string{"topic", "brokers", "join", "timeout", "s3-endpoint", "s3-region", "s3-role"}
+	pointFlags  = []string{"topic", "brokers", "join", "s3-endpoint", "s3-region", "s3-role"}
 	tieredFlags = []string{"cluster-id", "one-history"}
 )
 
@@ -48,7 +48,7 @@ func (o *pointOptions) register(flags *pflag.FlagSet) {
 	flags.Int32SliceVar(&o.brokers, "brokers", nil, "with --point: the node `IDs` of all brokers of the new cluster, such as 1,2,3")
 	flags.Lookup("brokers").DefValue = "" // or the help would show an empty list
 	flags.StringVar(&o.join, "join", "", "with --point: the cluster `ID` that the restore of the first node has printed")
-	cli.DurationVar(flags, &o.timeout, "timeout", 10*time.Minute, "with --point: give up if the store is unavailable for this `duration`")
+	cli.DurationVar(flags, &o.timeout, "timeout", 10*time.Minute, "give up if the store is unavailable for this `duration`")
 	o.location.RegisterS3(flags)
 }
 
@@ -67,8 +67,6 @@ func (o *options) checkPointFlags(flags *pflag.FlagSet) error {
 		return cli.Usagef("--%s applies to tiered storage, and cannot be combined with --point", tieredFlags[i])
 	case o.noVerify && !o.dryRun:
 		return cli.Usagef("with --point, --no-verify needs --dry-run, because the restore reads all records anyway")
-	case o.point.timeout <= 0:
-		return cli.Usagef("--timeout must be positive")
 	case flags.Changed("topic") && len(o.point.topics) == 0:
 		return cli.Usagef("--topic is empty")
 	}
