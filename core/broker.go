@@ -16,6 +16,7 @@ import (
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
 	"barnabas/core/quorum"
+	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/storage"
 	"barnabas/core/task"
@@ -52,6 +53,9 @@ type Broker struct {
 	controller *controller.Controller
 	quorum     *quorum.Quorum
 	image      metadata.Image // the committed metadata
+	// of image as of its TopicsEnd sizedAt, for the limits on requests
+	clusterSize wire.ClusterSize
+	sizedAt     record.Offset
 	// the static config with dynamic overrides applied
 	config              *config.Settings
 	bootstrapRecords    []protocol.Record // written when the data directory was formatted

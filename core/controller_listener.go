@@ -20,7 +20,7 @@ func (b *Broker) listenForNodes(t *task.Task) error {
 	b.controllerServer.OnRespond(nil, b.auditResponse)
 	options := env.ConnOptions{
 		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: RequestsHeldMax,
-		Inspect: wire.NewInspect(b.env.Work, 0, b.env.Knobs), TryInspect: wire.NewTryInspect(b.env.Knobs),
+		Inspect: wire.NewInspect(b.env.Work, 0, b.env.Knobs, &b.clusterSize), TryInspect: wire.NewTryInspect(b.env.Knobs, &b.clusterSize),
 	}
 	for i, m := range b.options.Settings.ControllerListeners() {
 		mapping, err := b.principalMapping(m.Name)

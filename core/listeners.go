@@ -28,8 +28,8 @@ type listener struct {
 func (b *Broker) listen(t *task.Task) error {
 	options := env.ConnOptions{
 		FrameBytesMax: b.options.Settings.Int("socket.request.max.bytes"), FramesHeldMax: RequestsHeldMax,
-		Inspect:    wire.NewInspect(b.env.Work, b.options.Settings.Long("decompressed.max.bytes"), b.env.Knobs),
-		TryInspect: wire.NewTryInspect(b.env.Knobs),
+		Inspect:    wire.NewInspect(b.env.Work, b.options.Settings.Long("decompressed.max.bytes"), b.env.Knobs, &b.clusterSize),
+		TryInspect: wire.NewTryInspect(b.env.Knobs, &b.clusterSize),
 	}
 	for i, l := range b.options.Listeners {
 		mapping, err := b.principalMapping(l.Name)

@@ -54,6 +54,7 @@ func (b *Broker) applyCommitted(batch []byte) error {
 		return err
 	}
 	b.stopIfACLsAreUnenforced()
+	b.updateClusterSize()
 	b.closeRevokedConnections()
 	b.applyConnectionQuotas()
 	b.updateReplicationDefaults()
@@ -79,6 +80,7 @@ func (b *Broker) restoreSnapshot(s quorum.Snapshot) error {
 		return err
 	}
 	b.stopIfACLsAreUnenforced()
+	b.updateClusterSize()
 	b.closeRevokedConnections()
 	b.applyConnectionQuotas()
 	b.updateReplicationDefaults()
@@ -157,6 +159,19 @@ func (b *Broker) effectiveSettings() *config.Settings {
 		func(name string) (string, bool) { return b.image.BrokerSetting(self, name) },
 		func(name string) (string, bool) { return b.image.BrokerSetting("", name) },
 	)
+}
+
+// updateClusterSize counts the topics and partitions if they have changed.
+func (b *Broker) updateClusterSize() {
+	if b.sizedAt == b.image.TopicsEnd {
+		return
+	}
+	partitions := 0
+	for _, t := range b.image.Topics.All {
+		partitions += t.Partitions.Len()
+	}
+	b.clusterSize.Set(b.image.Topics.Len(), partitions)
+	b.sizedAt = b.image.TopicsEnd
 }
 
 // applyConnectionQuotas passes changed IP quotas to the network.

@@ -28,7 +28,7 @@ func FuzzInspect(f *testing.F) {
 	}
 	f.Add(w.Bytes()[4:])
 	f.Add([]byte{0, 18, 0, 99, 0, 0, 0, 1})
-	inspect := wire.NewInspect(env.InlineWorkers{}, 1<<20, nil)
+	inspect := wire.NewInspect(env.InlineWorkers{}, 1<<20, nil, nil)
 	f.Fuzz(func(t *testing.T, frame []byte) {
 		facts, ok := inspect(frame, inspect(frame, nil)).(*wire.Facts)
 		if !ok {

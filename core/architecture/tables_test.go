@@ -151,6 +151,8 @@ var stdlib = map[string][]string{
 
 	"net/netip": {"security"}, // parses and compares addresses; does no I/O
 
+	"sync/atomic": {"wire"}, // the cluster's size, which the threads that decode requests read
+
 	"iter":          {"task"}, // coroutines, which implement tasks
 	"runtime/debug": {"task"}, // the stack of a panic in a task
 

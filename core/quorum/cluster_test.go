@@ -157,7 +157,7 @@ func (v *voter) start() {
 				r.CloseConnection(errors.New("no request of a voter"))
 			}
 		})
-		options := env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 16, Inspect: wire.NewInspect(e.Work, 1<<20, nil)}
+		options := env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 16, Inspect: wire.NewInspect(e.Work, 1<<20, nil, nil)}
 		if _, err := e.Network.Listen(fmt.Sprint(v.cluster.Network.HostOf(v.machine.Node), ":", v.port), options, server.Accept(0)).Wait(t); err != nil {
 			v.cluster.t.Error(err)
 			return

@@ -50,7 +50,7 @@
 // off-loop decision could use stale configs, and request memory is reused.
 //
 // Rule T7. Requests between nodes are split to fit the receiver's limits on bytes and on elements
-// (wire.ElementsMax). The element limits are the same in all releases. The controller appends a
+// (wire.ElementsMax). No release accepts fewer elements than those. The controller appends a
 // large decision in several batches, and stops at a rejected one. Why: the receiver closes the
 // connection on an oversized request, so the sender would retry it forever, and later records
 // depend on earlier ones.

@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"sync/atomic"
+
 	"barnabas/core/protocol"
 	"barnabas/core/simhook"
 )
@@ -26,29 +28,67 @@ func ElementsMax(limits simhook.Knobs, key int16, frameBytesMax int) int {
 	return min(maxElementsOf(key), limits.Of(simhook.KnobNodeElements), fit)
 }
 
-// elementLimit returns how many elements a receiver accepts in a request. nodeElements is the value
-// of simhook.KnobNodeElements, which lowers the limit only in the simulator. It applies to the
-// requests that nodes split, and not to those that a broker forwards for a client.
-func elementLimit(h *protocol.RequestHeader, nodeElements int) int {
-	limit := maxElementsOf(h.RequestApiKey)
-	if nodeElements >= limit {
-		return limit
-	}
-	switch h.ClientId.Value {
-	case ClientFetcher, ClientTransactions, ClientShareGroups, ClientMetrics:
-		return nodeElements
-	case ClientBroker:
-		if h.RequestApiKey == protocol.KeyAlterPartition {
-			return nodeElements
-		}
-	}
-	return limit
+// ClusterSize is the number of topics and partitions that a node knows. The event loop sets it, and
+// the threads that decode requests read it. A nil ClusterSize is that of an empty cluster.
+type ClusterSize struct{ topics, partitions atomic.Int64 }
+
+// Set records the size. A reader may see one number before the other, which is harmless.
+func (s *ClusterSize) Set(topics, partitions int) {
+	s.topics.Store(int64(topics))
+	s.partitions.Store(int64(partitions))
 }
 
-// Limits on the array elements in one request. Most elements produce a result, whose memory and
-// time the request's size does not bound. Larger clusters must be queried in parts. Nodes split
-// their requests to fit these limits (ElementsMax), so raising one breaks rolling upgrades: an
-// older node would reject the larger requests.
+// elementsToNameAll returns how many elements a request needs to name everything in the cluster once.
+// Kafka's tools and clients send such requests whole. It is 0 for the other requests.
+func (s *ClusterSize) elementsToNameAll(key int16) int {
+	if s == nil {
+		return 0
+	}
+	switch key {
+	case protocol.KeyMetadata, protocol.KeyDescribeTopicPartitions, protocol.KeyDescribeConfigs:
+		return int(s.topics.Load())
+	case protocol.KeyFetch, protocol.KeyListOffsets, protocol.KeyOffsetForLeaderEpoch, protocol.KeyDeleteRecords,
+		protocol.KeyOffsetCommit, protocol.KeyOffsetFetch, protocol.KeyOffsetDelete, protocol.KeyDescribeShareGroupOffsets,
+		protocol.KeyDescribeLogDirs, protocol.KeyDescribeProducers, protocol.KeyElectLeaders,
+		protocol.KeyListPartitionReassignments:
+		return int(s.topics.Load() + s.partitions.Load())
+	case protocol.KeyAlterPartitionReassignments:
+		return int(s.topics.Load() + (1+3)*s.partitions.Load()) // each partition, and three replicas
+	}
+	return 0
+}
+
+// elementLimits decides how many elements a receiver accepts in a request.
+type elementLimits struct {
+	// nodeElements is the value of simhook.KnobNodeElements, which lowers the limit only in the
+	// simulator. It applies to the requests that nodes split, and not to those that a broker forwards
+	// for a client.
+	nodeElements int
+	cluster      *ClusterSize
+}
+
+// of returns the limit for a request. It grows with the cluster, and with nothing that a request says.
+func (l elementLimits) of(h *protocol.RequestHeader) int {
+	limit := maxElementsOf(h.RequestApiKey)
+	if l.nodeElements < limit && isSplitByNode(h) {
+		return l.nodeElements
+	}
+	return limit + l.cluster.elementsToNameAll(h.RequestApiKey)
+}
+
+// isSplitByNode reports whether a request comes from a node that has split it to fit ElementsMax.
+func isSplitByNode(h *protocol.RequestHeader) bool {
+	switch h.ClientId.Value {
+	case ClientFetcher, ClientTransactions, ClientShareGroups, ClientMetrics:
+		return true
+	}
+	return h.ClientId.Value == ClientBroker && h.RequestApiKey == protocol.KeyAlterPartition
+}
+
+// Limits on the array elements in one request, in addition to elementsToNameAll. Most elements produce
+// a result, whose memory and time the request's size does not bound. Nodes split their requests to
+// fit these limits (ElementsMax), so raising one breaks rolling upgrades: an older node would reject
+// the larger requests.
 const (
 	maxDataElements      = 100_000 // Produce, Fetch and config changes, whose responses have few results
 	maxPartitionElements = 20_000  // per-partition requests of clients and tools, and CreateTopics

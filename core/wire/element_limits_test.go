@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/wire"
 )
@@ -57,6 +58,42 @@ func TestSplitRequestsAreAccepted(t *testing.T) {
 		err := protocol.EncodeRequest(w, protocol.RequestHeader{RequestApiVersion: c.version}, c.build(wire.ElementsMax(nil, c.key, frameBytesMax)))
 		if err != nil || w.Len() > frameBytesMax {
 			t.Errorf("key %d: bytes: got %d (%v), want at most %d", c.key, w.Len(), err, frameBytesMax)
+		}
+	}
+}
+
+// A request may name everything that the cluster has, and the fixed limit more, but nothing beyond.
+func TestLimitsGrowWithTheCluster(t *testing.T) {
+	const topics, partitions = 3_000, 30_000
+	var size wire.ClusterSize
+	size.Set(topics, partitions)
+	inspect := wire.NewInspect(env.InlineWorkers{}, 1<<20, nil, &size)
+	for _, c := range []struct {
+		limit int
+		build func(elements int) protocol.Message
+	}{
+		{20_000 + topics + partitions, func(n int) protocol.Message {
+			return &protocol.ListOffsetsRequest{Topics: []protocol.ListOffsetsTopic{{Partitions: make([]protocol.ListOffsetsPartition, n-1)}}}
+		}},
+		{10_000 + topics + partitions, func(n int) protocol.Message {
+			return &protocol.DescribeLogDirsRequest{Topics: []protocol.DescribableLogDirTopic{{Partitions: make([]int32, n-1)}}}
+		}},
+		{10_000 + topics, func(n int) protocol.Message {
+			topic := protocol.MetadataRequestTopic{Name: protocol.String("a-name-of-usual-length")}
+			return &protocol.MetadataRequest{Topics: slices.Repeat([]protocol.MetadataRequestTopic{topic}, n), AllowAutoTopicCreation: true}
+		}},
+		{10_000, func(n int) protocol.Message {
+			return &protocol.DeleteGroupsRequest{GroupsNames: slices.Repeat([]string{"a-name-of-usual-length"}, n)}
+		}},
+	} {
+		for _, n := range []int{c.limit, c.limit + 1} {
+			w, m := protocol.NewWriter(nil), c.build(n)
+			if err := protocol.EncodeRequest(w, protocol.RequestHeader{RequestApiVersion: 2}, m); err != nil {
+				t.Fatal(err)
+			}
+			if err := inspect(w.Bytes()[4:], nil).(*wire.Facts).Err; (err == nil) != (n == c.limit) {
+				t.Errorf("%T with %d elements and a limit of %d: got error %v", m, n, c.limit, err)
+			}
 		}
 	}
 }

@@ -36,10 +36,10 @@ func (c *Connection) Client() security.Client {
 }
 
 // decodeEnvelope decodes the embedded request of an Envelope. It does not recurse.
-func (f *Facts) decodeEnvelope() {
+func (f *Facts) decodeEnvelope(cluster *ClusterSize) {
 	if m, ok := f.Message.(*protocol.EnvelopeRequest); ok {
 		f.embedded = &Facts{}
-		f.embedded.decode(m.RequestData)
+		f.embedded.decode(m.RequestData, cluster)
 		f.memoryBytes += f.embedded.memoryBytes
 	}
 }

@@ -71,7 +71,7 @@ func (w *harness) advance(d time.Duration) { w.Kernel.Run(w.Kernel.Now().Add(d))
 const address = "n0:9092"
 
 func connOptions() env.ConnOptions {
-	return env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 64, Inspect: wire.NewInspect(env.InlineWorkers{}, 1<<20, nil)}
+	return env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 64, Inspect: wire.NewInspect(env.InlineWorkers{}, 1<<20, nil, nil)}
 }
 
 // serve returns a server that appends requests to w.started. It calls Serve if atOnce is set.

@@ -82,43 +82,44 @@ const decompressionFactor = 32
 // function touches no broker state, and its result refers to the frame without copying it.
 // Compressed batches are decompressed one at a time in a worker slot, up to openedMax bytes each.
 // The simulator may have lowered the limits.
-func NewInspect(work env.Workers, openedMax int64, limits simhook.Knobs) env.Inspect {
-	nodeElements := limits.Of(simhook.KnobNodeElements)
+func NewInspect(work env.Workers, openedMax int64, knobs simhook.Knobs, cluster *ClusterSize) env.Inspect {
+	limits := elementLimits{knobs.Of(simhook.KnobNodeElements), cluster}
 	decoders := make([]batchDecoder, work.Slots())
 	return func(frame []byte, last env.Facts) env.Facts {
 		remainingBytes := openedMax + decompressionFactor*int64(len(frame))
 		records := recordInspector{work: work, decoders: decoders, maxBatchBytes: openedMax, remainingBytes: remainingBytes}
-		return inspect(frame, last, nodeElements, &records)
+		return inspect(frame, last, limits, &records)
 	}
 }
 
 // NewTryInspect returns the env.ConnOptions.TryInspect that goes with NewInspect. It declines
 // requests with compressed batches.
-func NewTryInspect(limits simhook.Knobs) func(frame []byte, last env.Facts) (env.Facts, bool) {
-	nodeElements := limits.Of(simhook.KnobNodeElements)
+func NewTryInspect(knobs simhook.Knobs, cluster *ClusterSize) func(frame []byte, last env.Facts) (env.Facts, bool) {
+	limits := elementLimits{knobs.Of(simhook.KnobNodeElements), cluster}
 	return func(frame []byte, last env.Facts) (env.Facts, bool) {
-		f := inspect(frame, last, nodeElements, &recordInspector{})
+		f := inspect(frame, last, limits, &recordInspector{})
 		return f, !f.records.hasSkipped
 	}
 }
 
 // inspect decodes a request, and inspects the records of a Produce request with a copy of records.
-func inspect(frame []byte, last env.Facts, nodeElements int, records *recordInspector) *Facts {
+func inspect(frame []byte, last env.Facts, limits elementLimits, records *recordInspector) *Facts {
 	f := resetFacts(last)
-	if f.decodeWithin(frame, nodeElements); f.Err == nil && f.Header.RequestApiKey == protocol.KeyProduce {
+	if f.decodeWithin(frame, limits); f.Err == nil && f.Header.RequestApiKey == protocol.KeyProduce {
 		f.records = *records
 		f.Records = f.records.inspectProduce(&f.produce, f.Records)
 	}
-	f.decodeEnvelope()
+	f.decodeEnvelope(limits.cluster)
 	return f
 }
 
-// decode sets Header and Message, or Err.
-func (f *Facts) decode(frame []byte) { f.decodeWithin(frame, simhook.KnobNodeElements.Default()) }
+// decode is decodeWithin for a request that no node has split.
+func (f *Facts) decode(frame []byte, cluster *ClusterSize) {
+	f.decodeWithin(frame, elementLimits{simhook.KnobNodeElements.Default(), cluster})
+}
 
-// decodeWithin decodes a frame and sets Header and Message, or Err. nodeElements is the value of
-// simhook.KnobNodeElements.
-func (f *Facts) decodeWithin(frame []byte, nodeElements int) {
+// decodeWithin decodes a frame and sets Header and Message, or Err.
+func (f *Facts) decodeWithin(frame []byte, limits elementLimits) {
 	r := &f.reader
 	r.Reset(frame, decodeBudget(frame))
 	r.Keep(&f.names)
@@ -129,7 +130,7 @@ func (f *Facts) decodeWithin(frame []byte, nodeElements int) {
 	if f.Header.RequestApiKey != protocol.KeyProduce {
 		message = protocol.NewRequest(f.Header.RequestApiKey)
 	}
-	limit := elementLimit(&f.Header, nodeElements)
+	limit := limits.of(&f.Header)
 	r.Limit(limit)
 	message.Decode(r, f.Header.RequestApiVersion)
 	f.Named = limit - r.Left()

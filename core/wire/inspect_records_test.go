@@ -25,12 +25,12 @@ import (
 // each.
 func inspectBatches(t testing.TB, openedMax int64, batches ...[]byte) []record.Facts {
 	frame := produceFrameOf(t, batches...)
-	facts := wire.NewInspect(env.InlineWorkers{}, openedMax, nil)(frame, nil).(*wire.Facts)
+	facts := wire.NewInspect(env.InlineWorkers{}, openedMax, nil, nil)(frame, nil).(*wire.Facts)
 	if facts.Err != nil {
 		t.Fatal(facts.Err)
 	}
 	// TryInspect must agree, or decline if and only if a batch is compressed.
-	tried, isDone := wire.NewTryInspect(nil)(frame, nil)
+	tried, isDone := wire.NewTryInspect(nil, nil)(frame, nil)
 	isCompressed := slices.ContainsFunc(batches, func(p []byte) bool { return len(p) >= record.HeaderBytes && p[22]&7 != 0 })
 	if isDone == isCompressed || isDone && !reflect.DeepEqual(tried.(*wire.Facts).Records, facts.Records) {
 		t.Fatalf("TryInspect: got %v, %+v; want %v, %+v", isDone, tried.(*wire.Facts).Records, !isCompressed, facts.Records)
@@ -198,7 +198,7 @@ func TestInspectionAllocatesNothingPerRecord(t *testing.T) {
 		}
 		return b.Finish(0)
 	}
-	inspect := wire.NewInspect(env.InlineWorkers{}, 1<<20, nil)
+	inspect := wire.NewInspect(env.InlineWorkers{}, 1<<20, nil, nil)
 	for number, codec := range codecs {
 		taken := func(n int) float64 {
 			batch := batchOf(n)

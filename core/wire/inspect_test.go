@@ -17,7 +17,7 @@ func TestBytesBehindARequestAreLetBe(t *testing.T) {
 		t.Fatal(err)
 	}
 	frame := append(w.Bytes()[4:], 0, 0, 0)
-	f := wire.NewInspect(env.InlineWorkers{}, 1<<20, nil)(frame, nil).(*wire.Facts)
+	f := wire.NewInspect(env.InlineWorkers{}, 1<<20, nil, nil)(frame, nil).(*wire.Facts)
 	if f.Err != nil || f.Header.CorrelationId != 7 || f.Message.(*protocol.MetadataRequest).Topics != nil {
 		t.Errorf("%+v", f)
 	}

@@ -18,7 +18,7 @@ func inspected(t testing.TB, m protocol.Message, version int16) *wire.Facts {
 	if err := protocol.EncodeRequest(w, protocol.RequestHeader{RequestApiVersion: version}, m); err != nil {
 		t.Fatal(err)
 	}
-	return wire.NewInspect(env.InlineWorkers{}, 1<<20, nil)(w.Bytes()[4:], nil).(*wire.Facts)
+	return wire.NewInspect(env.InlineWorkers{}, 1<<20, nil, nil)(w.Bytes()[4:], nil).(*wire.Facts)
 }
 
 // Duplicate entries are merged into one, at the position of the first and with the values of the

@@ -22,7 +22,7 @@ func InspectUnauthenticated(frame []byte, last env.Facts) env.Facts {
 	f := resetFacts(last)
 	switch apiKey(frame) {
 	case protocol.KeyApiVersions, protocol.KeySaslHandshake, protocol.KeySaslAuthenticate:
-		f.decode(frame)
+		f.decode(frame, nil)
 	default:
 		f.Header.RequestApiKey, f.Err = -1, errUnauthenticated
 	}

@@ -132,7 +132,7 @@ func (l *saslSession) rejectMidExchange(r *Request) bool {
 	if l.exchange == nil || l.config.Reject == nil {
 		return false
 	}
-	r.Facts.decode(r.frame.Bytes)
+	r.Facts.decode(r.frame.Bytes, nil)
 	if r.Facts.Err != nil {
 		return false
 	}

@@ -249,7 +249,7 @@ func TestAlterPartitionFitsTheRealLimit(t *testing.T) {
 		if err := protocol.EncodeRequest(w, protocol.RequestHeader{RequestApiVersion: 3}, m); err != nil {
 			t.Fatal(err)
 		}
-		if err := wire.NewInspect(env.InlineWorkers{}, 0, nil)(w.Bytes()[4:], nil).(*wire.Facts).Err; err != nil {
+		if err := wire.NewInspect(env.InlineWorkers{}, 0, nil, nil)(w.Bytes()[4:], nil).(*wire.Facts).Err; err != nil {
 			t.Error(err)
 		}
 		asked += len(m.Topics[0].Partitions)

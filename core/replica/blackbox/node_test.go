@@ -41,7 +41,7 @@ func openNode(e env.Env, s *config.Settings, address string, ready func()) *node
 
 func (n *node) start(t *task.Task, address string) error {
 	server := wire.NewServer(n.env, wire.Limits{IdleMax: time.Hour, UnsentBytesMax: 1 << 20}, nil, func(r *wire.Request) { n.handlers.Handle(r) })
-	connections := env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 64, Inspect: wire.NewInspect(n.env.Work, 1<<20, nil)}
+	connections := env.ConnOptions{FrameBytesMax: 1 << 20, FramesHeldMax: 64, Inspect: wire.NewInspect(n.env.Work, 1<<20, nil, nil)}
 	if _, err := n.env.Network.Listen(address, connections, server.Accept(0)).Wait(t); err != nil {
 		return err
 	}
