@@ -61,6 +61,8 @@ type Client struct {
 	keys        *keyProvider
 	transport   *http.Transport
 	isVersioned atomic.Bool
+
+	needsVirtualHost atomic.Bool // the server has rejected the bucket's name in the path
 }
 
 // New returns a client. It does not use the network.
@@ -84,14 +86,12 @@ func New(options Options) (*Client, error) {
 	c := &Client{options: options, transport: transport, keys: newKeyProvider(options)}
 	c.core, err = minio.NewCore(options.Endpoint.Host, &minio.Options{
 		Creds: credentials.New(c.keys), Secure: isSecure, Transport: listingChecker{transport},
-		Region: options.Region, MaxRetries: 1,
+		Region: options.Region, MaxRetries: 1, BucketLookupViaURL: c.addressingStyle,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("invalid endpoint: %w", err)
 	}
-	// By default, minio-go replaces an Amazon host with the dual-stack one, which the private DNS
-	// names of an IPv4 VPC endpoint do not cover.
-	c.core.SetS3EnableDualstack(options.DualStack || strings.Contains(options.Endpoint.Host, ".dualstack."))
+	c.chooseAmazonHost()
 	return c, nil
 }
 
@@ -114,7 +114,12 @@ func (c *Client) do(
 	defer cancel(nil)
 	stall := time.AfterFunc(timeout, func() { cancel(fmt.Errorf("no response for %v", timeout)) })
 	defer stall.Stop()
-	err := request(ctx, func(r io.Reader) io.Reader { return progressReader{r, func() { stall.Reset(timeout) }} })
+	watch := func(r io.Reader) io.Reader { return progressReader{r, func() { stall.Reset(timeout) }} }
+	err := request(ctx, watch)
+	if isPathStyleRejected(err) {
+		c.needsVirtualHost.Store(true)
+		err = request(ctx, watch)
+	}
 	if err != nil && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -182,8 +183,10 @@ func TestRoleKeysAreUsedUntilTheyExpire(t *testing.T) {
 		{49 * time.Minute, 500, 2, nil},
 		{49*time.Minute + refreshBackoff/2, 500, 2, nil},
 		{time.Hour - time.Second, 500, 3, nil},
-		{time.Hour, 500, 4, env.ErrStoreDenied},
-		{time.Hour, 200, 5, nil},
+		{time.Hour, 500, 4, env.ErrStoreUnavailable},
+		{time.Hour, 429, 5, env.ErrStoreUnavailable},
+		{time.Hour, 403, 6, env.ErrStoreDenied},
+		{time.Hour, 200, 7, nil},
 	} {
 		c.keys.now = func() time.Time { return start.Add(step.at) }
 		status.Store(step.status)
@@ -199,11 +202,20 @@ func TestAmazonHost(t *testing.T) {
 	for _, c := range []struct {
 		host      string
 		dualStack bool
+		region    string
 		want      string
-	}{{plain, false, plain}, {dualStack, false, dualStack}, {"s3.amazonaws.com", true, dualStack}} {
+	}{
+		{plain, false, "eu-central-1", plain},
+		{dualStack, false, "eu-central-1", dualStack},
+		{"s3.amazonaws.com", true, "eu-central-1", dualStack},
+		{"s3.amazonaws.com", true, "eu-future-9", "s3.dualstack.eu-future-9.amazonaws.com"},
+		{"s3.eu-future-9.amazonaws.com", false, "eu-future-9", "s3.eu-future-9.amazonaws.com"},
+		{"s3.amazonaws.com", false, "cn-north-1", "s3.cn-north-1.amazonaws.com.cn"},
+		{"storage.googleapis.com", false, "us-east-1", "storage.googleapis.com"},
+	} {
 		client, err := New(Options{
 			Endpoint: &url.URL{Scheme: "https", Host: c.host}, DualStack: c.dualStack,
-			Region: "eu-central-1", Bucket: "bucket", Keys: testKeys,
+			Region: c.region, Bucket: "bucket", Keys: testKeys,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -212,6 +224,23 @@ func TestAmazonHost(t *testing.T) {
 		if u, err := client.core.PresignedGetObject(t.Context(), "bucket", "a", time.Hour, nil); err != nil || u.Host != "bucket."+c.want {
 			t.Errorf("%+v: got URL %v and error %v", c, u, err)
 		}
+	}
+}
+
+func TestVirtualHostIsUsedOnDemand(t *testing.T) {
+	c := newClient(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+		if !strings.HasPrefix(r.Host, "bucket.") || r.URL.Path != "/a" {
+			s3Error(403, "VirtualHostDomainRequired")(w, r)
+			return
+		}
+		w.WriteHeader(http.StatusNoContent)
+	})
+	c.transport.Proxy = nil
+	c.transport.DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, c.options.Endpoint.Host)
+	}
+	if err := c.Delete(t.Context(), "a"); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -62,8 +62,11 @@ func (c *Client) classify(err error) error {
 	class, text, remedy := env.ErrStoreUnavailable, err.Error(), ""
 	response := minio.ToErrorResponse(err)
 	var request *url.Error
+	role, hasNoKeys := errors.AsType[roleError](err)
 	switch code, status := serverCode(err), response.StatusCode; {
-	case errors.As(err, new(roleError)):
+	case hasNoKeys && role.isTransient:
+		text = "no keys from the IAM role: " + text
+	case hasNoKeys:
 		class, text = env.ErrStoreDenied, "no keys from the IAM role: "+text
 		remedy = "; attach a role, or set remote.log.storage.s3.credentials=keys"
 	case code != "":

@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"errors"
 	"net/http"
 	"net/url"
 	"strings"
@@ -27,6 +28,8 @@ type keyProvider struct {
 	latest  atomic.Pointer[credentials.Value]
 	now     func() time.Time
 	retryAt time.Time // after a failed refresh
+
+	isSourceDown bool // the last request for keys failed in a way that may pass
 }
 
 func newKeyProvider(options Options) *keyProvider {
@@ -43,16 +46,45 @@ func newKeyProvider(options Options) *keyProvider {
 		}
 		return http.ProxyFromEnvironment(r)
 	}
+	p := &keyProvider{now: time.Now}
+	transport := roleTransport{&http.Transport{Proxy: proxy, DisableKeepAlives: true}, p}
 	// minio-go does not pass a request's deadline on to the provider.
-	client := &http.Client{Timeout: options.StallTimeout / 2, Transport: &http.Transport{Proxy: proxy, DisableKeepAlives: true}}
-	role := &credentials.IAM{Client: client, Region: options.Region}
-	p := &keyProvider{Provider: role, now: time.Now}
+	role := &credentials.IAM{Client: &http.Client{Timeout: options.StallTimeout / 2, Transport: transport}, Region: options.Region}
+	p.Provider = role
 	role.CurrentTime = func() time.Time { return p.now() }
 	return p
 }
 
+// roleTransport notes how a request for keys ends, because minio-go's errors do not tell.
+type roleTransport struct {
+	next http.RoundTripper
+	keys *keyProvider
+}
+
+func (t roleTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	response, err := t.next.RoundTrip(r)
+	if err != nil {
+		// EC2's metadata service is tried if no source is configured, and most machines have none.
+		isGuess := "http://"+r.URL.Host == credentials.DefaultIAMRoleEndpoint && t.keys.latest.Load() == nil
+		t.keys.isSourceDown = !isGuess
+		return nil, err
+	}
+	status := response.StatusCode
+	t.keys.isSourceDown = status >= 500 || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout
+	return response, nil
+}
+
+// isTransientAtSTS reports whether err is one of the transient errors that STS sends with status 400.
+func isTransientAtSTS(err error) bool {
+	response, _ := errors.AsType[credentials.ErrorResponse](err)
+	return response.STSError.Code == "IDPCommunicationError" || response.STSError.Code == "Throttling"
+}
+
 // roleError means that no keys could be obtained, so the request was not sent.
-type roleError struct{ cause error }
+type roleError struct {
+	cause       error
+	isTransient bool
+}
 
 func (e roleError) Error() string { return e.cause.Error() }
 
@@ -62,6 +94,7 @@ func (p *keyProvider) IsExpired() bool { return p.Provider.IsExpired() && !p.now
 // RetrieveWithCredContext is called for the first request, and while IsExpired holds. If a refresh
 // fails, the previous keys are used until they expire.
 func (p *keyProvider) RetrieveWithCredContext(c *credentials.CredContext) (credentials.Value, error) {
+	p.isSourceDown = false
 	value, err := p.Provider.RetrieveWithCredContext(c)
 	if err == nil {
 		p.latest.Store(&value)
@@ -69,7 +102,7 @@ func (p *keyProvider) RetrieveWithCredContext(c *credentials.CredContext) (crede
 	}
 	previous, now := p.latest.Load(), p.now()
 	if previous == nil || !now.Before(previous.Expiration) {
-		return value, roleError{err}
+		return value, roleError{err, p.isSourceDown || isTransientAtSTS(err)}
 	}
 	p.retryAt = now.Add(min(refreshBackoff, previous.Expiration.Sub(now)))
 	return *previous, nil
