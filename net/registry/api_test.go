@@ -144,6 +144,8 @@ func TestDeletionAndReferences(t *testing.T) {
 		DELETE /subjects/user/versions/1?permanent=true => 40407
 		PUT /config/user {"compatibility":"NONE"} => 200
 		DELETE /subjects/user => 200 [1]
+		GET /subjects/lib/versions/1/referencedby => 200 []
+		GET /subjects/lib/versions/1/referencedby?deleted=true => 200 [2]
 		DELETE /subjects/user => 40404
 		DELETE /subjects/user/versions/1 => 40406
 		GET /config/user => 40408
@@ -244,7 +246,7 @@ func TestBadRequests(t *testing.T) {
 		POST /subjects/s/versions %s => 42209 a request may have
 		GET /subjects => 200 []
 		POST /subjects/s/versions %s => 200 "id":1,
-		GET /schemas/ids/1?format=xml => 42205`, strings.Repeat("s", 256),
+		GET /schemas/ids/1?format=xml => 200`, strings.Repeat("s", 256),
 		schema(strings.Repeat(`{"type":"array","items":`, 5000)+`"int"`+strings.Repeat("}", 5000)),
 		documented(1<<20), documented(5<<20), documented(1<<20-1000))
 	n.run("POST /subjects/s/versions {\"schema\":\"\xE4\"} => 400 not UTF-8")

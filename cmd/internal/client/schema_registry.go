@@ -42,7 +42,7 @@ func (f *ClusterFlags) OpenSchemaRegistry(url string) (*serde.Client, error) {
 	if err != nil {
 		return nil, cli.Usagef("--command-config %s: %v", f.commandConfig, err)
 	}
-	cfg.URL = url
+	cfg.URL, cfg.RetryTimeout = url, RetryTimeout
 	registry, err := serde.New(cfg)
 	if err != nil {
 		return nil, cli.Usagef("--schema-registry: %v", err)

@@ -33,6 +33,10 @@ type Config struct {
 
 	TLS *tls.Config // nil uses the system's CAs
 
+	// RetryTimeout is how long a read is retried while the registry throttles or fails, or is
+	// unreachable after it has responded once. With zero, each address gets one attempt.
+	RetryTimeout time.Duration
+
 	// Transport replaces the network, and TLS with it. It is optional.
 	Transport http.RoundTripper
 }
@@ -50,6 +54,7 @@ type Client struct {
 // New returns a client. It sends no request.
 func New(cfg Config) (*Client, error) {
 	var urls []string
+	var lastHost string
 	for address := range strings.SplitSeq(cfg.URL, ",") {
 		if address = strings.TrimSpace(address); !strings.Contains(address, "://") {
 			if cfg.TLS != nil {
@@ -59,10 +64,11 @@ func New(cfg Config) (*Client, error) {
 			}
 		}
 		// The error omits the address, which may contain a password.
-		if u, err := url.Parse(address); err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
+		u, err := url.Parse(address)
+		if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {
 			return nil, errors.New("invalid schema registry URL: want http://HOST:PORT or https://HOST:PORT")
 		}
-		urls = append(urls, address)
+		urls, lastHost = append(urls, address), u.Host
 	}
 	transport := cfg.Transport
 	if transport == nil {
@@ -74,6 +80,10 @@ func New(cfg Config) (*Client, error) {
 		// Requests and credentials go only to the configured addresses.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
+	if cfg.RetryTimeout > 0 {
+		retrying := &retryTransport{attempts: c.http, timeout: cfg.RetryTimeout, lastHost: lastHost}
+		c.http = &http.Client{Transport: retrying, CheckRedirect: c.http.CheckRedirect}
+	}
 	c.hasContextInURL = strings.Contains(cfg.URL, "/contexts/")
 	opts := []sr.ClientOpt{sr.URLs(urls...), sr.HTTPClient(c.http), sr.UserAgent("barnabas"), sr.BearerToken(cfg.Token)}
 	if cfg.Username != "" {

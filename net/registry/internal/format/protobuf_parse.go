@@ -25,6 +25,7 @@ type protoSchema struct {
 	mapEntries
 	file                           protoreflect.FileDescriptor
 	types                          *dynamicpb.Types // of file and its transitive imports
+	imports                        *protoregistry.Files
 	stored, normalized, serialized string
 
 	// droppedOptions describes the options that only the submitted text has.
@@ -52,7 +53,7 @@ func parseProtobuf(src *Source, refs []Reference, lim limits) (*protoSchema, err
 	if err != nil {
 		return nil, err
 	}
-	s := &protoSchema{types: dynamicpb.NewTypes(&c.files), submitted: src.Text, droppedOptions: submitted.droppedOptions}
+	s := &protoSchema{imports: &c.files, types: dynamicpb.NewTypes(&c.files), submitted: src.Text, droppedOptions: submitted.droppedOptions}
 	if s.stored, err = printProto(submitted.descriptor, &c.files, false); err != nil {
 		return nil, err
 	}

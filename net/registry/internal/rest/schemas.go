@@ -39,10 +39,10 @@ func (r *request) schemaBody(s *state.State, schema *state.Schema) (b *schemaBod
 		b.text, err = r.convert(s, schema, (*format.Schema).Serialized)
 	case name == "resolved" && schema.Type == format.Avro && len(schema.References) > 0:
 		b.text, err = r.convert(s, schema, (*format.Schema).Resolved)
-	case name == "", name == "default", name == "serialized", name == "resolved":
+	case name == "ignore_extensions" && schema.Type == format.Protobuf:
+		b.text, err = r.convert(s, schema, (*format.Schema).WithoutExtensions)
+	default: // as in Confluent's registry, so that a client may ask for a newer format
 		b.text = schema.Text
-	default:
-		err = state.Errorf(state.NotPermitted, "The format %.40q is not supported", name)
 	}
 	return b, err
 }

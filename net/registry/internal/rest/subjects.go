@@ -82,7 +82,7 @@ func listReferrers(r *request) (any, error) {
 		return nil, err
 	}
 	var ids []int32
-	for _, referrer := range s.Referrers(state.Live, v) {
+	for _, referrer := range s.Referrers(r.deletion(), v) {
 		if r.mayDescribe(referrer) {
 			ids = append(ids, referrer.ID)
 		}
