@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"cmp"
-	"encoding/binary"
 	"fmt"
 	"maps"
 	"math"
@@ -15,12 +14,14 @@ const defaultMaxKeys = 500_000
 // latest is the latest record of a key in each cluster. An offset of -1 means that there is none.
 type latest struct{ source, target entry }
 
-// keyRange is a range of key hashes, including both ends.
-type keyRange struct{ first, last uint64 }
-
-func (r keyRange) has(key digest) bool {
-	hash := binary.BigEndian.Uint64(key[:])
-	return r.first <= hash && hash <= r.last
+// latestOf returns the entry of a key, and adds it if there is none.
+func latestOf(all map[digest]*latest, key digest) *latest {
+	l := all[key]
+	if l == nil {
+		l = &latest{entry{offset: -1}, entry{offset: -1}}
+		all[key] = l
+	}
+	return l
 }
 
 // keyComparison is the result of compareKeys.
@@ -33,60 +34,62 @@ type keyComparison struct {
 	sourceStartsFirst, targetStartsFirst bool
 }
 
-// compareKeys compares the latest record of each key. Each pass over the logs covers a range of key
-// hashes that has at most maxKeys keys.
+// compareKeys compares the latest record of each key. It reads each log once. More than maxKeys keys go
+// to a temporary file, and are compared in passes over ranges of their hashes.
 func (p *partition) compareKeys(c *keyComparison, maxKeys int) error {
-	for _, at := range p.positions {
-		at.limit = p.target.End
-	}
-	for keys := (keyRange{0, math.MaxUint64}); ; {
-		before := *c
-		err := p.retryAfterDeletion(func() error {
-			*c = before
-			before.sourceStartsFirst, before.targetStartsFirst = false, false // a retry has other start offsets
-			all, err := p.readLatest(&keys, maxKeys)
-			if err != nil {
-				return err
-			}
-			return p.compareLatest(c, slices.SortedFunc(maps.Values(all), (*latest).compare))
-		})
-		if err != nil || c.difference != "" || keys.last == math.MaxUint64 {
+	return p.retryAfterDeletion(func() error {
+		*c = keyComparison{}
+		for _, at := range p.positions {
+			at.limit = p.target.End
+		}
+		var spilled spill
+		defer spilled.close()
+		all, err := p.readLatest(&spilled, maxKeys)
+		if err != nil {
 			return err
 		}
-		first := keys.last + 1
-		keys = keyRange{first, first + min(keys.last-keys.first, math.MaxUint64-first)}
-	}
+		// The hashes are uniform, so each range has about the same number of keys.
+		passes := uint64(spilled.keys)/uint64(maxKeys) + 1
+		for pass := uint64(1); pass <= passes && c.difference == ""; pass++ {
+			last := math.MaxUint64 - (passes-pass)*(math.MaxUint64/passes)
+			if err := spilled.readUpTo(last, all); err != nil {
+				return err
+			}
+			if err := p.compareLatest(c, slices.SortedFunc(maps.Values(all), (*latest).compare)); err != nil {
+				return err
+			}
+			clear(all)
+		}
+		return nil
+	})
 }
 
-// readLatest reads both logs. It narrows the range whenever that has too many keys.
-func (p *partition) readLatest(keys *keyRange, maxKeys int) (map[digest]*latest, error) {
+// readLatest reads both logs. It returns all keys, or else none and leaves them in the spill.
+func (p *partition) readLatest(spilled *spill, maxKeys int) (map[digest]*latest, error) {
 	all := make(map[digest]*latest)
 	for _, log := range []*partitionLog{&p.source, &p.target} {
 		c := log.from(0)
 		for r, ok := c.next(); ok; r, ok = c.next() {
-			if !keys.has(r.key) {
-				continue
+			if len(all) == maxKeys && all[r.key] == nil {
+				if err := spilled.write(all); err != nil {
+					return nil, err
+				}
+				clear(all)
 			}
-			l := all[r.key]
-			if l == nil {
-				l = &latest{entry{offset: -1}, entry{offset: -1}}
-				all[r.key] = l
-			}
-			if log == &p.source {
+			if l := latestOf(all, r.key); log == &p.source {
 				l.source = r
 			} else {
 				l.target = r
-			}
-			for len(all) > maxKeys && keys.first < keys.last {
-				keys.last = keys.first + (keys.last-keys.first)/2
-				maps.DeleteFunc(all, func(key digest, _ *latest) bool { return !keys.has(key) })
 			}
 		}
 		if c.err != nil {
 			return nil, c.err
 		}
 	}
-	return all, nil
+	if spilled.keys == 0 {
+		return all, nil
+	}
+	return make(map[digest]*latest), spilled.write(all)
 }
 
 // compareLatest compares the keys of one pass, which are sorted by offset, and lowers the limits of

@@ -53,8 +53,9 @@ func TestMoreKeysThanFitInMemory(t *testing.T) {
 	if err := p.compareKeys(&c, maxKeys); err != nil || c.records != n || c.difference != "" {
 		t.Errorf("got %+v, %v", c, err)
 	}
-	if all, _ := p.readLatest(&keyRange{0, 1<<64 - 1}, maxKeys); len(all) > maxKeys {
-		t.Errorf("keys in memory: got %d, want at most %d", len(all), maxKeys)
+	p.source.read = new(atomic.Int64)
+	if err := p.compareKeys(&c, maxKeys); err != nil || p.source.read.Load() != n {
+		t.Errorf("records read from the source: got %d and error %v, want %d", p.source.read.Load(), err, n)
 	}
 	for missing := range n {
 		p.target, c = memoryLog(numbers(0, missing), numbers(missing+1, n)), keyComparison{}

@@ -41,8 +41,9 @@ acls             The target lacks an ACL, or may deny what the source allows.
 hidden-topics    The user may not describe all names that --topics selects.
 
 A source partition that is written during the comparison, or has an open transaction, is an error.
-Memory use is bounded: a compacted partition that is not an exact copy is read once more for every
-250,000 to 500,000 keys. With --accept compaction, only keys of one pass are compared for their order.
+Memory use is bounded: a compacted partition with more than 500,000 keys that is not an exact copy needs
+up to 82 bytes per record of each cluster in TMPDIR. With --accept compaction, the order of its keys is
+compared only within parts of that size.
 
 A REGEX must match a whole name. --output json prints one object per finding, and then the summary.
 
