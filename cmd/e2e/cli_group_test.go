@@ -66,21 +66,21 @@ func TestGroupsOfEveryProtocol(t *testing.T) {
 	pollRecords(t, testContext(t), worker) // accepts the others, and holds the released record
 	must(t, worker.FlushAcks(testContext(t)))
 
-	list := func(classic, consumer, streams, share string) {
+	list := func(code int, classic, consumer, streams, share string) {
 		t.Helper()
-		checkGroupCommand(t, b, "list", exitOK, fmt.Sprintf(
+		checkGroupCommand(t, b, "list", code, fmt.Sprintf(
 			`MEMBERS +LAG\nclassic .* classic +1 +%s\nmodern .* consumer +1 +%s\nwords .* streams +1 +%s\nworkers .* share +1 +%s\n$`,
 			classic, consumer, streams, share))
 	}
-	list("0 +9", "1 +8", "1 +7", "1 +1")
+	list(exitOK, "0 +9", "1 +8", "1 +7", "1 +1")
 	checkGroupCommand(t, b, "describe", exitOK, `(?s)lag 9, protocol classic.*lag 8, protocol consumer.*lag 7, protocol streams.*lag 1, protocol share`)
 	checkGroupCommand(t, b, "stuck workers", exitOK, `^jobs-0  offset 4  attempt 2 of 5, held by \S+ \(127.0.0.1\) for \d+s\n$`)
 
 	b.Fail("OffsetFetch group=modern error=UNKNOWN_SERVER_ERROR times=1")
 	b.Fail("StreamsGroupDescribe error=COORDINATOR_LOAD_IN_PROGRESS times=1")
-	list("0 +9", "1 +unknown", "unknown +unknown", "1 +1")
+	list(exitFailed, "0 +9", "1 +unknown", "unknown +unknown", "1 +1")
 	b.Fail("ListOffsets error=KAFKA_STORAGE_ERROR")
-	checkGroupCommand(t, b, "list --output json", exitOK, `^{"group":"classic",.*"members":0,"lag":null,"error":"jobs\[0\]: KAFKA_STORAGE_ERROR`)
+	checkGroupCommand(t, b, "list --output json", exitFailed, `^{"group":"classic",.*"members":0,"lag":null,"error":"jobs\[0\]: KAFKA_STORAGE_ERROR`)
 	checkGroupCommand(t, b, "describe classic", exitFailed, `lag unknown,(?s:.*) jobs +0 +1 +- +unknown `)
 }
 

@@ -154,6 +154,7 @@ func (r *seedRun) test(c *clustertest.Cluster) error {
 	if err != nil {
 		return err
 	}
+	r.session.Admin.Timeout = 0 // the run polls, and must not stall while it has a fault to heal
 	defer r.session.Close()
 	r.session.Ctx = r.ctx // the session has missed any signal that preceded it
 	defer r.closeRegistry()

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -32,8 +34,12 @@ type Conn struct {
 const (
 	// RequestTimeout bounds a dial, and a single request on a Conn.
 	RequestTimeout     = 10 * time.Second
-	maxResponseBytes   = 100 << 20
 	apiVersionsVersion = 3 // supported by every broker since Kafka 2.4
+
+	// maxFirstResponseBytes tells a broker from a server whose text would be read as a size.
+	maxFirstResponseBytes = 1 << 20
+	// readStepBytes is how much of a response has to arrive within each timeout.
+	readStepBytes = 8 << 20
 )
 
 // Connect connects to the first bootstrap server that responds. If none does, it returns the first
@@ -91,14 +97,16 @@ func (f *ClusterFlags) ConnectTo(address string) (*Conn, error) {
 // Close closes the connection.
 func (a *Conn) Close() { _ = a.conn.Close() }
 
-// Request sends a request and waits for the response.
+// Request sends a request, in parts if it is large, and waits for the response.
 func (a *Conn) Request(m protocol.Message) (protocol.Message, error) {
 	api, _ := protocol.APIByKey(m.APIKey())
 	maxVersion, supported := a.MaxVersions[api.Key]
 	if !supported || maxVersion < api.Min {
 		return nil, fmt.Errorf("the broker at %s does not support %s", a.address, api.Name)
 	}
-	return a.requestVersion(m, min(maxVersion, api.Max))
+	return requestInParts(m, func(part protocol.Message) (protocol.Message, error) {
+		return a.requestVersion(part, min(maxVersion, api.Max))
+	})
 }
 
 func (a *Conn) requestVersion(m protocol.Message, version int16) (protocol.Message, error) {
@@ -172,12 +180,17 @@ func (a *Conn) readFrame() ([]byte, error) {
 		return nil, tlsError{"the listener uses TLS; add --command-config FILE with security.protocol=SSL"}
 	}
 	n := binary.BigEndian.Uint32(size[:])
-	if n > maxResponseBytes {
+	if n > math.MaxInt32 || a.MaxVersions == nil && n > maxFirstResponseBytes {
 		return nil, fmt.Errorf("a response size of %d bytes is not the Kafka protocol", n)
 	}
 	frame := make([]byte, n)
-	_, err := io.ReadFull(a.conn, frame)
-	return frame, err
+	for step := range slices.Chunk(frame, readStepBytes) {
+		if _, err := io.ReadFull(a.conn, step); err != nil {
+			return nil, err
+		}
+		_ = a.conn.SetDeadline(time.Now().Add(a.timeout)) // if the connection is closed, the next read fails
+	}
+	return frame, nil
 }
 
 // isConnectionClosed reports whether the peer closed the connection.

@@ -19,8 +19,8 @@ import (
 // BrokerError formats a Kafka error code and the broker's message as one line. It returns other
 // errors, and nil, unchanged.
 func BrokerError(err error, message string) error {
-	if err == nil {
-		return nil
+	if err == nil || IsIncomplete(err) {
+		return err
 	}
 	code, found := ErrorCode(err)
 	if !found && (message == "" || !errors.As(err, &code)) {
@@ -32,8 +32,18 @@ func BrokerError(err error, message string) error {
 			message = code.Message()
 		}
 	}
-	return fmt.Errorf("%s: %s", code.Name(), message)
+	return formattedError{code.Name() + ": " + message, err}
 }
+
+// formattedError is a result of BrokerError. It matches its cause for errors.Is, but hides it from
+// errors.As, so that it is not formatted again.
+type formattedError struct {
+	text  string
+	cause error
+}
+
+func (e formattedError) Error() string        { return e.text }
+func (e formattedError) Is(target error) bool { return errors.Is(e.cause, target) }
 
 // ResponseError formats the error code and message of a response as one line. It returns nil for
 // code 0.
@@ -60,6 +70,9 @@ func ErrorCode(err error) (protocol.Error, bool) {
 
 var errUnavailable = errors.New("a broker is unavailable")
 
+// Unavailable returns an error for which IsUnavailable holds.
+func Unavailable(reason string) error { return fmt.Errorf("%w: %s", errUnavailable, reason) }
+
 // IsUnavailable reports whether err is a timeout or a connection error.
 func IsUnavailable(err error) bool {
 	return isTimeout(err) || isConnectionClosed(err) || errors.As(err, new(*net.OpError)) || errors.Is(err, errUnavailable)
@@ -67,8 +80,8 @@ func IsUnavailable(err error) bool {
 
 // ExplainUnavailable is BrokerError that also rewords timeouts and connection errors.
 func ExplainUnavailable(err error) error {
-	if IsUnavailable(err) && !errors.Is(err, errUnavailable) {
-		return fmt.Errorf("%w: %s", errUnavailable, DescribeNetError(err))
+	if IsUnavailable(err) && !errors.Is(err, errUnavailable) && !IsIncomplete(err) {
+		return Unavailable(DescribeNetError(err))
 	}
 	return BrokerError(err, "")
 }

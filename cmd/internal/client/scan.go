@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -45,8 +46,9 @@ type partitionScanner struct {
 	partition     int32
 	readCommitted bool
 
-	topicID [16]byte
-	leader  *kgo.Broker // nil until it is looked up, and after an error
+	hasLookedUp bool
+	topicID     [16]byte
+	leader      *kgo.Broker // nil until it is looked up, and after an error
 }
 
 // list returns the offsets of the records in a window, in increasing order.
@@ -105,17 +107,33 @@ func (s *partitionScanner) fetchWithRetries(offset int64) (batches.Fetched, erro
 	}
 }
 
-func (s *partitionScanner) fetch(ctx context.Context, offset int64) (f batches.Fetched, err error) {
-	if s.leader == nil {
+// findLeader first uses the metadata that the session's scanners share, because describing a topic for
+// each of its partitions would take quadratic time. It refreshes that metadata after a failure.
+func (s *partitionScanner) findLeader(ctx context.Context) error {
+	shared, isKnown := s.session.scanned.Load(s.topic)
+	if !isKnown || s.hasLookedUp {
 		details, err := s.session.Admin.ListTopics(ctx, s.topic)
 		if err != nil {
+			return err
+		}
+		shared = details[s.topic]
+		s.session.scanned.Store(s.topic, shared)
+	}
+	s.hasLookedUp = true
+	topic := shared.(kadm.TopicDetail)
+	partition, found := topic.Partitions[s.partition]
+	if !found || partition.Leader < 0 {
+		return kerr.LeaderNotAvailable
+	}
+	s.topicID, s.leader = topic.ID, s.session.Broker(int(partition.Leader))
+	return nil
+}
+
+func (s *partitionScanner) fetch(ctx context.Context, offset int64) (f batches.Fetched, err error) {
+	if s.leader == nil {
+		if err := s.findLeader(ctx); err != nil {
 			return f, err
 		}
-		partition, found := details[s.topic].Partitions[s.partition]
-		if !found || partition.Leader < 0 {
-			return f, kerr.LeaderNotAvailable
-		}
-		s.topicID, s.leader = details[s.topic].ID, s.session.Broker(int(partition.Leader))
 	}
 	row := kmsg.NewFetchRequestTopicPartition()
 	row.Partition, row.FetchOffset, row.PartitionMaxBytes = s.partition, offset, scanFetchBytes

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/internal/cli"
@@ -20,12 +19,13 @@ import (
 // Session is a franz-go client that lasts for one command. Ctx is canceled on SIGINT or SIGTERM.
 type Session struct {
 	*kgo.Client
-	Admin   *kadm.Client
+	Admin   *Admin
 	Ctx     context.Context
 	release func()
 	current atomic.Pointer[kgo.Client] // Client, for a Close that is concurrent with Reconnect
 	program *cli.Program
-	cluster string // the result of Conn.Identify
+	cluster string   // the result of Conn.Identify
+	scanned sync.Map // a kadm.TopicDetail by name; see partitionScanner.findLeader
 }
 
 // Close cancels the context and closes the client.
@@ -96,7 +96,8 @@ func (f *ClusterFlags) OpenSession(options ...kgo.Opt) (*Session, error) {
 }
 
 func (s *Session) setClient(c *kgo.Client) {
-	s.Client, s.Admin = c, kadm.NewClient(c)
+	s.Client, s.Admin = c, NewAdmin(c)
+	s.Admin.Timeout = RetryTimeout
 	s.current.Store(c)
 }
 
@@ -182,6 +183,10 @@ func (f *ClusterFlags) DialContext(ctx context.Context, _, address string) (net.
 	return f.dial(address, timeout)
 }
 
+// maxReadBytes is the largest response that franz-go can read. A broker sends a batch whole, however
+// small the fetch is.
+const maxReadBytes = 1 << 30
+
 // NewClient creates a franz-go client for the cluster.
 func (f *ClusterFlags) NewClient(options ...kgo.Opt) (*kgo.Client, error) {
 	d := &dialWarner{p: f.p, seen: f.Addresses()}
@@ -196,5 +201,6 @@ func (f *ClusterFlags) NewClient(options ...kgo.Opt) (*kgo.Client, error) {
 	return kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(f.Addresses()...), kgo.Dialer(dialer), kgo.ClientID("barnabas"), kgo.RetryTimeout(RetryTimeout),
 		kgo.MetadataMinAge(100 * time.Millisecond), kgo.WithLogger(kgo.BasicLogger(f.p.Stderr, kgo.LogLevelNone, nil)),
+		kgo.BrokerMaxReadBytes(maxReadBytes),
 	}, options...)...)
 }

@@ -50,11 +50,11 @@ func listPendingDeletions(s *client.Session, now time.Time) ([]pendingDeletion, 
 	if err != nil {
 		return nil, err
 	}
-	starts, err := checkOffsets(s.Admin.ListStartOffsets(s.Ctx, topics.Names()...))
+	starts, err := s.Admin.ListStartOffsets(s.Ctx, topics.Names()...)
 	if err != nil {
 		return nil, err
 	}
-	ends, err := checkOffsets(s.Admin.ListEndOffsets(s.Ctx, topics.Names()...))
+	ends, err := s.Admin.ListEndOffsets(s.Ctx, topics.Names()...)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func listPendingDeletions(s *client.Session, now time.Time) ([]pendingDeletion, 
 		return nil, err
 	}
 	// A broker that is down is no obstacle, because the leaders have just responded.
-	dirs, err := s.Admin.DescribeAllLogDirs(s.Ctx, topics.TopicsSet())
+	dirs, err := s.Admin.DescribeReachableLogDirs(s.Ctx)
 	if len(dirs) == 0 {
 		return nil, client.ExplainUnavailable(err)
 	}
@@ -122,7 +122,7 @@ func listRetainedStarts(s *client.Session, configs map[string]cleanupConfig, now
 	}
 	retained := kadm.ListedOffsets{}
 	for ms, topics := range byRetention {
-		listed, err := checkOffsets(s.Admin.ListOffsetsAfterMilli(s.Ctx, now.UnixMilli()-ms, topics...))
+		listed, err := s.Admin.ListOffsetsAfterMilli(s.Ctx, now.UnixMilli()-ms, topics...)
 		if err != nil {
 			return nil, err
 		}
@@ -131,11 +131,6 @@ func listRetainedStarts(s *client.Session, configs map[string]cleanupConfig, now
 		}
 	}
 	return retained, nil
-}
-
-// checkOffsets fails unless every partition has an offset.
-func checkOffsets(listed kadm.ListedOffsets, err error) (kadm.ListedOffsets, error) {
-	return listed, client.ExplainUnavailable(cmp.Or(err, listed.Error()))
 }
 
 func largestReplica(dirs kadm.DescribedAllLogDirs, topic string, partition int32) (size int64) {

@@ -168,7 +168,7 @@ type replicaSizes map[string]map[int32]map[int32]int64
 
 // describeReplicaSizes queries all brokers. Replicas on a broker that does not respond are omitted.
 func describeReplicaSizes(s *client.Session) replicaSizes {
-	described, _ := s.Admin.DescribeAllLogDirs(s.Ctx, nil)
+	described, _ := s.Admin.DescribeReachableLogDirs(s.Ctx)
 	return newReplicaSizes(described)
 }
 

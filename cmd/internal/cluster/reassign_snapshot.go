@@ -169,7 +169,7 @@ func (c *clusterSnapshot) describeOfflineBrokers(s *client.Session) {
 func (c *clusterSnapshot) describeDisks(s *client.Session) {
 	ctx, cancel := context.WithTimeout(s.Ctx, client.RequestTimeout)
 	defer cancel()
-	described, _ := s.Admin.DescribeAllLogDirs(ctx, nil)
+	described, _ := s.Admin.DescribeReachableLogDirs(ctx)
 	c.sizes = newReplicaSizes(described)
 	for id, dirs := range described {
 		if b := c.brokers[id]; b != nil {

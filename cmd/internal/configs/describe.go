@@ -27,7 +27,7 @@ STATIC_BROKER_CONFIG for the broker's startup config, and DEFAULT_CONFIG for the
 --output json prints one object per line, with all sources of the value in decreasing order of
 precedence.
 
-Exit codes: 0 success, 1 failure, 2 usage error.
+Exit codes: 0 success, 1 failure or a broker is offline, 2 usage error.
 `
 
 // resourceFlags select the topics, groups or brokers whose configs are read or changed.
@@ -93,7 +93,13 @@ func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if rows, err = filterConfigs(rows, flags.Args(), *given); err != nil {
 			return p.Fail(path, err)
 		}
-		return p.Print(formatConfigs(rows, f.JSON()))
+		code := p.Print(formatConfigs(rows, f.JSON()))
+		if isAllBrokers := len(resources.topics)+len(resources.groups)+len(resources.brokers) == 0; isAllBrokers {
+			if err := s.Admin.CheckAllBrokersAreLive(s.Ctx); err != nil {
+				return p.Fail(path, client.IncompleteList(err))
+			}
+		}
+		return code
 	}
 }
 

@@ -134,21 +134,29 @@ func sendWithin[R kmsg.Response](c *console, b *broker, r kmsg.Request, timeout 
 }
 
 // gather sends each unfenced broker the request that build returns for it, unless that is nil. It
-// calls merge for one response at a time, and turns failures into warnings.
+// splits a large request, calls merge for one response at a time, and turns failures into warnings.
 func gather[R kmsg.Response](c *console, t *topology, w *warnings, build func(*broker) kmsg.Request, merge func(*broker, R)) {
 	var mu sync.Mutex
+	sendAndMerge := func(b *broker, r kmsg.Request) bool {
+		response, err := send[R](c, b, r)
+		mu.Lock()
+		defer mu.Unlock()
+		if err != nil {
+			w.add(err.Error())
+			return false
+		}
+		merge(b, response)
+		return true
+	}
 	var requests []func()
 	for _, b := range t.brokers {
 		if r := build(b); r != nil && !b.IsFenced {
 			requests = append(requests, func() {
-				response, err := send[R](c, b, r)
-				mu.Lock()
-				defer mu.Unlock()
-				if err != nil {
-					w.add(err.Error())
-					return
+				for _, part := range client.Split(r) {
+					if !sendAndMerge(b, part) {
+						break
+					}
 				}
-				merge(b, response)
 			})
 		}
 	}
@@ -167,8 +175,8 @@ func (w *warnings) check(subject string, code int16) bool {
 
 // checkCoordinators warns if a coordinator's topic has an offline partition, whose groups or
 // transactions no broker lists.
-func (w *warnings) checkCoordinators(t *topology, topic, subject string) {
-	if x := t.topic(topic); x != nil && slices.ContainsFunc(x.partitions, func(p partition) bool { return t.isDown(p.Leader) }) {
-		w.addf("some %s have no coordinator, because %s has offline partitions", subject, topic)
+func (w *warnings) checkCoordinators(t *topology, topic client.CoordinatorTopic) {
+	if x := t.topic(topic.Name); x != nil && slices.ContainsFunc(x.partitions, func(p partition) bool { return t.isDown(p.Leader) }) {
+		w.addf("some %s have no coordinator, because %s has offline partitions", topic.Subject, topic.Name)
 	}
 }

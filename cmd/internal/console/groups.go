@@ -59,7 +59,7 @@ const groupsPace = 150
 func (c *console) loadGroups(previous *groupList) (*groupList, time.Duration) {
 	t := c.topology.get()
 	l := &groupList{}
-	l.warnings.checkCoordinators(t, "__consumer_offsets", "groups")
+	l.warnings.checkCoordinators(t, client.GroupsTopic)
 	responses := 0
 	gather(c, t, &l.warnings, func(*broker) kmsg.Request {
 		return kmsg.NewPtrListGroupsRequest()

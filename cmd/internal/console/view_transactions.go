@@ -8,6 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"barnabas/cmd/internal/client"
 )
 
 // openTransactions is a sample of the transactions that block read_committed consumers.
@@ -42,7 +44,7 @@ func (c *console) transactionsView(*topology, url.Values) (view, error) {
 func (c *console) loadTransactions(*openTransactions) (*openTransactions, time.Duration) {
 	t := c.topology.get()
 	s := &openTransactions{}
-	s.warnings.checkCoordinators(t, "__transaction_state", "transactions")
+	s.warnings.checkCoordinators(t, client.TransactionsTopic)
 	ids := make(map[int32][]string)
 	gather(c, t, &s.warnings, func(*broker) kmsg.Request {
 		request := kmsg.NewPtrListTransactionsRequest()

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/internal/client"
@@ -78,7 +77,7 @@ func (c *console) createTopic(r *http.Request) (view, error) {
 	}
 	defer c.topology.expire()
 	return view{}, c.withWriter(t, func(ctx context.Context, writer *kgo.Client) error {
-		created, err := kadm.NewClient(writer).CreateTopic(ctx, request.Partitions, request.Replicas, request.Configs, request.Name)
+		created, err := client.NewAdmin(writer).CreateTopic(ctx, request.Partitions, request.Replicas, request.Configs, request.Name)
 		return client.BrokerError(err, created.ErrMessage)
 	})
 }

@@ -51,7 +51,7 @@ func (c *console) resetOffsets(r *http.Request) (v view, err error) {
 	}
 	defer c.lags.expire()
 	err = c.withWriter(t, func(ctx context.Context, writer *kgo.Client) error {
-		s := &client.Session{Client: writer, Admin: kadm.NewClient(writer), Ctx: ctx}
+		s := &client.Session{Client: writer, Admin: client.NewAdmin(writer), Ctx: ctx}
 		var w warnings
 		reset, err := groupcommand.PlanReset(s, r.URL.Query().Get("name"), to, wanted, w.addf)
 		if err != nil {
@@ -106,14 +106,14 @@ func (c *console) alterConfig(r *http.Request) (view, error) {
 		change.New = cli.NormalizeConfigValue(request.Name, *request.Value)
 		alteration.Op, alteration.Value = kadm.SetConfig, &change.New
 	}
-	changes, alter := []configChange{change}, (*kadm.Client).ValidateAlterTopicConfigs
+	changes, alter := []configChange{change}, (*client.Admin).ValidateAlterTopicConfigs
 	if len(request.Confirmed) > 0 {
-		if alter = (*kadm.Client).AlterTopicConfigs; !slices.Equal(changes, request.Confirmed) {
+		if alter = (*client.Admin).AlterTopicConfigs; !slices.Equal(changes, request.Confirmed) {
 			return view{}, errChangedSinceReview
 		}
 	}
 	return changesView(changes, nil), c.withWriter(t, func(ctx context.Context, writer *kgo.Client) error {
-		responses, err := alter(kadm.NewClient(writer), ctx, []kadm.AlterConfig{alteration}, request.Topic)
+		responses, err := alter(client.NewAdmin(writer), ctx, []kadm.AlterConfig{alteration}, request.Topic)
 		if err != nil {
 			return client.BrokerError(err, "")
 		}
@@ -152,7 +152,7 @@ func (c *console) electPreferred(r *http.Request) (view, error) {
 	}
 	defer c.topology.expire()
 	return view{}, c.withWriter(t, func(ctx context.Context, writer *kgo.Client) error {
-		results, err := kadm.NewClient(writer).ElectLeaders(ctx, kadm.ElectPreferredReplica, wanted)
+		results, err := client.NewAdmin(writer).ElectLeaders(ctx, kadm.ElectPreferredReplica, wanted)
 		var failures []error
 		for _, change := range request.Confirmed {
 			if result := results[change.Topic][change.Partition]; result.Err != nil && !errors.Is(result.Err, kerr.ElectionNotNeeded) {

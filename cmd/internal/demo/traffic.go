@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/internal/batches"
@@ -57,7 +56,7 @@ func createTopic(ctx context.Context, cluster *client.ClusterFlags, topic string
 		return err
 	}
 	defer admin.Close()
-	created, err := kadm.NewClient(admin).CreateTopic(ctx, partitions, brokers, nil, topic)
+	created, err := client.NewAdmin(admin).CreateTopic(ctx, partitions, brokers, nil, topic)
 	if err != nil {
 		return client.TopicError(topic, err, created.ErrMessage)
 	}
@@ -147,7 +146,7 @@ func verify(ctx context.Context, reader *kgo.Client, l *ledger) {
 			for pause := tick; sleep(ctx, pause); {
 				began := time.Now()
 				attempt, cancel := context.WithTimeout(ctx, requestTimeout)
-				verifyPartition(&client.Session{Client: reader, Admin: kadm.NewClient(reader), Ctx: attempt}, partition, l)
+				verifyPartition(&client.Session{Client: reader, Admin: client.NewAdmin(reader), Ctx: attempt}, partition, l)
 				cancel()
 				pause = verifyInterval + min(10*time.Since(began), requestTimeout)
 			}

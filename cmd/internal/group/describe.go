@@ -1,6 +1,7 @@
 package group
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -40,7 +41,14 @@ func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 					return cli.Frame{Text: formatGroups(groups, false), JSON: map[string]any{"groups": cli.NonNil(groups)}, Errors: errs}
 				})
 			}
-			groups, errs := describeNamed(describer{s, client.RetryTimeout}, flags.Args())
+			var errs []error
+			groups, _ := client.Retry(s.Ctx, client.RetryTimeout, func() (groups []*groupView, _ error) {
+				if errs != nil {
+					s.Reconnect(&f)
+				}
+				groups, errs = describeNamed(describer{s, client.RetryTimeout}, flags.Args())
+				return groups, errors.Join(errs...)
+			})
 			code := p.Print(formatGroups(groups, f.JSON()))
 			for _, err := range errs {
 				code = p.Fail(path, err)
@@ -58,7 +66,7 @@ func describeNamed(d describer, names []string) (described []*groupView, errs []
 		defer cancel()
 		all, err := d.session.Admin.ListGroups(ctx)
 		if err != nil {
-			errs = append(errs, fmt.Errorf("could not list all groups: %w", client.ExplainUnavailable(err)))
+			errs = append(errs, client.IncompleteList(err))
 		}
 		names = all.Groups()
 	}

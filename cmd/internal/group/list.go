@@ -2,6 +2,7 @@ package group
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"barnabas/cmd/internal/cli"
@@ -17,9 +19,9 @@ import (
 
 const listHelp = `LAG is the total that "barnabas group describe" shows, or - if the group has no offsets. Brokers
 omit the offsets of topics that you may not describe. A value that is denied or unavailable is shown
-as unknown and does not affect the exit code. In JSON, both - and unknown are null.
+as unknown. In JSON, both - and unknown are null.
 
-Exit codes: 0 success, 1 failure, 2 usage error.
+Exit codes: 0 success, 1 failure or a group or value is unavailable, 2 usage error.
 `
 
 // listedGroup is one line of "group list".
@@ -32,13 +34,15 @@ type listedGroup struct {
 	Members      count  `json:"members"`
 	Lag          count  `json:"lag"`
 	Error        string `json:"error,omitempty"` // why Members or Lag is unknown
+
+	isUnavailable bool // the cause is no denial, and no broker that never reports the value
 }
 
 func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas group list"
 	return client.PrepareWithSession(p, path, flags, func(s *client.Session, f *client.ClusterFlags) int {
 		all, err := s.Admin.ListGroups(s.Ctx)
-		if err != nil {
+		if err != nil && !client.IsIncomplete(err) {
 			return p.Fail(path, client.BrokerError(err, ""))
 		}
 		rows := summarize(s, all.Sorted())
@@ -46,8 +50,18 @@ func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.Fail(path, err)
 		}
 		code := p.Print(formatList(rows, f.JSON()))
-		if failed := slices.DeleteFunc(rows, func(g listedGroup) bool { return g.Error == "" }); len(failed) > 0 {
-			p.Logf("warning: the lag of %s is unknown; %s: %s", cli.Pluralize(len(failed), "group"), cli.SafeName(failed[0].Group), failed[0].Error)
+		if err != nil {
+			code = p.Fail(path, client.IncompleteList(err))
+		}
+		failed := slices.DeleteFunc(rows, func(g listedGroup) bool { return g.Error == "" })
+		explain := func(g listedGroup) string {
+			return fmt.Sprintf("the lag of %s is unknown; %s: %s", cli.Pluralize(len(failed), "group"), cli.SafeName(g.Group), g.Error)
+		}
+		if i := slices.IndexFunc(failed, func(g listedGroup) bool { return g.isUnavailable }); i >= 0 {
+			return p.Fail(path, errors.New(explain(failed[i])))
+		}
+		if len(failed) > 0 {
+			p.Logf("warning: %s", explain(failed[0]))
 		}
 		return code
 	})
@@ -61,12 +75,14 @@ func summarize(s *client.Session, listed []kadm.ListedGroup) []listedGroup {
 		groups[i] = newGroupView(g.Group)
 		groups[i].Protocol = strings.ToLower(protocols[g.Group])
 	}
-	describer{s, client.BriefTimeout}.describe(groups)
+	describer{s, client.RetryTimeout}.describe(groups)
 	rows := make([]listedGroup, len(listed))
 	for i, g := range groups {
-		rows[i] = listedGroup{g.Group, listed[i].State, listed[i].ProtocolType, protocols[g.Group], listed[i].Coordinator, g.Members, g.Lag, ""}
+		rows[i] = listedGroup{g.Group, listed[i].State, listed[i].ProtocolType, protocols[g.Group], listed[i].Coordinator, g.Members, g.Lag, "", false}
 		if err := cmp.Or(g.err, g.shareLagErr); err != nil {
 			rows[i].Error = client.ExplainUnavailable(err).Error()
+			isDeleted := errors.Is(err, kerr.GroupIDNotFound) // since it was listed
+			rows[i].isUnavailable = !client.IsDenied(err) && !errors.Is(err, errNoShareLag) && !isDeleted
 		} else if !g.hasOffsets() {
 			rows[i].Lag = unknown
 		}

@@ -76,8 +76,7 @@ type describer struct {
 	timeout time.Duration // for each request, so that an unavailable broker affects only its groups
 }
 
-// maxBatch is the number of groups or topics in one request. Brokers limit the elements of a
-// request.
+// maxBatch is the number of groups or topics that are described within one timeout.
 const maxBatch = 1000
 
 func (d describer) context() (context.Context, context.CancelFunc) {

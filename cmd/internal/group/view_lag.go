@@ -26,7 +26,7 @@ func (d describer) fetchCommitted(groups []*groupView) {
 	for name, g := range set {
 		r, found := all[name]
 		if g.committed, g.err = r.Fetched, r.Err; !found {
-			g.err = errNotInResponse
+			g.err = client.ErrNotInResponse
 		}
 	}
 }
@@ -43,7 +43,7 @@ func (d describer) fetchShareOffsets(groups []*groupView) {
 	for name, g := range set {
 		r, found := all[name]
 		if g.shareOffsets, g.err = r.Offsets, r.Err; !found {
-			g.err = cmp.Or(err, errNotInResponse)
+			g.err = cmp.Or(err, client.ErrNotInResponse)
 		}
 	}
 }
@@ -110,7 +110,7 @@ func (d describer) listPartitions(topics []string) map[string]topicOffsets {
 	response, err := d.session.RequestCachedMetadata(ctx, request, 0) // which ListOffsets then uses for routing
 	logs := make(map[string]topicOffsets)
 	for _, topic := range topics {
-		logs[topic] = topicOffsets{err: cmp.Or(err, errNotInResponse)}
+		logs[topic] = topicOffsets{err: cmp.Or(err, client.ErrNotInResponse)}
 	}
 	if err != nil {
 		return logs
@@ -121,7 +121,7 @@ func (d describer) listPartitions(topics []string) map[string]topicOffsets {
 			offsets.err = nil
 		}
 		for _, p := range t.Partitions {
-			offsets.partitions[p.Partition] = &logOffsets{listedOffset{err: errNotInResponse}, listedOffset{err: errNotInResponse}}
+			offsets.partitions[p.Partition] = &logOffsets{listedOffset{err: client.ErrNotInResponse}, listedOffset{err: client.ErrNotInResponse}}
 		}
 		if t.Topic != nil {
 			logs[*t.Topic] = offsets

@@ -2,7 +2,6 @@ package group
 
 import (
 	"context"
-	"errors"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -13,8 +12,6 @@ import (
 
 // The describe requests are sent without kadm, which discards a whole response if one group in it
 // is denied.
-
-var errNotInResponse = errors.New("missing from the broker's response")
 
 // describeMembers fills in each group's state and assignment. Each group protocol has its own
 // describe request, so it tries them in turn for a group whose Protocol is not yet set.
@@ -34,7 +31,7 @@ func (d describer) describeMembers(groups []*groupView) {
 		if len(names) == 0 {
 			continue
 		}
-		set.fail(names, errNotInResponse)
+		set.fail(names, client.ErrNotInResponse)
 		ctx, cancel := d.context()
 		protocol.describe(ctx, set, names)
 		cancel()
@@ -50,8 +47,7 @@ func (d describer) describeMembers(groups []*groupView) {
 // one for the group or the broker. After other errors, the next request would report that the group
 // does not exist.
 func mayHaveOtherProtocol(err error) bool {
-	return err != nil && !kerr.IsRetriable(err) && !client.IsUnavailable(err) &&
-		!errors.Is(err, kerr.GroupAuthorizationFailed) && !errors.Is(err, kerr.TopicAuthorizationFailed)
+	return err != nil && !kerr.IsRetriable(err) && !client.IsUnavailable(err) && !client.IsDenied(err)
 }
 
 func (set groupSet) fail(names []string, err error) {

@@ -232,7 +232,7 @@ func (c *checker) checkTransactions() error {
 	if !c.supports(kmsg.ListTransactions, 0) {
 		return nil
 	}
-	all, err := c.cluster.session.Admin.ListTransactions(c.cluster.session.Ctx, nil, nil)
+	all, err := c.cluster.session.Admin.ListTransactions(c.cluster.session.Ctx)
 	for id := range all {
 		c.warnf("transaction", id, "MirrorMaker copies aborted records unless its consumer has isolation.level=read_committed")
 	}

@@ -248,7 +248,7 @@ func TestDeletionAfterTheComparisonIsInconclusive(t *testing.T) {
 	target.write("orders", "a | b")
 	for firstCopy, want := range []int{1, 0} {
 		v := &verifier{partitions: []*partition{{topic: "orders", firstCopy: int64(firstCopy)}}}
-		v.target.session = &client.Session{Ctx: t.Context(), Admin: target.Client}
+		v.target.session = &client.Session{Ctx: t.Context(), Admin: client.NewAdmin(target.client)}
 		if err := v.checkTargetStarts(); err != nil || len(v.names) != want {
 			t.Errorf("first copy at %d: got %v and error %v, want %d findings", firstCopy, v.names, err, want)
 		}

@@ -1,12 +1,15 @@
 package topic
 
 import (
+	"context"
+	"errors"
 	"maps"
 	"net"
 	"slices"
 	"strconv"
 
 	"github.com/spf13/pflag"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
@@ -39,6 +42,8 @@ type partitionView struct {
 	Error      string  `json:"error,omitempty"`
 
 	Tiered *tieredView `json:"tiered,omitempty"`
+
+	err error // the cause of Error
 }
 
 type brokerView struct {
@@ -50,8 +55,8 @@ type brokerView struct {
 }
 
 // describeTopics fetches the metadata of the named topics, or of all, and then queries each broker
-// for its offsets and durability. The failure of such a query is recorded in the description and is
-// not an error.
+// for its offsets and durability. If offsets or configs are missing, it returns the description along
+// with an *IncompleteError.
 func describeTopics(f *client.ClusterFlags, names []string) (*description, error) {
 	first, err := f.Connect()
 	if err != nil {
@@ -70,13 +75,36 @@ func describeTopics(f *client.ClusterFlags, names []string) (*description, error
 		}
 		d.topics = append(d.topics, newTopicView(&image.Topics[i]))
 	}
-	if err := fillConfigs(first, d.topics); err != nil {
+	missing := &client.IncompleteError{}
+	if err := fillConfigs(first, d.topics, missing); err != nil {
 		return nil, err
 	}
 	for _, b := range image.Brokers {
 		d.brokers = append(d.brokers, describeBroker(f, b, d.topics))
 	}
-	return d, nil
+	for _, t := range d.topics {
+		for _, p := range t.Partitions {
+			if p.Start < 0 || p.End < 0 || p.LastStable < 0 {
+				missing.AddPartition(t.Topic, p.Partition, d.explainMissingOffsets(p))
+			}
+		}
+	}
+	return d, missing.OrNil()
+}
+
+func (d *description) explainMissingOffsets(p *partitionView) error {
+	i := slices.IndexFunc(d.brokers, func(b brokerView) bool { return b.Broker == p.Leader })
+	switch {
+	case p.err != nil:
+		return p.err
+	case i < 0:
+		return kerr.LeaderNotAvailable
+	case d.brokers[i].Error == "":
+		return client.ErrNotInResponse
+	case len(p.ISR) > 1: // another replica will take over, which is worth a retry
+		return client.Unavailable(d.brokers[i].Error)
+	}
+	return errors.New(d.brokers[i].Error)
 }
 
 func newTopicView(t *protocol.MetadataResponseTopic) topicView {
@@ -92,8 +120,8 @@ func newTopicView(t *protocol.MetadataResponseTopic) topicView {
 	return view
 }
 
-// fillConfigs fetches the topic-level config overrides.
-func fillConfigs(a *client.Conn, topics []topicView) error {
+// fillConfigs fetches the topic-level config overrides. They stay nil if they are denied or missing.
+func fillConfigs(a *client.Conn, topics []topicView, missing *client.IncompleteError) error {
 	request := protocol.NewDescribeConfigsRequest()
 	for i := range topics {
 		request.Resources = append(request.Resources, protocol.DescribeConfigsResource{
@@ -106,6 +134,12 @@ func fillConfigs(a *client.Conn, topics []topicView) error {
 	}
 	results := response.(*protocol.DescribeConfigsResponse).Results
 	for i := range min(len(topics), len(results)) {
+		if err := kerr.ErrorForCode(int16(results[i].ErrorCode)); err != nil {
+			if !client.IsDenied(err) {
+				missing.Add("the configs of "+topics[i].Topic, err)
+			}
+			continue
+		}
 		topics[i].Configs = make(map[string]string)
 		for _, c := range results[i].Configs {
 			if c.ConfigSource == 1 {
@@ -165,7 +199,7 @@ func fillOffsets(a *client.Conn, topics []topicView, leader int32) error {
 				switch {
 				case view == nil:
 				case row.ErrorCode != protocol.ErrNone:
-					view.Error = row.ErrorCode.Error()
+					view.Error, view.err = row.ErrorCode.Error(), kerr.ErrorForCode(int16(row.ErrorCode))
 				case query.timestamp == timestampEarliest:
 					view.Start = row.Offset
 				case query.isolation == isolationReadCommitted:
@@ -210,6 +244,9 @@ func newListOffsetsRequest(topics []topicView, leader int32, timestamp int64) (*
 
 // formatConfigs returns the overrides on one line.
 func (t *topicView) formatConfigs() string {
+	if t.Configs == nil {
+		return "  configs unknown"
+	}
 	text := ""
 	for _, name := range slices.Sorted(maps.Keys(t.Configs)) {
 		text += "  " + name + "=" + t.Configs[name]
@@ -224,7 +261,7 @@ The output ends with each broker's durability guarantee for acknowledged records
 
 --output json prints one object per line: the topics, then the brokers.
 
-Exit codes: 0 success, 1 failure or a topic does not exist, 2 usage error.
+Exit codes: 0 success, 1 a topic does not exist or offsets are unavailable, 2 usage error.
 `
 
 func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
@@ -235,8 +272,10 @@ func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err := f.Load(); err != nil {
 			return p.FailUsage(path, err)
 		}
-		d, err := describeTopics(&f, flags.Args())
-		if err != nil {
+		d, err := client.Retry(context.Background(), client.RetryTimeout, func() (*description, error) {
+			return describeTopics(&f, flags.Args())
+		})
+		if d == nil {
 			return p.Fail(path, err)
 		}
 		code := cli.ExitOK
@@ -246,6 +285,10 @@ func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if len(d.topics) == 0 && code != cli.ExitOK {
 			return code // do not print the brokers without any topic
 		}
-		return max(code, p.Print(d.format(f.JSON())))
+		code = max(code, p.Print(d.format(f.JSON())))
+		if err != nil {
+			return p.Fail(path, client.IncompleteList(err))
+		}
+		return code
 	}
 }

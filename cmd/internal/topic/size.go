@@ -13,8 +13,9 @@ import (
 )
 
 const sizeHelp = `BYTES is the stored (compressed) size of all replicas on all brokers. Without TOPIC, lists all
-topics, largest first. A broker that does not respond is reported on stderr, and its replicas are
-not included. Neither is tiered storage, whose size barnabas topic describe shows.
+topics, largest first. If a broker does not respond, the size of its topics is a lower bound such as
+>=100, or unknown; JSON has "missing_replicas", and null for unknown. Tiered storage is not included:
+barnabas topic describe shows its size.
 
 Exit codes: 0 success, 1 a broker could not be queried or a topic does not exist, 2 usage error.
 `
@@ -25,8 +26,21 @@ const sizePath = "barnabas topic size"
 type sizeView struct {
 	Topic     string `json:"topic"`
 	Partition *int32 `json:"partition,omitempty"` // nil for the whole topic
-	Replicas  int    `json:"replicas"`
+	Replicas  int    `json:"replicas"`            // those that are counted in Bytes
 	Bytes     int64  `json:"bytes"`
+	Missing   int    `json:"missing_replicas,omitempty"` // those whose broker has not responded
+}
+
+func (v sizeView) isUnknown() bool { return v.Missing > 0 && v.Bytes == 0 }
+
+func (v sizeView) formatBytes() string {
+	switch {
+	case v.isUnknown():
+		return "unknown"
+	case v.Missing > 0:
+		return fmt.Sprint(">=", v.Bytes)
+	}
+	return fmt.Sprint(v.Bytes)
 }
 
 func prepareSize(p *cli.Program, flags *pflag.FlagSet) func() int {
@@ -59,19 +73,19 @@ func replicaSizes(p *cli.Program, s *client.Session, names []string) (sizes []si
 	if len(topics) == 0 {
 		return nil, code
 	}
-	dirs, err := s.Admin.DescribeAllLogDirs(s.Ctx, topics.TopicsSet())
+	byBroker, err := s.Admin.DescribeReplicaSizes(s.Ctx, topics)
 	if err != nil {
-		code = p.Fail(sizePath, client.ExplainUnsupported(err, "DescribeLogDirs"))
+		code = p.Fail(sizePath, client.IncompleteList(err))
 	}
 	for _, t := range topics.Sorted() {
 		for _, n := range t.Partitions.Numbers() {
 			row := sizeView{Topic: t.Topic, Partition: &n}
-			for _, brokerDirs := range dirs {
-				for _, dir := range brokerDirs {
-					if found, is := dir.Topics.Lookup(t.Topic, n); is {
-						row.Replicas++
-						row.Bytes += found.Size
-					}
+			for _, id := range t.Partitions[n].Replicas {
+				if size, found := byBroker[id][t.Topic][n]; found {
+					row.Replicas++
+					row.Bytes += size
+				} else if byBroker[id] == nil {
+					row.Missing++
 				}
 			}
 			sizes = append(sizes, row)
@@ -90,6 +104,7 @@ func sumByTopic(partitions []sizeView) []sizeView {
 		last := &all[len(all)-1]
 		last.Replicas += row.Replicas
 		last.Bytes += row.Bytes
+		last.Missing += row.Missing
 	}
 	return all
 }
@@ -106,12 +121,17 @@ func formatSizes(sizes []sizeView, each, asJSON bool) string {
 	}
 	for _, row := range sizes {
 		switch {
+		case asJSON && row.isUnknown():
+			cli.WriteJSON(&b, struct {
+				sizeView
+				Bytes *int64 `json:"bytes"`
+			}{sizeView: row})
 		case asJSON:
 			cli.WriteJSON(&b, row)
 		case each:
-			fmt.Fprintf(table, "%s\t%d\t%d\t%d\n", row.Topic, *row.Partition, row.Replicas, row.Bytes)
+			fmt.Fprintf(table, "%s\t%d\t%d\t%s\n", row.Topic, *row.Partition, row.Replicas+row.Missing, row.formatBytes())
 		default:
-			fmt.Fprintf(table, "%s\t%d\t%d\n", row.Topic, row.Replicas, row.Bytes)
+			fmt.Fprintf(table, "%s\t%d\t%s\n", row.Topic, row.Replicas+row.Missing, row.formatBytes())
 		}
 	}
 	_ = table.Flush()

@@ -1,7 +1,6 @@
 package transaction
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"text/tabwriter"
@@ -117,7 +116,7 @@ func describeTransaction(s *client.Session, id string) (*transactionView, error)
 }
 
 // findOpenTransactions returns the open transactions in the partitions, or in all partitions if
-// none are given. failed has an error for each partition that could not be described, and for
+// none are given. failed has an error for the partitions that could not be described, and for
 // each transaction that only an unavailable coordinator may know.
 func findOpenTransactions(s *client.Session, partitions kadm.TopicsSet) (open []openTransaction, failed []error, err error) {
 	if len(partitions) == 0 {
@@ -131,21 +130,16 @@ func findOpenTransactions(s *client.Session, partitions kadm.TopicsSet) (open []
 		return nil, nil, nil
 	}
 	described, err := s.Admin.DescribeProducers(s.Ctx, partitions)
-	if err != nil {
+	if client.IsIncomplete(err) && len(described) > 0 {
+		failed = append(failed, client.IncompleteList(err))
+	} else if err != nil {
 		return nil, nil, err
 	}
-	// A coordinator that fails or returns during the listing may be missing from it too.
-	unavailable := checkCoordinators(s)
-	all, err := describeAll(s)
-	if err != nil {
-		return nil, nil, err
+	all, unavailable := describeAll(s)
+	if unavailable != nil && !client.IsIncomplete(unavailable) {
+		return nil, nil, unavailable
 	}
-	unavailable = cmp.Or(unavailable, checkCoordinators(s))
 	for _, p := range described.SortedPartitions() {
-		if p.Err != nil {
-			failed = append(failed, fmt.Errorf("partition %s:%d: %w", p.Topic, p.Partition, client.BrokerError(p.Err, p.ErrMessage)))
-			continue
-		}
 		for _, x := range p.ActiveProducers.Sorted() {
 			if x.CurrentTxnStartOffset < 0 {
 				continue

@@ -1,6 +1,7 @@
 package transaction
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -52,36 +53,24 @@ func prepareList(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas transaction list"
 	return client.PrepareWithSession(p, path, flags, func(s *client.Session, f *client.ClusterFlags) int {
 		all, err := describeAll(s)
-		if err != nil {
+		if err != nil && !client.IsIncomplete(err) {
 			return p.Fail(path, client.BrokerError(err, ""))
 		}
 		code := p.Print(formatList(all, time.Now(), f.JSON()))
-		if err := checkCoordinators(s); err != nil {
-			return p.Fail(path, fmt.Errorf("the list is incomplete: %w", err))
+		if err != nil {
+			return p.Fail(path, client.IncompleteList(err))
 		}
 		return code
 	})
 }
 
-// describeAll describes every transactional ID that has a coordinator.
+// describeAll describes every transactional ID. If the error is an *IncompleteError, it returns the others.
 func describeAll(s *client.Session) ([]kadm.DescribedTransaction, error) {
-	listed, err := s.Admin.ListTransactions(s.Ctx, nil, nil)
-	if err != nil || len(listed) == 0 {
-		return nil, err
-	}
+	listed, errList := s.Admin.ListTransactions(s.Ctx)
 	described, err := s.Admin.DescribeTransactions(s.Ctx, listed.TransactionalIDs()...)
-	if err != nil {
-		return nil, err
-	}
-	var all []kadm.DescribedTransaction
-	for _, t := range described.Sorted() {
-		if t.Err == nil {
-			all = append(all, t)
-		} else if !errors.Is(t.Err, kerr.TransactionalIDNotFound) { // it may have expired since it was listed
-			return nil, fmt.Errorf("transaction %s: %w", cli.SafeName(t.TxnID), client.BrokerError(t.Err, ""))
-		}
-	}
-	return all, nil
+	// An ID may have expired since it was listed.
+	all := slices.DeleteFunc(described.Sorted(), func(t kadm.DescribedTransaction) bool { return t.Err != nil })
+	return all, cmp.Or(err, errList)
 }
 
 func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {

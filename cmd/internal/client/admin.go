@@ -1,0 +1,65 @@
+package client
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// partialAdmin is kadm's client, whose listings may omit things without an error.
+type partialAdmin = kadm.Client
+
+// Admin is kadm's client with listings that are complete or return an error. They split large
+// requests and wait for a failover. With an *IncompleteError they also return what they have.
+// TestCommandsUseOnlyCompleteListings says which of kadm's own methods a command may call.
+type Admin struct {
+	*partialAdmin
+	client *kgo.Client
+
+	// Timeout is how long a listing waits for a failover. With zero, it makes one attempt.
+	Timeout time.Duration
+}
+
+// NewAdmin returns an Admin whose listings make one attempt.
+func NewAdmin(c *kgo.Client) *Admin { return &Admin{partialAdmin: kadm.NewClient(c), client: c} }
+
+// ListTopics returns the named topics, or else all that are not internal. Each has its own Err.
+func (a *Admin) ListTopics(ctx context.Context, topics ...string) (kadm.TopicDetails, error) {
+	all, err := a.ListTopicsWithInternal(ctx, topics...)
+	if len(topics) == 0 {
+		all.FilterInternal()
+	}
+	return all, err
+}
+
+// ListTopicsWithInternal returns the named topics, or else all. Each has its own Err.
+func (a *Admin) ListTopicsWithInternal(ctx context.Context, topics ...string) (kadm.TopicDetails, error) {
+	if len(topics) <= maxNamesPerRequest {
+		return a.partialAdmin.ListTopicsWithInternal(ctx, topics...)
+	}
+	all := make(kadm.TopicDetails)
+	for names := range slices.Chunk(topics, maxNamesPerRequest) {
+		part, err := a.partialAdmin.ListTopicsWithInternal(ctx, names...)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(all, part)
+	}
+	return all, nil
+}
+
+// DescribeTopicConfigs returns the configs of the topics. Each has its own Err.
+func (a *Admin) DescribeTopicConfigs(ctx context.Context, topics ...string) (all kadm.ResourceConfigs, _ error) {
+	for names := range slices.Chunk(topics, maxNamesPerRequest) {
+		part, err := a.partialAdmin.DescribeTopicConfigs(ctx, names...)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, part...)
+	}
+	return all, nil
+}
