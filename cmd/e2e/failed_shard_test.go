@@ -73,6 +73,7 @@ var shardCases = []shardCase{
 	{"transaction list", outcome{exitOK, "checkout"}, outcome{exitFailed, noTransactions}},
 	{"transaction describe", outcome{exitOK, "TOPIC"}, outcome{exitFailed, "the list is incomplete.*LEADER_NOT_AVAILABLE"}},
 	{"transaction abort checkout --yes", outcome{}, outcome{exitFailed, noCoordinator}},
+	{"client list", outcome{exitOK, "."}, outcome{exitOK, "."}}, // a broker that is down has no clients
 	{"cluster status", outcome{exitOK, "."}, outcome{exitViolation, "orders"}},
 	{"cluster quorum", outcome{exitOK, "."}, outcome{exitOK, "."}},
 	{"cluster verify orders", outcome{exitOK, "."}, outcome{exitFailed, "leader"}},
@@ -184,7 +185,7 @@ func startShardCluster(t *testing.T) *shardCluster {
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS",
 	).start(1, 2, 3), target: startBroker(t, t.TempDir())}
 	c.timeout = waitTimeout + time.Duration(*widePartitions)*5*time.Millisecond
-	client, p := c.client(kgo.TransactionalID("checkout")), newProcedure(t, c.node(1))
+	client, p := c.client(), newProcedure(t, c.node(1))
 	c.createTopic("orders", 2, 1)
 	line := p.fileWith("a-record-or-a-password\n")
 	dir := filepath.Dir(line)
@@ -192,7 +193,10 @@ func startShardCluster(t *testing.T) *shardCluster {
 		p.run("produce", "orders", "-p", fmt.Sprint(partition), "-f", line)
 		p.run("group", "reset", group, "--topic", "orders", "--to", "0", "--yes")
 	}
-	_, _, err := client.ProducerID(testContext(t))
+	producer, err := kgo.NewClient(kgo.SeedBrokers(c.seeds...), kgo.TransactionalID("checkout"))
+	must(t, err)
+	defer producer.Close()
+	_, _, err = producer.ProducerID(testContext(t))
 	must(t, err)
 	p.run("backup", "create", "--to", filepath.Join(dir, "backup"))
 	p.run("cluster", "reassign", "orders:0", "__consumer_offsets:0", "--to", "1", "-r", "1", "--allow", "min-isr", "--yes")
