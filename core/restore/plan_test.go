@@ -274,8 +274,8 @@ func TestStoreFailures(t *testing.T) {
 	}{
 		{simstore.Down, 3, 0, nil},
 		{simstore.Down, 4, 0, env.ErrStoreUnavailable},
-		{simstore.Down, 10, 10 * time.Minute, nil},
-		{simstore.Down, 100, time.Minute, env.ErrStoreUnavailable},
+		{simstore.Down, 4, time.Minute, nil},
+		{simstore.Down, 100, 3 * time.Second, env.ErrStoreUnavailable},
 		{simstore.Deny, 1, time.Minute, env.ErrStoreDenied},
 		{simstore.FlipBit, 1, 0, nil},
 	} {

@@ -188,7 +188,9 @@ func (a *Conn) readFrame() ([]byte, error) {
 		if _, err := io.ReadFull(a.conn, step); err != nil {
 			return nil, err
 		}
-		_ = a.conn.SetDeadline(time.Now().Add(a.timeout)) // if the connection is closed, the next read fails
+		if len(step) == readStepBytes {
+			_ = a.conn.SetDeadline(time.Now().Add(a.timeout)) // if the connection is closed, the next read fails
+		}
 	}
 	return frame, nil
 }

@@ -29,6 +29,8 @@ type topicView struct {
 	ID         string            `json:"id"`
 	Configs    map[string]string `json:"settings"` // topic-level overrides only
 	Partitions []*partitionView  `json:"partitions"`
+
+	lacksConfigs bool // they are denied or missing, and Configs is nil
 }
 
 type partitionView struct {
@@ -120,7 +122,7 @@ func newTopicView(t *protocol.MetadataResponseTopic) topicView {
 	return view
 }
 
-// fillConfigs fetches the topic-level config overrides. They stay nil if they are denied or missing.
+// fillConfigs fetches the topic-level config overrides.
 func fillConfigs(a *client.Conn, topics []topicView, missing *client.IncompleteError) error {
 	request := protocol.NewDescribeConfigsRequest()
 	for i := range topics {
@@ -135,6 +137,7 @@ func fillConfigs(a *client.Conn, topics []topicView, missing *client.IncompleteE
 	results := response.(*protocol.DescribeConfigsResponse).Results
 	for i := range min(len(topics), len(results)) {
 		if err := kerr.ErrorForCode(int16(results[i].ErrorCode)); err != nil {
+			topics[i].lacksConfigs = true
 			if !client.IsDenied(err) {
 				missing.Add("the configs of "+topics[i].Topic, err)
 			}
@@ -244,7 +247,7 @@ func newListOffsetsRequest(topics []topicView, leader int32, timestamp int64) (*
 
 // formatConfigs returns the overrides on one line.
 func (t *topicView) formatConfigs() string {
-	if t.Configs == nil {
+	if t.lacksConfigs {
 		return "  configs unknown"
 	}
 	text := ""
