@@ -61,8 +61,9 @@ var shardCases = []shardCase{
 	{"topic size orders --partitions", outcome{}, outcome{exitFailed, `orders +1 +1 +unknown`}},
 	{"topic size orders --partitions --output json", outcome{}, outcome{exitFailed, `"missing_replicas":1,"bytes":null`}},
 	{"topic delete fresh --yes", outcome{}, outcome{exitOK, ""}},
-	{"topic restore orders --as copy -r 1 --from DIR/backup --timeout 2s", outcome{}, outcome{exitFailed, noGroups + "|" + noCoordinator}},
-	{"produce orders -p 1 -f DIR/line", outcome{}, outcome{exitFailed, `orders`}},
+	{"topic restore orders --as copy -r 1 --from DIR/backup --timeout 2s", outcome{}, outcome{exitFailed, noGroups}},
+	{"topic copy orders second -r 1 --timeout 2s", outcome{}, outcome{exitFailed, "LEADER_NOT_AVAILABLE|leader"}},
+	{"produce orders -p 1 -f DIR/line", outcome{}, outcome{exitFailed, "LEADER_NOT_AVAILABLE"}},
 	{"consume .* --pattern -e", outcome{exitOK, "record"}, outcome{exitFailed, noLeader}},
 	{"group list", outcome{exitOK, `(?s)\na .*\nb .*LAST`}, outcome{exitFailed, `(?s)\nb .* unknown\n.*` + noGroups}},
 	{"group describe", outcome{exitOK, "LAST"}, outcome{exitFailed, noGroups}},
@@ -76,19 +77,18 @@ var shardCases = []shardCase{
 	{"client list", outcome{exitOK, "."}, outcome{exitOK, "."}}, // a broker that is down has no clients
 	{"cluster status", outcome{exitOK, "."}, outcome{exitViolation, "orders"}},
 	{"cluster quorum", outcome{exitOK, "."}, outcome{exitOK, "."}},
-	{"cluster verify orders", outcome{exitOK, "."}, outcome{exitFailed, "leader"}},
-	{"cluster check-rollout --brokers 3 --voters 3", outcome{}, outcome{exitFailed, "3"}},
+	{"cluster verify orders", outcome{exitFailed, "0 inconclusive, 2 unreplicated"}, outcome{exitFailed, "1 inconclusive"}},
+	{"cluster check-rollout --brokers 2 --voters 3", outcome{}, outcome{exitViolation, "broker 3"}},
 	{"cluster reassign orders --drain 3 --yes", outcome{}, outcome{exitFailed, "--allow"}},
 	{"cluster reassign --status", outcome{exitOK, "."}, outcome{exitOK, "."}},
 	{"cluster elect orders", outcome{}, outcome{exitFailed, `orders\[1\]`}},
-	{"cluster accept-loss orders --dry-run", outcome{}, outcome{exitFailed, "."}},
+	{"cluster accept-loss orders --dry-run", outcome{}, outcome{exitOK, "nothing to accept"}},
 	{"cluster confirm-recovery --dry-run", outcome{}, outcome{exitOK, "."}},
-	{"cluster unregister 3", outcome{}, outcome{exitFailed, "."}},
 	{"cluster feature list", outcome{exitOK, "metadata.version"}, outcome{exitOK, "metadata.version"}},
 	{"cluster feature upgrade --dry-run", outcome{}, outcome{exitOK, ""}},
 	{"cluster feature downgrade share.version=0 --dry-run", outcome{}, outcome{exitOK, ""}},
-	{"cluster voter add 3", outcome{}, outcome{exitFailed, "."}},
-	{"cluster voter remove 2", outcome{}, outcome{exitFailed, "."}},
+	{"cluster voter add 3", outcome{}, outcome{exitFailed, "already a voter"}},
+	{"cluster voter remove 1", outcome{}, outcome{exitFailed, "no live majority"}},
 	{"config describe --topic LAST", outcome{exitOK, "retention.ms"}, outcome{exitOK, "retention.ms"}},
 	{"config describe --broker 3", outcome{}, outcome{exitFailed, "broker"}},
 	{"config describe node.id", outcome{exitOK, "node.id"}, outcome{exitFailed, "(?s)node.id.*incomplete: broker 3"}},
@@ -107,11 +107,12 @@ var shardCases = []shardCase{
 	{"quota list", outcome{}, outcome{exitOK, "carol"}},
 	{"quota remove --user carol", outcome{}, outcome{exitOK, ""}},
 	{"migrate check", outcome{exitOK, "checked 3 brokers"}, outcome{exitFailed, noGroups}},
-	{"migrate verify --topics orders", outcome{exitViolation, "orders"}, outcome{exitFailed, noGroups}},
+	{"migrate verify --topics orders", outcome{exitViolation, "2 groups"}, outcome{exitFailed, `(?s)INCOMPLETE.*` + noGroups}},
 	{"backup create --to DIR/second --timeout 2s", outcome{}, outcome{exitFailed, "leader"}},
 	{"verify --input orders --output LAST", outcome{}, outcome{exitFailed, "LEADER_NOT_AVAILABLE"}},
-	{"stress --duration 1s -r 3 --timeout 2s", outcome{}, outcome{exitFailed, "."}},
-	{"bench produce --duration 1s -r 3", outcome{}, outcome{exitFailed, "."}},
+	{"stress --duration 1s -r 3 --timeout 2s", outcome{}, outcome{exitFailed, "INVALID_REPLICATION_FACTOR"}},
+	{"bench produce --duration 1s --replication-factor 3", outcome{}, outcome{exitFailed, "INVALID_REPLICATION_FACTOR"}},
+	{"cluster unregister 3", outcome{}, outcome{exitOK, "still assigned 3 replicas"}},
 }
 
 // shardServers are the commands that serve HTTP, with a path and a part of its response without broker 3.
@@ -181,12 +182,14 @@ func TestEveryCommandWithAFailedShard(t *testing.T) {
 }
 
 func startShardCluster(t *testing.T) *shardCluster {
+	const authorizer, superUser = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS"
 	c := &shardCluster{cluster: newCluster(t, "offsets.topic.num.partitions=2", "transaction.state.log.num.partitions=1",
-		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS",
-	).start(1, 2, 3), target: startBroker(t, t.TempDir())}
+		authorizer, superUser,
+	).start(1, 2, 3), target: startBroker(t, t.TempDir(), "--set", authorizer, "--set", superUser)}
 	c.timeout = waitTimeout + time.Duration(*widePartitions)*5*time.Millisecond
 	client, p := c.client(), newProcedure(t, c.node(1))
 	c.createTopic("orders", 2, 1)
+	createTopic(t, c.target, "orders", 2, 1)
 	line := p.fileWith("a-record-or-a-password\n")
 	dir := filepath.Dir(line)
 	for partition, group := range []string{"a", "b"} {
