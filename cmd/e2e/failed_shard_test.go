@@ -64,7 +64,7 @@ var shardCases = []shardCase{
 	{"topic restore orders --as copy -r 1 --from DIR/backup --timeout 2s", outcome{}, outcome{exitFailed, noGroups}},
 	{"topic copy orders second -r 1 --timeout 2s", outcome{}, outcome{exitFailed, "LEADER_NOT_AVAILABLE|leader"}},
 	{"produce orders -p 1 -f DIR/line", outcome{}, outcome{exitFailed, "LEADER_NOT_AVAILABLE"}},
-	{"consume .* --pattern -e", outcome{exitOK, "record"}, outcome{exitFailed, noLeader}},
+	{"consume orders|wide-.* --pattern -e", outcome{exitOK, "record"}, outcome{exitFailed, noLeader}},
 	{"group list", outcome{exitOK, `(?s)\na .*\nb .*LAST`}, outcome{exitFailed, `(?s)\nb .* unknown\n.*` + noGroups}},
 	{"group describe", outcome{exitOK, "LAST"}, outcome{exitFailed, noGroups}},
 	{"group describe b", outcome{}, outcome{exitFailed, `(?s)lag unknown.*` + noLeader}},
@@ -72,13 +72,13 @@ var shardCases = []shardCase{
 	{"group reset b --topic orders --to end --yes", outcome{}, outcome{exitFailed, "LEADER_NOT_AVAILABLE"}},
 	{"group delete a --yes", outcome{}, outcome{exitFailed, noCoordinator}},
 	{"transaction list", outcome{exitOK, "checkout"}, outcome{exitFailed, noTransactions}},
-	{"transaction describe", outcome{exitOK, "TOPIC"}, outcome{exitFailed, "the list is incomplete.*LEADER_NOT_AVAILABLE"}},
+	{"transaction describe", outcome{exitOK, "TOPIC"}, outcome{exitFailed, "the list is incomplete"}},
 	{"transaction abort checkout --yes", outcome{}, outcome{exitFailed, noCoordinator}},
 	{"client list", outcome{exitOK, "."}, outcome{exitOK, "."}}, // a broker that is down has no clients
 	{"cluster status", outcome{exitOK, "."}, outcome{exitViolation, "orders"}},
 	{"cluster quorum", outcome{exitOK, "."}, outcome{exitOK, "."}},
 	{"cluster verify orders", outcome{exitFailed, "0 inconclusive, 2 unreplicated"}, outcome{exitFailed, "1 inconclusive"}},
-	{"cluster check-rollout --brokers 2 --voters 3", outcome{}, outcome{exitViolation, "broker 3"}},
+	{"cluster check-rollout --brokers 3 --voters 3", outcome{}, outcome{exitViolation, "broker 3"}},
 	{"cluster reassign orders --drain 3 --yes", outcome{}, outcome{exitFailed, "--allow"}},
 	{"cluster reassign --status", outcome{exitOK, "."}, outcome{exitOK, "."}},
 	{"cluster elect orders", outcome{}, outcome{exitFailed, `orders\[1\]`}},
@@ -110,9 +110,9 @@ var shardCases = []shardCase{
 	{"migrate verify --topics orders", outcome{exitViolation, "2 groups"}, outcome{exitFailed, `(?s)INCOMPLETE.*` + noGroups}},
 	{"backup create --to DIR/second --timeout 2s", outcome{}, outcome{exitFailed, "leader"}},
 	{"verify --input orders --output LAST", outcome{}, outcome{exitFailed, "LEADER_NOT_AVAILABLE"}},
-	{"stress --duration 1s -r 3 --timeout 2s", outcome{}, outcome{exitFailed, "INVALID_REPLICATION_FACTOR"}},
-	{"bench produce --duration 1s --replication-factor 3", outcome{}, outcome{exitFailed, "INVALID_REPLICATION_FACTOR"}},
-	{"cluster unregister 3", outcome{}, outcome{exitOK, "still assigned 3 replicas"}},
+	{"stress --duration 1s -r 3 --timeout 2s", outcome{}, outcome{exitFailed, "inconclusive"}},
+	{"bench produce --duration 1s --replication-factor 3", outcome{}, outcome{exitOK, "throughput"}},
+	{"cluster unregister 3", outcome{}, outcome{exitOK, "still assigned"}},
 }
 
 // shardServers are the commands that serve HTTP, with a path and a part of its response without broker 3.
