@@ -93,18 +93,51 @@ func (d datum) text() string {
 // mismatch returns the error for a value that is not what the schema wants.
 func (d datum) mismatch(want string) error { return fmt.Errorf("got %.60s, want %s", d.raw, want) }
 
-// checkUniqueMembers rejects a repeated member at any depth, because parsers differ in which one they
-// keep.
-func (d datum) checkUniqueMembers() error {
+// depth returns the number of levels below the value.
+func (d datum) depth() (levels int) {
+	for _, child := range d.children {
+		levels = max(levels, 1+child.depth())
+	}
+	return levels
+}
+
+// plain converts the value as plainJSON does. It rejects a repeated member at any depth, because
+// parsers differ in which one they keep.
+func (d datum) plain(depthLeft int) (any, error) {
+	switch {
+	case d.isString():
+		return d.text(), nil
+	case d.isNumber():
+		return json.Number(d.raw), checkNumberSize(d.raw)
+	case d.isNull():
+		return nil, nil
+	case !d.isObject() && !d.isArray():
+		return d.raw == "true", nil
+	case depthLeft == 0:
+		return nil, errJSONDepth
+	}
+	members, items := map[string]any(nil), []any{}
 	if d.isObject() {
-		if _, err := membersOf(d); err != nil {
-			return err
-		}
+		members = make(map[string]any, len(d.children))
 	}
 	for i, child := range d.children {
-		if err := child.checkUniqueMembers(); err != nil {
-			return &fieldError{cmp.Or(child.name, fmt.Sprint(i)), err}
+		value, err := child.plain(depthLeft - 1)
+		switch {
+		case errors.Is(err, errJSONDepth):
+			return nil, err
+		case err != nil:
+			return nil, &fieldError{cmp.Or(child.name, fmt.Sprint(i)), err}
+		case members == nil:
+			items = append(items, value)
+		default:
+			members[child.name] = value
+			if len(members) <= i {
+				return nil, fmt.Errorf("%q appears twice", child.name)
+			}
 		}
 	}
-	return nil
+	if members != nil {
+		return members, nil
+	}
+	return items, nil
 }

@@ -19,10 +19,13 @@ func checkFloat(kind string, d datum) error {
 	}
 	mantissa, _, hasExponent := strings.Cut(strings.ToLower(text), "e")
 	whole, fraction, _ := strings.Cut(mantissa, ".")
-	shortest := strconv.FormatFloat(v, 'f', -1, bits)
 	isUnderflow := v == 0 && strings.ContainsAny(mantissa, "123456789")
 	isInteger := !hasExponent && strings.Trim(fraction, "0") == ""
-	if isUnderflow || isInteger && whole != shortest && whole != strconv.FormatFloat(v, 'f', 0, bits) {
+	if !isUnderflow && !isInteger {
+		return nil
+	}
+	shortest := strconv.FormatFloat(v, 'f', -1, bits)
+	if isUnderflow || whole != shortest && whole != strconv.FormatFloat(v, 'f', 0, bits) {
 		return fmt.Errorf("a %s would store %.60s as %s", kind, text, shortest)
 	}
 	return nil

@@ -177,11 +177,19 @@ func plainJSON(value any) (plain any, depth int, err error) {
 		}
 		return items, depth, err
 	case json.Number:
-		_, digits, _ := strings.Cut(strings.ToLower(string(v)), "e")
-		exponent, _ := strconv.Atoi(digits) // saturates
-		if len(v) > maxNumberDigits || exponent > maxNumberDigits || exponent < -maxNumberDigits {
-			return nil, 0, fmt.Errorf("the number %.20s has more than %d digits", v, maxNumberDigits)
-		}
+		return value, 0, checkNumberSize(string(v))
 	}
 	return value, 0, nil
+}
+
+// checkNumberSize rejects a number whose exact value would be expensive to compute with.
+func checkNumberSize(number string) error {
+	exponent := 0
+	if at := strings.IndexAny(number, "eE"); at >= 0 {
+		exponent, _ = strconv.Atoi(number[at+1:]) // saturates
+	}
+	if len(number) > maxNumberDigits || exponent > maxNumberDigits || exponent < -maxNumberDigits {
+		return fmt.Errorf("the number %.20s has more than %d digits", number, maxNumberDigits)
+	}
+	return nil
 }

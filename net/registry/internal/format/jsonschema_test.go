@@ -156,7 +156,7 @@ func TestJSONSchemaData(t *testing.T) {
 		`{"id":1,"day":"x"}`:      `at /day: "x" is not a valid date`,
 		`{"id":1,"list":[1,0]}`:   "at /list/1: minimum",
 		`{"id":1e999999999}`:      "more than 400 digits",
-		`{"id":1} 2`:              "text after",
+		`{"id":1} 2`:              "after top-level value",
 		"{\"id\":1,\"\xff\":1}":   "not UTF-8",
 	} {
 		group.Go(func() {

@@ -35,23 +35,18 @@ func (s *jsonSchema) encoder(string, LogicalTypes, func(string)) (EncodeFunc, er
 		return nil, fmt.Errorf("cannot validate with the schema: %w", s.unsupported)
 	}
 	return func(dst, document []byte) ([]byte, error) {
-		parsed, err := parseJSON(string(document), maxDataDepth)
-		if err != nil {
-			return nil, err
-		}
 		root, err := parseDocument(document)
-		if err == nil {
-			err = root.checkUniqueMembers()
-		}
-		if err != nil {
+		if err != nil && strings.HasSuffix(err.Error(), "exceeded max depth") { // encoding/json's own limit
+			return nil, errJSONDepth
+		} else if err != nil {
 			return nil, err
 		}
-		value, depth, err := plainJSON(parsed)
+		value, err := root.plain(maxDataDepth)
 		if err != nil {
 			return nil, err
 		}
 		b := budget{steps: -8 * len(document)} // a larger document may take more steps
-		if err := s.root.validate(value, depth, &b); b.exhausted {
+		if err := s.root.validate(value, root.depth(), &b); b.exhausted {
 			return nil, errTooExpensive
 		} else if err != nil {
 			return nil, errors.New(describeViolation(err))

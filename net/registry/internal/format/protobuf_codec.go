@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -50,15 +51,34 @@ func (s *protoSchema) encoder(name string, logical LogicalTypes, _ func(string))
 	if err != nil {
 		return nil, err
 	}
-	indexes := s.indexesOf(descriptor)
+	indexes, viaLibrary := s.indexesOf(descriptor), s.libraryEncoder(logical)
+	direct := newProtoDirect(descriptor, viaLibrary)
+	return func(dst, document []byte) ([]byte, error) {
+		root, err := parseDocument(document)
+		if err != nil {
+			return nil, errors.New(abbreviate(err.Error()))
+		}
+		dst = append(slices.Grow(dst, len(document)), indexes...)
+		if encoded, ok := direct.encode(dst, root); ok {
+			return encoded, nil
+		}
+		return viaLibrary(dst, descriptor, root)
+	}, nil
+}
+
+// protoEncodeFunc appends a message of the given type.
+type protoEncodeFunc func(dst []byte, descriptor protoreflect.MessageDescriptor, document datum) ([]byte, error)
+
+// libraryEncoder returns an encoder that checks the scalars, and leaves the rest to protojson.
+func (s *protoSchema) libraryEncoder(logical LogicalTypes) protoEncodeFunc {
 	rewriter := protoRewriter{s, func(at protoSlot, d datum) ([]byte, error) {
 		if at.isLogical() && logical != LogicalRaw {
 			return logicalFromText(at, d)
 		}
 		return []byte(d.raw), at.checkScalar(d)
 	}}
-	return func(dst, document []byte) ([]byte, error) {
-		document, err := rewriter.rewrite(descriptor, document)
+	return func(dst []byte, descriptor protoreflect.MessageDescriptor, root datum) ([]byte, error) {
+		document, err := rewriter.append(nil, protoSlot{message: descriptor}, root, 0)
 		if err != nil {
 			return nil, errors.New(abbreviate(err.Error()))
 		}
@@ -68,8 +88,8 @@ func (s *protoSchema) encoder(name string, logical LogicalTypes, _ func(string))
 			return nil, protoError(err)
 		}
 		// Equal keys must have equal bytes, to reach the same partition.
-		return proto.MarshalOptions{Deterministic: true}.MarshalAppend(append(dst, indexes...), message)
-	}, nil
+		return proto.MarshalOptions{Deterministic: true}.MarshalAppend(dst, message)
+	}
 }
 
 // findMessage returns the file's message of the given name, which may omit the package.
