@@ -3,11 +3,8 @@ package console
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
-	"fmt"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -31,6 +28,8 @@ type matcher struct {
 	name    string // of the header, or the path of the JSON field
 	text    []byte // in lower case, unless isExact
 	isExact bool
+
+	jsonField text.JSONField
 
 	folded, unescaped []byte // scratch space
 }
@@ -57,6 +56,10 @@ func newMatcher(query url.Values) (*matcher, error) {
 	}
 	if !m.isExact {
 		m.text = appendFolded(nil, m.text)
+	}
+	m.jsonField.Path = m.name
+	if len(m.text) > 0 || m.isExact {
+		m.jsonField.Accepts = func(scalar []byte) bool { return m.index(scalar) >= 0 }
 	}
 	return m, nil
 }
@@ -148,10 +151,7 @@ func (m *matcher) matchesValue(value *field) (isMatch bool, excerpt string) {
 	data := value.content()
 	switch m.scope {
 	case inJSON:
-		decoder := json.NewDecoder(bytes.NewReader(withoutSchemaID(data)))
-		decoder.UseNumber()
-		isMatch, _ = m.matchesJSON(decoder, m.name, 0) // other values do not match
-		return isMatch, ""
+		return m.jsonField.Matches(withoutSchemaID(data)), ""
 	case inAnything, inValue:
 		data, at := m.find(data)
 		if at <= previewBytes {
@@ -164,54 +164,4 @@ func (m *matcher) matchesValue(value *field) (isMatch bool, excerpt string) {
 		return true, cli.EscapeControls(string(trimPartialRune(data[start:min(len(data), start+excerptBytes)])))
 	}
 	return false, ""
-}
-
-const maxJSONDepth = 100
-
-// matchesJSON reads a JSON value, and reports whether a scalar at or below the path matches. The path
-// continues in every element of an array, unless it starts with an index. It may omit the
-// envelope of Kafka Connect's JSON converter, {"schema":...,"payload":...}.
-func (m *matcher) matchesJSON(d *json.Decoder, path string, depth int) (bool, error) {
-	if depth > maxJSONDepth {
-		return false, d.Decode(new(json.RawMessage))
-	}
-	token, err := d.Token()
-	if err != nil {
-		return false, err
-	}
-	open, isContainer := token.(json.Delim)
-	switch {
-	case path == "" && len(m.text) == 0 && !m.isExact:
-		return true, nil
-	case token == nil:
-		return path == "" && m.index([]byte("null")) >= 0, nil
-	case !isContainer:
-		return path == "" && m.index(fmt.Append([]byte{}, token)) >= 0, nil
-	}
-	hasSchema := false
-	for i := 0; d.More(); i++ {
-		step := strconv.Itoa(i)
-		if open == '{' {
-			if token, err = d.Token(); err != nil {
-				return false, err
-			}
-			step, _ = token.(string)
-		}
-		rest, isOnPath := strings.CutPrefix(path+".", step+".")
-		hasSchema = hasSchema || depth == 0 && step == "schema"
-		isMatch := false
-		switch {
-		case isOnPath:
-			isMatch, err = m.matchesJSON(d, strings.TrimSuffix(rest, "."), depth+1)
-		case path == "" || open == '[', hasSchema && step == "payload":
-			isMatch, err = m.matchesJSON(d, path, depth+1)
-		default:
-			err = d.Decode(new(json.RawMessage))
-		}
-		if isMatch || err != nil {
-			return isMatch, err
-		}
-	}
-	_, err = d.Token()
-	return false, err
 }

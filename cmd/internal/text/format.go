@@ -3,6 +3,7 @@ package text
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,9 +12,13 @@ import (
 
 // Format is a compiled format string for records. The verbs are those of kcat.
 type Format struct {
-	parts []part
-	null  string
+	parts     []part
+	null      string // for a null key or header value
+	tombstone string // for a null value
 }
+
+// Tombstone is the default text for a null value, which tells it from an empty one.
+const Tombstone = "<tombstone>"
 
 // part is either literal text or a verb.
 type part struct {
@@ -51,7 +56,7 @@ func VerbsHelp() string {
 
 // NewFormat compiles a format string. null is printed for a null key or value.
 func NewFormat(text, null string) (*Format, error) {
-	f := &Format{null: null}
+	f := &Format{null: null, tombstone: null}
 	var plain []byte
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
@@ -82,6 +87,21 @@ func NewFormat(text, null string) (*Format, error) {
 	}
 	f.parts = append(f.parts, part{text: string(plain)})
 	return f, nil
+}
+
+// MarkTombstones makes the format print a null value as Tombstone, unless it prints the value's size,
+// which shows the difference already.
+func (f *Format) MarkTombstones() {
+	if !f.hasVerb('S') && !f.hasVerb('R') {
+		f.tombstone = Tombstone
+	}
+}
+
+// PrintsTimestamp reports whether the output depends on the record's timestamp.
+func (f *Format) PrintsTimestamp() bool { return f.hasVerb('T') }
+
+func (f *Format) hasVerb(verb byte) bool {
+	return slices.ContainsFunc(f.parts, func(p part) bool { return p.verb == verb })
 }
 
 func isVerb(c byte) bool {
@@ -142,7 +162,10 @@ func (f *Format) Append(b []byte, r *kgo.Record) []byte {
 		case 0:
 			b = append(b, p.text...)
 		case 's':
-			b = f.appendNullable(b, r.Value)
+			if r.Value == nil {
+				b = append(b, f.tombstone...)
+			}
+			b = append(b, r.Value...)
 		case 'S':
 			b = strconv.AppendInt(b, nullableSize(r.Value), 10)
 		case 'R':

@@ -1,11 +1,11 @@
 package text
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -13,114 +13,203 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// jsonInput is a jsonRecord in which absent fields can be told from zero and null.
+// jsonInput reads the fields of one line of JSON input.
 type jsonInput struct {
-	jsonRecord
-	Partition *int32          `json:"partition"`
-	Timestamp *int64          `json:"timestamp"`
-	Key       json.RawMessage `json:"key"`
-	Value     json.RawMessage `json:"value"`
+	*JSONScanner
+	jsonPair
+	record  *kgo.Record
+	headers []jsonPair
+	err     error // the first error other than of syntax
 
 	// These two identify a line of "quarantine export --output json", whose keys and values are base64.
-	ProducerID    *int64 `json:"producer_id"`
-	Transactional *bool  `json:"transactional"`
+	hasProducerID, hasTransactional bool
 }
 
-// maxTimestamp is the largest timestamp that franz-go can produce, which converts to nanoseconds.
-const maxTimestamp = (1<<63 - 1) / int64(time.Millisecond)
+// jsonPair has the fields that a record and a header share. They are nil if absent or null.
+type jsonPair struct {
+	key, keyBase64, value, valueBase64 []byte
+	hasValue                           bool
+}
 
 // ParseJSON is the inverse of AppendJSON, except that it ignores the topic, the offset and the
 // timestamp type. Only the value is required. The partition is -1 if the line has none. A key
-// or value that is neither a string nor null stands for its own JSON text.
+// or value that is neither a string nor null stands for its own JSON text. The record may share
+// memory with the line.
 func ParseJSON(line []byte) (*kgo.Record, error) {
-	in, err := decodeJSON(line)
-	if err != nil {
-		return nil, err
+	if !utf8.Valid(line) {
+		return nil, errors.New("invalid UTF-8; put binary data in key_base64 or value_base64")
 	}
-	r := &kgo.Record{Partition: -1}
-	if in.Partition != nil {
-		r.Partition = *in.Partition
+	in := jsonInput{JSONScanner: NewJSONScanner(line), record: &kgo.Record{Partition: -1}}
+	if in.Peek() != '{' {
+		return nil, errors.New(`want a JSON object, such as {"key":"teapot","value":"10"}`)
 	}
-	if ms := in.Timestamp; ms != nil {
-		if *ms < -1 || *ms > maxTimestamp {
-			return nil, fmt.Errorf("timestamp %d is out of range; want Unix milliseconds", *ms)
-		}
-		r.Timestamp = time.UnixMilli(*ms)
-	}
-	if in.Value == nil && in.ValueBase64 == "" {
+	in.Elements(in.readField)
+	switch {
+	case in.Err != nil:
+		return nil, fmt.Errorf("invalid JSON record: %w", in.Err)
+	case in.err != nil:
+		return nil, in.err
+	case !in.IsAtEnd():
+		return nil, errors.New("text follows the JSON object; want one object per line")
+	case in.HasLoneSurrogate:
+		return nil, errors.New("a string has half of a surrogate pair; put binary data in key_base64 or value_base64")
+	case in.hasProducerID != in.hasTransactional:
+		return nil, errors.New(`want both "producer_id" and "transactional", as from quarantine export, or neither`)
+	case !in.hasValue && len(in.valueBase64) == 0:
 		return nil, errors.New(`the field "value" is missing; a tombstone has "value":null`)
 	}
-	decode := func(name string, text *string, encoded string) []byte {
-		if in.ProducerID != nil && text != nil && *text != "" && encoded == "" {
-			text, encoded = nil, *text
+	r := in.record
+	r.Key, r.Value = in.decode("key", in.key, in.keyBase64), in.decode("value", in.value, in.valueBase64)
+	for _, h := range in.headers {
+		if h.keyBase64 != nil {
+			h.key = in.decode("headers.key", nil, h.keyBase64)
 		}
-		b, errField := decodeField(name, text, encoded)
-		if err == nil {
-			err = errField
-		}
-		return b
+		r.Headers = append(r.Headers, kgo.RecordHeader{Key: string(h.key), Value: in.decode("headers.value", h.value, h.valueBase64)})
 	}
-	r.Key, r.Value = decode("key", textOf(in.Key), in.KeyBase64), decode("value", textOf(in.Value), in.ValueBase64)
-	for _, h := range in.Headers {
-		if h.KeyBase64 != nil {
-			h.Key = string(h.KeyBase64)
-		}
-		r.Headers = append(r.Headers, kgo.RecordHeader{Key: h.Key, Value: decode("headers.value", h.Value, h.ValueBase64)})
+	if in.err != nil {
+		return nil, in.err
 	}
-	return r, err
+	return r, nil
 }
 
-// textOf returns a string's content, nil for null or an absent field, and any other value as it is.
-func textOf(value json.RawMessage) (text *string) {
-	if value != nil && json.Unmarshal(value, &text) != nil {
-		return new(string(value))
-	}
-	return text
-}
-
-// decodeJSON decodes a line that holds exactly one object without unknown fields.
-func decodeJSON(line []byte) (in jsonInput, err error) {
-	if !utf8.Valid(line) { // the decoder would replace the invalid bytes
-		return in, errors.New("invalid UTF-8; put binary data in key_base64 or value_base64")
-	}
-	line = bytes.TrimSpace(line)
-	if !bytes.HasPrefix(line, []byte("{")) {
-		return in, errors.New(`want a JSON object, such as {"key":"teapot","value":"10"}`)
-	}
-	decoder := json.NewDecoder(bytes.NewReader(line))
-	decoder.DisallowUnknownFields()
-	var wrongType *json.UnmarshalTypeError
-	switch err := decoder.Decode(&in); {
-	case errors.As(err, &wrongType):
-		return in, fmt.Errorf("the field %q cannot be a JSON %s", strings.TrimPrefix(wrongType.Field, "jsonRecord."), wrongType.Value)
-	case err != nil:
-		return in, fmt.Errorf("invalid JSON record: %s", strings.TrimPrefix(err.Error(), "json: "))
-	case decoder.InputOffset() < int64(len(line)):
-		return in, errors.New("text follows the JSON object; want one object per line")
-	case (in.ProducerID == nil) != (in.Transactional == nil):
-		return in, errors.New(`want both "producer_id" and "transactional", as from quarantine export, or neither`)
-	}
-	if bytes.Contains(line, []byte(`\u`)) {
-		if _, isValid := AppendUnescapedJSON(nil, line); !isValid { // the decoder has replaced it
-			return in, errors.New("a string has half of a surrogate pair; put binary data in key_base64 or value_base64")
+// readField reads a member of the record's object. Names match in any case.
+func (in *jsonInput) readField(member []byte) bool {
+	switch name := strings.ToLower(string(member)); name {
+	case "key":
+		in.key = in.readAny()
+	case "value":
+		in.value, in.hasValue = in.readAny(), true
+	case "key_base64":
+		in.keyBase64 = in.readString("key_base64")
+	case "value_base64":
+		in.valueBase64 = in.readString("value_base64")
+	case "topic":
+		in.readString("topic")
+	case "timestamp_type":
+		in.readString("timestamp_type")
+	case "offset":
+		in.readInteger("offset", 64)
+	case "producer_id":
+		_, in.hasProducerID = in.readInteger("producer_id", 64)
+	case "transactional":
+		in.hasTransactional = in.nextIs("boolean", "transactional") && in.Skip() != nil
+	case "partition":
+		if n, isSet := in.readInteger("partition", 32); isSet {
+			in.record.Partition = int32(n)
 		}
+	case "timestamp":
+		if ms, isSet := in.readInteger("timestamp", 64); isSet {
+			in.record.Timestamp = time.UnixMilli(ms)
+			if in.record.Timestamp.IsZero() { // it would mean that the line has no timestamp
+				in.record.Timestamp = in.record.Timestamp.Add(time.Nanosecond)
+			}
+		}
+	case "headers":
+		in.headers = nil
+		if in.nextIs("array", "headers") {
+			in.Elements(in.readHeader)
+		}
+	default:
+		in.err = fmt.Errorf("invalid JSON record: unknown field %.100q", member)
 	}
-	return in, nil
+	return in.err == nil
 }
 
-// decodeField is the inverse of encodeField.
-func decodeField(name string, text *string, encoded string) ([]byte, error) {
-	switch {
-	case text != nil && encoded != "":
-		return nil, fmt.Errorf("both %s and %s_base64 are set", name, name)
-	case text != nil:
-		return []byte(*text), nil
-	case encoded == "":
-		return nil, nil
+func (in *jsonInput) readHeader([]byte) bool {
+	var h jsonPair
+	if in.nextIs("object", "headers") {
+		in.Elements(func(member []byte) bool {
+			switch strings.ToLower(string(member)) {
+			case "key":
+				h.key = in.readString("headers.key")
+			case "key_base64":
+				h.keyBase64 = in.readString("headers.key_base64")
+			case "value":
+				h.value = in.readString("headers.value")
+			case "value_base64":
+				h.valueBase64 = in.readString("headers.value_base64")
+			default:
+				in.err = fmt.Errorf("invalid JSON record: unknown field %.100q in a header", member)
+			}
+			return in.err == nil
+		})
 	}
-	b, err := base64.StdEncoding.Strict().DecodeString(encoded)
+	in.headers = append(in.headers, h)
+	return in.err == nil
+}
+
+// nextType returns the JSON type of the next value.
+func (in *jsonInput) nextType() string {
+	switch in.Peek() {
+	case '"':
+		return "string"
+	case '{':
+		return "object"
+	case '[':
+		return "array"
+	case 't', 'f':
+		return "boolean"
+	case 'n':
+		return "null"
+	}
+	return "number"
+}
+
+// nextIs reports whether the next value has the wanted type. If not, it reads the value, which is
+// an error unless it is null.
+func (in *jsonInput) nextIs(want, field string) bool {
+	got := in.nextType()
+	if got == want {
+		return true
+	}
+	in.Skip()
+	if got != "null" {
+		in.err = fmt.Errorf("the field %q cannot be a JSON %s", field, got)
+	}
+	return false
+}
+
+func (in *jsonInput) readAny() []byte {
+	if in.Peek() == 'n' {
+		in.Skip()
+		return nil
+	}
+	return in.Text()
+}
+
+func (in *jsonInput) readString(field string) []byte {
+	if !in.nextIs("string", field) {
+		return nil
+	}
+	return in.Text()
+}
+
+func (in *jsonInput) readInteger(field string, bits int) (n int64, isSet bool) {
+	if !in.nextIs("number", field) {
+		return 0, false
+	}
+	digits := in.Skip()
+	n, err := strconv.ParseInt(string(digits), 10, bits)
 	if err != nil {
-		return nil, fmt.Errorf("%s_base64: %w", name, err)
+		in.err = fmt.Errorf("the field %q is %.40s; want an integer of %d bits", field, digits, bits)
 	}
-	return b, nil
+	return n, err == nil
+}
+
+// decode is the inverse of encodeField.
+func (in *jsonInput) decode(field string, text, encoded []byte) []byte {
+	if in.hasProducerID && len(text) > 0 && len(encoded) == 0 {
+		text, encoded = nil, text
+	}
+	if len(encoded) == 0 {
+		return text
+	}
+	b, err := base64.StdEncoding.Strict().AppendDecode([]byte{}, encoded)
+	switch {
+	case text != nil:
+		in.err = cmp.Or(in.err, fmt.Errorf("both %s and %[1]s_base64 are set", field))
+	case err != nil:
+		in.err = cmp.Or(in.err, fmt.Errorf("%s_base64: %w", field, err))
+	}
+	return b
 }

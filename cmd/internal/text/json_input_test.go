@@ -16,7 +16,7 @@ func TestParseJSONInvertsAppendJSON(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := &kgo.Record{
 			Key: field.Draw(t, "key"), Value: field.Draw(t, "value"), Partition: rapid.Int32Min(0).Draw(t, "partition"),
-			Timestamp: time.UnixMilli(rapid.Int64Range(-1, maxTimestamp).Draw(t, "timestamp")),
+			Timestamp: time.UnixMilli(rapid.Int64().Draw(t, "timestamp")),
 		}
 		for _, name := range rapid.SliceOf(field).Draw(t, "headers") {
 			want.Headers = append(want.Headers, kgo.RecordHeader{Key: string(name), Value: field.Draw(t, "header")})
@@ -29,18 +29,20 @@ func TestParseJSONInvertsAppendJSON(t *testing.T) {
 
 func TestParseJSONRejects(t *testing.T) {
 	for line, want := range map[string]string{
-		`null`:                                      "want a JSON object",
-		`{"key":"a"}`:                               `"value" is missing`,
-		`{"value":"\udc80"}`:                        "surrogate",
-		`{"value":"abcd","producer_id":1}`:          "or neither",
-		`{"headers":1,"value":""}`:                  `"headers" cannot be a JSON number`,
-		`{"value":"a","kye":"b"}`:                   `unknown field "kye"`,
-		`{"value":"a"}{"value":"b"}`:                "one object per line",
-		`{"value":"a`:                               "invalid JSON",
-		"{\"value\":\"\xff\"}":                      "invalid UTF-8",
-		`{"value_base64":"!"}`:                      "value_base64: illegal",
-		`{"value":"a","value_base64":"YQ=="}`:       "both value and",
-		`{"value":"","timestamp":1700000000000000}`: "out of range",
+		`null`:                                  "want a JSON object",
+		`{"key":"a"}`:                           `"value" is missing`,
+		`{"value":"\udc80"}`:                    "surrogate",
+		`{"value":"abcd","producer_id":1}`:      "or neither",
+		`{"headers":1,"value":""}`:              `"headers" cannot be a JSON number`,
+		`{"value":"a","kye":"b"}`:               `unknown field "kye"`,
+		`{"value":"a"}{"value":"b"}`:            "one object per line",
+		`{"value":"a`:                           "invalid JSON",
+		"{\"value\":\"\xff\"}":                  "invalid UTF-8",
+		`{"value_base64":"!"}`:                  "value_base64: illegal",
+		`{"value":"a","value_base64":"YQ=="}`:   "both value and",
+		`{"value":"","timestamp":1.5}`:          "want an integer",
+		`{"value":"","headers":[{"vlaue":""}]}`: `unknown field "vlaue"`,
+		`{"value":"a",}`:                        "invalid JSON",
 	} {
 		if _, err := ParseJSON([]byte(line)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got error %v, want %q", line, err, want)

@@ -19,6 +19,8 @@ type LineReader struct {
 	Separator string
 	// Null, if not nil, is the text that denotes a null key or value.
 	Null *string
+	// ReadsTombstones makes a value that equals Tombstone null.
+	ReadsTombstones bool
 	// MaxBytes limits the length of a line, and so its memory.
 	MaxBytes int
 	// Text treats the input as a text file: \r\n ends a line, a byte-order mark is skipped, and a
@@ -27,9 +29,12 @@ type LineReader struct {
 
 	reader *bufio.Reader
 	number int
+	// isInLongLine is set while the rest of a line that was reported as too long is unread.
+	isInLongLine bool
 }
 
-// ErrTooLong means that a line exceeds MaxBytes. The line has been skipped.
+// ErrTooLong means that a line exceeds MaxBytes. It is returned without waiting for the end of
+// the line, which is skipped.
 var ErrTooLong = errors.New("the line is too long")
 
 // NewLineReader returns a LineReader that reads from r.
@@ -44,43 +49,59 @@ func (l *LineReader) Next() (r *kgo.Record, number int, err error) {
 	if l.number == 1 && l.Text {
 		l.reader = bufio.NewReaderSize(textfile.NewReader(l.reader), l.reader.Size())
 	}
-	const endMax = len("\r\n")
-	var line []byte
-	long := false
-	for {
-		piece, err := l.reader.ReadSlice('\n')
-		if long = long || len(line)+len(piece) > l.MaxBytes+endMax; !long {
-			line = append(line, piece...)
-		}
-		switch {
-		case err == nil:
-		case errors.Is(err, bufio.ErrBufferFull):
-			continue
-		case errors.Is(err, io.EOF) && (len(line) > 0 || long):
-		default:
+	for l.isInLongLine {
+		piece, err := l.readPiece()
+		if err != nil {
 			return nil, l.number, err
 		}
-		break
+		l.isInLongLine = piece[len(piece)-1] != '\n'
+	}
+	var line []byte
+	for isComplete := false; !isComplete && !l.isInLongLine; {
+		piece, err := l.readPiece()
+		if errors.Is(err, io.EOF) && len(line) > 0 {
+			break
+		} else if err != nil {
+			return nil, l.number, err
+		}
+		line = append(line, piece...)
+		isComplete = line[len(line)-1] == '\n'
+		l.isInLongLine = !isComplete && len(line) > l.MaxBytes+len("\r")
 	}
 	line = bytes.TrimSuffix(line, []byte("\n"))
 	if l.Text {
 		line = bytes.TrimSuffix(line, []byte("\r"))
 	}
-	if long || len(line) > l.MaxBytes {
+	if len(line) > l.MaxBytes {
 		return nil, l.number, fmt.Errorf("%w: more than %d bytes", ErrTooLong, l.MaxBytes)
 	}
 	return l.parseRecord(line), l.number, nil
 }
 
+// readPiece reads at least one byte, and then what has already arrived of the same line.
+func (l *LineReader) readPiece() ([]byte, error) {
+	if _, err := l.reader.Peek(1); err != nil {
+		return nil, err
+	}
+	piece, _ := l.reader.Peek(l.reader.Buffered()) // neither call can fail for buffered bytes
+	if end := bytes.IndexByte(piece, '\n'); end >= 0 {
+		piece = piece[:end+1]
+	}
+	_, _ = l.reader.Discard(len(piece))
+	return piece, nil
+}
+
 func (l *LineReader) parseRecord(line []byte) *kgo.Record {
-	if l.Separator == "" {
-		return &kgo.Record{Value: l.nullable(line)}
+	r := &kgo.Record{Value: l.nullable(line)}
+	if l.Separator != "" {
+		if key, value, found := bytes.Cut(line, []byte(l.Separator)); found {
+			r.Key, r.Value = l.nullable(key), l.nullable(value)
+		}
 	}
-	key, value, found := bytes.Cut(line, []byte(l.Separator))
-	if !found {
-		return &kgo.Record{Value: l.nullable(line)}
+	if l.ReadsTombstones && string(r.Value) == Tombstone {
+		r.Value = nil
 	}
-	return &kgo.Record{Key: l.nullable(key), Value: l.nullable(value)}
+	return r
 }
 
 // nullable returns nil if b is the Null text. An empty field stays empty and non-nil.
