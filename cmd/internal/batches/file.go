@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"io"
 	"os"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,9 +21,8 @@ type File struct {
 	MayBePadded bool          // zeros at the end do not count as skipped, as in a running broker's segment
 }
 
-// Read visits the records of the intact batches, including those of aborted and open transactions.
-// It returns the number of bytes that are not intact batches.
-func (f File) Read(visit func(*kgo.Record) error) (skipped int64, err error) {
+// eachBatch visits the intact batches, and returns the number of other bytes.
+func (f File) eachBatch(visit func(*record.Header, []byte) error) (skipped int64, err error) {
 	file, err := os.Open(f.Path)
 	if err != nil {
 		return 0, err
@@ -36,25 +36,38 @@ func (f File) Read(visit func(*kgo.Record) error) (skipped int64, err error) {
 		_, err := file.ReadAt(p, at)
 		return err
 	}
-	skipped, decompressor := info.Size(), new(Decompressor)
-	err = storage.EachIntactBatch(info.Size(), read, func(_ *record.Header, batch []byte) error {
-		decoded, _ := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: int64(f.From)},
-			&kmsg.FetchResponseTopicPartition{RecordBatches: batch}, decompressor, nil)
-		if decoded.Err == nil {
-			skipped -= int64(len(batch))
-		}
-		for _, r := range decoded.Records {
-			r.Topic, r.Partition = f.Topic, f.Partition
-			if err := visit(r); err != nil {
-				return err
-			}
-		}
-		return nil
+	skipped = info.Size()
+	err = storage.EachIntactBatch(info.Size(), read, func(h *record.Header, batch []byte) error {
+		skipped -= int64(len(batch))
+		return visit(h, batch)
 	})
 	if f.MayBePadded && isZero(io.NewSectionReader(file, info.Size()-skipped, skipped)) {
 		skipped = 0
 	}
 	return skipped, err
+}
+
+// decode returns the records of a batch from f.From on, with their exact timestamps. After an error
+// it may return some of them.
+func (f File) decode(h *record.Header, batch []byte, decompressor *Decompressor) ([]*kgo.Record, error) {
+	decoded, _ := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: int64(f.From)},
+		&kmsg.FetchResponseTopicPartition{RecordBatches: batch}, decompressor, nil)
+	needsTimestamps := !FitsClient(h.BaseTimestamp) || !FitsClient(h.MaxTimestamp)
+	for _, r := range decoded.Records {
+		r.Topic, r.Partition = f.Topic, f.Partition
+		needsTimestamps = needsTimestamps || MayHaveWrapped(r.Timestamp)
+	}
+	if decoded.Err != nil || !needsTimestamps {
+		return decoded.Records, decoded.Err
+	}
+	left := decoded.Records
+	_, err := Fetched{Offset: int64(f.From), Batches: batch}.Scan(time.Now().Add(time.Hour), func(r *Record) bool {
+		if len(left) > 0 && left[0].Offset == r.Offset {
+			left[0].Timestamp, left = time.UnixMilli(r.Timestamp), left[1:]
+		}
+		return true
+	})
+	return decoded.Records, err
 }
 
 func isZero(r io.Reader) bool {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/internal/batches"
 	"barnabas/cmd/internal/cli"
 	"barnabas/core/storage"
 )
@@ -26,18 +27,19 @@ file is checked using only its own directory. After a crash the newest .log may 
 tail. That is not data loss, because the journal still has the data; barnabas doctor takes this
 into account.
 
---output json prints one object per line. --output records prints only the records of a topic's .log
-files, in the form that produce --input json reads. It includes compressed batches, and aborted and
-open transactions.
+--output json prints one object per line. --output records prints the committed records of a topic's
+.log files, in the form that produce --input json reads. A record is undecided if the files in its
+directory do not show how its transaction ended.
 
 Exit codes: 0 success, 1 a file is unreadable or of an unknown type, 2 usage error, 6 corruption
-was found.
+was found or undecided records were omitted.
 `
 
 // dumpLogFlags are the flags of "barnabas dump-log".
 type dumpLogFlags struct {
 	inspect.Options
 	output string
+	export *batches.Export
 }
 
 func prepareDumpLog(p *cli.Program, flags *pflag.FlagSet) func() int {
@@ -45,9 +47,13 @@ func prepareDumpLog(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.BoolVar(&f.Entries, "entries", false, "print the entries of journal commits")
 	flags.BoolVar(&f.Records, "records", false, "print the records of uncompressed batches, decoding metadata records")
 	flags.StringVar(&f.output, "output", "table", "output `format`: table, json or records")
+	f.export = batches.NewExport(flags)
 	return func() int {
 		if err := cli.OneOf("output", f.output, "table", "json", "records"); err != nil {
 			return p.FailUsage(dumpLogPath, err)
+		}
+		if f.output != "records" && f.export.IncludesUncommitted() {
+			return p.FailUsage(dumpLogPath, cli.Usagef("--include-aborted and --include-undecided need --output records"))
 		}
 		if flags.NArg() == 0 {
 			return p.FailUsage(dumpLogPath, cli.Usagef("specify at least one FILE"))
@@ -66,7 +72,7 @@ func dumpLog(p *cli.Program, f dumpLogFlags, paths []string) int {
 		var skipped int64
 		var err error
 		if f.output == "records" {
-			skipped, err = dumpRecords(p, path)
+			skipped, err = dumpRecords(p, f.export, path)
 		} else {
 			found, err = dumpFile(p, f, path)
 		}
@@ -86,7 +92,7 @@ func dumpLog(p *cli.Program, f dumpLogFlags, paths []string) int {
 			code = cli.ExitViolation
 		}
 	}
-	return code
+	return max(code, f.export.ReportOmitted(p, dumpLogPath))
 }
 
 // outputError is a failure to write to stdout.

@@ -20,9 +20,9 @@ import (
 // partitionDir matches TOPIC-PARTITION, with the suffix of a directory that is no longer served.
 var partitionDir = regexp.MustCompile(`^(.+)-(\d{1,9})(?:\.\w+-(?:delete|future|stray))?$`)
 
-// dumpRecords prints a segment's records in the form that produce reads. It returns the number of
-// bytes that are not intact batches.
-func dumpRecords(p *cli.Program, path string) (skipped int64, err error) {
+// dumpRecords prints a segment's committed records in the form that produce reads. It returns the
+// number of bytes that are not intact batches.
+func dumpRecords(p *cli.Program, export *batches.Export, path string) (skipped int64, err error) {
 	absolute, err := filepath.Abs(path)
 	if err != nil {
 		return 0, err
@@ -45,7 +45,7 @@ func dumpRecords(p *cli.Program, path string) (skipped int64, err error) {
 	found, err := inspect.Decode(inspected.File, inspect.Options{}, func(storage.Item) error { return nil })
 	file.MayBePadded = err == nil && found.Corrupt == 0
 	out := bufio.NewWriter(p.Stdout)
-	skipped, err = file.Read(func(r *kgo.Record) error {
+	skipped, err = export.Read(file, func(r *kgo.Record) error {
 		_, err := out.Write(text.AppendJSON(out.AvailableBuffer(), r))
 		return err
 	})

@@ -19,7 +19,8 @@ import (
 
 const exportHelp = `  barnabas quarantine export NAME --output records | barnabas produce recovered --input json
 
-NAME is from barnabas quarantine list. Records of aborted and open transactions are included.
+NAME is from barnabas quarantine list. Only committed records are printed. A record is undecided if
+the item does not show how its transaction ended.
 
 --output records prints whole records as consume --output json does. --output json also has each
 record's producer, and has all keys and values in base64. produce --input json reads both.
@@ -27,7 +28,8 @@ record's producer, and has all keys and values in base64. produce --input json r
 The default output is for reading: one value per line, after its key with -K. A warning counts the
 records that those lines cannot restore.
 
-Exit codes: 0 success, 1 failure, 2 usage error, 6 bytes that are not intact batches were skipped.
+Exit codes: 0 success, 1 failure, 2 usage error, 6 bytes that are not intact batches or undecided
+records were omitted.
 `
 
 const exportPath = "barnabas quarantine export"
@@ -50,6 +52,7 @@ type exportedHeader struct {
 }
 
 type exporter struct {
+	files             *batches.Export
 	out               *bufio.Writer
 	output, separator string
 	incomplete        int // the records that their lines cannot restore
@@ -58,6 +61,7 @@ type exporter struct {
 func prepareExport(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var e exporter
 	dir := dataFlag(flags)
+	e.files = batches.NewExport(flags)
 	flags.StringVar(&e.output, "output", "table", "output `format`: table, json or records")
 	flags.StringVarP(&e.separator, "key-separator", "K", "", "print the key and this `TEXT` before each value; \\t is a tab")
 	return func() int {
@@ -73,7 +77,7 @@ func (e *exporter) export(p *cli.Program, items []item) int {
 	code := cli.ExitOK
 	for _, q := range items {
 		for _, path := range q.files {
-			skipped, err := batches.File{Path: path, Topic: q.Topic, Partition: q.Partition, From: q.Base}.Read(e.print)
+			skipped, err := e.files.Read(batches.File{Path: path, Topic: q.Topic, Partition: q.Partition, From: q.Base}, e.print)
 			if err = cmp.Or(err, e.out.Flush()); err != nil {
 				return p.Fail(exportPath, err)
 			}
@@ -87,7 +91,7 @@ func (e *exporter) export(p *cli.Program, items []item) int {
 		p.Logf("%s: warning: these lines cannot restore %s with keys, headers, line breaks or null values; "+
 			"use --output records", exportPath, cli.Pluralize(e.incomplete, "record"))
 	}
-	return code
+	return max(code, e.files.ReportOmitted(p, exportPath))
 }
 
 // fitsLine reports whether produce would read the record's key, value and headers from its line.
