@@ -18,6 +18,7 @@
 //   - History for "barnabas check": 4 GiB; 64 MiB per line.
 //   - File of a metadata log, for recover-quorum: 2 GiB.
 //   - Line for "barnabas produce": --batch-bytes; 12 times that with "--input json".
+//   - Keys of a compacted topic that "barnabas produce" looks up: 5 million.
 //   - Compressed batch in a Produce request: decompressed.max.bytes.
 //   - Compressed batch for consume and "quarantine export": 1 GiB of decoded records and headers.
 //     Outside a share group, consume decodes about 128 MiB at a time.

@@ -104,3 +104,22 @@ func TestRealConsumeToEndWithoutBroker(t *testing.T) {
 		t.Errorf("exit %d: %s", code, stderr.String())
 	}
 }
+
+// A group member joins again after its broker has restarted.
+func TestRealConsumeGroupSurvivesRestart(t *testing.T) {
+	t.Parallel()
+	dir, noDelay := t.TempDir(), []string{"--set", "group.initial.rebalance.delay.ms=0"}
+	b := startBroker(t, dir, noDelay...)
+	requireCLI(t, exitOK, "", "topic", "create", "topic", "-b", b.address())
+	p := startCLI(t, "consume", "topic", "--group", "billing", "-f", `%o\n`, "-b", b.address())
+	produce := func() {
+		must(t, newClient(t, b).ProduceSync(testContext(t), &kgo.Record{Topic: "topic"}).FirstErr())
+	}
+	produce()
+	waitFor(t, p, "the first record", func() bool { return p.stdout() != "" })
+	b.Kill()
+	waitFor(t, p, "the loss of the session", func() bool { return strings.Contains(p.stderr(), "joining again") })
+	b = startBroker(t, dir, append(noDelay, "--listen", b.address())...)
+	produce()
+	waitFor(t, p, "the second record", func() bool { return strings.HasSuffix(p.stdout(), "1\n") })
+}

@@ -88,7 +88,7 @@ func TestDumpAndReload(t *testing.T) {
 	producer := newClient(t, p.via, kgo.DefaultProduceTopic("orders"), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
 	must(t, producer.ProduceSync(testContext(t), records...).FirstErr())
 
-	dump := p.fileWith(p.run("consume", "orders", "-e", "--read-committed", "--output", "json"))
+	dump := p.fileWith(p.run("consume", "orders", "-e", "--output", "json"))
 	p.run("produce", "orders-copy", "--input", "json", "--keep-partitions", "-f", dump, "-q")
 
 	var copied []*kgo.Record

@@ -64,7 +64,6 @@ func TestElectUncleanlyAndRecoverTheRecords(t *testing.T) {
 	list := []string{"quarantine", "list", "--data", c.dataDir(3), "--output", "json"}
 	must(t, json.Unmarshal([]byte(requireCLI(t, exitOK, `"kind":"committed"`, list...)), &item))
 	exported := requireCLI(t, exitOK, "", "quarantine", "export", item.Name, "--data", c.dataDir(3), "--output", "records")
-	p.run("topic", "create", "recovered", "-c", "retention.ms=-1")
 	p.run("produce", "recovered", "--input", "json", "-f", p.fileWith(exported))
 	p.acked["recovered"] = lost
 	requireCLI(t, exitOK, "", "quarantine", "discard", item.Name, "--data", c.dataDir(3), "--yes")

@@ -2,8 +2,10 @@ package client
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,17 +17,19 @@ import (
 	"barnabas/cmd/internal/cli"
 )
 
-// Selection specifies which partitions to read and where to start.
+// Selection specifies which partitions to read and where to start and stop.
 type Selection struct {
 	Topics        []string
 	Patterns      []*regexp.Regexp // if not nil, select the matching topics instead of Topics
 	Partitions    []int32          // nil for all
 	From          Position
-	ReadCommitted bool // end at the last stable offset
-	CountsOffsets bool // a position of -N counts offsets instead of records
+	Until         *Position // exclusive; nil for the end
+	ReadCommitted bool      // end at the last stable offset
+	CountsOffsets bool      // a position of -N counts offsets instead of records
 }
 
-// OffsetRange is the part of a partition to read. End is exclusive.
+// OffsetRange is the part of a partition to read. End is exclusive. The range is empty unless
+// Start is less than End.
 type OffsetRange struct{ Start, End int64 }
 
 // OffsetRanges holds a range for each topic and partition.
@@ -62,20 +66,18 @@ func (x OffsetRanges) Partitions() map[string][]int32 {
 	return all
 }
 
-// Resolve returns the selected partitions and their offset ranges. It warns through logf if the
-// start offset has been deleted. After an interrupt it returns no ranges and no error.
-func (w *Selection) Resolve(s *Session, logf func(format string, args ...any)) (OffsetRanges, error) {
+// Resolve returns the offset ranges of the selected partitions. With ReadCommitted, undecided has
+// the offsets that the ranges lack because of open transactions. It warns through logf if the start
+// offset has been deleted. After an interrupt it returns no ranges and no error.
+func (w *Selection) Resolve(s *Session, logf func(format string, args ...any)) (found, undecided OffsetRanges, err error) {
 	partitions, err := w.ListPartitions(s)
 	if err == nil {
-		var found OffsetRanges
-		if found, err = w.ListRanges(s, partitions, logf); err == nil {
-			return found, nil
-		}
+		found, undecided, err = w.listRanges(s, partitions, logf)
 	}
-	if s.Ctx.Err() != nil {
-		return nil, nil
+	if err != nil && s.Ctx.Err() != nil {
+		return nil, nil, nil
 	}
-	return nil, err
+	return found, undecided, err
 }
 
 // ListPartitions returns the selected partitions by topic.
@@ -129,63 +131,119 @@ func (w *Selection) describeTopics(s *Session) (kadm.TopicDetails, error) {
 	return details, nil
 }
 
-// ListRanges returns, for each partition, the range from the From position to the current end
-// offset.
+// ListRanges returns, for each partition, the range from the From position to the Until position or
+// the current end offset.
 func (w *Selection) ListRanges(s *Session, partitions map[string][]int32, logf func(string, ...any)) (OffsetRanges, error) {
-	var topics []string
-	for topic := range partitions {
-		topics = append(topics, topic)
+	found, _, err := w.listRanges(s, partitions, logf)
+	return found, err
+}
+
+func (w *Selection) listRanges(
+	s *Session, partitions map[string][]int32, logf func(string, ...any),
+) (found, undecided OffsetRanges, err error) {
+	topics := slices.Sorted(maps.Keys(partitions))
+	lookup, err := w.listBounds(s, topics)
+	if err != nil {
+		return nil, nil, err
 	}
-	slices.Sort(topics)
-	list := s.Admin.ListEndOffsets
+	found, undecided = make(OffsetRanges), make(OffsetRanges)
+	for _, topic := range topics {
+		for _, n := range partitions[topic] {
+			b, err := lookup(topic, n)
+			if err != nil {
+				return nil, nil, fmt.Errorf("%s[%d]: %w", topic, n, BrokerError(err, ""))
+			}
+			from, errFrom := w.resolve(s, topic, n, w.From, b, b.fromTime)
+			until, errUntil := b.highWatermark, error(nil)
+			if w.Until != nil && w.Until.Kind != AtEnd {
+				until, errUntil = w.resolve(s, topic, n, *w.Until, b, b.untilTime)
+			}
+			if err := cmp.Or(errFrom, errUntil); err != nil {
+				return nil, nil, err
+			}
+			if from > b.highWatermark {
+				return nil, nil, fmt.Errorf("%s[%d] has no offset %d; its end offset is %d; choose another with -o, or partitions with -p",
+					topic, n, from, b.highWatermark)
+			}
+			if from < b.start {
+				logf("%s[%d] starts at offset %d; earlier records have been deleted", topic, n, b.start)
+				from = b.start
+			}
+			found.Add(topic, n, OffsetRange{from, min(until, b.end)})
+			if hidden := (OffsetRange{max(from, b.end), min(until, b.highWatermark)}); hidden.Start < hidden.End {
+				undecided.Add(topic, n, hidden)
+			}
+		}
+	}
+	return found, undecided, nil
+}
+
+// resolve returns the offset of a position. timed is the first offset at or after its time.
+func (w *Selection) resolve(s *Session, topic string, partition int32, at Position, b bounds, timed int64) (int64, error) {
+	if at.Kind != BeforeEnd || at.Value == 0 || w.CountsOffsets {
+		return at.Resolve(b.start, b.end, timed), nil
+	}
+	offset, err := FindLast(at.Value, OffsetRange{b.start, b.end}, w.scanner(s, topic, partition).list)
+	if err != nil {
+		return 0, fmt.Errorf("%s[%d]: cannot read the last %d records: %w", topic, partition, at.Value, err)
+	}
+	return offset, nil
+}
+
+// bounds has the offsets of a partition that positions refer to.
+type bounds struct {
+	fromTime, untilTime int64 // the first offsets at or after those times, committed or not
+	start               int64
+	highWatermark       int64
+	end                 int64 // the last stable offset with ReadCommitted, and otherwise highWatermark
+}
+
+// listBounds lists the offsets of the topics, and returns their lookup.
+func (w *Selection) listBounds(s *Session, topics []string) (func(topic string, partition int32) (bounds, error), error) {
+	type listing struct {
+		offsets kadm.ListedOffsets
+		set     func(*bounds, int64)
+	}
+	var listings []listing
+	var failure error
+	add := func(set func(*bounds, int64), list func(context.Context, ...string) (kadm.ListedOffsets, error)) {
+		offsets, err := list(s.Ctx, topics...)
+		listings, failure = append(listings, listing{offsets, set}), cmp.Or(failure, err)
+	}
+	addTime := func(at *Position, set func(*bounds, int64)) {
+		if at != nil && at.Kind == AtTime {
+			add(set, func(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
+				return s.Admin.ListOffsetsAfterMilli(ctx, at.Value, topics...)
+			})
+		}
+	}
+	// Offsets grow between the requests. In this order, no time or start is beyond the high watermark,
+	// and the last stable offset is below it only because of an open transaction.
+	addTime(&w.From, func(b *bounds, offset int64) { b.fromTime = offset })
+	addTime(w.Until, func(b *bounds, offset int64) { b.untilTime = offset })
+	add(func(b *bounds, offset int64) { b.start = offset }, s.Admin.ListStartOffsets)
+	add(func(b *bounds, offset int64) { b.highWatermark, b.end = offset, offset }, s.Admin.ListEndOffsets)
 	if w.ReadCommitted {
-		list = s.Admin.ListCommittedOffsets
-	}
-	starts, err := s.Admin.ListStartOffsets(s.Ctx, topics...)
-	ends, errEnds := list(s.Ctx, topics...)
-	var times kadm.ListedOffsets
-	var errTimes error
-	if w.From.Kind == AtTime {
-		times, errTimes = s.Admin.ListOffsetsAfterMilli(s.Ctx, w.From.Value, topics...)
+		add(func(b *bounds, offset int64) { b.highWatermark, b.end = max(b.highWatermark, offset), offset }, s.Admin.ListCommittedOffsets)
 	}
 	// The requests cover whole topics, so a failure matters only if a wanted partition is missing.
-	failure := cmp.Or(err, errEnds, errTimes)
 	if shards, isPartial := errors.AsType[*kadm.ShardErrors](failure); isPartial && len(shards.Errs) > 0 {
 		failure = shards.Errs[0].Err
 	} else if failure != nil {
 		return nil, failure
 	}
-	found := make(OffsetRanges)
-	for _, topic := range topics {
-		for _, n := range partitions[topic] {
-			start, hasStart := starts.Lookup(topic, n)
-			end, hasEnd := ends.Lookup(topic, n)
-			timed, hasTime := times.Lookup(topic, n)
-			if !hasStart || !hasEnd || w.From.Kind == AtTime && !hasTime {
-				return nil, fmt.Errorf("%s[%d]: %w", topic, n, BrokerError(cmp.Or[error](failure, kerr.UnknownTopicOrPartition), ""))
+	return func(topic string, partition int32) (b bounds, err error) {
+		for _, l := range listings {
+			listed, found := l.offsets.Lookup(topic, partition)
+			if !found {
+				return b, cmp.Or[error](failure, kerr.UnknownTopicOrPartition)
+			} else if listed.Err != nil {
+				return b, listed.Err
 			}
-			if err := errors.Join(start.Err, end.Err, timed.Err); err != nil {
-				return nil, fmt.Errorf("%s[%d]: %w", topic, n, BrokerError(err, ""))
-			}
-			offset := w.From.Resolve(start.Offset, end.Offset, timed.Offset)
-			if w.From.Kind == BeforeEnd && w.From.Value > 0 && !w.CountsOffsets {
-				scanner := &partitionScanner{session: s, topic: topic, partition: n, readCommitted: w.ReadCommitted}
-				if offset, err = FindLast(w.From.Value, OffsetRange{start.Offset, end.Offset}, scanner.list); err != nil {
-					return nil, fmt.Errorf("%s[%d]: cannot read the last %d records: %w", topic, n, w.From.Value, err)
-				}
-			}
-			if offset > end.Offset {
-				return nil, fmt.Errorf("%s[%d] has no offset %d; its end offset is %d; choose another with -o, or partitions with -p",
-					topic, n, offset, end.Offset)
-			}
-			if offset < start.Offset {
-				logf("%s[%d] starts at offset %d; earlier records have been deleted", topic, n, start.Offset)
-				offset = start.Offset
-			}
-			found.Add(topic, n, OffsetRange{offset, end.Offset})
+			l.set(&b, listed.Offset)
 		}
-	}
-	return found, nil
+		return b, nil
+	}, nil
 }
 
 // ParsePartitions parses TOPIC and TOPIC:PARTITION arguments. A nil slice in the result selects all

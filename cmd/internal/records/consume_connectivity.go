@@ -3,9 +3,7 @@ package records
 import (
 	"context"
 	"fmt"
-	"maps"
 	"net"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -35,7 +33,11 @@ type connectivity struct {
 
 // poll waits up to pollTimeout for records.
 func (c *consumer) poll() kgo.Fetches {
-	ctx, cancel := context.WithTimeout(c.session.Ctx, pollTimeout)
+	timeout := pollTimeout
+	if c.ends != nil {
+		timeout = exitPollTimeout
+	}
+	ctx, cancel := context.WithTimeout(c.session.Ctx, timeout)
 	defer cancel()
 	startTime := time.Now()
 	fetches := c.session.PollFetches(ctx)
@@ -47,12 +49,14 @@ func (c *consumer) poll() kgo.Fetches {
 // checkConnectivity reports each change of connectivity once. With --exit it fails after
 // client.RetryTimeout without a record.
 func (c *consumer) checkConnectivity() error {
-	lost := c.unreachableLeader()
+	lost, isStuck := c.unreachableLeader(), c.ends != nil && c.idle >= client.RetryTimeout
 	switch {
-	case c.flags.exitAtEnd && c.idle >= client.RetryTimeout && lost != nil:
+	case isStuck && lost != nil:
 		return fmt.Errorf("no record for %v: cannot reach %s: %s", client.RetryTimeout, lost.address, client.DescribeNetError(lost.err))
-	case c.flags.exitAtEnd && c.idle >= client.RetryTimeout:
-		return fmt.Errorf("no record for %v, although %s has more", client.RetryTimeout, strings.Join(slices.Sorted(maps.Keys(c.endOffsets)), ", "))
+	case isStuck && (c.isGroupLost || len(c.ends.unfinished) == 0):
+		return fmt.Errorf("no record for %v: cannot join group %s or commit its offsets", client.RetryTimeout, c.flags.group)
+	case isStuck:
+		return fmt.Errorf("no record for %v, although %s has more", client.RetryTimeout, strings.Join(c.ends.unfinishedTopics(), ", "))
 	}
 	if line := c.statusChange(lost, time.Now()); line != "" {
 		c.progress.Clear()

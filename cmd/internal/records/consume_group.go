@@ -30,9 +30,24 @@ type assignment struct {
 	changed    time.Time // time of the last assignment or revocation
 	lastStatus string    // last result of statusChange
 	left       bool      // the final commit is done; commit nothing more
+
+	// fetchedOffsets has the committed offsets, or -1, of the newly assigned partitions, until
+	// takeFetchedOffsets moves the partitions to positioned. Only --exit in a group uses both.
+	fetchedOffsets map[partitionID]int64
+	positioned     map[partitionID]bool
 }
 
-func newAssignment() *assignment { return &assignment{assigned: make(map[string]map[int32]bool)} }
+func newAssignment() *assignment {
+	return &assignment{
+		assigned: map[string]map[int32]bool{}, fetchedOffsets: map[partitionID]int64{}, positioned: map[partitionID]bool{},
+	}
+}
+
+func (m *assignment) isReading(id partitionID) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.assigned[id.topic][id.partition]
+}
 
 func (m *assignment) setAssigned(partitions map[string][]int32, assigned bool) {
 	m.mu.Lock()
@@ -44,6 +59,10 @@ func (m *assignment) setAssigned(partitions map[string][]int32, assigned bool) {
 		}
 		for _, n := range numbers {
 			m.assigned[topic][n] = assigned
+			if !assigned {
+				delete(m.positioned, partitionID{topic, n})
+				delete(m.fetchedOffsets, partitionID{topic, n})
+			}
 		}
 	}
 }
@@ -105,8 +124,14 @@ func (m *assignment) groupOptions(f *consumeFlags, w *client.Selection) ([]kgo.O
 			}
 		}),
 		kgo.OnPartitionsLost(func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+			m.mu.Lock()
+			m.joined = false // first, so that --exit does not take the loss for an empty assignment
+			m.mu.Unlock()
 			m.setAssigned(partitions, false)
 		}),
+	}
+	if f.exitAtEnd {
+		options = append(options, kgo.OnOffsetsFetched(m.addFetchedOffsets))
 	}
 	if w.Patterns != nil {
 		options = append(options, kgo.ConsumeRegex())
@@ -176,20 +201,21 @@ func (m *assignment) statusChange(group string, now time.Time) string {
 
 // runGroup prints records as a consumer group member until the command ends, then commits and
 // leaves.
-func (c *consumer) runGroup(m *assignment, ends client.OffsetRanges) error {
+func (c *consumer) runGroup(m *assignment, ranges client.OffsetRanges) error {
 	defer c.commitAndLeave(m)
-	exit := c.flags.exitAtEnd
-	flags := *c.flags
-	flags.exitAtEnd = false // reachedEnd implements --exit here
-	c.flags = &flags
 	for c.session.Ctx.Err() == nil && c.out.Err == nil {
+		// From the poll until AllowRebalance no partition is revoked, and the offsets of the polled
+		// partitions were fetched before their records.
 		fetches := c.poll()
 		if err := c.fetchError(fetches); err != nil {
 			return err
 		}
-		if fetches.Empty() && c.session.Ctx.Err() == nil {
+		if err := c.seekToFetchedOffsets(ranges); err != nil && c.session.Ctx.Err() == nil {
+			return err
+		}
+		if fetches.Empty() && c.idle >= pollTimeout && c.session.Ctx.Err() == nil && !c.isGroupLost {
 			if line := m.statusChange(c.flags.group, time.Now()); line != "" {
-				c.p.Logf("%s: %s", consumePath, line)
+				c.notify("%s", line)
 			}
 		}
 		last := false
@@ -208,43 +234,15 @@ func (c *consumer) runGroup(m *assignment, ends client.OffsetRanges) error {
 		if last {
 			return nil
 		}
-		if exit && len(printed) == 0 {
-			if done, err := c.reachedEnd(m, ends); done || err != nil {
-				return err
-			}
+		// If the commit fails, a rebalance is in progress or the coordinator is unavailable.
+		if c.ends != nil && m.isAtEnd(c.ends) && c.session.CommitMarkedOffsets(c.session.Ctx) == nil {
+			c.isAtEnd = true
+			c.reportOpenTransactions()
+			return nil
 		}
-		if err := c.checkConnectivity(); err != nil {
+		if err := c.afterPoll(); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// reachedEnd reports whether this member has committed its partitions up to the end offsets taken
-// at startup. Partitions of other members are ignored.
-func (c *consumer) reachedEnd(m *assignment, ends client.OffsetRanges) (bool, error) {
-	if err := c.session.CommitMarkedOffsets(c.session.Ctx); err != nil {
-		return false, nil // a rebalance is in progress
-	}
-	committed, err := c.session.Admin.FetchOffsets(c.session.Ctx, c.flags.group)
-	if err != nil {
-		return false, errors.Join(client.BrokerError(err, ""), c.session.Ctx.Err())
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if !m.joined {
-		return false, nil
-	}
-	for topic, partitions := range m.assigned {
-		for n, assigned := range partitions {
-			e, known := ends[topic][n]
-			if !assigned || !known || e.Start >= e.End {
-				continue
-			}
-			if o, found := committed.Lookup(topic, n); !found || o.At < e.End {
-				return false, nil
-			}
-		}
-	}
-	return true, nil
 }

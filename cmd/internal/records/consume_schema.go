@@ -103,12 +103,7 @@ func lastHeader(r *kgo.Record, name string) (value []byte) {
 	return value
 }
 
-// reportDecodeProblem prints a problem to stderr, after the records that precede it.
-func (c *consumer) reportDecodeProblem(problem string) {
-	c.progress.Clear()
-	c.out.Flush()
-	c.p.Logf("%s: %s", consumePath, problem)
-}
+func (c *consumer) reportDecodeProblem(problem string) { c.notify("%s", problem) }
 
 // decodeError returns the command's error for the records that were not decoded, if there are any.
 func (c *consumer) decodeError() error {

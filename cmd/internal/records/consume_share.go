@@ -48,10 +48,6 @@ func (c *consumer) initShareStart(from client.Position) error {
 // records and releases the rest.
 func (c *consumer) runShareGroup() error {
 	defer c.leaveShareGroup()
-	exit := c.flags.exitAtEnd
-	flags := *c.flags
-	flags.exitAtEnd = false // an idle timeout implements --exit here
-	c.flags = &flags
 	for c.session.Ctx.Err() == nil && c.out.Err == nil {
 		fetches := c.poll()
 		if err := c.fetchError(fetches); err != nil {
@@ -77,7 +73,8 @@ func (c *consumer) runShareGroup() error {
 		} else if len(printed) > 0 {
 			c.session.MarkAcks(kgo.AckRelease, printed...)
 		}
-		if last || exit && c.idle >= c.shareIdleTimeout() {
+		c.isAtEnd = c.flags.exitAtEnd && c.idle >= c.shareIdleTimeout()
+		if last || c.isAtEnd {
 			return nil
 		}
 		if err := c.checkConnectivity(); err != nil {

@@ -11,7 +11,7 @@ import (
 func TestConsumeSeparator(t *testing.T) {
 	for separator, want := range map[string]string{`%`: "k%v\n", `%s`: "k%sv\n", `100%%`: "k100%%v\n", `\t`: "k\tv\n", ``: "v\n"} {
 		f := consumeFlags{keySeparator: separator}
-		show, err := f.formatter()
+		show, _, err := f.formatter()
 		if err != nil {
 			t.Errorf("%s: %v", separator, err)
 			continue

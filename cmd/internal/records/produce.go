@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -27,12 +28,19 @@ const produceHelp = `  echo 'two teapots' | barnabas produce orders     produce 
 Each line of stdin or --file becomes the value of a record. With -K, the text before the first
 separator is the key, and a line without the separator has no key. A trailing \r is removed unless
 --raw is given. A leading byte-order mark is removed too, and UTF-16 with a mark is converted to
-UTF-8. All other bytes are sent unchanged.
+UTF-8. The value ` + text.Tombstone + ` is null, unless -Z or --raw is given. All other bytes are sent
+unchanged.
+
+Keys are hashed as by Java's producer, unless --partitioner names another client. kafka-go means its
+Hash balancer, and librdkafka includes kcat and Confluent's clients. Without that flag or -p, a
+compacted topic is read first, so that each key goes to the partition that holds it. New keys then
+follow the partitioner that fits all others.
 
 With --input json, each line is an object such as {"key":"teapot","value":"10"}. It needs value or
 value_base64, and may have key or key_base64, headers and timestamp. Its partition is used only with
 --keep-partitions, and its topic and offset never. Blank lines are skipped. A key or value that is an
-object, an array or a number stands for its JSON text.
+object, an array or a number stands for its JSON text. The command stops at a timestamp that the
+topic's retention has already passed. To copy between topics, prefer barnabas topic copy.
 
 With --schema-registry, values are JSON, and are encoded with the latest Avro, Protobuf or JSON
 schema of the subject TOPIC-value. --value-schema selects another one, and --key-schema encodes the
@@ -63,15 +71,17 @@ Exit codes: 0 all records were acknowledged, 1 at least one was not, 2 usage err
 // them too.
 type ProduceFlags struct {
 	client.ClusterFlags
-	keySeparator, nullText, Codec, Acks, file string
-	headers                                   []string
-	Partition                                 int32
-	BatchBytes                                int32
-	Linger                                    time.Duration
-	quiet, hasNullText, raw                   bool
-	input                                     string
-	keepPartitions                            bool
-	encoder                                   recordEncoder
+	keySeparator, nullText, Codec, Acks, file     string
+	headers                                       []string
+	Partition                                     int32
+	BatchBytes                                    int32
+	Linger                                        time.Duration
+	quiet, hasNullText, raw                       bool
+	input                                         string
+	keepPartitions, resetTimestamps, allowExpired bool
+	partitioner                                   string
+	placement                                     *keyPlacement // set by Options
+	encoder                                       recordEncoder
 }
 
 const producePath = "barnabas produce"
@@ -83,6 +93,9 @@ func prepareProduce(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.StringVarP(&f.file, "file", "f", "-", "read lines from this `file`; - for stdin")
 	flags.StringVar(&f.input, "input", "text", "input `format`: text or json")
 	flags.BoolVar(&f.keepPartitions, "keep-partitions", false, "with --input json, produce each record to the partition that it names")
+	flags.BoolVar(&f.resetTimestamps, "reset-timestamps", false, "with --input json, give each record the current time")
+	flags.BoolVar(&f.allowExpired, "allow-expired", false, "with --input json, send records that retention may delete at once")
+	flags.StringVar(&f.partitioner, "partitioner", "", "hash keys as this `client` does: "+strings.Join(partitionerNames(), ", "))
 	flags.StringArrayVarP(&f.headers, "header", "H", nil, "header for every record: `name=value` (repeatable)")
 	flags.Int32VarP(&f.Partition, "partition", "p", -1, "produce to this partition (default: by key; keyless batches rotate)")
 	flags.StringVarP(&f.Codec, "compression", "z", "none", "compression `codec`: none, gzip, snappy, lz4 or zstd")
@@ -95,7 +108,7 @@ func prepareProduce(p *cli.Program, flags *pflag.FlagSet) func() int {
 	f.encoder.register(flags)
 	return func() int {
 		f.hasNullText = flags.Changed("null")
-		if err := errors.Join(checkNullText(flags, f.nullText), f.checkInput()); err != nil {
+		if err := errors.Join(checkNullText(flags, f.nullText), f.checkInput(), f.checkPartitioner(flags)); err != nil {
 			return p.FailUsage(producePath, err)
 		}
 		if flags.NArg() != 1 || flags.Arg(0) == "" { // an empty argument is probably an unset shell variable
@@ -121,17 +134,14 @@ func (f *ProduceFlags) Options(topic string) ([]kgo.Opt, error) {
 	}
 	options := []kgo.Opt{
 		kgo.DefaultProduceTopic(topic), kgo.AllowAutoTopicCreation(), kgo.ProducerLinger(f.Linger),
-		kgo.ProducerBatchMaxBytes(f.BatchBytes), kgo.BrokerMaxWriteBytes(max(100<<20, 2*f.BatchBytes)),
+		kgo.ProducerBatchMaxBytes(f.BatchBytes), kgo.BrokerMaxWriteBytes(max(100<<20, 2*min(f.BatchBytes, 1<<29))),
 		kgo.RecordDeliveryTimeout(client.RetryTimeout), kgo.AllowIdempotentProduceCancellation(),
 	}
 	if f.isJSONInput() { // franz-go would measure the timeout from the record's timestamp; see sender.send
 		options = append(options, kgo.RecordDeliveryTimeout(0))
 	}
-	if f.Partition >= 0 || f.keepPartitions {
-		options = append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	} else {
-		options = append(options, kgo.RecordPartitioner(roundRobinPartitioner{kgo.StickyKeyPartitioner(nil)}))
-	}
+	f.placement = newKeyPlacement(f.partitioner)
+	options = append(options, kgo.RecordPartitioner(f.newPartitioner()))
 	if err := cli.OneOf("compression", f.Codec, "none", "gzip", "snappy", "lz4", "zstd"); err != nil {
 		return nil, err
 	}
@@ -158,6 +168,7 @@ var Codecs = map[string]kgo.CompressionCodec{
 func (f *ProduceFlags) newLineReader(input io.Reader) (*text.LineReader, error) {
 	l := text.NewLineReader(input)
 	l.MaxBytes, l.Text = int(f.BatchBytes), !f.raw
+	l.ReadsTombstones = !f.raw && !f.hasNullText && !f.isJSONInput()
 	if f.isJSONInput() || f.encoder.url != "" {
 		l.MaxBytes = int(min(maxJSONExpansion*int64(f.BatchBytes), 1<<30))
 	}
@@ -222,7 +233,8 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 	if err := f.encoder.fetchSchemas(s.Ctx, p, registry); err != nil {
 		return p.Fail(producePath, err)
 	}
-	producer, err := newSender(&f, s, topic, options)
+	target := describeTarget(s, topic, f.isJSONInput() && !f.resetTimestamps && !f.allowExpired)
+	producer, err := newSender(&f, s, &target, options)
 	if err != nil {
 		return p.Fail(producePath, err)
 	}
@@ -234,9 +246,13 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 	var readError error
 	go func() {
 		defer close(inFlight)
-		readError = f.sendAll(producer, lines, headers, inFlight)
+		defer producer.raw.flush()
+		readError = f.sendAll(producer, lines, headers, f.newGuard(p, s, &target), inFlight)
 	}()
 	code := reportAcks(p, &f, topic, inFlight)
+	if errors.As(readError, new(*stopError)) {
+		return p.Fail(producePath, readError)
+	}
 	if readError != nil && (!errors.Is(readError, ErrInterrupted) || isRegularFile(input.source)) {
 		return p.Fail(producePath, fmt.Errorf("could not read all input: %w", readError))
 	}
@@ -244,7 +260,9 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 }
 
 // sendAll produces every input line and queues it on inFlight, in input order.
-func (f *ProduceFlags) sendAll(producer *sender, lines *text.LineReader, headers []kgo.RecordHeader, inFlight chan<- *pendingRecord) error {
+func (f *ProduceFlags) sendAll(
+	producer *sender, lines *text.LineReader, headers []kgo.RecordHeader, guard func(*kgo.Record) error, inFlight chan<- *pendingRecord,
+) error {
 	for {
 		record, number, err := lines.Next()
 		switch {
@@ -262,6 +280,14 @@ func (f *ProduceFlags) sendAll(producer *sender, lines *text.LineReader, headers
 		if err == nil {
 			err = f.encoder.encode(record)
 		}
+		if err == nil {
+			if err := guard(record); err != nil {
+				return &stopError{number, err}
+			}
+		}
+		if err == nil && record.Key != nil {
+			err = f.placement.check(record.Key)
+		}
 		pending := &pendingRecord{line: number, record: record, err: err, done: make(chan struct{})}
 		inFlight <- pending
 		if err != nil {
@@ -276,6 +302,35 @@ func (f *ProduceFlags) sendAll(producer *sender, lines *text.LineReader, headers
 			pending.record, pending.err = record, err
 			close(pending.done)
 		})
+	}
+}
+
+// stopError is why the command stopped at a line. Skipping only that line would store the records
+// out of order if the user sent it later.
+type stopError struct {
+	line  int
+	cause error
+}
+
+func (e *stopError) Error() string {
+	return fmt.Sprintf("line %d and the rest of the input were not sent: %v", e.line, e.cause)
+}
+
+// newGuard returns the check that precedes each record. It fails if the topic would not keep the
+// record, or if the partitions of the keys cannot be found.
+func (f *ProduceFlags) newGuard(p *cli.Program, s *client.Session, target *targetTopic) func(*kgo.Record) error {
+	checkExpiry, needsPlacement := target.expiryCheck(), f.partitioner == "" && !f.choosesPartitions()
+	return func(r *kgo.Record) error {
+		if !r.Timestamp.IsZero() && !f.allowExpired {
+			if err := checkExpiry(r.Timestamp); err != nil {
+				return err
+			}
+		}
+		if r.Key == nil || !needsPlacement {
+			return nil
+		}
+		needsPlacement = false
+		return f.placement.load(p, s, target)
 	}
 }
 

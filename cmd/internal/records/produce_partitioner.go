@@ -3,10 +3,33 @@ package records
 import (
 	"math/rand/v2"
 
+	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"barnabas/cmd/internal/cli"
 )
 
-// roundRobinPartitioner partitions keyed records as Kafka's producers do, and sends each batch of
+// choosesPartitions reports whether the user gives each record's partition.
+func (f *ProduceFlags) choosesPartitions() bool { return f.Partition >= 0 || f.keepPartitions }
+
+func (f *ProduceFlags) checkPartitioner(flags *pflag.FlagSet) error {
+	switch {
+	case !flags.Changed("partitioner"):
+		return nil
+	case f.choosesPartitions():
+		return cli.Usagef("--partitioner cannot be used with --partition or --keep-partitions")
+	}
+	return cli.OneOf("partitioner", f.partitioner, partitionerNames()...)
+}
+
+func (f *ProduceFlags) newPartitioner() kgo.Partitioner {
+	if f.choosesPartitions() {
+		return kgo.ManualPartitioner()
+	}
+	return roundRobinPartitioner{kgo.StickyKeyPartitioner(f.placement.partition)}
+}
+
+// roundRobinPartitioner partitions keyed records with byKey, and sends each batch of
 // keyless records to the next partition. Slow input makes batches of one record.
 type roundRobinPartitioner struct{ byKey kgo.Partitioner }
 

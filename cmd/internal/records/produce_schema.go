@@ -4,15 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strconv"
-	"strings"
 	"sync"
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/internal/cli"
+	"barnabas/cmd/internal/text"
 	"barnabas/net/registry/serde"
 )
 
@@ -59,29 +57,16 @@ func (e *recordEncoder) parseFlags(flags *pflag.FlagSet, topic string) error {
 	return nil
 }
 
-func (f *fieldEncoder) parseFlags(topic string) error {
-	if f.schema == "none" {
-		if f.message != "" {
-			return cli.Usagef("--%s-message needs a --%[1]s-schema", f.name)
-		}
-		return nil
-	}
+func (f *fieldEncoder) parseFlags(topic string) (err error) {
 	f.topicSubject = topic + "-" + f.name
-	f.selector = &serde.Selector{Subject: f.schema, Message: f.message}
-	colon := strings.LastIndexByte(f.schema, ':')
-	suffix := f.schema[colon+1:]
-	number, err := strconv.ParseInt(suffix, 10, 32)
-	isNumber := err == nil || errors.Is(err, strconv.ErrRange)
+	f.selector, err = text.ParseSchema(f.schema, f.topicSubject)
 	switch {
-	case f.schema == "topic":
-		f.selector.Subject = f.topicSubject
-	case f.schema == "" || isNumber && (err != nil || number < 1 || colon == 0):
-		return cli.Usagef("--%s-schema %q: want none, topic, an id or SUBJECT[:VERSION]; ids and versions start at 1",
-			f.name, f.schema)
-	case isNumber && colon < 0:
-		f.selector.ID, f.selector.Subject = int(number), f.topicSubject
-	case colon > 0 && (isNumber || suffix == "latest"):
-		f.selector.Subject, f.selector.Version = f.schema[:colon], int(number)
+	case err != nil:
+		return cli.Usagef("--%s-schema %q: %v", f.name, f.schema, err)
+	case f.selector != nil:
+		f.selector.Message = f.message
+	case f.message != "":
+		return cli.Usagef("--%s-message needs a --%[1]s-schema", f.name)
 	}
 	return nil
 }
@@ -112,17 +97,15 @@ func (e *recordEncoder) encode(r *kgo.Record) error {
 	return e.value.encode(r, &r.Value)
 }
 
-func (f *fieldEncoder) encode(r *kgo.Record, data *[]byte) (err error) {
-	if f.encoder == nil || *data == nil { // a tombstone has no schema
+func (f *fieldEncoder) encode(r *kgo.Record, data *[]byte) error {
+	if f.encoder == nil {
 		return nil
 	}
-	if *data, err = f.encoder.Encode(*data); err != nil {
+	if err := text.EncodeField(f.encoder, r, data, f.header); err != nil {
 		return fmt.Errorf("the %s %s", f.name, printable(err))
 	}
 	if f.encoder.Warning() != "" {
 		f.warnOnce()
 	}
-	// Consumers prefer a schema in the header, which reloaded input may still have.
-	r.Headers = slices.DeleteFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Key == f.header })
 	return nil
 }

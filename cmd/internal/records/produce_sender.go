@@ -1,12 +1,15 @@
 package records
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"strconv"
+	"math"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"barnabas/cmd/internal/batches"
 	"barnabas/cmd/internal/client"
 )
 
@@ -18,11 +21,19 @@ type sender struct {
 	maxMessageBytes int             // the topic's max.message.bytes; 0 if unknown
 	ctx             context.Context // survives an interrupt, so that lines already read are sent
 	needsDeadlines  bool            // the clients have no delivery timeout
+	deadlineCtx     context.Context
+	deadlineSet     time.Time
+	raw             *rawSender
+	isSendingRaw    bool // the last record went to raw
 }
 
-func newSender(f *ProduceFlags, s *client.Session, topic string, options []kgo.Opt) (*sender, error) {
-	producer := &sender{session: s, maxMessageBytes: topicMaxMessageBytes(s, topic), ctx: context.WithoutCancel(s.Ctx)}
+func newSender(f *ProduceFlags, s *client.Session, topic *targetTopic, options []kgo.Opt) (*sender, error) {
+	producer := &sender{session: s, maxMessageBytes: topic.maxMessageBytes(), ctx: context.WithoutCancel(s.Ctx)}
 	producer.needsDeadlines = f.isJSONInput()
+	producer.raw = &rawSender{
+		client: s.Client, ctx: producer.ctx, topic: topic.name, linger: f.Linger, partitioner: f.newPartitioner().ForTopic(topic.name),
+		maxBytes: min(int(f.BatchBytes), cmp.Or(producer.maxMessageBytes, math.MaxInt)),
+	}
 	if producer.maxMessageBytes == 0 || producer.maxMessageBytes >= int(f.BatchBytes) {
 		return producer, nil
 	}
@@ -37,6 +48,15 @@ func (s *sender) close() {
 	}
 }
 
+// flush waits for the outcome of every record.
+func (s *sender) flush() {
+	s.raw.flush()
+	_ = s.session.Flush(s.ctx)
+	if s.smallBatches != nil {
+		_ = s.smallBatches.Flush(s.ctx)
+	}
+}
+
 // send produces a record. One that may be too large is sent alone, after all earlier ones: it may
 // fit once compressed, which only the broker decides.
 func (s *sender) send(r *kgo.Record, done func(*kgo.Record, error)) {
@@ -45,16 +65,21 @@ func (s *sender) send(r *kgo.Record, done func(*kgo.Record, error)) {
 			c.Produce(s.ctx, r, done)
 			return
 		}
-		ctx, cancel := context.WithTimeout(s.ctx, client.RetryTimeout)
-		c.Produce(ctx, r, func(r *kgo.Record, err error) {
-			cancel()
-			if errors.Is(err, context.DeadlineExceeded) {
+		c.Produce(s.deadline(), r, func(r *kgo.Record, err error) {
+			if errors.Is(err, context.Canceled) { // nothing else cancels s.ctx
 				err = kgo.ErrRecordTimeout
 			}
 			done(r, err)
 		})
 	}
+	isRaw := !r.Timestamp.IsZero() && !batches.FitsClient(r.Timestamp.UnixMilli())
+	if isRaw != s.isSendingRaw { // the two producers keep no order between them
+		s.flush()
+		s.isSendingRaw = isRaw
+	}
 	switch {
+	case isRaw:
+		s.raw.send(r, done)
 	case s.smallBatches == nil:
 		produce(s.session.Client)
 	case s.maxMessageBytes >= minBatchBytes && maxBatchBytesFor(r) <= s.maxMessageBytes:
@@ -76,19 +101,15 @@ func maxBatchBytesFor(r *kgo.Record) int {
 	return n
 }
 
-// topicMaxMessageBytes returns the topic's max.message.bytes, or 0 if the topic does not exist yet
-// or cannot be described.
-func topicMaxMessageBytes(s *client.Session, topic string) int {
-	response, err := s.Admin.DescribeTopicConfigs(s.Ctx, topic)
-	if err != nil || len(response) != 1 || response[0].Err != nil {
-		return 0
+// deadline returns the context that times out a record that is sent now. The records of one second
+// share it, because a timer for each is expensive.
+func (s *sender) deadline() context.Context {
+	if time.Since(s.deadlineSet) >= time.Second {
+		ctx, cancel := context.WithCancel(s.ctx)
+		time.AfterFunc(client.RetryTimeout, cancel)
+		s.deadlineCtx, s.deadlineSet = ctx, time.Now()
 	}
-	for _, c := range response[0].Configs {
-		if maximum, err := strconv.Atoi(c.MaybeValue()); c.Key == "max.message.bytes" && err == nil {
-			return maximum
-		}
-	}
-	return 0
+	return s.deadlineCtx
 }
 
 // minBatchBytes is the smallest batch size limit that is passed to franz-go.

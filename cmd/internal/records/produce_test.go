@@ -92,8 +92,8 @@ func TestRealProduceShows(t *testing.T) {
 		want  string
 	}{
 		{"first\n", &p.Out, "topic[0]@0\n"},
-		{strings.Repeat("x", 2000) + "\n", &p.Err, "line 2: "},
-		{"third\n", &p.Out, "topic[0]@1\n"},
+		{strings.Repeat("x", 2000), &p.Err, "line 2: "}, // before the line ends
+		{"x\nthird\n", &p.Out, "topic[0]@1\n"},
 	} {
 		p.write(t, c.line)
 		for startTime := time.Now(); !strings.Contains(c.where.String(), c.want); time.Sleep(time.Millisecond) {
@@ -114,5 +114,21 @@ func TestRealNullTextIsNotAFlag(t *testing.T) {
 	runCommand(t, b, 0, "teapot:-1\n", "produce t -Z -1 -K:")
 	if got, _ := runCommand(t, b, 0, "", "consume t -e -Z - -K:"); got != "teapot:-\n" {
 		t.Errorf("got %q, want a tombstone", got)
+	}
+}
+
+func TestRealLargestBatchBytes(t *testing.T) {
+	runCommand(t, brokertest.Start(t), 0, "teapot\n", "produce t --batch-bytes 1073741824")
+}
+
+func TestRealTombstoneDiffersFromEmptyValue(t *testing.T) {
+	b := brokertest.Start(t)
+	const lines = "a:\nb:<tombstone>\n"
+	runCommand(t, b, 0, lines, "produce t -K :")
+	runCommand(t, b, 0, lines, "produce raw -K : --raw")
+	for flags, want := range map[string]string{"t -K :": lines, "t --null=": "\n\n", "t -f %S%s,": "0,-1,", "raw -f %S,": "0,11,"} {
+		if got, _ := runCommand(t, b, 0, "", "consume -e "+flags); got != want {
+			t.Errorf("%s: got %q, want %q", flags, got, want)
+		}
 	}
 }

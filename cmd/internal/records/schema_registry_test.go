@@ -161,7 +161,7 @@ func TestRealRegistryCredentials(t *testing.T) {
 	f.run(consume("-e", "schema.registry.bearer.auth.token=token"), "", cli.ExitOK, "NULL\n\"a\"\n\"b\"\n")
 	f.run(consume("-e", "basic.auth.user.info=secret"), "", cli.ExitUsage, "", "is not USER:PASSWORD")
 	f.run(consume("-e", "basic.auth.credentials.source=SASL_INHERIT"), "", cli.ExitUsage, "", "needs a SASL user")
-	f.run("consume t REGISTRY -e", "", cli.ExitFailure, "\n", "certificate")
+	f.run("consume t REGISTRY -e", "", cli.ExitFailure, "<tombstone>\n", "certificate")
 }
 
 func TestRealOrdinaryInput(t *testing.T) {

@@ -59,8 +59,9 @@ func startWithTransactions(t *testing.T) *brokertest.Broker {
 func TestRealPositionCountsRecords(t *testing.T) {
 	b := startWithTransactions(t)
 	for _, step := range []struct{ before, flags, want string }{
-		{"", "-o -2", "c\ny\n"},
-		{"", "-o -2 --read-committed", "b\nc\n"},
+		{"", "-o -2 --read-committed=false", "c\ny\n"},
+		{"", "--until -1", "a\nb\n"},
+		{"", "-o -2", "b\nc\n"},
 		{"", "-o -4 --read-committed", "a\nb\nc\n"},
 		{"topic trim orders --to -2 --yes", "--read-committed", "b\nc\n"},
 		{"topic trim orders --to -1 --yes", "--read-committed", "c\n"},
@@ -84,6 +85,8 @@ func TestRealIsolationLevelFromFile(t *testing.T) {
 	}{
 		{"read_committed", "", "a\nb\nc\n", 0},
 		{"read_committed", "--read-committed=false", "a\nb\nx\nc\ny\n", 0},
+		{"read_uncommitted", "", "a\nb\nx\nc\ny\n", 0},
+		{"", "", "a\nb\nc\n", 0},
 		{"committed", "", "", 2},
 	} {
 		if err := os.WriteFile(file, []byte("isolation.level="+c.level), 0o600); err != nil {
