@@ -5,14 +5,12 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
-
-	"pgregory.net/rapid"
 )
 
 func TestJSONScannerAgreesWithEncodingJSON(t *testing.T) {
 	pieces := strings.Fields(`{ } [ ] , : " "a" "a": "\n" "\u00e9" "\ud83d\ude00" "\u+123" "\u12" "\x" \ 0 1 - . e E + true tru false null é`)
-	piece := rapid.SampledFrom(append(pieces, " ", "\t", "\x00", "\"\x01\""))
-	check := func(t rapid.TB, document string) {
+	pieces = append(pieces, "", " ", "\t", "\x00", "\"\x01\"", "1e", "1.")
+	check := func(document string) {
 		s := NewJSONScanner([]byte(document))
 		got := s.Text()
 		if isValid := s.Err == nil && s.IsAtEnd(); isValid != json.Valid([]byte(document)) {
@@ -23,15 +21,17 @@ func TestJSONScannerAgreesWithEncodingJSON(t *testing.T) {
 			t.Fatalf("%q: got %q, want %q", document, got, *want)
 		}
 	}
-	rapid.Check(t, func(t *rapid.T) {
-		for _, frame := range []string{"@", "[@]", `{"a":@}`, `{"a":1,@}`, "1@"} {
-			for range 10 {
-				check(t, strings.Replace(frame, "@", strings.Join(rapid.SliceOfN(piece, 0, 4).Draw(t, "pieces"), ""), 1))
+	for _, a := range pieces {
+		for _, b := range pieces {
+			for _, c := range pieces {
+				check(a + b + c)
+				check("[" + a + b + c + "]")
+				check(`{"a":1` + a + b + c + "}")
 			}
 		}
-	})
+	}
 	for _, depth := range []int{maxJSONDepth, maxJSONDepth + 1} {
-		check(t, strings.Repeat("[", depth)+strings.Repeat("]", depth))
+		check(strings.Repeat("[", depth) + strings.Repeat("]", depth))
 	}
 }
 
