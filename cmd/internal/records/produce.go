@@ -78,7 +78,7 @@ type ProduceFlags struct {
 	Linger                                        time.Duration
 	quiet, hasNullText, raw                       bool
 	input                                         string
-	keepPartitions, resetTimestamps, allowExpired bool
+	keepPartitions, newTimestamps, allowExpiry bool
 	partitioner                                   string
 	placement                                     *keyPlacement // set by Options
 	encoder                                       recordEncoder
@@ -93,8 +93,8 @@ func prepareProduce(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.StringVarP(&f.file, "file", "f", "-", "read lines from this `file`; - for stdin")
 	flags.StringVar(&f.input, "input", "text", "input `format`: text or json")
 	flags.BoolVar(&f.keepPartitions, "keep-partitions", false, "with --input json, produce each record to the partition that it names")
-	flags.BoolVar(&f.resetTimestamps, "reset-timestamps", false, "with --input json, give each record the current time")
-	flags.BoolVar(&f.allowExpired, "allow-expired", false, "with --input json, send records that retention may delete at once")
+	flags.BoolVar(&f.newTimestamps, "new-timestamps", false, "with --input json, give each record the current time")
+	flags.BoolVar(&f.allowExpiry, "allow-expiry", false, "with --input json, send records that retention may delete at once")
 	flags.StringVar(&f.partitioner, "partitioner", "", "hash keys as this `client` does: "+strings.Join(partitionerNames(), ", "))
 	flags.StringArrayVarP(&f.headers, "header", "H", nil, "header for every record: `name=value` (repeatable)")
 	flags.Int32VarP(&f.Partition, "partition", "p", -1, "produce to this partition (default: by key; keyless batches rotate)")
@@ -233,7 +233,7 @@ func produce(p *cli.Program, f ProduceFlags, topic string) int {
 	if err := f.encoder.fetchSchemas(s.Ctx, p, registry); err != nil {
 		return p.Fail(producePath, err)
 	}
-	target := describeTarget(s, topic, f.isJSONInput() && !f.resetTimestamps && !f.allowExpired)
+	target := describeTarget(s, topic, f.isJSONInput() && !f.newTimestamps && !f.allowExpiry)
 	producer, err := newSender(&f, s, &target, options)
 	if err != nil {
 		return p.Fail(producePath, err)
@@ -321,7 +321,7 @@ func (e *stopError) Error() string {
 func (f *ProduceFlags) newGuard(p *cli.Program, s *client.Session, target *targetTopic) func(*kgo.Record) error {
 	checkExpiry, needsPlacement := target.expiryCheck(), f.partitioner == "" && !f.choosesPartitions()
 	return func(r *kgo.Record) error {
-		if !r.Timestamp.IsZero() && !f.allowExpired {
+		if !r.Timestamp.IsZero() && !f.allowExpiry {
 			if err := checkExpiry(r.Timestamp); err != nil {
 				return err
 			}

@@ -23,8 +23,8 @@ func (f *ProduceFlags) checkInput() error {
 		return cli.Usagef("--input json cannot be used with --key-separator, --null or --raw")
 	case f.keepPartitions && (!f.isJSONInput() || f.Partition != -1):
 		return cli.Usagef("--keep-partitions needs --input json and cannot be used with --partition")
-	case (f.resetTimestamps || f.allowExpired) && !f.isJSONInput():
-		return cli.Usagef("--reset-timestamps and --allow-expired need --input json")
+	case (f.newTimestamps || f.allowExpiry) && !f.isJSONInput():
+		return cli.Usagef("--new-timestamps and --allow-expiry need --input json")
 	}
 	return cli.OneOf("input", f.input, "text", "json")
 }
@@ -35,7 +35,7 @@ func (f *ProduceFlags) parseJSON(line []byte) (*kgo.Record, error) {
 	if err == nil && f.keepPartitions && r.Partition < 0 {
 		return nil, errors.New(`--keep-partitions needs a partition number in the field "partition"`)
 	}
-	if err == nil && f.resetTimestamps {
+	if err == nil && f.newTimestamps {
 		r.Timestamp = time.Time{}
 	}
 	return r, err

@@ -52,13 +52,13 @@ func TestRealProduceRejectsExpiredRecords(t *testing.T) {
 	for i, c := range []struct{ create, flags, remedy string }{
 		{"", "", "topic create t0 -c retention.ms=-1"},
 		{"-p 1", "", "topic alter t1 --set retention.ms=-1"},
-		{"-c cleanup.policy=compact,delete", "", "--reset-timestamps"},
+		{"-c cleanup.policy=compact,delete", "", "--new-timestamps"},
 		{"-c cleanup.policy=compact", "", ""},
 		{"-c retention.ms=-1", "", ""},
 		{"-c retention.ms=259200000", "", ""},
 		{"-c message.timestamp.type=LogAppendTime", "", ""},
-		{"", "--allow-expired", ""},
-		{"-c message.timestamp.before.max.ms=600000", "--reset-timestamps", ""},
+		{"", "--allow-expiry", ""},
+		{"-c message.timestamp.before.max.ms=600000", "--new-timestamps", ""},
 	} {
 		topic, code, want := fmt.Sprint("t", i), 0, "2h0m0s\n48h0m0s\n1m0s\n"
 		if c.create != "" {
@@ -79,7 +79,7 @@ func TestUnknownRetentionPassesOnlyNewRecords(t *testing.T) {
 	if err := check(time.Now().Add(-time.Minute)); err != nil {
 		t.Error(err)
 	}
-	if err := check(time.Now().Add(-2 * assumedRetention)); err == nil || !strings.Contains(err.Error(), "--allow-expired") {
+	if err := check(time.Now().Add(-2 * assumedRetention)); err == nil || !strings.Contains(err.Error(), "--allow-expiry") {
 		t.Errorf("got %v, want the way out", err)
 	}
 }

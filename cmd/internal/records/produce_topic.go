@@ -74,7 +74,7 @@ const assumedRetention = time.Hour
 // expiryCheck returns a function that rejects a timestamp that the topic's retention has passed: the
 // broker would acknowledge the record, and could delete it at its next check.
 func (t *targetTopic) expiryCheck() func(timestamp time.Time) error {
-	const flags = "add --reset-timestamps to use the current time, or --allow-expired"
+	const flags = "add --new-timestamps to use the current time, or --allow-expiry"
 	retentionMs, err := strconv.ParseInt(t.configs["retention.ms"], 10, 64)
 	remedy := "barnabas topic alter " + t.name + " --set retention.ms=-1"
 	if t.isNew {
