@@ -2,12 +2,10 @@ package topicrestore
 
 import (
 	"context"
-	"hash/crc32"
-	"hash/fnv"
 	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kgo"
+	"barnabas/cmd/internal/client"
 )
 
 // keepPartition is the partitioner that keeps each record's partition number, modulo the target's count.
@@ -27,17 +25,10 @@ type keyHash struct {
 
 // keyHashes are the defaults of Java and franz-go, of librdkafka, and of Sarama.
 var keyHashes = []keyHash{
-	{"java", func(key []byte, n int) int { return javaPartitioner.Partition(&kgo.Record{Key: key}, n) }},
-	{"librdkafka", func(key []byte, n int) int { return int(crc32.ChecksumIEEE(key) % uint32(n)) }},
-	{"sarama", func(key []byte, n int) int {
-		h := fnv.New32a()
-		_, _ = h.Write(key)
-		p := int(int32(h.Sum32())) % n
-		return max(p, -p)
-	}},
+	{"java", client.JavaPartition},
+	{"librdkafka", client.LibrdkafkaPartition},
+	{"sarama", client.SaramaPartition},
 }
-
-var javaPartitioner = kgo.StickyKeyPartitioner(nil).ForTopic("") // stateless for records with keys
 
 func partitionerNames() (names []string) {
 	for _, h := range keyHashes {
