@@ -163,6 +163,7 @@ func (c *Controller) Bootstrap(formatted ...protocol.Record) (records []protocol
 // AllocateProducerIDs allocates the next block of producer IDs to a broker (rule S57).
 func (c *Controller) AllocateProducerIDs(broker int32, now env.Timestamp) (records []protocol.Record, first, end int64) {
 	first = c.image.ProducerIDAt(int64(now))
+	first += int64(c.random.Below(uint64(c.image.ProducerIDRoom(int64(now)))+1, env.StreamProducerID, uint64(first)))
 	if mutant.On(mutant.ProducerIDsIgnoreClock) {
 		first = c.image.NextProducerID
 	}

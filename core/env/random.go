@@ -62,6 +62,7 @@ const (
 	StreamMemberID // member IDs in consumer groups
 	StreamKeySecret
 	StreamACLID
+	StreamProducerID
 	StreamSimulator Stream = 1000
 )
 

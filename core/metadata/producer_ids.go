@@ -20,11 +20,19 @@ const (
 //
 // The IDs count the time since the history began. If they are ahead of that, because a clock is or
 // was wrong, whole periods are added, so that they still depend on the time.
-func (i *Image) ProducerIDAt(now int64) int64 {
+func (i *Image) ProducerIDAt(now int64) int64 { return max(i.producerIDOfClock(now), i.NextProducerID) }
+
+// ProducerIDRoom returns by how much a block may begin after ProducerIDAt, and keep the clock's order.
+// A random share of it separates two machines whose clocks show the same time.
+func (i *Image) ProducerIDRoom(now int64) int64 {
+	return (i.producerIDOfClock(now) + producerIDLead - i.ProducerIDAt(now)) / 2
+}
+
+func (i *Image) producerIDOfClock(now int64) int64 {
 	began := (clockOrigin + history.Clock.Of(i) + 1) * 1000 // rounded up, to stay below a later recovery
 	id := history.FirstProducerID.Of(i) + (now-began)*producerIDsPerMilli
 	if behind := i.NextProducerID - producerIDLead - id; behind > 0 {
 		id += (behind + producerIDPeriod - 1) / producerIDPeriod * producerIDPeriod
 	}
-	return max(id, i.NextProducerID)
+	return id
 }

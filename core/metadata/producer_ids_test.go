@@ -87,3 +87,15 @@ func TestProducerIDsAheadOfTheClock(t *testing.T) {
 		}
 	}
 }
+
+func TestRandomBlocksStayWithinASecondOfTheClock(t *testing.T) {
+	i := &Image{}
+	clock := i.ProducerIDAt(today)
+	for range 5 {
+		room := i.ProducerIDRoom(today)
+		i.NextProducerID = i.ProducerIDAt(today) + room + 1000
+		if room < 1000 || i.NextProducerID > clock+producerIDLead {
+			t.Fatalf("got room for %d IDs, and a block that ends %d after the clock", room, i.NextProducerID-clock)
+		}
+	}
+}

@@ -2,6 +2,8 @@ package schemalog
 
 import (
 	"context"
+	cryptorand "crypto/rand"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
@@ -149,7 +151,7 @@ func (w *writer) attempt(writes []*write) error {
 	records, assignsID := w.decide(s, skip, writes, maxRecordBytes)
 	if assignsID && skip == nil && latest.mayHaveLostIDs() {
 		// Only a new id is worth a skip, so restarts alone use up none.
-		records, _ = w.decide(s, s.SkipByClock(time.Now()), writes, maxRecordBytes)
+		records, _ = w.decide(s, s.SkipByClock(time.Now(), freshRandom()), writes, maxRecordBytes)
 	}
 	if len(records) == 0 {
 		return nil
@@ -243,4 +245,11 @@ func (w *writer) resolve(t *transaction, topic string, offset int64, commitErr e
 		return nil
 	}
 	return fmt.Errorf("the transaction was aborted: %w", commitErr)
+}
+
+// freshRandom asks the kernel, whose generator does not return with a snapshot of the machine's memory.
+func freshRandom() uint32 {
+	var p [4]byte
+	_, _ = cryptorand.Read(p[:]) // it never fails
+	return binary.BigEndian.Uint32(p[:])
 }

@@ -15,9 +15,8 @@ const (
 	// skipOrigin is the start of 2025, in seconds. A clock beyond maxSkipSeconds after it is ignored.
 	skipOrigin     = 1_735_689_600
 	maxSkipSeconds = 1 << 30
-	// skipPeriod bounds what one skip costs. The clock passes through it in steps of skipTick.
+	// skipPeriod bounds what one skip costs.
 	skipPeriod = 1 << 16
-	skipTick   = 16 * time.Millisecond
 )
 
 // SkipLostIDs returns the record that retires an id far above all others, for all contexts, unless
@@ -44,15 +43,14 @@ func (s *State) SkipLostIDs(clock int32) []Record {
 // rollback, for all contexts (rule S57).
 //
 // The id is at least the seconds since 2025, which exceeds all that a registry had assigned a day
-// earlier. Its low bits come from a faster clock, which separates two skips that are closer together,
-// or whose clock is wrong.
-func (s *State) SkipByClock(now time.Time) []Record {
+// earlier. The random number separates two skips that are closer together, or whose clock is wrong
+// or has returned with a snapshot.
+func (s *State) SkipByClock(now time.Time, random uint32) []Record {
 	lowest := int64(s.highestSkippable()) + 1
 	if seconds := now.Unix() - skipOrigin; seconds < maxSkipSeconds {
 		lowest = max(lowest, seconds)
 	}
-	ticks := now.UnixMilli() / skipTick.Milliseconds()
-	return s.skipTo(int32(lowest + (ticks-lowest)&(skipPeriod-1)))
+	return s.skipTo(int32(lowest + int64(random%skipPeriod)))
 }
 
 // LastSkip returns the id after which the current run of consecutive ids began, or -1 if no id was

@@ -45,9 +45,9 @@ func TestSkipByClockAvoidsLostIDs(t *testing.T) {
 		backup := New(0)
 		backup.Reserve(ID{DefaultContext, highest})
 		for _, now := range []time.Time{today, time.Unix(20, 0), today.AddDate(100, 0, 0)} {
-			lost := withSkip(t, backup, backup.SkipByClock(now)).LastSkip()
-			for _, after := range []time.Duration{time.Second, time.Minute, time.Hour, 1000 * time.Hour} {
-				got := withSkip(t, backup, backup.SkipByClock(now.Add(after))).LastSkip()
+			lost := withSkip(t, backup, backup.SkipByClock(now, 1000)).LastSkip()
+			for _, after := range []time.Duration{0, time.Minute, time.Hour, 1000 * time.Hour} {
+				got := withSkip(t, backup, backup.SkipByClock(now.Add(after), 9000)).LastSkip()
 				if got <= highest || got > max(highest, 70_000_000)+skipPeriod || lost-50 < got && got < lost+50 {
 					t.Errorf("id %d, %v after %v: got a skip to %d, and the lost one was to %d", highest, after, now, got, lost)
 				}
@@ -64,7 +64,7 @@ func TestHourlyRestartsForAYearLeaveMostIDs(t *testing.T) {
 	s = withSkip(t, s, s.SkipLostIDs(recoveryClock))
 	for range 365 * 24 {
 		now = now.Add(time.Hour)
-		s = withSkip(t, s, s.SkipByClock(now))
+		s = withSkip(t, s, s.SkipByClock(now, skipPeriod/2))
 	}
 	if s.LastSkip() > math.MaxInt32/4 || s.SkipLostIDs(recoveryClock) != nil {
 		t.Errorf("got the id %d, and the recovery's records %s", s.LastSkip(), s.SkipLostIDs(recoveryClock))
