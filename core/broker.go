@@ -60,6 +60,7 @@ type Broker struct {
 	config              *config.Settings
 	bootstrapRecords    []protocol.Record // written when the data directory was formatted
 	sessions            brokerSessions    // used while this node is the active controller
+	copied              copiedController  // likewise
 	tokenExpiry         task.Timer        // see scheduleTokenExpiry
 	epoch               int64             // the broker epoch, or -1 before registration
 	controllerServer    *wire.Server      // serves the controller listeners

@@ -50,6 +50,7 @@ func (l localController) BrokerRegistration(m *protocol.BrokerRegistrationReques
 		done(errorResponse[*protocol.BrokerRegistrationResponse](l.b, m, protocol.ErrRequestTimedOut))
 		return
 	}
+	l.b.admitDirectory(m)
 	records, response := l.b.controller.BrokerRegistration(m, l.b.quorum.End(), l.b.sessions.isAlive(m.BrokerId))
 	if response.ErrorCode == protocol.ErrNone {
 		l.b.sessions.onRegistered(m.BrokerId)
@@ -85,6 +86,9 @@ func (l localController) BrokerHeartbeat(m *protocol.BrokerHeartbeatRequest, don
 	response.Health = l.b.sessions.healthVerdict(m)
 	response.DifferingConfigs = strings.Join(l.b.sessions.differingConfigs(m.BrokerId), "\n")
 	isAccepted := response.ErrorCode == protocol.ErrNone
+	if isAccepted {
+		l.b.noteHeartbeat(m.BrokerEpoch)
+	}
 	if len(records) > 0 {
 		l.b.sessions.isReplicationCheckDue = true // the broker may be able to take replicas now
 		l.b.controller.LogDataLoss(l.b.env.Log, records)

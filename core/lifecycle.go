@@ -66,8 +66,9 @@ func (b *Broker) joinCluster(t *task.Task) error {
 		return err
 	}
 	b.startupBlocker, b.hasCaughtUp = nil, true
-	if !b.quorum.IsLeader() {
-		b.directory.AdoptLocation() // it continues the active controller's history (rule R13)
+	followsAsController := !b.options.Settings.IsBroker() && !b.quorum.IsLeader()
+	if followsAsController || !b.directory.IsCopy() {
+		b.directory.AdoptLocation() // the copy of a broker is admitted by its registration (rule S64)
 	}
 	if err := b.checkSoleVoterListener(); err != nil {
 		return b.abortStart(t, err)
@@ -99,6 +100,7 @@ func (b *Broker) joinCluster(t *task.Task) error {
 	}
 	// The registration is committed and replayed, so leadership may now be applied (rule S6).
 	b.directory.SetBrokerEpoch(b.epoch)
+	b.directory.AdoptLocation()
 	b.replicas.DropStrays(&b.image)
 	b.isRegistered = true
 	b.applyImage()
@@ -122,7 +124,7 @@ func (b *Broker) registrationRequest() *protocol.BrokerRegistrationRequest {
 	if mutant.On(mutant.RackNotRegistered) {
 		m.Rack = protocol.NullString{}
 	}
-	m.Features = slices.Concat(supportedFeatures(), b.replicationConfigs(), b.protectionFeatures())
+	m.Features = slices.Concat(supportedFeatures(), b.replicationConfigs(), b.protectionFeatures(), b.copyFeatures())
 	if b.directory.NoLossDetected() {
 		m.PreviousBrokerEpoch = b.directory.BrokerEpoch()
 	}

@@ -195,6 +195,7 @@ func (d *Disk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
 		if err != nil {
 			return nil, wrapError("open", path, err)
 		}
+		d.refreshLocation(path)
 		return f, nil
 	})
 }

@@ -8,11 +8,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// locationOf returns env.DiskDescription.Location, which is the directory's inode number.
-func locationOf(dir string) string {
+// fileIdentity returns the file's inode number.
+func fileIdentity(path string) string {
 	var status unix.Stat_t
-	if retryOnEINTR(func() error { return unix.Stat(dir, &status) }) != nil {
+	if retryOnEINTR(func() error { return unix.Stat(path, &status) }) != nil {
 		return ""
 	}
 	return fmt.Sprint(status.Ino)
 }
+
+// deviceIdentity returns no parts on this system.
+func deviceIdentity(string) []string { return nil }

@@ -6,9 +6,9 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// locationOf returns env.DiskDescription.Location, which is the directory's file index.
-func locationOf(dir string) string {
-	handle, err := createFile(dir, windows.FILE_READ_ATTRIBUTES, windows.OPEN_EXISTING, windows.FILE_FLAG_BACKUP_SEMANTICS)
+// fileIdentity returns the file's file index.
+func fileIdentity(path string) string {
+	handle, err := createFile(path, windows.FILE_READ_ATTRIBUTES, windows.OPEN_EXISTING, windows.FILE_FLAG_BACKUP_SEMANTICS)
 	if err != nil {
 		return ""
 	}
@@ -19,3 +19,6 @@ func locationOf(dir string) string {
 	}
 	return fmt.Sprintf("%d.%d", info.FileIndexHigh, info.FileIndexLow)
 }
+
+// deviceIdentity returns no parts on this system.
+func deviceIdentity(string) []string { return nil }

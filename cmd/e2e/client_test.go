@@ -134,13 +134,18 @@ func pollRecords(t *testing.T, ctx context.Context, c *kgo.Client) []*kgo.Record
 	return fetches.Records()
 }
 
+// minOffsetGap is the least that a partition skips after a recovery.
+const minOffsetGap = 1_000_000_000
+
 func requireSameRecords(t *testing.T, want, got []*kgo.Record) {
 	t.Helper()
 	if len(got) != len(want) {
 		t.Fatalf("%d records, want %d", len(got), len(want))
 	}
 	for i := range want {
-		if got[i].Offset != got[0].Offset+int64(i) || !bytes.Equal(got[i].Value, want[i].Value) || !bytes.Equal(got[i].Key, want[i].Key) {
+		step := got[i].Offset - got[max(i-1, 0)].Offset
+		isNext := i == 0 || step == 1 || step > minOffsetGap && got[i].LeaderEpoch > got[i-1].LeaderEpoch
+		if !isNext || !bytes.Equal(got[i].Value, want[i].Value) || !bytes.Equal(got[i].Key, want[i].Key) {
 			t.Fatalf("record %d is %q=%q at offset %d, want %q=%q", i, got[i].Key, got[i].Value, got[i].Offset, want[i].Key, want[i].Value)
 		}
 	}

@@ -107,6 +107,7 @@ func TestTieredRestore(t *testing.T) {
 		t.Fatalf("exit %d:\n%s%s", code, stdout, stderr)
 	}
 	b := startBroker(t, dir, strings.Fields(strings.ReplaceAll(command, "'", ""))...)
+	requireCLI(t, exitOK, "will now", "cluster", "confirm-recovery", "--take-over-store", "--yes", "-b", b.address())
 	end(begin(b, "aborted after the restore"), kgo.TryAbort)
 	end(begin(b, "committed"), kgo.TryCommit)
 	produce(client(b), "last")
@@ -124,7 +125,7 @@ func TestTieredRestore(t *testing.T) {
 		}
 	}
 	check(b)
-	awaitOrders(t, b, "the eviction of the new records", func(p describedPartition) bool { return p.End == 14 && p.Tiered.LocalStart == p.End })
+	awaitOrders(t, b, "the eviction of the new records", func(p describedPartition) bool { return p.End > minOffsetGap && p.Tiered.LocalStart == p.End })
 	b.Kill()
 
 	// The restored cluster can be restored again, and a new broker can take over its partition.
@@ -142,6 +143,7 @@ func TestTieredRestore(t *testing.T) {
 	for _, n := range nodes {
 		n.waitReady(t)
 	}
+	requireCLI(t, exitOK, "will now", "cluster", "confirm-recovery", "--take-over-store", "--yes", "-b", nodes[0].address())
 	// With that task interval, only the description makes the leader list the partition.
 	awaitOrders(t, nodes[0], "the remote size", func(p describedPartition) bool { return p.Tiered.Bytes > 0 })
 	_, err := kadm.NewClient(client(nodes[0])).AlterPartitionAssignments(testContext(t), kadm.AlterPartitionAssignmentsReq{"orders": {0: {2}}})

@@ -65,7 +65,7 @@ func (s *tieredSite) wantStalled(b *broker, remedy string) {
 // takeOverStore requires that the broker only reads the store, and ends that.
 func (s *tieredSite) takeOverStore(b *broker) {
 	s.Helper()
-	s.run(exitOK, "will now take over", "cluster", "confirm-recovery", "--take-over-store", "--yes", "-b", b.address())
+	s.run(exitOK, "will now.* take over", "cluster", "confirm-recovery", "--take-over-store", "--yes", "-b", b.address())
 }
 
 // A drill runs beside the original, which is then lost and restored from the same backup.
@@ -96,6 +96,7 @@ func TestTieredRecoverDirectory(t *testing.T) {
 	s.wantRecords(b, s.produceEvicted(b, all, "last"))
 }
 
+// Without its location, the backup looks like a volume that was rolled back in place.
 func TestTieredRestartFromBackup(t *testing.T) {
 	t.Parallel()
 	s := newBackedUpSite(t)
@@ -106,8 +107,8 @@ func TestTieredRestartFromBackup(t *testing.T) {
 	objects := s.objects()
 
 	s.run(exitViolation, "history FAILED.*"+wayOut+".*would upload, evict and delete nothing", "doctor", "--data", s.backup)
+	must(s, os.Remove(filepath.Join(s.backup, "last-location")))
 	stalled := s.start(s.backup)
-	s.takeOverStore(stalled)
 	local := s.produce(stalled, "new", 20)
 	s.wantStalled(stalled, wayOut)
 	s.wantRecords(stalled, slices.Concat(s.records, local))
@@ -130,8 +131,8 @@ func TestTieredCopyWithItsOwnStore(t *testing.T) {
 	t.Parallel()
 	s := newBackedUpSite(t)
 	other := newTieredSite(t, copyDir(s, s.store))
+	must(s, os.Remove(filepath.Join(s.backup, "last-location"))) // a clone that passes for the original repeats its epochs
 	original, copied := s.start(s.data), other.start(s.backup)
-	other.takeOverStore(copied)
 	want, wantCopied := s.produceEvicted(original, s.records, "original"), other.produceEvicted(copied, s.records, "copy")
 	s.wantRecords(original, want)
 	other.wantRecords(copied, wantCopied)

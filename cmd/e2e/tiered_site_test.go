@@ -44,12 +44,14 @@ func (s *tieredSite) start(dir string) *broker {
 	return startBroker(s, dir, "--config", s.config, "--metrics-listen", "localhost:0")
 }
 
-// restore restores the store to a new directory, and starts a broker on it.
+// restore restores the store to a new directory, starts a broker on it, and takes the store over.
 func (s *tieredSite) restore(flags ...string) *broker {
 	s.Helper()
 	dir := s.TempDir()
 	s.run(exitOK, "restored 1 topic", append([]string{"restore", "--data", dir}, flags...)...)
-	return s.start(dir)
+	b := s.start(dir)
+	s.takeOverStore(b)
+	return b
 }
 
 func numbered(prefix string, from, to int) (values []string) {
@@ -68,9 +70,12 @@ func (s *tieredSite) produce(b *broker, prefix string, count int) []string {
 	return values
 }
 
+// awaitEvicted waits for the eviction up to an offset or, after a recovery's gap, of all records.
 func (s *tieredSite) awaitEvicted(b *broker, end int64) {
 	s.Helper()
-	awaitOrders(s.T, b, fmt.Sprint("eviction up to offset ", end), func(p describedPartition) bool { return p.Tiered.LocalStart == end })
+	awaitOrders(s.T, b, fmt.Sprint("eviction up to offset ", end), func(p describedPartition) bool {
+		return p.Tiered.LocalStart == end || p.End > minOffsetGap && p.Tiered.LocalStart == p.End
+	})
 }
 
 // wantRecords reads the whole topic.

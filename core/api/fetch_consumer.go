@@ -23,7 +23,7 @@ func (f *fetchOp) serveConsumer(p partitionRead, row *protocol.FetchPartitionDat
 		return nil
 	}
 	f.setOffsets(p.partition, row)
-	if position == positionOutOfRange {
+	if position == positionOutOfRange && !p.partition.IsInPendingGap(p.offset) {
 		return protocol.ErrOffsetOutOfRange
 	}
 	if preferred, has := f.preferredReadReplica(p.partition, p.offset); has {

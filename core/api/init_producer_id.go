@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"barnabas/core/internal/history"
 	"barnabas/core/protocol"
 	"barnabas/core/txn"
 	"barnabas/core/wire"
@@ -88,7 +89,7 @@ func rejectInitProducerID(_ *protocol.InitProducerIdRequest, err error) *protoco
 // necessary.
 func (h *Handlers) nextProducerID(done func(int64, error)) {
 	p := &h.producerIDs
-	if p.next < p.end {
+	if p.next < p.end && p.next >= history.FirstProducerID.Of(h.image()) { // a new history fences the block
 		p.next++
 		done(p.next-1, nil)
 		return

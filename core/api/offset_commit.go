@@ -13,23 +13,13 @@ const offsetRecordBytes = 96
 // Key 8, versions 2–10 (flexible from 8). From version 10, topics are identified by ID.
 //
 //   - The response is sent once the offsets are durable.
-//   - Unknown partitions are rejected individually. Unlike in Kafka, so are the positions that a
-//     recovered cluster has lost (rule S53).
+//   - Unknown partitions are rejected individually.
 func (h *Handlers) offsetCommit(r *wire.Request, m *protocol.OffsetCommitRequest) {
 	if err := h.check(r, OperationRead, ResourceGroup, m.GroupId); err != nil {
 		h.reject(r, err)
 		return
 	}
 	rejected := h.removeInvalidCommits(r, m)
-	if h.hasRecovered() {
-		h.removeLostCommits(r, m, &rejected, func() { h.commitOffsets(r, m, rejected) })
-		return
-	}
-	h.commitOffsets(r, m, rejected)
-}
-
-// commitOffsets commits the partitions that remain in the request.
-func (h *Handlers) commitOffsets(r *wire.Request, m *protocol.OffsetCommitRequest, rejected rejectedCommits) {
 	response := func(response *protocol.OffsetCommitResponse) { r.Respond(rejected.merge(response), nil) }
 	fail := func(err error) { response(rejectOffsetCommit(m, err)) }
 	if len(m.Topics) == 0 {

@@ -13,7 +13,6 @@ import (
 // Key 9, versions 1–10 (flexible from 6). Version 8 batches several groups, and version 10
 // identifies topics by ID.
 func (h *Handlers) offsetFetch(r *wire.Request, m *protocol.OffsetFetchRequest) {
-	r.Connection().HasFetchedOffsets = true
 	response := &protocol.OffsetFetchResponse{}
 	version := r.Header.RequestApiVersion
 	requested := m.Groups

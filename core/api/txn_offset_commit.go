@@ -52,19 +52,6 @@ func (h *Handlers) txnOffsetCommit(r *wire.Request, m *protocol.TxnOffsetCommitR
 		fail(protocol.ErrInvalidCommitOffsetSize)
 		return
 	}
-	h.checkTxnPositions(r, m, func(err error) {
-		if err != nil {
-			fail(err)
-			return
-		}
-		h.verifyAndStageOffsets(r, m, bytes, missing, fail)
-	})
-}
-
-// verifyAndStageOffsets stages the offsets if the group's partition is part of the transaction.
-func (h *Handlers) verifyAndStageOffsets(
-	r *wire.Request, m *protocol.TxnOffsetCommitRequest, bytes int, missing *protocol.TxnOffsetCommitResponse, fail func(error),
-) {
 	shard, err := h.groups.shardOf(r, OperationRead, m.GroupId)
 	if err != nil {
 		fail(err)

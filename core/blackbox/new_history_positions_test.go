@@ -2,6 +2,7 @@ package blackbox
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"barnabas/core/internal/history"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/core/record"
 	"barnabas/sim/scenario"
 )
 
@@ -24,106 +26,76 @@ func newClusterWithCoordinators(t *testing.T) *cluster {
 	return c
 }
 
-// commitPosition commits for the group "g", without being a member.
-func (c *cluster) commitPosition(topic string, offset int64, epoch int32) protocol.Error {
-	m := protocoltest.OffsetCommit("g", topic, protocol.OffsetCommitRequestPartition{CommittedOffset: offset, CommittedLeaderEpoch: epoch})
-	m.GenerationIdOrMemberEpoch = -1
-	return scenario.Code(c.requestVersion(c.leader("__consumer_offsets"), 9092, m, 9))
+// logEnd returns the log end offset of the topic's leader.
+func (c *cluster) logEnd(topic string) record.Offset {
+	n := c.leader(topic)
+	return n.broker.Directory().Find(n.partition(topic).TopicID, 0).End()
 }
 
-func (c *cluster) commitPositionInTxn(topic string, offset int64, epoch int32) protocol.Error {
-	given := c.request(c.leader("__transaction_state"), protocoltest.InitProducerID(fmt.Sprint(topic, offset, epoch), time.Minute))
-	producer := given.(*protocol.InitProducerIdResponse)
-	return scenario.Code(c.requestVersion(c.leader("__consumer_offsets"), 9092, &protocol.TxnOffsetCommitRequest{
-		TransactionalId: fmt.Sprint(topic, offset, epoch), ProducerId: producer.ProducerId, ProducerEpoch: producer.ProducerEpoch,
-		GroupId: "g", GenerationId: -1,
-		Topics: []protocol.TxnOffsetCommitRequestTopic{{Name: topic, Partitions: []protocol.TxnOffsetCommitRequestPartition{
-			{CommittedOffset: offset, CommittedLeaderEpoch: epoch},
-		}}},
-	}, 5))
-}
+const minOffsetGap = 1_000_000_000
 
-// Each log has three records of the old history and five of the new one. One of the topics is led
-// by the group's coordinator.
-func TestNoPositionOfALostHistoryIsCommitted(t *testing.T) {
+func TestNewHistorySkipsOffsetsWithItsFirstWrite(t *testing.T) {
 	c := newClusterWithCoordinators(t)
-	topics := []string{"t1", "t2", "t3"}
-	for i, topic := range topics {
-		c.createAssigned(topic, int32(i+1))
-		c.produceAll(topic, 0, 3)
-	}
-	if code := c.commitPosition("t1", 999, 77); code != protocol.ErrNone {
-		t.Fatalf("without a recovery, any position must be accepted: got %v", code)
-	}
-	c.recoverAll()
-	c.advance(5 * time.Second)
-	for _, topic := range topics {
-		c.produceAll(topic, 3, 8)
-	}
-	const old, none = 0, -1
-	expect := func(isConfirmed bool) {
-		for _, topic := range topics {
-			current := c.leader(topic).partition(topic).LeaderEpoch
-			for _, test := range []struct {
-				offset                            int64
-				epoch                             int32
-				isAccepted, isAcceptedIfConfirmed bool
-			}{
-				{2, old, true, true},
-				{3, old, true, true},
-				{3, old + 1, true, true}, // an epoch without records
-				{8, current, true, true},
-				{2, none, true, true},
-				{3, none, true, true},
-				{4, none, false, true},
-				{8, none, false, true},
-				{4, old, false, true},
-				{2, current - 1000, false, true}, // of another recovery
-				{4, current + 1000, false, true},
-				{9, old, false, false},
-				{9, none, false, false},
-			} {
-				want, wantInTxn := protocol.ErrOffsetOutOfRange, protocol.ErrUnknownMemberId
-				if test.isAccepted || isConfirmed && test.isAcceptedIfConfirmed {
-					want, wantInTxn = protocol.ErrNone, protocol.ErrNone
-				}
-				if test.epoch == none && test.offset <= 8 { // the producer is of the new history
-					wantInTxn = protocol.ErrNone
-				}
-				if got := c.commitPosition(topic, test.offset, test.epoch); got != want {
-					t.Errorf("%s, confirmed %t, %+v: got %v, want %v", topic, isConfirmed, test, got, want)
-				}
-				if isConfirmed {
-					continue
-				}
-				if got := c.commitPositionInTxn(topic, test.offset, test.epoch); got != wantInTxn {
-					t.Errorf("%s, in a transaction, %+v: got %v, want %v", topic, test, got, wantInTxn)
-				}
-			}
-		}
-	}
-	expect(false)
-	c.release(history.CleanupHold)
-	c.advance(time.Second)
-	expect(true)
-}
-
-func TestCommitWaitsForTheLeaderOnlyUntilARecoveryIsConfirmed(t *testing.T) {
-	c := newClusterWithCoordinators(t)
-	c.createAssigned("t", 3)
+	c.createAssigned("t", 1, 2, 3)
 	c.produceAll("t", 0, 3)
 	c.recoverAll()
-	c.advance(5 * time.Second)
-	c.stop(c.nodes[2])
-	c.nodes[2].crash(false)
-	c.advance(5 * time.Second)
-	if got := c.commitPosition("t", 2, 0); got != protocol.ErrCoordinatorLoadInProgress {
-		t.Errorf("unconfirmed: got %v, want COORDINATOR_LOAD_IN_PROGRESS", got)
+	c.advance(10 * time.Second)
+	if got := c.logEnd("t"); got != 3 {
+		t.Errorf("end of an idle log: got %d, want 3", got)
 	}
+	c.createAssigned("recreated", 1)
 	c.release(history.CleanupHold)
-	c.advance(time.Second)
-	if got := c.commitPosition("t", 2, 0); got != protocol.ErrNone {
-		t.Errorf("confirmed: got %v, want no error", got)
+	c.createAssigned("new", 1)
+	for topic, hasGap := range map[string]bool{"t": true, "recreated": true, "new": false} {
+		c.wait("a record is acknowledged", func() bool { return c.produce(topic, "v") })
+		if got := c.logEnd(topic); got > minOffsetGap != hasGap {
+			t.Errorf("%s: got the log end offset %d, want a gap: %t", topic, got, hasGap)
+		}
+	}
+	end := c.logEnd("t")
+	c.restartAt("")
+	c.awaitVerifiedISR("t")
+	c.wait("a record is acknowledged", func() bool { return c.produce("t", "v") })
+	if got := c.logEnd("t"); got != end+1 {
+		t.Errorf("after a restart: got the log end offset %d, want %d", got, end+1)
+	}
+}
+
+// restartAt kills all nodes, gives the moved ones the location, and starts all.
+func (c *cluster) restartAt(location string, moved ...*node) {
+	c.advance(2 * time.Second)
+	for _, n := range c.nodes {
+		n.crash(false)
+	}
+	for _, n := range moved {
+		n.machine.Disk.SetLocation(location)
+	}
+	for _, n := range c.nodes {
+		n.start()
+	}
+	c.awaitAllReady()
+}
+
+func TestOnlyAClusterOfCopiesBeginsANewHistory(t *testing.T) {
+	c := newCluster(t, 1, 3)
+	c.awaitAllReady()
+	c.restartAt("original", c.nodes...)
+	c.createAssigned("t", 1, 2, 3)
+	c.produceAll("t", 0, 3)
+	clock := func() int64 { return history.FirstProducerID.Of(c.nodes[0].broker.Image()) }
+	for _, n := range c.nodes {
+		if c.restartAt("moved", n); clock() != 0 {
+			t.Fatalf("moving node %d has begun a new history", n.id)
+		}
+	}
+	c.restartAt("copied", c.nodes...)
+	first := clock()
+	c.wait("a record is acknowledged", func() bool { return c.produce("t", "v") })
+	if end := c.logEnd("t"); first == 0 || end < minOffsetGap || !history.CleanupHold.IsSet(c.nodes[0].broker.Image()) {
+		t.Fatalf("got the first producer ID %d and the log end offset %d, want a new history", first, end)
+	}
+	if c.restartAt("copied"); clock() != first || c.nodes[0].broker.Quorum().VoterCount() != 3 {
+		t.Errorf("a restart has begun another history, or the voters have changed")
 	}
 }
 
@@ -159,4 +131,24 @@ func TestOldMemberIsNotServedBeforeItsRemoval(t *testing.T) {
 		c.advance(5 * time.Millisecond)
 	}
 	t.Error("the member has not been removed")
+}
+
+func TestCopyOfAFormerOnlyVoterDoesNotStart(t *testing.T) {
+	c := newCluster(t, 1, 1)
+	c.awaitAllReady()
+	n := c.nodes[0]
+	c.restartAt("original", n)
+	c.advance(2 * time.Second)
+	n.crash(false)
+	n.machine.Disk.SetLocation("copy")
+	n.setConfig("controller.quorum.voters", "1@n0:9093,2@n1:9093,3@n2:9093")
+	n.start()
+	c.advance(5 * time.Second)
+	if n.ready || !strings.Contains(fmt.Sprint(n.failures), "could lead a second cluster") {
+		t.Fatalf("ready: %t, failures: %q", n.ready, n.failures)
+	}
+	n.crash(false)
+	n.recoverQuorum()
+	n.start()
+	c.awaitAllReady()
 }

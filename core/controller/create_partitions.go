@@ -57,7 +57,7 @@ func (c *Controller) addPartitions(request *protocol.CreatePartitionsTopic, isDu
 	var records []protocol.Record
 	for i, replicas := range assignments {
 		partition := c.newPartition(t.ID, int32(count+i), replicas)
-		partition.LeaderEpoch = t.FirstLeaderEpoch()
+		partition.LeaderEpoch = max(partition.LeaderEpoch, t.FirstLeaderEpoch())
 		records = append(records, versioned(partitionRecordVersion, partition))
 	}
 	return records, nil

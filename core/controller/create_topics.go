@@ -174,7 +174,7 @@ func describeConfigs(settings config.TopicSettings) (rows []protocol.CreatableTo
 func (c *Controller) newPartition(topic protocol.UUID, id int32, replicas []int32) *protocol.PartitionRecord {
 	partition := &protocol.PartitionRecord{}
 	partition.Default()
-	partition.PartitionId, partition.TopicId, partition.LeaderEpoch, partition.PartitionEpoch = id, topic, 0, 0
+	partition.PartitionId, partition.TopicId, partition.LeaderEpoch, partition.PartitionEpoch = id, topic, c.image.NewPartitionEpoch(), 0
 	partition.Replicas, partition.Isr, partition.Leader = replicas, c.activeBrokers(replicas), c.activeBrokers(replicas)[0]
 	for _, id := range replicas {
 		partition.Directories = append(partition.Directories, c.directoryFor(id))

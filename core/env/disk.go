@@ -125,11 +125,14 @@ type DiskDescription struct {
 	// Boot identifies the current boot of the machine, or is "" if unknown. Unsynced writes remain
 	// visible as long as it is unchanged.
 	Boot string
-	// Location identifies the locked directory apart from its contents, or is "" if unknown. It has no
-	// spaces. A copy of the files has another one, whereas a renamed directory and a snapshot of the
-	// device keep it.
+	// Location identifies the locked directory, its LocationFile and its device apart from their
+	// contents, or is "" if unknown. Its parts are separated by slashes, have no spaces, and are empty
+	// if unknown. A copy changes a part, whereas a rename and a rollback of the device change none.
 	Location string
 }
+
+// LocationFile is the file in a locked directory whose identity is part of DiskDescription.Location.
+const LocationFile = "last-location"
 
 // Disk errors, to be tested with errors.Is. Treat any other error as ErrIO.
 //

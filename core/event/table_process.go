@@ -71,6 +71,8 @@ var (
 		"A starting voter looks for a majority.")
 	BrokerDuplicateID = declare(Warn, "broker.duplicate_id", "broker",
 		"Another process is registered with this `node.id`.")
+	BrokerCopyRecovered = declare(Warn, "broker.copy_recovered", "path",
+		"The cluster has started on copies of its directories, and begins a new history.")
 	BrokerControllerListenerUnavailable = declare(Warn, "broker.controller_listener_unavailable", "error",
 		"A controller listener is missing or could not be bound, so other nodes may not reach this one.")
 	BrokerMetadataNotApplied = declare(Warn, "broker.metadata_not_applied", "state",

@@ -22,9 +22,8 @@ func SkipLostEpochs(known, clock int32) int32 {
 	return int32(min(int64(clock)+gaps*leaderEpochGap, (int64(known)+math.MaxInt32)/2))
 }
 
-// WasRebuiltBetween reports whether two leader epochs of a partition are so far apart that a rebuilt
-// log must have skipped epochs between them. The earlier one may belong to the lost log.
-func WasRebuiltBetween(earlier, later int32) bool { return later-max(earlier, 0) > leaderEpochGap/2 }
+// WasRebuiltBetween is history.WasRebuiltBetween, for replicas and for the models outside core.
+func WasRebuiltBetween(earlier, later int32) bool { return history.WasRebuiltBetween(earlier, later) }
 
 // FirstLeaderEpoch returns the leader epoch of a partition that is added to the topic. It includes
 // the topic's gaps, because a lost log may have added the same partition.
@@ -34,6 +33,15 @@ func (t *Topic) FirstLeaderEpoch() int32 {
 		return 0
 	}
 	return first.LeaderEpoch
+}
+
+// NewPartitionEpoch returns the leader epoch of a new topic's partitions. Until a recovery is confirmed,
+// the topic may replace a lost one of its name, whose consumers still have their positions (rule S53).
+func (i *Image) NewPartitionEpoch() int32 {
+	if !history.CleanupHold.IsSet(i) {
+		return 0
+	}
+	return SkipLostEpochs(0, int32(history.Clock.Of(i)))
 }
 
 // CheckSuccessor returns an error if a leader epoch is lower in a later image, which proves that the

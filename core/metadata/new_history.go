@@ -34,8 +34,9 @@ const (
 	// StoreHeld only reads the store until the operator takes it over. Each tiered partition
 	// continues at the store's end if its log ends earlier.
 	StoreHeld StoreUse = iota
-	// StoreTakenOver uses the store at once. The image's end must be above all claims in the store.
-	StoreTakenOver
+	// StoreRestored is StoreHeld for logs that end where the store does. The image's end must be above
+	// all claims in the store.
+	StoreRestored
 	// StoreUnused forgets the store. The cluster must get a new ID, and have no remote records.
 	StoreUnused
 )
@@ -67,9 +68,50 @@ func (h NewHistory) EpochAfter(known int32) int32 { return SkipLostEpochs(known,
 // BeginHistory returns the records of the snapshot with which a new history continues from the
 // image. It does not change the image. The snapshot's offset must be at least the image's end.
 func (i *Image) BeginHistory(h NewHistory) []protocol.Record {
-	next := i.Copy()
+	next := i.withNewHistory(h)
 	next.openTxn = nil // no controller will complete it
+	next.forgetAddresses()
+	return next.Records()
+}
 
+// AppendHistory returns the records with which an active controller begins a new history that holds
+// the store. The addresses stay, because brokers that are running would not register again.
+func (i *Image) AppendHistory(now int64) (records []protocol.Record) {
+	next := i.withNewHistory(NewHistory{Now: now, Store: StoreHeld})
+	records = append(records, protocol.Record{Message: &protocol.ProducerIdsRecord{
+		BrokerId: -1, BrokerEpoch: -1, NextProducerId: next.NextProducerID,
+	}})
+	for name, value := range next.facts().Values.All {
+		if old, isSet := i.BrokerSetting(historyBroker, name); !isSet || old != value {
+			records = append(records, factRecord(name, protocol.String(value)))
+		}
+	}
+	for _, t := range next.Topics.All {
+		for _, p := range t.Partitions.All {
+			version, m := p.record()
+			records = append(records, protocol.Record{Version: version, Message: m})
+		}
+	}
+	return records
+}
+
+// AppendPartitionHistory returns the record that begins a new history for one partition alone.
+func (i *Image) AppendPartitionHistory(p *Partition, now int64) protocol.Record {
+	next := *p
+	next.LeaderEpoch, next.PartitionEpoch = NewHistory{Now: now}.EpochAfter(p.LeaderEpoch), p.PartitionEpoch+1
+	next.Recovering = p.Recovering || i.isTiered(p.Topic) // rule R12
+	version, m := next.record()
+	return protocol.Record{Version: version, Message: m}
+}
+
+func (i *Image) isTiered(topic string) bool {
+	value, _ := i.Setting(topic, "remote.storage.enable")
+	return strings.EqualFold(strings.TrimSpace(value), "true")
+}
+
+// withNewHistory returns a copy that has the numbers and holds of the new history.
+func (i *Image) withNewHistory(h NewHistory) *Image {
+	next := i.Copy()
 	next.NextProducerID = i.ProducerIDAt(h.Now) + producerIDGap + int64(h.clock())*producerIDsPerSecond
 	next.setFact(history.FirstProducerID, next.NextProducerID)
 	if h.HasUnevenLogs {
@@ -81,16 +123,16 @@ func (i *Image) BeginHistory(h NewHistory) []protocol.Record {
 		next.setFact(history.AccessHold, 1)
 	}
 	next.skipEpochs(h)
-	next.forgetAddresses()
 	switch h.Store {
 	case StoreHeld:
 		next.holdStore(h.clock())
-	case StoreTakenOver:
+	case StoreRestored:
 		next.setFact(horizonName, int64(next.End))
+		next.setFact(history.StoreHold, 1)
 	case StoreUnused:
 		next.forgetStore()
 	}
-	return next.Records()
+	return next
 }
 
 func (i *Image) setFact(name history.Fact, value int64) {
@@ -130,8 +172,7 @@ func isTieredFact(name string) bool { return strings.HasPrefix(name, "tiered.") 
 func (i *Image) holdStore(clock int32) {
 	hasStore := slices.ContainsFunc(i.facts().Values.Keys(), isTieredFact)
 	for name, t := range i.Topics.All {
-		value, _ := i.Setting(name, "remote.storage.enable")
-		if !strings.EqualFold(strings.TrimSpace(value), "true") {
+		if !i.isTiered(name) {
 			continue
 		}
 		hasStore = true

@@ -293,9 +293,17 @@ var (
 		Name: "recovery-keeps-producers", Claim: "C18", Invariant: "OldHistoryContinued", Package: "core/api",
 		Origin: "a transactional ID keeps its producer ID after a recovery, and commits aborted records (rule S50)",
 	})
-	LostPositionNeedsEpoch = declare(Entry{
-		Name: "lost-position-needs-epoch", Claim: "C18", Invariant: "UnlikeModel", Package: "core/api", Profile: "scenarios",
-		Origin: "a lost position without a leader epoch is committed, and the group skips new records (rule S53)",
+	RecoveryReusesOffsets = declare(Entry{
+		Name: "recovery-reuses-offsets", Claim: "C18", Invariant: "UnlikeModel", Package: "core/storage", Profile: "scenarios",
+		Origin: "new records get the offsets of lost ones, and a group that has kept its position skips them (rule S53)",
+	})
+	CopyContinuesHistory = declare(Entry{
+		Name: "copy-continues-history", Claim: "C18", Invariant: "UnlikeModel", Package: "core", Profile: "scenarios",
+		Origin: "a backup that starts without recover-directory reuses offsets, and keeps its producers (rule S64)",
+	})
+	CopyVotes = declare(Entry{
+		Name: "copy-votes", Claim: "C16", Invariant: "CommittedMetadata", Package: "core/raft", Profile: "scenarios",
+		Origin: "two restored voters elect each other, and committed metadata is lost (rule S65)",
 	})
 	IdempotentRetryNotCompared = declare(Entry{
 		Name: "idempotent-retry-not-compared", Claim: "C8", Invariant: "UnlikeModel", Package: "core/api", Profile: "scenarios",

@@ -53,7 +53,7 @@ func (q *Quorum) raftOptions() raft.Options {
 	o := raft.Options{
 		ID: q.options.Self, Directory: q.directory.Identity.Directory, Random: q.env.Random,
 		FetchTicks: max(2, int(q.options.FetchTimeout/tickInterval)), ElectionTicks: max(2, int(q.options.ElectionTimeout/tickInterval)),
-		Committed: q.applied,
+		Committed: q.applied, IsCopy: q.directory.IsCopy,
 	}
 	e := q.voterHistory.current()
 	o.Voters, o.VotersEnd = e.voters(), e.end
@@ -263,6 +263,10 @@ func (q *Quorum) DescribeNoLeader() string {
 	}
 	if q.avoidsVoter() {
 		return text + "; " + q.movedAdvice()
+	}
+	if unheard := q.node.UnheardVoters(); len(unheard) > 0 {
+		return fmt.Sprintf("%s; this node's data directory is a copy, so it votes only once the voters %d are running, "+
+			"or a leader has admitted it; only if they are lost for good, %s", text, unheard, recoveryAdvice)
 	}
 	if q.node.State().IsNewVoter {
 		text += "; this node's data directory is new: it votes once all nodes of a new cluster are running, " +

@@ -100,6 +100,7 @@ func (r *Recovery) Write(t *task.Task, e env.Env, d *storage.Directory) error {
 		q.log.Reset(name.End)
 		q.storedVoters = storedVoters{known: true, voters: []int32{self.VoterId}}
 		storeState(t)
+		d.WriteLocation(t) // a copy needs no second recovery (rule S64)
 	}
 	return cmp.Or(d.Failure(), err)
 }

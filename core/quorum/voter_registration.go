@@ -110,6 +110,7 @@ func (q *Quorum) maintainRegistration(leader int32) {
 				q.sendRegistrationRequest(leader, m, removeVoterVersion, nil)
 			}
 		})
+	case q.directory.IsCopy(): // the original may still run, and must keep its address (rule S65)
 	case !slices.Equal(e.record.Voters[i].Endpoints, endpoints):
 		m := protocol.NewUpdateRaftVoterRequest()
 		m.ClusterId, m.VoterId, m.VoterDirectoryId = protocol.String(q.directory.Identity.ClusterID), q.options.Self, q.directory.Identity.Directory

@@ -38,8 +38,14 @@ func (q *Quorum) initVoters() error {
 	}
 	ids, named := e.voterIDs(), voterIDs(q.options.Voters)
 	votes := slices.ContainsFunc(e.voters(), func(v raft.Voter) bool { return v.Is(q.options.Self, q.directory.Identity.Directory) })
+	isSoleVoter := votes && len(ids) == 1
+	namesOthers := slices.ContainsFunc(named, func(id int32) bool { return id != q.options.Self })
 	switch {
-	case votes && len(ids) == 1 && (len(named) > 1 || len(named) == 1 && named[0] != q.options.Self):
+	case isSoleVoter && q.directory.IsCopy() && (namesOthers || len(q.options.Bootstrap) > 1): // rule S65
+		return fmt.Errorf("%s is a copy from a time when node %d was the only voter, but the config names other controllers, "+
+			"so it could lead a second cluster: start with an empty directory to join them or, if the whole cluster "+
+			"returns to this copy, run barnabas recover-directory", q.directory.Path(), q.options.Self)
+	case isSoleVoter && namesOthers:
 		event.QuorumSoleVoter.Logf(q.env.Log,
 			"this data directory belongs to a cluster whose only voter is node %d, and stays in that cluster: "+
 				"the voter set is stored in the metadata log, and controller.quorum.voters only provides addresses", q.options.Self)
@@ -50,8 +56,8 @@ func (q *Quorum) initVoters() error {
 		event.QuorumDirectoryDiffers.Logf(q.env.Log,
 			"node %d is a voter with a different data directory: with this one it is an observer until it is added as a voter again", q.options.Self)
 	}
-	isPlaced := len(q.options.Bootstrap) > 0 || e.record != nil || slices.ContainsFunc(named, func(id int32) bool { return id != q.options.Self })
-	if !isPlaced && !(votes && len(ids) == 1) {
+	isPlaced := len(q.options.Bootstrap) > 0 || e.record != nil || namesOthers
+	if !isPlaced && !isSoleVoter {
 		return fmt.Errorf("the voters of the metadata quorum are nodes %d, but their addresses are unknown: "+
 			"list them in controller.quorum.voters or controller.quorum.bootstrap.servers", ids)
 	}

@@ -94,7 +94,7 @@
 //
 // Rule S51. A new history holds retention, compaction and the expiry of coordinator state. It also
 // treats the object store as foreign, although it adopts the old history's claims (R9) to read it.
-// The operator releases each hold separately; a restore from the store takes it over at once. Why:
+// The operator releases each hold separately. Why:
 // a lost change may have raised a retention, and only the operator knows whether the old cluster
 // still runs. A restored backup also serves only super users until its cleanup is released, because
 // it may have users and ACLs that were revoked.
@@ -107,11 +107,11 @@
 // voter, if it does not know its own address, or if its config names no other node. It then counts
 // as a clone (S18).
 //
-// Rule S53. After a recovery, the group coordinator asks a partition's leader before it commits a
-// position (core/api/commit_positions.go). Gap: a lost position below the log end passes once the
-// recovery is confirmed, or if it has no leader epoch and its client has since joined, got a producer
-// ID or fetched offsets. Why: new records reuse the offsets of lost ones, and the group would skip
-// them. Some clients always commit a wrong epoch.
+// Rule S53. A leader whose epoch has skipped a history appends an empty batch of one to two billion
+// offsets before its next one (core/storage/log_offset_gap.go). A topic that is created before the
+// confirmation begins with one too. Gap: a position can lie beyond it if more records were lost, or if
+// an earlier recovery skipped more. Why: a consumer that has kept its position would skip the new
+// records at lost offsets, and many clients do not compare leader epochs.
 //
 // Rule S54. A coordinator removes the members that its log records from before the first leader
 // epoch of the history, and counts as loading until then. Why: a client without leader epochs would
@@ -129,9 +129,21 @@
 // Rule S57. A block of producer IDs begins where the clock says (metadata.Image.ProducerIDAt), and so
 // does the first new schema ID in each leader epoch of the registry's topic. A leader compares each
 // retry with the stored batch. Gap: a controller or registry of release 0.9 continues at the next ID.
-// A machine that is rolled back with its memory continues its block. Only a recovery fences producer
-// epochs (S50). Why: a rollback in place looks like a restart, and an empty directory like a new
+// Both also skip at random, for a clock that has returned. A machine that is rolled back with its memory
+// continues its block. Only a recovery fences producer epochs (S50). Why: a rollback in place looks like a restart, and an empty directory like a new
 // cluster, but their clients keep their IDs.
+//
+// Rule S64. A directory records the identities of itself, of a file and of its device. It is a copy if
+// one differs, until it is admitted (core/copied_directory.go). An active controller that is a copy
+// begins a new history when a broker that is one registers, unless an original broker came first.
+// Otherwise such a broker begins one for the partitions that have no other complete replica. Gap: a
+// rollback in place changes no identity, and a dedicated controller is admitted once it follows a
+// leader. Why: nobody remembers a command while restoring.
+//
+// Rule S65. A copied voter takes part in an election only after a request from each other voter, and
+// only for a log that is as new as all of theirs. It keeps the original's address in the voter set. A
+// copy of a sole voter does not start if its config names other controllers. Why: it may have forgotten
+// votes and records, whereas a cluster whose nodes were all moved must still elect a leader.
 //
 // # Corrupt metadata
 //

@@ -82,7 +82,9 @@ func (n *Node) tallyVotes() {
 	}
 	switch rejected := len(n.votes) - granted; {
 	case granted >= needed && n.role == Prospective:
-		n.startElection()
+		if n.mayStartElection() {
+			n.startElection()
+		}
 	case granted >= needed:
 		n.becomeLeader()
 	case rejected > len(n.voters)-needed && n.role == Prospective:
@@ -105,7 +107,8 @@ func (n *Node) HandleVote(v Vote) Response {
 		return n.response(false)
 	}
 	n.observeEpoch(v.Epoch, NoVoter)
-	if v.Epoch < n.state.Epoch || !n.isCandidateUpToDate(v) {
+	n.noteCandidate(v)
+	if v.Epoch < n.state.Epoch || !n.isCandidateUpToDate(v) || !n.maySupport(v) {
 		return n.response(false)
 	}
 	if v.PreVote && n.role == Candidate && n.log.End() == 0 {

@@ -41,6 +41,8 @@ type Options struct {
 	ElectionTicks int
 	// Committed is the offset known to be committed at startup because a snapshot covers it.
 	Committed record.Offset
+	// IsCopy, if not nil, reports whether the node's directory is a copy that no leader has admitted.
+	IsCopy func() bool
 }
 
 // Role is a node's role in its epoch.
@@ -76,6 +78,7 @@ type Node struct {
 	hasFetchedFromLeader bool // a fetch from the current leader succeeded, so it is known to be alive
 	votes                []voteResult
 	foreignEpoch         int32 // see ForeignEpoch
+	copy                 copyState
 
 	grantingVoters []int32        // leader only: the voters that elected it
 	replicas       []replicaState // leader only: the other voters
@@ -231,6 +234,7 @@ func (n *Node) observeEpoch(epoch, leader int32) {
 // Tick advances the node's logical clock.
 func (n *Node) Tick() {
 	n.ticks++
+	n.tickCopy()
 	if n.role == Leader {
 		n.tickLeader()
 		return

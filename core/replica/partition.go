@@ -117,6 +117,12 @@ func (p *Partition) LastStableOffset() record.Offset { return p.Log.LastStableOf
 // it, the true high watermark may be unknown.
 func (p *Partition) EpochStart() record.Offset { return p.epochStart }
 
+// IsInPendingGap reports whether the next append skips the offset (rule S53). A consumer at such a
+// position must wait, because its reset policy could skip the records that arrive meanwhile.
+func (p *Partition) IsInPendingGap(offset record.Offset) bool {
+	return p.Log.End() < offset && offset <= p.Log.End()+p.Log.PendingGap(p.epoch)
+}
+
 // FetchLag returns how many offsets a follower ends below the last high watermark that it has received.
 func (p *Partition) FetchLag() int64 {
 	if p.role != roleFollower {

@@ -41,7 +41,7 @@ func (p *Plan) writeLogsAndMetadata(t *task.Task, e env.Env, d *storage.Director
 	}
 	// The metadata log continues above every offset in a topic or writer object (rule R9).
 	image := &metadata.Image{End: p.metadataEnd + 1}
-	history := metadata.NewHistory{Now: int64(e.Clock.Wall()), Store: metadata.StoreTakenOver}
+	history := metadata.NewHistory{Now: int64(e.Clock.Wall()), Store: metadata.StoreRestored}
 	for _, topic := range p.Topics {
 		for _, partition := range topic.Partitions {
 			name := fmt.Sprintf("%s-%d", topic.Name, partition.Index)

@@ -7,6 +7,8 @@ import (
 
 	"barnabas/core"
 	"barnabas/core/config"
+	facts "barnabas/core/internal/history"
+	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/storage"
 	"barnabas/core/task"
@@ -69,7 +71,7 @@ func TestBrokerStartsOnTheRestoredDirectory(t *testing.T) {
 		t.Errorf("the restore changed the store with %d requests", n)
 	}
 	f.logs = nil
-	for range 2 {
+	for round := range 2 {
 		b := f.openBroker(o)
 		image, p := b.Image(), b.Replicas().Find(ordersID, 0)
 		if retention, _ := image.Setting("orders", "retention.ms"); b.Directory().Identity.ClusterID != cluster || retention != "-1" ||
@@ -77,16 +79,27 @@ func TestBrokerStartsOnTheRestoredDirectory(t *testing.T) {
 			t.Fatalf("got cluster %s, retention.ms=%s, %d replicas, next producer ID %d",
 				b.Directory().Identity.ClusterID, retention, b.Replicas().Len(), image.NextProducerID)
 		}
-		f.wait("the markers are committed", func() bool { return p.IsLeader() && p.LastStableOffset() == 8 })
+		f.wait("the markers are committed", func() bool { return p.IsLeader() && p.LastStableOffset() == p.Log.End() })
+		end := p.Log.End() // a gap precedes the two markers
 		if l := p.Log; l.Start() != 2 || l.LocalStart() != 6 || l.Epochs().At(3) != 1 || l.Epochs().At(5) != 4 || l.Epochs().At(6) <= 2000 {
 			t.Errorf("got start %d, local start %d, epochs %v", l.Start(), l.LocalStart(), l.Epochs().All())
 		}
 		if image.Partition(ordersID, 0).Recovering {
 			t.Error("the leader was elected from outside the ISR")
 		}
-		if got := p.Log.AbortedIn(6, 8); len(got) != 1 || got[0].Producer != aborted || got[0].First != 5 {
+		if got := p.Log.AbortedIn(end-2, end); len(got) != 1 || got[0].Producer != aborted || got[0].First != 5 {
 			t.Errorf("aborted transactions: got %+v, want that of producer %d", got, aborted)
 		}
+		if isHeld := facts.StoreHold.IsSet(image); isHeld != (round == 0) || end < 1e9 {
+			t.Fatalf("start %d: the store is held: %t, and the log ends at %d", round, isHeld, end)
+		}
+		release := &protocol.ConfigRecord{
+			ResourceType: metadata.ResourceBroker, ResourceName: facts.Broker, Name: string(facts.StoreHold),
+		}
+		_ = f.run(func(*task.Task) error { // it cannot fail
+			b.Quorum().Append([]protocol.Record{{Message: release}}, func(error) {})
+			return nil
+		})
 		f.wait("the deleted topic is swept", func() bool { return f.store.Names(tier.TopicPrefix(cluster, deleted.topic)) == nil })
 	}
 	for _, name := range restored {

@@ -86,7 +86,11 @@ func (p *compactionPass) buildOffsetMap(t *task.Task) error {
 	l, o := p.log, &p.log.directory.options.Compaction
 	from := max(l.compaction.cleanEnd, l.LocalStart())
 	id := l.directory.env.Random.UUID(env.StreamKeySecret, uint64(l.Number), uint64(p.started))
-	p.offsets = newOffsetMap(sipKeyOf(id), int(min(p.end-from, math.MaxInt32)),
+	keys := int64(p.end - from)
+	if keys >= minOffsetGap { // the offsets of a recovery's gap have no keys
+		keys = min(keys, l.bytes)
+	}
+	p.offsets = newOffsetMap(sipKeyOf(id), int(min(keys, math.MaxInt32)),
 		min(o.KeyBytes, l.directory.env.Knobs.Of(simhook.KnobKeyTable)))
 	p.offsets.end, p.txns = from, l.compaction.txnOutcomesBelow(p.end)
 	for _, s := range l.segments {

@@ -11,12 +11,12 @@ import (
 )
 
 // A copy of a directory has the contents of the original, but the file system gives it another
-// identity. The directory records that identity in a small file, and so recognizes a copy (rule R13).
+// identity. The directory records that identity in a small file, and so recognizes a copy (rule S64).
 //
 // Without an intact file, the directory counts as the original.
 
 // LocationFile holds one line: env.DiskDescription.Location, and its checksum.
-const LocationFile = "last-location"
+const LocationFile = env.LocationFile
 
 func locationLine(location string) string {
 	return fmt.Sprintf("%s %08x\n", location, crc32.ChecksumIEEE([]byte(location)))
@@ -31,38 +31,60 @@ func parseLocation(contents string) string {
 	return location
 }
 
+// isElsewhere reports whether two locations differ in a part that both have. A part that only one has
+// proves nothing, because a container or another kernel may hide it.
+func isElsewhere(a, b string) bool {
+	these, those := strings.Split(a, "/"), strings.Split(b, "/")
+	for i := range min(len(these), len(those)) {
+		if these[i] != "" && those[i] != "" && these[i] != those[i] {
+			return true
+		}
+	}
+	return false
+}
+
 func (d *Directory) readLocationFile(t *task.Task) {
-	if d.env.Disk.Describe().Location == "" {
+	location := d.env.Disk.Describe().Location
+	if location == "" {
 		return
 	}
 	if p, err := readFile(t, d.env.Disk, d.options.Dir+"/"+LocationFile, maxSmallFileBytes); err == nil {
-		d.node.location = parseLocation(string(p))
+		d.node.isCopy = isElsewhere(parseLocation(string(p)), location)
 	}
 }
 
-// IsCopy reports whether the files were copied from another directory, and AdoptLocation has not
-// been called since.
-func (d *Directory) IsCopy() bool {
-	return d.node.location != "" && d.node.location != d.env.Disk.Describe().Location
-}
+// IsCopy reports whether the files were copied from another directory, and the location has not been
+// adopted since.
+func (d *Directory) IsCopy() bool { return d.node.isCopy }
 
-// AdoptLocation makes this directory the original of later copies. If the file cannot be written,
-// the next process tries again.
+// AdoptLocation calls WriteLocation in the background, once per process.
 func (d *Directory) AdoptLocation() {
-	location := d.env.Disk.Describe().Location
-	if location == d.node.location {
+	if d.node.isAdopted || d.env.Disk.Describe().Location == "" {
 		return
 	}
-	d.node.location = location
+	d.node.isCopy, d.node.isAdopted = false, true
 	d.startTask(ioclass.Commit, "note the directory's location", func(t *task.Task) {
 		defer d.tasks.done()
-		file, err := d.env.Disk.Open(d.options.Dir+"/"+LocationFile, env.OpenCreate).Wait(t)
-		if err != nil {
-			return
-		}
-		defer file.Close()
-		if _, err := file.WriteAt([]byte(locationLine(location)), 0).Wait(t); err == nil {
-			_, _ = file.Sync().Wait(t)
-		}
+		d.WriteLocation(t)
 	})
+}
+
+// WriteLocation makes this directory the original of later copies. If the file cannot be written, the
+// next process takes the directory for a copy again. An unchanged file is written too, so that a tool
+// that restores only the modified files replaces it.
+func (d *Directory) WriteLocation(t *task.Task) {
+	if d.env.Disk.Describe().Location == "" {
+		return
+	}
+	d.node.isCopy = false
+	file, err := d.env.Disk.Open(d.options.Dir+"/"+LocationFile, env.OpenCreate).Wait(t)
+	if err != nil {
+		return
+	}
+	defer file.Close()
+	line := locationLine(d.env.Disk.Describe().Location) // it now includes the file's own identity
+	if _, err := file.WriteAt([]byte(line), 0).Wait(t); err == nil {
+		_, _ = file.Sync().Wait(t)
+		_, _ = d.env.Disk.SyncDir(d.options.Dir).Wait(t)
+	}
 }

@@ -23,3 +23,14 @@ func TestParseLocation(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyKnownPartsOfALocationAreCompared(t *testing.T) {
+	for recorded, want := range map[string]bool{
+		"": false, "a": false, "a/b//d": false, "a//c/d": false, "a/b/c/d/e": false,
+		"x": true, "a/x//d": true, "a/b//x": true,
+	} {
+		if got := isElsewhere(recorded, "a/b//d"); got != want {
+			t.Errorf("%q: got %t, want %t", recorded, got, want)
+		}
+	}
+}

@@ -19,7 +19,8 @@ type nodeState struct {
 	pastDurability []Durability // the configs under which the recovered journal was written, in order (rule J17)
 	bootFile       env.File     // records the boot ID for the current broker epoch, or nil
 	sameBoot       bool         // the machine has not rebooted since the newest broker epoch began
-	location       string       // as in LocationFile, or ""
+	isCopy         bool         // LocationFile names another location
+	isAdopted      bool         // this process has written LocationFile, or is about to
 }
 
 // QuorumState returns the newest quorum state that was passed to Vote, or nil.

@@ -129,7 +129,7 @@
 //   - compaction-reserve: space for compaction on a full disk (rule A9)
 //   - scrub-position: where the scrub continues after a restart
 //   - last-boot: the boot id at the last registration, under replicated
-//   - last-location: the directory's identity in its file system, which shows a copy (rule R13)
+//   - last-location: the directory's identity in its file system, which shows a copy (rule S64)
 //   - *.deleted, *-delete: files awaiting removal
 //
 // # Large appends, reads and compaction

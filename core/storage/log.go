@@ -151,8 +151,8 @@ func (l *Log) KnownHighWatermark() record.Offset {
 }
 
 // AppendAsLeader assigns the next offsets and the leader epoch to the batch, appends a copy of p,
-// and returns the base offset. The caller must have validated the batch and its producer. Errors:
-// ErrBusy, ErrStopping, journal.ErrFull, journal.ErrOffline.
+// and returns the base offset, which follows the PendingGap. The caller must have validated the batch
+// and its producer. Errors: ErrBusy, ErrStopping, journal.ErrFull, journal.ErrOffline.
 func (l *Log) AppendAsLeader(p []byte, h record.Header, epoch record.LeaderEpoch) (record.Offset, error) {
 	if err := l.checkLeaderCapacity(len(p), h.Attributes.IsControl()); err != nil {
 		return -1, err
@@ -161,11 +161,17 @@ func (l *Log) AppendAsLeader(p []byte, h record.Header, epoch record.LeaderEpoch
 		return -1, ErrBusy
 	}
 	assert.That(h.Length == len(p), "a leader appends one batch at a time")
-	h.BaseOffset, h.LeaderEpoch = l.End(), epoch
 	if epoch > l.epochs.Latest() {
 		l.BeginEpoch(epoch)
 	}
 	l.isLeading = true
+	if gap := l.PendingGap(epoch); gap > 0 {
+		if err := l.fillGap(l.End()+gap, epoch); err != nil {
+			return -1, err
+		}
+		return l.AppendAsLeader(p, h, epoch) // the gap may have taken the remaining capacity
+	}
+	h.BaseOffset, h.LeaderEpoch = l.End(), epoch
 	record.Patch(l.appendBatch(p, &h, len(p)), h.BaseOffset, epoch)
 	return h.BaseOffset, nil
 }

@@ -169,14 +169,14 @@
 // uploaded records as their trailers say. While the store fails or is foreign, only an operator can
 // end the wait. Why: uploaded records are committed (R2), so the store is a replica, and a new epoch
 // at a lower offset would disown them (R1). Gap: nothing marks a partition's only replica after its
-// directory alone was copied back.
+// directory alone was rolled back in place.
 //
 // A store that is held after a recovery (S51) extends a log with committed local records only if it
 // has the last of them. Otherwise the operator chooses between the log and the store. Gap: a copy of
 // the cluster that has continued the log passes for the old history.
 //
-// Rule R13. Each directory records its identity in the file system. A node whose directory has another
-// one holds the store (S51) if it becomes the active controller before it has followed one. Why: rule
-// R9 needs a running original, whereas one node that was moved continues its cluster's history. Gap: a
-// clone of the device keeps the identity, and some FUSE file systems have none.
+// Rule R13. A node whose directory is a copy (S64) holds the store (S51) if it becomes the active
+// controller before it is admitted. Why: rule R9 needs a running original, whereas one node that was
+// moved continues its cluster's history. Gap: a clone that keeps the device's serial number passes for
+// the original, and some FUSE file systems have no identity.
 package tier

@@ -53,9 +53,6 @@ type Connection struct {
 	namesSoftware bool
 	entry         *clienttable.Entry // see Entry
 
-	// HasFetchedOffsets is set by the first OffsetFetch, with which a consumer begins (rule S53).
-	HasFetchedOffsets bool
-
 	isDisconnectDue bool  // see DisconnectAfter
 	relay           *Peer // to the broker that its requests are relayed to, or nil
 }

@@ -3,6 +3,7 @@ package registry_test
 import (
 	"encoding/json"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"barnabas/net/registry"
@@ -19,7 +20,8 @@ func (n node) register(t *testing.T, name string) int {
 	return response.ID
 }
 
-// The directory is copied back twice, without a recovery command.
+// The directory is copied back twice, without a recovery command. Without its location, it looks as after
+// a rollback in place.
 func TestRollbackRepeatsNoID(t *testing.T) {
 	c := startCluster(t)
 	n := c.start(registry.Options{})
@@ -30,6 +32,7 @@ func TestRollbackRepeatsNoID(t *testing.T) {
 	c.Stop()
 	backup := t.TempDir()
 	must(t, os.CopyFS(backup, os.DirFS(c.DataDir())))
+	must(t, os.Remove(filepath.Join(backup, "last-location")))
 
 	issued := map[int]bool{1: true}
 	for _, name := range []string{"payments", "refunds"} {

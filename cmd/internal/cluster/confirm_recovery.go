@@ -15,12 +15,11 @@ import (
 	"barnabas/core/protocol"
 )
 
-const confirmRecoveryHelp = `Lets a recovered cluster delete records again. After restore, recover-directory, recover-quorum or a
-rebuild of the journal, configs may have returned to older values. So retention, compaction and the
-expiry of group offsets wait, and barnabas cluster status reports the state unconfirmed. First check
-the retention and cleanup.policy of the topics and brokers, and repeat the changes that were lost.
-Restart the applications too: until the confirmation, the brokers reject the commit of any position
-that the recovery has lost, and afterward only of one beyond the end of its partition.
+const confirmRecoveryHelp = `Lets a recovered cluster delete records again. After restore, recover-directory, recover-quorum, a
+rebuild of the journal or a start on copied directories, configs may have returned to older values. So
+retention, compaction and the expiry of group offsets wait, and barnabas cluster status reports the
+state unconfirmed. First check the retention and cleanup.policy of the topics and brokers, and repeat
+the changes that were lost, including the creation of topics.
 After restore --point, only super users are served until then, so first revoke again the users, tokens
 and ACLs that you revoked after the backup.
 
@@ -28,9 +27,9 @@ The command first lists what the current configs will delete at once. The amount
 because retention deletes whole segments. The list has only the topics that you may describe.
 
 A recovered cluster with tiered storage also only reads the object store, and reports the state
-store-read-only. So does one that has started on copies of its directories. --take-over-store ends
-that. The old cluster must be gone for good, because this one then deletes objects by its own
-retention. Never pass the flag to a test copy that shares the original's store.
+store-read-only. --take-over-store ends that. The old cluster must be gone for good, because this one
+then deletes objects by its own retention. Never pass the flag to a test copy that shares the
+original's store.
 
 The command asks for confirmation; without a terminal it needs --yes. It needs Describe and
 AlterConfigs on the cluster, and for the list DescribeConfigs on the topics.

@@ -35,7 +35,8 @@ A voter that was given up as lost must return with an empty directory.
 ` + newHistoryHelp
 
 const recoverDirectoryHelp = `Prepares a data directory from a backup or a snapshot, for a restore or for a test copy. Run it
-before the first start, as the broker's user and with the broker's config.
+before the first start, as the broker's user and with the broker's config. A copy of the files
+recovers without it, but a volume that was rolled back in place looks as after a restart.
 
 For a cluster, copy back the directories of all nodes. Run it once, with the config of one
 controller. Each DIRECTORY is the data directory of another node, and is only read. As with
@@ -45,8 +46,8 @@ node of a cluster whose other nodes keep their state.
 ` + newHistoryHelp
 
 const newHistoryHelp = `
-The cluster begins a new history, which needs a correct clock. It skips the producer IDs, epochs and
-schema IDs that the old one may have issued, fences transactional producers, ends their
+The cluster begins a new history, which needs a correct clock. It skips the offsets, producer IDs,
+epochs and schema IDs that the old one may have issued, fences transactional producers, ends their
 transactions, and forgets the nodes' addresses. Retention, compaction and changes of the object
 store wait for barnabas cluster confirm-recovery.
 

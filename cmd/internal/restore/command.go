@@ -25,8 +25,8 @@ const help = pointHelp + `Without --point, rebuilds one broker's directory from 
 keep their IDs, configs and offsets, and get one replica. No records are copied: the broker reads
 them from the store. The directory must be new or empty, and restore never writes to the store.
 
-The old cluster must be gone for good, because the restored one takes over its objects and deletes
-those that expire. For a rehearsal while the old cluster runs, use --dry-run or a copy of the store.
+The restored cluster only reads the store, so a rehearsal is safe while the old cluster runs. Once that
+is gone for good, run barnabas cluster confirm-recovery --take-over-store.
 
 Not restored: records that were not uploaded, compacted and other topics without tiered storage,
 group offsets, users, ACLs, quotas and broker configs. Each partition ends at its own last upload.

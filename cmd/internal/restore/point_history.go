@@ -93,8 +93,11 @@ func abortTransactions(t *task.Task, d *storage.Directory, log *storage.Log, epo
 		}
 	}
 	for len(markers) > 0 {
-		record.Patch(markers[0], log.End(), epoch)
-		switch _, err := log.AppendAsFollower(markers[0]); {
+		h, err := record.ParseHeader(markers[0])
+		if err == nil {
+			_, err = log.AppendAsLeader(markers[0], h, epoch)
+		}
+		switch {
 		case err == nil:
 			markers = markers[1:]
 		case errors.Is(err, storage.ErrBusy) && d.Failure() == nil:

@@ -143,7 +143,7 @@ group offsets, users, ACLs, quotas and broker configs. Topics and records that w
 before the loss may be back. Configs may be outdated, so retention waits until you have checked them
 and run barnabas cluster confirm-recovery.
 
-Make sure that the old cluster is gone for good: two clusters would delete each other's objects.
+The store stays read-only. Add --take-over-store once the old cluster is gone for good.
 `
 
 func (r *report) writeWarnings(b *strings.Builder) {

@@ -67,8 +67,12 @@ func (f Fact) Of(i Image) int64 {
 // begin at Clock plus a multiple of it.
 const EpochGap = 1_000_000
 
+// WasRebuiltBetween reports whether two leader epochs of a partition are so far apart that a new
+// history must have skipped epochs between them. The earlier one may belong to the lost history.
+func WasRebuiltBetween(earlier, later int32) bool { return later-max(earlier, 0) > EpochGap/2 }
+
 // FirstEpoch returns the leader epoch at which the current history began for a partition, given its
-// present epoch. It is 0 without a recovery, and for a topic that was created after it.
+// present epoch. It is 0 without a recovery, and for a topic that was created after its confirmation.
 func FirstEpoch(i Image, present int32) int32 {
 	clock := int32(Clock.Of(i))
 	if !Clock.IsSet(i) || present < clock {

@@ -239,17 +239,13 @@ func (a *Administrator) runCommitJob() {
 	a.deleteTopic()
 }
 
-// commitOffset reports whether the offset was committed. The job's topic is empty, so after a recovery
-// the coordinator may reject any offset but 0 (rule S53).
+// commitOffset reports whether the offset was committed.
 func (a *Administrator) commitOffset(group string, to func() string, index int32, offset int64) bool {
 	row := protocol.OffsetCommitRequestPartition{PartitionIndex: index, CommittedOffset: offset, CommittedLeaderEpoch: -1}
 	m := protocoltest.OffsetCommit(group, a.name(), row)
 	code := a.send(retriedRequest{message: m, maxVersion: 9, target: to}, func(response protocol.Message) protocol.Error {
 		return response.(*protocol.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode
 	})
-	if offset > 0 && a.client.Hooks().hasNewHistory() {
-		return a.expect(m, code, protocol.ErrOffsetOutOfRange)
-	}
 	return a.expect(m, code)
 }
 

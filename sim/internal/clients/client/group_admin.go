@@ -84,7 +84,7 @@ func (o *groupAdmin) runLifecycle() bool {
 	if !o.checkState(none) || !o.deleteGroup(protocol.ErrGroupIdNotFound) || !o.deleteOffset(protocol.ErrGroupIdNotFound, protocol.ErrNone) {
 		return false
 	}
-	offset := o.arbitraryOffset()
+	offset := arbitraryOffset
 	if !o.commit(offset) || !o.checkOffset(o.group, offset) || !o.checkState(expectedGroup{state: "Empty"}) {
 		return false
 	}
@@ -99,17 +99,11 @@ func (o *groupAdmin) runLifecycle() bool {
 	}
 	return o.leave(member) && o.checkState(expectedGroup{state: "Empty", consumerProtocol: member.epoch > 0}) && o.checkOffset(o.group, offset) &&
 		o.deleteOffset(protocol.ErrNone, protocol.ErrNone) && o.checkOffset(o.group, -1) &&
-		o.commit(o.arbitraryOffset()) && o.deleteGroup(protocol.ErrNone) && o.checkOffset(o.group, -1) && o.checkState(none)
+		o.commit(arbitraryOffset) && o.deleteGroup(protocol.ErrNone) && o.checkOffset(o.group, -1) && o.checkState(none)
 }
 
-// arbitraryOffset returns an offset that the coordinator must accept. After a recovery, it must not
-// exceed the log end offset (rule S53).
-func (o *groupAdmin) arbitraryOffset() int64 {
-	if o.client.Hooks().hasNewHistory() {
-		return 0
-	}
-	return 7
-}
+// arbitraryOffset is an offset that the coordinator must accept, even beyond the log end offset.
+const arbitraryOffset int64 = 7
 
 // expectedGroup is the expected state of the administrator's group.
 type expectedGroup struct {

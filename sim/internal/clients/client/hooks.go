@@ -132,6 +132,3 @@ type Hooks struct {
 	// Batches records what becomes of the planned batches.
 	Batches ledger.OutcomeRecorder
 }
-
-// hasNewHistory reports whether the cluster has been through a recovery.
-func (h *Hooks) hasNewHistory() bool { return h.FirstProducerID != nil && h.FirstProducerID() > 0 }

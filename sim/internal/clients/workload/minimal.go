@@ -90,9 +90,7 @@ func (o *MinimalOperation) commitOffset() error {
 		return err
 	}
 	row := protocol.NewOffsetCommitRequestPartition()
-	if first := o.client.process.Hooks().FirstProducerID; first == nil || first() == 0 {
-		row.CommittedOffset = int64(o.attempts) // a recovery limits it to the log end offset (rule S53)
-	}
+	row.CommittedOffset = int64(o.attempts)
 	_, err = o.send(coordinator, protocoltest.OffsetCommit(MinimalName, MinimalName, row), 8)
 	return err
 }

@@ -70,6 +70,7 @@ func (b *Broker) Lane() string { return fmt.Sprintf("broker %d", b.ID) }
 func (b *Broker) StartTool() env.Env {
 	e := b.Host.Start()
 	e.Clock, e.SkippedMs, e.Knobs = clock{b}, b.skippedTime, b.cluster.Plan.Knobs()
+	e.HasDenseOffsets = !b.cluster.IsScenario
 	return e
 }
 

@@ -29,6 +29,7 @@ func (b *Broker) StartClone(duration time.Duration) {
 	}
 	e := clone.Start()
 	e.Clock, e.SkippedMs, e.Knobs = clock{b}, b.skippedTime, c.Plan.Knobs()
+	e.HasDenseOffsets = !c.IsScenario
 	if b.RunningConfig.HasTieredStorage() {
 		e.Store = c.StoreClient(clone.Node, b.ID)
 	}

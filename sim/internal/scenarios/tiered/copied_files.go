@@ -1,9 +1,6 @@
 package tiered
 
 import (
-	"barnabas/core/config"
-	"barnabas/core/protocol"
-	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
 )
 
@@ -39,11 +36,8 @@ func playCopiedFiles(r *scenario.Run) {
 		h.Cluster.(scenario.Copies).Restore(broker, original)
 		h.Disk(broker).SetLocation("original")
 	} else {
-		h.Step("the copy takes the store over")
 		h.startBrokers()
-		release := protocoltest.IncrementalAlterConfigs(config.ResourceBroker, "", "recovery.hold.store", "")
-		release.Resources[0].Configs[0].ConfigOperation = 1 // delete
-		h.Expect(scenario.CallController[*protocol.IncrementalAlterConfigsResponse](h.Run, release, scenario.Latest))
+		h.takeStoreOver()
 		h.stopBrokers()
 		p = other
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"barnabas/core/config"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/storage"
@@ -133,6 +134,7 @@ func (h *harness) produce(p *partition, broker int32, b *scenario.Batch, transac
 // writeAt appends a batch at a broker that considers itself the leader of the epoch.
 func (h *harness) writeAt(p *partition, broker, epoch int32, b scenario.Batch) {
 	b.LeaderEpoch = epoch
+	p.skipGap(epoch)
 	scenario.Same(h.Run, "base offset of a batch", h.produce(p, broker, &b, ""), p.end)
 	p.append(b, nil)
 }
@@ -264,3 +266,11 @@ func (h *harness) requestUncleanElection(p *partition) {
 
 // runOneOf runs one of the actions at random.
 func (h *harness) runOneOf(actions ...func()) { scenario.Pick(h, actions...)() }
+
+// takeStoreOver does what barnabas cluster confirm-recovery --take-over-store adds to the confirmation.
+func (h *harness) takeStoreOver() {
+	h.Step("the cluster takes the store over")
+	release := protocoltest.IncrementalAlterConfigs(config.ResourceBroker, "", "recovery.hold.store", "")
+	release.Resources[0].Configs[0].ConfigOperation = 1 // delete
+	h.Expect(scenario.CallController[*protocol.IncrementalAlterConfigsResponse](h.Run, release, scenario.Latest))
+}

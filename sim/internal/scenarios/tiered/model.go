@@ -55,6 +55,20 @@ func (p *partition) append(b scenario.Batch, t *transaction) *batch {
 	return p.batches[len(p.batches)-1]
 }
 
+// skipGap appends the empty batch that precedes the first write of a new history (rule S53).
+func (p *partition) skipGap(epoch int32) {
+	const epochGap, headerBytes = 1_000_000, 61
+	last := int32(0)
+	if len(p.batches) > 0 {
+		last = p.batches[len(p.batches)-1].LeaderEpoch
+	}
+	if epoch-last > epochGap/2 {
+		end := p.end + 1_000_000_000 + 1000*int64(epoch%epochGap)
+		gap := scenario.Batch{First: p.end, Last: end - 1, LeaderEpoch: epoch, MaxTime: -1, Size: headerBytes}
+		p.batches, p.end = append(p.batches, &batch{Batch: gap}), end
+	}
+}
+
 // batchesFrom returns the batch that has the offset, and all later ones.
 func (p *partition) batchesFrom(offset int64) []*batch {
 	return p.batches[sort.Search(len(p.batches), func(i int) bool { return p.batches[i].Last >= offset }):]
@@ -101,8 +115,10 @@ func (p *partition) readLimit(isReadCommitted bool) int64 {
 
 func (b *batch) isAborted() bool { return b.transaction != nil && b.transaction.isAborted }
 
+// equals accepts the rest of a gap for the whole, because an object may begin within one.
 func (b *batch) equals(other *scenario.Batch) bool {
-	return b.First == other.First && b.Last == other.Last && b.LeaderEpoch == other.LeaderEpoch &&
+	isRestOfGap := len(b.Records) == 0 && b.First < other.First
+	return (b.First == other.First || isRestOfGap) && b.Last == other.Last && b.LeaderEpoch == other.LeaderEpoch &&
 		b.Control == other.Control && slices.EqualFunc(b.Records, other.Records, isSameRecord)
 }
 

@@ -37,6 +37,7 @@ func (h *harness) writeAs(p *partition, x *producer) {
 	}
 	b, identity := h.randomBatch(), x.next
 	b.Producer, b.Transactional, b.LeaderEpoch = &identity, x.transactionalID != "", h.leaderEpoch(p)
+	p.skipGap(h.leaderEpoch(p))
 	scenario.Same(h.Run, "base offset of a producer's batch", h.produce(p, h.leader(p), &b, x.transactionalID), p.end)
 	x.last = p.append(b, x.transaction)
 	x.next.Sequence += int32(len(b.Records))

@@ -56,8 +56,12 @@ func (h *harness) restoreCluster(cluster string, p *partition) {
 	})
 	p.end, p.producers = h.storedEnd(p, p.start), nil
 	p.batches = slices.DeleteFunc(p.batches, func(b *batch) bool { return b.First >= p.end })
+	names := h.store.Names("")
 	h.startBrokers()
 	h.checkLog(p)
+	h.Sleep(2 * settleTime)
+	scenario.Same(h.Run, "names in the store before the takeover", h.store.Names(""), names)
+	h.takeStoreOver()
 }
 
 // reformat replaces the only broker's disk with what the tool writes.
