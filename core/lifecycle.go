@@ -48,7 +48,6 @@ func (b *Broker) joinCluster(t *task.Task) error {
 		IsController: func(node int32) bool {
 			return slices.ContainsFunc(b.quorum.Controllers(), func(v quorum.Voter) bool { return v.ID == node })
 		},
-		IsStandalone: func() bool { return b.quorum.IsSoleVoter() && b.options.Settings.IsBroker() },
 	})
 	b.updateReplicationDefaults()
 	if err := b.checkControllerListener(); err != nil {

@@ -37,8 +37,6 @@ type Options struct {
 	// IsController reports whether a node is a controller, which can have dynamic configs too. If
 	// it is nil, only brokers can.
 	IsController func(node int32) bool
-	// IsStandalone reports whether this node is a broker and the only voter. It may be nil.
-	IsStandalone func() bool
 	// IsCaseInsensitive rejects a topic whose name differs from another's only in case, because the
 	// two would share their partition directories.
 	IsCaseInsensitive bool

@@ -141,7 +141,7 @@ func (c *Controller) createTopic(request *protocol.CreatableTopic, isDuplicate b
 		records = append(records, versioned(partitionRecordVersion, c.newPartition(id, int32(i), replicas)))
 	}
 	factor := len(assignments[0])
-	if goal := c.creationGoal(request, factor, given); goal > 0 {
+	if goal := c.creationGoal(request, factor); goal > 0 {
 		records = append(records, metadata.GoalRecord(id, goal))
 	}
 	row.TopicId, row.NumPartitions, row.ReplicationFactor = id, int32(len(assignments)), int16(factor)

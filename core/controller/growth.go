@@ -126,7 +126,7 @@ func (c *Controller) uncapMinISR(t *metadata.Topic) []protocol.Record {
 }
 
 // creationGoal returns the goal to record for a new topic that has got factor replicas, or 0.
-func (c *Controller) creationGoal(request *protocol.CreatableTopic, factor int, configs map[string]string) int {
+func (c *Controller) creationGoal(request *protocol.CreatableTopic, factor int) int {
 	isManual := len(request.Assignments) > 0
 	if configured := c.image.ConfiguredGoal(request.Name); configured > 0 {
 		// A broker that creates an internal topic names a factor too, from metadata that may be stale.
@@ -138,12 +138,6 @@ func (c *Controller) creationGoal(request *protocol.CreatableTopic, factor int, 
 	}
 	followsBrokers := !isManual && request.ReplicationFactor == -1 && c.options.ReplicationFactor == 0
 	if !followsBrokers || factor >= metadata.DefaultReplicas {
-		return 0
-	}
-	// A single broker expects no others, and its operator decides when its records are copied. The
-	// exception is a topic that asks for durability, as a registry's does under any name.
-	isAlone := c.options.IsStandalone != nil && c.options.IsStandalone() && c.image.Brokers.Len() == 1
-	if isAlone && configs[uncleanElectionConfig] != "false" {
 		return 0
 	}
 	return metadata.DefaultReplicas

@@ -16,10 +16,9 @@ import (
 const offsetsTopic = "__consumer_offsets"
 
 // newDefaultsHarness returns a controller without brokers or configs for replication.
-func newDefaultsHarness(t *testing.T, isStandalone bool) *harness {
+func newDefaultsHarness(t *testing.T) *harness {
 	r := &harness{t: t, c: controller.New(env.NewRandom(1, 2), controller.Options{
 		NumPartitions: 1, Config: config.Defaults(), ValidateConfig: config.ValidateTopicConfig,
-		IsStandalone: func() bool { return isStandalone },
 	})}
 	r.append(r.c.Bootstrap())
 	return r
@@ -75,7 +74,7 @@ func (r *harness) setCordon(id, dirs string) {
 }
 
 func TestGrowthSpansRacksAndSkipsUnavailableBrokers(t *testing.T) {
-	r := newDefaultsHarness(t, false)
+	r := newDefaultsHarness(t)
 	r.join(1, "a", 3)
 	r.create(topic(offsetsTopic, 1, 1))
 	for id, rack := range []string{"a", "b", "b", "c", "c", "c"} {
@@ -88,7 +87,7 @@ func TestGrowthSpansRacksAndSkipsUnavailableBrokers(t *testing.T) {
 }
 
 func TestGrowthFollowsTheBrokersConfig(t *testing.T) {
-	r := newDefaultsHarness(t, false)
+	r := newDefaultsHarness(t)
 	r.join(1, "", 2)
 	r.create(topic(offsetsTopic, 1, 1))
 	r.join(2, "", 3)
@@ -97,7 +96,7 @@ func TestGrowthFollowsTheBrokersConfig(t *testing.T) {
 }
 
 func TestGrowthWaitsForALeaderAndForReassignments(t *testing.T) {
-	r := newDefaultsHarness(t, false)
+	r := newDefaultsHarness(t)
 	r.join(1, "", 3)
 	r.create(topic(offsetsTopic, 1, 1))
 	r.create(topic("orders", 1, -1))
@@ -119,7 +118,7 @@ func TestGrowthWaitsForALeaderAndForReassignments(t *testing.T) {
 }
 
 func TestGrowthKeepsAChosenFactorButNotThatOfADecommission(t *testing.T) {
-	r := newDefaultsHarness(t, false)
+	r := newDefaultsHarness(t)
 	for id := range int32(3) {
 		r.join(id+1, "", 3)
 	}
@@ -142,19 +141,19 @@ func TestGrowthKeepsAChosenFactorButNotThatOfADecommission(t *testing.T) {
 	r.expectGrowth(offsetsTopic, "[1 2 4]")
 }
 
-func TestOnlyTheRegistrysTopicsOfASingleBrokerGrow(t *testing.T) {
-	r := newDefaultsHarness(t, true)
+func TestTopicsOfASingleBrokerGrowUnlessTheirFactorWasChosen(t *testing.T) {
+	r := newDefaultsHarness(t)
 	r.join(1, "", 3)
 	r.create(topic("orders", 1, -1))
-	r.create(protocoltest.Topic("renamed-schemas", 1, -1, "unclean.leader.election.enable", "false"))
+	r.create(topic("chosen", 1, 1))
 	r.join(2, "", 3)
-	r.expectGrowth("renamed-schemas", "[1 2]")
-	r.catchUp("renamed-schemas")
-	r.expectGrowth("orders", "[1]")
+	r.expectGrowth("orders", "[1 2]")
+	r.catchUp("orders")
+	r.expectGrowth("chosen", "[1]")
 }
 
 func TestSafeMinISRBesideRelease09(t *testing.T) {
-	r := newDefaultsHarness(t, false)
+	r := newDefaultsHarness(t)
 	expect := func(when string, want int) {
 		t.Helper()
 		r.append(r.c.EnableSafeMinISR())

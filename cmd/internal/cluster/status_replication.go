@@ -77,5 +77,6 @@ func (v *clusterStatus) writeSingleReplicaTopics(b *strings.Builder) {
 		names += fmt.Sprintf(" and %d more", more)
 	}
 	fmt.Fprintf(b, "\ntopics with one replica, unavailable while its broker is down: %s\n", names)
+	b.WriteString("  unless you chose that, it was the default of release 0.9 or Kafka, and these topics do not grow\n")
 	fmt.Fprintf(b, "  add replicas: barnabas cluster reassign -r %d\n", v.suggestedReplicas)
 }

@@ -186,7 +186,9 @@ func TestShowSingleReplicaTopics(t *testing.T) {
 	}
 	view := newClusterStatus(m)
 	view.voters = []voterStatus{{Voter: 1}, {Voter: 2}, {Voter: 3}}
-	want := ": a, b, c, d, e, f, g, h, i, j and 2 more\n  add replicas: barnabas cluster reassign -r 3\n"
+	want := ": a, b, c, d, e, f, g, h, i, j and 2 more\n" +
+		"  unless you chose that, it was the default of release 0.9 or Kafka, and these topics do not grow\n" +
+		"  add replicas: barnabas cluster reassign -r 3\n"
 	if got := view.format(false); !strings.Contains(got, want) || !view.isHealthy() {
 		t.Errorf("healthy: %t\n%s", view.isHealthy(), got)
 	}
