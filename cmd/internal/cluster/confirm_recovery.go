@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/internal/cleanup"
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 	"barnabas/core/config"
@@ -73,9 +75,9 @@ func prepareConfirmRecovery(p *cli.Program, flags *pflag.FlagSet) func() int {
 			case isBlocked[storeHold.state]:
 				p.Logf("the object store stays read-only; add --take-over-store if the old cluster is gone for good")
 			}
-			var deletions []pendingDeletion
+			var deletions []cleanup.Deletion
 			if isBlocked[cleanupHold.state] {
-				deletions, err = listPendingDeletions(s, time.Now())
+				deletions, err = cleanup.Pending(s, time.Now())
 			}
 			switch {
 			case *dryRun && err != nil:
@@ -92,7 +94,7 @@ func prepareConfirmRecovery(p *cli.Program, flags *pflag.FlagSet) func() int {
 	}
 }
 
-func formatDryRun(holds []recoveryHold, deletions []pendingDeletion, asJSON bool) string {
+func formatDryRun(holds []recoveryHold, deletions []cleanup.Deletion, asJSON bool) string {
 	var b strings.Builder
 	if asJSON {
 		cli.WriteJSON(&b, map[string]any{"dry_run": true, "deletions": cli.NonNil(deletions)})
@@ -184,4 +186,26 @@ func releaseHolds(f *client.ClusterFlags, holds []recoveryHold) error {
 		return client.BrokerError(rows[0].ErrorCode, rows[0].ErrorMessage.Value)
 	}
 	return nil
+}
+
+func formatDeletions(deletions []cleanup.Deletion) string {
+	const expiry = "The offsets of groups that have been empty for offsets.retention.minutes will expire.\n"
+	if len(deletions) == 0 {
+		return "No topic has records that are due for deletion.\n" + expiry
+	}
+	var b strings.Builder
+	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "TOPIC\tCONFIG\tDELETES")
+	for _, d := range deletions {
+		amount := "all but the last value of each key"
+		switch {
+		case d.Offsets > 0:
+			amount = fmt.Sprintf("up to %d of %d offsets", d.Offsets, d.TopicOffsets)
+		case d.Bytes > 0:
+			amount = fmt.Sprintf("up to %d bytes", d.Bytes)
+		}
+		fmt.Fprintf(table, "%s\t%s=%s\t%s\n", cli.SafeName(d.Topic), d.Config, d.Value, amount)
+	}
+	_ = table.Flush()
+	return b.String() + expiry
 }

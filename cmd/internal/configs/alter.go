@@ -16,7 +16,7 @@ import (
 // AlterFlags are the flags that change configs.
 type AlterFlags struct {
 	set, unset, appended, subtracted []string
-	DryRun                           bool
+	DryRun, Yes                      bool
 }
 
 // Register declares the flags.
@@ -26,6 +26,7 @@ func (c *AlterFlags) Register(flags *pflag.FlagSet) {
 	flags.StringArrayVar(&c.appended, "append", nil, "add to a list config: `key=value`")
 	flags.StringArrayVar(&c.subtracted, "subtract", nil, "remove from a list config: `key=value`")
 	flags.BoolVar(&c.DryRun, "dry-run", false, "validate the request without changing anything")
+	flags.BoolVarP(&c.Yes, "yes", "y", false, "do not ask for confirmation")
 }
 
 // Parse converts the flags to alterations. checkName validates each config name.
@@ -74,7 +75,14 @@ const (
 
 // Alter changes the configs of the named resources and returns the exit code. For brokers, no names
 // selects the cluster-wide default.
-func Alter(p *cli.Program, path string, s *client.Session, resourceType ResourceType, configs []kadm.AlterConfig, dryRun bool, names []string) int {
+func (c *AlterFlags) Alter(p *cli.Program, path string, s *client.Session, resourceType ResourceType, configs []kadm.AlterConfig, names []string) int {
+	if code := c.confirmRemovals(p, path, s, resourceType, configs, names); code != cli.ExitOK {
+		return code
+	}
+	return sendAndReport(p, path, s, resourceType, configs, c.DryRun, names)
+}
+
+func sendAndReport(p *cli.Program, path string, s *client.Session, resourceType ResourceType, configs []kadm.AlterConfig, dryRun bool, names []string) int {
 	response, err := sendAlterRequest(s, resourceType, configs, dryRun, names)
 	if err != nil {
 		return p.Fail(path, client.ExplainUnsupported(err, "IncrementalAlterConfigs"))
@@ -130,12 +138,13 @@ func sendAlterRequest(s *client.Session, resourceType ResourceType, configs []ka
 const alterHelp = `Changes the configs of topics (--topic), groups (--group), brokers (--broker) or all brokers
 (--all-brokers) without a restart. A group does not have to exist yet.
 
+` + RemovalHelp + `
 With --loggers, the configs are log levels, such as --set root=DEBUG or --set replica=WARN. They
 last until the broker restarts, and --all-brokers changes each running broker. A logger without its
 own level follows root. The change needs AlterConfigs on the cluster. For a dedicated controller,
 use kafka-configs --bootstrap-controller --entity-type broker-loggers, which needs ClusterAction.
 
-Exit codes: 0 success, 1 at least one change failed (see stderr), 2 usage error.
+Exit codes: 0 success, 1 at least one change failed (see stderr), 2 usage error or not confirmed.
 `
 
 func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
@@ -174,12 +183,12 @@ func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
 		defer s.Close()
 		switch {
 		case len(resources.topics) > 0:
-			return Alter(p, path, s, TopicResource, configs, change.DryRun, resources.topics)
+			return change.Alter(p, path, s, TopicResource, configs, resources.topics)
 		case len(resources.groups) > 0:
-			return Alter(p, path, s, GroupResource, configs, change.DryRun, resources.groups)
+			return change.Alter(p, path, s, GroupResource, configs, resources.groups)
 		case resources.loggers:
-			return Alter(p, path, s, loggerResource, configs, change.DryRun, resources.brokers)
+			return change.Alter(p, path, s, loggerResource, configs, resources.brokers)
 		}
-		return Alter(p, path, s, BrokerResource, configs, change.DryRun, resources.brokers)
+		return change.Alter(p, path, s, BrokerResource, configs, resources.brokers)
 	}
 }

@@ -7,12 +7,14 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/internal/cleanup"
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 	groupcommand "barnabas/cmd/internal/group"
@@ -112,7 +114,14 @@ func (c *console) alterConfig(r *http.Request) (view, error) {
 			return view{}, errChangedSinceReview
 		}
 	}
-	return changesView(changes, nil), c.withWriter(t, func(ctx context.Context, writer *kgo.Client) error {
+	var removals warnings
+	err = c.withWriter(t, func(ctx context.Context, writer *kgo.Client) error {
+		if len(request.Confirmed) == 0 {
+			lines, err := cleanup.Change{Topics: []string{request.Topic}, Configs: []kadm.AlterConfig{alteration}}.Removals(ctx, writer, time.Now())
+			if removals.add(lines...); err != nil {
+				removals.addf("cannot tell which records the change deletes: %v", err)
+			}
+		}
 		responses, err := alter(client.NewAdmin(writer), ctx, []kadm.AlterConfig{alteration}, request.Topic)
 		if err != nil {
 			return client.BrokerError(err, "")
@@ -120,6 +129,7 @@ func (c *console) alterConfig(r *http.Request) (view, error) {
 		response, err := responses.On(request.Topic, nil)
 		return errors.Join(err, client.BrokerError(response.Err, response.ErrMessage))
 	})
+	return changesView(changes, removals), err
 }
 
 type leaderChange struct {

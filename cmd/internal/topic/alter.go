@@ -15,11 +15,12 @@ const alterHelp = `Partitions can be added but not removed. Existing records sta
 a different partition afterwards. --set overrides a config for the topic, and --unset restores the
 broker's default.
 
+` + configs.RemovalHelp + `
 A Kafka Streams application with state for the topic shuts down when partitions are added, because
 its internal topics keep the old count. The command names such groups and asks for confirmation;
 without a terminal it needs --yes.
 
-Exit codes: 0 success, 1 at least one change failed (see stderr), 2 usage error.
+Exit codes: 0 success, 1 at least one change failed (see stderr), 2 usage error or not confirmed.
 `
 
 func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
@@ -29,7 +30,6 @@ func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
 	partitions := flags.Int32P("partitions", "p", 0, "new total number of partitions")
 	var change configs.AlterFlags
 	change.Register(flags)
-	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
 	return func() int {
 		changes, err := change.Parse(configs.CheckTopicConfigName)
 		if err = errors.Join(f.Load(), requireTopics(flags), err); err != nil {
@@ -44,13 +44,13 @@ func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
 		}
 		defer s.Close()
 		if *partitions > 0 && !change.DryRun {
-			if err := confirmStreamsShutdown(p, s, flags.Args(), *partitions, *yes); err != nil {
+			if err := confirmStreamsShutdown(p, s, flags.Args(), *partitions, change.Yes); err != nil {
 				return p.FailUsage(path, err)
 			}
 		}
 		code := cli.ExitOK
 		if len(changes) > 0 {
-			code = configs.Alter(p, path, s, configs.TopicResource, changes, change.DryRun, flags.Args())
+			code = change.Alter(p, path, s, configs.TopicResource, changes, flags.Args())
 		}
 		if *partitions > 0 && code == cli.ExitOK {
 			code = addPartitions(p, path, s, int(*partitions), change.DryRun, flags.Args())

@@ -36,7 +36,7 @@ func TestRecordsAndConfigsAreKept(t *testing.T) {
 	// The topic no longer accepts the records that it has.
 	configs = append(configs[1:], "max.message.bytes=1000", "message.timestamp.before.max.ms=1000", "cleanup.policy=compact")
 	for _, config := range configs {
-		s.run("topic", "alter", "orders", "--set", config).expect(0)
+		s.run("topic", "alter", "orders", "--set", config, "--yes").expect(0)
 	}
 	want := s.lose()
 	s.restore("--dry-run").expect(0, "would restore topic orders with 15 records in 6 partitions")
@@ -130,7 +130,7 @@ func TestRetentionDoesNotDeleteOldRecordsAtOnce(t *testing.T) {
 	// The last record keeps the segment from expiring in the source.
 	s.produce(s.client, &kgo.Record{Value: []byte("old"), Timestamp: time.Now().AddDate(0, 0, -8)})
 	s.write(s.client, "new")
-	s.run("topic", "alter", "orders", "--unset", "retention.ms").expect(0)
+	s.run("topic", "alter", "orders", "--unset", "retention.ms", "--yes").expect(0)
 	s.lose()
 	for range 2 {
 		s.restore().expect(0, "warning: retention.ms is -1", "barnabas topic alter orders --unset retention.ms")
