@@ -102,7 +102,7 @@ var logRows = []Row{
 	},
 	{
 		Name: "log.segment.delete.delay.ms", Rule: atLeast(Duration, 0), Default: "60000",
-		Meaning:    "delay before a deleted segment's files are removed",
+		Meaning:    "delay before a deleted segment's files are removed, unless the disk is full",
 		Simulation: []string{"0", "1000", "60000"},
 	},
 	{

@@ -65,9 +65,10 @@ func (d *Directory) IsFull() bool {
 // while the disk stays full.
 func (d *Directory) OnFull(f func()) { d.backpressure.onFull = f }
 
-func (b *backpressureState) notifyFull() {
-	if b.onFull != nil {
-		b.onFull()
+func (d *Directory) notifyFull() {
+	d.trash.wake.Raise() // file.delete.delay.ms no longer applies
+	if d.backpressure.onFull != nil {
+		d.backpressure.onFull()
 	}
 }
 
@@ -80,7 +81,7 @@ func (d *Directory) beginShortage(want, err error) {
 	d.checkpointer.wake.Raise() // so that the checkpointer sets its timer to retryAt
 	d.wakeCapacityWaiters()
 	if d.IsFull() {
-		d.backpressure.notifyFull()
+		d.notifyFull()
 	}
 	event.StorageShortage.With(d.options.Dir).Logf(d.env.Log,
 		"%s; records are accepted until the journal is full: %v", journal.Advice(want), err)

@@ -205,7 +205,7 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 			d.freeDescriptors() // idle cached files hold descriptors that the journal needs
 		} else {
 			d.expireTails()
-			d.backpressure.notifyFull()
+			d.notifyFull()
 		}
 	})
 	d.journal.OnFailure(func(err error) {

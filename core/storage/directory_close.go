@@ -64,7 +64,7 @@ func (d *Directory) Close(t *task.Task) error {
 // IsStopping reports whether Close has been called.
 func (d *Directory) IsStopping() bool { return d.stopping }
 
-// flushAll writes back, syncs and checkpoints all logs, and empties the trash.
+// flushAll writes back, syncs and checkpoints all logs, and renames the trash.
 func (d *Directory) flushAll(t *task.Task) error {
 	// Writeback takes only durable batches, and a file may be removed only after its entry is durable
 	// (rule J10).

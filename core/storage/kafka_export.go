@@ -59,10 +59,33 @@ func (d *Directory) export(t *task.Task) error {
 			return err
 		}
 	}
+	if err := forEachParallel(t, "export the trash", maxConcurrentSyncs, d.trash.items, d.exportDeletedDir); err != nil {
+		return err
+	}
 	if err := d.exportOffsets(t, logs); err != nil {
 		return err
 	}
 	return d.syncDir(t, d.options.Dir)
+}
+
+// exportDeletedDir removes the offset index of the last segment of a deleted partition. Kafka opens such
+// a log before it deletes it, and fails at the padding of that segment unless it must recover it.
+func (d *Directory) exportDeletedDir(t *task.Task, w *trashItem) error {
+	if !w.isDir || w.isStray() || w.backoff > 0 {
+		return nil
+	}
+	path := d.options.Dir + "/" + w.to
+	names, err := d.env.Disk.List(path).Wait(t)
+	last := segment.FileName{Offset: -1, Kind: segment.OffsetIndex}
+	for _, name := range names {
+		if f, ok := segment.ParseFileName(name); ok && f.Kind == segment.Log && f.Stage == segment.InUse {
+			last.Offset = max(last.Offset, f.Offset)
+		}
+	}
+	if last.Offset < 0 {
+		return ignoreMissing(err)
+	}
+	return d.unlink(t, removal.Trashed, path+"/"+last.String())
 }
 
 // exportLogs completes the partition directories and makes them durable: each on its own or, if

@@ -46,6 +46,7 @@ type trash struct {
 	wake           *task.Signal
 	foldsCase      bool         // the file system is case-insensitive; see dirKey
 	isDeleting     bool         // a task is in runTrashDeletion
+	closeDeadline  task.Instant // when Close stops deleting
 	deletingDue    task.Instant // the due time of the item that is being deleted
 
 	// The last attempt ran out of disk space or file descriptors.
@@ -217,7 +218,11 @@ func (d *Directory) collectTrash(t *task.Task) (next task.Instant, err error) {
 	// For the other items, a durable commit, an unpinned directory or the end of the deletion in
 	// progress wakes the collector.
 	now, nextRename, nextDeletion := d.env.Loop.Now(), task.Never, task.Never
+	isFull := d.IsFull()
 	for _, w := range d.trash.items {
+		if isFull && w.renamed && w.backoff == 0 { // producers wait for the space
+			w.due = min(w.due, now)
+		}
 		if w.isStuck {
 			nextRename = min(nextRename, max(w.due, now.Add(retryDelay)))
 		} else if w.renamed && !d.trash.isDeleting {
@@ -255,7 +260,7 @@ func (d *Directory) runTrashDeletion(t *task.Task) {
 func (d *Directory) deleteTrash(t *task.Task, dueBy task.Instant) error {
 	var deleted []*trashItem
 	for _, w := range slices.Clone(d.trash.items) {
-		if !w.renamed || w.due > dueBy || d.mustYieldToClose() || d.journal.Failure() != nil {
+		if !w.renamed || w.due > dueBy || d.mustStopDeleting() || d.journal.Failure() != nil {
 			continue
 		}
 		d.trash.deletingDue = w.due
@@ -268,7 +273,7 @@ func (d *Directory) deleteTrash(t *task.Task, dueBy task.Instant) error {
 			return err
 		}
 	}
-	if d.mustYieldToClose() { // a deletion may have been interrupted; Close repeats them
+	if d.mustStopDeleting() { // a deletion may have been interrupted; Close or the next start repeats them
 		return nil
 	}
 	if err := d.syncParentDirs(t, deleted); err != nil {
@@ -489,30 +494,39 @@ func (d *Directory) deleteTrashItem(t *task.Task, w *trashItem) error {
 	path := d.options.Dir + "/" + w.to
 	if !w.isDir {
 		d.env.Probe.Hit(simhook.ProbeSegmentDeleted)
-		return d.removeFile(t, removal.Trashed, path, d.mustYieldToClose)
+		return d.removeFile(t, removal.Trashed, path, d.mustStopDeleting)
 	}
 	d.env.Probe.Hit(simhook.ProbeLogDropped)
 	if mutant.On(mutant.DeletedDirectoryKept) {
 		return nil
 	}
-	return d.removeDir(t, removal.Trashed, path, d.mustYieldToClose)
+	return d.removeDir(t, removal.Trashed, path, d.mustStopDeleting)
 }
 
 // exportBlocker returns an item that keeps the directory from being exported, or nil. Apache Kafka
-// could take a file for part of its log, but accepts a renamed directory that awaits deletion.
+// deletes what has been renamed for deletion, but does not start if it cannot delete such a file.
 func (tr *trash) exportBlocker() *trashItem {
 	for _, w := range tr.items {
-		if !w.isDir || !w.renamed {
+		if !w.renamed || !w.isDir && w.backoff > 0 {
 			return w
 		}
 	}
 	return nil
 }
 
-// emptyTrash deletes all trash items, ignoring their delays. Those that are refused remain.
+// closeDeletionTime is how long Close deletes files. The next start deletes the others.
+const closeDeletionTime = time.Second
+
+// mustStopDeleting reports whether deletions must end, so that they do not delay Close.
+func (d *Directory) mustStopDeleting() bool {
+	return d.mustYieldToClose() || d.closing && d.env.Loop.Now() >= d.trash.closeDeadline
+}
+
+// emptyTrash renames all trash items, and deletes them for closeDeletionTime, ignoring their delays.
 func (d *Directory) emptyTrash(t *task.Task) error {
 	if err := d.renameTrash(t); err != nil {
 		return err
 	}
+	d.trash.closeDeadline = d.env.Loop.Now().Add(closeDeletionTime)
 	return d.deleteTrash(t, task.Never)
 }

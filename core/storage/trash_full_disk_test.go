@@ -41,6 +41,23 @@ func TestSegmentsAreDeletedIfNoRenameHasSpace(t *testing.T) {
 	}
 }
 
+func TestFullDiskEndsTheDeletionDelay(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	l := openWithSegments(r)
+	r.step(func() {
+		l.config.FileDeleteDelay = time.Hour
+		l.AdvanceStart(2)
+	})
+	if r.advance(time.Minute); len(trashFiles(r)) == 0 {
+		t.Fatal("no file awaits its delay")
+	}
+	r.step(func() { r.directory.handleShortage(env.ErrNoSpace) })
+	if r.advance(time.Second); len(trashFiles(r)) > 0 {
+		t.Errorf("deleted files remain on the full disk: %q", trashFiles(r))
+	}
+}
+
 func TestStrayKeepsItsFilesIfItsRenameHasNoSpace(t *testing.T) {
 	r := newReplicaWith(t, numberedBatches(2, 1500, 0))
 	rule := refuse(r, simdisk.OpRename, "data/orders-0", env.ErrNoSpace)
@@ -63,9 +80,11 @@ func TestRenameWithoutSpaceDeletesOneSegmentAfterARestart(t *testing.T) {
 	r.crash(simdisk.ProcessDeath)
 	refuse(r, simdisk.OpRename, "data/orders-1", env.ErrNoSpace).Times = 1
 	r.mustOpen()
-	r.advance(time.Second)
+	for deadline := r.kernel.Now().Add(time.Second); len(trashFiles(r)) == 0 && r.kernel.Now() < deadline; {
+		r.advance(20 * time.Microsecond)
+	}
 	if got := len(r.contentsOf(".log")); got != 2 {
-		t.Errorf("segments that await their delay: got %d, want 2, in %q", got, r.machine.Files())
+		t.Errorf("segments in the renamed directory: got %d, want 2, in %q", got, r.machine.Files())
 	}
 }
 

@@ -53,6 +53,9 @@ func (d *Directory) removePartitionFiles(
 		return "", err
 	}
 	for _, name := range names {
+		if shouldAbort() {
+			break
+		}
 		if !isPartitionFile(name) {
 			foreign = name
 			continue

@@ -273,3 +273,26 @@ func TestDeletedSuccessorDoesNotTakeAStrayThatWasInUse(t *testing.T) {
 		t.Errorf("the stray's segment is not among the files %q", r.machine.Files())
 	}
 }
+
+func TestCloseLeavesSlowDeletionsToTheNextStart(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	l := openWithSegments(r)
+	r.machine.Inject(simdisk.Rule{
+		Kinds: simdisk.Of(simdisk.OpRemove), Times: 1, Files: "*0.log",
+		Effect: simdisk.FailAfter, Error: env.ErrNotExist, Longer: 2 * closeDeletionTime, // the error counts as success
+	})
+	r.step(func() { r.directory.Drop(l) })
+	if err := r.stop(); err != nil {
+		t.Fatal(err)
+	}
+	hasLastIndex := slices.ContainsFunc(trashFiles(r), func(name string) bool { return strings.HasSuffix(name, "2.index") })
+	if meta, _ := r.readFile("meta.properties"); !strings.Contains(meta, "version=1") || len(trashFiles(r)) == 0 || hasLastIndex {
+		t.Fatalf("got %q and the files %q, want Kafka's format, and trash without its last index", meta, r.machine.Files())
+	}
+	r.mustOpen()
+	r.advance(5 * time.Second)
+	if left := trashFiles(r); len(left) > 0 {
+		t.Errorf("deleted files remain: %q", left)
+	}
+}
