@@ -19,7 +19,8 @@
 // node is running, only ACLs, registered SASL listeners and overdue records are evidence. Overdue
 // records in a recently modified file are only kept for one more retention period.
 //
-// Rule S61. A log whose cleanup no other replica's clock confirms measures ages in uptime, summed
-// over all runs. Why: a broker cannot tell an outage from a clock that was set ahead. Gap: steps of
-// up to ten minutes are trusted, and so is a clock that has been ahead for the whole retention.
+// Rule S61. A node measures ages in its uptime, summed over all runs. Why: it cannot tell an outage
+// from a clock that was set ahead, and all replicas may share that clock's source. Gaps: steps of up
+// to ten minutes are trusted, and so is a clock that has been ahead for the whole retention, or since
+// before the node's first start.
 package core

@@ -82,7 +82,7 @@ func (b *Broker) startUptimeClock() {
 	b.directory.MeasureUptimeWith(b.uptime)
 	if ms := b.uptime.UnconfirmedMs(1); ms > 0 {
 		event.BrokerOutageDiscounted.Logf(b.env.Log, "the clock has advanced by %v since the previous run; "+
-			"partitions with one replica expire their records later by up to that time",
+			"the partitions that this broker leads expire their records later by up to that time",
 			(time.Duration(ms) * time.Millisecond).Round(time.Minute))
 	}
 }

@@ -153,8 +153,8 @@ func logConfig(topic string, t config.TopicSettings) storage.LogConfig {
 		IndexIntervalBytes: t.Int("index.interval.bytes"), IndexBytesMax: t.Int("segment.index.bytes"),
 		Delete:       slices.Contains(t.List("cleanup.policy"), "delete"),
 		RetentionAge: t.Duration("retention.ms"), RetentionBytes: t.Long("retention.bytes"),
-		FileDeleteDelay: t.Duration("file.delete.delay.ms"),
-		Compact:         slices.Contains(t.List("cleanup.policy"), "compact"), DirtyMillionths: t.Millionths("min.cleanable.dirty.ratio"),
+		IsDefaultRetention: !t.IsExplicit("retention.ms"), FileDeleteDelay: t.Duration("file.delete.delay.ms"),
+		Compact: slices.Contains(t.List("cleanup.policy"), "compact"), DirtyMillionths: t.Millionths("min.cleanable.dirty.ratio"),
 		CompactionLag: t.Duration("min.compaction.lag.ms"), CompactionDue: t.Duration("max.compaction.lag.ms"),
 		DeleteRetention: t.Duration("delete.retention.ms"),
 	}

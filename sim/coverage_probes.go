@@ -58,6 +58,7 @@ var simulatorProbes = slices.Concat(requestProbes(), strings.Fields(`
 	unsynced-group-state-lost unsynced-share-state-lost
 	unclean-election-lost-records unclean-election-tiered set-aside-records-found previous-release-fields-dropped corruption-confined
 	mistake-data-path mistake-other-cluster mistake-node-id mistake-voters mistake-retention mistake-clock mistake-store-url
+	mistake-shared-clock
 	mistake-no-retention mistake-no-authorizer
 	mistake-on-several-nodes mistake-refused mistake-directory-needed mistake-corrected
 	procedure-decommission procedure-unregister procedure-recover-quorum procedure-recover-quorum-empty

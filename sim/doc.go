@@ -265,6 +265,7 @@
 //   - retention, clock: on one broker, 168 ms and 1 byte, or a clock that is 30 days ahead. Nothing
 //     is deleted early (rule S28).
 //     A single broker gets only the clock (rule S61).
+//   - shared-clock: that clock on all nodes. Nothing is deleted early either.
 //   - no-retention: without the configs that keep more than the defaults. They stay in effect (rule S60).
 //   - no-authorizer: without the authorizer. The node refuses to start.
 //   - store-url: an empty object store. Only that broker's remote reads and tiering fail.

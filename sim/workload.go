@@ -17,7 +17,10 @@ import (
 // clientOptions returns the options that all clients of the run share.
 func (s *simulation) clientOptions(id uint64, fetchVersion int16) client.Options {
 	h := s.checks.Hooks()
-	h.ProducerIDsExpire = planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week || s.Plan.HasMistake(plan.WrongClock)
+	h.ProducerIDsExpire = planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week || s.Plan.HasClockMistake()
+	// Release 0.9 neither stores arrival times nor passes them on (rule S66).
+	h.KeepsBackfills = s.Plan.Value("log.retention.ms") == "" && s.Plan.Value("log.retention.check.interval.ms") != "" &&
+		!nemesis.Has[*nemesis.Downgrade](s.Plan)
 	h.MayResetProducerState = s.mayResetProducerState()
 	h.MayLoseProducerState = h.ProducerIDsExpire || h.MayResetProducerState || s.IsReplicated() || s.Plan.MayFailDirectory() ||
 		nemesis.Has[*nemesis.UncleanElection](s.Plan)

@@ -3,8 +3,6 @@ package sim
 import (
 	"time"
 
-	"barnabas/sim/plan"
-
 	"barnabas/sim/internal/clients/workload"
 	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/internal/faults/nemesis"
@@ -26,7 +24,7 @@ func (s *simulation) startTopicModels() {
 				checks = 5 * time.Minute
 			}
 			p := workload.TopicModelPlan{
-				TopicOwner: solo, StopAt: instant(s.Plan.Virtual), ClocksAccurate: !nemesis.Has[*nemesis.ClockJump](s.Plan) && !s.Plan.HasMistake(plan.WrongClock), ProducerIDsExpire: planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week, RetentionCheckInterval: checks,
+				TopicOwner: solo, StopAt: instant(s.Plan.Virtual), ClocksAccurate: !nemesis.Has[*nemesis.ClockJump](s.Plan) && !s.Plan.HasClockMistake(), ProducerIDsExpire: planinfo.ProducerIDExpiration(s.Plan) < planinfo.Week, RetentionCheckInterval: checks,
 				OtherTopics: otherTopics,
 			}
 			s.topicModels = append(s.topicModels, workload.StartTopicModel(s.Clients[i], p))

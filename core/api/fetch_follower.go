@@ -15,7 +15,7 @@ func (f *fetchOp) serveFollower(p partitionRead, row *protocol.FetchPartitionDat
 	if err := p.partition.CheckFollower(id, f.message.ReplicaState.ReplicaEpoch); err != nil {
 		return err
 	}
-	row.Cleanup = p.partition.ExchangeCleanup(id, requested)
+	row.Cleanup, row.Arrivals = p.partition.ExchangeCleanup(id, requested), storage.RetentionOf(p.partition.Log).Arrivals()
 	if mutant.On(mutant.DivergedFollowerCounted) {
 		p.partition.FollowerFetched(id, p.offset, record.Offset(requested.LogStartOffset))
 	}

@@ -31,6 +31,7 @@ import (
 //   - A producer that is new to the partition gets POLICY_VIOLATION if the broker is at
 //     producer.state.max.entries (rule A6).
 //   - Before version 12, a batch that may belong to an earlier transaction must be retried (rule S35).
+//   - Unlike in Kafka, the successors of a new producer's batch wait for its retry (rule S67).
 //   - acks=0 has no response. An error closes the connection, as in Kafka.
 //   - If the journal is full only because writeback to the partition logs lags, this and later
 //     requests are queued in order, and their connections are not read. This is backpressure, not
@@ -195,6 +196,9 @@ func (p *produceOp) producePartition(topic *protocol.TopicProduceData, data *pro
 	if err != nil {
 		p.fail(row, err)
 		p.setLeaderHint(topic.Name, topic.TopicId, row)
+	}
+	p.recordOutcome(topic, facts, row)
+	if err != nil {
 		return true
 	}
 	row.BaseOffset, row.LogStartOffset = int64(at.Base), int64(part.Log.Start())
@@ -263,6 +267,9 @@ func (p *produceOp) append(topic *protocol.TopicProduceData, data *protocol.Part
 		if !part.AdmitRequest(facts.ProducerID, &fenced) {
 			return replica.Appended{}, part, h.rejectAsLate(p.request, facts.ProducerID)
 		}
+	}
+	if err := p.checkPredecessor(part, topic, facts); err != nil {
+		return replica.Appended{}, part, err
 	}
 	p.compareRetry(part, data.Records.Bytes, facts)
 	if p.isSuspended {
@@ -371,6 +378,8 @@ func (p *produceOp) failRemaining() {
 		rows := p.response.Responses[i].PartitionResponses
 		for k := p.nextPartition; k < len(rows); k++ {
 			p.fail(&rows[k], p.busyErr)
+			p.recordOutcome(&p.message.TopicData[i], &p.request.Facts.Records[p.nextBatch], &rows[k])
+			p.nextBatch++
 		}
 		p.nextPartition = 0
 	}

@@ -25,7 +25,7 @@ var layers = map[string]int{
 	"env": 1, "config": 1, "security": 1, "quota": 1, "internal/recordstream": 1, "internal/logmatch": 1, "internal/leaderrecovery": 1,
 	"internal/health":      1,
 	"internal/clientstate": 1, "internal/clienttable": 1, "internal/fence": 1, "internal/retention": 1, "internal/backlog": 1, "internal/adaptive": 1,
-	"internal/ioclass": 1, "internal/errorcodes": 1, "internal/history": 1, "internal/txnfence": 1,
+	"internal/ioclass": 1, "internal/errorcodes": 1, "internal/history": 1, "internal/txnfence": 1, "internal/firstbatch": 1,
 
 	"assert": 0, "ordered": 0, "task": 0, "record": 0, "protocol": 0, "compress": 0, "metric": 0, "mutant": 0,
 	"event": 0, "simhook": 0, "internal/strict": 0, "internal/damage": 0,

@@ -96,6 +96,9 @@ func TestOneNodesConfigOrClockRemovesNothing(t *testing.T) {
 				}
 				c.restartWith(c.nodes[1-wrong], cause.apply)
 				c.restartWith(c.nodes[2], cause.apply)
+				if cause.name == "clock" { // it must also have been ahead for the retention (rule S61)
+					c.skip(8 * day)
+				}
 				for _, n := range c.nodes {
 					c.wait(fmt.Sprintf("broker %d removes records once all agree", n.id), func() bool { return hasRemovedRecords(n) })
 				}
@@ -130,8 +133,12 @@ func TestOneNodesClockExpiresNoProducer(t *testing.T) {
 	for _, n := range c.nodes {
 		setClockAhead(n)
 	}
+	if c.advance(5 * time.Second); slices.ContainsFunc(c.nodes, hasExpired) {
+		t.Fatal("a jump of all clocks has expired the producer")
+	}
+	c.skip(2 * day)
 	for _, n := range c.nodes {
-		c.wait("the producer expires once all agree", func() bool { return hasExpired(n) })
+		c.wait("the producer expires in uptime", func() bool { return hasExpired(n) })
 	}
 }
 
@@ -204,9 +211,7 @@ func TestRetentionFreesTheFullDisksOfAllReplicas(t *testing.T) {
 	c := newCleanupCluster(t, 1, 2, 3)
 	c.fillDisk("t", c.nodes...)
 	c.advance(20 * time.Second)
-	for _, n := range c.nodes {
-		n.clockShift = 30 * 24 * time.Hour
-	}
+	c.skip(month)
 	for _, n := range c.nodes {
 		c.wait("retention frees the disk", func() bool { return hasRemovedRecords(n) && !n.broker.Directory().IsFull() })
 	}
@@ -276,6 +281,9 @@ func TestOneCoordinatorsConfigOrClockExpiresNoOffsets(t *testing.T) {
 				if n != wrong {
 					c.restartWith(n, cause)
 				}
+			}
+			if name == "clock" { // it must also have been ahead for the retention (rule S61)
+				c.skip(8 * day)
 			}
 			c.wait("the offset expires once all agree", func() bool { return c.committedOffset("t") == -1 })
 		})

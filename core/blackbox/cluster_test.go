@@ -52,6 +52,7 @@ type node struct {
 	logs       []string
 	failures   []string
 	clockShift time.Duration
+	skipped    time.Duration                 // the part of clockShift that counts as uptime
 	configs    []config.Pair                 // configs of this broker only
 	authorizer api.Authorizer                // nil to use the configured authorizer
 	observer   replica.Observer              // for its next process; may be nil
@@ -107,7 +108,7 @@ func (n *node) start() {
 		c.t.Fatal(err)
 	}
 	e := n.machine.Start()
-	e.Clock = shiftedClock{e.Clock, n}
+	e.Clock, e.SkippedMs = shiftedClock{e.Clock, n}, func() int64 { return n.skipped.Milliseconds() }
 	e.Log, e.Fail = event.Func(n.logLine), n.Fail
 	n.loop, e.Knobs = e.Loop, n.limits
 	if s.HasTieredStorage() {

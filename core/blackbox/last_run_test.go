@@ -92,6 +92,7 @@ func TestAbsentRetentionKeepsItsValue(t *testing.T) {
 	for _, brokers := range []int{1, 3} {
 		t.Run(fmt.Sprint(brokers), func(t *testing.T) {
 			c := newLedgerCluster(t, brokers, config.Pair{Name: "log.retention.hours", Value: "-1"})
+			c.skip(month) // the default would now delete the record
 			for range 2 {
 				c.restartAllWith()
 				c.requireEntry()
@@ -116,6 +117,7 @@ func TestAbsentRetentionKeepsItsValue(t *testing.T) {
 
 func TestReplacedDiskWithoutTheRetentionDeletesNothing(t *testing.T) {
 	c := newLedgerCluster(t, 3, config.Pair{Name: "log.retention.hours", Value: "-1"})
+	c.skip(month)
 	n := c.leader("t")
 	n.crash(true)
 	n.machine.ReplaceDisk(disk)

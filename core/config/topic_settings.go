@@ -39,6 +39,13 @@ func (t TopicSettings) Has(name string) bool {
 	return !t.effective(topicTable[topicRowIndex(name)]).unset
 }
 
+// IsExplicit reports whether the topic or the broker sets the config.
+func (t TopicSettings) IsExplicit(name string) bool {
+	row := topicTable[topicRowIndex(name)]
+	_, hasOwn := t.explicitValue(row)
+	return hasOwn || slices.ContainsFunc(row.Broker, func(s Synonym) bool { return t.broker.IsExplicit(s.Name) })
+}
+
 // Int returns a config of type Int.
 func (t TopicSettings) Int(name string) int { return int(t.get(name, Int).number) }
 

@@ -8,7 +8,7 @@ import (
 )
 
 // UptimeClock compares the wall clock with the uptime of a node, which is summed over all its runs
-// (rule S61). On its own, a node cannot tell an outage from a clock that was set ahead. So a step of
+// (rule S61). A node cannot tell an outage from a clock that was set ahead. So a step of
 // the wall clock adds to the age of data only once the node has run for the data's whole retention
 // period since the step. The data has then expired by either clock. Nothing is appended during an
 // outage, so a log still holds only the records of one period of uptime.

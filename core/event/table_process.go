@@ -82,7 +82,7 @@ var (
 	BrokerLastRunCorrupt = declare(Warn, "broker.last_run_corrupt", "path",
 		"The record of the previous run is corrupt, and is replaced.")
 	BrokerOutageDiscounted = declare(Info, "broker.outage_discounted", "duration",
-		"The time since the previous run does not yet count toward the retention of partitions with one replica.")
+		"The time since the previous run does not yet count toward the retention.")
 	BrokerQuotasConfigured = declare(Info, "broker.quotas_configured", "count",
 		"Client quotas apply.")
 	BrokerRestrictionIgnored = declare(Warn, "broker.restriction_ignored", "config",

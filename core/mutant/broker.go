@@ -210,6 +210,14 @@ var (
 	})
 	OutageTrusted = declare(Entry{
 		Name: "outage-trusted", Claim: "C10", Invariant: "StartWithoutReason", Package: "core", Profile: "operator",
-		Origin: "a single broker applies retention by a clock that has jumped (rule S61)",
+		Origin: "a broker applies retention by a clock that has jumped (rule S61)",
+	})
+)
+
+// Mutants of retention.
+var (
+	ArrivalIgnored = declare(Entry{
+		Name: "arrival-ignored", Claim: "C10", Invariant: "StartWithoutReason", Package: "core/storage",
+		Origin: "the default retention deletes a backfill at once (rule S66)",
 	})
 )

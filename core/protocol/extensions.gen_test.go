@@ -41,6 +41,7 @@ var extensions = map[string]bool{
 	"FetchPartition.NeedsCompleteLog":          true,
 	"FetchPartition.NeedsEpochStart":           true,
 	"FetchPartition.StartBySize":               true,
+	"FetchPartitionData.Arrivals":              true,
 	"FetchPartitionData.CleanEnd":              true,
 	"FetchPartitionData.Cleanup":               true,
 	"FetchPartitionData.EpochStartOffset":      true,

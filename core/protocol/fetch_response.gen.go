@@ -208,7 +208,7 @@ func (m *FetchableTopicResponse) decode(r *Reader, version int16) {
 	if version >= 13 {
 		m.TopicId = r.UUID("FetchableTopicResponse.TopicId")
 	}
-	if n := r.ArrayLen(flexible, false, leastFetchPartitionData(version), 264, "FetchableTopicResponse.Partitions"); n > 0 {
+	if n := r.ArrayLen(flexible, false, leastFetchPartitionData(version), 288, "FetchableTopicResponse.Partitions"); n > 0 {
 		m.Partitions = reuseSlice(m.Partitions, n)
 		for i := range m.Partitions {
 			m.Partitions[i].decode(r, version)
@@ -315,6 +315,7 @@ type FetchPartitionData struct {
 	Purges               FetchPurges               // 18+, tag 66
 	LastChecksum         int64                     // 18+, tag 67
 	CleanEnd             FetchLeaderCleanEnd       // 18+, tag 73
+	Arrivals             []FetchArrival            // 18+, tag 74
 }
 
 // NewFetchPartitionData returns a value with Kafka's defaults.
@@ -396,6 +397,9 @@ func (m *FetchPartitionData) encode(w *Writer, version int16) {
 		if version >= 18 && !m.CleanEnd.isDefault() {
 			tags++
 		}
+		if version >= 18 && len(m.Arrivals) > 0 {
+			tags++
+		}
 		w.Uvarint(tags)
 		if !m.DivergingEpoch.isDefault() {
 			start := w.beginTag(0)
@@ -440,6 +444,14 @@ func (m *FetchPartitionData) encode(w *Writer, version int16) {
 		if version >= 18 && !m.CleanEnd.isDefault() {
 			start := w.beginTag(73)
 			m.CleanEnd.encode(w, version)
+			w.endTag(start)
+		}
+		if version >= 18 && len(m.Arrivals) > 0 {
+			start := w.beginTag(74)
+			w.Length(flexible, len(m.Arrivals))
+			for i := range m.Arrivals {
+				m.Arrivals[i].encode(w, version)
+			}
 			w.endTag(start)
 		}
 	}
@@ -500,6 +512,17 @@ func (m *FetchPartitionData) decode(r *Reader, version int16) {
 			case tag == 73 && version >= 18:
 				m.CleanEnd.decode(r, version)
 				r.leaveTag(outer, "FetchPartitionData.CleanEnd")
+			case tag == 74 && version >= 18:
+				if n := r.ArrayLen(flexible, false, 17, 16, "FetchPartitionData.Arrivals"); n > 0 {
+					m.Arrivals = make([]FetchArrival, n)
+					for i := range m.Arrivals {
+						m.Arrivals[i].decode(r, version)
+						if r.err != nil {
+							return
+						}
+					}
+				}
+				r.leaveTag(outer, "FetchPartitionData.Arrivals")
 			default:
 				r.skipTag(outer)
 			}
@@ -782,4 +805,25 @@ func (m *FetchLeaderCleanEnd) decode(r *Reader, _ int16) {
 
 func (m *FetchLeaderCleanEnd) isDefault() bool {
 	return !(m.Offset != 0 || m.Epoch != 0 || m.ConfirmedOffset != 0)
+}
+
+// FetchArrival is nested in [FetchResponse].
+type FetchArrival struct {
+	Offset int64
+	TimeMs int64
+}
+
+// NewFetchArrival returns a value with Kafka's defaults, which are all zero.
+func NewFetchArrival() (m FetchArrival) { return m }
+
+func (m *FetchArrival) encode(w *Writer, _ int16) {
+	w.Int64(m.Offset)
+	w.Int64(m.TimeMs)
+	w.Uvarint(0)
+}
+
+func (m *FetchArrival) decode(r *Reader, _ int16) {
+	m.Offset = r.Int64("FetchArrival.Offset")
+	m.TimeMs = r.Int64("FetchArrival.TimeMs")
+	r.skipTags("FetchArrival")
 }

@@ -58,10 +58,9 @@ func (m *Manager) forEachPartition(t *task.Task, do func(*Partition)) {
 // only while the process is younger than the expiration, so that the state stays bounded.
 func (p *Partition) expireProducers() {
 	m, age := p.manager, p.manager.options.ProducerExpiration()
-	if len(p.replicas) == 1 { // no other clock confirms this one (rule S61)
-		age += time.Duration(m.directory.UnconfirmedMs(age.Milliseconds())) * time.Millisecond
-	}
-	if wall, isComplete := p.expiryTime(); isComplete || m.env.Loop.Now().Sub(m.cleanup.startedAt) >= age {
+	wall, isComplete := p.expiryTime()
+	age += time.Duration(m.directory.UnconfirmedMsAt(int64(wall), age.Milliseconds())) * time.Millisecond // rule S61
+	if isComplete || m.env.Loop.Now().Sub(m.cleanup.startedAt) >= age {
 		p.Log.ExpireProducers(p.StampTime(), wall, age)
 	}
 	p.pruneFences()

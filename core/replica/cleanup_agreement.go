@@ -47,12 +47,13 @@ func (p *Partition) ExchangeCleanup(id int32, fetch *protocol.FetchPartition) pr
 	return protocol.FetchLeaderCleanup(limits)
 }
 
-// recordLeaderCleanup records the leader's limits, also from a response that is otherwise
-// obsolete, because a fetch session does not repeat them.
+// recordLeaderCleanup records the leader's limits and arrival times, also from a response that is
+// otherwise obsolete, because a fetch session does not repeat them.
 func (f *fetcher) recordLeaderCleanup(p *Partition, row *protocol.FetchPartitionData) {
 	if p != nil && p.fetchState.fetcher == f && row.ErrorCode == protocol.ErrNone {
 		p.fetchState.leaderCleanup = cleanupReport{true, storage.CleanupLimits(row.Cleanup)}
 		p.lastReport = peerReport{p.fetchState.leaderCleanup, f.leader}
+		storage.RetentionOf(p.Log).AddArrivals(row.Arrivals...)
 	}
 }
 

@@ -20,6 +20,7 @@ func (p *Partition) enforceRetention() {
 	if !p.isWritable() {
 		return
 	}
+	storage.RetentionOf(p.Log).PruneArrivals(p.manager.env.Clock.Wall())
 	followsLeader := p.role == roleFollower
 	if mutant.On(mutant.EachReplicaAppliesRetention) {
 		followsLeader = false

@@ -57,40 +57,40 @@ func (c *LogConfig) CleanupLimits() CleanupLimits {
 func (l *Log) RestrictCleanup(f func() (CleanupLimits, env.Timestamp)) { l.cleanup.peerCleanup = f }
 
 // AgreedCleanup returns the limits that retention and compaction apply, and the time at which they
-// measure the age of records. wall is this broker's time. If no other clock confirms it, the limits
-// are extended by the time that may not have passed (rule S61).
+// measure the age of records. wall is this broker's time. The limits are extended by the time that may
+// not have passed (rule S61).
 func (l *Log) AgreedCleanup(wall env.Timestamp) (limits CleanupLimits, now int64) {
-	limits, now, isConfirmed := logRetention{l}.agreed(wall)
-	if !isConfirmed {
-		for _, limit := range []*int64{&limits.RetentionMs, &limits.CompactionLagMs, &limits.StateRetentionMs} {
-			*limit += min(l.directory.UnconfirmedMs(*limit), KeepForever-*limit)
-		}
+	limits, now = logRetention{l}.agreed(wall)
+	for _, limit := range []*int64{&limits.RetentionMs, &limits.CompactionLagMs, &limits.StateRetentionMs} {
+		*limit += min(l.directory.UnconfirmedMsAt(now, *limit), KeepForever-*limit)
 	}
 	return limits, now
 }
 
-// agreed is AgreedCleanup by the wall clocks alone. isConfirmed means that one is another replica's.
-func (r logRetention) agreed(wall env.Timestamp) (limits CleanupLimits, now int64, isConfirmed bool) {
+// agreed is AgreedCleanup by the wall clocks alone.
+func (r logRetention) agreed(wall env.Timestamp) (limits CleanupLimits, now int64) {
 	l := r.log
 	peers, peerWall := CleanupLimits{}, NoPeerClock
 	if l.cleanup.peerCleanup != nil {
 		peers, peerWall = l.cleanup.peerCleanup()
 	}
-	return l.config.CleanupLimits().Max(peers), int64(min(wall, peerWall)), peerWall != NoPeerClock
+	return l.config.CleanupLimits().Max(peers), int64(min(wall, peerWall))
 }
 
 // NoPeerClock is the clock that RestrictCleanup reports for a log without another replica's clock.
 const NoPeerClock env.Timestamp = math.MaxInt64
 
-// MeasureUptimeWith sets the clock behind UnconfirmedMs. Without one, the wall clock is trusted.
+// MeasureUptimeWith sets the clock behind UnconfirmedMsAt. Without one, the wall clock is trusted.
 func (d *Directory) MeasureUptimeWith(clock *env.UptimeClock) { d.uptime = clock }
 
-// UnconfirmedMs is env.UptimeClock.UnconfirmedMs.
-func (d *Directory) UnconfirmedMs(periodMs int64) int64 {
+// UnconfirmedMsAt returns by how much the time now, which may be another replica's, is ahead of what
+// this node's uptime confirms for data with that retention period.
+func (d *Directory) UnconfirmedMsAt(now, periodMs int64) int64 {
 	if d.uptime == nil {
 		return 0
 	}
-	return d.uptime.UnconfirmedMs(periodMs)
+	behindMs := max(int64(d.env.Clock.Wall())-now, 0)
+	return max(d.uptime.UnconfirmedMs(periodMs)-behindMs, 0)
 }
 
 // StampWith sets the clock for the times that the directory's logs store and later measure ages
@@ -108,10 +108,8 @@ func (d *Directory) stampTime() int64 {
 // horizons have passed.
 func (lc *logCompaction) tombstoneTimes() (horizon, now int64) {
 	l := lc.log
-	limits, now, isConfirmed := logRetention{l}.agreed(l.directory.env.Clock.Wall())
-	if !isConfirmed {
-		now -= l.directory.UnconfirmedMs(limits.DeleteRetentionMs)
-	}
+	limits, now := logRetention{l}.agreed(l.directory.env.Clock.Wall())
+	now -= l.directory.UnconfirmedMsAt(now, limits.DeleteRetentionMs)
 	if limits.DeleteRetentionMs == KeepForever {
 		return l.directory.stampTime() + l.config.DeleteRetention.Milliseconds(), math.MinInt64
 	}

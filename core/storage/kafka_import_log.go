@@ -61,6 +61,7 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	if err := im.recoverLog(t, l, snapshots, point, reached); err != nil {
 		return err
 	}
+	logRetention{l}.recordFileArrivals()
 	start := max(im.logStarts[f], 0)
 	end := start
 	if n := len(l.segments); n > 0 {

@@ -80,13 +80,15 @@ type Log struct {
 	// when the state that recovery loaded was encoded; entries up to then are not replayed
 	checkpointedAt journal.Moment
 
-	cleanup *cleanupHooks // never nil
+	cleanup *cleanupState // never nil
 }
 
-// cleanupHooks let a log's replica decide its cleanup (rule S28). Each may be nil.
-type cleanupHooks struct {
+// cleanupState has the hooks with which a log's replica decides its cleanup (rule S28), each of which
+// may be nil, and the arrival times.
+type cleanupState struct {
 	peerCleanup      func() (CleanupLimits, env.Timestamp) // see RestrictCleanup
 	enforceRetention func()                                // see retention.Log.Delegate
+	arrivals         arrivalList                           // rule S66; checkpoints store them with logProgress
 }
 
 // logLocks serialize the tasks that work on a log's files.
@@ -100,7 +102,7 @@ type logLocks struct {
 func newLog(d *Directory, number LogNumber, topicID [16]byte, partition int32, name string) *Log {
 	l := &Log{
 		Number: number, TopicID: topicID, Partition: partition, Name: name, directory: d, config: defaultConfig(),
-		cleanup:    new(cleanupHooks),
+		cleanup:    new(cleanupState),
 		alwaysSync: isMetadataTopic(topicID), isCoordinator: isCoordinatorLog(name),
 	}
 	l.progress = logProgress{log: l, epoch: -1, durableEpoch: -1, purgedEnd: unknownPurgedEnd}
@@ -319,6 +321,9 @@ func (l *Log) addToSegment(b *batchInfo) {
 	b.position = s.size
 	if b.maxTimestamp < 0 || l.config.Tiered {
 		l.recordWriteTime(s)
+	}
+	if l.isLeading || l.directory.recovery.active { // a follower gets the times from its leader
+		logRetention{l}.recordArrival(b.base, b.maxTimestamp, l.directory.stampTime())
 	}
 	s.add(b)
 	l.indexer().queuePrefix(s, b)

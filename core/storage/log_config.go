@@ -12,6 +12,7 @@ type LogConfig struct {
 	IndexBytesMax      int           // segment.index.bytes
 	Delete             bool          // cleanup.policy contains delete
 	RetentionAge       time.Duration // retention.ms; negative means unlimited
+	IsDefaultRetention bool          // no config sets RetentionAge, so it also counts from a record's arrival (rule S66)
 	RetentionBytes     int64         // retention.bytes; negative means unlimited
 	FileDeleteDelay    time.Duration // file.delete.delay.ms: delay between removing a file from the log and deleting it
 

@@ -190,6 +190,8 @@ const (
 	lastCRCEntry
 	cleanOffsetEntry
 	cleanEpochEntry
+	arrivalOffsetEntry
+	arrivalTimeEntry // follows its arrivalOffsetEntry
 )
 
 // entries returns the progress in that form.
@@ -206,6 +208,10 @@ func (p *logProgress) entries() (entries []EpochStart) {
 	if c := p.copiedCleanEnd; c.Offset > 0 {
 		entries = append(entries, EpochStart{Epoch: cleanOffsetEntry, Start: progressBase - c.Offset},
 			EpochStart{Epoch: cleanEpochEntry, Start: progressBase - record.Offset(c.Epoch)})
+	}
+	for _, a := range p.log.cleanup.arrivals {
+		entries = append(entries, EpochStart{Epoch: arrivalOffsetEntry, Start: progressBase - record.Offset(a.Offset)},
+			EpochStart{Epoch: arrivalTimeEntry, Start: progressBase - record.Offset(a.TimeMs)})
 	}
 	// The floor comes last. Releases 0.5 and 0.6 take the last entry with a negative epoch for the floor.
 	// Older ones take the last entry below the log start for the epoch before it, and -1 means none.
@@ -230,5 +236,11 @@ func (p *logProgress) restore(e EpochStart) {
 		p.copiedCleanEnd.Offset = value
 	case e.Epoch == cleanEpochEntry:
 		p.copiedCleanEnd.Epoch = record.LeaderEpoch(value)
+	case e.Epoch == arrivalOffsetEntry:
+		c := p.log.cleanup
+		c.arrivals = append(c.arrivals, Arrival{Offset: int64(value)})
+	case e.Epoch == arrivalTimeEntry && len(p.log.cleanup.arrivals) > 0:
+		c := p.log.cleanup
+		c.arrivals[len(c.arrivals)-1].TimeMs = int64(value)
 	}
 }

@@ -88,7 +88,7 @@ func (r logRetention) Apply(wall env.Timestamp, startBySize, limit record.Offset
 	c, now := l.AgreedCleanup(wall)
 	start, limit := l.Start(), min(limit, l.DurableEnd())
 	for _, s := range l.segments {
-		isExpired := c.RetentionMs != KeepForever && now-l.retentionTimestamp(s) > c.RetentionMs
+		isExpired := c.RetentionMs != KeepForever && now-r.AgeBasis(s.end, l.retentionTimestamp(s)) > c.RetentionMs
 		if s.size == 0 || s.end > limit || s.end > startBySize && !isExpired {
 			break
 		}

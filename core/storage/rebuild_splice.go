@@ -48,6 +48,7 @@ func (x *logRebuilder) splice(t *task.Task) error {
 		x.log.segments = append(x.log.segments, x.files[i])
 	}
 	x.noteHoles()
+	logRetention{x.log}.recordFileArrivals()
 	return nil
 }
 

@@ -71,13 +71,13 @@ func hasRemoteRetention(l *storage.Log) bool {
 	return l.HasRemote() && c.Delete && (c.RetentionAge >= 0 || c.RetentionBytes >= 0)
 }
 
-// isExpired reports whether retention gives up the log's oldest object, given its timestamp and
-// the size of the remote records after it. Of the local records, only those count that the other
+// isExpired reports whether retention gives up the log's oldest object, given its end, its timestamp
+// and the size of the remote records after it. Of the local records, only those count that the other
 // replicas have too (rule S28).
-func (m *Manager) isExpired(l *storage.Log, timestamp, bytesAfter int64) bool {
+func (m *Manager) isExpired(l *storage.Log, end record.Offset, timestamp, bytesAfter int64) bool {
 	wall := m.env.Clock.Wall()
 	c, now := l.AgreedCleanup(wall)
-	if now-timestamp > c.RetentionMs {
+	if now-storage.RetentionOf(l).AgeBasis(end, timestamp) > c.RetentionMs {
 		return true
 	}
 	// The first condition spares most calls the pass over the segments.
@@ -99,7 +99,7 @@ func (m *Manager) advanceStart(s *replicaState) (needsMaintenance bool) {
 	if !hasRemoteRetention(l) {
 		return false
 	}
-	if !s.summary.hasOldest || !m.isExpired(l, s.summary.oldestTimestamp, s.summary.bytesAfterOldest) {
+	if !s.summary.hasOldest || !m.isExpired(l, l.Start()+1, s.summary.oldestTimestamp, s.summary.bytesAfterOldest) {
 		return s.summary.hasGap
 	}
 	if !isCurrent || c.conflict != nil {
@@ -111,7 +111,7 @@ func (m *Manager) advanceStart(s *replicaState) (needsMaintenance bool) {
 			bytesAfter -= bytes
 		}
 		isOldest = false
-		return m.isExpired(l, e.MaxTimestamp, bytesAfter)
+		return m.isExpired(l, e.validEnd, e.MaxTimestamp, bytesAfter)
 	}))
 	s.summary = summarize(s.Partition, m.useCatalog(s))
 	return s.summary.hasGap

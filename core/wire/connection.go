@@ -8,6 +8,7 @@ import (
 	"barnabas/core/env"
 	"barnabas/core/event"
 	"barnabas/core/internal/clienttable"
+	"barnabas/core/internal/firstbatch"
 	"barnabas/core/mutant"
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
@@ -52,6 +53,9 @@ type Connection struct {
 	opened        task.Instant
 	namesSoftware bool
 	entry         *clienttable.Entry // see Entry
+
+	// RejectedBatches has the batches that the client's producers must retry (rule S67).
+	RejectedBatches firstbatch.Rejections
 
 	isDisconnectDue bool  // see DisconnectAfter
 	relay           *Peer // to the broker that its requests are relayed to, or nil

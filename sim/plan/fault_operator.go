@@ -8,6 +8,7 @@ const (
 	WrongVoters    = "voters"
 	WrongRetention = "retention"
 	WrongClock     = "clock"
+	WrongClocks    = "shared-clock"
 	WrongStoreURL  = "store-url"
 	NoRetention    = "no-retention"
 	NoAuthorizer   = "no-authorizer"
@@ -17,9 +18,12 @@ const (
 func Mistakes() []string {
 	return []string{
 		WrongDataPath, WrongCluster, WrongNodeID, WrongVoters, WrongRetention, WrongClock, WrongStoreURL,
-		NoRetention, NoAuthorizer,
+		NoRetention, NoAuthorizer, WrongClocks,
 	}
 }
+
+// HasClockMistake reports whether an operator sets the clock of any node ahead.
+func (p *Plan) HasClockMistake() bool { return p.HasMistake(WrongClock) || p.HasMistake(WrongClocks) }
 
 // The variants of Procedure.
 const (

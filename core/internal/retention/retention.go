@@ -3,6 +3,7 @@ package retention
 
 import (
 	"barnabas/core/env"
+	"barnabas/core/protocol"
 	"barnabas/core/record"
 )
 
@@ -17,6 +18,15 @@ type Log interface {
 	// omits those with uncommitted records, and those that await compaction. What min.compaction.lag.ms
 	// keeps from compaction is omitted only up to retention.bytes.
 	CommonBytes(wall env.Timestamp) int64
+	// AgeBasis returns the time from which retention measures the age of the records below end, given
+	// their max timestamp (rule S66).
+	AgeBasis(end record.Offset, timestamp int64) int64
+	// Arrivals returns the arrival times of the log's late records. The caller must not modify them.
+	Arrivals() []protocol.FetchArrival
+	// AddArrivals adds arrival times, such as those of the log's leader.
+	AddArrivals(arrivals ...protocol.FetchArrival)
+	// PruneArrivals removes the arrival times that no longer keep a record.
+	PruneArrivals(wall env.Timestamp)
 	// Apply advances the log start offset to startBySize, and from there past the segments that have
 	// expired by age. It deletes nothing at or above limit, and reports whether the offset has advanced.
 	Apply(wall env.Timestamp, startBySize, limit record.Offset) bool

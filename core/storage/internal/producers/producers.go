@@ -59,12 +59,9 @@ type Duplicate struct {
 // a non-transactional batch during a transaction.
 //
 // As in Kafka, an unknown producer may start at any sequence. Producer state legitimately expires,
-// and a live producer would otherwise be rejected forever. The cost is an undetected gap: if a
-// producer has two batches in flight and the first is rejected because this broker is not yet the
-// leader, the second may be accepted as its first. Every retry of the first then gets
-// OUT_OF_ORDER_SEQUENCE_NUMBER. No acknowledged record is lost, but the Java client can retry that
-// batch until delivery.timeout.ms expires (KAFKA-14359). For transactions, ExpectSequence closes
-// the gap.
+// and a live producer would otherwise be rejected forever. The cost is an undetected gap: a second
+// batch in flight may be accepted as the producer's first (KAFKA-14359). Rule S67 and, for
+// transactions, ExpectSequence prevent that where this broker has rejected the first.
 func (p *State) Check(h *record.Header) (*Duplicate, error) {
 	if duplicate, err := p.checkSequence(h); duplicate != nil || err != nil {
 		return duplicate, err

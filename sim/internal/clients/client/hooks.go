@@ -26,6 +26,7 @@ type Hooks struct {
 	Probe             func(name string)                      // records that a coverage probe was reached
 	CountResponse     func(request string, code protocol.Error)
 	WallClock         func() int64 // the client's wall clock, in milliseconds
+	KeepsBackfills    bool         // the default retention applies, and must keep records with old timestamps
 	ProducerIDsExpire bool         // producer IDs may expire during the run
 	// Subjects knows what the details that are passed to Violate are about. It may be nil.
 	Subjects *violation.Subjects

@@ -262,8 +262,12 @@ func (p *Producer) newBatch(send *plan.Send) *producerBatch {
 }
 
 // eventAgeMs returns how old the timestamps of the producer's records are. Where brokers look for expired
-// producers often, some idempotent producers replay events from before the expiration.
+// producers often, some idempotent producers replay events from before the expiration. Other producers
+// backfill events from before the default retention.
 func (p *Producer) eventAgeMs() int64 {
+	if p.client.Hooks().KeepsBackfills && p.client.Random(4, streamTimestamp, p.plan.ID) == 1 {
+		return 4 * planinfo.Week.Milliseconds()
+	}
 	config := p.client.Hooks().BrokerConfig
 	if !p.plan.Idempotent || p.client.Random(4, streamTimestamp, p.plan.ID) != 0 {
 		return 0

@@ -30,5 +30,13 @@ func (r Release) Drop(m protocol.Message) {
 		if r.Before(Release{0, 10}) {
 			m.Clients = protocol.NewDescribeClusterResponse().Clients
 		}
+	case *protocol.FetchResponse:
+		for i := range m.Responses {
+			for j := range m.Responses[i].Partitions {
+				if r.Before(Release{0, 10}) {
+					m.Responses[i].Partitions[j].Arrivals = protocol.NewFetchPartitionData().Arrivals
+				}
+			}
+		}
 	}
 }

@@ -70,6 +70,12 @@ var environments = map[string]*environment{
 			return hasDiskSpace(c, b) && (c.IsCluster() || outlastsMistakes(c.Plan))
 		},
 	},
+	plan.WrongClocks: { // a node without its earlier directory would trust the clock (rule S61)
+		needs: budget.NeedsDirectories, clockError: wrongClockError,
+		appliesTo: func(c *machine.Cluster, b *machine.Broker) bool {
+			return hasRecordedRun(c, b) && outlastsMistakes(c.Plan)
+		},
+	},
 	plan.NoRetention: {omits: keepsMoreThanDefault, appliesAlone: true, needs: budget.NeedsDirectories, appliesTo: hasRecordedRun},
 	plan.NoAuthorizer: {
 		omits: isAuthorizer, refusal: "security.downgrade=authorization",
@@ -96,7 +102,7 @@ func (e *environment) needsIn(n *Nemesis) budget.Harm {
 	return e.needs
 }
 
-// outlastsMistakes reports whether every retention that the ledger checks is longer than a run. A single
+// outlastsMistakes reports whether every retention that the ledger checks is longer than a run. A
 // broker trusts a clock that has been ahead for a whole retention (rule S61).
 func outlastsMistakes(p *plan.Plan) bool {
 	all := []plan.Setting{{Name: "retention.ms", Value: cmp.Or(p.Value("log.retention.ms"), "-1")}}

@@ -35,6 +35,8 @@ func (g *generator) genOperator(isSwarm, noFaults bool) {
 		case f.Variant == plan.WrongRetention || f.Variant == plan.WrongClock:
 			f.Broker = brokers[rnd.below(uint64(len(brokers)))]
 			g.addFault(f)
+		case f.Variant == plan.WrongClocks:
+			g.addFault(f)
 		default:
 			if !rnd.oneIn(3) {
 				f.Broker = g.anyNode(rnd)
@@ -117,6 +119,9 @@ func (g *generator) operatorVariants() []string {
 	if len(g.dataBrokers()) > 1 && !nemesis.Has[*nemesis.Growth](g.Plan) {
 		all = append(all, plan.WrongDataPath, plan.WrongDataPath, plan.WrongDataPath, plan.WrongDataPath,
 			plan.WrongRetention, plan.WrongRetention, plan.WrongClock)
+		if g.hasDefaultRetention() {
+			all = append(all, plan.WrongClocks, plan.WrongClocks)
+		}
 	}
 	if g.Apart {
 		all = append(all, plan.RecoverQuorum, plan.RecoverQuorum, plan.RecoverQuorumEmpty, plan.RecoverQuorumEmpty)

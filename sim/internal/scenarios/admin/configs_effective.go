@@ -68,6 +68,8 @@ func (v configView) logConfig() storage.LogConfig {
 		DirtyMillionths: scaled(v.value("min.cleanable.dirty.ratio"), 1_000_000), DeleteRetention: v.duration("delete.retention.ms"),
 		CompactionLag: v.duration("min.compaction.lag.ms"), CompactionDue: v.duration("max.compaction.lag.ms"),
 	}
+	isSet := func(s synonym) bool { return s.Source != sourceDefault }
+	c.IsDefaultRetention = !slices.ContainsFunc(v.synonyms(v.spec(resourceTopic, "retention.ms")), isSet)
 	switch c.FlushDelay = v.duration("flush.ms"); {
 	case c.FlushDelay == 0:
 		c.FlushRecords = 1

@@ -1,0 +1,76 @@
+// Package firstbatch keeps a new producer's batches in order when its first one must be retried.
+//
+// Rule S67. After a retriable error, a connection's later batches for that partition and producer
+// epoch are rejected until the retry arrives, also if the partition does not know the producer. Why: a
+// successor would otherwise be stored as the first batch, and no retry could precede it (KAFKA-14359).
+// The state belongs to the connection, because the broker may not have the partition yet. Gap: a
+// successor that goes to a new leader while the first batch is on its way to the old one.
+package firstbatch
+
+import (
+	"time"
+
+	"barnabas/core/protocol"
+	"barnabas/core/record"
+	"barnabas/core/task"
+)
+
+const (
+	// MaxAge is how long a retry is awaited. A client may send it to another broker.
+	MaxAge = 30 * time.Second
+	// maxBatches bounds the memory of a connection.
+	maxBatches = 1024
+)
+
+// Key identifies a producer epoch in a partition.
+type Key struct {
+	producer  int64
+	topic     uint32 // a checksum, so that a key has a fixed size and refers to no request
+	partition int32
+	epoch     int16
+}
+
+// NewKey returns the key for a topic that a request identifies by either its name or its ID.
+func NewKey(name string, id protocol.UUID, partition int32, producer int64, epoch int16) Key {
+	return Key{producer, record.Checksum(append(id[:], name...)), partition, epoch}
+}
+
+type rejection struct {
+	sequence int32
+	at       task.Instant
+}
+
+// Rejections has the lowest sequence number that each producer of a connection must retry. The zero
+// value is empty.
+type Rejections struct {
+	byKey     map[Key]rejection
+	clearedAt task.Instant
+}
+
+// IsEmpty reports whether no retry is awaited.
+func (r *Rejections) IsEmpty() bool { return len(r.byKey) == 0 }
+
+// Add records a batch that has got a retriable error.
+func (r *Rejections) Add(key Key, sequence int32, now task.Instant) {
+	if r.byKey == nil || len(r.byKey) == maxBatches && now.Sub(r.clearedAt) > MaxAge {
+		r.byKey, r.clearedAt = make(map[Key]rejection), now
+	}
+	earlier, isKnown := r.byKey[key]
+	isSuccessor := isKnown && sequence > earlier.sequence && now.Sub(earlier.at) <= MaxAge
+	if !isSuccessor && (isKnown || len(r.byKey) < maxBatches) {
+		r.byKey[key] = rejection{sequence, now}
+	}
+}
+
+// Settle records a batch that was stored or has failed for good.
+func (r *Rejections) Settle(key Key, sequence int32) {
+	if sequence <= r.byKey[key].sequence {
+		delete(r.byKey, key)
+	}
+}
+
+// Awaited returns the sequence number of a batch that was rejected after the given time.
+func (r *Rejections) Awaited(key Key, after task.Instant) (sequence int32, isAwaited bool) {
+	j, isKnown := r.byKey[key]
+	return j.sequence, isKnown && j.at > after
+}
