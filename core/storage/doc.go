@@ -247,13 +247,6 @@
 // Why: a wrong election or a restored controller would make the intact replicas destroy the last
 // copies, and one flipped bit would destroy the records after it.
 //
-// Rule S66. Where no config sets the retention, a record is also kept for that period after its
-// arrival. A leader rounds the arrival time of a batch that is more than an hour old up by a day, and
-// its followers copy these times from fetch responses. Checkpoints store them. Replay substitutes the
-// current time, and an import or a rebuild the time of the file. Why: a backfill, or timestamps in
-// seconds, would be acknowledged and deleted within minutes. Gaps: release 0.9 neither applies nor
-// keeps the times, and the object store does not have them.
-//
 // Rule S32. core/blocked.go lists the states in which a broker waits to protect data. A log offers to
 // give up two kinds of ranges: corrupt ones for which every replica has responded without a usable
 // copy, and committed ones that it cannot set aside. An operator's consent names exactly such a
@@ -262,6 +255,13 @@
 // replicas copy that gap without consent, because it replaces none of their batches. Gap: a commit
 // marker stays lost if all records of its transaction are remote. Why: a compacted log never passes
 // a corrupt range, so it would block consumers and new replicas forever.
+//
+// Rule S66. Where no config sets the retention, a record is also kept for that period after its
+// arrival. A leader rounds the arrival time of a batch that is more than an hour old up by a day, and
+// its followers copy these times from fetch responses. Checkpoints store them. Replay substitutes the
+// current time, and an import or a rebuild the time of the file. Why: a backfill, or timestamps in
+// seconds, would be acknowledged and deleted within minutes. Gaps: release 0.9 neither applies nor
+// keeps the times, and the object store does not have them.
 //
 // Rule J7. A log has a number that is never reused. Its create entry maps the number to topic id,
 // partition and name. Its directory is created with its first file, and its drop entry is synced
