@@ -103,26 +103,8 @@ func (f *file) view(offset int64, size int, inspect env.ViewInspector) (*region,
 
 // inspect runs the inspector on the range.
 func (r *region) inspect(inspect env.ViewInspector) (err error) {
-	if len(r.bytes) <= hugePageBytes { // more would not stay in the processor's cache
-		prefetch(r.bytes)
-	}
 	r.inspected, err = inspect(r.bytes)
 	return err
-}
-
-// prefetch loads p into the processor's cache, as several sequential streams. Package crc32 reads in
-// short strides that the processor does not predict, so this saves a third of a checksum's time.
-//
-//go:noinline
-func prefetch(p []byte) (sum byte) {
-	const streams, cacheLine = 8, 64
-	stride := len(p) / streams
-	for first := 0; first < stride; first += cacheLine {
-		for i := first; i < len(p); i += stride {
-			sum += p[i]
-		}
-	}
-	return sum
 }
 
 // Bytes returns the requested range.

@@ -47,6 +47,9 @@ type Disk interface {
 	// to a multiple of it. FreeBuffer releases it; any later use is a bug.
 	Buffer(size int) []byte
 	FreeBuffer(p []byte)
+	// Checksum returns the CRC-32C of bytes from a file, which are probably not in the processor's cache.
+	// It may be called off the loop.
+	Checksum(p []byte) uint32
 	// Describe describes the storage for the operator, since it determines what a sync guarantees.
 	Describe() DiskDescription
 }

@@ -5,6 +5,7 @@ import (
 
 	"barnabas/core/assert"
 	"barnabas/core/env"
+	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/sim/kernel"
 )
@@ -114,6 +115,9 @@ func (d *Disk) FreeBuffer(p []byte) {
 		d.buffers.put(p)
 	}
 }
+
+// Checksum implements env.Disk.
+func (*Disk) Checksum(p []byte) uint32 { return record.Checksum(p) }
 
 // Describe identifies the disk as simulated.
 func (d *Disk) Describe() env.DiskDescription {

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/record"
 	"barnabas/core/task"
 	"barnabas/disk"
 	"barnabas/net/host"
@@ -151,6 +152,9 @@ func (d *overlayDisk) Buffer(size int) []byte {
 
 // FreeBuffer leaves the memory to the garbage collector.
 func (d *overlayDisk) FreeBuffer([]byte) {}
+
+// Checksum implements env.Disk.
+func (d *overlayDisk) Checksum(p []byte) uint32 { return record.Checksum(p) }
 
 // Describe reports a disk that is not durable.
 func (d *overlayDisk) Describe() env.DiskDescription {
