@@ -172,8 +172,8 @@
 // # Damaged replicas
 //
 // In a cluster, the fault damage-replica picks a file from the listing of any node's data
-// directory. It flips a bit, makes a block unreadable, moves a block as a misdirected write would,
-// truncates or removes the file, or removes the partition's directory,
+// directory. It flips a bit, makes a block unreadable, moves a block within a file or between
+// logs as a misdirected write would, truncates or removes the file, or removes the partition's directory,
 // while the process runs or after it is stopped or killed. Each kind of file has a coverage probe,
 // damaged-KIND. The fault budget (rule O3) keeps one intact copy of everything, so a file is
 // damaged under these conditions:

@@ -38,7 +38,8 @@ var removers = map[string]string{
 	"Directory.removeFile": "trash.go writeback.go quarantine.go compaction_write.go compaction_file_names.go " +
 		"compaction_reserve.go trash_remove.go",
 	"Directory.unlink": "kafka_export.go quarantine.go quarantine_copy.go quarantine_leftover.go " +
-		"quarantine_unjournaled.go rebuild_old_journal.go rebuild_write.go recovery_commit_mark.go",
+		"quarantine_unjournaled.go rebuild_old_journal.go rebuild_write.go recovery_commit_mark.go " +
+		"segment_checksums_file.go",
 	"Disk.Remove":   "internal/removal/removal.go",
 	"File.Truncate": "internal/removal/removal.go",
 }

@@ -40,6 +40,7 @@ var inner = map[string]string{
 	"storage/internal/epochs":    "a log's leader epochs depend on nothing else in the log",
 	"storage/internal/iosched":   "the I/O scheduler knows the device, and nothing about logs",
 	"storage/internal/locate":    "reads, repairs, imports and rebuilds place batches by one table",
+	"storage/internal/placement": "the placement checksums depend only on headers, and do no I/O",
 	"storage/internal/offsets":   "only its transitions may change a log's offsets",
 	"storage/internal/lastblock": "only its transitions may change the copies of a log's last block",
 	"storage/internal/removal":   "nothing else may remove or truncate a file",
@@ -61,6 +62,7 @@ var sameLayer = map[[2]string]string{
 
 	{"storage/internal/journal", "storage/internal/iosched"}:   "the journal paces the zero-filling of its segments",
 	{"storage/internal/journal", "storage/internal/removal"}:   "the journal removes its unused files",
+	{"storage/internal/locate", "storage/internal/placement"}:  "the checksums are the strongest evidence",
 	{"storage/internal/producers", "storage/internal/segment"}: "producer state uses the entries of Kafka's snapshots and transaction indexes",
 }
 

@@ -376,6 +376,11 @@ var (
 		Package: "core/storage", Profile: "corruption",
 		Origin: "a batch with a valid CRC is served whatever its base offset and leader epoch (rule J43)",
 	})
+	PlacementUnchecked = declare(Entry{
+		Name: "placement-unchecked", Claim: "C5", Invariant: "NeverWritten",
+		Package: "core/storage", Profile: "corruption",
+		Origin: "reads ignore the placement checksums, and serve another log's block (rule J44)",
+	})
 	DurabilityUnjournaled = declare(Entry{
 		Name: "durability-unjournaled", Claim: "C4", Invariant: "JournalInconsistent", Package: "core/storage",
 		Origin: "a start does not journal its durability, so the next one may overlook a loss (rule J17)",

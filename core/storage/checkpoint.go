@@ -191,6 +191,12 @@ func (d *Directory) checkpoint(t *task.Task, everything bool) error {
 		}
 		shortage = err
 	}
+	if err := d.saveChecksums(t); err != nil {
+		if !d.handleShortage(err) {
+			return err
+		}
+		shortage = err
+	}
 	if shortage != nil {
 		d.checkpointer.unblocked = true // the shortage may end at any time, and no event signals that
 		if d.journal.Position() == d.checkpointer.position &&

@@ -140,7 +140,8 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments, packed bool) (*Log, er
 		l.compaction.generation = uint32(r.Int32())
 	}
 	l.lastBlock.Restore(append([]byte(nil), r.Bytes(int(uint16(r.Int16())))...))
-	l.epochs = decodeEpochs(r, start, &l.progress)
+	var checksums []byte
+	l.epochs, checksums = decodeEpochs(r, start, &l.progress)
 	for range r.Count(16) {
 		l.corrupt = append(l.corrupt, corrupt.Range{Base: readOffset(r), End: readOffset(r)})
 	}
@@ -157,6 +158,7 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments, packed bool) (*Log, er
 		l.segments = append(l.segments, s)
 		l.bytes += int64(s.size)
 	}
+	l.checksummer().restore(checksums)
 	if f&logHasGaps != 0 && !l.segments.mayHaveGaps() { // written by a version without the per-segment flag
 		for _, s := range l.segments {
 			s.mayHaveGaps = true
@@ -177,9 +179,11 @@ func (d *Directory) decodeLog(r *stateReader, hasMoments, packed bool) (*Log, er
 	return l, l.validateDecoded(stored.End)
 }
 
-func decodeEpochs(r *stateReader, logStart record.Offset, progress *logProgress) (c epochs.Cache) {
+func decodeEpochs(r *stateReader, logStart record.Offset, progress *logProgress) (c epochs.Cache, checksums []byte) {
 	for range r.Count(12) {
-		if e := (EpochStart{Epoch: record.LeaderEpoch(r.Int32()), Start: readOffset(r)}); e.Start <= progressBase {
+		if e := (EpochStart{Epoch: record.LeaderEpoch(r.Int32()), Start: readOffset(r)}); e.Epoch == checksumsEntry {
+			checksums = appendChecksumBytes(checksums, e)
+		} else if e.Start <= progressBase {
 			progress.restore(e)
 		} else if e.Start < logStart {
 			c.RestoreBefore(e.Epoch)
@@ -187,7 +191,7 @@ func decodeEpochs(r *stateReader, logStart record.Offset, progress *logProgress)
 			c.Restore(e)
 		}
 	}
-	return c
+	return c, checksums
 }
 
 // validateDecoded checks that the offsets of a decoded log are consistent.

@@ -31,6 +31,7 @@ import (
 //	  leader epochs: count uint32, each epoch int32, start int64;
 //	    an entry below the log start gives the epoch of the record before the start,
 //	    and entries below -1 give the fields of logProgress (see progressBase)
+//	    and the placement checksums (see logChecksummer.entries)
 //	  corrupt ranges: count uint32, each base int64, end int64
 //	  producers as of the first tail batch: count uint32, each:
 //	    ID int64, epoch int16, window: count uint8, each:
@@ -55,8 +56,8 @@ import (
 //	    journal segment uint32, journal position uint32, file position uint32, bytes uint32,
 //	    leader epoch int32, sequence int32, producer epoch int16, attributes int16,
 //	    flags uint8: 1 lost
-//	    (a batch that is only in its file has journal segment 0, and unless it is known to be
-//	    durable, its CRC in place of the journal position)
+//	    (a batch that is only in its file has journal segment 0, and in place of the journal
+//	    position its CRC; releases up to 0.9 have 0 there if the batch is known to be durable)
 //	trash: count uint32, each:
 //	  log uint64, from (length uint16), to (length uint16),
 //	  flags uint8: 1 a directory, 2 renamed, 4 replaced by compaction
@@ -184,7 +185,8 @@ func appendEpochs(p []byte, history *Epochs, logStart record.Offset, progress ..
 // encodeRanges appends the log's leader epochs and corrupt ranges.
 func (en logEncoder) encodeRanges(p []byte) []byte {
 	l, be := en.log, binary.BigEndian
-	p = be.AppendUint32(appendEpochs(p, l.Epochs(), l.Start(), l.progress.entries()...), uint32(len(l.corrupt)))
+	progress := l.progress.appendEntries(l.checksummer().entries())
+	p = be.AppendUint32(appendEpochs(p, l.Epochs(), l.Start(), progress...), uint32(len(l.corrupt)))
 	for _, x := range l.corrupt {
 		p = be.AppendUint64(p, uint64(x.Base))
 		p = be.AppendUint64(p, uint64(x.End))

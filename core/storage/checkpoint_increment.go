@@ -100,7 +100,7 @@ const (
 func (en logEncoder) estimateStateSize() stateSize {
 	l := en.log
 	common := logStateBytes + len(l.Name) + len(l.lastBlock.Synced()) + segmentStateBytes*len(l.segments) +
-		rangeStateBytes*(len(l.epochs.All())+len(l.corrupt)+len(l.producers.AnchorTxns.Aborted()))
+		rangeStateBytes*(len(l.epochs.All())+len(l.corrupt)+len(l.producers.AnchorTxns.Aborted())) + l.checksummer().stateBytes()
 	return stateSize{
 		plain:  common + producerStateBytes*l.producers.Len(),
 		packed: common + l.producers.PackedBytes() + batchInfoBytes*len(l.tailFromAnchor()),

@@ -137,6 +137,7 @@ func TestCheckpointFilesAreRewritten(t *testing.T) {
 	r, busy := newHarnessWithIdleState(30, 0)
 	defer r.kernel.End()
 	d := r.directory
+	d.knobs.indexPrefixBytes = 1 << 20 // the busy log's placement checksums leave the state
 	for i := range int64(40) {
 		r.appendAndCheckpoint(busy, 1, 100+i)
 		if version, length := r.stateVersionOf(0); version != stateVersionIncremental || length > 2*int64(d.changes.size.packed) {

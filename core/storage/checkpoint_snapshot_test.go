@@ -115,7 +115,7 @@ func TestScrubberChecksAShareOfLogsAtOnce(t *testing.T) {
 		d.startTask(ioclass.Scrub, "scrub", d.scrub)
 	})
 	r.advance(time.Second)
-	if len(shares) != 2*(logs/d.knobs.logsPerStep) { // once for the file sizes, and once for the batches
+	if len(shares) != 3*(logs/d.knobs.logsPerStep) { // for the file sizes, for missing checksums, and for the batches
 		t.Errorf("%d logs in steps that end at %d", logs, shares)
 	}
 	shares = nil

@@ -46,9 +46,15 @@ func (lc *logCompaction) fileNames(s *logSegment, kind segment.Kind) []string {
 }
 
 // segmentKinds lists the files of a segment.
-var segmentKinds = [...]segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex}
+var segmentKinds = [...]segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex, segment.Checksums}
 
-// indexKinds lists the files that can be rebuilt from the .log file.
+// kafkaKinds lists those that Apache Kafka needs, and that compaction writes.
+var kafkaKinds = [...]segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex}
+
+// derivedKinds lists the files that can be rebuilt from the .log file.
+var derivedKinds = [...]segment.Kind{segment.OffsetIndex, segment.TimeIndex, segment.Checksums}
+
+// indexKinds lists the index files.
 var indexKinds = [...]segment.Kind{segment.OffsetIndex, segment.TimeIndex}
 
 // resolveFileNames finds out which names the files have, after a shutdown that may have been
@@ -140,11 +146,14 @@ func (lc *logCompaction) renameForKafka(t *task.Task) error {
 	return nil
 }
 
-// addKafkaNames links the segment's .log file to Kafka's name, and renames its indexes, which can
-// be rebuilt.
+// addKafkaNames links the segment's .log file to Kafka's name, and renames its other files, which
+// can be rebuilt.
 func (lc *logCompaction) addKafkaNames(t *task.Task, s *logSegment) error {
 	l, d := lc.log, lc.log.directory
 	for _, kind := range segmentKinds {
+		if !l.dir.mayHaveFile(s, kind) {
+			continue
+		}
 		from := l.dir.filePath(s, kind)
 		to := l.dir.path() + "/" + segment.FileName{Offset: s.base, Kind: kind}.String()
 		d.files.invalidate(from)

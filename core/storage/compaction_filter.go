@@ -3,6 +3,7 @@ package storage
 import (
 	"barnabas/core/mutant"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/placement"
 )
 
 // batchFilter rewrites batches without the records that newer records of the same key supersede. It
@@ -208,9 +209,11 @@ func (s *batchFilter) write(h *record.Header, p []byte) {
 }
 
 func (s *batchFilter) append(h *record.Header, p []byte) {
+	stored, _ := placement.BatchAt(0, p)
 	s.outBatches = append(s.outBatches, batchInfo{
 		base: h.BaseOffset, end: h.EndOffset(), maxTimestamp: h.MaxTimestamp,
 		position: s.position + uint32(len(s.out)), bytes: uint32(len(p)), lost: h.Count == 0,
+		epoch: stored.Epoch, appendedCRC: stored.CRC,
 	})
 	s.out = append(s.out, p...)
 }

@@ -129,6 +129,7 @@ func (w *segmentWriter) writeOutput(t *task.Task, file env.File) error {
 	for i := range w.outBatches {
 		b, s := &w.outBatches[i], w.segment
 		w.pass.log.indexer().addStored(s.index, b.end-1, b.position, b.maxTimestamp)
+		w.pass.log.checksummer().add(s, b)
 		if b.maxTimestamp > s.maxTimestamp && !b.lost {
 			s.maxTimestamp, s.maxTimestampOffset = b.maxTimestamp, b.end-1
 		}
@@ -217,7 +218,7 @@ func (w *segmentWriter) removeFiles(t *task.Task) {
 	if !w.fileCreated || l.isDropped() {
 		return
 	}
-	for _, kind := range segmentKinds {
+	for _, kind := range kafkaKinds {
 		path := l.dir.filePath(w.segment, kind)
 		d.files.invalidate(path)
 		if err := d.removeFile(t, removal.Unreferenced, path, d.mustYieldToClose); err != nil {

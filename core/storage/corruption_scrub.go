@@ -7,6 +7,7 @@ import (
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/simhook"
+	"barnabas/core/storage/internal/placement"
 	"barnabas/core/task"
 )
 
@@ -29,7 +30,9 @@ func (d *Directory) scrub(t *task.Task) {
 		var err error
 		var pause time.Duration
 		if checksSizes {
-			checksSizes, err = false, d.checkFileSizes(t)
+			if checksSizes, err = false, d.checkFileSizes(t); err == nil {
+				err = d.scrubUncovered(t)
+			}
 		} else if l, s := d.nextSegmentToScrub(t, at, base); s == nil {
 			at, base, checksSizes, pause = 0, 0, true, 10*scrubInterval
 		} else {
@@ -47,6 +50,34 @@ func (d *Directory) scrub(t *task.Task) {
 			d.tasks.wakeScrubber.Wait(t, d.env.Loop.Now().Add(pause))
 		}
 	}
+}
+
+// scrubUncovered scrubs the segments that lack placement checksums, which gives them those (rule J44).
+func (d *Directory) scrubUncovered(t *task.Task) error {
+	w := d.iterateLogs(t)
+	for l := w.next(); l != nil; l = w.next() {
+		for _, s := range l.segments {
+			if d.isDone() || d.checksums.isSaveFailing {
+				return nil
+			}
+			isCurrent := !l.isDropped() && l.segments.withBase(s.base) == s && s.base < l.offsets.SyncedEnd()
+			if !isCurrent || s.checksums.Covered() == s.size || l.corrupt.Overlaps(s.base, s.end) {
+				continue
+			}
+			if err := ignoreStale(d.scrubSegment(t, l, s)); err != nil {
+				return err
+			}
+			if !d.isDone() { // scrubSegment limits the rate only of whole reads
+				d.tasks.wakeScrubber.Wait(t, d.env.Loop.Now().Add(d.scrubDuration(int(s.size)%l.scanBytes())))
+			}
+		}
+	}
+	return nil
+}
+
+// scrubDuration returns how long the scrub should take for that many bytes.
+func (d *Directory) scrubDuration(bytes int) time.Duration {
+	return time.Duration(bytes) * time.Second / time.Duration(d.options.ScrubBytes)
 }
 
 // nextSegmentToScrub returns the first segment with synced data at or after the given log and base
@@ -70,22 +101,33 @@ func (d *Directory) scrubSegment(t *task.Task, l *Log, s *logSegment) error {
 	sc := &scanner{guard: l.guard(), segment: s, readSize: l.scanBytes(), bypassCache: true, nextOffset: s.base}
 	read, since := 0, d.env.Loop.Now()
 	isConsecutive := true
+	var renewed placement.Checksums // replaces checksums that have void blocks
+	hasVoid, seed := s.checksums.HasVoid(), l.checksummer().seed(s)
 	var err error
 	for err == nil && sc.position < sc.limit() && !sc.gaveUp && !d.stopping {
 		err = sc.scan(t, func(h *record.Header, p []byte) bool {
 			read += len(p)
+			if hasVoid {
+				renewed.Add(seed, placedAt(sc.position, h), uint32(len(p)))
+			}
 			isConsecutive = isConsecutive && h.BaseOffset == sc.nextOffset
 			return true
 		}, func() bool { return read >= l.scanBytes() })
 		if read >= l.scanBytes() {
 			// Apply the rate limit.
-			since = since.Add(time.Duration(read) * time.Second / time.Duration(d.options.ScrubBytes))
+			since = since.Add(d.scrubDuration(read))
 			d.tasks.wakeScrubber.Wait(t, since)
 			read, since = 0, d.env.Loop.Now()
 		}
 		if sc.guard.isStale() {
 			return errStale
 		}
+	}
+	isIntact := err == nil && renewed.Covered() == sc.limit() && !l.corrupt.Overlaps(s.base, s.end)
+	if hasVoid && isIntact && s.checksums.HasVoid() && !d.checksums.isSaveFailing {
+		s.checksums.Replace(renewed)
+		l.checksummer().addTail(s, sc.nextOffset)
+		l.markChanged()
 	}
 	// An import assumes gaps in the segments that it does not read. Without them, each base offset
 	// has only one possible value (rule J43), and reads can be mapped.

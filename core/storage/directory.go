@@ -96,6 +96,7 @@ type Directory struct {
 	writeback    writebackScheduler
 	pacers       pacers
 	deferred     deferredSync
+	checksums    checksumFiles
 	large        largeAppendWriter
 	cachePolicy  cachePolicy
 	checkpointer checkpointerState

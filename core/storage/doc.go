@@ -63,15 +63,15 @@
 //	logChanges, logProgress     what the next checkpoint must store; replication progress
 //	setAsideCopy                the copy that precedes a truncation
 //
-// Concerns without state are views that cost no memory: logIndexer, timestampSearch,
-// truncationPlanner, logEncoder, logReplayer, logImporter and logExporter.
+// Concerns without state are views that cost no memory: logIndexer, logChecksummer,
+// timestampSearch, truncationPlanner, logEncoder, logReplayer, logImporter and logExporter.
 //
 // A task that waits holds a guard, which reports errStale if the log was truncated, compacted or
 // dropped meanwhile.
 //
 // # Files
 //
-//	log*, segment*      a log: append, truncation, retention, tiering, segments and indexes
+//	log*, segment*      a log: append, truncation, retention, tiering, segments, indexes and checksums
 //	guard               detecting that a log changed during a wait
 //	directory*          opening, closing, identity, and the tracking of commits
 //	backpressure*       when appends are rejected
@@ -105,6 +105,7 @@
 //	removal             removing and truncating files, for a stated authority
 //	epochs, producers   leader epochs and producer state
 //	locate              which bytes of a segment file are batches of the log (rule J43)
+//	placement           the checksums that bind each batch to its place (rule J44)
 //	corrupt             the arithmetic of corrupt ranges
 //
 // The package does not move logs between directories.
@@ -114,7 +115,7 @@
 //   - meta.properties: cluster and node ids (rule K1)
 //   - journal-N.segment: the journal
 //   - journal-0.checkpoint, journal-1.checkpoint: the state of all logs, written alternately
-//   - TOPIC-PARTITION/: partition logs in Kafka's format
+//   - TOPIC-PARTITION/: partition logs in Kafka's format, and their *.checksums files (rule J44)
 //   - __cluster_metadata-0/*.checkpoint: metadata snapshots
 //   - quarantine-*, *-stray/: records that were set aside (rule S26), and copies of corrupt commits
 //     and batches

@@ -2,10 +2,13 @@ package storage
 
 import (
 	"math"
+	"path/filepath"
 	"slices"
 
+	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/corrupt"
+	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -21,12 +24,40 @@ func (f *fuzzer) corrupt(t *task.Task, l *fuzzedLog) {
 			return
 		}
 		s := oneOf(f.random, l.segments...)
-		kind, position := f.random.IntN(4), f.random.IntN(max(int(s.size), 1))
+		kind, position := f.random.IntN(7), f.random.IntN(max(int(s.size), 1))
 		f.logf("damage of kind %d in %s at position %d of %d", kind, l.dir.segmentPath(s), position, s.size)
-		f.damageFile(l.dir.segmentPath(s), kind, position)
+		switch path := l.dir.segmentPath(s); kind {
+		case 4, 5:
+			f.misdirectWrite(path, position)
+		case 6:
+			f.machine.Inject(simdisk.Rule{
+				Kinds: simdisk.Of(simdisk.OpReadAt), Files: path, Onto: "*.log", Effect: simdisk.Misdirect, Times: 1,
+			})
+		default:
+			f.damageFile(path, kind, position)
+		}
+		if f.random.IntN(4) == 0 && kind < 4 { // a misplaced block without its checksum is a stated limit
+			f.damageFile(l.dir.filePath(s, segment.Checksums), f.random.IntN(3), 8)
+		}
 		// The segment may be the active one, or become that through a truncation.
 		f.damaged, l.damaged = true, l.damaged.Union(corrupt.Ranges{{Base: s.base, End: math.MaxInt64}})
 	}
+}
+
+// misdirectWrite replaces a block of a file with one of any segment, preferably from the same position.
+func (f *fuzzer) misdirectWrite(path string, position int) {
+	sources := slices.DeleteFunc(f.machine.Files(), func(file string) bool { return !HoldsRecords(filepath.Base(file)) })
+	if len(sources) == 0 {
+		return
+	}
+	other, _ := f.machine.Bytes(oneOf(f.random, sources...))
+	to := position &^ (env.BlockBytes - 1)
+	from := min(to, len(other)&^(env.BlockBytes-1))
+	f.machine.Rewrite(path, func(p []byte) []byte {
+		block := p[min(to, len(p)):min(to+env.BlockBytes, len(p))]
+		clear(block[copy(block, other[from:]):])
+		return p
+	})
 }
 
 // repair finds all corruption of a log, and repairs it from an intact replica.

@@ -105,10 +105,13 @@ func (ex logExporter) exportSegments(t *task.Task, names []string) (wanted []str
 	}
 	for _, s := range segments {
 		var files []string
-		for _, kind := range []segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex} {
+		for _, kind := range kafkaKinds {
 			files = append(files, segment.FileName{Offset: s.base, Kind: kind}.String())
 		}
 		wanted = append(wanted, files...)
+		if s.checksums.Saved() > 0 {
+			wanted = append(wanted, s.fileName(segment.Checksums))
+		}
 		if aborts, err := ex.exportTxnIndex(t, s); err != nil {
 			return nil, err
 		} else if aborts != "" {

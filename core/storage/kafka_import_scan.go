@@ -370,7 +370,7 @@ func (im *importer) truncateFiles(t *task.Task, l *Log, s *logSegment, removed [
 // removeSegmentFiles durably removes files. Requires: the batches that the log lacks are set aside.
 func (im *importer) removeSegmentFiles(t *task.Task, l *Log, removed []*logSegment) error {
 	for _, later := range removed {
-		for _, kind := range []segment.Kind{segment.Log, segment.OffsetIndex, segment.TimeIndex} {
+		for _, kind := range segmentKinds {
 			if _, err := im.d.remover().Remove(removal.SetAside, l.dir.filePath(later, kind)).Wait(t); err != nil &&
 				!errors.Is(err, env.ErrNotExist) {
 				return err

@@ -177,9 +177,7 @@ func (la *largeAppender) buffer(p []byte, h *record.Header, arrivingBytes int) [
 	g := la.groupFor(h.BaseOffset, startsSegment, len(p), arrivingBytes)
 	at, memory := g.memory.Put(p)
 	b := newBatchInfo(p, h, at)
-	if d.acksFromPageCache() {
-		b.crc = h.CRC
-	}
+	b.crc = h.CRC
 	l.addBatch(b)
 	g.end, g.batches, g.bytes = l.End(), g.batches+1, g.bytes+len(p)
 	d.large.addPending(g, len(p))

@@ -326,6 +326,7 @@ func (l *Log) addToSegment(b *batchInfo) {
 		logRetention{l}.recordArrival(b.base, b.maxTimestamp, l.directory.stampTime())
 	}
 	s.add(b)
+	l.checksummer().add(s, b)
 	l.indexer().queuePrefix(s, b)
 	l.tail = append(l.tail, *b)
 	l.bytes += int64(b.bytes)

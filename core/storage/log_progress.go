@@ -190,12 +190,13 @@ const (
 	lastCRCEntry
 	cleanOffsetEntry
 	cleanEpochEntry
+	checksumsEntry // see logChecksummer.entries
 	arrivalOffsetEntry
 	arrivalTimeEntry // follows its arrivalOffsetEntry
 )
 
-// entries returns the progress in that form.
-func (p *logProgress) entries() (entries []EpochStart) {
+// appendEntries appends the progress in that form.
+func (p *logProgress) appendEntries(entries []EpochStart) []EpochStart {
 	if p.epoch >= 0 {
 		entries = append(entries, EpochStart{Epoch: p.epoch, Start: progressBase - p.caughtUpAt})
 	}

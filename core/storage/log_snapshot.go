@@ -52,7 +52,7 @@ func DecodeSnapshot(p []byte) (*Snapshot, error) {
 		return nil, fmt.Errorf("the log snapshot has version %d, but this broker supports only %d", v, snapshotVersion)
 	}
 	s := &Snapshot{start: readOffset(r), end: readOffset(r)}
-	s.epochs = decodeEpochs(r, s.start, new(logProgress))
+	s.epochs, _ = decodeEpochs(r, s.start, new(logProgress))
 	if !s.producers.DecodePacked(r, true) {
 		r.in.Fail(stateField, "malformed producer entry")
 	}

@@ -90,7 +90,7 @@ type batchInfo struct {
 	lost          bool   // corrupted before writeback; the segment file has zeros in its place
 	quarantined   bool   // lost batches only: the file's bytes at this position were saved, see quarantineLost
 	unreadable    bool   // offline, because reads of the journal have failed; not checkpointed
-	crc           uint32 // set if recovery must verify that the segment file has the batch
+	crc           uint32 // of a large append, for its verification and its placement checksum
 	appendedCRC   uint32 // the batch's CRC, or 0 if it is unknown; not checkpointed
 }
 

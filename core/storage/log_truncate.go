@@ -223,6 +223,7 @@ func (l *Log) truncateSegments(cutoff record.Offset, position uint32) {
 			s.indexSums = prefix
 		}
 		l.indexer().truncate(s)
+		l.checksummer().truncate(s)
 	}
 	for i := range l.tail {
 		if b := &l.tail[i]; b.base >= s.base && b.maxTimestamp > s.maxTimestamp && !b.lost {

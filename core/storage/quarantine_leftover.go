@@ -54,7 +54,7 @@ func (pd *partitionDir) sweep(t *task.Task) error {
 func (pd *partitionDir) isLeftover(name string) bool {
 	l := pd.log
 	f, ok := segment.ParseFileName(name)
-	isOfSegment := f.Kind == segment.Log || f.Kind == segment.OffsetIndex || f.Kind == segment.TimeIndex
+	isOfSegment := f.Kind != segment.TxnIndex && f.Kind != segment.ProducerSnapshot
 	if !ok || !isOfSegment || f.Stage != segment.InUse {
 		return false
 	}

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 
 	"barnabas/core/env"
-	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/simhook"
 	"barnabas/core/task"
@@ -79,27 +78,11 @@ func (sc *scanner) verifyBuffered(t *task.Task) error {
 	if len(p) <= d.knobs.readBytes/inlineVerifyDivisor {
 		return nil
 	}
-	verified := 0
-	_, _ = d.env.Work.Do(func(int) {
-		for verified < len(p) {
-			h, err := checkOffLoop(p[verified:])
-			if err != nil {
-				return
-			}
-			verified += h.Length
-		}
-	}).Wait(t)
+	verified, verifier := 0, sc.verifierAt(sc.position)
+	_, _ = d.env.Work.Do(func(int) { verified = verifier.verify(p, nil) }).Wait(t)
 	if verified > 0 && !sc.segment.sealed {
 		d.env.Probe.Hit(simhook.ProbeVerifiedOffLoop)
 	}
 	sc.verifiedEnd = sc.position + uint32(verified)
 	return sc.checkStale()
-}
-
-// checkOffLoop verifies the batch at the start of p on a worker (rule A4).
-func checkOffLoop(p []byte) (record.Header, error) {
-	if mutant.On(mutant.WorkerSkipsChecksums) {
-		return record.ParseHeader(p)
-	}
-	return record.Check(p)
 }

@@ -8,6 +8,7 @@ import (
 
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/locate"
+	"barnabas/core/storage/internal/placement"
 	"barnabas/core/task"
 )
 
@@ -21,10 +22,19 @@ var errAfterGap = errors.New("the batch follows an offset gap")
 func (sc *scanner) file(t *task.Task) *locate.File {
 	f := &locate.File{
 		//core:task package locate calls it before it returns
-		Read:      func(p []byte, at int64) error { return sc.readAt(t, p, uint32(at)) },
+		Read: func(p []byte, at int64) error {
+			if len(p) > record.HeaderBytes { // the memory of a single header is reused
+				sc.checksums.window, sc.checksums.windowAt = p, uint32(at)
+			}
+			return sc.readAt(t, p, uint32(at))
+		},
 		ReadBytes: sc.readSize, Size: int64(sc.limit()), End: sc.log.writeback.fileEndOffset(sc.segment), IsExact: true,
 		Known: func(s *locate.Span) locate.Evidence {
 			return sc.known(uint32(s.Position), s.Header.BaseOffset, s.Header.LeaderEpoch)
+		},
+		//core:task package locate calls it before it returns
+		Checksum: func(s *locate.Span) (placement.Verdict, error) {
+			return sc.verdict(t, placedAt(uint32(s.Position), &s.Header))
 		},
 	}
 	if sc.segment.mayHaveGaps {

@@ -87,14 +87,14 @@ func copyOf(r *harness) *harness {
 // headerFlip is one bit of a batch in the closed segment.
 type headerFlip struct{ batch, at, bit int }
 
-// placement is what a caller of package locate makes of a damaged segment.
-type placement struct {
+// placeOutcome is what a caller of package locate makes of a damaged segment.
+type placeOutcome struct {
 	served  []string // the batches with records, as NUMBER@OFFSET
 	dropped []int    // the batches whose CRCs are valid, but that are in no file any more
 }
 
 // placeAfter flips bits in a copy of a stopped directory, and lets a caller open it.
-func (x *importedLog) placeAfter(from *harness, flips []headerFlip, open func(*harness)) (got placement) {
+func (x *importedLog) placeAfter(from *harness, flips []headerFlip, open func(*harness)) (got placeOutcome) {
 	r := copyOf(from)
 	defer r.kernel.End()
 	var damaged [][]byte
@@ -172,7 +172,7 @@ func (x *importedLog) checkCallers(t *testing.T, flips ...headerFlip) []string {
 	// A rebuild and an import after a crash learn the leader epochs from the batches, so a corrupt one
 	// shows only against an intact next batch.
 	hidesEpoch := len(flips) > 1 && slices.ContainsFunc(flips, func(f headerFlip) bool { return f.at/4 == leaderEpochAt/4 })
-	for name, got := range map[string]placement{
+	for name, got := range map[string]placeOutcome{
 		"import":  x.placeAfter(x.kafkas, flips, openToRead),
 		"repair":  x.placeAfter(x.imported, flips, openAndAcceptLoss),
 		"rebuild": x.placeAfter(x.imported, flips, openAndRebuild),

@@ -3,10 +3,12 @@ package storage
 import (
 	"errors"
 	"slices"
+	"sort"
 
 	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/simhook"
+	"barnabas/core/storage/internal/placement"
 	"barnabas/core/storage/internal/segment"
 	"barnabas/core/task"
 )
@@ -33,7 +35,10 @@ func (sc *scanner) mapRange(
 			return false, sc.checkStale()
 		}
 	}
-	size := int(ends[0] - sc.position)
+	from, to, err := sc.widenRange(t, sc.position, ends[0])
+	if err != nil || sc.checkStale() != nil {
+		return false, sc.checkStale() // the scanner meets any other error again
+	}
 	file, err := d.files.acquire(t, l.dir.segmentPath(s), env.OpenExisting)
 	if err != nil {
 		return false, nil //nolint:nilerr // the scanner reads the file next and reports the error
@@ -43,18 +48,23 @@ func (sc *scanner) mapRange(
 		return false, nil
 	}
 	s.viewsInFlight++
-	v, err := file.View(int64(sc.position), size, verifyBatches).Wait(t)
+	v, err := file.View(int64(from), int(to-from), sc.verifierAt(from).inspect).Wait(t)
 	s.viewsInFlight--
 	d.files.release(file)
 	if err != nil {
 		return false, nil //nolint:nilerr // the scanner reads the file next and reports the error
 	}
+	found := v.Found().(*verifiedRange)
+	batches := batchesIn(found.batches, sc.position-from, ends[0]-from)
+	isPlaced, _ := sc.matchesEntries(t, placement.BlockOf(from), found.entries) // the scanner meets an error again
 	if sc.guard.isStale() {
 		v.Release()
 		return false, errStale
 	}
-	batches := v.Found().([]cachedBatch)
-	from, first := sc.position, len(batches)
+	if !isPlaced {
+		batches = nil
+	}
+	first := len(batches)
 	for i := range batches {
 		b := &batches[i]
 		if sc.validatePlacement(b.base, b.end, b.epoch) != nil {
@@ -76,6 +86,16 @@ func (sc *scanner) mapRange(
 		readSize: sc.readSize, nextEnds: endsAfter(ends, sc.position),
 	})
 	return true, nil
+}
+
+// batchesIn returns the batches between two positions, or nil unless both are boundaries of batches.
+func batchesIn(all []cachedBatch, from, to uint32) []cachedBatch {
+	i := sort.Search(len(all), func(i int) bool { return all[i].from >= from })
+	j := sort.Search(len(all), func(i int) bool { return all[i].to >= to })
+	if i > j || j == len(all) || all[i].from != from || all[j].to != to {
+		return nil
+	}
+	return all[i : j+1]
 }
 
 // isSegmentFinal reports whether the segment is closed, and all of it is synced.
@@ -195,18 +215,3 @@ func (ix logIndexer) withMapped(t *task.Task, s *logSegment, inspect func(x *seg
 
 // errCorruptIndex aborts a lookup in an index that fails its checksum. The index is then rebuilt.
 var errCorruptIndex = errors.New("the index is corrupt")
-
-// verifyBatches verifies consecutive batches (rule A4) and lists them.
-func verifyBatches(p []byte) (any, error) {
-	var found []cachedBatch
-	for at := 0; at < len(p); {
-		h, err := checkOffLoop(p[at:])
-		if err != nil {
-			return nil, err
-		}
-		end := at + int(h.Length)
-		found = append(found, cachedBatch{h.BaseOffset, h.EndOffset(), uint32(at), uint32(end), h.LeaderEpoch})
-		at = end
-	}
-	return found, nil
-}

@@ -15,9 +15,9 @@ import (
 	"barnabas/core/task"
 )
 
-// scanner iterates over the batches of one segment file and verifies the CRC, offsets and leader
-// epoch of each. At a corrupt batch it marks the offsets up to the next confirmed batch as corrupt
-// and continues there (rules S12, J43).
+// scanner iterates over the batches of one segment file and verifies the CRC and the place of
+// each. At a corrupt batch it marks the offsets up to the next confirmed batch as corrupt and
+// continues there (rules S12, J43, J44).
 //
 // An invalid batch above the synced end just ends the scan, unless it is already marked corrupt. It
 // is not a loss: a failing sync can drop it from the file before the error is reported, and the
@@ -39,6 +39,7 @@ type scanner struct {
 	detached    bool          // the caller has taken ownership of memory
 	header      record.Header // header of the current batch
 	gaveUp      bool          // stopped at an invalid batch that the journal still has
+	checksums   scannerChecksums
 }
 
 // seek positions the scanner at the last index entry before the offset, or at the start of the
@@ -74,10 +75,13 @@ func (sc *scanner) scan(t *task.Task, visit func(h *record.Header, p []byte) boo
 		h := &sc.header
 		var reason error
 		*h, reason = sc.check(p)
-		if reason != nil && errors.Is(reason, errAfterGap) {
-			if reason, err = sc.placeAfterGap(t); err != nil {
-				return err
-			}
+		if reason == nil {
+			reason, err = sc.checkChecksum(t)
+		} else if errors.Is(reason, errAfterGap) {
+			reason, err = sc.placeAfterGap(t)
+		}
+		if err != nil {
+			return err
 		}
 		if reason != nil {
 			if hasEnough != nil && hasEnough() {
@@ -92,6 +96,7 @@ func (sc *scanner) scan(t *task.Task, visit func(h *record.Header, p []byte) boo
 			}
 			continue
 		}
+		sc.deriveChecksum()
 		if !visit(h, p[:h.Length]) {
 			return nil
 		}

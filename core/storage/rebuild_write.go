@@ -150,7 +150,7 @@ func (x *logRebuilder) write(t *task.Task) error {
 		}
 	}
 	for _, s := range slices.Concat(x.files, l.segments) {
-		for _, kind := range indexKinds { // only the journal had their checksums
+		for _, kind := range derivedKinds { // only the journal had their checksums
 			if err := x.d.unlink(t, removal.Derived, l.dir.filePath(s, kind)); err != nil {
 				return err
 			}

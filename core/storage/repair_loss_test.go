@@ -394,7 +394,8 @@ func TestMergeFailsWithItsDonor(t *testing.T) {
 	}
 }
 
-// The scanner resumes at the misdirected copy of later batches, and so passes over the intact ones.
+// Without placement checksums, the scanner resumes at the misdirected copy of later batches, and so
+// passes over the intact ones.
 func TestAcceptedLossSetsIntactBatchesAside(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)
 	defer r.kernel.End()
@@ -407,6 +408,7 @@ func TestAcceptedLossSetsIntactBatchesAside(t *testing.T) {
 		return p
 	})
 	r.mustOpen()
+	r.step(r.replica(0).segments[0].checksums.Reset)
 	if lost, err := r.acceptLosses(nil); err != nil || lost.At(12) == nil {
 		t.Fatalf("got the loss %v and the error %v, want a loss of offset 12", lost, err)
 	}

@@ -150,6 +150,7 @@ func (p *holePatcher) flush(t *task.Task) error {
 		l.lastBlock.ForgetTrim()
 		l.markChanged()
 		p.hole.from = p.pending.position
+		p.reconcileChecksums(t, p.segment, &done)
 		return nil
 	})
 }

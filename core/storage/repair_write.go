@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/record"
+	"barnabas/core/storage/internal/placement"
 	"barnabas/core/task"
 )
 
@@ -133,5 +134,25 @@ func (r *repair) readEdge(t *task.Task, file env.File, s *logSegment, h hole, ed
 func overlay(dst []byte, dstAt int64, src []byte, srcAt int64) {
 	if from := max(dstAt, srcAt); from < min(dstAt+int64(len(dst)), srcAt+int64(len(src))) {
 		copy(dst[from-dstAt:], src[from-srcAt:])
+	}
+}
+
+// reconcileChecksums voids the placement checksums that a written patch does not match. Another replica
+// may have compacted its batches to other bytes of the same size.
+func (r *repair) reconcileChecksums(t *task.Task, s *logSegment, p *patch) {
+	cs, end := r.log.checksummer(), uint32(p.endPosition())
+	cs.void(s, p.position, end) // first, so that a failed read leaves no checksum that could be wrong
+	sc := &scanner{guard: r.guard, segment: s, skipRetries: true}
+	sc.checksums.window, sc.checksums.windowAt = p.bytes, p.position
+	position, isMatch := p.position, true
+	for _, h := range p.headers {
+		if _, err := sc.verdict(t, placedAt(position, &h)); err != nil { // restores a block that matches
+			return
+		}
+		isMatch = isMatch && !s.checksums.IsVoid(placement.BlockOf(position))
+		position += uint32(h.Length)
+	}
+	if isMatch { // so do the blocks within large batches
+		s.checksums.Restore(placement.BlockOf(p.position), placement.BlockOf(end))
 	}
 }

@@ -80,7 +80,7 @@ func (l *Log) report() LogReport {
 			Name: s.fileName(segment.Log), Base: s.base, End: s.end, Bytes: s.size,
 			Filled: fileEnd, Sealed: s.sealed,
 		}
-		for _, kind := range indexKinds {
+		for _, kind := range derivedKinds {
 			of.Derived = append(of.Derived, s.fileName(kind))
 		}
 		r.Segments = append(r.Segments, of)

@@ -9,6 +9,7 @@ import (
 	"barnabas/core/mutant"
 	"barnabas/core/record"
 	"barnabas/core/simhook"
+	"barnabas/core/storage/internal/placement"
 	"barnabas/core/task"
 )
 
@@ -81,6 +82,8 @@ type logSegment struct {
 	fileExists       bool          // the .log file has been created
 	unsynced         bool          // the segment's file has unsynced writes
 	dirtyInPageCache bool          // some of those writes went to the page cache
+
+	checksums placement.Checksums // rule J44
 
 	viewsInFlight int // ranges of the file that are being mapped, and must not be written meanwhile
 

@@ -130,7 +130,7 @@ func (l *Log) discardSegment(s *logSegment) {
 // discardFile moves one file of a segment to the trash.
 func (pd *partitionDir) discardFile(s *logSegment, kind segment.Kind, replaced bool) {
 	l := pd.log
-	if pd.hasPredecessor() {
+	if pd.hasPredecessor() || !pd.mayHaveFile(s, kind) {
 		return
 	}
 	d := l.directory

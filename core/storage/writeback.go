@@ -187,6 +187,7 @@ func (wb *logWriteback) gatherBatches(t *task.Task, w *writeBuffer, g guard) err
 		b := &w.batches[i]
 		if b.lost {
 			w.addZeros(int(b.bytes))
+			wb.log.checksummer().void(wb.log.segments.containing(b.base), b.position, b.position+b.bytes)
 			continue
 		}
 		p, pinned, err := wb.batchBytes(t, b, g)

@@ -218,7 +218,7 @@ func Kinds() (all []Kind) {
 // The kinds of corruption other than BitRotKinds.
 const (
 	Unreadable       = "unreadable"
-	MisdirectedWrite = "astray" // the next write is misdirected to another block
+	MisdirectedWrite = "astray" // writes and reads are misdirected to other blocks
 	BothCopies       = "twice"  // redundant journal data is corrupted, regardless of Files
 )
 

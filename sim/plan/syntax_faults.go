@@ -19,7 +19,7 @@ var faultMeanings = [numKinds]string{
 	Full:             "The disk has only this many free bytes.",
 	ReadOnly:         "The disk is read-only.",
 	NoDescriptors:    "No file can be opened.",
-	Damage:           "Corrupts a stored block. astray misdirects the next write, and twice hits the journal's redundant data.",
+	Damage:           "Corrupts a stored block. astray misdirects the next writes and reads, and twice hits the journal's redundant data.",
 	FalseSyncs:       "Some syncs succeed without syncing.",
 	Rollback:         "The disk returns to an earlier snapshot, counted from the newest.",
 	CrashAtOperation: "Kills the process before, during or after one of the next three such operations. Above instant 9, a power loss follows.",

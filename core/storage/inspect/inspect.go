@@ -102,7 +102,7 @@ func (in *inspector) recognize() (what string, inspect func() error, err error) 
 			return "time index", func() error { return in.timeIndex(f.Offset) }, nil
 		case segment.ProducerSnapshot:
 			return "producer snapshot", in.producers, nil
-		case segment.TxnIndex:
+		case segment.TxnIndex, segment.Checksums:
 		}
 	}
 	switch name {

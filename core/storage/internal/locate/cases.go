@@ -29,10 +29,11 @@ const (
 
 // facts is the evidence on one intact batch. In a case, a zero field matches any evidence.
 type facts struct {
-	bounds Evidence // the previous confirmed batch and File.End: Allows or Contradicts
-	known  Evidence // File.Known
-	before Evidence // the headers between the previous confirmed batch and this one
-	after  Evidence // the next headers, and the end of the file
+	bounds   Evidence // the previous confirmed batch and File.End: Allows or Contradicts
+	known    Evidence // File.Known
+	checksum Evidence // File.Checksum
+	before   Evidence // the headers between the previous confirmed batch and this one
+	after    Evidence // the next headers, and the end of the file
 }
 
 // Case is a row of the decision table.
@@ -46,6 +47,8 @@ type Case struct {
 var cases = [...]Case{
 	{"its header is invalid, or its offsets are out of bounds", Unconfirmed, facts{bounds: Contradicts}},
 	{"the log has another position or leader epoch for its offsets", Unconfirmed, facts{known: Contradicts}},
+	{"it fails its placement checksum", Unconfirmed, facts{checksum: Contradicts}},
+	{"it has its placement checksum", Confirmed, facts{checksum: Confirms}},
 	{"it directly follows a confirmed batch", Confirmed, facts{before: follows}},
 	{"the log has its position", Confirmed, facts{known: Confirms}},
 	{"it is inside a corrupt batch, or does not continue the previous one", Unconfirmed, facts{before: Contradicts}},
@@ -70,7 +73,7 @@ func decide(got facts) (c Case) {
 	matches := func(want, got Evidence) bool { return want == 0 || want&got != 0 }
 	for i := range len(cases) {
 		c = cases[i]
-		if matches(c.when.bounds, got.bounds) && matches(c.when.known, got.known) &&
+		if matches(c.when.bounds, got.bounds) && matches(c.when.known, got.known) && matches(c.when.checksum, got.checksum) &&
 			matches(c.when.before, got.before) && matches(c.when.after, got.after) {
 			break
 		}

@@ -1,11 +1,14 @@
 package locate
 
-import "barnabas/core/record"
+import (
+	"barnabas/core/record"
+	"barnabas/core/storage/internal/placement"
+)
 
 // collect returns the evidence on an intact batch. It reads nothing for one that directly follows
 // a confirmed batch.
 func (w *walker) collect(s *Span) (facts, error) {
-	got := facts{bounds: Allows, known: Silent, before: Silent, after: Silent}
+	got := facts{bounds: Allows, checksum: Silent, known: Silent, before: Silent, after: Silent}
 	lowest := w.confirmed.Offset
 	if s.Position > w.confirmed.Position && w.confirmed.Position >= w.Start {
 		lowest++ // the bytes in between had at least one offset
@@ -21,6 +24,17 @@ func (w *walker) collect(s *Span) (facts, error) {
 	}
 	if w.Known != nil {
 		got.known = w.Known(s)
+	}
+	if w.Checksum != nil {
+		switch verdict, err := w.Checksum(s); {
+		case err != nil:
+			return got, err
+		case verdict == placement.Confirmed:
+			got.checksum = Confirms
+			return got, nil
+		case verdict == placement.Contradicted:
+			got.checksum = Contradicts
+		}
 	}
 	if isConsecutive {
 		return got, nil

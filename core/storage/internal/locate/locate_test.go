@@ -235,13 +235,20 @@ func TestEveryCaseDecidesSomeEvidence(t *testing.T) {
 		for known := Silent; known <= Contradicts; known <<= 1 {
 			for before := Silent; before <= skips; before <<= 1 {
 				for _, after := range []Evidence{Silent, Allows, Confirms, Disputes, Contradicts, overruled, outvoted, zeroed} {
-					got := facts{bounds, known, before, after}
+					got := facts{bounds, known, Silent, before, after}
 					c := decide(got)
 					decided[c] = true
 					isVetoed := bounds == Contradicts || known == Contradicts
 					isSupported := (known|before)&(follows|Confirms|Allows) != 0 || after&(Confirms|outvoted|zeroed) != 0
 					if c.Kind == Confirmed && (isVetoed || !isSupported) {
 						t.Errorf("%+v is confirmed, because %s", got, c.Label)
+					}
+					for _, checksum := range []Evidence{Confirms, Contradicts} {
+						c := decide(facts{bounds, known, checksum, before, after})
+						decided[c] = true
+						if (c.Kind == Confirmed) != (checksum == Confirms && !isVetoed) {
+							t.Errorf("%+v with checksum evidence %d has kind %d, because %s", got, checksum, c.Kind, c.Label)
+						}
 					}
 					// The scanner accepts these batches without asking.
 					if before == follows && !isVetoed && c.Kind != Confirmed {

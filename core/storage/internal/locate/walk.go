@@ -1,6 +1,9 @@
 package locate
 
-import "barnabas/core/record"
+import (
+	"barnabas/core/record"
+	"barnabas/core/storage/internal/placement"
+)
 
 // File is a segment file, and what its caller knows about it.
 type File struct {
@@ -18,6 +21,9 @@ type File struct {
 
 	// Known returns what the log's state says about an intact batch. It may be nil.
 	Known func(*Span) Evidence
+	// Checksum returns what the placement checksums say about an intact batch (rule J44). It may be nil.
+	// Its errors count as those of Read.
+	Checksum func(*Span) (placement.Verdict, error)
 }
 
 // Cursor is the position and offset at which a confirmed batch ends, or a file begins.

@@ -16,10 +16,12 @@ const (
 	TimeIndex
 	TxnIndex
 	ProducerSnapshot
+	Checksums // placement checksums (rule J44), which Apache Kafka ignores
 )
 
 var extensions = [...]string{
 	Log: ".log", OffsetIndex: ".index", TimeIndex: ".timeindex", TxnIndex: ".txnindex", ProducerSnapshot: ".snapshot",
+	Checksums: ".checksums",
 }
 
 // Stage is the suffix of a file that is being added to or removed from a log.

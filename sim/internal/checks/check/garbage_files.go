@@ -19,7 +19,7 @@ var (
 	permanentFile = regexp.MustCompile(`^(meta\.properties|\.lock|\.kafka_cleanshutdown|last-boot|last-location|last-run|scrub-position|durable-commit|` +
 		`compaction-reserve|repair-blocks|journal-\w\.checkpoint|[a-z-]+-checkpoint|partition\.metadata|quorum-state)$`)
 	// fileOfSegment matches the base offset, the kind and the generation.
-	fileOfSegment = regexp.MustCompile(`^(\d{20})\.(log|index|timeindex)(\.\d+)?$`)
+	fileOfSegment = regexp.MustCompile(`^(\d{20})\.(log|index|timeindex|checksums)(\.\d+)?$`)
 	// exportedFile matches what a clean shutdown writes for Apache Kafka, and the next one replaces.
 	exportedFile = regexp.MustCompile(`^\d{20}\.(snapshot|txnindex)$`)
 	snapshotFile = regexp.MustCompile(`^\d{20}-\d{10}\.checkpoint`)

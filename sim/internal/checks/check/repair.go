@@ -112,7 +112,7 @@ func (c *Repair) verifyFiles(d *budget.Damage) bool {
 	if !ok || d.IsDetected {
 		first = log.LocalStart()
 	}
-	return hasIntactBatches(d.Broker, d.Broker.DiskImage(true), log, max(d.From, first), d.To) &&
+	return hasIntactBatches(d.Broker, d.Broker.DiskImage(true), log, max(d.From, first), d.To) && !d.HasForeignBlock() &&
 		(d.Snapshot == nil || hasSnapshot(d.Broker, d.Snapshot))
 }
 

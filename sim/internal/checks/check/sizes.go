@@ -86,7 +86,7 @@ func (c *Sizes) checkFile(b *view.Broker, p *replica.Partition, file string) {
 		config = "internal.segment.bytes"
 	case kind == "segment":
 		config = "segment.bytes"
-	case fileOfSegment.MatchString(path.Base(file)):
+	case kind == "index" && fileOfSegment.MatchString(path.Base(file)):
 		config = "segment.index.bytes"
 	}
 	if config == "" || configs.Int(config) > maxReachableBytes {

@@ -1,6 +1,7 @@
 package budget
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"slices"
@@ -30,9 +31,27 @@ type Damage struct {
 	GrowsInStart uint64
 	// Snapshot is the node's newest metadata snapshot before any was damaged, or nil.
 	Snapshot       *view.Snapshot
+	Foreign        *ForeignBlock      // what a misdirected write has left, or nil
 	IsOnLostDisk   bool               // the broker's disk was replaced after the damage
 	IsDetected     bool               // the broker has taken some of the offsets offline
 	AwaitingRepair [][2]record.Offset // those ranges, until the files have them again
+}
+
+// ForeignBlock is a block of another log in a segment file. Its batches are intact, and can have the
+// offsets of those that it has replaced.
+type ForeignBlock struct {
+	File     string
+	Position int
+	Bytes    []byte
+}
+
+// HasForeignBlock reports whether the damaged file still has the foreign block.
+func (d *Damage) HasForeignBlock() bool {
+	if d.Foreign == nil {
+		return false
+	}
+	content, _ := d.Broker.Disk.DurableBytes(d.Foreign.File)
+	return bytes.HasPrefix(content[min(d.Foreign.Position, len(content)):], d.Foreign.Bytes)
 }
 
 // Overlaps reports whether two damages may hit the same batches.

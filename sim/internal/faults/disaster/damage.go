@@ -158,12 +158,7 @@ func (d *disaster) damageFile(n *node, file string) {
 	case "unreadable":
 		n.Disk.Unreadable(target)
 	case "misdirected write":
-		// A batch does not name its partition, so one of another log can pass for this log's. That
-		// finding is open, and keeps such writes experimental.
-		mayCrossLogs := d.origin.Plan.Experimental || !isSegment(file)
-		other, _ := n.Disk.Bytes(d.pickFile(n, func(source string) bool {
-			return isSegment(source) && (mayCrossLogs || path.Dir(source) == path.Dir(file))
-		}))
+		other, _ := n.Disk.Bytes(d.pickFile(n, isSegment))
 		other = other[d.Below(len(other)/env.BlockBytes+1)*env.BlockBytes:]
 		n.Disk.Rewrite(file, func(p []byte) []byte {
 			block := p[min(at, len(p)):min(at+env.BlockBytes, len(p))]

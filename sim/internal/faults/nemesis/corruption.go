@@ -25,7 +25,7 @@ import (
 // loss and no errors, so all checkers stay active. A process that hits it may exit, but the next
 // one must start.
 
-// CorruptBlock corrupts a stored block of the only broker, or misdirects a block of an upcoming write.
+// CorruptBlock corrupts a stored block of the only broker, or misdirects upcoming writes and reads.
 type CorruptBlock struct {
 	Header
 	Down       time.Duration
@@ -145,6 +145,8 @@ func (f *CorruptBlock) apply(b *machine.Broker, target simdisk.Target) {
 		// No journal can detect that (rule S13), so Witnessed excludes it.
 		syncs := simdisk.Of(simdisk.OpWriteSync, simdisk.OpSync)
 		b.Disk.Inject(simdisk.Rule{Kinds: syncs, Times: 4, Effect: simdisk.Misdirect, Witnessed: true})
+		reads := simdisk.Of(simdisk.OpReadAt)
+		b.Disk.Inject(simdisk.Rule{Kinds: reads, Files: "*.log", Onto: "*.log", Times: 2, Effect: simdisk.Misdirect})
 	default:
 		b.Disk.Rot(target, rotNamed(f.Corruption))
 	}

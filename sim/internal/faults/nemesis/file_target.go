@@ -25,7 +25,8 @@ type fileTarget struct {
 	how           string
 	dir, file     string // the name of the directory, and the path of the file
 	content       []byte
-	position, end int // the bytes that are hit, unless the file is removed
+	position, end int    // the bytes that are hit, unless the file is removed
+	foreign       []byte // the block of another log that a misdirected write leaves there, or nil
 }
 
 // chooseTarget chooses a directory, a file and a position. ok is false if the file has nothing to damage.
@@ -47,7 +48,10 @@ func chooseTarget(b *machine.Broker, how string, byDir map[string][]string, choo
 	case plan.Unreadable:
 		return t, t.extendToBlocks(1, used)
 	case plan.MisdirectedWrite:
-		return t, t.extendToBlocks(2, used)
+		if !t.extendToBlocks(2, used) {
+			return t, false
+		}
+		t.chooseForeignBlock(choose)
 	default:
 		t.end = math.MaxInt
 	}
@@ -64,6 +68,27 @@ func (t *fileTarget) extendToBlocks(count, used int) bool {
 	t.position = min(t.position/env.BlockBytes, blocks-count) * env.BlockBytes
 	t.end = min(t.position+count*env.BlockBytes, len(t.content))
 	return t.position >= 0
+}
+
+// chooseForeignBlock makes half of the misdirected writes to a segment come from the same position
+// of another log's segment, where the offsets are most likely to fit.
+func (t *fileTarget) chooseForeignBlock(choose func(n int, which uint64) int) {
+	if view.KindOfFile(t.file) != "segment" || choose(2, 4) == 0 {
+		return
+	}
+	var blocks [][]byte
+	end := t.position + env.BlockBytes
+	for _, file := range t.broker.Disk.Files() {
+		if view.KindOfFile(file) != "segment" || path.Dir(file) == path.Dir(t.file) {
+			continue
+		}
+		if other, _ := t.broker.Disk.Bytes(file); len(other) >= end && !bytes.Equal(other[t.position:end], t.content[t.position:end]) {
+			blocks = append(blocks, other[t.position:end])
+		}
+	}
+	if len(blocks) > 0 {
+		t.foreign, t.end = blocks[choose(len(blocks), 5)], end
+	}
 }
 
 func (t *fileTarget) isRemoved() bool {
@@ -100,6 +125,9 @@ func (t *fileTarget) destroys(n *Nemesis) (d *budget.Damage, ok bool) {
 		d = &budget.Damage{
 			Broker: b.Broker, Key: key, Log: number, Name: t.dir,
 			From: max(from, record.Offset(log.LocalStart)), To: min(to, record.Offset(log.End)),
+		}
+		if t.foreign != nil {
+			d.Foreign = &budget.ForeignBlock{File: t.file, Position: t.position, Bytes: t.foreign}
 		}
 		if b.Alive() && to == math.MaxInt64 && t.isRemoved() {
 			d.GrowsInStart = b.Starts
@@ -179,8 +207,13 @@ func (t *fileTarget) apply(n *Nemesis) bool {
 	case plan.Unreadable: // the block is also zeroed, so that no checker takes it for a copy
 		block := simdisk.Target{Path: file, Block: t.position / env.BlockBytes}
 		return b.Disk.Flip(file, int64(t.position)) && b.Disk.Rot(block, simdisk.ZeroBlock) && b.Disk.Unreadable(block)
-	case plan.MisdirectedWrite: // the write of the second block has gone to the first
+	case plan.MisdirectedWrite:
 		return b.Disk.Rewrite(file, func(p []byte) []byte {
+			if t.foreign != nil {
+				copy(p[t.position:], t.foreign)
+				return p
+			}
+			// The write of the second block has gone to the first.
 			copy(p[t.position:], p[t.position+env.BlockBytes:t.end])
 			clear(p[t.position+env.BlockBytes : t.end])
 			return p
