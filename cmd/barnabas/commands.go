@@ -33,6 +33,10 @@ const rootHelp = `A flag overrides the environment. The cluster is the first of:
 in the --command-config file, BARNABAS_BOOTSTRAP_SERVER, the BARNABAS_COMMAND_CONFIG file, and
 localhost:9092. A command that deletes or resets names the cluster and its parsed values on stderr.
 
+A setup script can run twice: topic alter --create, config alter, user create --if-not-exists, user
+password --create, user apply, acl allow, acl deny and quota set reach the stated result, and print
+what has changed. --dry-run prints what would change. To repeat a deletion, add --if-exists.
+
 Numbers are decimal. Sizes and rates take units: 10MB, 512KiB/s, 1Gbit/s. A time of day needs its
 zone, as in 2006-01-02T15:04:05Z or '2006-01-02 16:04 +01:00'.
 `

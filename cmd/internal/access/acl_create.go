@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/internal/change"
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 	"barnabas/core/security"
@@ -23,8 +24,8 @@ const aclAllowHelp = aclSyntaxHelp + `
   barnabas acl allow shop produce 'orders*'
   barnabas acl allow ops all '*' --group '*' --cluster
 
-The command returns once all brokers have the ACLs. They are enforced only if the brokers have
-authorizer.class.name set.
+The command prints the ACLs that were missing, and returns once all brokers have them. They are
+enforced only if the brokers have authorizer.class.name set.
 
 Exit codes: 0 success, 1 failure, 2 usage error or not confirmed.
 `
@@ -54,9 +55,9 @@ func checkHost(host string) error {
 }
 
 func prepareACL(p *cli.Program, flags *pflag.FlagSet, path string, permission security.Permission) func() int {
-	var f client.ClusterFlags
+	var f change.Flags
 	var resources aclFlags
-	f.RegisterConnection(p, flags)
+	f.Register(p, flags)
 	resources.register(flags)
 	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation, even if the ACL locks out other users")
 	return func() int {
@@ -69,40 +70,23 @@ func prepareACL(p *cli.Program, flags *pflag.FlagSet, path string, permission se
 			if err != nil {
 				return p.Fail(path, err)
 			}
-			if len(unprotected) > 0 {
-				question := fmt.Sprintf("lock all users without an ACL out of %s, which is open to everyone now?", strings.Join(unprotected, ", "))
-				if err := s.Confirm(*yes, question); err != nil {
-					return p.FailUsage(path, err)
-				}
-			}
-			if err := createACLs(s, rules); err != nil {
+			filter := matchAllACLs()
+			filter.Principal = new(rules[0].Principal.String())
+			existing, err := describeACLs(s, filter)
+			if err != nil {
 				return p.Fail(path, err)
 			}
-			return p.Print(formatRules(rules) + "\n")
+			plan := change.Plan{Steps: []change.Step{aclCreation(s, rules, existing)}}
+			if len(unprotected) > 0 {
+				action := fmt.Sprintf("lock all users without an ACL out of %s, which is open to everyone now", strings.Join(unprotected, ", "))
+				plan.Confirmations = append(plan.Confirmations, func() error { return s.Confirm(*yes, action+"?") })
+				if f.IsDryRun {
+					plan.Warnings = append(plan.Warnings, "warning: this would "+action)
+				}
+			}
+			return f.Run(path, plan)
 		})
 	}
-}
-
-// createACLs creates the rules and returns the first error.
-func createACLs(s *client.Session, rules []security.ACL) error {
-	m := kmsg.NewPtrCreateACLsRequest()
-	for _, rule := range rules {
-		m.Creations = append(m.Creations, kmsg.CreateACLsRequestCreation{
-			ResourceType: kmsg.ACLResourceType(rule.Resource), ResourceName: rule.Name, ResourcePatternType: kmsg.ACLResourcePatternType(rule.Pattern),
-			Principal: rule.Principal.String(), Host: rule.Host, Operation: kmsg.ACLOperation(rule.Operation),
-			PermissionType: kmsg.ACLPermissionType(rule.Permission),
-		})
-	}
-	response, err := m.RequestWith(s.Ctx, s.Client)
-	if err != nil {
-		return err
-	}
-	for _, row := range response.Results {
-		if err := client.ResponseError(row.ErrorCode, row.ErrorMessage); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // unprotectedResources returns the resources of rules that are open to all users now, because they

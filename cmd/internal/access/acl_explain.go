@@ -25,7 +25,7 @@ func prepareACLExplain(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas acl explain"
 	var f client.ClusterFlags
 	var resources aclFlags
-	f.RegisterConnection(p, flags)
+	f.Register(p, flags)
 	resources.register(flags)
 	return func() int {
 		queries, err := resources.parseRules(flags.Args(), security.Allow)
@@ -54,13 +54,39 @@ func prepareACLExplain(p *cli.Program, flags *pflag.FlagSet) func() int {
 				if !v.Allowed {
 					code = cli.ExitFailure
 				}
-				if printCode := p.Print(formatDecision(&q, &v)); printCode != cli.ExitOK {
+				text := formatDecision(&q, &v)
+				if f.JSON() {
+					text = cli.JSONLines(newDecisionView(&q, &v))
+				}
+				if printCode := p.Print(text); printCode != cli.ExitOK {
 					return printCode
 				}
 			}
 			return code
 		})
 	}
+}
+
+// decisionView is the JSON form of a decision.
+type decisionView struct {
+	Principal string   `json:"principal"`
+	Operation string   `json:"operation"`
+	Resource  string   `json:"resource"`
+	Name      string   `json:"name"`
+	IsAllowed bool     `json:"allowed"`
+	Reason    string   `json:"reason"` // acl, super_user or no_acl
+	ACL       *aclView `json:"acl"`
+}
+
+func newDecisionView(q *security.ACL, v *security.Decision) decisionView {
+	view := decisionView{q.Principal.String(), q.Operation.String(), q.Resource.String(), q.Name, v.Allowed, "no_acl", nil}
+	switch {
+	case v.Reason == security.ByRule:
+		view.Reason, view.ACL = "acl", new(newACLView(v.Rule))
+	case v.Reason == security.BySuperUser:
+		view.Reason = "super_user"
+	}
+	return view
 }
 
 // formatDecision returns one line with the decision and the ACL or config that caused it.
@@ -71,7 +97,7 @@ func formatDecision(q *security.ACL, v *security.Decision) string {
 	}
 	switch {
 	case v.Reason == security.ByRule:
-		return fmt.Sprintf("%s: %s\n", word, formatRules([]security.ACL{v.Rule}))
+		return fmt.Sprintf("%s: %s\n", word, formatRule(v.Rule))
 	case v.Reason == security.BySuperUser:
 		return fmt.Sprintf("%s: %s is in the brokers' super.users, who may do everything\n", word, cli.SafeName(q.Principal.String()))
 	case v.Allowed:

@@ -8,32 +8,19 @@ import (
 	"barnabas/core/security"
 )
 
-// formatRules describes rules as one sentence. They must share a principal and a permission.
-func formatRules(rules []security.ACL) string {
-	principal := cli.SafeName(rules[0].Principal.Name)
-	if rules[0].Principal.Name == security.Wildcard {
+// formatRule describes a rule as a sentence.
+func formatRule(rule security.ACL) string {
+	principal := cli.SafeName(rule.Principal.Name)
+	if rule.Principal.Name == security.Wildcard {
 		principal = "everybody"
 	}
 	verb := " may "
-	if rules[0].Permission == security.Deny {
+	if rule.Permission == security.Deny {
 		verb = " may not "
 	}
-	text, last := principal+verb, security.Operation(0)
-	for i, rule := range rules {
-		switch {
-		case i > 0 && i == len(rules)-1:
-			text += " and "
-		case i > 0:
-			text += ", "
-		}
-		if rule.Operation != last {
-			text += formatOperation(rule.Operation) + " "
-			last = rule.Operation
-		}
-		text += formatResource(&rule)
-	}
-	if rules[0].Host != security.Wildcard {
-		text += " from " + cli.SafeName(rules[0].Host)
+	text := principal + verb + formatOperation(rule.Operation) + " " + formatResource(&rule)
+	if rule.Host != security.Wildcard {
+		text += " from " + cli.SafeName(rule.Host)
 	}
 	return text
 }

@@ -51,6 +51,17 @@ type aclView struct {
 	Host       string `json:"host"`
 }
 
+func newACLView(rule security.ACL) aclView {
+	permission, pattern := "allow", "literal"
+	if rule.Permission == security.Deny {
+		permission = "deny"
+	}
+	if rule.Pattern == security.PatternPrefixed {
+		pattern = "prefixed"
+	}
+	return aclView{rule.Principal.String(), permission, rule.Operation.String(), rule.Resource.String(), rule.Name, pattern, rule.Host}
+}
+
 func formatACLs(rules []security.ACL, asJSON bool) string {
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
@@ -58,18 +69,12 @@ func formatACLs(rules []security.ACL, asJSON bool) string {
 		fmt.Fprintln(table, "PRINCIPAL\tPERMISSION\tOPERATION\tON\tHOST")
 	}
 	for _, rule := range rules {
-		permission, pattern := "allow", "literal"
-		if rule.Permission == security.Deny {
-			permission = "deny"
-		}
-		if rule.Pattern == security.PatternPrefixed {
-			pattern = "prefixed"
-		}
+		view := newACLView(rule)
 		if asJSON {
-			cli.WriteJSON(&b, aclView{rule.Principal.String(), permission, rule.Operation.String(), rule.Resource.String(), rule.Name, pattern, rule.Host})
+			cli.WriteJSON(&b, view)
 			continue
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", cli.SafeName(rule.Principal.String()), permission, rule.Operation, formatResource(&rule), cli.SafeName(rule.Host))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", cli.SafeName(view.Principal), view.Permission, rule.Operation, formatResource(&rule), cli.SafeName(rule.Host))
 	}
 	_ = table.Flush()
 	return b.String()

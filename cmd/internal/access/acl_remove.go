@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/internal/change"
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 	"barnabas/core/security"
@@ -23,11 +24,12 @@ Exit codes: 0 success, 1 failure, 2 usage error or not confirmed.
 
 func prepareACLRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas acl remove"
-	var f client.ClusterFlags
+	var f change.Flags
 	var resources aclFlags
 	f.Register(p, flags)
 	resources.register(flags)
 	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
+	ifExists := flags.Bool("if-exists", false, "succeed if no ACL matches")
 	return func() int {
 		filters, err := resources.parseFilters(flags)
 		return f.WithSession(path, err, func(s *client.Session) int {
@@ -39,17 +41,28 @@ func prepareACLRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 				}
 				found = append(found, matches...)
 			}
+			if len(found) == 0 && *ifExists {
+				return cli.ExitOK
+			}
 			if len(found) == 0 {
 				return p.Fail(path, errors.New("no ACL matches; see barnabas acl list"))
 			}
-			if printCode := p.Print(formatACLs(found, f.JSON())); printCode != cli.ExitOK {
+			if printCode := p.Print(formatACLs(found, f.JSON())); printCode != cli.ExitOK || f.IsDryRun {
 				return printCode
 			}
 			if err := s.Confirm(*yes, "remove these ACLs?"); err != nil {
 				return p.FailUsage(path, err)
 			}
-			if err := deleteACLs(s, found); err != nil {
-				return p.Fail(path, err)
+			if err := aclDeletion(s, found, found).Apply(); err != nil {
+				partial, _ := errors.AsType[change.PartialError](err)
+				p.Fail(path, err)
+				for _, d := range partial.Applied { // stdout has the list of all that were to be removed
+					p.Logf("deleted %s", d.Resource)
+				}
+				if change.IsOutcomeUnknown(err) {
+					p.Logf("the ACLs may or may not have been removed; see barnabas acl list")
+				}
+				return cli.ExitFailure
 			}
 			return cli.ExitOK
 		})
@@ -78,26 +91,4 @@ func (f *aclFlags) parseFilters(flags *pflag.FlagSet) ([]kmsg.DescribeACLsReques
 		filters = append(filters, *m)
 	}
 	return filters, err
-}
-
-// deleteACLs removes exactly these rules.
-func deleteACLs(s *client.Session, rules []security.ACL) error {
-	m := kmsg.NewPtrDeleteACLsRequest()
-	for _, rule := range rules {
-		principal := rule.Principal.String()
-		m.Filters = append(m.Filters, kmsg.DeleteACLsRequestFilter{
-			ResourceType: kmsg.ACLResourceType(rule.Resource), ResourceName: &rule.Name, ResourcePatternType: kmsg.ACLResourcePatternType(rule.Pattern),
-			Principal: &principal, Host: &rule.Host, Operation: kmsg.ACLOperation(rule.Operation), PermissionType: kmsg.ACLPermissionType(rule.Permission),
-		})
-	}
-	response, err := m.RequestWith(s.Ctx, s.Client)
-	if err != nil {
-		return err
-	}
-	for _, row := range response.Results {
-		if err := client.ResponseError(row.ErrorCode, row.ErrorMessage); err != nil {
-			return err
-		}
-	}
-	return nil
 }

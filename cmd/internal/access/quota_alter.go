@@ -4,11 +4,13 @@ import (
 	"errors"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/internal/change"
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 	"barnabas/core/metadata"
@@ -26,7 +28,7 @@ const quotaSetHelp = quotaEntityHelp + `
 
 Each broker enforces a quota separately. A client that exceeds it is throttled and loses no data.
 New connections beyond the quota of their address are closed.
-The command returns once all brokers have the quota.
+The command prints what has changed, and returns once all brokers have the quota.
 
 Exit codes: 0 success, 1 failure, 2 usage error.
 `
@@ -70,9 +72,9 @@ func (f *quotaEntityFlags) entity() (entity []kmsg.AlterClientQuotasRequestEntry
 
 func prepareQuotaSet(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas quota set"
-	var f client.ClusterFlags
+	var f change.Flags
 	var entityFlags quotaEntityFlags
-	f.RegisterConnection(p, flags)
+	f.Register(p, flags)
 	entityFlags.register(flags)
 	given := make([]string, len(quotaTypes))
 	for i, kind := range quotaTypes {
@@ -101,20 +103,22 @@ func prepareQuotaSet(p *cli.Program, flags *pflag.FlagSet) func() int {
 			err = errors.Join(err, cli.Usagef("specify at least one quota: %s", "--"+strings.Join(quotaFlagNames(), ", --")))
 		}
 		return f.WithSession(path, err, func(s *client.Session) int {
-			if err := alterQuotas(s, entity, all); err != nil {
+			existing, err := describeQuotas(s, entity)
+			if err != nil {
 				return p.Fail(path, err)
 			}
-			return cli.ExitOK
+			return f.Run(path, planQuotas(s, entity, all, existing))
 		})
 	}
 }
 
 func prepareQuotaRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas quota remove"
-	var f client.ClusterFlags
+	var f change.Flags
 	var entityFlags quotaEntityFlags
-	f.RegisterConnection(p, flags)
+	f.Register(p, flags)
 	entityFlags.register(flags)
+	ifExists := flags.Bool("if-exists", false, "succeed if no quota matches")
 	return func() int {
 		entity, err := entityFlags.entity()
 		for _, word := range flags.Args() {
@@ -135,14 +139,16 @@ func prepareQuotaRemove(p *cli.Program, flags *pflag.FlagSet) func() int {
 					keys = append(keys, q.Key)
 				}
 			}
+			if len(removals) == 0 && *ifExists {
+				return cli.ExitOK
+			}
 			if len(removals) == 0 {
 				return p.Fail(path, errors.New("no quota matches; see barnabas quota list"))
 			}
-			s.Announce("remove " + strings.Join(keys, ", ") + " of " + describeEntity(entity))
-			if err := alterQuotas(s, entity, removals); err != nil {
-				return p.Fail(path, err)
+			if !f.IsDryRun {
+				s.Announce("remove " + strings.Join(keys, ", ") + " of " + describeEntity(entity))
 			}
-			return cli.ExitOK
+			return f.Run(path, planQuotas(s, entity, removals, existing))
 		})
 	}
 }
@@ -160,12 +166,45 @@ func describeEntity(entity []kmsg.AlterClientQuotasRequestEntryEntity) string {
 	return strings.Join(parts, ", ")
 }
 
-func alterQuotas(s *client.Session, entity []kmsg.AlterClientQuotasRequestEntryEntity, changes []kmsg.AlterClientQuotasRequestEntryOp) error {
+// planQuotas returns the plan that applies operations to an entity with the existing quotas.
+func planQuotas(
+	s *client.Session, entity []kmsg.AlterClientQuotasRequestEntryEntity, operations []kmsg.AlterClientQuotasRequestEntryOp,
+	existing []kmsg.DescribeClientQuotasResponseEntryValue,
+) change.Plan {
+	names := make(map[string]*string)
+	for _, e := range entity {
+		names[e.Type] = e.Name
+	}
+	resource := change.Resource{Kind: "quota", Fields: names, Label: describeEntity(entity)}
+	entry := kmsg.AlterClientQuotasRequestEntry{Entity: entity, Ops: operations}
+	step := change.Step{
+		Validate: func() error { return alterQuotas(s, entry, true) },
+		Apply:    func() error { return alterQuotas(s, entry, false) },
+	}
+	format := func(value float64) *string { return new(strconv.FormatFloat(value, 'f', -1, 64)) }
+	for _, o := range operations {
+		var from, to *string
+		for _, q := range existing {
+			if q.Key == o.Key {
+				from = format(q.Value)
+			}
+		}
+		if !o.Remove {
+			to = format(o.Value)
+		}
+		if client.StringOrEmpty(from) != client.StringOrEmpty(to) {
+			step.Differences = append(step.Differences, change.OfSetting(resource, o.Key, from, to))
+		}
+	}
+	return change.Plan{Steps: []change.Step{step}}
+}
+
+func alterQuotas(s *client.Session, entry kmsg.AlterClientQuotasRequestEntry, validatesOnly bool) error {
 	m := kmsg.NewPtrAlterClientQuotasRequest()
-	m.Entries = []kmsg.AlterClientQuotasRequestEntry{{Entity: entity, Ops: changes}}
+	m.Entries, m.ValidateOnly = []kmsg.AlterClientQuotasRequestEntry{entry}, validatesOnly
 	response, err := m.RequestWith(s.Ctx, s.Client)
 	if err != nil {
-		return client.BrokerError(err, "")
+		return change.RequestError(err)
 	}
 	for _, row := range response.Entries {
 		if err := client.ResponseError(row.ErrorCode, row.ErrorMessage); err != nil {

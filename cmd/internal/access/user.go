@@ -3,6 +3,7 @@ package access
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"barnabas/cmd/internal/change"
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 )
@@ -57,11 +59,12 @@ would apply to new users with the same names, so the command lists them.
 
 func prepareUserDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas user delete"
-	var f client.ClusterFlags
+	var f change.Flags
 	f.Register(p, flags)
 	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
+	ifExists := flags.Bool("if-exists", false, "succeed if a user does not exist")
 	return func() int {
-		names := flags.Args()
+		names := slices.Compact(slices.Sorted(slices.Values(flags.Args())))
 		if err := errors.Join(f.Load(), requireUsers(names)); err != nil {
 			return p.FailUsage(path, err)
 		}
@@ -70,15 +73,29 @@ func prepareUserDelete(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.Fail(path, err)
 		}
 		defer s.Close()
-		if err := s.Confirm(*yes, "delete "+cli.SafeNames(names)+"?"); err != nil {
-			return p.FailUsage(path, err)
+		if !f.IsDryRun {
+			if err := s.Confirm(*yes, "delete "+cli.SafeNames(names)+"?"); err != nil {
+				return p.FailUsage(path, err)
+			}
 		}
 		code := cli.ExitOK
 		for _, name := range names {
-			if err := deleteUser(p, s, name); err != nil {
+			credentials, err := describeCredentials(s, name)
+			switch {
+			case err != nil:
+			case len(credentials) == 0 && *ifExists:
+				p.Logf("user %s %s", cli.SafeName(name), noSuchUser)
+				continue
+			case len(credentials) == 0:
+				err = errors.New("the user " + noSuchUser)
+			case !f.IsDryRun:
+				err = deleteCredentials(p, s, name, credentials)
+			}
+			if err != nil {
 				code = p.Fail(path, fmt.Errorf("user %s: %w", cli.SafeName(name), err))
 				continue
 			}
+			code = max(code, f.Print(change.Of(change.Delete, change.Named("user", name))))
 			for _, rule := range describeUserACLs(s, name) {
 				p.Logf("remaining ACL: %s", rule)
 			}
@@ -107,14 +124,9 @@ func describeCredentials(s *client.Session, name string) ([]kadm.CredInfo, error
 	return u.CredInfos, nil
 }
 
-func deleteUser(p *cli.Program, s *client.Session, name string) error {
-	credentials, err := describeCredentials(s, name)
-	if err != nil {
-		return err
-	}
-	if len(credentials) == 0 {
-		return errors.New("the user does not exist, or only the broker config defines it")
-	}
+const noSuchUser = "does not exist, or only the broker config defines it"
+
+func deleteCredentials(p *cli.Program, s *client.Session, name string, credentials []kadm.CredInfo) error {
 	var deletions []kadm.DeleteSCRAM
 	for _, c := range credentials {
 		deletions = append(deletions, kadm.DeleteSCRAM{User: name, Mechanism: c.Mechanism})
@@ -122,19 +134,16 @@ func deleteUser(p *cli.Program, s *client.Session, name string) error {
 	return alterUser(p, s, name, deletions, nil)
 }
 
-// unknownOutcomeError marks a request that may or may not have been applied.
-type unknownOutcomeError struct{ error }
-
 // alterUser changes a user's credentials. A message in a successful result is a warning: the broker
 // sends one if a password in its config stays valid.
 func alterUser(p *cli.Program, s *client.Session, name string, deletions []kadm.DeleteSCRAM, upserts []kadm.UpsertSCRAM) error {
 	response, err := s.Admin.AlterUserSCRAMs(s.Ctx, deletions, upserts)
 	if err != nil {
-		return unknownOutcomeError{client.BrokerError(err, "")}
+		return change.UnknownOutcomeError{Cause: client.BrokerError(err, "")}
 	}
 	row, found := response[name]
 	if !found {
-		return unknownOutcomeError{errors.New("missing from the broker's response")}
+		return change.UnknownOutcomeError{Cause: errors.New("missing from the broker's response")}
 	}
 	if row.Err == nil && row.ErrMessage != "" {
 		p.Logf("warning: user %s: %s", cli.SafeName(name), row.ErrMessage)

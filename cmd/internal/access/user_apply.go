@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/internal/change"
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 	"barnabas/core/security"
@@ -15,7 +16,7 @@ import (
 
 const userApplyHelp = `Sets the passwords of these users and adds these ACLs. Then it removes the users and ACLs that an
 earlier "user apply" declared and this one does not. All others stay as they are. The Helm chart runs
-this command.
+this command. Brokers do not reveal passwords, so each is printed as a change.
 
   barnabas user apply --user billing=billing.password --allow 'billing consume orders --group invoices'
 
@@ -35,9 +36,9 @@ type declaredAccess struct {
 
 func prepareUserApply(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas user apply"
-	var f client.ClusterFlags
+	var f change.Flags
 	var d declaredAccess
-	f.RegisterConnection(p, flags)
+	f.Register(p, flags)
 	users := flags.StringArray("user", nil, "a user, and the file whose first line is its password, as `NAME=FILE` (repeatable)")
 	allows := flags.StringArray("allow", nil, "the `arguments` of barnabas acl allow, separated by spaces (repeatable)")
 	flags.BoolVar(&d.skipsACLs, "no-acls", false, "change no ACL, for a cluster without an authorizer")
@@ -49,20 +50,18 @@ func prepareUserApply(p *cli.Program, flags *pflag.FlagSet) func() int {
 				return p.Fail(path, err)
 			}
 			wanted := d.declarations()
-			added := without(wanted, stored)
 			removed := slices.DeleteFunc(without(stored, wanted), func(old declaration) bool { return d.skipsACLs && old.User == "" })
-			for _, old := range removed {
-				p.Logf("no longer declared: %s", old)
-			}
-			if len(removed) > 0 {
-				if err := s.Confirm(*yes, "remove these users and ACLs?"); err != nil {
-					return p.FailUsage(path, err)
-				}
-			}
-			if err := d.apply(p, s, added, removed); err != nil {
+			var plan change.Plan
+			if plan.Steps, err = d.steps(p, s, stored, without(wanted, stored), removed); err != nil {
 				return p.Fail(path, err)
 			}
-			return cli.ExitOK
+			for _, old := range removed {
+				plan.Warnings = append(plan.Warnings, fmt.Sprint("no longer declared: ", old))
+			}
+			if len(removed) > 0 {
+				plan.Confirmations = append(plan.Confirmations, func() error { return s.Confirm(*yes, "remove these users and ACLs?") })
+			}
+			return f.Run(path, plan)
 		})
 	}
 }
@@ -88,7 +87,11 @@ func (d *declaredAccess) parse(p *cli.Program, users, allows []string) (err erro
 		if err != nil {
 			return cli.Usagef("--allow %q: %v", allow, err)
 		}
-		d.rules = append(d.rules, rules...)
+		for _, rule := range rules {
+			if !slices.Contains(d.rules, rule) {
+				d.rules = append(d.rules, rule)
+			}
+		}
 	}
 	return nil
 }
@@ -123,44 +126,73 @@ func without(all, others []declaration) []declaration {
 	return slices.DeleteFunc(slices.Clone(all), func(d declaration) bool { return slices.Contains(others, d) })
 }
 
-// apply changes the cluster. A declaration is stored before it takes effect and erased after its
-// removal, so that the next run knows all that an interrupted one has left. Access is added before
-// any is removed, so that a client whose ACL is replaced is never denied.
-func (d *declaredAccess) apply(p *cli.Program, s *client.Session, added, removed []declaration) error {
-	if !d.skipsACLs && len(d.users)+len(d.rules) > 0 {
-		if err := createACLs(s, declarationsACLs()); err != nil {
-			return fmt.Errorf("%w; if the cluster has no authorizer, add --no-acls", err)
-		}
-	}
-	if err := storeDeclarations(s, added); err != nil {
-		return err
-	}
-	if len(d.rules) > 0 {
-		if err := createACLs(s, d.rules); err != nil {
-			return err
-		}
-	}
-	for _, name := range d.users {
-		if err := alterUser(p, s, name, nil, upsertsFor(name, d.passwords[name])); err != nil {
-			return fmt.Errorf("user %s: %w", cli.SafeName(name), err)
-		}
-	}
+// steps returns the changes of the cluster. A declaration is stored before it takes effect and erased
+// after its removal, so that the next run knows all that an interrupted one has left. Access is added
+// before any is removed, so that a client whose ACL is replaced is never denied.
+func (d *declaredAccess) steps(p *cli.Program, s *client.Session, stored, added, removed []declaration) (steps []change.Step, err error) {
+	var existing, revoked []security.ACL
 	for _, old := range removed {
-		if err := revoke(p, s, old); err != nil {
-			return fmt.Errorf("%s: %w", old, err)
+		if old.User == "" {
+			revoked = append(revoked, old.rule())
 		}
 	}
-	return eraseDeclarations(s, removed)
+	protects := !d.skipsACLs && len(d.users)+len(d.rules) > 0
+	if protects || len(revoked) > 0 {
+		if existing, err = describeACLs(s, matchAllACLs()); err != nil {
+			return nil, fmt.Errorf("%w; if the cluster has no authorizer, add --no-acls", err)
+		}
+	}
+	if protects {
+		steps = append(steps, aclCreation(s, declarationsACLs(), existing))
+	}
+	peak := len(stored) + len(added)
+	steps = append(steps, change.Step{
+		Differences: declarationsDifference(len(stored), peak), Apply: func() error { return storeDeclarations(s, added) },
+	}, aclCreation(s, d.rules, existing))
+	for _, name := range d.users {
+		credentials, err := describeCredentials(s, name)
+		if err != nil {
+			return nil, userError(name, err)
+		}
+		steps = append(steps, change.Step{
+			Differences: []change.Difference{passwordDifference(name, len(credentials) > 0)},
+			Apply:       func() error { return userError(name, alterUser(p, s, name, nil, upsertsFor(name, d.passwords[name]))) },
+		})
+	}
+	steps = append(steps, aclDeletion(s, revoked, existing))
+	for _, old := range removed {
+		if old.User == "" {
+			continue
+		}
+		credentials, err := describeCredentials(s, old.User)
+		if err != nil {
+			return nil, userError(old.User, err)
+		}
+		if len(credentials) > 0 {
+			steps = append(steps, change.Step{
+				Differences: []change.Difference{change.Of(change.Delete, change.Named("user", old.User))},
+				Apply:       func() error { return userError(old.User, deleteCredentials(p, s, old.User, credentials)) },
+			})
+		}
+	}
+	return append(steps, change.Step{
+		Differences: declarationsDifference(peak, peak-len(removed)), Apply: func() error { return eraseDeclarations(s, removed) },
+	}), nil
 }
 
-// revoke removes a user or an ACL, unless it is already gone.
-func revoke(p *cli.Program, s *client.Session, d declaration) error {
-	if d.User == "" {
-		return deleteACLs(s, []security.ACL{d.rule()})
+// declarationsDifference returns the change in the number of stored declarations, if there is one.
+func declarationsDifference(from, to int) []change.Difference {
+	if from == to {
+		return nil
 	}
-	credentials, err := describeCredentials(s, d.User)
-	if err != nil || len(credentials) == 0 {
-		return err
+	topic := change.Named("topic", declarationsTopic)
+	return []change.Difference{change.OfSetting(topic, "declarations", new(fmt.Sprint(from)), new(fmt.Sprint(to)))}
+}
+
+// userError adds a user's name to an error, which may be nil.
+func userError(name string, err error) error {
+	if err == nil {
+		return nil
 	}
-	return deleteUser(p, s, d.User)
+	return fmt.Errorf("user %s: %w", cli.SafeName(name), err)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/internal/batches"
+	"barnabas/cmd/internal/change"
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 	"barnabas/core/security"
@@ -57,7 +58,7 @@ func (d declaration) String() string {
 	if d.User != "" {
 		return "user " + cli.SafeName(d.User)
 	}
-	return formatRules([]security.ACL{d.rule()})
+	return formatRule(d.rule())
 }
 
 // declarationsACLs keep a user with access to all topics from forging or deleting declarations.
@@ -151,7 +152,7 @@ func produceDeclarations(s *client.Session, all []declaration, value []byte) err
 	ctx, cancel := context.WithTimeout(s.Ctx, client.RetryTimeout)
 	defer cancel()
 	if err := s.ProduceSync(ctx, records...).FirstErr(); err != nil {
-		return client.TopicError(declarationsTopic, err, "")
+		return change.UnknownOutcomeError{Cause: client.TopicError(declarationsTopic, err, "")}
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/term"
 
+	"barnabas/cmd/internal/change"
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 	"barnabas/core/config"
@@ -26,30 +27,41 @@ import (
 
 const userCreateHelp = `Generates a password, creates the user and writes NAME.client.properties, which only you can read.
 Java clients can use the file as it is, and barnabas commands take it with --command-config.
+
+With --if-not-exists, a user that exists keeps its password, and no file is written. To set a known
+password whether or not the user exists, use "user password --create".
 `
 
 const userPasswordHelp = `Generates a new password and writes it to NAME.client.properties, as "user create" does. Open
-connections stay open, but the old password no longer authenticates.
+connections stay open, but the old password no longer authenticates. Brokers do not reveal a
+password, so the command prints it as a change even if it is the same.
 `
 
 // passwordFlags select the source of a user's password and the client properties file to write.
 type passwordFlags struct {
-	client.ClusterFlags
+	change.Flags
 	file   string // the password is its first line
 	prompt bool
 	out    string
 }
 
 func (f *passwordFlags) register(p *cli.Program, flags *pflag.FlagSet) {
-	f.RegisterConnection(p, flags)
+	f.Register(p, flags)
 	flags.StringVar(&f.file, "password-file", "", "read the password from the first line of this `file`; - for stdin")
 	flags.BoolVar(&f.prompt, "prompt", false, "prompt for the password")
 	flags.StringVar(&f.out, "out", "", "client properties `file` to write (default: NAME.client.properties)")
 }
 
+// errUserIsKept ends a command successfully, without a change.
+var errUserIsKept = errors.New("the user is kept as it is")
+
 func prepareUserCreate(p *cli.Program, flags *pflag.FlagSet) func() int {
-	return prepareSetPassword(p, "barnabas user create", flags, func(name string, credentials []kadm.CredInfo) error {
-		if len(credentials) > 0 {
+	ifNotExists := flags.Bool("if-not-exists", false, "succeed if the user already exists")
+	return prepareSetPassword(p, "barnabas user create", flags, func(name string, exists bool) error {
+		switch {
+		case exists && *ifNotExists:
+			return errUserIsKept
+		case exists:
 			return fmt.Errorf("user %s already exists; change its password with barnabas user password", cli.SafeName(name))
 		}
 		return nil
@@ -58,17 +70,25 @@ func prepareUserCreate(p *cli.Program, flags *pflag.FlagSet) func() int {
 
 func prepareUserPassword(p *cli.Program, flags *pflag.FlagSet) func() int {
 	create := flags.Bool("create", false, "create the user if it does not exist")
-	return prepareSetPassword(p, "barnabas user password", flags, func(name string, credentials []kadm.CredInfo) error {
-		if len(credentials) == 0 && !*create {
+	return prepareSetPassword(p, "barnabas user password", flags, func(name string, exists bool) error {
+		if !exists && !*create {
 			return fmt.Errorf("user %s does not exist; create it with barnabas user create", cli.SafeName(name))
 		}
 		return nil
 	})
 }
 
+// passwordDifference returns the difference that a new password makes.
+func passwordDifference(name string, exists bool) change.Difference {
+	if exists {
+		return change.Difference{Action: change.Set, Resource: change.Named("user", name), Setting: "password"}
+	}
+	return change.Of(change.Create, change.Named("user", name))
+}
+
 // prepareSetPassword prepares a command that checks precondition, sets a user's password and writes
 // the client properties file.
-func prepareSetPassword(p *cli.Program, path string, flags *pflag.FlagSet, precondition func(name string, credentials []kadm.CredInfo) error) func() int {
+func prepareSetPassword(p *cli.Program, path string, flags *pflag.FlagSet, precondition func(name string, exists bool) error) func() int {
 	var f passwordFlags
 	f.register(p, flags)
 	return func() int {
@@ -89,17 +109,31 @@ func prepareSetPassword(p *cli.Program, path string, flags *pflag.FlagSet, preco
 		}
 		defer s.Close()
 		credentials, err := describeCredentials(s, name)
+		exists := len(credentials) > 0
 		if err == nil {
-			err = precondition(name, credentials)
+			err = precondition(name, exists)
+		}
+		if errors.Is(err, errUserIsKept) {
+			p.Logf("user %s already exists; its password was neither compared nor changed, and %s was not written", cli.SafeName(name), f.out)
+			return cli.ExitOK
 		}
 		if err != nil {
 			return p.Fail(path, err)
 		}
-		if err := setPassword(p, s, &f, name, password); err != nil {
-			return p.Fail(path, err)
+		var properties []byte
+		code := f.Run(path, change.Plan{Steps: []change.Step{{
+			Differences: []change.Difference{passwordDifference(name, exists)},
+			Validate: func() (err error) {
+				properties, err = f.clientProperties(name, password)
+				return err
+			},
+			Apply: func() error { return setPassword(p, s, f.out, properties, name, password, exists) },
+		}}})
+		if code != cli.ExitOK || f.IsDryRun {
+			return code
 		}
 		p.Logf("wrote the client properties, including the password, to %s", f.out)
-		if len(credentials) == 0 && lacksAuthorizer(s) {
+		if !exists && lacksAuthorizer(s) {
 			p.Logf("warning: ACLs are off, so user %s may do everything, including changing other users; "+
 				"start the brokers with --tls --acls, or set authorizer.class.name", cli.SafeName(name))
 		}
@@ -196,25 +230,27 @@ func upsertsFor(name, password string) (upserts []kadm.UpsertSCRAM) {
 // setPassword writes the client properties before it changes the credentials, so that the new
 // password cannot be lost. An existing file is replaced only after the broker has accepted the
 // change.
-func setPassword(p *cli.Program, s *client.Session, f *passwordFlags, name, password string) error {
-	text, err := f.clientProperties(name, password)
-	if err != nil {
-		return err
-	}
-	next := f.out + ".new"
-	if err := createSecretFile(next, text); errors.Is(err, os.ErrExist) {
+func setPassword(p *cli.Program, s *client.Session, file string, properties []byte, name, password string, exists bool) error {
+	next := file + ".new"
+	if err := createSecretFile(next, properties); errors.Is(err, os.ErrExist) {
 		return fmt.Errorf("%s is left from an interrupted command, and its password may be in effect; "+
 			"move it away, and repeat the command", next)
 	} else if err != nil {
 		return err
 	}
 	if err := alterUser(p, s, name, nil, upsertsFor(name, password)); err != nil {
-		if errors.As(err, new(unknownOutcomeError)) {
+		if change.IsOutcomeUnknown(err) {
 			return fmt.Errorf("user %s: the new password may or may not be in effect; it is saved in %s: %w", cli.SafeName(name), next, err)
 		}
 		return errors.Join(fmt.Errorf("user %s: %w", cli.SafeName(name), err), os.Remove(next))
 	}
-	return os.Rename(next, f.out)
+	if err := os.Rename(next, file); err != nil {
+		return change.PartialError{
+			Applied: []change.Difference{passwordDifference(name, exists)},
+			Cause:   fmt.Errorf("the new password is in effect, and saved in %s: %w", next, err),
+		}
+	}
+	return nil
 }
 
 // createSecretFile writes a new file that only its owner may read.

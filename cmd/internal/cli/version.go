@@ -13,15 +13,25 @@ import (
 // reads it.
 const release = "v0.9.0"
 
-func prepareVersion(p *Program, _ *pflag.FlagSet) func() int {
+func prepareVersion(p *Program, flags *pflag.FlagSet) func() int {
+	output := OutputFlag(flags)
 	return func() int {
 		info, _ := debug.ReadBuildInfo()
-		return p.Print(Version(info, p.HasMutants) + "\n")
+		return p.Print(output.Choose(Version(info, p.HasMutants)+"\n", describeBuild(info, p.HasMutants)))
 	}
 }
 
-// Version returns the version line. info is nil if the build has no build information.
-func Version(info *debug.BuildInfo, mutants bool) string {
+// buildView is the JSON form of the version.
+type buildView struct {
+	Version    string `json:"version"`
+	Commit     string `json:"commit"`
+	IsModified bool   `json:"modified"`
+	HasMutants bool   `json:"mutants"`
+	Go         string `json:"go"`
+	Platform   string `json:"platform"`
+}
+
+func describeBuild(info *debug.BuildInfo, mutants bool) buildView {
 	number, commit, changed := release, "", false
 	if info != nil {
 		module := &info.Main
@@ -42,18 +52,24 @@ func Version(info *debug.BuildInfo, mutants bool) string {
 			}
 		}
 	}
+	return buildView{number, commit, changed, mutants, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
+}
+
+// Version returns the version line. info is nil if the build has no build information.
+func Version(info *debug.BuildInfo, mutants bool) string {
+	build := describeBuild(info, mutants)
 	var notes []string
-	if commit != "" {
-		notes = append(notes, "commit "+commit)
+	if build.Commit != "" {
+		notes = append(notes, "commit "+build.Commit)
 	}
-	if changed {
+	if build.IsModified {
 		notes = append(notes, "with changes")
 	}
 	if mutants {
 		notes = append(notes, "with mutants")
 	}
-	notes = append(notes, runtime.Version()+" "+runtime.GOOS+"/"+runtime.GOARCH)
-	return fmt.Sprintf("barnabas %s (%s)", number, strings.Join(notes, ", "))
+	notes = append(notes, build.Go+" "+build.Platform)
+	return fmt.Sprintf("barnabas %s (%s)", build.Version, strings.Join(notes, ", "))
 }
 
 // VersionCommand returns the "version" command.
@@ -61,6 +77,7 @@ func VersionCommand() *Command {
 	return &Command{
 		Name:    "version",
 		Short:   "print the version and build information",
+		Usage:   "[flags]",
 		Prepare: prepareVersion,
 	}
 }

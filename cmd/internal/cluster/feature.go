@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"barnabas/cmd/internal/change"
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 	"barnabas/core/protocol"
@@ -149,9 +150,8 @@ func prepareFeatureDowngrade(p *cli.Program, flags *pflag.FlagSet) func() int {
 func prepareFeatureChange(
 	p *cli.Program, flags *pflag.FlagSet, path string, wanted func(words []string, a *client.Conn) ([]protocol.FeatureUpdateKey, error),
 ) func() int {
-	var f client.ClusterFlags
-	f.RegisterConnection(p, flags)
-	dryRun := flags.Bool("dry-run", false, "validate the request without changing anything")
+	var f change.Flags
+	f.Register(p, flags)
 	return func() int {
 		if err := errors.Join(f.Load(), validateFeatureUpdates(flags.Args())); err != nil {
 			return p.FailUsage(path, err)
@@ -165,14 +165,33 @@ func prepareFeatureChange(
 		if errors.As(err, new(cli.UsageError)) {
 			return p.FailUsage(path, err)
 		}
+		var differences []change.Difference
 		if err == nil {
-			err = updateFeatures(p, a, updates, *dryRun)
+			differences, err = compareFeatures(a, updates)
+		}
+		if err == nil {
+			err = updateFeatures(p, a, updates, f.IsDryRun)
 		}
 		if err != nil {
 			return p.Fail(path, err)
 		}
-		return cli.ExitOK
+		return f.Print(differences...)
 	}
+}
+
+// compareFeatures returns the updates that differ from the finalized levels.
+func compareFeatures(a *client.Conn, updates []protocol.FeatureUpdateKey) (differences []change.Difference, _ error) {
+	all, err := describeFeatures(a)
+	levels := make(map[string]int16)
+	for _, f := range all {
+		levels[f.Feature] = f.Level
+	}
+	for _, u := range updates {
+		if from, to := fmt.Sprint(levels[u.Feature]), fmt.Sprint(u.MaxVersionLevel); from != to {
+			differences = append(differences, change.OfSetting(change.Named("feature", u.Feature), "level", &from, &to))
+		}
+	}
+	return differences, err
 }
 
 func updateFeatures(p *cli.Program, a *client.Conn, updates []protocol.FeatureUpdateKey, dryRun bool) error {
@@ -188,13 +207,6 @@ func updateFeatures(p *cli.Program, a *client.Conn, updates []protocol.FeatureUp
 	}
 	if response := message.(*protocol.UpdateFeaturesResponse); response.ErrorCode != protocol.ErrNone {
 		return fmt.Errorf("%s: %s", response.ErrorCode.Name(), cmp.Or(response.ErrorMessage.Value, response.ErrorCode.Message()))
-	}
-	for _, u := range updates {
-		if dryRun {
-			p.Logf("%s can be set to %d", u.Feature, u.MaxVersionLevel)
-		} else {
-			p.Logf("%s is now %d", u.Feature, u.MaxVersionLevel)
-		}
 	}
 	return nil
 }

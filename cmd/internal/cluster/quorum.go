@@ -33,7 +33,7 @@ type quorumState struct {
 func prepareQuorum(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas cluster quorum"
 	var f client.ClusterFlags
-	f.RegisterConnection(p, flags)
+	f.Register(p, flags)
 	return func() int {
 		if err := f.Load(); err != nil {
 			return p.FailUsage(path, err)
@@ -46,6 +46,9 @@ func prepareQuorum(p *cli.Program, flags *pflag.FlagSet) func() int {
 		state, err := fetchQuorum(conn)
 		if err != nil {
 			return p.Fail(path, fmt.Errorf("could not describe the quorum: %w", err))
+		}
+		if f.JSON() {
+			return p.Print(cli.JSONLines(state.view(clusterID)))
 		}
 		return p.Print(state.format(clusterID))
 	}
@@ -161,4 +164,38 @@ func (q *quorumState) formatReplicas(replicas []protocol.DescribeQuorumReplicaSt
 		objects = append(objects, "{"+fields+"}")
 	}
 	return "[" + strings.Join(objects, ", ") + "]"
+}
+
+// quorumStateView is the JSON form of a quorumState.
+type quorumStateView struct {
+	ClusterID        string              `json:"cluster"`
+	Leader           int32               `json:"leader"`
+	LeaderEpoch      int32               `json:"leader_epoch"`
+	HighWatermark    int64               `json:"high_watermark"`
+	MaxFollowerLag   int64               `json:"max_follower_lag"`
+	MaxFollowerLagMs int64               `json:"max_follower_lag_ms"`
+	Voters           []quorumReplicaView `json:"voters"`
+	Observers        []quorumReplicaView `json:"observers"`
+}
+
+type quorumReplicaView struct {
+	ID          int32    `json:"id"`
+	DirectoryID string   `json:"directory_id,omitempty"`
+	End         int64    `json:"end"`
+	Endpoints   []string `json:"endpoints"`
+}
+
+func (q *quorumState) view(clusterID string) quorumStateView {
+	replicas := func(all []protocol.DescribeQuorumReplicaState) []quorumReplicaView {
+		views := make([]quorumReplicaView, len(all))
+		for i, r := range all {
+			views[i] = quorumReplicaView{ID: r.ReplicaId, End: r.LogEndOffset, Endpoints: cli.NonNil(q.endpoints[r.ReplicaId])}
+			if !r.ReplicaDirectoryId.IsZero() {
+				views[i].DirectoryID = r.ReplicaDirectoryId.String()
+			}
+		}
+		return views
+	}
+	lag, lagMillis := q.maxFollowerLag()
+	return quorumStateView{clusterID, q.LeaderId, q.LeaderEpoch, q.HighWatermark, lag, lagMillis, replicas(q.CurrentVoters), replicas(q.Observers)}
 }

@@ -3,29 +3,32 @@ package configs
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/internal/change"
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 )
 
 // AlterFlags are the flags that change configs.
 type AlterFlags struct {
+	change.Flags
 	set, unset, appended, subtracted []string
-	DryRun, Yes                      bool
+	Yes                              bool
 }
 
 // Register declares the flags.
-func (c *AlterFlags) Register(flags *pflag.FlagSet) {
+func (c *AlterFlags) Register(p *cli.Program, flags *pflag.FlagSet) {
+	c.Flags.Register(p, flags)
 	flags.StringArrayVarP(&c.set, "set", "s", nil, "set a config: `key=value` (repeatable)")
 	flags.StringArrayVar(&c.unset, "unset", nil, "reset the config `key` to its default (repeatable)")
 	flags.StringArrayVar(&c.appended, "append", nil, "add to a list config: `key=value`")
 	flags.StringArrayVar(&c.subtracted, "subtract", nil, "remove from a list config: `key=value`")
-	flags.BoolVar(&c.DryRun, "dry-run", false, "validate the request without changing anything")
 	flags.BoolVarP(&c.Yes, "yes", "y", false, "do not ask for confirmation")
 }
 
@@ -59,84 +62,17 @@ func (c *AlterFlags) Parse(checkName func(name string) error) ([]kadm.AlterConfi
 		}
 		all = append(all, kadm.AlterConfig{Op: kadm.DeleteConfig, Name: name})
 	}
+	for i, c := range all {
+		if slices.ContainsFunc(all[:i], func(other kadm.AlterConfig) bool { return other.Name == c.Name }) {
+			return nil, cli.Usagef("config %s is named more than once", c.Name)
+		}
+	}
 	return all, nil
 }
 
-// ResourceType is the kind of resource that a config belongs to.
-type ResourceType int
-
-// The resource types that Alter supports.
-const (
-	TopicResource ResourceType = iota
-	GroupResource
-	BrokerResource
-	loggerResource
-)
-
-// Alter changes the configs of the named resources and returns the exit code. For brokers, no names
-// selects the cluster-wide default.
-func (c *AlterFlags) Alter(p *cli.Program, path string, s *client.Session, resourceType ResourceType, configs []kadm.AlterConfig, names []string) int {
-	if code := c.confirmRemovals(p, path, s, resourceType, configs, names); code != cli.ExitOK {
-		return code
-	}
-	return sendAndReport(p, path, s, resourceType, configs, c.DryRun, names)
-}
-
-func sendAndReport(p *cli.Program, path string, s *client.Session, resourceType ResourceType, configs []kadm.AlterConfig, dryRun bool, names []string) int {
-	response, err := sendAlterRequest(s, resourceType, configs, dryRun, names)
-	if err != nil {
-		return p.Fail(path, client.ExplainUnsupported(err, "IncrementalAlterConfigs"))
-	}
-	kind := [...]string{"topic ", "group ", "broker ", "broker "}[resourceType]
-	code := cli.ExitOK
-	for _, row := range response {
-		name := kind + row.Name
-		if row.Name == "" {
-			name = "all brokers"
-		}
-		switch {
-		case row.Err != nil && strings.HasPrefix(row.ErrMessage, "unknown broker"):
-			code = p.Fail(path, fmt.Errorf("%s: %w", name, client.ErrUnknownBroker))
-		case row.Err != nil:
-			code = p.Fail(path, fmt.Errorf("%s: %w", name, client.BrokerError(row.Err, row.ErrMessage)))
-		case row.ErrMessage != "":
-			p.Logf("%s: %s", name, row.ErrMessage)
-		}
-	}
-	return code
-}
-
-func sendAlterRequest(s *client.Session, resourceType ResourceType, configs []kadm.AlterConfig, dryRun bool, names []string) (kadm.AlterConfigsResponses, error) {
-	switch {
-	case resourceType == TopicResource && dryRun:
-		return s.Admin.ValidateAlterTopicConfigs(s.Ctx, configs, names...)
-	case resourceType == TopicResource:
-		return s.Admin.AlterTopicConfigs(s.Ctx, configs, names...)
-	case resourceType == GroupResource:
-		return alterResources(s, kmsg.ConfigResourceTypeGroupConfig, configs, dryRun, names)
-	case resourceType == loggerResource:
-		names, err := brokersOrAll(s, names)
-		if err != nil {
-			return nil, err
-		}
-		return alterResources(s, kmsg.ConfigResourceTypeBrokerLogger, configs, dryRun, names)
-	}
-	ids, err := parseBrokerIDs(names)
-	if err != nil {
-		return nil, err
-	}
-	names = nil
-	for _, id := range ids {
-		names = append(names, fmt.Sprint(id))
-	}
-	if len(ids) == 0 {
-		names = []string{""}
-	}
-	return alterResources(s, kmsg.ConfigResourceTypeBroker, configs, dryRun, names)
-}
-
 const alterHelp = `Changes the configs of topics (--topic), groups (--group), brokers (--broker) or all brokers
-(--all-brokers) without a restart. A group does not have to exist yet.
+(--all-brokers) without a restart. A group does not have to exist yet. The command prints what has
+changed. If one change is invalid, none is applied.
 
 ` + RemovalHelp + `
 With --loggers, the configs are log levels, such as --set root=DEBUG or --set replica=WARN. They
@@ -149,13 +85,11 @@ Exit codes: 0 success, 1 at least one change failed (see stderr), 2 usage error 
 
 func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas config alter"
-	var f client.ClusterFlags
+	var f AlterFlags
 	var resources resourceFlags
-	var change AlterFlags
-	f.RegisterConnection(p, flags)
+	f.Register(p, flags)
 	resources.register(flags)
 	allBrokers := flags.Bool("all-brokers", false, "change the cluster-wide default of all brokers")
-	change.Register(flags)
 	return func() int {
 		checkName := func(string) error { return nil } // brokers validate their own config names
 		switch {
@@ -164,7 +98,7 @@ func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
 		case len(resources.groups) > 0:
 			checkName = checkGroupConfigName
 		}
-		configs, err := change.Parse(checkName)
+		configs, err := f.Parse(checkName)
 		if err = errors.Join(f.Load(), resources.validate(), err); err != nil {
 			return p.FailUsage(path, err)
 		}
@@ -181,14 +115,34 @@ func prepareAlter(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.Fail(path, err)
 		}
 		defer s.Close()
-		switch {
-		case len(resources.topics) > 0:
-			return change.Alter(p, path, s, TopicResource, configs, resources.topics)
-		case len(resources.groups) > 0:
-			return change.Alter(p, path, s, GroupResource, configs, resources.groups)
-		case resources.loggers:
-			return change.Alter(p, path, s, loggerResource, configs, resources.brokers)
+		a := Alteration{Configs: configs}
+		if a.Type, a.Names, err = resources.resolve(s); err != nil {
+			return p.Fail(path, err)
 		}
-		return change.Alter(p, path, s, BrokerResource, configs, resources.brokers)
+		var plan change.Plan
+		f.AddTo(&plan, p, s, a)
+		return f.Run(path, plan)
 	}
+}
+
+// resolve returns the distinct resources that the flags select. Without a name, those are the loggers
+// of all running brokers, or else the cluster-wide default.
+func (r *resourceFlags) resolve(s *client.Session) (kind kmsg.ConfigResourceType, names []string, err error) {
+	ids, _ := parseBrokerIDs(r.brokers) // checked by validate
+	for _, id := range ids {
+		names = append(names, fmt.Sprint(id))
+	}
+	kind = kmsg.ConfigResourceTypeBroker
+	switch {
+	case len(r.topics) > 0:
+		kind, names = kmsg.ConfigResourceTypeTopic, r.topics
+	case len(r.groups) > 0:
+		kind, names = kmsg.ConfigResourceTypeGroupConfig, r.groups
+	case r.loggers:
+		kind = kmsg.ConfigResourceTypeBrokerLogger
+		names, err = brokersOrAll(s, names)
+	case len(names) == 0:
+		names = []string{""}
+	}
+	return kind, slices.Compact(slices.Sorted(slices.Values(names))), err
 }

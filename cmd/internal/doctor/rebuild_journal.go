@@ -63,6 +63,7 @@ func prepareRebuild(p *cli.Program, flags *pflag.FlagSet) func() int {
 	set := flags.StringArray("set", nil, "set a broker config: `key=value` (repeatable)")
 	dryRun := flags.Bool("dry-run", false, "print the losses, and write nothing")
 	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
+	output := cli.OutputFlag(flags)
 	return func() int {
 		settings, code := start.LoadConfig(p, rebuildPath, *configFile, *set, *dataDir)
 		if settings == nil {
@@ -76,7 +77,8 @@ func prepareRebuild(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err != nil {
 			return p.Fail(rebuildPath, errors.New(cli.EscapeControls(err.Error())))
 		}
-		if code := p.Print(describeRebuild(losses)); code != cli.ExitOK || *dryRun {
+		view := map[string][]string{"losses": cli.NonNil(losses), "warnings": {unlistedLosses}}
+		if code := p.Print(output.Choose(describeRebuild(losses), view)); code != cli.ExitOK || *dryRun {
 			return code
 		}
 		if err := p.ConfirmOn(context.Background(), cli.DataDirTarget(d.dir), *yes, "rebuild the journal?"); err != nil {
@@ -85,7 +87,8 @@ func prepareRebuild(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err := errors.Join(os.WriteFile(filepath.Join(d.dir, rebuildFile), nil, 0o600), disk.SyncDir(d.dir)); err != nil {
 			return p.Fail(rebuildPath, err)
 		}
-		return p.Print("start the broker, which rebuilds the journal\n")
+		const next = "start the broker, which rebuilds the journal"
+		return p.Print(output.Choose(next+"\n", map[string][]string{"next_steps": {next}}))
 	}
 }
 
@@ -115,6 +118,9 @@ func (d *doctor) planRebuild() ([]string, error) {
 	return found.rebuildLosses, nil
 }
 
+const unlistedLosses = "if the last commits of a partition are destroyed, their records are not listed, " +
+	"and their offsets are used again"
+
 func describeRebuild(losses []string) string {
 	var text strings.Builder
 	for _, line := range losses {
@@ -123,6 +129,5 @@ func describeRebuild(losses []string) string {
 	if len(losses) == 0 {
 		text.WriteString("nothing that the journal or the partition logs show is lost\n")
 	}
-	return text.String() + "warning: if the last commits of a partition are destroyed, their records are not listed, " +
-		"and their offsets are used again\n"
+	return text.String() + "warning: " + unlistedLosses + "\n"
 }

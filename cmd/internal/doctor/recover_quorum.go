@@ -78,6 +78,7 @@ func (c recoverCommand) prepare(p *cli.Program, flags *pflag.FlagSet) func() int
 	flags.StringVar(&f.from, "from", "", "use the metadata in this directory `path`, even if another log is longer")
 	flags.BoolVar(&f.dryRun, "dry-run", false, "print the plan, and write nothing")
 	flags.BoolVar(&f.yes, "yes", false, "do not ask for confirmation")
+	output := cli.OutputFlag(flags)
 	return func() int {
 		settings, code := start.LoadConfig(p, c.path, f.configFile, f.set, f.dataDir)
 		if settings == nil {
@@ -91,7 +92,7 @@ func (c recoverCommand) prepare(p *cli.Program, flags *pflag.FlagSet) func() int
 		if err != nil {
 			return p.Fail(c.path, err)
 		}
-		if code := p.Print(plan.describe()); code != cli.ExitOK || f.dryRun {
+		if code := p.Print(output.Choose(plan.describe(), plan.view())); code != cli.ExitOK || f.dryRun {
 			return code
 		}
 		if err := plan.checkUnambiguous(); err != nil && f.from == "" {
@@ -107,7 +108,9 @@ func (c recoverCommand) prepare(p *cli.Program, flags *pflag.FlagSet) func() int
 			return p.Fail(c.path, err)
 		}
 		archive := cli.EscapeControls(plan.archivePath())
-		return p.Print(fmt.Sprintf("%s; the previous metadata logs are in %s\n%s", c.result, archive, plan.nextSteps()))
+		text := fmt.Sprintf("%s; the previous metadata logs are in %s\n%s", c.result, archive, plan.nextSteps())
+		steps := strings.Split(strings.TrimSpace(plan.nextSteps()), "\n")
+		return p.Print(output.Choose(text, map[string]any{"archive": plan.archivePath(), "next_steps": steps}))
 	}
 }
 

@@ -112,6 +112,7 @@ func prepareAdd(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas fault add"
 	var f brokerFlags
 	f.register(flags)
+	output := cli.OutputFlag(flags)
 	return func() int {
 		if flags.NArg() == 0 {
 			return p.FailUsage(path, cli.Usagef("missing FAULT; for example: %s fault add 'Produce topic=orders lose=response'", p.Invocation))
@@ -130,7 +131,7 @@ func prepareAdd(p *cli.Program, flags *pflag.FlagSet) func() int {
 			if err := endpoint.Request(http.MethodPost, AddRequest{Fault: text}, &added); err != nil {
 				return p.Fail(path, err)
 			}
-			if code := p.Print(fmt.Sprintf("fault %d: %s\n", added.Number, added.Fault)); code != cli.ExitOK {
+			if code := p.Print(output.Choose(fmt.Sprintf("fault %d: %s\n", added.Number, added.Fault), added)); code != cli.ExitOK {
 				return code
 			}
 		}
@@ -176,6 +177,7 @@ func prepareClear(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas fault clear"
 	var f brokerFlags
 	f.register(flags)
+	output := cli.OutputFlag(flags)
 	return func() int {
 		endpoint, err := f.findEndpoint(p)
 		if err != nil {
@@ -185,10 +187,7 @@ func prepareClear(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err := endpoint.Request(http.MethodDelete, nil, &done); err != nil {
 			return p.Fail(path, err)
 		}
-		if done.Cleared == 1 {
-			return p.Print("cleared 1 fault\n")
-		}
-		return p.Print(fmt.Sprintf("cleared %d faults\n", done.Cleared))
+		return p.Print(output.Choose("cleared "+cli.Pluralize(done.Cleared, "fault")+"\n", done))
 	}
 }
 

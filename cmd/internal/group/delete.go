@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"barnabas/cmd/internal/change"
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 )
@@ -48,7 +49,9 @@ func deleteGroups(p *cli.Program, f *client.ClusterFlags, groups []string, yes b
 	for _, name := range groups {
 		if _, err := s.Admin.DeleteGroup(s.Ctx, name); err != nil {
 			code = p.Fail(deletePath, fmt.Errorf("group %s: %w", name, client.BrokerError(err, "")))
+			continue
 		}
+		code = max(code, p.Print(change.Format(false, f.JSON(), change.Of(change.Delete, change.Named("group", name)))))
 	}
 	return code
 }

@@ -40,7 +40,7 @@ const resetPath = "barnabas group reset"
 
 func prepareReset(p *cli.Program, flags *pflag.FlagSet) func() int {
 	var f client.ClusterFlags
-	f.RegisterConnection(p, flags)
+	f.Register(p, flags)
 	to := flags.String("to", "", "new `position`: start, end, N, -N or @TIME")
 	topics := flags.StringSliceP("topic", "t", nil, "comma-separated `TOPIC[:PARTITION]` entries to reset (default: all with committed offsets)")
 	share := flags.Bool("share", false, "create the group as a share group, and fail if it exists with another type")
@@ -79,14 +79,14 @@ func resetGroup(
 	if dryRun {
 		s.Announce("dry run: would " + action)
 	}
-	if code := p.Print(formatReset(r.Changes)); dryRun || code != cli.ExitOK {
+	if code := p.Print(formatReset(r.Changes, f.JSON())); dryRun || code != cli.ExitOK {
 		return code
 	}
 	if err := s.Confirm(yes, action+"?"); err != nil {
 		return p.FailUsage(resetPath, err)
 	}
 	if err := r.Apply(s); err != nil {
-		return p.Fail(resetPath, err)
+		return p.Fail(resetPath, fmt.Errorf("%w; %s", err, r.describeOutcome(s)))
 	}
 	return cli.ExitOK
 }
@@ -171,6 +171,29 @@ func (r *Reset) Apply(s *client.Session) error {
 	return client.BrokerError(cmp.Or(err, all.Error()), "")
 }
 
+// describeOutcome says which offsets a failed Apply has changed. Each partition can fail alone.
+func (r *Reset) describeOutcome(s *client.Session) string {
+	g := newGroupView(r.group.Group)
+	describer{s, client.BriefTimeout}.describe([]*groupView{g})
+	if g.err != nil && !errors.Is(g.err, kerr.GroupIDNotFound) {
+		return "some offsets may have been reset; see barnabas group describe"
+	}
+	committed := make(map[topicPartition]int64)
+	for _, row := range g.Partitions {
+		committed[topicPartition{row.Topic, row.Partition}] = row.Committed
+	}
+	var changed []string
+	for _, c := range r.Changes {
+		if now, has := committed[topicPartition{c.Topic, c.Partition}]; has && now == c.New && now != c.Committed {
+			changed = append(changed, fmt.Sprintf("%s[%d]", c.Topic, c.Partition))
+		}
+	}
+	if len(changed) == 0 {
+		return "no offset was changed"
+	}
+	return "these were reset: " + strings.Join(changed, ", ")
+}
+
 // partitionsToReset returns the wanted partitions, or by default all for which the group has
 // offsets.
 func partitionsToReset(s *client.Session, g *groupView, wanted map[string][]int32) (map[string][]int32, error) {
@@ -195,7 +218,10 @@ func partitionsToReset(s *client.Session, g *groupView, wanted map[string][]int3
 }
 
 // formatReset returns a table of each partition's current and new offset.
-func formatReset(changes []OffsetChange) string {
+func formatReset(changes []OffsetChange, asJSON bool) string {
+	if asJSON {
+		return cli.JSONLines(changes...)
+	}
 	var b strings.Builder
 	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "TOPIC\tPARTITION\tCOMMITTED\tNEW")

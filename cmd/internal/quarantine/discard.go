@@ -21,18 +21,23 @@ func prepareDiscard(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas quarantine discard"
 	dir := dataFlag(flags)
 	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
+	output := cli.OutputFlag(flags)
 	return func() int {
 		return withItems(p, path, *dir, flags.Args(), func(items []item) int {
 			question := fmt.Sprintf("delete %s, whose records may have no other copy?", cli.Pluralize(len(items), "item"))
 			if err := p.ConfirmOn(context.Background(), cli.DataDirTarget(*dir), *yes, question); err != nil {
 				return p.FailUsage(path, err)
 			}
+			discarded, code := []string{}, cli.ExitOK
 			for _, q := range items {
 				if err := os.RemoveAll(filepath.Join(*dir, q.Name)); err != nil {
-					return p.Fail(path, err)
+					code = p.Fail(path, err)
+					continue
 				}
+				discarded = append(discarded, q.Name)
 			}
-			return p.Print("discarded " + cli.Pluralize(len(items), "item") + "\n")
+			text := "discarded " + cli.Pluralize(len(discarded), "item") + "\n"
+			return max(code, p.Print(output.Choose(text, map[string][]string{"discarded": discarded})))
 		})
 	}
 }

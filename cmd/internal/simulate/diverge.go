@@ -39,6 +39,7 @@ func prepareDiverge(p *runner, flags *pflag.FlagSet) func() int {
 	flags.StringVar(&c.profile, "profile", defaultProfile, "`name` of the profile that generates the run")
 	flags.StringVar(&c.nondeterminism, "nondeterminism", "", "inject this `kind` of nondeterminism, to test the comparison")
 	record := flags.String("record", "", "only write the events to this `file`, as the child process does")
+	output := cli.OutputFlag(flags)
 	return func() int {
 		err := errors.Join(f.parseMinutes(&c), p.validateProfile(c.profile), cli.OneOf("nondeterminism", c.nondeterminism, append([]string{""}, sim.NondeterminismSources()...)...))
 		if err != nil {
@@ -58,7 +59,7 @@ func prepareDiverge(p *runner, flags *pflag.FlagSet) func() int {
 		if *record != "" {
 			return p.recordDeliveries(run, *record)
 		}
-		return p.diverge(run)
+		return p.diverge(run, output)
 	}
 }
 
@@ -113,7 +114,7 @@ func (p *runner) recordDeliveries(run divergeRun, path string) int {
 }
 
 // diverge records the run in a child process, then runs it here and compares the events.
-func (p *runner) diverge(run divergeRun) int {
+func (p *runner) diverge(run divergeRun, output *cli.OutputFormat) int {
 	dir, err := os.MkdirTemp("", "barnabas-diverge")
 	if err != nil {
 		return p.Fail(divergePath, err)
@@ -131,10 +132,15 @@ func (p *runner) diverge(run divergeRun) int {
 	c := deliveryComparer{record: bufio.NewReaderSize(file, 1<<20)}
 	r := p.runPlan(run.plan, sim.Options{Nondeterminism: run.nondeterminism, Event: c.compare})
 	c.end(r.Digest)
-	if c.difference == "" {
-		return p.Print(fmt.Sprintf("seed %d: %d identical events, digest %016x in both processes\n", run.plan.Seed, c.count, r.Digest))
+	view := map[string]any{
+		"seed": run.plan.Seed, "identical": c.difference == "", "identical_events": c.count,
+		"digest": fmt.Sprintf("%016x", r.Digest), "difference": c.difference,
 	}
-	if code := p.Print(c.difference); code != cli.ExitOK {
+	if c.difference == "" {
+		text := fmt.Sprintf("seed %d: %d identical events, digest %016x in both processes\n", run.plan.Seed, c.count, r.Digest)
+		return p.Print(output.Choose(text, view))
+	}
+	if code := p.Print(output.Choose(c.difference, view)); code != cli.ExitOK {
 		return code
 	}
 	words := []string{p.Invocation, "sim diverge"}

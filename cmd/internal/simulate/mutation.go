@@ -45,6 +45,7 @@ type mutationCampaign struct {
 	onlyMutant              string // "" for all mutants
 	onlyInvariant           string // "" for all invariants
 	tablePath               string
+	output                  cli.OutputFormat
 	testCheckers            bool     // test the weakened checkers and generators instead
 	invariants              []string // if not empty, ignore other invariants
 	explicitProfile         bool     // --profile was given, and overrides the simulator profile that each mutant names
@@ -74,7 +75,9 @@ func prepareMutation(p *runner, flags *pflag.FlagSet) func() int {
 	flags.IntVar(&f.jobs, "jobs", 1, "trials to run in parallel")
 	flags.BoolVar(&m.testCheckers, "checkers", false, "test that a weakened generator or checker misses its canary mutant")
 	flags.StringVar(&m.tablePath, "write", "", "update the table in this Markdown `file`")
+	output := cli.OutputFlag(flags)
 	return func() int {
+		m.output = *output
 		m.explicitProfile = flags.Changed("profile")
 		if err := m.validate(p, &f); err != nil {
 			return p.FailUsage(mutationPath, err)
@@ -122,7 +125,9 @@ type mutationTrial struct {
 func (p *runner) testMutants(m *mutationCampaign) int {
 	var rows []mutantResult
 	failed, hasPage := false, false
-	p.Print(mutantHeader)
+	if !m.output.JSON() {
+		p.Print(mutantHeader)
+	}
 	for _, e := range mutant.All() {
 		if m.onlyMutant != "" && e.Name != m.onlyMutant {
 			continue
@@ -143,7 +148,7 @@ func (p *runner) testMutants(m *mutationCampaign) int {
 			hasPage = true
 		}
 		failed = failed || !x.alwaysFound()
-		p.Print(x.line())
+		p.Print(m.output.Choose(x.line(), x.view()))
 		rows = append(rows, x)
 	}
 	if m.tablePath != "" {

@@ -22,7 +22,9 @@ type weaknessResult struct {
 func (p *runner) testCheckers(m *mutationCampaign) int {
 	var rows []weaknessResult
 	failed := false
-	p.Print(weaknessHeader)
+	if !m.output.JSON() {
+		p.Print(weaknessHeader)
+	}
 	for _, w := range sim.Weaknesses() {
 		e, ok := mutant.Find(w.Canary)
 		if !ok || m.onlyMutant != "" && e.Name != m.onlyMutant {
@@ -53,7 +55,7 @@ func (p *runner) testCheckers(m *mutationCampaign) int {
 			}
 		}
 		failed = failed || !v.detected()
-		p.Print(v.line())
+		p.Print(m.output.Choose(v.line(), v.view()))
 		rows = append(rows, v)
 	}
 	if m.tablePath != "" {
@@ -106,6 +108,14 @@ const weaknessHeader = "WEAKNESS              CANARY                    SOUND   
 
 func (v *weaknessResult) line() string {
 	return fmt.Sprintf("%-21s %-25s %-20s %-20s %s\n", v.weakness.Name, v.weakness.Canary, formatSeedCounts(v.baseline), formatSeedCounts(v.weakened), v.formatDetected())
+}
+
+// view returns the JSON form of the result.
+func (v *weaknessResult) view() map[string]any {
+	return map[string]any{
+		"weakness": v.weakness.Name, "canary": v.weakness.Canary, "detected": v.detected(),
+		"baseline": viewTrials(v.baseline), "weakened": viewTrials(v.weakened),
+	}
 }
 
 const weaknessTableHeader = `| Weakness | What the judge no longer does | Canary | Seeds of the sound judge | Of the weak one | Noticed | Commit |

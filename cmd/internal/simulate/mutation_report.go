@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"barnabas/cmd/internal/cli"
 	"barnabas/core/mutant"
 	"barnabas/sim"
 )
@@ -97,6 +98,21 @@ func (x *mutantResult) line() string {
 		text += fmt.Sprintf("; %d more seeds failed only checks that do not qualify", inside)
 	}
 	return text + "\n"
+}
+
+// view returns the JSON form of the result.
+func (x *mutantResult) view() map[string]any {
+	return map[string]any{
+		"mutant": x.entry.Name, "detected": x.alwaysFound(), "trials": viewTrials(x.trials),
+		"seeds_failing_without": cli.NonNil(x.failingWithout),
+	}
+}
+
+func viewTrials(trials []mutationTrial) (views []map[string]any) {
+	for _, h := range trials {
+		views = append(views, map[string]any{"first_seed": h.firstSeed, "seeds": h.seeds, "black_box": h.ledgerOff, "found_by": h.foundBy})
+	}
+	return views
 }
 
 // The markers around the mutant table in a document.

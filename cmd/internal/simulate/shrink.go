@@ -27,6 +27,7 @@ func prepareShrink(p *runner, flags *pflag.FlagSet) func() int {
 	cli.DurationVar(flags, &budget, "budget", 5*time.Minute, "maximum time to spend")
 	out := flags.String("out", "", "write the plan to this `file` (default: FILE with the extension .small.plan)")
 	jobs := flags.Int("jobs", 2, "runs in parallel")
+	output := cli.OutputFlag(flags)
 	return func() int {
 		switch {
 		case budget <= 0:
@@ -41,11 +42,11 @@ func prepareShrink(p *runner, flags *pflag.FlagSet) func() int {
 		if *out == "" {
 			*out = strings.TrimSuffix(flags.Arg(0), planSuffix) + ".small" + planSuffix
 		}
-		return p.shrink(loaded, flags.Arg(0), *out, budget, *jobs)
+		return p.shrink(loaded, flags.Arg(0), *out, budget, *jobs, output)
 	}
 }
 
-func (p *runner) shrink(loaded *plan.Plan, from, to string, budget time.Duration, jobs int) int {
+func (p *runner) shrink(loaded *plan.Plan, from, to string, budget time.Duration, jobs int, output *cli.OutputFormat) int {
 	startTime, options := time.Now(), sim.Options{UntilViolation: true, Extensions: p.extensions}
 	first := p.runPlanGuarded(loaded, options)
 	switch {
@@ -101,7 +102,12 @@ func (p *runner) shrink(loaded *plan.Plan, from, to string, budget time.Duration
 	if m.ID != mutant.None {
 		p.Logf("the plan enables the mutant %s", m.Name)
 	}
-	if code := p.Print(fmt.Sprintf("%s: %s, %d runs in %s\n", to, formatPlanSize(small), runs, time.Since(startTime).Round(time.Second))); code != cli.ExitOK {
+	text := fmt.Sprintf("%s: %s, %d runs in %s\n", to, formatPlanSize(small), runs, time.Since(startTime).Round(time.Second))
+	view := map[string]any{
+		"plan": to, "invariant": invariant, "runs": runs,
+		"faults": len(small.Faults), "operations": small.Operations(), "clients": len(small.Clients), "brokers": small.Brokers(),
+	}
+	if code := p.Print(output.Choose(text, view)); code != cli.ExitOK {
 		return code
 	}
 	p.Logf("%s", command)

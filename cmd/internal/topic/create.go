@@ -3,6 +3,8 @@ package topic
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -16,6 +18,9 @@ import (
 
 const createHelp = `Prints the created topics in the format of "topic list". All of Kafka's topic configs are accepted;
 docs/SETTINGS.md lists those that have an effect.
+
+--if-not-exists changes no topic that exists, and warns if one differs from the flags. To create or
+alter as needed, use "topic alter --create".
 
 Exit codes: 0 success, 1 at least one topic was not created (see stderr), 2 usage error.
 `
@@ -50,7 +55,30 @@ func prepareCreate(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err != nil {
 			return p.Fail(path, err)
 		}
-		return reportCreated(p, path, &f, flags.Args(), response, *ifNotExists)
+		code := reportCreated(p, path, &f, flags.Args(), response, *ifNotExists)
+		if *ifNotExists {
+			want := spec{partitions: *partitions, replicas: *replicas}
+			for _, name := range slices.Sorted(maps.Keys(topicConfigs)) {
+				want.configs = append(want.configs, kadm.AlterConfig{Op: kadm.SetConfig, Name: name, Value: topicConfigs[name]})
+			}
+			warnOfMismatches(p, s, want, response)
+		}
+		return code
+	}
+}
+
+func warnOfMismatches(p *cli.Program, s *client.Session, want spec, response kadm.CreateTopicResponses) {
+	var existing []string
+	for _, row := range response.Sorted() {
+		if errors.Is(row.Err, kerr.TopicAlreadyExists) {
+			existing = append(existing, row.Topic)
+		}
+	}
+	if len(existing) == 0 {
+		return
+	}
+	for _, line := range want.mismatches(s, existing) {
+		p.Logf("warning: %s", cli.EscapeControls(line))
 	}
 }
 

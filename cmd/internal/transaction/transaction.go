@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"barnabas/cmd/internal/change"
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 )
@@ -108,7 +109,7 @@ func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 func prepareAbort(p *cli.Program, flags *pflag.FlagSet) func() int {
 	const path = "barnabas transaction abort"
 	var f client.ClusterFlags
-	f.RegisterConnection(p, flags)
+	f.Register(p, flags)
 	yes := flags.BoolP("yes", "y", false, "do not ask for confirmation")
 	partition := flags.String("partition", "", "`TOPIC:NUMBER` of the partition with a hanging transaction")
 	producer := flags.Int64("producer", -1, "its producer `ID`, from barnabas transaction describe")
@@ -138,17 +139,23 @@ func prepareAbort(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err := s.Confirm(*yes, "abort "+what+"?"); err != nil {
 			return p.FailUsage(path, err)
 		}
+		report := func(r change.Resource) int {
+			return p.Print(change.Format(false, f.JSON(), change.Of(change.Abort, r)))
+		}
 		if isPartition {
 			if err := abortHanging(s, topic, number, *producer); err != nil {
 				return p.Fail(path, fmt.Errorf("partition %s: %w", *partition, client.BrokerError(err, "")))
 			}
-			return cli.ExitOK
+			fields := map[string]any{"topic": topic, "partition": number, "producer": *producer}
+			return report(change.Resource{Kind: "transaction", Fields: fields, Label: what})
 		}
 		code := cli.ExitOK
 		for _, id := range flags.Args() {
 			if err := abortByID(s, id); err != nil {
 				code = p.Fail(path, fmt.Errorf("transaction %s: %w", id, client.BrokerError(err, "")))
+				continue
 			}
+			code = max(code, report(change.Resource{Kind: "transaction", Name: id, Label: "any open transaction of " + cli.SafeName(id)}))
 		}
 		return code
 	}
