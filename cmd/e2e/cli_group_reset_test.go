@@ -39,7 +39,7 @@ func TestGroupResetShareRejectsOtherGroups(t *testing.T) {
 	}
 	checkGroupCommand(t, b, "describe workers", exitOK, `protocol classic(?s:.*) jobs +0 +3 +10 `)
 
-	checkGroupCommand(t, b, "delete workers --yes", exitOK, `^$`)
+	checkGroupCommand(t, b, "delete workers --yes", exitOK, `^deleted group workers\n$`)
 	checkGroupCommand(t, b, reset, exitOK, `jobs +0 +- +10\n$`)
 	checkGroupCommand(t, b, "describe workers", exitOK, `protocol share(?s:.*) jobs +0 +10 +10 `)
 }
