@@ -1,7 +1,9 @@
 package topic
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -32,23 +34,36 @@ func (want spec) checkPartitions(d kadm.TopicDetail) error {
 
 // checkReplicas compares the replicas that each partition has once its reassignment has ended.
 func (want spec) checkReplicas(s *client.Session, d kadm.TopicDetail) error {
-	var moving kadm.ListPartitionReassignmentsResponses
-	for _, partition := range d.Partitions.Sorted() {
-		has := len(partition.Replicas)
-		if want.replicas <= 0 || has == int(want.replicas) {
-			continue
-		}
-		if moving == nil { // without permission to list them, there seem to be none
-			moving, _ = s.Admin.ListPartitionReassignments(s.Ctx, kadm.TopicDetails{d.Topic: d}.TopicsSet())
-		}
-		if m, isMoving := moving[d.Topic][partition.Partition]; isMoving {
-			has = len(m.Replicas) - len(m.RemovingReplicas)
-		}
-		if has != int(want.replicas) {
+	differs := func(p kadm.PartitionDetail) bool { return len(p.Replicas) != int(want.replicas) }
+	partitions := d.Partitions.Sorted()
+	if want.replicas <= 0 || !slices.ContainsFunc(partitions, differs) {
+		return nil
+	}
+	targets := targetReplicaCounts(s, d.Topic)
+	for _, p := range partitions {
+		if has := cmp.Or(targets[p.Partition], len(p.Replicas)); has != int(want.replicas) {
 			return fmt.Errorf("topic %s has replication factor %d, not %d", d.Topic, has, want.replicas)
 		}
 	}
 	return nil
+}
+
+// targetReplicaCounts returns the final number of replicas of each partition that is being
+// reassigned. If the request fails, all current replicas count.
+func targetReplicaCounts(s *client.Session, topic string) map[int32]int {
+	response, err := kmsg.NewPtrListPartitionReassignmentsRequest().RequestWith(s.Ctx, s.Client) // all topics
+	if err != nil {
+		return nil
+	}
+	counts := make(map[int32]int)
+	for _, t := range response.Topics {
+		for _, p := range t.Partitions {
+			if t.Topic == topic {
+				counts[p.Partition] = len(p.Replicas) - len(p.RemovingReplicas)
+			}
+		}
+	}
+	return counts
 }
 
 // mismatches describes how existing topics differ from the spec, and what could not be compared.
