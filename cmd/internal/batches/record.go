@@ -15,6 +15,7 @@ import (
 // first error.
 type Record struct {
 	Offset, Timestamp int64
+	ProducerID        int64 // set if IsTransactional
 	IsTransactional   bool
 	IsAborted         bool // see Fetched.KeepsAborted
 

@@ -53,6 +53,7 @@ func (f Fetched) Scan(deadline time.Time, visit func(*Record) bool) (next int64,
 		for ; len(f.Aborted) > 0 && f.Aborted[0].FirstOffset < int64(h.EndOffset()); f.Aborted = f.Aborted[1:] {
 			isAborted[f.Aborted[0].ProducerID] = true
 		}
+		s.ProducerID = h.ProducerID
 		if s.IsTransactional = h.Attributes.IsTransactional(); h.Attributes.IsControl() {
 			delete(isAborted, h.ProducerID)
 		} else if s.IsAborted = s.IsTransactional && isAborted[h.ProducerID]; !s.IsAborted || f.KeepsAborted {

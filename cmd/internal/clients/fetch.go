@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"sync"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"barnabas/cmd/internal/client"
 	"barnabas/core/protocol"
 )
@@ -41,23 +43,53 @@ func Fetch(f *client.ClusterFlags, conn *client.Conn) (l Listing, err error) {
 
 var errNoTable = errors.New("it does not report its clients, which needs Barnabas 0.10 or later")
 
-func fetchFrom(f *client.ClusterFlags, b protocol.DescribeClusterBroker) (l Listing) {
+func fetchFrom(f *client.ClusterFlags, b protocol.DescribeClusterBroker) Listing {
 	table, err := fetchTable(f, net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port))))
-	switch {
-	case err != nil && b.IsFenced:
+	if err != nil && b.IsFenced {
 		return Listing{Down: []int32{b.BrokerId}}
+	}
+	return newListing(b.BrokerId, table, err)
+}
+
+// newListing returns one broker's part of a listing. A nil table is that of a broker that has none.
+func newListing(broker int32, table *protocol.ClientTable, err error) (l Listing) {
+	if err == nil && table == nil {
+		err = errNoTable
+	}
+	switch {
 	case errors.Is(err, protocol.ErrClusterAuthorizationFailed):
 		err = fmt.Errorf("%w; listing clients needs Describe on the cluster", err)
 		fallthrough
 	case err != nil:
-		return Listing{Missing: []error{fmt.Errorf("the clients of broker %d are missing: %w", b.BrokerId, err)}}
+		return Listing{Missing: []error{fmt.Errorf("the clients of broker %d are missing: %w", broker, err)}}
 	case table.IsFull:
-		l.Missing = []error{fmt.Errorf("broker %d has more connections than its table of clients holds", b.BrokerId)}
+		l.Missing = []error{fmt.Errorf("broker %d has more connections than its table of clients holds", broker)}
 	}
 	for _, e := range table.Entries {
-		l.Entries = append(l.Entries, Entry{e, b.BrokerId})
+		l.Entries = append(l.Entries, Entry{e, broker})
 	}
 	return l
+}
+
+// includesClientsTag is the tagged field of a DescribeCluster request that asks for the table.
+const includesClientsTag = 62
+
+// NewRequest returns the request for one broker's clients, for a caller with its own connections.
+func NewRequest() *kmsg.DescribeClusterRequest {
+	request := kmsg.NewPtrDescribeClusterRequest()
+	request.UnknownTags.Set(includesClientsTag, []byte{1})
+	return request
+}
+
+// FromResponse returns the clients in a broker's response to NewRequest.
+func FromResponse(broker int32, response *kmsg.DescribeClusterResponse) Listing {
+	if response.ErrorCode != 0 {
+		return newListing(broker, nil, protocol.Error(response.ErrorCode))
+	}
+	encoded := response.AppendTo(nil) // kmsg keeps the table as an unknown tagged field
+	r, decoded := protocol.NewReader(encoded, 1<<20+64*len(encoded)), protocol.NewDescribeClusterResponse()
+	decoded.Decode(r, response.Version)
+	return newListing(broker, decoded.Clients, r.Err())
 }
 
 func fetchTable(f *client.ClusterFlags, address string) (*protocol.ClientTable, error) {
@@ -71,9 +103,6 @@ func fetchTable(f *client.ClusterFlags, address string) (*protocol.ClientTable, 
 	response, err := describeCluster(conn, request)
 	if err != nil {
 		return nil, err
-	}
-	if response.Clients == nil {
-		return nil, errNoTable
 	}
 	return response.Clients, nil
 }

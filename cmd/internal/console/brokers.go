@@ -49,7 +49,7 @@ func newRoute(address string, key kmsg.Key) route {
 		return route{address, "controller"}
 	case kmsg.ListPartitionReassignments: // only Kafka forwards it to the controller
 		return route{address, "reassignments"}
-	case kmsg.ListOffsets, kmsg.Fetch, kmsg.DescribeLogDirs:
+	case kmsg.ListOffsets, kmsg.Fetch, kmsg.DescribeLogDirs, kmsg.DescribeProducers:
 		return route{address, "logs"}
 	}
 	return route{address, "coordinator"}

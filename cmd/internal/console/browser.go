@@ -86,6 +86,7 @@ func (b *browser) read() ([]recordView, error) {
 	if !b.isForward {
 		slices.Reverse(page)
 	}
+	b.resolveOutcomes(b.windows[0].id.topic, page)
 	return page, nil
 }
 

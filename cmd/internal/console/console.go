@@ -23,6 +23,7 @@ type console struct {
 	groups       cache[groupList]
 	lags         cache[groupLags]
 	transactions cache[openTransactions]
+	clients      cache[clientTables]
 	topicDetails keyedCache[topicDetail]
 	groupDetails keyedCache[groupLags]
 	timestamps   timestampCache
@@ -50,7 +51,7 @@ func newConsole(o Options) *console {
 	c.topology.load, c.quorum.load, c.disks.load = c.loadTopology, c.loadQuorum, c.loadDisks
 	c.throughput.load, c.groups.load, c.lags.load = c.loadThroughput, c.loadGroups, c.loadAllLags
 	c.transactions.load, c.topicDetails.load, c.groupDetails.load = c.loadTransactions, c.loadTopic, c.loadGroup
-	c.storage.load, c.conditions.load = c.loadStorageHealth, c.loadConditions
+	c.storage.load, c.conditions.load, c.clients.load = c.loadStorageHealth, c.loadConditions, c.loadClients
 	if o.Faults != nil {
 		o.Faults.Observe(func(began time.Time, fault string) { c.events.add(began, kindFault, levelError, fault) })
 	}

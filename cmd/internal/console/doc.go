@@ -12,7 +12,8 @@
 // fetched batch. With a budget of 256 MiB, it searches 2 MiB of each value, and decodes values of
 // up to 2 MiB of JSON or about 9,000 Protobuf messages, with schemas of up to about 300 KB. In a
 // process of its own, the limits are up to 16 times as high. A search reads at most 16 MiB of a
-// value, and pauses after 50 matches.
+// value, and pauses after 50 matches. A record's own page shows about 1 MiB each of its key, value and
+// headers, and downloads are streamed.
 //
 // Events are differences between samples, so repairs by brokers in other processes can be missed.
 // Charts keep ten minutes, and the timeline keeps 200 events of each kind.

@@ -28,10 +28,36 @@ type groupLag struct {
 type lag struct {
 	Records int64   `json:"lag"`
 	Seconds float64 `json:"lag_seconds"`       // the age of the oldest unconsumed record
+	Oldest  int64   `json:"oldest,omitempty"`  // the timestamp of that record
 	Expired int64   `json:"expired,omitempty"` // offsets that were deleted before the group committed them
+	// Uncommitted counts the offsets of partitions without a committed offset. They are not lag, since
+	// a member may have begun at the end.
+	Uncommitted int64    `json:"uncommitted,omitempty"`
+	Blocker     *blocker `json:"blocker,omitempty"` // in a sum, that of the first partition with one
 	// These mark a sum or maximum that lacks some partitions.
 	IsRecordsPartial bool `json:"lag_partial,omitempty"`
 	IsSecondsPartial bool `json:"lag_seconds_partial,omitempty"`
+}
+
+// sumLags adds up the partitions of a topic, or all if the topic is "".
+func sumLags(partitions []partitionLag, topic string) (total lag) {
+	for i := range partitions {
+		p := &partitions[i]
+		if topic != "" && p.Topic != topic {
+			continue
+		}
+		total.Records, total.Expired = total.Records+max(p.Records, 0), total.Expired+p.Expired
+		total.Uncommitted, total.Blocker = total.Uncommitted+p.Uncommitted, cmp.Or(total.Blocker, p.Blocker)
+		if p.Seconds > total.Seconds {
+			total.Seconds, total.Oldest = p.Seconds, p.Oldest
+		}
+		total.IsRecordsPartial = total.IsRecordsPartial || p.Records < 0
+		total.IsSecondsPartial = total.IsSecondsPartial || p.Seconds < 0
+	}
+	if total.IsSecondsPartial && total.Seconds == 0 {
+		total.Seconds = -1
+	}
+	return total
 }
 
 type partitionLag struct {
@@ -99,8 +125,15 @@ func (c *console) loadLags(groups []*group, isViewed bool) *groupLags {
 	}
 	slices.SortStableFunc(s.groups, func(a, b *groupLag) int { return cmp.Compare(b.total.Records, a.total.Records) })
 	fetches := c.measureSeconds(t, s)
+	c.markBlocked(t, s)
 	now := time.Now()
 	for _, g := range s.groups {
+		if g.total.Records >= 0 {
+			g.total = sumLags(g.partitions, "")
+		}
+		if g.total.Uncommitted > 0 && g.total.Records == 0 { // nothing is known of its lag
+			continue
+		}
 		if g.total.Records >= 0 && !g.total.IsRecordsPartial {
 			c.lagHistory.add(g.name, now, float64(g.total.Records), isViewed)
 		}
@@ -108,7 +141,7 @@ func (c *console) loadLags(groups []*group, isViewed bool) *groupLags {
 			c.delayHistory.add(g.name, now, g.total.Seconds, isViewed)
 		}
 	}
-	s.refresh = c.pace(rows+2*len(wanted)+fetches*fetchWeight, lagPace)
+	s.refresh = c.pace(rows+3*len(wanted)+fetches*fetchWeight, lagPace)
 	return s
 }
 
@@ -216,18 +249,19 @@ func (g *groupLag) countRecords(starts, ends offsets) {
 		p.End, p.next = ends.get(p.id()), max(p.Committed, starts[p.id()])
 		switch reported := g.shareLags.get(p.id()); {
 		case p.End < 0:
-			p.lag, g.total.IsRecordsPartial = lag{Records: -1, Seconds: -1}, true
+			p.lag = lag{Records: -1, Seconds: -1}
 			continue
 		case reported >= 0:
 			p.Records = reported
 		case g.protocol == "share" && p.Committed < 0: // not started; by default it begins at the end
+		case p.Committed < 0:
+			p.Uncommitted = max(p.End-p.next, 0)
 		default:
 			p.Records = max(p.End-p.next, 0)
 		}
 		if p.Committed >= 0 {
 			p.Expired = p.next - p.Committed
 		}
-		g.total.Expired += p.Expired
 		g.total.Records += p.Records
 	}
 }

@@ -22,10 +22,10 @@ const (
 	maxCachedTimestamps    = 50_000
 )
 
-// timestampCache remembers the timestamp of the first record at or after an offset.
+// timestampCache remembers the offset and the timestamp of the first record at or after an offset.
 type timestampCache struct {
 	mu     sync.Mutex
-	values map[recordID]int64
+	values map[recordID]unconsumed
 }
 
 type recordID struct {
@@ -34,20 +34,20 @@ type recordID struct {
 	offset    int64
 }
 
-func (c *timestampCache) get(id recordID) (timestamp int64, found bool) {
+func (c *timestampCache) get(id recordID) (first unconsumed, found bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	timestamp, found = c.values[id]
-	return timestamp, found
+	first, found = c.values[id]
+	return first, found
 }
 
-func (c *timestampCache) put(id recordID, timestamp int64) {
+func (c *timestampCache) put(id recordID, first unconsumed) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.values == nil || len(c.values) >= maxCachedTimestamps {
-		c.values = make(map[recordID]int64)
+		c.values = make(map[recordID]unconsumed)
 	}
-	c.values[id] = timestamp
+	c.values[id] = first
 }
 
 // measureSeconds fills in the lag in seconds, and returns the number of fetches that it took.
@@ -55,31 +55,29 @@ func (c *console) measureSeconds(t *topology, s *groupLags) (fetches int) {
 	began, bytes := time.Now(), 0
 	for _, p := range s.laggingPartitions() {
 		id := recordID{t.topic(p.Topic).id, p.id(), p.next}
-		timestamp, found := c.timestamps.get(id)
+		first, found := c.timestamps.get(id)
 		if !found && fetches < maxTimestampFetches && bytes < maxTimestampFetchBytes && time.Since(began) < maxTimestampFetchTime {
 			fetches++
-			first, err := c.findUnconsumed(t, p)
+			var err error
+			first, err = c.findUnconsumed(t, p)
 			switch bytes += first.fetchedBytes; {
 			case err != nil:
 				s.warnings.addf("lag in seconds: %v", err)
 			case first.exists:
-				timestamp, found = first.timestamp, true
-				c.timestamps.put(id, timestamp)
+				found = true
+				if !first.isUnstable { // it may yet be aborted
+					c.timestamps.put(id, first)
+				}
 			case first.offset >= p.End: // only transaction markers and aborted records remain
-				timestamp, found = began.UnixMilli(), true
+				first.timestamp, found = began.UnixMilli(), true
 			}
 		}
-		if p.Seconds = -1; found && timestamp >= 0 {
-			p.Seconds = float64(max(began.UnixMilli()-timestamp, 0)) / 1000
+		p.Seconds = -1
+		if found && first.exists {
+			p.next, p.Oldest = first.offset, max(first.timestamp, 0)
 		}
-	}
-	for _, g := range s.groups {
-		for i := range g.partitions {
-			g.total.Seconds = max(g.total.Seconds, g.partitions[i].Seconds)
-			g.total.IsSecondsPartial = g.total.IsSecondsPartial || g.partitions[i].Seconds < 0
-		}
-		if g.total.IsSecondsPartial && g.total.Seconds == 0 {
-			g.total.Seconds = -1
+		if found && first.timestamp >= 0 {
+			p.Seconds = float64(max(began.UnixMilli()-first.timestamp, 0)) / 1000
 		}
 	}
 	return fetches
@@ -88,6 +86,7 @@ func (c *console) measureSeconds(t *topology, s *groupLags) (fetches int) {
 // unconsumed is the result of a search for a partition's oldest unconsumed record.
 type unconsumed struct {
 	exists            bool
+	isUnstable        bool  // the record is at the last stable offset
 	offset, timestamp int64 // offset is where the search ended
 	fetchedBytes      int
 }
@@ -110,6 +109,7 @@ func (c *console) findUnconsumed(t *topology, p *partitionLag) (u unconsumed, er
 		if err != nil || !isReadCommitted {
 			return u, err
 		}
+		u.isUnstable = !u.exists && u.offset == f.Offset
 		if isReadCommitted = u.offset > f.Offset && n < maxGapFetches; isReadCommitted {
 			size = gapFetchBytes
 		}

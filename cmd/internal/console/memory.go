@@ -2,6 +2,7 @@ package console
 
 import (
 	"net/http"
+	"slices"
 	"time"
 )
 
@@ -35,12 +36,14 @@ func newMemoryLimits(budget int64) memoryLimits {
 // responseTimeout bounds how long a slow client can keep other large requests waiting.
 const responseTimeout = 30 * time.Second
 
+var largePaths = []string{"/api/records", "/api/record", "/api/download", "/api/search", "/api/subject", "/api/subjects"}
+
 // admit waits until there is memory for a request and its response. It returns false if the client
 // has disconnected meanwhile.
 func (c *console) admit(r *http.Request) (release func(), ok bool) {
 	switch path := r.URL.Path; {
 	case r.Method == http.MethodPost && (r.ContentLength < 0 || r.ContentLength > maxValueBytes):
-	case path == "/api/records", path == "/api/search", path == "/api/subject", path == "/api/subjects":
+	case slices.Contains(largePaths, path):
 	default:
 		return func() {}, true
 	}

@@ -21,7 +21,9 @@ func (b *browser) decodeRecord(topic string) {
 	b.decode(&b.record.value, topic+"-value", b.record.valueSchema, false)
 }
 
-func (b *browser) decode(f *field, subject string, header []byte, bareUnions bool) {
+// decode with isAsDeclared writes Avro's unions without their types, and Protobuf's fields with the
+// names in their schema.
+func (b *browser) decode(f *field, subject string, header []byte, isAsDeclared bool) {
 	registry := b.console.options.Registry
 	if registry == nil || b.isRegistryDown || f.data == nil || len(header) == 0 && schemaID(f.data) == 0 {
 		return
@@ -34,7 +36,8 @@ func (b *browser) decode(f *field, subject string, header []byte, bareUnions boo
 	defer cancel()
 	options := serde.DecodeOptions{
 		Subject: subject, Context: b.schemaContext,
-		LogicalTypes: b.logicalTypes, BareUnions: bareUnions, MaxMemory: b.console.limits.decodeBytes,
+		LogicalTypes: b.logicalTypes, MaxMemory: b.console.limits.decodeBytes,
+		ProtoDefaults: true, ProtoNames: isAsDeclared, BareUnions: isAsDeclared,
 	}
 	f.decoded, f.decodeErr = registry.Decode(ctx, f.data, header, options)
 	if b.isRegistryDown = errors.Is(f.decodeErr, serde.ErrUnavailable); b.isRegistryDown {

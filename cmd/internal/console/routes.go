@@ -19,13 +19,14 @@ var web embed.FS
 
 // response is the body of every API response.
 type response struct {
-	Data      any      `json:"data,omitempty"`
-	Error     string   `json:"error,omitempty"`
-	Warnings  warnings `json:"warnings,omitempty"` // what is missing from Data, and why
-	RefreshMs int64    `json:"refresh_ms"`         // when to poll again
-	Now       int64    `json:"now"`                // Unix milliseconds, like all times in the API
-	CanWrite  bool     `json:"can_write"`
-	Outage    *outage  `json:"outage,omitempty"`
+	Data        any      `json:"data,omitempty"`
+	Error       string   `json:"error,omitempty"`
+	Warnings    warnings `json:"warnings,omitempty"` // what is missing from Data, and why
+	RefreshMs   int64    `json:"refresh_ms"`         // when to poll again
+	Now         int64    `json:"now"`                // Unix milliseconds, like all times in the API
+	CanWrite    bool     `json:"can_write"`
+	HasRegistry bool     `json:"has_registry,omitempty"`
+	Outage      *outage  `json:"outage,omitempty"`
 }
 
 // view is the result of a GET request.
@@ -78,6 +79,12 @@ func (c *console) routes(g guard) http.Handler {
 				v, err = serve(r)
 				o = c.currentOutage()
 			}
+			if d, isDownload := v.data.(download); isDownload {
+				v, err = view{}, d.serve(w)
+				if err == nil {
+					return
+				}
+			}
 			c.respond(w, v, o, err)
 		})
 	}
@@ -97,6 +104,10 @@ func (c *console) routes(g guard) http.Handler {
 	handle("GET /api/topic", false, withTopology(c.topicView))
 	handle("GET /api/configs", false, withTopology(c.configsView))
 	handle("GET /api/records", false, withTopology(c.recordsView))
+	handle("GET /api/record", false, withTopology(c.wholeRecordView))
+	handle("GET /api/download", false, withTopology(c.downloadView))
+	handle("GET /api/outcomes", false, withTopology(c.outcomesView))
+	handle("GET /api/clients", false, withTopology(c.clientsView))
 	handle("GET /api/groups", false, withTopology(c.groupsView))
 	handle("GET /api/group", false, withTopology(c.groupView))
 	handle("GET /api/transactions", false, withTopology(c.transactionsView))
@@ -118,7 +129,10 @@ func (c *console) routes(g guard) http.Handler {
 func (c *console) respond(w http.ResponseWriter, v view, o *outage, err error) {
 	body := response{
 		Data: v.data, Warnings: v.warnings, RefreshMs: max(v.refresh, c.interval).Milliseconds(),
-		Now: time.Now().UnixMilli(), CanWrite: c.options.AllowsWrites, Outage: o,
+		Now: time.Now().UnixMilli(), Outage: o,
+	}
+	if !errors.Is(err, errNoToken) {
+		body.CanWrite, body.HasRegistry = c.options.AllowsWrites, c.options.Registry != nil
 	}
 	w.Header().Set("Content-Type", "application/json")
 	if err != nil {

@@ -91,21 +91,22 @@ func TestPayload(t *testing.T) {
 		"\x00\x00\x00\x00\x01": `{binary 00 00 00 00 01 5 5}`,
 		"a\xc3":                `{binary 61 c3 2 2}`,
 	} {
-		p := newPayload([]byte(data), len(data), 8)
+		p := newPayload([]byte(data), len(data), 8, maxBinaryBytes)
 		if got := fmt.Sprintf("{%s %s %d %d}", p.Format, p.Text, p.Bytes, p.Shown); got != want {
 			t.Errorf("%q: got %s, want %s", data, got, want)
 		}
 	}
 	for data, want := range map[string]string{
 		"\x00\x00\x00\x00\x07{}":   "7 {}",
+		"\x00\x04\x00\x00\x00{}":   "67108864 {}",
 		"caf\xe9 \x1b[0m":          `0 caf\xe9 \x1b[0m`,
 		"\x00\xff\x01\x02\x03\x04": "0 ",
 	} {
-		if p := newPayload([]byte(data), len(data), maxValueBytes); fmt.Sprint(p.SchemaID, " ", p.Escaped) != want {
+		if p := newPayload([]byte(data), len(data), maxValueBytes, maxBinaryBytes); fmt.Sprint(p.SchemaID, " ", p.Escaped) != want {
 			t.Errorf("%q: got %+v, want the schema ID and text %s", data, p, want)
 		}
 	}
-	if p := newPayload(make([]byte, 1<<20), 1<<20, maxValueBytes); p.Shown != maxBinaryBytes || p.Bytes != 1<<20 {
+	if p := newPayload(make([]byte, 1<<20), 1<<20, maxValueBytes, maxBinaryBytes); p.Shown != maxBinaryBytes || p.Bytes != 1<<20 {
 		t.Errorf("a large binary value: got %d of %d bytes", p.Shown, p.Bytes)
 	}
 }

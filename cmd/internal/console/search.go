@@ -1,7 +1,9 @@
 package console
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -23,6 +25,9 @@ type searchView struct {
 	Scanned int64        `json:"scanned"` // records that this request has read
 	Done    int64        `json:"done"`    // offsets before the cursor
 	Total   int64        `json:"total"`
+	// HasField means that a record that this request has read has the query's field or header, whatever
+	// its value. Without one, a search of JSON finds nothing for another reason than its text.
+	HasField bool `json:"has_field"`
 }
 
 // searchCursor is the range that remains of a partition. Partitions are searched in order, each up
@@ -68,6 +73,7 @@ func (c *console) searchView(r *http.Request) (view, error) {
 		return view{}, err
 	}
 	s.run(cursor)
+	s.HasField = s.matcher.hasSeenField
 	return view{data: s.searchView, warnings: s.warnings}, nil
 }
 
@@ -95,6 +101,7 @@ func (s *searcher) run(cursor searchCursor) {
 		}
 		s.Done, s.Total = s.Done+p.low-p.floor, s.Total+p.high-p.floor
 	}
+	s.resolveOutcomes(s.windows[0].id.topic, s.Records)
 }
 
 func (s *searcher) shouldYield() bool {
@@ -132,15 +139,38 @@ func (s *searcher) examine(id partitionID, r *batches.Record, isUnstable bool) {
 	if record.value.decodeErr != nil && !s.isRegistryDown {
 		s.warnings.add("some values name a schema but could not be decoded, so their stored bytes were searched")
 	}
-	isValueMatch, excerpt := s.matcher.matchesValue(&record.value)
-	if !isValueMatch && s.matcher.scope == inJSON && s.matcher.name != "" && record.value.decoded.Type == "AVRO" {
-		bare := record.value // a path may omit the types that wrap the values of unions
-		s.decode(&bare, id.topic+"-value", record.valueSchema, true)
-		isValueMatch, _ = s.matcher.matchesValue(&bare)
+	if s.console.options.Registry == nil && s.matcher.readsValues() && record.needsSchema() {
+		s.warnings.add("some values seem to name a schema, but the console has no schema registry, so their stored bytes were searched")
 	}
-	if r.IsValid() && (isMatch || isValueMatch || s.matcher.matchesKey(&record.key)) {
+	isValueMatch, excerpt := s.matcher.matchesValue(&record.value)
+	isMatch = isMatch || isValueMatch || s.matcher.matchesKey(&record.key) || s.matchesAsDeclared(id.topic)
+	if r.IsValid() && isMatch {
 		v := record.view(id.index, r, isUnstable, s.console.limits.shownBytes)
 		v.Excerpt = excerpt
 		s.Records = append(s.Records, v)
 	}
+}
+
+// matchesAsDeclared searches the record once more, in the other spelling that its schema allows.
+func (s *searcher) matchesAsDeclared(topic string) bool {
+	m, key, value := s.matcher, s.record.key, s.record.value
+	hasPath := m.scope == inJSON && m.name != ""
+	mayBeName := bytes.ContainsRune(m.text, '_') // Protobuf's JSON names drop the underscores
+	if value.decoded.Type == "AVRO" && hasPath || value.decoded.Type == "PROTOBUF" && (hasPath || mayBeName) {
+		s.decode(&value, topic+"-value", s.record.valueSchema, true)
+		if isMatch, _ := m.matchesValue(&value); isMatch {
+			return true
+		}
+	}
+	if key.decoded.Type != "PROTOBUF" || !mayBeName {
+		return false
+	}
+	s.decode(&key, topic+"-key", s.record.keySchema, true)
+	return m.matchesKey(&key)
+}
+
+// needsSchema reports whether the value names a schema, and is not JSON, which is readable without it.
+func (b *recordBuffer) needsSchema() bool {
+	data := withoutSchemaID(b.value.data)
+	return (len(data) < len(b.value.data) || len(b.valueSchema) > 0) && !json.Valid(data)
 }

@@ -95,3 +95,21 @@ func TestMemoryBudget(t *testing.T) {
 	}
 	await[clusterView](f, "cluster", nil)
 }
+
+func TestSearchProtobufAsDeclared(t *testing.T) {
+	t.Parallel()
+	f := newSchemaFixture(t, sr.Schema{Type: sr.TypeProtobuf, Schema: `syntax = "proto3"; message A { int32 order_id = 1; bool paid = 2; }`},
+		kgo.StringRecord("\x00\x00\x00\x00\x01\x00\x08\x07"), kgo.StringRecord("\x00\x00\x00\x00\x01\x00\x08\x08\x10\x01"))
+	for query, want := range map[string][]int64{
+		"in=json&field=order_id&text=7": {0}, "in=json&field=orderId&text=8": {1}, "in=json&field=paid&text=false": {0},
+		`text="order_id":+8`: {1},
+	} {
+		if got, w := f.search("name=t&" + query); !slices.Equal(offsetsOf(got.Records), want) || w != nil {
+			t.Errorf("%s: got offsets %v and warnings %q, want %v", query, offsetsOf(got.Records), w, want)
+		}
+	}
+	f.console.options.Registry = nil
+	if _, w := f.search("name=t&text=false"); !strings.Contains(fmt.Sprint(w), "no schema registry") {
+		t.Errorf("without a registry: got warnings %q", w)
+	}
+}

@@ -30,6 +30,9 @@ type matcher struct {
 	isExact bool
 
 	jsonField text.JSONField
+	compact   []byte // text without the spaces that the page adds to JSON; nil if it has none
+
+	hasSeenField bool // see searchView.HasField
 
 	folded, unescaped []byte // scratch space
 }
@@ -39,7 +42,7 @@ type matcher struct {
 //	text=TEXT   what to find, in any case; for a named header or field, "" accepts any value
 //	exact=true  the whole key, value, header value or field must equal the text
 //	in=SCOPE    anything (the default), key, value, header or json
-//	field=NAME  the header's name, or a path such as customer.id or items.0.price
+//	field=NAME  the header's name, or a path such as customer.id or items[0].price
 func newMatcher(query url.Values) (*matcher, error) {
 	m := &matcher{
 		scope: cmp.Or(query.Get("in"), inAnything), name: query.Get("field"),
@@ -57,7 +60,16 @@ func newMatcher(query url.Values) (*matcher, error) {
 	if !m.isExact {
 		m.text = appendFolded(nil, m.text)
 	}
-	m.jsonField.Path = m.name
+	if compact := bytes.ReplaceAll(m.text, []byte(`": `), []byte(`":`)); !m.isExact && len(compact) < len(m.text) {
+		m.compact = compact
+	}
+	if m.scope == inJSON {
+		path, err := text.ParseJSONPath(m.name)
+		if err != nil {
+			return nil, badRequestf("%v", err)
+		}
+		m.jsonField.Path = path
+	}
 	if len(m.text) > 0 || m.isExact {
 		m.jsonField.Accepts = func(scalar []byte) bool { return m.index(scalar) >= 0 }
 	}
@@ -86,7 +98,11 @@ func (m *matcher) index(data []byte) int {
 	switch {
 	case !m.isExact:
 		m.folded = appendFolded(m.folded[:0], data)
-		return bytes.Index(m.folded, m.text)
+		at := bytes.Index(m.folded, m.text)
+		if at < 0 && m.compact != nil {
+			at = bytes.Index(m.folded, m.compact)
+		}
+		return at
 	case data != nil && bytes.Equal(data, m.text):
 		return 0
 	}
@@ -127,6 +143,8 @@ func (f *field) content() []byte {
 	return f.data
 }
 
+func (m *matcher) readsValues() bool { return m.scope != inKey && m.scope != inHeader }
+
 func (m *matcher) matchesKey(key *field) bool {
 	return (m.scope == inAnything || m.scope == inKey) && m.occursIn(key.content())
 }
@@ -136,6 +154,7 @@ func (m *matcher) matchesHeader(key, value []byte) bool {
 	case m.scope != inAnything && m.scope != inHeader:
 		return false
 	case m.name != "":
+		m.hasSeenField = m.hasSeenField || string(key) == m.name
 		return string(key) == m.name && m.occursIn(value)
 	}
 	return m.index(key) >= 0 || m.occursIn(value)
@@ -151,7 +170,9 @@ func (m *matcher) matchesValue(value *field) (isMatch bool, excerpt string) {
 	data := value.content()
 	switch m.scope {
 	case inJSON:
-		return m.jsonField.Matches(withoutSchemaID(data)), ""
+		document := withoutSchemaID(data)
+		m.hasSeenField = m.hasSeenField || text.JSONField{Path: m.jsonField.Path}.Matches(document)
+		return m.jsonField.Matches(document), ""
 	case inAnything, inValue:
 		data, at := m.find(data)
 		if at <= previewBytes {

@@ -26,6 +26,7 @@ func (f *fixture) search(query string) (all searchView, w warnings) {
 		}
 		w.add(r.Warnings...)
 		slice.Records, slice.Scanned = append(all.Records, slice.Records...), all.Scanned+slice.Scanned
+		slice.HasField = slice.HasField || all.HasField
 		if all = slice; all.Cursor == "" {
 			return all, w
 		}
@@ -74,6 +75,9 @@ func TestSearchScopes(t *testing.T) {
 		"in=json&field=customer":                 {0},
 		"in=json&field=items.sku&text=b":         {0},
 		"in=json&field=items.0.sku&text=b":       nil,
+		"in=json&field=$.items[1].sku&text=b":    {0},
+		"in=json&field=items[0].sku&text=b":      nil,
+		`text="name":+"zoë"`:                     {0, 1},
 		"in=json&field=a.b&text=null":            {1},
 		"in=json&field=note&text=union":          {1},
 		"in=json&field=id&text=7&exact=true":     {3},
@@ -81,6 +85,13 @@ func TestSearchScopes(t *testing.T) {
 	} {
 		if got, w := f.search("name=scopes&" + query); !slices.Equal(offsetsOf(got.Records), want) || w != nil {
 			t.Errorf("%s: got offsets %v and warnings %q, want %v", query, offsetsOf(got.Records), w, want)
+		}
+	}
+	for query, want := range map[string]bool{
+		"in=json&field=customer.name": true, "in=json&field=Customer": false, "in=header&field=trace": true, "in=header&field=x": false,
+	} {
+		if got, _ := f.search("name=scopes&text=absent&" + query); got.HasField != want {
+			t.Errorf("%s: a record has the field: got %t, want %t", query, got.HasField, want)
 		}
 	}
 	f.must(producer.ProduceSync(t.Context(), records[6]).FirstErr())
@@ -91,6 +102,7 @@ func TestSearchScopes(t *testing.T) {
 	}
 	for query, want := range map[string]string{
 		"": "specify what", "in=x&text=a": "cannot search in", "in=key&field=a": "takes a field", "text=a&cursor=1": "invalid cursor",
+		"in=json&field=$..a": "not understood",
 	} {
 		if r := f.call("search?name=scopes&"+query, "", nil); !strings.Contains(r.Error, want) {
 			t.Errorf("%s: got error %q, want %q", query, r.Error, want)
@@ -122,35 +134,6 @@ func TestSearchVisitsEachRecordOnce(t *testing.T) {
 	f.handler.ServeHTTP(response, httptest.NewRequestWithContext(canceled, http.MethodGet, "/api/search?name=wide&text=missing", nil))
 	if !strings.Contains(response.Body.String(), `"scanned":1,`) {
 		t.Errorf("a canceled request: got %s, want it to stop after one record", response.Body)
-	}
-}
-
-func TestTransactionOutcomes(t *testing.T) {
-	t.Parallel()
-	f := newFixture(t, "")
-	f.createTopic("outcomes", 1)
-	producer := f.client(kgo.TransactionalID("outcomes"))
-	for _, outcome := range []string{"aborted", "committed", "open"} {
-		f.must(producer.BeginTransaction())
-		f.must(producer.ProduceSync(t.Context(), &kgo.Record{Topic: "outcomes", Value: []byte("is " + outcome)}).FirstErr())
-		if outcome != "open" {
-			f.must(producer.EndTransaction(t.Context(), outcome == "committed"))
-		}
-	}
-	for query, want := range map[string]string{
-		"":                "is aborted true false; is committed false false; is open false true; ",
-		"&committed=true": "is committed false false; ",
-	} {
-		found, _ := f.search("name=outcomes&text=is" + query)
-		for _, records := range [][]recordView{found.Records, await[recordsView](f, "records?name=outcomes"+query, nil).Records} {
-			got := ""
-			for _, r := range records {
-				got += fmt.Sprintln(r.Value.Text, r.IsAborted, r.IsUnstable)
-			}
-			if got = strings.ReplaceAll(got, "\n", "; "); got != want {
-				t.Errorf("%q: got %s, want %s", query, got, want)
-			}
-		}
 	}
 }
 

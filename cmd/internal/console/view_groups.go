@@ -72,18 +72,7 @@ func (c *console) consumersView(t *topology, query url.Values) (view, error) {
 		if !slices.Contains(row.Topics, x.name) {
 			continue
 		}
-		row.lag = lag{}
-		for i := range g.partitions {
-			if p := &g.partitions[i]; p.Topic == x.name {
-				row.Records, row.Seconds = row.Records+max(p.Records, 0), max(row.Seconds, p.Seconds)
-				row.Expired += p.Expired
-				row.IsRecordsPartial = row.IsRecordsPartial || p.Records < 0
-				row.IsSecondsPartial = row.IsSecondsPartial || p.Seconds < 0
-			}
-		}
-		if row.IsSecondsPartial && row.Seconds == 0 {
-			row.Seconds = -1
-		}
+		row.lag = sumLags(g.partitions, x.name)
 		groups = append(groups, row)
 	}
 	return view{map[string]any{"groups": groups}, s.warnings, s.refresh / 2}, nil

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/url"
@@ -13,7 +14,8 @@ import (
 // recordsView is a page of records. Older and Newer are the cursors of its two edges: an offset for
 // each partition, as in "0:17,1:4".
 type recordsView struct {
-	Records    []recordView `json:"records"` // oldest first
+	Records    []recordView `json:"records"`  // oldest first
+	TopicID    string       `json:"topic_id"` // changes if the topic is deleted and created again
 	Partitions int          `json:"partitions"`
 	Older      string       `json:"older"`
 	Newer      string       `json:"newer"`
@@ -50,7 +52,7 @@ func (c *console) recordsView(t *topology, query url.Values) (view, error) {
 	if err := b.seek(ids, query); err != nil {
 		return view{}, err
 	}
-	v := recordsView{Partitions: len(x.partitions)}
+	v := recordsView{TopicID: hex.EncodeToString(x.id[:]), Partitions: len(x.partitions)}
 	if v.Records, err = b.read(); err != nil {
 		return view{}, err
 	}

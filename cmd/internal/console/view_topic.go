@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"maps"
 	"net/url"
 	"slices"
 	"time"
@@ -31,6 +32,7 @@ type partitionView struct {
 	Start       int64         `json:"start"`
 	End         int64         `json:"end"`
 	LastStable  int64         `json:"last_stable"`
+	Blocker     *blocker      `json:"blocker,omitempty"` // the transaction that holds LastStable
 	Bytes       int64         `json:"bytes"`
 	Tiered      *tieredView   `json:"tiered,omitempty"`
 }
@@ -69,6 +71,9 @@ func (c *console) loadTopic(name string, previous *topicDetail) (*topicDetail, t
 	d.ends = counters{values: c.listOffsets(t, ids, highWatermark, &d.warnings), at: time.Now()}
 	// The last stable offsets are read second, so that only an open transaction keeps one below its end.
 	stables := c.listOffsets(t, ids, lastStableOffset, &d.warnings)
+	held := maps.Clone(stables)
+	maps.DeleteFunc(held, func(id partitionID, stable int64) bool { return stable >= d.ends.values.get(id) })
+	blockers := c.findBlockers(t, held, &d.warnings)
 	d.sizes = counters{values: make(offsets), at: d.ends.at}
 	sizes, tiered := make(map[replicaID]int64), make(map[partitionID]*tieredView)
 	c.describeLogDirs(t, x, &d.warnings, func(broker int32, id partitionID, r *logDirReplica) {
@@ -82,6 +87,7 @@ func (c *console) loadTopic(name string, previous *topicDetail) (*topicDetail, t
 		row := partitionView{
 			Partition: id.index, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, Start: starts.get(id),
 			End: d.ends.values.get(id), LastStable: stables.get(id), Bytes: d.sizes.values.get(id), Tiered: tiered[id],
+			Blocker: blockers[id],
 		}
 		row.LastStable = min(row.LastStable, row.End)
 		for _, b := range p.Replicas {

@@ -23,18 +23,29 @@ type openTransactions struct {
 type transactionView struct {
 	ID          string             `json:"id"`
 	State       string             `json:"state"`
-	Producer    int64              `json:"producer"`
+	Producer    int64              `json:"producer,string"`
 	Epoch       int16              `json:"epoch"`
 	Coordinator int32              `json:"coordinator"`
 	Started     int64              `json:"started"`
 	TimeoutMs   int32              `json:"timeout_ms"`
 	Partitions  map[string][]int32 `json:"partitions"`
+	Holds       []heldOffset       `json:"holds"`
+}
+
+// heldOffset is a last stable offset, which is the first offset of its oldest open transaction.
+type heldOffset struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Offset    int64  `json:"offset"`
 }
 
 var openStates = []string{"Ongoing", "PrepareCommit", "PrepareAbort", "PrepareEpochFence"}
 
 // transactionsPace is the number of transactions that are described per interval.
 const transactionsPace = 200
+
+// partitionsPerTransaction is how many partitions cost as much to describe as a transaction.
+const partitionsPerTransaction = 5
 
 func (c *console) transactionsView(*topology, url.Values) (view, error) {
 	s := c.transactions.get()
@@ -72,13 +83,42 @@ func (c *console) loadTransactions(*openTransactions) (*openTransactions, time.D
 				partitions[topic.Topic] = slices.Sorted(slices.Values(topic.Partitions))
 			}
 			s.Transactions = append(s.Transactions, transactionView{
-				x.TransactionalID, x.State, x.ProducerID, x.ProducerEpoch, b.ID, x.StartTimestamp, x.TimeoutMillis, partitions,
+				x.TransactionalID, x.State, x.ProducerID, x.ProducerEpoch, b.ID, x.StartTimestamp, x.TimeoutMillis, partitions, nil,
 			})
 		}
 	})
 	slices.SortFunc(s.Transactions, func(a, b transactionView) int {
 		return cmp.Or(cmp.Compare(a.Started, b.Started), cmp.Compare(a.ID, b.ID))
 	})
-	s.refresh = c.pace(len(s.Transactions), transactionsPace)
+	partitions := c.findHolds(t, s)
+	s.refresh = c.pace(len(s.Transactions)+partitions/partitionsPerTransaction, transactionsPace)
 	return s, s.refresh
+}
+
+// findHolds fills in the last stable offsets that the transactions hold, and returns the number of
+// partitions that it has asked about.
+func (c *console) findHolds(t *topology, s *openTransactions) int {
+	var ids []partitionID
+	byProducer := make(map[int64]*transactionView)
+	for i := range s.Transactions {
+		x := &s.Transactions[i]
+		byProducer[x.Producer] = x
+		for topic, partitions := range x.Partitions {
+			for _, index := range partitions {
+				ids = append(ids, partitionID{topic, index})
+			}
+		}
+	}
+	slices.SortFunc(ids, partitionID.compare)
+	ids = slices.Compact(ids)
+	open := c.listOpen(t, ids, &s.warnings)
+	for _, id := range ids {
+		if len(open[id]) == 0 {
+			continue
+		}
+		if x := byProducer[open[id][0].Producer]; x != nil {
+			x.Holds = append(x.Holds, heldOffset{id.topic, id.index, open[id][0].Offset})
+		}
+	}
+	return len(ids)
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/internal/client"
-	"barnabas/core/protocol"
 	"barnabas/net/fault"
 )
 
@@ -80,50 +79,4 @@ func (c *console) createTopic(r *http.Request) (view, error) {
 		created, err := client.NewAdmin(writer).CreateTopic(ctx, request.Partitions, request.Replicas, request.Configs, request.Name)
 		return client.BrokerError(err, created.ErrMessage)
 	})
-}
-
-func (c *console) produce(r *http.Request) (view, error) {
-	var request struct {
-		Topic     string      `json:"topic"`
-		Partition *int32      `json:"partition"` // nil to choose by the key
-		Key       *string     `json:"key"`
-		Value     *string     `json:"value"` // nil for a tombstone
-		Headers   [][2]string `json:"headers"`
-	}
-	t, err := c.beginWrite(r, &request)
-	if err != nil {
-		return view{}, err
-	}
-	x, err := c.requireTopic(t, request.Topic)
-	if err != nil {
-		return view{}, err
-	}
-	if protocol.IsInternal(x.name) {
-		return view{}, badRequestf("topic %s is internal: only brokers write to it", x.name)
-	}
-	record := &kgo.Record{Topic: x.name, Key: nullableBytes(request.Key), Value: nullableBytes(request.Value)}
-	for _, h := range request.Headers {
-		record.Headers = append(record.Headers, kgo.RecordHeader{Key: h[0], Value: []byte(h[1])})
-	}
-	var options []kgo.Opt
-	if n := request.Partition; n != nil {
-		if t.partition(partitionID{x.name, *n}) == nil {
-			return view{}, badRequestf("topic %s has no partition %d; its partitions are 0 to %d", x.name, *n, len(x.partitions)-1)
-		}
-		record.Partition, options = *n, []kgo.Opt{kgo.RecordPartitioner(kgo.ManualPartitioner())}
-	}
-	err = c.withWriter(t, func(ctx context.Context, writer *kgo.Client) error {
-		return client.BrokerError(writer.ProduceSync(ctx, record).FirstErr(), "")
-	}, options...)
-	if err != nil {
-		return view{}, err
-	}
-	return view{data: map[string]any{"partition": record.Partition, "offset": record.Offset}}, nil
-}
-
-func nullableBytes(text *string) []byte {
-	if text == nil {
-		return nil
-	}
-	return append([]byte{}, *text...)
 }

@@ -35,6 +35,10 @@ func (g *groupView) write(b *strings.Builder, asJSON bool) {
 		_ = table.Flush()
 	}
 	for _, p := range g.Partitions {
+		if p.Committed < 0 && p.Lag > 0 {
+			fmt.Fprintf(b, "  %s[%d]: no commit yet, so the lag is at most %v; it is 0 if a member began at the end\n",
+				cli.SafeName(p.Topic), p.Partition, p.Lag)
+		}
 		if p.Expired > 0 {
 			fmt.Fprintf(b, "  %s[%d]: %s expired unread (%d to %d)\n",
 				cli.SafeName(p.Topic), p.Partition, cli.Pluralize(int(p.Expired), "offset"), p.Committed, p.Committed+p.Expired-1)

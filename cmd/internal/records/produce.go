@@ -16,6 +16,7 @@ import (
 
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
+	"barnabas/cmd/internal/placement"
 	"barnabas/cmd/internal/text"
 	"barnabas/net/registry/serde"
 )
@@ -71,17 +72,17 @@ Exit codes: 0 all records were acknowledged, 1 at least one was not, 2 usage err
 // them too.
 type ProduceFlags struct {
 	client.ClusterFlags
-	keySeparator, nullText, Codec, Acks, file     string
-	headers                                       []string
-	Partition                                     int32
-	BatchBytes                                    int32
-	Linger                                        time.Duration
-	quiet, hasNullText, raw                       bool
-	input                                         string
+	keySeparator, nullText, Codec, Acks, file  string
+	headers                                    []string
+	Partition                                  int32
+	BatchBytes                                 int32
+	Linger                                     time.Duration
+	quiet, hasNullText, raw                    bool
+	input                                      string
 	keepPartitions, newTimestamps, allowExpiry bool
-	partitioner                                   string
-	placement                                     *keyPlacement // set by Options
-	encoder                                       recordEncoder
+	partitioner                                string
+	placement                                  *placement.Keys // set by Options
+	encoder                                    recordEncoder
 }
 
 const producePath = "barnabas produce"
@@ -95,7 +96,7 @@ func prepareProduce(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.BoolVar(&f.keepPartitions, "keep-partitions", false, "with --input json, produce each record to the partition that it names")
 	flags.BoolVar(&f.newTimestamps, "new-timestamps", false, "with --input json, give each record the current time")
 	flags.BoolVar(&f.allowExpiry, "allow-expiry", false, "with --input json, send records that retention may delete at once")
-	flags.StringVar(&f.partitioner, "partitioner", "", "hash keys as this `client` does: "+strings.Join(partitionerNames(), ", "))
+	flags.StringVar(&f.partitioner, "partitioner", "", "hash keys as this `client` does: "+strings.Join(placement.Partitioners(), ", "))
 	flags.StringArrayVarP(&f.headers, "header", "H", nil, "header for every record: `name=value` (repeatable)")
 	flags.Int32VarP(&f.Partition, "partition", "p", -1, "produce to this partition (default: by key; keyless batches rotate)")
 	flags.StringVarP(&f.Codec, "compression", "z", "none", "compression `codec`: none, gzip, snappy, lz4 or zstd")
@@ -140,7 +141,7 @@ func (f *ProduceFlags) Options(topic string) ([]kgo.Opt, error) {
 	if f.isJSONInput() { // franz-go would measure the timeout from the record's timestamp; see sender.send
 		options = append(options, kgo.RecordDeliveryTimeout(0))
 	}
-	f.placement = newKeyPlacement(f.partitioner)
+	f.placement = placement.New(f.partitioner)
 	options = append(options, kgo.RecordPartitioner(f.newPartitioner()))
 	if err := cli.OneOf("compression", f.Codec, "none", "gzip", "snappy", "lz4", "zstd"); err != nil {
 		return nil, err
@@ -286,7 +287,7 @@ func (f *ProduceFlags) sendAll(
 			}
 		}
 		if err == nil && record.Key != nil {
-			err = f.placement.check(record.Key)
+			err = checkPlacement(f.placement, record.Key)
 		}
 		pending := &pendingRecord{line: number, record: record, err: err, done: make(chan struct{})}
 		inFlight <- pending
@@ -330,7 +331,7 @@ func (f *ProduceFlags) newGuard(p *cli.Program, s *client.Session, target *targe
 			return nil
 		}
 		needsPlacement = false
-		return f.placement.load(p, s, target)
+		return loadPlacement(f.placement, p, s, target)
 	}
 }
 

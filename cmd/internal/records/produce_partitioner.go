@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"barnabas/cmd/internal/cli"
+	"barnabas/cmd/internal/placement"
 )
 
 // choosesPartitions reports whether the user gives each record's partition.
@@ -19,14 +20,14 @@ func (f *ProduceFlags) checkPartitioner(flags *pflag.FlagSet) error {
 	case f.choosesPartitions():
 		return cli.Usagef("--partitioner cannot be used with --partition or --keep-partitions")
 	}
-	return cli.OneOf("partitioner", f.partitioner, partitionerNames()...)
+	return cli.OneOf("partitioner", f.partitioner, placement.Partitioners()...)
 }
 
 func (f *ProduceFlags) newPartitioner() kgo.Partitioner {
 	if f.choosesPartitions() {
 		return kgo.ManualPartitioner()
 	}
-	return roundRobinPartitioner{kgo.StickyKeyPartitioner(f.placement.partition)}
+	return roundRobinPartitioner{kgo.StickyKeyPartitioner(f.placement.Partition)}
 }
 
 // roundRobinPartitioner partitions keyed records with byKey, and sends each batch of

@@ -52,6 +52,10 @@ type DecodeOptions struct {
 	LogicalTypes string
 	// BareUnions writes the value of an Avro union without its type: 1 instead of {"int":1}.
 	BareUnions bool
+	// ProtoDefaults also writes the Protobuf fields that have their default value and no presence.
+	ProtoDefaults bool
+	// ProtoNames names Protobuf fields as their schema does: order_id instead of orderId.
+	ProtoNames bool
 	// MaxMemory, if set, roughly bounds the bytes for decoding the value, and those for the cached
 	// schemas. A value or a schema that needs more is an error.
 	MaxMemory int
@@ -76,6 +80,7 @@ func (c *Client) Decode(ctx context.Context, data, header []byte, opts DecodeOpt
 	decoded := Decoded{Type: string(schema.Type()), ID: key.id, GUID: key.guid}
 	decoded.JSON, err = schema.Decode(data, format.DecodeOptions{
 		LogicalTypes: format.LogicalTypes(opts.LogicalTypes), BareUnions: opts.BareUnions, MaxMemory: opts.MaxMemory,
+		ProtoDefaults: opts.ProtoDefaults, ProtoNames: opts.ProtoNames,
 		OnAmbiguity: func(chosen, other string) { decoded.Message, decoded.OtherMessage = chosen, other },
 	})
 	if errors.Is(err, format.ErrValueTooLarge) {

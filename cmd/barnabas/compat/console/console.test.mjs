@@ -6,6 +6,7 @@ import { execFile, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { after, before, test } from "node:test";
 import { pathToFileURL } from "node:url";
@@ -13,6 +14,7 @@ import { promisify } from "node:util";
 
 import { launchBrowser } from "./browser.mjs";
 
+const { Kafka, Partitioners, logLevel } = createRequire(import.meta.url)("kafkajs");
 const home = mkdtempSync(tmpdir() + "/console-");
 const faultsToken = randomUUID();
 const options = { cwd: home, env: { ...process.env, XDG_CACHE_HOME: home, TMPDIR: home, BARNABAS_FAULTS_TOKEN: faultsToken } };
@@ -81,6 +83,22 @@ const region = (page, name) => page.getByRole("region", { name, exact: true });
 const button = (page, name) => page.getByRole("button", { name, exact: true });
 const link = (page, name) => page.getByRole("link", { name, exact: true }).first();
 const visit = (page, fragment) => page.goto(new URL(fragment, page.url()).href);
+
+// produce fills in the dialog's fields by their labels, and submits it.
+async function produce(page, fields) {
+  if (!(await page.getByRole("dialog").count())) await button(page, "Produce record").click();
+  for (const [label, text] of Object.entries(fields)) await page.getByLabel(label, { exact: true }).fill(text);
+  await button(page.getByRole("dialog"), "Produce record").click();
+}
+
+// connect returns a producer or a consumer of KafkaJS, which is connected until the test ends.
+async function connect(t, { address }, clientId, kind, config = {}) {
+  const kafka = new Kafka({ clientId, brokers: address.split(","), logLevel: logLevel.NOTHING });
+  const client = kafka[kind]({ createPartitioner: Partitioners.DefaultPartitioner, maxWaitTimeInMs: 200, ...config });
+  await client.connect();
+  t.after(() => client.disconnect());
+  return client;
+}
 
 async function screenshot(page, name) {
   if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${name}.png` });
@@ -194,6 +212,12 @@ test("offsets and configs change only after a review", async (t) => {
   await link(page, markup + " /?#%+").click();
   await row.waitFor();
   await button(page, "Reset offsets").click();
+  await page.getByLabel("Or pick a local time").fill("2020-01-02T03:04:05");
+  assert.match(await page.getByLabel("Position").inputValue(), /^2020-01-02 03:04:05.000/); // as Records shows a time
+  await button(page, "Review").click();
+  await page.getByRole("dialog").locator("tr", { hasText: "odd020" }).waitFor();
+  await button(page, "Cancel").click();
+  await button(page, "Reset offsets").click();
   await page.getByLabel("Position").fill("-1");
   await button(page, "Review").click();
   await page.getByRole("dialog").locator("tr", { hasText: "odd025" }).waitFor();
@@ -216,6 +240,166 @@ test("offsets and configs change only after a review", async (t) => {
   await row.filter({ hasText: "node.id2broker startup" }).waitFor();
   await page.getByLabel("Filter configs").fill("password");
   await row.filter({ hasText: /^ssl.key.passwordhidden/ }).waitFor();
+});
+
+test("a search says what it did not understand, and Back, a reload and a link keep it", async (t) => {
+  const broker = await startBroker("--topic", "shop");
+  await broker.run(["produce", "shop"], String.raw`{"ref":"Z\u00fcrich","items":[{"sku":"a"}]}` + '\n{"ref":"other"}\n');
+  const page = await open(t, broker.url + "#/topics/shop/search");
+  const search = async (path, text, result) => {
+    await page.getByLabel("Field path").fill(path);
+    await page.getByLabel("Text", { exact: true }).fill(text);
+    await button(page, "Search").click();
+    await shows(page, result);
+  };
+  await page.getByLabel("Search in").selectOption("JSON field");
+  await search("items[0].sku", "a", "1 of 2 records matched");
+  await search("$..sku", "a", "is not understood");
+  assert.equal(await page.getByText("matched").count(), 0);
+  await search("Ref", "a", 'none of 2 records has the field "Ref"');
+  await screenshot(page, "search-no-field");
+  await search("$.ref", "zürich ", "surrounding spaces");
+  await button(page, "Partition 0, offset 0").click();
+  await shows(page.locator(".record"), '"ref": "Zürich"');
+  await link(page, "Open the whole record").click();
+  await region(page, "Partition 0, offset 0").waitFor();
+  for (const step of [() => page.goBack(), () => page.reload()]) {
+    await step();
+    await shows(page, "1 of 2 records matched");
+    assert.equal(await page.getByLabel("Field path").inputValue(), "$.ref");
+  }
+  await screenshot(page, "search-restored");
+  await page.goBack();
+  await shows(page, 'the field "Ref"');
+});
+
+test("a record is read whole and downloaded, and the position survives a reload and a new topic", async (t) => {
+  const broker = await startBroker("--topic", "files");
+  const value = "x".repeat(100000) + "end";
+  await broker.run(["produce", "files", "-H", `long=${"h".repeat(2000)}tail`], value + "\n");
+  await broker.run(["produce", "files"], "small\n".repeat(60));
+  const page = await open(t, broker.url + "#/topics/files/records");
+  const isScrolled = () => history.state?.scrollY > 0 && scrollY > 0;
+  await button(page, "Partition 0, offset 12").click();
+  await page.waitForFunction(isScrolled);
+  await link(page, "Open the whole record").click();
+  await region(page, "Partition 0, offset 12").waitFor();
+  await page.goBack();
+  await page.waitForFunction(isScrolled);
+  await button(page, "Older").click();
+  await button(page, "Partition 0, offset 0").waitFor();
+  await page.reload();
+  await button(page, "Partition 0, offset 0").click();
+  await link(page, "Open the whole record").click();
+  await Promise.all([shows(page.locator(".whole"), "xend"), shows(page.locator(".whole"), "htail")]);
+  const [file] = await Promise.all([page.waitForEvent("download"), button(page, "Download: value").click()]);
+  assert.equal(readFileSync(await file.path(), "utf8"), value);
+  await screenshot(page, "whole");
+  await visit(page, "#/topics/files/records/0/99");
+  await shows(page.getByRole("alert"), "no record at offset 99");
+
+  await link(page, "Records").click();
+  await button(page, "Live tail").click();
+  await button(page, "Pause updates").click();
+  await shows(page.locator(".badge"), "paused");
+  await broker.run(["topic", "delete", "files", "--yes"]);
+  await broker.run(["topic", "create", "files"]);
+  await broker.run(["produce", "files"], "reborn\n");
+  await button(page, "Pause updates").click();
+  await Promise.all([shows(page, "reborn"), shows(page, "deleted and created again")]);
+  assert.equal(await page.locator("tr.expandable").count(), 1);
+  await screenshot(page, "recreated");
+});
+
+test("outcomes show behind an open transaction, to which a blocked group leads", async (t) => {
+  const broker = await startBroker("--topic", "ledger");
+  await broker.run(["produce", "ledger"], "plain\n");
+  await broker.run(["consume", "ledger", "--group", "audit", "-n", "1"]);
+  const page = await open(t, broker.url + "#/topics/ledger/records?live=true");
+  const row = (text) => page.locator("td.value", { hasText: text }).waitFor();
+  const transactions = {};
+  for (const id of ["stuck", "doomed", "quick"]) {
+    const producer = await connect(t, broker, id, "producer", { transactionalId: id, transactionTimeout: 600000 });
+    transactions[id] = await producer.transaction();
+    await transactions[id].send({ topic: "ledger", messages: [{ value: id }] });
+    await row("pending " + id);
+  }
+  await Promise.all([transactions.quick.commit(), transactions.doomed.abort()]);
+  await Promise.all([row("committed quick"), row("aborted doomed"), row("pending stuck")]);
+  await screenshot(page, "outcomes");
+
+  const other = await open(t, broker.url + "#/topics/ledger");
+  await link(other, "stuck").waitFor();
+  await screenshot(other, "held");
+  await visit(other, "#/groups");
+  await link(region(other, "All groups"), "stuck").waitFor();
+  await screenshot(other, "groups");
+  await link(other, "audit").click();
+  await link(region(other, "Partitions").filter({ hasText: "Blocked by" }), "stuck").waitFor();
+  await screenshot(other, "blocked");
+  await link(other, "stuck").click();
+  await link(other, "ledger-0 at 1").waitFor();
+  await screenshot(other, "transaction");
+  await transactions.stuck.commit();
+  await row("committed stuck");
+});
+
+test("produce uses the schema, keeps spaces, and reports its result after the dialog has closed", async (t) => {
+  const broker = await startBroker("--schema-registry=127.0.0.1:0", "--topic", "users");
+  await register(broker, "users-value", [{ name: "name", type: "string" }]);
+  const page = await open(t, broker.url + "#/topics/users");
+  await link(page, "Records").click();
+  await produce(page, { Value: "Ada", "Headers, one per line": "pad= a " });
+  await shows(page.getByRole("dialog"), "does not match schema 1");
+  await screenshot(page, "produce-schema");
+  await produce(page, { Value: '{"name": "Ada"}' });
+  await shows(page.locator("#toast"), "the value is encoded with schema 1");
+  const { stdout } = await broker.run(["consume", "users", "-n", "1", "--schema-registry", broker.registry, "--output", "json"]);
+  assert.match(stdout, /Ada/);
+  assert.match(stdout, /" a "/);
+
+  let hold;
+  const held = new Promise((resolve) => (hold = resolve));
+  await page.route("**/api/records", hold, { times: 1 });
+  await produce(page, { Value: "late" });
+  await button(page, "Close").click();
+  await shows(page.locator("#toast"), "may still take effect");
+  await (await held).continue();
+  await shows(page.locator("#toast"), "does not match schema 1");
+  await button(page, "Produce record").click();
+  await page.goBack();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+});
+
+test("clients sort and filter, stay text, and are reached from their topic and group", async (t) => {
+  const broker = await startBroker("--topic", "loud,quiet");
+  for (const [id, topic, value] of [["archiver", "quiet", "old"], [markup, "loud", "x".repeat(900000)]]) {
+    await (await connect(t, broker, id, "producer")).send({ topic, messages: [{ value }] });
+  }
+  const consumer = await connect(t, broker, "waiter", "consumer", { groupId: "late" });
+  await consumer.subscribe({ topic: "quiet" });
+  await consumer.run({ autoCommit: false, eachMessage: async () => {} });
+  const page = await open(t, broker.url + "#/groups/late");
+  await shows(page, "no commit yet");
+  await screenshot(page, "uncommitted");
+  const rows = page.locator("main tbody tr");
+  await link(page, "Clients of this group").click();
+  await shows(page, "1 of 1.");
+  await shows(rows, "waiter");
+  await link(page, "Clients").click();
+  await shows(rows.first(), markup);
+  assert.equal(await page.locator("main img").count(), 0);
+  await screenshot(page, "clients");
+  await button(page, "Client").click();
+  await page.getByLabel("Client ID, host or software").fill("ARCH");
+  await shows(page, "1 of 1.");
+  await page.reload();
+  await shows(rows.first(), "archiver");
+  await page.locator('th[aria-sort="ascending"]', { hasText: "Client" }).waitFor();
+  await link(rows, "quiet").click();
+  await link(page.getByRole("navigation", { name: "Topic" }), "Clients").click();
+  await shows(rows, "archiver");
+  assert.equal(await rows.getByText(markup).count(), 0);
 });
 
 test("a tiered topic shows its sizes, and as text why its uploads stall", async (t) => {
@@ -286,7 +470,7 @@ test("both color schemes apply, and every view fits a narrow screen", async (t) 
   assert.equal(await isDark(), true);
   const group = "groups/" + encodeURIComponent(markup + " /?#%+");
   for (const view of ["", "topics", "topics/orders", "topics/odd/records", "topics/odd/configs", "groups", group, "transactions", "events",
-    "topics/odd/search", "topics/odd/consumers", "brokers/1", "schemas", "schemas/" + encodeURIComponent(markup), "acls"]) {
+    "clients", "topics/odd/clients", "topics/odd/records/0/1", "topics/odd/search", "topics/odd/consumers", "brokers/1", "schemas", "schemas/" + encodeURIComponent(markup), "acls"]) {
     await visit(page, "#/" + view);
     await page.locator("main .card").first().waitFor();
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360, `width of #/${view}`);
@@ -363,6 +547,7 @@ test("every fault of a single broker can be healed, and needs the token; its cor
   await button(page, "Kill broker 1").click();
   await page.getByLabel("Token").fill(token);
   await button(page, "Use token").click();
+  assert.equal(await page.getByText(/needs the token|token is missing/).count(), 0);
   for (const [label, state] of [["Fill disk", "disk full"], ["Pause", "paused"], ["Isolate", "isolated"], ["Kill", "down"]]) {
     const badge = region(page, "Broker 1").locator(".badge", { hasText: state });
     await button(page, `${label} broker 1`).click();
@@ -395,6 +580,9 @@ test("a console with credentials needs its token, and ACLs apply to it", async (
   const url = withToken(output.match(/^http.*/m)[0], output);
   const page = await open(t, url.split("#")[0]);
   await shows(page.getByRole("alert"), "token is missing");
+  const writable = await open(t, secured.url.split("#")[0]);
+  await shows(writable.getByRole("alert"), "token is missing");
+  assert.equal(await button(writable, "Create topic").count(), 0);
   await page.goto(url.trim());
   await link(page, "visible").waitFor();
   await shows(page, "CLUSTER_AUTHORIZATION_FAILED");
@@ -405,8 +593,17 @@ test("a console with credentials needs its token, and ACLs apply to it", async (
   await shows(page.getByRole("alert"), "TOPIC_AUTHORIZATION_FAILED");
   await page.goto(url.replace(/#.*\n/, "#/topics/hidden"));
   await shows(page.getByRole("alert"), /hidden: TOPIC_AUTHORIZATION_FAILED/);
+  await visit(page, "#/clients");
+  await shows(page.getByRole("alert"), "needs Describe on the cluster");
   await visit(page, "#/acls");
   await shows(page.getByRole("alert"), "CLUSTER_AUTHORIZATION_FAILED");
+  await secured.run(["user", "create", "reader", "--command-config", admin]);
+  await secured.run(["acl", "allow", "reader", "consume", "visible", "--group", "g", "--command-config", admin]);
+  const readers = await background(["console", "--writes", "--listen", "127.0.0.1:0", "--command-config", "reader.client.properties"], /^.+\n.+\n/);
+  const reader = await open(t, withToken(readers.match(/^http.*/m)[0], readers));
+  await link(reader, "visible").click();
+  await produce(reader, { Value: "denied" });
+  await shows(reader.getByRole("dialog"), "lacks Write on topic visible");
   const admins = await open(t, secured.url);
   await link(admins, "hidden").waitFor();
   await link(admins, "ACLs").click();

@@ -9,11 +9,20 @@
  * @property {number} refresh_ms
  * @property {number} now
  * @property {boolean} can_write
+ * @property {boolean} [has_registry]
  * @property {{reason: string, since: number}} [outage]
  */
 
 // Unlike a cookie, local storage is not sent to other ports of the same host.
 const tokenKey = "barnabas-console-token";
+
+export function currentToken() {
+  return localStorage.getItem(tokenKey);
+}
+
+function headers() {
+  return { "Content-Type": "application/json", ...(currentToken() && { Authorization: "Bearer " + currentToken() }) };
+}
 
 /** @param {string} token */
 export function setToken(token) {
@@ -28,12 +37,11 @@ export function setToken(token) {
  * @returns {Promise<Reply>}
  */
 export async function call(path, body, signal) {
-  const token = localStorage.getItem(tokenKey);
   const failure = { status: 0, refresh_ms: 2000, now: Date.now(), can_write: false };
   try {
     const response = await fetch("api/" + path, {
       method: body ? "POST" : "GET",
-      headers: { "Content-Type": "application/json", ...(token && { Authorization: "Bearer " + token }) },
+      headers: headers(),
       body: JSON.stringify(body),
       signal,
     });
@@ -43,5 +51,23 @@ export async function call(path, body, signal) {
     return { ...(await response.json()), status: response.status };
   } catch {
     return { ...failure, error: "the console does not respond; is its process still running?" };
+  }
+}
+
+/**
+ * Saves the body of a response as a file. A link cannot do that, because it would lack the token.
+ * @param {string} path
+ * @param {string} file
+ * @returns {Promise<string | undefined>} the error
+ */
+export async function download(path, file) {
+  try {
+    const response = await fetch("api/" + path, { headers: headers() });
+    if (!response.ok) return (await response.json()).error;
+    const href = URL.createObjectURL(await response.blob());
+    Object.assign(document.createElement("a"), { href, download: file }).click();
+    setTimeout(() => URL.revokeObjectURL(href), 60000); // the browser may still be reading it
+  } catch {
+    return "the download was interrupted; nothing was saved";
   }
 }

@@ -2,31 +2,39 @@
 
 import { setToken } from "./api.js";
 import { find } from "./dom.js";
+import { parseLocation, savedScroll } from "./location.js";
 import { show, togglePause } from "./page.js";
 import { aclsView } from "./views/acls.js";
+import { clientsView, groupClientsView, topicClientsView } from "./views/clients.js";
 import { clusterView } from "./views/cluster.js";
 import { brokerConfigsView, configsView } from "./views/configs.js";
 import { eventsView } from "./views/events.js";
 import { consumersView, groupView, groupsView } from "./views/groups.js";
+import { recordView } from "./views/record.js";
 import { recordsView } from "./views/records.js";
 import { subjectView, subjectsView } from "./views/schemas.js";
 import { searchView } from "./views/search.js";
 import { topicView, topicsView } from "./views/topics.js";
 import { transactionsView } from "./views/transactions.js";
 
-/** @type {Map<string | undefined, typeof topicView>} */
-const topicTabs = new Map(Object.entries({ records: recordsView, search: searchView, consumers: consumersView, configs: configsView }));
+/** @import {Query} from "./location.js" */
+/** @import {View} from "./page.js" */
+
+/** @type {Map<string | undefined, (topic: string, query: Query) => View>} */
+const topicTabs = new Map(Object.entries({
+  records: recordsView, search: searchView, consumers: consumersView, clients: topicClientsView, configs: configsView,
+}));
 
 /**
- * @param {string} section
- * @param {string | undefined} key a name, escaped for a URL
- * @param {string | undefined} tab
+ * @param {(string | undefined)[]} segments the second is a name, escaped for a URL
+ * @param {Query} query
  */
-function viewFor(section, key, tab) {
+function viewFor([section, key, tab, partition, offset], query) {
   switch (section) {
     case "topics":
       if (!key) return topicsView();
-      return (topicTabs.get(tab) ?? topicView)(key);
+      if (tab === "records" && partition && offset) return recordView(key, partition, offset, query);
+      return (topicTabs.get(tab) ?? topicView)(key, query);
     case "brokers":
       return brokerConfigsView(key ?? "");
     case "schemas":
@@ -34,9 +42,11 @@ function viewFor(section, key, tab) {
     case "acls":
       return aclsView();
     case "groups":
-      return key === undefined ? groupsView() : groupView(key);
+      return key === undefined ? groupsView() : tab === "clients" ? groupClientsView(key, query) : groupView(key);
+    case "clients":
+      return clientsView(query);
     case "transactions":
-      return transactionsView();
+      return transactionsView(query);
     case "events":
       return eventsView();
     default:
@@ -49,12 +59,13 @@ function route() {
     setToken(location.hash.slice("#token=".length));
     history.replaceState(null, "", "#/");
   }
-  const [, section = "", key, tab] = location.hash.split("/");
-  const current = section === "brokers" ? "" : section;
+  const { segments, query } = parseLocation();
+  const current = segments[0] === "brokers" ? "" : segments[0] ?? "";
   for (const link of document.querySelectorAll("#sidebar nav a")) {
     link.ariaCurrent = link.getAttribute("href") === "#/" + current ? "page" : null;
   }
-  show(viewFor(section, key, tab));
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
+  show(viewFor(segments, query), savedScroll());
 }
 
 const themes = ["auto", "light", "dark"];
@@ -82,5 +93,6 @@ addEventListener("keydown", (event) => {
     filter.focus();
   }
 });
+history.scrollRestoration = "manual"; // a view has no height until its data has arrived
 setTheme(localStorage.getItem(themeKey) ?? themes[0]);
 route();

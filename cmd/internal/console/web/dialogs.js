@@ -2,37 +2,55 @@
 
 import { call } from "./api.js";
 import { h, patch } from "./dom.js";
-import { count, plural } from "./format.js";
+import { count, plural, timestamp } from "./format.js";
 import { reload, sentence, session, toast } from "./page.js";
 
 /** @import {Attributes, Child} from "./dom.js" */
 
+/** The label of a button whose request changes nothing. */
+const reviewAction = "Review";
+
 /**
- * Opens a modal form. It closes when submit succeeds, and shows the error if submit throws.
+ * Opens a modal form. It closes when submit succeeds, and shows the error if submit throws. Closing
+ * it cannot take back a request, so the result then goes into a toast.
  * @param {string} title
  * @param {Child} fields
- * @param {(value: (name: string) => string) => Promise<void>} submit
+ * @param {(value: (name: string) => string, isOpen: () => boolean) => Promise<void>} submit
  * @param {string} [action] the label of the submit button
  */
 function openDialog(title, fields, submit, action = title) {
   const problem = h("div", { role: "alert" });
+  const progress = h("span.muted", { role: "status" });
+  const cancel = h("button", { type: "button", onclick: () => dialog.close() }, "Cancel");
+  const isWrite = action !== reviewAction;
+  /** @param {boolean} isBusy */
+  const setBusy = (isBusy) => {
+    dialog.ariaBusy = isBusy ? "true" : null;
+    patch(cancel, isBusy && isWrite ? "Close" : "Cancel");
+    patch(progress, isBusy && "Waiting for the cluster…");
+  };
   /** @param {SubmitEvent & {target: HTMLFormElement}} event */
   const onsubmit = async (event) => {
     event.preventDefault();
     if (dialog.ariaBusy) return;
-    dialog.ariaBusy = "true";
+    setBusy(true);
     const form = new FormData(event.target);
     try {
-      await submit((name) => String(form.get(name) ?? ""));
+      await submit((name) => String(form.get(name) ?? ""), () => dialog.open);
       dialog.close();
     } catch (error) {
-      patch(problem, h("div.notice.error", {}, sentence(/** @type {Error} */ (error).message)));
+      const { message } = /** @type {Error} */ (error);
+      if (dialog.open) patch(problem, h("div.notice.error", {}, sentence(message)));
+      else if (isWrite) toast(`${title}: ${message}`, "error");
     }
-    dialog.ariaBusy = null;
+    setBusy(false);
   };
-  const dialog = /** @type {HTMLDialogElement} */ (h("dialog", { "aria-label": title, onclose: () => dialog.remove() },
-    h("form.stack", { onsubmit }, h("h2", {}, title), fields, problem,
-      h("div.toolbar", {}, h("button.primary", {}, action), h("button", { type: "button", onclick: () => dialog.close() }, "Cancel")))));
+  const onclose = () => {
+    if (dialog.ariaBusy && isWrite) toast(`${title}: the request was sent and may still take effect. Its result will show here.`, "warning");
+    dialog.remove();
+  };
+  const dialog = /** @type {HTMLDialogElement} */ (h("dialog", { "aria-label": title, onclose },
+    h("form.stack", { onsubmit }, h("h2", {}, title), fields, problem, h("div.toolbar", {}, h("button.primary", {}, action), cancel, progress))));
   document.body.append(dialog);
   dialog.showModal();
 }
@@ -58,9 +76,10 @@ export function field(label, tag, attributes) {
  * @param {string} write.ifNone the error if there is nothing to change
  */
 function openReviewDialog({ title, fields, path, request, columns, ifNone }) {
-  openDialog(title, fields, async (value) => {
+  openDialog(title, fields, async (value, isOpen) => {
     const body = request(value);
     const { data, error, warnings } = await call(path, body);
+    if (!isOpen()) return;
     if (error || !data.changes.length) throw new Error(error ?? ifNone);
     /** @type {T[]} */
     const changes = data.changes;
@@ -76,18 +95,18 @@ function openReviewDialog({ title, fields, path, request, columns, ifNone }) {
       toast(`Applied ${plural(changes.length, "change")}`);
       reload();
     }, "Confirm");
-  }, "Review");
+  }, reviewAction);
 }
 
 /**
- * Parses lines of the form key=value.
+ * Parses lines of the form key=value. It keeps their spaces.
  * @param {string} text
  */
 function parsePairs(text) {
   return text.split(/\r?\n/).filter((line) => line.trim()).map((line) => {
     const at = line.indexOf("=");
     if (at < 1) throw new Error(`invalid line "${line}"; want key=value`);
-    return [line.slice(0, at).trim(), line.slice(at + 1).trim()];
+    return [line.slice(0, at), line.slice(at + 1)];
   });
 }
 
@@ -113,14 +132,14 @@ export function createTopicButton() {
       field("Partitions", "input", { name: "partitions", type: "number", min: 1, max: 2 ** 31 - 1, placeholder: "broker default" }),
       field("Replication factor", "input", { name: "replicas", type: "number", min: 1, max: 32767, placeholder: "broker default" })),
     field("Configs, one per line", "textarea", { name: "configs", rows: 3, placeholder: "retention.ms=86400000" }),
-  ], async (value) => {
+  ], async (value, isOpen) => {
     const name = value("name").trim();
     await post("topics", {
       name, partitions: optionalNumber(value("partitions")), replicas: optionalNumber(value("replicas")),
-      configs: Object.fromEntries(parsePairs(value("configs"))),
+      configs: Object.fromEntries(parsePairs(value("configs")).map((pair) => pair.map((word) => word.trim()))),
     });
     toast(`Created topic ${name}`);
-    location.hash = "#/topics/" + name;
+    if (isOpen()) location.hash = "#/topics/" + name;
   });
   return session.canWrite && h("button.primary", { onclick }, "Create topic");
 }
@@ -134,16 +153,31 @@ export function produceButton(topic) {
     field("Value", "textarea", { name: "value", rows: 6 }),
     h("label", {}, h("input", { name: "tombstone", type: "checkbox" }), "Tombstone (null value)"),
     field("Headers, one per line", "textarea", { name: "headers", rows: 2, placeholder: "source=console" }),
+    !session.hasRegistry && h("label", {}, h("input", { name: "value_schema", value: "none", type: "checkbox" }), "Write plain text among records with a schema"),
+    session.hasRegistry && [
+      h("p.muted", {}, `If the subject ${topic}-key or ${topic}-value exists, its latest schema encodes that field from JSON. `,
+        "To override that, enter none, an ID or SUBJECT[:VERSION]."),
+      h("div.columns", {},
+        field("Key schema", "input", { name: "key_schema", placeholder: "automatic" }),
+        field("Value schema", "input", { name: "value_schema", placeholder: "automatic" })),
+      field("Protobuf message of the value", "input", { name: "value_message", placeholder: "the first" }),
+    ],
   ], async (value) => {
     if (value("tombstone") && value("value")) throw new Error("a tombstone has no value; clear one of the two");
-    const { partition, offset } = await post("records", {
+    const { partition, offset, notes } = await post("records", {
       topic, partition: optionalNumber(value("partition")), key: value("key") || null,
       value: value("tombstone") ? null : value("value"), headers: parsePairs(value("headers")),
+      key_schema: value("key_schema").trim(), value_schema: value("value_schema").trim(), value_message: value("value_message").trim(),
     });
-    toast(`Produced to partition ${partition} at offset ${offset}`);
+    toast([`Produced to partition ${partition} at offset ${offset}`, ...notes].join("; "));
     reload();
   });
   return session.canWrite && h("button.primary", { onclick }, "Produce record");
+}
+
+/** @param {{target: HTMLInputElement & {form: HTMLFormElement}}} event */
+function pickTime({ target }) {
+  if (target.value) target.form.to.value = timestamp(new Date(target.value).getTime());
 }
 
 /**
@@ -157,6 +191,7 @@ export function resetOffsetsButton(key, topics) {
       h("p.muted", {}, "The group must have no members."),
       field("Position: start, end, an offset, -N records before the end, or a time such as -1h or @2006-01-02T15:04:05Z", "input",
         { name: "to", value: "start", required: true }),
+      field("Or pick a local time", "input", { type: "datetime-local", step: 1, oninput: pickTime }),
       field("Topics, as TOPIC or TOPIC:PARTITION, separated by commas", "input", { name: "topics", value: topics.join(", ") }),
     ],
     path: "offsets?name=" + key,

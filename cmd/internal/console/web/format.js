@@ -38,8 +38,10 @@ export function duration(seconds) {
   const s = Math.floor(seconds);
   if (s < 10) return `${Number(seconds.toFixed(1))} s`;
   if (s < 120) return `${s} s`;
-  if (s < 7200) return `${Math.floor(s / 60)} min`;
-  return s < 172800 ? `${Math.floor(s / 3600)} h` : `${count(Math.floor(s / 86400))} d`;
+  /** @type {(whole: number, unit: string, rest: number, restUnit: string) => string} */
+  const pair = (whole, unit, rest, restUnit) => `${count(Math.floor(whole))} ${unit}` + (rest >= 1 ? ` ${Math.floor(rest)} ${restUnit}` : "");
+  if (s < 3600) return pair(s / 60, "min", s % 60, "s");
+  return s < 172800 ? pair(s / 3600, "h", (s % 3600) / 60, "min") : pair(s / 86400, "d", (s % 86400) / 3600, "h");
 }
 
 /**

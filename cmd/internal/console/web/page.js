@@ -18,8 +18,8 @@ import { clock, duration } from "./format.js";
  * @property {() => void} [leave] called when another view replaces it
  */
 
-/** What the last reply said about the console. */
-export const session = { now: Date.now(), canWrite: false };
+/** What the last reply said about the console, and whether the user has paused the updates. */
+export const session = { now: Date.now(), canWrite: false, hasRegistry: false, isFailing: false, isPaused: false };
 
 /** @type {View} */
 let view;
@@ -29,17 +29,20 @@ let reply;
 let data;
 let timer = 0;
 let latestRequest = 0;
-let isPaused = false;
 
-/** @param {View} next */
-export function show(next) {
+/**
+ * @param {View} next
+ * @param {number} top where to scroll once the view has its data
+ */
+export async function show(next, top) {
   view?.leave?.();
   view = next;
   reply = data = undefined;
   document.title = `${view.title} · Barnabas`;
   find("main").replaceChildren();
   redraw();
-  reload();
+  await reload();
+  if (view === next && top) scrollTo(0, top);
 }
 
 /** @param {Reply} from */
@@ -76,7 +79,8 @@ export async function reload() {
   const received = await call(view.path());
   if (request !== latestRequest) return;
   reply = received;
-  if (reply.status) Object.assign(session, { now: reply.now, canWrite: reply.can_write });
+  if (reply.status) Object.assign(session, { now: reply.now, canWrite: reply.can_write, hasRegistry: Boolean(reply.has_registry) });
+  session.isFailing = Boolean(reply.error);
   if (reply.data) data = view.receive?.(reply.data) ?? reply.data;
   if (reply.status === 401 || reply.status === 400) data = undefined;
   redraw();
@@ -84,15 +88,20 @@ export async function reload() {
   if (isRetriable || (view.isLive?.() ?? true)) timer = setTimeout(poll, reply.refresh_ms);
 }
 
-// A hidden or paused page sends no requests.
+/** A hidden or paused page sends no requests. */
+export function isUpdating() {
+  return !document.hidden && !session.isPaused;
+}
+
 function poll() {
-  if (document.hidden || isPaused) timer = setTimeout(poll, 250);
-  else reload();
+  if (isUpdating()) reload();
+  else timer = setTimeout(poll, 250);
 }
 
 export function togglePause() {
-  isPaused = !isPaused;
-  return isPaused;
+  session.isPaused = !session.isPaused;
+  redraw();
+  return session.isPaused;
 }
 
 /** @param {string} text */
@@ -118,7 +127,7 @@ let toastTimer = 0;
 /**
  * Reports the result of an action.
  * @param {string} text
- * @param {"ok" | "error"} [level]
+ * @param {"ok" | "warning" | "error"} [level]
  */
 export function toast(text, level = "ok") {
   patch(find("#toast"), h(`div.notice.${level}`, {}, sentence(text)));

@@ -80,6 +80,35 @@ export function partitionList(byTopic) {
   return entries.map(([topic, partitions]) => h("div.wrap", {}, topicLink(topic), " ", h("span.muted", {}, ranges(partitions))));
 }
 
+/**
+ * Returns a checkbox that starts as a query has it.
+ * @param {string} label
+ * @param {string} name
+ * @param {Record<string, string>} query
+ */
+export function checkbox(label, name, query, value = "true") {
+  return h("label", { "data-key": name }, h("input", { name, value, type: "checkbox", checked: query[name] === value }), label);
+}
+
+/**
+ * @param {Record<string, string>} labels by value
+ * @param {string | undefined} initial
+ */
+export function options(labels, initial) {
+  return Object.entries(labels).map(([value, label]) => h("option", { value, selected: value === initial }, label));
+}
+
+/** @typedef {{producer: string, offset: number, id?: string}} Blocker */
+
+/**
+ * Links to the open transaction that holds a partition's last stable offset.
+ * @param {Blocker} blocker
+ */
+export function transactionLink({ producer, offset, id }) {
+  const title = `read_committed consumers wait at offset ${offset} for this transaction`;
+  return h("a.name", { href: "#/transactions?producer=" + producer, title }, id ?? `producer ${producer}`);
+}
+
 const pageRows = 50;
 
 /** The filter, order and length of a list, which survive updates of its data. */

@@ -21,6 +21,9 @@ type DecodeOptions struct {
 	BareUnions   bool // the value of an Avro union does not name its branch
 	MaxMemory    int  // roughly bounds the working memory in bytes; 0 means 1 GiB
 
+	ProtoDefaults bool // write the fields that have their default value and no presence
+	ProtoNames    bool // name fields as the schema does
+
 	// OnAmbiguity, if set, is called if a Protobuf payload fits both types that its indexes can name.
 	OnAmbiguity func(chosen, other string)
 }

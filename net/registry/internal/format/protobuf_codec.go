@@ -35,7 +35,8 @@ func (s *protoSchema) decode(payload []byte, opts DecodeOptions) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	spaced, err := protojson.MarshalOptions{Resolver: s.types}.Marshal(message)
+	options := protojson.MarshalOptions{Resolver: s.types, EmitDefaultValues: opts.ProtoDefaults, UseProtoNames: opts.ProtoNames}
+	spaced, err := options.Marshal(message)
 	if err != nil {
 		return nil, protoError(err)
 	}

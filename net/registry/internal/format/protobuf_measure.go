@@ -55,6 +55,9 @@ func (p *protoMeter) message(m protoreflect.MessageDescriptor, data []byte, dept
 	if p.charge(bytesPerMessage, 0); depth > maxDataDepth {
 		p.err = fmt.Errorf("the value exceeds the recursion depth of %d", maxDataDepth)
 	}
+	for i := 0; p.opts.ProtoDefaults && i < m.Fields().Len(); i++ {
+		p.charge(0, len(m.Fields().Get(i).Name())+len(`"":false,`))
+	}
 	p.hasAny = p.hasAny || m.FullName() == anyTypeName
 	for len(data) > 0 && p.err == nil {
 		number, wire, n := protowire.ConsumeTag(data)

@@ -1,6 +1,6 @@
 // The brokers of the cluster view, with their fault buttons.
 
-import { call } from "../api.js";
+import { call, currentToken } from "../api.js";
 import { h } from "../dom.js";
 import { bytes, count, plural } from "../format.js";
 import { redraw, reload, toast, tokenForm } from "../page.js";
@@ -40,7 +40,8 @@ const faults = [
 
 /** @type {Map<number, string>} the action that is in progress at each broker */
 const pending = new Map();
-let needsToken = false;
+/** @type {string | null | undefined} the token, or its absence, that the last fault was denied for */
+let deniedToken;
 
 /**
  * @param {number} broker
@@ -51,8 +52,8 @@ async function inject(broker, action) {
   redraw();
   const reply = await call("faults", { broker, action });
   pending.delete(broker);
-  needsToken = reply.status === 401;
-  toast(reply.error ?? `Applied broker=${broker} ${action}`, reply.error ? "error" : "ok");
+  deniedToken = reply.status === 401 ? currentToken() : undefined;
+  if (reply.status !== 401) toast(reply.error ?? `Applied broker=${broker} ${action}`, reply.error ? "error" : "ok");
   reload();
 }
 
@@ -103,11 +104,11 @@ function quorumRole(id, quorum) {
 export function brokerCards(brokers, quorum, canFault, isDemo) {
   const controllers = quorum.voters?.filter((v) => !brokers.some((b) => b.id === v.id)) ?? [];
   const tokenEntered = () => {
-    needsToken = false;
+    deniedToken = undefined;
     redraw();
   };
   return [
-    needsToken && h("div.notice.warning", { "data-key": "token" },
+    deniedToken === currentToken() && h("div.notice.warning", { role: "alert", "data-key": "token" },
       h("strong", {}, "Fault injection needs the token in the console URL that the broker printed."), tokenForm(tokenEntered)),
     h("div.brokers", { "data-key": "brokers" },
       brokers.map((b) => h(`section.card.broker${b.error ? ".down" : ""}`, { "data-key": b.id, "aria-label": `Broker ${b.id}` },

@@ -3,15 +3,26 @@
 import { chart, sparkline } from "../chart.js";
 import { resetOffsetsButton } from "../dialogs.js";
 import { h } from "../dom.js";
-import { compact, count, duration } from "../format.js";
-import { List, badge, card, clipped, decodeKey, heading, numberColumn, partitionList, stats, topicLink } from "../widgets.js";
+import { compact, count, duration, timestamp } from "../format.js";
+import { List, badge, card, clipped, decodeKey, heading, numberColumn, partitionList, stats, topicLink, transactionLink } from "../widgets.js";
 import { topicHeader } from "./topics.js";
 
 /** @import {Point} from "../chart.js" */
 /** @import {Child} from "../dom.js" */
 /** @import {View} from "../page.js" */
+/** @import {Blocker} from "../widgets.js" */
 
-/** @typedef {{lag: number, lag_seconds: number, expired?: number, lag_partial?: boolean, lag_seconds_partial?: boolean}} Lag */
+/**
+ * @typedef {object} Lag
+ * @property {number} lag
+ * @property {number} lag_seconds
+ * @property {number} [oldest]
+ * @property {number} [expired]
+ * @property {number} [uncommitted]
+ * @property {Blocker} [blocker]
+ * @property {boolean} [lag_partial]
+ * @property {boolean} [lag_seconds_partial]
+ */
 /**
  * @typedef {object} GroupInfo
  * @property {string} name
@@ -34,16 +45,31 @@ function stateBadge(state) {
 }
 
 /** @param {Lag} l */
-const records = (l) => (l.lag_partial ? "≥ " : "") + count(l.lag);
+const isPartial = (l) => l.lag_partial || Boolean(l.uncommitted);
 /** @param {Lag} l */
-const seconds = (l) => (l.lag_seconds > 0 && (l.lag_partial || l.lag_seconds_partial) ? "≥ " : "") + duration(l.lag_seconds);
+const records = (l) => (l.uncommitted && !l.lag ? count(null) : (isPartial(l) ? "≥ " : "") + count(l.lag));
 
 /** @param {Lag} l */
-const recordsAndExpired = (l) => (l.expired ? [badge("warning", `${count(l.expired)} expired unread`), " ", records(l)] : records(l));
+function seconds(l) {
+  if (l.uncommitted && !l.lag) return duration(null);
+  return h("span", { title: Boolean(l.oldest) && `The oldest unconsumed record is from ${timestamp(l.oldest ?? 0)}` },
+    l.lag_seconds > 0 && (isPartial(l) || l.lag_seconds_partial) && "≥ ", duration(l.lag_seconds));
+}
+
+/** @param {Lag} l */
+function recordsWithNotes(l) {
+  const title = `Up to ${count(l.uncommitted)} offsets are unread, depending on where auto.offset.reset has put the members`;
+  return [
+    records(l),
+    Boolean(l.uncommitted) && h("div", { title }, badge("neutral", "no commit yet")),
+    Boolean(l.expired) && h("div", {}, badge("warning", `and ${count(l.expired)} expired unread`)),
+  ];
+}
 
 const lagColumns = [
-  { title: "Lag", isNumber: true, cell: recordsAndExpired, order: (/** @type {Lag} */ l) => l.lag },
+  { title: "Lag", isNumber: true, cell: recordsWithNotes, order: (/** @type {Lag} */ l) => l.lag },
   { title: "Time lag", isNumber: true, cell: seconds, order: (/** @type {Lag} */ l) => l.lag_seconds },
+  { title: "Blocked by", cell: (/** @type {Lag} */ l) => l.blocker && [h("div.muted", {}, "transaction"), transactionLink(l.blocker)] },
 ];
 
 /** @type {{title: string, cell: (g: Group) => Child, order: (g: Group) => string}[]} */
@@ -115,7 +141,8 @@ export function groupView(key) {
   return {
     title,
     path: () => "group?name=" + key,
-    header: () => heading([h("a", { href: "#/groups" }, "Groups"), " / ", clipped(title)], resetOffsetsButton(key, topics)),
+    header: () => heading([h("a", { href: "#/groups" }, "Groups"), " / ", clipped(title)],
+      h("a", { href: `#/groups/${key}/clients` }, "Clients of this group"), resetOffsetsButton(key, topics)),
     receive(/** @type {GroupDetail} */ g) {
       topics = g.topics ?? [];
     },
@@ -124,7 +151,8 @@ export function groupView(key) {
       const id = (/** @type {Progress} */ p) => `${p.topic}-${p.partition}`;
       return [
         stats(["State", stateBadge(g.state)], ["Protocol", g.protocol], ["Coordinator", `broker ${g.coordinator}`],
-          ["Members", count(g.member_count)], ["Lag", records(g)], ["Time lag", seconds(g)]),
+          ["Members", count(g.member_count)], ["Lag", recordsWithNotes(g)],
+          ["Time lag", [seconds(g), Boolean(g.oldest) && h("div.since", {}, timestamp(g.oldest ?? 0))]]),
         h("div.columns", {}, chart("Lag in offsets", g.lags, compact), chart("Age of the oldest unconsumed record", g.delays, duration)),
         card("Members", null, memberList.table(g.members ?? [], (m) => m.id, g.member_count ? "The members are unknown." : "The group has no members.", [
           { title: "Client", cell: (m) => clipped(m.client), order: (m) => m.client },

@@ -19,9 +19,18 @@ import { badge } from "../widgets.js";
  */
 
 const maxIndent = 20;
+const maxColoredTokens = 20000; // each becomes an element
 
 /** @type {Record<string, string>} */
 export const schemaTypes = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON: "JSON Schema" };
+
+/**
+ * Replaces JSON's \u escapes with their characters, unless those need an escape.
+ * @param {string} text
+ */
+function unescapeJSON(text) {
+  return text.replace(/((?:\\u[0-9a-fA-F]{4})+)|\\./g, (escape, codes) => (codes ? JSON.stringify(JSON.parse(`"${codes}"`)).slice(1, -1) : escape));
+}
 
 /**
  * Indents and colors JSON, which may be truncated. It works on tokens, because JSON.parse would
@@ -29,10 +38,11 @@ export const schemaTypes = { AVRO: "Avro", PROTOBUF: "Protobuf", JSON: "JSON Sch
  * @param {string} text
  */
 export function prettyJSON(text) {
-  const tokens = text.match(/"(?:[^"\\]|\\.)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/g) ?? [];
+  const tokens = unescapeJSON(text).match(/"(?:[^"\\]|\\.)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/g) ?? [];
   let depth = 0;
   const newline = () => "\n" + "  ".repeat(Math.min(Math.max(depth, 0), maxIndent));
-  return tokens.map((token, i) => {
+  const isColored = tokens.length <= maxColoredTokens;
+  const parts = tokens.map((token, i) => {
     switch (token) {
       case "{":
       case "[":
@@ -47,9 +57,11 @@ export function prettyJSON(text) {
       case ":":
         return ": ";
       default:
+        if (!isColored) return token;
         return h(tokens[i + 1] === ":" ? "span.json-key" : token[0] === '"' ? "span.json-string" : "span.json-literal", {}, token);
     }
   });
+  return isColored ? parts : parts.join("");
 }
 
 /**
@@ -59,7 +71,7 @@ export function prettyJSON(text) {
  */
 export function payloadPreview(p, maxLength) {
   if (!p?.bytes) return h("span.muted", {}, p ? "empty" : "null");
-  const text = p.escaped ?? p.text;
+  const text = p.format === "json" ? unescapeJSON(p.text) : p.escaped ?? p.text;
   const isCut = text.length > maxLength;
   return [
     p.format === "binary" && [badge("neutral", "binary"), " "],
@@ -73,16 +85,17 @@ export function payloadPreview(p, maxLength) {
  * @param {string} title
  * @param {Payload | null} p
  * @param {string} ifNull
+ * @param {Child} tools
  */
-export function payloadDetail(title, p, ifNull) {
+export function payloadDetail(title, p, ifNull, tools) {
   if (!p) return [h("h3", {}, title), h("p.muted", {}, ifNull)];
   const format = p.schema_type ? schemaTypes[p.schema_type] + (p.schema_id ? `, schema ID ${p.schema_id}` : "")
     : { text: "text", json: "JSON", binary: "binary, in hexadecimal" }[p.format];
   const size = p.decoded_bytes ?? p.bytes;
   return [
-    h("h3", {}, title, " ", h("small", {}, `${format}, ${bytes(p.bytes)}`)),
+    h("h3", {}, title, " ", h("small", {}, `${format}, ${bytes(p.bytes)}`), tools),
     h("pre", {}, p.format === "json" ? prettyJSON(p.text) : p.text),
-    p.shown < size && h("p.muted", {}, `Truncated to the first ${bytes(p.shown)} of ${bytes(size)}. barnabas consume prints all of it.`),
+    p.shown < size && h("p.muted", {}, `Truncated to the first ${bytes(p.shown)} of ${bytes(size)}.`, tools && " The download has all of it."),
     p.decode_error && h("p.muted", {}, `Not decoded: ${p.decode_error}`),
     p.schema_id !== undefined && !p.schema_type && h("p.muted", {}, `Starts like a schema registry header with schema ID ${p.schema_id}.`),
     p.escaped !== undefined && [h("p.muted", {}, "As text:"), h("pre", {}, p.escaped)],

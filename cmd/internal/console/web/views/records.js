@@ -1,32 +1,22 @@
 // The record browser.
 
 import { h } from "../dom.js";
-import { bytes, count, plural, timestamp } from "../format.js";
-import { redraw, reload } from "../page.js";
-import { badge, card } from "../widgets.js";
-import { payloadDetail, payloadPreview } from "./payload.js";
+import { plural } from "../format.js";
+import { formQuery, formatQuery, saveQuery } from "../location.js";
+import { redraw, reload, session } from "../page.js";
+import { badge, card, checkbox, options } from "../widgets.js";
+import { followOutcomes } from "./outcomes.js";
+import { recordTable } from "./record.js";
 import { topicHeader } from "./topics.js";
 
+/** @import {Query} from "../location.js" */
 /** @import {View} from "../page.js" */
-/** @import {Payload} from "./payload.js" */
+/** @import {KafkaRecord} from "./record.js" */
 
-/**
- * @typedef {object} KafkaRecord
- * @property {number} partition
- * @property {number} offset
- * @property {number} timestamp
- * @property {Payload | null} key
- * @property {Payload | null} value
- * @property {[Payload, Payload | null][] | null} headers
- * @property {number} header_count
- * @property {boolean} transactional
- * @property {boolean} aborted
- * @property {boolean} unstable
- * @property {string} [excerpt]
- */
 /**
  * @typedef {object} Page
  * @property {KafkaRecord[] | null} records
+ * @property {string} topic_id
  * @property {number} partitions
  * @property {string} older
  * @property {string} newer
@@ -36,114 +26,72 @@ import { topicHeader } from "./topics.js";
  */
 
 const maxTailRecords = 200;
+const starts = { newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time" };
 
-/** @param {KafkaRecord} r */
-function outcome(r) {
-  if (r.aborted) return "aborted: read_committed consumers skip it";
-  return r.unstable ? "at or above the last stable offset, so the outcome is not known yet" : "committed";
-}
-
-/** @param {KafkaRecord} r */
-function valuePreview(r) {
-  return [
-    r.aborted && [badge("error", "aborted"), " "],
-    r.unstable && [badge("warning", "pending"), " "],
-    r.excerpt ? h("code", {}, "…", r.excerpt) : r.value ? payloadPreview(r.value, 200) : badge("warning", "tombstone"),
-  ];
-}
-
-/** @param {KafkaRecord} r */
-function details(r) {
-  const omitted = r.header_count - (r.headers?.length ?? 0);
-  return h("div.record", {},
-    r.transactional && h("p", {}, badge("info", "transactional"), " ", outcome(r)),
-    payloadDetail("Key", r.key, "null"),
-    payloadDetail("Value", r.value, "null: a tombstone, which deletes its key from a compacted topic"),
-    r.headers && [h("h3", {}, "Headers"), h("dl.headers", {}, r.headers.map(([key, value]) =>
-      [h("dt", {}, payloadPreview(key, Infinity)), h("dd", {}, payloadPreview(value, Infinity))]))],
-    omitted > 0 && h("p.muted", {}, `${plural(omitted, "more header")} not shown.`));
+/**
+ * Returns the API's parameters for the form's start position.
+ * @param {Query} form
+ * @returns {Query}
+ */
+function position({ start, offset, from }) {
+  if (start === "oldest") return { from: "start" };
+  return start === "offset" ? { from: offset } : start === "time" ? { from } : {};
 }
 
 /**
- * @param {KafkaRecord[]} records
- * @param {Set<string>} expanded
+ * Returns a time from a URL as the value of a datetime-local input, or "".
+ * @param {string | undefined} from
  */
-export function recordTable(records, expanded) {
-  const rows = records.map((r) => {
-    const key = `${r.partition}:${r.offset}`;
-    const onclick = () => {
-      if (!expanded.delete(key)) expanded.add(key);
-      redraw();
-    };
-    const label = `Partition ${r.partition}, offset ${r.offset}`;
-    return [
-      h("tr.expandable", { "data-key": key, onclick },
-        h("td", {}, h("button.expander", { "aria-expanded": String(expanded.has(key)), "aria-label": label }, count(r.offset))),
-        h("td", { "data-label": "Partition" }, r.partition),
-        h("td.muted", {}, timestamp(r.timestamp)),
-        h("td.key", { "data-label": "Key" }, payloadPreview(r.key, 60)),
-        h("td.value", { "data-label": "Value" }, valuePreview(r)),
-        h("td.number.muted", {}, r.value && bytes(r.value.bytes))),
-      expanded.has(key) && h("tr", { "data-key": key + " details" }, h("td.details", { colspan: 6 }, details(r))),
-    ];
-  });
-  const titles = ["Offset", "Partition", "Timestamp", "Key", "Value"].map((title) => h("th", { scope: "col" }, title));
-  return h("div.scroll", {}, h("table.records", {},
-    h("thead", {}, h("tr", {}, titles, h("th.number", { scope: "col" }, "Size"))), h("tbody", {}, rows)));
+export function localTime(from) {
+  const time = new Date(from?.slice(1) ?? "");
+  return Number.isNaN(time.getTime()) ? "" : new Date(time.getTime() - time.getTimezoneOffset() * 60000).toISOString().slice(0, 19);
 }
 
 /**
- * Returns the query parameter for the form's start position.
- * @param {FormData} form
- * @returns {Record<string, string>}
+ * Returns a form's query, in which "from" replaces the local "time", so that a link means the same
+ * in every time zone.
+ * @param {HTMLFormElement} form
+ * @returns {Query}
  */
-function position(form) {
-  switch (form.get("start")) {
-    case "oldest":
-      return { from: "start" };
-    case "offset":
-      return { from: String(form.get("offset")) };
-    case "time":
-      return { from: "@" + new Date(String(form.get("time"))).toISOString() };
-    default:
-      return {};
-  }
+export function zonedQuery(form) {
+  const { time, context, ...rest } = formQuery(form);
+  return { ...rest, context: context.trim(), from: time ? "@" + new Date(time).toISOString() : "" };
 }
 
 /**
  * @param {string} name
+ * @param {Query} initial the form's fields, and a page's cursor or "live"
  * @returns {View}
  */
-export function recordsView(name) {
-  /** @type {Record<string, string>} which partitions to read, at which isolation level, and in which form */
-  let selection = {};
-  /** @type {Record<string, string>} where to read */
-  let place = {};
-  let start = "newest";
-  let isTailing = false;
-  let isNewestFirst = true;
+export function recordsView(name, { before = "", after = "", live = "", ...initial }) {
+  /** @type {Query} the form's fields when it was last applied */
+  let applied = initial;
+  /** @type {Query} the cursor, if the page is not at the form's position */
+  let cursor = before ? { before } : after ? { after } : {};
+  let start = initial.start ?? "newest";
+  let isTailing = Boolean(live);
+  let isNewestFirst = isTailing || start === "newest";
+  let wasRecreated = false;
   /** @type {Page | undefined} */
   let page;
   /** @type {Set<string>} */
   const expanded = new Set();
 
-  /** @param {Record<string, string>} to */
+  /** @param {Query} to */
   function go(to, tail = false) {
-    place = to;
+    cursor = to;
     isTailing = tail;
+    saveQuery({ ...applied, ...cursor, live: tail ? "true" : "" });
     redraw();
     reload();
   }
 
-  /** @param {HTMLFormElement} element */
-  function seek(element, tail = false) {
-    const form = new FormData(element);
-    selection = {
-      partition: String(form.get("partition")), committed: String(form.has("committed")),
-      logical: form.has("logical") ? "text" : "raw", context: String(form.get("context")).trim(),
-    };
+  /** @param {HTMLFormElement} form */
+  function seek(form, tail = false) {
+    applied = zonedQuery(form);
     isNewestFirst = tail || start === "newest";
-    go(tail ? {} : position(form), tail);
+    wasRecreated = false;
+    go({}, tail);
   }
 
   function seekForm() {
@@ -164,50 +112,68 @@ export function recordsView(name) {
     const toggleTail = ({ target }) => {
       if (!isTailing) return seek(target.form, true);
       isTailing = false;
+      saveQuery({ ...applied, before: page?.newer ?? "" });
       redraw();
     };
-    const starts = { newest: "Newest", oldest: "Oldest", offset: "Offset", time: "Time" };
     return h("form.toolbar.seek", { onsubmit, onchange },
       h("label.field", {}, "Partition",
-        h("input", { name: "partition", type: "number", min: 0, max: page && page.partitions - 1, placeholder: "all" })),
-      h("label.field", {}, "Start at",
-        h("select", { name: "start" }, Object.entries(starts).map(([value, label]) => h("option", { value }, label)))),
-      start === "offset" && h("label.field", { "data-key": start }, "Offset", h("input", { name: "offset", type: "number", min: 0, required: true })),
+        h("input", { name: "partition", type: "number", min: 0, max: page && page.partitions - 1, placeholder: "all", value: initial.partition })),
+      h("label.field", {}, "Start at", h("select", { name: "start" }, options(starts, initial.start))),
+      start === "offset" && h("label.field", { "data-key": start }, "Offset",
+        h("input", { name: "offset", type: "number", min: 0, required: true, value: initial.offset })),
       start === "time" && h("label.field", { "data-key": start }, "Local time",
-        h("input", { name: "time", type: "datetime-local", step: 1, required: true })),
-      h("label.field", { "data-key": "context" }, "Schema context", h("input", { name: "context", size: 10, placeholder: "automatic" })),
-      h("label", { "data-key": "committed" }, h("input", { name: "committed", type: "checkbox" }), "Committed only"),
-      h("label", { "data-key": "logical" }, h("input", { name: "logical", type: "checkbox" }), "Logical types"),
+        h("input", { name: "time", type: "datetime-local", step: 1, required: true, value: localTime(initial.from) })),
+      h("label.field", { "data-key": "context" }, "Schema context",
+        h("input", { name: "context", size: 10, placeholder: "automatic", value: initial.context })),
+      checkbox("Committed only", "committed", initial),
+      checkbox("Logical types", "logical", initial, "text"),
       h("button", {}, "Load"),
       h("button", { type: "button", "aria-pressed": String(isTailing), onclick: toggleTail }, "Live tail"));
   }
 
   /** @param {Page} p */
   function pager(p) {
-    /** @type {(label: string, isEnabled: boolean, to: Record<string, string>) => HTMLElement} */
+    /** @type {(label: string, isEnabled: boolean, to: Query) => HTMLElement} */
     const button = (label, isEnabled, to) => h("button", { "aria-disabled": String(!isEnabled), onclick: () => isEnabled && go(to) }, label);
     if (!isTailing) return [button("Older", p.has_older, { before: p.older }), button("Newer", p.has_newer, { after: p.newer })];
-    return [p.skipped > 0 && h("span.muted", {}, `Skipped ${plural(p.skipped, "offset")} to keep up`), badge("ok", "live")];
+    return [
+      p.skipped > 0 && h("span.muted", {}, `Skipped ${plural(p.skipped, "offset")} to keep up`),
+      session.isPaused ? badge("neutral", "paused") : session.isFailing ? badge("error", "interrupted") : badge("ok", "live"),
+    ];
   }
 
   return {
     title: name,
-    path: () => `records?name=${name}&` + new URLSearchParams({ ...selection, ...place }),
+    path() {
+      const { partition = "", committed = "", logical = "", context = "" } = applied;
+      const place = isTailing || Object.keys(cursor).length ? cursor : position(applied);
+      return `records?name=${name}&` + formatQuery({ partition, committed, logical, context, ...place });
+    },
     isLive: () => isTailing,
+    leave: followOutcomes(name, () => page?.records ?? []),
     header: () => [topicHeader(name, "Records"), seekForm()],
     receive(/** @type {Page} */ next) {
-      if (place.tail && page) {
+      if (page && page.topic_id !== next.topic_id) { // the rows and the cursor belong to the deleted topic
+        [page, wasRecreated] = [undefined, true];
+        expanded.clear();
+        queueMicrotask(() => go({}, isTailing));
+        return { ...next, records: null };
+      }
+      if (cursor.tail && page) {
         const records = [...(page.records ?? []), ...(next.records ?? [])].slice(-maxTailRecords);
         next = { ...next, records, skipped: page.skipped + next.skipped };
       }
-      if (isTailing) place = { tail: next.newer };
+      if (isTailing) cursor = { tail: next.newer };
       return (page = next);
     },
     body(/** @type {Page} */ p) {
       const records = (isNewestFirst ? p.records?.toReversed() : p.records) ?? [];
       const empty = isTailing ? "Waiting for records." : p.has_older || p.has_newer ? "There are no records at this position." : "There are no records.";
-      return card(isNewestFirst ? "Newest first" : "Oldest first", pager(p),
-        records.length ? recordTable(records, expanded) : h("p.empty", {}, empty));
+      return [
+        wasRecreated && h("div.notice.info", { role: "status" }, "The topic was deleted and created again. These are the new topic's records."),
+        card(isNewestFirst ? "Newest first" : "Oldest first", pager(p),
+          records.length ? recordTable(name, applied, records, expanded) : h("p.empty", {}, empty)),
+      ];
     },
   };
 }

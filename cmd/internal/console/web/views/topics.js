@@ -4,7 +4,7 @@ import { chart, sparkline } from "../chart.js";
 import { createTopicButton, produceButton } from "../dialogs.js";
 import { h } from "../dom.js";
 import { bytes, compact, count } from "../format.js";
-import { List, badge, brokerChip, card, heading, numberColumn, stats, topicLink } from "../widgets.js";
+import { List, badge, brokerChip, card, heading, numberColumn, stats, topicLink, transactionLink } from "../widgets.js";
 
 /** @import {Point} from "../chart.js" */
 /** @import {View} from "../page.js" */
@@ -33,6 +33,7 @@ import { List, badge, brokerChip, card, heading, numberColumn, stats, topicLink 
  * @property {number} start
  * @property {number} end
  * @property {number} last_stable
+ * @property {import("../widgets.js").Blocker} [blocker]
  * @property {number} bytes
  * @property {Tiered} [tiered]
  */
@@ -69,7 +70,7 @@ export function topicsView() {
  * @param {string} current the title of the open tab
  */
 export function topicHeader(name, current) {
-  const tabs = { Partitions: "", Records: "/records", Search: "/search", Consumers: "/consumers", Configs: "/configs" };
+  const tabs = { Partitions: "", Records: "/records", Search: "/search", Consumers: "/consumers", Clients: "/clients", Configs: "/configs" };
   return [
     heading([h("a", { href: "#/topics" }, "Topics"), " / ", name], produceButton(name)),
     h("nav.tabs", { "aria-label": "Topic" }, Object.entries(tabs).map(([title, path]) =>
@@ -166,7 +167,10 @@ export function topicView(name) {
           numberColumn("High watermark", (p) => p.end),
           {
             ...numberColumn("Last stable", (/** @type {Partition} */ p) => p.last_stable),
-            cell: (p) => (p.last_stable >= 0 && p.last_stable < p.end ? badge("info", count(p.last_stable)) : count(p.last_stable)),
+            cell: (p) => [
+              p.last_stable >= 0 && p.last_stable < p.end ? badge("info", count(p.last_stable)) : count(p.last_stable),
+              p.blocker && h("div", {}, h("span.muted", {}, "held by "), transactionLink(p.blocker)),
+            ],
           },
           numberColumn("Size", (p) => p.bytes, bytes),
         ])),

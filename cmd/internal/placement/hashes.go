@@ -1,4 +1,4 @@
-package records
+package placement
 
 import (
 	"slices"
@@ -22,7 +22,8 @@ var keyHashes = []keyHash{
 	{[]string{"kafkajs-legacy"}, client.LegacyKafkaJSPartition},
 }
 
-func partitionerNames() (names []string) {
+// Partitioners returns the names of the clients whose hashes are known.
+func Partitioners() (names []string) {
 	for _, h := range keyHashes {
 		names = append(names, h.clients...)
 	}
