@@ -591,7 +591,7 @@ test("a console with credentials needs its token, and ACLs apply to it", async (
   await secured.run(["produce", "visible", "--command-config", admin], "secret\n");
   await visit(page, "#/topics/visible/records");
   await shows(page.getByRole("alert"), "TOPIC_AUTHORIZATION_FAILED");
-  await page.goto(url.replace(/#.*\n/, "#/topics/hidden"));
+  await page.goto(url.replace(/#.*/, "#/topics/hidden"));
   await shows(page.getByRole("alert"), /hidden: TOPIC_AUTHORIZATION_FAILED/);
   await visit(page, "#/clients");
   await shows(page.getByRole("alert"), "needs Describe on the cluster");
