@@ -87,11 +87,12 @@ func readPortOwner(file string) (owner portOwner) {
 
 // check returns an error if a data directory that the user has not named would take a port from
 // another one that still has its cluster. A directory with a cluster of its own may do so, unless
-// the start lacks the config file that the port's owner had.
+// the start lacks the config file that the port's owner had. No directory, even a named one, may take
+// a port back from the copy that has superseded it.
 func (o portOwners) check(f startFlags, settings *config.Settings) error {
 	isNamed := settings.Origin("log.dirs").Source == config.FromFlag || filepath.IsAbs(settings.DataDir())
 	now, err := ownerOf(f, settings)
-	if isNamed || err != nil {
+	if f.dev || err != nil {
 		return nil //nolint:nilerr // without a working directory, opening the data directory fails
 	}
 	for _, l := range settings.AllListeners() {
@@ -103,13 +104,19 @@ func (o portOwners) check(f startFlags, settings *config.Settings) error {
 		if earlier.DataDir == "" || !hasCluster(earlier.DataDir) || isSameDir(earlier.DataDir, now.DataDir) {
 			continue
 		}
-		lacksConfig := earlier.ConfigFile != "" && now.ConfigFile == ""
-		if hasCluster(now.DataDir) && !lacksConfig {
-			continue
-		}
 		resume := "--data " + cli.ShellQuoteIfNeeded(earlier.DataDir)
 		if earlier.ConfigFile != "" {
 			resume = "--config " + cli.ShellQuoteIfNeeded(earlier.ConfigFile) + " " + resume
+		}
+		if isSuperseded(now.DataDir, earlier.DataDir) {
+			return cli.Usagef("%s was last served from the data directory %s, and %s is an older state of it, which may lack records; "+
+				"to continue, start with %s; to give up those records, remove or rename that directory, "+
+				"and treat this one as a backup (barnabas help recover-directory)",
+				l.Address, earlier.DataDir, now.DataDir, resume)
+		}
+		lacksConfig := earlier.ConfigFile != "" && now.ConfigFile == ""
+		if isNamed || hasCluster(now.DataDir) && !lacksConfig {
+			continue
 		}
 		return cli.Usagef("%s was last served from the data directory %s, and its clients would now write to another cluster; "+
 			"to continue that one, start with %s; to run another one, add --data %s, or use --dev",

@@ -1,12 +1,15 @@
 package start
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"barnabas/cmd/internal/cli"
+	"barnabas/core/env"
 )
 
 // startIn runs a fake broker, which formats its data directory, in the working directory.
@@ -82,5 +85,59 @@ func TestPortsAreNotRecordedInTheDataDirectory(t *testing.T) {
 	code, stderr := startIn(t, home, home, "--data .")
 	if files, _ := os.ReadDir(home); code != 0 || len(files) != 1 {
 		t.Errorf("exit %d and files %v, want only meta.properties\n%s", code, files, stderr)
+	}
+}
+
+func TestOriginalOfAMovedDirectoryIsRejected(t *testing.T) {
+	const earlier, later = -time.Hour, time.Hour
+	const stopped, crashed = "version=1\ncluster.id=a\nnode.id=1\n", "version=2\ncluster.id=a\nnode.id=1\n"
+	// The copy in "moved" has served the port. Each case is a start on the default directory after that.
+	for name, c := range map[string]struct {
+		flags, meta, location string
+		lastStart             time.Duration // relative to that of the copy
+		isRejected            bool
+	}{
+		"absent --data":       {"", stopped, "original", earlier, true},
+		"named original":      {"--data barnabas-data", stopped, "original", earlier, true},
+		"only one crashed":    {"", crashed, "original", earlier, true},
+		"another cluster":     {"", "version=1\ncluster.id=b\nnode.id=1\n", "original", earlier, false},
+		"another node":        {"", "version=1\ncluster.id=a\nnode.id=2\n", "original", earlier, false},
+		"another port":        {"--listen localhost:9093", stopped, "original", earlier, false},
+		"--dev":               {"--dev", stopped, "original", earlier, false},
+		"recovered original":  {"", stopped, "original", later, false},
+		"copy of the copy":    {"", stopped, "moved", earlier, false},
+		"location is deleted": {"", stopped, "", earlier, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			home, dir, now := t.TempDir(), t.TempDir(), time.Now()
+			noteStart := func(data, meta, location string, at time.Time) {
+				path := filepath.Join(dir, data, env.LocationFile)
+				err := errors.Join(
+					os.WriteFile(filepath.Join(dir, data, "meta.properties"), []byte(meta), 0o600),
+					os.WriteFile(path, []byte(location), 0o600),
+					os.Chtimes(path, at, at),
+				)
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			startIn(t, dir, home, "")
+			startIn(t, dir, home, "--data moved")
+			noteStart("moved", stopped, "moved", now)
+			if c.location != "" {
+				noteStart("barnabas-data", c.meta, c.location, now.Add(c.lastStart))
+			}
+			code, stderr := startIn(t, dir, home, c.flags)
+			isRejected := code == cli.ExitUsage && strings.Contains(stderr, "is an older state of it")
+			if isRejected != c.isRejected || !isRejected && code != 0 {
+				t.Fatalf("exit %d, want rejected: %t\n%s", code, c.isRejected, stderr)
+			}
+			if err := os.Rename(filepath.Join(dir, "moved"), filepath.Join(dir, "abandoned")); err != nil {
+				t.Fatal(err)
+			}
+			if code, stderr := startIn(t, dir, home, c.flags); code != 0 {
+				t.Errorf("after the copy was renamed: exit %d\n%s", code, stderr)
+			}
+		})
 	}
 }
