@@ -25,6 +25,7 @@ type portOwners string
 type portOwner struct {
 	DataDir    string `json:"data"`
 	ConfigFile string `json:"config,omitempty"`
+	Volume     string `json:"volume,omitempty"` // see volumeOf
 }
 
 func newPortOwners(p *cli.Program) portOwners {
@@ -43,8 +44,11 @@ func ownerOf(f startFlags, settings *config.Settings) (owner portOwner, err erro
 			return owner, err
 		}
 	}
-	owner.DataDir, err = filepath.Abs(settings.DataDir())
-	return owner, err
+	if owner.DataDir, err = filepath.Abs(settings.DataDir()); err != nil {
+		return owner, err
+	}
+	owner.Volume = volumeOf(owner.DataDir)
+	return owner, nil
 }
 
 // fileOf returns the file of an address's port, or "" if the port is chosen freely. Hosts are not
@@ -88,7 +92,7 @@ func readPortOwner(file string) (owner portOwner) {
 // check returns an error if a data directory that the user has not named would take a port from
 // another one that still has its cluster. A directory with a cluster of its own may do so, unless
 // the start lacks the config file that the port's owner had. No directory, even a named one, may take
-// a port back from the copy that has superseded it.
+// a port back from the copy that has superseded it, or start empty because its volume is not mounted.
 func (o portOwners) check(f startFlags, settings *config.Settings) error {
 	isNamed := settings.Origin("log.dirs").Source == config.FromFlag || filepath.IsAbs(settings.DataDir())
 	now, err := ownerOf(f, settings)
@@ -101,6 +105,11 @@ func (o portOwners) check(f startFlags, settings *config.Settings) error {
 			continue
 		}
 		earlier := readPortOwner(file)
+		isUnmounted := earlier.Volume != "" && !isMountPoint(earlier.Volume)
+		if isUnmounted && earlier.DataDir == now.DataDir && !hasCluster(now.DataDir) {
+			return cli.Usagef("%s was last served from the data directory %s, whose volume %s is not mounted; "+
+				"mount it or, to start without its records, delete %s", l.Address, earlier.DataDir, earlier.Volume, file)
+		}
 		if earlier.DataDir == "" || !hasCluster(earlier.DataDir) || isSameDir(earlier.DataDir, now.DataDir) {
 			continue
 		}

@@ -24,7 +24,8 @@ keeps the earlier retention, cleanup policy and offset retention until another v
 the earlier authorizer or authentication the broker refuses to start, unless security.downgrade
 names them. Nor does a new cluster take the port of an existing one, unless --data or an absolute
 log.dirs names its directory: $XDG_STATE_HOME/barnabas (~/.local/state) records what served each port.
-A directory is also rejected at a port that its copy has served since, while that copy exists.
+A directory is also rejected at a port that its copy has served since, while that copy exists,
+and so is an empty one whose volume is no longer mounted.
 
 --dev is for tests and experiments. It uses a temporary data directory, whatever log.dirs says, and
 never syncs. Groups rebalance without delay and internal topics have one partition, unless set.

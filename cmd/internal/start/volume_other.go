@@ -1,0 +1,5 @@
+//go:build !unix
+
+package start
+
+func isMountPoint(string) bool { return false }
