@@ -47,6 +47,10 @@ func (a *Admin) ListTransactions(ctx context.Context) (kadm.ListedTransactions, 
 // DescribeTransactions describes exactly the given transactional IDs. An ID that does not exist is not
 // missing: it has TRANSACTIONAL_ID_NOT_FOUND as its Err.
 func (a *Admin) DescribeTransactions(ctx context.Context, ids ...string) (kadm.DescribedTransactions, error) {
+	return RetryAtCoordinator(ctx, a, func() (kadm.DescribedTransactions, error) { return a.describeTransactions(ctx, ids) })
+}
+
+func (a *Admin) describeTransactions(ctx context.Context, ids []string) (kadm.DescribedTransactions, error) {
 	all, missing := make(kadm.DescribedTransactions), &IncompleteError{}
 	for batch := range slices.Chunk(ids, maxNamesPerRequest) {
 		part, err := a.partialAdmin.DescribeTransactions(ctx, batch...)

@@ -13,3 +13,8 @@ func (s *Session) CommitOffsets(ctx context.Context, group string, offsets kadm.
 	_, _ = s.Admin.FetchOffsets(ctx, group) // the group may be new, and the commit reports other errors
 	return s.Admin.CommitAllOffsets(ctx, group, offsets)
 }
+
+// FetchOffsets returns the committed offsets of a group. It waits for a failover of the coordinator.
+func (s *Session) FetchOffsets(group string) (kadm.OffsetResponses, error) {
+	return RetryAtCoordinator(s.Ctx, s.Admin, func() (kadm.OffsetResponses, error) { return s.Admin.FetchOffsets(s.Ctx, group) })
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 const (
@@ -45,4 +46,20 @@ func Retry[T any](ctx context.Context, timeout time.Duration, attempt func() (T,
 		result, err = next, nextErr
 	}
 	return result, err
+}
+
+// RetryAtCoordinator is Retry for requests to coordinators that may be repeated, with the timeout of
+// the Admin. franz-go gives up a batched request at the first refused connection, and remembers the
+// coordinator for as long as it knows that broker. So the brokers are listed again between attempts.
+func RetryAtCoordinator[T any](ctx context.Context, a *Admin, attempt func() (T, error)) (T, error) {
+	isRepeat := false
+	return Retry(ctx, a.Timeout, func() (T, error) {
+		if isRepeat {
+			// kadm's BrokerMetadata would return the brokers that the client already knows.
+			noTopics := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}
+			_, _ = noTopics.RequestWith(ctx, a.client) // the attempt reports a failure
+		}
+		isRepeat = true
+		return attempt()
+	})
 }

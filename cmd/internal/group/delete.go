@@ -47,8 +47,11 @@ func deleteGroups(p *cli.Program, f *client.ClusterFlags, groups []string, yes b
 	}
 	code := cli.ExitOK
 	for _, name := range groups {
-		if _, err := s.Admin.DeleteGroup(s.Ctx, name); err != nil {
-			code = p.Fail(deletePath, fmt.Errorf("group %s: %w", name, client.BrokerError(err, "")))
+		_, err := client.RetryAtCoordinator(s.Ctx, s.Admin, func() (kadm.DeleteGroupResponse, error) {
+			return s.Admin.DeleteGroup(s.Ctx, name)
+		})
+		if err != nil {
+			code = p.Fail(deletePath, groupError(name, err))
 			continue
 		}
 		code = max(code, p.Print(change.Format(false, f.JSON(), change.Of(change.Delete, change.Named("group", name)))))
@@ -97,7 +100,12 @@ func deleteOffsets(p *cli.Program, f *client.ClusterFlags, groups []string, want
 				partitions.Add(row.Topic, row.Partition)
 			}
 		}
-		response, err := s.Admin.DeleteOffsets(s.Ctx, group, partitions)
+		response, err := client.RetryAtCoordinator(s.Ctx, s.Admin, func() (kadm.DeleteOffsetsResponses, error) {
+			// The coordinator may have moved during the confirmation. franz-go notices that only in
+			// the response to another request.
+			_, _ = s.Admin.FetchOffsets(s.Ctx, group)
+			return s.Admin.DeleteOffsets(s.Ctx, group, partitions)
+		})
 		if err != nil {
 			code = p.Fail(deletePath, fmt.Errorf("group %s: %w", group, client.BrokerError(err, "")))
 			continue
@@ -122,7 +130,7 @@ type topicPartition struct {
 // fetchCommitted returns a group's committed offsets for the partitions, sorted. It also returns an
 // error if a requested topic or partition has none.
 func fetchCommitted(s *client.Session, group string, wanted map[string][]int32) ([]committedOffset, error) {
-	committed, err := s.Admin.FetchOffsets(s.Ctx, group)
+	committed, err := s.FetchOffsets(group)
 	if err != nil {
 		return nil, err
 	}

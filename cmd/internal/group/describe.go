@@ -42,10 +42,7 @@ func prepareDescribe(p *cli.Program, flags *pflag.FlagSet) func() int {
 				})
 			}
 			var errs []error
-			groups, _ := client.Retry(s.Ctx, client.RetryTimeout, func() (groups []*groupView, _ error) {
-				if errs != nil {
-					s.Reconnect(&f)
-				}
+			groups, _ := client.RetryAtCoordinator(s.Ctx, s.Admin, func() (groups []*groupView, _ error) {
 				groups, errs = describeNamed(describer{s, client.RetryTimeout}, flags.Args())
 				return groups, errors.Join(errs...)
 			})

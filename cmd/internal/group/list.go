@@ -75,7 +75,7 @@ func summarize(s *client.Session, listed []kadm.ListedGroup) []listedGroup {
 		groups[i] = newGroupView(g.Group)
 		groups[i].Protocol = strings.ToLower(protocols[g.Group])
 	}
-	describer{s, client.RetryTimeout}.describe(groups)
+	describer{s, client.RetryTimeout}.describeAfterFailover(groups)
 	rows := make([]listedGroup, len(listed))
 	for i, g := range groups {
 		rows[i] = listedGroup{g.Group, listed[i].State, listed[i].ProtocolType, protocols[g.Group], listed[i].Coordinator, g.Members, g.Lag, "", false}

@@ -110,7 +110,7 @@ func PlanReset(
 	s *client.Session, group string, to client.Position, wanted map[string][]int32, logf func(string, ...any),
 ) (*Reset, error) {
 	g := newGroupView(group)
-	describer{s, client.RetryTimeout}.describe([]*groupView{g})
+	describer{s, client.RetryTimeout}.describeAfterFailover([]*groupView{g})
 	err := g.err
 	if errors.Is(err, kerr.GroupIDNotFound) && len(wanted) > 0 {
 		g, err = &groupView{Group: group}, nil // committing offsets creates the group

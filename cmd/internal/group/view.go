@@ -105,6 +105,27 @@ func (d describer) describe(groups []*groupView) {
 	}
 }
 
+// describeAfterFailover is describe, which it repeats for the groups whose coordinator or leaders
+// are failing over.
+func (d describer) describeAfterFailover(groups []*groupView) {
+	_, _ = client.RetryAtCoordinator(d.session.Ctx, d.session.Admin, func() (none struct{}, err error) {
+		for _, g := range groups {
+			protocol := g.Protocol
+			*g = *newGroupView(g.Group)
+			g.Protocol = protocol
+		}
+		d.describe(groups)
+		var failed []*groupView
+		for _, g := range groups {
+			if client.IsFailingOver(g.err) {
+				failed, err = append(failed, g), g.err
+			}
+		}
+		groups = failed
+		return none, err
+	})
+}
+
 // groupSet holds the groups of one request by name.
 type groupSet map[string]*groupView
 

@@ -23,7 +23,7 @@ type position struct {
 // committedOffsets returns a group's offsets, or a share group's start offsets.
 func (c cluster) committedOffsets(g kadm.ListedGroup) (kadm.Offsets, error) {
 	if g.ProtocolType != shareProtocol {
-		all, err := c.session.Admin.FetchOffsets(c.session.Ctx, g.Group)
+		all, err := c.session.FetchOffsets(g.Group)
 		return all.Offsets(), c.explain("read the offsets of group "+cli.SafeName(g.Group), cmp.Or(err, all.Error()))
 	}
 	all, err := c.session.Admin.DescribeShareGroupOffsets(c.session.Ctx, g.Group)
