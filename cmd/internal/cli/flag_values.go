@@ -116,3 +116,25 @@ func (v listValue) Set(text string) error {
 	}
 	return v.Value.Set(strings.Join(entries, ","))
 }
+
+const allowsEmptyAnnotation = "allows-empty"
+
+// AllowEmpty declares that an empty value of these string flags has a meaning of its own.
+func AllowEmpty(flags *pflag.FlagSet, names ...string) {
+	for _, name := range names {
+		_ = flags.SetAnnotation(name, allowsEmptyAnnotation, []string{})
+	}
+}
+
+// checkNoneIsEmpty rejects a string flag that was given an empty value. That usually comes from an
+// unset variable, and would select the flag's default, such as another cluster or all users.
+func checkNoneIsEmpty(flags *pflag.FlagSet) (err error) {
+	flags.Visit(func(f *pflag.Flag) {
+		_, allowsEmpty := f.Annotations[allowsEmptyAnnotation]
+		isEmpty := f.Value.Type() == "string" && f.Value.String() == ""
+		if isEmpty && !allowsEmpty && err == nil {
+			err = Usagef("--%s is empty; give it a value, or omit it", f.Name)
+		}
+	})
+	return err
+}

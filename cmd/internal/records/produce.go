@@ -83,6 +83,7 @@ type ProduceFlags struct {
 	partitioner                                string
 	placement                                  *placement.Keys // set by Options
 	encoder                                    recordEncoder
+	allowsLargeRecords                         bool // a record that exceeds BatchBytes is sent alone
 }
 
 const producePath = "barnabas produce"
@@ -102,13 +103,16 @@ func prepareProduce(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.StringVarP(&f.Codec, "compression", "z", "none", "compression `codec`: none, gzip, snappy, lz4 or zstd")
 	flags.StringVarP(&f.Acks, "acks", "a", "all", "required `acks`: all (the ISR), 1 (the leader) or 0 (none)")
 	flags.StringVarP(&f.nullText, "null", "Z", "", "`TEXT` that denotes a null key or value, such as for a tombstone")
+	cli.AllowEmpty(flags, "null")
 	cli.DurationVar(flags, &f.Linger, "linger", 5*time.Millisecond, "how long to wait for more lines before sending a batch")
-	flags.Int32Var(&f.BatchBytes, "batch-bytes", 1_000_000, "maximum batch size in bytes, which also limits the record size")
+	flags.Int32Var(&f.BatchBytes, "batch-bytes", 1_000_000,
+		"maximum batch size in bytes, which also limits the record size (with --input json, only if given)")
 	flags.BoolVar(&f.raw, "raw", false, "treat the input as bytes: keep a trailing \\r and a byte-order mark")
 	flags.BoolVarP(&f.quiet, "quiet", "q", false, "do not print the offsets")
 	f.encoder.register(flags)
 	return func() int {
 		f.hasNullText = flags.Changed("null")
+		f.allowsLargeRecords = f.isJSONInput() && !flags.Changed("batch-bytes")
 		if err := errors.Join(checkNullText(flags, f.nullText), f.checkInput(), f.checkPartitioner(flags)); err != nil {
 			return p.FailUsage(producePath, err)
 		}
@@ -135,7 +139,7 @@ func (f *ProduceFlags) Options(topic string) ([]kgo.Opt, error) {
 	}
 	options := []kgo.Opt{
 		kgo.DefaultProduceTopic(topic), kgo.AllowAutoTopicCreation(), kgo.ProducerLinger(f.Linger),
-		kgo.ProducerBatchMaxBytes(f.BatchBytes), kgo.BrokerMaxWriteBytes(max(100<<20, 2*min(f.BatchBytes, 1<<29))),
+		kgo.ProducerBatchMaxBytes(f.maxRecordBytes()), kgo.BrokerMaxWriteBytes(max(100<<20, 2*min(f.BatchBytes, 1<<29))),
 		kgo.RecordDeliveryTimeout(client.RetryTimeout), kgo.AllowIdempotentProduceCancellation(),
 	}
 	if f.isJSONInput() { // franz-go would measure the timeout from the record's timestamp; see sender.send
@@ -159,6 +163,18 @@ func (f *ProduceFlags) Options(topic string) ([]kgo.Opt, error) {
 	return options, nil
 }
 
+// maxReloadedBytes fits into a request of the default socket.request.max.bytes.
+const maxReloadedBytes = 96 << 20
+
+// maxRecordBytes returns the size of the largest record that is sent. A dump may have any record that
+// its topic accepted, so the broker decides about those.
+func (f *ProduceFlags) maxRecordBytes() int32 {
+	if f.allowsLargeRecords {
+		return maxReloadedBytes
+	}
+	return f.BatchBytes
+}
+
 // Codecs maps the values of --compression to codecs.
 var Codecs = map[string]kgo.CompressionCodec{
 	"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
@@ -171,7 +187,7 @@ func (f *ProduceFlags) newLineReader(input io.Reader) (*text.LineReader, error) 
 	l.MaxBytes, l.Text = int(f.BatchBytes), !f.raw
 	l.ReadsTombstones = !f.raw && !f.hasNullText && !f.isJSONInput()
 	if f.isJSONInput() || f.encoder.url != "" {
-		l.MaxBytes = int(min(maxJSONExpansion*int64(f.BatchBytes), 1<<30))
+		l.MaxBytes = int(min(maxJSONExpansion*int64(f.maxRecordBytes()), 1<<30))
 	}
 	if f.hasNullText {
 		l.Null = &f.nullText

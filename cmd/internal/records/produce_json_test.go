@@ -28,6 +28,27 @@ func TestRealProduceReloadsDump(t *testing.T) {
 	}
 }
 
+func TestRealProduceReloadsLargeRecords(t *testing.T) {
+	b := brokertest.Start(t)
+	large := strings.Repeat("x", 3_000_000)
+	input := `{"value":"a"}` + "\n" + `{"value":"` + large + `"}` + "\n" + `{"value":"b"}` + "\n"
+	runCommand(t, b, 0, "", "topic create large -c max.message.bytes=5000000")
+	for _, c := range []struct {
+		topic, flags string
+		code         int
+		want         string
+	}{
+		{"large", "", 0, "1,3000000,1,"},
+		{"compressed", "-z zstd", 0, "1,3000000,1,"},
+		{"small", "", 1, "1,1,"},
+	} {
+		runCommand(t, b, c.code, input, "produce --input json "+c.topic+" "+c.flags)
+		if got, _ := runCommand(t, b, 0, "", "consume -e -f %S, "+c.topic); got != c.want {
+			t.Errorf("sizes in %s: got %s, want %s", c.topic, got, c.want)
+		}
+	}
+}
+
 func TestRealProduceReportsBadJSONLine(t *testing.T) {
 	b := brokertest.Start(t)
 	_, stderr := runCommand(t, b, 1, "{\"value\":\"a\",\"partition\":7}\n\nteapot\n{\"value\":\"b\"}\n", "produce t --input json")

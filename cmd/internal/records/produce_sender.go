@@ -16,29 +16,30 @@ import (
 // sender keeps an oversized record from failing other records, since a broker rejects a batch as a
 // whole.
 type sender struct {
-	session         *client.Session // batches up to --batch-bytes
-	smallBatches    *kgo.Client     // batches up to maxMessageBytes; nil if --batch-bytes is within it
-	maxMessageBytes int             // the topic's max.message.bytes; 0 if unknown
-	ctx             context.Context // survives an interrupt, so that lines already read are sent
-	needsDeadlines  bool            // the clients have no delivery timeout
-	deadlineCtx     context.Context
-	deadlineSet     time.Time
-	raw             *rawSender
-	isSendingRaw    bool // the last record went to raw
+	session        *client.Session // batches up to the size of the largest record
+	smallBatches   *kgo.Client     // batches up to batchBytes; nil if no record is larger
+	batchBytes     int             // --batch-bytes, or the topic's max.message.bytes if that is less
+	ctx            context.Context // survives an interrupt, so that lines already read are sent
+	needsDeadlines bool            // the clients have no delivery timeout
+	deadlineCtx    context.Context
+	deadlineSet    time.Time
+	raw            *rawSender
+	isSendingRaw   bool // the last record went to raw
 }
 
 func newSender(f *ProduceFlags, s *client.Session, topic *targetTopic, options []kgo.Opt) (*sender, error) {
-	producer := &sender{session: s, maxMessageBytes: topic.maxMessageBytes(), ctx: context.WithoutCancel(s.Ctx)}
+	batchBytes := min(int(f.BatchBytes), cmp.Or(topic.maxMessageBytes(), math.MaxInt))
+	producer := &sender{session: s, batchBytes: batchBytes, ctx: context.WithoutCancel(s.Ctx)}
 	producer.needsDeadlines = f.isJSONInput()
 	producer.raw = &rawSender{
 		client: s.Client, ctx: producer.ctx, topic: topic.name, linger: f.Linger, partitioner: f.newPartitioner().ForTopic(topic.name),
-		maxBytes: min(int(f.BatchBytes), cmp.Or(producer.maxMessageBytes, math.MaxInt)),
+		maxBytes: batchBytes,
 	}
-	if producer.maxMessageBytes == 0 || producer.maxMessageBytes >= int(f.BatchBytes) {
+	if batchBytes >= int(f.maxRecordBytes()) {
 		return producer, nil
 	}
 	var err error
-	producer.smallBatches, err = f.NewClient(append(options, kgo.ProducerBatchMaxBytes(int32(max(producer.maxMessageBytes, minBatchBytes))))...)
+	producer.smallBatches, err = f.NewClient(append(options, kgo.ProducerBatchMaxBytes(int32(max(batchBytes, minBatchBytes))))...)
 	return producer, err
 }
 
@@ -82,7 +83,7 @@ func (s *sender) send(r *kgo.Record, done func(*kgo.Record, error)) {
 		s.raw.send(r, done)
 	case s.smallBatches == nil:
 		produce(s.session.Client)
-	case s.maxMessageBytes >= minBatchBytes && maxBatchBytesFor(r) <= s.maxMessageBytes:
+	case s.batchBytes >= minBatchBytes && maxBatchBytesFor(r) <= s.batchBytes:
 		produce(s.smallBatches)
 	default:
 		_ = s.smallBatches.Flush(s.ctx)
