@@ -78,6 +78,10 @@ func (p *Program) dispatch(args []string) (code int) {
 			code = p.FailUsage(path, Usagef("unexpected argument %q", positional[0]))
 			return
 		}
+		if err := checkNoneIsEmpty(flags); err != nil {
+			code = p.FailUsage(path, err)
+			return
+		}
 		code = do()
 	}
 	if c.AcceptsNegativeArgs {

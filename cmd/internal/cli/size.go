@@ -50,6 +50,7 @@ func parseBytes(text, suffix string, invalid error) (int64, error) {
 	if !isDecimal(number) || number[0] == '-' {
 		return 0, invalid
 	}
+	hasPoint := strings.Contains(number, ".") && !strings.ContainsAny(number, "eE")
 	for _, u := range byteUnits {
 		if len(unit) < len(u.prefix) || !strings.EqualFold(unit[:len(u.prefix)], u.prefix) {
 			continue
@@ -68,7 +69,8 @@ func parseBytes(text, suffix string, invalid error) (int64, error) {
 		exact.Mul(exact, factor)
 		whole := new(big.Int).Quo(exact.Num(), exact.Denom())
 		isFractionOfByte := !exact.IsInt() && (u.prefix == "" || whole.Sign() == 0)
-		if isFractionOfByte || !whole.IsInt64() {
+		mayGroupThousands := hasPoint && u.prefix == "" // as in 500.000
+		if isFractionOfByte || mayGroupThousands || !whole.IsInt64() {
 			return 0, invalid
 		}
 		return whole.Int64(), nil

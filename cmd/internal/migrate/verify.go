@@ -95,6 +95,7 @@ func prepareVerify(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.StringVar(&v.topics.exclude, "exclude-topics", defaultExcludedTopics, "`REGEX` of the topics to skip")
 	flags.StringVar(&v.groups.include, "groups", ".*", "`REGEX` of the groups to compare")
 	flags.StringVar(&v.groups.exclude, "exclude-groups", defaultExcludedGroups, "`REGEX` of the groups to skip")
+	cli.AllowEmpty(flags, "exclude-topics", "exclude-groups")
 	flags.StringSliceVar(&v.ignoredConfigs, "ignore-config", nil, "topic config `NAME` that may differ (repeatable)")
 	flags.StringSliceVar(&v.accepted, "accept", nil, "`KIND` of finding that is only a warning (repeatable)")
 	output := flags.String("output", "table", "output `format`: table or json")

@@ -122,6 +122,7 @@ func prepareConsume(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.StringVarP(&f.format, "format", "f", "", "record `format` (default: %s\\n)")
 	flags.StringVarP(&f.keySeparator, "key-separator", "K", "", "print the key and this `TEXT` before the value; \\t is a tab")
 	flags.StringVarP(&f.nullText, "null", "Z", "", "`TEXT` to print for a null key or value")
+	cli.AllowEmpty(flags, "null")
 	flags.Int32SliceVarP(&f.partitions, "partition", "p", nil, "comma-separated `partitions` to consume (default: all)")
 	flags.BoolVar(&f.pattern, "pattern", false, "treat each TOPIC as a regular expression")
 	flags.BoolVar(&f.readCommitted, "read-committed", true, "skip open and aborted transactions; =false prints their records")
@@ -144,10 +145,8 @@ func prepareConsume(p *cli.Program, flags *pflag.FlagSet) func() int {
 			return p.FailUsage(consumePath, cli.Usagef("specify at least one topic"))
 		case !f.pattern && slices.ContainsFunc(flags.Args(), client.LooksLikePattern):
 			return p.FailUsage(consumePath, cli.Usagef("%q contains an invalid topic name; add --pattern to match a regular expression", flags.Args()))
-		case flags.Changed("group") && f.group == "":
-			return p.FailUsage(consumePath, cli.Usagef("--group must not be empty"))
-		case flags.Changed("share") && (f.shareGroup == "" || f.group != "" || len(f.partitions) > 0):
-			return p.FailUsage(consumePath, cli.Usagef("--share needs a group name and cannot be used with --group or --partition"))
+		case f.shareGroup != "" && (f.group != "" || len(f.partitions) > 0):
+			return p.FailUsage(consumePath, cli.Usagef("--share cannot be used with --group or --partition"))
 		case f.group != "" && len(f.partitions) > 0:
 			return p.FailUsage(consumePath, cli.Usagef("--partition cannot be used with --group, which assigns the partitions"))
 		case flags.Changed("count") && f.count < 1:
@@ -164,8 +163,8 @@ func prepareConsume(p *cli.Program, flags *pflag.FlagSet) func() int {
 // checkSelection rejects the flags that select records where they cannot apply.
 func (f *consumeFlags) checkSelection(flags *pflag.FlagSet) error {
 	switch {
-	case flags.Changed("until") && (f.until == "" || f.shareGroup != ""):
-		return cli.Usagef("--until needs a position and cannot be used with --share")
+	case f.until != "" && f.shareGroup != "":
+		return cli.Usagef("--until cannot be used with --share")
 	case f.latest && (len(f.keys) == 0 || f.count > 0):
 		return cli.Usagef("--latest needs --key and cannot be used with --count; to start at the end, use --offset end")
 	case len(f.keys) > 0 && (f.group != "" || f.shareGroup != ""):

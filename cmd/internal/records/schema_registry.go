@@ -21,13 +21,10 @@ func registerSchemaRegistry(flags *pflag.FlagSet, url *string, purpose string) {
 	flags.StringVar(url, "schema-registry", "", purpose+" with the schema registry at this `URL`")
 }
 
-// checkSchemaRegistry rejects an empty URL, and the dependent flags without a URL.
+// checkSchemaRegistry rejects the dependent flags without a URL.
 func checkSchemaRegistry(flags *pflag.FlagSet, url string, dependents ...string) error {
 	if url != "" {
 		return nil
-	}
-	if flags.Changed("schema-registry") {
-		return cli.Usagef("--schema-registry must not be empty")
 	}
 	if i := slices.IndexFunc(dependents, flags.Changed); i >= 0 {
 		return cli.Usagef("--%s needs --schema-registry", dependents[i])

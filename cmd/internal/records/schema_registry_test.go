@@ -98,7 +98,7 @@ func TestRealSchemaFormats(t *testing.T) {
 	f.run("produce orders REGISTRY --value-message Nope", "{}", cli.ExitFailure, "", "only Order, Refund")
 	for command, want := range map[string]string{
 		"produce t --key-schema topic":                "--key-schema needs --schema-registry",
-		"produce t --schema-registry=":                "must not be empty",
+		"produce t --schema-registry=":                "is empty",
 		"produce t --schema-registry ftp://localhost": "invalid schema registry URL",
 		"produce t REGISTRY --value-schema none":      "no effect",
 		"produce t REGISTRY --value-schema s:0":       "start at 1",

@@ -60,9 +60,6 @@ func prepare(p *cli.Program, flags *pflag.FlagSet) func() int {
 		if err := errors.Join(o.Cluster.Load(), o.validate(), o.loadTLS(*tlsFile, p.Environ)); err != nil {
 			return p.FailUsage(path, err)
 		}
-		if flags.Changed("export-to") && *destination == "" {
-			return p.FailUsage(path, cli.Usagef("--export-to needs the name of a topic"))
-		}
 		session, err := o.Cluster.OpenSession() // it explains connection errors, and handles signals
 		if err != nil {
 			return p.Fail(path, err)

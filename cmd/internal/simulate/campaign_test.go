@@ -38,7 +38,7 @@ func TestCampaignExitCodes(t *testing.T) {
 	}{
 		{"campaign", 2, "exactly one DIR"},
 		{"RUN --shard 2/2", 2, "the shards are 0/2 to 1/2"},
-		{"RUN --shard=", 2, "is not INDEX/COUNT"},
+		{"RUN --shard=", 2, "--shard is empty"},
 		{"RUN --seeds 0", 2, "--seeds 0 is out of range"},
 		{"RUN --for 0s", 2, "--for 0s is out of range"},
 		{"RUN --seed-memory 0", 2, "--seed-memory 0 is out of range"},

@@ -40,6 +40,7 @@ func (r *embeddedRegistry) register(p *cli.Program, flags *pflag.FlagSet) {
 	flags.Lookup("schema-registry").NoOptDefVal = schemaregistry.DefaultAddress
 	flags.StringVar(&r.clientFile, "schema-registry-config", p.Getenv(registryConfigEnv),
 		"client properties `file` with the registry's TLS and SASL configs (env "+registryConfigEnv+")")
+	cli.AllowEmpty(flags, "schema-registry") // the only way to turn off what the environment turns on
 }
 
 // isSecured reports whether any client must authenticate, or is subject to ACLs.

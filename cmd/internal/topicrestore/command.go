@@ -135,8 +135,6 @@ func (o *options) parse(flags *pflag.FlagSet, until string, overrides []string) 
 		return cli.Usagef("specify the backup with --from DIRECTORY or --from s3://BUCKET/PREFIX")
 	case flags.Changed("replication-factor") && o.replicationFactor < 1:
 		return cli.Usagef("--replication-factor must be at least 1")
-	case flags.Changed("as") && o.newName == "":
-		return cli.Usagef("--as is empty")
 	}
 	o.topic = flags.Arg(0)
 	for _, name := range []string{o.topic, cmp.Or(o.newName, o.topic)} {
