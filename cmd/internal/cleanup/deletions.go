@@ -3,7 +3,6 @@
 package cleanup
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -106,8 +105,8 @@ func measure(ctx context.Context, admin *client.Admin, configs map[string]topicC
 		return nil, err
 	}
 	localStarts, err := admin.ListLocalLogStartOffsets(ctx, names...)
-	if err := cmp.Or(err, localStarts.Error()); err != nil {
-		return nil, client.ExplainUnavailable(err)
+	if err != nil {
+		return nil, err
 	}
 	retained, err := listRetainedStarts(ctx, admin, configs, now)
 	if err != nil {

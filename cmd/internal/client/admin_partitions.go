@@ -31,6 +31,11 @@ func (a *Admin) ListCommittedOffsets(ctx context.Context, topics ...string) (kad
 	return a.listOffsets(ctx, topics, a.partialAdmin.ListCommittedOffsets)
 }
 
+// ListLocalLogStartOffsets is ListStartOffsets for the first offsets on the brokers' disks.
+func (a *Admin) ListLocalLogStartOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
+	return a.listOffsets(ctx, topics, a.partialAdmin.ListLocalLogStartOffsets)
+}
+
 // ListOffsetsAfterMilli is ListStartOffsets for the first offsets at or after a time. A partition
 // without such a record has its high watermark.
 func (a *Admin) ListOffsetsAfterMilli(ctx context.Context, millis int64, topics ...string) (kadm.ListedOffsets, error) {
