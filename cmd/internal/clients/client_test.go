@@ -35,6 +35,7 @@ func TestClientsAreSelectedAndSorted(t *testing.T) {
 		{Filter{User: "User:alice"}, "version", []string{"quiet", "noisy"}},
 		{Filter{Topic: "orders", Group: "billing"}, "bytes", []string{"quiet"}}, // on different brokers
 		{Filter{Text: "Library 2.10"}, "name", []string{"noisy"}},
+		{Filter{Text: "library/2.9.0"}, "name", []string{"quiet"}},
 		{Filter{User: "bob"}, "name", nil},
 	} {
 		all := c.filter.Apply(Combine(sampleEntries(), false))

@@ -25,7 +25,9 @@ func (f Filter) matches(c *Client) bool {
 	uses := func(name string, lists ...[]Use) bool {
 		return name == "" || c.OmitsUses || slices.ContainsFunc(slices.Concat(lists...), func(u Use) bool { return u.Name == name })
 	}
-	hasText := slices.ContainsFunc([]string{c.Host, c.ClientID, c.Software + " " + c.Version}, func(name string) bool {
+	// The table joins the software and its version with a slash, and the console with a blank.
+	names := []string{c.Host, c.ClientID, c.Software + "/" + c.Version, c.Software + " " + c.Version}
+	hasText := slices.ContainsFunc(names, func(name string) bool {
 		return strings.Contains(strings.ToLower(name), strings.ToLower(f.Text))
 	})
 	isUser := f.User == "" || f.User == c.User || f.User == "User:"+c.User
