@@ -55,7 +55,7 @@ func (c *AlterFlags) AddTo(plan *change.Plan, p *cli.Program, s *client.Session,
 			Apply:       func() error { return a.send(p, s, name, false, true) },
 		})
 	}
-	if lines := a.removals(s); len(lines) > 0 {
+	if lines := a.onlyDiffering(differences).removals(s); len(lines) > 0 {
 		plan.Warnings = append(plan.Warnings, lines...)
 		plan.Confirmations = append(plan.Confirmations, func() error {
 			return p.Confirm(c.Yes, "change the configs and let these records be deleted?")
@@ -80,6 +80,20 @@ func (a Alteration) send(p *cli.Program, s *client.Session, name string, validat
 		}
 	}
 	return nil
+}
+
+// onlyDiffering leaves out the resources and configs that already have the stated values. They remove
+// no records, so a repeated command needs neither a confirmation nor a response from every broker.
+func (a Alteration) onlyDiffering(differences map[string][]change.Difference) Alteration {
+	differs := make(map[string]bool) // by config
+	for _, ofResource := range differences {
+		for _, d := range ofResource {
+			differs[d.Setting] = true
+		}
+	}
+	a.Names = slices.DeleteFunc(slices.Clone(a.Names), func(name string) bool { return len(differences[name]) == 0 })
+	a.Configs = slices.DeleteFunc(slices.Clone(a.Configs), func(c kadm.AlterConfig) bool { return !differs[c.Name] })
+	return a
 }
 
 // removals describes the records that the change makes removable.

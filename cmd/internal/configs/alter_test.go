@@ -5,10 +5,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/cli/clitest"
 	"barnabas/cmd/internal/start"
 	"barnabas/core/config"
+	"barnabas/net/brokertest"
 )
 
 // TestConfigsAcceptDurationsWithUnits checks that every command that takes a config accepts
@@ -42,5 +46,25 @@ func TestConfigsAcceptDurationsWithUnits(t *testing.T) {
 	changed, err := (&AlterFlags{set: []string{"retention.ms=1h"}}).Parse(CheckTopicConfigName)
 	if err != nil || fmt.Sprint(*changed[0].Value) != "3600000" {
 		t.Errorf("alter: %v", err)
+	}
+}
+
+// The check for removals asks every broker for its configs, and needs a confirmation if one fails.
+func TestUnchangedRetentionNeedsNoCheckForRemovals(t *testing.T) {
+	b := brokertest.Start(t)
+	cl, err := kgo.NewClient(kgo.SeedBrokers(b.Address()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer cl.Close()
+	if _, err := kadm.NewClient(cl).CreateTopic(t.Context(), 1, 1, map[string]*string{"retention.ms": new("9000")}, "t"); err != nil {
+		t.Fatal(err)
+	}
+	b.Fail("DescribeConfigs error=INVALID_REQUEST every=2") // the first request finds the differences
+	p := clitest.New(Command(start.ShowConfigCommand()))
+	p.Dial = cli.DialTCP
+	code := p.Run(strings.Fields("config alter -t t --set retention.ms=9s --set flush.ms=5 -b " + b.Address()))
+	if code != 0 || !strings.Contains(p.Out.String(), "set flush.ms") {
+		t.Errorf("got exit code %d and %s%s, want a change of flush.ms", code, p.Out.String(), p.Err.String())
 	}
 }
