@@ -31,6 +31,7 @@ type matcher struct {
 
 	jsonField text.JSONField
 	compact   []byte // text without the spaces that the page adds to JSON; nil if it has none
+	binary    []byte // the bytes of a text with \xHH, as consume --key reads it; otherwise nil
 
 	hasSeenField bool // see searchView.HasField
 
@@ -56,6 +57,9 @@ func newMatcher(query url.Values) (*matcher, error) {
 		return nil, badRequestf("only a search in headers or JSON takes a field")
 	case m.name == "" && len(m.text) == 0:
 		return nil, badRequestf("specify what to search for")
+	}
+	if binary, err := text.Unescape(string(m.text)); err == nil && bytes.Contains(m.text, []byte(`\x`)) {
+		m.binary = []byte(binary)
 	}
 	if !m.isExact {
 		m.text = appendFolded(nil, m.text)
@@ -102,8 +106,11 @@ func (m *matcher) index(data []byte) int {
 		if at < 0 && m.compact != nil {
 			at = bytes.Index(m.folded, m.compact)
 		}
+		if at < 0 && m.binary != nil {
+			at = bytes.Index(data, m.binary)
+		}
 		return at
-	case data != nil && bytes.Equal(data, m.text):
+	case data != nil && bytes.Equal(data, m.text), m.binary != nil && bytes.Equal(data, m.binary):
 		return 0
 	}
 	return -1

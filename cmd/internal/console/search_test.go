@@ -66,6 +66,9 @@ func TestSearchScopes(t *testing.T) {
 		"in=key&text=order-1":                    {0, 1},
 		"in=key&text=order-1&exact=true":         {0},
 		"in=key&text=ärger":                      {2},
+		`in=value&text=\xFF\x00`:                 {2},
+		`in=key&text=order\x2d1&exact=true`:      {0},
+		`in=key&text=\x4frder`:                   nil, // bytes have no case
 		"in=value&text=order-1":                  {2},
 		"in=header&text=abc":                     {0, 1},
 		"in=header&field=trace":                  {0, 1},
