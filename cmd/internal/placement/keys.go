@@ -26,11 +26,32 @@ const (
 // Load runs before the first keyed record is sent. After it nothing changes, so franz-go may call
 // Partition concurrently.
 type Keys struct {
-	hash      keyHash // for the keys that the topic lacks
-	Max       int     // of the keys that Load may find
-	seed      maphash.Seed
-	holders   map[uint64]keyHolder // by the key's maphash
-	hasMisfit []bool               // for each of keyHashes, whether it would put one of the keys elsewhere
+	hash    keyHash // for the keys that the topic lacks
+	Max     int     // of the keys that Load may find
+	seed    maphash.Seed
+	holders map[uint64]keyHolder // by the key's maphash
+	fits    []fit                // for each of keyHashes
+}
+
+// fit says whether a hash explains the partitions of the keys that were read so far.
+type fit struct {
+	needsFewer bool // a key fits only a smaller partition count, as if the topic has grown since
+	isRuledOut bool // a key fits no count
+	lastCount  int  // the smaller count that the last such key has fit; the next one probably does too
+}
+
+func (f *fit) add(h keyHash, key []byte, partition, partitions int) {
+	fitsCount := func(n int) bool { return n > partition && h.partition(key, n) == partition }
+	if f.isRuledOut || fitsCount(partitions) || fitsCount(f.lastCount) {
+		return
+	}
+	for n := partitions - 1; n > partition; n-- {
+		if fitsCount(n) {
+			f.needsFewer, f.lastCount = true, n
+			return
+		}
+	}
+	f.isRuledOut = true
 }
 
 // keyHolder says where a key is.
@@ -44,7 +65,7 @@ type keyHolder struct {
 func New(partitioner string) *Keys {
 	return &Keys{
 		hash: keyHashOf(partitioner), Max: maxPlacedKeys, seed: maphash.MakeSeed(),
-		holders: map[uint64]keyHolder{}, hasMisfit: make([]bool, len(keyHashes)),
+		holders: map[uint64]keyHolder{}, fits: make([]fit, len(keyHashes)),
 	}
 }
 
@@ -80,13 +101,17 @@ func (k *Keys) Load(s *client.Session, topic string, partitions []int32) error {
 		}
 		k.addPartition(n, hasValue)
 	}
-	if i := slices.Index(k.hasMisfit, false); i > 0 && len(k.holders) >= minKeysToInfer {
+	i := slices.IndexFunc(k.fits, func(f fit) bool { return !f.isRuledOut && !f.needsFewer })
+	if i < 0 {
+		i = slices.IndexFunc(k.fits, func(f fit) bool { return !f.isRuledOut })
+	}
+	if i > 0 && len(k.holders) >= minKeysToInfer {
 		k.hash = keyHashes[i]
 	}
 	return nil
 }
 
-// readPartition returns whether each key of a partition ends with a value, and updates hasMisfit.
+// readPartition returns whether each key of a partition ends with a value, and updates k.fits.
 func (k *Keys) readPartition(
 	fetch func(int64) (batches.Fetched, error), in client.OffsetRange, partition, partitions int,
 ) (map[uint64]bool, error) {
@@ -101,7 +126,7 @@ func (k *Keys) readPartition(
 		id := maphash.Bytes(k.seed, key)
 		_, isKnown := hasValue[id]
 		for i := 0; i < len(keyHashes) && !isKnown; i++ {
-			k.hasMisfit[i] = k.hasMisfit[i] || keyHashes[i].partition(key, partitions) != partition
+			k.fits[i].add(keyHashes[i], key, partition, partitions)
 		}
 		value, _ := r.Field(0)
 		hasValue[id] = value != nil

@@ -35,7 +35,7 @@ unchanged.
 Keys are hashed as by Java's producer, unless --partitioner names another client. kafka-go means its
 Hash balancer, and librdkafka includes kcat and Confluent's clients. Without that flag or -p, a
 compacted topic is read first, so that each key goes to the partition that holds it. New keys then
-follow the partitioner that fits all others.
+follow the partitioner that fits all others, also if partitions were added since.
 
 With --input json, each line is an object such as {"key":"teapot","value":"10"}. It needs value or
 value_base64, and may have key or key_base64, headers and timestamp. Its partition is used only with

@@ -29,6 +29,7 @@ func TestRealKeyGoesToItsPartition(t *testing.T) {
 	b := brokertest.Start(t)
 	old, fresh := keyLines(0, 20), keyLines(20, 40)
 	runCommand(t, b, 0, "", "topic create plain -p 5")
+	runCommand(t, b, 0, "", "topic create wide -p 7")
 	for _, name := range []string{"java", "librdkafka", "sarama", "kafkajs-legacy"} {
 		runCommand(t, b, 0, "", "topic create -p 5 -c cleanup.policy=compact "+name)
 		want := producePartitions(t, b, old+fresh, "plain --partitioner "+name)
@@ -39,6 +40,13 @@ func TestRealKeyGoesToItsPartition(t *testing.T) {
 		runCommand(t, b, 0, "", "topic alter -p 7 --yes "+name)
 		if got := producePartitions(t, b, old+fresh, name); got != want {
 			t.Errorf("%s with more partitions: got %s, want %s", name, got, want)
+		}
+		// The second round has keys of both partition counts to infer from.
+		for _, later := range []string{keyLines(40, 60), keyLines(60, 80)} {
+			want := producePartitions(t, b, later, "wide --partitioner "+name)
+			if got := producePartitions(t, b, later, name); got != want {
+				t.Errorf("%s, new keys with more partitions: got %s, want %s", name, got, want)
+			}
 		}
 	}
 	if got, want := producePartitions(t, b, old, "plain"), producePartitions(t, b, old, "plain --partitioner java"); got != want {
