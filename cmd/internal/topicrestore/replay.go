@@ -40,6 +40,9 @@ func (r *replay) run(ctx context.Context) error {
 	if err := r.retry(ctx, r.resolveRanges); err != nil || r.wasComplete {
 		return err
 	}
+	if err := r.retry(ctx, r.checkOverlap); err != nil {
+		return err
+	}
 	if err := r.check(ctx); err != nil || r.isDryRun {
 		return err
 	}
@@ -70,9 +73,8 @@ func (r *replay) inspect(ctx context.Context) (err error) {
 	case r.sourceState.stamp() != noStamp || r.targetState.stamp() != noStamp:
 		return permanentf("one of the topics has an unfinished restore; repeat that command first")
 	}
-	identity := hashOf(r.sourceState.cluster, r.sourceState.id, r.source.name, r.target.name,
-		r.fromText, r.untilText, r.sourcePartitions, r.id)
-	r.lease = &lease{topic: r.target, layout: r.targetState.layout, group: fmt.Sprintf("barnabas-copy-%016x", identity)}
+	group := fmt.Sprintf("%s%016x", r.groupPrefix(), hashOf(r.fromText, r.untilText, r.sourcePartitions))
+	r.lease = &lease{topic: r.target, layout: r.targetState.layout, group: group}
 	if err := r.target.checkMayCommit(ctx, r.lease.group); err != nil {
 		return fmt.Errorf("group %s, which keeps the progress: %w", r.lease.group, withMessage(err, ""))
 	}
@@ -82,6 +84,11 @@ func (r *replay) inspect(ctx context.Context) (err error) {
 	r.isStored = r.state != nil
 	r.wasComplete = r.isStored && r.state.isComplete()
 	return err
+}
+
+// groupPrefix is common to the groups of all copies with these topics and this --id.
+func (r *replay) groupPrefix() string {
+	return fmt.Sprintf("barnabas-copy-%016x-", hashOf(r.sourceState.cluster, r.sourceState.id, r.source.name, r.target.name, r.id))
 }
 
 // createTarget returns nil once the brokers have the target.

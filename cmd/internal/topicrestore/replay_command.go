@@ -24,7 +24,8 @@ and retention. Schemas and group offsets are not copied.
 
 --from and --until take the positions of barnabas consume, and --until is exclusive. The first run
 fixes the offsets. After a failure or kill -9, repeat the command: each record is stored once. Of two
-runs at once, the newer takes over. A finished copy is not repeated, unless you give it another --id.
+runs at once, the newer takes over. Offsets that an earlier copy to the target includes are copied
+again only with another --id. That also applies to a later range with the same flags, as with -1h.
 The target's cluster keeps the progress in a group, for offsets.retention.minutes (7 days).
 
 Records keep their order in each partition, and partitions are merged by timestamp. A key goes where
@@ -76,7 +77,7 @@ func prepareCopy(p *cli.Program, flags *pflag.FlagSet) func() int {
 	flags.StringVar(&o.fromText, "from", "start", "start at this `position`")
 	flags.StringVar(&o.untilText, "until", "end", "stop before this `position`")
 	flags.Int32SliceVar(&o.sourcePartitions, "source-partitions", nil, "copy only these comma-separated `partitions`")
-	flags.StringVar(&o.id, "id", "", "any `name` that tells this copy from an earlier one of the same range")
+	flags.StringVar(&o.id, "id", "", "any `name` that tells this copy from earlier ones of the same offsets or flags")
 	flags.StringVar(&o.partitioner, "partitioner", "", "place keys with this `partitioner`: "+strings.Join(partitionerNames(), ", "))
 	flags.Int32VarP(&o.partitionCount, "partitions", "p", 0, "the `number` of partitions of a new target")
 	flags.Int16VarP(&o.replicationFactor, "replication-factor", "r", 0, "replicas per partition of a new target")

@@ -25,14 +25,13 @@ func (r *replay) resolveRanges(ctx context.Context) error {
 		return err
 	}
 	if r.wasComplete {
-		r.warnOfNewOffsets(ranges)
-		return nil
+		return r.checkNewOffsets(ranges)
 	}
 	r.state = &replayState{nonce: rand.Int64(), began: time.Now().UnixMilli()}
 	for _, partition := range slices.Sorted(maps.Keys(ranges)) {
 		in := ranges[partition]
 		if in.end > in.start {
-			r.state.ranges = append(r.state.ranges, sourceRange{partition, in.start, in.start, in.end})
+			r.state.ranges = append(r.state.ranges, sourceRange{partition, in.start, in.start, in.start, in.end})
 		}
 		isListed := int(partition) < len(r.sourceState.offsets)
 		if isListed && in.end == stableEnds[partition] && in.end < r.sourceState.offsets[partition].end {
@@ -84,8 +83,15 @@ func (r *replay) listRanges() (ranges map[int32]offsetRange, stableEnds map[int3
 	return ranges, stableEnds, nil
 }
 
-// warnOfNewOffsets compares a finished copy with the offsets that its flags select now.
-func (r *replay) warnOfNewOffsets(ranges map[int32]offsetRange) {
+// checkNewOffsets compares a finished copy with the offsets that its flags select now. A repetition
+// finds a few newer ones if the source is in use. If most are newer, as with --from -1h on the next
+// day, the user means another range, and success would claim that it was copied.
+func (r *replay) checkNewOffsets(ranges map[int32]offsetRange) error {
+	var selected int64
+	for _, in := range ranges {
+		selected += in.end - in.start
+	}
+	r.newerOffsets = 0
 	for _, copied := range r.state.ranges {
 		in := ranges[copied.partition]
 		ranges[copied.partition] = offsetRange{max(in.start, copied.end), in.end}
@@ -93,10 +99,47 @@ func (r *replay) warnOfNewOffsets(ranges map[int32]offsetRange) {
 	for _, in := range ranges {
 		r.newerOffsets += max(in.end-in.start, 0)
 	}
+	if r.newerOffsets > selected/2 {
+		return permanentf("nothing was copied: the copy with these flags that began at %s is finished, but lacks %d of the %s "+
+			"that they select now; to copy the whole range, add --id with a new name",
+			formatMillis(r.state.began), r.newerOffsets, cli.Pluralize(int(selected), "offset"))
+	}
 	if r.newerOffsets > 0 {
 		r.logf("warning: the range now includes %s that the finished copy lacks; another --id copies the whole range again",
 			cli.Pluralize(int(r.newerOffsets), "newer offset"))
 	}
+	return nil
+}
+
+// checkOverlap rejects a new copy that shares offsets with an earlier one under other flags, such as
+// --from -70m ten minutes after --from -1h was killed.
+func (r *replay) checkOverlap(ctx context.Context) error {
+	if r.isStored || !r.targetState.exists() {
+		return nil
+	}
+	listed, err := r.target.session.Admin.ListGroups(ctx)
+	if err != nil {
+		return fmt.Errorf("cannot look for earlier copies: %w", err)
+	}
+	for _, group := range listed.Groups() {
+		if !strings.HasPrefix(group, r.groupPrefix()) || group == r.lease.group {
+			continue
+		}
+		earlier, err := (&lease{topic: r.target, layout: r.lease.layout, group: group}).read(ctx)
+		if err != nil {
+			return err
+		}
+		if earlier == nil || r.state.commonOffsets(earlier) == 0 {
+			continue
+		}
+		status, remedy := "finished", "choose a range without them"
+		if !earlier.isComplete() {
+			status, remedy = "unfinished", "continue that copy with its --from, --until and --source-partitions"
+		}
+		return permanentf("the range shares %s with the %s copy that began at %s; %s, or add --id with a new name to copy them again",
+			cli.Pluralize(int(r.state.commonOffsets(earlier)), "offset"), status, formatMillis(earlier.began), remedy)
+	}
+	return nil
 }
 
 // warnOfEarlyRecords looks at one fetch after each range for records that a time in --until leaves out only

@@ -21,14 +21,27 @@ type replayState struct {
 	bounds      []int64       // by partition of the target: no batch of the announced round is below this offset
 }
 
-// sourceRange is the progress in one partition of the source. The records below next are stored, and those
-// from there to announced belong to the announced round.
+// sourceRange is the progress in one partition of the source. The records from start to next are stored,
+// and those from there to announced belong to the announced round.
 type sourceRange struct {
-	partition            int32
-	next, announced, end int64
+	partition                   int32
+	start, next, announced, end int64
 }
 
 func (s sourceRange) remaining() offsetRange { return offsetRange{s.next, s.end} }
+
+// commonOffsets counts the offsets that are in the ranges of both copies.
+func (s *replayState) commonOffsets(other *replayState) (sum int64) {
+	byPartition := make(map[int32]sourceRange)
+	for _, r := range other.ranges {
+		byPartition[r.partition] = r
+	}
+	for _, r := range s.ranges {
+		o := byPartition[r.partition]
+		sum += max(min(r.end, o.end)-max(r.start, o.start), 0)
+	}
+	return sum
+}
 
 func (s *replayState) remainingOffsets() (sum int64) {
 	for _, r := range s.ranges {
@@ -73,7 +86,7 @@ var errInvalidState = errors.New("its offsets are not the progress of a copy of 
 func (s *replayState) encode() string {
 	numbers := []int64{s.nonce, s.began, s.round, s.records, int64(len(s.ranges))}
 	for _, r := range s.ranges {
-		numbers = append(numbers, int64(r.partition), r.next, r.announced, r.end)
+		numbers = append(numbers, int64(r.partition), r.start, r.next, r.announced, r.end)
 	}
 	var data []byte
 	for _, n := range append(numbers, s.bounds...) {
@@ -113,14 +126,14 @@ func decodeState(text string) (*replayState, error) {
 		}
 		numbers, data = append(numbers, int64(n)), data[size:]
 	}
-	const headerNumbers, rangeNumbers = 5, 4
+	const headerNumbers, rangeNumbers = 5, 5
 	if len(numbers) <= headerNumbers || numbers[4] > int64(len(numbers)-headerNumbers-1)/rangeNumbers {
 		return nil, errInvalidState
 	}
 	s := &replayState{nonce: numbers[0], began: numbers[1], round: numbers[2], records: numbers[3], partitioner: partitioner}
 	s.bounds = numbers[headerNumbers+rangeNumbers*numbers[4]:]
 	for n := range slices.Chunk(numbers[headerNumbers:len(numbers)-len(s.bounds)], rangeNumbers) {
-		s.ranges = append(s.ranges, sourceRange{int32(n[0]), n[1], n[2], n[3]})
+		s.ranges = append(s.ranges, sourceRange{int32(n[0]), n[1], n[2], n[3], n[4]})
 	}
 	return s, nil
 }

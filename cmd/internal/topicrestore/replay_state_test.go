@@ -7,10 +7,10 @@ import (
 )
 
 func TestStoredStateStaysReadable(t *testing.T) {
-	const sample = "barnabas-copy-1 librdkafka gICAgICAgIAQgKDxwrE0B4QHAgAFChQDgICAgIAggICAgIAggYCAgIAgAKwCwOKyXw."
+	const sample = "barnabas-copy-1 librdkafka gICAgICAgIAQgKDxwrE0B4QHAgACBQoUAwmAgICAgCCAgICAgCCBgICAgCAArAKUEJp3."
 	want := &replayState{
 		nonce: 1 << 60, began: 1800000000000, round: 7, records: 900, partitioner: "librdkafka",
-		ranges: []sourceRange{{0, 5, 10, 20}, {3, 1 << 40, 1 << 40, 1<<40 + 1}}, bounds: []int64{0, 300},
+		ranges: []sourceRange{{0, 2, 5, 10, 20}, {3, 9, 1 << 40, 1 << 40, 1<<40 + 1}}, bounds: []int64{0, 300},
 	}
 	if got := want.encode(); got != sample || len(got) > want.maxEncodedBytes() {
 		t.Errorf("encoded: got %q, want %q, in at most %d bytes", got, sample, want.maxEncodedBytes())

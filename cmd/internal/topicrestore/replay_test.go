@@ -80,6 +80,37 @@ func TestCopyOfARange(t *testing.T) {
 	s.expectValues("last", "3", "4", "4", "5")
 }
 
+func TestCopyRejectsOffsetsOfAnEarlierCopy(t *testing.T) {
+	s := newSite(t, 2)
+	s.writeBatches(2, 4)
+	s.create("copy", 2)
+	const keep = "--partitioner=source"
+	first := []string{"--from", "1", "--until", "3", "--source-partitions", "0", keep}
+	s.killedCopy(2, "copy", first...).expect(1, "unfinished")
+	s.copy("copy", "--from", "-1h").expect(1, "shares 2 offsets with the unfinished copy")
+	s.copy("copy", first...).expect(0, "copied 2 records")
+	s.copy("copy", "--from", "2", "--dry-run").expect(1, "shares 1 offset with the finished copy")
+	s.copy("copy", "--source-partitions", "1", keep).expect(0, "copied 4 records")
+	s.copy("copy", "--source-partitions", "0", keep, "--until", "1").expect(0, "copied 1 record")
+	s.copy("copy", "--source-partitions", "0", keep, "--from", "3").expect(0, "copied 1 record")
+	if got := len(s.consume("copy")); got != 8 {
+		t.Errorf("records: got %d, want 8", got)
+	}
+	s.copy("copy", "--id", "again", keep).expect(0, "copied 8 records")
+	s.copy("copy", "--id", "again", "--from", "beginning").expect(1, "shares 8 offsets")
+	s.copy("other", "--from", "1").expect(0, "copied 6 records")
+}
+
+func TestFinishedCopyDoesNotStandForALaterRange(t *testing.T) {
+	s := newSite(t, 1)
+	s.write(s.client, "1", "2")
+	s.copy("copy", "--from", "-2").expect(0)
+	s.write(s.client, "3", "4")
+	s.copy("copy", "--from", "-2").expect(1, "lacks 2 of the 2 offsets", "--id")
+	s.copy("copy", "--from", "-2", "--id", "later").expect(0)
+	s.expectValues("copy", "1", "2", "3", "4")
+}
+
 // The range is relative, both topics get other records between the runs, and the broker forgets producers.
 func TestCopyIsRepeatedAfterEachStep(t *testing.T) {
 	t.Parallel()
@@ -261,6 +292,6 @@ func TestCopyOfManyPartitions(t *testing.T) {
 	if got := len(s.consume("copy")); got != partitions {
 		t.Errorf("records: got %d, want %d", got, partitions)
 	}
-	deleted, err := s.admin.DeleteGroup(t.Context(), regexp.MustCompile(`barnabas-copy-\w+`).FindString(r.output))
+	deleted, err := s.admin.DeleteGroup(t.Context(), regexp.MustCompile(`barnabas-copy-[\w-]+`).FindString(r.output))
 	s.check(errors.Join(err, deleted.Err)) // the run has left the group
 }
