@@ -28,7 +28,7 @@ func TestAFaultIsPrintedAsItIsGiven(t *testing.T) {
 		"Kill instance=1 topic=retry": "needs After",
 		"Kill broker=0":               "at least 1",
 		"Kill broker=1 broker=2":      "given twice",
-		"Kill broker=1 at=soon":       "invalid duration",
+		"Kill broker=1 at=soon":       "want a number with a unit",
 		"Kill broker=1 at=-1s":        "negative",
 		"Kill broker=1 at=1h for=9s":  "does not end within",
 		"Kill after=Heartbeat":        "one of Produce",
