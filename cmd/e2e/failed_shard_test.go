@@ -115,11 +115,8 @@ var shardCases = []shardCase{
 	{"cluster unregister 3", outcome{}, outcome{exitOK, "still assigned"}},
 }
 
-// shardServers are the commands that serve HTTP, with a path and a part of its response without broker 3.
-var shardServers = map[string][2]string{
-	"console":         {"/api/groups", "some groups have no coordinator"},
-	"schema-registry": {"/subjects", "error_code"},
-}
+// shardServers are the commands that serve HTTP, and so have no exit code to check.
+var shardServers = []string{"console", "schema-registry"}
 
 func TestShardCasesHaveEveryCommand(t *testing.T) {
 	// The page is generated from the commands, and a test keeps it fresh.
@@ -131,7 +128,7 @@ func TestShardCasesHaveEveryCommand(t *testing.T) {
 			continue
 		}
 		found++
-		_, isServer := shardServers[command]
+		isServer := slices.Contains(shardServers, command)
 		if !isServer && !slices.ContainsFunc(shardCases, func(c shardCase) bool { return strings.HasPrefix(c.line+" ", command+" ") }) {
 			t.Errorf("barnabas %s talks to a cluster, so add it to shardCases", command)
 		}
@@ -176,9 +173,19 @@ func TestEveryCommandWithAFailedShard(t *testing.T) {
 			c.check(row.line, row.failed)
 		}
 	}
-	for command, want := range shardServers {
-		c.checkServer(command, want[0], func(body string) bool { return strings.Contains(body, want[1]) })
-	}
+	c.checkServer("console", "/api/groups", func(body string) bool { return strings.Contains(body, "some groups have no coordinator") })
+}
+
+// The registry needs a cluster of its own, because with an authorizer it requires SASL.
+func TestRegistryWithAFailedShard(t *testing.T) {
+	t.Parallel()
+	c := &shardCluster{cluster: newCluster(t).start(1, 2, 3)}
+	c.timeout = waitTimeout
+	c.client()
+	c.checkServer("schema-registry", "/subjects", func(body string) bool { return strings.TrimSpace(body) == "[]" })
+	newProcedure(t, c.node(1)).run("cluster", "reassign", "_schemas", "--to", "3", "-r", "1", "--allow", "min-isr", "--yes")
+	c.stop(3)
+	c.checkServer("schema-registry", "/subjects", func(body string) bool { return strings.Contains(body, "error_code") })
 }
 
 func startShardCluster(t *testing.T) *shardCluster {
