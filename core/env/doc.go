@@ -39,8 +39,9 @@ type Env struct {
 	// SkippedMs returns the time that the simulator has let pass without expiring any timer, which
 	// counts as uptime. It is nil in production.
 	SkippedMs func() int64
-	// HasDenseOffsets disables the gap of rule S53, for simulations whose recoveries lose no record, and
-	// whose checkers keep state for each offset. It is false in production.
+	// HasDenseOffsets disables the gap of rule S53, for tests of reused offsets, and for simulations
+	// whose recoveries lose no record and whose checkers keep state for each offset. It is false in
+	// production.
 	HasDenseOffsets bool
 	// Subjects returns the subjects of this node's own certificates for a listener, in the format of
 	// Conn.Peer. It is nil if the node has no certificates.

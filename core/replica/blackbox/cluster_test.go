@@ -149,6 +149,7 @@ func (c *cluster) change(leader int32, isr []int32) {
 // start starts and registers a process, which ends the previous process's leadership.
 func (b *broker) start() {
 	e := b.machine.Start()
+	e.HasDenseOffsets = true // replicas must also agree if offsets are reused, as under a leader of 0.9
 	e.Clock, e.Probe = clock{e.Loop}, probe{b}
 	e.Log, e.Fail = event.Func(logger{b}.logLine), logger{b}.Fail
 	b.incarnations++
