@@ -375,15 +375,12 @@ func (d *Directory) Create(topicID [16]byte, partition int32, name string) *Log 
 	body := make([]byte, 0, 20+len(name))
 	body = append(body, topicID[:]...)
 	body = binary.BigEndian.AppendUint32(body, uint32(partition))
-	l.journalCreate(append(body, name...))
-	return l
-}
-
-func (l *Log) journalCreate(body []byte) {
-	l.directory.journal.Append(journal.Entry{
+	body = append(body, name...)
+	d.journal.Append(journal.Entry{
 		Kind: journal.Create, Flags: journal.FlagRequired, Log: uint64(l.Number), Body: body,
 	}, nil, l.alwaysSync)
-	l.directory.trackAdvance(l)
+	d.trackAdvance(l)
+	return l
 }
 
 // Drop deletes the log. Its number is never reused, and its files are removed in the background.
