@@ -21,11 +21,6 @@ func (a *Admin) ListStartOffsets(ctx context.Context, topics ...string) (kadm.Li
 	return a.listOffsets(ctx, topics, a.partialAdmin.ListStartOffsets)
 }
 
-// ListLocalLogStartOffsets is ListStartOffsets for the first offsets that are not evicted.
-func (a *Admin) ListLocalLogStartOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
-	return a.listOffsets(ctx, topics, a.partialAdmin.ListLocalLogStartOffsets)
-}
-
 // ListEndOffsets is ListStartOffsets for the high watermarks.
 func (a *Admin) ListEndOffsets(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
 	return a.listOffsets(ctx, topics, a.partialAdmin.ListEndOffsets)
