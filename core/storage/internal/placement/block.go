@@ -38,7 +38,7 @@ type Block struct {
 
 	isMatch    bool // the entry confirms the chain, and no other batch
 	isComplete bool // the chain reaches the end of the block
-	isMoved    bool // some batch has another base offset or epoch, but it is unknown which
+	isRejected bool // some intact batch is foreign, or has another base offset or epoch, and it is unknown which
 }
 
 // link is a header in a chain.
@@ -55,11 +55,17 @@ func (b *Block) Load(s Source) {
 		return
 	}
 	b.isMatch, b.source.Bytes = false, bytes.Clone(s.Bytes)
-	if !s.HasGaps || !b.isComplete || !b.hasFirst() || !b.hasLast(b.chain) {
+	if !b.isComplete || len(b.chain) == 0 {
 		return
 	}
-	b.isMatch = b.undoFlip()
-	b.isMoved = !b.isMatch && areIntact(b.chain[:len(b.chain)-1])
+	// Damage that is traced to one header costs only that batch, so it is looked for first.
+	isWellFormed, hasWitnesses := b.isWellFormed(), b.hasFirst() && b.hasLast(b.chain)
+	if hasWitnesses && (s.HasGaps || isWellFormed) && b.undoFlip() {
+		b.isMatch = true
+		return
+	}
+	isMoved := s.HasGaps && hasWitnesses && areIntact(b.chain[:len(b.chain)-1])
+	b.isRejected = isMoved || isWellFormed && !b.hasOneCorruptField()
 }
 
 // IsMatch reports whether the entry confirms all headers of the block.
@@ -160,8 +166,8 @@ func (b *Block) search(position uint32) (int, bool) {
 // Check returns the verdict on a batch of the block.
 //
 // In a block that does not match, a batch needs a chain of headers to the first or to the last batch,
-// and that batch's witness. Damage in one place leaves one of the two to each intact batch. A foreign
-// block has neither witness, and no chain leads to the batches in a record's value.
+// and that batch's witness. Damage in one place leaves one of the two to each intact batch. No chain
+// leads to the batches in a record's value. Foreign bytes that have a witness are rejected by Load.
 func (b *Block) Check(batch Batch) Verdict {
 	i, isInChain := b.search(batch.Position)
 	isInChain = isInChain && b.chain[i].Batch == batch
@@ -169,8 +175,8 @@ func (b *Block) Check(batch Batch) Verdict {
 	switch {
 	case b.isMatch && isInChain:
 		return Confirmed
-	case b.isMatch || b.isMoved:
-	case isInChain && b.isComplete: // foreign sectors with the same layout lie between two invalid batches
+	case b.isMatch || b.isRejected:
+	case isInChain && b.isComplete: // foreign sectors can lie between two invalid batches
 		last := len(b.chain) - 1
 		isSupported = b.hasFirst() && areIntact(b.chain[:i]) || b.hasLast(b.chain) && areIntact(b.chain[i:last])
 	case isInChain && b.hasFirst():

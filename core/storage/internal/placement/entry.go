@@ -17,10 +17,12 @@ type Batch struct {
 
 // The positions of header fields.
 const (
-	lengthAt = 8
-	epochAt  = 12
-	crcAt    = 17
-	crcEnd   = 21
+	lengthAt          = 8
+	epochAt           = 12
+	magicAt           = 16
+	crcAt             = 17
+	crcEnd            = 21
+	lastOffsetDeltaAt = 23
 )
 
 // BatchAt returns the Batch of a header at a position. ok is false if p ends within its fields.
