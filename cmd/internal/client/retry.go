@@ -31,8 +31,9 @@ func IsFailingOver(err error) bool {
 // Retry repeats a request without side effects while the cluster is failing over, until the timeout
 // or the context ends. It returns the result of the last attempt that the context did not cut short.
 func Retry[T any](ctx context.Context, timeout time.Duration, attempt func() (T, error)) (T, error) {
-	deadline := time.Now().Add(timeout)
 	result, err := attempt()
+	// The timeout counts from the first failure, which a frozen broker can delay beyond its own fencing.
+	deadline := time.Now().Add(timeout)
 	for backoff := minBackoff; IsFailingOver(err) && time.Now().Before(deadline); backoff = min(2*backoff, maxBackoff) {
 		select {
 		case <-ctx.Done():
