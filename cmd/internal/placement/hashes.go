@@ -34,3 +34,9 @@ func Partitioners() (names []string) {
 func keyHashOf(name string) keyHash {
 	return keyHashes[max(0, slices.IndexFunc(keyHashes, func(h keyHash) bool { return slices.Contains(h.clients, name) }))]
 }
+
+// HashOf returns the hash of one of Partitioners, and the first name of the clients that share it.
+func HashOf(client string) (name string, partition kgo.PartitionerHasher) {
+	h := keyHashOf(client)
+	return h.clients[0], h.partition
+}

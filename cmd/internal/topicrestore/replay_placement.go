@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"barnabas/cmd/internal/client"
+	keyplacement "barnabas/cmd/internal/placement"
 )
 
 // keepPartition is the partitioner that keeps each record's partition number, modulo the target's count.
@@ -23,19 +23,15 @@ type keyHash struct {
 	partitionOf func(key []byte, partitions int) int
 }
 
-// keyHashes are the defaults of Java and franz-go, of librdkafka, and of Sarama.
-var keyHashes = []keyHash{
-	{"java", client.JavaPartition},
-	{"librdkafka", client.LibrdkafkaPartition},
-	{"sarama", client.SaramaPartition},
+func keyHashOf(client string) keyHash {
+	name, partitionOf := keyplacement.HashOf(client)
+	return keyHash{name, partitionOf}
 }
 
-func partitionerNames() (names []string) {
-	for _, h := range keyHashes {
-		names = append(names, h.name)
-	}
-	return append(names, keepPartition)
-}
+// keyHashes are those that a topic's keys are compared with: the defaults of current clients.
+var keyHashes = []keyHash{keyHashOf("java"), keyHashOf("librdkafka"), keyHashOf("sarama")}
+
+func partitionerNames() []string { return append(keyplacement.Partitioners(), keepPartition) }
 
 // placement chooses the partition of the target for each record, the same in every run.
 type placement struct {
@@ -45,8 +41,10 @@ type placement struct {
 }
 
 func newPlacement(partitions int, partitioner string) placement {
-	hashes := slices.DeleteFunc(slices.Clone(keyHashes), func(h keyHash) bool { return h.name != partitioner })
-	return placement{partitions, partitioner == keepPartition, hashes}
+	if partitioner == keepPartition {
+		return placement{partitions: partitions, keeps: true}
+	}
+	return placement{partitions: partitions, hashes: []keyHash{keyHashOf(partitioner)}}
 }
 
 // name returns a partitioner that places all records as partitionOf does, unless that fails for one.
@@ -75,7 +73,7 @@ func (p placement) partitionOf(r *fetchedRecord) (int32, error) {
 // choosePlacement sets r.placement for a target with this many partitions.
 func (r *replay) choosePlacement(ctx context.Context, partitions int) error {
 	switch {
-	case r.isStored && r.partitioner != "" && r.partitioner != r.state.partitioner:
+	case r.isStored && r.partitioner != "" && newPlacement(partitions, r.partitioner).name() != r.state.partitioner:
 		return permanentf("this copy has begun with --partitioner %s, so another would reorder keys", r.state.partitioner)
 	case r.isStored:
 		r.placement = newPlacement(partitions, r.state.partitioner)
