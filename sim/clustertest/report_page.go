@@ -58,7 +58,7 @@ func (c *Cluster) buildPage() *page.Page {
 // brokers and successful disk operations would crowd such events out.
 func concernsClients(e *page.Event) bool {
 	isInterBroker := e.Subject != nil && isBrokerLane(e.Who)
-	isDiskWork := e.Mark == page.Synced || strings.HasPrefix(e.Whom, "disk ") || strings.HasPrefix(e.Who, "disk ") && e.Mark != page.Lost
+	isDiskWork := e.Mark == page.Unsynced || strings.HasPrefix(e.Whom, "disk ") || strings.HasPrefix(e.Who, "disk ") && e.Mark != page.Lost
 	return !isInterBroker && !isDiskWork && e.Who != checkLane
 }
 

@@ -7,12 +7,14 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"barnabas/sim/internal/checks/violation"
 )
 
 // MarkMentionedEvidence calls MarkEvidence with the partition, offset and lanes that Happened
 // mentions. A mentioned broker implies the disk with the same number. It also marks the requests
 // and log lines that concern the topics, partitions, groups, transactional IDs, requests and error
-// codes that Happened mentions.
+// codes that Happened mentions, and the disk operations if the check has used them.
 func (p *Page) MarkMentionedEvidence() {
 	on, lanes := Records{}, make(map[string]bool)
 	for i := range p.Events {
@@ -43,13 +45,20 @@ func (p *Page) MarkMentionedEvidence() {
 		on, p.subject.Partitions, p.subject.Topics = Records{}, nil, nil
 	}
 	r := relevance{subject: p.subject, lanes: named, identifiers: identifierPattern.FindAllString(p.Happened, -1), offset: -1, hasSubject: p.subject.String() != ""}
+	r.isAboutProgress = violation.FindInvariant(p.Invariant).Class != "safety"
 	resources := slices.Concat(r.subject.Topics, r.subject.Partitions, r.subject.Groups, r.subject.TransactionalIDs)
 	r.identifiers = slices.DeleteFunc(r.identifiers, func(id string) bool { return slices.Contains(resources, id) })
 	if on.End == on.First+1 {
 		r.offset, r.isAboutRecords = on.First, len(r.subject.Groups)+len(r.subject.TransactionalIDs) == 0
 	}
 	p.markMessages(&p.subject)
-	servers := p.markRequests(&r)
+	var servers []string
+	if IsAboutDisk(p.Invariant) || containsName(p.Happened, "synced") {
+		p.markDiskOperations(named)
+	}
+	if !IsAboutDisk(p.Invariant) {
+		servers = p.markRequests(&r)
+	}
 	if len(named) > 0 && on.Partition == "" { // otherwise the records' lanes, or all lanes, are concerned
 		named = append(named, servers...)
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 )
 
 // lossInvariants are those that a missing record violates.
@@ -23,7 +22,7 @@ func (p *Page) traceCopies(on Records) {
 		if isBroker && e.Mark == Written && e.overlaps(on) && !slices.Contains(brokers, number) {
 			brokers = append(brokers, number)
 			fate := p.fateOfCopy(on, i, e.Who, "disk "+number)
-			p.Facts = append(p.Facts, Fact{"Copy on " + e.Who, fmt.Sprintf("written at %v; %s", e.At.Round(time.Microsecond), fate)})
+			p.Facts = append(p.Facts, Fact{"Copy on " + e.Who, fmt.Sprintf("written at %v; %s", e.At, fate)})
 		}
 	}
 }
@@ -32,7 +31,7 @@ func (p *Page) traceCopies(on Records) {
 func (p *Page) fateOfCopy(on Records, written int, lanes ...string) string {
 	describe := func(e *Event) string {
 		e.Proof = true
-		return fmt.Sprintf("at %v, %s %s", e.At.Round(time.Microsecond), e.Who, e.Text)
+		return fmt.Sprintf("at %v, %s %s", e.At, e.Who, e.Text)
 	}
 	var removal, cause, lastFault *Event
 	isViolated := false

@@ -18,12 +18,13 @@ const (
 
 // relevance ranks requests by how much of a violation they match.
 type relevance struct {
-	subject        Subject
-	hasSubject     bool
-	isAboutRecords bool // the violation names an offset, but no group or transaction
-	lanes          []string
-	identifiers    []string // words of the violation that look generated, such as member IDs
-	offset         int64    // -1 if the violation names none
+	subject         Subject
+	hasSubject      bool
+	isAboutRecords  bool // the violation names an offset, but no group or transaction
+	isAboutProgress bool // its check observes clients, even if it names none
+	lanes           []string
+	identifiers     []string // words of the violation that look generated, such as member IDs
+	offset          int64    // -1 if the violation names none
 }
 
 var identifierPattern = regexp.MustCompile(`[A-Za-z][\w.-]{2,}\d[\w-]*`)
@@ -85,7 +86,7 @@ func intersects(a, b []string) bool {
 const ownerScore = 4
 
 // score returns how relevant a request is, or 0 if it is unrelated. Lanes alone relate a request
-// only to a violation without a subject.
+// only to a violation without a subject, which must name the sender unless that is a node.
 func (r *relevance) score(e *Event) (score int) {
 	add := func(points int, matches bool) {
 		if matches {
@@ -98,7 +99,9 @@ func (r *relevance) score(e *Event) (score int) {
 	add(2, intersects(e.Subject.Topics, r.subject.Topics))
 	add(3, intersects(e.Subject.Requests, r.subject.Requests))
 	add(3, intersects(e.Subject.Errors, r.subject.Errors))
-	if score == 0 && r.hasSubject {
+	isOfUnnamedClient := !strings.HasPrefix(e.Who, "broker ") && !slices.Contains(r.lanes, e.Who)
+	isLookup := slices.Contains(e.Subject.Requests, "Metadata") && !slices.Contains(r.subject.Requests, "Metadata")
+	if score == 0 && (r.hasSubject || isOfUnnamedClient && !r.isAboutProgress) || r.isAboutRecords && isLookup {
 		return 0
 	}
 	add(1, slices.Contains(r.lanes, e.Who) || slices.Contains(r.lanes, e.Whom))

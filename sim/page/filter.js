@@ -14,14 +14,17 @@ function mentions(text, name, suffix = "") {
 }
 
 function matches(row, filter) {
-  if (filter.from && row.seconds < Number(filter.from) || filter.to && row.seconds > Number(filter.to)) return false;
+  const times = [row.seconds, Number(row.seconds.toFixed(6))]; // the event log rounds to microseconds
+  if (filter.from && Math.max(...times) < Number(filter.from) || filter.to && Math.min(...times) > Number(filter.to)) return false;
   if (row.isUnfiltered) return true;
   const subject = row.subject;
   const message = subject.request || subject.partition ? "" : row.element.textContent.slice(row.element.firstChild.textContent.length);
   const has = (field, name = filter[field]) => !name || (subject[field] ?? []).includes(name) || mentions(message, name);
+  const node = filter.node.toLowerCase().replace(/-(?=\d+$)/, " ");
   const isIndex = /^\d+$/.test(filter.partition);
   return (!filter.errors || subject.error !== undefined) &&
-    has("node", filter.node.replace(/-(?=\d+$)/, " ")) && has("group") && has("transaction") &&
+    (has("node", node) || (subject.node ?? []).some(name => [node, filter.node.toLowerCase()].includes(name.toLowerCase()))) &&
+    has("group") && has("transaction") &&
     (has("request") || (subject.request ?? []).some(name => name.toLowerCase() === filter.request.toLowerCase())) &&
     (has("topic") || mentions(message, filter.topic, "-\\d+")) &&
     (isIndex && !filter.topic

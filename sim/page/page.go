@@ -116,11 +116,14 @@ const (
 	Committed  // a client commits a transaction or offsets
 	Aborted    // a client aborts a transaction
 	Logged     // a client writes a log line
+
+	Waiting  // a request or a disk operation is in flight at the violation
+	Unsynced // a broker considers records durable that its disk has not synced
 )
 
 var markNames = [...]string{
 	"other", "sent", "written", "synced", "answered", "leader", "lost", "fault", "broken",
-	"healed", "process", "error", "rebalance", "commit", "abort", "log",
+	"healed", "process", "error", "rebalance", "commit", "abort", "log", "waiting", "unsynced",
 }
 
 func (m Mark) String() string { return markNames[m] }
@@ -132,6 +135,8 @@ func (m Mark) Label() string {
 		return "response"
 	case Broken:
 		return "violation"
+	case Unsynced:
+		return "not synced"
 	default:
 		return m.String()
 	}

@@ -187,8 +187,8 @@ func (r row) Class() string {
 	}
 }
 
-// formatSeconds formats a time with microsecond precision, like the event log.
-func formatSeconds(d time.Duration) string { return fmt.Sprintf("%.6f", d.Seconds()) }
+// formatSeconds formats a time exactly, so that "sim replay --at" shows the state after its event.
+func formatSeconds(d time.Duration) string { return fmt.Sprintf("%.9f", d.Seconds()) }
 
 // truncateText shortens a text that would fill the page.
 func truncateText(text string) string { return truncate(text, maxTextBytes) }

@@ -62,6 +62,8 @@ func writeState(text *strings.Builder, s *sim.ClusterState) {
 				notes += fmt.Sprintf(" %s@%d", cli.NumberOr(int64(e.Epoch), "?"), e.Offset)
 			}
 			notes += wordIf(r.LocalStart > r.LogStart, fmt.Sprint("; local from ", r.LocalStart))
+			notes += wordIf(r.SyncedEnd < r.DurableEnd || r.DurableEnd < 0 && r.SyncedEnd < r.LogEnd,
+				fmt.Sprint("; not synced from ", r.SyncedEnd))
 			for _, corrupt := range r.Corrupt {
 				notes += fmt.Sprintf("; corrupt from %d to %d", corrupt[0], corrupt[1]-1)
 			}

@@ -33,6 +33,17 @@ type Log struct {
 	unsyncedBatches []unsyncedBatch
 	segmentBases    []int64
 	truncations     []truncation // since the checkpoint
+
+	// For a SyncedReader.
+	lastAppend epochEnd // zero after a truncation
+	filedEnd   int64    // the journal relies on the segment files up to this offset
+	namedEnd   int64    // the segment files that begin below this offset are known to have durable names
+}
+
+// epochEnd is the leader epoch and the end offset of a batch.
+type epochEnd struct {
+	epoch int32
+	end   int64
 }
 
 // Run is a sequence of records of one producer with consecutive offsets and numbers.

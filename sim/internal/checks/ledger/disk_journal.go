@@ -175,6 +175,7 @@ func (r *journalReader) applyEntry(e *diskformat.Entry, commit []byte) error {
 	}
 	if e.Kind == diskformat.Truncate || e.Kind == diskformat.Reset || e.Kind == diskformat.Bootstrapped {
 		log.truncations = append(log.truncations, truncation{r.sequence + 1, e.End, len(log.Runs)})
+		log.lastAppend, log.filedEnd, log.namedEnd = epochEnd{}, min(log.filedEnd, e.End), 0
 	}
 	switch e.Kind {
 	case diskformat.Append:
@@ -211,6 +212,9 @@ func (l *Log) applyLargeAppend(e *diskformat.Entry, commit []byte) error {
 	if err != nil {
 		return err
 	}
+	for _, row := range a.Rows {
+		l.lastAppend = epochEnd{int32(row.Epoch), row.End}
+	}
 	if l.End = e.End; e.Kind == diskformat.Written {
 		for _, row := range a.Rows {
 			l.addUnsynced(row, a.SegmentBase)
@@ -246,6 +250,7 @@ func (l *Log) applyAppend(p []byte, base, end int64) error {
 	l.End = end
 	for len(p) > 0 {
 		length := int(binary.BigEndian.Uint32(p[8:])) + 12
+		l.lastAppend = epochEnd{int32(binary.BigEndian.Uint32(p[12:])), end}
 		if err := l.addRuns(p[:length]); err != nil {
 			return err
 		}

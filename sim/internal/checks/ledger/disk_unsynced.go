@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"encoding/binary"
-	"fmt"
 	"slices"
 
 	"barnabas/sim/internal/checks/diskformat"
@@ -27,10 +26,12 @@ func (l *Log) addUnsynced(row diskformat.Row, segmentBase int64) {
 // addUnsyncedFromState records the unsynced batches of a checkpoint state: rows beyond the synced
 // end that have no copy in the journal.
 func (l *Log) addUnsyncedFromState(state *diskformat.LogState) {
+	l.filedEnd = state.SyncedEnd
 	for _, s := range state.Segments {
 		l.segmentBases = append(l.segmentBases, s.Base)
 	}
 	for _, row := range state.Tail {
+		l.lastAppend = epochEnd{int32(row.Epoch), row.End}
 		if row.End <= state.SyncedEnd || row.JournalSegment != 0 || row.IsLost {
 			continue
 		}
@@ -46,6 +47,7 @@ func (l *Log) addUnsyncedFromState(state *diskformat.LogState) {
 
 // markSynced drops the unsynced batches before the offset, which are now durable.
 func (l *Log) markSynced(end int64) {
+	l.filedEnd = max(l.filedEnd, end)
 	l.unsyncedBatches = slices.DeleteFunc(l.unsyncedBatches, func(w unsyncedBatch) bool { return w.end <= end })
 }
 
@@ -83,7 +85,7 @@ func (l *Log) readUnsyncedBatches(image Image) {
 	open := int64(-1)
 	for _, w := range l.unsyncedBatches {
 		if w.segmentBase != open {
-			p, _ = image.Read(fmt.Sprintf("%s/%020d.log", l.Name, w.segmentBase))
+			p, _ = image.Read(l.segmentPath(w.segmentBase))
 			open = w.segmentBase
 		}
 		if !w.isIntact(p) {

@@ -146,7 +146,11 @@ func (b *Batch) lifeOn(broker int32, offset int64) (stages []Stage, isDropped bo
 		switch {
 		case when >= b.appendedAt && r.epochAt(offset) == b.Epoch:
 			add(isDropped && (broker != b.leader || len(stages) > 0), "copied", "by broker %d")
-			add(offset < r.DurableEnd, "synced", "on broker %d")
+			// A crash may leave a record that was never synced.
+			isCrash := i > 0 && r.Role == roleOnDisk && !isDropped && !slices.Contains(reached, "synced")
+			add(offset < r.SyncedEnd && isCrash, "survived", "the crash of broker %d by chance")
+			add(offset < r.SyncedEnd && !slices.Contains(reached, "survived"), "synced", "on broker %d")
+			add(offset < r.DurableEnd && offset >= r.SyncedEnd, "considered durable", "by broker %d, whose disk has not synced it")
 			add(offset < r.HighWatermark && r.Role == roleLeader, "committed", "by the leader, broker %d")
 			add(offset < r.LocalStart, "evicted", "from the disk of broker %d")
 			add(r.isCompacted(offset), "compacted", "away on broker %d")

@@ -15,6 +15,7 @@ func (r *Recorder) OnDiskProgress(b *machine.Broker, p simdisk.Progress) {
 	if r == nil || r.cluster == nil || p.Stage == simdisk.Submitted || r.hasEnded() {
 		return
 	}
+	r.brokers[b.ID-1].disk.OnProgress(p)
 	if r.now() >= r.From {
 		r.add(Event{Kind: KindDisk, Text: describeDiskOperation(b.ID, &p), IsRoutine: true})
 	}

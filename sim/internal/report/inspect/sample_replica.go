@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 	"sort"
+	"strings"
 
 	"barnabas/core/record"
 	"barnabas/core/replica"
@@ -12,6 +13,7 @@ import (
 	"barnabas/sim/internal/checks/ledger"
 	"barnabas/sim/internal/checks/view"
 	"barnabas/sim/internal/faults/machine"
+	"barnabas/sim/internal/report/synced"
 )
 
 // brokerSample is what a broker had at the last sample.
@@ -22,12 +24,13 @@ type brokerSample struct {
 	hasLostData bool
 	isUp        bool
 	open        map[*replica.Partition]replicaVersion
+	disk        synced.Tracker
 	rewritten   []string // the partitions that have lost or renamed a segment file since
 }
 
 // replicaVersion changes whenever a replicaState does, and is cheaper to compute.
 type replicaVersion struct {
-	start, localStart, end, durableEnd, highWatermark, lastStable, tieredEnd record.Offset
+	start, localStart, end, syncedEnd, durableEnd, highWatermark, lastStable, tieredEnd record.Offset
 
 	leader, partitionEpoch int32
 	epoch                  record.LeaderEpoch
@@ -49,11 +52,14 @@ func (r *Recorder) sampleReplicas(s *brokerSample, b *machine.Broker) {
 	if s.delivered == b.Node.Delivered || !b.Alive() {
 		return
 	}
+	s.disk.Update(b.Disk)
 	count := 0
 	for p := range b.Replicas {
 		count++
 		version, isRewritten := versionOf(b, p), slices.Contains(s.rewritten, p.Log.Name)
-		if was, isKnown := s.open[p]; !isKnown || was != version || isRewritten {
+		was, isKnown := s.open[p]
+		version.syncedEnd = s.disk.End(p.Log, was.syncedEnd)
+		if !isKnown || was != version || isRewritten {
 			s.open[p] = version
 			r.sampleReplica(b, p, &version, isRewritten || !isKnown)
 		}
@@ -105,7 +111,8 @@ func (r *Recorder) sampleReplica(b *machine.Broker, p *replica.Partition, v *rep
 	l := r.log(p.Log.TopicID, p.Topic, p.ID)
 	s := replicaState{compacted: l.lastReplica(b.ID).compacted, Replica: Replica{
 		Broker: b.ID, Role: roleFollower, Leader: v.leader, LeaderEpoch: int32(v.epoch), ISR: sorted(p.ISR()),
-		LogStart: int64(v.start), LocalStart: int64(v.localStart), LogEnd: int64(v.end), DurableEnd: int64(v.durableEnd),
+		LogStart: int64(v.start), LocalStart: int64(v.localStart), LogEnd: int64(v.end),
+		SyncedEnd: int64(v.syncedEnd), DurableEnd: int64(v.durableEnd),
 		HighWatermark: int64(v.highWatermark), LastStableOffset: int64(v.lastStable), TieredEnd: int64(v.tieredEnd),
 		Epochs: epochsOf(p.Log), Problem: v.problem,
 	}}
@@ -167,18 +174,20 @@ func compactedOffsets(b *machine.Broker, log *storage.Log) (missing []int64) {
 // yields no leader epochs, so offsets keep the epochs that the last process had for them.
 func (r *Recorder) sampleDisk(b *machine.Broker) {
 	contents, err := ledger.NewReader().Read(b.PeekDisk())
-	stored := make(map[view.LogKey]*ledger.Log)
-	for _, log := range contents.Logs {
+	var disk synced.Tracker
+	disk.Update(b.Disk)
+	stored, numbers := make(map[view.LogKey]*ledger.Log), make(map[view.LogKey]uint64)
+	for number, log := range contents.Logs {
 		key := view.LogKey{Topic: log.Topic, Partition: log.Partition}
 		if stored[key] == nil || log.End > stored[key].End {
-			stored[key] = log
+			stored[key], numbers[key] = log, number
 		}
 	}
 	for _, l := range r.Logs {
 		was, s := l.lastReplica(b.ID), missingReplica(b.ID)
 		if log := stored[l.key]; log != nil {
 			s.Role, s.LogStart, s.LocalStart, s.LogEnd = roleOnDisk, log.Start, max(log.Start, log.LocalStart), log.End
-			s.compacted = was.compacted
+			s.SyncedEnd, s.compacted = min(max(disk.Stored(numbers[l.key]).End, s.LocalStart), log.End), was.compacted
 			s.Epochs = slices.DeleteFunc(append(slices.Clone(was.Epochs), EpochStart{-1, was.LogEnd}),
 				func(e EpochStart) bool { return e.Offset >= log.End })
 		} else if was.Role == roleMissing {
@@ -213,14 +222,14 @@ func (r *Recorder) setReplica(l *Log, now replicaState) {
 
 func (r *Recorder) addReplicaEvents(l *Log, was, now replicaState) {
 	id := now.Broker
-	addRange := func(kind Kind, of *replicaState, verb string, first, end int64) {
+	addRange := func(kind Kind, of *replicaState, verb string, first, end int64, rest ...string) {
 		if first >= 0 && first < end {
 			b := l.batchAt(of.epochAt(first), first)
 			what := formatOffsets(first, end)
 			if b != nil && b.marker != "" && b.End == end {
 				what = "the " + b.marker + " marker at " + what
 			}
-			r.addOfRecord(l, kind, b, first, fmt.Sprintf("broker %d %s %s of %s", id, verb, what, l.Name))
+			r.addOfRecord(l, kind, b, first, fmt.Sprintf("broker %d %s %s of %s%s", id, verb, what, l.Name, strings.Join(rest, "")))
 		}
 	}
 	if now.Leader >= 0 && (now.Leader != was.Leader || now.LeaderEpoch != was.LeaderEpoch) {
@@ -238,7 +247,9 @@ func (r *Recorder) addReplicaEvents(l *Log, was, now replicaState) {
 		addRange(KindReplica, &now, "copies", max(was.LogEnd, now.LocalStart), now.LogEnd)
 	}
 	if isOpen {
-		addRange(KindReplica, &now, "syncs", max(was.DurableEnd, now.LocalStart), now.DurableEnd)
+		addRange(KindReplica, &now, "syncs", max(was.SyncedEnd, now.LocalStart), now.SyncedEnd)
+		assumed := synced.FirstNewlyAssumed(was.SyncedEnd, was.DurableEnd, now.SyncedEnd)
+		addRange(KindReplica, &now, "considers", assumed, now.DurableEnd, " durable without a sync")
 		addRange(KindReplica, &was, "deletes", was.LogStart, now.LogStart)
 		addRange(KindReplica, &now, "evicts", max(was.LocalStart, now.LogStart), now.LocalStart)
 		addRange(KindReplica, &now, "has uploaded", was.TieredEnd, now.TieredEnd)

@@ -63,7 +63,8 @@ type Replica struct {
 	LogStart         int64 `json:"log_start"`
 	LocalStart       int64 `json:"local_start"` // earlier offsets are only in the object store
 	LogEnd           int64 `json:"log_end"`
-	DurableEnd       int64 `json:"durable_end"`
+	SyncedEnd        int64 `json:"synced_end"`  // earlier records would survive a power loss, according to the disk
+	DurableEnd       int64 `json:"durable_end"` // as the broker believes
 	HighWatermark    int64 `json:"high_watermark"`
 	LastStableOffset int64 `json:"last_stable_offset"`
 	TieredEnd        int64 `json:"tiered_end"` // -1 except on the leader of a tiered topic

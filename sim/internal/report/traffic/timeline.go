@@ -40,12 +40,14 @@ const maxEvents = 200_000
 type Timeline struct {
 	kernel         *kernel.Kernel
 	page           page.Page
-	violated       bool            // a violation was recorded, so later events are ignored
-	pendingCommits []pendingCommit // the commits of the current step
+	violated       bool             // a violation was recorded, so later events are ignored
+	pendingCommits []*diskOperation // the commits of the current step
 	brokers        map[int]*brokerState
 	names          map[int]string // by node ID
 	decoder        *Decoder
-	leaderStates   map[string]leaderState // by partition name
+	leaderStates   map[string]leaderState       // by partition name
+	responses      map[time.Duration][]exchange // by the time at which they reached their clients
+	produces       []exchange                   // in the order of their arrival
 
 	lastNode       int // the node of the latest delivery
 	lastDeliveryAt task.Instant
@@ -55,7 +57,10 @@ type Timeline struct {
 // NewTimeline starts recording on the kernel. It wraps k.Trace and k.AfterStep, so other observers must set
 // those first.
 func NewTimeline(k *kernel.Kernel) *Timeline {
-	t := &Timeline{kernel: k, brokers: make(map[int]*brokerState), names: make(map[int]string), leaderStates: make(map[string]leaderState)}
+	t := &Timeline{
+		kernel: k, brokers: make(map[int]*brokerState), names: make(map[int]string),
+		leaderStates: make(map[string]leaderState), responses: make(map[time.Duration][]exchange),
+	}
 	t.decoder = NewDecoder(t.onCall)
 	trace, afterStep := k.Trace, k.AfterStep
 	k.Trace = func(e kernel.Event, in task.Input) {
@@ -79,7 +84,7 @@ func (t *Timeline) AddBroker(id int32, m *simworld.Machine, replicas func() *rep
 	if t == nil {
 		return
 	}
-	b := &brokerState{name: fmt.Sprintf("broker %d", id), diskName: fmt.Sprintf("disk %d", id), replicas: replicas, journalWrites: make(map[uint64][]page.Records)}
+	b := &brokerState{name: fmt.Sprintf("broker %d", id), diskName: fmt.Sprintf("disk %d", id), replicas: replicas, inFlight: make(map[uint64]*diskOperation)}
 	b.disk, b.replicaStates, b.beforeRestart = m.Disk, make(map[string]replicaState), make(map[string]replicaState)
 	t.brokers[m.Node.ID], t.names[m.Node.ID] = b, b.name
 	before := m.Disk.OnProgress
@@ -114,14 +119,17 @@ func (t *Timeline) RecordViolation(invariant, happened string) {
 	} else {
 		t.afterStep(t.lastNode) // checkers run before the recorder sees the step
 	}
-	t.markLastResponses()
 	t.recordPendingRequests(invariant)
+	t.recordPendingOperations()
+	if !page.IsAboutDisk(invariant) {
+		t.markLastResponses()
+	}
 	t.add(page.Event{Mark: page.Broken, Text: happened})
 	t.page.Invariant, t.page.Happened, t.violated = invariant, happened, true
 }
 
-// Page returns the page for the first violation, or nil if there is none. clients are additional
-// client events, and may be nil.
+// Page returns the page for the first violation, or nil if there is none. clients is nil, or the
+// result of page.ClientEvents.
 func (t *Timeline) Page(clients []page.Event) *page.Page {
 	if t == nil || !t.violated {
 		return nil
@@ -129,31 +137,16 @@ func (t *Timeline) Page(clients []page.Event) *page.Page {
 	p := t.page
 	end := p.Events[len(p.Events)-1]
 	p.Events = slices.Clone(p.Events[:len(p.Events)-1])
-	leaders := t.firstWriters()
-	for _, e := range clients {
-		if e.At > end.At {
-			continue
+	clients = slices.Clone(clients)
+	for i := 1; i < len(clients); i++ {
+		if clients[i].Mark == page.Answered { // it follows the beginning of its operation
+			t.addPeers(&clients[i-1], &clients[i])
 		}
-		if len(e.Of) == 1 && (e.Mark == page.Sent || e.Mark == page.Answered) {
-			e.Whom = leaders[e.Of[0]]
-		}
-		p.Events = append(p.Events, e)
 	}
+	p.Events = append(p.Events, slices.DeleteFunc(clients, func(e page.Event) bool { return e.At > end.At })...)
 	p.Events = append(p.Events, end)
 	p.MarkMentionedEvidence()
 	return &p
-}
-
-// firstWriters maps record ranges to the broker that appended them first, which is the one that
-// received them from the producer.
-func (t *Timeline) firstWriters() map[page.Records]string {
-	first := make(map[page.Records]string)
-	for _, e := range t.page.Events {
-		if e.Mark == page.Written && e.Whom == "" && first[e.Of[0]] == "" {
-			first[e.Of[0]] = e.Who
-		}
-	}
-	return first
 }
 
 func (t *Timeline) add(e page.Event) {

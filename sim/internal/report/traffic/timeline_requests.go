@@ -30,6 +30,7 @@ func (t *Timeline) onDelivery(e kernel.Event, in task.Input) {
 
 // onCall records a request together with its outcome, once that is known.
 func (t *Timeline) onCall(c *Call) {
+	t.recordExchange(c)
 	switch c.State {
 	case Waiting:
 		return
@@ -51,10 +52,12 @@ func (t *Timeline) waited(c *Call) time.Duration {
 // unnamedLane is the lane of nodes without a name, such as the clone of a broker.
 const unnamedLane = "another machine"
 
+func (t *Timeline) laneOf(node int) string { return cmp.Or(t.names[node], unnamedLane) }
+
 func (t *Timeline) recordCall(c *Call, mark page.Mark, outcome string) *page.Event {
-	subject, server := c.Subject, cmp.Or(t.names[c.Server], unnamedLane)
+	subject, server := c.Subject, t.laneOf(c.Server)
 	t.add(page.Event{
-		At: time.Duration(c.ArrivedAt), Who: cmp.Or(t.names[c.Client], unnamedLane), Whom: server, Mark: mark,
+		At: time.Duration(c.ArrivedAt), Who: t.laneOf(c.Client), Whom: server, Mark: mark,
 		Text:    fmt.Sprintf("sends %s to %s %s", c.Name, server, outcome),
 		Subject: &subject, Request: fmt.Sprintf("v%d %s", c.Header.RequestApiVersion, c.Request), Response: c.Response,
 	})
@@ -68,12 +71,12 @@ const (
 )
 
 // recordPendingRequests records the requests that are in flight at the time of a violation. Those
-// that arrived in the violating step are evidence.
+// that arrived in the violating step are evidence, unless the check reads only the disk.
 func (t *Timeline) recordPendingRequests(invariant string) {
 	isAboutTime := slices.Contains([]string{"Liveness", "Standstill", "GoesOnWithout"}, invariant)
 	for i, c := range t.decoder.Pending() {
-		e := t.recordCall(c, page.Lost, fmt.Sprintf("and has had no response for %v", t.waited(c)))
-		if c.ArrivedAt == t.kernel.Now() && c.Server == t.lastNode {
+		e := t.recordCall(c, page.Waiting, fmt.Sprintf("and has had no response for %v", t.waited(c)))
+		if c.ArrivedAt == t.kernel.Now() && c.Server == t.lastNode && !page.IsAboutDisk(invariant) {
 			e.Mark, e.Text, e.Proof = page.Sent, fmt.Sprintf("sends %s to %s, which arrives in the step of the violation", c.Name, e.Whom), true
 		}
 		e.Proof = e.Proof || isAboutTime && i < maxEvidenceWaiters && t.waited(c) > minEvidenceWait
