@@ -222,6 +222,13 @@ func TestASweepNamesTheHighestRate(t *testing.T) {
 	}
 }
 
+func TestASweepOfTheDeadlineShowsAvailability(t *testing.T) {
+	text := reportOf(t, newTestStudy(t, "sweep=deadline=10ms,1s", "")).Text()
+	if !strings.Contains(text, "AVAILABILITY") || strings.Contains(text, "within 10ms") {
+		t.Errorf("got\n%s\nwant the availability at each deadline", text)
+	}
+}
+
 func TestTimelinesMarkFaults(t *testing.T) {
 	r := reportOf(t, newTestStudy(t, "fault=broker=1 destroy at=1s; fault=broker=2 pause", "", "acks=1"))
 	// Only the timeline of the worst seed can show a fault whose time is random.

@@ -43,10 +43,14 @@ func (r *Report) table() (rows []tableRow) {
 	return rows
 }
 
-// notes returns the sentences below the table.
+// notes returns the sentences below the table, except for the capacities.
 func (r *Report) notes() []string {
-	notes := []string{fmt.Sprintf("Means of %s. Availability is the share of sends that were acknowledged within %v.",
-		cli.Pluralize(r.Seeds, "seed"), r.Load.Deadline)}
+	deadline := r.Load.Deadline.String()
+	if slices.ContainsFunc(r.Arms, func(a ArmReport) bool { return a.Load.Deadline != r.Load.Deadline }) {
+		deadline = "their own deadline"
+	}
+	notes := []string{fmt.Sprintf("Means of %s. Availability is the share of sends that were acknowledged within %s.",
+		cli.Pluralize(r.Seeds, "seed"), deadline)}
 	if r.MissingSeeds > 0 {
 		notes = append(notes, fmt.Sprintf("Incomplete: %d of %d seeds have not run yet.", r.MissingSeeds, r.Seeds+r.MissingSeeds))
 	}
@@ -70,7 +74,7 @@ func (r *Report) notes() []string {
 		notes = append(notes, fmt.Sprintf("Plans and the viewer number the dedicated controllers first, so broker=1 of %q is their broker %d.",
 			r.Arms[i].Name, r.Arms[i].Controllers+1))
 	}
-	return append(notes, r.capacityNotes()...)
+	return notes
 }
 
 func (a *ArmReport) warnings() (warnings []string) {
@@ -110,7 +114,7 @@ func (r *Report) Text() string {
 			fmt.Fprintln(w, strings.Join([]string{row.Metric, row.Arm, row.Mean, row.Difference, row.Interval, row.Verdict}, "\t"))
 		}
 	}
-	fmt.Fprintf(w, "\n%s\n\nARM\tWORST SEED\tOPEN WITH\n", strings.Join(r.notes(), "\n"))
+	fmt.Fprintf(w, "\n%s\n\nARM\tWORST SEED\tOPEN WITH\n", strings.Join(append(r.capacityNotes(), r.notes()...), "\n"))
 	for _, arm := range r.Arms {
 		fmt.Fprintf(w, "%s\t%d\t%s\n", cli.EscapeControls(arm.Name), arm.WorstSeed, arm.ViewCommand)
 	}
@@ -130,6 +134,7 @@ func (r *Report) page(plots string) (string, error) {
 		return "", err
 	}
 	data := map[string]any{"Report": r, "Rows": r.table(), "Notes": r.notes(), "Plots": template.HTML(plots)}
+	data["Capacities"] = r.capacityNotes()
 	if r.Sweep != nil {
 		data["Points"] = r.sweepTable()
 	}

@@ -120,6 +120,9 @@ func (r *Report) capacityNotes() (notes []string) {
 // sweepMetrics returns the metrics of the sweep's table and curves.
 func (r *Report) sweepMetrics() []Metric {
 	shown := []Metric{LatencyP50, LatencyP99, Throughput, produceRequests}
+	if r.Sweep.Key == "deadline" {
+		shown = append(shown, availability)
+	}
 	for _, m := range []Metric{PausedTime, Reprocessed, lost, Unacked} {
 		if r.isEverNonzero(m) {
 			shown = append(shown, m)
