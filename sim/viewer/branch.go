@@ -1,6 +1,7 @@
 package viewer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -37,7 +38,7 @@ type faultOutcome struct {
 }
 
 func (v *Viewer) recordBranch(s source) (*run, error) {
-	original, err := v.open(source{Lesson: s.Lesson, Plan: s.Plan})
+	original, err := v.open(source{Lesson: s.Lesson, Plan: s.Plan, IsOwn: s.IsOwn})
 	switch {
 	case err != nil:
 		return nil, err
@@ -48,11 +49,22 @@ func (v *Viewer) recordBranch(s source) (*run, error) {
 	}
 	p, first := original.plan.Clone(), s.Faults[0].At
 	p.Expect, p.Reach, p.Scenarios = "", nil, nil // scenarios have their own clusters, which no added fault affects
-	for _, f := range s.Faults {
+	// The faults are added in the order of their times, because an earlier one can make a later one redundant.
+	order := make([]int, len(s.Faults))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(s.Faults[a].At, s.Faults[b].At) })
+	isRedundant := make([]bool, len(s.Faults))
+	for _, i := range order {
+		f := &s.Faults[i]
+		first, isRedundant[i] = min(first, f.At), f.Kind == crashClient && f.isClientDown(p)
+		if isRedundant[i] {
+			continue
+		}
 		if err := f.addTo(p); err != nil {
 			return nil, fmt.Errorf("the fault was not applied: %w", err)
 		}
-		first = min(first, f.At)
 	}
 	r, err := record(p, original.lesson, v.Options, s.Faults[len(s.Faults)-1].At)
 	if err != nil {
@@ -60,8 +72,12 @@ func (v *Viewer) recordBranch(s source) (*run, error) {
 	}
 	r.Start.Show = original.Start.Show
 	r.Captions = slices.DeleteFunc(r.Captions, func(c caption) bool { return c.At > first })
-	for _, f := range s.Faults {
-		r.Faults = append(r.Faults, f.outcome(r.timeline))
+	for i, f := range s.Faults {
+		if isRedundant[i] {
+			r.Faults = append(r.Faults, faultOutcome{f.At, fmt.Sprintf("client %d is already down", f.Node)})
+		} else {
+			r.Faults = append(r.Faults, f.outcome(r.timeline))
+		}
 	}
 	if d := firstDifference(r.timeline, original.timeline); d != nil && d.At <= first && r.From == original.From {
 		r.notef("This branch already differs from the original at %v, "+
@@ -90,7 +106,7 @@ func (f *addedFault) addTo(p *plan.Plan) error {
 	case "crash":
 		added.Kind, added.Down = plan.Crash, f.For
 	case "power":
-		added.Kind, added.Down, added.Flag = plan.Power, f.For, true // the flag makes it immediate
+		added.Kind, added.Down = plan.Power, f.For
 	case "slow":
 		added.Kind, added.For, added.Number = plan.SlowDisk, f.For, slowDiskFactor
 	case "cut":

@@ -23,6 +23,14 @@ func crashableClients(p *plan.Plan) []uint64 {
 	return ids
 }
 
+// isClientDown reports whether a crash of the plan lasts beyond the time of the fault.
+func (f *addedFault) isClientDown(p *plan.Plan) bool {
+	isOngoing := func(c plan.ClientCrash) bool { return c.At <= f.At+1 && f.At+1 < min(c.At+c.Down, p.Virtual) }
+	return slices.ContainsFunc(p.Clients, func(c plan.Client) bool {
+		return c.ID == uint64(f.Node) && slices.ContainsFunc(c.Crashes, isOngoing)
+	})
+}
+
 func (f *addedFault) addClientCrash(p *plan.Plan) error {
 	i := slices.IndexFunc(p.Clients, func(c plan.Client) bool { return c.ID == uint64(f.Node) })
 	if i < 0 {

@@ -6,8 +6,7 @@
 //
 // # Lessons
 //
-// A lesson is a plan with these comments, which the page reads in "Edit plan" but not from a file
-// that "barnabas sim view" opens:
+// A lesson is a plan with these comments, in a file or in "Edit plan":
 //
 //	# Lesson: A failover
 //	# Show: orders-0
@@ -33,6 +32,6 @@
 //   - A row is drawn from the replica's offsets and leader epochs, and not from its bytes. So
 //     corruption appears once the broker has found it, and the gaps of compaction once that broker
 //     has compacted its own files.
-//   - A plan from a link or from "Edit plan" is limited in size, for example to one virtual minute
-//     and 9 nodes. The playground stops a run after two minutes.
+//   - A plan from someone else's link is limited in size, for example to one virtual minute and 9
+//     nodes. The playground stops a run after two minutes.
 package viewer

@@ -33,7 +33,8 @@ type frame struct {
 	Clients  []client                 `json:"clients"`
 	Crashed  []string                 `json:"crashed"`  // the clients that are down
 	Messages []inspect.Event          `json:"messages"` // in flight, or just arrived
-	Events   []*inspect.Event         `json:"events"`   // the latest, oldest first
+	Events   []*inspect.Event         `json:"events"`   // the latest, or a search's nearest; oldest first
+	Skipped  int                      `json:"skipped"`  // the selected events before Events
 	Matches  int                      `json:"matches"`  // the events of the whole run that the filter selects
 	Marks    []mark                   `json:"marks"`
 	Previous map[string]time.Duration `json:"previous"` // by the kind of stop
@@ -80,10 +81,20 @@ func (r *run) frame(q *frameQuery) *frame {
 	}
 	x := r.index
 	past := sort.Search(len(x.events), func(i int) bool { return x.events[i].At > q.At })
+	first, end := max(0, past-maxShownEvents), past
+	if q.Search != "" {
+		end = min(len(x.events), max(past+maxShownEvents/2, maxShownEvents))
+		first = max(0, end-maxShownEvents)
+	}
 	f := &frame{
 		cluster: *clusterAt(r.timeline, q), Clients: x.clients, Marks: x.marks, Messages: messagesAt(r.timeline, q),
-		Events: append([]*inspect.Event{}, x.events[max(0, past-maxShownEvents):past]...), Matches: len(x.events),
+		Events: []*inspect.Event{}, Skipped: first, Matches: len(x.events),
 		Previous: make(map[string]time.Duration), Next: make(map[string]time.Duration), Life: r.lifeOf(q.Record),
+	}
+	for _, e := range x.events[first:end] {
+		shown := *e
+		shown.Text = r.controllers.rename(e.Text)
+		f.Events = append(f.Events, &shown)
 	}
 	f.Objects, f.Crashed = r.timeline.ObjectsAt(q.At), r.timeline.ClientsDownAt(q.At)
 	for kind, stops := range x.stops {

@@ -55,7 +55,8 @@ func concerns(e *inspect.Event, show string) bool {
 
 func (r *run) selects(f *filter, e *inspect.Event) bool {
 	if f.Search != "" {
-		return strings.Contains(strings.ToLower(e.Text+"\n"+e.Detail), strings.ToLower(f.Search))
+		text := r.controllers.rename(e.Text) + "\n" + e.Detail
+		return strings.Contains(strings.ToLower(text), strings.ToLower(f.Search))
 	}
 	isOfChecker := e.Message != nil && (e.Message.From == inspect.Checker || e.Message.To == inspect.Checker)
 	isForExperts := r.IsLesson && (e.Kind == inspect.KindLog || e.Kind == inspect.KindTrace || isOfChecker)
@@ -85,7 +86,7 @@ func (r *run) newIndex(f filter) *eventIndex {
 		case e.Kind == inspect.KindElection || e.Kind == inspect.KindFault || e.Kind == inspect.KindViolation:
 			addStop(string(e.Kind), e.At)
 			if e.At >= nextMark[e.Kind] {
-				x.marks, nextMark[e.Kind] = append(x.marks, mark{e.At, e.Kind, e.Text}), e.At+(r.End-r.From)/maxMarks
+				x.marks, nextMark[e.Kind] = append(x.marks, mark{e.At, e.Kind, r.controllers.rename(e.Text)}), e.At+(r.End-r.From)/maxMarks
 			}
 		case e.Message != nil && e.Batch != 0 && !strings.HasPrefix(e.Message.To, "broker "):
 			x.addClient(e.Message.To, strings.HasPrefix(e.Message.Label, "ack "))

@@ -29,7 +29,8 @@ type lesson struct {
 	title, summary string
 	show           string // a topic or a partition, or ""
 	cues           []cue
-	isGuided       bool // the plan was written with cues, so the page omits what only experts need
+	comments       string // the lines that it was read from
+	isGuided       bool   // the plan was written with cues, so the page omits what only experts need
 }
 
 // cue is a caption for the first matching event after that of the previous cue. Lessons name no
@@ -52,7 +53,7 @@ const maxPatternBytes = 200
 var captionLine = regexp.MustCompile(`^#(   | *\t)`)
 
 func parseLesson(text string) (*lesson, error) {
-	l := &lesson{title: "Your plan"}
+	l := &lesson{}
 	for i, line := range strings.Split(text, "\n") {
 		keyword, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
 		switch {
@@ -73,7 +74,10 @@ func parseLesson(text string) (*lesson, error) {
 		case captionLine.MatchString(line) && len(l.cues) > 0:
 			last := &l.cues[len(l.cues)-1]
 			last.text = strings.TrimSpace(last.text + " " + strings.TrimSpace(line[1:]))
+		default:
+			continue
 		}
+		l.comments += line + "\n"
 	}
 	return l, nil
 }
@@ -82,6 +86,9 @@ func parseLesson(text string) (*lesson, error) {
 // and marks that lesson's title. They are tested only for their own plan. It reports whether it has
 // removed any.
 func (l *lesson) dropBuiltInClaims(p *plan.Plan) bool {
+	if l.comments == "" {
+		return false
+	}
 	count, text := len(l.cues), p.String()
 	var others []*lesson
 	for _, name := range lessonNames {

@@ -9,7 +9,7 @@ import (
 	"barnabas/sim/plan"
 )
 
-// Limits of what the page sends, which may come from a link. The simulator's event budget bounds the
+// Limits of a plan from a link. The simulator's event budget bounds the
 // work of a plan within them.
 const (
 	maxPlanBytes   = 64 << 10
@@ -32,13 +32,13 @@ const (
 // recordOverhead is about the size of a record with an empty value.
 const recordOverhead = 32
 
-// parseUntrusted parses a plan that must be small enough for a browser.
+// parseUntrusted parses a plan that a stranger may have written.
 func parseUntrusted(text string) (*plan.Plan, error) {
 	var exceeded error
 	limit := func(what string, got, most int) {
 		if got > most && exceeded == nil {
-			exceeded = fmt.Errorf("the plan is too large for this page: %s: got %d, want at most %d; "+
-				"open its file with barnabas sim view", what, got, most)
+			exceeded = fmt.Errorf("the plan is too large for a link: %s: got %d, want at most %d; "+
+				"paste it into Edit plan, or open its file with barnabas sim view", what, got, most)
 		}
 	}
 	limit("bytes", len(text), maxPlanBytes)

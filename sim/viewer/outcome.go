@@ -17,6 +17,7 @@ type outcome struct {
 	Verdict   sim.Verdict     `json:"verdict"`
 	Badge     badge           `json:"badge"`
 	Totals    sim.BatchTotals `json:"totals"`
+	Topics    []string        `json:"topics"`    // those that Totals cover
 	Violation *violation      `json:"violation"` // the first, or nil
 
 	firstLost *sim.Batch // nil if no acknowledged batch was lost
@@ -48,6 +49,12 @@ type violation struct {
 func outcomeOf(result *sim.Result) outcome {
 	o := outcome{Digest: fmt.Sprintf("%016x", result.Digest), Verdict: result.Verdict(), Totals: result.BatchTotals()}
 	o.Badge = cmp.Or(badges[o.Verdict], badge{"warning", string(o.Verdict)})
+	o.Topics = []string{}
+	for i := range result.Batches {
+		if topic := result.Batches[i].Topic; !slices.Contains(o.Topics, topic) {
+			o.Topics = append(o.Topics, topic)
+		}
+	}
 	if i := slices.IndexFunc(result.Batches, func(b sim.Batch) bool { return b.Fate == sim.BatchLost }); i >= 0 {
 		o.firstLost = new(result.Batches[i])
 	}

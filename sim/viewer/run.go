@@ -17,12 +17,13 @@ import (
 // run is a recorded plan.
 type run struct {
 	summary
-	source   source
-	plan     *plan.Plan
-	lesson   *lesson
-	timeline *inspect.Timeline
-	baseline *inspect.Timeline // the run without the plan's mutant and variant, or nil
-	index    *eventIndex       // of the latest frame
+	source      source
+	plan        *plan.Plan
+	lesson      *lesson
+	timeline    *inspect.Timeline
+	baseline    *inspect.Timeline // the run without the plan's mutant and variant, or nil
+	controllers controllerNames
+	index       *eventIndex // of the latest frame
 }
 
 // summary is what the page shows of a run at every instant.
@@ -80,17 +81,20 @@ func record(p *plan.Plan, l *lesson, o sim.Options, at time.Duration) (*run, err
 	if t.End < t.From {
 		return nil, fmt.Errorf("the run ends at %v, before %v", t.End, at)
 	}
-	r := &run{plan: p, lesson: l, timeline: t, summary: summary{
-		Title: l.title, Scenario: t.Scenario, Plan: p.String(), outcome: found, From: t.From, End: t.End,
+	r := &run{plan: p, lesson: l, timeline: t, controllers: controllersOf(t), summary: summary{
+		Title: l.title, Scenario: t.Scenario, Plan: l.comments + p.String(), outcome: found, From: t.From, End: t.End,
 		Captions: l.captions(t), Faults: []faultOutcome{}, Notes: []string{},
 		IsLesson: l.isGuided, Crashable: crashableClients(p),
 	}}
-	if l.isGuided && found.Violation == nil && t.Scenario == "" { // the final checks are no part of a lesson
+	if l.isGuided && found.Violation == nil && t.Scenario == "" && at <= p.Virtual { // the final checks are no part of a lesson
 		r.End = min(t.End, max(p.Virtual, t.From))
 		r.Captions = slices.DeleteFunc(r.Captions, func(c caption) bool { return c.At > r.End })
 	}
 	if t.IsTruncated || t.From > 0 {
 		r.notef("The run is too large to keep whole, so this is the part from %v to %v. --at chooses another.", t.From, t.End)
+	}
+	if late := lateFaults(p); late > 0 {
+		r.notef("Faults after the plan's virtual time of %v are not applied. It has %d of them.", p.Virtual, late)
 	}
 	if p.Load != nil {
 		r.notef("This run measures a load, which begins at %v. It checks only for lost records and failed brokers.", p.Load.From)
@@ -110,6 +114,23 @@ func record(p *plan.Plan, l *lesson, o sim.Options, at time.Duration) (*run, err
 		err = r.compare(o)
 	}
 	return r, err
+}
+
+// lateFaults counts the faults that are due after the plan's virtual time.
+func lateFaults(p *plan.Plan) (count int) {
+	for _, f := range p.Faults {
+		if f.At > p.Virtual {
+			count++
+		}
+	}
+	for _, c := range p.Clients {
+		for _, crash := range c.Crashes {
+			if crash.At >= p.Virtual {
+				count++
+			}
+		}
+	}
+	return count
 }
 
 func (r *run) notef(format string, arguments ...any) {

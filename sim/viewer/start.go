@@ -31,11 +31,14 @@ func (r *run) chooseStart(at time.Duration) start {
 		return start{At: r.Captions[0].At, Show: s.Show}
 	}
 	if at == 0 {
-		hasRecords := false
-		s.At = min(r.End, r.plan.Virtual) / 2
+		hasRecords, begin := false, time.Duration(0)
+		if r.plan.Load != nil {
+			begin = r.plan.Load.From
+		}
+		s.At = (begin + min(r.End, r.plan.Virtual)) / 2
 		for _, e := range t.Events {
 			hasRecords = hasRecords || e.Batch != 0 && concerns(&e, s.Show)
-			if hasRecords && e.Kind == inspect.KindFault && e.At < r.plan.Virtual {
+			if hasRecords && e.Kind == inspect.KindFault && e.At >= begin && e.At < r.plan.Virtual {
 				s.At = e.At
 				break
 			}

@@ -1,6 +1,7 @@
 package viewer
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,8 +17,9 @@ import (
 // Viewer responds to the requests of the page. It switches the process's mutant, so no other
 // simulation may run meanwhile. The zero value offers only the lessons and the page's own plans.
 type Viewer struct {
-	Plan    *plan.Plan    // opens first, and is exempt from the limits on the page's plans; may be nil
-	Title   string        // of Plan
+	Plan    *plan.Plan    // opens first; may be nil
+	Text    string        // the file of Plan, if it has one, whose comments may make it a lesson
+	Title   string        // of Plan, unless it is a lesson
 	At      time.Duration // where Plan opens; 0 means at its first violation or fault
 	Options sim.Options
 
@@ -38,6 +40,7 @@ type request struct {
 type source struct {
 	Lesson string       `json:"lesson"`
 	Plan   string       `json:"plan"`
+	IsOwn  bool         `json:"is_own"` // the user has written Plan, which exempts it from the limits on links
 	Faults []addedFault `json:"faults"`
 }
 
@@ -100,7 +103,7 @@ func (v *Viewer) open(s source) (r *run, err error) {
 }
 
 func (v *Viewer) recordOriginal(s source) (*run, error) {
-	text := s.Plan
+	text, parse := s.Plan, parseUntrusted
 	switch {
 	case s.Lesson != "":
 		file, err := lessonFiles.ReadFile(lessonPath(s.Lesson))
@@ -111,27 +114,41 @@ func (v *Viewer) recordOriginal(s source) (*run, error) {
 	case text == "" && v.Plan == nil:
 		return nil, errors.New("the plan is empty")
 	case text == "":
-		return record(v.Plan, &lesson{title: v.Title}, v.Options, v.At)
+		return v.recordText(v.Plan, v.Text, v.Title, v.At)
+	case s.IsOwn:
+		parse = plan.Parse
 	}
-	p, err := parseUntrusted(text)
+	p, err := parse(text)
 	if err != nil {
 		return nil, err
 	}
+	return v.recordText(p, text, "Your plan", 0)
+}
+
+// recordText records a plan with the lesson in the comments of text. Flags may have changed the plan
+// since it was read from that text.
+func (v *Viewer) recordText(p *plan.Plan, text, title string, at time.Duration) (*run, error) {
 	l, err := parseLesson(text)
 	if err != nil {
 		return nil, err
 	}
+	l.title = cmp.Or(l.title, title)
 	isEdited := l.dropBuiltInClaims(p)
-	r, err := record(p, l, v.Options, 0)
+	r, err := record(p, l, v.Options, at)
 	if err != nil {
 		return nil, err
 	}
-	r.Plan = text // with its captions and abbreviations
+	if written, err := plan.Parse(text); err == nil && written.String() == p.String() {
+		r.Plan = text // with all its comments and abbreviations
+	}
 	if isEdited {
 		r.notef("The lesson's captions are hidden, because they may not be true of the edited plan.")
 	}
 	if placed := len(r.Captions); placed < len(l.cues) {
 		r.notef("Caption %d and those after it are missing, because no event matches %s.", placed+1, l.cues[placed].event)
+	}
+	if at > 0 && len(r.Captions) > 0 {
+		r.Start.At = min(at, r.End)
 	}
 	return r, nil
 }

@@ -77,7 +77,7 @@ func TestUnappliedFaultReportsWhy(t *testing.T) {
 		return f
 	}
 	r := mustOpen(t, &v, oneBroker+moreNodes+"set durability replicated\nset min.insync.replicas 2\n"+producer,
-		fault("power", 2, 0), later(fault("power", 3, 0), time.Millisecond), later(fault("crash", 2, 0), 2*time.Millisecond))
+		fault("power", 2, 0), later(fault("power", 3, 0), 2*maxFaultDelay), later(fault("crash", 2, 0), 4*maxFaultDelay))
 	for i, want := range []string{"", "the fault budget vetoes", "broker 2 is already down"} {
 		if got := r.Faults[i].Reason; !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("fault %d: got %q, want %q", i, got, want)

@@ -90,9 +90,15 @@ func writePlan(path string, p *plan.Plan, comments []string) error {
 
 // readPlan parses and validates a plan file.
 func (s *Simulator) readPlan(path string) (*plan.Plan, error) {
+	parsed, _, err := s.readPlanText(path)
+	return parsed, err
+}
+
+// readPlanText also returns the text of the file.
+func (s *Simulator) readPlanText(path string) (*plan.Plan, string, error) {
 	file, err := textfile.ReadBytes(path, plan.MaxBytes)
 	if err != nil {
-		return nil, fmt.Errorf("could not read the plan: %w", err)
+		return nil, "", fmt.Errorf("could not read the plan: %w", err)
 	}
 	var parsed *plan.Plan
 	written, err := textfile.DecodeWithComments(file)
@@ -103,20 +109,26 @@ func (s *Simulator) readPlan(path string) (*plan.Plan, error) {
 		err = s.extensions.Check(parsed)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, "", fmt.Errorf("%s: %w", path, err)
 	}
-	return parsed, nil
+	return parsed, written, nil
 }
 
 // loadPlan reads the plan that args names and enables its mutant. On failure it returns nil and the
 // exit code.
 func (p *runner) loadPlan(path string, args []string, withoutMutant bool) (loaded *plan.Plan, code int) {
+	loaded, _, code = p.loadPlanText(path, args, withoutMutant)
+	return loaded, code
+}
+
+// loadPlanText also returns the text of the file.
+func (p *runner) loadPlanText(path string, args []string, withoutMutant bool) (loaded *plan.Plan, text string, code int) {
 	if len(args) != 1 {
-		return nil, p.FailUsage(path, cli.Usagef("specify exactly one plan FILE, as written by %s --save", p.path("run")))
+		return nil, "", p.FailUsage(path, cli.Usagef("specify exactly one plan FILE, as written by %s --save", p.path("run")))
 	}
-	loaded, err := p.readPlan(args[0])
+	loaded, text, err := p.readPlanText(args[0])
 	if err != nil {
-		return nil, p.Fail(path, err)
+		return nil, "", p.Fail(path, err)
 	}
 	if withoutMutant {
 		loaded.Mutant = ""
@@ -126,10 +138,10 @@ func (p *runner) loadPlan(path string, args []string, withoutMutant bool) (loade
 	var usage cli.UsageError
 	switch {
 	case errors.As(err, &usage):
-		return nil, p.FailUsage(path, err)
+		return nil, "", p.FailUsage(path, err)
 	case err != nil:
-		return nil, p.Fail(path, err)
+		return nil, "", p.Fail(path, err)
 	}
 	p.EnableMutant(c.mutant.ID)
-	return loaded, cli.ExitOK
+	return loaded, text, cli.ExitOK
 }

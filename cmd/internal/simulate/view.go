@@ -44,13 +44,13 @@ func prepareView(p *runner, flags *pflag.FlagSet) func() int {
 		}
 		switch {
 		case flags.NArg() > 0:
-			loaded, code := p.loadPlan(path, flags.Args(), *withoutMutant)
+			loaded, text, code := p.loadPlanText(path, flags.Args(), *withoutMutant)
 			if loaded == nil {
 				return code
 			}
 			p.EnableMutant(mutant.None) // the viewer enables it for each run that has it
 			loaded.Variant = cmp.Or(f.variant, loaded.Variant)
-			v.Plan, v.Title = loaded, filepath.Base(flags.Arg(0))
+			v.Plan, v.Text, v.Title = loaded, text, filepath.Base(flags.Arg(0))
 		case flags.Changed("seed"):
 			c, err := f.campaign(p)
 			if err != nil {

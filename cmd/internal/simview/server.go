@@ -19,8 +19,8 @@ import (
 //go:embed web
 var web embed.FS
 
-// maxRequestBytes exceeds the largest plan that the viewer accepts, even if JSON escapes all of it.
-const maxRequestBytes = 1 << 20
+// maxRequestBytes exceeds the plan of a seed that runs for an hour.
+const maxRequestBytes = 32 << 20
 
 // Server serves the page on the loopback interface.
 type Server struct {

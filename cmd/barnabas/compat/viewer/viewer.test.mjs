@@ -5,15 +5,17 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { readFile } from "node:fs/promises";
+import { existsSync, statSync, watch } from "node:fs";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { createServer } from "node:http";
+import { tmpdir } from "node:os";
 import { basename, extname } from "node:path";
 import { after, test } from "node:test";
 
 import { launchBrowser } from "../console/browser.mjs";
 import { lessons, load, settle, startViewer } from "./page.mjs";
 
-const { BARNABAS = "", PLAYGROUND, SCREENSHOTS } = process.env;
+const { BARNABAS = "", FIREFOX, PLAYGROUND, SCREENSHOTS } = process.env;
 const sizes = { narrow: { width: 390, height: 844 }, laptop: { width: 1366, height: 740 } };
 const markup = "</script><img src=x onerror=document.body.remove()>";
 const smallPlan = `barnabas plan 1\nseed 1\nvirtual 1s\ndisk ordered\ntopic orders
@@ -31,7 +33,8 @@ await once(site, "listening");
 const { port } = /** @type {import("node:net").AddressInfo} */ (site.address());
 
 const server = await startViewer('"$BARNABAS" sim view');
-const browser = await launchBrowser();
+const downloadsPath = await mkdtemp(`${tmpdir()}/downloads-`);
+const browser = await launchBrowser({ downloadsPath });
 /** @type {import("./page.mjs").Page} */
 const page = await browser.newPage({ viewport: sizes.laptop });
 page.setDefaultTimeout(180_000);
@@ -44,6 +47,7 @@ after(async () => {
   await browser.close();
   server.stop();
   site.close();
+  await rm(downloadsPath, { recursive: true, force: true });
 });
 
 /** @param {string} selector */
@@ -53,6 +57,33 @@ const now = async () => Number(await page.locator(".now").getAttribute("data-at"
 const press = (key) => page.keyboard.press(key).then(() => settle(page));
 /** @param {string} name */
 const click = (name) => page.getByRole("button", { name, exact: true }).first().click().then(() => settle(page));
+const reload = () => page.reload().then(() => settle(page));
+
+/**
+ * Returns the path of the next download. Playwright reports none for Firefox, which creates an empty
+ * file and then replaces it with the complete one.
+ * @returns {Promise<string>}
+ */
+function nextDownload() {
+  if (!FIREFOX) return page.waitForEvent("download").then((file) => file.path());
+  return new Promise((resolve, reject) => {
+    const watcher = watch(downloadsPath, { signal: AbortSignal.timeout(180_000) }, (_, name) => {
+      const path = `${downloadsPath}/${name}`;
+      if (!path.endsWith(".plan") || !existsSync(path) || statSync(path).size === 0) return;
+      resolve(path);
+      watcher.close();
+    }).on("close", () => reject(new Error("nothing was downloaded")));
+  });
+}
+
+/**
+ * Clicks a button, and returns the path of the file that it saves.
+ * @param {string} name
+ */
+async function download(name) {
+  const [path] = await Promise.all([nextDownload(), click(name)]);
+  return path;
+}
 
 /**
  * @param {string} old
@@ -132,8 +163,7 @@ for (const [form, url] of Object.entries({ server: server.url, playground: `http
     assert.match(await text(".added.warning"), /Not applied: broker \d is already down/);
     const [digest, at] = [await text(".digest"), await now()];
     assert.notEqual(digest, original);
-    const [download] = await Promise.all([page.waitForEvent("download"), click("Download plan")]);
-    assert.equal(simulate("replay", await download.path()).digest, digest);
+    assert.equal(simulate("replay", await download("Download plan")).digest, digest);
     await load(page, page.url());
     assert.deepEqual([await text(".digest"), await now(), await text(".verdict")], [digest, at, "Guarantees held"]);
     await click("Back to the original");
@@ -183,13 +213,77 @@ for (const [form, url] of Object.entries({ server: server.url, playground: `http
     for (const selector of ["h1", ".caption", ".runs"]) assert((await text(selector)).includes(markup), selector);
     assert.equal(await page.locator("img").count(), 1);
 
+    await load(page, `${url}&${new URLSearchParams({ plan: smallPlan.replace("virtual 1s", "virtual 1h") })}`);
+    assert.match(await text(".toast"), /too large for a link/);
+  });
+
+  test(`${form}: edits survive Escape and a reload, an error selects its line, and a large plan runs`, async () => {
+    await load(page, `${url}&${new URLSearchParams({ plan: smallPlan })}`);
+    const editor = page.locator("textarea");
+    const broken = smallPlan.replace("disk ordered", "disk sorted");
     await click("Edit plan");
-    await page.locator("textarea").fill(smallPlan.replace("virtual 1s", "virtual 1h"));
+    await editor.fill(broken);
+    await press("Escape");
+    await reload();
+    await click("Edit plan");
+    assert.equal(await editor.inputValue(), broken);
     await click("Run");
-    assert.match(await text("#editor-error"), /too large/);
-    await page.locator("textarea").fill(smallPlan);
+    const selected = await editor.evaluate((/** @type {HTMLTextAreaElement} */ e) => e.value.slice(e.selectionStart, e.selectionEnd));
+    assert.deepEqual([selected, (await text("#editor-lines")).split("\n").length], ["disk sorted", broken.split("\n").length]);
+    if (SCREENSHOTS) await page.screenshot({ path: `${SCREENSHOTS}/editor.png` });
+    assert.equal(await readFile(await download("Save to a file"), "utf8"), broken);
+    await click("Discard edits");
+    assert.equal(await editor.inputValue(), smallPlan);
+
+    await editor.fill(`# Lesson: Large\n${smallPlan}#${"x".repeat(70_000)}\n`);
     await click("Run");
-    assert.equal(new URLSearchParams(page.url().split("#")[1]).get("plan"), smallPlan);
+    await reload();
+    assert.equal(await text("h1"), "Large");
+  });
+
+  test(`${form}: the clock selects the same state in a terminal`, async () => {
+    await load(page, `${url}&lesson=failover`);
+    await press("n");
+    await press("n");
+    const args = ["sim", "replay", "sim/viewer/lessons/failover.plan", "--output", "json", "--at", await text(".now")];
+    const state = JSON.parse(spawnSync(BARNABAS, args, { encoding: "utf8" }).stdout.split("\n")[0]);
+    assert.equal(state.at_ns, await now());
+    assert.match(await text(".runs"), new RegExp(`leader: broker ${state.partitions[0].leader} `));
+  });
+
+  test(`${form}: the followed record and later faults survive captions, Space, faults and a reload`, async () => {
+    await load(page, `${url}&lesson=replication`);
+    await click("offset 0, epoch 0");
+    await press(" ");
+    await page.getByText("2 of 7").waitFor();
+    await page.getByRole("button", { name: "Play" }).waitFor();
+    await press("n");
+    await click("Slow disk");
+    await press("Shift+N");
+    await click("Crash");
+    await reload();
+    assert.deepEqual([await text(".life h2"), await page.locator(".added").count()], ["Life of offset 0", 2]);
+  });
+
+  test(`${form}: the default node of a fault follows the leader, whatever the duration`, async () => {
+    await load(page, `${url}&lesson=failover`);
+    const node = page.getByLabel("Node", { exact: true });
+    const first = await node.inputValue();
+    await page.getByLabel("Duration").selectOption({ label: "5 s" });
+    await click("Next");
+    await click("Next");
+    assert.notEqual(await node.inputValue(), first);
+  });
+
+  test(`${form}: a record that is durable only for its broker is not shown as synced`, async () => {
+    const lesson = await readFile("sim/viewer/lessons/replication.plan", "utf8");
+    const plan = lesson.replace(/^fault .*/m, "set durability replicated\ncompound\nfault 1 at 4400ms blackout down 1s");
+    await load(page, `${url}&${new URLSearchParams({ plan, at: "4.399s" })}`);
+    await page.locator("button.assumed").first().click();
+    await settle(page);
+    assert.match(await text(".life"), /considered durable.*dropped/s);
+    assert.doesNotMatch(await text(".life"), /^4\.\d+s\s+synced/m);
+    await checkLayout("unsynced");
   });
 }
 

@@ -1,39 +1,15 @@
 // Assembles the page, and follows the link in the address bar.
 
 import { find, h, patch } from "./dom.js";
+import { download, edit, editor } from "./editor.js";
 import { readLink } from "./link.js";
 import { eventPanel, faultPanel, lifePanel, statePanels } from "./panels.js";
 import { stage } from "./stage.js";
-import { ask, changes, close, currentLink, fail, isBusy, isLesson, look, open, showLoss, state, update } from "./store.js";
+import { ask, changes, close, fail, isBusy, isLesson, look, open, showLoss, state, update } from "./store.js";
 import { onKey, transport } from "./transport.js";
 import { sentence, verdict } from "./widgets.js";
 
-const editor = /** @type {HTMLDialogElement} */ (find("dialog"));
-const editorText = /** @type {HTMLTextAreaElement} */ (find("dialog textarea"));
 let networkWidth = 900;
-
-/** @param {Run} run */
-function download(run) {
-  const href = URL.createObjectURL(new Blob([run.plan], { type: "application/octet-stream" }));
-  h("a", { href, download: `${run.digest}.plan` }).click();
-  URL.revokeObjectURL(href);
-}
-
-/** @param {Run} run */
-function edit(run) {
-  editorText.value = run.plan;
-  update({ error: "", isPlaying: false });
-  editor.showModal();
-  editorText.setSelectionRange(0, 0);
-  editorText.scrollTop = 0;
-}
-
-async function runEditedPlan() {
-  const isOpen = await open({ lesson: "", plan: editorText.value || "\n", faults: [] });
-  if (!isOpen) return;
-  history.pushState(null, "", currentLink());
-  editor.close();
-}
 
 /** @param {Run | null} run */
 function header(run) {
@@ -44,7 +20,7 @@ function header(run) {
       h("div.row", {}, verdict(run, run.loss && showLoss),
         h("code.digest", { title: "The digest: a checksum of all events, which barnabas sim replay prints too" }, run.digest),
         h("button", { onclick: () => edit(run) }, "Edit plan"),
-        h("button", { onclick: () => download(run) }, "Download plan")),
+        h("button", { onclick: () => download(run.plan, `${run.digest}.plan`) }, "Download plan")),
     ]);
 }
 
@@ -104,11 +80,11 @@ function fitDrawings() {
 }
 
 async function followLink() {
-  const link = readLink();
   update({ progress: "Loading the simulator…" });
   /** @type {Catalog} */
   const catalog = await ask({});
   state.catalog = catalog;
+  const link = readLink();
   if (link.isHome || !(link.source.lesson || link.source.plan || catalog.has_plan)) close();
   else await open(link.source, link);
 }
@@ -118,6 +94,4 @@ changes.addEventListener("busy", showBusy);
 addEventListener("hashchange", () => followLink().catch(fail));
 addEventListener("resize", fitDrawings);
 addEventListener("keydown", onKey);
-find("#editor-run").onclick = runEditedPlan;
-find("#editor-close").onclick = () => editor.close();
 followLink().catch(fail);

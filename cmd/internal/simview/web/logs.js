@@ -2,7 +2,7 @@
 
 import { h } from "./dom.js";
 import { drawReaders, readerLegend } from "./readers.js";
-import { isLesson, look, state } from "./store.js";
+import { follow, isLesson, state } from "./store.js";
 import { quorumTable, sentence } from "./widgets.js";
 
 const epochColors = 6;
@@ -10,6 +10,7 @@ const epochColors = 6;
 /** The classes of a record besides its epoch, with their meanings. */
 const meanings = {
   unsynced: "not synced yet",
+  assumed: "not synced, but the broker considers it durable",
   open: "in an open transaction",
   abort: "aborted",
   marker: "commit ✓ or abort ✕ marker",
@@ -26,7 +27,8 @@ const meanings = {
 function traitsOf(cell, replica) {
   /** @type {Record<keyof typeof meanings, unknown>} */
   const applies = {
-    unsynced: replica.durable_end >= 0 && cell.offset >= replica.durable_end,
+    unsynced: cell.offset >= replica.synced_end && cell.offset >= replica.durable_end,
+    assumed: cell.offset >= replica.synced_end && cell.offset < replica.durable_end,
     open: cell.transaction === "open",
     abort: cell.transaction === "abort",
     marker: cell.marker,
@@ -64,7 +66,7 @@ function drawCell(cell, replica, inBaseline) {
   const label = [`offset ${offset}`, `epoch ${cell.epoch}`, key, ...traits.map((t) => meanings[t])].filter(Boolean).join(", ");
   return h(["button.cell", epochClass(cell.epoch), ...traits, ...offset > 999 ? ["long"] : []].join("."), {
     "title": label, "aria-label": label, "aria-pressed": String(isSelected),
-    "onclick": () => look({ record: isSelected ? null : { batch, offset, in_baseline: inBaseline } }),
+    "onclick": () => follow(isSelected ? null : { batch, offset, in_baseline: inBaseline }),
   }, marker ? (marker === "commit" ? "✓" : "✕") : offset, key && h("small", {}, key.replace(/^key /, "k")));
 }
 
@@ -100,12 +102,14 @@ function drawReplica(log, index, inBaseline) {
       offset === replica.last_stable_offset && offset < replica.high_watermark && h("span.watermark.stable", {}, h("span", {}, "LSO"))));
   }
   const [tone, role] = describeRole(log, replica);
+  const isAhead = replica.durable_end > replica.synced_end;
   const offsets = [
     replica.log_start > 0 && `start ${replica.log_start}`,
     replica.local_start > replica.log_start && `local from ${replica.local_start}`,
     replica.tiered_end >= 0 && `uploaded to ${replica.tiered_end}`,
     replica.high_watermark >= 0 && `HW ${replica.high_watermark}`,
-    replica.durable_end >= 0 && `synced to ${replica.durable_end}`,
+    replica.role !== "missing" && `synced to ${replica.synced_end}`,
+    isAhead && `considered durable to ${replica.durable_end}`,
     `end ${replica.log_end}`,
   ].filter(Boolean).join(" · ");
   const isClipped = log.first > 0 || replica.log_end > end || replica.tiered_end >= 0;

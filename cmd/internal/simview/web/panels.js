@@ -1,8 +1,8 @@
 // The panels beside the drawings: faults, the selected record, groups, transactions and events.
 
 import { h } from "./dom.js";
-import { branch, isLesson, look, seek, state, update } from "./store.js";
-import { nodeName, quorumTable, seconds, select, sentence, table } from "./widgets.js";
+import { branch, follow, isLesson, look, seek, state, update } from "./store.js";
+import { exactSeconds, nodeName, quorumTable, seconds, select, sentence, table } from "./widgets.js";
 
 /** @type {Record<string, string>} */
 const faultNames = { crash: "Crash", power: "Cut power", slow: "Slow disk", cut: "Cut link", client: "Crash client" };
@@ -23,11 +23,12 @@ export function faultPanel(run, frame) {
     peers.shift();
     target.peer = -1;
   }
-  const change = (/** @type {Partial<typeof target>} */ fields) => update({ target: { ...target, ...fields } });
+  if (target.peer === target.node) target.peer = 0; // the default node follows the leader
+  const change = (/** @type {Partial<typeof target>} */ fields) => update({ target: { ...state.target, ...fields } });
   const client = run.crashable.find((id) => id === state.targetClient) ?? run.crashable.at(-1);
   const button = (/** @type {string} */ kind, node = target.node) => h("button.danger", {
     disabled: state.progress !== "",
-    onclick: () => branch([...state.source.faults.filter((f) => f.at <= frame.at_ns), { kind, ...target, node, at: frame.at_ns }]),
+    onclick: () => branch([...state.source.faults, { kind, ...target, node, at: frame.at_ns }]),
   }, faultNames[kind]);
   return h("section.card.faults", { "data-key": "faults" },
     h("div.row", {}, h("h2", {}, "Break"), select("Node", nodes, target.node, (node) => change({ node, peer: 0 })), "now, for",
@@ -42,24 +43,22 @@ export function faultPanel(run, frame) {
       h("button.quiet", { onclick: () => branch(state.source.faults.toSpliced(i, 1), frame.at_ns) }, "Undo"))));
 }
 
-/**
- * Lessons have slow networks and disks, so their times need fewer digits.
- * @param {number} at
- */
+/** @param {number} at */
 function timestamp(at) {
-  return h("time", {}, seconds(at, isLesson() ? 3 : 6));
+  return h("time", {}, exactSeconds(at));
 }
 
 /** @type {Record<string, string>} */
 const stageTones = {
-  committed: "ok", acknowledged: "ok", dropped: "error", destroyed: "error", lost: "error", "processed again": "warning",
+  committed: "ok", acknowledged: "ok", dropped: "error", destroyed: "error", lost: "error",
+  "processed again": "warning", "considered durable": "warning",
 };
 
 /** @param {Frame} frame */
 export function lifePanel({ life, at_ns: now }) {
   return life && h("section.card.life", { "data-key": "life" },
     h("div.row", {}, h("h2", {}, `Life of offset ${life.offset}`), h("small.grow", {}, `${life.partition}, epoch ${life.epoch}`),
-      h("button.quiet", { "aria-label": "Deselect the record", "onclick": () => look({ record: null }) }, "✕")),
+      h("button.quiet", { "aria-label": "Deselect the record", "onclick": () => follow(null) }, "✕")),
     h("ol", {}, life.stages.map(({ at, name, text }) => h(`li.${stageTones[name] ?? "info"}${at > now ? ".future" : ""}`, {},
       h("button.entry", { onclick: () => seek(at) }, timestamp(at), h("span", {}, h("b", {}, name), " ", text))))));
 }
@@ -94,13 +93,11 @@ const eventTones = { violation: "error", loss: "error", fault: "warning", electi
 /** @param {Frame} frame */
 export function eventPanel(frame) {
   const { search, shows_noise } = state.query;
-  /** @type {(name: string, id: string) => string} The simulator also calls a dedicated controller a broker. */
-  const rename = (name, id) => frame.nodes[Number(id) - 1]?.is_broker === false ? `controller ${id}` : name;
-  const entries = frame.events.toReversed().map(({ at, kind, text, detail }) => {
+  const entries = (search ? frame.events : frame.events.toReversed()).map(({ at, kind, text, detail }) => {
     const key = at + text;
     const isExpanded = state.expanded === key;
-    return h(`li.${eventTones[kind] ?? "plain"}${at === frame.at_ns ? ".current" : ""}`, { "data-key": key },
-      h("button.entry", { onclick: () => seek(at) }, timestamp(at), h("span", {}, text.replace(/\bbroker (\d+)\b/g, rename))),
+    return h(`li.${eventTones[kind] ?? "plain"}${at === frame.at_ns ? ".current" : at > frame.at_ns ? ".future" : ""}`, { "data-key": key },
+      h("button.entry", { onclick: () => seek(at) }, timestamp(at), h("span", {}, text)),
       detail && h("button.quiet", {
         "aria-label": "Fields", "aria-expanded": String(isExpanded), "onclick": () => update({ expanded: isExpanded ? "" : key }),
       }, isExpanded ? "−" : "+"),
@@ -110,10 +107,11 @@ export function eventPanel(frame) {
     h("div.row", {}, h("h2", {}, "Events"),
       h("input.grow", {
         "type": "search", "placeholder": "Search", "aria-label": "Search all events", "data-value": search,
-        "oninput": (event) => look({ search: event.target.value, record: null }),
+        "oninput": (event) => look({ search: event.target.value }),
       }),
       h("label", { title: "Include heartbeats, empty fetches, log lines, disk operations, metadata records and other partitions" },
         h("input", { type: "checkbox", checked: shows_noise, onchange: () => look({ shows_noise: !shows_noise }) }), " All")),
-    search && h("small", {}, `Matches in the whole run: ${frame.matches}. Steps now move between them.`),
+    search && h("small", {}, frame.matches === 0 ? "No event of the run matches."
+      : `Matches ${frame.skipped + 1} to ${frame.skipped + entries.length} of ${frame.matches}. Steps now move between them.`),
     h("ol", {}, entries));
 }

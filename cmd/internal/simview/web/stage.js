@@ -11,7 +11,7 @@ import { seconds, select, verdict } from "./widgets.js";
  * @param {number} now
  */
 function captionCard({ captions }, now) {
-  const branchedAt = state.source.faults[0]?.at ?? Infinity;
+  const branchedAt = Math.min(...state.source.faults.map((f) => f.at));
   if (now > branchedAt) {
     return h("section.card.caption", { "data-key": "caption" },
       h("p", {}, `This is your own branch, from ${seconds(branchedAt)} on. Play or step to see how the cluster copes. `,
@@ -43,11 +43,11 @@ function timeLink(at) {
  * @param {RunEvent} other
  */
 function differingEvent(event, other) {
-  if (event.at > other.at) return h("p.difference", {}, `Nothing happens here at ${seconds(other.at, 6)}.`);
+  if (event.at > other.at) return h("p.difference", {}, `Nothing happens here at ${seconds(other.at)}.`);
   const fieldsOf = (/** @type {RunEvent} */ e) => e.detail?.split(/[\s[\]{}]+/) ?? [];
   const shared = new Set(fieldsOf(other));
   const own = event.text === other.text ? fieldsOf(event).filter((field) => !shared.has(field)) : [];
-  return h("p.difference", {}, `First difference, at ${seconds(event.at, 6)}: ${event.text} `, own.length > 0 && h("mark", {}, own.slice(0, 8).join(" ")));
+  return h("p.difference", {}, `First difference, at ${seconds(event.at)}: ${event.text} `, own.length > 0 && h("mark", {}, own.slice(0, 8).join(" ")));
 }
 
 /**
@@ -73,7 +73,7 @@ function logCard(run, frame) {
   return h("section.card.logs", { "data-key": "logs" },
     h("div.row", {}, h("h2", {}, "Logs of"),
       select("Topic or partition", [...new Set([...run.choices, show])].map((name) => [name, name]), show,
-        (name) => look({ show: name, around: null, record: null })),
+        (name) => look({ show: name, around: null })),
       h("small.grow", {}, !comparison ? "Select a record to see its life."
         : difference ? [`${comparison.baseline_label}: the run differs from `, timeLink(difference.at), " on."] : `${comparison.baseline_label}: the run is the same.`),
       isLong && h("span.pair", {},

@@ -8,7 +8,7 @@ export const changes = new EventTarget();
 
 export const state = {
   catalog: /** @type {Catalog | null} */ (null),
-  source: /** @type {Source} */ ({ lesson: "", plan: "", faults: [] }),
+  source: /** @type {Source} */ ({ lesson: "", plan: "", is_own: false, faults: [] }),
   run: /** @type {Run | null} */ (null),
   frame: /** @type {Frame | null} */ (null),
   /** The frame that the page wants. */
@@ -17,6 +17,8 @@ export const state = {
     around: /** @type {number | null} */ (null),
     record: /** @type {RecordID | null} */ (null),
   },
+  /** The user has selected the record, so no caption replaces it. */
+  isFollowing: false,
   /** The form that adds a fault. */
   target: { node: 0, peer: 0, for: 2e9 },
   targetClient: -1,
@@ -71,7 +73,18 @@ async function loadFrames() {
 }
 
 export function currentLink() {
-  return formatLink(state.source, state.query.at, state.query.show);
+  return formatLink(state.source, currentMoment());
+}
+
+function currentMoment() {
+  const { at, show, search, record } = state.query;
+  return { at, show, search, record: state.isFollowing ? record : null };
+}
+
+/** @param {RecordID | null} record */
+export function follow(record) {
+  state.isFollowing = record !== null;
+  return look({ record });
 }
 
 /** @param {Partial<typeof state.query>} fields */
@@ -90,16 +103,16 @@ export function isBusy() {
 }
 
 /**
- * Moves to an instant. If it has a caption, that selects the record.
+ * Moves to an instant. If it has a caption, that selects the record, unless the user follows one.
  * @param {number} at
  */
 function moveTo(at) {
   const run = state.run;
   if (!run) return Promise.resolve();
   const caption = run.captions.find((c) => c.at === at);
-  const focus = caption && { record: caption.record, around: caption.record?.offset ?? null };
-  const follow = run.captions.length > 0 && state.query.around === state.query.record?.offset && { around: null };
-  return look({ at: Math.round(Math.min(Math.max(at, run.from), run.end)), ...(focus || follow) });
+  const focus = caption && !state.isFollowing && { record: caption.record, around: caption.record?.offset ?? null };
+  const release = !state.isFollowing && run.captions.length > 0 && state.query.around === state.query.record?.offset && { around: null };
+  return look({ at: Math.round(Math.min(Math.max(at, run.from), run.end)), ...(focus || release) });
 }
 
 /** @param {number | undefined} at */
@@ -123,7 +136,7 @@ export async function jump(direction, kind) {
 export function showLoss() {
   const loss = state.run?.loss;
   if (!loss) return Promise.resolve();
-  state.isPlaying = false;
+  Object.assign(state, { isPlaying: false, isFollowing: false });
   return look({ at: loss.at, show: loss.show, search: "", record: loss.record, around: loss.offset });
 }
 
@@ -175,7 +188,7 @@ export function close() {
 /**
  * Opens a run, and reports whether it could. Otherwise the current one stays.
  * @param {Source} source
- * @param {{at?: number, show?: string}} [moment] by default, that of the last added fault or of the run
+ * @param {Moment} [moment] by default, that of the last added fault or of the run
  */
 export async function open(source, moment = {}) {
   const opening = ++openings;
@@ -188,8 +201,11 @@ export async function open(source, moment = {}) {
     state.target = { ...state.target, node: 0, peer: 0 };
   }
   const { record, offset, show, at } = run.start;
-  state.query = { ...state.query, show: moment.show ?? show, search: "", record, around: offset };
-  Object.assign(state, { source, run });
+  state.query = {
+    ...state.query, show: moment.show ?? show, search: moment.search ?? "",
+    record: moment.record ?? record, around: moment.record?.offset ?? offset,
+  };
+  Object.assign(state, { source, run, isFollowing: Boolean(moment.record) });
   await moveTo(moment.at ?? run.faults.at(-1)?.at ?? at);
   update({ progress: "" });
   return true;
@@ -202,6 +218,15 @@ export async function open(source, moment = {}) {
  */
 export async function branch(faults, at) {
   history.replaceState(null, "", currentLink());
-  const isOpen = await open({ ...state.source, faults }, { at, show: state.query.show });
-  if (isOpen) history.pushState(null, "", currentLink());
+  const [followed, identity] = [currentMoment().record, identifyRecord()];
+  const isOpen = await open({ ...state.source, faults }, { ...currentMoment(), at });
+  if (!isOpen) return;
+  if (followed && identifyRecord() !== identity) await follow(null);
+  history.pushState(null, "", currentLink());
+}
+
+/** Identifies the selected record across runs, whose batches have the same numbers only until the runs differ. */
+function identifyRecord() {
+  const life = state.frame?.life;
+  return life && [life.partition, life.offset, life.epoch, life.stages.find((s) => s.name === "appended")?.at].join();
 }

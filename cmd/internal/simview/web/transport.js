@@ -2,7 +2,7 @@
 
 import { h } from "./dom.js";
 import { jump, seek, state, stop, togglePlay, update } from "./store.js";
-import { seconds, select, sentence } from "./widgets.js";
+import { exactSeconds, seconds, select, sentence } from "./widgets.js";
 
 const icons = {
   previous: "M3 3h2v10H3zM13 3v10L6 8z",
@@ -49,7 +49,7 @@ export function transport(run, frame) {
       h("button.primary", { "aria-label": sentence(action), "title": `${sentence(action)} (Space)`, "onclick": togglePlay }, icon(action)),
       jumpButton("next", "step", "→", icon("next")),
       select("Speed", [[1.5, "slow"], [4, "normal"], [20, "fast"]], state.beatsPerSecond, (beatsPerSecond) => update({ beatsPerSecond })),
-      h("time.now", { "data-at": frame.at_ns }, seconds(frame.at_ns, 6))),
+      h("time.now", { "data-at": frame.at_ns, "title": "barnabas sim replay --at prints the state at this time" }, exactSeconds(frame.at_ns))),
     h("div.slider", {},
       h("svg", { "aria-hidden": "true" }, frame.marks.map(({ at, kind, text }) =>
         h(`circle.${kind}`, { cx: position(at), cy: kind === "election" ? 12 : 5, r: 4, onclick: () => seek(at) }, h("title", {}, text)))),
@@ -64,7 +64,8 @@ export function transport(run, frame) {
 export function onKey(event) {
   const target = /** @type {Element} */ (event.target);
   if (event.key === "Enter" && target instanceof HTMLInputElement) target.blur(); // so that the keys below work again
-  const isForControl = target.closest("dialog, select, input:not([type=range])") || event.key === " " && target.closest("button");
+  const isForButton = event.key === " " && target.closest("button:not(.cell, .entry)"); // Enter presses the others
+  const isForControl = isForButton || target.closest("dialog, select, input:not([type=range])");
   if (!state.run || isForControl || event.ctrlKey || event.metaKey || event.altKey) return;
   const kind = stopKeys[event.key.toLowerCase()];
   if (kind) jump(event.shiftKey ? "previous" : "next", kind);

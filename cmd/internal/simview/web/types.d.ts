@@ -1,9 +1,12 @@
 // The messages of package viewer, whose Go types describe the fields. Times are in nanoseconds.
 
 interface Catalog { lessons: { name: string; title: string; summary: string; is_available: boolean }[]; has_plan: boolean }
-interface Source { lesson: string; plan: string; faults: AddedFault[] }
+interface Source { lesson: string; plan: string; is_own: boolean; faults: AddedFault[] }
 interface AddedFault { kind: string; node: number; peer: number; at: number; for: number }
 interface RecordID { batch: number; offset: number; in_baseline: boolean }
+
+/** What a link keeps of the view. Its record is one that the user has selected. */
+interface Moment { at?: number; show?: string; search?: string; record?: RecordID | null }
 
 interface Totals { planned_records: number; acked_records: number; lost_records: number; unverified_records: number; longest_wait_ns: number }
 
@@ -11,6 +14,7 @@ interface Outcome {
   digest: string;
   badge: { tone: string; text: string };
   totals: Totals;
+  topics: string[];
   violation: { at: number; invariant: string; guarantee: string; detail: string } | null;
 }
 
@@ -58,6 +62,7 @@ interface Replica {
   log_start: number;
   local_start: number;
   log_end: number;
+  synced_end: number;
   durable_end: number;
   high_watermark: number;
   last_stable_offset: number;
@@ -109,6 +114,7 @@ interface Frame extends Cluster {
   crashed: string[];
   messages: Flight[];
   events: RunEvent[];
+  skipped: number;
   matches: number;
   objects: string[];
   marks: RunEvent[];
