@@ -165,6 +165,7 @@ func (b *Broker) appendRecords(records []protocol.Record, done func(error)) {
 func (b *Broker) appendBatch(records []protocol.Record, done func(error)) {
 	if b.quorum.IsLeader() {
 		b.controllerMetrics.count(b.controller.Image(), records)
+		b.sessions.scheduleElectionRetry()
 	}
 	b.quorum.Append(records, done)
 }

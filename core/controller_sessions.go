@@ -18,6 +18,7 @@ type brokerSessions struct {
 	broker          *Broker
 	lastHeartbeat   ordered.Map[int32, task.Instant]
 	timer           task.Timer
+	electionTimer   task.Timer                // see scheduleElectionRetry
 	metadataOffsets ordered.Map[int32, int64] // from each broker's last heartbeat
 	shutdownOffsets ordered.Map[int32, int64] // what the others must apply before a stopping broker may exit
 	waiters         []brokerWaiter            // AwaitBrokers calls that wait for brokers to apply the metadata
@@ -103,6 +104,7 @@ func (s *brokerSessions) activate() {
 		s.expectReconnect(id, controllerDiscoveryGrace)
 	}
 	s.suspectAll()
+	s.scheduleElectionRetry()
 }
 
 // deactivate stops monitoring when this node resigns as controller. It fails the waiters with

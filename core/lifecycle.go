@@ -42,7 +42,7 @@ func (b *Broker) joinCluster(t *task.Task) error {
 		ReplicationFactor: factor,
 		ValidateConfig:    b.options.Settings.ValidateTopicConfig,
 		Config:            b.options.Settings,
-		ElectionVariant:   b.options.ElectionVariant,
+		Variant:           b.options.ControllerVariant,
 		OnComparison:      b.options.OnLogComparison,
 		IsCaseInsensitive: b.env.Disk.Describe().IsCaseInsensitive,
 		IsController: func(node int32) bool {

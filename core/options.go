@@ -13,6 +13,7 @@ import (
 	"barnabas/core/controller"
 	"barnabas/core/env"
 	"barnabas/core/event"
+	"barnabas/core/group"
 	"barnabas/core/internal/history"
 	"barnabas/core/metadata"
 	"barnabas/core/mutant"
@@ -84,10 +85,10 @@ type Options struct {
 	OnCoordinatorLoaded func(*replica.Partition)
 	// OnMemberRemoved, if not nil, is the same for the members that groups are about to remove.
 	OnMemberRemoved func(group, member string)
-	// LeaderVariant and ElectionVariant change the replication protocol. Only the simulator sets
-	// them.
-	LeaderVariant   replica.Variant
-	ElectionVariant controller.ElectionVariant
+	// The variants replace decisions of the standard protocol. Only the simulator sets them.
+	LeaderVariant     replica.Variant
+	ControllerVariant controller.Variant
+	AssignorVariant   group.AssignorVariant
 }
 
 func durability(s *config.Settings) storage.Durability {

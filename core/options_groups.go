@@ -69,7 +69,7 @@ func (b *Broker) consumerGroupConfig() group.ConsumerConfig {
 	s := b.options.Settings
 	policy := s.String("group.consumer.migration.policy")
 	return group.ConsumerConfig{
-		MaxSize: s.Int("group.consumer.max.size"), Assignors: s.List("group.consumer.assignors"),
+		MaxSize: s.Int("group.consumer.max.size"), Assignors: s.List("group.consumer.assignors"), Variant: b.options.AssignorVariant,
 		MaxInlineAssignment: maxInlineAssignment,
 		Upgrade:             policy == "bidirectional" || policy == "upgrade", Downgrade: policy == "bidirectional" || policy == "downgrade",
 		TimeoutsOf: func(id string) group.Timeouts { return b.groupTimes("consumer", id) },

@@ -9,7 +9,7 @@ import (
 // checkCounts returns the counts of the run's checks.
 func (s *simulation) checkCounts() (all []CheckCount) {
 	for name, c := range s.causes.Counts {
-		if invariant, _, _ := strings.Cut(name, "/"); s.isExemptByVariant(invariant) {
+		if invariant, _, _ := strings.Cut(name, "/"); s.variant.givesUp(invariant) {
 			continue
 		}
 		count := CheckCount{Check: name, Evaluated: c.Evaluated, Enforced: c.Enforced, Applicable: true}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -17,6 +16,7 @@ import (
 //
 // Their functions must be deterministic: no wall clock, goroutines, map iteration or randomness of
 // their own. Several runs may call them concurrently, so they must not change shared variables.
+// Variant.Init gives a variant its own.
 type Extensions struct {
 	// Scenarios replace the built-in ones in generated plans. Options.Scenario selects from both.
 	Scenarios  []scenario.Scenario
@@ -66,8 +66,8 @@ func (e *Extensions) Validate() error {
 		check("Invariants", e.invariantNames(), i, isInvariant(v.Name), problemIf(v.Step == nil && v.History == nil, "Step or History must be set"))
 	}
 	for i, v := range e.Variants {
-		check("Variants", e.variantNames()[1:], i, v.Name == StandardVariant, problemIf(v.ISRCheckInterval != 0 && v.ISRCheckInterval < minISRCheckInterval,
-			fmt.Sprintf("ISRCheckInterval is %v; want 0 or at least %v", v.ISRCheckInterval, minISRCheckInterval)))
+		err := e.checkVariant(&v)
+		check("Variants", e.variantNames()[1:], i, v.Name == StandardVariant, problemIf(err != nil, fmt.Sprint(err)))
 	}
 	return errors.Join(errs...)
 }
@@ -109,8 +109,10 @@ func (e *Extensions) checkNames(p *plan.Plan) error {
 		}
 		errs = append(errs, err)
 	}
-	if p.Variant != "" {
-		require("variant", e.variantNames(), p.Variant)
+	if name, _, _ := strings.Cut(p.Variant, ":"); p.Variant != "" && !slices.Contains(e.variantNames(), name) {
+		require("variant", e.variantNames(), name)
+	} else if _, err := e.FindVariant(p.Variant); err != nil {
+		errs = append(errs, err)
 	}
 	for _, w := range p.Workloads {
 		require("workload", e.workloadNames(), w.Name)
@@ -156,17 +158,4 @@ func (s *simulation) reportBadExtension(f extensionFunc, format string, argument
 	s.recordViolation(v.Invariant, v.Detail)
 	s.trace(func() string { return "VIOLATED " + v.Invariant + ": " + v.Detail })
 	s.kernel.Halt()
-}
-
-// callExtension returns f's result for the argument. If f panics, it reports that and returns the
-// fallback.
-func callExtension[A, R any](s *simulation, id extensionFunc, f func(A) R, argument A, fallback R) (result R) {
-	defer func() {
-		if cause := recover(); cause != nil {
-			s.reportBadExtension(id, "panicked: %v", cause)
-			s.trace(func() string { return fmt.Sprintf("panic: %v\n%s", cause, debug.Stack()) })
-			result = fallback
-		}
-	}()
-	return f(argument)
 }

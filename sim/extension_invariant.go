@@ -21,7 +21,8 @@ type Invariant struct {
 	// first call for a partition, before equals after. It must not modify their slices.
 	// Options.BlackBox disables it.
 	Step func(before, after PartitionState) error
-	// History is called at the end of a run, with what the built-in clients observed.
+	// History is called at the end of a run, with what the built-in clients observed. Of a load,
+	// as in "compare", it gets only the sends.
 	History func(*linearizability.History) error
 }
 
@@ -42,10 +43,13 @@ type ReplicaState struct {
 	Broker int32
 	// Open means that a process of the broker has opened the replica. Otherwise all epochs and
 	// offsets are -1.
-	Open          bool
-	IsLeader      bool
-	LeaderEpoch   int32 // the latest that the broker knows
-	LastEpoch     int32 // the leader epoch of its last record, or -1
+	Open        bool
+	IsLeader    bool
+	LeaderEpoch int32 // the latest that the broker knows
+	LastEpoch   int32 // the leader epoch of its last record, or -1
+	// CaughtUpEpoch is the newest leader epoch whose start offset its log has reached, or -1. Log
+	// comparisons rank logs by it, and then by LogEnd.
+	CaughtUpEpoch int32
 	LogStart      int64
 	LogEnd        int64
 	DurableEnd    int64
@@ -53,7 +57,7 @@ type ReplicaState struct {
 }
 
 func (s *simulation) replicaStateOf(id int32, key view.LogKey) ReplicaState {
-	state := ReplicaState{Broker: id, LeaderEpoch: -1, LastEpoch: -1, LogStart: -1, LogEnd: -1, DurableEnd: -1, HighWatermark: -1}
+	state := ReplicaState{Broker: id, LeaderEpoch: -1, LastEpoch: -1, CaughtUpEpoch: -1, LogStart: -1, LogEnd: -1, DurableEnd: -1, HighWatermark: -1}
 	b := s.machines.Broker(id)
 	if b == nil || b.Replica(key) == nil {
 		return state
@@ -62,6 +66,7 @@ func (s *simulation) replicaStateOf(id int32, key view.LogKey) ReplicaState {
 	_, epoch := p.Leader()
 	state.Open, state.IsLeader, state.LeaderEpoch, state.HighWatermark = true, p.IsLeader(), int32(epoch), int64(p.HighWatermark())
 	state.LogStart, state.LogEnd, state.DurableEnd = int64(p.Log.Start()), int64(p.Log.End()), int64(p.Log.DurableEnd())
+	state.CaughtUpEpoch = int32(p.Log.CaughtUpEpoch())
 	if p.Log.Start() < p.Log.End() {
 		state.LastEpoch = int32(p.Log.Epochs().At(p.Log.End() - 1))
 	}
@@ -97,14 +102,20 @@ func (s *simulation) checkOwnInvariants(p *metadata.Partition) {
 		after.Replicas = append(after.Replicas, s.replicaStateOf(id, key))
 	}
 	before, known := s.partitionStates[key]
+	if s.Plan.Load != nil { // no checker records its commits
+		after.Committed = before.Committed
+		for _, r := range after.Replicas {
+			after.Committed = max(after.Committed, r.HighWatermark)
+		}
+	}
 	if !known {
 		before = after
 	}
 	s.partitionStates[key] = after
 	for _, v := range s.options.Extensions.Invariants {
 		if v.Step != nil {
-			step := func(after PartitionState) error { return v.Step(before, after) }
-			err := callExtension(s, extensionFunc{"invariant", v.Name, "Step"}, step, after, nil)
+			var err error
+			s.guardExtension(extensionFunc{"invariant", v.Name, "Step"}, v.Step, func() { err = v.Step(before, after) })
 			if err != nil {
 				s.subjects.About(ledger.Partition{Topic: p.Topic, Index: p.ID}.Subject(), err.Error())
 				s.reportOwnViolation(v.Name, err)
@@ -114,10 +125,11 @@ func (s *simulation) checkOwnInvariants(p *metadata.Partition) {
 }
 
 // checkOwnHistoryInvariants calls the History functions, unless the run was cut short.
-func (s *simulation) checkOwnHistoryInvariants() {
+func (s *simulation) checkOwnHistoryInvariants(history func() *linearizability.History) {
+	isCutShort := s.aborted || s.Plan.Load == nil && s.shouldStop()
 	for _, v := range s.options.Extensions.Invariants {
-		if v.History != nil && !s.shouldStop() {
-			s.reportOwnViolation(v.Name, callExtension(s, extensionFunc{"invariant", v.Name, "History"}, v.History, s.witness.History(), nil))
+		if v.History != nil && !isCutShort {
+			s.reportOwnViolation(v.Name, callExtension(s, extensionFunc{"invariant", v.Name, "History"}, v.History, history(), nil))
 		}
 	}
 }

@@ -3,7 +3,6 @@ package sim
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -64,6 +63,7 @@ func TestPassiveExtensionsKeepTheDigest(t *testing.T) {
 			Name:   "same",
 			Elect:  func(e Election) int32 { calls["Elect"]++; return e.Standard },
 			InSync: func(f Follower) bool { calls["InSync"]++; clear(f.ISR); return f.Standard },
+			Place:  func(p Placement) [][]int32 { calls["Place"]++; clear(p.Brokers); return p.Standard },
 			Commit: func(c Commit) int64 { calls["Commit"]++; clear(c.ISR); return c.Standard },
 		}},
 		Invariants: []Invariant{{
@@ -73,7 +73,7 @@ func TestPassiveExtensionsKeepTheDigest(t *testing.T) {
 		}},
 	}
 	got := mustBeClean(t, o)
-	if got.Digest != want.Digest || len(calls) != 5 {
+	if got.Digest != want.Digest || len(calls) != 6 {
 		t.Errorf("digest: got %016x, want %016x; calls: %v", got.Digest, want.Digest, calls)
 	}
 	if m := got.Measurements; m == nil || m.BytesSent == 0 || m.BytesSent >= got.Cost.Sent || want.Measurements != nil {
@@ -83,12 +83,13 @@ func TestPassiveExtensionsKeepTheDigest(t *testing.T) {
 
 func TestVariantElects(t *testing.T) {
 	last := Variant{Elect: func(e Election) int32 { return e.Candidates[len(e.Candidates)-1].Broker }}
-	mustBeClean(t, withVariant(last, func(r *scenario.Run) {
+	wantDecisions(t, withVariant(last, func(r *scenario.Run) {
 		killLeader(r)
 		scenario.Same(r, "leader", r.Leader("t", 0), 4)
 		scenario.Same(r, "ISR", r.Partition("t", 0).ISR, []int32{3, 4})
-	}))
+	}), "elects broker 4 for t-0 instead of broker 3; ISR [3 4]")
 	// Broker 4 is kept out of the ISR, so its election is unclean.
+	last.GivesUp = StandardProtocolInvariants()
 	last.ISRCheckInterval, last.InSync = 50*time.Millisecond, func(f Follower) bool { return f.Broker != 4 || f.LeaderEnd < 4 }
 	mustBeClean(t, withVariant(last, func(r *scenario.Run) {
 		r.Write("t", 0, r.Values("d"))
@@ -98,24 +99,6 @@ func TestVariantElects(t *testing.T) {
 		scenario.Same(r, "ISR after more fetches", r.Partition("t", 0).ISR, []int32{2, 3})
 		killLeader(r)
 		scenario.Same(r, "leader", r.Leader("t", 0), 4)
-	}))
-}
-
-// Only a run with a variant may omit the checks of the standard protocol.
-func TestVariantOmitsStandardProtocolInvariants(t *testing.T) {
-	for _, name := range StandardProtocolInvariants() {
-		if CheckerPackage(name) == "" || SeenByClients(name) {
-			t.Errorf("%s is not an internal invariant", name)
-		}
-	}
-	report := func(r *scenario.Run) { r.Violate("InSyncHasCommitted", "planted") }
-	wantFirstViolation(t, Run(withScenario(Extensions{}, report)), "InSyncHasCommitted", Safety, "planted")
-	mustBeClean(t, withVariant(Variant{}, report))
-	mustBeClean(t, withVariant(Variant{Commit: func(c Commit) int64 { return slices.Max(c.DurableEnds) }}, func(r *scenario.Run) {
-		r.Cut(2, 3, 4)
-		r.Write("t", 0, r.Values("d"))
-		scenario.Same(r, "ISR after the commit", r.Partition("t", 0).ISR, []int32{2, 3, 4})
-		r.Mend()
 	}))
 }
 
@@ -238,7 +221,9 @@ func TestInvalidOptionsAreNamed(t *testing.T) {
 		"Options.Set":              {Set: []plan.Setting{{Name: "node.id", Value: "1"}}},
 		"Options.Variant is \"x\"": {Variant: "x"},
 
-		"does not check":                                    {Variant: StandardVariant, OnlyInvariant: "AckedOnDisk"},
+		"which variant a gives up":                          {Variant: "a", OnlyInvariant: "AckedOnDisk", Extensions: Extensions{Variants: []Variant{{Name: "a", GivesUp: []string{"AckedOnDisk"}}}}},
+		`"Acked", which is not an invariant`:                {Extensions: Extensions{Variants: []Variant{{Name: "a", GivesUp: []string{"Acked"}}}}},
+		"the parameter n has type int64":                    {Extensions: Extensions{Variants: []Variant{{Name: "a", Params: map[string]any{"n": int64(1)}}}}},
 		`Variants[0] ("a b"): Name must`:                    {Extensions: Extensions{Variants: []Variant{{Name: "a b"}}}},
 		`Variants[1] ("a"): the name is used twice`:         {Extensions: Extensions{Variants: []Variant{{Name: "a"}, {Name: "a"}}}},
 		`Variants[0] ("standard"): the name is built in`:    {Extensions: Extensions{Variants: []Variant{{Name: "standard"}}}},

@@ -35,8 +35,7 @@ func (s *simulation) startOwnWorkloads() {
 			if p, ok := cause.(*task.Panic); ok {
 				cause, stack = p.Cause, p.Stack
 			}
-			s.reportBadExtension(extensionFunc{"workload", w.Name, "Run"}, "panicked: %v", cause)
-			s.trace(func() string { return fmt.Sprintf("panic: %v\n%s", cause, stack) })
+			s.reportExtensionPanic(extensionFunc{"workload", w.Name, "Run"}, w.Run, cause, stack)
 		}
 		c := &Client{
 			Draws: scenario.NewDraws(rng.ForSeed(planned.Seed)), name: w.Name, sim: s, process: process,

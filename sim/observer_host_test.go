@@ -13,11 +13,12 @@ import (
 
 // optionalHooks are the hooks that a cluster of the standard protocol runs without.
 var optionalHooks = map[string]string{
-	"Authorizer":      "it would replace the ACL authorizer, and no production broker sets it",
-	"LogLevels":       "core creates the same levels",
-	"Faults":          "the nemesis sets it for the brokers that have request faults",
-	"LeaderVariant":   "a plan with a variant sets it",
-	"ElectionVariant": "a plan with a variant sets it",
+	"Authorizer":        "it would replace the ACL authorizer, and no production broker sets it",
+	"LogLevels":         "core creates the same levels",
+	"Faults":            "the nemesis sets it for the brokers that have request faults",
+	"LeaderVariant":     "a plan with a variant sets it",
+	"ControllerVariant": "a plan with a variant sets it",
+	"AssignorVariant":   "a plan with a variant sets it",
 }
 
 func TestEveryHookOfTheBrokerIsConnected(t *testing.T) {

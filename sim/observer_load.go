@@ -9,6 +9,7 @@ import (
 	"barnabas/core/event"
 	"barnabas/core/record"
 	"barnabas/core/replica"
+	"barnabas/sim/internal/checks/view"
 	"barnabas/sim/internal/checks/violation"
 	"barnabas/sim/internal/faults/machine"
 	"barnabas/sim/kernel"
@@ -72,5 +73,10 @@ func (p loadProcess) onMetadataCommitted(batch []byte) {
 	}
 	if err := s.Image.ApplyBatch(slices.Clone(batch)); err != nil {
 		s.reportInternalViolation("MetadataApplies", err.Error())
+	}
+	if s.partitionStates != nil {
+		for _, changed := range view.PartitionsOf(s.Image, s.Image.TakeChanged()) {
+			s.checkOwnInvariants(changed)
+		}
 	}
 }

@@ -18,12 +18,12 @@ import (
 const preconditionPackage = "sim/internal/checks/precondition"
 
 // checksPreconditions reports whether a run has the checks of package precondition. Runs that test
-// other checks or measure costs do not, nor do variants of the protocol, lean plans and large clusters.
+// other checks or measure costs do not, nor do lean plans and large clusters.
 // Neither does a mutant's plan that expects another violation, which these checks would preempt.
 func checksPreconditions(p *plan.Plan, o Options) bool {
 	only := cmp.Or(o.onlyInvariant(), expectedOfMutant(p))
 	testsOtherChecks := o.BlackBox || o.Weakness != "" || only != "" && violation.FindInvariant(only).Package != preconditionPackage
-	return !testsOtherChecks && !o.Costs && p.Variant == "" && !p.Lean && !o.skipsReplicationModel
+	return !testsOtherChecks && !o.Costs && !p.Lean && !o.skipsReplicationModel
 }
 
 // connectPreconditions adds the checks of package precondition to the hooks of the process.

@@ -41,7 +41,7 @@ func (s *simulation) checkAgreement() {
 	s.causes.Count("ReplicasDisagree", len(left) == 0)
 	// Corruption may lack an intact copy, and a protocol variant may commit without a member.
 	wasCorrupted := s.AnyBroker((*view.Broker).MayHaveLostBytes)
-	if len(left) > 0 && !s.shouldStop() && !wasCorrupted && s.Plan.Variant == "" {
+	if len(left) > 0 && !s.shouldStop() && !wasCorrupted && !s.variant.givesUp("InSyncHasCommitted") {
 		s.reportInternalViolation("Liveness", fmt.Sprintf("the in-sync replicas of %d partitions could not be read in %d attempts%s",
 			len(left), agreementAttempts, s.DescribeReplicas()))
 	}

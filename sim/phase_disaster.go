@@ -11,7 +11,7 @@ import (
 // only panics, and runs so that the digest is the same.
 func (s *simulation) runDisasters() {
 	o := s.options
-	if s.aborted || o.Costs || o.Weakness != "" || s.Plan.Variant != "" {
+	if s.aborted || o.Costs || o.Weakness != "" || s.variant.givesUp("RemainingCopyLost") {
 		return
 	}
 	origin := disaster.Origin{Cluster: s.machines, Layout: nemesis.LayoutOf(s.Plan), Checks: s.checks, AwaitsOperator: s.nemesis.HasGivenUp}

@@ -12,10 +12,9 @@ import (
 // restPollInterval is the shortest time between two checks of the cluster.
 const restPollInterval = 250 * time.Millisecond
 
-// checkRestingState runs the idle cluster until check.Rest finds nothing. A protocol variant may elect
-// other leaders.
+// checkRestingState runs the idle cluster until check.Rest finds nothing.
 func (s *simulation) checkRestingState() {
-	isEnforced := s.mayRunWithoutExcuse() && s.Plan.Variant == ""
+	isEnforced := s.mayRunWithoutExcuse() && !s.variant.givesUp("UnsettledAtRest")
 	if s.causes.Count("UnsettledAtRest", isEnforced); !isEnforced {
 		return
 	}

@@ -56,7 +56,7 @@ func (s *simulation) sampleStore() {
 // rehearseRestore restores the copy of the store, unless the run has failed already.
 func (s *simulation) rehearseRestore() {
 	o := s.options
-	if s.storeCopy == nil || len(s.result.Violations) > 0 || s.shouldStop() || o.BlackBox || o.Weakness != "" || s.Plan.Variant != "" {
+	if s.storeCopy == nil || len(s.result.Violations) > 0 || s.shouldStop() || o.BlackBox || o.Weakness != "" {
 		return
 	}
 	rehearsal := scenario.Scenario{
@@ -71,7 +71,7 @@ func (s *simulation) rehearseRestore() {
 			(&restoreRehearsal{r, r.Cluster.(*scenarioCluster), s.storeCopy}).play(s.checks.Tiering)
 		},
 	}
-	result := runChosenScenario(rehearsal, plan.Scenario{Seed: s.kernel.Random.Below(1<<32, rng.StreamRehearsal, 0)}, "", o)
+	result := runChosenScenario(rehearsal, plan.Scenario{Seed: s.kernel.Random.Below(1<<32, rng.StreamRehearsal, 0)}, s.Plan.Variant, o)
 	if s.result.Violations, s.result.Page = result.Violations, result.Page; len(s.storeCopy.required) > 0 {
 		s.probe("procedure-restore")
 	}

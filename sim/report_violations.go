@@ -26,7 +26,7 @@ func (s *simulation) reportViolation(invariant, detail string) {
 
 // addViolation records a violation. It calls build only if the violation is kept.
 func (s *simulation) addViolation(invariant, detail string, build func() Violation) {
-	if !s.weakness.detects(invariant) || s.isExemptByVariant(invariant) {
+	if !s.weakness.detects(invariant) || s.variant.givesUp(invariant) {
 		return
 	}
 	s.aborted = s.aborted || invariant == "Panic"
@@ -80,6 +80,9 @@ func (s *simulation) reportPanic(who string, cause any, stack string) {
 	}
 	v := newViolation("Panic", message, s.kernel.Now(), s.planNames())
 	v.Detail, v.Check = who+": "+text, panickingFunc(stack)
+	if s.scenario != nil && !strings.Contains(who, "broker") {
+		v.Detail += panicLocation(s.scenario.play, stack)
+	}
 	v.Signature += " (in " + v.Check + ")"
 	if !strings.Contains(who, "broker") || strings.HasPrefix(v.Check, "sim") || strings.HasPrefix(v.Check, "linearizability") {
 		v.Class = Harness

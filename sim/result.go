@@ -56,7 +56,7 @@ type Options struct {
 	// Extensions are the program's own scenarios, workloads, invariants and protocol variants.
 	// RunPlan needs those that the plan names.
 	Extensions Extensions
-	// Variant is the name of one of Extensions.Variants, StandardVariant, or "" for none. The plan
+	// Variant is what Extensions.FindVariant takes: a name with any parameters, or "" for none. The plan
 	// records it. Built-in scenarios model the standard protocol, so a plan with a variant has them
 	// only on request.
 	Variant string

@@ -75,7 +75,7 @@ func runCluster(p *plan.Plan, o Options) Result {
 func (s *simulation) runPhases() Result {
 	end := instant(s.Plan.Virtual)
 	s.runFaultPhase()
-	if s.IsCluster() && !s.Plan.Lean {
+	if s.IsCluster() && !s.Plan.Lean && !s.variant.givesUp("GoesOnWithout") {
 		s.checkAvailabilityDuringOutage()
 		end = s.kernel.Now()
 	}
@@ -164,7 +164,7 @@ func (s *simulation) finalizeResult() {
 	slices.SortFunc(r.Faults, func(a, b FaultCount) int { return strings.Compare(a.Kind, b.Kind) })
 	r.Overlaps, r.Cost = s.pairCoverage.coveredPairs(), s.cost()
 	s.addHistory(s.checks.History.Check())
-	s.checkOwnHistoryInvariants()
+	s.checkOwnHistoryInvariants(s.witness.History)
 	r.Checks = s.checkCounts()
 	if s.recorder != nil {
 		s.buildPage()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/task"
+	"barnabas/linearizability"
 	"barnabas/sim/internal/checks/ledger"
 	"barnabas/sim/internal/checks/view"
 	"barnabas/sim/internal/clients/load"
@@ -23,8 +24,8 @@ const loadDrainTimeout = 30 * time.Second
 // "go doc barnabas/sim/internal/clients/load.Result" describes the fields.
 type LoadResult = load.Result
 
-// loadSimulation runs a plan with a load. It omits the checkers, which rely on the fault budget and on
-// the short timeouts of generated plans.
+// loadSimulation runs a plan with a load. It omits the built-in checkers, which rely on the fault budget
+// and on the short timeouts of generated plans.
 type loadSimulation struct {
 	*simulation
 	load *load.Run
@@ -58,6 +59,7 @@ func runLoad(p *plan.Plan, o Options) Result {
 	}
 	s.reportBatches(batches)
 	s.checkBatches(batches)
+	s.checkOwnHistoryInvariants(func() *linearizability.History { return historyOfBatches(batches) })
 
 	r := &s.result
 	r.Digest, r.Virtual, r.Events, r.Operations = s.kernel.Digest(), s.elapsed(), s.kernel.Delivered, s.load.Requests
@@ -78,8 +80,8 @@ func (s *loadSimulation) start() {
 	s.machines.Network.OnDelay = nil // no check needs an excuse
 	s.kernel.Trace = func(kernel.Event, task.Input) {}
 	s.attachEventLog()
-	if s.eventLog != nil {
-		s.kernel.AfterStep = s.eventLog.logStep
+	if s.eventLog != nil || s.partitionStates != nil {
+		s.kernel.AfterStep = s.afterStep
 	}
 	s.startRecorder()
 	if s.inspector != nil {
@@ -94,6 +96,15 @@ func (s *loadSimulation) start() {
 	s.budget.total += events
 	s.budget.perSecond += events
 	s.load = load.Start(s.machines)
+}
+
+func (s *loadSimulation) afterStep(n *kernel.Node) {
+	if s.partitionStates != nil {
+		s.checkOwnInvariantsAfterStep(n)
+	}
+	if s.eventLog != nil {
+		s.eventLog.logStep(n)
+	}
 }
 
 func (s *loadSimulation) isRunning() bool { return !s.aborted && s.load.Err == nil }

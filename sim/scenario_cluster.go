@@ -10,6 +10,7 @@ import (
 	"barnabas/core/protocol"
 	"barnabas/sim/internal/faults/nemesis"
 	"barnabas/sim/plan"
+	"barnabas/sim/scenario"
 	"barnabas/sim/simdisk"
 	"barnabas/sim/simstore"
 	"barnabas/sim/simworld"
@@ -19,6 +20,7 @@ import (
 type scenarioCluster struct {
 	scenarioFaults
 	sim         *simulation
+	play        func(*scenario.Run)      // for the location of a panic
 	host        *simworld.Machine        // runs the scenario's client
 	nodeConfigs map[int32][]plan.Setting // per-node overrides of the plan's configs
 }

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -44,6 +45,7 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 		s.nemesis.InterceptPeerRequests()
 	}
 	s.scenario, s.IsScenario, s.weakness.ignoredInvariants = c, true, strings.Join(setup.AllowedViolations, " ")
+	c.play = chosen.Play
 	s.build()
 	if s.inspector != nil {
 		s.inspector.Scenario = chosen.Name
@@ -99,7 +101,7 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 func setUpScenario(chosen scenario.Scenario, one plan.Scenario, draws *scenario.Draws) (setup scenario.Setup, p *plan.Plan, problem string) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			problem = fmt.Sprint("panicked: ", cause)
+			problem = fmt.Sprintf("panicked: %v%s", cause, panicLocation(chosen.Setup, string(debug.Stack())))
 		}
 	}()
 	setup = chosen.Setup(draws)

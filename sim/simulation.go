@@ -44,6 +44,7 @@ type simulation struct {
 	batches         *traffic.BatchRecorder
 	outcomes        *ledger.Outcomes // may be nil
 	options         Options
+	variant         Variant  // with the plan's parameters; zero if there is none
 	weakness        Weakness // zero if there is none
 	buggifyEnabled  []bool   // indexed like buggifyPoints
 	coreProbesHit   []bool   // indexed by simhook.Probe
@@ -86,6 +87,7 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 		faultCounts: make(map[string]uint64), buggifyCounts: make(map[*machine.Broker]buggifyCounts),
 		hosts: make(map[*machine.Broker]*hostState),
 	}
+	s.variant, _ = o.Extensions.FindVariant(p.Variant) // validatePlanOptions has checked it
 	s.machines, s.inspector = machine.New(p, observer{s}), o.inspection.nextRecorder()
 	s.State, s.kernel, s.causes = s.machines.State, s.machines.Kernel, s.machines.Causes
 	s.pairCoverage = newPairCoverage(s.Now)
@@ -97,8 +99,9 @@ func newSimulation(p *plan.Plan, o Options) *simulation {
 	s.ledger.ProducerIDExpiration = planinfo.ProducerIDExpiration(p)
 	s.ledger.LogAppendTime, s.ledger.Recompresses = p.Value("log.message.timestamp.type") == "LogAppendTime", !slices.Contains([]string{"", "producer"}, p.Value("compression.type"))
 	s.witness, s.batches = witness.New(s.kernel.Now), traffic.NewBatchRecorder(recordedCluster{s})
-	// The replication model has no variants, and black-box mode needs its steps only for the history.
-	modelsReplication := p.Brokers() > 1 && p.Variant == "" && (!o.BlackBox || o.KeepHistory) && !o.skipsReplicationModel
+	// Black-box mode needs the steps of the replication model only for the history.
+	givesUpModel := s.variant.givesUp("IllegalReplicationStep") && s.variant.givesUp("ISRNotLinearizable")
+	modelsReplication := p.Brokers() > 1 && !givesUpModel && (!o.BlackBox || o.KeepHistory) && !o.skipsReplicationModel
 	s.checks = check.New(&check.Env{
 		State: s.State, Causes: s.causes, Ledger: s.ledger, Witness: s.witness, Random: s.kernel.Random, IsBlackBox: o.BlackBox,
 		Report: s.reportViolation, Trace: s.trace, Probe: s.probe, PollCauses: s.machines.PollCauses, PollPartitions: s.machines.RecordPartitions,

@@ -54,7 +54,9 @@ func validateOptions(o Options) []Violation {
 	if o.Clients < 0 || o.Clients > maxNodes {
 		bad.addf("Options.Clients is %d; want 0 to %d", o.Clients, maxNodes)
 	}
-	bad.requireOneOf("Variant", o.Variant, o.Extensions.variantNames())
+	if _, err := o.Extensions.FindVariant(o.Variant); err != nil {
+		bad.addf("Options.Variant is %q: %v", o.Variant, err)
+	}
 	if len(bad) == 0 {
 		if err := CheckOverrides(o); err != nil {
 			bad.addf("%v (Options.Set)", err)
@@ -92,8 +94,8 @@ func validatePlanOptions(p *plan.Plan, o Options) []Violation {
 	if o.Variant != "" && o.Variant != p.Variant {
 		bad.addf("Options.Variant is %q, but the plan has %q; set Plan.Variant to run a plan with another variant", o.Variant, p.Variant)
 	}
-	if p.Variant != "" && slices.Contains(StandardProtocolInvariants(), o.onlyInvariant()) {
-		bad.addf("Options.OnlyInvariant is %s, which a run with a variant does not check", o.OnlyInvariant)
+	if v, _ := o.Extensions.FindVariant(p.Variant); v.givesUp(o.onlyInvariant()) {
+		bad.addf("Options.OnlyInvariant is %s, which variant %s gives up", o.OnlyInvariant, v.Name)
 	}
 	return bad
 }

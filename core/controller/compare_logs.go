@@ -70,6 +70,11 @@ func (c *Controller) CompareLogs(
 		}
 		if best != nil {
 			decided[key] = true
+			change, isOverruled := c.overruleComparison(p, best.broker)
+			if isOverruled {
+				records = append(records, change...)
+				continue
+			}
 			records = append(records, c.electLog(p, best, reports)...)
 			elected = append(elected, fmt.Sprintf("%s-%d continues at offset %d", p.Topic, p.ID, best.End))
 		} else if now.Sub(r.receivedAt) > timeout && c.isComparisonMember(p, broker) && !r.announced {
@@ -204,6 +209,7 @@ type ComparisonObserver func(after *metadata.Partition, members []int32)
 // Without an ISR or ELR, the election is recorded as unclean.
 func (c *Controller) electLog(p *metadata.Partition, best *logReport, reports []*logReport) []protocol.Record {
 	t := c.newPartitionChange(p)
+	t.skipsVariant = true // see overruleComparison
 	t.isr, t.recovering = nil, p.Recovering || len(p.ISR)+len(p.ELR) == 0
 	lacksCopy := best.Corrupt && !isRepairable(&best.Candidate, candidatesOf(reports))
 	var members []int32

@@ -40,8 +40,8 @@ type Options struct {
 	// IsCaseInsensitive rejects a topic whose name differs from another's only in case, because the
 	// two would share their partition directories.
 	IsCaseInsensitive bool
-	// ElectionVariant is nil for the standard protocol.
-	ElectionVariant ElectionVariant
+	// Variant is zero for the standard protocol.
+	Variant Variant
 	// OnComparison may be nil.
 	OnComparison ComparisonObserver
 }

@@ -75,7 +75,7 @@ func (c *Controller) assignNewPartitions(request *protocol.CreatePartitionsTopic
 		factor = len(others[0])
 	}
 	if request.Assignments == nil {
-		return c.placePartitions(brokers, others, added, factor)
+		return c.placePartitions(request.Name, brokers, others, added, factor)
 	}
 	if len(request.Assignments) != added {
 		return nil, apiErrorf(protocol.ErrInvalidReplicaAssignment, "topic %q: adding %d partitions, but got %d replica assignments", request.Name, added, len(request.Assignments))

@@ -255,7 +255,7 @@ func (c *Controller) assignReplicas(request *protocol.CreatableTopic, brokers []
 	if partitions < 1 || partitions > maxPartitionsPerRequest {
 		return nil, apiErrorf(protocol.ErrInvalidPartitions, "invalid partition count %d: must be 1 to %d, or -1 for the default", request.NumPartitions, maxPartitionsPerRequest)
 	}
-	return c.placePartitions(brokers, nil, int(partitions), int(factor))
+	return c.placePartitions(request.Name, brokers, nil, int(partitions), int(factor))
 }
 
 // manualAssignment validates and returns the client's replica assignment.

@@ -12,6 +12,14 @@ import (
 // current leader stays if it is eligible. A corrupt replica, or one on an impaired broker, leads
 // only if no other can.
 func (t *partitionChange) electLeader() int32 {
+	if t.isDecidedByVariant() {
+		return t.electByVariant()
+	}
+	return t.electStandard()
+}
+
+// electStandard is electLeader without a variant.
+func (t *partitionChange) electStandard() int32 {
 	if t.forcedLeader != metadata.NoLeader && slices.Contains(t.replicas, t.forcedLeader) {
 		if t.isEligible(t.forcedLeader) {
 			return t.electClean(t.forcedLeader)
@@ -19,14 +27,6 @@ func (t *partitionChange) electLeader() int32 {
 		// the forced leader restores the partition, and its log becomes authoritative
 		return t.electUnclean(t.forcedLeader)
 	}
-	if elect := t.controller.options.ElectionVariant; elect != nil {
-		return t.electByVariant(elect)
-	}
-	return t.electStandard()
-}
-
-// electStandard is electLeader without a forced leader or a variant.
-func (t *partitionChange) electStandard() int32 {
 	for _, id := range t.controller.healthiestFirst(t.current, append([]int32{t.current.Leader}, t.replicas...)) {
 		if t.isEligible(id) && t.isActive(id) {
 			return t.electClean(id)

@@ -58,6 +58,7 @@ func (c *Controller) planHandover(p *metadata.Partition) (*partitionChange, prot
 		t.isr = metadata.Except(p.ISR, []int32{p.Leader})
 		t.isActive = func(id int32) bool { return id == successor }
 		trial := *t // building replaces slices, and never modifies them
+		trial.skipsVariant = true
 		if _, after := trial.build(); after.Leader == successor {
 			c.handoverHolds.Set(p.Leader, handoverHold{brokerEpoch: c.brokerEpoch(p.Leader), rounds: handoverHoldRounds})
 			return t, protocol.ErrNone

@@ -33,6 +33,7 @@ type partitionChange struct {
 	isActive     func(broker int32) bool
 	forceRecord  bool  // write a record even without a change, to fence requests in flight
 	forcedLeader int32 // leads even if it is not in the ISR; NoLeader for a normal election
+	skipsVariant bool  // the election is the standard one, even if there is a Variant
 }
 
 // newPartitionChange returns a change that does nothing, unless the current leader is no longer

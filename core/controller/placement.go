@@ -174,7 +174,7 @@ func (c *Controller) placementBrokers() []BrokerLoad {
 
 // placePartitions assigns replicas to new partitions of a topic. others holds the replicas of its
 // existing partitions.
-func (c *Controller) placePartitions(brokers []BrokerLoad, others [][]int32, partitions, factor int) ([][]int32, *apiError) {
+func (c *Controller) placePartitions(topic string, brokers []BrokerLoad, others [][]int32, partitions, factor int) ([][]int32, *apiError) {
 	if cordoned := c.image.Brokers.Len() - len(brokers); factor > len(brokers) && cordoned > 0 {
 		return nil, apiErrorf(protocol.ErrInvalidReplicationFactor,
 			"invalid replication factor %d: %d brokers are available, and %d are cordoned", factor, len(brokers), cordoned)
@@ -187,6 +187,9 @@ func (c *Controller) placePartitions(brokers []BrokerLoad, others [][]int32, par
 		if all[i] = placement.Assign(factor); all[i] == nil {
 			return nil, apiErrorf(protocol.ErrInvalidReplicationFactor, "no broker can lead a partition: all are fenced or cordoned")
 		}
+	}
+	if place := c.options.Variant.Place; place != nil {
+		all = place(topic, brokers, others, all)
 	}
 	return all, nil
 }

@@ -9,8 +9,10 @@ import (
 // assignmentInput is the input of a partition assignor: each member's subscription and previous
 // assignment. It shares no mutable state with the group.
 type assignmentInput struct {
+	group    string
 	assignor string
-	epoch    int32 // the group epoch
+	variant  AssignorVariant // may be nil
+	epoch    int32           // the group epoch
 	topics   []topicInput
 	members  []memberInput // sorted by ID
 }
@@ -26,6 +28,7 @@ type topicInput struct {
 type memberInput struct {
 	id         string
 	instanceID protocol.NullString
+	rack       string
 	previous   partitionSet
 	topics     topicList
 }

@@ -23,6 +23,9 @@ func (p *assignmentInput) assignConsumer() []partitionSet {
 	} else {
 		all = p.assignUniform()
 	}
+	if p.variant != nil {
+		all = p.assignByVariant(all)
+	}
 	targets := make([]partitionSet, len(all))
 	for i := range all {
 		targets[i] = newSortedSet(all[i])

@@ -73,10 +73,11 @@ type consumerMember struct {
 
 // ConsumerConfig configures consumer groups. The comments give Kafka's config names.
 type ConsumerConfig struct {
-	MaxSize             int      // group.consumer.max.size
-	Assignors           []string // group.consumer.assignors; the first is the default
-	MaxInlineAssignment int      // groups with at most this many members plus partitions are assigned on the event loop
-	Upgrade, Downgrade  bool     // group.consumer.migration.policy
+	MaxSize             int             // group.consumer.max.size
+	Assignors           []string        // group.consumer.assignors; the first is the default
+	MaxInlineAssignment int             // groups with at most this many members plus partitions are assigned on the event loop
+	Upgrade, Downgrade  bool            // group.consumer.migration.policy
+	Variant             AssignorVariant // may be nil
 
 	TimeoutsOf func(group string) Timeouts // the result may change at any time
 }

@@ -44,7 +44,7 @@ func (c *consumerGroup) HasTarget(member string, target partitionSet) bool {
 
 // newAssignmentInput returns a snapshot of the group for the assignor.
 func (c *consumerGroup) newAssignmentInput() *assignmentInput {
-	p := &assignmentInput{assignor: c.preferredAssignor(), epoch: c.epoch}
+	p := &assignmentInput{group: c.group.id, assignor: c.preferredAssignor(), variant: c.groups.consumerConfig().Variant, epoch: c.epoch}
 	c.forEachSubscribedTopic(func(name string) {
 		id, partitions := c.groups.options.Topics.Topic(name)
 		if partitions > 0 {
@@ -52,7 +52,11 @@ func (c *consumerGroup) newAssignmentInput() *assignmentInput {
 		}
 	})
 	for _, m := range c.members.All {
-		p.members = append(p.members, memberInput{id: m.id, instanceID: m.instanceID(), previous: m.target, topics: c.topicsOf(m.subscription)})
+		input := memberInput{id: m.id, instanceID: m.instanceID(), previous: m.target, topics: c.topicsOf(m.subscription)}
+		if m.metadata != nil {
+			input.rack = m.metadata.RackId.Value
+		}
+		p.members = append(p.members, input)
 	}
 	slices.SortFunc(p.topics, func(a, b topicInput) int { return bytes.Compare(a.id[:], b.id[:]) })
 	return p

@@ -32,3 +32,12 @@ func (p *Partition) applyInSyncVariant(id int32, standard bool) bool {
 func (p *Partition) FollowerLag(id int32) time.Duration {
 	return p.manager.env.Loop.Now().Sub(p.lastCaughtUp(p.followers.At(id)))
 }
+
+// HasStoredEpoch reports whether this leader, or one of its followers, has durably stored the current
+// leader epoch as its caught-up epoch (rule S27).
+func (p *Partition) HasStoredEpoch(id int32) bool {
+	if f := p.followers.At(id); f != nil {
+		return f.durableEnd >= 0 && !f.needsEpochStart
+	}
+	return id == p.manager.self && p.hasStoredEpoch()
+}

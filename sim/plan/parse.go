@@ -88,7 +88,7 @@ func (r *parser) parseLine(l *lineScanner) {
 	case "mutant":
 		p.Mutant = l.name()
 	case "variant":
-		p.Variant = l.name()
+		p.Variant = l.variant()
 	case "invariant":
 		p.Invariants = append(p.Invariants, l.name())
 	case "workload":

@@ -70,10 +70,15 @@ func (l *lineScanner) word() string {
 }
 
 // name consumes the next word, which may contain only letters, digits and "._-".
-func (l *lineScanner) name() string {
+func (l *lineScanner) name() string { return l.nameWith("._-") }
+
+// variant consumes a name that may have parameters, as in "adaptive:factor=4".
+func (l *lineScanner) variant() string { return l.nameWith("._-:=+") }
+
+func (l *lineScanner) nameWith(punctuation string) string {
 	word := l.word()
 	for _, r := range word {
-		if (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && !strings.ContainsRune("._-", r) {
+		if (r < 'a' || r > 'z') && (r < 'A' || r > 'Z') && (r < '0' || r > '9') && !strings.ContainsRune(punctuation, r) {
 			l.failf("invalid name %q", word)
 			return ""
 		}

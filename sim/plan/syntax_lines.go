@@ -93,7 +93,7 @@ func runLines() []lineSyntax {
 		{"compound", "compound", "Allows combinations of faults that the fault budget would otherwise veto."},
 		{"experimental", "experimental", "Enables faults and checks that are not in the default profile."},
 		{"fault-slots N", "fault-slots 12", "Keeps the order of simultaneous events when a plan is shrunk."},
-		{"variant NAME", "variant majority", "Selects a protocol variant of a research program."},
+		{"variant NAME", "variant majority", "Selects a protocol variant of a research program, with any parameters: `adaptive:factor=4`."},
 		{"workload NAME SEED", "workload payments 1", "Runs a workload of a research program."},
 		{"invariant NAME", "invariant balances", "Checks an invariant of a research program."},
 		{"replicas N [moving] [elected] [voters N [apart]]", "replicas 1", "An old spelling of set default.replication.factor."},

@@ -1,15 +1,6 @@
 // Package research gives a program with its own simulator extensions the commands of "barnabas
 // sim", through [Main]. docs/RESEARCH.md is the guide, and the directory majority is a complete program.
 //
-// Runs with a variant omit the invariants that assume the standard protocol:
-//
-//   - Every ISR member has all committed records: InSyncHasCommitted, LeaderHasCommitted,
-//     AckedOnDisk.
-//   - No replica truncates committed records: DurableRecordsRecovered, HighWatermarkMonotone.
-//   - Commits need min.insync.replicas members: CommitBelowMinISR.
-//   - Only faults and lag shrink the ISR: UnjustifiedISROrLeaderChange.
-//   - Every step follows the model: IllegalReplicationStep, ISRNotLinearizable.
-//
 // # Plan format
 //
 // The first line is "barnabas plan 1", # starts a comment, and indentation is ignored. A plan that
@@ -17,7 +8,7 @@
 //
 //   - "seed 7", "virtual 30s": the source of unlisted choices; the length of the fault phase
 //   - "variant NAME", "invariant NAME", "workload NAME SEED": extensions; the program's invariants
-//     apply even if unlisted
+//     apply even if unlisted, and a variant may have parameters, as in "adaptive:factor=4"
 //   - "scenario NAME SEED": a scenario, run afterwards in its own cluster
 //   - "expect INVARIANT", "mutant NAME": the known violation; a planted bug
 //   - "set NAME VALUE": a broker config

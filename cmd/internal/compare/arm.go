@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"barnabas/cmd/internal/cli"
 	"barnabas/core/config"
+	"barnabas/sim"
 	"barnabas/sim/simdisk"
 )
 
@@ -69,7 +71,7 @@ func (a *Arm) Register(flags *pflag.FlagSet) {
 }
 
 // with returns a copy of the arm with the changes of an --arm flag, and with its defaults filled in.
-func (a Arm) with(text string) (Arm, error) {
+func (a Arm) with(text string, extensions *sim.Extensions) (Arm, error) {
 	a.Configs = slices.Clone(a.Configs)
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	a.Load.Register(flags)
@@ -77,6 +79,7 @@ func (a Arm) with(text string) (Arm, error) {
 	flags.String("name", "", "")
 	flags.StringVar(&a.Variant, "variant", a.Variant, "")
 	cli.UseOwnParsers(flags)
+	params, paramValues := paramsOf(text, extensions), ""
 	for _, word := range strings.Fields(text) {
 		key, value, _ := strings.Cut(word, "=")
 		if key == "fault" { // the first replaces the shared faults
@@ -87,6 +90,10 @@ func (a Arm) with(text string) (Arm, error) {
 			return a, fmt.Errorf("%q is not KEY=VALUE, such as durability=fsync, disk-iops=500 or variant=NAME", word)
 		case key == "name" && strings.Contains(value, ",") && strings.Contains(value, "="):
 			return a, fmt.Errorf("the name %q includes a setting; separate settings with spaces, and quote the arm", value)
+		case slices.Contains(params, key) && (flags.Lookup(key) != nil || key == "durability"):
+			return a, fmt.Errorf("%s is both a setting and a parameter of the variant; rename the parameter", key)
+		case slices.Contains(params, key):
+			paramValues += ":" + word
 		case flags.Lookup(key) != nil:
 			if err := flags.Set(key, value); err != nil {
 				return a, err
@@ -94,16 +101,29 @@ func (a Arm) with(text string) (Arm, error) {
 		case strings.Contains(key, "."), key == "durability":
 			a.Configs = append(a.Configs, word)
 		default:
-			keys := []string{"durability"}
+			keys := append(params, "durability")
 			flags.VisitAll(func(f *pflag.Flag) { keys = append(keys, f.Name) })
 			return a, fmt.Errorf("unknown key %q; did you mean %s?", key, config.Nearest(key, keys))
 		}
 	}
+	a.Variant += paramValues
 	if err := cmp.Or(a.checkClient(), a.checkRoundTrips()); err != nil {
 		return a, err
 	}
 	a.fillDefaults()
 	return a, cmp.Or(a.Load.check(), a.checkRanges(), a.checkConfigs())
+}
+
+// paramsOf returns the names of the parameters of the variant that the text of an arm selects. An unknown
+// variant has none.
+func paramsOf(text string, extensions *sim.Extensions) []string {
+	for _, word := range slices.Backward(strings.Fields(text)) {
+		if name, isVariant := strings.CutPrefix(word, "variant="); isVariant {
+			v, _ := extensions.FindVariant(name)
+			return slices.Sorted(maps.Keys(v.Params))
+		}
+	}
+	return nil
 }
 
 func (a *Arm) checkClient() error {

@@ -48,8 +48,12 @@ func NewStudy(base Arm, arms []string, sweep string, extensions *sim.Extensions)
 	if err != nil {
 		return nil, fmt.Errorf("--sweep %q: %w", sweep, err)
 	}
+	hasSweptParam := func(text string) bool {
+		return s.Sweep != nil && slices.Contains(paramsOf(text, extensions), s.Sweep.Key)
+	}
 	for _, text := range arms {
-		if err := s.addPoints(base, text, extensions); err != nil {
+		isConstant := slices.ContainsFunc(arms, hasSweptParam) && !hasSweptParam(text)
+		if err := s.addPoints(base, text, isConstant, extensions); err != nil {
 			return nil, err
 		}
 	}
@@ -65,8 +69,9 @@ func NewStudy(base Arm, arms []string, sweep string, extensions *sim.Extensions)
 	return s, nil
 }
 
-// addPoints adds an arm, in a sweep once for each value.
-func (s *Study) addPoints(base Arm, text string, extensions *sim.Extensions) error {
+// addPoints adds an arm, in a sweep once for each value. A constant arm lacks the swept parameter of
+// another arm's variant, and is the same baseline for all values.
+func (s *Study) addPoints(base Arm, text string, isConstant bool, extensions *sim.Extensions) error {
 	points := []string{""}
 	if s.Sweep != nil {
 		if slices.ContainsFunc(strings.Fields(text), func(word string) bool { return strings.HasPrefix(word, s.Sweep.Key+"=") }) {
@@ -77,9 +82,18 @@ func (s *Study) addPoints(base Arm, text string, extensions *sim.Extensions) err
 			points = append(points, s.Sweep.Key+"="+value)
 		}
 	}
-	for _, point := range points {
+	for i, point := range points {
 		base.Name = cmp.Or(strings.TrimSpace(nameOf(text)+" "+point), "default")
-		settings := strings.TrimSpace(text + " " + point)
+		if isConstant && i > 0 {
+			repeated := s.Arms[len(s.Arms)-1]
+			repeated.Name = base.Name
+			s.Arms = append(s.Arms, repeated)
+			continue
+		}
+		settings := text
+		if !isConstant {
+			settings = strings.TrimSpace(text + " " + point)
+		}
 		err := s.addArm(base, settings, extensions)
 		if err != nil && settings != "" {
 			err = fmt.Errorf("arm %q: %w", settings, err)
@@ -103,7 +117,7 @@ func nameOf(text string) string {
 }
 
 func (s *Study) addArm(base Arm, text string, extensions *sim.Extensions) error {
-	arm, err := base.with(text)
+	arm, err := base.with(text, extensions)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 )
 
 var testExtensions = sim.Extensions{Variants: []sim.Variant{
+	oneOwner,
 	{Name: "no-failover", Elect: func(sim.Election) int32 { return sim.NoLeader }},
 	{
 		Name: "leader-only", InSync: func(sim.Follower) bool { return true },

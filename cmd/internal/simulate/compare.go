@@ -23,7 +23,8 @@ const compareHelp = `Runs the same load and faults on each arm, and prints each 
 the plan of each arm's worst seed for barnabas sim view. CPU time is not modeled.
 
 An arm is a list of KEY=VALUE. A key is a flag from --rate to --request-timeout, a config, name, or in
-a research program, variant. An arm's fault= has commas for spaces, and replaces --fault.
+a research program, variant and its parameters. An arm's fault= has commas for spaces,
+and replaces --fault.
 
   --arm durability=fsync --arm 'name=cheap durability=replicated disk-iops=500'
   --arm fault=none --arm fault=broker=2,kill,for=3s

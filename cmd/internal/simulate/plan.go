@@ -52,7 +52,7 @@ func (p *runner) saveRun(c *campaign, r *sim.Result, failurePage *page.Page) err
 	if !c.savesSinglePlan() {
 		name := fmt.Sprintf("seed-%d", r.Seed)
 		if c.variant != "" {
-			name += "-" + c.variant
+			name += "-" + strings.ReplaceAll(c.variant, ":", "-") // Windows has no colons in file names
 		}
 		if c.mutant.ID != mutant.None {
 			name += "-" + c.mutant.Name

@@ -2,6 +2,7 @@ package simulate
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -12,7 +13,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"barnabas/cmd/internal/cli"
-	"barnabas/core/config"
 	"barnabas/core/mutant"
 	"barnabas/sim"
 )
@@ -82,23 +82,26 @@ func (p *runner) registerVariant(flags *pflag.FlagSet, name *string, usage strin
 	}
 }
 
-const variantFlagUsage = "run the protocol variant with this `name`"
+const variantFlagUsage = "run the protocol variant with this `name`, or NAME:PARAM=VALUE"
 
-func (p *runner) validateVariant(name string) error {
-	var names []string
-	for _, v := range p.extensions.AllVariants() {
-		names = append(names, v.Name)
+func (p *runner) validateVariant(text string) error {
+	if _, err := p.extensions.FindVariant(text); err != nil {
+		return cli.Usagef("%v (--variant help lists them)", err)
 	}
-	if name == "" || slices.Contains(names, name) {
-		return nil
-	}
-	return cli.Usagef("unknown variant %q; did you mean %s? (--variant help lists them)", name, config.Nearest(name, names))
+	return nil
 }
 
 func (p *runner) listVariants() int {
 	var b strings.Builder
+	line := func(name, text string) { fmt.Fprintf(&b, "%-22s %s\n", name, text) }
 	for _, v := range p.extensions.AllVariants() {
-		fmt.Fprintf(&b, "%-22s %s\n", v.Name, v.Doc)
+		line(v.Name, v.Doc)
+		for _, name := range slices.Sorted(maps.Keys(v.Params)) {
+			line("", fmt.Sprintf("parameter %s=%v", name, v.Params[name]))
+		}
+		if len(v.GivesUp) > 0 {
+			line("", "gives up "+strings.Join(v.GivesUp, ", "))
+		}
 	}
 	return p.Print(b.String())
 }

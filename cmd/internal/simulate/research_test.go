@@ -41,6 +41,7 @@ func TestResearchProgram(t *testing.T) {
 		{nil, "shrink FILE --budget 1ms", cli.ExitOK, "./mine replay "},
 		{nil, "run --variant help", cli.ExitOK, "is fast"},
 		{nil, "campaign FILE --variant fats", cli.ExitUsage, "mine campaign: unknown variant \"fats\"; did you mean fast? (--variant help lists them)\nsee: ./mine help campaign\n"},
+		{nil, "run --variant fast:n=1", cli.ExitUsage, `variant fast: unknown parameter "n"`},
 		{nil, "help report", cli.ExitOK, "usage: mine report DIR..."},
 		{invalid, "run", cli.ExitFailure, `mine: Extensions.Variants[0] (""): Name must`},
 		{newTestProgram(), "sim replay FILE", cli.ExitFailure, `the plan needs the variant "fast", which this program does not define`},

@@ -152,7 +152,11 @@ func (g *group) isBalanced() bool {
 			counts = append(counts, len(s.member.owned))
 		}
 	}
-	return len(counts) == 0 || !slices.Contains(g.owners, 0) && slices.Max(counts)-slices.Min(counts) <= 1
+	if len(counts) == 0 {
+		return true
+	}
+	mayBeUneven := g.run.cluster.Plan.Variant != "" // a variant's assignor can have other goals
+	return !slices.Contains(g.owners, 0) && (mayBeUneven || slices.Max(counts)-slices.Min(counts) <= 1)
 }
 
 func (g *group) isAtEnd(endOf EndFunc) bool {

@@ -52,6 +52,9 @@ func (m *member) heartbeatConsumer(t *task.Task) {
 	// Each heartbeat is a full one, so that a lost response needs no special case.
 	request := protocoltest.JoinConsumerGroup(m.group.name, m.memberID, maxPollInterval, m.run.topic)
 	request.MemberEpoch = m.generation
+	if p := m.run.cluster.Plan; p.Variant != "" && rackOf(p, m.zone) != "" { // only a variant's assignor reads it
+		request.RackId = protocol.String(rackOf(p, m.zone))
+	}
 	if claimed := append(without(m.target, m.owned), m.owned...); len(claimed) > 0 && m.generation > 0 {
 		request.TopicPartitions = []protocol.ConsumerGroupHeartbeatRequestTopicPartitions{{TopicId: m.topicID, Partitions: claimed}}
 	}
