@@ -1,6 +1,6 @@
 // Command majority studies a change of the replication protocol: a leader commits a record once a
-// majority of the ISR has it, instead of all members. That lowers the commit latency. But the
-// controller still elects any member of the ISR, so it can lose an acknowledged record.
+// majority of the replicas has it, instead of the whole ISR. That lowers the commit latency, but a
+// member of the ISR can now lack committed records. The variants differ in how they elect a leader.
 //
 // docs/RESEARCH.md walks through it.
 package main
@@ -9,78 +9,109 @@ import (
 	"barnabas/cmd/barnabas/research"
 	"barnabas/sim"
 	"barnabas/sim/scenario"
-	"fmt"
+	"cmp"
 	"slices"
 )
+
+// givesUp has the invariants that assume complete ISR members, or elections in one step.
+// LeaderHasCommitted still applies, as does everything that clients observe.
+var givesUp = []string{
+	"InSyncHasCommitted", "AckedOnDisk", "UnjustifiedReplicaStep", "IllegalReplicationStep", "ISRNotLinearizable",
+	"UnjustifiedMetadataChange", "UnjustifiedISROrLeaderChange",
+}
 
 func main() {
 	research.Main(sim.Extensions{
 		Variants: []sim.Variant{{
-			Name:   "majority",
-			Doc:    "commit when a majority of the ISR has a record",
-			Commit: commitAtMajority,
-			InSync: keepUnlessLagging,
+			Name: "majority", Doc: "commit at a majority, and keep the standard election",
+			Commit: commitAtMajority, InSync: keepUnlessLagging, GivesUp: givesUp,
+		}, {
+			Name: "longest", Doc: "commit at a majority, and elect the longest log at once",
+			Commit: commitAtMajority, InSync: keepUnlessLagging, GivesUp: givesUp,
+			Elect: electLongest,
+		}, {
+			Name: "vote", Doc: "commit at a majority, and elect by the vote of a fenced majority",
+			Commit: commitAtMajority, InSync: keepUnlessLagging,
+			Elect: electByVote, ElectsAlways: true,
+			// With one broker down, the other two may be too few to vote.
+			GivesUp: append([]string{"AvailableDuringOutage"}, givesUp...),
 		}},
-		Scenarios: []scenario.Scenario{{
-			Name:  "failover",
-			Doc:   "the leader dies while its successor is behind",
-			Setup: threeBrokersAndAController,
-			Play:  playFailover,
-		}},
+		Scenarios: []scenario.Scenario{failover, doubleFailure},
 	})
 }
 
-// commitAtMajority returns the highest offset that a majority of the ISR has reached, and at least
-// min.insync.replicas members.
+// commitAtMajority returns the highest offset that a majority of the replicas has, and at least
+// min.insync.replicas. A reassignment changes what a majority is, so it keeps the standard rule.
 func commitAtMajority(c sim.Commit) int64 {
-	needed := max(len(c.ISR)/2+1, c.MinISR)
-	if needed > len(c.ISR) {
-		return c.HighWatermark
+	var ends []int64
+	for i, end := range c.DurableEnds {
+		if c.HasEpoch[i] { // otherwise a stale log could outrank this one in an election
+			ends = append(ends, end)
+		}
 	}
-	ascending := slices.Sorted(slices.Values(c.DurableEnds))
-	return ascending[len(ascending)-needed]
+	needed := max(len(c.Replicas)/2+1, c.MinISR)
+	canCommit := len(c.ISR)-len(c.Joining) >= needed && len(ends) >= needed && c.HasEpoch[slices.Index(c.ISR, c.Leader)]
+	if !canCommit || len(c.Adding)+len(c.Removing) > 0 {
+		return c.Standard
+	}
+	slices.Sort(ends)
+	return ends[len(ends)-needed]
 }
 
 // keepUnlessLagging keeps a follower in the ISR although it lacks committed records. The standard
-// protocol would remove it at once, but with this variant the slowest follower usually lacks some.
+// protocol would remove it at once, but now the slowest follower usually lacks some.
 func keepUnlessLagging(f sim.Follower) bool { return f.Lag <= f.MaxLag }
 
-// The brokers of the scenario. Node 1 is the controller.
-const (
-	leader int32 = 2 + iota
-	successor
-	witness
-)
-
-func threeBrokersAndAController(*scenario.Draws) scenario.Setup {
-	// The successor must stay in the ISR for longer than the failover takes.
-	return scenario.Setup{Brokers: 4, Voters: 1, Apart: true}.With("replica.lag.time.max.ms", "6000")
+// compareLogs orders logs from the least to the most complete. Every log has reached epoch 0.
+func compareLogs(a, b sim.Candidate) int {
+	return cmp.Or(cmp.Compare(max(a.CaughtUpEpoch, 0), max(b.CaughtUpEpoch, 0)), cmp.Compare(a.LogEnd, b.LogEnd))
 }
 
-// playFailover checks that an acknowledged record survives a failover. The standard protocol
-// passes, because it acknowledges the record only after the successor has left the ISR.
-func playFailover(r *scenario.Run) {
-	const topic, value = "payments", "alice pays bob"
-	r.MakeTopicOn(topic, [][]int32{{leader, successor, witness}}, "min.insync.replicas", "2")
-	r.Write(topic, 0, r.Values("opening balance"))
-	r.Calm()
+// electLongest is wrong if the replicas that have a record are all unavailable.
+func electLongest(e sim.Election) int32 {
+	eligible := slices.DeleteFunc(e.Candidates, func(c sim.Candidate) bool { return !c.Eligible })
+	if len(eligible) == 0 {
+		return e.Standard
+	}
+	return slices.MaxFunc(eligible, compareLogs).Broker
+}
 
-	r.Step("partition broker %d from the leader, and write with acks=all", successor)
-	r.Cut(successor, leader)
-	offset := r.Write(topic, 0, r.Values(value))
-
-	r.Step("offset %d is acknowledged; kill the leader", offset)
-	r.Kill(leader)
-	r.Mend()
-	r.Settle()
-
-	r.Step("read from the new leader")
-	newLeader := r.Leader(topic, 0)
-	r.Write(topic, 0, r.Values("closing balance")) // a new leader knows what is committed after this
-	for _, record := range r.Read(topic, 0, offset, false) {
-		if record.Offset == offset && string(record.Value) != value {
-			r.Violate("LostWrite", fmt.Sprintf("record %q was acknowledged at offset %d, but the new leader, broker %d, has %q there",
-				value, offset, newLeader, record.Value))
+// electByVote elects a replica whose log is at least as complete as those of a majority, as Raft does.
+// That majority overlaps with each one that has committed a record.
+func electByVote(e sim.Election) int32 {
+	replicas := len(e.Replicas) - len(e.Adding)
+	switch {
+	case replicas < 3: // a majority is the whole ISR
+		return e.Standard
+	case e.Previous != sim.NoLeader:
+		// The old leader can still commit, so logs can still grow. An epoch without a leader fences it.
+		return sim.NoLeader
+	case e.Standard == sim.NoLeader: // no member is verified; wait for the log comparison
+		return sim.NoLeader
+	}
+	// Only a replica that knows this epoch has stopped fetching.
+	voters := slices.DeleteFunc(e.Candidates, func(c sim.Candidate) bool { return c.LeaderEpoch != e.LeaderEpoch })
+	winner := sim.NoLeader
+	for _, c := range voters {
+		if wins(c, voters, e, replicas/2+1) && (winner == sim.NoLeader || c.Broker == e.Standard) {
+			winner = c.Broker
 		}
 	}
+	return winner
+}
+
+// wins reports whether a candidate has enough votes. A replica that is not verified may have lost
+// records, so its vote counts only if all replicas agree.
+func wins(c sim.Candidate, voters []sim.Candidate, e sim.Election, majority int) bool {
+	all, verified := 0, 0
+	for _, voter := range voters {
+		if compareLogs(c, voter) < 0 {
+			continue
+		}
+		all++
+		if voter.Verified {
+			verified++
+		}
+	}
+	return c.Verified && verified >= majority || all == len(e.Replicas)
 }
