@@ -6,13 +6,15 @@
 # shellcheck shell=bash
 
 console_packages() {
+	local playwright=1.66.1
+	[[ ! ${FIREFOX-} ]] || playwright=1.60.0 # 1.66 sends a command that Firefox ESR 153 lacks
 	mkdir -p "$1"
-	npm install --prefix "$1" --silent --no-audit --no-fund --ignore-scripts playwright-core@1.66.1 typescript@7.1.2
+	npm install --prefix "$1" --silent --no-audit --no-fund --ignore-scripts "playwright-core@$playwright" typescript@7.1.2
 	export NODE_PATH=$1/node_modules PATH=$1/node_modules/.bin:$PATH
 }
 
 console_tools() {
 	console_packages "$1"
-	CHROMIUM=${CHROMIUM:-$(command -v chromium)}
+	[[ ${FIREFOX-} ]] || CHROMIUM=${CHROMIUM:-$(command -v chromium)}
 	export CHROMIUM
 }

@@ -86,13 +86,23 @@ async function download(name) {
 }
 
 /**
+ * Replaces the editor's text at once. In Firefox, fill would type it key by key.
+ * @param {string} plan
+ */
+function pastePlan(plan) {
+  return page.locator("textarea").evaluate((/** @type {HTMLTextAreaElement} */ area, value) => {
+    area.value = value;
+    area.dispatchEvent(new Event("input"));
+  }, plan);
+}
+
+/**
  * @param {string} old
  * @param {string} replacement
  */
 async function editPlan(old, replacement) {
   await click("Edit plan");
-  const editor = page.locator("textarea");
-  await editor.fill((await editor.inputValue()).replace(old, replacement));
+  await pastePlan((await page.locator("textarea").inputValue()).replace(old, replacement));
   await click("Run");
 }
 
@@ -222,7 +232,7 @@ for (const [form, url] of Object.entries({ server: server.url, playground: `http
     const editor = page.locator("textarea");
     const broken = smallPlan.replace("disk ordered", "disk sorted");
     await click("Edit plan");
-    await editor.fill(broken);
+    await pastePlan(broken);
     await press("Escape");
     await reload();
     await click("Edit plan");
@@ -235,7 +245,7 @@ for (const [form, url] of Object.entries({ server: server.url, playground: `http
     await click("Discard edits");
     assert.equal(await editor.inputValue(), smallPlan);
 
-    await editor.fill(`# Lesson: Large\n${smallPlan}#${"x".repeat(70_000)}\n`);
+    await pastePlan(`# Lesson: Large\n${smallPlan}#${"x".repeat(70_000)}\n`);
     await click("Run");
     await reload();
     assert.equal(await text("h1"), "Large");
