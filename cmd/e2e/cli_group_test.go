@@ -76,8 +76,10 @@ func TestGroupsOfEveryProtocol(t *testing.T) {
 	checkGroupCommand(t, b, "describe", exitOK, `(?s)lag 9, protocol classic.*lag 8, protocol consumer.*lag 7, protocol streams.*lag 1, protocol share`)
 	checkGroupCommand(t, b, "stuck workers", exitOK, `^jobs-0  offset 4  attempt 2 of 5, held by \S+ \(127.0.0.1\) for \d+s\n$`)
 
-	b.Fail("OffsetFetch group=modern error=UNKNOWN_SERVER_ERROR times=1")
 	b.Fail("StreamsGroupDescribe error=COORDINATOR_LOAD_IN_PROGRESS times=1")
+	list(exitOK, "0 +9", "1 +8", "1 +7", "1 +1")
+	b.Fail("OffsetFetch group=modern error=UNKNOWN_SERVER_ERROR times=1")
+	b.Fail("StreamsGroupDescribe error=UNKNOWN_SERVER_ERROR times=1")
 	list(exitFailed, "0 +9", "1 +unknown", "unknown +unknown", "1 +1")
 	b.Fail("ListOffsets error=KAFKA_STORAGE_ERROR")
 	checkGroupCommand(t, b, "list --output json", exitFailed, `^{"group":"classic",.*"members":0,"lag":null,"error":"jobs\[0\]: KAFKA_STORAGE_ERROR`)
