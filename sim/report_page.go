@@ -49,6 +49,7 @@ func (s *simulation) buildPage() {
 	}
 	if s.scenario != nil {
 		markScenarioEvidence(p)
+		markPartitionEnds(p)
 	}
 	s.result.Page = p
 }
@@ -70,6 +71,20 @@ func markScenarioEvidence(p *page.Page) {
 			e.Proof, steps = true, steps-1
 		case requests > 0 && e.Who == scenarioLane && e.Subject != nil:
 			e.Proof, requests = true, requests-1
+		}
+	}
+}
+
+// markPartitionEnds marks the end of a scenario's network partitions if a fault before it is evidence.
+// Otherwise, a partition would seem to last until the violation.
+func markPartitionEnds(p *page.Page) {
+	hasFault := false
+	for i := range p.Events {
+		switch e := &p.Events[i]; {
+		case e.Mark == page.Fault && e.Proof:
+			hasFault = true
+		case hasFault && e.Text == partitionsEndText:
+			e.Proof, hasFault = true, false
 		}
 	}
 }

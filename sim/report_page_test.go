@@ -7,6 +7,7 @@ import (
 
 	"barnabas/fuzz/sample"
 	"barnabas/sim/plan"
+	"barnabas/sim/scenario"
 )
 
 // Recording events for the failure page does not affect the run.
@@ -70,5 +71,26 @@ func TestPageDescribesWhatHappened(t *testing.T) {
 			t.Fatalf("missing or out of order: %s\n%s", want, text.String())
 		}
 		at += found
+	}
+}
+
+// A scenario's partition is announced with a duration of hours, so the page must also show its end.
+func TestPageShowsTheEndOfAScenariosPartition(t *testing.T) {
+	o := withScenario(Extensions{}, func(r *scenario.Run) {
+		r.Cut(3, 2)
+		r.Sleep(time.Millisecond)
+		r.Mend()
+		r.Mend() // nothing is left to end
+		r.Violate("LostWrite", "planted")
+	})
+	o.Page = true
+	ends := 0
+	for _, e := range Run(o).Page.Events {
+		if e.Proof && e.Text == partitionsEndText {
+			ends++
+		}
+	}
+	if ends != 1 {
+		t.Errorf("ends of the partition in the evidence: got %d, want 1", ends)
 	}
 }

@@ -84,7 +84,14 @@ func (f scenarioFaults) Cut(id int32, from ...int32) {
 	f.nemesis.PollCauses()
 }
 
+// partitionsEndText is the trace line that ends the partitions of Cut, whose own lines name a duration
+// that never passes.
+const partitionsEndText = "the scenario ends all network partitions"
+
 func (f scenarioFaults) Mend() {
+	if f.nemesis.NetworkPartitions > 0 {
+		f.nemesis.Tracef(partitionsEndText)
+	}
 	clear(f.isolated)
 	f.nemesis.HealPartitions()
 }
