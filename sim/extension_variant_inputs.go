@@ -34,7 +34,8 @@ type Candidate struct {
 	Corrupt, Impaired bool
 }
 
-// Follower is the argument of Variant.InSync: what a leader knows about one follower.
+// Follower is the argument of Variant.InSync: what a leader knows about one follower. Lag counts from
+// a fetch request, so that of a healthy follower of an idle partition reaches replica.fetch.wait.max.ms.
 type Follower struct {
 	Topic         string
 	Partition     int32
@@ -44,7 +45,7 @@ type Follower struct {
 	Replicas      []int32
 	ISR           []int32       // includes Broker if it is a member
 	MinISR        int           // min.insync.replicas
-	Lag           time.Duration // since it last had the leader's whole log
+	Lag           time.Duration // since its last fetch that showed the leader's whole log
 	MaxLag        time.Duration // replica.lag.time.max.ms
 	DurableEnd    int64         // -1 before its first fetch from this leader
 	LeaderEnd     int64         // the leader's log end offset

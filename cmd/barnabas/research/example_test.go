@@ -23,10 +23,12 @@ func ExampleMain() {
 }
 
 // This variant adapts the lag limit of the ISR to the usual lag, and assigns partitions round-robin. Run
-// it as "go run . compare DIR --arm variant=standard --arm variant=adaptive --sweep factor=5,20".
+// it as "go run . compare DIR --arm variant=adaptive --sweep factor=2,4,8", with a fault such as
+// --fault 'broker=2 disk=slow delay=800ms'. The mean follows a growing lag, so a factor of 5 or more
+// rarely changes a decision.
 func ExampleMain_variant() {
 	research.Main(sim.Extensions{Variants: []sim.Variant{{
-		Name: "adaptive", Params: map[string]any{"factor": 10.0}, GivesUp: []string{"UnjustifiedISROrLeaderChange"},
+		Name: "adaptive", Params: map[string]any{"factor": 3.0}, GivesUp: []string{"UnjustifiedISROrLeaderChange"},
 		Init: func(v *sim.Variant, p *sim.Process) {
 			mean := time.Second // the state of one broker process
 			v.ISRCheckInterval = 100 * time.Millisecond
