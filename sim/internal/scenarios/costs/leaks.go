@@ -86,5 +86,7 @@ func mayGrow(what string) bool {
 		"journal.segmentFiles.segments", "journal.arena.chunks", "journal.arena.segments", "journal.chunk.memory", "segment.Index.offsets", "segment.Index.times", "storage.Log.tail",
 		"storage.writebackScheduler.ageQueue", "storage.checkpointerState.buffer",
 		"storage.changeTracker.logs", "storage.changeTracker.dropped", // numbers of deleted logs, until the next checkpoint
+		// Clients that have left stay listed for clienttable.Retention, up to a fixed bound.
+		"clienttable.Table.closed", "clienttable.Table.byIdentity", "clienttable.Entry.uses", "clienttable.Entry.usesByKey",
 	}, what)
 }
