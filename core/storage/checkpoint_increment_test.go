@@ -98,7 +98,8 @@ func TestCheckpointCostIsIndependentOfIdleState(t *testing.T) {
 		r.checkRecovers(t, nil)
 		return bytes, listed
 	}
-	const limit = 4 * (env.BlockBytes + 1024) // the busy log's last block, and little else
+	// The busy log's last block and its unsaved placement checksums (rule J44), and little else.
+	const limit = 4 * (env.BlockBytes + 3584 + 1024)
 	for _, c := range [][2]int{{50, 0}, {500, 0}, {0, 5000}, {0, 50_000}} {
 		if bytes, listed := cost(c[0], c[1]); bytes > limit || listed != 1 {
 			t.Errorf("%d idle logs and %d idle producers: checkpoints write %d bytes and visit %d logs, want at most %d and 1",
