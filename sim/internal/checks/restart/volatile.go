@@ -59,7 +59,7 @@ var volatile = []row{
 	{of: "storage.Directory", fields: "quarantine", why: "lists files, whose copies and removals are not journaled"},
 	{of: "storage.Directory", fields: "logs", why: "shown by name", view: logsByName},
 	{of: "storage.Directory", fields: "producerEntries", why: expiry, view: remainder("producerEntries", "logs", "countedProducers")},
-	{of: "storage.nodeState", fields: "registered pastDurability bootFile sameBoot location", why: ofProcess},
+	{of: "storage.nodeState", fields: "registered pastDurability bootFile sameBoot isCopy isAdopted", why: ofProcess},
 	{of: "storage.compactorState", fields: "formatRequested awaitsCheckpoint scratch closedBytes reserve", why: inProgress},
 	{of: "storage.compactorState", fields: "formatInUse", why: notJournaled, when: afterCrash},
 	{of: "storage.txnFormatState", fields: "requested", why: inProgress},
