@@ -140,7 +140,11 @@ func TestVerifyAgreesWithAConsumer(t *testing.T) {
 		for _, c := range []*testCluster{source, target} {
 			t.Cleanup(c.deleteACLs)
 		}
-		code, output := run(verifyArgs(source, target, "--topics", topic, "--groups", topic, "--source-config", file, "--target-config", file))
+		groups := "--groups=" + topic
+		if original.offset < 0 { // there is no group, and a name that matches nothing is an error
+			groups = "--exclude-groups=.*"
+		}
+		code, output := run(verifyArgs(source, target, "--topics", topic, groups, "--source-config", file, "--target-config", file))
 		if code != cli.ExitOK {
 			hasDuplicates := len(copied.records) > len(original.records)
 			isUndecidable := hasDuplicates && code == cli.ExitFailure && strings.Contains(output, "cannot align")
