@@ -31,6 +31,10 @@ func TestRealBrokerGrows(t *testing.T) {
 	if got := consumeRecords(t, second, "old", kgo.NewOffset().AtStart(), 1); string(got[0].Value) != "teapot" {
 		t.Errorf("the record is %q", got[0].Value)
 	}
+	waitFor(t, second, "a second replica of the old topic", func() bool {
+		status, _, code := runCLI(t, "cluster", "status", "--output", "json", "-b", second.address())
+		return code == exitOK && strings.Count(status, `"replicas":2,"in_sync":2}`) == 2
+	})
 	checkClusterStatus(t, second, exitOK, `{"voter":1,`, `"controller":1,`)
 	if status := requireCLI(t, exitOK, "", "cluster", "status", "-b", second.address()); !strings.Contains(status, "node 1 is the only voter") {
 		t.Errorf("the status is:\n%s", status)

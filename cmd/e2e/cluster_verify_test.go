@@ -24,7 +24,10 @@ func TestVerifyAndReplaceAReplica(t *testing.T) {
 	c.createTopic("orders", 1, 3)
 	p := newProcedure(t, c.node(1))
 	producer := c.client(kgo.ProducerBatchCompression(kgo.NoCompression()))
-	p.acked["orders"] = []string{"right", strings.Repeat("x", 100_000)} // checkpoints have a copy of a log's last block
+	p.acked["orders"] = []string{"right"}
+	for i := range 30 { // checkpoints have a copy of a log's last block, and its newest placement checksums
+		p.acked["orders"] = append(p.acked["orders"], fmt.Sprint(i, strings.Repeat("x", 100_000)))
+	}
 	for _, value := range p.acked["orders"] {
 		must(t, producer.ProduceSync(testContext(t), &kgo.Record{Topic: "orders", Value: []byte(value)}).FirstErr())
 	}
@@ -38,6 +41,7 @@ func TestVerifyAndReplaceAReplica(t *testing.T) {
 	must(t, err)
 	copy(log, h.Append(nil, log[record.HeaderBytes:h.Length]))
 	must(t, os.WriteFile(segment, log, 0o600))
+	must(t, os.Remove(strings.TrimSuffix(segment, ".log")+".checksums")) // they would reveal the change
 	c.start(3).await("a full ISR", isInSync, "orders")
 
 	report := requireCLI(t, cli.ExitViolation, "1 differ", "cluster", "verify", "-b", p.via.address())
