@@ -56,6 +56,7 @@ type pass struct {
 	repeats int           // further reads by each group
 	stagger time.Duration // between the starts of two groups
 	evicts  bool          // the topic leaves the page cache first
+	usesTLS bool          // even if the producers did not
 }
 
 const recordBytes = 1024
@@ -67,6 +68,9 @@ var (
 
 	// primingLoad makes a new Barnabas grow its journal and buffers.
 	primingLoad = load{run: (*trial).raw, partitions: 6, clients: 4, groups: 1, shape: keyedRequests, megabytes: 100}
+
+	// clusterPrimingLoad also fills the arena of each replica once.
+	clusterPrimingLoad = load{run: (*trial).raw, partitions: 6, clients: 12, groups: 1, shape: smallBatches, megabytes: 200}
 )
 
 // loads run in this order.
@@ -115,6 +119,10 @@ var diskLoads = []load{
 			{row: row{"lagging-1", "the first lagging group", megabytes}, groups: 1},
 			{row: row{"lagging-3", "the next three lagging groups", megabytes}, groups: 3, stagger: 100 * time.Millisecond},
 			{row: row{"cached", "three later lagging groups", megabytes}, groups: 3, stagger: 100 * time.Millisecond},
+			{
+				row:    row{"lagging-tls", "three lagging groups over TLS", megabytes},
+				groups: 3, stagger: 100 * time.Millisecond, usesTLS: true,
+			},
 			{row: row{"backlog", "a backlog from the device", megabytes}, groups: 1, evicts: true},
 		},
 	},
@@ -124,7 +132,7 @@ var diskLoads = []load{
 	},
 	{
 		row: row{"cluster-16k", "three brokers: 16 KiB batches", megabytes}, run: (*trial).raw,
-		alsoReplicated: true, isCluster: true, partitions: 6, clients: 12, groups: 1, shape: smallBatches, megabytes: 200,
+		alsoReplicated: true, isCluster: true, partitions: 6, clients: 12, groups: 1, shape: smallBatches, megabytes: 600,
 	},
 	{
 		row: row{"cluster-latency", "three brokers: 5,000 records/s", deliveryP99}, run: (*trial).keyed, isExtra: true,

@@ -119,6 +119,10 @@ func (r *rawClients) readAll(ctx context.Context, p pass, batches int64) error {
 			return err
 		}
 	}
+	if p.usesTLS && !r.encrypted {
+		r.encrypted = true
+		defer func() { r.encrypted = false }()
+	}
 	defer r.supplyPages(r.uncachedBytes(r.topic))()
 	r.completed.Store(0)
 	return r.window(ctx, p.row, func() error {

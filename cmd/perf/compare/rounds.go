@@ -202,9 +202,13 @@ func (p *phase) start(ctx context.Context, s system, round int) (*cluster, error
 
 // measureLoad runs a load. If Kafka was compiling, that counts as warm-up, and the load runs again.
 func (p *phase) measureLoad(c *cluster, l load) ([]result, error) {
-	if c.system.mode != kafka && !c.isPrimed && !l.unprimed && !l.isCluster && !l.onVolume && !l.isEndurance {
+	if c.system.mode != kafka && !c.isPrimed && !l.unprimed && !l.onVolume && !l.isEndurance {
 		c.isPrimed = true
-		if _, err := c.rehearse(primingLoad, p.duration); err != nil {
+		priming := primingLoad
+		if l.isCluster {
+			priming = clusterPrimingLoad
+		}
+		if _, err := c.rehearse(priming, p.duration); err != nil {
 			return nil, err
 		}
 	}

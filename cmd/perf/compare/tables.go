@@ -133,19 +133,20 @@ func formatLead(s spread) string {
 
 // limitOf names what kept a load from running faster.
 func limitOf(l load, rounds []result) string {
-	const saturated = 0.8 // of a core; kernel threads take a part of the rest
+	const saturated = 0.8 // of a core; interrupts take a part of the rest
 	broker, client := spreadOf(rounds, brokerCores), spreadOf(rounds, clientCores)
+	busy := broker.median + client.median + spreadOf(rounds, kernelCores).median
 	switch {
 	case broker.n == 0:
 		return "–"
 	case l.rate > 0:
 		return "rate"
-	case !l.isPinned() && broker.median+client.median >= 2*saturated:
-		return "cores"
-	case !l.isPinned() || max(broker.median, client.median) < saturated:
-		return "waits"
-	case client.median > broker.median:
+	case l.isPinned() && client.median >= saturated && client.median > broker.median:
 		return "client"
+	case l.isPinned() && broker.median >= saturated:
+		return "broker"
+	case busy >= 2*saturated:
+		return "cores"
 	}
-	return "broker"
+	return "waits"
 }

@@ -60,6 +60,15 @@ func TestPage(t *testing.T) {
 	}
 }
 
+func TestLimitCountsKernelThreads(t *testing.T) {
+	for kernel, want := range map[float64]string{0: "waits", 0.3: "cores"} {
+		rounds := []result{{Values: values{brokerCores: 1.3, clientCores: 0.15, kernelCores: kernel}}}
+		if got := limitOf(load{isCluster: true}, rounds); got != want {
+			t.Errorf("with %v cores of kernel threads: got %q, want %q", kernel, got, want)
+		}
+	}
+}
+
 func TestAGainDoesNotHideALoss(t *testing.T) {
 	got := formatChanges(slices.Concat(
 		withValue(roundsOf("keyed", fsync, megabytes, 20, 21, 22), memory, 2000), roundsOf("keyed", "fsync before", megabytes, 10, 11, 12),
