@@ -36,11 +36,11 @@ var otherScenarioMethods = map[string]string{
 	"observes or reports": `Nodes Brokers Address UsersAddress ClientHost Setting Wall Image Controller Process Count
 		Disk Store StoreAt Traffic IsServing PendingWork Violate Trace OnRequest disk.Bytes disk.Names disk.Files disk.Used
 		disk.Snapshot disk.LiveSnapshot disk.HeldResources store.Names store.Read`,
-	"ends a fault":                            "BeginStart Thaw Mend store.EndFaults",
-	"takes a fault of a plan":                 "Inject",
-	"every tiered run rehearses a restore":    "Reformat",
-	"stands in for Apache Kafka":              "disk.Rewrite",
-	`is in "Never generated" in SIMULATOR.md`: "RestoreController disk.SetLocation store.Remove store.Write store.Corrupt",
+	"ends a fault":                         "BeginStart Thaw Mend store.EndFaults",
+	"takes a fault of a plan":              "Inject",
+	"every tiered run rehearses a restore": "Reformat",
+	"stands in for Apache Kafka":           "disk.Rewrite",
+	`is in "Never generated" in TESTS.md`:  "RestoreController disk.SetLocation store.Remove store.Write store.Corrupt",
 }
 
 // scenarioMethods returns the methods of a scenario's cluster, and those that the scenarios call
@@ -91,7 +91,7 @@ var workloadsToMeet = map[string]planProperty{
 	},
 }
 
-// neverMeet has the pairs that "Never generated" in SIMULATOR.md explains.
+// neverMeet has the pairs that "Never generated" in TESTS.md explains.
 var neverMeet = map[plan.Kind][]string{
 	plan.Blackout: {"compaction"}, plan.Damage: {"compaction"},
 	plan.EarlyTimeouts: {"share groups"},

@@ -302,7 +302,7 @@
 //
 // # Not simulated yet
 //
-// docs/SIMULATOR.md lists what no guarantee covers. These combinations are missing only because of the
+// docs/internals/TESTS.md lists what no guarantee covers. These combinations are missing because of the
 // simulator:
 //
 //   - In a disaster: the run's own workloads, so group state and the outcomes of transactions are
@@ -468,7 +468,7 @@
 // lowers the guarantee instead: records that an electable replica has not synced get an unknown
 // outcome. Compound plans lower it likewise for a single broker's failed sync and an unclean
 // election, and lift the vetoes that protect no copy. Vetoed faults are counted. Gap:
-// docs/SIMULATOR.md lists what is never generated. Why: two legal faults can cause an unavoidable
+// docs/internals/TESTS.md has what is never generated. Why: two legal faults can cause an unavoidable
 // loss.
 //
 // Rule O4. Some seeds use a small journal and short timers. Why: a journal that is never recycled

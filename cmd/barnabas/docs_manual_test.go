@@ -22,7 +22,6 @@ var procedureTests = map[string]map[string]string{
 		"Change the cluster":      "TestGrowAndDecommission TestRealReassign TestRealBalanceBytes",
 		"Monitor":                 ".ci/parts/68-monitoring",
 		"Profile a broker":        "cmd/internal/monitor/profiles_test.go",
-		"Back up and restore":     "TestBackUpAndRestore TestRestoreOneNodeOfACluster TestRestoreAWholeCluster TestDumpAndReload",
 		"Absent configs":          "TestRealForgottenConfigFileKeepsTheRetention TestRealForgottenSecurityFlagsRejectTheStart",
 		"Outages and clock jumps": "core/blackbox/last_run_test.go",
 		"After a recovery":        "TestBackUpAndRestore TestRecoveredDirectorySkipsSchemaIDs TestTieredRecoverDirectory",
@@ -67,15 +66,19 @@ var procedureTests = map[string]map[string]string{
 			"TestTieredCopyWithItsOwnStore TestTieredCopyUsedTheStoreFirst tiered-restore",
 	},
 	"docs/UPGRADING.md": {
-		"Releases": "", "Before the upgrade": "", "After the upgrade": "",
+		"Before the upgrade": "", "After the upgrade": "",
 
-		"From 0.9": "TestUpgrade cmd/internal/backup/release_test.go",
-		"From 0.8 or earlier": "TestUpgradeStoppedCluster TestOldPeerIsReported TestTieredReleasedSampleOpens " +
+		"Upgrade": "TestUpgrade TestRollBackOneBroker cmd/internal/backup/release_test.go",
+	},
+	"docs/OLDER.md": {
+		"Before the upgrade": "", "After the upgrade": "",
+
+		"Upgrade": "TestUpgradeStoppedCluster TestOldPeerIsReported TestTieredReleasedSampleOpens " +
 			"TestReleasedDirectoryKeepsSchemasAndSetAsideRecords",
-		"Roll back": "TestUpgrade TestRollBackOneBroker",
+		"Roll back": "TestRollBackOneBroker",
 	},
 	"docs/KUBERNETES.md": {
-		"Values": "", "How this is tested": "",
+		"Values": "",
 
 		"Install":               ".ci/parts/49-chart",
 		"Users":                 ".ci/parts/49-chart",
@@ -93,6 +96,10 @@ var procedureTests = map[string]map[string]string{
 		"Restore a cluster":        ".ci/parts/43-pages .ci/parts/56-backup",
 
 		"Restore from a damaged backup": ".ci/parts/43-pages",
+
+		"Copy the data directories": "TestBackUpAndRestore TestRestoreOneNodeOfACluster TestRestoreAWholeCluster " +
+			"core/blackbox/new_history_positions_test.go core/blackbox/new_history_test.go TestDumpAndReload",
+		"Move a data directory": "core/storage/directory_location_test.go",
 	},
 	"docs/MIGRATION.md": {
 		"A running cluster":       "cmd/barnabas/compat/migration/run",

@@ -66,7 +66,7 @@ request sent to it directly, as a broker would. See [SECURITY](SECURITY.md#reque
 ## Extensions
 
 Barnabas adds these tagged fields to Kafka's messages. Apache Kafka, its clients and earlier releases skip them.
-A node [runs beside](UPGRADING.md#from-08-or-earlier) release 0.9 and later only.
+A node [runs beside](OLDER.md) release 0.9 and later only.
 
 ` + extensionsTable())
 	b.WriteString(`

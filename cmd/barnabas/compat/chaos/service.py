@@ -90,7 +90,7 @@ def rewind() -> None:
 
 def run_with_transactions() -> None:
     """Processes one batch in each transaction. A fatal error ends the process."""
-    # send_offsets_to_transaction can hang until a connection closes; see docs/FRAMEWORKS.md.
+    # send_offsets_to_transaction can hang until a connection closes; see docs/CHAOS.md.
     producer = Producer({
         **BOOTSTRAP, "transactional.id": os.environ["BARNABAS_INSTANCE"], "connections.max.idle.ms": 20_000,
     })

@@ -186,7 +186,7 @@ def http_api() -> None:
 
 def totals() -> None:
     """Writes the size of each batch. The bug is to commit the offsets outside the transaction."""
-    # send_offsets_to_transaction can hang until a connection closes; see docs/FRAMEWORKS.md.
+    # send_offsets_to_transaction can hang until a connection closes; see docs/CHAOS.md.
     producer = Producer({
         **BOOTSTRAP, "transactional.id": os.environ["BARNABAS_INSTANCE"], "connections.max.idle.ms": 20_000,
     })

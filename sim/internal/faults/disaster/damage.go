@@ -68,7 +68,7 @@ func (d *disaster) abandonWrites() {
 	d.clientEnv = d.client.Start()
 }
 
-// restoreCluster follows "Back up and restore" in docs/OPERATING.md, with snapshots of one instant.
+// restoreCluster follows "Copy the data directories" in docs/BACKUP.md, with snapshots.
 func (d *disaster) restoreCluster() {
 	d.origin.Probe("disaster-cluster-restored")
 	d.cutPower(d.nodes)
