@@ -62,18 +62,6 @@ campaign DURATION='1h' DIR='_campaign' *FLAGS='':
     go build -o barnabas ./cmd/barnabas
     ./barnabas sim campaign {{quote(DIR)}} --for {{quote(DURATION)}} --known sim/testdata/campaign/known-findings.txt --html {{quote(DIR / 'report.html')}} {{FLAGS}}
 
-# Report the simulator's statement coverage of core, and list the uncovered branches of PACKAGE.
-[group('simulate')]
-sim-coverage SEEDS='200' PACKAGE='':
-    #!/usr/bin/env bash
-    set -euo pipefail
-    work=$(mktemp -d)
-    trap 'rm -rf "$work"' EXIT
-    cmd/perf/sim-coverage build "$work/barnabas"
-    GOCOVERDIR=$work "$work/barnabas" sim run --seeds {{quote(SEEDS)}} --jobs 2 --keep-going | tail -n 1
-    cmd/perf/sim-coverage packages "$work"
-    [[ -z {{quote(PACKAGE)}} ]] || cmd/perf/sim-coverage branches "$work" {{quote(PACKAGE)}}
-
 # Benchmark a new broker with `barnabas bench`, in a temporary directory in DIR. The disk should be idle.
 [group('measure')]
 bench DIR='bench-data' *FLAGS='':

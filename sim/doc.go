@@ -377,8 +377,8 @@
 //
 // # Coverage
 //
-// "just sim-coverage 200 core/raft" reports statement coverage of core over 200 seeds, and lists
-// that package's missed branches. The nightly run fails if a package falls below its value in
+// "barnabas sim reach" lists the branches of core that few seeds execute (package reach). The
+// nightly run fails if a package's statement coverage falls below its value in
 // sim/testdata/campaign/min-coverage.txt. Three mechanisms in core/simhook reach rare states:
 //
 //   - knob (simhook.Knob): a size limit that half of the seeds shrink.

@@ -6,7 +6,7 @@
 // The directory RESULTS has:
 //
 //	campaigns/PROFILE.*.json     output of barnabas sim run --pairs --output json
-//	coverage                     output of sim-coverage packages
+//	coverage                     each package of core, its statements, and the percentage executed
 package main
 
 import (

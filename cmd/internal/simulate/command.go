@@ -32,6 +32,14 @@ func Command(s *Simulator) *cli.Command {
 				Prepare:     s.bind(prepareReport),
 			},
 			{
+				Name:        "reach",
+				Short:       "list the branches of the broker's code that few seeds execute",
+				Usage:       "[DIR...] [flags]",
+				Long:        reachHelp,
+				AcceptsArgs: true,
+				Prepare:     s.bind(prepareReach),
+			},
+			{
 				Name:        "compare",
 				Short:       "measure what a config, a protocol or hardware does to a load",
 				Usage:       "DIR --arm SETTINGS... [flags]",
