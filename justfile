@@ -149,7 +149,7 @@ mutant NAME:
 mutant-plans *ARGS='':
     go run -tags mutants ./cmd/ci/mutants -seeds 10 -at-least 8 {{ARGS}}
 
-# Measure the seeds that the bugs of docs/internals/TICKETS.md need, and write that page (MUTANTS: names, or none).
+# Measure the seeds that the bugs of Kafka and Redpanda need, and write docs/internals/CHECKS.md (MUTANTS: names, or none).
 [group('test the checks with planted bugs')]
 tickets *MUTANTS='':
     go run -tags mutants ./cmd/ci/mutants -tickets {{MUTANTS}}

@@ -14,9 +14,9 @@
 //
 // Plans bypass the generator, so -search requires generated seeds to detect the targets too.
 //
-// -tickets measures how many seeds the mutants of public tickets need, and writes docs/internals/TICKETS.md.
-// -rules measures in what share of the runs that execute it each safety rule's mutant is found, and
-// writes docs/internals/CHECKS.md. With either flag, the name "none" only writes the page.
+// -tickets measures how many seeds the mutants of public tickets need.
+// -rules measures in what share of the runs that execute it each safety rule's mutant is found.
+// Both write docs/internals/CHECKS.md, and with either flag, the name "none" only writes the page.
 package main
 
 import (
@@ -39,8 +39,8 @@ func main() {
 	flag.Uint64Var(&s.firstSeed, "first-seed", 0, "added to the seeds of plans; where a search continues after its recorded seed")
 	flag.BoolVar(&s.record, "record", false, "record the seeds that searches find")
 	search := flag.String("search", "", "search for the targets that are `planned or unplanned`, instead of running plans")
-	measuresTickets := flag.Bool("tickets", false, "measure the mutants of "+ticketsPagePath+", and write that page")
-	measuresRules := flag.Bool("rules", false, "measure the mutants of "+rulesPagePath+", and write that page")
+	measuresTickets := flag.Bool("tickets", false, "measure the mutants of public tickets, and write "+pagePath)
+	measuresRules := flag.Bool("rules", false, "measure the mutants of safety rules, and write "+pagePath)
 	flag.IntVar(&s.limits.seeds, "max-seeds", 40, "with -rules: seeds per mutant, including those already recorded")
 	flag.IntVar(&s.limits.executions, "executions", 10, "with -rules: executions after which a mutant needs no more seeds")
 	flag.DurationVar(&s.limits.duration, "for", time.Hour, "with -rules: start no run after this `duration`")

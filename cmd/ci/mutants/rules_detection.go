@@ -36,7 +36,7 @@ func (s *suite) updateRules(names []string) error {
 			return err
 		}
 	}
-	return writeRulesPage(s.dir)
+	return writePage(s.dir)
 }
 
 // measureDetection runs the random phase of default seeds with each mutant.

@@ -79,10 +79,10 @@ func TestRuleRowsNameExistingTests(t *testing.T) {
 	}
 }
 
-func TestRulesPageIsCurrent(t *testing.T) {
-	want, err := rulesPage(filepath.Join(repoRoot, defaultDir))
-	if err != nil || readRepoFile(t, rulesPagePath) != want {
-		t.Errorf("%s differs from its table and measurements (just rule-checks none): %v", rulesPagePath, err)
+func TestPageIsCurrent(t *testing.T) {
+	want, err := page(filepath.Join(repoRoot, defaultDir))
+	if err != nil || readRepoFile(t, pagePath) != want {
+		t.Errorf("%s differs from its tables and measurements (just rule-checks none): %v", pagePath, err)
 	}
 }
 

@@ -88,7 +88,7 @@ func (s *suite) updateTickets(names []string) error {
 			return err
 		}
 	}
-	return writeTicketsPage(s.dir)
+	return writePage(s.dir)
 }
 
 // measureTickets searches for the named mutants of tickets, or all, and saves each result.

@@ -1,20 +1,8 @@
 package main
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
 )
-
-func TestTicketsPageIsCurrent(t *testing.T) {
-	want, err := ticketsPage(filepath.Join(repoRoot, defaultDir))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, err := os.ReadFile(filepath.Join(repoRoot, ticketsPagePath)); err != nil || string(got) != want {
-		t.Errorf("%s differs from the mutants and their measurements (just tickets none): %v", ticketsPagePath, err)
-	}
-}
 
 func TestMeasureTicket(t *testing.T) {
 	const name, last = "no-check-quorum", ticketFirstSeed + ticketSeeds - 1
