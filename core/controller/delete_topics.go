@@ -31,6 +31,9 @@ func (c *Controller) DeleteTopics(m *protocol.DeleteTopicsRequest) (records []pr
 		} else {
 			row.Name, row.TopicId = protocol.String(t.Name), t.ID
 			records = append(records, versioned(0, &protocol.RemoveTopicRecord{TopicId: t.ID}))
+			if c.image.RecordedGoal(t.ID) > 0 {
+				records = append(records, metadata.GoalRecord(t.ID, 0))
+			}
 			if c.mayHaveObjects(t) {
 				tiered = append(tiered, t.ID)
 			}

@@ -32,7 +32,7 @@ func (c *Controller) GrowTopics(log event.Logger, limit int) (records []protocol
 		case slices.Contains(system, t):
 		case t != nil && anyPartition(t, hasFewerReplicasThan(c.image.Goal(t))):
 			others = append(others, t)
-		case len(records) < limit: // the topic is deleted or has reached its goal
+		case len(records) < limit: // the topic has reached its goal, or release 0.9 has deleted it
 			records = append(records, metadata.GoalRecord(id, 0))
 		}
 	}

@@ -152,6 +152,19 @@ func TestTopicsOfASingleBrokerGrowUnlessTheirFactorWasChosen(t *testing.T) {
 	r.expectGrowth("chosen", "[1]")
 }
 
+func TestGoalIsDeletedWithItsTopic(t *testing.T) {
+	r := newDefaultsHarness(t)
+	r.join(1, "", 3)
+	r.create(topic("orders", 1, -1))
+	records, _ := r.c.DeleteTopics(&protocol.DeleteTopicsRequest{
+		Topics: []protocol.DeleteTopicState{{Name: protocol.String("orders")}},
+	})
+	r.append(records)
+	if ids := r.c.Image().TopicsWithRecordedGoal(); len(ids) > 0 {
+		t.Errorf("goals of deleted topics: got %v, want none", ids)
+	}
+}
+
 func TestSafeMinISRBesideRelease09(t *testing.T) {
 	r := newDefaultsHarness(t)
 	expect := func(when string, want int) {
