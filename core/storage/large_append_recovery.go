@@ -133,21 +133,25 @@ func (la *largeAppender) readBatch(t *task.Task, b *batchInfo, g guard) ([]byte,
 	d, s := l.directory, l.segments.containing(b.base)
 	blockOffset := int(b.position % env.BlockBytes)
 	pinned := &diskBuffer{disk: d.env.Disk, bytes: d.env.Disk.Buffer(blockOffset + int(b.bytes))}
-	n, isUnwritten := 0, true
-	err := g.wait(t, func(t *task.Task) (err error) {
-		n, err = la.readAvailable(t, s, pinned.bytes[:roundUp(blockOffset+int(b.bytes))], int64(b.position)-int64(blockOffset))
-		return err
-	})
-	if errors.Is(err, errBadBlock) {
-		isUnwritten, err = false, nil
-	}
-	if err == nil && n >= blockOffset+int(b.bytes) {
+	var isUnwritten bool
+	var err error
+	// A read can be wrong although the file is intact, so only a mismatch that repeats costs the batch.
+	for try := 0; try < mismatchReads && err == nil; try++ {
+		var n int
+		err = g.wait(t, func(t *task.Task) (err error) {
+			n, err = la.readAvailable(t, s, pinned.bytes[:roundUp(blockOffset+int(b.bytes))], int64(b.position)-int64(blockOffset), try == 0)
+			return err
+		})
+		if errors.Is(err, errBadBlock) {
+			isUnwritten, err = false, nil
+			break
+		}
+		isComplete := err == nil && n >= blockOffset+int(b.bytes)
 		p := pinned.bytes[blockOffset:][:b.bytes]
-		if h, problem := record.Check(p); problem == nil && h.Length == int(b.bytes) &&
-			h.CRC == b.crc && b.matchesHeader(p) {
+		if isComplete && b.matchesBatch(p) {
 			return p, pinned, nil
 		}
-		isUnwritten = hasZeroSector(p, blockOffset)
+		isUnwritten = !isComplete || hasZeroSector(p, blockOffset)
 	}
 	pinned.Release()
 	if err != nil {
@@ -165,6 +169,15 @@ func (la *largeAppender) readBatch(t *task.Task, b *batchInfo, g guard) ([]byte,
 		l.writeback.markBatchLost(b, reason)
 	}
 	return nil, nil, errStale
+}
+
+// mismatchReads is how often a batch is read before it counts as torn or corrupt.
+const mismatchReads = 3
+
+// matchesBatch reports whether p is this batch, and intact.
+func (b *batchInfo) matchesBatch(p []byte) bool {
+	h, problem := record.Check(p)
+	return problem == nil && h.Length == int(b.bytes) && h.CRC == b.crc && b.matchesHeader(p)
 }
 
 // hasZeroSector reports whether the part of p in some sector is all zeros, as after a write that
@@ -186,7 +199,7 @@ var errBadBlock = errors.New("a block is unreadable")
 
 // readAvailable reads part of the segment file. It returns 0 bytes if the file is missing. Errors:
 // errBadBlock; I/O errors.
-func (la *largeAppender) readAvailable(t *task.Task, s *logSegment, p []byte, at int64) (int, error) {
+func (la *largeAppender) readAvailable(t *task.Task, s *logSegment, p []byte, at int64, usesCache bool) (int, error) {
 	d := la.log.directory
 	file, err := d.files.acquire(t, la.log.dir.segmentPath(s), env.OpenExisting)
 	if errors.Is(err, env.ErrNotExist) {
@@ -196,8 +209,11 @@ func (la *largeAppender) readAvailable(t *task.Task, s *logSegment, p []byte, at
 		return 0, err
 	}
 	defer d.files.release(file)
-	n, err := file.ReadCached(p, at).Take(t) // the page cache may have more than the device
-	if errors.Is(err, env.ErrIO) {
+	var n int
+	if usesCache { // the page cache may have more than the device
+		n, err = file.ReadCached(p, at).Take(t)
+	}
+	if !usesCache || errors.Is(err, env.ErrIO) {
 		n, err = d.readWithRetry(t, file, p, at)
 	}
 	if errors.Is(err, env.ErrIO) {

@@ -88,6 +88,25 @@ func TestLargeAppendsInTheSystemsMemorySurviveTheProcessAlone(t *testing.T) {
 	}
 }
 
+// The page cache has survived the process, so a read that returns another block must cost nothing.
+func TestMisdirectedReadInRecoveryTruncatesNothing(t *testing.T) {
+	r := newHarness(1, simdisk.Adversarial)
+	defer r.kernel.End()
+	l := r.openPageCacheLog()
+	r.step(func() { mustAppendAsLeader(l, newBatch(l.End(), 1, 0, strings.Repeat("v", 1500)), 0) })
+	r.advance(10 * time.Millisecond)
+	end := l.End()
+	r.crash(simdisk.ProcessDeath)
+	misdirected := r.machine.Inject(simdisk.Rule{
+		Kinds: simdisk.Of(simdisk.OpReadAt), Files: "*.log", Onto: "*.checkpoint", Effect: simdisk.Misdirect, Times: 1,
+	})
+	l = r.mustOpen().Find(topic, 0)
+	if misdirected.Fired == 0 || l.End() != end || len(l.CorruptRanges()) > 0 {
+		t.Errorf("after %d misdirected reads: log end %d, want %d; corrupt ranges %v",
+			misdirected.Fired, l.End(), end, l.CorruptRanges())
+	}
+}
+
 // The files are synced soon afterward and the journal records that, so recovery trusts them.
 func TestLargeAppendsInTheSystemsMemoryAreSyncedSoon(t *testing.T) {
 	r := newHarness(1, simdisk.Adversarial)
