@@ -111,8 +111,9 @@ var top = map[string][]string{
 	// The property tests of the schema formats have a fixed seed.
 	"net/registry/internal/format": {"fuzz/seeded"},
 
-	// Campaigns read and check their files with textfile.
+	// Campaigns and coverage reports read and check their files with textfile.
 	"sim/campaign": {"core/...", "linearizability/...", "fuzz/...", "net/fault", "net/textfile"},
+	"sim/reach":    {"net/textfile"},
 
 	// A simulated cluster for users' Go tests. One of its tests also runs against a real broker.
 	"sim/clustertest": {"core/...", "net/fault", "net/brokertest"},
