@@ -59,8 +59,13 @@ swarm N='1000':
 # Run a fuzzing campaign in DIR on all CPUs; the same command resumes it (FLAGS: barnabas help sim campaign).
 [group('simulate')]
 campaign DURATION='1h' DIR='_campaign' *FLAGS='':
+    #!/usr/bin/env bash
+    set -euo pipefail
+    work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
     go build -o barnabas ./cmd/barnabas
-    ./barnabas sim campaign {{quote(DIR)}} --for {{quote(DURATION)}} --known sim/testdata/campaign/known-findings.txt --html {{quote(DIR / 'report.html')}} {{FLAGS}}
+    go build -cover -coverpkg=./core/...,./cmd/barnabas -o "$work/barnabas" ./cmd/barnabas
+    GOCOVERDIR=$work "$work/barnabas" sim campaign {{quote(DIR)}} --for {{quote(DURATION)}} --known sim/testdata/campaign/known-findings.txt --html {{quote(DIR / 'report.html')}} {{FLAGS}}
 
 # Benchmark a new broker with `barnabas bench`, in a temporary directory in DIR. The disk should be idle.
 [group('measure')]

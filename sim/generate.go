@@ -22,8 +22,8 @@ func Profiles() []Profile {
 }
 
 // Generate generates the plan of a run. The plan is a function of the options Seed, Virtual, Profile,
-// Scenario, Brokers, Clients, Set and Variant, and of the names in Extensions. The plans of two
-// variants differ only in the variant's name.
+// Scenario, Brokers, Clients, Redraws, Set and Variant, and of the names in Extensions. The plans of
+// two variants differ only in the variant's name.
 func Generate(o Options) *plan.Plan {
 	e := &o.Extensions
 	scenarios := e.Scenarios
@@ -33,7 +33,7 @@ func Generate(o Options) *plan.Plan {
 	p := swarm.Generate(swarm.Options{
 		Seed: o.Seed, Virtual: o.Virtual, Profile: o.Profile, Brokers: o.Brokers, Clients: o.Clients,
 		Scenarios: scenarioNames(scenarios), SingleScenario: o.Scenario != "", Overrides: normalizeOverrides(o.Set),
-		HasOwnScenarios: len(e.Scenarios) > 0,
+		HasOwnScenarios: len(e.Scenarios) > 0, Redraws: o.Redraws,
 	})
 	p.Variant, p.Invariants, p.FaultSlots = o.Variant, e.invariantNames(), len(p.Faults)
 	if p.HasOnlyScenarios() {

@@ -24,6 +24,9 @@ type Options struct {
 	// Scenario is the name of one of Scenarios, or a prefix of names up to a hyphen. If it is set,
 	// the run consists of one matching scenario.
 	Scenario string
+	// Redraws give a plan that resembles the seed's. Each is a further seed, which makes about a tenth
+	// of the choices of faults and workloads again.
+	Redraws []uint64
 	// Set overrides broker configs in the generated plan; the last value of a name applies. Faults
 	// and workloads are chosen to suit the result. Scenarios have their own configs, so the run
 	// omits them. See CheckOverrides.

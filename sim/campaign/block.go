@@ -55,6 +55,8 @@ type Occurrences struct {
 	Violation        // of FirstSeed
 	FirstSeed uint64 `json:"first_seed"`
 	Count     uint64 `json:"count"`
+	// Rerun is set if only reruns have the signature. Violation is then of this rerun of FirstSeed.
+	Rerun *Rerun `json:"rerun,omitempty"`
 }
 
 // Check is how often a check was active.
@@ -99,11 +101,22 @@ func (t *tally) addFinding(found Occurrences) {
 	if exists && sum.Mutant != found.Mutant {
 		sum.Mutant, found.Mutant = "", ""
 	}
-	if !exists || found.FirstSeed < sum.FirstSeed {
-		sum.Violation, sum.FirstSeed = found.Violation, found.FirstSeed
+	if !exists || found.precedes(&sum) {
+		sum.Violation, sum.FirstSeed, sum.Rerun = found.Violation, found.FirstSeed, found.Rerun
 	}
 	sum.Count += found.Count
 	t.Findings[found.Signature] = sum
+}
+
+// precedes orders seeds before reruns, because a seed is easier to repeat.
+func (o *Occurrences) precedes(other *Occurrences) bool {
+	switch {
+	case (o.Rerun == nil) != (other.Rerun == nil):
+		return o.Rerun == nil
+	case o.Rerun != nil && o.FirstSeed == other.FirstSeed:
+		return o.Rerun.Seed < other.Rerun.Seed
+	}
+	return o.FirstSeed < other.FirstSeed
 }
 
 func (t *tally) sortSeeds() {

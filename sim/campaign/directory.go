@@ -12,6 +12,7 @@ import (
 
 	"barnabas/net/textfile"
 	"barnabas/sim"
+	"barnabas/sim/reach"
 )
 
 const (
@@ -30,10 +31,15 @@ type manifest struct {
 	Spec   Spec     `json:"spec"`
 	Probes []string `json:"probes"`
 	Pairs  []string `json:"pairs"`
+	// Branches is empty if the build has no coverage.
+	Branches []reach.Branch `json:"branches,omitempty"`
 }
 
-func newManifest(spec *Spec) *manifest {
+func newManifest(spec *Spec, counters Counters) *manifest {
 	m := &manifest{Format: manifestFormat, Spec: *spec, Probes: sim.Probes()}
+	if counters != nil {
+		m.Branches = counters.Branches()
+	}
 	for _, feature := range sim.Features() {
 		for _, fault := range sim.OverlapFaults() {
 			m.Pairs = append(m.Pairs, pairName(sim.Overlap{Feature: feature.Name, Fault: fault.Name}))
@@ -77,7 +83,8 @@ func openDirectory(path string) (*directory, error) {
 }
 
 // claimDirectory creates or resumes a campaign, and locks a shard of it until lock is closed.
-func claimDirectory(path string, spec *Spec, shard Shard) (d *directory, lock *os.File, err error) {
+func claimDirectory(c *Config) (d *directory, lock *os.File, err error) {
+	path, spec := c.Dir, &c.Spec
 	if err := checkUnused(path); err != nil {
 		return nil, nil, err
 	}
@@ -91,7 +98,7 @@ func claimDirectory(path string, spec *Spec, shard Shard) (d *directory, lock *o
 	}
 	defer startLock.Close()
 	if _, err := os.Stat(filepath.Join(path, manifestFile)); errors.Is(err, fs.ErrNotExist) {
-		if err := writeJSON(filepath.Join(path, manifestFile), newManifest(spec)); err != nil {
+		if err := writeJSON(filepath.Join(path, manifestFile), newManifest(spec, c.Counters)); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -101,7 +108,7 @@ func claimDirectory(path string, spec *Spec, shard Shard) (d *directory, lock *o
 	if err := d.Spec.conflict(path, spec, "this command"); err != nil {
 		return nil, nil, err
 	}
-	lock, err = d.lockShard(shard)
+	lock, err = d.lockShard(c.Shard)
 	return d, lock, err
 }
 

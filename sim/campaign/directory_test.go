@@ -35,7 +35,7 @@ func TestOtherBuildsAndOptionsAreRejected(t *testing.T) {
 
 func TestOverlappingShardsCannotRunTogether(t *testing.T) {
 	c := newConfig(t, "", 2)
-	_, lock, err := claimDirectory(c.Dir, &c.Spec, Shard{0, 2})
+	_, lock, err := claimDirectory(&Config{Dir: c.Dir, Spec: c.Spec, Shard: Shard{0, 2}})
 	if err != nil {
 		t.Fatal(err)
 	}

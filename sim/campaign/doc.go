@@ -10,9 +10,17 @@
 //	blocks/N.json           the results of the finished seeds of block N
 //	shards/I-of-N.json      the time that a shard has used
 //	shards/I-of-N.lock      locked while the shard runs; contains its process ID
+//	reach/I-of-N.json       how many of a shard's runs executed each branch, if the binary has coverage
+//	reruns/I-of-N.json      the plans that a shard keeps, and the findings of their reruns
 //	findings/NAME-seed-S/   an example of a finding: its plan, failure page and regression test
 //
 // Every file is replaced atomically, so a campaign can be killed at any moment.
+//
+// With coverage (package reach), a shard can give half of its CPU time to reruns (rerun*.go). It
+// keeps each scenario, and the cluster of each run that executed a rare branch. It reruns the one
+// that promises the most rare branches per CPU second, with another seed. A cluster may also be
+// shortened, or get further faults from the generator. Shards do not share these plans, and the
+// choice depends on measured time, so only the seeds of a campaign are reproducible as a set.
 //
 // Campaigns that differ only in their protocol variant are compared seed by seed (Compare).
 //

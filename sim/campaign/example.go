@@ -29,7 +29,8 @@ const maxShrinkCPU = 10 * time.Minute
 type Example struct {
 	Dir       string    `json:"dir,omitempty"` // not stored, because directories are copied
 	Campaign  string    `json:"campaign"`
-	Seed      uint64    `json:"seed"` // the seed that the plan was generated from
+	Seed      uint64    `json:"seed"`            // the seed that the plan was generated from
+	Rerun     *Rerun    `json:"rerun,omitempty"` // how, if it is not the seed's own plan
 	Violation Violation `json:"violation"`
 
 	Original   PlanSize      `json:"original_size"`
@@ -44,6 +45,9 @@ type Example struct {
 	Reproduces bool `json:"reproduces"`
 	HasPage    bool `json:"has_page"`
 }
+
+// origin says where the example's plan came from.
+func (e *Example) origin(spec *Spec) string { return rerunPrefix(e.Rerun) + spec.seedCommand(e.Seed) }
 
 // PlanSize measures a plan.
 type PlanSize struct {
@@ -68,9 +72,9 @@ func (v *Violation) name() string {
 // isReplayable reports whether one run of a plan shows the violation, at an acceptable cost.
 func (v *Violation) isReplayable() bool { return v.Class != Resource && v.Invariant != digestMismatch }
 
-func (d *directory) newExample(seed uint64, v *Violation) *Example {
+func (d *directory) newExample(seed uint64, rerun *Rerun, v *Violation) *Example {
 	dir := filepath.Join(d.path, findingsDir, fmt.Sprintf("%s-seed-%d", v.name(), seed))
-	return &Example{Dir: dir, Campaign: d.id, Seed: seed, Violation: *v}
+	return &Example{Dir: dir, Campaign: d.id, Seed: seed, Rerun: rerun, Violation: *v}
 }
 
 func (d *directory) readExamples() (examples []*Example, err error) {
@@ -123,7 +127,7 @@ func (b *exampleBuilder) loadPlan() error {
 		}
 		return nil
 	}
-	out := b.run(request{Seed: b.Seed, DrawOnly: true}, false)
+	out := b.run(request{Seed: b.Seed, Rerun: b.Rerun, DrawOnly: true}, false)
 	if out == nil || out.Plan == "" {
 		return nil
 	}
@@ -143,7 +147,7 @@ func sizeOf(p *plan.Plan) PlanSize {
 func (b *exampleBuilder) setPlan(p *plan.Plan) error {
 	b.plan, b.Size, b.Replayed = p.Clone(), sizeOf(p), false
 	b.plan.Expect = b.Violation.Invariant
-	header := fmt.Sprintf("# %s\n# from: %s\n# build: %v\n", printable(b.Violation.Signature), b.spec.seedCommand(b.Seed), b.spec.Build)
+	header := fmt.Sprintf("# %s\n# from: %s\n# build: %v\n", printable(b.Violation.Signature), b.origin(b.spec), b.spec.Build)
 	if err := cmp.Or(writeAtomically(filepath.Join(b.Dir, planFile), header+b.plan.String()), b.writeTest()); err != nil {
 		return err
 	}
@@ -176,7 +180,7 @@ func (b *exampleBuilder) replay() error {
 	if b.Replayed || !b.Violation.isReplayable() {
 		return nil
 	}
-	out := b.run(request{Seed: b.Seed, Plan: b.plan.String(), PageCommand: b.spec.rerunCommand("replay ") + planFile}, false)
+	out := b.run(request{Seed: b.Seed, Rerun: b.Rerun, Plan: b.plan.String(), PageCommand: b.spec.rerunCommand("replay ") + planFile}, false)
 	if out == nil {
 		return nil
 	}

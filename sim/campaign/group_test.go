@@ -76,7 +76,7 @@ func TestGrouping(t *testing.T) {
 		for _, order := range []iter.Seq2[int, Violation]{slices.All(test.seeds), slices.Backward(test.seeds)} {
 			sum := newTally()
 			for seed, v := range order {
-				sum.addFinding(Occurrences{v, uint64(seed), 1})
+				sum.addFinding(Occurrences{Violation: v, FirstSeed: uint64(seed), Count: 1})
 			}
 			var got []string
 			for _, g := range groupFindings(sum.findings(test.known)) {

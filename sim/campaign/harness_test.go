@@ -20,6 +20,9 @@ const workerFlag = "-fake-worker"
 // TestMain makes the test binary a worker whose simulator has the behavior in its arguments.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 2 && os.Args[1] == workerFlag {
+		if os.Args[2] == "covered" {
+			Serve(Simulator{Draw: fakeDraw, RunPlan: fakeCoveredRun})
+		}
 		Serve(Simulator{Draw: fakeDraw, RunPlan: func(p *plan.Plan, o sim.Options) sim.Result { return fakeRun(os.Args[2], p, o) }})
 	}
 	os.Exit(m.Run())
@@ -109,7 +112,7 @@ func runUntilFinding(t *testing.T, c Config) *Report {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	c.OnFinding = func(uint64, *Violation) { cancel() }
+	c.OnFinding = func(uint64, bool, *Violation) { cancel() }
 	r, err := Run(ctx, &c)
 	if err != nil {
 		t.Fatal(err)

@@ -40,9 +40,11 @@ const maxRequestsPerProcess = 100
 type worker struct {
 	config  *Config
 	environ []string // defaults, which the campaign's own environment overrides
+	// counterDir is the GOCOVERDIR of the process, or "" if its branches are not counted.
+	counterDir string
 
 	command   *exec.Cmd // nil if no process is running
-	stdin     io.Writer
+	stdin     io.WriteCloser
 	responses *json.Decoder
 	stderr    tailBuffer
 	served    int
@@ -59,6 +61,12 @@ func (w *worker) start() error {
 	}
 	command := exec.Command(path, w.config.WorkerArgs...)
 	command.Args[0], command.Env, command.Stderr = os.Args[0], append(w.environ, os.Environ()...), &w.stderr
+	if w.counterDir != "" {
+		if err := os.MkdirAll(w.counterDir, 0o755); err != nil {
+			return err
+		}
+		command.Env = append(command.Env, "GOCOVERDIR="+w.counterDir)
+	}
 	detach(command)
 	w.stderr, w.served = nil, 0
 	if w.stdin, err = command.StdinPipe(); err != nil {
@@ -104,7 +112,9 @@ func (w *worker) run(ctx context.Context, r request) (*response, error) {
 }
 
 func (w *worker) attempt(ctx context.Context, r request) (*response, error) {
-	if w.served >= maxRequestsPerProcess {
+	// Counters cannot be reset, so a run whose branches count needs a new process.
+	isCounted := w.counterDir != "" && r.Plan == "" && !r.DrawOnly
+	if isCounted || w.served >= maxRequestsPerProcess {
 		w.stop()
 	}
 	if w.command == nil {
@@ -121,7 +131,10 @@ func (w *worker) attempt(ctx context.Context, r request) (*response, error) {
 	}()
 	inTime, err := awaitResponse(ctx, done, w.config.SeedTimeout)
 	if inTime && err == nil {
-		return out, nil
+		if isCounted {
+			err = w.collectCounters(out)
+		}
+		return out, err
 	}
 	state := w.stop()
 	if !inTime {

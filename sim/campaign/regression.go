@@ -59,7 +59,7 @@ func regressionTest(spec *Spec, e *Example, p *plan.Plan) (string, error) {
 	}
 	var source strings.Builder
 	err := template.Must(template.New("test").Parse(regressionTemplate)).Execute(&source, map[string]string{
-		"Name": e.Violation.name(), "Signature": printable(e.Violation.Signature), "Command": spec.seedCommand(e.Seed),
+		"Name": e.Violation.name(), "Signature": printable(e.Violation.Signature), "Command": e.origin(spec),
 		"Build": spec.Build.String(), "Mutant": spec.Mutant, "Options": options, "Plan": literal,
 	})
 	return source.String(), err

@@ -1,8 +1,10 @@
 package campaign
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -23,12 +25,14 @@ type Report struct {
 	Verdicts  map[sim.Verdict]uint64 `json:"verdicts"`
 	CPU       time.Duration          `json:"cpu_ns"` // of the seeds, without rechecks and shrinking
 	Virtual   time.Duration          `json:"virtual_ns"`
+	// Reruns count only here, and in the findings and failures.
+	Reruns RerunTotals `json:"reruns,omitzero"`
 
 	Findings    []Finding `json:"findings"`     // new ones first, then by first seed
 	KnownUnseen []string  `json:"known_unseen"` // known signatures that no seed had
 	// Groups has the same signatures, grouped by guarantee and cause.
 	Groups []Group `json:"groups"`
-	// Failures counts the seeds by the class of their first violation.
+	// Failures counts the runs by the class of their first violation.
 	Failures map[sim.Class]uint64 `json:"failures_by_class"`
 
 	Probes Coverage          `json:"probes"`
@@ -56,7 +60,7 @@ const minSeeds = 20
 type Finding struct {
 	Occurrences
 	Known   bool          `json:"known"`
-	Command string        `json:"command"`            // runs the first seed
+	Command string        `json:"command"`            // runs the first seed, or the plan of a rerun
 	FoundAt time.Duration `json:"found_after_cpu_ns"` // CPU time of the seeds up to the first
 	Example *Example      `json:"example"`            // nil if no shard has written one
 }
@@ -85,17 +89,21 @@ type merger struct {
 	complete map[uint64]bool // blocks
 	shards   map[Shard]shardState
 	examples map[string]*Example // the smallest for each signature
+	reruns   RerunTotals
 }
 
 func load(dirs []*directory, shard Shard, known Known) (*Report, error) {
-	m := &merger{newTally(), &dirs[0].Spec, map[uint64]bool{}, map[Shard]shardState{}, map[string]*Example{}}
+	m := &merger{
+		tally: newTally(), spec: &dirs[0].Spec,
+		complete: map[uint64]bool{}, shards: map[Shard]shardState{}, examples: map[string]*Example{},
+	}
 	// States are read before blocks, because a running shard writes them after its blocks.
 	for _, d := range dirs {
 		if err := m.addShardsAndExamples(d); err != nil {
 			return nil, err
 		}
 	}
-	if err := m.addBlocks(dirs, shard); err != nil {
+	if err := cmp.Or(m.addBlocks(dirs, shard), m.addReruns(dirs, shard)); err != nil {
 		return nil, err
 	}
 	r := m.report(dirs[0].manifest, known)
@@ -145,7 +153,7 @@ func (m *merger) addBlocks(dirs []*directory, shard Shard) error {
 				if other := records[record.Seed]; other.Digest == "" {
 					records[record.Seed] = record
 				} else if record.Digest != "" && record.Digest != other.Digest {
-					m.addFinding(Occurrences{*newDigestMismatch(other, record), record.Seed, 1})
+					m.addFinding(Occurrences{Violation: *newDigestMismatch(other, record), FirstSeed: record.Seed, Count: 1})
 				}
 			}
 		})
@@ -169,7 +177,7 @@ func (m *merger) report(manifest *manifest, known Known) *Report {
 	r := &Report{
 		Spec: *m.spec, Seeds: uint64(len(m.Seeds)), Verdicts: map[sim.Verdict]uint64{}, Checks: m.Checks, Faults: m.Faults, Vetoes: m.Vetoes,
 		Incomplete: []string{}, MissingBlocks: []BlockRange{}, Findings: m.findings(known), KnownUnseen: []string{},
-		Failures: map[sim.Class]uint64{}, records: m.Seeds,
+		Failures: map[sim.Class]uint64{}, Reruns: m.reruns, records: m.Seeds,
 	}
 	cpuUpTo := make(map[uint64]time.Duration, len(m.Seeds))
 	for _, record := range m.Seeds {
@@ -187,6 +195,12 @@ func (m *merger) report(manifest *manifest, known Known) *Report {
 	for i := range r.Findings {
 		f := &r.Findings[i]
 		f.Command, f.FoundAt, f.Example = m.spec.seedCommand(f.FirstSeed), cpuUpTo[f.FirstSeed], m.examples[f.Signature]
+		if f.Rerun != nil {
+			f.Command, f.FoundAt = "", r.CPU
+			if f.Example != nil {
+				f.Command = m.spec.rerunCommand("replay ") + shellQuote(filepath.Join(f.Example.Dir, planFile))
+			}
+		}
 		r.Failures[f.Class] += f.Count
 	}
 	r.Groups = groupFindings(r.Findings)
@@ -209,6 +223,17 @@ func newCoverage(names []string, firstSeeds map[string]uint64, cpuUpTo map[uint6
 	}
 	slices.Sort(c.ReachedAt)
 	return c
+}
+
+// Runs returns the number of seeds and reruns.
+func (r *Report) Runs() uint64 { return r.Seeds + r.Reruns.Runs }
+
+// describeCount says how many of the runs a count is.
+func (r *Report) describeCount(count uint64) string {
+	if r.Reruns.Runs > 0 {
+		return fmt.Sprintf("%d of %d runs", count, r.Runs())
+	}
+	return fmt.Sprintf("%d of %d seeds", count, r.Seeds)
 }
 
 // Status returns "new" or "known".

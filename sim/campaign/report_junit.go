@@ -27,7 +27,7 @@ func (r *Report) junitSuite() page.JUnitSuite {
 	for i := range r.Findings {
 		f := &r.Findings[i]
 		message := &page.JUnitMessage{
-			Message: fmt.Sprintf("%s finding in %d of %d seeds: %s", f.Status(), f.Count, r.Seeds, f.Title()), Text: f.Detail,
+			Message: fmt.Sprintf("%s finding in %s: %s", f.Status(), r.describeCount(f.Count), f.Title()), Text: f.Detail,
 		}
 		for _, fact := range r.findingFacts(f) {
 			message.Text += "\n" + fact.Name + ": " + fact.Value

@@ -64,7 +64,7 @@ func (r *Report) facts() []fact {
 		options += " --shard " + r.Shard.String()
 	}
 	unknown, known := countGroups(r.Groups)
-	return []fact{
+	facts := []fact{
 		{"build", r.Spec.Build.String()},
 		{"options", options},
 		{"seeds", fmt.Sprintf("%d: %d ok, %d vacuous, %d incomplete, %d violated, %d harness failures; %d rechecked in a second process",
@@ -74,8 +74,11 @@ func (r *Report) facts() []fact {
 		{"time", fmt.Sprintf("%s CPU, %s virtual", formatDuration(r.CPU), formatDuration(r.Virtual))},
 		{"coverage", fmt.Sprintf("%d of %d probes, %d of %d feature-fault pairs",
 			len(r.Probes.ReachedAt), r.Probes.Total, len(r.Pairs.ReachedAt), r.Pairs.Total)},
-		{"findings", fmt.Sprintf("%d new, %d known", unknown, known)},
 	}
+	if r.Reruns.Runs > 0 {
+		facts = append(facts, fact{"reruns", fmt.Sprintf("%d, in another %s of CPU time", r.Reruns.Runs, formatDuration(r.Reruns.CPU))})
+	}
+	return append(facts, fact{"findings", fmt.Sprintf("%d new, %d known", unknown, known)})
 }
 
 // describeFailures returns the failure rate of each class.
@@ -86,13 +89,13 @@ func (r *Report) describeFailures() string {
 	}
 	var rates []string
 	for _, class := range classes {
-		rates = append(rates, fmt.Sprintf("%s %d (%s)", class, r.Failures[class], percent(r.Failures[class], r.Seeds)))
+		rates = append(rates, fmt.Sprintf("%s %d (%s)", class, r.Failures[class], percent(r.Failures[class], r.Runs())))
 	}
 	return strings.Join(rates, ", ")
 }
 
 func (r *Report) describeGroup(g *Group) string {
-	text := fmt.Sprintf("in %d of %d seeds (%s)", g.Count, r.Seeds, percent(g.Count, r.Seeds))
+	text := fmt.Sprintf("in %s (%s)", r.describeCount(g.Count), percent(g.Count, r.Runs()))
 	if len(g.variants) > 1 {
 		text += fmt.Sprintf(", with %d variants", len(g.variants))
 	}
@@ -103,9 +106,18 @@ func (r *Report) findingFacts(f *Finding) []fact {
 	facts := []fact{
 		{"invariant", strings.TrimSuffix(sim.PreferredName(f.Invariant)+": "+page.Guarantee(f.Invariant), ": ")},
 		{"signature", f.Signature},
-		{"seeds", fmt.Sprintf("%d of %d (%s)", f.Count, r.Seeds, percent(f.Count, r.Seeds))},
-		{"first seed", f.Command},
-		{"viewer", r.Spec.rerunCommand("view") + strings.TrimPrefix(f.Command, r.Spec.rerunCommand("run"))},
+		{"seeds", fmt.Sprintf("%d of %d (%s)", f.Count, r.Runs(), percent(f.Count, r.Runs()))},
+	}
+	viewer := func(replaced string) fact {
+		return fact{"viewer", r.Spec.rerunCommand("view") + strings.TrimPrefix(f.Command, r.Spec.rerunCommand(replaced))}
+	}
+	switch {
+	case f.Rerun == nil:
+		facts = append(facts, fact{"first seed", f.Command}, viewer("run"))
+	case f.Example != nil:
+		facts = append(facts, fact{"rerun", f.Command}, viewer("replay"))
+	default:
+		facts = append(facts, fact{"rerun", "resume the campaign to get its plan"})
 	}
 	e := f.Example
 	if e == nil {

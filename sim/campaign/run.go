@@ -1,10 +1,13 @@
 package campaign
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -24,17 +27,24 @@ type Config struct {
 	Shrink      bool
 	SeedTimeout time.Duration
 	SeedMemory  int64 // bytes
+	// Counters is set if the program has coverage. The campaign then records its reach.
+	Counters Counters
+	// Reruns gives half of the CPU time to variations of the plans that execute rare branches. It
+	// needs Counters. Changed marks the branches of Counters that reruns favor, and may be nil.
+	Reruns  bool
+	Changed []bool
 	// WorkerArgs are the arguments with which this program calls Serve.
 	WorkerArgs []string
-	// OnProgress is called several times per second, and OnFinding for the first seed with each
+	// OnProgress is called several times per second, and OnFinding for the first run with each
 	// signature. Both are optional, and are called by the goroutine that called Run.
 	OnProgress func(Progress)
-	OnFinding  func(seed uint64, v *Violation)
+	OnFinding  func(seed uint64, isRerun bool, v *Violation)
 }
 
 // Progress is the state of a running shard, including its earlier invocations.
 type Progress struct {
 	Seeds, TotalSeeds uint64 // TotalSeeds is 0 if there is no limit
+	Reruns            uint64
 	SeedsPerSecond    float64
 	Virtual           time.Duration
 	New, Known        int           // groups of findings
@@ -44,6 +54,8 @@ type Progress struct {
 const (
 	progressInterval = 200 * time.Millisecond
 	saveInterval     = time.Second
+	// reachSaveInterval applies to the reach and the reruns, whose files are large.
+	reachSaveInterval = 15 * time.Second
 
 	// recheckInterval is the distance between the seeds that also run in a second process.
 	recheckInterval = 100
@@ -54,6 +66,7 @@ type job struct {
 	request
 	isShrinking bool
 	reply       chan *response // nil for the run of a seed; receives nil if the budget is used up
+	kept        *keptPlan      // the plan that a rerun varies
 
 	worker   *worker
 	response *response
@@ -68,13 +81,17 @@ type runner struct {
 	seeds *seedQueue
 	state shardState // its times are those of earlier invocations
 
+	reach         *shardReach
+	reruns        *shardReruns
+	lastReachSave time.Time
+
 	startTime   time.Time
 	seedsBefore uint64
 	lastSave    time.Time
 
 	idle         []*worker
 	finished     chan *job
-	runningSeeds int
+	runningSeeds int // and reruns
 
 	examples    int        // goroutines that are preparing an example
 	submitted   chan *job  // their jobs
@@ -86,11 +103,12 @@ type runner struct {
 // Run starts or resumes a shard of a campaign, and returns the shard's report. If ctx is canceled,
 // it abandons the running seeds and keeps the finished ones.
 func Run(ctx context.Context, c *Config) (*Report, error) {
-	dir, lock, err := claimDirectory(c.Dir, &c.Spec, c.Shard)
+	dir, lock, err := claimDirectory(c)
 	if err != nil {
 		return nil, err
 	}
 	defer lock.Close()
+	defer os.RemoveAll(dir.countersPath(c.Shard))
 	r := &runner{
 		Config: c, dir: dir, startTime: time.Now(), state: shardState{Campaign: dir.id, Shard: c.Shard},
 		finished: make(chan *job), submitted: make(chan *job), exampleDone: make(chan error),
@@ -102,7 +120,7 @@ func Run(ctx context.Context, c *Config) (*Report, error) {
 	err = r.schedule(ctx, examples)
 	// Without any limit, a signal is the normal end of an unsharded campaign.
 	r.state.Finished = err == nil && (ctx.Err() == nil || c.For == 0 && c.Spec.Seeds == 0 && c.Shard.Count == 1)
-	if err := errors.Join(err, r.save()); err != nil {
+	if err := errors.Join(err, r.save(), r.saveReach()); err != nil {
 		return nil, err
 	}
 	return load([]*directory{dir}, c.Shard, c.Known)
@@ -123,13 +141,19 @@ func (r *runner) resume() (examples []*Example, err error) {
 		return nil, err
 	}
 	r.seedsBefore = r.seeds.finished
+	if r.reach, err = r.dir.readReach(r.dir.reachPath(r.Shard)); err != nil {
+		return nil, err
+	}
+	if err := r.resumeReruns(); err != nil {
+		return nil, err
+	}
 	saved, err := r.dir.readExamples()
 	for _, signature := range slices.Sorted(maps.Keys(r.seeds.findings.Findings)) {
 		at := slices.IndexFunc(saved, func(e *Example) bool {
 			return e.Violation.Signature == signature && r.Shard.owns(r.Spec.blockOf(e.Seed))
 		})
 		if found := r.seeds.findings.Findings[signature]; at < 0 {
-			examples = append(examples, r.dir.newExample(found.FirstSeed, &found.Violation))
+			examples = append(examples, r.dir.newExample(found.FirstSeed, found.Rerun, &found.Violation))
 		} else {
 			examples = append(examples, saved[at])
 		}
@@ -141,8 +165,11 @@ func (r *runner) resume() (examples []*Example, err error) {
 func (r *runner) schedule(parent context.Context, examples []*Example) (firstErr error) {
 	ctx, cancel := context.WithCancel(parent)
 	defer cancel()
-	for range r.Jobs {
+	for i := range r.Jobs {
 		w := newWorker(r.Config)
+		if r.Counters != nil {
+			w.counterDir = filepath.Join(r.dir.countersPath(r.Shard), fmt.Sprint(i))
+		}
 		defer w.stop()
 		r.idle = append(r.idle, w)
 	}
@@ -183,6 +210,9 @@ func (r *runner) dispatch(ctx context.Context) {
 		case at >= 0:
 			r.start(ctx, r.waiting[at])
 			r.waiting = slices.Delete(r.waiting, at, at+1)
+		case !r.isOutOfTime() && r.isRerunDue():
+			r.runningSeeds++
+			r.start(ctx, r.nextRerun())
 		case !r.isOutOfTime() && r.seeds.hasNext():
 			r.runningSeeds++
 			r.start(ctx, &job{request: request{Seed: r.seeds.take()}})
@@ -224,7 +254,7 @@ func (r *runner) start(ctx context.Context, j *job) {
 	go func() {
 		startTime := time.Now()
 		j.response, j.err = j.worker.run(ctx, j.request)
-		if j.err == nil && j.reply == nil && (j.Seed-r.Spec.FirstSeed)%recheckInterval == 0 {
+		if j.err == nil && j.reply == nil && j.Rerun == nil && (j.Seed-r.Spec.FirstSeed)%recheckInterval == 0 {
 			j.err = r.recheck(ctx, j.response)
 		}
 		j.duration = time.Since(startTime)
@@ -273,16 +303,28 @@ func (r *runner) finish(ctx context.Context, j *job) error {
 	}
 	r.runningSeeds--
 	r.budget.seedTime += j.duration
-	if isFirst := r.seeds.record(j.response); isFirst {
-		if err := r.save(); err != nil { // an example must not be on disk before its seed
+	if isFirst := r.record(j); isFirst {
+		if err := cmp.Or(r.save(), r.saveReach()); err != nil { // an example must not be on disk before its seed
 			return err
 		}
 		if r.OnFinding != nil {
-			r.OnFinding(j.Seed, j.response.Violation)
+			r.OnFinding(j.Seed, j.Rerun != nil, j.response.Violation)
 		}
-		r.startExample(ctx, r.dir.newExample(j.Seed, j.response.Violation))
+		r.startExample(ctx, r.dir.newExample(j.Seed, j.Rerun, j.response.Violation))
 	}
 	return nil
+}
+
+// record adds the result of a seed or rerun, and reports whether its signature is the shard's first.
+func (r *runner) record(j *job) (isFirst bool) {
+	r.reach.AddRun(j.response.executed, j.response.Record.CPU)
+	if r.Reruns {
+		r.keep(j)
+	}
+	if j.Rerun != nil {
+		return r.recordRerun(j)
+	}
+	return r.seeds.record(j.response)
 }
 
 // startExample prepares an example in a goroutine, whose runs take turns with the seeds.
@@ -311,7 +353,23 @@ func (r *runner) tick() error {
 	if time.Since(r.lastSave) < saveInterval {
 		return nil
 	}
-	return r.save()
+	if err := r.save(); err != nil || time.Since(r.lastReachSave) < reachSaveInterval {
+		return err
+	}
+	return r.saveReach()
+}
+
+// saveReach writes the reach and the reruns. It follows save, so that a seed that runs again after a
+// crash is not counted twice.
+func (r *runner) saveReach() error {
+	if r.lastReachSave = time.Now(); r.Counters == nil {
+		return nil
+	}
+	if err := writeJSON(r.dir.reachPath(r.Shard), r.reach); err != nil || !r.Reruns {
+		return err
+	}
+	r.reruns.Corpus.forgetCommon(r.rarity())
+	return writeJSON(r.dir.rerunsPath(r.Shard), r.reruns)
 }
 
 // save writes the blocks that have changed, and then the shard's state, which refers to them.
@@ -328,6 +386,7 @@ func (r *runner) save() error {
 
 func (r *runner) progress() Progress {
 	p := Progress{Seeds: r.seeds.finished, TotalSeeds: r.Shard.seeds(&r.Spec), Virtual: r.seeds.virtual, Left: -1}
+	p.Reruns = r.reruns.Runs
 	p.SeedsPerSecond = float64(p.Seeds-r.seedsBefore) / time.Since(r.startTime).Seconds()
 	p.New, p.Known = countGroups(groupFindings(r.seeds.findings.findings(r.Known)))
 	if p.TotalSeeds > 0 && p.SeedsPerSecond > 0 {

@@ -20,6 +20,7 @@ type seedQueue struct {
 
 	finished uint64
 	virtual  time.Duration
+	cpu      time.Duration
 	findings tally // only its Findings are used
 }
 
@@ -42,6 +43,7 @@ func (q *seedQueue) count(t *tally) {
 	for _, record := range t.Seeds {
 		q.finished++
 		q.virtual += record.Virtual
+		q.cpu += record.CPU
 	}
 	for _, found := range t.Findings {
 		q.findings.addFinding(found)
@@ -81,7 +83,7 @@ func (q *seedQueue) record(out *response) (isFirst bool) {
 	if v := out.Violation; v != nil {
 		_, seen := q.findings.Findings[v.Signature]
 		isFirst, record.Invariant = !seen, v.Invariant
-		result.Findings = map[string]Occurrences{v.Signature: {*v, record.Seed, 1}}
+		result.Findings = map[string]Occurrences{v.Signature: {Violation: *v, FirstSeed: record.Seed, Count: 1}}
 		if record.Verdict = sim.VerdictViolated; v.Class == sim.Harness {
 			record.Verdict = sim.VerdictHarness
 		}

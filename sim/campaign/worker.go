@@ -30,6 +30,7 @@ type request struct {
 	Spec        Spec
 	MemoryLimit int64
 	Seed        uint64
+	Rerun       *Rerun // if set, replaces the plan of Seed
 	DrawOnly    bool   // respond with the seed's plan
 	Plan        string // if set, run this plan up to its first violation instead of the seed
 	PageCommand string // if set, respond with a failure page that shows this command
@@ -42,6 +43,13 @@ type response struct {
 	Coverage  tally
 	Plan      string
 	Page      string
+
+	// These describe the plan that was generated.
+	Scenarios  []plan.Scenario
+	HasCluster bool
+	Redraws    []uint64
+
+	executed []int32 // the run's branches, which the campaign reads from the worker's counters
 }
 
 const (
@@ -97,12 +105,17 @@ func (s Simulator) respond(r *request) *response {
 	cpuBefore, options := cpuTime(), r.Spec.options(r.Seed)
 	options.Extensions = s.Extensions
 	var p *plan.Plan
+	var redraws []uint64
 	if r.Plan == "" {
 		if err := sim.CheckOverrides(options); err != nil { // they may conflict with some seeds' configs
 			invalid := newViolation(sim.Harness, sim.BadOptions, "the overridden configs are invalid", err.Error())
 			return &response{Record: seedRecord{Seed: r.Seed}, Violation: invalid}
 		}
-		p = s.Draw(options)
+		if r.Rerun == nil {
+			p = s.Draw(options)
+		} else {
+			p, redraws = s.drawRerun(options, r.Rerun)
+		}
 		p.Mutant = r.Spec.Mutant
 	} else {
 		var err error
@@ -116,6 +129,7 @@ func (s Simulator) respond(r *request) *response {
 	}
 	result := s.RunPlan(p, options)
 	out := &response{Violation: firstViolation(&result), Coverage: coverageOf(r.Seed, &result), Page: renderPage(r, &result)}
+	out.Scenarios, out.HasCluster, out.Redraws = p.Scenarios, !p.HasOnlyScenarios(), redraws
 	if m, found := mutant.Find(r.Spec.Mutant); found && r.Plan == "" && len(result.Violations) > 0 && s.passesWithout(m.ID, p, options) {
 		out.Violation.Mutant = m.Name
 	}
@@ -163,7 +177,7 @@ func renderPage(r *request, result *sim.Result) string {
 	if m, found := mutant.Find(r.Spec.Mutant); found {
 		failure.Facts = append(failure.Facts, page.Fact{Name: "Injected bug", Value: m.Name + ": " + m.Origin})
 	}
-	failure.Facts = append(failure.Facts, page.Fact{Name: "Campaign", Value: fmt.Sprintf("seed %d of %v", r.Seed, r.Spec.Build)})
+	failure.Facts = append(failure.Facts, page.Fact{Name: "Campaign", Value: fmt.Sprintf("%sseed %d of %v", rerunPrefix(r.Rerun), r.Seed, r.Spec.Build)})
 	var html strings.Builder
 	if err := failure.Write(&html); err != nil {
 		panic(err) // writing to memory fails only if the template is wrong

@@ -13,6 +13,7 @@ import (
 	"barnabas/cmd/internal/cli"
 	"barnabas/sim"
 	engine "barnabas/sim/campaign"
+	"barnabas/sim/reach"
 )
 
 const campaignHelp = `Runs seeds in worker processes until --seeds or --for is reached, or until Ctrl-C, and keeps the
@@ -21,6 +22,10 @@ invocations together: raise it to continue a campaign that has used its time. Th
 flags from --seeds to --mutant cannot change.
 
 Without --minutes, three of four seeds of the default profile run for only 15 virtual seconds.
+
+A binary with Go's coverage also records the branches that its runs execute. Without --seeds, it
+gives half of the time to reruns: the plans that executed rare branches, with other seeds and added
+faults. Their findings replay in an ordinary binary. "just campaign" builds such a binary.
 
 A seed's finding is its first violation, or the crash, timeout or memory overrun of its worker.
 Failures with the same guarantee and cause are one finding, with a variant for each signature.
@@ -42,12 +47,12 @@ const maxSeedMemoryMiB = 1 << 30
 
 // campaignFlags are the raw flags of "barnabas sim campaign".
 type campaignFlags struct {
-	run                   runFlags
-	report                reportFlags
-	duration, seedTimeout time.Duration
-	shard                 string
-	seedMemoryMiB         int64
-	noShrink, isWorker    bool
+	run                          runFlags
+	report                       reportFlags
+	duration, seedTimeout        time.Duration
+	shard, toward                string
+	seedMemoryMiB                int64
+	noShrink, noReruns, isWorker bool
 }
 
 func prepareCampaign(p *runner, flags *pflag.FlagSet) func() int {
@@ -68,6 +73,10 @@ func prepareCampaign(p *runner, flags *pflag.FlagSet) func() int {
 	cli.DurationVar(flags, &f.seedTimeout, "seed-timeout", 5*time.Minute, "real time after which a seed is a finding")
 	flags.Int64Var(&f.seedMemoryMiB, "seed-memory", 2048, "memory in `MiB` above which a seed is a finding")
 	flags.BoolVar(&f.noShrink, "no-shrink", false, "do not shrink the plans of findings")
+	flags.BoolVar(&f.noReruns, "no-reruns", false, "run only fresh seeds, even with coverage")
+	if p.program == "" {
+		flags.StringVar(&f.toward, "toward", "", "favor the branches of the checkout that differ from this Git `revision`")
+	}
 	f.report.register(flags)
 	flags.BoolVar(&f.isWorker, "worker", false, "")
 	flags.Lookup("worker").Hidden = true
@@ -124,12 +133,40 @@ func (f *campaignFlags) config(p *runner, flags *pflag.FlagSet) (*engine.Config,
 		err = cli.Usagef("--seed-timeout %v is out of range: must be positive", f.seedTimeout)
 	case f.seedMemoryMiB < 1 || f.seedMemoryMiB > maxSeedMemoryMiB:
 		err = cli.Usagef("--seed-memory %d is out of range: must be 1 to %d", f.seedMemoryMiB, maxSeedMemoryMiB)
+	case f.toward != "" && !f.wantsReruns():
+		err = cli.Usagef("--toward steers reruns, so it cannot be used with --seeds or --no-reruns")
 	case flags.Changed("shard"):
 		if c.Shard, err = engine.ParseShard(f.shard); err != nil {
 			err = cli.Usagef("--shard %v", err)
 		}
 	}
 	return c, err
+}
+
+// wantsReruns is false with --seeds, whose results must not depend on shards and timing.
+func (f *campaignFlags) wantsReruns() bool { return !f.noReruns && f.run.seeds == 0 }
+
+// configureCoverage lets the campaign use this binary's coverage counters, if it has any.
+func (p *runner) configureCoverage(ctx context.Context, c *engine.Config, f *campaignFlags) error {
+	meta, err := reach.OwnMeta()
+	build := "go build " + reach.BuildFlags + " ./cmd/barnabas"
+	if p.program != "" {
+		build = "go build -cover -coverpkg=barnabas/core/...,."
+	}
+	switch {
+	case err != nil:
+		return err
+	case meta == nil && f.toward != "":
+		return fmt.Errorf("--toward needs a binary with coverage: %s", build)
+	case meta == nil && f.wantsReruns():
+		p.Logf("running fresh seeds only; reruns of rare branches need a binary with coverage: %s", build)
+	case meta != nil:
+		c.Counters, c.Reruns = meta, f.wantsReruns()
+	}
+	if f.toward != "" {
+		c.Changed, err = engine.ChangedSince(ctx, f.toward, meta)
+	}
+	return err
 }
 
 func (p *runner) runShard(c *engine.Config, f *campaignFlags) int {
@@ -142,6 +179,9 @@ func (p *runner) runShard(c *engine.Config, f *campaignFlags) int {
 	}
 	ctx, release := p.contextUntilStop()
 	defer release()
+	if err := p.configureCoverage(ctx, c, f); err != nil {
+		return p.Fail(p.path("campaign"), err)
+	}
 	progress := p.showProgress(c)
 	report, err := engine.Run(ctx, c)
 	progress.Clear()
@@ -196,11 +236,15 @@ func (p *runner) showProgress(c *engine.Config) *cli.Progress {
 	show := p.newStatusLine(progress)
 	c.OnProgress = func(now engine.Progress) { show(formatProgress(now)) }
 	logged := make(map[string]bool) // by cause
-	c.OnFinding = func(seed uint64, v *engine.Violation) {
+	c.OnFinding = func(seed uint64, isRerun bool, v *engine.Violation) {
 		if !c.Known[v.Signature] && !logged[v.Cause()] {
 			logged[v.Cause()] = true
 			progress.Clear()
-			p.Logf("seed %d: new finding: %s", seed, cli.EscapeControls(v.Title()))
+			run := fmt.Sprint("seed ", seed)
+			if isRerun {
+				run = "rerun of " + run
+			}
+			p.Logf("%s: new finding: %s", run, cli.EscapeControls(v.Title()))
 		}
 	}
 	return progress
@@ -213,6 +257,9 @@ func formatProgress(p engine.Progress) string {
 	}
 	line := fmt.Sprintf("%s seeds, %.1f/s, %.1fh virtual, findings: %d new, %d known",
 		seeds, p.SeedsPerSecond, p.Virtual.Hours(), p.New, p.Known)
+	if p.Reruns > 0 {
+		line += fmt.Sprintf(", %d reruns", p.Reruns)
+	}
 	if p.Left >= 0 {
 		line += fmt.Sprintf(", %v left", p.Left.Round(time.Second))
 	}

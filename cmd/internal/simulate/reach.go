@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"barnabas/cmd/internal/cli"
+	engine "barnabas/sim/campaign"
 	"barnabas/sim/reach"
 )
 
@@ -29,8 +30,9 @@ branches of core: those that fewer than --min-runs seeds execute. The simulator 
 in one. Generated code, audits and the branches of mutants are excluded. The command needs Go, and
 --since needs Git.
 
-With DIR, it runs nothing, and counts the runs that are recorded there. DIR is the GOCOVERDIR of
-an instrumented binary, in which each process is one run. The checkout must have that binary's source.
+With DIR, it runs nothing, and counts the runs that are recorded there. DIR is a campaign of a
+binary with coverage, or such a binary's GOCOVERDIR, in which each process is one run. The checkout
+must have that binary's source.
 
 Exit codes: 0 the report was written, even if a seed had a violation, 1 failure, 2 usage error.
 `
@@ -124,7 +126,10 @@ func (p *runner) measureReach(ctx context.Context, f *reachFlags, seeds *campaig
 // readReach adds up the runs that are recorded in the directories.
 func readReach(dirs []string) (sum *reach.Counts, _ error) {
 	for _, dir := range dirs {
-		counts, err := reach.ReadCoverDir(dir)
+		counts, err := engine.ReadReach(dir)
+		if err == nil && counts == nil {
+			counts, err = reach.ReadCoverDir(dir)
+		}
 		switch {
 		case err != nil:
 			return nil, err

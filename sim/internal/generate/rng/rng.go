@@ -108,6 +108,8 @@ const (
 	StreamEarlyTimeouts          = env.StreamSimulator + 837
 	StreamRareProbes             = env.StreamSimulator + 871
 	StreamConfigVariations       = env.StreamSimulator + 872
+	StreamRedraws                = env.StreamSimulator + 641
+	StreamReruns                 = env.StreamSimulator + 642
 	StreamRunLength              = env.StreamSimulator + 640
 )
 

@@ -16,6 +16,7 @@ type generator struct {
 	*plan.Plan
 	profile   Profile
 	random    env.Random
+	redraws   []uint64
 	focus     focus
 	scale     scale
 	compound  compound
@@ -61,11 +62,14 @@ type Options struct {
 	// Overrides are broker configs that replace the generated ones. They are set first, so that
 	// the faults and workloads suit them.
 	Overrides []plan.Setting
+	// Redraws are further seeds, each of which replaces a few of the random streams.
+	Redraws []uint64
 }
 
 // Generate returns the plan for the options. It is a pure function of them.
 func Generate(o Options) *plan.Plan {
 	g := &generator{Plan: &plan.Plan{Seed: o.Seed, Virtual: o.Virtual}, profile: findProfile(o.Profile), random: rng.ForSeed(o.Seed)}
+	g.redraws = o.Redraws
 	if o.SingleScenario || g.profile.scenariosOnly {
 		g.Disks, g.Topics, g.Scenarios = []simdisk.Profile{simdisk.Plain(simdisk.Ordered)}, []string{"unused"}, g.genScenarios(o, false)
 		return g.Plan

@@ -19,7 +19,7 @@ func (g *generator) sequence(stream env.Stream) *sequence { return g.sequenceAt(
 // sequenceAt returns the sequence that starts after a key. Sequences of one stream are independent
 // if their keys are far apart.
 func (g *generator) sequenceAt(stream env.Stream, key uint64) *sequence {
-	return &sequence{random: g.random, stream: stream, key: key}
+	return &sequence{random: g.randomOf(stream), stream: stream, key: key}
 }
 
 func (s *sequence) below(n uint64) uint64 {
