@@ -237,6 +237,7 @@ func TestChecksumsOfAGrowingSegmentMoveToItsFile(t *testing.T) {
 		}
 	})
 	x.checkpoint()
+	x.checkpoint() // the first may leave the batches unsynced, and checkServed looks for them in the file
 	x.reopen()
 	x.checkServed(true)
 }
