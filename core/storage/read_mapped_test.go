@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/simhook"
@@ -195,5 +196,52 @@ func TestIdleMappingIsVerifiedAgain(t *testing.T) {
 			}
 		})
 		r.advance(simhook.KnobMappingIdleTime.DefaultDuration() + time.Second)
+	}
+}
+
+// staleCacheDisk is a disk whose page cache has a wrong byte in each read of a segment, as after a
+// transient fault of the device.
+type staleCacheDisk struct {
+	env.Disk
+	loop       *task.Loop
+	wrongReads int
+}
+
+type staleCacheFile struct {
+	env.File
+	disk *staleCacheDisk
+}
+
+func (d *staleCacheDisk) Open(path string, mode env.OpenMode) *task.Pending[env.File] {
+	opened := task.NewPending[env.File](d.loop)
+	d.Disk.Open(path, mode).Then(func(f env.File, err error) {
+		if err == nil && strings.HasSuffix(path, ".log") {
+			f = staleCacheFile{f, d}
+		}
+		opened.Complete(f, err)
+	})
+	return opened
+}
+
+func (f staleCacheFile) ReadCached(p []byte, offset int64) *task.Pending[int] {
+	read := task.NewPending[int](f.disk.loop)
+	f.File.ReadCached(p, offset).Then(func(n int, err error) {
+		f.disk.wrongReads++
+		p[n/2] ^= 1
+		read.Complete(n, err)
+	})
+	return read
+}
+
+func TestWrongBytesInThePageCacheAreNotCorruption(t *testing.T) {
+	r := newHarnessWithClosedSegments()
+	defer r.kernel.End()
+	d := r.mustOpen()
+	disk := &staleCacheDisk{Disk: d.env.Disk, loop: d.env.Loop}
+	d.env.Disk, d.files.disk = disk, disk
+	l := d.Find(topic, 0)
+	got := readLogBytes(r, l)
+	if want := int(l.Bytes()); disk.wrongReads == 0 || len(got) != want || len(l.CorruptRanges()) > 0 {
+		t.Errorf("after %d wrong reads: got %d bytes, want %d; corrupt ranges: %v", disk.wrongReads, len(got), want, l.CorruptRanges())
 	}
 }

@@ -91,6 +91,11 @@ func (sc *scanner) scan(t *task.Task, visit func(h *record.Header, p []byte) boo
 				sc.gaveUp = true
 				return nil
 			}
+			if !sc.bypassCache { // the page cache keeps the result of a transient fault, so the device decides
+				sc.free()
+				sc.bypassCache, sc.checksums = true, scannerChecksums{}
+				continue
+			}
 			if err := sc.skipCorruption(t, reason); err != nil {
 				return err
 			}
@@ -215,6 +220,7 @@ func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 	if !errors.Is(err, env.ErrIO) {
 		return n, err
 	}
+	sc.bypassCache = true // as the following reads do, so that scan does not repeat them
 	retries := !sc.skipRetries
 	for at := 0; at < len(p); at += env.BlockBytes {
 		block := p[at : at+env.BlockBytes]
