@@ -1,12 +1,15 @@
 package disk
 
-import "hash/crc32"
+import (
+	"hash/crc32"
+	"unsafe"
+)
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 const (
-	// checksumPieceBytes is a multiple of the 504 bytes that package crc32 processes as three streams.
-	checksumPieceBytes = 2016
+	// checksumPieceBytes is the most that package crc32 processes as three streams in one step.
+	checksumPieceBytes = 4032
 	// prefetchDistanceBytes is how far the prefetches are ahead of the checksum.
 	prefetchDistanceBytes = 4096
 	// minPrefetchedBytes is the size below which package crc32 reads sequentially, as the processor predicts.
@@ -20,7 +23,9 @@ func (*Disk) Checksum(p []byte) (sum uint32) {
 		return crc32.Checksum(p, castagnoli)
 	}
 	for len(p) > 0 {
-		n := min(len(p), checksumPieceBytes)
+		// The streams begin at a multiple of 8, and a shorter piece would end in one slow stream.
+		unaligned := int(-uintptr(unsafe.Pointer(&p[0])) & 7)
+		n := min(len(p), unaligned+checksumPieceBytes)
 		prefetch(&p[0], prefetchDistanceBytes, n)
 		sum, p = crc32.Update(sum, castagnoli, p[:n]), p[n:]
 	}
