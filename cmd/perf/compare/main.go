@@ -58,7 +58,7 @@ func main() {
 	pflag.StringVar(&o.rowsFile, "rows", "", "`file` to append the results to; the tables cover all of it (default DIR-TIME.jsonl)")
 	pflag.DurationVar(&o.duration, "duration", defaultWindow, "measurement window, times 2.5 on a volume; fixed amounts of data scale with it")
 	pflag.DurationVar(&o.endurance, "endurance", defaultEndurance, "measurement window of the endurance loads")
-	pflag.DurationVar(&o.maxWarmup, "max-warmup", 5*time.Minute, "cap on the warm-up of three Kafka brokers; one gets 40% of it, and volumes a third of either")
+	pflag.DurationVar(&o.maxWarmup, "max-warmup", 5*time.Minute, "cap on the warm-up of three Kafka brokers; one gets half of it, and volumes a third of either")
 	pflag.DurationVar(&o.limit, "limit", 24*time.Hour, "shorten the warm-up and skip the last loads to end within this time")
 	pflag.DurationVar(&o.timeout, "timeout", 40*time.Second, "a load fails after this time, plus five windows for each of its rows")
 	page := pflag.String("page", "", "write the tables into this Markdown `file`, and the chart beside it")

@@ -20,7 +20,7 @@ import (
 )
 
 // trialWindows estimates the time of a load with its setup, in measurement windows.
-const trialWindows = 2
+const trialWindows = 3
 
 // run measures the phases in turn.
 func (o *options) run() (err error) {
@@ -189,7 +189,7 @@ func (p *phase) start(ctx context.Context, s system, round int) (*cluster, error
 			trials += len(filter(p.selected, other.runs)) * (p.rounds - round + 1)
 		}
 		if p.brokers == 1 {
-			most = most * 2 / 5
+			most /= 2
 		}
 		if p.onVolume { // these loads run less of Kafka's code
 			most /= 3

@@ -110,6 +110,9 @@ func (t *trial) volumeValues(a, b counters) values {
 	if t.background != nil {
 		processed, remaining := b.background-a.background, volume.BytesPerSecond*elapsed-written
 		v[backgroundMegabytes] = processed / 1e6 / elapsed
+		if processed > 0 { // the producers read nothing
+			v[readPerByte] = (b.volumes.BytesRead - a.volumes.BytesRead) / processed
+		}
 		hasReaders := len(t.background.passes) > 0
 		if hasReaders && remaining > 0 {
 			v[readersPercent] = 100 * processed / remaining
