@@ -67,12 +67,9 @@ func TestMoreViewsThanMappings(t *testing.T) {
 	withMappedView(t, func(s *task.Task, d *Disk, f env.File, _ env.View, want []byte) {
 		var held []env.View
 		for i := range maxMappings + 10 {
-			// Each size is a distinct range. The first request reads it, and the second may map it.
-			for range 2 {
-				v := must(t, s, f.View(env.BlockBytes+100, 1+i, func([]byte) (any, error) { return nil, nil }))
-				if held = append(held, v); !bytes.Equal(v.Bytes(), want[:1+i]) {
-					t.Errorf("view %d has the wrong bytes", i)
-				}
+			v := must(t, s, f.View(env.BlockBytes+100, 1+i, func([]byte) (any, error) { return nil, nil }))
+			if held = append(held, v); !bytes.Equal(v.Bytes(), want[:1+i]) {
+				t.Errorf("view %d has the wrong bytes", i)
 			}
 		}
 		if got := d.Views().Mapped; got != maxMappings {

@@ -60,7 +60,6 @@ type Disk struct {
 	syncs        workerPool       // Sync, SyncDir and SyncAll
 	buffers      bufferAllocator
 	mappings     mappings
-	readHistory  readHistory
 	viewCache    viewCache
 	viewCounts   viewCounts
 	freeRequests freeList[request]

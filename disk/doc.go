@@ -23,8 +23,7 @@
 //	WriteAt, other         on completion in the page cache, until Sync
 //	WriteCached            the page cache, unless a socket may hold those pages (lend_linux.go)
 //	ReadAt, whole blocks   O_DIRECT, unless the file has cached writes since the last Sync
-//	ReadCached, View       the same, unless the page cache has the whole range (Linux 6.5 and later),
-//	                       or the range was read recently (read_history.go)
+//	ReadCached, View       the page cache
 //
 // No read causes a read-ahead of the kernel (read_ahead_linux.go).
 //

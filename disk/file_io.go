@@ -49,6 +49,18 @@ func (f *file) TakeDeviceReads() (bytes int64, isKnown bool) {
 	return f.deviceReads.Swap(0), hasIOAccounting()
 }
 
+// InPageCache reports whether the page cache has the whole range. The broker's I/O scheduler calls it
+// on the event loop, so it reports false instead of waiting while another goroutine opens or closes
+// a descriptor of the file.
+func (f *file) InPageCache(offset int64, size int) bool {
+	d := f.descriptors
+	if !d.mutex.TryLock() {
+		return false
+	}
+	defer d.mutex.Unlock()
+	return isCached(d.fds[d.lastUsed], offset, size)
+}
+
 // endsAt reports whether the file ends at or before offset.
 func (f *file) endsAt(offset int64) bool {
 	size, err := f.size()

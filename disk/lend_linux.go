@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"unsafe"
 
@@ -27,13 +28,17 @@ type lending struct {
 	mutex sync.Mutex
 	end   int64 // no page from here on is lent; a multiple of the block size
 
-	isSupported func() bool // nil unless the file is a segment
+	isSupported    func() bool  // nil unless the file is a segment
+	readAheadBytes func() int64 // of the file's device; set with isSupported
 }
 
 // loan is the permission to send a mapped region from its file.
 type loan struct {
 	file *file // nil if there is no permission
 	end  int64 // position in the file up to which it applies
+
+	// isCachedAhead is checked at a send, because the broker reads the next ranges after mapping this one.
+	isCachedAhead atomic.Bool
 
 	mutex     sync.RWMutex // held for reading during a send
 	isRevoked bool
@@ -52,6 +57,7 @@ func blockStart(offset int64) int64 { return max(offset, 0) &^ (env.BlockBytes -
 func (f *file) initLending(size int64) {
 	if f.disk.direct.isSupported && !f.disk.mappings.unsupported && strings.HasSuffix(f.path, ".log") {
 		f.lending.end, f.lending.isSupported = blockStart(size-1), sync.OnceValue(f.directWritesReplacePages)
+		f.lending.readAheadBytes = sync.OnceValue(func() int64 { return readAheadOf(f.inode.device) })
 	}
 }
 
@@ -72,14 +78,6 @@ func (f *file) directWritesReplacePages() bool {
 func (f *file) offerLoan(r *region) {
 	l := &f.lending
 	if l.isSupported == nil || !l.isSupported() {
-		return
-	}
-	mayReadAhead := true
-	_ = f.withAnyDescriptor(func(descriptor int) error {
-		mayReadAhead = !isCachedAhead(descriptor, r.fileRange)
-		return nil
-	})
-	if mayReadAhead {
 		return
 	}
 	r.loan.file = f
@@ -123,11 +121,16 @@ func (d *Disk) Lend(p []byte, send func(descriptor int, offset int64, size int))
 		return false
 	}
 	defer f.release()
-	err := f.withDescriptor(cached, func(descriptor int) error {
-		send(descriptor, offset, int(min(int64(len(p)), r.loan.end-offset)))
+	isSent := false
+	_ = f.withDescriptor(cached, func(descriptor int) error { // without a descriptor, the caller copies
+		isSent = r.loan.isCachedAhead.Load() || isCachedAhead(descriptor, r.fileRange, f.lending.readAheadBytes())
+		if isSent {
+			r.loan.isCachedAhead.Store(true)
+			send(descriptor, offset, int(min(int64(len(p)), r.loan.end-offset)))
+		}
 		return nil
 	})
-	return err == nil
+	return isSent
 }
 
 func address(p []byte) uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(p))) }

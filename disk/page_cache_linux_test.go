@@ -27,8 +27,7 @@ func deviceBytesRead(t *testing.T) int64 {
 	return n
 }
 
-// A fully cached range is read from the page cache without touching the device. Any other range is
-// read directly.
+// ReadCached takes only the missing pages from the device, and ReadAt all of them.
 func TestReadsUseThePageCache(t *testing.T) {
 	openDirect(t, func(s *task.Task, d *Disk, f *file) {
 		p, got := d.Buffer(16*env.BlockBytes), d.Buffer(16*env.BlockBytes)
@@ -51,7 +50,7 @@ func TestReadsUseThePageCache(t *testing.T) {
 			return deviceBytesRead(t) - before
 		}
 		must(t, s, f.WriteAt(p[half:], int64(half)))
-		if n, left := read(f.ReadCached), residentPages(t, f.path); n != int64(len(p)) || left != half/env.BlockBytes {
+		if n, left := read(f.ReadCached), residentPages(t, f.path); n != int64(half) || left != len(p)/env.BlockBytes {
 			t.Errorf("with half the range cached, %d bytes came from the device, and %d pages are cached afterward", n, left)
 		}
 		must(t, s, f.WriteCached(p, 0))
@@ -65,9 +64,10 @@ func TestReadsUseThePageCache(t *testing.T) {
 	})
 }
 
-// The second reader of a range brings it into the page cache. Direct writes that extend the file
-// leave it there, and readers see them.
-func TestRepeatedReadsFillThePageCache(t *testing.T) {
+// The first reader of a range brings it into the page cache, so that compaction's second pass and
+// other consumers do not use the device. Direct writes that extend the file leave it there, and
+// readers see them.
+func TestARangeIsReadFromTheDeviceOnce(t *testing.T) {
 	openDirect(t, func(s *task.Task, d *Disk, f *file) {
 		const size = 4 << 20 // larger than any folio
 		p, got := d.Buffer(2*size), d.Buffer(size)
@@ -78,11 +78,8 @@ func TestRepeatedReadsFillThePageCache(t *testing.T) {
 		for reader := range 3 {
 			before := deviceBytesRead(t)
 			must(t, s, f.ReadCached(got, 0))
-			if n := deviceBytesRead(t) - before; (n >= size) != (reader < 2) || reader == 2 && n > 0 || !bytes.Equal(got, p[:size]) {
+			if n := deviceBytesRead(t) - before; reader == 0 && n < size || reader > 0 && n > 0 || !bytes.Equal(got, p[:size]) {
 				t.Errorf("reader %d: %d bytes came from the device; equal: %t", reader, n, bytes.Equal(got, p[:size]))
-			}
-			if n := residentPages(t, f.path); reader == 0 && n > 0 {
-				t.Errorf("the first reader left %d pages in the cache", n)
 			}
 			must(t, s, f.WriteSync(p[size:size+(reader+2)*env.BlockBytes], size))
 			tail := got[:(reader+2)*env.BlockBytes]
@@ -95,11 +92,11 @@ func TestRepeatedReadsFillThePageCache(t *testing.T) {
 
 // Each way to read fetches only its range, or the huge pages around it, and counts what it has fetched.
 func TestNoReadCausesAReadAhead(t *testing.T) {
-	const size, fileSize = 1 << 20, 4 * readAheadBytes
+	const size, fileSize = 1 << 20, 4 * assumedReadAheadBytes
 	inspect := func([]byte) (any, error) { return nil, nil }
 	for name, read := range map[string]func(s *task.Task, d *Disk, f *file, at int64){
 		"unaligned read": func(s *task.Task, _ *Disk, f *file, at int64) { must(t, s, f.ReadAt(make([]byte, size-1), at)) },
-		"repeated read":  func(s *task.Task, d *Disk, f *file, at int64) { must(t, s, f.ReadCached(d.Buffer(size), at)) },
+		"cached read":    func(s *task.Task, d *Disk, f *file, at int64) { must(t, s, f.ReadCached(d.Buffer(size), at)) },
 		"small views": func(s *task.Task, _ *Disk, f *file, at int64) {
 			for end := at + size; at < end; at += size / 16 {
 				must(t, s, f.View(at, size/16, inspect)).Release()
@@ -119,7 +116,6 @@ func TestNoReadCausesAReadAhead(t *testing.T) {
 			f := must(t, s, d.Open(filepath.Join(t.TempDir(), "0.log"), env.OpenCreate)).(*file)
 			defer f.Close()
 			must(t, s, f.WriteSync(d.Buffer(fileSize), 0))
-			d.readHistory.record(f.path, 0, fileSize)
 			const want = 4 * size
 			for at := int64(0); at < want; at += size {
 				read(s, d, f, at)
@@ -137,4 +133,35 @@ func TestNoReadCausesAReadAhead(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A sequential reader's ranges are lent once it has read far enough ahead, and that reads nothing more.
+func TestARangeIsLentOnceTheNextOnesAreCached(t *testing.T) {
+	withLendableView(t, func(s *task.Task, d *Disk, _ *file, _ env.View) {
+		f := must(t, s, d.Open(filepath.Join(t.TempDir(), "0.log"), env.OpenCreate)).(*file)
+		defer f.Close()
+		const size = hugePageBytes / 2
+		ahead := (max(readAheadOf(f.inode.device), hugePageBytes) + hugePageBytes - 1) &^ (hugePageBytes - 1)
+		must(t, s, f.WriteSync(d.Buffer(int(4*ahead)), 0))
+		inspect := func([]byte) (any, error) { return nil, nil }
+		first := must(t, s, f.View(0, size, inspect))
+		defer first.Release()
+		send := func(descriptor int, offset int64, _ int) { // a read meets the same pages as sendfile
+			if _, err := pread(descriptor, make([]byte, 16*env.BlockBytes), offset); err != nil {
+				t.Error(err)
+			}
+		}
+		if d.Lend(first.Bytes(), send) {
+			t.Error("the range was lent before the next ones were cached")
+		}
+		for at := int64(size); at < hugePageBytes+ahead; at += size {
+			must(t, s, f.View(at, size, inspect)).Release()
+		}
+		if !d.Lend(first.Bytes(), send) {
+			t.Error("the range was not lent after the next ones were cached")
+		}
+		if got, want := int64(residentPages(t, f.path))*env.BlockBytes, hugePageBytes+ahead; got != want {
+			t.Errorf("bytes in the page cache: got %d, want %d", got, want)
+		}
+	})
 }

@@ -1,8 +1,11 @@
 package disk
 
 import (
+	"fmt"
 	"os"
 	"runtime"
+	"strconv"
+	"strings"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -16,16 +19,30 @@ import (
 //     each huge page that it reads for a mapping. So sendfile is used only if nothing is left to read
 //     after the range; see isCachedAhead.
 
-// readAheadBytes is the largest read_ahead_kb that isCachedAhead allows for.
-const readAheadBytes = 8 << 20
+// assumedReadAheadBytes stands for the read-ahead of a device that sysfs does not show.
+const assumedReadAheadBytes = 8 << 20
+
+// readAheadOf returns the read_ahead_kb of a block device or a partition, in bytes.
+func readAheadOf(device uint64) int64 {
+	dir := fmt.Sprintf("/sys/dev/block/%d:%d/", unix.Major(device), unix.Minor(device))
+	for _, name := range []string{"bdi/read_ahead_kb", "../bdi/read_ahead_kb"} {
+		text, _ := os.ReadFile(dir + name) // a missing file fails to parse
+		if kib, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 32); err == nil {
+			return kib << 10
+		}
+	}
+	return assumedReadAheadBytes
+}
 
 // disableReadAhead makes reads through the descriptor fetch only the requested pages.
 func disableReadAhead(descriptor int) { _ = unix.Fadvise(descriptor, 0, 0, unix.FADV_RANDOM) }
 
 // isCachedAhead reports whether a read of the range cannot start a read-ahead, because the page cache
-// has all that one would fetch. The file's last block is exempt, since direct writes keep evicting it.
-func isCachedAhead(descriptor int, r fileRange) bool {
-	end := min(r.offset+int64(r.size)+readAheadBytes, blockStart(r.fileSize-1))
+// has all that one would fetch. That starts after a marked huge page, and is no smaller than it. The
+// file's last block is exempt, since direct writes keep evicting it.
+func isCachedAhead(descriptor int, r fileRange, readAheadBytes int64) bool {
+	hugePagesEnd := (r.offset + int64(r.size) + hugePageBytes - 1) &^ (hugePageBytes - 1)
+	end := min(hugePagesEnd+max(readAheadBytes, hugePageBytes), blockStart(r.fileSize-1))
 	return end > r.offset && isCached(descriptor, r.offset, int(end-r.offset))
 }
 

@@ -11,20 +11,18 @@ type readRequest struct {
 	file        *file // kept open for the request
 	buffer      []byte
 	offset      int64
-	preferCache bool // see shouldReadCached
+	preferCache bool
 	bytesRead   int
 	err         error
 }
 
 // ReadAt reads at offset. Whole blocks into memory from Buffer come directly from the device, and
-// everything else through the page cache. Populating the page cache costs several times as much as
-// the device read, and such data is rarely read twice.
+// everything else through the page cache.
 func (f *file) ReadAt(p []byte, offset int64) *task.Pending[int] {
 	return f.startRead(p, offset, false)
 }
 
-// ReadCached reads at offset, through the page cache if that has the whole range or the range was
-// read recently, and otherwise as ReadAt does.
+// ReadCached reads at offset through the page cache.
 func (f *file) ReadCached(p []byte, offset int64) *task.Pending[int] {
 	return f.startRead(p, offset, true)
 }
@@ -44,7 +42,7 @@ func (f *file) startRead(p []byte, offset int64, preferCache bool) *task.Pending
 
 func (r *readRequest) run() {
 	p, offset := r.buffer[r.bytesRead:], r.offset+int64(r.bytesRead) // the ring may have read a part
-	read, err := r.file.read(p, offset, r.preferCache && r.file.shouldReadCached(offset, len(p)))
+	read, err := r.file.read(p, offset, r.preferCache)
 	r.bytesRead, r.err = r.bytesRead+read, wrapError("read", r.file.path, err)
 	r.file.release()
 	r.file.disk.post(r)

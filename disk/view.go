@@ -52,9 +52,8 @@ func (d *Disk) Views() ViewCounts {
 	return ViewCounts{d.viewCounts.cached.Load(), d.viewCounts.mapped.Load(), d.viewCounts.read.Load()}
 }
 
-// View returns a file range from the cache if possible. A range that is in the page cache, or that
-// was requested before, is memory-mapped, so that it can be sent without a copy. Any other is read
-// directly into memory from Buffer.
+// View returns a file range from the cache if possible. Otherwise it maps the range, so that it can be
+// sent without a copy. A range that cannot be mapped is copied from the page cache into a Buffer.
 func (f *file) View(offset int64, size int, inspect env.ViewInspector) *task.Pending[env.View] {
 	assert.That(!f.closed, "a closed file is not used")
 	f.refs.Add(1)
@@ -78,17 +77,14 @@ func (f *file) view(offset int64, size int, inspect env.ViewInspector) (*region,
 		d.viewCounts.cached.Add(1)
 		return r, nil
 	}
-	useCache := f.shouldReadCached(offset, size)
-	if useCache {
-		if r := f.mapRange(p, inspect); r != nil {
-			d.viewCounts.mapped.Add(1)
-			return r, nil
-		}
+	if r := f.mapRange(p, inspect); r != nil {
+		d.viewCounts.mapped.Add(1)
+		return r, nil
 	}
 	d.viewCounts.read.Add(1)
 	skip := int(offset % env.BlockBytes)
 	r := &region{disk: d, fileRange: p, pages: d.Buffer(skip + size)}
-	n, err := f.read(r.pages, offset-int64(skip), useCache)
+	n, err := f.read(r.pages, offset-int64(skip), true)
 	if err == nil {
 		r.bytes = r.pages[min(skip, n):min(skip+size, n)]
 		err = r.inspect(inspect)

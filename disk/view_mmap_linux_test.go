@@ -12,7 +12,7 @@ import (
 	"barnabas/core/task"
 )
 
-// withMappedView provides a file with a range that is mapped because it was requested twice.
+// withMappedView provides a file with a mapped range.
 func withMappedView(t *testing.T, fn func(s *task.Task, d *Disk, f env.File, v env.View, want []byte)) {
 	t.Helper()
 	w := openTestDisk(t, t.TempDir(), Options{})
@@ -29,16 +29,12 @@ func withMappedView(t *testing.T, fn func(s *task.Task, d *Disk, f env.File, v e
 			content[i] = byte(1 + i%251)
 		}
 		must(t, s, f.WriteSync(content, 0))
-		for _, mapped := range []bool{false, true} {
-			v := must(t, s, f.View(offset, size, func(p []byte) (any, error) { return bytes.Clone(p), nil }))
-			if v.(*region).mapped != mapped || !bytes.Equal(v.Found().([]byte), content[offset:][:size]) {
-				t.Fatalf("mapped: %v; the callback saw %d bytes", v.(*region).mapped, len(v.Found().([]byte)))
-			}
-			if mapped {
-				fn(s, d, f, v, content[offset:][:size])
-			}
-			v.Release()
+		v := must(t, s, f.View(offset, size, func(p []byte) (any, error) { return bytes.Clone(p), nil }))
+		defer v.Release()
+		if !v.(*region).mapped || !bytes.Equal(v.Found().([]byte), content[offset:][:size]) {
+			t.Fatalf("mapped: %v; the callback saw %d bytes", v.(*region).mapped, len(v.Found().([]byte)))
 		}
+		fn(s, d, f, v, content[offset:][:size])
 	})
 	d.work.wait()
 	if d.mappings.count != 0 || len(d.mappings.regions) != 0 {

@@ -446,11 +446,12 @@
 // more than the reserve would remain of every segment. Why: a disk that is full of superseded records
 // would stay full.
 //
-// Rule A10. Beyond the arena, the page cache serves lagging readers. A synced range of any segment
-// is mapped if that cache has it or if it was read recently, and is otherwise read with direct I/O.
-// Readers share a range and its verification (A4) while it is in the read cache. Gap: direct writes
-// leave nothing in the page cache, so the first two readers of such records use the device. Why: a
-// cache in the broker costs every producer memory and page faults, whether or not a reader comes.
+// Rule A10. Beyond the arena, consumers, followers and compaction read through the page cache, which
+// their first read fills. Readers share a range and its verification (A4) while it is in the read
+// cache. The scrub reads the device, and so does any reader before it marks a range as corrupt. Gap:
+// direct writes leave nothing in the page cache, so the first reader of such records uses the device,
+// and a long backlog displaces other data. Why: a cache in the broker costs every producer memory and
+// page faults, whether or not a reader comes.
 //
 // Rule K1. meta.properties has version=2 while in use or after a crash, and version=1 after a clean
 // stop has exported all state to Kafka's files, which is impossible while some records are only

@@ -13,7 +13,6 @@ type access uint8
 const (
 	directIfAligned access = iota // whole blocks from Buffer bypass the cache
 	buffered
-	cachedIfPresent // a View: a miss is read directly, and does not fill the cache
 )
 
 // pageCache decides which operations reach a device with Limits. It has no data, and no influence on
@@ -71,9 +70,7 @@ func (f *cachedFile) read(o *operation) work {
 		if !f.present[block] {
 			missing++
 		}
-		if o.access != cachedIfPresent {
-			f.present[block] = true
-		}
+		f.present[block] = true
 	}
 	return transfer(missing)
 }

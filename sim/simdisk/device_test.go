@@ -88,6 +88,8 @@ func TestOnlyCacheMissesAndFlushesReachTheDevice(t *testing.T) {
 		takes(d, "direct read", 10, d.file.ReadAt(d.blocks(10), 0))
 		takes(d, "cached view", 0, view(10))
 		takes(d, "longer view", 20, view(30))
+		takes(d, "read after the view", 0, d.file.ReadCached(d.blocks(30), 0))
+		takes(d, "direct write", 20, d.file.WriteAt(d.blocks(20), 0))
 		takes(d, "buffered read", 20, d.file.ReadCached(d.blocks(30), 0))
 		takes(d, "repeated read", 0, d.file.ReadCached(d.blocks(30), 0))
 		takes(d, "buffered write", 0, d.file.WriteCached(d.blocks(10), 0))

@@ -193,7 +193,7 @@ func (f *File) View(offset int64, size int, inspect env.ViewInspector) *task.Pen
 type viewedFile struct{ *File }
 
 func (f viewedFile) ReadAt(p []byte, offset int64) *task.Pending[int] {
-	return f.read(p, offset, cachedIfPresent)
+	return f.ReadCached(p, offset)
 }
 
 // WriteAt writes data that is not durable until a sync.

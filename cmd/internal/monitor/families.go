@@ -109,7 +109,7 @@ var (
 	metricCheckpointWritten = newFamily("checkpoint_written_bytes_total", counter, "bytes written to the journal's checkpoint files")
 	metricJournalCommitTime = newFamily("journal_commit_seconds", histogram, "latency of a journal write, including its sync with durability=fsync")
 	metricSegmentReads      = newFamily("segment_reads_total", counter, "consumer reads of older segments, by source: kept (the read cache, read.cache.bytes), "+
-		"mapped (the OS page cache) or read (bypassing the page cache)", "from")
+		"mapped (the OS page cache) or read (copied from it)", "from")
 	metricDiskFree = newFamily("disk_free_bytes", gauge, "disk space available to the broker in its data directory")
 
 	metricDiskIOBytes = newFamily("disk_io_bytes_total", counter, "bytes written, and read from the device, by class: "+

@@ -30,9 +30,9 @@
 //   - A checkpoint journals the appends of a catch-up that are not written yet, as commits. So does a
 //     directory that has never had a large append, for one fetch response, and one whose pending
 //     large appends exceed one and a half journal segments, as in a catch-up from three leaders.
-//   - From 256 MiB/s on, a large range that is read repeatedly is fetched in whole huge pages. A small
-//     read of such a page can start one read-ahead, which is counted but not scheduled. sendfile can
-//     start one if read_ahead_kb exceeds 8192.
+//   - From 256 MiB/s on, a large range for a fetch is read in whole huge pages. A copy from such a
+//     page can start one read-ahead, which is counted but not scheduled. sendfile can start one if
+//     read_ahead_kb is raised at run time, or exceeds 8192 and sysfs does not show it.
 //   - The kernel's own writeback is not scheduled, and neither are operations on names and sizes,
 //     which reach the device with a later sync.
 package iosched
