@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // partialAdmin is kadm's client, whose listings may omit things without an error.
@@ -49,6 +51,21 @@ func (a *Admin) ListTopicsWithInternal(ctx context.Context, topics ...string) (k
 		}
 		maps.Copy(all, part)
 	}
+	return all, nil
+}
+
+// ListBrokers returns the live brokers, by ID. kadm's ListBrokers describes all topics too, and its
+// BrokerMetadata returns the brokers that the client already knows.
+func (a *Admin) ListBrokers(ctx context.Context) (all kadm.BrokerDetails, _ error) {
+	noTopics := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}
+	response, err := noTopics.RequestWith(ctx, a.client)
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range response.Brokers {
+		all = append(all, kadm.BrokerDetail{NodeID: b.NodeID, Host: b.Host, Port: b.Port, Rack: b.Rack})
+	}
+	slices.SortFunc(all, func(a, b kadm.BrokerDetail) int { return cmp.Compare(a.NodeID, b.NodeID) })
 	return all, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -32,15 +33,21 @@ func (s *Session) OnAnyBroker(try func(context.Context, kmsg.Requestor) error) e
 // AlterConfigs sends an IncrementalAlterConfigs request. franz-go sends a broker's configs to that
 // broker, which fails if it is offline. The controller stores them, so a live broker gets them instead.
 func (s *Session) AlterConfigs(request *kmsg.IncrementalAlterConfigsRequest) ([]kmsg.IncrementalAlterConfigsResponseResource, error) {
-	brokers, err := s.Admin.ListBrokers(s.Ctx)
-	if err != nil {
-		return nil, err
+	var brokers kadm.BrokerDetails
+	var err error
+	isBroker := func(r kmsg.IncrementalAlterConfigsRequestResource) bool {
+		return r.ResourceType == kmsg.ConfigResourceTypeBroker
+	}
+	if slices.ContainsFunc(request.Resources, isBroker) {
+		if brokers, err = s.Admin.ListBrokers(s.Ctx); err != nil {
+			return nil, err
+		}
 	}
 	routed, offline := *request, *request
 	routed.Resources, offline.Resources = nil, nil
 	for _, r := range request.Resources {
 		id, err := strconv.ParseInt(r.ResourceName, 10, 32)
-		if r.ResourceType == kmsg.ConfigResourceTypeBroker && err == nil && !slices.Contains(brokers.NodeIDs(), int32(id)) {
+		if isBroker(r) && err == nil && !slices.Contains(brokers.NodeIDs(), int32(id)) {
 			offline.Resources = append(offline.Resources, r)
 		} else {
 			routed.Resources = append(routed.Resources, r)

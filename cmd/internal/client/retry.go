@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 const (
@@ -56,9 +55,7 @@ func RetryAtCoordinator[T any](ctx context.Context, a *Admin, attempt func() (T,
 	isRepeat := false
 	return Retry(ctx, a.Timeout, func() (T, error) {
 		if isRepeat {
-			// kadm's BrokerMetadata would return the brokers that the client already knows.
-			noTopics := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}
-			_, _ = noTopics.RequestWith(ctx, a.client) // the attempt reports a failure
+			_, _ = a.ListBrokers(ctx) // the attempt reports a failure
 		}
 		isRepeat = true
 		return attempt()

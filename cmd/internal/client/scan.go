@@ -45,9 +45,10 @@ type partitionScanner struct {
 	topic         string
 	partition     int32
 	readCommitted bool
+	ahead         *readAhead // optional
 
 	hasLookedUp bool
-	topicID     [16]byte
+	metadata    kadm.TopicDetail
 	leader      *kgo.Broker // nil until it is looked up, and after an error
 }
 
@@ -120,28 +121,36 @@ func (s *partitionScanner) findLeader(ctx context.Context) error {
 		s.session.scanned.Store(s.topic, shared)
 	}
 	s.hasLookedUp = true
-	topic := shared.(kadm.TopicDetail)
-	partition, found := topic.Partitions[s.partition]
+	s.metadata = shared.(kadm.TopicDetail)
+	partition, found := s.metadata.Partitions[s.partition]
 	if !found || partition.Leader < 0 {
 		return kerr.LeaderNotAvailable
 	}
-	s.topicID, s.leader = topic.ID, s.session.Broker(int(partition.Leader))
+	s.leader = s.session.Broker(int(partition.Leader))
 	return nil
 }
 
 func (s *partitionScanner) fetch(ctx context.Context, offset int64) (f batches.Fetched, err error) {
+	own := fetchStart{s.partition, offset}
+	if f, isFetched := s.ahead.take(own); isFetched {
+		return f, nil
+	}
 	if s.leader == nil {
 		if err := s.findLeader(ctx); err != nil {
 			return f, err
 		}
 	}
-	row := kmsg.NewFetchRequestTopicPartition()
-	row.Partition, row.FetchOffset, row.PartitionMaxBytes = s.partition, offset, scanFetchBytes
+	// The scanner's own partition comes first, because only the first one gets a batch of any size.
+	topic := kmsg.FetchRequestTopic{Topic: s.topic, TopicID: s.metadata.ID}
+	offsets := make(map[int32]int64)
+	for _, start := range append([]fetchStart{own}, s.ahead.after(own, s.metadata)...) {
+		row := kmsg.NewFetchRequestTopicPartition()
+		row.Partition, row.FetchOffset, row.PartitionMaxBytes = start.partition, start.offset, scanFetchBytes
+		topic.Partitions, offsets[start.partition] = append(topic.Partitions, row), start.offset
+	}
 	request := kmsg.NewPtrFetchRequest()
 	request.MinBytes, request.MaxBytes, request.MaxWaitMillis, request.SessionEpoch = 1, scanFetchBytes, 500, -1
-	request.Topics = []kmsg.FetchRequestTopic{
-		{Topic: s.topic, TopicID: s.topicID, Partitions: []kmsg.FetchRequestTopicPartition{row}},
-	}
+	request.Topics = []kmsg.FetchRequestTopic{topic}
 	if s.readCommitted {
 		request.IsolationLevel = 1
 	}
@@ -149,9 +158,17 @@ func (s *partitionScanner) fetch(ctx context.Context, offset int64) (f batches.F
 	if err != nil {
 		return f, err
 	}
-	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		return f, kerr.ErrorForCode(response.ErrorCode)
+	err = kerr.ErrorForCode(response.ErrorCode)
+	if len(response.Topics) != 1 {
+		return f, err
 	}
-	raw := &response.Topics[0].Partitions[0]
-	return batches.Fetched{Offset: offset, Batches: raw.RecordBatches, Aborted: raw.AbortedTransactions}, kerr.ErrorForCode(raw.ErrorCode)
+	for _, raw := range response.Topics[0].Partitions {
+		fetched := batches.Fetched{Offset: offsets[raw.Partition], Batches: raw.RecordBatches, Aborted: raw.AbortedTransactions}
+		if raw.Partition == s.partition {
+			f, err = fetched, kerr.ErrorForCode(raw.ErrorCode)
+		} else if raw.ErrorCode == 0 {
+			s.ahead.keep(raw.Partition, fetched)
+		}
+	}
+	return f, err
 }

@@ -148,15 +148,17 @@ func (w *Selection) listRanges(
 	}
 	found, undecided = make(OffsetRanges), make(OffsetRanges)
 	for _, topic := range topics {
+		aheadOfFrom := w.planReads(&w.From, topic, partitions[topic], lookup)
+		aheadOfUntil := w.planReads(w.Until, topic, partitions[topic], lookup)
 		for _, n := range partitions[topic] {
 			b, err := lookup(topic, n)
 			if err != nil {
 				return nil, nil, fmt.Errorf("%s[%d]: %w", topic, n, BrokerError(err, ""))
 			}
-			from, errFrom := w.resolve(s, topic, n, w.From, b, b.fromTime)
+			from, errFrom := w.resolve(s, topic, n, w.From, b, b.fromTime, aheadOfFrom)
 			until, errUntil := b.highWatermark, error(nil)
 			if w.Until != nil && w.Until.Kind != AtEnd {
-				until, errUntil = w.resolve(s, topic, n, *w.Until, b, b.untilTime)
+				until, errUntil = w.resolve(s, topic, n, *w.Until, b, b.untilTime, aheadOfUntil)
 			}
 			if err := cmp.Or(errFrom, errUntil); err != nil {
 				return nil, nil, err
@@ -178,12 +180,33 @@ func (w *Selection) listRanges(
 	return found, undecided, nil
 }
 
+// countsRecords reports whether a position can only be resolved by reading.
+func (w *Selection) countsRecords(at Position) bool {
+	return at.Kind == BeforeEnd && at.Value > 0 && !w.CountsOffsets
+}
+
+// planReads lists the first fetches with which resolve will count records. at may be nil.
+func (w *Selection) planReads(at *Position, topic string, partitions []int32, lookup func(string, int32) (bounds, error)) *readAhead {
+	if at == nil || !w.countsRecords(*at) {
+		return nil
+	}
+	ahead := new(readAhead)
+	for _, n := range partitions {
+		if b, err := lookup(topic, n); err == nil && b.end-b.start > at.Value {
+			ahead.pending = append(ahead.pending, fetchStart{n, b.end - min(at.Value, maxWindowOffsets)})
+		}
+	}
+	return ahead
+}
+
 // resolve returns the offset of a position. timed is the first offset at or after its time.
-func (w *Selection) resolve(s *Session, topic string, partition int32, at Position, b bounds, timed int64) (int64, error) {
-	if at.Kind != BeforeEnd || at.Value == 0 || w.CountsOffsets {
+func (w *Selection) resolve(s *Session, topic string, partition int32, at Position, b bounds, timed int64, ahead *readAhead) (int64, error) {
+	if !w.countsRecords(at) {
 		return at.Resolve(b.start, b.end, timed), nil
 	}
-	offset, err := FindLast(at.Value, OffsetRange{b.start, b.end}, w.scanner(s, topic, partition).list)
+	scanner := w.scanner(s, topic, partition)
+	scanner.ahead = ahead
+	offset, err := FindLast(at.Value, OffsetRange{b.start, b.end}, scanner.list)
 	if err != nil {
 		return 0, fmt.Errorf("%s[%d]: cannot read the last %d records: %w", topic, partition, at.Value, err)
 	}
