@@ -164,10 +164,12 @@ func prepareAbort(p *cli.Program, flags *pflag.FlagSet) func() int {
 // abortByID fences the producer with InitProducerId, which makes the coordinator abort its open
 // transaction.
 func abortByID(s *client.Session, id string) error {
-	if _, err := describeTransaction(s, id); err != nil {
+	described, err := s.Admin.DescribeTransactions(s.Ctx, id)
+	if err = cmp.Or(err, described[id].Err); err != nil {
 		return err // InitProducerId would create an unknown ID
 	}
-	for deadline := time.Now().Add(client.RetryTimeout); ; time.Sleep(50 * time.Millisecond) {
+	deadline := time.Now().Add(client.RetryTimeout)
+	for backoff := 2 * time.Millisecond; ; backoff = min(2*backoff, 50*time.Millisecond) {
 		request := kmsg.NewPtrInitProducerIDRequest()
 		request.TransactionalID, request.TransactionTimeoutMillis = &id, 1
 		response, err := request.RequestWith(s.Ctx, s.Client)
@@ -178,6 +180,7 @@ func abortByID(s *client.Session, id string) error {
 		if !errors.Is(err, kerr.ConcurrentTransactions) || time.Now().After(deadline) {
 			return err
 		}
+		time.Sleep(backoff)
 	}
 }
 
