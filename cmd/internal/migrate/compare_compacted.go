@@ -8,10 +8,19 @@ import (
 // compareCompacted compares a compacted partition. The target needs every record that the source
 // still has, and its additional records must not change the latest record of any key.
 func (p *partition) compareCompacted(c *comparison, maxKeys int) error {
-	m, err := p.match(p.source.from(0), p.target.from(0), anySurplus)
+	extra := &extraKeys{limit: maxKeys, last: make(map[digest]extraRecord)}
+	m, err := p.match(p.source.from(0), p.target.from(0), extra.add)
 	if err != nil || m.isComplete() && m.leading+m.surplus == 0 {
 		p.adopt(c, m)
 		return err
+	}
+	if m.isComplete() {
+		isUnchanged, err := p.keepsLatest(m, extra)
+		if err != nil {
+			return err
+		} else if isUnchanged {
+			return p.checkSurplus(c, m, maxKeys)
+		}
 	}
 	targetStart := p.target.Start
 	var keys keyComparison

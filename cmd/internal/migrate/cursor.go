@@ -61,6 +61,7 @@ type cursor struct {
 	err      error
 	omits    func(entry) bool // optional
 
+	lastFilled  int  // the number of entries in the previous buffer
 	showsHidden bool // it also returns aborted records and transaction markers
 }
 
@@ -122,18 +123,20 @@ func (c *cursor) fill() (err error) {
 			return err
 		}
 	}
-	h := sha256.New()
+	h := &hasher{Hash: sha256.New()}
+	c.buffered = make([]entry, 0, c.lastFilled) // a clone may still use the previous buffer
 	c.fetched.KeepsAborted = c.showsHidden
 	c.fetched.Offset, err = c.fetched.Scan(time.Now().Add(client.RetryTimeout), func(r *batches.Record) bool {
 		if r.Offset >= c.end || len(c.buffered) == maxBufferedEntries {
 			return false
 		}
-		e := readEntry(r, h)
+		e := h.readEntry(r)
 		if c.omits == nil || !c.omits(e) {
 			c.buffered = append(c.buffered, e)
 		}
 		return true
 	})
+	c.lastFilled = len(c.buffered)
 	c.log.read.Add(int64(len(c.buffered)))
 	isExhausted := len(c.buffered) < maxBufferedEntries
 	if c.showsHidden {
@@ -163,23 +166,28 @@ func (c *cursor) addMarkers(from int64) {
 	slices.SortFunc(c.buffered, func(a, b entry) int { return cmp.Compare(a.offset, b.offset) })
 }
 
-func readEntry(r *batches.Record, h hash.Hash) entry {
+// hasher computes digests without allocating.
+type hasher struct {
+	hash.Hash
+	scratch [sha256.Size]byte
+}
+
+func (h *hasher) readEntry(r *batches.Record) entry {
 	e := entry{offset: r.Offset, timestamp: r.Timestamp, isHidden: r.IsAborted}
-	var scratch [sha256.Size]byte
 	addField := func() (isNull bool) { // the size delimits the field, and is -1 for null
-		size := r.CopyField(h)
-		h.Write(binary.BigEndian.AppendUint64(scratch[:0], uint64(size)))
+		size := r.CopyField(h.Hash)
+		h.Write(binary.BigEndian.AppendUint64(h.scratch[:0], uint64(size)))
 		return size < 0
 	}
 	h.Reset()
 	hasKey := !addField()
-	e.key = digest(h.Sum(scratch[:0]))
+	e.key = digest(h.Sum(h.scratch[:0]))
 	e.isTombstone = addField()
 	for n := r.HeaderCount(); n > 0 && r.IsValid(); n-- {
 		addField()
 		addField()
 	}
-	e.content = digest(h.Sum(scratch[:0]))
+	e.content = digest(h.Sum(h.scratch[:0]))
 	if !hasKey { // no later record supersedes this one
 		e.key = e.content
 	}
