@@ -9,7 +9,7 @@ import (
 // EscapeControls writes line ends, escape codes and other unprintable characters as Go does in a
 // string literal, so that text from clients cannot forge a line or control a terminal.
 func EscapeControls(text string) string {
-	if !strings.ContainsFunc(text, IsUnprintable) {
+	if IsPrintable(text) {
 		return text
 	}
 	var b strings.Builder
@@ -24,6 +24,16 @@ func EscapeControls(text string) string {
 		text = text[size:]
 	}
 	return b.String()
+}
+
+// IsPrintable reports whether text has no unprintable rune.
+func IsPrintable(text string) bool {
+	for i := range len(text) {
+		if text[i] < ' ' || text[i] > '~' {
+			return !strings.ContainsFunc(text[i:], IsUnprintable)
+		}
+	}
+	return true
 }
 
 // IsUnprintable reports whether r is a control character, other unprintable rune, or invalid UTF-8.

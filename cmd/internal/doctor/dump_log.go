@@ -106,7 +106,7 @@ func dumpFile(p *cli.Program, f dumpLogFlags, path string) (found inspect.Result
 		return found, err
 	}
 	defer file.close()
-	out := bufio.NewWriter(p.Stdout)
+	out := bufio.NewWriterSize(p.Stdout, 64<<10)
 	show := writeItem
 	if f.output == "json" {
 		show = writeItemJSON

@@ -17,13 +17,18 @@ import (
 // writeItem writes an item as one line: its kind, its fields, and any corruption last.
 func writeItem(to io.Writer, i storage.Item) error {
 	var b strings.Builder
-	kind := i.Kind
+	b.Grow(256)
 	if i.Nested {
-		kind = "  " + kind
+		b.WriteString("  ")
 	}
-	fmt.Fprintf(&b, "%-10s", kind)
+	b.WriteString(i.Kind)
+	for b.Len() < 10 {
+		b.WriteByte(' ')
+	}
 	for _, f := range i.Fields {
-		fmt.Fprintf(&b, "  %s %s", f.Name, formatValue(f.Value))
+		for _, text := range [...]string{"  ", f.Name, " ", formatValue(f.Value)} {
+			b.WriteString(text)
+		}
 	}
 	if i.Problem != "" {
 		fmt.Fprintf(&b, "  DAMAGED: %s", i.Problem)
@@ -42,6 +47,8 @@ func formatValue(value any) string {
 		return v
 	case []byte:
 		return formatBytes(v)
+	case int64:
+		return strconv.FormatInt(v, 10)
 	case bool:
 		if v {
 			return "yes"
@@ -54,13 +61,14 @@ func formatValue(value any) string {
 // formatBytes formats a record's key or value. Printable text is unchanged. Anything else is
 // quoted, including the text "null", which would look like a null value.
 func formatBytes(p []byte) string {
+	text := string(p)
 	switch {
 	case p == nil:
 		return "null"
-	case string(p) != "null" && len(p) > 0 && utf8.Valid(p) && strings.IndexFunc(string(p), cli.IsUnprintable) < 0:
-		return string(p)
+	case text != "null" && text != "" && cli.IsPrintable(text):
+		return text
 	}
-	return strconv.QuoteToASCII(string(p))
+	return strconv.QuoteToASCII(text)
 }
 
 // writeItemJSON writes an item as one line of JSON, keeping the order of its fields.
