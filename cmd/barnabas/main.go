@@ -36,6 +36,7 @@ import (
 	"os"
 
 	"barnabas/cmd/internal/cli"
+	_ "barnabas/cmd/internal/gctune/headroom"
 	"barnabas/cmd/internal/simulate"
 	"barnabas/cmd/internal/start"
 	"barnabas/core/mutant"

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime/debug"
 	"slices"
 	"strconv"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"barnabas/cmd/internal/cli"
 	"barnabas/cmd/internal/client"
 	"barnabas/cmd/internal/configs"
+	"barnabas/cmd/internal/gctune"
 	"barnabas/cmd/internal/records"
 	"barnabas/core/config"
 )
@@ -183,7 +183,7 @@ func runCommand(p *cli.Program, f commandFlags, mode Mode) int {
 	if f.prepared {
 		plan.Prepared = &Prepared{BatchBytes: int(f.batchBytes), Codec: records.Codecs[f.codec], Acks: acksValues[f.acks]}
 		if os.Getenv("GOGC") == "" {
-			defer debug.SetGCPercent(debug.SetGCPercent(preparedGCPercent))
+			gctune.Follow(func(_, _ uint64) int { return preparedGCPercent })
 		}
 	}
 	result, err := Run(s.Ctx, plan)
