@@ -142,7 +142,7 @@ func (e *avroEncoder) defaultValue(f *avroField, depth int) error {
 	e.logical, e.isInDefault = LogicalRaw, true
 	text := formatJSON(f.defaultValue, false)
 	e.budget.spend(len(text) / 16)
-	if e.value(f.typ, readDatum(text), depth) != nil {
+	if e.value(f.typ, readDatum(text, 0), depth) != nil {
 		return fmt.Errorf("missing, and its default %.60s is invalid", text)
 	}
 	return nil

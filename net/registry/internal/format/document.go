@@ -28,7 +28,7 @@ func parseDocument(document []byte) (datum, error) {
 	if hasSurrogate && loneSurrogate.Match(validEscape.ReplaceAll(compact, nil)) {
 		return datum{}, errors.New("invalid JSON: a string has half of a surrogate pair")
 	}
-	return readDatum(string(compact)), nil
+	return readDatum(string(compact), 8), nil
 }
 
 var (
@@ -36,8 +36,9 @@ var (
 	loneSurrogate = regexp.MustCompile(`\\u(?i:d[89a-f])`)
 )
 
-// readDatum reads the first value of text, which is valid JSON without whitespace.
-func readDatum(text string) (d datum) {
+// readDatum reads the first value of text, which is valid JSON without whitespace. It expects the
+// value to have about width children.
+func readDatum(text string, width int) (d datum) {
 	end := 1
 	switch text[0] {
 	case '"':
@@ -52,12 +53,15 @@ func readDatum(text string) (d datum) {
 			if text[end] == ',' {
 				end++
 			}
-			child := readDatum(text[end:])
+			child := readDatum(text[end:], 0)
 			if text[0] == '{' {
 				name := child.text()
 				end += len(child.raw) + len(":")
-				child = readDatum(text[end:])
+				child = readDatum(text[end:], 0)
 				child.name = name
+			}
+			if d.children == nil {
+				d.children = make([]datum, 0, width)
 			}
 			d.children, end = append(d.children, child), end+len(child.raw)
 		}

@@ -37,6 +37,8 @@ type jsonNode struct {
 	shape    [sha256.Size]byte
 	children []*jsonNode
 
+	isPlain bool // see hasOnlyPlainKeywords
+
 	chain int // the longest chain of in-place subschemas from here; -1 while it is computed
 }
 
@@ -122,6 +124,7 @@ func (s *jsonSchema) buildNodes(compiled *jsonschema.Schema, l *jsonLoader) erro
 		}
 		s.chain = max(s.chain, n.chain)
 		n.computeShape()
+		n.isPlain = hasOnlyPlainKeywords(n.Schema) && len(n.prefix) == 0
 		n.installHook()
 	}
 	s.root = root

@@ -45,8 +45,11 @@ func (s *jsonSchema) encoder(string, LogicalTypes, func(string)) (EncodeFunc, er
 		if err != nil {
 			return nil, err
 		}
-		b := budget{steps: -8 * len(document)} // a larger document may take more steps
-		if err := s.root.validate(value, root.depth(), &b); b.exhausted {
+		b, depth := budget{steps: -8 * len(document)}, root.depth() // a larger document may take more steps
+		if first := b; s.root.isPlain && depth <= maxDirectDepth && s.root.accepts(value, depth, &first) {
+			return append(dst, root.raw...), nil
+		}
+		if err := s.root.validate(value, depth, &b); b.exhausted {
 			return nil, errTooExpensive
 		} else if err != nil {
 			return nil, errors.New(describeViolation(err))
