@@ -177,9 +177,22 @@ func expired(t *testing.T) context.Context {
 	return ctx
 }
 
+// BenchmarkStart measures the shortest test: a start, a topic, one record and the cleanup.
 func BenchmarkStart(b *testing.B) {
 	for b.Loop() {
-		brokertest.Start(b).Kill()
+		broker := brokertest.Start(b)
+		c, err := kgo.NewClient(kgo.SeedBrokers(broker.Address()), kgo.ProducerLinger(0))
+		if err != nil {
+			b.Fatal(err)
+		}
+		if _, err := kadm.NewClient(c).CreateTopic(b.Context(), 1, 1, nil, "a"); err != nil {
+			b.Fatal(err)
+		}
+		if err := c.ProduceSync(b.Context(), &kgo.Record{Topic: "a"}).FirstErr(); err != nil {
+			b.Fatal(err)
+		}
+		c.Close()
+		broker.Kill()
 	}
 }
 
