@@ -292,10 +292,10 @@ perf-tiered DIR='tiered-data' MIB='10240':
     go run ./cmd/perf/scale ./barnabas {{quote(DIR)}} tiered-memory
     go run ./cmd/perf/scale ./barnabas {{quote(DIR)}} tiered-replica {{quote(MIB)}}
 
-# Measure steps, drags and branches in each lesson of barnabas sim view (idle machine; needs Node.js and Chromium).
+# Time the commands whose rows match ROWS at N and 10 N in DIR, and fail if a cost grows faster (Linux; needs kcat; FLAGS: --help).
 [group('measure')]
-perf-viewer MOVES='40':
-    cmd/perf/viewer/run {{quote(MOVES)}}
+perf-commands ROWS='' DIR='commands-data' *FLAGS='':
+    cmd/perf/commands/run {{quote(DIR)}} {{quote(ROWS)}} {{FLAGS}}
 
 # Build the page of barnabas sim view as static files in DIR, with the simulator as WebAssembly.
 [group('develop')]
