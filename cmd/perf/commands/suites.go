@@ -15,6 +15,7 @@ var untimed = map[string]string{
 	"cluster unregister":        "sends one request of a fixed size",
 	"quarantine export":         "needs records that a failure has set aside, and reads them as dump-log does",
 	"quarantine discard":        "needs records that a failure has set aside, and only removes their files",
+	"sim reach":                 "builds the checkout with Go, and repeats sim run",
 	"sim shrink":                "needs a failing plan, and repeats sim replay for a given time",
 	"sim mutation":              "needs a build with mutants, and repeats sim run",
 }
