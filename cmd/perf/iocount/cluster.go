@@ -132,10 +132,9 @@ type reader struct {
 	read   func(context.Context) error
 }
 
-// readers returns the readers in their order. The broker reads directly for the first, and fills the page
-// cache for the second, which then serves the third.
+// readers returns the readers in their order. The first fills the page cache, which serves the second.
 func (c *cluster) readers() []reader {
-	return []reader{{"first", true, c.consume}, {"second", true, c.consume}, {"third", false, c.consume}, {"follower", true, c.replicate}}
+	return []reader{{"first", true, c.consume}, {"second", false, c.consume}, {"follower", true, c.replicate}}
 }
 
 func (c *cluster) consume(ctx context.Context) error {
