@@ -42,7 +42,8 @@ type Loop struct {
 	stepping      bool
 	current       *Task
 	started       uint64
-	tag           uint8 // of the running callback
+	tag           uint8        // of the running callback
+	observer      WaitObserver // nil outside the simulator
 }
 
 // NewLoop returns a loop whose time is now. pick chooses among n ready tasks (n ≥ 2); nil takes the

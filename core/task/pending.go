@@ -122,7 +122,7 @@ func (s *Signal) Wait(t *Task, deadline Instant) bool {
 				}
 			})
 		}
-		t.park()
+		t.await()
 		timer.Stop()
 	}
 	raised := s.raised

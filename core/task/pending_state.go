@@ -57,7 +57,7 @@ func (s *pendingState) wait(t *Task) {
 		assert.That(s.waiter == nil || s.waiter == t, "only one task may wait for a Pending")
 		s.waiter = t
 		t.isAwaiting, t.awaitedAt = true, t.loop.now
-		t.park()
+		t.await()
 		t.isAwaiting = false
 	}
 }

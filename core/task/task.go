@@ -161,6 +161,9 @@ func (t *Task) Yield() {
 // Sleep waits until the instant.
 func (t *Task) Sleep(until Instant) {
 	t.assertCanWait()
+	if o := t.loop.observer; o != nil {
+		until = o.OnSleep(until)
+	}
 	t.loop.Arm(&t.timer, until, t.wake)
 	t.park()
 }
