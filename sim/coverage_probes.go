@@ -78,7 +78,7 @@ var simulatorProbes = slices.Concat(requestProbes(), strings.Fields(`
 	restart-compared-crash restart-compared-power-loss restart-compared-stop restart-compared-crash-and-stop
 	restart-compared-metadata restart-compared-groups restart-compared-transactions restart-compared-share-state
 	when-rare-probe
-	fault-EarlyTimeouts call-site-any-error
+	fault-EarlyTimeouts call-site-any-error fault-Stretch
 	tiered-leader-recovering tiered-leader-diverged
 `))
 

@@ -220,6 +220,16 @@
 // In an absence, a node misses many leader epochs and snapshots, while records expire. Other
 // runs interrupt the copy of a compacted log that follows one, or stall commits during rebalances.
 //
+// # Stretched waits
+//
+// Code must check its state again after a wait, but most waits are too short for a random fault to change
+// it. The fault stretch holds one wait, and meanwhile stops, isolates or disconnects the broker, releases
+// the clients' deletions, or moves the leader or replica of the partition that the wait is for. It prefers
+// the call sites that have been rare in the run, and delays only what can be slow: a disk, a worker, the
+// object store, another node, or a backoff. The checks of progress see the same cause as for any other such
+// delay. Half of the default seeds with faults have it, and all of the profile experimental. This line holds
+// a wait of one source file: "fault 1 at 2s stretch lead files replica/compare.go for 1s calls 1000".
+//
 // # Early timeouts
 //
 // The fault early-timeouts speeds up the monotonic clock of one process for a moment, so any of its

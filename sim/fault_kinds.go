@@ -38,6 +38,7 @@ func FaultKinds() []FaultKind {
 		{"Readdress", "a broker got another inter-broker address"},
 		{"HungDisk", "a disk completed no operation for a while"},
 		{"EarlyTimeouts", "a broker's monotonic clock ran fast, so its timeouts expired early"},
+		{"Stretch", "a wait of a broker was held, and a change was aimed at it"},
 		{"StaleName", "a broker's name led the other nodes to another one"},
 		{"PeerError", "a request between nodes failed with a retriable error"},
 		{"Disconnect", "a client disconnected without reading its responses"},

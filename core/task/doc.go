@@ -16,6 +16,9 @@
 // 65 ns to park and resume), so a loop is a single thread of control both in production and in the
 // simulator, and its inputs determine the order of everything.
 //
+// The simulator's fault stretch holds waits by their call sites (WaitObserver), and changes the state
+// meanwhile.
+//
 // The package starts no goroutines, reads no clock and does no I/O.
 //
 // A Pending is a future. It completes in a later step, never within the call that starts it. Hooks

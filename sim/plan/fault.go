@@ -29,6 +29,7 @@ type Fault struct {
 	// Number is a parameter that depends on the kind:
 	//   - SlowDisk, EarlyTimeouts: the factor.
 	//   - CallSites: one in this many sites is affected.
+	//   - Stretch: how many calls its site may have had.
 	//   - DiskErrors, FalseSyncs, Store, PeerErrors: one in this many operations is affected.
 	//   - Full: the free bytes that remain.
 	//   - Rollback, Restore: the snapshot, counted from the newest.
@@ -132,6 +133,7 @@ const (
 	PeerErrors                   // the broker's requests to other nodes fail with retriable errors
 	ThrottleDisk                 // the disk, or without a broker every disk, has a queue with limits; a For of 0 never ends (D1)
 	EarlyTimeouts                // the monotonic clock of the process runs fast, so its timeouts expire early
+	Stretch                      // a wait at a rarely reached call site is held, and its state changes meanwhile
 	numKinds
 )
 
@@ -198,6 +200,7 @@ func kindSyntaxes() [numKinds]kindSyntax {
 		StaleName:        {name: "stale-name", hasBroker: true, hasDown: true, hasFor: true},
 		HungDisk:         {name: "hung-disk", hasBroker: true, hasFor: true},
 		CallSites:        {name: "call-sites", variants: []string{"error", "shortage", "delay", "crash", "any-error"}, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20, hasDelay: true},
+		Stretch:          {name: "stretch", hasBroker: true, mayOmitBroker: true, variants: StretchChanges(), hasFiles: true, hasFor: true, numberName: "calls", minNumber: 1, maxNumber: 1 << 20},
 		ThrottleDisk:     {name: "throttle-disk", hasBroker: true, mayOmitBroker: true, hasLimits: true, flagName: "writes-only"},
 		EarlyTimeouts:    {name: "early-timeouts", hasBroker: true, hasFor: true, numberName: "factor", minNumber: 2, maxNumber: 1 << 16},
 		PeerErrors:       {name: "peer-errors", hasBroker: true, hasFor: true, numberName: "one-in", minNumber: 1, maxNumber: 1 << 20},

@@ -35,7 +35,7 @@ func States() []string {
 // trigger parses one of States, a coverage probe of core, or an event that brokers log by default.
 func (l *lineScanner) trigger() string {
 	word, all := l.word(), append(States(), simhook.ProbeNames()...)
-	all = append(all, "call-site-delay") // the fault CallSites has just delayed an operation
+	all = append(all, "call-site-delay") // CallSites or Stretch has just delayed something
 	all = append(all, "rare-probe")      // any probe or event that has been rare in the run
 	for _, e := range event.All() {
 		if e.Level >= event.Info {

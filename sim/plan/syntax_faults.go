@@ -53,6 +53,7 @@ var faultMeanings = [numKinds]string{
 	StaleName:        "Kills the broker, whose name then leads to another node.",
 	HungDisk:         "The disk completes no operation.",
 	CallSites:        "The disk operations from some places in the code have this fault. With any-error, they return any error that is documented for them, and so may Listen.",
+	Stretch:          "Holds one wait, and aims this change at its broker or partition. The wait has a matching source file on its stack, and its call site has had at most this many calls, a limit that doubles every 300 ms.",
 	PeerErrors:       "Some of the broker's requests to other nodes get retriable errors.",
 	EarlyTimeouts:    "The monotonic clock of the process runs this many times as fast, so any of its timeouts may expire.",
 	ThrottleDisk:     "Limits the disk, or every disk, per second. Without for, the limits stay. With writes-only, give only a latency: it delays synced writes and syncs.",

@@ -30,7 +30,7 @@ type Machine struct {
 	OnProgress func(Progress)
 	// Intercept, if set, is called on the stack that submits an operation, and returns its extra
 	// latency. A fault that it injects already applies to that operation.
-	Intercept func(Kind) time.Duration
+	Intercept func(kind Kind, path string) time.Duration
 	// Counters over the machine's lifetime.
 	Operations, Syncs, BytesWritten, BytesRead uint64
 
@@ -192,7 +192,7 @@ func (m *Machine) BusyUntil() task.Instant {
 func (m *Machine) submit(o *operation) {
 	var delay time.Duration
 	if m.Intercept != nil {
-		delay = m.Intercept(o.kind)
+		delay = m.Intercept(o.kind, o.name())
 	}
 	m.issued++
 	m.Operations++

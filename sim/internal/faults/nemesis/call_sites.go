@@ -21,7 +21,7 @@ const (
 	SiteAnyError = "any-error" // the operation returns any error that package env documents for it
 )
 
-// SiteDelayed is the trigger of faults that wait until CallSites delays an operation.
+// SiteDelayed is the trigger of faults that wait until CallSites or Stretch delays something.
 const SiteDelayed = "call-site-" + SiteDelay
 
 // CallSites chooses among the places from which brokers call their disks, and disrupts each chosen
@@ -66,14 +66,17 @@ func (f *CallSites) inject(n *Nemesis, _ *machine.Broker) {
 
 func (f *CallSites) end() task.Instant { return task.Instant(f.At + f.For) }
 
-// interceptDisk subjects a new machine to CallSites, and to a ThrottledDisk that spares reads.
+// interceptDisk subjects a new machine to CallSites, to Stretch, and to a ThrottledDisk that spares reads.
 func (n *Nemesis) interceptDisk(b *machine.Broker) {
-	b.Disk.Intercept = func(kind simdisk.Kind) (delay time.Duration) {
+	b.Disk.Intercept = func(kind simdisk.Kind, path string) (delay time.Duration) {
 		if simdisk.Kinds(simdisk.Syncs).Has(kind) {
 			delay = b.WriteDelay()
 		}
 		if f := n.callSites; f != nil && n.Now() < f.end() && !n.Healed && !b.IsZombie && n.Clone == nil {
 			delay += f.onOperation(n, b, kind)
+		}
+		if n.stretch != nil {
+			delay += n.delayOf(b, allFrames, []byte("/"+path+"/"), excuse.SlowDisk, b.Place())
 		}
 		return delay
 	}
@@ -91,7 +94,7 @@ const (
 
 // onOperation returns the delay of the operation that is being submitted.
 func (f *CallSites) onOperation(n *Nemesis, b *machine.Broker, kind simdisk.Kind) time.Duration {
-	site := f.sites.Visit()
+	site := f.sites.Visit(allFrames)
 	random := func(bound, key int) int { return n.random(bound, f, uint64(site.Number*numSiteKeys+key)) }
 	// A rare site may have only one call, but the first call of a frequent one finds little state.
 	calls := [...]int{1, 1, 1, 1, 1, 1, 2, 8}

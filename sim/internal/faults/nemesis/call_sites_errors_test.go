@@ -129,7 +129,7 @@ func faultsOnBench() map[string]func(*bench) string {
 	}
 	for i := range diskFailures {
 		all["call-sites any-error "+string(rune('1'+i))] = func(b *bench) string {
-			b.Disk.Intercept = func(kind simdisk.Kind) time.Duration {
+			b.Disk.Intercept = func(kind simdisk.Kind, _ string) time.Duration {
 				if rules := documentedFailures(kind); i < len(rules) {
 					b.Disk.Inject(rules[i])
 				}

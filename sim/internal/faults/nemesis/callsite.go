@@ -2,11 +2,15 @@ package nemesis
 
 import (
 	"fmt"
+	"path"
 	"runtime"
+	"slices"
 	"strings"
+
+	"barnabas/sim/simdisk"
 )
 
-// This file tells apart the places from which a broker calls its disk, by their stacks. The
+// This file tells apart the places at which a broker waits or calls its disk, by their stacks. The
 // broker needs no annotations, so new code is covered at once and production pays nothing.
 //
 // A site is a chain of source lines, which inlining and the platform do not change. Sites are numbered
@@ -20,6 +24,30 @@ const maxDepth = 32
 type callSite struct {
 	Number int
 	Calls  int // including the current one
+
+	lines []sourceLine // those of the broker, innermost first
+}
+
+// sourceLine has only the last directory of its file, which is the same in every build.
+type sourceLine struct {
+	file string
+	line int
+}
+
+// HasFile reports whether the file of any of the site's lines matches the pattern.
+func (s *callSite) HasFile(pattern string) bool {
+	return slices.ContainsFunc(s.lines, func(l sourceLine) bool { return simdisk.Match(pattern, l.file) })
+}
+
+// String returns the innermost lines above the layers that all disk operations pass through.
+func (s *callSite) String() string {
+	var shown []string
+	for _, l := range s.lines {
+		if len(shown) < 5 && !strings.HasPrefix(l.file, "iosched/") {
+			shown = append(shown, fmt.Sprintf("%s:%d", l.file, l.line))
+		}
+	}
+	return fmt.Sprintf("call site %d (%s)", s.Number, strings.Join(shown, " < "))
 }
 
 // callSiteTable has the sites that were seen. Its zero value is empty.
@@ -28,34 +56,46 @@ type callSiteTable struct {
 	byLines map[string]*callSite
 }
 
-// Visit counts a call from the caller's site, and returns that site.
-func (t *callSiteTable) Visit() *callSite {
+// Visit counts a call from the caller's site, and returns that site. The site includes at most the
+// given number of the broker's frames.
+func (t *callSiteTable) Visit(maxFrames int) *callSite {
 	var stack [maxDepth]uintptr
 	depth := runtime.Callers(2, stack[:])
 	site := t.byStack[stack]
 	if site == nil {
-		site = t.resolve(stack, depth)
+		site = t.resolve(stack, depth, maxFrames)
 	}
 	site.Calls++
 	return site
 }
 
-func (t *callSiteTable) resolve(stack [maxDepth]uintptr, depth int) *callSite {
+func (t *callSiteTable) resolve(stack [maxDepth]uintptr, depth, maxFrames int) *callSite {
 	if t.byStack == nil {
 		t.byStack, t.byLines = make(map[[maxDepth]uintptr]*callSite), make(map[string]*callSite)
 	}
 	var lines []byte
-	for frames, more := runtime.CallersFrames(stack[:depth]), true; more; {
+	var own []sourceLine
+	isInWait := false
+	for frames, more := runtime.CallersFrames(stack[:depth]), true; more && len(own) < maxFrames; {
 		var frame runtime.Frame
 		frame, more = frames.Next()
+		file := path.Join(path.Base(path.Dir(frame.File)), path.Base(frame.File))
+		isOfLoop := strings.HasPrefix(file, "task/")
+		isInWait = isOfLoop && (isInWait || strings.HasSuffix(frame.Function, ".await") || strings.HasSuffix(frame.Function, ".Sleep"))
+		if isInWait {
+			continue
+		}
 		// The callers of the event loop differ between a replay, a trace and the viewer.
-		if strings.Contains(frame.File, "/core/task/") {
+		if isOfLoop {
 			break
+		}
+		if strings.HasPrefix(frame.Function, "barnabas/core") {
+			own = append(own, sourceLine{file, frame.Line})
 		}
 		lines = fmt.Appendf(lines, "%s:%d ", frame.File, frame.Line)
 	}
 	if t.byLines[string(lines)] == nil {
-		t.byLines[string(lines)] = &callSite{Number: len(t.byLines)}
+		t.byLines[string(lines)] = &callSite{Number: len(t.byLines), lines: own}
 	}
 	t.byStack[stack] = t.byLines[string(lines)]
 	return t.byStack[stack]

@@ -16,11 +16,23 @@ import (
 
 type visits struct {
 	callSiteTable
-	seen []callSite
+	seen []visit
 }
 
-func (v *visits) record()  { v.seen = append(v.seen, *v.Visit()) }
+type visit struct{ number, calls int }
+
+func (v *visits) record() {
+	site := v.Visit(allFrames)
+	v.seen = append(v.seen, visit{site.Number, site.Calls})
+}
+
 func (v *visits) inlined() { v.record() }
+func (v *visits) OnWait()  { v.record() }
+
+func (v *visits) OnSleep(until task.Instant) task.Instant {
+	v.record()
+	return until
+}
 
 func generic[T any](v *visits) { v.record() }
 
@@ -32,7 +44,7 @@ func TestSitesAreChainsOfSourceLines(t *testing.T) {
 		v.inlined()
 		[]func(*visits){generic[int], generic[string]}[i](v)
 	}
-	want := []callSite{{0, 1}, {1, 1}, {2, 1}, {0, 2}, {1, 2}, {2, 2}}
+	want := []visit{{0, 1}, {1, 1}, {2, 1}, {0, 2}, {1, 2}, {2, 2}}
 	if !slices.Equal(v.seen, want) {
 		t.Errorf("got %v, want %v", v.seen, want)
 	}
@@ -43,18 +55,35 @@ func TestCallersOfTheEventLoopAreIgnored(t *testing.T) {
 	loop.AtStepEnd(v.record)
 	loop.Step(0, nil, nil)
 	loop.Step(0, nil, nil)
-	if want := []callSite{{0, 1}, {0, 2}}; !slices.Equal(v.seen, want) {
+	if want := []visit{{0, 1}, {0, 2}}; !slices.Equal(v.seen, want) {
+		t.Errorf("got %v, want %v", v.seen, want)
+	}
+}
+
+func TestWaitsAreIdentifiedByTheCallersOfTheWait(t *testing.T) {
+	v, loop := new(visits), task.NewLoop(0, nil)
+	defer loop.Kill()
+	loop.ObserveWaits(v)
+	for range 2 {
+		loop.Go("pending", func(t *task.Task) { _, _ = task.NewPending[int](loop).Take(t) })
+		loop.Go("pending", func(t *task.Task) { _, _ = task.NewPending[int](loop).Take(t) })
+		loop.Go("yield", func(t *task.Task) { t.Yield() })
+		loop.Go("yield", func(t *task.Task) { t.Yield() })
+	}
+	loop.Step(0, nil, nil)
+	if want := []visit{{0, 1}, {1, 1}, {2, 1}, {3, 1}, {0, 2}, {1, 2}, {2, 2}, {3, 2}}; !slices.Equal(v.seen, want) {
 		t.Errorf("got %v, want %v", v.seen, want)
 	}
 }
 
 // The line that runs a deferred call depends on the build, so -race would change a run's digest.
-func TestStorageDefersNoDiskOperation(t *testing.T) {
+func TestCoreDefersNoWaitOrDiskOperation(t *testing.T) {
 	usesDisk := regexp.MustCompile(`\(t[,)]|remover\(|\.(Open|List|MkdirAll|Rename|Link|Remove|Truncate|Sync\w*|Read\w+|Write\w+)\(`)
-	own, _ := filepath.Glob("../../../../core/storage/*.go")
+	own, _ := filepath.Glob("../../../../core/*/*.go")
+	root, _ := filepath.Glob("../../../../core/*.go")
 	nested, _ := filepath.Glob("../../../../core/storage/internal/*/*.go")
 	checked := 0
-	for _, name := range slices.Concat(own, nested) {
+	for _, name := range slices.Concat(root, own, nested) {
 		if strings.HasSuffix(name, "_test.go") {
 			continue
 		}
@@ -72,7 +101,7 @@ func TestStorageDefersNoDiskOperation(t *testing.T) {
 			}
 			checked++
 			if text := source[n.Pos()-file.FileStart : n.End()-file.FileStart]; usesDisk.Match(text) {
-				t.Errorf("%s: a deferred call may use the disk: %s", name, text)
+				t.Errorf("%s: a deferred call may wait or use the disk: %s", name, text)
 			}
 		}
 	}

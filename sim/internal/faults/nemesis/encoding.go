@@ -56,6 +56,7 @@ var kinds = [...]Fault{
 	plan.StaleName:        new(StaleName),
 	plan.HungDisk:         new(HungDisk),
 	plan.CallSites:        new(CallSites),
+	plan.Stretch:          new(Stretch),
 	plan.PeerErrors:       new(PeerErrors),
 	plan.EarlyTimeouts:    new(EarlyTimeouts),
 	plan.ThrottleDisk:     new(ThrottledDisk),

@@ -23,6 +23,7 @@ type HeldRequests struct {
 
 	until task.Instant
 	conns []*holdingConn
+	bytes []byte // the first held request of each connection
 }
 
 // heldAPIs are the requests that HeldRequests holds back.
@@ -53,10 +54,14 @@ func (f *HeldRequests) inject(n *Nemesis, _ *machine.Broker) {
 	case len(f.conns) == 0: // wait for the next time
 		n.waiting = append(n.waiting, f)
 	default:
-		n.Probe("requests-released")
-		n.TraceFault("", fmt.Sprintf("clients send the requests that they have held back on %d connections", len(f.conns)))
-		n.releaseRequests()
+		f.release(n)
 	}
+}
+
+func (f *HeldRequests) release(n *Nemesis) {
+	n.Probe("requests-released")
+	n.TraceFault("", fmt.Sprintf("clients send the requests that they have held back on %d connections", len(f.conns)))
+	n.releaseRequests()
 }
 
 func (n *Nemesis) releaseRequests() {
@@ -73,7 +78,7 @@ func (n *Nemesis) releaseRequests() {
 
 // ClientNetwork returns the network for the client on the node.
 func (n *Nemesis) ClientNetwork(node *kernel.Node, e *env.Env) env.Network {
-	if !Has[*HeldRequests](n.Plan) {
+	if !Has[*HeldRequests](n.Plan) && !Has[*Stretch](n.Plan) {
 		return e.Network
 	}
 	return holdingNetwork{e.Network, n, node}
@@ -116,7 +121,7 @@ func (c *holdingConn) Send(parts [][]byte, sent func()) {
 	switch {
 	case len(c.queued) > 0:
 	case f != nil && len(parts[0]) >= 6 && slices.Contains(heldAPIs, int16(binary.BigEndian.Uint16(parts[0][4:]))):
-		f.conns = append(f.conns, c)
+		f.conns, f.bytes = append(f.conns, c), append(f.bytes, slices.Concat(parts...)...)
 		c.nemesis.Causes.Record(excuse.LateMessage, c.link, f.until)
 	default:
 		c.Conn.Send(parts, sent)

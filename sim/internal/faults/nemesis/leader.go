@@ -41,10 +41,14 @@ func (f *LeaderTransfer) inject(n *Nemesis, _ *machine.Broker) {
 	first := n.random(len(all), f, 0)
 	for i := range min(count, len(all)) {
 		p := all[(first+i)%len(all)]
-		name := partitionName(p)
-		n.ReorderedReplicas[name] = append(n.ReorderedReplicas[name], p.Replicas)
-		n.Admin().TransferLeadership(name, p.Replicas)
+		n.transferLeadership(partitionName(p), p.Replicas)
 	}
+}
+
+// transferLeadership makes the last of the partition's replicas its leader.
+func (n *Nemesis) transferLeadership(p ledger.Partition, replicas []int32) {
+	n.ReorderedReplicas[p] = append(n.ReorderedReplicas[p], replicas)
+	n.Admin().TransferLeadership(p, replicas)
 }
 
 func partitionName(p *metadata.Partition) ledger.Partition {

@@ -49,6 +49,7 @@ type Nemesis struct {
 	crashAtProbe    *CrashAtProbe  // may be nil
 	crashNextLeader *DeposedLeader // may be nil
 	callSites       *CallSites     // may be nil
+	stretch         *stretchState  // nil unless the plan has a Stretch
 }
 
 // brokerState has the faults that are armed on a broker's machine, or have lasting state there. Each
@@ -59,7 +60,8 @@ type brokerState struct {
 	mayHaveLostCache bool           // it has had a power loss or a fatal I/O error since it was last up
 	snapshots        []diskSnapshot // oldest first
 	reached          []string       // the probes and log events of the current step; see watchesProbes
-	environment      *environment   // the wrong one of the latest process
+	waits            stepWaits
+	environment      *environment // the wrong one of the latest process
 	// release and nextRelease are those of the current and the next process, or nil for this one.
 	release, nextRelease *extension.Release
 
@@ -83,6 +85,9 @@ func New(c *machine.Cluster, checks *check.Checkers) *Nemesis {
 		if f.When == RareProbe {
 			n.probeSteps = make(map[string]int)
 		}
+	}
+	if Has[*Stretch](c.Plan) {
+		n.stretch = &stretchState{holds: make(map[*callSite]int)}
 	}
 	if Has[*PeerErrors](c.Plan) {
 		n.InterceptPeerRequests()
@@ -118,7 +123,7 @@ func (n *Nemesis) adopt(b *machine.Broker) {
 	b.Node.EndOfStep = func() {
 		n.fireWaitingFault(b)
 		n.countProbes(b)
-		state.reached = state.reached[:0]
+		state.reached, state.waits = state.reached[:0], stepWaits{}
 		transmit()
 	}
 }

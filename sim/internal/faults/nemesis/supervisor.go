@@ -27,6 +27,9 @@ func (n *Nemesis) Start(b *machine.Broker) {
 		state.errors[i].firedAtStart = state.errors[i].Fired
 	}
 	state.release = state.nextRelease
+	if n.stretch != nil {
+		n.interceptWaits(b, &e)
+	}
 	if n.MixesReleases {
 		e.Network = mixedNetwork{e.Network, e.Loop, n, b}
 	}

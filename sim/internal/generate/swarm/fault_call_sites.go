@@ -25,25 +25,9 @@ func (g *generator) genCallSites(noFaults bool) {
 	f.For, f.Delay = g.Virtual-f.At, rnd.between(20*time.Millisecond, 200*time.Millisecond)
 	if f.Variant == nemesis.SiteDelay {
 		f.Delay *= 10
-		g.genChangesDuringDelays(rnd, f.At)
 	}
 	if f.Variant == nemesis.SiteError && rnd.oneIn(2) {
 		f.Variant = nemesis.SiteAnyError
 	}
 	g.insertFault(f)
-}
-
-// genChangesDuringDelays deletes, reconfigures, hands over or stops something while a task waits.
-func (g *generator) genChangesDuringDelays(rnd *sequence, from time.Duration) {
-	for at := range g.randomTimes(rnd, rnd.between(time.Second, 3*time.Second)) {
-		switch h := (nemesis.Header{At: at, When: nemesis.SiteDelayed}); {
-		case at < from:
-		case rnd.oneIn(3):
-			g.insertFault(&nemesis.Stop{Header: h, Restart: nemesis.Restart{Down: rnd.upTo(100 * time.Millisecond)}})
-		case g.Brokers() > 1 && rnd.oneIn(2):
-			g.insertFault(&nemesis.LeaderTransfer{Header: h})
-		default:
-			g.insertFault(&nemesis.HeldRequests{Header: h, Timeout: time.Second})
-		}
-	}
 }

@@ -191,6 +191,7 @@ func Generate(o Options) *plan.Plan {
 		g.genVariations()
 		g.genUnsetMinISR()
 		g.genNodeConfigs()
+		g.genStretches(noFaults)
 		g.genInterruptedCopies(noFaults)
 		g.genStalledRebalances(noFaults)
 	}
