@@ -51,8 +51,8 @@ func (q *sharePartition) sendDeadLetters() {
 		return
 	}
 	dead, has := q.state.NextDeadLetter()
-	if !has {
-		q.deadLetterBytes = 0
+	if !has { // all were written, or their records were deleted
+		q.deadLetterBytes, q.lastDeadLetterError = 0, ""
 		return
 	}
 	q.isSendingDeadLetters = true
