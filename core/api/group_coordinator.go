@@ -202,23 +202,3 @@ func (h *Handlers) TopicsDeleted() {
 		s.Machine().DropDeleted()
 	}
 }
-
-// ScanGroupOffsets iterates over the committed offsets of the groups that this broker coordinates.
-// It calls pause, which may wait, before each group.
-// A shard that resigns meanwhile is reported with its last state.
-func (h *Handlers) ScanGroupOffsets(pause func(), yield func(group, topic string, partition int32, offset int64) bool) {
-	var shards []*group.Groups
-	for s := range h.groups.All {
-		shards = append(shards, s.Machine())
-	}
-	for _, s := range shards {
-		more := true
-		s.ScanOffsets(pause, func(group, topic string, partition int32, offset int64) bool {
-			more = yield(group, topic, partition, offset)
-			return more
-		})
-		if !more {
-			return
-		}
-	}
-}

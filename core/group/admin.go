@@ -141,27 +141,3 @@ func (s *Groups) OffsetsBytes(id string) (n int) {
 	}
 	return n
 }
-
-// Offsets iterates over all committed offsets, ordered by group, topic and partition.
-func (s *Groups) Offsets(yield func(group, topic string, partition int32, offset int64) bool) {
-	s.ScanOffsets(func() {}, yield)
-}
-
-// ScanOffsets is Offsets for a scan that spans steps. It calls pause before each group, and the
-// groups may change during that call.
-func (s *Groups) ScanOffsets(pause func(), yield func(group, topic string, partition int32, offset int64) bool) {
-	for _, id := range slices.Clone(s.groups.Keys()) {
-		pause()
-		g, exists := s.groups.Get(id)
-		if !exists {
-			continue
-		}
-		for topic, t := range g.offsets.All {
-			for partition, c := range t.all {
-				if !yield(id, topic, partition, c.offset) {
-					return
-				}
-			}
-		}
-	}
-}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/backlog"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/record"
@@ -174,7 +175,7 @@ func (d *fakeHost) commitOffset(id string, generation int32, offset int64) (code
 
 func committedOffsetIn(s *Groups) (at int64) {
 	at = -1
-	s.Offsets(func(_, _ string, _ int32, offset int64) bool { at = offset; return true })
+	s.ScanPositions(func() {}, func(p backlog.Position) { at = max(at, p.Offset) })
 	return at
 }
 
