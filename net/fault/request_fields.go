@@ -33,6 +33,9 @@ func fillFields(v reflect.Value, number int64) {
 				fillFields(v.Field(i), number)
 			}
 		}
+	case reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		fillFields(v.Elem(), number)
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
 		fillFields(v.Index(0), number)

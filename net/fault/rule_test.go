@@ -49,6 +49,13 @@ func TestParseRejects(t *testing.T) {
 	}
 }
 
+// The topics of this request are in a nullable struct.
+func TestStreamsHeartbeatsNameTopics(t *testing.T) {
+	if _, err := Parse("StreamsGroupHeartbeat topic=orders error=TOPIC_AUTHORIZATION_FAILED"); err != nil {
+		t.Error(err)
+	}
+}
+
 // An alias parses to the same rule as the canonical spelling, and the text is kept as written.
 func TestRuleAliases(t *testing.T) {
 	for text, want := range map[string]api.Fault{
