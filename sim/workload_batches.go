@@ -78,8 +78,11 @@ func (c recordedCluster) Records(topic string) bool {
 	if c.sim.witness.HasTopic(topic) || strings.HasPrefix(topic, "__") {
 		return false
 	}
-	prefix := c.sim.Config().String("share.dead.letter.prefix")
-	return prefix == "" || !strings.HasPrefix(topic, prefix)
+	hasPrefix := func(configName string) bool {
+		prefix := c.sim.Config().String(configName)
+		return prefix != "" && strings.HasPrefix(topic, prefix)
+	}
+	return !hasPrefix("share.dead.letter.prefix") && !hasPrefix("errors.deadletterqueue.topic.name.prefix")
 }
 
 func (c recordedCluster) IsDurableAck(acks int16) bool { return c.sim.isDurableAck(acks) }
