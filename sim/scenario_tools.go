@@ -43,7 +43,11 @@ func (c *scenarioCluster) runTool(b *machine.Broker, tool func(*task.Task, env.E
 func (c *scenarioCluster) RebuildQuorum(id int32, backup simdisk.Snapshot, done func(error)) {
 	rebuild := func(t *task.Task, e env.Env, d *storage.Directory) (*quorum.Survivor, error) {
 		c.sim.VoterSet = []raft.Voter{{ID: id, Directory: d.Identity.Directory}}
-		return rebuildFromOwnDirectory(t, e, d)
+		rebuilt, err := rebuildFromOwnDirectory(t, e, d)
+		if err == nil {
+			c.sim.FirstProducerID = rebuilt.Image.NextProducerID
+		}
+		return rebuilt, err
 	}
 	c.restoreController(id, backup, rebuild, done)
 }
