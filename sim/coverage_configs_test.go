@@ -50,7 +50,7 @@ var configsNotGenerated = map[string]string{
 	"no workload uses delegation tokens; a scenario does": `
 		delegation.token.secret.key delegation.token.max.lifetime.ms delegation.token.expiry.time.ms
 		delegation.token.expiry.check.interval.ms`,
-	"no workload has a dead-letter topic; core/api tests it": `
+	"no workload names a dead-letter topic; a scenario does": `
 		errors.deadletterqueue.topic.name.prefix errors.deadletterqueue.auto.create.topics.enable`,
 	"the ACL workload requires a denial wherever no ACL allows a request": `
 		authorizer.trial allow.everyone.if.no.acl.found`,
@@ -69,7 +69,7 @@ var configsNotGenerated = map[string]string{
 // configsNotAltered lists the topic configs that no simulated client alters, each with the reason.
 var configsNotAltered = map[string]string{
 	"unclean.leader.election.enable":      "it loses records that the checkers require",
-	"errors.deadletterqueue.group.enable": "core/api tests it", "max.decompressed.message.bytes": "core/api tests it",
+	"errors.deadletterqueue.group.enable": "a scenario sets it", "max.decompressed.message.bytes": "a scenario sets it",
 }
 
 // A new config that affects behavior must be set by the generator or altered by a client, and a

@@ -44,6 +44,7 @@ func (s *simulation) playScenario(chosen scenario.Scenario, setup scenario.Setup
 	if setup.PeerErrors {
 		s.nemesis.InterceptPeerRequests()
 	}
+	s.nemesis.AllowsRequestFaults = setup.RequestFaults
 	s.scenario, s.IsScenario, s.weakness.ignoredInvariants = c, true, strings.Join(setup.AllowedViolations, " ")
 	c.play = chosen.Play
 	s.build()

@@ -55,6 +55,8 @@ type Setup struct {
 	Limits []plan.Limit
 	// PeerErrors enables Injector.FailPeerRequests.
 	PeerErrors bool
+	// RequestFaults lets Injector.Inject add faults to the requests of clients.
+	RequestFaults bool
 }
 
 // With returns the setup with additional configs for all nodes, given as alternating names and

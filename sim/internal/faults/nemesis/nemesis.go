@@ -27,6 +27,8 @@ type Nemesis struct {
 	// HasGivenUp means that the run ends, because the only copy of some data is destroyed, and a broker
 	// rightly refuses to continue without it.
 	HasGivenUp bool
+	// AllowsRequestFaults prepares all brokers for a RequestFault that the plan does not have.
+	AllowsRequestFaults bool
 	// PeerRequests is nil unless requests between nodes may fail.
 	PeerRequests *PeerRequests
 	// LastTargetedCrash is when a CrashAtOperation last fired.

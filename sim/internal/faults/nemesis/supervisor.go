@@ -39,7 +39,7 @@ func (n *Nemesis) Start(b *machine.Broker) {
 	if n.PeerRequests != nil {
 		e.Network = peerErrorNetwork{e.Network, e.Loop, n.PeerRequests, b}
 	}
-	if targets[*RequestFault](n.Plan, b.ID) {
+	if n.AllowsRequestFaults || targets[*RequestFault](n.Plan, b.ID) {
 		o.Faults = requestFaultInjector{b.RequestFaults.Of(b.ID), n.Cluster, b}
 	}
 	if state.environment != nil && state.environment.foundsCluster {

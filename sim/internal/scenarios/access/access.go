@@ -26,6 +26,9 @@ func All() []scenario.Scenario {
 			"the controller", Setup: forwardedSetup, Play: playForwarded},
 		{Name: "access-identities", Doc: "certificates, tokens and old passwords claim the identities of others", Setup: identitiesSetup, Play: playIdentities},
 		{Name: "access-tokens", Doc: "delegation tokens are created, renewed, expired, described and used to authenticate", Setup: tokensSetup, Play: playTokens},
+		{Name: "access-injected", Doc: "an error is injected into every request type, for all its resources or for one", Setup: injectedSetup, Play: playInjected},
+		{Name: "access-certificates", Doc: "mapping rules derive principals from the subjects of certificates", Setup: certificatesSetup, Play: playCertificates},
+		{Name: "access-clients", Doc: "the table of clients has the traffic, topics and groups of each connection", Setup: clientsSetup, Play: playClients},
 	}
 }
 

@@ -108,6 +108,8 @@ func aclFor(user string, permission int8, n action) acl {
 type aclModel struct {
 	r    *scenario.Run
 	acls []acl
+	// faulted names the resource for which an error is injected into the next request. It may be nil.
+	faulted *action
 }
 
 // matchesName reports whether the ACL's resource pattern matches name.
@@ -150,6 +152,9 @@ func (m *aclModel) isAuthorized(user string, n action) bool {
 // isServed reports whether the broker serves a request that requires the action. With
 // authorizer.trial it serves all requests.
 func (m *aclModel) isServed(user string, n action) bool {
+	if m.faulted != nil && m.faulted.kind == n.kind && m.faulted.name == n.name {
+		return false
+	}
 	return m.r.Setting("authorizer.trial") == "true" || m.isAuthorized(user, n)
 }
 

@@ -83,7 +83,7 @@ func (m *aclModel) checkCase(c *scenario.Conn, user string, q authCase) {
 		}
 	}
 	for _, code := range served.codes() {
-		if isAuthorizationError(code) {
+		if isAuthorizationError(code) || code == q.code {
 			r.Wrong("%s was denied with %v although the ACLs allow it; it requires %v and %v: %s", what, code, q.required, q.perResource, violation.Outline(response))
 		}
 	}

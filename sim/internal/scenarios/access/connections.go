@@ -33,6 +33,7 @@ func playConnections(r *scenario.Run) {
 	r.MakeTopic(pipelineTopic, 1)
 	for _, part := range scenario.Shuffled(r, []func(){
 		w.pipeline, w.pipeline, w.badRequests, w.badLengths, w.unusualRequests, w.duplicatePartitions, w.idle, w.hangUp, w.memoryPressure, w.unreadResponses,
+		w.malformedFields, w.truncatedRequests, w.unknownTags,
 	}) {
 		part()
 		r.To(1).Close() // otherwise the broker might close it as idle just as a request is sent

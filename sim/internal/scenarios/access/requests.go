@@ -34,7 +34,8 @@ type requestsRun struct {
 	count        int64                        // the number of requests so far, used to generate unique values
 }
 
-func playRequests(r *scenario.Run) {
+// newRequestsRun creates the resources that the requests use.
+func newRequestsRun(r *scenario.Run) *requestsRun {
 	w := &requestsRun{aclModel: aclModel{r: r}, userConns: userConns{run: r}, producers: make(map[string]scenario.Producer)}
 	for _, name := range permanentTopics() {
 		r.MakeTopic(name, 1)
@@ -50,6 +51,11 @@ func playRequests(r *scenario.Run) {
 	// no request names this topic, so the group always has state and is never deleted
 	joinShareGroup(r, r.Any(), nobody, nobody)
 	r.Expect(requestWhenLoaded[protocol.Message](r.Any(), &protocol.ShareGroupHeartbeatRequest{GroupId: shareGroup, MemberId: nobody, MemberEpoch: -1}))
+	return w
+}
+
+func playRequests(r *scenario.Run) {
+	w := newRequestsRun(r)
 	users := []string{"ann", "bob", "eve"}
 	w.create(slices.Concat(mapSlice(users, w.randomACLs)...)...)
 	if r.OneIn(4) {

@@ -24,6 +24,7 @@ func All() []scenario.Scenario {
 		{Name: "admin-metrics", Doc: "each broker's metrics match what the client did", Setup: randomCluster, Play: playMetrics},
 		{Name: "admin-rejections", Doc: "invalid and oversized admin requests get Kafka's errors, and change nothing", Setup: rejectionsSetup, Play: playRejections},
 		{Name: "admin-cordon", Doc: "a cordoned broker gets no new replicas, and an unregistered one leaves every ISR", Setup: cordonSetup, Play: playCordon},
+		{Name: "admin-operations", Doc: "a backup queries logs and metadata, and log levels change", Setup: operatorSetup, Play: playOperatorQueries},
 		{Name: "admin-functions", Doc: "random input goes to the functions that parse configs, place replicas and " +
 			"replay metadata", Setup: oneBroker, Play: playFunctions},
 	}
@@ -37,11 +38,14 @@ func playFunctions(r *scenario.Run) {
 		checkProperties(r)
 		checkEnvironment(r)
 		checkStartupValue(r)
-		checkBoundaryCase(r)
 		checkDecimals(r)
 		checkNewPlacement(r)
 		checkSpread(r)
 	}
+	checkBoundaryCases(r)
+	checkSecurityConfigs(r)
+	checkDowngrades(r)
+	checkKeptRetention(r)
 	checkAllValues(r)
 	checkGroupFallbacks(r)
 	checkPrecedence(r)

@@ -30,9 +30,11 @@ const maxNewPartitions = 10_000
 func playRejections(r *scenario.Run) {
 	r.MakeTopic(existingTopic, 1)
 	r.Coordinator(scenario.GroupCoordinator, "group")
+	r.Coordinator(scenario.TransactionCoordinator, "id")
 	r.Coordinator(scenario.ShareCoordinator, fmt.Sprintf("group:%v:0", r.TopicID(existingTopic)))
 	for _, check := range scenario.Shuffled(r, []func(*scenario.Run){
 		checkBadTopics, checkBadPartitions, checkBadConfigs, checkBadQuotas, checkBadACLs, checkBadClusterChanges,
+		checkBadLookups, checkBadWrites, checkBadBrokerConfigs,
 	}) {
 		check(r)
 	}

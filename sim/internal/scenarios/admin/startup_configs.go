@@ -99,10 +99,11 @@ func boundaryCases() []boundaryCase {
 	}
 }
 
-func checkBoundaryCase(r *scenario.Run) {
-	b := scenario.Pick(r, boundaryCases()...)
-	parse(r, true, append(strings.Fields(b.configs), b.valid)...)
-	parse(r, false, append(strings.Fields(b.configs), b.invalid)...)
+func checkBoundaryCases(r *scenario.Run) {
+	for _, b := range boundaryCases() {
+		parse(r, true, append(strings.Fields(b.configs), b.valid)...)
+		parse(r, false, append(strings.Fields(b.configs), b.invalid)...)
+	}
 }
 
 // checkPrecedence sets configs twice, under their aliases, and under unknown names.

@@ -23,6 +23,10 @@ func All() []scenario.Scenario {
 		{Name: "groups-failover", Doc: "a coordinator loses its followers or its leadership while requests are pending", Setup: failoverSetup, Play: failover},
 		{Name: "groups-large", Doc: "a group has very many partitions, or members with oversized metadata", Setup: largeSetup, Play: largeGroup},
 		{Name: "groups-full-journal", Doc: "a coordinator moves while its requests wait for journal space", Setup: fullJournalSetup, Play: fullJournal},
+		{Name: "groups-types", Doc: "a group ID is used by each pair of group types, and invalid joins create nothing", Setup: typesSetup, Play: mixTypes},
+		{Name: "groups-memory", Doc: "at the limit of client state, new clients are rejected and existing ones continue", Setup: memoryLimitSetup, Play: memoryLimit},
+		{Name: "groups-corruption", Doc: "a coordinator skips the corrupt only copy of a commit", Setup: corruptionSetup, Play: corruptCommit},
+		{Name: "groups-recovery", Doc: "recover-quorum ends memberships and open transactions, and keeps committed offsets", Setup: recoverySetup, Play: newHistory},
 	}
 }
 

@@ -20,6 +20,7 @@ func All() []scenario.Scenario {
 		{Name: "queues-states", Doc: "share state is initialized, written, read and deleted, while its log is pruned", Setup: coordinatorSetup, Play: shareCoordinator},
 		{Name: "queues-members", Doc: "members of a share group join, leave and change subscriptions", Setup: membersSetup, Play: members},
 		{Name: "queues-power-loss", Doc: "a power loss removes records that a share group has acknowledged", Setup: powerLossSetup, Play: powerLoss},
+		{Name: "queues-dead-letters", Doc: "dead-letter topics are named by groups, forbidden, or too small for the records", Setup: deadLettersSetup, Play: deadLetterTopics},
 	}
 }
 

@@ -22,6 +22,7 @@ func All() []scenario.Scenario {
 		{Name: "records-crashes", Doc: "a broker crashes at chosen disk operations, and a journal commit is corrupted", Setup: crashesSetup, Play: playCrashes},
 		{Name: "records-uncommitted", Doc: "retention and compaction ignore the records above a stalled high watermark", Setup: uncommittedSetup, Play: playUncommitted},
 		{Name: "records-flush", Doc: "records survive a power loss once flush.messages or flush.ms is reached", Setup: flushSetup, Play: playFlush},
+		{Name: "records-codecs", Doc: "huge, oversized and malformed compressed batches are stored exactly, or rejected", Setup: codecsSetup, Play: playCodecs},
 	}
 }
 

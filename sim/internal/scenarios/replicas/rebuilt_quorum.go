@@ -6,6 +6,7 @@ import (
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/sim/internal/scenarios/ops"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simdisk"
 )
@@ -84,23 +85,12 @@ func writeTwoHistories(r *scenario.Run, restoresTwice bool, restore func(*scenar
 
 func rebuildQuorum(r *scenario.Run, id int32, backup simdisk.Snapshot) {
 	r.Step("restore controller %d from the backup, and rebuild the quorum", id)
-	awaitRestore(r, id, backup, r.RebuildQuorum)
+	ops.AwaitRestore(r, id, backup, r.RebuildQuorum)
 }
 
 func restoreController(r *scenario.Run, id int32, backup simdisk.Snapshot) {
 	r.Step("restore controller %d from the backup", id)
-	awaitRestore(r, id, backup, r.RestoreController)
-}
-
-func awaitRestore(r *scenario.Run, id int32, backup simdisk.Snapshot, restore func(int32, simdisk.Snapshot, func(error))) {
-	pending := "the restore has not finished"
-	restore(id, backup, func(err error) {
-		pending = ""
-		if err != nil {
-			pending = "the restore has failed: " + err.Error()
-		}
-	})
-	r.Within(scenario.RecoveryTimeout, func() string { return pending })
+	ops.AwaitRestore(r, id, backup, r.RestoreController)
 }
 
 // writeAlone starts a broker, elects it and writes a record.

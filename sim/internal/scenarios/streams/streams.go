@@ -14,6 +14,7 @@ func All() []scenario.Scenario {
 	return []scenario.Scenario{
 		{Name: "streams-tasks", Doc: "stream threads join and leave, and active and standby tasks are reassigned", Setup: baseSetup, Play: tasks},
 		{Name: "streams-topologies", Doc: "random topologies get their internal topics, or a status that says why they cannot run", Setup: baseSetup, Play: topologies},
+		{Name: "streams-static", Doc: "static members restart without a rebalance, and fence their predecessors", Setup: baseSetup, Play: staticMembers},
 	}
 }
 
