@@ -13,24 +13,24 @@ func recoverySetup(*scenario.Draws) scenario.Setup {
 	violated := []string{"IllegalReplicationStep", "ISRNotLinearizable"}
 	return scenario.Setup{Brokers: 3, Voters: 1, Apart: true, AllowedViolations: violated}.With(
 		"group.streams.initial.rebalance.delay.ms", "0", "min.insync.replicas", "1",
-		"transaction.state.log.min.isr", "1", "share.coordinator.state.topic.min.isr", "1")
+		"transaction.state.log.min.isr", "1", "share.coordinator.state.topic.min.isr", "1",
+		"transaction.partition.verification.enable", "false")
 }
 
-// newHistory runs recover-quorum while groups of all types have members, and a transaction is open. The
-// memberships end, except in the share group (rule S54), and the transaction is aborted (rule S50).
+// newHistory runs recover-quorum while groups of all types have members, and transactions are open. The
+// memberships end, except in the share group (rule S54), and the transactions are aborted (rule S50).
 // Committed offsets stay, and so do the members that join afterward.
 func newHistory(r *scenario.Run) {
 	const controller, txnID, committed, pending = 1, "old", 3, 9
 	r.MakeTopic(typedTopic, 2)
 	members := joinAllTypes(r, committed)
-	p := ops.NewProducer(r, txnID)
+	p, idle, unknown := ops.NewProducer(r, txnID), ops.NewProducer(r, "idle"), ops.NewProducer(r, "")
 	for index := range int32(2) {
 		ops.AddPartition(r, txnID, p, typedTopic, index)
-		b := r.Values("aborted")
-		b.Producer, b.Transactional = &p, true
-		request := r.ProduceRequest(typedTopic, index, b.Bytes())
-		request.TransactionalId = protocol.String(txnID)
-		r.Expect(scenario.Call[protocol.Message](r.To(r.Leader(typedTopic, index)), request, 11))
+		writeInTxn(r, txnID, p, index)
+		// No coordinator tracks these two transactions, so the partition's leader must abort them.
+		writeInTxn(r, "idle", idle, index)
+		writeInTxn(r, "unknown", unknown, index)
 		r.Write(typedTopic, index, r.Values("kept"))
 	}
 	for _, m := range members {
@@ -74,4 +74,13 @@ func newHistory(r *scenario.Run) {
 	for _, m := range members {
 		m.heartbeat()
 	}
+}
+
+func writeInTxn(r *scenario.Run, txnID string, p scenario.Producer, index int32) {
+	const explicitTxnVersion = 11 // the last one of Produce that does not add its partitions
+	b := r.Values("aborted")
+	b.Producer, b.Transactional = &p, true
+	request := r.ProduceRequest(typedTopic, index, b.Bytes())
+	request.TransactionalId = protocol.String(txnID)
+	r.Expect(scenario.Call[protocol.Message](r.To(r.Leader(typedTopic, index)), request, explicitTxnVersion))
 }
