@@ -224,6 +224,11 @@ var (
 		Package: "core/replica", Profile: "cluster",
 		Origin: "a broker that was down deletes a reassigned log without asking its replicas (rule S16)",
 	})
+	ReassignedLogNotRechecked = declare(Entry{
+		Name: "reassigned-log-not-rechecked", Claim: "C2", Invariant: "JournalInconsistent",
+		Package: "core/replica", Profile: "cluster",
+		Origin: "a broker deletes a log that was assigned to it again while it waited for the replicas' confirmation (rule S16)",
+	})
 	CleanEndNotLowered = declare(Entry{
 		Name: "clean-end-not-lowered", Claim: "C12", Invariant: "UnjustifiedReplicaStep", Package: "core/replica",
 		Origin: "a copy keeps its clean end when it continues from a less compacted leader (rule S33)",

@@ -118,6 +118,9 @@ func (r *reassignedLog) release(t *task.Task, peers *confirmers) error {
 			return err
 		}
 	}
+	if mutant.On(mutant.ReassignedLogNotRechecked) && r.assignment() == nil && !m.stopped {
+		m.directory.Drop(l)
+	}
 	// The metadata may have changed during each of those waits.
 	switch p := r.assignment(); {
 	case p == nil:
