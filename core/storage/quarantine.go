@@ -182,6 +182,10 @@ func (d *Directory) deleteQuarantined(t *task.Task, q *quarantined) {
 	if !slices.Contains(s.items, q) {
 		return
 	}
+	// The truncation for which the copy was made may not have happened yet, and then needs a new one.
+	if l := d.Find(q.TopicID, q.Partition); l != nil && l.setAside != nil && l.setAside.end == q.End {
+		l.setAside.copied = nil
+	}
 	path := d.options.Dir + "/" + q.Name
 	if err := remove(t, removal.Expired, path, d.mustYieldToClose); err == nil {
 		s.forget(q)

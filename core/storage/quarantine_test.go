@@ -158,6 +158,20 @@ func TestQuarantinedRecordsAreReleased(t *testing.T) {
 	}
 }
 
+func TestTruncationDoesNotRelyOnAnExpiredCopy(t *testing.T) {
+	r, l, all := newQuarantineHarness(1, 20)
+	defer r.kernel.End()
+	r.runTask(func(t *task.Task) { mustWait(t, l.SetAside(20)) })
+	r.step(r.directory.expireTails)
+	r.advance(time.Second)
+	if err := r.truncateGuarded(l, 20); err != nil {
+		t.Fatal(err)
+	}
+	if got := r.quarantinedBytes(QuarantineTail); !bytes.Equal(got, all[len(all)/2:]) {
+		t.Errorf("bytes set aside: got %d, want %d", len(got), len(all)/2)
+	}
+}
+
 // The stray's records are only in the journal, and a new topic takes its name at once.
 func TestAStrayKeepsItsRecordsInACrash(t *testing.T) {
 	for i := range 60 {
