@@ -202,7 +202,7 @@ func TestSnapshotThatWasReadSlowlyIsEvicted(t *testing.T) {
 		w.advance(50 * time.Millisecond)
 	}
 	delay, isReading := 2*simhook.KnobSnapshotCacheTime.DefaultDuration(), false
-	leader.machine.Disk.Intercept = func(kind simdisk.Kind) time.Duration {
+	leader.machine.Disk.Intercept = func(kind simdisk.Kind, _ string) time.Duration {
 		if kind != simdisk.OpReadAt {
 			return 0
 		}

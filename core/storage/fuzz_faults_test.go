@@ -28,7 +28,7 @@ func (f *fuzzer) disrupt(*task.Task, *fuzzedLog) {
 	}
 }
 
-func (f *fuzzer) injectFault(kind simdisk.Kind) (delay time.Duration) {
+func (f *fuzzer) injectFault(kind simdisk.Kind, _ string) (delay time.Duration) {
 	if f.faults.left == 0 {
 		return 0
 	}
