@@ -153,3 +153,28 @@ func TestSharedSlabsAreReturned(t *testing.T) {
 		t.Errorf("mapped bytes: got %d, want at most %d", mapped, maxFreeBytes)
 	}
 }
+
+func TestSizeClassesShareUnusedHugePages(t *testing.T) {
+	const totalBytes = 4 * hugePageBytes
+	var m bufferAllocator
+	defer m.unmap()
+	kept := m.allocate(minHugeBufferBytes)
+	kept[0] = 1
+	for size := minHugeBufferBytes; size <= hugePageBytes; size *= 2 {
+		var held [][]byte
+		for range totalBytes / size {
+			held = append(held, m.allocate(size))
+		}
+		for _, p := range held {
+			clear(p)
+			m.release(p)
+		}
+	}
+	mapped := mappedBytes(&m)
+	if mapped != totalBytes+hugePageBytes || m.freeBytes != mapped-len(kept) {
+		t.Errorf("%d bytes are mapped and %d free, want %d mapped", mapped, m.freeBytes, totalBytes+hugePageBytes)
+	}
+	if kept[0] != 1 {
+		t.Error("the page of a used buffer was handed out again")
+	}
+}

@@ -21,6 +21,7 @@ const (
 	registerFiles       = 2
 	registerFilesUpdate = 6
 	registerProbe       = 8
+	registerMaxWorkers  = 19
 
 	opRead  = 22
 	opWrite = 23
@@ -117,6 +118,9 @@ func (u *uring) init(p *uringParams, files int) (err error) {
 	if err := u.enter(); err != nil { // a seccomp filter may deny only this call
 		return fmt.Errorf("io_uring_enter: %w", err)
 	}
+	// A write that extends a file blocks a kernel thread, and by default there are only four per core.
+	workers := [2]uint32{p.submissions / 2, 0}
+	_ = u.register(registerMaxWorkers, unsafe.Pointer(&workers), len(workers)) // needs Linux 5.15
 	none := make([]int32, files)
 	for i := range none {
 		none[i] = -1
