@@ -279,7 +279,7 @@ var journalRows = []Row{
 	},
 	{
 		Name: "large.append.bytes", Rule: atLeast(Int, 0), Default: "65536",
-		Meaning:    "appends of at least this size, and smaller ones that queue up for one partition, go directly to partition logs, and are written once instead of twice; with durability=fsync, only while the disk is busy; with replicated, a slow disk lowers the size for busy partitions; 0: disabled",
+		Meaning:    "appends of at least this size, and smaller ones that queue up for one partition, go directly to partition logs, and are written once instead of twice; with durability=fsync, only while the disk is busy; a slow disk lowers the size, to no less than half with fsync, and with replicated only for busy partitions; 0: disabled",
 		Simulation: []string{"0", "1", "2000", "65536"},
 	},
 }

@@ -47,4 +47,6 @@ var (
 	BuggifyPatchEarly = point("patch-early")
 	// BuggifySlowLoad: a coordinator waits before it replays its log, as after a failed read.
 	BuggifySlowLoad = point("slow-load")
+	// BuggifyHotLog: make a log hot, so that its small batches bypass the journal, without a queue.
+	BuggifyHotLog = point("hot-log")
 )

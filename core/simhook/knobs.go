@@ -117,9 +117,9 @@ var (
 	// KnobUncachedReadBytes is the size from which a batch is read back from the journal on its own.
 	KnobUncachedReadBytes = size("uncached-read", 64<<10, 1)
 	// KnobLargeAppendWriters limits how many logs write large appends concurrently.
-	KnobLargeAppendWriters = size("direct-writers", 8, 1)
-	// KnobHotBatches is the number of unacknowledged batches above which a log may become hot. One
-	// idempotent producer has no more in flight.
+	KnobLargeAppendWriters = size("direct-writers", 16, 1)
+	// KnobHotBatches is the number of unacknowledged batches above which a log may become hot under
+	// durability=replicated. One idempotent producer has no more in flight.
 	KnobHotBatches = size("hot-batches", 5, 1)
 	// KnobStateChunkBytes is the approximate size of a chunk of a checkpoint's encoded state.
 	KnobStateChunkBytes = size("state-chunk", 64<<10, 64)

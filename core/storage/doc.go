@@ -300,8 +300,10 @@
 // successor. Checkpoints list a deleted file until its removal is synced. Why: replay would find
 // changed files or missing records, or a power loss would restore the file.
 //
-// Rule J13. Large appends (large.append.bytes) may be written to the partition log before the
-// journal records them. Before any other entry of that log, those that are not recorded yet enter
+// Rule J13. Large appends may be written to the partition log before the journal records them. One
+// threshold, which follows the device and is at most large.append.bytes, decides what is large: an
+// append, or a group of small ones that queue up for one log (large_append_threshold.go).
+// Before any other entry of that log, those that are not recorded yet enter
 // the journal as ordinary appends. What the journal entry of a large append guarantees depends on
 // durability:
 //

@@ -113,7 +113,9 @@ func (la *largeAppender) shouldBypassJournal(h *record.Header, arrivingBytes int
 		return false
 	case arrivingBytes < d.options.LargeAppendBytes:
 		la.warmUp()
-		return (la.heat.isHot() || arrivingBytes >= la.smallestWrite()) && la.canBypassJournal() && d.enableLargeAppendFormat()
+	}
+	if arrivingBytes < la.threshold() && !la.heat.isHot() {
+		return false
 	}
 	// If acknowledgements wait only for the page cache, bypassing always pays, because the write to
 	// the file returns immediately. A catch-up would make the commits of all other logs larger.

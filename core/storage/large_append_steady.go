@@ -1,23 +1,13 @@
 package storage
 
-import (
-	"time"
-
-	"barnabas/core/simhook"
-	"barnabas/core/task"
-)
+import "barnabas/core/task"
 
 // Under durability=replicated, a small batch may go straight to its segment file, where the page cache
 // merges it with its neighbors. That saves the device a second write, but costs a system call for each
-// batch, and a sync for each log and interval. A log for which that pays is steady (rule J13): the
-// device is slow, and the log gets enough bytes in an interval to make one large write.
+// batch, and a sync for each log and interval. A log for which that pays is steady (rule J13): its
+// appends reach the threshold, and in an interval they add up to twice Options.LargeAppendBytes.
 
 const (
-	// Options.LargeAppendBytes suits a device with this bandwidth. The size from which a second write
-	// costs more than a system call falls with the bandwidth.
-	referenceBandwidth = 1600 << 20
-	// Batches below Options.LargeAppendBytes divided by this always use the journal. By default that is a block.
-	smallestSteadyDivisor = 16
 	// A steady log may become hot from this many times Options.LargeAppendBytes in an interval.
 	fastSteadyFactor = 64
 	// steadyHoldTime is how long a log stays steady after it last qualified.
@@ -42,24 +32,11 @@ func (la *largeAppender) isFastAndSteady() bool {
 	return la.isSteady() && la.heat.rate.bytes/fastSteadyFactor >= la.log.directory.options.LargeAppendBytes
 }
 
-// smallestWrite returns the size below which appends use the journal, unless the log is hot.
-func (la *largeAppender) smallestWrite() int {
-	large := la.log.directory.options.LargeAppendBytes
-	if la.isSteady() {
-		return large / smallestSteadyDivisor
-	}
-	return large
-}
-
 // measureRate counts a small batch, and makes the log steady if it qualifies.
 func (la *largeAppender) measureRate(batchBytes, arrivingBytes int) {
 	d := la.log.directory
 	large, now := d.options.LargeAppendBytes, d.env.Loop.Now()
-	if !d.acksFromPageCache() || arrivingBytes < large/smallestSteadyDivisor {
-		return
-	}
-	isWorthAWrite := int64(arrivingBytes)*referenceBandwidth/int64(large) >= d.scheduler.BytesIn(time.Second)
-	if !isWorthAWrite && !d.env.Probe.Chance(simhook.BuggifyDirectWrite) {
+	if !d.acksFromPageCache() || arrivingBytes < d.bypassThreshold() {
 		return
 	}
 	if la.heat == nil {
@@ -72,7 +49,7 @@ func (la *largeAppender) measureRate(batchBytes, arrivingBytes int) {
 	r.bytes += batchBytes
 	// The files of the steady logs must stay open, because closing one needs a sync.
 	hasDescriptor := la.syncQueued || 2*len(d.large.syncQueue) < d.files.maxOpen
-	if r.bytes >= hotGroupFactor*large && hasDescriptor {
+	if r.bytes >= 2*large && hasDescriptor {
 		r.steadyUntil = now.Add(steadyHoldTime)
 	}
 }

@@ -170,8 +170,8 @@ func (la *largeAppender) writePending(t *task.Task) error {
 	for _, g := range la.pending {
 		bytes += g.bytes
 	}
-	la.heat.recordGroup(l.directory.env.Loop.Now(), bytes, l.directory.options.LargeAppendBytes)
-	if bytes < la.smallestWrite() && !la.heat.isHot() { // only small batches remain: the journal is faster
+	la.recordGroup(bytes)
+	if bytes < la.threshold() && !la.heat.isHot() { // only small batches remain: the journal is faster
 		la.journalPending()
 		return nil
 	}

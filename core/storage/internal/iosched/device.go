@@ -27,6 +27,10 @@ type deviceModel struct {
 	idleSampledAt task.Instant
 	lastLatency   time.Duration // of the transfer that completed last
 
+	// lowestSyncLatency is the lowest idleLatency after a synced write. Unlike idleLatency, it does not
+	// rise while the samples are writes that extend files.
+	lowestSyncLatency time.Duration
+
 	round     round
 	sampledAt task.Instant
 }

@@ -95,6 +95,9 @@ func (s *Scheduler) Counts() ioclass.Counts {
 // BytesIn estimates what the device transfers in the given time.
 func (s *Scheduler) BytesIn(d time.Duration) int64 { return s.device.bytesIn(d) }
 
+// LowestSyncLatency estimates how long a synced write takes at best. It is 0 until that is known.
+func (s *Scheduler) LowestSyncLatency() time.Duration { return s.device.lowestSyncLatency }
+
 // AwaitRoom waits while the class has enough writes to keep the device busy. A writer calls it before
 // it fills a buffer or takes a lock, which it would otherwise hold in the queue.
 func (s *Scheduler) AwaitRoom(t *task.Task, c ioclass.Class) {
@@ -255,6 +258,9 @@ func (s *Scheduler) observe(p *piece, bytes int) {
 	}
 	if p.isAlone && o.kind.isTransfer() {
 		s.device.observeIdle(now, latency)
+		if m := &s.device; o.kind == writeSync && (m.lowestSyncLatency == 0 || m.idleLatency < m.lowestSyncLatency) {
+			m.lowestSyncLatency = m.idleLatency
+		}
 	}
 	isBackgroundTransfer := o.kind.isTransfer() && !o.class.IsUrgent()
 	isBulk := o.cost(bytes) >= smallCost && beside >= bulkCost
