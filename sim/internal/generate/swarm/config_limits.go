@@ -34,6 +34,15 @@ func (g *generator) genManyLogs() {
 	}
 }
 
+// genHotLogs makes half of the runs resemble a busy slow device, on which small batches bypass the
+// journal in groups. The workloads are too light to fill a disk's queue.
+func (g *generator) genHotLogs() {
+	rnd, name := g.sequenceAt(rng.StreamLimits, 2<<48), simhook.BuggifyHotLog.String()
+	if !g.profile.fast && !g.profile.reference && rnd.oneIn(2) && !slices.Contains(g.Chances, name) {
+		g.Chances = append(g.Chances, name)
+	}
+}
+
 // shrinkLimit sets a knob, unless the plan already has a value for it.
 func (g *generator) shrinkLimit(limit simhook.Knob, value int) {
 	name := limit.String()

@@ -147,6 +147,7 @@ func Generate(o Options) *plan.Plan {
 	g.genLimits()
 	g.genWriteBack()
 	g.genManyLogs()
+	g.genHotLogs()
 	g.genNarrowRangeKnobs()
 	g.genLongOutage(noFaults)
 	g.genAbsence(noFaults)
