@@ -93,6 +93,16 @@ func TestInspectADirectory(t *testing.T) {
 			t.Errorf("no match for %s in\n%v", want, all)
 		}
 	}
+	// An enlarged spare is longer than its header says, but no segment is shorter.
+	const oldest = "journal-0000000001.segment"
+	whole := files[oldest]
+	for size, want := range map[int]bool{2 * len(whole): false, len(whole) / 2: true} {
+		files[oldest] = append(bytes.Clone(whole), make([]byte, len(whole))...)[:size]
+		if got := dumpFile(oldest, files); strings.Contains(got.Text, "its header says") != want {
+			t.Errorf("%d of %d bytes: want a wrong size %t, got\n%v", size, len(whole), want, got)
+		}
+	}
+	files[oldest] = whole
 	// If the next segment does not continue from a segment's last commit, a commit is missing.
 	first := files["journal-0000000001.segment"]
 	last := bytes.LastIndex(first[:len(first)-1], []byte("JCMT"))

@@ -30,7 +30,8 @@ func (in *inspector) journalSegment() error {
 	if err != nil || problem != "" {
 		return err
 	}
-	if facts.Bytes != uint64(in.file.Size) {
+	// A spare that was enlarged keeps its old header until it is used again.
+	if uint64(in.file.Size) < facts.Bytes {
 		problem := fmt.Sprintf("the file has %d bytes, its header says %d", in.file.Size, facts.Bytes)
 		if err := in.report("size", problem); err != nil {
 			return err
@@ -42,6 +43,7 @@ func (in *inspector) journalSegment() error {
 // journalContext collects what the checkpoints and the next segment in the same directory say about
 // the journal.
 func (in *inspector) journalContext(facts journal.SegmentInfo) (k journal.InspectContext) {
+	isSpare := false
 	for which := range uint64(2) {
 		file, err := in.file.openSibling(journal.CheckpointName(which))
 		if err != nil {
@@ -55,11 +57,15 @@ func (in *inspector) journalContext(facts journal.SegmentInfo) (k journal.Inspec
 		if err == nil && !empty && c.Journal == facts.Journal {
 			k.Durable, k.Covered = max(k.Durable, c.Durable), max(k.Covered, c.Sequence)
 			k.Generation = max(k.Generation, c.Generation)
+			isSpare = isSpare || facts.Number < uint64(c.Oldest)
 		}
 	}
 	number := uint32(facts.Number) + 1
-	if next, err := in.file.openSibling(journal.SegmentName(number)); err == nil &&
-		k.InspectNext(next.Bytes, facts, number) != nil {
+	next, err := in.file.openSibling(journal.SegmentName(number))
+	if err != nil && isSpare { // surplus spares are removed, so the later commits are not missing from this file
+		return journal.InspectContext{}
+	}
+	if err == nil && k.InspectNext(next.Bytes, facts, number) != nil {
 		k.NextUnrecognized = true
 	}
 	return k
