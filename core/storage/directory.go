@@ -193,6 +193,9 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	if err := d.loadQuarantine(t); err != nil {
 		return nil, err
 	}
+	if err := d.readLocationFile(t); err != nil {
+		return nil, err
+	}
 	d.recovery.active = true
 	if err := d.openJournal(t, o.Journal, &left, fresh); err != nil {
 		return nil, err
@@ -218,7 +221,6 @@ func openAndRecover(t *task.Task, e env.Env, o Options) (*Directory, error) {
 	})
 	d.recovery.active = false
 	d.readBootFile(t)
-	d.readLocationFile(t)
 	d.recovery.droppedLogs = ordered.Map[LogNumber, bool]{}
 	for _, l := range d.logs.All {
 		l.markChanged()

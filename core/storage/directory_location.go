@@ -43,14 +43,16 @@ func isElsewhere(a, b string) bool {
 	return false
 }
 
-func (d *Directory) readLocationFile(t *task.Task) {
+// readLocationFile must not ignore a passing error: the start would take a copy for the original, and
+// then overwrite the only evidence.
+func (d *Directory) readLocationFile(t *task.Task) error {
 	location := d.env.Disk.Describe().Location
 	if location == "" {
-		return
+		return nil
 	}
-	if p, err := readFile(t, d.env.Disk, d.options.Dir+"/"+LocationFile, maxSmallFileBytes); err == nil {
-		d.node.isCopy = isElsewhere(parseLocation(string(p)), location)
-	}
+	p, err := readOptionalFile(t, d.env.Disk, d.options.Dir+"/"+LocationFile, maxSmallFileBytes)
+	d.node.isCopy = err == nil && isElsewhere(parseLocation(string(p)), location)
+	return err
 }
 
 // IsCopy reports whether the files were copied from another directory, and the location has not been

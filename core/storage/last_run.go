@@ -28,8 +28,14 @@ const (
 // and empty if it is unreadable. The directory need not be open, because the file is replaced
 // atomically.
 func ReadLastRun(t *task.Task, disk env.Disk, dir string) ([]byte, error) {
+	return readOptionalFile(t, disk, dir+"/"+LastRunFile, maxLastRunBytes)
+}
+
+// readOptionalFile reads a file whose absence or corruption a start tolerates. The contents are nil if it
+// does not exist, and empty if it stays unreadable. An error that says nothing about the file is returned.
+func readOptionalFile(t *task.Task, disk env.Disk, path string, limit int64) ([]byte, error) {
 	for try := 0; ; try++ {
-		p, err := readFile(t, disk, dir+"/"+LastRunFile, maxLastRunBytes)
+		p, err := readFile(t, disk, path, limit)
 		switch {
 		case errors.Is(err, env.ErrNotExist):
 			return nil, nil

@@ -7,8 +7,10 @@ import (
 	"barnabas/core/config"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/core/storage"
 	"barnabas/sim/internal/scenarios/ops"
 	"barnabas/sim/scenario"
+	"barnabas/sim/simdisk"
 )
 
 const cleanupHold = "recovery.hold.cleanup"
@@ -42,6 +44,10 @@ func playLostPositions(r *scenario.Run) {
 			rebuildQuorum(r, broker, backup)
 		} else {
 			rollBack(r, broker, backup, false)
+		}
+		if r.OneIn(2) {
+			r.Step("the first read of the location fails")
+			r.Disk(broker).Inject(simdisk.Rule{Files: storage.LocationFile, Kinds: simdisk.Of(simdisk.OpReadAt), Times: 1})
 		}
 		r.Start(broker)
 		r.Calm()
