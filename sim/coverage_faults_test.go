@@ -40,7 +40,7 @@ var otherScenarioMethods = map[string]string{
 	"takes a fault of a plan":              "Inject",
 	"every tiered run rehearses a restore": "Reformat",
 	"stands in for Apache Kafka":           "disk.Rewrite",
-	`is in "Never generated" in TESTS.md`:  "RestoreController disk.SetLocation store.Remove store.Write store.Corrupt",
+	`is in "Never generated" in TESTS.md`:  "RestoreController disk.SetLocation disk.Create store.Remove store.Write store.Corrupt",
 }
 
 // scenarioMethods returns the methods of a scenario's cluster, and those that the scenarios call

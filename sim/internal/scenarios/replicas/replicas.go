@@ -28,6 +28,8 @@ func All() []scenario.Scenario {
 		{Name: "replicas-rollbacks", Doc: "producers outlive a disk that is rolled back or emptied, and none gets the ID of another", Setup: rollbackSetup, Play: playRollbacks},
 		{Name: "replicas-lost-positions", Doc: "a consumer outlives a recovery or a copy, and its group skips no record, with or without an epoch", Setup: rollbackSetup, Play: playLostPositions},
 		{Name: "replicas-copied-voters", Doc: "two voters return from backups, and neither form a quorum nor reuse offsets", Setup: copiedVotersSetup, Play: playCopiedVoters},
+		{Name: "replicas-spared-records", Doc: "overdue records get another retention period in a directory without a record of its last run", Setup: sparedSetup, Play: playSparedRecords},
+		{Name: "replicas-conditions", Doc: "brokers report stalled groups and reassignments, and too few racks, exactly while those last", Setup: conditionsSetup, Play: playConditions},
 		{Name: "replicas-purges", Doc: "a replica returns after the others have removed a tombstone and an abort marker that it lacks", Setup: purgesSetup, Play: playPurges},
 		{Name: "replicas-interrupted-copy", Doc: "the copy of a compacted log is interrupted at random, while keys are deleted and purged", Setup: copiesSetup, Play: playCopies},
 		{Name: "replicas-empty-follower", Doc: "an empty follower copies the offsets that an unclean election has reused", Setup: emptyFollowerSetup, Play: playEmptyFollower},
