@@ -73,7 +73,8 @@ var simulatorProbes = slices.Concat(requestProbes(), strings.Fields(`
 	call-site-error call-site-shortage call-site-delay call-site-crash
 	disaster-recovered disaster-took-over disaster-set-aside disaster-power-lost-again disaster-directory-replaced
 	disaster-accept-loss disaster-unclean-election disaster-recover-quorum disaster-journal-rebuilt
-	disaster-cluster-restored disaster-old-transactions
+	disaster-cluster-restored disaster-cluster-copied disaster-call-site disaster-kafka-compacted
+	disaster-old-transactions
 	fault-PeerError all-records-expired all-state-expired all-topics-deleted
 	restart-compared-crash restart-compared-power-loss restart-compared-stop restart-compared-crash-and-stop
 	restart-compared-metadata restart-compared-groups restart-compared-transactions restart-compared-share-state

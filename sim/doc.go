@@ -308,7 +308,9 @@
 //
 // The fault budget protects the models of the workloads, which cannot forget records. What it vetoes
 // happens in a disaster instead, on a copy of the cluster and after those models have finished.
-// Package internal/faults/disaster has the steps.
+// Package internal/faults/disaster has the steps. A sixth of the runs with faults end in one. So do most
+// scenarios of records, transactions and groups of any kind: always on a single broker, and in a
+// third of the clusters.
 //
 // # Not simulated yet
 //
@@ -317,8 +319,8 @@
 //
 //   - In a disaster: the run's own workloads, so group state and the outcomes of transactions are
 //     checked only as records on which the replicas agree; damage under a running process or during
-//     the recovery; network faults, full disks, failing or ignored syncs, and crashes aimed at disk
-//     operations; voter changes; automatic unclean elections.
+//     the recovery; network faults, full disks, and syncs that are ignored or lose data; voter
+//     changes; automatic unclean elections.
 //   - Under replicated: the topic model and the administrator; in a cluster also ignored syncs, and
 //     crashes aimed at disk operations.
 //   - On one broker: disk errors with transactions, share groups, the administrator or the compacted

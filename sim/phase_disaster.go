@@ -15,6 +15,9 @@ func (s *simulation) runDisasters() {
 		return
 	}
 	origin := disaster.Origin{Cluster: s.machines, Layout: nemesis.LayoutOf(s.Plan), Checks: s.checks, AwaitsOperator: s.nemesis.HasGivenUp}
+	if s.scenario != nil {
+		origin.NodeConfigs = s.scenario.nodeConfigs
+	}
 	for _, seed := range s.Plan.Disasters {
 		if len(s.result.Violations) > 0 {
 			return

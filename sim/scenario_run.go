@@ -32,6 +32,9 @@ func runChosenScenario(chosen scenario.Scenario, one plan.Scenario, variant stri
 		return Result{Violations: []Violation{extensionFunc{"scenario", chosen.Name, "Setup"}.badExtension(problem)}}
 	}
 	p.Variant = variant
+	if one.HasDisaster && (setup.Brokers == 1 || one.Seed%3 == 0) { // that of a cluster costs several times as much
+		p.Disasters = []uint64{1}
+	}
 	return newSimulation(p, o).playScenario(chosen, setup, draws)
 }
 
@@ -135,4 +138,5 @@ func (c *scenarioCluster) checkFinalState() {
 			s.restarts.Check(b)
 		}
 	}
+	s.runDisasters()
 }

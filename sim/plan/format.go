@@ -68,11 +68,14 @@ func (p *Plan) String() string {
 		w.line("disaster", seed)
 	}
 	for _, s := range p.Scenarios {
+		words := []any{"scenario", s.Name, s.Seed}
 		if s.AllKnobs {
-			w.line("scenario", s.Name, s.Seed, "all-knobs")
-		} else {
-			w.line("scenario", s.Name, s.Seed)
+			words = append(words, "all-knobs")
 		}
+		if s.HasDisaster {
+			words = append(words, "disaster")
+		}
+		w.line(words...)
 	}
 	for _, r := range p.Rounds {
 		w.round(r)

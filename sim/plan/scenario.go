@@ -7,10 +7,13 @@ type Scenario struct {
 	Seed uint64 // determines all its random choices
 	// AllKnobs lets the seed shrink the knobs that change the size or timing of responses too.
 	AllKnobs bool
+	// HasDisaster adds a disaster on a copy of the scenario's cluster: always on a single broker, and
+	// otherwise if Seed is a multiple of three.
+	HasDisaster bool
 }
 
 func (l *lineScanner) scenario() Scenario {
-	return Scenario{Name: l.name(), Seed: l.unsigned(1<<64 - 1), AllKnobs: l.accept("all-knobs")}
+	return Scenario{Name: l.name(), Seed: l.unsigned(1<<64 - 1), AllKnobs: l.accept("all-knobs"), HasDisaster: l.accept("disaster")}
 }
 
 // HasOnlyScenarios reports whether the plan's own cluster has nothing to do, so that a run can skip

@@ -83,7 +83,7 @@ func runLines() []lineSyntax {
 			"Destroys node N with its disk, or kills, stops or first starts member N of each group.",
 		},
 		{"disaster SEED", "disaster 1", "Damages a copy of the final cluster beyond the fault budget, and follows the brokers' advice."},
-		{"scenario NAME SEED [all-knobs]", "scenario groups-classic 1", "Runs a scripted test in a cluster of its own."},
+		{"scenario NAME SEED [all-knobs] [disaster]", "scenario groups-classic 1", "Runs a scripted test in a cluster of its own. A disaster may follow."},
 		{"reach PROBE", "reach broker-stopped-cleanly", "The run is inconclusive unless it hits this coverage probe."},
 		{"expect INVARIANT", "expect AckedOnDisk", "Names the violation that the plan is known to cause."},
 		{"mutant NAME", "mutant ack-before-sync", "Plants a bug. It needs a build with the tag mutants."},

@@ -84,6 +84,7 @@ var invariants = []Invariant{
 	{"RecoveryStalled", "", progress, inDisaster, "After any damage, the nodes' advice leads to a cluster that serves reads and writes."},
 	{"Liveness", "", progress, inPhase, "After all faults end, all pending client work completes."},
 	{"UnsettledAtRest", "", progress, inPhase, "An idle cluster without faults returns to its preferred leaders, and keeps no blocked state or stale throttle."},
+	{"FileMisreported", "", suspicion, inDisaster, "`dump-log` lists the intact batches of a file, and reports corruption only where there is some."},
 	{"Standstill", "ClientStalled", suspicion, inCheck, "No client stalls for more than ten seconds of fault-free time."},
 	{"OverBudget", "EventBudgetExceeded", suspicion, inPhase, "No node spins in a busy loop."},
 	{"ClosedWithoutReason", "UnjustifiedDisconnect", suspicion, inCheck, "A broker does not close or refuse connections without a reason."},

@@ -150,7 +150,7 @@ func (d *disaster) addSetAside(to recordSet, image ledger.Image) {
 func (d *disaster) releaseDestroyed() {
 	copies, before := make(recordSet), len(d.required)
 	for _, n := range d.nodes {
-		d.addCopies(copies, n, len(d.powerCuts) > 0)
+		d.addCopies(copies, n, d.countsOnlySynced)
 	}
 	maps.DeleteFunc(d.required, func(id recordID, _ requirement) bool { return !copies[id] })
 	d.tracef("%d of %d acknowledged records have an intact copy", len(d.required), before)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/storage"
 	"barnabas/sim/internal/checks/view"
 	"barnabas/sim/scenario"
 	"barnabas/sim/simdisk"
@@ -19,10 +20,12 @@ func (d *disaster) strike() {
 	if d.OneIn(2) {
 		victims = scenario.Some(d, d.nodes)
 	}
-	switch d.Below(4) {
-	case 0:
+	switch d.Below(5) {
+	case 0, 1:
+		d.beginSiteFaults()
 		d.stop(victims...)
-	case 1:
+		d.endSiteFaults()
+	case 2:
 		d.cutPower(d.nodes)
 	default:
 		for _, n := range victims {
@@ -31,6 +34,10 @@ func (d *disaster) strike() {
 		}
 	}
 	d.abandonWrites()
+	checkDamagedDumps := func() {}
+	if d.OneIn(3) {
+		checkDamagedDumps = victims[0].checkDumpsBeforeDamage()
+	}
 
 	dirs := []string{logName(plainTopic, 0), logName(compactedTopic, 0), view.MetadataLogName}
 	for range 2 {
@@ -42,7 +49,7 @@ func (d *disaster) strike() {
 	kinds := scenario.Shuffled(d, []func(*node){
 		damageSegments, damageSegments, damageSegments, d.damageFiles(6, isInDirs),
 		d.damageFiles(2, func(file string) bool { return path.Dir(file) == view.DataDir }),
-		d.loseDisk, d.restoreBackup,
+		d.damageFiles(3, isJournal), d.loseRootFile, d.loseDisk, d.restoreBackup,
 	})[:d.Between(1, 3)]
 	if d.OneIn(8) {
 		kinds[0] = d.restoreJournal
@@ -52,11 +59,17 @@ func (d *disaster) strike() {
 			scenario.Pick(d, kinds...)(n)
 		}
 	}
-	if len(d.nodes) == 1 && d.OneIn(4) {
-		d.nodes[0].tracef("loses its journal")
-		d.nodes[0].removeFiles(view.DataDir + "/journal-")
+	if len(d.nodes) == 1 && !d.OneIn(3) {
+		scenario.Pick(d, d.loseJournal, d.loseCheckpoints, d.damageFiles(6, isJournal), d.damageFiles(6, isJournal))(d.nodes[0])
 	}
-	for at := d.now(); d.OneIn(4); {
+	checkDamagedDumps()
+	for _, n := range victims {
+		if d.OneIn(6) {
+			n.relocate()
+		}
+	}
+	d.countsOnlySynced = d.OneIn(2)
+	for at := d.now(); d.countsOnlySynced && d.OneIn(2); {
 		at = at.Add(time.Duration(d.Between(1, 100<<d.Below(8))) * time.Millisecond)
 		d.powerCuts = append(d.powerCuts, at)
 	}
@@ -69,17 +82,58 @@ func (d *disaster) abandonWrites() {
 }
 
 // restoreCluster follows "Copy the data directories" in docs/BACKUP.md, with snapshots.
-func (d *disaster) restoreCluster() {
+// It reports whether the nodes must notice that by themselves, because they have copies of the files.
+func (d *disaster) restoreCluster() (isCopy bool) {
 	d.origin.Probe("disaster-cluster-restored")
 	d.cutPower(d.nodes)
 	d.abandonWrites()
 	which := d.Below(len(d.nodes[0].backups))
 	d.tracef("all nodes are restored from backup %d", which)
+	isCopy = d.OneIn(2)
 	for _, n := range d.nodes {
 		n.Disk.Restore(n.backups[which])
+		location, _ := n.Disk.Bytes(view.DataDir + "/" + env.LocationFile)
+		isCopy = isCopy && len(location) > 0 // a backup may precede that file
 	}
 	d.releaseDestroyed()
-	d.recoverQuorum() // recover-directory is the same code
+	if !isCopy {
+		d.recoverQuorum() // recover-directory is the same code
+		return false
+	}
+	d.origin.Probe("disaster-cluster-copied")
+	for _, n := range d.nodes {
+		n.relocate()
+	}
+	return true
+}
+
+// relocate makes the files of a stopped node a copy.
+func (n *node) relocate() {
+	n.tracef("has its files copied to another directory")
+	n.Disk.SetLocation("copy")
+}
+
+func isJournal(file string) bool { return strings.HasPrefix(file, journalPrefix) }
+
+func (d *disaster) loseJournal(n *node) {
+	n.tracef("loses its journal")
+	n.removeFiles(journalPrefix)
+}
+
+func (d *disaster) loseCheckpoints(n *node) {
+	for _, file := range n.Disk.Files() {
+		if view.KindOfFile(file) == "checkpoint" {
+			d.damageFile(n, file)
+		}
+	}
+}
+
+// loseRootFile removes one of the small files beside the journal. Without the mark of a clean shutdown,
+// the directory is one in which Apache Kafka has crashed.
+func (d *disaster) loseRootFile(n *node) {
+	file := scenario.Pick(d, cleanShutdownFile, cleanShutdownFile, view.DataDir+"/"+storage.LastRunFile, view.DataDir+"/"+storage.CommitMarkFile)
+	n.tracef("loses %s", file)
+	n.Disk.Remove(file)
 }
 
 func (d *disaster) cutPower(nodes []*node) {

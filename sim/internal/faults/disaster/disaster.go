@@ -5,15 +5,18 @@
 // not forget records. It has these steps:
 //
 //  1. Clients write plain, compacted and transactional records, while nodes restart and backups are
-//     taken (workload.go).
+//     taken (workload.go). Apache Kafka may compact a single broker's log meanwhile (kafka.go).
 //  2. With writes in flight, any set of nodes stops, crashes or loses power. Their files are damaged,
-//     or their disks are lost or restored. Or the whole cluster returns to a backup (damage.go).
+//     or their disks are lost, restored or copied. Or the whole cluster returns to a backup (damage.go).
+//     The files are decoded as by dump-log (dump.go).
 //  3. The disks are searched for intact copies of the acknowledged records (copies.go).
 //  4. The operator does what the nodes advise until nothing is blocked, while more power losses may
 //     follow (operator.go).
 //  5. Each record of which a copy remained must be readable or set aside, the replicas must agree, and
 //     partitions and coordinators must accept writes (verify.go).
 //  6. The producers of step 1 continue, and the checks are repeated (old_producers.go).
+//
+// In steps 1, 2 and 4, disk operations may fail, or end their process (disk_errors.go).
 //
 // A directory in which no node can start counts as set aside if the node tells the operator to keep it.
 // A single broker must start from its partition logs instead, with the exceptions in beyondRebuild.
@@ -41,6 +44,8 @@ type Origin struct {
 	*machine.Cluster
 	Layout machine.Layout
 	Checks *check.Checkers
+	// NodeConfigs are the configs of single nodes that the plan lacks.
+	NodeConfigs map[int32][]plan.Setting
 	// AwaitsOperator means that the run has ended without its final read.
 	AwaitsOperator bool
 }
@@ -66,6 +71,10 @@ type disaster struct {
 	isWriting    bool
 	powerCuts    []task.Instant // those that are still to come, ascending
 	waitingSince task.Instant   // when the operator last restarted a node
+	sites        siteFaults
+
+	countsOnlySynced bool // only records with a synced copy are required, so power losses may follow
+	isUndamaged      bool // no fault has corrupted a file before the strike
 
 	apps          applications
 	hasNewHistory bool // the operator has confirmed a recovery since the workload began
@@ -108,13 +117,20 @@ func (d *disaster) play() {
 	if d.hasFailed {
 		return
 	}
+	needsNewHistory := false
 	if d.OneIn(6) {
-		d.restoreCluster()
+		needsNewHistory = d.restoreCluster()
 	} else {
 		d.strike()
 		d.releaseDestroyed()
 	}
+	d.beginSiteFaults()
+	d.recoverCluster()
+	d.endSiteFaults()
 	d.verify(d.recoverCluster())
+	if needsNewHistory && !d.hasNewHistory {
+		d.reportOldHistoryf("the cluster continues its history on copies of a backup (rule S64)")
+	}
 	d.continueApplications()
 	d.checkWrites()
 	d.origin.Probe("disaster-recovered")

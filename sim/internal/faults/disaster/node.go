@@ -37,8 +37,10 @@ type node struct {
 	process    *core.Broker // nil if there is none
 	isReady    bool
 	isStopping bool
-	failure    error  // why it exits
-	advice     string // its latest log line that says what to do without a quorum
+	failure    error // why it exits
+	// hadDiskError means that the simulator has failed a disk operation, which explains any failure.
+	hadDiskError bool
+	advice       string // its latest log line that says what to do without a quorum
 }
 
 // copyCluster creates the nodes and the object store, as if all of the origin's processes were killed.
@@ -47,8 +49,12 @@ func (d *disaster) copyCluster() {
 	// The operator needs the documented day to collect a tail that was set aside.
 	d.knobs.Limits = slices.DeleteFunc(slices.Clone(p.Limits), func(l plan.Limit) bool { return l.Name == "tail-retention" })
 	configs := []plan.Setting{{Name: "log.cleaner.backoff.ms", Value: "300"}}
+	if d.OneIn(4) { // large appends are then acknowledged before their sync
+		configs = append(configs, plan.Setting{Name: "durability", Value: "replicated"}, plan.Setting{Name: "large.append.bytes", Value: "1024"})
+	}
+	d.isUndamaged = len(p.Faults) == 0
 	for _, b := range d.origin.Brokers {
-		settings, err := d.origin.Layout.ConfigWith(int(b.ID), configs)
+		settings, err := d.origin.Layout.ConfigWith(int(b.ID), slices.Concat(d.origin.NodeConfigs[b.ID], configs))
 		assert.That(err == nil, "the configs of a plan that has run are valid")
 		n := &node{Machine: d.world.Add(p.Disks[b.ID-1]), disaster: d, id: b.ID, address: b.Address, undamaged: make(map[string][]ledger.Run)}
 		n.options = b.Options()
@@ -56,6 +62,8 @@ func (d *disaster) copyCluster() {
 		n.Node.Crashed = d.onPanic(b.Lane())
 		n.Disk.SetCapacity(0)
 		n.Disk.Restore(b.Disk.LiveSnapshot())
+		n.Disk.SetLocation("original")
+		d.isUndamaged = d.isUndamaged && len(b.Disk.Corruptions()) == 0
 		d.world.Network.Name(n.Node, simworld.HostName(int(b.ID)))
 		d.nodes, d.clusterID = append(d.nodes, n), cmp.Or(d.clusterID, n.clusterID())
 	}
@@ -102,6 +110,7 @@ func (n *node) kill(cutsPower bool) {
 		n.Crash(cutsPower)
 	}
 	n.process, n.isReady, n.isStopping, n.failure, n.advice = nil, false, false, nil, ""
+	n.hadDiskError = false
 }
 
 // shutdownTimeout is how long a clean shutdown may take.

@@ -114,6 +114,9 @@ func (d *disaster) followAdvice() (pending string) {
 func (d *disaster) attendNode(n *node) {
 	isStuck := !n.isReady || n.process.Quorum().Leader() < 0
 	switch {
+	case n.failure != nil && n.hadDiskError:
+		n.kill(false)
+		d.waitingSince = d.now()
 	case n.failure != nil:
 		message := n.failure.Error()
 		n.kill(false)

@@ -21,6 +21,7 @@ import (
 const (
 	plainTopic     = "disaster-plain"
 	compactedTopic = "disaster-compacted"
+	recreatedTopic = "disaster-recreated" // its records are required only after its last deletion
 )
 
 // transactionRecords is how many records a transaction writes to each topic.
@@ -54,7 +55,11 @@ func (d *disaster) runWorkload() {
 	if d.OneIn(2) {
 		d.keepWriting(func(t *task.Task) error { return d.transact(t, !d.OneIn(3)) })
 	}
+	d.beginSiteFaults()
 	for range 2 {
+		if d.OneIn(3) {
+			d.do(d.client, d.recreateTopic)
+		}
 		d.sleep(time.Duration(d.Between(100, 800)) * time.Millisecond)
 		d.backUp()
 		if d.OneIn(4) {
@@ -64,12 +69,22 @@ func (d *disaster) runWorkload() {
 			n := scenario.Pick(d, d.nodes...)
 			d.isWriting = false
 			d.stop(n)
+			if len(d.nodes) == 1 && d.isUndamaged && d.OneIn(2) {
+				n.compactAsKafka()
+			}
 			d.recoverCluster()
 			d.isWriting = true
 		}
 	}
 	d.isWriting = false
-	for _, r := range d.recoverCluster() {
+	d.endSiteFaults()
+	if d.OneIn(3) {
+		d.recoverCluster()
+		d.do(d.client, d.recreateTopic)
+	}
+	reads := d.recoverCluster()
+	d.verify(reads)
+	for _, r := range reads {
 		d.require(r, r.logs[0].Batches)
 	}
 	d.intendedCleanup = d.cleanupConfigs()
@@ -87,6 +102,21 @@ func (d *disaster) reassign(t *task.Task) {
 	topic := scenario.Pick(d, plainTopic, compactedTopic)
 	_, err := ask[protocol.Message](t, d.anyBroker(), protocoltest.Reassign(topic, 0, replicas, requestTimeout), 0)
 	d.tracef("%s is reassigned to %d; error: %v", topic, replicas, err)
+}
+
+// recreateTopic gives a name to a new topic, so that journals, backups and directories disagree on what
+// it means. Any step may fail.
+func (d *disaster) recreateTopic(t *task.Task) {
+	_, err := ask[protocol.Message](t, d.anyBroker(), protocoltest.DeleteTopic(recreatedTopic, requestTimeout), 6)
+	d.tracef("%s is deleted; error: %v", recreatedTopic, err)
+	t.Sleep(d.now().Add(time.Duration(d.Below(50)) * time.Millisecond))
+	replicas := min(3, len(d.nodesWhere((*node).isBroker)))
+	topic := protocoltest.Topic(recreatedTopic, 1, int16(replicas), "cleanup.policy", "delete", "retention.ms", "-1", "retention.bytes", "-1")
+	_, _ = ask[protocol.Message](t, d.anyBroker(), protocoltest.CreateTopics(requestTimeout, topic), 7)
+	for range d.Below(6) {
+		t.Sleep(d.now().Add(10 * time.Millisecond))
+		_ = d.produce(t, recreatedTopic, nil)
+	}
 }
 
 func (d *disaster) backUp() {
@@ -170,7 +200,7 @@ func (d *disaster) send(t *task.Task, p *metadata.Partition, batch *scenario.Bat
 		r := &partitionRead{name: logName(p.Topic, p.ID)}
 		r.config.Compact = p.Topic == compactedTopic
 		passedForRetry := from != nil && old.sharesID && from.ID == old.ID && base < knownEnd
-		if !passedForRetry {
+		if !passedForRetry && p.Topic != recreatedTopic {
 			d.require(r, records)
 		}
 		if from != nil && !from.id.Valid { // a transaction has one batch per partition

@@ -66,6 +66,20 @@ func (f *CallSites) inject(n *Nemesis, _ *machine.Broker) {
 
 func (f *CallSites) end() task.Instant { return task.Instant(f.At + f.For) }
 
+// OnNewCallSites calls visit when the disks get their first operation from a place in the code. A fault
+// that visit injects applies to that operation. It is for clusters that have no Nemesis.
+func OnNewCallSites(disks []*simdisk.Machine, isActive func() bool, visit func(disk int, kind simdisk.Kind)) {
+	var sites callSiteTable
+	for i, disk := range disks {
+		disk.Intercept = func(kind simdisk.Kind, _ string) time.Duration {
+			if isActive() && sites.Visit(allFrames).Calls == 1 {
+				visit(i, kind)
+			}
+			return 0
+		}
+	}
+}
+
 // interceptDisk subjects a new machine to CallSites, to Stretch, and to a ThrottledDisk that spares reads.
 func (n *Nemesis) interceptDisk(b *machine.Broker) {
 	b.Disk.Intercept = func(kind simdisk.Kind, path string) (delay time.Duration) {

@@ -44,6 +44,14 @@ func documentedFailures(kind simdisk.Kind) (rules []simdisk.Rule) {
 	return rules
 }
 
+// DocumentedErrors returns the errors that package env documents for an operation of the kind.
+func DocumentedErrors(kind simdisk.Kind) (all []error) {
+	for _, rule := range documentedFailures(kind) {
+		all = append(all, rule.Error)
+	}
+	return all
+}
+
 func (f *CallSites) failAsDocumented(n *Nemesis, b *machine.Broker, rule simdisk.Rule) {
 	n.Tracef("the operation fails with %q", rule.Error)
 	if rule.Error == env.ErrNoSpace {

@@ -30,7 +30,9 @@ func (g *generator) genScenarios(o Options, isSwarm bool) []plan.Scenario {
 	take := func(count, first uint64, stream env.Stream, allKnobs bool) (chosen []plan.Scenario) {
 		for i := uint64(0); i < count && len(names) > 0; i++ {
 			name := names[(first+o.Seed*count+i)%uint64(len(names))]
-			chosen = append(chosen, plan.Scenario{Name: name, Seed: g.random.Below(1<<32, stream, i), AllKnobs: allKnobs})
+			one := plan.Scenario{Name: name, Seed: g.random.Below(1<<32, stream, i), AllKnobs: allKnobs}
+			one.HasDisaster = !o.HasOwnScenarios && suitsDisaster(name)
+			chosen = append(chosen, one)
 		}
 		return chosen
 	}
