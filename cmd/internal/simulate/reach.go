@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
-	"golang.org/x/sync/errgroup"
 
 	"barnabas/cmd/internal/cli"
 	engine "barnabas/sim/campaign"
@@ -159,19 +158,25 @@ func (p *runner) runInstrumented(ctx context.Context, checkout *reach.Checkout, 
 	if err := checkout.Build(ctx, binary); err != nil {
 		return nil, err
 	}
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(cmp.Or(c.jobs, runtime.GOMAXPROCS(0)))
+	// Not errgroup: a research program's go.mod would need another module.
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	var group sync.WaitGroup
+	slots := make(chan struct{}, cmp.Or(c.jobs, runtime.GOMAXPROCS(0)))
 	var mu sync.Mutex // guards the output, finished and cpu
 	finished, cpu := 0, time.Duration(0)
 	for i := uint64(0); i < c.seeds && ctx.Err() == nil; i++ {
-		group.Go(func() error {
+		slots <- struct{}{}
+		group.Go(func() {
+			defer func() { <-slots }()
 			var stderr bytes.Buffer
 			line := c.replayCommand("sim", c.firstSeed+i)
 			command := exec.CommandContext(ctx, binary, append(strings.Fields(line), "--report", "none")...)
 			command.Env, command.Stderr = append(os.Environ(), "GOCOVERDIR="+dir, "GOMAXPROCS=1"), &stderr
 			err := command.Run()
 			if err != nil && command.ProcessState.ExitCode() != cli.ExitViolation {
-				return fmt.Errorf("%s %s: %w: %s", p.Invocation, line, err, bytes.TrimSpace(stderr.Bytes()))
+				fail(fmt.Errorf("%s %s: %w: %s", p.Invocation, line, err, bytes.TrimSpace(stderr.Bytes())))
+				return
 			}
 			mu.Lock()
 			defer mu.Unlock()
@@ -181,10 +186,10 @@ func (p *runner) runInstrumented(ctx context.Context, checkout *reach.Checkout, 
 			}
 			finished, cpu = finished+1, cpu+command.ProcessState.UserTime()+command.ProcessState.SystemTime()
 			show(fmt.Sprintf("%d/%d seeds", finished, c.seeds))
-			return nil
 		})
 	}
-	if err := group.Wait(); err != nil {
+	group.Wait()
+	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
 	counts, err := readReach([]string{dir})
