@@ -25,6 +25,14 @@ func (v Value) Number() uint32 { return uint32(v) }
 // error. Their values are unknown, but they are not silently lost.
 const Refused Value = math.MaxUint64
 
+// plus returns the value that lies n records later in the same run.
+func (v Value) plus(n int64) Value {
+	if v == Refused {
+		return v
+	}
+	return v + Value(n)
+}
+
 func (v Value) String() string {
 	if v == Refused {
 		return "!"

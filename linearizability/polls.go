@@ -98,10 +98,8 @@ func (c *checker) checkSkip(s skip, run int) {
 		anomaly = PollSkip
 	}
 	i := c.sorted(n)
-	offset, value := max(s.from, i.base), i.first
-	if value != Refused {
-		value += Value(offset - i.base)
-	}
+	offset := max(s.from, i.base)
+	value := i.first.plus(offset - i.base)
 	c.reporter.addFinding(anomaly, s.from, []int32{s.op, i.op, i.by},
 		"a poll returned offset %d instead of %d, skipping value %v at offset %d", s.to, s.from, value, offset)
 	c.skips = append(c.skips, s)
