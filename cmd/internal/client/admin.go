@@ -3,11 +3,13 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -40,8 +42,13 @@ func (a *Admin) ListTopics(ctx context.Context, topics ...string) (kadm.TopicDet
 
 // ListTopicsWithInternal returns the named topics, or else all. Each has its own Err.
 func (a *Admin) ListTopicsWithInternal(ctx context.Context, topics ...string) (kadm.TopicDetails, error) {
-	if len(topics) <= maxNamesPerRequest {
-		return a.partialAdmin.ListTopicsWithInternal(ctx, topics...)
+	if len(topics) == 0 {
+		// franz-go may respond from its cache, which also has the errors of earlier requests by name.
+		all, err := a.partialAdmin.ListTopicsWithInternal(ctx)
+		maps.DeleteFunc(all, func(_ string, t kadm.TopicDetail) bool {
+			return errors.Is(t.Err, kerr.UnknownTopicOrPartition) || IsDenied(t.Err)
+		})
+		return all, err
 	}
 	all := make(kadm.TopicDetails)
 	for names := range slices.Chunk(topics, maxNamesPerRequest) {
