@@ -31,6 +31,17 @@ type Admin struct {
 // NewAdmin returns an Admin whose listings make one attempt.
 func NewAdmin(c *kgo.Client) *Admin { return &Admin{partialAdmin: kadm.NewClient(c), client: c} }
 
+// Metadata describes the cluster with the named topics, or else with all.
+func (a *Admin) Metadata(ctx context.Context, topics ...string) (kadm.Metadata, error) {
+	metadata, err := a.partialAdmin.Metadata(ctx, topics...)
+	if len(topics) == 0 { // franz-go's cache also has the errors of earlier requests by name
+		maps.DeleteFunc(metadata.Topics, func(_ string, t kadm.TopicDetail) bool {
+			return errors.Is(t.Err, kerr.UnknownTopicOrPartition) || IsDenied(t.Err)
+		})
+	}
+	return metadata, err
+}
+
 // ListTopics returns the named topics, or else all that are not internal. Each has its own Err.
 func (a *Admin) ListTopics(ctx context.Context, topics ...string) (kadm.TopicDetails, error) {
 	all, err := a.ListTopicsWithInternal(ctx, topics...)
@@ -43,12 +54,8 @@ func (a *Admin) ListTopics(ctx context.Context, topics ...string) (kadm.TopicDet
 // ListTopicsWithInternal returns the named topics, or else all. Each has its own Err.
 func (a *Admin) ListTopicsWithInternal(ctx context.Context, topics ...string) (kadm.TopicDetails, error) {
 	if len(topics) == 0 {
-		// franz-go may respond from its cache, which also has the errors of earlier requests by name.
-		all, err := a.partialAdmin.ListTopicsWithInternal(ctx)
-		maps.DeleteFunc(all, func(_ string, t kadm.TopicDetail) bool {
-			return errors.Is(t.Err, kerr.UnknownTopicOrPartition) || IsDenied(t.Err)
-		})
-		return all, err
+		metadata, err := a.Metadata(ctx)
+		return metadata.Topics, err
 	}
 	all := make(kadm.TopicDetails)
 	for names := range slices.Chunk(topics, maxNamesPerRequest) {

@@ -23,7 +23,7 @@ import (
 // passThrough matches the methods of kadm that omit nothing silently: changes, requests to one broker,
 // and descriptions that have a result for each name.
 var passThrough = regexp.MustCompile(`^((Validate)?(Alter|Create|Delete|Update)\w+|Commit\w+|ElectLeaders|WriteTxnMarkers|` +
-	`Metadata|BrokerMetadata|ApiVersions|Describe(ACLs|BrokerConfigs|DelegationTokens|UserSCRAMs)|` +
+	`BrokerMetadata|ApiVersions|Describe(ACLs|BrokerConfigs|DelegationTokens|UserSCRAMs)|` +
 	`Describe(Consumer|Share)?Groups|DescribeShareGroupOffsets|Fetch(Many)?Offsets|FindGroupCoordinators|Close)$`)
 
 // readSources returns the files of the commands by their path below cmd/internal, without tests.
