@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"barnabas/sim/reach"
@@ -50,26 +51,61 @@ func (d *directory) readReach(path string) (*shardReach, error) {
 	return s, nil
 }
 
-// ReadReach returns how many runs of a campaign's directory executed each branch. It returns nil if
-// path has no campaign, or one whose binary had no coverage.
-func ReadReach(path string) (*reach.Counts, error) {
+// ReadReach returns how many runs executed each branch. Each path is a campaign's directory or a
+// GOCOVERDIR. Of several copies of a shard it takes the latest, as the report does.
+func ReadReach(paths ...string) (*reach.Counts, error) {
+	var sum *reach.Counts
+	latest := map[string]*reach.Counts{}
+	for _, path := range paths {
+		branches, parts, err := readReachParts(path)
+		switch {
+		case err != nil:
+			return nil, err
+		case len(branches) == 0:
+			return nil, fmt.Errorf("%s has no coverage data of core; that needs a binary from: go build %s ./cmd/barnabas",
+				path, reach.BuildFlags)
+		case sum == nil:
+			sum = reach.NewCounts(branches)
+		case !slices.Equal(sum.Branches, branches):
+			return nil, fmt.Errorf("%s and %s belong to builds of different sources", paths[0], path)
+		}
+		for name, counts := range parts {
+			if latest[name] == nil || counts.Runs > latest[name].Runs {
+				latest[name] = counts
+			}
+		}
+	}
+	for _, counts := range latest {
+		sum.Merge(counts)
+	}
+	return sum, nil
+}
+
+// readReachParts returns the branches of a directory's build, and the counts of each of its shards
+// under a name that copies share. A GOCOVERDIR is one part.
+func readReachParts(path string) (_ []reach.Branch, parts map[string]*reach.Counts, _ error) {
 	if _, err := os.Stat(filepath.Join(path, manifestFile)); errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		counts, err := reach.ReadCoverDir(path)
+		if err != nil || counts == nil {
+			return nil, nil, err
+		}
+		name, err := filepath.Abs(path)
+		return counts.Branches, map[string]*reach.Counts{name: counts}, err
 	}
 	d, err := openDirectory(path)
-	if err != nil || len(d.Branches) == 0 {
-		return nil, err
+	if err != nil {
+		return nil, nil, err
 	}
-	sum := reach.NewCounts(d.Branches)
+	parts = map[string]*reach.Counts{}
 	files, err := d.list(reachDir)
 	for _, file := range files {
 		shard, err := d.readReach(file)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		sum.Merge(&shard.Counts)
+		parts[d.id+" "+filepath.Base(file)] = &shard.Counts
 	}
-	return sum, err
+	return d.Branches, parts, err
 }
 
 // collectCounters lets the process exit, which makes it write its counters, and adds them to the

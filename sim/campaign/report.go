@@ -230,10 +230,15 @@ func (r *Report) Runs() uint64 { return r.Seeds + r.Reruns.Runs }
 
 // describeCount says how many of the runs a count is.
 func (r *Report) describeCount(count uint64) string {
+	return fmt.Sprintf("%d of %d %s", count, r.Runs(), r.runsNoun())
+}
+
+// runsNoun names what Runs counts.
+func (r *Report) runsNoun() string {
 	if r.Reruns.Runs > 0 {
-		return fmt.Sprintf("%d of %d runs", count, r.Runs())
+		return "runs"
 	}
-	return fmt.Sprintf("%d of %d seeds", count, r.Seeds)
+	return "seeds"
 }
 
 // Status returns "new" or "known".

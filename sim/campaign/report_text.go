@@ -106,7 +106,7 @@ func (r *Report) findingFacts(f *Finding) []fact {
 	facts := []fact{
 		{"invariant", strings.TrimSuffix(sim.PreferredName(f.Invariant)+": "+page.Guarantee(f.Invariant), ": ")},
 		{"signature", f.Signature},
-		{"seeds", fmt.Sprintf("%d of %d (%s)", f.Count, r.Runs(), percent(f.Count, r.Runs()))},
+		{r.runsNoun(), fmt.Sprintf("%d of %d (%s)", f.Count, r.Runs(), percent(f.Count, r.Runs()))},
 	}
 	viewer := func(replaced string) fact {
 		return fact{"viewer", r.Spec.rerunCommand("view") + strings.TrimPrefix(f.Command, r.Spec.rerunCommand(replaced))}

@@ -74,7 +74,7 @@ func TestRerunsFindWhatSeedsMiss(t *testing.T) {
 	if err := mustLoad(t, nil, c.Dir, c.Dir).WriteText(&text); err != nil {
 		t.Fatal(err)
 	}
-	wantText(t, &text, "in 1 of 21 runs", "barnabas sim replay ", "reruns      1")
+	wantText(t, &text, "in 1 of 21 runs", "runs        1 of 21", "barnabas sim replay ", "reruns      1")
 
 	// It also keeps the corpus, and repeats no rerun.
 	c.For = 0
@@ -93,6 +93,25 @@ func TestRerunsFindWhatSeedsMiss(t *testing.T) {
 		mustRead(t, c.Dir, rerunsDir, "0-of-1.json"), `"plans":[`, `"plans":[{"hits":{"50":1}},`, 1))
 	_, err = Run(t.Context(), c)
 	wantText(t, err, "a kept plan is invalid")
+}
+
+func TestReachCountsCopiesOfAShardOnce(t *testing.T) {
+	c := newConfig(t, "covered", 4)
+	c.Counters, c.Jobs, c.Shard = fakeCounters{}, 1, Shard{Index: 0, Count: 2}
+	mustRun(t, c)
+	backup := t.TempDir()
+	if err := os.CopyFS(backup, os.DirFS(c.Dir)); err != nil {
+		t.Fatal(err)
+	}
+	c.Shard.Index = 1
+	mustRun(t, c)
+	counts, err := ReadReach(backup, c.Dir, c.Dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if counts.Runs != 4 || counts.Executed[0] != 4 {
+		t.Errorf("got %d runs, of which %d executed the first branch, want 4 and 4", counts.Runs, counts.Executed[0])
+	}
 }
 
 func TestCorpusPrefersWhatPays(t *testing.T) {

@@ -112,7 +112,7 @@ func (p *runner) measureReach(ctx context.Context, f *reachFlags, seeds *campaig
 	}
 	var counts *reach.Counts
 	if len(dirs) > 0 {
-		counts, err = readReach(dirs)
+		counts, err = engine.ReadReach(dirs...)
 	} else {
 		counts, err = p.runInstrumented(ctx, checkout, seeds)
 	}
@@ -120,28 +120,6 @@ func (p *runner) measureReach(ctx context.Context, f *reachFlags, seeds *campaig
 		return nil, err
 	}
 	return checkout.Report(counts, selection)
-}
-
-// readReach adds up the runs that are recorded in the directories.
-func readReach(dirs []string) (sum *reach.Counts, _ error) {
-	for _, dir := range dirs {
-		counts, err := engine.ReadReach(dir)
-		if err == nil && counts == nil {
-			counts, err = reach.ReadCoverDir(dir)
-		}
-		switch {
-		case err != nil:
-			return nil, err
-		case counts == nil:
-			return nil, fmt.Errorf("%s has no coverage data of core; that needs a binary from: go build %s ./cmd/barnabas",
-				dir, reach.BuildFlags)
-		case sum == nil:
-			sum = counts
-		case !sum.Merge(counts):
-			return nil, fmt.Errorf("%s and %s belong to builds of different sources", dirs[0], dir)
-		}
-	}
-	return sum, nil
 }
 
 // runInstrumented builds the checkout with coverage, and runs each seed in a process of its own.
@@ -192,7 +170,7 @@ func (p *runner) runInstrumented(ctx context.Context, checkout *reach.Checkout, 
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
-	counts, err := readReach([]string{dir})
+	counts, err := engine.ReadReach(dir)
 	if err == nil {
 		counts.CPU = cpu
 	}
