@@ -63,6 +63,15 @@ campaign DURATION='1h' DIR='_campaign' *FLAGS='':
     set -euo pipefail
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
+    dir={{quote(DIR)}}
+    if [[ $dir == -* ]]; then
+        echo "DIR comes before the flags: just campaign DURATION DIR FLAGS" >&2
+        exit 2
+    elif [[ ! -e $dir ]]; then
+        # Untracked files would change Go's stamp in the binary, and another binary cannot resume.
+        mkdir -p "$dir"
+        echo '*' >"$dir/.gitignore"
+    fi
     go build -o barnabas ./cmd/barnabas
     go build -cover -coverpkg=./core/...,./cmd/barnabas -o "$work/barnabas" ./cmd/barnabas
     GOCOVERDIR=$work "$work/barnabas" sim campaign {{quote(DIR)}} --for {{quote(DURATION)}} --known sim/testdata/campaign/known-findings.txt --html {{quote(DIR / 'report.html')}} {{FLAGS}}
