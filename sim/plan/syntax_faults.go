@@ -88,6 +88,9 @@ func (k Kind) syntax() lineSyntax {
 		Number: 2 * row.minNumber, Files: "*.log", Topic: "orders", Rule: "Produce lose=response times=1",
 	}
 	example.Limits.IOPS = 3000
+	if k == Stretch { // its pattern is for source files
+		example.Files = "*.go"
+	}
 	if row.variants != nil {
 		example.Subkind = row.variants[0]
 	}

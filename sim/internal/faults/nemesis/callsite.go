@@ -34,8 +34,12 @@ type sourceLine struct {
 	line int
 }
 
-// HasFile reports whether the file of any of the site's lines matches the pattern.
+// HasFile reports whether the file of any of the site's lines matches the pattern. As in
+// sourceLine, only the last directory of the pattern counts, so a path of the checkout matches too.
 func (s *callSite) HasFile(pattern string) bool {
+	if dir, name := path.Split(pattern); dir != "" {
+		pattern = path.Join(path.Base(dir), name)
+	}
 	return slices.ContainsFunc(s.lines, func(l sourceLine) bool { return simdisk.Match(pattern, l.file) })
 }
 

@@ -109,3 +109,20 @@ func TestCoreDefersNoWaitOrDiskOperation(t *testing.T) {
 		t.Error("found no deferred call")
 	}
 }
+
+func TestSitesMatchPathsOfTheCheckout(t *testing.T) {
+	site := callSite{lines: []sourceLine{{file: "journal/write.go"}, {file: "core/broker.go"}}}
+	for pattern, want := range map[string]bool{
+		"":                                       true,
+		"write.go":                               true,
+		"journal/*.go":                           true,
+		"core/broker.go":                         true,
+		"core/storage/internal/journal/write.go": true,
+		"core/storage/write.go":                  false,
+		"*.log":                                  false,
+	} {
+		if got := site.HasFile(pattern); got != want {
+			t.Errorf("HasFile(%q): got %v, want %v", pattern, got, want)
+		}
+	}
+}
