@@ -12,7 +12,7 @@ jobs:
     timeout-minutes: 90
     container:
       # The parts install Debian's packages, and create namespaces and loop devices.
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged
     steps:
       - uses: actions/checkout@v5

@@ -12,7 +12,7 @@ jobs:
     timeout-minutes: 360
     container:
       # The parts install Debian's packages, and create namespaces and loop devices.
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged
     steps:
       - uses: actions/checkout@v5
@@ -29,7 +29,7 @@ jobs:
   # Its result changes with the vulnerability database, so it is no part of the gate.
   govulncheck:
     runs-on: ubuntu-latest
-    container: golang:1.26-bookworm
+    container: golang:1.27-bookworm
     steps:
       - uses: actions/checkout@v5
       - run: go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...

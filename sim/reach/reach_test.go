@@ -36,7 +36,7 @@ func newCheckout(t *testing.T) *Checkout {
 	t.Helper()
 	root := t.TempDir()
 	for name, content := range map[string]string{
-		"go.mod":                 "module barnabas\n\ngo 1.26\n",
+		"go.mod":                 "module barnabas\n\ngo 1.27\n",
 		"cmd/barnabas/main.go":   "package main\n\nimport (\n\"os\"\n\"barnabas/core/log\"\n)\n\nfunc main() { log.Append(len(os.Args) - 1) }\n",
 		"core/log/log.go":        logSource,
 		"core/log/audit.go":      "package log\n\nfunc audit(s string) string { return s }\n",

@@ -1,7 +1,7 @@
 # The small image: only the binary and the public CA certificates.
 #
 #   docker build -f cmd/barnabas/package/Dockerfile -t barnabas .
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 WORKDIR /src
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -o /image/barnabas ./cmd/barnabas && mkdir -m 700 /image/data && mkdir -m 1777 /image/tmp

@@ -13,7 +13,7 @@ import (
 
 // smallCheckout has a mutant for each outcome, and a test that always fails.
 var smallCheckout = map[string]string{
-	"go.mod": "module barnabas\n\ngo 1.26\n",
+	"go.mod": "module barnabas\n\ngo 1.27\n",
 	"core/core.go": `package core
 var Sink []byte
 func Run() (simulated, tested, unchecked int) {

@@ -2,7 +2,7 @@
 # Testcontainers for Node and Python compare the tag with Confluent's versions.
 #
 #   docker build -f cmd/barnabas/package/kafka/Dockerfile -t barnabas-kafka:8.0.0 .
-FROM golang:1.26 AS build
+FROM golang:1.27 AS build
 RUN apt-get update && apt-get install -y --no-install-recommends busybox netcat-openbsd
 WORKDIR /src
 COPY . .

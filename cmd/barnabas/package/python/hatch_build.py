@@ -9,12 +9,12 @@ from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
-# The Linux binaries are static, so they run with any C library. Go 1.26 requires macOS 12.
+# The Linux binaries are static, so they run with any C library. Go 1.27 requires macOS 13.
 PLATFORM_TAGS = {
     "linux/amd64": "manylinux_2_17_x86_64.musllinux_1_1_x86_64",
     "linux/arm64": "manylinux_2_17_aarch64.musllinux_1_1_aarch64",
-    "darwin/amd64": "macosx_12_0_x86_64",
-    "darwin/arm64": "macosx_12_0_arm64",
+    "darwin/amd64": "macosx_13_0_x86_64",
+    "darwin/arm64": "macosx_13_0_arm64",
     "windows/amd64": "win_amd64",
     "windows/arm64": "win_arm64",
 }
