@@ -28,7 +28,17 @@ type jsonInput struct {
 // jsonPair has the fields that a record and a header share. They are nil if absent or null.
 type jsonPair struct {
 	key, keyBase64, value, valueBase64 []byte
-	hasValue                           bool
+	hasKey, hasValue                   bool
+}
+
+// resolveEmptyBase64 makes an empty base64 field stand for zero bytes, unless the plain field is present.
+func (p *jsonPair) resolveEmptyBase64() {
+	if !p.hasKey && len(p.keyBase64) == 0 {
+		p.key = p.keyBase64
+	}
+	if !p.hasValue && len(p.valueBase64) == 0 {
+		p.value = p.valueBase64
+	}
 }
 
 // ParseJSON is the inverse of AppendJSON, except that it ignores the topic, the offset and the
@@ -55,13 +65,15 @@ func ParseJSON(line []byte) (*kgo.Record, error) {
 		return nil, errors.New("a string has half of a surrogate pair; put binary data in key_base64 or value_base64")
 	case in.hasProducerID != in.hasTransactional:
 		return nil, errors.New(`want both "producer_id" and "transactional", as from quarantine export, or neither`)
-	case !in.hasValue && len(in.valueBase64) == 0:
+	case !in.hasValue && in.valueBase64 == nil:
 		return nil, errors.New(`the field "value" is missing; a tombstone has "value":null`)
 	}
 	r := in.record
+	in.resolveEmptyBase64()
 	r.Key, r.Value = in.decode("key", in.key, in.keyBase64), in.decode("value", in.value, in.valueBase64)
 	for _, h := range in.headers {
-		if h.keyBase64 != nil {
+		h.resolveEmptyBase64()
+		if len(h.keyBase64) > 0 {
 			h.key = in.decode("headers.key", nil, h.keyBase64)
 		}
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: string(h.key), Value: in.decode("headers.value", h.value, h.valueBase64)})
@@ -76,7 +88,7 @@ func ParseJSON(line []byte) (*kgo.Record, error) {
 func (in *jsonInput) readField(member []byte) bool {
 	switch name := strings.ToLower(string(member)); name {
 	case "key":
-		in.key = in.readAny()
+		in.key, in.hasKey = in.readAny(), true
 	case "value":
 		in.value, in.hasValue = in.readAny(), true
 	case "key_base64":
@@ -121,11 +133,11 @@ func (in *jsonInput) readHeader([]byte) bool {
 		in.Elements(func(member []byte) bool {
 			switch strings.ToLower(string(member)) {
 			case "key":
-				h.key = in.readString("headers.key")
+				h.key, h.hasKey = in.readString("headers.key"), true
 			case "key_base64":
 				h.keyBase64 = in.readString("headers.key_base64")
 			case "value":
-				h.value = in.readString("headers.value")
+				h.value, h.hasValue = in.readString("headers.value"), true
 			case "value_base64":
 				h.valueBase64 = in.readString("headers.value_base64")
 			default:

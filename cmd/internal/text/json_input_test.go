@@ -27,10 +27,33 @@ func TestParseJSONInvertsAppendJSON(t *testing.T) {
 	})
 }
 
+func TestParseJSONReadsEmptyBase64(t *testing.T) {
+	for fields, want := range map[string][]byte{
+		`"F_base64":""`:          {},
+		`"F":null,"F_base64":""`: nil, // an encoder that omits no field writes these two
+		`"F":"a","F_base64":""`:  []byte("a"),
+	} {
+		key, value := strings.ReplaceAll(fields, "F", "key"), strings.ReplaceAll(fields, "F", "value")
+		line := `{` + key + `,` + value + `,"headers":[{` + key + `,` + value + `}]}`
+		r, err := ParseJSON([]byte(line))
+		if err != nil {
+			t.Errorf("%s: %v", line, err)
+			continue
+		}
+		if got := [][]byte{r.Key, r.Value, r.Headers[0].Value}; !reflect.DeepEqual(got, [][]byte{want, want, want}) {
+			t.Errorf("%s: key, value and header: got %#v, want %#v each", line, got, want)
+		}
+		if got := r.Headers[0].Key; got != string(want) {
+			t.Errorf("%s: header name: got %q, want %q", line, got, want)
+		}
+	}
+}
+
 func TestParseJSONRejects(t *testing.T) {
 	for line, want := range map[string]string{
 		`null`:                                  "want a JSON object",
 		`{"key":"a"}`:                           `"value" is missing`,
+		`{"value_base64":null}`:                 `"value" is missing`,
 		`{"value":"\udc80"}`:                    "surrogate",
 		`{"value":"abcd","producer_id":1}`:      "or neither",
 		`{"headers":1,"value":""}`:              `"headers" cannot be a JSON number`,
