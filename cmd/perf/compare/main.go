@@ -26,7 +26,7 @@ const usage = `usage: run [flags] DIR [ROUNDS [LOAD,...]]
 The brokers use a temporary directory in DIR, on the disk to measure. The machine should be idle.
 The default is three rounds of "published", the loads of docs/PERFORMANCE.md, which describes the
 method. "all" adds the loads that are marked with *. "volume" selects the loads on emulated
-cloud volumes instead, which need root, gcc and libfuse3-dev; "volume-single" and "volume-cluster"
+cloud volumes instead, which need root, GCC 16 and libfuse3-dev; "volume-single" and "volume-cluster"
 select those of one and of three brokers. "endurance" selects the loads that run for minutes, which
 need a JDK and 12 GB of disk space; give them one round.
 

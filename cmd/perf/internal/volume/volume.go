@@ -100,10 +100,10 @@ func (v *Volume) Close() (failures error) {
 
 func (v *Volume) startEmulator(ctx context.Context, image string, size int64, l Limits) (err error) {
 	program := filepath.Join(filepath.Dir(image), "emulator")
-	compiler := exec.CommandContext(ctx, "cc", "-O2", "-I/usr/include/fuse3", "-o", program, "-xc", "-", "-lfuse3")
+	compiler := exec.CommandContext(ctx, "cc", "-std=c23", "-O2", "-I/usr/include/fuse3", "-o", program, "-xc", "-", "-lfuse3")
 	compiler.Stdin = strings.NewReader(emulatorSource)
 	if out, err := compiler.CombinedOutput(); err != nil {
-		return fmt.Errorf("compile the emulator (needs gcc and libfuse3-dev): %w: %s", err, out)
+		return fmt.Errorf("compile the emulator (needs GCC 16 and libfuse3-dev): %w: %s", err, out)
 	}
 	if err := os.WriteFile(image, nil, 0o600); err != nil {
 		return err

@@ -9,7 +9,6 @@
 #include <fuse_lowlevel.h>
 #include <poll.h>
 #include <sched.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,9 +16,8 @@
 #include <sys/prctl.h>
 #include <time.h>
 
-#define UNUSED __attribute__((unused))
-
-enum { QUEUE_LENGTH = 4096, OPERATION_BYTES = 256 << 10 };
+constexpr unsigned QUEUE_LENGTH = 4096;
+constexpr size_t OPERATION_BYTES = 256 << 10;
 
 struct transfer {
 	fuse_req_t request;
@@ -38,7 +36,7 @@ static size_t last_end[2];               // of the last write and of the last re
 
 static double max(double a, double b) { return a > b ? a : b; }
 
-static double now(void) {
+static double now() {
 	struct timespec t;
 	clock_gettime(CLOCK_MONOTONIC, &t);
 	return t.tv_sec + t.tv_nsec / 1e9;
@@ -62,7 +60,7 @@ static bool enqueue(fuse_req_t request, size_t size, size_t offset, bool is_read
 }
 
 // complete_due completes the transfers that are due, and returns the seconds to wait for the next.
-static double complete_due(void) {
+static double complete_due() {
 	for (; head != tail; head++) {
 		struct transfer *t = &queue[head % QUEUE_LENGTH];
 		double wait = t->due - now();
@@ -76,22 +74,21 @@ static double complete_due(void) {
 	return 60;
 }
 
-static void on_init(UNUSED void *user, struct fuse_conn_info *connection) {
+static void on_init(void *, struct fuse_conn_info *connection) {
 	connection->max_background = connection->congestion_threshold = QUEUE_LENGTH / 2;
 }
 
-static void on_getattr(fuse_req_t request, fuse_ino_t inode, UNUSED struct fuse_file_info *file) {
+static void on_getattr(fuse_req_t request, fuse_ino_t inode, struct fuse_file_info *) {
 	struct stat attributes = {.st_ino = inode, .st_mode = S_IFREG | 0600, .st_nlink = 1, .st_size = capacity};
 	fuse_reply_attr(request, &attributes, 1e6);
 }
 
-static void on_read(fuse_req_t request, UNUSED fuse_ino_t inode, size_t size, off_t offset,
-		    UNUSED struct fuse_file_info *file) {
+static void on_read(fuse_req_t request, fuse_ino_t, size_t size, off_t offset, struct fuse_file_info *) {
 	enqueue(request, size, offset, true);
 }
 
-static void on_write(fuse_req_t request, UNUSED fuse_ino_t inode, const char *bytes, size_t size, off_t offset,
-		     UNUSED struct fuse_file_info *file) {
+static void on_write(fuse_req_t request, fuse_ino_t, const char *bytes, size_t size, off_t offset,
+		     struct fuse_file_info *) {
 	if (enqueue(request, size, offset, false))
 		memcpy(data + offset, bytes, size);
 }
@@ -106,7 +103,7 @@ int main(int argc, char **argv) {
 	iops = atof(argv[4]);
 	latency = atof(argv[5]);
 	burst = atof(argv[6]);
-	data = mmap(NULL, capacity, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	data = mmap(nullptr, capacity, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 	if (data == MAP_FAILED) {
 		perror("mmap");
 		return 1;
@@ -123,14 +120,14 @@ int main(int argc, char **argv) {
 
 	struct fuse_lowlevel_ops handlers = {.init = on_init, .getattr = on_getattr, .read = on_read, .write = on_write};
 	struct fuse_args args = FUSE_ARGS_INIT(1, argv);
-	struct fuse_session *session = fuse_session_new(&args, &handlers, sizeof handlers, NULL);
+	struct fuse_session *session = fuse_session_new(&args, &handlers, sizeof handlers, nullptr);
 	if (!session || fuse_session_mount(session, argv[1]))
 		return 1; // libfuse has printed the reason
-	for (struct fuse_buf buffer = {0};;) {
+	for (struct fuse_buf buffer = {};;) {
 		double wait = complete_due();
 		struct timespec timeout = {.tv_sec = wait, .tv_nsec = (wait - (long)wait) * 1e9};
 		struct pollfd requests = {.fd = fuse_session_fd(session), .events = POLLIN};
-		if (ppoll(&requests, 1, &timeout, NULL) <= 0)
+		if (ppoll(&requests, 1, &timeout, nullptr) <= 0)
 			continue;
 		if (fuse_session_receive_buf(session, &buffer) <= 0)
 			return 0; // the file was unmounted
