@@ -14,6 +14,8 @@
 
 # shellcheck shell=bash
 
+source .ci/toolchains.bash
+
 # With -trimpath, parts that build a copy of the repository share Go's build cache. Without cgo, so
 # do the release builds, and binaries run in the chroots of the container tests. Parts that need
 # neither can run with CI_PLAIN_BUILD=1, and then share the cache with a plain `go build` instead.
@@ -61,8 +63,13 @@ install_package() {
 }
 
 # need COMMAND [PACKAGE] installs the Debian package that provides a command, if it is missing.
+# For a toolchain's command, it only checks the version.
 need() {
 	local command=$1 package=${2:-$1}
+	if min_version "$command" >/dev/null; then
+		check_toolchain "$command"
+		return
+	fi
 	alone true # another part may be halfway through installing it
 	if command -v "$command" >/dev/null; then
 		return
@@ -70,7 +77,7 @@ need() {
 	install_package "$package"
 	command -v "$command" >/dev/null || { echo "package $package does not provide the command $command"; return 1; }
 }
-export -f alone install_package need
+export -f alone install_package min_version check_toolchain need
 
 has_passed() { grep -qs ' ok$' "$results/$1.row"; }
 

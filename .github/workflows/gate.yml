@@ -19,6 +19,7 @@ jobs:
         with:
           fetch-depth: 0 # earlier releases are built from their commits
       - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/install-toolchains /opt/toolchains && echo /opt/toolchains/bin >>"$GITHUB_PATH"
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
   macos:

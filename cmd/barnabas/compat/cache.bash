@@ -61,14 +61,14 @@ conda_package() {
 install_conda_package() { micromamba create --quiet --yes --prefix "$2/env" --channel conda-forge "$1"; }
 
 python_env() {
-	local package=confluent-kafka==2.16.1
+	local package=confluent-kafka==2.16.2
 	python3 -c 'import ensurepip' 2>/dev/null || need pip3 python3-venv
 	cached "${package/==/-}-$(python3 --version | tr ' ' -)" install_python_package "$package"
 	python=$cached_dir/bin/python
 }
 
 python_linters() {
-	local pinned=(ruff==0.17.8 mypy==2.5.0 pytest==9.2.0 hatchling==1.33.0)
+	local pinned=(ruff==0.17.9 mypy==2.5.0 pytest==9.2.0 hatchling==1.33.0)
 	python3 -c 'import ensurepip' 2>/dev/null || need pip3 python3-venv
 	cached "linters-$({ python3 --version; echo "${pinned[@]}"; } | sha256sum | cut -c 1-16)" install_python_package "${pinned[@]}"
 	linters=$cached_dir/bin

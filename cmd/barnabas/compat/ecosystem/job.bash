@@ -6,7 +6,7 @@ source cmd/barnabas/compat/broker.bash
 KAFKA_JARS=$(cd "$(dirname "$0")" && pwd)
 source cmd/barnabas/compat/kafka/kafka.bash
 need kcat
-need javac default-jdk-headless
+need javac
 kafka_jars
 build_broker
 listen=127.0.0.1:$(free_port)

@@ -17,7 +17,7 @@ jars_of() {
 
 prepare_java() { # CLASS POM-DIRECTORY
 	local jars
-	need javac default-jdk-headless
+	need javac
 	jars=$(jars_of "$2")
 	cached "frameworks-$1-$(cat "$frameworks/$1.java" "$2/jars.sha256" | digest)" \
 		javac -J-XX:TieredStopAtLevel=1 -proc:none -Xlint:all,-classfile,-path -Werror -cp "$jars/*" "$frameworks/$1.java" -d
@@ -33,7 +33,7 @@ framework_python() {
 
 prepare_nest() {
 	local pinned=(@nestjs/{common,core,microservices}@11.2.12 kafkajs@2.2.4 reflect-metadata@0.2.2 rxjs@7.8.2)
-	need node nodejs
+	need node
 	need npm
 	cached "frameworks-node-$(echo "${pinned[@]}" | digest)" \
 		npm install --silent --no-audit --no-fund --ignore-scripts "${pinned[@]}" --prefix

@@ -20,12 +20,12 @@ kafka_jar_dir=${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-kafka/$(sha256sum "$kafka
 # .ci/run exports a need that installs packages. Outside CI, only report what is missing.
 if ! declare -F need >/dev/null; then
 	need() {
-		command -v "$1" >/dev/null || { echo "no command $1: install the package ${2:-$1}" >&2; return 1; }
+		command -v "$1" >/dev/null || { echo "no command $1${2:+: install the package $2}" >&2; return 1; }
 	}
 fi
 
 kafka_jars() {
-	need java default-jre-headless
+	need java
 	mkdir -p "${kafka_jar_dir%/*}"
 	if [[ ! -e $kafka_jar_dir ]]; then
 		{
@@ -39,10 +39,10 @@ kafka_jars() {
 # Downloads into a temporary directory and renames it, so that the cache is never incomplete.
 kafka_fetch() {
 	local part
-	need mvn maven
+	need mvn
 	part=$(mktemp -d "$kafka_jar_dir.XXXXXX")
 	if ! mvn --batch-mode --quiet --strict-checksums --file "$kafka_here/pom.xml" \
-		org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies \
+		org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies \
 		-DincludeScope=runtime -DoutputDirectory="$part" >&2; then
 		rm -rf "$part"
 		return 1
