@@ -20,25 +20,27 @@ type JSONField struct {
 
 // Matches reports whether the document has an accepted value before its first syntax error.
 func (f JSONField) Matches(document []byte) bool {
-	return f.search(NewJSONScanner(document), f.Path, 0)
+	s := newJSONScanner(document)
+	defer s.release()
+	return f.search(s, f.Path, 0)
 }
 
 // search reads one value, unless it finds a match inside it.
-func (f JSONField) search(s *JSONScanner, path string, depth int) (isMatch bool) {
-	first := s.Peek()
+func (f JSONField) search(s *jsonScanner, path string, depth int) (isMatch bool) {
+	first := s.peek()
 	isContainer := first == '{' || first == '['
 	switch {
 	case depth > maxSearchedDepth, !isContainer && path != "":
-		s.Skip()
+		s.skip()
 		return false
 	case !isContainer:
-		scalar := s.Text()
-		return s.Err == nil && (f.Accepts == nil || f.Accepts(scalar))
+		scalar := s.text()
+		return s.syntaxErr == nil && (f.Accepts == nil || f.Accepts(scalar))
 	case path == "" && f.Accepts == nil:
 		return true
 	}
 	hasSchema, index := false, int64(0)
-	s.Elements(func(step []byte) bool {
+	s.elements(func(step []byte) bool {
 		if first == '[' && path != "" {
 			step = strconv.AppendInt(make([]byte, 0, 20), index, 10)
 		}
@@ -51,7 +53,7 @@ func (f JSONField) search(s *JSONScanner, path string, depth int) (isMatch bool)
 		case path == "" || first == '[', hasSchema && string(step) == "payload":
 			isMatch = f.search(s, path, depth+1)
 		default:
-			s.Skip()
+			s.skip()
 		}
 		return !isMatch
 	})

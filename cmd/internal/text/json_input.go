@@ -15,7 +15,7 @@ import (
 
 // jsonInput reads the fields of one line of JSON input.
 type jsonInput struct {
-	*JSONScanner
+	*jsonScanner
 	jsonPair
 	record  *kgo.Record
 	headers []jsonPair
@@ -49,19 +49,20 @@ func ParseJSON(line []byte) (*kgo.Record, error) {
 	if !utf8.Valid(line) {
 		return nil, errors.New("invalid UTF-8; put binary data in key_base64 or value_base64")
 	}
-	in := jsonInput{JSONScanner: NewJSONScanner(line), record: &kgo.Record{Partition: -1}}
-	if in.Peek() != '{' {
+	in := jsonInput{jsonScanner: newJSONScanner(line), record: &kgo.Record{Partition: -1}}
+	defer in.release()
+	if in.peek() != '{' {
 		return nil, errors.New(`want a JSON object, such as {"key":"teapot","value":"10"}`)
 	}
-	in.Elements(in.readField)
+	in.elements(in.readField)
 	switch {
-	case in.Err != nil:
-		return nil, fmt.Errorf("invalid JSON record: %w", in.Err)
+	case in.syntaxErr != nil:
+		return nil, fmt.Errorf("invalid JSON record: %w", in.syntaxErr)
 	case in.err != nil:
 		return nil, in.err
-	case !in.IsAtEnd():
+	case !in.isAtEnd():
 		return nil, errors.New("text follows the JSON object; want one object per line")
-	case in.HasLoneSurrogate:
+	case in.hasLoneSurrogate:
 		return nil, errors.New("a string has half of a surrogate pair; put binary data in key_base64 or value_base64")
 	case in.hasProducerID != in.hasTransactional:
 		return nil, errors.New(`want both "producer_id" and "transactional", as from quarantine export, or neither`)
@@ -104,7 +105,7 @@ func (in *jsonInput) readField(member []byte) bool {
 	case "producer_id":
 		_, in.hasProducerID = in.readInteger("producer_id", 64)
 	case "transactional":
-		in.hasTransactional = in.nextIs("boolean", "transactional") && in.Skip() != nil
+		in.hasTransactional = in.nextIs("boolean", "transactional") && in.skip() != nil
 	case "partition":
 		if n, isSet := in.readInteger("partition", 32); isSet {
 			in.record.Partition = int32(n)
@@ -119,7 +120,7 @@ func (in *jsonInput) readField(member []byte) bool {
 	case "headers":
 		in.headers = nil
 		if in.nextIs("array", "headers") {
-			in.Elements(in.readHeader)
+			in.elements(in.readHeader)
 		}
 	default:
 		in.err = fmt.Errorf("invalid JSON record: unknown field %.100q", member)
@@ -130,7 +131,7 @@ func (in *jsonInput) readField(member []byte) bool {
 func (in *jsonInput) readHeader([]byte) bool {
 	var h jsonPair
 	if in.nextIs("object", "headers") {
-		in.Elements(func(member []byte) bool {
+		in.elements(func(member []byte) bool {
 			switch strings.ToLower(string(member)) {
 			case "key":
 				h.key, h.hasKey = in.readString("headers.key"), true
@@ -152,7 +153,7 @@ func (in *jsonInput) readHeader([]byte) bool {
 
 // nextType returns the JSON type of the next value.
 func (in *jsonInput) nextType() string {
-	switch in.Peek() {
+	switch in.peek() {
 	case '"':
 		return "string"
 	case '{':
@@ -174,7 +175,7 @@ func (in *jsonInput) nextIs(want, field string) bool {
 	if got == want {
 		return true
 	}
-	in.Skip()
+	in.skip()
 	if got != "null" {
 		in.err = fmt.Errorf("the field %q cannot be a JSON %s", field, got)
 	}
@@ -182,25 +183,25 @@ func (in *jsonInput) nextIs(want, field string) bool {
 }
 
 func (in *jsonInput) readAny() []byte {
-	if in.Peek() == 'n' {
-		in.Skip()
+	if in.peek() == 'n' {
+		in.skip()
 		return nil
 	}
-	return in.Text()
+	return in.text()
 }
 
 func (in *jsonInput) readString(field string) []byte {
 	if !in.nextIs("string", field) {
 		return nil
 	}
-	return in.Text()
+	return in.text()
 }
 
 func (in *jsonInput) readInteger(field string, bits int) (n int64, isSet bool) {
 	if !in.nextIs("number", field) {
 		return 0, false
 	}
-	digits := in.Skip()
+	digits := in.skip()
 	n, err := strconv.ParseInt(string(digits), 10, bits)
 	if err != nil {
 		in.err = fmt.Errorf("the field %q is %.40s; want an integer of %d bits", field, digits, bits)

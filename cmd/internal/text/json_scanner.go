@@ -2,195 +2,93 @@ package text
 
 import (
 	"bytes"
-	"errors"
-	"fmt"
+	"encoding/json/jsontext"
+	"sync"
 )
 
-// maxJSONDepth bounds the recursion of a JSONScanner, at the limit of encoding/json.
-const maxJSONDepth = 10_000
-
-// JSONScanner reads JSON in one pass and checks its syntax. It allocates only for strings with
-// escapes. After an error, Peek returns 0 and no container has more elements.
-type JSONScanner struct {
+// jsonScanner reads JSON in one pass. After an error, peek returns no kind and no container has
+// more elements.
+type jsonScanner struct {
 	data      []byte
-	at, depth int
-	Err       error // the first syntax error
-	// HasLoneSurrogate is set if a string that Text has returned has half of a surrogate pair.
-	HasLoneSurrogate bool
+	unread    bytes.Buffer
+	decoder   jsontext.Decoder
+	syntaxErr error // the first one
+	// hasLoneSurrogate is set if a string that text has returned has half of a surrogate pair.
+	hasLoneSurrogate bool
 }
 
-// NewJSONScanner returns a scanner at the start of data.
-func NewJSONScanner(data []byte) *JSONScanner { return &JSONScanner{data: data} }
+var (
+	jsonScanners = sync.Pool{New: func() any { return new(jsonScanner) }}
+	lenientJSON  = []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)}
+)
 
-// Peek skips whitespace, and returns the next byte, or 0 at the end.
-func (s *JSONScanner) Peek() byte {
-	for ; s.Err == nil && s.at < len(s.data); s.at++ {
-		if c := s.data[s.at]; c != ' ' && c != '\t' && c != '\n' && c != '\r' {
-			return c
-		}
-	}
-	return 0
+// newJSONScanner returns a scanner at the start of data. The caller must release it.
+func newJSONScanner(data []byte) *jsonScanner {
+	s := jsonScanners.Get().(*jsonScanner)
+	s.data, s.unread, s.syntaxErr, s.hasLoneSurrogate = data, *bytes.NewBuffer(data), nil, false
+	s.decoder.Reset(&s.unread, lenientJSON...)
+	return s
 }
 
-// IsAtEnd reports whether only whitespace is left.
-func (s *JSONScanner) IsAtEnd() bool { return s.Peek() == 0 && s.at == len(s.data) }
+func (s *jsonScanner) release() { jsonScanners.Put(s) }
 
-func (s *JSONScanner) fail() {
-	switch {
-	case s.Err != nil:
-	case s.at == len(s.data):
-		s.Err = errors.New("unexpected end of input")
-	default:
-		s.Err = fmt.Errorf("unexpected %q at byte %d", s.data[s.at:s.at+1], s.at+1)
+// peek returns the kind of the next token.
+func (s *jsonScanner) peek() jsontext.Kind {
+	if s.syntaxErr != nil {
+		return jsontext.KindInvalid
 	}
+	return s.decoder.PeekKind()
 }
 
-func (s *JSONScanner) expect(c byte) {
-	if s.Peek() != c {
-		s.fail()
-		return
-	}
-	s.at++
+// isAtEnd reports whether only whitespace is left.
+func (s *jsonScanner) isAtEnd() bool {
+	return len(bytes.TrimLeft(s.data[s.decoder.InputOffset():], " \t\r\n")) == 0
 }
 
-// Elements reads the object or array that starts at the next byte. visit must read one value, and
-// returns whether to continue. The name is nil in an array. After a stop, the scanner is unusable.
-func (s *JSONScanner) Elements(visit func(name []byte) bool) {
-	closing := byte(']')
-	if s.Peek() == '{' {
-		closing = '}'
-	}
-	s.at++
-	s.depth++
-	if s.depth > maxJSONDepth {
-		s.Err = fmt.Errorf("nested more than %d levels deep", maxJSONDepth)
-	}
-	for isFirst := true; s.Peek() != closing; isFirst = false {
-		if !isFirst {
-			s.expect(',')
-		}
+// elements reads the object or array that comes next. visit must read one value, and returns
+// whether to continue. The name is nil in an array. After a stop, the scanner is unusable.
+func (s *jsonScanner) elements(visit func(name []byte) bool) {
+	isObject := s.peek() == '{'
+	_, s.syntaxErr = s.decoder.ReadToken()
+	for next := s.peek(); next != '}' && next != ']'; next = s.peek() {
 		var name []byte
-		if closing == '}' {
-			if s.Peek() != '"' {
-				s.fail()
-			}
-			name = s.Text()
-			s.expect(':')
+		if isObject {
+			name = s.text()
 		}
-		if s.Err != nil || !visit(name) {
+		if s.syntaxErr != nil || !visit(name) {
 			return
 		}
 	}
-	s.at++
-	s.depth--
+	_, s.syntaxErr = s.decoder.ReadToken()
 }
 
-// Text reads a value. It returns a string's content, and any other value as it is written. The
+// text reads a value. It returns a string's content, and any other value as it is written. The
 // result may share memory with the input.
-func (s *JSONScanner) Text() []byte {
-	if s.Peek() != '"' {
-		return s.Skip()
+func (s *jsonScanner) text() []byte {
+	value := s.skip()
+	if value == nil || value[0] != '"' {
+		return value
 	}
-	start := s.at
-	hasEscapes := s.skipString()
-	if s.Err != nil {
-		return nil
-	}
-	content := s.data[start+1 : s.at-1 : s.at-1]
-	if !hasEscapes {
+	content := value[1 : len(value)-1 : len(value)-1]
+	if bytes.IndexByte(content, '\\') < 0 {
 		return content
 	}
 	content, isValid := AppendUnescapedJSON(make([]byte, 0, len(content)), content)
-	s.HasLoneSurrogate = s.HasLoneSurrogate || !isValid
+	s.hasLoneSurrogate = s.hasLoneSurrogate || !isValid
 	return content
 }
 
-// Skip reads a value, and returns it as it is written.
-func (s *JSONScanner) Skip() []byte {
-	first := s.Peek()
-	start := s.at
-	switch first {
-	case '{', '[':
-		s.Elements(func([]byte) bool { return s.Skip() != nil })
-	case '"':
-		s.skipString()
-	case 't':
-		s.skipWord("true")
-	case 'f':
-		s.skipWord("false")
-	case 'n':
-		s.skipWord("null")
-	default:
-		s.skipNumber()
-	}
-	if s.Err != nil {
+// skip reads a value, and returns it as it is written.
+func (s *jsonScanner) skip() []byte {
+	if s.syntaxErr != nil {
 		return nil
 	}
-	return s.data[start:s.at:s.at]
-}
-
-func (s *JSONScanner) skipString() (hasEscapes bool) {
-	data, at := s.data, s.at+1
-	for at < len(data) && data[at] >= ' ' {
-		switch data[at] {
-		case '"':
-			s.at = at + 1
-			return hasEscapes
-		case '\\':
-			_, size := readEscape(data[at:])
-			if size == 0 {
-				s.at = at + 1
-				s.fail()
-				return false
-			}
-			at, hasEscapes = at+size, true
-		default:
-			at++
-		}
+	value, err := s.decoder.ReadValue()
+	if err != nil {
+		s.syntaxErr = err
+		return nil
 	}
-	s.at = at
-	s.fail()
-	return false
-}
-
-func (s *JSONScanner) skipWord(word string) {
-	if !bytes.HasPrefix(s.data[s.at:], []byte(word)) {
-		s.fail()
-		return
-	}
-	s.at += len(word)
-}
-
-func (s *JSONScanner) skipNumber() {
-	s.accept('-')
-	if !s.accept('0') {
-		s.skipDigits()
-	}
-	if s.accept('.') {
-		s.skipDigits()
-	}
-	if s.accept('e') || s.accept('E') {
-		_ = s.accept('+') || s.accept('-')
-		s.skipDigits()
-	}
-}
-
-// accept reads the next byte if it is c.
-func (s *JSONScanner) accept(c byte) bool {
-	if s.at == len(s.data) || s.data[s.at] != c {
-		return false
-	}
-	s.at++
-	return true
-}
-
-// skipDigits reads at least one digit.
-func (s *JSONScanner) skipDigits() {
-	start := s.at
-	for s.at < len(s.data) && '0' <= s.data[s.at] && s.data[s.at] <= '9' {
-		s.at++
-	}
-	if s.at == start {
-		s.fail()
-	}
+	// The decoder's own slice is valid only until its next call.
+	end := int(s.decoder.InputOffset())
+	return s.data[end-len(value) : end : end]
 }

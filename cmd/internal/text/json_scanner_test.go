@@ -11,10 +11,10 @@ func TestJSONScannerAgreesWithEncodingJSON(t *testing.T) {
 	pieces := strings.Fields(`{ } [ ] , : " "a" "a": "\n" "\u00e9" "\ud83d\ude00" "\u+123" "\u12" "\x" \ 0 1 - . e E + true tru false null é`)
 	pieces = append(pieces, "", " ", "\t", "\x00", "\"\x01\"", "1e", "1.")
 	check := func(document string) {
-		s := NewJSONScanner([]byte(document))
-		got := s.Text()
-		if isValid := s.Err == nil && s.IsAtEnd(); isValid != json.Valid([]byte(document)) {
-			t.Fatalf("%.100q: got valid %v and error %v", document, isValid, s.Err)
+		s := newJSONScanner([]byte(document))
+		got := s.text()
+		if isValid := s.syntaxErr == nil && s.isAtEnd(); isValid != json.Valid([]byte(document)) {
+			t.Fatalf("%.100q: got valid %v and error %v", document, isValid, s.syntaxErr)
 		}
 		var want *string
 		if json.Unmarshal([]byte(document), &want) == nil && want != nil && utf8.ValidString(document) && string(got) != *want {
@@ -30,7 +30,7 @@ func TestJSONScannerAgreesWithEncodingJSON(t *testing.T) {
 			}
 		}
 	}
-	for _, depth := range []int{maxJSONDepth, maxJSONDepth + 1} {
+	for _, depth := range []int{10_000, 10_001} {
 		check(strings.Repeat("[", depth) + strings.Repeat("]", depth))
 	}
 }
