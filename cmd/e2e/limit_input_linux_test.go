@@ -80,7 +80,7 @@ func TestRealBatchThatExpandsIsRejected(t *testing.T) {
 		}
 	}
 	stdout, stderr, code := runCapped(t, `consume orders -e -b "$1"`, b.address())
-	if stdout != "first\n" || code != 1 || !strings.Contains(stderr, "than the limit of 1073741824 bytes") {
+	if stdout != "first\n" || code != 1 || !strings.Contains(stderr, "than the limit of 1073741824 bytes\n") {
 		t.Errorf("consume: got %q, exit code %d and %.300q, want the first record and the limit", stdout, code, stderr)
 	}
 	stdout, stderr, _ = runCapped(t, `topic trim orders --to -1 --dry-run --output json -b "$1"`, b.address())

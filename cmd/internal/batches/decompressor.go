@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 	"unsafe"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -53,14 +54,26 @@ type stream struct {
 // earlier, as after a poll that timed out, would let a response that is being decoded grow further.
 func (d *Decompressor) Refill(polled kgo.Fetches) {
 	isRejected := func(e kgo.FetchError) bool { return errors.Is(e.Err, ErrBudget) }
-	if d.used.Load() >= d.Budget && (!polled.Empty() || slices.ContainsFunc(polled.Errors(), isRejected)) {
+	if d.isUsedUp() && (!polled.Empty() || slices.ContainsFunc(polled.Errors(), isRejected)) {
 		d.used.Store(0)
 	}
 }
 
+func (d *Decompressor) isUsedUp() bool { return d.Budget > 0 && d.used.Load() >= d.Budget }
+
+// Backoff is the kgo.RetryBackoffFn of a consumer with a Budget. franz-go backs off after every
+// fetch that ends in an error, but ErrBudget needs only the next poll. Otherwise the delay doubles
+// from 250 ms to 5 s, like the default.
+func (d *Decompressor) Backoff(failures int) time.Duration {
+	if d.isUsedUp() {
+		return 10 * time.Millisecond
+	}
+	return min(125*time.Millisecond<<min(max(failures, 1), 6), 5*time.Second)
+}
+
 // Decompress returns the uncompressed records of a batch. It may be called concurrently.
 func (d *Decompressor) Decompress(src []byte, codec kgo.CompressionCodecType) ([]byte, error) {
-	if d.Budget > 0 && d.used.Load() >= d.Budget {
+	if d.isUsedUp() {
 		return nil, ErrBudget
 	}
 	s, ok := d.streams.Get().(*stream)

@@ -302,7 +302,7 @@ func consume(p *cli.Program, f consumeFlags, topics []string) int {
 	tracker := &brokerTracker{}
 	options := []kgo.Opt{
 		kgo.KeepControlRecords(), kgo.FetchIsolationLevel(level), kgo.FetchMaxWait(pollTimeout), kgo.WithHooks(tracker),
-		kgo.WithDecompressor(decompressor),
+		kgo.WithDecompressor(decompressor), kgo.RetryBackoffFn(decompressor.Backoff),
 	}
 	m := newAssignment()
 	if f.shareGroup != "" {

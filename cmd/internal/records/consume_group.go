@@ -207,9 +207,7 @@ func (c *consumer) runGroup(m *assignment, ranges client.OffsetRanges) error {
 		// From the poll until AllowRebalance no partition is revoked, and the offsets of the polled
 		// partitions were fetched before their records.
 		fetches := c.poll()
-		if err := c.fetchError(fetches); err != nil {
-			return err
-		}
+		fetchErr := c.fetchError(fetches)
 		if err := c.seekToFetchedOffsets(ranges); err != nil && c.session.Ctx.Err() == nil {
 			return err
 		}
@@ -233,6 +231,9 @@ func (c *consumer) runGroup(m *assignment, ranges client.OffsetRanges) error {
 		c.session.AllowRebalance()
 		if last {
 			return nil
+		}
+		if fetchErr != nil {
+			return fetchErr
 		}
 		// If the commit fails, a rebalance is in progress or the coordinator is unavailable.
 		if c.ends != nil && m.isAtEnd(c.ends) && c.session.CommitMarkedOffsets(c.session.Ctx) == nil {

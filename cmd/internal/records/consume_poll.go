@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -48,15 +49,16 @@ func (c *consumer) runStandalone() error {
 			return nil
 		}
 		fetches := c.poll()
-		if err := c.fetchError(fetches); err != nil {
-			return err
-		}
+		fetchErr := c.fetchError(fetches)
 		for iter := fetches.RecordIter(); !iter.Done(); {
 			if _, last := c.printRecord(iter.Next()); last {
 				return nil
 			}
 		}
 		c.out.Flush()
+		if fetchErr != nil {
+			return fetchErr
+		}
 		if err := c.afterPoll(); err != nil {
 			return err
 		}
@@ -81,6 +83,11 @@ func (c *consumer) notify(format string, args ...any) {
 	c.p.Logf("%s: %s", consumePath, fmt.Sprintf(format, args...))
 }
 
+// skipAdvice ends franz-go's error for a batch that it cannot decode. It addresses programmers.
+const skipAdvice = "; use SetOffsets to move past it"
+
+// fetchError returns the error that ends the command. The poll's records precede it, so the caller
+// prints them first.
 func (c *consumer) fetchError(fetches kgo.Fetches) error {
 	group := cmp.Or(c.flags.group, c.flags.shareGroup)
 	for _, e := range fetches.Errors() {
@@ -94,6 +101,8 @@ func (c *consumer) fetchError(fetches kgo.Fetches) error {
 			c.isGroupLost = true
 		case group != "" && e.Topic == "":
 			return groupError(group, e.Err)
+		case strings.HasSuffix(e.Err.Error(), skipAdvice): // the text names the partition and offset
+			return errors.New(strings.TrimSuffix(e.Err.Error(), skipAdvice))
 		default:
 			return fmt.Errorf("%s[%d]: %w", e.Topic, e.Partition, client.BrokerError(e.Err, ""))
 		}

@@ -50,9 +50,7 @@ func (c *consumer) runShareGroup() error {
 	defer c.leaveShareGroup()
 	for c.session.Ctx.Err() == nil && c.out.Err == nil {
 		fetches := c.poll()
-		if err := c.fetchError(fetches); err != nil {
-			return err
-		}
+		fetchErr := c.fetchError(fetches)
 		last := false
 		var printed []*kgo.Record
 		for iter := fetches.RecordIter(); !iter.Done(); {
@@ -72,6 +70,9 @@ func (c *consumer) runShareGroup() error {
 			c.session.MarkAcks(kgo.AckAccept, printed...)
 		} else if len(printed) > 0 {
 			c.session.MarkAcks(kgo.AckRelease, printed...)
+		}
+		if fetchErr != nil && !last {
+			return fetchErr
 		}
 		c.isAtEnd = c.flags.exitAtEnd && c.idle >= c.shareIdleTimeout()
 		if last || c.isAtEnd {
