@@ -9,7 +9,7 @@ from pytest_barnabas._process import BarnabasError, _find_binary
 
 _VIOLATION = 6  # the exit code
 
-_Word = str | int | os.PathLike[str]
+type _Word = str | int | os.PathLike[str]
 
 
 def chaos(*program: str | os.PathLike[str], **flags: _Word | Sequence[_Word]) -> str:

@@ -1,12 +1,10 @@
 """A client of the fault API, which docs/FAULTS.md describes."""
 
-from __future__ import annotations
-
 import http.client
 import json
 from collections.abc import Mapping
 from contextlib import closing
-from typing import Any
+from typing import Any, Self
 from urllib.parse import urlencode
 
 from pytest_barnabas._process import TIMEOUT, BarnabasError, Process
@@ -30,7 +28,7 @@ class Cluster:
             flags.append("--schema-registry=127.0.0.1:0")
         self._process = Process(["--listen=127.0.0.1:0", f"--brokers={brokers}", *flags])
 
-    def __enter__(self) -> Cluster:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *exception: object) -> None:

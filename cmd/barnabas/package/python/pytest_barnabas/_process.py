@@ -69,7 +69,7 @@ class Process:
             self.schema_registry_url: str | None = ready.get("schema_registry_url")
             self.api_address: str = ready["faults"]["address"]
             self.api_token: str = ready["faults"]["token"]
-        except (ValueError, LookupError, TypeError):
+        except ValueError, LookupError, TypeError:
             self._stop()
             raise self.failure(f"{binary} did not start") from None
         except BaseException:

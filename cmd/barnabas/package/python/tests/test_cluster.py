@@ -1,5 +1,6 @@
 """Tests the installed wheel. .ci/parts/41-fixtures runs them outside the checkout."""
 
+import ctypes
 import json
 import os
 import re
@@ -160,12 +161,15 @@ def test_broker_exits_when_its_parent_is_killed(tmp_path: Path) -> None:
         env=os.environ | {"TMPDIR": str(tmp_path)},
     ) as parent:
         assert parent.stdout
-        broker = os.pidfd_open(int(parent.stdout.readline()))
+        pid = int(parent.stdout.readline())
+        # Portable builds of Python lack os.pidfd_open.
+        broker = ctypes.CDLL(None, use_errno=True).pidfd_open(pid, 0)
+        assert broker >= 0, os.strerror(ctypes.get_errno())
         assert list(tmp_path.iterdir())
         parent.kill()
         exited, _, _ = select.select([broker], [], [], 30)
         if not exited:
-            signal.pidfd_send_signal(broker, signal.SIGKILL)
+            os.kill(pid, signal.SIGKILL)
         os.close(broker)
     assert exited
     assert not list(tmp_path.iterdir())

@@ -23,9 +23,9 @@ final class BarnabasExtension implements ParameterResolver, AfterEachCallback, A
     public Cluster resolveParameter(ParameterContext parameter, ExtensionContext context) {
         AnnotatedElement element = annotatedElement(context);
         Barnabas options = annotation(element).orElseThrow();
-        return context.getStore(NAMESPACE).getOrComputeIfAbsent(
+        return context.getStore(NAMESPACE).computeIfAbsent(
                 element,
-                key -> Cluster.start(options.brokers(), options.schemaRegistry(), options.configs()),
+                _ -> Cluster.start(options.brokers(), options.schemaRegistry(), options.configs()),
                 Cluster.class);
     }
 
@@ -42,12 +42,7 @@ final class BarnabasExtension implements ParameterResolver, AfterEachCallback, A
     private static void close(ExtensionContext context) {
         ExtensionContext.Store store = context.getStore(NAMESPACE);
         AnnotatedElement element = annotatedElement(context);
-        Cluster cluster;
-        try {
-            cluster = store.get(element, Cluster.class);
-        } catch (BarnabasException failedStart) {
-            return; // the store repeats the exception that resolveParameter has thrown
-        }
+        Cluster cluster = store.get(element, Cluster.class); // null after a failed start
         if (cluster != null && context.getExecutionException().isPresent()) {
             System.err.println("barnabas log of " + context.getDisplayName() + ":\n" + cluster.log());
         }

@@ -82,7 +82,7 @@ final class BrokerProcess {
         isClosed = true;
         try {
             child.getOutputStream().close();
-        } catch (IOException e) {
+        } catch (IOException _) {
             child.destroyForcibly();
         }
         // Unlike waitFor, join also completes in a test that was interrupted by its timeout.
@@ -94,9 +94,7 @@ final class BrokerProcess {
 
     private static <T> Future<T> inBackground(Callable<T> work) {
         FutureTask<T> task = new FutureTask<>(work);
-        Thread thread = new Thread(task, "barnabas-output");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().name("barnabas-output").daemon().start(task);
         return task;
     }
 
@@ -104,10 +102,10 @@ final class BrokerProcess {
     private static <T> T await(Future<T> result) {
         try {
             return result.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-        } catch (InterruptedException e) {
+        } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
             return null;
-        } catch (ExecutionException | TimeoutException e) {
+        } catch (ExecutionException | TimeoutException _) {
             return null;
         }
     }
