@@ -1,5 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Flink, for ../../kafka/kafka.bash. jars.sha256 pins the resulting jars. -->
+<!-- Flink, for ../../kafka/kafka.bash. jars.sha256 pins the resulting jars.
+     The Kafka connector is built for Flink 2.2. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>barnabas</groupId>
