@@ -74,6 +74,6 @@ python_linters() {
 	linters=$cached_dir/bin
 }
 
-install_python_package() { # PACKAGE… DIR
-	python3 -m venv "${!#}" && "${!#}/bin/pip" install -q --disable-pip-version-check "${@:1:$#-1}"
+install_python_package() { # PACKAGE… DIR; venv_python selects another interpreter
+	"${venv_python:-python3}" -m venv "${!#}" && "${!#}/bin/pip" install -q --disable-pip-version-check "${@:1:$#-1}"
 }

@@ -24,15 +24,22 @@ prepare_java() { # CLASS POM-DIRECTORY
 	program=(java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp "$cached_dir:$jars/*" "$1")
 }
 
+# Quix Streams requires confluent-kafka below 2.16, which has no build for Python 3.15, so these
+# services run on the Python of .python-version. The stall in docs/CHAOS.md is that of 2.12.2.
 framework_python() {
-	local pinned=(quixstreams==3.28.1 confluent-kafka==2.12.2 faststream==0.7.8 aiokafka==0.14.0)
-	python3 -c 'import ensurepip' 2>/dev/null || need pip3 python3-venv
-	cached "frameworks-python-$({ python3 --version; echo "${pinned[@]}"; } | digest)" install_python_package "${pinned[@]}"
+	local pinned=(quixstreams==3.28.2 confluent-kafka==2.12.2 faststream==0.7.9 aiokafka==0.15.0) version interpreter
+	version=$(<"$frameworks/.python-version")
+	if ! interpreter=$(env -C "$frameworks" "python$version" -c 'import ensurepip, sys; print(sys.executable)' 2>/dev/null); then
+		cached "python-$version" install_conda_package "python=$version"
+		interpreter=$cached_dir/env/bin/python3
+	fi
+	venv_python=$interpreter cached "frameworks-python-$({ "$interpreter" --version; echo "${pinned[@]}"; } | digest)" \
+		install_python_package "${pinned[@]}"
 	python=$cached_dir/bin/python
 }
 
 prepare_nest() {
-	local pinned=(@nestjs/{common,core,microservices}@11.2.12 kafkajs@2.2.4 reflect-metadata@0.2.2 rxjs@7.8.2)
+	local pinned=(@nestjs/{common,core,microservices}@12.9.0 kafkajs@2.2.4 reflect-metadata@0.2.2 rxjs@7.8.2)
 	need node
 	need npm
 	cached "frameworks-node-$(echo "${pinned[@]}" | digest)" \
