@@ -150,12 +150,10 @@ func (d *Diff) touches(b Branch) bool {
 
 // Changed reports for each branch whether the diff touches it.
 func (c *Checkout) Changed(branches []Branch, d *Diff) ([]bool, error) {
-	isChanged := make([]bool, len(branches))
-	for i, b := range branches {
-		if _, err := c.source(b); err != nil {
-			return nil, err
-		}
+	extents, err := c.extents(branches)
+	isChanged := make([]bool, len(extents))
+	for i, b := range extents {
 		isChanged[i] = d.touches(b)
 	}
-	return isChanged, nil
+	return isChanged, err
 }

@@ -26,7 +26,10 @@ func Append(n int) string {
 	if n == 9 {
 		return "never"
 	}
-	return audit(decode())
+	s := decode()
+
+	// Go's coverage begins another block here.
+	return audit(s)
 }
 `
 
@@ -142,7 +145,7 @@ func TestReport(t *testing.T) {
 	must(t, r.WriteHTML(&page))
 	wantText(t, &page, `<mark class="rare">return &#34;&lt;script&gt;once&#34;</mark>`, `<i>12</i><b> 0</b>`)
 
-	changed := &Diff{Revision: "main", changed: parseHunks("+++ core/log/log.go\n@@ -3 +13 @@\n@@ -20,2 +14,0 @@\n")}
+	changed := &Diff{Revision: "main", changed: parseHunks("+++ core/log/log.go\n@@ -3 +13 @@\n@@ -20,2 +17,0 @@\n")}
 	r, err = c.Report(counts, Selection{MinRuns: 2, Diff: changed})
 	must(t, err)
 	wantText(t, r.Headline(), "50.0% of the 2 branches that changed since main")

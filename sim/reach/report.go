@@ -66,12 +66,15 @@ func (c *Checkout) Report(counts *Counts, s Selection) (*Report, error) {
 		r.Since = s.Diff.Revision
 	}
 	packages := map[string]Summary{}
-	for i, b := range counts.Branches {
-		lines, err := c.source(b)
-		if err != nil {
-			return nil, err
+	extents, err := c.extents(counts.Branches)
+	if err != nil {
+		return nil, err
+	}
+	for i, b := range extents {
+		if b.Statements == 0 {
+			continue
 		}
-		name, text, runs := path.Dir(b.File), lines[b.Start.Line-1], counts.Executed[i]
+		name, text, runs := path.Dir(b.File), c.lines[b.File][b.Start.Line-1], counts.Executed[i]
 		isSelected := (s.Package == "" || s.Package == name) && (s.Diff == nil || s.Diff.touches(b))
 		if !isSelected || mutantBranch.MatchString(text) {
 			continue
