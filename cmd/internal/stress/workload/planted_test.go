@@ -53,7 +53,7 @@ var (
 		"no-deduplication": {Producers, editRecords(Producers, withoutProducerID), "duplicate: producers-0", nil},
 		"zero-offset":      {Producers, editAcks(func(p *produced) { p.BaseOffset = 0 }), "inconsistent-offsets: producers-0", nil},
 		"offset-reuse":     {Producers, editAcks(func(p *produced) { p.BaseOffset-- }), "inconsistent-offsets: producers-0", nil},
-		"reordered-fetch":  {Producers, editFetches(Producers, byReaders, reverseBatches), "poll-skip: producers-0", nil},
+		"reordered-fetch":  {Producers, editFetches(Producers, byReaders, reverseBatches), "corrupt-batch: producers-0", nil},
 		"corrupt-batch":    {Producers, editFetches(Producers, byReaders, flipBit), "corrupt-batch: producers-0", nil},
 		"stale-end-offset": {Producers, on(staleEnd), "stale-end: producers-0", nil},
 

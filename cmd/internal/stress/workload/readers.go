@@ -74,9 +74,10 @@ func (r *Recorder) fetchFrom(ctx context.Context, c *cursor, state partitionStat
 	return r.screen(c.partition, fetched.Records), nil
 }
 
-// noteInvalidBatch blames the broker only for a wrong CRC. Any other error may be the client's.
-func (r *Recorder) noteInvalidBatch(c *cursor, broker int32, batches []byte, err error) {
-	if !slices.ContainsFunc(splitBatches(batches), hasWrongCRC) {
+// noteInvalidBatch blames the broker only for a wrong CRC, or for batches that overlap or are out of
+// order. Any other error may be the client's.
+func (r *Recorder) noteInvalidBatch(c *cursor, broker int32, raw []byte, err error) {
+	if batches := splitBatches(raw); !slices.ContainsFunc(batches, hasWrongCRC) && hasAscendingOffsets(batches) {
 		r.addDoubt("broker %d has served an invalid batch of %s: %v", broker, c.name, err)
 		return
 	}

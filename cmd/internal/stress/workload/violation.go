@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"hash/crc32"
 	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // The kinds of a Violation, besides those of the trials.
@@ -58,4 +60,20 @@ func checksum(batch []byte) uint32 {
 
 func hasWrongCRC(batch []byte) bool {
 	return batch[batchMagicAt] == 2 && binary.BigEndian.Uint32(batch[batchCRCAt:]) != checksum(batch)
+}
+
+// hasAscendingOffsets reports whether each batch begins after the last offset of the one before it.
+func hasAscendingOffsets(batches [][]byte) bool {
+	var next int64
+	for _, raw := range batches {
+		var batch kmsg.RecordBatch
+		if raw[batchMagicAt] != 2 || batch.ReadFrom(raw) != nil {
+			continue
+		}
+		if batch.FirstOffset < next {
+			return false
+		}
+		next = batch.FirstOffset + int64(batch.LastOffsetDelta) + 1
+	}
+	return true
 }
