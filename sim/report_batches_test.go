@@ -38,7 +38,7 @@ func runMeasured(t *testing.T, lines, acks string, o Options) Result {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.Extensions.Variants = []Variant{{Name: "no-failover", Elect: func(Election) int32 { return NoLeader }}}
+	o.Extensions.Variants = []Variant{{Name: "no-failover", ElectsAlways: true, Elect: func(Election) int32 { return NoLeader }}}
 	return RunPlan(p, o)
 }
 
