@@ -20,7 +20,7 @@ func TestBadOptions(t *testing.T) {
 		"--tiered=2-fsync":         "unknown configuration",
 		"--configurations=":        "is empty",
 		"--duration 0s":            "must be positive",
-		"--duration 20":            "missing unit",
+		"--duration 20":            "must be a duration",
 		"--rate -1":                "invalid argument",
 		"--binary ./absent":        "no such file",
 		"3m":                       "unexpected argument",

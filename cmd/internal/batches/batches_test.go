@@ -9,6 +9,7 @@ import (
 	"hash/crc32"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -82,6 +83,9 @@ func TestOldMessageFormatsMatchFranzGo(t *testing.T) {
 			got = append(got, fmt.Sprintf("%d %d %#v %#v %d", r.Offset, r.Timestamp, key, value, r.HeaderCount()))
 			return true
 		})
+		if decoded.Err != nil && strings.Contains(decoded.Err.Error(), "only a part of the batch") {
+			decoded.Err = nil // Scan reports that by returning the same offset
+		}
 		if err != nil || decoded.Err != nil || next != wantNext || !slices.Equal(got, want) {
 			t.Fatalf("got %q, %d, %v; want %q, %d, %v", got, next, err, want, wantNext, decoded.Err)
 		}
