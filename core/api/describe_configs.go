@@ -27,8 +27,7 @@ const configResourceCost = 16
 //   - Broker configs that cannot change at run time are read-only.
 //   - The documentation of the durability config states the guarantee on this broker's disk, which
 //     no Kafka request otherwise exposes.
-//   - A resource that is listed twice gets INVALID_REQUEST the second time, to bound the size of
-//     the response.
+//   - Package wire has merged the resources that were listed twice, which bounds the response.
 //   - Passwords are null and marked sensitive. So are unknown configs, which might be passwords.
 //   - Configs that have no effect here are still returned, as Kafka would: always for topics
 //     and this broker, otherwise only if set.
@@ -38,26 +37,19 @@ const configResourceCost = 16
 //   - A topic of a recovered cluster also has history.Clock, but only if the request names it.
 func (h *Handlers) describeConfigs(t *task.Task, r *wire.Request, m *protocol.DescribeConfigsRequest) {
 	response := &protocol.DescribeConfigsResponse{Results: make([]protocol.DescribeConfigsResult, len(m.Resources))}
-	named := make(map[metadata.Resource]bool)
 	for i := range m.Resources {
 		requested, row := &m.Resources[i], &response.Results[i]
 		row.ResourceType, row.ResourceName = requested.ResourceType, requested.ResourceName
-		key := metadata.ResourceOf(requested.ResourceType, requested.ResourceName)
-		if isSharePartitionsQuery(requested) && !named[key] {
-			named[key] = true
+		if isSharePartitionsQuery(requested) {
 			h.describeSharePartitions(t, r, row)
 			continue
 		}
-		if requested.ResourceType == metadata.ResourceBrokerLogger && !named[key] {
-			named[key] = true
+		if requested.ResourceType == metadata.ResourceBrokerLogger {
 			*row = h.loggers().describe(h.Guard, r, requested)
 			continue
 		}
 		all, err := h.resourceConfigs(r, requested)
-		if named[key] {
-			err = fmt.Errorf("%w: resource %q appears more than once in the request", protocol.ErrInvalidRequest, requested.ResourceName)
-		}
-		if named[key] = true; err != nil {
+		if err != nil {
 			row.ErrorCode, row.ErrorMessage = errorCode(err)
 			continue
 		}
