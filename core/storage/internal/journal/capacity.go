@@ -30,7 +30,7 @@ func (j *Journal) exceedsLimit(number uint32) bool {
 // no room for another segment. Control entries never wait and may exceed the limit, because only a
 // checkpoint frees a full journal, and it waits for the commits before it.
 func (j *Journal) CheckCapacity(size int) error {
-	return j.checkCapacity(size, j.options.BytesMax/16, false)
+	return j.checkCapacity(size, j.options.BytesMax/16, j.options.SegmentBytes, false)
 }
 
 // CheckOffsetsCapacity is CheckCapacity for consumer offset commits. They may use half of the
@@ -38,7 +38,7 @@ func (j *Journal) CheckCapacity(size int) error {
 // that is all but half a segment.
 func (j *Journal) CheckOffsetsCapacity(size int) error {
 	fitsSpare := j.Starved() && j.allocatedBytes()-2*(size+j.reservedBytes) >= j.options.SegmentBytes/2
-	return j.checkCapacity(size, j.options.BytesMax/32, fitsSpare)
+	return j.checkCapacity(size, j.options.BytesMax/32, j.options.SegmentBytes/2, fitsSpare)
 }
 
 // allocatedBytes returns the space after the next commit's position in the segments that exist.
@@ -50,9 +50,10 @@ func (j *Journal) allocatedBytes() int {
 	return left
 }
 
-// checkCapacity checks whether size bytes can be appended while leaving the given reserve free.
-// fitsSpare is set if they may be appended even though no further segment can be created.
-func (j *Journal) checkCapacity(size, kept int, fitsSpare bool) error {
+// checkCapacity checks whether size bytes can be appended while leaving kept bytes of the size limit
+// and keptOnDisk bytes of the files free. fitsSpare is set if they may be appended even though no
+// further segment can be created.
+func (j *Journal) checkCapacity(size, kept, keptOnDisk int, fitsSpare bool) error {
 	if j.failure != nil {
 		return fmt.Errorf("%w: %w", ErrOffline, j.failure)
 	}
@@ -70,5 +71,35 @@ func (j *Journal) checkCapacity(size, kept int, fitsSpare bool) error {
 		return fmt.Errorf("%w: %d of journal.max.bytes=%d are in use and await writeback; is the disk slow?",
 			ErrBusy, j.BytesUsed(), j.options.BytesMax)
 	}
-	return nil
+	if fitsSpare {
+		return nil
+	}
+	return j.checkAllocated(size, keptOnDisk)
+}
+
+// errAllocating is the ErrBusy returned while the segment for an entry is being created.
+var errAllocating = fmt.Errorf("%w: its next segment is being created; is the disk slow?", ErrBusy)
+
+// checkAllocated admits an entry only into files that exist, and otherwise has another segment
+// created. A slow disk may turn out to be full long after that began. The commits that had queued up
+// meanwhile would use up the spare, and then block the entries that free space (rule J14).
+func (j *Journal) checkAllocated(size, kept int) error {
+	left := j.allocatedBytes() - size - j.reservedBytes
+	if rest := j.segmentBytes(j.position.Segment) - int(j.position.Position); size > rest {
+		left -= rest // an entry does not span segments
+	}
+	for _, s := range j.files.spares {
+		left += int(s.bytes)
+	}
+	if len(j.files.spares) == 0 {
+		kept /= 2 // so that the first records after a start need not wait for the spare
+	}
+	if left >= kept {
+		return nil
+	}
+	j.files.isAwaited = true
+	if next := j.files.first + uint32(len(j.files.segments)); !j.exceedsLimit(next) {
+		j.prepareSegment(next)
+	}
+	return errAllocating
 }

@@ -132,6 +132,7 @@
 // Control entries never wait and may exceed the journal's size limit, which also rises if a
 // metadata batch needs larger segments. Segments beyond the limit are removed once they are
 // recycled. One spare segment is reserved for a full disk, and coordinators and markers may use
-// half of that too. Produce requests wait while writeback lags, and fail when the disk is full.
+// half of that too. Data is admitted only into segments that exist, so queued commits cannot use up
+// the spare. Produce requests wait while writeback lags, and fail when the disk is full.
 // Why: a full journal must accept the entry that frees space.
 package journal

@@ -105,7 +105,7 @@ func (j *Journal) OnMarks(f func(Marks)) { j.callbacks.onMarks = f }
 func (j *Journal) OnFailure(f func(error)) { j.callbacks.onFailure = f }
 
 // OnCapacity registers f to be called when the result of CheckCapacity may have changed, because
-// segments were recycled or the disk is full.
+// segments were created or recycled, or the disk is full.
 func (j *Journal) OnCapacity(f func()) { j.callbacks.onCapacity = f }
 
 // OnShortage registers f to be called with the error whenever creating a segment or writing a

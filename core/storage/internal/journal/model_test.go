@@ -134,7 +134,8 @@ func (m *model) appendSome(t *rapid.T) {
 	sizes := rapid.SliceOfN(rapid.SampledFrom(m.sizes), 1, 4).Draw(t, "sizes")
 	m.step(func() {
 		for _, size := range sizes {
-			if m.journal.CheckCapacity(max(size, 0)+200) == nil {
+			// Control entries do not wait for their segment, so neither do these.
+			if err := m.journal.CheckCapacity(max(size, 0) + 200); err == nil || errors.Is(err, errAllocating) {
 				m.append(&m.issued, size)
 			}
 		}

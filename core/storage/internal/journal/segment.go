@@ -32,6 +32,7 @@ type segmentFiles struct {
 	onPrepare       func(*task.Task) // runPrepareSegment, bound once
 	pacer           iosched.Pacer    // of zero-filling
 	spareAdded      *task.Signal     // ends the wait of runPrepareSegment for space
+	isAwaited       bool             // an entry was not admitted for lack of a segment
 	isSpaceWithheld bool             // see WithholdSpace
 	replenishing    bool             // a spare is being created
 	starved         error            // why there is no next segment, or nil
@@ -139,7 +140,7 @@ const minZeroFillRate = 16 << 20
 func (j *Journal) zeroFill(t *task.Task, s *segment, zeros []byte, at int) error {
 	isBehind := func() bool {
 		return s.number != spareNumber &&
-			(j.position.Segment >= s.number || int(j.position.Position) > (int(s.bytes)+at)/2)
+			(j.files.isAwaited || j.position.Segment >= s.number || int(j.position.Position) > (int(s.bytes)+at)/2)
 	}
 	isReserve := s.number == spareNumber || j.position.Segment == 1
 	mustHurry := func() bool { return isReserve || isBehind() || j.closed || j.Starved() }

@@ -63,7 +63,7 @@ func (j *Journal) CheckMetadataCapacity(size int) error {
 			j.options.BytesMax, minimum)
 		j.options.BytesMax = minimum
 	}
-	return j.checkCapacity(size, 0, false)
+	return j.checkCapacity(size, 0, 0, false)
 }
 
 // growth tracks increases of the segment size.

@@ -21,15 +21,25 @@ func growableOptions() Options {
 	return o
 }
 
+// retryCapacity repeats CheckCapacity after each call of OnCapacity for a second, as a waiting
+// request does, and returns the last result.
+func (r *harness) retryCapacity(size int) (err error) {
+	check := func() { err = r.journal.CheckCapacity(size) }
+	r.step(func() {
+		r.journal.OnCapacity(func() { r.loop.Later(check) })
+		check()
+	})
+	r.advance(time.Second)
+	return err
+}
+
 // A batch larger than a segment waits for a larger segment. Other batches do not wait.
 func TestSegmentsGrowForALargeBatch(t *testing.T) {
 	r := newHarness(5, simdisk.PosixMin, growableOptions())
 	defer r.kernel.End()
 	r.mustOpen()
 	var issued history
-	waits := 0
 	r.step(func() {
-		r.journal.OnCapacity(func() { waits++ })
 		r.append(&issued, 100)
 		if err := r.journal.CheckCapacity(120_000); !errors.Is(err, ErrBusy) {
 			t.Errorf("at first: %v", err)
@@ -39,12 +49,11 @@ func TestSegmentsGrowForALargeBatch(t *testing.T) {
 		}
 		r.append(&issued, 20_000)
 	})
-	r.advance(time.Second)
 	for range 3 {
+		if err := r.retryCapacity(120_000); err != nil {
+			t.Fatalf("after a second: %v", err)
+		}
 		r.step(func() {
-			if err := r.journal.CheckCapacity(120_000); err != nil || waits == 0 {
-				t.Fatalf("after a second, and %d calls: %v", waits, err)
-			}
 			r.append(&issued, 119_000)
 			r.append(&issued, 100)
 		})
@@ -119,13 +128,9 @@ func TestSegmentsDoNotGrowOnAFullDisk(t *testing.T) {
 	})
 	r.machine.SetCapacity(0)
 	r.advance(time.Second)
-	r.step(func() { _ = r.journal.CheckCapacity(120_000) })
-	r.advance(time.Second)
-	r.step(func() {
-		if err := r.journal.CheckCapacity(120_000); err != nil {
-			t.Errorf("with space: %v", err)
-		}
-	})
+	if err := r.retryCapacity(120_000); err != nil {
+		t.Errorf("with space: %v", err)
+	}
 }
 
 // A failed growth whose batch was never retried does not reject a batch long after the shortage.
@@ -139,13 +144,8 @@ func TestStaleGrowthShortageIsNotReported(t *testing.T) {
 	r.advance(time.Second)
 	r.machine.SetCapacity(0)
 	r.advance(growthShortageTimeout)
-	for _, want := range []error{ErrBusy, nil} {
-		r.step(func() {
-			if err := r.journal.CheckCapacity(120_000); !errors.Is(err, want) {
-				t.Errorf("capacity after space was freed: got %v, want %v", err, want)
-			}
-		})
-		r.advance(time.Second)
+	if err := r.retryCapacity(120_000); err != nil {
+		t.Errorf("capacity after space was freed: %v", err)
 	}
 }
 

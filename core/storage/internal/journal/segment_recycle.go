@@ -57,6 +57,10 @@ func (j *Journal) runPrepareSegment(t *task.Task) {
 	j.files.preparing = 0
 	j.files.segments = append(j.files.segments, s)
 	j.submit()
+	if j.files.isAwaited {
+		j.files.isAwaited = false
+		j.callbacks.notifyCapacity()
+	}
 }
 
 // createNextSegment reuses a spare or creates a new segment. The last spare is reserved for a full

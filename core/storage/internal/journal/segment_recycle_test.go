@@ -73,3 +73,32 @@ func TestSparesBeyondTheSizeLimitAreRemoved(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// Entries arrive faster than the disk can report that it is full (rule J14).
+func TestQueuedCommitsLeaveTheSpareToControlEntries(t *testing.T) {
+	larger := smallOptions
+	larger.BytesMax *= 4
+	r := newHarness(1, simdisk.PosixMin, larger)
+	defer r.kernel.End()
+	r.mustOpen()
+	r.advance(time.Second)
+	r.machine.SetCapacity(r.machine.Used() + 2*int64(larger.SegmentBytes))
+	const size = 4 << 10
+	appended := &history{}
+	for i := 0; !r.journal.Starved() && i < 100; i++ {
+		r.step(func() {
+			for r.journal.CheckCapacity(size) == nil {
+				r.append(appended, size)
+			}
+		})
+		r.advance(10 * time.Millisecond)
+	}
+	if got := len(appended.items) * size; !r.journal.IsFull() || got < larger.SegmentBytes {
+		t.Fatalf("got %d bytes and a full disk %t, want more than a segment and true", got, r.journal.IsFull())
+	}
+	r.step(func() { r.append(appended, -1) })
+	r.advance(time.Second)
+	if got, want := r.journal.Marks().Durable, appended.items[len(appended.items)-1].sequence; got < want {
+		t.Errorf("durable commit: got %d, want %d, which has the vote", got, want)
+	}
+}
