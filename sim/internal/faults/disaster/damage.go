@@ -206,6 +206,7 @@ func (d *disaster) damageFile(n *node, file string) {
 	at := target.Block * env.BlockBytes
 	how := scenario.Pick(d, "rot", "rot", "rot", "unreadable", "misdirected write", "truncation", "removal", "directory removal")
 	n.tracef("has damage (%s) in block %d of %s", how, target.Block, file)
+	n.wasDamaged = true
 	switch how {
 	case "rot":
 		n.Disk.Rot(target, scenario.Pick(d, simdisk.FlipBit, simdisk.FlipBit, simdisk.ZeroSector, simdisk.ZeroBlock, simdisk.Noise))

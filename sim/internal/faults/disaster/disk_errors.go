@@ -1,6 +1,8 @@
 package disaster
 
 import (
+	"fmt"
+	"maps"
 	"slices"
 
 	"barnabas/core/env"
@@ -12,7 +14,7 @@ import (
 // Recoveries, imports, rebuilds and exports have hundreds of disk operations that no other run
 // executes. So in some disasters, the first operation from a place in the code may fail, or end the
 // process. Each restart then gets a little further. A failed operation has no effect, so these faults
-// release no record.
+// release no record, except as in releaseUncopied.
 
 // maxSiteFaults bounds the faults of one step of a disaster, and so its restarts.
 const maxSiteFaults = 24
@@ -64,4 +66,18 @@ func (d *disaster) onNewCallSite(n *node, kind simdisk.Kind) {
 	n.tracef("gets the error %q from a %v", err, kind)
 	n.Disk.Inject(simdisk.Rule{Effect: simdisk.FailBefore, Error: err, Times: 1, Until: d.now() + 1})
 	n.hadDiskError = true
+}
+
+// releaseUncopied no longer requires the records that a damaged node has found outside its journal,
+// and could not set aside because a fault made its disk full. A start needs no free space (rule J15).
+func (n *node) releaseUncopied(line string) {
+	var first, last int64
+	var log string
+	_, err := fmt.Sscanf(line, "uncommitted offsets %d to %d of %s are truncated without a copy", &first, &last, &log)
+	if err != nil || !n.hadDiskError || !n.wasDamaged {
+		return
+	}
+	maps.DeleteFunc(n.disaster.required, func(id recordID, _ requirement) bool {
+		return id.log == log && first <= id.offset && id.offset <= last
+	})
 }

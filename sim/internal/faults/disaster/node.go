@@ -40,6 +40,7 @@ type node struct {
 	failure    error // why it exits
 	// hadDiskError means that the simulator has failed a disk operation, which explains any failure.
 	hadDiskError bool
+	wasDamaged   bool   // by the disaster
 	advice       string // its latest log line that says what to do without a quorum
 }
 
@@ -144,6 +145,7 @@ func (n *node) isServing() bool { return n.isReady && n.failure == nil }
 func (n *node) logLine(line string) {
 	n.tracef("logs: %s", line)
 	n.rebuild.onLogLine(line)
+	n.releaseUncopied(line)
 	if strings.Contains(line, adviceRecoverQuorum) || strings.Contains(line, adviceClusterID) {
 		n.advice = line
 	}
