@@ -3,6 +3,7 @@
 package backup_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -182,11 +183,22 @@ func continueLoop(t *testing.T, p takenPoint) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	client := connect(t, b, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	// The restored inputs end at the last record or, if all were deleted, at the log start offset. New
+	// ones follow after a gap.
+	starts, err := kadm.NewClient(client).ListStartOffsets(ctx, "input")
+	check(t, cmp.Or(err, starts.Error()))
 	var last []*kgo.Record // one further input for each partition
 	for partition := range int32(inputPartitions) {
 		last = append(last, &kgo.Record{Topic: "input", Partition: partition})
 	}
 	check(t, client.ProduceSync(ctx, last...).FirstErr())
+	var ends [inputPartitions]int64
+	starts.Each(func(o kadm.ListedOffset) { ends[o.Partition] = o.Offset })
+	for _, r := range readCommitted(t, b, "input") {
+		if r.Offset < last[r.Partition].Offset {
+			ends[r.Partition] = r.Offset + 1
+		}
+	}
 	loop.repeat(10*time.Millisecond, func(ctx context.Context) { runLoop(ctx, kgo.SeedBrokers(b.Address())) })
 	for range time.Tick(20 * time.Millisecond) {
 		committed, err := kadm.NewClient(client).FetchOffsets(ctx, "loop")
@@ -203,12 +215,15 @@ func continueLoop(t *testing.T, p takenPoint) {
 		gotTable.apply(0, r.Key, r.Value)
 	}
 	for _, r := range last {
-		inputs += r.Offset
-		for offset := range r.Offset + 1 {
+		inputs += ends[r.Partition]
+		for offset := range ends[r.Partition] + 1 {
+			if offset == ends[r.Partition] {
+				offset = r.Offset
+			}
 			output, change := outputsOf(r.Partition, offset)
 			wantTable.apply(0, change.Key, change.Value)
 			if n := outputs[string(output.Value)]; n != 1 {
-				t.Errorf("outputs of input %s: got %d, want 1", output.Value, n)
+				t.Fatalf("outputs of input %s: got %d, want 1", output.Value, n)
 			}
 		}
 	}
