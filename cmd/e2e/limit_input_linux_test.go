@@ -83,6 +83,9 @@ func TestRealBatchThatExpandsIsRejected(t *testing.T) {
 	if stdout != "first\n" || code != 1 || !strings.Contains(stderr, "than the limit of 1073741824 bytes\n") {
 		t.Errorf("consume: got %q, exit code %d and %.300q, want the first record and the limit", stdout, code, stderr)
 	}
+	if stdout, stderr, code = runCapped(t, `consume orders -e --until 1 -b "$1"`, b.address()); stdout != "first\n" || code != 0 {
+		t.Errorf("consume up to the batch: got %q, exit code %d and %.300q, want the first record", stdout, code, stderr)
+	}
 	stdout, stderr, _ = runCapped(t, `topic trim orders --to -1 --dry-run --output json -b "$1"`, b.address())
 	if !strings.Contains(stdout, `"new_start":1`) {
 		t.Errorf("trim: got %q and %.300q, want a trim to offset 1", stdout, stderr)

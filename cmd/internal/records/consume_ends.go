@@ -80,6 +80,21 @@ func (e *endTracker) admit(record *kgo.Record) bool {
 	return true
 }
 
+// isFinishedBy reports whether nothing is left of a partition's range after the polled records.
+func (e *endTracker) isFinishedBy(polled kgo.Fetches, id partitionID) bool {
+	r := e.unread[id]
+	if r == nil {
+		return false
+	}
+	next := r.Start
+	polled.EachPartition(func(p kgo.FetchTopicPartition) {
+		if n := len(p.Records); n > 0 && id == (partitionID{p.Topic, p.Partition}) {
+			next = p.Records[n-1].Offset + 1
+		}
+	})
+	return next >= r.End
+}
+
 // unfinishedTopics returns the sorted names of the topics with unread offsets.
 func (e *endTracker) unfinishedTopics() []string {
 	topics := make(map[string]bool)

@@ -102,7 +102,11 @@ func (c *consumer) fetchError(fetches kgo.Fetches) error {
 		case group != "" && e.Topic == "":
 			return groupError(group, e.Err)
 		case strings.HasSuffix(e.Err.Error(), skipAdvice): // the text names the partition and offset
-			return errors.New(strings.TrimSuffix(e.Err.Error(), skipAdvice))
+			id := partitionID{e.Topic, e.Partition}
+			if c.ends == nil || !c.ends.isFinishedBy(fetches, id) {
+				return errors.New(strings.TrimSuffix(e.Err.Error(), skipAdvice))
+			}
+			c.ends.overrun[id] = true
 		default:
 			return fmt.Errorf("%s[%d]: %w", e.Topic, e.Partition, client.BrokerError(e.Err, ""))
 		}
