@@ -121,6 +121,7 @@ func checkOvertakenVerification(t *testing.T) error {
 	r := newTxnHarness(t)
 	add := r.addRequest()
 	r.expect("AddPartitionsToTxn", add, 3, protocol.ErrNone)
+	r.advance(time.Second)                                                      // the journal creates its next segment
 	r.machine.Disk.SlowDown(r.machine.Kernel.Now().Add(2*time.Millisecond), 20) // delays the abort marker
 	r.send(&protocol.EndTxnRequest{TransactionalId: "shop", ProducerId: r.producer}, 3)
 	r.advance(time.Millisecond)

@@ -129,7 +129,7 @@ func (p *modelHarness) startAndRun(fn func(t *task.Task) error) error {
 	e.Log, e.Fail = event.Func(p.logLine), p.Fail
 	p.directory = nil
 	return p.run(func(t *task.Task) error {
-		d, err := Open(t, e, p.options)
+		d, err := Open(t, e, p.openOptions())
 		if err != nil {
 			return err
 		}

@@ -80,9 +80,16 @@ func (r *harness) runTask(fn func(t *task.Task)) {
 	}
 }
 
+// openOptions lets a test append a burst within one step, in which it cannot wait for a segment.
+func (r *harness) openOptions() Options {
+	o := r.options
+	o.Journal.AdmitsUnallocated = true
+	return o
+}
+
 func (r *harness) open() (err error) {
 	e := r.startProcess()
-	r.runTask(func(t *task.Task) { r.directory, err = Open(t, e, r.options) })
+	r.runTask(func(t *task.Task) { r.directory, err = Open(t, e, r.openOptions()) })
 	return err
 }
 
@@ -250,7 +257,7 @@ func openWithLog(r *harness) (said string, err error) {
 	e := r.startProcess()
 	heard := &recordingLogger{}
 	e.Log, e.Fail = event.Func(heard.logLine), heard.Fail
-	r.runTask(func(t *task.Task) { r.directory, err = Open(t, e, r.options) })
+	r.runTask(func(t *task.Task) { r.directory, err = Open(t, e, r.openOptions()) })
 	return strings.Join(heard.lines, "\n"), err
 }
 

@@ -71,7 +71,7 @@ func (j *Journal) checkCapacity(size, kept, keptOnDisk int, fitsSpare bool) erro
 		return fmt.Errorf("%w: %d of journal.max.bytes=%d are in use and await writeback; is the disk slow?",
 			ErrBusy, j.BytesUsed(), j.options.BytesMax)
 	}
-	if fitsSpare {
+	if fitsSpare || j.options.AdmitsUnallocated {
 		return nil
 	}
 	return j.checkAllocated(size, keptOnDisk)

@@ -26,6 +26,9 @@ type Options struct {
 	Existing bool
 	// IsExported means that a clean stop has left all records in the partition logs.
 	IsExported bool
+	// AdmitsUnallocated lets data queue for segments that do not exist yet, as control entries do. It
+	// gives up rule J14 on a full disk, and is for tests that append several segments in one step.
+	AdmitsUnallocated bool
 }
 
 // Journal timings.
