@@ -2,6 +2,7 @@ package tier
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -207,6 +208,9 @@ func (b *testBroker) append(partition int32, batches ...[]byte) {
 	p := b.partition(partition)
 	b.run(func(t *task.Task) {
 		for _, batch := range batches {
+			for errors.Is(p.Log.CheckCapacity(len(batch)), storage.ErrBusy) {
+				t.Sleep(t.Loop().Now().Add(time.Millisecond))
+			}
 			h, err := record.Check(batch)
 			if err == nil {
 				_, err = p.Log.AppendAsLeader(batch, h, record.LeaderEpoch(b.epoch))
