@@ -8,8 +8,10 @@ import (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 const (
-	// checksumPieceBytes is the most that package crc32 processes as three streams in one step.
-	checksumPieceBytes = 4032
+	// checksumPieceBytes is a multiple of what package crc32 processes as three streams in one step.
+	// Its 16 cache lines are about as many as a core loads at once; more prefetches would not overlap
+	// with the checksum.
+	checksumPieceBytes = 2 * minPrefetchedBytes
 	// prefetchDistanceBytes is how far the prefetches are ahead of the checksum.
 	prefetchDistanceBytes = 4096
 	// minPrefetchedBytes is the size below which package crc32 reads sequentially, as the processor predicts.
