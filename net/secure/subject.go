@@ -5,6 +5,10 @@ import (
 	"encoding/asn1"
 	"encoding/hex"
 	"strings"
+
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/unicode"
 )
 
 // attributeNames are the attributes that Java prints by name. It prints all others as OIDs.
@@ -41,24 +45,26 @@ func Subject(c *x509.Certificate) string {
 }
 
 func (a attribute) text() string {
-	name, known := attributeNames[a.Type.String()]
-	if !known || !isText(a.Value) {
-		if !known {
-			name = a.Type.String()
-		}
+	name, isNamed := attributeNames[a.Type.String()]
+	if !isNamed {
+		name = a.Type.String()
+	}
+	charset, isText := charsets[a.Value.Tag]
+	if !isNamed || !isText || a.Value.Class != asn1.ClassUniversal {
 		return name + "=#" + hex.EncodeToString(a.Value.FullBytes)
 	}
-	return name + "=" + escape(string(a.Value.Bytes))
+	text, _ := charset.NewDecoder().Bytes(a.Value.Bytes) // these decoders never fail
+	return name + "=" + escape(string(text))
 }
 
-// isText reports whether Java prints the value as a string.
-func isText(v asn1.RawValue) bool {
-	const t61, general, bmp = 20, 27, 30
-	switch v.Tag {
-	case asn1.TagUTF8String, asn1.TagPrintableString, asn1.TagIA5String, t61, general, bmp:
-		return v.Class == asn1.ClassUniversal
-	}
-	return false
+// charsets has the string types that Java 25 prints as text, by their tags.
+var charsets = map[int]encoding.Encoding{
+	asn1.TagUTF8String:      encoding.Nop,
+	asn1.TagPrintableString: charmap.ISO8859_1,
+	asn1.TagIA5String:       charmap.ISO8859_1,
+	asn1.TagT61String:       charmap.ISO8859_1,
+	asn1.TagGeneralString:   charmap.ISO8859_1,
+	asn1.TagBMPString:       unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM),
 }
 
 // escape escapes a value as Java does.
