@@ -113,6 +113,20 @@ func TestMisdirectedBlockIsRepairedInsteadOfServed(t *testing.T) {
 	}
 }
 
+// The corrupt CRC field takes the first witness of the block, and the corrupt record the way to the last.
+func TestBatchBetweenACorruptCRCAndACorruptRecordIsServed(t *testing.T) {
+	x := newLookalikes(t, 300, 10)
+	x.crash(simdisk.PowerLoss)
+	x.machine.Rewrite(firstFile, func(p []byte) []byte {
+		const crcAt = 17
+		p[crcAt] ^= 1
+		p[3*len(x.batches[0])-1] ^= 1
+		return p
+	})
+	x.mustOpen()
+	x.checkServed(false)
+}
+
 // scrubFor restarts the process with a scrub, and records the result in both checkpoints.
 func (r *harness) scrubFor(d time.Duration) {
 	r.options.ScrubBytes = 10 << 20

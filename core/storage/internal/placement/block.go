@@ -36,9 +36,10 @@ type Block struct {
 	source Source // has no Bytes if the block matches
 	chain  []link // the headers that follow each other from the block's first batch on
 
-	isMatch    bool // the entry confirms the chain, and no other batch
-	isComplete bool // the chain reaches the end of the block
-	isRejected bool // some intact batch is foreign, or has another base offset or epoch, and it is unknown which
+	isMatch     bool // the entry confirms the chain, and no other batch
+	isCorrected bool // the chain matches, but differs from the headers in the file
+	isComplete  bool // the chain reaches the end of the block
+	isRejected  bool // some intact batch is foreign, or has another base offset or epoch, and it is unknown which
 }
 
 // link is a header in a chain.
@@ -55,30 +56,39 @@ func (b *Block) Load(s Source) {
 		return
 	}
 	b.isMatch, b.source.Bytes = false, bytes.Clone(s.Bytes)
+	// Damage that is traced to single headers costs only their batches, so it is looked for first.
+	if b.correctFields(maxCorrections) {
+		b.isMatch, b.isCorrected = true, true
+		return
+	}
 	if !b.isComplete || len(b.chain) == 0 {
 		return
 	}
-	// Damage that is traced to one header costs only that batch, so it is looked for first.
 	isWellFormed, hasWitnesses := b.isWellFormed(), b.hasFirst() && b.hasLast(b.chain)
 	if hasWitnesses && (s.HasGaps || isWellFormed) && b.undoFlip() {
-		b.isMatch = true
+		b.isMatch, b.isCorrected = true, true
 		return
 	}
 	isMoved := s.HasGaps && hasWitnesses && areIntact(b.chain[:len(b.chain)-1])
-	b.isRejected = isMoved || isWellFormed && !b.hasOneCorruptField()
+	b.isRejected = isMoved || isWellFormed
 }
 
-// IsMatch reports whether the entry confirms all headers of the block.
-func (b *Block) IsMatch() bool { return b.isMatch }
+// IsMatch reports whether the entry confirms all headers of the block as they are in the file.
+func (b *Block) IsMatch() bool { return b.isMatch && !b.isCorrected }
 
-// matchesChain builds the chain, and reports whether a prefix of it has the entry. A corrupt length in
-// the last header can lead on to bytes that are no header.
+// matchesChain builds the chain, and reports whether it matches.
 func (b *Block) matchesChain(measures bool) bool {
 	s := &b.source
 	b.chain, b.isComplete = s.follow(b.chain[:0], s.Entry.First(s.Number), measures)
+	return b.matchPrefix(len(b.chain))
+}
+
+// matchPrefix reports whether a prefix of up to n links has the entry, and drops the other links if so.
+// A corrupt length in the last header can lead on to bytes that are no header.
+func (b *Block) matchPrefix(n int) bool {
 	var e Entry
-	for i := range b.chain {
-		if e = e.with(s.Seed, b.chain[i].Batch); e == s.Entry {
+	for i := range n {
+		if e = e.with(b.source.Seed, b.chain[i].Batch); e == b.source.Entry {
 			b.chain = b.chain[:i+1]
 			return true
 		}
@@ -120,43 +130,6 @@ func measure(p []byte, stated int64, crc uint32) (length int64, isIntact bool) {
 		}
 	}
 	return stated, false
-}
-
-// undoFlip corrects the chain if exactly one flip of a bit, in a base offset or an epoch, explains the sum.
-func (b *Block) undoFlip() bool {
-	const baseBits, epochBits = 64, 32
-	seed, missing := b.source.Seed, b.source.Entry.sum()
-	for _, x := range b.chain {
-		_, term := seed.hash(x.Batch)
-		missing -= term
-	}
-	var found []link
-	for i, x := range b.chain {
-		_, old := seed.hash(x.Batch)
-		for bit := range baseBits + epochBits {
-			y := x
-			if bit < baseBits {
-				y.Base ^= 1 << bit
-			} else {
-				y.Epoch ^= 1 << (bit - baseBits)
-			}
-			if _, term := seed.hash(y.Batch); (term-old-missing)&sumMask == 0 && b.isInOrder(i, y.Batch) {
-				found = append(found, y)
-			}
-		}
-	}
-	if len(found) != 1 {
-		return false
-	}
-	i, _ := b.search(found[0].Position)
-	b.chain[i] = found[0]
-	return true
-}
-
-// isInOrder reports whether a batch could take the place of link i, given the links beside it.
-func (b *Block) isInOrder(i int, x Batch) bool {
-	precedes := func(x, y Batch) bool { return x.Base < y.Base && x.Epoch <= y.Epoch }
-	return (i == 0 || precedes(b.chain[i-1].Batch, x)) && (i+1 == len(b.chain) || precedes(x, b.chain[i+1].Batch))
 }
 
 func (b *Block) search(position uint32) (int, bool) {

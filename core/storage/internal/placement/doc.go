@@ -9,6 +9,7 @@
 //
 //	entry.go       the format of an entry
 //	block.go       what an entry says about the batches in a block
+//	correction.go  how corrupt header fields are identified
 //	foreign.go     how foreign batches are told from a corrupt header
 //	checksums.go   the entries of a segment, and their form in a checkpoint
 //	page.go        their form in the segment's .checksums file
@@ -23,7 +24,7 @@
 // Gaps: what was misplaced before it had an entry counts as in place. A rebuild (J40) uses no entries.
 // A block with a lost batch, or with other bytes after a repair, has none until the next scrub.
 // Foreign bytes can pass if their block keeps a witness and its headers are not in order. Otherwise
-// they cost all batches of the block. Batches between two destroyed headers of one block are
-// contradicted, because a record's value could hold them. Why: a misdirected block would serve
-// another topic's records, and a repair would spread them.
+// they cost all batches of the block, and so can headers that are too corrupt to be corrected. Batches
+// between two destroyed headers of one block are contradicted, because a record's value could hold
+// them. Why: a misdirected block would serve another topic's records, and a repair would spread them.
 package placement

@@ -23,6 +23,7 @@ const (
 	crcAt             = 17
 	crcEnd            = 21
 	lastOffsetDeltaAt = 23
+	countAt           = 57
 )
 
 // BatchAt returns the Batch of a header at a position. ok is false if p ends within its fields.
