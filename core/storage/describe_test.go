@@ -2,12 +2,18 @@ package storage
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"barnabas/core/env"
+	"barnabas/core/record"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -109,6 +115,46 @@ func TestInspectADirectory(t *testing.T) {
 	first[last+1] ^= 1
 	if got := dumpFile("journal-0000000001.segment", files); got.Corrupt != 1 {
 		t.Errorf("corruption of a segment's last commit was not detected\n%v", got)
+	}
+}
+
+// A crash while a spare is renumbered leaves it with its old name and the header of a later segment.
+func TestInterruptedRenumberingOfASpareIsNoCorruption(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	l := r.mustOpen().Create(topic, 3, "t-3")
+	for range 40 {
+		r.step(func() { mustAppendAsLeader(l, newBatch(0, 2, 0, "value"), 1) })
+		r.advance(time.Millisecond)
+	}
+	r.checkpoint()
+	r.checkpoint()
+	r.crash(simdisk.ProcessDeath)
+	files, last := make(map[string][]byte), uint32(0)
+	for _, path := range r.machine.Files() {
+		name := strings.TrimPrefix(path, "data/")
+		files[name], _ = r.machine.Bytes(path)
+		number, _ := journal.SegmentNumber(name)
+		last = max(last, number)
+	}
+	checkpoint, _, err := journal.InspectCheckpoint(files[journal.CheckpointName(0)])
+	if err != nil || checkpoint.Oldest < 3 {
+		t.Fatalf("oldest segment: got %d and error %v, want two spares before it", checkpoint.Oldest, err)
+	}
+	header := bytes.Clone(files[journal.SegmentName(last)][:env.BlockBytes])
+	binary.BigEndian.PutUint64(header[16:], uint64(last+1))
+	binary.BigEndian.PutUint32(header[64:], record.Checksum(header[:64]))
+	for _, number := range []uint32{0, 1, 2, last} {
+		renumbered, changed := journal.SegmentName(number), maps.Clone(files)
+		changed[renumbered] = slices.Concat(header, files[renumbered][len(header):])
+		got := dumpFile(renumbered, changed)
+		isSpare := number < checkpoint.Oldest
+		if got.Err != nil || (got.Corrupt == 0) != isSpare || strings.Contains(got.Text, "a spare") != isSpare {
+			t.Errorf("%s, a spare %t: got %v", renumbered, isSpare, got)
+		}
+		if got := dumpFile(journal.SegmentName(1), changed); number == 2 && got.Corrupt > 0 {
+			t.Errorf("the spare before %s: got %v", renumbered, got)
+		}
 	}
 }
 

@@ -23,10 +23,22 @@ func (in *inspector) journalSegment() error {
 		return in.report("unused", "", field("position", 0), field("bytes", in.file.Size),
 			field("is", "zeros: segment creation was interrupted"))
 	}
-	err = in.report("header", problem, field("format", facts.Format), field("features", facts.Features),
-		field("number", facts.Number), field("bytes", facts.Bytes),
-		field("journal", protocol.UUID(facts.Journal).String()),
-		field("directory", protocol.UUID(facts.Directory).String()))
+	fields := []storage.Field{
+		field("format", facts.Format), field("features", facts.Features), field("number", facts.Number),
+		field("bytes", facts.Bytes), field("journal", protocol.UUID(facts.Journal).String()),
+		field("directory", protocol.UUID(facts.Directory).String()),
+	}
+	known, oldest := in.journalCheckpoints(facts)
+	// A spare gets its new number first in its header, and a crash may precede the rename.
+	if isSpare := number >= 0 && number < int64(oldest); isSpare && facts.Number > uint64(number) {
+		if _, problem, err = journal.InspectHeader(in.file.Bytes, -1); err != nil {
+			return err
+		}
+		if problem == "" {
+			fields = append(fields, field("is", "a spare: its renumbering was interrupted"))
+		}
+	}
+	err = in.report("header", problem, fields...)
 	if err != nil || problem != "" {
 		return err
 	}
@@ -37,13 +49,12 @@ func (in *inspector) journalSegment() error {
 			return err
 		}
 	}
-	return journal.InspectSegment(in.file.Bytes, in.file.Size, facts, in.journalContext(facts), in.finding)
+	return journal.InspectSegment(in.file.Bytes, in.file.Size, facts, in.withNextSegment(known, facts, oldest), in.finding)
 }
 
-// journalContext collects what the checkpoints and the next segment in the same directory say about
-// the journal.
-func (in *inspector) journalContext(facts journal.SegmentInfo) (k journal.InspectContext) {
-	isSpare := false
+// journalCheckpoints collects what the checkpoints in the same directory say about the journal. The
+// segments below oldest are spares.
+func (in *inspector) journalCheckpoints(facts journal.SegmentInfo) (k journal.InspectContext, oldest uint32) {
 	for which := range uint64(2) {
 		file, err := in.file.openSibling(journal.CheckpointName(which))
 		if err != nil {
@@ -56,17 +67,24 @@ func (in *inspector) journalContext(facts journal.SegmentInfo) (k journal.Inspec
 		c, empty, err := journal.InspectCheckpoint(p)
 		if err == nil && !empty && c.Journal == facts.Journal {
 			k.Durable, k.Covered = max(k.Durable, c.Durable), max(k.Covered, c.Sequence)
-			k.Generation = max(k.Generation, c.Generation)
-			isSpare = isSpare || facts.Number < uint64(c.Oldest)
+			k.Generation, oldest = max(k.Generation, c.Generation), max(oldest, c.Oldest)
 		}
 	}
+	return k, oldest
+}
+
+// withNextSegment adds what the next segment in the same directory says about the journal.
+func (in *inspector) withNextSegment(
+	k journal.InspectContext, facts journal.SegmentInfo, oldest uint32,
+) journal.InspectContext {
 	number := uint32(facts.Number) + 1
 	next, err := in.file.openSibling(journal.SegmentName(number))
-	if err != nil && isSpare { // surplus spares are removed, so the later commits are not missing from this file
-		return journal.InspectContext{}
-	}
 	if err == nil && k.InspectNext(next.Bytes, facts, number) != nil {
 		k.NextUnrecognized = true
+	}
+	// A spare's successor may have been removed or reused, so the later commits are not missing from this file.
+	if isSpare := facts.Number < uint64(oldest); isSpare && k.Next == 0 && !k.NextUnrecognized {
+		return journal.InspectContext{}
 	}
 	return k
 }
