@@ -72,3 +72,16 @@ func TestForeignBatchBesideCorruptHeadersIsContradicted(t *testing.T) {
 		}
 	}
 }
+
+// A match restores a void entry, which would then contradict the batch that was corrected.
+func TestCorrectedBlockIsNoMatch(t *testing.T) {
+	s := newBlockOfFive()
+	s.file[s.positions[1]+magicAt-1] ^= 1
+	size := uint32(len(s.file))
+	var block Block
+	block.Load(Source{Seed: testSeed, Entry: s.checksums.Unsaved(0), Bytes: s.file[:End(0)], Size: size, Covered: size})
+	first, _ := BatchAt(0, s.file)
+	if got := block.Check(first); got != Confirmed || block.IsMatch() {
+		t.Errorf("got verdict %d and a match %t, want Confirmed and false", got, block.IsMatch())
+	}
+}
