@@ -47,7 +47,9 @@ start_control_plane() {
 	eventually kubectl get namespace default
 	infrastructure | sed 's/^{/---\n{/; s/^\t*\t/ /' | kubectl create --validate=false -f - >/dev/null
 	daemon controllers kube-controller-manager "${component[@]}" --controllers "$controllers"
-	daemon scheduler kube-scheduler "${component[@]}"
+	# When a claim is bound, the scheduler can retry its pod before its own cache of claims shows that,
+	# and no further event follows. By default, the next retry would come after five minutes.
+	daemon scheduler kube-scheduler "${component[@]}" --pod-max-in-unschedulable-pods-duration 10s
 	touch "$work"/{events,out-of-memory}
 	daemon kubelet python3 "$here/kubelet.py" "$work"
 	if [[ $kubernetes == 1.37 ]]; then

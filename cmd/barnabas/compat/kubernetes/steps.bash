@@ -9,9 +9,17 @@ use_release "${RELEASE:-current}"
 bootstrap=barnabas.default.svc:9092
 values=() # for each upgrade
 
+# diagnose shows, among other things, which step a Pending pod awaits: the binding of its claim, the
+# scheduler (it has no node), or kubelet.py.
 diagnose() {
-	kubectl get pods --request-timeout 10s || true
-	tail -n 8 "$work"/{events,*.log,api/kubelet.log} | cut -c 1-240
+	local get=(kubectl get --request-timeout 10s) pod
+	"${get[@]}" pods -o wide || true
+	"${get[@]}" persistentvolumeclaims,persistentvolumes || true
+	for pod in $("${get[@]}" pods --field-selector status.phase=Pending -o 'jsonpath={.items[*].metadata.name}'); do
+		echo "==> the events of $pod <=="
+		"${get[@]}" events --field-selector "involvedObject.name=$pod" || true
+	done
+	tail -n 8 "$work"/{events,*.log,api/*.log} | cut -c 1-240
 }
 
 expect() { [[ $2 == "$3" ]] || fail "$1: got '$2', want '$3'"; } # WHAT GOT WANT
