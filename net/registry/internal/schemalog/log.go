@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -32,7 +33,10 @@ type Options struct {
 	// Check, if not nil, must succeed before the topic is touched.
 	Check func(context.Context) error
 	// Warn reports skipped records and problems that need an operator.
-	Warn   func(message string)
+	Warn func(message string)
+	// Random, if not nil, replaces the kernel's generator for the jitter of retries and the skips of ids.
+	// Only one goroutine uses it.
+	Random rand.Source
 	Mutant Mutant
 }
 

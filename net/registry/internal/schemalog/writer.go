@@ -1,6 +1,7 @@
 package schemalog
 
 import (
+	"cmp"
 	"context"
 	cryptorand "crypto/rand"
 	"encoding/binary"
@@ -50,10 +51,14 @@ type writer struct {
 	log     *Log
 	queue   chan *write
 	witness *witness
+	random  *rand.Rand
 }
 
 func newWriter(l *Log) *writer {
-	return &writer{log: l, queue: make(chan *write), witness: newWitness(l.client, l.options.Topic)}
+	return &writer{
+		log: l, queue: make(chan *write), witness: newWitness(l.client, l.options.Topic),
+		random: rand.New(cmp.Or[rand.Source](l.options.Random, kernelSource{})),
+	}
 }
 
 func (w *writer) submit(ctx context.Context, decide Decision) error {
@@ -97,7 +102,8 @@ func (w *writer) process(writes []*write) {
 		w.log.report(err)
 		isFinal := err == nil || errors.Is(err, errUnknownOutcome) || NeedsOperator(err)
 		if !isFinal { // the jitter separates writers that keep fencing each other
-			isFinal = !sleep(w.log.ctx, rand.N(retryBackoff*time.Duration(min(failures, 20))))
+			jitter := w.random.Int64N(int64(retryBackoff) * int64(min(failures, 20)))
+			isFinal = !sleep(w.log.ctx, time.Duration(jitter))
 		}
 		writes = slices.DeleteFunc(writes, func(write *write) bool {
 			switch {
@@ -151,7 +157,7 @@ func (w *writer) attempt(writes []*write) error {
 	records, assignsID := w.decide(s, skip, writes, maxRecordBytes)
 	if assignsID && skip == nil && latest.mayHaveLostIDs() {
 		// Only a new id is worth a skip, so restarts alone use up none.
-		records, _ = w.decide(s, s.SkipByClock(time.Now(), freshRandom()), writes, maxRecordBytes)
+		records, _ = w.decide(s, s.SkipByClock(time.Now(), w.random.Uint32()), writes, maxRecordBytes)
 	}
 	if len(records) == 0 {
 		return nil
@@ -247,9 +253,11 @@ func (w *writer) resolve(t *transaction, topic string, offset int64, commitErr e
 	return fmt.Errorf("the transaction was aborted: %w", commitErr)
 }
 
-// freshRandom asks the kernel, whose generator does not return with a snapshot of the machine's memory.
-func freshRandom() uint32 {
-	var p [4]byte
+// kernelSource asks the kernel, whose generator does not return with a snapshot of the machine's memory.
+type kernelSource struct{}
+
+func (kernelSource) Uint64() uint64 {
+	var p [8]byte
 	_, _ = cryptorand.Read(p[:]) // it never fails
-	return binary.BigEndian.Uint32(p[:])
+	return binary.BigEndian.Uint64(p[:])
 }

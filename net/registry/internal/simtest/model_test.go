@@ -16,46 +16,48 @@ const (
 	library  = 0 // the subject that the others refer to
 )
 
-// schema stands for an Avro record. Two are compatible if they agree on isText.
+// schema stands for an Avro record. Two are compatible if they agree on IsText.
 type schema struct {
-	serial    int
-	isText    bool
-	reference int // a version of the library, or 0
+	Serial    int  `json:",omitzero"`
+	IsText    bool `json:",omitzero"`
+	Reference int  `json:",omitzero"` // a version of the library, or 0
 }
 
-type kind int
+type kind string
 
 const (
-	register kind = iota
-	getLatest
-	getByID
-	listVersions // including the soft-deleted ones
-	getLevel
-	setLevel
-	deleteVersion
-	deleteSubject
+	register      kind = "register"
+	getLatest     kind = "getLatest"
+	getByID       kind = "getByID"
+	listVersions  kind = "listVersions" // including the soft-deleted ones
+	getLevel      kind = "getLevel"
+	setLevel      kind = "setLevel"
+	deleteVersion kind = "deleteVersion"
+	deleteSubject kind = "deleteSubject"
 )
 
 type input struct {
-	kind        kind
-	subject     int
-	schema      schema
-	number      int // an id or a version
-	isPermanent bool
-	level       string
+	Kind        kind
+	Subject     int
+	Schema      schema `json:",omitzero"`
+	Number      int    `json:",omitzero"` // an id or a version
+	IsPermanent bool   `json:",omitzero"`
+	Level       string `json:",omitzero"`
 }
 
-func (in input) isWrite() bool { return in.kind == register || in.kind >= setLevel }
+func (in input) isWrite() bool {
+	return slices.Contains([]kind{register, setLevel, deleteVersion, deleteSubject}, in.Kind)
+}
 
 type output struct {
-	code        int // the error code, or 0
-	id, version int
-	schema      schema
-	text        string // a list of versions or a level
+	Code        int    `json:",omitzero"` // the error code, or 0
+	ID, Version int    `json:",omitzero"`
+	Schema      schema `json:",omitzero"`
+	Text        string `json:",omitzero"` // a list of versions or a level
 }
 
 // isUnknown reports whether the operation may or may not have taken effect.
-func (out output) isUnknown() bool { return out.code >= 50000 }
+func (out output) isUnknown() bool { return out.Code >= 50000 }
 
 type version struct {
 	subject, number, id int
@@ -85,51 +87,51 @@ func numbers(versions []version) string {
 
 // step returns the state after an operation, and the only correct response.
 func (r registry) step(in input) (registry, output) {
-	all := r.selected(func(v version) bool { return v.subject == in.subject })
-	live := r.selected(func(v version) bool { return v.subject == in.subject && !v.isDeleted })
-	switch in.kind {
+	all := r.selected(func(v version) bool { return v.subject == in.Subject })
+	live := r.selected(func(v version) bool { return v.subject == in.Subject && !v.isDeleted })
+	switch in.Kind {
 	case register:
 		return r.register(in, all, live)
 	case getByID:
 		for _, v := range r.versions {
-			if v.id == in.number {
-				return r, output{schema: v.schema}
+			if v.id == in.Number {
+				return r, output{Schema: v.schema}
 			}
 		}
-		return r, output{code: 40403}
+		return r, output{Code: 40403}
 	case getLevel:
-		if r.levels[in.subject] == "" {
-			return r, output{code: 40408}
+		if r.levels[in.Subject] == "" {
+			return r, output{Code: 40408}
 		}
-		return r, output{text: r.levels[in.subject]}
+		return r, output{Text: r.levels[in.Subject]}
 	case setLevel:
-		r.levels[in.subject] = in.level
+		r.levels[in.Subject] = in.Level
 		return r, output{}
 	}
 	switch {
-	case len(all) == 0, in.kind == getLatest && len(live) == 0:
-		return r, output{code: 40401}
-	case in.kind == getLatest:
+	case len(all) == 0, in.Kind == getLatest && len(live) == 0:
+		return r, output{Code: 40401}
+	case in.Kind == getLatest:
 		v := live[len(live)-1]
-		return r, output{id: v.id, version: v.number, schema: v.schema}
-	case in.kind == listVersions:
-		return r, output{text: numbers(all)}
-	case in.kind == deleteSubject && in.isPermanent && len(live) > 0:
-		return r, output{code: 40405}
-	case in.kind == deleteSubject && in.isPermanent:
+		return r, output{ID: v.id, Version: v.number, Schema: v.schema}
+	case in.Kind == listVersions:
+		return r, output{Text: numbers(all)}
+	case in.Kind == deleteSubject && in.IsPermanent && len(live) > 0:
+		return r, output{Code: 40405}
+	case in.Kind == deleteSubject && in.IsPermanent:
 		return r.delete(in, all, 0)
-	case in.kind == deleteSubject && len(live) == 0:
-		return r, output{code: 40404}
-	case in.kind == deleteSubject:
+	case in.Kind == deleteSubject && len(live) == 0:
+		return r, output{Code: 40404}
+	case in.Kind == deleteSubject:
 		return r.delete(in, live, 0)
 	}
-	switch i := slices.IndexFunc(all, func(v version) bool { return v.number == in.number }); {
+	switch i := slices.IndexFunc(all, func(v version) bool { return v.number == in.Number }); {
 	case i < 0:
-		return r, output{code: 40402}
-	case in.isPermanent && !all[i].isDeleted:
-		return r, output{code: 40407}
-	case !in.isPermanent && all[i].isDeleted:
-		return r, output{code: 40406}
+		return r, output{Code: 40402}
+	case in.IsPermanent && !all[i].isDeleted:
+		return r, output{Code: 40407}
+	case !in.IsPermanent && all[i].isDeleted:
+		return r, output{Code: 40406}
 	default:
 		return r.delete(in, all[i:i+1], len(live)-1)
 	}
@@ -137,47 +139,47 @@ func (r registry) step(in input) (registry, output) {
 
 func (r registry) register(in input, all, live []version) (registry, output) {
 	for _, v := range live {
-		if v.schema == in.schema {
-			return r, output{id: v.id, version: v.number, schema: v.schema}
+		if v.schema == in.Schema {
+			return r, output{ID: v.id, Version: v.number, Schema: v.schema}
 		}
 	}
-	isReferenced := func(v version) bool { return v.subject == library && v.number == in.schema.reference && !v.isDeleted }
-	if in.schema.reference > 0 && !slices.ContainsFunc(r.versions, isReferenced) {
-		return r, output{code: 42201}
+	isReferenced := func(v version) bool { return v.subject == library && v.number == in.Schema.Reference && !v.isDeleted }
+	if in.Schema.Reference > 0 && !slices.ContainsFunc(r.versions, isReferenced) {
+		return r, output{Code: 42201}
 	}
-	if len(live) > 0 && r.levels[in.subject] != "NONE" && live[len(live)-1].schema.isText != in.schema.isText {
-		return r, output{code: 409}
+	if len(live) > 0 && r.levels[in.Subject] != "NONE" && live[len(live)-1].schema.IsText != in.Schema.IsText {
+		return r, output{Code: 409}
 	}
-	added := version{subject: in.subject, number: 1, schema: in.schema}
+	added := version{subject: in.Subject, number: 1, schema: in.Schema}
 	if len(all) > 0 {
 		added.number = all[len(all)-1].number + 1
 	}
-	if same := r.selected(func(v version) bool { return v.schema == in.schema }); len(same) > 0 {
+	if same := r.selected(func(v version) bool { return v.schema == in.Schema }); len(same) > 0 {
 		added.id = same[0].id
 	} else {
 		r.highestID = r.nextID
 		added.id = r.highestID
 	}
 	r.versions = append(slices.Clone(r.versions), added)
-	return r, output{id: added.id, version: added.number, schema: added.schema}
+	return r, output{ID: added.id, Version: added.number, Schema: added.schema}
 }
 
 // delete deletes versions of a subject, which then has the remaining number of live ones.
 func (r registry) delete(in input, targets []version, remaining int) (registry, output) {
 	for _, v := range r.versions {
-		isTarget := func(t version) bool { return t.subject == library && t.number == v.schema.reference }
-		if (in.isPermanent || !v.isDeleted) && slices.ContainsFunc(targets, isTarget) {
-			return r, output{code: 42206}
+		isTarget := func(t version) bool { return t.subject == library && t.number == v.schema.Reference }
+		if (in.IsPermanent || !v.isDeleted) && slices.ContainsFunc(targets, isTarget) {
+			return r, output{Code: 42206}
 		}
 	}
-	r.versions = r.selected(func(v version) bool { return !in.isPermanent || !slices.Contains(targets, v) })
+	r.versions = r.selected(func(v version) bool { return !in.IsPermanent || !slices.Contains(targets, v) })
 	for i, v := range r.versions {
 		r.versions[i].isDeleted = v.isDeleted || slices.Contains(targets, v)
 	}
-	if !in.isPermanent && remaining == 0 {
-		r.levels[in.subject] = ""
+	if !in.IsPermanent && remaining == 0 {
+		r.levels[in.Subject] = ""
 	}
-	return r, output{text: numbers(targets)}
+	return r, output{Text: numbers(targets)}
 }
 
 // newModel returns the model of a history in which the ids have skipped to each of the ascending skips. A new
@@ -189,7 +191,7 @@ func newModel(skips []int) porcupine.Model {
 			before, request, got := state.(registry), in.(input), out.(output)
 			before.nextID = before.highestID + 1
 			states := before.successors(request, got)
-			if i, _ := slices.BinarySearch(skips, before.nextID); request.kind == register && i < len(skips) {
+			if i, _ := slices.BinarySearch(skips, before.nextID); request.Kind == register && i < len(skips) {
 				before.nextID = skips[i] + 1
 				states = append(states, before.successors(request, got)...)
 			}
@@ -210,7 +212,7 @@ func (r registry) successors(request input, got output) []any {
 		return []any{r, after}
 	case got == want:
 		return []any{after}
-	case request.kind == getByID && got.code == 0 && want.code != 0 && request.number <= r.highestID:
+	case request.Kind == getByID && got.Code == 0 && want.Code != 0 && request.Number <= r.highestID:
 		// A registry may serve a permanently deleted id from memory. Another check compares the schema.
 		return []any{r}
 	}

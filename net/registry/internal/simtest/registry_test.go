@@ -46,9 +46,19 @@ type deployment struct {
 	serial, highestID, libraryVersion atomic.Int64 // guide the choice of operations
 }
 
-func (d *deployment) open(dial func(context.Context, string, string) (net.Conn, error)) (*schemalog.Log, http.Handler) {
+// newSource returns a random source that depends only on the cluster's seed, the name and the virtual time.
+func (d *deployment) newSource(name string) rand.Source {
+	seed := fnv.New64()
+	fmt.Fprintln(seed, d.t.Name(), name) // the test's name ends in the cluster's seed
+	return rand.NewPCG(seed.Sum64(), uint64(time.Now().UnixNano()))
+}
+
+func (d *deployment) open(
+	name string, dial func(context.Context, string, string) (net.Conn, error),
+) (*schemalog.Log, http.Handler) {
 	log, err := schemalog.Open(schemalog.Options{
-		Client: []kgo.Opt{kgo.SeedBrokers(d.cluster.Addresses()...), kgo.Dialer(dial)}, Topic: topic, Mutant: d.mutant,
+		Client: []kgo.Opt{kgo.SeedBrokers(d.cluster.Addresses()...), kgo.Dialer(dial)}, Topic: topic,
+		Random: d.newSource(name), Mutant: d.mutant,
 		Warn: func(message string) {
 			if d.mutant == 0 {
 				d.t.Errorf("a registry warned: %s", message)
@@ -63,7 +73,7 @@ func (d *deployment) open(dial func(context.Context, string, string) (net.Conn, 
 
 // startReady starts a registry that is not the target of instance faults.
 func (d *deployment) startReady() (*schemalog.Log, http.Handler) {
-	log, handler := d.open(d.cluster.Dial)
+	log, handler := d.open("registry", d.cluster.Dial)
 	ctx, cancel := context.WithTimeout(d.t.Context(), time.Minute)
 	defer cancel()
 	if err := log.Ready(ctx); err != nil {
@@ -74,7 +84,7 @@ func (d *deployment) startReady() (*schemalog.Log, http.Handler) {
 }
 
 func (d *deployment) runInstance(ctx context.Context, p *clustertest.Process) error {
-	log, handler := d.open(p.Dial)
+	log, handler := d.open(p.Name(), p.Dial)
 	defer log.Close()
 	d.handlersMu.Lock()
 	d.handlers = append(d.handlers, handler)
@@ -98,9 +108,9 @@ func (d *deployment) runClient(random *rand.Rand, stop *atomic.Bool) {
 		if handlers := d.runningHandlers(); len(handlers) > 0 {
 			in := d.choose(random)
 			out := d.do(handlers[random.IntN(len(handlers))], in)
-			d.highestID.Store(max(d.highestID.Load(), int64(out.id)))
-			if in.subject == library && out.version > 0 {
-				d.libraryVersion.Store(int64(out.version))
+			d.highestID.Store(max(d.highestID.Load(), int64(out.ID)))
+			if in.Subject == library && out.Version > 0 {
+				d.libraryVersion.Store(int64(out.Version))
 			}
 		}
 	}
@@ -111,22 +121,22 @@ func (d *deployment) choose(random *rand.Rand) input {
 		register, register, register, register, register, getLatest, getLatest, getByID, getByID, listVersions,
 		getLevel, setLevel, deleteVersion, deleteVersion, deleteSubject, deleteSubject,
 	}
-	in := input{kind: kinds[random.IntN(len(kinds))], subject: random.IntN(subjects), isPermanent: random.IntN(2) == 0}
-	switch in.kind {
+	in := input{Kind: kinds[random.IntN(len(kinds))], Subject: random.IntN(subjects), IsPermanent: random.IntN(2) == 0}
+	switch in.Kind {
 	case register: // a new or a recent schema
 		n := max(1, int(d.serial.Add(random.Int64N(2)))-random.IntN(2))
-		in.schema = schema{serial: n, isText: n%5 == 0}
-		if in.subject == library {
-			in.schema.serial = -n
+		in.Schema = schema{Serial: n, IsText: n%5 == 0}
+		if in.Subject == library {
+			in.Schema.Serial = -n
 		} else if n%4 == 0 {
-			in.schema.reference = int(d.libraryVersion.Load())
+			in.Schema.Reference = int(d.libraryVersion.Load())
 		}
 	case getByID:
-		in.number = max(1, int(d.highestID.Load())+1-random.IntN(4))
+		in.Number = max(1, int(d.highestID.Load())+1-random.IntN(4))
 	case setLevel:
-		in.level = []string{"NONE", "BACKWARD", "FULL"}[random.IntN(3)]
+		in.Level = []string{"NONE", "BACKWARD", "FULL"}[random.IntN(3)]
 	case deleteVersion:
-		in.number = 1 + random.IntN(4)
+		in.Number = 1 + random.IntN(4)
 	}
 	return in
 }
@@ -136,12 +146,10 @@ func (d *deployment) runWorkload(meanwhile func()) {
 	for i := range 3 {
 		d.cluster.Start(fmt.Sprintf("registry-%d", i+1), d.runInstance)
 	}
-	seed := fnv.New64()
-	seed.Write([]byte(d.t.Name())) // it ends in the cluster's seed
 	var clients sync.WaitGroup
 	var stop atomic.Bool
 	for i := range 5 {
-		clients.Go(func() { d.runClient(rand.New(rand.NewPCG(seed.Sum64(), uint64(i))), &stop) })
+		clients.Go(func() { d.runClient(rand.New(d.newSource(fmt.Sprint("client-", i))), &stop) })
 	}
 	defer clients.Wait()
 	defer stop.Store(true)
@@ -161,30 +169,41 @@ func (d *deployment) skips() (ids []int) {
 	return ids
 }
 
-func (d *deployment) check() error { return d.checkWith(d.skips()) }
+func (d *deployment) check() error { return d.checkWith(d.skips(), *maxSearchSteps) }
+
+// saveIfFailed keeps the history of a failed run, which another run of its seed would not repeat. It
+// must be deferred, because a fatal error needs the history too.
+func (d *deployment) saveIfFailed() {
+	if !d.t.Failed() {
+		return
+	}
+	saved := savedHistory{Test: d.t.Name(), Operations: d.operations}
+	defer saved.save(d.t) // also if the topic cannot be read, which ends the goroutine
+	saved.Skips = d.skips()
+}
 
 // readEverything adds the whole state to the history, so that a lost registration is not linearizable.
 func (d *deployment) readEverything(handler http.Handler) {
 	var all []input
 	for subject := range subjects {
-		all = append(all, input{kind: listVersions, subject: subject}, input{kind: getLevel, subject: subject})
+		all = append(all, input{Kind: listVersions, Subject: subject}, input{Kind: getLevel, Subject: subject})
 	}
 	runs := append([]int{0}, d.skips()...)
 	for i, start := range runs {
 		last := start // the highest id of the run that a client has seen
 		for _, o := range d.operations {
-			if id := o.Output.(output).id; i+1 == len(runs) || id <= runs[i+1] {
+			if id := o.Output.ID; i+1 == len(runs) || id <= runs[i+1] {
 				last = max(last, id)
 			}
 		}
 		for id := start + 1; id <= last+2; id++ {
-			all = append(all, input{kind: getByID, number: id})
+			all = append(all, input{Kind: getByID, Number: id})
 		}
 	}
-	all = append(all, input{kind: register, subject: 1, schema: schema{serial: 1 << 20}}) // shows the next id
+	all = append(all, input{Kind: register, Subject: 1, Schema: schema{Serial: 1 << 20}}) // shows the next id
 	for _, in := range all {
 		if out := d.do(handler, in); out.isUnknown() {
-			d.t.Errorf("%+v without faults: got error code %d", in, out.code)
+			d.t.Errorf("%+v without faults: got error code %d", in, out.Code)
 		}
 	}
 }
@@ -199,7 +218,7 @@ func (d *deployment) checkReplay(follower *schemalog.Log) {
 			d.t.Fatal(err)
 		}
 	}
-	written := d.count(func(in input, out output) bool { return in.isWrite() && out.code == 0 })
+	written := d.count(func(in input, out output) bool { return in.isWrite() && out.Code == 0 })
 	if records := d.cluster.Records(topic); len(records) > int(records[len(records)-1].Offset)/4 || written < 10 {
 		d.t.Errorf("the run shows too little: %d writes, and %d records after compaction", written, len(records))
 	}
@@ -216,6 +235,7 @@ func (d *deployment) checkReplay(follower *schemalog.Log) {
 func TestLinearizableUnderRandomFaults(t *testing.T) {
 	clustertest.Explore(t, 6, 3, func(t *testing.T, c *clustertest.Cluster) {
 		d := &deployment{t: t, cluster: c}
+		defer d.saveIfFailed()
 		follower, _ := d.startReady()
 		defer follower.Close()
 		d.runWorkload(func() {
@@ -229,10 +249,10 @@ func TestLinearizableUnderRandomFaults(t *testing.T) {
 		})
 		d.checkReplay(follower)
 		if err := d.check(); err != nil {
-			t.Errorf("%v\n%v", err, &d.history)
+			t.Error(err)
 		}
 		t.Logf("%d operations, %d successful writes, %d of unknown outcome", len(d.operations),
-			d.count(func(in input, out output) bool { return in.isWrite() && out.code == 0 }),
+			d.count(func(in input, out output) bool { return in.isWrite() && out.Code == 0 }),
 			d.count(func(_ input, out output) bool { return out.isUnknown() }))
 	}, configs...)
 }
@@ -244,10 +264,11 @@ func checkMutant(t *testing.T, mutant schemalog.Mutant, scenario func(*deploymen
 			isDetected := false
 			clustertest.Explore(t, 2, 3, func(t *testing.T, c *clustertest.Cluster) {
 				d := &deployment{t: t, cluster: c, mutant: m}
+				defer d.saveIfFailed()
 				scenario(d)
 				err := d.check()
 				if isDetected = isDetected || errors.Is(err, errNotLinearizable); m == 0 && err != nil {
-					t.Errorf("%v\n%v", err, &d.history)
+					t.Error(err)
 				}
 				t.Logf("result: %v", err)
 			}, configs...)
@@ -274,14 +295,14 @@ func TestListOffsetsAsTheBarrierIsDetected(t *testing.T) {
 		readerLog, reader := d.startReady()
 		defer readerLog.Close()
 		for serial := 1; serial <= 6; serial += 2 {
-			d.do(writer, input{kind: register, subject: 1, schema: schema{serial: serial}})
-			d.do(reader, input{kind: getLatest, subject: 1})
+			d.do(writer, input{Kind: register, Subject: 1, Schema: schema{Serial: serial}})
+			d.do(reader, input{Kind: getLatest, Subject: 1})
 			leader := d.cluster.Leader(topic, 0)
 			leader.Pause()
-			for d.do(writer, input{kind: register, subject: 1, schema: schema{serial: serial + 1}}).isUnknown() {
+			for d.do(writer, input{Kind: register, Subject: 1, Schema: schema{Serial: serial + 1}}).isUnknown() {
 			}
 			var read sync.WaitGroup
-			read.Go(func() { d.do(reader, input{kind: getLatest, subject: 1}) })
+			read.Go(func() { d.do(reader, input{Kind: getLatest, Subject: 1}) })
 			time.Sleep(100 * time.Millisecond)
 			leader.Resume()
 			read.Wait()
@@ -294,10 +315,11 @@ func TestListOffsetsAsTheBarrierIsDetected(t *testing.T) {
 func TestLostCommitResponses(t *testing.T) {
 	clustertest.Explore(t, 2, 3, func(t *testing.T, c *clustertest.Cluster) {
 		d := &deployment{t: t, cluster: c}
+		defer d.saveIfFailed()
 		lost := c.Fail("EndTxn lose=response chance=50%")
 		d.runWorkload(func() { time.Sleep(40 * time.Second) })
 		if err := d.check(); err != nil || lost() == 0 {
-			t.Errorf("%d responses were lost: %v\n%v", lost(), err, &d.history)
+			t.Errorf("%d responses were lost: %v", lost(), err)
 		}
 	}, configs...)
 }
