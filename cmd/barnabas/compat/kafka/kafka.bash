@@ -59,7 +59,8 @@ kafka() {
 	done <"$kafka_sums"
 	# JVM startup dominates most runs, so limit JIT compilation and use the serial collector.
 	read -ra options <<<"${KAFKA_JAVA:--Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1}"
-	exec java "${options[@]}" -Dlog4j2.level="${KAFKA_LOG:-WARN}" \
+	# Kafka unmaps its indexes through sun.misc.Unsafe, of which Java would warn on stderr.
+	exec java "${options[@]}" --sun-misc-unsafe-memory-access=allow -Dlog4j2.level="${KAFKA_LOG:-WARN}" \
 		-cp "${path%:}" "$class" "$@"
 }
 
