@@ -250,10 +250,13 @@ func (c *Quorum) committedVoters() (all []raft.Voter) {
 
 // voterDurableEnd returns the durable end of a voter's metadata log. While a replacement is only an
 // observer, the voter is the zombie or the lost disk. What it has acknowledged still counts, because
-// it never votes again (rule S22).
+// it never votes again (rule S22). A voter without a directory ID is the node, with both its directories:
+// a leader may commit what it acknowledged just before a start on the wrong one.
 func (c *Quorum) voterDurableEnd(v raft.Voter) record.Offset {
 	b := c.env.Broker(v.ID)
 	switch i := slices.IndexFunc(c.env.Zombies, func(z *view.Broker) bool { return z.ID == v.ID && z.DirectoryID == v.Directory }); {
+	case v.Directory.IsZero() && b.Unmounted != nil:
+		return max(b.LostMetadataEnd, c.env.Obligations.DurableEnd(b, view.MetadataKey))
 	case v.Directory.IsZero():
 	case i >= 0:
 		b = c.env.Zombies[i]

@@ -43,6 +43,25 @@ func TestMajorityDuringVoterChange(t *testing.T) {
 	}
 }
 
+func TestVoterOnAWrongDirectoryCountsWhileItsOwnExists(t *testing.T) {
+	const end = 10
+	c := newCheckers(3).Quorum
+	c.env.VoterSet = []raft.Voter{{ID: 1}, {ID: 2}, {ID: 3}}
+	leader, follower := c.env.Broker(1), c.env.Broker(2)
+	c.env.Obligations.Promise(leader, view.MetadataKey, end)
+	c.env.Obligations.Promise(follower, view.MetadataKey, end)
+	c.env.Obligations.SwapDirectories(follower)
+	follower.Unmounted = struct{ view.Disk }{}
+	if !c.isOnMajority(end) || c.isOnMajority(end+1) {
+		t.Errorf("majority up to %d and %d: got %t and %t, want true and false",
+			end, end+1, c.isOnMajority(end), c.isOnMajority(end+1))
+	}
+	follower.Unmounted = nil
+	if c.isOnMajority(end) {
+		t.Error("a deleted directory counts")
+	}
+}
+
 func TestOnlyAFaultExplainsAnEmptyMetadataLog(t *testing.T) {
 	for _, test := range []struct{ isRolledBack, hadMetadata, want bool }{{true, false, true}, {false, false, false}, {true, true, false}} {
 		c := newCheckers(3).Quorum
