@@ -25,7 +25,10 @@ type Growth struct {
 type growthState struct {
 	clusterConfig *config.Settings // for the first broker; nil once it has been assigned
 	pending       string           // describes the remaining work, or ""
+	chosenFactors []string         // the topics for which a fault has requested fewer replicas than the target
 }
+
+func (g *growthState) isUnfinished() bool { return g.clusterConfig != nil || g.pending != "" }
 
 // growthPollInterval is how often the operator tries the next step.
 const growthPollInterval = 300 * time.Millisecond
@@ -119,6 +122,14 @@ func (n *Nemesis) raiseReplicationFactor() (pending string) {
 	return pending
 }
 
+// noteReassignment records a request of a fault. If the request takes effect, perhaps only after brokers
+// have joined, the controller takes its replication factor for the operator's choice.
+func (g *growthState) noteReassignment(topic string, replicas []int32) {
+	if len(replicas) < grownReplicationFactor && !slices.Contains(g.chosenFactors, topic) {
+		g.chosenFactors = append(g.chosenFactors, topic)
+	}
+}
+
 // growsAutomatically reports whether the controller must add the topic's replicas (rule S40).
 func (n *Nemesis) growsAutomatically(topic string) bool {
 	factorConfig, isInternal := map[string]string{
@@ -126,7 +137,7 @@ func (n *Nemesis) growsAutomatically(topic string) bool {
 		"__transaction_state": "transaction.state.log.replication.factor",
 		"__share_group_state": "share.coordinator.state.topic.replication.factor",
 	}[topic]
-	return isInternal && n.Plan.Value(factorConfig) == ""
+	return isInternal && n.Plan.Value(factorConfig) == "" && !slices.Contains(n.growth.chosenFactors, topic)
 }
 
 // extendReplicas returns the partition's replicas, followed by additional brokers.

@@ -31,7 +31,8 @@ type action interface {
 // reserved harms.
 func (n *Nemesis) operate(f Fault, a action, reserved budget.Harm) {
 	n.whenAllowed(f, func() budget.Reason {
-		if isForming := n.IsCluster() && (n.growth != growthState{} || n.Image.End == 0); isForming || n.IsOperating {
+		isForming := n.IsCluster() && (n.growth.isUnfinished() || n.Image.End == 0)
+		if isForming || n.IsOperating {
 			return noTarget
 		}
 		return a.begin(n)
