@@ -74,3 +74,13 @@ func TestPlanWithAnObsoleteReleaseIsInconclusive(t *testing.T) {
 		t.Errorf("got the verdict %s with %q and %v, want it unknown because of release 0.6", r.Verdict(), r.Obsolete, r.Violations)
 	}
 }
+
+func TestStretchThatMatchesNoWaitIsInconclusive(t *testing.T) {
+	stretch := func(id uint64, files string) plan.Fault {
+		return plan.Fault{ID: id, At: time.Second, Kind: plan.Stretch, Subkind: plan.StretchNothing, Files: files, For: time.Second, Number: 1000}
+	}
+	r := RunPlan(compoundPlan(3, "fsync", "2", stretch(1, "journal/*.go"), stretch(2, "journal/typo.go")), Options{})
+	if r.Verdict() != VerdictUnknown || len(r.Unmatched) != 1 || !strings.Contains(r.Unmatched[0], "journal/typo.go") {
+		t.Errorf("got the verdict %s with %q and %v, want it unknown because of journal/typo.go", r.Verdict(), r.Unmatched, r.Violations)
+	}
+}

@@ -149,6 +149,9 @@ type Result struct {
 	// Obsolete describes the faults of a saved plan that this release runs in another form. In a run
 	// without violations, each counts as an inconclusive check.
 	Obsolete []string
+	// Unmatched describes the stretch faults whose pattern has matched no wait. In a run without
+	// violations, each counts as an inconclusive check.
+	Unmatched []string
 
 	Checks        []CheckCount // the checks that a fault or a config can disable, by name; without scenarios
 	Vetoes        []FaultCount // planned faults that were withheld or weakened; by kind, ascending

@@ -166,6 +166,10 @@ func (s *simulation) finalizeResult() {
 	s.addHistory(s.checks.History.Check())
 	s.checkOwnHistoryInvariants(s.witness.History)
 	r.Checks = s.checkCounts()
+	if len(r.Violations) == 0 {
+		r.Unmatched = s.nemesis.DescribeUnmatchedStretches()
+		r.Unknown += uint64(len(r.Unmatched))
+	}
 	if s.recorder != nil {
 		s.buildPage()
 	}

@@ -3,6 +3,7 @@ package simulate
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -138,7 +139,7 @@ func (p *runner) replay(loaded *plan.Plan, f replayFlags) int {
 		}
 		return cli.ExitOK
 	}
-	for _, sentence := range out.result.Obsolete {
+	for _, sentence := range slices.Concat(out.result.Obsolete, out.result.Unmatched) {
 		p.Logf("%s: %s", p.path("replay"), sentence)
 	}
 	for _, probe := range out.result.Unreached {

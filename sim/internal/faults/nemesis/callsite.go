@@ -73,6 +73,16 @@ func (t *callSiteTable) Visit(maxFrames int) *callSite {
 	return site
 }
 
+// HasFile reports whether any site has a file that matches the pattern.
+func (t *callSiteTable) HasFile(pattern string) bool {
+	for _, site := range t.byLines {
+		if site.HasFile(pattern) {
+			return true
+		}
+	}
+	return false
+}
+
 func (t *callSiteTable) resolve(stack [maxDepth]uintptr, depth, maxFrames int) *callSite {
 	if t.byStack == nil {
 		t.byStack, t.byLines = make(map[[maxDepth]uintptr]*callSite), make(map[string]*callSite)

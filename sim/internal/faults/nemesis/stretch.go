@@ -60,6 +60,19 @@ func (s *stretchState) remove(f *Stretch) {
 	s.waiting = slices.DeleteFunc(s.waiting, func(other *Stretch) bool { return other == f })
 }
 
+// DescribeUnmatchedStretches returns a sentence for each Stretch whose pattern has matched no wait.
+func (n *Nemesis) DescribeUnmatchedStretches() (sentences []string) {
+	for _, encoded := range n.Plan.Faults {
+		f, isStretch := Decode(encoded).(*Stretch)
+		if !isStretch || f.Files == "*" || n.stretch.sites.HasFile(f.Files) {
+			continue
+		}
+		sentences = append(sentences, fmt.Sprintf("fault %d has held nothing, because no wait of the run "+
+			"had a source file %q on its stack", f.ID, f.Files))
+	}
+	return sentences
+}
+
 // wait is a wait that a broker is about to begin.
 type wait struct {
 	broker *machine.Broker
