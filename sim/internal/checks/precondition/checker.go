@@ -4,7 +4,7 @@
 //
 // The checks follow three general rules:
 //
-//   - What a node tells another is true of its durable state (quorum.go, follower*.go, reports.go,
+//   - What a node tells another is true of its durable state (quorum*.go, follower*.go, reports.go,
 //     backup.go).
 //   - What a leader or the controller decides follows from the messages that it has received
 //     (leader.go, retention.go, metadata*.go, removal.go, fence.go). So does the removal of a group's
@@ -132,6 +132,7 @@ func (c *Checker) Watch(b *view.Broker, now func() task.Instant, host Host) *Pro
 		run: c, broker: b, now: now, host: host,
 		corrupt:   map[*storage.Log]*corruptLog{},
 		producers: producerEntries{leaders: map[*replica.Partition]*leaderProducers{}},
+		quorum:    quorumState{candidates: map[int32]candidate{}},
 		requests:  map[*wire.Request]*request{}, replicas: map[*replica.Partition]*replicaState{},
 		fetches: map[fetchKey][]fetchedBy{}, peers: map[*wire.Peer]*peerConnection{}, txnUses: map[txnConnection]uint64{},
 		inProgress: map[*wire.Connection]inProgress{}, members: map[memberKey]*membership{},
@@ -206,6 +207,7 @@ func (p *Process) OnRequestStarted(r *wire.Request) {
 		return
 	case *protocol.VoteRequest:
 		started.metadataLog = p.metadataPosition()
+		p.recordCandidate(m)
 	case *protocol.DescribeClusterRequest:
 		if m.Backup == nil {
 			return

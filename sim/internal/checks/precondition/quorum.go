@@ -39,12 +39,22 @@ type quorumState struct {
 	grants    []*wire.Peer
 	ledEpoch  int32
 	votersEnd record.Offset // of the last voter change that it has appended in ledEpoch
+
+	candidates map[int32]candidate // the nodes whose votes or pre-votes it has received
 }
 
 // logPosition is the end of a metadata log. Its epoch is negative if only a snapshot has it.
 type logPosition struct {
 	epoch record.LeaderEpoch
 	end   record.Offset
+}
+
+func positionOf(row *protocol.VoteRequestPartitionData) logPosition {
+	return logPosition{record.LeaderEpoch(row.LastOffsetEpoch), record.Offset(row.LastOffset)}
+}
+
+func (l logPosition) compare(other logPosition) int {
+	return cmp.Or(cmp.Compare(l.epoch, other.epoch), cmp.Compare(l.end, other.end))
 }
 
 func (p *Process) metadataPosition() logPosition {
@@ -71,6 +81,9 @@ func (p *Process) checkCandidacy(m *protocol.VoteRequest) {
 	if !row.PreVote && !p.require(unjustifiedQuorumStep, durable.binds(row.ReplicaEpoch, p.broker.ID)) {
 		p.reportf(unjustifiedQuorumStep, "requests votes in epoch %d before its own vote is synced (rule S9)", row.ReplicaEpoch)
 	}
+	if !row.PreVote {
+		p.checkCandidacyOfCopy(row)
+	}
 	// A request waits for that sync, and a node that has found a leader meanwhile may have truncated its log.
 	q := p.broker.Quorum()
 	isCampaigning := q != nil && q.Epoch() == row.ReplicaEpoch && q.Leader() == raft.NoVoter
@@ -88,7 +101,7 @@ func (p *Process) checkVote(m *protocol.VoteRequest, response *protocol.VoteResp
 		return
 	}
 	row, durable := &m.Topics[0].Partitions[0], p.journal.vote
-	order := cmp.Or(cmp.Compare(row.LastOffsetEpoch, int32(own.epoch)), cmp.Compare(row.LastOffset, int64(own.end)))
+	order := positionOf(row).compare(own)
 	isOtherDirectory := !row.VoterDirectoryId.IsZero() && row.VoterDirectoryId != p.broker.Process.Directory().Identity.Directory
 	reason := ""
 	switch {
@@ -100,6 +113,8 @@ func (p *Process) checkVote(m *protocol.VoteRequest, response *protocol.VoteResp
 		reason = "it has never had the log, and the candidate's is not empty (rule S22)"
 	case !row.PreVote && !durable.binds(row.ReplicaEpoch, row.ReplicaId):
 		reason = "that vote is not synced (rule S9)"
+	default:
+		reason = p.objectionOfCopy(positionOf(row))
 	}
 	if !p.require(unjustifiedQuorumStep, reason == "") {
 		p.reportf(unjustifiedQuorumStep, "votes for node %d in epoch %d, although %s", row.ReplicaId, row.ReplicaEpoch, reason)
