@@ -25,21 +25,22 @@ import (
 var scenarioFaultKinds = map[string]plan.Kind{
 	"Crash": plan.Crash, "BeginStop": plan.Stop, "Freeze": plan.Pause, "Cut": plan.NetworkPartition, "Slow": plan.SlowDisk,
 	"Fill": plan.Full, "Wipe": plan.Replace, "Restore": plan.Restore, "LoseCache": plan.Remount, "Clone": plan.Clone,
-	"SetClocksAhead": plan.Clock, "Configure": plan.Mistake, "RebuildQuorum": plan.Procedure,
+	"SetClocksAhead": plan.Clock, "StepClocks": plan.Clock, "RebuildQuorum": plan.Procedure,
+	"Configure": plan.Mistake, "Reconfigure": plan.Mistake,
 	"FailPeerRequests": plan.PeerErrors, "RejectPeerRequests": plan.PeerErrors,
-	"disk.Flip": plan.DamageReplica, "disk.Remove": plan.DamageReplica, "disk.Fail": plan.DiskErrors,
+	"disk.Flip": plan.DamageReplica, "disk.Remove": plan.DamageReplica, "disk.Rewrite": plan.DamageReplica,
+	"disk.Fail":        plan.DiskErrors,
 	"disk.SetCapacity": plan.Full, "disk.Inject": plan.CrashAtOperation, "store.Inject": plan.Store,
 }
 
 // otherScenarioMethods has the remaining methods, by the reason why they need no kind.
 var otherScenarioMethods = map[string]string{
 	"observes or reports": `Nodes Brokers Address UsersAddress ClientHost Setting Wall Image Controller Process Count
-		Disk Store StoreAt Traffic IsServing PendingWork Violate Trace OnRequest disk.Bytes disk.Names disk.Files disk.Used
+		Disk Store StoreAt Traffic IsServing PendingWork Violate Trace OnRequest AllowExit disk.Bytes disk.Names disk.Files disk.Used
 		disk.Snapshot disk.LiveSnapshot disk.HeldResources store.Names store.Read`,
 	"ends a fault":                         "BeginStart Thaw Mend store.EndFaults",
 	"takes a fault of a plan":              "Inject",
 	"every tiered run rehearses a restore": "Reformat",
-	"stands in for Apache Kafka":           "disk.Rewrite",
 	`is in "Never generated" in TESTS.md`:  "RestoreController disk.SetLocation disk.Create store.Remove store.Write store.Corrupt",
 }
 

@@ -229,6 +229,7 @@
 // object store, another node, or a backoff. The checks of progress see the same cause as for any other such
 // delay. Half of the default seeds with faults have it, and all of the profile experimental. This line holds
 // a wait of one source file: "fault 1 at 2s stretch lead files replica/compare.go for 1s calls 1000".
+// A run is inconclusive if no wait has matched such a pattern.
 //
 // # Early timeouts
 //
@@ -367,12 +368,12 @@
 //
 //   - records: every record field through codecs, retention, compaction, crashes and a handover to
 //     Kafka.
-//   - replicas: leaders, ISR, ELR, high watermarks, reassignments, votes, restores, retriable
-//     errors in requests between nodes.
+//   - replicas: leaders, ISR, ELR, high watermarks, reassignments, votes, restores, misplaced
+//     batches, expiry by uptime, retriable errors in requests between nodes.
 //   - groups, queues, streams: consumer, share and Streams groups; --scenario also accepts
 //     share-groups for queues.
 //   - transactions: epochs, sequences, outcomes and visibility.
-//   - access: authentication, ACLs, quotas, request ordering.
+//   - access: authentication, ACLs, quotas, request ordering, forgotten configs, restored users.
 //   - admin: topics, configs, features, metrics.
 //   - tiered: remote reads, bootstraps, diverged histories, procedures, wrong URLs, lost objects,
 //     turning tiering off, retention and deletion, with an object store that fails; also in the

@@ -35,8 +35,11 @@ func (c *scenarioCluster) UsersAddress(id int32) string {
 
 func (c *scenarioCluster) ClientHost() string            { return c.sim.machines.Network.HostOf(c.host.Node) }
 func (c *scenarioCluster) Setting(name string) string    { return c.sim.Plan.Value(name) }
-func (c *scenarioCluster) Wall() int64                   { return c.sim.maxWallMillis() }
 func (c *scenarioCluster) Process(id int32) *core.Broker { return c.sim.machines.Broker(id).Process }
+
+func (c *scenarioCluster) Wall() int64 {
+	return c.sim.machines.WallMillis() + c.clockShift().Milliseconds()
+}
 
 func (c *scenarioCluster) Violate(invariant, detail string) { c.sim.reportViolation(invariant, detail) }
 func (c *scenarioCluster) Trace(line func() string)         { c.sim.trace(line) }
@@ -195,6 +198,11 @@ func (c *scenarioCluster) pendingOnPartition(p *metadata.Partition, whole bool) 
 func (c *scenarioCluster) Configure(id int32, configs ...plan.Setting) {
 	c.nodeConfigs[id] = slices.Concat(c.nodeConfigs[id], configs)
 	c.sim.Broker(id).Config = c.sim.brokerConfigs()[id-1]
+}
+
+func (c *scenarioCluster) Reconfigure(id int32, configs ...plan.Setting) {
+	delete(c.nodeConfigs, id)
+	c.Configure(id, configs...)
 }
 
 func (c *scenarioCluster) Inject(f plan.Fault) {

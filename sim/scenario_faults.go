@@ -46,6 +46,10 @@ func (f scenarioFaults) BeginStart(id int32) {
 	f.nemesis.After(0, func() { f.nemesis.Start(f.nemesis.Broker(id)) })
 }
 
+func (f scenarioFaults) AllowExit(id int32, exited func(error)) {
+	f.nemesis.AllowExit(f.nemesis.Broker(id), exited)
+}
+
 func (f scenarioFaults) Wipe(id int32) {
 	f.nemesis.CountFault("D13")
 	f.nemesis.Wipe(f.nemesis.Broker(id))
@@ -105,11 +109,27 @@ func (f scenarioFaults) Fill(id int32, duration time.Duration) {
 }
 
 func (f scenarioFaults) SetClocksAhead(by time.Duration) {
-	by += time.Duration(f.nemesis.MaxClockShift) * time.Millisecond
+	shift := f.clockShift() + by
 	for _, id := range f.nemesis.BrokerIDs() {
-		f.nemesis.Broker(id).SkipTime(by)
-		f.nemesis.Force(&nemesis.ClockJump{Header: nemesis.Header{Broker: id}, Error: by})
+		f.nemesis.Broker(id).SkipTime(shift)
 	}
+	f.shiftClocks(shift)
+}
+
+func (f scenarioFaults) StepClocks(by time.Duration) { f.shiftClocks(f.clockShift() + by) }
+
+func (f scenarioFaults) shiftClocks(shift time.Duration) {
+	for _, id := range f.nemesis.BrokerIDs() {
+		f.nemesis.Force(&nemesis.ClockJump{Header: nemesis.Header{Broker: id}, Error: shift})
+	}
+}
+
+// clockShift returns by how much the latest wall clock is ahead of virtual time.
+func (f scenarioFaults) clockShift() (shift time.Duration) {
+	for _, id := range f.nemesis.BrokerIDs() {
+		shift = max(shift, f.nemesis.Broker(id).ClockShift())
+	}
+	return shift
 }
 
 func (f scenarioFaults) FailPeerRequests(oneIn int) { f.nemesis.PeerRequests.OneIn = uint64(oneIn) }

@@ -57,6 +57,11 @@ type Cluster interface {
 	BeginStart(id int32)
 	// Configure changes the configs of a node's next process.
 	Configure(id int32, settings ...plan.Setting)
+	// Reconfigure is Configure after the node's own configs have been removed.
+	Reconfigure(id int32, settings ...plan.Setting)
+	// AllowExit makes the next fatal error or rejected start of a node no violation. Its process then
+	// ends and is not restarted, and exited is called with the error.
+	AllowExit(id int32, exited func(error))
 	// Wipe gives a node that is not running an empty disk.
 	Wipe(id int32)
 	// Freeze pauses a process until Thaw.
@@ -71,6 +76,9 @@ type Cluster interface {
 	Fill(id int32, lasts time.Duration)
 	// SetClocksAhead advances the wall clocks of all nodes, and their uptimes. Timers are unaffected.
 	SetClocksAhead(by time.Duration)
+	// StepClocks moves only the wall clocks, as a wrong time source does. A node that is not running
+	// takes a forward step for an outage.
+	StepClocks(by time.Duration)
 
 	Injector
 	Copies

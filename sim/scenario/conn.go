@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"barnabas/core/task"
 	"barnabas/core/wire"
 	"barnabas/sim/simnet"
+	"barnabas/sim/simworld"
 )
 
 // Identity is the identity of a connection.
@@ -18,6 +20,8 @@ type Identity struct {
 	User     string // the TLS principal, if brokers have an authorizer; "" means ANONYMOUS
 	ClientID string // "" means "scenario"
 	UsesSASL bool   // connect to the SASL listener
+	// UsesControllerListener connects to the controller listener of a voter in a cluster.
+	UsesControllerListener bool
 }
 
 // Conn is a connection to a broker. It connects and reconnects on demand. Responses arrive in
@@ -40,6 +44,9 @@ func (r *Run) Connect(broker int32, who Identity) *Conn {
 	e.Network = userNetwork{e.Network, who.User}
 	if who.UsesSASL {
 		address = r.UsersAddress(broker)
+	}
+	if who.UsesControllerListener {
+		address = fmt.Sprintf("%s:%d", simworld.HostName(int(broker)), simworld.ControllerPort)
 	}
 	if who.ClientID == "" {
 		who.ClientID = "scenario"

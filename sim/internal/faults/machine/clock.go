@@ -29,6 +29,9 @@ func (b *Broker) SkipTime(shift time.Duration) {
 	b.ShiftClock(shift)
 }
 
+// ClockShift returns what ShiftClock has set.
+func (b *Broker) ClockShift() time.Duration { return time.Duration(b.clockShift) * time.Millisecond }
+
 // ShiftClock sets the error of the wall clock, which may be 0. The monotonic clock is unaffected.
 func (b *Broker) ShiftClock(by time.Duration) {
 	c := b.cluster

@@ -68,6 +68,9 @@ func (l Layout) ConfigWithout(id int, isOmitted func(plan.Setting) bool) (*confi
 	return l.ConfigWith(id, nil)
 }
 
+// controllerClientAuth gives the controller listeners TLS, so that their clients can present a principal.
+const controllerClientAuth = "listener.name.controller.ssl.client.auth"
+
 // ReplicationFactorConfig is the config that a standalone first broker starts without.
 const ReplicationFactorConfig = "default.replication.factor"
 
@@ -108,6 +111,11 @@ func (l Layout) clusterConfigs(id int) []config.Pair {
 		}
 	}
 	pairs := withSASLListener(p, id, simworld.ClusterConfigs(id, voters, p.IsBroker(id)))
+	for i := range pairs {
+		if pairs[i].Name == "listener.security.protocol.map" && p.Value(controllerClientAuth) != "" {
+			pairs[i].Value = strings.Replace(pairs[i].Value, "CONTROLLER:PLAINTEXT", "CONTROLLER:SSL", 1)
+		}
+	}
 	if l.HasInternalListener {
 		return withInternalListener(p, id, pairs)
 	}

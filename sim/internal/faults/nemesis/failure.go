@@ -29,6 +29,15 @@ const maxFailedStartsAfterHeal = 3
 // OnFatalError handles a failed start or an offline log directory, and restarts the broker where
 // possible. It reports whether a fault or the operator justifies the error.
 func (n *Nemesis) OnFatalError(b *machine.Broker, reason error) (isJustified bool) {
+	if state := n.states[b]; state.onExit != nil {
+		b.IfStillRunning(0, func() {
+			exited := state.onExit
+			state.onExit = nil
+			n.Kill(b, false)
+			exited(reason)
+		})
+		return true
+	}
 	restart := func() { n.killAndRestart(b, Restart{Down: planinfo.MaxDowntime / 2}) }
 	if n.followRefusal(b, reason) || n.followUnregistration(b, reason) {
 		n.traceOperator("restarts node %d, which has exited: %v", b.ID, reason)
@@ -46,6 +55,9 @@ func (n *Nemesis) OnFatalError(b *machine.Broker, reason error) (isJustified boo
 	b.IfStillRunning(0, func() { n.restartFailed(b, reason, cause) })
 	return true
 }
+
+// AllowExit justifies the broker's next fatal error. It ends that process, and then calls exited.
+func (n *Nemesis) AllowExit(b *machine.Broker, exited func(error)) { n.states[b].onExit = exited }
 
 // causeOfFailure returns the disk fault that justifies a fatal error, or 0. Only the first start needs
 // disk space, to create the log directory (rules J15, A5).

@@ -64,6 +64,7 @@ type brokerState struct {
 	reached          []string       // the probes and log events of the current step; see watchesProbes
 	waits            stepWaits
 	environment      *environment // the wrong one of the latest process
+	onExit           func(error)  // see AllowExit
 	// release and nextRelease are those of the current and the next process, or nil for this one.
 	release, nextRelease *extension.Release
 

@@ -9,8 +9,7 @@ import (
 )
 
 // withoutDisaster has the scenarios of suitable areas that have not been shown to be clean with one.
-const withoutDisaster = `groups-corruption groups-memory groups-recovery groups-types queues-dead-letters records-
-	codecs streams-static`
+const withoutDisaster = `groups-corruption groups-memory groups-recovery groups-types queues-dead-letters streams-static`
 
 // suitsDisaster reports whether a scenario leaves a cluster that admits the clients of a disaster. Such
 // a cluster is small, so its disaster is cheap, and it has state that random workloads rarely create.

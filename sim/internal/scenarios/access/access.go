@@ -24,6 +24,9 @@ func All() []scenario.Scenario {
 		{Name: "access-slow-consumers", Doc: "frozen consumers fill the response memory, and delay no other client", Setup: slowConsumersSetup, Play: playSlowConsumers},
 		{Name: "access-forwarded", Doc: "a user loses its ACLs while a broker is stalled, and sends it requests for " +
 			"the controller", Setup: forwardedSetup, Play: playForwarded},
+		{Name: "access-starting", Doc: "a node that starts with stale ACLs serves only super users and other nodes", Setup: startingSetup, Play: playStarting},
+		{Name: "access-forgotten", Doc: "brokers start without their authorizer or retention, on old and new disks", Setup: forgottenSetup, Play: playForgotten},
+		{Name: "access-restored", Doc: "restored users, tokens and ACLs give no access until the restore is confirmed", Setup: restoredSetup, Play: playRestored},
 		{Name: "access-identities", Doc: "certificates, tokens and old passwords claim the identities of others", Setup: identitiesSetup, Play: playIdentities},
 		{Name: "access-tokens", Doc: "delegation tokens are created, renewed, expired, described and used to authenticate", Setup: tokensSetup, Play: playTokens},
 		{Name: "access-injected", Doc: "an error is injected into every request type, for all its resources or for one", Setup: injectedSetup, Play: playInjected},

@@ -58,12 +58,14 @@ func playGrowth(r *scenario.Run) {
 		expectMinISR(r, topic, "2")
 	}
 
-	r.Step("an operator lowers the replication factor of %s", offsets)
+	r.Step("an operator lowers the replication factors of %s and _schemas", offsets)
 	for index := range int32(r.Image().Topics.At(offsets).Partitions.Len()) {
 		r.BeginReassignment(offsets, index, ids[:2])
 	}
+	r.DeleteTopic("_schemas")
+	r.MakeTopicOn("_schemas", [][]int32{ids[:1]})
 	r.Sleep(partitionCheckTime)
-	scenario.Same(r, "the factors that operators chose", otherFactor(r, 2, offsets)+otherFactor(r, 1, chosen), "")
+	scenario.Same(r, "the factors that operators chose", otherFactor(r, 2, offsets)+otherFactor(r, 1, chosen, "_schemas"), "")
 
 	r.Step("a broker that is down counts")
 	r.Stop(ids[0])

@@ -1,28 +1,17 @@
 package replicas
 
 import (
-	"fmt"
 	"time"
 
 	"barnabas/core/controller"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/sim/scenario"
-	"barnabas/sim/simworld"
 )
-
-// controllerListeners is a view of the cluster whose addresses are the controller listeners.
-type controllerListeners struct{ scenario.Cluster }
-
-func (controllerListeners) Address(id int32) string {
-	return fmt.Sprintf("%s:%d", simworld.HostName(int(id)), simworld.ControllerPort)
-}
 
 // dialControllerListener returns a new connection to the controller listener of a voter.
 func dialControllerListener(r *scenario.Run, voter int32) *scenario.Conn {
-	view := *r
-	view.Cluster = controllerListeners{r.Cluster}
-	return view.Connect(voter, scenario.Identity{})
+	return r.Connect(voter, scenario.Identity{UsesControllerListener: true})
 }
 
 func clusterID(r *scenario.Run) string {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"barnabas/core/config"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/storage"
@@ -12,8 +11,6 @@ import (
 	"barnabas/sim/scenario"
 	"barnabas/sim/simdisk"
 )
-
-const cleanupHold = "recovery.hold.cleanup"
 
 // writeNamed writes records to the only partition of a topic, and returns them and the log end offset.
 func writeNamed(r *scenario.Run, topic, name string, count int) (values []string, end int64) {
@@ -53,7 +50,7 @@ func playLostPositions(r *scenario.Run) {
 		r.Calm()
 		expectNewHistory(r, oldProducer)
 		if r.OneIn(2) {
-			confirmRecovery(r)
+			ops.ConfirmRecovery(r)
 		}
 		if round == 0 {
 			r.Step("the consumer waits at offset %d", position)
@@ -88,18 +85,11 @@ func recoveryFact(r *scenario.Run, name string) string {
 }
 
 func expectNewHistory(r *scenario.Run, old scenario.Producer) {
-	scenario.Same(r, "the hold of retention", recoveryFact(r, cleanupHold), "1")
+	scenario.Same(r, "the hold of retention", recoveryFact(r, ops.CleanupHold), "1")
 	var first int64
 	if _, err := fmt.Sscan(recoveryFact(r, "recovery.first.producer.id"), &first); err != nil || first <= old.ID {
 		r.Wrong("the history begins at producer ID %d, which does not fence %d", first, old.ID)
 	}
-}
-
-func confirmRecovery(r *scenario.Run) {
-	r.Step("confirm the recovery")
-	release := protocoltest.IncrementalAlterConfigs(config.ResourceBroker, "", cleanupHold, "")
-	release.Resources[0].Configs[0].ConfigOperation = 1 // delete
-	r.Expect(scenario.CallController[*protocol.IncrementalAlterConfigsResponse](r, release, scenario.Latest))
 }
 
 // commitAndFetch commits a position without a membership, and returns the group's offset.

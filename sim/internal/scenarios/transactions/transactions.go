@@ -21,6 +21,10 @@ func All() []scenario.Scenario {
 		},
 		{Name: "transactions-compaction", Doc: "a topic with committed, aborted and open transactions is compacted", Setup: compactionSetup, Play: compaction},
 		{Name: "transactions-sequences", Doc: "idempotent producers resend batches, skip sequences, change epochs and expire", Setup: sequencesSetup, Play: sequences},
+		{
+			Name: "transactions-first-batches", Doc: "new producers pipeline batches, and none overtakes a rejected first one",
+			Setup: firstBatchesSetup, Play: firstBatches,
+		},
 		{Name: "transactions-faults", Doc: "brokers fail while a transaction completes", Setup: faultsSetup, Play: faults},
 		{Name: "transactions-clocks", Doc: "transactions time out, and transactional IDs expire", Setup: clocksSetup, Play: clocks},
 		{Name: "transactions-power-loss", Doc: "all brokers lose power under durability=replicated", Setup: powerLossSetup, Play: powerLoss},
