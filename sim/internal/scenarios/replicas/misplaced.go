@@ -59,8 +59,8 @@ func (m *misplacedModel) fill() {
 			"min.cleanable.dirty.ratio", "0", "internal.segment.bytes", "16000")
 	}
 	for i := range count {
-		key, size := fmt.Sprint(scenario.Pick(m, i, i, 0)), scenario.Pick(m, 10, 200, 500, 900, 2000)
-		hasElection := m.OneIn(16)
+		key, size := fmt.Sprint(scenario.Pick(m, i, i, 0)), scenario.Pick(m, 10, 100, 200, 500, 2000)
+		hasElection := m.OneIn(8)
 		for n, topic := range topics {
 			if hasElection {
 				m.ElectLeader(topic, 0, m.follower)
@@ -80,6 +80,7 @@ func (m *misplacedModel) fill() {
 // damage damages one of the leader's segments, and returns how many batches that may take offline.
 func (m *misplacedModel) damage() (maxOffline int) {
 	const lengthAt, lengthEnd, magicAt, crcEnd = 8, 12, 16, 21
+	const lastOfOffset, lastOfEpoch = 7, 15 // a flip in these bytes gives the most plausible values
 	disk := m.Disk(m.leader)
 	paths := slices.DeleteFunc(disk.Files(), func(path string) bool {
 		content, _ := disk.Bytes(path)
@@ -97,14 +98,19 @@ func (m *misplacedModel) damage() (maxOffline int) {
 		})
 		return len(m.batches)
 	}
-	var positions []int
+	var positions, epochEnds []int
 	for at := 0; at+crcEnd <= len(content) && content[at+magicAt] != 0; {
-		positions = append(positions, at)
-		at += lengthEnd + int(binary.BigEndian.Uint32(content[at+lengthAt:]))
+		next := at + lengthEnd + int(binary.BigEndian.Uint32(content[at+lengthAt:]))
+		if next+crcEnd <= len(content) && content[next+lastOfEpoch] > content[at+lastOfEpoch] {
+			epochEnds = append(epochEnds, at)
+		}
+		positions, at = append(positions, at), next
 	}
-	// The last bytes of the base offset and of the epoch give the most plausible values.
-	field := scenario.Pick(m, 7, 7, 15, m.Below(crcEnd), m.Below(crcEnd))
+	field := scenario.Pick(m, lastOfOffset, lastOfEpoch, m.Below(crcEnd), m.Below(crcEnd))
 	at, bit := scenario.Pick(m, positions...)+field, scenario.Pick(m, 0, 1, m.Below(8))
+	if len(epochEnds) > 0 && m.OneIn(2) { // the epochs stay in order, so only the checksum shows this flip
+		field, at, bit = lastOfEpoch, scenario.Pick(m, epochEnds...)+lastOfEpoch, 0
+	}
 	m.Step("bit %d flips in byte %d of the header at %d of %s", bit, field, at-field, path)
 	disk.Rewrite(path, func(p []byte) []byte {
 		p[at] ^= 1 << bit
