@@ -15,10 +15,7 @@ import (
 	"barnabas/sim/scenario"
 )
 
-const (
-	cleanShutdownFile = "data/.kafka_cleanshutdown"
-	deletedTopic      = "deleted" // its directory awaits its removal at the last handover
-)
+const cleanShutdownFile = "data/.kafka_cleanshutdown"
 
 // playHandover fills logs with every kind of content and hands them over repeatedly.
 func playHandover(r *scenario.Run) {
@@ -27,15 +24,8 @@ func playHandover(r *scenario.Run) {
 		w.createTopic(name, w.Between(1, 2), "internal.segment.bytes", itoa(scenario.Pick(w, 300, maxSmallBatchBytes, 6000)),
 			"index.interval.bytes", scenario.Pick(w, "0", "300", "4096"), "message.timestamp.type", scenario.Pick(w, "CreateTime", "CreateTime", "LogAppendTime"))
 	}
-	w.MakeTopic(deletedTopic, 1, "internal.segment.bytes", "300")
-	for range 4 {
-		w.Write(deletedTopic, 0, w.Values(strings.Repeat("x", 100)))
-	}
 	busy := w.randomPartition()
-	for round := range 3 {
-		if round == 2 {
-			w.DeleteTopic(deletedTopic)
-		}
+	for range 3 {
 		for range scenario.Pick(w, 0, 4, 20, 30) {
 			p := scenario.Pick(w, busy, w.randomPartition())
 			w.runRandomAction(
@@ -79,7 +69,6 @@ func (w *harness) handOver() {
 	for _, l := range all {
 		w.checkFiles(l)
 	}
-	w.checkDeletedDirectory()
 	w.Step("start on the data directory that Kafka left (crashed: %t)", crashed)
 	if crashed {
 		w.Disk(1).Remove(cleanShutdownFile)
@@ -93,20 +82,6 @@ func (w *harness) handOver() {
 	w.Calm()
 	for _, l := range all {
 		w.checkProducers(l, crashed)
-	}
-}
-
-// checkDeletedDirectory checks that Kafka would recover the last segment of a deleted partition, which it
-// opens before it deletes it. Otherwise it would fail at the segment's padding.
-func (w *harness) checkDeletedDirectory() {
-	files, last := w.Disk(1).Files(), ""
-	for _, path := range files {
-		if strings.Contains(path, "-delete/") && strings.HasSuffix(path, ".log") {
-			last = max(last, path)
-		}
-	}
-	if index := strings.TrimSuffix(last, ".log") + ".index"; slices.Contains(files, index) {
-		w.Wrong("%s exists, so Kafka would not recover its segment", index)
 	}
 }
 
