@@ -25,7 +25,7 @@ type Growth struct {
 type growthState struct {
 	clusterConfig *config.Settings // for the first broker; nil once it has been assigned
 	pending       string           // describes the remaining work, or ""
-	chosenFactors []string         // the topics for which a fault has requested fewer replicas than the target
+	chosenFactors []string         // the topics for which an operator has requested fewer replicas than the target
 }
 
 func (g *growthState) isUnfinished() bool { return g.clusterConfig != nil || g.pending != "" }
@@ -122,8 +122,8 @@ func (n *Nemesis) raiseReplicationFactor() (pending string) {
 	return pending
 }
 
-// noteReassignment records a request of a fault. If the request takes effect, perhaps only after brokers
-// have joined, the controller takes its replication factor for the operator's choice.
+// noteReassignment records any operator's request. If the request takes effect only after the topic has
+// grown, the controller takes its replication factor for the operator's choice.
 func (g *growthState) noteReassignment(topic string, replicas []int32) {
 	if len(replicas) < grownReplicationFactor && !slices.Contains(g.chosenFactors, topic) {
 		g.chosenFactors = append(g.chosenFactors, topic)

@@ -155,7 +155,6 @@ func (f *Stretch) moveReplica(n *Nemesis, b *machine.Broker, p *metadata.Partiti
 	if !isDrainable(p) || len(after) == 0 || !slices.Contains(before, b.ID) {
 		return
 	}
-	n.growth.noteReassignment(p.Topic, after)
 	n.Admin().Reassign(name, after)
 	delay := f.For + time.Second
 	if f.undoesEarly(n) {

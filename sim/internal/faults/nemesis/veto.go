@@ -58,5 +58,6 @@ func (n *Nemesis) VetoesReassignment(p ledger.Partition, replicas []int32) bool 
 		return true
 	}
 	n.budget.RecordReassignment(e)
+	n.growth.noteReassignment(p.Topic, replicas)
 	return false
 }
