@@ -118,7 +118,8 @@ func (p *partition) validateBatch(b *scenario.Batch) (repeated *scenario.Batch, 
 		}
 		if *before.Producer == *b.Producer && len(before.Records) == len(b.Records) {
 			isSame := func(x, y scenario.Record) bool { return bytes.Equal(x.Key, y.Key) && bytes.Equal(x.Value, y.Value) }
-			if !slices.EqualFunc(before.Records, b.Records, isSame) {
+			isComparable := before.Last >= p.start // otherwise the sequence numbers decide (rule S57)
+			if isComparable && !slices.EqualFunc(before.Records, b.Records, isSame) {
 				return nil, protocol.ErrOutOfOrderSequenceNumber // no retry, and so it must not be acknowledged
 			}
 			return before, protocol.ErrNone
