@@ -93,6 +93,11 @@ func (d *disaster) readReplicas(p *metadata.Partition) (r *partitionRead, failur
 		r.logs = append(r.logs, check.NewServedLog(p.Replicas[i], log, start, end))
 	}
 	for i, served := range r.logs {
+		// The node may have ended while the replicas before this one were read.
+		held := d.nodes[served.Broker-1].replica(p)
+		if held == nil || held.Log != logs[i] {
+			return r, fmt.Errorf("node %d has no replica", served.Broker)
+		}
 		var err error
 		read := func(t *task.Task) { served.Batches, err = machine.ReadBatches(t, logs[i], start, end) }
 		if start < end && !d.do(d.nodes[served.Broker-1].Machine, read) {
