@@ -150,6 +150,9 @@ class Cluster:
 
     def expect(self, alerts: str = "", after: int = 0, ever: bool = False) -> list[dict[str, str]]:
         """Requires that exactly these alerts fire, once the current state has lasted for some minutes."""
+        if after >= 30 and "ConfigsDiffer" not in alerts:
+            # The replication defaults of a new cluster differ until each broker has sent another heartbeat.
+            until(lambda: not self.total("differing_configs"))
         self.record(after)
         found = rules.firing(self.minutes, ever)
         got, want = {labels["alertname"].removeprefix("Barnabas") for labels in found}, set(alerts.split())

@@ -302,6 +302,8 @@ def only_replica_lost(c: Cluster) -> None:
     c.stop(3, cleanly=True)
     run("find", "data3", "-mindepth", "1", "-delete")
     c.start(3)
+    until(lambda: c.total("blocked", "no-leader"))
+    c.cli("cluster elect orders:0 --unclean --yes")
     c.await_healthy()
     c.expect("RecordsLost ErrorLogged", after=1)
     c.record(61)
