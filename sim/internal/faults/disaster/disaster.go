@@ -77,7 +77,7 @@ type disaster struct {
 	isUndamaged      bool // no fault has corrupted a file before the strike
 
 	apps          applications
-	hasNewHistory bool // the operator has confirmed a recovery since the workload began
+	hasNewHistory bool // the operator has confirmed a new history since the workload began
 
 	intendedCleanup map[string][]string // the cleanupConfigs before the damage
 }

@@ -206,7 +206,8 @@ func (d *disaster) unblock(t *task.Task, n *node, isComplete bool) (pending stri
 		case strings.Contains(b.Remedy, adviceConfirm):
 			err := d.confirmRecovery(t, n)
 			d.tracef("the operator confirms the recovery; error: %v", err)
-			d.hasNewHistory = true
+			// A controller that was only moved holds the store too, but continues its history (rule R13).
+			d.hasNewHistory = d.hasNewHistory || b.State == "unconfirmed"
 		case strings.Contains(b.Remedy, adviceAcceptLoss) && b.Loss != nil: // a wait for the store has none at first
 			accept := protocoltest.DeleteRecords(b.Topic, b.Partition, -2, requestTimeout)
 			accept.Topics[0].Partitions[0].Loss = (*protocol.DeleteRecordsLoss)(b.Loss)
