@@ -1,8 +1,10 @@
 package disaster
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"time"
 
@@ -10,6 +12,7 @@ import (
 	"barnabas/core/protocol/protocoltest"
 	"barnabas/core/task"
 	"barnabas/sim/internal/checks/check"
+	"barnabas/sim/internal/checks/ledger"
 	"barnabas/sim/scenario"
 )
 
@@ -30,6 +33,15 @@ type applications struct {
 	// mayCommit is set for the transactions whose producer has requested the commit. All batches of a
 	// transaction have the same sequence.
 	mayCommit map[scenario.Producer]bool
+	// foreign has the batches that a rebuild of the journal has found in another log's segment.
+	foreign []placedBatch
+}
+
+// placedBatch identifies a transactional batch in a log.
+type placedBatch struct {
+	log      string
+	offset   int64
+	producer scenario.Producer
 }
 
 // producer is an idempotent producer or, with an id, a transactional one.
@@ -101,7 +113,9 @@ func (d *disaster) continueApplications() {
 	d.verify(reads)
 	if checksTransactions {
 		for _, r := range reads {
-			d.checkCommitted(r)
+			for _, offset := range d.unrequestedCommits(r) {
+				d.reportOldHistoryf("%s offset %d is committed, but its producer has not requested that", r.name, offset)
+			}
 		}
 	}
 }
@@ -139,10 +153,34 @@ func (d *disaster) openTransaction() string {
 	return ""
 }
 
-// checkCommitted requires that only records whose producer has requested that are committed.
-func (d *disaster) checkCommitted(r *partitionRead) {
+// noteForeignBatches records the transactional batches that misdirected writes have left in the node's
+// segments. A rebuild has no placement checksums, so it may serve them if their offsets fit (rule J44).
+func (n *node) noteForeignBatches() {
+	const crcPosition = 17 // a batch is not foreign merely because the fields before its CRC are corrupt
+	apps := &n.disaster.apps
+	for _, c := range n.Disk.Corruptions() {
+		if !isSegment(c.Path) {
+			continue
+		}
+		file, _ := n.Disk.Bytes(c.Path)
+		original, _ := n.Disk.UncorruptedBytes(c.Path)
+		for stored := range ledger.IntactBatches(file) {
+			p := file[stored.Position:][:stored.Size]
+			if bytes.Contains(original, p[crcPosition:]) {
+				continue
+			}
+			if b, _ := scenario.ParseBatches(p); len(b) == 1 && b[0].Transactional {
+				apps.foreign = append(apps.foreign, placedBatch{path.Base(path.Dir(c.Path)), b[0].First, *b[0].Producer})
+			}
+		}
+	}
+}
+
+// unrequestedCommits returns the offsets of the log's own batches that are committed although their
+// producer has not requested that.
+func (d *disaster) unrequestedCommits(r *partitionRead) (offsets []int64) {
 	if r.name != logName(plainTopic, 0) && r.name != logName(compactedTopic, 0) {
-		return
+		return nil
 	}
 	batches, _ := scenario.ParseBatches(r.logs[0].Batches) // a broker has verified them
 	for _, b := range batches {
@@ -152,8 +190,9 @@ func (d *disaster) checkCommitted(r *partitionRead) {
 		isAborted := slices.ContainsFunc(r.logs[0].Aborted, func(a check.AbortedTransaction) bool {
 			return a.Producer == b.Producer.ID && a.First <= b.First && b.First < a.Marker
 		})
-		if !isAborted {
-			d.reportOldHistoryf("%s offset %d is committed, but its producer has not requested that", r.name, b.First)
+		if !isAborted && !slices.Contains(d.apps.foreign, placedBatch{r.name, b.First, *b.Producer}) {
+			offsets = append(offsets, b.First)
 		}
 	}
+	return offsets
 }

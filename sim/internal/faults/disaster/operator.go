@@ -171,6 +171,7 @@ func (d *disaster) rebuildJournal(n *node) {
 	d.origin.Probe("disaster-journal-rebuilt")
 	n.tracef("gets its journal rebuilt")
 	n.watchRebuild()
+	n.noteForeignBatches()
 	_ = n.Disk.Create(rebuildRequest, nil) // otherwise the next start repeats the advice
 }
 
