@@ -1,9 +1,7 @@
 package storage
 
 import (
-	"encoding/binary"
 	"errors"
-	"fmt"
 
 	"barnabas/core/env"
 	"barnabas/core/event"
@@ -84,8 +82,7 @@ func (sy *logSyncer) completeLastFile(t *task.Task) error {
 }
 
 func (pd *partitionDir) strayName() string {
-	id := fmt.Sprintf("%016x%016x", binary.BigEndian.Uint64(pd.log.TopicID[:]), uint64(pd.log.Number))
-	return pd.retiredName(segment.StrayPartition, id)
+	return pd.retiredName(segment.StrayPartition, pd.retiredID())
 }
 
 // hasPredecessor reports whether the directory with this log's name belongs to an older log.

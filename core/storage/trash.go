@@ -150,6 +150,14 @@ func (pd *partitionDir) discardFile(s *logSegment, kind segment.Kind, replaced b
 // deletedSuffix marks files that await deletion, as in Kafka.
 const deletedSuffix = ".deleted"
 
+// retiredID identifies the log in the name of its deleted or stray directory. It begins with
+// topicIDPrefix, so that a trash item knows its topic, see isOfOtherTopic.
+func (pd *partitionDir) retiredID() string {
+	return fmt.Sprintf("%s%016x", topicIDPrefix(pd.log.TopicID), uint64(pd.log.Number))
+}
+
+func topicIDPrefix(id [16]byte) string { return fmt.Sprintf("%x", id[:8]) }
+
 // retiredName returns the name for the partition directory in a state other than live.
 func (pd *partitionDir) retiredName(state segment.DirState, id string) string {
 	f, err := segment.ParsePartitionDir(pd.log.Name)
@@ -169,7 +177,7 @@ func (pd *partitionDir) discard(sequence uint64, isStray bool) {
 	if pd.hasPredecessor() {
 		return
 	}
-	to := pd.retiredName(segment.Deleting, fmt.Sprintf("%032x", uint64(l.Number)))
+	to := pd.retiredName(segment.Deleting, pd.retiredID())
 	if isStray {
 		to = pd.strayName()
 	}
@@ -405,13 +413,18 @@ func (d *Directory) renameTrashItem(t *task.Task, w *trashItem) error {
 	if d.isNameReused(w) {
 		return nil
 	}
+	// The journal may have lost the commits that show the reuse, so the directory itself is checked too.
+	isOfOtherTopic, err := d.isOfOtherTopic(t, w)
+	if isOfOtherTopic || err != nil {
+		return err
+	}
 	// Open files follow a rename, so a successor with the old name would write into the trash.
 	if w.isDir {
 		d.files.invalidateDir(root + w.from)
 	} else {
 		d.files.invalidate(root + w.from)
 	}
-	_, err := d.env.Disk.Rename(root+w.from, root+w.to).Wait(t)
+	_, err = d.env.Disk.Rename(root+w.from, root+w.to).Wait(t)
 	if errors.Is(err, env.ErrNotExist) && w.sequence == 0 && !w.isDir {
 		// The earlier process's rename may never become durable, and the old name could then return
 		// after a power loss, in place of a successor's file.
@@ -474,6 +487,30 @@ func (d *Directory) isNameReused(w *trashItem) bool {
 		}
 	}
 	return false
+}
+
+// isOfOtherTopic reports whether the item is from a log that an earlier process dropped, and the
+// directory with that log's name identifies itself as another topic's. Its files may have the only
+// copy of records that the journal has lost (rule S26). Errors: those of readTopicID.
+func (d *Directory) isOfOtherTopic(t *task.Task, w *trashItem) (bool, error) {
+	if w.sequence > 0 || d.logs.At(w.log) != nil {
+		return false, nil
+	}
+	dir := w
+	if !w.isDir {
+		i := slices.IndexFunc(d.trash.items, func(o *trashItem) bool { return o.isDir && o.log == w.log })
+		if i < 0 {
+			return false, nil
+		}
+		dir = d.trash.items[i]
+	}
+	name, err := segment.ParsePartitionDir(dir.to)
+	// Earlier releases have zeros in place of the topic ID.
+	if err != nil || strings.HasPrefix(name.ID, topicIDPrefix([16]byte{})) {
+		return false, nil //nolint:nilerr // the name does not identify a topic
+	}
+	id, ok, err := d.readTopicID(t, dir.from)
+	return ok && !strings.HasPrefix(name.ID, topicIDPrefix(id)), err
 }
 
 // isFileOf reports whether the item has the name of one of the segment's files.

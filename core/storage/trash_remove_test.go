@@ -17,7 +17,7 @@ import (
 
 const (
 	firstSegmentOfT0 = "data/t-0/00000000000000000000.log"
-	deletedT0        = "data/t-0.00000000000000000000000000000001-delete"
+	deletedT0        = "data/t-0.70000000000000000000000000000001-delete"
 )
 
 // createForeign durably creates a file and its directory, as an operator would.

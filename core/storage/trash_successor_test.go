@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	"barnabas/core/env"
 	"barnabas/core/simhook"
+	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
@@ -100,5 +102,68 @@ func TestDroppedDirectoryKeepsItsNameWhileInUse(t *testing.T) {
 		if slices.Contains(r.machine.Files(), firstFile) {
 			t.Errorf("%s: the directory was not renamed afterward", name)
 		}
+	}
+}
+
+// A successor's first large append creates its directory before the journal records any file. If the
+// journal loses its last commits, the replayed drop must leave that directory to the successor.
+func TestReplayedDropKeepsUnjournaledSuccessor(t *testing.T) {
+	for _, durability := range []Durability{Fsync, Replicated} {
+		for _, losesCreate := range []bool{false, true} {
+			for _, restarts := range []int{1, 2} {
+				t.Run(fmt.Sprintf("%v, loses create %t, %d restarts", durability, losesCreate, restarts), func(t *testing.T) {
+					checkUnjournaledSuccessor(t, durability, losesCreate, restarts)
+				})
+			}
+		}
+	}
+}
+
+func checkUnjournaledSuccessor(t *testing.T, durability Durability, losesCreate bool, restarts int) {
+	r := newHarness(9, simdisk.PosixMin)
+	defer r.kernel.End()
+	r.probe, r.options.LargeAppendBytes, r.options.Durability = largeAppendOnlyProbe{}, 1000, durability
+	d, successorID := r.mustOpen(), [16]byte{0: 0xee}
+	var l *Log
+	large := newBatch(0, 1, 0, strings.Repeat("v", 4000))
+	// the next checkpoint enables large appends
+	r.step(func() { mustAppendAsLeader(d.Create(topic, 1, "t-1"), newBatch(0, 1, 0, strings.Repeat("w", 4000)), 0) })
+	r.advance(time.Second)
+	r.step(func() {
+		l = d.Create(topic, 0, "t-0")
+		mustAppendAsLeader(l, newBatch(0, 1, 0, "old"), 0)
+		l.Truncate(0) // replay also repeats the removal of this segment file
+		d.Drop(l)
+	})
+	r.advance(2 * time.Second)
+	lostFrom := d.journal.Position()
+	r.step(func() { l = d.Create(successorID, 0, "t-0") })
+	r.advance(50 * time.Millisecond)
+	if !losesCreate {
+		lostFrom = d.journal.Position()
+	}
+	r.step(func() { mustAppendAsLeader(l, slices.Clone(large), 0) })
+	r.advance(50 * time.Millisecond)
+	r.crash(simdisk.ProcessDeath)
+	path := "data/" + journal.SegmentName(lostFrom.Segment)
+	commits, _ := r.machine.Bytes(path)
+	r.replaceFile(path, slices.Concat(commits[:lostFrom.Position], make([]byte, len(commits)-int(lostFrom.Position))))
+
+	for range restarts - 1 { // the next start finds the drop in the checkpoint
+		r.mustOpen()
+		r.crash(simdisk.ProcessDeath)
+	}
+	d = r.mustOpen()
+	r.advance(time.Second)
+	r.step(func() {
+		if l = d.Find(successorID, 0); l == nil {
+			l = d.Create(successorID, 0, "t-0")
+		}
+		mustAppendAsLeader(l, newBatch(0, 1, 0, "new"), 0)
+	})
+	r.checkpoint()
+	r.advance(2 * time.Minute)
+	if !bytes.Contains(slices.Concat(r.quarantinedBytes(QuarantineTail), r.quarantinedBytes(QuarantineCommitted)), large) {
+		t.Errorf("the large append is not set aside: %q", r.machine.Files())
 	}
 }
