@@ -158,6 +158,41 @@ func TestInterruptedRenumberingOfASpareIsNoCorruption(t *testing.T) {
 	}
 }
 
+// A start copies the batches of the commits that nothing declares durable, and never syncs those commits
+// (rule S15). A later power loss may take them, whatever the new process has declared since.
+func TestLossOfASupersededCommitIsNoCorruption(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	l := r.mustOpen().Create(topic, 3, "t-3")
+	var positions []journal.Location
+	appendBatches := func() {
+		for range 2 {
+			positions = append(positions, r.directory.journal.Position())
+			r.step(func() { mustAppendAsLeader(l, newBatch(0, 2, 0, "value"), 1) })
+			r.advance(5 * time.Millisecond) // too short for a witness commit
+		}
+	}
+	appendBatches()
+	r.crash(simdisk.ProcessDeath)
+	l = r.mustOpen().Find(topic, 3)
+	appendBatches()
+	r.advance(50 * time.Millisecond)
+	r.crash(simdisk.ProcessDeath)
+	files := make(map[string][]byte)
+	for _, path := range r.machine.Files() {
+		files[strings.TrimPrefix(path, "data/")], _ = r.machine.Bytes(path)
+	}
+	for i, at := range positions {
+		name, changed := journal.SegmentName(at.Segment), maps.Clone(files)
+		changed[name] = bytes.Clone(files[name])
+		clear(changed[name][at.Position:][:env.BlockBytes])
+		got, isSuperseded := dumpFile(name, changed), i == 1
+		if got.Err != nil || (got.Corrupt == 0) != isSuperseded || strings.Contains(got.Text, "superseded") != isSuperseded {
+			t.Errorf("without the commit at %v, superseded %t: got %v", at, isSuperseded, got)
+		}
+	}
+}
+
 // The report matches the directory, and Examine finds corruption in files that replay did not read.
 func TestReportAndExamine(t *testing.T) {
 	r := newHarness(1, simdisk.PosixMin)

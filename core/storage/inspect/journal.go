@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"fmt"
+	"slices"
 
 	"barnabas/core/protocol"
 	"barnabas/core/storage"
@@ -49,12 +50,18 @@ func (in *inspector) journalSegment() error {
 			return err
 		}
 	}
-	return journal.InspectSegment(in.file.Bytes, in.file.Size, facts, in.withNextSegment(known, facts, oldest), in.finding)
+	nextNumber := uint32(facts.Number) + 1
+	next, err := in.file.openSibling(journal.SegmentName(nextNumber))
+	if err == nil && known.InspectNext(next.Bytes, facts, nextNumber) != nil {
+		known.NextUnrecognized = true
+	}
+	return journal.InspectSegment(in.file.Bytes, in.file.Size, facts, known, in.finding)
 }
 
 // journalCheckpoints collects what the checkpoints in the same directory say about the journal. The
 // segments below oldest are spares.
 func (in *inspector) journalCheckpoints(facts journal.SegmentInfo) (k journal.InspectContext, oldest uint32) {
+	var covered []uint64
 	for which := range uint64(2) {
 		file, err := in.file.openSibling(journal.CheckpointName(which))
 		if err != nil {
@@ -68,25 +75,13 @@ func (in *inspector) journalCheckpoints(facts journal.SegmentInfo) (k journal.In
 		if err == nil && !empty && c.Journal == facts.Journal {
 			k.Durable, k.Covered = max(k.Durable, c.Durable), max(k.Covered, c.Sequence)
 			k.Generation, oldest = max(k.Generation, c.Generation), max(oldest, c.Oldest)
+			covered = append(covered, c.Sequence)
 		}
 	}
+	if len(covered) > 0 {
+		k.CoveredByAll = slices.Min(covered)
+	}
 	return k, oldest
-}
-
-// withNextSegment adds what the next segment in the same directory says about the journal.
-func (in *inspector) withNextSegment(
-	k journal.InspectContext, facts journal.SegmentInfo, oldest uint32,
-) journal.InspectContext {
-	number := uint32(facts.Number) + 1
-	next, err := in.file.openSibling(journal.SegmentName(number))
-	if err == nil && k.InspectNext(next.Bytes, facts, number) != nil {
-		k.NextUnrecognized = true
-	}
-	// A spare's successor may have been removed or reused, so the later commits are not missing from this file.
-	if isSpare := facts.Number < uint64(oldest); isSpare && k.Next == 0 && !k.NextUnrecognized {
-		return journal.InspectContext{}
-	}
-	return k
 }
 
 // finding reports one finding of journal.InspectSegment.
@@ -111,6 +106,9 @@ func (in *inspector) finding(f journal.Finding) error {
 			is += " (" + f.Problem + ")"
 		}
 		return in.report("torn", "", append(place, field("is", is))...)
+	case f.Kind == journal.Superseded:
+		is := "incomplete: it may never have been synced, and recovery begins after it"
+		return in.report("superseded", "", append(place, field("is", is))...)
 	case c.Total == 0:
 		return in.report("commit", f.Problem, place...)
 	}

@@ -2,6 +2,7 @@ package journal
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -40,6 +41,8 @@ const (
 	Corrupt                    // invalid data that had been durable
 	Torn                       // a commit that was never completed or that recovery dropped, and what follows it
 	Unused                     // no commits of this journal up to the end of the file
+	// Superseded is invalid data that no replay reads, and that may never have been durable.
+	Superseded
 )
 
 // Finding describes one range of a segment.
@@ -56,8 +59,11 @@ type Finding struct {
 type InspectContext struct {
 	Durable          uint64 // the highest sequence known durable
 	Covered          uint64 // the highest sequence that a checkpoint covers, whether or not it was known durable
+	CoveredByAll     uint64 // the highest sequence that every checkpoint covers
 	Generation       uint64 // commits of older generations beyond Durable and Covered were dropped by recovery
 	Next             uint64 // sequence of the next segment's first commit, or 0 if it has none
+	NextGeneration   uint64 // the generation of that commit
+	NextDurable      uint64 // the highest sequence that that commit declares durable
 	NextUnrecognized bool   // the next segment starts with data that is not a commit
 }
 
@@ -125,7 +131,8 @@ func (k *InspectContext) InspectNext(r io.ReaderAt, info SegmentInfo, number uin
 	case !ok:
 		k.NextUnrecognized = !isZero(p)
 	case h.at == Location{number, segmentHeaderBytes}:
-		k.Next, k.Durable = h.sequence, max(k.Durable, h.knownDurable)
+		k.Next, k.NextGeneration, k.NextDurable = h.sequence, h.generation, h.knownDurable
+		k.Durable = max(k.Durable, h.knownDurable)
 	}
 	return nil
 }
@@ -158,7 +165,7 @@ func (in *inspector) inspectAt(at int64) (Finding, int64, error) {
 	}
 	if f.Problem = h.checksumProblem(p); f.Problem != "" {
 		f, next, err := in.classifyBadCommit(f, at+int64(h.total))
-		if f.Kind == Corrupt && next > 0 {
+		if next > 0 {
 			in.last, in.hash = h, hash // the header is valid, so the next commit must chain to it
 		}
 		return f, next, err
@@ -186,9 +193,18 @@ func (in *inspector) wasDropped(h *commitHeader) bool {
 }
 
 // classifyBadCommit classifies an invalid range by scanning for later commits.
+//
+// A start does not sync the commits that nothing declares durable. It copies their batches, moves both
+// checkpoints beyond them, and only then declares later commits durable (rule S15). So for a commit
+// that no replay reads, only the declarations of its own process and of its successor are proof.
 func (in *inspector) classifyBadCommit(f Finding, from int64) (Finding, int64, error) {
 	durable, later, resumeAt := in.context.Durable, false, int64(0)
 	first := commitHeader{}
+	// If the generation is unknown, the declarations of the first one apply: it inherits no commits.
+	generation, proven := cmp.Or(f.Commit.Generation, in.last.generation, 1), uint64(0)
+	if in.context.NextGeneration == generation {
+		proven = in.context.NextDurable
+	}
 	for at := from; at+env.BlockBytes <= in.size; at += env.BlockBytes {
 		h, _, ok, err := in.headerAt(at)
 		if err != nil {
@@ -201,28 +217,36 @@ func (in *inspector) classifyBadCommit(f Finding, from int64) (Finding, int64, e
 		if resumeAt == 0 && !in.wasDropped(&h) {
 			resumeAt, first = at, h
 		}
+		if h.generation == generation || at == resumeAt {
+			proven = max(proven, h.knownDurable)
+		}
 	}
 	if f.Sequence == 0 && in.last.sequence > 0 {
 		f.Sequence = in.last.sequence + 1
 	} else if f.Sequence == 0 && resumeAt > 0 {
 		f.Sequence = first.sequence - 1
 	}
-	if f.Sequence > 0 && durable >= f.Sequence && !(resumeAt == 0 && f.Commit.Total == 0 && in.rolled(f.Sequence)) {
-		if f.Problem == "" {
-			f.Problem = "the commit header is missing or corrupt"
-		}
-		f.Kind, f.Problem = Corrupt, fmt.Sprintf("%s, and commits up to %d were durable", f.Problem, durable)
-		if resumeAt > 0 {
-			in.last = commitHeader{sequence: first.sequence - 1, generation: in.last.generation}
-			in.hash = first.previousHash
-		}
-		return f, resumeAt, nil
+	isCovered := f.Sequence > 0 && f.Sequence < in.context.CoveredByAll // replay checks the last covered commit
+	if isCovered {
+		durable = proven
 	}
-	f.Kind = Unused
-	if later || f.Problem != "" {
-		f.Kind = Torn
+	mayBeEnd := resumeAt == 0 && f.Commit.Total == 0
+	switch {
+	case f.Sequence > 0 && durable >= f.Sequence && !(mayBeEnd && in.rolled(f.Sequence)):
+		problem := cmp.Or(f.Problem, "the commit header is missing or corrupt")
+		f.Kind, f.Problem = Corrupt, fmt.Sprintf("%s, and commits up to %d were durable", problem, durable)
+	case isCovered && !mayBeEnd:
+		f.Kind = Superseded
+	case later || f.Problem != "":
+		f.Kind, resumeAt = Torn, 0
+	default:
+		f.Kind = Unused
 	}
-	return f, 0, nil
+	if resumeAt > 0 {
+		in.last = commitHeader{sequence: first.sequence - 1, generation: in.last.generation}
+		in.hash = first.previousHash
+	}
+	return f, resumeAt, nil
 }
 
 // rolled reports whether the commit is, or may be, in the next segment because it did not fit in
