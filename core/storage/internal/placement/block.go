@@ -57,7 +57,7 @@ func (b *Block) Load(s Source) {
 	}
 	b.isMatch, b.source.Bytes = false, bytes.Clone(s.Bytes)
 	// Damage that is traced to single headers costs only their batches, so it is looked for first.
-	if b.correctFields(maxCorrections) {
+	if b.correctFields(maxCorrections) || b.correctBases() {
 		b.isMatch, b.isCorrected = true, true
 		return
 	}
@@ -139,8 +139,9 @@ func (b *Block) search(position uint32) (int, bool) {
 // Check returns the verdict on a batch of the block.
 //
 // In a block that does not match, a batch needs a chain of headers to the first or to the last batch,
-// and that batch's witness. Damage in one place leaves one of the two to each intact batch. No chain
-// leads to the batches in a record's value. Foreign bytes that have a witness are rejected by Load.
+// that batch's witness, and the base offset that follows from the two. Damage in one place leaves one
+// such chain to each intact batch. No chain leads to the batches in a record's value. Foreign bytes
+// that have a witness are rejected by Load.
 func (b *Block) Check(batch Batch) Verdict {
 	i, isInChain := b.search(batch.Position)
 	isInChain = isInChain && b.chain[i].Batch == batch
@@ -151,9 +152,11 @@ func (b *Block) Check(batch Batch) Verdict {
 	case b.isMatch || b.isRejected:
 	case isInChain && b.isComplete: // foreign sectors can lie between two invalid batches
 		last := len(b.chain) - 1
-		isSupported = b.hasFirst() && areIntact(b.chain[:i]) || b.hasLast(b.chain) && areIntact(b.chain[i:last])
+		followsFirst := b.hasFirst() && areIntact(b.chain[:i]) && b.endsAgree(b.chain[:i+1])
+		precedesLast := b.hasLast(b.chain) && areIntact(b.chain[i:last]) && b.endsAgree(b.chain[i:])
+		isSupported = followsFirst || precedesLast
 	case isInChain && b.hasFirst():
-		isSupported = true
+		isSupported = b.endsAgree(b.chain[:i+1])
 	default:
 		isSupported = b.leadsToLast(batch.Position)
 	}
@@ -175,7 +178,18 @@ func (b *Block) leadsToLast(position uint32) bool {
 	}
 	// If the last batch is not in the file yet, only an intact first batch shows that the block is foreign.
 	lacksLast := s.Size < s.Covered && BlockOf(s.Size) == s.Number
-	return b.hasLast(rest) || lacksLast && (b.hasFirst() || !b.chain[0].isIntact)
+	return b.hasLast(rest) && b.endsAgree(rest) || lacksLast && (b.hasFirst() || !b.chain[0].isIntact)
+}
+
+// endsAgree reports whether the base offsets of the first and the last link differ by the offsets that
+// the batches from the first one on claim. It ignores the base offsets between them, since wrong ones
+// can agree with each other.
+func (b *Block) endsAgree(chain []link) bool {
+	base, last := chain[0].Base, len(chain)-1
+	for _, x := range chain[:last] {
+		base += b.offsets(x)
+	}
+	return b.source.HasGaps || base == chain[last].Base
 }
 
 func (b *Block) hasFirst() bool {

@@ -39,6 +39,38 @@ func (b *Block) correctFields(limit int) bool {
 	return false
 }
 
+// correctBases reports whether the chain matches once all its base offsets follow from that of one link,
+// and keeps them if so. Unlike correctFields, it finds wrong neighbors that agree with each other.
+func (b *Block) correctBases() bool {
+	if b.source.HasGaps {
+		return false
+	}
+	distances := make([]record.Offset, len(b.chain)) // from the first link
+	var origins []record.Offset                      // the base offsets that the links imply for the first one
+	for i, x := range b.chain {
+		if i > 0 {
+			distances[i] = distances[i-1] + b.offsets(b.chain[i-1])
+		}
+		if origin := x.Base - distances[i]; !slices.Contains(origins, origin) {
+			origins = append(origins, origin)
+		}
+	}
+	if len(origins) < 2 || len(origins) > maxCombined {
+		return false
+	}
+	stored := slices.Clone(b.chain)
+	for _, origin := range origins {
+		for i := range b.chain {
+			b.chain[i].Base = origin + distances[i]
+		}
+		if b.matchPrefix(b.countInOrder()) || b.correctFields(1) {
+			return true
+		}
+	}
+	copy(b.chain, stored)
+	return false
+}
+
 // candidates returns the corrections of one field that the chain suggests.
 func (b *Block) candidates() (all []correction) {
 	for i, x := range b.chain {
@@ -66,10 +98,10 @@ func (b *Block) baseCandidates(i int) (all []record.Offset) {
 		return nil
 	}
 	if i > 0 {
-		all = append(all, b.chain[i-1].Base+b.offsets(i-1))
+		all = append(all, b.chain[i-1].Base+b.offsets(b.chain[i-1]))
 	}
 	if i+1 < len(b.chain) {
-		all = append(all, b.chain[i+1].Base-b.offsets(i))
+		all = append(all, b.chain[i+1].Base-b.offsets(b.chain[i]))
 	}
 	if slices.Contains(all, b.chain[i].Base) { // the other neighbor is the corrupt one
 		all = nil

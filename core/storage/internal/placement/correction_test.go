@@ -85,3 +85,41 @@ func TestCorrectedBlockIsNoMatch(t *testing.T) {
 		t.Errorf("got verdict %d and a match %t, want Confirmed and false", got, block.IsMatch())
 	}
 }
+
+// Neighbors whose base offsets are wrong by the same amount agree with each other, and may be too many
+// to be corrected.
+func TestShiftedNeighborsAreContradicted(t *testing.T) {
+	s := newTestSegment(1, padded("", 1))
+	for _, also := range []struct {
+		name      string
+		first     int // of the shifted batches
+		batch, at int // of the other damage
+	}{
+		{"nothing", 8, -1, 0},
+		{"nothing, from the first batch on", 0, -1, 0},
+		{"an earlier length", 8, 1, lengthAt},
+		{"a later length", 8, 20, lengthAt},
+		{"a later CRC", 8, 20, crcAt},
+	} {
+		for count := 1; count <= 8; count++ {
+			damaged := bytes.Clone(s.file)
+			for i := also.first; i < also.first+count; i++ {
+				damaged[s.positions[i]+lengthAt-2] ^= 1
+			}
+			if also.batch >= 0 {
+				damaged[s.positions[also.batch]+also.at] ^= 0x80
+				damaged[s.positions[also.batch]+record.HeaderBytes] ^= 1
+			}
+			size := uint32(len(damaged))
+			var block Block
+			block.Load(Source{Seed: testSeed, Entry: s.checksums.Unsaved(0), Bytes: damaged[:End(0)], Size: size, Covered: size})
+			for i := also.first; i < also.first+count; i++ {
+				shifted, _ := BatchAt(uint32(s.positions[i]), damaged[s.positions[i]:])
+				if got := block.Check(shifted); got != Contradicted {
+					t.Errorf("%d shifted batches and %s: batch %d: got verdict %d, want Contradicted", count, also.name, i, got)
+				}
+			}
+			s.check(t, damaged, fmt.Sprintf("%d shifted batches and %s", count, also.name))
+		}
+	}
+}

@@ -28,7 +28,7 @@ func (b *Block) isWellFormed() bool {
 			break
 		}
 		next := b.chain[i+1]
-		gap := next.Base - x.Base - b.offsets(i)
+		gap := next.Base - x.Base - b.offsets(x)
 		if gap < 0 || gap > maxGap || next.Epoch < x.Epoch {
 			return false
 		}
@@ -49,9 +49,9 @@ func isHeader(p []byte) bool {
 	return !hasUnusedAttributes && slices.Max(p[crcEnd:record.HeaderBytes]) != 0
 }
 
-// offsets returns the number of offsets that the header of link i claims. Requires: a link follows it.
-func (b *Block) offsets(i int) record.Offset {
-	return record.Offset(binary.BigEndian.Uint32(b.bytesFrom(b.chain[i].Position)[lastOffsetDeltaAt:])) + 1
+// offsets returns the number of offsets that the header of a link claims. Requires: a link follows it.
+func (b *Block) offsets(x link) record.Offset {
+	return record.Offset(binary.BigEndian.Uint32(b.bytesFrom(x.Position)[lastOffsetDeltaAt:])) + 1
 }
 
 func (b *Block) bytesFrom(position uint32) []byte {
