@@ -203,5 +203,6 @@ func (k expectedPaths) has(name string) bool {
 	case parent == ".":
 		return base == ".lock" || strings.HasPrefix(base, "journal-") || slices.Contains(metadataFiles, base)
 	}
-	return k[parent] && (slices.Contains(metadataFiles, base) || strings.HasSuffix(base, ".snapshot"))
+	isExported := path.Ext(base) == ".snapshot" || path.Ext(base) == ".txnindex" // by a clean stop, for Apache Kafka
+	return k[parent] && (isExported || slices.Contains(metadataFiles, base))
 }
