@@ -113,7 +113,7 @@ func StorageOptions(o Options) storage.Options {
 		Journal: storage.JournalOptions{
 			SegmentBytes: s.Int("journal.segment.bytes"), BytesMax: int(s.Long("journal.max.bytes")), BatchBytesMax: s.MessageBytesMax(),
 			CommitBytesMax: s.Int("journal.commit.max.bytes"), ArenaBytesMax: int(s.Long("arena.max.bytes")),
-			ChunkBytes: s.Int("arena.chunk.bytes"),
+			ChunkBytes: s.Int("arena.chunk.bytes"), DiskSpace: o.DiskSpace,
 		},
 		CheckpointBytes: int(s.Long("journal.checkpoint.bytes")), OpenFilesMax: files,
 		QuorumStateCodec: storage.QuorumStateCodec{ToFile: quorum.QuorumStateOf, FromFile: quorum.EncodeQuorumState},

@@ -57,9 +57,8 @@ func (j *Journal) checkCapacity(size, kept, keptOnDisk int, fitsSpare bool) erro
 	if j.failure != nil {
 		return fmt.Errorf("%w: %w", ErrOffline, j.failure)
 	}
-	if j.files.starved != nil && !fitsSpare {
-		j.env.Probe.Hit(simhook.ProbeJournalFull)
-		return fmt.Errorf("%w: cannot create the next segment: %s: %w", ErrFull, Advice(j.files.starved), j.files.starved)
+	if j.Starved() && !fitsSpare {
+		return j.rejectStarved()
 	}
 	if !j.FitsSegment(size) {
 		return j.startGrowth(size)
@@ -75,6 +74,12 @@ func (j *Journal) checkCapacity(size, kept, keptOnDisk int, fitsSpare bool) erro
 		return nil
 	}
 	return j.checkAllocated(size, keptOnDisk)
+}
+
+// rejectStarved returns the ErrFull for an entry that needs a segment which cannot be created.
+func (j *Journal) rejectStarved() error {
+	j.env.Probe.Hit(simhook.ProbeJournalFull)
+	return fmt.Errorf("%w: cannot create the next segment: %s: %w", ErrFull, Advice(j.files.starved), j.files.starved)
 }
 
 // errAllocating is the ErrBusy returned while the segment for an entry is being created.
@@ -96,6 +101,9 @@ func (j *Journal) checkAllocated(size, kept int) error {
 	}
 	if left >= kept {
 		return nil
+	}
+	if j.files.starved != nil {
+		return j.rejectStarved()
 	}
 	j.files.isAwaited = true
 	if next := j.files.first + uint32(len(j.files.segments)); !j.exceedsLimit(next) {

@@ -134,5 +134,7 @@
 // recycled. One spare segment is reserved for a full disk, and coordinators and markers may use
 // half of that too. Data is admitted only into segments that exist, so queued commits cannot use up
 // the spare. Produce requests wait while writeback lags, and fail when the disk is full.
-// Why: a full journal must accept the entry that frees space.
+// A segment that does not fit returns its space, and is retried once it fits with a quarter segment
+// left for writeback. While that quarter is free, an unused next segment serves as the spare.
+// Why: a full journal must accept the entry that frees space, and continue once it is free.
 package journal

@@ -44,6 +44,9 @@ func retryable(err error) bool {
 	return !errors.Is(err, ErrSync) && (errors.Is(err, env.ErrNoSpace) || errors.Is(err, env.ErrTooManyFiles))
 }
 
+// isNoSpace reports whether the error is a retryable lack of disk space.
+func isNoSpace(err error) bool { return retryable(err) && errors.Is(err, env.ErrNoSpace) }
+
 // Advice names the resource that a shortage error is about, and what the operator can do.
 func Advice(want error) string {
 	if errors.Is(want, env.ErrTooManyFiles) {

@@ -29,6 +29,9 @@ type Options struct {
 	// AdmitsUnallocated lets data queue for segments that do not exist yet, as control entries do. It
 	// gives up rule J14 on a full disk, and is for tests that append several segments in one step.
 	AdmitsUnallocated bool
+	// DiskSpace, if not nil, returns the size of the file system and its usable bytes, which are
+	// negative if unknown. It is called off the loop.
+	DiskSpace func() (total, usable int64)
 }
 
 // Journal timings.

@@ -36,6 +36,7 @@ type segmentFiles struct {
 	isSpaceWithheld bool             // see WithholdSpace
 	replenishing    bool             // a spare is being created
 	starved         error            // why there is no next segment, or nil
+	space           spaceState       // see segment_space.go
 	unfinished      []string         // names of files that recovery removes: incomplete, or unusable as spares
 }
 
@@ -169,6 +170,15 @@ func (j *Journal) createSegment(t *task.Task, s *segment) (err error) {
 		}
 	}()
 	s.file = file
+	if err := j.allocate(t, s, int(s.bytes), func() error { return j.fillSegment(t, s) }); err != nil {
+		return err
+	}
+	return SyncDir(t, disk, dir)
+}
+
+// fillSegment writes the zeros of a new segment, and then its header.
+func (j *Journal) fillSegment(t *task.Task, s *segment) error {
+	disk := j.env.Disk
 	piece := disk.Buffer(min(j.zeroFillBytes(), int(s.bytes)))
 	defer disk.FreeBuffer(piece)
 	if len(piece) > prewriteBytes { // the page faults of a new buffer would stall the loop
@@ -183,8 +193,6 @@ func (j *Journal) createSegment(t *task.Task, s *segment) (err error) {
 		}
 	}
 	s.encodeHeader(piece, j.id)
-	if _, err := file.WriteSync(piece[:segmentHeaderBytes], 0).Take(t); err != nil {
-		return err
-	}
-	return SyncDir(t, disk, dir)
+	_, err := s.file.WriteSync(piece[:segmentHeaderBytes], 0).Take(t)
+	return err
 }

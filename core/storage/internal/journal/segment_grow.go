@@ -120,7 +120,7 @@ func (j *Journal) grow(t *task.Task, bytes int) {
 	s := j.files.spares[0]
 	j.files.spares = j.files.spares[1:]
 	j.files.replenishing = true // a new spare might otherwise get this one's name
-	err := j.enlarge(t, s, bytes)
+	err := j.allocate(t, s, bytes, func() error { return j.enlarge(t, s, bytes) })
 	if err == nil {
 		err = j.removeSpares(t)
 	}
@@ -141,7 +141,7 @@ func (j *Journal) grow(t *task.Task, bytes int) {
 	j.addSpare(s)
 }
 
-// enlarge appends zeros to a spare. If that fails, the spare is unchanged.
+// enlarge appends zeros to a spare.
 func (j *Journal) enlarge(t *task.Task, s *segment, bytes int) error {
 	defer ioclass.Enter(j.env.Loop, ioclass.Preallocation).Leave()
 	piece := j.env.Disk.Buffer(min(j.zeroFillBytes(), bytes-int(s.bytes)))
@@ -149,9 +149,6 @@ func (j *Journal) enlarge(t *task.Task, s *segment, bytes int) error {
 	clear(piece)
 	for at := int(s.bytes); at < bytes; at += len(piece) {
 		if _, err := s.file.WriteSync(piece[:min(len(piece), bytes-at)], int64(at)).Take(t); err != nil {
-			if _, failed := j.remover().Truncate(removal.UnusedJournal, s.path, s.file, int64(s.bytes)).Take(t); failed != nil && !retryable(failed) {
-				return failed
-			}
 			return err
 		}
 	}

@@ -1,10 +1,8 @@
 package journal
 
 import (
-	"errors"
 	"slices"
 
-	"barnabas/core/env"
 	"barnabas/core/simhook"
 	"barnabas/core/storage/internal/removal"
 	"barnabas/core/task"
@@ -102,8 +100,8 @@ func (j *Journal) takeSpare(t *task.Task, number uint32) (*segment, error) {
 	}
 }
 
-// replenish creates a spare in the background if there is none. Until one exists, the disk is
-// considered full.
+// replenish creates a spare in the background if there is none. If that fails, the journal is
+// starved.
 func (j *Journal) replenish() {
 	if len(j.files.spares) > 0 || j.files.replenishing {
 		return
@@ -134,7 +132,9 @@ func (j *Journal) replenish() {
 // any existing spare must be taken immediately.
 func (j *Journal) markStarved(err error) {
 	j.files.starved = err
-	j.callbacks.notifyShortage(err)
+	if j.Starved() {
+		j.callbacks.notifyShortage(err)
+	}
 	j.callbacks.notifyCapacity()
 }
 
@@ -144,11 +144,13 @@ func (j *Journal) WithholdSpace() (release func()) {
 	return func() { j.files.isSpaceWithheld = false }
 }
 
-// Starved reports whether the next segment cannot be created.
-func (j *Journal) Starved() bool { return j.files.starved != nil }
+// Starved reports whether the journal admits no data because a segment cannot be created.
+func (j *Journal) Starved() bool {
+	return j.files.starved != nil && !(isNoSpace(j.files.starved) && j.canRotate())
+}
 
 // IsFull reports whether the journal is starved for lack of disk space.
-func (j *Journal) IsFull() bool { return errors.Is(j.files.starved, env.ErrNoSpace) }
+func (j *Journal) IsFull() bool { return j.Starved() && isNoSpace(j.files.starved) }
 
 // retire turns an unneeded segment into a spare, or removes it if new segments have a different
 // size.
