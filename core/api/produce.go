@@ -31,7 +31,7 @@ import (
 //   - A producer that is new to the partition gets POLICY_VIOLATION if the broker is at
 //     producer.state.max.entries (rule A6).
 //   - Before version 12, a batch that may belong to an earlier transaction must be retried (rule S35).
-//   - Unlike in Kafka, the successors of a new producer's batch wait for its retry (rule S67).
+//   - Unlike in Kafka, the successors of a batch with a retriable error get one too (rule S67).
 //   - acks=0 has no response. An error closes the connection, as in Kafka.
 //   - If the journal is full only because writeback to the partition logs lags, this and later
 //     requests are queued in order, and their connections are not read. This is backpressure, not
@@ -194,7 +194,7 @@ func (p *produceOp) producePartition(topic *protocol.TopicProduceData, data *pro
 		return false
 	}
 	if err != nil {
-		p.fail(row, err)
+		p.fail(row, p.retryIfPipelined(err, topic, data.Index, facts))
 		p.setLeaderHint(topic.Name, topic.TopicId, row)
 	}
 	p.recordOutcome(topic, facts, row)

@@ -1,9 +1,11 @@
 package firstbatch
 
 import (
+	"math"
 	"testing"
 
 	"barnabas/core/protocol"
+	"barnabas/core/record"
 	"barnabas/core/task"
 )
 
@@ -27,5 +29,18 @@ func TestRejectionsAreBoundedInTimeAndNumber(t *testing.T) {
 	}
 	if r.Settle(key(maxBatches), 0); !r.IsEmpty() {
 		t.Error("a settled batch is still awaited")
+	}
+}
+
+// The client never retries, and its sequence numbers wrap around.
+func TestPipelinedSuccessorsAreBounded(t *testing.T) {
+	var r Rejections
+	key, sequence := NewKey("orders", protocol.UUID{}, 0, 7, 0), int32(math.MaxInt32-2)
+	for i := range maxSuccessors + 1 {
+		r.Add(key, sequence, task.Instant(1))
+		sequence = record.AddSequence(sequence, 1)
+		if got, want := r.IsPipelined(key, sequence), i < maxSuccessors; got != want {
+			t.Fatalf("successor %d is pipelined: got %t, want %t", i+1, got, want)
+		}
 	}
 }
