@@ -2,6 +2,7 @@ package client
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"barnabas/core/protocol"
@@ -78,8 +79,27 @@ func (c *Client) checkDiskFault(check excuse.Check, request, address string, cod
 	}
 }
 
+// recordRejection records that the broker may reject the batch's successors too (rule S67).
+func (p *Producer) recordRejection(b *producerBatch, address string) {
+	if p.firstRejected == nil {
+		p.firstRejected = make(map[string]uint64)
+	}
+	if first, isKnown := p.firstRejected[address]; !isKnown || b.index < first {
+		p.firstRejected[address] = b.index
+	}
+}
+
+// followsRejection reports whether rule S67 explains a NOT_ENOUGH_REPLICAS. If the response has an
+// error message, it must name that cause.
+func (p *Producer) followsRejection(b *producerBatch, row *protocol.PartitionProduceResponse, address string) bool {
+	const errorMessageSince = 8
+	first, isKnown := p.firstRejected[address]
+	namesCause := strings.Contains(row.ErrorMessage.Value, "follows a batch that must be retried")
+	return isKnown && first < b.index && (namesCause || p.plan.Version < errorMessageSince)
+}
+
 // checkErrorJustified checks that a produce error, for a batch sent at sentAt, has a valid cause.
-func (p *Producer) checkErrorJustified(row *protocol.PartitionProduceResponse, was Leadership, sentAt task.Instant) {
+func (p *Producer) checkErrorJustified(b *producerBatch, row *protocol.PartitionProduceResponse, was Leadership, sentAt task.Instant) {
 	c, now := p.client, p.client.Now()
 	hooks := c.Hooks()
 	if hooks.FaultInjected(was.address, sentAt) {
@@ -95,7 +115,7 @@ func (p *Producer) checkErrorJustified(row *protocol.PartitionProduceResponse, w
 		}
 	case protocol.ErrNotEnoughReplicas:
 		// a non-leader may have stale metadata
-		if was.IsLeader && !hooks.UnderMinISR(p.plan.Partition, was.metadataAt) {
+		if was.IsLeader && !hooks.UnderMinISR(p.plan.Partition, was.metadataAt) && !p.followsRejection(b, row, was.address) {
 			report("the ISR never fell below min.insync.replicas")
 		}
 	default:

@@ -46,6 +46,9 @@ type Producer struct {
 	timeout     time.Duration
 	noAcks      *noAcksConn                 // the current connection for acks=0, or nil
 	ackedAt     map[*plan.Send]task.Instant // only with a MaxLatency
+
+	// firstRejected has, by broker address, the lowest index of a batch that may have got a retriable error.
+	firstRejected map[string]uint64
 }
 
 // producerBatch tracks a batch until it is acknowledged or given up.
@@ -307,7 +310,10 @@ func (p *Producer) send(b *producerBatch, address string, topicID protocol.UUID,
 		if err == nil {
 			b.lastResult.code, b.lastResult.baseOffset, b.lastResult.message = row.ErrorCode, row.BaseOffset, row.ErrorMessage.Value
 			p.checkStorageError(row.ErrorCode, was.address, sentAt)
-			p.checkErrorJustified(row, was, sentAt)
+			p.checkErrorJustified(b, row, was, sentAt)
+		}
+		if err != nil || row.ErrorCode != protocol.ErrNone && row.ErrorCode.Retriable() {
+			p.recordRejection(b, address)
 		}
 		if err != nil || linearizability.OutcomeOf(int16(b.lastResult.code)) == linearizability.Unknown {
 			b.indeterminate = true

@@ -2,6 +2,7 @@ package transactions
 
 // A partition accepts any sequence number from a producer that it does not know. So after a retriable
 // error, it must reject the later batches of that connection until the retry arrives (rule S67).
+// Their error is retriable too, unless the client has gone back without retrying.
 
 import (
 	"fmt"
@@ -31,6 +32,7 @@ type stream struct {
 
 	awaited    int32        // the sequence number whose retry the broker awaits
 	rejectedAt task.Instant // when that batch was rejected, or 0
+	last       int32        // the sequence number of the latest batch with a retriable error
 }
 
 type firstBatchModel struct {
@@ -130,6 +132,7 @@ func (m *firstBatchModel) send(s *stream, sequence int32, isInvalid bool) {
 	switch isSuccessor := s.rejectedAt != 0 && sequence > s.awaited; {
 	case !s.isWritable:
 		m.Expect(response, protocol.ErrUnknownTopicOrPartition, protocol.ErrNotLeaderOrFollower)
+		s.last = sequence
 		if !isSuccessor {
 			s.awaited, s.rejectedAt = sequence, m.Now()
 		}
@@ -138,6 +141,9 @@ func (m *firstBatchModel) send(s *stream, sequence int32, isInvalid bool) {
 		if !isSuccessor {
 			s.rejectedAt = 0
 		}
+	case isSuccessor && sequence > s.last:
+		m.Expect(response, protocol.ErrNotEnoughReplicas)
+		s.last = sequence
 	case isSuccessor:
 		m.Expect(response, protocol.ErrOutOfOrderSequenceNumber)
 	default:
