@@ -170,7 +170,8 @@ func (j *Journal) createSegment(t *task.Task, s *segment) (err error) {
 		}
 	}()
 	s.file = file
-	if err := j.allocate(t, s, int(s.bytes), func() error { return j.fillSegment(t, s) }); err != nil {
+	fill := func(t *task.Task) error { return j.fillSegment(t, s) }
+	if err := j.allocate(t, s, int(s.bytes), fill); err != nil {
 		return err
 	}
 	return SyncDir(t, disk, dir)

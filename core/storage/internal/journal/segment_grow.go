@@ -120,7 +120,7 @@ func (j *Journal) grow(t *task.Task, bytes int) {
 	s := j.files.spares[0]
 	j.files.spares = j.files.spares[1:]
 	j.files.replenishing = true // a new spare might otherwise get this one's name
-	err := j.allocate(t, s, bytes, func() error { return j.enlarge(t, s, bytes) })
+	err := j.allocate(t, s, bytes, func(t *task.Task) error { return j.enlarge(t, s, bytes) })
 	if err == nil {
 		err = j.removeSpares(t)
 	}

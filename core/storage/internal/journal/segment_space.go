@@ -36,7 +36,7 @@ func (j *Journal) canRotate() bool {
 
 // allocate calls fill, which extends the file of s to the given size. If space is lacking, it
 // returns env.ErrNoSpace, and the file keeps only the space of a whole segment that it already has.
-func (j *Journal) allocate(t *task.Task, s *segment, bytes int, fill func() error) error {
+func (j *Journal) allocate(t *task.Task, s *segment, bytes int, fill func(*task.Task) error) error {
 	space, isRetry := &j.files.space, false
 	if space.isShort {
 		size, err := s.file.Size().Wait(t)
@@ -52,7 +52,7 @@ func (j *Journal) allocate(t *task.Task, s *segment, bytes int, fill func() erro
 		space.isRetrying = true
 		defer func() { space.isRetrying = false }()
 	}
-	err := fill()
+	err := fill(t)
 	if err == nil && isRetry {
 		space.isShort, space.freeBytes = false, 0
 	}
