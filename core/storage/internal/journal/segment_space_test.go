@@ -57,7 +57,7 @@ func TestSegmentThatDoesNotFitReturnsItsSpaceAndWaits(t *testing.T) {
 		maxWrites    int
 	}{
 		{"free space is known", true, 0},
-		{"free space is unknown", false, 16}, // four attempts
+		{"free space is unknown", false, 4 * (10*wastedWriteRate/(3*prewriteBytes) + 1)}, // four per attempt
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := openOnSmallDisk(t, 3*prewriteBytes, c.reportsSpace)
