@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"barnabas/core/internal/firstbatch"
+	"barnabas/core/mutant"
 	"barnabas/core/protocol"
 	"barnabas/core/record"
 	"barnabas/core/replica"
@@ -37,6 +38,9 @@ func (p *produceOp) checkPredecessor(part *replica.Partition, topic *protocol.To
 // Clients retry NOT_ENOUGH_REPLICAS in order, in the same epoch, and know that nothing was stored.
 func (p *produceOp) retryIfPipelined(err error, topic *protocol.TopicProduceData, partition int32, facts *record.Facts) error {
 	if !errors.Is(err, protocol.ErrOutOfOrderSequenceNumber) {
+		return err
+	}
+	if mutant.On(mutant.PipelinedBatchPassesAsRetry) {
 		return err
 	}
 	if !p.request.Connection().RejectedBatches.IsPipelined(firstBatchKey(topic, partition, facts), facts.BaseSequence) {

@@ -42,6 +42,9 @@ func (sc *scanner) verdict(t *task.Task, b placement.Batch) (placement.Verdict, 
 	if mutant.On(mutant.PlacementUnchecked) {
 		return placement.Unknown, nil
 	}
+	if mutant.On(mutant.MisplacedBatchServed) {
+		return placement.Unknown, nil
+	}
 	if b.Position < c.Covered() && (block != state.blockNumber || b.Position >= state.blockEnd) {
 		if err := sc.loadBlock(t, b.Position); err != nil {
 			return placement.Unknown, err
@@ -121,6 +124,9 @@ func (sc *scanner) widenRange(t *task.Task, from, to uint32) (start, end uint32,
 // Errors: as for entry.
 func (sc *scanner) matchesEntries(t *task.Task, first uint32, entries []placement.Entry) (bool, error) {
 	if mutant.On(mutant.PlacementUnchecked) {
+		return true, nil
+	}
+	if mutant.On(mutant.MisplacedBatchServed) {
 		return true, nil
 	}
 	s, c := sc.segment, &sc.segment.checksums
