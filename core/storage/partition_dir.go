@@ -141,7 +141,12 @@ func (pd *partitionDir) clearName(t *task.Task) error {
 		return nil
 	}
 	if err == nil && slices.ContainsFunc(names, isSegmentFile) {
-		err = pd.renameStray(t)
+		// The log has no files here, so a corrupt ID may as well be taken for another topic's.
+		var id [16]byte
+		var ok bool
+		if id, ok, err = pd.log.directory.readTopicID(t, pd.log.Name); ok && id != pd.log.TopicID {
+			err = pd.renameStray(t)
+		}
 	}
 	if err != nil {
 		return err
@@ -174,10 +179,6 @@ func (pd *partitionDir) relink(t *task.Task) error {
 // after an operator copied it there. Kafka also calls such directories stray.
 func (pd *partitionDir) renameStray(t *task.Task) error {
 	l, d := pd.log, pd.log.directory
-	stray, err := pd.belongsToOtherLog(t)
-	if !stray || err != nil {
-		return err
-	}
 	f, err := segment.ParsePartitionDir(l.Name)
 	if err != nil {
 		return nil // not a valid partition directory name
@@ -196,18 +197,6 @@ func (pd *partitionDir) renameStray(t *task.Task) error {
 			return err
 		}
 	}
-}
-
-// belongsToOtherLog reports whether the directory with this log's name identifies itself as
-// another log's. A directory that an earlier process left for this log at a power loss may lack any
-// identification.
-func (pd *partitionDir) belongsToOtherLog(t *task.Task) (bool, error) {
-	p, err := readFile(t, pd.log.directory.env.Disk, pd.path()+"/"+segment.PartitionMetadataFile, maxSmallFileBytes)
-	if errors.Is(err, env.ErrTooManyFiles) {
-		return false, err
-	}
-	id, err := segment.DecodePartitionMetadata(p)
-	return err == nil && id != pd.log.TopicID, nil
 }
 
 // isSegmentFile reports whether name is that of a segment's log file.

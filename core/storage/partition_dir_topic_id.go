@@ -1,7 +1,9 @@
 package storage
 
 import (
+	"encoding/hex"
 	"errors"
+	"slices"
 
 	"barnabas/core/env"
 	"barnabas/core/storage/internal/segment"
@@ -11,6 +13,74 @@ import (
 // A directory that the log keeps may have no valid partition.metadata: the file was damaged, or a
 // crash or a full disk interrupted the replacement of a removed directory. The broker does not need
 // the file, but Apache Kafka and a rebuild of the journal do. So each process checks it once.
+//
+// The file may also name another topic, if the journal has lost the commits that gave the name to
+// that topic, or if an operator copied the directory. It can then have the only copy of that
+// topic's records, so the log neither writes to it nor deletes from it (rule S26).
+
+// isOtherTopic reports whether id, from partition.metadata, is not that of the topic whose ID begins
+// with prefix. The file has no checksum, and one corrupt character must not take a log offline. It
+// changes two bytes at most, whereas topic IDs are random.
+func isOtherTopic(id [16]byte, prefix []byte) bool {
+	differing := 0
+	for i, b := range prefix {
+		if id[i] != b {
+			differing++
+		}
+	}
+	return differing > 2
+}
+
+// setAsideIfOtherTopic renames the directory with the log's name to a stray if it is another
+// topic's. The log then finds its own files missing. Requires: the directory is pinned.
+func (pd *partitionDir) setAsideIfOtherTopic(t *task.Task) error {
+	l, d := pd.log, pd.log.directory
+	id, ok, err := d.readTopicID(t, l.Name)
+	if !ok || !isOtherTopic(id, l.TopicID[:]) {
+		pd.hasTopicID = pd.hasTopicID || ok && id == l.TopicID && pd.isKept()
+		return err
+	}
+	// Readers' files follow the rename, including those that are opened during it.
+	defer d.files.invalidateDir(pd.path())
+	return pd.renameStray(t)
+}
+
+// isOfOtherTopic reports whether a trash item's old name is in, or is, the directory of another
+// topic than its log's. Errors: those of readTopicID.
+func (d *Directory) isOfOtherTopic(t *task.Task, w *trashItem) (bool, error) {
+	prefix := d.uncheckedTopicID(w)
+	if prefix == nil {
+		return false, nil
+	}
+	id, ok, err := d.readTopicID(t, w.partitionDir())
+	return ok && isOtherTopic(id, prefix), err
+}
+
+// uncheckedTopicID returns the first bytes of the ID of the item's topic. It returns nil if they are
+// unknown, or if the directory is known to be that topic's.
+func (d *Directory) uncheckedTopicID(w *trashItem) []byte {
+	if l := d.logs.At(w.log); l != nil {
+		if l.dir.hasTopicID {
+			return nil
+		}
+		return l.TopicID[:]
+	}
+	dir := w
+	if !w.isDir {
+		i := slices.IndexFunc(d.trash.items, func(o *trashItem) bool { return o.isDir && o.log == w.log })
+		if i < 0 {
+			return nil
+		}
+		dir = d.trash.items[i]
+	}
+	name, err := segment.ParsePartitionDir(dir.to)
+	unknown := topicIDPrefix([16]byte{}) // earlier releases have zeros in place of the topic ID
+	if dir.isOwnDir || err != nil || len(name.ID) < len(unknown) || name.ID[:len(unknown)] == unknown {
+		return nil
+	}
+	prefix, _ := hex.DecodeString(name.ID[:len(unknown)])
+	return prefix
+}
 
 // readTopicID returns the topic ID in a partition directory. ok is false if it is missing or corrupt.
 func (d *Directory) readTopicID(t *task.Task, dir string) (id [16]byte, ok bool, err error) {
@@ -22,14 +92,17 @@ func (d *Directory) readTopicID(t *task.Task, dir string) (id [16]byte, ok bool,
 	return id, err == nil, nil
 }
 
-// ensureTopicID durably writes partition.metadata, unless it is valid. Requires: no other task
-// creates or renames the directory.
+// ensureTopicID durably writes partition.metadata, unless it is right or another topic's. Requires:
+// no other task creates or renames the directory.
 func (pd *partitionDir) ensureTopicID(t *task.Task) error {
 	if pd.hasTopicID {
 		return nil
 	}
-	_, ok, err := pd.log.directory.readTopicID(t, pd.log.Name)
-	if err == nil && !ok {
+	id, ok, err := pd.log.directory.readTopicID(t, pd.log.Name)
+	if ok && isOtherTopic(id, pd.log.TopicID[:]) {
+		return nil // setAsideUnjournaled precedes any change to the directory
+	}
+	if err == nil && (!ok || id != pd.log.TopicID) {
 		err = pd.writeTopicID(t)
 	}
 	pd.hasTopicID = err == nil

@@ -2,54 +2,101 @@ package storage
 
 import (
 	"bytes"
+	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"barnabas/core/env"
+	"barnabas/core/record"
 	"barnabas/core/storage/internal/segment"
+	"barnabas/core/task"
 	"barnabas/sim/simdisk"
 )
 
-func TestLostTopicIDIsWrittenAgain(t *testing.T) {
-	const path = "data/t-2/" + segment.PartitionMetadataFile
-	restartWithEmptyFile := func(w *rebuildWorkload) {
-		w.crash(simdisk.PowerLoss)
-		w.replaceFile(path, []byte{})
-		w.mustOpen()
-	}
-	for name, story := range map[string]func(*rebuildWorkload){
-		"idle after a crash": func(w *rebuildWorkload) {
-			restartWithEmptyFile(w)
-			w.advance(time.Minute)
-		},
-		"clean stop after a crash": func(w *rebuildWorkload) {
-			restartWithEmptyFile(w)
-			_ = w.stop() // a failure leaves the file empty
-		},
-		"a full disk interrupts the replacement of a compacted log's directory": func(w *rebuildWorkload) {
-			for file := range w.contentsOf("data/t-2/") {
-				w.machine.Remove(file)
-			}
-			w.machine.Remove("data/t-2")
-			w.machine.Inject(simdisk.Rule{
-				Kinds: simdisk.Of(simdisk.OpWriteAt), Files: segment.PartitionMetadataFile, Times: 1, Error: env.ErrNoSpace,
-			})
-			w.step(func() {
-				w.directory.files.closeIdle(true)
-				w.produce(w.logs[compactedPartition], 0, 20)
-			})
-			w.checkpoint()
-		},
-	} {
-		w := newRebuildWorkload(0)
-		l := w.logs[compactedPartition]
-		for l.compaction.generation == 0 {
-			w.run(30)
-			w.checkpoint()
+// otherTopic differs from topic as much as random IDs do.
+var otherTopic = [16]byte([]byte("a different one!"))
+
+// crashWithFiles leaves a log with three synced batches, and returns them.
+func (r *harness) crashWithFiles() (batches []byte) {
+	var l *Log
+	d := r.mustOpen()
+	r.step(func() {
+		l = d.Create(topic, 0, "orders-0")
+		for range 3 {
+			mustAppendAsLeader(l, newBatch(0, 1, 0, "own"), 0)
 		}
-		story(w)
-		if got, _ := w.machine.DurableBytes(path); !bytes.Equal(got, segment.EncodePartitionMetadata(l.TopicID)) {
-			t.Errorf("%s: got %q, want the topic ID", name, got)
+	})
+	r.checkpoint()
+	r.runTask(func(t *task.Task) { batches = readAllBatches(t, l) })
+	r.crash(simdisk.ProcessDeath)
+	return batches
+}
+
+// The journal has lost the commits that gave a log's name to another topic. Whatever the log does
+// first, that topic's segment file stays as it is.
+func TestDirectoryOfOtherTopicIsNotChanged(t *testing.T) {
+	for name, change := range map[string]func(*Log){
+		"nothing":   func(*Log) {},
+		"append":    func(l *Log) { mustAppendAsLeader(l, newBatch(0, 1, 0, "new"), 0) },
+		"truncate":  func(l *Log) { l.Truncate(1) },
+		"empty":     func(l *Log) { l.Truncate(0) },
+		"drop":      func(l *Log) { l.directory.Drop(l) },
+		"successor": func(l *Log) { l.directory.Drop(l); l.directory.Drop(l.directory.Create([16]byte{7}, 0, l.Name)) },
+	} {
+		for _, isFull := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, full disk %t", name, isFull), func(t *testing.T) {
+				r := newHarness(1, simdisk.PosixMin)
+				defer r.kernel.End()
+				r.crashWithFiles()
+				var theirs []byte
+				for offset := range record.Offset(5) {
+					theirs = append(theirs, newBatch(offset, 1, 0, "not")...)
+				}
+				r.replaceFile(firstFile, theirs)
+				r.replaceFile("data/orders-0/"+segment.PartitionMetadataFile, segment.EncodePartitionMetadata(otherTopic))
+				if isFull {
+					r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpRename), Files: "orders-0", Times: 3, Error: env.ErrNoSpace})
+				}
+				r.directory = r.openAndRun(func(_ *task.Task, d *Directory) { change(d.Find(topic, 0)) })
+				r.advance(5 * time.Minute)
+				r.checkpoint()
+				if err := r.stop(); err != nil {
+					t.Fatal(err)
+				}
+				isIntact := func(file string) bool {
+					p, _ := r.machine.Bytes(file)
+					return strings.HasPrefix(file, "data/orders-0") && bytes.Equal(p, theirs)
+				}
+				if !slices.ContainsFunc(r.machine.Files(), isIntact) {
+					t.Errorf("the other topic's file was changed or deleted: %q", r.machine.Files())
+				}
+			})
+		}
+	}
+}
+
+// partition.metadata has no checksum, so a flipped bit can leave a valid ID.
+func TestCorruptTopicIDCostsNoRecords(t *testing.T) {
+	const path = "data/orders-0/" + segment.PartitionMetadataFile
+	intact := segment.EncodePartitionMetadata(topic)
+	for position := len(intact) - 22; position < len(intact); position++ {
+		r := newHarness(1, simdisk.PosixMin)
+		defer r.kernel.End()
+		want, damaged := r.crashWithFiles(), slices.Clone(intact)
+		damaged[position] ^= 0x20 // the other case of a letter, which changes four of its six bits
+		r.replaceFile(path, damaged)
+		l := r.mustOpen().Find(topic, 0)
+		r.advance(5 * time.Minute)
+		var got []byte
+		r.runTask(func(t *task.Task) { got = readAllBatches(t, l) })
+		file, _ := r.machine.Bytes(firstFile)
+		if !bytes.Equal(got, want) || !bytes.HasPrefix(file, want) {
+			t.Errorf("position %d: the log lacks its batches: %q", position, r.machine.Files())
+		}
+		if got, _ := r.machine.Bytes(path); !bytes.Equal(got, intact) {
+			t.Errorf("position %d: got %q, want %q", position, got, intact)
 		}
 	}
 }

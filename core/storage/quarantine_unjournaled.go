@@ -29,6 +29,11 @@ func (pd *partitionDir) setAsideUnjournaled(t *task.Task) error {
 	// While the name belongs to an older log, this one has written nothing.
 	hasFiles := !pd.log.isDropped() && (pd.isKept() || !pd.awaitsTrashRename())
 	if pd.pendingSearch != nil && hasFiles {
+		d.trash.pinDir(pd.log.Name)
+		defer d.trash.unpinDir(pd.log.Name)
+		if err := ignoreMissing(d.files.retryWithEviction(t, pd.setAsideIfOtherTopic)); err != nil {
+			return err
+		}
 		err := d.files.retryWithEviction(t, pd.searchFiles)
 		if errors.Is(err, errSync) {
 			d.journal.Fail(err) // rule S15
@@ -46,8 +51,6 @@ func (pd *partitionDir) setAsideUnjournaled(t *task.Task) error {
 // openOrCreate waits for it.
 func (pd *partitionDir) searchFiles(t *task.Task) error {
 	l := pd.log
-	l.directory.trash.pinDir(l.Name)
-	defer l.directory.trash.unpinDir(l.Name)
 	names, err := l.directory.env.Disk.List(pd.path()).Wait(t)
 	if err != nil {
 		return err

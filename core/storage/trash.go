@@ -33,6 +33,7 @@ type trashItem struct {
 	delay    time.Duration
 	isStuck  bool          // the rename was refused, see markStuck
 	backoff  time.Duration // after the last refusal
+	isOwnDir bool          // a directory whose partition.metadata this process has written or checked
 }
 
 // trash is the directory's list of pending deletions. It is part of the checkpoint, so it survives
@@ -183,6 +184,7 @@ func (pd *partitionDir) discard(sequence uint64, isStray bool) {
 	}
 	l.directory.trash.add(&trashItem{
 		log: l.Number, from: l.Name, to: to, isDir: true, sequence: sequence, delay: l.config.FileDeleteDelay,
+		isOwnDir: pd.hasTopicID,
 	})
 }
 
@@ -487,30 +489,6 @@ func (d *Directory) isNameReused(w *trashItem) bool {
 		}
 	}
 	return false
-}
-
-// isOfOtherTopic reports whether the item is from a log that an earlier process dropped, and the
-// directory with that log's name identifies itself as another topic's. Its files may have the only
-// copy of records that the journal has lost (rule S26). Errors: those of readTopicID.
-func (d *Directory) isOfOtherTopic(t *task.Task, w *trashItem) (bool, error) {
-	if w.sequence > 0 || d.logs.At(w.log) != nil {
-		return false, nil
-	}
-	dir := w
-	if !w.isDir {
-		i := slices.IndexFunc(d.trash.items, func(o *trashItem) bool { return o.isDir && o.log == w.log })
-		if i < 0 {
-			return false, nil
-		}
-		dir = d.trash.items[i]
-	}
-	name, err := segment.ParsePartitionDir(dir.to)
-	// Earlier releases have zeros in place of the topic ID.
-	if err != nil || strings.HasPrefix(name.ID, topicIDPrefix([16]byte{})) {
-		return false, nil //nolint:nilerr // the name does not identify a topic
-	}
-	id, ok, err := d.readTopicID(t, dir.from)
-	return ok && !strings.HasPrefix(name.ID, topicIDPrefix(id)), err
 }
 
 // isFileOf reports whether the item has the name of one of the segment's files.

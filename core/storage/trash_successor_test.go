@@ -123,7 +123,7 @@ func checkUnjournaledSuccessor(t *testing.T, durability Durability, losesCreate 
 	r := newHarness(9, simdisk.PosixMin)
 	defer r.kernel.End()
 	r.probe, r.options.LargeAppendBytes, r.options.Durability = largeAppendOnlyProbe{}, 1000, durability
-	d, successorID := r.mustOpen(), [16]byte{0: 0xee}
+	d, successorID := r.mustOpen(), otherTopic
 	var l *Log
 	large := newBatch(0, 1, 0, strings.Repeat("v", 4000))
 	// the next checkpoint enables large appends
