@@ -87,8 +87,10 @@ var adviceByCode = map[protocol.Error]advice{
 		"use smaller batches, or raise segment.bytes",
 	},
 	protocol.ErrNotEnoughReplicas: {
-		"the ISR is smaller than min.insync.replicas, which acks=all requires",
-		"start the brokers that are down; as a last resort lower min.insync.replicas, which reduces durability",
+		"the ISR is smaller than min.insync.replicas, which acks=all requires; or, as the response's message " +
+			"then says, the batch must wait for an earlier one's retry or for its transaction coordinator",
+		"clients retry; if it persists, start the brokers that are down; " +
+			"as a last resort lower min.insync.replicas, which reduces durability",
 	},
 	protocol.ErrNotEnoughReplicasAfterAppend: {
 		"the ISR shrank while the record was being replicated; the leader has stored it",
