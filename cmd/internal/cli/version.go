@@ -11,7 +11,7 @@ import (
 
 // release is the version of a build whose commit has no version tag. The package's build script
 // reads it.
-const release = "v0.9.0"
+const release = "v0.10.0"
 
 func prepareVersion(p *Program, flags *pflag.FlagSet) func() int {
 	output := OutputFlag(flags)

@@ -13,9 +13,9 @@ func TestVersion(t *testing.T) {
 		mutants bool
 		want    string
 	}{
-		{&debug.BuildInfo{Main: debug.Module{Version: "v0.0.0-20260101000000-0123456789ab"}}, false, "barnabas v0.9.0 (commit 0123456789ab, go"},
-		{nil, false, "barnabas v0.9.0 (go"},
-		{&debug.BuildInfo{Main: debug.Module{Version: "(devel)"}}, true, "barnabas v0.9.0 (with mutants, go"},
+		{&debug.BuildInfo{Main: debug.Module{Version: "v0.0.0-20260101000000-0123456789ab"}}, false, "barnabas v0.10.0 (commit 0123456789ab, go"},
+		{nil, false, "barnabas v0.10.0 (go"},
+		{&debug.BuildInfo{Main: debug.Module{Version: "(devel)"}}, true, "barnabas v0.10.0 (with mutants, go"},
 		{
 			&debug.BuildInfo{
 				Main:     debug.Module{Version: "v1.2.3"},
@@ -23,7 +23,7 @@ func TestVersion(t *testing.T) {
 			}, false, "barnabas v1.2.3 (commit 0123456789ab, with changes, go",
 		},
 		{&debug.BuildInfo{Main: debug.Module{Version: "v0.0.0", Replace: &debug.Module{Version: "v1.2.4"}}}, false, "barnabas v1.2.4 (go"},
-		{&debug.BuildInfo{Settings: []debug.BuildSetting{setting("vcs.revision", "01"), setting("vcs.modified", "false")}}, false, "barnabas v0.9.0 (commit 01, go"},
+		{&debug.BuildInfo{Settings: []debug.BuildSetting{setting("vcs.revision", "01"), setting("vcs.modified", "false")}}, false, "barnabas v0.10.0 (commit 01, go"},
 	} {
 		if got := Version(c.info, c.mutants); !strings.HasPrefix(got, c.want) {
 			t.Errorf("got %s, want %s", got, c.want)

@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>barnabas</groupId>
   <artifactId>barnabas-junit</artifactId>
-  <version>0.9.0</version>
+  <version>0.10.0</version>
   <description>A Kafka-compatible broker or cluster with fault injection, as a JUnit extension</description>
 
   <properties>
