@@ -10,7 +10,7 @@
     <dependency>
       <groupId>org.springframework.kafka</groupId>
       <artifactId>spring-kafka</artifactId>
-      <version>3.3.16</version>
+      <version>4.2.0</version>
     </dependency>
   </dependencies>
 </project>

@@ -7,6 +7,7 @@
   <version>1</version>
   <packaging>pom</packaging>
   <dependencies>
+    <!-- Maven finds no later release of the library. -->
     <dependency>
       <groupId>io.streamthoughts</groupId>
       <artifactId>jikkou-provider-kafka</artifactId>
