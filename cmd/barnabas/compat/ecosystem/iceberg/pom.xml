@@ -7,15 +7,16 @@
   <version>1</version>
   <packaging>pom</packaging>
   <dependencies>
+    <!-- Iceberg 1.12.0 uses the class AppInfoParser, which Kafka 4.4 moved to another package. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-runtime</artifactId>
-      <version>4.4.0</version>
+      <version>4.3.2</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
-      <version>4.4.0</version>
+      <version>4.3.2</version>
     </dependency>
     <dependency>
       <groupId>org.apache.iceberg</groupId>
