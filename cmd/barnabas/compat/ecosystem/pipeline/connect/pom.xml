@@ -7,15 +7,16 @@
   <version>1</version>
   <packaging>pom</packaging>
   <dependencies>
+    <!-- Debezium 3.6.0 uses the class Sanitizer, which Kafka 4.4 moved to another package. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-runtime</artifactId>
-      <version>4.4.0</version>
+      <version>4.3.2</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
-      <version>4.4.0</version>
+      <version>4.3.2</version>
     </dependency>
     <!-- Both connectors need one version of Debezium, and Maven finds no later JDBC sink. -->
     <dependency>
