@@ -318,6 +318,7 @@
 //     has seen or that were already offline, are marked corrupt. Rewriting changes no later batch
 //     and needs no free space, so recovery can be killed at any point. If a full disk prevents
 //     restoring journaled batches, the log is truncated at the next batch that is only in the file.
+//     The intact batches of either truncation are set aside if there is space.
 //
 // Why: writing twice halves a slow device's throughput. Under replicated, waiting for the device
 // would make producers slower than with Kafka. But a restart that trusted unsynced bytes would

@@ -88,8 +88,11 @@ func (la *largeAppender) rewriteUpTo(t *task.Task, end record.Offset) error {
 			if next == nil {
 				return nil // the journal has the rest, and writeback resumes when there is space
 			}
-			// the power loss took earlier batches from the file
+			// The power loss may have taken earlier batches from the file, and left the later ones.
 			if !l.directory.node.sameBoot && next.base > l.offsets.FileEnd() {
+				if err := la.salvageFrom(t, next.base); err != nil {
+					return err
+				}
 				la.truncateLost(next, err)
 				continue
 			}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/env"
 	"barnabas/core/record"
 	"barnabas/core/storage/internal/journal"
 	"barnabas/core/task"
@@ -360,5 +361,31 @@ func TestCorruptPayloadOfAFiledEntryIsIgnored(t *testing.T) {
 				t.Errorf("last block: got %x and error %v, want %x", l.lastBlock.Synced(), err, c.want)
 			}
 		})
+	}
+}
+
+// A rewrite that lacks space says nothing about the later batches, which may be intact.
+func TestRewriteWithoutSpaceSetsLaterBatchesAside(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	l := r.openPageCacheLog()
+	r.step(func() { mustAppendAsLeader(l, newBatch(0, 1, 0, "journaled"), 0) })
+	r.advance(10 * time.Millisecond)
+	large := newBatch(l.End(), 1, 0, strings.Repeat("v", 1500))
+	r.step(func() { mustAppendAsLeader(l, slices.Clone(large), 0) })
+	r.advance(10 * time.Millisecond)
+	r.runTask(func(t *task.Task) { mustWait(t, r.directory.journal.AwaitDurable(r.directory.journal.LastSequence())) })
+	written, _ := r.machine.Bytes(firstFile)
+	written = slices.Clone(written)
+	r.crash(simdisk.PowerLoss)
+	r.replaceFile(firstFile, written)
+	full := r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpWriteAt), Files: "*.log", Times: 1, Error: env.ErrNoSpace})
+
+	l = r.mustOpen().Find(topic, 0)
+	if full.Fired == 0 || l.End() != 2 {
+		t.Fatalf("after %d failed writes: got log end %d, want 2", full.Fired, l.End())
+	}
+	if got := r.quarantinedBytes(QuarantineTail); !bytes.Equal(got, large) {
+		t.Errorf("bytes set aside: got %d, want %d", len(got), len(large))
 	}
 }
