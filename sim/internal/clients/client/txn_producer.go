@@ -238,6 +238,7 @@ func (p *txnInstance) initProducerID(t *task.Task) bool {
 // wall clock (C18).
 func (p *txnInstance) guaranteedTimeout() time.Duration {
 	timeout, o := p.plan.Timeout.Truncate(time.Millisecond), &p.client.options
+	o.Hooks.Examined(excuse.EarlyExpiry, "", p.txnStartedAt)
 	if o.Hooks.Excused(excuse.EarlyExpiry, "", protocol.ErrNone, p.txnStartedAt) {
 		return 0
 	}
