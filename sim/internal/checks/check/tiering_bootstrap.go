@@ -36,10 +36,10 @@ func producersOf(object []byte, batches []ledger.StoredBatch) (ids []int64) {
 // checkBootstrap checks that a log which has restarted above its end knows the last producer before its
 // new start. Earlier ones may have exceeded a limit.
 func (c *Tiering) checkBootstrap(b *view.Broker, log *storage.Log) {
-	const day = 24 * time.Hour // the phases after the faults advance the wall clocks by more
-	mayHaveExpired := b.RunningConfig.Duration("producer.id.expiration.ms") < day || c.env.FaultsEnded() ||
+	const day = 24 * time.Hour // the last phase of a run advances the wall clocks by more
+	mayHaveExpired := b.RunningConfig.Duration("producer.id.expiration.ms") < day ||
 		c.env.MaxClockShift > (day/2).Milliseconds()
-	if !c.env.enforces("UnjustifiedBootstrap", !mayHaveExpired && !c.env.IsScenario) {
+	if c.env.IsScenario || !c.env.enforces("UnjustifiedBootstrap", !mayHaveExpired) {
 		return
 	}
 	id, offset := c.lastRemoteProducer(log)
