@@ -1,7 +1,7 @@
 package storage
 
 import (
-	"encoding/binary"
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -80,16 +80,30 @@ func (f *fuzzer) withDamagedCopy(t *task.Task, appended *fuzzedLog, check func(*
 // checksum covers it, and a rebuild cannot tell a corrupt epoch from one that began in a lost commit.
 const leaderEpochAt = 12
 
-// restoreEpoch undoes earlier damage to a batch's leader epoch. No repair has found it if it is in
-// the last block, which readers take from memory.
-func (c *diskCopy) restoreEpoch(l *Log, path string, at int, h *record.Header) {
-	if want := l.epochs.At(h.BaseOffset); h.BaseOffset >= l.LocalStart() && want >= 0 && want != h.LeaderEpoch {
-		c.machine.Rewrite(path, func(p []byte) []byte {
-			if at+record.HeaderBytes <= len(p) { // the copy's damage may have truncated the file
-				binary.BigEndian.PutUint32(p[at+leaderEpochAt:], uint32(want))
-			}
-			return p
-		})
+// restoreLastBlock undoes earlier damage to a log's last block if a wrong batch there has a valid CRC,
+// as after a misdirected write or a flip in a leader epoch. No repair has found it, because readers take
+// that block from memory. With a damaged journal it would be the stated limit unchecked-place.
+func (c *diskCopy) restoreLastBlock(l *Log) {
+	s, end := l.positionOf(l.offsets.SyncedEnd())
+	if s == nil {
+		return
+	}
+	path, block := l.dir.segmentPath(s), l.lastBlock.Synced()
+	content, _ := c.machine.Bytes(path)
+	start := int(end) - len(block)
+	for at := 0; at < int(end); {
+		h, err := record.Check(content[at:])
+		if err != nil {
+			return
+		}
+		from, to := max(at, start), min(at+h.Length, int(end))
+		if from < to && !bytes.Equal(content[from:to], block[from-start:to-start]) {
+			c.machine.Rewrite(path, func(p []byte) []byte {
+				return slices.Concat(p[:start], block, p[min(int(end), len(p)):])
+			})
+			return
+		}
+		at += h.Length
 	}
 }
 
@@ -98,6 +112,7 @@ func (c *diskCopy) restoreEpoch(l *Log, path string, at int, h *record.Header) {
 func (c *diskCopy) damageBatches(l *Log) (damaged corrupt.Ranges) {
 	r := c.fuzzer.random
 	oneIn := oneOf(r, 6, 12, 40)
+	c.restoreLastBlock(l)
 	for _, s := range l.segments {
 		path := l.dir.segmentPath(s)
 		content, _ := c.machine.Bytes(path)
@@ -106,9 +121,6 @@ func (c *diskCopy) damageBatches(l *Log) (damaged corrupt.Ranges) {
 			h, err := record.Check(content[at:])
 			if err != nil { // a torn last block, which the journal has
 				break
-			}
-			if h.BaseOffset == next {
-				c.restoreEpoch(l, path, at, &h)
 			}
 			if n := r.IntN(oneIn); n == 0 || n < 4 && h.Attributes.IsControl() {
 				kind, position := 1+r.IntN(8), at+r.IntN(h.Length)
