@@ -46,6 +46,7 @@ func (f *fuzzer) reimport(t *task.Task, l *fuzzedLog) {
 		}
 		f.isImporting = true
 		if f.random.IntN(2) == 0 {
+			f.machine.Fill(f.kernel.Now(), 0) // Kafka needs space to shut down cleanly
 			f.markLeftByKafka(true)
 			return
 		}
