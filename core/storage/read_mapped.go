@@ -76,7 +76,7 @@ func (sc *scanner) mapRange(
 		}
 		sc.position, sc.nextOffset = from+b.to, b.end
 	}
-	if first == len(batches) {
+	if first == len(batches) || batches[first].base > offset { // see unverifiedSkip
 		v.Release()
 		return false, nil
 	}

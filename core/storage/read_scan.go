@@ -40,6 +40,7 @@ type scanner struct {
 	header      record.Header // header of the current batch
 	gaveUp      bool          // stopped at an invalid batch that the journal still has
 	checksums   scannerChecksums
+	skip        unverifiedSkip
 }
 
 // seek positions the scanner at the last index entry before the offset, or at the start of the
@@ -82,6 +83,9 @@ func (sc *scanner) scan(t *task.Task, visit func(h *record.Header, p []byte) boo
 		}
 		if err != nil {
 			return err
+		}
+		if reason == nil && sc.undoWrongSkip() {
+			continue
 		}
 		if reason != nil {
 			if hasEnough != nil && hasEnough() {

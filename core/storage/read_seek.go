@@ -92,10 +92,31 @@ func (sc *scanner) skipToEntry(t *task.Task, e segment.Entry, offset record.Offs
 	if err := probe.refill(t, record.HeaderBytes); err != nil {
 		return err
 	}
-	// The header is not verified, but it only selects one of two index entries. If it is corrupt,
-	// the scan detects that.
 	if p := probe.buffered(); len(p) >= record.HeaderBytes && record.Offset(binary.BigEndian.Uint64(p)) <= offset {
+		sc.skip = unverifiedSkip{isPending: true, offset: offset, position: sc.position, nextOffset: sc.nextOffset}
 		sc.position, sc.nextOffset = e.Position, -1-e.Last
 	}
 	return nil
+}
+
+// unverifiedSkip is where the scanner was before skipToEntry, which trusts a header that may be
+// from a misdirected read.
+type unverifiedSkip struct {
+	isPending  bool
+	offset     record.Offset // the one that is sought
+	position   uint32
+	nextOffset record.Offset
+}
+
+// undoWrongSkip moves the scanner back if the first valid batch after a skip begins above the offset,
+// because the scan would pass over the batch that contains it. It reports whether the scanner moved.
+func (sc *scanner) undoWrongSkip() bool {
+	skip := sc.skip
+	sc.skip.isPending = false
+	if !skip.isPending || sc.header.BaseOffset <= skip.offset {
+		return false
+	}
+	sc.free()
+	sc.position, sc.nextOffset = skip.position, skip.nextOffset
+	return true
 }
