@@ -515,6 +515,13 @@ func (d *Directory) deleteTrashItem(t *task.Task, w *trashItem) error {
 	if mutant.On(mutant.DeletedDirectoryKept) {
 		return nil
 	}
+	if name, err := segment.ParsePartitionDir(w.to); err == nil && w.sequence == 0 {
+		// Replay names the directory again, and release 0.9 may have renamed it without the topic ID.
+		name.ID = fmt.Sprintf("%032x", uint64(w.log))
+		if err := d.removeDir(t, removal.Trashed, d.options.Dir+"/"+name.String(), d.mustStopDeleting); err != nil {
+			return err
+		}
+	}
 	return d.removeDir(t, removal.Trashed, path, d.mustStopDeleting)
 }
 
