@@ -204,7 +204,7 @@ var errBadBlock = errors.New("a block is unreadable")
 // errBadBlock; I/O errors.
 func (la *largeAppender) readAvailable(t *task.Task, s *logSegment, p []byte, at int64, usesCache bool) (int, error) {
 	d := la.log.directory
-	file, err := d.files.acquire(t, la.log.dir.segmentPath(s), env.OpenExisting)
+	file, err := la.log.dir.openSegment(t, s)
 	if errors.Is(err, env.ErrNotExist) {
 		return 0, d.checkDirExists(t, err)
 	}

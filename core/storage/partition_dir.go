@@ -23,7 +23,7 @@ type partitionDir struct {
 	syncAll       uint64    // if not 0, the directory exists, and this sync of the file system makes it durable
 	checkpoints   int32     // how many checkpoints record that it is durable; counted for the metadata log only
 	syncsInFlight int32     // directory syncs for new files
-	syncMutex     taskMutex // held to sync the directory
+	syncMutex     taskMutex // held to sync the directory, and by checkOwner
 	lastPath      cachedPath
 	pendingSearch *taskMutex // held during setAsideUnjournaled, and nil once that is done
 
@@ -33,6 +33,8 @@ type partitionDir struct {
 	isStray     bool // see MarkStray
 	hasTopicID  bool // this process has written or checked partition.metadata
 	isSwept     bool // see sweepLeftovers
+
+	isOwnerChecked bool // see checkOwner
 
 	// the directory holds what a clean shutdown must leave, and the log is unchanged since
 	exported       bool
@@ -79,6 +81,12 @@ func (pd *partitionDir) isKept() bool {
 	l := pd.log
 	isCompacted := func(s *logSegment) bool { return s.generation > 0 && s.fileExists }
 	return pd.durable || l.alwaysSync && l.LocalStart() > 0 || slices.ContainsFunc(l.segments, isCompacted)
+}
+
+// mayHaveFiles reports whether an earlier process may have written the log's files under its name.
+// While the name belongs to an older log, this one has written nothing.
+func (pd *partitionDir) mayHaveFiles() bool {
+	return !pd.log.isDropped() && (pd.isKept() || !pd.awaitsTrashRename())
 }
 
 // hasSyncedFiles reports whether the log expects synced batches in the directory. A checkpoint that
@@ -132,6 +140,9 @@ func (pd *partitionDir) setDurable(durable bool) {
 // Records that the log lacks are set aside. A directory with foreign files is kept, without the
 // broker's files.
 func (pd *partitionDir) clearName(t *task.Task) error {
+	if err := pd.checkOwner(t); err != nil { // later, it could rename the new directory
+		return err
+	}
 	if search := pd.pendingSearch; search != nil { // it would find the same batches
 		search.lock(t)
 		defer search.unlock()

@@ -16,11 +16,11 @@ import (
 //
 // The file may also name another topic, if the journal has lost the commits that gave the name to
 // that topic, or if an operator copied the directory. It can then have the only copy of that
-// topic's records, so the log neither writes to it nor deletes from it (rule S26).
+// topic's records, so the log does not read, change or delete them (rule S26).
 
 // isOtherTopic reports whether id, from partition.metadata, is not that of the topic whose ID begins
-// with prefix. The file has no checksum, and one corrupt character must not take a log offline. It
-// changes two bytes at most, whereas topic IDs are random.
+// with prefix. The file has no checksum, and a few corrupt characters must not take a log offline.
+// Topic IDs are random, so two of them differ in nearly every byte.
 func isOtherTopic(id [16]byte, prefix []byte) bool {
 	differing := 0
 	for i, b := range prefix {
@@ -28,11 +28,30 @@ func isOtherTopic(id [16]byte, prefix []byte) bool {
 			differing++
 		}
 	}
-	return differing > 2
+	return differing > len(prefix)/2
 }
 
-// setAsideIfOtherTopic renames the directory with the log's name to a stray if it is another
-// topic's. The log then finds its own files missing. Requires: the directory is pinned.
+// checkOwner renames the log's directory to a stray if it is another topic's, before this process
+// first uses a segment file. The log then finds its own files missing. Errors: I/O errors.
+func (pd *partitionDir) checkOwner(t *task.Task) error {
+	l, d := pd.log, pd.log.directory
+	if pd.isOwnerChecked || pd.hasTopicID || pd.isNew || l.alwaysSync {
+		return nil
+	}
+	pd.syncMutex.lock(t)
+	defer pd.syncMutex.unlock()
+	if pd.isOwnerChecked || !pd.mayHaveFiles() {
+		pd.isOwnerChecked = true
+		return nil
+	}
+	d.trash.pinDir(l.Name)
+	defer d.trash.unpinDir(l.Name)
+	err := ignoreMissing(d.files.retryWithEviction(t, pd.setAsideIfOtherTopic))
+	pd.isOwnerChecked = err == nil
+	return err
+}
+
+// setAsideIfOtherTopic is one attempt of checkOwner.
 func (pd *partitionDir) setAsideIfOtherTopic(t *task.Task) error {
 	l, d := pd.log, pd.log.directory
 	id, ok, err := d.readTopicID(t, l.Name)
@@ -40,9 +59,17 @@ func (pd *partitionDir) setAsideIfOtherTopic(t *task.Task) error {
 		pd.hasTopicID = pd.hasTopicID || ok && id == l.TopicID && pd.isKept()
 		return err
 	}
-	// Readers' files follow the rename, including those that are opened during it.
-	defer d.files.invalidateDir(pd.path())
+	pd.exported = false
+	defer d.files.invalidateDir(pd.path()) // open index files follow the rename
 	return pd.renameStray(t)
+}
+
+// openSegment opens a segment's existing log file. Errors: as for fileCache.acquire.
+func (pd *partitionDir) openSegment(t *task.Task, s *logSegment) (*openFile, error) {
+	if err := pd.checkOwner(t); err != nil {
+		return nil, err
+	}
+	return pd.log.directory.files.acquire(t, pd.segmentPath(s), env.OpenExisting)
 }
 
 // isOfOtherTopic reports whether a trash item's old name is in, or is, the directory of another
@@ -100,7 +127,7 @@ func (pd *partitionDir) ensureTopicID(t *task.Task) error {
 	}
 	id, ok, err := pd.log.directory.readTopicID(t, pd.log.Name)
 	if ok && isOtherTopic(id, pd.log.TopicID[:]) {
-		return nil // setAsideUnjournaled precedes any change to the directory
+		return nil // checkOwner precedes any use of the segments
 	}
 	if err == nil && (!ok || id != pd.log.TopicID) {
 		err = pd.writeTopicID(t)

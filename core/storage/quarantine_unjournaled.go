@@ -20,20 +20,16 @@ import (
 // setAsideUnjournaled keeps the batches that an earlier process wrote to the log's files, and that
 // the log lacks. On a full disk it gives them up, like any QuarantineTail. Errors: I/O errors.
 func (pd *partitionDir) setAsideUnjournaled(t *task.Task) error {
+	if err := pd.checkOwner(t); err != nil {
+		return err
+	}
 	search, d := pd.pendingSearch, pd.log.directory
 	if search == nil {
 		return nil
 	}
 	search.lock(t)
 	defer search.unlock()
-	// While the name belongs to an older log, this one has written nothing.
-	hasFiles := !pd.log.isDropped() && (pd.isKept() || !pd.awaitsTrashRename())
-	if pd.pendingSearch != nil && hasFiles {
-		d.trash.pinDir(pd.log.Name)
-		defer d.trash.unpinDir(pd.log.Name)
-		if err := ignoreMissing(d.files.retryWithEviction(t, pd.setAsideIfOtherTopic)); err != nil {
-			return err
-		}
+	if pd.pendingSearch != nil && pd.mayHaveFiles() {
 		err := d.files.retryWithEviction(t, pd.searchFiles)
 		if errors.Is(err, errSync) {
 			d.journal.Fail(err) // rule S15
@@ -51,6 +47,8 @@ func (pd *partitionDir) setAsideUnjournaled(t *task.Task) error {
 // openOrCreate waits for it.
 func (pd *partitionDir) searchFiles(t *task.Task) error {
 	l := pd.log
+	l.directory.trash.pinDir(l.Name)
+	defer l.directory.trash.unpinDir(l.Name)
 	names, err := l.directory.env.Disk.List(pd.path()).Wait(t)
 	if err != nil {
 		return err

@@ -26,6 +26,16 @@ type scannerChecksums struct {
 	windowAt uint32
 }
 
+// openSegment opens the scanner's file. It saves the read of partition.metadata if the checkpoint has
+// all of the segment's checksums, which another topic's batches fail. A checksum file would be that topic's too.
+func (sc *scanner) openSegment(t *task.Task) (*openFile, error) {
+	l, s := sc.log, sc.segment
+	if c := &s.checksums; c.Saved() == 0 && c.Covered() == s.size && !c.HasVoid() {
+		return l.directory.files.acquire(t, l.dir.segmentPath(s), env.OpenExisting)
+	}
+	return l.dir.openSegment(t, s)
+}
+
 // checkChecksum returns errMisplaced as the reason if the intact batch at the current position is
 // contradicted. err is an I/O error or errStale.
 func (sc *scanner) checkChecksum(t *task.Task) (reason, err error) {

@@ -39,7 +39,7 @@ func (sc *scanner) mapRange(
 	if err != nil || sc.checkStale() != nil {
 		return false, sc.checkStale() // the scanner meets any other error again
 	}
-	file, err := d.files.acquire(t, l.dir.segmentPath(s), env.OpenExisting)
+	file, err := sc.openSegment(t)
 	if err != nil {
 		return false, nil //nolint:nilerr // the scanner reads the file next and reports the error
 	}

@@ -208,7 +208,7 @@ func (sc *scanner) checkStale() error {
 func (sc *scanner) readFile(t *task.Task, base uint32, p []byte) (int, error) {
 	d := sc.log.directory
 	files := &d.files
-	file, err := files.acquire(t, sc.log.dir.segmentPath(sc.segment), env.OpenExisting)
+	file, err := sc.openSegment(t)
 	if errors.Is(err, env.ErrNotExist) {
 		return 0, d.checkDirExists(t, err)
 	}

@@ -66,7 +66,7 @@ func (r *repair) ensureFile(t *task.Task, s *logSegment) (isCreated bool, err er
 // write puts a patch into the segment file durably, in whole blocks. Requires: withFiles.
 func (r *repair) write(t *task.Task, s *logSegment, h hole, p *patch) error {
 	l, d := r.log, r.log.directory
-	file, err := d.files.acquire(t, l.dir.segmentPath(s), env.OpenExisting)
+	file, err := l.dir.openSegment(t, s)
 	if err != nil {
 		return err
 	}

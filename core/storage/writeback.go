@@ -158,7 +158,7 @@ func (wb *logWriteback) loadLastBlock(t *task.Task, s *logSegment, position uint
 	p := d.env.Disk.Buffer(env.BlockBytes)
 	defer d.env.Disk.FreeBuffer(p)
 	clear(p) // missing or unreadable bytes stay zero, and a reader will detect the corruption
-	file, err := d.files.acquire(t, l.dir.segmentPath(s), env.OpenExisting)
+	file, err := l.dir.openSegment(t, s)
 	switch {
 	case err == nil:
 		_, err = d.readWithRetry(t, file, p, int64(position)-int64(need))
@@ -304,7 +304,7 @@ func (pd *partitionDir) openOrCreate(t *task.Task, s *logSegment) (*openFile, er
 		return nil, err
 	}
 	if s.fileExists { // if the file is missing, handleMissingFiles must find out, so that the new file's name is synced
-		return d.files.acquire(t, pd.segmentPath(s), env.OpenExisting)
+		return pd.openSegment(t, s)
 	}
 	file, err := d.files.acquire(t, pd.segmentPath(s), env.OpenNew)
 	if !errors.Is(err, env.ErrExist) {

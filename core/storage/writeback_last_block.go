@@ -81,7 +81,7 @@ func (wb *logWriteback) verifyLastBlock(t *task.Task) error {
 		return nil
 	}
 	found := make([]byte, env.BlockBytes)
-	file, err := d.files.acquire(t, l.dir.segmentPath(s), env.OpenExisting)
+	file, err := l.dir.openSegment(t, s)
 	if err == nil {
 		err = readOrZero(t, file, found, int64(at-at%env.BlockBytes))
 		d.files.release(file)
