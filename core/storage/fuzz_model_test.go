@@ -140,6 +140,22 @@ func (m *logModel) mayBeCompacted(at record.Offset) bool {
 	})
 }
 
+// lastKeptTimestamp returns the timestamp of the last batch below an offset or, in a compacted log, of
+// the last record that compaction must have kept. Removed records do not count for retention. It
+// returns 0 if there is none.
+func (m *logModel) lastKeptTimestamp(end record.Offset) int64 {
+	for at := end - 1; at >= m.start; at-- {
+		switch b := m.batches[m.index(at)]; {
+		case m.mayBeCompacted(at):
+		case m.config.Compact && len(b.records) > 0:
+			return m.record(at).time
+		default:
+			return b.MaxTimestamp
+		}
+	}
+	return 0
+}
+
 func (m *logModel) add(b *appendedBatch) {
 	m.batches, m.end = append(slices.Clip(m.batches), b), b.EndOffset()
 }

@@ -230,7 +230,7 @@ func (f *fuzzer) expire(_ *task.Task, l *fuzzedLog) {
 		return
 	}
 	isTooLarge := c.RetentionBytes >= 0 && l.Bytes() >= c.RetentionBytes
-	isTooOld := c.RetentionAge >= 0 && isOlderThan(int64(now), m.batches[m.index(l.Start()-1)].MaxTimestamp, c.RetentionAge)
+	isTooOld := c.RetentionAge >= 0 && isOlderThan(int64(now), m.lastKeptTimestamp(l.Start()), c.RetentionAge)
 	mustHold(c.Delete && l.Start() <= m.highWatermark() && (isTooLarge || isTooOld),
 		"%s: retention has deleted [%d, %d)", l.Name, m.start, l.Start())
 	m.advanceStart(l.Start())
