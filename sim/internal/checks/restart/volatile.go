@@ -74,7 +74,7 @@ var volatile = []row{
 	{of: "storage.Log", fields: "corrupt", why: "reasons are not stored; the copy may find more", when: hasFoundMoreDamage, view: corruptOffsets},
 	{of: "storage.Log", fields: "countedProducers", why: expiry, view: uncountedProducers},
 	{of: "storage.partitionDir", fields: "syncAll syncsInFlight hasNewFiles", why: inProgress},
-	{of: "storage.partitionDir", fields: "checkpoints isNew isStray hasTopicID isSwept exported exportedEpochs", why: ofProcess},
+	{of: "storage.partitionDir", fields: "checkpoints isNew isStray hasTopicID isOwnerChecked isSwept exported exportedEpochs", why: ofProcess},
 	{of: "storage.partitionDir", fields: "lastPath", why: cache},
 	{of: "storage.partitionDir", fields: "durable", why: "a crash repeats the creation, and a clean stop completes it"},
 	{of: "offsets.Offsets", fields: "fileEnd syncedEnd", why: notJournaled, when: afterCrash},
