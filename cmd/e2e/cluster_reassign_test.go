@@ -130,7 +130,7 @@ func TestRealInterruptedDrain(t *testing.T) {
 	p.acked["logs"] = values
 	c.stop(2)
 	run(exitFailed, "logs[0] would span 1 rack instead of 2", "cluster reassign --drain 2 --yes")
-	run(exitOK, "", "config alter --broker 2 --set cordoned.log.dirs=*")
+	p.await("config", "alter", "--broker", "2", "--set", "cordoned.log.dirs=*") // fails until broker 2 is fenced
 
 	run(exitOK, "", "cluster reassign --drain 3 --throttle 1kB/s --no-wait --yes")
 	run(exitOK, "logs[0] is being reassigned", "cluster reassign --cancel --dry-run")
