@@ -32,8 +32,9 @@ scenario_certificate() {
 check_secure_defaults() {
 	local number
 	printf '%s\n' security.protocol=SSL ssl.truststore.location=/etc/barnabas/ca.crt >"$work/barnabas-1/anonymous"
+	echo security.protocol=PLAINTEXT >"$work/barnabas-1/plaintext"
 	for number in 9092 9093 9094; do
-		fails_with TLS admin cluster quorum -b barnabas-1.barnabas.default.svc:$number --command-config=
+		fails_with TLS admin cluster quorum -b barnabas-1.barnabas.default.svc:$number --command-config /plaintext
 		fails_with authentication admin cluster quorum -b barnabas-1.barnabas.default.svc:$number --command-config /anonymous
 	done
 	fails_with 401 http https://barnabas.default.svc:9644/metrics
