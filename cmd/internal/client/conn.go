@@ -75,8 +75,8 @@ func (f *ClusterFlags) ConnectTo(address string) (*Conn, error) {
 	if err != nil {
 		a.Close()
 		hint := "specify a broker with -b HOST:PORT"
-		if errors.Is(err, io.EOF) && f.Security.file == "" {
-			hint += ", or add --command-config FILE if the listener uses TLS"
+		if errors.Is(err, io.EOF) && f.Security.TLS == nil {
+			hint += ", or set security.protocol in a --command-config FILE if the listener uses TLS"
 		}
 		return nil, fmt.Errorf("%s accepts connections but does not respond as a Kafka broker: %s; %s", address, DescribeNetError(err), hint)
 	}
