@@ -1,12 +1,14 @@
 package check
 
 import (
+	"encoding/binary"
 	"path"
 	"slices"
 	"time"
 
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
+	"barnabas/core/record"
 	"barnabas/core/replica"
 	"barnabas/core/task"
 	"barnabas/sim/internal/checks/ledger"
@@ -104,11 +106,16 @@ func (c *Sizes) checkFile(b *view.Broker, p *replica.Partition, file string) {
 }
 
 // endOfSeveralBatches returns the end of a segment's last batch, which excludes any padding. It returns
-// 0 for a single batch, which may exceed the segment size.
+// 0 for a single batch, which may exceed the segment size. It leaves out what a delete horizon can add:
+// that replaces the base timestamp, so each record's delta can grow, and compaction never splits a segment.
 func endOfSeveralBatches(content []byte) (end int) {
+	growth := 0
 	for batch := range ledger.IntactBatches(content) {
+		if h, err := record.ParseHeader(content[batch.Position:]); err == nil && h.Attributes.HasDeleteHorizon() {
+			growth += int(h.Count) * binary.MaxVarintLen64
+		}
 		if batch.Position > 0 {
-			end = batch.Position + batch.Size
+			end = batch.Position + batch.Size - growth
 		}
 	}
 	return end
