@@ -213,6 +213,7 @@ func (d *disaster) damageFile(n *node, file string) {
 	case "unreadable":
 		n.Disk.Unreadable(target)
 	case "misdirected write":
+		n.hadMisdirectedMetadata = n.hadMisdirectedMetadata || path.Base(path.Dir(file)) == storage.MetadataDir
 		other, _ := n.Disk.Bytes(d.pickFile(n, isSegment))
 		other = other[d.Below(len(other)/env.BlockBytes+1)*env.BlockBytes:]
 		n.Disk.Rewrite(file, func(p []byte) []byte {

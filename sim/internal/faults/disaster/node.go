@@ -40,8 +40,12 @@ type node struct {
 	failure    error // why it exits
 	// hadDiskError means that the simulator has failed a disk operation, which explains any failure.
 	hadDiskError bool
-	wasDamaged   bool   // by the disaster
-	advice       string // its latest log line that says what to do without a quorum
+	// divergedAfterFailure means that the process has found a foreign history while it was exiting. That
+	// explains the first failure, and the next start must give the advice.
+	divergedAfterFailure   bool
+	hadMisdirectedMetadata bool   // a misdirected write has hit a file of the metadata log
+	wasDamaged             bool   // by the disaster
+	advice                 string // its latest log line that says what to do without a quorum
 }
 
 // copyCluster creates the nodes and the object store, as if all of the origin's processes were killed.
@@ -111,7 +115,7 @@ func (n *node) kill(cutsPower bool) {
 		n.Crash(cutsPower)
 	}
 	n.process, n.isReady, n.isStopping, n.failure, n.advice = nil, false, false, nil, ""
-	n.hadDiskError = false
+	n.hadDiskError, n.divergedAfterFailure = false, false
 }
 
 // shutdownTimeout is how long a clean shutdown may take.
@@ -154,6 +158,10 @@ func (n *node) logLine(line string) {
 // Fail handles a fatal error of the process.
 func (n *node) Fail(err error) {
 	n.tracef("fails: %v", err)
+	advisesRecovery := func(err error) bool { return strings.Contains(err.Error(), adviceRecoverQuorum) }
+	if n.failure != nil && !advisesRecovery(n.failure) && advisesRecovery(err) {
+		n.divergedAfterFailure = true
+	}
 	n.failure = cmp.Or(n.failure, err)
 }
 

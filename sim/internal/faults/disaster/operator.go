@@ -42,6 +42,13 @@ var (
 var beyondRebuild = regexp.MustCompile(`only the journal had the metadata|the metadata log starts at offset|` +
 	`but no meta\.properties|it has tiered topics`)
 
+// isBeyondRebuild also accepts metadata that a rebuild cannot replay because of a misdirected write. A
+// rebuild has no placement checksums, so it takes the foreign batches for the log's own (rule J44).
+func (n *node) isBeyondRebuild(message string) bool {
+	return beyondRebuild.MatchString(message) ||
+		n.hadMisdirectedMetadata && strings.Contains(message, "cannot rebuild the journal")
+}
+
 const (
 	pollInterval = 200 * time.Millisecond
 	// patience is how long the operator waits for a leader before it forces one.
@@ -114,7 +121,7 @@ func (d *disaster) followAdvice() (pending string) {
 func (d *disaster) attendNode(n *node) {
 	isStuck := !n.isReady || n.process.Quorum().Leader() < 0
 	switch {
-	case n.failure != nil && n.hadDiskError:
+	case n.failure != nil && (n.hadDiskError || n.divergedAfterFailure):
 		n.kill(false)
 		d.waitingSince = d.now()
 	case n.failure != nil:
@@ -159,7 +166,7 @@ func (d *disaster) repairDirectory(n *node, message string) {
 		n.removeFiles(view.DataDir + "/journal-")
 	case strings.Contains(message, adviceRebuild) && len(d.nodes) == 1:
 		d.rebuildJournal(n)
-	case strings.Contains(message, adviceEmptyDir) && (len(d.nodes) > 1 || beyondRebuild.MatchString(message)):
+	case strings.Contains(message, adviceEmptyDir) && (len(d.nodes) > 1 || n.isBeyondRebuild(message)):
 		d.replaceDirectory(n, strings.Contains(message, adviceKeepDir))
 	default:
 		d.reportf("RecoveryStalled", "node %d exits without advice: %s", n.id, message)
