@@ -121,7 +121,7 @@ func (c *Storage) onEntry(b *view.Broker, l *diskmodel.Log, e *diskformat.Entry)
 			c.objects.tiering.observe(b, p) // its step has not ended yet, and may have turned tiering off
 		}
 		if name, isTracked := c.env.Ledger.PartitionOf(p.Topic, l.Topic, l.Partition); isTracked {
-			c.env.Ledger.CheckLogStart(name, e.End)
+			c.env.Ledger.CheckLogStartAdvance(name, e.End)
 		}
 	}
 }

@@ -74,16 +74,24 @@ func (l *Ledger) Start(p Partition) int64 { return l.stateOf(p).start }
 // log exceeds the retention size, and the following ones because all their records exceed the
 // retention age. Records covered by DeleteRecords precede both.
 func (l *Ledger) CheckLogStart(name Partition, start int64) {
+	if l.CheckLogStartAdvance(name, start) {
+		l.stateOf(name).start = start
+	}
+}
+
+// CheckLogStartAdvance is CheckLogStart without a change to the ledger, and reports whether the start
+// is new and justified. It is for checks that some runs omit: clients choose offsets by Start.
+func (l *Ledger) CheckLogStartAdvance(name Partition, start int64) bool {
 	p := l.stateOf(name)
 	if start <= p.start || p.deleteRequested {
-		return
+		return false
 	}
 	if aged, ok := l.mayStartAt(p, start); !ok {
 		l.reportf("StartWithoutReason", "%s: log start advanced to %d from %d; DeleteRecords covers offsets below %d, age retention (%v) those from %d, and size retention keeps %d bytes",
 			name, start, p.start, p.requestedStart, p.retention.Age, aged, p.retention.Bytes)
-		return
+		return false
 	}
-	p.start = start
+	return true
 }
 
 // mayStartAt reports whether deletions and retention justify the log start offset. All records in
