@@ -35,7 +35,7 @@ var invariants = []Invariant{
 	{"KeptForNobody", "ResourceLeak", suspicion, inPhase, "A broker releases the resources of departed clients and removed partitions."},
 	{"ShutdownFailed", "", progress, inCheck, "A clean shutdown succeeds within ten seconds, unless its process is paused or its disk has a fault."},
 	{"ProtectionWeakened", "", safety, inCheck, "A broker that lacks a config keeps the earlier retention and authorizer, or does not serve."},
-	{"SizeBoundExceeded", "", suspicion, inCheck, "Segments and their indexes stay within segment.bytes and segment.index.bytes."},
+	{"SizeBoundExceeded", "", suspicion, inCheck, "Segments and their indexes stay within segment.bytes and segment.index.bytes, except for a single batch and for what delete horizons add."},
 	{"GarbageRetained", "", progress, inPhase, "Records, files and coordinator state that are expired, superseded or deleted disappear from every replica."},
 	{"StateFits", "DerivedStateConsistent", safety, inBroker, "A broker's counters, indexes and timers are consistent with its state."},
 	{"RestartChangesState", "", safety, inRestart, "A restart recovers the logs, metadata and coordinator state that the broker had in memory."},

@@ -37,7 +37,7 @@ var (
 	directoryIDLine     = regexp.MustCompile(`directory\.id=[\w-]+`)
 )
 
-// beyondRebuild matches the only reasons for which a single broker may give up its directory: it has
+// beyondRebuild matches the usual reasons for which a single broker may give up its directory: it has
 // lost its metadata or its identity too, or it has remote records.
 var beyondRebuild = regexp.MustCompile(`only the journal had the metadata|the metadata log starts at offset|` +
 	`but no meta\.properties|it has tiered topics`)
