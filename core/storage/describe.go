@@ -201,7 +201,7 @@ func (in describer) tailBatch(b *batchInfo) error {
 // DescribeCommitMark describes the contents of CommitMarkFile.
 func DescribeCommitMark(p []byte) Item {
 	m := decodeCommitMark(p)
-	if m.sequence == 0 && len(p) > 0 {
+	if !m.exists() && len(p) > 0 {
 		return Item{Kind: "mark", Problem: "no block passes its checksum"}
 	}
 	return Item{Kind: "mark", Fields: []Field{{"journal", uuidEncoding.EncodeToString(m.journalID[:])}, {"sequence", m.sequence}}}

@@ -303,7 +303,12 @@ func (d *Directory) openJournal(t *task.Task, o JournalOptions, left *ownership,
 		}
 	}
 	d.journal, d.Recovered, err = journal.Open(t, d.env, o, d.Identity.Directory, replayer{d})
-	return err
+	if err != nil || o.Existing || isNew {
+		return err
+	}
+	// A copy of the replaced journal must be rejected from now on, not only after the first checkpoint.
+	// After a crash before this write, the next start repeats the import or the rebuild.
+	return d.writeCommitMark(t, 0)
 }
 
 // minOpenFiles is the lower bound of Options.OpenFilesMax.

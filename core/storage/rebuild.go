@@ -104,7 +104,7 @@ func (r *rebuilder) plan(t *task.Task, names []string, left ownership) error {
 	// After an interrupted rebuild, the mark may be that of the new journal.
 	if _, isRepeated := rebuildNumber(names); !isRepeated {
 		isReached := mark.journalID == remains.JournalID && mark.sequence <= remains.LastSequence
-		r.lacksJournalEnd = mark.sequence > 0 && !isReached
+		r.lacksJournalEnd = mark.exists() && !isReached
 	}
 	r.noteJournalDamage(remains)
 	_ = r.readOffsets(t) // without the cleaner's offsets, the gaps of Kafka's compaction pass for holes

@@ -26,13 +26,16 @@ const (
 	commitMarkBytes = 24 // without the CRC
 )
 
-// commitMark is the newest intact mark in CommitMarkFile. Its sequence is 0 if there is none.
+// commitMark is the newest intact mark in CommitMarkFile, or zero if there is none. A mark with
+// sequence 0 only identifies the journal.
 type commitMark struct {
 	journalID     [16]byte
 	sequence      uint64
 	nextBlock     int64
 	isNameDurable bool
 }
+
+func (m *commitMark) exists() bool { return m.journalID != [16]byte{} }
 
 // loadCommitMark reads the mark of an existing journal. Before a new journal is created, it durably
 // removes the mark instead.
@@ -66,7 +69,7 @@ func decodeCommitMark(blocks []byte) (m commitMark) {
 		p := blocks[block*env.BlockBytes:]
 		sequence := binary.BigEndian.Uint64(p[16:])
 		isIntact := binary.BigEndian.Uint32(p[commitMarkBytes:]) == record.Checksum(p[:commitMarkBytes])
-		if isIntact && sequence > m.sequence {
+		if isIntact && (!m.exists() || sequence > m.sequence) {
 			m.journalID, m.sequence, m.nextBlock = [16]byte(p), sequence, 1-block
 		}
 	}
@@ -77,7 +80,7 @@ func decodeCommitMark(blocks []byte) (m commitMark) {
 func (r replayer) VerifyEnd(journalID [16]byte, sequence uint64) error {
 	m, path := &r.d.commitMark, r.d.options.Dir+"/"+CommitMarkFile
 	switch {
-	case m.sequence > 0 && m.journalID != journalID:
+	case m.exists() && m.journalID != journalID:
 		return fmt.Errorf("%s belongs to another journal than journal-0.checkpoint and journal-1.checkpoint. Nothing was "+
 			"changed. If a release before 0.8 has created this journal since, remove %s. Otherwise the journal was "+
 			"restored without the partition logs: %w", path, CommitMarkFile, damage.ErrRestore)

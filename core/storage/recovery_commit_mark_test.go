@@ -33,6 +33,11 @@ func TestRestoredJournalIsRejectedUntilItIsRebuilt(t *testing.T) {
 			w.mustOpen()
 			w.checkpoint()
 		},
+		"a rebuild without a checkpoint": func(w *rebuildWorkload) {
+			w.crash(simdisk.ProcessDeath)
+			w.requestRebuild()
+			w.mustOpen()
+		},
 	} {
 		for seed := range uint64(24 / samplingInterval(12)) {
 			t.Run(fmt.Sprint(name, seed), func(t *testing.T) {
@@ -81,5 +86,23 @@ func TestDamagedCommitMarkIsReplaced(t *testing.T) {
 	w.crash(simdisk.PowerLoss)
 	if got := w.mustOpen().commitMark.sequence; got != want {
 		t.Errorf("mark: got %d, want %d", got, want)
+	}
+}
+
+func TestJournalFromBeforeAnImportIsRejected(t *testing.T) {
+	r := newHarness(11, simdisk.PosixMin)
+	defer r.kernel.End()
+	populateKafkaDirectory(r, true)
+	backup := r.contentsOf("data/journal-")
+	r.mustOpen()
+	r.crash(simdisk.PowerLoss) // before the first checkpoint
+	for path := range r.contentsOf("data/journal-") {
+		r.machine.Remove(path)
+	}
+	for path, content := range backup {
+		_ = r.machine.Create(path, content) // the name is free
+	}
+	if err := fmt.Sprint(r.open()); !strings.Contains(err, "belongs to another journal") {
+		t.Errorf("start: got %s, want the journal to be rejected", err)
 	}
 }
