@@ -41,6 +41,7 @@ type voter struct {
 	port             int    // of its listener
 	publishedAddress string // if not that of its listener
 	machine          *simworld.Machine
+	loop             *task.Loop
 	dir              *storage.Directory
 	quorum           *quorum.Quorum
 	joined           bool
@@ -121,7 +122,7 @@ func (v *voter) Fail(reason error)   { v.logLines = append(v.logLines, reason.Er
 func (v *voter) start() {
 	v.quorum, v.joined, v.leads, v.committed = nil, false, false, nil
 	e := v.machine.Start()
-	e.Knobs = v.limits
+	v.loop, e.Knobs = e.Loop, v.limits
 	e.Log, e.Fail = event.Func(v.logLine), v.Fail
 	o := quorum.Options{Self: v.id, FetchTimeout: 2 * time.Second, ElectionTimeout: time.Second, FrameBytesMax: 1 << 20, SnapshotBytes: v.cluster.snapshotBytes}
 	o.Address, o.Listener = cmp.Or(v.publishedAddress, fmt.Sprintf("n%d:%d", v.id-1, v.port)), "CONTROLLER"

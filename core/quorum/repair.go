@@ -15,8 +15,8 @@ import (
 )
 
 // A node fetches the corrupt ranges of its metadata log from the voters, which needs no leader
-// (rule S12). This file has the requests and the repair while the node runs, and repair_startup.go
-// the repair before it joins the quorum.
+// (rule S12). This file has the requests and the repair while the node runs, repair_startup.go the
+// repair before it joins the quorum, and repair_snapshot.go the last resort of both.
 
 // The pause after a failed attempt doubles from fetchBackoff up to maxRepairBackoff.
 const maxRepairBackoff = 3 * time.Second
@@ -128,6 +128,7 @@ func (q *Quorum) maybeRepair() {
 }
 
 func (q *Quorum) runRepair(t *task.Task) {
+	logAt := q.env.Loop.Now().Add(noLeaderFirstWarning)
 	for backoff := fetchBackoff; q.log.IsCorrupt() && !q.isShutDown(); backoff = min(2*backoff, maxRepairBackoff) {
 		err := q.repairRanges(t)
 		if q.isShutDown() {
@@ -137,6 +138,15 @@ func (q *Quorum) runRepair(t *task.Task) {
 			q.bypassCorruption(err)
 		}
 		q.processNodeOutput()
+		if q.needsSnapshot(err) && !q.isShutDown() {
+			if err := q.skipToDonorSnapshot(t); err != nil && q.env.Loop.Now() >= logAt {
+				logAt = q.env.Loop.Now().Add(noLeaderWarningInterval)
+				q.logAwaitingRepair(q.blockedError(), err)
+			}
+			if !q.isShutDown() {
+				q.processNodeOutput()
+			}
+		}
 		t.Sleep(q.env.Loop.Now().Add(backoff))
 	}
 	q.isRepairing = false
@@ -149,14 +159,27 @@ func (q *Quorum) bypassCorruption(reason error) {
 		q.trimCorruption()
 	case end <= q.applied: // with a snapshot, neither the next start nor a follower needs the ranges
 		q.requestSnapshot(end)
-	case q.isApplyBlocked() && q.applied < q.node.Committed() && errors.Is(reason, storage.ErrNoCopy):
-		err := fmt.Errorf("offset %d of %s is corrupt, and %w; restart this node, so that it fetches a snapshot",
-			q.applied, LogName, reason)
-		q.Fail(err)
-		q.env.Fail(err)
 	case !q.IsSoleVoter(): // a leader could neither apply nor replicate the range
 		q.node.Resign()
+	case q.needsSnapshot(reason):
+		err := fmt.Errorf("%w; the next start explains how to recover", q.blockedError())
+		q.Fail(err)
+		q.env.Fail(err)
 	}
+}
+
+// needsSnapshot reports whether the next record to apply is committed, and no voter's log has it.
+func (q *Quorum) needsSnapshot(repairErr error) bool {
+	return errors.Is(repairErr, storage.ErrNoCopy) && q.isApplyBlocked() && q.applied < q.node.Committed()
+}
+
+func (q *Quorum) blockedError() error {
+	return fmt.Errorf("offset %d of %s is corrupt, and %w", q.applied, LogName, storage.ErrNoCopy)
+}
+
+func (q *Quorum) logAwaitingRepair(cause, reason error) {
+	event.QuorumAwaitingRepair.Logf(q.env.Log,
+		"waiting for the voters to repair the metadata: %v: %v; if none of them can, %s", cause, reason, recoveryAdvice)
 }
 
 // trimCorruption takes the next step toward trimming applied ranges that no voter has. That needs two

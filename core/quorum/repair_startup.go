@@ -5,20 +5,14 @@ import (
 	"fmt"
 
 	"barnabas/core/env"
-	"barnabas/core/event"
 	"barnabas/core/internal/damage"
-	"barnabas/core/protocol"
-	"barnabas/core/raft"
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/core/task"
-	"barnabas/core/wire"
 )
 
 // Unreadable metadata may name other voters, so a node neither votes nor fetches until it is
-// repaired. What no voter has in its log any more is replaced by the snapshot of any voter, because
-// there may be no leader until this node votes. The records above that snapshot stay, because a
-// majority may depend on them.
+// repaired. The repair needs no leader, because there may be none until this node votes.
 
 // unreadableError reports that the metadata below end is incomplete.
 type unreadableError struct {
@@ -27,10 +21,6 @@ type unreadableError struct {
 }
 
 func (e *unreadableError) Unwrap() error { return e.error }
-
-// snapshotFetchOffset precedes every log, so a node responds to it with a snapshot. It also
-// writes a current one, for the next attempt.
-const snapshotFetchOffset = -1
 
 // loadAndRepair is load, repeated until the metadata is repaired. Errors: as for Open.
 func (q *Quorum) loadAndRepair(t *task.Task) error {
@@ -74,9 +64,7 @@ func (q *Quorum) awaitRepair(t *task.Task, unreadable *unreadableError) error {
 			return hopeless
 		case q.env.Loop.Now() >= logAt:
 			logAt = q.env.Loop.Now().Add(noLeaderWarningInterval)
-			event.QuorumAwaitingRepair.Logf(q.env.Log,
-				"waiting for the voters to repair the metadata: %v: %v; if none of them can, %s",
-				unreadable, err, recoveryAdvice)
+			q.logAwaitingRepair(unreadable, err)
 		}
 		t.Sleep(q.env.Loop.Now().Add(backoff))
 		// A read error may be transient, and there may be no leader until this node votes.
@@ -92,7 +80,7 @@ func (q *Quorum) awaitRepair(t *task.Task, unreadable *unreadableError) error {
 // repairOnce tries to repair the ranges, and then to store a snapshot that replaces the log below end,
 // or at least one corrupt record of it.
 func (q *Quorum) repairOnce(t *task.Task, end record.Offset) error {
-	reason := errors.New("no voter has provided a snapshot")
+	reason := errNoDonorSnapshot
 	if q.log.IsCorrupt() {
 		// Ranges that remain below the restored snapshot do not prevent the start.
 		wasCorrupt := q.corruptEnd() > q.applied
@@ -102,19 +90,25 @@ func (q *Quorum) repairOnce(t *task.Task, end record.Offset) error {
 		// Without a leader, a donor may be unable to write a newer snapshot. Its log has the rest.
 		end = min(end, max(q.nextCorruptOffset()+1, q.log.Start()))
 	}
-	for _, address := range q.donorAddresses() {
-		client := q.dialDonor(address)
-		f, name, code := q.askForSnapshot(t, client)
-		if code == protocol.ErrInconsistentClusterId {
-			reason = fmt.Errorf("%s: %w; %s", address, errOtherCluster, clusterIDAdvice)
-		} else if q.replacesLogBelow(name, end) {
-			reason = q.storeRepairSnapshot(t, client, f, name)
-		}
-		if client.Close(); reason == nil {
-			break
+	s, err := q.fetchDonorSnapshot(t, reason, func(name storage.MetadataSnapshot) bool {
+		return q.replacesLogBelow(name, end)
+	})
+	if err != nil {
+		return err
+	}
+	if q.isLogBehindSnapshot(s.name) {
+		if err := q.setAsideFrom(t, s.name.End); err != nil {
+			return err
 		}
 	}
-	return reason
+	if err := q.storeDonorSnapshot(t, s); err != nil {
+		return err
+	}
+	if !q.isLogBehindSnapshot(s.name) { // otherwise load resets the log
+		q.log.AdvanceStart(s.name.End)
+	}
+	q.logRepairedBy(s)
+	return nil
 }
 
 // corruptEnd returns the end of the last corrupt range, or 0.
@@ -142,53 +136,4 @@ func (q *Quorum) replacesLogBelow(name storage.MetadataSnapshot, end record.Offs
 		return name.End >= q.log.KnownHighWatermark() && name.End > q.applied
 	}
 	return end <= name.End && name.End <= q.log.End() && (name.End == q.log.Start() || q.epochBefore(name.End) == name.Epoch)
-}
-
-// askForSnapshot returns a node's newest snapshot, if any. The request has no replica ID, so that a
-// leader does not count this voter.
-func (q *Quorum) askForSnapshot(t *task.Task, client *wire.Peer) (f raft.Fetch, name storage.MetadataSnapshot, code protocol.Error) {
-	f = raft.Fetch{Replica: raft.NoVoter, Offset: snapshotFetchOffset}
-	reply, err := client.Send(q.fetchRequest(f, 0), fetchVersion, q.options.FetchTimeout).Wait(t)
-	if err != nil {
-		return f, name, code
-	}
-	defer reply.Release()
-	response := reply.Message.(*protocol.FetchResponse)
-	if topics := response.Responses; len(topics) == 1 && len(topics[0].Partitions) == 1 {
-		id := topics[0].Partitions[0].SnapshotId
-		name = storage.MetadataSnapshot{End: offsetOf(id.EndOffset), Epoch: epochOf(id.Epoch)}
-	}
-	return f, name, response.ErrorCode
-}
-
-// storeRepairSnapshot downloads and stores a snapshot, and trims the log to it.
-func (q *Quorum) storeRepairSnapshot(t *task.Task, client *wire.Peer, f raft.Fetch, name storage.MetadataSnapshot) error {
-	p, err := q.downloadSnapshot(t, f, client, name)
-	if err != nil {
-		return err
-	}
-	if _, err := parseSnapshot(name, p); err != nil {
-		return err
-	}
-	if q.directory.IsStopping() {
-		return storage.ErrStopping
-	}
-	if q.isLogBehindSnapshot(name) {
-		if err := q.setAsideFrom(t, name.End); err != nil {
-			return err
-		}
-	}
-	q.awaitVotersStored(t)
-	if err := q.log.WriteSnapshot(t, name, p); err != nil {
-		return err
-	}
-	if err := q.log.AwaitDirCheckpointed(t); err != nil {
-		return err
-	}
-	if !q.isLogBehindSnapshot(name) { // otherwise load resets the log
-		q.log.AdvanceStart(name.End)
-	}
-	event.QuorumRepairedBySnapshot.Logf(q.env.Log,
-		"REPAIRED: a voter's snapshot replaces %s below offset %d", LogName, name.End)
-	return nil
 }

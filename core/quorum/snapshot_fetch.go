@@ -63,10 +63,16 @@ func (q *Quorum) installSnapshot(t *task.Task, f raft.Fetch, leader int32, name 
 	q.persistVoters()
 	q.log.Reset(name.End)
 	q.applied = name.End
-	q.snapshots.retained, q.snapshots.bytesSinceLast, q.snapshots.lastWritten = []storage.MetadataSnapshot{name}, 0, q.env.Loop.Now()
+	q.keepOnlySnapshot(name)
 	q.node.OnSnapshotInstalled(name.End)
 	q.processNodeOutput()
 	return q.log.DeleteSnapshots(t, name.End)
+}
+
+// keepOnlySnapshot makes another node's snapshot, which has been stored and applied, the only retained one.
+func (q *Quorum) keepOnlySnapshot(name storage.MetadataSnapshot) {
+	s := &q.snapshots
+	s.retained, s.bytesSinceLast, s.lastWritten = []storage.MetadataSnapshot{name}, 0, q.env.Loop.Now()
 }
 
 // downloadSnapshot fetches a snapshot in chunks.
