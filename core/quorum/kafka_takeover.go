@@ -145,7 +145,7 @@ func (x *takeoverChecker) explain(err error, batches ...[]byte) error {
 	if isUnknown {
 		return unknownRecordError(err)
 	}
-	return err
+	return fmt.Errorf("cannot replay %s: %w", LogName, err)
 }
 
 func unknownRecordError(err error) error {

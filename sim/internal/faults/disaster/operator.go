@@ -10,6 +10,7 @@ import (
 	"barnabas/core/metadata"
 	"barnabas/core/protocol"
 	"barnabas/core/protocol/protocoltest"
+	"barnabas/core/storage"
 	"barnabas/core/task"
 	"barnabas/sim/internal/checks/view"
 	"barnabas/sim/scenario"
@@ -46,7 +47,7 @@ var beyondRebuild = regexp.MustCompile(`only the journal had the metadata|the me
 // rebuild has no placement checksums, so it takes the foreign batches for the log's own (rule J44).
 func (n *node) isBeyondRebuild(message string) bool {
 	return beyondRebuild.MatchString(message) ||
-		n.hadMisdirectedMetadata && strings.Contains(message, "cannot rebuild the journal")
+		n.hadMisdirectedMetadata && strings.Contains(message, "cannot replay "+storage.MetadataDir)
 }
 
 const (
