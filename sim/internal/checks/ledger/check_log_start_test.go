@@ -102,3 +102,15 @@ func TestALogStartNeedsAReason(t *testing.T) {
 		})
 	}
 }
+
+// Clients choose offsets by Start, so a check that black-box runs omit would change the digest if it
+// moved Start.
+func TestCheckLogStartAdvanceLeavesTheStart(t *testing.T) {
+	l := New(func(invariant, detail string) { t.Errorf("%s: %s", invariant, detail) }, func() int64 { return 0 })
+	p := l.AddProducer(ProducerClass{Partition: testPartition, DurableAcks: true})
+	l.Ack([]Value{l.Issue(p, 0)}, 0)
+	l.RequestDeleteRecords(testPartition, 1)
+	if isJustified := l.CheckLogStartAdvance(testPartition, 1); !isJustified || l.Start(testPartition) != 0 {
+		t.Errorf("got justified %t and start %d, want true and 0", isJustified, l.Start(testPartition))
+	}
+}
