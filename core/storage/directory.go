@@ -308,7 +308,7 @@ func (d *Directory) openJournal(t *task.Task, o JournalOptions, left *ownership,
 	}
 	// A copy of the replaced journal must be rejected from now on, not only after the first checkpoint.
 	// After a crash before this write, the next start repeats the import or the rebuild.
-	return d.writeCommitMark(t, 0)
+	return d.advanceCommitMark(t, 0)
 }
 
 // minOpenFiles is the lower bound of Options.OpenFilesMax.

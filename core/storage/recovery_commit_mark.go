@@ -92,10 +92,10 @@ func (r replayer) VerifyEnd(journalID [16]byte, sequence uint64) error {
 	return nil
 }
 
-// advanceCommitMark marks the last commit of a durable checkpoint. A shortage leaves the previous
-// mark, because the checkpoint may be what ends the shortage.
+// advanceCommitMark marks the last commit of a durable checkpoint, which is 0 in a new journal. A
+// shortage leaves the previous mark, because the checkpoint may be what ends the shortage.
 func (d *Directory) advanceCommitMark(t *task.Task, sequence uint64) error {
-	if sequence <= d.commitMark.sequence {
+	if d.commitMark.exists() && sequence <= d.commitMark.sequence {
 		return nil
 	}
 	if mutant.On(mutant.CommitMarkSkipped) {

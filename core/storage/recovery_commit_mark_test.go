@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"barnabas/core/env"
 	"barnabas/sim/simdisk"
 )
 
@@ -104,5 +105,15 @@ func TestJournalFromBeforeAnImportIsRejected(t *testing.T) {
 	}
 	if err := fmt.Sprint(r.open()); !strings.Contains(err, "belongs to another journal") {
 		t.Errorf("start: got %s, want the journal to be rejected", err)
+	}
+}
+
+func TestImportProceedsWithoutSpaceForTheMark(t *testing.T) {
+	r := newHarness(11, simdisk.PosixMin)
+	defer r.kernel.End()
+	populateKafkaDirectory(r, true)
+	r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpOpen), Files: CommitMarkFile, Times: 1, Error: env.ErrNoSpace})
+	if d := r.mustOpen(); d.commitMark.exists() {
+		t.Error("the mark was written despite the fault")
 	}
 }
