@@ -138,12 +138,17 @@ const maxReadRetries = 5
 
 // readWithRetry reads from a file and retries after I/O errors.
 func (d *Directory) readWithRetry(t *task.Task, file env.File, p []byte, at int64) (int, error) {
+	return retryRead(t, d.env.Loop, func() (int, error) { return file.ReadAt(p, at).Wait(t) })
+}
+
+// retryRead repeats read while it returns an I/O error, at most maxReadRetries times.
+func retryRead[T any](t *task.Task, loop *task.Loop, read func() (T, error)) (T, error) {
 	for try := 0; ; try++ {
-		n, err := file.ReadAt(p, at).Wait(t)
+		result, err := read()
 		if !errors.Is(err, env.ErrIO) || try == maxReadRetries {
-			return n, err
+			return result, err
 		}
-		t.Sleep(d.env.Loop.Now().Add(retryDelay << try))
+		t.Sleep(loop.Now().Add(retryDelay << try))
 	}
 }
 

@@ -81,15 +81,18 @@ func TestDirectoryOfOtherTopicIsNotChanged(t *testing.T) {
 		"drop":      func(l *Log) { l.directory.Drop(l) },
 		"successor": func(l *Log) { l.directory.Drop(l); l.directory.Drop(l.directory.Create([16]byte{7}, 0, l.Name)) },
 	} {
-		for variant := range 4 {
-			isFull, isClean := variant&1 != 0, variant&2 != 0
-			t.Run(fmt.Sprintf("%s, full disk %t, clean stop %t", name, isFull, isClean), func(t *testing.T) {
+		for variant := range 6 {
+			isClean, fault := variant&1 != 0, []string{"no fault", "full disk", "read error"}[variant/2]
+			t.Run(fmt.Sprintf("%s, %s, clean stop %t", name, fault, isClean), func(t *testing.T) {
 				r := newHarness(1, simdisk.PosixMin)
 				defer r.kernel.End()
 				r.endWithFiles(t, isClean)
 				theirs := r.replaceWithOtherTopic()
-				if isFull {
+				switch fault {
+				case "full disk":
 					r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpRename), Files: "orders-0", Times: 3, Error: env.ErrNoSpace})
+				case "read error":
+					r.machine.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpReadAt), Files: segment.PartitionMetadataFile, Times: 2})
 				}
 				r.directory = r.openAndRun(func(_ *task.Task, d *Directory) { change(d.Find(topic, 0)) })
 				r.advance(5 * time.Minute)
