@@ -123,6 +123,17 @@ func readFile(t *task.Task, disk env.Disk, name string, limit int64) ([]byte, er
 	return p[:n], err
 }
 
+// readFileWithRetry is readFile for callers that take an unreadable file for a corrupt one. Its retries
+// have no backoff, because those callers read such a file again and again.
+func readFileWithRetry(t *task.Task, disk env.Disk, name string, limit int64) ([]byte, error) {
+	for try := 0; ; try++ {
+		p, err := readFile(t, disk, name, limit)
+		if !errors.Is(err, env.ErrIO) || try == maxReadRetries {
+			return p, err
+		}
+	}
+}
+
 func fileSize(t *task.Task, disk env.Disk, path string) (int64, error) {
 	file, err := disk.Open(path, env.OpenExisting).Wait(t)
 	if err != nil {
@@ -138,17 +149,12 @@ const maxReadRetries = 5
 
 // readWithRetry reads from a file and retries after I/O errors.
 func (d *Directory) readWithRetry(t *task.Task, file env.File, p []byte, at int64) (int, error) {
-	return retryRead(t, d.env.Loop, func() (int, error) { return file.ReadAt(p, at).Wait(t) })
-}
-
-// retryRead repeats read while it returns an I/O error, at most maxReadRetries times.
-func retryRead[T any](t *task.Task, loop *task.Loop, read func() (T, error)) (T, error) {
 	for try := 0; ; try++ {
-		result, err := read()
+		n, err := file.ReadAt(p, at).Wait(t)
 		if !errors.Is(err, env.ErrIO) || try == maxReadRetries {
-			return result, err
+			return n, err
 		}
-		t.Sleep(loop.Now().Add(retryDelay << try))
+		t.Sleep(d.env.Loop.Now().Add(retryDelay << try))
 	}
 }
 

@@ -112,7 +112,7 @@ func (d *Directory) uncheckedTopicID(w *trashItem) []byte {
 // readTopicID returns the topic ID in a partition directory. ok is false if it is missing or corrupt.
 func (d *Directory) readTopicID(t *task.Task, dir string) (id [16]byte, ok bool, err error) {
 	path := d.options.Dir + "/" + dir + "/" + segment.PartitionMetadataFile
-	p, err := retryRead(t, d.env.Loop, func() ([]byte, error) { return readFile(t, d.env.Disk, path, maxSmallFileBytes) })
+	p, err := readFileWithRetry(t, d.env.Disk, path, maxSmallFileBytes)
 	if ignoreMissing(err) != nil && !errors.Is(err, env.ErrIO) && !errors.Is(err, errTooLarge) {
 		return id, false, err
 	}
