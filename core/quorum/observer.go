@@ -100,6 +100,6 @@ func (q *Quorum) handleProbeResponse(p *peer, isNamed bool, m *protocol.FetchRes
 	if row.ErrorCode == protocol.ErrNone && leader >= 0 && q.peerOf(leader) == nil {
 		p.setID(leader)
 	}
-	q.node.HandleEpochResponse(raft.Response{Epoch: row.CurrentLeader.LeaderEpoch, Leader: leader})
+	q.node.HandleDiscoveryResponse(raft.Response{Epoch: row.CurrentLeader.LeaderEpoch, Leader: leader})
 	return nil
 }

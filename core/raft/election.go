@@ -199,5 +199,5 @@ func (n *Node) HandleEndEpoch(e EndEpoch) (Response, error) {
 	return n.response(false), nil
 }
 
-// HandleEpochResponse processes the response to a BeginEpoch, an EndEpoch or a DiscoveryFetch.
+// HandleEpochResponse processes the response to a BeginEpoch or an EndEpoch.
 func (n *Node) HandleEpochResponse(a Response) { n.observeEpoch(a.Epoch, a.Leader) }

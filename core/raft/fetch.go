@@ -150,10 +150,19 @@ func (n *Node) NextFetch() (leader int32, f Fetch, ok bool) {
 }
 
 // DiscoveryFetch returns a Fetch for finding the leader. Only the epoch and leader of the response
-// are used; pass them to HandleEpochResponse.
+// are used; pass them to HandleDiscoveryResponse.
 func (n *Node) DiscoveryFetch() Fetch {
 	return Fetch{
 		Epoch: n.state.Epoch, Replica: n.options.ID, Directory: n.options.Directory, Offset: n.log.DurableEnd(), LastEpoch: n.log.LastEpoch(),
+	}
+}
+
+// HandleDiscoveryResponse processes the response to a DiscoveryFetch. An observer ignores an epoch
+// without a leader. It may be that of a candidate whose disk hangs or that reaches no voter. The
+// leader of an earlier epoch then continues, and an observer could neither follow nor depose it.
+func (n *Node) HandleDiscoveryResponse(a Response) {
+	if a.Leader != NoVoter || n.IsVoter() {
+		n.observeEpoch(a.Epoch, a.Leader)
 	}
 }
 

@@ -49,3 +49,17 @@ func TestObserverStopsFetchingFromAnUnresponsiveLeader(t *testing.T) {
 		t.Errorf("got a fetch for node %d, want none", leader)
 	}
 }
+
+// The epoch without a leader is that of a candidate whose disk hangs, and the other voters never hear of it.
+func TestObserverFindsTheLeaderDespiteAStalledCandidate(t *testing.T) {
+	n := newFollower(t)
+	n.SetVoters([]Voter{{ID: 2}, {ID: 3}, {ID: 4}}, 0)
+	for range n.options.FetchTicks {
+		n.Tick()
+	}
+	n.HandleDiscoveryResponse(Response{Epoch: 4, Leader: NoVoter})
+	n.HandleDiscoveryResponse(Response{Epoch: 3, Leader: 2})
+	if leader, f, ok := n.NextFetch(); !ok || leader != 2 || f.Epoch != 3 {
+		t.Errorf("fetch: got %t, from node %d in epoch %d, want one from node 2 in epoch 3", ok, leader, f.Epoch)
+	}
+}
