@@ -395,8 +395,9 @@ func (q *Quorum) Append(records []protocol.Record, done func(error)) {
 			done(err)
 			return
 		}
-		err = q.machine.Appended(batch)
-		assert.That(err == nil, "the controller's own records must apply cleanly")
+		if err := q.machine.Appended(batch); err != nil {
+			assert.Failf("the controller's own records must apply cleanly: %v", err)
+		}
 		q.env.Probe.Hit(simhook.ProbeMetadataAppended)
 		q.pendingCommits = append(q.pendingCommits, pendingCommit{q.log.End(), done})
 		q.trackDiskWait()

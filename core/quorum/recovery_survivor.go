@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 
 	"barnabas/core/metadata"
@@ -16,7 +17,7 @@ type Survivor struct {
 	storage.Identity
 	Image       metadata.Image // the result of all readable records, committed or not
 	Batches     [][]byte       // the readable batches after the newest intact snapshot
-	End         record.Offset  // the log end offset
+	End         record.Offset  // the end offset of the log, or of a snapshot beyond it
 	Committed   record.Offset  // a lower bound
 	LastEpoch   record.LeaderEpoch
 	IsSoleVoter bool
@@ -42,6 +43,12 @@ func ReadSurvivor(t *task.Task, d *storage.Directory) (*Survivor, error) {
 	}
 	s.End, s.Committed = max(q.log.End(), s.Image.End), max(s.Committed, q.log.KnownHighWatermark())
 	s.quorumEpoch = max(record.LeaderEpoch(state.Epoch), s.LastEpoch)
+	// An unreadable snapshot may become readable, and a start restores the one with the highest offset.
+	snapshots, err := q.listSnapshots(t)
+	s.Err = cmp.Or(s.Err, err)
+	for _, name := range snapshots {
+		s.End, s.quorumEpoch = max(s.End, name.End), max(s.quorumEpoch, name.Epoch)
+	}
 	if !q.voterHistory.current().isKnown() {
 		q.voterHistory = voterHistory{{ids: stored.voters}}
 	}

@@ -49,7 +49,7 @@ func (l *Log) SyncSnapshots(t *task.Task) error { return l.directory.syncDir(t, 
 // ReadSnapshot returns the contents of a snapshot file, which are record batches. As in
 // WriteSnapshot, there is no size limit.
 func (l *Log) ReadSnapshot(t *task.Task, s MetadataSnapshot) ([]byte, error) {
-	return readFile(t, l.directory.env.Disk, l.dir.path()+"/"+s.String(), math.MaxInt64)
+	return readFileWithRetry(t, l.directory.env.Disk, l.dir.path()+"/"+s.String(), math.MaxInt64)
 }
 
 // WriteSnapshot writes a snapshot file and gives it its final name once it is complete and durable.
