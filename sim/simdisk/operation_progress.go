@@ -5,7 +5,8 @@ type Progress struct {
 	Stage  Stage
 	Number uint64 // the operation's sequence number within the machine
 	Kind   Kind
-	Path   string
+	Path   string // for an open file, the path by which it was opened
+	File   any    // comparable; identifies an open file, since a rename frees its path for another
 	Offset int64
 	Memory []byte // the process's buffer; observers must not retain or modify it
 	Err    error  // set at stage Done
@@ -23,6 +24,6 @@ const (
 
 func (m *Machine) reportProgress(o *operation, stage Stage) {
 	if m.OnProgress != nil {
-		m.OnProgress(Progress{stage, o.number, o.kind, o.name(), o.offset, o.buf, o.err})
+		m.OnProgress(Progress{stage, o.number, o.kind, o.name(), o.file, o.offset, o.buf, o.err})
 	}
 }

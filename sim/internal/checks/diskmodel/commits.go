@@ -36,7 +36,7 @@ type commit struct {
 	diskformat.CommitHeader
 	entries             []entry
 	write               uint64 // the number of its operation
-	path                string // of the file handle, which a rename does not change
+	file                any    // see simdisk.Progress.File
 	sync                uint64 // the number of the first sync of that file that began after the write, or 0
 	isWritten, isSynced bool
 	writtenAt           task.Instant
@@ -70,7 +70,7 @@ func (m *Monitor) onJournalWrite(p *simdisk.Progress) {
 		retried.write = p.Number
 		return
 	}
-	c := &commit{CommitHeader: h, write: p.Number, path: p.Path}
+	c := &commit{CommitHeader: h, write: p.Number, file: p.File}
 	if problem := c.parse(p, j.last); problem != "" {
 		m.reportf(Inconsistent, "journal commit %d %s", h.Sequence, problem)
 		j.commits, j.last, m.submitted, m.durable = nil, nil, nil, nil
@@ -213,7 +213,7 @@ func (m *Monitor) forgetReplaced(l *Log) {
 func (j *journalState) onJournalSync(p *simdisk.Progress) {
 	j.syncsInFlight++
 	for c := j.at(j.durableSequence + 1); c != nil; c = j.at(c.Sequence + 1) {
-		if c.isWritten && c.sync == 0 && c.path == p.Path {
+		if c.isWritten && c.sync == 0 && c.file == p.File {
 			c.sync = p.Number
 		}
 	}
