@@ -446,7 +446,7 @@ func TestVotersAgree(t *testing.T) {
 	for _, voters := range []int{1, 3, 5} {
 		for seed := range uint64(seeds) {
 			c := newCluster(t, voters, seed)
-			c.trimsLogs = seed%2 > 0
+			c.trimsLogs = seed%4 > 0
 			if seed%3 > 0 { // bootstrapping needs all voters
 				if c.runUntilCommitted(200) < 0 {
 					t.Fatalf("%s: no initial leader", c.name)

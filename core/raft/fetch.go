@@ -111,8 +111,11 @@ func (n *Node) OnLeaderRefused(epoch int32) {
 		}
 	}
 	n.hasFetchedFromLeader = false
-	n.timeoutTicks = min(n.timeoutTicks, n.ticks+1+turn*max(2, n.options.ElectionTicks/5))
+	n.timeoutTicks = min(n.timeoutTicks, n.ticks+n.ticksUntilTurn(turn))
 }
+
+// ticksUntilTurn returns how long the voter with that turn waits after the leader's process has ended.
+func (n *Node) ticksUntilTurn(turn int) int { return 1 + turn*max(2, n.options.ElectionTicks/5) }
 
 // OnSnapshotInstalled tells the node that a snapshot, which holds only committed records, has
 // replaced its log. Requires: this node is not the leader.
@@ -157,13 +160,23 @@ func (n *Node) DiscoveryFetch() Fetch {
 	}
 }
 
-// HandleDiscoveryResponse processes the response to a DiscoveryFetch. An observer ignores an epoch
-// without a leader. It may be that of a candidate whose disk hangs or that reaches no voter. The
-// leader of an earlier epoch then continues, and an observer could neither follow nor depose it.
+// HandleDiscoveryResponse processes the response to a DiscoveryFetch.
 func (n *Node) HandleDiscoveryResponse(a Response) {
-	if a.Leader != NoVoter || n.IsVoter() {
+	if n.adoptsFetchedEpoch(a.Leader) {
 		n.observeEpoch(a.Epoch, a.Leader)
 	}
+}
+
+// adoptsFetchedEpoch reports whether this node adopts the epoch of a fetch response that names the
+// leader. An observer ignores an epoch without one. It may be that of a candidate whose disk hangs or
+// that reaches no voter. The leader of an earlier epoch then continues, and an observer could neither
+// follow nor depose it.
+func (n *Node) adoptsFetchedEpoch(leader int32) bool { return leader != NoVoter || n.IsVoter() }
+
+// forgetLeader makes an observer discover the leader again.
+func (n *Node) forgetLeader() {
+	n.state.LeaderID = NoVoter
+	n.transitionTo(Unattached)
 }
 
 // FetchAction tells the caller what to do with a fetch response.
@@ -180,7 +193,11 @@ const (
 // HandleFetchResponse processes the leader's response and returns the action to take. A response to
 // an outdated request does not change the log (KAFKA-18991).
 func (n *Node) HandleFetchResponse(request Fetch, a FetchResponse) (FetchAction, record.Offset) {
-	n.observeEpoch(a.Epoch, a.Leader)
+	if n.adoptsFetchedEpoch(a.Leader) {
+		n.observeEpoch(a.Epoch, a.Leader)
+	} else if n.role == Follower && request.Epoch == n.state.Epoch && a.Epoch > request.Epoch {
+		n.forgetLeader()
+	}
 	_, now, ok := n.NextFetch()
 	if !ok || now != request || a.Error != protocol.ErrNone {
 		return Ignore, 0

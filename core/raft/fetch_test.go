@@ -3,6 +3,7 @@ package raft
 import (
 	"testing"
 
+	"barnabas/core/protocol"
 	"barnabas/core/record"
 )
 
@@ -61,5 +62,38 @@ func TestObserverFindsTheLeaderDespiteAStalledCandidate(t *testing.T) {
 	n.HandleDiscoveryResponse(Response{Epoch: 3, Leader: 2})
 	if leader, f, ok := n.NextFetch(); !ok || leader != 2 || f.Epoch != 3 {
 		t.Errorf("fetch: got %t, from node %d in epoch %d, want one from node 2 in epoch 3", ok, leader, f.Epoch)
+	}
+}
+
+// The former leader has reached epoch 5 alone, while node 3 leads epoch 4.
+func TestObserverLeavesAFormerLeaderWithoutItsEpoch(t *testing.T) {
+	n := newFollower(t)
+	n.SetVoters([]Voter{{ID: 2}, {ID: 3}, {ID: 4}}, 0)
+	_, f, _ := n.NextFetch()
+	n.HandleFetchResponse(f, FetchResponse{Error: protocol.ErrFencedLeaderEpoch, Epoch: 5, Leader: NoVoter})
+	if leader, _, ok := n.NextFetch(); ok {
+		t.Fatalf("got a fetch for node %d, want none", leader)
+	}
+	n.HandleDiscoveryResponse(Response{Epoch: 4, Leader: 3})
+	if leader, f, ok := n.NextFetch(); !ok || leader != 3 || f.Epoch != 4 {
+		t.Errorf("fetch: got %t, from node %d in epoch %d, want one from node 3 in epoch 4", ok, leader, f.Epoch)
+	}
+}
+
+func TestRestartedLeaderCampaignsAfterItsFollowers(t *testing.T) {
+	for seed := range uint64(20) {
+		c := newCluster(t, 5, seed)
+		for _, m := range c.members {
+			m.disk = disk{state: State{Epoch: 3, LeaderID: 1, VotedID: 1}}
+			c.start(m)
+			m.node.OnLeaderRefused(3)
+		}
+		leader, lastFollower := c.members[0].node, c.members[4].node
+		for lastFollower.Role() == Follower {
+			lastFollower.Tick()
+			if leader.Tick(); leader.Role() != Unattached {
+				t.Fatalf("seed %d: the former leader is %v before the last follower has had its turn", seed, leader.Role())
+			}
+		}
 	}
 }

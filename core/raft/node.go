@@ -127,6 +127,11 @@ func New(o Options, state State, log Log) *Node {
 	n.state.LeaderID = NoVoter
 	n.transitionTo(Unattached)
 	n.timeoutTicks -= o.ElectionTicks // an early pre-vote is harmless, and a starting cluster has no leader yet
+	if state.LeaderID == o.ID {
+		// The followers' turns come first. A leader that keeps crashing could otherwise win each election,
+		// and no controller would last long enough to fence a broker.
+		n.timeoutTicks = max(n.timeoutTicks, n.ticksUntilTurn(len(o.Voters)))
+	}
 	if isAlone {
 		// A sole voter's durable log is committed, and it can elect itself immediately.
 		n.committed, n.timeoutTicks = log.DurableEnd(), 0
@@ -134,7 +139,7 @@ func New(o Options, state State, log Log) *Node {
 	return n
 }
 
-// State returns the state that must be durable before any message is sent.
+// State returns the state that must be durable before a vote or a request is sent.
 func (n *Node) State() State { return n.state }
 
 // Role returns the node's current role.
@@ -243,8 +248,7 @@ func (n *Node) Tick() {
 		return
 	}
 	if !n.canCampaign() {
-		n.state.LeaderID = NoVoter // the observer has to discover the leader again
-		n.transitionTo(Unattached)
+		n.forgetLeader()
 		return
 	}
 	switch n.role {

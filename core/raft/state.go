@@ -10,8 +10,8 @@ import (
 // NoVoter is the ID used when there is no leader or no vote.
 const NoVoter int32 = -1
 
-// State is a voter's persistent election state. It is written atomically, and is durable before any
-// message reflects it (rules S9, J8).
+// State is a voter's persistent election state. It is written atomically, and is durable before a
+// vote or a request reflects it (rules S9, J8). A fetch response may name an epoch earlier.
 type State struct {
 	Epoch          int32
 	LeaderID       int32
