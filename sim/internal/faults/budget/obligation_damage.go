@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"barnabas/core/metadata"
 	"barnabas/core/record"
 	"barnabas/core/storage"
 	"barnabas/sim/internal/checks/view"
@@ -123,11 +124,11 @@ func (m *Obligations) dropUncommittedDamage(b *view.Broker, key view.LogKey, end
 }
 
 // AwaitsConsent reports whether only an operator can resolve the damage, and its broker says so (rule
-// S32). That is the case if a batch was destroyed before any other replica fetched it, and no other
+// S32). That is the case if a batch was destroyed before any other replica fetched it, and no intact
 // member of the ISR or ELR remains to prove that it was never committed (rule S10).
 func (m *Obligations) AwaitsConsent(d *Damage) bool {
 	p, r := m.Partition(d.Key), d.Broker.Replica(d.Key)
-	if !d.HasUncommitted() || p == nil || r == nil || !slices.Equal(slices.Concat(p.ISR, p.ELR), []int32{d.Broker.ID}) {
+	if !d.HasUncommitted() || p == nil || r == nil || !m.isOnlyWitness(d, p) {
 		return false
 	}
 	return slices.ContainsFunc(r.PendingLosses(), func(loss storage.Loss) bool {
@@ -138,4 +139,15 @@ func (m *Obligations) AwaitsConsent(d *Damage) bool {
 		isUncommitted := max(d.CommittedTo, m.Committed(d.Key)) <= loss.Base && loss.Base < d.To
 		return !loss.IsDiverged && isUncommitted && !slices.ContainsFunc(p.Replicas, mayHaveCopy)
 	})
+}
+
+// isOnlyWitness reports whether the damaged replica is in the ISR or the ELR, and each other member is
+// in the ELR and has detected damage of its own in the partition.
+func (m *Obligations) isOnlyWitness(d *Damage, p *metadata.Partition) bool {
+	isOtherAndCorrupt := func(id int32) bool {
+		return id != d.Broker.ID && m.HasDamage(func(other *Damage) bool {
+			return other.Broker.ID == id && other.Key == d.Key && other.IsDetected
+		})
+	}
+	return slices.Equal(slices.Concat(p.ISR, slices.DeleteFunc(slices.Clone(p.ELR), isOtherAndCorrupt)), []int32{d.Broker.ID})
 }

@@ -125,3 +125,22 @@ func TestDamageIsForgottenOnlyWithItsDisk(t *testing.T) {
 			before.IsOnLostDisk, elsewhere.IsOnLostDisk, after.IsOnLostDisk)
 	}
 }
+
+func TestOnlyAnIntactMemberProvesThatABatchWasUncommitted(t *testing.T) {
+	s, p := viewtest.New(t)
+	m, d := NewObligations(s), &Damage{Broker: s.Broker(4), Key: view.KeyOf(p), IsDetected: true}
+	other := &Damage{Broker: s.Broker(5), Key: d.Key}
+	require := func(step string, want bool) {
+		if got := m.isOnlyWitness(d, p); got != want {
+			t.Errorf("%s: got %t, want %t", step, got, want)
+		}
+	}
+	m.Damages, p.ISR, p.ELR = []*Damage{d, other}, []int32{4}, []int32{5}
+	require("the other member has detected no damage", false)
+	other.IsDetected = true
+	require("it has detected its damage", true)
+	p.ELR = []int32{5, 6}
+	require("a third member is intact", false)
+	p.ISR, p.ELR = []int32{4, 5}, nil
+	require("the other member is in the ISR", false)
+}
