@@ -5,6 +5,7 @@ import (
 	"io"
 	stdnet "net"
 	"testing"
+	"time"
 
 	"barnabas/core/env"
 	"barnabas/net"
@@ -172,5 +173,24 @@ func TestResetOnCloseDiscardsUnsentData(t *testing.T) {
 	w.until(t, "the close", func() bool { return client.closed == 1 })
 	if n, err := io.Copy(io.Discard, server); err == nil {
 		t.Errorf("got %d bytes and the end of the stream, want a reset", n)
+	}
+}
+
+// Bytes that followed a gap would become part of the frame that was cut short.
+func TestNothingIsSentAfterAFailedWrite(t *testing.T) {
+	w := newHarness(t, net.Options{UnreadTimeout: 50 * time.Millisecond})
+	server, socket := w.acceptOne(t)
+	first, isGivenUp := bytes.Repeat([]byte("a"), 64<<20), false
+	w.do(func() {
+		server.conn.Send([][]byte{first}, func() { isGivenUp = true })
+		for range 8 {
+			server.conn.Send([][]byte{bytes.Repeat([]byte("b"), 1<<20)}, nil)
+		}
+	})
+	w.until(t, "the failed write", func() bool { return isGivenUp })
+	got, _ := io.ReadAll(socket)
+	if len(got) == 0 || !bytes.HasPrefix(first, got) {
+		t.Errorf("got %d bytes, with the first of a later send at %d; want a part of the first send",
+			len(got), bytes.IndexByte(got, 'b'))
 	}
 }

@@ -34,6 +34,10 @@ type conn struct {
 
 	sent atomic.Int64 // bytes
 
+	// hasFailedWrite belongs to the writer. Later output is then discarded, because the peer would read
+	// it as the rest of the frame that was cut short.
+	hasFailedWrite bool
+
 	nextOptions atomic.Pointer[env.ConnOptions] // set by Allow, applied by the reader
 
 	readStopped     chan struct{} // closed when no more frames are delivered
@@ -164,7 +168,7 @@ func (c *conn) outputDone() {
 	c.postClose()
 }
 
-// fail ends the connection after a write error. It may run on any goroutine.
+// fail ends the connection after an error. It may run on any goroutine.
 func (c *conn) fail(err error) {
 	c.mu.Lock()
 	if c.cause == nil {

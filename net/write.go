@@ -92,12 +92,12 @@ func (b *flushBatch) writeWithoutBlocking(c *conn) {
 	for _, o := range out {
 		total += o.size()
 	}
-	if total <= directWriteBytes {
+	if total <= directWriteBytes && !c.hasFailedWrite {
 		var err error
 		written, isBuffered, err = c.transport.tryWrite(&b.write, out)
 		c.sent.Add(int64(written))
 		if err != nil {
-			c.fail(err)
+			c.failWrite(err)
 			written, isBuffered = total, false // the remaining data will never be sent
 		}
 	}
@@ -159,13 +159,21 @@ func (c *conn) writeLoop(skip int) {
 		}
 		buffers, sents := gather(batch, skip)
 		skip = 0
-		if err := c.transport.writeAll(buffers); err != nil {
-			c.fail(err)
+		if !c.hasFailedWrite {
+			if err := c.transport.writeAll(buffers); err != nil {
+				c.failWrite(err)
+			}
 		}
 		if len(sents) > 0 {
 			c.network.host.Post(newSentEvent(sents), true)
 		}
 	}
+}
+
+// failWrite ends the connection after a write error. Requires: the caller is the writer.
+func (c *conn) failWrite(err error) {
+	c.hasFailedWrite = true
+	c.fail(err)
 }
 
 // progressChecks is how often a blocked write records its progress per UnreadTimeout, which by

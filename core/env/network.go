@@ -76,7 +76,7 @@ type Conn interface {
 	Peer() string
 	// Send queues bytes, which are written in order after the step. The connection owns the parts
 	// until sent is called. That happens exactly once, in a later step, even if the connection
-	// closes first. sent may be nil.
+	// closes first. sent may be nil. The peer receives a prefix of all bytes sent, without a gap.
 	Send(parts [][]byte, sent func())
 	// BytesSent returns the bytes written so far, including partial sends. It shows whether the
 	// peer is reading.

@@ -135,8 +135,11 @@ var contractScenarios = []contractScenario{
 			r.resumeServer()
 			r.wait(3 * time.Second)
 			r.run(serverSide, func(env.Network) {
-				if n := r.server.frames; n > len(r.server.held) && n < windowFrames && r.server.isClosed {
+				n := r.server.frames
+				if n > len(r.server.held) && n < windowFrames && r.server.isClosed {
 					r.notes = append(r.notes, "a part arrived, then the close")
+				} else {
+					r.notes = append(r.notes, fmt.Sprintf("server: %d frames, closed: %t", n, r.server.isClosed))
 				}
 			})
 		},
