@@ -4,6 +4,7 @@ A broker with stale metadata may legally serve the predecessor. So a generation 
 too few brokers are stale to acknowledge a record, and read only once none is.
 """
 import itertools
+import logging
 import random
 import threading
 import time
@@ -18,6 +19,23 @@ from tasks import Failure, spawn, wait_until
 
 TOPICS = ("recreated-a", "recreated-b", "recreated-c")
 MAJORITY = len(NODES) // 2 + 1
+NO_TOPIC_BASE64 = "A" * 22
+
+
+class RecreationLog(logging.Logger):
+    """Takes a producer's log, and notes whether the producer has seen two generations of its topic.
+
+    librdkafka then keeps the first one's leader epochs, so it may never find the new leaders, with
+    Apache Kafka too (https://github.com/confluentinc/librdkafka/issues/4898).
+    """
+
+    has_changed_id = False
+
+    def handle(self, record: logging.LogRecord) -> None:
+        is_change = " changed id from " in record.getMessage() and NO_TOPIC_BASE64 not in record.getMessage()
+        self.has_changed_id |= is_change
+        if is_change or record.levelno > logging.DEBUG:
+            logger.info("%s", record.getMessage())
 
 
 class Generation:
@@ -58,7 +76,8 @@ class Generation:
 
     def write(self, rng: random.Random) -> None:
         self.begin("writing")
-        writer = Writer(self.topic, self.topic, {"message.timeout.ms": 0})
+        log = RecreationLog(self.topic)
+        writer = Writer(self.topic, self.topic, {"message.timeout.ms": 0, "debug": "topic", "logger": log})
         for number in range(rng.randint(self.partitions, 40)):
             self.sent.append(f"{self.topic}/{self.number}/{number}")
             try:
@@ -67,7 +86,9 @@ class Generation:
                 logger.info("writing to %s: %s", self, error)
             time.sleep(rng.uniform(0, 0.3))
         while writer.producer.flush(2):
-            self.count_informed_brokers()
+            if self.count_informed_brokers() == len(NODES) and log.has_changed_id and writer.producer.flush(30):
+                logger.info("%s: abandoning a producer that has the predecessor's leader epochs", self)
+                writer.producer.purge()
 
     def verify(self) -> None:
         self.begin("waiting until all brokers know it")
