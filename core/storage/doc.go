@@ -393,7 +393,8 @@
 // Rule J42. durable-commit names the journal and the last commit of the newest checkpoint. It is
 // synced before that checkpoint releases any partition file, and checked before recovery changes one.
 // Gap: a copy of the journal from after that checkpoint passes, as does any copy if the file is lost,
-// or is restored too. Why: an older journal would remove compacted segments that it does not know,
+// is restored too, or could not be written for lack of space.
+// Why: an older journal would remove compacted segments that it does not know,
 // apply old configs, and issue offsets and producer IDs again.
 //
 // Rule A1. The journal's memory is a cache of chunks, evictable once durable and unreferenced. Gap:
