@@ -10,12 +10,13 @@ import (
 	"barnabas/core/quorum"
 	"barnabas/core/simhook"
 	"barnabas/core/task"
+	"barnabas/sim/simdisk"
 )
 
 // A node reads its log once when it starts, and again when it learns what is committed. A record can
 // become corrupt in between, when the voters have long trimmed it.
 func TestRunningNodeReplacesACorruptRecordByASnapshot(t *testing.T) {
-	for _, role := range []string{"observer", "voter"} {
+	for _, role := range []string{"observer", "voter", "voter without a readable donor"} {
 		t.Run(role, func(t *testing.T) {
 			w := newClusterWithSnapshots(t, 1, 3, 1500)
 			leader := w.awaitLeader()
@@ -55,6 +56,9 @@ func TestRunningNodeReplacesACorruptRecordByASnapshot(t *testing.T) {
 				w.Network.Unblock(node.machine.Node, v.machine.Node)
 				w.Network.Unblock(v.machine.Node, node.machine.Node)
 			}
+			if role == "voter without a readable donor" {
+				withholdSnapshots(w, node)
+			}
 
 			w.waitUntil("the node has applied all records", func() bool {
 				return slices.Contains(recordValues(t, node.committed), "v199")
@@ -76,4 +80,16 @@ func TestRunningNodeReplacesACorruptRecordByASnapshot(t *testing.T) {
 			}
 		})
 	}
+}
+
+// withholdSnapshots makes the other voters' snapshots unreadable until the node reports its wait.
+func withholdSnapshots(w *cluster, node *voter) {
+	for _, v := range w.voters {
+		if v != node {
+			defer v.machine.Disk.Inject(simdisk.Rule{Kinds: simdisk.Of(simdisk.OpReadAt), Files: "0*.checkpoint"}).End()
+		}
+	}
+	w.waitUntil("the node reports its wait", func() bool {
+		return strings.Contains(strings.Join(node.logLines, "\n"), "waiting for the voters to repair the metadata: offset")
+	})
 }
