@@ -43,6 +43,9 @@ func (pd *partitionDir) sweep(t *task.Task) error {
 			err = pd.sweepFile(t, name)
 		}
 	}
+	if err == nil {
+		err = pd.sweepDeleted(t, names)
+	}
 	if err != nil {
 		return err
 	}

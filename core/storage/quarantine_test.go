@@ -303,3 +303,28 @@ func TestProducerSnapshotIsNotALeftover(t *testing.T) {
 		}
 	}
 }
+
+// The files are what a power loss restores if a failed directory sync has dropped their removal.
+func TestDeletedFilesThatReturnAreRemovedAgain(t *testing.T) {
+	r, _, all := newQuarantineHarness(1, 40)
+	defer r.kernel.End()
+	r.checkpoint()
+	isKept := map[string]bool{
+		"00000000000000000000.log.deleted": false, "00000000000000000000.checksums.1.deleted": false, "notes.deleted": true,
+	}
+	for name := range isKept {
+		if err := r.machine.Create("data/orders-0/"+name, []byte("old")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r.reopenLog()
+	r.advance(2 * quarantineCheckInterval)
+	for name, want := range isKept {
+		if got := slices.Contains(r.machine.Files(), "data/orders-0/"+name); got != want {
+			t.Errorf("%s exists: got %t, want %t", name, got, want)
+		}
+	}
+	if !bytes.Equal(readLogBytes(r, r.reopenLog()), all) {
+		t.Error("the log's records have changed")
+	}
+}
