@@ -75,6 +75,8 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 			"restore it or, if Kafka used the directory last, start and stop Kafka once to accept the loss", end, reached)
 	}
 	l.epochs.TruncateEnd(end + 1) // a crash can lose the records before an epoch whose start is synced
+	// Kafka's file may lag behind the log start offset, and a checkpoint cannot hold an earlier start.
+	l.epochs.TruncateStart(start)
 	im.addLog(l, start, end, im.highWatermarks[f])
 	return nil
 }

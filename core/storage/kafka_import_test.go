@@ -277,3 +277,17 @@ func TestImportAfterACrashDropsEpochsBeyondTheEnd(t *testing.T) {
 		}
 	}
 }
+
+// Kafka rewrites leader-epoch-checkpoint some time after the log start offset has advanced.
+func TestImportedEpochBelowTheLogStartSurvivesARestart(t *testing.T) {
+	r := newHarness(11, simdisk.PosixMin)
+	defer r.kernel.End()
+	populateKafkaDirectory(r, true)
+	stale := []segment.EpochStart{{Epoch: 0, Start: 0}, {Epoch: 1, Start: 12}}
+	r.replaceFile("data/orders-0/"+segment.LeaderEpochFile, segment.EncodeEpochs(stale))
+	r.mustOpen()
+	l := r.reopenLog()
+	if got := l.epochs.At(l.Start()); got != 0 {
+		t.Errorf("leader epoch at the log start offset %d: got %d, want 0; epochs: %v", l.Start(), got, l.epochs.All())
+	}
+}

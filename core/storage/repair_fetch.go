@@ -11,6 +11,7 @@ import (
 // donor is a Donor within one attempt.
 type donor struct {
 	send    Donor
+	isLocal bool  // the log itself
 	failure error // set once a request got no response; the attempt then sends no more
 }
 
@@ -113,13 +114,14 @@ func (r *repair) ask(t *task.Task, d *donor, q repairRequest) (m donation, err e
 	if m.failure != "" {
 		return m, fmt.Errorf("another replica cannot serve offset %d: %s", q.from, m.failure)
 	}
-	m.headers, err = r.verify(m.batches, q)
+	m.headers, err = r.verify(d, m.batches, q)
 	return m, err
 }
 
 // verify returns the headers of the batches, up to the first that belongs to another history. A
-// batch's checksum omits its offset and leader epoch, so those are compared with the log.
-func (r *repair) verify(p []byte, q repairRequest) (headers []record.Header, err error) {
+// batch's checksum omits its offset and leader epoch, so those are compared with the log. Its own
+// batches are valid even where it does not know the epoch, or a loss would include them.
+func (r *repair) verify(d *donor, p []byte, q repairRequest) (headers []record.Header, err error) {
 	for at := q.from; len(p) > 0 && at < q.end; {
 		h, err := record.Check(p)
 		if err != nil {
@@ -130,7 +132,11 @@ func (r *repair) verify(p []byte, q repairRequest) (headers []record.Header, err
 		}
 		first := max(h.BaseOffset, at)
 		last := max(first, min(h.EndOffset(), q.end)-1)
-		if r.log.epochs.At(first) != h.LeaderEpoch || r.log.epochs.At(last) != h.LeaderEpoch {
+		contradicts := func(offset record.Offset) bool {
+			want := r.log.epochs.At(offset)
+			return want != h.LeaderEpoch && (want >= 0 || !d.isLocal)
+		}
+		if contradicts(first) || contradicts(last) {
 			break
 		}
 		headers, at, p = append(headers, h), h.EndOffset(), p[h.Length:]

@@ -419,3 +419,16 @@ func TestAcceptedLossSetsIntactBatchesAside(t *testing.T) {
 		t.Error("the intact batch at offset 12 was not set aside")
 	}
 }
+
+// A log that release 0.9 has imported may not know the leader epoch of its first records.
+func TestLossOmitsIntactBatchesOfAnUnknownEpoch(t *testing.T) {
+	batches := numberedBatches(3, 5000, 0)
+	r := newReplicaWith(t, batches)
+	r.machine.Flip(firstFile, int64(len(batches[0])+100))
+	r.reopen()
+	r.step(func() { r.replica(0).epochs.TruncateEnd(0) })
+	lost, err := r.acceptLosses(nil)
+	if len(lost) != 1 || lost[0].Base != 1 || lost[0].End != 2 || err != nil {
+		t.Errorf("got the losses %v and %v, want only offset 1 and no error", lost, err)
+	}
+}

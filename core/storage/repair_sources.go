@@ -56,7 +56,8 @@ var errSourceChanged = errors.New("a replica's log changed while it was copied")
 
 // localDonor returns the log itself as a donor.
 func (r *repair) localDonor() *donor {
-	return &donor{send: func(t *task.Task, q []byte) ([]byte, error) { return r.log.directory.ServeRepair(t, q), nil }}
+	send := func(t *task.Task, q []byte) ([]byte, error) { return r.log.directory.ServeRepair(t, q), nil }
+	return &donor{send: send, isLocal: true}
 }
 
 // askState returns a replica's state, and can pause its compaction.

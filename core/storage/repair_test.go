@@ -471,7 +471,7 @@ func TestRepairRejectsABatchThatExtendsIntoTheNextEpoch(t *testing.T) {
 	r.step(func() { mustAppendAsLeader(l, newBatch(0, 2, 1, "next"), 1) })
 	attempt := &repair{guard: l.guard()}
 	for count, want := range map[int]int{2: 1, 3: 0} {
-		headers, err := attempt.verify(newBatch(38, count, 0, "v"), repairRequest{from: 38, end: 42})
+		headers, err := attempt.verify(&donor{}, newBatch(38, count, 0, "v"), repairRequest{from: 38, end: 42})
 		if len(headers) != want || err != nil {
 			t.Errorf("%d records: got %d accepted batches and error %v, want %d", count, len(headers), err, want)
 		}
