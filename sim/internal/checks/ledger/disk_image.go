@@ -32,7 +32,8 @@ type Log struct {
 	partialBlocks   []partialBlock
 	unsyncedBatches []unsyncedBatch
 	segmentBases    []int64
-	truncations     []truncation // since the checkpoint
+	rewrittenNames  map[int64]string // by base offset: the checkpoint's file names that have a generation
+	truncations     []truncation     // since the checkpoint
 
 	// For a SyncedReader.
 	lastAppend epochEnd // zero after a truncation

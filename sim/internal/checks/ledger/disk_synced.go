@@ -101,7 +101,10 @@ func (r *SyncedReader) namedEnd(l *Log) int64 {
 		if base < l.namedEnd || base >= l.filedEnd {
 			continue
 		}
-		if name := l.segmentPath(base); r.open(name, true) == nil && r.open(name, false) != nil {
+		// A clean shutdown gives a rewritten file Kafka's name too, and keeps the other until that is durable.
+		rewritten, isRewritten := l.rewrittenNames[base]
+		hasOtherName := isRewritten && r.open(l.Name+"/"+rewritten, true) != nil
+		if name := l.segmentPath(base); !hasOtherName && r.open(name, true) == nil && r.open(name, false) != nil {
 			return min(base, l.End)
 		}
 		l.namedEnd = base + 1

@@ -26,9 +26,12 @@ func (l *Log) addUnsynced(row diskformat.Row, segmentBase int64) {
 // addUnsyncedFromState records the unsynced batches of a checkpoint state: rows beyond the synced
 // end that have no copy in the journal.
 func (l *Log) addUnsyncedFromState(state *diskformat.LogState) {
-	l.filedEnd = state.SyncedEnd
+	l.filedEnd, l.rewrittenNames = state.SyncedEnd, make(map[int64]string)
 	for _, s := range state.Segments {
 		l.segmentBases = append(l.segmentBases, s.Base)
+		if s.HasGenerationName {
+			l.rewrittenNames[s.Base] = s.FileName()
+		}
 	}
 	for _, row := range state.Tail {
 		l.lastAppend = epochEnd{int32(row.Epoch), row.End}
