@@ -39,7 +39,7 @@ var removers = map[string]string{
 		"compaction_reserve.go trash_remove.go",
 	"Directory.unlink": "kafka_export.go quarantine.go quarantine_copy.go quarantine_leftover.go " +
 		"quarantine_unjournaled.go rebuild_old_journal.go rebuild_write.go recovery_commit_mark.go " +
-		"segment_checksums_file.go trash_remove.go",
+		"segment_checksums_file.go",
 	"Disk.Remove":   "internal/removal/removal.go",
 	"File.Truncate": "internal/removal/removal.go",
 }

@@ -126,12 +126,11 @@ func isCoordinatorLog(name string) bool {
 // classifyFiles returns the base offsets of the segments and the offsets of the producer snapshots
 // among names, each in ascending order. It moves deleted files to the trash.
 func (im *importer) classifyFiles(l *Log, names []string) (bases, snapshots []record.Offset, err error) {
+	l.dir.discardDeleted(names)
 	for _, name := range names {
 		n, ok := segment.ParseFileName(name)
 		switch {
-		case !ok:
-		case n.Stage == segment.Deleted:
-			im.d.trash.add(&trashItem{log: l.Number, from: l.Name + "/" + name, to: l.Name + "/" + name, renamed: true})
+		case !ok || n.Stage == segment.Deleted:
 		case n.Stage != segment.InUse:
 			return nil, nil, Unsupportedf("%s: compaction was interrupted: start and stop Kafka once", name)
 		case n.Kind == segment.Log:

@@ -112,6 +112,22 @@ func TestDirectoryOfOtherTopicIsNotChanged(t *testing.T) {
 	}
 }
 
+func TestDeletedFileOfOtherTopicIsKept(t *testing.T) {
+	const name = "/00000000000000000000.log.deleted"
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	r.endWithFiles(t, false)
+	r.replaceWithOtherTopic()
+	if err := r.machine.Create("data/orders-0"+name, []byte("theirs")); err != nil {
+		t.Fatal(err)
+	}
+	r.mustOpen()
+	r.advance(2 * quarantineCheckInterval)
+	if !slices.ContainsFunc(r.machine.Files(), func(file string) bool { return strings.HasSuffix(file, "-stray"+name) }) {
+		t.Errorf("no stray directory has the file: %q", r.machine.Files())
+	}
+}
+
 // partition.metadata has no checksum, so flipped bits can leave a valid ID.
 func TestCorruptTopicIDCostsNoRecords(t *testing.T) {
 	const path = "data/orders-0/" + segment.PartitionMetadataFile

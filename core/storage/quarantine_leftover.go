@@ -43,12 +43,10 @@ func (pd *partitionDir) sweep(t *task.Task) error {
 			err = pd.sweepFile(t, name)
 		}
 	}
-	if err == nil {
-		err = pd.sweepDeleted(t, names)
-	}
 	if err != nil {
 		return err
 	}
+	pd.discardDeleted(names)
 	return pd.sweepTopicID(t)
 }
 

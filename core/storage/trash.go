@@ -151,6 +151,30 @@ func (pd *partitionDir) discardFile(s *logSegment, kind segment.Kind, replaced b
 // deletedSuffix marks files that await deletion, as in Kafka.
 const deletedSuffix = ".deleted"
 
+// discardDeleted moves those of the directory's files to the trash that were renamed for deletion, but
+// are not in it. Apache Kafka leaves such files. So does a power loss, if a failed directory sync has
+// dropped their removal. Requires: the directory is the log's own, see checkOwner.
+func (pd *partitionDir) discardDeleted(names []string) {
+	l, d := pd.log, pd.log.directory
+	isDeleted := func(name string) bool { return strings.HasSuffix(name, deletedSuffix) && isPartitionFile(name) }
+	if !slices.ContainsFunc(names, isDeleted) {
+		return
+	}
+	isInTrash := make(map[string]bool)
+	for _, w := range d.trash.items {
+		if w.log == l.Number {
+			isInTrash[w.to] = true
+		}
+	}
+	for _, name := range names {
+		if isDeleted(name) && !isInTrash[l.Name+"/"+name] {
+			path := l.Name + "/" + name
+			d.trash.add(&trashItem{log: l.Number, from: path, to: path, renamed: true, due: d.env.Loop.Now()})
+			d.trash.wake.Raise()
+		}
+	}
+}
+
 // retiredID identifies the log in the name of its deleted or stray directory. It begins with
 // topicIDPrefix, so that a trash item knows its topic, see isOfOtherTopic.
 func (pd *partitionDir) retiredID() string {

@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -83,40 +82,6 @@ func isPartitionFile(name string) bool {
 	_, isRewritten := segment.ParseRewritten(name)
 	_, isSnapshot := segment.ParseMetadataSnapshot(strings.TrimSuffix(name, partialSuffix))
 	return isOfSegment || isRewritten || isSnapshot
-}
-
-// sweepDeleted removes those of the directory's files that were renamed for deletion, but are not in
-// the trash. A failed directory sync can drop a removal, which a later power loss then undoes.
-// Errors: errStale, I/O errors.
-func (pd *partitionDir) sweepDeleted(t *task.Task, names []string) error {
-	l, d := pd.log, pd.log.directory
-	names = slices.DeleteFunc(names, func(name string) bool {
-		return !strings.HasSuffix(name, deletedSuffix) || !isPartitionFile(name)
-	})
-	if len(names) == 0 {
-		return nil
-	}
-	if d.isDone() || l.isDropped() || pd.awaitsTrashRename() {
-		return errStale
-	}
-	// No file gets one of these names while the directory is pinned, so the trash is read only once.
-	d.trash.pinDir(l.Name)
-	defer d.trash.unpinDir(l.Name)
-	isInTrash := make(map[string]bool)
-	for _, w := range d.trash.items {
-		if w.log == l.Number {
-			isInTrash[w.to] = true
-		}
-	}
-	for _, name := range names {
-		if isInTrash[l.Name+"/"+name] {
-			continue
-		}
-		if err := d.unlink(t, removal.Trashed, pd.path()+"/"+name); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // removeFile removes a name, if it exists. If that frees the file, removeFile first truncates it in

@@ -33,6 +33,26 @@ func trashFiles(r *harness) []string {
 	return slices.DeleteFunc(r.machine.Files(), func(name string) bool { return !strings.Contains(name, "delete") })
 }
 
+func TestSweepRespectsTheDeletionDelay(t *testing.T) {
+	r := newHarness(1, simdisk.PosixMin)
+	defer r.kernel.End()
+	openWithSegments(r)
+	l := r.reopenLog()
+	r.step(func() {
+		l.config.FileDeleteDelay = time.Hour
+		l.AdvanceStart(2)
+	})
+	r.advance(time.Second)
+	want := trashFiles(r)
+	if len(want) == 0 || l.dir.isSwept {
+		t.Fatalf("before the sweep: files in the trash %q, swept %t", want, l.dir.isSwept)
+	}
+	r.advance(2 * quarantineCheckInterval)
+	if got := trashFiles(r); !l.dir.isSwept || !slices.Equal(got, want) {
+		t.Errorf("swept %t, files in the trash: got %q, want %q", l.dir.isSwept, got, want)
+	}
+}
+
 // The checkpoint after a deletion no longer lists the item, so a power loss must not restore it.
 func TestDeletedFilesStayDeletedAfterPowerLoss(t *testing.T) {
 	for _, dropsLog := range []bool{false, true} {
