@@ -11,7 +11,8 @@ import (
 const NoVoter int32 = -1
 
 // State is a voter's persistent election state. It is written atomically, and is durable before a
-// vote or a request reflects it (rules S9, J8). A fetch response may name an epoch earlier.
+// vote or a request reflects it (rules S9, J8). A fetch response may name an epoch that is not yet
+// durable.
 type State struct {
 	Epoch          int32
 	LeaderID       int32
