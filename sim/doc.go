@@ -207,9 +207,9 @@
 // and intact on all replicas, which in 2,401 patterns is every batch. No intact copy may change,
 // and no fetch may return other bytes than were stored.
 //
-// An uncommitted batch that only the last member of the ISR and ELR has cannot be repaired. The
-// broker cannot prove that it was uncommitted, so it must ask for "cluster accept-loss" (rule S32).
-// Only a disaster continues such a run.
+// An uncommitted batch that no other replica has cannot be repaired. Only another, intact member of
+// the ISR or ELR can prove that it was uncommitted. Without one, the broker must ask for
+// "cluster accept-loss" (rule S32), and only a disaster continues the run.
 //
 // # Call sites and absences
 //

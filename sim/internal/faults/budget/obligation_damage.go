@@ -128,7 +128,7 @@ func (m *Obligations) dropUncommittedDamage(b *view.Broker, key view.LogKey, end
 // member of the ISR or ELR remains to prove that it was never committed (rule S10).
 func (m *Obligations) AwaitsConsent(d *Damage) bool {
 	p, r := m.Partition(d.Key), d.Broker.Replica(d.Key)
-	if !d.HasUncommitted() || p == nil || r == nil || !m.isOnlyWitness(d, p) {
+	if !d.HasUncommitted() || p == nil || r == nil || !m.lacksIntactMember(d, p) {
 		return false
 	}
 	return slices.ContainsFunc(r.PendingLosses(), func(loss storage.Loss) bool {
@@ -141,13 +141,15 @@ func (m *Obligations) AwaitsConsent(d *Damage) bool {
 	})
 }
 
-// isOnlyWitness reports whether the damaged replica is in the ISR or the ELR, and each other member is
-// in the ELR and has detected damage of its own in the partition.
-func (m *Obligations) isOnlyWitness(d *Damage, p *metadata.Partition) bool {
-	isOtherAndCorrupt := func(id int32) bool {
-		return id != d.Broker.ID && m.HasDamage(func(other *Damage) bool {
+// lacksIntactMember reports whether the damaged replica is the only member of the ISR and the ELR. Other
+// members of the ELR do not count if they have detected damage of their own in the partition, and a
+// further replica lags. That is the limit "Three failures" in CLAIMS.
+func (m *Obligations) lacksIntactMember(d *Damage, p *metadata.Partition) bool {
+	hasLaggingReplica := len(p.ISR)+len(p.ELR) < len(p.Replicas)
+	isExcused := func(id int32) bool {
+		return hasLaggingReplica && id != d.Broker.ID && m.HasDamage(func(other *Damage) bool {
 			return other.Broker.ID == id && other.Key == d.Key && other.IsDetected
 		})
 	}
-	return slices.Equal(slices.Concat(p.ISR, slices.DeleteFunc(slices.Clone(p.ELR), isOtherAndCorrupt)), []int32{d.Broker.ID})
+	return slices.Equal(slices.Concat(p.ISR, slices.DeleteFunc(slices.Clone(p.ELR), isExcused)), []int32{d.Broker.ID})
 }

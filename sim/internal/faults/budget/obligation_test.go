@@ -131,7 +131,7 @@ func TestOnlyAnIntactMemberProvesThatABatchWasUncommitted(t *testing.T) {
 	m, d := NewObligations(s), &Damage{Broker: s.Broker(4), Key: view.KeyOf(p), IsDetected: true}
 	other := &Damage{Broker: s.Broker(5), Key: d.Key}
 	require := func(step string, want bool) {
-		if got := m.isOnlyWitness(d, p); got != want {
+		if got := m.lacksIntactMember(d, p); got != want {
 			t.Errorf("%s: got %t, want %t", step, got, want)
 		}
 	}
@@ -143,4 +143,8 @@ func TestOnlyAnIntactMemberProvesThatABatchWasUncommitted(t *testing.T) {
 	require("a third member is intact", false)
 	p.ISR, p.ELR = []int32{4, 5}, nil
 	require("the other member is in the ISR", false)
+	p.Replicas, p.ISR, p.ELR = []int32{4, 5}, []int32{4}, []int32{5}
+	require("no replica lags", false)
+	p.ELR = nil
+	require("no other member", true)
 }
