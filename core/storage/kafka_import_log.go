@@ -74,9 +74,9 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 		return fmt.Errorf("it ends at offset %d, but had reached %d at the clean shutdown, so a segment is missing or truncated: "+
 			"restore it or, if Kafka used the directory last, start and stop Kafka once to accept the loss", end, reached)
 	}
-	l.epochs.TruncateEnd(end + 1) // a crash can lose the records before an epoch whose start is synced
-	// Kafka's file may lag behind the log start offset, and a checkpoint cannot hold an earlier start.
-	l.epochs.TruncateStart(start)
+	if err := im.fitEpochs(t, l, start, end); err != nil {
+		return err
+	}
 	im.addLog(l, start, end, im.highWatermarks[f])
 	return nil
 }
@@ -148,20 +148,6 @@ func (im *importer) classifyFiles(l *Log, names []string) (bases, snapshots []re
 type logImporter struct{ log *Log }
 
 func (l *Log) importer() logImporter { return logImporter{l} }
-
-// importEpochs reads the log's leader-epoch-checkpoint.
-func (li logImporter) importEpochs(t *task.Task) error {
-	l := li.log
-	p, err := readFile(t, l.directory.env.Disk, l.dir.path()+"/"+segment.LeaderEpochFile, maxWholeFileBytes)
-	if err != nil && !errors.Is(err, env.ErrNotExist) {
-		return err
-	}
-	lines, err := segment.DecodeEpochs(p)
-	for _, e := range lines {
-		l.epochs.Restore(EpochStart(e))
-	}
-	return err
-}
 
 // importSegments creates the log's segments from their files. All but the last are sealed, and end
 // where the next one begins.

@@ -266,35 +266,6 @@ func (im *importer) scanBatches(t *task.Task, l *Log, s *logSegment, scan batchS
 	return at, reason, err
 }
 
-// epochRise is a batch that has begun a leader epoch, and that no batch has followed yet.
-type epochRise struct {
-	log      *Log
-	base     record.Offset
-	previous record.LeaderEpoch
-}
-
-// screenEpoch keeps a corrupt leader epoch, which no CRC covers, out of the log's epochs. Reads then
-// reject that batch, instead of all later ones.
-func (im *importer) screenEpoch(l *Log, h *record.Header) {
-	rise, latest := im.rise, l.epochs.Latest()
-	im.rise = epochRise{}
-	if rise.log == l && rise.previous <= h.LeaderEpoch && h.LeaderEpoch < latest { // epochs never fall
-		l.epochs.TruncateEnd(rise.base)
-		latest = rise.previous
-		if latest < 0 { // the corrupt batch is the log's first
-			latest = h.LeaderEpoch
-		}
-		l.epochs.Begin(latest, rise.base) // the corrupt epoch may have replaced an entry at that offset
-	}
-	switch {
-	case h.LeaderEpoch <= latest:
-	case im.hasAllEpochs:
-		h.LeaderEpoch = latest
-	default:
-		im.rise = epochRise{l, h.BaseOffset, latest}
-	}
-}
-
 // importBatch applies a batch from the segment file to the log's state.
 func (li logImporter) importBatch(s *logSegment, p []byte, h *record.Header, covered record.Offset) {
 	l := li.log
@@ -302,9 +273,7 @@ func (li logImporter) importBatch(s *logSegment, p []byte, h *record.Header, cov
 	if h.MaxTimestamp > s.maxTimestamp {
 		s.maxTimestamp, s.maxTimestampOffset = h.MaxTimestamp, h.LastOffset()
 	}
-	if h.LeaderEpoch > l.epochs.Latest() {
-		l.epochs.Begin(h.LeaderEpoch, h.BaseOffset)
-	}
+	li.importEpoch(h)
 	switch b := newBatchInfo(p, h, journal.Location{}); {
 	case b.base >= covered:
 		l.producers.AdvanceAnchor(b.producerBatch())

@@ -278,16 +278,26 @@ func TestImportAfterACrashDropsEpochsBeyondTheEnd(t *testing.T) {
 	}
 }
 
-// Kafka rewrites leader-epoch-checkpoint some time after the log start offset has advanced.
-func TestImportedEpochBelowTheLogStartSurvivesARestart(t *testing.T) {
-	r := newHarness(11, simdisk.PosixMin)
-	defer r.kernel.End()
-	populateKafkaDirectory(r, true)
-	stale := []segment.EpochStart{{Epoch: 0, Start: 0}, {Epoch: 1, Start: 12}}
-	r.replaceFile("data/orders-0/"+segment.LeaderEpochFile, segment.EncodeEpochs(stale))
-	r.mustOpen()
-	l := r.reopenLog()
-	if got := l.epochs.At(l.Start()); got != 0 {
-		t.Errorf("leader epoch at the log start offset %d: got %d, want 0; epochs: %v", l.Start(), got, l.epochs.All())
+// Kafka stores leader-epoch-checkpoint and the log start offset, which is 7 here, at different times.
+func TestImportedEpochsBeginAtTheLogStart(t *testing.T) {
+	want := []EpochStart{{Epoch: 0, Start: 7}, {Epoch: 1, Start: 12}}
+	for name, listed := range map[string][]segment.EpochStart{
+		"below the log start": {{Epoch: 0, Start: 0}, {Epoch: 1, Start: 12}},
+		"in the first epoch":  {{Epoch: 0, Start: 9}, {Epoch: 1, Start: 12}},
+		"at the second epoch": {{Epoch: 1, Start: 12}},
+		"in a later segment":  {{Epoch: 1, Start: 22}},
+		"at the log end":      {{Epoch: 1, Start: 27}},
+		"empty":               nil,
+	} {
+		for _, isClean := range []bool{true, false} {
+			r := newHarness(11, simdisk.PosixMin)
+			defer r.kernel.End()
+			populateKafkaDirectory(r, isClean)
+			r.replaceFile("data/orders-0/"+segment.LeaderEpochFile, segment.EncodeEpochs(listed))
+			r.mustOpen()
+			if got := r.reopenLog().epochs.All(); !slices.Equal(got, want) {
+				t.Errorf("%s, clean shutdown %t: epochs after a restart: got %v, want %v", name, isClean, got, want)
+			}
+		}
 	}
 }
