@@ -152,7 +152,11 @@ func (r *repair) reconcileChecksums(t *task.Task, s *logSegment, p *patch) {
 		isMatch = isMatch && !s.checksums.IsVoid(placement.BlockOf(position))
 		position += uint32(h.Length)
 	}
-	if isMatch { // so do the blocks within large batches
+	// The last batch may end in a block that has only the headers of later batches.
+	if _, err := sc.verdict(t, placement.Batch{Position: end - record.HeaderBytes}); err != nil {
+		return
+	}
+	if isMatch { // the blocks within large batches match too
 		s.checksums.Restore(placement.BlockOf(p.position), placement.BlockOf(end))
 	}
 }

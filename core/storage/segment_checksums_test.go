@@ -113,6 +113,33 @@ func TestMisdirectedBlockIsRepairedInsteadOfServed(t *testing.T) {
 	}
 }
 
+// A repaired batch can end anywhere in a block that has only the headers of later batches.
+func TestRepairLeavesNoBlockWithoutItsChecksum(t *testing.T) {
+	for _, size := range []int{200, 700, 3000, 9000} {
+		x := newLookalikesIn(t, 1<<20, 40, size)
+		for i := range 16 {
+			x.crash(simdisk.PowerLoss)
+			x.machine.Rewrite(firstFile, func(p []byte) []byte {
+				p[(i+1)*len(x.batches[0])-1] ^= 1
+				return p
+			})
+			x.mustOpen()
+			if x.checkServed(false); !x.replica(0).IsCorrupt() {
+				t.Fatalf("size %d, batch %d: no corruption was found", size, i)
+			}
+			x.runTask(func(s *task.Task) {
+				if err := x.replica(0).Repair(s, x.donors(new(int), 1), nil); err != nil {
+					t.Error(err)
+				}
+			})
+			if x.replica(0).segments[0].checksums.HasVoid() {
+				t.Fatalf("size %d, batch %d: the repair has left blocks without a checksum", size, i)
+			}
+			x.checkpoint()
+		}
+	}
+}
+
 // The corrupt CRC field takes the first witness of the block, and the corrupt record the way to the last.
 func TestBatchBetweenACorruptCRCAndACorruptRecordIsServed(t *testing.T) {
 	x := newLookalikes(t, 300, 10)
