@@ -23,6 +23,7 @@ import (
 //	rebuild_log           what a partition directory holds
 //	rebuild_measure       what one of its files holds
 //	rebuild_splice        joins both into a log, and fills the holes
+//	rebuild_displaced     which unused copies differ from that log
 //	rebuild_write         sets aside the rest, and changes the files
 
 const rebuildFile = "rebuild-journal"

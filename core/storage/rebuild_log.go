@@ -129,6 +129,11 @@ func (x *logRebuilder) cleanedEnd() record.Offset {
 	return max(end, x.journaled.gapsEnd)
 }
 
+// compactedEnd returns the offset below which the log may have been compacted. Requires: readDir.
+func (x *logRebuilder) compactedEnd() record.Offset {
+	return max(x.log.compaction.offsetMapEnd, x.journaled.compactedEnd)
+}
+
 // isTruncated reports whether a batch belongs to a suffix that the log has replaced.
 func (x *logRebuilder) isTruncated(base record.Offset, epoch record.LeaderEpoch) bool {
 	precedesSnapshot := x.snapshot.End > 0 && base >= x.snapshot.End && epoch < x.snapshot.Epoch
@@ -152,7 +157,7 @@ func batchInMemory(h *record.Header, p []byte) abandonedBatch {
 func (x *logRebuilder) findSpares(*task.Task) error {
 	// Below the compacted end, a copy could bring back a record whose tombstone or marker is purged.
 	x.spares = slices.DeleteFunc(append(x.spares, x.journaled.copies()...), func(b abandonedBatch) bool {
-		return b.base < max(x.log.compaction.offsetMapEnd, x.journaled.compactedEnd)
+		return b.base < x.compactedEnd()
 	})
 	x.knownEnd = max(x.journaled.end, x.exportedEnd)
 	for _, s := range x.files {

@@ -16,11 +16,23 @@ import (
 // planSetAside plans to keep every intact batch that the rebuilt log lacks (rule S26).
 func (x *logRebuilder) planSetAside(t *task.Task) error {
 	kept := &abandonedTail{log: x.log}
-	isLacking := func(h *record.Header) bool { return h.Count > 0 && x.lacks(h.BaseOffset, h.EndOffset(), h.LeaderEpoch) }
+	unused := abandonedTail{log: x.log}
 	for _, s := range x.unusedFiles() {
-		if err := kept.addFromFile(t, s, 0, isLacking); err != nil {
+		if err := unused.addFromFile(t, s, 0, func(h *record.Header) bool { return h.Count > 0 }); err != nil {
 			return err
 		}
+	}
+	var others []abandonedBatch // copies of offsets that the log has
+	for _, b := range append(unused.batches, x.journaled.copies()...) {
+		if x.lacks(b.base, b.end, b.epoch) {
+			kept.batches = append(kept.batches, b)
+		} else {
+			others = append(others, b)
+		}
+	}
+	displaced, err := x.displaced(t, others)
+	if err != nil {
+		return err
 	}
 	for _, s := range x.files {
 		for _, b := range x.rest[s] {
@@ -29,16 +41,11 @@ func (x *logRebuilder) planSetAside(t *task.Task) error {
 			}
 		}
 	}
-	for _, b := range x.journaled.copies() {
-		if x.lacks(b.base, b.end, b.epoch) {
-			kept.batches = append(kept.batches, b)
-		}
-	}
-	kept.batches = append(kept.batches, x.aborted...)
+	kept.batches = slices.Concat(kept.batches, displaced, x.aborted)
 	return x.planQuarantine(t, kept, x.log.Name)
 }
 
-// lacks reports whether the log neither has a batch nor has deleted it.
+// lacks reports whether the log neither has these offsets in this epoch, nor has deleted them.
 func (x *logRebuilder) lacks(base, end record.Offset, epoch record.LeaderEpoch) bool {
 	return x.holes.Overlaps(base, end) || end > x.end || end > x.start && x.log.epochs.At(base) != epoch
 }
