@@ -292,7 +292,7 @@ func (d *Directory) openJournal(t *task.Task, o JournalOptions, left *ownership,
 		left.signature = "" // it names the replaced journal
 	} else if left.leftByKafka() {
 		if err := d.importFromKafka(t, *left); err != nil {
-			return d.explainImportError(err, *left)
+			return d.explainImportError(err, *left, names)
 		}
 	}
 	o.Existing, o.IsExported = !isNew && !left.leftByKafka() && !d.IsRebuilt, left.signature != ""

@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"barnabas/core/env"
 	"barnabas/core/internal/damage"
@@ -63,12 +64,16 @@ func (d *Directory) readOwnership(t *task.Task, version int) (ownership, error) 
 }
 
 // explainImportError adds advice if this broker has owned the directory before. After a clean
-// shutdown, only the signature in .kafka_cleanshutdown shows that Kafka has not used it since.
-func (d *Directory) explainImportError(err error, left ownership) error {
+// shutdown, only the signature in .kafka_cleanshutdown shows that Kafka has not used it since. names
+// are the directory's files.
+func (d *Directory) explainImportError(err error, left ownership, names []string) error {
 	if left.lacksJournal {
 		return fmt.Errorf("%w. The directory is read as Kafka's because its journal-* files are missing: %w", err, damage.ErrRestore)
 	}
-	if !d.returnedFromKafka {
+	// These files outlast a lost journal. An interrupted first import can have written them too.
+	hasOwnFiles := slices.Contains(names, CommitMarkFile) || slices.Contains(names, LastRunFile)
+	hasLostJournal := hasOwnFiles && !slices.Contains(names, firstTakeoverFile)
+	if !d.returnedFromKafka && !hasLostJournal {
 		return damage.Mark(damage.KafkaFiles, err)
 	}
 	return fmt.Errorf("%w. If Apache Kafka has not used the directory, %s is missing or corrupt: %w",
