@@ -129,6 +129,14 @@ func TestRebuildIsRejected(t *testing.T) {
 	n.expectStartError("no topic is known")
 }
 
+func TestRebuildDoesNotBlameKafkaForAMisdirectedBlock(t *testing.T) {
+	n := newCrashedBroker(t, 1)
+	foreign, _ := n.machine.Disk.Bytes("data/t-0/00000000000000000000.log")
+	n.machine.Disk.Rewrite("data/__cluster_metadata-0/00000000000000000000.log", func([]byte) []byte { return foreign })
+	n.requestRebuild()
+	n.expectStartError("cannot replay __cluster_metadata")
+}
+
 // The second batch has only zeros in that block, so its checksum holds without the block. The rebuild
 // copies it to a new segment, where consumers can read it.
 func TestRebuildCopiesABatchFromAnUnreadableBlock(t *testing.T) {

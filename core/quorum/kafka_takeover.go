@@ -116,7 +116,7 @@ func (x *takeoverChecker) applyControls(batch []byte) error {
 		return err
 	}
 	if _, err = x.quorum.voterHistory.applyBatch(batch, &h, h.EndOffset()); err != nil {
-		return unknownRecordError(err)
+		return x.replayError(err, true)
 	}
 	return nil
 }
@@ -142,14 +142,16 @@ func (x *takeoverChecker) explain(err error, batches ...[]byte) error {
 			return nil
 		})
 	}
-	if isUnknown {
-		return unknownRecordError(err)
-	}
-	return fmt.Errorf("cannot replay %s: %w", LogName, err)
+	return x.replayError(err, isUnknown)
 }
 
-func unknownRecordError(err error) error {
-	return storage.Unsupportedf("its metadata has a record that this release does not know, probably from a newer Kafka: %v", err)
+// replayError describes a record that failed to apply. In a rebuild, the likely cause of an unknown
+// record is a misdirected block, because this broker has already replayed the log.
+func (x *takeoverChecker) replayError(err error, isUnknown bool) error {
+	if isUnknown && !x.quorum.directory.IsRebuilt {
+		return storage.Unsupportedf("its metadata has a record that this release does not know, probably from a newer Kafka: %v", err)
+	}
+	return fmt.Errorf("cannot replay %s: %w", LogName, err)
 }
 
 // checkFeatures rejects unknown features and unsupported levels.
