@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"barnabas/core/env"
@@ -311,7 +312,8 @@ func (sc *scanner) check(p []byte) (record.Header, error) {
 // validatePlacement checks that an intact batch directly follows the previous one, or matches its
 // index entry.
 func (sc *scanner) validatePlacement(base, end record.Offset, epoch record.LeaderEpoch) error {
-	if mutant.On(mutant.MisplacedBatchServed) && sc.nextOffset >= 0 {
+	// The mutant keeps the index's bounds, because their assertion would end the run before a fetch.
+	if mutant.On(mutant.MisplacedBatchServed) && sc.nextOffset >= 0 && uint64(end-sc.segment.base) <= math.MaxInt32 {
 		return nil
 	}
 	switch want := sc.expectedOffset(base, end); {
