@@ -129,7 +129,7 @@ func (e *Env) updateModel(p *metadata.Partition) {
 func (e *Env) modelOf(p *metadata.Partition) excuse.PartitionState {
 	m := excuse.PartitionState{
 		Key: view.KeyOf(p), Epoch: p.PartitionEpoch, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR, ELR: p.ELR,
-		LeaderEpoch: p.LeaderEpoch, MinISR: e.MinISR(p.Topic, len(p.Replicas)-len(p.Adding)),
+		LeaderEpoch: p.LeaderEpoch, MinISR: e.MinISR(p.Leader, p.Topic, len(p.Replicas)-len(p.Adding)),
 	}
 	unverified := protocol.UUID{15: 99} // the reserved directory ID of rule S10
 	for i, id := range p.Replicas {

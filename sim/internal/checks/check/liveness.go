@@ -241,7 +241,7 @@ func (c *Liveness) PendingWritesDuringOutage(affects func(id int32) bool, produc
 	for _, producer := range producers {
 		p := c.env.PartitionByName(producer.Partition())
 		healthy := slices.DeleteFunc(slices.Clone(p.ISR), affects)
-		if p.Leader != metadata.NoLeader && len(healthy) >= c.env.MinISR(p.Topic, len(p.Replicas)) && !producer.Settled() {
+		if p.Leader != metadata.NoLeader && len(healthy) >= c.env.MinISR(p.Leader, p.Topic, len(p.Replicas)) && !producer.Settled() {
 			return producer.Pending()
 		}
 	}
@@ -252,7 +252,8 @@ func (c *Liveness) PendingWritesDuringOutage(affects func(id int32) bool, produc
 // leaderless or under min ISR, or remote records were unreadable during the last period.
 func (c *Liveness) PendingGroupsDuringOutage(period time.Duration) string {
 	isUnavailable := func(p *metadata.Partition) bool {
-		return p.Leader == metadata.NoLeader || len(p.ISR) < c.env.MinISR(protocol.ConsumerOffsets.String(), len(p.Replicas))
+		minISR := c.env.MinISR(p.Leader, protocol.ConsumerOffsets.String(), len(p.Replicas))
+		return p.Leader == metadata.NoLeader || len(p.ISR) < minISR
 	}
 	if c.env.AnyPartition(isUnavailable) || c.tiering.hasExcusedRemoteReads(period) {
 		return ""

@@ -92,10 +92,14 @@ func (s *State) IsInSync(id int32, key LogKey) bool {
 	return !s.IsCluster() || s.Partition(key) != nil && s.Partition(key).IsInISR(id)
 }
 
-// MinISR returns a topic's min.insync.replicas in a cluster, for a partition with that many replicas.
-func (s *State) MinISR(topic string, replicas int) int {
-	static := s.Broker(s.DataBrokerIDs()[0]).Config // a dedicated controller leads nothing
-	return MinISR(s.Image, static, topic, replicas)
+// MinISR returns the min.insync.replicas that a leader applies to a partition with that many replicas.
+// Without a leader, it uses the config of the first broker that could lead.
+func (s *State) MinISR(leader int32, topic string, replicas int) int {
+	b := s.Broker(leader)
+	if b == nil {
+		b = s.Broker(s.DataBrokerIDs()[0])
+	}
+	return MinISR(s.Image, b.Config, topic, replicas)
 }
 
 // MinISR returns the min.insync.replicas that a node with that image and static config applies to a
