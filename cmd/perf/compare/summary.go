@@ -10,6 +10,7 @@ import (
 // summaryRows are the README's selection. The results decide on which line each one appears.
 var summaryRows = []row{
 	{"16k", "16 KiB batches", megabytes},
+	{"1m", "1 MB batches", megabytes},
 	{"keyed", "keyed records", megabytes},
 	{"transactions", "transactions", operations},
 	{"16k", "memory", memory},
