@@ -41,12 +41,16 @@ func (b *abandonedBatch) confine(base, end record.Offset) {
 	b.between = corrupt.Range{Base: base, End: end}
 }
 
-// offsets returns a range that contains the batch's real offsets, as far as those are known.
+// offsets returns a range that contains the batch's real offsets, as far as those are known. The range
+// does not begin within the header's offsets, because an export would omit the records before it.
 func (b *abandonedBatch) offsets() (base, end record.Offset) {
-	if b.between.End > 0 {
-		return b.between.Base, b.between.End
+	switch {
+	case b.between.End == 0:
+		return b.base, b.end
+	case 0 <= b.base && b.base < b.between.Base && b.between.Base < b.end:
+		return b.base, b.between.End
 	}
-	return b.base, b.end
+	return b.between.Base, b.between.End
 }
 
 // abandonedTail is the batches that recovery gives up in one log.

@@ -17,7 +17,7 @@ import (
 type File struct {
 	Path, Topic string
 	Partition   int32
-	From        record.Offset // earlier records are not read
+	From        record.Offset // the batch with this offset is read only from there on
 	MayBePadded bool          // zeros at the end do not count as skipped, as in a running broker's segment
 }
 
@@ -47,10 +47,15 @@ func (f File) eachBatch(visit func(*record.Header, []byte) error) (skipped int64
 	return skipped, err
 }
 
-// decode returns the records of a batch from f.From on, with their exact timestamps. After an error
-// it may return some of them.
+// decode returns the records of a batch, with their exact timestamps. After an error it may return
+// some of them.
 func (f File) decode(h *record.Header, batch []byte, decompressor *Decompressor) ([]*kgo.Record, error) {
-	decoded, _ := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: int64(f.From)},
+	// A batch below f.From has a corrupt base offset, or was displaced by foreign batches.
+	from := int64(h.BaseOffset)
+	if h.BaseOffset < f.From && f.From < h.EndOffset() {
+		from = int64(f.From)
+	}
+	decoded, _ := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Offset: from},
 		&kmsg.FetchResponseTopicPartition{RecordBatches: batch}, decompressor, nil)
 	needsTimestamps := !FitsClient(h.BaseTimestamp) || !FitsClient(h.MaxTimestamp)
 	for _, r := range decoded.Records {
@@ -61,7 +66,7 @@ func (f File) decode(h *record.Header, batch []byte, decompressor *Decompressor)
 		return decoded.Records, decoded.Err
 	}
 	left := decoded.Records
-	_, err := Fetched{Offset: int64(f.From), Batches: batch}.Scan(time.Now().Add(time.Hour), func(r *Record) bool {
+	_, err := Fetched{Offset: from, Batches: batch}.Scan(time.Now().Add(time.Hour), func(r *Record) bool {
 		if len(left) > 0 && left[0].Offset == r.Offset {
 			left[0].Timestamp, left = time.UnixMilli(r.Timestamp), left[1:]
 		}

@@ -23,12 +23,14 @@ import (
 
 func TestListExportAndDiscard(t *testing.T) {
 	const file, stray = "quarantine-committed-000102030405060708090a0b0c0d0e0f-3-8-9-0000abcd-my-orders.batches", "old-0.1f-stray"
+	const displaced = "quarantine-committed-000102030405060708090a0b0c0d0e0f-4-30-32-0000abcd-my-orders.batches"
 	b := record.NewBuilder(nil, 0, 0)
 	b.Append(1, nil, []byte("first"))
 	b.Append(2, []byte("k"), []byte("second"))
 	dir, batch := t.TempDir(), b.Finish(7)
 	for name, p := range map[string][]byte{
 		file: batch, stray + "/00000000000000000000.log": slices.Concat([]byte("bad"), batch), "live-0/note": nil,
+		displaced: batch,
 	} {
 		path := filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -48,6 +50,8 @@ func TestListExportAndDiscard(t *testing.T) {
 		{"export --output json " + file, `^{"offset":8,"timestamp":2,"producer_id":-1,"transactional":false,"key":"aw=="`, 0},
 		{"export " + stray, "^first\nsecond\n$", 6},
 		{"export " + file, "cannot restore 1 record", 0},
+		{"export " + displaced, "^first\nsecond\n$", 0},
+		{"discard -y " + displaced, "discarded 1 item", 0},
 		{"export", "specify at least one NAME", 2},
 		{"discard " + file, "add --yes", 2},
 		{"discard -y " + file + " live-0", "is not a NAME", 1},
