@@ -59,11 +59,17 @@ func (x *logRebuilder) displaced(t *task.Task, copies []abandonedBatch) (found [
 // standsFor reports whether a batch of the log is another batch, before or after its compaction.
 // Compaction keeps the offsets and the producer of a batch, unless it removes all of its records.
 func (x *logRebuilder) standsFor(served, h *record.Header) bool {
-	if served.Count == 0 && served.BaseOffset < x.compactedEnd() {
+	isAligned := served.BaseOffset == h.BaseOffset && served.EndOffset() == h.EndOffset() && served.ProducerID == h.ProducerID
+	switch {
+	case isAligned && served.CRC == h.CRC:
+		return true
+	case served.BaseOffset >= x.compactedEnd():
+		return false
+	case served.Count == 0:
 		return true
 	}
-	isAligned := served.BaseOffset == h.BaseOffset && served.EndOffset() == h.EndOffset() && served.ProducerID == h.ProducerID
-	return isAligned && (served.CRC == h.CRC || served.Count != h.Count || served.Attributes != h.Attributes)
+	isFiltered := served.Count != h.Count || served.Attributes.HasDeleteHorizon() != h.Attributes.HasDeleteHorizon()
+	return isAligned && isFiltered
 }
 
 // eachServed calls visit for each batch of a segment of the rebuilt log.
