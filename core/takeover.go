@@ -40,9 +40,14 @@ func CheckTakeover(t *task.Task, d *storage.Directory, s *config.Settings) (*Tak
 	}
 	var strays []string
 	for _, l := range d.Logs().All {
-		isKnown := l.TopicID == protocol.MetadataTopicID() || found.Image.Partition(l.TopicID, l.Partition) != nil
-		if !isKnown && l.Start() < l.End() {
+		p := found.Image.Partition(l.TopicID, l.Partition)
+		if p == nil && l.TopicID != protocol.MetadataTopicID() && l.Start() < l.End() {
 			strays = append(strays, l.Name)
+		}
+		// Reads would reject the next batches for their lower epoch. A rebuild raises the metadata's instead.
+		if latest := int32(l.Epochs().Latest()); p != nil && latest > p.LeaderEpoch && !d.IsRebuilt {
+			return nil, fmt.Errorf("%s has leader epoch %d, but the metadata has only reached %d, so a batch header is corrupt "+
+				"or the metadata is outdated: if Kafka used the directory last, start and stop Kafka once", l.Name, latest, p.LeaderEpoch)
 		}
 	}
 	return &Takeover{

@@ -137,6 +137,36 @@ func TestRebuildDoesNotBlameKafkaForAMisdirectedBlock(t *testing.T) {
 	n.expectStartError("cannot replay __cluster_metadata")
 }
 
+// No CRC covers the leader epoch, and no later batch contradicts that of the last one.
+func TestImportRejectsALeaderEpochAheadOfTheMetadata(t *testing.T) {
+	c := newClusterOfOneVoter(t, 1)
+	n := c.nodes[0]
+	c.createAssigned("t", 1)
+	c.produceAll("t", 0, 1)
+	c.stop(n)
+	n.crash(false)
+	n.removeFiles("data/journal-")
+	n.removeFiles("data/t-0/leader-epoch-checkpoint")
+	n.machine.Disk.Rewrite("data/t-0/00000000000000000000.log", func(p []byte) []byte {
+		const epochAt = 12
+		p[epochAt+2] ^= 1
+		return p
+	})
+	n.expectStartError("t-0 has leader epoch 256, but the metadata has only reached")
+	n.expectStartError("barnabas rebuild-journal")
+	n.requestRebuild()
+	for end := 2; end <= 3; end++ {
+		n.start()
+		c.awaitAllReady()
+		c.produceAll("t", end-1, end)
+		if got := c.consume("t"); len(got) != end {
+			t.Fatalf("got the records %q, want %d", got, end)
+		}
+		c.stop(n)
+		n.crash(false)
+	}
+}
+
 // The second batch has only zeros in that block, so its checksum holds without the block. The rebuild
 // copies it to a new segment, where consumers can read it.
 func TestRebuildCopiesABatchFromAnUnreadableBlock(t *testing.T) {
