@@ -22,7 +22,7 @@ func adviseAfterDamage(err error) error {
 	case damage.Unspecified:
 		return fmt.Errorf("%w. A single broker can instead start from what is intact: leave the journal in place, and run "+
 			"barnabas rebuild-journal, which first shows what is lost", err)
-	case damage.ExportedJournal, damage.Identity: // the remedy loses nothing, whereas a rebuild may
+	case damage.ExportedJournal, damage.Identity: // the error names a remedy that loses nothing, whereas a rebuild may
 	case damage.KafkaFiles, damage.Rebuild, damage.Metadata: // a rebuild cannot help
 	}
 	return err

@@ -35,7 +35,7 @@ func TestDamagedDirectoryNamesTheWayOut(t *testing.T) {
 			r.machine.Remove(path)
 			r.machine.Remove("data/.kafka_cleanshutdown")
 			r.machine.Rewrite("data/recovery-point-offset-checkpoint", func([]byte) []byte { return []byte("?") })
-		}, "If Apache Kafka has not used the directory"},
+		}, "journal-* files are missing"},
 		"another directory ID": {"meta.properties", func(r *harness, path string) {
 			r.machine.Rewrite(path, func(p []byte) []byte {
 				before, _, _ := strings.Cut(string(p), "directory.id=")

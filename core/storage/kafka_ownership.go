@@ -67,13 +67,13 @@ func (d *Directory) readOwnership(t *task.Task, version int) (ownership, error) 
 // shutdown, only the signature in .kafka_cleanshutdown shows that Kafka has not used it since. names
 // are the directory's files.
 func (d *Directory) explainImportError(err error, left ownership, names []string) error {
-	if left.lacksJournal {
-		return fmt.Errorf("%w. The directory is read as Kafka's because its journal-* files are missing: %w", err, damage.ErrRestore)
-	}
 	// These files outlast a lost journal. An interrupted first import can have written them too.
 	hasOwnFiles := slices.Contains(names, CommitMarkFile) || slices.Contains(names, LastRunFile)
-	hasLostJournal := hasOwnFiles && !slices.Contains(names, firstTakeoverFile)
-	if !d.returnedFromKafka && !hasLostJournal {
+	hasLostJournal := hasOwnFiles && !slices.Contains(names, firstTakeoverFile) && !slices.ContainsFunc(names, removal.IsJournalFile)
+	if left.lacksJournal || hasLostJournal {
+		return fmt.Errorf("%w. The directory is read as Kafka's because its journal-* files are missing: %w", err, damage.ErrRestore)
+	}
+	if !d.returnedFromKafka {
 		return damage.Mark(damage.KafkaFiles, err)
 	}
 	return fmt.Errorf("%w. If Apache Kafka has not used the directory, %s is missing or corrupt: %w",

@@ -62,7 +62,8 @@ func Open(t *task.Task, e env.Env, o Options, directory [16]byte, redo Replayer)
 	j, recovered, err := open(t, e, o, directory, redo)
 	if o.IsExported && isDamage(err) {
 		err = fmt.Errorf("%w. The last stop was clean, so the partition logs have all records: to start a single broker "+
-			"from them, move all journal-* files out of the directory", err)
+			"from them, move all journal-* files out of the directory. If that start fails, move them back and run "+
+			"barnabas rebuild-journal", err)
 		err = damage.Mark(damage.ExportedJournal, err)
 	}
 	return j, recovered, err
