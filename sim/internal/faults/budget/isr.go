@@ -165,7 +165,9 @@ func (u *Budget) mayHaveSoleReplica(Effect) bool {
 }
 
 // minISR returns the partition's effective min.insync.replicas.
-func (u *Budget) minISR(p *metadata.Partition) int { return u.MinISR(p.Leader, p.Topic, len(p.Before())) }
+func (u *Budget) minISR(p *metadata.Partition) int {
+	return u.MinISR(p.Leader, p.Topic, len(p.Before()))
+}
 
 // anyOf reports whether any of the brokers matches.
 func (u *Budget) anyOf(ids []int32, matches func(*view.Broker) bool) bool {
