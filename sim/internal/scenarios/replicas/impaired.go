@@ -40,12 +40,17 @@ func newImpairment(r *scenario.Run) *impairment {
 	a, b, c := createElectionTopic(r, "2")
 	r.MakeTopicOn(followedTopic, [][]int32{{b, a, c}}, "min.insync.replicas", "2")
 	m := &impairment{Run: r, broker: a}
-	for _, topic := range []string{electionTopic, followedTopic} {
-		m.producers = append(m.producers, startStickyClient(r, topic, (*stickyClient).produce))
-		m.consumers = append(m.consumers, startStickyClient(r, topic, (*stickyClient).consume))
-	}
-	r.Sleep(time.Duration(r.Between(1000, 3000)) * time.Millisecond)
+	m.startClients(electionTopic, followedTopic)
 	return m
+}
+
+// startClients starts a producer and a consumer of each topic, and lets them work for a while.
+func (m *impairment) startClients(topics ...string) {
+	for _, topic := range topics {
+		m.producers = append(m.producers, startStickyClient(m.Run, topic, (*stickyClient).produce))
+		m.consumers = append(m.consumers, startStickyClient(m.Run, topic, (*stickyClient).consume))
+	}
+	m.Sleep(time.Duration(m.Between(1000, 3000)) * time.Millisecond)
 }
 
 func playImpaired(r *scenario.Run) {

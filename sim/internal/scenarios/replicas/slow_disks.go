@@ -1,8 +1,8 @@
 package replicas
 
 // In this scenario disks stay slow until the clients have made progress. One slow broker must give way
-// and stay away (rule S20). If all disks are slow, nothing may move, and a controller that crashes must
-// still be replaced (rule T12).
+// and stay away, unless a leader needs it (rule S20). If all disks are slow, nothing may move, and a
+// controller that crashes must still be replaced (rule T12).
 
 import (
 	"fmt"
@@ -34,8 +34,13 @@ const (
 	backlogReadPause = 3 * time.Millisecond
 )
 
-func slowDisksSetup(*scenario.Draws) scenario.Setup {
+func slowDisksSetup(d *scenario.Draws) scenario.Setup {
 	setup := scenario.Setup{Brokers: 3, NoRandomization: true}
+	if d.OneIn(4) { // a dedicated controller requires fewer in-sync replicas than the brokers do
+		setup.Brokers, setup.Voters, setup.Apart = 4, 1, true
+		setup.NodeSettings = map[int32][]plan.Setting{1: {{Name: minISRConfig, Value: "1"}}}
+		setup = setup.With(minISRConfig, "2")
+	}
 	// With small caches and reads, a short backlog keeps the device busy.
 	for _, l := range []simhook.Knob{simhook.KnobColdCache, simhook.KnobColdRetained, simhook.KnobRead, simhook.KnobSequentialRead} {
 		setup.Limits = append(setup.Limits, plan.Limit{Name: l.String(), Value: l.Min()})
@@ -49,8 +54,43 @@ func slowDisksSetup(*scenario.Draws) scenario.Setup {
 }
 
 func playSlowDisks(r *scenario.Run) {
+	if !slices.Contains(r.Brokers(), r.Controller()) {
+		playSlowBrokerIsNeeded(r)
+		return
+	}
 	m := newImpairment(r)
 	scenario.Pick(r, m.oneDiskIsSlow, m.allDisksAreSlow)()
+	r.Calm()
+	m.checkRecords()
+}
+
+// playSlowBrokerIsNeeded crashes a second broker once the slow one is fenced. The topic has no
+// min.insync.replicas of its own, so only the leader's config shows that the slow broker must return.
+func playSlowBrokerIsNeeded(r *scenario.Run) {
+	ids := scenario.Shuffled(r, r.Brokers())
+	r.MakeTopicOn(followedTopic, [][]int32{ids})
+	ids = scenario.Shuffled(r, ids)
+	m := &impairment{Run: r, broker: ids[0]}
+	m.startClients(followedTopic)
+
+	const lasts = slowGiveWayTime + giveWayTime
+	end := m.Now().Add(lasts)
+	m.Step("the disk of broker %d writes slowly", m.broker)
+	m.Inject(nemesis.Encode(&nemesis.ThrottledDisk{
+		Header: nemesis.Header{Broker: m.broker}, Limits: simdisk.Limits{Latency: slowWriteLatency},
+		For: lasts, SparesReads: true,
+	}))
+	m.Within(slowGiveWayTime, func() string {
+		if !m.Image().Brokers.At(m.broker).Fenced {
+			return fmt.Sprintf("broker %d is not fenced", m.broker)
+		}
+		return ""
+	})
+	m.Step("broker %d crashes", ids[1])
+	m.Crash(ids[1], false)
+	m.awaitClients()
+	m.Start(ids[1])
+	m.Task().Sleep(end.Add(slowHoldTime + 10*time.Second))
 	r.Calm()
 	m.checkRecords()
 }
