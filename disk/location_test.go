@@ -7,7 +7,7 @@ import (
 )
 
 func TestLocationTellsACopyFromARename(t *testing.T) {
-	root := t.TempDir()
+	root := tempDir(t)
 	original, renamed := filepath.Join(root, "a"), filepath.Join(root, "b")
 	if err := os.Mkdir(original, 0o700); err != nil {
 		t.Fatal(err)
