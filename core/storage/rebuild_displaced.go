@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"barnabas/core/env"
+	"barnabas/core/internal/recordstream"
 	"barnabas/core/record"
 	"barnabas/core/task"
 )
@@ -15,11 +16,7 @@ import (
 
 // displaced returns the copies whose offsets have other records in the rebuilt log.
 func (x *logRebuilder) displaced(t *task.Task, copies []abandonedBatch) (found []abandonedBatch, err error) {
-	type overlap struct {
-		copy   *abandonedBatch
-		served record.Header
-	}
-	var differing []overlap
+	reader := abandonedTail{log: x.log} // of its own, so that reading a copy leaves the served batch valid
 	slices.SortStableFunc(copies, func(a, b abandonedBatch) int { return cmp.Compare(a.base, b.base) })
 	skipBelow := func(offset record.Offset) {
 		for len(copies) > 0 && copies[0].end <= offset {
@@ -30,54 +27,58 @@ func (x *logRebuilder) displaced(t *task.Task, copies []abandonedBatch) (found [
 		if skipBelow(s.base); len(copies) == 0 || copies[0].base >= s.end {
 			continue
 		}
-		err := x.eachServed(t, s, func(h *record.Header) {
+		var errRead error
+		err := x.eachServed(t, s, func(h *record.Header, served []byte) {
 			skipBelow(h.BaseOffset)
-			for i := 0; i < len(copies) && copies[i].base < h.EndOffset(); i++ {
+			for i := 0; errRead == nil && i < len(copies) && copies[i].base < h.EndOffset(); i++ {
 				b := &copies[i]
 				isSame := b.base == h.BaseOffset && b.appendedCRC == h.CRC
-				if !isSame && b.end > max(h.BaseOffset, x.start) {
-					differing = append(differing, overlap{b, *h})
+				if isSame || b.end <= max(h.BaseOffset, x.start) {
+					continue
+				}
+				var p []byte
+				p, errRead = reader.read(t, b)
+				if errRead == nil && x.displaces(h, served, p) {
+					found = append(found, *b)
 				}
 			}
 		})
-		if err != nil {
+		if err := cmp.Or(err, errRead); err != nil {
 			return nil, err
-		}
-	}
-	for _, o := range differing {
-		p, err := x.reader.read(t, o.copy)
-		if err != nil {
-			return nil, err
-		}
-		if h, err := record.ParseHeader(p); err == nil && !x.standsFor(&o.served, &h) {
-			found = append(found, *o.copy)
 		}
 	}
 	return found, nil
 }
 
-// standsFor reports whether a batch of the log is another batch, before or after its compaction.
-// Compaction keeps the offsets and the producer of a batch, unless it removes all of its records.
-func (x *logRebuilder) standsFor(served, h *record.Header) bool {
-	isAligned := served.BaseOffset == h.BaseOffset && served.EndOffset() == h.EndOffset() && served.ProducerID == h.ProducerID
-	switch {
-	case isAligned && served.CRC == h.CRC:
-		return true
-	case served.BaseOffset >= x.compactedEnd():
+// displaces reports whether a batch of the log takes the offsets of an intact copy's records, without
+// being that copy before or after its compaction. Compaction keeps the offsets of a batch and the
+// content of its remaining records, or else covers the whole batch with an empty one.
+func (x *logRebuilder) displaces(h *record.Header, served, copied []byte) bool {
+	c, err := record.ParseHeader(copied)
+	if err != nil || c.Count == 0 {
 		return false
-	case served.Count == 0:
+	}
+	isAligned := h.BaseOffset == c.BaseOffset && h.EndOffset() == c.EndOffset()
+	switch {
+	case isAligned && h.CRC == c.CRC:
+		return false
+	case h.BaseOffset >= x.compactedEnd():
+		return true
+	case h.Count == 0:
+		return h.BaseOffset > c.BaseOffset || h.EndOffset() < c.EndOffset()
+	case !isAligned || h.ProducerID != c.ProducerID:
 		return true
 	}
-	isFiltered := served.Count != h.Count || served.Attributes.HasDeleteHorizon() != h.Attributes.HasDeleteHorizon()
-	return isAligned && isFiltered
+	sharesRecords, differs := recordstream.CompareShared(served, copied)
+	return differs || !sharesRecords
 }
 
 // eachServed calls visit for each batch of a segment of the rebuilt log.
-func (x *logRebuilder) eachServed(t *task.Task, s *logSegment, visit func(*record.Header)) error {
+func (x *logRebuilder) eachServed(t *task.Task, s *logSegment, visit func(*record.Header, []byte)) error {
 	if x.planned[s] != nil {
 		return x.scanPlanned(t, x.log, s, s.base, s.end, func(p []byte) error {
 			h, err := record.ParseHeader(p)
-			visit(&h)
+			visit(&h, p)
 			return err
 		})
 	}
@@ -86,5 +87,5 @@ func (x *logRebuilder) eachServed(t *task.Task, s *logSegment, visit func(*recor
 		return err
 	}
 	defer file.Close()
-	return eachIntactBatchIn(t, file, 0, int64(s.size), func(h *record.Header, _ []byte, _ int64) { visit(h) })
+	return eachIntactBatchIn(t, file, 0, int64(s.size), func(h *record.Header, p []byte, _ int64) { visit(h, p) })
 }

@@ -2,12 +2,35 @@ package storage
 
 import (
 	"bytes"
+	"encoding/binary"
 	"slices"
 	"testing"
 
 	"barnabas/core/record"
 	"barnabas/sim/simdisk"
 )
+
+const overwrittenSegment = "data/t-3/00000000000000000000.log"
+
+// crashedWithEightBatches returns a log whose batches have two records each.
+func crashedWithEightBatches(t *testing.T, valueBytes int, keepsJournal bool) (*rebuildWorkload, *writtenLog) {
+	w := newRebuildWorkload(0)
+	t.Cleanup(w.kernel.End)
+	l := w.logs[recreatedPartition]
+	w.step(func() {
+		for range 8 {
+			w.produce(l, 0, valueBytes)
+		}
+	})
+	w.checkpoint()
+	w.crash(simdisk.PowerLoss)
+	for path := range w.contentsOf("data/journal-") {
+		if !keepsJournal {
+			w.machine.Remove(path)
+		}
+	}
+	return w, l
+}
 
 // The first segment is overwritten with another log's batches, which have the same leader epoch.
 func TestRebuildSetsAsideWhatForeignBatchesDisplace(t *testing.T) {
@@ -17,16 +40,26 @@ func TestRebuildSetsAsideWhatForeignBatchesDisplace(t *testing.T) {
 		}
 		return p
 	}
+	thinned := func(l *writtenLog) (p []byte) {
+		for _, b := range l.batches {
+			foreign := newBatch(b.BaseOffset, 1, 0, "foreign")
+			h := mustParseHeader(foreign)
+			h.LastOffsetDelta, h.Attributes = b.LastOffsetDelta, record.DeleteHorizon
+			p = h.Append(p, foreign[record.HeaderBytes:])
+		}
+		return p
+	}
 	for name, c := range map[string]struct {
 		foreign      func(l *writtenLog) []byte
 		keepsJournal bool
+		isCompacted  bool // the batches are in the output of a compaction, whose input still exists
 	}{
 		"with the same offsets": {foreign: aligned},
-		"with the same offsets, but fewer records and other attributes": {foreign: func(l *writtenLog) (p []byte) {
-			for _, b := range l.batches {
-				h := mustParseHeader(newBatch(b.BaseOffset, 1, 0, "foreign"))
-				h.LastOffsetDelta, h.Attributes = b.LastOffsetDelta, record.DeleteHorizon
-				p = h.Append(p, newBatch(b.BaseOffset, 1, 0, "foreign")[record.HeaderBytes:])
+		"with the same offsets, but fewer records and other attributes": {foreign: thinned},
+		"with fewer records, in a compacted file":                       {foreign: thinned, isCompacted: true},
+		"without records, in a compacted file": {isCompacted: true, foreign: func(l *writtenLog) (p []byte) {
+			for offset := range l.End() {
+				p = record.AppendEmpty(p, offset, offset+1, 0)
 			}
 			return p
 		}},
@@ -39,22 +72,12 @@ func TestRebuildSetsAsideWhatForeignBatchesDisplace(t *testing.T) {
 		"with copies in the journal": {foreign: aligned, keepsJournal: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newRebuildWorkload(0)
-			defer w.kernel.End()
-			l := w.logs[recreatedPartition]
-			w.step(func() {
-				for range 8 {
-					w.produce(l, 0, 3500)
-				}
-			})
-			w.checkpoint()
-			w.crash(simdisk.PowerLoss)
-			for path := range w.contentsOf("data/journal-") {
-				if !c.keepsJournal {
-					w.machine.Remove(path)
-				}
+			w, l := crashedWithEightBatches(t, 3500, c.keepsJournal)
+			if c.isCompacted {
+				_ = w.machine.Create(overwrittenSegment+".1", c.foreign(l)) // the name is free
+			} else {
+				w.machine.Rewrite(overwrittenSegment, func([]byte) []byte { return c.foreign(l) })
 			}
-			w.machine.Rewrite("data/t-3/00000000000000000000.log", func([]byte) []byte { return c.foreign(l) })
 			damaged := w.contentsOf("")
 			w.requestRebuild()
 			w.mustOpen()
@@ -77,22 +100,31 @@ func TestRebuildSetsAsideWhatForeignBatchesDisplace(t *testing.T) {
 	}
 }
 
+// A compaction has removed the first batch, and the first record of each other one. Its input still exists.
+func TestRebuildDropsWhatCompactionHasRemoved(t *testing.T) {
+	w, l := crashedWithEightBatches(t, 1000, false)
+	output := record.Empty(0, l.batches[1].BaseOffset, 0)
+	for _, b := range l.batches[1:] {
+		records := b.content[record.HeaderBytes:]
+		size, n := binary.Varint(records)
+		b.Count = 1
+		output = b.Append(output, records[n+int(size):])
+	}
+	_ = w.machine.Create(overwrittenSegment+".1", output) // the name is free
+	w.requestRebuild()
+	w.mustOpen()
+	if served := readLogBytes(w.harness, w.directory.Find(l.TopicID, l.Partition)); !bytes.Equal(served, output) {
+		t.Errorf("served bytes: got %d, want the %d of the output", len(served), len(output))
+	}
+	if len(w.contentsOf("quarantine-")) > 0 {
+		t.Errorf("batches are set aside: %q", w.losses)
+	}
+}
+
 // The foreign batch claims offsets 0 to 8, and a later batch of the same file has 8 and 9.
 func TestQuarantineItemDoesNotBeginWithinADisplacedBatch(t *testing.T) {
-	w := newRebuildWorkload(0)
-	defer w.kernel.End()
-	l := w.logs[recreatedPartition]
-	w.step(func() {
-		for range 8 {
-			w.produce(l, 0, 1000)
-		}
-	})
-	w.checkpoint()
-	w.crash(simdisk.PowerLoss)
-	for path := range w.contentsOf("data/journal-") {
-		w.machine.Remove(path)
-	}
-	w.machine.Rewrite("data/t-3/00000000000000000000.log", func(p []byte) []byte {
+	w, l := crashedWithEightBatches(t, 1000, false)
+	w.machine.Rewrite(overwrittenSegment, func(p []byte) []byte {
 		return slices.Concat(newBatch(0, 9, 0, "foreign"), p[len(l.batches[0].content):])
 	})
 	w.requestRebuild()
