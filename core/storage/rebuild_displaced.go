@@ -28,6 +28,7 @@ func (x *logRebuilder) displaced(t *task.Task, copies []abandonedBatch) (found [
 			continue
 		}
 		var errRead error
+		//core:task eachServed calls it before it returns
 		err := x.eachServed(t, s, func(h *record.Header, served []byte) {
 			skipBelow(h.BaseOffset)
 			for i := 0; errRead == nil && i < len(copies) && copies[i].base < h.EndOffset(); i++ {
