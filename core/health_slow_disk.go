@@ -49,6 +49,7 @@ func (w *slowDiskWatch) sample() {
 		b.directory.ProbeDisk() // the broker may have no other writes since it gave way
 	}
 	writes, _ := b.directory.Progress()
+	w.detector.ObserveCommits(now, b.directory.JournalCounts().Took)
 	w.detector.Observe(now, writes, b.diskWork())
 	if w.detector.NeedsSample(now) {
 		b.env.Loop.Arm(&w.timer, now.Add(w.detector.Interval()), w.sample)

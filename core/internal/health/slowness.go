@@ -3,6 +3,7 @@ package health
 import (
 	"time"
 
+	"barnabas/core/metric"
 	"barnabas/core/mutant"
 	"barnabas/core/task"
 )
@@ -58,6 +59,9 @@ type SlowDetector struct {
 	hasResumed  bool         // a write has completed since the score rose from 0, so the disk does not just hang
 	hold        time.Duration
 	heldUntil   task.Instant
+
+	commits      metric.Histogram
+	watchedUntil task.Instant // a slow commit is recent until then
 }
 
 // Window is how long a controller compares a suspected broker with the others.
@@ -68,7 +72,7 @@ func (d *SlowDetector) Interval() time.Duration { return d.Window() / samplesPer
 
 // NeedsSample reports whether the next sample must follow after an Interval.
 func (d *SlowDetector) NeedsSample(now task.Instant) bool {
-	return d.last.IsWaiting || now < max(d.activeUntil, d.heldUntil)
+	return d.last.IsWaiting || now < max(d.activeUntil, d.heldUntil, d.watchedUntil)
 }
 
 // Slowness returns the disk's state.
@@ -84,6 +88,16 @@ func (d *SlowDetector) Slowness(now task.Instant) Slowness {
 
 func (d *SlowDetector) keepsStalling(now task.Instant) bool {
 	return d.score >= samplesPerWindow/2 && now < d.activeUntil
+}
+
+// ObserveCommits takes the latencies of all journal commits so far, and asks for samples if the new ones
+// were slow. Otherwise only heartbeats begin the sampling, and they may keep falling into the pauses of
+// a periodic load.
+func (d *SlowDetector) ObserveCommits(now task.Instant, commits metric.Histogram) {
+	if n := commits.Count() - d.commits.Count(); n > 0 && commits.Sum-d.commits.Sum >= time.Duration(n)*d.Interval() {
+		d.watchedUntil = now.Add(d.Window() / 2)
+	}
+	d.commits = commits
 }
 
 // Observe records a sample. One of an idle disk proves nothing.

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"barnabas/core/metric"
 	"barnabas/core/task"
 )
 
@@ -27,6 +28,30 @@ func TestLoadExplainsStalls(t *testing.T) {
 		}
 		if got := d.Slowness(now); got != test.want {
 			t.Errorf("%+v every %v: got %d, want %d", test.eachWrite, test.latency, got, test.want)
+		}
+	}
+}
+
+// The load has the period of the heartbeats, which thus always find the disk idle.
+func TestSlowCommitsBetweenHeartbeatsAreSampled(t *testing.T) {
+	const period, pause = 2 * time.Second, 200 * time.Millisecond
+	for latency, want := range map[time.Duration]Slowness{time.Millisecond: NotSlow, period - pause: SlowSuspected} {
+		d, now, commits := SlowDetector{}, task.Instant(0), metric.Histogram{}
+		for now.Sub(0) < 15*time.Second {
+			n, phase := int64(now.Sub(0)/period), now.Sub(0)%period
+			for commits.Count() < n {
+				commits.Observe(latency)
+			}
+			d.ObserveCommits(now, commits)
+			d.Observe(now, Progress{uint64(n), phase >= period-latency}, Work{4096 * n, n})
+			if d.NeedsSample(now) {
+				now = now.Add(d.Interval())
+			} else {
+				now = now.Add(period - phase)
+			}
+		}
+		if got := d.Slowness(now); got != want || d.NeedsSample(now) != (want != NotSlow) {
+			t.Errorf("commits of %v: got %d, want %d; needs a sample: %t", latency, got, want, d.NeedsSample(now))
 		}
 	}
 }

@@ -26,6 +26,9 @@ const (
 	slowHoldTime     = time.Minute
 	slowElectionTime = 2 * time.Minute
 	slowWriteLatency = 2 * time.Second
+	// minSlowLatency is the lowest latency at which a broker must give way. With one synchronous producer,
+	// the load then has almost the period of the heartbeats.
+	minSlowLatency = time.Second
 
 	backlogTopic      = "backlog"
 	backlogBatches    = 60
@@ -77,7 +80,7 @@ func playSlowBrokerIsNeeded(r *scenario.Run) {
 	end := m.Now().Add(lasts)
 	m.Step("the disk of broker %d writes slowly", m.broker)
 	m.Inject(nemesis.Encode(&nemesis.ThrottledDisk{
-		Header: nemesis.Header{Broker: m.broker}, Limits: simdisk.Limits{Latency: slowWriteLatency},
+		Header: nemesis.Header{Broker: m.broker}, Limits: simdisk.Limits{Latency: minSlowLatency},
 		For: lasts, SparesReads: true,
 	}))
 	m.Within(slowGiveWayTime, func() string {
