@@ -1,6 +1,7 @@
 package blackbox
 
 import (
+	"bytes"
 	"fmt"
 	"path"
 	"regexp"
@@ -255,4 +256,36 @@ func TestRebuildNamesTheDirectoryIDOfTheMetadata(t *testing.T) {
 	n.machine.Disk.Rewrite("data/meta.properties", func(p []byte) []byte { return line.ReplaceAll(p, []byte(original)) })
 	n.start()
 	n.cluster.awaitAllReady()
+}
+
+// The journal is damaged after a clean stop, but has the only copy of the metadata.
+func TestRebuildAfterAFailedStartWithoutTheJournal(t *testing.T) {
+	c := newClusterOfOneVoter(t, 1)
+	n := c.nodes[0]
+	c.createAssigned("t", 1)
+	c.produceAll("t", 0, 5)
+	c.stop(n)
+	disk, journal := n.machine.Disk, make(map[string][]byte)
+	for _, path := range disk.Files() {
+		switch {
+		case strings.HasSuffix(path, ".segment"):
+			journal[path], _ = disk.Bytes(path)
+		case strings.HasSuffix(path, ".checkpoint"):
+			disk.Remove(path)
+		case strings.Contains(path, "__cluster_metadata") && strings.HasSuffix(path, ".log"):
+			disk.Rewrite(path, func(p []byte) []byte { return bytes.Repeat([]byte{0xff}, len(p)) })
+		}
+	}
+	n.expectStartError("move them back and run barnabas rebuild-journal")
+	n.removeFiles("data/journal-")
+	n.expectStartError("journal")
+	n.requestRebuild()
+	for path, p := range journal {
+		_ = disk.Create(path, p) // the name is free
+	}
+	n.start()
+	c.awaitAllReady()
+	if got := len(c.consume("t")); got != 5 {
+		t.Errorf("records: got %d, want 5", got)
+	}
 }
