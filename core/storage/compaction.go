@@ -222,6 +222,11 @@ func (lc *logCompaction) cleanableEnd(wall int64, durable bool) record.Offset {
 	l := lc.log
 	limits, now := l.AgreedCleanup(env.Timestamp(wall))
 	end, stableEnd := l.LocalStart(), min(l.LastStableOffset(l.offsets.HighWatermark()), l.DurableEnd())
+	if durable && l.producers.Txns.LastCommitEnd() > l.offsets.SyncedEnd() {
+		// If the journal is lost, a transaction whose commit marker is only there is aborted. Its records
+		// must therefore not yet replace older values. The anchor is never above the synced end.
+		stableEnd = min(stableEnd, l.producers.AnchorTxns.LastStableOffset(l.offsets.Anchor()))
+	}
 	if mutant.On(mutant.CompactionAboveWatermark) {
 		stableEnd = l.LastStableOffset(l.DurableEnd())
 	}

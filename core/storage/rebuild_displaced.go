@@ -63,10 +63,9 @@ func (x *logRebuilder) displaces(h *record.Header, served, copied []byte) bool {
 	switch {
 	case isAligned && h.CRC == c.CRC:
 		return false
-	case h.BaseOffset >= x.compactedEnd():
-		return true
 	case h.Count == 0:
-		return h.BaseOffset > c.BaseOffset || h.EndOffset() < c.EndOffset()
+		covers := h.BaseOffset <= c.BaseOffset && h.EndOffset() >= c.EndOffset()
+		return !covers || h.BaseOffset >= x.compactedEnd()
 	case !isAligned || h.ProducerID != c.ProducerID:
 		return true
 	}

@@ -154,7 +154,11 @@ func (j *journaledLog) apply(e journal.DroppedEntry) {
 		j.end = max(j.end, end)
 	case journal.Drop:
 		j.isDropped = true
-	case journal.CorruptRange, journal.Replaced: // the files show both
+	case journal.Replaced: // the output may have Kafka's name by now
+		if r, err := decodeReplacement(&e.Entry); err == nil {
+			j.compactedEnd = max(j.compactedEnd, r.offsetMapEnd)
+		}
+	case journal.CorruptRange: // the files show it
 	case journal.Vote, journal.BrokerEpoch, journal.DurabilityMode: // they belong to no log
 	}
 }
