@@ -28,6 +28,7 @@ import (
 type importer struct {
 	d              *Directory
 	cleanShutdown  bool
+	isOwnExport    bool // this broker has left the directory, and its journal is gone
 	isFormatted    bool
 	recoveryPoints map[segment.PartitionDir]record.Offset // Kafka had synced everything below them
 	logStarts      map[segment.PartitionDir]record.Offset // only where they differ from the first segment's base offset
@@ -48,7 +49,7 @@ func (d *Directory) importFromKafka(t *task.Task, left ownership) error {
 		return fmt.Errorf("%s was written by Apache Kafka, but no metadata importer is configured", d.options.Dir)
 	}
 	d.node.brokerEpoch = left.brokerEpoch
-	im := &importer{d: d, cleanShutdown: left.cleanShutdown}
+	im := &importer{d: d, cleanShutdown: left.cleanShutdown, isOwnExport: left.lacksJournal}
 	err := im.read(t)
 	if err == nil {
 		err = d.options.ValidateImport(t, d)

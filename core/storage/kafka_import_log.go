@@ -47,6 +47,9 @@ func (im *importer) importLog(t *task.Task, name string, f segment.PartitionDir)
 	if err := im.importSegments(t, l, bases); err != nil {
 		return err
 	}
+	if err := im.checkExportedSegments(t, l, im.cleanerOffsets[f]); err != nil {
+		return err
+	}
 	if clean, ok := im.cleanerOffsets[f]; ok {
 		for _, s := range l.segments {
 			s.mayHaveGaps = true
