@@ -6,7 +6,6 @@ import (
 
 	"barnabas/core/ordered"
 	"barnabas/core/protocol"
-	"barnabas/core/task"
 )
 
 // classicState is the rebalance state of a classic group.
@@ -63,8 +62,7 @@ type classicMember struct {
 	awaitingJoin     func(*protocol.JoinGroupResponse, error)
 	awaitingSync     func(*protocol.SyncGroupResponse, error)
 	sessionTimer     timer
-	heldResponses    int          // responses to the member that wait for a commit
-	respondedAt      task.Instant // when the last of those was sent
+	held             heldResponses
 	heartbeats       heartbeatTracker
 }
 

@@ -231,7 +231,7 @@ func (j *joinRequest) joinExistingMember() {
 		// The client missed the response to its last join, or nothing has changed. The generation
 		// continues.
 		respondOnCommit(c.groups, j.reply, c.joinResponse(m))
-		c.holdSession(m)
+		m.held.add(c.groups.host)
 	default:
 		if m.awaitingJoin != nil { // the client has abandoned its earlier request
 			respondOnCommit(c.groups, m.awaitingJoin, &protocol.JoinGroupResponse{ErrorCode: protocol.ErrRebalanceInProgress, GenerationId: -1, MemberId: m.id})
@@ -294,7 +294,7 @@ func (j *joinRequest) replaceStaticMember(old *classicMember, id string) {
 	response.SkipAssignment = wasLeader && j.version >= joinSkipAssignmentVersion
 	m.awaitingJoin = nil
 	respondOnCommit(c.groups, j.reply, response)
-	c.holdSession(m)
+	m.held.add(c.groups.host)
 }
 
 // joinResponse returns a member's response for the current generation. The leader's response lists

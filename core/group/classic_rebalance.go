@@ -103,7 +103,7 @@ func (c *classicGroup) completeJoin() {
 		if m.awaitingJoin != nil {
 			respondOnCommit(c.groups, m.awaitingJoin, c.joinResponse(m))
 			m.awaitingJoin = nil
-			c.holdSession(m)
+			m.held.add(c.groups.host)
 		}
 		c.resetSessionTimer(m, m.sessionTimeout)
 	}

@@ -13,16 +13,6 @@ func (c *classicGroup) resetSessionTimer(m *classicMember, d time.Duration) {
 	m.sessionTimer.set(c.groups.host, d, func() { c.onSessionTimeout(m) })
 }
 
-// holdSession keeps the member's session alive until the current decision is committed, and for a
-// session timeout after that. Its heartbeats queue behind the response that waits for the commit.
-func (c *classicGroup) holdSession(m *classicMember) {
-	m.heldResponses++
-	c.groups.host.Respond(func(error) {
-		m.heldResponses--
-		m.respondedAt = c.groups.host.Now()
-	})
-}
-
 // onSessionTimeout removes a member whose session has expired. A member that is waiting for a
 // response is kept, unless it is new: a client without an ID may have abandoned the request and
 // joined as another member.
@@ -35,10 +25,7 @@ func (c *classicGroup) onSessionTimeout(m *classicMember) {
 	if awaitsResponse {
 		return
 	}
-	left := m.respondedAt.Add(m.sessionTimeout).Sub(c.groups.host.Now())
-	if m.heldResponses > 0 {
-		left = m.sessionTimeout
-	}
+	left := m.held.sessionLeft(c.groups.host.Now(), m.sessionTimeout)
 	if left > 0 && !m.isNew {
 		c.resetSessionTimer(m, left)
 		return
@@ -69,9 +56,12 @@ func (s *Groups) SyncGroup(m *protocol.SyncGroupRequest, reply func(*protocol.Sy
 	}
 	c := g.classic
 	member, err := c.validateMember(m.MemberId, m.GroupInstanceId)
-	switch {
-	case err != nil:
+	if err != nil {
 		reject(err)
+		return
+	}
+	member.held.add(s.host)
+	switch {
 	case m.GenerationId != c.generation:
 		reject(protocol.ErrIllegalGeneration)
 	case isProtocolMismatch(m.ProtocolType, c.protocolType), isProtocolMismatch(m.ProtocolName, c.protocol):
@@ -147,7 +137,7 @@ func (c *classicGroup) respondToSync(m *classicMember, code protocol.Error) {
 	respondOnCommit(c.groups, m.awaitingSync, response)
 	m.awaitingSync = nil
 	c.resetSessionTimer(m, m.sessionTimeout)
-	c.holdSession(m)
+	m.held.add(c.groups.host)
 }
 
 // Heartbeat keeps a member's session alive and notifies it of a rebalance. It appends nothing.
@@ -173,6 +163,7 @@ func (s *Groups) Heartbeat(m *protocol.HeartbeatRequest, reply func(*protocol.He
 	case err != nil:
 		reject(err)
 	case m.GenerationId != c.generation:
+		member.held.add(s.host)
 		reject(protocol.ErrIllegalGeneration)
 	default:
 		c.resetSessionTimer(member, member.sessionTimeout)

@@ -229,40 +229,6 @@ func TestMembersFromBeforeSkippedRecordsAreFenced(t *testing.T) {
 	}
 }
 
-// Heartbeats queue behind a response that waits for a slow commit, so the session must outlast it.
-func TestSessionRestartsWhenDelayedResponseIsSent(t *testing.T) {
-	for name, send := range map[string]func(s *Groups, id string){
-		"SyncGroup": func(s *Groups, id string) {
-			m := &protocol.SyncGroupRequest{GroupId: "billing", GenerationId: 1, MemberId: id}
-			s.SyncGroup(m, func(*protocol.SyncGroupResponse, error) {})
-		},
-		"OffsetCommit": func(s *Groups, id string) {
-			m := &protocol.OffsetCommitRequest{GroupId: "billing", GenerationIdOrMemberEpoch: 1, MemberId: id}
-			s.CommitOffsets(9, m, func(*protocol.OffsetCommitResponse, error) {})
-		},
-	} {
-		d := newFakeHost(t)
-		id, _ := d.joinNewMember()
-		d.advance(2 * time.Second)
-		d.sync(id, 1)
-		send(d.groups, id)
-		uncommitted := d.responses
-		d.responses = nil
-		d.advance(15 * time.Second) // the session timeout is 10 s
-		d.responses = uncommitted
-		d.commit()
-		for _, step := range []struct {
-			wait time.Duration
-			want int
-		}{{9900 * time.Millisecond, 1}, {200 * time.Millisecond, 0}} {
-			d.advance(step.wait)
-			if got := d.groups.groups.At("billing").classic.members.Len(); got != step.want {
-				t.Errorf("%s: members after %v more: got %d, want %d", name, step.wait, got, step.want)
-			}
-		}
-	}
-}
-
 // A member that never sends SyncGroup blocks the group for the rebalance timeout at most.
 func TestAMemberThatNeverSyncsIsRemoved(t *testing.T) {
 	d := newFakeHost(t)

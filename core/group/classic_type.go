@@ -55,20 +55,21 @@ func (c *classicGroup) validateOffsetCommit(_ int16, m *protocol.OffsetCommitReq
 		return nil, nil
 	}
 	member, err := c.validateMember(m.MemberId, m.GroupInstanceId)
+	if err != nil {
+		return nil, err
+	}
+	member.held.add(c.groups.host)
 	isStale := m.GenerationIdOrMemberEpoch != c.generation
 	if mutant.On(mutant.OldGenerationCommits) {
 		isStale = false
 	}
 	switch {
-	case err != nil:
-		return nil, err
 	case isStale:
 		return nil, protocol.ErrIllegalGeneration
 	case c.state == stateCompletingRebalance:
 		return nil, protocol.ErrRebalanceInProgress
 	}
 	c.resetSessionTimer(member, member.sessionTimeout)
-	c.holdSession(member)
 	return nil, nil
 }
 

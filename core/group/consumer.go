@@ -67,8 +67,9 @@ type consumerMember struct {
 	target              partitionSet
 	hasTargetRecord     bool
 
-	sessionTimer   timer // fences the member when its session expires
-	rebalanceTimer timer // deadline to revoke partitions or, for a classic member, to join or sync
+	sessionTimer   timer         // fences the member when its session expires
+	rebalanceTimer timer         // deadline to revoke partitions or, for a classic member, to join or sync
+	held           heldResponses // only for a classic member
 }
 
 // ConsumerConfig configures consumer groups. The comments give Kafka's config names.
@@ -134,7 +135,17 @@ func (c *consumerGroup) state() string {
 
 // resetSessionTimer restarts the timer that fences the member when its session expires.
 func (c *consumerGroup) resetSessionTimer(m *consumerMember) {
-	m.sessionTimer.set(c.groups.host, c.sessionTimeout(m), func() { c.fenceMember(m) })
+	c.expireSessionAfter(m, c.sessionTimeout(m))
+}
+
+func (c *consumerGroup) expireSessionAfter(m *consumerMember, d time.Duration) {
+	m.sessionTimer.set(c.groups.host, d, func() {
+		if left := m.held.sessionLeft(c.groups.host.Now(), c.sessionTimeout(m)); left > 0 {
+			c.expireSessionAfter(m, left)
+			return
+		}
+		c.fenceMember(m)
+	})
 }
 
 // sessionTimeout returns the member's session timeout. Classic members choose their own.

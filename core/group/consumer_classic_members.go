@@ -58,6 +58,7 @@ func (s *Groups) joinConsumerGroup(c *consumerGroup, from Client, version int16,
 	m := c.members.At(id)
 	c.reconcile(m, ownedPartitions{isReported: true, partitions: partitionsFromNames(s.options.Topics, subscription.OwnedPartitions)})
 	c.resetSessionTimer(m)
+	m.held.add(s.host)
 	// The member must send SyncGroup within its rebalance timeout.
 	m.rebalanceTimer.setFromCommit(s.host, m.rebalanceTimeout(), func() { c.fenceMember(m) })
 	respondOnCommit(s, reply, &protocol.JoinGroupResponse{
@@ -135,7 +136,8 @@ func partitionsFromNames(topics Topics, rows []protocol.ConsumerProtocolSubscrip
 	return newSortedSet(all)
 }
 
-// validateClassicMember returns the classic member that a classic request identifies.
+// validateClassicMember returns the classic member that a classic request identifies, even if its
+// generation is wrong.
 func (c *consumerGroup) validateClassicMember(id string, instanceID protocol.NullString, generation int32) (*consumerMember, protocol.Error) {
 	m, err := c.validateMember(id, instanceID)
 	switch {
@@ -145,7 +147,7 @@ func (c *consumerGroup) validateClassicMember(id string, instanceID protocol.Nul
 	case !m.isClassic():
 		return nil, protocol.ErrUnknownMemberId
 	case m.epoch != generation:
-		return nil, protocol.ErrIllegalGeneration
+		return m, protocol.ErrIllegalGeneration
 	}
 	return m, protocol.ErrNone
 }
@@ -155,6 +157,9 @@ func (s *Groups) syncConsumerGroup(c *consumerGroup, r *protocol.SyncGroupReques
 	response := &protocol.SyncGroupResponse{}
 	defer respondOnCommit(s, reply, response)
 	m, code := c.validateClassicMember(r.MemberId, r.GroupInstanceId, r.GenerationId)
+	if m != nil {
+		m.held.add(s.host)
+	}
 	switch {
 	case code != protocol.ErrNone:
 		response.ErrorCode = code
@@ -202,6 +207,9 @@ func (c *consumerGroup) startJoinTimer(m *consumerMember) {
 func (s *Groups) classicHeartbeatInConsumerGroup(c *consumerGroup, r *protocol.HeartbeatRequest, reply func(*protocol.HeartbeatResponse, error)) {
 	m, code := c.validateClassicMember(r.MemberId, r.GroupInstanceId, r.GenerationId)
 	if code != protocol.ErrNone {
+		if m != nil {
+			m.held.add(s.host)
+		}
 		respondOnCommit(s, reply, &protocol.HeartbeatResponse{ErrorCode: code})
 		return
 	}

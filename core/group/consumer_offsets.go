@@ -14,6 +14,9 @@ func (c *consumerGroup) validateOffsetCommit(version int16, m *protocol.OffsetCo
 		return nil, nil
 	}
 	member := c.members.At(m.MemberId)
+	if member != nil && member.isClassic() {
+		member.held.add(c.groups.host)
+	}
 	switch {
 	case member == nil:
 		return nil, protocol.ErrUnknownMemberId

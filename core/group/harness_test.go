@@ -30,6 +30,7 @@ type harness struct {
 	batch     *record.Builder
 	bytes     int
 	responses []func(error)
+	isStalled bool // nothing commits
 	topics    ordered.Map[string, int32]
 	version   int64
 	work      []func() // pending background work
@@ -143,6 +144,9 @@ func (w *harness) decide(requestBytes int, f func()) {
 		}
 	}
 	w.groups.memoryBytes()
+	if w.isStalled {
+		return
+	}
 	responses := w.responses
 	w.responses = nil
 	for _, f := range responses {
