@@ -47,8 +47,8 @@ func CheckTakeover(t *task.Task, d *storage.Directory, s *config.Settings) (*Tak
 		// Reads would reject the next batches for their lower epoch. A rebuild raises the metadata's instead.
 		if latest := int32(l.Epochs().Latest()); p != nil && latest > p.LeaderEpoch && !d.IsRebuilt {
 			return nil, fmt.Errorf("%s has leader epoch %d, but the metadata has only reached %d, so a batch header is corrupt "+
-				"or the metadata is outdated: restore that file or, if Kafka used the directory last, start Kafka and "+
-				"copy its topics with MirrorMaker", l.Name, latest, p.LeaderEpoch)
+				"or the metadata is outdated: restore the data directory from a backup or, if Kafka used it last, start "+
+				"Kafka and copy its topics with MirrorMaker", l.Name, latest, p.LeaderEpoch)
 		}
 	}
 	return &Takeover{
