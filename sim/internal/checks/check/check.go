@@ -91,7 +91,7 @@ func (e *Env) examine(check excuse.Check, since task.Instant, brokers ...int32) 
 func (e *Env) ask(check excuse.Check, since task.Instant, brokers []int32) (_ excuse.Blocker, isModeled bool) {
 	switch check {
 	case excuse.ControllerError:
-		return e.Model.Controller(brokers[0], since), true
+		return e.Model.Forwarding(brokers[0], since), true
 	case excuse.MemberRemoved:
 		return e.Model.Broker(brokers[0], since), true
 	case excuse.LocalTimeout:

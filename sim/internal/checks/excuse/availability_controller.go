@@ -54,9 +54,16 @@ func (m *Availability) WasFenced(id int32, since task.Instant) bool {
 	return task.Instant(m.node(id).fenced) >= since
 }
 
-// Controller says whether the controller had to serve a request that the broker received at sentAt.
+// Controller says whether the controller had to serve the broker's own requests since sentAt.
 func (m *Availability) Controller(broker int32, sentAt task.Instant) Blocker {
 	return cmp.Or(m.pathToController(machine|messagesOrDial, sentAt, broker), m.lostContact(sentAt, broker))
+}
+
+// Forwarding says whether the controller had to serve a client's request that the broker received at
+// sentAt. A node is Down until it is ready, but it forwards and decides requests as soon as it has
+// joined the quorum. Before that, there is no contact with the controller.
+func (m *Availability) Forwarding(broker int32, sentAt task.Instant) Blocker {
+	return cmp.Or(m.pathToController((machine|messagesOrDial)&^Down, sentAt, broker), m.lostContact(sentAt, broker))
 }
 
 // pathToController returns a fault of the broker, the active controller or the link between them.

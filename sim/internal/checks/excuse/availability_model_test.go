@@ -168,6 +168,22 @@ func TestFaultBlocksOnlyWhatDependsOnIt(t *testing.T) {
 	}
 }
 
+func TestNodesThatAreNotReadyMustForward(t *testing.T) {
+	for name, test := range map[string]struct {
+		events []event
+		want   Cause
+	}{
+		"lost message":              {[]event{between(LostMessage, 5, 1)}, LostMessage},
+		"not ready, but in contact": {[]event{at(Down, 1), at(Down, 5)}, 0},
+		"controller has crashed":    {[]event{at(Down, 5), loseContact(1)}, Down},
+	} {
+		c := newCluster(test.events...)
+		if got := c.Forwarding(1, c.time).Cause; got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
 func TestSlowDiskBlocksOnlyRequestsThatNeedIt(t *testing.T) {
 	c := newCluster(at(SlowDisk, 1))
 	if without, with := c.Connection(1, c.time), c.Broker(1, c.time); without.Blocks() || !with.Blocks() {
