@@ -31,7 +31,8 @@ spec:
   replicas: {{ .Values.replicas }}
   podManagementPolicy: Parallel # the first start needs all voters
   {{- if eq .Values.updateStrategy "OnDelete" }}
-  updateStrategy: {type: OnDelete, rollingUpdate: null}
+  # With "rollingUpdate: null", server-side apply would keep the field for its default maxUnavailable.
+  updateStrategy: {type: OnDelete}
   {{- else }}
   # Without rollingUpdate, a pod that is deleted during a stalled update returns with its old template.
   updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
