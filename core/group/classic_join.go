@@ -165,7 +165,7 @@ func (s *Groups) newClassicMemberID(from Client, r *protocol.JoinGroupRequest) s
 // addPendingMember waits for a member to join with the ID that it was issued.
 func (c *classicGroup) addPendingMember(id string, wait time.Duration) {
 	a := &timer{}
-	a.set(c.groups.host, wait, func() {
+	a.setFromCommit(c.groups.host, wait, func() {
 		c.removePendingMember(id)
 		if c.state == statePreparingRebalance {
 			c.maybeRebalance()

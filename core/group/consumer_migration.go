@@ -130,6 +130,7 @@ func (s *Groups) upgradeToConsumer(id string) *consumerGroup {
 	c.PutAssignmentEpoch(old.generation)
 	for _, m := range c.members.All {
 		c.resetSessionTimer(m)
+		m.held.add(s.host) // responses from before the conversion may still be waiting
 	}
 	return c
 }
@@ -178,6 +179,7 @@ func (c *consumerGroup) downgrade(removed ...*consumerMember) {
 	for _, m := range members {
 		old.addMember(m)
 		old.resetSessionTimer(m, m.sessionTimeout)
+		m.held.add(s.host) // responses from before the conversion may still be waiting
 	}
 	old.protocol = protocol.String(old.selectProtocol())
 	old.subscribedTopics = old.computeSubscribedTopics()

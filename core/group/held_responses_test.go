@@ -77,3 +77,51 @@ func TestSessionRestartsWhenDelayedResponseIsSent(t *testing.T) {
 		}
 	}
 }
+
+func TestSessionOutlastsTheConversionOfItsGroup(t *testing.T) {
+	for _, isDowngrade := range []bool{false, true} {
+		w := newHarness(t)
+		w.setPartitions("a", 2)
+		w.timeouts = map[string]Timeouts{groupID: {Session: time.Hour, Heartbeat: time.Second}}
+		member := &classicClient{h: w, topics: []string{"a"}}
+		other := &consumerClient{h: w, id: "other", topics: []string{"a"}}
+		for range 20 {
+			if isDowngrade {
+				other.poll(false)
+			}
+			w.advance(time.Second)
+			member.poll(false)
+		}
+		w.isStalled = true
+		if isDowngrade {
+			other.leave()
+		} else {
+			other.poll(false)
+		}
+		w.advance(15 * time.Second) // the session timeout is 10 s
+		g := w.groups.groups.At(groupID)
+		if g == nil || (g.asConsumer() == nil) != isDowngrade {
+			t.Fatalf("downgrade %t: the group is gone, or has not been converted", isDowngrade)
+		}
+		if isDowngrade && g.classic.members.At(member.id) == nil || !isDowngrade && g.asConsumer().members.At(member.id) == nil {
+			t.Errorf("downgrade %t: the member was removed before the conversion had committed", isDowngrade)
+		}
+	}
+}
+
+func TestIssuedMemberIDOutlastsItsDelayedResponse(t *testing.T) {
+	w := newHarness(t)
+	w.setPartitions("a", 1)
+	member := &classicClient{h: w, topics: []string{"a"}}
+	w.isStalled = true
+	member.poll(false)
+	w.advance(15 * time.Second) // the session timeout is 10 s
+	w.isStalled = false
+	w.runStep(func() { w.decide(0, func() {}) })
+	issued := member.id
+	member.poll(false)
+	w.advance(3 * time.Second)
+	if issued == "" || member.id != issued || !member.isStable() {
+		t.Errorf("member ID: got %q, want to have joined as %q", member.id, issued)
+	}
+}
