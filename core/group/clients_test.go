@@ -37,6 +37,7 @@ type consumerClient struct {
 	target           partitionSet // the last assignment received
 	slow             bool         // delays revocations
 	sendsFullRequest bool         // sends all fields, because a response was lost
+	ignoresTimeouts  bool         // sends no full request after a lost response, like librdkafka
 	reported         partitionSet // the owned partitions last reported
 }
 
@@ -69,7 +70,7 @@ func (m *consumerClient) poll(lost bool) {
 	m.send(r, func(response *protocol.ConsumerGroupHeartbeatResponse) {
 		switch {
 		case lost:
-			m.sendsFullRequest = true
+			m.sendsFullRequest = !m.ignoresTimeouts
 		case response.ErrorCode == protocol.ErrUnknownMemberId, response.ErrorCode == protocol.ErrFencedMemberEpoch:
 			m.epoch, m.assigned, m.target, m.reported, m.sendsFullRequest = 0, nil, nil, nil, false
 		case response.ErrorCode != protocol.ErrNone:

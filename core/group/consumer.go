@@ -64,6 +64,7 @@ type consumerMember struct {
 	visibility   visibilityVersion // when deniedTopics was computed
 	currentAssignment
 	hasAssignmentRecord bool
+	mayLackAssignment   bool // only a report of its owned partitions can show that it has received assigned
 	target              partitionSet
 	hasTargetRecord     bool
 
@@ -182,6 +183,7 @@ func (m *consumerMember) rebalanceTimeout() time.Duration {
 func (c *consumerGroup) onLoaded() {
 	for _, m := range c.members.All {
 		c.resetSessionTimer(m)
+		m.mayLackAssignment = true // the previous coordinator's last response may have been lost
 		if m.state == memberUnrevoked && !m.isClassic() {
 			c.startRevocationTimer(m)
 		}

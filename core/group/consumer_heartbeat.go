@@ -63,6 +63,7 @@ func (s *Groups) TryFastConsumerHeartbeat(from Client, m *protocol.ConsumerGroup
 	}
 	member := c.members.At(m.MemberId)
 	if member == nil || member.metadata == nil || member.isClassic() || member.epoch != m.MemberEpoch || !c.isReconciled(member) ||
+		member.mayLackAssignment ||
 		c.topicsVersion != s.options.Topics.Version() || member.hasStaleVisibility(s, from) ||
 		m.InstanceId.Valid && m.InstanceId != member.instanceID() {
 		return false
@@ -118,11 +119,18 @@ func (s *Groups) consumerHeartbeat(from Client, m *protocol.ConsumerGroupHeartbe
 	member = c.members.At(id)
 	changed = c.updateDeniedTopics(member, from) || changed
 	c.UpdateGroupEpoch(changed)
-	c.reconcile(member, ownedPartitions{isReported: m.TopicPartitions != nil, partitions: ownedPartitionsOf(m.TopicPartitions)})
+	owned := ownedPartitions{isReported: m.TopicPartitions != nil, partitions: ownedPartitionsOf(m.TopicPartitions)}
+	c.reconcile(member, owned)
 	c.resetSessionTimer(member)
+	// If a response with a new epoch is lost, the next request has the old one. Partitions are also granted
+	// and revoked within an epoch, and librdkafka does not send a full request after a timeout, so such an
+	// assignment is repeated until the member reports it.
+	isConfirmed := owned.isReported && owned.partitions.equal(member.assigned)
+	lacksAssignment := member.mayLackAssignment && !isConfirmed || !before.assigned.equal(member.assigned)
+	member.mayLackAssignment = lacksAssignment && member.epoch == before.epoch
 	response := c.heartbeatResponse(member)
 	full := m.RebalanceTimeoutMs >= 0 && (m.SubscribedTopicNames != nil || m.SubscribedTopicRegex.Valid) && m.TopicPartitions != nil
-	if full || m.MemberEpoch != before.epoch || !before.assigned.equal(member.assigned) {
+	if full || m.MemberEpoch != before.epoch || lacksAssignment {
 		response.Assignment = heartbeatAssignment(member.assigned)
 	}
 	return response, nil

@@ -217,3 +217,47 @@ func TestAGroupThatChangesProtocolReadsNewPartitions(t *testing.T) {
 		t.Errorf("assignment: got %v, want 3 partitions", after.assigned)
 	}
 }
+
+// Within an epoch, a request does not show whether the member has received the last response.
+func TestAssignmentIsRepeatedUntilItIsReported(t *testing.T) {
+	for name, afterLoss := range map[string]func(w *harness){
+		"same coordinator": func(*harness) {},
+		"new group epoch": func(w *harness) {
+			(&consumerClient{h: w, id: "third", topics: []string{"b"}}).poll(false)
+			w.advance(2 * time.Second)
+		},
+		"failover": func(w *harness) {
+			w.groups = w.load(w.log)
+			w.runStep(func() { w.decide(0, w.groups.Loaded) })
+		},
+	} {
+		for _, lost := range []string{"revocation", "grant"} {
+			w := newHarness(t)
+			w.setPartitions("a", 2)
+			owner := &consumerClient{h: w, id: "owner", topics: []string{"a"}, ignoresTimeouts: true}
+			joiner := &consumerClient{h: w, id: "joiner", topics: []string{"a"}, ignoresTimeouts: true}
+			for _, m := range []*consumerClient{owner, owner, owner, joiner, joiner} {
+				m.poll(false)
+				w.advance(time.Second)
+			}
+			owner.poll(lost == "revocation")
+			if lost == "grant" {
+				owner.poll(false)
+				joiner.poll(true)
+			}
+			afterLoss(w)
+			for range 4 {
+				owner.poll(false)
+				joiner.poll(false)
+			}
+			if len(owner.assigned) != 1 || len(joiner.assigned) != 1 {
+				t.Errorf("%s, lost %s: got %v and %v, want one partition each", name, lost, owner.assigned, joiner.assigned)
+			}
+			for _, m := range w.groups.groups.At(groupID).asConsumer().members.All {
+				if m.mayLackAssignment && m.id != "third" && name != "failover" {
+					t.Errorf("%s, lost %s: the assignment of %s is still repeated", name, lost, m.id)
+				}
+			}
+		}
+	}
+}
