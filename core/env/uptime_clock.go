@@ -48,7 +48,16 @@ func ResumeUptime(e *Env, saved UptimeState) *UptimeClock {
 	if gap := int64(e.Clock.Wall()) - c.uptime() - saved.Offset; gap > 0 && gap <= MaxClockStepMs {
 		c.state.Uptime += gap
 	}
-	c.observe()
+	// Setting the clock back can hide an outage. Unless that has undone whole steps, the rest of the
+	// last one may be new.
+	uptime := c.observe()
+	isUndone := func(step ClockStep) bool {
+		return max(step.Offset-c.state.Offset, c.state.Offset-step.Offset) <= MaxClockStepMs
+	}
+	isSetBack := c.state.Offset < saved.Offset
+	if steps := c.state.Steps; isSetBack && len(steps) > 0 && !slices.ContainsFunc(saved.Steps, isUndone) {
+		steps[len(steps)-1].Uptime = uptime
+	}
 	return c
 }
 

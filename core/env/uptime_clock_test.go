@@ -49,3 +49,24 @@ func TestCorrectedClockDelaysNothing(t *testing.T) {
 		}
 	}
 }
+
+// A clock that was ahead is corrected while the node is down. What remains of its step is an outage.
+func TestCorrectionHidesNoOutage(t *testing.T) {
+	const day, week = 86_400_000, 7 * 86_400_000
+	for _, outage := range []int64{0, 10 * day} {
+		clock := new(handClock)
+		c := ResumeUptime(clock.env(), UptimeState{})
+		clock.wall += 2 * day // an earlier outage, which is confirmed by the end of the test
+		c.State()
+		clock.wall += 400 * day
+		c.State()
+		clock.wall, clock.skipped = clock.wall+6*day, 6*day
+		state := c.State()
+		clock.wall += outage - 400*day
+		c = ResumeUptime(clock.env(), state)
+		clock.wall, clock.skipped = clock.wall+2*day, 8*day
+		if got := c.UnconfirmedMs(week); got != outage {
+			t.Errorf("unconfirmed time: got %d, want %d", got, outage)
+		}
+	}
+}
