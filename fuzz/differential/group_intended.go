@@ -41,6 +41,14 @@ func init() {
 			},
 		},
 		intendedDifference{
+			name: "ConsumerGroupHeartbeat before the member has reported an assignment within its epoch",
+			matches: func(d difference) bool {
+				kafka, barnabas := d.lines()
+				return strings.HasPrefix(d.step, "consumer-heartbeat ") && !strings.Contains(d.step, " owned=latest ") &&
+					len(kafka) == 0 && len(barnabas) == 1 && strings.HasPrefix(barnabas[0], "assignment ")
+			},
+		},
+		intendedDifference{
 			name: "A static member rejoins a consumer or streams group with its current member id", diverges: true,
 			matches: func(d difference) bool {
 				return strings.HasPrefix(d.step, "consumer-join ") && strings.Contains(d.step, "new-id=false") &&
