@@ -105,8 +105,10 @@ func (b *Broker) stopIfACLsAreUnenforced() {
 func (b *Broker) recordRun(t *task.Task, sparedAt env.Timestamp) {
 	s := b.options.Settings
 	run := &lastRun{configs: s.Protective(), access: s.AccessControls(), ignoresACLs: b.hasUnenforcedACLs(), sparedAt: sparedAt}
-	// An unchanged record needs no write yet: the next start would measure the same outage again.
-	isDue := b.lastRun == nil || !bytes.Equal(run.encodeProtection(), b.lastRun.encodeProtection())
+	// An unchanged record needs no write yet: the next start would measure the same outage again. But it
+	// would take a later outage for the step that a corrected clock has undone.
+	isDue := b.lastRun == nil || !bytes.Equal(run.encodeProtection(), b.lastRun.encodeProtection()) ||
+		b.uptime.State().Offset < b.lastRun.uptime.Offset
 	b.directory.SaveLastRun(t, isDue, func() []byte {
 		run.uptime = b.uptime.State()
 		return run.encode()

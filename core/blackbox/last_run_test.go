@@ -433,6 +433,30 @@ func TestClockOfASingleBrokerDeletesNothingAtOnce(t *testing.T) {
 	}
 }
 
+// If the correction were not saved, the outage would pass for the earlier step of the clock.
+func TestCrashAfterACorrectedClockDeletesNothingEarly(t *testing.T) {
+	c := newNodes(t, 1, 1,
+		config.Pair{Name: "offsets.retention.minutes", Value: "20"},
+		config.Pair{Name: "offsets.topic.num.partitions", Value: "1"},
+		config.Pair{Name: "offsets.retention.check.interval.ms", Value: "5000"})
+	n := c.nodes[0]
+	n.start()
+	c.awaitAllReady()
+	c.createReplicatedTopic("t", n, 1)
+	n.clockShift = month
+	c.advance(15 * time.Minute)
+	c.restartWith(n, func(n *node) { n.clockShift = 0 })
+	c.awaitAllReady()
+	c.wait("the offset is committed", func() bool { return c.commitFirstOffset(n) })
+	n.crash(true)
+	n.clockShift = 2 * month
+	n.start()
+	c.awaitAllReady()
+	if c.advance(15 * time.Minute); !c.hasCommittedOffset(n) {
+		t.Error("the committed offset has expired after 15 of its 20 minutes")
+	}
+}
+
 func (c *cluster) commitFirstOffset(n *node) bool {
 	c.request(n, &protocol.FindCoordinatorRequest{CoordinatorKeys: []string{"g"}})
 	m := protocol.NewOffsetCommitRequest()
