@@ -64,7 +64,7 @@ type consumerMember struct {
 	visibility   visibilityVersion // when deniedTopics was computed
 	currentAssignment
 	hasAssignmentRecord bool
-	mayLackAssignment   bool // only a report of its owned partitions can show that it has received assigned
+	mayLackAssignment   bool // heartbeat responses repeat the assignment until the member reports it
 	target              partitionSet
 	hasTargetRecord     bool
 
