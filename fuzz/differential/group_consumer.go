@@ -77,6 +77,9 @@ func consumerStep(r *rand.Rand, names ...string) memberStep {
 // ownsOnlyAssigned starts the result of a heartbeat that is safe to accept in the previous epoch.
 const ownsOnlyAssigned = "owns only assigned partitions\n"
 
+// repeatedBeforeReport follows an assignment that the member had received, but not yet reported.
+const repeatedBeforeReport = " repeated before a report"
+
 func isAssigned(owned, assigned map[string][]int32) bool {
 	for topic, partitions := range owned {
 		if slices.ContainsFunc(partitions, func(p int32) bool { return !slices.Contains(assigned[topic], p) }) {
@@ -134,12 +137,22 @@ func (c *members) consumerHeartbeat(m *groupMember, version int16, req *kmsg.Con
 		return result
 	}
 	result += " epoch=" + c.setEpoch(m, resp.MemberEpoch, req.MemberEpoch == 0)
-	if resp.Assignment != nil {
-		m.assigned = map[string][]int32{}
-		for _, t := range resp.Assignment.Topics {
-			m.assigned[c.topicName("", t.TopicID)] = t.Partitions
-		}
-		result += "\nassignment " + formatPartitions(m.assigned)
+	previous := formatPartitions(m.assigned)
+	if req.Topics != nil && formatPartitions(m.owned) == previous {
+		m.hasReportedAssigned = true
+	}
+	if resp.Assignment == nil {
+		return result
+	}
+	m.assigned = map[string][]int32{}
+	for _, t := range resp.Assignment.Topics {
+		m.assigned[c.topicName("", t.TopicID)] = t.Partitions
+	}
+	result += "\nassignment " + formatPartitions(m.assigned)
+	if formatPartitions(m.assigned) != previous {
+		m.hasReportedAssigned = false
+	} else if !m.hasReportedAssigned {
+		result += repeatedBeforeReport
 	}
 	return result
 }

@@ -44,8 +44,7 @@ func init() {
 			name: "ConsumerGroupHeartbeat before the member has reported an assignment within its epoch",
 			matches: func(d difference) bool {
 				kafka, barnabas := d.lines()
-				return strings.HasPrefix(d.step, "consumer-heartbeat ") && !strings.Contains(d.step, " owned=latest ") &&
-					len(kafka) == 0 && len(barnabas) == 1 && strings.HasPrefix(barnabas[0], "assignment ")
+				return len(kafka) == 0 && len(barnabas) == 1 && strings.HasSuffix(barnabas[0], repeatedBeforeReport)
 			},
 		},
 		intendedDifference{

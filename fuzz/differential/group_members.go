@@ -76,6 +76,7 @@ type groupMember struct {
 	epoch, previousEpoch int32
 	assigned             map[string][]int32 // the latest assignment that the client received
 	owned                map[string][]int32 // the assignment that it last reported
+	hasReportedAssigned  bool
 	topics               []string
 	incarnations         int
 }
