@@ -61,12 +61,21 @@ func TestBackupOfRelease08IsExtended(t *testing.T) {
 	}
 }
 
-// Release 0.9 has written the sample: a broker's directory after a restart and kill -9, and a backup of
+// Each release has written its sample: a broker's directory after a restart and kill -9, and a backup of
 // format 2 from before each. The topic payments has two committed and two aborted transactions, and the
 // group billing has read the first order.
-func TestDirectoryAndBackupOfRelease09Open(t *testing.T) {
+func TestDirectoryAndBackupOfReleaseOpen(t *testing.T) {
 	t.Parallel()
-	dir := unpack(t, "testdata/release-0.9.tar.gz")
+	for _, release := range []string{"0.9", "0.10"} {
+		t.Run(release, func(t *testing.T) {
+			t.Parallel()
+			openReleaseSample(t, unpack(t, "testdata/release-"+release+".tar.gz"))
+		})
+	}
+}
+
+func openReleaseSample(t *testing.T, dir string) {
+	check(t, os.RemoveAll(filepath.Join(dir, "data", "last-location"))) // the directory was moved, not restored
 	target := filepath.Join(dir, "backups")
 	expect := func(b *brokertest.Broker, orders table) {
 		t.Helper()
