@@ -222,7 +222,8 @@ var suites = []suite{
 		{name: "cluster confirm-recovery", line: "barnabas cluster confirm-recovery --dry-run"},
 		{name: "cluster reassign", line: "barnabas cluster reassign wide -r 3 --yes", printsAll: true},
 	}},
-	{name: "backup", size: 100, unit: "MB in records of 1 KB", brokers: oneBroker, rows: []row{
+	// With the default arena, the broker would serve the smaller size from memory, and the larger from files.
+	{name: "backup", size: 100, unit: "MB in records of 1 KB", brokers: []string{"--set arena.max.bytes=16777216"}, rows: []row{
 		{setup: "barnabas topic create orders -p 6; head -c $((N * 750000)) /dev/urandom | base64 -w 1000 | barnabas produce orders -q"},
 		{name: "consume", line: `barnabas consume orders -e -f '\n'`, peer: kcatRead + `orders -f '\n'`, printsAll: true},
 		{name: "backup create", line: "barnabas backup create --to backup", isNeeded: true},
