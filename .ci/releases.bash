@@ -5,9 +5,9 @@
 
 declare -A release_commits=(
 	[0.2]=c5227d0 [0.3]=4107762 [0.4]=e2986cd [0.5]=925d6841 [0.6]=0ac68211 [0.7]=7db35764 [0.8]=ccec6979
-	[0.9]=b9a02bee
+	[0.9]=b9a02bee [0.10]=2653f2d4
 )
-latest_release=0.9
+latest_release=0.10
 
 # extract_release NUMBER DIR creates a directory with the sources of a release.
 extract_release() {
